@@ -60,10 +60,10 @@ func requireSound(t *testing.T, r *load.Result) {
 }
 
 // requireAccount requires that a system has exactly the leases that its callers hold. The
-// echo has no accounts.
+// echo and the floor have no accounts.
 func requireAccount(t *testing.T, r *load.Result) {
 	t.Helper()
-	if r.System != systemEcho {
+	if r.System != systemEcho && r.System != systemFloor {
 		require.Equal(t, load.Account{Counted: r.Account.Held, Leases: r.Account.Held, Held: r.Account.Held}, r.Account, r.Name())
 	}
 }
@@ -74,11 +74,11 @@ func TestCluster(t *testing.T) {
 	cfg.Echo, cfg.HalfRate = true, true
 	report, err := Run(t.Context(), cfg)
 	require.NoError(t, err)
-	require.Len(t, report.Results, 6)
+	require.Len(t, report.Results, 5)
 	for i := range report.Results {
 		requireSound(t, &report.Results[i])
 	}
-	hot, half := report.Results[2], report.Results[3]
+	hot, half := report.Results[1], report.Results[2]
 	require.Equal(t, Hot, hot.Scenario)
 	require.Greater(t, hot.FsyncMicros, 1.0)
 	require.NotContains(t, hot.Figures, "forwarded_requests")
@@ -86,6 +86,26 @@ func TestCluster(t *testing.T) {
 	left, err := filepath.Glob(filepath.Join(cfg.Dir, "*"))
 	require.NoError(t, err)
 	require.Empty(t, left, "data folders are removed")
+}
+
+func TestTurns(t *testing.T) {
+	cfg := quickConfig(t)
+	cfg.Scenarios, cfg.Nodes, cfg.Floor, cfg.Rounds = []string{Hot}, 1, true, 2
+	cfg.Against = filepath.Join(t.TempDir(), "other")
+	script := fmt.Sprintf("#!/bin/sh\necho $1 >>$0.calls\nexec %s \"$@\"\n", serverBinary)
+	require.NoError(t, os.WriteFile(cfg.Against, []byte(script), 0o700))
+	report, err := Run(t.Context(), cfg)
+	require.NoError(t, err)
+	var order []string
+	for i := range report.Results {
+		requireSound(t, &report.Results[i])
+		order = append(order, report.Results[i].System)
+	}
+	require.Equal(t, []string{systemCluster, SystemAgainst, systemFloor, systemFloor, SystemAgainst, systemCluster}, order)
+	calls, err := os.ReadFile(cfg.Against + ".calls")
+	require.NoError(t, err)
+	require.Equal(t, 2, strings.Count(string(calls), "server"))
+	require.Len(t, report.Ratios, 2)
 }
 
 // TestGoClient lets callers share the Go client, also of a cluster with TLS.

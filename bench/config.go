@@ -78,6 +78,11 @@ type Config struct {
 	Echo           bool
 	EngineBaseline bool
 	Peers          []string
+	// Against is the executable of another release, and Floor the least that a replicated server can do. Each takes
+	// turns with the cluster, for so many Rounds; 0: one.
+	Against string
+	Floor   bool
+	Rounds  int
 	// Profile is the profile to take during each measurement: one of Profiles, or empty
 	// for none. It is taken of the leader, or of this process if the engine runs in it.
 	Profile string
@@ -107,13 +112,22 @@ type Sizes struct {
 	Moves, MovedLeases           int           // scenario moves
 	Idle                         time.Duration // scenario idle
 	Elections                    time.Duration // scenario elections
+	// Scenario steady: the larger number of tenants, and for how long they are measured.
+	SteadyTenants int
+	Steady        time.Duration
+	// Scenario fleet: the smaller number of live leases, and for how long each is measured.
+	FleetLeases int
+	Fleet       time.Duration
 	// SnapshotEntries is the number of log entries between two snapshots; 0: the engine's
 	// default.
 	SnapshotEntries int
 }
 
 // DefaultSizes are the sizes used for the performance table.
-var DefaultSizes = Sizes{Leases: 1_000_000, BilledTenants: 1000, BilledRecords: 1_000_000, Dashboards: 1000, Kills: 50, Moves: 20, MovedLeases: 100_000, Idle: time.Minute, Elections: 5 * time.Minute}
+var DefaultSizes = Sizes{
+	Leases: 1_000_000, BilledTenants: 1000, BilledRecords: 1_000_000, Dashboards: 1000, Kills: 50, Moves: 20, MovedLeases: 100_000,
+	Idle: time.Minute, Elections: 5 * time.Minute, SteadyTenants: 10_000, Steady: 10 * time.Minute, FleetLeases: 100_000, Fleet: 2 * time.Minute,
+}
 
 // Progress receives the progress of a run.
 type Progress interface {
@@ -216,6 +230,10 @@ func (c *Config) checkSizes() error {
 		{"moves", fmt.Sprintf("%d moved leases: want a multiple of %d", s.MovedLeases, fillBatch), s.MovedLeases > 0 && s.MovedLeases%fillBatch == 0},
 		{"idle", fmt.Sprintf("an idle time of %s: want a second or more", s.Idle), s.Idle >= time.Second},
 		{"elections", fmt.Sprintf("%s of elections: want a second or more", s.Elections), s.Elections >= time.Second},
+		{"steady", fmt.Sprintf("%d steady tenants: want more than %d", s.SteadyTenants, fewTenants), s.SteadyTenants > fewTenants},
+		{"steady", fmt.Sprintf("a steady load of %s: want a multiple of %d seconds", s.Steady, steadyParts), s.Steady > 0 && s.Steady%(steadyParts*time.Second) == 0},
+		{"fleet", fmt.Sprintf("%d leases of a fleet: want a multiple of %d", s.FleetLeases, fleetPerTenant), s.FleetLeases > 0 && s.FleetLeases%fleetPerTenant == 0},
+		{"fleet", fmt.Sprintf("a fleet's time of %s: want a second or more", s.Fleet), s.Fleet >= time.Second},
 	} {
 		if !size.ok && slices.Contains(c.Scenarios, size.scenario) {
 			return errors.New(size.what)
@@ -248,6 +266,12 @@ func (c *Config) checkTogether() error {
 		return errors.New("peers are measured in a closed loop, without batches: leave rate and batch out to compare them")
 	case c.Echo && c.Batch > 0:
 		return errors.New("the echo knows no batches")
+	case c.Floor && (c.Batch > 0 || !loads):
+		return fmt.Errorf("the floor is compared with the scenarios %s and %s, without batches", Hot, Spread)
+	case c.Against != "" && (c.URL != "" || c.Mode == ModeEngine || slices.Contains(c.Scenarios, "groups")):
+		return errors.New("another release is measured as server processes that are started here: leave URL and engine out")
+	case c.Rounds < 0:
+		return fmt.Errorf("%d rounds: want 1 or more", c.Rounds)
 	case c.Tenants > 1 && slices.Contains(c.Scenarios, Hot):
 		return errors.New("hot is one pool of one tenant: measure several tenants with spread")
 	case c.Pools < c.Tenants:

@@ -35,7 +35,8 @@ func Full(ctx context.Context, cfg Config) (*Report, error) {
 		do   func() error
 	}
 	steps := []step{
-		{"echo", func() error { return errors.Join(r.echo(ctx, 0, ends), r.echo(ctx, commitWait, ends)) }},
+		{"echo", func() error { return r.echo(ctx, ends) }},
+		{"floor", func() error { return r.floor(ctx, ends) }},
 		{"HTTP", func() error { return r.run(ctx, r.http(), loads, r.cfg.Callers) }},
 	}
 	for i, name := range PeerNames {
@@ -72,11 +73,11 @@ func Full(ctx context.Context, cfg Config) (*Report, error) {
 	return r.report, errors.Join(errs...)
 }
 
-// round measures the waiting echo and the cluster once more, also with the Go client. A machine's speed
+// round measures the floor and the cluster once more, also with the Go client. A machine's speed
 // varies over time, so each peer is compared with the cluster's results before and after it. The last
 // round also measures at half of the median rate.
 func (r *runner) round(ctx context.Context, last bool) error {
-	if err := r.echo(ctx, commitWait, []int{r.many()}); err != nil {
+	if err := r.floor(ctx, []int{1, r.many()}); err != nil {
 		return err
 	}
 	return r.with(ctx, r.http(), func(s *subject) error {

@@ -39,6 +39,7 @@ func (r *Report) judge() []Goal {
 		j.throughput(scenario)
 	}
 	j.alone()
+	j.aloneOnTheFloor()
 	for _, scheme := range []string{schemeGathered, ""} {
 		j.halfRate(scheme, Hot)
 		j.halfRate(scheme, Spread)
@@ -46,6 +47,8 @@ func (r *Report) judge() []Goal {
 	j.engine()
 	j.batches()
 	j.tenants()
+	j.steady()
+	j.fleet()
 	j.million()
 	j.moves()
 	j.billing()
@@ -130,6 +133,7 @@ func (j *judge) near(other *load.Result, fits func(*load.Result) bool) *load.Res
 	mean := *before
 	mean.OpsPerSecond = between(before.OpsPerSecond, after.OpsPerSecond)
 	mean.Latency.P50 = between(before.Latency.P50, after.Latency.P50)
+	mean.Latency.P99 = between(before.Latency.P99, after.Latency.P99)
 	return &mean
 }
 
@@ -193,9 +197,7 @@ func (j *judge) throughput(scenario string) {
 		own, other := j.pair(closed("", scenario, most), other)
 		j.ratio(what+whom, atLeast, own, other)
 	}
-	against("the echo of its edge", 0.85, j.report.find(func(r *load.Result) bool {
-		return r.System == systemEcho && r.Scheme == schemeWaiting && r.Callers == most
-	}))
+	against("the floor", 0.8, j.best(false, Hot, most, systemFloor))
 	against("Redis", 1.5, j.best(false, scenario, most, "redis"))
 	against("the better of PostgreSQL and etcd", 5, j.best(false, scenario, most, "postgres", "etcd"))
 }
@@ -221,6 +223,21 @@ func (j *judge) alone() {
 		}
 		j.row(what+peer, "≤", fmt.Sprintf("%.0f µs against %.0f µs (%s)", own.Latency.P50, other.Latency.P50, other.Scheme), true, own.Latency.P50 <= other.Latency.P50)
 	}
+}
+
+// aloneOnTheFloor judges the latencies with a single connection against the floor's.
+func (j *judge) aloneOnTheFloor() {
+	own, floor := j.pair(closed("", Hot, 1), j.best(false, Hot, 1, systemFloor))
+	var ours, theirs load.Latency
+	if own != nil {
+		ours, theirs = own.Latency, floor.Latency
+	}
+	row := func(quantile string, atMost, a, b float64) {
+		j.row("one connection, "+quantile+", against the floor", fmt.Sprintf("≤ %.4g ×", atMost),
+			fmt.Sprintf("%.2f × (%.0f µs against %.0f µs)", a/max(b, 1), a, b), b > 0, a <= atMost*b)
+	}
+	row("p50", 1.25, ours.P50, theirs.P50)
+	row("p99", 2, ours.P99, theirs.P99)
 }
 
 // fsync returns the median of the disk probes made before each of the cluster's loads,
@@ -291,6 +308,35 @@ func (j *judge) serverTime(how string, r *load.Result) {
 func (j *judge) tenants() {
 	swept := func(tenants int) *load.Result { return j.report.find(closed(plural(tenants, "tenant"), Spread, most)) }
 	j.ratio("10,000 tenants against 1, a connection each", 0.8, swept(10_000), swept(1))
+}
+
+// figuresWith returns the figures of a study's last result that has a figure; nil: none has.
+func (j *judge) figuresWith(name string) map[string]float64 {
+	for _, r := range slices.Backward(j.report.Results) {
+		if _, has := r.Figures[name]; has && r.System == systemCluster {
+			return r.Figures
+		}
+	}
+	return nil
+}
+
+func (j *judge) steady() {
+	f := j.figuresWith(figureAgainstFew)
+	what := thousands(cmp.Or(f["tenants"], float64(DefaultSizes.SteadyTenants))) + " tenants"
+	j.row(fmt.Sprintf("%s against %d, in the fifth tenth of the time", what, fewTenants), "≥ 0.8 ×", fmt.Sprintf("%.2f ×", f[figureAgainstFew]), f != nil, f[figureAgainstFew] >= 0.8)
+	j.row(what+": the last tenth of the time against the first", "≥ 0.9 ×", fmt.Sprintf("%.2f ×", f[figureLastToFirst]), f != nil, f[figureLastToFirst] >= 0.9)
+	written := f["disk_bytes_per_operation"]
+	j.row(what+": bytes to disk for an operation", "≤ 2,500", thousands(written), written > 0, written <= 2500)
+}
+
+func (j *judge) fleet() {
+	for i := range j.report.Results {
+		if r := &j.report.Results[i]; r.System == systemCluster && r.Scenario == "fleet" {
+			j.row(fmt.Sprintf("a fleet of %s leases at %s/s", thousands(r.Figures["leases"]), thousands(r.RateAsked)), "",
+				fmt.Sprintf("%.0f %% of one core, %.0f MiB a node, p50 %.0f µs, p99 %.0f µs, %d failed",
+					r.Figures["cpu_percent_of_one_core"], r.Figures["memory_per_node_mib"], r.Latency.P50, r.Latency.P99, r.Failed), true, true)
+		}
+	}
 }
 
 // study returns the result of a study on a cluster with the usual settings; nil: not

@@ -224,7 +224,7 @@ func (p *plain) read(tenant core.TenantID, op fsm.Op, query msgp.Marshaler, page
 // target creates a tenant with pools.
 func (p *plain) target(ctx context.Context, pools int) (*engineTarget, error) {
 	t := newEngineTarget(pools)
-	tenant := engineTenant{id: benchTenant, door: p, key: secrets.HashAPIKey([]byte("baseline"), echoKey)}
+	tenant := engineTenant{id: benchTenant, door: p, key: secrets.HashAPIKey([]byte("baseline"), uncheckedKey)}
 	licenses := license.PutLicenses{}
 	for _, product := range t.products {
 		licenses.Licenses = append(licenses.Licenses, license.License{

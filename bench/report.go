@@ -22,6 +22,8 @@ type Report struct {
 	Machine load.Machine `json:"machine"`
 	// Results in the order in which they were measured.
 	Results []load.Result `json:"results"`
+	// Ratios compare the cluster with what has taken turns with it.
+	Ratios []Ratio `json:"ratios,omitempty"`
 	// Goals are evaluated only by a run of the whole performance table.
 	Goals []Goal `json:"goals,omitempty"`
 	// Missing lists what could not be measured, and why.

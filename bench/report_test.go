@@ -104,7 +104,7 @@ func TestGoals(t *testing.T) {
 	}
 	brief := load.Result{System: systemCluster, Scenario: "elections", Seconds: 5, Figures: map[string]float64{"elections": 0}}
 	r := &Report{Results: []load.Result{
-		brief, result(systemEcho, schemeWaiting, Hot, 256, 80_000), result(systemEcho, "", Hot, 256, 300_000), result(systemCluster, "", Hot, 256, 70_000), result(systemCluster, "", Hot, 1, 2000),
+		brief, result(systemFloor, "", Hot, 256, 80_000), result(systemEcho, "", Hot, 256, 300_000), result(systemCluster, "", Hot, 256, 70_000), result(systemCluster, "", Hot, 1, 2000),
 		result(systemCluster, "", Spread, 256, 40_000), half, batched,
 		result("redis", "counter", Hot, 256, 20_000), result("redis", "set", Hot, 256, 50_000), result("redis", "set", Hot, 1, 1000),
 		result(systemCluster, "1 tenant", Spread, 256, 40_000), result(systemCluster, "10000 tenants", Spread, 256, 32_000),
@@ -114,13 +114,14 @@ func TestGoals(t *testing.T) {
 		result(systemEngine, "1 group", Hot, 256, 90_000), result(systemEngine, schemePlain, Hot, 256, 15_000),
 		result(systemEngine, "1 group, 16 tenants", Spread, 256, 90_000), result(systemEngine, "16 groups, 16 tenants", Spread, 256, 30_000),
 		figures("kills", map[string]float64{"kills": 50, "without_service_median_ms": 400, "without_service_worst_ms": 1600}),
+		figures("steady", map[string]float64{"tenants": 1e4, figureAgainstFew: 0.81, figureLastToFirst: 0.89, "disk_bytes_per_operation": 2400}),
 		figures("idle", map[string]float64{"cpu_percent_of_one_core": 4.9}),
 		figures("million", map[string]float64{"leases": 1e6, "restart_after_kill_seconds": 2, "restart_after_drain_seconds": 6, "longest_with_snapshot_ms": 20}),
 	}}
 	found := verdicts(r)
 	for measure, want := range map[string]string{
-		"HTTP hot, 256 connections, against the echo of its edge":                     met,
-		"HTTP spread, 256 connections, against the echo of its edge":                  missed,
+		"HTTP hot, 256 connections, against the floor":                                met,
+		"HTTP spread, 256 connections, against the floor":                             missed,
 		"Go client, hot, 256 callers, against the best peer gathered the same way":    missed,
 		"Go client, spread, 256 callers, against the best peer gathered the same way": notMeasured,
 		"Go client, hot, 256 callers, against a connection each":                      missed,
@@ -129,6 +130,10 @@ func TestGoals(t *testing.T) {
 		"processor time of the nodes for an operation, hot, with the Go client":       missed,
 		"processor time of the nodes for an operation, hot, in batches of 100":        notMeasured,
 		"10,000 tenants against 1, a connection each":                                 met,
+		"10,000 tenants against 10, in the fifth tenth of the time":                   met,
+		"10,000 tenants: the last tenth of the time against the first":                missed,
+		"10,000 tenants: bytes to disk for an operation":                              met,
+		"one connection, p99, against the floor":                                      notMeasured,
 		// 1.4 × the better scheme
 		"HTTP hot, 256 connections, against Redis":                                   missed,
 		"HTTP hot, 256 connections, against the better of PostgreSQL and etcd":       met,
@@ -164,27 +169,27 @@ func TestNearInTime(t *testing.T) {
 		return r
 	}
 	own := func(ops float64) load.Result { return result(systemCluster, "", Hot, 256, ops) }
-	echo := func(ops float64) load.Result { return result(systemEcho, schemeWaiting, Hot, 256, ops) }
+	floor := func(ops float64) load.Result { return result(systemFloor, "", Hot, 256, ops) }
 	engine := func(scheme string, ops float64) load.Result { return result(systemEngine, scheme, Spread, 256, ops) }
 	r := &Report{}
 	for minute, result := range []load.Result{
-		own(10_000), echo(100_000), own(60_000), // 0.35
+		own(10_000), floor(100_000), own(60_000), // 0.35
 		result("redis", "set", Hot, 256, 40_000), result(systemCluster, "TLS", Hot, 256, 1),
-		own(70_000), echo(50_000), own(10_000), // 0.8
+		own(70_000), floor(50_000), own(10_000), // 0.8
 		result(systemCluster, "batch of 100", Hot, batchCallers, 100_000),
-		own(30_000), echo(60_000), own(50_000), // 0.67
-		echo(71_000), // 0.7: the lower of the two in the middle counts
+		own(30_000), floor(60_000), own(50_000), // 0.67
+		floor(71_000), // 0.7: the lower of the two in the middle counts
 		result(systemCluster, "", Spread, 256, 50_000), // 0.5, 1, 0.83 and 0.7 of the four
 		engine("1 group", 90_000), engine(schemePlain, 10_000), engine("1 group", 30_000), engine(schemePlain, 20_000),
 	} {
 		r.Results = append(r.Results, at(minute, result))
 	}
 	want := map[string]string{
-		"HTTP hot, 256 connections, against the echo of its edge":                 "0.67 × (40,000/s against 60,000/s), echo: after 1.5ms",
+		"HTTP hot, 256 connections, against the floor":                            "0.67 × (40,000/s against 60,000/s)",
 		"HTTP hot, 256 connections, against Redis":                                "1.58 × (63,333/s against 40,000/s), redis: set",
 		"engine, one group, 256 callers, spread, against plain raft-boltdb":       "1.50 × (30,000/s against 20,000/s), engine: " + schemePlain,
 		"batches of 100, hot, 64 callers, against single operations, 256 callers": "5.00 × (100,000/s against 20,000/s)",
-		"HTTP spread, 256 connections, against the echo of its edge":              "0.70 × (50,000/s against 71,000/s), echo: after 1.5ms",
+		"HTTP spread, 256 connections, against the floor":                         "0.70 × (50,000/s against 71,000/s)",
 	}
 	for _, g := range r.judge() {
 		if figure, ok := want[g.Measure]; ok {
@@ -193,6 +198,18 @@ func TestNearInTime(t *testing.T) {
 		}
 	}
 	require.Empty(t, want)
+}
+
+func TestRatiosAreMediansOfRounds(t *testing.T) {
+	round := func(own, other float64) []load.Result {
+		return []load.Result{
+			result(systemCluster, "", Hot, 256, own), result(systemCluster, "TLS", Hot, 1, 1), result(SystemAgainst, "", Hot, 256, other),
+			result(SystemAgainst, "", Spread, 256, 1), result(systemFloor, "", Hot, 256, 2*own),
+		}
+	}
+	all := ratios([][]load.Result{round(100, 50), round(10, 10), round(60, 40)})
+	require.Len(t, all, 2)
+	require.Equal(t, []any{SystemAgainst, 3, 1.5, systemFloor, 0.5}, []any{all[0].Other, all[0].Rounds, all[0].OpsPerSecond, all[1].Other, all[1].OpsPerSecond})
 }
 
 func TestPlots(t *testing.T) {

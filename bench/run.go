@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
@@ -22,6 +21,9 @@ const (
 	systemCluster = "cloudlicenses"
 	systemEcho    = "echo"
 	systemEngine  = "engine"
+	systemFloor   = "floor"
+	// SystemAgainst is the cluster of Config.Against.
+	SystemAgainst = "against"
 )
 
 // benchTenant and benchProduct are used in clusters that the benchmark starts.
@@ -49,19 +51,12 @@ func Run(ctx context.Context, cfg Config) (*Report, error) {
 	}
 	defer func() { _ = os.RemoveAll(r.dir) }()
 	if r.cfg.Echo {
-		if err := errors.Join(r.echo(ctx, 0, r.cfg.Callers), r.echo(ctx, commitWait, r.cfg.Callers)); err != nil {
+		if err := r.echo(ctx, r.cfg.Callers); err != nil {
 			return r.report, fmt.Errorf("echo: %w", err)
 		}
 	}
-	if err := r.loads(ctx); err != nil {
+	if err := r.rounds(ctx); err != nil {
 		return r.report, err
-	}
-	for _, name := range r.cfg.Scenarios {
-		if study := studies[name]; study.run != nil {
-			if err := study.run(r, ctx); err != nil {
-				return r.report, fmt.Errorf("%s: %w", name, err)
-			}
-		}
 	}
 	if r.cfg.EngineBaseline {
 		if err := r.baseline(ctx, r.scenarios(), r.cfg.Callers); err != nil {
@@ -69,6 +64,21 @@ func Run(ctx context.Context, cfg Config) (*Report, error) {
 		}
 	}
 	return r.report, r.peers(ctx, r.cfg.Peers, r.scenarios(), r.cfg.Callers, r.cfg.Gathered)
+}
+
+// all measures each of the requested scenarios once.
+func (r *runner) all(ctx context.Context) error {
+	if err := r.loads(ctx); err != nil {
+		return err
+	}
+	for _, name := range r.cfg.Scenarios {
+		if study := studies[name]; study.run != nil {
+			if err := study.run(r, ctx); err != nil {
+				return fmt.Errorf("%s: %w", name, err)
+			}
+		}
+	}
+	return nil
 }
 
 func newRunner(cfg Config) (*runner, error) {
@@ -262,39 +272,6 @@ func (r *runner) start(ctx context.Context, p plan) (s *subject, stop func() err
 	return &subject{target: t, system: systemCluster, plan: p, rig: c}, stop, nil
 }
 
-// echo measures an echo that waits before each reply.
-func (r *runner) echo(ctx context.Context, wait time.Duration, callers []int) error {
-	s, stop, err := r.startEcho(ctx, wait)
-	if err != nil {
-		return err
-	}
-	defer stop()
-	for _, n := range callers {
-		o := r.optionsOf(s, Hot, n)
-		if wait > 0 {
-			o.Scheme = schemeWaiting
-		}
-		if _, err := r.measure(ctx, s, o); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// startEcho starts the echo as a subject.
-func (r *runner) startEcho(ctx context.Context, wait time.Duration) (s *subject, stop func(), err error) {
-	e, err := startEcho(ctx, r.cfg.Binary, r.dir, wait)
-	if err != nil {
-		return nil, nil, err
-	}
-	t := &httpTarget{
-		system: systemEcho, domain: domain, addrs: []string{e.addr}, silent: true,
-		tenants: []Tenant{{ID: benchTenant, Key: echoKey}}, product: benchProduct, perTenant: 1,
-	}
-	t.prepare()
-	return &subject{target: t, system: systemEcho, plan: usual, pids: []int{e.pid()}}, func() { _ = e.stop(syscall.SIGKILL) }, nil
-}
-
 // baseline measures the engine's baseline.
 func (r *runner) baseline(ctx context.Context, scenarios []string, callers []int) error {
 	dir := filepath.Join(r.dir, "baseline")
@@ -377,8 +354,7 @@ func (r *runner) optionsOf(s *subject, scenario string, callers int) load.Option
 		o.Pools = s.plan.tenants * s.plan.pools
 	}
 	if o.Servers = s.pids; s.pids != nil {
-		// the echo is a single server, not a cluster
-		o.Settings = map[string]string{"nodes": "1"}
+		o.Settings = map[string]string{"nodes": strconv.Itoa(len(s.pids))}
 	}
 	if s.rig != nil {
 		o.Servers = s.rig.pids()

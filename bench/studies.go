@@ -38,6 +38,8 @@ func studyList() []study {
 		{"kills", "the leader killed repeatedly under load", (*runner).kills, false, true},
 		{"moves", "a tenant with many leases moved between groups under load", (*runner).moves, false, true},
 		{"elections", "elections during minutes of full load", (*runner).elections, false, false},
+		{"steady", "10 and 10,000 tenants under full load for minutes", (*runner).steady, false, false},
+		{"fleet", "100,000 live leases with heartbeats, over TLS at any node; then ten times that", (*runner).fleet, false, true},
 		{"groups", "the engine with 1 to 16 groups under the same load", (*runner).groups, true, false},
 		{"tenants", "1 to 10,000 tenants", (*runner).tenants, true, false},
 		{"pools", "1 to 1,000,000 pools", (*runner).pools, true, false},

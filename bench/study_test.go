@@ -62,6 +62,36 @@ func TestEngineVerifies(t *testing.T) {
 	require.Zero(t, account)
 }
 
+func TestSteady(t *testing.T) {
+	cfg := quickConfig(t)
+	cfg.Scenarios, cfg.Nodes, cfg.Sizes = []string{"steady"}, 1, Sizes{SteadyTenants: 12, Steady: 10 * time.Second}
+	report, err := Run(t.Context(), cfg)
+	require.NoError(t, err)
+	few, many := &report.Results[0], &report.Results[1]
+	requireSound(t, few)
+	requireSound(t, many)
+	require.Equal(t, []int{10, 12}, []int{few.Pools, many.Pools})
+	require.InDelta(t, many.PerSecond[4]/max(1, few.PerSecond[4]), many.Figures[figureAgainstFew], 1e-9)
+	require.InDelta(t, many.PerSecond[9]/max(1, many.PerSecond[0]), many.Figures[figureLastToFirst], 1e-9)
+}
+
+func TestFleet(t *testing.T) {
+	cfg := quickConfig(t)
+	cfg.Scenarios, cfg.Sizes = []string{"fleet"}, Sizes{FleetLeases: 300, Fleet: 2 * time.Second}
+	report, err := Run(t.Context(), cfg)
+	require.NoError(t, err)
+	require.Len(t, report.Results, 2)
+	for i, leases := range []float64{300, 3000} {
+		r := &report.Results[i]
+		require.Zero(t, r.Failed+r.Refused, r.Errors)
+		requireAccount(t, r)
+		require.InDelta(t, leases, float64(r.Account.Leases), 20, "most operations are heartbeats")
+		require.InEpsilon(t, leases*0.011, r.RateAsked, 1e-9)
+		require.Equal(t, []string{"true", RouteAny}, []string{r.Settings["tls"], r.Settings["route"]})
+		require.Positive(t, r.Figures["memory_per_node_mib"])
+	}
+}
+
 // TestStudies runs small versions of the studies and checks their figures.
 func TestStudies(t *testing.T) {
 	cfg := quickConfig(t)

@@ -65,7 +65,7 @@ func (t *httpTarget) copyWith(batch int) *httpTarget {
 
 // heads are the beginnings of a tenant's requests, up to the value of Content-Length,
 // which is the last header.
-type heads struct{ checkout, giveBack, batch []byte }
+type heads struct{ checkout, heartbeat, giveBack, batch []byte }
 
 // prepare builds the beginnings of the requests.
 func (t *httpTarget) prepare() {
@@ -75,7 +75,7 @@ func (t *httpTarget) prepare() {
 			return fmt.Appendf(nil, "POST /api/v1/licenses/%s HTTP/1.1\r\nHost: %s.%s\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\nContent-Length: ",
 				path, tenant.ID, t.domain, tenant.Key)
 		}
-		t.heads[i] = heads{head("checkout"), head("return"), head("batch")}
+		t.heads[i] = heads{head("checkout"), head("heartbeat"), head("return"), head("batch")}
 	}
 }
 
@@ -84,6 +84,11 @@ func (t *httpTarget) Caller(ctx context.Context, i int) (load.Caller, error) {
 	if t.clients != nil {
 		return &gatheredCaller{target: t, ctx: ctx, user: "bench-" + strconv.Itoa(i)}, nil
 	}
+	return t.httpCaller(i)
+}
+
+// httpCaller returns the i-th caller with connections of its own.
+func (t *httpTarget) httpCaller(i int) (*httpCaller, error) {
 	c := &httpCaller{target: t, number: i, user: "bench-" + strconv.Itoa(i), conns: make([]*conn, len(t.addrs)), body: make([]byte, 0, 256)}
 	for n, addr := range t.addrs {
 		c.conns[n] = newConn(addr, t.tls)
@@ -105,6 +110,9 @@ type httpCaller struct {
 	tenant int // the tenant of the leases held
 	held   []byte
 	away   int64 // number of requests that were forwarded
+	// distinct gives each checkout a user of its own.
+	distinct bool
+	asked    int64
 }
 
 func (c *httpCaller) node(tenant int) int {
@@ -156,7 +164,10 @@ func (c *httpCaller) appendCheckout(b []byte, pool int) []byte {
 	}
 	b = strconv.AppendInt(b, int64(n), 10)
 	b = append(b, `","user":"`...)
-	b = append(b, c.user...)
+	if b = append(b, c.user...); c.distinct {
+		c.asked++
+		b = strconv.AppendInt(append(b, '-'), c.asked, 10)
+	}
 	if c.target.ttl > 0 {
 		b = append(b, `","ttl_seconds":`...)
 		return append(strconv.AppendInt(b, int64(c.target.ttl), 10), '}')

@@ -25,6 +25,8 @@ const (
 // numbers until the run is over.
 type worker struct {
 	caller  Caller
+	beater  Beater
+	beats   float64 // the share of heartbeats
 	pools   *rand.Rand
 	n       int // number of pools to choose from
 	holds   bool
@@ -42,22 +44,28 @@ type worker struct {
 // window is the measured part of a run.
 type window struct{ from, to time.Time }
 
-// operate makes the next checkout or return. Operations for which counted returns true
+// operate makes the next heartbeat, checkout or return. Operations for which counted returns true
 // are added to the numbers, with their latency measured from since.
 func (w *worker) operate(span window, since time.Time, counted func(since, end time.Time) bool) {
 	var err error
-	if w.holds {
+	beats := w.beats > 0 && w.pools.Float64() < w.beats
+	switch {
+	case beats:
+		err = w.beater.Heartbeat()
+	case w.holds:
 		err = w.caller.Return()
-	} else {
+	default:
 		err = w.caller.Checkout(w.pools.IntN(w.n))
 	}
 	end := time.Now()
 	in := counted(since, end)
 	if err != nil {
-		w.fault(err, in)
+		w.fault(err, in, errors.Is(err, ErrRefused) && !w.holds && !beats)
 		return
 	}
-	w.holds = !w.holds
+	if !beats {
+		w.holds = !w.holds
+	}
 	w.done.Store(w.done.Load() + 1)
 	if !in {
 		return
@@ -69,8 +77,8 @@ func (w *worker) operate(span window, since time.Time, counted func(since, end t
 
 // fault records an operation that failed or was refused. A seat that could not be
 // returned is still held.
-func (w *worker) fault(err error, in bool) {
-	if errors.Is(err, ErrRefused) && !w.holds {
+func (w *worker) fault(err error, in, refused bool) {
+	if refused {
 		if in {
 			w.refused++
 		}

@@ -23,6 +23,10 @@ type Options struct {
 	// Shared means that others use the pools as well, so there may be more leases than
 	// the callers hold.
 	Shared bool
+	// Standing is how many leases live throughout the load, and Heartbeats the share of the operations that extend one.
+	// With a share above 0, callers must be Beaters.
+	Standing   int64
+	Heartbeats float64
 	// Duration is the length of the measurement, which follows Warmup.
 	Duration, Warmup time.Duration
 	// Rate is the number of operations per second that become due, regardless of how long

@@ -23,7 +23,7 @@ type Result struct {
 	// individually, whereas latencies are those of requests.
 	Batch int `json:"operations_per_request"`
 
-	// Operations is the number of successful checkouts and returns.
+	// Operations is the number of successful checkouts, heartbeats and returns.
 	Operations int64 `json:"operations"`
 	// OpsPerSecond is Operations / Seconds.
 	OpsPerSecond float64 `json:"ops_per_second"`

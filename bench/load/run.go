@@ -60,6 +60,7 @@ func account(ctx context.Context, target Target, workers []*worker, r *Result, o
 	if errors.Is(err, ErrNoAccount) {
 		return a, nil
 	}
+	a.Held = o.Standing
 	for _, w := range workers {
 		if w.holds {
 			a.Held += int64(o.Batch)
@@ -90,9 +91,13 @@ func engage(ctx context.Context, target Target, o *Options) ([]*worker, *errorTe
 		if err != nil {
 			return nil, nil, errors.Join(fmt.Errorf("caller %d: %w", i, err), dismiss(workers))
 		}
+		beater, beats := caller.(Beater)
+		if o.Heartbeats > 0 && !beats {
+			return nil, nil, errors.Join(errors.New("load with heartbeats, and callers that send none"), caller.Close(), dismiss(workers))
+		}
 		workers = append(workers, &worker{
-			caller: caller,
-			pools:  rand.New(rand.NewPCG(o.Seed, uint64(i))), n: o.Pools,
+			caller: caller, beater: beater, beats: o.Heartbeats,
+			pools: rand.New(rand.NewPCG(o.Seed, uint64(i))), n: o.Pools,
 			waits: newHistogram(), slices: make([]int64, int(o.Duration/time.Second)+1),
 			errors: texts,
 		})

@@ -36,12 +36,18 @@ type Caller interface {
 	Close() error
 }
 
+// Beater is a Caller that also extends leases; see Options.Heartbeats.
+type Beater interface {
+	// Heartbeat extends one of the leases that stand throughout the load.
+	Heartbeat() error
+}
+
 // Account is a count of the seats in use.
 type Account struct {
 	// Counted is the number of seats in use according to the pools' counters.
 	Counted int64 `json:"counted"`
 	// Leases is the number of seats in use according to the individual leases.
 	Leases int64 `json:"leases"`
-	// Held is the number of seats held by the callers.
+	// Held is the number of seats held by the callers, and by Options.Standing.
 	Held int64 `json:"held"`
 }

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"math"
 	"os"
+	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"slices"
@@ -30,6 +31,9 @@ import (
 
 // benchReportFile is the name of the report in the --out folder.
 const benchReportFile = "bench.json"
+
+// benchRounds is how often systems take turns by default.
+const benchRounds = 5
 
 // benchFlags are the flags of `bench` that do not belong to its configuration.
 type benchFlags struct {
@@ -70,10 +74,13 @@ on this machine, the result also includes the median time of an append with fdat
 measured just before.
 
 The client shares the processors with the servers. Compare results only with others
-from the same run, such as those of --echo and --peers, not with results from another
+from the same run, such as those of --floor, --against and --peers, not with results from another
 machine.`,
 		Example: `  # Scenarios hot and spread with 1 to 256 callers, and an echo server for comparison:
   cloudlicenses bench --echo
+
+  # Five rounds in turn with the last release, and the median ratios:
+  cloudlicenses bench --scenario hot --callers 256 --against ./cloudlicenses-1.0
 
   # Latency at half of the highest rate, in an open loop:
   cloudlicenses bench --scenario spread --callers 256 --rate half
@@ -109,7 +116,7 @@ machine.`,
 	}
 	cmd.Flags().SortFlags = false
 	addBenchFlags(cmd.Flags(), &cfg, &flags)
-	cmd.AddCommand(newBenchCompareCommand(), newBenchScaleCommand(), newEchoServerCommand())
+	cmd.AddCommand(newBenchCompareCommand(), newBenchScaleCommand(), newEchoServerCommand(), newFloorServerCommand())
 	return cmd
 }
 
@@ -138,6 +145,9 @@ func addBenchFlags(fs *pflag.FlagSet, cfg *bench.Config, flags *benchFlags) {
 	fs.IntSliceVar(&cfg.Groups, "groups", []int{3}, "numbers of license groups to measure with, each on a new cluster")
 	fs.StringVar(&cfg.Mode, "mode", bench.ModeHTTP, "http, or engine: all nodes in this process, without HTTP")
 	fs.BoolVar(&cfg.Echo, "echo", false, "also measure an echo server: the same HTTP server with nothing behind it")
+	fs.BoolVar(&cfg.Floor, "floor", false, "take turns with the floor: three processes that only write each request to two disks")
+	fs.StringVar(&cfg.Against, "against", "", "take turns with a cluster of this executable, such as that of the last release")
+	fs.IntVar(&cfg.Rounds, "rounds", 0, "how often to measure everything (default: 5 with --floor or --against, otherwise 1)")
 	fs.BoolVar(&cfg.EngineBaseline, "engine-baseline", false, "also measure the same state machine on plain raft-boltdb, with one command per log entry")
 	fs.StringSliceVar(&cfg.Peers, "peers", nil, "also measure other systems: "+strings.Join(bench.PeerNames, ", ")+" (requires bench-peers in the same folder as this program)")
 	fs.StringVar(&cfg.Profile, "profile", "", "profile the leader (with --mode engine: this process) during each measurement and save the profile in --out: "+strings.Join(bench.Profiles, ", "))
@@ -159,6 +169,10 @@ func addBenchFlags(fs *pflag.FlagSet, cfg *bench.Config, flags *benchFlags) {
 	fs.IntVar(&cfg.Sizes.MovedLeases, "moved-leases", cfg.Sizes.MovedLeases, "number of live leases in scenario moves")
 	fs.DurationVar(&cfg.Sizes.Idle, "idle", cfg.Sizes.Idle, "duration of scenario idle")
 	fs.DurationVar(&cfg.Sizes.Elections, "elections", cfg.Sizes.Elections, "duration of scenario elections")
+	fs.DurationVar(&cfg.Sizes.Steady, "steady", cfg.Sizes.Steady, "duration of scenario steady; 10 tenants run for half as long")
+	fs.IntVar(&cfg.Sizes.SteadyTenants, "steady-tenants", cfg.Sizes.SteadyTenants, "larger number of tenants in scenario steady")
+	fs.DurationVar(&cfg.Sizes.Fleet, "fleet", cfg.Sizes.Fleet, "duration of each size of scenario fleet")
+	fs.IntVar(&cfg.Sizes.FleetLeases, "fleet-leases", cfg.Sizes.FleetLeases, "smaller number of live leases in scenario fleet; a tenant has 100")
 	flags.output.AddTo(fs)
 }
 
@@ -166,6 +180,7 @@ func addBenchFlags(fs *pflag.FlagSet, cfg *bench.Config, flags *benchFlags) {
 var benchSizes = map[string]string{
 	"leases": "million", "billed-tenants": "billing", "billed-records": "billing", "dashboards": "dashboards",
 	"kills": "kills", "moves": "moves", "moved-leases": "moves", "idle": "idle", "elections": "elections",
+	"steady": "steady", "steady-tenants": "steady", "fleet": "fleet", "fleet-leases": "fleet",
 }
 
 // checkBenchFlags returns an error for flags that would have no effect.
@@ -178,7 +193,7 @@ func checkBenchFlags(fs *pflag.FlagSet, scenarios []string) error {
 	}{
 		{url, []string{"full", "nodes", "groups", "tenants"}, "can't be used with --url: it applies only to a cluster that bench starts"},
 		{!url, []string{"host", "api-key", "ca-file", "product"}, "requires --url: it applies only to a running cluster"},
-		{full, []string{"scenario", "rate", "batch", "gathered", "mode", "route", "tls", "nodes", "groups", "tenants", "echo", "engine-baseline", "peers", "profile"}, "can't be used with --full, which measures everything"},
+		{full, []string{"scenario", "rate", "batch", "gathered", "mode", "route", "tls", "nodes", "groups", "tenants", "echo", "floor", "against", "rounds", "engine-baseline", "peers", "profile"}, "can't be used with --full, which measures everything"},
 	} {
 		for _, name := range rule.flags {
 			if rule.broken && fs.Changed(name) {
@@ -212,6 +227,14 @@ func completeBench(cfg *bench.Config, flags *benchFlags) error {
 	}
 	_, cfg.Commit = cmdutil.BuildVersion()
 	cfg.Out = flags.out
+	if cfg.Rounds == 0 && (cfg.Floor || cfg.Against != "") {
+		cfg.Rounds = benchRounds
+	}
+	if cfg.Against != "" {
+		if _, err := exec.LookPath(cfg.Against); err != nil {
+			return cmdutil.Usagef("--against: %v", err)
+		}
+	}
 	for _, name := range cfg.Peers {
 		if !slices.Contains(bench.PeerNames, name) {
 			return cmdutil.Usagef("--peers %q: want one or more of %s", name, strings.Join(bench.PeerNames, ", "))
@@ -274,9 +297,13 @@ func printBench(w io.Writer, report *bench.Report) error {
 				costs.Add(benchCosts(r)...)
 			}
 		}
+		scenario := r.Scenario
+		if r.System == bench.SystemAgainst {
+			scenario += " (against)"
+		}
 		for _, name := range slices.Sorted(maps.Keys(r.Figures)) {
 			if r.Operations == 0 || !slices.Contains(benchCostNames, name) {
-				figures.Add(r.Scenario, r.Scheme, name, strconv.FormatFloat(math.Round(r.Figures[name]*100)/100, 'f', -1, 64))
+				figures.Add(scenario, r.Scheme, name, strconv.FormatFloat(math.Round(r.Figures[name]*100)/100, 'f', -1, 64))
 			}
 		}
 	}
@@ -285,7 +312,7 @@ func printBench(w io.Writer, report *bench.Report) error {
 		goals.Add(g.Measure, g.Goal, g.Figure, g.Verdict)
 	}
 	var err error
-	for _, t := range []*cmdutil.Table{loads, costs, figures, goals} {
+	for _, t := range []*cmdutil.Table{loads, costs, figures, benchRatios(report), goals} {
 		if len(t.Rows) > 0 {
 			err = errors.Join(err, t.Print(w))
 			_, blank := fmt.Fprintln(w)
@@ -298,6 +325,20 @@ func printBench(w io.Writer, report *bench.Report) error {
 	}
 	_, last := fmt.Fprintf(w, "Measured on %s with %s, commit %s\n", report.Machine, report.Go, report.Commit)
 	return errors.Join(err, last)
+}
+
+func benchRatios(report *bench.Report) *cmdutil.Table {
+	t := &cmdutil.Table{Header: []string{"MEDIAN RATIO OF", "TO", "ROUNDS", "OPS/S", "P50", "P99", "SERVERS' CPU", "DISK bytes"}}
+	for _, r := range report.Ratios {
+		row := []string{r.Name, r.Other, strconv.Itoa(r.Rounds)}
+		for _, ratio := range []float64{r.OpsPerSecond, r.P50, r.P99, r.ServerCPU, r.DiskBytes} {
+			if row = append(row, ""); ratio > 0 {
+				row[len(row)-1] = fmt.Sprintf("%.2f", ratio)
+			}
+		}
+		t.Add(row...)
+	}
+	return t
 }
 
 func benchRow(r *load.Result) []string {
@@ -391,24 +432,5 @@ measurements with surprising results.`,
 		},
 	}
 	output.AddTo(cmd.Flags())
-	return cmd
-}
-
-// newEchoServerCommand returns the command that `bench --echo` starts.
-func newEchoServerCommand() *cobra.Command {
-	var addr string
-	var wait time.Duration
-	cmd := &cobra.Command{
-		Use:    "echo-server",
-		Short:  "Run a node's HTTP server with nothing behind it",
-		Hidden: true,
-		Long: `Grants every checkout and accepts every return, using the HTTP server, decoder and
-encoder of a node. Runs until it is stopped.`,
-		Example: `  cloudlicenses bench echo-server --http 127.0.0.1:9000`,
-		Args:    cmdutil.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return bench.ServeEcho(cmd.Context(), addr, wait) },
-	}
-	cmd.Flags().StringVar(&addr, "http", "127.0.0.1:0", "listen address")
-	cmd.Flags().DurationVar(&wait, "wait", 0, "how long to wait before each reply")
 	return cmd
 }

@@ -1,0 +1,127 @@
+//go:build linux
+
+package bench
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/bench/load"
+)
+
+// Ratio compares a measurement of the cluster with the same one of another system. Each figure is the median over the
+// rounds of the cluster's divided by the other's; 0: not measured.
+type Ratio struct {
+	Name   string `json:"name"`
+	Other  string `json:"other"`
+	Rounds int    `json:"rounds"`
+
+	OpsPerSecond float64 `json:"ops_per_second"`
+	P50          float64 `json:"p50"`
+	P99          float64 `json:"p99"`
+	ServerCPU    float64 `json:"server_cpu"`
+	DiskBytes    float64 `json:"disk_bytes,omitempty"`
+}
+
+// rounds lets the cluster take turns with the floor and with another release, as far as they are asked for. Every second
+// round has the reverse order, so that a drift of the machine's speed favors none.
+func (r *runner) rounds(ctx context.Context) error {
+	turns := []func(*runner, context.Context) error{(*runner).all}
+	if r.cfg.Against != "" {
+		turns = append(turns, (*runner).against)
+	}
+	if r.cfg.Floor {
+		turns = append(turns, func(r *runner, ctx context.Context) error { return r.floor(ctx, r.cfg.Callers) })
+	}
+	var done [][]load.Result
+	defer func() { r.report.Ratios = ratios(done) }()
+	for range max(1, r.cfg.Rounds) {
+		from := len(r.report.Results)
+		for _, turn := range turns {
+			if err := turn(r, ctx); err != nil {
+				return err
+			}
+		}
+		done = append(done, r.report.Results[from:])
+		slices.Reverse(turns)
+	}
+	return nil
+}
+
+// against measures the scenarios with the servers of Config.Against.
+func (r *runner) against(ctx context.Context) error {
+	version, err := exec.CommandContext(ctx, r.cfg.Against, "version").Output()
+	if err != nil {
+		return fmt.Errorf("%s version: %w", r.cfg.Against, err)
+	}
+	own, from := r.cfg, len(r.report.Results)
+	r.cfg.Binary, r.cfg.Commit, r.cfg.Progress = own.Against, strings.TrimSpace(string(version)), labeled{own.Progress, SystemAgainst}
+	err = r.all(ctx)
+	r.cfg = own
+	for i := from; i < len(r.report.Results); i++ {
+		r.report.Results[i].System = SystemAgainst
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", own.Against, err)
+	}
+	return nil
+}
+
+// labeled says whose measurements begin.
+type labeled struct {
+	Progress
+	label string
+}
+
+// Begin implements Progress.
+func (l labeled) Begin(what string, total time.Duration) { l.Progress.Begin(l.label+": "+what, total) }
+
+// ratios compares the cluster's loads in some rounds with those of other systems in the same round.
+func ratios(rounds [][]load.Result) (all []Ratio) {
+	type pair struct{ own, other *load.Result }
+	var pairs [][]pair // by ratio
+	for _, results := range rounds {
+		for i := range results {
+			for j := range results {
+				if own, other := &results[i], &results[j]; alike(own, other) {
+					at := slices.IndexFunc(all, func(r Ratio) bool { return r.Name == own.Name() && r.Other == other.System })
+					if at < 0 {
+						at, all, pairs = len(all), append(all, Ratio{Name: own.Name(), Other: other.System}), append(pairs, nil)
+					}
+					pairs[at] = append(pairs[at], pair{own, other})
+				}
+			}
+		}
+	}
+	for i := range all {
+		of := func(figure func(*load.Result) float64) float64 {
+			var quotients []float64
+			for _, p := range pairs[i] {
+				if figure(p.other) > 0 {
+					quotients = append(quotients, figure(p.own)/figure(p.other))
+				}
+			}
+			return median(quotients)
+		}
+		all[i].Rounds = len(pairs[i])
+		all[i].OpsPerSecond = of(func(r *load.Result) float64 { return r.OpsPerSecond })
+		all[i].P50 = of(func(r *load.Result) float64 { return r.Latency.P50 })
+		all[i].P99 = of(func(r *load.Result) float64 { return r.Latency.P99 })
+		all[i].ServerCPU = of(func(r *load.Result) float64 { return r.ServerCPU })
+		all[i].DiskBytes = of(func(r *load.Result) float64 { return r.Figures["disk_bytes_per_operation"] })
+	}
+	return all
+}
+
+// alike reports whether a load of the cluster and one of another system can be compared. The floor has no settings.
+func alike(own, other *load.Result) bool {
+	if own.System != systemCluster || own.Operations == 0 || own.Callers != other.Callers || (own.RateAsked > 0) != (other.RateAsked > 0) {
+		return false
+	}
+	return other.System == SystemAgainst && own.Scheme == other.Scheme && own.Scenario == other.Scenario ||
+		other.System == systemFloor && (own.Scenario == Hot || own.Scenario == Spread)
+}

@@ -1,0 +1,55 @@
+//go:build linux
+
+package benchcmd
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cloudlicenses/cloudlicenses/bench"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+)
+
+// newEchoServerCommand returns the command that `bench --echo` starts.
+func newEchoServerCommand() *cobra.Command {
+	var addr string
+	var wait time.Duration
+	cmd := &cobra.Command{
+		Use:    "echo-server",
+		Short:  "Run a node's HTTP server with nothing behind it",
+		Hidden: true,
+		Long: `Grants every checkout and accepts every return, using the HTTP server, decoder and
+encoder of a node. Runs until it is stopped.`,
+		Example: `  cloudlicenses bench echo-server --http 127.0.0.1:9000`,
+		Args:    cmdutil.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return bench.ServeEcho(cmd.Context(), addr, wait) },
+	}
+	cmd.Flags().StringVar(&addr, "http", "127.0.0.1:0", "listen address")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "how long to wait before each reply")
+	return cmd
+}
+
+// newFloorServerCommand returns the command that `bench --floor` starts three times.
+func newFloorServerCommand() *cobra.Command {
+	var addr, path string
+	var followers []string
+	cmd := &cobra.Command{
+		Use:    "floor-server",
+		Short:  "Run a node of the simplest replicated server",
+		Hidden: true,
+		Long: `With --follower, grants every checkout and accepts every return once the request is on
+its own disk and on a follower's. Otherwise, runs as such a follower. Runs until it is
+stopped.`,
+		Example: `  cloudlicenses bench floor-server --http 127.0.0.1:9001 --log follower.log &
+  cloudlicenses bench floor-server --http 127.0.0.1:9000 --log leader.log --follower 127.0.0.1:9001`,
+		Args: cmdutil.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return bench.ServeFloor(cmd.Context(), addr, path, followers)
+		},
+	}
+	cmd.Flags().StringVar(&addr, "http", "127.0.0.1:0", "listen address")
+	cmd.Flags().StringVar(&path, "log", "floor.log", "file for the log; it is overwritten")
+	cmd.Flags().StringSliceVar(&followers, "follower", nil, "address of a follower that is running")
+	return cmd
+}
