@@ -212,6 +212,7 @@ var Words = map[core.Why]string{
 	core.WhyNotBorrowed:      "the lease is not a borrowed one",
 	core.WhyOtherFingerprint: "the lease was borrowed with another X-App-Fingerprint",
 	core.WhyReclaimed:        "the application was idle, and its seat went to somebody who waited",
+	core.WhyCommitmentShrunk: "the license now has fewer committed seats, and this lease can't have overage in their place",
 	core.WhyGroupMissing:     "there is no group %s",
 	core.WhyGroupInUse:       "the seat rules of %s name this group: change them first",
 	core.WhyReservesTooMany:  "reserves %s seats, but the license has only %s committed ones",

@@ -209,6 +209,7 @@ var germanWords = map[core.Why]string{
 	core.WhyNotBorrowed:      "die Belegung ist nicht ausgeliehen",
 	core.WhyOtherFingerprint: "die Belegung wurde mit einem anderen Fingerabdruck ausgeliehen",
 	core.WhyReclaimed:        "die Anwendung war im Leerlauf, und ihr Platz ging an jemanden, der wartete",
+	core.WhyCommitmentShrunk: "die Lizenz hat jetzt weniger feste Plätze, und diese Belegung kann stattdessen keine Mehrnutzung erhalten",
 	core.WhyGroupMissing:     "es gibt keine Gruppe %s",
 	core.WhyGroupInUse:       "die Platzregeln für %s verwenden diese Gruppe: Ändern Sie sie zuerst",
 	core.WhyReservesTooMany:  "reserviert %s Plätze, aber die Lizenz hat nur %s feste",

@@ -6,7 +6,7 @@ import (
 )
 
 // appendToken appends a signed token for a lease. It is valid from when the lease was granted
-// or, unless it is borrowed, last extended, until it expires or the grace of its ended license is over.
+// or, unless it is borrowed, last extended, until it expires or the grace is over of which it is warned.
 func (c *call) appendToken(b []byte, l *license.Lease) []byte {
 	s := c.service.signers.Current()
 	claims := wire.AppendLeaseID(append(make([]byte, 0, 512), `{"jti":`...), l.ID)
@@ -15,7 +15,7 @@ func (c *call) appendToken(b []byte, l *license.Lease) []byte {
 	from, until := l.ExpiresMillis-l.TTLMillis, l.ExpiresMillis
 	if l.Borrowed() {
 		claims, from = append(claims, `,"brw":true`...), l.IssuedMillis
-	} else if x := l.Extra; x != nil && x.GraceMillis != 0 && x.EndsMillis <= from {
+	} else if x := l.Extra; x != nil && x.GraceMillis != 0 {
 		until = min(until, x.GraceMillis)
 	}
 	claims = wire.AppendNumber(claims, `,"iat":`, from/1000)

@@ -24,6 +24,10 @@ func (m *Machine) beginUse(l *lease, uses int64) {
 	l.untrack()
 	if l.extra.Uncounted = uses; terms.FreeMinutes > 0 {
 		l.extra.FreeUntilMillis = m.state.clock + int64(terms.FreeMinutes)*60_000
+		if p := l.pool; p.pooled {
+			p.LastOverage = l.id
+			m.keepPool(p)
+		}
 	}
 	l.track()
 	m.meterLease(l, m.state.clock)

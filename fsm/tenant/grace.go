@@ -1,6 +1,8 @@
 package tenant
 
 import (
+	"slices"
+
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -69,10 +71,45 @@ func (l *lease) ending(clock int64) (first *supply) {
 	return first
 }
 
+// noteSurplus gives a lease a grace while a meter can't count its seats beyond a commitment that has shrunk, as under a
+// smaller successor: it has declined overage, or there is none for it.
+func (m *Machine) noteSurplus(l *lease) {
+	p, was := l.pool, l.extra != nil && l.extra.Surplus != 0
+	if !p.timed() && !was || p.Work != workNone || l.borrowed() {
+		return
+	}
+	beyond := slices.ContainsFunc(l.stakes(), func(s stake) bool {
+		lic := p.tenant.supply(s.License)
+		staying := lic.seats.Commit - lic.surplus
+		if was {
+			staying += s.Commit
+		}
+		return p.timed() && lic.serving && s.Commit > 0 && staying > lic.CommitQty
+	})
+	if beyond != was {
+		l.untrack()
+		if l.extras().Surplus = 0; beyond {
+			l.extra.Surplus = m.state.clock
+		}
+		l.track()
+		m.state.touchLease(l)
+	}
+}
+
+// surplusEnd returns when the grace is over that noteSurplus has given.
+func (l *lease) surplusEnd() int64 {
+	if l.extra == nil || l.extra.Surplus == 0 {
+		return never
+	}
+	return l.extra.Surplus + l.supply.Seats.ExpiryGrace.Or(core.ExpiryGrace).Milliseconds()
+}
+
 // pastGrace returns the Reason why a lease is no longer extended, or "".
 func (l *lease) pastGrace(clock int64) string {
 	if lic := l.ending(clock); lic != nil && clock >= lic.graceEnd() {
 		return lic.whyInactive(clock)
+	} else if clock >= l.surplusEnd() {
+		return core.WhyCommitmentShrunk.Text()
 	}
 	return ""
 }
@@ -116,13 +153,20 @@ func (s *state) warnOfEnd(l *lease, to *license.Lease) {
 	if lic == nil {
 		lic = l.leftBehindBy(s.clock + core.EndWarning.Milliseconds())
 	}
-	if lic == nil {
-		if lic = l.pool.last; lic == nil || lic.EndMillis-s.clock > core.EndWarning.Milliseconds() {
-			return
-		}
+	if last := l.pool.last; lic == nil && last != nil && last.EndMillis-s.clock <= core.EndWarning.Milliseconds() {
+		lic = last
+	}
+	ends, grace := int64(0), l.surplusEnd()
+	switch {
+	case lic != nil && lic.graceEnd() <= grace:
+		ends, grace = lic.endMillis(), lic.graceEnd()
+	case grace != never:
+		ends = l.extra.Surplus
+	default:
+		return
 	}
 	if to.Extra == nil {
 		to.Extra = &license.LeaseExtra{}
 	}
-	to.Extra.EndsMillis, to.Extra.GraceMillis = lic.endMillis(), lic.graceEnd()
+	to.Extra.EndsMillis, to.Extra.GraceMillis = ends, grace
 }

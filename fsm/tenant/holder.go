@@ -136,16 +136,18 @@ type openCharge struct {
 	at       int64  // Unix ms
 	issued   int64  // Unix ms, of the lease that was charged
 	uses     int64  // not taken back
+
+	bystander *lease // not nil: it is that lease's and not stored, see bystander.go
 }
 
 // openCharges limits the open charges of one user; the oldest are settled as they stand.
 const openCharges = 1000
 
 // openCharge keeps a charge open if its user has another live lease, of whatever license: leases are
-// counted by user alone, which is cheap.
+// listed by user alone, which is cheap.
 func (m *Machine) openCharge(l *lease, uses int64) {
 	t := l.pool.tenant
-	if m.store.Format() < 2 || t.held[l.user] < 2 || l.pool.Metering.Unit != core.UnitUse {
+	if m.store.Format() < 2 || l.alone() || l.pool.Metering.Unit != core.UnitUse {
 		return
 	}
 	c := &openCharge{sequence: t.overageSequence, holder: l.holder(), lease: l.id, at: m.state.clock, issued: l.issued, uses: uses}
@@ -186,19 +188,33 @@ func (c *openCharge) record() *openChargeRecord {
 	}
 }
 
-// hold counts a live lease of its user.
+// hold lists a live lease as its user's newest.
 func (t *tenant) hold(l *lease) {
-	if t.held == nil {
-		t.held = make(map[string]int32)
+	if l.older = t.held[l.user]; l.older != nil {
+		l.older.newer = l
 	}
-	t.held[l.user]++
+	setIn(&t.held, l.user, l)
 }
+
+// alone reports whether a live lease is its user's only one.
+func (l *lease) alone() bool { return l.older == nil && l.newer == nil }
+
+// lastSign returns when a lease was granted or last extended.
+func (l *lease) lastSign() int64 { return l.expires - int64(l.ttl) }
 
 // letGo is the reverse of hold. The charges of a user without a live lease are settled.
 func (m *Machine) letGo(l *lease) {
 	t := l.pool.tenant
-	if n := t.held[l.user]; n > 1 {
-		t.held[l.user] = n - 1
+	if !l.alone() {
+		if l.older != nil {
+			l.older.newer = l.newer
+		}
+		if l.newer != nil {
+			l.newer.older = l.older
+		} else {
+			t.held[l.user] = l.older
+		}
+		l.older, l.newer = nil, nil
 		return
 	}
 	delete(t.held, l.user)
@@ -211,58 +227,68 @@ func (m *Machine) letGo(l *lease) {
 	}
 }
 
-// handOver lets later leases of the holder continue a lease that is about to end by expiry. What they
-// were charged since its last sign of life is taken back, and they take its committed seats over. It
+// handOver lets later leases of the holder, and its bystanders, continue a lease that is about to end by expiry. What
+// they were charged since its last sign of life is taken back, and they take its committed seats over. It
 // returns the overage seats that nobody has continued yet.
 //
 // An overage seat is one use, which is continued once. A committed seat costs nothing, so all who
 // followed each other could have had it.
 func (m *Machine) handOver(l *lease) (overage int64, err error) {
-	t, lastSign := l.pool.tenant, l.expires-int64(l.ttl)
+	t := l.pool.tenant
 	if m.unseat(l); l.borrowed() { // it gives no signs of life, and has merely run out
 		return 0, nil
 	}
 	committed, overage := m.continueMetered(l, int64(l.commit), l.paidOverage())
-	if len(t.openCharges[l.user]) == 0 {
-		return overage, nil
+	d := m.displacementBy(l)
+	charges, err := m.chargesToContinue(&d)
+	if err != nil || len(charges)+len(d.restarts) == 0 {
+		return overage, err
 	}
-	heir := uint64(0)                                        // the lease that continued the last overage seat
-	free := slices.Repeat([]int64{lastSign}, int(committed)) // since when each committed seat is free, ascending
-	for _, c := range t.openCharges[l.user] {
+	heir := uint64(0)                                            // the holder's lease that continued the last overage seat
+	free := slices.Repeat([]int64{l.lastSign()}, int(committed)) // since when each committed seat is free, ascending
+	for _, c := range charges {
 		if overage == 0 && (len(free) == 0 || free[0] == stillHeld) {
 			break
 		}
-		if c.holder != l.holder() || c.issued <= lastSign || !l.leavesTo(t.leases.byID[c.lease]) {
+		var offer []loan
+		commit, _ := slices.BinarySearch(free, c.issued+1)
+		most := c.uses
+		if c.bystander != nil {
+			offer, most = d.offer(c.bystander)
+		} else if c.holder != l.holder() || c.issued <= l.lastSign() || !l.leavesTo(t.leases.byID[c.lease]) {
 			continue
 		}
-		commit, _ := slices.BinarySearch(free, c.issued+1)
-		if commit == 0 && overage == 0 {
+		if most = min(most, c.uses, int64(commit)+overage); most == 0 {
 			continue // it stays open for another dead lease
 		}
-		uses, err := m.takeBack(l, license.ChargeRef{Month: grainMonth.number(c.at), Sequence: c.sequence}, min(c.uses, int64(commit)+overage))
+		uses, err := m.takeBack(l, license.ChargeRef{Month: grainMonth.number(c.at), Sequence: c.sequence}, most)
 		if err != nil {
 			return 0, err
 		}
-		if c.uses -= uses; uses == 0 {
-			c.uses = 0
+		until, err := m.heldUntil(t, c.lease)
+		if err != nil {
+			return 0, err
 		}
-		m.storeOpenCharge(c)
 		taken := min(uses, int64(commit))
-		if uses > taken {
-			overage, heir = overage-(uses-taken), c.lease
+		for i := range taken {
+			free[i] = until
 		}
-		if taken > 0 {
-			until, err := m.heldUntil(t, c.lease)
-			if err != nil {
-				return 0, err
+		slices.Sort(free)
+		if overage -= uses - taken; c.bystander != nil {
+			d.lend(offer, uses, until)
+		} else {
+			if c.uses -= uses; uses == 0 {
+				c.uses = 0
 			}
-			for i := range taken {
-				free[i] = until
+			if m.storeOpenCharge(c); uses > taken {
+				heir = c.lease
 			}
-			slices.Sort(free)
 		}
 		m.endCharge(l, c, uses, taken)
 	}
+	unheld, _ := slices.BinarySearch(free, stillHeld)
+	overage = m.relieveUncharged(&d, int64(unheld), overage)
+	m.spendRestarts(&d)
 	setList(t.openCharges, l.user, slices.DeleteFunc(t.openCharges[l.user], func(c *openCharge) bool { return c.uses == 0 }))
 	if heir != 0 && overage == 0 {
 		m.inherit(t, l.user, l.id, heir)

@@ -38,7 +38,8 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 	if m.catchUp(l.supply) && l.ended { // it was idle, and a ticket has its seats
 		return m.applyHeartbeat(t, h)
 	}
-	if m.rehome(l); m.refusePastGrace(audit.ActionHeartbeat, l, &h.Caller) {
+	m.rehome(l)
+	if m.noteSurplus(l); m.refusePastGrace(audit.ActionHeartbeat, l, &h.Caller) {
 		return &m.result, nil
 	}
 	if h.BorrowMillis > 0 {
@@ -60,6 +61,13 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 // refusePastGrace refuses a request that would extend a lease or sign its token after its grace, and reports whether it did.
 func (m *Machine) refusePastGrace(action string, l *lease, c *license.Caller) bool {
 	detail := l.pastGrace(m.state.clock)
+	if refused := detail != ""; refused != (l.extra != nil && l.extra.Refused) {
+		l.expires = m.state.expiry(l) // an expiry never comes closer
+		l.untrack()
+		l.extras().Refused = refused
+		l.track()
+		m.state.touchLease(l)
+	}
 	if detail != "" {
 		m.refuseLease(l.pool.tenant, action, l.key, c, core.LeaseID(l.id), l.supply, core.LicenseNotActive, core.LayerNone)
 		m.result.Detail = detail
@@ -214,7 +222,7 @@ func (m *Machine) endLease(l *lease, reason core.EndReason) {
 	if p.pooled && l.extra != nil && l.extra.ShareKey != "" {
 		m.completeOffers(l)
 	}
-	if len(t.restarts) > 0 {
+	if m.noteCommittedRestart(l); len(t.restarts) > 0 {
 		m.endRestart(l)
 	}
 

@@ -245,17 +245,20 @@ func (s *leaseSet) oldest() (first *lease) {
 	return first
 }
 
-// due returns when a meter's period ends, or its paid hours are used up. The hours of a period are charged within it.
+// due returns when a meter's period ends, or its paid hours are used up. Hours are charged within their period, and
+// before a license begins or ends.
 func (mt *meter) due() int64 {
 	if !mt.byHours() || mt.running() == 0 {
 		return mt.UntilMillis
 	}
 	left := (mt.Paid*millisPerHour - mt.SeatMillis + mt.running() - 1) / mt.running()
-	end := mt.UntilMillis
-	if mt.pool.pooled && mt.ChangedMillis+max(0, left) < end && mt.ChangedMillis < end-1 {
-		end--
+	due := min(mt.UntilMillis, mt.ChangedMillis+max(left, meterPause))
+	for _, end := range [...]int64{mt.UntilMillis, mt.pool.boundary} {
+		if mt.pool.pooled && mt.ChangedMillis+max(0, left) < end && mt.ChangedMillis < end-1 {
+			due = min(due, end-1)
+		}
 	}
-	return min(end, mt.ChangedMillis+max(left, meterPause))
+	return due
 }
 
 // turnMeter brings a meter up to the time at which it is due.

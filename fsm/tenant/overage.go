@@ -82,7 +82,8 @@ func (m *Machine) book(l *supply, lease *lease, cause license.Cause, uses, fee i
 	if x := lease.extra; x != nil && (x.Kept > 0 || x.Waited) {
 		m.noteAvoidable(l, lease)
 	}
-	if p.timed() {
+	if p.pooled {
+		p.LastOverage = max(p.LastOverage, lease.id)
 		m.overage.Previous, p.LastCharge = p.LastCharge, license.ChargeRef{Month: s.now[grainMonth].number, Sequence: t.overageSequence}
 		m.keepPool(p)
 	}

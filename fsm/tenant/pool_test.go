@@ -298,6 +298,51 @@ func TestLeaseThatDeclinesOverageEndsUnderASmallerSuccessor(t *testing.T) {
 	require.EqualValues(t, 10*(7*24+1), d.cost())
 }
 
+func TestLeaseThatDeclinesOverageEndsUnderASmallerCommitment(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 3, 0, metered(core.UnitSeatHour))
+	var ids []core.LeaseID
+	for _, user := range []string{"ann", "ben", "cem"} {
+		ids = append(ids, d.try(d.patientWish(user, 1)).Lease.ID)
+	}
+	d.provide("lic", 1, 2)
+	over := d.now + 7*day
+	require.Equal(t, over, d.beat(ids[0]).Lease.Extra.GraceMillis)
+	require.Equal(t, over, d.beat(ids[1]).Lease.Extra.GraceMillis)
+	require.Nil(t, d.beat(ids[2]).Lease.Extra)
+	d.work(7*day-second, ids...)
+	d.work(second, ids[2])
+	require.Equal(t, license.LeaseResult{Code: core.LicenseNotActive, Detail: core.WhyCommitmentShrunk.Text()}, d.beat(ids[0]))
+	d.giveBack(ids[2])
+	require.Equal(t, core.OK, d.beat(ids[0]).Code, "a committed seat has come free")
+	require.Equal(t, core.LicenseNotActive, d.beat(ids[1]).Code)
+	require.Zero(t, d.cost())
+}
+
+func TestHoursBeforeARenewalHaveTheirPrice(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 0, 600, metered(core.UnitSeatHour), priced(1), until(midnight))
+	d.provide("new", 0, 600, metered(core.UnitSeatHour), priced(1000), from(midnight))
+	d.pass(midnight - 90*second - d.now)
+	id := d.seat("ann", 600)
+	d.pass(90 * second)
+	d.giveBack(id)
+	require.EqualValues(t, 15, d.cost()%1000)
+}
+
+func TestNewLeaderDoesNotExtendALeasePastItsGrace(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 1, 0, licensedTerms(license.SeatTerms{RevocationGrace: license.NoGrace}))
+	lease := d.try(d.wish("ann", 1)).Lease
+	d.provide("lic", 1, 0, licensedStatus(core.LicenseRevoked))
+	require.Equal(t, core.LicenseNotActive, d.beat(lease.ID).Code)
+	d.now = lease.ExpiresMillis - second
+	d.apply(d.m.Lead("n2"))
+	d.now += second
+	d.apply(d.m.Due(d.now))
+	require.Equal(t, core.LeaseExpired, d.beat(lease.ID).Code)
+}
+
 func TestBorrowedSeatsAreNotGrantedTwiceAfterAnEnd(t *testing.T) {
 	lends := licensedTerms(license.SeatTerms{BorrowDays: 30})
 	borrow := func(d *desk, count int64) license.Lease {

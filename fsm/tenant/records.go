@@ -210,6 +210,8 @@ type leaseExtra struct {
 	Declines   bool     `since:"3"` // its checkout declined overage; noted only under a meter of time
 	Stranded   bool     `since:"3"` // it waits for room in a license in force
 	Shortened  bool     `since:"3"` // it is borrowed for less time than was asked for
+	Surplus    int64    `since:"3"` // since when it is beyond its license's commitment and can't be overage, in Unix ms; 0: it is not
+	Refused    bool     `since:"3"` // its last heartbeat came after its grace
 }
 
 // stake is the seats that a lease or a hold has of one license.
@@ -228,6 +230,7 @@ type poolRecord struct {
 	SettledMillis int64            // it serves from the licenses that were in force then
 	Metering      license.Metering // theirs, or that of the last ones
 	LastCharge    license.ChargeRef
+	LastOverage   uint64 // the newest lease that was charged, or will be after its free minutes
 
 	// What is left to do after a change, see settle.go.
 	Work       work
@@ -263,6 +266,8 @@ type restartRecord struct {
 	IssuedMillis int64
 	From         reading // when it began to count
 	To           reading // when it ended; zero: it lives
+	LastLease    uint64  // the tenant's newest lease then
+	Reserved     int64   // by use: its seats that a reservation counted
 }
 
 // reading is the state of a pool's meter at a time.

@@ -951,8 +951,8 @@ func (z *latestRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 20
-	o = append(o, 0xdc, 0x0, 0x14)
+	// array header, size 22
+	o = append(o, 0xdc, 0x0, 0x16)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendBool(o, z.Borrowed)
 	o = msgp.AppendInt64(o, z.IdleMillis)
@@ -990,6 +990,8 @@ func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.Declines)
 	o = msgp.AppendBool(o, z.Stranded)
 	o = msgp.AppendBool(o, z.Shortened)
+	o = msgp.AppendInt64(o, z.Surplus)
+	o = msgp.AppendBool(o, z.Refused)
 	return
 }
 
@@ -1233,6 +1235,22 @@ func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Surplus, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Surplus")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Refused, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Refused")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1251,7 +1269,7 @@ func (z *leaseExtra) Msgsize() (s int) {
 	for za0001 := range z.Tallies {
 		s += z.Tallies[za0001].Msgsize()
 	}
-	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person) + msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.ArrayHeaderSize + (len(z.Standby) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize
+	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person) + msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.ArrayHeaderSize + (len(z.Standby) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize
 	return
 }
 
@@ -1869,8 +1887,8 @@ func (z *openChargeRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 8
-	o = append(o, 0x98)
+	// array header, size 9
+	o = append(o, 0x99)
 	o = msgp.AppendInt64(o, z.SettledMillis)
 	o, err = z.Metering.MarshalMsg(o)
 	if err != nil {
@@ -1882,6 +1900,7 @@ func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "LastCharge")
 		return
 	}
+	o = msgp.AppendUint64(o, z.LastOverage)
 	o = msgp.AppendUint8(o, uint8(z.Work))
 	o = msgp.AppendUint64(o, z.Cursor)
 	o = msgp.AppendUint32(o, z.Generation)
@@ -1918,6 +1937,14 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		bts, err = z.LastCharge.UnmarshalMsg(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "LastCharge")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.LastOverage, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LastOverage")
 			return
 		}
 		if zb0001--; zb0001 == 0 {
@@ -1981,7 +2008,7 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *poolRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + z.LastCharge.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize
+	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + z.LastCharge.Msgsize() + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize
 	return
 }
 
@@ -2236,8 +2263,8 @@ func (z *rejectedRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *restartRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 9
-	o = append(o, 0x99)
+	// array header, size 11
+	o = append(o, 0x9b)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendUint32(o, z.Key)
 	o = msgp.AppendString(o, z.User)
@@ -2255,6 +2282,8 @@ func (z *restartRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "To")
 		return
 	}
+	o = msgp.AppendUint64(o, z.LastLease)
+	o = msgp.AppendInt64(o, z.Reserved)
 	return
 }
 
@@ -2266,8 +2295,8 @@ func (z *restartRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 9 {
-		err = msgp.ArrayError{Wanted: 9, Got: zb0001}
+	if zb0001 != 11 {
+		err = msgp.ArrayError{Wanted: 11, Got: zb0001}
 		return
 	}
 	z.License, bts, err = msgp.ReadUint32Bytes(bts)
@@ -2315,13 +2344,23 @@ func (z *restartRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "To")
 		return
 	}
+	z.LastLease, bts, err = msgp.ReadUint64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "LastLease")
+		return
+	}
+	z.Reserved, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Reserved")
+		return
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *restartRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.From.Msgsize() + z.To.Msgsize()
+	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.From.Msgsize() + z.To.Msgsize() + msgp.Uint64Size + msgp.Int64Size
 	return
 }
 

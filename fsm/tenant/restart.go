@@ -42,15 +42,20 @@ func (m *Machine) read(p *pool) reading {
 }
 
 func (m *Machine) noteRestart(l *lease) {
-	p, t := l.pool, l.pool.tenant
-	if !p.timed() || t.held[l.user] < 2 || l.ownSeats() == 0 || l.borrowed() {
+	if !l.pool.timed() || l.alone() || l.ownSeats() == 0 || l.borrowed() {
 		return
 	}
-	r := &restart{restartRecord{
-		License: p.number, Key: l.key.number, User: l.user, Seats: l.ownSeats(), Overage: l.countedSeats(), IssuedMillis: l.issued, From: m.read(p),
-	}, l.id, l.holder()}
+	r := restartRecord{Seats: l.ownSeats(), Overage: l.countedSeats(), From: m.read(l.pool)}
 	r.From.AtMillis = max(r.From.AtMillis, l.extra.FreeUntilMillis)
-	setIn(&t.restarts, l.user, append(t.restarts[l.user], r))
+	m.addRestart(l, r)
+}
+
+func (m *Machine) addRestart(l *lease, record restartRecord) {
+	t := l.pool.tenant
+	record.License, record.Key, record.User, record.IssuedMillis = l.supply.number, l.key.number, l.user, l.issued
+	r := &restart{record, l.id, l.holder()}
+	at, _ := l.amongRestarts()
+	setIn(&t.restarts, l.user, slices.Insert(t.restarts[l.user], at, r))
 	m.storeRestart(r)
 	m.dropRestarts(t, l.user, len(t.restarts[l.user])-mostRestarts)
 }
@@ -70,11 +75,14 @@ func (m *Machine) dropRestarts(t *tenant, user string, n int) {
 	setList(t.restarts, user, t.restarts[user][n:])
 }
 
+func (l *lease) amongRestarts() (at int, found bool) {
+	return slices.BinarySearchFunc(l.pool.tenant.restarts[l.user], l.id, func(r *restart, id uint64) int { return cmp.Compare(r.lease, id) })
+}
+
 // asRestart returns the restart that a lease is, or nil.
 func (l *lease) asRestart() *restart {
-	list := l.pool.tenant.restarts[l.user]
-	if at, found := slices.BinarySearchFunc(list, l.id, func(r *restart, id uint64) int { return cmp.Compare(r.lease, id) }); found {
-		return list[at]
+	if at, found := l.amongRestarts(); found {
+		return l.pool.tenant.restarts[l.user][at]
 	}
 	return nil
 }
@@ -82,7 +90,7 @@ func (l *lease) asRestart() *restart {
 // endRestart notes that a lease ends, if it is a restart.
 func (m *Machine) endRestart(l *lease) {
 	if r := l.asRestart(); r != nil {
-		r.To = m.read(l.pool)
+		r.To, r.LastLease = m.read(l.pool), l.pool.tenant.leaseSequence
 		m.storeRestart(r)
 	}
 }
@@ -106,7 +114,7 @@ func (m *Machine) takeRestarts(dead *lease, counted bool) (taken []restart) {
 		return nil
 	}
 	for _, r := range dead.pool.tenant.restarts[dead.user] {
-		if r.holder != dead.holder() || r.IssuedMillis <= dead.expires-int64(dead.ttl) || r.Seats == 0 {
+		if r.holder != dead.holder() || r.IssuedMillis <= dead.lastSign() || r.Seats == 0 {
 			continue
 		}
 		one := *r
@@ -211,7 +219,7 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 	return nil
 }
 
-// chargesSince returns the charges of a pool's meters from the latest back to a time, and further until they have so many uses.
+// chargesSince returns the charges of a pool from the latest back to a time, and further until they have so many uses.
 // left has the uses of each that are not taken back.
 func (m *Machine) chargesSince(p *pool, since, uses int64) (charges []*license.Overage, left []int64, err error) {
 	for at := p.LastCharge; at.Sequence != 0 && len(charges) < mostForgiven; {

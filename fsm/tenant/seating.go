@@ -114,7 +114,8 @@ func (l *lease) extras() *leaseExtra {
 
 func (x *leaseExtra) empty() bool {
 	return x.Project == "" && !x.Borrowed && x.IdleMillis == 0 && !x.Reclaimed && x.ShareKey == "" && len(x.Tallies) == 0 &&
-		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Stakes == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited && !x.Stranded && !x.Declines
+		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Stakes == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited && !x.Stranded && !x.Declines &&
+		x.Surplus == 0 && !x.Refused
 }
 
 // public returns what callers see of x, and how many seats it adds to the lease's own.
@@ -157,6 +158,11 @@ func (st *seating) count(l *lease, sign int64) {
 		st.borrowed += sign * int64(l.commit)
 		for _, s := range l.stakes() {
 			l.pool.tenant.supply(s.License).borrowed += sign * s.Commit
+		}
+	}
+	if x.Surplus != 0 {
+		for _, s := range l.stakes() {
+			l.pool.tenant.supply(s.License).surplus += sign * s.Commit
 		}
 	}
 	if x.IdleMillis != 0 {

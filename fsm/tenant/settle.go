@@ -111,6 +111,9 @@ func (m *Machine) resupply(p *pool, was []footing) {
 		p.Metering = p.lead.Seats.Metering
 		p.graceEnd = p.graceEndAfter(p.SettledMillis)
 	}
+	if mt := p.meter(); mt != nil {
+		m.state.timers.set(mt.timerID(), mt.due())
+	}
 	switch {
 	case was == nil || !slices.Equal(was, p.outline()):
 		m.unsettle(p)

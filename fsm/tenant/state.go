@@ -114,7 +114,7 @@ type tenant struct {
 	leaseSequence   uint64
 	overageSequence uint64
 	creditSequence  uint64
-	held            map[string]int32         // live leases by user
+	held            map[string]*lease        // the newest live lease of each user
 	credits         map[holder][]*credit     // oldest first
 	openCharges     map[string][]*openCharge // by user, oldest first
 	restarts        map[string][]*restart    // by user, oldest first
@@ -154,6 +154,7 @@ type supply struct {
 	seats    core.Pool // in use
 	aside    core.Pool // offered, or lingering
 	borrowed int64
+	surplus  int64 // committed seats of leases that have a grace since the commitment has shrunk
 	counting int64 // overage seats past their free minutes, under a meter of time
 
 	usage  usageRecord // for the current month
@@ -202,6 +203,8 @@ type lease struct {
 	supply *supply // the license that serves it, or the first of several
 	key    *key
 	extra  *leaseExtra // nil: a plain lease
+
+	older, newer *lease // the next live leases of its user, of whatever pool
 
 	user        string
 	hostname    string

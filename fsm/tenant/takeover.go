@@ -27,11 +27,11 @@ func (m *Machine) endDead(l *lease, reason core.EndReason) (overage int64, err e
 // continueMetered lets leases that count, or will, go on with a dead lease of their holder that was still there when
 // they began: they take over its committed seats, and by use its paid overage. It returns what is left of both.
 func (m *Machine) continueMetered(l *lease, commit, overage int64) (commitLeft, overageLeft int64) {
-	if l.pool.seating == nil || l.pool.tenant.held[l.user] < 2 {
+	if l.pool.seating == nil || l.alone() {
 		return commit, overage
 	}
 	for _, later := range byID(l.pool.seating.metered[l.holder()]) {
-		if later.issued <= l.expires-int64(l.ttl) || !l.leavesTo(later) {
+		if later.issued <= l.lastSign() || !l.leavesTo(later) {
 			continue
 		}
 		seats := int64(later.overage)
@@ -40,14 +40,19 @@ func (m *Machine) continueMetered(l *lease, commit, overage int64) (commitLeft, 
 		}
 		taken := min(commit, seats)
 		paid := min(overage, max(0, later.extra.Uncounted-taken))
-		later.untrack()
-		later.extra.Uncounted = max(0, later.extra.Uncounted-taken-paid)
-		later.track()
-		m.state.touchLease(later)
-		m.commitSeats(later, l, taken)
+		m.continueUncounted(later, l, taken, paid)
 		commit, overage = commit-taken, overage-paid
 	}
 	return commit, overage
+}
+
+// continueUncounted lets a lease go on with committed seats and with paid overage of a dead one, in place of seats that are yet to be charged.
+func (m *Machine) continueUncounted(l, dead *lease, commit, paid int64) {
+	l.untrack()
+	l.extra.Uncounted = max(0, l.extra.Uncounted-commit-paid)
+	l.track()
+	m.state.touchLease(l)
+	m.commitSeats(l, dead, commit)
 }
 
 // leavesTo reports whether the seats of a dead lease can go to a later one of its holder: their license may have ended
@@ -78,6 +83,9 @@ func (l *lease) paidOverage() int64 {
 
 // commitSeats turns overage seats of a live lease into committed ones, which a dead lease is about to leave.
 func (m *Machine) commitSeats(l, dead *lease, seats int64) {
+	if l.holder() != dead.holder() && !dead.supply.suits(l) {
+		return
+	}
 	rest, _ := divided(l.stakes(), 0, seats)
 	left := dead.stakes()
 	at := slices.IndexFunc(left, func(s stake) bool { // others may have taken some of them over already

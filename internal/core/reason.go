@@ -240,6 +240,7 @@ const (
 	WhyOverageWhileKept Why = "overage_while_kept"
 	WhyRecounting       Why = "recounting"
 	WhyReclaimed        Why = "reclaimed"
+	WhyCommitmentShrunk Why = "commitment_shrunk"
 	WhyGroupMissing     Why = "group_missing"     // its name
 	WhyGroupInUse       Why = "group_in_use"      // a product whose rules name it
 	WhyReservesTooMany  Why = "reserves_too_many" // how many seats are reserved, and how many are committed

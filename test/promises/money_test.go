@@ -38,6 +38,14 @@ func (w *world) judgeOverage(p *program, before room) {
 	if l.OverageCount == 0 || !w.oneMeter(l.ProductID) || w.metering(l.ProductID).Unit != core.UnitUse {
 		return
 	}
+	committed := func(o *program) bool {
+		return o != nil && o.lease.ProductID == l.ProductID && o.lease.OverageCount == 0 && o.format >= 3 && !o.lease.Borrowed() && w.seen.lease(o.lease.ID) != nil
+	}
+	for i := range w.seen.leases {
+		if o := w.byLease[w.seen.leases[i].ID]; o.dead && committed(o) && committed(o.again) && len(w.rules[l.ProductID].Rules) == 0 {
+			p.behind = o
+		}
+	}
 	var uses, kept int64
 	for _, c := range w.chargesOf(month(w.now)) {
 		if c.LeaseID == l.ID {
@@ -150,6 +158,9 @@ func (w *world) judgeUses(product core.ProductID, charges []charge) {
 		case dead != nil && dead.lease.ProductID == product && dead.expired != 0 && uses[p] > l.Count-own(&dead.lease) && dead.lease.IssuedMillis > w.upgraded &&
 			len(w.pools[product]) == 1 && w.pools[product][0].Revision == 1 && w.metering(product).FreeMinutes == 0:
 			w.broken("M2", "a restart is charged as another use", "%s: %d", p.name, uses[p])
+		case p.behind != nil && p.behind.expired != 0 && uses[p] == l.OverageCount && len(w.pools[product]) == 1 && w.pools[product][0].Revision == 1 && !w.shares(product) &&
+			w.metering(product).FreeMinutes == 0 && !slices.ContainsFunc(w.granted, func(o *program) bool { return o.lease.ID > p.behind.lease.ID && uses[o] < o.lease.OverageCount }):
+			w.broken("M2", "somebody pays for another's crash", "%s for that of %s", p.name, p.behind.name)
 		case uses[p] < l.OverageCount && w.metering(product).FreeMinutes == 0 && !w.lingered && own(l) == l.Count &&
 			!w.forgiven(product, l.IssuedMillis, l.IssuedMillis):
 			w.broken("M1", "an overage seat is not charged", "%s: %d of %d", p.name, uses[p], l.OverageCount)

@@ -27,6 +27,9 @@ type program struct {
 	ended          bool     // its lease was returned or released
 	expired        int64    // when its lease did
 	again, earlier *program // the runs after and before a crash
+
+	warned int64    // when its grace is over, as its last heartbeat said
+	behind *program // whose dead lease and restart both had committed seats when it got overage
 }
 
 func (p *program) granted() bool { return p.lease.Count > 0 }

@@ -332,6 +332,15 @@ func (w *world) judgeBorrowing(p *program, from int64) {
 	}
 }
 
+// unmetered reports whether a lease has committed seats of a license with a meter of time, and that has more of them in use than it has.
+func (w *world) unmetered(lease *license.Lease) bool {
+	by := useByLicense(w.seen.leases)
+	return slices.ContainsFunc(parts(lease), func(part license.LeasePart) bool {
+		l := w.licenses[part.LicenseID]
+		return l.Seats.Metering.Unit != core.UnitUse && part.Count > part.OverageCount && by[l.ID].committed() > l.CommitQty
+	})
+}
+
 // judgeHeartbeat judges a reply by the licenses that the lease is of.
 func (w *world) judgeHeartbeat(p *program, r *license.LeaseResult) {
 	lease := w.seen.lease(p.lease.ID)
@@ -342,9 +351,12 @@ func (w *world) judgeHeartbeat(p *program, r *license.LeaseResult) {
 	switch {
 	case over && r.Code == core.OK:
 		w.broken("S3", "a lease is extended after its grace", "%s has %+v", p.name, parts(lease))
-	case !over && r.Code != core.OK:
+	case !over && r.Code != core.OK && w.unmetered(lease) && (w.now >= p.warned && p.warned != 0 || w.licenses[lease.LicenseID].Seats.ExpiryGrace == license.NoGrace):
+	case r.Code == core.OK:
+		p.warned = extra(&r.Lease).GraceMillis
+	case !over:
 		w.broken("S2", "a heartbeat is refused before the grace is over", "%s has %+v", p.name, parts(lease))
-	case over:
+	default:
 		by, free := useByLicense(w.seen.leases), own(lease)
 		for _, l := range w.pools[lease.ProductID] {
 			if free -= by[l.ID].all; l.inForce(w.now) && w.serves(l, p) && (!w.shares(l.ProductID) || l.Seats.Share == w.licenses[lease.LicenseID].Seats.Share) {

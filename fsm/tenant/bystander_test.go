@@ -1,0 +1,102 @@
+package tenant_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+func (d *desk) crash(id core.LeaseID) {
+	d.t.Helper()
+	carryOut(d, license.OpReturn, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: id, Crashed: true})
+}
+
+// TestBystanderPaysNothingForACrash has two committed seats. Ann's program dies, and starts again on the second.
+func TestBystanderPaysNothingForACrash(t *testing.T) {
+	for name, c := range map[string]struct {
+		rules         []license.SeatRule
+		free          int32
+		meanwhile     func(d *desk, again core.LeaseID)
+		cost, overage int64
+	}{
+		"one":       {meanwhile: func(d *desk, _ core.LeaseID) { d.seat("ben", 1) }},
+		"two":       {meanwhile: func(d *desk, _ core.LeaseID) { d.seats("u", 2) }, cost: 500, overage: 1},
+		"two seats": {meanwhile: func(d *desk, _ core.LeaseID) { d.seat("ben", 2) }, cost: 500, overage: 1},
+		"one after the other": {meanwhile: func(d *desk, _ core.LeaseID) {
+			d.giveBack(d.seat("ben", 1))
+			d.seat("cem", 1)
+		}},
+		"before another of the holder": {meanwhile: func(d *desk, _ core.LeaseID) {
+			d.giveBack(d.seat("ben", 1))
+			d.seat("ann", 1)
+		}},
+		"the restart has ended": {meanwhile: func(d *desk, again core.LeaseID) {
+			d.seat("ben", 1)
+			d.giveBack(again)
+		}},
+		"after the restart has ended": {meanwhile: func(d *desk, again core.LeaseID) {
+			d.giveBack(d.seat("ben", 1))
+			d.giveBack(again)
+			d.seats("u", 2)
+		}, cost: 500, overage: 1},
+		"within its free minutes": {free: 30, meanwhile: func(d *desk, _ core.LeaseID) { d.seats("u", 2) }, cost: 500, overage: 1},
+		"both seats are reserved": {rules: []license.SeatRule{reserve("a*", 2)}, meanwhile: func(d *desk, _ core.LeaseID) { d.seat("ben", 1) }, cost: 500, overage: 1},
+		"reserved for it too":     {rules: []license.SeatRule{reserve("a*", 2)}, meanwhile: func(d *desk, _ core.LeaseID) { d.seat("abe", 1) }},
+		"one seat is reserved":    {rules: []license.SeatRule{reserve("a*", 1)}, meanwhile: func(d *desk, _ core.LeaseID) { d.seat("ben", 1) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := poolDesk(t)
+			d.provide("lic", 2, 2, priced(500), licensedTerms(license.SeatTerms{Metering: license.Metering{FreeMinutes: c.free}}))
+			if c.rules != nil {
+				d.setSeatRules(c.rules...)
+			}
+			dead := d.seat("ann", 1)
+			d.pass(second)
+			c.meanwhile(d, d.seat("ann", 1))
+			d.reopen()
+			d.crash(dead)
+			d.pass(hour)
+			require.Equal(t, c.cost, d.cost())
+			require.Equal(t, c.overage, d.state("lic").OverageInUse)
+		})
+	}
+}
+
+func TestCrashWithoutARestartRelievesNobody(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 2, 2, priced(500))
+	dead := d.seat("ann", 1)
+	d.pass(second)
+	d.seat("ann", 1)
+	d.seat("ben", 1)
+	d.work(second, dead) // so the two ran side by side
+	d.crash(dead)
+	require.EqualValues(t, 500, d.cost())
+}
+
+func TestOneRestartRelievesOneBystander(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 3, 2, priced(500))
+	one, other := d.seat("ann", 1), d.seat("ann", 1)
+	d.pass(second)
+	d.seat("ann", 1)
+	d.seats("u", 2)
+	d.crash(one)
+	d.crash(other)
+	require.EqualValues(t, 500, d.cost())
+}
+
+func TestBystanderGoesOnWithAPaidUse(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 1, 2, priced(500))
+	first, dead := d.seat("cem", 1), d.seat("ann", 1)
+	d.pass(second)
+	d.giveBack(first)
+	d.seat("ann", 1)
+	d.seat("ben", 1)
+	d.crash(dead)
+	require.EqualValues(t, 500, d.cost())
+}
