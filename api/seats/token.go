@@ -6,7 +6,7 @@ import (
 )
 
 // appendToken appends a signed token for a lease. It is valid from when the lease was granted
-// or, unless it is borrowed, last extended, until it expires or the grace is over of which it is warned.
+// or, unless it is borrowed, last extended, until it expires or its announced grace ends.
 func (c *call) appendToken(b []byte, l *license.Lease) []byte {
 	s := c.service.signers.Current()
 	claims := wire.AppendLeaseID(append(make([]byte, 0, 512), `{"jti":`...), l.ID)

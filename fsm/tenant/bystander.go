@@ -30,36 +30,73 @@ func (m *Machine) noteCommittedRestart(l *lease) {
 	m.addRestart(l, r)
 }
 
+// noteRelief notes that a bystander is about to take committed seats over. It may be a restart itself, and then had them twice.
+func (m *Machine) noteRelief(l *lease, seats int64) {
+	if m.noteCommittedRestart(l); l.older == nil {
+		return
+	}
+	if r := l.asRestart(); r != nil {
+		r.Seats += seats
+		m.storeRestart(r)
+		return
+	}
+	m.addRestart(l, restartRecord{Seats: seats, From: reading{AtMillis: l.issued}})
+}
+
+// One dead lease has up to mostDisplacing restarts, and its bystanders are among the pool's latest mostSearched charges.
+const (
+	mostDisplacing = 32
+	mostSearched   = 4096
+)
+
 // displacement is what the committed restarts of a dead lease have cost others.
 type displacement struct {
 	dead     *lease
+	reserves []uint32 // the reservations that name it
 	restarts []*restart
-	lent     []loan
+	lent     map[*restart][]loan
 }
 
-// loan is seats of a restart that a bystander would have had until a time.
+// loan is seats of a restart that a bystander would have had until a time, beside others that were lent then.
 type loan struct {
-	of           *restart
-	seats, until int64
+	of                   *restart
+	seats, beside, until int64
 }
 
 // displacementBy finds the restarts of a dead lease in a pool that counts by use.
-func (m *Machine) displacementBy(dead *lease) displacement {
+func (m *Machine) displacementBy(dead *lease) (displacement, error) {
 	d, p := displacement{dead: dead}, dead.pool
 	if p.LastOverage <= dead.id || p.timed() || dead.stranded() {
-		return d
+		return d, nil
 	}
-	for l, n := p.tenant.held[dead.user], 0; l != dead && l.issued > dead.lastSign() && n < mostForgiven; l, n = l.older, n+1 {
-		if m.effort--; l.holder() == dead.holder() && dead.leavesTo(l) {
+	for l, n := p.tenant.held[dead.user], 0; l != dead && l.issued > dead.lastSign() && n < mostRestarts; l, n = l.older, n+1 {
+		if m.effort--; l.holder() == dead.holder() {
 			m.noteCommittedRestart(l)
 		}
 	}
+	looked := 0
 	for _, r := range p.tenant.restarts[dead.user] {
-		if r.holder == dead.holder() && r.lease > dead.id && r.IssuedMillis > dead.lastSign() && r.Seats > 0 {
+		if r.holder != dead.holder() || r.lease < dead.id || r.IssuedMillis <= dead.lastSign() || r.Seats == 0 || looked == mostDisplacing {
+			continue
+		}
+		l, err := m.liveOrEnded(p, core.LeaseID(r.lease))
+		if err != nil {
+			return d, err
+		}
+		if looked++; l != nil && dead.leavesTo(l) {
 			d.restarts = append(d.restarts, r)
 		}
 	}
-	return d
+	if len(d.restarts) > 0 {
+		d.reserves = p.rules().fit(p.tenant, dead.asker()).reserves
+	}
+	return d, nil
+}
+
+// room returns how many of the dead lease's committed seats its pool has for others; the commitment may have shrunk.
+func (d *displacement) room() int64 {
+	p := d.dead.pool
+	return max(0, p.limit.CommitQty-p.seats.Commit+int64(d.dead.commit))
 }
 
 // chargesToContinue returns the open charges of a dead lease's user and the charges to its bystanders, oldest first.
@@ -69,12 +106,13 @@ func (m *Machine) chargesToContinue(d *displacement) ([]*openCharge, error) {
 	if len(d.restarts) == 0 {
 		return all, nil
 	}
-	charges, left, err := m.chargesSince(p, d.restarts[0].IssuedMillis, 0)
+	charges, left, err := m.chargesSince(p, d.restarts[0].IssuedMillis, 0, mostSearched)
 	if err != nil {
 		return nil, err
 	}
 	all = slices.Clone(all)
-	for i, o := range charges {
+	for i, found := len(charges)-1, 0; i >= 0 && found < mostForgiven; i-- {
+		o := charges[i]
 		if left[i] == 0 || uint64(o.LeaseID) < d.restarts[0].lease {
 			continue
 		}
@@ -82,7 +120,7 @@ func (m *Machine) chargesToContinue(d *displacement) ([]*openCharge, error) {
 		if err != nil {
 			return nil, err
 		}
-		if l != nil && l.holder() != d.dead.holder() {
+		if found++; l != nil && l.holder() != d.dead.holder() {
 			all = append(all, &openCharge{sequence: o.Sequence, holder: l.holder(), lease: l.id, at: o.AtMillis, issued: l.issued, uses: left[i], bystander: l})
 		}
 	}
@@ -96,33 +134,41 @@ func (m *Machine) liveOrEnded(p *pool, id core.LeaseID) (*lease, error) {
 	if l := t.leases.byID[uint64(id)]; l != nil {
 		return l, nil
 	}
-	m.effort -= readCost
+	m.effort -= 4 * readCost
 	if found, err := m.findEnded(t, uint64(id)); err != nil || !found {
 		return nil, err
 	}
 	r := &m.record
 	return &lease{
-		id: r.ID, pool: p, key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, version: r.Version, issued: r.IssuedMillis, extra: r.Extra,
+		id: r.ID, pool: p, supply: t.supply(r.License).succeeded(), key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, version: r.Version,
+		issued: r.IssuedMillis, extra: r.Extra,
 	}, nil
 }
 
-// offer returns how many committed seats a bystander would have got but for each restart.
-func (d *displacement) offer(l *lease) (loans []loan, seats int64) {
+// keptFrom returns how many of its committed seats each restart has kept from a bystander, up to so many in all.
+func (m *Machine) keptFrom(d *displacement, l *lease, most int64) (loans []loan, seats int64) {
 	p := d.dead.pool
-	reserves := p.rules().fit(p.tenant, d.dead.asker()).reserves
-	colleague := slices.ContainsFunc(p.rules().fit(p.tenant, l.asker()).reserves, func(rule uint32) bool { return slices.Contains(reserves, rule) })
+	m.effort -= quoteCost + len(d.restarts)
+	stranger := false // to the reservations that name the dead lease
+	if len(d.reserves) > 0 {
+		m.effort -= p.rules().cost(p.tenant)
+		stranger = !slices.ContainsFunc(p.rules().fit(p.tenant, l.asker()).reserves, func(rule uint32) bool { return slices.Contains(d.reserves, rule) })
+	}
 	for _, r := range d.restarts {
-		n := r.Seats
-		if !colleague {
-			n -= r.Reserved
+		one, ended := loan{of: r}, r.To != reading{}
+		if seats == most || r.lease > l.id || ended && (l.id > r.LastLease || stranger) { // no restart is left to fill the reservation
+			continue
 		}
-		for _, earlier := range d.lent {
-			if earlier.of == r && earlier.until > l.issued {
-				n -= earlier.seats
+		for _, earlier := range d.lent[r] {
+			if earlier.until > l.issued {
+				one.beside += earlier.seats
 			}
 		}
-		if n > 0 && r.lease < l.id && (r.To == reading{} || l.id <= r.LastLease) && p.tenant.supply(r.License).succeeded().suits(l) {
-			loans, seats = append(loans, loan{of: r, seats: n}), seats+n
+		if one.seats = r.Seats - one.beside; stranger {
+			one.seats -= r.Reserved
+		}
+		if one.seats = min(one.seats, most-seats); one.seats > 0 && p.tenant.supply(r.License).succeeded().suits(l) {
+			loans, seats = append(loans, one), seats+one.seats
 		}
 	}
 	return loans, seats
@@ -132,7 +178,8 @@ func (d *displacement) offer(l *lease) (loans []loan, seats int64) {
 func (d *displacement) lend(offer []loan, seats, until int64) {
 	for _, one := range offer {
 		if one.seats, one.until = min(one.seats, seats), until; one.seats > 0 {
-			d.lent, seats = append(d.lent, one), seats-one.seats
+			setIn(&d.lent, one.of, append(d.lent[one.of], one))
+			seats -= one.seats
 		}
 	}
 }
@@ -147,7 +194,7 @@ func (l *supply) suits(other *lease) bool {
 // It returns the overage seats that are left then.
 func (m *Machine) relieveUncharged(d *displacement, commit, overage int64) int64 {
 	st := d.dead.pool.seating
-	if len(d.restarts) == 0 || st == nil || st.uncounted == 0 {
+	if len(d.restarts) == 0 || st == nil || st.uncounted == 0 || commit+overage == 0 {
 		return overage
 	}
 	var others []*lease
@@ -160,9 +207,9 @@ func (m *Machine) relieveUncharged(d *displacement, commit, overage int64) int64
 	}
 	slices.SortFunc(others, oldestFirst)
 	for _, l := range others[:min(len(others), mostForgiven)] {
-		offer, seats := d.offer(l)
-		taken := min(commit, seats, l.extra.Uncounted)
-		paid := min(overage, min(seats, l.extra.Uncounted)-taken)
+		offer, seats := m.keptFrom(d, l, l.extra.Uncounted)
+		taken := min(commit, seats, d.room())
+		paid := min(overage, seats-taken)
 		if taken+paid > 0 {
 			m.continueUncounted(l, d.dead, taken, paid)
 			d.lend(offer, taken+paid, stillHeld)
@@ -174,8 +221,14 @@ func (m *Machine) relieveUncharged(d *displacement, commit, overage int64) int64
 
 // spendRestarts lets the seats that bystanders have taken continue no other dead lease.
 func (m *Machine) spendRestarts(d *displacement) {
-	for _, one := range d.lent {
-		one.of.Seats = max(0, one.of.Seats-one.seats)
-		m.storeRestart(one.of)
+	for _, r := range d.restarts {
+		var most int64
+		for _, one := range d.lent[r] {
+			most = max(most, one.beside+one.seats)
+		}
+		if most > 0 {
+			r.Seats -= most
+			m.storeRestart(r)
+		}
 	}
 }

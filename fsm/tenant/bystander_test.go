@@ -100,3 +100,79 @@ func TestBystanderGoesOnWithAPaidUse(t *testing.T) {
 	d.crash(dead)
 	require.EqualValues(t, 500, d.cost())
 }
+
+func TestBystanderThatIsARestartItself(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 3, 3, priced(500))
+	ann, ben := d.seat("ann", 1), d.seat("ben", 1)
+	d.pass(second)
+	for _, user := range []string{"ann", "ben", "cem"} {
+		d.seat(user, 1)
+	}
+	d.crash(ann)
+	d.crash(ben)
+	require.Zero(t, d.cost())
+	require.Zero(t, d.state("lic").OverageInUse)
+}
+
+func TestBystandersOfManyCrashes(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 600, 300, priced(1))
+	dead := d.seats("a", 300)
+	d.pass(second)
+	d.seats("a", 300)
+	d.seats("b", 300)
+	for _, id := range dead {
+		d.crash(id)
+	}
+	require.Zero(t, d.cost())
+}
+
+func TestBystanderPaysBeyondASmallerCommitment(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 2, 3, priced(500))
+	dead := d.seat("ann", 1)
+	d.pass(second)
+	d.seat("ann", 1)
+	d.provide("lic", 1, 4)
+	d.seat("ben", 1)
+	d.crash(dead)
+	require.EqualValues(t, 500, d.cost())
+	require.EqualValues(t, 1, d.state("lic").CommitInUse)
+}
+
+func TestBystanderTakesNoSeatThatIsReserved(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 2, 2, priced(500))
+	d.setSeatRules(license.SeatRule{Kind: license.RuleReserve, By: license.TraitHost, Name: "lab", Number: 1})
+	inLab := func(user string) license.LeaseResult {
+		wish := d.wish(user, 1)
+		wish.Caller.Hostname, wish.AllowOverage = "lab", false
+		return d.try(wish)
+	}
+	dead := inLab("ann").Lease.ID
+	d.pass(second)
+	again := d.seat("ann", 1)
+	d.seat("ben", 1)
+	d.giveBack(again)
+	d.seat("cem", 1)
+	d.crash(dead)
+	require.EqualValues(t, 500, d.cost())
+	require.Equal(t, core.OK, inLab("dan").Code)
+}
+
+func TestRestartOnNamedSeatsThatHaveEnded(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("base", 1, 2, priced(500))
+	d.provide("old", 1, 0, addOn, until(midnight), licensedTerms(license.SeatTerms{NamedUsers: 5}))
+	dead := d.seat("ann", 1)
+	d.pass(second)
+	again := d.seat("ann", 1)
+	d.giveBack(d.seat("ben", 1))
+	d.giveBack(again)
+	d.pass(midnight - d.now + second)
+	carryOut(d, license.OpNamedUsers, &license.PutNamedUsers{By: platform, LicenseID: "old"})
+	d.reopen()
+	d.crash(dead)
+	require.Zero(t, d.state("base").CommitInUse)
+}

@@ -39,8 +39,8 @@ func (m *Machine) applyLead(*license.Lead) (*license.Ack, error) {
 // expiry returns when a lease may expire, in Unix ms: at its expires time, but no earlier than
 // one heartbeat interval after the latest leader's term began, unless it could not have been extended anyway.
 func (s *state) expiry(l *lease) int64 {
-	if l.extra != nil && l.extra.Refused {
-		return l.expires
+	if l.extra != nil && l.extra.LastMillis != 0 {
+		return l.extra.LastMillis
 	}
 	return max(l.expires, s.leadSince+int64(l.ttl)/3)
 }

@@ -84,12 +84,13 @@ func (m *Machine) noteSurplus(l *lease) {
 		if was {
 			staying += s.Commit
 		}
-		return p.timed() && lic.serving && s.Commit > 0 && staying > lic.CommitQty
+		return p.timed() && (lic.serving || was && lic.Status == core.LicenseSuspended) && s.Commit > 0 && staying > lic.CommitQty
 	})
 	if beyond != was {
 		l.untrack()
-		if l.extras().Surplus = 0; beyond {
-			l.extra.Surplus = m.state.clock
+		x := l.extras()
+		if x.Surplus, x.SurplusEnd = 0, 0; beyond {
+			x.Surplus, x.SurplusEnd = m.state.clock, m.state.clock+l.supply.Seats.ExpiryGrace.Or(core.ExpiryGrace).Milliseconds()
 		}
 		l.track()
 		m.state.touchLease(l)
@@ -101,7 +102,7 @@ func (l *lease) surplusEnd() int64 {
 	if l.extra == nil || l.extra.Surplus == 0 {
 		return never
 	}
-	return l.extra.Surplus + l.supply.Seats.ExpiryGrace.Or(core.ExpiryGrace).Milliseconds()
+	return l.extra.SurplusEnd
 }
 
 // pastGrace returns the Reason why a lease is no longer extended, or "".
@@ -139,7 +140,7 @@ func (l *lease) roomAfter(lic *supply) bool {
 		case !next.inForce(lic.EndMillis):
 			room -= next.seats.InUse()
 		case !next.covers(l.version):
-		case next.Seats.NamedUsers > 0 && !lic.namesPassTo(next) && (l.pool.seating == nil || next.wouldName(l.asker().user)):
+		case next.Seats.NamedUsers > 0 && !lic.namesPassTo(next) && next.wouldName(l.asker().user):
 		default:
 			room += max(0, seats-next.seats.InUse())
 		}

@@ -239,7 +239,10 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 		return 0, nil
 	}
 	committed, overage := m.continueMetered(l, int64(l.commit), l.paidOverage())
-	d := m.displacementBy(l)
+	d, err := m.displacementBy(l)
+	if err != nil {
+		return 0, err
+	}
 	charges, err := m.chargesToContinue(&d)
 	if err != nil || len(charges)+len(d.restarts) == 0 {
 		return overage, err
@@ -254,7 +257,8 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 		commit, _ := slices.BinarySearch(free, c.issued+1)
 		most := c.uses
 		if c.bystander != nil {
-			offer, most = d.offer(c.bystander)
+			offer, most = m.keptFrom(&d, c.bystander, most)
+			commit = min(commit, int(d.room()))
 		} else if c.holder != l.holder() || c.issued <= l.lastSign() || !l.leavesTo(t.leases.byID[c.lease]) {
 			continue
 		}

@@ -61,10 +61,12 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 // refusePastGrace refuses a request that would extend a lease or sign its token after its grace, and reports whether it did.
 func (m *Machine) refusePastGrace(action string, l *lease, c *license.Caller) bool {
 	detail := l.pastGrace(m.state.clock)
-	if refused := detail != ""; refused != (l.extra != nil && l.extra.Refused) {
-		l.expires = m.state.expiry(l) // an expiry never comes closer
+	if refused := detail != ""; refused != (l.extra != nil && l.extra.LastMillis != 0) {
+		last := m.state.expiry(l)
 		l.untrack()
-		l.extras().Refused = refused
+		if l.extras().LastMillis = 0; refused {
+			l.extra.LastMillis = last
+		}
 		l.track()
 		m.state.touchLease(l)
 	}

@@ -62,7 +62,7 @@ func (p *pool) promisedNames(user string) int {
 
 // wouldName reports whether a seat of a license would take a place among the named users for somebody.
 func (l *supply) wouldName(user string) bool {
-	return l.Seats.NamedUsers > 0 && l.pool.seating.named[user] == nil
+	return l.Seats.NamedUsers > 0 && (l.pool.seating == nil || l.pool.seating.named[user] == nil)
 }
 
 // namesPassTo reports whether another license has places for all named users of l.

@@ -310,7 +310,10 @@ func TestLeaseThatDeclinesOverageEndsUnderASmallerCommitment(t *testing.T) {
 	require.Equal(t, over, d.beat(ids[0]).Lease.Extra.GraceMillis)
 	require.Equal(t, over, d.beat(ids[1]).Lease.Extra.GraceMillis)
 	require.Nil(t, d.beat(ids[2]).Lease.Extra)
-	d.work(7*day-second, ids...)
+	d.provide("lic", 1, 2, licensedStatus(core.LicenseSuspended))
+	d.work(day, ids...)
+	d.provide("lic", 1, 2, licensedStatus(core.LicenseProvisioned))
+	d.work(6*day-second, ids...)
 	d.work(second, ids[2])
 	require.Equal(t, license.LeaseResult{Code: core.LicenseNotActive, Detail: core.WhyCommitmentShrunk.Text()}, d.beat(ids[0]))
 	d.giveBack(ids[2])
@@ -341,6 +344,21 @@ func TestNewLeaderDoesNotExtendALeasePastItsGrace(t *testing.T) {
 	d.now += second
 	d.apply(d.m.Due(d.now))
 	require.Equal(t, core.LeaseExpired, d.beat(lease.ID).Code)
+}
+
+func TestRefusedHeartbeatAfterAnOutageAddsNoUse(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 0, 1, priced(500), licensedTerms(license.SeatTerms{RevocationGrace: license.NoGrace, Metering: license.Metering{FreeMinutes: 30}}))
+	wish := d.wish("ann", 1)
+	wish.TTLMillis = 27 * minute
+	lease := d.try(wish).Lease
+	d.provide("lic", 0, 1, licensedStatus(core.LicenseRevoked))
+	d.now = lease.ExpiresMillis - second
+	d.apply(d.m.Lead("n2"))
+	require.Equal(t, core.LicenseNotActive, d.beat(lease.ID).Code)
+	d.reopen()
+	d.pass(5 * minute)
+	require.Zero(t, d.cost())
 }
 
 func TestBorrowedSeatsAreNotGrantedTwiceAfterAnEnd(t *testing.T) {

@@ -211,7 +211,8 @@ type leaseExtra struct {
 	Stranded   bool     `since:"3"` // it waits for room in a license in force
 	Shortened  bool     `since:"3"` // it is borrowed for less time than was asked for
 	Surplus    int64    `since:"3"` // since when it is beyond its license's commitment and can't be overage, in Unix ms; 0: it is not
-	Refused    bool     `since:"3"` // its last heartbeat came after its grace
+	SurplusEnd int64    `since:"3"` // when its grace is over then
+	LastMillis int64    `since:"3"` // when it expires, as of a heartbeat that came after its grace; 0: none did
 }
 
 // stake is the seats that a lease or a hold has of one license.

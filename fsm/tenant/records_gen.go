@@ -951,8 +951,8 @@ func (z *latestRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 22
-	o = append(o, 0xdc, 0x0, 0x16)
+	// array header, size 23
+	o = append(o, 0xdc, 0x0, 0x17)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendBool(o, z.Borrowed)
 	o = msgp.AppendInt64(o, z.IdleMillis)
@@ -991,7 +991,8 @@ func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.Stranded)
 	o = msgp.AppendBool(o, z.Shortened)
 	o = msgp.AppendInt64(o, z.Surplus)
-	o = msgp.AppendBool(o, z.Refused)
+	o = msgp.AppendInt64(o, z.SurplusEnd)
+	o = msgp.AppendInt64(o, z.LastMillis)
 	return
 }
 
@@ -1243,9 +1244,17 @@ func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		z.Refused, bts, err = msgp.ReadBoolBytes(bts)
+		z.SurplusEnd, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Refused")
+			err = msgp.WrapError(err, "SurplusEnd")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.LastMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LastMillis")
 			return
 		}
 		if zb0001--; zb0001 == 0 {
@@ -1269,7 +1278,7 @@ func (z *leaseExtra) Msgsize() (s int) {
 	for za0001 := range z.Tallies {
 		s += z.Tallies[za0001].Msgsize()
 	}
-	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person) + msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.ArrayHeaderSize + (len(z.Standby) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize
+	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person) + msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.ArrayHeaderSize + (len(z.Standby) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

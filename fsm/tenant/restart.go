@@ -157,7 +157,7 @@ func (m *Machine) withOutage(dead *lease, restarts []restart) ([]restart, error)
 	// The meter was not read when the lease ran out. It has counted no more since than what is charged for that time.
 	from := reading{AtMillis: dead.expires, UntilMillis: to.UntilMillis, SeatMillis: to.SeatMillis}
 	if p.Metering.Unit == core.UnitSeatHour {
-		charges, left, err := m.chargesSince(p, from.AtMillis, 0)
+		charges, left, err := m.chargesSince(p, from.AtMillis, 0, mostForgiven)
 		if err != nil {
 			return nil, err
 		}
@@ -188,7 +188,7 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 	if mt := p.meter(); mt != nil {
 		f.recount(mt)
 	}
-	charges, _, err := m.chargesSince(p, restarts[0].IssuedMillis, f.hours)
+	charges, _, err := m.chargesSince(p, restarts[0].IssuedMillis, f.hours, mostForgiven)
 	if err != nil {
 		return err
 	}
@@ -219,10 +219,10 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 	return nil
 }
 
-// chargesSince returns the charges of a pool from the latest back to a time, and further until they have so many uses.
+// chargesSince returns at most so many charges of a pool, from the latest back to a time, and further until they have so many uses.
 // left has the uses of each that are not taken back.
-func (m *Machine) chargesSince(p *pool, since, uses int64) (charges []*license.Overage, left []int64, err error) {
-	for at := p.LastCharge; at.Sequence != 0 && len(charges) < mostForgiven; {
+func (m *Machine) chargesSince(p *pool, since, uses int64, most int) (charges []*license.Overage, left []int64, err error) {
+	for at := p.LastCharge; at.Sequence != 0 && len(charges) < most; {
 		o, taken, err := m.chargeOf(p.tenant, at.Month, at.Sequence)
 		if err != nil {
 			return nil, nil, err

@@ -83,8 +83,11 @@ func (l *lease) paidOverage() int64 {
 
 // commitSeats turns overage seats of a live lease into committed ones, which a dead lease is about to leave.
 func (m *Machine) commitSeats(l, dead *lease, seats int64) {
-	if l.holder() != dead.holder() && !dead.supply.suits(l) {
-		return
+	if l.holder() != dead.holder() && seats > 0 {
+		if !dead.supply.suits(l) {
+			return
+		}
+		m.noteRelief(l, seats)
 	}
 	rest, _ := divided(l.stakes(), 0, seats)
 	left := dead.stakes()
