@@ -8,10 +8,17 @@ import (
 	"github.com/hashicorp/raft"
 )
 
+// shrinker is a machine that says when it has deleted files, which the last snapshot still links.
+type shrinker interface{ Shrunk() <-chan struct{} }
+
 // compact takes a snapshot whenever the log has grown by SnapshotBytes or SnapshotEntries, and
 // keeps about a quarter of that for followers that lag.
 func (g *group) compact() {
 	defer g.stopped.Done()
+	var shrunk <-chan struct{}
+	if s, ok := g.machine.(shrinker); ok {
+		shrunk = s.Shrunk()
+	}
 	for {
 		var err error
 		select {
@@ -21,6 +28,8 @@ func (g *group) compact() {
 			err = g.snapshot()
 		case <-g.skipped:
 			err = g.store(0)
+		case <-shrunk:
+			err = g.store(wholeLog)
 		}
 		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
 			g.node.log.Warn("snapshot", "group", g.id, "err", err)

@@ -43,7 +43,9 @@ const (
 	//	   watch for a free seat; tenants can ask vendors for seats; vendors keep contacts; lists can be searched
 	//	3: the licenses of a vendor's product share one pool, and can be add-ons; ends have a grace; meters
 	//	   of time count use above the commitment; administrators can end tickets and lingering seats;
-	//	   work that grows with a tenant is done in steps; nodes send control messages as MessagePack
+	//	   work that grows with a tenant is done in steps; nodes send control messages as MessagePack; history
+	//	   lies in segments; audit records have their personal parts apart, and a retention of the tenant's own;
+	//	   a move can be resumed
 	LatestFormat Format = 3
 )
 

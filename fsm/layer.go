@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"iter"
 	"slices"
 	"strings"
 	"unsafe"
@@ -31,6 +32,7 @@ func (a *arena) copy(b []byte) []byte {
 type layer struct {
 	changes []change         // one per key, in the order in which the keys were first changed
 	index   map[string]int32 // key → place in changes
+	kinds   map[byte][]int32 // first byte of a key → places in changes
 	ranges  [][2][]byte      // deleted [lo, hi); older than changes
 	bytes   int64
 	arena   arena
@@ -39,6 +41,7 @@ type layer struct {
 	firstList int
 	// imports means that the owner may have newer values in memory, see Store.Import.
 	imports bool
+	full    bool // it is to be sealed soon
 }
 
 // change is the new value of a key; nil: deleted.
@@ -48,13 +51,16 @@ type change struct {
 	added bool // appended to what older layers and the disk have for the key
 }
 
+// bytes returns the key, which must not be modified.
+func (c *change) bytes() []byte { return unsafe.Slice(unsafe.StringData(c.key), len(c.key)) }
+
 // maxLayerHint bounds the capacity reserved for a new layer.
-const maxLayerHint = 1 << 13
+const maxLayerHint = cutRecords
 
 // newLayer returns a layer with room for about the given number of keys.
 func newLayer(keys int) *layer {
 	keys = min(keys, maxLayerHint)
-	return &layer{index: make(map[string]int32, keys), changes: make([]change, 0, keys), firstList: leastList}
+	return &layer{index: make(map[string]int32, keys), changes: make([]change, 0, keys), kinds: make(map[byte][]int32), firstList: leastList}
 }
 
 // next returns a new layer with capacity for about as much as l holds.
@@ -97,6 +103,7 @@ func (l *layer) note(key, value []byte, added bool) {
 	k := l.arena.copy(key)
 	kept := unsafe.String(unsafe.SliceData(k), len(k))
 	l.index[kept] = int32(len(l.changes))
+	l.kinds[key[0]] = append(l.kinds[key[0]], int32(len(l.changes)))
 	l.changes = append(l.changes, change{kept, value, added})
 }
 
@@ -133,17 +140,26 @@ func (l *layer) add(key, item []byte) {
 	c.value = append(c.value, item...)
 }
 
-func (l *layer) deleteRange(lo, hi []byte) {
-	kept := l.changes[:0]
-	clear(l.index)
-	for _, c := range l.changes {
-		if c.key < string(lo) || c.key >= string(hi) {
-			l.index[c.key] = int32(len(kept))
-			kept = append(kept, c)
+// within returns the changes of the keys in [lo, hi), in any order.
+func (l *layer) within(lo, hi []byte) iter.Seq[*change] {
+	return func(yield func(*change) bool) {
+		for kind, places := range l.kinds {
+			if len(lo) > 0 && kind < lo[0] || len(hi) == 0 || kind > hi[0] {
+				continue
+			}
+			for _, at := range places {
+				if c := &l.changes[at]; c.key >= string(lo) && c.key < string(hi) && !yield(c) {
+					return
+				}
+			}
 		}
 	}
-	clear(l.changes[len(kept):])
-	l.changes = kept
+}
+
+func (l *layer) deleteRange(lo, hi []byte) {
+	for c := range l.within(lo, hi) {
+		c.value, c.added = nil, false
+	}
 	l.ranges = append(l.ranges, [2][]byte{bytes.Clone(lo), bytes.Clone(hi)})
 	l.bytes += int64(len(lo) + len(hi) + recordOverhead)
 }

@@ -41,8 +41,8 @@ func TestEveryChangeCrowds(t *testing.T) {
 			owner := new(idleOwner)
 			s.Start(owner)
 			owner.Lock()
-			require.False(t, s.Crowded(10_000))
-			require.True(t, s.Crowded(10_001), "what is dirty in the owner's memory counts, too")
+			require.False(t, s.Crowded(10_000/dirtyRecordBytes))
+			require.True(t, s.Crowded(10_000/dirtyRecordBytes+1), "what is dirty in the owner's memory counts, too")
 			for i, size := 0, 0; size <= 10_000; i++ {
 				size += change(s, i)
 			}
@@ -50,7 +50,7 @@ func TestEveryChangeCrowds(t *testing.T) {
 			s.SetApplied(1)
 			snapshot, err := s.Snapshot()
 			require.NoError(t, err)
-			require.False(t, s.Crowded(10_001), "nothing can be written now")
+			require.False(t, s.Crowded(10_000/dirtyRecordBytes+1), "nothing can be written now")
 			owner.Unlock()
 			snapshot.Release()
 			require.NoError(t, s.WriteBehind())
@@ -66,8 +66,8 @@ func TestEveryChangeCrowds(t *testing.T) {
 func TestDefaultDirtyBytes(t *testing.T) {
 	s, err := OpenStore(StoreConfig{Dir: "data", FS: vfs.NewMem(), Kind: "layers/1"})
 	require.NoError(t, err)
-	require.False(t, s.Crowded(64<<20))
-	require.True(t, s.Crowded(64<<20+1))
+	require.False(t, s.Crowded(64<<20/dirtyRecordBytes))
+	require.True(t, s.Crowded(64<<20/dirtyRecordBytes+1))
 	require.NoError(t, s.Discard())
 }
 
@@ -135,5 +135,5 @@ func TestRoomInTheNextLayer(t *testing.T) {
 		}
 		require.Equal(t, []int{want, 1 + len(sizes)}, []int{l.next().firstList, cap(l.next().changes)})
 	}
-	require.Equal(t, 8192, cap(newLayer(1<<20).changes))
+	require.Equal(t, cutRecords, cap(newLayer(1<<20).changes))
 }

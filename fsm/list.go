@@ -1,11 +1,8 @@
 package fsm
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
-
-	"github.com/cockroachdb/pebble/v2"
 )
 
 // A list is a record that grows: what is added to it between two cuts is written as one part
@@ -17,7 +14,7 @@ import (
 //	| (uint32)  | record of their kind is               |
 //	+-----------+---------------------------------------+
 //
-// Items must be self-delimiting: the store only sees their bytes.
+// Items must be self-delimiting: the store only sees their bytes. The parts of history lie elsewhere, see history.go.
 const partHeader = 4
 
 // Add appends an item to the list under key (StoreConfig.Lists), copying both. The caller
@@ -35,7 +32,7 @@ func (s *Store) isList(key []byte) bool { return slices.Contains(s.cfg.Lists, ke
 // ListReader reads lists as of one point in time.
 type ListReader struct {
 	s      *Store
-	disk   *pebble.Iterator
+	disk   *diskReader
 	layers []*layer
 }
 
@@ -60,9 +57,9 @@ func (r *ListReader) Get(key []byte) ([]byte, error) {
 		parts = append(parts, value)
 	}
 	if !known {
-		kept, err := seek(r.disk, key)
+		kept, err := seek(r.disk.Iterator, key)
 		if err == nil && kept != nil {
-			kept, err = r.s.opened(key, kept)
+			kept, err = r.disk.opened(key, kept)
 		}
 		if err != nil {
 			return nil, r.s.failRead(err)
@@ -78,37 +75,6 @@ func (r *ListReader) Close() error {
 		return r.s.failRead(err)
 	}
 	return nil
-}
-
-// opened decodes the value under key from its form on disk.
-func (s *Store) opened(key, kept []byte) ([]byte, error) {
-	how, err := s.ring.of(key)
-	if err != nil {
-		return nil, err
-	}
-	return s.openedAs(&how, key, kept)
-}
-
-func (s *Store) openedAs(how *keeping, key, kept []byte) ([]byte, error) {
-	switch {
-	case !how.sealed && !s.isList(key):
-		return kept, nil
-	case !s.isList(key):
-		return how.open([]byte{}, key, kept)
-	}
-	var err error
-	items := make([]byte, 0, len(kept))
-	for len(kept) > 0 {
-		if len(kept) < partHeader || uint64(len(kept)-partHeader) < uint64(binary.BigEndian.Uint32(kept)) {
-			return nil, fmt.Errorf("list %x is cut short", key)
-		}
-		end := partHeader + int(binary.BigEndian.Uint32(kept))
-		if items, err = how.open(items, key, kept[partHeader:end]); err != nil {
-			return nil, err
-		}
-		kept = kept[end:]
-	}
-	return items, nil
 }
 
 // joined concatenates a value's parts, given newest first; nil: there is no value.

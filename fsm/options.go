@@ -14,7 +14,7 @@ import (
 // Options tune the storage of a machine. Zero values mean the defaults; the machine's results
 // never depend on them.
 type Options struct {
-	// WriteEvery is how often changed records are written to Pebble (default 200 ms).
+	// WriteEvery is how often changed records are written to Pebble (default 10 s), unless they are many.
 	// Negative: only on request (WriteBehind, Flush, Snapshot, Close).
 	WriteEvery time.Duration
 	// FlushEvery is how often Pebble is made durable if something was written (default 2 s).
@@ -36,11 +36,13 @@ type Options struct {
 	// stop. If nil, the failure is logged and returned by every later Apply; a failure that
 	// Pebble can't survive ends the process.
 	Fatal func(error)
+	// Shrunk, if set, is called when files with deleted history have been removed. Snapshots may still have them.
+	Shrunk func()
 }
 
 func (o Options) withDefaults() Options {
 	if o.WriteEvery == 0 {
-		o.WriteEvery = 200 * time.Millisecond
+		o.WriteEvery = 10 * time.Second
 	}
 	if o.FlushEvery == 0 {
 		o.FlushEvery = 2 * time.Second
@@ -74,6 +76,8 @@ type StoreConfig struct {
 	Options Options
 	// Lists holds the first bytes of the keys whose records are lists; see Store.Add.
 	Lists []byte
+	// History holds up to two of Lists, whose parts are written once; see history.go.
+	History [2]byte
 	// Sealing determines which records are encrypted on disk; nil: none.
 	Sealing *Sealing
 	Logger  *slog.Logger

@@ -22,7 +22,7 @@ func ReadRecords(cfg StoreConfig, visit func(key, value []byte) error) error {
 	if err != nil {
 		return err
 	}
-	scan, err := s.Scan([]byte{1}, []byte{0xff}) // the store's own keys begin with 0
+	scan, err := s.Scan(nil, []byte{0xff})
 	for err == nil && scan.Next() {
 		err = visit(scan.Key(), scan.Value())
 	}

@@ -95,7 +95,7 @@ func (s *Store) reseal() error {
 		for key := range replaced {
 			scopes[binary.BigEndian.Uint32([]byte(key[len(keyReplaced):]))] = true
 		}
-		for from := []byte{1}; from != nil; {
+		for from := []byte{0}; from != nil; {
 			if from, err = s.resealSome(from, scopes); err != nil {
 				return err
 			}
@@ -114,66 +114,121 @@ func (s *Store) reseal() error {
 
 // resealSome goes on at the key from, and returns where to go on next; nil: that was the last.
 func (s *Store) resealSome(from []byte, scopes map[uint32]bool) (next []byte, err error) {
-	s.commitMu.Lock()
-	defer s.commitMu.Unlock()
-	if err := s.Err(); err != nil {
-		return nil, err
-	}
-	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: from})
-	if err != nil {
-		return nil, err
-	}
-	batch, records, size := s.db.NewBatch(), 0, 0
-	for it.First(); it.Valid() && err == nil; it.Next() {
-		if records++; records > resealRecords || size > resealBytes {
-			next = slices.Clone(it.Key())
-			break
+	err = s.commitOwn(func(batch *pebble.Batch) error {
+		it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: from})
+		if err != nil {
+			return err
 		}
-		scope, sealed, scopeErr := s.ring.sealing.Scope(it.Key())
-		if scopeErr != nil || !sealed || !scopes[scope] {
-			err = scopeErr
-			continue
+		records, size := 0, 0
+		for it.First(); it.Valid() && err == nil; it.Next() {
+			if records++; records > resealRecords || size > resealBytes {
+				next = slices.Clone(it.Key())
+				break
+			}
+			segment, key := splitPartKey(it.Key())
+			if key == nil {
+				key = it.Key()
+			}
+			if key[0] == 0 { // the store's own
+				continue
+			}
+			var how keeping
+			if how, err = s.ring.of(key); err != nil || !how.sealed || !scopes[how.scope] {
+				continue
+			}
+			var kept []byte
+			if kept, err = it.ValueAndErr(); err == nil {
+				size += len(kept)
+				err = s.resealOne(batch, segment, key, kept)
+			}
 		}
-		var kept []byte
-		if kept, err = it.ValueAndErr(); err == nil {
-			size += len(kept)
-			err = s.resealOne(batch, it.Key(), kept)
-		}
-	}
-	if err = errors.Join(err, it.Error(), it.Close()); err != nil {
-		return nil, errors.Join(err, batch.Close())
-	}
-	return next, s.commitBatch(batch)
+		return errors.Join(err, it.Error(), it.Close())
+	})
+	return next, err
 }
 
-// resealOne adds a record to the batch if it lies under a replaced key.
-func (s *Store) resealOne(batch *pebble.Batch, key, kept []byte) error {
+// resealOne adds a record, or its part in a segment, to the batch if it lies under a replaced key.
+func (s *Store) resealOne(batch *pebble.Batch, segment uint64, key, kept []byte) error {
+	if segment == 0 && s.isList(key) {
+		return s.resealList(batch, key, kept)
+	}
+	anew, err := s.resealed(key, kept)
+	switch h, _ := s.shelfOf(key); {
+	case err != nil && segment != 0: // debris has lost its key if the tenant was removed
+		if listed, readErr := s.hasPart(key, segment); readErr != nil || !listed {
+			return readErr
+		}
+		return err
+	case anew == nil:
+		return err
+	case segment != 0:
+		key = h.key(nil, segment, key)
+	}
+	return batch.Set(key, anew, nil)
+}
+
+// resealList is resealOne for the parts that a list has under its own key.
+func (s *Store) resealList(batch *pebble.Batch, key, kept []byte) error {
+	var list []byte
+	err := eachPart(key, kept, func(part []byte, segment uint64) error {
+		if part == nil {
+			list = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(list, elsewhere), segment)
+			return nil
+		}
+		anew, err := s.resealed(key, part)
+		if anew != nil {
+			part = anew
+		}
+		list = append(binary.BigEndian.AppendUint32(list, uint32(len(part))), part...)
+		return err
+	})
+	if err != nil || bytes.Equal(list, kept) {
+		return err
+	}
+	return batch.Set(key, list, nil)
+}
+
+// resealed returns a value under the present data key, or nil if it does not lie under a replaced one.
+func (s *Store) resealed(key, kept []byte) ([]byte, error) {
 	how, err := s.ring.of(key)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	value, err := s.openedAs(&how, key, kept)
+	value, err := how.open(nil, key, kept)
 	if err != nil || !how.replaced {
-		return err
+		return nil, err
 	}
-	return s.write(batch, key, &change{key: string(key), value: value})
+	value = s.ring.pack(&how, value)
+	anew := make([]byte, how.size(value))
+	s.ring.seal(anew, &how, key, value)
+	return anew, nil
+}
+
+// hasPart reports whether a list has a part in a segment.
+func (s *Store) hasPart(key []byte, segment uint64) (has bool, err error) {
+	kept, err := s.read(key)
+	if err != nil {
+		return false, err
+	}
+	err = eachPart(key, kept, func(_ []byte, in uint64) error {
+		has = has || in == segment
+		return nil
+	})
+	return has, err
 }
 
 // forgetReplaced deletes replaced keys that nothing is encrypted with any more.
 func (s *Store) forgetReplaced(replaced map[string][]byte) error {
-	s.commitMu.Lock()
-	defer s.commitMu.Unlock()
-	batch := s.db.NewBatch()
-	for key := range replaced {
-		if err := batch.Delete([]byte(key), nil); err != nil {
-			return errors.Join(err, batch.Close())
+	err := s.commitOwn(func(batch *pebble.Batch) (err error) {
+		for key := range replaced {
+			err = errors.Join(err, batch.Delete([]byte(key), nil))
 		}
-	}
-	if err := s.commitBatch(batch); err != nil {
 		return err
+	})
+	if err == nil {
+		s.eraseKeys()
 	}
-	s.eraseKeys()
-	return nil
+	return err
 }
 
 // DataKeys calls each with every data key on disk, wrapped, and reports whether anything may still lie
@@ -203,7 +258,14 @@ func (s *Store) Purge() error {
 		return err
 	}
 	defer s.readers.Done()
-	if err := s.db.Compact(s.erasing, []byte{0}, bytes.Repeat([]byte{0xff}, 16), false); err != nil {
+	err := s.WriteBehind()
+	if err == nil {
+		err = s.sweepAll()
+	}
+	if err == nil {
+		err = s.db.Compact(s.erasing, []byte{0}, bytes.Repeat([]byte{0xff}, 16), false)
+	}
+	if err != nil {
 		return fmt.Errorf("data folder %s: rewrite the database: %w", s.cfg.Dir, err)
 	}
 	return nil

@@ -5,19 +5,18 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/cockroachdb/pebble/v2"
 )
 
 // Scan iterates over records in key order, as of the moment it was opened. It is used without
 // the owner's lock, by one goroutine.
 type Scan struct {
 	s       *Store
-	it      *pebble.Iterator
+	it      *diskReader
 	overlay []change // changes in the range, in scan order
 	ranges  [][2][]byte
 	back    bool // from the last record to the first
 	started bool
+	bare    bool // it reads no values from the disk
 
 	key, value []byte
 	err        error
@@ -30,9 +29,26 @@ func (s *Store) Scan(lo, hi []byte) (*Scan, error) { return s.scan(lo, hi, false
 // ScanBack is like Scan, but goes from the last record to the first.
 func (s *Store) ScanBack(lo, hi []byte) (*Scan, error) { return s.scan(lo, hi, true) }
 
+// LastKey returns the last key in [lo, hi), or nil. The caller holds the owner's lock, at least for reading.
+func (s *Store) LastKey(lo, hi []byte) ([]byte, error) {
+	c, err := s.scan(lo, hi, true)
+	if err != nil {
+		return nil, err
+	}
+	c.bare = true
+	c.Next()
+	return c.key, c.Close()
+}
+
 func (s *Store) scan(lo, hi []byte, back bool) (*Scan, error) {
 	if s.stopped {
 		return nil, ErrClosed
+	}
+	if len(lo) == 0 || lo[0] == 0 { // the store's own records lie at both ends
+		lo = []byte{1}
+	}
+	if len(hi) > 0 && hi[0] == 0xff {
+		hi = []byte{0xff}
 	}
 	c := &Scan{s: s, back: back}
 	newest := make(map[string]change)
@@ -49,13 +65,12 @@ func (s *Store) scan(lo, hi []byte, back bool) (*Scan, error) {
 			}
 			c.ranges = append(c.ranges, r)
 		}
-		for _, change := range l.changes {
-			if change.key >= string(lo) && change.key < string(hi) {
-				if under, ok := newest[change.key]; ok && change.added {
-					change.value, change.added = joined([][]byte{change.value, under.value}), under.added
-				}
-				newest[change.key] = change
+		for change := range l.within(lo, hi) {
+			top := *change
+			if under, ok := newest[top.key]; ok && top.added {
+				top.value, top.added = joined([][]byte{top.value, under.value}), under.added
 			}
+			newest[top.key] = top
 		}
 	}
 	for _, top := range newest {
@@ -132,8 +147,11 @@ func (c *Scan) Next() bool {
 
 func (c *Scan) take() bool {
 	c.key = append(c.key[:0], c.it.Key()...)
+	if c.bare {
+		return true
+	}
 	if c.value, c.err = c.it.ValueAndErr(); c.err == nil {
-		c.value, c.err = c.s.opened(c.key, c.value)
+		c.value, c.err = c.it.opened(c.key, c.value)
 	}
 	return c.err == nil
 }

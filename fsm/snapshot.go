@@ -41,10 +41,7 @@ func (s *Store) Snapshot() (Snapshot, error) {
 	}
 	if s.applied != s.sealed {
 		s.seal()
-		select {
-		case s.wake <- struct{}{}:
-		default:
-		}
+		signal(s.wake)
 	}
 	s.held = true
 	return &snapshot{s: s}, nil

@@ -80,13 +80,15 @@ type Store struct {
 	stuck   atomic.Bool // Pebble hit a fatal error: closing it may hang
 	serving atomic.Bool // started: from now on a failure stops the machine
 
-	changed chan struct{} // buffered 1: there is something to seal
-	wake    chan struct{}
-	stop    chan struct{}
-	done    chan struct{}
+	changed  chan struct{} // buffered 1: there is something to seal
+	full     chan struct{} // buffered 1: that is not to wait
+	littered chan struct{} // buffered 1: there is debris, see sweep.go
+	wake     chan struct{}
+	stop     chan struct{}
+	done     chan struct{}
 }
 
-// The store's own keys. A machine's keys start with any other byte.
+// The store's own keys. A machine's keys start with any other byte below 0xff.
 var (
 	keyApplied = []byte("\x00applied")
 	keyKind    = []byte("\x00kind")
@@ -185,7 +187,8 @@ func open(cfg StoreConfig, number uint64, create bool) (*Store, error) {
 	s := &Store{
 		cfg: cfg, fs: cfg.FS, number: number, format: FirstFormat, written: FirstFormat, log: cfg.Logger, pending: newLayer(0),
 		path:    cfg.FS.PathJoin(cfg.Dir, folderName(number)),
-		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
+		changed: make(chan struct{}, 1), full: make(chan struct{}, 1), littered: make(chan struct{}, 1),
+		wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	s.erasing, s.stopErasing = context.WithCancel(context.Background())
 	var err error
@@ -298,6 +301,10 @@ func (s *Store) Start(owner Owner) {
 	s.owner = owner
 	s.serving.Store(true)
 	go s.run()
+	if s.cfg.History != [2]byte{} {
+		s.readers.Add(1)
+		go s.sweeper()
+	}
 	if s.ring != nil && len(s.ring.replaced) > 0 {
 		s.commitMu.Lock()
 		s.startReseal()
@@ -313,12 +320,17 @@ func (s *Store) SetApplied(index uint64) {
 	// The first entry after a cut arms the write timer. If changed is full, the timer is about
 	// to be armed already.
 	if s.applied == s.sealed && s.cfg.Options.WriteEvery >= 0 {
-		select {
-		case s.changed <- struct{}{}:
-		default:
-		}
+		signal(s.changed)
 	}
 	s.applied = index
+}
+
+// signal wakes the goroutine that receives from c, unless it is about to wake up.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
 }
 
 // Format returns the format of the machine: the highest that an entry had. The caller holds the
@@ -353,7 +365,7 @@ func (s *Store) Import(key, value []byte) {
 }
 
 // DeleteRange removes the records in [lo, hi). The range must not include records that
-// Owner.WriteDirty writes, unless Import follows. The caller holds the owner's lock.
+// Owner.WriteDirty writes, unless Import follows. One of history must begin within it. The caller holds the owner's lock.
 func (s *Store) DeleteRange(lo, hi []byte) { s.pending.deleteRange(lo, hi) }
 
 // Get returns the newest value of key, nil if it is missing; for lists see ListReader. The
@@ -390,16 +402,17 @@ func (s *Store) failRead(err error) error {
 // view returns an iterator over the disk's current state, and the layers that are not in it,
 // oldest first: each cut is in one or the other, never in both. The caller holds the owner's
 // lock, at least for reading.
-func (s *Store) view() (disk *pebble.Iterator, layers []*layer, err error) {
+func (s *Store) view() (disk *diskReader, layers []*layer, err error) {
 	s.mu.Lock()
 	cuts := s.cuts
 	s.mu.Unlock()
 	// A Pebble snapshot would also work, but closing one waits for flushes.
-	disk, err = s.db.NewIter(&pebble.IterOptions{UseL6Filters: true})
+	it, err := s.db.NewIter(&pebble.IterOptions{UseL6Filters: true})
 	if err != nil {
 		return nil, nil, err
 	}
-	reached, err := seek(disk, keyApplied)
+	disk = &diskReader{Iterator: it, s: s}
+	reached, err := seek(it, keyApplied)
 	if err == nil && len(reached) != 8 {
 		err = errors.New("the applied index is missing")
 	}

@@ -96,7 +96,7 @@ func (w *Watch) Take() (Changes, error) {
 // WatchReader reads the records in Pebble as of one moment. The values are valid until the next call.
 type WatchReader struct {
 	s  *Store
-	it *pebble.Iterator
+	it *diskReader
 }
 
 // Reader opens a reader, which must be closed. The caller holds the owner's lock, at least for reading,
@@ -110,17 +110,17 @@ func (w *Watch) Reader() (*WatchReader, error) {
 		return nil, w.s.failRead(err)
 	}
 	w.s.readers.Add(1)
-	return &WatchReader{w.s, it}, nil
+	return &WatchReader{w.s, &diskReader{Iterator: it, s: w.s}}, nil
 }
 
 // Get returns the value of a key, or all items of a list; nil if it is missing.
 func (r *WatchReader) Get(key []byte) ([]byte, error) {
 	r.it.SetBounds(nil, nil)
-	kept, err := seek(r.it, key)
+	kept, err := seek(r.it.Iterator, key)
 	if err != nil || kept == nil {
 		return nil, err
 	}
-	return r.s.opened(key, kept)
+	return r.it.opened(key, kept)
 }
 
 // Each calls visit with the records in [lo, hi) until it returns false. It returns the key of that record,
@@ -130,7 +130,7 @@ func (r *WatchReader) Each(lo, hi []byte, visit func(key, value []byte) bool) (s
 	for r.it.First(); r.it.Valid(); r.it.Next() {
 		value, err := r.it.ValueAndErr()
 		if err == nil {
-			value, err = r.s.opened(r.it.Key(), value)
+			value, err = r.it.opened(r.it.Key(), value)
 		}
 		if err != nil {
 			return nil, err

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
-	"unsafe"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -22,6 +22,8 @@ type cut struct {
 	batch  *pebble.Batch // the owner's other records; the layers follow at the commit
 	index  uint64
 	format Format
+	// littered means that its batch leaves debris, see sweep.go.
+	littered bool
 }
 
 // Writer receives the records that a machine keeps in memory and writes behind. Keys and
@@ -143,7 +145,7 @@ func (s *Store) commitCut(c *cut) error {
 		return err
 	}
 	for _, l := range [...]*layer{c.dirty, c.layer} {
-		if err := s.fill(c.batch, l); err != nil {
+		if err := s.fill(c, l); err != nil {
 			return err
 		}
 	}
@@ -165,6 +167,9 @@ func (s *Store) commitCut(c *cut) error {
 		return err
 	}
 	s.committed = c.index
+	if c.littered {
+		signal(s.littered)
+	}
 	if keys.destroyed {
 		s.eraseKeys()
 	}
@@ -189,23 +194,40 @@ func (s *Store) commitBatch(batch *pebble.Batch) error {
 	return nil
 }
 
-// fill adds a layer's changes to a batch, encrypting them as configured.
-func (s *Store) fill(batch *pebble.Batch, l *layer) error {
-	for _, r := range l.ranges {
-		if err := batch.DeleteRange(r[0], r[1], nil); err != nil {
+// fill adds a layer's changes to a cut's batch, encrypting them as configured.
+func (s *Store) fill(c *cut, l *layer) error {
+	for i, r := range l.ranges {
+		record := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(slices.Clone(keySweep), c.index), uint32(i))
+		some, err := s.noteDebris(c.batch, record, r[0], r[1])
+		if err = errors.Join(err, c.batch.DeleteRange(r[0], r[1], nil)); err != nil {
+			return err
+		}
+		c.littered = c.littered || some
+	}
+	var shelved []*change
+	for _, change := range l.sorted() { // Pebble inserts a key much faster next to the one before
+		key := change.bytes()
+		h, history := s.shelfOf(key)
+		history = history && c.format >= historyFormat
+		var err error
+		if history && !change.added {
+			err = s.dropParts(c.batch, h, key)
+		}
+		switch {
+		case err != nil:
+		case change.value == nil:
+			err = c.batch.Delete(key, nil)
+		case history:
+			shelved, err = append(shelved, change), pointAt(c.batch, c.index, key, change)
+		default:
+			err = s.write(c.batch, key, change)
+		}
+		if err != nil {
 			return err
 		}
 	}
-	for _, change := range l.sorted() { // Pebble inserts a key much faster next to the one before
-		// The batch copies the key.
-		key := unsafe.Slice(unsafe.StringData(change.key), len(change.key))
-		if change.value == nil {
-			if err := batch.Delete(key, nil); err != nil {
-				return err
-			}
-			continue
-		}
-		if err := s.write(batch, key, change); err != nil {
+	for _, change := range shelved {
+		if err := s.shelve(c.batch, c.index, change); err != nil {
 			return err
 		}
 	}
@@ -251,6 +273,12 @@ func (s *Store) run() {
 	write := time.NewTimer(time.Hour)
 	write.Stop()
 	defer write.Stop()
+	cut := func() {
+		if !s.handOver() {
+			write.Reset(min(s.cfg.Options.WriteEvery, cutPause)) // held back: try again
+		}
+		_ = s.commit() // the error is stored: the next Apply returns it
+	}
 	flush, stopFlush := ticker(s.cfg.Options.FlushEvery)
 	defer stopFlush()
 	for {
@@ -259,11 +287,10 @@ func (s *Store) run() {
 			return
 		case <-s.changed:
 			write.Reset(s.cfg.Options.WriteEvery)
+		case <-s.full:
+			cut()
 		case <-write.C:
-			if !s.handOver() {
-				write.Reset(s.cfg.Options.WriteEvery) // held back: try again
-			}
-			_ = s.commit() // the error is stored: the next Apply returns it
+			cut()
 		case <-s.wake:
 			_ = s.commit()
 		case <-flush:
@@ -316,11 +343,32 @@ func (s *Store) flush() error {
 	return s.db.Flush()
 }
 
-// Crowded reports whether so much is waiting to be written, including dirty bytes in the
-// owner's memory, that applying entries has to wait, too: the owner releases its lock and
+// Cuts are rare, so that a record that changes often is written seldom, and a tenant's history is compressed together.
+// One comes early once there is this much, since the owner waits while its records are encoded, and scans look through the rest.
+const (
+	cutRecords = 32 << 10
+	cutBytes   = 16 << 20
+	cutRanges  = 256
+	// cutPause is the pause after a cut was held back.
+	cutPause = 200 * time.Millisecond
+	// dirtyRecordBytes is the estimated size of a record in the owner's memory.
+	dirtyRecordBytes = 384
+)
+
+// Crowded is called after each entry, with the number of records that WriteDirty would write. It reports whether so
+// much is waiting that applying entries has to wait, too: the owner releases its lock and
 // calls WriteBehind. The caller holds the owner's lock.
-func (s *Store) Crowded(dirty int64) bool {
-	return !s.held && s.pending.bytes+dirty > s.cfg.Options.DirtyBytes
+func (s *Store) Crowded(dirty int) bool {
+	if s.held {
+		return false
+	}
+	p := s.pending
+	keys := s.ring != nil && len(p.kinds[s.ring.sealing.KeyPrefix]) > 0 // a deleted or replaced data key leaves the disk at once
+	if (keys || max(dirty, len(p.changes)) > cutRecords || p.bytes > cutBytes || len(p.ranges) > cutRanges) && !p.full && s.cfg.Options.WriteEvery >= 0 {
+		p.full = true
+		signal(s.full)
+	}
+	return p.bytes+int64(dirty)*dirtyRecordBytes > s.cfg.Options.DirtyBytes
 }
 
 // pebbleLogger keeps Pebble quiet. After a fatal error, which leaves Pebble's state undefined,

@@ -123,9 +123,9 @@ func TestListThatIsCutShort(t *testing.T) {
 	s := &Store{cfg: StoreConfig{Lists: []byte("l")}}
 	const kept = "\x00\x00\x00\x02ab" + "\x00\x00\x00\x00"
 	for size := range len(kept) + 1 {
-		items, err := s.opened([]byte("l"), []byte(kept[:size]))
+		items, err := (&diskReader{s: s}).opened([]byte("l"), []byte(kept[:size]))
 		require.Equal(t, size == 0 || size == 6 || size == 10, err == nil, size)
-		require.Equal(t, size == 6 || size == 10, string(items) == "ab", size)
+		require.Equal(t, size == 6 || size == 10, err == nil && string(items) == "ab", size)
 	}
 	s.pending = newLayer(0)
 	require.Panics(t, func() { s.Add([]byte("record"), nil) })
@@ -219,7 +219,7 @@ type countedOwner struct {
 func (o *countedOwner) Lock() { o.locks.Add(1); o.idleOwner.Lock() }
 
 func TestWhenAStoreTriesToWrite(t *testing.T) {
-	for every, want := range map[time.Duration][]int32{time.Second: {0, 0, 1, 3, 4}, -1: {0, 0, 0, 0, 0}} {
+	for every, want := range map[time.Duration][]int32{time.Second: {0, 0, 1, 11, 12}, -1: {0, 0, 0, 0, 0}} {
 		synctest.Test(t, func(t *testing.T) {
 			owner := new(countedOwner)
 			s := &Store{

@@ -1545,13 +1545,14 @@ func (z *AuditPage) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *AuditProof) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 6
+	o = append(o, 0x96)
 	o = msgp.AppendString(o, string(z.Code))
 	o = msgp.AppendBool(o, z.Valid)
 	o = msgp.AppendInt64(o, z.Records)
 	o = msgp.AppendBytes(o, (z.Head)[:])
 	o = msgp.AppendString(o, z.Detail)
+	o = msgp.AppendString(o, z.Next)
 	return
 }
 
@@ -1563,38 +1564,66 @@ func (z *AuditProof) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 5 {
-		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Code")
+				return
+			}
+			z.Code = core.Code(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Valid, bts, err = msgp.ReadBoolBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Code")
+			err = msgp.WrapError(err, "Valid")
 			return
 		}
-		z.Code = core.Code(zb0002)
-	}
-	z.Valid, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Valid")
-		return
-	}
-	z.Records, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Records")
-		return
-	}
-	bts, err = msgp.ReadExactBytes(bts, (z.Head)[:])
-	if err != nil {
-		err = msgp.WrapError(err, "Head")
-		return
-	}
-	z.Detail, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Detail")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Records, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Records")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = msgp.ReadExactBytes(bts, (z.Head)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "Head")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Detail, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Detail")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Next, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Next")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -1602,7 +1631,122 @@ func (z *AuditProof) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *AuditProof) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.BoolSize + msgp.Int64Size + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(z.Detail)
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.BoolSize + msgp.Int64Size + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(z.Detail) + msgp.StringPrefixSize + len(z.Next)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *AuditRuns) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 4
+	o = append(o, 0x94)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendString(o, z.Detail)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Runs)))
+	for za0001 := range z.Runs {
+		o = msgp.AppendBytes(o, z.Runs[za0001])
+	}
+	o = msgp.AppendString(o, z.Next)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *AuditRuns) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Code")
+				return
+			}
+			z.Code = core.Code(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Detail, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Detail")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Runs")
+			return
+		}
+		if zb0003 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Runs) >= int(zb0003) {
+			z.Runs = (z.Runs)[:zb0003]
+		} else {
+			z.Runs = make([][]byte, zb0003)
+		}
+		for za0001 := range z.Runs {
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadBytesHeader(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Runs", za0001)
+				return
+			}
+			if zb0004 > zf95c3605limitArrays {
+				err = msgp.ErrLimitExceeded
+				return
+			}
+			if z.Runs[za0001] == nil || uint32(cap(z.Runs[za0001])) < zb0004 {
+				z.Runs[za0001] = make([]byte, zb0004)
+			} else {
+				z.Runs[za0001] = z.Runs[za0001][:zb0004]
+			}
+			if uint32(len(bts)) < zb0004 {
+				err = msgp.ErrShortBytes
+				return
+			}
+			copy(z.Runs[za0001], bts[:zb0004])
+			bts = bts[zb0004:]
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Next, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Next")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *AuditRuns) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(z.Detail) + msgp.ArrayHeaderSize
+	for za0001 := range z.Runs {
+		s += msgp.BytesPrefixSize + len(z.Runs[za0001])
+	}
+	s += msgp.StringPrefixSize + len(z.Next)
 	return
 }
 
@@ -8068,13 +8212,17 @@ func (z GetLoginRules) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *GetPage) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 2
-	o = append(o, 0x92)
+	// array header, size 3
+	o = append(o, 0x93)
 	// array header, size 2
 	o = append(o, 0x92)
 	o = msgp.AppendString(o, string(z.Attempt.TenantID))
 	o = msgp.AppendUint32(o, z.Attempt.Epoch)
 	o = msgp.AppendUint64(o, z.Number)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.From)))
+	for za0001 := range z.From {
+		o = msgp.AppendBytes(o, z.From[za0001])
+	}
 	return
 }
 
@@ -8086,38 +8234,90 @@ func (z *GetPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
-		return
-	}
-	var zb0002 uint32
-	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Attempt")
-		return
-	}
-	if zb0002 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0002}
-		return
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Attempt", "TenantID")
+			err = msgp.WrapError(err, "Attempt")
 			return
 		}
-		z.Attempt.TenantID = core.TenantID(zb0003)
-	}
-	z.Attempt.Epoch, bts, err = msgp.ReadUint32Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Attempt", "Epoch")
-		return
-	}
-	z.Number, bts, err = msgp.ReadUint64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Number")
-		return
+		if zb0002 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0002}
+			return
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Attempt", "TenantID")
+				return
+			}
+			z.Attempt.TenantID = core.TenantID(zb0003)
+		}
+		z.Attempt.Epoch, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Attempt", "Epoch")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Number, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Number")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "From")
+			return
+		}
+		if zb0004 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.From) >= int(zb0004) {
+			z.From = (z.From)[:zb0004]
+		} else {
+			z.From = make([][]byte, zb0004)
+		}
+		for za0001 := range z.From {
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadBytesHeader(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "From", za0001)
+				return
+			}
+			if zb0005 > zf95c3605limitArrays {
+				err = msgp.ErrLimitExceeded
+				return
+			}
+			if z.From[za0001] == nil || uint32(cap(z.From[za0001])) < zb0005 {
+				z.From[za0001] = make([]byte, zb0005)
+			} else {
+				z.From[za0001] = z.From[za0001][:zb0005]
+			}
+			if uint32(len(bts)) < zb0005 {
+				err = msgp.ErrShortBytes
+				return
+			}
+			copy(z.From[za0001], bts[:zb0005])
+			bts = bts[zb0005:]
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -8125,7 +8325,10 @@ func (z *GetPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *GetPage) Msgsize() (s int) {
-	s = 1 + 1 + msgp.StringPrefixSize + len(string(z.Attempt.TenantID)) + msgp.Uint32Size + msgp.Uint64Size
+	s = 1 + 1 + msgp.StringPrefixSize + len(string(z.Attempt.TenantID)) + msgp.Uint32Size + msgp.Uint64Size + msgp.ArrayHeaderSize
+	for za0001 := range z.From {
+		s += msgp.BytesPrefixSize + len(z.From[za0001])
+	}
 	return
 }
 
@@ -13047,6 +13250,68 @@ func (z *ListAudit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *ListAudit) Msgsize() (s int) {
 	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(z.Result) + msgp.BoolSize + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Action) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.Search) + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z ListAuditRuns) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.FromMillis)
+	o = msgp.AppendInt64(o, z.ToMillis)
+	o = msgp.AppendString(o, z.Cursor)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ListAuditRuns) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		z.FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "FromMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ToMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ToMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Cursor, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Cursor")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ListAuditRuns) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Cursor)
 	return
 }
 
@@ -21644,6 +21909,213 @@ func (z *Restrictions) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *Resumed) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 4
+	o = append(o, 0x94)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendBool(o, z.Arrived)
+	o = msgp.AppendUint64(o, z.Number)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.From)))
+	for za0001 := range z.From {
+		o = msgp.AppendBytes(o, z.From[za0001])
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Resumed) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Code")
+				return
+			}
+			z.Code = core.Code(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Arrived, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Arrived")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Number, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Number")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "From")
+			return
+		}
+		if zb0003 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.From) >= int(zb0003) {
+			z.From = (z.From)[:zb0003]
+		} else {
+			z.From = make([][]byte, zb0003)
+		}
+		for za0001 := range z.From {
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadBytesHeader(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "From", za0001)
+				return
+			}
+			if zb0004 > zf95c3605limitArrays {
+				err = msgp.ErrLimitExceeded
+				return
+			}
+			if z.From[za0001] == nil || uint32(cap(z.From[za0001])) < zb0004 {
+				z.From[za0001] = make([]byte, zb0004)
+			} else {
+				z.From[za0001] = z.From[za0001][:zb0004]
+			}
+			if uint32(len(bts)) < zb0004 {
+				err = msgp.ErrShortBytes
+				return
+			}
+			copy(z.From[za0001], bts[:zb0004])
+			bts = bts[zb0004:]
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Resumed) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.BoolSize + msgp.Uint64Size + msgp.ArrayHeaderSize
+	for za0001 := range z.From {
+		s += msgp.BytesPrefixSize + len(z.From[za0001])
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Retention) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 6
+	o = append(o, 0x96)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendString(o, z.Detail)
+	o = msgp.AppendInt64(o, z.Days)
+	o = msgp.AppendInt64(o, z.PlanDays)
+	o = msgp.AppendInt64(o, z.Deleted)
+	o = msgp.AppendInt64(o, z.DueMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Retention) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Code")
+				return
+			}
+			z.Code = core.Code(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Detail, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Detail")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Days, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Days")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.PlanDays, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "PlanDays")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Deleted, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Deleted")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.DueMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "DueMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Retention) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(z.Detail) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Return) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 4
@@ -24814,6 +25286,52 @@ func (z *SetPreferences) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *SetRetention) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o, err = z.By.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	o = msgp.AppendInt64(o, z.Days)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SetRetention) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	bts, err = z.By.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "By")
+		return
+	}
+	z.Days, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Days")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *SetRetention) Msgsize() (s int) {
+	s = 1 + z.By.Msgsize() + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *SetRules) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
@@ -27661,11 +28179,13 @@ func (z *VendorSettings) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *VerifyAudit) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 5
+	o = append(o, 0x95)
 	o = msgp.AppendBool(o, z.HeadOnly)
 	o = msgp.AppendInt64(o, z.Records)
 	o = msgp.AppendBytes(o, (z.Head)[:])
+	o = msgp.AppendInt64(o, z.Limit)
+	o = msgp.AppendString(o, z.Cursor)
 	return
 }
 
@@ -27702,6 +28222,22 @@ func (z *VerifyAudit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Limit, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Limit")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Cursor, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Cursor")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -27716,7 +28252,7 @@ func (z *VerifyAudit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *VerifyAudit) Msgsize() (s int) {
-	s = 1 + msgp.BoolSize + msgp.Int64Size + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize))
+	s = 1 + msgp.BoolSize + msgp.Int64Size + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Cursor)
 	return
 }
 

@@ -10,6 +10,8 @@ var (
 	OpReceive = Command[Page, Ack]{Op: 161, Since: 2}
 	OpFence   = Command[Attempt, Ack]{Op: 162, Since: 2} // stops everything that the tenant does in the source
 	OpSettle  = Command[Settle, Ack]{Op: 163, Since: 2}
+	// OpResume lets another node go on with an attempt. The target keeps the history that it has, and refuses the pages of earlier senders.
+	OpResume = Command[Attempt, Resumed]{Op: 164, Since: 3}
 
 	QueryPage = Query[GetPage, PageResult]{Op: 160, Since: 2}
 )
@@ -64,11 +66,29 @@ type Record struct {
 // GetPage asks the source for the next page, or for the latest one again. All pages of an attempt come from
 // the replica that was asked for the first; others answer not_found.
 //
-//msgp:tuple GetPage
+//msgp:vartuple GetPage
 type GetPage struct {
 	Attempt Attempt
 	Number  uint64
+	From    [][]byte `since:"3"` // with the first page after OpResume: see Resumed
 }
+
+// PagesOfASender is how many numbers of pages each sender of an attempt has.
+const PagesOfASender = 1 << 32
+
+// Resumed answers OpResume.
+//
+//msgp:vartuple Resumed
+type Resumed struct {
+	Code    core.Code
+	Arrived bool   // the target has everything
+	Number  uint64 // of the next page
+	// From has a key for each kind of history of which the target has all records before that key.
+	From [][]byte
+}
+
+// Refusal implements fsm.Result.
+func (r *Resumed) Refusal() (core.Code, string) { return r.Code, "" }
 
 // PageResult answers QueryPage.
 //

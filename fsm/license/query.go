@@ -315,17 +315,21 @@ type VerifyAudit struct {
 	HeadOnly bool     // only read the head
 	Records  int64    `since:"2"` // the number of records that Head was of; 0: none
 	Head     [32]byte `since:"2"`
+	// A page ends after about Limit records; 0: with the log. The next one has its cursor, and the same Head.
+	Limit  int64  `since:"3"`
+	Cursor string `since:"3"`
 }
 
 // AuditProof is the outcome of VerifyAudit.
 //
-//msgp:tuple AuditProof
+//msgp:vartuple AuditProof
 type AuditProof struct {
 	Code    core.Code
 	Valid   bool
 	Records int64
 	Head    [32]byte
 	Detail  string // what is wrong, if not valid
+	Next    string `since:"3"` // the cursor of the next page, if the log is valid so far and goes on
 }
 
 // Refusal implements fsm.Result.

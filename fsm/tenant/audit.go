@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -9,7 +10,7 @@ import (
 
 // recordAudit appends m.entry to the tenant's audit log.
 func (m *Machine) recordAudit(t *tenant) {
-	if m.auditor.Append(&t.audit, m.store, t.number, m.state.clock, &m.entry) {
+	if m.state.auditor.Append(&t.audit, m.store, t.number, m.state.clock, &m.entry, m.payload) {
 		m.audited = append(m.audited, t)
 	}
 }
@@ -17,12 +18,27 @@ func (m *Machine) recordAudit(t *tenant) {
 // sealAudit completes what the entry has added to audit logs.
 func (m *Machine) sealAudit() {
 	for i, t := range m.audited {
-		m.auditor.Seal(&t.audit, m.store, t.number, m.state.clock)
+		m.state.auditor.Seal(&t.audit, m.store, t.number, m.state.clock, m.leads && t.isCustomer()) // for its review
 		m.state.touchTenant(t)
 		m.state.noteUnreviewed(t)
 		m.audited[i] = nil
 	}
 	m.audited = m.audited[:0]
+}
+
+// timeRetention sets the timer for the end of a tenant's own retention.
+func (s *state) timeRetention(t *tenant) {
+	s.timers.set(timerID{timerRetention, t.number, 0}, cmp.Or(t.audit.State().DueMillis, never))
+}
+
+// expireAudit deletes a tenant's audit records at the end of its own retention.
+func (m *Machine) expireAudit(t *tenant) {
+	m.sealAudit()
+	if m.effort -= scanCost; m.store.Err() == nil {
+		if err := m.on(t).audit().Expire(); err != nil {
+			_ = m.store.Fail(err) // the next entry returns it
+		}
+	}
 }
 
 // noteIntents lists a tenant in s.noting as long as its audit log has intents.

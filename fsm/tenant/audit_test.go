@@ -1,6 +1,8 @@
 package tenant
 
 import (
+	"bytes"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -21,7 +23,7 @@ func TestTamperingShows(t *testing.T) {
 	type block struct{ key, value []byte }
 	for name, tamper := range map[string]func(s *fsm.Store, blocks []block){
 		"a result rewritten": func(s *fsm.Store, b []block) {
-			at := slices.Index(b[1].value, 'b') // of the user bob
+			at := bytes.LastIndex(b[1].value, []byte("bob"))
 			require.Positive(t, at)
 			b[1].value[at] = 'r'
 			s.Set(b[1].key, b[1].value)
@@ -49,50 +51,52 @@ func TestTamperingShows(t *testing.T) {
 		},
 		"cut short": func(s *fsm.Store, b []block) { s.Set(b[1].key, b[1].value[:20]) },
 	} {
-		t.Run(name, func(t *testing.T) {
-			m, err := Open(Config{Dir: "data", FS: vfs.NewMem(), Store: fsm.Options{WriteEvery: -1, FlushEvery: -1}})
-			require.NoError(t, err)
-			defer func() { require.NoError(t, m.Close()) }()
-			apply := func(index uint64, tenant core.TenantID, op fsm.Op, body msgp.Marshaler) {
-				command := fsm.Header{Op: op, Format: fsm.LatestFormat, Epoch: 1, Tenant: tenant}.Append(nil)
-				command, err := body.MarshalMsg(command)
+		for format, prefix := range map[fsm.Format]byte{2: layout.PrefixAudit, 3: layout.PrefixAuditRun} {
+			t.Run(fmt.Sprint(name, " in format ", format), func(t *testing.T) {
+				m, err := Open(Config{Dir: "data", FS: vfs.NewMem(), Store: fsm.Options{WriteEvery: -1, FlushEvery: -1}})
 				require.NoError(t, err)
-				_, err = m.Apply(index, 1_800_000_000_000+int64(index)*256, [][]byte{command}, false)
-				require.NoError(t, err)
-			}
-			index := uint64(0)
-			for _, tenant := range []core.TenantID{"acme", "globex"} {
-				index++
-				apply(index, tenant, license.OpTenant.Op, &license.PutTenant{Epoch: 1})
-				for _, user := range []string{"ann", "bob", "carl", "dora"} {
-					index++
-					apply(index, tenant, license.OpPutUser.Op, &license.PutUser{
-						By: license.By{Platform: true}, ID: core.UserID("user-" + user), Email: user + "@acme", Role: core.RoleOwner,
-					})
+				defer func() { require.NoError(t, m.Close()) }()
+				apply := func(index uint64, tenant core.TenantID, op fsm.Op, body msgp.Marshaler) {
+					command := fsm.Header{Op: op, Format: format, Epoch: 1, Tenant: tenant}.Append(nil)
+					command, err := fsm.Append(command, body, format)
+					require.NoError(t, err)
+					_, err = m.Apply(index, 1_800_000_000_000+int64(index)*(millisPerDay+256), [][]byte{command}, false)
+					require.NoError(t, err)
 				}
-			}
-			verify := func(tenant core.TenantID) (proof license.AuditProof) {
-				out, err := m.Query(append(fsm.Header{Op: license.QueryVerify.Op, Format: fsm.LatestFormat, Epoch: 1, Tenant: tenant}.Append(nil), 0x91, 0xc2))
-				require.NoError(t, err)
-				require.NoError(t, txn.Decode(&proof, out))
-				return proof
-			}
-			require.True(t, verify("acme").Valid)
-			require.EqualValues(t, 4, verify("acme").Records)
+				index := uint64(0)
+				for _, tenant := range []core.TenantID{"acme", "globex"} {
+					index++
+					apply(index, tenant, license.OpTenant.Op, &license.PutTenant{Epoch: 1})
+					for _, user := range []string{"ann", "bob", "carl", "dora"} {
+						index++
+						apply(index, tenant, license.OpPutUser.Op, &license.PutUser{
+							By: license.By{Platform: true}, ID: core.UserID("user-" + user), Email: user + "@acme", Role: core.RoleOwner,
+						})
+					}
+				}
+				verify := func(tenant core.TenantID) (proof license.AuditProof) {
+					out, err := m.Query(append(fsm.Header{Op: license.QueryVerify.Op, Format: fsm.LatestFormat, Epoch: 1, Tenant: tenant}.Append(nil), 0x91, 0xc2))
+					require.NoError(t, err)
+					require.NoError(t, txn.Decode(&proof, out))
+					return proof
+				}
+				require.True(t, verify("acme").Valid)
+				require.EqualValues(t, 4, verify("acme").Records)
 
-			var blocks []block
-			scan, err := m.store.Scan(layout.Key4(layout.PrefixAudit, 1), layout.Successor(layout.Key4(layout.PrefixAudit, 1)))
-			require.NoError(t, err)
-			for scan.Next() {
-				blocks = append(blocks, block{slices.Clone(scan.Key()), slices.Clone(scan.Value())})
-			}
-			require.NoError(t, scan.Close())
-			require.Len(t, blocks, 4)
-			tamper(m.store, blocks)
-			broken := verify("acme")
-			require.False(t, broken.Valid)
-			require.NotEmpty(t, broken.Detail)
-			require.True(t, verify("globex").Valid)
-		})
+				var blocks []block
+				scan, err := m.store.Scan(layout.Key4(prefix, 1), layout.Successor(layout.Key4(prefix, 1)))
+				require.NoError(t, err)
+				for scan.Next() {
+					blocks = append(blocks, block{slices.Clone(scan.Key()), slices.Clone(scan.Value())})
+				}
+				require.NoError(t, scan.Close())
+				require.Len(t, blocks, 4)
+				tamper(m.store, blocks)
+				broken := verify("acme")
+				require.False(t, broken.Valid)
+				require.NotEmpty(t, broken.Detail)
+				require.True(t, verify("globex").Valid)
+			})
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -126,6 +127,29 @@ func (m *Machine) chargesToContinue(d *displacement) ([]*openCharge, error) {
 	}
 	slices.SortFunc(all, func(a, b *openCharge) int { return cmp.Compare(a.sequence, b.sequence) })
 	return all, nil
+}
+
+// dearerThan returns the charge to take back for so many uses of one that a crash has caused. That is the same one, unless a
+// later lease got dearer overage because this one had the cheaper.
+func (m *Machine) dearerThan(c *openCharge, dead *lease, uses int64) (*openCharge, error) {
+	p := dead.pool
+	cheaper := p.tenant.leases.byID[c.lease]
+	if !p.pooled || len(p.force) < 2 || cheaper == nil || dead.extra != nil && len(dead.extra.Tallies) > 0 {
+		return c, nil
+	}
+	charges, left, err := m.chargesSince(p, c.at, 0, mostForgiven)
+	at := slices.IndexFunc(charges, func(o *license.Overage) bool { return o.Sequence == c.sequence })
+	if err != nil || at < 0 {
+		return c, err
+	}
+	dearest := charges[at]
+	for i, o := range slices.Backward(charges[:at]) {
+		l := p.tenant.leases.byID[uint64(o.LeaseID)]
+		if o.PriceMinor > dearest.PriceMinor && o.LicenseID != charges[at].LicenseID && left[i] >= uses && l != nil && cheaper.supply.suits(l) && dead.supply.suits(l) {
+			dearest, c = o, &openCharge{sequence: o.Sequence, holder: l.holder(), lease: l.id, at: o.AtMillis}
+		}
+	}
+	return c, nil
 }
 
 // liveOrEnded returns a live lease, or one that says who had an ended one and since when; nil: it is forgotten.

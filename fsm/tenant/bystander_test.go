@@ -176,3 +176,16 @@ func TestRestartOnNamedSeatsThatHaveEnded(t *testing.T) {
 	d.crash(dead)
 	require.Zero(t, d.state("base").CommitInUse)
 }
+
+func TestCrashTakesBackTheDearerOverage(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("base", 1, 5, priced(100))
+	d.provide("cheap", 0, 1, addOn, priced(3))
+	dead := d.seat("ann", 1)
+	d.pass(second)
+	d.seat("ann", 1)
+	d.seat("ben", 1)
+	d.crash(dead)
+	require.EqualValues(t, 3, d.cost())
+	require.Zero(t, d.state("base").OverageInUse)
+}

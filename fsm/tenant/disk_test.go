@@ -99,10 +99,14 @@ func TestDumpShowsMessages(t *testing.T) {
 	var lease []byte
 	require.NoError(t, tenant.Dump(tenant.Config{Dir: o.dir, FS: o.fs, Group: 1, Sealer: testSealer{}}, func(key, messages []byte) error {
 		switch key[0] {
-		case 'A':
-			var a license.Audit
-			decode(t, messages, &a)
-			actions = append(actions, a.Action)
+		case '8':
+			for len(messages) > 0 {
+				var a license.Audit
+				var err error
+				messages, err = a.UnmarshalMsg(messages)
+				require.NoError(t, err)
+				actions = append(actions, a.Action)
+			}
 		case 'P':
 			decode(t, messages, &license.License{})
 		case 'L':

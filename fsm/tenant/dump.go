@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/auditlog"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 )
@@ -10,8 +11,14 @@ import (
 // messages of a record are one after the other; what precedes them in an audit block is left out.
 func Dump(cfg Config, visit func(key, messages []byte) error) error {
 	return fsm.ReadRecords(cfg.store(), func(key, value []byte) error {
-		if key[0] == layout.PrefixAudit {
-			value = audit.Messages(value)
+		switch key[0] {
+		case layout.PrefixAudit:
+			value = value[min(len(value), auditlog.HeaderSize):]
+		case layout.PrefixAuditRun:
+			var err error
+			if value, err = audit.Messages(value); err != nil {
+				return err
+			}
 		}
 		return visit(key, value)
 	})

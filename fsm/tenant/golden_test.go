@@ -86,7 +86,7 @@ func samples() []sample {
 		}},
 		{"OpTrySignUp", license.OpTrySignUp.Op, true, &license.TrySignUp{TokenHash: tokenHash("token")}},
 		{"OpOwnSignUp", license.OpOwnSignUp.Op, true, &license.OwnSignUp{UserID: "user-9", Token: "t", ExpiresMillis: epochStart + hour, Company: "Acme"}},
-	}, slices.Concat(userSamples(), lifeSamples(), budgetSamples(), webhookSamples(), vendorSamples(), provisionSamples(), invoiceSamples(), ssoSamples(), reviewSamples(), clientCASamples(), seatSamples(), moveSamples())...)
+	}, slices.Concat(userSamples(), lifeSamples(), budgetSamples(), webhookSamples(), vendorSamples(), provisionSamples(), invoiceSamples(), ssoSamples(), reviewSamples(), clientCASamples(), seatSamples(), moveSamples(), retentionSamples())...)
 }
 
 // querySamples has one row per query. Append only.
@@ -95,6 +95,8 @@ func querySamples() []sample {
 	return append([]sample{
 		{"QueryLicenses", license.QueryLicenses.Op, true, &license.ListLicenses{Access: access, ID: "lic-1", Cursor: "lic-0", Limit: 50}},
 		{"QueryLeases", license.QueryLeases.Op, true, &license.ListLeases{Access: access, LicenseID: "lic-1", User: "alice", Cursor: "7", Limit: 50}},
+		{"QueryRetention", license.QueryRetention.Op, true, &fsm.Nothing{}},
+		{"QueryAuditRuns", license.QueryAuditRuns.Op, true, &license.ListAuditRuns{FromMillis: epochStart, ToMillis: epochStart + hour}},
 		{"QueryKeys", license.QueryKeys.Op, true, &license.ListKeys{Cursor: "key-0", Limit: 50}},
 		{"QueryUsage", license.QueryUsage.Op, true, &license.ListUsage{Month: "2026-11", Cursor: "lic-0", Limit: 50}},
 		{"QueryOverage", license.QueryOverage.Op, true, &license.ListOverage{Month: "2026-11", Cursor: "7", Limit: 50}},

@@ -265,7 +265,11 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 		if most = min(most, c.uses, int64(commit)+overage); most == 0 {
 			continue // it stays open for another dead lease
 		}
-		uses, err := m.takeBack(l, license.ChargeRef{Month: grainMonth.number(c.at), Sequence: c.sequence}, most)
+		paid, err := m.dearerThan(c, l, most)
+		if err != nil {
+			return 0, err
+		}
+		uses, err := m.takeBack(l, license.ChargeRef{Month: grainMonth.number(paid.at), Sequence: paid.sequence}, most)
 		if err != nil {
 			return 0, err
 		}
@@ -288,7 +292,7 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 				heir = c.lease
 			}
 		}
-		m.endCharge(l, c, uses, taken)
+		m.endCharge(l, paid, uses, taken)
 	}
 	unheld, _ := slices.BinarySearch(free, stillHeld)
 	overage = m.relieveUncharged(&d, int64(unheld), overage)

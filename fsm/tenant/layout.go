@@ -66,6 +66,7 @@ var recordKinds = []recordKind{
 	{prefix: layout.PrefixAdjusted, tenantAt: 1},
 	{prefix: layout.PrefixKept, tenantAt: 1, sealed: true},
 	{prefix: layout.PrefixAudit, tenantAt: 1, sealed: true},
+	{prefix: layout.PrefixAuditRun, tenantAt: 1, sealed: true},
 	{prefix: layout.PrefixUser, tenantAt: 1, sealed: true, load: byPart(9, view.users, users.View.LoadUser)},
 	{prefix: layout.PrefixGuard, tenantAt: 1, sealed: true, load: byPart(13, view.users, users.View.LoadGuard)},
 	{prefix: layout.PrefixInvitation, tenantAt: 1, sealed: true, load: byPart(13, view.users, users.View.LoadInvitation)},

@@ -14,7 +14,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -80,8 +79,9 @@ type Machine struct {
 	effort    int       // that this command has left, see settle.go
 	stirred   []*pool   // that are settled at the end of this command
 	watched   []*pool   // stirred, and with watchers; may have repetitions
-	auditor   audit.Writer
-	replySize int // average size of a result in the previous entry
+	payload   []byte    // of this command; nil: timers are running
+	leads     bool      // this replica has proposed the entry
+	replySize int       // average size of a result in the previous entry
 }
 
 // Open opens the machine in cfg.Dir, creating it if needed. It refuses a directory that is
@@ -107,7 +107,8 @@ func Open(cfg Config) (*Machine, error) {
 func (cfg *Config) store() fsm.StoreConfig {
 	return fsm.StoreConfig{
 		Dir: cfg.Dir, FS: cfg.FS, Kind: diskKind, Group: cfg.Group, Options: cfg.Store, Logger: cfg.Logger,
-		Lists:   []byte{layout.PrefixEnded},
+		Lists:   []byte{layout.PrefixEnded, layout.PrefixAuditRun},
+		History: [...]byte{layout.PrefixEnded, layout.PrefixAuditRun},
 		Sealing: &fsm.Sealing{Sealer: cfg.Sealer, Scope: scopeOf, KeyPrefix: layout.PrefixDataKey},
 	}
 }
@@ -133,7 +134,7 @@ func (o owner) WriteDirty(w *fsm.Writer) { o.m.writeDirty(w) }
 func (m *Machine) Apply(index uint64, stampMillis int64, commands [][]byte, wantResults bool) ([][]byte, error) {
 	m.mu.Lock()
 	results, err := m.applyLocked(index, stampMillis, commands, wantResults)
-	crowded := err == nil && m.store.Crowded(m.state.dirtyBytes())
+	crowded := err == nil && m.store.Crowded(m.state.dirtyRecords())
 	store := m.store
 	m.mu.Unlock()
 	if crowded {
@@ -165,6 +166,7 @@ func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte
 	case index <= s.applied:
 		return nil, fmt.Errorf("entry %d: the machine has applied %d already", index, s.applied)
 	}
+	m.leads, m.payload = wantResults, nil
 	m.advance(stampMillis)
 	s.keepUp(2 + len(commands))
 	var buffer []byte
@@ -237,6 +239,9 @@ func (m *Machine) applyCommand(command []byte) (msgp.Marshaler, error) {
 	h, name, payload, err := fsm.SplitHeader(command)
 	if err != nil {
 		return nil, err
+	}
+	if m.payload = payload; h.Format > m.store.Format() && h.Format >= pooledFormat {
+		m.sealAudit() // a block has one format
 	}
 	if err := m.store.Raise(h.Format); err != nil {
 		return nil, err

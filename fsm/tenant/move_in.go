@@ -107,7 +107,7 @@ func (m *Machine) applyReceive(p *license.Page) (*license.Ack, error) {
 	s := m.state
 	t := s.away[p.Attempt.TenantID]
 	switch {
-	case t == nil || t.arrival == nil || t.epoch != p.Attempt.Epoch:
+	case t == nil || t.arrival == nil || t.epoch != p.Attempt.Epoch || m.state.pooling && sender(p.Number) != sender(t.arrival.pages):
 		return m.acked(core.NotFound, ""), nil
 	case p.Number <= t.arrival.pages:
 		return m.acked(core.OK, ""), nil

@@ -26,6 +26,7 @@ const (
 // that have changed. It is no part of the state.
 type export struct {
 	attempt license.Attempt
+	sender  uint64
 	number  uint32 // the tenant's
 	watch   *fsm.Watch
 
@@ -33,6 +34,7 @@ type export struct {
 	latest  license.PageResult
 	size    int         // of the page being filled
 	unread  [][2][]byte // ranges of keys that the first round has yet to read
+	deleted [][2][]byte // ranges that the next page has to delete
 	changed []string    // keys that this round has yet to read
 	behind  bool        // this round lacks changes, since a snapshot held back the write-behind
 	// end is the tenant as it was fenced, once the round has all its changes; until then nil.
@@ -50,7 +52,7 @@ func (q *question) page(ask *license.GetPage) (*license.PageResult, error) {
 	if ask.Number == e.latest.Page.Number+1 && !e.latest.Page.Last {
 		e.latest, e.size = license.PageResult{Page: license.Page{Attempt: e.attempt, Number: ask.Number}}, 0
 		if err := e.fill(q.m); err != nil {
-			q.m.endExport(&e.attempt)
+			q.m.end(e)
 			e.latest.Code = core.NotFound
 			if !errors.Is(err, fsm.ErrWatchEnded) && !errors.Is(err, fsm.ErrClosed) {
 				return nil, err
@@ -68,29 +70,37 @@ func (q *question) page(ask *license.GetPage) (*license.PageResult, error) {
 func (m *Machine) exportOf(ask *license.GetPage) *export {
 	m.exporting.Lock()
 	defer m.exporting.Unlock()
-	if e := m.export.Load(); e != nil && e.attempt == ask.Attempt {
+	if e := m.export.Load(); e != nil && e.attempt == ask.Attempt && e.sender >= sender(ask.Number) {
 		return e
 	}
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	t := m.state.leaving(&ask.Attempt)
-	if ask.Number != 1 || t == nil || m.closed {
+	resumed := sender(ask.Number) > 0 // a fenced tenant is not to wait for its live records
+	if ask.Number%license.PagesOfASender != 1 || t == nil || m.closed || resumed && t.place == placeFenced {
 		return nil
 	}
-	e := &export{attempt: ask.Attempt, number: t.number}
-	e.watch = m.store.Watch(e.wants)
-	for _, prefix := range append(m.state.prefixesOf(t), []byte{layout.PrefixOutbox}) {
-		e.unread = append(e.unread, [2][]byte{prefix, layout.Successor(prefix)})
+	e := &export{attempt: ask.Attempt, sender: sender(ask.Number), number: t.number}
+	if e.latest.Page.Number = ask.Number - 1; resumed {
+		log := t.audit.State()
+		e.deleted = log.Deleted(t.number, m.store.Format())
 	}
+	e.watch = m.store.Watch(e.wants)
+	e.unread = append(m.state.rangesOf(t, ask.From), [2][]byte{{layout.PrefixOutbox}, {layout.PrefixOutbox + 1}})
 	m.export.Store(e)
 	return e
 }
 
 // endExport ends the export of an attempt, if this replica has it.
 func (m *Machine) endExport(a *license.Attempt) {
-	if e := m.export.Load(); e != nil && e.attempt == *a && m.export.CompareAndSwap(e, nil) {
-		e.watch.End()
+	if e := m.export.Load(); e != nil && e.attempt == *a {
+		m.end(e)
 	}
+}
+
+func (m *Machine) end(e *export) {
+	m.export.CompareAndSwap(e, nil)
+	e.watch.End()
 }
 
 // wants reports whether a key may be one of the tenant's. Only the value says whose a pending delivery is.
@@ -106,6 +116,14 @@ func (e *export) fill(m *Machine) (err error) {
 			return err
 		}
 	}
+	for _, r := range e.deleted {
+		deleted := license.Range{From: renumbered(r[0], 0)}
+		if bytes.HasPrefix(r[1], tenantPrefix(r[0])) {
+			deleted.To = renumbered(r[1], 0)
+		}
+		e.latest.Page.Ranges = append(e.latest.Page.Ranges, deleted)
+	}
+	e.deleted = nil
 	m.mu.RLock()
 	reader, err := e.watch.Reader()
 	m.mu.RUnlock()
@@ -160,13 +178,7 @@ func (e *export) beginRound(m *Machine) error {
 	if e.changed, e.behind = changes.Keys, changes.Through < applied; !e.behind {
 		e.end = end
 	}
-	for _, r := range changes.Ranges {
-		deleted := license.Range{From: renumbered(r[0], 0)}
-		if bytes.HasPrefix(r[1], tenantPrefix(r[0])) {
-			deleted.To = renumbered(r[1], 0)
-		}
-		e.latest.Page.Ranges = append(e.latest.Page.Ranges, deleted)
-	}
+	e.deleted = append(e.deleted, changes.Ranges...)
 	return nil
 }
 

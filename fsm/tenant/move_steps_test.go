@@ -399,5 +399,5 @@ func TestWhatIsCutFromTheLogDuringAMoveStaysBehind(t *testing.T) {
 	to.now = d.now
 	m.complete()
 	m.settle(to)
-	require.Equal(t, 2, countRecords(t, to, "acme", 'A'))
+	require.Equal(t, 2, countRecords(t, to, "acme", '8'))
 }

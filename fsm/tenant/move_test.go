@@ -29,6 +29,7 @@ func moveSamples() []sample {
 		}},
 		{"OpFence", license.OpFence.Op, false, &attempt},
 		{"OpSettle", license.OpSettle.Op, false, &license.Settle{Attempt: attempt, Here: true}},
+		{"OpResume", license.OpResume.Op, false, &attempt},
 	}
 }
 
@@ -38,6 +39,7 @@ type transfer struct {
 	from, to *rig
 	attempt  license.Attempt
 	pages    uint64
+	kept     [][]byte // see license.Resumed
 }
 
 func beginTransfer(t *testing.T, from, to *rig, name core.TenantID, epoch uint32) *transfer {
@@ -52,7 +54,7 @@ func (m *transfer) do(r *rig, op fsm.Op, body msgp.Marshaler) core.Code {
 }
 
 func (m *transfer) read(number uint64) (page license.PageResult) {
-	ask(m.t, m.from.m, "", license.QueryPage.Op, &license.GetPage{Attempt: m.attempt, Number: number}, &page)
+	ask(m.t, m.from.m, "", license.QueryPage.Op, &license.GetPage{Attempt: m.attempt, Number: number, From: m.kept}, &page)
 	return page
 }
 
@@ -67,6 +69,16 @@ func (m *transfer) page() license.PageResult {
 		require.Equal(m.t, core.OK, m.do(m.to, license.OpReceive.Op, &next.Page))
 	}
 	return next
+}
+
+// resume goes on as a new leader of the source does, which knows nothing of the pages so far.
+func (m *transfer) resume() {
+	m.t.Helper()
+	m.from.reopen()
+	var at license.Resumed
+	decode(m.t, m.to.apply(encode(license.OpResume.Op, "", 0, &m.attempt))[0], &at)
+	require.Equal(m.t, core.OK, at.Code)
+	m.pages, m.kept = at.Number-1, at.From
 }
 
 // complete fences the tenant and sends the rest.
@@ -174,7 +186,7 @@ func TestEverythingMoves(t *testing.T) {
 		require.NoError(t, to.m.Close())
 		require.NoError(t, s.r.m.Close())
 	}
-	require.Subset(t, slices.Collect(maps.Keys(kinds)), []byte("PVvUudwKSYLECoOaAWGyiZHJNrnsphqltm"), "the sessions have these kinds of records")
+	require.Subset(t, slices.Collect(maps.Keys(kinds)), []byte("PVvUudwKSYLECoOa8WGyiZHJNrnsphqltm"), "the sessions have these kinds of records")
 }
 
 // TestMovesChangeNothing moves a tenant back and forth under random commands, with attempts that fail and
@@ -271,6 +283,10 @@ func (w *movingWorld) move() {
 		return
 	case n < 55:
 		w.other.reopen()
+		return
+	case n < 70:
+		w.m.resume()
+		w.m.page()
 		return
 	case n < 87:
 		return

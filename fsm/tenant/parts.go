@@ -78,6 +78,9 @@ func (c change) audit() *audit.Txn {
 	return &audit.Txn{Txn: c.txn(), Log: &c.t.audit, IntentsChanged: func() {
 		c.m.state.noteIntents(c.t)
 		c.Touch()
+	}, DueChanged: func() {
+		c.m.state.timeRetention(c.t)
+		c.Touch()
 	}}
 }
 

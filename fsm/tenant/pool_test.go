@@ -290,7 +290,8 @@ func TestLeaseThatDeclinesOverageEndsUnderASmallerSuccessor(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("old", 3, 0, metered(core.UnitSeatHour), until(midnight))
 	d.provide("new", 1, 2, metered(core.UnitSeatHour), from(midnight))
-	ids, thrifty := d.seats("u", 2), d.try(d.patientWish("ann", 1)).Lease
+	ids := []core.LeaseID{d.try(d.patientWish("ben", 1)).Lease.ID, d.seat("cem", 1)}
+	thrifty := d.try(d.patientWish("ann", 1)).Lease
 	require.Equal(t, midnight+7*day, thrifty.Extra.GraceMillis)
 	d.work(midnight+7*day-second-d.now, append(ids, thrifty.ID)...)
 	d.work(second, ids...)
@@ -320,6 +321,27 @@ func TestLeaseThatDeclinesOverageEndsUnderASmallerCommitment(t *testing.T) {
 	require.Equal(t, core.OK, d.beat(ids[0]).Code, "a committed seat has come free")
 	require.Equal(t, core.LicenseNotActive, d.beat(ids[1]).Code)
 	require.Zero(t, d.cost())
+}
+
+func TestLeaseBeyondASmallerCommitmentMovesToAnAddOn(t *testing.T) {
+	for _, overage := range []int64{0, 1} {
+		d := poolDesk(t)
+		d.provide("base", 2, 0, metered(core.UnitSeatHour))
+		d.provide("more", 1-overage, overage, addOn, metered(core.UnitSeatHour))
+		ids := d.seats("u", 2)
+		d.provide("base", 1, 0)
+		d.work(8*day-second, ids...)
+		require.Equal(t, 10*8*24*overage, d.cost())
+	}
+}
+
+func TestLeaseThatDeclinesOverageGetsTheSuccessorsCommittedSeat(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 2, 0, metered(core.UnitSeatHour), until(midnight))
+	d.provide("new", 1, 1, metered(core.UnitSeatHour), from(midnight))
+	willing, thrifty := d.seat("ann", 1), d.try(d.patientWish("ben", 1)).Lease.ID
+	d.work(midnight+8*day-second-d.now, willing, thrifty)
+	require.EqualValues(t, 10*8*24, d.cost())
 }
 
 func TestHoursBeforeARenewalHaveTheirPrice(t *testing.T) {

@@ -151,7 +151,7 @@ func TestRewrittenLatestRecordShows(t *testing.T) {
 	cfg := tenant.StoreOf(tenant.Config{Dir: d.dir, FS: d.fs, Store: d.opts, Logger: quiet(), Group: 1, Sealer: testSealer{}})
 	var key, block []byte
 	require.NoError(t, fsm.ReadRecords(cfg, func(k, value []byte) error {
-		if k[0] == 'A' {
+		if k[0] == '8' {
 			key, block = bytes.Clone(k), bytes.Replace(value, []byte("k1"), []byte("k2"), 1)
 		}
 		return nil

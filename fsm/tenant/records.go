@@ -63,6 +63,7 @@ type tenantRecord struct {
 	Place              uint8              `since:"2"` // a presence, see move.go
 	Pages              uint64             `since:"2"` // received, of a tenant that moves here
 	SeatSequence       uint64             `since:"2"` // the last number of a hold, meter, named user, group or product's rules
+	AuditRuns          audit.Runs         `since:"3"`
 }
 
 // keyUseRecord is the recent use of a key.
@@ -248,6 +249,7 @@ const (
 	workNone work = iota
 	workHeirs
 	workBorrowed
+	workDeclining
 	workStranded
 	workLeases
 	workHolds

@@ -2831,8 +2831,8 @@ func (z *tally) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *tenantRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 27
-	o = append(o, 0xdc, 0x0, 0x1b)
+	// array header, size 28
+	o = append(o, 0xdc, 0x0, 0x1c)
 	o = msgp.AppendString(o, string(z.Name))
 	o = msgp.AppendUint32(o, z.Epoch)
 	o = msgp.AppendString(o, z.URL)
@@ -2892,6 +2892,11 @@ func (z *tenantRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint8(o, z.Place)
 	o = msgp.AppendUint64(o, z.Pages)
 	o = msgp.AppendUint64(o, z.SeatSequence)
+	o, err = z.AuditRuns.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "AuditRuns")
+		return
+	}
 	return
 }
 
@@ -3198,6 +3203,14 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		bts, err = z.AuditRuns.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "AuditRuns")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3220,7 +3233,7 @@ func (z *tenantRecord) Msgsize() (s int) {
 	for za0004 := range z.AuditMarks {
 		s += z.AuditMarks[za0004].Msgsize()
 	}
-	s += z.Logins.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint64Size
+	s += z.Logins.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint64Size + z.AuditRuns.Msgsize()
 	return
 }
 

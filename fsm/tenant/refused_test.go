@@ -269,6 +269,6 @@ func TestCursorsAreChecked(t *testing.T) {
 		}
 	}
 	require.Equal(t, []string{
-		"QueryLeases", "QueryOverage", "QueryAudit", "QueryDeliveries", "QueryOverageSums", "QueryInvoices", "QueryOverageDays", "QueryKept", "QueryAlerts", "QueryFingerprints", "QueryQueue",
+		"QueryLeases", "QueryAuditRuns", "QueryOverage", "QueryAudit", "QueryVerify", "QueryDeliveries", "QueryOverageSums", "QueryInvoices", "QueryOverageDays", "QueryKept", "QueryAlerts", "QueryFingerprints", "QueryQueue",
 	}, refused)
 }

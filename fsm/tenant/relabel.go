@@ -105,8 +105,37 @@ func (m *Machine) rehome(l *lease) {
 		}
 	}
 	if p.timed() {
-		m.retype(l)
+		if m.retype(l); len(p.force) > 1 && m.spill(l) {
+			m.retype(l)
+		}
 	}
+}
+
+// spill moves the seats that a lease has beyond a license's commitment, and that could not become its overage, to other
+// licenses that have room. It reports whether it did.
+func (m *Machine) spill(l *lease) bool {
+	for i, s := range l.stakes() {
+		from := l.pool.tenant.supply(s.License)
+		beyond := min(s.Commit, from.seats.Commit-from.CommitQty)
+		if beyond <= 0 || !from.serving || l.borrowed() {
+			continue
+		}
+		homes := slices.DeleteFunc(m.homes(l), func(lic *supply) bool { return lic == from })
+		moved, left := m.state.spread(homes, core.Pool{Commit: beyond}, func(lic *supply) core.Pool {
+			room := lic.room(nil)
+			if !m.mayPay(l, lic, max(1, beyond-room.Commit)) {
+				room.Overage = 0
+			}
+			return room
+		})
+		if left.Commit < beyond {
+			stakes := slices.Clone(l.stakes())
+			stakes[i].Commit -= beyond - left.Commit
+			m.restake(l, joined(stakes, moved...))
+			return true
+		}
+	}
+	return false
 }
 
 // passOn gives a stranded lease seats of licenses in force, and reports whether they had room. Committed

@@ -43,6 +43,7 @@ func (s *state) suspend(t *tenant) {
 	s.noting = slices.DeleteFunc(s.noting, func(other *tenant) bool { return other == t })
 	s.unreviewed = slices.DeleteFunc(s.unreviewed, func(other *tenant) bool { return other == t })
 	t.unreviewed = false
+	s.auditor.Forget(&t.audit, t.audit.Len())
 }
 
 // erase deletes all that the group has of a tenant that is out of service, and puts a tombstone in its place.

@@ -117,6 +117,7 @@ func (m *Machine) applyReview(r *license.Review) (*license.Ack, error) {
 		if !advanced {
 			continue
 		}
+		s.auditor.Forget(&t.audit, r.Logs[i].Through)
 		if t.unreviewed = false; t.alerts.Unreviewed(&t.audit) {
 			behind = append(behind, t)
 		}

@@ -17,6 +17,7 @@ import (
 const (
 	fullEffort  = 60_000 // of a command, and of the timers before an entry
 	changeCost  = 50     // of changing a lease or a hold
+	scanCost    = 5_000  // of opening and reading scans
 	readCost    = 30     // of looking a charge up
 	quoteCost   = 15     // of deciding a want whose fit is known
 	patternCost = 1      // of trying a rule or a group's pattern on somebody
@@ -146,7 +147,8 @@ func (m *Machine) stirOrKeep(p *pool) {
 }
 
 // reviewHolders goes on with the review of a pool's leases, and then of its holds, oldest first. Leases pass to heirs
-// before others take the room there, borrowed ones before those that can be ended, and all have passed on before any changes the type of its seats for them.
+// before others take the room there, borrowed ones before those that can be ended, and those before the ones that can
+// become overage. All have passed on before any changes the type of its seats for them.
 func (m *Machine) reviewHolders(p *pool) {
 	if p.Work == workNone || m.effort <= 0 {
 		return
@@ -162,7 +164,7 @@ func (m *Machine) reviewHolders(p *pool) {
 			case p.Work == workHeirs:
 				m.passToHeirs(l)
 				m.effort -= changeCost
-			case p.Work == workBorrowed && !l.borrowed():
+			case p.Work == workBorrowed && !l.borrowed(), p.Work == workDeclining && !l.declinesOverage():
 			case p.Work < workLeases:
 				m.rehome(l)
 				m.effort -= cost
@@ -192,7 +194,8 @@ func (m *Machine) reviewHolders(p *pool) {
 // skips reports whether a pool's next step of reviewing its leases would change nothing.
 func (p *pool) skips() bool {
 	return p.Work < workLeases && !p.hasStranded() || p.Work > workHeirs && p.HeirsOnly ||
-		p.Work == workBorrowed && (p.seating == nil || p.seating.borrowed == 0)
+		p.Work == workBorrowed && (p.seating == nil || p.seating.borrowed == 0) ||
+		p.Work == workDeclining && (!p.timed() || p.limit.MaxOverage == 0)
 }
 
 // sortedAtOnce is up to how many leases a pool has for sorting them to be cheaper than going through its tenant's.

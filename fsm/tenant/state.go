@@ -44,6 +44,8 @@ type state struct {
 	noting        []*tenant       // tenants whose audit logs have intents, in any order
 	unreviewed    []*tenant       // tenants with records to be reviewed; not part of the state
 
+	auditor audit.Writer // not part of the state
+
 	now [grains]period // the periods that the clock is in
 
 	// Changes in memory that the store doesn't have yet.
@@ -295,7 +297,7 @@ func (s *state) touchKey(k *key) {
 	}
 }
 
-// dirtyBytes estimates how much writeDirty would write.
-func (s *state) dirtyBytes() int64 {
-	return int64(len(s.dirtyTenants)+len(s.dirtyLicenses)+len(s.dirtyKeys))*256 + int64(len(s.dirtyLeases))*384
+// dirtyRecords returns about how many records writeDirty would write.
+func (s *state) dirtyRecords() int {
+	return len(s.dirtyTenants) + len(s.dirtyLicenses) + len(s.dirtyKeys) + len(s.dirtyLeases)
 }

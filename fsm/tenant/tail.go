@@ -3,7 +3,6 @@ package tenant
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
@@ -18,7 +17,7 @@ func init() {
 // most about Limit records.
 func (q *question) tail(ask *license.TailAudit) (*license.Tail, error) {
 	tail, list := &license.Tail{}, license.ListAudit{Limit: ask.Limit}
-	var scan *fsm.Scan
+	var scan *audit.Reader
 	code, err := q.read(func(v view) (err error) {
 		tail.Head, tail.HeadMillis = v.tenant.audit.Len(), v.state.clock
 		if ask.Limit == 0 || tail.Head <= ask.After {

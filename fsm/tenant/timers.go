@@ -24,6 +24,7 @@ const (
 	timerHold
 	timerKey
 	timerMerge
+	timerRetention
 )
 
 func (l *lease) timerID() timerID  { return timerID{timerLease, l.pool.tenant.number, l.id} }
@@ -120,6 +121,7 @@ func (s *state) timeTenant(t *tenant) {
 		s.timeKey(k)
 	}
 	s.timeMerging(t)
+	s.timeRetention(t)
 	for p := range t.pools() {
 		if s.timers.set(p.timerID(), p.due()); p.seating == nil {
 			continue
@@ -183,6 +185,8 @@ func (m *Machine) runTimer() {
 		m.releaseSome(t.keyByNumber[due.number-1])
 	case timerMerge:
 		m.mergeSome(t)
+	case timerRetention:
+		m.expireAudit(t)
 	}
 }
 

@@ -411,6 +411,9 @@ const (
 	// MaxFacts bounds what a tenant remembers of where its keys are used. Beyond it, everything is
 	// forgotten and learned anew.
 	MaxFacts = 1_000_000
+	// A tenant's own retention of its audit log is within these days.
+	MinRetentionDays = 7
+	MaxRetentionDays = 36_500
 	// MaxReleases bounds the releases that a vendor has registered of a product; the oldest are
 	// forgotten. MaxReleaseFiles bounds the programs of one (422).
 	MaxReleases     = 50

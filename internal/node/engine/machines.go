@@ -33,8 +33,12 @@ type stateMachine interface {
 type hosted struct {
 	stateMachine
 	// pulse, if set, is called on every pulse of a group that this node leads.
-	pulse func(nowMillis int64)
+	pulse  func(nowMillis int64)
+	shrunk chan struct{}
 }
+
+// Shrunk tells the cluster when a new snapshot would free the disk.
+func (h hosted) Shrunk() <-chan struct{} { return h.shrunk }
 
 // Due implements cluster.Machine. It is only called on the leader, on every pulse.
 func (h hosted) Due(nowMillis int64) []byte {
@@ -72,12 +76,20 @@ func (m Machines) Open(group cluster.GroupID, dir string) (cluster.Machine, erro
 		}
 		return hosted{stateMachine: machine}, nil
 	}
+	shrunk := make(chan struct{}, 1)
+	options.Shrunk = func() {
+		select {
+		case shrunk <- struct{}{}:
+		default:
+		}
+	}
 	machine, err := tenant.Open(tenant.Config{Dir: dir, Store: options, Logger: logger, Group: uint32(group), Sealer: m.KEKs})
 	if err != nil {
 		return nil, fmt.Errorf("group %d: %w", group, err)
 	}
-	if m.Pulse == nil {
-		return hosted{stateMachine: machine}, nil
+	h := hosted{stateMachine: machine, shrunk: shrunk}
+	if m.Pulse != nil {
+		h.pulse = func(nowMillis int64) { m.Pulse(group, machine.OutboxHead(), nowMillis) }
 	}
-	return hosted{machine, func(nowMillis int64) { m.Pulse(group, machine.OutboxHead(), nowMillis) }}, nil
+	return h, nil
 }

@@ -93,7 +93,7 @@ func MoveTenants(ctx context.Context, s *shard.Shard) {
 	})
 }
 
-// moveAll ends the attempts that were interrupted, and then makes one for each other tenant. It begins none while
+// moveAll goes on with the attempts that were interrupted, and then makes one for each other tenant. It begins none while
 // a tenant may be fenced, which would have to wait for it.
 func moveAll(ctx context.Context, s *shard.Shard, source uint32, tenants []directory.Tenant) {
 	slices.SortStableFunc(tenants, func(a, b directory.Tenant) int { return cmp.Compare(b.Move.Stage, a.Move.Stage) })
@@ -113,15 +113,16 @@ func moveAll(ctx context.Context, s *shard.Shard, source uint32, tenants []direc
 
 // move is an attempt to move a tenant.
 type move struct {
-	shard  *shard.Shard
-	tenant directory.Tenant // as the directory last had it
-	fenced time.Time        // zero: not by this node
-	copied bool             // the target has everything
-	serves bool             // the group in which the tenant goes on has been told
+	shard   *shard.Shard
+	tenant  directory.Tenant // as the directory last had it
+	fenced  time.Time        // zero: not by this node
+	copied  bool             // the target has everything
+	serving bool             // a page has shown that the tenant was not fenced when this node began
+	lost    bool             // the source no longer knows this node's pages, as after a change of leader
+	serves  bool             // the group in which the tenant goes on has been told
 }
 
-// attempt makes an attempt, or ends one that was interrupted. Any node may end one, but only the one that
-// has begun it copies.
+// attempt makes an attempt, or goes on with one that was interrupted.
 func (m *move) attempt(ctx context.Context, id core.TenantID, source uint32) error {
 	now, _, err := Life(ctx, m.shard, id)
 	if err != nil || now.Tenant.Move == nil || now.Tenant.Move.From != source {
@@ -129,11 +130,18 @@ func (m *move) attempt(ctx context.Context, id core.TenantID, source uint32) err
 	}
 	m.tenant = now.Tenant
 	var failure error
-	if m.tenant.Move.Stage == directory.MoveWaiting {
+	resumable := m.shard.Format() >= license.OpResume.Since
+	switch now := m.tenant.Move; {
+	case now.Stage == directory.MoveWaiting:
 		if err := m.advance(ctx, false); err != nil {
 			return err
 		}
-		failure = m.copy(ctx)
+		failure = m.copy(ctx, false)
+	case now.Stage == directory.MoveCopying && resumable && !now.Canceled:
+		failure = m.copy(ctx, true)
+	}
+	if resumable && m.interrupted(failure) {
+		return failure
 	}
 	if m.tenant.Move.Stage == directory.MoveCopying {
 		if err := m.advance(ctx, m.copied); err != nil {
@@ -144,6 +152,15 @@ func (m *move) attempt(ctx context.Context, id core.TenantID, source uint32) err
 		return errors.Join(failure, err)
 	}
 	return nil
+}
+
+// interrupted reports whether a copy that has failed is left for the source's leader to go on with. A tenant that may be
+// fenced is not left waiting.
+func (m *move) interrupted(failure error) bool {
+	if failure == nil || errors.Is(failure, errCanceled) || !m.serving || !m.fenced.IsZero() {
+		return false
+	}
+	return !shard.IsRefusal(failure) || m.lost
 }
 
 // advance ends the present stage.
@@ -159,19 +176,31 @@ func (m *move) advance(ctx context.Context, copied bool) error {
 
 // copy sends the tenant's records to the target while the tenant goes on working, then what has changed, until
 // that is little. Then it fences the tenant and sends the rest.
-func (m *move) copy(ctx context.Context) error {
+func (m *move) copy(ctx context.Context, resume bool) error {
 	s, t := m.shard, &m.tenant
 	attempt, from := license.Attempt{TenantID: t.ID, Epoch: t.Epoch + 1}, cluster.GroupID(t.Move.From)
 	if err := m.expect(ctx, attempt); err != nil {
 		return err
 	}
-	rounds, pages, looked := 0, 0, time.Now()
-	for number := uint64(1); !m.copied; number++ {
-		next, _, err := shard.ReadGroup(ctx, s, from, license.QueryPage, &license.GetPage{Attempt: attempt, Number: number}, shard.ReadOptions{Linearizable: true})
+	ask := license.GetPage{Attempt: attempt, Number: 1}
+	if resume {
+		at, _, err := shard.DoGroup(ctx, s, cluster.GroupID(t.Move.To), license.OpResume, &attempt)
 		if err != nil {
+			return fmt.Errorf("go on in group %d: %w", t.Move.To, err)
+		}
+		ask.Number, ask.From, m.copied = at.Number, at.From, at.Arrived
+	}
+	rounds, pages, looked := 0, 0, time.Now()
+	for ; !m.copied; ask.Number, ask.From = ask.Number+1, nil {
+		number := ask.Number % license.PagesOfASender
+		next, _, err := shard.ReadGroup(ctx, s, from, license.QueryPage, &ask, shard.ReadOptions{Linearizable: true})
+		if err != nil {
+			m.lost = true
 			return fmt.Errorf("read page %d in group %d: %w", number, from, err)
 		}
+		m.serving = true
 		if err := m.send(ctx, &next.Page); err != nil {
+			m.lost = !s.Leads(from)
 			return fmt.Errorf("send page %d to group %d: %w", number, t.Move.To, err)
 		}
 		m.copied = next.Page.Last

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
@@ -24,6 +25,45 @@ func (v View) knows(fact string) (bool, error) {
 	return value != nil, err
 }
 
+const mostSources = 100_000
+
+// sourceSet has the sources of checkouts whose facts are all stored, so that reviews on this replica need not look them up again.
+type sourceSet struct {
+	mu    sync.Mutex // of reviews, which only read the state
+	known map[[16]byte]struct{}
+}
+
+func (s source) hash() [16]byte {
+	b := make([]byte, 0, 256)
+	for _, text := range [...]string{string(s.key), s.address, s.hostname, s.fingerprint} {
+		b = append(append(b, text...), 0)
+	}
+	sum := sha256.Sum256(b)
+	return [16]byte(sum[:])
+}
+
+func (s *sourceSet) has(from source) bool {
+	if s == nil {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, has := s.known[from.hash()]
+	return has
+}
+
+func (s *sourceSet) add(from source) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.known == nil || len(s.known) >= mostSources {
+		s.known = make(map[[16]byte]struct{})
+	}
+	s.known[from.hash()] = struct{}{}
+}
+
 func (t *Txn) view() View { return View{t.View, t.Tenant} }
 
 // learnFacts remembers facts. If there are too many, the tenant forgets them all and learns anew.
@@ -32,6 +72,7 @@ func (t *Txn) learnFacts(facts []string) {
 		of := layout.Key4(layout.PrefixFact, t.Number)
 		t.Store.DeleteRange(of, layout.Successor(of))
 		t.reviewed.Facts = 0
+		t.sources = &sourceSet{}
 		for _, number := range slices.Sorted(maps.Keys(t.habits)) {
 			if h := t.habits[number]; h.FirstMillis != 0 {
 				h.FirstMillis = 0

@@ -19,10 +19,12 @@ type lookout struct {
 	View
 	findings *license.ReviewedLog
 	known    map[string]bool               // facts looked up or found, and whether they are known by now
+	learned  map[string]bool               // those of them that are among the findings
 	usual    map[source]bool               // where granted checkouts came from: nothing is new about the next ones
 	changed  map[core.KeyID]*license.Habit // the habits of the keys seen so far
 	wanted   map[core.LeaseID]bool         // those that were asked back; nil: not looked up yet
 	latest   int64                         // the later of the machine's clock and the asker's
+	checked  *sourceSet                    // as of the first look: the facts may be forgotten between two
 	err      error
 }
 
@@ -48,6 +50,9 @@ func newLookout(log *license.ReviewedLog, ask *license.ListUnreviewed) *lookout 
 
 // lookAt looks at some records. The machine is locked for reading.
 func (o *lookout) lookAt(v View, records []license.Audit) error {
+	if o.State == nil {
+		o.checked = v.sources
+	}
 	o.View, o.latest = v, max(o.latest, v.Now)
 	for i := range records {
 		a := &records[i]
@@ -158,20 +163,29 @@ func (o *lookout) news(a *license.Audit, learn bool) (news license.News) {
 		return 0
 	}
 	o.usual[from] = learn
+	if o.checked.has(from) {
+		return 0
+	}
+	stored := true
 	for _, of := range [...]struct {
 		news  license.News
 		value string
 	}{{license.NewAddress, a.Address}, {license.NewHostname, a.Hostname}, {license.NewFingerprint, a.Fingerprint}} {
 		fact := fmt.Sprintf("key\x00%s\x00%d\x00%s", a.KeyID, of.news, of.value)
 		if of.value == "" || o.isKnown(fact) {
+			stored = stored && !o.learned[fact]
 			continue
 		}
+		stored = false
 		if learn {
 			o.learn(fact)
 		}
 		if of.news != license.NewFingerprint || !o.learnsFingerprints() {
 			news |= of.news
 		}
+	}
+	if stored {
+		o.checked.add(from)
 	}
 	return news
 }
@@ -218,7 +232,10 @@ func (o *lookout) learn(fact string) bool {
 	if o.isKnown(fact) {
 		return false
 	}
-	o.known[fact] = true
+	if o.known[fact] = true; o.learned == nil {
+		o.learned = make(map[string]bool)
+	}
+	o.learned[fact] = true
 	o.findings.Facts = append(o.findings.Facts, fact)
 	return true
 }

@@ -21,6 +21,7 @@ type State struct {
 	fingerprints fingerprintTable
 	habits       map[uint32]license.Habit // by the key's number; nil: none yet
 	alerts       []*license.Alert         // by id
+	sources      *sourceSet               // not part of the state; nil before the first review
 }
 
 // Inventory is what this package may read of a tenant's licenses and keys. It changes none of it.

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
@@ -27,11 +26,13 @@ func (s *State) Unreviewed(log *audit.Log) bool { return s.reviewed.Sequence < l
 // if nothing is new.
 func Review(read txn.Reader[View], ask *license.ListUnreviewed) (log license.ReviewedLog, more bool, err error) {
 	list := &license.ListAudit{Limit: ask.Records}
-	var scan *fsm.Scan
+	var scan *audit.Reader
 	_, err = read(func(v View) (err error) {
 		if v.Unreviewed(v.Log) {
 			log = license.ReviewedLog{TenantID: v.Name, After: v.reviewed.Sequence, Through: v.Log.Len(), ThroughMillis: v.Now}
-			scan, err = audit.View{View: v.View, Log: v.Log}.Scan(list, max(v.reviewed.Millis, v.Now-reviewBack), 0)
+			if list.FromMillis, scan = max(v.reviewed.Millis, v.Now-reviewBack), v.Log.Recent(log.After); scan == nil {
+				scan, err = audit.View{View: v.View, Log: v.Log}.Scan(list, list.FromMillis, log.After)
+			}
 		}
 		return err
 	})
@@ -71,6 +72,9 @@ func Review(read txn.Reader[View], ask *license.ListUnreviewed) (log license.Rev
 func (t *Txn) ApplyReview(log *license.ReviewedLog, salt [16]byte) (advanced bool, err error) {
 	if t.reviewed.Salt == ([16]byte{}) {
 		t.reviewed.Salt = salt
+	}
+	if t.sources == nil {
+		t.sources = &sourceSet{}
 	}
 	if log.Timed {
 		return false, t.applyTimed(log)

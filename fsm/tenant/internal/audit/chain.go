@@ -1,39 +1,23 @@
 package audit
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
-	"errors"
-	"fmt"
-	"slices"
-
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/auditlog"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// Log is a tenant's audit log, a chain of blocks. Each entry that creates audit records for a tenant adds
-// one block to the tenant's chain:
-//
-//	 0..31       32..39        40..47        48..51      52..
-//	+-----------+-------------+-------------+-----------+---------------------+
-//	| hash of   | sequence of | clock (Unix | number of | records: Audit in   |
-//	| the block | the first   | ms) of the  | records   | msgpack, Sequence   |
-//	| before    | record      | entry       |           | left 0              |
-//	+-----------+-------------+-------------+-----------+---------------------+
-//
-// A record's time is its block's clock, unless it has a time of its own (AtMillis) because it
-// is logged after the fact.
-//
-// A block's hash is SHA-256 over the whole block; the first block's "hash of the block before"
-// is zero. The tenant's record holds the head: the hash of the last block.
+// Log is a tenant's audit log; package auditlog describes its format. The tenant's record holds the head.
 type Log struct {
 	state State
-	block []byte // for the entry being applied; nil: none yet
+	block []byte // the records of the entry being applied; nil: none yet
 	count uint32 // records in block
+
+	// recent has the latest blocks, after so many records. It is not part of the state: see Seal.
+	recent      []byte
+	recentAfter uint64
 }
 
 // State is what the tenant's own record holds of its log.
@@ -46,6 +30,7 @@ type State struct {
 	From    Mark
 	Marks   []Mark
 	Intents []Intent // in order of time
+	Runs
 }
 
 // Open returns the log that has a state.
@@ -58,133 +43,126 @@ func (l *Log) State() State { return l.state }
 func (l *Log) Len() uint64 { return l.state.Sequence }
 
 const (
-	auditHeader = 52
-	auditCount  = 48
-)
-
-// Up to keptBlocks buffers of at most keptBlock bytes are kept for the blocks of later
-// entries, of any tenant.
-const (
+	// runsFormat is the first format that stores several blocks under one key.
+	runsFormat fsm.Format = 3
+	// runBytes is the size after which a run ends. Whoever reads one of its records reads all of it.
+	runBytes = 16 << 10
+	// Up to keptBlocks buffers of at most keptBlock bytes are kept for the blocks of later entries, of any tenant.
 	keptBlocks = 64
 	keptBlock  = 256 << 10
+	// recentBytes limits the recent blocks of all logs of a machine.
+	recentBytes = 64 << 20
 )
+
+// prefixes are those of the keys of runs, oldest first.
+var prefixes = [...]byte{layout.PrefixAudit, layout.PrefixAuditRun}
+
+// runKey returns the key of the run that begins at a time with a record.
+func runKey(b []byte, prefix byte, tenant uint32, millis int64, first uint64) []byte {
+	return layout.Key488(b, prefix, tenant, uint64(max(0, millis)), first)
+}
 
 // Writer appends records to the logs of one machine. It reuses its buffers, as every checkout has a record.
 type Writer struct {
-	blocks [][]byte // free
-	key    []byte
+	blocks     [][]byte // free
+	key, value []byte
+	chain      auditlog.Chain
+	recent     int // bytes
 }
 
 // Append adds a record to the block of the entry being applied. It reports whether that is the block's
-// first one: the caller then seals the block at the end of the entry.
-func (w *Writer) Append(l *Log, store *fsm.Store, tenant uint32, now int64, record *license.Audit) (first bool) {
+// first one: the caller then seals the block at the end of the entry. command is the payload that causes the record.
+func (w *Writer) Append(l *Log, store *fsm.Store, tenant uint32, now int64, record *license.Audit, command []byte) (first bool) {
 	s := &l.state
-	if first = len(l.block) == 0; first {
+	if first = l.count == 0; first {
 		s.trim(store, tenant, now)
 		if n := len(w.blocks); n > 0 {
 			l.block, w.blocks = w.blocks[n-1], w.blocks[:n-1]
 		}
-		l.block = append(l.block, s.Head[:]...)
-		l.block = binary.BigEndian.AppendUint64(l.block, s.Sequence+1)
-		l.block = binary.BigEndian.AppendUint64(l.block, uint64(now))
-		l.block = binary.BigEndian.AppendUint32(l.block, 0)
 	}
-	l.block = txn.Append(l.block, record, store.Format())
+	if store.Format() < runsFormat {
+		l.block = txn.Append(l.block, record, store.Format())
+	} else {
+		salts := (*auditlog.Salts)(&s.Salts)
+		salts.Stir(command) // most have a random id or the hash of a secret
+		l.block = auditlog.AppendRecord(l.block, record, salts)
+	}
 	s.Sequence++
 	l.count++
 	return first
 }
 
-// Seal completes the entry's block, stores it and links it into the chain.
-func (w *Writer) Seal(l *Log, store *fsm.Store, tenant uint32, now int64) {
-	binary.BigEndian.PutUint32(l.block[auditCount:], l.count)
-	first := binary.BigEndian.Uint64(l.block[32:])
-	l.state.Head = sha256.Sum256(l.block)
-	w.key = layout.Key488(w.key, layout.PrefixAudit, tenant, uint64(now), first)
-	store.Set(w.key, l.block)
+// Seal completes the entry's block, stores it and links it into the chain. With keep, the block also stays in
+// memory until Forget, as far as there is room.
+func (w *Writer) Seal(l *Log, store *fsm.Store, tenant uint32, now int64, keep bool) {
+	s, plain := &l.state, store.Format() < runsFormat
+	before := auditlog.Head{Records: s.Sequence - uint64(l.count), Hash: s.Head}
+	w.chain.Head, w.value = before, w.value[:0]
+	if err := w.chain.Add(now, l.count, l.block, plain); err != nil {
+		panic("hash an audit block: " + err.Error())
+	}
+	s.Head = w.chain.Hash
+	if plain {
+		w.key = runKey(w.key, layout.PrefixAudit, tenant, now, before.Records+1)
+		w.value = append(auditlog.AppendHeader(w.value, before, now, l.count), l.block...)
+		store.Set(w.key, w.value)
+	} else {
+		if s.Bytes == 0 || s.Bytes >= runBytes || s.Millis/calendar.Day != now/calendar.Day {
+			s.Millis, s.First, s.Bytes = now, before.Records+1, 0
+			w.value = auditlog.AppendHeader(w.value, before, now, 0)
+		}
+		header := len(w.value)
+		w.key, w.value = runKey(w.key, layout.PrefixAuditRun, tenant, s.Millis, s.First), auditlog.AppendBlock(w.value, now, l.count, l.block)
+		s.Bytes += int64(len(w.value))
+		store.Add(w.key, w.value)
+		w.remember(l, before.Records, w.value[header:], keep)
+	}
 	if cap(l.block) <= keptBlock && len(w.blocks) < keptBlocks {
 		w.blocks = append(w.blocks, l.block[:0])
 	}
 	l.block, l.count = nil, 0
 }
 
-// auditPeriod is the time between two marks.
-const auditPeriod = 30 * calendar.Day
-
-// trim removes the records that are too old, by whole periods. A tenant that chooses a smaller plan
-// begins with its first mark then, so nothing goes before that plan's days are over.
-func (s *State) trim(store *fsm.Store, tenant uint32, now int64) {
-	if n := len(s.Marks); s.Days == 0 || n > 0 && s.Marks[n-1].AtMillis/auditPeriod == now/auditPeriod {
+func (w *Writer) remember(l *Log, after uint64, block []byte, keep bool) {
+	if !keep || w.recent > recentBytes {
+		w.Forget(l, l.Len())
 		return
 	}
-	s.Marks = append(s.Marks, Mark{now, s.Sequence, s.Head})
-	old := 0
-	for s.Marks[old].AtMillis <= now-s.Days*calendar.Day {
-		old++
+	if len(l.recent) == 0 {
+		l.recentAfter = after
 	}
-	if old > 0 {
-		s.From, s.Marks = s.Marks[old-1], slices.Clone(s.Marks[old:])
-		store.DeleteRange(layout.Key488(nil, layout.PrefixAudit, tenant, 0, 0), layout.Key488(nil, layout.PrefixAudit, tenant, uint64(s.From.AtMillis), s.From.Sequence+1))
-	}
+	l.recent, w.recent = append(l.recent, block...), w.recent+len(block)
 }
 
-// Retain sets for how long records are kept, after a change of the plan.
-func (l *Log) Retain(plan core.Plan, f fsm.Format) {
-	if terms, known := plan.Terms(); known && f > fsm.FirstFormat {
-		l.state.Days, l.state.Marks = terms.AuditDays, nil
+// Forget drops the blocks that Seal has kept, up to a record. Queries may still be reading them.
+func (w *Writer) Forget(l *Log, through uint64) {
+	size := len(l.recent)
+	if through >= l.Len() {
+		l.recent = nil
 	}
-}
-
-// Messages returns the encoded records of a stored block.
-func Messages(block []byte) []byte {
-	if len(block) < auditHeader {
-		return block
-	}
-	return block[auditHeader:]
-}
-
-// auditBlock is a decoded block.
-type auditBlock struct {
-	before  [32]byte
-	first   uint64
-	at      int64
-	count   uint32
-	records []byte
-}
-
-var errAuditBlock = errors.New("not an audit block")
-
-func parseAuditBlock(value []byte) (b auditBlock, err error) {
-	if len(value) < auditHeader {
-		return b, errAuditBlock
-	}
-	copy(b.before[:], value)
-	b.first = binary.BigEndian.Uint64(value[32:])
-	b.at = int64(binary.BigEndian.Uint64(value[40:]))
-	b.count = binary.BigEndian.Uint32(value[auditCount:])
-	b.records = value[auditHeader:]
-	return b, nil
-}
-
-// each calls visit with every record of the block until it returns false.
-func (b *auditBlock) each(visit func(a *license.Audit) bool) error {
-	var a license.Audit
-	rest := b.records
-	var err error
-	for i := range b.count {
-		a = license.Audit{} // fields of later formats may be missing
-		if rest, err = a.UnmarshalMsg(rest); err != nil {
-			return fmt.Errorf("record %d: %w", b.first+uint64(i), err)
+	run := auditlog.RunOf(l.recentAfter, l.recent)
+	for b, err := range run.Blocks() {
+		if err != nil || b.Last() > through {
+			break
 		}
-		if a.Sequence = b.first + uint64(i); a.AtMillis == 0 {
-			a.AtMillis = b.at
+		l.recent, l.recentAfter = l.recent[b.Size:], b.Last()
+	}
+	w.recent -= size - len(l.recent)
+}
+
+// Messages returns the records of a stored run in MessagePack.
+func Messages(value []byte) (messages []byte, err error) {
+	run, err := auditlog.ParseRun(value)
+	if err != nil {
+		return nil, err
+	}
+	for b, err := range run.Blocks() {
+		if err == nil {
+			err = b.Each(func(a *license.Audit) bool { messages = txn.Append(messages, a, fsm.LatestFormat); return true })
 		}
-		if !visit(&a) {
-			return nil
+		if err != nil {
+			return nil, err
 		}
 	}
-	if len(rest) > 0 {
-		return txn.ErrTrailing
-	}
-	return nil
+	return messages, nil
 }

@@ -21,6 +21,8 @@ type Txn struct {
 	Log *Log
 	// IntentsChanged is called whenever Log.IntentDue may have changed.
 	IntentsChanged func()
+	// DueChanged is called whenever State.DueMillis may have changed.
+	DueChanged func()
 }
 
 // Actions that more than one part of the machine records or reads.
@@ -34,6 +36,7 @@ const (
 	ActionContinue  = "overage.continue" // a charge is taken back, because an earlier lease was dead
 
 	ActionSettings   = "settings.update"
+	ActionRetention  = "audit.retention"
 	ActionAskBack    = "lease.ask_back"
 	ActionVendorAsks = "vendor.ask"
 

@@ -7,16 +7,15 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/auditlog"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func init() {
 	txn.Answer(&Part, license.QueryAudit, queryAudit)
-	txn.Answer(&Part, license.QueryVerify, queryVerify)
 }
 
 // queryAudit answers QueryAudit. The cursor is "<millis>-<sequence>" of the last record seen. Its
@@ -26,7 +25,7 @@ func queryAudit(read txn.Reader[View], ask *license.ListAudit) (*license.AuditPa
 	if !ok {
 		return &license.AuditPage{Code: core.InvalidField}, nil
 	}
-	var scan *fsm.Scan
+	var scan *Reader
 	code, err := read(func(v View) (err error) {
 		scan, err = v.Scan(ask, at, after)
 		return err
@@ -37,27 +36,31 @@ func queryAudit(read txn.Reader[View], ask *license.ListAudit) (*license.AuditPa
 	return ReadPage(ask, scan, after, nil)
 }
 
-// Scan opens a scan of the blocks that may contain records after the cursor.
-func (v View) Scan(ask *license.ListAudit, at int64, after uint64) (*fsm.Scan, error) {
-	key := func(millis int64, sequence uint64) []byte {
-		return layout.Key488(nil, layout.PrefixAudit, v.Number, uint64(max(millis, 0)), sequence)
-	}
-	end := layout.Successor(layout.Key4(layout.PrefixAudit, v.Number))
-	if !ask.Newest {
-		return v.Store.Scan(key(max(at, ask.FromMillis), 0), end)
-	}
+// Scan opens a reader of the runs that may contain records after the cursor.
+func (v View) Scan(ask *license.ListAudit, at int64, after uint64) (*Reader, error) {
+	from, to := position{millis: ask.FromMillis}, lastPosition
 	switch {
-	case after > 0: // include that record's block, for the records before it
-		end = key(at, after)
+	case !ask.Newest && at >= from.millis:
+		from = position{at, after}
+	case !ask.Newest:
+	case after > 0: // include that record's run, for the records before it
+		to = position{at, after}
 	case ask.ToMillis > 0 && ask.ToMillis < calendar.End:
-		end = key(ask.ToMillis+1, 0)
+		to = position{millis: ask.ToMillis + 1}
 	}
-	return v.Store.ScanBack(key(ask.FromMillis, 0), end)
+	from, err := v.runAround(from)
+	if err != nil {
+		return nil, err
+	}
+	if from.millis > to.millis {
+		from = to
+	}
+	return v.runs(from, to, ask.Newest)
 }
 
-// ReadPage fills a page from a scan of blocks, and closes the scan. The items are appended to room, which is
+// ReadPage fills a page from a reader, and closes it. The items are appended to room, which is
 // empty.
-func ReadPage(ask *license.ListAudit, scan *fsm.Scan, after uint64, room []license.Audit) (*license.AuditPage, error) {
+func ReadPage(ask *license.ListAudit, scan *Reader, after uint64, room []license.Audit) (*license.AuditPage, error) {
 	page, err := auditPage(ask, scan, after, room)
 	if closeErr := scan.Close(); err == nil {
 		err = closeErr
@@ -65,13 +68,13 @@ func ReadPage(ask *license.ListAudit, scan *fsm.Scan, after uint64, room []licen
 	return page, err
 }
 
-func auditPage(ask *license.ListAudit, scan *fsm.Scan, after uint64, room []license.Audit) (*license.AuditPage, error) {
+func auditPage(ask *license.ListAudit, scan *Reader, after uint64, room []license.Audit) (*license.AuditPage, error) {
 	page := &license.AuditPage{Items: room}
 	limit, search := txn.PageSize(ask.Limit), fsm.ParseSearch(ask.Search)
 	most := int(min(cmp.Or(ask.MostScanned, txn.MaxScanned), txn.MaxScanned))
 	scanned, full := 0, false
-	var last auditPosition // of the last record looked at
-	var at int64           // the time of the block
+	var last position // of the last record looked at
+	var at int64      // the time of the block
 	look := func(a *license.Audit) (more bool) {
 		if after != 0 && (a.Sequence == after || a.Sequence > after == ask.Newest) {
 			return true
@@ -84,48 +87,39 @@ func auditPage(ask *license.ListAudit, scan *fsm.Scan, after uint64, room []lice
 			page.Items = append(page.Items, *a)
 		}
 		scanned++
-		last = auditPosition{at, a.Sequence}
+		last = position{at, a.Sequence}
 		return true
 	}
 	var records []license.Audit
-	for !full && scan.Next() {
-		block, err := parseAuditBlock(scan.Value())
-		if err != nil {
-			return page, err
-		}
-		if !ask.Newest && ask.ToMillis != 0 && block.at > ask.ToMillis {
-			return page, nil
-		}
-		if scanned >= most {
+	var damaged error
+	err := scan.blocks(ask.Newest, func(b *auditlog.Block) bool {
+		early, late := b.Millis < ask.FromMillis, ask.ToMillis != 0 && b.Millis > ask.ToMillis
+		switch {
+		case early && ask.Newest, late && !ask.Newest:
+			return false
+		case early, late && after == 0, !ask.Newest && b.Last() <= after, ask.Newest && after != 0 && b.First >= after:
+			return true
+		case scanned >= most:
 			page.Next = last.cursor()
-			return page, nil
+			return false
 		}
-		if at = block.at; !ask.Newest {
-			if err := block.each(look); err != nil {
-				return page, err
-			}
-			continue
+		if at = b.Millis; !ask.Newest {
+			damaged = b.Each(look)
+			return damaged == nil && !full
 		}
 		records = records[:0]
-		if err := block.each(func(a *license.Audit) bool { records = append(records, *a); return true }); err != nil {
-			return page, err
-		}
+		damaged = b.Each(func(a *license.Audit) bool { records = append(records, *a); return true })
 		for i := range slices.Backward(records) {
 			if !look(&records[i]) {
 				break
 			}
 		}
-	}
-	return page, nil
+		return damaged == nil && !full
+	})
+	return page, cmp.Or(err, damaged)
 }
 
-// auditPosition is the place of a record in a log: its block's time, and its number.
-type auditPosition struct {
-	millis   int64
-	sequence uint64
-}
-
-func (p auditPosition) cursor() string {
+func (p position) cursor() string {
 	if p.sequence == 0 {
 		return ""
 	}

@@ -18,6 +18,20 @@ type Mark struct {
 	Head     [32]byte // hash of the last block before it
 }
 
+// Runs is what a log has from format 3 on.
+//
+//msgp:tuple Runs
+type Runs struct {
+	// The last run began at Millis with the record First, and has Bytes; 0: the next block begins one.
+	Millis int64
+	First  uint64
+	Bytes  int64
+	Salts  [16]byte // see auditlog.Salts
+	// OwnDays is for how long the tenant keeps its records; 0: as long as its plan does. The next ones are deleted at DueMillis.
+	OwnDays   int64
+	DueMillis int64
+}
+
 // Intent is an action that is about to be taken elsewhere, see intent.go.
 //
 //msgp:tuple Intent

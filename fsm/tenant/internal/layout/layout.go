@@ -42,7 +42,8 @@ const (
 	PrefixBudget      = '4' // tenant(4) number(8): Budget
 	PrefixAdjusted    = 'a' // tenant(4) record(8): adjustedRecord
 	PrefixKept        = 'b' // account(4) month(4) tenant 0 license: Kept, of a removed tenant
-	PrefixAudit       = 'A' // tenant(4) millis(8) sequence(8): audit block, see package audit
+	PrefixAudit       = 'A' // tenant(4) millis(8) sequence(8): a run of an audit log before format 3, see package auditlog
+	PrefixAuditRun    = '8' // tenant(4) millis(8) sequence(8): a run from format 3 on: a list
 	PrefixUser        = 'W' // tenant(4) user(4): userRecord, including sessions and tokens
 	PrefixGuard       = 'G' // tenant(4) guard(8): guardRecord
 	PrefixInvitation  = 'y' // tenant(4) invitation(8): invitationRecord

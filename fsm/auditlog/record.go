@@ -1,0 +1,214 @@
+package auditlog
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// From format 3 on, what a record says about people lies apart from the rest:
+//
+//	record:   open subject actor; each is its size (2 bytes, or 0xffff and 4 more) and then so many bytes
+//	open:     Action Result KeyID LicenseID ProductID LibVersion Binary Price AtMillis LeaseID Count OverageCount
+//	subject:  salt(12) User Hostname Fingerprint Address
+//	actor:    salt(12) Actor Address
+//
+// A text is its length and its bytes, Price is a text in MessagePack, and lengths and numbers are varints. The address is the
+// actor's if there is one. A personal part without any text is empty.
+//
+// The chain covers a personal part by its digest, which is the byte 0xff and the part's SHA-256. So one person can be
+// erased: their parts are replaced by the digests, and all heads stay valid. The salt goes too, so nobody can confirm a guess
+// of what was there. A salt never begins with 0xff.
+
+const (
+	saltSize   = 12
+	digestMark = 0xff
+	digestSize = 1 + sha256.Size
+	longPart   = 0xffff
+)
+
+// Salts makes a log's salts. It is secret, and what it is now tells nothing of earlier salts.
+type Salts [16]byte
+
+// Stir makes all further salts depend on some bytes, of which outsiders should not know all.
+func (s *Salts) Stir(entropy []byte) {
+	for ; len(entropy) >= len(s); entropy = entropy[len(s):] {
+		binary.LittleEndian.PutUint64(s[:], binary.LittleEndian.Uint64(s[:])^binary.LittleEndian.Uint64(entropy))
+		binary.LittleEndian.PutUint64(s[8:], binary.LittleEndian.Uint64(s[8:])^binary.LittleEndian.Uint64(entropy[8:]))
+	}
+	for i, b := range entropy {
+		s[i] ^= b
+	}
+}
+
+func (s *Salts) appendNext(b []byte) []byte {
+	sum := sha256.Sum256(s[:])
+	*s = Salts(sum[:])
+	sum[len(s)] &= 0x7f
+	return append(b, sum[len(s):][:saltSize]...)
+}
+
+// AppendRecord appends an encoded record.
+func AppendRecord(b []byte, a *license.Audit, salts *Salts) []byte {
+	var price []byte
+	if a.Price != nil {
+		price, _ = a.Price.MarshalMsg(nil) // numbers and a text always encode
+	}
+	at := len(b)
+	b = appendTexts(append(b, 0, 0), a.Action, a.Result, string(a.KeyID), string(a.LicenseID), string(a.ProductID), a.LibVersion, a.Binary, string(price))
+	for _, n := range [...]int64{a.AtMillis, int64(a.LeaseID), a.Count, a.OverageCount} {
+		b = binary.AppendVarint(b, n)
+	}
+	b = sized(b, at)
+	if a.Actor == "" {
+		return append(appendPersonal(b, salts, a.User, a.Hostname, a.Fingerprint, a.Address), 0, 0)
+	}
+	return appendPersonal(appendPersonal(b, salts, a.User, a.Hostname, a.Fingerprint, ""), salts, a.Actor, a.Address)
+}
+
+func appendPersonal(b []byte, salts *Salts, texts ...string) []byte {
+	at := len(b)
+	for _, text := range texts {
+		if text != "" {
+			return sized(appendTexts(salts.appendNext(append(b, 0, 0)), texts...), at)
+		}
+	}
+	return append(b, 0, 0)
+}
+
+func appendTexts(b []byte, texts ...string) []byte {
+	for _, text := range texts {
+		b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
+	}
+	return b
+}
+
+// sized fills in the size of the last part, for which two bytes were left at a place.
+func sized(b []byte, at int) []byte {
+	size := len(b) - at - 2
+	binary.BigEndian.PutUint16(b[at:], uint16(min(size, longPart)))
+	if size >= longPart {
+		b = append(b, 0, 0, 0, 0)
+		copy(b[at+6:], b[at+2:])
+		binary.BigEndian.PutUint32(b[at+2:], uint32(size))
+	}
+	return b
+}
+
+// appendDigested appends encoded records with digests in place of their personal parts.
+func appendDigested(b, records []byte) ([]byte, error) {
+	in := reader{rest: records}
+	for len(in.rest) > 0 && !in.short {
+		record := in.rest
+		in.part()
+		b = append(b, record[:len(record)-len(in.rest)]...)
+		for range 2 {
+			switch part := in.part(); {
+			case len(part) == 0:
+				b = append(b, 0, 0)
+			case isDigest(part):
+				b = append(append(b, 0, digestSize), part...)
+			default:
+				sum := sha256.Sum256(part)
+				b = append(append(b, 0, digestSize, digestMark), sum[:]...)
+			}
+		}
+	}
+	if in.short {
+		return nil, ErrMalformed
+	}
+	return b, nil
+}
+
+func isDigest(part []byte) bool { return len(part) == digestSize && part[0] == digestMark }
+
+// decodeRecord decodes the first record in b, and returns the rest. The record's texts are parts of same, which is b as a string.
+func decodeRecord(a *license.Audit, b []byte, same string) ([]byte, error) {
+	all := reader{rest: b, same: same}
+	in := all.within()
+	a.Action, a.Result, a.KeyID, a.LicenseID = in.text(), in.text(), core.KeyID(in.text()), core.LicenseID(in.text())
+	a.ProductID, a.LibVersion, a.Binary = core.ProductID(in.text()), in.text(), in.text()
+	if price := in.bytes(in.number()); len(price) > 0 {
+		a.Price = &license.PriceChange{}
+		if _, err := a.Price.UnmarshalMsg(price); err != nil {
+			return nil, err
+		}
+	}
+	a.AtMillis, a.LeaseID, a.Count, a.OverageCount = in.signed(), core.LeaseID(in.signed()), in.signed(), in.signed()
+	subject, actor := all.within(), all.within()
+	if subject.personal() {
+		a.User, a.Hostname, a.Fingerprint, a.Address = subject.text(), subject.text(), subject.text(), subject.text()
+	}
+	if actor.personal() {
+		a.Actor, a.Address = actor.text(), actor.text()
+	}
+	if all.short || in.short || subject.short || actor.short {
+		return nil, ErrMalformed
+	}
+	return all.rest, nil
+}
+
+// reader takes values off some bytes. Once they are too few, it is short and returns zeros.
+type reader struct {
+	rest  []byte
+	same  string // ends like rest
+	short bool
+}
+
+func (r *reader) bytes(n uint64) (taken []byte) {
+	if n > uint64(len(r.rest)) {
+		r.rest, r.short = nil, true
+		return nil
+	}
+	taken, r.rest = r.rest[:n], r.rest[n:]
+	return taken
+}
+
+func (r *reader) number() uint64 {
+	n, size := binary.Uvarint(r.rest)
+	if size <= 0 {
+		r.rest, r.short = nil, true
+		return 0
+	}
+	r.rest = r.rest[size:]
+	return n
+}
+
+// signed is the reverse of binary.AppendVarint.
+func (r *reader) signed() int64 {
+	n := r.number()
+	return int64(n>>1) ^ -int64(n&1)
+}
+
+// taken returns the n bytes before the rest as a string.
+func (r *reader) taken(n int) string {
+	end := len(r.same) - len(r.rest)
+	return r.same[end-n : end]
+}
+
+func (r *reader) text() string { return r.taken(len(r.bytes(r.number()))) }
+
+func (r *reader) part() []byte {
+	size := r.bytes(2)
+	if len(size) == 2 && binary.BigEndian.Uint16(size) == longPart {
+		size = r.bytes(4)
+	}
+	var n uint64
+	for _, b := range size {
+		n = n<<8 | uint64(b)
+	}
+	return r.bytes(n)
+}
+
+// within returns a reader of the next part.
+func (r *reader) within() reader {
+	part := r.part()
+	return reader{rest: part, same: r.taken(len(part))}
+}
+
+// personal skips the salt of a personal part, and reports whether texts follow.
+func (r *reader) personal() bool {
+	return len(r.rest) > 0 && !isDigest(r.rest) && r.bytes(saltSize) != nil
+}
