@@ -38,7 +38,7 @@ func Restore(f *RestoredFolder, groups []RestoredGroup) error {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	if len(entries) > 0 {
+	if len(entries) > 1 || len(entries) == 1 && entries[0].Name() != "lost+found" { // a fresh volume has that
 		return fmt.Errorf("%s is not empty: name another --data-dir", f.Dir)
 	}
 	if err := os.MkdirAll(f.Dir, 0o700); err != nil {
