@@ -99,6 +99,8 @@ type Config struct {
 	// Warnings returns what else /readyz has to warn of; nil: nothing.
 	Warnings func() []string
 	About    monitor.About
+	// DataDir is the node's data folder; empty: every backup reads all files.
+	DataDir string
 	// Portal is the web application served to browsers; nil means the embedded one.
 	Portal *portal.App
 }
@@ -131,7 +133,7 @@ func New(cfg Config) *Server {
 		TenantsOpenID: openid.NewProviders(cfg.Providers), OperatorsOpenID: openid.NewProviders(cfg.Operators.Network),
 	}
 	s.Admin = admin.New(s.Server, admin.Config{
-		Shard: cfg.Shard, Node: cfg.Node, NodeID: cfg.NodeID, Logger: shared.Logger, Metrics: shared.Metrics,
+		Shard: cfg.Shard, Node: cfg.Node, NodeID: cfg.NodeID, DataDir: cfg.DataDir, Logger: shared.Logger, Metrics: shared.Metrics,
 		IdleTimeout: shared.IdleTimeout, DeletionGrace: grace, Operators: cfg.Operators, OpenID: s.OperatorsOpenID,
 		DevDNS: cfg.DevDNS, OneProcess: cfg.OneProcess, Warnings: cfg.Warnings, About: cfg.About, Routes: platformInvoiceRoutes(cfg.Shard),
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"mime/multipart"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +19,33 @@ import (
 
 // capturePatience bounds how long it takes until the groups' states are on disk.
 const capturePatience = time.Minute
+
+const (
+	patternBackup = "POST /v1/cluster/backup"
+	// maxBackupBodyBytes has room for the names of four million objects. A caller that has more names fewer.
+	maxBackupBodyBytes = 256 << 20
+	// backupNamesFile, in the data folder, has the objects' names of the files that backups have read.
+	backupNamesFile = "backup.names"
+)
+
+// maxBody returns how large the request's body may be.
+func (c *Call) maxBody() int64 {
+	if c.R.Pattern == patternBackup {
+		return maxBackupBodyBytes
+	}
+	return core.MaxBodyBytes
+}
+
+func newSender(cfg *Config) *backup.Sender {
+	if cfg.DataDir == "" {
+		return &backup.Sender{}
+	}
+	node := cfg.Node
+	return &backup.Sender{
+		Path: filepath.Join(cfg.DataDir, backupNamesFile), Logger: cfg.Logger,
+		Holds: func(group uint32) bool { return node.Holds(cluster.GroupID(group)) },
+	}
+}
 
 // backup handles POST /v1/cluster/backup: it sends the states of those groups that this node has a replica
 // of, except for the objects that the caller has.
@@ -40,8 +68,15 @@ func (c *Call) backup() error {
 	for _, object := range body.Have {
 		have[object] = true
 	}
-	err := c.sendGroups(keys, body.Groups, have)
-	c.server.backedUp(err)
+	return c.server.endBackup(c.sendGroups(keys, body.Groups, have))
+}
+
+// endBackup records how a backup has ended, and returns what its caller is told.
+func (s *Server) endBackup(err error) error {
+	s.backedUp(err)
+	if errors.Is(err, backup.ErrChanged) {
+		return &problem.Problem{Code: core.Internal, Detail: "%s", Args: []any{err.Error()}}
+	}
 	return err
 }
 
@@ -59,7 +94,7 @@ func (c *Call) sendGroups(keys *secrets.Keys, ids []cluster.GroupID, have map[st
 		parts := multipart.NewWriter(c.W)
 		c.W.Header().Set("Content-Type", "multipart/mixed; boundary="+parts.Boundary())
 		c.W.Header().Set("Cache-Control", "no-store")
-		return backup.Send(parts, keys, groups, func(object string) bool { return have[object] })
+		return c.server.sender.Send(parts, keys, groups, func(object string) bool { return have[object] })
 	})
 	if err != nil {
 		return err

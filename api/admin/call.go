@@ -42,7 +42,7 @@ func (c *Call) admitted(row Route) *problem.Problem {
 	if p := check(); p != nil || c.R.ContentLength == 0 {
 		return p
 	}
-	text, p := edge.ReadBody(c.R, core.MaxBodyBytes)
+	text, p := edge.ReadBody(c.R, c.maxBody())
 	if p != nil {
 		return p
 	}
@@ -87,9 +87,9 @@ func (c *Call) Reply(status int, v any) error {
 
 // Body reads the body, and unpacks it.
 func (c *Call) Body() ([]byte, *problem.Problem) {
-	text, p := edge.ReadBody(c.R, core.MaxBodyBytes)
+	text, p := edge.ReadBody(c.R, c.maxBody())
 	if p == nil && len(text) > 0 {
-		text, p = edge.Unpacked(c.R.Header.Get("Content-Encoding"), text, core.MaxBodyBytes)
+		text, p = edge.Unpacked(c.R.Header.Get("Content-Encoding"), text, c.maxBody())
 	}
 	if p == edge.ErrCoding {
 		c.W.Header().Set("Accept-Encoding", "gzip") // RFC 9110, 15.5.16

@@ -21,7 +21,7 @@ func clusterRoutes() []Route {
 		{patternRemove, false, (*Call).removeNode},
 		{"GET /v1/cluster/placement", false, (*Call).placement},
 		{"POST /v1/groups", false, (*Call).addGroup},
-		{"POST /v1/cluster/backup", false, (*Call).backup},
+		{patternBackup, false, (*Call).backup},
 		{"POST /v1/cluster/signing-keys", false, (*Call).rotateSigningKey},
 		{"GET /v1/cluster/keks", false, (*Call).showKEKs},
 		{"POST /v1/cluster/keks", false, (*Call).useKEK},

@@ -27,6 +27,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/backup"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -38,6 +39,8 @@ type Config struct {
 	NodeID  string
 	Logger  *slog.Logger
 	Metrics *prometheus.Registry
+	// DataDir is the node's data folder; empty: every backup reads all files.
+	DataDir string
 	// IdleTimeout is after how long an idle connection is closed.
 	IdleTimeout time.Duration
 	// DeletionGrace is how long a tenant's deletion can be undone.
@@ -67,6 +70,7 @@ type Server struct {
 	http   *http.Server
 	proofs edge.Proofs
 
+	sender         *backup.Sender
 	backups        *prometheus.GaugeVec
 	backupFailed   atomic.Pointer[failedBackup] // nil: the last one worked here
 	backedUpMillis atomic.Int64                 // when one last did; 0: none since the start
@@ -75,6 +79,7 @@ type Server struct {
 // New returns the server for the node that has this public address.
 func New(public *edge.Server, cfg Config) *Server {
 	s := &Server{cfg: cfg, edge: public, shard: cfg.Shard, logger: cfg.Logger, lines: edge.NewLines(cfg.Logger)}
+	s.sender = newSender(&cfg)
 	s.http = s.newHTTP()
 	return s
 }

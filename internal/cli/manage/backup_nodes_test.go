@@ -86,7 +86,8 @@ func TestBackupBeginsAnew(t *testing.T) {
 // backupNode is an admin address with a script, which sends the states of the groups that it holds, a file of 1 kB each.
 type backupNode struct {
 	*clitest.Scripted
-	asked []string // which groups were wanted, and how many files the receiver had
+	asked  []string // which groups were wanted, and how many files the receiver had
+	broken bool
 }
 
 func playBackupNode(t *testing.T, keys *secrets.Keys, name string, holds ...uint32) *backupNode {
@@ -109,13 +110,17 @@ func playBackupNode(t *testing.T, keys *secrets.Keys, name string, holds ...uint
 		assert.NoError(t, json.NewDecoder(r.Body).Decode(&request))
 		n.Mu.Lock()
 		defer n.Mu.Unlock()
+		if n.broken {
+			http.Error(w, "broken", http.StatusInternalServerError)
+			return
+		}
 		n.asked = append(n.asked, fmt.Sprint(request.Groups, len(request.Have)))
 		for i := range groups {
 			groups[i].At = time.Date(2026, 6, len(n.asked), 0, 0, 0, 0, time.UTC)
 		}
 		parts := multipart.NewWriter(w)
 		w.Header().Set("Content-Type", "multipart/mixed; boundary="+parts.Boundary())
-		_ = backup.Send(parts, keys, groups, func(object string) bool { return slices.Contains(request.Have, object) }) // the receiver may have given up
+		_ = new(backup.Sender).Send(parts, keys, groups, func(object string) bool { return slices.Contains(request.Have, object) }) // the receiver may have given up
 	}))
 	t.Cleanup(server.Close)
 	n.URL = server.URL
@@ -141,8 +146,8 @@ func TestBackupOfSeveralNodes(t *testing.T) {
 	view := fmt.Sprintf(`{"name":"20260602T000000.000Z","at":"2026-06-02T00:00:00Z","cluster_id":"c","groups":3,"bytes":3000,"key_id":%q}`, keys.ID())
 	require.JSONEq(t, view, clitest.MustRun(t, "cluster", "backup", "--to", "b", "-o", "json"))
 	require.Equal(t, [][]string{{"[0 1 2] 0", "[0 1 2] 3"}, {"[0 2] 2", "[0 2] 4"}, nil}, [][]string{first.asked, second.asked, spare.asked})
-	require.Contains(t, clitest.ReadText(t, "b/backups/20260602T000000.000Z.json"), `"n2"`)
-	require.Equal(t, 1, strings.Count(clitest.ReadText(t, "b/backups/20260602T000000.000Z.json"), `"n1"`))
+	require.Contains(t, clitest.ReadText(t, "b/backups/20260602T000000.000Z.json"), `"name": "n2"`)
+	require.Equal(t, 1, strings.Count(clitest.ReadText(t, "b/backups/20260602T000000.000Z.json"), `"name": "n1"`))
 	require.Equal(t, head+row(1)+row(2), clitest.Said(t, "cluster backup list b"))
 	require.Regexp(t, `(?s)"name": "20260601.*"name": "20260602`, clitest.Said(t, "cluster backup list b -o json"))
 
@@ -184,7 +189,7 @@ func TestBackupReadsThePlacement(t *testing.T) {
 func TestANodeThatStopsSendingIsNoFaultOfTheStore(t *testing.T) {
 	store, err := backup.Open(t.TempDir())
 	require.NoError(t, err)
-	count := &countingStore{store: store, have: map[string]bool{}}
+	count := &countingStore{store: store, have: backup.Stock{}}
 	require.ErrorIs(t, count.put(t.Context(), "a", iotest.ErrReader(io.ErrUnexpectedEOF)), io.ErrUnexpectedEOF)
 	require.NoError(t, count.err)
 	require.Empty(t, count.have)

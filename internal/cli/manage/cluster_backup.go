@@ -1,15 +1,9 @@
 package manage
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"mime"
-	"mime/multipart"
-	"net/http"
-	"slices"
 	"strconv"
 	"time"
 
@@ -17,8 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
-	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/transfer/backup"
 )
@@ -32,11 +24,12 @@ func newClusterBackupCommand() *cobra.Command {
 	op := &operator{}
 	var to string
 	var keep int
+	var full bool
 	cmd := &cobra.Command{
 		Use:   "backup",
 		Short: "Back up a running cluster",
 		Long: `Copies the state of all groups of a running cluster to a folder or to S3. Files
-that an earlier backup there already has are not copied again.
+that the latest backup there already has are not copied again, except with --full.
 
 Everything is encrypted with the key of --kek-file, which is not part of the
 backup: keep it elsewhere, since a backup is worth nothing without it.
@@ -58,12 +51,13 @@ backup: keep it elsewhere, since a backup is worth nothing without it.
 			if err := op.connect(); err != nil {
 				return err
 			}
-			return op.backUp(cmd, store, keep)
+			return op.backUp(cmd, store, keep, full)
 		},
 	}
 	op.addTo(cmd)
 	cmd.Flags().StringVar(&to, "to", "", "LOCATION of the backups (required)")
 	cmd.Flags().IntVar(&keep, "keep", 0, "remove all but the latest backups; 0: keep all")
+	cmd.Flags().BoolVar(&full, "full", false, "copy every file again, replacing those that are damaged")
 	cmd.AddCommand(newBackupListCommand(), newBackupVerifyCommand())
 	return cmd
 }
@@ -95,18 +89,24 @@ func backupTable(views ...backupView) *cmdutil.Table {
 }
 
 // backUp takes a backup.
-func (o *operator) backUp(cmd *cobra.Command, store *backup.Store, keep int) error {
+func (o *operator) backUp(cmd *cobra.Command, store *backup.Store, keep int, full bool) error {
 	ctx, began := cmd.Context(), time.Now()
-	have, err := store.Latest(ctx)
+	have, nodes, err := store.Latest(ctx)
 	if err != nil {
 		return err
+	}
+	if full {
+		clear(have)
 	}
 	count := &countingStore{store: store, have: have}
-	groups, err := o.takeSteady(ctx, count)
+	got, err := o.takeSteady(ctx, count, nodes)
 	if err != nil {
 		return err
 	}
-	b, err := store.Add(ctx, groups)
+	for _, failure := range got.failures {
+		_, _ = fmt.Fprintf(cmd.ErrOrStderr(), "Warning: another node had to stand in for %v\n", failure)
+	}
+	b, err := store.Add(ctx, got.groups, got.nodes...)
 	if err != nil {
 		return err
 	}
@@ -126,146 +126,6 @@ func (o *operator) backUp(cmd *cobra.Command, store *backup.Store, keep int) err
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "\nNew: %s, in %s. Older backups removed: %d.\n",
 		humanize.Bytes(uint64(count.bytes)), time.Since(began).Round(100*time.Millisecond), removed)
 	return err
-}
-
-// countingStore remembers what it has, and counts what is new.
-type countingStore struct {
-	store *backup.Store
-	have  map[string]bool
-	bytes int64
-	err   error // why an object could not be stored, which no other node can help
-}
-
-// Write implements io.Writer.
-func (c *countingStore) Write(b []byte) (int, error) { c.bytes += int64(len(b)); return len(b), nil }
-
-func (c *countingStore) put(ctx context.Context, object string, content io.Reader) error {
-	from := &sender{Reader: io.TeeReader(content, c)}
-	err := c.store.PutObject(ctx, object, from)
-	if err == nil {
-		c.have[object] = true
-	} else if from.err == nil {
-		c.err = fmt.Errorf("store the backup: %w", err)
-	}
-	return err
-}
-
-// sender remembers why a node stopped sending.
-type sender struct {
-	io.Reader
-	err error
-}
-
-// Read implements io.Reader.
-func (s *sender) Read(b []byte) (int, error) {
-	n, err := s.Reader.Read(b)
-	if err != nil && !errors.Is(err, io.EOF) {
-		s.err = err
-	}
-	return n, err
-}
-
-// backupTries is how often a backup begins anew because the placement has changed meanwhile.
-const backupTries = 5
-
-// takeSteady is takeGroups for a time in which no group was added and no tenant changed its group. The groups'
-// states are from different moments, so such a tenant could be in none of them.
-func (o *operator) takeSteady(ctx context.Context, store *countingStore) ([]backup.Group, error) {
-	before, err := o.placementNow(ctx)
-	for try := 0; err == nil && try < backupTries; try++ {
-		var groups []backup.Group
-		if groups, err = o.takeGroups(ctx, store); err != nil {
-			return nil, err
-		}
-		var after mgmt.Placement
-		if after, err = o.placementNow(ctx); err == nil && after.Revision == before.Revision && len(groups) > len(after.Groups) {
-			return groups, nil
-		}
-		before = after
-	}
-	return nil, cmp.Or(err, errors.New("tenants or groups keep moving: take the backup when 'cluster groups' lists no moves"))
-}
-
-// placementNow returns the cluster's placement. That of a cluster that can't change it yet is empty.
-func (o *operator) placementNow(ctx context.Context) (mgmt.Placement, error) {
-	var r *refusal
-	if now, err := o.once().Placement(ctx); !errors.As(err, &r) {
-		return now, err
-	}
-	if r.is(core.NotCaughtUp) || r.Status == http.StatusNotFound {
-		return mgmt.Placement{}, nil
-	}
-	return o.Placement(ctx)
-}
-
-// takeGroups gets the states of all groups from as few nodes as possible. The directory comes last, so that
-// it knows every tenant that the others have.
-func (o *operator) takeGroups(ctx context.Context, store *countingStore) ([]backup.Group, error) {
-	status, err := o.status(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var missing []uint32
-	for _, g := range status.Groups {
-		if g.Leader == nil {
-			return nil, errors.New(status.troubles()[0])
-		}
-		missing = append(missing, uint32(g.ID))
-	}
-	urls := []string{o.URL}
-	for _, n := range status.Nodes {
-		if n.State == "alive" && n.Admin != "" && n.Admin != o.URL {
-			urls = append(urls, n.Admin)
-		}
-	}
-	var groups []backup.Group
-	var errs []error
-	for _, url := range urls {
-		got, err := o.fetchGroups(ctx, url, missing, store)
-		if store.err != nil {
-			return nil, store.err
-		}
-		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", url, err))
-			continue
-		}
-		for _, g := range got {
-			groups = slices.DeleteFunc(groups, func(earlier backup.Group) bool { return earlier.ID == g.ID })
-			groups = append(groups, g)
-			missing = slices.DeleteFunc(missing, func(id uint32) bool { return id == g.ID && id != 0 })
-		}
-		if len(missing) == 1 { // only the directory, which every node has
-			return groups, nil
-		}
-	}
-	return nil, errors.Join(append(errs, fmt.Errorf("no node has sent the state of group %v", missing))...)
-}
-
-// fetchGroups gets the states of groups from one node.
-func (o *operator) fetchGroups(ctx context.Context, url string, ids []uint32, store *countingStore) ([]backup.Group, error) {
-	request := struct {
-		Groups []uint32 `json:"groups"`
-		Have   []string `json:"have"`
-	}{Groups: ids}
-	for object := range store.have {
-		request.Have = append(request.Have, object)
-	}
-	node := o.Client
-	node.URL = url
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	go watch(ctx, node, cancel)
-	resp, err := node.Open(ctx, mgmt.Request{Method: http.MethodPost, Path: "/v1/cluster/backup", Body: request})
-	if err != nil {
-		return nil, explain(url, err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	_, params, err := mime.ParseMediaType(resp.Header.Get("Content-Type"))
-	if err != nil {
-		return nil, fmt.Errorf("the reply has no type: %w", err)
-	}
-	return backup.Receive(multipart.NewReader(resp.Body, params["boundary"]), func(object string) bool { return store.have[object] },
-		func(object string, content io.Reader) error { return store.put(ctx, object, content) })
 }
 
 func newBackupListCommand() *cobra.Command {
@@ -325,7 +185,11 @@ written.
 			if err != nil {
 				return err
 			}
-			if err := store.Verify(cmd.Context(), b, keys); err != nil {
+			err = store.Verify(cmd.Context(), b, keys)
+			if errors.Is(err, backup.ErrDamaged) {
+				return fmt.Errorf("%w; take a new one with 'cluster backup --full'", err)
+			}
+			if err != nil {
 				return err
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is whole: %d groups, %s.\n", b.Name, len(b.Groups), humanize.Bytes(uint64(b.Size())))

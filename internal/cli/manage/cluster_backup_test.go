@@ -2,6 +2,7 @@ package manage
 
 import (
 	"encoding/json"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -38,10 +39,12 @@ func TestBackupAndRestore(t *testing.T) {
 	require.Contains(t, clitest.MustRun(t, "cluster", "backup", "list", at), first.Name)
 	require.Contains(t, clitest.MustRun(t, "cluster", "backup", "verify", at, "--kek-file", kek), "is whole")
 	require.Contains(t, clitest.MustRun(t, "cluster", "audit"), "cluster.backup")
+	require.Contains(t, clitest.ReadText(t, filepath.Join(old.Args[4], "backup.names")), ".sst")
 	old.Drain(t)
 
 	nodes := clitest.NewNodes(t, 3, "--bootstrap-expect", "3", "--groups", "2", "--kek-file", kek)
 	restore := []string{"cluster", "restore", at, "--kek-file", kek, "--backup", first.Name, "--data-dir", nodes[0].Args[4], "--node-id", "n1", "--nodes", "n1,n2,n3"}
+	require.NoError(t, os.MkdirAll(filepath.Join(nodes[0].Args[4], "lost+found"), 0o700)) // as on a fresh volume
 	require.Contains(t, clitest.MustRun(t, restore...), "Restored backup "+first.Name)
 	code, _, errs := clitest.RunCommand(t, restore...)
 	require.Equal(t, cmdutil.ExitFailed, code)

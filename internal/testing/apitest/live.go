@@ -62,6 +62,7 @@ type Config struct {
 	OneProcess                          bool
 	Warnings                            func() []string
 	About                               monitor.About
+	DataDir                             string
 	Portal                              *portal.App
 }
 

@@ -8,8 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -24,6 +22,9 @@ type Backup struct {
 	Name   string  `json:"-"` // in its store
 	Format int     `json:"format"`
 	Groups []Group `json:"groups"` // ordered by id; the directory is 0
+	// Nodes are those that sent the groups, in the order in which they were asked. It is only a hint for the next
+	// backup, so no MAC covers it.
+	Nodes []string `json:"nodes,omitempty"`
 }
 
 // Group is the state of a group in a backup.
@@ -81,6 +82,17 @@ func (b *Backup) Objects() []string {
 	return slices.Compact(names)
 }
 
+// sizes returns the size of each object's content.
+func (b *Backup) sizes() map[string]int64 {
+	sizes := map[string]int64{}
+	for _, g := range b.Groups {
+		for _, f := range g.Files {
+			sizes[f.Object] = f.Size
+		}
+	}
+	return sizes
+}
+
 // sealer makes and checks what only the holder of a cluster's key can.
 type sealer struct {
 	keys *secrets.Keys
@@ -100,7 +112,13 @@ func (s *sealer) sign(g Group) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return s.name(func(w io.Writer) error { _, err := w.Write(b); return err })
+	return s.nameBytes(b), nil
+}
+
+// nameBytes returns the MAC of b.
+func (s *sealer) nameBytes(b []byte) string {
+	name, _ := s.name(func(w io.Writer) error { _, err := w.Write(b); return err }) // a hash takes everything
+	return name
 }
 
 // name returns the MAC of what write writes.
@@ -129,32 +147,5 @@ func (b *Backup) Check(keys *secrets.Keys) error {
 			err = s.check(&b.Groups[i])
 		}
 	}
-	return err
-}
-
-// describe lists the files of a captured group.
-func (s *sealer) describe(g *Group, dir string) error {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return err
-	}
-	for _, e := range entries {
-		f := File{Name: e.Name()}
-		f.Object, err = s.name(func(w io.Writer) error {
-			content, err := os.Open(filepath.Join(dir, f.Name))
-			if err != nil {
-				return err
-			}
-			defer func() { _ = content.Close() }()
-			f.Size, err = io.Copy(w, content)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-		g.Files = append(g.Files, f)
-	}
-	g.Key = s.id
-	g.MAC, err = s.sign(*g)
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -36,12 +37,12 @@ func files(t *testing.T, id uint32, contents map[string]string) Captured {
 
 // take backs groups up, and returns how many objects were new.
 func take(t *testing.T, s *Store, groups ...Captured) (*Backup, int) {
-	have, err := s.Latest(t.Context())
+	have, _, err := s.Latest(t.Context())
 	require.NoError(t, err)
 	var wire bytes.Buffer
 	parts := multipart.NewWriter(&wire)
-	has := func(object string) bool { return have[object] }
-	require.NoError(t, Send(parts, newKeys(t, 1), groups, has))
+	has := have.Has
+	require.NoError(t, new(Sender).Send(parts, newKeys(t, 1), groups, has))
 	require.NotContains(t, wire.String(), "secret")
 	fresh := 0
 	got, err := Receive(multipart.NewReader(&wire, parts.Boundary()), has, func(object string, content io.Reader) error {
@@ -123,8 +124,15 @@ func testStore(t *testing.T, location string) {
 	lost := found.Objects()[0]
 	require.NoError(t, s.files.remove(t.Context(), objectsFolder+"/"+lost))
 	require.ErrorIs(t, s.Verify(t.Context(), found, newKeys(t, 1)), ErrDamaged)
-	next, fresh := take(t, s, files(t, 1, state), files(t, 0, map[string]string{"other": "a"}))
+	_, fresh = take(t, s, files(t, 1, state), files(t, 0, map[string]string{"other": "a"}))
 	require.Equal(t, 1, fresh, "what is missing is sent again")
+	require.ErrorIs(t, s.PutObject(t.Context(), lost, io.MultiReader(strings.NewReader("cut"), iotest.ErrReader(io.ErrUnexpectedEOF))), io.ErrUnexpectedEOF)
+	require.NoError(t, s.Verify(t.Context(), found, newKeys(t, 1)), "what is cut off replaces nothing")
+	require.NoError(t, s.PutObject(t.Context(), lost, strings.NewReader("short")))
+	_, err = s.Add(t.Context(), found.Groups)
+	require.ErrorContains(t, err, "damaged during the backup")
+	next, fresh := take(t, s, files(t, 1, state), files(t, 0, map[string]string{"other": "a"}))
+	require.Equal(t, 1, fresh, "so is what has the wrong size")
 	require.NoError(t, s.Verify(t.Context(), next, newKeys(t, 1)))
 	require.NoError(t, s.files.remove(t.Context(), objectsFolder+"/"+lost))
 	_, err = s.Add(t.Context(), next.Groups)
@@ -192,7 +200,7 @@ func TestBrokenOffBackup(t *testing.T) {
 	var wire bytes.Buffer
 	parts := multipart.NewWriter(&wire)
 	none := func(string) bool { return false }
-	require.NoError(t, Send(parts, newKeys(t, 1), []Captured{files(t, 1, map[string]string{"a": "a", "b": "b"})}, none))
+	require.NoError(t, new(Sender).Send(parts, newKeys(t, 1), []Captured{files(t, 1, map[string]string{"a": "a", "b": "b"})}, none))
 	whole := wire.Bytes()
 	for length := 0; length < len(whole); length += 13 {
 		if !bytes.Contains(whole[length:], []byte("Object")) {

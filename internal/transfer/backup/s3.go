@@ -10,7 +10,6 @@ import (
 	"os"
 	"path"
 	"strings"
-	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -50,8 +49,20 @@ func openS3(location string) (*bucket, error) {
 }
 
 func (b *bucket) put(ctx context.Context, name string, content io.Reader) error {
-	_, err := b.client.PutObject(ctx, b.name, path.Join(b.prefix, name), content, -1, minio.PutObjectOptions{PartSize: partBytes})
+	_, err := b.client.PutObject(ctx, b.name, path.Join(b.prefix, name), whole{content}, -1, minio.PutObjectOptions{PartSize: partBytes})
 	return err
+}
+
+// whole wraps io.ErrUnexpectedEOF, which the client would take for the end, storing a file that was cut off.
+type whole struct{ r io.Reader }
+
+// Read implements io.Reader.
+func (w whole) Read(b []byte) (int, error) {
+	n, err := w.r.Read(b)
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = fmt.Errorf("the file was cut off: %w", err)
+	}
+	return n, err
 }
 
 func (b *bucket) get(ctx context.Context, name string) (io.ReadCloser, error) {
@@ -68,15 +79,15 @@ func (b *bucket) get(ctx context.Context, name string) (io.ReadCloser, error) {
 	return object, nil
 }
 
-func (b *bucket) list(ctx context.Context, folder string) (map[string]time.Time, error) {
+func (b *bucket) list(ctx context.Context, folder string) (map[string]stored, error) {
 	ctx, cancel := context.WithCancel(ctx) // ends the listing if it is left early
 	defer cancel()
-	prefix, files := path.Join(b.prefix, folder)+"/", map[string]time.Time{}
+	prefix, files := path.Join(b.prefix, folder)+"/", map[string]stored{}
 	for object := range b.client.ListObjects(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix}) {
 		if object.Err != nil {
 			return nil, object.Err
 		}
-		files[strings.TrimPrefix(object.Key, prefix)] = object.LastModified
+		files[strings.TrimPrefix(object.Key, prefix)] = stored{object.LastModified, object.Size}
 	}
 	return files, nil
 }

@@ -18,6 +18,20 @@ const (
 	keyUse     = "backup"
 )
 
+// The layout of an object: a header, a nonce, and the content in chunks with a tag each.
+const (
+	headerBytes = 147 // with one stanza of ours
+	nonceBytes  = 16
+	chunkBytes  = 64 << 10
+	tagBytes    = 16
+)
+
+// sealedSize returns the size of the object for a file of this size.
+func sealedSize(size int64) int64 {
+	chunks := max(1, (size+chunkBytes-1)/chunkBytes)
+	return headerBytes + nonceBytes + size + chunks*tagBytes
+}
+
 // Wrap implements age.Recipient.
 func (s *sealer) Wrap(fileKey []byte) ([]*age.Stanza, error) {
 	return []*age.Stanza{{Type: stanzaType, Body: s.keys.WrapSecret(keyUse, fileKey)}}, nil
@@ -31,14 +45,19 @@ func (s *sealer) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
 	return s.keys.UnwrapSecret(keyUse, stanzas[0].Body)
 }
 
-// encrypt copies r to w, encrypted.
-func (s *sealer) encrypt(w io.Writer, r io.Reader) error {
+// encrypt copies r to w, encrypted. Unless r has the content of that object, it leaves the end out and returns
+// ErrChanged.
+func (s *sealer) encrypt(w io.Writer, r io.Reader, object string) error {
 	sealed, err := age.Encrypt(w, s)
-	if err == nil {
-		_, err = io.Copy(sealed, r)
-	}
 	if err != nil {
 		return err
+	}
+	name, err := s.name(func(h io.Writer) error { _, err := io.Copy(io.MultiWriter(sealed, h), r); return err })
+	if err != nil {
+		return err
+	}
+	if name != object {
+		return ErrChanged
 	}
 	return sealed.Close()
 }

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"mime/multipart"
 	"net/textproto"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
@@ -22,18 +24,39 @@ type Captured struct {
 // partName is the header with the name of an object.
 const partName = "Object"
 
+// Sender sends a node's groups. It remembers the objects of immutable files, so that it need not read them again.
+// The zero Sender remembers nothing. It is safe for concurrent use.
+type Sender struct {
+	// Path is the file in which it remembers. If it is set, so must the other fields be.
+	Path string
+	// Holds reports whether the node still has a replica of a group.
+	Holds  func(group uint32) bool
+	Logger *slog.Logger
+
+	mu sync.Mutex // guards the file
+}
+
 // Send writes groups to parts: first their descriptions, then each object that the receiver does not have.
-func Send(parts *multipart.Writer, keys *secrets.Keys, groups []Captured, have func(object string) bool) error {
+// If a file is not what its object's name says, it forgets that name and returns ErrChanged.
+func (n *Sender) Send(parts *multipart.Writer, keys *secrets.Keys, groups []Captured, have func(object string) bool) error {
 	s, err := newSealer(keys)
 	if err != nil {
 		return err
 	}
 	described := make([]Group, len(groups))
-	for i := range groups {
-		described[i] = groups[i].Group
-		if err := s.describe(&described[i], groups[i].Dir); err != nil {
-			return fmt.Errorf("read the state of group %d: %w", groups[i].ID, err)
+	err = n.withKnown(s, func(known knownFiles) error {
+		for i, g := range groups {
+			described[i] = g.Group
+			now, err := s.describe(&described[i], g.Dir, known[g.ID], have)
+			if err != nil {
+				return fmt.Errorf("read the state of group %d: %w", g.ID, err)
+			}
+			known[g.ID] = now
 		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	w, err := parts.CreatePart(textproto.MIMEHeader{"Content-Type": {"application/json"}})
 	if err == nil {
@@ -49,7 +72,14 @@ func Send(parts *multipart.Writer, keys *secrets.Keys, groups []Captured, have f
 				continue
 			}
 			sent[f.Object] = true
-			if err := s.sendFile(parts, filepath.Join(groups[i].Dir, f.Name), f.Object); err != nil {
+			err := s.sendFile(parts, filepath.Join(groups[i].Dir, f.Name), f.Object)
+			if errors.Is(err, ErrChanged) {
+				return n.withKnown(s, func(known knownFiles) error {
+					delete(known[g.ID], f.Name)
+					return changed(g.ID, f.Name)
+				})
+			}
+			if err != nil {
 				return err
 			}
 		}
@@ -67,10 +97,10 @@ func (s *sealer) sendFile(parts *multipart.Writer, path, object string) error {
 	if err != nil {
 		return err
 	}
-	return s.encrypt(w, content)
+	return s.encrypt(w, content, object)
 }
 
-// Receive stores what Send has written, and returns the groups' descriptions.
+// Receive stores what Send has written, and returns the groups' descriptions. It drops the objects that it has.
 func Receive(parts *multipart.Reader, have func(object string) bool, put func(object string, content io.Reader) error) ([]Group, error) {
 	var groups []Group
 	first, err := parts.NextRawPart()
@@ -88,8 +118,9 @@ func Receive(parts *multipart.Reader, have func(object string) bool, put func(ob
 		}
 		object := ""
 		if err == nil {
-			object = part.Header.Get(partName)
-			err = put(object, part)
+			if object = part.Header.Get(partName); !have(object) {
+				err = put(object, part)
+			}
 		}
 		if err != nil {
 			return nil, fmt.Errorf("read a part of the backup: %w", err)

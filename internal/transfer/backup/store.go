@@ -1,11 +1,13 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -21,9 +23,15 @@ type storage interface {
 	// put stores a file. Nothing is there under its name until all of it is.
 	put(ctx context.Context, name string, content io.Reader) error
 	get(ctx context.Context, name string) (io.ReadCloser, error)
-	// list returns the names in a folder, without it, and when each was stored.
-	list(ctx context.Context, folder string) (map[string]time.Time, error)
+	// list returns the names in a folder, without it.
+	list(ctx context.Context, folder string) (map[string]stored, error)
 	remove(ctx context.Context, name string) error
+}
+
+// stored is what a listing says of a file.
+type stored struct {
+	at   time.Time
+	size int64
 }
 
 // Store keeps the backups of one cluster.
@@ -95,7 +103,7 @@ func (s *Store) Find(ctx context.Context, name string) (*Backup, error) {
 	defer func() { _ = content.Close() }()
 	b := &Backup{Name: name}
 	if err := json.NewDecoder(content).Decode(b); err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", ErrDamaged, name, err)
+		return nil, fmt.Errorf("%w: %s: %w", ErrDamaged, path.Join(backupsFolder, name+extension), err)
 	}
 	if b.Format != formatVersion || len(b.Groups) == 0 {
 		return nil, fmt.Errorf("backup %s has format %d, and this release knows format %d", name, b.Format, formatVersion)
@@ -103,24 +111,36 @@ func (s *Store) Find(ctx context.Context, name string) (*Backup, error) {
 	return b, nil
 }
 
-// Latest returns the names of the objects of the latest backup that are there.
-func (s *Store) Latest(ctx context.Context) (map[string]bool, error) {
-	have := map[string]bool{}
+// Stock holds the objects that need not be sent, and the size of each.
+type Stock map[string]int64
+
+// Has reports whether an object is in stock.
+func (s Stock) Has(object string) bool { _, ok := s[object]; return ok }
+
+// LargestFirst returns the names of the objects.
+func (s Stock) LargestFirst() []string {
+	return slices.SortedFunc(maps.Keys(s), func(a, b string) int { return cmp.Compare(s[b], s[a]) })
+}
+
+// Latest returns the objects of the latest backup that are there with the right size, and the nodes that sent
+// it. It reads no object.
+func (s *Store) Latest(ctx context.Context) (have Stock, nodes []string, err error) {
 	names, err := s.Names(ctx)
 	if err != nil || len(names) == 0 {
-		return have, err
+		return Stock{}, nil, err
 	}
 	last, err := s.Find(ctx, "")
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	there, err := s.files.list(ctx, objectsFolder)
-	for _, object := range last.Objects() {
-		if _, ok := there[object]; ok {
-			have[object] = true
+	have = Stock{}
+	for object, size := range last.sizes() {
+		if file := there[object]; file.size == sealedSize(size) {
+			have[object] = file.size
 		}
 	}
-	return have, err
+	return have, last.Nodes, err
 }
 
 // PutObject stores an object.
@@ -128,10 +148,10 @@ func (s *Store) PutObject(ctx context.Context, object string, content io.Reader)
 	return s.files.put(ctx, path.Join(objectsFolder, object), content)
 }
 
-// Add stores the description of a backup whose objects are all there.
-func (s *Store) Add(ctx context.Context, groups []Group) (*Backup, error) {
+// Add stores the description of a backup whose objects are all there, and which these nodes have sent.
+func (s *Store) Add(ctx context.Context, groups []Group, nodes ...string) (*Backup, error) {
 	slices.SortFunc(groups, func(a, b Group) int { return int(a.ID) - int(b.ID) })
-	b := &Backup{Format: formatVersion, Groups: groups}
+	b := &Backup{Format: formatVersion, Groups: groups, Nodes: nodes}
 	if slices.ContainsFunc(groups, func(g Group) bool { return g.Key != groups[0].Key }) {
 		return nil, errors.New("the cluster's key is being replaced: back up again once 'cluster rewrap' has ended")
 	}
@@ -153,9 +173,9 @@ func (s *Store) Add(ctx context.Context, groups []Group) (*Backup, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, object := range b.Objects() {
-		if _, ok := there[object]; !ok {
-			return nil, errors.New("a file was removed during the backup: back up again")
+	for object, size := range b.sizes() {
+		if there[object].size != sealedSize(size) {
+			return nil, errors.New("a file was removed or damaged during the backup: back up again")
 		}
 	}
 	text, err := json.MarshalIndent(b, "", "  ")
@@ -190,8 +210,8 @@ func (s *Store) Keep(ctx context.Context, latest int) (removed int, err error) {
 		removed++
 	}
 	objects, err := s.files.list(ctx, objectsFolder)
-	for object, at := range objects {
-		if used[object] || time.Since(at) < s.young {
+	for object, file := range objects {
+		if used[object] || time.Since(file.at) < s.young {
 			continue
 		}
 		if err := s.files.remove(ctx, path.Join(objectsFolder, object)); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -229,18 +249,18 @@ func (f folder) get(_ context.Context, name string) (io.ReadCloser, error) {
 	return os.Open(f.path(name))
 }
 
-func (f folder) list(_ context.Context, name string) (map[string]time.Time, error) {
+func (f folder) list(_ context.Context, name string) (map[string]stored, error) {
 	entries, err := os.ReadDir(f.path(name))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
-	files := map[string]time.Time{}
+	files := map[string]stored{}
 	for _, e := range entries {
 		info, err := e.Info()
 		switch {
 		case err != nil: // it was just removed
 		case !strings.HasPrefix(e.Name(), "."):
-			files[e.Name()] = info.ModTime()
+			files[e.Name()] = stored{info.ModTime(), info.Size()}
 		case time.Since(info.ModTime()) > youngObjects:
 			_ = os.Remove(f.path(path.Join(name, e.Name()))) // of a backup that broke off
 		}

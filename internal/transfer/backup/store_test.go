@@ -170,7 +170,7 @@ func TestObjectThatIsNotForThisKey(t *testing.T) {
 	other, err := newSealer(newKeys(t, 2))
 	require.NoError(t, err)
 	var object bytes.Buffer
-	require.NoError(t, other.encrypt(&object, strings.NewReader("a")))
+	require.NoError(t, other.encrypt(&object, strings.NewReader("a"), other.nameBytes([]byte("a"))))
 	err = own.decrypt(io.Discard, &object, "a")
 	require.ErrorIs(t, err, secrets.ErrKEK)
 	require.NotErrorIs(t, err, ErrDamaged)
@@ -191,7 +191,7 @@ func TestFileThatBreaksOffIsNotStored(t *testing.T) {
 func TestObjectThatWasNotSentIsMissed(t *testing.T) {
 	var wire bytes.Buffer
 	parts := multipart.NewWriter(&wire)
-	require.NoError(t, Send(parts, newKeys(t, 1), []Captured{files(t, 0, map[string]string{"a": "a"})}, func(string) bool { return true }))
+	require.NoError(t, new(Sender).Send(parts, newKeys(t, 1), []Captured{files(t, 0, map[string]string{"a": "a"})}, func(string) bool { return true }))
 	_, err := Receive(multipart.NewReader(&wire, parts.Boundary()), func(string) bool { return false }, nil)
 	require.EqualError(t, err, "the backup was cut off")
 }
@@ -199,9 +199,9 @@ func TestObjectThatWasNotSentIsMissed(t *testing.T) {
 func TestObjectsOfAllKeptBackupsStay(t *testing.T) {
 	s := &Store{files: folder(t.TempDir()), young: -time.Hour}
 	all := []*Backup{takeAt(t, s, 1, "a"), takeAt(t, s, 2, "b"), takeAt(t, s, 3, "c"), takeAt(t, s, 4, "d")}
-	have, err := s.Latest(t.Context())
+	have, _, err := s.Latest(t.Context())
 	require.NoError(t, err)
-	require.Equal(t, map[string]bool{all[3].Objects()[0]: true}, have)
+	require.Equal(t, Stock{all[3].Objects()[0]: 180}, have)
 	_, err = s.Keep(t.Context(), 2)
 	require.NoError(t, err)
 	for i, want := range []error{ErrDamaged, ErrDamaged, nil, nil} {
@@ -241,7 +241,7 @@ func (f *failingOnce) get(ctx context.Context, name string) (io.ReadCloser, erro
 	return io.NopCloser(bytes.NewReader(content)), f.or(err)
 }
 
-func (f *failingOnce) list(ctx context.Context, name string) (map[string]time.Time, error) {
+func (f *failingOnce) list(ctx context.Context, name string) (map[string]stored, error) {
 	listed, err := f.folder.list(ctx, name)
 	return listed, f.or(err)
 }
@@ -251,7 +251,7 @@ func TestFailuresOfTheStorageAreTold(t *testing.T) {
 	s := &Store{files: storage}
 	b := takeAt(t, s, 1, "a")
 	for name, work := range map[string]func() error{
-		"latest": func() error { _, err := s.Latest(ctx); return err },
+		"latest": func() error { _, _, err := s.Latest(ctx); return err },
 		"add":    func() error { _, err := s.Add(ctx, b.Groups); return err },
 		"verify": func() error { return s.Verify(ctx, b, newKeys(t, 1)) },
 		"keep": func() error {
@@ -318,7 +318,7 @@ func TestWhatCannotBeSentOrStored(t *testing.T) {
 	send := func(w io.Writer, c Captured, have func(string) bool) error {
 		parts := multipart.NewWriter(w)
 		require.NoError(t, parts.SetBoundary("b"))
-		return Send(parts, newKeys(t, 1), []Captured{c}, have)
+		return new(Sender).Send(parts, newKeys(t, 1), []Captured{c}, have)
 	}
 	c := files(t, 3, map[string]string{"a": "a", "b": "b"})
 	var wire bytes.Buffer
@@ -335,5 +335,5 @@ func TestWhatCannotBeSentOrStored(t *testing.T) {
 
 	seal, err := newSealer(newKeys(t, 1))
 	require.NoError(t, err)
-	require.ErrorIs(t, seal.encrypt(io.Discard, iotest.ErrReader(io.ErrClosedPipe)), io.ErrClosedPipe)
+	require.ErrorIs(t, seal.encrypt(io.Discard, iotest.ErrReader(io.ErrClosedPipe), ""), io.ErrClosedPipe)
 }

@@ -1,0 +1,108 @@
+package manage
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/clitest"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/pki"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/backup"
+)
+
+// playReplicas plays two nodes that have both groups, and writes their key to the file kek. The first is at --admin.
+func playReplicas(t *testing.T) (first, second *backupNode) {
+	t.Chdir(t.TempDir())
+	kek := pki.NewSecret()
+	require.NoError(t, pki.WriteSecret("kek", kek))
+	keys, err := secrets.NewKeys(kek)
+	require.NoError(t, err)
+	first, second = playBackupNode(t, keys, "n1", 0, 1), playBackupNode(t, keys, "n2", 0, 1)
+	status := statusOf("n1 n2", "n1:n1 n1:n1")
+	status.Nodes[0].Admin, status.Nodes[1].Admin = first.URL, second.URL
+	first.Replies["GET /v1/cluster"], second.Replies["GET /v1/cluster"] = statuses(t, status), statuses(t, status)
+	t.Setenv(cmdutil.AdminURLEnv, first.URL)
+	t.Setenv(cmdutil.AdminTokenEnv, "secret")
+	return first, second
+}
+
+func TestBackupStaysWithItsNode(t *testing.T) {
+	first, second := playReplicas(t)
+	clitest.MustRun(t, "cluster", "backup", "--to", "b", "--admin", second.URL)
+	require.Contains(t, clitest.MustRun(t, "cluster", "backup", "--to", "b"), "New: 0 B")
+	require.Equal(t, [][]string{nil, {"[0 1] 0", "[0 1] 2"}}, [][]string{first.asked, second.asked})
+
+	second.Mu.Lock()
+	second.broken = true
+	second.Mu.Unlock()
+	code, _, errs := clitest.RunCommand(t, "cluster", "backup", "--to", "b")
+	require.Zero(t, code)
+	require.Equal(t, "Warning: another node had to stand in for "+second.URL+": broken (500)\n", errs)
+	require.Equal(t, []string{"[0 1] 2"}, first.asked)
+}
+
+func TestFullBackupRepairs(t *testing.T) {
+	playReplicas(t)
+	clitest.MustRun(t, "cluster", "backup", "--to", "b")
+	objects, err := filepath.Glob("b/objects/*")
+	require.NoError(t, err)
+	clitest.WriteText(t, objects[0], strings.Repeat("x", 1179)) // of the right size
+	require.Contains(t, clitest.MustRun(t, "cluster", "backup", "--to", "b"), "New: 0 B")
+	require.Regexp(t, "(?s)^1 .*is damaged: object .*'cluster backup --full'", clitest.Said(t, "cluster backup verify b --kek-file kek"))
+	require.Contains(t, clitest.MustRun(t, "cluster", "backup", "--to", "b", "--full"), "New: 2.4 kB")
+	require.Contains(t, clitest.Said(t, "cluster backup verify b --kek-file kek"), "is whole")
+	require.Contains(t, clitest.Said(t, "cluster backup verify b --kek-file kek --backup 20260601T000000.000Z"), "is whole")
+
+	const description = "backups/20260603T000000.000Z.json"
+	clitest.WriteText(t, "b/"+description, "{")
+	require.Regexp(t, "^1 .*is damaged: "+description, clitest.Said(t, "cluster backup --to b"))
+	require.NoError(t, os.Remove("b/"+description))
+	clitest.MustRun(t, "cluster", "backup", "--to", "b")
+}
+
+func TestNodeThatTakesFewNamesGetsTheLargest(t *testing.T) {
+	have := backup.Stock{}
+	for i := range 16_000 {
+		have[fmt.Sprintf("%064d", i)] = int64(i)
+	}
+	for status, want := range map[int]string{
+		200: "16000", 413: "16000 15000", 400: "16000 15000", 0: "16000 15000", 503: "16000",
+	} {
+		asked := make(chan string, 3)
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			text, _ := io.ReadAll(r.Body)
+			var request struct{ Have []string }
+			assert.NoError(t, json.Unmarshal(text, &request))
+			assert.EqualValues(t, 15_999, have[request.Have[0]])
+			asked <- fmt.Sprint(len(request.Have))
+			if len(text) > core.MaxBodyBytes && status == 0 {
+				panic(http.ErrAbortHandler)
+			} else if len(text) > core.MaxBodyBytes {
+				w.WriteHeader(status)
+			}
+		}))
+		resp, err := askForGroups(t.Context(), adminClient(server.URL, "", server.Client().Transport), []uint32{0}, have)
+		require.Equal(t, status == 503, err != nil, "%d: %v", status, err)
+		if err == nil {
+			require.NoError(t, resp.Body.Close())
+		}
+		server.Close()
+		got := <-asked
+		for range len(asked) {
+			got += " " + <-asked
+		}
+		require.Equal(t, want, got, status)
+	}
+}
