@@ -3,9 +3,11 @@ package fsm
 import (
 	"bytes"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 )
@@ -84,17 +86,31 @@ func (h *historyStore) parts() (n int) {
 	return n
 }
 
-func TestHistoryIsMergedOnce(t *testing.T) {
-	h := openHistory(t, vfs.NewMem(), nil)
-	require.NoError(t, h.Raise(historyFormat))
-	const tenants, cuts, size = 50, 120, 4000
-	for cut := range cuts {
-		h.grow("el"[cut%2], tenants, cut/10, size)
+func TestOldHistoryIsNotWrittenAgain(t *testing.T) {
+	for _, prefix := range []byte("el") {
+		h := openHistory(t, vfs.NewMem(), nil)
+		require.NoError(t, h.Raise(historyFormat))
+		const tenants, cuts, size = 50, 48, 8000
+		merged := func(list int) (tables map[pebble.TableNum]uint64) {
+			for range cuts {
+				h.grow(prefix, tenants, list, size)
+			}
+			require.Eventually(t, func() bool { return h.db.Metrics().Levels[0].Sublevels < mergeTables }, time.Minute, time.Millisecond)
+			levels, err := h.db.SSTables()
+			require.NoError(t, err)
+			tables = map[pebble.TableNum]uint64{}
+			for _, table := range slices.Concat(levels[1:]...) {
+				tables[table.FileNum] = table.Size
+			}
+			return tables
+		}
+		before, kept := merged(0), uint64(0)
+		for number := range merged(1) {
+			kept += before[number]
+		}
+		require.Greater(t, kept, uint64(tenants*cuts*size/4))
+		h.check()
 	}
-	h.check()
-	require.Eventually(t, func() bool { return h.db.Metrics().Compact.NumInProgress == 0 }, time.Minute, time.Millisecond)
-	total := h.db.Metrics().Total()
-	require.Less(t, float64(total.TableBytesCompacted)/(tenants*cuts*size), 1.6)
 }
 
 func TestDeletedHistoryFreesTheDisk(t *testing.T) {

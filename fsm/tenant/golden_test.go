@@ -95,7 +95,6 @@ func querySamples() []sample {
 	return append([]sample{
 		{"QueryLicenses", license.QueryLicenses.Op, true, &license.ListLicenses{Access: access, ID: "lic-1", Cursor: "lic-0", Limit: 50}},
 		{"QueryLeases", license.QueryLeases.Op, true, &license.ListLeases{Access: access, LicenseID: "lic-1", User: "alice", Cursor: "7", Limit: 50}},
-		{"QueryRetention", license.QueryRetention.Op, true, &fsm.Nothing{}},
 		{"QueryAuditRuns", license.QueryAuditRuns.Op, true, &license.ListAuditRuns{FromMillis: epochStart, ToMillis: epochStart + hour}},
 		{"QueryKeys", license.QueryKeys.Op, true, &license.ListKeys{Cursor: "key-0", Limit: 50}},
 		{"QueryUsage", license.QueryUsage.Op, true, &license.ListUsage{Month: "2026-11", Cursor: "lic-0", Limit: 50}},
@@ -175,6 +174,7 @@ func TestOperationNumbers(t *testing.T) {
 		rows[s.name] = s.op
 	}
 	rows["QueryHash"], rows["QueryOutboxState"] = license.QueryHash.Op, license.QueryOutboxState.Op // have no payload
+	rows["QueryRetention"] = license.QueryRetention.Op
 	found := map[string]map[string]string{"Op": {}, "Query": {}}
 	define := regexp.MustCompile(`(?m)^(?:\t|var )((Op|Query)\w+) += (?:Command|Query)\[.*\]\{Op: (\d+)(?:, Since: \d+)?\}`)
 	files, err := filepath.Glob("../license/*.go")
@@ -192,7 +192,7 @@ func TestOperationNumbers(t *testing.T) {
 		}
 	}
 	require.Len(t, found["Op"], len(samples()))
-	require.Len(t, found["Query"], len(querySamples())+2)
+	require.Len(t, found["Query"], len(querySamples())+3)
 }
 
 // TestEveryCommandApplies checks that the machine knows every command, and refuses malformed
