@@ -174,3 +174,38 @@ func TestHeadsAreSent(t *testing.T) {
 	proof := p.As(session, "GET", "/api/v1/audit/verify?signed="+data["signed"].(string), "").Wants(t, 200, "")
 	require.Equal(t, true, proof.Body["valid"])
 }
+
+// TestPagesOfVerificationLeadToTheHead, for a tenant and for operators.
+func TestPagesOfVerificationLeadToTheHead(t *testing.T) {
+	p := apitest.NewPool(t, 1, 0)
+	session := p.Admin()
+	const query = "/audit/verify?consistency=linearizable"
+	for _, get := range []func(more string) *apitest.Reply{
+		func(more string) *apitest.Reply { return p.As(session, "GET", "/api/v1"+query+more, "") },
+		func(more string) *apitest.Reply {
+			return apitest.AdminDo(t, "GET", "/v1/tenants/"+string(p.Tenant)+query+more, "")
+		},
+	} {
+		whole, page := get("").Wants(t, 200, ""), get("&limit=1").Wants(t, 200, "")
+		require.NotContains(t, whole.Body, "next_cursor")
+		require.Contains(t, page.Body, "next_cursor")
+		if page.Body["next_cursor"] != nil {
+			page = get("&cursor="+page.Text("next_cursor")).Wants(t, 200, "")
+		}
+		require.Equal(t, []any{true, whole.Body["head"], nil}, []any{page.Body["valid"], page.Body["head"], page.Body["next_cursor"]})
+		get("&cursor=x").Wants(t, 422, "invalid_field")
+		get("&limit=100001").Wants(t, 422, "invalid_field")
+	}
+}
+
+// TestRetentionAndArchivesWaitForTheUpgrade of all nodes.
+func TestRetentionAndArchivesWaitForTheUpgrade(t *testing.T) {
+	node, p := apitest.NewProbe(t), apitest.NewPool(t, 1, 0)
+	owner := p.NewSession(p.NewUser("keeper", core.RoleOwner))
+	node.ClusterFormat = 2
+	node.Ask(p.Host(), owner, "PUT", "/api/v1/audit/retention", `{"days":90}`).Wants(t, 503, "not_caught_up")
+	for _, path := range []string{"retention", "archive", "verify?cursor=x"} {
+		node.Ask(p.Host(), owner, "GET", "/api/v1/audit/"+path, "").Wants(t, 503, "not_caught_up")
+	}
+	node.Ask(p.Host(), owner, "GET", "/api/v1/audit/verify?limit=5", "").Wants(t, 200, "")
+}

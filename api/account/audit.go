@@ -15,6 +15,9 @@ func (s *Service) auditRoutes() []edge.Route {
 		{Method: "GET", Path: "/api/v1/audit", Name: "audit", On: edge.ForUsers, Action: core.ActViewAudit, Handle: serveAudit},
 		{Method: "GET", Path: "/api/v1/audit/head", Name: "audit_head", On: edge.ForUsers, Action: core.ActViewAudit, Handle: s.serveAuditHead},
 		{Method: "GET", Path: "/api/v1/audit/verify", Name: "audit_verify", On: edge.ForUsers, Action: core.ActViewAudit, Handle: s.serveVerifyAudit},
+		{Method: "GET", Path: "/api/v1/audit/archive", Name: "audit_archive", On: edge.ForUsers, Action: core.ActViewAudit, Handle: s.serveAuditArchive},
+		{Method: "GET", Path: "/api/v1/audit/retention", Name: "audit_retention", On: edge.ForUsers, Action: core.ActViewAudit, Handle: serveRetention},
+		{Method: "PUT", Path: "/api/v1/audit/retention", Name: "audit_retention_set", On: edge.ForUsers, Action: core.ActDeleteTenant, Handle: serveSetRetention},
 		{Method: "GET", Path: "/api/v1/requests/{id}", Name: "request", On: edge.ForUsers, Action: core.ActViewAudit, Handle: s.serveRequest},
 	}
 }

@@ -1,6 +1,7 @@
 package account
 
 import (
+	"context"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -11,10 +12,13 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/api/signing"
+	"github.com/cloudlicenses/cloudlicenses/api/verify"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/transfer/archive"
 )
 
 // The chain of an audit log has no key: whoever can write to all replicas can make a new one. So the
@@ -29,6 +33,8 @@ type auditClaims struct {
 	Issued  int64         `json:"iat"` // Unix seconds
 	Records int64         `json:"records"`
 	Head    string        `json:"head"`
+
+	*archive.Claims // only in the head of an archive
 }
 
 // errNotJoined: the node has no key to sign with yet.
@@ -66,6 +72,10 @@ func (s *Service) serveAuditHead(c *edge.Call) {
 
 // SignHead signs the head of an account's audit log, in hex.
 func (s *Service) SignHead(account core.TenantID, records int64, head string) (string, error) {
+	return s.sign(account, records, head, nil)
+}
+
+func (s *Service) sign(account core.TenantID, records int64, head string, of *archive.Claims) (string, error) {
 	signer := s.cfg.Signers.Current()
 	if signer == nil {
 		return "", errNotJoined
@@ -74,7 +84,7 @@ func (s *Service) SignHead(account core.TenantID, records int64, head string) (s
 	if strings.HasPrefix(string(account), "@") {
 		issuer = s.cfg.URLs.VendorsURL()
 	}
-	claims, err := json.Marshal(&auditClaims{Subject: account, Issuer: issuer, Issued: s.cfg.Shard.Now().Unix(), Records: records, Head: head})
+	claims, err := json.Marshal(&auditClaims{Subject: account, Issuer: issuer, Issued: s.cfg.Shard.Now().Unix(), Records: records, Head: head, Claims: of})
 	return string(signer.Sign(nil, signer.AuditHeader, claims)), err
 }
 
@@ -95,19 +105,46 @@ func (s *Service) readSigned(text []byte, account core.TenantID) (ask license.Ve
 	return ask, nil
 }
 
+// errAnswered: the refusal has been sent.
+var errAnswered = errors.New("the request is answered")
+
 // serveVerifyAudit handles GET /api/v1/audit/verify: the replica that answers recomputes the
-// whole hash chain.
+// hash chain, or one page of it.
 func (s *Service) serveVerifyAudit(c *edge.Call) {
-	o, ok := c.Options()
-	if !ok {
-		return
-	}
-	ask, err := s.readSigned(c.HTTP.QueryArgs().Peek("signed"), c.Tenant)
+	args := c.HTTP.QueryArgs()
+	request, invalid := verify.Parse(string(args.Peek("limit")), string(args.Peek("cursor")))
+	signed, err := s.readSigned(args.Peek("signed"), c.Tenant)
 	if err != nil {
-		c.RefuseParameters([]body.FieldError{{Parameter: "signed", Detail: err.Error()}})
+		invalid = append(invalid, body.FieldError{Parameter: "signed", Detail: err.Error()})
+	}
+	if len(invalid) > 0 {
+		c.RefuseParameters(invalid)
 		return
 	}
-	if proof, ok := edge.Read(c, license.QueryVerify, &ask, o); ok {
-		c.Send(fasthttp.StatusOK, wire.ShowProof(proof))
+	request.Ask.Records, request.Ask.Head = signed.Records, signed.Head
+	var o edge.ListOptions // not those of c.Options, whose limit is that of lists
+	o.Read.Linearizable = string(args.Peek(edge.ParamConsistency)) == edge.Linearizable
+	o.Read.MinIndex = string(c.HTTP.Request.Header.Peek(wire.HeaderMinIndex))
+	pages := 0
+	reply, err := request.Run(c.Shard.Format(), func(ask *license.VerifyAudit) (*license.AuditProof, error) {
+		c.HTTP.Response.Header.Del(wire.HeaderApplied) // or it would list the index of every page
+		if pages++; pages > 1 && abandoned(c) {
+			c.Fail(context.Canceled)
+		} else if proof, ok := edge.Read(c, license.QueryVerify, ask, o); ok {
+			return proof, nil
+		}
+		return nil, errAnswered
+	})
+	if err == nil {
+		c.Send(fasthttp.StatusOK, reply)
 	}
+}
+
+// abandoned reports whether nobody would get the reply.
+func abandoned(c *edge.Call) bool {
+	if stream, ok := c.HTTP.UserValue(edge.StreamKey{}).(context.Context); ok {
+		return stream.Err() != nil
+	}
+	g := guard.Of(c.HTTP.Conn())
+	return g != nil && g.Gone()
 }

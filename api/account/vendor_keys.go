@@ -28,6 +28,9 @@ func (s *Service) vendorKeyRoutes() []edge.Route {
 		{Method: "GET", Path: "/api/v1/audit", Name: "vendor_audit", On: edge.OnVendors, Action: core.ActViewAudit, Handle: serveAudit},
 		{Method: "GET", Path: "/api/v1/audit/head", Name: "vendor_audit_head", On: edge.OnVendors, Action: core.ActViewAudit, Handle: s.serveAuditHead},
 		{Method: "GET", Path: "/api/v1/audit/verify", Name: "vendor_audit_verify", On: edge.OnVendors, Action: core.ActViewAudit, Handle: s.serveVerifyAudit},
+		{Method: "GET", Path: "/api/v1/audit/archive", Name: "vendor_audit_archive", On: edge.OnVendors, Action: core.ActViewAudit, Handle: s.serveAuditArchive},
+		{Method: "GET", Path: "/api/v1/audit/retention", Name: "vendor_audit_retention", On: edge.OnVendors, Action: core.ActViewAudit, Handle: serveRetention},
+		{Method: "PUT", Path: "/api/v1/audit/retention", Name: "vendor_audit_retention_set", On: edge.ForVendorUsers, Action: core.ActDeleteTenant, Handle: serveSetRetention},
 		{Method: "GET", Path: "/api/v1/requests/{id}", Name: "vendor_request", On: edge.OnVendors, Action: core.ActViewAudit, Handle: s.serveRequest},
 	}
 }

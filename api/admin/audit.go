@@ -10,6 +10,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/cloudlicenses/cloudlicenses/api/problem"
+	"github.com/cloudlicenses/cloudlicenses/api/verify"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
@@ -110,11 +112,28 @@ func (c *Call) operatorsAudit() error {
 
 // verifyOperatorsAudit handles GET /v1/audit/verify.
 func (c *Call) verifyOperatorsAudit() error {
-	proof, err := readOperatorsLog(c, license.QueryVerify, &license.VerifyAudit{}, &license.AuditProof{Valid: true})
+	return c.verifyLog(func(ask *license.VerifyAudit) (*license.AuditProof, error) {
+		return readOperatorsLog(c, license.QueryVerify, ask, &license.AuditProof{Valid: true})
+	})
+}
+
+// verifyLog verifies an audit log, or one page of it.
+func (c *Call) verifyLog(read func(*license.VerifyAudit) (*license.AuditProof, error)) error {
+	query := c.R.URL.Query()
+	request, wrong := verify.Parse(query.Get("limit"), query.Get("cursor"))
+	if len(wrong) > 0 {
+		return &problem.Problem{Code: core.InvalidField, Detail: "the query has invalid parameters", Invalid: wrong}
+	}
+	reply, err := request.Run(c.server.shard.Format(), func(ask *license.VerifyAudit) (*license.AuditProof, error) {
+		if err := c.R.Context().Err(); err != nil {
+			return nil, err
+		}
+		return read(ask)
+	})
 	if err != nil {
 		return err
 	}
-	return c.Reply(http.StatusOK, wire.ShowProof(proof))
+	return c.Reply(http.StatusOK, reply)
 }
 
 // readOperatorsLog runs a query on the operators' audit log. The first change opens the log: until

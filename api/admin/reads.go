@@ -237,9 +237,7 @@ func (c *Call) tenantAudit() error {
 
 // verifyAudit handles GET /v1/tenants/{tenant}/audit/verify.
 func (c *Call) verifyAudit() error {
-	proof, err := readTenant(c, license.QueryVerify, &license.VerifyAudit{})
-	if err != nil {
-		return err
-	}
-	return c.Reply(http.StatusOK, wire.ShowProof(proof))
+	return c.verifyLog(func(ask *license.VerifyAudit) (*license.AuditProof, error) {
+		return readTenant(c, license.QueryVerify, ask)
+	})
 }

@@ -73,9 +73,12 @@ var germanDetails = map[string]string{
 	// Of fields with a range, or a few values.
 	"has 1 to 200 characters: the customer reads it": "muss 1 bis 200 Zeichen lang sein",
 	"has at most %d": "darf höchstens %s Einträge haben",
-	"has at most 200 characters: it is printed on the credit note": "darf höchstens 200 Zeichen lang sein",
-	"has at most 2000 characters of text":                          "darf höchstens 2000 Zeichen lang sein",
-	"must be \"checkout\", \"heartbeat\" or \"return\"":            "muss \"checkout\", \"heartbeat\" oder \"return\" sein",
+	"has at most 200 characters: it is printed on the credit note":    "darf höchstens 200 Zeichen lang sein",
+	"has at most 2000 characters of text":                             "darf höchstens 2000 Zeichen lang sein",
+	"must be \"checkout\", \"heartbeat\" or \"return\"":               "muss \"checkout\", \"heartbeat\" oder \"return\" sein",
+	"must be %d to %d, or null for as long as the plan keeps records": "muss zwischen %s und %s liegen, oder null sein, damit die Frist des Tarifs gilt",
+	"must be the current month or an earlier one":                     "muss der laufende oder ein früherer Monat sein",
+
 	"must be %d to %d": "muss zwischen %s und %s liegen",
 	"must be 0 to %d":  "muss zwischen 0 und %s liegen",
 	"must be 1 to %d":  "muss zwischen 1 und %s liegen",

@@ -137,10 +137,11 @@ type AuditPage struct {
 
 // AuditProof defines model for AuditProof.
 type AuditProof struct {
-	Detail  string `json:"detail,omitzero"`
-	Head    string `json:"head"`
-	Records int64  `json:"records"`
-	Valid   bool   `json:"valid"`
+	Detail     string  `json:"detail,omitzero"`
+	Head       string  `json:"head"`
+	NextCursor *string `json:"next_cursor,omitzero"`
+	Records    int64   `json:"records"`
+	Valid      bool    `json:"valid"`
 }
 
 // BillingCycle defines model for BillingCycle.
@@ -1835,6 +1836,9 @@ type MinIndex = string
 
 // VendorIDParameter defines model for VendorID.
 type VendorIDParameter = string
+
+// VerifyLimit defines model for VerifyLimit.
+type VerifyLimit = int64
 
 // Moves defines model for Moves.
 type Moves = ReplicaMoves

@@ -20,6 +20,7 @@ const Day = 24 * time.Hour
 // SubjectFlags name what a command acts on, as --product does in every command. Whoever gives two values wants
 // both, so that is refused. Of other flags the last value counts, which lets scripts override their defaults.
 var SubjectFlags = map[string][]string{
+	"audit download":       {"period"},
 	"audit verify":         {"tenant"},
 	"cert create-client":   {"name"},
 	"cert create-node":     {"node-id"},

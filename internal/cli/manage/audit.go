@@ -14,9 +14,10 @@ import (
 
 // NewAuditCommand returns the command `audit`.
 func NewAuditCommand() *cobra.Command {
-	return cmdutil.NewGroup("audit", "Verify audit logs",
-		"Commands for the audit logs of tenants and operators. They connect to a node's admin address.\n"+operatorEnvironment,
-		newAuditVerifyCommand())
+	return cmdutil.NewGroup("audit", "Verify and download audit logs",
+		"Commands for audit logs. 'verify' is for operators, and connects to a node's admin address.\n"+
+			"'download' and 'verify-archive' are for tenants and vendors.",
+		newAuditVerifyCommand(), newAuditDownloadCommand(), newAuditVerifyArchiveCommand())
 }
 
 // auditProof is the result of verifying a hash chain.

@@ -136,6 +136,21 @@ test('the audit log is filtered, verified and downloaded', async () => {
   await page.waitForURL('**from=*');
   expect(new URL(page.url()).searchParams.has('result')).toBe(false);
   await page.getByRole('row').filter({ hasText: 'alice@mercedes.com' }).first().waitFor();
+
+  await page.getByRole('button', { name: 'Change retention' }).click();
+  await page.getByLabel('Keep records as long as the plan does').uncheck();
+  await page.getByLabel('Days to keep records').fill('30');
+  await page.getByText(/will be deleted permanently. After that, records older than 30 days/).waitFor();
+  await axe(page);
+  await page.getByRole('button', { name: 'Set retention' }).click();
+  await page.getByText(/^Records are kept for 30 days. This retention deletes nothing before/).waitFor();
+
+  const period = new Date().toISOString().slice(0, 7);
+  await page.getByRole('button', { name: 'Download archive' }).click();
+  await page.getByLabel('Month (UTC)').fill(period);
+  const [archive] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download', exact: true }).click()]);
+  expect(archive.suggestedFilename()).toBe(`audit-${period}.jsonl`);
+  expect(await readFile(await archive.path(), 'utf8')).toMatch(/^{"archive":1,.*"run":.*"signed":/s);
   expect((await checkout(cluster, 'more@mercedes.com')).status).toBe(201);
   noErrors();
   await context.close();

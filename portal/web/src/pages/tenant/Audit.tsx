@@ -17,6 +17,7 @@ import { optionsOf, useFilters, useSetFilters, type Filter } from '../../parts/U
 import { When, useNow } from '../../parts/When';
 import { activityText } from '../../text/activity';
 import { auditText as text } from '../../text/tenant-audit';
+import { AuditKeeping } from '../shared/AuditKeeping';
 import { actionOptions, nameOfAction, nameOfResult } from './audit-names';
 import { AuditChain } from './AuditChain';
 import { useLicenses } from './data';
@@ -63,6 +64,7 @@ export default function Audit() {
         }
       />
       {more && <Text size="sm" c="var(--portal-warn)" mb="sm">{text.downloadPart(formatCount(text.csvRecords))}</Text>}
+      <AuditKeeping />
       <Times />
       <DataTable<Entry>
         label={text.title}

@@ -14,7 +14,8 @@ export function nameOfAction(action: string): string {
   if (code.startsWith(alert)) return [alerts.alert, alertRules[code.slice(alert.length)] ?? []].flat().join(': ');
   const name = text.actions[code];
   if (name === undefined) return action;
-  return chosen === undefined ? name : `${name}: ${chosen}`;
+  if (chosen === undefined) return name;
+  return `${name}: ${code === 'audit.retention' ? text.retention(chosen) : chosen}`;
 }
 
 // What vendors do is in their own logs.

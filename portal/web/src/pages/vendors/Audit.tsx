@@ -14,6 +14,7 @@ import { When } from '../../parts/When';
 import { salesNav } from '../../text/sales-nav';
 import { auditText } from '../../text/tenant-audit';
 import { vendorAuditText as text } from '../../text/vendors-audit';
+import { AuditKeeping } from '../shared/AuditKeeping';
 import { licensePath } from './license-columns';
 import { isComing, joined } from './sales';
 
@@ -38,6 +39,7 @@ export default function Audit() {
   return (
     <>
       <PageHeader title={salesNav.audit} description={filter.license_id === undefined ? text.description : text.only(filter.license_id)} />
+      <AuditKeeping />
       <DataTable<Entry> label={salesNav.audit} list={joined(list, list.items, isComing(keys))} columns={columns(keyNames)} id={(e) => String(e.sequence)} filters={filters} empty={{ title: text.emptyTitle, text: text.emptyText }} />
     </>
   );
