@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
+	"github.com/cloudlicenses/cloudlicenses/internal/socket"
 )
 
 // Tuning holds limits and hooks that tests override. Zero values mean the defaults.
@@ -75,7 +76,8 @@ func (t *Tuning) defaults() {
 	}
 	if t.Dial == nil {
 		t.Dial = func(addr string, timeout time.Duration) (net.Conn, error) {
-			return net.DialTimeout("tcp", addr, timeout)
+			conn, err := net.DialTimeout("tcp", addr, timeout)
+			return socket.Direct(conn), err
 		}
 	}
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cloudlicenses/cloudlicenses/internal/socket"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
@@ -134,7 +135,7 @@ func (p *port) serve() {
 			time.Sleep(20 * time.Millisecond) // nothing to wait for: back off
 			continue
 		}
-		if !p.track(conn) {
+		if conn = socket.Direct(conn); !p.track(conn) {
 			conn.Close()
 			return
 		}

@@ -26,6 +26,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/node/engine"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/acme"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/socket"
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/today"
@@ -202,7 +203,7 @@ func (n *Node) openEdge() {
 			n.Fail(fmt.Errorf("open the public API on %s: %w", n.cfg.Edge.Addr(), err))
 			return
 		}
-		go n.serve("public API", n.API.Serve, secured(n.cfg.Edge, n.API.TLS(n.cfg.Security.Edge)))
+		go n.serve("public API", n.API.Serve, secured(socket.Listener(n.cfg.Edge), n.API.TLS(n.cfg.Security.Edge)))
 	})
 }
 
