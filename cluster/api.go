@@ -82,6 +82,8 @@ type Config struct {
 type Reply struct {
 	// Value is the machine's result.
 	Value []byte
+	// Local is the result in place of Value, if this node has applied the command and the machine did not encode it.
+	Local Value
 	// Index is the group's applied index that the value reflects.
 	Index uint64
 	// LeaderURL is the HTTP base URL of the group's leader if the request was forwarded, else

@@ -30,6 +30,8 @@ type applier struct {
 	durable func(index uint64) error
 	// answer receives the results of an entry that this node proposed, and when the machine began with it.
 	answer func(data []byte, results [][]byte, index uint64, began time.Time)
+	// values returns Entry.Values for an entry that this node proposed.
+	values func(data []byte) []any
 	// passed checks a gap between two entries that Raft delivered in a row. It returns an
 	// error unless all entries in the gap are of the kinds that Raft does not pass on.
 	passed func(from, to uint64) error
@@ -68,6 +70,7 @@ func newApplier(group GroupID, m Machine, origin uint64, dir string, fail func(e
 		group: group, machine: m, origin: origin, dir: dir, fail: fail, log: slog.Default(),
 		halt: func(_ uint64, err error) { fail(err) }, skips: func(uint64) (bool, error) { return false, nil },
 		durable: func(uint64) error { return nil }, answer: func([]byte, [][]byte, uint64, time.Time) {},
+		values: func([]byte) []any { return nil },
 		passed: func(from, to uint64) error { return fmt.Errorf("entries %d to %d are missing", from, to) },
 	}
 	a.applied.Store(m.AppliedIndex())
@@ -170,7 +173,7 @@ func (a *applier) apply(l *raft.Log) (results [][]byte, err error) {
 	}
 	e.Index = l.Index
 	if e.WantResults = origin == a.origin; e.WantResults {
-		a.began = time.Now()
+		a.began, e.Values = time.Now(), a.values(l.Data)
 	}
 	results, err = a.machine.Apply(e)
 	if err == nil && e.WantResults && len(results) != len(e.Commands) {

@@ -11,8 +11,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
 )
 
-// batcher packs the commands waiting for a group into log entries. There is no timer: a batch
-// is whatever accumulated while the previous one was in flight, or secondEntryCommands. A
+// batcher packs the commands waiting for a group into log entries. A batch is whatever accumulated
+// while the previous one was in flight, or secondEntryCommands; only commands in no hurry wait for a timer (linger.go). A
 // caller that finds none in flight sends its entry itself, and is answered by the goroutine
 // that applied it, which saves a lone command two handoffs between goroutines.
 type batcher struct {
@@ -39,6 +39,7 @@ type batcher struct {
 	waiting int         // commands in queue
 	bytes   int         // their total size
 	closed  bool
+	patience
 }
 
 // batch is a future log entry. results, index and err are set before done is closed and never
@@ -47,9 +48,12 @@ type batch struct {
 	commands [][]byte
 	done     chan struct{}
 	bytes    int32
+	lingers  bool        // it waits for more commands; guarded by the batcher's mu
+	calls    int32       // how many have added commands
 	finished bool        // done is closed or about to be; guarded by the batcher's mu
 	times    *entryTimes // nil: none of its commands is traced; guarded likewise
 	results  [][]byte
+	values   []any // see Entry.Values
 	index    uint64
 	err      error
 }
@@ -120,6 +124,12 @@ func (b *batcher) enqueue(commands [][]byte, slots []slot, traced bool) error {
 			last = &batch{done: make(chan struct{})}
 			b.queue = append(b.queue, last)
 		}
+		if i == 0 {
+			last.calls++
+		}
+		if (len(last.commands) == 0 || last.lingers) && b.mayWait != nil {
+			b.linger(last, c)
+		}
 		if traced && last.times == nil {
 			last.times = new(entryTimes)
 		}
@@ -140,7 +150,7 @@ func (b *batcher) ready() bool {
 		return false
 	}
 	return len(b.queue) > 1 || (len(b.queue) == 1 &&
-		(len(b.onWay) == 0 || b.closed || len(b.queue[0].commands) >= secondEntryCommands))
+		(len(b.onWay) == 0 && !b.queue[0].lingers || b.closed || len(b.queue[0].commands) >= secondEntryCommands))
 }
 
 // propose returns the commands' results. If ctx ends first the outcome is unknown, since the
@@ -174,6 +184,9 @@ func (b *batcher) propose(ctx context.Context, commands [][]byte, replies []Repl
 		case s.batch.err == nil:
 			reached = true
 			replies[i] = Reply{Value: s.batch.results[s.at], Index: s.batch.index}
+			if s.batch.values != nil {
+				replies[i].Local, _ = s.batch.values[s.at].(Value) // nil: it is encoded
+			}
 		case errors.Is(s.batch.err, ErrOutcomeUnknown):
 			return s.batch.err
 		default:
@@ -219,6 +232,7 @@ func (b *batcher) take() *batch {
 	if len(b.queue) == 0 {
 		b.queue = nil
 	}
+	b.left(next)
 	b.waiting -= len(next.commands)
 	b.bytes -= int(next.bytes)
 	b.onWay = append(b.onWay, sentEntry{batch: next})
@@ -261,6 +275,19 @@ func (b *batcher) work() {
 		b.settled(s.batch)
 		b.dispatch()
 	}
+}
+
+// valuesOf returns the places for the results of an entry of this node; nil: nobody waits for it.
+func (b *batcher) valuesOf(data []byte) []any {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, s := range b.onWay {
+		if len(s.data) > 0 && &s.data[0] == &data[0] && !s.batch.finished {
+			s.batch.values = make([]any, len(s.batch.commands))
+			return s.batch.values
+		}
+	}
+	return nil
 }
 
 // applied delivers the results of an entry of this node as soon as it is applied.

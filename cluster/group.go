@@ -108,7 +108,10 @@ func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
 	g.witness = g.newWitness()
 	g.batch = newBatcher(origin, n.clock.now, g.admit, g.applyEntry)
 	g.batch.observe = g.metrics.batch
-	g.apply.answer = g.batch.applied
+	g.apply.answer, g.apply.values = g.batch.applied, g.batch.valuesOf
+	if p, ok := g.machine.(patient); ok {
+		g.batch.mayWait = p.MayWait
+	}
 	if err := g.startRaft(form); err != nil {
 		return nil, err
 	}

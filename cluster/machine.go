@@ -17,6 +17,13 @@ type Entry struct {
 	Commands [][]byte
 	// WantResults is true on the replica whose callers are waiting for the results.
 	WantResults bool
+	// Values, unless nil, has a place for each command. The machine may put a Value there in place of encoding a result.
+	Values []any
+}
+
+// Value is a result that is not encoded yet, which a caller on the leader's own node can use as it is. Nobody changes it.
+type Value interface {
+	MarshalMsg(b []byte) ([]byte, error)
 }
 
 // Machine is the replicated state machine of one group. Apply is called from

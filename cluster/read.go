@@ -233,3 +233,11 @@ func (f *freshness) pending() bool {
 	defer f.mu.Unlock()
 	return len(f.heard) > 0
 }
+
+// Applied returns the index of the last command that this node's replica of a group has applied; 0: it has none that works.
+func (n *Node) Applied(id GroupID) uint64 {
+	if g := n.group(id); g != nil && g.halted() == nil && !g.arriving.Load() {
+		return g.apply.applied.Load()
+	}
+	return 0
+}

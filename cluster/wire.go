@@ -3,6 +3,7 @@ package cluster
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 )
 
 var (
@@ -11,10 +12,16 @@ var (
 	errEntry         = errors.New("log entry is damaged or of a newer version")
 )
 
+// localBytes is room for most results of a checkout.
+const localBytes = 256
+
 // A reply between nodes: applied index (u64), staleness in ms (i64), value.
 func appendReply(b []byte, r Reply) []byte {
 	b = binary.BigEndian.AppendUint64(b, r.Index)
 	b = binary.BigEndian.AppendUint64(b, uint64(r.StalenessMillis))
+	if r.Local != nil {
+		b, _ = r.Local.MarshalMsg(slices.Grow(b, localBytes)) // a machine's results always encode
+	}
 	return append(b, r.Value...)
 }
 

@@ -5,6 +5,8 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"unsafe"
 )
 
@@ -35,13 +37,17 @@ type layer struct {
 	kinds   map[byte][]int32 // first byte of a key → places in changes
 	ranges  [][2][]byte      // deleted [lo, hi); older than changes
 	bytes   int64
+	added   int // items
 	arena   arena
-	// firstList is the initial capacity of a list when it gets its second item, estimated from
-	// the lists of the previous layer.
-	firstList int
+	// items are additions to lists that are not among the changes yet. With many tenants, finding a list costs a command several
+	// misses of the processor's cache, so that is done for many items at once, when somebody needs them. Readers do it too.
+	items   []listItem
+	unfiled atomic.Bool
+	filing  sync.Mutex
 	// imports means that the owner may have newer values in memory, see Store.Import.
 	imports bool
-	full    bool // it is to be sealed soon
+	listed  [256]bool // first bytes of the keys that have had items
+	full    bool      // it is to be sealed soon
 }
 
 // change is the new value of a key; nil: deleted.
@@ -60,22 +66,13 @@ const maxLayerHint = cutRecords
 // newLayer returns a layer with room for about the given number of keys.
 func newLayer(keys int) *layer {
 	keys = min(keys, maxLayerHint)
-	return &layer{index: make(map[string]int32, keys), changes: make([]change, 0, keys), kinds: make(map[byte][]int32), firstList: leastList}
+	return &layer{index: make(map[string]int32, keys), changes: make([]change, 0, keys), kinds: make(map[byte][]int32)}
 }
 
 // next returns a new layer with capacity for about as much as l holds.
 func (l *layer) next() *layer {
-	n := newLayer(len(l.changes))
-	lists, bytes := 0, 0
-	for i := range l.changes {
-		if c := &l.changes[i]; c.added {
-			lists++
-			bytes += len(c.value)
-		}
-	}
-	if lists > 0 {
-		n.firstList = min(max(leastList, bytes/lists), mostList)
-	}
+	n := newLayer(len(l.changes) + len(l.items)/8)
+	n.items = make([]listItem, 0, min(l.added, mostItems))
 	return n
 }
 
@@ -90,25 +87,29 @@ func (l *layer) set(key, value []byte) {
 }
 
 func (l *layer) put(key, value []byte) {
+	if l.listed[key[0]] {
+		l.file()
+	}
 	l.bytes += int64(len(key) + len(value) + recordOverhead)
 	if i, ok := l.index[string(key)]; ok {
 		l.changes[i].value, l.changes[i].added = value, false
 		return
 	}
-	l.note(key, value, false)
+	l.note(l.arena.copy(key), value, false)
 }
 
-// note adds a key that the layer does not have yet.
-func (l *layer) note(key, value []byte, added bool) {
-	k := l.arena.copy(key)
-	kept := unsafe.String(unsafe.SliceData(k), len(k))
+// note adds a key that the layer does not have yet, and that nobody changes. It returns the key's place.
+func (l *layer) note(key, value []byte, added bool) int32 {
+	kept := unsafe.String(unsafe.SliceData(key), len(key))
 	l.index[kept] = int32(len(l.changes))
 	l.kinds[key[0]] = append(l.kinds[key[0]], int32(len(l.changes)))
 	l.changes = append(l.changes, change{kept, value, added})
+	return int32(len(l.changes) - 1)
 }
 
 // sorted returns the changes in the order of their keys.
 func (l *layer) sorted() []*change {
+	l.file()
 	sorted := make([]*change, len(l.changes))
 	for i := range l.changes {
 		sorted[i] = &l.changes[i]
@@ -117,31 +118,65 @@ func (l *layer) sorted() []*change {
 	return sorted
 }
 
-// leastList and mostList bound the initial capacity of a list that gets its second item.
-const (
-	leastList = 512
-	mostList  = 16 << 10
-)
+type listItem struct{ key, value []byte }
 
-// add appends an item to the list under a key.
-func (l *layer) add(key, item []byte) {
-	l.bytes += int64(len(item))
-	i, ok := l.index[string(key)]
-	if !ok {
-		l.bytes += int64(len(key) + recordOverhead)
-		l.note(key, l.arena.copy(item), true)
+// mostItems is how many items wait to be filed. It bounds what a reader may have to do first.
+const mostItems = 16 << 10
+
+// add appends an item to the list under a key, and returns its copy.
+func (l *layer) add(key, item []byte) []byte {
+	if len(l.items) == mostItems {
+		l.file()
+	}
+	l.bytes, l.added, l.listed[key[0]] = l.bytes+int64(len(key)+len(item)), l.added+1, true
+	one := listItem{value: l.arena.copy(item)}
+	if n := len(l.items); n > 0 && bytes.Equal(l.items[n-1].key, key) {
+		one.key = l.items[n-1].key
+	} else {
+		one.key = l.arena.copy(key)
+	}
+	if l.items = append(l.items, one); len(l.items) == 1 {
+		l.unfiled.Store(true)
+	}
+	return one.value
+}
+
+// file appends the waiting items to their lists. Each list grows once.
+func (l *layer) file() {
+	if !l.unfiled.Load() {
 		return
 	}
-	c := &l.changes[i]
-	if need := len(c.value) + len(item); need > cap(c.value) {
-		c.value = append(make([]byte, 0, max(l.firstList, 2*need)), c.value...)
-		l.bytes += int64(cap(c.value) - need)
+	l.filing.Lock()
+	defer l.filing.Unlock()
+	places, sizes := make([]int32, len(l.items)), make([]int, len(l.changes)+len(l.items))
+	for i, one := range l.items {
+		at, known := int32(0), i > 0 && &one.key[0] == &l.items[i-1].key[0]
+		if known {
+			at = places[i-1]
+		} else if at, known = l.index[string(one.key)]; !known {
+			at = l.note(one.key, nil, true)
+		}
+		places[i], sizes[at] = at, sizes[at]+len(one.value)
 	}
-	c.value = append(c.value, item...)
+	for i, one := range l.items {
+		c, size := &l.changes[places[i]], &sizes[places[i]]
+		switch {
+		case c.value == nil && *size == len(one.value):
+			c.value = one.value
+		case c.value == nil:
+			c.value = append(make([]byte, 0, *size), one.value...)
+		default:
+			c.value = append(slices.Grow(c.value, *size), one.value...)
+		}
+		*size -= len(one.value)
+	}
+	l.items = l.items[:0]
+	l.unfiled.Store(false)
 }
 
 // within returns the changes of the keys in [lo, hi), in any order.
 func (l *layer) within(lo, hi []byte) iter.Seq[*change] {
+	l.file()
 	return func(yield func(*change) bool) {
 		for kind, places := range l.kinds {
 			if len(lo) > 0 && kind < lo[0] || len(hi) == 0 || kind > hi[0] {
@@ -167,6 +202,7 @@ func (l *layer) deleteRange(lo, hi []byte) {
 // get returns the layer's value for key (nil: deleted or none). If known is false, older
 // layers and the disk must be consulted too; value is then appended to theirs.
 func (l *layer) get(key []byte) (value []byte, known bool) {
+	l.file()
 	if i, ok := l.index[string(key)]; ok {
 		c := &l.changes[i]
 		return c.value, !c.added || covers(l.ranges, key)

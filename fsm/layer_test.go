@@ -83,8 +83,9 @@ func TestMerge(t *testing.T) {
 
 func TestLayerCopiesWhatItKeeps(t *testing.T) {
 	l, want := newLayer(0), map[string]string{}
+	add := func(key, item []byte) { l.add(key, item) }
 	for i, size := range []int{16 << 10, 16 << 10, 16 << 10, 16 << 10, 16<<10 + 1, 100 << 10, 1} { // more than a chunk, and larger than one
-		for j, change := range []func(key, value []byte){l.set, l.add, l.add} {
+		for j, change := range []func(key, value []byte){l.set, l.add, func(key, item []byte) { l.add(key, item) }} {
 			key, value := fmt.Append(nil, "k", min(j, 1), i), bytes.Repeat([]byte{byte('a' + i)}, size)
 			want[string(key)] += string(value)
 			change(key, value)
@@ -126,14 +127,13 @@ func TestSizeOfALayer(t *testing.T) {
 
 // A layer reserves as much as the one before it has needed, within limits.
 func TestRoomInTheNextLayer(t *testing.T) {
-	for want, sizes := range map[int][]int{512: {10}, 2000: {1000, 3000}, 16 << 10: {20 << 10}} {
-		l := newLayer(0)
-		l.set([]byte("record"), make([]byte, 9000))
-		require.Equal(t, 512, l.next().firstList)
-		for i, size := range sizes {
-			l.add(fmt.Append(nil, i), make([]byte, size))
-		}
-		require.Equal(t, []int{want, 1 + len(sizes)}, []int{l.next().firstList, cap(l.next().changes)})
+	l := newLayer(0)
+	l.set([]byte("record"), nil)
+	for range mostItems + 1 {
+		l.add([]byte("list"), []byte("item"))
 	}
+	require.Equal(t, []int{2, mostItems}, []int{cap(l.next().changes), cap(l.next().items)})
+	list, _ := l.get([]byte("list"))
+	require.Len(t, list, 4*(mostItems+1))
 	require.Equal(t, cutRecords, cap(newLayer(1<<20).changes))
 }

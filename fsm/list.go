@@ -17,13 +17,13 @@ import (
 // Items must be self-delimiting: the store only sees their bytes. The parts of history lie elsewhere, see history.go.
 const partHeader = 4
 
-// Add appends an item to the list under key (StoreConfig.Lists), copying both. The caller
+// Add appends an item to the list under key (StoreConfig.Lists), copying both. It returns the item's copy, which must not be modified. The caller
 // holds the owner's lock.
-func (s *Store) Add(key, item []byte) {
+func (s *Store) Add(key, item []byte) []byte {
 	if !s.isList(key) {
 		panic(fmt.Sprintf("add to %x, which is no list", key))
 	}
-	s.pending.add(key, item)
+	return s.pending.add(key, item)
 }
 
 // isList reports whether the record under key is a list.

@@ -14,7 +14,7 @@ import (
 // Options tune the storage of a machine. Zero values mean the defaults; the machine's results
 // never depend on them.
 type Options struct {
-	// WriteEvery is how often changed records are written to Pebble (default 10 s), unless they are many.
+	// WriteEvery is how often changed records are written to Pebble (default 20 s), unless they are many.
 	// Negative: only on request (WriteBehind, Flush, Snapshot, Close).
 	WriteEvery time.Duration
 	// FlushEvery is how often Pebble is made durable if something was written (default 2 s).
@@ -42,7 +42,7 @@ type Options struct {
 
 func (o Options) withDefaults() Options {
 	if o.WriteEvery == 0 {
-		o.WriteEvery = 10 * time.Second
+		o.WriteEvery = 20 * time.Second
 	}
 	if o.FlushEvery == 0 {
 		o.FlushEvery = 2 * time.Second

@@ -316,6 +316,7 @@ func (s *Store) followKeys(c *cut) (happened keyChanges, err error) {
 	if s.ring == nil {
 		return happened, nil
 	}
+	c.layer.file()
 	for i := range c.layer.changes {
 		change := &c.layer.changes[i]
 		if change.key[0] != s.ring.sealing.KeyPrefix {

@@ -67,7 +67,7 @@ func (p *places) find(ctx context.Context, tenant core.TenantID) (placement, err
 	p.mu.RLock()
 	at, ok := p.known[tenant]
 	p.mu.RUnlock()
-	if ok && now.Before(at.until) {
+	if ok && (now.Before(at.until) || p.unchangedSince(at.index)) {
 		return at, nil
 	}
 	if _, isVendor := tenant.Vendor(); !isVendor && tenant != core.OperatorsAccount && tenant.Validate() != nil {
@@ -89,6 +89,11 @@ func (p *places) find(ctx context.Context, tenant core.TenantID) (placement, err
 		return p.keep(&result.Tenant, index), nil
 	}
 	return p.confirm(ctx, tenant)
+}
+
+// unchangedSince reports whether asking this node's replica of the directory would give the answer of an index again.
+func (p *places) unchangedSince(index uint64) bool {
+	return p.shard.node != nil && p.shard.node.Applied(DirectoryGroup) == index
 }
 
 // Group returns the group that a tenant's commands go to, from the cache alone. For a

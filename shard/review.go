@@ -5,7 +5,9 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
@@ -20,14 +22,14 @@ const (
 	reviewRecords = 2000
 	// reviewTimeout bounds the reviews that a group gets at a time, so that it doesn't hold up others.
 	reviewTimeout = 30 * time.Second
-	// After a review that took long, reviewShare times as long passes until the next, but no more than
-	// longestReviewPause: each review of a tenant costs something, however few records are new.
-	reviewShare        = 10
+	// Each review of a tenant costs something, however few records are new. So the next reviews wait for tenantPause
+	// for each tenant of a group's last ones, up to longestReviewPause.
+	tenantPause        = 5 * time.Millisecond
 	longestReviewPause = 15 * time.Second
 )
 
 // ReviewLogs reviews what is new in the audit logs of the groups that this node leads, every
-// core.ReviewEvery, or less often where that takes long. Every hour it looks which licenses
+// core.ReviewEvery, or less often where many tenants are busy. Every hour it looks which licenses
 // are about to end, and whose log's head, signed by sign, is due. Where nothing is new, it costs one
 // local query per group. It returns when ctx ends.
 func (s *Shard) ReviewLogs(ctx context.Context, sign SignHead) {
@@ -39,7 +41,7 @@ func (s *Shard) ReviewLogs(ctx context.Context, sign SignHead) {
 			return
 		case <-time.After(pause):
 		}
-		began := time.Now()
+		var most atomic.Int64 // tenants of a group
 		if s.Secrets() == nil || s.Format() < license.OpReview.Since {
 			continue
 		}
@@ -55,9 +57,13 @@ func (s *Shard) ReviewLogs(ctx context.Context, sign SignHead) {
 			}
 			reviews.Go(func() {
 				err := panics.Catch(s.logger, panics.Job, func() error {
-					err := s.reviewGroup(ctx, group, &license.ListUnreviewed{Tenants: reviewTenants, Records: reviewRecords}, ReadOptions{})
+					tenants, err := s.reviewGroup(ctx, group, &license.ListUnreviewed{Tenants: reviewTenants, Records: reviewRecords}, ReadOptions{})
+					if tenants > most.Load() {
+						most.Store(tenants)
+					}
 					if due {
-						err = errors.Join(err, s.reviewGroup(ctx, group, &license.ListUnreviewed{Ends: true}, ReadOptions{}), s.SendHeads(ctx, group, s.Now(), sign))
+						_, endsErr := s.reviewGroup(ctx, group, &license.ListUnreviewed{Ends: true}, ReadOptions{})
+						err = errors.Join(err, endsErr, s.SendHeads(ctx, group, s.Now(), sign))
 					}
 					return err
 				}, "job", "audit review", "group", uint32(group))
@@ -67,7 +73,7 @@ func (s *Shard) ReviewLogs(ctx context.Context, sign SignHead) {
 			})
 		}
 		reviews.Wait()
-		pause = max(core.ReviewEvery, min(reviewShare*time.Since(began), longestReviewPause))
+		pause = max(core.ReviewEvery, min(time.Duration(most.Load())*tenantPause, longestReviewPause))
 	}
 }
 
@@ -79,26 +85,33 @@ func (s *Shard) ReviewNow(ctx context.Context, tenant core.TenantID) error {
 		return err
 	}
 	query := &license.ListUnreviewed{Tenants: 1, Records: reviewRecords, Only: tenant}
-	return s.reviewGroup(ctx, at.group, query, ReadOptions{Linearizable: true})
+	_, err = s.reviewGroup(ctx, at.group, query, ReadOptions{Linearizable: true})
+	return err
 }
 
-// reviewGroup reviews logs of a group until nothing is new.
-func (s *Shard) reviewGroup(ctx context.Context, group cluster.GroupID, query *license.ListUnreviewed, opt ReadOptions) error {
+// reviewGroup reviews logs of a group until nothing is new, and returns how many tenants that was.
+func (s *Shard) reviewGroup(ctx context.Context, group cluster.GroupID, query *license.ListUnreviewed, opt ReadOptions) (tenants int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
 	defer cancel()
 	query.NowMillis = s.Now().UnixMilli()
+	seen := map[core.TenantID]bool{}
 	for more := true; more && ctx.Err() == nil; {
 		review, _, err := ReadGroup(ctx, s, group, license.QueryUnreviewed, query, opt)
 		if err != nil || len(review.Logs) == 0 {
-			return err
+			return tenants, err
 		}
 		if _, err := rand.Read(review.Salt[:]); err != nil {
-			return fmt.Errorf("salt for the facts of a review: %w", err)
+			return tenants, fmt.Errorf("salt for the facts of a review: %w", err)
 		}
 		if _, _, err = DoGroup(ctx, s, group, license.OpReview, review); err != nil {
-			return err
+			return tenants, err
 		}
-		more = review.More
+		for i := range review.Logs {
+			seen[review.Logs[i].TenantID] = true
+		}
+		// Busy tenants are back in line at once. Those that have had their turn wait, unless they have more than a review takes.
+		again := len(seen) == int(tenants) && !slices.ContainsFunc(review.Logs, func(l license.ReviewedLog) bool { return l.Through-l.After >= reviewRecords })
+		tenants, more = int64(len(seen)), review.More && (!again || query.Ends)
 	}
-	return nil
+	return tenants, nil
 }

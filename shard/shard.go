@@ -12,6 +12,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
@@ -178,7 +179,7 @@ func (s *Shard) commitAt(ctx context.Context, at placement, tenant core.TenantID
 		if err != nil {
 			return Written{}, unsettled(err, unanswered > 0)
 		}
-		stale, err := settled(reply.Value, cmd.Result)
+		stale, err := settled(&reply, cmd.Result)
 		switch {
 		case err != nil:
 			return Written{}, err
@@ -213,7 +214,7 @@ func (s *Shard) CommitAll(ctx context.Context, tenant core.TenantID, cmds []Comm
 		var last cluster.Reply
 		var staleOnes []Command
 		for i := range replies {
-			stale, err := settled(replies[i].Value, cmds[i].Result)
+			stale, err := settled(&replies[i], cmds[i].Result)
 			if err != nil {
 				return Written{}, err
 			}
@@ -240,7 +241,7 @@ func (s *Shard) commitIn(ctx context.Context, group cluster.GroupID, header fsm.
 	if err != nil {
 		return Written{}, err
 	}
-	stale, err := settled(reply.Value, result)
+	stale, err := settled(&reply, result)
 	if err != nil {
 		return Written{}, err
 	}
@@ -254,7 +255,18 @@ func (s *Shard) commitIn(ctx context.Context, group cluster.GroupID, header fsm.
 var errTrailing = errors.New("bytes after the end of the result")
 
 // settled decodes a result, unless it reports that the placement was stale.
-func settled(value []byte, into msgp.Unmarshaler) (stale bool, err error) {
+func settled(reply *cluster.Reply, into msgp.Unmarshaler) (stale bool, err error) {
+	value := reply.Value
+	if reply.Local != nil {
+		result, _ := reply.Local.(*license.LeaseResult)
+		if to, ok := into.(*license.LeaseResult); ok && result != nil && result.Code != core.StalePlacement && result.Code != core.TenantMoving {
+			*to = *result
+			return false, nil
+		}
+		if value, err = reply.Local.MarshalMsg(nil); err != nil {
+			return false, err
+		}
+	}
 	code, err := resultCode(value)
 	if err != nil {
 		return false, err

@@ -16,7 +16,8 @@ import (
 //	actor:    salt(12) Actor Address
 //
 // A text is its length and its bytes, Price is a text in MessagePack, and lengths and numbers are varints. The address is the
-// actor's if there is one. A personal part without any text is empty.
+// actor's if there is one. A personal part without any text is empty. A subject of the one byte 0 is that of
+// the record before it in the block, as in most batches.
 //
 // The chain covers a personal part by its digest, which is the byte 0xff and the part's SHA-256. So one person can be
 // erased: their parts are replaced by the digests, and all heads stay valid. The salt goes too, so nobody can confirm a guess
@@ -50,8 +51,11 @@ func (s *Salts) appendNext(b []byte) []byte {
 	return append(b, sum[len(s):][:saltSize]...)
 }
 
-// AppendRecord appends an encoded record.
-func AppendRecord(b []byte, a *license.Audit, salts *Salts) []byte {
+// Subject is whom a record without an actor is about.
+type Subject struct{ user, hostname, fingerprint, address string }
+
+// AppendRecord appends an encoded record to a block. last is the subject of the record before it, and becomes this one's.
+func AppendRecord(b []byte, a *license.Audit, salts *Salts, last *Subject) []byte {
 	var price []byte
 	if a.Price != nil {
 		price, _ = a.Price.MarshalMsg(nil) // numbers and a text always encode
@@ -62,10 +66,16 @@ func AppendRecord(b []byte, a *license.Audit, salts *Salts) []byte {
 		b = binary.AppendVarint(b, n)
 	}
 	b = sized(b, at)
-	if a.Actor == "" {
+	switch subject := (Subject{a.User, a.Hostname, a.Fingerprint, a.Address}); {
+	case a.Actor != "":
+		*last = Subject{}
+		return appendPersonal(appendPersonal(b, salts, a.User, a.Hostname, a.Fingerprint, ""), salts, a.Actor, a.Address)
+	case subject == *last && subject != Subject{}:
+		return append(b, 0, 1, 0, 0, 0)
+	default:
+		*last = subject
 		return append(appendPersonal(b, salts, a.User, a.Hostname, a.Fingerprint, a.Address), 0, 0)
 	}
-	return appendPersonal(appendPersonal(b, salts, a.User, a.Hostname, a.Fingerprint, ""), salts, a.Actor, a.Address)
 }
 
 func appendPersonal(b []byte, salts *Salts, texts ...string) []byte {
@@ -108,8 +118,8 @@ func appendDigested(b, records []byte) ([]byte, error) {
 			switch part := in.part(); {
 			case len(part) == 0:
 				b = append(b, 0, 0)
-			case isDigest(part):
-				b = append(append(b, 0, digestSize), part...)
+			case len(part) == 1 || isDigest(part):
+				b = append(append(b, 0, byte(len(part))), part...)
 			default:
 				sum := sha256.Sum256(part)
 				b = append(append(b, 0, digestSize, digestMark), sum[:]...)
@@ -125,7 +135,7 @@ func appendDigested(b, records []byte) ([]byte, error) {
 func isDigest(part []byte) bool { return len(part) == digestSize && part[0] == digestMark }
 
 // decodeRecord decodes the first record in b, and returns the rest. The record's texts are parts of same, which is b as a string.
-func decodeRecord(a *license.Audit, b []byte, same string) ([]byte, error) {
+func decodeRecord(a *license.Audit, b []byte, same string, last *Subject) ([]byte, error) {
 	all := reader{rest: b, same: same}
 	in := all.within()
 	a.Action, a.Result, a.KeyID, a.LicenseID = in.text(), in.text(), core.KeyID(in.text()), core.LicenseID(in.text())
@@ -138,9 +148,12 @@ func decodeRecord(a *license.Audit, b []byte, same string) ([]byte, error) {
 	}
 	a.AtMillis, a.LeaseID, a.Count, a.OverageCount = in.signed(), core.LeaseID(in.signed()), in.signed(), in.signed()
 	subject, actor := all.within(), all.within()
-	if subject.personal() {
-		a.User, a.Hostname, a.Fingerprint, a.Address = subject.text(), subject.text(), subject.text(), subject.text()
+	if len(subject.rest) != 1 {
+		if *last = (Subject{}); subject.personal() {
+			*last = Subject{subject.text(), subject.text(), subject.text(), subject.text()}
+		}
 	}
+	a.User, a.Hostname, a.Fingerprint, a.Address = last.user, last.hostname, last.fingerprint, last.address
 	if actor.personal() {
 		a.Actor, a.Address = actor.text(), actor.text()
 	}

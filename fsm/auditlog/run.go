@@ -73,7 +73,6 @@ func RunOf(after uint64, blocks []byte) Run { return Run{Before: Head{Records: a
 type Block struct {
 	First, Count uint64 // the number of its first record, and how many it has
 	Millis       int64
-	Size         int // in its run
 	records      []byte
 	plain        bool // of a format before 3
 }
@@ -93,7 +92,7 @@ func AppendBlock(b []byte, millis int64, count uint32, records []byte) []byte {
 func (r *Run) Blocks() iter.Seq2[Block, error] {
 	return func(yield func(Block, error) bool) {
 		if r.count > 0 {
-			yield(Block{r.Before.Records + 1, uint64(r.count), r.Millis, len(r.rest), r.rest, true}, nil)
+			yield(Block{r.Before.Records + 1, uint64(r.count), r.Millis, r.rest, true}, nil)
 			return
 		}
 		for first, rest := r.Before.Records+1, r.rest; len(rest) > 0; {
@@ -104,7 +103,7 @@ func (r *Run) Blocks() iter.Seq2[Block, error] {
 				yield(Block{}, ErrMalformed)
 				return
 			}
-			if b.Size = len(rest) - len(in.rest); !yield(b, nil) {
+			if !yield(b, nil) {
 				return
 			}
 			first, rest = first+b.Count, in.rest
@@ -116,6 +115,7 @@ func (r *Run) Blocks() iter.Seq2[Block, error] {
 // logged after the fact. The record is valid during the call, and its texts afterwards too.
 func (b *Block) Each(visit func(*license.Audit) bool) (err error) {
 	var a license.Audit
+	var last Subject
 	rest, texts := b.records, ""
 	if !b.plain {
 		texts = string(rest) // one copy for all of them
@@ -124,7 +124,7 @@ func (b *Block) Each(visit func(*license.Audit) bool) (err error) {
 		if a = (license.Audit{}); b.plain { // fields of later formats may be missing
 			rest, err = a.UnmarshalMsg(rest)
 		} else {
-			rest, err = decodeRecord(&a, rest, texts[len(texts)-len(rest):])
+			rest, err = decodeRecord(&a, rest, texts[len(texts)-len(rest):], &last)
 		}
 		if err != nil {
 			return fmt.Errorf("record %d: %w", n, err)

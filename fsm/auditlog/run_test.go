@@ -32,7 +32,7 @@ func runOf(t *testing.T, records []license.Audit) ([]byte, Head) {
 	var chain Chain
 	value, salts := AppendHeader(nil, Head{}, noon, 0), Salts{1}
 	for i := range records {
-		encoded := AppendRecord(nil, &records[i], &salts)
+		encoded := AppendRecord(nil, &records[i], &salts, &Subject{})
 		require.NoError(t, chain.Add(noon, 1, encoded, false))
 		value = AppendBlock(value, noon, 1, encoded)
 	}
@@ -108,6 +108,25 @@ func TestOnePersonCanBeErased(t *testing.T) {
 	want[0].Sequence, want[0].AtMillis, want[0].User, want[0].Hostname, want[0].Address, want[0].Fingerprint = 1, noon, "", "", "", ""
 	want[1].Sequence, want[1].User = 2, ""
 	require.Equal(t, want, records)
+}
+
+func TestSubjectThatRepeatsIsErasedWithTheFirst(t *testing.T) {
+	var block []byte
+	var last Subject
+	var salts Salts
+	for _, user := range []string{"anna", "anna", "ben", "ben", "anna"} {
+		block = AppendRecord(block, &license.Audit{User: user}, &salts, &last)
+	}
+	require.Equal(t, 2, bytes.Count(block, []byte("anna")))
+	value := AppendBlock(AppendHeader(nil, Head{}, noon, 0), noon, 5, block)
+	_, head, err := follow(value)
+	require.NoError(t, err)
+	records, after, err := follow(erased(t, value, "anna"))
+	require.NoError(t, err)
+	require.Equal(t, head, after)
+	for i, user := range []string{"", "", "ben", "ben", ""} {
+		require.Equal(t, user, records[i].User)
+	}
 }
 
 func TestSaltsDependOnWhatWasStirredIn(t *testing.T) {

@@ -172,6 +172,11 @@ func (m *Machine) AllowedWhenDiskLow(command []byte) bool {
 	return err == nil && operations[h.Op] != nil && operations[h.Op].small
 }
 
+// MayWait reports whether a command is in no hurry: a heartbeat comes long before its lease expires.
+func MayWait(command []byte) bool {
+	return len(command) > 0 && fsm.Op(command[0]) == license.OpHeartbeat.Op
+}
+
 // callerHash reads the key hash of a payload whose first field is a Caller.
 func callerHash(payload []byte) (hash [32]byte, err error) {
 	_, rest, err := msgp.ReadArrayHeaderBytes(payload)

@@ -133,7 +133,7 @@ func (m *Machine) chargesToContinue(d *displacement) ([]*openCharge, error) {
 // later lease got dearer overage because this one had the cheaper.
 func (m *Machine) dearerThan(c *openCharge, dead *lease, uses int64) (*openCharge, error) {
 	p := dead.pool
-	cheaper := p.tenant.leases.byID[c.lease]
+	cheaper := p.tenant.leases.get(c.lease)
 	if !p.pooled || len(p.force) < 2 || cheaper == nil || dead.extra != nil && len(dead.extra.Tallies) > 0 {
 		return c, nil
 	}
@@ -144,7 +144,7 @@ func (m *Machine) dearerThan(c *openCharge, dead *lease, uses int64) (*openCharg
 	}
 	dearest := charges[at]
 	for i, o := range slices.Backward(charges[:at]) {
-		l := p.tenant.leases.byID[uint64(o.LeaseID)]
+		l := p.tenant.leases.get(uint64(o.LeaseID))
 		if o.PriceMinor > dearest.PriceMinor && o.LicenseID != charges[at].LicenseID && left[i] >= uses && l != nil && cheaper.supply.suits(l) && dead.supply.suits(l) {
 			dearest, c = o, &openCharge{sequence: o.Sequence, holder: l.holder(), lease: l.id, at: o.AtMillis}
 		}
@@ -155,7 +155,7 @@ func (m *Machine) dearerThan(c *openCharge, dead *lease, uses int64) (*openCharg
 // liveOrEnded returns a live lease, or one that says who had an ended one and since when; nil: it is forgotten.
 func (m *Machine) liveOrEnded(p *pool, id core.LeaseID) (*lease, error) {
 	t := p.tenant
-	if l := t.leases.byID[uint64(id)]; l != nil {
+	if l := t.leases.get(uint64(id)); l != nil {
 		return l, nil
 	}
 	m.effort -= 4 * readCost

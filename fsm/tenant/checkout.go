@@ -11,7 +11,7 @@ import (
 )
 
 func init() {
-	handleInto(license.OpCheckout, func(m *Machine) *license.Checkout { return &m.checkout }, (*Machine).applyCheckout).byKey = true
+	handleByKey(license.OpCheckout, func(m *Machine) (*license.Checkout, *license.Caller) { return &m.checkout, &m.checkout.Caller }, (*Machine).applyCheckout)
 }
 
 // applyCheckout checks, in this order: access, a repeated intent, a ticket, the rate limits, the
@@ -136,7 +136,7 @@ func firstExpiry(issued, ttl int64) int64 { return issued + ttl }
 // grant creates the lease. x may be nil.
 func (m *Machine) grant(t *tenant, k *key, lic *supply, c *license.Checkout, commit, overage int64, x *leaseExtra) *lease {
 	s := m.state
-	t.leaseSequence++
+	t.leaseSequence, t.usual = t.leaseSequence+1, usual{k, lic}
 	l := &lease{
 		id: t.leaseSequence, pool: lic.pool, supply: lic, key: k, version: m.versionOf(c),
 		user: c.User, hostname: c.Caller.Hostname, fingerprint: c.Caller.Fingerprint, metadata: string(c.Metadata),

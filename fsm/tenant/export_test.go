@@ -69,3 +69,11 @@ func BelongingsOf(m *Machine, name core.TenantID) (*Belongings, error) {
 	b.Memory = h.Sum()
 	return b, err
 }
+
+// InMemory reports whether a review finds all of a tenant's records after one without reading the store, and whether any are kept for that.
+func InMemory(m *Machine, name core.TenantID, after uint64) (all, some bool) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	log := &m.state.tenants[name].audit
+	return log.Recent(after) != nil, log.Recent(log.Len()) != nil
+}

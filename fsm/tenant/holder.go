@@ -259,7 +259,7 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 		if c.bystander != nil {
 			offer, most = m.keptFrom(&d, c.bystander, most)
 			commit = min(commit, int(d.room()))
-		} else if c.holder != l.holder() || c.issued <= l.lastSign() || !l.leavesTo(t.leases.byID[c.lease]) {
+		} else if c.holder != l.holder() || c.issued <= l.lastSign() || !l.leavesTo(t.leases.get(c.lease)) {
 			continue
 		}
 		if most = min(most, c.uses, int64(commit)+overage); most == 0 {
@@ -319,7 +319,7 @@ const stillHeld = math.MaxInt64
 
 // heldUntil returns when a lease ended.
 func (m *Machine) heldUntil(t *tenant, id uint64) (int64, error) {
-	if t.leases.byID[id] != nil {
+	if t.leases.get(id) != nil {
 		return stillHeld, nil
 	}
 	if found, err := m.findEnded(t, id); err != nil || found {
@@ -332,7 +332,7 @@ func (m *Machine) heldUntil(t *tenant, id uint64) (int64, error) {
 // seats, or, if it has ended, nobody can continue it any more.
 func (m *Machine) endCharge(dead *lease, c *openCharge, uses, committed int64) {
 	t := dead.pool.tenant
-	if later := t.leases.byID[c.lease]; later != nil {
+	if later := t.leases.get(c.lease); later != nil {
 		m.commitSeats(later, dead, min(committed, later.paidOverage()))
 		return
 	}

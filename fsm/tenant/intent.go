@@ -157,7 +157,7 @@ func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
 		return false, nil
 	}
 	r := &m.record
-	l := t.leases.byID[id]
+	l := t.leases.get(id)
 	if l != nil {
 		l.record(r)
 	} else if found, err := m.findEnded(t, id); err != nil || !found {

@@ -16,10 +16,10 @@ import (
 )
 
 func init() {
-	beat := handleInto(license.OpHeartbeat, func(m *Machine) *license.Heartbeat { return &m.heartbeat }, (*Machine).applyHeartbeat)
-	beat.byKey, beat.small = true, true
-	back := handleInto(license.OpReturn, func(m *Machine) *license.Return { return &m.giveBack }, (*Machine).applyReturn)
-	back.byKey, back.small = true, true
+	beat := func(m *Machine) (*license.Heartbeat, *license.Caller) { return &m.heartbeat, &m.heartbeat.Caller }
+	back := func(m *Machine) (*license.Return, *license.Caller) { return &m.giveBack, &m.giveBack.Caller }
+	handleByKey(license.OpHeartbeat, beat, (*Machine).applyHeartbeat).small = true
+	handleByKey(license.OpReturn, back, (*Machine).applyReturn).small = true
 	handle(license.OpRelease, (*Machine).applyRelease).small = true
 }
 
@@ -129,7 +129,7 @@ func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.
 		code = core.LeaseNotFound
 	}
 	r, found := &m.record, false
-	if l = t.leases.byID[uint64(id)]; l != nil && l.key == k && !expired {
+	if l = t.leases.get(uint64(id)); l != nil && l.key == k && !expired {
 		return l, false, nil
 	} else if l != nil {
 		l.record(r)
@@ -179,7 +179,7 @@ func endCode(end core.EndReason) core.Code {
 
 // applyRelease ends a lease at the request of the tenant's administrator.
 func (m *Machine) applyRelease(t *tenant, r *license.Release) (*license.LeaseResult, error) {
-	if l := t.leases.byID[uint64(r.LeaseID)]; l != nil {
+	if l := t.leases.get(uint64(r.LeaseID)); l != nil {
 		if l.borrowed() {
 			m.result = license.LeaseResult{Code: core.LeaseBorrowed}
 			return &m.result, nil

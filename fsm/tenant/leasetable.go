@@ -1,12 +1,9 @@
 package tenant
 
-import "slices"
-
-// leaseTable holds a tenant's live leases, by id and in order of id. Ids only grow, so
+// leaseTable holds a tenant's live leases, in order of id. Ids only grow, so
 // appending keeps the order. Ended leases leave holes, which are removed once they outnumber
 // the live leases.
 type leaseTable struct {
-	byID  map[uint64]*lease
 	order []leaseSlot
 	holes int
 }
@@ -17,16 +14,11 @@ type leaseSlot struct {
 }
 
 func (t *leaseTable) add(l *lease) {
-	if t.byID == nil {
-		t.byID = make(map[uint64]*lease)
-	}
-	t.byID[l.id] = l
 	l.slot = int32(len(t.order))
 	t.order = append(t.order, leaseSlot{l.id, l})
 }
 
 func (t *leaseTable) remove(l *lease) {
-	delete(t.byID, l.id)
 	t.order[l.slot].lease = nil
 	t.holes++
 	if t.holes < 64 || t.holes <= len(t.order)/2 {
@@ -43,19 +35,36 @@ func (t *leaseTable) remove(l *lease) {
 	t.order, t.holes = kept, 0
 }
 
-// after returns the index in order of the first lease with a larger id.
-func (t *leaseTable) after(id uint64) int {
-	i, found := slices.BinarySearchFunc(t.order, id, func(s leaseSlot, id uint64) int {
-		switch {
-		case s.id < id:
-			return -1
-		case s.id > id:
-			return 1
-		}
-		return 0
-	})
-	if found {
-		i++
+func (t *leaseTable) len() int { return len(t.order) - t.holes }
+
+// get returns a live lease, or nil.
+func (t *leaseTable) get(id uint64) *lease {
+	if i := t.after(id); i > 0 && t.order[i-1].id == id {
+		return t.order[i-1].lease
 	}
-	return i
+	return nil
+}
+
+// after returns the index in order of the first lease with a larger id. Ids differ by at least one, so the first and the last bound
+// the place. Among recent leases, which have no gaps yet, that leaves nothing to search.
+func (t *leaseTable) after(id uint64) int {
+	n := len(t.order)
+	switch {
+	case n == 0 || id >= t.order[n-1].id:
+		return n
+	case id < t.order[0].id:
+		return 0
+	}
+	lo := n - int(min(uint64(n), t.order[n-1].id-id))
+	if t.order[lo].id > id {
+		return lo
+	}
+	for hi := int(min(uint64(n-1), id-t.order[0].id+1)); lo < hi; {
+		if mid := (lo + hi) / 2; t.order[mid].id > id {
+			hi = mid
+		} else {
+			lo = mid + 1
+		}
+	}
+	return lo
 }

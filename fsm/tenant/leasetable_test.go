@@ -1,6 +1,8 @@
 package tenant
 
 import (
+	"math"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -19,7 +21,7 @@ func TestLeaseTableLosesNothingButHoles(t *testing.T) {
 	}
 	for len(live) > 10 {
 		at := len(live) * 2 / 3
-		table.remove(table.byID[live[at]])
+		table.remove(table.get(live[at]))
 		live = slices.Delete(live, at, at+1)
 		for _, cursor := range []uint64{live[4], live[4] + 1} {
 			var rest []uint64
@@ -30,8 +32,24 @@ func TestLeaseTableLosesNothingButHoles(t *testing.T) {
 			}
 			require.True(t, slices.Equal(live[5:], rest), "after %d of %d", cursor, len(live))
 		}
-		require.Len(t, table.byID, len(live))
+		require.Equal(t, len(live), table.len())
 		require.LessOrEqual(t, len(table.order), len(live)+max(64, len(live)))
+	}
+}
+
+func TestLeaseTableFindsEveryID(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 200 {
+		var table leaseTable
+		live, most := map[uint64]*lease{}, 1+random.Uint64N(4)
+		for id := random.Uint64N(5) + 1; id < 40; id += 1 + random.Uint64N(most) {
+			live[id] = &lease{id: id}
+			table.add(live[id])
+		}
+		for id := range uint64(45) {
+			require.True(t, live[id] == table.get(id), id)
+		}
+		require.Nil(t, table.get(math.MaxUint64))
 	}
 }
 

@@ -129,7 +129,7 @@ func (m *Machine) applyEndTenant(t *tenant, p *license.EndTenant) (*license.Ende
 		m.release(slot.lease, actorDeletion)
 		left--
 	}
-	return &license.EndedTenant{Left: int64(len(t.leases.byID)), Charged: t.overageSequence}, nil
+	return &license.EndedTenant{Left: int64(t.leases.len()), Charged: t.overageSequence}, nil
 }
 
 // applyRemoveTenant removes all that is left of a tenant.
@@ -143,7 +143,7 @@ func (m *Machine) applyRemoveTenant(name core.TenantID, p *license.RemoveTenant)
 		return m.acked(core.StalePlacement, ""), nil
 	case t.status != core.TenantDeleting:
 		return m.acked(core.InvalidField, core.WhyNotDeleting.In("status")), nil
-	case len(t.leases.byID) > 0:
+	case t.leases.len() > 0:
 		return m.acked(core.InvalidField, core.WhyLeasesLive.In("leases")), nil
 	case t.overageSequence != p.Charged:
 		return m.acked(core.InvalidField, core.WhyOverageNotKept.In("charged")), nil

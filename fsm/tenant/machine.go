@@ -68,6 +68,7 @@ type Machine struct {
 	checkout  license.Checkout
 	heartbeat license.Heartbeat
 	giveBack  license.Return
+	callers   callers
 	result    license.LeaseResult
 	ack       license.Ack
 	record    leaseRecord
@@ -81,7 +82,8 @@ type Machine struct {
 	watched   []*pool   // stirred, and with watchers; may have repetitions
 	payload   []byte    // of this command; nil: timers are running
 	leads     bool      // this replica has proposed the entry
-	replySize int       // average size of a result in the previous entry
+	warming   []*tenant // see warm.go
+	warmed    byte
 }
 
 // Open opens the machine in cfg.Dir, creating it if needed. It refuses a directory that is
@@ -132,8 +134,17 @@ func (o owner) WriteDirty(w *fsm.Writer) { o.m.writeDirty(w) }
 // Apply applies one entry (see cluster.Machine). An error is final: every later Apply returns
 // it too.
 func (m *Machine) Apply(index uint64, stampMillis int64, commands [][]byte, wantResults bool) ([][]byte, error) {
+	return m.apply(index, stampMillis, commands, wantResults, nil)
+}
+
+// ApplyLocal is Apply for callers on this node. It does not encode a *license.LeaseResult of the latest format, but puts it into values.
+func (m *Machine) ApplyLocal(index uint64, stampMillis int64, commands [][]byte, values []any) ([][]byte, error) {
+	return m.apply(index, stampMillis, commands, true, values)
+}
+
+func (m *Machine) apply(index uint64, stampMillis int64, commands [][]byte, wantResults bool, values []any) ([][]byte, error) {
 	m.mu.Lock()
-	results, err := m.applyLocked(index, stampMillis, commands, wantResults)
+	results, err := m.applyLocked(index, stampMillis, commands, wantResults, values)
 	crowded := err == nil && m.store.Crowded(m.state.dirtyRecords())
 	store := m.store
 	m.mu.Unlock()
@@ -143,11 +154,7 @@ func (m *Machine) Apply(index uint64, stampMillis int64, commands [][]byte, want
 	return results, err
 }
 
-// maxReplyHint caps the buffer space reserved per result: one unusually long result says
-// little about the next ones.
-const maxReplyHint = 512
-
-func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte, wantResults bool) (results [][]byte, err error) {
+func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte, wantResults bool, values []any) (results [][]byte, err error) {
 	var current []byte // the command being applied
 	defer func() {
 		if recovered := recover(); recovered != nil {
@@ -169,18 +176,16 @@ func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte
 	m.leads, m.payload = wantResults, nil
 	m.advance(stampMillis)
 	s.keepUp(2 + len(commands))
-	var buffer []byte
-	var ends []int
+	m.warm(commands)
+	var out replies
 	if wantResults {
-		buffer = make([]byte, 0, min(m.replySize, maxReplyHint)*len(commands)+256)
-		ends = make([]int, 0, len(commands))
+		out = replies{encoded: make([][]byte, len(commands)), values: values}
 	}
 	for i, command := range commands {
 		current, m.effort = command, fullEffort
 		result, err := m.applyCommand(command)
 		if err == nil && wantResults {
-			buffer, err = fsm.Append(buffer, result, fsm.FormatOf(command))
-			ends = append(ends, len(buffer))
+			err = out.set(i, result, fsm.FormatOf(command))
 		}
 		if len(m.stirred) > 0 && err == nil {
 			m.settleStirred()
@@ -198,19 +203,37 @@ func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte
 	s.applied = index
 	m.store.SetApplied(index)
 	m.publish()
-	if !wantResults {
-		return nil, nil
+	return out.encoded, nil
+}
+
+// replies are the results of an entry's commands.
+type replies struct {
+	encoded [][]byte
+	values  []any // nil: all are encoded
+	buffer  []byte
+	leases  []license.LeaseResult
+}
+
+// replyBytes is room for most encoded results.
+const replyBytes = 160
+
+func (r *replies) set(i int, result msgp.Marshaler, f fsm.Format) (err error) {
+	left := len(r.encoded) - i
+	if lease, ok := result.(*license.LeaseResult); ok && r.values != nil && f == fsm.LatestFormat {
+		if r.leases == nil {
+			r.leases = make([]license.LeaseResult, 0, left)
+		}
+		r.leases = append(r.leases, *lease)
+		r.values[i] = &r.leases[len(r.leases)-1]
+		return nil
 	}
-	if len(ends) > 0 {
-		m.replySize = len(buffer)/len(ends) + 8
+	if r.buffer == nil {
+		r.buffer = make([]byte, 0, 256+replyBytes*left)
 	}
-	results = make([][]byte, len(ends))
-	start := 0
-	for i, end := range ends {
-		results[i] = buffer[start:end:end]
-		start = end
-	}
-	return results, nil
+	start := len(r.buffer)
+	r.buffer, err = fsm.Append(r.buffer, result, f)
+	r.encoded[i] = slices.Clip(r.buffer[start:])
+	return err
 }
 
 // describeCommand tells operators what was being applied; nil: the timers before an entry's commands.

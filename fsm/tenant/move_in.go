@@ -278,7 +278,7 @@ func (m *Machine) moveIn(slot *tenant) error {
 	l.s = s
 	s.forgetDirty(slot)
 	s.byNumber[t.number-1] = t
-	t.leases.byID, t.leases.order = make(map[uint64]*lease, len(a.leases)), make([]leaseSlot, 0, len(a.leases))
+	t.leases.order = make([]leaseSlot, 0, len(a.leases))
 	t.held = make(map[string]*lease, len(a.leases))
 	for _, id := range slices.Sorted(maps.Keys(a.leases)) {
 		l.admitLease(t, a.leases[id])

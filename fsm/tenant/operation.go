@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"reflect"
@@ -78,20 +79,52 @@ func addAnswer(op fsm.Op, answer func(*question, []byte) (msgp.Marshaler, error)
 
 // handle registers the handler of a command for an existing tenant.
 func handle[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command[P, R], apply func(*Machine, *tenant, PM) (RM, error)) *operation {
-	return handleInto(c, func(*Machine) PM { return new(P) }, apply)
-}
-
-// handleInto is like handle, for frequent commands: the payload is decoded into a struct that
-// the machine reuses.
-func handleInto[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command[P, R], into func(*Machine) PM, apply func(*Machine, *tenant, PM) (RM, error)) *operation {
 	return register(c, operation{subject: subjectTenant, apply: func(m *Machine, _ core.TenantID, t *tenant, payload []byte) (msgp.Marshaler, error) {
-		command := into(m)
-		*command = *new(P) // fields of later formats may be missing in the payload
+		command := PM(new(P))
 		if err := txn.Decode(command, payload); err != nil {
 			return nil, err
 		}
 		return apply(m, t, command)
 	}})
+}
+
+// handleByKey is like handle, for the frequent commands, which begin with a Caller. The payload is decoded into a struct that
+// the machine reuses.
+func handleByKey[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c license.Command[P, R], into func(*Machine) (PM, *license.Caller), apply func(*Machine, *tenant, PM) (RM, error)) *operation {
+	return register(c, operation{subject: subjectTenant, byKey: true, apply: func(m *Machine, _ core.TenantID, t *tenant, payload []byte) (msgp.Marshaler, error) {
+		command, caller := into(m)
+		*command = *new(P) // fields of later formats may be missing in the payload
+		if err := m.callers.decode(command, caller, payload); err != nil {
+			return nil, err
+		}
+		return apply(m, t, command)
+	}})
+}
+
+// callers remembers the last caller, since the commands of a batch all have the same. Their leases then share its texts.
+type callers struct {
+	last          license.Caller
+	encoded, rest []byte
+}
+
+// decode decodes a payload whose first field is caller.
+func (c *callers) decode(command msgp.Unmarshaler, caller *license.Caller, payload []byte) error {
+	fields, first, err := msgp.ReadArrayHeaderBytes(payload)
+	if err != nil || fields == 0 {
+		return txn.Decode(command, payload)
+	}
+	if len(c.encoded) == 0 || !bytes.HasPrefix(first, c.encoded) {
+		c.last, c.encoded = license.Caller{}, c.encoded[:0]
+		rest, err := c.last.UnmarshalMsg(first)
+		if err != nil {
+			return err
+		}
+		c.encoded = append(c.encoded, first[:len(first)-len(rest)]...)
+	}
+	c.rest = append(msgp.AppendArrayHeader(msgp.AppendArrayHeader(c.rest[:0], fields), 0), first[len(c.encoded):]...) // with a caller of no fields
+	err = txn.Decode(command, c.rest)
+	*caller = c.last
+	return err
 }
 
 // handleNamed registers the handler of a command for a tenant that may not exist here.

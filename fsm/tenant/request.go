@@ -13,7 +13,7 @@ func init() { handle(license.OpAskBack, (*Machine).applyAskBack) }
 // applyAskBack records that a user asks for the seats of a lease.
 func (m *Machine) applyAskBack(t *tenant, p *license.AskBack) (*license.Ack, error) {
 	_, actor, code := m.asker(t, &p.By, core.ActViewLeases)
-	l := t.leases.byID[uint64(p.LeaseID)]
+	l := t.leases.get(uint64(p.LeaseID))
 	switch {
 	case code != core.OK:
 		return m.acked(code, ""), nil

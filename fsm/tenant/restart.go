@@ -333,7 +333,7 @@ func (f *forgiveness) gave(o *license.Overage, s span) {
 	if mt := p.meter(); mt != nil && s.to == mt.UntilMillis {
 		mt.Paid, f.hours = max(0, mt.Paid-s.uses), max(0, f.hours-s.uses)
 	}
-	l := p.tenant.leases.byID[uint64(o.LeaseID)]
+	l := p.tenant.leases.get(uint64(o.LeaseID))
 	if l == nil || !p.Metering.Unit.ByPerson() || f.dead.commit == 0 { // in the last case its person goes on with the dead lease's period
 		return
 	}

@@ -132,6 +132,7 @@ type tenant struct {
 	alerts    alerts.State
 
 	unreviewed bool // in state.unreviewed
+	usual      usual
 
 	checkoutsPerMinute int64   // across all keys; 0: no limit
 	minute             *window // nil: no checkouts counted

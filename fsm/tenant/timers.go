@@ -174,7 +174,7 @@ func (m *Machine) runTimer() {
 	t := m.state.byNumber[due.tenant-1]
 	switch due.kind {
 	case timerLease:
-		m.meterLease(t.leases.byID[due.number], due.at)
+		m.meterLease(t.leases.get(due.number), due.at)
 	case timerPool:
 		m.settle(t.supply(uint32(due.number)).pool)
 	case timerMeter:

@@ -33,9 +33,13 @@ type stateMachine interface {
 type hosted struct {
 	stateMachine
 	// pulse, if set, is called on every pulse of a group that this node leads.
-	pulse  func(nowMillis int64)
-	shrunk chan struct{}
+	pulse   func(nowMillis int64)
+	shrunk  chan struct{}
+	tenants *tenant.Machine // the same machine; nil: it is the directory
 }
+
+// MayWait tells the cluster which commands are in no hurry.
+func (h hosted) MayWait(command []byte) bool { return h.tenants != nil && tenant.MayWait(command) }
 
 // Shrunk tells the cluster when a new snapshot would free the disk.
 func (h hosted) Shrunk() <-chan struct{} { return h.shrunk }
@@ -50,6 +54,9 @@ func (h hosted) Due(nowMillis int64) []byte {
 
 // Apply implements cluster.Machine.
 func (h hosted) Apply(e cluster.Entry) ([][]byte, error) {
+	if h.tenants != nil && e.Values != nil {
+		return h.tenants.ApplyLocal(e.Index, e.StampMillis, e.Commands, e.Values)
+	}
 	return h.stateMachine.Apply(e.Index, e.StampMillis, e.Commands, e.WantResults)
 }
 
@@ -87,7 +94,7 @@ func (m Machines) Open(group cluster.GroupID, dir string) (cluster.Machine, erro
 	if err != nil {
 		return nil, fmt.Errorf("group %d: %w", group, err)
 	}
-	h := hosted{stateMachine: machine, shrunk: shrunk}
+	h := hosted{stateMachine: machine, shrunk: shrunk, tenants: machine}
 	if m.Pulse != nil {
 		h.pulse = func(nowMillis int64) { m.Pulse(group, machine.OutboxHead(), nowMillis) }
 	}

@@ -12,12 +12,17 @@ import (
 // Log is a tenant's audit log; package auditlog describes its format. The tenant's record holds the head.
 type Log struct {
 	state State
-	block []byte // the records of the entry being applied; nil: none yet
-	count uint32 // records in block
+	block []byte           // the records of the entry being applied; nil: none yet
+	count uint32           // records in block
+	last  auditlog.Subject // of its last record
 
-	// recent has the latest blocks, after so many records. It is not part of the state: see Seal.
-	recent      []byte
-	recentAfter uint64
+	recent []recentBlock // the latest ones; not part of the state, see Seal
+}
+
+// recentBlock is a block in memory, which follows so many records.
+type recentBlock struct {
+	after uint64
+	bytes []byte
 }
 
 // State is what the tenant's own record holds of its log.
@@ -84,8 +89,10 @@ func (w *Writer) Append(l *Log, store *fsm.Store, tenant uint32, now int64, reco
 		l.block = txn.Append(l.block, record, store.Format())
 	} else {
 		salts := (*auditlog.Salts)(&s.Salts)
-		salts.Stir(command) // most have a random id or the hash of a secret
-		l.block = auditlog.AppendRecord(l.block, record, salts)
+		if first {
+			salts.Stir(command) // most have a random id or the hash of a secret
+		}
+		l.block = auditlog.AppendRecord(l.block, record, salts, &l.last)
 	}
 	s.Sequence++
 	l.count++
@@ -114,40 +121,28 @@ func (w *Writer) Seal(l *Log, store *fsm.Store, tenant uint32, now int64, keep b
 		header := len(w.value)
 		w.key, w.value = runKey(w.key, layout.PrefixAuditRun, tenant, s.Millis, s.First), auditlog.AppendBlock(w.value, now, l.count, l.block)
 		s.Bytes += int64(len(w.value))
-		store.Add(w.key, w.value)
-		w.remember(l, before.Records, w.value[header:], keep)
+		stored := store.Add(w.key, w.value)
+		if keep && w.recent <= recentBytes {
+			l.recent, w.recent = append(l.recent, recentBlock{before.Records, stored[header:]}), w.recent+len(stored)-header
+		} else {
+			w.Forget(l, l.Len())
+		}
 	}
 	if cap(l.block) <= keptBlock && len(w.blocks) < keptBlocks {
 		w.blocks = append(w.blocks, l.block[:0])
 	}
-	l.block, l.count = nil, 0
-}
-
-func (w *Writer) remember(l *Log, after uint64, block []byte, keep bool) {
-	if !keep || w.recent > recentBytes {
-		w.Forget(l, l.Len())
-		return
-	}
-	if len(l.recent) == 0 {
-		l.recentAfter = after
-	}
-	l.recent, w.recent = append(l.recent, block...), w.recent+len(block)
+	l.block, l.count, l.last = nil, 0, auditlog.Subject{}
 }
 
 // Forget drops the blocks that Seal has kept, up to a record. Queries may still be reading them.
 func (w *Writer) Forget(l *Log, through uint64) {
-	size := len(l.recent)
-	if through >= l.Len() {
-		l.recent = nil
+	n := 0
+	for ; n < len(l.recent) && (through >= l.Len() || n+1 < len(l.recent) && l.recent[n+1].after <= through); n++ {
+		w.recent -= len(l.recent[n].bytes)
 	}
-	run := auditlog.RunOf(l.recentAfter, l.recent)
-	for b, err := range run.Blocks() {
-		if err != nil || b.Last() > through {
-			break
-		}
-		l.recent, l.recentAfter = l.recent[b.Size:], b.Last()
+	if n > 0 {
+		l.recent = append([]recentBlock(nil), l.recent[n:]...)
 	}
-	w.recent -= size - len(l.recent)
 }
 
 // Messages returns the records of a stored run in MessagePack.

@@ -28,7 +28,7 @@ func positionOf(key []byte) position {
 type Reader struct {
 	scans  []*fsm.Scan
 	key    []byte        // of the current run
-	recent *auditlog.Run // in place of the scans
+	recent []recentBlock // in place of the scans
 }
 
 func (v View) key(prefix byte, at position) []byte {
@@ -68,11 +68,10 @@ func (v View) runAround(at position) (position, error) {
 
 // Recent returns a reader of the records after one, oldest first, if they are all in memory; else nil.
 func (l *Log) Recent(after uint64) *Reader {
-	if len(l.recent) == 0 || l.recentAfter > after {
+	if len(l.recent) == 0 || l.recent[0].after > after {
 		return nil
 	}
-	run := auditlog.RunOf(l.recentAfter, l.recent)
-	return &Reader{recent: &run}
+	return &Reader{recent: l.recent}
 }
 
 // all returns the stored runs. Each is valid until the next.
@@ -110,9 +109,11 @@ func (r *Reader) blocks(back bool, visit func(*auditlog.Block) bool) error {
 		}
 		return true, nil
 	}
-	if r.recent != nil {
-		_, err := each(r.recent)
-		return err
+	for _, b := range r.recent {
+		run := auditlog.RunOf(b.after, b.bytes)
+		if more, err := each(&run); !more {
+			return err
+		}
 	}
 	for value := range r.all() {
 		run, err := auditlog.ParseRun(value)

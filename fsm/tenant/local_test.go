@@ -1,0 +1,67 @@
+package tenant_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// TestLocalResultsAreTheEncodedOnes encodes them only after the whole log, in a group that has enough tenants to warm their data.
+func TestLocalResultsAreTheEncodedOnes(t *testing.T) {
+	log := randomLog(t, 1, 300)
+	many := entry{index: log[len(log)/2].index, stamp: log[len(log)/2].stamp}
+	for i := range 300 {
+		many.commands = append(many.commands, encode(license.OpTenant.Op, core.TenantID(fmt.Sprint("idle-", i)), 1, &license.PutTenant{Epoch: 1}))
+	}
+	log[len(log)/2] = many
+	remote, local := openMachine(t, vfs.NewMem(), "data", fastStore()), openMachine(t, vfs.NewMem(), "data", fastStore())
+	var want [][]byte
+	var values []any
+	for _, e := range log {
+		some := make([]any, len(e.commands))
+		encoded, err := local.ApplyLocal(e.index, e.stamp, e.commands, some)
+		require.NoError(t, err)
+		for i, result := range applyEntry(t, remote, e) {
+			if some[i] == nil {
+				require.Equal(t, result, encoded[i])
+			} else {
+				want, values = append(want, result), append(values, some[i])
+			}
+		}
+	}
+	require.Greater(t, len(values), 100)
+	for i, value := range values {
+		result, _ := value.(*license.LeaseResult)
+		encoded, err := fsm.Append(nil, result, fsm.LatestFormat)
+		require.NoError(t, err)
+		require.Equal(t, want[i], encoded)
+	}
+	require.NoError(t, remote.Close())
+	require.NoError(t, local.Close())
+}
+
+func TestReviewReadsTheDiskOnlyAfterAChangeOfLeader(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic", 1, 0)
+	inMemory := func(after uint64) []bool {
+		all, some := tenant.InMemory(d.m, "acme", after)
+		return []bool{all, some}
+	}
+	require.Equal(t, []bool{true, true}, inMemory(0))
+	d.reviewedAlerts()
+	require.Equal(t, []bool{false, false}, inMemory(2), "reviewed records are not kept")
+	d.seat("ann", 1)
+	d.index++
+	_, err := d.m.Apply(d.index, d.now, [][]byte{encode(license.OpCheckout.Op, "acme", 1, d.wish("ben", 1))}, false) // as a follower
+	require.NoError(t, err)
+	d.try(d.wish("cem", 1))
+	require.Equal(t, []bool{false, true}, inMemory(2))
+	require.EqualValues(t, 2, d.reviewedAlerts()[0].Count, "both were refused")
+}
