@@ -44,6 +44,7 @@ type layer struct {
 	items   []listItem
 	unfiled atomic.Bool
 	filing  sync.Mutex
+	sizes   []int // by place in changes, of the items that are being filed
 	// imports means that the owner may have newer values in memory, see Store.Import.
 	imports bool
 	listed  [256]bool // first bytes of the keys that have had items
@@ -128,12 +129,12 @@ func (l *layer) add(key, item []byte) []byte {
 	if len(l.items) == mostItems {
 		l.file()
 	}
-	l.bytes, l.added, l.listed[key[0]] = l.bytes+int64(len(key)+len(item)), l.added+1, true
+	l.bytes, l.added, l.listed[key[0]] = l.bytes+int64(len(item)), l.added+1, true
 	one := listItem{value: l.arena.copy(item)}
 	if n := len(l.items); n > 0 && bytes.Equal(l.items[n-1].key, key) {
 		one.key = l.items[n-1].key
 	} else {
-		one.key = l.arena.copy(key)
+		one.key, l.bytes = l.arena.copy(key), l.bytes+int64(len(key)+recordOverhead)
 	}
 	if l.items = append(l.items, one); len(l.items) == 1 {
 		l.unfiled.Store(true)
@@ -148,7 +149,9 @@ func (l *layer) file() {
 	}
 	l.filing.Lock()
 	defer l.filing.Unlock()
-	places, sizes := make([]int32, len(l.items)), make([]int, len(l.changes)+len(l.items))
+	places := make([]int32, len(l.items))
+	l.sizes = append(l.sizes, make([]int, max(0, len(l.changes)+len(l.items)-len(l.sizes)))...)
+	sizes := l.sizes
 	for i, one := range l.items {
 		at, known := int32(0), i > 0 && &one.key[0] == &l.items[i-1].key[0]
 		if known {
@@ -202,7 +205,12 @@ func (l *layer) deleteRange(lo, hi []byte) {
 // get returns the layer's value for key (nil: deleted or none). If known is false, older
 // layers and the disk must be consulted too; value is then appended to theirs.
 func (l *layer) get(key []byte) (value []byte, known bool) {
-	l.file()
+	if l.listed[key[0]] {
+		l.file()
+	} else if l.unfiled.Load() { // another reader may be filing
+		l.filing.Lock()
+		defer l.filing.Unlock()
+	}
 	if i, ok := l.index[string(key)]; ok {
 		c := &l.changes[i]
 		return c.value, !c.added || covers(l.ranges, key)

@@ -85,7 +85,7 @@ func TestLayerCopiesWhatItKeeps(t *testing.T) {
 	l, want := newLayer(0), map[string]string{}
 	add := func(key, item []byte) { l.add(key, item) }
 	for i, size := range []int{16 << 10, 16 << 10, 16 << 10, 16 << 10, 16<<10 + 1, 100 << 10, 1} { // more than a chunk, and larger than one
-		for j, change := range []func(key, value []byte){l.set, l.add, func(key, item []byte) { l.add(key, item) }} {
+		for j, change := range []func(key, value []byte){l.set, add, add} {
 			key, value := fmt.Append(nil, "k", min(j, 1), i), bytes.Repeat([]byte{byte('a' + i)}, size)
 			want[string(key)] += string(value)
 			change(key, value)
@@ -114,9 +114,7 @@ func TestSizeOfALayer(t *testing.T) {
 		{func() { l.set([]byte("a"), []byte("12")) }, 1 + 2 + 64},
 		{func() { l.put([]byte("a"), nil) }, 1 + 64},
 		{func() { l.add(key, make([]byte, 10)) }, 3 + 10 + 64},
-		{func() { l.add(key, make([]byte, 10)) }, 512 - 10}, // room for more
-		{func() { l.add(key, make([]byte, 492)) }, 492},
-		{func() { l.add(key, make([]byte, 1)) }, 2*513 - 512},
+		{func() { l.add(key, make([]byte, 10)) }, 10},
 		{func() { l.deleteRange([]byte("x"), []byte("yz")) }, 3 + 64},
 	} {
 		before := l.bytes

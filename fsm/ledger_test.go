@@ -90,7 +90,7 @@ func (l *ledger) apply(index uint64) error {
 
 // lists has the operations on lists that the ledger uses.
 type lists interface {
-	Add(key, item []byte)
+	Add(key, item []byte) []byte
 	Delete(key []byte)
 	DeleteRange(lo, hi []byte)
 }
@@ -116,7 +116,10 @@ func changeLists(index uint64, to lists) {
 // plainLists is the reference implementation of lists.
 type plainLists map[string]string
 
-func (p plainLists) Add(key, item []byte) { p[string(key)] += string(item) }
+func (p plainLists) Add(key, item []byte) []byte {
+	p[string(key)] += string(item)
+	return item
+}
 func (p plainLists) Delete(key []byte)    { delete(p, string(key)) }
 func (p plainLists) DeleteRange(lo, hi []byte) {
 	maps.DeleteFunc(p, func(key, _ string) bool { return key >= string(lo) && key < string(hi) })

@@ -116,8 +116,7 @@ func (c *Scan) Next() bool {
 	}
 	for {
 		onDisk := c.it.Valid()
-		if onDisk && covers(c.ranges, c.it.Key()) {
-			c.step()
+		if onDisk && c.skipDeleted() {
 			continue
 		}
 		if len(c.overlay) == 0 {
@@ -143,6 +142,22 @@ func (c *Scan) Next() bool {
 		c.key, c.value = append(c.key[:0], top.key...), top.value
 		return true
 	}
+}
+
+// skipDeleted moves the iterator past a range that is not deleted on disk yet, and reports whether it was in one.
+func (c *Scan) skipDeleted() bool {
+	for i, r := range c.ranges {
+		if !covers(c.ranges[i:i+1], c.it.Key()) {
+			continue
+		}
+		if c.back {
+			c.it.SeekLT(r[0])
+		} else {
+			c.it.SeekGE(r[1])
+		}
+		return true
+	}
+	return false
 }
 
 func (c *Scan) take() bool {

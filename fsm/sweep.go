@@ -23,7 +23,10 @@ const (
 	sweepKeys = 4096
 	// From longRun parts in a row on, they are deleted as a range.
 	longRun = 16
-	// The files of swept segments are rewritten if at least 1/sweptShare of them is deleted. Less waits for Pebble's own compactions.
+	// The files of swept segments are rewritten in slices of about sliceBytes, which bounds the free space that it takes. Of more than
+	// smallSweep bytes, a slice is left as it is unless 1/sweptShare of it is deleted: one small tenant must not cause all history to be rewritten.
+	sliceBytes = 128 << 20
+	smallSweep = 4 << 30
 	sweptShare = 8
 )
 
@@ -124,27 +127,27 @@ func (s *Store) sweep(h shelf, first, last uint64, all []debris) error {
 	lo, hi := h.key(nil, first, nil), h.key(nil, last, []byte{0xff})
 	slices.SortFunc(all, func(a, b debris) int { return bytes.Compare(a.lo, b.lo) })
 	b := broom{shelf: h, all: all}
-	for from := lo; from != nil; s.rest(resealEvery) {
-		if err := s.erasing.Err(); err != nil {
-			return err
+	whole, err := s.db.EstimateDiskUsage(lo, hi)
+	for from := lo; from != nil && err == nil; s.rest(resealEvery) {
+		if err = s.erasing.Err(); err == nil {
+			from, err = s.sweepSome(&b, from, hi)
 		}
-		err := s.commitOwn(func(batch *pebble.Batch) error {
-			it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: hi})
-			if err != nil {
-				return err
+		end, size := from, uint64(0)
+		if from == nil {
+			end = hi
+		}
+		if err == nil {
+			size, err = s.db.EstimateDiskUsage(lo, end)
+		}
+		if err != nil || size < sliceBytes && from != nil {
+			continue
+		}
+		if b.swept > 0 && (whole <= smallSweep || b.swept >= size/sweptShare) {
+			if err = s.db.Compact(s.erasing, lo, end, false); err == nil && s.cfg.Options.Shrunk != nil {
+				s.cfg.Options.Shrunk()
 			}
-			from, err = b.sweepSome(it, batch)
-			return errors.Join(err, it.Close())
-		})
-		if err != nil {
-			return err
 		}
-	}
-	size, err := s.db.EstimateDiskUsage(lo, hi)
-	if err == nil && b.swept >= size/sweptShare {
-		if err = s.db.Compact(s.erasing, lo, hi, false); err == nil && s.cfg.Options.Shrunk != nil {
-			s.cfg.Options.Shrunk()
-		}
+		lo, b.swept = end, 0
 	}
 	if err != nil {
 		return err
@@ -155,6 +158,18 @@ func (s *Store) sweep(h shelf, first, last uint64, all []debris) error {
 		}
 		return err
 	})
+}
+
+func (s *Store) sweepSome(b *broom, from, hi []byte) (next []byte, err error) {
+	err = s.commitOwn(func(batch *pebble.Batch) error {
+		it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: hi})
+		if err != nil {
+			return err
+		}
+		next, err = b.sweepSome(it, batch)
+		return errors.Join(err, it.Close())
+	})
+	return next, err
 }
 
 // broom goes through the segments of a shelf, and skips the lists that have no debris.

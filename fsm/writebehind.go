@@ -347,7 +347,7 @@ func (s *Store) flush() error {
 // One comes early once there is this much, since the owner waits while its records are encoded, and scans look through the rest.
 const (
 	cutRecords = 32 << 10
-	cutBytes   = 16 << 20
+	cutBytes   = 24 << 20
 	cutRanges  = 256
 	// cutPause is the pause after a cut was held back.
 	cutPause = 200 * time.Millisecond

@@ -66,26 +66,41 @@ func (q *question) page(ask *license.GetPage) (*license.PageResult, error) {
 	return &page, nil
 }
 
-// exportOf returns the export of an attempt, and begins it with its first page; nil: there is none here.
+// exportOf returns the export of an attempt, and begins it with its sender's first page; nil: there is none here.
 func (m *Machine) exportOf(ask *license.GetPage) *export {
 	m.exporting.Lock()
 	defer m.exporting.Unlock()
 	if e := m.export.Load(); e != nil && e.attempt == ask.Attempt && e.sender >= sender(ask.Number) {
 		return e
 	}
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	t := m.state.leaving(&ask.Attempt)
-	resumed := sender(ask.Number) > 0 // a fenced tenant is not to wait for its live records
-	if ask.Number%license.PagesOfASender != 1 || t == nil || m.closed || resumed && t.place == placeFenced {
+	e := &export{attempt: ask.Attempt, sender: sender(ask.Number)}
+	var store *fsm.Store
+	leaving := func() *tenant {
+		t := m.state.leaving(&ask.Attempt)
+		if t == nil || m.closed || e.sender > 0 && t.place == placeFenced { // it is not to wait for all of its live records
+			return nil
+		}
+		return t
+	}
+	m.reading(func() {
+		if t := leaving(); t != nil && ask.Number%license.PagesOfASender == 1 {
+			e.number, store = t.number, m.store
+		}
+	})
+	if store == nil {
 		return nil
 	}
-	e := &export{attempt: ask.Attempt, sender: sender(ask.Number), number: t.number}
-	if e.latest.Page.Number = ask.Number - 1; resumed {
-		log := t.audit.State()
-		e.deleted = log.Deleted(t.number, m.store.Format())
+	e.watch, e.latest.Page.Number = store.Watch(e.wants), ask.Number-1 // it waits for a cut, so not under the lock
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	t := leaving()
+	if t == nil || m.store != store {
+		e.watch.End()
+		return nil
 	}
-	e.watch = m.store.Watch(e.wants)
+	if log := t.audit.State(); e.sender > 0 {
+		e.deleted = log.Deleted(t.number, store.Format())
+	}
 	e.unread = append(m.state.rangesOf(t, ask.From), [2][]byte{{layout.PrefixOutbox}, {layout.PrefixOutbox + 1}})
 	m.export.Store(e)
 	return e

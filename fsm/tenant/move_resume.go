@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"bytes"
+	"encoding/binary"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -27,7 +28,7 @@ func (m *Machine) applyResume(a *license.Attempt) (*license.Resumed, error) {
 		return &license.Resumed{Arrived: true}, nil
 	}
 	var from [][]byte
-	var lastHour []byte // of ended leases
+	var lastHour int64 // of ended leases
 	for _, prefix := range s.prefixesOf(t) {
 		if prefix[0] != layout.PrefixEnded && !slices.Contains(growing, prefix[0]) {
 			continue
@@ -36,13 +37,13 @@ func (m *Machine) applyResume(a *license.Attempt) (*license.Resumed, error) {
 		case err != nil:
 			return nil, err
 		case last != nil && prefix[0] == layout.PrefixEnded:
-			lastHour = prefix
+			lastHour = int64(binary.BigEndian.Uint32(prefix[1:]))
 		case last != nil:
 			from = append(from, last)
 		}
 	}
-	if lastHour != nil {
-		from = append(from, lastHour)
+	if lastHour > 0 { // the hour before may have been read before its last leases were on the source's disk
+		from = append(from, endedKey(nil, lastHour-1, t.number, 0)[:9])
 	}
 	for _, r := range s.rangesOf(t, from) {
 		t.arrival.drop(t.number, r[0], r[1])

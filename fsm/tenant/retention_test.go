@@ -166,3 +166,29 @@ func TestMoveKeepsItsHistoryWhenItIsResumed(t *testing.T) {
 	m.settle(to)
 	require.Equal(t, sent, belongings(t, to, "acme"))
 }
+
+func TestResumedMoveHasTheLastLeasesOfAnHour(t *testing.T) {
+	d := (&desk{rig: newRig(t, fsm.Options{WriteEvery: -1, FlushEvery: -1}), format: fsm.LatestFormat}).open("acme")
+	d.provide("lic", 3000, 0)
+	d.now = midnight - second
+	carryOutMany(d, license.OpCheckout, 3000, func(i int) *license.Checkout { return d.wish(fmt.Sprint("user-", i), 1) })
+	carryOutMany(d, license.OpReturn, 2900, func(i int) *license.Return {
+		return &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: core.LeaseID(i + 3)}
+	})
+	require.NoError(t, d.m.WriteBehind())
+	d.giveBack(1)
+	d.now = midnight
+	d.giveBack(2)
+	to := emptyGroup(t, fastStore())
+	to.now = d.now
+	m := beginTransfer(t, d.rig, to, "acme", 2)
+	for page := m.page(); !page.CaughtUp; page = m.page() {
+		require.NoError(t, d.m.WriteBehind())
+	}
+	m.resume()
+	m.page()
+	m.complete()
+	sent := belongings(t, d.rig, "acme")
+	m.settle(to)
+	require.Equal(t, sent, belongings(t, to, "acme"))
+}

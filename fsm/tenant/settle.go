@@ -17,7 +17,7 @@ import (
 const (
 	fullEffort  = 60_000 // of a command, and of the timers before an entry
 	changeCost  = 50     // of changing a lease or a hold
-	scanCost    = 5_000  // of opening and reading scans
+	scanCost    = 20_000 // of opening and reading scans
 	readCost    = 30     // of looking a charge up
 	quoteCost   = 15     // of deciding a want whose fit is known
 	patternCost = 1      // of trying a rule or a group's pattern on somebody

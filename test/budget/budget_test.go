@@ -19,12 +19,12 @@ type cost struct {
 
 // budgets are exact, so that what one change saves isn't spent unnoticed by the next.
 var budgets = map[string]cost{
-	"checkout":        {8, 6, 138, 213},
-	"heartbeat":       {6, 3, 66, 91},
-	"return":          {6, 3, 66, 204},
-	"batch/checkout":  {7, 4, 138, 191},
-	"batch/heartbeat": {5, 1, 67, 92},
-	"batch/return":    {5, 1, 67, 184},
+	"checkout":        {3, 6, 138, 193},
+	"heartbeat":       {1, 3, 66, 91},
+	"return":          {1, 3, 66, 184},
+	"batch/checkout":  {2, 3, 138, 191},
+	"batch/heartbeat": {0, 0, 67, 92},
+	"batch/return":    {0, 0, 67, 184},
 }
 
 const requests = 101
@@ -56,7 +56,7 @@ func (r *rig) measure(op string, size int) cost {
 	stored := 0
 	for key, value := range r.records() {
 		if before[key] != value {
-			stored += len(key) + len(value)
+			stored += len(key) + len(strings.TrimPrefix(value, before[key])) // a list only grows
 		}
 	}
 	slices.Sort(edge)

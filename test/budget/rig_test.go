@@ -140,11 +140,13 @@ func (r *rig) ProposeAll(_ context.Context, _ cluster.GroupID, commands [][]byte
 		}
 		r.logBytes.Add(int64(len(command)))
 	}
-	results, err := r.machine.Apply(index, now, commands, true)
+	values := make([]any, len(commands))
+	results, err := r.machine.ApplyLocal(index, now, commands, values)
 	r.machineAllocs.Add(allocations() - before)
 	r.replies = r.replies[:0]
-	for _, result := range results {
-		r.replies = append(r.replies, cluster.Reply{Value: result, Index: index})
+	for i, result := range results {
+		local, _ := values[i].(cluster.Value)
+		r.replies = append(r.replies, cluster.Reply{Value: result, Local: local, Index: index})
 	}
 	return r.replies, err
 }

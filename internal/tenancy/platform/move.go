@@ -113,13 +113,11 @@ func moveAll(ctx context.Context, s *shard.Shard, source uint32, tenants []direc
 
 // move is an attempt to move a tenant.
 type move struct {
-	shard   *shard.Shard
-	tenant  directory.Tenant // as the directory last had it
-	fenced  time.Time        // zero: not by this node
-	copied  bool             // the target has everything
-	serving bool             // a page has shown that the tenant was not fenced when this node began
-	lost    bool             // the source no longer knows this node's pages, as after a change of leader
-	serves  bool             // the group in which the tenant goes on has been told
+	shard  *shard.Shard
+	tenant directory.Tenant // as the directory last had it
+	fenced time.Time        // zero: not by this node
+	copied bool             // the target has everything
+	serves bool             // the group in which the tenant goes on has been told
 }
 
 // attempt makes an attempt, or goes on with one that was interrupted.
@@ -140,7 +138,7 @@ func (m *move) attempt(ctx context.Context, id core.TenantID, source uint32) err
 	case now.Stage == directory.MoveCopying && resumable && !now.Canceled:
 		failure = m.copy(ctx, true)
 	}
-	if resumable && m.interrupted(failure) {
+	if resumable && m.interrupted(ctx, failure) {
 		return failure
 	}
 	if m.tenant.Move.Stage == directory.MoveCopying {
@@ -154,13 +152,16 @@ func (m *move) attempt(ctx context.Context, id core.TenantID, source uint32) err
 	return nil
 }
 
-// interrupted reports whether a copy that has failed is left for the source's leader to go on with. A tenant that may be
-// fenced is not left waiting.
-func (m *move) interrupted(failure error) bool {
-	if failure == nil || errors.Is(failure, errCanceled) || !m.serving || !m.fenced.IsZero() {
+// interrupted reports whether a copy that has failed is left for the source's leader to go on with: its cause will pass, and
+// the tenant is not waiting behind its fence.
+func (m *move) interrupted(ctx context.Context, failure error) bool {
+	passes := errors.Is(failure, cluster.ErrNoLeader) || errors.Is(failure, cluster.ErrOutcomeUnknown) || errors.Is(failure, cluster.ErrClosed) ||
+		errors.Is(failure, cluster.ErrOverloaded) || shard.RefusedWith(failure, core.NotFound) // a group goes on with another sender
+	if !passes || !m.fenced.IsZero() {
 		return false
 	}
-	return !shard.IsRefusal(failure) || m.lost
+	_, err := shard.ReadPlaced(ctx, m.shard, &m.tenant, license.QueryVerify, &license.VerifyAudit{HeadOnly: true})
+	return !shard.IsRefusal(err) // without an answer, the next leader looks again
 }
 
 // advance ends the present stage.
@@ -195,12 +196,9 @@ func (m *move) copy(ctx context.Context, resume bool) error {
 		number := ask.Number % license.PagesOfASender
 		next, _, err := shard.ReadGroup(ctx, s, from, license.QueryPage, &ask, shard.ReadOptions{Linearizable: true})
 		if err != nil {
-			m.lost = true
 			return fmt.Errorf("read page %d in group %d: %w", number, from, err)
 		}
-		m.serving = true
 		if err := m.send(ctx, &next.Page); err != nil {
-			m.lost = !s.Leads(from)
 			return fmt.Errorf("send page %d to group %d: %w", number, t.Move.To, err)
 		}
 		m.copied = next.Page.Last

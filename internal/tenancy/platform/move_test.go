@@ -124,6 +124,20 @@ func TestMoveGoesOnAfterEachStep(t *testing.T) {
 	}
 }
 
+func TestAnotherNodeGoesOnWithACopy(t *testing.T) {
+	t.Parallel()
+	engine := &dying{}
+	c, _, s := movable(t, engine)
+	before := c.Tenant("acme")
+	_, err := MoveTenant(t.Context(), c.Shards[1], "acme", 3-before.Group)
+	require.NoError(t, err)
+	engine.left, engine.committed = 2, true // the first page arrives
+	require.Error(t, attemptMove(t.Context(), s, "acme", before.Group))
+	require.NoError(t, attemptMove(t.Context(), c.Shards[1], "acme", before.Group))
+	after := c.Tenant("acme")
+	require.Equal(t, []uint32{3 - before.Group, before.Epoch + 1}, []uint32{after.Group, after.Epoch}, "in the same attempt")
+}
+
 // TestRequestsFollowAMove sends requests while the tenant is fenced. They are answered where it goes on.
 func TestRequestsFollowAMove(t *testing.T) {
 	t.Parallel()
@@ -226,10 +240,18 @@ func TestTenantIsFencedOnceLittleIsLeft(t *testing.T) {
 	require.NoError(t, attemptMove(t.Context(), s.Shard, "acme", 2), "it is another group's turn")
 	moveAll(t.Context(), s.Shard, 3, []directory.Tenant{{Move: &directory.Move{}}})
 	tenant.Move.Stage = directory.MoveCopying
-	require.NoError(t, move())
+	shardtest.Command(s, license.OpResume, func(core.TenantID, *license.Attempt) license.Resumed { return license.Resumed{Code: core.NotFound} })
+	shardtest.Query(s, license.QueryVerify, nil)
+	require.Error(t, move())
+	require.Equal(t, directory.MoveCopying, tenant.Move.Stage, "another sender goes on")
+	s.Commands()
+	shardtest.Query(s, license.QueryVerify, func(core.TenantID, *license.VerifyAudit) license.AuditProof {
+		return license.AuditProof{Code: core.StalePlacement}
+	})
+	require.Error(t, move())
 	require.Equal(t, []any{
 		&directory.AdvanceMove{ID: "acme", Epoch: 1, Stage: directory.MoveCopying}, to(1, &license.Settle{Attempt: attempt, Here: true}), to(2, &license.Settle{Attempt: attempt}), settled,
-	}, s.Commands(), "an attempt that was interrupted is given up")
+	}, s.Commands()[2:], "an attempt that was interrupted behind the fence is given up")
 }
 
 func TestCopyEndsWhenItIsInVain(t *testing.T) {
@@ -349,6 +371,7 @@ func TestInterruptedMovesComeFirst(t *testing.T) {
 		return directory.LifeResult{Tenant: tenants[q.ID]}
 	})
 	shardtest.Command(s, license.OpSettle, nil)
+	shardtest.Command(s, license.OpExpect, func(core.TenantID, *license.Expect) license.Ack { return license.Ack{Code: core.AlreadyExists} })
 	shardtest.DirectoryCommand(s, directory.OpAdvanceMove, func(*directory.AdvanceMove) directory.TenantResult {
 		return directory.TenantResult{Code: core.Overloaded}
 	})

@@ -145,7 +145,7 @@ func (w *Writer) Forget(l *Log, through uint64) {
 	}
 }
 
-// Messages returns the records of a stored run in MessagePack.
+// Messages returns the records of a stored run in MessagePack, without what their blocks say.
 func Messages(value []byte) (messages []byte, err error) {
 	run, err := auditlog.ParseRun(value)
 	if err != nil {
@@ -153,7 +153,13 @@ func Messages(value []byte) (messages []byte, err error) {
 	}
 	for b, err := range run.Blocks() {
 		if err == nil {
-			err = b.Each(func(a *license.Audit) bool { messages = txn.Append(messages, a, fsm.LatestFormat); return true })
+			err = b.Each(func(a *license.Audit) bool {
+				if a.Sequence = 0; a.AtMillis == b.Millis {
+					a.AtMillis = 0
+				}
+				messages = txn.Append(messages, a, fsm.LatestFormat)
+				return true
+			})
 		}
 		if err != nil {
 			return nil, err

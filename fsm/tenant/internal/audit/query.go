@@ -36,12 +36,12 @@ func queryAudit(read txn.Reader[View], ask *license.ListAudit) (*license.AuditPa
 	return ReadPage(ask, scan, after, nil)
 }
 
-// Scan opens a reader of the runs that may contain records after the cursor.
+// Scan opens a reader of the runs that may contain records after the cursor. It may narrow ask.
 func (v View) Scan(ask *license.ListAudit, at int64, after uint64) (*Reader, error) {
 	from, to := position{millis: ask.FromMillis}, lastPosition
 	switch {
 	case !ask.Newest && at >= from.millis:
-		from = position{at, after}
+		from, ask.FromMillis = position{at, after}, at
 	case !ask.Newest:
 	case after > 0: // include that record's run, for the records before it
 		to = position{at, after}
