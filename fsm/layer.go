@@ -153,7 +153,8 @@ func (l *layer) file() {
 	l.sizes = append(l.sizes, make([]int, max(0, len(l.changes)+len(l.items)-len(l.sizes)))...)
 	sizes := l.sizes
 	for i, one := range l.items {
-		at, known := int32(0), i > 0 && &one.key[0] == &l.items[i-1].key[0]
+		var at int32
+		known := i > 0 && &one.key[0] == &l.items[i-1].key[0]
 		if known {
 			at = places[i-1]
 		} else if at, known = l.index[string(one.key)]; !known {

@@ -120,7 +120,7 @@ func (p plainLists) Add(key, item []byte) []byte {
 	p[string(key)] += string(item)
 	return item
 }
-func (p plainLists) Delete(key []byte)    { delete(p, string(key)) }
+func (p plainLists) Delete(key []byte) { delete(p, string(key)) }
 func (p plainLists) DeleteRange(lo, hi []byte) {
 	maps.DeleteFunc(p, func(key, _ string) bool { return key >= string(lo) && key < string(hi) })
 }

@@ -157,7 +157,8 @@ func (s *state) warnOfEnd(l *lease, to *license.Lease) {
 	if last := l.pool.last; lic == nil && last != nil && last.EndMillis-s.clock <= core.EndWarning.Milliseconds() {
 		lic = last
 	}
-	ends, grace := int64(0), l.surplusEnd()
+	var ends int64
+	grace := l.surplusEnd()
 	switch {
 	case lic != nil && lic.graceEnd() <= grace:
 		ends, grace = lic.endMillis(), lic.graceEnd()
