@@ -3,6 +3,8 @@ package shard_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -39,16 +41,6 @@ func TestLogsAreReviewed(t *testing.T) {
 	require.Equal(t, []int{groups * int(time.Hour/core.ReviewEvery+1), groups * 2, groups * 2}, []int{reviews, ends, heads})
 	require.Empty(t, s.Logged())
 
-	// The first round takes three queries, and the pause after it is ten times as long, up to 15 s.
-	for takes, second := range map[time.Duration]time.Duration{300 * time.Millisecond: 11_900 * time.Millisecond, time.Second: 20 * time.Second} {
-		s.Before = func(cluster.GroupID, bool) error { time.Sleep(takes); return nil }
-		for limit, rounds := range map[time.Duration]int{second - 1: 1, second + 1: 2} {
-			reviews = 0
-			s.Run(limit, review)
-			require.Equal(t, groups*rounds, reviews, "within %s", limit)
-		}
-	}
-
 	s.Before = func(group cluster.GroupID, _ bool) error {
 		return map[cluster.GroupID]error{2: errors.New("lost")}[group]
 	}
@@ -58,4 +50,31 @@ func TestLogsAreReviewed(t *testing.T) {
 	s.Uses = 1
 	s.Run(3*time.Second, review)
 	require.Empty(t, s.Logged(), "not before the upgrade")
+}
+
+// TestBusyTenantsAreReviewedLessOften has tenants that are back in line at once. A round ends when none is new.
+func TestBusyTenantsAreReviewedLessOften(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	shardtest.Query(s, license.QueryDueHeads, nil)
+	shardtest.Command(s, license.OpReview, nil)
+	for tenants, pause := range map[int]time.Duration{10: core.ReviewEvery, 1000: 5 * time.Second, 4000: 15 * time.Second} {
+		busy := license.Review{More: true}
+		for i := range tenants {
+			busy.Logs = append(busy.Logs, license.ReviewedLog{TenantID: core.TenantID(fmt.Sprint("t", i)), Through: 1})
+		}
+		var reviews atomic.Int64
+		shardtest.Query(s, license.QueryUnreviewed, func(_ core.TenantID, q *license.ListUnreviewed) (none license.Review) {
+			if q.Ends {
+				return none
+			}
+			reviews.Add(1)
+			return busy
+		})
+		const groups, queries = 2, 2
+		for limit, rounds := range map[time.Duration]int{core.ReviewEvery + pause - 1: 1, core.ReviewEvery + pause + 1: 2} {
+			s.Run(limit, func(ctx context.Context) { s.Shard.ReviewLogs(ctx, nil) })
+			require.EqualValues(t, groups*queries*rounds, reviews.Swap(0), "%d tenants, within %s", tenants, limit)
+		}
+	}
 }
