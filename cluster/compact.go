@@ -11,11 +11,15 @@ import (
 // shrinker is a machine that says when it has deleted files, which the last snapshot still links.
 type shrinker interface{ Shrunk() <-chan struct{} }
 
+// shrinkRetry is the pause after a snapshot for that has failed.
+const shrinkRetry = 10 * time.Second
+
 // compact takes a snapshot whenever the log has grown by SnapshotBytes or SnapshotEntries, and
 // keeps about a quarter of that for followers that lag.
 func (g *group) compact() {
 	defer g.stopped.Done()
 	var shrunk <-chan struct{}
+	var again <-chan time.Time
 	if s, ok := g.machine.(shrinker); ok {
 		shrunk = s.Shrunk()
 	}
@@ -29,7 +33,12 @@ func (g *group) compact() {
 		case <-g.skipped:
 			err = g.store(0)
 		case <-shrunk:
-			err = g.store(wholeLog)
+			again = time.After(0)
+		case <-again:
+			g.snaps.stale.Store(true)
+			if again, err = nil, g.store(wholeLog); err != nil { // as just after a start
+				again = time.After(shrinkRetry)
+			}
 		}
 		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
 			g.node.log.Warn("snapshot", "group", g.id, "err", err)

@@ -8,8 +8,10 @@ import (
 	"os"
 	"path/filepath"
 	"sort"
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
@@ -31,6 +33,9 @@ type snapshotStore struct {
 	// installed is called with a snapshot received from the leader, before Raft uses it. May
 	// be nil.
 	installed func(*raft.SnapshotMeta) error
+
+	// stale means that the newest snapshot links files that the machine has deleted. The next one replaces it even at the same index.
+	stale atomic.Bool
 
 	mu    sync.Mutex
 	inUse map[string]int // readers by snapshot id
@@ -95,6 +100,16 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 		return nil, fmt.Errorf("unsupported snapshot version %d", version)
 	}
 	id := fmt.Sprintf("%020d-%020d", term, index)
+	if s.stale.Swap(false) {
+		metas, err := s.List()
+		if err != nil {
+			return nil, err
+		}
+		if len(metas) > 0 && strings.HasPrefix(metas[0].ID, id) {
+			repeats, _ := strconv.Atoi(strings.TrimPrefix(metas[0].ID[len(id):], "-")) // 0: it is the first
+			id = fmt.Sprintf("%s-%09d", id, repeats+1)
+		}
+	}
 	tmp := filepath.Join(s.dir, id+".tmp")
 	if err := os.RemoveAll(tmp); err != nil {
 		return nil, err
@@ -148,7 +163,10 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 		if metas[i].Index != metas[j].Index {
 			return metas[i].Index > metas[j].Index
 		}
-		return metas[i].Term > metas[j].Term
+		if metas[i].Term != metas[j].Term {
+			return metas[i].Term > metas[j].Term
+		}
+		return metas[i].ID > metas[j].ID
 	})
 	return metas, nil
 }

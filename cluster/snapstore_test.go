@@ -50,6 +50,19 @@ func TestNewestSnapshotComesFirst(t *testing.T) {
 	require.Equal(t, 2, s.inUse[metas[0].ID], "it is not held for that")
 }
 
+func TestStaleSnapshotIsReplacedAtTheSameIndex(t *testing.T) {
+	s := failureless(openSnapshotStore(t.TempDir()))
+	newest := takeSnapshot(t, s, 1, nil)
+	for range 2 {
+		s.stale.Store(true)
+		next := takeSnapshot(t, s, 1, nil)
+		require.NotEqual(t, newest, next)
+		newest = next
+		takeSnapshot(t, s, 1, nil)
+		require.Equal(t, []string{newest}, failureless(vfs.Default.List(s.dir)))
+	}
+}
+
 // A snapshot under a lower index than its state would have entries applied twice.
 func TestNoSnapshotWhileTheLogIsReadAgain(t *testing.T) {
 	a := newApplier(1, &journal{state: journalState{Applied: 2}}, 99, t.TempDir(), func(err error) { t.Error(err) })

@@ -40,7 +40,7 @@ var Words = map[core.Why]string{
 	core.WhyRequestOver:         "the request has been withdrawn, replaced or answered meanwhile",
 	core.WhyVendorAway:          "the vendor can't be reached here: its account is suspended",
 	core.WhySeatsUnchanged:      "is the number of committed seats that the license already has",
-	core.WhyRecordsGone:         "is of records that the plan no longer keeps, so it can't be compared",
+	core.WhyRecordsGone:         "is of records that are no longer kept, so it can't be compared",
 	core.WhyLicenseMissing:      "there is no such license",
 	core.WhyProductMissing:      "the vendor has no such product",
 	core.WhyKeyMissing:          "there is no such key",

@@ -38,7 +38,7 @@ var germanWords = map[core.Why]string{
 	core.WhyVendorAway:          "der Hersteller ist hier nicht erreichbar: Sein Konto ist gesperrt",
 	core.WhySeatsUnchanged:      "ist die Zahl fester Plätze, die die Lizenz bereits hat",
 	core.WhyRequestedTooOften:   "zu dieser Lizenz wurde der Hersteller heute schon %s-mal angefragt: Fragen Sie morgen wieder",
-	core.WhyRecordsGone:         "gehört zu Einträgen, die der Tarif nicht mehr aufbewahrt, und lässt sich daher nicht vergleichen",
+	core.WhyRecordsGone:         "gehört zu Einträgen, die nicht mehr aufbewahrt werden, und lässt sich daher nicht vergleichen",
 	core.WhyLicenseMissing:      "diese Lizenz gibt es nicht",
 	core.WhyProductMissing:      "der Hersteller hat kein solches Produkt",
 	core.WhyKeyMissing:          "diesen Schlüssel gibt es nicht",
