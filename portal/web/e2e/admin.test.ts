@@ -1,7 +1,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, openBrowser, openPage } from './browser';
+import { axe, go, openBrowser, openPage } from './browser';
 import { Cluster, until } from './cluster';
 import { totp } from './totp';
 
@@ -64,7 +64,7 @@ async function signIn(page: Page): Promise<void> {
 }
 
 async function visit(page: Page, link: string): Promise<void> {
-  await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: link }).click();
+  await go(page, link);
   await page.getByRole('heading', { level: 1, name: link }).waitFor();
 }
 

@@ -1,7 +1,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, openBrowser, openPage } from './browser';
+import { axe, enter, go, openBrowser, openPage } from './browser';
 import { Cluster } from './cluster';
 
 let cluster: Cluster;
@@ -22,7 +22,7 @@ const alarm = (page: Page) => page.getByRole('alert').filter({ hasText: 'The ser
 test('vendors and operators are told within seconds that nothing is answered, until it is', async () => {
   const vendor = await openPage(browser);
   await enter(vendor.page, cluster, 'vendor');
-  await vendor.page.getByRole('navigation').getByRole('link', { name: 'Customers' }).click();
+  await go(vendor.page, 'Customers');
   await vendor.page.getByRole('row').filter({ hasText: 'Mercedes-Benz AG' }).waitFor();
   const operator = await openPage(browser);
   await operator.page.goto(`${cluster.ready.nodes[0]?.admin ?? ''}/login`);
@@ -31,7 +31,7 @@ test('vendors and operators are told within seconds that nothing is answered, un
   await operator.page.getByText('Everything is healthy').waitFor();
 
   cluster.freeze();
-  await vendor.page.getByRole('navigation').getByRole('link', { name: 'Products' }).click();
+  await go(vendor.page, 'Products');
   await Promise.all([vendor, operator].map(({ page }) => alarm(page).waitFor({ timeout: 10_000 })));
   await axe(vendor.page);
   cluster.thaw();

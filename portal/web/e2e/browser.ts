@@ -16,6 +16,8 @@ const flags = [
 ];
 // A test's page is gone before optimized code has paid for its compilation.
 const unoptimized = '--js-flags=--no-maglev --no-turbofan';
+// With a pause after each step, a locator that is ambiguous once its page has loaded fails every time.
+const slowMo = Number(process.env.PAUSE_MS ?? 0);
 const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const screenshots = resolve(import.meta.dirname, '../../../docs/screenshots');
 
@@ -30,7 +32,7 @@ export const phone = { width: 390, height: 844 };
  */
 export function openBrowser({ pageMemory = false, optimized = false } = {}): Promise<Browser> {
   const executablePath = process.env.CHROMIUM ?? (pageMemory || !existsSync(shell) ? whole : shell);
-  return chromium.launch({ executablePath, args: optimized ? flags : [...flags, unoptimized], ...(pageMemory ? { ignoreDefaultArgs: ['--disable-back-forward-cache'] } : {}) });
+  return chromium.launch({ executablePath, slowMo, args: optimized ? flags : [...flags, unoptimized], ...(pageMemory ? { ignoreDefaultArgs: ['--disable-back-forward-cache'] } : {}) });
 }
 
 /**
@@ -87,6 +89,11 @@ export async function enter(page: Page, cluster: Cluster, as: 'tenant' | 'vendor
   await page.context().addCookies([{ name: 'cloudlicenses', value: login.json<{ token: string }>().token, url: cluster.url(host) }]);
   await page.goto(cluster.url(host, path));
   await page.getByRole('button', { name: /^Account of/, includeHidden: true }).waitFor(); // a dialog may be open
+}
+
+/** Follows an entry of the main navigation. A page that has loaded may have other links with the same words. */
+export function go(page: Page, name: string): Promise<void> {
+  return page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name, exact: true }).click();
 }
 
 /** In the page: what axe finds, and the markup with what of it is visible. */

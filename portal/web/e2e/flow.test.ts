@@ -5,7 +5,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { openBrowser, openPage, signIn } from './browser';
+import { go, openBrowser, openPage, signIn } from './browser';
 import { Cluster, type Reply } from './cluster';
 import { mailTo, welcomeLink } from './mail';
 import { setPassword, setRecord } from './steps';
@@ -148,7 +148,7 @@ test('the company sees it and makes a key for an application in the wizard', asy
 
 test('the application checks out past the commitment, and the open dashboard moves', async () => {
   const { page, noErrors } = customer;
-  await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: 'Home' }).click();
+  await go(page, 'Home');
   await page.locator('[data-live="live"]').waitFor();
   for (let i = 0; i < commit; i++) expect((await checkOut(`developer-${i}`)).type).toBe('commit');
   const row = page.getByRole('region', { name: 'Licensed products' }).getByRole('row').filter({ hasText: product.name });
@@ -176,7 +176,7 @@ test('both dashboards say the same of the overage, and what it costs', async () 
   const costs = (await askCustomer('/api/v1/costs')).json<{ totals: { currency: string; commit_fee: number; overage_cost: number; total: number }[] }>();
   expect(costs.totals).toContainEqual(expect.objectContaining({ currency: 'EUR', commit_fee: 5000, overage_cost: 22_000, total: 27_000 }));
 
-  await vendor.page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: 'Dashboard' }).click();
+  await go(vendor.page, 'Dashboard');
   const row = vendor.page.getByRole('table').getByRole('row').filter({ hasText: company.name });
   await row.getByText('7 / 20').waitFor();
   await row.getByText('44 uses (€22,000.00)').waitFor();
@@ -216,7 +216,7 @@ test('the operators see tenant, leases and their share', async () => {
   await page.getByRole('heading', { name: company.name, level: 1 }).waitFor();
   await page.getByRole('region', { name: 'Licenses' }).getByRole('row').filter({ hasText: licenseId }).getByText('7 / 20').waitFor();
   await page.getByRole('region', { name: 'Live leases' }).getByText(`guest-${overageUses - 1}`, { exact: true }).waitFor();
-  await page.getByRole('link', { name: 'Billing' }).click();
+  await go(page, 'Billing');
   await page.getByRole('row').filter({ hasText: cluster.ready.demo.vendor_id }).getByText('€22,000.00').waitFor();
   noErrors();
   await context.close();

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
+import { axe, enter, fits, go, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { asVendor, checkOut, makeCustomers, people } from './vendor-data';
 
@@ -144,7 +144,7 @@ test('the operator invoices plans and shares, and the vendor finds its invoice',
   await page.goto(`${admin}/login`);
   await page.getByLabel('Operator token').fill(cluster.ready.admin_token);
   await page.keyboard.press('Enter');
-  await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: 'Billing' }).click();
+  await go(page, 'Billing');
   await page.getByRole('tab', { name: 'Invoices' }).click();
   await page.getByRole('link', { name: 'Add details' }).click();
   await fillIn(page, { 'Legal name': 'Plattform GmbH', Prefix: 'PF-' });

@@ -1,7 +1,7 @@
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, laptop, openBrowser, openPage, phone, shoot } from './browser';
+import { axe, enter, fits, go, laptop, openBrowser, openPage, phone, shoot } from './browser';
 import { Cluster, until, type Reply } from './cluster';
 import { ownerToken, read, type Granted } from './tenant-data';
 
@@ -74,7 +74,7 @@ async function amend(page: Page): Promise<void> {
   await submit(page, 'Amend');
   await page.getByText('A returned seat is held for its user for 2 hours.').waitFor();
   await page.getByText('All checkouts of one user share their seats.').waitFor();
-  await page.getByRole('link', { name: 'Billing', exact: true }).click();
+  await go(page, 'Billing');
   await page.getByRole('row').filter({ hasText: product.name }).getByText('2 monthly peak seats').waitFor();
 }
 
@@ -152,7 +152,7 @@ async function watchSeats(page: Page, license: string): Promise<string> {
   await rowOf(page, 'Waiting for a seat', 'ines').getByText('Offered').waitFor();
   await page.getByText('Held 1').waitFor();
   await shoot(page, 'tenant', 'queue', { fullPage: true });
-  await page.getByRole('link', { name: 'Home', exact: true }).click();
+  await go(page, 'Home');
   await page.getByRole('row').filter({ hasText: product.name }).getByText('1 waiting').waitFor();
   await cluster.ask(cluster.ready.demo.tenant_id, 'DELETE', `/api/v1/queue/${farid.ticket_id}`, { token: cluster.ready.demo.api_key });
   await page.getByText('1 waiting').first().waitFor({ state: 'detached' });

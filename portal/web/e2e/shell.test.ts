@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, openBrowser, openPage, phone, signIn } from './browser';
+import { axe, enter, go, openBrowser, openPage, phone, signIn } from './browser';
 import { Cluster } from './cluster';
 import { mailTo, welcomeLink } from './mail';
 
@@ -66,7 +66,7 @@ test('a role sees what it may, and is told of what it may not', async () => {
 
   const { context, page, noErrors } = await openPage(browser);
   await signIn(page, cluster, 'tenant', { email: 'vera@mercedes.com', password });
-  await page.getByRole('link', { name: 'Home' }).click();
+  await go(page, 'Home');
   await page.getByText('What your company uses right now.', { exact: true }).waitFor(); // and nothing of costs
   expect(await page.getByRole('link', { name: 'Users' }).count()).toBe(0);
   await page.goto(cluster.url(demo.tenant_id, '/users'));
@@ -94,7 +94,7 @@ test('on a phone the navigation opens, leads on and closes; the scheme is kept',
   await enter(page, cluster);
   await page.getByRole('heading', { name: 'Home', level: 1 }).waitFor();
   expect(await page.getByRole('button', { name: 'Close navigation' }).count()).toBe(1);
-  await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: 'Users' }).click();
+  await go(page, 'Users');
   await page.getByRole('heading', { name: 'Users', level: 1 }).waitFor();
   expect(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth)).toBe(true);
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/no/such/page'));

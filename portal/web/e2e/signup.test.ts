@@ -1,7 +1,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, openBrowser, openPage, shoot } from './browser';
+import { axe, enter, go, openBrowser, openPage, shoot } from './browser';
 import { Cluster } from './cluster';
 import { mailTo, welcomeLink } from './mail';
 import { setPassword, setRecord } from './steps';
@@ -89,7 +89,7 @@ test('a company signs up, proves its domain and logs in', async () => {
   await page.getByRole('region', { name: 'Get started' }).getByText('bmw', { exact: true }).waitFor();
   await page.getByRole('button', { name: 'Copy tenant ID' }).waitFor();
   await axe(page);
-  await page.getByRole('link', { name: 'Webhooks' }).click();
+  await go(page, 'Webhooks');
   await page.getByText('Add one to be told when licenses are provisioned').waitFor();
   noErrors();
   await context.close();

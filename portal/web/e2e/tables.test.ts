@@ -4,7 +4,7 @@ import { strFromU8, unzipSync } from 'fflate';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, laptop, openBrowser, openPage, phone } from './browser';
+import { axe, enter, fits, go, laptop, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { fill, large, lastDay, leasesEach, sizes } from './tables-data';
 import { checkout, ownerToken, read } from './tenant-data';
@@ -69,7 +69,7 @@ test('keys are sorted, searched, exported and revoked over the whole list', asyn
   await enter(page, cluster, 'tenant', '/account');
   await timed('keys, all', async () => {
     await timed('keys, first rows', async () => {
-      await page.getByRole('link', { name: 'API keys' }).click();
+      await go(page, 'API keys');
       await rows(page).first().waitFor();
     });
     await page.getByText(`${count(all)} rows`, { exact: true }).waitFor();
@@ -124,11 +124,11 @@ test('the palette leads to a person’s seats, which are released together', asy
   const refusal = await checkout(cluster, 'refused@mercedes.com', undefined, 'unlicensed');
   await enter(page, cluster, 'tenant', '/account');
   await timed('licenses, all', async () => {
-    await page.getByRole('link', { name: 'Licenses', exact: true }).click();
+    await go(page, 'Licenses');
     await says(page, `${count(sizes.licenses + 1)} rows`);
   });
   await timed('leases, all', async () => {
-    await page.getByRole('link', { name: 'Leases' }).click();
+    await go(page, 'Leases');
     await says(page, `${count(sizes.leases)} rows`);
   });
   await page.evaluate(() => window.dispatchEvent(new Event('beforeprint')));
@@ -181,7 +181,7 @@ test('the palette leads to a person’s seats, which are released together', asy
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { level: 1, name: 'Tool 42' }).waitFor();
 
-  await page.getByRole('link', { name: 'Fingerprints' }).click();
+  await go(page, 'Fingerprints');
   await search(page, 'sha256');
   await page.getByText(/^3 (of \S+ )?rows$/).waitFor();
   await page.getByRole('checkbox', { name: 'Select this page' }).check();
@@ -196,7 +196,7 @@ test('a vendor finds licenses by opportunity, sorts them by their end, and suspe
   const { page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor', '/account');
   await timed('vendor’s licenses, all', async () => {
-    await page.getByRole('link', { name: 'Licenses', exact: true }).click();
+    await go(page, 'Licenses');
     await says(page, `${count(sizes.licenses + 1)} rows`);
   });
   await search(page, 'opp- mercedes');

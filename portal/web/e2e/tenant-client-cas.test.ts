@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
+import { axe, enter, fits, go, openBrowser, openPage, phone } from './browser';
 import { binary, Cluster } from './cluster';
 import { checkout, ownerToken, read } from './tenant-data';
 
@@ -42,7 +42,7 @@ async function choose(page: Page, button: string, file: string): Promise<void> {
 test('a CA is added, revokes certificates and is removed', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
-  await page.getByRole('link', { name: 'API keys', exact: true }).click();
+  await go(page, 'API keys');
   const section = page.getByRole('region', { name: 'Client certificates' });
 
   // The wrong file first: the alert says what it is.

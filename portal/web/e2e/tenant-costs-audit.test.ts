@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, openBrowser, openPage } from './browser';
+import { axe, enter, go, openBrowser, openPage } from './browser';
 import { Cluster, until } from './cluster';
 import { mailTo } from './mail';
 import { checkout, checkouts, giveBack, makeLicenses, ownerToken, people, read } from './tenant-data';
@@ -33,7 +33,7 @@ afterAll(async () => {
 test('costs are shown by product, as a forecast and as a file', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
-  await page.getByRole('link', { name: 'Costs' }).click();
+  await go(page, 'Costs');
   const row = page.getByRole('row').filter({ hasText: 'DaVinci Configurator SE' });
   await row.getByText('€6,000.00').waitFor();
   const costs = await read<{ period: string; totals: { total: number }[] }>(cluster, token, '/api/v1/costs');
@@ -105,7 +105,7 @@ test('overage is broken down, and a budget set in its row is mailed about', asyn
 test('the audit log is filtered, verified and downloaded', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
-  await page.getByRole('link', { name: 'Audit' }).click();
+  await go(page, 'Audit');
   await page.getByText(/^Chain verified: \d+ records$/).waitFor();
   await page.getByRole('row').filter({ hasText: 'alice@mercedes.com' }).first().waitFor();
   await axe(page);

@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
+import { axe, enter, fits, go, openBrowser, openPage, phone } from './browser';
 import { Cluster, type Reply } from './cluster';
 
 let cluster: Cluster;
@@ -31,7 +31,7 @@ test('fingerprints are learned, blocked, named and allowed', async () => {
   expect((await run('ws-2', 'sha256:2222')).status).toBe(201);
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
-  await page.getByRole('link', { name: 'Fingerprints' }).click();
+  await go(page, 'Fingerprints');
   await expect.poll(async () => { await page.reload(); await page.getByRole('heading', { name: 'Application fingerprints' }).waitFor(); return page.getByText('sha256:2222').count(); }, { timeout: 30_000, interval: 1_000 }).toBe(1);
   await axe(page);
 

@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { openBrowser, openPage, signIn } from './browser';
+import { go, openBrowser, openPage, signIn } from './browser';
 import { Cluster } from './cluster';
 import { mailTo, welcomeLink } from './mail';
 import { checkouts, ownerToken, read, type Granted, type Pool } from './tenant-data';
@@ -42,7 +42,7 @@ test('from the log-in to a key, a checkout, its release and the audit log', asyn
   await secret.getByRole('button', { name: 'I have stored it safely' }).click();
 
   // The application checks out with it, and home shows that.
-  await page.getByRole('link', { name: 'Home' }).click();
+  await go(page, 'Home');
   const row = page.getByRole('row').filter({ hasText: 'DaVinci Configurator SE' });
   await row.getByText('0 / 20').waitFor();
   await page.locator('[data-live="live"]').waitFor();
@@ -56,7 +56,7 @@ test('from the log-in to a key, a checkout, its release and the audit log', asyn
   await page.getByText('of robot@mercedes.com was released').waitFor();
   expect(await read<Pool>(cluster, token, `/api/v1/licenses/${id}`)).toMatchObject({ in_use: 0 });
 
-  await page.getByRole('link', { name: 'Audit' }).click();
+  await go(page, 'Audit');
   await page.getByRole('row').filter({ hasText: 'robot@mercedes.com' }).filter({ hasText: 'Checkout' }).filter({ hasText: 'Pipeline 7' }).waitFor();
   await page.getByRole('row').filter({ hasText: 'Lease released' }).waitFor();
   const { items } = await read<{ items: { action: string; lease_id: string | null }[] }>(cluster, token, '/api/v1/audit');

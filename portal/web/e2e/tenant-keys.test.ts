@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
+import { axe, enter, fits, go, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { checkout, checkouts, ownerToken, read, type Pool } from './tenant-data';
 
@@ -144,7 +144,7 @@ test('checkouts refused by a limit stand on top, until the limit is raised', asy
   await axe(page);
   await fits(page, phone);
 
-  await page.getByRole('link', { name: 'API keys' }).click();
+  await go(page, 'API keys');
   await page.getByRole('row').filter({ hasText: 'Nightly build' }).getByText(/^3 checkouts refused since /).waitFor();
   await alarm.getByRole('button', { name: 'Raise limit' }).click();
   const raise = page.getByRole('dialog', { name: 'Raise the limit of Nightly build' });

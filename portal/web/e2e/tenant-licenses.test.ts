@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, laptop, openBrowser, openPage, shoot } from './browser';
+import { axe, enter, fits, go, laptop, openBrowser, openPage, shoot } from './browser';
 import { Cluster } from './cluster';
 import { checkout, checkouts, giveBack, makeLicenses, ownerToken, people, read, type Granted, type Pool } from './tenant-data';
 
@@ -56,7 +56,7 @@ test('home shows seats, overage and costs, and moves with every checkout', async
   await page.getByRole('heading', { name: 'DaVinci Configurator SE', level: 1 }).waitFor();
   await recent.getByText('zoe@mercedes.com checked out').waitFor();
   expect((await told()).map((t) => t.split(' DaVinci')[0])).toEqual(names);
-  await page.getByRole('link', { name: 'Home', exact: true }).click();
+  await go(page, 'Home');
 
   await makeLicenses(cluster);
   await page.reload();
@@ -77,7 +77,7 @@ test('home shows seats, overage and costs, and moves with every checkout', async
 test('the catalog is filtered by its URL', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
-  await page.getByRole('link', { name: 'Licenses', exact: true }).click();
+  await go(page, 'Licenses');
   const product = page.getByRole('link', { name: 'DaVinci Configurator SE' });
   await page.getByRole('link', { name: 'Multi 8.2' }).waitFor();
   await product.waitFor();

@@ -1,7 +1,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
+import { axe, enter, fits, go, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { checkout, checkouts, ownerToken, read } from './tenant-data';
 
@@ -35,7 +35,7 @@ afterAll(async () => {
 async function openSettings(tab: string): Promise<{ page: Page; end: () => Promise<void> }> {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
-  await page.getByRole('link', { name: 'Settings' }).click();
+  await go(page, 'Settings');
   await page.getByRole('tab', { name: tab }).click();
   return {
     page,
@@ -151,7 +151,7 @@ test('the tenant is deleted by its typed name, and kept after all', async () => 
 
 test('a webhook endpoint is added, and its secret shown once', async () => {
   const { page, end } = await openSettings('Company & plan');
-  await page.getByRole('link', { name: 'Webhooks' }).click();
+  await go(page, 'Webhooks');
   await page.getByRole('button', { name: 'Add endpoint' }).first().click();
   const form = page.getByRole('dialog', { name: 'Add a webhook endpoint' });
   await form.getByLabel('URL').fill('https://127.0.0.1:9/hooks');

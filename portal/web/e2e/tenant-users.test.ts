@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, openBrowser, openPage } from './browser';
+import { axe, enter, go, openBrowser, openPage } from './browser';
 import { Cluster } from './cluster';
 
 interface UserPage {
@@ -49,7 +49,7 @@ test('who is not logged in is led to the log-in, and back', async () => {
 test('an owner invites, changes and removes a user', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
-  await page.getByRole('link', { name: 'Users' }).click();
+  await go(page, 'Users');
   const table = page.getByRole('table');
   await table.getByText(cluster.ready.demo.admin_email).waitFor();
 

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
+import { axe, enter, fits, go, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { asVendor, checkOut, lastMonthsYear, licenseLastMonth, makeCustomers, people, type Customer } from './vendor-data';
 
@@ -33,7 +33,7 @@ async function download(page: Page, name: string): Promise<{ file: string; conte
 test('customers are found by name, CRM account and tenant; auto-provisioning is set', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
-  await page.getByRole('link', { name: 'Customers', exact: true }).first().click();
+  await go(page, 'Customers');
   await page.getByRole('heading', { name: 'Customers', level: 1 }).waitFor(); // the dashboard has a table of customers, too
   const table = page.getByRole('table');
   await table.getByText('Mercedes-Benz AG').waitFor();
@@ -62,7 +62,7 @@ test('customers are found by name, CRM account and tenant; auto-provisioning is 
 test('overage is exported, and a use taken back', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
-  await page.getByRole('link', { name: 'Billing', exact: true }).click();
+  await go(page, 'Billing');
   const row = page.getByRole('table').getByRole('row').filter({ hasText: 'Mercedes-Benz AG' });
   await row.getByRole('cell', { name: '€7,500.00', exact: true }).waitFor();
   await page.getByText('Overage in EUR').waitFor();
@@ -85,7 +85,7 @@ test('overage is exported, and a use taken back', async () => {
   await axe(page);
   await fits(page, phone);
 
-  await page.getByRole('link', { name: 'Billing', exact: true }).click();
+  await go(page, 'Billing');
   await row.getByRole('cell', { name: '€7,000.00', exact: true }).waitFor();
   noErrors();
   await context.close();
@@ -94,7 +94,7 @@ test('overage is exported, and a use taken back', async () => {
 test('a month is invoiced, and an invoice voided by a credit note', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
-  await page.getByRole('link', { name: 'Billing', exact: true }).click();
+  await go(page, 'Billing');
   await page.getByRole('tab', { name: 'Invoices' }).click();
   await page.getByText('No invoices yet').waitFor();
   await page.getByRole('button', { name: 'Run a month' }).click();
@@ -128,7 +128,7 @@ test('a month is invoiced, and an invoice voided by a credit note', async () => 
 test('analytics tell who uses what, when, and what was refused', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
-  await page.getByRole('link', { name: 'Analytics' }).click();
+  await go(page, 'Analytics');
   const lost = page.getByRole('region', { name: 'Lost demand' });
   await lost.getByRole('cell', { name: 'All overage seats were taken', exact: true }).waitFor();
   await page.getByRole('region', { name: 'Checkouts by customer and product' }).getByText(/^\d+ found no seat$/).first().waitFor();

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, laptop, openBrowser, openPage, phone } from './browser';
+import { axe, enter, fits, go, laptop, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { mailTo } from './mail';
 import { asVendor, checkOut, makeCustomers } from './vendor-data';
@@ -35,7 +35,6 @@ afterAll(async () => {
 });
 
 const row = (words: string) => page.getByRole('row').filter({ hasText: words });
-const go = (name: string) => page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name }).click();
 
 async function look(): Promise<void> {
   await axe(page);
@@ -75,7 +74,7 @@ test('the dashboard leads to whom to call, and the license is amended from that 
 });
 
 test('a contract is renewed from its row, by a form that adds up and survives a reload', async () => {
-  await go('Renewals');
+  await go(page, 'Renewals');
   await row('BMW AG').getByText('10 of 12').waitFor();
   await look();
   await row('BMW AG').getByRole('link', { name: 'Renew' }).click();
@@ -90,7 +89,7 @@ test('a contract is renewed from its row, by a form that adds up and survives a 
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'Provisioned' }).waitFor();
   expect((await licenses('tenant_id=bmw'))[1]).toMatchObject({ contract: { start_date: `${year + 1}-01-01`, end_date: `${year + 1}-12-31` }, entitlement: { commit_qty: 8 } });
-  await go('Renewals');
+  await go(page, 'Renewals');
   await row('BMW AG').filter({ hasText: 'Renewed' }).getByRole('link', { name: 'Next license' }).waitFor();
 });
 
@@ -145,7 +144,7 @@ test('a file of a German Excel is previewed, imported, and imported again withou
 });
 
 test('a customer that has not signed up is invited, and the link fills in the sign-up', async () => {
-  await go('Customers');
+  await go(page, 'Customers');
   await page.getByRole('tab', { name: 'Waiting (2)' }).click();
   await row('Müller').getByRole('link', { name: 'it@mueller.example' }).waitFor();
   await look();

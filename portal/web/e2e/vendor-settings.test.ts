@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, openBrowser, openPage } from './browser';
+import { axe, enter, go, openBrowser, openPage } from './browser';
 import { Cluster, until } from './cluster';
 import { mailTo, welcomeLink } from './mail';
 import { asVendor, lastMonthsYear, makeCustomers } from './vendor-data';
@@ -52,7 +52,7 @@ function statusOf(key: string): Promise<number> {
 test('an API key is generated, rotated with an overlap and revoked', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
-  await page.getByRole('link', { name: 'API keys' }).click();
+  await go(page, 'API keys');
   await page.getByRole('main').getByRole('button', { name: 'Generate key' }).click();
   await page.getByLabel('Name', { exact: true }).fill('Salesforce');
   await axe(page);
@@ -83,7 +83,7 @@ test('an API key is generated, rotated with an overlap and revoked', async () =>
 test('an endpoint is told of events, and a delivery is sent again', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
-  await page.getByRole('link', { name: 'Webhooks' }).click();
+  await go(page, 'Webhooks');
   await page.getByRole('main').getByRole('button', { name: 'Add endpoint' }).first().click();
   const { url, ids, close } = await receiver();
   await page.getByLabel('URL').fill('https://user:secret@hooks.vector.example');
@@ -129,7 +129,7 @@ test('an endpoint is told of events, and a delivery is sent again', async () => 
 test('the catalog and the settings are changed, and a white-label host verified', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
-  await page.getByRole('link', { name: 'Products' }).click();
+  await go(page, 'Products');
   await page.getByRole('button', { name: 'Edit: CANoe' }).click();
   await page.getByLabel('Oldest client library').fill('2.4.0');
   await page.keyboard.press('Enter');
@@ -153,7 +153,7 @@ test('the catalog and the settings are changed, and a white-label host verified'
   await page.getByRole('table').getByText('CANape', { exact: true }).waitFor();
   await axe(page);
 
-  await page.getByRole('link', { name: 'Settings' }).click();
+  await go(page, 'Settings');
   const branding = page.getByRole('form', { name: 'Branding' });
   const color = branding.getByLabel('Color', { exact: true }).first();
   await color.fill('reddish');
@@ -222,7 +222,7 @@ test('each role sees its pages alone', async () => {
     noErrors();
     await context.close();
   }
-  await owner.page.getByRole('link', { name: 'Users' }).click();
+  await go(owner.page, 'Users');
   await owner.page.getByRole('table').getByText('viewer@vector.example').waitFor();
   await axe(owner.page);
   owner.noErrors();
