@@ -3599,48 +3599,6 @@ func (z Changed) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z ChargeRef) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// array header, size 2
-	o = append(o, 0x92)
-	o = msgp.AppendUint32(o, z.Month)
-	o = msgp.AppendUint64(o, z.Sequence)
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *ChargeRef) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	if zb0001 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
-		return
-	}
-	z.Month, bts, err = msgp.ReadUint32Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Month")
-		return
-	}
-	z.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Sequence")
-		return
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z ChargeRef) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.Uint64Size
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
 func (z *Checkout) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 15
@@ -16974,8 +16932,8 @@ func (z *Outgoing) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Overage) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 13
-	o = append(o, 0x9d)
+	// array header, size 12
+	o = append(o, 0x9c)
 	o = msgp.AppendUint64(o, z.Sequence)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendUint64(o, uint64(z.LeaseID))
@@ -16988,10 +16946,6 @@ func (z *Overage) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint32(o, z.AdjustsMonth)
 	o = msgp.AppendUint64(o, z.Cause)
 	o = msgp.AppendInt64(o, z.Kept)
-	// array header, size 2
-	o = append(o, 0x92)
-	o = msgp.AppendUint32(o, z.Previous.Month)
-	o = msgp.AppendUint64(o, z.Previous.Sequence)
 	return
 }
 
@@ -17116,29 +17070,6 @@ func (z *Overage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		var zb0006 uint32
-		zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Previous")
-			return
-		}
-		if zb0006 != 2 {
-			err = msgp.ArrayError{Wanted: 2, Got: zb0006}
-			return
-		}
-		z.Previous.Month, bts, err = msgp.ReadUint32Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Previous", "Month")
-			return
-		}
-		z.Previous.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Previous", "Sequence")
-			return
-		}
-		if zb0001--; zb0001 == 0 {
-			break
-		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -17153,7 +17084,7 @@ func (z *Overage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Overage) Msgsize() (s int) {
-	s = 1 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Uint64Size + msgp.Uint32Size + msgp.Uint64Size + msgp.Int64Size + 1 + msgp.Uint32Size + msgp.Uint64Size
+	s = 1 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Uint64Size + msgp.Uint32Size + msgp.Uint64Size + msgp.Int64Size
 	return
 }
 

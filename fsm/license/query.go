@@ -199,16 +199,6 @@ type Overage struct {
 	Cause uint64 `since:"2"`
 	// Kept is how many of the uses were charged while committed seats were kept for others.
 	Kept int64 `since:"3"`
-	// Previous is the charge before this one, if both are of a pool's meters of time.
-	Previous ChargeRef `since:"3"`
-}
-
-// ChargeRef locates an overage record. The zero value is none.
-//
-//msgp:tuple ChargeRef
-type ChargeRef struct {
-	Month    uint32
-	Sequence uint64
 }
 
 // Price returns the price of a number of uses. It saturates at the largest amount instead of

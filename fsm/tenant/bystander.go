@@ -1,7 +1,6 @@
 package tenant
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -44,10 +43,9 @@ func (m *Machine) noteRelief(l *lease, seats int64) {
 	m.addRestart(l, restartRecord{Seats: seats, From: reading{AtMillis: l.issued}})
 }
 
-// One dead lease has up to mostDisplacing restarts, and its bystanders are among the pool's latest mostSearched charges.
 const (
-	mostDisplacing = 32
-	mostSearched   = 4096
+	mostDisplacing = 32  // restarts of one dead lease
+	mostRelieved   = 256 // bystanders of one dead lease that are within their free minutes
 )
 
 // displacement is what the committed restarts of a dead lease have cost others.
@@ -55,7 +53,12 @@ type displacement struct {
 	dead     *lease
 	reserves []uint32 // the reservations that name it
 	restarts []*restart
-	lent     map[*restart][]loan
+	lent     map[*restart][]loan // that had not ended at the latest bystander's checkout
+	spent    map[*restart]int64  // the most seats that were lent at once
+
+	search *chargeSearch
+	last   lease      // id and issue of the latest bystander that it has found
+	later  []standing // charges that may be dearer; nil: they are not read yet
 }
 
 // loan is seats of a restart that a bystander would have had until a time, beside others that were lent then.
@@ -100,72 +103,114 @@ func (d *displacement) room() int64 {
 	return max(0, p.limit.CommitQty-p.seats.Commit+int64(d.dead.commit))
 }
 
-// chargesToContinue returns the open charges of a dead lease's user and the charges to its bystanders, oldest first.
-func (m *Machine) chargesToContinue(d *displacement) ([]*openCharge, error) {
-	p := d.dead.pool
-	all := p.tenant.openCharges[d.dead.user]
-	if len(d.restarts) == 0 {
-		return all, nil
-	}
-	charges, left, err := m.chargesSince(p, d.restarts[0].IssuedMillis, 0, mostSearched)
-	if err != nil {
-		return nil, err
-	}
-	all = slices.Clone(all)
-	for i, found := len(charges)-1, 0; i >= 0 && found < mostForgiven; i-- {
-		o := charges[i]
-		if left[i] == 0 || uint64(o.LeaseID) < d.restarts[0].lease {
+// nextToContinue returns the next open charge of a dead lease's user, or the next charge to a bystander who may have had one of
+// its seats; nil: there is none. free says since when each of its committed seats is free, ascending.
+func (m *Machine) nextToContinue(d *displacement, free []int64, overage int64) *openCharge {
+	for {
+		since := d.lendsFrom()
+		if overage == 0 {
+			if since = max(since, free[0]); d.room() == 0 {
+				since = never
+			}
+		}
+		own, o := d.search.next(since)
+		if o == nil {
+			if own == nil || own.holder == d.dead.holder() {
+				return own
+			}
+			if len(d.restarts) == 0 || own.holder.pool != d.dead.pool {
+				continue
+			}
+			o = new(d.search.read(own.at, own.sequence)) // the same user with another key
+		}
+		if o.left == 0 || uint64(o.LeaseID) < d.restarts[0].lease {
 			continue
 		}
-		l, err := m.liveOrEnded(p, o.LeaseID)
+		l, err := m.liveOrEnded(d.dead.pool, o.LeaseID)
 		if err != nil {
-			return nil, err
-		}
-		if found++; l != nil && l.holder() != d.dead.holder() {
-			all = append(all, &openCharge{sequence: o.Sequence, holder: l.holder(), lease: l.id, at: o.AtMillis, issued: l.issued, uses: left[i], bystander: l})
+			d.search.err = err
+		} else if l != nil && l.holder() != d.dead.holder() {
+			d.last.id, d.last.issued = l.id, l.issued
+			return &openCharge{sequence: o.Sequence, holder: l.holder(), lease: l.id, at: o.AtMillis, issued: l.issued, uses: o.left, bystander: l}
 		}
 	}
-	slices.SortFunc(all, func(a, b *openCharge) int { return cmp.Compare(a.sequence, b.sequence) })
-	return all, nil
 }
 
-// dearerThan returns the charge to take back for so many uses of one that a crash has caused. That is the same one, unless a
-// later lease got dearer overage because this one had the cheaper.
-func (m *Machine) dearerThan(c *openCharge, dead *lease, uses int64) (*openCharge, error) {
-	p := dead.pool
-	cheaper := p.tenant.leases.get(c.lease)
-	if !p.pooled || len(p.force) < 2 || cheaper == nil || dead.extra != nil && len(dead.extra.Tallies) > 0 {
-		return c, nil
-	}
-	charges, left, err := m.chargesSince(p, c.at, 0, mostForgiven)
-	at := slices.IndexFunc(charges, func(o *license.Overage) bool { return o.Sequence == c.sequence })
-	if err != nil || at < 0 {
-		return c, err
-	}
-	dearest := charges[at]
-	for i, o := range slices.Backward(charges[:at]) {
-		l := p.tenant.leases.get(uint64(o.LeaseID))
-		if o.PriceMinor > dearest.PriceMinor && o.LicenseID != charges[at].LicenseID && left[i] >= uses && l != nil && cheaper.supply.suits(l) && dead.supply.suits(l) {
-			dearest, c = o, &openCharge{sequence: o.Sequence, holder: l.holder(), lease: l.id, at: o.AtMillis}
+// lendsFrom returns the first time after the latest bystander's checkout at which a restart has a seat that is not lent.
+func (d *displacement) lendsFrom() int64 {
+	first := int64(never)
+	for _, r := range d.restarts {
+		lent, returned := int64(0), int64(never)
+		setList(d.lent, r, slices.DeleteFunc(d.lent[r], func(one loan) bool { return one.until <= d.last.issued }))
+		d.search.m.effort -= len(d.lent[r]) / 10
+		for _, one := range d.lent[r] {
+			lent, returned = lent+one.seats, min(returned, one.until)
+		}
+		switch {
+		case r.To != reading{} && d.last.id > r.LastLease:
+		case lent < r.Seats:
+			first = min(first, r.IssuedMillis)
+		default:
+			first = min(first, returned)
 		}
 	}
-	return c, nil
+	return first
 }
 
-// liveOrEnded returns a live lease, or one that says who had an ended one and since when; nil: it is forgotten.
+// passCheaperOn follows the taking back of so many uses of a charge, of which some went on with committed seats. A later lease that got
+// dearer overage because that one had the cheaper gets the cheaper now, at its price.
+func (m *Machine) passCheaperOn(d *displacement, c *openCharge, uses, committed int64) error {
+	dead, p := d.dead, d.dead.pool
+	if !p.pooled || len(p.force) < 2 || uses == 0 || p.tenant.leases.get(c.lease) == nil || dead.extra != nil && len(dead.extra.Tallies) > 0 {
+		return nil
+	}
+	if d.later == nil {
+		d.later = d.search.ends(c.issued)
+	}
+	cheaper := p.tenant.licenses[d.search.read(c.at, c.sequence).LicenseID]
+	for cheaper != nil && cheaper.serving && cheaper.sellsOverage() && uses > 0 {
+		dearest := &standing{Overage: &license.Overage{PriceMinor: cheaper.overageFee(m.state.clock)}}
+		var l *lease
+		for i, o := range d.later {
+			if uint64(o.LeaseID) <= c.lease || o.PriceMinor <= dearest.PriceMinor || o.LicenseID == cheaper.ID || o.left == 0 {
+				continue
+			}
+			if later := p.tenant.leases.get(uint64(o.LeaseID)); later != nil && later.overage > 0 && cheaper.suits(later) {
+				dearest, l = &d.later[i], later
+			}
+		}
+		if l == nil {
+			break
+		}
+		asked := min(uses, dearest.left)
+		moved, err := m.takeBack(dead, dearest.AtMillis, dearest.Sequence, asked)
+		if dearest.left -= asked; err != nil {
+			return err
+		}
+		if seats := min(moved, committed, int64(l.overage), cheaper.entitlement().OverageCapacity()-cheaper.seats.Overage); seats > 0 {
+			rest, _ := divided(l.stakes(), 0, seats)
+			m.restake(l, joined(rest, stake{License: cheaper.number, Overage: seats}))
+		}
+		m.charge(cheaper, l, l.cause(), moved)
+		uses, committed = uses-moved, committed-moved
+	}
+	return nil
+}
+
+// liveOrEnded returns a live lease, or one that says who had an ended one, which expires when it ended; nil: it is forgotten.
 func (m *Machine) liveOrEnded(p *pool, id core.LeaseID) (*lease, error) {
 	t := p.tenant
 	if l := t.leases.get(uint64(id)); l != nil {
 		return l, nil
 	}
-	m.effort -= 4 * readCost
+	m.effort -= endedCost
 	if found, err := m.findEnded(t, uint64(id)); err != nil || !found {
 		return nil, err
 	}
 	r := &m.record
 	return &lease{
 		id: r.ID, pool: p, supply: t.supply(r.License).succeeded(), key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, version: r.Version,
-		issued: r.IssuedMillis, extra: r.Extra,
+		issued: r.IssuedMillis, expires: r.EndedMillis, extra: r.Extra,
 	}, nil
 }
 
@@ -203,6 +248,7 @@ func (d *displacement) lend(offer []loan, seats, until int64) {
 	for _, one := range offer {
 		if one.seats, one.until = min(one.seats, seats), until; one.seats > 0 {
 			setIn(&d.lent, one.of, append(d.lent[one.of], one))
+			setIn(&d.spent, one.of, max(d.spent[one.of], one.beside+one.seats))
 			seats -= one.seats
 		}
 	}
@@ -230,7 +276,7 @@ func (m *Machine) relieveUncharged(d *displacement, commit, overage int64) int64
 		}
 	}
 	slices.SortFunc(others, oldestFirst)
-	for _, l := range others[:min(len(others), mostForgiven)] {
+	for _, l := range others[:min(len(others), mostRelieved)] {
 		offer, seats := m.keptFrom(d, l, l.extra.Uncounted)
 		taken := min(commit, seats, d.room())
 		paid := min(overage, seats-taken)
@@ -246,12 +292,8 @@ func (m *Machine) relieveUncharged(d *displacement, commit, overage int64) int64
 // spendRestarts lets the seats that bystanders have taken continue no other dead lease.
 func (m *Machine) spendRestarts(d *displacement) {
 	for _, r := range d.restarts {
-		var most int64
-		for _, one := range d.lent[r] {
-			most = max(most, one.beside+one.seats)
-		}
-		if most > 0 {
-			r.Seats -= most
+		if d.spent[r] > 0 {
+			r.Seats -= d.spent[r]
 			m.storeRestart(r)
 		}
 	}

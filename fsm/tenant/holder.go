@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -146,8 +145,8 @@ const openCharges = 1000
 // openCharge keeps a charge open if its user has another live lease, of whatever license: leases are
 // listed by user alone, which is cheap.
 func (m *Machine) openCharge(l *lease, uses int64) {
-	t := l.pool.tenant
-	if m.store.Format() < 2 || l.alone() || l.pool.Metering.Unit != core.UnitUse {
+	t, unit := l.pool.tenant, l.pool.Metering.Unit
+	if m.store.Format() < 2 || l.alone() || unit != core.UnitUse && !(l.pool.pooled && unit.ByPerson()) {
 		return
 	}
 	c := &openCharge{sequence: t.overageSequence, holder: l.holder(), lease: l.id, at: m.state.clock, issued: l.issued, uses: uses}
@@ -240,17 +239,15 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 	}
 	committed, overage := m.continueMetered(l, int64(l.commit), l.paidOverage())
 	d, err := m.displacementBy(l)
-	if err != nil {
-		return 0, err
-	}
-	charges, err := m.chargesToContinue(&d)
-	if err != nil || len(charges)+len(d.restarts) == 0 {
+	if err != nil || l.pool.timed() || len(t.openCharges[l.user])+len(d.restarts) == 0 {
 		return overage, err
 	}
+	d.search = m.searchCharges(l.pool, t.openCharges[l.user])
 	heir := uint64(0)                                            // the holder's lease that continued the last overage seat
 	free := slices.Repeat([]int64{l.lastSign()}, int(committed)) // since when each committed seat is free, ascending
-	for _, c := range charges {
-		if overage == 0 && (len(free) == 0 || free[0] == stillHeld) {
+	for overage > 0 || len(free) > 0 && free[0] != stillHeld {
+		c := m.nextToContinue(&d, free, overage)
+		if c == nil {
 			break
 		}
 		var offer []loan
@@ -265,15 +262,11 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 		if most = min(most, c.uses, int64(commit)+overage); most == 0 {
 			continue // it stays open for another dead lease
 		}
-		paid, err := m.dearerThan(c, l, most)
+		uses, err := m.takeBack(l, c.at, c.sequence, most)
 		if err != nil {
 			return 0, err
 		}
-		uses, err := m.takeBack(l, license.ChargeRef{Month: grainMonth.number(paid.at), Sequence: paid.sequence}, most)
-		if err != nil {
-			return 0, err
-		}
-		until, err := m.heldUntil(t, c.lease)
+		until, err := m.chargedUntil(c)
 		if err != nil {
 			return 0, err
 		}
@@ -292,7 +285,10 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 				heir = c.lease
 			}
 		}
-		m.endCharge(l, paid, uses, taken)
+		m.endCharge(l, c, uses, taken)
+		if err := m.passCheaperOn(&d, c, uses, taken); err != nil {
+			return 0, err
+		}
 	}
 	unheld, _ := slices.BinarySearch(free, stillHeld)
 	overage = m.relieveUncharged(&d, int64(unheld), overage)
@@ -301,7 +297,7 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 	if heir != 0 && overage == 0 {
 		m.inherit(t, l.user, l.id, heir)
 	}
-	return overage, nil
+	return overage, d.search.err
 }
 
 // inherit gives the open charges of a lease to the one that goes on with its use.
@@ -322,10 +318,20 @@ func (m *Machine) heldUntil(t *tenant, id uint64) (int64, error) {
 	if t.leases.get(id) != nil {
 		return stillHeld, nil
 	}
+	m.effort -= endedCost
 	if found, err := m.findEnded(t, id); err != nil || found {
 		return m.record.EndedMillis, err
 	}
 	return m.state.clock - endedMemory, nil
+}
+
+// chargedUntil is heldUntil for the lease of a charge. That of a bystander has been looked up already.
+func (m *Machine) chargedUntil(c *openCharge) (int64, error) {
+	t := c.holder.pool.tenant
+	if c.bystander != nil && t.leases.get(c.lease) == nil {
+		return c.bystander.expires, nil
+	}
+	return m.heldUntil(t, c.lease)
 }
 
 // endCharge settles with whoever has a use that is no longer charged: its lease takes over committed

@@ -61,6 +61,7 @@ var recordKinds = []recordKind{
 	{prefix: layout.PrefixOpenCharge, tenantAt: 1, sealed: true, load: (*loader).openCharge},
 	{prefix: layout.PrefixRestart, tenantAt: 1, sealed: true, load: (*loader).restart},
 	{prefix: layout.PrefixOverage, tenantAt: 1},
+	{prefix: layout.PrefixCharge, tenantAt: 1},
 	{prefix: layout.PrefixCause, tenantAt: 1, sealed: true, load: (*loader).cause},
 	{prefix: layout.PrefixBudget, tenantAt: 1, sealed: true, load: (*loader).budget},
 	{prefix: layout.PrefixAdjusted, tenantAt: 1},

@@ -36,6 +36,7 @@ func BenchmarkLimits(b *testing.B) {
 			w := &crowded{desk: d.open("acme"), tenths: tenths, costs: map[string]time.Duration{}}
 			w.fill()
 			w.checkOut()
+			w.crashes()
 			w.change()
 			w.sample()
 			costs[i] = w.costs
@@ -154,6 +155,27 @@ func (w *crowded) checkOut() {
 
 func (w *crowded) enqueueJobs() {
 	carryOutMany(w.desk, license.OpCheckout, w.of(core.MaxWaiting), func(i int) *license.Checkout { return w.patientWish(fmt.Sprint("ci-job", i), 1) })
+}
+
+// crashes has a program die and start again under each kind of meter, while short jobs take overage in turn.
+func (w *crowded) crashes() {
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPersonDay, core.UnitPeakDay, core.UnitSeatHour} {
+		by, _ := unit.Metering()
+		w.provide(core.LicenseID(by), 2, 10, licensedProduct(core.ProductID(by)), metered(unit))
+		start := func(user string) core.LeaseID {
+			w.now++
+			c := w.wish(user, 1)
+			c.ProductID = core.ProductID(by)
+			return carryOut(w.desk, license.OpCheckout, c).Lease.ID
+		}
+		dead := start("ann")
+		start("ann")
+		for i := range w.of(5000) {
+			w.giveBack(start(fmt.Sprint("job", i, "@acme")))
+		}
+		require.NoError(w.t, w.m.Flush())
+		w.do("a crash among short jobs, by "+by, license.OpReturn.Op, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: dead, Crashed: true})
+	}
 }
 
 func (w *crowded) change() {

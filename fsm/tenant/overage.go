@@ -84,7 +84,8 @@ func (m *Machine) book(l *supply, lease *lease, cause license.Cause, uses, fee i
 	}
 	if p.pooled {
 		p.LastOverage = max(p.LastOverage, lease.id)
-		m.overage.Previous, p.LastCharge = p.LastCharge, license.ChargeRef{Month: s.now[grainMonth].number, Sequence: t.overageSequence}
+		m.listCharge(p, p.Charges, &chargeRecord{AtMillis: s.clock, Sequence: t.overageSequence})
+		p.Charges++
 		m.keepPool(p)
 	}
 	m.keyBytes = layout.Key448(m.keyBytes, layout.PrefixOverage, t.number, s.now[grainMonth].number, t.overageSequence)

@@ -231,8 +231,8 @@ type stake struct {
 type poolRecord struct {
 	SettledMillis int64            // it serves from the licenses that were in force then
 	Metering      license.Metering // theirs, or that of the last ones
-	LastCharge    license.ChargeRef
-	LastOverage   uint64 // the newest lease that was charged, or will be after its free minutes
+	Charges       uint64           // how many it has listed, see charges.go
+	LastOverage   uint64           // the newest lease that was charged, or will be after its free minutes
 
 	// What is left to do after a change, see settle.go.
 	Work       work
@@ -240,6 +240,15 @@ type poolRecord struct {
 	Generation uint32 // rises when the indexes of the rules that count seats change their meaning
 	Recounting bool   // some leases or holds are not counted for this generation yet
 	HeirsOnly  bool   // nothing has changed but that heirs have taken the places of licenses
+}
+
+// chargeRecord lists an overage record among its pool's.
+//
+//msgp:tuple chargeRecord
+type chargeRecord struct {
+	AtMillis int64
+	Sequence uint64
+	Spent    uint64 // so many charges from this one on are known to be taken back in full
 }
 
 // work is a step of settling a pool. Values are stored.

@@ -149,6 +149,54 @@ func (z *adjustment) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z chargeRecord) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.AtMillis)
+	o = msgp.AppendUint64(o, z.Sequence)
+	o = msgp.AppendUint64(o, z.Spent)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *chargeRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.AtMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "AtMillis")
+		return
+	}
+	z.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Sequence")
+		return
+	}
+	z.Spent, bts, err = msgp.ReadUint64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Spent")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z chargeRecord) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Uint64Size + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *clientCARecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 2
@@ -1904,11 +1952,7 @@ func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Metering")
 		return
 	}
-	o, err = z.LastCharge.MarshalMsg(o)
-	if err != nil {
-		err = msgp.WrapError(err, "LastCharge")
-		return
-	}
+	o = msgp.AppendUint64(o, z.Charges)
 	o = msgp.AppendUint64(o, z.LastOverage)
 	o = msgp.AppendUint8(o, uint8(z.Work))
 	o = msgp.AppendUint64(o, z.Cursor)
@@ -1943,9 +1987,9 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		bts, err = z.LastCharge.UnmarshalMsg(bts)
+		z.Charges, bts, err = msgp.ReadUint64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "LastCharge")
+			err = msgp.WrapError(err, "Charges")
 			return
 		}
 		if zb0001--; zb0001 == 0 {
@@ -2017,7 +2061,7 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *poolRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + z.LastCharge.Msgsize() + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize
+	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Uint64Size + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize
 	return
 }
 

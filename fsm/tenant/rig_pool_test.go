@@ -90,7 +90,12 @@ func (d *desk) charges(months ...string) (all []license.Overage) {
 		}
 	}
 	for _, month := range months {
-		all = append(all, inquire(d, license.QueryOverage, &license.ListOverage{Month: month, Limit: 1000}).Items...)
+		for list := (&license.ListOverage{Month: month, Limit: 1000}); ; {
+			page := inquire(d, license.QueryOverage, list)
+			if all, list.Cursor = append(all, page.Items...), page.Next; page.Next == "" {
+				break
+			}
+		}
 	}
 	return all
 }

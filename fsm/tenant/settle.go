@@ -18,7 +18,8 @@ const (
 	fullEffort  = 60_000 // of a command, and of the timers before an entry
 	changeCost  = 50     // of changing a lease or a hold
 	scanCost    = 20_000 // of opening and reading scans
-	readCost    = 30     // of looking a charge up
+	readCost    = 20     // of reading a record
+	endedCost   = 200    // of looking an ended lease up
 	quoteCost   = 15     // of deciding a want whose fit is known
 	patternCost = 1      // of trying a rule or a group's pattern on somebody
 )

@@ -105,9 +105,10 @@ func (m *Machine) commitSeats(l, dead *lease, seats int64) {
 
 // takeBack reverses uses of a charge that continued l, unless the vendor has taken them back already. It
 // returns how many it reversed.
-func (m *Machine) takeBack(l *lease, charge license.ChargeRef, uses int64) (int64, error) {
-	t := l.pool.tenant
-	o, taken, err := m.chargeOf(t, charge.Month, charge.Sequence)
+func (m *Machine) takeBack(l *lease, at int64, sequence uint64, uses int64) (int64, error) {
+	t, charged := l.pool.tenant, grainMonth.number(at)
+	m.effort -= 2*readCost + changeCost
+	o, taken, err := m.chargeOf(t, charged, sequence)
 	if err != nil {
 		return 0, err
 	}
@@ -115,7 +116,7 @@ func (m *Machine) takeBack(l *lease, charge license.ChargeRef, uses int64) (int6
 		return 0, nil
 	}
 	lic, priced := t.licenses[o.LicenseID], uses
-	if month := m.state.now[grainMonth].number; l.pool.pooled && l.pool.Metering.IncludedUses > 0 && charge.Month == month {
+	if month := m.state.now[grainMonth].number; l.pool.pooled && l.pool.Metering.IncludedUses > 0 && charged == month {
 		// One use fewer is one priced use fewer, whichever of them were included.
 		if _, minor := l.pool.spent(month, o.Currency); o.PriceMinor > 0 || lic.overageFee(m.state.clock) > 0 {
 			if o.PriceMinor == 0 {
@@ -125,13 +126,13 @@ func (m *Machine) takeBack(l *lease, charge license.ChargeRef, uses int64) (int6
 		}
 	}
 	if priced > 0 {
-		m.adjust(t, lic, o, &license.Adjust{Month: charge.Month, Sequence: charge.Sequence, Uses: priced})
+		m.adjust(t, lic, o, &license.Adjust{Month: charged, Sequence: sequence, Uses: priced})
 	}
 	if o.PriceMinor = 0; uses > priced {
-		m.adjust(t, lic, o, &license.Adjust{Month: charge.Month, Sequence: charge.Sequence, Uses: uses - priced})
+		m.adjust(t, lic, o, &license.Adjust{Month: charged, Sequence: sequence, Uses: uses - priced})
 	}
 	taken.Uses += uses
-	m.put(layout.Key48(nil, layout.PrefixAdjusted, t.number, charge.Sequence), taken)
+	m.put(layout.Key48(nil, layout.PrefixAdjusted, t.number, sequence), taken)
 	m.describeLease(audit.ActionContinue, audit.Success, l)
 	m.entry.LeaseID, m.entry.Count, m.entry.OverageCount = o.LeaseID, uses, -uses
 	m.recordAudit(t)
