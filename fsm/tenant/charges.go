@@ -10,7 +10,7 @@ import (
 
 const (
 	// searchEffort is what one dead lease may spend on finding charges and taking them back.
-	searchEffort = 5 * fullEffort
+	searchEffort = 4 * fullEffort
 	// periodEnds is how many charges are looked at on either end of a period, where any of them would do.
 	periodEnds = 128
 )

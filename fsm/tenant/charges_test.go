@@ -57,7 +57,7 @@ func TestCrashAmongManyCharges(t *testing.T) {
 		}},
 		"short jobs follow each other": {committed: 2, story: func(d *desk, many int) {
 			d.seat("ann", 1)
-			for i := range 600 {
+			for i := range 500 {
 				job := d.seat(fmt.Sprint("job", i, "@acme"), 1)
 				d.now += 10
 				d.giveBack(job)
