@@ -20,6 +20,7 @@ func (g *group) compact() {
 	defer g.stopped.Done()
 	var shrunk <-chan struct{}
 	var again <-chan time.Time
+	var had uint64 // the log's last index one LogPeriod ago
 	if s, ok := g.machine.(shrinker); ok {
 		shrunk = s.Shrunk()
 	}
@@ -32,6 +33,8 @@ func (g *group) compact() {
 			err = g.snapshot()
 		case <-g.skipped:
 			err = g.store(0)
+		case <-g.aged:
+			err, had = g.removeThrough(had), g.raft.LastIndex()
 		case <-shrunk:
 			again = time.After(0)
 		case <-again:

@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -31,4 +32,33 @@ func (n *Node) Forget(id GroupID, index uint64) error {
 		return fmt.Errorf("group %d: %w", id, err)
 	}
 	return nil
+}
+
+// Entries have personal data, and a quiet group would keep them for years. An entry is removed within two logPeriods,
+// and the file that had it within another.
+const logPeriod = 6 * time.Hour
+
+func (n *Node) ageLogs() {
+	defer n.background.Done()
+	ticker := time.NewTicker(n.cfg.Tuning.LogPeriod)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-n.ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		n.logs.Renew()
+		for _, g := range n.localGroups() {
+			poke(g.aged)
+		}
+	}
+}
+
+// removeThrough removes the log up to an index, unless a node is copying the state.
+func (g *group) removeThrough(index uint64) error {
+	if first, _ := g.log.FirstIndex(); first == 0 || first > index || g.sending.running.Load() > 0 {
+		return nil
+	}
+	return g.store(max(g.raft.LastIndex(), index) - index)
 }

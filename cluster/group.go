@@ -61,6 +61,7 @@ type group struct {
 	halting  chan struct{} // closed once haltedBy is set
 	marks    marks
 	skipped  chan struct{} // the log has an entry that was skipped
+	aged     chan struct{} // a LogPeriod has passed
 
 	closing sync.Once
 	tick    chan struct{} // from the pulse, while this node leads
@@ -77,7 +78,7 @@ func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	g := &group{id: id, node: n, led: make(chan struct{}), stop: make(chan struct{}), halting: make(chan struct{}), skipped: make(chan struct{}, 1),
+	g := &group{id: id, node: n, led: make(chan struct{}), stop: make(chan struct{}), halting: make(chan struct{}), skipped: make(chan struct{}, 1), aged: make(chan struct{}, 1),
 		tick: make(chan struct{}, 1), grown: make(chan struct{}, 1), metrics: n.metrics.group(id), asked: map[raft.ServerID]chan struct{}{}}
 	err := g.marks.load(n.cfg.DataDir, id)
 	if err != nil {

@@ -38,6 +38,8 @@ type Tuning struct {
 	// LeaderRest is how long all leaders must have been in office before one of them hands a group over only
 	// to spread the work.
 	LeaderRest time.Duration
+	// LogPeriod is how often a node removes the entries that it had the time before, however few they are.
+	LogPeriod time.Duration
 	// FS is the log's file system; nil: the operating system's.
 	FS vfs.FS
 	// Gossip adjusts memberlist's settings; nil: unchanged.
@@ -70,6 +72,9 @@ func (t *Tuning) defaults() {
 	}
 	if t.LeaderRest == 0 {
 		t.LeaderRest = time.Minute
+	}
+	if t.LogPeriod == 0 {
+		t.LogPeriod = logPeriod
 	}
 	if t.FS == nil {
 		t.FS = vfs.Default
@@ -175,7 +180,8 @@ func Start(cfg Config) (*Node, error) {
 		return nil, errors.Join(err, n.closeStores())
 	}
 	n.lookAtSpace()
-	n.background.Add(6)
+	n.background.Add(7)
+	go n.ageLogs()
 	go n.watchSpace()
 	go n.pulse()
 	go n.keepJoining()

@@ -204,17 +204,40 @@ func (s *Store) giveWay(took time.Duration) error {
 func (s *Store) cleaner() {
 	defer s.stopped.Done()
 	for {
+		var err error
 		select {
 		case <-s.stop:
 			return
 		case <-s.clean:
+			err = s.tidy()
+		case <-s.renew:
+			err = s.renewFiles()
 		}
-		if err := s.tidy(); err != nil {
+		if err != nil {
 			_ = s.failed(err)
 			return
 		}
 		s.ensureSpare(s.giveWay)
 	}
+}
+
+// Renew has the log go on in new files. Each of its present ones is deleted once its entries are removed; otherwise
+// removed entries stay on the disk until others overwrite them.
+func (s *Store) Renew() { wake(s.renew) }
+
+func (s *Store) renewFiles() error {
+	s.mu.Lock()
+	used := s.spares
+	s.spares = nil
+	s.mu.Unlock()
+	for _, path := range used {
+		if err := s.fs.Remove(path); err != nil {
+			return err
+		}
+	}
+	s.ensureSpare(s.giveWay)
+	s.fresh.Store(s.current().number + 1)
+	return nil
 }
 
 // tidy frees all the segments it can.
@@ -255,7 +278,7 @@ func (s *Store) retire() error {
 		}
 		s.segments = s.segments[1:]
 		var spare string
-		if len(s.spares) < kept && oldest.size >= s.segmentBytes/2 {
+		if len(s.spares) < kept && oldest.size >= s.segmentBytes/2 && oldest.number >= s.fresh.Load() {
 			s.made++
 			spare = s.fs.PathJoin(s.dir, fmt.Sprintf("%s%d", sparePrefix, s.made))
 		}

@@ -39,6 +39,8 @@ type Store struct {
 	synced  atomic.Uint64
 	since   atomic.Int64 // see watch
 	failure atomic.Pointer[error]
+	// fresh is the first segment since the last Renew. Earlier ones take no more records, and their files are not reused.
+	fresh atomic.Uint64
 
 	mu        sync.Mutex
 	groups    map[GroupID]*Log
@@ -51,6 +53,7 @@ type Store struct {
 
 	push    chan struct{} // wakes the pusher: something went ahead
 	clean   chan struct{} // wakes the cleaner: a segment was begun, or entries were cut
+	renew   chan struct{} // wakes it for Renew
 	stop    chan struct{}
 	stopped sync.WaitGroup
 }
@@ -105,7 +108,7 @@ func Open(dir string, fs vfs.FS, segmentBytes int64, fail func(error)) (*Store, 
 	s := &Store{
 		dir: dir, fs: fs, segmentBytes: segmentBytes, fail: fail, opened: time.Now(), Latency: func(time.Duration) {},
 		groups: map[GroupID]*Log{},
-		push:   make(chan struct{}, 1), clean: make(chan struct{}, 1), stop: make(chan struct{}),
+		push:   make(chan struct{}, 1), clean: make(chan struct{}, 1), renew: make(chan struct{}, 1), stop: make(chan struct{}),
 	}
 	if err := s.recover(); err != nil {
 		for _, seg := range s.segments {
@@ -225,7 +228,7 @@ func (s *Store) flush() error {
 	return nil
 }
 
-// current returns the segment being written. The caller holds written.
+// current returns the segment being written, which changes only with written held.
 func (s *Store) current() *segment {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -236,7 +239,7 @@ func (s *Store) current() *segment {
 func (s *Store) write(chunks []chunk) error {
 	for len(chunks) > 0 {
 		seg := s.current()
-		if seg.size > 0 && seg.size+int64(len(chunks[0].data)) > s.segmentBytes {
+		if seg.size > 0 && (seg.size+int64(len(chunks[0].data)) > s.segmentBytes || seg.number < s.fresh.Load()) {
 			var err error
 			if seg, err = s.rotate(seg); err != nil {
 				return err
