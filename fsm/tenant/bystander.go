@@ -3,7 +3,6 @@ package tenant
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -57,8 +56,8 @@ type displacement struct {
 	spent    map[*restart]int64  // the most seats that were lent at once
 
 	search *chargeSearch
-	last   lease      // id and issue of the latest bystander that it has found
-	later  []standing // charges that may be dearer; nil: they are not read yet
+	last   lease        // id and issue of the latest bystander that it has found
+	dearer []chargeList // for dearerThan
 }
 
 // loan is seats of a restart that a bystander would have had until a time, beside others that were lent then.
@@ -121,9 +120,9 @@ func (m *Machine) nextToContinue(d *displacement, free []int64, overage int64) *
 			if len(d.restarts) == 0 || own.holder.pool != d.dead.pool {
 				continue
 			}
-			o = new(d.search.read(own.at, own.sequence)) // the same user with another key
+			o = d.search.read(own.at, own.sequence) // the same user with another key
 		}
-		if o.left == 0 || uint64(o.LeaseID) < d.restarts[0].lease {
+		if o.left() == 0 || uint64(o.LeaseID) < d.restarts[0].lease {
 			continue
 		}
 		l, err := m.liveOrEnded(d.dead.pool, o.LeaseID)
@@ -131,7 +130,7 @@ func (m *Machine) nextToContinue(d *displacement, free []int64, overage int64) *
 			d.search.err = err
 		} else if l != nil && l.holder() != d.dead.holder() {
 			d.last.id, d.last.issued = l.id, l.issued
-			return &openCharge{sequence: o.Sequence, holder: l.holder(), lease: l.id, at: o.AtMillis, issued: l.issued, uses: o.left, bystander: l}
+			return &openCharge{sequence: o.Sequence, holder: l.holder(), lease: l.id, at: o.AtMillis, issued: l.issued, uses: o.left(), bystander: l}
 		}
 	}
 }
@@ -155,46 +154,6 @@ func (d *displacement) lendsFrom() int64 {
 		}
 	}
 	return first
-}
-
-// passCheaperOn follows the taking back of so many uses of a charge, of which some went on with committed seats. A later lease that got
-// dearer overage because that one had the cheaper gets the cheaper now, at its price.
-func (m *Machine) passCheaperOn(d *displacement, c *openCharge, uses, committed int64) error {
-	dead, p := d.dead, d.dead.pool
-	if !p.pooled || len(p.force) < 2 || uses == 0 || p.tenant.leases.get(c.lease) == nil || dead.extra != nil && len(dead.extra.Tallies) > 0 {
-		return nil
-	}
-	if d.later == nil {
-		d.later = d.search.ends(c.issued)
-	}
-	cheaper := p.tenant.licenses[d.search.read(c.at, c.sequence).LicenseID]
-	for cheaper != nil && cheaper.serving && cheaper.sellsOverage() && uses > 0 {
-		dearest := &standing{Overage: &license.Overage{PriceMinor: cheaper.overageFee(m.state.clock)}}
-		var l *lease
-		for i, o := range d.later {
-			if uint64(o.LeaseID) <= c.lease || o.PriceMinor <= dearest.PriceMinor || o.LicenseID == cheaper.ID || o.left == 0 {
-				continue
-			}
-			if later := p.tenant.leases.get(uint64(o.LeaseID)); later != nil && later.overage > 0 && cheaper.suits(later) {
-				dearest, l = &d.later[i], later
-			}
-		}
-		if l == nil {
-			break
-		}
-		asked := min(uses, dearest.left)
-		moved, err := m.takeBack(dead, dearest.AtMillis, dearest.Sequence, asked)
-		if dearest.left -= asked; err != nil {
-			return err
-		}
-		if seats := min(moved, committed, int64(l.overage), cheaper.entitlement().OverageCapacity()-cheaper.seats.Overage); seats > 0 {
-			rest, _ := divided(l.stakes(), 0, seats)
-			m.restake(l, joined(rest, stake{License: cheaper.number, Overage: seats}))
-		}
-		m.charge(cheaper, l, l.cause(), moved)
-		uses, committed = uses-moved, committed-moved
-	}
-	return nil
 }
 
 // liveOrEnded returns a live lease, or one that says who had an ended one, which expires when it ended; nil: it is forgotten.

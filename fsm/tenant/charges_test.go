@@ -2,6 +2,8 @@ package tenant_test
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -19,7 +21,7 @@ func (d *desk) crowd(name string, users int) {
 	}
 }
 
-// crowdFor returns a number of charges that a search from one end does not get through.
+// crowdFor returns how many others check out. By use, that is more than one dead lease can look at.
 func crowdFor(unit core.OverageUnit) int {
 	if unit == core.UnitUse {
 		return 5500
@@ -82,24 +84,12 @@ func TestCrashAmongManyCharges(t *testing.T) {
 			t.Run(name+"/"+by+period, func(t *testing.T) {
 				t.Parallel()
 				many := crowdFor(unit)
-				cost := func(crash bool) int64 {
-					d := poolDesk(t)
-					d.provide("lic", c.committed, 20_000, metered(unit), priced(1))
-					if c.before != nil {
+				returned, dead := twins(t, 1, func(d *desk) {
+					if d.provide("lic", c.committed, 20_000, metered(unit)); c.before != nil {
 						c.before(d, many)
 					}
-					first := d.seat("ann", 1)
-					if d.pass(second); !crash {
-						d.giveBack(first)
-					}
-					c.story(d, many)
-					if d.pass(minute); crash {
-						d.crash(first)
-					}
-					d.pass(minute)
-					return d.cost()
-				}
-				require.LessOrEqual(t, cost(true), cost(false))
+				}, func(d *desk) { c.story(d, many) })
+				require.LessOrEqual(t, dead, returned)
 			})
 		}
 	}
@@ -127,43 +117,100 @@ func TestCrashOfASite(t *testing.T) {
 	}
 }
 
-// TestCrashWithTwoPrices has a service whose programs all die and start again, on cheap overage and then on dear.
-func TestCrashWithTwoPrices(t *testing.T) {
+func endOfMonth(at int64) int64 {
+	year, month, _ := time.UnixMilli(at).UTC().Date()
+	return time.Date(year, month+1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+}
+
+// twins plays a story in which Ann has returned her first lease, and one in which it is dead, and returns what each has cost.
+func twins(t *testing.T, seats int64, setUp, story func(d *desk)) (returned, dead int64) {
+	t.Helper()
+	cost := func(crash bool) int64 {
+		d := poolDesk(t)
+		setUp(d)
+		first := d.seat("ann", seats)
+		if d.pass(second); !crash {
+			d.giveBack(first)
+		}
+		story(d)
+		if d.pass(minute); crash {
+			d.crash(first)
+		}
+		d.pass(minute)
+		return d.cost()
+	}
+	return cost(false), cost(true)
+}
+
+func TestCrashByPerson(t *testing.T) {
 	for name, c := range map[string]struct {
-		committed, programs, seats int64
-		others                     int
-		cost, cheap, dear          int64
+		committed int64
+		story     func(d *desk)
 	}{
-		"its restarts":            {committed: 4, programs: 4, seats: 1},
-		"its restarts and others": {committed: 4, programs: 4, seats: 1, others: 3, cost: 2*3 + 100, cheap: 2, dear: 1},
-		"some committed restarts": {committed: 6, programs: 4, seats: 1, others: 3, cost: 3, cheap: 1},
-		"bystanders of one lease": {committed: 8, programs: 1, seats: 4, others: 4},
+		"the restart ends first": {1, func(d *desk) {
+			again := d.seat("ann", 1)
+			d.pass(second)
+			d.giveBack(again)
+		}},
+		"the same user with another key": {2, func(d *desk) {
+			d.key("k2", core.ScopeCheckout)
+			d.seat("ann", 1)
+			c := d.wish("ann", 1)
+			c.Caller.KeyHash, c.Caller.Hostname = keyHash("k2"), "ws-2"
+			carryOut(d, license.OpCheckout, c)
+		}},
+		"a bystander before the holder's second lease": {2, func(d *desk) {
+			for _, user := range []string{"ann", "ben", "ann"} {
+				d.pass(second)
+				d.seat(user, 1)
+			}
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := poolDesk(t)
-			d.provide("base", c.committed, 10, priced(100))
-			d.provide("cheap", 0, 2, addOn, priced(3))
-			start := func() (ids []core.LeaseID) {
-				for range c.programs {
-					ids = append(ids, d.seat("ci", c.seats))
-				}
-				return ids
-			}
-			dead := start()
-			d.pass(second)
-			start()
-			d.seats("u", c.others)
-			for _, id := range dead {
-				d.crash(id)
-			}
-			require.Equal(t, c.cost, d.cost())
-			require.Equal(t, c.cheap, d.state("cheap").OverageInUse)
-			require.Equal(t, c.dear, d.state("base").OverageInUse)
+			returned, dead := twins(t, 1, func(d *desk) { d.provide("lic", c.committed, 5, metered(core.UnitPersonMonth)) }, c.story)
+			require.Equal(t, returned, dead)
 		})
 	}
 }
 
-func endOfMonth(at int64) int64 {
-	year, month, _ := time.UnixMilli(at).UTC().Date()
-	return time.Date(year, month+1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+func TestCrashOfALargeLease(t *testing.T) {
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPeakDay, core.UnitPersonDay} {
+		_, dead := twins(t, 400, func(d *desk) { d.provide("lic", 800, 400, metered(unit)) }, func(d *desk) {
+			d.seat("ann", 400)
+			d.crowd("b", 400)
+		})
+		require.Zero(t, dead, unit.Noun())
+	}
+}
+
+func TestCrashAddsNoCostToRandomStories(t *testing.T) {
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPersonHour, core.UnitPeakDay, core.UnitSeatHour} {
+		for seed := range uint64(atRace(100)) {
+			t.Run(fmt.Sprint(unit.Noun(), "/", seed), func(t *testing.T) {
+				committed, seats := int64(1+seed%4), int64(1+seed/4%2)
+				returned, dead := twins(t, seats, func(d *desk) {
+					d.provide("lic", committed, 50, metered(unit))
+				}, func(d *desk) {
+					r := rand.New(rand.NewPCG(seed, 0))
+					d.seat("ann", seats)
+					var others []core.LeaseID
+					for range 7 {
+						switch d.pass(second); r.IntN(5) {
+						case 0:
+							d.pass(40 * minute)
+						case 1:
+							if len(others) > 0 {
+								i := r.IntN(len(others))
+								d.giveBack(others[i])
+								others = slices.Delete(others, i, i+1)
+							}
+						default:
+							others = append(others, d.seat([]string{"ann", "ben", "cem", "dan"}[r.IntN(4)], 1+r.Int64N(2)))
+						}
+					}
+				})
+				require.LessOrEqual(t, dead, returned)
+			})
+		}
+	}
 }

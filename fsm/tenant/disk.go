@@ -236,7 +236,7 @@ func (l *loader) latest(key, value []byte) error {
 		return err
 	}
 	lic := t.licenseByNumber[number-1]
-	lic.usage, lic.taken = r.Month, r.Taken
+	lic.usage, lic.taken, lic.charges = r.Month, r.Taken, r.Charges
 	if r.Hour.Period != 0 {
 		lic.recent = &recent{hour: r.Hour, day: r.Day}
 	}

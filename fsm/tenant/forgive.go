@@ -10,7 +10,7 @@ import (
 )
 
 // forgive takes back what a pool's meters have charged because a lease that has now ended stood beside its restarts.
-func (m *Machine) forgive(dead *lease, restarts []restart) error {
+func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) error {
 	p := dead.pool
 	for i := range restarts {
 		if restarts[i].To == (reading{}) {
@@ -25,8 +25,12 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 	if mt := p.meter(); mt != nil {
 		f.recount(mt)
 	}
-	search := m.searchCharges(p, p.tenant.openCharges[dead.user])
-	for o := range f.suspects(search) {
+	search := m.searchCharges(p, open)
+	suspects := f.ofPool
+	if p.Metering.Unit.ByPerson() {
+		suspects = f.ofPersons
+	}
+	for o := range suspects(search) {
 		span, err := f.spanOf(o.Overage)
 		if err != nil {
 			return err
@@ -42,57 +46,71 @@ func (m *Machine) forgive(dead *lease, restarts []restart) error {
 	return search.err
 }
 
-// suspects yields the charges that may be for a seat that counted twice, those first that are to be taken back first.
-func (f *forgiveness) suspects(search *chargeSearch) iter.Seq[standing] {
-	p, since := f.dead.pool, f.restarts[0].IssuedMillis
-	if p.Metering.Unit.ByPerson() { // it is the first who would have had a committed seat
-		return func(yield func(standing) bool) {
-			for {
-				own, o := search.next(f.freeForOthers(since))
-				if own != nil {
-					if own.holder != f.dead.holder() || own.at < f.restarts[0].IssuedMillis {
-						continue
-					}
-					o = new(search.read(own.at, own.sequence))
+// ofPersons yields the charges to persons that may be for a seat that counted twice, oldest first: it is the first who would
+// have had a committed seat.
+func (f *forgiveness) ofPersons(search *chargeSearch) iter.Seq[*standing] {
+	return func(yield func(*standing) bool) {
+		for at := f.restarts[0].IssuedMillis; ; {
+			f.given = slices.DeleteFunc(f.given, func(g span) bool { return g.to <= at && g.from < at })
+			open, o := search.next(f.twiceFrom(at))
+			if open != nil {
+				if open.holder.pool != f.dead.pool || open.at < f.restarts[0].IssuedMillis {
+					continue
 				}
-				if o == nil || o.left > 0 && !yield(*o) {
+				o = search.read(open.at, open.sequence)
+			}
+			if o == nil || o.left() > 0 && !yield(o) {
+				return
+			}
+			at = max(at, o.AtMillis)
+		}
+	}
+}
+
+// ofPool yields those of a pool's meter, the dearest first. Of the same price the oldest comes first, as later ones may be of later crashes.
+func (f *forgiveness) ofPool(search *chargeSearch) iter.Seq[*standing] {
+	return func(yield func(*standing) bool) {
+		since := f.restarts[0].IssuedMillis
+		for _, list := range search.dearestFirst(f.m.state.clock) {
+			for o := list.peek(f.twiceFrom(since)); o != nil; o = list.peek(f.twiceFrom(o.AtMillis)) {
+				if list.pass(); !yield(o) {
 					return
 				}
-				since = max(since, o.AtMillis)
+			}
+		}
+		if f.hours == 0 {
+			return
+		}
+		for o := range search.before(since) { // what counted twice may have fitted into hours that were paid before
+			if f.dead.pool.periodEnd(o.AtMillis) != f.dead.pool.meter().UntilMillis || !yield(o) || f.hours == 0 {
+				return
 			}
 		}
 	}
-	charges := search.ends(since)
-	if p.Metering.Unit == core.UnitSeatHour {
-		hours := f.hours
-		for _, o := range charges {
-			hours -= o.left
-		}
-		slices.Reverse(charges)
-		return slices.Values(append(charges, search.before(since, hours)...))
-	}
-	// The dearest seat of a peak, and of those the first: later ones may be of later crashes.
-	fee := func(o standing) int64 { return p.tenant.licenses[o.LicenseID].overageFee(o.AtMillis) }
-	slices.SortStableFunc(charges, func(a, b standing) int { return cmp.Compare(fee(b), fee(a)) })
-	return slices.Values(charges)
 }
 
-// freeForOthers returns the first time from one on at which the holder may have had a committed seat twice that no person has got yet.
-func (f *forgiveness) freeForOthers(at int64) int64 {
-	if f.dead.commit == 0 {
+// twiceFrom returns the first time from one on whose charges may be for a seat that counted twice, and is not taken back
+// yet. By person, that is a committed seat; the holder's own charges are open ones.
+func (f *forgiveness) twiceFrom(at int64) int64 {
+	p := f.dead.pool
+	unit, mt, end := p.Metering.Unit, p.meter(), p.periodEnd(at)
+	running := mt != nil && end == mt.UntilMillis
+	switch {
+	case unit.ByPerson() && f.dead.commit == 0, running && mt.byHours() && f.hours == 0, running && !mt.byHours() && mt.Paid <= p.countedSeats(""):
 		return never
+	case unit == core.UnitSeatHour:
+		return at
 	}
-	f.given = slices.DeleteFunc(f.given, func(g span) bool { return g.to <= at && g.from < at })
 	given, freed := int64(0), int64(never)
 	for _, g := range f.given {
-		if g.to > at {
+		if g.to > at && (unit.ByPerson() || g.to == end) {
 			given, freed = given+g.uses, min(freed, g.to)
 		}
 	}
 	first := int64(never)
 	for _, r := range f.restarts {
 		from := max(at, r.From.AtMillis)
-		if r.Seats <= r.Overage {
+		if unit.ByPerson() && r.Seats <= r.Overage {
 			from = max(from, cmp.Or(r.Promoted, never))
 		}
 		if given >= r.Seats {
@@ -102,7 +120,7 @@ func (f *forgiveness) freeForOthers(at int64) int64 {
 			first = min(first, from)
 		}
 	}
-	f.m.effort -= len(f.restarts) / 10
+	f.m.effort -= (len(f.restarts) + len(f.given)) / 10
 	return first
 }
 

@@ -232,12 +232,12 @@ func (m *Machine) letGo(l *lease) {
 //
 // An overage seat is one use, which is continued once. A committed seat costs nothing, so all who
 // followed each other could have had it.
-func (m *Machine) handOver(l *lease) (overage int64, err error) {
+func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err error) {
 	t := l.pool.tenant
 	if m.unseat(l); l.borrowed() { // it gives no signs of life, and has merely run out
 		return 0, nil
 	}
-	committed, overage := m.continueMetered(l, int64(l.commit), l.paidOverage())
+	committed, overage := m.continueMetered(l, restarts, int64(l.commit), l.paidOverage())
 	d, err := m.displacementBy(l)
 	if err != nil || l.pool.timed() || len(t.openCharges[l.user])+len(d.restarts) == 0 {
 		return overage, err
@@ -262,11 +262,11 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 		if most = min(most, c.uses, int64(commit)+overage); most == 0 {
 			continue // it stays open for another dead lease
 		}
-		uses, err := m.takeBack(l, c.at, c.sequence, most)
+		until, err := m.chargedUntil(c)
 		if err != nil {
 			return 0, err
 		}
-		until, err := m.chargedUntil(c)
+		uses, err := m.refund(&d, c, until, most, int64(commit))
 		if err != nil {
 			return 0, err
 		}
@@ -284,10 +284,6 @@ func (m *Machine) handOver(l *lease) (overage int64, err error) {
 			if m.storeOpenCharge(c); uses > taken {
 				heir = c.lease
 			}
-		}
-		m.endCharge(l, c, uses, taken)
-		if err := m.passCheaperOn(&d, c, uses, taken); err != nil {
-			return 0, err
 		}
 	}
 	unheld, _ := slices.BinarySearch(free, stillHeld)

@@ -84,8 +84,8 @@ func (m *Machine) book(l *supply, lease *lease, cause license.Cause, uses, fee i
 	}
 	if p.pooled {
 		p.LastOverage = max(p.LastOverage, lease.id)
-		m.listCharge(p, p.Charges, &chargeRecord{AtMillis: s.clock, Sequence: t.overageSequence})
-		p.Charges++
+		m.listCharge(l, l.charges, &chargeRecord{AtMillis: s.clock, Sequence: t.overageSequence})
+		l.charges++
 		m.keepPool(p)
 	}
 	m.keyBytes = layout.Key448(m.keyBytes, layout.PrefixOverage, t.number, s.now[grainMonth].number, t.overageSequence)

@@ -89,12 +89,13 @@ type windowRecord struct {
 // latestRecord holds a license's usage in the month, day and hour of its latest use. Day and
 // Hour have period 0 if it was never used.
 //
-//msgp:tuple latestRecord
+//msgp:vartuple latestRecord
 type latestRecord struct {
-	Month usageRecord
-	Day   usageRecord
-	Hour  usageRecord
-	Taken takenRecord
+	Month   usageRecord
+	Day     usageRecord
+	Hour    usageRecord
+	Taken   takenRecord
+	Charges uint64 `since:"3"` // how many are listed, see charges.go
 }
 
 // takenRecord sums what was reversed in a month, and what was free.
@@ -231,7 +232,6 @@ type stake struct {
 type poolRecord struct {
 	SettledMillis int64            // it serves from the licenses that were in force then
 	Metering      license.Metering // theirs, or that of the last ones
-	Charges       uint64           // how many it has listed, see charges.go
 	LastOverage   uint64           // the newest lease that was charged, or will be after its free minutes
 
 	// What is left to do after a change, see settle.go.
@@ -242,7 +242,7 @@ type poolRecord struct {
 	HeirsOnly  bool   // nothing has changed but that heirs have taken the places of licenses
 }
 
-// chargeRecord lists an overage record among its pool's.
+// chargeRecord lists an overage record among its license's.
 //
 //msgp:tuple chargeRecord
 type chargeRecord struct {
@@ -403,10 +403,22 @@ type openChargeRecord struct {
 
 // adjustedRecord holds the adjustments to an overage record.
 //
-//msgp:tuple adjustedRecord
+//msgp:vartuple adjustedRecord
 type adjustedRecord struct {
 	Uses int64
 	Made []adjustment
+	// A crash may take back uses of a dearer charge in the place of this one's, see dearer.go.
+	Pledged int64   `since:"3"` // its uses that are claimed by such charges
+	Claims  []claim `since:"3"` // uses of cheaper charges, in whose place its own were taken back
+}
+
+// claim is some uses of an overage record.
+//
+//msgp:tuple claim
+type claim struct {
+	AtMillis int64
+	Sequence uint64
+	Uses     int64
 }
 
 // adjustment is stored so that a repeated command gets the same reply.

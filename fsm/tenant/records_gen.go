@@ -18,8 +18,8 @@ const (
 // MarshalMsg implements msgp.Marshaler
 func (z *adjustedRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 2
-	o = append(o, 0x92)
+	// array header, size 4
+	o = append(o, 0x94)
 	o = msgp.AppendInt64(o, z.Uses)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Made)))
 	for za0001 := range z.Made {
@@ -32,6 +32,15 @@ func (z *adjustedRecord) MarshalMsg(b []byte) (o []byte, err error) {
 			return
 		}
 	}
+	o = msgp.AppendInt64(o, z.Pledged)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Claims)))
+	for za0003 := range z.Claims {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendInt64(o, z.Claims[za0003].AtMillis)
+		o = msgp.AppendUint64(o, z.Claims[za0003].Sequence)
+		o = msgp.AppendInt64(o, z.Claims[za0003].Uses)
+	}
 	return
 }
 
@@ -43,50 +52,114 @@ func (z *adjustedRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
-		return
-	}
-	z.Uses, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Uses")
-		return
-	}
-	var zb0002 uint32
-	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Made")
-		return
-	}
-	if zb0002 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if cap(z.Made) >= int(zb0002) {
-		z.Made = (z.Made)[:zb0002]
-	} else {
-		z.Made = make([]adjustment, zb0002)
-	}
-	for za0001 := range z.Made {
-		var zb0003 uint32
-		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	for zb0001 > 0 {
+		z.Uses, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Made", za0001)
+			err = msgp.WrapError(err, "Uses")
 			return
 		}
-		if zb0003 != 2 {
-			err = msgp.ArrayError{Wanted: 2, Got: zb0003}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Made")
 			return
 		}
-		bts, err = msgp.ReadExactBytes(bts, (z.Made[za0001].ID)[:])
-		if err != nil {
-			err = msgp.WrapError(err, "Made", za0001, "ID")
+		if zb0002 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
 			return
 		}
-		bts, err = z.Made[za0001].Record.UnmarshalMsg(bts)
+		if cap(z.Made) >= int(zb0002) {
+			z.Made = (z.Made)[:zb0002]
+		} else {
+			z.Made = make([]adjustment, zb0002)
+		}
+		for za0001 := range z.Made {
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Made", za0001)
+				return
+			}
+			if zb0003 != 2 {
+				err = msgp.ArrayError{Wanted: 2, Got: zb0003}
+				return
+			}
+			bts, err = msgp.ReadExactBytes(bts, (z.Made[za0001].ID)[:])
+			if err != nil {
+				err = msgp.WrapError(err, "Made", za0001, "ID")
+				return
+			}
+			bts, err = z.Made[za0001].Record.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Made", za0001, "Record")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Pledged, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Made", za0001, "Record")
+			err = msgp.WrapError(err, "Pledged")
 			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Claims")
+			return
+		}
+		if zb0004 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Claims) >= int(zb0004) {
+			z.Claims = (z.Claims)[:zb0004]
+		} else {
+			z.Claims = make([]claim, zb0004)
+		}
+		for za0003 := range z.Claims {
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Claims", za0003)
+				return
+			}
+			if zb0005 != 3 {
+				err = msgp.ArrayError{Wanted: 3, Got: zb0005}
+				return
+			}
+			z.Claims[za0003].AtMillis, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Claims", za0003, "AtMillis")
+				return
+			}
+			z.Claims[za0003].Sequence, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Claims", za0003, "Sequence")
+				return
+			}
+			z.Claims[za0003].Uses, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Claims", za0003, "Uses")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
 		}
 	}
 	o = bts
@@ -99,6 +172,7 @@ func (z *adjustedRecord) Msgsize() (s int) {
 	for za0001 := range z.Made {
 		s += 1 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + z.Made[za0001].Record.Msgsize()
 	}
+	s += msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Claims) * (24 + msgp.Int64Size + msgp.Uint64Size + msgp.Int64Size))
 	return
 }
 
@@ -193,6 +267,54 @@ func (z *chargeRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z chargeRecord) Msgsize() (s int) {
 	s = 1 + msgp.Int64Size + msgp.Uint64Size + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z claim) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.AtMillis)
+	o = msgp.AppendUint64(o, z.Sequence)
+	o = msgp.AppendInt64(o, z.Uses)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *claim) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.AtMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "AtMillis")
+		return
+	}
+	z.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Sequence")
+		return
+	}
+	z.Uses, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Uses")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z claim) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Uint64Size + msgp.Int64Size
 	return
 }
 
@@ -929,8 +1051,8 @@ func (z *keyUseRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *latestRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 4
-	o = append(o, 0x94)
+	// array header, size 5
+	o = append(o, 0x95)
 	o, err = z.Month.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Month")
@@ -951,6 +1073,7 @@ func (z *latestRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Taken")
 		return
 	}
+	o = msgp.AppendUint64(o, z.Charges)
 	return
 }
 
@@ -962,29 +1085,54 @@ func (z *latestRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 4 {
-		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
-		return
-	}
-	bts, err = z.Month.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Month")
-		return
-	}
-	bts, err = z.Day.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Day")
-		return
-	}
-	bts, err = z.Hour.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Hour")
-		return
-	}
-	bts, err = z.Taken.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Taken")
-		return
+	for zb0001 > 0 {
+		bts, err = z.Month.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Month")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Day.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Day")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Hour.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Hour")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Taken.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Taken")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Charges, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Charges")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -992,7 +1140,7 @@ func (z *latestRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *latestRecord) Msgsize() (s int) {
-	s = 1 + z.Month.Msgsize() + z.Day.Msgsize() + z.Hour.Msgsize() + z.Taken.Msgsize()
+	s = 1 + z.Month.Msgsize() + z.Day.Msgsize() + z.Hour.Msgsize() + z.Taken.Msgsize() + msgp.Uint64Size
 	return
 }
 
@@ -1944,15 +2092,14 @@ func (z *openChargeRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 9
-	o = append(o, 0x99)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendInt64(o, z.SettledMillis)
 	o, err = z.Metering.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Metering")
 		return
 	}
-	o = msgp.AppendUint64(o, z.Charges)
 	o = msgp.AppendUint64(o, z.LastOverage)
 	o = msgp.AppendUint8(o, uint8(z.Work))
 	o = msgp.AppendUint64(o, z.Cursor)
@@ -1982,14 +2129,6 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		bts, err = z.Metering.UnmarshalMsg(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Metering")
-			return
-		}
-		if zb0001--; zb0001 == 0 {
-			break
-		}
-		z.Charges, bts, err = msgp.ReadUint64Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Charges")
 			return
 		}
 		if zb0001--; zb0001 == 0 {
@@ -2061,7 +2200,7 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *poolRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Uint64Size + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize
+	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize
 	return
 }
 

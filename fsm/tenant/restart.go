@@ -153,9 +153,9 @@ func (m *Machine) withOutage(dead *lease, restarts []restart) ([]restart, error)
 	from := reading{AtMillis: dead.expires, UntilMillis: to.UntilMillis, SeatMillis: to.SeatMillis}
 	if p.Metering.Unit == core.UnitSeatHour {
 		search := m.searchCharges(p, nil)
-		for _, o := range search.ends(from.AtMillis) {
-			if o.AtMillis <= to.AtMillis && p.periodEnd(o.AtMillis) == to.UntilMillis {
-				from.SeatMillis -= o.left * millisPerHour
+		for _, o := search.next(from.AtMillis); o != nil && o.AtMillis <= to.AtMillis; _, o = search.next(from.AtMillis) {
+			if p.periodEnd(o.AtMillis) == to.UntilMillis {
+				from.SeatMillis -= o.left() * millisPerHour
 			}
 		}
 		if search.err != nil {

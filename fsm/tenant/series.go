@@ -268,7 +268,7 @@ func forgetHours(store *fsm.Store, l *supply, from, to uint32) {
 
 // latest fills r with what the store keeps of the current periods.
 func (l *supply) latest(r *latestRecord) *latestRecord {
-	*r = latestRecord{Month: l.usage, Taken: l.taken}
+	*r = latestRecord{Month: l.usage, Taken: l.taken, Charges: l.charges}
 	if l.recent != nil {
 		r.Day, r.Hour = l.recent.day, l.recent.hour
 	}

@@ -160,9 +160,10 @@ type supply struct {
 	surplus  int64 // committed seats of leases that have a grace since the commitment has shrunk
 	counting int64 // overage seats past their free minutes, under a meter of time
 
-	usage  usageRecord // for the current month
-	taken  takenRecord // charges reversed in a month
-	recent *recent     // nil: never used
+	usage   usageRecord // for the current month
+	taken   takenRecord // charges reversed in a month
+	charges uint64      // how many are listed, see charges.go
+	recent  *recent     // nil: never used
 
 	watchers *license.Watchers // nil: nobody waits for a mail about a free seat
 

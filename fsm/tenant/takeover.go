@@ -12,21 +12,21 @@ import (
 // endDead ends a lease whose program may have died, so that later leases of its holder go on with its use. It returns
 // the overage seats that nobody has continued yet.
 func (m *Machine) endDead(l *lease, reason core.EndReason) (overage int64, err error) {
-	counted := l.extra == nil || l.extra.FreeUntilMillis == 0
-	if overage, err = m.handOver(l); err != nil {
+	restarts := m.takeRestarts(l, l.extra == nil || l.extra.FreeUntilMillis == 0)
+	if overage, err = m.handOver(l, restarts); err != nil {
 		return 0, err
 	}
-	restarts, err := m.withOutage(l, m.takeRestarts(l, counted))
-	if err != nil {
+	if restarts, err = m.withOutage(l, restarts); err != nil {
 		return 0, err
 	}
+	open := l.pool.tenant.openCharges[l.user] // they are closed with the user's last lease
 	m.endLease(l, reason)
-	return overage, m.forgive(l, restarts)
+	return overage, m.forgive(l, restarts, open)
 }
 
 // continueMetered lets leases that count, or will, go on with a dead lease of their holder that was still there when
 // they began: they take over its committed seats, and by use its paid overage. It returns what is left of both.
-func (m *Machine) continueMetered(l *lease, commit, overage int64) (commitLeft, overageLeft int64) {
+func (m *Machine) continueMetered(l *lease, restarts []restart, commit, overage int64) (commitLeft, overageLeft int64) {
 	if l.pool.seating == nil || l.alone() {
 		return commit, overage
 	}
@@ -37,6 +37,12 @@ func (m *Machine) continueMetered(l *lease, commit, overage int64) (commitLeft, 
 		seats := int64(later.overage)
 		if l.pool.Metering.Unit == core.UnitUse {
 			seats = later.extra.Uncounted
+		} else if l.pool.pooled && l.pool.Metering.Unit.ByPerson() && later.extra.Counting { // else somebody may have been charged before it
+			at := slices.IndexFunc(restarts, func(r restart) bool { return r.lease == later.id })
+			if at < 0 {
+				continue
+			}
+			seats = min(seats, restarts[at].Seats)
 		}
 		taken := min(commit, seats)
 		paid := min(overage, max(0, later.extra.Uncounted-taken))

@@ -38,7 +38,7 @@ const (
 	PrefixOpenCharge  = 'o' // tenant(4) overage(8): openChargeRecord
 	PrefixRestart     = '6' // tenant(4) lease(8): restartRecord
 	PrefixOverage     = 'O' // tenant(4) month(4) sequence(8): Overage
-	PrefixCharge      = '2' // tenant(4) license(4) place(8): chargeRecord of that license's pool
+	PrefixCharge      = '2' // tenant(4) license(4) place(8): chargeRecord
 	PrefixCause       = '3' // tenant(4) overage(8): Cause, first charged by that record
 	PrefixBudget      = '4' // tenant(4) number(8): Budget
 	PrefixAdjusted    = 'a' // tenant(4) record(8): adjustedRecord
