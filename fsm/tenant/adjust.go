@@ -97,12 +97,23 @@ func (m *Machine) freeCaps(t *tenant, l *supply, o *license.Overage, uses, minor
 	taken := l.takenIn(month)
 	taken.Uses, taken.Minor = taken.Uses+uses, addUp(taken.Minor, minor)
 	if o.PriceMinor == 0 {
-		taken.Included = max(0, taken.Included-uses)
+		m.freeIncluded(l, uses)
 	}
 	m.state.touchLicense(l)
 	if k := t.keyByID[o.KeyID]; k != nil && k.spent.Month == month {
 		k.spend(month, o.Currency, -uses, -minor)
 		m.state.touchKey(k)
+	}
+}
+
+// freeIncluded makes included uses of the current month available again: a license's own first, then those of its pool's others.
+func (m *Machine) freeIncluded(l *supply, uses int64) {
+	month := m.state.now[grainMonth].number
+	for _, lic := range append([]*supply{l}, l.pool.supplies...) {
+		if freed := min(uses, lic.taken.Included); freed > 0 && lic.taken.Month == month {
+			lic.taken.Included, uses = lic.taken.Included-freed, uses-freed
+			m.state.touchLicense(lic)
+		}
 	}
 }
 

@@ -72,11 +72,16 @@ func (m *Machine) displacementBy(dead *lease) (displacement, error) {
 	if p.LastOverage <= dead.id || p.timed() || dead.stranded() {
 		return d, nil
 	}
-	for l, n := p.tenant.held[dead.user], 0; l != dead && l.issued > dead.lastSign() && n < mostRestarts; l, n = l.older, n+1 {
-		if m.effort--; l.holder() == dead.holder() {
+	for l, found := dead.newer, 0; l != nil && found < mostDisplacing; l = l.newer {
+		if m.effort--; l.issued > dead.lastSign() && l.commit > 0 && l.holder() == dead.holder() {
 			m.noteCommittedRestart(l)
+			if r := l.asRestart(); r != nil && r.Seats > 0 {
+				found++
+			}
+			m.effort -= 2
 		}
 	}
+	m.effort -= len(p.tenant.restarts[dead.user]) / scanShare
 	looked := 0
 	for _, r := range p.tenant.restarts[dead.user] {
 		if r.holder != dead.holder() || r.lease < dead.id || r.IssuedMillis <= dead.lastSign() || r.Seats == 0 || looked == mostDisplacing {
@@ -141,7 +146,7 @@ func (d *displacement) lendsFrom() int64 {
 	for _, r := range d.restarts {
 		lent, returned := int64(0), int64(never)
 		setList(d.lent, r, slices.DeleteFunc(d.lent[r], func(one loan) bool { return one.until <= d.last.issued }))
-		d.search.m.effort -= len(d.lent[r]) / 10
+		d.search.m.effort -= len(d.lent[r]) / scanShare
 		for _, one := range d.lent[r] {
 			lent, returned = lent+one.seats, min(returned, one.until)
 		}

@@ -214,3 +214,68 @@ func TestCrashAddsNoCostToRandomStories(t *testing.T) {
 		}
 	}
 }
+
+func TestBystanderOfTwoCrashes(t *testing.T) {
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPersonDay, core.UnitPeakDay} {
+		d := poolDesk(t)
+		d.provide("lic", 3, 5, metered(unit))
+		dead := d.seats("a", 2)
+		d.pass(second)
+		d.seats("a", 2)
+		d.giveBack(d.seat("cem", 1))
+		d.crash(dead[0])
+		d.crash(dead[1])
+		require.Zero(t, d.cost(), unit.Noun())
+	}
+}
+
+// service lets one user check out on so many hosts.
+func (d *desk) service(product core.ProductID, hosts int, ttl int64) {
+	for range hosts / 100 {
+		d.now++
+		carryOutMany(d, license.OpCheckout, 100, func(i int) *license.Checkout {
+			c := d.wish("ci", 1)
+			c.ProductID, c.Caller.Hostname = product, fmt.Sprint(d.index, "-", i)
+			c.Intent, c.TTLMillis = intentOf(c.Caller.Hostname), ttl
+			return c
+		})
+	}
+}
+
+func TestCrashOfAService(t *testing.T) {
+	const programs = 1500
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPersonDay, core.UnitPeakDay, core.UnitSeatHour} {
+		for _, committed := range []int64{programs, programs + programs/2} {
+			t.Run(fmt.Sprint(unit.Noun(), "/", committed), func(t *testing.T) {
+				d := poolDesk(t)
+				d.provide("lic", committed, programs, metered(unit))
+				d.service("cad", programs, 5*minute)
+				d.pass(second)
+				d.service("cad", programs, hour)
+				d.now += 5 * minute
+				for due := d.m.Due(d.now); due != nil; due = d.m.Due(d.now) {
+					d.apply(due)
+				}
+				require.Zero(t, d.cost())
+				require.Zero(t, d.state("lic").OverageInUse)
+			})
+		}
+	}
+}
+
+func TestCrashesAcrossAMonthsEndAreRoundedOnce(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 60, 200, metered(core.UnitSeatHour), priced(1))
+	d.pass(endOfMonth(d.now) - d.now - 10*minute - second)
+	dead := d.seats("a", 60)
+	d.pass(second)
+	d.seats("a", 60)
+	d.seats("b", 60)
+	for range 11 {
+		d.pass(minute)
+	}
+	for _, id := range dead {
+		d.crash(id)
+	}
+	require.EqualValues(t, 10+2, d.cost(), "60 seats for ten minutes, and for one of the next month, whose second hour has begun")
+}

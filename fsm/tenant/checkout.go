@@ -148,6 +148,10 @@ func (m *Machine) grant(t *tenant, k *key, lic *supply, c *license.Checkout, com
 		l.expires = 0
 		m.lend(l, c.Options.BorrowMillis)
 	}
+	if p := l.pool; l.ttl > p.LongestTTL && p.pooled && !l.borrowed() {
+		p.LongestTTL = l.ttl
+		m.keepPool(p)
+	}
 	s.admitLease(t, l)
 	s.intents.granted(l)
 	s.touchLease(l)

@@ -44,9 +44,8 @@ func (m *Machine) refund(d *displacement, c *openCharge, until, most, committed 
 		var taken int64
 		taken, err = m.takeBack(d.dead, paid.AtMillis, paid.Sequence, part.Uses)
 		relieved, seats := c.relievedBy(paid), min(taken, max(0, committed-uses))
-		if m.endCharge(d.dead, relieved, taken, seats); relieved != c {
-			m.passOverage(d.dead, relieved.lease, taken-seats)
-		}
+		m.endCharge(d.dead, relieved, taken, seats)
+		m.passOverage(d.dead, relieved.lease, taken-seats)
 		uses += taken
 	}
 	return uses, err
@@ -62,12 +61,15 @@ func (c *openCharge) relievedBy(paid *standing) *openCharge {
 	return c
 }
 
-// passOverage lets a live lease go on with so many overage seats of a dead one, in the place of its own.
+// passOverage lets a lease go on with up to so many overage seats of a dead one, if it lives and its own are dearer.
 func (m *Machine) passOverage(dead *lease, id uint64, seats int64) {
-	l := dead.pool.tenant.leases.get(id)
+	s, t := m.state, dead.pool.tenant
+	l := t.leases.get(id)
+	if l == nil || dead.stranded() || !dead.supply.suits(l) {
+		return
+	}
 	_, passed := divided(dead.stakes(), 0, min(seats, int64(l.overage)))
-	if len(passed) > 0 && !dead.stranded() && dead.supply.suits(l) {
-		rest, _ := divided(l.stakes(), 0, sumOfStakes(passed).Overage)
+	if rest, own := divided(l.stakes(), 0, sumOfStakes(passed).Overage); s.price(s.tiersOf(t, passed)) < s.price(s.tiersOf(t, own)) {
 		m.restake(l, joined(rest, passed...))
 	}
 }
@@ -94,7 +96,7 @@ func (m *Machine) dearerThan(d *displacement, c *openCharge, until int64, cheape
 					d.search.err = err
 					return nil
 				}
-				if o = d.search.read(o.AtMillis, o.Sequence); o.own() > 0 && l != nil && lic.suits(l) && dead.supply.suits(l) {
+				if o = d.search.read(o.AtMillis, o.Sequence); o.own() > 0 && l != nil && (l.overage > 0 || !p.timed()) && lic.suits(l) && dead.supply.suits(l) {
 					return o
 				}
 			}

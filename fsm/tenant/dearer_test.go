@@ -87,6 +87,17 @@ func TestDearerChargeIsTakenBack(t *testing.T) {
 	}
 }
 
+func TestPersonGetsTheCheaperOverageThatACrashTook(t *testing.T) {
+	returned, dead := twins(t, 1, func(d *desk) {
+		d.provide("base", 1, 9, metered(core.UnitPersonDay), priced(100))
+		d.provide("cheap", 0, 1, addOn, metered(core.UnitPersonDay), priced(3))
+	}, func(d *desk) {
+		d.seat("ann", 1)
+		d.seat("ben", 1)
+	})
+	require.Equal(t, returned, dead)
+}
+
 func TestCrashOfASiteWithTwoPrices(t *testing.T) {
 	const site = 400
 	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPeakDay} {

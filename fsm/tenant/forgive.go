@@ -25,11 +25,12 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 	if mt := p.meter(); mt != nil {
 		f.recount(mt)
 	}
-	search := m.searchCharges(p, open)
-	suspects := f.ofPool
+	f.recountPast()
+	search, suspects := m.searchCharges(p, nil), f.ofPool
 	if p.Metering.Unit.ByPerson() {
-		suspects = f.ofPersons
+		search.open, suspects = f.ownOf(open), f.ofPersons
 	}
+	f.dearer = displacement{dead: dead, search: search}
 	for o := range suspects(search) {
 		span, err := f.spanOf(o.Overage)
 		if err != nil {
@@ -40,10 +41,28 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 				return err
 			}
 			f.gave(o.Overage, span)
+			if err := f.passOn(o, span); err != nil {
+				return err
+			}
 		}
 	}
 	f.finish()
 	return search.err
+}
+
+// ownOf returns those of a user's open charges that are to the dead lease or its restarts.
+func (f *forgiveness) ownOf(open []*openCharge) (own []*openCharge) {
+	leases := map[uint64]bool{f.dead.id: true}
+	for _, r := range f.restarts {
+		leases[r.lease] = true
+	}
+	f.m.effort -= len(open) / 4
+	for _, c := range open {
+		if c.at >= f.restarts[0].IssuedMillis && leases[c.lease] {
+			own = append(own, c)
+		}
+	}
+	return own
 }
 
 // ofPersons yields the charges to persons that may be for a seat that counted twice, oldest first: it is the first who would
@@ -54,9 +73,6 @@ func (f *forgiveness) ofPersons(search *chargeSearch) iter.Seq[*standing] {
 			f.given = slices.DeleteFunc(f.given, func(g span) bool { return g.to <= at && g.from < at })
 			open, o := search.next(f.twiceFrom(at))
 			if open != nil {
-				if open.holder.pool != f.dead.pool || open.at < f.restarts[0].IssuedMillis {
-					continue
-				}
 				o = search.read(open.at, open.sequence)
 			}
 			if o == nil || o.left() > 0 && !yield(o) {
@@ -120,7 +136,7 @@ func (f *forgiveness) twiceFrom(at int64) int64 {
 			first = min(first, from)
 		}
 	}
-	f.m.effort -= (len(f.restarts) + len(f.given)) / 10
+	f.m.effort -= (len(f.restarts) + len(f.given)) / 2
 	return first
 }
 
@@ -130,9 +146,11 @@ type forgiveness struct {
 	dead     *lease
 	restarts []restart
 
-	hours  int64    // of the running month, that are paid and were not used
-	given  []span   // what has been taken back
-	others []*lease // whose persons' charges were taken back
+	hours  int64        // of the running month, that are paid and were not used
+	owed   int64        // seat time of the month before that counted twice, and is not taken back
+	given  []span       // what has been taken back
+	others []*lease     // whose persons' charges were taken back
+	dearer displacement // for passOn
 }
 
 // recount takes the time that counted twice off a meter of hours.
@@ -171,18 +189,17 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 	running := mt != nil && s.to == mt.UntilMillis
 	if running && mt.byHours() {
 		return f.hours
+	} else if p.Metering.Unit == core.UnitSeatHour {
+		return f.pastHours(o)
 	}
 	for _, r := range f.restarts {
-		seats, most := r.Seats, r.Seats
+		seats := r.Seats
 		if r.Promoted != 0 && r.Promoted <= o.AtMillis {
 			r.Overage = 0
 		}
 		switch {
 		case o.AtMillis < r.From.AtMillis || o.AtMillis > r.To.AtMillis:
 			continue
-		case p.Metering.Unit == core.UnitSeatHour:
-			seats *= (min(s.to, r.To.AtMillis) - r.From.AtMillis + millisPerHour - 1) / millisPerHour
-			most = seats
 		case !p.Metering.Unit.ByPerson():
 		case uint64(o.LeaseID) == f.dead.id: // it went on counting, while the holder had committed seats
 			seats -= r.Overage
@@ -191,7 +208,7 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 		case o.AtMillis > r.From.AtMillis: // a further period, which the holder would have begun with the dead lease's overage too
 			seats = min(int64(f.dead.commit), seats)
 		}
-		uses = max(uses, min(seats, most-given))
+		uses = max(uses, min(seats, r.Seats-given))
 	}
 	if running {
 		uses = min(uses, mt.Paid-p.countedSeats(""))
@@ -199,8 +216,43 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 	return uses
 }
 
+// pastHours returns how many hours of a month that has ended are to be taken back, if a charge is of the time that counted twice.
+func (f *forgiveness) pastHours(o *license.Overage) int64 {
+	if !slices.ContainsFunc(f.restarts, func(r restart) bool { return r.From.AtMillis <= o.AtMillis && o.AtMillis <= r.To.AtMillis }) {
+		return 0
+	}
+	return (f.owed + millisPerHour - 1) / millisPerHour
+}
+
+// recountPast finds the seat time that counted twice in a month that has ended, less what earlier crashes got beyond theirs.
+func (f *forgiveness) recountPast() {
+	p := f.dead.pool
+	end := p.periodEnd(f.restarts[0].From.AtMillis)
+	if p.Metering.Unit != core.UnitSeatHour || end > f.m.state.clock {
+		return
+	}
+	if p.RoundedUntil == end {
+		f.owed = -p.Rounded
+	}
+	for _, r := range f.restarts {
+		f.owed += r.Seats * max(0, min(end, r.To.AtMillis)-r.From.AtMillis)
+	}
+	p.RoundedUntil = end
+	f.settlePast(0)
+}
+
+// settlePast notes that so many hours of that month are taken back.
+func (f *forgiveness) settlePast(hours int64) {
+	f.owed -= hours * millisPerHour
+	f.dead.pool.Rounded = max(0, -f.owed)
+	f.m.keepPool(f.dead.pool)
+}
+
 // span is the time for which uses of a charge stood for seats: until the end of its period or, for a person, of its lease.
-type span struct{ from, to, uses int64 }
+type span struct {
+	from, to, uses int64
+	user           string // of a person's lease
+}
 
 func (f *forgiveness) spanOf(o *license.Overage) (span, error) {
 	p := f.dead.pool
@@ -209,7 +261,10 @@ func (f *forgiveness) spanOf(o *license.Overage) (span, error) {
 		return s, nil
 	}
 	until, err := f.m.heldUntil(p.tenant, uint64(o.LeaseID))
-	s.to = min(s.to, until)
+	s.to, s.user = min(s.to, until), f.m.record.User
+	if l := p.tenant.leases.get(uint64(o.LeaseID)); l != nil {
+		s.user = l.user
+	}
 	return s, err
 }
 
@@ -217,18 +272,64 @@ func (f *forgiveness) spanOf(o *license.Overage) (span, error) {
 func (f *forgiveness) gave(o *license.Overage, s span) {
 	p := f.dead.pool
 	f.given = append(f.given, s)
-	if mt := p.meter(); mt != nil && s.to == mt.UntilMillis {
+	switch mt := p.meter(); {
+	case mt != nil && s.to == mt.UntilMillis:
 		mt.Paid, f.hours = max(0, mt.Paid-s.uses), max(0, f.hours-s.uses)
+	case p.Metering.Unit == core.UnitSeatHour:
+		f.settlePast(s.uses)
+	case p.Metering.Unit.ByPerson() && f.dead.commit > 0: // else its person goes on with the dead lease's period
+		f.unpay(o, s)
+		// If it is another program's restart, that holder had committed seats twice.
+		if r := p.tenant.restartOf(s.user, uint64(o.LeaseID)); r != nil && r.Seats > 0 && o.AtMillis <= r.From.AtMillis {
+			r.Overage = max(0, r.Overage-s.uses)
+			f.m.storeRestart(r)
+		}
 	}
-	l := p.tenant.leases.get(uint64(o.LeaseID))
-	if l == nil || !p.Metering.Unit.ByPerson() || f.dead.commit == 0 { // in the last case its person goes on with the dead lease's period
-		return
-	}
-	if mt := p.seating.meters[p.personOf(l.asker(), l.extras().ShareKey)]; mt != nil && s.to >= mt.UntilMillis {
+}
+
+// unpay takes uses off the running period of a live lease's person, who then gets better seats or is charged again.
+func (f *forgiveness) unpay(o *license.Overage, s span) {
+	if l, mt := f.paying(o, s); mt != nil {
 		mt.Paid = max(0, mt.Paid-s.uses)
 		f.m.storeMeter(mt)
 		f.others = append(f.others, l)
 	}
+}
+
+// paying returns the lease of a charge and its person's meter, if it lives and the charge is for the running period.
+func (f *forgiveness) paying(o *license.Overage, s span) (*lease, *meter) {
+	p := f.dead.pool
+	if l := p.tenant.leases.get(uint64(o.LeaseID)); l != nil {
+		if mt := p.seating.meters[p.personOf(l.asker(), l.extras().ShareKey)]; mt != nil && s.to >= mt.UntilMillis {
+			return l, mt
+		}
+	}
+	return nil, nil
+}
+
+// passOn follows the taking back of a person's charge. One who got dearer overage for want of that seat gets it now, at its price.
+func (f *forgiveness) passOn(cheaper *standing, s span) error {
+	p := f.dead.pool
+	if !p.Metering.Unit.ByPerson() || f.dead.commit == 0 || len(p.supplies) == 1 || s.to <= f.m.state.clock {
+		return nil
+	}
+	for uses := s.uses; uses > 0; {
+		o := f.m.dearerThan(&f.dearer, &openCharge{sequence: cheaper.Sequence, at: cheaper.AtMillis}, s.to, cheaper)
+		if o == nil {
+			break
+		}
+		dear := span{to: p.periodEnd(o.AtMillis)}
+		if _, mt := f.paying(o.Overage, dear); mt == nil {
+			break
+		}
+		var err error
+		if dear.uses, err = f.m.takeBack(f.dead, o.AtMillis, o.Sequence, min(uses, o.own())); err != nil {
+			return err
+		}
+		f.unpay(o.Overage, dear)
+		uses -= dear.uses
+	}
+	return nil
 }
 
 func (f *forgiveness) finish() {

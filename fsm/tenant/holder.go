@@ -139,9 +139,6 @@ type openCharge struct {
 	bystander *lease // not nil: it is that lease's and not stored, see bystander.go
 }
 
-// openCharges limits the open charges of one user; the oldest are settled as they stand.
-const openCharges = 1000
-
 // openCharge keeps a charge open if its user has another live lease, of whatever license: leases are
 // listed by user alone, which is cheap.
 func (m *Machine) openCharge(l *lease, uses int64) {
@@ -152,9 +149,11 @@ func (m *Machine) openCharge(l *lease, uses int64) {
 	c := &openCharge{sequence: t.overageSequence, holder: l.holder(), lease: l.id, at: m.state.clock, issued: l.issued, uses: uses}
 	t.admitOpenCharge(c)
 	m.storeOpenCharge(c)
-	if list := t.openCharges[l.user]; len(list) > openCharges {
-		m.closeCharge(list[0])
-		t.openCharges[l.user] = list[1:]
+	for range 2 { // so that a long list shrinks again
+		if list := t.openCharges[l.user]; m.outlived(len(list), list[0].holder.pool, list[0].at) {
+			m.closeCharge(list[0]) // it is settled as it stands
+			t.openCharges[l.user] = list[1:]
+		}
 	}
 }
 
@@ -243,6 +242,7 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 		return overage, err
 	}
 	d.search = m.searchCharges(l.pool, t.openCharges[l.user])
+	m.effort -= len(t.openCharges[l.user]) / 2
 	heir := uint64(0)                                            // the holder's lease that continued the last overage seat
 	free := slices.Repeat([]int64{l.lastSign()}, int(committed)) // since when each committed seat is free, ascending
 	for overage > 0 || len(free) > 0 && free[0] != stillHeld {

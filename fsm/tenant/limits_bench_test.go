@@ -157,7 +157,7 @@ func (w *crowded) enqueueJobs() {
 	carryOutMany(w.desk, license.OpCheckout, w.of(core.MaxWaiting), func(i int) *license.Checkout { return w.patientWish(fmt.Sprint("ci-job", i), 1) })
 }
 
-// crashes has a program die and start again under each kind of meter, while short jobs take overage in turn.
+// crashes has programs die and start again under each kind of meter: one while short jobs take overage in turn, and then many of one user.
 func (w *crowded) crashes() {
 	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPersonDay, core.UnitPeakDay, core.UnitSeatHour} {
 		by, _ := unit.Metering()
@@ -175,6 +175,16 @@ func (w *crowded) crashes() {
 		}
 		require.NoError(w.t, w.m.Flush())
 		w.do("a crash among short jobs, by "+by, license.OpReturn.Op, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: dead, Crashed: true})
+
+		programs := w.of(20_000)
+		w.provide(core.LicenseID(by), int64(programs+programs/2), int64(programs))
+		w.service(core.ProductID(by), programs, minute)
+		w.pass(second)
+		w.service(core.ProductID(by), programs, 2*minute)
+		for range 2 {
+			w.now += minute
+			w.timed("all programs of one user die, by "+by, w.m.Due(w.now))
+		}
 	}
 }
 

@@ -60,8 +60,8 @@ func (st *seating) countingSeats(person string) (seats int64) {
 	case !strings.HasPrefix(person, alone):
 		return set.seats
 	}
-	for l := range set.leases {
-		seats = max(seats, l.countedSeats())
+	for size := range set.sizes {
+		seats = max(seats, size)
 	}
 	return seats
 }

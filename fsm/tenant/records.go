@@ -232,6 +232,7 @@ type stake struct {
 type poolRecord struct {
 	SettledMillis int64            // it serves from the licenses that were in force then
 	Metering      license.Metering // theirs, or that of the last ones
+	LongestTTL    int32            // of any of its leases so far, in ms
 	LastOverage   uint64           // the newest lease that was charged, or will be after its free minutes
 
 	// What is left to do after a change, see settle.go.
@@ -240,6 +241,9 @@ type poolRecord struct {
 	Generation uint32 // rises when the indexes of the rules that count seats change their meaning
 	Recounting bool   // some leases or holds are not counted for this generation yet
 	HeirsOnly  bool   // nothing has changed but that heirs have taken the places of licenses
+
+	// Hours are taken back whole. For a month that has ended, this is the seat time by which that went beyond what counted twice.
+	Rounded, RoundedUntil int64
 }
 
 // chargeRecord lists an overage record among its license's.

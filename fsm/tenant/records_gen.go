@@ -2092,20 +2092,23 @@ func (z *openChargeRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 8
-	o = append(o, 0x98)
+	// array header, size 11
+	o = append(o, 0x9b)
 	o = msgp.AppendInt64(o, z.SettledMillis)
 	o, err = z.Metering.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Metering")
 		return
 	}
+	o = msgp.AppendInt32(o, z.LongestTTL)
 	o = msgp.AppendUint64(o, z.LastOverage)
 	o = msgp.AppendUint8(o, uint8(z.Work))
 	o = msgp.AppendUint64(o, z.Cursor)
 	o = msgp.AppendUint32(o, z.Generation)
 	o = msgp.AppendBool(o, z.Recounting)
 	o = msgp.AppendBool(o, z.HeirsOnly)
+	o = msgp.AppendInt64(o, z.Rounded)
+	o = msgp.AppendInt64(o, z.RoundedUntil)
 	return
 }
 
@@ -2129,6 +2132,14 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		bts, err = z.Metering.UnmarshalMsg(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Metering")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.LongestTTL, bts, err = msgp.ReadInt32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LongestTTL")
 			return
 		}
 		if zb0001--; zb0001 == 0 {
@@ -2186,6 +2197,22 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Rounded, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Rounded")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.RoundedUntil, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "RoundedUntil")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2200,7 +2227,7 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *poolRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize
+	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

@@ -22,8 +22,18 @@ type restart struct {
 	holder holder
 }
 
-// mostRestarts limits the restarts of one user; the oldest are dropped.
-const mostRestarts = 1000
+// A user's restarts and open charges are dropped, the oldest first, when they are more than mostKept, or more than
+// fewKept and older than any TTL of their pool. One dead lease is continued by up to fewKept restarts in turn.
+const (
+	fewKept  = 1000
+	mostKept = 20_000
+)
+
+// outlived reports whether the oldest of so many restarts or open charges of a user, which is of a pool and a time, is to be dropped.
+func (m *Machine) outlived(count int, p *pool, at int64) bool {
+	const slack = 2 // for late expiries
+	return count > mostKept || count > fewKept && (!p.pooled || max(at, m.state.leadSince)+slack*int64(p.LongestTTL) < m.state.clock)
+}
 
 // read returns the reading of a pool's meter now.
 func (m *Machine) read(p *pool) reading {
@@ -49,10 +59,14 @@ func (m *Machine) addRestart(l *lease, record restartRecord) {
 	t := l.pool.tenant
 	record.License, record.Key, record.User, record.IssuedMillis = l.supply.number, l.key.number, l.user, l.issued
 	r := &restart{record, l.id, l.holder()}
-	at, _ := l.amongRestarts()
+	at, _ := t.amongRestarts(l.user, l.id)
 	setIn(&t.restarts, l.user, slices.Insert(t.restarts[l.user], at, r))
 	m.storeRestart(r)
-	m.dropRestarts(t, l.user, len(t.restarts[l.user])-mostRestarts)
+	for range 2 { // so that a long list shrinks again
+		if all := t.restarts[l.user]; m.outlived(len(all), all[0].holder.pool, all[0].IssuedMillis) {
+			m.dropRestarts(t, l.user, 1)
+		}
+	}
 }
 
 func (m *Machine) storeRestart(r *restart) {
@@ -61,26 +75,25 @@ func (m *Machine) storeRestart(r *restart) {
 
 // dropRestarts drops so many of a user's restarts, the oldest first.
 func (m *Machine) dropRestarts(t *tenant, user string, n int) {
-	if n <= 0 {
-		return
-	}
 	for _, r := range t.restarts[user][:n] {
 		m.store.Delete(layout.Key48(nil, layout.PrefixRestart, t.number, r.lease))
 	}
 	setList(t.restarts, user, t.restarts[user][n:])
 }
 
-func (l *lease) amongRestarts() (at int, found bool) {
-	return slices.BinarySearchFunc(l.pool.tenant.restarts[l.user], l.id, func(r *restart, id uint64) int { return cmp.Compare(r.lease, id) })
+func (t *tenant) amongRestarts(user string, lease uint64) (at int, found bool) {
+	return slices.BinarySearchFunc(t.restarts[user], lease, func(r *restart, id uint64) int { return cmp.Compare(r.lease, id) })
 }
 
-// asRestart returns the restart that a lease is, or nil.
-func (l *lease) asRestart() *restart {
-	if at, found := l.amongRestarts(); found {
-		return l.pool.tenant.restarts[l.user][at]
+// restartOf returns the restart that a user's lease is or was, or nil.
+func (t *tenant) restartOf(user string, lease uint64) *restart {
+	if at, found := t.amongRestarts(user, lease); found {
+		return t.restarts[user][at]
 	}
 	return nil
 }
+
+func (l *lease) asRestart() *restart { return l.pool.tenant.restartOf(l.user, l.id) }
 
 // endRestart notes that a lease ends, if it is a restart.
 func (m *Machine) endRestart(l *lease) {
@@ -108,21 +121,32 @@ func (m *Machine) takeRestarts(dead *lease, counted bool) (taken []restart) {
 	if !dead.pool.timed() || dead.borrowed() {
 		return nil
 	}
-	for _, r := range dead.pool.tenant.restarts[dead.user] {
-		if r.holder != dead.holder() || r.IssuedMillis <= dead.lastSign() || r.Seats == 0 {
+	all := dead.pool.tenant.restarts[dead.user]
+	first, _ := slices.BinarySearchFunc(all, dead.lastSign()+1, func(r *restart, at int64) int { return cmp.Compare(r.IssuedMillis, at) })
+	m.effort -= (len(all) - first) / scanShare
+	var running []restart // of those taken, that had not ended when the latest began
+	for _, r := range all[first:] {
+		if seats == 0 || len(taken) == fewKept {
+			break
+		} else if r.Seats == 0 || r.holder != dead.holder() {
 			continue
 		}
+		running = slices.DeleteFunc(running, func(earlier restart) bool { return earlier.To.AtMillis <= r.IssuedMillis })
+		m.effort -= len(running) / scanShare
 		one := *r
 		one.Seats = seats
-		for i := range taken { // the seats of those that have ended before are free again
-			if taken[i].To.AtMillis > r.IssuedMillis || taken[i].To == (reading{}) {
-				one.Seats -= taken[i].Seats
-			}
+		for i := range running {
+			one.Seats -= running[i].Seats
 		}
-		if one.Seats = min(one.Seats, r.Seats); one.Seats > 0 {
-			r.Seats -= one.Seats
-			m.storeRestart(r)
-			taken = append(taken, one)
+		if one.Seats = min(one.Seats, r.Seats); one.Seats <= 0 {
+			continue
+		}
+		r.Seats, m.effort = r.Seats-one.Seats, m.effort-changeCost
+		m.storeRestart(r)
+		if taken = append(taken, one); one.To == (reading{}) {
+			seats -= one.Seats
+		} else {
+			running = append(running, one)
 		}
 	}
 	return taken

@@ -62,6 +62,7 @@ type tallyKey struct {
 type leaseSet struct {
 	leases map[*lease]struct{}
 	seats  int64
+	sizes  map[int64]int64 // how many of them have each number of seats
 }
 
 var noRules = &productRules{}
@@ -237,10 +238,11 @@ func mark(set map[*lease]struct{}, l *lease, sign int64) {
 func addToSet(sets map[string]*leaseSet, key string, l *lease, seats, sign int64) {
 	set := sets[key]
 	if set == nil {
-		set = &leaseSet{leases: make(map[*lease]struct{})}
+		set = &leaseSet{leases: make(map[*lease]struct{}), sizes: make(map[int64]int64)}
 		sets[key] = set
 	}
 	mark(set.leases, l, sign)
+	addTo(set.sizes, seats, sign)
 	if set.seats += sign * seats; len(set.leases) == 0 {
 		delete(sets, key)
 	}

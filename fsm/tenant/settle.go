@@ -21,6 +21,7 @@ const (
 	readCost    = 20     // of reading a record
 	endedCost   = 200    // of looking an ended lease up
 	quoteCost   = 15     // of deciding a want whose fit is known
+	scanShare   = 10     // so many items of a list in memory are looked at for one unit
 	patternCost = 1      // of trying a rule or a group's pattern on somebody
 )
 

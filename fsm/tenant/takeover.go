@@ -27,22 +27,30 @@ func (m *Machine) endDead(l *lease, reason core.EndReason) (overage int64, err e
 // continueMetered lets leases that count, or will, go on with a dead lease of their holder that was still there when
 // they began: they take over its committed seats, and by use its paid overage. It returns what is left of both.
 func (m *Machine) continueMetered(l *lease, restarts []restart, commit, overage int64) (commitLeft, overageLeft int64) {
-	if l.pool.seating == nil || l.alone() {
+	p := l.pool
+	if p.seating == nil || l.alone() {
 		return commit, overage
 	}
-	for _, later := range byID(l.pool.seating.metered[l.holder()]) {
-		if later.issued <= l.lastSign() || !l.leavesTo(later) {
+	if p.timed() {
+		for _, r := range restarts {
+			if later := p.tenant.leases.get(r.lease); later != nil && later.tracked && later.overage > 0 && commit > 0 && l.leavesTo(later) {
+				taken := min(commit, r.Seats, int64(later.overage))
+				m.continueUncounted(later, l, taken, 0)
+				commit -= taken
+			}
+		}
+		return commit, overage
+	}
+	m.effort -= 2 * len(p.seating.metered[l.holder()])
+	for _, later := range byID(p.seating.metered[l.holder()]) {
+		if p.pooled && commit+overage == 0 {
+			break
+		} else if later.issued <= l.lastSign() || !l.leavesTo(later) || p.pooled && later.extra.Uncounted == 0 {
 			continue
 		}
 		seats := int64(later.overage)
-		if l.pool.Metering.Unit == core.UnitUse {
+		if p.Metering.Unit == core.UnitUse {
 			seats = later.extra.Uncounted
-		} else if l.pool.pooled && l.pool.Metering.Unit.ByPerson() && later.extra.Counting { // else somebody may have been charged before it
-			at := slices.IndexFunc(restarts, func(r restart) bool { return r.lease == later.id })
-			if at < 0 {
-				continue
-			}
-			seats = min(seats, restarts[at].Seats)
 		}
 		taken := min(commit, seats)
 		paid := min(overage, max(0, later.extra.Uncounted-taken))
@@ -54,6 +62,7 @@ func (m *Machine) continueMetered(l *lease, restarts []restart, commit, overage 
 
 // continueUncounted lets a lease go on with committed seats and with paid overage of a dead one, in place of seats that are yet to be charged.
 func (m *Machine) continueUncounted(l, dead *lease, commit, paid int64) {
+	m.effort -= changeCost
 	l.untrack()
 	l.extra.Uncounted = max(0, l.extra.Uncounted-commit-paid)
 	l.track()
