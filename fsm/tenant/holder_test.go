@@ -1,6 +1,7 @@
 package tenant_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -12,7 +13,7 @@ import (
 // crashed has alice's program take an overage seat, die, and start so many times before its lease expires.
 func crashed(t *testing.T, restarts int) *office {
 	o := newOffice(t, "acme")
-	o.provide(floating("cad", 2000, 0))
+	o.provide(floating("cad", 30_000, 0))
 	dead := o.wanted("cad", "alice", 1)
 	dead.TTLMillis = minute
 	passed(o, license.OpCheckout, dead)
@@ -27,14 +28,15 @@ func crashed(t *testing.T, restarts int) *office {
 	return o
 }
 
-// TestAThousandChargesStayOpen: the oldest of them is taken back, and any before it stand.
-func TestAThousandChargesStayOpen(t *testing.T) {
-	for restarts, want := range map[int]uint64{1000: 2, 1001: 3} {
+// TestChargesStayOpenUpToALimit: the oldest of them is taken back, and any before it stand.
+func TestChargesStayOpenUpToALimit(t *testing.T) {
+	for restarts, want := range map[int]uint64{20_000: 2, 20_001: 3} {
 		o := crashed(t, restarts)
 		o.reopen()
 		o.now += minute
 		o.tick()
-		require.Equal(t, want, o.charges()[restarts+1].Adjusts)
+		page := answerTo(o, o.name, license.QueryOverage, &license.ListOverage{Month: "2026-11", Cursor: fmt.Sprint(restarts + 1)})
+		require.Equal(t, want, page.Items[0].Adjusts)
 	}
 }
 

@@ -35,8 +35,8 @@ func BenchmarkLimits(b *testing.B) {
 			d := &desk{rig: newRig(b, fsm.Options{WriteEvery: -1, FlushEvery: -1}), format: fsm.LatestFormat}
 			w := &crowded{desk: d.open("acme"), tenths: tenths, costs: map[string]time.Duration{}}
 			w.fill()
-			w.checkOut()
 			w.crashes()
+			w.checkOut()
 			w.change()
 			w.sample()
 			costs[i] = w.costs
@@ -192,6 +192,9 @@ func (w *crowded) change() {
 	amend := func(name string, id core.LicenseID, commit int) {
 		w.do(name, license.OpProvision.Op, &license.Provision{License: w.revision(id, int64(commit), int64(w.of(100_000)))})
 	}
+	w.now += 2 * minute
+	w.timed("all tickets lapse", w.m.Due(w.now))
+	w.enqueueJobs()
 	w.do("edit a group that every product names", license.OpGroup.Op, w.group(0))
 	w.do("edit a group of the largest product", license.OpGroup.Op, w.group(1))
 	rules := w.rules(50)

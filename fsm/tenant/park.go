@@ -130,6 +130,7 @@ func (m *Machine) wakeLike(p *pool, a *asker, byHost bool) {
 func (m *Machine) makeWay(h *hold) {
 	for _, number := range h.Licenses {
 		if p := h.pool(number); len(p.seated().parked) > 0 {
+			m.effort -= p.rules().cost(p.tenant)
 			for _, limit := range p.rules().fit(p.tenant, h.asker).limits {
 				m.free(p, []tally{{Rule: limit.rule, Name: limit.name}}, p.Generation)
 			}

@@ -60,6 +60,7 @@ func (m *Machine) addRestart(l *lease, record restartRecord) {
 	record.License, record.Key, record.User, record.IssuedMillis = l.supply.number, l.key.number, l.user, l.issued
 	r := &restart{record, l.id, l.holder()}
 	at, _ := t.amongRestarts(l.user, l.id)
+	m.effort -= changeCost + (len(t.restarts[l.user])-at)/scanShare
 	setIn(&t.restarts, l.user, slices.Insert(t.restarts[l.user], at, r))
 	m.storeRestart(r)
 	for range 2 { // so that a long list shrinks again

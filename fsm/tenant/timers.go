@@ -197,5 +197,8 @@ func (m *Machine) expireTickets(most int64) {
 	for ; most > 0 && s.ticketsDue() <= s.clock; most-- {
 		due := s.tickets.heap[0]
 		m.giveUp(actionTicketEnded, s.byNumber[due.tenant-1].seats.holds[due.number])
+		if m.effort -= 2 * changeCost; m.effort <= 0 && s.pooling {
+			return
+		}
 	}
 }
