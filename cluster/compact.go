@@ -20,7 +20,7 @@ func (g *group) compact() {
 	defer g.stopped.Done()
 	var shrunk <-chan struct{}
 	var again <-chan time.Time
-	var had uint64 // the log's last index one LogPeriod ago
+	had := g.raft.LastIndex() // at the start of this LogPeriod
 	if s, ok := g.machine.(shrinker); ok {
 		shrunk = s.Shrunk()
 	}

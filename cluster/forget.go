@@ -60,5 +60,16 @@ func (g *group) removeThrough(index uint64) error {
 	if first, _ := g.log.FirstIndex(); first == 0 || first > index || g.sending.running.Load() > 0 {
 		return nil
 	}
-	return g.store(max(g.raft.LastIndex(), index) - index)
+	err := g.store(max(g.raft.LastIndex(), index) - index)
+	if !errors.Is(err, raft.ErrNothingNewToSnapshot) {
+		return err
+	}
+	// Nothing was applied since the node's start, and then Raft removes nothing.
+	g.storing.Lock()
+	defer g.storing.Unlock()
+	snapshots, err := g.snaps.List()
+	if err != nil || len(snapshots) == 0 {
+		return err
+	}
+	return g.log.DeleteRange(0, min(index, snapshots[0].Index))
 }

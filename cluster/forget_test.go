@@ -56,3 +56,21 @@ func TestOldEntriesLeaveTheDisk(t *testing.T) {
 		})
 	}
 }
+
+func TestOldEntriesLeaveAFollowerThatHasAppliedNothingSinceItsStart(t *testing.T) {
+	const period = 10 * time.Second
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) { c.Tuning.LogPeriod = period }
+		s.form(3)
+		leader, followers := s.leader(1)
+		s.propose(leader, "ann@acme")
+		s.pass(time.Second)
+		require.NoError(t, followers[0].group(1).store(16))
+		follower := s.restart(followers[0])
+		require.True(t, s.inLogFiles(follower, "ann@acme"))
+		follower.begin(follower.ageLogs)
+		s.pass(3 * period)
+		require.False(t, s.inLogFiles(follower, "ann@acme"))
+		s.allHave("ann@acme b")
+	})
+}

@@ -97,7 +97,7 @@ func (m *Machine) freeCaps(t *tenant, l *supply, o *license.Overage, uses, minor
 	taken := l.takenIn(month)
 	taken.Uses, taken.Minor = taken.Uses+uses, addUp(taken.Minor, minor)
 	if o.PriceMinor == 0 {
-		m.freeIncluded(l, uses)
+		m.freeIncluded(l, o, uses)
 	}
 	m.state.touchLicense(l)
 	if k := t.keyByID[o.KeyID]; k != nil && k.spent.Month == month {
@@ -107,9 +107,13 @@ func (m *Machine) freeCaps(t *tenant, l *supply, o *license.Overage, uses, minor
 }
 
 // freeIncluded makes included uses of the current month available again: a license's own first, then those of its pool's others.
-func (m *Machine) freeIncluded(l *supply, uses int64) {
+func (m *Machine) freeIncluded(l *supply, o *license.Overage, uses int64) {
 	month := m.state.now[grainMonth].number
-	for _, lic := range append([]*supply{l}, l.pool.supplies...) {
+	licenses := []*supply{l}
+	if l.overageFee(o.AtMillis) > 0 { // else the use was free anyway
+		licenses = append(licenses, l.pool.supplies...)
+	}
+	for _, lic := range licenses {
 		if freed := min(uses, lic.taken.Included); freed > 0 && lic.taken.Month == month {
 			lic.taken.Included, uses = lic.taken.Included-freed, uses-freed
 			m.state.touchLicense(lic)

@@ -189,7 +189,7 @@ func (m *Machine) keptFrom(d *displacement, l *lease, most int64) (loans []loan,
 	}
 	for _, r := range d.restarts {
 		one, ended := loan{of: r}, r.To != reading{}
-		if seats == most || r.lease > l.id || ended && (l.id > r.LastLease || stranger) { // no restart is left to fill the reservation
+		if seats == most || r.lease >= l.id || ended && (l.id > r.LastLease || stranger) { // no restart is left to fill the reservation
 			continue
 		}
 		for _, earlier := range d.lent[r] {

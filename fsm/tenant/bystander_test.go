@@ -189,3 +189,17 @@ func TestCrashTakesBackTheDearerOverage(t *testing.T) {
 	require.EqualValues(t, 3, d.cost())
 	require.Zero(t, d.state("base").OverageInUse)
 }
+
+func TestBystanderOfAProgramThatDiesTwice(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 4, 9, priced(500))
+	var leases []core.LeaseID
+	for range 3 {
+		leases = append(leases, d.seat("ann", 2))
+		d.pass(second)
+	}
+	d.seat("ben", 1)
+	d.crash(leases[0])
+	d.crash(leases[1])
+	require.Zero(t, d.cost())
+}

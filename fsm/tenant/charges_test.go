@@ -279,3 +279,55 @@ func TestCrashesAcrossAMonthsEndAreRoundedOnce(t *testing.T) {
 	}
 	require.EqualValues(t, 10+2, d.cost(), "60 seats for ten minutes, and for one of the next month, whose second hour has begun")
 }
+
+// TestSeveralCrashesAddNoUse returns no restart: its dead lease would go on counting, once, until it expires.
+func TestSeveralCrashesAddNoUse(t *testing.T) {
+	type program struct {
+		user      string
+		seats     int64
+		lease     core.LeaseID
+		restarted bool
+	}
+	uses := func(t *testing.T, unit core.OverageUnit, seed uint64, crash bool) (uses int64) {
+		r, d := rand.New(rand.NewPCG(seed, 1)), newDesk(t, "acme")
+		if d.provide("base", 1+r.Int64N(4), 60, metered(unit), priced(100)); seed%2 == 1 {
+			d.provide("cheap", 0, 1+r.Int64N(2), addOn, metered(unit), priced(3))
+		}
+		var running []program
+		var dead []core.LeaseID
+		for step := range 3 + r.IntN(8) {
+			d.pass(second)
+			switch kind, i := r.IntN(8), r.IntN(max(1, len(running))); {
+			case kind < 2 && len(running) > 0:
+				p := &running[i]
+				if dead = append(dead, p.lease); !crash {
+					d.giveBack(p.lease)
+				}
+				p.lease, p.restarted = d.seat(p.user, p.seats), true
+			case kind == 2 && len(running) > 0 && !running[i].restarted:
+				d.giveBack(running[i].lease)
+				running = slices.Delete(running, i, i+1)
+			default:
+				p := program{user: fmt.Sprint("u", step, "@acme"), seats: 1 + r.Int64N(4)/3}
+				p.lease = d.seat(p.user, p.seats)
+				running = append(running, p)
+			}
+		}
+		for _, id := range dead {
+			if d.pass(second); crash {
+				d.crash(id)
+			}
+		}
+		for _, o := range d.charges() {
+			uses += o.Uses
+		}
+		return uses
+	}
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPersonDay, core.UnitPeakDay} {
+		for seed := range uint64(atRace(1500)) {
+			t.Run(fmt.Sprint(unit.Noun(), "/", seed), func(t *testing.T) {
+				require.LessOrEqual(t, uses(t, unit, seed, true), uses(t, unit, seed, false))
+			})
+		}
+	}
+}

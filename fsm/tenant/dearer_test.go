@@ -88,14 +88,25 @@ func TestDearerChargeIsTakenBack(t *testing.T) {
 }
 
 func TestPersonGetsTheCheaperOverageThatACrashTook(t *testing.T) {
-	returned, dead := twins(t, 1, func(d *desk) {
-		d.provide("base", 1, 9, metered(core.UnitPersonDay), priced(100))
-		d.provide("cheap", 0, 1, addOn, metered(core.UnitPersonDay), priced(3))
-	}, func(d *desk) {
-		d.seat("ann", 1)
-		d.seat("ben", 1)
-	})
-	require.Equal(t, returned, dead)
+	for name, ben := range map[string]func(d *desk){
+		"who stays":      func(d *desk) { d.seat("ben", 1) },
+		"with two seats": func(d *desk) { d.seat("ben", 2) },
+		"who has left":   func(d *desk) { d.giveBack(d.seat("ben", 1)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			var desks []*desk
+			returned, dead := twins(t, 1, func(d *desk) {
+				d.provide("base", 1, 9, metered(core.UnitPersonDay), priced(100))
+				d.provide("cheap", 0, 1, addOn, metered(core.UnitPersonDay), priced(3))
+				desks = append(desks, d)
+			}, func(d *desk) {
+				d.seat("ann", 1)
+				ben(d)
+			})
+			require.Equal(t, returned, dead)
+			require.Equal(t, desks[0].state("cheap").OverageInUse, desks[1].state("cheap").OverageInUse)
+		})
+	}
 }
 
 func TestCrashOfASiteWithTwoPrices(t *testing.T) {
@@ -127,4 +138,44 @@ func TestWhoGetsTheCheaperPriceGetsItsSeat(t *testing.T) {
 	d.crash(dead)
 	d.seat("cem", 1)
 	require.EqualValues(t, 3+3+100, d.cost())
+}
+
+func TestDearerChargeStaysIfTheCheaperLicenseHadEnded(t *testing.T) {
+	returned, dead := twins(t, 1, func(d *desk) {
+		d.provide("base", 1, 9, priced(100))
+		d.provide("cheap", 0, 1, addOn, priced(3), until(d.now+10*second))
+	}, func(d *desk) {
+		d.seat("ann", 1)
+		d.pass(20 * second)
+		d.seat("ben", 1)
+	})
+	require.Equal(t, returned, dead)
+}
+
+func TestTwoCrashesUnderAPeakWithTwoPrices(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("base", 3, 9, metered(core.UnitPeakDay), priced(100))
+	d.provide("cheap", 0, 1, addOn, metered(core.UnitPeakDay), priced(3))
+	ann, ben := d.seat("ann", 2), d.seat("ben", 1)
+	d.pass(second)
+	d.seat("ben", 1)
+	d.pass(second)
+	d.seat("ann", 2)
+	d.crash(ben)
+	d.crash(ann)
+	require.Zero(t, d.cost())
+}
+
+func TestUseAtThePriceZeroFreesNoIncludedUse(t *testing.T) {
+	d, included := poolDesk(t), func(l *license.License) { l.Seats.Metering.IncludedUses = 1 }
+	d.provide("base", 1, 9, priced(100), included)
+	dead := d.seat("ann", 1)
+	d.seat("ben", 1)
+	d.provide("free", 0, 1, addOn, priced(0), included)
+	d.pass(second)
+	d.seat("ann", 1)
+	d.crash(dead)
+	d.provide("free", 0, 0, addOn, priced(0), included)
+	d.seat("cem", 1)
+	require.EqualValues(t, 100, d.cost())
 }

@@ -26,9 +26,11 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 		f.recount(mt)
 	}
 	f.recountPast()
-	search, suspects := m.searchCharges(p, nil), f.ofPool
+	search, suspects := m.searchCharges(p, nil), f.ofSeats
 	if p.Metering.Unit.ByPerson() {
-		search.open, suspects = f.ownOf(open), f.ofPersons
+		search.open = f.ownOf(open)
+	} else if p.Metering.Unit == core.UnitSeatHour {
+		suspects = f.ofHours
 	}
 	f.dearer = displacement{dead: dead, search: search}
 	for o := range suspects(search) {
@@ -37,17 +39,36 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 			return err
 		}
 		if uses := f.share(o.Overage, span); uses > 0 {
-			if span.uses, err = m.takeBack(dead, o.AtMillis, o.Sequence, uses); err != nil {
+			if span.uses, err = f.takeBack(o, span, uses); err != nil {
 				return err
 			}
 			f.gave(o.Overage, span)
-			if err := f.passOn(o, span); err != nil {
-				return err
-			}
 		}
 	}
 	f.finish()
 	return search.err
+}
+
+// takeBack takes back so many uses of a charge, or of dearer ones that came on top of it while a restart lived.
+func (f *forgiveness) takeBack(o *standing, s span, uses int64) (int64, error) {
+	p := f.dead.pool
+	if p.Metering.Unit == core.UnitSeatHour {
+		return f.m.takeBack(f.dead, o.AtMillis, o.Sequence, uses)
+	}
+	last := slices.MaxFunc(f.restarts, func(a, b restart) int { return cmp.Compare(a.To.AtMillis, b.To.AtMillis) })
+	c := &openCharge{sequence: o.Sequence, lease: uint64(o.LeaseID), at: o.AtMillis}
+	return f.m.takeDearest(&f.dearer, c, min(s.to, last.To.AtMillis+1), uses, func(of core.LeaseID, uses int64, cheaper *supply) {
+		if cheaper != nil && p.Metering.Unit.ByPerson() {
+			f.cheaper = append(f.cheaper, cheaperSeats{uint64(of), cheaper, uses})
+		}
+	})
+}
+
+// cheaperSeats is overage of a license that a person's lease now pays for, in the place of dearer.
+type cheaperSeats struct {
+	lease uint64
+	of    *supply
+	seats int64
 }
 
 // ownOf returns those of a user's open charges that are to the dead lease or its restarts.
@@ -65,9 +86,9 @@ func (f *forgiveness) ownOf(open []*openCharge) (own []*openCharge) {
 	return own
 }
 
-// ofPersons yields the charges to persons that may be for a seat that counted twice, oldest first: it is the first who would
+// ofSeats yields the charges to persons or for peaks that may be for a seat that counted twice, oldest first: it is the first who would
 // have had a committed seat.
-func (f *forgiveness) ofPersons(search *chargeSearch) iter.Seq[*standing] {
+func (f *forgiveness) ofSeats(search *chargeSearch) iter.Seq[*standing] {
 	return func(yield func(*standing) bool) {
 		for at := f.restarts[0].IssuedMillis; ; {
 			f.given = slices.DeleteFunc(f.given, func(g span) bool { return g.to <= at && g.from < at })
@@ -83,15 +104,26 @@ func (f *forgiveness) ofPersons(search *chargeSearch) iter.Seq[*standing] {
 	}
 }
 
-// ofPool yields those of a pool's meter, the dearest first. Of the same price the oldest comes first, as later ones may be of later crashes.
-func (f *forgiveness) ofPool(search *chargeSearch) iter.Seq[*standing] {
+// mostPutOff limits how many included uses ofHours passes in search of priced ones.
+const mostPutOff = 500
+
+// ofHours yields those for hours, the dearest first. Of the same price the oldest comes first, as later ones may be of later crashes.
+func (f *forgiveness) ofHours(search *chargeSearch) iter.Seq[*standing] {
 	return func(yield func(*standing) bool) {
 		since := f.restarts[0].IssuedMillis
+		var included []*standing
 		for _, list := range search.dearestFirst(f.m.state.clock) {
 			for o := list.peek(f.twiceFrom(since)); o != nil; o = list.peek(f.twiceFrom(o.AtMillis)) {
-				if list.pass(); !yield(o) {
+				if list.pass(); o.PriceMinor == 0 && len(included) < mostPutOff {
+					included = append(included, o)
+				} else if !yield(o) {
 					return
 				}
+			}
+		}
+		for _, o := range included {
+			if search.over() || !yield(o) {
+				return
 			}
 		}
 		if f.hours == 0 {
@@ -146,11 +178,12 @@ type forgiveness struct {
 	dead     *lease
 	restarts []restart
 
-	hours  int64        // of the running month, that are paid and were not used
-	owed   int64        // seat time of the month before that counted twice, and is not taken back
-	given  []span       // what has been taken back
-	others []*lease     // whose persons' charges were taken back
-	dearer displacement // for passOn
+	hours   int64        // of the running month, that are paid and were not used
+	owed    int64        // seat time of the month before that counted twice, and is not taken back
+	given   []span       // what has been taken back
+	others  []*lease     // whose persons' charges were taken back
+	dearer  displacement // for dearerThan
+	cheaper []cheaperSeats
 }
 
 // recount takes the time that counted twice off a meter of hours.
@@ -202,7 +235,7 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 			continue
 		case !p.Metering.Unit.ByPerson():
 		case uint64(o.LeaseID) == f.dead.id: // it went on counting, while the holder had committed seats
-			seats -= r.Overage
+			seats = max(seats-r.Overage, min(int64(f.dead.commit), seats))
 		case uint64(o.LeaseID) != r.lease: // somebody else's, for the committed seats that the holder had twice
 			seats = min(int64(f.dead.commit), seats-r.Overage)
 		case o.AtMillis > r.From.AtMillis: // a further period, which the holder would have begun with the dead lease's overage too
@@ -260,11 +293,8 @@ func (f *forgiveness) spanOf(o *license.Overage) (span, error) {
 	if !p.Metering.Unit.ByPerson() {
 		return s, nil
 	}
-	until, err := f.m.heldUntil(p.tenant, uint64(o.LeaseID))
-	s.to, s.user = min(s.to, until), f.m.record.User
-	if l := p.tenant.leases.get(uint64(o.LeaseID)); l != nil {
-		s.user = l.user
-	}
+	until, user, err := f.m.heldUntil(p.tenant, uint64(o.LeaseID))
+	s.to, s.user = min(s.to, until), user
 	return s, err
 }
 
@@ -289,47 +319,16 @@ func (f *forgiveness) gave(o *license.Overage, s span) {
 
 // unpay takes uses off the running period of a live lease's person, who then gets better seats or is charged again.
 func (f *forgiveness) unpay(o *license.Overage, s span) {
-	if l, mt := f.paying(o, s); mt != nil {
+	p := f.dead.pool
+	l := p.tenant.leases.get(uint64(o.LeaseID))
+	if l == nil {
+		return
+	}
+	if mt := p.seating.meters[p.personOf(l.asker(), l.extras().ShareKey)]; mt != nil && s.to >= mt.UntilMillis {
 		mt.Paid = max(0, mt.Paid-s.uses)
 		f.m.storeMeter(mt)
 		f.others = append(f.others, l)
 	}
-}
-
-// paying returns the lease of a charge and its person's meter, if it lives and the charge is for the running period.
-func (f *forgiveness) paying(o *license.Overage, s span) (*lease, *meter) {
-	p := f.dead.pool
-	if l := p.tenant.leases.get(uint64(o.LeaseID)); l != nil {
-		if mt := p.seating.meters[p.personOf(l.asker(), l.extras().ShareKey)]; mt != nil && s.to >= mt.UntilMillis {
-			return l, mt
-		}
-	}
-	return nil, nil
-}
-
-// passOn follows the taking back of a person's charge. One who got dearer overage for want of that seat gets it now, at its price.
-func (f *forgiveness) passOn(cheaper *standing, s span) error {
-	p := f.dead.pool
-	if !p.Metering.Unit.ByPerson() || f.dead.commit == 0 || len(p.supplies) == 1 || s.to <= f.m.state.clock {
-		return nil
-	}
-	for uses := s.uses; uses > 0; {
-		o := f.m.dearerThan(&f.dearer, &openCharge{sequence: cheaper.Sequence, at: cheaper.AtMillis}, s.to, cheaper)
-		if o == nil {
-			break
-		}
-		dear := span{to: p.periodEnd(o.AtMillis)}
-		if _, mt := f.paying(o.Overage, dear); mt == nil {
-			break
-		}
-		var err error
-		if dear.uses, err = f.m.takeBack(f.dead, o.AtMillis, o.Sequence, min(uses, o.own())); err != nil {
-			return err
-		}
-		f.unpay(o.Overage, dear)
-		uses -= dear.uses
-	}
-	return nil
 }
 
 func (f *forgiveness) finish() {
@@ -338,4 +337,9 @@ func (f *forgiveness) finish() {
 		f.m.storeMeter(mt)
 	}
 	f.m.reconsider(f.others, f.m.state.clock)
+	for _, c := range f.cheaper {
+		if l := f.dead.pool.tenant.leases.get(c.lease); l != nil {
+			f.m.takeRoomOf(c.of, l, c.seats)
+		}
+	}
 }

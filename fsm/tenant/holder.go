@@ -175,7 +175,7 @@ func (m *Machine) storeOpenCharge(c *openCharge) {
 
 // closeCharge leaves a charge as it stands. The caller removes it from its list.
 func (m *Machine) closeCharge(c *openCharge) {
-	c.uses = 0
+	c.uses, m.effort = 0, m.effort-readCost
 	m.storeOpenCharge(c)
 }
 
@@ -221,6 +221,7 @@ func (m *Machine) letGo(l *lease) {
 	}
 	delete(t.openCharges, l.user)
 	if len(t.restarts) > 0 {
+		m.effort -= readCost * len(t.restarts[l.user])
 		m.dropRestarts(t, l.user, len(t.restarts[l.user]))
 	}
 }
@@ -266,6 +267,13 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 		if err != nil {
 			return 0, err
 		}
+		if later := t.leases.get(c.lease); c.bystander == nil && later != nil && len(d.restarts) > 0 {
+			// If an earlier restart has kept the seats from it, it is a restart still: that one may have died too.
+			if kept, seats := m.keptFrom(&d, later, min(most, int64(commit))); seats > 0 {
+				m.noteRelief(later, seats)
+				d.lend(kept, seats, until)
+			}
+		}
 		uses, err := m.refund(&d, c, until, most, int64(commit))
 		if err != nil {
 			return 0, err
@@ -309,16 +317,16 @@ func (m *Machine) inherit(t *tenant, user string, from, to uint64) {
 // stillHeld is when the seats of a live lease become free, as far as anybody knows.
 const stillHeld = math.MaxInt64
 
-// heldUntil returns when a lease ended.
-func (m *Machine) heldUntil(t *tenant, id uint64) (int64, error) {
-	if t.leases.get(id) != nil {
-		return stillHeld, nil
+// heldUntil returns when a lease ended, and whose it was unless it is forgotten.
+func (m *Machine) heldUntil(t *tenant, id uint64) (until int64, user string, err error) {
+	if l := t.leases.get(id); l != nil {
+		return stillHeld, l.user, nil
 	}
 	m.effort -= endedCost
 	if found, err := m.findEnded(t, id); err != nil || found {
-		return m.record.EndedMillis, err
+		return m.record.EndedMillis, m.record.User, err
 	}
-	return m.state.clock - endedMemory, nil
+	return m.state.clock - endedMemory, "", nil
 }
 
 // chargedUntil is heldUntil for the lease of a charge. That of a bystander has been looked up already.
@@ -327,7 +335,8 @@ func (m *Machine) chargedUntil(c *openCharge) (int64, error) {
 	if c.bystander != nil && t.leases.get(c.lease) == nil {
 		return c.bystander.expires, nil
 	}
-	return m.heldUntil(t, c.lease)
+	until, _, err := m.heldUntil(t, c.lease)
+	return until, err
 }
 
 // endCharge settles with whoever has a use that is no longer charged: its lease takes over committed

@@ -30,7 +30,7 @@ func crashed(t *testing.T, restarts int) *office {
 
 // TestChargesStayOpenUpToALimit: the oldest of them is taken back, and any before it stand.
 func TestChargesStayOpenUpToALimit(t *testing.T) {
-	for restarts, want := range map[int]uint64{20_000: 2, 20_001: 3} {
+	for restarts, want := range map[int]uint64{10_000: 2, 10_001: 3} {
 		o := crashed(t, restarts)
 		o.reopen()
 		o.now += minute

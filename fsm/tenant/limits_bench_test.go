@@ -176,7 +176,7 @@ func (w *crowded) crashes() {
 		require.NoError(w.t, w.m.Flush())
 		w.do("a crash among short jobs, by "+by, license.OpReturn.Op, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: dead, Crashed: true})
 
-		programs := w.of(20_000)
+		programs := w.of(10_000)
 		w.provide(core.LicenseID(by), int64(programs+programs/2), int64(programs))
 		w.service(core.ProductID(by), programs, minute)
 		w.pass(second)

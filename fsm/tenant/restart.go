@@ -26,7 +26,7 @@ type restart struct {
 // fewKept and older than any TTL of their pool. One dead lease is continued by up to fewKept restarts in turn.
 const (
 	fewKept  = 1000
-	mostKept = 20_000
+	mostKept = 10_000
 )
 
 // outlived reports whether the oldest of so many restarts or open charges of a user, which is of a pool and a time, is to be dropped.
@@ -125,29 +125,25 @@ func (m *Machine) takeRestarts(dead *lease, counted bool) (taken []restart) {
 	all := dead.pool.tenant.restarts[dead.user]
 	first, _ := slices.BinarySearchFunc(all, dead.lastSign()+1, func(r *restart, at int64) int { return cmp.Compare(r.IssuedMillis, at) })
 	m.effort -= (len(all) - first) / scanShare
-	var running []restart // of those taken, that had not ended when the latest began
+	var running []restart // of those taken, that had not ended when the latest began, by their ends
 	for _, r := range all[first:] {
-		if seats == 0 || len(taken) == fewKept {
+		if seats == 0 && len(running) == 0 || len(taken) == fewKept {
 			break
 		} else if r.Seats == 0 || r.holder != dead.holder() {
 			continue
 		}
-		running = slices.DeleteFunc(running, func(earlier restart) bool { return earlier.To.AtMillis <= r.IssuedMillis })
-		m.effort -= len(running) / scanShare
-		one := *r
-		one.Seats = seats
-		for i := range running {
-			one.Seats -= running[i].Seats
+		for ; len(running) > 0 && running[0].To.AtMillis <= r.IssuedMillis; running = running[1:] {
+			seats += running[0].Seats
 		}
-		if one.Seats = min(one.Seats, r.Seats); one.Seats <= 0 {
+		one := *r
+		if one.Seats = min(seats, r.Seats); one.Seats <= 0 {
 			continue
 		}
 		r.Seats, m.effort = r.Seats-one.Seats, m.effort-changeCost
 		m.storeRestart(r)
-		if taken = append(taken, one); one.To == (reading{}) {
-			seats -= one.Seats
-		} else {
-			running = append(running, one)
+		if taken, seats = append(taken, one), seats-one.Seats; one.To != (reading{}) {
+			at, _ := slices.BinarySearchFunc(running, one.To.AtMillis, func(r restart, at int64) int { return cmp.Compare(r.To.AtMillis, at) })
+			running = slices.Insert(running, at, one)
 		}
 	}
 	return taken
