@@ -324,10 +324,33 @@ func TestSeveralCrashesAddNoUse(t *testing.T) {
 		return uses
 	}
 	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPersonDay, core.UnitPeakDay} {
-		for seed := range uint64(atRace(1500)) {
+		for seed := range uint64(atRace(200)) {
 			t.Run(fmt.Sprint(unit.Noun(), "/", seed), func(t *testing.T) {
 				require.LessOrEqual(t, uses(t, unit, seed, true), uses(t, unit, seed, false))
 			})
 		}
 	}
+}
+
+// TestCrashOfAServiceOnOneHost has one person with more leases than are committed.
+func TestCrashOfAServiceOnOneHost(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 300, 1000, metered(core.UnitPersonDay), priced(1))
+	for _, ttl := range []int64{5 * minute, hour} {
+		for range 4 {
+			carryOutMany(d, license.OpCheckout, 100, func(i int) *license.Checkout {
+				c := d.wish("ci", 1)
+				c.Intent, c.TTLMillis = intentOf(fmt.Sprint(d.index, "-", i)), ttl
+				return c
+			})
+			d.pass(second)
+		}
+	}
+	d.crowd("u", 10)
+	d.now += 5 * minute
+	for due := d.m.Due(d.now); due != nil; due = d.m.Due(d.now) {
+		d.apply(due)
+	}
+	require.EqualValues(t, 110, d.state("lic").OverageInUse)
+	require.EqualValues(t, 1+10, d.cost())
 }

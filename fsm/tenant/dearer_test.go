@@ -76,14 +76,16 @@ func TestDearerChargeIsTakenBack(t *testing.T) {
 			d.seat("ben", 2)
 		}},
 	} {
-		t.Run(name, func(t *testing.T) {
-			included := func(l *license.License) { l.Seats.Metering.IncludedUses = c.included }
-			returned, dead := twins(t, c.seats, func(d *desk) {
-				d.provide("base", c.committed, 9, priced(100), included)
-				d.provide("cheap", 0, 1, addOn, priced(3), included)
-			}, c.story)
-			require.Equal(t, returned, dead)
-		})
+		for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPersonDay} {
+			t.Run(name+"/"+unit.Noun(), func(t *testing.T) {
+				included := func(l *license.License) { l.Seats.Metering.IncludedUses = c.included }
+				returned, dead := twins(t, c.seats, func(d *desk) {
+					d.provide("base", c.committed, 9, metered(unit), priced(100), included)
+					d.provide("cheap", 0, 1, addOn, metered(unit), priced(3), included)
+				}, c.story)
+				require.Equal(t, returned, dead)
+			})
+		}
 	}
 }
 

@@ -9,6 +9,21 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+// forgiveness is a forgive under way.
+type forgiveness struct {
+	m        *Machine
+	dead     *lease
+	restarts []restart
+
+	hours   int64        // of the running month, that are paid and were not used
+	owed    int64        // seat time of the month before that counted twice, and is not taken back
+	given   []span       // what has been taken back
+	ahead   []*lease     // see nextInLine
+	others  []*lease     // whose persons' charges were taken back
+	dearer  displacement // for dearerThan
+	cheaper []cheaperSeats
+}
+
 // forgive takes back what a pool's meters have charged because a lease that has now ended stood beside its restarts.
 func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) error {
 	p := dead.pool
@@ -28,7 +43,7 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 	f.recountPast()
 	search, suspects := m.searchCharges(p, nil), f.ofSeats
 	if p.Metering.Unit.ByPerson() {
-		search.open = f.ownOf(open)
+		search.open, f.ahead = f.ownOf(open), f.nextInLine(open)
 	} else if p.Metering.Unit == core.UnitSeatHour {
 		suspects = f.ofHours
 	}
@@ -49,41 +64,21 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 	return search.err
 }
 
-// takeBack takes back so many uses of a charge, or of dearer ones that came on top of it while a restart lived.
+// takeBack takes back so many uses of a charge, or of dearer ones that came on top of it: for a peak, while a restart lived.
 func (f *forgiveness) takeBack(o *standing, s span, uses int64) (int64, error) {
 	p := f.dead.pool
 	if p.Metering.Unit == core.UnitSeatHour {
 		return f.m.takeBack(f.dead, o.AtMillis, o.Sequence, uses)
 	}
-	last := slices.MaxFunc(f.restarts, func(a, b restart) int { return cmp.Compare(a.To.AtMillis, b.To.AtMillis) })
+	if !p.Metering.Unit.ByPerson() {
+		s.to = min(s.to, 1+slices.MaxFunc(f.restarts, func(a, b restart) int { return cmp.Compare(a.To.AtMillis, b.To.AtMillis) }).To.AtMillis)
+	}
 	c := &openCharge{sequence: o.Sequence, lease: uint64(o.LeaseID), at: o.AtMillis}
-	return f.m.takeDearest(&f.dearer, c, min(s.to, last.To.AtMillis+1), uses, func(of core.LeaseID, uses int64, cheaper *supply) {
+	return f.m.takeDearest(&f.dearer, c, s.to, uses, func(of core.LeaseID, uses int64, cheaper *supply) {
 		if cheaper != nil && p.Metering.Unit.ByPerson() {
 			f.cheaper = append(f.cheaper, cheaperSeats{uint64(of), cheaper, uses})
 		}
 	})
-}
-
-// cheaperSeats is overage of a license that a person's lease now pays for, in the place of dearer.
-type cheaperSeats struct {
-	lease uint64
-	of    *supply
-	seats int64
-}
-
-// ownOf returns those of a user's open charges that are to the dead lease or its restarts.
-func (f *forgiveness) ownOf(open []*openCharge) (own []*openCharge) {
-	leases := map[uint64]bool{f.dead.id: true}
-	for _, r := range f.restarts {
-		leases[r.lease] = true
-	}
-	f.m.effort -= len(open) / 4
-	for _, c := range open {
-		if c.at >= f.restarts[0].IssuedMillis && leases[c.lease] {
-			own = append(own, c)
-		}
-	}
-	return own
 }
 
 // ofSeats yields the charges to persons or for peaks that may be for a seat that counted twice, oldest first: it is the first who would
@@ -100,39 +95,6 @@ func (f *forgiveness) ofSeats(search *chargeSearch) iter.Seq[*standing] {
 				return
 			}
 			at = max(at, o.AtMillis)
-		}
-	}
-}
-
-// mostPutOff limits how many included uses ofHours passes in search of priced ones.
-const mostPutOff = 500
-
-// ofHours yields those for hours, the dearest first. Of the same price the oldest comes first, as later ones may be of later crashes.
-func (f *forgiveness) ofHours(search *chargeSearch) iter.Seq[*standing] {
-	return func(yield func(*standing) bool) {
-		since := f.restarts[0].IssuedMillis
-		var included []*standing
-		for _, list := range search.dearestFirst(f.m.state.clock) {
-			for o := list.peek(f.twiceFrom(since)); o != nil; o = list.peek(f.twiceFrom(o.AtMillis)) {
-				if list.pass(); o.PriceMinor == 0 && len(included) < mostPutOff {
-					included = append(included, o)
-				} else if !yield(o) {
-					return
-				}
-			}
-		}
-		for _, o := range included {
-			if search.over() || !yield(o) {
-				return
-			}
-		}
-		if f.hours == 0 {
-			return
-		}
-		for o := range search.before(since) { // what counted twice may have fitted into hours that were paid before
-			if f.dead.pool.periodEnd(o.AtMillis) != f.dead.pool.meter().UntilMillis || !yield(o) || f.hours == 0 {
-				return
-			}
 		}
 	}
 }
@@ -172,51 +134,18 @@ func (f *forgiveness) twiceFrom(at int64) int64 {
 	return first
 }
 
-// forgiveness is a forgive under way.
-type forgiveness struct {
-	m        *Machine
-	dead     *lease
-	restarts []restart
-
-	hours   int64        // of the running month, that are paid and were not used
-	owed    int64        // seat time of the month before that counted twice, and is not taken back
-	given   []span       // what has been taken back
-	others  []*lease     // whose persons' charges were taken back
-	dearer  displacement // for dearerThan
-	cheaper []cheaperSeats
-}
-
-// recount takes the time that counted twice off a meter of hours.
-func (f *forgiveness) recount(mt *meter) {
-	if mt.run(f.m.state.clock); !mt.byHours() {
-		return
-	}
-	for _, r := range f.restarts {
-		if r.From.UntilMillis != mt.UntilMillis {
-			r.From.SeatMillis, r.From.BusyMillis = 0, 0
-		}
-		if r.To.UntilMillis != mt.UntilMillis {
-			continue
-		}
-		floor := r.From.SeatMillis
-		if r.From.AtMillis <= mt.TakenOffMillis { // its reading may have time in it that is taken off by now
-			floor = min(floor, mt.Floor)
-		}
-		twice := r.Seats * min(r.To.BusyMillis-r.From.BusyMillis, r.To.AtMillis-r.From.AtMillis)
-		if twice = min(twice, min(r.To.SeatMillis, mt.SeatMillis)-max(0, floor)); twice > 0 {
-			mt.SeatMillis, mt.TakenOffMillis, mt.Floor = mt.SeatMillis-twice, f.m.state.clock, floor
-		}
-	}
-	f.hours = max(0, mt.Paid-mt.needs(nil, mt.pool.countedSeats("") > 0))
-}
-
 // share returns how many uses of a charge are to be taken back.
 func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 	p, given := f.dead.pool, int64(0)
+	// A restart that is charged as a person comes before all others, also if it was charged after them.
+	own := p.Metering.Unit.ByPerson() && f.isRestart(uint64(o.LeaseID))
 	for _, g := range f.given {
-		if g.from < s.to && s.from < g.to || g.from == s.from {
+		if (g.from < s.to && s.from < g.to || g.from == s.from) && (!own || g.user == s.user) {
 			given += g.uses
 		}
+	}
+	if !own {
+		given += f.seatsAhead(uint64(o.LeaseID))
 	}
 	mt := p.meter()
 	running := mt != nil && s.to == mt.UntilMillis
@@ -249,38 +178,6 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 	return uses
 }
 
-// pastHours returns how many hours of a month that has ended are to be taken back, if a charge is of the time that counted twice.
-func (f *forgiveness) pastHours(o *license.Overage) int64 {
-	if !slices.ContainsFunc(f.restarts, func(r restart) bool { return r.From.AtMillis <= o.AtMillis && o.AtMillis <= r.To.AtMillis }) {
-		return 0
-	}
-	return (f.owed + millisPerHour - 1) / millisPerHour
-}
-
-// recountPast finds the seat time that counted twice in a month that has ended, less what earlier crashes got beyond theirs.
-func (f *forgiveness) recountPast() {
-	p := f.dead.pool
-	end := p.periodEnd(f.restarts[0].From.AtMillis)
-	if p.Metering.Unit != core.UnitSeatHour || end > f.m.state.clock {
-		return
-	}
-	if p.RoundedUntil == end {
-		f.owed = -p.Rounded
-	}
-	for _, r := range f.restarts {
-		f.owed += r.Seats * max(0, min(end, r.To.AtMillis)-r.From.AtMillis)
-	}
-	p.RoundedUntil = end
-	f.settlePast(0)
-}
-
-// settlePast notes that so many hours of that month are taken back.
-func (f *forgiveness) settlePast(hours int64) {
-	f.owed -= hours * millisPerHour
-	f.dead.pool.Rounded = max(0, -f.owed)
-	f.m.keepPool(f.dead.pool)
-}
-
 // span is the time for which uses of a charge stood for seats: until the end of its period or, for a person, of its lease.
 type span struct {
 	from, to, uses int64
@@ -309,25 +206,9 @@ func (f *forgiveness) gave(o *license.Overage, s span) {
 		f.settlePast(s.uses)
 	case p.Metering.Unit.ByPerson() && f.dead.commit > 0: // else its person goes on with the dead lease's period
 		f.unpay(o, s)
-		// If it is another program's restart, that holder had committed seats twice.
-		if r := p.tenant.restartOf(s.user, uint64(o.LeaseID)); r != nil && r.Seats > 0 && o.AtMillis <= r.From.AtMillis {
-			r.Overage = max(0, r.Overage-s.uses)
-			f.m.storeRestart(r)
+		if r := p.tenant.restartOf(s.user, uint64(o.LeaseID)); r != nil && o.AtMillis <= r.From.AtMillis {
+			f.relieve(r, s.uses)
 		}
-	}
-}
-
-// unpay takes uses off the running period of a live lease's person, who then gets better seats or is charged again.
-func (f *forgiveness) unpay(o *license.Overage, s span) {
-	p := f.dead.pool
-	l := p.tenant.leases.get(uint64(o.LeaseID))
-	if l == nil {
-		return
-	}
-	if mt := p.seating.meters[p.personOf(l.asker(), l.extras().ShareKey)]; mt != nil && s.to >= mt.UntilMillis {
-		mt.Paid = max(0, mt.Paid-s.uses)
-		f.m.storeMeter(mt)
-		f.others = append(f.others, l)
 	}
 }
 
@@ -336,10 +217,5 @@ func (f *forgiveness) finish() {
 		mt.Seats = mt.pool.countedSeats("")
 		f.m.storeMeter(mt)
 	}
-	f.m.reconsider(f.others, f.m.state.clock)
-	for _, c := range f.cheaper {
-		if l := f.dead.pool.tenant.leases.get(c.lease); l != nil {
-			f.m.takeRoomOf(c.of, l, c.seats)
-		}
-	}
+	f.reseat()
 }
