@@ -142,9 +142,9 @@ func (m *Machine) nextToContinue(d *displacement, free []int64, overage int64) *
 
 // lendsFrom returns the first time after the latest bystander's checkout at which a restart has a seat that is not lent.
 func (d *displacement) lendsFrom() int64 {
-	first := int64(never)
+	first := never
 	for _, r := range d.restarts {
-		lent, returned := int64(0), int64(never)
+		lent, returned := int64(0), never
 		setList(d.lent, r, slices.DeleteFunc(d.lent[r], func(one loan) bool { return one.until <= d.last.issued }))
 		d.search.m.effort -= len(d.lent[r]) / scanShare
 		for _, one := range d.lent[r] {

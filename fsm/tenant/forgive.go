@@ -111,13 +111,13 @@ func (f *forgiveness) twiceFrom(at int64) int64 {
 	case unit == core.UnitSeatHour:
 		return at
 	}
-	given, freed := int64(0), int64(never)
+	given, freed := int64(0), never
 	for _, g := range f.given {
 		if g.to > at && (unit.ByPerson() || g.to == end) {
 			given, freed = given+g.uses, min(freed, g.to)
 		}
 	}
-	first := int64(never)
+	first := never
 	for _, r := range f.restarts {
 		from := max(at, r.From.AtMillis)
 		if unit.ByPerson() && r.Seats <= r.Overage {

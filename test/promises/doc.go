@@ -13,8 +13,8 @@
 // the machine or its reference model, and where a promise leaves the machine a choice, they accept every choice.
 // A history that breaks a promise is shrunk to the steps that matter, and printed with its replies.
 //
-// The machine has two known limits of M2, which the judges allow: an included use that is taken back in a later month
-// is not passed on to another charge, and a program that started again before the upgrade to format 3 counts twice.
+// Of the limits of M2 that docs/billing.md lists, histories reach two, which the judges allow: an included use that is taken back
+// in a later month is not passed on to another charge, and a program that started again before the upgrade to format 3 counts twice.
 // Of the first 10,000 seeds, two differ from their twins with whole contracts. In 6918 the cut makes an offer one request
 // sooner when a new month lifts a cap. In 8819 an add-on that is sold with a past start takes the place of an ended one.
 //
