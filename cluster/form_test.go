@@ -421,6 +421,7 @@ func TestDefaultTuning(t *testing.T) {
 	require.Equal(t, Tuning{
 		ElectionTimeout: 200 * time.Millisecond, SnapshotBytes: 64 << 20, SegmentBytes: 16 << 20, SnapshotEntries: 1 << 20,
 		MaxClockOffset: 500 * time.Millisecond, ClockPatience: 2 * time.Minute, LogWriteLimit: 2 * time.Second, LeaderRest: time.Minute,
+		LogPeriod: 6 * time.Hour,
 	}, got)
 }
 
