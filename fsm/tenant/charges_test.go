@@ -334,23 +334,27 @@ func TestSeveralCrashesAddNoUse(t *testing.T) {
 
 // TestCrashOfAServiceOnOneHost has one person with more leases than are committed.
 func TestCrashOfAServiceOnOneHost(t *testing.T) {
-	d := poolDesk(t)
-	d.provide("lic", 300, 1000, metered(core.UnitPersonDay), priced(1))
-	for _, ttl := range []int64{5 * minute, hour} {
-		for range 4 {
-			carryOutMany(d, license.OpCheckout, 100, func(i int) *license.Checkout {
-				c := d.wish("ci", 1)
-				c.Intent, c.TTLMillis = intentOf(fmt.Sprint(d.index, "-", i)), ttl
-				return c
-			})
-			d.pass(second)
+	for batch, elsewhere := range map[int]int{100: 0, 400: 0, 200: 10_000} { // so many more checkouts that its restarts are forgotten
+		d := poolDesk(t)
+		d.provide("lic", 300, 1000, metered(core.UnitPersonDay), priced(1))
+		for _, ttl := range []int64{5 * minute, hour} {
+			for range 400 / batch {
+				carryOutMany(d, license.OpCheckout, batch, func(i int) *license.Checkout {
+					c := d.wish("ci", 1)
+					c.Intent, c.TTLMillis = intentOf(fmt.Sprint(d.index, "-", i)), ttl
+					return c
+				})
+				d.pass(second)
+			}
 		}
+		d.provide("other", 10_000, 0, licensedProduct("sim"), metered(core.UnitPersonDay))
+		d.service("sim", elsewhere, hour)
+		d.crowd("u", 10)
+		d.now += 5 * minute
+		for due := d.m.Due(d.now); due != nil; due = d.m.Due(d.now) {
+			d.apply(due)
+		}
+		require.EqualValues(t, 110, d.state("lic").OverageInUse, batch)
+		require.EqualValues(t, 1+10, d.cost(), batch)
 	}
-	d.crowd("u", 10)
-	d.now += 5 * minute
-	for due := d.m.Due(d.now); due != nil; due = d.m.Due(d.now) {
-		d.apply(due)
-	}
-	require.EqualValues(t, 110, d.state("lic").OverageInUse)
-	require.EqualValues(t, 1+10, d.cost())
 }

@@ -33,17 +33,21 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 		}
 	}
 	restarts = slices.DeleteFunc(restarts, func(r restart) bool { return r.From.AtMillis > r.To.AtMillis })
+	f := forgiveness{m: m, dead: dead, restarts: restarts}
+	if p.timed() && p.Metering.Unit.ByPerson() {
+		f.ahead = f.nextInLine(open)
+	}
 	if len(restarts) == 0 {
+		f.reseat()
 		return nil
 	}
-	f := forgiveness{m: m, dead: dead, restarts: restarts}
 	if mt := p.meter(); mt != nil {
 		f.recount(mt)
 	}
 	f.recountPast()
 	search, suspects := m.searchCharges(p, nil), f.ofSeats
 	if p.Metering.Unit.ByPerson() {
-		search.open, f.ahead = f.ownOf(open), f.nextInLine(open)
+		search.open = f.ownOf(open)
 	} else if p.Metering.Unit == core.UnitSeatHour {
 		suspects = f.ofHours
 	}

@@ -25,7 +25,7 @@ func (f *forgiveness) ownOf(open []*openCharge) (own []*openCharge) {
 // paid nothing more for them, but they come before whoever was charged later.
 func (f *forgiveness) nextInLine(open []*openCharge) []*lease {
 	seats := min(int64(f.dead.commit), f.dead.pool.unusedCommitted())
-	if seats == 0 || f.dead.pool.seating == nil {
+	if seats == 0 || f.dead.pool.seating == nil || len(f.dead.pool.seating.metered[f.dead.holder()]) == 0 {
 		return nil
 	}
 	var line []*lease
