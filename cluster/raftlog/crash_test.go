@@ -44,7 +44,9 @@ func writeUntilKilled(fs vfs.FS) (acknowledged uint64) {
 		if busy.StoreLogs(logtest.Entries(i, i+2, 1)) != nil {
 			return acknowledged
 		}
-		acknowledged = i + 2
+		if acknowledged = i + 2; i%15 == 1 {
+			s.Renew()
+		}
 		if i > 9 && busy.DeleteRange(i-9, i-7) != nil {
 			return acknowledged
 		}

@@ -236,7 +236,18 @@ func (s *Store) renewFiles() error {
 		}
 	}
 	s.ensureSpare(s.giveWay)
-	s.fresh.Store(s.current().number + 1)
+
+	s.written.Lock()
+	defer s.written.Unlock()
+	seg := s.current()
+	if s.fresh = seg.number + 1; seg.size == 0 || s.err() != nil {
+		return nil
+	}
+	s.since.Store(s.moment(time.Now()))
+	if _, err := s.rotate(seg); err != nil {
+		return s.failed(err) // before anybody writes behind the seal
+	}
+	s.confirm(s.synced.Load())
 	return nil
 }
 
@@ -278,7 +289,7 @@ func (s *Store) retire() error {
 		}
 		s.segments = s.segments[1:]
 		var spare string
-		if len(s.spares) < kept && oldest.size >= s.segmentBytes/2 && oldest.number >= s.fresh.Load() {
+		if len(s.spares) < kept && oldest.size >= s.segmentBytes/2 && oldest.number >= s.fresh {
 			s.made++
 			spare = s.fs.PathJoin(s.dir, fmt.Sprintf("%s%d", sparePrefix, s.made))
 		}

@@ -39,8 +39,7 @@ type Store struct {
 	synced  atomic.Uint64
 	since   atomic.Int64 // see watch
 	failure atomic.Pointer[error]
-	// fresh is the first segment since the last Renew. Earlier ones take no more records, and their files are not reused.
-	fresh atomic.Uint64
+	fresh   uint64 // the first segment since the last Renew; the files of earlier ones are not reused. Only the cleaner uses it.
 
 	mu        sync.Mutex
 	groups    map[GroupID]*Log
@@ -228,7 +227,7 @@ func (s *Store) flush() error {
 	return nil
 }
 
-// current returns the segment being written, which changes only with written held.
+// current returns the segment being written. The caller holds written.
 func (s *Store) current() *segment {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -239,7 +238,7 @@ func (s *Store) current() *segment {
 func (s *Store) write(chunks []chunk) error {
 	for len(chunks) > 0 {
 		seg := s.current()
-		if seg.size > 0 && (seg.size+int64(len(chunks[0].data)) > s.segmentBytes || seg.number < s.fresh.Load()) {
+		if seg.size > 0 && seg.size+int64(len(chunks[0].data)) > s.segmentBytes {
 			var err error
 			if seg, err = s.rotate(seg); err != nil {
 				return err
