@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -9,16 +10,40 @@ import (
 // By use, a program that starts again on committed seats pays nothing, but beside its dead lease it may send somebody
 // else to overage. When the lease turns out to have been dead, such a bystander goes on with its seats as the holder would.
 //
-// A checkout spends nothing on this. A lease is noted as a restart when it ends, or when an earlier one of its holder does, and
-// only if overage was taken during its life.
+// Once the restart has ended, so has the use, and all the dead lease's committed seats that it continued are free for others.
+//
+// A checkout spends nothing on this. A lease is noted as a restart when it ends, or when an earlier one of its holder does.
 
 // noteCommittedRestart notes a lease as a restart if its committed seats may have sent somebody to overage.
 func (m *Machine) noteCommittedRestart(l *lease) {
-	p, seats := l.pool, int64(l.commit-l.takenOver)
-	if p.LastOverage <= l.id || l.older == nil || p.timed() || seats <= 0 || l.borrowed() || l.asRestart() != nil {
-		return
+	if l.pool.LastOverage > l.id && l.commit > l.takenOver && l.mayContinueAUse() && l.asRestart() == nil {
+		m.addRestart(l, l.committedRestart())
 	}
-	r := restartRecord{Seats: seats, From: reading{AtMillis: l.issued}}
+}
+
+// mayContinueAUse reports whether a lease that is counted by use may be the restart of a live one.
+func (l *lease) mayContinueAUse() bool {
+	return l.older != nil && l.pool.pooled && !l.pool.timed() && !l.borrowed()
+}
+
+// noteEndedUse notes that a lease ends which may be a restart.
+func (m *Machine) noteEndedUse(l *lease) {
+	p := l.pool
+	r, noted := l.committedRestart(), l.asRestart()
+	if noted != nil {
+		r = noted.restartRecord
+	}
+	r.Seats, r.Overage = r.Seats+int64(l.overage), int64(l.overage)
+	if r.To, r.LastLease = m.read(p), p.tenant.leaseSequence; noted != nil {
+		noted.restartRecord = r
+		m.storeRestart(noted)
+	} else if r.Seats > 0 {
+		m.addRestart(l, r)
+	}
+}
+
+func (l *lease) committedRestart() restartRecord {
+	r := restartRecord{Seats: int64(l.commit - l.takenOver), From: reading{AtMillis: l.issued}}
 	if l.extra != nil {
 		for _, t := range l.extra.Tallies {
 			if t.Reserved {
@@ -26,7 +51,7 @@ func (m *Machine) noteCommittedRestart(l *lease) {
 			}
 		}
 	}
-	m.addRestart(l, r)
+	return r
 }
 
 // noteRelief notes that a bystander is about to take committed seats over. It may be a restart itself, and then had them twice.
@@ -150,15 +175,25 @@ func (d *displacement) lendsFrom() int64 {
 		for _, one := range d.lent[r] {
 			lent, returned = lent+one.seats, min(returned, one.until)
 		}
-		switch {
-		case r.To != reading{} && d.last.id > r.LastLease:
-		case lent < r.Seats:
+		if ended := r.endedBefore(d.last.id); lent < d.seatsOf(r, ended) {
 			first = min(first, r.IssuedMillis)
-		default:
-			first = min(first, returned)
+		} else if !ended && r.To != (reading{}) && lent < d.seatsOf(r, true) {
+			first = min(first, r.To.AtMillis)
 		}
+		first = min(first, returned)
 	}
 	return first
+}
+
+// endedBefore reports whether a restart had ended at the checkout of a lease.
+func (r *restart) endedBefore(lease uint64) bool { return r.To != reading{} && lease > r.LastLease }
+
+// seatsOf returns how many seats a restart keeps from others: those that it has, or after its end those of the dead lease.
+func (d *displacement) seatsOf(r *restart, ended bool) int64 {
+	if ended {
+		return min(r.Seats, int64(d.dead.commit))
+	}
+	return r.Seats - r.Overage
 }
 
 // liveOrEnded returns a live lease, or one that says who had an ended one, which expires when it ended; nil: it is forgotten.
@@ -188,8 +223,8 @@ func (m *Machine) keptFrom(d *displacement, l *lease, most int64) (loans []loan,
 		stranger = !slices.ContainsFunc(p.rules().fit(p.tenant, l.asker()).reserves, func(rule uint32) bool { return slices.Contains(d.reserves, rule) })
 	}
 	for _, r := range d.restarts {
-		one, ended := loan{of: r}, r.To != reading{}
-		if seats == most || r.lease >= l.id || ended && (l.id > r.LastLease || stranger) { // no restart is left to fill the reservation
+		one := loan{of: r}
+		if seats == most || r.lease >= l.id || r.To != (reading{}) && stranger { // no restart is left to fill the reservation
 			continue
 		}
 		for _, earlier := range d.lent[r] {
@@ -197,7 +232,7 @@ func (m *Machine) keptFrom(d *displacement, l *lease, most int64) (loans []loan,
 				one.beside += earlier.seats
 			}
 		}
-		if one.seats = r.Seats - one.beside; stranger {
+		if one.seats = d.seatsOf(r, r.endedBefore(l.id)) - one.beside; stranger {
 			one.seats -= r.Reserved
 		}
 		if one.seats = min(one.seats, most-seats); one.seats > 0 && p.tenant.supply(r.License).succeeded().suits(l) {
@@ -205,6 +240,24 @@ func (m *Machine) keptFrom(d *displacement, l *lease, most int64) (loans []loan,
 		}
 	}
 	return loans, seats
+}
+
+// keepAsRestart lets a lease of the holder that gets committed seats until a time be a restart still, if an earlier
+// restart has kept them from it: that one may have died too.
+func (m *Machine) keepAsRestart(d *displacement, id uint64, most, until int64) {
+	if len(d.restarts) == 0 || d.restarts[0].lease >= id {
+		return
+	}
+	l, err := m.liveOrEnded(d.dead.pool, core.LeaseID(id))
+	if d.search.err = cmp.Or(d.search.err, err); l == nil {
+		return
+	}
+	kept, seats := m.keptFrom(d, l, most)
+	if d.lend(kept, seats, until); until != stillHeld {
+		m.relieve(l.asRestart(), seats)
+	} else if seats > 0 {
+		m.noteRelief(l, seats)
+	}
 }
 
 // lend notes that a bystander has taken so many seats of an offer until a time.
@@ -258,6 +311,7 @@ func (m *Machine) spendRestarts(d *displacement) {
 	for _, r := range d.restarts {
 		if d.spent[r] > 0 {
 			r.Seats -= d.spent[r]
+			r.Overage = min(r.Overage, r.Seats)
 			m.storeRestart(r)
 		}
 	}

@@ -40,7 +40,7 @@ func TestBystanderPaysNothingForACrash(t *testing.T) {
 		"after the restart has ended": {meanwhile: func(d *desk, again core.LeaseID) {
 			d.giveBack(d.seat("ben", 1))
 			d.giveBack(again)
-			d.seats("u", 2)
+			d.seats("u", 3)
 		}, cost: 500, overage: 1},
 		"within its free minutes": {free: 30, meanwhile: func(d *desk, _ core.LeaseID) { d.seats("u", 2) }, cost: 500, overage: 1},
 		"both seats are reserved": {rules: []license.SeatRule{reserve("a*", 2)}, meanwhile: func(d *desk, _ core.LeaseID) { d.seat("ben", 1) }, cost: 500, overage: 1},

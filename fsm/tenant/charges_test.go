@@ -173,6 +173,31 @@ func TestCrashByPerson(t *testing.T) {
 	}
 }
 
+// TestUseEndsWithItsRestart has Ann start again and finish while her dead lease is still there.
+func TestUseEndsWithItsRestart(t *testing.T) {
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitSeatHour, core.UnitPeakDay, core.UnitPeakMonth, core.UnitPersonHour, core.UnitPersonDay, core.UnitPersonMonth} {
+		for committed := range int64(3) {
+			for others := range 4 {
+				t.Run(fmt.Sprint(unit.Noun(), "/", committed, "/", others), func(t *testing.T) {
+					returned, dead := twins(t, 1, func(d *desk) { d.provide("lic", committed, 5, metered(unit)) }, func(d *desk) {
+						again := d.seat("ann", 1)
+						d.pass(second)
+						d.giveBack(again)
+						d.pass(second)
+						d.seats("u", others)
+						d.reopen()
+						d.pass(90 * minute)
+					})
+					if unit == core.UnitUse && committed == 0 {
+						returned -= 10 // a return ends the first use, and a crash does not
+					}
+					require.Equal(t, returned, dead)
+				})
+			}
+		}
+	}
+}
+
 func TestCrashOfALargeLease(t *testing.T) {
 	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPeakDay, core.UnitPersonDay} {
 		_, dead := twins(t, 400, func(d *desk) { d.provide("lic", 800, 400, metered(unit)) }, func(d *desk) {
@@ -192,8 +217,7 @@ func TestCrashAddsNoCostToRandomStories(t *testing.T) {
 					d.provide("lic", committed, 50, metered(unit))
 				}, func(d *desk) {
 					r := rand.New(rand.NewPCG(seed, 0))
-					d.seat("ann", seats)
-					var others []core.LeaseID
+					others := []core.LeaseID{d.seat("ann", seats)}
 					for range 7 {
 						switch d.pass(second); r.IntN(5) {
 						case 0:
@@ -280,13 +304,11 @@ func TestCrashesAcrossAMonthsEndAreRoundedOnce(t *testing.T) {
 	require.EqualValues(t, 10+2, d.cost(), "60 seats for ten minutes, and for one of the next month, whose second hour has begun")
 }
 
-// TestSeveralCrashesAddNoUse returns no restart: its dead lease would go on counting, once, until it expires.
 func TestSeveralCrashesAddNoUse(t *testing.T) {
 	type program struct {
-		user      string
-		seats     int64
-		lease     core.LeaseID
-		restarted bool
+		user  string
+		seats int64
+		lease core.LeaseID
 	}
 	uses := func(t *testing.T, unit core.OverageUnit, seed uint64, crash bool) (uses int64) {
 		r, d := rand.New(rand.NewPCG(seed, 1)), newDesk(t, "acme")
@@ -303,8 +325,8 @@ func TestSeveralCrashesAddNoUse(t *testing.T) {
 				if dead = append(dead, p.lease); !crash {
 					d.giveBack(p.lease)
 				}
-				p.lease, p.restarted = d.seat(p.user, p.seats), true
-			case kind == 2 && len(running) > 0 && !running[i].restarted:
+				p.lease = d.seat(p.user, p.seats)
+			case kind < 4 && len(running) > 0:
 				d.giveBack(running[i].lease)
 				running = slices.Delete(running, i, i+1)
 			default:

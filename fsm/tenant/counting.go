@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"math"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -128,14 +129,14 @@ func (m *Machine) stopCounting(l *lease, at int64) {
 	}
 }
 
-// reconsider lets the leases of a person take committed seats before the person is charged again.
-func (m *Machine) reconsider(leases []*lease, at int64) {
+// reconsider lets the leases of a person take committed seats before the person is charged again: as many as most says, or all.
+func (m *Machine) reconsider(leases []*lease, at int64, most map[*lease]int64) {
 	for _, l := range leases {
 		m.stopCounting(l, at)
 	}
 	for _, l := range leases {
 		if p := l.pool; l.overage > 0 && !p.Recounting && m.mayImprove(l, l.supply) {
-			m.improve(l, m.aheadOf(p, math.MinInt64))
+			m.improve(l, m.aheadOf(p, math.MinInt64), cmp.Or(most[l], int64(l.overage)))
 		}
 		m.meterLease(l, at)
 	}

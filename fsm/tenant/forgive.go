@@ -14,26 +14,23 @@ type forgiveness struct {
 	m        *Machine
 	dead     *lease
 	restarts []restart
+	seats    int64 // the most that counted twice at once
 
-	hours   int64        // of the running month, that are paid and were not used
-	owed    int64        // seat time of the month before that counted twice, and is not taken back
-	given   []span       // what has been taken back
-	ahead   []*lease     // see nextInLine
-	others  []*lease     // whose persons' charges were taken back
-	dearer  displacement // for dearerThan
+	hours   int64            // of the running month, that are paid and were not used
+	owed    int64            // seat time of the month before that counted twice, and is not taken back
+	given   []span           // what has been taken back
+	periods map[person]int64 // the ends of those that were charged
+	ahead   []*lease         // see nextInLine
+	others  map[*lease]int64 // the uses that were taken back of their persons' running periods
+	dearer  displacement     // for dearerThan
 	cheaper []cheaperSeats
 }
 
-// forgive takes back what a pool's meters have charged because a lease that has now ended stood beside its restarts.
+// forgive takes back what a pool's meters have charged because a lease that has now ended stayed after its restarts had begun.
 func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) error {
 	p := dead.pool
-	for i := range restarts {
-		if restarts[i].To == (reading{}) {
-			restarts[i].To = m.read(p)
-		}
-	}
 	restarts = slices.DeleteFunc(restarts, func(r restart) bool { return r.From.AtMillis > r.To.AtMillis })
-	f := forgiveness{m: m, dead: dead, restarts: restarts}
+	f := forgiveness{m: m, dead: dead, restarts: restarts, seats: mostTwice(restarts, m.state.clock)}
 	if p.timed() && p.Metering.Unit.ByPerson() {
 		f.ahead = f.nextInLine(open)
 	}
@@ -68,14 +65,22 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 	return search.err
 }
 
-// takeBack takes back so many uses of a charge, or of dearer ones that came on top of it: for a peak, while a restart lived.
+// mostTwice returns the most seats that counted twice at once. Those of a restart do so until the dead lease ends.
+func mostTwice(restarts []restart, end int64) int64 {
+	var largest, last int64
+	for _, r := range restarts {
+		if largest = max(largest, r.Seats); r.To.AtMillis >= end {
+			last += r.Seats
+		}
+	}
+	return max(largest, last)
+}
+
+// takeBack takes back so many uses of a charge, or of dearer ones that came on top of it.
 func (f *forgiveness) takeBack(o *standing, s span, uses int64) (int64, error) {
 	p := f.dead.pool
 	if p.Metering.Unit == core.UnitSeatHour {
 		return f.m.takeBack(f.dead, o.AtMillis, o.Sequence, uses)
-	}
-	if !p.Metering.Unit.ByPerson() {
-		s.to = min(s.to, 1+slices.MaxFunc(f.restarts, func(a, b restart) int { return cmp.Compare(a.To.AtMillis, b.To.AtMillis) }).To.AtMillis)
 	}
 	c := &openCharge{sequence: o.Sequence, lease: uint64(o.LeaseID), at: o.AtMillis}
 	return f.m.takeDearest(&f.dearer, c, s.to, uses, func(of core.LeaseID, uses int64, cheaper *supply) {
@@ -127,7 +132,7 @@ func (f *forgiveness) twiceFrom(at int64) int64 {
 		if unit.ByPerson() && r.Seats <= r.Overage {
 			from = max(from, cmp.Or(r.Promoted, never))
 		}
-		if given >= r.Seats {
+		if given >= f.seats {
 			from = max(from, freed)
 		}
 		if from <= r.To.AtMillis {
@@ -158,6 +163,7 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 	} else if p.Metering.Unit == core.UnitSeatHour {
 		return f.pastHours(o)
 	}
+	var twice int64
 	for _, r := range f.restarts {
 		seats := r.Seats
 		if r.Promoted != 0 && r.Promoted <= o.AtMillis {
@@ -174,9 +180,9 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 		case o.AtMillis > r.From.AtMillis: // a further period, which the holder would have begun with the dead lease's overage too
 			seats = min(int64(f.dead.commit), seats)
 		}
-		uses = max(uses, min(seats, r.Seats-given))
+		uses, twice = uses+max(0, seats), twice+r.Seats
 	}
-	if running {
+	if uses = min(uses, min(twice, f.seats, f.dead.ownSeats())-given); running {
 		uses = min(uses, mt.Paid-p.countedSeats(""))
 	}
 	return uses
@@ -185,7 +191,7 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 // span is the time for which uses of a charge stood for seats: until the end of its period or, for a person, of its lease.
 type span struct {
 	from, to, uses int64
-	user           string // of a person's lease
+	person
 }
 
 func (f *forgiveness) spanOf(o *license.Overage) (span, error) {
@@ -194,8 +200,12 @@ func (f *forgiveness) spanOf(o *license.Overage) (span, error) {
 	if !p.Metering.Unit.ByPerson() {
 		return s, nil
 	}
-	until, user, err := f.m.heldUntil(p.tenant, uint64(o.LeaseID))
-	s.to, s.user = min(s.to, until), user
+	until, who, err := f.m.heldUntil(p.tenant, uint64(o.LeaseID))
+	if end := f.periods[who]; o.AtMillis < end { // more seats within a period
+		s.to = end
+	}
+	setIn(&f.periods, who, s.to)
+	s.to, s.person = min(s.to, until), who
 	return s, err
 }
 
@@ -208,10 +218,10 @@ func (f *forgiveness) gave(o *license.Overage, s span) {
 		mt.Paid, f.hours = max(0, mt.Paid-s.uses), max(0, f.hours-s.uses)
 	case p.Metering.Unit == core.UnitSeatHour:
 		f.settlePast(s.uses)
-	case p.Metering.Unit.ByPerson() && f.dead.commit > 0: // else its person goes on with the dead lease's period
+	case p.Metering.Unit.ByPerson() && (f.dead.commit > 0 || uint64(o.LeaseID) == f.dead.id): // else its person goes on with the dead lease's period
 		f.unpay(o, s)
 		if r := p.tenant.restartOf(s.user, uint64(o.LeaseID)); r != nil && o.AtMillis <= r.From.AtMillis {
-			f.relieve(r, s.uses)
+			f.m.relieve(r, s.uses)
 		}
 	}
 }

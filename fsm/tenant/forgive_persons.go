@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -61,24 +62,31 @@ func (f *forgiveness) seatsAhead(lease uint64) (seats int64) {
 
 // relieve notes that so many overage seats of a lease would have been committed ones. If it is the restart of another dead lease, its
 // holder had those twice.
-func (f *forgiveness) relieve(r *restart, seats int64) {
+func (m *Machine) relieve(r *restart, seats int64) {
 	if r != nil && r.Seats > 0 && seats > 0 {
 		r.Overage = max(0, r.Overage-seats)
-		f.m.storeRestart(r)
+		m.storeRestart(r)
 	}
 }
 
-// unpay takes uses off the running period of a live lease's person, who then gets better seats or is charged again.
+// unpay takes uses off the running period of the person of a live lease or of the dead one, who then gets better seats or is charged again.
 func (f *forgiveness) unpay(o *license.Overage, s span) {
 	p := f.dead.pool
 	l := p.tenant.leases.get(uint64(o.LeaseID))
-	if l == nil {
+	if uint64(o.LeaseID) == f.dead.id {
+		l, s.to = f.dead, p.periodEnd(o.AtMillis)
+	} else if l == nil {
 		return
 	}
-	if mt := p.seating.meters[p.personOf(l.asker(), l.extras().ShareKey)]; mt != nil && s.to >= mt.UntilMillis {
-		mt.Paid = max(0, mt.Paid-s.uses)
-		f.m.storeMeter(mt)
-		f.others = append(f.others, l)
+	mt := p.seating.meters[p.personOf(l.asker(), l.extras().ShareKey)]
+	if mt == nil || s.to < mt.UntilMillis {
+		return
+	}
+	mt.Paid = max(0, mt.Paid-s.uses)
+	if f.m.storeMeter(mt); l != f.dead {
+		setIn(&f.others, l, f.others[l]+s.uses)
+	} else if set := p.seating.counting[mt.Person]; set != nil {
+		setIn(&f.others, set.oldest(), s.uses)
 	}
 }
 
@@ -91,12 +99,11 @@ type cheaperSeats struct {
 
 // reseat gives the seats that have come free to the persons whose charges were taken back, and then to the holder.
 func (f *forgiveness) reseat() {
-	slices.SortFunc(f.others, oldestFirst)
-	f.m.reconsider(f.others, f.m.state.clock)
+	f.m.reconsider(slices.SortedFunc(maps.Keys(f.others), oldestFirst), f.m.state.clock, f.others)
 	for _, l := range f.ahead {
 		had := l.overage
-		f.m.reconsider([]*lease{l}, f.m.state.clock)
-		f.relieve(l.asRestart(), int64(had-l.overage))
+		f.m.reconsider([]*lease{l}, f.m.state.clock, nil)
+		f.m.relieve(l.asRestart(), int64(had-l.overage))
 	}
 	for _, c := range f.cheaper {
 		if l := f.dead.pool.tenant.leases.get(c.lease); l != nil {

@@ -143,7 +143,7 @@ type openCharge struct {
 // listed by user alone, which is cheap.
 func (m *Machine) openCharge(l *lease, uses int64) {
 	t, unit := l.pool.tenant, l.pool.Metering.Unit
-	if m.store.Format() < 2 || l.alone() || unit != core.UnitUse && !(l.pool.pooled && unit.ByPerson()) {
+	if m.store.Format() < 2 || l.alone() && len(t.restarts[l.user]) == 0 || unit != core.UnitUse && !(l.pool.pooled && unit.ByPerson()) {
 		return
 	}
 	c := &openCharge{sequence: t.overageSequence, holder: l.holder(), lease: l.id, at: m.state.clock, issued: l.issued, uses: uses}
@@ -267,12 +267,8 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 		if err != nil {
 			return 0, err
 		}
-		if later := t.leases.get(c.lease); c.bystander == nil && later != nil && len(d.restarts) > 0 {
-			// If an earlier restart has kept the seats from it, it is a restart still: that one may have died too.
-			if kept, seats := m.keptFrom(&d, later, min(most, int64(commit))); seats > 0 {
-				m.noteRelief(later, seats)
-				d.lend(kept, seats, until)
-			}
+		if c.bystander == nil {
+			m.keepAsRestart(&d, c.lease, min(most, int64(commit)), until)
 		}
 		uses, err := m.refund(&d, c, until, most, int64(commit))
 		if err != nil {
@@ -317,16 +313,19 @@ func (m *Machine) inherit(t *tenant, user string, from, to uint64) {
 // stillHeld is when the seats of a live lease become free, as far as anybody knows.
 const stillHeld = math.MaxInt64
 
+// person is a user on a host.
+type person struct{ user, host string }
+
 // heldUntil returns when a lease ended, and whose it was unless it is forgotten.
-func (m *Machine) heldUntil(t *tenant, id uint64) (until int64, user string, err error) {
+func (m *Machine) heldUntil(t *tenant, id uint64) (until int64, who person, err error) {
 	if l := t.leases.get(id); l != nil {
-		return stillHeld, l.user, nil
+		return stillHeld, person{l.user, l.hostname}, nil
 	}
 	m.effort -= endedCost
 	if found, err := m.findEnded(t, id); err != nil || found {
-		return m.record.EndedMillis, m.record.User, err
+		return m.record.EndedMillis, person{m.record.User, m.record.Hostname}, err
 	}
-	return m.state.clock - endedMemory, "", nil
+	return m.state.clock - endedMemory, person{}, nil
 }
 
 // chargedUntil is heldUntil for the lease of a charge. That of a bystander has been looked up already.
@@ -346,6 +345,9 @@ func (m *Machine) endCharge(dead *lease, c *openCharge, uses, committed int64) {
 	if later := t.leases.get(c.lease); later != nil {
 		m.commitSeats(later, dead, min(committed, later.paidOverage()))
 		return
+	}
+	if c.holder != dead.holder() {
+		m.relieve(t.restartOf(c.holder.user, c.lease), committed)
 	}
 	for _, credit := range t.credits[c.holder] {
 		if credit.lease == c.lease {

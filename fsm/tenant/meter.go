@@ -277,7 +277,7 @@ func (m *Machine) turnMeter(mt *meter, at int64) {
 	m.topUp(mt, nil, at, false)
 	mt.UntilMillis, mt.Paid, mt.SeatMillis, mt.BusyMillis, mt.Floor = p.periodEnd(at), 0, 0, 0, 0
 	if p.pooled && mt.Person != "" {
-		m.reconsider(byID(set.leases), at)
+		m.reconsider(byID(set.leases), at, nil)
 		m.storeMeter(mt)
 		return
 	}

@@ -277,11 +277,11 @@ type restartRecord struct {
 	Key          uint32
 	User         string
 	Seats        int64 // that have continued none yet
-	Overage      int64 // as granted, less what was spared
-	Promoted     int64 // when those seats became committed ones, in Unix ms; 0: they have not
+	Overage      int64 // as granted, less what was spared; by use, what it had at its end
+	Promoted     int64 // when those seats became committed ones or it ended, in Unix ms; 0: neither
 	IssuedMillis int64
 	From         reading // when it began to count
-	To           reading // when it ended; zero: it lives
+	To           reading // by use: when it ended; zero: it lives
 	LastLease    uint64  // the tenant's newest lease then
 	Reserved     int64   // by use: its seats that a reservation counted
 }

@@ -251,7 +251,7 @@ func (m *Machine) promote(p *pool) (done bool) {
 			if kept == nil {
 				kept = m.aheadOf(p, math.MinInt64)
 			}
-			if !m.improve(l, kept) {
+			if !m.improve(l, kept, int64(l.overage)) {
 				missed++
 			} else {
 				m.effort -= 2*changeCost + st.rules.cost(p.tenant)
@@ -269,8 +269,8 @@ func (m *Machine) mayImprove(l *lease, of *supply) bool {
 		slices.ContainsFunc(p.force, func(lic *supply) bool { return lic.overageFee(now) < of.overageFee(now) && lic.room(nil).Overage > 0 })
 }
 
-// improve gives a lease better seats for its overage if it can have any, and reports whether it did.
-func (m *Machine) improve(l *lease, kept *ahead) bool {
+// improve gives a lease better seats for its overage if it can have any, up to so many committed ones, and reports whether it did.
+func (m *Machine) improve(l *lease, kept *ahead, most int64) bool {
 	p, s, homes := l.pool, m.state, m.homes(l)
 	if len(homes) == 0 || p.Recounting || l.stranded() {
 		return false
@@ -279,7 +279,7 @@ func (m *Machine) improve(l *lease, kept *ahead) bool {
 	committed, overage := divided(l.stakes(), 0, int64(l.overage))
 	p.add(overage, -1)
 	taken, e := p.open(homes, &f, nil, kept)
-	seats := core.Pool{Commit: min(int64(l.overage), max(0, e.CommitQty-taken.Commit))}
+	seats := core.Pool{Commit: min(most, int64(l.overage), max(0, e.CommitQty-taken.Commit))}
 	seats.Overage = int64(l.overage) - seats.Commit
 	better, left := s.spread(homes, seats, func(lic *supply) core.Pool { return kept.leaves(lic, nil) })
 	p.add(overage, 1)

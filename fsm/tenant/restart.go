@@ -13,7 +13,7 @@ import (
 
 // Under a meter of time, a program that starts again while its dead lease is still there counts twice, and anybody
 // may be charged for that. So each lease whose holder may have another is noted as a restart, with the meter's readings.
-// When a lease turns out to have been dead, what the meters counted for both is taken back.
+// When a lease turns out to have been dead, what the meters counted for it since its restart is taken back.
 
 // restart is a restartRecord in memory.
 type restart struct {
@@ -23,7 +23,7 @@ type restart struct {
 }
 
 // A user's restarts and open charges are dropped, the oldest first, when they are more than mostKept, or more than
-// fewKept and older than any TTL of their pool. One dead lease is continued by up to fewKept restarts in turn.
+// fewKept and older than any TTL of their pool.
 const (
 	fewKept  = 1000
 	mostKept = 10_000
@@ -96,12 +96,16 @@ func (t *tenant) restartOf(user string, lease uint64) *restart {
 
 func (l *lease) asRestart() *restart { return l.pool.tenant.restartOf(l.user, l.id) }
 
-// endRestart notes that a lease ends, if it is a restart.
+// endRestart notes that a lease ends, if it is a restart. The use has ended with it, so its dead lease counts for nobody.
 func (m *Machine) endRestart(l *lease) {
-	if r := l.asRestart(); r != nil {
-		r.To, r.LastLease = m.read(l.pool), l.pool.tenant.leaseSequence
-		m.storeRestart(r)
+	r, now := l.asRestart(), m.state.clock
+	if r == nil || r.From.AtMillis <= now && (r.Overage == 0 || r.Promoted != 0) {
+		return
 	}
+	if r.Promoted = cmp.Or(r.Promoted, now); r.From.AtMillis > now { // within its free minutes
+		r.From = m.read(l.pool)
+	}
+	m.storeRestart(r)
 }
 
 // notePromotion notes when a restart has no overage left. From then on, others pay for the seats that its holder has twice.
@@ -125,29 +129,22 @@ func (m *Machine) takeRestarts(dead *lease, counted bool) (taken []restart) {
 	all := dead.pool.tenant.restarts[dead.user]
 	first, _ := slices.BinarySearchFunc(all, dead.lastSign()+1, func(r *restart, at int64) int { return cmp.Compare(r.IssuedMillis, at) })
 	m.effort -= (len(all) - first) / scanShare
-	var running []restart // of those taken, that had not ended when the latest began, by their ends
 	for _, r := range all[first:] {
-		if seats == 0 && len(running) == 0 || len(taken) == fewKept {
+		if seats == 0 || len(taken) == fewKept {
 			break
 		} else if r.Seats == 0 || r.holder != dead.holder() {
 			continue
 		}
-		for ; len(running) > 0 && running[0].To.AtMillis <= r.IssuedMillis; running = running[1:] {
-			seats += running[0].Seats
-		}
 		one := *r
-		if one.Seats = min(seats, r.Seats); one.Seats <= 0 {
-			continue
-		}
+		one.Seats, one.To = min(seats, r.Seats), m.read(dead.pool)
 		r.Seats, m.effort = r.Seats-one.Seats, m.effort-changeCost
 		m.storeRestart(r)
-		if taken, seats = append(taken, one), seats-one.Seats; one.To != (reading{}) {
-			at, _ := slices.BinarySearchFunc(running, one.To.AtMillis, func(r restart, at int64) int { return cmp.Compare(r.To.AtMillis, at) })
-			running = slices.Insert(running, at, one)
-		}
+		taken, seats = append(taken, one), seats-one.Seats
 	}
 	return taken
 }
+
+
 
 // withOutage adds to the restarts of a dead lease the time for which only an outage has kept its committed seats, until
 // a restart went on with them. They were free then, as if another lease's restart had had them twice.
@@ -157,14 +154,11 @@ func (m *Machine) withOutage(dead *lease, restarts []restart) ([]restart, error)
 		return restarts, nil
 	}
 	seats, to := int64(dead.commit), m.read(p)
-	for i := range restarts {
-		switch r := &restarts[i]; {
-		case r.From.AtMillis > dead.expires:
-			if r.From.AtMillis < to.AtMillis {
-				to = r.From
-			}
-		case r.To == (reading{}) || r.To.AtMillis > dead.expires:
+	for _, r := range restarts {
+		if r.From.AtMillis <= dead.expires {
 			seats -= r.Seats
+		} else if r.From.AtMillis < to.AtMillis {
+			to = r.From
 		}
 	}
 	if seats <= 0 {

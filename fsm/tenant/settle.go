@@ -232,7 +232,7 @@ func (m *Machine) reviewLease(l *lease) {
 	if p.timed() && l.overage > 0 {
 		m.meterLease(l, m.state.clock)
 		if mt := p.seating.meters[l.extra.Person]; l.extra.Person != "" && mt.needs(l, true) > mt.Paid { // its license was not in force
-			m.reconsider([]*lease{l}, m.state.clock)
+			m.reconsider([]*lease{l}, m.state.clock, nil)
 		}
 	}
 }

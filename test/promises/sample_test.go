@@ -15,7 +15,7 @@ type sample struct {
 	twice       []again // of most
 }
 
-// again is seats that a program holds both before and after its crash.
+// again is seats of a dead program that has started again. Only its new lease counts, for as long as that lives.
 type again struct {
 	dead  *program
 	seats int64
@@ -67,7 +67,7 @@ func (w *world) measure(at int64, unsure bool) {
 			case !even:
 			case p.dead && overdue:
 				s.overdue += l.Count
-			case next != nil && next.format == w.format && next.lease.ProductID == product && w.seen.lease(next.lease.ID) != nil && next.lease.ExpiresMillis > at:
+			case next != nil && next.format == w.format && next.lease.ProductID == product && next.granted():
 				s.twice = append(s.twice, again{p, l.Count})
 			}
 		}
