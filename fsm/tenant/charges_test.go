@@ -59,10 +59,20 @@ func TestCrashAmongManyCharges(t *testing.T) {
 		}},
 		"short jobs follow each other": {committed: 2, story: func(d *desk, many int) {
 			d.seat("ann", 1)
-			for i := range 500 {
+			for i := range 1200 {
 				job := d.seat(fmt.Sprint("job", i, "@acme"), 1)
 				d.now += 10
 				d.giveBack(job)
+				d.now += 10
+			}
+		}},
+		"the holder's short jobs follow each other": {committed: 1, story: func(d *desk, many int) {
+			for i := range 1200 {
+				job := d.wish("ann", 1)
+				job.Caller.Hostname = fmt.Sprint("runner", i)
+				id := carryOut(d, license.OpCheckout, job).Lease.ID
+				d.now += 10
+				d.giveBack(id)
 				d.now += 10
 			}
 		}},
@@ -135,6 +145,10 @@ func twins(t *testing.T, seats int64, setUp, story func(d *desk)) (returned, dea
 		story(d)
 		if d.pass(minute); crash {
 			d.crash(first)
+			d.reopen()
+		}
+		for due := d.m.Due(d.now); due != nil; due = d.m.Due(d.now) {
+			d.apply(due)
 		}
 		d.pass(minute)
 		return d.cost()
@@ -199,12 +213,15 @@ func TestUseEndsWithItsRestart(t *testing.T) {
 }
 
 func TestCrashOfALargeLease(t *testing.T) {
-	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPeakDay, core.UnitPersonDay} {
-		_, dead := twins(t, 400, func(d *desk) { d.provide("lic", 800, 400, metered(unit)) }, func(d *desk) {
-			d.seat("ann", 400)
-			d.crowd("b", 400)
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPeakDay, core.UnitPersonDay, core.UnitSeatHour} {
+		var last *desk
+		returned, dead := twins(t, 1000, func(d *desk) { d.provide("lic", 2000, 1200, metered(unit)) }, func(d *desk) {
+			last = d
+			d.seat("ann", 1000)
+			d.crowd("b", 1200)
 		})
-		require.Zero(t, dead, unit.Noun())
+		require.Equal(t, returned, dead, unit.Noun())
+		require.EqualValues(t, 200, last.state("lic").OverageInUse, unit.Noun())
 	}
 }
 

@@ -3,6 +3,7 @@ package tenant
 import (
 	"cmp"
 	"iter"
+	"math"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -19,6 +20,7 @@ type forgiveness struct {
 	hours   int64            // of the running month, that are paid and were not used
 	owed    int64            // seat time of the month before that counted twice, and is not taken back
 	given   []span           // what has been taken back
+	latest  int64            // the time of the latest charge among them
 	periods map[person]int64 // the ends of those that were charged
 	ahead   []*lease         // see nextInLine
 	others  map[*lease]int64 // the uses that were taken back of their persons' running periods
@@ -38,17 +40,23 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 		f.reseat()
 		return nil
 	}
+	f.recountPast()
+	return f.run(open)
+}
+
+// run takes charges back until there are no more, or leaves a backlog.
+func (f *forgiveness) run(open []*openCharge) error {
+	p := f.dead.pool
 	if mt := p.meter(); mt != nil {
 		f.recount(mt)
 	}
-	f.recountPast()
-	search, suspects := m.searchCharges(p, nil), f.ofSeats
+	search, suspects := f.m.searchCharges(p, nil), f.ofSeats
 	if p.Metering.Unit.ByPerson() {
 		search.open = f.ownOf(open)
-	} else if p.Metering.Unit == core.UnitSeatHour {
+	} else if f.byHours() {
 		suspects = f.ofHours
 	}
-	f.dearer = displacement{dead: dead, search: search}
+	f.dearer = displacement{dead: f.dead, search: search}
 	for o := range suspects(search) {
 		span, err := f.spanOf(o.Overage)
 		if err != nil {
@@ -61,8 +69,24 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 			f.gave(o.Overage, span)
 		}
 	}
+	if search.over() && f.latest != 0 {
+		f.m.leaveBacklog(f.dead, f.backlog())
+	}
 	f.finish()
 	return search.err
+}
+
+func (f *forgiveness) byHours() bool { return f.dead.pool.Metering.Unit == core.UnitSeatHour }
+
+// byLease reports whether a charge stands for a seat only while its lease lives.
+func (f *forgiveness) byLease() bool {
+	unit := f.dead.pool.Metering.Unit
+	return unit.ByPerson() || unit == core.UnitUse
+}
+
+// until returns when the dead lease ceased to count twice.
+func (f *forgiveness) until() int64 {
+	return slices.MaxFunc(f.restarts, func(a, b restart) int { return cmp.Compare(a.To.AtMillis, b.To.AtMillis) }).To.AtMillis
 }
 
 // mostTwice returns the most seats that counted twice at once. Those of a restart do so until the dead lease ends.
@@ -79,7 +103,7 @@ func mostTwice(restarts []restart, end int64) int64 {
 // takeBack takes back so many uses of a charge, or of dearer ones that came on top of it.
 func (f *forgiveness) takeBack(o *standing, s span, uses int64) (int64, error) {
 	p := f.dead.pool
-	if p.Metering.Unit == core.UnitSeatHour {
+	if f.byHours() {
 		return f.m.takeBack(f.dead, o.AtMillis, o.Sequence, uses)
 	}
 	c := &openCharge{sequence: o.Sequence, lease: uint64(o.LeaseID), at: o.AtMillis}
@@ -122,7 +146,7 @@ func (f *forgiveness) twiceFrom(at int64) int64 {
 	}
 	given, freed := int64(0), never
 	for _, g := range f.given {
-		if g.to > at && (unit.ByPerson() || g.to == end) {
+		if g.to > at && (f.byLease() || g.to == end) {
 			given, freed = given+g.uses, min(freed, g.to)
 		}
 	}
@@ -160,7 +184,7 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 	running := mt != nil && s.to == mt.UntilMillis
 	if running && mt.byHours() {
 		return f.hours
-	} else if p.Metering.Unit == core.UnitSeatHour {
+	} else if f.byHours() {
 		return f.pastHours(o)
 	}
 	var twice int64
@@ -197,11 +221,13 @@ type span struct {
 func (f *forgiveness) spanOf(o *license.Overage) (span, error) {
 	p := f.dead.pool
 	s := span{from: o.AtMillis, to: p.periodEnd(o.AtMillis)}
-	if !p.Metering.Unit.ByPerson() {
+	if !f.byLease() {
 		return s, nil
 	}
 	until, who, err := f.m.heldUntil(p.tenant, uint64(o.LeaseID))
-	if end := f.periods[who]; o.AtMillis < end { // more seats within a period
+	if end := f.periods[who]; !p.timed() {
+		s.to = until
+	} else if o.AtMillis < end { // more seats within a period
 		s.to = end
 	}
 	setIn(&f.periods, who, s.to)
@@ -212,11 +238,17 @@ func (f *forgiveness) spanOf(o *license.Overage) (span, error) {
 // gave notes that uses of a charge are taken back, and so are no longer paid.
 func (f *forgiveness) gave(o *license.Overage, s span) {
 	p := f.dead.pool
-	f.given = append(f.given, s)
+	if f.given = append(f.given, s); s.uses > 0 {
+		f.latest = max(f.latest, o.AtMillis)
+	}
 	switch mt := p.meter(); {
+	case !p.timed():
+		if l := p.tenant.leases.get(uint64(o.LeaseID)); l != nil && l.overage > 0 && p.seated() != nil {
+			f.m.improve(l, f.m.aheadOf(p, math.MinInt64), s.uses)
+		}
 	case mt != nil && s.to == mt.UntilMillis:
 		mt.Paid, f.hours = max(0, mt.Paid-s.uses), max(0, f.hours-s.uses)
-	case p.Metering.Unit == core.UnitSeatHour:
+	case f.byHours():
 		f.settlePast(s.uses)
 	case p.Metering.Unit.ByPerson() && (f.dead.commit > 0 || uint64(o.LeaseID) == f.dead.id): // else its person goes on with the dead lease's period
 		f.unpay(o, s)

@@ -245,6 +245,7 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 	d.search = m.searchCharges(l.pool, t.openCharges[l.user])
 	m.effort -= len(t.openCharges[l.user]) / 2
 	heir := uint64(0)                                            // the holder's lease that continued the last overage seat
+	latest := int64(0)                                           // the time of the latest charge that is taken back
 	free := slices.Repeat([]int64{l.lastSign()}, int(committed)) // since when each committed seat is free, ascending
 	for overage > 0 || len(free) > 0 && free[0] != stillHeld {
 		c := m.nextToContinue(&d, free, overage)
@@ -275,6 +276,9 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 			return 0, err
 		}
 		taken := min(uses, int64(commit))
+		if taken > 0 {
+			latest = c.at
+		}
 		for i := range taken {
 			free[i] = until
 		}
@@ -289,6 +293,9 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 				heir = c.lease
 			}
 		}
+	}
+	if d.search.over() && latest != 0 {
+		m.leaveBacklog(l, d.backlog(free, latest, m.state.clock))
 	}
 	unheld, _ := slices.BinarySearch(free, stillHeld)
 	overage = m.relieveUncharged(&d, int64(unheld), overage)

@@ -60,6 +60,7 @@ var recordKinds = []recordKind{
 	{prefix: layout.PrefixCredit, tenantAt: 1, sealed: true, load: (*loader).credit},
 	{prefix: layout.PrefixOpenCharge, tenantAt: 1, sealed: true, load: (*loader).openCharge},
 	{prefix: layout.PrefixRestart, tenantAt: 1, sealed: true, load: (*loader).restart},
+	{prefix: layout.PrefixBacklog, tenantAt: 1, sealed: true, load: (*loader).backlog},
 	{prefix: layout.PrefixOverage, tenantAt: 1},
 	{prefix: layout.PrefixCharge, tenantAt: 1},
 	{prefix: layout.PrefixCause, tenantAt: 1, sealed: true, load: (*loader).cause},

@@ -286,6 +286,27 @@ type restartRecord struct {
 	Reserved     int64   // by use: its seats that a reservation counted
 }
 
+// backlogRecord is the charges that are yet to be taken back for a dead lease, see backlog.go.
+//
+//msgp:tuple backlogRecord
+type backlogRecord struct {
+	License     uint32
+	Key         uint32
+	User        string
+	Hostname    string
+	Seats       int64 // that counted for nobody
+	FromMillis  int64
+	UntilMillis int64        // when the lease ended
+	Taken       []takenSeats // by those whose charges are taken back
+	Owed        int64        // by hours: seat time of the month before
+}
+
+//msgp:tuple takenSeats
+type takenSeats struct {
+	Seats       int64
+	UntilMillis int64
+}
+
 // reading is the state of a pool's meter at a time.
 //
 //msgp:tuple reading

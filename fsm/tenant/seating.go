@@ -86,6 +86,7 @@ type seatTables struct {
 	holds    map[uint64]*hold
 	tickets  map[ticketKey]*hold
 	meters   map[uint64]*meter
+	backlogs map[uint64]*backlogRecord
 	rules    map[core.ProductID]*productRules
 	groups   map[string]*group
 }

@@ -119,6 +119,7 @@ func (h *stateHasher) seats(t *tenant) {
 		}
 	}
 	h.restarts(t)
+	h.backlogs(t)
 }
 
 // seating adds nothing for an empty one, which only some replicas may have.

@@ -25,6 +25,7 @@ const (
 	timerKey
 	timerMerge
 	timerRetention
+	timerBacklog
 )
 
 func (l *lease) timerID() timerID  { return timerID{timerLease, l.pool.tenant.number, l.id} }
@@ -117,6 +118,9 @@ func (s *state) timeTenant(t *tenant) {
 	for _, mt := range t.seats.meters {
 		s.timers.set(mt.timerID(), mt.due())
 	}
+	for number, b := range t.seats.backlogs {
+		s.timers.set(timerID{timerBacklog, t.number, number}, b.UntilMillis)
+	}
 	for _, k := range t.keyByNumber {
 		s.timeKey(k)
 	}
@@ -187,6 +191,10 @@ func (m *Machine) runTimer() {
 		m.mergeSome(t)
 	case timerRetention:
 		m.expireAudit(t)
+	case timerBacklog:
+		if err := m.workOff(t, due.number); err != nil {
+			_ = m.store.Fail(err) // the next entry returns it
+		}
 	}
 }
 

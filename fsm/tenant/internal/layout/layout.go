@@ -37,6 +37,7 @@ const (
 	PrefixCredit      = 'C' // tenant(4) credit(8): creditRecord
 	PrefixOpenCharge  = 'o' // tenant(4) overage(8): openChargeRecord
 	PrefixRestart     = '6' // tenant(4) lease(8): restartRecord
+	PrefixBacklog     = '9' // tenant(4) number(8): backlogRecord
 	PrefixOverage     = 'O' // tenant(4) month(4) sequence(8): Overage
 	PrefixCharge      = '2' // tenant(4) license(4) place(8): chargeRecord
 	PrefixCause       = '3' // tenant(4) overage(8): Cause, first charged by that record
