@@ -3,17 +3,19 @@ package tenant
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 )
 
 // One dead lease may have caused more charges than an entry can take back. The rest is a backlog, which a timer works off
-// in the next entries. It gives the dead lease's seats to whoever was charged first, whatever reservations say.
+// in the next entries. It gives the dead lease's seats to whoever was charged first.
 
 // leaveBacklog has later entries go on taking charges back, from the time of a record.
 func (m *Machine) leaveBacklog(dead *lease, b *backlogRecord) {
 	b.License, b.Key, b.User, b.Hostname = dead.supply.number, dead.key.number, dead.user, dead.hostname
+	b.Commit, b.Overage, b.UntilMillis = dead.commit, dead.overage, m.state.clock
 	t := dead.pool.tenant
 	number := m.nextNumber(t)
 	setIn(&t.seats.backlogs, number, b)
@@ -23,32 +25,58 @@ func (m *Machine) leaveBacklog(dead *lease, b *backlogRecord) {
 
 // backlog returns what is left of a forgiveness whose effort is spent.
 func (f *forgiveness) backlog() *backlogRecord {
-	b := &backlogRecord{Seats: f.seats, FromMillis: f.restarts[0].IssuedMillis, UntilMillis: f.until(), Owed: f.owed}
-	if f.dead.pool.Metering.Unit.ByPerson() {
-		b.Seats = min(b.Seats, int64(f.dead.commit))
+	b := &backlogRecord{FromMillis: f.from, Owed: f.owed}
+	for _, r := range f.restarts {
+		one := plainRestart(r.Seats, r.From.AtMillis, r.To.AtMillis)
+		one.Overage, one.Promoted = r.Overage, r.Promoted
+		b.Restarts = append(b.Restarts, one)
 	}
 	if f.byHours() { // whichever are dearest
 		return b
 	}
-	for _, g := range f.given {
-		b.Taken = append(b.Taken, takenSeats{g.uses, g.to})
-	}
 	b.FromMillis = f.latest
+	b.take(f.seatsAhead(math.MaxUint64), stillHeld)
+	for _, g := range f.given {
+		b.take(g.uses, g.to)
+	}
 	return b
 }
 
-// backlog is the same by use. free says since when each of the dead lease's committed seats is free.
-func (d *displacement) backlog(free []int64, latest, now int64) *backlogRecord {
-	b := &backlogRecord{FromMillis: latest, UntilMillis: now}
-	for _, r := range d.restarts {
-		b.Seats += d.seatsOf(r, r.To != reading{})
+// plainRestart is a restart without readings of a meter.
+func plainRestart(seats, from, to int64) restartRecord {
+	return restartRecord{Seats: seats, IssuedMillis: from, From: reading{AtMillis: from}, To: reading{AtMillis: to}}
+}
+
+// take notes that somebody has seats until a time.
+func (b *backlogRecord) take(seats, until int64) {
+	if n := len(b.Taken); n > 0 && b.Taken[n-1].UntilMillis == until {
+		b.Taken[n-1].Seats += seats
+	} else if until > b.FromMillis {
+		b.Taken = append(b.Taken, takenSeats{seats, until})
 	}
-	b.Seats = min(b.Seats, int64(len(free)))
-	for _, since := range free {
-		if since > latest {
-			b.Taken = append(b.Taken, takenSeats{1, since})
+}
+
+// backlog is the same by use. free says since when each of the dead lease's committed seats is free, and own how many of them
+// its holder has taken from overage.
+func (d *displacement) backlog(free []int64, own, latest, now int64) *backlogRecord {
+	b, seats := &backlogRecord{FromMillis: latest}, own
+	for _, c := range d.search.open {
+		if c.holder == d.dead.holder() {
+			seats += c.uses
 		}
 	}
+	for _, r := range d.restarts {
+		if ended := r.To != (reading{}); !d.strangers {
+			seats += d.seatsOf(r, ended)
+		} else if !ended {
+			seats += max(0, d.seatsOf(r, false)-r.Reserved)
+		}
+	}
+	for _, since := range free {
+		b.take(1, since)
+	}
+	unheld, _ := slices.BinarySearch(free, stillHeld)
+	b.Restarts = []restartRecord{plainRestart(min(seats, int64(len(free)), d.room()+int64(len(free)-unheld)), latest, now)}
 	return b
 }
 
@@ -60,9 +88,12 @@ func (m *Machine) workOff(t *tenant, number uint64) error {
 	m.state.timers.set(timerID{timerBacklog, t.number, number}, never)
 
 	lic := t.supply(b.License)
-	dead := &lease{pool: lic.pool, supply: lic, key: t.keyByNumber[b.Key-1], user: b.User, hostname: b.Hostname, commit: int32(b.Seats)}
-	window := restartRecord{Seats: b.Seats, IssuedMillis: b.FromMillis, From: reading{AtMillis: b.FromMillis}, To: reading{AtMillis: b.UntilMillis}}
-	f := forgiveness{m: m, dead: dead, restarts: []restart{{restartRecord: window}}, seats: b.Seats, owed: b.Owed}
+	dead := &lease{pool: lic.pool, supply: lic, key: t.keyByNumber[b.Key-1], user: b.User, hostname: b.Hostname, commit: b.Commit, overage: b.Overage}
+	f := forgiveness{m: m, dead: dead, from: b.FromMillis, owed: b.Owed}
+	for _, r := range b.Restarts {
+		f.restarts = append(f.restarts, restart{restartRecord: r})
+	}
+	f.seats = mostTwice(f.restarts, b.UntilMillis)
 	for _, taken := range b.Taken {
 		f.given = append(f.given, span{to: taken.UntilMillis, uses: taken.Seats})
 	}
@@ -76,7 +107,7 @@ func (l *loader) backlog(key, value []byte) error {
 	if err == nil {
 		_, _, err = t.parts(b.License, b.Key)
 	}
-	if err != nil || b.Seats < 0 {
+	if err != nil || len(b.Restarts) == 0 {
 		return cmp.Or(err, errSeatRecord)
 	}
 	setIn(&t.seats.backlogs, number, b)

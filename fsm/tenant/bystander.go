@@ -32,6 +32,8 @@ func (m *Machine) noteEndedUse(l *lease) {
 	r, noted := l.committedRestart(), l.asRestart()
 	if noted != nil {
 		r = noted.restartRecord
+	} else if !l.mayBeNeeded() {
+		return
 	}
 	r.Seats, r.Overage = r.Seats+int64(l.overage), int64(l.overage)
 	if r.To, r.LastLease = m.read(p), p.tenant.leaseSequence; noted != nil {
@@ -68,17 +70,18 @@ func (m *Machine) noteRelief(l *lease, seats int64) {
 }
 
 const (
-	mostDisplacing = 32  // restarts of one dead lease
+	mostDisplacing = 32  // live restarts of one dead lease, and ended ones
 	mostRelieved   = 256 // bystanders of one dead lease that are within their free minutes
 )
 
 // displacement is what the committed restarts of a dead lease have cost others.
 type displacement struct {
-	dead     *lease
-	reserves []uint32 // the reservations that name it
-	restarts []*restart
-	lent     map[*restart][]loan // that had not ended at the latest bystander's checkout
-	spent    map[*restart]int64  // the most seats that were lent at once
+	dead      *lease
+	reserves  []uint32 // the reservations that name it
+	strangers bool     // to those were among the bystanders
+	restarts  []*restart
+	lent      map[*restart][]loan // that had not ended at the latest bystander's checkout
+	spent     map[*restart]int64  // the most seats that were lent at once
 
 	search *chargeSearch
 	last   lease        // id and issue of the latest bystander that it has found
@@ -107,16 +110,17 @@ func (m *Machine) displacementBy(dead *lease) (displacement, error) {
 		}
 	}
 	m.effort -= len(p.tenant.restarts[dead.user]) / scanShare
-	looked := 0
+	looked := map[bool]int{}
 	for _, r := range p.tenant.restarts[dead.user] {
-		if r.holder != dead.holder() || r.lease < dead.id || r.IssuedMillis <= dead.lastSign() || r.Seats == 0 || looked == mostDisplacing {
+		ended := r.To != reading{}
+		if r.holder != dead.holder() || r.lease < dead.id || r.IssuedMillis <= dead.lastSign() || r.Seats == 0 || looked[ended] == mostDisplacing {
 			continue
 		}
 		l, err := m.liveOrEnded(p, core.LeaseID(r.lease))
 		if err != nil {
 			return d, err
 		}
-		if looked++; l != nil && dead.leavesTo(l) {
+		if looked[ended]++; l != nil && dead.leavesTo(l) {
 			d.restarts = append(d.restarts, r)
 		}
 	}
@@ -222,6 +226,7 @@ func (m *Machine) keptFrom(d *displacement, l *lease, most int64) (loans []loan,
 		m.effort -= p.rules().cost(p.tenant)
 		stranger = !slices.ContainsFunc(p.rules().fit(p.tenant, l.asker()).reserves, func(rule uint32) bool { return slices.Contains(d.reserves, rule) })
 	}
+	d.strangers = d.strangers || stranger
 	for _, r := range d.restarts {
 		one := loan{of: r}
 		if seats == most || r.lease >= l.id || r.To != (reading{}) && stranger { // no restart is left to fill the reservation

@@ -76,6 +76,13 @@ func TestCrashAmongManyCharges(t *testing.T) {
 				d.now += 10
 			}
 		}},
+		"jobs follow each other within a millisecond": {committed: 2, story: func(d *desk, many int) {
+			d.seat("ann", 1)
+			for i := range 900 {
+				d.giveBack(d.seat(fmt.Sprint("job", i, "@acme"), 1))
+				d.now += int64(i % 3 / 2)
+			}
+		}},
 		"a second restart": {committed: 2, story: func(d *desk, many int) {
 			d.giveBack(d.seat("ann", 1))
 			d.pass(second)
@@ -209,6 +216,24 @@ func TestUseEndsWithItsRestart(t *testing.T) {
 				})
 			}
 		}
+	}
+}
+
+func TestCrashOfABusyUser(t *testing.T) {
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPeakDay} {
+		_, dead := twins(t, 1, func(d *desk) {
+			d.provide("lic", 2, 5, metered(unit))
+			d.provide("other", 5, 5, licensedProduct("cam"), metered(unit))
+		}, func(d *desk) {
+			d.seat("ann", 1)
+			d.seat("ben", 1)
+			for range 10_100 {
+				job := d.wish("ann", 1)
+				job.ProductID, d.now = "cam", d.now+1
+				d.giveBack(carryOut(d, license.OpCheckout, job).Lease.ID)
+			}
+		})
+		require.Zero(t, dead, unit.Noun())
 	}
 }
 

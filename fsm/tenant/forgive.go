@@ -15,6 +15,7 @@ type forgiveness struct {
 	m        *Machine
 	dead     *lease
 	restarts []restart
+	from     int64 // the time of the first charge to look at
 	seats    int64 // the most that counted twice at once
 
 	hours   int64            // of the running month, that are paid and were not used
@@ -40,6 +41,7 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 		f.reseat()
 		return nil
 	}
+	f.from = restarts[0].IssuedMillis
 	f.recountPast()
 	return f.run(open)
 }
@@ -84,11 +86,6 @@ func (f *forgiveness) byLease() bool {
 	return unit.ByPerson() || unit == core.UnitUse
 }
 
-// until returns when the dead lease ceased to count twice.
-func (f *forgiveness) until() int64 {
-	return slices.MaxFunc(f.restarts, func(a, b restart) int { return cmp.Compare(a.To.AtMillis, b.To.AtMillis) }).To.AtMillis
-}
-
 // mostTwice returns the most seats that counted twice at once. Those of a restart do so until the dead lease ends.
 func mostTwice(restarts []restart, end int64) int64 {
 	var largest, last int64
@@ -114,12 +111,12 @@ func (f *forgiveness) takeBack(o *standing, s span, uses int64) (int64, error) {
 	})
 }
 
-// ofSeats yields the charges to persons or for peaks that may be for a seat that counted twice, oldest first: it is the first who would
+// ofSeats yields the charges, except for hours, that may be for a seat that counted twice, oldest first: it is the first who would
 // have had a committed seat.
 func (f *forgiveness) ofSeats(search *chargeSearch) iter.Seq[*standing] {
 	return func(yield func(*standing) bool) {
-		for at := f.restarts[0].IssuedMillis; ; {
-			f.given = slices.DeleteFunc(f.given, func(g span) bool { return g.to <= at && g.from < at })
+		for at := f.from; ; {
+			f.given = slices.DeleteFunc(f.given, func(g span) bool { return g.to <= at })
 			open, o := search.next(f.twiceFrom(at))
 			if open != nil {
 				o = search.read(open.at, open.sequence)
@@ -173,7 +170,7 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 	// A restart that is charged as a person comes before all others, also if it was charged after them.
 	own := p.Metering.Unit.ByPerson() && f.isRestart(uint64(o.LeaseID))
 	for _, g := range f.given {
-		if (g.from < s.to && s.from < g.to || g.from == s.from) && (!own || g.user == s.user) {
+		if s.from < g.to && (g.from < s.to || g.from == s.from) && (!own || g.user == s.user) {
 			given += g.uses
 		}
 	}
@@ -243,7 +240,9 @@ func (f *forgiveness) gave(o *license.Overage, s span) {
 	}
 	switch mt := p.meter(); {
 	case !p.timed():
-		if l := p.tenant.leases.get(uint64(o.LeaseID)); l != nil && l.overage > 0 && p.seated() != nil {
+		if l := p.tenant.leases.get(uint64(o.LeaseID)); l != nil && l.overage > 0 {
+			p.seated()
+			f.m.effort -= changeCost
 			f.m.improve(l, f.m.aheadOf(p, math.MinInt64), s.uses)
 		}
 	case mt != nil && s.to == mt.UntilMillis:

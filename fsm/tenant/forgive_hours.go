@@ -38,7 +38,7 @@ const mostPutOff = 500
 // ofHours yields those for hours, the dearest first. Of the same price the oldest comes first, as later ones may be of later crashes.
 func (f *forgiveness) ofHours(search *chargeSearch) iter.Seq[*standing] {
 	return func(yield func(*standing) bool) {
-		since := f.restarts[0].IssuedMillis
+		since := f.from
 		var included []*standing
 		for _, list := range search.dearestFirst(f.m.state.clock) {
 			for o := list.peek(f.twiceFrom(since)); o != nil; o = list.peek(f.twiceFrom(o.AtMillis)) {

@@ -86,7 +86,7 @@ func (f *forgiveness) unpay(o *license.Overage, s span) {
 	if f.m.storeMeter(mt); l != f.dead {
 		setIn(&f.others, l, f.others[l]+s.uses)
 	} else if set := p.seating.counting[mt.Person]; set != nil {
-		setIn(&f.others, set.oldest(), s.uses)
+		setIn(&f.others, set.oldest(), f.others[set.oldest()]+s.uses)
 	}
 }
 

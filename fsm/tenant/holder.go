@@ -245,7 +245,7 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 	d.search = m.searchCharges(l.pool, t.openCharges[l.user])
 	m.effort -= len(t.openCharges[l.user]) / 2
 	heir := uint64(0)                                            // the holder's lease that continued the last overage seat
-	latest := int64(0)                                           // the time of the latest charge that is taken back
+	var own, latest int64                                        // the committed seats that the holder has taken, and the time of the latest charge that is taken back
 	free := slices.Repeat([]int64{l.lastSign()}, int(committed)) // since when each committed seat is free, ascending
 	for overage > 0 || len(free) > 0 && free[0] != stillHeld {
 		c := m.nextToContinue(&d, free, overage)
@@ -283,10 +283,11 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 			free[i] = until
 		}
 		slices.Sort(free)
+		m.effort -= len(free) / scanShare
 		if overage -= uses - taken; c.bystander != nil {
 			d.lend(offer, uses, until)
 		} else {
-			if c.uses -= uses; uses == 0 {
+			if own, c.uses = own+taken, c.uses-uses; uses == 0 {
 				c.uses = 0
 			}
 			if m.storeOpenCharge(c); uses > taken {
@@ -295,7 +296,7 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 		}
 	}
 	if d.search.over() && latest != 0 {
-		m.leaveBacklog(l, d.backlog(free, latest, m.state.clock))
+		m.leaveBacklog(l, d.backlog(free, own, latest, m.state.clock))
 	}
 	unheld, _ := slices.BinarySearch(free, stillHeld)
 	overage = m.relieveUncharged(&d, int64(unheld), overage)

@@ -281,7 +281,7 @@ type restartRecord struct {
 	Promoted     int64 // when those seats became committed ones or it ended, in Unix ms; 0: neither
 	IssuedMillis int64
 	From         reading // when it began to count
-	To           reading // by use: when it ended; zero: it lives
+	To           reading // until when it counts twice; stored by use alone: its end, or zero
 	LastLease    uint64  // the tenant's newest lease then
 	Reserved     int64   // by use: its seats that a reservation counted
 }
@@ -294,8 +294,10 @@ type backlogRecord struct {
 	Key         uint32
 	User        string
 	Hostname    string
-	Seats       int64 // that counted for nobody
-	FromMillis  int64
+	Commit      int32
+	Overage     int32
+	Restarts    []restartRecord
+	FromMillis  int64        // of the charges that are left
 	UntilMillis int64        // when the lease ended
 	Taken       []takenSeats // by those whose charges are taken back
 	Owed        int64        // by hours: seat time of the month before

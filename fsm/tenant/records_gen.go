@@ -225,21 +225,30 @@ func (z *adjustment) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *backlogRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 9
-	o = append(o, 0x99)
+	// array header, size 11
+	o = append(o, 0x9b)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendUint32(o, z.Key)
 	o = msgp.AppendString(o, z.User)
 	o = msgp.AppendString(o, z.Hostname)
-	o = msgp.AppendInt64(o, z.Seats)
+	o = msgp.AppendInt32(o, z.Commit)
+	o = msgp.AppendInt32(o, z.Overage)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Restarts)))
+	for za0001 := range z.Restarts {
+		o, err = z.Restarts[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Restarts", za0001)
+			return
+		}
+	}
 	o = msgp.AppendInt64(o, z.FromMillis)
 	o = msgp.AppendInt64(o, z.UntilMillis)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Taken)))
-	for za0001 := range z.Taken {
+	for za0002 := range z.Taken {
 		// array header, size 2
 		o = append(o, 0x92)
-		o = msgp.AppendInt64(o, z.Taken[za0001].Seats)
-		o = msgp.AppendInt64(o, z.Taken[za0001].UntilMillis)
+		o = msgp.AppendInt64(o, z.Taken[za0002].Seats)
+		o = msgp.AppendInt64(o, z.Taken[za0002].UntilMillis)
 	}
 	o = msgp.AppendInt64(o, z.Owed)
 	return
@@ -253,8 +262,8 @@ func (z *backlogRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 9 {
-		err = msgp.ArrayError{Wanted: 9, Got: zb0001}
+	if zb0001 != 11 {
+		err = msgp.ArrayError{Wanted: 11, Got: zb0001}
 		return
 	}
 	z.License, bts, err = msgp.ReadUint32Bytes(bts)
@@ -277,10 +286,37 @@ func (z *backlogRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Hostname")
 		return
 	}
-	z.Seats, bts, err = msgp.ReadInt64Bytes(bts)
+	z.Commit, bts, err = msgp.ReadInt32Bytes(bts)
 	if err != nil {
-		err = msgp.WrapError(err, "Seats")
+		err = msgp.WrapError(err, "Commit")
 		return
+	}
+	z.Overage, bts, err = msgp.ReadInt32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Overage")
+		return
+	}
+	var zb0002 uint32
+	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Restarts")
+		return
+	}
+	if zb0002 > z0b4f9ce8limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Restarts) >= int(zb0002) {
+		z.Restarts = (z.Restarts)[:zb0002]
+	} else {
+		z.Restarts = make([]restartRecord, zb0002)
+	}
+	for za0001 := range z.Restarts {
+		bts, err = z.Restarts[za0001].UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Restarts", za0001)
+			return
+		}
 	}
 	z.FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
@@ -292,40 +328,40 @@ func (z *backlogRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "UntilMillis")
 		return
 	}
-	var zb0002 uint32
-	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	var zb0003 uint32
+	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
 	if err != nil {
 		err = msgp.WrapError(err, "Taken")
 		return
 	}
-	if zb0002 > z0b4f9ce8limitArrays {
+	if zb0003 > z0b4f9ce8limitArrays {
 		err = msgp.ErrLimitExceeded
 		return
 	}
-	if cap(z.Taken) >= int(zb0002) {
-		z.Taken = (z.Taken)[:zb0002]
+	if cap(z.Taken) >= int(zb0003) {
+		z.Taken = (z.Taken)[:zb0003]
 	} else {
-		z.Taken = make([]takenSeats, zb0002)
+		z.Taken = make([]takenSeats, zb0003)
 	}
-	for za0001 := range z.Taken {
-		var zb0003 uint32
-		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	for za0002 := range z.Taken {
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Taken", za0001)
+			err = msgp.WrapError(err, "Taken", za0002)
 			return
 		}
-		if zb0003 != 2 {
-			err = msgp.ArrayError{Wanted: 2, Got: zb0003}
+		if zb0004 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0004}
 			return
 		}
-		z.Taken[za0001].Seats, bts, err = msgp.ReadInt64Bytes(bts)
+		z.Taken[za0002].Seats, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Taken", za0001, "Seats")
+			err = msgp.WrapError(err, "Taken", za0002, "Seats")
 			return
 		}
-		z.Taken[za0001].UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		z.Taken[za0002].UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Taken", za0001, "UntilMillis")
+			err = msgp.WrapError(err, "Taken", za0002, "UntilMillis")
 			return
 		}
 	}
@@ -340,7 +376,11 @@ func (z *backlogRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *backlogRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Taken) * (19 + msgp.Int64Size + msgp.Int64Size)) + msgp.Int64Size
+	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.Int32Size + msgp.Int32Size + msgp.ArrayHeaderSize
+	for za0001 := range z.Restarts {
+		s += z.Restarts[za0001].Msgsize()
+	}
+	s += msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Taken) * (19 + msgp.Int64Size + msgp.Int64Size)) + msgp.Int64Size
 	return
 }
 

@@ -23,7 +23,7 @@ type restart struct {
 }
 
 // A user's restarts and open charges are dropped, the oldest first, when they are more than mostKept, or more than
-// fewKept and older than any TTL of their pool.
+// fewKept and older than any TTL of their pool. One dead lease is continued by up to fewKept restarts.
 const (
 	fewKept  = 1000
 	mostKept = 10_000
@@ -47,12 +47,33 @@ func (m *Machine) read(p *pool) reading {
 }
 
 func (m *Machine) noteRestart(l *lease) {
-	if !l.pool.timed() || l.alone() || l.ownSeats() == 0 || l.borrowed() {
+	if !l.pool.timed() || l.alone() || l.ownSeats() == 0 || l.borrowed() || !l.mayBeNeeded() {
 		return
 	}
 	r := restartRecord{Seats: l.ownSeats(), Overage: l.countedSeats(), From: m.read(l.pool)}
 	r.From.AtMillis = max(r.From.AtMillis, l.extra.FreeUntilMillis)
 	m.addRestart(l, r)
+}
+
+// mayBeNeeded reports whether older leases of the holder have been silent since a lease began, and the latest restarts
+// don't have as many seats; by use, those that have ended. It looks at few of either.
+func (l *lease) mayBeNeeded() bool {
+	const few = 16
+	var seats, since int64
+	for n, o := 0, l.older; o != nil; n, o = n+1, o.older {
+		if n == few {
+			return true
+		} else if o.holder() == l.holder() && o.lastSign() < l.issued {
+			seats, since = seats+o.ownSeats(), max(since, o.lastSign())
+		}
+	}
+	all := l.pool.tenant.restarts[l.user]
+	for _, r := range all[max(0, len(all)-few):] {
+		if r.holder == l.holder() && r.IssuedMillis > since && (l.pool.timed() || r.endedBefore(l.id)) {
+			seats -= r.Seats
+		}
+	}
+	return seats > 0
 }
 
 func (m *Machine) addRestart(l *lease, record restartRecord) {
@@ -143,8 +164,6 @@ func (m *Machine) takeRestarts(dead *lease, counted bool) (taken []restart) {
 	}
 	return taken
 }
-
-
 
 // withOutage adds to the restarts of a dead lease the time for which only an outage has kept its committed seats, until
 // a restart went on with them. They were free then, as if another lease's restart had had them twice.
