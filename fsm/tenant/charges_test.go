@@ -198,9 +198,10 @@ func TestCrashByPerson(t *testing.T) {
 func TestUseEndsWithItsRestart(t *testing.T) {
 	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitSeatHour, core.UnitPeakDay, core.UnitPeakMonth, core.UnitPersonHour, core.UnitPersonDay, core.UnitPersonMonth} {
 		for committed := range int64(3) {
-			for others := range 4 {
-				t.Run(fmt.Sprint(unit.Noun(), "/", committed, "/", others), func(t *testing.T) {
-					returned, dead := twins(t, 1, func(d *desk) { d.provide("lic", committed, 5, metered(unit)) }, func(d *desk) {
+			for i := range 8 {
+				others, terms := i/2, license.SeatTerms{Metering: license.Metering{Unit: unit}, Share: []core.Share{core.ShareNone, core.ShareUser}[i%2]}
+				t.Run(fmt.Sprint(unit.Noun(), "/", committed, "/", others, "/", terms.Share), func(t *testing.T) {
+					returned, dead := twins(t, 1, func(d *desk) { d.provide("lic", committed, 5, licensedTerms(terms), priced(10)) }, func(d *desk) {
 						again := d.seat("ann", 1)
 						d.pass(second)
 						d.giveBack(again)

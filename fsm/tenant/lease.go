@@ -224,7 +224,9 @@ func (m *Machine) endLease(l *lease, reason core.EndReason) {
 	if p.pooled && l.extra != nil && l.extra.ShareKey != "" {
 		m.completeOffers(l)
 	}
-	if l.mayContinueAUse() && (p.limit.MaxOverage > 0 || p.LastOverage > l.id) {
+	if l.leavesItsSeatsSilent() {
+		m.addRestart(l, restartRecord{Seats: l.seats(), From: m.read(p), To: m.read(p), LastLease: t.leaseSequence})
+	} else if l.mayContinueAUse() && (p.limit.MaxOverage > 0 || p.LastOverage > l.id) {
 		m.noteEndedUse(l)
 	} else if len(t.restarts) > 0 {
 		m.endRestart(l)

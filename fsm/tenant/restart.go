@@ -117,6 +117,20 @@ func (t *tenant) restartOf(user string, lease uint64) *restart {
 
 func (l *lease) asRestart() *restart { return l.pool.tenant.restartOf(l.user, l.id) }
 
+// leavesItsSeatsSilent reports whether an ending lease has shared all its seats, and leaves them to a lease of its holder that has
+// been silent since it began. Such a restart has added nothing, but the use ends with it.
+func (l *lease) leavesItsSeatsSilent() bool {
+	if !l.pool.pooled || l.ownSeats() > 0 || l.extra == nil || l.extra.ShareKey == "" || l.asRestart() != nil {
+		return false
+	}
+	set := l.pool.seating.shares[l.extra.ShareKey]
+	if set == nil || len(set.leases) > 1 {
+		return false
+	}
+	last := set.oldest()
+	return last.holder() == l.holder() && last.lastSign() < l.issued && l.mayBeNeeded()
+}
+
 // endRestart notes that a lease ends, if it is a restart. The use has ended with it, so its dead lease counts for nobody.
 func (m *Machine) endRestart(l *lease) {
 	r, now := l.asRestart(), m.state.clock
