@@ -49,7 +49,7 @@ func TestHowMuchBodyAHeadEarns(t *testing.T) {
 		}
 		require.Equal(t, want, got, raw)
 	}
-	rows, _ := edgeOf(s).traffic.rows(edgeOf(s).traffic.latest.Load().current.began)
+	rows, _ := edgeOf(s).traffic.rows(edgeOf(s).traffic.current.began)
 	require.NotEmpty(t, rows, "what a head answers is counted")
 }
 

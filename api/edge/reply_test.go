@@ -114,6 +114,6 @@ func TestRequestsThatCannotBeRead(t *testing.T) {
 	raw := c.server.refuseRaw(&guard.Refusal{Status: 431, Code: core.MalformedRequest, Detail: "why"})
 	require.Regexp(t, `^HTTP/1.1 431 Request Header Fields Too Large\r\nDate: \w+, [\w :]+ GMT\r\nContent-Type: application/problem\+json\r\n`+
 		`Connection: close\r\nX-Request-Id: [-0-9a-f]{36}\r\nContent-Length: \d+\r\n\r\n\{.*"status":431,"detail":"why","code":"malformed_request".*\}$`, string(raw))
-	rows, _ := c.server.traffic.rows(c.server.traffic.latest.Load().current.began)
+	rows, _ := c.server.traffic.rows(c.server.traffic.current.began)
 	require.Equal(t, []*TrafficRow{{Requests: 5, Refused: map[core.Code]int64{core.MalformedRequest: 4, core.BodyTooLarge: 1}}}, rows)
 }

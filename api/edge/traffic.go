@@ -2,10 +2,10 @@ package edge
 
 import (
 	"cmp"
+	"hash/maphash"
 	"net/http"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
@@ -50,65 +50,66 @@ const trafficPeriod = 5 * time.Second
 
 // traffic holds these counts. Its zero value is empty.
 type traffic struct {
-	latest  atomic.Pointer[trafficPeriods]
-	turning sync.Mutex // held while a period begins
+	mu              sync.Mutex
+	current, before trafficSpan
 }
 
-type trafficPeriods struct{ current, before *trafficSpan }
-
+// trafficSpan is the counts of a period. They are keyed by a hash of the tenant's name and stored in place, so that counting
+// follows no pointer.
 type trafficSpan struct {
 	began   time.Time
-	tenants sync.Map // *tenantTraffic by core.TenantID; "" for those without a known one
+	tenants map[uint64]tenantTraffic
 }
+
+var trafficSeed = maphash.MakeSeed()
 
 // tenantTraffic counts the requests of a tenant.
 type tenantTraffic struct {
-	replies [okIndex + 1]atomic.Uint32 // by index in problem.Types
-	took    atomic.Int64               // nanoseconds, all together
-	slowest atomic.Int64               // nanoseconds
-	refused atomic.Pointer[string]     // the address of the client that was refused last
+	tenant        core.TenantID // empty: requests without a known one
+	requests      int64
+	took, slowest time.Duration   // all together, and one
+	refusals      *refusedTraffic // nil: none
 }
 
-// at returns the periods for a request that was answered now.
-func (t *traffic) at(now time.Time) *trafficPeriods {
-	latest := t.latest.Load()
-	if latest != nil && now.Sub(latest.current.began) < trafficPeriod {
-		return latest
-	}
-	t.turning.Lock()
-	defer t.turning.Unlock()
-	latest = t.latest.Load()
-	if latest != nil && now.Sub(latest.current.began) < trafficPeriod {
-		return latest
-	}
-	next := &trafficPeriods{current: &trafficSpan{began: now}}
-	if latest != nil && now.Sub(latest.current.began) < 2*trafficPeriod {
-		next.before = latest.current
-	} else { // nobody has asked anything since
-		next.before = &trafficSpan{began: now.Add(-trafficPeriod)}
-	}
-	t.latest.Store(next)
-	return next
+type refusedTraffic struct {
+	replies [okIndex]int64 // by index in problem.Types
+	address string         // of the client that was refused last
 }
 
-// of returns the counts of a tenant; exists is asked once in a period.
-func (s *trafficSpan) of(tenant core.TenantID, exists func(core.TenantID) bool) *tenantTraffic {
-	found, ok := s.tenants.Load(tenant)
-	if !ok {
-		if tenant != "" && !exists(tenant) {
-			return s.of("", nil)
+// turn begins a new period if it is time. The caller holds mu.
+func (t *traffic) turn(now time.Time) {
+	age := now.Sub(t.current.began)
+	if age < trafficPeriod {
+		return
+	}
+	if t.before = t.current; age >= 2*trafficPeriod { // nobody has asked anything since
+		t.before = trafficSpan{began: now.Add(-trafficPeriod)}
+	}
+	t.current = trafficSpan{now, make(map[uint64]tenantTraffic, len(t.before.tenants))}
+}
+
+// count counts a reply; exists is asked until a tenant has counts in the period.
+func (t *traffic) count(now time.Time, tenant core.TenantID, exists func(core.TenantID) bool, reply int, took time.Duration, address string) {
+	key := maphash.String(trafficSeed, string(tenant))
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.turn(now)
+	c, known := t.current.tenants[key]
+	if !known && tenant != "" && !exists(tenant) {
+		key = maphash.String(trafficSeed, "")
+		c = t.current.tenants[key]
+	} else if !known {
+		c.tenant = tenant
+	}
+	c.requests, c.took, c.slowest = c.requests+1, c.took+took, max(c.slowest, took)
+	if reply != okIndex {
+		if c.refusals == nil {
+			c.refusals = new(refusedTraffic)
 		}
-		found, _ = s.tenants.LoadOrStore(tenant, new(tenantTraffic))
+		c.refusals.replies[reply]++
+		c.refusals.address = cmp.Or(address, c.refusals.address)
 	}
-	return found.(*tenantTraffic)
-}
-
-func (t *tenantTraffic) count(reply int, took time.Duration) {
-	t.replies[reply].Add(1)
-	t.took.Add(int64(took))
-	for slowest := t.slowest.Load(); int64(took) > slowest && !t.slowest.CompareAndSwap(slowest, int64(took)); {
-		slowest = t.slowest.Load()
-	}
+	t.current.tenants[key] = c
 }
 
 // looksUp reports whether the node has looked up a tenant, and found it. Every tenant is in a license
@@ -119,21 +120,20 @@ func (s *Server) looksUp(tenant core.TenantID) bool { return s.shard.Group(tenan
 func (c *Call) count(now time.Time, took time.Duration) {
 	s, reply := c.server, problemIndexOrOK(c.code)
 	s.metrics.observe(c.routeIndex(), reply, took)
-	t := s.traffic.at(now).current.of(cmp.Or(c.Tenant, c.Site.tenant), s.looksUp)
-	t.count(reply, took)
 	s.Replies.Meter.Count(c.Granted, took)
+	var address string
 	if reply != okIndex {
-		address := c.Address()
-		t.refused.Store(&address)
+		address = c.Address()
 		c.rememberProblem(now, took, address)
 	}
+	s.traffic.count(now, cmp.Or(c.Tenant, c.Site.tenant), s.looksUp, reply, took, address)
 }
 
 // countUnread counts the refusal of a request that could not be read.
 func (s *Server) countUnread(code core.Code) {
 	reply := problem.TypeOf(code)
 	s.metrics.count(s.metrics.unrouted, reply)
-	s.traffic.at(time.Now()).current.of("", nil).count(reply, 0)
+	s.traffic.count(time.Now(), "", nil, reply, 0, "")
 }
 
 // TrafficRow is what a tenant has asked of this node.
@@ -148,45 +148,56 @@ type TrafficRow struct {
 
 // add adds the counts of a period.
 func (r *TrafficRow) add(t *tenantTraffic) {
-	took := r.Mean * float64(r.Requests)
-	for i := range t.replies {
-		n := int64(t.replies[i].Load())
-		r.Requests += n
-		if i != okIndex && n > 0 {
+	took := r.Mean*float64(r.Requests) + wire.Millis(int64(t.took))
+	r.Requests += t.requests
+	r.Mean, r.Slowest = took/float64(r.Requests), max(r.Slowest, wire.Millis(int64(t.slowest)))
+	if t.refusals == nil {
+		return
+	}
+	for i, n := range t.refusals.replies {
+		if n > 0 {
 			r.Refused[problem.Types[i].Code] += n
 		}
 	}
-	if r.Requests > 0 {
-		r.Mean = (took + wire.Millis(t.took.Load())) / float64(r.Requests)
-	}
-	r.Slowest = max(r.Slowest, wire.Millis(t.slowest.Load()))
-	if address := t.refused.Load(); address != nil {
-		r.Address = *address
-	}
+	r.Address = cmp.Or(t.refusals.address, r.Address)
 }
 
 // rows returns the counts, most requests first, and how long they cover.
 func (t *traffic) rows(now time.Time) (rows []*TrafficRow, covered time.Duration) {
-	latest := t.at(now)
+	counts, began := t.copy(now)
 	byTenant := map[core.TenantID]*TrafficRow{}
 	rows = []*TrafficRow{}
-	for _, s := range []*trafficSpan{latest.before, latest.current} {
-		s.tenants.Range(func(key, counts any) bool {
-			tenant := key.(core.TenantID)
-			r := byTenant[tenant]
-			if r == nil {
-				r = &TrafficRow{Tenant: tenant, Refused: map[core.Code]int64{}}
-				byTenant[tenant] = r
-				rows = append(rows, r)
-			}
-			r.add(counts.(*tenantTraffic))
-			return true
-		})
+	for i := range counts {
+		tenant := counts[i].tenant
+		r := byTenant[tenant]
+		if r == nil {
+			r = &TrafficRow{Tenant: tenant, Refused: map[core.Code]int64{}}
+			byTenant[tenant] = r
+			rows = append(rows, r)
+		}
+		r.add(&counts[i])
 	}
 	slices.SortFunc(rows, func(a, b *TrafficRow) int {
 		return cmp.Or(cmp.Compare(b.Requests, a.Requests), cmp.Compare(a.Tenant, b.Tenant))
 	})
-	return rows, now.Sub(latest.before.began)
+	return rows, now.Sub(began)
+}
+
+// copy returns the counts of both periods, the earlier first, and when that began. Requests wait meanwhile.
+func (t *traffic) copy(now time.Time) (counts []tenantTraffic, began time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.turn(now)
+	counts = make([]tenantTraffic, 0, len(t.before.tenants)+len(t.current.tenants))
+	for _, s := range [...]trafficSpan{t.before, t.current} {
+		for _, c := range s.tenants {
+			if c.refusals != nil {
+				c.refusals = new(*c.refusals)
+			}
+			counts = append(counts, c)
+		}
+	}
+	return counts, t.before.began
 }
 
 // Traffic returns what tenants have asked of this node in the last seconds, most requests first, and how long that covers.

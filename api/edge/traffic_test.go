@@ -21,11 +21,11 @@ func TestTrafficIsBounded(t *testing.T) {
 	at := time.Unix(1_800_000_000, 0)
 	exists := func(tenant core.TenantID) bool { return tenant == "acme" }
 	for i := range 100_000 {
-		all.at(at).current.of(core.TenantID(fmt.Sprint("t", i)), exists).count(0, time.Millisecond)
+		all.count(at, core.TenantID(fmt.Sprint("t", i)), exists, 0, time.Millisecond, "")
 	}
-	all.at(at).current.of("acme", exists).count(okIndex, 3*time.Second)
+	all.count(at, "acme", exists, okIndex, 3*time.Second, "")
 	later := at.Add(trafficPeriod)
-	all.at(later).current.of("acme", exists).count(okIndex, time.Second)
+	all.count(later, "acme", exists, okIndex, time.Second, "")
 	rows, covered := all.rows(later.Add(time.Second))
 	require.Equal(t, trafficPeriod+time.Second, covered)
 	require.Equal(t, []*TrafficRow{
@@ -41,14 +41,12 @@ func TestTrafficOfTwoPeriods(t *testing.T) {
 	var all traffic
 	at, limited := time.Unix(1_800_000_000, 0), problem.TypeOf(core.RateLimited)
 	count := func(since time.Duration, tenant core.TenantID, address string, micros ...int) {
-		counts := all.at(at.Add(since)).current.of(tenant, func(core.TenantID) bool { return true })
+		reply := limited
+		if address == "" {
+			reply = okIndex
+		}
 		for _, took := range micros {
-			if address == "" {
-				counts.count(okIndex, time.Duration(took)*time.Microsecond)
-			} else {
-				counts.count(limited, time.Duration(took)*time.Microsecond)
-				counts.refused.Store(&address)
-			}
+			all.count(at.Add(since), tenant, func(core.TenantID) bool { return true }, reply, time.Duration(took)*time.Microsecond, address)
 		}
 	}
 	count(0, "c", "first", 1000, 4500, 2000)
@@ -77,7 +75,7 @@ func BenchmarkTraffic(b *testing.B) {
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {
 		for i := 0; pb.Next(); i++ {
-			all.at(now).current.of(tenants[i%len(tenants)], exists).count(okIndex, time.Millisecond)
+			all.count(now, tenants[i%len(tenants)], exists, okIndex, time.Millisecond, "")
 		}
 	})
 }

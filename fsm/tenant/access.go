@@ -115,7 +115,7 @@ func refuseCertificate(a asking) core.Code {
 // admitted finds the caller's key and runs the access chain. It returns a nil key if the key
 // is unknown; such a refusal leaves no trace in the tenant's records.
 func (t *tenant) admitted(c *license.Caller, scope core.Scope, now int64, f fsm.Format) (*key, core.Layer, core.Code) {
-	k := t.keyByHash[c.KeyHash]
+	k := t.keyWith(&c.KeyHash)
 	if k == nil {
 		return nil, core.LayerKey, core.Unauthenticated
 	}

@@ -136,7 +136,8 @@ func firstExpiry(issued, ttl int64) int64 { return issued + ttl }
 // grant creates the lease. x may be nil.
 func (m *Machine) grant(t *tenant, k *key, lic *supply, c *license.Checkout, commit, overage int64, x *leaseExtra) *lease {
 	s := m.state
-	t.leaseSequence, t.usual = t.leaseSequence+1, usual{k, lic}
+	t.leaseSequence++
+	t.use(k, lic)
 	l := &lease{
 		id: t.leaseSequence, pool: lic.pool, supply: lic, key: k, version: m.versionOf(c),
 		user: c.User, hostname: c.Caller.Hostname, fingerprint: c.Caller.Fingerprint, metadata: string(c.Metadata),
@@ -203,7 +204,7 @@ func (m *Machine) refuseCheckout(t *tenant, k *key, lic *supply, code core.Code,
 func (s *state) findLicense(t *tenant, vendor core.VendorID, product core.ProductID) (*supply, core.Code, string) {
 	var latest, current *supply
 	several := false
-	for _, l := range t.products[product] {
+	for _, l := range t.productLicenses(product) {
 		if vendor != "" && l.VendorID != vendor {
 			continue
 		}

@@ -150,7 +150,7 @@ func (s *state) admitLicense(t *tenant, l *supply) {
 	t.licenseByNumber = append(t.licenseByNumber, l)
 	t.licenses[l.ID] = l
 	l.minClient = t.minClientOf(l.VendorID, l.ProductID)
-	t.products[l.ProductID] = append(t.products[l.ProductID], l)
+	t.products[l.ProductID], t.usual = append(t.products[l.ProductID], l), usual{}
 	l.pool.survey()
 }
 

@@ -83,6 +83,7 @@ type Machine struct {
 	payload   []byte    // of this command; nil: timers are running
 	leads     bool      // this replica has proposed the entry
 	warming   []*tenant // see warm.go
+	warmSlots []intentSlot
 	warmed    byte
 }
 
@@ -286,7 +287,7 @@ func (m *Machine) applyCommand(command []byte) (msgp.Marshaler, error) {
 	case subjectName:
 		newcomer = core.TenantID(name)
 	case subjectTenant:
-		if t = m.state.tenants[core.TenantID(name)]; t == nil || t.epoch != h.Epoch {
+		if t = m.state.tenantNamed(name); t == nil || t.epoch != h.Epoch {
 			return m.refuseStale(o), nil
 		}
 	}

@@ -23,6 +23,7 @@ func (m *Machine) removeTenant(t *tenant) error {
 func (m *Machine) withdraw(t *tenant) {
 	m.admission.Lock()
 	delete(m.state.tenants, t.name)
+	*m.state.cache.slot([]byte(t.name)) = nil
 	m.admission.Unlock()
 	m.state.suspend(t)
 }

@@ -19,6 +19,8 @@ import (
 // state is the machine's working copy in memory, guarded by Machine.mu. Whatever Admit reads
 // is also guarded by Machine.admission.
 type state struct {
+	cache tenantCache // only for applying; not part of the state
+
 	clock     int64 // Unix ms, never goes back
 	leadSince int64 // clock at the latest Lead
 	applied   uint64

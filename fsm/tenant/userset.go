@@ -14,7 +14,8 @@ type userSet struct {
 	// the registers. At most one of them is non-nil.
 	sparse []uint32
 	dense  []byte
-	dirty  bool // differs from the stored set
+	last   uint32 // the hash that was added last; 0: unknown
+	dirty  bool   // differs from the stored set
 }
 
 const (
@@ -38,7 +39,10 @@ func hashUser(user string) uint32 {
 // add adds a hash and reports whether the set has changed. If not, the user is already in the
 // set, as far as it can tell.
 func (u *userSet) add(h uint32) bool {
-	if u.dense != nil {
+	if h == u.last && h != 0 {
+		return false
+	}
+	if u.last = h; u.dense != nil {
 		return u.register(h)
 	}
 	// Hashes are spread evenly, so h is near this place. A binary search would miss the processor's

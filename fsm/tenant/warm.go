@@ -1,9 +1,14 @@
 package tenant
 
 import (
+	"bytes"
+	"hash/maphash"
 	"unsafe"
 
+	"github.com/tinylib/msgp/msgp"
+
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -12,15 +17,62 @@ import (
 // So an entry begins by reading what its commands will probably need, one step for all of them at a time. This changes no outcome.
 
 const (
-	warmFrom  = 256 // tenants
-	warmMost  = 128 // commands, whose data the caches can hold
-	cacheLine = 64
+	warmFrom      = 256 // tenants
+	warmMost      = 128 // commands, whose data the caches can hold
+	mostIntents   = 1024
+	cacheLine     = 64
+	cachedTenants = 1 << 15
 )
 
-// usual is what a tenant's last checkout has used. It is not part of the state.
+// usual is what a tenant's last checkout has used, which spares the next one some look-ups. It is not part of the state.
 type usual struct {
-	key     *key
-	license *supply
+	key      *key
+	license  *supply
+	licenses []*supply // of its product
+}
+
+// use notes what a checkout has used.
+func (t *tenant) use(k *key, l *supply) {
+	if t.usual.key = k; t.usual.license != l {
+		t.usual.license, t.usual.licenses = l, t.products[l.ProductID]
+	}
+}
+
+func (t *tenant) keyWith(hash *[32]byte) *key {
+	if k := t.usual.key; k != nil && k.Hash == *hash {
+		return k
+	}
+	return t.keyByHash[*hash]
+}
+
+func (t *tenant) productLicenses(product core.ProductID) []*supply {
+	if l := t.usual.license; l != nil && l.ProductID == product {
+		return t.usual.licenses
+	}
+	return t.products[product]
+}
+
+// tenantCache finds most tenants with one read, where a map takes several that depend on each other.
+type tenantCache struct {
+	seed  maphash.Seed
+	slots []*tenant // by the hash of the name; nil: there are few tenants
+	last  *tenant
+}
+
+func (c *tenantCache) slot(name []byte) **tenant {
+	if c.slots == nil {
+		return &c.last
+	}
+	return &c.slots[maphash.Bytes(c.seed, name)%cachedTenants]
+}
+
+// tenantNamed returns the tenant of a command, or nil.
+func (s *state) tenantNamed(name []byte) *tenant {
+	slot := s.cache.slot(name)
+	if t := *slot; t == nil || string(t.name) != string(name) {
+		*slot = s.tenants[core.TenantID(name)]
+	}
+	return *slot
 }
 
 // touch reads a byte of each of a value's cache lines.
@@ -36,16 +88,63 @@ func touch[T any](p *T) (sum byte) {
 }
 
 func (m *Machine) warm(commands [][]byte) {
-	if len(m.state.tenants) < warmFrom || len(commands) < 2 {
+	if len(commands) < 2 {
 		return
 	}
-	var names [warmMost][]byte
+	if len(m.state.tenants) >= warmFrom {
+		m.warmTenants(commands)
+	}
+	m.warmIntents(commands)
+}
+
+// warmIntents looks up the intents of checkouts. Those that clients have chosen are scattered over all that are remembered.
+func (m *Machine) warmIntents(commands [][]byte) {
+	slots := m.warmSlots[:0]
+	for _, command := range commands[:min(len(commands), mostIntents)] {
+		if len(command) == 0 || fsm.Op(command[0]) != license.OpCheckout.Op {
+			continue
+		}
+		_, name, payload, _ := fsm.SplitHeader(command)
+		if intent, ok := m.callers.intentIn(payload); ok {
+			if t := m.state.tenantNamed(name); t != nil && t.usual.key != nil {
+				slots = append(slots, t.usual.key.slot(intent))
+			}
+		}
+	}
+	for _, slot := range slots {
+		id, _ := m.state.intents.lease(slot)
+		m.warmed += byte(id)
+	}
+	m.warmSlots = slots
+}
+
+// intentIn returns the intent of a checkout's payload.
+func (c *callers) intentIn(payload []byte) (intent intentKey, ok bool) {
+	_, rest, err := msgp.ReadArrayHeaderBytes(payload)
+	if len(c.encoded) > 0 && bytes.HasPrefix(rest, c.encoded) {
+		rest = rest[len(c.encoded):]
+	} else if err == nil {
+		rest, err = msgp.Skip(rest)
+	}
+	if err == nil {
+		_, err = msgp.ReadExactBytes(rest, intent[:])
+	}
+	return intent, err == nil
+}
+
+func (m *Machine) warmTenants(commands [][]byte) {
+	cache := &m.state.cache
+	if cache.slots == nil {
+		*cache = tenantCache{seed: maphash.MakeSeed(), slots: make([]*tenant, cachedTenants)}
+	}
+	var slots [warmMost]**tenant
 	commands, all, sum := commands[:min(len(commands), warmMost)], m.warming[:0], byte(0)
 	for i, command := range commands {
-		_, names[i], _, _ = fsm.SplitHeader(command)
+		_, name, _, _ := fsm.SplitHeader(command)
+		slots[i] = cache.slot(name)
 	}
-	for _, name := range names[:len(commands)] {
-		if t := m.state.tenants[core.TenantID(name)]; t != nil && (len(all) == 0 || t != all[len(all)-1]) {
+	for _, slot := range slots[:len(commands)] {
+		if t := *slot; t != nil && (len(all) == 0 || t != all[len(all)-1]) {
 			all = append(all, t)
 		}
 	}
@@ -53,29 +152,20 @@ func (m *Machine) warm(commands [][]byte) {
 		sum += touch(t)
 	}
 	for _, t := range all {
-		sum += touch(t.usual.key) + touch(t.usual.license) + byte(len(t.keyByHash)+len(t.products)+len(t.held))
+		sum += touch(unsafe.StringData(string(t.name))) + touch(t.usual.key) + touch(t.usual.license) + touch(unsafe.SliceData(t.usual.licenses)) + byte(len(t.held))
 		if n := len(t.leases.order); n > 0 {
 			sum += byte(t.leases.order[0].id + t.leases.order[n-1].id)
 		}
 	}
 	for _, t := range all {
 		if l := t.usual.license; l != nil {
-			sum += touch(l.pool) + touch(l.recent) + touch(unsafe.StringData(string(l.ID))) + touch(unsafe.StringData(string(t.usual.key.ID))) + touch(&t.licenseByNumber[0])
+			sum += touch(l.pool) + touch(l.recent) + touch(unsafe.StringData(string(l.ID))) + touch(unsafe.StringData(string(l.ProductID))) +
+				touch(unsafe.StringData(string(t.usual.key.ID))) + touch(&t.licenseByNumber[0])
 		}
 	}
 	for _, t := range all {
 		if l := t.usual.license; l != nil && l.recent != nil {
 			sum += touch(l.recent.people[served]) + touch(unsafe.SliceData(l.pool.leases)) + touch(unsafe.SliceData(l.pool.force))
-		}
-	}
-	for _, t := range all {
-		if k := t.usual.key; k != nil && t.keyByHash[k.Hash] == nil {
-			sum++
-		}
-	}
-	for _, t := range all {
-		if l := t.usual.license; l != nil {
-			sum += touch(unsafe.SliceData(t.products[l.ProductID]))
 		}
 	}
 	for _, t := range all {

@@ -18,10 +18,9 @@ func prepareProcess(logger *slog.Logger) {
 	if err := cmdutil.DisableCoreDumps(); err != nil {
 		logger.Warn("core dumps stay on", "error", err)
 	}
-	if os.Getenv("GOMEMLIMIT") != "" {
-		return
-	}
-	if total := availableMemory(); total > 0 {
+	total := availableMemory()
+	preferHugePages(total)
+	if os.Getenv("GOMEMLIMIT") == "" && total > 0 {
 		limit := int64(float64(total) * memoryShare)
 		debug.SetMemoryLimit(limit)
 		logger.Debug("memory limit set", "bytes", limit)
