@@ -122,7 +122,7 @@ func (l *layer) sorted() []*change {
 type listItem struct{ key, value []byte }
 
 // mostItems is how many items wait to be filed. It bounds what a reader may have to do first.
-const mostItems = 16 << 10
+const mostItems = 64 << 10
 
 // add appends an item to the list under a key, and returns its copy.
 func (l *layer) add(key, item []byte) []byte {
@@ -134,7 +134,7 @@ func (l *layer) add(key, item []byte) []byte {
 	if n := len(l.items); n > 0 && bytes.Equal(l.items[n-1].key, key) {
 		one.key = l.items[n-1].key
 	} else {
-		one.key, l.bytes = l.arena.copy(key), l.bytes+int64(len(key)+recordOverhead)
+		one.key, l.bytes = l.arena.copy(key), l.bytes+int64(len(key))
 	}
 	if l.items = append(l.items, one); len(l.items) == 1 {
 		l.unfiled.Store(true)

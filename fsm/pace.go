@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -48,22 +49,48 @@ func (p pacedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, 
 // Unwrap implements vfs.FS.
 func (p pacedFS) Unwrap() vfs.FS { return p.FS }
 
-// pacedFile is written by the single goroutine of a flush or compaction.
+// pacedFile is written by the single goroutine of a flush or compaction. It collects restAfter bytes for each write, since
+// Pebble's small ones would cost the kernel more.
 type pacedFile struct {
 	vfs.File
-	rest    func()
-	written int // bytes since the last pause
+	rest      func()
+	collected []byte
 }
 
 // Write implements io.Writer.
 func (f *pacedFile) Write(b []byte) (int, error) {
-	n, err := f.File.Write(b)
-	if f.written += n; f.written >= restAfter {
-		f.written = 0
-		f.rest()
+	if f.collected = append(f.collected, b...); len(f.collected) < restAfter {
+		return len(b), nil
 	}
-	return n, err
+	defer f.rest()
+	return len(b), f.pass()
 }
+
+// pass writes what is collected.
+func (f *pacedFile) pass() (err error) {
+	if len(f.collected) > 0 {
+		_, err = f.File.Write(f.collected)
+	}
+	f.collected = f.collected[:0]
+	return err
+}
+
+// Sync implements vfs.File.
+func (f *pacedFile) Sync() error { return errors.Join(f.pass(), f.File.Sync()) }
+
+// SyncData implements vfs.File.
+func (f *pacedFile) SyncData() error { return errors.Join(f.pass(), f.File.SyncData()) }
+
+// SyncTo implements vfs.File.
+func (f *pacedFile) SyncTo(length int64) (whole bool, err error) {
+	if err := f.pass(); err != nil {
+		return false, err
+	}
+	return f.File.SyncTo(length)
+}
+
+// Close implements io.Closer.
+func (f *pacedFile) Close() error { return errors.Join(f.pass(), f.File.Close()) }
 
 // merges tracks whether compactions keep up with flushes.
 type merges struct {

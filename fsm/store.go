@@ -255,6 +255,7 @@ func (s *Store) pebbleOptions(create bool) *pebble.Options {
 	})
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+		o.Levels[i].BlockSize = 16 << 10 // of the default 4 KiB, most parts of history would each fill one
 	}
 	return o
 }

@@ -62,7 +62,7 @@ func (m *Machine) writeDirty(w *fsm.Writer) {
 	s.dirtyTenants = reuse(s.dirtyTenants)
 	s.dirtyLicenses = reuse(s.dirtyLicenses)
 	s.dirtyKeys = reuse(s.dirtyKeys)
-	s.dirtyLeases = reuse(s.dirtyLeases)
+	s.dirtyLeases, s.liveAndDirty = reuse(s.dirtyLeases), 0
 }
 
 // reuse empties a list but keeps its memory, unless it is large.

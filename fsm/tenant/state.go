@@ -3,6 +3,7 @@ package tenant
 import (
 	"math"
 	"net/netip"
+	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -55,6 +56,7 @@ type state struct {
 	dirtyLicenses []*supply
 	dirtyLeases   []*lease
 	dirtyKeys     []*key
+	liveAndDirty  int // leases, when the ended ones were last dropped from the list
 
 	// Interned values that many licenses share.
 	texts       map[string]string
@@ -125,14 +127,6 @@ type tenant struct {
 	causes          map[license.Cause]uint64 // their numbers, see cause.go
 	budgets         []license.Budget         // by number
 
-	// The parts' state, see parts.go.
-	users     users.Table
-	audit     audit.Log
-	endpoints delivery.Endpoints
-	book      invoices.Book
-	catalog   vendors.Catalog
-	alerts    alerts.State
-
 	unreviewed bool // in state.unreviewed
 	usual      usual
 
@@ -140,6 +134,14 @@ type tenant struct {
 	minute             *window // nil: no checkouts counted
 
 	dirty bool
+
+	// The parts' state, see parts.go.
+	audit     audit.Log
+	users     users.Table // checkouts use little from here on, see warm.go
+	endpoints delivery.Endpoints
+	book      invoices.Book
+	catalog   vendors.Catalog
+	alerts    alerts.State
 }
 
 // isCustomer reports whether t is neither a vendor's account nor the operators'. A tombstone
@@ -288,10 +290,16 @@ func (s *state) touchLicense(l *supply) {
 }
 
 func (s *state) touchLease(l *lease) {
-	if !l.dirty {
-		l.dirty = true
-		s.dirtyLeases = append(s.dirtyLeases, l)
+	if l.dirty {
+		return
 	}
+	const fewest = 1024
+	if len(s.dirtyLeases) >= max(fewest, 2*s.liveAndDirty) { // most leases end before they are written
+		s.dirtyLeases = slices.DeleteFunc(s.dirtyLeases, func(l *lease) bool { return l.ended })
+		s.liveAndDirty = len(s.dirtyLeases)
+	}
+	l.dirty = true
+	s.dirtyLeases = append(s.dirtyLeases, l)
 }
 
 func (s *state) touchKey(k *key) {

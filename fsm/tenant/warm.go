@@ -149,7 +149,10 @@ func (m *Machine) warmTenants(commands [][]byte) {
 		}
 	}
 	for _, t := range all {
-		sum += touch(t)
+		sum += touch((*[unsafe.Offsetof(t.users)]byte)(unsafe.Pointer(t)))
+		if t.alerts.BlocksAny() {
+			sum++
+		}
 	}
 	for _, t := range all {
 		sum += touch(unsafe.StringData(string(t.name))) + touch(t.usual.key) + touch(t.usual.license) + touch(unsafe.SliceData(t.usual.licenses)) + byte(len(t.held))
