@@ -124,7 +124,6 @@ type loader struct {
 	tenants       uint32 // according to the meta record
 	counts        []tenantRecord
 	expiring      []forgetting // client-supplied intents of ended leases
-	serving       []forgetting // server-generated intents
 	credits       []*credit
 	staleAttempts []loadedStaleAttempt
 	gathered      []*gathered
@@ -351,10 +350,11 @@ func (l *loader) intent(t *tenant, i storedIntent) {
 		return
 	}
 	f := forgetting{i.until, t.keyByNumber[i.key-1].slot(i.intent), t.number, i.lease}
-	switch {
-	case !i.byClient:
-		l.serving = append(l.serving, f)
-	case i.until != never:
+	if !i.byClient {
+		l.s.intents.server.add(f)
+		return
+	}
+	if i.until != never {
 		l.expiring = append(l.expiring, f)
 	}
 	l.s.intents.leases[f.slot.moment][f.slot.key] = i.lease
@@ -471,9 +471,7 @@ func (t *tenant) loaded(r *tenantRecord) error {
 func (l *loader) queue() {
 	s := l.s
 	byTime := func(a, b forgetting) int { return cmp.Compare(a.at, b.at) }
-	slices.SortFunc(l.serving, byTime)
 	slices.SortFunc(l.expiring, byTime)
-	s.intents.server.merge(l.serving, byTime)
 	s.intents.client.merge(l.expiring, byTime)
 	byEnd := func(a, b *credit) int { return cmp.Compare(a.ended, b.ended) }
 	slices.SortStableFunc(l.credits, byEnd)

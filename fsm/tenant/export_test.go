@@ -53,13 +53,16 @@ func BelongingsOf(m *Machine, name core.TenantID) (*Belongings, error) {
 	if left == 0 && t.place == placeLeft {
 		return nil, err
 	}
-	for _, queue := range []*fifo[forgetting]{&s.intents.server, &s.intents.client} {
-		counted := map[forgetting]bool{}
-		for f := range queue.all() {
-			if _, known := s.intents.lease(f.slot); known && f.tenant == t.number && !counted[f] {
-				counted[f] = true
-				b.Intents++
-			}
+	counted := map[forgetting]bool{}
+	for f := range s.intents.client.all() {
+		if _, known := s.intents.lease(f.slot, s.clock); known && f.tenant == t.number && !counted[f] {
+			counted[f] = true
+			b.Intents++
+		}
+	}
+	for id := range s.intents.server.all(s.clock) {
+		if id.tenant == t.number {
+			b.Intents++
 		}
 	}
 	plain := *t

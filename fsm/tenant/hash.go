@@ -126,16 +126,22 @@ func (s *state) hashIntents(h *stateHasher) {
 	var sum [4]uint64
 	var b [24]byte
 	count := 0
-	for _, leases := range s.intents.leases {
-		count += len(leases)
-		for key, lease := range leases {
-			copy(b[:], key[:])
-			binary.BigEndian.PutUint64(b[16:], lease)
-			one := sha256.Sum256(b[:])
-			for i := range sum {
-				sum[i] += binary.BigEndian.Uint64(one[8*i:])
-			}
+	add := func(key intentKey, lease uint64) {
+		count++
+		copy(b[:], key[:])
+		binary.BigEndian.PutUint64(b[16:], lease)
+		one := sha256.Sum256(b[:])
+		for i := range sum {
+			sum[i] += binary.BigEndian.Uint64(one[8*i:])
 		}
+	}
+	for _, leases := range s.intents.leases {
+		for key, lease := range leases {
+			add(key, lease)
+		}
+	}
+	for id := range s.intents.server.all(s.clock) {
+		add(id.key, id.lease)
 	}
 	h.Number(uint64(count))
 	for _, n := range sum {

@@ -17,13 +17,10 @@ type intentKey [16]byte
 // original reply. Intents have no records of their own on disk: they are part of the records
 // of their leases, live or ended.
 type intents struct {
-	// leases is split by the time at which the intents were generated: those looked up now,
-	// and those forgotten now, are close together, which is good for the processor's caches.
-	// Client-supplied intents may be in any of the maps.
+	server requestIDs
+	// leases has those that clients have supplied, in several maps so that none grows large. client holds those to be forgotten, in
+	// order of time. An intent is queued once its lease has ended.
 	leases [intentMoments]map[intentKey]uint64 // intent scoped to the API key → lease id
-	// server and client hold the intents to be forgotten, in order of time. A client-supplied
-	// intent is queued only once its lease has ended.
-	server fifo[forgetting]
 	client fifo[forgetting]
 }
 
@@ -34,7 +31,7 @@ type forgetting struct {
 	lease  uint64
 }
 
-// intentSlot locates an intent in intents.leases.
+// intentSlot locates an intent.
 type intentSlot struct {
 	key    intentKey
 	moment uint16
@@ -58,9 +55,11 @@ func newIntents() (i intents) {
 }
 
 // lease returns the lease granted to the intent in a slot.
-func (i *intents) lease(s intentSlot) (id uint64, ok bool) {
-	id, ok = i.leases[s.moment][s.key]
-	return id, ok
+func (i *intents) lease(s intentSlot, now int64) (uint64, bool) {
+	if id, ok := i.leases[s.moment][s.key]; ok {
+		return id, true
+	}
+	return i.server.lease(s, now)
 }
 
 // drop forgets an intent, unless another lease has been granted to it since.
@@ -89,10 +88,10 @@ func (k *key) scoped(intent intentKey) intentKey {
 
 // granted records the intent of a new lease.
 func (i *intents) granted(l *lease) {
-	slot := l.key.slot(l.intent)
-	i.leases[slot.moment][slot.key] = l.id
-	if !l.byClient {
-		i.server.push(forgetting{l.issued + serverMemory, slot, l.key.tenant.number, l.id})
+	if slot := l.key.slot(l.intent); l.byClient {
+		i.leases[slot.moment][slot.key] = l.id
+	} else {
+		i.server.add(forgetting{l.issued + serverMemory, slot, l.key.tenant.number, l.id})
 	}
 }
 
@@ -105,21 +104,23 @@ func (i *intents) ended(l *lease, now int64) {
 
 // forget drops intents that are too old at the machine's clock.
 func (i *intents) forget(now int64) {
-	for _, queue := range []*fifo[forgetting]{&i.server, &i.client} {
-		for f, ok := queue.front(); ok && f.at <= now; f, ok = queue.front() {
-			i.drop(f.slot, f.lease)
-			queue.pop()
-		}
+	i.server.forget(now)
+	for f, ok := i.client.front(); ok && f.at <= now; f, ok = i.client.front() {
+		i.drop(f.slot, f.lease)
+		i.client.pop()
 	}
 }
 
 // forgetTenant drops all intents of a tenant's keys.
 func (i *intents) forgetTenant(t *tenant) {
-	for _, queue := range []*fifo[forgetting]{&i.server, &i.client} {
-		for f := range queue.all() {
-			if f.tenant == t.number {
-				i.drop(f.slot, f.lease)
-			}
+	for id := range i.server.all(0) {
+		if id.tenant == t.number {
+			id.tenant = 0
+		}
+	}
+	for f := range i.client.all() {
+		if f.tenant == t.number {
+			i.drop(f.slot, f.lease)
 		}
 	}
 	for _, slot := range t.leases.order {
@@ -152,7 +153,7 @@ func (r *leaseRecord) storedIntent() storedIntent {
 // replay answers a repeated intent with its original reply, or refuses an intent reused with a
 // different body. It reports whether m.result holds the reply.
 func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
-	id, ok := m.state.intents.lease(k.slot(c.Intent))
+	id, ok := m.state.intents.lease(k.slot(c.Intent), m.state.clock)
 	if !ok || plant.On(plant.NoDedup) {
 		return false, nil
 	}

@@ -17,8 +17,9 @@ import (
 // So an entry begins by reading what its commands will probably need, one step for all of them at a time. This changes no outcome.
 
 const (
-	warmFrom      = 256 // tenants
-	warmMost      = 128 // commands, whose data the caches can hold
+	warmFrom      = 256    // tenants
+	warmMost      = 128    // commands, whose data the caches can hold
+	fewIntents    = 10_000 // that the caches hold
 	mostIntents   = 1024
 	cacheLine     = 64
 	cachedTenants = 1 << 15
@@ -97,8 +98,11 @@ func (m *Machine) warm(commands [][]byte) {
 	m.warmIntents(commands)
 }
 
-// warmIntents looks up the intents of checkouts. Those that clients have chosen are scattered over all that are remembered.
+// warmIntents looks up the intents that clients have chosen, which are scattered over all that are remembered.
 func (m *Machine) warmIntents(commands [][]byte) {
+	if m.state.intents.client.length < fewIntents {
+		return
+	}
 	slots := m.warmSlots[:0]
 	for _, command := range commands[:min(len(commands), mostIntents)] {
 		if len(command) == 0 || fsm.Op(command[0]) != license.OpCheckout.Op {
@@ -112,13 +116,12 @@ func (m *Machine) warmIntents(commands [][]byte) {
 		}
 	}
 	for _, slot := range slots {
-		id, _ := m.state.intents.lease(slot)
-		m.warmed += byte(id)
+		m.warmed += byte(m.state.intents.leases[slot.moment][slot.key])
 	}
 	m.warmSlots = slots
 }
 
-// intentIn returns the intent of a checkout's payload.
+// intentIn returns the intent of a checkout's payload, and whether its client has chosen it.
 func (c *callers) intentIn(payload []byte) (intent intentKey, ok bool) {
 	_, rest, err := msgp.ReadArrayHeaderBytes(payload)
 	if len(c.encoded) > 0 && bytes.HasPrefix(rest, c.encoded) {
@@ -127,9 +130,12 @@ func (c *callers) intentIn(payload []byte) (intent intentKey, ok bool) {
 		rest, err = msgp.Skip(rest)
 	}
 	if err == nil {
-		_, err = msgp.ReadExactBytes(rest, intent[:])
+		rest, err = msgp.ReadExactBytes(rest, intent[:])
 	}
-	return intent, err == nil
+	if err == nil {
+		ok, _, _ = msgp.ReadBoolBytes(rest)
+	}
+	return intent, ok
 }
 
 func (m *Machine) warmTenants(commands [][]byte) {
