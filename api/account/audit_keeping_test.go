@@ -110,7 +110,7 @@ func TestArchiveOfAMonth(t *testing.T) {
 
 // TestOnlyAWholeArchiveIsSigned: the second page is broken, can't be read, or has been deleted.
 func TestOnlyAWholeArchiveIsSigned(t *testing.T) {
-	record := auditlog.AppendRecord(nil, &license.Audit{Action: "login"}, &auditlog.Salts{}, &auditlog.Subject{})
+	record := auditlog.AppendRecord(nil, &license.Audit{Action: "login"}, &auditlog.Salts{}, &auditlog.Last{})
 	run := auditlog.AppendBlock(auditlog.AppendHeader(nil, auditlog.Head{}, 1, 0), 1, 1, record)
 	for want, second := range map[string]license.AuditRuns{
 		"the chain is broken: record 1 follows record 1": {Runs: [][]byte{run}},

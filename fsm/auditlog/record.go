@@ -1,6 +1,7 @@
 package auditlog
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 
@@ -17,7 +18,7 @@ import (
 //
 // A text is its length and its bytes, Price is a text in MessagePack, and lengths and numbers are varints. The address is the
 // actor's if there is one. A personal part without any text is empty. A subject of the one byte 0 is that of
-// the record before it in the block, as in most batches.
+// the record before it in the block, as in most batches. So are the texts from Action to Price if the bytes 0x80 0x00 stand for them.
 //
 // The chain covers a personal part by its digest, which is the byte 0xff and the part's SHA-256. So one person can be
 // erased: their parts are replaced by the digests, and all heads stay valid. The salt goes too, so nobody can confirm a guess
@@ -51,29 +52,56 @@ func (s *Salts) appendNext(b []byte) []byte {
 	return append(b, sum[len(s):][:saltSize]...)
 }
 
-// Subject is whom a record without an actor is about.
-type Subject struct{ user, hostname, fingerprint, address string }
+// Last is what a record can have in common with the one before it in its block.
+type Last struct {
+	action, result, key, license, product, library, binary string // none if it has a price
+	subject
+}
 
-// AppendRecord appends an encoded record to a block. last is the subject of the record before it, and becomes this one's.
-func AppendRecord(b []byte, a *license.Audit, salts *Salts, last *Subject) []byte {
-	var price []byte
-	if a.Price != nil {
-		price, _ = a.Price.MarshalMsg(nil) // numbers and a text always encode
+// subject is whom a record without an actor is about.
+type subject struct{ user, hostname, fingerprint, address string }
+
+// sameTexts is no varint that an encoder makes.
+const sameTexts = "\x80\x00"
+
+func (l *Last) hasTextsOf(a *license.Audit) bool {
+	return a.Action == l.action && a.Action != "" && a.Price == nil && a.Result == l.result && string(a.KeyID) == l.key &&
+		string(a.LicenseID) == l.license && string(a.ProductID) == l.product && a.LibVersion == l.library && a.Binary == l.binary
+}
+
+func (l *Last) takeTextsOf(a *license.Audit) {
+	l.action, l.result, l.key, l.license, l.product = a.Action, a.Result, string(a.KeyID), string(a.LicenseID), string(a.ProductID)
+	if l.library, l.binary = a.LibVersion, a.Binary; a.Price != nil {
+		l.action = ""
 	}
+}
+
+// AppendRecord appends an encoded record to a block. last is of the record before it, and becomes this one's.
+func AppendRecord(b []byte, a *license.Audit, salts *Salts, last *Last) []byte {
 	at := len(b)
-	b = appendTexts(append(b, 0, 0), a.Action, a.Result, string(a.KeyID), string(a.LicenseID), string(a.ProductID), a.LibVersion, a.Binary, string(price))
+	if b = append(b, 0, 0); last.hasTextsOf(a) {
+		b = append(b, sameTexts...)
+	} else {
+		var price []byte
+		if a.Price != nil {
+			price, _ = a.Price.MarshalMsg(nil) // numbers and a text always encode
+		}
+		b = appendTexts(b, a.Action, a.Result, string(a.KeyID), string(a.LicenseID), string(a.ProductID), a.LibVersion, a.Binary, string(price))
+		last.takeTextsOf(a)
+	}
 	for _, n := range [...]int64{a.AtMillis, int64(a.LeaseID), a.Count, a.OverageCount} {
 		b = binary.AppendVarint(b, n)
 	}
 	b = sized(b, at)
-	switch subject := (Subject{a.User, a.Hostname, a.Fingerprint, a.Address}); {
+	switch {
 	case a.Actor != "":
-		*last = Subject{}
+		last.subject = subject{}
 		return appendPersonal(appendPersonal(b, salts, a.User, a.Hostname, a.Fingerprint, ""), salts, a.Actor, a.Address)
-	case subject == *last && subject != Subject{}:
+	case a.User == last.user && a.Hostname == last.hostname && a.Fingerprint == last.fingerprint && a.Address == last.address &&
+		len(a.User)+len(a.Hostname)+len(a.Fingerprint)+len(a.Address) > 0:
 		return append(b, 0, 1, 0, 0, 0)
 	default:
-		*last = subject
+		last.subject = subject{a.User, a.Hostname, a.Fingerprint, a.Address}
 		return append(appendPersonal(b, salts, a.User, a.Hostname, a.Fingerprint, a.Address), 0, 0)
 	}
 }
@@ -135,29 +163,35 @@ func appendDigested(b, records []byte) ([]byte, error) {
 func isDigest(part []byte) bool { return len(part) == digestSize && part[0] == digestMark }
 
 // decodeRecord decodes the first record in b, and returns the rest. The record's texts are parts of same, which is b as a string.
-func decodeRecord(a *license.Audit, b []byte, same string, last *Subject) ([]byte, error) {
+func decodeRecord(a *license.Audit, b []byte, same string, last *Last) ([]byte, error) {
 	all := reader{rest: b, same: same}
 	in := all.within()
-	a.Action, a.Result, a.KeyID, a.LicenseID = in.text(), in.text(), core.KeyID(in.text()), core.LicenseID(in.text())
-	a.ProductID, a.LibVersion, a.Binary = core.ProductID(in.text()), in.text(), in.text()
-	if price := in.bytes(in.number()); len(price) > 0 {
-		a.Price = &license.PriceChange{}
-		if _, err := a.Price.UnmarshalMsg(price); err != nil {
-			return nil, err
+	if rest, repeated := bytes.CutPrefix(in.rest, []byte(sameTexts)); repeated {
+		in.rest = rest
+	} else {
+		last.action, last.result, last.key, last.license = in.text(), in.text(), in.text(), in.text()
+		last.product, last.library, last.binary = in.text(), in.text(), in.text()
+		if price := in.bytes(in.number()); len(price) > 0 {
+			a.Price = &license.PriceChange{}
+			if _, err := a.Price.UnmarshalMsg(price); err != nil {
+				return nil, err
+			}
 		}
 	}
+	a.Action, a.Result, a.KeyID, a.LicenseID = last.action, last.result, core.KeyID(last.key), core.LicenseID(last.license)
+	a.ProductID, a.LibVersion, a.Binary = core.ProductID(last.product), last.library, last.binary
 	a.AtMillis, a.LeaseID, a.Count, a.OverageCount = in.signed(), core.LeaseID(in.signed()), in.signed(), in.signed()
-	subject, actor := all.within(), all.within()
-	if len(subject.rest) != 1 {
-		if *last = (Subject{}); subject.personal() {
-			*last = Subject{subject.text(), subject.text(), subject.text(), subject.text()}
+	about, actor := all.within(), all.within()
+	if len(about.rest) != 1 {
+		if last.subject = (subject{}); about.personal() {
+			last.subject = subject{about.text(), about.text(), about.text(), about.text()}
 		}
 	}
 	a.User, a.Hostname, a.Fingerprint, a.Address = last.user, last.hostname, last.fingerprint, last.address
 	if actor.personal() {
 		a.Actor, a.Address = actor.text(), actor.text()
 	}
-	if all.short || in.short || subject.short || actor.short {
+	if all.short || in.short || about.short || actor.short {
 		return nil, ErrMalformed
 	}
 	return all.rest, nil

@@ -115,7 +115,7 @@ func (r *Run) Blocks() iter.Seq2[Block, error] {
 // logged after the fact. The record is valid during the call, and its texts afterwards too.
 func (b *Block) Each(visit func(*license.Audit) bool) (err error) {
 	var a license.Audit
-	var last Subject
+	var last Last
 	rest, texts := b.records, ""
 	if !b.plain {
 		texts = string(rest) // one copy for all of them

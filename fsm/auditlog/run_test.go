@@ -32,7 +32,7 @@ func runOf(t *testing.T, records []license.Audit) ([]byte, Head) {
 	var chain Chain
 	value, salts := AppendHeader(nil, Head{}, noon, 0), Salts{1}
 	for i := range records {
-		encoded := AppendRecord(nil, &records[i], &salts, &Subject{})
+		encoded := AppendRecord(nil, &records[i], &salts, &Last{})
 		require.NoError(t, chain.Add(noon, 1, encoded, false))
 		value = AppendBlock(value, noon, 1, encoded)
 	}
@@ -112,7 +112,7 @@ func TestOnePersonCanBeErased(t *testing.T) {
 
 func TestSubjectThatRepeatsIsErasedWithTheFirst(t *testing.T) {
 	var block []byte
-	var last Subject
+	var last Last
 	var salts Salts
 	for _, user := range []string{"anna", "anna", "ben", "ben", "anna"} {
 		block = AppendRecord(block, &license.Audit{User: user}, &salts, &last)

@@ -20,7 +20,7 @@ func TestArchiveIsDownloadedAndVerified(t *testing.T) {
 	var text strings.Builder
 	w, err := archive.NewWriter(&text, "acme", "2026-11")
 	require.NoError(t, err)
-	record := auditlog.AppendRecord(nil, &license.Audit{Action: "checkout", User: "ann"}, &auditlog.Salts{}, &auditlog.Subject{})
+	record := auditlog.AppendRecord(nil, &license.Audit{Action: "checkout", User: "ann"}, &auditlog.Salts{}, &auditlog.Last{})
 	require.NoError(t, w.Add(auditlog.AppendBlock(auditlog.AppendHeader(nil, auditlog.Head{}, 1000, 0), 1000, 1, record)))
 	cutOff, key := text.String(), signing.NewSigner(make([]byte, 32))
 	signed := string(key.Sign(nil, key.AuditHeader, fmt.Appendf(nil, `{"sub":"acme","records":1,"head":%q,"period":"2026-11"}`, w.Hex())))

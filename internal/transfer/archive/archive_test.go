@@ -27,7 +27,7 @@ type history struct {
 func newHistory(t *testing.T, user string) *history {
 	h, chain := &history{t: t, heads: []auditlog.Head{{}}}, auditlog.Chain{}
 	for millis := range int64(7) {
-		record := auditlog.AppendRecord(nil, &license.Audit{Action: "checkout", User: user}, &auditlog.Salts{}, &auditlog.Subject{})
+		record := auditlog.AppendRecord(nil, &license.Audit{Action: "checkout", User: user}, &auditlog.Salts{}, &auditlog.Last{})
 		h.runs = append(h.runs, auditlog.AppendBlock(auditlog.AppendHeader(nil, chain.Head, millis, 0), millis, 1, record))
 		require.NoError(t, chain.Add(millis, 1, record, false))
 		h.heads = append(h.heads, chain.Head)

@@ -12,9 +12,9 @@ import (
 // Log is a tenant's audit log; package auditlog describes its format. The tenant's record holds the head.
 type Log struct {
 	state State
-	block []byte           // the records of the entry being applied; nil: none yet
-	count uint32           // records in block
-	last  auditlog.Subject // of its last record
+	block []byte        // the records of the entry being applied; nil: none yet
+	count uint32        // records in block
+	last  auditlog.Last // of its last record
 
 	recent []recentBlock // the latest ones; not part of the state, see Seal
 }
@@ -131,7 +131,7 @@ func (w *Writer) Seal(l *Log, store *fsm.Store, tenant uint32, now int64, keep b
 	if cap(l.block) <= keptBlock && len(w.blocks) < keptBlocks {
 		w.blocks = append(w.blocks, l.block[:0])
 	}
-	l.block, l.count, l.last = nil, 0, auditlog.Subject{}
+	l.block, l.count, l.last = nil, 0, auditlog.Last{}
 }
 
 // Forget drops the blocks that Seal has kept, up to a record. Queries may still be reading them.
