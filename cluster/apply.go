@@ -42,6 +42,7 @@ type applier struct {
 	log   *slog.Logger
 
 	chronicle chronicle
+	entries   entryReader
 
 	applied  atomic.Uint64 // the machine's applied index
 	applying atomic.Uint64 // the entry that the machine is busy with; 0: none
@@ -167,7 +168,7 @@ func (a *applier) apply(l *raft.Log) (results [][]byte, err error) {
 	if skip, err := a.skips(l.Index); skip || err != nil {
 		return nil, err
 	}
-	origin, e, err := splitEntry(l.Data)
+	origin, e, err := a.entries.split(l.Data)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"sync"
@@ -24,10 +25,12 @@ type batcher struct {
 	now    func() time.Time
 	// observe is called with the number of commands in every entry.
 	observe func(commands int)
+	format  func() uint8 // of the group's machine
 
 	// order is held while a batch is taken and sent, so that entries keep the order of their
 	// batches.
-	order sync.Mutex
+	order   sync.Mutex
+	encoded []byte // guarded by order
 	// sent passes entries to the workers, which wait for their outcome.
 	sent    chan sentEntry
 	workers sync.WaitGroup
@@ -66,7 +69,7 @@ type sentEntry struct {
 }
 
 func newBatcher(origin uint64, now func() time.Time, admit func() error, apply func([]byte) raft.ApplyFuture) *batcher {
-	b := &batcher{origin: origin, now: now, admit: admit, apply: apply, observe: func(int) {}}
+	b := &batcher{origin: origin, now: now, admit: admit, apply: apply, observe: func(int) {}, format: func() uint8 { return 1 }}
 	b.idle.L = &b.mu
 	b.sent = make(chan sentEntry, entriesInFlight)
 	return b
@@ -247,7 +250,12 @@ func (b *batcher) send(next *batch) {
 		return
 	}
 	b.observe(len(next.commands))
-	data := appendEntry(make([]byte, 0, entryHeader+next.bytes), b.origin, b.now().UnixMilli(), next.commands)
+	version := byte(entryVersion)
+	if len(next.commands) > 1 && b.format() >= sharingFormat {
+		version = sharingEntry
+	}
+	b.encoded = appendEntry(b.encoded[:0], version, b.origin, b.now().UnixMilli(), next.commands)
+	data := bytes.Clone(b.encoded)
 	b.mu.Lock()
 	for i := range b.onWay {
 		if b.onWay[i].batch == next {

@@ -188,7 +188,7 @@ func TestHowFarAStoppedNodeHasCome(t *testing.T) {
 	logs := failureless(raftlog.Open(dir+"/log", vfs.Default, testSegmentBytes, func(error) {}))
 	logs.Encrypt(logtest.LogKey(t, 1))
 	stamped := func(index, term uint64, at int64) *raft.Log {
-		return &raft.Log{Index: index, Term: term, Data: appendEntry(nil, 1, at, nil)}
+		return &raft.Log{Index: index, Term: term, Data: appendEntry(nil, entryVersion, 1, at, nil)}
 	}
 	require.NoError(t, logs.Group(0).StoreLogs([]*raft.Log{stamped(4, 2, 1000), stamped(5, 2, 2000), {Index: 6, Term: 3, Type: raft.LogNoop}}))
 	require.NoError(t, logs.Group(1).StoreLog(&raft.Log{Index: 7, Term: 2, Type: raft.LogNoop}))

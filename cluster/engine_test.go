@@ -48,7 +48,7 @@ func command(index, origin uint64, commands ...string) *raft.Log {
 	for _, c := range commands {
 		bs = append(bs, []byte(c))
 	}
-	return &raft.Log{Index: index, Type: raft.LogCommand, Data: appendEntry(nil, origin, 1, bs)}
+	return &raft.Log{Index: index, Type: raft.LogCommand, Data: appendEntry(nil, entryVersion, origin, 1, bs)}
 }
 
 // ApplyBatch also receives configuration entries, and Raft panics unless it returns one answer
@@ -396,11 +396,16 @@ func TestPlacementSpreadsReplicas(t *testing.T) {
 }
 
 func FuzzSplitEntry(f *testing.F) {
-	f.Add(appendEntry(nil, 1, 2, [][]byte{[]byte("a"), nil}))
+	f.Add(appendEntry(nil, entryVersion, 1, 2, [][]byte{[]byte("a"), nil}))
+	f.Add(appendEntry(nil, sharingEntry, 1, 2, [][]byte{[]byte("abcdefghi"), []byte("abcdefghj")}))
 	f.Add([]byte{entryVersion, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if origin, e, err := splitEntry(b); err == nil {
-			require.Equal(t, b, appendEntry(nil, origin, e.StampMillis, e.Commands))
+			again := appendEntry(nil, b[0], origin, e.StampMillis, e.Commands)
+			_, same, err := splitEntry(again)
+			require.NoError(t, err)
+			require.Equal(t, e, same)
+			require.True(t, b[0] == sharingEntry || bytes.Equal(b, again), "only what is shared can be encoded in several ways")
 		}
 		if frames, err := splitFrames(b); err == nil {
 			var again []byte

@@ -108,7 +108,7 @@ func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
 	}
 	g.witness = g.newWitness()
 	g.batch = newBatcher(origin, n.clock.now, g.admit, g.applyEntry)
-	g.batch.observe = g.metrics.batch
+	g.batch.observe, g.batch.format = g.metrics.batch, g.machine.Format
 	g.apply.answer, g.apply.values = g.batch.applied, g.batch.valuesOf
 	if p, ok := g.machine.(patient); ok {
 		g.batch.mayWait = p.MayWait

@@ -21,7 +21,7 @@ func goOn(rng *rand.Rand, log []*raft.Log, terms int) []*raft.Log {
 	}
 	for range terms {
 		term += 1 + rng.Uint64N(2)
-		data := appendEntry(nil, rng.Uint64(), 0, nil)
+		data := appendEntry(nil, entryVersion, rng.Uint64(), 0, nil)
 		for i := range 2 + rng.IntN(9) {
 			l := &raft.Log{Index: uint64(len(log) + 1), Term: term, Type: raft.LogCommand, Data: data}
 			if i == 0 || i > 1 && rng.IntN(4) == 0 {
@@ -95,7 +95,7 @@ func TestHistoryIsBounded(t *testing.T) {
 // BenchmarkNote is what a history costs each entry that is applied.
 func BenchmarkNote(b *testing.B) {
 	var c chronicle
-	l := &raft.Log{Term: 2, Type: raft.LogCommand, Data: appendEntry(nil, 7, 0, nil)}
+	l := &raft.Log{Term: 2, Type: raft.LogCommand, Data: appendEntry(nil, entryVersion, 7, 0, nil)}
 	for b.Loop() {
 		l.Index++
 		c.note(l.Index-1, l)

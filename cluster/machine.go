@@ -13,7 +13,7 @@ type Entry struct {
 	// StampMillis is the leader's clock when it created the entry (Unix milliseconds). It may
 	// be earlier than the previous entry's.
 	StampMillis int64
-	// Commands alias the log's memory: a machine must copy what it keeps.
+	// Commands are valid during Apply: a machine must copy what it keeps.
 	Commands [][]byte
 	// WantResults is true on the replica whose callers are waiting for the results.
 	WantResults bool

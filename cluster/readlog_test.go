@@ -33,7 +33,7 @@ func TestReadLog(t *testing.T) {
 	}
 	stamped := time.UnixMilli(1_700_000_000_000)
 	for i := range uint64(300) { // more than nine files, whose names are sorted as text
-		data := appendEntry(nil, 1, stamped.UnixMilli(), [][]byte{make([]byte, 100), []byte("b")})
+		data := appendEntry(nil, entryVersion, 1, stamped.UnixMilli(), [][]byte{make([]byte, 100), []byte("b")})
 		put(1, &raft.Log{Index: i + 1, Term: 2, Type: raft.LogCommand, Data: data}, LoggedEntry{Type: "command", At: stamped, Commands: [][]byte{make([]byte, 100), []byte("b")}})
 	}
 	put(2, &raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: []byte("x")}, LoggedEntry{Type: "configuration"})

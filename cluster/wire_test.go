@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -12,8 +13,9 @@ import (
 // TestWireFormats checks that what one node encodes another decodes, and that nothing decodes which
 // is cut short or has something added.
 func TestWireFormats(t *testing.T) {
-	for _, commands := range [][][]byte{{}, {{}}, {[]byte("a"), {}, bytes.Repeat([]byte("b"), 300)}} {
-		b := appendEntry(nil, math.MaxUint64-1, -5, commands)
+	long := bytes.Repeat([]byte("b"), 300)
+	for i, commands := range slices.Repeat([][][]byte{{}, {{}}, {[]byte("a"), {}, long, long, long[:20], []byte("bbbbbbbbbbbc1234")}}, 2) {
+		b := appendEntry(nil, byte(entryVersion+i/3), math.MaxUint64-1, -5, commands)
 		origin, e, err := splitEntry(b)
 		require.NoError(t, err)
 		require.EqualValues(t, uint64(math.MaxUint64-1), origin)
@@ -27,7 +29,7 @@ func TestWireFormats(t *testing.T) {
 		}
 		_, _, err = splitEntry(append(b, 0))
 		require.ErrorIs(t, err, errEntry)
-		b[0]++
+		b[0] = sharingEntry + 1
 		_, _, err = splitEntry(b)
 		require.ErrorIs(t, err, errEntry, "of a newer version")
 	}
@@ -66,9 +68,10 @@ func TestBytesOnTheWire(t *testing.T) {
 	const zeros = "\x00\x00\x00\x00\x00\x00\x00"
 	now := time.Now()
 	for want, got := range map[string][]byte{
-		"\x01" + zeros + "\x02" + zeros + "\x03" + "\x00\x00\x00\x01" + "\x00\x00\x00\x02ab": appendEntry(nil, 2, 3, [][]byte{[]byte("ab")}),
-		zeros + "\x02" + zeros + "\x03" + "ab":                                               appendReply(nil, Reply{Index: 2, StalenessMillis: 3, Value: []byte("ab")}),
-		"\x00\x01" + zeros + "\x01" + zeros + "\x02" + zeros + "\x03" + zeros + "\x04":       appendHistory(nil, history{{From: 1, To: 2, Term: 3, Origin: 4}}),
+		"\x01" + zeros + "\x02" + zeros + "\x03" + "\x00\x00\x00\x01" + "\x00\x00\x00\x02ab":                              appendEntry(nil, entryVersion, 2, 3, [][]byte{[]byte("ab")}),
+		"\x02" + zeros + "\x02" + zeros + "\x03" + "\x00\x00\x00\x02" + "\x00\x00\x00\x08abcdefgh" + "\x06\x00\x00\x02xy": appendEntry(nil, sharingEntry, 2, 3, [][]byte{[]byte("abcdefgh"), []byte("abcdefxy")}),
+		zeros + "\x02" + zeros + "\x03" + "ab":                                         appendReply(nil, Reply{Index: 2, StalenessMillis: 3, Value: []byte("ab")}),
+		"\x00\x01" + zeros + "\x01" + zeros + "\x02" + zeros + "\x03" + zeros + "\x04": appendHistory(nil, history{{From: 1, To: 2, Term: 3, Origin: 4}}),
 		"\x00\x02n1" + "\x00\x00\x00\x01" + zeros + "\x02" + zeros + "\x03" + "\x00\x00\x00\x04" + "\x00\x00\x00\x05" + zeros + "\x06" + zeros + "\x07" + "\xff\xff\xff\xff": encodeAnnouncement(
 			"n1", []announced{{1, 2, 3, now.Add(-4 * time.Microsecond)}, {5, 6, 7, now.Add(-2 * time.Hour)}}, now),
 	} {

@@ -2,6 +2,7 @@ package auditlog
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
@@ -139,4 +140,20 @@ func TestSaltsDependOnWhatWasStirredIn(t *testing.T) {
 		}
 	}
 	require.Len(t, seen, 8)
+}
+
+func TestTextsThatRepeatAreWrittenOnce(t *testing.T) {
+	var block []byte
+	var last Last
+	var want []license.Audit
+	for _, i := range []int{0, 0, 1, 2, 2, 3, 3, 0, 0} {
+		a := sampleRecords()[i]
+		block = AppendRecord(block, &a, &Salts{}, &last)
+		a.Sequence, a.AtMillis = uint64(len(want)+1), cmp.Or(a.AtMillis, noon)
+		want = append(want, a)
+	}
+	require.Equal(t, 2, bytes.Count(block, []byte("key-1")))
+	records, _, err := follow(AppendBlock(AppendHeader(nil, Head{}, noon, 0), noon, uint32(len(want)), block))
+	require.NoError(t, err)
+	require.Equal(t, want, records)
 }

@@ -108,9 +108,11 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *supply, c *license.Checkout)
 	if charged := overage - credited; charged > 0 {
 		m.charge(lic, l, l.cause(), charged)
 	}
-	m.result.Lease = s.public(l)
-	// excludes the grace period after a time without a leader
-	m.result.Lease.ExpiresMillis = firstExpiry(l.issued, int64(l.ttl))
+	if m.leads {
+		m.result.Lease = s.public(l)
+		// excludes the grace period after a time without a leader
+		m.result.Lease.ExpiresMillis = firstExpiry(l.issued, int64(l.ttl))
+	}
 	return nil
 }
 

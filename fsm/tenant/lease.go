@@ -54,7 +54,9 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 			m.meterLease(l, m.state.clock)
 		}
 	}
-	m.result = license.LeaseResult{Lease: m.state.public(l)}
+	if m.leads {
+		m.result = license.LeaseResult{Lease: m.state.public(l)}
+	}
 	return &m.result, nil
 }
 
@@ -106,8 +108,9 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 	}
 	m.describeLease(audit.ActionReturn, audit.Success, l)
 	m.entry.Address, m.entry.LibVersion = r.Caller.Address, r.Caller.LibVersion
-	m.recordAudit(t)
-	m.result = license.LeaseResult{Lease: m.endedPublic(l, core.EndReturned)}
+	if m.recordAudit(t); m.leads {
+		m.result = license.LeaseResult{Lease: m.endedPublic(l, core.EndReturned)}
+	}
 	return &m.result, nil
 }
 
