@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -30,7 +31,7 @@ func (m *echoMachine) Apply(e Entry) ([][]byte, error) {
 	if !e.WantResults {
 		return nil, nil
 	}
-	return e.Commands, nil
+	return slices.Clone(e.Commands), nil
 }
 func (m *echoMachine) AppliedIndex() uint64           { return m.applied }
 func (m *echoMachine) Format() uint8                  { return 1 }

@@ -113,7 +113,7 @@ func TestSizeOfALayer(t *testing.T) {
 	}{
 		{func() { l.set([]byte("a"), []byte("12")) }, 1 + 2 + 64},
 		{func() { l.put([]byte("a"), nil) }, 1 + 64},
-		{func() { l.add(key, make([]byte, 10)) }, 3 + 10 + 64},
+		{func() { l.add(key, make([]byte, 10)) }, 3 + 10},
 		{func() { l.add(key, make([]byte, 10)) }, 10},
 		{func() { l.deleteRange([]byte("x"), []byte("yz")) }, 3 + 64},
 	} {

@@ -62,8 +62,11 @@ func (f *pacedFile) Write(b []byte) (int, error) {
 	if f.collected = append(f.collected, b...); len(f.collected) < restAfter {
 		return len(b), nil
 	}
-	defer f.rest()
-	return len(b), f.pass()
+	if err := f.pass(); err != nil {
+		return 0, err
+	}
+	f.rest()
+	return len(b), nil
 }
 
 // pass writes what is collected.

@@ -46,8 +46,13 @@ func TestPacedFilesRest(t *testing.T) {
 		}))
 		f, err = pacedFS{full, nil}.Create("000002.sst", category)
 		require.NoError(t, err)
-		_, err = f.Write([]byte("a table"))
+		_, err = f.Write(make([]byte, restAfter))
 		require.ErrorIs(t, err, syscall.ENOSPC)
+		for _, end := range []func() error{f.Sync, f.SyncData, func() error { _, err := f.SyncTo(1); return err }, f.Close} {
+			_, err = f.Write([]byte("the end of a table"))
+			require.NoError(t, err)
+			require.ErrorIs(t, end(), syscall.ENOSPC)
+		}
 		_, err = pacedFS{full, nil}.Create("000003.sst", category)
 		require.ErrorIs(t, err, syscall.ENOSPC)
 	}

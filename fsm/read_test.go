@@ -192,8 +192,8 @@ func TestReadErrorsOfARunningStoreSurface(t *testing.T) {
 			return nil
 		})))
 		s.change(func() {
-			s.Set([]byte{1}, noise(10_000))
-			s.Set(dataKey(1), noise(10_000))
+			s.Set([]byte{1}, noise(40_000))
+			s.Set(dataKey(1), noise(40_000))
 			s.Add(tenantKey('l', 0, 1), noise(30_000))
 		})
 		require.NoError(t, s.Flush())
