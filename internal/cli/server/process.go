@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"os"
 	"runtime/debug"
+	"sync"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 )
@@ -12,14 +13,21 @@ import (
 // before it collects garbage more aggressively. The rest is for Pebble and the page cache.
 const memoryShare = 0.8
 
-// prepareProcess sets a memory limit, unless GOMEMLIMIT does, and disables core dumps, which
+// tuned is for processes that start several nodes.
+var tuned sync.Once
+
+// prepareProcess tunes the heap, unless GOMEMLIMIT and GOGC do, and disables core dumps, which
 // would write keys and users to disk.
 func prepareProcess(logger *slog.Logger) {
 	if err := cmdutil.DisableCoreDumps(); err != nil {
 		logger.Warn("core dumps stay on", "error", err)
 	}
 	total := availableMemory()
-	preferHugePages(total)
+	tuned.Do(func() {
+		if preferHugePages(total); os.Getenv("GOGC") == "" {
+			paceCollector(100)
+		}
+	})
 	if os.Getenv("GOMEMLIMIT") == "" && total > 0 {
 		limit := int64(float64(total) * memoryShare)
 		debug.SetMemoryLimit(limit)
