@@ -56,7 +56,7 @@ func (m *Machine) daysLentAt(l *lease, at int64) (days int64) {
 			continue
 		}
 		committed += lic.CommitQty
-		code, _ := lic.acceptsVersion(l.version, m.store.Format())
+		code, _ := lic.acceptsVersion(l.version(), m.store.Format())
 		named := lic.Seats.NamedUsers == 0 || l.supply.Seats.NamedUsers > 0
 		if code == core.OK && named && lic.Seats.BorrowDays > 0 {
 			lent, fresh, days = lent+lic.CommitQty, fresh+lic.newSeatsSince(since), max(days, int64(lic.Seats.BorrowDays))

@@ -212,7 +212,7 @@ func (m *Machine) liveOrEnded(p *pool, id core.LeaseID) (*lease, error) {
 	}
 	r := &m.record
 	return &lease{
-		id: r.ID, pool: p, supply: t.supply(r.License).succeeded(), key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, version: r.Version,
+		id: r.ID, pool: p, supply: t.supply(r.License).succeeded(), key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, notes: notesOf("", r.Version),
 		issued: r.IssuedMillis, expires: r.EndedMillis, extra: r.Extra,
 	}, nil
 }
@@ -279,7 +279,7 @@ func (d *displacement) lend(offer []loan, seats, until int64) {
 // suits reports whether a license is for the version and the user of a lease.
 func (l *supply) suits(other *lease) bool {
 	user := other.asker().user
-	return l.covers(other.version) && (l.Seats.NamedUsers == 0 || !l.wouldName(user) && l.admits(user))
+	return l.covers(other.version()) && (l.Seats.NamedUsers == 0 || !l.wouldName(user) && l.admits(user))
 }
 
 // relieveUncharged lets bystanders that are within their free minutes go on with what is left of a dead lease's seats.

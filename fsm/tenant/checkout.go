@@ -141,8 +141,8 @@ func (m *Machine) grant(t *tenant, k *key, lic *supply, c *license.Checkout, com
 	t.leaseSequence++
 	t.use(k, lic)
 	l := &lease{
-		id: t.leaseSequence, pool: lic.pool, supply: lic, key: k, version: m.versionOf(c),
-		user: c.User, hostname: c.Caller.Hostname, fingerprint: c.Caller.Fingerprint, metadata: string(c.Metadata),
+		id: t.leaseSequence, pool: lic.pool, supply: lic, key: k,
+		user: c.User, hostname: c.Caller.Hostname, fingerprint: c.Caller.Fingerprint, notes: notesOf(string(c.Metadata), m.versionOf(c)),
 		issued: s.clock, expires: firstExpiry(s.clock, c.TTLMillis), ttl: int32(c.TTLMillis),
 		intent: c.Intent, byClient: c.IntentByClient, bodyHash: c.BodyHash,
 		commit: int32(commit), overage: int32(overage), extra: x,

@@ -334,7 +334,7 @@ func (t *tenant) checkLease(r *leaseRecord) error {
 func (l *loader) admitLease(t *tenant, r *leaseRecord) {
 	lic := t.licenseByNumber[r.License-1]
 	live := &lease{
-		id: r.ID, pool: lic.pool, supply: lic, version: r.Version, key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, fingerprint: r.Fingerprint, metadata: r.Metadata,
+		id: r.ID, pool: lic.pool, supply: lic, key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, fingerprint: r.Fingerprint, notes: notesOf(r.Metadata, r.Version),
 		issued: r.IssuedMillis, expires: r.ExpiresMillis, ttl: int32(r.TTLMillis),
 		intent: r.Intent, byClient: r.IntentByClient, bodyHash: r.BodyHash,
 		commit: int32(r.CommitSeats), overage: int32(r.OverageSeats), takenOver: int32(r.TakenOver), stored: true, extra: r.Extra,

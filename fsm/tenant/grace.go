@@ -139,7 +139,7 @@ func (l *lease) roomAfter(lic *supply) bool {
 		switch {
 		case !next.inForce(lic.EndMillis):
 			room -= next.seats.InUse()
-		case !next.covers(l.version):
+		case !next.covers(l.version()):
 		case next.Seats.NamedUsers > 0 && !lic.namesPassTo(next) && next.wouldName(l.asker().user):
 		default:
 			room += max(0, seats-next.seats.InUse())

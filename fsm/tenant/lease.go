@@ -324,10 +324,10 @@ func (m *Machine) put(key []byte, r msgp.Marshaler) {
 func (l *lease) record(r *leaseRecord) {
 	*r = leaseRecord{
 		ID: l.id, License: l.supply.number, Key: l.key.number,
-		User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint, Metadata: l.metadata,
+		User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint, Metadata: l.metadata(),
 		CommitSeats: int64(l.commit), OverageSeats: int64(l.overage),
 		TTLMillis: int64(l.ttl), IssuedMillis: l.issued, ExpiresMillis: l.expires,
-		Intent: l.intent, IntentByClient: l.byClient, BodyHash: l.bodyHash, TakenOver: int64(l.takenOver), Version: l.version,
+		Intent: l.intent, IntentByClient: l.byClient, BodyHash: l.bodyHash, TakenOver: int64(l.takenOver), Version: l.version(),
 	}
 	if l.extra != nil && !l.extra.empty() {
 		r.Extra = l.extra

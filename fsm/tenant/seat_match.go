@@ -29,7 +29,7 @@ func (l *lease) asker() *asker {
 		project = l.extra.Project
 	}
 	a := newAsker(l.key, l.user, l.hostname, project)
-	a.version = l.version
+	a.version = l.version()
 	return a
 }
 

@@ -76,10 +76,10 @@ func (m *Machine) movable(from []*supply, to *supply) (leases []*lease) {
 		if x := l.extra; l.overage > 0 || !slices.Contains(from, l.supply) || x != nil && (x.Borrowed || x.ShareKey != "" || x.Stakes != nil) {
 			continue
 		}
-		if _, known := covered[l.version]; !known {
-			covered[l.version] = to.covers(l.version)
+		if _, known := covered[l.version()]; !known {
+			covered[l.version()] = to.covers(l.version())
 		}
-		if user := core.LowerName(l.user); covered[l.version] && !to.wouldName(user) && to.admits(user) {
+		if user := core.LowerName(l.user); covered[l.version()] && !to.wouldName(user) && to.admits(user) {
 			leases = append(leases, l)
 		}
 	}

@@ -217,8 +217,7 @@ type lease struct {
 	user        string
 	hostname    string
 	fingerprint string
-	metadata    string
-	version     string
+	notes       *leaseNotes // nil: both are empty
 
 	issued  int64 // Unix ms
 	expires int64 // Unix ms, without the grace period after a time without a leader
@@ -240,6 +239,30 @@ type lease struct {
 	dirty    bool
 	stored   bool // has been written to the store
 	tracked  bool // its extra counts in its pool's seating
+}
+
+// leaseNotes is what few checkouts say.
+type leaseNotes struct{ metadata, version string }
+
+func notesOf(metadata, version string) *leaseNotes {
+	if metadata == "" && version == "" {
+		return nil
+	}
+	return &leaseNotes{metadata, version}
+}
+
+func (l *lease) metadata() string {
+	if l.notes == nil {
+		return ""
+	}
+	return l.notes.metadata
+}
+
+func (l *lease) version() string {
+	if l.notes == nil {
+		return ""
+	}
+	return l.notes.version
 }
 
 // ownSeats returns the seats that a lease takes from its pool.

@@ -76,7 +76,7 @@ func (l *lease) leavesTo(later *lease) bool {
 	switch {
 	case later == nil:
 		return true
-	case l.stranded() && !later.stranded(), later.supply != l.supply && later.version != l.version && l.supply.constraint != nil:
+	case l.stranded() && !later.stranded(), later.supply != l.supply && later.version() != l.version() && l.supply.constraint != nil:
 		return false
 	case l.extra == nil || len(l.extra.Tallies) == 0:
 		return true
