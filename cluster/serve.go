@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"sync"
 	"time"
 
@@ -157,6 +158,7 @@ func (w *replyWriter) end() {
 
 func (w *replyWriter) run() {
 	for range w.wake {
+		runtime.Gosched() // the other callers of the same entry are about to reply
 		w.mu.Lock()
 		b, ended := w.out, w.ended
 		w.out, w.spare = w.spare[:0], nil
