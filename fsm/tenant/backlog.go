@@ -15,7 +15,7 @@ import (
 // leaveBacklog has later entries go on taking charges back, from the time of a record.
 func (m *Machine) leaveBacklog(dead *lease, b *backlogRecord) {
 	b.License, b.Key, b.User, b.Hostname = dead.supply.number, dead.key.number, dead.user, dead.hostname
-	b.Commit, b.Overage, b.UntilMillis = dead.commit, dead.overage, m.state.clock
+	b.Commit, b.Overage = dead.commit, dead.overage
 	t := dead.pool.tenant
 	number := m.nextNumber(t)
 	setIn(&t.seats.backlogs, number, b)
@@ -25,7 +25,7 @@ func (m *Machine) leaveBacklog(dead *lease, b *backlogRecord) {
 
 // backlog returns what is left of a forgiveness whose effort is spent.
 func (f *forgiveness) backlog() *backlogRecord {
-	b := &backlogRecord{FromMillis: f.from, Owed: f.owed}
+	b := &backlogRecord{FromMillis: f.from, UntilMillis: f.until, Owed: f.owed}
 	for _, r := range f.restarts {
 		one := plainRestart(r.Seats, r.From.AtMillis, r.To.AtMillis)
 		one.Overage, one.Promoted = r.Overage, r.Promoted
@@ -59,7 +59,7 @@ func (b *backlogRecord) take(seats, until int64) {
 // backlog is the same by use. free says since when each of the dead lease's committed seats is free, and own how many of them
 // its holder has taken from overage.
 func (d *displacement) backlog(free []int64, own, latest, now int64) *backlogRecord {
-	b, seats := &backlogRecord{FromMillis: latest}, own
+	b, seats := &backlogRecord{FromMillis: latest, UntilMillis: now}, own
 	for _, c := range d.search.open {
 		if c.holder == d.dead.holder() {
 			seats += c.uses
@@ -89,11 +89,10 @@ func (m *Machine) workOff(t *tenant, number uint64) error {
 
 	lic := t.supply(b.License)
 	dead := &lease{pool: lic.pool, supply: lic, key: t.keyByNumber[b.Key-1], user: b.User, hostname: b.Hostname, commit: b.Commit, overage: b.Overage}
-	f := forgiveness{m: m, dead: dead, from: b.FromMillis, owed: b.Owed}
+	f := forgiveness{m: m, dead: dead, from: b.FromMillis, until: b.UntilMillis, owed: b.Owed}
 	for _, r := range b.Restarts {
 		f.restarts = append(f.restarts, restart{restartRecord: r})
 	}
-	f.seats = mostTwice(f.restarts, b.UntilMillis)
 	for _, taken := range b.Taken {
 		f.given = append(f.given, span{to: taken.UntilMillis, uses: taken.Seats})
 	}

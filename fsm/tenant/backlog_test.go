@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestBacklogOfALargeLease(t *testing.T) {
@@ -46,4 +47,22 @@ func TestBacklogOfALargeLease(t *testing.T) {
 			require.Equal(t, [2]int64{c.cost, c.cost}, [2]int64{returned, dead})
 		})
 	}
+}
+
+// TestBacklogOfManyRestarts takes many entries, each at a later time.
+func TestBacklogOfManyRestarts(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 2000, 1000, metered(core.UnitPersonDay))
+	dead := d.seat("ann", 1000)
+	d.pass(second)
+	for range 1000 {
+		d.seat("ann", 1)
+	}
+	d.crowd("b", 1000)
+	d.crash(dead)
+	for due := d.m.Due(d.now); due != nil; due = d.m.Due(d.now) {
+		d.now++
+		d.apply(due)
+	}
+	require.Zero(t, d.cost())
 }

@@ -16,6 +16,7 @@ type forgiveness struct {
 	dead     *lease
 	restarts []restart
 	from     int64 // the time of the first charge to look at
+	until    int64 // when the dead lease ended
 	seats    int64 // the most that counted twice at once
 
 	hours   int64            // of the running month, that are paid and were not used
@@ -33,7 +34,7 @@ type forgiveness struct {
 func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) error {
 	p := dead.pool
 	restarts = slices.DeleteFunc(restarts, func(r restart) bool { return r.From.AtMillis > r.To.AtMillis })
-	f := forgiveness{m: m, dead: dead, restarts: restarts, seats: mostTwice(restarts, m.state.clock)}
+	f := forgiveness{m: m, dead: dead, restarts: restarts, until: m.state.clock}
 	if p.timed() && p.Metering.Unit.ByPerson() {
 		f.ahead = f.nextInLine(open)
 	}
@@ -49,6 +50,7 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 // run takes charges back until there are no more, or leaves a backlog.
 func (f *forgiveness) run(open []*openCharge) error {
 	p := f.dead.pool
+	f.seats = mostTwice(f.restarts, f.until)
 	if mt := p.meter(); mt != nil {
 		f.recount(mt)
 	}

@@ -30,8 +30,9 @@ type requestID struct {
 }
 
 const (
-	placeBits   = 24
-	spareTables = 16
+	placeBits    = 24
+	spareTables  = 16
+	mostReserved = 16 << 10
 )
 
 var requestSeed = maphash.MakeSeed()
@@ -80,7 +81,7 @@ func (r *requestIDs) add(f forgetting) {
 		if n := len(r.spare); n > 0 {
 			t, r.spare = r.spare[n-1], r.spare[:n-1]
 		} else if before := r.tables[(f.slot.moment+intentMoments-1)%intentMoments]; len(before) > 0 {
-			t.reserve(len(before[0].entries))
+			t.reserve(min(len(before[0].entries), mostReserved))
 		}
 		t.second, at, tables = second, len(tables), append(tables, t)
 		r.tables[f.slot.moment] = tables
@@ -115,7 +116,7 @@ func (r *requestIDs) forget(now int64) {
 	r.swept, r.spare = now/1000, nil
 	for moment, tables := range &r.tables {
 		r.tables[moment] = slices.DeleteFunc(tables, func(t *requestTable) bool {
-			if t.second < r.swept && len(r.spare) < spareTables {
+			if t.second < r.swept && len(r.spare) < spareTables && 4*len(t.entries) >= cap(t.entries) { // or a peak's memory would stay
 				clear(t.index)
 				t.entries, r.spare = t.entries[:0], append(r.spare, t)
 			}

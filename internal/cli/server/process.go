@@ -24,7 +24,7 @@ func prepareProcess(logger *slog.Logger) {
 	}
 	total := availableMemory()
 	tuned.Do(func() {
-		if preferHugePages(total); os.Getenv("GOGC") == "" {
+		if preferHugePages(min(total, debug.SetMemoryLimit(-1))); os.Getenv("GOGC") == "" {
 			paceCollector(100)
 		}
 	})
