@@ -9,7 +9,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // With thousands of tenants, little of a command's tenant is in the processor's caches, and the command spends most of its
@@ -17,64 +16,12 @@ import (
 // So an entry begins by reading what its commands will probably need, one step for all of them at a time. This changes no outcome.
 
 const (
-	warmFrom      = 256    // tenants
-	warmMost      = 128    // commands, whose data the caches can hold
-	fewIntents    = 10_000 // that the caches hold
-	mostIntents   = 1024
-	cacheLine     = 64
-	cachedTenants = 1 << 15
+	warmFrom    = 256    // tenants
+	warmMost    = 128    // commands, whose data the caches can hold
+	fewIntents  = 10_000 // that the caches hold
+	mostIntents = 1024
+	cacheLine   = 64
 )
-
-// usual is what a tenant's last checkout has used, which spares the next one some look-ups. It is not part of the state.
-type usual struct {
-	key      *key
-	license  *supply
-	licenses []*supply // of its product
-}
-
-// use notes what a checkout has used.
-func (t *tenant) use(k *key, l *supply) {
-	if t.usual.key = k; t.usual.license != l {
-		t.usual.license, t.usual.licenses = l, t.products[l.ProductID]
-	}
-}
-
-func (t *tenant) keyWith(hash *[32]byte) *key {
-	if k := t.usual.key; k != nil && k.Hash == *hash {
-		return k
-	}
-	return t.keyByHash[*hash]
-}
-
-func (t *tenant) productLicenses(product core.ProductID) []*supply {
-	if l := t.usual.license; l != nil && l.ProductID == product {
-		return t.usual.licenses
-	}
-	return t.products[product]
-}
-
-// tenantCache finds most tenants with one read, where a map takes several that depend on each other.
-type tenantCache struct {
-	seed  maphash.Seed
-	slots []*tenant // by the hash of the name; nil: there are few tenants
-	last  *tenant
-}
-
-func (c *tenantCache) slot(name []byte) **tenant {
-	if c.slots == nil {
-		return &c.last
-	}
-	return &c.slots[maphash.Bytes(c.seed, name)%cachedTenants]
-}
-
-// tenantNamed returns the tenant of a command, or nil.
-func (s *state) tenantNamed(name []byte) *tenant {
-	slot := s.cache.slot(name)
-	if t := *slot; t == nil || string(t.name) != string(name) {
-		*slot = s.tenants[core.TenantID(name)]
-	}
-	return *slot
-}
 
 // touch reads a byte of each of a value's cache lines.
 func touch[T any](p *T) (sum byte) {
