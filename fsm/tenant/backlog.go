@@ -15,17 +15,17 @@ import (
 // leaveBacklog has later entries go on taking charges back, from the time of a record.
 func (m *Machine) leaveBacklog(dead *lease, b *backlogRecord) {
 	b.License, b.Key, b.User, b.Hostname = dead.supply.number, dead.key.number, dead.user, dead.hostname
-	b.Commit, b.Overage = dead.commit, dead.overage
+	b.Commit, b.Overage, b.DueMillis = dead.commit, dead.overage, m.state.clock
 	t := dead.pool.tenant
 	number := m.nextNumber(t)
 	setIn(&t.seats.backlogs, number, b)
 	m.put(layout.Key48(nil, layout.PrefixBacklog, t.number, number), b)
-	m.state.timers.set(timerID{timerBacklog, t.number, number}, b.UntilMillis)
+	m.state.timers.set(timerID{timerBacklog, t.number, number}, b.DueMillis)
 }
 
 // backlog returns what is left of a forgiveness whose effort is spent.
 func (f *forgiveness) backlog() *backlogRecord {
-	b := &backlogRecord{FromMillis: f.from, UntilMillis: f.until, Owed: f.owed}
+	b := &backlogRecord{FromMillis: f.from, Owed: f.owed}
 	for _, r := range f.restarts {
 		one := plainRestart(r.Seats, r.From.AtMillis, r.To.AtMillis)
 		one.Overage, one.Promoted = r.Overage, r.Promoted
@@ -56,27 +56,26 @@ func (b *backlogRecord) take(seats, until int64) {
 	}
 }
 
-// backlog is the same by use. free says since when each of the dead lease's committed seats is free, and own how many of them
-// its holder has taken from overage.
-func (d *displacement) backlog(free []int64, own, latest, now int64) *backlogRecord {
-	b, seats := &backlogRecord{FromMillis: latest, UntilMillis: now}, own
-	for _, c := range d.search.open {
-		if c.holder == d.dead.holder() {
+// backlog is the same by use.
+func (h *handover) backlog(now int64) *backlogRecord {
+	b, seats := &backlogRecord{FromMillis: h.latest}, h.own
+	for _, c := range h.search.open {
+		if c.holder == h.dead.holder() {
 			seats += c.uses
 		}
 	}
-	for _, r := range d.restarts {
-		if ended := r.To != (reading{}); !d.strangers {
-			seats += d.seatsOf(r, ended)
+	for _, r := range h.restarts {
+		if ended := r.To != (reading{}); !h.strangers {
+			seats += h.seatsOf(r, ended)
 		} else if !ended {
-			seats += max(0, d.seatsOf(r, false)-r.Reserved)
+			seats += max(0, h.seatsOf(r, false)-r.Reserved)
 		}
 	}
-	for _, since := range free {
+	for _, since := range h.free {
 		b.take(1, since)
 	}
-	unheld, _ := slices.BinarySearch(free, stillHeld)
-	b.Restarts = []restartRecord{plainRestart(min(seats, int64(len(free)), d.room()+int64(len(free)-unheld)), latest, now)}
+	all := int64(len(h.free))
+	b.Restarts = []restartRecord{plainRestart(min(seats, all, h.room()+all-h.freeAt(stillHeld-1)), h.latest, now)}
 	return b
 }
 
@@ -89,7 +88,7 @@ func (m *Machine) workOff(t *tenant, number uint64) error {
 
 	lic := t.supply(b.License)
 	dead := &lease{pool: lic.pool, supply: lic, key: t.keyByNumber[b.Key-1], user: b.User, hostname: b.Hostname, commit: b.Commit, overage: b.Overage}
-	f := forgiveness{m: m, dead: dead, from: b.FromMillis, until: b.UntilMillis, owed: b.Owed}
+	f := forgiveness{m: m, dead: dead, from: b.FromMillis, owed: b.Owed}
 	for _, r := range b.Restarts {
 		f.restarts = append(f.restarts, restart{restartRecord: r})
 	}

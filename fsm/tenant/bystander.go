@@ -14,6 +14,14 @@ import (
 //
 // A checkout spends nothing on this. A lease is noted as a restart when it ends, or when an earlier one of its holder does.
 
+// noteOverage notes that a lease is charged, or will be after its free minutes.
+func (m *Machine) noteOverage(l *lease) {
+	if p := l.pool; p.pooled && !p.timed() && l.id > p.LastOverage {
+		p.LastOverage = l.id
+		m.keepPool(p)
+	}
+}
+
 // noteCommittedRestart notes a lease as a restart if its committed seats may have sent somebody to overage.
 func (m *Machine) noteCommittedRestart(l *lease) {
 	if l.pool.LastOverage > l.id && l.commit > l.takenOver && l.mayContinueAUse() && l.asRestart() == nil {

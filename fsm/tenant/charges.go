@@ -13,7 +13,7 @@ import (
 // A license lists its charges in order, so that a crash finds those of any time and price without reading the others.
 
 // searchEffort is what one dead lease may spend in an entry on finding charges and taking them back.
-const searchEffort = 2 * fullEffort
+const searchEffort = fullEffort
 
 // standing is an overage record, and what crashes have made of it.
 type standing struct {

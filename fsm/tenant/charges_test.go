@@ -220,6 +220,52 @@ func TestUseEndsWithItsRestart(t *testing.T) {
 	}
 }
 
+// TestCrashOfASeatThatIsSharedLater has Ben pay for the hours in which the dead lease kept the committed seat, but not for those in which Cat shared it.
+func TestCrashOfASeatThatIsSharedLater(t *testing.T) {
+	for _, unit := range []core.OverageUnit{core.UnitPersonHour, core.UnitSeatHour, core.UnitPeakDay} {
+		t.Run(unit.Noun(), func(t *testing.T) {
+			terms := license.SeatTerms{Metering: license.Metering{Unit: unit}, Share: core.ShareHost}
+			returned, dead := twins(t, 1, func(d *desk) { d.provide("lic", 1, 5, licensedTerms(terms), priced(10)) }, func(d *desk) {
+				d.giveBack(d.seat("ann", 1))
+				ben := d.wish("ben", 1)
+				ben.Caller.Hostname = "ws-2"
+				carryOut(d, license.OpCheckout, ben)
+				d.pass(5 * hour)
+				d.seat("cat", 1)
+				d.pass(150 * minute)
+			})
+			require.Positive(t, returned)
+			require.Equal(t, returned, dead)
+		})
+	}
+}
+
+func TestCrashBesideALingeringSeat(t *testing.T) {
+	for _, host := range []string{"ws-1", "ws-2"} {
+		d := poolDesk(t)
+		d.provide("lic", 1, 5, lingersLong, func(l *license.License) { l.Seats.Metering.Unit = core.UnitPersonHour })
+		d.giveBack(d.seat("dan", 1))
+		d.seat("ann", 1)
+		d.pass(second)
+		again := d.wish("ann", 1)
+		again.Caller.Hostname = host
+		d.work(30*hour, carryOut(d, license.OpCheckout, again).Lease.ID)
+		require.Zero(t, d.cost(), host)
+	}
+}
+
+func TestCrashUnderALicenseThatIsSuspended(t *testing.T) {
+	_, dead := twins(t, 1, func(d *desk) {
+		d.provide("lic", 1, 0, metered(core.UnitPeakMonth))
+		d.provide("more", 1, 5, addOn, metered(core.UnitPeakMonth))
+	}, func(d *desk) {
+		d.seat("ann", 1)
+		d.seat("ben", 1)
+		d.provide("more", 1, 5, licensedStatus(core.LicenseSuspended))
+	})
+	require.Zero(t, dead)
+}
+
 func TestCrashOfABusyUser(t *testing.T) {
 	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPeakDay} {
 		_, dead := twins(t, 1, func(d *desk) {

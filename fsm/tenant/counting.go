@@ -25,10 +25,7 @@ func (m *Machine) beginUse(l *lease, uses int64) {
 	l.untrack()
 	if l.extra.Uncounted = uses; terms.FreeMinutes > 0 {
 		l.extra.FreeUntilMillis = m.state.clock + int64(terms.FreeMinutes)*60_000
-		if p := l.pool; p.pooled {
-			p.LastOverage = l.id
-			m.keepPool(p)
-		}
+		m.noteOverage(l)
 	}
 	l.track()
 	m.meterLease(l, m.state.clock)
@@ -87,7 +84,7 @@ func (m *Machine) startCounting(l *lease, at int64) {
 	}
 	mt.run(at)
 	l.untrack()
-	x.Counting, x.Person = true, person
+	x.Counting, x.Person, x.Spared = true, person, 0
 	l.track()
 	switch {
 	case !p.pooled:
@@ -121,7 +118,9 @@ func (m *Machine) stopCounting(l *lease, at int64) {
 	mt := l.pool.seating.meters[x.Person]
 	mt.run(at)
 	l.untrack()
-	x.Counting, x.Person, x.Spared = false, "", 0
+	if x.Counting, x.Person = false, ""; at < l.expires { // else asMetered needs to know
+		x.Spared = 0
+	}
 	l.track()
 	m.state.touchLease(l)
 	if m.topUp(mt, l, at, false); l.pool.pooled {

@@ -16,7 +16,6 @@ type forgiveness struct {
 	dead     *lease
 	restarts []restart
 	from     int64 // the time of the first charge to look at
-	until    int64 // when the dead lease ended
 	seats    int64 // the most that counted twice at once
 
 	hours   int64            // of the running month, that are paid and were not used
@@ -34,7 +33,7 @@ type forgiveness struct {
 func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) error {
 	p := dead.pool
 	restarts = slices.DeleteFunc(restarts, func(r restart) bool { return r.From.AtMillis > r.To.AtMillis })
-	f := forgiveness{m: m, dead: dead, restarts: restarts, until: m.state.clock}
+	f := forgiveness{m: m, dead: dead, restarts: restarts}
 	if p.timed() && p.Metering.Unit.ByPerson() {
 		f.ahead = f.nextInLine(open)
 	}
@@ -50,7 +49,7 @@ func (m *Machine) forgive(dead *lease, restarts []restart, open []*openCharge) e
 // run takes charges back until there are no more, or leaves a backlog.
 func (f *forgiveness) run(open []*openCharge) error {
 	p := f.dead.pool
-	f.seats = mostTwice(f.restarts, f.until)
+	f.seats = mostTwice(f.restarts)
 	if mt := p.meter(); mt != nil {
 		f.recount(mt)
 	}
@@ -88,15 +87,24 @@ func (f *forgiveness) byLease() bool {
 	return unit.ByPerson() || unit == core.UnitUse
 }
 
-// mostTwice returns the most seats that counted twice at once. Those of a restart do so until the dead lease ends.
-func mostTwice(restarts []restart, end int64) int64 {
-	var largest, last int64
+// mostTwice returns the most seats that counted twice at once. Restarts end at few different times, most of them with the dead lease.
+func mostTwice(restarts []restart) (most int64) {
+	var ends []int64
 	for _, r := range restarts {
-		if largest = max(largest, r.Seats); r.To.AtMillis >= end {
-			last += r.Seats
+		if !slices.Contains(ends, r.To.AtMillis) {
+			ends = append(ends, r.To.AtMillis)
 		}
 	}
-	return max(largest, last)
+	for _, end := range ends {
+		var seats int64
+		for _, r := range restarts {
+			if r.To.AtMillis == end || r.From.AtMillis < end && end < r.To.AtMillis {
+				seats += r.Seats
+			}
+		}
+		most = max(most, seats)
+	}
+	return most
 }
 
 // takeBack takes back so many uses of a charge, or of dearer ones that came on top of it.
@@ -138,7 +146,7 @@ func (f *forgiveness) twiceFrom(at int64) int64 {
 	unit, mt, end := p.Metering.Unit, p.meter(), p.periodEnd(at)
 	running := mt != nil && end == mt.UntilMillis
 	switch {
-	case unit.ByPerson() && f.dead.commit == 0, running && mt.byHours() && f.hours == 0, running && !mt.byHours() && mt.Paid <= p.countedSeats(""):
+	case unit.ByPerson() && f.dead.commit == 0, running && mt.byHours() && f.hours == 0, running && !mt.byHours() && mt.Paid <= p.chargeableSeats(f.m.state.clock):
 		return never
 	case unit == core.UnitSeatHour:
 		return at
@@ -206,7 +214,7 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 		uses, twice = uses+max(0, seats), twice+r.Seats
 	}
 	if uses = min(uses, min(twice, f.seats, f.dead.ownSeats())-given); running {
-		uses = min(uses, mt.Paid-p.countedSeats(""))
+		uses = min(uses, mt.Paid-p.chargeableSeats(f.m.state.clock))
 	}
 	return uses
 }

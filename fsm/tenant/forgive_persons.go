@@ -30,14 +30,14 @@ func (f *forgiveness) nextInLine(open []*openCharge) []*lease {
 		return nil
 	}
 	var line []*lease
-	charged := make(map[uint64]bool, len(open))
+	clear(f.m.charged)
 	for _, c := range open {
-		charged[c.lease] = true
+		setIn(&f.m.charged, c.lease, true)
 	}
 	all := f.dead.pool.seating.metered[f.dead.holder()]
 	f.m.effort -= len(all) + len(open)
 	for l := range all {
-		if l.overage > 0 && l.extra.Counting && l.issued > f.dead.lastSign() && !charged[l.id] && (int64(len(line)) < seats || l.id < line[len(line)-1].id) {
+		if l.overage > 0 && l.extra.Counting && l.issued > f.dead.lastSign() && !f.m.charged[l.id] && (int64(len(line)) < seats || l.id < line[len(line)-1].id) {
 			line = placed(line, l, 1, oldestFirst)
 			line = line[:min(int64(len(line)), seats)]
 		}

@@ -14,7 +14,7 @@ func (m *Machine) recountAtOnce(p *pool) {
 	for _, l := range leases {
 		l.untrack()
 	}
-	own := slices.DeleteFunc(slices.Clone(st.holds), func(h *hold) bool { return h.waits() && h.Licenses[0] != p.number })
+	own := slices.DeleteFunc(st.holds.copied(), func(h *hold) bool { return h.waits() && h.Licenses[0] != p.number })
 	for _, h := range own {
 		h.untrack()
 	}
@@ -65,7 +65,7 @@ func (m *Machine) limitLingering(p *pool) {
 	if p.seating == nil {
 		return
 	}
-	for _, h := range slices.Clone(p.seating.holds) {
+	for _, h := range p.seating.holds.copied() {
 		switch {
 		case h.isTicket():
 		case h.lingersUntil() <= m.state.clock || p.rules().fit(p.tenant, h.asker).refusal != "":

@@ -11,13 +11,14 @@ import (
 // A license that begins when another ends, and allows all that the other did, is its heir. It takes the other's place with
 // all of its seats as they are, so that a contract cut in two does what the whole one would.
 
-// findHeirs pairs a pool's licenses with those that follow them, on equal terms first, and notes which of these are heirs.
+// findHeirs pairs a pool's licenses with those that follow them, those that have already done so first and then those on equal terms, and
+// notes which of these are heirs.
 func (p *pool) findHeirs() {
 	for _, l := range p.supplies {
 		l.heir, l.forebear = nil, nil
 	}
 	followed := map[*supply]bool{}
-	for _, fits := range []func(l, next *supply) bool{(*supply).equals, (*supply).isWithin, func(_, _ *supply) bool { return true }} {
+	for _, fits := range []func(l, next *supply) bool{(*supply).wasFollowedBy, (*supply).equals, (*supply).isWithin, func(_, _ *supply) bool { return true }} {
 		for _, l := range p.supplies {
 			for _, next := range p.supplies {
 				if l.EndMillis == next.StartMillis && !followed[l] && next.forebear == nil && l.AddOn == next.AddOn &&
@@ -30,6 +31,8 @@ func (p *pool) findHeirs() {
 		}
 	}
 }
+
+func (l *supply) wasFollowedBy(next *supply) bool { return next.Follows == l.number }
 
 func (l *supply) revokedBefore(at int64) bool {
 	return l.Status == core.LicenseRevoked && l.EndedMillis < at

@@ -95,7 +95,7 @@ func (h *hold) count(sign int64) {
 	}
 	p := h.pool(h.License)
 	st := p.seated()
-	st.holds = placed(st.holds, h, sign, byNumber)
+	st.holds.place(h, sign, byNumber)
 	st.aside.Commit += sign * h.Commit
 	st.aside.Overage += sign * h.Overage
 	for _, s := range h.stakes() {
@@ -119,13 +119,14 @@ func (h *hold) count(sign int64) {
 
 func (h *hold) countInQueue(p *pool, sign int64) {
 	st := p.seated()
-	st.holds, st.waiting = placed(st.holds, h, sign, byNumber), placed(st.waiting, h, sign, p.inQueue)
+	st.holds.place(h, sign, byNumber)
+	st.waiting.place(h, sign, p.inQueue)
 	if at := h.placeIn(p); at != nil && at.Parked {
 		under := tallyKey{at.Rule, at.Name}
-		setList(st.parked, under, placed(st.parked[under], h, sign, p.inQueue))
+		placeUnder(st.parked, under, h, sign, p.inQueue)
 		return
 	}
-	if st.ready = placed(st.ready, h, sign, p.inQueue); h.AllowOverage {
+	if st.ready.place(h, sign, p.inQueue); h.AllowOverage {
 		st.willing += sign
 	}
 }

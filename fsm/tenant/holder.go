@@ -1,7 +1,6 @@
 package tenant
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -226,88 +225,6 @@ func (m *Machine) letGo(l *lease) {
 	}
 }
 
-// handOver lets later leases of the holder, and its bystanders, continue a lease that is about to end by expiry. What
-// they were charged since its last sign of life is taken back, and they take its committed seats over. It
-// returns the overage seats that nobody has continued yet.
-//
-// An overage seat is one use, which is continued once. A committed seat costs nothing, so all who
-// followed each other could have had it.
-func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err error) {
-	t := l.pool.tenant
-	if m.unseat(l); l.borrowed() { // it gives no signs of life, and has merely run out
-		return 0, nil
-	}
-	committed, overage := m.continueMetered(l, restarts, int64(l.commit), l.paidOverage())
-	d, err := m.displacementBy(l)
-	if err != nil || l.pool.timed() || len(t.openCharges[l.user])+len(d.restarts) == 0 {
-		return overage, err
-	}
-	d.search = m.searchCharges(l.pool, t.openCharges[l.user])
-	m.effort -= len(t.openCharges[l.user]) / 2
-	heir := uint64(0)                                            // the holder's lease that continued the last overage seat
-	var own, latest int64                                        // the committed seats that the holder has taken, and the time of the latest charge that is taken back
-	free := slices.Repeat([]int64{l.lastSign()}, int(committed)) // since when each committed seat is free, ascending
-	for overage > 0 || len(free) > 0 && free[0] != stillHeld {
-		c := m.nextToContinue(&d, free, overage)
-		if c == nil {
-			break
-		}
-		var offer []loan
-		commit, _ := slices.BinarySearch(free, c.issued+1)
-		most := c.uses
-		if c.bystander != nil {
-			offer, most = m.keptFrom(&d, c.bystander, most)
-			commit = min(commit, int(d.room()))
-		} else if c.holder != l.holder() || c.issued <= l.lastSign() || !l.leavesTo(t.leases.get(c.lease)) {
-			continue
-		}
-		if most = min(most, c.uses, int64(commit)+overage); most == 0 {
-			continue // it stays open for another dead lease
-		}
-		until, err := m.chargedUntil(c)
-		if err != nil {
-			return 0, err
-		}
-		if c.bystander == nil {
-			m.keepAsRestart(&d, c.lease, min(most, int64(commit)), until)
-		}
-		uses, err := m.refund(&d, c, until, most, int64(commit))
-		if err != nil {
-			return 0, err
-		}
-		taken := min(uses, int64(commit))
-		if taken > 0 {
-			latest = c.at
-		}
-		for i := range taken {
-			free[i] = until
-		}
-		slices.Sort(free)
-		m.effort -= len(free) / scanShare
-		if overage -= uses - taken; c.bystander != nil {
-			d.lend(offer, uses, until)
-		} else {
-			if own, c.uses = own+taken, c.uses-uses; uses == 0 {
-				c.uses = 0
-			}
-			if m.storeOpenCharge(c); uses > taken {
-				heir = c.lease
-			}
-		}
-	}
-	if d.search.over() && latest != 0 {
-		m.leaveBacklog(l, d.backlog(free, own, latest, m.state.clock))
-	}
-	unheld, _ := slices.BinarySearch(free, stillHeld)
-	overage = m.relieveUncharged(&d, int64(unheld), overage)
-	m.spendRestarts(&d)
-	setList(t.openCharges, l.user, slices.DeleteFunc(t.openCharges[l.user], func(c *openCharge) bool { return c.uses == 0 }))
-	if heir != 0 && overage == 0 {
-		m.inherit(t, l.user, l.id, heir)
-	}
-	return overage, d.search.err
-}
-
 // inherit gives the open charges of a lease to the one that goes on with its use.
 func (m *Machine) inherit(t *tenant, user string, from, to uint64) {
 	for _, c := range t.openCharges[user] {
@@ -316,51 +233,4 @@ func (m *Machine) inherit(t *tenant, user string, from, to uint64) {
 			m.storeOpenCharge(c)
 		}
 	}
-}
-
-// stillHeld is when the seats of a live lease become free, as far as anybody knows.
-const stillHeld = math.MaxInt64
-
-// person is a user on a host.
-type person struct{ user, host string }
-
-// heldUntil returns when a lease ended, and whose it was unless it is forgotten.
-func (m *Machine) heldUntil(t *tenant, id uint64) (until int64, who person, err error) {
-	if l := t.leases.get(id); l != nil {
-		return stillHeld, person{l.user, l.hostname}, nil
-	}
-	m.effort -= endedCost
-	if found, err := m.findEnded(t, id); err != nil || found {
-		return m.record.EndedMillis, person{m.record.User, m.record.Hostname}, err
-	}
-	return m.state.clock - endedMemory, person{}, nil
-}
-
-// chargedUntil is heldUntil for the lease of a charge. That of a bystander has been looked up already.
-func (m *Machine) chargedUntil(c *openCharge) (int64, error) {
-	t := c.holder.pool.tenant
-	if c.bystander != nil && t.leases.get(c.lease) == nil {
-		return c.bystander.expires, nil
-	}
-	until, _, err := m.heldUntil(t, c.lease)
-	return until, err
-}
-
-// endCharge settles with whoever has a use that is no longer charged: its lease takes over committed
-// seats, or, if it has ended, nobody can continue it any more.
-func (m *Machine) endCharge(dead *lease, c *openCharge, uses, committed int64) {
-	t := dead.pool.tenant
-	if later := t.leases.get(c.lease); later != nil {
-		m.commitSeats(later, dead, min(committed, later.paidOverage()))
-		return
-	}
-	if c.holder != dead.holder() {
-		m.relieve(t.restartOf(c.holder.user, c.lease), committed)
-	}
-	for _, credit := range t.credits[c.holder] {
-		if credit.lease == c.lease {
-			uses -= m.takeCredit(credit, uses)
-		}
-	}
-	t.dropSpent(c.holder)
 }

@@ -25,7 +25,7 @@ func (m *Machine) setIdle(l *lease, idle bool) {
 
 // requoteFromIdle serves a want that waits from idle leases, if its quote has no seats or has overage that would be charged.
 func (m *Machine) requoteFromIdle(p *pool, w *want, q *quote, kept *ahead) {
-	if kept.commit || len(p.seating.idle) == 0 {
+	if kept.commit || p.seating.idle.size == 0 {
 		return
 	}
 	lacks := noSeat(q.code) && (p.pooled || !q.limited())
@@ -85,14 +85,21 @@ func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
 	return helps
 }
 
+func firstBusy(leases ordered[*lease]) *lease {
+	for l := range leases.all() {
+		if l.extra.IdleMillis == 0 {
+			return l
+		}
+	}
+	return nil
+}
+
 // shedReservations lets busy leases fill reservations in place of idle ones, whose seats can then go to anybody.
 func (m *Machine) shedReservations(idle [][]*lease) [][]*lease {
 	for _, leases := range idle {
 		for _, l := range leases {
 			for _, t := range l.extra.Tallies {
-				standby := l.pool.seating.standby[t.Rule]
-				if at := slices.IndexFunc(standby, func(o *lease) bool { return o.extra.IdleMillis == 0 }); t.Reserved && at >= 0 {
-					busy := standby[at]
+				if busy := firstBusy(l.pool.seating.standby[t.Rule]); t.Reserved && busy != nil {
 					l.untrack()
 					busy.untrack()
 					m.retrack(busy)
@@ -130,7 +137,7 @@ func (m *Machine) reclaimable(p *pool, w *want, q *quote) (all [][]*lease) {
 	for _, l := range q.licenses {
 		seen[l.shareKey(w)] = true
 	}
-	for _, l := range st.idle {
+	for l := range st.idle.all() {
 		if busy(l) || p.pooled && len(all) == mostReclaimed {
 			break
 		}

@@ -131,7 +131,7 @@ func (m *Machine) provision(t *tenant, p *license.License) *supply {
 		License: *p, number: uint32(len(t.licenseByNumber)) + 1, tenant: t,
 		usage: usageRecord{Period: s.now[grainMonth].number, ChangedMillis: s.clock},
 	}
-	l.EndedMillis = 0
+	l.EndedMillis, l.Follows = 0, 0
 	s.admitLicense(t, l)
 	m.storeLicense(l)
 	if s.pooling {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
 	"golang.org/x/sys/unix"
@@ -32,7 +33,9 @@ func BenchmarkLimits(b *testing.B) {
 	var costs [2]map[string]time.Duration
 	for b.Loop() {
 		for i, tenths := range []int{1, 10} {
-			d := &desk{rig: newRig(b, fsm.Options{WriteEvery: -1, FlushEvery: -1}), format: fsm.LatestFormat}
+			// Files in memory, or the rig's log, would give the collector more to do than it has in a node.
+			r := &rig{t: b, m: openMachine(b, vfs.Default, b.TempDir(), fsm.Options{WriteEvery: -1, FlushEvery: -1}), now: epochStart}
+			d := &desk{rig: r, format: fsm.LatestFormat}
 			w := &crowded{desk: d.open("acme"), tenths: tenths, costs: map[string]time.Duration{}}
 			w.fill()
 			w.crashes()
@@ -75,7 +78,7 @@ func threadTime() time.Duration {
 func (w *crowded) timed(name string, command []byte) {
 	for ; command != nil; command = w.m.Due(w.now) {
 		require.NoError(w.t, w.m.WriteBehind())
-		w.index++
+		w.index, w.log = w.index+1, nil
 		began := threadTime()
 		_, err := w.m.Apply(w.index, w.now, [][]byte{command}, true)
 		w.costs[name] = max(w.costs[name], threadTime()-began)

@@ -76,13 +76,14 @@ type Machine struct {
 	overage   license.Overage
 	bytes     []byte
 	keyBytes  []byte
-	audited   []*tenant // tenants with audit records in this entry
-	effort    int       // that this command has left, see settle.go
-	stirred   []*pool   // that are settled at the end of this command
-	watched   []*pool   // stirred, and with watchers; may have repetitions
-	payload   []byte    // of this command; nil: timers are running
-	leads     bool      // this replica has proposed the entry
-	warming   []*tenant // see warm.go
+	charged   map[uint64]bool // leases, for nextInLine
+	audited   []*tenant       // tenants with audit records in this entry
+	effort    int             // that this command has left, see settle.go
+	stirred   []*pool         // that are settled at the end of this command
+	watched   []*pool         // stirred, and with watchers; may have repetitions
+	payload   []byte          // of this command; nil: timers are running
+	leads     bool            // this replica has proposed the entry
+	warming   []*tenant       // see warm.go
 	warmSlots []intentSlot
 	warmed    byte
 }

@@ -89,7 +89,7 @@ func (p *pool) unite(line []*supply, loose int) {
 // absorb moves what a license that is not in force has in its own pool into another.
 func (m *Machine) absorb(p *pool, l *supply) {
 	s, from := m.state, l.pool
-	if st := from.seating; l.recent == nil && (st == nil || len(st.holds)+len(st.named) == 0) { // it has never been used
+	if st := from.seating; l.recent == nil && (st == nil || st.holds.size+len(st.named) == 0) { // it has never been used
 		p.watched += from.watched
 		return
 	}
@@ -101,7 +101,7 @@ func (m *Machine) absorb(p *pool, l *supply) {
 		}
 	}
 	st := from.seated()
-	holds, leases := slices.Clone(st.holds), slices.SortedFunc(slices.Values(from.leases), oldestFirst)
+	holds, leases := st.holds.copied(), slices.SortedFunc(slices.Values(from.leases), oldestFirst)
 	for _, h := range holds {
 		h.untrack()
 	}

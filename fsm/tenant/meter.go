@@ -80,6 +80,16 @@ func (p *pool) countedSeats(person string) int64 {
 	return max(0, seats)
 }
 
+// chargeableSeats returns how many seats a pool's meter counts under licenses that charge for them at a time.
+func (p *pool) chargeableSeats(at int64) (seats int64) {
+	for _, l := range p.supplies {
+		if l.meters(at) {
+			seats += l.seats.Overage
+		}
+	}
+	return min(seats, p.countedSeats(""))
+}
+
 // stopsTheClock reports whether a meter of hours leaves a license's seats out, as it charges nothing for them.
 func (l *supply) stopsTheClock() bool {
 	return l.pool.pooled && l.pool.Metering.Unit == core.UnitSeatHour && !l.meters(l.pool.SettledMillis)
@@ -314,7 +324,7 @@ func (m *Machine) closeMeters(p *pool) []*meter {
 func (m *Machine) balanceMeters(p *pool) {
 	st, now := p.seating, m.state.clock
 	for st.spared > 0 && st.spared > p.unusedCommitted() {
-		l := st.sparing[len(st.sparing)-1]
+		l := st.sparing.at(st.sparing.size - 1)
 		seats := min(l.extra.Spared, st.spared-p.unusedCommitted())
 		l.untrack()
 		l.extra.Spared -= seats

@@ -51,7 +51,7 @@ func (l *supply) admits(user string) bool {
 // promisedNames returns how many others will be named when they take the seats that are offered to them.
 func (p *pool) promisedNames(user string) int {
 	others := map[string]bool{}
-	for _, h := range p.seating.holds {
+	for h := range p.seating.holds.all() {
 		if h.isTicket() && !h.waits() && h.asker.user != user &&
 			slices.ContainsFunc(h.stakes(), func(s stake) bool { return p.tenant.supply(s.License).wouldName(h.asker.user) }) {
 			others[h.asker.user] = true

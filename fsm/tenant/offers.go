@@ -11,7 +11,7 @@ import (
 func (m *Machine) aheadOf(p *pool, priority int64) *ahead {
 	var at position
 	kept := &ahead{behind: &at}
-	for _, h := range p.seating.ready {
+	for h := range p.seating.ready.all() {
 		if at = h.positionIn(p); at.priority < priority || p.exhausted(kept) {
 			break
 		}
@@ -36,7 +36,7 @@ func (p *pool) exhausted(kept *ahead) bool {
 
 // full reports whether a pool has neither free seats nor idle ones.
 func (p *pool) full() bool {
-	return p.pooled && len(p.seating.idle) == 0 && p.taken().Available(p.limit) == 0
+	return p.pooled && p.seating.idle.size == 0 && p.taken().Available(p.limit) == 0
 }
 
 func (p *pool) hasReservedFree() bool {
@@ -127,12 +127,12 @@ func (m *Machine) serve(p *pool) (done bool) {
 	if !p.pooled {
 		m.state.accrue(m.store, p.lead)
 	} else if m.effort <= 0 {
-		return len(st.ready) == 0
+		return st.ready.size == 0
 	}
 	var at position
 	kept, cost := &ahead{behind: &at}, 0
-	for i := 0; i < len(st.ready) && !p.exhausted(kept); {
-		h := st.ready[i]
+	for i := 0; i < st.ready.size && !p.exhausted(kept); {
+		h := st.ready.at(i)
 		if at = h.positionIn(p); !m.hasChance(p, h, kept) {
 			i++
 			continue

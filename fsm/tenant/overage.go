@@ -83,10 +83,9 @@ func (m *Machine) book(l *supply, lease *lease, cause license.Cause, uses, fee i
 		m.noteAvoidable(l, lease)
 	}
 	if p.pooled {
-		p.LastOverage = max(p.LastOverage, lease.id)
 		m.listCharge(l, l.charges, &chargeRecord{AtMillis: s.clock, Sequence: t.overageSequence})
 		l.charges++
-		m.keepPool(p)
+		m.noteOverage(lease)
 	}
 	m.keyBytes = layout.Key448(m.keyBytes, layout.PrefixOverage, t.number, s.now[grainMonth].number, t.overageSequence)
 	m.put(m.keyBytes, &m.overage)

@@ -3,7 +3,6 @@ package tenant
 import (
 	"cmp"
 	"math"
-	"slices"
 )
 
 // A ticket that waits for room under a limit is parked there, and costs other checkouts nothing. It is looked at again
@@ -70,7 +69,7 @@ func (m *Machine) park(p *pool, h *hold, q *quote) bool {
 	at.Parked, at.Rule, at.Name = true, under.rule, under.name
 	m.keepHold(h)
 	for _, limit := range q.fit.limits { // it may have been woken in place of another
-		if first := p.seating.parked[limit]; limit != under && len(first) > 0 && first[0].Count <= p.seating.roomUnder(limit) {
+		if first := p.seating.parked[limit]; limit != under && first.size > 0 && first.at(0).Count <= p.seating.roomUnder(limit) {
 			m.free(p, []tally{{Rule: limit.rule, Name: limit.name}}, p.Generation)
 		}
 	}
@@ -91,11 +90,11 @@ func (st *seating) roomUnder(limit tallyKey) int64 {
 // wakeUnder unparks the first ticket under a limit, which may be served from idle leases, and as many more as there is room for.
 func (m *Machine) wakeUnder(p *pool, limit tallyKey) {
 	st := p.seating
-	if len(st.parked[limit]) == 0 {
+	if st.parked[limit].size == 0 {
 		return
 	}
-	for room, woken := st.roomUnder(limit), 0; len(st.parked[limit]) > 0 && woken < mostWoken; woken++ {
-		h := st.parked[limit][0]
+	for room, woken := st.roomUnder(limit), 0; st.parked[limit].size > 0 && woken < mostWoken; woken++ {
+		h := st.parked[limit].at(0)
 		if room -= h.Count; room < 0 && woken > 0 {
 			return
 		}
@@ -109,11 +108,11 @@ const mostWoken = 64
 // wakeLike unparks the tickets of somebody's user or host, whose seats they may have now.
 func (m *Machine) wakeLike(p *pool, a *asker, byHost bool) {
 	st := p.seating
-	if len(st.ready) == len(st.waiting) {
+	if st.ready.size == st.waiting.size {
 		return
 	}
 	var woken []*hold
-	for _, h := range st.waiting {
+	for h := range st.waiting.all() {
 		if (byHost && h.asker.host == a.host || !byHost && h.asker.user == a.user) && h.placeIn(p) != nil && h.placeIn(p).Parked {
 			if woken = append(woken, h); len(woken) == mostWoken {
 				break
@@ -141,20 +140,11 @@ func (m *Machine) makeWay(h *hold) {
 // parkedBefore returns how many seats under a limit are kept for the tickets that are parked before a position. It stops
 // counting once that is more than most.
 func (p *pool) parkedBefore(limit tallyKey, behind *position, most int64) (seats int64) {
-	for _, h := range p.seating.parked[limit] {
+	for h := range p.seating.parked[limit].all() {
 		if behind == nil || seats > most || h.positionIn(p).compare(*behind) >= 0 {
 			break
 		}
 		seats += h.Count
 	}
 	return seats
-}
-
-// placed adds to a sorted list, or with the sign −1 removes from it.
-func placed[T any](list []T, item T, sign int64, order func(a, b T) int) []T {
-	at, _ := slices.BinarySearchFunc(list, item, order)
-	if sign < 0 {
-		return slices.Delete(list, at, at+1)
-	}
-	return slices.Insert(list, at, item)
 }

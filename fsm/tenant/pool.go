@@ -211,7 +211,7 @@ func (p *pool) show(l *supply, to *license.LicenseState) {
 	taken, reserved := p.taken(), int64(0)
 	if st := p.seating; st != nil {
 		if reserved = min(max(0, st.unusedInAll()), max(0, p.limit.CommitQty-taken.Commit)); l == p.lead {
-			to.Waiting = int64(len(st.waiting))
+			to.Waiting = int64(st.waiting.size)
 		}
 	}
 	carried := -taken.Available(p.limit)

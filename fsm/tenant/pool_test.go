@@ -40,6 +40,18 @@ func TestLicensesThatOverlapByAccidentDontAddUp(t *testing.T) {
 	require.Equal(t, core.LicenseUnavailable, d.try(d.wish("cid", 1)).Code)
 }
 
+// TestSuccessorKeepsItsPlace sells an add-on from the day of a renewal, after the successor has become too small to be an heir.
+func TestSuccessorKeepsItsPlace(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 2, 0, addOn, until(midnight))
+	d.provide("new", 2, 0, addOn, from(midnight))
+	d.pass(midnight + hour - d.now)
+	d.provide("new", 1, 0)
+	d.provide("late", 2, 0, addOn, from(midnight))
+	d.reopen()
+	require.EqualValues(t, "new", d.try(d.wish("ann", 1)).Lease.LicenseID)
+}
+
 func TestSmallerSuccessorCountsTheLeasesItHasNoRoomFor(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("old", 3, 0, until(midnight))

@@ -109,6 +109,9 @@ func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor str
 	if l.serving && (len(p.leases) > 0 || p.seating != nil && len(p.seating.meters) > 0) { // the contract began while the amendment was on its way
 		next.Seats.Metering = l.Seats.Metering
 	}
+	if next.Follows = l.Follows; l.forebear != nil && l.forebear.succeeded() != l.forebear {
+		next.Follows = l.forebear.number
+	}
 	l.License = *next
 	m.state.shareTexts(l)
 	if p.pooled {
@@ -121,7 +124,7 @@ func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor str
 	}
 	m.storeLicense(l)
 	m.statusEvent(t, before.Status, &l.License)
-	before.Status, before.Revision, before.EndedMillis = l.Status, l.Revision, l.EndedMillis
+	before.Status, before.Revision, before.EndedMillis, before.Follows = l.Status, l.Revision, l.EndedMillis, l.Follows
 	if before == l.License {
 		return
 	}

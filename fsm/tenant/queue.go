@@ -113,7 +113,7 @@ func (m *Machine) requeue(h *hold, licenses []uint32) {
 	}
 	m.keepHold(h)
 	for _, number := range slices.Concat(h.Licenses, before) {
-		if p := h.pool(number); !same || p.seating.ready[0] == h { // the first looks whether time has made a difference
+		if p := h.pool(number); !same || p.seating.ready.at(0) == h { // the first looks whether time has made a difference
 			m.stir(p)
 		}
 	}
@@ -130,7 +130,7 @@ func (m *Machine) worthWaitingFor(a *attempt) (licenses []uint32) {
 			if !q.limited() {
 				q = q.refused(core.LicenseUnavailable, core.WhyNeverEnough.Text())
 			}
-		case a.ticket == nil && len(p.seating.waiting) >= core.MaxWaiting:
+		case a.ticket == nil && p.seating.waiting.size >= core.MaxWaiting:
 			q = q.refused(core.LicenseUnavailable, core.WhyQueueFull.Text())
 		default:
 			licenses = append(licenses, p.number)

@@ -81,7 +81,7 @@ func (s *state) publicTicket(h *hold) license.Ticket {
 	if h.waits() {
 		for _, number := range h.Licenses {
 			p := h.pool(number)
-			if at, _ := slices.BinarySearchFunc(p.seating.waiting, h, p.inQueue); place == 0 || at+1 < place {
+			if at := p.seating.waiting.search(func(other *hold) int { return p.inQueue(other, h) }); place == 0 || at+1 < place {
 				lic, place, priority = p.leadFor(h.asker.version), at+1, h.positionIn(p).priority
 			}
 		}

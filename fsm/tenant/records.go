@@ -64,6 +64,7 @@ type tenantRecord struct {
 	Pages              uint64             `since:"2"` // received, of a tenant that moves here
 	SeatSequence       uint64             `since:"2"` // the last number of a hold, meter, named user, group or product's rules
 	AuditRuns          audit.Runs         `since:"3"`
+	Regrouping         uint32             `since:"3"` // the number of the next license to look at after a change of groups; 0: none
 }
 
 // keyUseRecord is the recent use of a key.
@@ -233,7 +234,8 @@ type poolRecord struct {
 	SettledMillis int64            // it serves from the licenses that were in force then
 	Metering      license.Metering // theirs, or that of the last ones
 	LongestTTL    int32            // of any of its leases so far, in ms
-	LastOverage   uint64           // the newest lease that was charged, or will be after its free minutes
+	LastOverage   uint64           // by use: the newest lease that was charged, or will be after its free minutes
+	CapsRenew     int64            // when the next month begins, while tickets may wait for a cap; else 0
 
 	// What is left to do after a change, see settle.go.
 	Work       work
@@ -290,17 +292,17 @@ type restartRecord struct {
 //
 //msgp:tuple backlogRecord
 type backlogRecord struct {
-	License     uint32
-	Key         uint32
-	User        string
-	Hostname    string
-	Commit      int32
-	Overage     int32
-	Restarts    []restartRecord
-	FromMillis  int64        // of the charges that are left
-	UntilMillis int64        // when the lease ended
-	Taken       []takenSeats // by those whose charges are taken back
-	Owed        int64        // by hours: seat time of the month before
+	License    uint32
+	Key        uint32
+	User       string
+	Hostname   string
+	Commit     int32
+	Overage    int32
+	Restarts   []restartRecord
+	FromMillis int64        // of the charges that are left
+	DueMillis  int64        // when it was left
+	Taken      []takenSeats // by those whose charges are taken back
+	Owed       int64        // by hours: seat time of the month before
 }
 
 //msgp:tuple takenSeats

@@ -242,7 +242,7 @@ func (z *backlogRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		}
 	}
 	o = msgp.AppendInt64(o, z.FromMillis)
-	o = msgp.AppendInt64(o, z.UntilMillis)
+	o = msgp.AppendInt64(o, z.DueMillis)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Taken)))
 	for za0002 := range z.Taken {
 		// array header, size 2
@@ -323,9 +323,9 @@ func (z *backlogRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "FromMillis")
 		return
 	}
-	z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	z.DueMillis, bts, err = msgp.ReadInt64Bytes(bts)
 	if err != nil {
-		err = msgp.WrapError(err, "UntilMillis")
+		err = msgp.WrapError(err, "DueMillis")
 		return
 	}
 	var zb0003 uint32
@@ -2254,8 +2254,8 @@ func (z *openChargeRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 11
-	o = append(o, 0x9b)
+	// array header, size 12
+	o = append(o, 0x9c)
 	o = msgp.AppendInt64(o, z.SettledMillis)
 	o, err = z.Metering.MarshalMsg(o)
 	if err != nil {
@@ -2264,6 +2264,7 @@ func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendInt32(o, z.LongestTTL)
 	o = msgp.AppendUint64(o, z.LastOverage)
+	o = msgp.AppendInt64(o, z.CapsRenew)
 	o = msgp.AppendUint8(o, uint8(z.Work))
 	o = msgp.AppendUint64(o, z.Cursor)
 	o = msgp.AppendUint32(o, z.Generation)
@@ -2310,6 +2311,14 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		z.LastOverage, bts, err = msgp.ReadUint64Bytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "LastOverage")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CapsRenew, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CapsRenew")
 			return
 		}
 		if zb0001--; zb0001 == 0 {
@@ -2389,7 +2398,7 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *poolRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -3245,8 +3254,8 @@ func (z *tally) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *tenantRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 28
-	o = append(o, 0xdc, 0x0, 0x1c)
+	// array header, size 29
+	o = append(o, 0xdc, 0x0, 0x1d)
 	o = msgp.AppendString(o, string(z.Name))
 	o = msgp.AppendUint32(o, z.Epoch)
 	o = msgp.AppendString(o, z.URL)
@@ -3311,6 +3320,7 @@ func (z *tenantRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "AuditRuns")
 		return
 	}
+	o = msgp.AppendUint32(o, z.Regrouping)
 	return
 }
 
@@ -3625,6 +3635,14 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Regrouping, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Regrouping")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3647,7 +3665,7 @@ func (z *tenantRecord) Msgsize() (s int) {
 	for za0004 := range z.AuditMarks {
 		s += z.AuditMarks[za0004].Msgsize()
 	}
-	s += z.Logins.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint64Size + z.AuditRuns.Msgsize()
+	s += z.Logins.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint64Size + z.AuditRuns.Msgsize() + msgp.Uint32Size
 	return
 }
 

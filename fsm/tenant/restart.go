@@ -179,6 +179,24 @@ func (m *Machine) takeRestarts(dead *lease, counted bool) (taken []restart) {
 	return taken
 }
 
+// untilShared ends the restarts of those seats that a dead lease has passed on at the time since which they are shared. They were in use from then on.
+func (l *lease) untilShared(restarts []restart) (all []restart) {
+	if len(restarts) == 0 || l.extra == nil || l.pool.seating.shares[l.extra.ShareKey] == nil {
+		return restarts
+	}
+	kept, since := l.ownSeats(), l.pool.seating.shares[l.extra.ShareKey].oldest().issued
+	for _, r := range restarts {
+		shared := r
+		if r.Seats = min(r.Seats, kept); r.Seats > 0 {
+			all, kept = append(all, r), kept-r.Seats
+		}
+		if shared.Seats, shared.To.AtMillis = shared.Seats-r.Seats, since-1; shared.Seats > 0 {
+			all = append(all, shared)
+		}
+	}
+	return all
+}
+
 // withOutage adds to the restarts of a dead lease the time for which only an outage has kept its committed seats, until
 // a restart went on with them. They were free then, as if another lease's restart had had them twice.
 func (m *Machine) withOutage(dead *lease, restarts []restart) ([]restart, error) {

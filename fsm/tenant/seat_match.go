@@ -19,17 +19,23 @@ type asker struct {
 }
 
 func newAsker(k *key, user, host, project string) *asker {
-	lower := core.LowerName
-	return &asker{k, lower(user), lower(strings.TrimSuffix(host, ".")), lower(project), "", user, host, project}
+	a := &asker{key: k, sent: user, sentHost: host, sentProject: project}
+	a.lower()
+	return a
 }
 
-func (l *lease) asker() *asker {
-	project := ""
-	if l.extra != nil {
-		project = l.extra.Project
+func (a *asker) lower() {
+	a.user, a.host, a.project = core.LowerName(a.sent), core.LowerName(strings.TrimSuffix(a.sentHost, ".")), core.LowerName(a.sentProject)
+}
+
+// asker is small enough to be inlined, so that what is not kept needs no allocation.
+func (l *lease) asker() *asker { return l.describe(new(asker)) }
+
+func (l *lease) describe(a *asker) *asker {
+	if *a = (asker{key: l.key, version: l.version(), sent: l.user, sentHost: l.hostname}); l.extra != nil {
+		a.sentProject = l.extra.Project
 	}
-	a := newAsker(l.key, l.user, l.hostname, project)
-	a.version = l.version()
+	a.lower()
 	return a
 }
 

@@ -133,7 +133,10 @@ func (p *pool) dropTallies() {
 func (m *Machine) applyGroup(t *tenant, p *license.PutGroup) (*license.Ack, error) {
 	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
 	name, action := p.Group.Name, actionDeleteGroup
-	old, products := t.seats.groups[name], t.seats.naming(name)
+	old, products := t.seats.groups[name], []core.ProductID(nil)
+	if p.Delete || !m.state.pooling {
+		products = t.seats.naming(name)
+	}
 	switch {
 	case code != core.OK:
 		return m.acked(code, ""), nil
@@ -161,7 +164,40 @@ func (m *Machine) applyGroup(t *tenant, p *license.PutGroup) (*license.Ack, erro
 	for _, product := range products {
 		m.recount(t, product, true)
 	}
+	if m.state.pooling && !p.Delete {
+		m.regroup(t, 1, name)
+	}
 	return m.acked(core.OK, ""), nil
+}
+
+// regroup has the pools reviewed whose rules name a group, or with "" any, from the number of a license on. If it runs out of
+// effort, a timer goes on for any group.
+func (m *Machine) regroup(t *tenant, from uint32, group string) {
+	named := func(s ruleSubject) bool { return s.by == license.TraitGroup && (group == "" || s.name == group) }
+	next := from
+	for ; int(next) <= len(t.licenseByNumber) && m.effort > 0; next++ {
+		p := t.supply(next).pool
+		if m.effort -= 1 + len(p.rules().tried)/scanShare; p.number == next && p.pooled && slices.ContainsFunc(p.rules().tried, named) {
+			m.unsettle(p)
+			m.effort -= changeCost
+		}
+	}
+	switch left := &t.seats.regrouping; {
+	case int(next) <= len(t.licenseByNumber) && (group == "" || *left == 0 || next < *left):
+		*left = next
+	case group == "":
+		*left = 0
+	}
+	m.state.touchTenant(t)
+	m.state.timeRegrouping(t)
+}
+
+func (s *state) timeRegrouping(t *tenant) {
+	at := never
+	if t.seats.regrouping != 0 {
+		at = 0
+	}
+	s.timers.set(timerID{timerRegroup, t.number, 0}, at)
 }
 
 // patternsWith returns how many entries of all groups a checkout may have to try one by one, if g were among them.

@@ -17,33 +17,33 @@ import (
 type seating struct {
 	rules            *productRules
 	tallies          map[tallyKey]int64
-	standby          map[uint32][]*lease // by reservation: those that it names, with committed seats that none counts
-	aside            core.Pool           // seats of holds
+	standby          map[uint32]ordered[*lease] // by reservation: those that it names, with committed seats that none counts
+	aside            core.Pool                  // seats of holds
 	borrowed         int64
 	borrowedFor      map[tallyKey]int64 // of the tallies
 	borrowedReserved int64
 	reserved         int64 // reserved seats that are taken
 	lingered         int64 // committed seats that linger
 
-	holds     []*hold              // all, by number
-	waiting   []*hold              // tickets without an offer, in their order
-	ready     []*hold              // of those, the ones that are not parked
-	willing   int64                // of those, how many would take overage
-	parked    map[tallyKey][]*hold // the others
+	holds     ordered[*hold]              // all, by number
+	waiting   ordered[*hold]              // tickets without an offer, in their order
+	ready     ordered[*hold]              // of those, the ones that are not parked
+	willing   int64                       // of those, how many would take overage
+	parked    map[tallyKey]ordered[*hold] // the others
 	offers    int
 	leaning   []*hold            // offers that count on shared seats, by number
 	lingering map[string][]*hold // by user in lower case, oldest first
 	shares    map[string]*leaseSet
-	stranded  []*lease
-	idle      []*lease // the longest first
+	stranded  ordered[*lease]
+	idle      ordered[*lease] // the longest first
 	named     map[string]*namedUser
 	namedUpTo uint64 // the number of the last name within the limit; 0: not worked out
 
 	meters      map[string]*meter              // by person
 	counting    map[string]*leaseSet           // by person
 	metered     map[holder]map[*lease]struct{} // those that count, or will
-	overage     map[uint32][]*lease            // by license: of those, the ones that may be promoted
-	sparing     []*lease                       // with seats that a person's meter leaves out
+	overage     map[uint32]ordered[*lease]     // by license: of those, the ones that may be promoted
+	sparing     ordered[*lease]                // with seats that a person's meter leaves out
 	spared      int64
 	uncounted   int64 // overage seats in their free minutes
 	uncountedOf map[*key]int64
@@ -71,10 +71,10 @@ var noRules = &productRules{}
 func (p *pool) seated() *seating {
 	if p.seating == nil {
 		p.seating = &seating{
-			rules: noRules, tallies: map[tallyKey]int64{}, standby: map[uint32][]*lease{}, borrowedFor: map[tallyKey]int64{},
-			parked: map[tallyKey][]*hold{}, lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, named: map[string]*namedUser{},
+			rules: noRules, tallies: map[tallyKey]int64{}, standby: map[uint32]ordered[*lease]{}, borrowedFor: map[tallyKey]int64{},
+			parked: map[tallyKey]ordered[*hold]{}, lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, named: map[string]*namedUser{},
 			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*lease]struct{}{},
-			overage: map[uint32][]*lease{}, uncountedOf: map[*key]int64{},
+			overage: map[uint32]ordered[*lease]{}, uncountedOf: map[*key]int64{},
 		}
 	}
 	return p.seating
@@ -89,6 +89,8 @@ type seatTables struct {
 	backlogs map[uint64]*backlogRecord
 	rules    map[core.ProductID]*productRules
 	groups   map[string]*group
+
+	regrouping uint32 // see tenantRecord
 }
 
 func (m *Machine) nextNumber(t *tenant) uint64 {
@@ -168,7 +170,7 @@ func (st *seating) count(l *lease, sign int64) {
 		}
 	}
 	if x.IdleMillis != 0 {
-		st.idle = placed(st.idle, l, sign, longestIdleFirst)
+		st.idle.place(l, sign, longestIdleFirst)
 	}
 	if x.Counting || x.FreeUntilMillis != 0 {
 		if st.metered[l.holder()] == nil {
@@ -179,7 +181,7 @@ func (st *seating) count(l *lease, sign int64) {
 		}
 		if l.overage > 0 && (x.Person == "" || x.Spared > 0) { // a person who is charged stays so until the period ends
 			_, last := divided(l.stakes(), 0, 1)
-			setList(st.overage, last[0].License, placed(st.overage[last[0].License], l, sign, oldestFirst))
+			placeUnder(st.overage, last[0].License, l, sign, oldestFirst)
 		}
 	}
 	if x.ShareKey != "" {
@@ -192,10 +194,11 @@ func (st *seating) count(l *lease, sign int64) {
 		}
 	}
 	if x.Stranded {
-		st.stranded = placed(st.stranded, l, sign, oldestFirst)
+		st.stranded.place(l, sign, oldestFirst)
 	}
-	if x.Spared > 0 {
-		st.spared, st.sparing = st.spared+sign*x.Spared, placed(st.sparing, l, sign, oldestFirst)
+	if x.Counting && x.Spared > 0 {
+		st.spared += sign * x.Spared
+		st.sparing.place(l, sign, oldestFirst)
 	}
 }
 
@@ -212,7 +215,7 @@ func (st *seating) countForRules(l *lease, sign int64) {
 	}
 	if int64(l.commit) > reservedIn(x.Tallies) {
 		for _, rule := range x.Standby {
-			setList(st.standby, rule, placed(st.standby[rule], l, sign, oldestFirst))
+			placeUnder(st.standby, rule, l, sign, oldestFirst)
 		}
 	}
 }

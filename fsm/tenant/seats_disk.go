@@ -131,7 +131,7 @@ func (h *stateHasher) seating(st *seating) {
 	for key, seats := range st.tallies {
 		tallied += seats * int64(key.rule+1)
 	}
-	for i, n := range []int64{tallied, st.aside.Commit, st.aside.Overage, st.borrowed, st.uncounted, int64(len(st.waiting))} {
+	for i, n := range []int64{tallied, st.aside.Commit, st.aside.Overage, st.borrowed, st.uncounted, int64(st.waiting.size)} {
 		if n != 0 {
 			h.Number(uint64(i))
 			h.Number(uint64(n))

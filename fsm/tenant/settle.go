@@ -31,7 +31,7 @@ func (m *Machine) stir(p *pool) {
 		m.watched = append(m.watched, p)
 	}
 	st := p.seating
-	if !p.stirred && (p.Work != workNone || p.timed() || st != nil && len(st.waiting)+len(st.freed)+len(st.stranded) > 0) {
+	if !p.stirred && (p.Work != workNone || p.timed() || st != nil && st.waiting.size+len(st.freed)+st.stranded.size > 0) {
 		p.stirred = true
 		m.stirred = append(m.stirred, p)
 	}
@@ -71,6 +71,9 @@ func (m *Machine) settle(p *pool) {
 	if p.Work != workNone {
 		p.SettledMillis = m.state.clock
 	}
+	if p.CapsRenew = 0; p.seating != nil && p.seating.waiting.size > 0 && len(p.tenant.rules.Caps) > 0 {
+		p.CapsRenew = m.state.now[grainMonth].end
+	}
 	m.keepPool(p)
 }
 
@@ -92,7 +95,7 @@ func (p *pool) due() int64 {
 	if p.Work != workNone {
 		return p.SettledMillis
 	}
-	return min(p.boundary, p.graceEnd)
+	return min(p.boundary, p.graceEnd, cmp.Or(p.CapsRenew, never))
 }
 
 // keepPool stores a pool's record if it has changed, and sets its timer.
@@ -135,7 +138,7 @@ func (m *Machine) unsettle(p *pool) {
 	if p.Work, p.Cursor, p.HeirsOnly = workLeases, 0, false; p.hasStranded() {
 		p.Work = workHeirs
 	}
-	if len(p.leases) == 0 && (p.seating == nil || len(p.seating.holds) == 0) {
+	if len(p.leases) == 0 && (p.seating == nil || p.seating.holds.size == 0) {
 		p.Work, p.Recounting = workNone, false
 	}
 	m.stirOrKeep(p)
@@ -180,12 +183,12 @@ func (m *Machine) reviewHolders(p *pool) {
 		}
 	}
 	for st := p.seating; p.Work == workHolds && st != nil; {
-		at, _ := slices.BinarySearchFunc(st.holds, p.Cursor+1, func(h *hold, n uint64) int { return cmp.Compare(h.number, n) })
-		if at == len(st.holds) {
+		at := st.holds.search(func(h *hold) int { return cmp.Compare(h.number, p.Cursor+1) })
+		if at == st.holds.size {
 			break
 		}
-		p.Cursor = st.holds[at].number
-		m.reviewHold(p, st.holds[at])
+		p.Cursor = st.holds.at(at).number
+		m.reviewHold(p, st.holds.at(at))
 		if m.effort -= cost; m.effort <= 0 {
 			return
 		}
@@ -277,8 +280,8 @@ func (m *Machine) passFreed(p *pool) {
 		if !t.Reserved {
 			m.wakeUnder(p, tallyKey{t.Rule, t.Name})
 		}
-		for t.Reserved && len(st.standby[t.Rule]) > 0 && st.unused(t.Rule) > 0 {
-			l := st.standby[t.Rule][0]
+		for t.Reserved && st.standby[t.Rule].size > 0 && st.unused(t.Rule) > 0 {
+			l := st.standby[t.Rule].at(0)
 			l.untrack()
 			m.retrack(l)
 		}

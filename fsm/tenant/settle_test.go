@@ -217,6 +217,20 @@ func TestParkedTicketsAreServedInOrder(t *testing.T) {
 	require.Zero(t, inquire(d, license.QueryQueue, &license.ListQueue{}).Items[0].Place, "the second has its offer")
 }
 
+func TestNewMonthServesWhoWaitsForACap(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic", 1, 5)
+	d.setRules(license.Rules{Caps: []license.Cap{{LicenseID: "lic", MaxUses: 1, MaxMinor: -1}}})
+	d.pass(endOfMonth(d.now) - d.now - second)
+	d.seat("ann", 2)
+	ben := d.patientWish("ben", 1)
+	ben.AllowOverage = true
+	require.EqualValues(t, 1, d.enqueue(ben).Place)
+	d.reopen()
+	d.pass(second)
+	require.Zero(t, inquire(d, license.QueryQueue, &license.ListQueue{}).Items[0].Place)
+}
+
 func TestOfferKeepsTheSeatsThatItShares(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("lic", 2, 0, licensedTerms(license.SeatTerms{Share: core.ShareUser}))
@@ -295,6 +309,46 @@ func TestLargeChangesGoInSteps(t *testing.T) {
 	carryOut(d, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k1", ReleaseLeases: true})
 	require.Positive(t, steps())
 	require.Zero(t, d.state("new").CommitInUse)
+}
+
+func TestGroupsOfManyProductsChangeInSteps(t *testing.T) {
+	const products = 2500
+	d := poolDesk(t)
+	product := func(i int) core.ProductID { return core.ProductID(fmt.Sprint("p", i)) }
+	group := func(name, user string) {
+		carryOut(d, license.OpGroup, &license.PutGroup{By: platform, Group: license.Group{Name: name, Users: []string{user}}})
+	}
+	group("g0", "ben")
+	group("g1", "ben")
+	carryOutMany(d, license.OpProvision, products, func(i int) *license.Provision {
+		return &license.Provision{License: d.revision(core.LicenseID(product(i)), 1, 0, licensedProduct(product(i)), lingersLong)}
+	})
+	carryOutMany(d, license.OpSeatRules, products, func(i int) *license.PutSeatRules {
+		rule := license.SeatRule{Kind: license.RuleExclude, By: license.TraitGroup, Name: fmt.Sprint("g", i%2)}
+		return &license.PutSeatRules{By: platform, Rules: license.SeatRules{ProductID: product(i), Rules: []license.SeatRule{rule}}}
+	})
+	carryOutMany(d, license.OpCheckout, products, func(i int) *license.Checkout {
+		c := d.wish("ann", 1)
+		c.ProductID, c.Intent = product(i), intentOf(fmt.Sprint(i))
+		return c
+	})
+	carryOutMany(d, license.OpReturn, products, func(i int) *license.Return {
+		return &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: core.LeaseID(i + 1)}
+	})
+	lingering := func() (seats int) {
+		for i := range products {
+			seats += len(inquire(d, license.QueryQueue, &license.ListQueue{LicenseID: core.LicenseID(product(i)), Lingering: true}).Items)
+		}
+		return seats
+	}
+	require.Equal(t, products, lingering())
+	group("g0", "ann")
+	group("g1", "ann")
+	require.Positive(t, lingering())
+	for d.reopen(); d.m.Due(d.now) != nil; {
+		d.apply(d.m.Due(d.now))
+	}
+	require.Zero(t, lingering())
 }
 
 func TestCheckoutWaitsForARecount(t *testing.T) {

@@ -12,16 +12,27 @@ import (
 // endDead ends a lease whose program may have died, so that later leases of its holder go on with its use. It returns
 // the overage seats that nobody has continued yet.
 func (m *Machine) endDead(l *lease, reason core.EndReason) (overage int64, err error) {
+	metered := l.asMetered()
 	restarts := m.takeRestarts(l, l.extra == nil || l.extra.FreeUntilMillis == 0)
 	if overage, err = m.handOver(l, restarts); err != nil {
 		return 0, err
 	}
-	if restarts, err = m.withOutage(l, restarts); err != nil {
+	if restarts, err = m.withOutage(l, l.untilShared(restarts)); err != nil {
 		return 0, err
 	}
 	open := l.pool.tenant.openCharges[l.user] // they are closed with the user's last lease
 	m.endLease(l, reason)
-	return overage, m.forgive(l, restarts, open)
+	return overage, m.forgive(metered, restarts, open)
+}
+
+// asMetered returns a lease with the seats that it has before it passes them on, and with those that are spared as committed ones.
+func (l *lease) asMetered() *lease {
+	if l.extra == nil || !l.pool.timed() {
+		return l
+	}
+	was, spared := *l, min(l.overage, int32(l.extra.Spared))
+	was.commit, was.overage = l.commit+spared, l.overage-spared
+	return &was
 }
 
 // continueMetered lets leases that count, or will, go on with a dead lease of their holder that was still there when

@@ -65,7 +65,7 @@ func (t *tenant) record() *tenantRecord {
 		CheckoutsPerMinute: t.checkoutsPerMinute, Minute: t.minute.record(),
 		Plan: t.plan, Status: t.status, Revision: t.revision, Country: t.country, TaxID: t.taxID, Removed: t.removed,
 		Notes: log.Intents, AuditDays: log.Days, AuditFrom: log.From, AuditMarks: log.Marks, Logins: t.users.Rules(),
-		Place: uint8(t.place), SeatSequence: t.seats.sequence, AuditRuns: log.Runs,
+		Place: uint8(t.place), SeatSequence: t.seats.sequence, AuditRuns: log.Runs, Regrouping: t.seats.regrouping,
 	}
 	if t.arrival != nil {
 		r.Pages = t.arrival.pages
@@ -78,7 +78,7 @@ func tenantOf(r *tenantRecord, number uint32) *tenant {
 	t := newTenant(r.Name, number)
 	t.epoch, t.url, t.rules, t.users = r.Epoch, r.URL, r.Rules, users.NewTable(r.Logins)
 	t.leaseSequence, t.overageSequence, t.creditSequence = r.LeaseSequence, r.OverageSequence, r.CreditSequence
-	t.seats.sequence = r.SeatSequence
+	t.seats.sequence, t.seats.regrouping = r.SeatSequence, r.Regrouping
 	t.audit = audit.Open(audit.State{Sequence: r.AuditSequence, Head: r.AuditHead, Days: r.AuditDays, From: r.AuditFrom, Marks: r.AuditMarks, Intents: r.Notes, Runs: r.AuditRuns})
 	t.checkoutsPerMinute, t.minute = r.CheckoutsPerMinute, newWindow(r.Minute)
 	t.plan, t.status, t.revision, t.country, t.taxID, t.removed = r.Plan, r.Status, r.Revision, r.Country, r.TaxID, r.Removed

@@ -26,6 +26,7 @@ const (
 	timerMerge
 	timerRetention
 	timerBacklog
+	timerRegroup
 )
 
 func (l *lease) timerID() timerID  { return timerID{timerLease, l.pool.tenant.number, l.id} }
@@ -119,13 +120,14 @@ func (s *state) timeTenant(t *tenant) {
 		s.timers.set(mt.timerID(), mt.due())
 	}
 	for number, b := range t.seats.backlogs {
-		s.timers.set(timerID{timerBacklog, t.number, number}, b.UntilMillis)
+		s.timers.set(timerID{timerBacklog, t.number, number}, b.DueMillis)
 	}
 	for _, k := range t.keyByNumber {
 		s.timeKey(k)
 	}
 	s.timeMerging(t)
 	s.timeRetention(t)
+	s.timeRegrouping(t)
 	for p := range t.pools() {
 		if s.timers.set(p.timerID(), p.due()); p.seating == nil {
 			continue
@@ -191,6 +193,8 @@ func (m *Machine) runTimer() {
 		m.mergeSome(t)
 	case timerRetention:
 		m.expireAudit(t)
+	case timerRegroup:
+		m.regroup(t, t.seats.regrouping, "")
 	case timerBacklog:
 		if err := m.workOff(t, due.number); err != nil {
 			_ = m.store.Fail(err) // the next entry returns it

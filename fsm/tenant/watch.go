@@ -27,8 +27,8 @@ func (s *state) freeSeats(l *supply, id core.UserID) license.FreeSeats {
 	}
 	p, kept := l.pool, &ahead{}
 	if st := p.seating; st != nil {
-		if kept.commit, kept.overage = len(st.ready) > 0, st.willing > 0; l == p.lead {
-			free.Waiting = int64(len(st.waiting))
+		if kept.commit, kept.overage = st.ready.size > 0, st.willing > 0; l == p.lead {
+			free.Waiting = int64(st.waiting.size)
 		}
 	}
 	taken, at := p.takenFrom(&fit{}, nil, kept), slices.Index(p.force, l)
@@ -133,7 +133,7 @@ func (m *Machine) stirWatched(t *tenant) {
 	for p := range t.pools() {
 		if p.timed() && p.seats.Commit > p.limit.CommitQty {
 			m.unsettle(p)
-		} else if p.pooled && p.seating != nil && len(p.seating.ready) > 0 {
+		} else if p.pooled && p.seating != nil && p.seating.ready.size > 0 {
 			m.stir(p)
 		} else if p.watched > 0 {
 			m.watched = append(m.watched, p)
