@@ -15,10 +15,6 @@
 //
 // Of the limits of M2 that docs/billing.md lists, histories reach two, which the judges allow: an included use that is taken back
 // in a later month is not passed on to another charge, and a program that started again before the upgrade to format 3 counts twice.
-// Of the first 10,000 seeds, five fail. In 6918 a cut contract makes an offer one request sooner than the whole when a new
-// month lifts a cap. In 8819 an add-on that is sold with a past start takes the place of an ended one. A crash's charge stays in
-// 1261, where somebody later shares the dead lease's seat, in 6420, by person beside a lingering seat, and in 8845, under a
-// license that is suspended before the dead lease expires.
 //
 //	go test ./test/promises                                    # a few hundred seeds
 //	go test ./test/promises -run TestPromises -seeds 10000     # more
