@@ -11,6 +11,8 @@ import (
 	"os"
 	"strconv"
 	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/bench/load"
 )
 
 // costs are the resources that a cluster has used since it was started.
@@ -21,6 +23,8 @@ type costs struct {
 	// commands proposed, and log entries that contained them
 	commands, entries float64
 	operations        float64 // completed by the callers
+
+	cpuSeconds []float64 // by node
 }
 
 // costs reads what the subject has used so far, or zeros if that is unknown.
@@ -43,6 +47,7 @@ func (c *rig) costs(ctx context.Context) (sum costs, err error) {
 		if err != nil {
 			return sum, err
 		}
+		sum.cpuSeconds = append(sum.cpuSeconds, load.CPUSeconds([]int{s.pid()}))
 		sum.allocations += metrics["go_memstats_mallocs_total"]
 		sum.allocatedBytes += metrics["go_memstats_alloc_bytes_total"]
 		sum.commands += metrics["cloudlicenses_commands_total"]
@@ -67,6 +72,11 @@ func (c costs) since(before costs) map[string]float64 {
 	per("allocated_bytes_per_operation", c.allocatedBytes, before.allocatedBytes)
 	per("disk_bytes_per_operation", c.diskBytes, before.diskBytes)
 	per("wire_bytes_per_operation", c.wireBytes, before.wireBytes)
+	busiest := 0.0
+	for i, seconds := range before.cpuSeconds {
+		busiest = max(busiest, c.cpuSeconds[i]-seconds)
+	}
+	per("busiest_node_cpu_us_per_operation", busiest*1e6, 0)
 	if entries := c.entries - before.entries; entries > 0 {
 		figures["commands_per_log_entry"] = (c.commands - before.commands) / entries
 	}

@@ -17,6 +17,7 @@ const (
 
 	figureAgainstFew  = "fifth_tenth_against_10_tenants_ratio"
 	figureLastToFirst = "last_tenth_against_first_ratio"
+	figureStored      = "node_growth_bytes_per_operation"
 )
 
 // steady measures whether many tenants stay as fast as few while their history grows. The few run for half the time.
@@ -43,7 +44,12 @@ func (r *runner) steadyLoad(ctx context.Context, tenants int, duration time.Dura
 	err = r.with(ctx, p, func(s *subject) (err error) {
 		o := r.optionsOf(s, Spread, r.many())
 		o.Scenario, o.Duration, o.Rate = "steady", duration, 0
-		result, err = r.measure(ctx, s, o)
+		before, _ := folderBytes(s.rig.servers[0].dir) // it skips what it can't read
+		if result, err = r.measure(ctx, s, o); err != nil {
+			return err
+		}
+		after, err := folderBytes(s.rig.servers[0].dir)
+		result.Figures[figureStored] = (after - before) / float64(result.Operations)
 		return err
 	})
 	return result, err
