@@ -28,7 +28,7 @@ func (f *forgiveness) backlog() *backlogRecord {
 	b := &backlogRecord{FromMillis: f.from, Owed: f.owed}
 	for _, r := range f.restarts {
 		one := plainRestart(r.Seats, r.From.AtMillis, r.To.AtMillis)
-		one.Overage, one.Promoted = r.Overage, r.Promoted
+		one.Overage, one.Promoted, one.Cut = r.Overage, r.Promoted, r.Cut
 		b.Restarts = append(b.Restarts, one)
 	}
 	if f.byHours() { // whichever are dearest

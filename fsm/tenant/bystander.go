@@ -85,6 +85,8 @@ const (
 // displacement is what the committed restarts of a dead lease have cost others.
 type displacement struct {
 	dead      *lease
+	shared    company
+	passed    int64    // committed seats that it has passed to those who share them
 	reserves  []uint32 // the reservations that name it
 	strangers bool     // to those were among the bystanders
 	restarts  []*restart
@@ -105,7 +107,7 @@ type loan struct {
 // displacementBy finds the restarts of a dead lease in a pool that counts by use.
 func (m *Machine) displacementBy(dead *lease) (displacement, error) {
 	d, p := displacement{dead: dead}, dead.pool
-	if p.LastOverage <= dead.id || p.timed() || dead.stranded() {
+	if p.LastOverage <= dead.id || p.timed() || dead.ending(m.state.clock) != nil {
 		return d, nil
 	}
 	for l, found := dead.newer, 0; l != nil && found < mostDisplacing; l = l.newer {
@@ -141,7 +143,13 @@ func (m *Machine) displacementBy(dead *lease) (displacement, error) {
 // room returns how many of the dead lease's committed seats its pool has for others; the commitment may have shrunk.
 func (d *displacement) room() int64 {
 	p := d.dead.pool
-	return max(0, p.limit.CommitQty-p.seats.Commit+int64(d.dead.commit))
+	room := p.limit.CommitQty - p.seats.Commit + int64(d.dead.commit) + d.passed
+	for _, l := range p.supplies {
+		if l.Status == core.LicenseSuspended && !l.over(p.SettledMillis) {
+			room += min(l.CommitQty, l.seats.Commit)
+		}
+	}
+	return max(0, room)
 }
 
 // nextToContinue returns the next open charge of a dead lease's user, or the next charge to a bystander who may have had one of
@@ -203,7 +211,7 @@ func (r *restart) endedBefore(lease uint64) bool { return r.To != reading{} && l
 // seatsOf returns how many seats a restart keeps from others: those that it has, or after its end those of the dead lease.
 func (d *displacement) seatsOf(r *restart, ended bool) int64 {
 	if ended {
-		return min(r.Seats, int64(d.dead.commit))
+		return min(r.Seats, int64(d.dead.commit)+d.passed)
 	}
 	return r.Seats - r.Overage
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -220,23 +221,52 @@ func TestUseEndsWithItsRestart(t *testing.T) {
 	}
 }
 
-// TestCrashOfASeatThatIsSharedLater has Ben pay for the hours in which the dead lease kept the committed seat, but not for those in which Cat shared it.
-func TestCrashOfASeatThatIsSharedLater(t *testing.T) {
-	for _, unit := range []core.OverageUnit{core.UnitPersonHour, core.UnitSeatHour, core.UnitPeakDay} {
-		t.Run(unit.Noun(), func(t *testing.T) {
-			terms := license.SeatTerms{Metering: license.Metering{Unit: unit}, Share: core.ShareHost}
-			returned, dead := twins(t, 1, func(d *desk) { d.provide("lic", 1, 5, licensedTerms(terms), priced(10)) }, func(d *desk) {
-				d.giveBack(d.seat("ann", 1))
-				ben := d.wish("ben", 1)
-				ben.Caller.Hostname = "ws-2"
-				carryOut(d, license.OpCheckout, ben)
-				d.pass(5 * hour)
-				d.seat("cat", 1)
-				d.pass(150 * minute)
+var crashUnits = []core.OverageUnit{core.UnitUse, core.UnitPersonHour, core.UnitPersonDay, core.UnitSeatHour, core.UnitPeakDay, core.UnitPeakMonth}
+
+func (d *desk) seatElsewhere(user string) core.LeaseID {
+	c := d.wish(user, 1)
+	c.Caller.Hostname = "ws-2"
+	return carryOut(d, license.OpCheckout, c).Lease.ID
+}
+
+// TestCrashOfASeatThatIsShared has Cat share the dead lease's seat for some of the time. Ben is on another host.
+func TestCrashOfASeatThatIsShared(t *testing.T) {
+	for _, story := range []string{
+		"+ann -ann +ben 5h +cat 150m",
+		"+ann -ann +ben 30m +cat 3h -ben",
+		"+ann -ann +ben 30m +cat 5h +dan -cat",
+		"+ann -ann +ben 30m +cat 5h -cat",
+		"+ann -ann +ben 90m -ben 1h +cat 1h",
+		"+ann -ann 5h +cat +ben 3h",
+		"+ann -ann +cat 1h -cat +ben 3h",
+		"+cat 1h +Ann 90m -cat 3h",
+		"+Ann 90m -Ann 1h +cat 1h",
+		"+Ann 150m +cat 3h",
+	} {
+		for _, unit := range crashUnits {
+			t.Run(story+"/"+unit.Noun(), func(t *testing.T) {
+				terms := license.SeatTerms{Metering: license.Metering{Unit: unit}, Share: core.ShareHost}
+				returned, dead := twins(t, 1, func(d *desk) { d.provide("lic", 1, 5, licensedTerms(terms), priced(10)) }, func(d *desk) {
+					leases := map[string]core.LeaseID{}
+					for step := range strings.FieldsSeq(story) {
+						switch who := step[1:]; {
+						case step == "+ben", step == "+Ann": // her restart on another host
+							leases[who] = d.seatElsewhere(strings.ToLower(who))
+						case step[0] == '+':
+							leases[who] = d.seat(who, 1)
+						case step[0] == '-':
+							d.giveBack(leases[who])
+						default:
+							span, err := time.ParseDuration(step)
+							require.NoError(t, err)
+							d.pass(span.Milliseconds())
+						}
+						d.pass(second)
+					}
+				})
+				require.Equal(t, returned, dead)
 			})
-			require.Positive(t, returned)
-			require.Equal(t, returned, dead)
-		})
+		}
 	}
 }
 
@@ -255,15 +285,28 @@ func TestCrashBesideALingeringSeat(t *testing.T) {
 }
 
 func TestCrashUnderALicenseThatIsSuspended(t *testing.T) {
-	_, dead := twins(t, 1, func(d *desk) {
-		d.provide("lic", 1, 0, metered(core.UnitPeakMonth))
-		d.provide("more", 1, 5, addOn, metered(core.UnitPeakMonth))
-	}, func(d *desk) {
-		d.seat("ann", 1)
-		d.seat("ben", 1)
-		d.provide("more", 1, 5, licensedStatus(core.LicenseSuspended))
-	})
-	require.Zero(t, dead)
+	for _, suspended := range [][]core.LicenseID{{"lic"}, {"more"}, {"lic", "more"}} {
+		for _, unit := range crashUnits {
+			t.Run(fmt.Sprint(suspended, "/", unit.Noun()), func(t *testing.T) {
+				_, dead := twins(t, 1, func(d *desk) {
+					d.provide("lic", 1, 0, metered(unit))
+					d.provide("more", 1, 5, addOn, metered(unit))
+				}, func(d *desk) {
+					d.seat("ann", 1)
+					d.seat("ben", 1)
+					d.pass(90 * minute)
+					for _, id := range suspended {
+						d.provide(id, 1, d.licenses[id].MaxOverage, licensedStatus(core.LicenseSuspended))
+					}
+				})
+				if slices.Contains(suspended, "more") {
+					require.Zero(t, dead)
+				} else {
+					require.EqualValues(t, 10, dead, "two work on, and one committed seat is in force")
+				}
+			})
+		}
+	}
 }
 
 func TestCrashOfABusyUser(t *testing.T) {

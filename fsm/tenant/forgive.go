@@ -201,7 +201,7 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 			r.Overage = 0
 		}
 		switch {
-		case o.AtMillis < r.From.AtMillis || o.AtMillis > r.To.AtMillis:
+		case o.AtMillis < r.From.AtMillis || o.AtMillis > r.To.AtMillis, r.Cut && s.used > r.To.AtMillis+1:
 			continue
 		case !p.Metering.Unit.ByPerson():
 		case uint64(o.LeaseID) == f.dead.id: // it went on counting, while the holder had committed seats
@@ -222,16 +222,20 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 // span is the time for which uses of a charge stood for seats: until the end of its period or, for a person, of its lease.
 type span struct {
 	from, to, uses int64
+	used           int64 // until when its lease had the seats, if that is of interest
 	person
 }
 
 func (f *forgiveness) spanOf(o *license.Overage) (span, error) {
 	p := f.dead.pool
 	s := span{from: o.AtMillis, to: p.periodEnd(o.AtMillis)}
-	if !f.byLease() {
+	if !f.byLease() && (f.byHours() || !slices.ContainsFunc(f.restarts, func(r restart) bool { return r.Cut })) {
 		return s, nil
 	}
 	until, who, err := f.m.heldUntil(p.tenant, uint64(o.LeaseID))
+	if s.used = min(s.to, until); !f.byLease() {
+		return s, err
+	}
 	if end := f.periods[who]; !p.timed() {
 		s.to = until
 	} else if o.AtMillis < end { // more seats within a period

@@ -22,7 +22,7 @@ type handover struct {
 // An overage seat is one use, which is continued once. A committed seat costs nothing, so all who
 // followed each other could have had it.
 func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err error) {
-	t := l.pool.tenant
+	t, had := l.pool.tenant, l.commit
 	if m.unseat(l); l.borrowed() { // it gives no signs of life, and has merely run out
 		return 0, nil
 	}
@@ -33,7 +33,10 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 	}
 	d.search = m.searchCharges(l.pool, t.openCharges[l.user])
 	m.effort -= len(t.openCharges[l.user]) / 2
-	h := handover{displacement: d, free: slices.Repeat([]int64{l.lastSign()}, int(committed)), overage: overage}
+	if d.shared = l.company(); d.shared.Seats > 0 {
+		d.passed = int64(had - l.commit)
+	}
+	h := handover{displacement: d, free: slices.Repeat([]int64{l.lastSign()}, int(committed+d.passed)), overage: overage}
 	for h.overage > 0 || len(h.free) > 0 && h.free[0] != stillHeld {
 		c := m.nextToContinue(&h.displacement, h.free, h.overage)
 		if c == nil {
@@ -43,6 +46,7 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 			return 0, err
 		}
 	}
+	h.free, h.passed = h.free[h.passed:], 0 // sharers have those now
 	if h.search.over() && h.latest != 0 {
 		m.leaveBacklog(l, h.backlog(m.state.clock))
 	}
@@ -78,6 +82,12 @@ func (m *Machine) continueCharge(h *handover, c *openCharge) error {
 	until, err := m.chargedUntil(c)
 	if err != nil {
 		return err
+	}
+	if shared := h.shared.during(c.issued, until); shared > 0 {
+		commit = max(0, min(commit, h.freeAt(c.issued)-shared))
+		if most = min(most, commit+h.overage); most == 0 {
+			return nil
+		}
 	}
 	if c.bystander == nil {
 		m.keepAsRestart(d, c.lease, min(most, commit), until)

@@ -32,6 +32,16 @@ func (p *pool) findHeirs() {
 	}
 }
 
+// noteSuccessions keeps heirs that have begun in their places, whatever is sold or amended later.
+func (m *Machine) noteSuccessions(p *pool) {
+	for _, l := range p.supplies {
+		if l.succeeded() != l && l.heir.Follows != l.number {
+			l.heir.Follows = l.number
+			m.storeLicense(l.heir)
+		}
+	}
+}
+
 func (l *supply) wasFollowedBy(next *supply) bool { return next.Follows == l.number }
 
 func (l *supply) revokedBefore(at int64) bool {

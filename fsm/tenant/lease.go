@@ -225,6 +225,7 @@ func (m *Machine) endLease(l *lease, reason core.EndReason) {
 	m.occupy(l, -1)
 	m.stir(p)
 	if p.pooled && l.extra != nil && l.extra.ShareKey != "" {
+		m.leaveCompany(l)
 		m.completeOffers(l)
 	}
 	if l.leavesItsSeatsSilent() {

@@ -12,7 +12,7 @@ type ordered[T any] struct {
 	size int
 }
 
-// longestRun is the length beyond which a run is halved.
+// longestRun is the length beyond which a run is halved. One that changes joins the run before it if both make half of that.
 const longestRun = 256
 
 // place adds an item, or with the sign −1 removes it.
@@ -24,6 +24,9 @@ func (o *ordered[T]) place(item T, sign int64, order func(a, b T) int) {
 	run := placed(o.runs[at], item, sign, order)
 	switch o.runs[at], o.size = run, o.size+int(sign); {
 	case len(run) == 0:
+		o.runs = slices.Delete(o.runs, at, at+1)
+	case at > 0 && len(o.runs[at-1])+len(run) <= longestRun/2:
+		o.runs[at-1] = append(o.runs[at-1], run...)
 		o.runs = slices.Delete(o.runs, at, at+1)
 	case len(run) > longestRun:
 		half := len(run) / 2

@@ -40,16 +40,17 @@ func TestLicensesThatOverlapByAccidentDontAddUp(t *testing.T) {
 	require.Equal(t, core.LicenseUnavailable, d.try(d.wish("cid", 1)).Code)
 }
 
-// TestSuccessorKeepsItsPlace sells an add-on from the day of a renewal, after the successor has become too small to be an heir.
+// TestSuccessorKeepsItsPlace sells an add-on from the day of a renewal that is more like the ended license than its successor is.
 func TestSuccessorKeepsItsPlace(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("old", 2, 0, addOn, until(midnight))
-	d.provide("new", 2, 0, addOn, from(midnight))
+	d.provide("new", 3, 0, addOn, from(midnight))
 	d.pass(midnight + hour - d.now)
-	d.provide("new", 1, 0)
 	d.provide("late", 2, 0, addOn, from(midnight))
 	d.reopen()
 	require.EqualValues(t, "new", d.try(d.wish("ann", 1)).Lease.LicenseID)
+	d.provide("new", 2, 0, priced(7))
+	require.EqualValues(t, "new", d.try(d.wish("ben", 1)).Lease.LicenseID)
 }
 
 func TestSmallerSuccessorCountsTheLeasesItHasNoRoomFor(t *testing.T) {

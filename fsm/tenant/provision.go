@@ -105,12 +105,9 @@ func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor str
 	m.state.accrue(m.store, l)
 	p, before, was := l.pool, l.License, l.pool.outline()
 	m.chargeHoursBegun(p)
-	next.VendorID, next.ProductID, next.Notified, next.AddOn = l.VendorID, l.ProductID, l.Notified, l.AddOn
+	next.VendorID, next.ProductID, next.Notified, next.AddOn, next.Follows = l.VendorID, l.ProductID, l.Notified, l.AddOn, l.Follows
 	if l.serving && (len(p.leases) > 0 || p.seating != nil && len(p.seating.meters) > 0) { // the contract began while the amendment was on its way
 		next.Seats.Metering = l.Seats.Metering
-	}
-	if next.Follows = l.Follows; l.forebear != nil && l.forebear.succeeded() != l.forebear {
-		next.Follows = l.forebear.number
 	}
 	l.License = *next
 	m.state.shareTexts(l)

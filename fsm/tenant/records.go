@@ -64,7 +64,15 @@ type tenantRecord struct {
 	Pages              uint64             `since:"2"` // received, of a tenant that moves here
 	SeatSequence       uint64             `since:"2"` // the last number of a hold, meter, named user, group or product's rules
 	AuditRuns          audit.Runs         `since:"3"`
-	Regrouping         uint32             `since:"3"` // the number of the next license to look at after a change of groups; 0: none
+	Regrouping         regrouping         `since:"3"`
+}
+
+// regrouping is what is left to do after a change of groups.
+//
+//msgp:tuple regrouping
+type regrouping struct {
+	License   uint32 // the number of the next to look at; 0: nothing is left
+	DueMillis int64
 }
 
 // keyUseRecord is the recent use of a key.
@@ -216,6 +224,15 @@ type leaseExtra struct {
 	Surplus    int64    `since:"3"` // since when it is beyond its license's commitment and can't be overage, in Unix ms; 0: it is not
 	SurplusEnd int64    `since:"3"` // when its grace is over then
 	LastMillis int64    `since:"3"` // when it expires, as of a heartbeat that came after its grace; 0: none did
+	Company    *company `since:"3"` // nil: no other lease has shared its seats
+}
+
+// company is a time in which other leases shared the seats of one, see company.go.
+//
+//msgp:tuple company
+type company struct {
+	Seats    int64
+	From, To reading // the latter is empty while it lasts
 }
 
 // stake is the seats that a lease or a hold has of one license.
@@ -286,6 +303,7 @@ type restartRecord struct {
 	To           reading // until when it counts twice; stored by use alone: its end, or zero
 	LastLease    uint64  // the tenant's newest lease then
 	Reserved     int64   // by use: its seats that a reservation counted
+	Cut          bool    // of a dead lease: at To, others began to share its seats
 }
 
 // backlogRecord is the charges that are yet to be taken back for a dead lease, see backlog.go.

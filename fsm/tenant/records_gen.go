@@ -543,6 +543,62 @@ func (z *clientCARecord) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *company) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.Seats)
+	o, err = z.From.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "From")
+		return
+	}
+	o, err = z.To.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "To")
+		return
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *company) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Seats, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Seats")
+		return
+	}
+	bts, err = z.From.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "From")
+		return
+	}
+	bts, err = z.To.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "To")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *company) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + z.From.Msgsize() + z.To.Msgsize()
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *creditRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 8
@@ -1309,8 +1365,8 @@ func (z *latestRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 23
-	o = append(o, 0xdc, 0x0, 0x17)
+	// array header, size 24
+	o = append(o, 0xdc, 0x0, 0x18)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendBool(o, z.Borrowed)
 	o = msgp.AppendInt64(o, z.IdleMillis)
@@ -1351,6 +1407,23 @@ func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Surplus)
 	o = msgp.AppendInt64(o, z.SurplusEnd)
 	o = msgp.AppendInt64(o, z.LastMillis)
+	if z.Company == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendInt64(o, z.Company.Seats)
+		o, err = z.Company.From.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Company", "From")
+			return
+		}
+		o, err = z.Company.To.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Company", "To")
+			return
+		}
+	}
 	return
 }
 
@@ -1618,6 +1691,45 @@ func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Company = nil
+		} else {
+			if z.Company == nil {
+				z.Company = new(company)
+			}
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Company")
+				return
+			}
+			if zb0006 != 3 {
+				err = msgp.ArrayError{Wanted: 3, Got: zb0006}
+				return
+			}
+			z.Company.Seats, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Company", "Seats")
+				return
+			}
+			bts, err = z.Company.From.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Company", "From")
+				return
+			}
+			bts, err = z.Company.To.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Company", "To")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1637,6 +1749,11 @@ func (z *leaseExtra) Msgsize() (s int) {
 		s += z.Tallies[za0001].Msgsize()
 	}
 	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person) + msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.ArrayHeaderSize + (len(z.Standby) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	if z.Company == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + msgp.Int64Size + z.Company.From.Msgsize() + z.Company.To.Msgsize()
+	}
 	return
 }
 
@@ -2589,6 +2706,48 @@ func (z recipient) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z regrouping) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendUint32(o, z.License)
+	o = msgp.AppendInt64(o, z.DueMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *regrouping) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	z.License, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "License")
+		return
+	}
+	z.DueMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "DueMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z regrouping) Msgsize() (s int) {
+	s = 1 + msgp.Uint32Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *rejectedRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 4
@@ -2653,8 +2812,8 @@ func (z *rejectedRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *restartRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 11
-	o = append(o, 0x9b)
+	// array header, size 12
+	o = append(o, 0x9c)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendUint32(o, z.Key)
 	o = msgp.AppendString(o, z.User)
@@ -2674,6 +2833,7 @@ func (z *restartRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendUint64(o, z.LastLease)
 	o = msgp.AppendInt64(o, z.Reserved)
+	o = msgp.AppendBool(o, z.Cut)
 	return
 }
 
@@ -2685,8 +2845,8 @@ func (z *restartRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 11 {
-		err = msgp.ArrayError{Wanted: 11, Got: zb0001}
+	if zb0001 != 12 {
+		err = msgp.ArrayError{Wanted: 12, Got: zb0001}
 		return
 	}
 	z.License, bts, err = msgp.ReadUint32Bytes(bts)
@@ -2744,13 +2904,18 @@ func (z *restartRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Reserved")
 		return
 	}
+	z.Cut, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Cut")
+		return
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *restartRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.From.Msgsize() + z.To.Msgsize() + msgp.Uint64Size + msgp.Int64Size
+	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.From.Msgsize() + z.To.Msgsize() + msgp.Uint64Size + msgp.Int64Size + msgp.BoolSize
 	return
 }
 
@@ -3320,7 +3485,10 @@ func (z *tenantRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "AuditRuns")
 		return
 	}
-	o = msgp.AppendUint32(o, z.Regrouping)
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendUint32(o, z.Regrouping.License)
+	o = msgp.AppendInt64(o, z.Regrouping.DueMillis)
 	return
 }
 
@@ -3635,9 +3803,24 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		z.Regrouping, bts, err = msgp.ReadUint32Bytes(bts)
+		var zb0009 uint32
+		zb0009, bts, err = msgp.ReadArrayHeaderBytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Regrouping")
+			return
+		}
+		if zb0009 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0009}
+			return
+		}
+		z.Regrouping.License, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Regrouping", "License")
+			return
+		}
+		z.Regrouping.DueMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Regrouping", "DueMillis")
 			return
 		}
 		if zb0001--; zb0001 == 0 {
@@ -3665,7 +3848,7 @@ func (z *tenantRecord) Msgsize() (s int) {
 	for za0004 := range z.AuditMarks {
 		s += z.AuditMarks[za0004].Msgsize()
 	}
-	s += z.Logins.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint64Size + z.AuditRuns.Msgsize() + msgp.Uint32Size
+	s += z.Logins.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint64Size + z.AuditRuns.Msgsize() + 1 + msgp.Uint32Size + msgp.Int64Size
 	return
 }
 

@@ -29,6 +29,9 @@ const (
 	mostKept = 10_000
 )
 
+// fewLooks is how many of a user's latest leases or restarts a checkout looks at.
+const fewLooks = 16
+
 // outlived reports whether the oldest of so many restarts or open charges of a user, which is of a pool and a time, is to be dropped.
 func (m *Machine) outlived(count int, p *pool, at int64) bool {
 	const slack = 2 // for late expiries
@@ -58,17 +61,16 @@ func (m *Machine) noteRestart(l *lease) {
 // mayBeNeeded reports whether older leases of the holder have been silent since a lease began, and the latest restarts
 // don't have as many seats; by use, those that have ended. It looks at few of either.
 func (l *lease) mayBeNeeded() bool {
-	const few = 16
 	var seats, since int64
 	for n, o := 0, l.older; o != nil; n, o = n+1, o.older {
-		if n == few {
+		if n == fewLooks {
 			return true
 		} else if o.holder() == l.holder() && o.lastSign() < l.issued {
 			seats, since = seats+o.ownSeats(), max(since, o.lastSign())
 		}
 	}
 	all := l.pool.tenant.restarts[l.user]
-	for _, r := range all[max(0, len(all)-few):] {
+	for _, r := range all[max(0, len(all)-fewLooks):] {
 		if r.holder == l.holder() && r.IssuedMillis > since && (l.pool.timed() || r.endedBefore(l.id)) {
 			seats -= r.Seats
 		}
@@ -177,24 +179,6 @@ func (m *Machine) takeRestarts(dead *lease, counted bool) (taken []restart) {
 		taken, seats = append(taken, one), seats-one.Seats
 	}
 	return taken
-}
-
-// untilShared ends the restarts of those seats that a dead lease has passed on at the time since which they are shared. They were in use from then on.
-func (l *lease) untilShared(restarts []restart) (all []restart) {
-	if len(restarts) == 0 || l.extra == nil || l.pool.seating.shares[l.extra.ShareKey] == nil {
-		return restarts
-	}
-	kept, since := l.ownSeats(), l.pool.seating.shares[l.extra.ShareKey].oldest().issued
-	for _, r := range restarts {
-		shared := r
-		if r.Seats = min(r.Seats, kept); r.Seats > 0 {
-			all, kept = append(all, r), kept-r.Seats
-		}
-		if shared.Seats, shared.To.AtMillis = shared.Seats-r.Seats, since-1; shared.Seats > 0 {
-			all = append(all, shared)
-		}
-	}
-	return all
 }
 
 // withOutage adds to the restarts of a dead lease the time for which only an outage has kept its committed seats, until

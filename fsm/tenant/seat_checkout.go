@@ -207,6 +207,9 @@ func (m *Machine) seat(p *pool, a *attempt, q *quote) {
 	if q.credited > 0 {
 		m.spendCredit(l, q.credited)
 	}
+	if p.pooled && q.shared > 0 {
+		m.joinCompany(l)
+	}
 	m.beginUse(l, q.overage-q.paid-q.credited)
 	m.noteRestart(l)
 	m.result = license.LeaseResult{Lease: m.state.public(l)}

@@ -165,37 +165,43 @@ func (m *Machine) applyGroup(t *tenant, p *license.PutGroup) (*license.Ack, erro
 		m.recount(t, product, true)
 	}
 	if m.state.pooling && !p.Delete {
-		m.regroup(t, 1, name)
+		if next := m.regroup(t, 1, name); next != 0 {
+			m.state.regroupLater(t, min(next, cmp.Or(t.seats.regrouping.License, next)))
+		}
 	}
 	return m.acked(core.OK, ""), nil
 }
 
-// regroup has the pools reviewed whose rules name a group, or with "" any, from the number of a license on. If it runs out of
-// effort, a timer goes on for any group.
-func (m *Machine) regroup(t *tenant, from uint32, group string) {
+// regroup has the pools reviewed whose rules name a group, or with "" any, from the number of a license on. It returns the number at
+// which its effort ran out; 0: it is done.
+func (m *Machine) regroup(t *tenant, from uint32, group string) (next uint32) {
 	named := func(s ruleSubject) bool { return s.by == license.TraitGroup && (group == "" || s.name == group) }
-	next := from
-	for ; int(next) <= len(t.licenseByNumber) && m.effort > 0; next++ {
-		p := t.supply(next).pool
-		if m.effort -= 1 + len(p.rules().tried)/scanShare; p.number == next && p.pooled && slices.ContainsFunc(p.rules().tried, named) {
+	for _, l := range t.licenseByNumber[from-1:] {
+		if m.effort <= 0 {
+			return l.number
+		}
+		p := l.pool
+		if m.effort -= 1 + len(p.rules().tried)/scanShare; p.number == l.number && p.pooled && slices.ContainsFunc(p.rules().tried, named) {
 			m.unsettle(p)
 			m.effort -= changeCost
 		}
 	}
-	switch left := &t.seats.regrouping; {
-	case int(next) <= len(t.licenseByNumber) && (group == "" || *left == 0 || next < *left):
-		*left = next
-	case group == "":
-		*left = 0
+	return 0
+}
+
+// regroupLater has a timer go on from the number of a license, for any group; 0: not at all.
+func (s *state) regroupLater(t *tenant, next uint32) {
+	if t.seats.regrouping = (regrouping{}); next != 0 {
+		t.seats.regrouping = regrouping{next, s.clock}
 	}
-	m.state.touchTenant(t)
-	m.state.timeRegrouping(t)
+	s.touchTenant(t)
+	s.timeRegrouping(t)
 }
 
 func (s *state) timeRegrouping(t *tenant) {
 	at := never
-	if t.seats.regrouping != 0 {
-		at = 0
+	if t.seats.regrouping.License != 0 {
+		at = t.seats.regrouping.DueMillis
 	}
 	s.timers.set(timerID{timerRegroup, t.number, 0}, at)
 }

@@ -90,7 +90,7 @@ type seatTables struct {
 	rules    map[core.ProductID]*productRules
 	groups   map[string]*group
 
-	regrouping uint32 // see tenantRecord
+	regrouping regrouping
 }
 
 func (m *Machine) nextNumber(t *tenant) uint64 {

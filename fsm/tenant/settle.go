@@ -117,6 +117,7 @@ func (m *Machine) resupply(p *pool, was []footing) {
 		p.Metering = p.lead.Seats.Metering
 		p.graceEnd = p.graceEndAfter(p.SettledMillis)
 	}
+	m.noteSuccessions(p)
 	if mt := p.meter(); mt != nil {
 		m.state.timers.set(mt.timerID(), mt.due())
 	}

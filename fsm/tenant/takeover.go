@@ -17,7 +17,8 @@ func (m *Machine) endDead(l *lease, reason core.EndReason) (overage int64, err e
 	if overage, err = m.handOver(l, restarts); err != nil {
 		return 0, err
 	}
-	if restarts, err = m.withOutage(l, l.untilShared(restarts)); err != nil {
+	shared := l.company()
+	if restarts, err = m.withOutage(l, shared.cutOut(restarts, metered.ownSeats())); err != nil {
 		return 0, err
 	}
 	open := l.pool.tenant.openCharges[l.user] // they are closed with the user's last lease
@@ -110,7 +111,7 @@ func (l *lease) paidOverage() int64 {
 // commitSeats turns overage seats of a live lease into committed ones, which a dead lease is about to leave.
 func (m *Machine) commitSeats(l, dead *lease, seats int64) {
 	if l.holder() != dead.holder() && seats > 0 {
-		if !dead.supply.suits(l) {
+		if !dead.supply.suits(l) || dead.stranded() && !l.stranded() {
 			return
 		}
 		m.noteRelief(l, seats)

@@ -194,7 +194,7 @@ func (m *Machine) runTimer() {
 	case timerRetention:
 		m.expireAudit(t)
 	case timerRegroup:
-		m.regroup(t, t.seats.regrouping, "")
+		m.state.regroupLater(t, m.regroup(t, t.seats.regrouping.License, ""))
 	case timerBacklog:
 		if err := m.workOff(t, due.number); err != nil {
 			_ = m.store.Fail(err) // the next entry returns it

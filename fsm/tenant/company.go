@@ -1,0 +1,89 @@
+package tenant
+
+import "slices"
+
+// While other leases share the seats of a dead one, those are in use, and the crash has cost nobody anything.
+
+// joinCompany notes that a new lease shares seats, also on the lease that has had them alone until now.
+func (m *Machine) joinCompany(l *lease) {
+	set, now := l.pool.seating.shares[l.extra.ShareKey], m.read(l.pool)
+	if l.extra.Company = (&company{Seats: set.seats, From: now}); len(set.leases) > 2 {
+		return
+	}
+	first, c := set.oldest(), company{Seats: l.seats(), From: now}
+	if was := first.extra.Company; was != nil && first.restartedBefore(was.To.AtMillis) {
+		c.Seats, c.From = max(c.Seats, was.Seats), was.From
+	}
+	first.extra.Company = &c
+	m.state.touchLease(first)
+}
+
+// restartedBefore reports whether the holder of a lease may have started it again before a time.
+func (l *lease) restartedBefore(at int64) bool {
+	all := l.pool.tenant.restarts[l.user]
+	return slices.ContainsFunc(all[max(0, len(all)-fewLooks):], func(r *restart) bool {
+		return r.holder == l.holder() && r.IssuedMillis > l.lastSign() && r.From.AtMillis < at
+	})
+}
+
+// leaveCompany notes when an ending lease leaves another alone with their seats.
+func (m *Machine) leaveCompany(l *lease) {
+	set := l.pool.seating.shares[l.extra.ShareKey]
+	if set == nil || len(set.leases) > 1 {
+		return
+	}
+	last := set.oldest()
+	c := last.company()
+	c.To = m.read(l.pool)
+	last.extra.Company = &c
+	m.state.touchLease(last)
+}
+
+// company returns since when others have shared how many seats of a lease, and until when; with no seats: none have.
+func (l *lease) company() (c company) {
+	if l.extra == nil || l.extra.ShareKey == "" || !l.pool.pooled {
+		return c
+	}
+	if l.extra.Company != nil {
+		c = *l.extra.Company
+	}
+	if set := l.pool.seating.shares[l.extra.ShareKey]; set != nil {
+		c.Seats = max(c.Seats, set.seats)
+	}
+	return c
+}
+
+// during returns the seats that were shared at some time between two.
+func (c *company) during(from, until int64) int64 {
+	if until <= c.From.AtMillis || c.To != (reading{}) && from >= c.To.AtMillis {
+		return 0
+	}
+	return c.Seats
+}
+
+// cutOut returns what is left of a dead lease's restarts before and after its seats were shared. It had so many.
+func (c *company) cutOut(restarts []restart, seats int64) (left []restart) {
+	if c.Seats == 0 {
+		return restarts
+	}
+	unshared := max(0, seats-c.Seats)
+	for _, r := range restarts {
+		before := r
+		if r.Seats = min(r.Seats, unshared); r.Seats > 0 {
+			left, unshared = append(left, r), unshared-r.Seats
+		}
+		if before.Seats -= r.Seats; before.Seats == 0 {
+			continue
+		}
+		after := before
+		before.To, before.Cut = c.From, true
+		before.To.AtMillis--
+		if left = append(left, before); c.To != (reading{}) {
+			if after.From.AtMillis < c.To.AtMillis {
+				after.From = c.To
+			}
+			left = append(left, after)
+		}
+	}
+	return left
+}
