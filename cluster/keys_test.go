@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
@@ -41,9 +42,11 @@ func TestKeysAreReplaced(t *testing.T) {
 	r.start("n3")
 	r.ready("n3")
 	require.Equal(t, int64(10), r.propose("n3", 1, add("last", 1)))
-	for _, m := range r.nodes["n1"].Members() {
-		require.Equal(t, "alive", m.State, m.ID)
-	}
+	require.EventuallyWithT(t, func(c *assert.CollectT) { // gossip may be slower than the log
+		for _, m := range r.nodes["n1"].Members() {
+			assert.Equal(c, "alive", m.State, m.ID)
+		}
+	}, time.Minute, 10*time.Millisecond)
 
 	cfg := r.config("n1")
 	cfg.NodeID, cfg.DataDir, cfg.BootstrapExpect = "n4", filepath.Join(t.TempDir(), "n4"), 0

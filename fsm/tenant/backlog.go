@@ -75,7 +75,7 @@ func (h *handover) backlog(now int64) *backlogRecord {
 		b.take(1, since)
 	}
 	all := int64(len(h.free))
-	b.Restarts = []restartRecord{plainRestart(min(seats, all, h.room()+all-h.freeAt(stillHeld-1)), h.latest, now)}
+	b.Restarts = []restartRecord{plainRestart(min(seats, all, h.room(now)+all-h.freeAt(stillHeld-1)), h.latest, now)}
 	return b
 }
 

@@ -140,16 +140,13 @@ func (m *Machine) displacementBy(dead *lease) (displacement, error) {
 	return d, nil
 }
 
-// room returns how many of the dead lease's committed seats its pool has for others; the commitment may have shrunk.
-func (d *displacement) room() int64 {
-	p := d.dead.pool
-	room := p.limit.CommitQty - p.seats.Commit + int64(d.dead.commit) + d.passed
-	for _, l := range p.supplies {
-		if l.Status == core.LicenseSuspended && !l.over(p.SettledMillis) {
-			room += min(l.CommitQty, l.seats.Commit)
-		}
+// room returns how many of the dead lease's committed seats its pool has had for a checkout at a time; the commitment may have shrunk.
+func (d *displacement) room(at int64) int64 {
+	p, seats := d.dead.pool, int64(d.dead.commit)+d.passed
+	if at < p.ShrunkMillis {
+		return seats
 	}
-	return max(0, room)
+	return max(0, p.limit.CommitQty-p.seats.Commit+seats)
 }
 
 // nextToContinue returns the next open charge of a dead lease's user, or the next charge to a bystander who may have had one of
@@ -158,7 +155,7 @@ func (m *Machine) nextToContinue(d *displacement, free []int64, overage int64) *
 	for {
 		since := d.lendsFrom()
 		if overage == 0 {
-			if since = max(since, free[0]); d.room() == 0 {
+			if since = max(since, free[0]); d.room(since) == 0 {
 				since = never
 			}
 		}
@@ -316,7 +313,7 @@ func (m *Machine) relieveUncharged(d *displacement, commit, overage int64) int64
 	slices.SortFunc(others, oldestFirst)
 	for _, l := range others[:min(len(others), mostRelieved)] {
 		offer, seats := m.keptFrom(d, l, l.extra.Uncounted)
-		taken := min(commit, seats, d.room())
+		taken := min(commit, seats, d.room(l.issued))
 		paid := min(overage, seats-taken)
 		if taken+paid > 0 {
 			m.continueUncounted(l, d.dead, taken, paid)

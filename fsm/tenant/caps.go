@@ -53,7 +53,7 @@ func (s *state) under(c *license.Cap, k *key, l *supply) (uses, minor int64, con
 	return 0, 0, false
 }
 
-// uncountedUnder returns the uses that will count against a cap once their free minutes are over.
+// uncountedUnder returns the uses that will count against a cap once their free minutes are over, or their offers are taken.
 func (p *pool) uncountedUnder(c *license.Cap, k *key) int64 {
 	switch {
 	case p.seating == nil:

@@ -299,13 +299,65 @@ func TestCrashUnderALicenseThatIsSuspended(t *testing.T) {
 						d.provide(id, 1, d.licenses[id].MaxOverage, licensedStatus(core.LicenseSuspended))
 					}
 				})
-				if slices.Contains(suspended, "more") {
+				if slices.Contains(suspended, "more") || unit == core.UnitUse {
 					require.Zero(t, dead)
 				} else {
 					require.EqualValues(t, 10, dead, "two work on, and one committed seat is in force")
 				}
 			})
 		}
+	}
+}
+
+func TestRestartGoesOnWithASuspendedSeat(t *testing.T) {
+	for _, unit := range crashUnits {
+		for _, before := range []bool{true, false} {
+			d := poolDesk(t)
+			d.provide("lic", 1, 5, metered(unit), priced(10))
+			d.provide("more", 1, 0, addOn, metered(unit))
+			d.seat("zoe", 1)
+			dead := d.seat("ann", 1)
+			if d.pass(second); before {
+				d.seat("ann", 1)
+			}
+			d.pass(second)
+			d.provide("more", 1, 0, licensedStatus(core.LicenseSuspended))
+			if d.pass(second); !before {
+				d.seat("ann", 1)
+			}
+			d.crash(dead)
+			d.pass(3 * hour)
+			require.Equal(t, before, d.cost() == 0, "%s: only a checkout before the suspension could have had the seat", unit.Noun())
+		}
+	}
+}
+
+func TestCrashBeforeACommitmentShrinks(t *testing.T) {
+	for _, unit := range crashUnits {
+		returned, dead := twins(t, 1, func(d *desk) { d.provide("lic", 2, 5, metered(unit)) }, func(d *desk) {
+			d.seat("ann", 1)
+			ben := d.seat("ben", 1)
+			d.pass(150 * minute)
+			d.giveBack(ben)
+			d.provide("lic", 1, 5)
+			d.pass(10 * minute)
+		})
+		require.Equal(t, returned, dead, unit.Noun())
+	}
+}
+
+func TestRestartedSeatLingersOnce(t *testing.T) {
+	for _, goesOn := range []bool{true, false} {
+		d := poolDesk(t)
+		d.provide("lic", 2, 0, lingersLong)
+		dead := d.seat("ann", 1)
+		d.pass(second)
+		if again := d.seat("ann", 1); !goesOn {
+			d.giveBack(again)
+		}
+		d.crash(dead)
+		d.seat("ben", 1)
+		require.NotEqual(t, core.OK, d.try(d.wish("cem", 1)).Code)
 	}
 }
 

@@ -130,22 +130,23 @@ func (l *lease) leftBehindBy(at int64) (first *supply) {
 
 // roomAfter reports whether the licenses that fit a lease have room, when one ends, for all seats in use that pass on then.
 func (l *lease) roomAfter(lic *supply) bool {
-	var room int64
+	var room, overageRoom, overage int64 // for any seat; for overage alone, and how much of that passes on
 	for _, next := range l.pool.supplies {
-		seats := next.Total
-		if lic.AddOn || next.AddOn || l.pool.timed() && l.declinesOverage() {
-			seats = next.CommitQty
-		}
-		switch {
+		switch p := l.pool; {
 		case !next.inForce(lic.EndMillis):
-			room -= next.seats.InUse()
+			room, overage = room-next.seats.InUse(), overage+next.seats.Overage
 		case !next.covers(l.version()):
 		case next.Seats.NamedUsers > 0 && !lic.namesPassTo(next) && next.wouldName(l.asker().user):
+		case p.timed() && l.declinesOverage():
+			room += max(0, next.CommitQty-next.seats.InUse())
+		case (lic.AddOn || next.AddOn) && (!p.timed() || len(p.tenant.rules.Caps) > 0):
+			committed := max(0, next.CommitQty-next.seats.InUse())
+			room, overageRoom = room+committed, overageRoom+max(0, next.Total-next.seats.InUse()-committed)
 		default:
-			room += max(0, seats-next.seats.InUse())
+			room += max(0, next.Total-next.seats.InUse())
 		}
 	}
-	return room >= 0
+	return room+min(overageRoom, overage) >= 0
 }
 
 // warnOfEnd adds to the public view of a live lease when its licenses end, if that is near or past.

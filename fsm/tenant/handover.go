@@ -72,7 +72,7 @@ func (m *Machine) continueCharge(h *handover, c *openCharge) error {
 	commit, most := h.freeAt(c.issued), c.uses
 	if c.bystander != nil {
 		offer, most = m.keptFrom(d, c.bystander, most)
-		commit = min(commit, d.room())
+		commit = min(commit, d.room(c.issued))
 	} else if c.holder != dead.holder() || c.issued <= dead.lastSign() || !dead.leavesTo(dead.pool.tenant.leases.get(c.lease)) {
 		return nil
 	}

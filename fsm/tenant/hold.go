@@ -107,6 +107,7 @@ func (h *hold) count(sign int64) {
 	}
 	if h.isTicket() {
 		st.offers += int(sign)
+		st.countUses(h.asker.key, sign*h.Uses)
 	}
 	switch {
 	case !h.isTicket():

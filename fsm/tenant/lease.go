@@ -104,7 +104,7 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 	}
 	m.endLease(l, core.EndReturned)
 	if l.lingers() {
-		m.linger(l, int64(l.overage)-l.extras().Uncounted)
+		m.linger(l, core.Pool{Commit: int64(l.commit), Overage: int64(l.overage) - l.extras().Uncounted})
 	}
 	m.describeLease(audit.ActionReturn, audit.Success, l)
 	m.entry.Address, m.entry.LibVersion = r.Caller.Address, r.Caller.LibVersion

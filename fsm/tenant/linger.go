@@ -17,9 +17,9 @@ func (l *lease) lingers() bool {
 	return slices.ContainsFunc(l.stakes(), func(s stake) bool { return l.pool.tenant.supply(s.License).Seats.LingerSeconds > 0 })
 }
 
-// linger sets the seats of a lease that has just ended aside for its user, as far as they are free: its committed ones,
-// and so many of its overage. Those of each license linger for that license's time.
-func (m *Machine) linger(l *lease, overage int64) {
+// linger sets the seats of a lease that has just ended aside for its user, as far as they are free and up to
+// so many. Those of each license linger for that license's time.
+func (m *Machine) linger(l *lease, most core.Pool) {
 	p := l.pool
 	if !l.lingers() || l.borrowed() {
 		return
@@ -27,11 +27,14 @@ func (m *Machine) linger(l *lease, overage int64) {
 	p.seated()
 	w, lingered := &want{asker: l.asker()}, false
 	for _, s := range l.stakes() {
-		seats := core.Pool{Commit: s.Commit, Overage: min(overage, s.Overage)}
-		overage -= seats.Overage
+		seats := core.Pool{Commit: min(most.Commit, s.Commit), Overage: min(most.Overage, s.Overage)}
+		most = plus(most, seats, -1)
 		if stakes := m.lingerable(p, w, seats, []stake{s}); len(stakes) > 0 {
 			h := m.newHold(w.asker)
 			h.assign(stakes)
+			if p.pooled {
+				h.IssuedMillis = l.issued
+			}
 			h.UntilMillis, h.Paid, lingered = h.lingersUntil(), h.Overage, true
 			f := w.fitIn(p)
 			h.tally(p, &f)
@@ -41,6 +44,26 @@ func (m *Machine) linger(l *lease, overage int64) {
 	if lingered {
 		m.wakeLike(p, w.asker, false)
 	}
+}
+
+// continuedSeats returns how many seats the restarts of a dead lease have, or have left to linger. As many of its own don't linger.
+func (m *Machine) continuedSeats(dead *lease) (seats int64) {
+	if !dead.pool.pooled || !dead.lingers() {
+		return 0
+	}
+	for n, l := 0, dead.newer; l != nil && n < fewKept && seats < int64(dead.commit); n, l = n+1, l.newer {
+		if m.effort--; l.holder() == dead.holder() && l.issued > dead.lastSign() {
+			seats += l.ownSeats()
+		}
+	}
+	for _, h := range slices.Backward(dead.pool.seated().lingering[dead.asker().user]) {
+		if h.SinceMillis <= dead.lastSign() || seats >= int64(dead.commit) {
+			break
+		} else if m.effort--; h.asker.key == dead.key && h.IssuedMillis > dead.lastSign() {
+			seats += h.seats()
+		}
+	}
+	return seats
 }
 
 func (h *hold) lingersUntil() int64 {

@@ -174,7 +174,7 @@ func (m *Machine) offer(p *pool, h *hold, q *quote) {
 // setAside gives an untracked ticket the seats of a quote.
 func (m *Machine) setAside(p *pool, h *hold, q *quote) {
 	h.assign(q.stakes)
-	h.Paid = q.paid
+	h.Paid, h.Uses = q.paid, q.uses
 	h.tally(p, &q.fit)
 	m.keepHold(h)
 }

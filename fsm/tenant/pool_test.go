@@ -336,6 +336,45 @@ func TestLeaseThatDeclinesOverageEndsUnderASmallerCommitment(t *testing.T) {
 	require.Zero(t, d.cost())
 }
 
+// TestLeaseThatDeclinesOverageGetsTheSeatOfOneThatPays takes an add-on's committed seat from under Gil.
+func TestLeaseThatDeclinesOverageGetsTheSeatOfOneThatPays(t *testing.T) {
+	for name, c := range map[string]struct {
+		overage int64
+		change  func(d *desk)
+	}{
+		"it shrinks":                     {1, func(d *desk) { d.provide("more", 0, 2) }},
+		"it has the pool's only overage": {0, func(d *desk) { d.provide("more", 0, 2) }},
+		"it ends":                        {1, func(d *desk) { d.provide("more", 1, 1, until(midnight)) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := poolDesk(t)
+			d.provide("lic", 1, c.overage, metered(core.UnitSeatHour))
+			d.provide("more", 1, 1, addOn, metered(core.UnitSeatHour))
+			ann, gil := d.seat("ann", 1), d.wish("gil", 1)
+			gil.AllowOverage = false
+			id := carryOut(d, license.OpCheckout, gil).Lease.ID
+			c.change(d)
+			d.work(9*day, ann, id)
+			require.EqualValues(t, 1, d.beat(ann).Lease.OverageCount)
+			require.Zero(t, d.beat(id).Lease.OverageCount)
+		})
+	}
+}
+
+func TestNoWarningWhereSuccessorAndAddOnHaveRoom(t *testing.T) {
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitSeatHour} {
+		d := poolDesk(t)
+		d.provide("old", 3, 2, metered(unit), until(midnight))
+		d.provide("new", 1, 1, metered(unit), from(midnight))
+		d.provide("more", 2, 1, addOn, metered(unit), from(midnight))
+		ids := d.seats("u", 5)
+		for _, id := range ids {
+			require.Nil(t, d.beat(id).Lease.Extra, unit.Noun())
+		}
+		d.work(9*day, ids...)
+	}
+}
+
 func TestLeaseBeyondASmallerCommitmentMovesToAnAddOn(t *testing.T) {
 	for _, overage := range []int64{0, 1} {
 		d := poolDesk(t)

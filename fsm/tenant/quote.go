@@ -58,6 +58,7 @@ type quote struct {
 	shareKey        string
 	paid            int64 // of overage: uses that have lingered
 	credited        int64 // of overage: uses whose leases have expired
+	uses            int64 // of overage: what caps count
 	kept            int64 // of overage: for lack of committed seats that are kept for others
 
 	fit      fit
@@ -161,8 +162,9 @@ func (m *Machine) priced(p *pool, w *want, own []*hold, q quote) quote {
 	if q.overage == 0 {
 		return q
 	}
+	var offered int64
 	for _, h := range own {
-		q.paid = min(q.overage, q.paid+h.Paid)
+		q.paid, offered = min(q.overage, q.paid+h.Paid), offered+h.Uses
 	}
 	q.credited = min(q.overage-q.paid, m.credit(holder{p, w.key, w.sent}, w.sentHost))
 	if p.pooled {
@@ -171,8 +173,12 @@ func (m *Machine) priced(p *pool, w *want, own []*hold, q quote) quote {
 	if q.kept > 0 && p.tenant.rules.DenyKept {
 		return q.refused(core.OverageDeclined, core.WhyOverageWhileKept.Text())
 	}
-	if uses := p.usesFor(w.asker, &q, m.state.clock); uses > 0 && m.state.capPassed(w.key, p, q.stakes, uses) {
+	uses := p.usesFor(w.asker, &q, m.state.clock)
+	if uses > 0 && m.state.capPassed(w.key, p, q.stakes, uses-offered) {
 		return q.refused(core.OverageCapReached, "")
+	}
+	if p.pooled {
+		q.uses = max(0, min(uses, q.overage))
 	}
 	return q
 }

@@ -212,19 +212,22 @@ type leaseExtra struct {
 	Counting        bool
 	Person          string // whose meter that is; empty: the pool's
 
-	Stakes     []stake  `since:"3"` // nil: all seats are of the lease's license
-	Standby    []uint32 `since:"3"` // reservations that name the lease, if it has seats that none counts
-	Generation uint32   `since:"3"` // of the pool's rules that Tallies and Standby refer to
-	Spared     int64    `since:"3"` // overage seats that a person's meter leaves out, since committed ones are not in use
-	Kept       int64    `since:"3"` // overage seats to be charged that were granted while committed ones were kept
-	Waited     bool     `since:"3"` // it took overage with a checkout that would have waited
-	Declines   bool     `since:"3"` // its checkout declined overage; noted only under a meter of time
-	Stranded   bool     `since:"3"` // it waits for room in a license in force
-	Shortened  bool     `since:"3"` // it is borrowed for less time than was asked for
-	Surplus    int64    `since:"3"` // since when it is beyond its license's commitment and can't be overage, in Unix ms; 0: it is not
-	SurplusEnd int64    `since:"3"` // when its grace is over then
-	LastMillis int64    `since:"3"` // when it expires, as of a heartbeat that came after its grace; 0: none did
-	Company    *company `since:"3"` // nil: no other lease has shared its seats
+	Stakes         []stake  `since:"3"` // nil: all seats are of the lease's license
+	Standby        []uint32 `since:"3"` // reservations that name the lease, if it has seats that none counts
+	Generation     uint32   `since:"3"` // of the pool's rules that Tallies and Standby refer to
+	Spared         int64    `since:"3"` // overage seats that a person's meter leaves out, since committed ones are not in use
+	Kept           int64    `since:"3"` // overage seats to be charged that were granted while committed ones were kept
+	Waited         bool     `since:"3"` // it took overage with a checkout that would have waited
+	Declines       bool     `since:"3"` // its checkout declined overage; noted only under a meter of time
+	Stranded       bool     `since:"3"` // it waits for room in a license in force
+	StrandedMillis int64    `since:"3"` // since when
+	Shortened      bool     `since:"3"` // it is borrowed for less time than was asked for
+	Surplus        int64    `since:"3"` // since when it is beyond its license's commitment and can't be overage, in Unix ms; 0: it is not
+	SurplusEnd     int64    `since:"3"` // when its grace is over then
+	LastMillis     int64    `since:"3"` // when it expires, as of a heartbeat that came after its grace; 0: none did
+	Demoted        int64    `since:"3"` // committed seats that have become overage under a meter of time, the last at DemotedMillis
+	DemotedMillis  int64    `since:"3"`
+	Company        *company `since:"3"` // nil: no other lease has shared its seats
 }
 
 // company is a time in which other leases shared the seats of one, see company.go.
@@ -252,6 +255,7 @@ type poolRecord struct {
 	Metering      license.Metering // theirs, or that of the last ones
 	LongestTTL    int32            // of any of its leases so far, in ms
 	LastOverage   uint64           // by use: the newest lease that was charged, or will be after its free minutes
+	ShrunkMillis  int64            // when the commitment in force last became smaller
 	CapsRenew     int64            // when the next month begins, while tickets may wait for a cap; else 0
 
 	// What is left to do after a change, see settle.go.
@@ -374,10 +378,12 @@ type holdRecord struct {
 	Paid    int64 // of Overage: uses that go on
 	Tallies []tally
 
-	Version    string       `since:"3"` // of the application
-	Places     []queuePlace `since:"3"` // of a ticket that waits, one for each of Licenses
-	Stakes     []stake      `since:"3"` // nil: all seats are of License
-	Generation uint32       `since:"3"` // of the pool's rules that Tallies refer to
+	Version      string       `since:"3"` // of the application
+	Places       []queuePlace `since:"3"` // of a ticket that waits, one for each of Licenses
+	Stakes       []stake      `since:"3"` // nil: all seats are of License
+	Generation   uint32       `since:"3"` // of the pool's rules that Tallies refer to
+	IssuedMillis int64        `since:"3"` // of the lease whose seats linger
+	Uses         int64        `since:"3"` // that an offer would be charged, and which caps count
 }
 
 // queuePlace is what a pool's rules say about a ticket in its queue.

@@ -778,8 +778,8 @@ func (z *gatheredRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *holdRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 21
-	o = append(o, 0xdc, 0x0, 0x15)
+	// array header, size 23
+	o = append(o, 0xdc, 0x0, 0x17)
 	o = msgp.AppendUint32(o, z.Key)
 	o = msgp.AppendString(o, z.User)
 	o = msgp.AppendString(o, z.Hostname)
@@ -825,6 +825,8 @@ func (z *holdRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		o = msgp.AppendInt64(o, z.Stakes[za0005].Overage)
 	}
 	o = msgp.AppendUint32(o, z.Generation)
+	o = msgp.AppendInt64(o, z.IssuedMillis)
+	o = msgp.AppendInt64(o, z.Uses)
 	return
 }
 
@@ -1093,6 +1095,22 @@ func (z *holdRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.IssuedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "IssuedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Uses, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Uses")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1115,7 +1133,7 @@ func (z *holdRecord) Msgsize() (s int) {
 	for za0004 := range z.Places {
 		s += z.Places[za0004].Msgsize()
 	}
-	s += msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.Uint32Size
+	s += msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -1365,8 +1383,8 @@ func (z *latestRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 24
-	o = append(o, 0xdc, 0x0, 0x18)
+	// array header, size 27
+	o = append(o, 0xdc, 0x0, 0x1b)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendBool(o, z.Borrowed)
 	o = msgp.AppendInt64(o, z.IdleMillis)
@@ -1403,10 +1421,13 @@ func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.Waited)
 	o = msgp.AppendBool(o, z.Declines)
 	o = msgp.AppendBool(o, z.Stranded)
+	o = msgp.AppendInt64(o, z.StrandedMillis)
 	o = msgp.AppendBool(o, z.Shortened)
 	o = msgp.AppendInt64(o, z.Surplus)
 	o = msgp.AppendInt64(o, z.SurplusEnd)
 	o = msgp.AppendInt64(o, z.LastMillis)
+	o = msgp.AppendInt64(o, z.Demoted)
+	o = msgp.AppendInt64(o, z.DemotedMillis)
 	if z.Company == nil {
 		o = msgp.AppendNil(o)
 	} else {
@@ -1659,6 +1680,14 @@ func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.StrandedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "StrandedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		z.Shortened, bts, err = msgp.ReadBoolBytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Shortened")
@@ -1686,6 +1715,22 @@ func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		z.LastMillis, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "LastMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Demoted, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Demoted")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.DemotedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "DemotedMillis")
 			return
 		}
 		if zb0001--; zb0001 == 0 {
@@ -1748,7 +1793,7 @@ func (z *leaseExtra) Msgsize() (s int) {
 	for za0001 := range z.Tallies {
 		s += z.Tallies[za0001].Msgsize()
 	}
-	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person) + msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.ArrayHeaderSize + (len(z.Standby) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.Person) + msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.ArrayHeaderSize + (len(z.Standby) * (msgp.Uint32Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	if z.Company == nil {
 		s += msgp.NilSize
 	} else {
@@ -2371,8 +2416,8 @@ func (z *openChargeRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 12
-	o = append(o, 0x9c)
+	// array header, size 13
+	o = append(o, 0x9d)
 	o = msgp.AppendInt64(o, z.SettledMillis)
 	o, err = z.Metering.MarshalMsg(o)
 	if err != nil {
@@ -2381,6 +2426,7 @@ func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendInt32(o, z.LongestTTL)
 	o = msgp.AppendUint64(o, z.LastOverage)
+	o = msgp.AppendInt64(o, z.ShrunkMillis)
 	o = msgp.AppendInt64(o, z.CapsRenew)
 	o = msgp.AppendUint8(o, uint8(z.Work))
 	o = msgp.AppendUint64(o, z.Cursor)
@@ -2428,6 +2474,14 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		z.LastOverage, bts, err = msgp.ReadUint64Bytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "LastOverage")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ShrunkMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ShrunkMillis")
 			return
 		}
 		if zb0001--; zb0001 == 0 {
@@ -2515,7 +2569,7 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *poolRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

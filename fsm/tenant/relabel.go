@@ -36,6 +36,10 @@ func (m *Machine) restake(l *lease, stakes []stake) {
 	if l.pool.pooled {
 		m.stir(l.pool)
 	}
+	if l.pool.timed() && l.commit < commit {
+		x := l.extras()
+		x.Demoted, x.DemotedMillis = l.demoted()+int64(commit-l.commit), s.clock
+	}
 	if x := l.extra; x != nil && l.pool.timed() {
 		x.Uncounted = min(x.Uncounted, int64(l.overage))
 	}
@@ -44,6 +48,14 @@ func (m *Machine) restake(l *lease, stakes []stake) {
 		m.meterLease(l, s.clock)
 		m.notePromotion(l)
 	}
+}
+
+// demoted returns how many committed seats of a lease have become overage since its last sign of life.
+func (l *lease) demoted() int64 {
+	if l.extra.DemotedMillis <= l.lastSign() {
+		return 0
+	}
+	return l.extra.Demoted
 }
 
 // stranded reports whether a lease has seats of a license that is not in force.
@@ -99,7 +111,9 @@ func (m *Machine) rehome(l *lease) {
 		stranded := l.stranded() && !m.passOn(l)
 		if stranded != (l.extra != nil && l.extra.Stranded) {
 			l.untrack()
-			l.extras().Stranded = stranded
+			if l.extras().Stranded = stranded; stranded {
+				l.extra.StrandedMillis = m.state.clock
+			}
 			l.track()
 			m.state.touchLease(l)
 		}
@@ -109,6 +123,30 @@ func (m *Machine) rehome(l *lease) {
 			m.retype(l)
 		}
 	}
+}
+
+// payable returns a license's committed seats less those of leases that decline overage.
+func (l *supply) payable() int64 { return l.CommitQty - l.declining - l.borrowed }
+
+// yields returns how many of its committed seats a license can give to leases of another that decline overage, while those are
+// reviewed. Its own leases then become overage, as under a commitment that has shrunk.
+func (l *supply) yields(to *supply) int64 {
+	p := l.pool
+	if p.Work != workDeclining || p.tenant.rules.DenyOverage {
+		return 0
+	}
+	seats := max(0, l.CommitQty-l.seats.Commit)
+	for _, other := range p.force {
+		if seats += other.roomBeside(other.seats).Overage; other != to {
+			seats -= max(0, other.seats.Commit-other.CommitQty)
+		}
+	}
+	return min(seats, l.payable())
+}
+
+// lacksForDecliners reports whether a license has too few committed seats for its leases that decline overage, and is not the only one.
+func (p *pool) lacksForDecliners() bool {
+	return len(p.force) > 1 && slices.ContainsFunc(p.force, func(l *supply) bool { return l.declining > 0 && l.payable() < 0 })
 }
 
 // spill moves the seats that a lease has beyond a license's commitment, and that could not become its overage, to other
@@ -126,6 +164,7 @@ func (m *Machine) spill(l *lease) bool {
 			if !m.mayPay(l, lic, max(1, beyond-room.Commit)) {
 				room.Overage = 0
 			}
+			room.Commit = max(room.Commit, min(-from.payable(), lic.yields(from)))
 			return room
 		})
 		if left.Commit < beyond {
@@ -153,6 +192,9 @@ func (m *Machine) passOn(l *lease) bool {
 		succeeds := !lic.AddOn && !l.supply.AddOn && !l.borrowed() && !l.pool.timed()
 		if !succeeds && (!l.supply.over(m.state.clock) || !m.mayPay(l, lic, max(1, moving.Commit-room.Commit))) {
 			room.Overage = min(room.Overage, moving.Overage)
+		}
+		if l.supply.over(m.state.clock) {
+			room.Commit = max(room.Commit, lic.yields(l.supply))
 		}
 		return room
 	})

@@ -45,7 +45,7 @@ type seating struct {
 	overage     map[uint32]ordered[*lease]     // by license: of those, the ones that may be promoted
 	sparing     ordered[*lease]                // with seats that a person's meter leaves out
 	spared      int64
-	uncounted   int64 // overage seats in their free minutes
+	uncounted   int64 // overage seats in their free minutes, or offered
 	uncountedOf map[*key]int64
 
 	// What the running command leaves to settle.
@@ -119,7 +119,7 @@ func (l *lease) extras() *leaseExtra {
 func (x *leaseExtra) empty() bool {
 	return x.Project == "" && !x.Borrowed && x.IdleMillis == 0 && !x.Reclaimed && x.ShareKey == "" && len(x.Tallies) == 0 &&
 		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Stakes == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited && !x.Stranded && !x.Declines &&
-		x.Surplus == 0 && x.LastMillis == 0
+		x.Surplus == 0 && x.LastMillis == 0 && x.Demoted == 0
 }
 
 // public returns what callers see of x, and how many seats it adds to the lease's own.
@@ -156,12 +156,16 @@ func (st *seating) count(l *lease, sign int64) {
 	if x.Generation == l.pool.Generation {
 		st.countForRules(l, sign)
 	}
-	st.uncounted += sign * x.Uncounted
-	addTo(st.uncountedOf, l.key, sign*x.Uncounted)
+	st.countUses(l.key, sign*x.Uncounted)
 	if x.Borrowed {
 		st.borrowed += sign * int64(l.commit)
 		for _, s := range l.stakes() {
 			l.pool.tenant.supply(s.License).borrowed += sign * s.Commit
+		}
+	}
+	if x.Declines && !x.Borrowed {
+		for _, s := range l.stakes() {
+			l.pool.tenant.supply(s.License).declining += sign * s.Commit
 		}
 	}
 	if x.Surplus != 0 {
@@ -200,6 +204,11 @@ func (st *seating) count(l *lease, sign int64) {
 		st.spared += sign * x.Spared
 		st.sparing.place(l, sign, oldestFirst)
 	}
+}
+
+func (st *seating) countUses(k *key, uses int64) {
+	st.uncounted += uses
+	addTo(st.uncountedOf, k, uses)
 }
 
 func (st *seating) countForRules(l *lease, sign int64) {

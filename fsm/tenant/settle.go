@@ -109,8 +109,12 @@ func (m *Machine) keepPool(p *pool) {
 
 // resupply makes a pool serve from the licenses that are in force now. Its holders are reviewed if its outline is not what it was.
 func (m *Machine) resupply(p *pool, was []footing) {
+	committed := p.limit.CommitQty
 	p.SettledMillis = m.state.clock
-	if p.survey(); len(p.force) > 0 && p.lead.Seats.Metering != p.Metering {
+	if p.survey(); p.limit.CommitQty < committed {
+		p.ShrunkMillis = m.state.clock
+	}
+	if len(p.force) > 0 && p.lead.Seats.Metering != p.Metering {
 		if p.lead.Seats.Metering.Unit != p.Metering.Unit {
 			m.closeMeters(p)
 		}
@@ -138,6 +142,8 @@ func (m *Machine) resupply(p *pool, was []footing) {
 func (m *Machine) unsettle(p *pool) {
 	if p.Work, p.Cursor, p.HeirsOnly = workLeases, 0, false; p.hasStranded() {
 		p.Work = workHeirs
+	} else if p.lacksForDecliners() {
+		p.Work = workDeclining
 	}
 	if len(p.leases) == 0 && (p.seating == nil || p.seating.holds.size == 0) {
 		p.Work, p.Recounting = workNone, false
@@ -199,7 +205,7 @@ func (m *Machine) reviewHolders(p *pool) {
 
 // skips reports whether a pool's next step of reviewing its leases would change nothing.
 func (p *pool) skips() bool {
-	return p.Work < workLeases && !p.hasStranded() || p.Work > workHeirs && p.HeirsOnly ||
+	return p.Work < workLeases && !p.hasStranded() && (p.Work != workDeclining || !p.lacksForDecliners()) || p.Work > workHeirs && p.HeirsOnly ||
 		p.Work == workBorrowed && (p.seating == nil || p.seating.borrowed == 0) ||
 		p.Work == workDeclining && (!p.timed() || p.limit.MaxOverage == 0)
 }

@@ -226,9 +226,16 @@ func TestNewMonthServesWhoWaitsForACap(t *testing.T) {
 	ben := d.patientWish("ben", 1)
 	ben.AllowOverage = true
 	require.EqualValues(t, 1, d.enqueue(ben).Place)
+	cem := d.patientWish("cem", 1)
+	cem.AllowOverage = true
+	d.enqueue(cem)
 	d.reopen()
 	d.pass(second)
-	require.Zero(t, inquire(d, license.QueryQueue, &license.ListQueue{}).Items[0].Place)
+	queue := inquire(d, license.QueryQueue, &license.ListQueue{}).Items
+	require.EqualValues(t, []int64{0, 1}, []int64{int64(queue[0].Place), int64(queue[1].Place)}, "the cap has room for one offer")
+	d.reopen()
+	require.Equal(t, core.OverageCapReached, d.try(d.wish("dan", 1)).Code)
+	require.EqualValues(t, 1, d.try(ben).Lease.OverageCount)
 }
 
 func TestOfferKeepsTheSeatsThatItShares(t *testing.T) {

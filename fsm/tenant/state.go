@@ -157,12 +157,13 @@ type supply struct {
 
 	heir, forebear *supply // see heir.go; nil: none
 
-	serving  bool      // in pool.force
-	seats    core.Pool // in use
-	aside    core.Pool // offered, or lingering
-	borrowed int64
-	surplus  int64 // committed seats of leases that have a grace since the commitment has shrunk
-	counting int64 // overage seats past their free minutes, under a meter of time
+	serving   bool      // in pool.force
+	seats     core.Pool // in use
+	aside     core.Pool // offered, or lingering
+	borrowed  int64
+	declining int64 // committed seats of other leases that may not become overage
+	surplus   int64 // committed seats of leases that have a grace since the commitment has shrunk
+	counting  int64 // overage seats past their free minutes, under a meter of time
 
 	usage   usageRecord // for the current month
 	taken   takenRecord // charges reversed in a month

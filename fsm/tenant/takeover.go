@@ -26,13 +26,14 @@ func (m *Machine) endDead(l *lease, reason core.EndReason) (overage int64, err e
 	return overage, m.forgive(metered, restarts, open)
 }
 
-// asMetered returns a lease with the seats that it has before it passes them on, and with those that are spared as committed ones.
+// asMetered returns a dead lease with the seats that it has before it passes them on. Those count as committed that it has kept
+// from others: the ones that are spared, or were committed at its last sign of life.
 func (l *lease) asMetered() *lease {
 	if l.extra == nil || !l.pool.timed() {
 		return l
 	}
-	was, spared := *l, min(l.overage, int32(l.extra.Spared))
-	was.commit, was.overage = l.commit+spared, l.overage-spared
+	was, kept := *l, min(l.overage, int32(l.extra.Spared+l.demoted()))
+	was.commit, was.overage = l.commit+kept, l.overage-kept
 	return &was
 }
 
@@ -88,13 +89,18 @@ func (l *lease) leavesTo(later *lease) bool {
 	switch {
 	case later == nil:
 		return true
-	case l.stranded() && !later.stranded(), later.supply != l.supply && later.version() != l.version() && l.supply.constraint != nil:
+	case l.stranded() && !later.stranded() && !l.suspendedAfter(later.issued), later.supply != l.supply && later.version() != l.version() && l.supply.constraint != nil:
 		return false
 	case l.extra == nil || len(l.extra.Tallies) == 0:
 		return true
 	}
 	a, b := l.asker(), later.asker()
 	return a.host == b.host && a.project == b.project
+}
+
+// suspendedAfter reports whether a lease is stranded only by a suspension, which came after a time.
+func (l *lease) suspendedAfter(at int64) bool {
+	return l.extra != nil && l.extra.Stranded && l.extra.StrandedMillis >= at && l.ending(l.pool.SettledMillis) == nil
 }
 
 // paidOverage returns the overage seats of a lease whose use has been charged, and can go on. A meter needs none.

@@ -32,7 +32,8 @@ func newAuditDownloadCommand() *cobra.Command {
 		Use:   "download FILE",
 		Short: "Download a month of your audit log",
 		Long: `Saves a month (UTC) of a tenant's or vendor's audit log as a signed archive, which
-'audit verify-archive' verifies offline. FILE is replaced only by a complete archive.
+'audit verify-archive' verifies offline. FILE is replaced only by a complete archive,
+and never by one of the same month that lacks some of its records.
 
 For a tenant, set ` + licenseclient.EnvServerURL + `, and ` + emailEnv + ` and
 ` + passwordEnv + ` of an owner or administrator, or ` + sessionEnv + `.
@@ -94,7 +95,23 @@ func saveArchive(path string, from io.Reader) (*archive.File, error) {
 	if err := errors.Join(err, to.Sync(), to.Close()); err != nil {
 		return nil, err
 	}
+	if err := checkReplaceable(path, f); err != nil {
+		return nil, err
+	}
 	return f, os.Rename(to.Name(), path)
+}
+
+// checkReplaceable returns an error if a file is an archive of the same month with records that a new one lacks.
+func checkReplaceable(path string, by *archive.File) error {
+	var old *archive.File
+	_ = withFile(path, func(from io.Reader) (err error) { // what is missing or no archive may be replaced
+		old, err = archive.Read(from, nil)
+		return err
+	})
+	if old == nil || old.Account != by.Account || old.Period != by.Period || old.Empty() || by.Before.Records <= old.Before.Records && by.Records >= old.Records {
+		return nil
+	}
+	return fmt.Errorf("%s has records of %s that the server no longer has, for example because of retention: it is unchanged; name another file", path, old.Period)
 }
 
 func newAuditVerifyArchiveCommand() *cobra.Command {

@@ -25,7 +25,11 @@ func TestArchiveIsDownloadedAndVerified(t *testing.T) {
 	cutOff, key := text.String(), signing.NewSigner(make([]byte, 32))
 	signed := string(key.Sign(nil, key.AuditHeader, fmt.Appendf(nil, `{"sub":"acme","records":1,"head":%q,"period":"2026-11"}`, w.Hex())))
 	require.NoError(t, w.End(signed))
-	server := clitest.Play(t, clitest.Script{"GET /api/v1/audit/archive?period=2026-11": {text.String()}, "GET /api/v1/audit/archive?period=2026-12": {cutOff}})
+	var emptied strings.Builder
+	none, err := archive.NewWriter(&emptied, "acme", "2026-11")
+	require.NoError(t, err)
+	require.NoError(t, none.End(signed))
+	server := clitest.Play(t, clitest.Script{"GET /api/v1/audit/archive?period=2026-11": {text.String(), text.String(), emptied.String()}, "GET /api/v1/audit/archive?period=2026-12": {cutOff}})
 	file, jwks := filepath.Join(t.TempDir(), "audit.jsonl"), clitest.FileWith(t, `{"keys":[`+key.JWK+`]}`)
 
 	importWith(t, nil)
@@ -35,7 +39,11 @@ func TestArchiveIsDownloadedAndVerified(t *testing.T) {
 	importWith(t, map[string]string{vendorURLEnv: server.URL, vendorKeyEnv: "key"})
 	require.Contains(t, clitest.MustRun(t, "audit", "download", "--vendor", "--period", "2026-11", file), "Saved 1 records")
 	importWith(t, map[string]string{licenseclient.EnvServerURL: server.URL, sessionEnv: "session"})
-	code, _, errs := clitest.RunCommand(t, "audit", "download", "--period", "2026-12", file)
+	require.Contains(t, clitest.MustRun(t, "audit", "download", "--period", "2026-11", file), "Saved 1 records")
+	code, _, errs := clitest.RunCommand(t, "audit", "download", "--period", "2026-11", file)
+	require.Equal(t, 1, code)
+	require.Contains(t, errs, "the server no longer has")
+	code, _, errs = clitest.RunCommand(t, "audit", "download", "--period", "2026-12", file)
 	require.Equal(t, 1, code)
 	require.Contains(t, errs, "cut off")
 
