@@ -142,7 +142,7 @@ func TestOwnRetention(t *testing.T) {
 func TestMoveKeepsItsHistoryWhenItIsResumed(t *testing.T) {
 	d, to := agedDesk(t), emptyGroup(t, fastStore())
 	carryOut(d, license.OpRetention, &license.SetRetention{By: platform, Days: 7})
-	require.NoError(t, d.m.WriteBehind())
+	require.NoError(t, d.m.Flush())
 	to.now = d.now
 	m := beginTransfer(t, d.rig, to, "acme", 2)
 	for !m.page().CaughtUp {
