@@ -232,7 +232,7 @@ func TestNewMonthServesWhoWaitsForACap(t *testing.T) {
 	d.reopen()
 	d.pass(second)
 	queue := inquire(d, license.QueryQueue, &license.ListQueue{}).Items
-	require.EqualValues(t, []int64{0, 1}, []int64{int64(queue[0].Place), int64(queue[1].Place)}, "the cap has room for one offer")
+	require.Equal(t, []int64{0, 1}, []int64{queue[0].Place, queue[1].Place}, "the cap has room for one offer")
 	d.reopen()
 	require.Equal(t, core.OverageCapReached, d.try(d.wish("dan", 1)).Code)
 	require.EqualValues(t, 1, d.try(ben).Lease.OverageCount)
