@@ -270,6 +270,32 @@ func TestCrashOfASeatThatIsShared(t *testing.T) {
 	}
 }
 
+func TestCrashOfALeaseThatIsSharedInPart(t *testing.T) {
+	for _, unit := range crashUnits {
+		for i := range 4 {
+			var sam core.LeaseID
+			older, stays, terms := i%2 == 0, i/2 == 0, license.SeatTerms{Metering: license.Metering{Unit: unit}, Share: core.ShareHost}
+			d := poolDesk(t)
+			if d.provide("lic", 3, 9, licensedTerms(terms)); older {
+				sam = d.seat("sam", 1)
+			}
+			dead := d.seat("ann", 3)
+			if d.pass(second); !older {
+				sam = d.seat("sam", 1)
+			}
+			again := d.wish("ann", 2)
+			again.Caller.Hostname = "ws-2"
+			id := carryOut(d, license.OpCheckout, again).Lease.ID
+			d.pass(3 * hour)
+			if d.giveBack(id); !stays {
+				d.giveBack(sam)
+			}
+			d.crash(dead)
+			require.Zero(t, d.cost(), "%s, older %v, stays %v", unit.Noun(), older, stays)
+		}
+	}
+}
+
 func TestCrashBesideALingeringSeat(t *testing.T) {
 	for _, host := range []string{"ws-1", "ws-2"} {
 		d := poolDesk(t)

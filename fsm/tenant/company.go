@@ -1,16 +1,19 @@
 package tenant
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // While other leases share the seats of a dead one, those are in use, and the crash has cost nobody anything.
 
 // joinCompany notes that a new lease shares seats, also on the lease that has had them alone until now.
 func (m *Machine) joinCompany(l *lease) {
 	set, now := l.pool.seating.shares[l.extra.ShareKey], m.read(l.pool)
-	if l.extra.Company = (&company{Seats: set.seats, From: now}); len(set.leases) > 2 {
+	if l.extra.Company = (&company{From: now}); len(set.leases) > 2 {
 		return
 	}
-	first, c := set.oldest(), company{Seats: l.seats(), From: now}
+	first, c := set.oldest(), company{Seats: l.extra.Shared, From: now}
 	if was := first.extra.Company; was != nil && first.restartedBefore(was.To.AtMillis) {
 		c.Seats, c.From = max(c.Seats, was.Seats), was.From
 	}
@@ -33,22 +36,19 @@ func (m *Machine) leaveCompany(l *lease) {
 		return
 	}
 	last := set.oldest()
-	c := last.company()
-	c.To = m.read(l.pool)
+	c := *cmp.Or(last.extra.Company, &company{})
+	c.Seats, c.To = max(c.Seats, min(l.seats(), last.seats())), m.read(l.pool)
 	last.extra.Company = &c
 	m.state.touchLease(last)
 }
 
-// company returns since when others have shared how many seats of a lease, and until when; with no seats: none have.
-func (l *lease) company() (c company) {
-	if l.extra == nil || l.extra.ShareKey == "" || !l.pool.pooled {
-		return c
-	}
-	if l.extra.Company != nil {
+// company returns since when others have shared how many seats of an unseated lease that had so many, and until when.
+func (l *lease) company(had int64) (c company) {
+	if l.extra != nil && l.extra.Company != nil {
 		c = *l.extra.Company
 	}
-	if set := l.pool.seating.shares[l.extra.ShareKey]; set != nil {
-		c.Seats = max(c.Seats, set.seats)
+	if l.pool.pooled {
+		c.Seats = max(c.Seats, had-l.ownSeats())
 	}
 	return c
 }
@@ -61,7 +61,7 @@ func (c *company) during(from, until int64) int64 {
 	return c.Seats
 }
 
-// cutOut returns what is left of a dead lease's restarts before and after its seats were shared. It had so many.
+// cutOut returns the restarts of a dead lease of so many seats, without the time in which those were shared.
 func (c *company) cutOut(restarts []restart, seats int64) (left []restart) {
 	if c.Seats == 0 {
 		return restarts

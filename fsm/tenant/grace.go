@@ -131,22 +131,24 @@ func (l *lease) leftBehindBy(at int64) (first *supply) {
 // roomAfter reports whether the licenses that fit a lease have room, when one ends, for all seats in use that pass on then.
 func (l *lease) roomAfter(lic *supply) bool {
 	var room, overageRoom, overage int64 // for any seat; for overage alone, and how much of that passes on
-	for _, next := range l.pool.supplies {
-		switch p := l.pool; {
+	p, forDecliners := l.pool, int64(0)
+	declines, capped := p.timed() && l.declinesOverage(), len(p.tenant.rules.Caps) > 0
+	for _, next := range p.supplies {
+		switch forDecliners -= next.declining + next.borrowed; {
 		case !next.inForce(lic.EndMillis):
 			room, overage = room-next.seats.InUse(), overage+next.seats.Overage
 		case !next.covers(l.version()):
 		case next.Seats.NamedUsers > 0 && !lic.namesPassTo(next) && next.wouldName(l.asker().user):
-		case p.timed() && l.declinesOverage():
-			room += max(0, next.CommitQty-next.seats.InUse())
-		case (lic.AddOn || next.AddOn) && (!p.timed() || len(p.tenant.rules.Caps) > 0):
+		case declines && (capped || p.tenant.rules.DenyOverage):
+			room, forDecliners = room+max(0, next.CommitQty-next.seats.InUse()), forDecliners+next.CommitQty
+		case (lic.AddOn || next.AddOn) && (!p.timed() || capped):
 			committed := max(0, next.CommitQty-next.seats.InUse())
 			room, overageRoom = room+committed, overageRoom+max(0, next.Total-next.seats.InUse()-committed)
 		default:
-			room += max(0, next.Total-next.seats.InUse())
+			room, forDecliners = room+max(0, next.Total-next.seats.InUse()), forDecliners+next.CommitQty
 		}
 	}
-	return room+min(overageRoom, overage) >= 0
+	return room+min(overageRoom, overage) >= 0 && (!declines || forDecliners >= 0)
 }
 
 // warnOfEnd adds to the public view of a live lease when its licenses end, if that is near or past.

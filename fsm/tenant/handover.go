@@ -3,6 +3,8 @@ package tenant
 import (
 	"math"
 	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // handover is what is left of a dead lease's seats, by use, while charges are taken back.
@@ -22,7 +24,7 @@ type handover struct {
 // An overage seat is one use, which is continued once. A committed seat costs nothing, so all who
 // followed each other could have had it.
 func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err error) {
-	t, had := l.pool.tenant, l.commit
+	t, had := l.pool.tenant, core.Pool{Commit: int64(l.commit), Overage: int64(l.overage)}
 	if m.unseat(l); l.borrowed() { // it gives no signs of life, and has merely run out
 		return 0, nil
 	}
@@ -33,8 +35,8 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 	}
 	d.search = m.searchCharges(l.pool, t.openCharges[l.user])
 	m.effort -= len(t.openCharges[l.user]) / 2
-	if d.shared = l.company(); d.shared.Seats > 0 {
-		d.passed = int64(had - l.commit)
+	if d.shared = l.company(had.InUse()); d.shared.Seats > 0 {
+		d.passed = had.Commit - int64(l.commit)
 	}
 	h := handover{displacement: d, free: slices.Repeat([]int64{l.lastSign()}, int(committed+d.passed)), overage: overage}
 	for h.overage > 0 || len(h.free) > 0 && h.free[0] != stillHeld {

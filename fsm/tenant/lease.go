@@ -39,6 +39,7 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 		return m.applyHeartbeat(t, h)
 	}
 	m.rehome(l)
+	m.findPayers(l)
 	if m.noteSurplus(l); m.refusePastGrace(audit.ActionHeartbeat, l, &h.Caller) {
 		return &m.result, nil
 	}

@@ -1,6 +1,7 @@
 package tenant_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -336,29 +337,73 @@ func TestLeaseThatDeclinesOverageEndsUnderASmallerCommitment(t *testing.T) {
 	require.Zero(t, d.cost())
 }
 
-// TestLeaseThatDeclinesOverageGetsTheSeatOfOneThatPays takes an add-on's committed seat from under Gil.
+// TestLeaseThatDeclinesOverageGetsTheSeatOfOneThatPays takes an add-on's committed seats from under Gil. Ann works on in any case.
 func TestLeaseThatDeclinesOverageGetsTheSeatOfOneThatPays(t *testing.T) {
+	shrink := func(d *desk) { d.provide("more", 0, 2) }
+	end := func(d *desk) { d.provide("more", d.licenses["more"].CommitQty, 1, until(midnight)) }
 	for name, c := range map[string]struct {
-		overage int64
-		change  func(d *desk)
+		overage, seats int64 // of Ann's license, and Gil's
+		change         func(d *desk)
+		lives          bool
 	}{
-		"it shrinks":                     {1, func(d *desk) { d.provide("more", 0, 2) }},
-		"it has the pool's only overage": {0, func(d *desk) { d.provide("more", 0, 2) }},
-		"it ends":                        {1, func(d *desk) { d.provide("more", 1, 1, until(midnight)) }},
+		"it shrinks":                     {1, 1, shrink, true},
+		"it has the pool's only overage": {0, 1, func(d *desk) { d.seat("cem", 1); shrink(d) }, true},
+		"it ends":                        {1, 1, end, true},
+		"one payer is too few":           {5, 2, end, false},
+		"a cap forbids it": {1, 1, func(d *desk) {
+			d.setRules(license.Rules{Caps: []license.Cap{{LicenseID: "lic", MaxMinor: -1}}})
+			end(d)
+		}, false},
+		"the overage is for named users": {0, 1, func(d *desk) {
+			d.provide("named", 0, 1, addOn, metered(core.UnitSeatHour), func(l *license.License) { l.Seats.NamedUsers = 1 })
+			end(d)
+		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := poolDesk(t)
 			d.provide("lic", 1, c.overage, metered(core.UnitSeatHour))
-			d.provide("more", 1, 1, addOn, metered(core.UnitSeatHour))
-			ann, gil := d.seat("ann", 1), d.wish("gil", 1)
-			gil.AllowOverage = false
-			id := carryOut(d, license.OpCheckout, gil).Lease.ID
+			ann, wish := d.seat("ann", 1), d.wish("gil", c.seats)
+			d.provide("more", c.seats, 1, addOn, metered(core.UnitSeatHour))
+			wish.AllowOverage = false
+			gil := carryOut(d, license.OpCheckout, wish).Lease.ID
 			c.change(d)
-			d.work(9*day, ann, id)
-			require.EqualValues(t, 1, d.beat(ann).Lease.OverageCount)
-			require.Zero(t, d.beat(id).Lease.OverageCount)
+			if c.lives {
+				require.Nil(t, d.beat(gil).Lease.Extra, "no warning")
+			}
+			for range 18 {
+				d.work(12*hour, ann)
+				d.beat(gil)
+			}
+			require.Equal(t, c.lives, d.beat(gil).Code == core.OK)
+			require.Equal(t, c.lives, d.beat(ann).Lease.OverageCount == 1)
 		})
 	}
+}
+
+func TestLargePoolFindsItsPayers(t *testing.T) {
+	const leases = 3000
+	d := poolDesk(t)
+	d.provide("lic", 2*leases, leases, metered(core.UnitSeatHour))
+	declining := func(name string) {
+		carryOutMany(d, license.OpCheckout, leases, func(i int) *license.Checkout {
+			c := d.wish(fmt.Sprint(name, i), 1)
+			c.AllowOverage = false
+			return c
+		})
+	}
+	declining("a")
+	d.crowd("b", leases)
+	d.provide("more", leases, 0, addOn, metered(core.UnitSeatHour))
+	declining("c")
+	d.provide("more", 0, 1)
+	for range 2 {
+		d.pass(minute)
+		carryOutMany(d, license.OpHeartbeat, leases, func(i int) *license.Heartbeat {
+			return &license.Heartbeat{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: core.LeaseID(2*leases + i + 1)}
+		})
+	}
+	require.Zero(t, d.state("more").CommitInUse)
+	require.EqualValues(t, 2*leases, d.state("lic").CommitInUse)
 }
 
 func TestNoWarningWhereSuccessorAndAddOnHaveRoom(t *testing.T) {

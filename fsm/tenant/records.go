@@ -255,6 +255,7 @@ type poolRecord struct {
 	Metering      license.Metering // theirs, or that of the last ones
 	LongestTTL    int32            // of any of its leases so far, in ms
 	LastOverage   uint64           // by use: the newest lease that was charged, or will be after its free minutes
+	LastPayer     uint64           // the last lease that was looked at for one that declines overage, see payer.go
 	ShrunkMillis  int64            // when the commitment in force last became smaller
 	CapsRenew     int64            // when the next month begins, while tickets may wait for a cap; else 0
 

@@ -2416,8 +2416,8 @@ func (z *openChargeRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 13
-	o = append(o, 0x9d)
+	// array header, size 14
+	o = append(o, 0x9e)
 	o = msgp.AppendInt64(o, z.SettledMillis)
 	o, err = z.Metering.MarshalMsg(o)
 	if err != nil {
@@ -2426,6 +2426,7 @@ func (z *poolRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendInt32(o, z.LongestTTL)
 	o = msgp.AppendUint64(o, z.LastOverage)
+	o = msgp.AppendUint64(o, z.LastPayer)
 	o = msgp.AppendInt64(o, z.ShrunkMillis)
 	o = msgp.AppendInt64(o, z.CapsRenew)
 	o = msgp.AppendUint8(o, uint8(z.Work))
@@ -2474,6 +2475,14 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		z.LastOverage, bts, err = msgp.ReadUint64Bytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "LastOverage")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.LastPayer, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LastPayer")
 			return
 		}
 		if zb0001--; zb0001 == 0 {
@@ -2569,7 +2578,7 @@ func (z *poolRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *poolRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

@@ -125,30 +125,6 @@ func (m *Machine) rehome(l *lease) {
 	}
 }
 
-// payable returns a license's committed seats less those of leases that decline overage.
-func (l *supply) payable() int64 { return l.CommitQty - l.declining - l.borrowed }
-
-// yields returns how many of its committed seats a license can give to leases of another that decline overage, while those are
-// reviewed. Its own leases then become overage, as under a commitment that has shrunk.
-func (l *supply) yields(to *supply) int64 {
-	p := l.pool
-	if p.Work != workDeclining || p.tenant.rules.DenyOverage {
-		return 0
-	}
-	seats := max(0, l.CommitQty-l.seats.Commit)
-	for _, other := range p.force {
-		if seats += other.roomBeside(other.seats).Overage; other != to {
-			seats -= max(0, other.seats.Commit-other.CommitQty)
-		}
-	}
-	return min(seats, l.payable())
-}
-
-// lacksForDecliners reports whether a license has too few committed seats for its leases that decline overage, and is not the only one.
-func (p *pool) lacksForDecliners() bool {
-	return len(p.force) > 1 && slices.ContainsFunc(p.force, func(l *supply) bool { return l.declining > 0 && l.payable() < 0 })
-}
-
 // spill moves the seats that a lease has beyond a license's commitment, and that could not become its overage, to other
 // licenses that have room. It reports whether it did.
 func (m *Machine) spill(l *lease) bool {
@@ -164,7 +140,6 @@ func (m *Machine) spill(l *lease) bool {
 			if !m.mayPay(l, lic, max(1, beyond-room.Commit)) {
 				room.Overage = 0
 			}
-			room.Commit = max(room.Commit, min(-from.payable(), lic.yields(from)))
 			return room
 		})
 		if left.Commit < beyond {
@@ -192,9 +167,6 @@ func (m *Machine) passOn(l *lease) bool {
 		succeeds := !lic.AddOn && !l.supply.AddOn && !l.borrowed() && !l.pool.timed()
 		if !succeeds && (!l.supply.over(m.state.clock) || !m.mayPay(l, lic, max(1, moving.Commit-room.Commit))) {
 			room.Overage = min(room.Overage, moving.Overage)
-		}
-		if l.supply.over(m.state.clock) {
-			room.Commit = max(room.Commit, lic.yields(l.supply))
 		}
 		return room
 	})
@@ -258,10 +230,14 @@ func (m *Machine) retype(l *lease) {
 			s.Commit, s.Overage, changed = s.Commit-n, s.Overage+n, true
 		}
 	}
-	if !changed {
-		return
+	if changed {
+		m.retypeAs(l, stakes)
 	}
-	if until := l.issued + int64(p.Metering.FreeMinutes)*60_000; l.overage == 0 && until > m.state.clock {
+}
+
+// retypeAs is restake for a lease that may get its first overage, which is free until it is as old as the free minutes.
+func (m *Machine) retypeAs(l *lease, stakes []stake) {
+	if until := l.issued + int64(l.pool.Metering.FreeMinutes)*60_000; l.overage == 0 && until > m.state.clock {
 		l.untrack()
 		l.extras().FreeUntilMillis = until
 	}

@@ -142,8 +142,6 @@ func (m *Machine) resupply(p *pool, was []footing) {
 func (m *Machine) unsettle(p *pool) {
 	if p.Work, p.Cursor, p.HeirsOnly = workLeases, 0, false; p.hasStranded() {
 		p.Work = workHeirs
-	} else if p.lacksForDecliners() {
-		p.Work = workDeclining
 	}
 	if len(p.leases) == 0 && (p.seating == nil || p.seating.holds.size == 0) {
 		p.Work, p.Recounting = workNone, false
@@ -205,7 +203,7 @@ func (m *Machine) reviewHolders(p *pool) {
 
 // skips reports whether a pool's next step of reviewing its leases would change nothing.
 func (p *pool) skips() bool {
-	return p.Work < workLeases && !p.hasStranded() && (p.Work != workDeclining || !p.lacksForDecliners()) || p.Work > workHeirs && p.HeirsOnly ||
+	return p.Work < workLeases && !p.hasStranded() || p.Work > workHeirs && p.HeirsOnly ||
 		p.Work == workBorrowed && (p.seating == nil || p.seating.borrowed == 0) ||
 		p.Work == workDeclining && (!p.timed() || p.limit.MaxOverage == 0)
 }

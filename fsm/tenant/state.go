@@ -161,7 +161,7 @@ type supply struct {
 	seats     core.Pool // in use
 	aside     core.Pool // offered, or lingering
 	borrowed  int64
-	declining int64 // committed seats of other leases that may not become overage
+	declining int64 // committed seats of leases that decline overage, except for borrowed ones
 	surplus   int64 // committed seats of leases that have a grace since the commitment has shrunk
 	counting  int64 // overage seats past their free minutes, under a meter of time
 

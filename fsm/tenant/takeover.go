@@ -17,7 +17,7 @@ func (m *Machine) endDead(l *lease, reason core.EndReason) (overage int64, err e
 	if overage, err = m.handOver(l, restarts); err != nil {
 		return 0, err
 	}
-	shared := l.company()
+	shared := l.company(metered.ownSeats())
 	if restarts, err = m.withOutage(l, shared.cutOut(restarts, metered.ownSeats())); err != nil {
 		return 0, err
 	}
