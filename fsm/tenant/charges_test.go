@@ -305,7 +305,12 @@ func TestCrashBesideALingeringSeat(t *testing.T) {
 		d.pass(second)
 		again := d.wish("ann", 1)
 		again.Caller.Hostname = host
-		d.work(30*hour, carryOut(d, license.OpCheckout, again).Lease.ID)
+		id := carryOut(d, license.OpCheckout, again).Lease.ID
+		d.work(12*hour, id)
+		d.now += 12 * hour
+		d.beat(id) // the dead lease is overdue, and has not expired yet
+		d.reopen()
+		d.work(6*hour, id)
 		require.Zero(t, d.cost(), host)
 	}
 }

@@ -111,8 +111,9 @@ func (m *Machine) rehome(l *lease) {
 		stranded := l.stranded() && !m.passOn(l)
 		if stranded != (l.extra != nil && l.extra.Stranded) {
 			l.untrack()
-			if l.extras().Stranded = stranded; stranded {
-				l.extra.StrandedMillis = m.state.clock
+			x := l.extras()
+			if x.Stranded, x.StrandedMillis = stranded, 0; stranded {
+				x.StrandedMillis = m.state.clock
 			}
 			l.track()
 			m.state.touchLease(l)

@@ -119,7 +119,7 @@ func (l *lease) extras() *leaseExtra {
 func (x *leaseExtra) empty() bool {
 	return x.Project == "" && !x.Borrowed && x.IdleMillis == 0 && !x.Reclaimed && x.ShareKey == "" && len(x.Tallies) == 0 &&
 		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Stakes == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited && !x.Stranded && !x.Declines &&
-		x.Surplus == 0 && x.LastMillis == 0 && x.Demoted == 0
+		x.Surplus == 0 && x.LastMillis == 0 && x.Demoted == 0 && x.Spared == 0
 }
 
 // public returns what callers see of x, and how many seats it adds to the lease's own.
