@@ -36,7 +36,7 @@ func TestBudgets(t *testing.T) {
 			if got, want := r.measure(op, size), budgets[prefix+op]; got != want {
 				t.Errorf("%s costs %+v, and its budget is %+v.\n"+
 					"If it costs less, lower the budget. If it costs more, keep the new work off plain operations, or raise\n"+
-					"the budget and say why in the commit. docs/performance.md shows how to find an allocation.", prefix+op, got, want)
+					"the budget and say why in the commit. CONTRIBUTING.md shows how to find an allocation.", prefix+op, got, want)
 			}
 		}
 	}
