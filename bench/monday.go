@@ -61,14 +61,14 @@ func (r *runner) measureMonday(ctx context.Context, s *subject, co *company) err
 	if err != nil {
 		return err
 	}
-	m := &morning{company: co, begin: time.Now(), figures: map[string]float64{"refused": 0}}
+	m := &morning{company: co, begin: time.Now(), over: make(chan struct{}), figures: map[string]float64{"refused": 0}}
 	day, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var people sync.WaitGroup
 	m.start(day, &people)
 	o.Scenario, o.Warmup, o.Duration = "neighbor on monday", 0, co.sizes.Morning
 	during, err := r.measure(ctx, s, o)
-	if err != nil {
+	if close(m.over); err != nil {
 		cancel()
 	}
 	people.Wait()
@@ -90,6 +90,9 @@ func (r *runner) measureMonday(ctx context.Context, s *subject, co *company) err
 type morning struct {
 	*company
 	begin time.Time
+	// over is closed once the neighbor is measured. If the workstations left before, this process would be busy
+	// closing their connections while it times the neighbor's last calls.
+	over chan struct{}
 
 	mu      sync.Mutex
 	figures map[string]float64 // mu
@@ -164,8 +167,12 @@ func (m *morning) work(ctx context.Context, i int, keepsConnection bool) {
 	held := m.count("checkouts", func() error {
 		return post("checkout", fmt.Sprintf(`{"product_id":%q,"user":%q,"token":true}`, productName(product), engineer(i)), http.StatusCreated)
 	})
-	end := m.begin.Add(m.sizes.Morning)
-	for beat := time.Duration(lease.Seconds) * time.Second; held && pause(ctx, min(beat, time.Until(end))) == nil && time.Now().Before(end); {
+	for held {
+		select {
+		case <-m.over:
+			return
+		case <-time.After(time.Duration(lease.Seconds) * time.Second):
+		}
 		held = m.count("heartbeats", func() error {
 			return post("heartbeat", fmt.Sprintf(`{"lease_id":%q,"token":true}`, lease.ID), http.StatusOK)
 		})
