@@ -32,7 +32,7 @@ func (m *Machine) applyLimitTenant(t *tenant, p *license.LimitTenant) (*license.
 	case detail != "":
 		return m.acked(core.InvalidField, detail), nil
 	}
-	rated := !p.KeepRate && m.state.checkoutLimit(t) != p.CheckoutsPerMinute
+	rated := !p.KeepRate && (m.state.checkoutLimit(t) != p.CheckoutsPerMinute || m.state.followsPlan(t))
 	if resized := t.setSizes(p.Sizes); !resized && !rated {
 		return m.acked(core.OK, ""), nil
 	}
@@ -48,11 +48,15 @@ func (m *Machine) applyLimitTenant(t *tenant, p *license.LimitTenant) (*license.
 	return m.acked(core.OK, ""), nil
 }
 
-// checkoutLimit returns the limit of all the tenant's keys together. That of a sign-up follows the plan until an
+// followsPlan reports whether a tenant's limit of checkouts is its plan's. That of a sign-up is, until an
 // operator sets one. Earlier formats did not note that, so the number tells; and only sign-ups have a country.
+func (s *state) followsPlan(t *tenant) bool {
+	return t.checkoutsPerMinute == core.TenantCheckoutsPerMinute && !t.rateSet && t.country != "" && s.pooling
+}
+
+// checkoutLimit returns the limit of all the tenant's keys together.
 func (s *state) checkoutLimit(t *tenant) int64 {
-	ofSignUp := t.checkoutsPerMinute == core.TenantCheckoutsPerMinute && !t.rateSet && t.country != ""
-	if ofSignUp && t.plan == core.PlanEnterprise && s.pooling {
+	if t.plan == core.PlanEnterprise && s.followsPlan(t) {
 		return core.EnterpriseCheckoutsPerMinute
 	}
 	return t.checkoutsPerMinute

@@ -105,7 +105,9 @@ func TestLimitOfASignUpFollowsItsPlan(t *testing.T) {
 	require.EqualValues(t, 6000, limit(signedUp))
 	passed(signedUp, license.OpTerms, &license.SetTerms{Revision: 2, Plan: core.PlanEnterprise, Status: core.TenantActive})
 	require.EqualValues(t, 120_000, limit(signedUp))
-	passed(signedUp, license.OpLimitTenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: 6000})
+	passed(signedUp, license.OpTerms, &license.SetTerms{Revision: 3, Plan: core.PlanProfessional, Status: core.TenantActive})
+	passed(signedUp, license.OpLimitTenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: 6000}) // as the plan's is now
+	passed(signedUp, license.OpTerms, &license.SetTerms{Revision: 4, Plan: core.PlanEnterprise, Status: core.TenantActive})
 	o.reopen()
 	require.EqualValues(t, 6000, limit(signedUp))
 }
