@@ -60,6 +60,8 @@ const (
 	//	   PagerDuty get an alert's events in order, and tests; a contact who is a user gets one mail
 	//	   the checkout limit of a sign-up follows its plan; vendors know overage records by masked numbers
 	//	   people can be erased, names end with the retention, and tenants say who sees them
+	//	   licenses have weights and attributes; a checkout can be of several products; a product is found by its
+	//	   upper-case spelling; audit records have the application's version
 	LatestFormat Format = 3
 )
 

@@ -90,6 +90,8 @@ type leaseView struct {
 	GraceEndsAt  *string        `json:"grace_ends_at,omitempty"`
 	Shortened    bool           `json:"shortened,omitempty"`
 	Parts        []partView     `json:"parts,omitempty"`
+	Pool         core.ProductID `json:"pool_product_id,omitempty"`
+	Units        int64          `json:"units,omitempty"`
 }
 
 type partView struct {
@@ -105,7 +107,7 @@ func showLease(l *license.Lease) leaseView {
 		parts = append(parts, partView(part))
 	}
 	return leaseView{
-		SharedCount: extra.SharedCount, Borrowed: extra.Borrowed, Shortened: extra.Shortened, Parts: parts,
+		SharedCount: extra.SharedCount, Borrowed: extra.Borrowed, Shortened: extra.Shortened, Parts: parts, Pool: extra.Pool, Units: extra.Units,
 		EndsAt: wire.TimeText(extra.EndsMillis), GraceEndsAt: wire.TimeText(extra.GraceMillis),
 		ID: l.ID.String(), LicenseID: l.LicenseID, VendorID: l.VendorID, ProductID: l.ProductID, KeyID: l.KeyID,
 		User: l.User, Type: l.Type(), Count: l.Count, OverageCount: l.OverageCount, Hostname: l.Hostname,

@@ -43,11 +43,12 @@ const (
 	fieldIdle
 	fieldSettlement
 	fieldNonce
+	fieldWith
 )
 
 var fieldNames = [...]string{"op", "idempotency_key", "product_id", "user", "vendor_id", "count",
 	"version", "ttl_seconds", "allow_overage", "token", "metadata", "lease_id", "crashed",
-	"wait_seconds", "ticket_id", "fallbacks", "project", "borrow_seconds", "idle", "settlement", "nonce"}
+	"wait_seconds", "ticket_id", "fallbacks", "project", "borrow_seconds", "idle", "settlement", "nonce", "with"}
 
 // fieldsOf are the members that an Operation may have, requiredOf those that it must have.
 var (

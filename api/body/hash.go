@@ -51,6 +51,11 @@ func (o *Operation) Hash() uint64 {
 			h = h.bytes([]byte(name))
 		}
 	}
+	if s := o.Seats; s != nil {
+		for _, item := range s.With {
+			h = h.flag(true).bytes([]byte(item.ProductID)).number(uint64(item.Count)).bytes([]byte(item.Version))
+		}
+	}
 	return uint64(h)
 }
 

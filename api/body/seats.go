@@ -6,17 +6,19 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // fieldsOfSeats are the members of a checkout that SeatOptions holds.
-const fieldsOfSeats = fieldWait | fieldTicket | fieldFallbacks | fieldProject | fieldBorrow
+const fieldsOfSeats = fieldWait | fieldTicket | fieldFallbacks | fieldProject | fieldBorrow | fieldWith
 
 // SeatOptions are the members for waiting, borrowing and the like.
 type SeatOptions struct {
 	WaitSeconds   int64
 	Ticket        [16]byte // zero: none
 	Fallbacks     []string
+	With          []license.Item
 	Project       []byte
 	BorrowSeconds int64
 	Idle          bool
@@ -60,6 +62,8 @@ func (d *Decoder) seatMember(f field, o *Operation) {
 		}
 	case fieldFallbacks:
 		s.Fallbacks = d.fallbacks()
+	case fieldWith:
+		s.With = d.with()
 	case fieldProject:
 		s.Project = d.text("/project", core.MaxUserLength, utf8.RuneCount)
 	case fieldBorrow:
@@ -93,12 +97,15 @@ func (d *Decoder) fallbacks() (names []string) {
 // finishSeats applies what these members mean for others.
 func (d *Decoder) finishSeats(o *Operation) {
 	s := o.Seats
+	d.refuseRepeated(o)
 	switch {
+	case len(s.With) > 0 && s.BorrowSeconds > 0:
+		d.complain("/with", "can't go with borrow_seconds: borrow each product by itself")
 	case s.Waits() && s.BorrowSeconds > 0:
 		d.complain("/wait_seconds", "can't go with borrow_seconds: a checkout that borrows doesn't wait")
 	case s.Waits() && o.seen&fieldOverage == 0:
 		o.AllowOverage = false
-	case !s.Waits() && !s.Idle && s.BorrowSeconds == 0 && s.Project == nil && len(s.Fallbacks) == 0 && s.Settlement == nil:
+	case !s.Waits() && !s.Idle && s.BorrowSeconds == 0 && s.Project == nil && len(s.Fallbacks)+len(s.With) == 0 && s.Settlement == nil:
 		o.Seats = nil
 	}
 }

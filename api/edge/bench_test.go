@@ -24,7 +24,7 @@ func BenchmarkEdge(b *testing.B) {
 	request.SetHost(string(p.Tenant) + ".localhost")
 	request.Header.Set("Authorization", "Bearer "+p.Key)
 	request.SetBodyString(`{"product_id":"cad","user":"alice@example.com"}`)
-	var lease license.Lease
+	var lease license.LeaseResult
 	ctx.Init(&request, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}, quiet{})
 	b.ReportAllocs()
 	for b.Loop() {

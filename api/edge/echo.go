@@ -41,10 +41,10 @@ type echo struct {
 
 // echoReply holds the buffers for one reply.
 type echoReply struct {
-	dec   body.Decoder
-	op    body.Operation
-	lease license.Lease
-	out   []byte
+	dec    body.Decoder
+	op     body.Operation
+	result license.LeaseResult
+	out    []byte
 }
 
 func (e *echo) handle(ctx *fasthttp.RequestCtx) {
@@ -62,16 +62,16 @@ func (e *echo) handle(ctx *fasthttp.RequestCtx) {
 	time.Sleep(e.wait)
 	now := time.Now().UnixMilli()
 	if kind == body.Return {
-		r.lease = license.Lease{ID: r.op.Lease, LicenseID: "lic-echo-bench-2026-001", EndedMillis: now}
-		r.out = append(wire.AppendReturned(append(r.out[:0], '{'), &r.lease), '}')
+		r.result.Lease = license.Lease{ID: r.op.Lease, LicenseID: "lic-echo-bench-2026-001", EndedMillis: now}
+		r.out = append(wire.AppendReturned(append(r.out[:0], '{'), &r.result.Lease), '}')
 		ctx.SetStatusCode(fasthttp.StatusOK)
 	} else {
-		r.lease = license.Lease{
+		r.result.Lease = license.Lease{
 			ID: core.LeaseID(e.leases.Add(1)), LicenseID: "lic-echo-bench-2026-001",
 			ProductID: core.ProductID(r.op.Product), User: string(r.op.User), Count: r.op.Count,
 			TTLMillis: r.op.TTLSeconds * 1000, IssuedMillis: now, ExpiresMillis: now + r.op.TTLSeconds*1000,
 		}
-		r.out = append(wire.AppendGrant(append(r.out[:0], '{'), &r.lease), '}')
+		r.out = append(wire.AppendGrant(append(r.out[:0], '{'), &r.result), '}')
 		ctx.SetStatusCode(fasthttp.StatusCreated)
 	}
 	// Headers of the same length as in a real reply.

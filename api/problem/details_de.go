@@ -351,6 +351,12 @@ var germanDetails = map[string]string{
 	"is missing: 0 for no limit":                                                                      "fehlt (0 heißt unbegrenzt)",
 	"must be 0 to a year":                                                                             "muss zwischen 0 und einem Jahr liegen",
 	"revenue share: want 200 to 500 basis points for the vendor":                                      "der Umsatzanteil muss zwischen 2 und 5 Prozent liegen",
+	"product %s: %s": "Produkt %s: %s",
+	"can't go with borrow_seconds: borrow each product by itself": "geht nicht zusammen mit borrow_seconds: Leihen Sie jedes Produkt einzeln aus",
+	"is in the checkout already: raise its count instead":         "ist schon im Checkout enthalten: Erhöhen Sie stattdessen die Anzahl",
+	"is the license's own product":                                "ist das Produkt der Lizenz selbst",
+	"has a name that is not valid: %s":                            "enthält einen ungültigen Namen: %s",
+	"has a weight already":                                        "hat schon ein Gewicht",
 }
 
 // germanArguments has the German of words that details take as arguments.

@@ -59,6 +59,7 @@ type Problem struct {
 	Args      []any  // and its arguments
 	Invalid   []body.FieldError
 	LicenseID core.LicenseID
+	ProductID core.ProductID   // of a job, the one that it is refused for
 	Use       *license.PlanUse // with plan_limit_exceeded; nil: unknown
 	RetryIn   int              // seconds for Retry-After; 0: the default of the code
 	Remedy    string           // path to POST to before the same request succeeds; empty: none
@@ -175,6 +176,9 @@ func Append(b []byte, urls URLs, p *Problem, requestID []byte, asked core.Langua
 		b = append(b, `,"license_id":`...)
 		b = wire.AppendString(b, string(p.LicenseID))
 	}
+	if p.ProductID != "" {
+		b = wire.AppendMember(b, `,"product_id":`, string(p.ProductID))
+	}
 	if p.Use != nil {
 		if limits, err := json.Marshal(wire.ShowLimits(p.Use)); err == nil { // strings and numbers always encode
 			b = append(append(b, `,"limits":`...), limits...)
@@ -233,6 +237,15 @@ var rateDetails = map[license.RatePolicy]string{
 	license.RateKeyMinute:    "the API key has used its %d checkouts a minute: an administrator can raise its checkouts_per_minute",
 	license.RateKeyHour:      "the API key has used its %d requests an hour: an administrator can raise its requests_per_hour",
 	license.RateTenantMinute: "the tenant has used its %d checkouts a minute: the operators can raise its checkouts_per_minute",
+}
+
+// OfLease converts the refusal of a command about a lease. where is as for OfDecision.
+func OfLease(r *license.LeaseResult, where string) *Problem {
+	p := OfDecision(r.Code, r.Layer, r.Detail, where).After(&r.Rate)
+	if product := r.Lease.ProductID; product != "" && r.Lease.ID == 0 {
+		p.ProductID, p.Detail, p.Args = product, "product %s: %s", []any{string(product), p.Message()}
+	}
+	return p
 }
 
 // After sets Retry-After and names the limit if the quota is exhausted.

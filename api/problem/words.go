@@ -204,6 +204,9 @@ var Words = map[core.Why]string{
 	core.WhyOwnerTrusts:      "only an owner can set trust_email, or keep it for another issuer",
 	core.WhyEndpointDisabled: "the endpoint is disabled: enable it first",
 
+	core.WhyWeightsFixed:     "cannot raise or remove the weight of %s once the contract has begun: end this license, and generate one that follows it",
+	core.WhyHeavier:          "cannot have a higher weight for %s than license %s, which is agreed for some of these days",
+	core.WhyNoWeight:         "no license in force includes %s any more",
 	core.WhyMeteringFixed:    "cannot change once the contract has begun: end this license, and generate one that follows it",
 	core.WhyNotThePools:      "must be the same as that of %s, since the seats of both licenses are in one pool",
 	core.WhyOverageWhileKept: "committed seats are kept for others, and the tenant's settings decline overage while that is so",

@@ -201,6 +201,9 @@ var germanWords = map[core.Why]string{
 	core.WhyOwnerTrusts:      "nur ein Inhaber kann festlegen, dass den E-Mail-Adressen eines Anbieters vertraut wird",
 	core.WhyEndpointDisabled: "der Endpunkt ist deaktiviert: Aktivieren Sie ihn zuerst",
 
+	core.WhyWeightsFixed:     "kann das Gewicht von %s nach Vertragsbeginn weder erhöhen noch entfernen: Beenden Sie diese Lizenz und erstellen Sie eine Folgelizenz",
+	core.WhyHeavier:          "darf für %s kein höheres Gewicht haben als die Lizenz %s, die für einige dieser Tage vereinbart ist",
+	core.WhyNoWeight:         "Keine gültige Lizenz enthält %s mehr",
 	core.WhyMeteringFixed:    "lässt sich nach Vertragsbeginn nicht mehr ändern: Beenden Sie diese Lizenz und erstellen Sie eine Folgelizenz",
 	core.WhyNotThePools:      "muss mit %s übereinstimmen, weil die Plätze beider Lizenzen einen Pool bilden",
 	core.WhyOverageWhileKept: "feste Plätze werden für andere freigehalten, und die Einstellungen des Mandanten lehnen so lange Mehrnutzung ab",

@@ -180,7 +180,7 @@ func (c *call) appendOutcomes() {
 		case len(o.Invalid) > 0:
 			c.appendRefused(&problem.Problem{Code: core.InvalidField, Detail: "the operation has invalid fields", Invalid: o.Invalid})
 		case result.Code != core.OK:
-			c.appendRefused(problem.OfDecision(result.Code, result.Layer, result.Detail, "/operations/"+strconv.Itoa(i)).After(&result.Rate))
+			c.appendRefused(problem.OfLease(result, "/operations/"+strconv.Itoa(i)))
 		case result.Ticket != nil:
 			c.Out = append(appendTicket(append(c.Out, `{"status":202,"ticket":`...), result.Ticket), '}', '}')
 		default:
@@ -197,17 +197,17 @@ func (c *call) appendOutcome(o *body.Operation, result *license.LeaseResult) {
 	switch o.Kind {
 	case body.Checkout:
 		c.Granted++
-		c.Out = wire.AppendGrant(append(c.Out, `{"status":201,`...), lease)
+		c.Out = wire.AppendGrant(append(c.Out, `{"status":201,`...), result)
 		if result.Replayed && (len(o.Key) > 0 || c.batch.keyed || o.Seats.Continues()) {
 			c.Out = append(c.Out, `,"replayed":true`...)
 		}
 	case body.Heartbeat:
-		c.Out = wire.AppendBeat(append(c.Out, `{"status":200,`...), lease)
+		c.Out = wire.AppendBeat(append(c.Out, `{"status":200,`...), result)
 	case body.Return, body.None:
 		c.Out = wire.AppendReturned(append(c.Out, `{"status":200,`...), lease)
 	}
 	if hasToken(o, lease) {
-		c.Out = c.appendToken(append(c.Out, `,"token":"`...), lease, o, o.Key)
+		c.Out = c.appendToken(append(c.Out, `,"token":"`...), result, o, o.Key)
 		c.Out = append(c.Out, '"')
 	}
 	c.Out = append(c.Out, '}')
@@ -227,6 +227,9 @@ func (c *call) appendRefused(p *problem.Problem) {
 	b = strconv.AppendBool(b, m.Retryable())
 	if p.Layer != core.LayerNone {
 		b = wire.AppendMember(b, `,"layer":`, string(p.Layer))
+	}
+	if p.ProductID != "" {
+		b = wire.AppendMember(b, `,"product_id":`, string(p.ProductID))
 	}
 	c.CountRefusal(p)
 	if p.RetryIn > 0 {

@@ -37,7 +37,7 @@ func (c *call) serveCheckout() {
 		c.HTTP.Response.Header.Set(wire.HeaderReplayed, "true")
 	}
 	c.Granted++
-	c.Out = wire.AppendGrant(append(c.Out[:0], '{'), &c.lease.Lease)
+	c.Out = wire.AppendGrant(append(c.Out[:0], '{'), &c.lease)
 	c.finishLease(fasthttp.StatusCreated)
 }
 
@@ -51,7 +51,7 @@ func (c *call) serveHeartbeat() {
 	if !commit(c, license.OpHeartbeat, &c.heartbeat) {
 		return
 	}
-	c.Out = wire.AppendBeat(append(c.Out[:0], '{'), &c.lease.Lease)
+	c.Out = wire.AppendBeat(append(c.Out[:0], '{'), &c.lease)
 	c.finishLease(fasthttp.StatusOK)
 }
 
@@ -105,7 +105,7 @@ func (c *call) accepted(w shard.Written) bool {
 	c.Written(w)
 	c.Rate(&c.lease.Rate)
 	if c.lease.Code != core.OK {
-		c.Refuse(problem.OfDecision(c.lease.Code, c.lease.Layer, c.lease.Detail, "").After(&c.lease.Rate))
+		c.Refuse(problem.OfLease(&c.lease, ""))
 		return false
 	}
 	return true
@@ -114,7 +114,7 @@ func (c *call) accepted(w shard.Written) bool {
 // finishLease adds the token if there is to be one, closes the object and sends the reply.
 func (c *call) finishLease(status int) {
 	if hasToken(&c.Op, &c.lease.Lease) {
-		c.Out = c.appendToken(append(c.Out, `,"token":"`...), &c.lease.Lease, &c.Op, c.HTTP.Request.Header.Peek(wire.HeaderIdempotency))
+		c.Out = c.appendToken(append(c.Out, `,"token":"`...), &c.lease, &c.Op, c.HTTP.Request.Header.Peek(wire.HeaderIdempotency))
 		c.Out = append(c.Out, '"')
 	}
 	c.Out = append(c.Out, '}')
@@ -191,7 +191,7 @@ func (c *call) fillCheckout(to *license.Checkout, o *body.Operation) {
 	if s := o.Seats; s != nil {
 		to.Options = &license.CheckoutOptions{
 			Project: string(s.Project), Fallbacks: s.Fallbacks, BorrowMillis: s.BorrowSeconds * 1000, Waits: s.Waits(), Continues: s.Continues(),
-			Machine: c.borrowsOn(s),
+			Machine: c.borrowsOn(s), With: s.With,
 		}
 	}
 }

@@ -82,7 +82,7 @@ func TestClaimsOfLeaseTokens(t *testing.T) {
 	c.Tenant = "acme"
 	l := &license.Lease{ID: 4, LicenseID: "lic-1", VendorID: "vector", Version: "8.1", ProductID: "cad", User: "ann", Fingerprint: "fp", Count: 3, OverageCount: 1, TTLMillis: 60_000, IssuedMillis: 5000, ExpiresMillis: 100_999}
 	for _, since := range []string{`"iat":40`, `"iat":5,"brw":true`} {
-		claims, err := base64.RawURLEncoding.DecodeString(strings.Split(string(c.appendToken(nil, l, &body.Operation{}, nil)), ".")[1])
+		claims, err := base64.RawURLEncoding.DecodeString(strings.Split(string(c.appendToken(nil, &license.LeaseResult{Lease: *l}, &body.Operation{}, nil)), ".")[1])
 		require.NoError(t, err)
 		require.JSONEq(t, `{"jti":"lease-4","sub":"ann","iss":"`+apitest.Live.Server.TenantURL("acme")+`",`+since+`,"exp":100,"lic":"lic-1","vnd":"vector","ver":"8.1","prd":"cad","typ":"overage","cnt":3,"fpr":"fp"}`, string(claims))
 		require.Equal(t, l.Borrowed(), hasToken(&body.Operation{}, l))
@@ -137,7 +137,7 @@ func TestTokensNameTheKeyOfTheirCheckout(t *testing.T) {
 		"heartbeat":        {body.Operation{Kind: body.Heartbeat, Nonce: nonce}, false},
 		"not verified":     {body.Operation{Kind: body.Checkout, Token: true}, false},
 	} {
-		claims, err := base64.RawURLEncoding.DecodeString(strings.Split(string(c.appendToken(nil, &license.Lease{}, &s.op, key)), ".")[1])
+		claims, err := base64.RawURLEncoding.DecodeString(strings.Split(string(c.appendToken(nil, &license.LeaseResult{}, &s.op, key)), ".")[1])
 		require.NoError(t, err)
 		require.Equal(t, s.named, strings.Contains(string(claims), `"idk":"job-1"`), name)
 	}

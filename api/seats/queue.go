@@ -120,6 +120,9 @@ func appendTicket(b []byte, t *license.Ticket) []byte {
 	b = wire.AppendMember(b, `,"product_id":`, string(t.ProductID))
 	b = wire.AppendMember(b, `,"user":`, t.User)
 	b = wire.AppendNumber(b, `,"count":`, t.Count)
+	b = wire.AppendList(b, `,"with":`, t.With, func(b []byte, item *license.Item) []byte {
+		return wire.AppendNumber(wire.AppendMember(b, `"product_id":`, string(item.ProductID)), `,"count":`, item.Count)
+	})
 	b = wire.AppendNumber(b, `,"place":`, t.Place)
 	if t.EstimateMillis < 0 {
 		b = append(b, `,"estimated_wait_seconds":null`...)

@@ -16,8 +16,8 @@ func hasToken(o *body.Operation, l *license.Lease) bool {
 // appendToken appends the signed token with which a lease answers an operation; docs/tokens.md has its claims. It is
 // valid from when the lease was granted or, unless it is borrowed, last extended, until it expires or its announced grace
 // ends. key is the operation's Idempotency-Key, or nil.
-func (c *call) appendToken(b []byte, l *license.Lease, o *body.Operation, key []byte) []byte {
-	s := c.service.signers.Current()
+func (c *call) appendToken(b []byte, r *license.LeaseResult, o *body.Operation, key []byte) []byte {
+	s, l := c.service.signers.Current(), &r.Lease
 	claims := wire.AppendLeaseID(append(make([]byte, 0, 640), `{"jti":`...), l.ID)
 	claims = wire.AppendMember(claims, `,"sub":`, l.User)
 	claims = wire.AppendMember(claims, `,"iss":`, c.URLs.TenantURL(c.Tenant))
@@ -40,6 +40,7 @@ func (c *call) appendToken(b []byte, l *license.Lease, o *body.Operation, key []
 	claims = appendClaim(claims, `,"ver":`, version)
 	claims = wire.AppendMember(claims, `,"typ":`, string(l.Type()))
 	claims = wire.AppendNumber(claims, `,"cnt":`, l.Count)
+	claims = wire.AppendList(wire.AppendAttributes(claims, `,"atr":`, l), `,"with":`, r.With, appendPartClaims)
 	claims = wire.AppendMember(claims, `,"fpr":`, l.Fingerprint)
 	claims = appendClaim(claims, `,"agt":`, string(c.HTTP.Request.Header.Peek(wire.HeaderAgentKey)))
 	claims = appendClaim(claims, `,"nonce":`, string(o.Nonce))
@@ -49,6 +50,16 @@ func (c *call) appendToken(b []byte, l *license.Lease, o *body.Operation, key []
 		claims = appendClaim(claims, `,"idk":`, string(key))
 	}
 	return s.Sign(b, s.Header, append(claims, '}'))
+}
+
+// appendPartClaims appends the claims of a job's further lease.
+func appendPartClaims(claims []byte, l *license.Lease) []byte {
+	claims = wire.AppendLeaseID(append(claims, `"jti":`...), l.ID)
+	claims = wire.AppendMember(claims, `,"lic":`, string(l.LicenseID))
+	claims = wire.AppendMember(claims, `,"vnd":`, string(l.VendorID))
+	claims = wire.AppendMember(claims, `,"prd":`, string(l.ProductID))
+	claims = wire.AppendNumber(appendClaim(claims, `,"ver":`, l.Version), `,"cnt":`, l.Count)
+	return wire.AppendAttributes(claims, `,"atr":`, l)
 }
 
 // appendClaim leaves an empty claim out.

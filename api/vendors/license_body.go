@@ -28,6 +28,8 @@ type (
 		Pricing    bodyPricing         `json:"pricing"`
 		SeatTerms  bodySeatTerms       `json:"seat_terms"`
 		Metering   *wire.ShownMetering `json:"metering"`
+		Weights    *[]wire.ShownWeight `json:"weights"`
+		Attributes *map[string]string  `json:"attributes"`
 	}
 	bodyContract struct {
 		Start       *string         `json:"start_date"`
@@ -102,7 +104,7 @@ func (n *newLicense) check() (g directory.GenerateLicense, contact license.Notic
 	t.Cycle = readCycle(&w, n.Contract.Cycle)
 	t.CycleFromDay = readCycleStart(&w, n.Contract.CycleStart)
 	t.BilledMillis = readBilled(&w, n.Contract.BilledUntil)
-	t.Seats, _ = readSeatTerms(&w, &n.Entitlement)
+	t.Seats, _ = readSeatTerms(&w, &n.Entitlement, g.ProductID)
 	return g, contact, w
 }
 
@@ -115,9 +117,10 @@ func hashGeneration(g *directory.GenerateLicense, contact license.Notice) [32]by
 		g.VendorID, g.OpportunityID, g.ProductID, g.ProductName, g.CRMAccount, g.Company, g.TenantID,
 		t.Constraint, t.Total, t.CommitQty, t.MaxOverage, t.CommitFeeMinor, t.OverageFeeMinor, t.Currency,
 		t.StartMillis, t.EndMillis, t.AutoRenew, string(t.Cycle)+" "+contact.Email, g.AutoProvision)
-	s := &t.Seats
+	s := t.Seats
+	s.Weights, s.Attributes = "", ""
 	graces := license.SeatTerms{ExpiryGrace: s.ExpiryGrace, RevocationGrace: s.RevocationGrace}
-	if *s != graces {
+	if s != graces {
 		text = fmt.Appendf(text, " %d %d %d %d %d %d %d %d", s.Share, s.LingerSeconds, s.BorrowDays, s.NamedUsers, s.NamedChangeDays,
 			s.Metering.Unit, s.Metering.FreeMinutes, s.Metering.IncludedUses)
 	}
@@ -126,6 +129,9 @@ func hashGeneration(g *directory.GenerateLicense, contact license.Notice) [32]by
 	}
 	if t.BilledMillis != 0 || t.CycleFromDay {
 		text = fmt.Appendf(text, " billed %d %t", t.BilledMillis, t.CycleFromDay)
+	}
+	if s != t.Seats {
+		text = fmt.Appendf(text, " weights %q %q", t.Seats.Weights, t.Seats.Attributes)
 	}
 	return sha256.Sum256(text)
 }
@@ -142,9 +148,9 @@ type changedLicense struct {
 }
 
 // check returns the amendment, and the errors in its fields.
-func (n *changedLicense) check(currency core.Currency) (a directory.AmendLicense, w problem.Fields) {
-	t := &a.Terms
-	t.Seats, a.Fields = readSeatTerms(&w, &n.Entitlement)
+func (n *changedLicense) check(of *directory.License) (a directory.AmendLicense, w problem.Fields) {
+	t, currency := &a.Terms, of.Terms.Currency
+	t.Seats, a.Fields = readSeatTerms(&w, &n.Entitlement, of.ProductID)
 	if v := n.Product.Version; v != nil {
 		checkName(&w, *v, "product/version", false)
 		t.Constraint, a.Fields = *v, a.Fields|license.AmendConstraint

@@ -76,7 +76,7 @@ func TestEachTermIsAmendedAlone(t *testing.T) {
 		{`"product":{"version":""}`, license.AmendConstraint, contract{}},
 		{`"contract":{"billing_cycle":"yearly"}`, license.AmendCycle, contract{Cycle: "yearly"}},
 	} {
-		a, w := edgetest.DecodedAs[changedLicense](t, "{"+c.text+"}").check("EUR")
+		a, w := edgetest.DecodedAs[changedLicense](t, "{"+c.text+"}").check(inEuros)
 		require.Empty(t, w, c.text)
 		require.Equal(t, directory.AmendLicense{Fields: c.field, Terms: c.terms}, a, c.text)
 	}
@@ -86,7 +86,7 @@ func TestEachTermIsAmendedAlone(t *testing.T) {
 		`"entitlement":{"seat_terms":{"share":"all","linger_seconds":4294967297}}`:                       "entitlement/seat_terms/share entitlement/seat_terms/linger_seconds",
 		`"entitlement":{"metering":{"by":"day","free_minutes":-4294967295}}`:                             "entitlement/metering/by entitlement/metering/free_minutes",
 	} {
-		_, w := edgetest.DecodedAs[changedLicense](t, "{"+text+"}").check("EUR")
+		_, w := edgetest.DecodedAs[changedLicense](t, "{"+text+"}").check(inEuros)
 		require.Equal(t, want, apitest.FaultsAt(w), text)
 	}
 	for metering, want := range map[wire.ShownMetering]string{{Period: "day"}: "must be left out with use", {By: "peak"}: "must be day or month with peak"} {
@@ -102,7 +102,7 @@ func TestAllTermsAreAmendedAtOnce(t *testing.T) {
 	a, w := edgetest.DecodedAs[changedLicense](t, `{"product":{"version":">=9"},"entitlement":{"total_licenses":3,"commit_qty":1,"max_overage":2,
 		"pricing":{"commit_fee_monthly":4,"overage_per_use":5},"metering":{"by":"hours"},
 		"seat_terms":{"share":"user","linger_seconds":6,"max_borrow_days":7,"named_users":8,"named_user_change_days":9}},
-		"contract":{"start_date":"2025-01-01","end_date":null,"auto_renew":false,"billing_cycle":"yearly"}}`).check("EUR")
+		"contract":{"start_date":"2025-01-01","end_date":null,"auto_renew":false,"billing_cycle":"yearly"}}`).check(inEuros)
 	require.Empty(t, w)
 	require.Equal(t, license.AmendConstraint|license.AmendTotal|license.AmendCommitQty|license.AmendMaxOverage|license.AmendCommitFee|license.AmendOverageFee|
 		license.AmendMetering|license.AmendShare|license.AmendLinger|license.AmendBorrow|license.AmendNamedUsers|license.AmendNamedChange|
@@ -148,3 +148,5 @@ func TestWhenContractsAndFormerPricesAreOver(t *testing.T) {
 		require.Equal(t, want, problem.ValidMessage(text), "%.9q", text)
 	}
 }
+
+var inEuros = &directory.License{Terms: license.Contract{Terms: license.Terms{Currency: "EUR"}}}

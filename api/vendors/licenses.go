@@ -216,7 +216,7 @@ func serveAmend(c *edge.Call) {
 	if !c.Decode(&n) {
 		return
 	}
-	a, w := n.check(before.Terms.Currency)
+	a, w := n.check(before)
 	w.Check(n.AddOn != nil && *n.AddOn != before.Terms.AddOn, "add_on", "can't change: it is %s", strconv.FormatBool(before.Terms.AddOn))
 	if sent := n.Contract.CycleStart; sent != nil && readCycleStart(&w, sent) != before.Terms.CycleFromDay {
 		w.Check(true, "contract/cycle_start", "can't change: it is %s", cmp.Or(showLicense(c, before).Contract.CycleStart, wire.CycleFromMonth))

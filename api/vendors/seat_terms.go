@@ -38,7 +38,7 @@ func graceOf(seconds int64) license.Grace {
 }
 
 // readSeatTerms returns the terms that a body has, and which they are.
-func readSeatTerms(w *problem.Fields, sent *bodyEntitlement) (s license.SeatTerms, fields license.AmendFields) {
+func readSeatTerms(w *problem.Fields, sent *bodyEntitlement, product core.ProductID) (s license.SeatTerms, fields license.AmendFields) {
 	if name := sent.SeatTerms.Share; name != nil {
 		share := slices.Index(core.ShareNames, *name)
 		w.Check(share < 0, "entitlement/seat_terms/share", "must be none, user, host or user_host")
@@ -67,6 +67,12 @@ func readSeatTerms(w *problem.Fields, sent *bodyEntitlement) (s license.SeatTerm
 	if m := sent.Metering; m != nil {
 		s.Metering = license.Metering{Unit: readOverageUnit(w, m), FreeMinutes: clipped(m.FreeMinutes), IncludedUses: clipped(m.IncludedUses)}
 		fields |= license.AmendMetering
+	}
+	if sent.Weights != nil {
+		s.Weights, fields = readWeights(w, *sent.Weights, product), fields|license.AmendWeights
+	}
+	if sent.Attributes != nil {
+		s.Attributes, fields = readAttributes(w, *sent.Attributes), fields|license.AmendAttributes
 	}
 	if field, what := problem.Reworded(s.Check(fsm.LatestFormat)); field != "" {
 		w.Check(true, field, what.Key, what.Args...)

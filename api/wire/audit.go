@@ -29,6 +29,8 @@ type ShownAudit struct {
 	LibVersion   string         `json:"lib_version"`
 	Count        int64          `json:"count"`
 	OverageCount int64          `json:"overage_count"`
+	Version      string         `json:"version,omitempty"`
+	Units        int64          `json:"units,omitempty"`
 	Actor        string         `json:"actor"`
 	Pricing      *ShownPricing  `json:"pricing,omitempty"` // changed by the vendor
 }
@@ -40,6 +42,7 @@ func ShowAudit(tenant core.TenantID) func(*license.Audit) ShownAudit {
 			Sequence: a.Sequence, At: TimeText(a.AtMillis), TenantID: tenant, Action: a.Action, Result: a.Result, KeyID: a.KeyID,
 			LicenseID: a.LicenseID, ProductID: a.ProductID, User: a.User, Hostname: a.Hostname, Address: a.Address,
 			Fingerprint: a.Fingerprint, LibVersion: a.LibVersion, Count: a.Count, OverageCount: a.OverageCount, Actor: a.Actor,
+			Version: a.Version, Units: a.Units,
 		}
 		if p := a.Price; p != nil {
 			view.Pricing = ShowPricing(&license.Terms{CommitFeeMinor: p.CommitFeeMinor, OverageFeeMinor: p.OverageFeeMinor, Currency: p.Currency}, &p.Former, 0)

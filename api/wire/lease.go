@@ -15,7 +15,31 @@ func AppendLeaseID(b []byte, id core.LeaseID) []byte {
 }
 
 // AppendGrant appends the members of a checkout's reply, without the closing brace.
-func AppendGrant(b []byte, l *license.Lease) []byte {
+func AppendGrant(b []byte, r *license.LeaseResult) []byte {
+	return AppendList(appendGrant(b, &r.Lease), `,"with":`, r.With, appendGrant)
+}
+
+// AppendList appends a member that lists objects, unless there are none.
+func AppendList[T any](b []byte, name string, items []T, members func([]byte, *T) []byte) []byte {
+	if len(items) == 0 {
+		return b
+	}
+	b = append(append(b, name...), '[')
+	for i := range items {
+		b = append(members(append(b, '{'), &items[i]), '}', ',')
+	}
+	return append(b[:len(b)-1], ']')
+}
+
+// AppendAttributes appends a member with the attributes of a lease's license, if it has any.
+func AppendAttributes(b []byte, name string, l *license.Lease) []byte {
+	if l.Extra == nil || l.Extra.Attributes == "" {
+		return b
+	}
+	return append(append(b, name...), l.Extra.Attributes...)
+}
+
+func appendGrant(b []byte, l *license.Lease) []byte {
 	b = AppendLeaseID(append(b, `"lease_id":`...), l.ID)
 	b = AppendMember(b, `,"license_id":`, string(l.LicenseID))
 	b = AppendMember(b, `,"product_id":`, string(l.ProductID))
@@ -27,7 +51,7 @@ func AppendGrant(b []byte, l *license.Lease) []byte {
 	b = AppendTime(append(b, `,"expires_at":`...), l.ExpiresMillis)
 	b = AppendNumber(b, `,"heartbeat_seconds":`, l.TTLMillis/3000)
 	if l.Extra != nil {
-		b = appendExtra(b, l.Extra)
+		b = AppendAttributes(appendExtra(b, l.Extra), `,"attributes":`, l)
 	}
 	if l.End != core.EndNone { // a repeated request, for a lease that is over
 		b = AppendTime(append(b, `,"ended_at":`...), l.EndedMillis)
@@ -41,6 +65,9 @@ func appendExtra(b []byte, x *license.LeaseExtra) []byte {
 	if x.Borrowed {
 		b = append(b, `,"borrowed":true`...)
 	}
+	if x.Pool != "" {
+		b = AppendNumber(AppendMember(b, `,"pool_product_id":`, string(x.Pool)), `,"units":`, x.Units)
+	}
 	return appendSupply(appendUnlessZero(b, `,"shared_count":`, x.SharedCount), x)
 }
 
@@ -53,27 +80,22 @@ func appendSupply(b []byte, x *license.LeaseExtra) []byte {
 	if x.Shortened {
 		b = append(b, `,"shortened":true`...)
 	}
-	if len(x.Parts) == 0 {
-		return b
-	}
-	b = append(b, `,"parts":[`...)
-	for i, part := range x.Parts {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = AppendMember(b, `{"license_id":`, string(part.LicenseID))
-		b = AppendNumber(b, `,"count":`, part.Count)
-		b = append(AppendNumber(b, `,"overage_count":`, part.OverageCount), '}')
-	}
-	return append(b, ']')
+	return AppendList(b, `,"parts":`, x.Parts, func(b []byte, part *license.LeasePart) []byte {
+		b = AppendNumber(AppendMember(b, `"license_id":`, string(part.LicenseID)), `,"count":`, part.Count)
+		return AppendNumber(b, `,"overage_count":`, part.OverageCount)
+	})
 }
 
 // AppendBeat appends the members of a heartbeat's reply.
-func AppendBeat(b []byte, l *license.Lease) []byte {
+func AppendBeat(b []byte, r *license.LeaseResult) []byte {
+	return AppendList(appendBeat(b, &r.Lease), `,"with":`, r.With, appendBeat)
+}
+
+func appendBeat(b []byte, l *license.Lease) []byte {
 	b = AppendLeaseID(append(b, `"lease_id":`...), l.ID)
 	b = AppendTime(append(b, `,"expires_at":`...), l.ExpiresMillis)
 	if l.Extra != nil {
-		b = appendSupply(b, l.Extra)
+		b = AppendAttributes(appendSupply(b, l.Extra), `,"attributes":`, l)
 	}
 	return b
 }
@@ -100,9 +122,15 @@ func AppendLease(b []byte, l *license.Lease) []byte {
 	b = AppendMember(b, `,"api_key_id":`, string(l.KeyID))
 	b = AppendTime(append(b, `,"issued_at":`...), l.IssuedMillis)
 	b = AppendTime(append(b, `,"expires_at":`...), l.ExpiresMillis)
+	if l.Version != "" {
+		b = AppendMember(b, `,"version":`, l.Version)
+	}
 	if x := l.Extra; x != nil {
 		if b = appendExtra(b, x); x.Project != "" {
 			b = AppendMember(b, `,"project":`, x.Project)
+		}
+		if x.Job != 0 {
+			b = AppendLeaseID(append(b, `,"job_id":`...), x.Job)
 		}
 		if x.IdleMillis != 0 {
 			b = AppendTime(append(b, `,"idle_since":`...), x.IdleMillis)
@@ -149,5 +177,11 @@ func AppendLicense(b []byte, s *license.LicenseState, prices *ShownPricing) []by
 	terms := ShowSeatTerms(&l.Seats)
 	b = appendUnlessNil(b, `,"seat_terms":`, terms.SeatTerms)
 	b = appendUnlessNil(b, `,"metering":`, terms.Metering)
+	if terms.Weights != nil {
+		b = appendUnlessNil(b, `,"weights":`, &terms.Weights)
+	}
+	if terms.Attributes != nil {
+		b = append(append(b, `,"attributes":`...), terms.Attributes...)
+	}
 	return append(appendUnlessNil(b, `,"pricing":`, prices), '}')
 }

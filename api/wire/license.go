@@ -168,10 +168,19 @@ func ShowPool(s *license.LicenseState) ShownPool {
 	return ShownPool{pool.InUse(), pool.Commit, pool.Overage, s.Available(), s.Waiting, s.Held, s.Reserved, s.Borrowed}
 }
 
-// ShownTerms are a license's seat terms and metering in replies. Each is nil if it is the default.
+// ShownTerms are a license's seat terms, metering, weights and attributes in replies. Each is nil if it is the default.
 type ShownTerms struct {
-	SeatTerms *ShownSeatTerms `json:"seat_terms,omitempty"`
-	Metering  *ShownMetering  `json:"metering,omitempty"`
+	SeatTerms  *ShownSeatTerms `json:"seat_terms,omitempty"`
+	Metering   *ShownMetering  `json:"metering,omitempty"`
+	Weights    []ShownWeight   `json:"weights,omitempty"`
+	Attributes json.RawMessage `json:"attributes,omitempty"`
+}
+
+// ShownWeight is an item of entitlement.weights, in bodies too.
+type ShownWeight struct {
+	ProductID core.ProductID `json:"product_id"`
+	Units     *int64         `json:"units"`
+	Version   string         `json:"version,omitempty"`
 }
 
 // ShownSeatTerms is what a vendor allows with a license's seats.
@@ -195,7 +204,7 @@ type ShownMetering struct {
 
 // ShowSeatTerms shows seat terms and metering, and leaves out what is not set.
 func ShowSeatTerms(s *license.SeatTerms) (shown ShownTerms) {
-	if *s != (license.SeatTerms{Metering: s.Metering}) {
+	if *s != (license.SeatTerms{Metering: s.Metering, Weights: s.Weights, Attributes: s.Attributes}) {
 		shown.SeatTerms = &ShownSeatTerms{
 			core.ShareNames[s.Share], s.LingerSeconds, s.BorrowDays, s.NamedUsers, s.NamedChangeDays, showGrace(s.ExpiryGrace), showGrace(s.RevocationGrace),
 		}
@@ -203,6 +212,12 @@ func ShowSeatTerms(s *license.SeatTerms) (shown ShownTerms) {
 	if m := s.Metering; m != (license.Metering{}) {
 		by, period := m.Unit.Metering()
 		shown.Metering = &ShownMetering{by, period, int64(m.FreeMinutes), int64(m.IncludedUses)}
+	}
+	for _, w := range s.Weights.List() {
+		shown.Weights = append(shown.Weights, ShownWeight{w.ProductID, &w.Units, w.Versions})
+	}
+	if s.Attributes != "" {
+		shown.Attributes = json.RawMessage(s.Attributes)
 	}
 	return shown
 }

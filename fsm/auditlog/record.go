@@ -12,7 +12,7 @@ import (
 // From format 3 on, what a record says about people lies apart from the rest:
 //
 //	record:   open subject actor; each is its size (2 bytes, or 0xffff and 4 more) and then so many bytes
-//	open:     Action Result KeyID LicenseID ProductID LibVersion Binary Price AtMillis LeaseID Count OverageCount
+//	open:     Action Result KeyID LicenseID ProductID LibVersion Binary Price AtMillis LeaseID Count OverageCount [Units Version]
 //	subject:  salt(12) User Hostname Fingerprint Address
 //	actor:    salt(12) Actor Address
 //
@@ -91,6 +91,9 @@ func AppendRecord(b []byte, a *license.Audit, salts *Salts, last *Last) []byte {
 	}
 	for _, n := range [...]int64{a.AtMillis, int64(a.LeaseID), a.Count, a.OverageCount} {
 		b = binary.AppendVarint(b, n)
+	}
+	if a.Units != 0 || a.Version != "" {
+		b = appendTexts(binary.AppendVarint(b, a.Units), a.Version)
 	}
 	b = sized(b, at)
 	switch {
@@ -182,6 +185,9 @@ func decodeRecord(a *license.Audit, b []byte, same string, last *Last) ([]byte, 
 	a.Action, a.Result, a.KeyID, a.LicenseID = last.action, last.result, core.KeyID(last.key), core.LicenseID(last.license)
 	a.ProductID, a.LibVersion, a.Binary = core.ProductID(last.product), last.library, last.binary
 	a.AtMillis, a.LeaseID, a.Count, a.OverageCount = in.signed(), core.LeaseID(in.signed()), in.signed(), in.signed()
+	if len(in.rest) > 0 {
+		a.Units, a.Version = in.signed(), in.text()
+	}
 	about, actor := all.within(), all.within()
 	if len(about.rest) != 1 {
 		if last.subject = (subject{}); about.personal() {

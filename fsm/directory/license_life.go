@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -87,6 +88,9 @@ func (s *state) refuseAmendment(l *License, terms *license.Contract) *LicenseRes
 	unused := l.Terms.StartMillis >= s.meta.ClockMillis || l.Status == core.LicenseGenerated || l.Status == core.LicenseWaitingForTenant
 	if terms.Seats.Metering != l.Terms.Seats.Metering && !unused { // it would be a new price, at once and unannounced
 		return refuseLicense(core.InvalidField, core.WhyMeteringFixed.In("entitlement/metering"))
+	}
+	if heavier, missing := terms.Seats.Weights.Above(l.Terms.Seats.Weights); heavier+missing != "" && !unused && l.priced() {
+		return refuseLicense(core.InvalidField, core.WhyWeightsFixed.In("entitlement/weights", cmp.Or(heavier, missing)))
 	}
 	ends := terms.EndMillis != 0 && terms.EndMillis != l.Terms.EndMillis
 	if ends && terms.EndMillis <= s.meta.ClockMillis && s.out.Format() >= 2 { // those days may be invoiced

@@ -27,6 +27,9 @@ type Cause struct {
 	Shared bool
 	// Month is that of its charges, so that retention can end their name. 0: it is of an earlier format, and of any month.
 	Month uint32 `since:"3"`
+	// ProductID has drawn on the license by a weight, in Version; both empty: it is the license's own.
+	ProductID core.ProductID `since:"3"`
+	Version   string         `since:"3"`
 }
 
 // SumCaused asks for sums over up to Limit of a month's overage records, after the one with the sequence After.

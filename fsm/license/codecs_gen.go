@@ -1101,8 +1101,8 @@ func (z Attempt) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Audit) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 18
-	o = append(o, 0xdc, 0x0, 0x12)
+	// array header, size 20
+	o = append(o, 0xdc, 0x0, 0x14)
 	o = msgp.AppendUint64(o, z.Sequence)
 	o = msgp.AppendInt64(o, z.AtMillis)
 	o = msgp.AppendString(o, z.Action)
@@ -1129,6 +1129,8 @@ func (z *Audit) MarshalMsg(b []byte) (o []byte, err error) {
 		}
 	}
 	o = msgp.AppendString(o, z.Binary)
+	o = msgp.AppendString(o, z.Version)
+	o = msgp.AppendInt64(o, z.Units)
 	return
 }
 
@@ -1312,6 +1314,22 @@ func (z *Audit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Version, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Version")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Units, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Units")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1332,7 +1350,7 @@ func (z *Audit) Msgsize() (s int) {
 	} else {
 		s += z.Price.Msgsize()
 	}
-	s += msgp.StringPrefixSize + len(z.Binary)
+	s += msgp.StringPrefixSize + len(z.Binary) + msgp.StringPrefixSize + len(z.Version) + msgp.Int64Size
 	return
 }
 
@@ -3299,12 +3317,14 @@ func (z *CapUse) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Cause) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 4
-	o = append(o, 0x94)
+	// array header, size 6
+	o = append(o, 0x96)
 	o = msgp.AppendString(o, z.User)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendBool(o, z.Shared)
 	o = msgp.AppendUint32(o, z.Month)
+	o = msgp.AppendString(o, string(z.ProductID))
+	o = msgp.AppendString(o, z.Version)
 	return
 }
 
@@ -3349,6 +3369,26 @@ func (z *Cause) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = core.ProductID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Version, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Version")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3363,7 +3403,7 @@ func (z *Cause) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Cause) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Project) + msgp.BoolSize + msgp.Uint32Size
+	s = 1 + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Project) + msgp.BoolSize + msgp.Uint32Size + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.Version)
 	return
 }
 
@@ -4514,8 +4554,8 @@ func (z *Checkout) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *CheckoutOptions) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Fallbacks)))
 	for za0001 := range z.Fallbacks {
@@ -4525,6 +4565,14 @@ func (z *CheckoutOptions) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.Waits)
 	o = msgp.AppendBool(o, z.Continues)
 	o = msgp.AppendString(o, z.Machine)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.With)))
+	for za0002 := range z.With {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendString(o, string(z.With[za0002].ProductID))
+		o = msgp.AppendInt64(o, z.With[za0002].Count)
+		o = msgp.AppendString(o, z.With[za0002].Version)
+	}
 	return
 }
 
@@ -4602,6 +4650,69 @@ func (z *CheckoutOptions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "With")
+			return
+		}
+		if zb0003 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.With) >= int(zb0003) {
+			z.With = (z.With)[:zb0003]
+		} else {
+			z.With = make([]Item, zb0003)
+		}
+		for za0002 := range z.With {
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "With", za0002)
+				return
+			}
+			for zb0004 > 0 {
+				{
+					var zb0005 string
+					zb0005, bts, err = msgp.ReadStringBytes(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "With", za0002, "ProductID")
+						return
+					}
+					z.With[za0002].ProductID = core.ProductID(zb0005)
+				}
+				if zb0004--; zb0004 == 0 {
+					break
+				}
+				z.With[za0002].Count, bts, err = msgp.ReadInt64Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "With", za0002, "Count")
+					return
+				}
+				if zb0004--; zb0004 == 0 {
+					break
+				}
+				z.With[za0002].Version, bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "With", za0002, "Version")
+					return
+				}
+				if zb0004--; zb0004 == 0 {
+					break
+				}
+				for ; zb0004 > 0; zb0004-- {
+					bts, err = msgp.Skip(bts)
+					if err != nil {
+						err = msgp.WrapError(err)
+						return
+					}
+				}
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4620,7 +4731,10 @@ func (z *CheckoutOptions) Msgsize() (s int) {
 	for za0001 := range z.Fallbacks {
 		s += msgp.StringPrefixSize + len(z.Fallbacks[za0001])
 	}
-	s += msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.StringPrefixSize + len(z.Machine)
+	s += msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.StringPrefixSize + len(z.Machine) + msgp.ArrayHeaderSize
+	for za0002 := range z.With {
+		s += 1 + msgp.StringPrefixSize + len(string(z.With[za0002].ProductID)) + msgp.Int64Size + msgp.StringPrefixSize + len(z.With[za0002].Version)
+	}
 	return
 }
 
@@ -12982,6 +13096,72 @@ func (z *Issued) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z Item) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, string(z.ProductID))
+	o = msgp.AppendInt64(o, z.Count)
+	o = msgp.AppendString(o, z.Version)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Item) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = core.ProductID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Count, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Count")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Version, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Version")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Item) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Version)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *KeepOverage) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 1
@@ -14133,8 +14313,8 @@ func (z *Lease) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *LeaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 9
-	o = append(o, 0x99)
+	// array header, size 13
+	o = append(o, 0x9d)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendInt64(o, z.SharedCount)
 	o = msgp.AppendBool(o, z.Borrowed)
@@ -14151,6 +14331,10 @@ func (z *LeaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.EndsMillis)
 	o = msgp.AppendInt64(o, z.GraceMillis)
 	o = msgp.AppendString(o, z.Machine)
+	o = msgp.AppendString(o, string(z.Pool))
+	o = msgp.AppendInt64(o, z.Units)
+	o = msgp.AppendString(o, z.Attributes)
+	o = msgp.AppendUint64(o, uint64(z.Job))
 	return
 }
 
@@ -14276,6 +14460,46 @@ func (z *LeaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		{
+			var zb0005 string
+			zb0005, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Pool")
+				return
+			}
+			z.Pool = core.ProductID(zb0005)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Units, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Units")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Attributes, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Attributes")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0006 uint64
+			zb0006, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Job")
+				return
+			}
+			z.Job = core.LeaseID(zb0006)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -14294,7 +14518,7 @@ func (z *LeaseExtra) Msgsize() (s int) {
 	for za0001 := range z.Parts {
 		s += 1 + msgp.StringPrefixSize + len(string(z.Parts[za0001].LicenseID)) + msgp.Int64Size + msgp.Int64Size
 	}
-	s += msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Machine)
+	s += msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Machine) + msgp.StringPrefixSize + len(string(z.Pool)) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Attributes) + msgp.Uint64Size
 	return
 }
 
@@ -14459,8 +14683,8 @@ func (z LeasePart) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *LeaseResult) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 7
-	o = append(o, 0x97)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendString(o, string(z.Code))
 	o = msgp.AppendString(o, string(z.Layer))
 	o = msgp.AppendString(o, z.Detail)
@@ -14481,6 +14705,14 @@ func (z *LeaseResult) MarshalMsg(b []byte) (o []byte, err error) {
 		o, err = z.Ticket.MarshalMsg(o)
 		if err != nil {
 			err = msgp.WrapError(err, "Ticket")
+			return
+		}
+	}
+	o = msgp.AppendArrayHeader(o, uint32(len(z.With)))
+	for za0001 := range z.With {
+		o, err = z.With[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "With", za0001)
 			return
 		}
 	}
@@ -14571,6 +14803,31 @@ func (z *LeaseResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "With")
+			return
+		}
+		if zb0004 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.With) >= int(zb0004) {
+			z.With = (z.With)[:zb0004]
+		} else {
+			z.With = make([]Lease, zb0004)
+		}
+		for za0001 := range z.With {
+			bts, err = z.With[za0001].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "With", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -14590,6 +14847,10 @@ func (z *LeaseResult) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Ticket.Msgsize()
+	}
+	s += msgp.ArrayHeaderSize
+	for za0001 := range z.With {
+		s += z.With[za0001].Msgsize()
 	}
 	return
 }
@@ -18415,6 +18676,63 @@ func (z *ListQueue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *ListQueue) Msgsize() (s int) {
 	s = 1 + z.Access.Msgsize() + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.BoolSize + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size + 1 + msgp.StringPrefixSize + len(z.Onlooker.Email) + msgp.StringPrefixSize + len(string(z.Onlooker.Role))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z ListRuns) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendString(o, string(z.LicenseID))
+	o = msgp.AppendUint32(o, z.Month)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ListRuns) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = core.LicenseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Month, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Month")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ListRuns) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint32Size
 	return
 }
 
@@ -29121,6 +29439,174 @@ func (z *RulesResult) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *Run) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o = msgp.AppendString(o, string(z.ProductID))
+	o = msgp.AppendString(o, z.Version)
+	o = msgp.AppendInt64(o, z.Checkouts)
+	o = msgp.AppendInt64(o, z.SeatMillis)
+	o = msgp.AppendInt64(o, z.UnitMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Run) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = core.ProductID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Version, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Version")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Checkouts, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Checkouts")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.SeatMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "SeatMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.UnitMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "UnitMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Run) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.Version) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *RunsPage) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Items)))
+	for za0001 := range z.Items {
+		o, err = z.Items[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *RunsPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Code")
+				return
+			}
+			z.Code = core.Code(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items")
+			return
+		}
+		if zb0003 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Items) >= int(zb0003) {
+			z.Items = (z.Items)[:zb0003]
+		} else {
+			z.Items = make([]Run, zb0003)
+		}
+		for za0001 := range z.Items {
+			bts, err = z.Items[za0001].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Items", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *RunsPage) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.ArrayHeaderSize
+	for za0001 := range z.Items {
+		s += z.Items[za0001].Msgsize()
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *SSO) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 14
@@ -30142,8 +30628,8 @@ func (z *SeatRulesPage) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *SeatTerms) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 8
-	o = append(o, 0x98)
+	// array header, size 10
+	o = append(o, 0x9a)
 	o = msgp.AppendUint8(o, uint8(z.Share))
 	o = msgp.AppendInt32(o, z.LingerSeconds)
 	o = msgp.AppendInt32(o, z.BorrowDays)
@@ -30156,6 +30642,8 @@ func (z *SeatTerms) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt32(o, z.Metering.IncludedUses)
 	o = msgp.AppendInt32(o, int32(z.ExpiryGrace))
 	o = msgp.AppendInt32(o, int32(z.RevocationGrace))
+	o = msgp.AppendString(o, string(z.Weights))
+	o = msgp.AppendString(o, z.Attributes)
 	return
 }
 
@@ -30282,6 +30770,26 @@ func (z *SeatTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		{
+			var zb0007 string
+			zb0007, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Weights")
+				return
+			}
+			z.Weights = Weights(zb0007)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Attributes, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Attributes")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -30296,7 +30804,7 @@ func (z *SeatTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *SeatTerms) Msgsize() (s int) {
-	s = 1 + msgp.Uint8Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + 1 + msgp.Uint8Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size
+	s = 1 + msgp.Uint8Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + 1 + msgp.Uint8Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + msgp.Int32Size + msgp.StringPrefixSize + len(string(z.Weights)) + msgp.StringPrefixSize + len(z.Attributes)
 	return
 }
 
@@ -33625,8 +34133,8 @@ func (z Tick) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Ticket) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 14
-	o = append(o, 0x9e)
+	// array header, size 15
+	o = append(o, 0x9f)
 	o = msgp.AppendBytes(o, (z.Intent)[:])
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -33641,6 +34149,14 @@ func (z *Ticket) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.QueuedMillis)
 	o = msgp.AppendInt64(o, z.ExpiresMillis)
 	o = msgp.AppendUint64(o, z.Number)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.With)))
+	for za0002 := range z.With {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendString(o, string(z.With[za0002].ProductID))
+		o = msgp.AppendInt64(o, z.With[za0002].Count)
+		o = msgp.AppendString(o, z.With[za0002].Version)
+	}
 	return
 }
 
@@ -33777,6 +34293,69 @@ func (z *Ticket) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "With")
+			return
+		}
+		if zb0005 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.With) >= int(zb0005) {
+			z.With = (z.With)[:zb0005]
+		} else {
+			z.With = make([]Item, zb0005)
+		}
+		for za0002 := range z.With {
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "With", za0002)
+				return
+			}
+			for zb0006 > 0 {
+				{
+					var zb0007 string
+					zb0007, bts, err = msgp.ReadStringBytes(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "With", za0002, "ProductID")
+						return
+					}
+					z.With[za0002].ProductID = core.ProductID(zb0007)
+				}
+				if zb0006--; zb0006 == 0 {
+					break
+				}
+				z.With[za0002].Count, bts, err = msgp.ReadInt64Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "With", za0002, "Count")
+					return
+				}
+				if zb0006--; zb0006 == 0 {
+					break
+				}
+				z.With[za0002].Version, bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "With", za0002, "Version")
+					return
+				}
+				if zb0006--; zb0006 == 0 {
+					break
+				}
+				for ; zb0006 > 0; zb0006-- {
+					bts, err = msgp.Skip(bts)
+					if err != nil {
+						err = msgp.WrapError(err)
+						return
+					}
+				}
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -33791,7 +34370,10 @@ func (z *Ticket) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Ticket) Msgsize() (s int) {
-	s = 1 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint64Size
+	s = 1 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint64Size + msgp.ArrayHeaderSize
+	for za0002 := range z.With {
+		s += 1 + msgp.StringPrefixSize + len(string(z.With[za0002].ProductID)) + msgp.Int64Size + msgp.StringPrefixSize + len(z.With[za0002].Version)
+	}
 	return
 }
 
@@ -35843,6 +36425,34 @@ func (z *Watchers) Msgsize() (s int) {
 	for za0001 := range z.Users {
 		s += 1 + msgp.StringPrefixSize + len(string(z.Users[za0001].UserID)) + msgp.Int64Size
 	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z Weights) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendString(o, string(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Weights) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 string
+		zb0001, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = Weights(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Weights) Msgsize() (s int) {
+	s = msgp.StringPrefixSize + len(string(z))
 	return
 }
 

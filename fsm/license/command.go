@@ -336,6 +336,9 @@ type LeaseResult struct {
 	Rate     Rate // of a checkout that was counted or rate-limited
 	// Ticket is set in place of Lease if the checkout waits.
 	Ticket *Ticket `since:"2"`
+	// With has the other leases of a job that is granted or extended. If a job is refused for one of its
+	// products, Lease.ProductID names that.
+	With []Lease `since:"3"`
 }
 
 // Refusal implements fsm.Result.
@@ -374,7 +377,7 @@ type Lease struct {
 	User          string
 	Hostname      string
 	Fingerprint   string
-	Count         int64 // total, including overage
+	Count         int64 // as asked for, including overage
 	OverageCount  int64 // seats taken from overage
 	TTLMillis     int64
 	IssuedMillis  int64
@@ -403,6 +406,14 @@ type LeaseExtra struct {
 	GraceMillis int64 `since:"3"`
 	// Machine is the one that the lease is borrowed for; empty: it is bound to its fingerprint.
 	Machine string `since:"3"`
+	// Pool is the product whose seats the lease has by a weight, and Units how many; its OverageCount, SharedCount
+	// and Parts are in units then. Empty: it has seats of its own product.
+	Pool  core.ProductID `since:"3"`
+	Units int64          `since:"3"`
+	// Attributes are those of its license, see SeatTerms.
+	Attributes string `since:"3"`
+	// Job is the first lease of the job that it is part of; 0: none.
+	Job core.LeaseID `since:"3"`
 }
 
 // LeasePart is the seats that a lease has of one license.

@@ -44,7 +44,7 @@ type ListLicenses struct {
 	Cursor string
 	Limit  int64
 
-	ProductID core.ProductID `since:"3"` // if set, only the licenses of this product
+	ProductID core.ProductID `since:"3"` // if set, only the licenses of this product, and those with a weight for it
 }
 
 // LicenseState is a license with the current use of its pool.
@@ -288,6 +288,8 @@ type Audit struct {
 	Actor        string       // who released the lease; empty: the key
 	Price        *PriceChange `since:"2"` // of the license, where it is new or has changed; nil: none
 	Binary       string       `since:"2"` // hash of the program's file, of a checkout
+	Version      string       `since:"3"` // of the application
+	Units        int64        `since:"3"` // that Count takes of LicenseID by a weight; 0: it has none
 }
 
 // PriceChange is what a license costs from now on, in minor units of Currency, and what it did before; a new

@@ -23,6 +23,17 @@ type CheckoutOptions struct {
 	Continues    bool     // is refused unless it has a ticket, or has had its seats
 	// Machine is the one that it borrows for. If that has borrowed the product already, the checkout gets that lease.
 	Machine string `since:"3"`
+	// With makes the checkout a job: it gets a lease of each of these products too, or none at all.
+	With []Item `since:"3"`
+}
+
+// Item is a further product of a job.
+//
+//msgp:vartuple Item
+type Item struct {
+	ProductID core.ProductID
+	Count     int64
+	Version   string // empty: any
 }
 
 // Ticket is the public view of a waiting checkout. Times are Unix milliseconds.
@@ -43,6 +54,7 @@ type Ticket struct {
 	QueuedMillis   int64
 	ExpiresMillis  int64
 	Number         uint64 `since:"3"` // identifies lingering seats within their tenant
+	With           []Item `since:"3"` // of a job, whose Place and EstimateMillis are the largest of its products'
 }
 
 // EndHold ends a ticket or lingering seats at an administrator's request. Idempotent.

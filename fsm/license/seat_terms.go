@@ -21,6 +21,10 @@ type SeatTerms struct {
 	// These say for how long live leases are extended after the license has expired, or was revoked.
 	ExpiryGrace     Grace `since:"3"`
 	RevocationGrace Grace `since:"3"`
+	// Weights let other products draw on the license's pool.
+	Weights Weights `since:"3"`
+	// Attributes are the vendor's own data, as a JSON object of strings that the sender has validated; empty: none.
+	Attributes string `since:"3"`
 }
 
 // Grace is a number of seconds. 0 stands for the default, and NoGrace for none.
@@ -78,6 +82,12 @@ func (s SeatTerms) amended(fields AmendFields, to *SeatTerms) SeatTerms {
 	if fields&AmendRevocationGrace != 0 {
 		s.RevocationGrace = to.RevocationGrace
 	}
+	if fields&AmendWeights != 0 {
+		s.Weights = to.Weights
+	}
+	if fields&AmendAttributes != 0 {
+		s.Attributes = to.Attributes
+	}
 	return s
 }
 
@@ -92,6 +102,8 @@ func (s *SeatTerms) Check(f fsm.Format) string {
 		return core.WhyUnknown.In("entitlement/seat_terms/share")
 	case !s.Metering.Unit.Valid():
 		return core.WhyUnknown.In("entitlement/metering/by")
+	case len(s.Attributes) > core.MaxAttributeBytes:
+		return core.WhyTooLong.In("entitlement/attributes")
 	}
 	for _, term := range []struct {
 		field       string
@@ -110,5 +122,5 @@ func (s *SeatTerms) Check(f fsm.Format) string {
 			return core.WhyOutOfRange.In("entitlement/"+term.field, 0, term.most)
 		}
 	}
-	return ""
+	return s.Weights.check(f)
 }

@@ -113,6 +113,8 @@ const (
 	AmendExpiryGrace // this and the following: since format 3
 	AmendRevocationGrace
 	AmendBilled
+	AmendWeights
+	AmendAttributes
 )
 
 // Amended returns c with these fields taken from to.

@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"net/netip"
+	"slices"
 
 	"github.com/tinylib/msgp/msgp"
 
@@ -198,12 +199,17 @@ func (t *tenant) guardsFingerprints() bool {
 // and one that isn't allowed if the tenant enforces that. The program of a registered release counts
 // as allowed.
 func (s *state) refusesFingerprint(t *tenant, k *key, c *license.Checkout) bool {
-	switch status := t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, c.ProductID); {
+	if isJob(c) && slices.ContainsFunc(partsOf(c)[1:], func(part *license.Checkout) bool {
+		return t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, s.known(t, part.ProductID)) == core.StatusBlocked
+	}) {
+		return true
+	}
+	switch status := t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, s.known(t, c.ProductID)); {
 	case status == core.StatusBlocked:
 		return true
 	case t.rules.Fingerprints != core.FingerprintsEnforce, status == core.StatusAllowed:
 		return false
 	}
-	lic, _, _ := s.findLicense(t, c.VendorID, c.ProductID)
+	lic := s.licenseOf(t, c)
 	return c.Caller.Fingerprint == "" || lic == nil || lic.minClient.releaseOf(c.Caller.Binary) == ""
 }

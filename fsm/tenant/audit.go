@@ -77,9 +77,12 @@ func (m *Machine) forgetIntended() {
 // describeLease initializes m.entry from a lease.
 func (m *Machine) describeLease(action, result string, l *lease) {
 	m.entry = license.Audit{
-		Action: action, Result: result, KeyID: l.key.ID, LicenseID: l.supply.ID, ProductID: l.supply.ProductID,
+		Action: action, Result: result, KeyID: l.key.ID, LicenseID: l.supply.ID, ProductID: l.product(),
 		LeaseID: core.LeaseID(l.id), User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint,
-		Count: l.seats(), OverageCount: int64(l.overage),
+		Count: l.count(), OverageCount: int64(l.overage), Version: l.version(),
+	}
+	if l.weighed() != nil {
+		m.entry.Units = l.seats()
 	}
 }
 

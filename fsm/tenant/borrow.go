@@ -57,6 +57,9 @@ func (m *Machine) lend(l *lease, millis int64) {
 // others is unknown.
 func (m *Machine) daysLentAt(l *lease, at int64) (days int64) {
 	p := l.pool
+	if !l.includedIn(func(lic *supply) bool { return lic.inForce(at) }) {
+		return 0
+	}
 	homeless, since := l.homelessAt(at)
 	var committed, lent, fresh int64
 	for _, lic := range p.supplies {
@@ -64,7 +67,7 @@ func (m *Machine) daysLentAt(l *lease, at int64) (days int64) {
 			continue
 		}
 		committed += lic.CommitQty
-		code, _ := lic.acceptsVersion(l.version(), m.store.Format())
+		code, _ := lic.acceptsVersion(l.licensedVersion(), m.store.Format())
 		named := lic.Seats.NamedUsers == 0 || l.supply.Seats.NamedUsers > 0
 		if code == core.OK && named && lic.Seats.BorrowDays > 0 {
 			lent, fresh, days = lent+lic.CommitQty, fresh+lic.newSeatsSince(since), max(days, int64(lic.Seats.BorrowDays))
@@ -125,6 +128,8 @@ func (m *Machine) refuseExtension(l *lease, h *license.Heartbeat) (core.Code, st
 		return core.BorrowNotAllowed, core.WhyNotBorrowed.Text()
 	case !l.borrowedFor(h.Machine, h.Caller.Fingerprint):
 		return core.BorrowNotAllowed, core.WhyOtherFingerprint.Text()
+	case l.dropped(clock):
+		return core.LicenseNotActive, core.WhyNoWeight.Text(l.product())
 	}
 	named := true
 	for _, s := range l.stakes() {
@@ -192,12 +197,12 @@ func (m *Machine) noteBorrowing(l *lease, c *license.Caller) {
 // did. So a machine that has lost its token needs no second seat. The lease is extended if it may be.
 func (m *Machine) borrowAgain(k *key, c *license.Checkout) bool {
 	s, o := m.state, c.Options
-	l := k.borrowedOn(c, s.clock)
+	l := k.borrowedOn(c, s.known(k.tenant, c.ProductID), s.clock)
 	if l == nil || m.catchUp(l.supply) && l.ended {
 		return false
 	}
-	if c.Count > l.seats() {
-		m.refuseCheckout(k.tenant, k, l.supply, core.BorrowNotAllowed, core.LayerNone, core.WhyBorrowedFewer.Text(l.seats()))
+	if c.Count > l.count() {
+		m.refuseCheckout(k.tenant, k, l.supply, core.BorrowNotAllowed, core.LayerNone, core.WhyBorrowedFewer.Text(l.count()))
 		return true
 	}
 	if !m.mayExtend(audit.ActionCheckout, l, &c.Caller) {
@@ -216,12 +221,12 @@ func (m *Machine) borrowAgain(k *key, c *license.Checkout) bool {
 // borrowedAmong is how many of a user's latest leases are searched for a borrowed one. A service account may have very many.
 const borrowedAmong = 1000
 
-// borrowedOn returns the lease that a checkout's user and machine have borrowed of its product with this key, or nil.
-func (k *key) borrowedOn(c *license.Checkout, clock int64) *lease {
+// borrowedOn returns the lease that a checkout's user and machine have borrowed of a product with this key, or nil.
+func (k *key) borrowedOn(c *license.Checkout, product core.ProductID, clock int64) *lease {
 	machine := c.Options.Machine
 	for l, n := k.tenant.held[c.User], 0; machine != "" && l != nil && n < borrowedAmong; l, n = l.older, n+1 {
 		if l.borrowed() && l.key == k && l.expires > clock && l.borrowedFor(machine, c.Caller.Fingerprint) &&
-			l.supply.ProductID == c.ProductID && (c.VendorID == "" || c.VendorID == l.supply.VendorID) {
+			l.product() == product && (c.VendorID == "" || c.VendorID == l.supply.VendorID) {
 			return l
 		}
 	}

@@ -292,7 +292,7 @@ func (d *displacement) lend(offer []loan, seats, until int64) {
 // suits reports whether a license is for the version and the user of a lease.
 func (l *supply) suits(other *lease) bool {
 	user := other.asker().user
-	return l.covers(other.version()) && (l.Seats.NamedUsers == 0 || !l.wouldName(user) && l.admits(user))
+	return l.covers(other.licensedVersion()) && (l.Seats.NamedUsers == 0 || !l.wouldName(user) && l.admits(user))
 }
 
 // relieveUncharged lets bystanders that are within their free minutes go on with what is left of a dead lease's seats.

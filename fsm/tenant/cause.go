@@ -32,7 +32,11 @@ func (l *lease) cause() license.Cause {
 	if l.extra == nil {
 		return license.Cause{User: l.user}
 	}
-	return license.Cause{User: l.user, Project: l.extra.Project}
+	c := license.Cause{User: l.user, Project: l.extra.Project}
+	if l.weighed() != nil {
+		c.ProductID, c.Version = l.product(), l.version()
+	}
+	return c
 }
 
 // causeNumber returns the number of a cause for the tenant's newest overage record.

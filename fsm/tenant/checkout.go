@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"slices"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
@@ -25,12 +26,10 @@ func (m *Machine) applyCheckout(t *tenant, c *license.Checkout) (*license.LeaseR
 		return &m.result, nil
 	}
 	if code != core.OK {
-		lic, _, _ := s.findLicense(t, c.VendorID, c.ProductID)
-		return m.refuseCheckout(t, k, lic, code, layer, k.refusal(code, &c.Caller, s.clock)), nil
+		return m.refuseCheckout(t, k, s.licenseOf(t, c), code, layer, k.refusal(code, &c.Caller, s.clock)), nil
 	}
 	if t.guardsFingerprints() && s.refusesFingerprint(t, k, c) {
-		lic, _, _ := s.findLicense(t, c.VendorID, c.ProductID)
-		return m.refuseCheckout(t, k, lic, core.FingerprintBlocked, core.LayerFingerprint, ""), nil
+		return m.refuseCheckout(t, k, s.licenseOf(t, c), core.FingerprintBlocked, core.LayerFingerprint, ""), nil
 	}
 	if detail := checkNumbers(c); detail != "" {
 		return m.refuseCheckout(t, k, nil, core.InvalidField, core.LayerNone, detail), nil
@@ -44,8 +43,7 @@ func (m *Machine) applyCheckout(t *tenant, c *license.Checkout) (*license.LeaseR
 	}
 	m.use(k)
 	if t.users.Bars() && t.users.Barred(core.LowerName(c.User)) {
-		lic, _, _ := s.findLicense(t, c.VendorID, c.ProductID)
-		return m.refuseCheckout(t, k, lic, core.SeatNotAllowed, core.LayerNone, core.WhyPersonLeft.Text()), nil
+		return m.refuseCheckout(t, k, s.licenseOf(t, c), core.SeatNotAllowed, core.LayerNone, core.WhyPersonLeft.Text()), nil
 	}
 	if (c.Options != nil || len(t.seats.tickets) > 0) && m.continueTicket(t, k, c) {
 		return &m.result, nil
@@ -60,7 +58,9 @@ func (m *Machine) applyCheckout(t *tenant, c *license.Checkout) (*license.LeaseR
 	}
 	var err error
 	switch lic, code, detail := m.licenseFor(t, c, c.ProductID); {
-	case c.Options != nil, code == core.OK && lic.pool.seating != nil:
+	case isJob(c):
+		err = m.checkOutJob(k, c)
+	case c.Options != nil, code == core.OK && lic.pool.seating != nil, !s.isPlain(t, c.ProductID, code):
 		err = m.seatCheckout(t, k, c)
 	case code != core.OK:
 		m.refuseCheckout(t, k, lic, code, core.LayerNone, detail)
@@ -78,10 +78,17 @@ func checkNumbers(c *license.Checkout) (detail string) {
 		return core.WhyOutOfRange.In("count", 1, core.MaxSeatsPerCheckout)
 	case c.TTLMillis < 1 || c.TTLMillis > int64(core.MaxTTL/time.Millisecond):
 		return core.WhyOutOfRange.In("ttl_seconds", 1, int64(core.MaxTTL/time.Second))
-	case c.Options != nil && len(c.Options.Fallbacks) > core.MaxFallbacks:
+	case c.Options == nil:
+	case len(c.Options.Fallbacks) > core.MaxFallbacks:
 		return core.WhyTooMany.In("fallbacks", core.MaxFallbacks)
-	case c.Options != nil && c.Options.BorrowMillis > 0 && c.Options.Waits:
+	case c.Options.BorrowMillis > 0 && c.Options.Waits:
 		return core.WhyContradictory.In("wait_seconds")
+	case len(c.Options.With) > core.MaxWith:
+		return core.WhyTooMany.In("with", core.MaxWith)
+	case c.Options.BorrowMillis > 0 && isJob(c):
+		return core.WhyContradictory.In("with")
+	case slices.ContainsFunc(c.Options.With, func(i license.Item) bool { return i.Count < 1 || i.Count > core.MaxSeatsPerCheckout }):
+		return core.WhyOutOfRange.In("with", 1, core.MaxSeatsPerCheckout)
 	}
 	return ""
 }
@@ -169,7 +176,9 @@ func (m *Machine) grant(t *tenant, k *key, lic *supply, c *license.Checkout, com
 	s.touchTenant(t)
 
 	m.occupy(l, 1)
-	s.countGrant(lic, c.User, overage > 0)
+	if s.countGrant(lic, c.User, overage > 0); l.weighed() != nil {
+		l.run().Checkouts++
+	}
 	if overage > 0 || x != nil && x.Stakes != nil {
 		m.countPeaks(l, true)
 	}
@@ -200,7 +209,7 @@ func (m *Machine) refuseCheckout(t *tenant, k *key, lic *supply, code core.Code,
 		lic.recent.of(turnedAway).count(c.User)
 	}
 	m.describeCaller(audit.ActionCheckout, code, k, &c.Caller)
-	m.entry.ProductID, m.entry.User, m.entry.Count = c.ProductID, c.User, c.Count
+	m.entry.ProductID, m.entry.User, m.entry.Count, m.entry.Version = m.state.known(t, c.ProductID), c.User, c.Count, m.versionOf(c)
 	if lic != nil {
 		m.entry.LicenseID = lic.ID
 	}
@@ -260,11 +269,16 @@ func (l *supply) acceptsVersion(version string, f fsm.Format) (core.Code, string
 	if l.lastVersion != version || l.lastFormat != f {
 		l.lastVersion, l.lastFormat, l.lastVerdict = version, f, l.constraint.Check(version, f)
 	}
-	switch l.lastVerdict {
+	return versionRefusal(l.lastVerdict, l.Constraint)
+}
+
+// versionRefusal returns the refusal for what a range of versions has said of one.
+func versionRefusal(verdict core.Code, versions string) (core.Code, string) {
+	switch verdict {
 	case core.InvalidField:
-		return l.lastVerdict, core.WhyNotAVersion.In("version")
+		return verdict, core.WhyNotAVersion.In("version")
 	case core.VersionNotAllowed:
-		return l.lastVerdict, core.WhyVersionNotCovered.Text(l.Constraint)
+		return verdict, core.WhyVersionNotCovered.Text(versions)
 	}
 	return core.OK, ""
 }

@@ -3,6 +3,7 @@ package tenant
 import (
 	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -152,7 +153,7 @@ func (t *tenant) releaseOf(product core.ProductID, binary string) string {
 	if binary == "" {
 		return ""
 	}
-	for _, l := range t.products[product] {
+	for _, l := range slices.Concat(t.products[product], t.weighing[product]) {
 		if version := l.minClient.releaseOf(binary); version != "" {
 			return version
 		}

@@ -97,6 +97,7 @@ func querySamples() []sample {
 		{"QueryLeases", license.QueryLeases.Op, true, &license.ListLeases{Access: access, LicenseID: "lic-1", User: "alice", Cursor: "7", Limit: 50}},
 		{"QueryAuditRuns", license.QueryAuditRuns.Op, true, &license.ListAuditRuns{FromMillis: epochStart, ToMillis: epochStart + hour}},
 		{"QueryKeys", license.QueryKeys.Op, true, &license.ListKeys{Cursor: "key-0", Limit: 50}},
+		{"QueryRuns", license.QueryRuns.Op, true, &license.ListRuns{LicenseID: "lic-1", Month: november}},
 		{"QueryUsage", license.QueryUsage.Op, true, &license.ListUsage{Month: "2026-11", Cursor: "lic-0", Limit: 50}},
 		{"QueryOverage", license.QueryOverage.Op, true, &license.ListOverage{Month: "2026-11", Cursor: "7", Limit: 50}},
 		{"QueryAudit", license.QueryAudit.Op, true, &license.ListAudit{FromMillis: 1, ToMillis: 2, User: "alice", KeyID: "key-1", Result: "success", Newest: true, Cursor: "7", Limit: 50}},

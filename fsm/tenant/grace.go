@@ -72,13 +72,14 @@ func (l *lease) ending(clock int64) (first *supply) {
 }
 
 // noteSurplus gives a lease a grace while a meter can't count its seats beyond a commitment that has shrunk, as under a
-// smaller successor: it has declined overage, or there is none for it.
+// smaller successor: it has declined overage, or there is none for it. So it does when its pool has no weight for its product any more.
 func (m *Machine) noteSurplus(l *lease) {
 	p, was := l.pool, l.extra != nil && l.extra.Surplus != 0
-	if !p.timed() && !was || p.Work != workNone || l.borrowed() {
+	dropped := l.dropped(m.state.clock)
+	if !p.timed() && !was && !dropped || p.Work != workNone || l.borrowed() {
 		return
 	}
-	beyond := slices.ContainsFunc(l.stakes(), func(s stake) bool {
+	beyond := dropped || slices.ContainsFunc(l.stakes(), func(s stake) bool {
 		lic := p.tenant.supply(s.License)
 		staying := lic.seats.Commit - lic.surplus
 		if was {
@@ -109,6 +110,8 @@ func (l *lease) surplusEnd() int64 {
 func (l *lease) pastGrace(clock int64) string {
 	if lic := l.ending(clock); lic != nil && clock >= lic.graceEnd() {
 		return lic.whyInactive(clock)
+	} else if clock >= l.surplusEnd() && l.dropped(clock) {
+		return core.WhyNoWeight.Text(l.product())
 	} else if clock >= l.surplusEnd() {
 		return core.WhyCommitmentShrunk.Text()
 	}
@@ -137,7 +140,7 @@ func (l *lease) roomAfter(lic *supply) bool {
 		switch forDecliners -= next.declining + next.borrowed; {
 		case !next.inForce(lic.EndMillis):
 			room, overage = room-next.seats.InUse(), overage+next.seats.Overage
-		case !next.covers(l.version()):
+		case !next.covers(l.licensedVersion()):
 		case next.Seats.NamedUsers > 0 && !lic.namesPassTo(next) && next.wouldName(l.asker().user):
 		case declines && (capped || p.tenant.rules.DenyOverage):
 			room, forDecliners = room+max(0, next.CommitQty-next.seats.InUse()), forDecliners+next.CommitQty

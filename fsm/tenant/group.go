@@ -123,7 +123,7 @@ func (m *Machine) applyGroup(t *tenant, p *license.PutGroup) (*license.Ack, erro
 	m.entry = license.Audit{Action: action, Result: audit.Success, User: name, Actor: actor, Address: p.By.Address}
 	m.recordAudit(t)
 	for _, product := range products {
-		m.recount(t, product, true)
+		m.recount(t, product)
 	}
 	if m.state.pooling && !p.Delete {
 		m.followGroup(t, name)

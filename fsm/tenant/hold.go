@@ -37,6 +37,9 @@ func (h *hold) tenant() *tenant { return h.asker.key.tenant }
 // seats returns those that a ticket wants, or that linger.
 func (h *hold) seats() int64 { return max(h.Count, h.Commit+h.Overage) }
 
+// seatsIn returns how many seats of a pool a ticket wants.
+func (h *hold) seatsIn(p *pool) int64 { return p.seatsOf(h.asker, h.Count) }
+
 // pool returns that of one of the tenant's licenses.
 func (h *hold) pool(number uint32) *pool { return h.tenant().supply(number).pool }
 
@@ -52,7 +55,7 @@ func byNumber(a, b *hold) int { return cmp.Compare(a.number, b.number) }
 
 func (m *Machine) newHold(a *asker) *hold {
 	return &hold{
-		holdRecord{Key: a.key.number, User: a.sent, Hostname: a.sentHost, Project: a.sentProject, SinceMillis: m.state.clock, Version: a.version},
+		holdRecord{Key: a.key.number, User: a.sent, Hostname: a.sentHost, Project: a.sentProject, SinceMillis: m.state.clock, Version: a.version, Products: a.products},
 		m.nextNumber(a.key.tenant), a, false,
 	}
 }
@@ -65,7 +68,7 @@ func (h *hold) track() {
 	h.tracked = true
 	tables := &h.tenant().seats
 	setIn(&tables.holds, h.number, h)
-	if h.isTicket() {
+	if h.isTicket() && h.Job.Part == 0 {
 		setIn(&tables.tickets, ticketKey{h.asker.key, h.Intent}, h)
 	}
 	h.count(1)
@@ -79,7 +82,7 @@ func (h *hold) untrack() {
 	h.tracked = false
 	tables := &h.tenant().seats
 	delete(tables.holds, h.number)
-	if h.isTicket() {
+	if h.isTicket() && h.Job.Part == 0 {
 		delete(tables.tickets, ticketKey{h.asker.key, h.Intent})
 	}
 	h.count(-1)
@@ -113,7 +116,7 @@ func (h *hold) count(sign int64) {
 	case !h.isTicket():
 		st.lingered += sign * h.Commit
 		setList(st.lingering, h.asker.user, placed(st.lingering[h.asker.user], h, sign, byNumber))
-	case h.Commit+h.Overage < h.Count:
+	case h.Commit+h.Overage < cmp.Or(h.Units, h.Count):
 		st.leaning = placed(st.leaning, h, sign, byNumber)
 	}
 }
@@ -145,8 +148,14 @@ func (m *Machine) keepHold(h *hold) {
 	m.put(m.keyBytes, &h.holdRecord)
 }
 
-// dropHold ends a hold. Its seats, and those that were kept for it, go to the next in the queue.
+// dropHold ends a hold, and the rest of its job. Its seats, and those that were kept for it, go to the next in the queue.
 func (m *Machine) dropHold(h *hold) {
+	for _, part := range h.parts() {
+		m.dropPart(part)
+	}
+}
+
+func (m *Machine) dropPart(h *hold) {
 	h.untrack()
 	m.state.timersOf(h).set(h.timerID(), never)
 	m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixHold, h.tenant().number, h.number)
@@ -174,12 +183,16 @@ func (m *Machine) auditHold(action string, h *hold) {
 func (m *Machine) describeHold(action string, h *hold) {
 	var lic *supply
 	if h.waits() {
-		lic = h.pool(h.Licenses[0]).leadFor(h.asker.version)
+		p := h.pool(h.Licenses[0])
+		lic = p.leadFor(p.versionFor(h.asker))
 	} else {
 		lic = h.tenant().supply(h.License)
 	}
 	m.entry = license.Audit{
 		Action: action, Result: audit.Success, KeyID: h.asker.key.ID, LicenseID: lic.ID, ProductID: lic.ProductID,
-		User: h.User, Hostname: h.Hostname, Count: h.seats(), OverageCount: h.Overage,
+		User: h.User, Hostname: h.Hostname, Count: h.seats(), OverageCount: h.Overage, Version: h.Version,
+	}
+	if w, _, _ := lic.pool.weigh(h.asker); w != nil && h.isTicket() {
+		m.entry.ProductID, m.entry.Count, m.entry.Units = w.ProductID, h.Count, h.Count*w.Units
 	}
 }

@@ -76,13 +76,18 @@ func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
 	}
 	leaveOut(needed, 1)
 	for _, l := range needed {
-		m.unseat(l)
-		l.extra.Reclaimed = true
-		m.endLease(l, core.EndReleased)
-		m.describeLease(audit.ActionReclaim, audit.Success, l)
-		m.recordAudit(p.tenant)
+		m.reclaimLease(l)
 	}
 	return helps
+}
+
+// reclaimLease ends a lease because it is idle.
+func (m *Machine) reclaimLease(l *lease) {
+	m.unseat(l)
+	l.extra.Reclaimed = true
+	m.endLease(l, core.EndReleased)
+	m.describeLease(audit.ActionReclaim, audit.Success, l)
+	m.recordAudit(l.pool.tenant)
 }
 
 func firstBusy(leases ordered[*lease]) *lease {
@@ -131,18 +136,18 @@ const mostReclaimed = 1024
 func (m *Machine) reclaimable(p *pool, w *want, q *quote) (all [][]*lease) {
 	st := p.seating
 	busy := func(l *lease) bool {
-		return l.extra.IdleMillis == 0 || m.state.clock-l.extra.IdleMillis < st.rules.IdleMillis
+		return l.extra.IdleMillis == 0 || m.state.clock-l.extra.IdleMillis < st.rules.idleMillis(l)
 	}
 	seen := map[string]bool{}
 	for _, l := range q.licenses {
 		seen[l.shareKey(w)] = true
 	}
 	for l := range st.idle.all() {
-		if busy(l) || p.pooled && len(all) == mostReclaimed {
+		if m.state.clock-l.extra.IdleMillis < st.rules.IdleMillis || p.pooled && len(all) == mostReclaimed {
 			break
 		}
 		switch key := l.extra.ShareKey; {
-		case q.limited() && !slices.ContainsFunc(l.extra.Tallies, func(t tally) bool { return tallyKey{t.Rule, t.Name} == q.over }):
+		case busy(l), q.limited() && !slices.ContainsFunc(l.extra.Tallies, func(t tally) bool { return tallyKey{t.Rule, t.Name} == q.over }):
 		case key == "":
 			all = append(all, []*lease{l})
 		case !seen[key]:

@@ -157,14 +157,12 @@ func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
 	if !ok || plant.On(plant.NoDedup) {
 		return false, nil
 	}
-	r := &m.record
-	l := t.leases.get(id)
-	if l != nil {
-		l.record(r)
-	} else if found, err := m.findEnded(t, id); err != nil || !found {
+	l, found, err := m.findLease(t, id)
+	if err != nil || !found {
 		return false, err
 	}
-	if r.Key != k.number || r.Intent != c.Intent {
+	r := &m.record
+	if r.Key != k.number || r.Intent != c.Intent || r.Extra.job().Part > 0 {
 		return false, nil
 	}
 	if r.IntentByClient && r.BodyHash != c.BodyHash {
@@ -172,9 +170,34 @@ func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
 		m.refuseCheckout(t, k, lic, core.IdempotencyKeyReused, core.LayerNone, "")
 		return true, nil
 	}
-	if l != nil && m.refusePastGrace(audit.ActionCheckout, l, &c.Caller) {
-		return true, nil
+	job := r.Extra.job()
+	if job.Parts > 0 {
+		if err = m.endIfBroken(t, id, job); err == nil {
+			l, _, err = m.findLease(t, id)
+		}
 	}
+	if err != nil || l != nil && m.refusePastGrace(audit.ActionCheckout, l, &c.Caller) {
+		return true, err
+	}
+	if m.result = (license.LeaseResult{Replayed: true, Lease: m.asGranted(t, l)}); job.Parts > 0 {
+		err = m.replayJob(t, &c.Caller, job.Parts)
+	}
+	return true, err
+}
+
+// findLease reads a lease into m.record, and returns it if it is live.
+func (m *Machine) findLease(t *tenant, id uint64) (l *lease, found bool, err error) {
+	if l = t.leases.get(id); l != nil {
+		l.record(&m.record)
+		return l, true, nil
+	}
+	found, err = m.findEnded(t, id)
+	return nil, found, err
+}
+
+// asGranted returns the lease in m.record as its checkout's reply had it. l is nil if it has ended.
+func (m *Machine) asGranted(t *tenant, l *lease) license.Lease {
+	r := &m.record
 	if m.store.Format() < 2 {
 		r.EndedMillis, r.End = 0, core.EndNone
 	}
@@ -182,9 +205,9 @@ func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
 		r.ExpiresMillis = firstExpiry(r.IssuedMillis, r.TTLMillis)
 	}
 	r.CommitSeats, r.OverageSeats = r.CommitSeats-r.TakenOver, r.OverageSeats+r.TakenOver
-	m.result = license.LeaseResult{Replayed: true, Lease: t.publicRecord(r)}
+	shown := t.publicRecord(r)
 	if l != nil {
-		m.state.warnOfEnd(l, &m.result.Lease)
+		m.state.warnOfEnd(l, &shown)
 	}
-	return true, nil
+	return shown
 }

@@ -38,6 +38,9 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 	if m.catchUp(l.supply) && l.ended { // it was idle, and a ticket has its seats
 		return m.applyHeartbeat(t, h)
 	}
+	if l.extra.job().Parts > 0 && h.BorrowMillis == 0 {
+		return m.extendJob(l, h)
+	}
 	if !m.mayExtend(audit.ActionHeartbeat, l, &h.Caller) {
 		return &m.result, nil
 	}
@@ -46,17 +49,22 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 		return &m.result, nil
 	}
 	if !l.borrowed() {
-		l.expires = max(l.expires, m.state.clock+int64(l.ttl))
-		m.state.touchLease(l)
-		m.setIdle(l, h.Idle)
-		if l.tracked || l.overage > 0 && l.pool.seating != nil {
-			m.meterLease(l, m.state.clock)
-		}
+		m.extend(l, h.Idle)
 	}
 	if m.leads {
 		m.result = license.LeaseResult{Lease: m.state.public(l)}
 	}
 	return &m.result, nil
+}
+
+// extend gives a lease that is not borrowed its TTL from now.
+func (m *Machine) extend(l *lease, idle bool) {
+	l.expires = max(l.expires, m.state.clock+int64(l.ttl))
+	m.state.touchLease(l)
+	m.setIdle(l, idle)
+	if l.tracked || l.overage > 0 && l.pool.seating != nil {
+		m.meterLease(l, m.state.clock)
+	}
 }
 
 // mayExtend brings a lease up to date with its pool's licenses. If its grace is over, it sets the refusal and returns false.
@@ -102,12 +110,24 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 		m.refuseLease(t, audit.ActionReturn, l.key, &r.Caller, r.LeaseID, l.supply, core.LeaseBorrowed, core.LayerNone)
 		return &m.result, nil
 	}
-	if r.Crashed {
-		if err := m.expire(l, &r.Caller); err != nil {
+	others, _ := t.others(l.id, l.extra.job())
+	for _, other := range others {
+		if err := m.giveBackLease(other, r); err != nil {
 			return nil, err
 		}
-		m.result = license.LeaseResult{Lease: m.endedPublic(l, core.EndExpired)}
-		return &m.result, nil
+	}
+	if err := m.giveBackLease(l, r); err != nil {
+		return nil, err
+	}
+	if m.leads || r.Crashed {
+		m.result = license.LeaseResult{Lease: m.endedPublic(l, repeats)}
+	}
+	return &m.result, nil
+}
+
+func (m *Machine) giveBackLease(l *lease, r *license.Return) error {
+	if r.Crashed {
+		return m.expire(l, &r.Caller)
 	}
 	m.endLease(l, core.EndReturned)
 	if l.lingers() {
@@ -115,10 +135,8 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 	}
 	m.describeLease(audit.ActionReturn, audit.Success, l)
 	m.entry.Address, m.entry.LibVersion = r.Caller.Address, r.Caller.LibVersion
-	if m.recordAudit(t); m.leads {
-		m.result = license.LeaseResult{Lease: m.endedPublic(l, core.EndReturned)}
-	}
-	return &m.result, nil
+	m.recordAudit(l.pool.tenant)
+	return nil
 }
 
 // ownLease finds a live lease held by the caller's key, or a borrowed one that back may return with any key. If there is none, done is
@@ -154,6 +172,7 @@ func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.
 	switch {
 	case !own:
 		m.refuseLease(t, action, k, c, id, nil, code, layer)
+		return nil, true, nil
 	case l != nil:
 		return l, false, nil
 	case r.End == repeats:
@@ -164,7 +183,7 @@ func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.
 			m.result.Detail = core.WhyReclaimed.Text()
 		}
 	}
-	return nil, true, nil
+	return nil, true, m.endIfBroken(t, uint64(id), r.Extra.job())
 }
 
 // refuseLease records the refusal of a known key and sets the reply.
@@ -194,10 +213,13 @@ func (m *Machine) applyRelease(t *tenant, r *license.Release) (*license.LeaseRes
 			m.result = license.LeaseResult{Code: core.LeaseBorrowed}
 			return &m.result, nil
 		}
-		if _, err := m.endDead(l, core.EndReleased); err != nil { // it may be what a dead program left
-			return nil, err
+		others, _ := t.others(l.id, l.extra.job())
+		for _, one := range append(others, l) {
+			if _, err := m.endDead(one, core.EndReleased); err != nil { // it may be what a dead program left
+				return nil, err
+			}
+			m.auditRelease(one, r.Actor)
 		}
-		m.auditRelease(l, r.Actor)
 		m.result = license.LeaseResult{Lease: m.endedPublic(l, core.EndReleased)}
 		return &m.result, nil
 	}
@@ -354,14 +376,13 @@ func (r *leaseRecord) encode(b []byte, f fsm.Format) []byte {
 
 // public returns the public view of a live lease, with its effective expiry.
 func (s *state) public(l *lease) license.Lease {
-	extra, _ := l.extra.public(l.pool.tenant)
 	shown := license.Lease{
 		ID: core.LeaseID(l.id), LicenseID: l.supply.ID, VendorID: l.supply.VendorID, ProductID: l.supply.ProductID,
 		KeyID: l.key.ID, User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint,
-		Count: l.seats(), OverageCount: int64(l.overage), TTLMillis: int64(l.ttl),
-		IssuedMillis: l.issued, ExpiresMillis: s.expiry(l), Extra: extra, Version: l.version(),
+		Count: l.ownSeats(), OverageCount: int64(l.overage), TTLMillis: int64(l.ttl),
+		IssuedMillis: l.issued, ExpiresMillis: s.expiry(l), Version: l.version(),
 	}
-	if !l.ended {
+	if l.extra.show(l.supply, &shown); !l.ended {
 		s.warnOfEnd(l, &shown)
 	}
 	return shown
@@ -377,12 +398,12 @@ func (m *Machine) endedPublic(l *lease, reason core.EndReason) license.Lease {
 // publicRecord returns the public view of a lease record.
 func (t *tenant) publicRecord(r *leaseRecord) license.Lease {
 	lic, k := t.licenseByNumber[r.License-1], t.keyByNumber[r.Key-1]
-	extra, shared := r.Extra.public(t)
-	return license.Lease{
+	shown := license.Lease{
 		ID: core.LeaseID(r.ID), LicenseID: lic.ID, VendorID: lic.VendorID, ProductID: lic.ProductID,
 		KeyID: k.ID, User: r.User, Hostname: r.Hostname, Fingerprint: r.Fingerprint,
-		Count: r.CommitSeats + r.OverageSeats + shared, OverageCount: r.OverageSeats, TTLMillis: r.TTLMillis,
-		IssuedMillis: r.IssuedMillis, ExpiresMillis: r.ExpiresMillis, EndedMillis: r.EndedMillis, End: r.End, Extra: extra,
-		Version: r.Version,
+		Count: r.CommitSeats + r.OverageSeats, OverageCount: r.OverageSeats, TTLMillis: r.TTLMillis,
+		IssuedMillis: r.IssuedMillis, ExpiresMillis: r.ExpiresMillis, EndedMillis: r.EndedMillis, End: r.End, Version: r.Version,
 	}
+	r.Extra.show(lic, &shown)
+	return shown
 }

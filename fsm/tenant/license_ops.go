@@ -169,6 +169,8 @@ func (s *state) shareTexts(l *supply) {
 	l.Constraint = s.share(l.Constraint)
 	l.constraint, _ = s.constraint(l.Constraint, fsm.LatestFormat)
 	l.lastVersion, l.lastVerdict = "", core.OK
+	l.Seats.Weights, l.Seats.Attributes = license.Weights(s.share(string(l.Seats.Weights))), s.share(l.Seats.Attributes)
+	s.listWeights(l)
 }
 
 func (m *Machine) storeLicense(l *supply) {
@@ -200,4 +202,12 @@ func (l *supply) statusAt(clock int64) core.LicenseStatus {
 		return core.LicenseExpired
 	}
 	return l.Status
+}
+
+// attributes returns those of a license. An add-on without any has those of the license that it adds to.
+func (l *supply) attributes() string {
+	if l.AddOn && l.Seats.Attributes == "" && !l.pool.lead.AddOn {
+		return l.pool.lead.Seats.Attributes
+	}
+	return l.Seats.Attributes
 }

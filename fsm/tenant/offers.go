@@ -9,19 +9,26 @@ import (
 
 // aheadOf returns which free seats are kept for the tickets of a priority or a higher one.
 func (m *Machine) aheadOf(p *pool, priority int64) *ahead {
+	return m.aheadOfPosition(p, position{priority, math.MaxUint64})
+}
+
+// aheadOfPosition returns which free seats are kept for the tickets before a position.
+func (m *Machine) aheadOfPosition(p *pool, own position) *ahead {
 	var at position
 	kept := &ahead{behind: &at}
 	for h := range p.seating.ready.all() {
-		if at = h.positionIn(p); at.priority < priority || p.exhausted(kept) {
+		if at = h.positionIn(p); at.compare(own) >= 0 || p.exhausted(kept) {
 			break
 		}
-		if m.hasChance(p, h, kept) {
+		if h.inJob() && h.leads(p) {
+			m.keepForPart(p, h, kept, false)
+		} else if !h.inJob() && m.hasChance(p, h, kept) {
 			w := h.want()
 			q := m.quote(p, w, kept)
 			m.keepFor(p, w, &q, kept)
 		}
 	}
-	at = position{priority, math.MaxUint64}
+	at = own
 	return kept
 }
 
@@ -93,7 +100,7 @@ func (m *Machine) keepFor(p *pool, w *want, q *quote, kept *ahead) {
 	}
 	if q.limited() {
 		if !kept.commit {
-			setIn(&kept.room, q.over, kept.room[q.over]+w.count)
+			setIn(&kept.room, q.over, kept.room[q.over]+w.seatsIn(p))
 		}
 		return
 	}
@@ -130,21 +137,20 @@ func (m *Machine) serve(p *pool) (done bool) {
 		return st.ready.size == 0
 	}
 	var at position
-	kept, cost := &ahead{behind: &at}, 0
+	kept, cost, jobs := &ahead{behind: &at}, 0, 0
 	for i := 0; i < st.ready.size && !p.exhausted(kept); {
 		h := st.ready.at(i)
-		if at = h.positionIn(p); !m.hasChance(p, h, kept) {
+		if at = h.positionIn(p); h.inJob() && jobs == mostJobsTried || !m.hasChance(p, h, kept) {
 			i++
 			continue
 		}
-		w := h.want()
-		q := m.quote(p, w, kept)
-		m.requoteAfterShifting(p, w, &q, kept)
-		m.requoteFromIdle(p, w, &q, kept)
-		if q.code == core.OK {
-			m.offer(p, h, &q)
-		} else if !m.park(p, h, &q) {
-			m.keepFor(p, w, &q, kept)
+		if h.inJob() {
+			changed, next := m.serveJob(p, h, kept), position{at.priority, h.head() + uint64(h.Job.Parts)}
+			if i = st.ready.search(func(other *hold) int { return other.positionIn(p).compare(next) }); !changed {
+				jobs++
+				continue
+			}
+		} else if !m.serveTicket(p, h, kept) {
 			i++
 			continue
 		}
@@ -154,6 +160,20 @@ func (m *Machine) serve(p *pool) (done bool) {
 		if m.effort -= cost; m.effort <= 0 && p.pooled {
 			return false
 		}
+	}
+	return true
+}
+
+// serveTicket offers a ticket its seats, parks it, or keeps seats for it. It reports whether the ticket has left the queue.
+func (m *Machine) serveTicket(p *pool, h *hold, kept *ahead) (left bool) {
+	w := h.want()
+	q := m.quote(p, w, kept)
+	m.requoteAfterShifting(p, w, &q, kept)
+	if m.requoteFromIdle(p, w, &q, kept); q.code == core.OK {
+		m.offer(p, h, &q)
+	} else if !m.park(p, h, &q) {
+		m.keepFor(p, w, &q, kept)
+		return false
 	}
 	return true
 }
@@ -174,7 +194,9 @@ func (m *Machine) offer(p *pool, h *hold, q *quote) {
 // setAside gives an untracked ticket the seats of a quote.
 func (m *Machine) setAside(p *pool, h *hold, q *quote) {
 	h.assign(q.stakes)
-	h.Paid, h.Uses = q.paid, q.uses
+	if h.Paid, h.Uses, h.Units = q.paid, q.uses, 0; q.weight != nil {
+		h.Units = h.Count * q.weight.Units
+	}
 	h.tally(p, &q.fit)
 	m.keepHold(h)
 }
@@ -194,7 +216,7 @@ func (m *Machine) reoffer(p *pool, h *hold) bool {
 func (m *Machine) completeOffers(l *lease) {
 	p := l.pool
 	for _, h := range slices.Clone(p.seating.leaning) {
-		if !p.Recounting && l.supply.sharers(h.want()) == sharersOf(l.extra.ShareKey) {
+		if !p.Recounting && !h.inJob() && l.supply.sharers(h.want()) == sharersOf(l.extra.ShareKey) {
 			m.reoffer(p, h)
 		}
 	}

@@ -33,7 +33,7 @@ func (h *hold) placeIn(p *pool) *queuePlace {
 }
 
 func (h *hold) positionIn(p *pool) position {
-	if at := h.placeIn(p); at != nil {
+	if at := h.placeIn(p); at != nil && !h.inJob() {
 		return position{at.Priority, h.number}
 	}
 	return position{h.Priority, h.number}
@@ -53,7 +53,9 @@ func (h *hold) takePlace(p *pool) {
 		f := p.rules().fit(p, h.asker)
 		*h.placeIn(p) = queuePlace{Priority: f.priority, Reserves: f.reserves}
 	}
-	h.Priority = h.Places[0].Priority
+	if !h.inJob() {
+		h.Priority = h.Places[0].Priority
+	}
 }
 
 // park parks a ticket that a quote refuses for a limit or for good, and reports whether it did.
@@ -62,14 +64,14 @@ func (m *Machine) park(p *pool, h *hold, q *quote) bool {
 	switch {
 	case !p.pooled || at == nil || noSeat(q.code) && !q.limited():
 		return false
-	case !q.limited() || h.Count > p.rules().Rules[under.rule].Number:
+	case !q.limited() || h.seatsIn(p) > p.rules().Rules[under.rule].Number:
 		under = barred
 	}
 	h.untrack()
 	at.Parked, at.Rule, at.Name = true, under.rule, under.name
 	m.keepHold(h)
 	for _, limit := range q.fit.limits { // it may have been woken in place of another
-		if first := p.seating.parked[limit]; limit != under && first.size > 0 && first.at(0).Count <= p.seating.roomUnder(limit) {
+		if first := p.seating.parked[limit]; limit != under && first.size > 0 && first.at(0).seatsIn(p) <= p.seating.roomUnder(limit) {
 			m.free(p, []tally{{Rule: limit.rule, Name: limit.name}}, p.Generation)
 		}
 	}
@@ -81,6 +83,7 @@ func (m *Machine) unpark(p *pool, h *hold) {
 	at := h.placeIn(p)
 	at.Parked, at.Rule, at.Name = false, 0, ""
 	m.keepHold(h)
+	m.wakeJob(h)
 }
 
 func (st *seating) roomUnder(limit tallyKey) int64 {
@@ -95,7 +98,7 @@ func (m *Machine) wakeUnder(p *pool, limit tallyKey) {
 	}
 	for room, woken := st.roomUnder(limit), 0; st.parked[limit].size > 0 && woken < mostWoken; woken++ {
 		h := st.parked[limit].at(0)
-		if room -= h.Count; room < 0 && woken > 0 {
+		if room -= h.seatsIn(p); room < 0 && woken > 0 {
 			return
 		}
 		m.unpark(p, h)
@@ -144,7 +147,7 @@ func (p *pool) parkedBefore(limit tallyKey, behind *position, most int64) (seats
 		if behind == nil || seats > most || h.positionIn(p).compare(*behind) >= 0 {
 			break
 		}
-		seats += h.Count
+		seats += h.seatsIn(p)
 	}
 	return seats
 }

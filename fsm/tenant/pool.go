@@ -159,14 +159,12 @@ func (p *pool) lastAfter(at int64) (last *supply) {
 func (p *pool) adoptTerms() {
 	plain := func(l *supply) bool {
 		terms := l.Seats
-		terms.ExpiryGrace, terms.RevocationGrace = 0, 0
+		terms.ExpiryGrace, terms.RevocationGrace, terms.Attributes = 0, 0, ""
 		return terms == license.SeatTerms{}
 	}
-	switch rules := p.tenant.seats.rules[p.lead.ProductID]; {
-	case rules != nil:
+	rules := p.withComponents(cmp.Or(p.tenant.seats.rules[p.lead.ProductID], noRules))
+	if rules != noRules || p.seating != nil || len(p.force) > 1 || !plain(p.lead) || p.Metering != (license.Metering{}) {
 		p.seated().rules = rules
-	case p.seating != nil || len(p.force) > 1 || !plain(p.lead) || p.Metering != license.Metering{}:
-		p.seated().rules = noRules
 	}
 }
 

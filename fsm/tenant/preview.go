@@ -30,7 +30,9 @@ func (m *Machine) applyPreview(t *tenant, c *license.Checkout) (*license.LeaseRe
 		return &license.LeaseResult{Code: core.RateLimited, Layer: core.LayerRate, Rate: rate}, nil
 	}
 	switch lic, code, detail := m.licenseFor(t, c, c.ProductID); {
-	case c.Options != nil, code == core.OK && lic.pool.seating != nil:
+	case isJob(c):
+		return m.previewJob(k, c), nil
+	case c.Options != nil, code == core.OK && lic.pool.seating != nil, !s.isPlain(t, c.ProductID, code):
 		return m.previewSeats(m.newAttempt(t, k, c, nil)), nil
 	case code != core.OK:
 		return &license.LeaseResult{Code: code, Detail: detail}, nil
@@ -40,7 +42,7 @@ func (m *Machine) applyPreview(t *tenant, c *license.Checkout) (*license.LeaseRe
 		if code != core.OK {
 			return &license.LeaseResult{Code: code}, nil
 		}
-		return wouldGrant(lic, overage), nil
+		return wouldGrant(lic.ProductID, overage), nil
 	}
 }
 
@@ -53,9 +55,9 @@ func (m *Machine) previewSeats(a *attempt) *license.LeaseResult {
 	if p == nil {
 		return &license.LeaseResult{Code: a.quote.code, Detail: a.quote.detail}
 	}
-	return wouldGrant(p.lead, q.overage)
+	return wouldGrant(q.product(p), q.overage)
 }
 
-func wouldGrant(lic *supply, overage int64) *license.LeaseResult {
-	return &license.LeaseResult{Lease: license.Lease{ProductID: lic.ProductID, OverageCount: overage}}
+func wouldGrant(product core.ProductID, overage int64) *license.LeaseResult {
+	return &license.LeaseResult{Lease: license.Lease{ProductID: product, OverageCount: overage}}
 }

@@ -37,9 +37,9 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 			page.Items = []license.LicenseState{v.state.shown(l)}
 			return nil
 		}
-		limit := txn.PageSize(ask.Limit)
+		limit, product := txn.PageSize(ask.Limit), v.state.known(v.tenant, ask.ProductID)
 		for _, l := range v.tenant.licenseOrder[v.tenant.licensesAfter(ask.Cursor):] {
-			if ask.ProductID != "" && l.ProductID != ask.ProductID {
+			if product != "" && l.ProductID != product && l.weightOf(product) == nil {
 				continue
 			}
 			if len(page.Items) == limit {

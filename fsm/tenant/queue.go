@@ -33,10 +33,23 @@ func (a *attempt) rank(p *pool) int64 {
 	switch {
 	case !a.options.Waits:
 		return math.MinInt64
+	case a.part.Parts > 0:
+		return a.priority
 	case !p.pooled:
 		p = a.pools[0]
 	}
 	return a.fitIn(p).priority
+}
+
+// position returns where an attempt stands in a pool's queue. Seats that are offered to it are its own, and all others kept.
+func (a *attempt) position(p *pool) position {
+	switch h := a.ticket; {
+	case h == nil:
+		return position{a.rank(p), math.MaxUint64}
+	case h.waits():
+		return position{h.Priority, h.head()}
+	}
+	return position{math.MinInt64, math.MaxUint64}
 }
 
 // continueTicket answers the checkout of a ticket. It reports whether there is one, or should have been.
@@ -48,8 +61,10 @@ func (m *Machine) continueTicket(t *tenant, k *key, c *license.Checkout) bool {
 	case h == nil:
 		m.refuseEarlierAttempts(k, c)
 		m.result = license.LeaseResult{Code: core.TicketExpired}
-	case h.BodyHash != c.BodyHash:
+	case h.BodyHash != c.BodyHash, h.inJob() != isJob(c), h.inJob() && int(h.Job.Parts) != len(c.Options.With)+1:
 		m.refuseCheckout(t, k, nil, core.IdempotencyKeyReused, core.LayerNone, "")
+	case h.inJob():
+		m.continueJob(c, h)
 	default:
 		if a := m.newAttempt(t, k, c, h); !m.refuseRecounting(a) && !m.claim(a) {
 			m.wait(a)
@@ -74,29 +89,49 @@ func (m *Machine) claim(a *attempt) bool {
 
 // wait gives a checkout a ticket, or renews its ticket, in the queues in which waiting can help.
 func (m *Machine) wait(a *attempt) {
-	h, licenses := a.ticket, m.worthWaitingFor(a)
+	licenses := m.worthWaitingFor(a)
 	if len(licenses) == 0 {
-		if h != nil {
-			m.auditHold(actionLeave, h)
-			m.dropHold(h)
-		}
-		m.refuseAttempt(a)
+		m.refuseWaiting(a)
 		return
 	}
+	m.renewTicket(a, licenses)
+	if m.settleStirred(); !m.claim(a) {
+		m.answerWithTicket(a)
+	}
+}
+
+// refuseWaiting refuses an attempt for which waiting can't help, and ends its ticket.
+func (m *Machine) refuseWaiting(a *attempt) {
+	if a.ticket != nil {
+		for _, h := range a.ticket.parts() {
+			m.auditHold(actionLeave, h)
+		}
+		m.dropHold(a.ticket)
+	}
+	m.refuseAttempt(a)
+}
+
+// renewTicket lets an attempt wait in the queues of some licenses' pools, with a new ticket unless it has one.
+func (m *Machine) renewTicket(a *attempt, licenses []uint32) {
+	h := a.ticket
 	if h == nil {
 		h = m.newHold(a.asker)
-		h.Count, h.AllowOverage, h.Priority, h.Licenses = a.count, a.checkout.AllowOverage, a.rank(a.pools[0]), licenses
+		h.Count, h.AllowOverage, h.Priority, h.Licenses, h.Job = a.count, a.checkout.AllowOverage, a.rank(a.pools[0]), licenses, a.part
 		h.Intent, h.BodyHash, a.ticket = a.checkout.Intent, a.checkout.BodyHash, h
 		m.auditHold(actionJoin, h)
+	} else if h.inJob() && h.Priority != a.priority {
+		h.untrack()
+		h.Priority = a.priority
 	}
-	h.asker, h.User, h.Hostname, h.Project, h.Version = a.asker, a.sent, a.sentHost, a.sentProject, a.version
+	h.asker, h.User, h.Hostname, h.Project, h.Version, h.Products = a.asker, a.sent, a.sentHost, a.sentProject, a.version, a.products
 	h.UntilMillis = m.state.clock + ticketLife
 	m.requeue(h, licenses)
-	if m.settleStirred(); !m.claim(a) {
-		m.refuseEarlierAttempts(a.key, a.checkout)
-		ticket := m.state.publicTicket(h)
-		m.result = license.LeaseResult{Ticket: &ticket}
-	}
+}
+
+func (m *Machine) answerWithTicket(a *attempt) {
+	m.refuseEarlierAttempts(a.key, a.checkout)
+	ticket := m.state.publicTicket(a.ticket)
+	m.result = license.LeaseResult{Ticket: &ticket}
 }
 
 // requeue lets a ticket wait in the queues of some licenses' pools, without an offer.
@@ -107,7 +142,7 @@ func (m *Machine) requeue(h *hold, licenses []uint32) {
 		m.free(h.pool(h.License), h.Tallies, h.Generation)
 	}
 	h.Licenses, h.License, h.Commit, h.Overage, h.Paid, h.Tallies, h.Stakes, h.Generation, h.Places = licenses, 0, 0, 0, 0, nil, nil, 0, nil
-	if m.state.pooling {
+	if h.Units = 0; m.state.pooling {
 		h.leaveRepeated()
 		h.takePlace(h.pool(licenses[0]))
 	}
@@ -181,17 +216,22 @@ func (m *Machine) removeHold(h *hold, actor string, by *license.By) {
 	if h.isTicket() {
 		action = actionRemove
 	}
-	m.describeHold(action, h)
-	m.entry.Actor, m.entry.Address = actor, by.Address
-	m.recordAudit(h.tenant())
+	for _, part := range h.parts() {
+		m.describeHold(action, part)
+		m.entry.Actor, m.entry.Address = actor, by.Address
+		m.recordAudit(h.tenant())
+	}
 	m.dropHold(h)
 }
 
 // giveUp ends a ticket that was not served. It is demand that found no seat, as a refusal is.
 func (m *Machine) giveUp(action string, h *hold) {
-	lic := h.pool(h.Licenses[0]).lead
-	m.countRefusal(lic, core.LicenseUnavailable)
-	lic.recent.of(turnedAway).count(h.User)
-	m.auditHold(action, h)
+	for _, part := range h.parts() {
+		if lic := part.pool(part.Licenses[0]).lead; !h.inJob() || part.lacks() {
+			m.countRefusal(lic, core.LicenseUnavailable)
+			lic.recent.of(turnedAway).count(h.User)
+		}
+		m.auditHold(action, part)
+	}
 	m.dropHold(h)
 }

@@ -60,7 +60,7 @@ func (t *tenant) findTickets(k *key, ask *license.ListQueue, after uint64) (foun
 		holds = maps.Values(t.seats.holds)
 	}
 	for h := range holds {
-		of := ask.LicenseID == "" || lic != nil && h.isOf(lic)
+		of := ask.LicenseID == "" || lic != nil && slices.ContainsFunc(h.parts(), func(part *hold) bool { return part.isOf(lic) })
 		if of && h.isTicket() != ask.Lingering && h.number > after && (k == nil || h.asker.key == k) {
 			found = append(found, h)
 		}
@@ -77,14 +77,25 @@ func (h *hold) isOf(l *supply) bool {
 	return (l.serving || l == l.pool.lead) && slices.ContainsFunc(h.Licenses, func(number uint32) bool { return h.pool(number) == l.pool })
 }
 
+// publicTicket returns the public view of a hold. A job is as far ahead as its last part.
 func (s *state) publicTicket(h *hold) license.Ticket {
+	ticket := s.publicPart(h)
+	for _, part := range h.parts()[1:] {
+		its := s.publicPart(part)
+		ticket.With = append(ticket.With, license.Item{ProductID: its.ProductID, Count: its.Count, Version: part.Version})
+		ticket.Place, ticket.EstimateMillis = max(ticket.Place, its.Place), max(ticket.EstimateMillis, its.EstimateMillis)
+	}
+	return ticket
+}
+
+func (s *state) publicPart(h *hold) license.Ticket {
 	var lic *supply
 	place, priority := 0, h.Priority
 	if h.waits() {
 		for _, number := range h.Licenses {
 			p := h.pool(number)
 			if at := p.seating.waiting.search(func(other *hold) int { return p.inQueue(other, h) }); place == 0 || at+1 < place {
-				lic, place, priority = p.leadFor(h.asker.version), at+1, h.positionIn(p).priority
+				lic, place, priority = p.leadFor(p.versionFor(h.asker)), at+1, h.positionIn(p).priority
 			}
 		}
 	} else {
@@ -92,8 +103,11 @@ func (s *state) publicTicket(h *hold) license.Ticket {
 	}
 	ticket := license.Ticket{
 		Intent: h.Intent, LicenseID: lic.ID, ProductID: lic.ProductID, KeyID: h.asker.key.ID, User: h.User, Hostname: h.Hostname, Project: h.Project,
-		Count: h.seats(), Priority: priority, Place: int64(place), EstimateMillis: lic.pool.estimate(int64(place), h.Count),
+		Count: h.seats(), Priority: priority, Place: int64(place), EstimateMillis: lic.pool.estimate(int64(place), h.seatsIn(lic.pool)),
 		QueuedMillis: h.SinceMillis, ExpiresMillis: h.UntilMillis,
+	}
+	if w, _, _ := lic.pool.weigh(h.asker); w != nil && h.isTicket() {
+		ticket.ProductID, ticket.Count = w.ProductID, h.Count
 	}
 	if h.isTicket() {
 		ticket.ExpiresMillis = max(h.UntilMillis, s.leadSince+offerLife)

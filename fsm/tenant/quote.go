@@ -16,11 +16,18 @@ type want struct {
 	ticket       *hold // its own; nil: it has none
 	preview      bool  // no lease is moved for it
 
+	// Of a job's part.
+	earlier []placing // the parts before it, which have their seats on trial
+	beside  int64     // seats of other parts that it wants too
+
 	fitted *pool // whose rules fit is by
 	fit    fit
 }
 
 func (w *want) borrows() bool { return w.borrowMillis > 0 }
+
+// seatsIn returns how many seats of a pool a want takes.
+func (w *want) seatsIn(p *pool) int64 { return p.seatsOf(w.asker, w.count) + w.beside }
 
 func (w *want) fitIn(p *pool) fit {
 	if w.fitted != p {
@@ -33,6 +40,8 @@ func (w *want) fitIn(p *pool) fit {
 type ahead struct {
 	commit, overage     bool      // all of that type
 	commitOf, overageOf []*supply // those of some licenses
+	stakes              []stake   // those that a job could have already
+	seats               core.Pool // their sum, without reserved ones
 	reserves            []uint32
 	room                map[tallyKey]int64 // under limits
 	behind              *position          // of whom they are ahead; nil: parked tickets don't count
@@ -42,6 +51,11 @@ type ahead struct {
 // leaves returns the free seats of a license that are not kept, with those of one's own holds.
 func (a *ahead) leaves(l *supply, own []*hold) core.Pool {
 	room, mine := l.room(own), l.heldBy(own)
+	for _, s := range a.stakes {
+		if s.License == l.number {
+			room.Commit, room.Overage = max(room.Commit-s.Commit, min(room.Commit, mine.Commit)), max(room.Overage-s.Overage, min(room.Overage, mine.Overage))
+		}
+	}
 	if slices.Contains(a.commitOf, l) {
 		room.Commit = min(room.Commit, mine.Commit)
 	}
@@ -62,6 +76,7 @@ type quote struct {
 	uses            int64 // of overage: what caps count
 	kept            int64 // of overage: for lack of committed seats that are kept for others
 
+	weight   *weight // nil: it is of the pool's own product
 	fit      fit
 	licenses []*supply // that may serve it
 	over     tallyKey  // the limit that refuses it
@@ -71,6 +86,14 @@ type quote struct {
 
 func (q quote) refused(code core.Code, detail string) quote {
 	return quote{fit: q.fit, licenses: q.licenses, over: q.over, code: code, detail: detail}
+}
+
+// product returns what a quote of a pool is for.
+func (q *quote) product(p *pool) core.ProductID {
+	if q.weight != nil {
+		return q.weight.ProductID
+	}
+	return p.lead.ProductID
 }
 
 func (q *quote) limited() bool { return q.code == core.SeatLimitReached }
@@ -83,18 +106,22 @@ func noSeat(code core.Code) bool {
 // ownHolds returns the holds in a pool whose seats are a want's.
 func (p *pool) ownHolds(w *want, f *fit) []*hold {
 	if h := w.ticket; h != nil && !h.waits() && h.pool(h.License) == p { // its offer has taken what lingered
-		return []*hold{h}
+		return slices.DeleteFunc(h.parts(), func(part *hold) bool { return part.pool(part.License) != p })
 	}
 	return p.seating.lingeringFor(w.user, f)
 }
 
 // serving returns the licenses of a pool whose terms allow a want, or else the refusal of the one that comes closest.
 func (m *Machine) serving(p *pool, w *want) (licenses []*supply, code core.Code, detail string) {
+	if _, code, detail = p.weigh(w.asker); code != core.OK {
+		return nil, code, detail
+	}
 	code = core.LicenseNotActive
+	version := p.versionFor(w.asker)
 	for i, l := range p.force {
 		c, d := core.OK, ""
 		if p.pooled {
-			if c, d = l.acceptsVersion(w.version, m.store.Format()); c == core.OK && w.borrows() {
+			if c, d = l.acceptsVersion(version, m.store.Format()); c == core.OK && w.borrows() {
 				c, d = l.lends(w.borrowMillis)
 			}
 		}
@@ -123,17 +150,20 @@ func (m *Machine) serving(p *pool, w *want) (licenses []*supply, code core.Code,
 func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 	st := p.seating
 	q := quote{fit: w.fitIn(p)}
-	own := p.ownHolds(w, &q.fit)
+	own, seats := p.ownHolds(w, &q.fit), w.seatsIn(p)
+	q.weight, _, _ = p.weigh(w.asker)
 	if q.fit.refusal != "" {
 		return q.refused(core.SeatNotAllowed, q.fit.refusal)
 	}
 	switch q.licenses, q.code, q.detail = m.serving(p, w); {
 	case q.code != core.OK:
 		return q
-	case w.borrows() && st.rules.BorrowLowWater > 0 && st.borrowed+w.count > p.borrowable():
+	case q.weight != nil && w.count*q.weight.Units > core.MaxSeatsPerCheckout:
+		return q.refused(core.InvalidField, core.WhyOutOfRange.In("count", 1, core.MaxSeatsPerCheckout/q.weight.Units))
+	case w.borrows() && st.rules.BorrowLowWater > 0 && st.borrowed+seats > p.borrowable():
 		return q.refused(core.BorrowNotAllowed, core.WhyBorrowFloor.Text(p.borrowable()))
 	}
-	n := w.count - p.joinShare(w, &q)
+	n := seats - p.joinShare(w, &q)
 	if n == 0 {
 		return q
 	}
@@ -163,11 +193,13 @@ func (m *Machine) priced(p *pool, w *want, own []*hold, q quote) quote {
 	if q.overage == 0 {
 		return q
 	}
-	var offered int64
+	var paid, offered int64
 	for _, h := range own {
-		q.paid, offered = min(q.overage, q.paid+h.Paid), offered+h.Uses
+		paid, offered = paid+h.Paid, offered+h.Uses
 	}
-	q.credited = min(q.overage-q.paid, m.credit(holder{p, w.key, w.sent}, w.sentHost))
+	paidBefore, creditedBefore := w.continuedBefore(p)
+	q.paid = min(q.overage, max(0, paid-paidBefore))
+	q.credited = min(q.overage-q.paid, m.credit(holder{p, w.key, w.sent}, w.sentHost)-creditedBefore)
 	if p.pooled {
 		q.kept = min(q.overage-q.paid-q.credited, max(0, p.notInUse(q.licenses).Commit-q.commit))
 	}
@@ -248,9 +280,9 @@ func (m *Machine) mayHaveOverage(p *pool, licenses []*supply, w *want, seats int
 // withinReach reports whether a want could be served if everybody who is online returned their seats, apart
 // from so many committed ones.
 func (m *Machine) withinReach(p *pool, w *want, q *quote, gone int64) bool {
-	st, f := p.seating, &q.fit
+	st, f, seats := p.seating, &q.fit, w.seatsIn(p)
 	for _, limit := range f.limits {
-		if w.count > st.rules.Rules[limit.rule].Number-st.borrowedFor[limit] {
+		if seats > st.rules.Rules[limit.rule].Number-st.borrowedFor[limit] {
 			return false
 		}
 	}
@@ -262,6 +294,6 @@ func (m *Machine) withinReach(p *pool, w *want, q *quote, gone int64) bool {
 	for _, l := range q.licenses {
 		fitting += max(0, l.CommitQty-l.borrowed)
 	}
-	lacks := w.count - min(fitting, max(online-others, min(online, st.unusedOf(f.reserves))))
+	lacks := seats - min(fitting, max(online-others, min(online, st.unusedOf(f.reserves))))
 	return lacks <= 0 || m.mayHaveOverage(p, q.licenses, w, lacks)
 }

@@ -163,6 +163,19 @@ type usageRecord struct {
 	// warning, so OveragePeak leaves them out.
 	OverageHeld int64 `since:"2"`
 	TurnedAway  int64 `since:"2"` // distinct users who found no seat; 0 until the period ends
+	// Runs are the products that have drawn on the license by a weight, in order of product and version; only by month.
+	Runs []runRecord `since:"3"`
+}
+
+// runRecord is the use of one version of a product with a weight, see runs.go.
+//
+//msgp:tuple runRecord
+type runRecord struct {
+	Product, Version       string
+	Checkouts              int64
+	SeatMillis, UnitMillis int64 // up to ChangedMillis
+	Seats, Units           int64 // in use since then
+	ChangedMillis          int64
 }
 
 // spendRecord holds what a key was charged in a month, by currency.
@@ -243,7 +256,25 @@ type leaseExtra struct {
 	DemotedMillis  int64    `since:"3"`
 	Company        *company `since:"3"` // nil: no other lease has shared its seats
 	Machine        string   `since:"3"` // that it is borrowed for; empty: it is bound to its fingerprint
+
+	Weighed *weighed   `since:"3"` // nil: it is of its pool's own product
+	Spelled string     `since:"3"` // its product as the checkout wrote it, if that is not the id
+	Job     membership `since:"3"`
 }
+
+// weighed is the weight by which a lease has its seats.
+//
+//msgp:tuple weighed
+type weighed struct {
+	Product     string
+	Units       int64 // for each seat that was asked for
+	Unversioned bool  // its run doesn't tell its version
+}
+
+// membership is the place of a lease or a ticket among the parts of a job, from 0. Without Parts it is in none.
+//
+//msgp:tuple membership
+type membership struct{ Part, Parts uint8 }
 
 // company is a time in which other leases shared the seats of one, see company.go.
 //
@@ -400,6 +431,9 @@ type holdRecord struct {
 	Generation   uint32       `since:"3"` // of the pool's rules that Tallies refer to
 	IssuedMillis int64        `since:"3"` // of the lease whose seats linger
 	Uses         int64        `since:"3"` // that an offer would be charged, and which caps count
+	Products     []string     `since:"3"` // see asker
+	Units        int64        `since:"3"` // that an offer is for, shared ones included; 0: Count
+	Job          membership   `since:"3"`
 }
 
 // queuePlace is what a pool's rules say about a ticket in its queue.

@@ -829,8 +829,8 @@ func (z *gatheredRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *holdRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 23
-	o = append(o, 0xdc, 0x0, 0x17)
+	// array header, size 26
+	o = append(o, 0xdc, 0x0, 0x1a)
 	o = msgp.AppendUint32(o, z.Key)
 	o = msgp.AppendString(o, z.User)
 	o = msgp.AppendString(o, z.Hostname)
@@ -878,6 +878,15 @@ func (z *holdRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint32(o, z.Generation)
 	o = msgp.AppendInt64(o, z.IssuedMillis)
 	o = msgp.AppendInt64(o, z.Uses)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Products)))
+	for za0006 := range z.Products {
+		o = msgp.AppendString(o, z.Products[za0006])
+	}
+	o = msgp.AppendInt64(o, z.Units)
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendUint8(o, z.Job.Part)
+	o = msgp.AppendUint8(o, z.Job.Parts)
 	return
 }
 
@@ -1162,6 +1171,62 @@ func (z *holdRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0007 uint32
+		zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Products")
+			return
+		}
+		if zb0007 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Products) >= int(zb0007) {
+			z.Products = (z.Products)[:zb0007]
+		} else {
+			z.Products = make([]string, zb0007)
+		}
+		for za0006 := range z.Products {
+			z.Products[za0006], bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Products", za0006)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Units, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Units")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0008 uint32
+		zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Job")
+			return
+		}
+		if zb0008 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0008}
+			return
+		}
+		z.Job.Part, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Job", "Part")
+			return
+		}
+		z.Job.Parts, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Job", "Parts")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1184,7 +1249,11 @@ func (z *holdRecord) Msgsize() (s int) {
 	for za0004 := range z.Places {
 		s += z.Places[za0004].Msgsize()
 	}
-	s += msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size
+	s += msgp.ArrayHeaderSize + (len(z.Stakes) * (24 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size)) + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize
+	for za0006 := range z.Products {
+		s += msgp.StringPrefixSize + len(z.Products[za0006])
+	}
+	s += msgp.Int64Size + 1 + msgp.Uint8Size + msgp.Uint8Size
 	return
 }
 
@@ -1434,8 +1503,8 @@ func (z *latestRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 28
-	o = append(o, 0xdc, 0x0, 0x1c)
+	// array header, size 31
+	o = append(o, 0xdc, 0x0, 0x1f)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendBool(o, z.Borrowed)
 	o = msgp.AppendInt64(o, z.IdleMillis)
@@ -1497,6 +1566,20 @@ func (z *leaseExtra) MarshalMsg(b []byte) (o []byte, err error) {
 		}
 	}
 	o = msgp.AppendString(o, z.Machine)
+	if z.Weighed == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendString(o, z.Weighed.Product)
+		o = msgp.AppendInt64(o, z.Weighed.Units)
+		o = msgp.AppendBool(o, z.Weighed.Unversioned)
+	}
+	o = msgp.AppendString(o, z.Spelled)
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendUint8(o, z.Job.Part)
+	o = msgp.AppendUint8(o, z.Job.Parts)
 	return
 }
 
@@ -1835,6 +1918,76 @@ func (z *leaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Weighed = nil
+		} else {
+			if z.Weighed == nil {
+				z.Weighed = new(weighed)
+			}
+			var zb0007 uint32
+			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Weighed")
+				return
+			}
+			if zb0007 != 3 {
+				err = msgp.ArrayError{Wanted: 3, Got: zb0007}
+				return
+			}
+			z.Weighed.Product, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Weighed", "Product")
+				return
+			}
+			z.Weighed.Units, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Weighed", "Units")
+				return
+			}
+			z.Weighed.Unversioned, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Weighed", "Unversioned")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Spelled, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Spelled")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0008 uint32
+		zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Job")
+			return
+		}
+		if zb0008 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0008}
+			return
+		}
+		z.Job.Part, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Job", "Part")
+			return
+		}
+		z.Job.Parts, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Job", "Parts")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1860,6 +2013,12 @@ func (z *leaseExtra) Msgsize() (s int) {
 		s += 1 + msgp.Int64Size + z.Company.From.Msgsize() + z.Company.To.Msgsize()
 	}
 	s += msgp.StringPrefixSize + len(z.Machine)
+	if z.Weighed == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + msgp.StringPrefixSize + len(z.Weighed.Product) + msgp.Int64Size + msgp.BoolSize
+	}
+	s += msgp.StringPrefixSize + len(z.Spelled) + 1 + msgp.Uint8Size + msgp.Uint8Size
 	return
 }
 
@@ -2156,6 +2315,48 @@ func (z *linkRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z linkRecord) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z membership) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendUint8(o, z.Part)
+	o = msgp.AppendUint8(o, z.Parts)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *membership) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	z.Part, bts, err = msgp.ReadUint8Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Part")
+		return
+	}
+	z.Parts, bts, err = msgp.ReadUint8Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Parts")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z membership) Msgsize() (s int) {
+	s = 1 + msgp.Uint8Size + msgp.Uint8Size
 	return
 }
 
@@ -3076,6 +3277,84 @@ func (z *restartRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *restartRecord) Msgsize() (s int) {
 	s = 1 + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.From.Msgsize() + z.To.Msgsize() + msgp.Uint64Size + msgp.Int64Size + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *runRecord) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 8
+	o = append(o, 0x98)
+	o = msgp.AppendString(o, z.Product)
+	o = msgp.AppendString(o, z.Version)
+	o = msgp.AppendInt64(o, z.Checkouts)
+	o = msgp.AppendInt64(o, z.SeatMillis)
+	o = msgp.AppendInt64(o, z.UnitMillis)
+	o = msgp.AppendInt64(o, z.Seats)
+	o = msgp.AppendInt64(o, z.Units)
+	o = msgp.AppendInt64(o, z.ChangedMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *runRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 8 {
+		err = msgp.ArrayError{Wanted: 8, Got: zb0001}
+		return
+	}
+	z.Product, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Product")
+		return
+	}
+	z.Version, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Version")
+		return
+	}
+	z.Checkouts, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Checkouts")
+		return
+	}
+	z.SeatMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "SeatMillis")
+		return
+	}
+	z.UnitMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "UnitMillis")
+		return
+	}
+	z.Seats, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Seats")
+		return
+	}
+	z.Units, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Units")
+		return
+	}
+	z.ChangedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "ChangedMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *runRecord) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Product) + msgp.StringPrefixSize + len(z.Version) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -4079,8 +4358,8 @@ func (z *tenantRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *usageRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 13
-	o = append(o, 0x9d)
+	// array header, size 14
+	o = append(o, 0x9e)
 	o = msgp.AppendUint32(o, z.Period)
 	o = msgp.AppendInt64(o, z.CommitCheckouts)
 	o = msgp.AppendInt64(o, z.OverageCheckouts)
@@ -4101,6 +4380,14 @@ func (z *usageRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendInt64(o, z.OverageHeld)
 	o = msgp.AppendInt64(o, z.TurnedAway)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Runs)))
+	for za0002 := range z.Runs {
+		o, err = z.Runs[za0002].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Runs", za0002)
+			return
+		}
+	}
 	return
 }
 
@@ -4234,6 +4521,31 @@ func (z *usageRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Runs")
+			return
+		}
+		if zb0003 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Runs) >= int(zb0003) {
+			z.Runs = (z.Runs)[:zb0003]
+		} else {
+			z.Runs = make([]runRecord, zb0003)
+		}
+		for za0002 := range z.Runs {
+			bts, err = z.Runs[za0002].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Runs", za0002)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4252,7 +4564,10 @@ func (z *usageRecord) Msgsize() (s int) {
 	for za0001 := range z.Refusals {
 		s += z.Refusals[za0001].Msgsize()
 	}
-	s += msgp.Int64Size + msgp.Int64Size
+	s += msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize
+	for za0002 := range z.Runs {
+		s += z.Runs[za0002].Msgsize()
+	}
 	return
 }
 
@@ -4331,6 +4646,54 @@ func (z *usersRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *usersRecord) Msgsize() (s int) {
 	s = 1 + msgp.ArrayHeaderSize + (len(z.Sparse) * (msgp.Uint32Size)) + msgp.BytesPrefixSize + len(z.Dense)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z weighed) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, z.Product)
+	o = msgp.AppendInt64(o, z.Units)
+	o = msgp.AppendBool(o, z.Unversioned)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *weighed) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Product, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Product")
+		return
+	}
+	z.Units, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Units")
+		return
+	}
+	z.Unversioned, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Unversioned")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z weighed) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.BoolSize
 	return
 }
 

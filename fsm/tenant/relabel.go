@@ -73,10 +73,11 @@ func (p *pool) hasStranded() bool {
 func (m *Machine) homes(l *lease) (homes []*supply) {
 	user := l.asker().user
 	for _, lic := range l.pool.force {
-		code, _ := lic.acceptsVersion(l.version(), m.store.Format())
+		code, _ := lic.acceptsVersion(l.licensedVersion(), m.store.Format())
 		named := l.supply.namesPassTo(lic) || !lic.wouldName(user) && lic.admits(user)
 		shares := l.extra == nil || l.extra.Shared == 0 || lic.Seats.Share == l.supply.Seats.Share
-		if (code == core.OK || lic.Constraint == l.supply.Constraint) && named && shares {
+		alike := !l.supply.serving || lic.attributes() == l.supply.attributes() // a program runs as what it was told
+		if (code == core.OK || lic.Constraint == l.supply.Constraint) && named && shares && alike {
 			homes = append(homes, lic)
 		}
 	}

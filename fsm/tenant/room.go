@@ -56,7 +56,7 @@ func (p *pool) takenFrom(f *fit, own []*hold, before *ahead) core.Pool {
 	mine := plus(p.taken(), p.taken(own...), -1)
 	free, open := max(0, p.limit.CommitQty-taken.Commit), int64(0)
 	if !before.commit {
-		open = max(0, free-st.unusedInAll())
+		open = max(0, free-st.unusedInAll()-before.seats.Commit)
 	}
 	for _, rule := range f.reserves {
 		if !slices.Contains(before.reserves, rule) {
@@ -67,6 +67,7 @@ func (p *pool) takenFrom(f *fit, own []*hold, before *ahead) core.Pool {
 	if before.overage {
 		taken.Overage = max(taken.Overage, p.limit.MaxOverage)
 	}
+	taken.Overage += min(before.seats.Overage, max(0, p.limit.MaxOverage-taken.Overage))
 	return plus(taken, mine, -1)
 }
 

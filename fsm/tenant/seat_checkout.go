@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -65,6 +66,8 @@ type attempt struct {
 	checkout *license.Checkout
 	options  license.CheckoutOptions
 	pools    []*pool // that may serve it, in order
+	part     membership
+	priority int64 // of its job
 
 	// The refusal that it gets unless it is served.
 	by    *supply // may be nil
@@ -78,32 +81,54 @@ func (m *Machine) newAttempt(t *tenant, k *key, c *license.Checkout, ticket *hol
 	}
 	a.want = want{asker: newAsker(k, c.User, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket}
 	a.version, a.overage = m.versionOf(c), c.AllowOverage && !a.borrows() && !(a.options.Waits && t.rules.DenyWaiting)
-	a.by, a.quote.code, a.quote.detail = m.licenseFor(t, c, c.ProductID)
-	switch a.quote.code {
-	case core.InvalidField: // the caller's mistake, which a fallback would hide
+	a.by, a.quote.code, a.quote.detail = m.addProduct(a, c.ProductID)
+	if a.quote.code == core.InvalidField { // the caller's mistake, which a fallback would hide
 		return a
-	case core.OK:
-		a.pools = append(a.pools, a.by.pool)
-	default:
 	}
 	for _, name := range a.options.Fallbacks {
-		var code core.Code
-		lic := t.licenses[core.LicenseID(name)]
-		if lic != nil && (c.VendorID == "" || c.VendorID == lic.VendorID) {
-			lic, code, _ = m.inPoolOf(lic, c)
-		} else {
-			lic, code, _ = m.licenseFor(t, c, core.ProductID(name))
-		}
-		if code == core.OK && !slices.Contains(a.pools, lic.pool) {
-			a.pools = append(a.pools, lic.pool)
+		if lic := t.licenses[core.LicenseID(name)]; lic == nil || c.VendorID != "" && c.VendorID != lic.VendorID {
+			m.addProduct(a, core.ProductID(name))
+		} else if lic, code, _ := m.inPoolOf(lic, c); code == core.OK {
+			a.add(lic.pool, lic.ProductID)
 		}
 	}
 	for _, p := range a.pools {
-		if p.seated(); !p.pooled {
+		if !p.pooled {
 			m.state.accrue(m.store, p.lead)
 		}
 	}
 	return a
+}
+
+// add lets a pool serve an attempt with a product.
+func (a *attempt) add(p *pool, product core.ProductID) {
+	if a.products == nil && product != p.lead.ProductID {
+		for _, earlier := range a.pools {
+			a.products = append(a.products, string(earlier.lead.ProductID))
+		}
+	}
+	if (a.products != nil || product != p.lead.ProductID) && !slices.Contains(a.products, string(product)) {
+		a.products = append(a.products, string(product))
+	}
+	if p.seated(); !slices.Contains(a.pools, p) {
+		a.pools = append(a.pools, p)
+	}
+}
+
+// spelling returns how an attempt has written a product, if that is not as its id.
+func (a *attempt) spelling(product core.ProductID) (spelled string) {
+	for i := len(a.options.Fallbacks); i >= 0; i-- {
+		name := string(a.checkout.ProductID)
+		if i > 0 {
+			name = a.options.Fallbacks[i-1]
+		}
+		if name == string(product) {
+			spelled = ""
+		} else if strings.EqualFold(name, string(product)) {
+			spelled = name
+		}
+	}
+	return spelled
 }
 
 // versionOf returns the application's version, as leases and tickets keep it.
@@ -120,13 +145,9 @@ func (m *Machine) seatCheckout(t *tenant, k *key, c *license.Checkout) error {
 	if m.refuseRecounting(a) || m.try(a) {
 		return nil
 	}
-	ended := 0
-	for _, p := range a.pools {
-		n, err := m.collect(p, m.state.clock)
-		if err != nil {
-			return err
-		}
-		ended += n
+	ended, err := m.collectFor(a)
+	if err != nil {
+		return err
 	}
 	if m.settleStirred(); ended > 0 && m.try(a) {
 		return nil
@@ -137,6 +158,17 @@ func (m *Machine) seatCheckout(t *tenant, k *key, c *license.Checkout) error {
 		m.refuseAttempt(a)
 	}
 	return nil
+}
+
+// collectFor ends the overdue leases of an attempt's pools, and returns how many.
+func (m *Machine) collectFor(a *attempt) (ended int, err error) {
+	for _, p := range a.pools {
+		n, err := m.collect(p, m.state.clock)
+		if ended += n; err != nil {
+			return ended, err
+		}
+	}
+	return ended, nil
 }
 
 // refuseRecounting has a checkout try again if one of its pools doesn't know yet what new rules leave, and reports whether it did.
@@ -154,14 +186,18 @@ func (a *attempt) recounting() bool {
 }
 
 func (m *Machine) refuseAttempt(a *attempt) {
-	m.refuseCheckout(a.key.tenant, a.key, a.by, a.quote.code, core.LayerNone, a.quote.detail)
+	c := &m.checkout // the record is of the part that is refused
+	c.ProductID, c.Count, c.AppVersion = a.checkout.ProductID, a.checkout.Count, a.checkout.AppVersion
+	if m.refuseCheckout(a.key.tenant, a.key, a.by, a.quote.code, core.LayerNone, a.quote.detail); a.part.Parts > 0 {
+		m.result.Lease.ProductID = c.ProductID
+	}
 }
 
 // choose returns the pool that would serve a checkout without a ticket, with committed seats of any pool before overage.
 // If that is nil, the attempt has its refusal.
 func (m *Machine) choose(a *attempt) (served *pool, best quote) {
 	for _, p := range a.pools {
-		kept := m.aheadOf(p, a.rank(p))
+		kept := m.aheadOfPosition(p, a.position(p))
 		q := m.quote(p, &a.want, kept)
 		m.requoteAfterShifting(p, &a.want, &q, kept)
 		switch own := a.by != nil && p == a.by.pool; {
@@ -199,11 +235,17 @@ func (m *Machine) try(a *attempt) bool {
 func (m *Machine) seat(p *pool, a *attempt, q *quote) {
 	if a.ticket != nil {
 		m.dropHold(a.ticket)
-	} else {
+	}
+	if a.ticket == nil || a.ticket.waits() { // an offer has taken what lingered
 		m.stopLingering(p, a.user, q)
 	}
 	x := &leaseExtra{Project: a.options.Project, Borrowed: a.borrows(), Machine: a.options.Machine, ShareKey: q.shareKey, Shared: q.shared, Stakes: several(q.stakes)}
-	x.tally(p, &q.fit, q.commit, q.overage)
+	if x.tally(p, &q.fit, q.commit, q.overage); p.pooled {
+		x.Spelled, x.Job = a.spelling(q.product(p)), a.part
+	}
+	if q.weight != nil {
+		x.Weighed = &weighed{Product: string(q.weight.ProductID), Units: q.weight.Units}
+	}
 	if x.Waited = p.pooled && a.options.Waits && q.overage > 0; p.timed() {
 		x.Declines = !a.overage
 	} else {
@@ -222,7 +264,7 @@ func (m *Machine) seat(p *pool, a *attempt, q *quote) {
 	m.noteRestart(l)
 	m.result = license.LeaseResult{Lease: m.state.public(l)}
 	m.result.Lease.ExpiresMillis = l.expires
-	if q.shareKey != "" && q.shared < a.count {
+	if q.shareKey != "" && q.shared < a.seatsIn(p) {
 		m.wakeLike(p, a.asker, lic.Seats.Share == core.ShareHost)
 	}
 	m.stir(p) // a ticket may share its seats

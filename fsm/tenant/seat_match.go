@@ -17,6 +17,8 @@ type asker struct {
 	user, host, project string // in lower case
 
 	version string // of the application; empty: any
+	// products are those that it would take, in order, if one of them has a weight; nil: it takes a pool's own.
+	products []string
 
 	sent, sentHost, sentProject string // the same, as they were sent
 }
@@ -36,7 +38,9 @@ func (l *lease) asker() *asker { return l.describe(new(asker)) }
 
 func (l *lease) describe(a *asker) *asker {
 	if *a = (asker{key: l.key, version: l.version(), sent: l.user, sentHost: l.hostname}); l.extra != nil {
-		a.sentProject = l.extra.Project
+		if a.sentProject = l.extra.Project; l.extra.Weighed != nil {
+			a.products = []string{l.extra.Weighed.Product}
+		}
 	}
 	a.lower()
 	return a
@@ -71,6 +75,10 @@ type productRules struct {
 	// tried name groups, patterns or everybody.
 	naming map[ruleSubject][]uint32
 	tried  []ruleSubject
+
+	// Only the rules of a pool with weights have these, see weight_rules.go.
+	components map[core.ProductID]component
+	scopes     []core.ProductID // by index
 }
 
 // ruleSubject is whom a rule names.
@@ -109,15 +117,16 @@ func countsSeats(r *license.SeatRule) bool {
 
 // countsLike reports whether tallies by other rules mean the same by these, whatever their numbers of seats.
 func (p *productRules) countsLike(other *productRules) bool {
-	at := func(rules []license.SeatRule, i int) (r license.SeatRule) {
-		if i < len(rules) && countsSeats(&rules[i]) {
-			r = rules[i]
+	at := func(p *productRules, i int) (r license.SeatRule, scope core.ProductID) {
+		if i < len(p.Rules) && countsSeats(&p.Rules[i]) {
+			r, scope = p.Rules[i], p.scope(i)
 			r.Number = 0
 		}
-		return r
+		return r, scope
 	}
 	for i := range max(len(p.Rules), len(other.Rules)) {
-		if at(p.Rules, i) != at(other.Rules, i) {
+		mine, scope := at(p, i)
+		if theirs, theirScope := at(other, i); mine != theirs || scope != theirScope {
 			return false
 		}
 	}
@@ -227,6 +236,9 @@ func (p *productRules) fit(in *pool, a *asker) (f fit) {
 	}
 	if !included && f.refusal == "" {
 		f.refusal = core.WhyNotIncluded.Text()
+	}
+	if p.components != nil {
+		p.fitComponent(in, a, &f)
 	}
 	return f
 }

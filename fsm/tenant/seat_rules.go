@@ -40,8 +40,7 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 			m.merge(l)
 		}
 	}
-	old := t.seats.rules[product]
-	if old != nil {
+	if old := t.seats.rules[product]; old != nil {
 		m.store.Delete(layout.Key48(nil, layout.PrefixSeatRules, t.number, old.number))
 		delete(t.seats.rules, product)
 	} else if p.Rules.Empty() {
@@ -54,11 +53,11 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 		action = actionSetRules
 	}
 	m.entry = license.Audit{Action: action, Result: audit.Success, ProductID: product, Actor: actor, Address: p.By.Address}
-	if lic, _, _ := m.state.findLicense(t, "", product); lic != nil {
+	if lic := m.state.licenseOf(t, &license.Checkout{ProductID: product}); lic != nil {
 		m.entry.LicenseID = lic.ID
 	}
 	m.recordAudit(t)
-	m.recount(t, product, cmp.Or(t.seats.rules[product], noRules).countsLike(cmp.Or(old, noRules)))
+	m.recount(t, product)
 	return m.acked(core.OK, ""), nil
 }
 
@@ -86,11 +85,23 @@ func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 		}
 	}
 	// A license may shrink below what is reserved; other changes of its rules must still be possible.
-	lic, code, _ := s.findLicense(t, "", r.ProductID)
-	if seats := reservedBy(r); code == core.OK && seats > lic.pool.limit.CommitQty && seats > cmp.Or(old, noRules).reservedSeats {
-		return core.WhyReservesTooMany.In("reserve", seats, lic.pool.limit.CommitQty)
+	if most, licensed := s.reservable(t, r.ProductID); licensed && reservedBy(r) > max(most, cmp.Or(old, noRules).reservedSeats) {
+		return core.WhyReservesTooMany.In("reserve", reservedBy(r), most)
 	}
 	return ""
+}
+
+// reservable returns the committed seats of a product: its own, or else the most that any pool has for it by a weight.
+func (s *state) reservable(t *tenant, product core.ProductID) (seats int64, licensed bool) {
+	if lic, code, _ := s.findLicense(t, "", product); code == core.OK {
+		return lic.pool.limit.CommitQty, true
+	}
+	for _, l := range t.weighing[product] {
+		if l.serving {
+			seats, licensed = max(seats, l.pool.limit.CommitQty/l.weightOf(product).Units), true
+		}
+	}
+	return seats, licensed
 }
 
 func reservedBy(r *license.SeatRules) (seats int64) {
@@ -103,12 +114,13 @@ func reservedBy(r *license.SeatRules) (seats int64) {
 }
 
 // recount has the pools of a product follow its rules. Unless tallies mean the same as before, they are dropped.
-func (m *Machine) recount(t *tenant, product core.ProductID, alike bool) {
-	for p := range poolsOf(t.products[product]) {
+func (m *Machine) recount(t *tenant, product core.ProductID) {
+	for _, p := range t.poolsFor(product) {
+		before := p.rules()
 		if p.adoptTerms(); !m.state.pooling {
 			m.recountAtOnce(p)
 		} else if p.pooled { // the others are reviewed when they are merged
-			if !alike {
+			if !p.rules().countsLike(before) {
 				p.dropTallies()
 			}
 			m.unsettle(p)
@@ -129,13 +141,12 @@ func (p *pool) dropTallies() {
 // regroup has the pools reviewed whose rules name a group, or with "" any, from the number of a license on. It returns the number at
 // which its effort ran out; 0: it is done.
 func (m *Machine) regroup(t *tenant, from uint32, group string) (next uint32) {
-	named := func(s ruleSubject) bool { return s.by == license.TraitGroup && (group == "" || s.name == group) }
 	for _, l := range t.licenseByNumber[from-1:] {
 		if m.effort <= 0 {
 			return l.number
 		}
 		p := l.pool
-		if m.effort -= 1 + len(p.rules().tried)/scanShare; p.number == l.number && p.pooled && slices.ContainsFunc(p.rules().tried, named) {
+		if m.effort -= 1 + len(p.rules().components) + len(p.rules().tried)/scanShare; p.number == l.number && p.pooled && p.rules().namesGroup(group) {
 			m.unsettle(p)
 			m.effort -= changeCost
 		}

@@ -121,19 +121,38 @@ func (l *lease) extras() *leaseExtra {
 func (x *leaseExtra) empty() bool {
 	return x.Project == "" && !x.Borrowed && x.IdleMillis == 0 && !x.Reclaimed && x.ShareKey == "" && len(x.Tallies) == 0 &&
 		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Stakes == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited && !x.Stranded && !x.Declines &&
-		x.Surplus == 0 && x.LastMillis == 0 && x.Demoted == 0 && x.Spared == 0
+		x.Surplus == 0 && x.LastMillis == 0 && x.Demoted == 0 && x.Spared == 0 && x.Weighed == nil && x.Spelled == "" && x.Job.Parts == 0
 }
 
-// public returns what callers see of x, and how many seats it adds to the lease's own.
-func (x *leaseExtra) public(t *tenant) (*license.LeaseExtra, int64) {
-	if x == nil || x.Project == "" && x.Shared == 0 && !x.Borrowed && x.IdleMillis == 0 && x.Stakes == nil {
-		return nil, 0
+// show completes the public view of a lease of a license, which has its own seats as its count. x may be nil.
+func (x *leaseExtra) show(lic *supply, to *license.Lease) {
+	attributes := lic.attributes()
+	if x == nil {
+		if attributes != "" {
+			to.Extra = &license.LeaseExtra{Attributes: attributes}
+		}
+		return
 	}
-	shown := &license.LeaseExtra{Project: x.Project, SharedCount: x.Shared, Borrowed: x.Borrowed, IdleMillis: x.IdleMillis, Shortened: x.Shortened, Machine: x.Machine}
+	if x.Spelled != "" {
+		to.ProductID = core.ProductID(x.Spelled)
+	}
+	if x.Project == "" && x.Shared == 0 && !x.Borrowed && x.IdleMillis == 0 && x.Stakes == nil && x.Weighed == nil && x.Job.Parts == 0 && attributes == "" {
+		return
+	}
+	to.Count += x.Shared
+	to.Extra = &license.LeaseExtra{
+		Project: x.Project, SharedCount: x.Shared, Borrowed: x.Borrowed, IdleMillis: x.IdleMillis, Shortened: x.Shortened, Machine: x.Machine, Attributes: attributes,
+	}
 	for _, s := range x.Stakes {
-		shown.Parts = append(shown.Parts, license.LeasePart{LicenseID: t.supply(s.License).ID, Count: s.Commit + s.Overage, OverageCount: s.Overage})
+		to.Extra.Parts = append(to.Extra.Parts, license.LeasePart{LicenseID: lic.tenant.supply(s.License).ID, Count: s.Commit + s.Overage, OverageCount: s.Overage})
 	}
-	return shown, x.Shared
+	if w := x.Weighed; w != nil {
+		to.Extra.Pool, to.Extra.Units = lic.ProductID, to.Count
+		to.ProductID, to.Count = core.ProductID(cmp.Or(x.Spelled, w.Product)), to.Count/w.Units
+	}
+	if x.Job.Parts > 0 {
+		to.Extra.Job = to.ID - core.LeaseID(x.Job.Part)
+	}
 }
 
 // track adds a lease to its pool's seating.

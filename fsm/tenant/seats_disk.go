@@ -71,7 +71,7 @@ func (l *loader) seatRules(key, value []byte) error {
 		return cmp.Or(err, errSeatRecord)
 	}
 	setIn(&t.seats.rules, r.ProductID, newProductRules(&r, number))
-	for p := range poolsOf(t.products[r.ProductID]) {
+	for _, p := range t.poolsFor(r.ProductID) {
 		p.adoptTerms()
 	}
 	return nil
@@ -109,7 +109,7 @@ func (l *loader) hold(key, value []byte) error {
 		return errSeatRecord
 	}
 	h.number, h.asker = number, newAsker(t.keyByNumber[h.Key-1], h.User, h.Hostname, h.Project)
-	h.asker.version = h.Version
+	h.asker.version, h.asker.products = h.Version, h.Products
 	h.track()
 	return nil
 }

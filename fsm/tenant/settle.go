@@ -109,10 +109,14 @@ func (m *Machine) keepPool(p *pool) {
 
 // resupply makes a pool serve from the licenses that are in force now. Its holders are reviewed if its outline is not what it was.
 func (m *Machine) resupply(p *pool, was []footing) {
-	committed := p.limit.CommitQty
+	committed, rules := p.limit.CommitQty, p.rules()
 	p.SettledMillis = m.state.clock
 	if p.survey(); p.limit.CommitQty < committed {
 		p.ShrunkMillis = m.state.clock
+	}
+	if rules != p.rules() && !p.rules().countsLike(rules) { // products with rules have got or lost their weights
+		p.dropTallies()
+		was = nil
 	}
 	if len(p.force) > 0 && p.lead.Seats.Metering != p.Metering {
 		if p.lead.Seats.Metering.Unit != p.Metering.Unit {
@@ -259,6 +263,11 @@ func (m *Machine) reviewHold(p *pool, h *hold) {
 		h.untrack()
 		h.takePlace(p)
 		m.keepHold(h)
+		m.wakeJob(h)
+	case h.inJob(): // it has kept its place, and gets a new offer if it can
+		for _, part := range h.parts() {
+			m.requeue(part, part.Licenses)
+		}
 	case h.isTicket():
 		if len(p.force) > 0 && !m.reoffer(p, h) {
 			m.requeue(h, h.Licenses)

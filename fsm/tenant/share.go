@@ -38,7 +38,7 @@ func (p *pool) joinShare(w *want, q *quote) int64 {
 	for _, l := range q.licenses {
 		key := l.shareKey(w)
 		if set := p.seating.shares[key]; set != nil && (len(p.supplies) == 1 || set.allOf(q.licenses)) {
-			q.shareKey, q.shared, q.stakes = key, min(w.count, set.seats), []stake{{License: l.number}}
+			q.shareKey, q.shared, q.stakes = key, min(w.seatsIn(p), set.seats), []stake{{License: l.number}}
 			break
 		}
 	}
@@ -144,8 +144,8 @@ func (m *Machine) passSeats(l *lease, counted bool) {
 	}
 	uncounted := max(0, overage-(int64(l.overage)-x.Uncounted)) // seats that are paid for pass first
 	rest, passed := divided(l.stakes(), commit, overage)
-	l.assign(rest)
-	x.Shared, x.Uncounted = x.Shared+commit+overage, x.Uncounted-uncounted
+	m.reassign(l, rest)
+	x.Uncounted -= uncounted
 	l.takenOver = min(l.takenOver, l.commit)
 
 	m.stopCounting(heir, m.state.clock)
@@ -156,8 +156,17 @@ func (m *Machine) passSeats(l *lease, counted bool) {
 	} else if overage > 0 && l.pool.Metering.Unit != core.UnitUse {
 		to.FreeUntilMillis = 0
 	}
-	heir.assign(joined(heir.stakes(), passed...))
-	to.Shared, to.Uncounted = to.Shared-commit-overage, to.Uncounted+uncounted
+	m.reassign(heir, joined(heir.stakes(), passed...))
+	to.Uncounted += uncounted
 	m.retrack(heir)
 	m.meterLease(heir, m.state.clock)
+}
+
+// reassign gives an untracked lease other seats of its set as its own. It shares the rest of what it counts.
+func (m *Machine) reassign(l *lease, stakes []stake) {
+	seats := l.seats()
+	m.state.countRun(m.store, l, -1)
+	l.assign(stakes)
+	l.extra.Shared = seats - l.ownSeats()
+	m.state.countRun(m.store, l, 1)
 }

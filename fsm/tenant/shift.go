@@ -34,6 +34,9 @@ func (m *Machine) requoteAfterShifting(p *pool, w *want, q *quote, kept *ahead) 
 	if !lacks || kept.commit || len(q.licenses) == len(p.force) || len(p.leases) > mostShifted || kept.searches >= mostSearches {
 		return
 	}
+	if slices.ContainsFunc(w.earlier, func(one placing) bool { return one.pool == p }) { // some of its seats are taken on trial
+		return
+	}
 	var shifts []shift
 	best, needed := *q, 0
 	for _, to := range p.force {
@@ -42,7 +45,7 @@ func (m *Machine) requoteAfterShifting(p *pool, w *want, q *quote, kept *ahead) 
 		}
 		kept.searches++
 		for _, l := range m.movable(q.licenses, to) {
-			if p.shortfall(&best) == 0 || len(shifts) == int(w.count) {
+			if p.shortfall(&best) == 0 || len(shifts) == int(w.seatsIn(p)) {
 				break
 			}
 			moved := slices.ContainsFunc(shifts, func(s shift) bool { return s.lease == l })
@@ -80,10 +83,11 @@ func (m *Machine) movable(from []*supply, to *supply) (leases []*lease) {
 		if x := l.extra; l.overage > 0 || !slices.Contains(from, l.supply) || x != nil && (x.Borrowed || x.ShareKey != "" || x.Stakes != nil) {
 			continue
 		}
-		if _, known := covered[l.version()]; !known {
-			covered[l.version()] = to.covers(l.version())
+		version := l.licensedVersion()
+		if _, known := covered[version]; !known {
+			covered[version] = to.covers(version)
 		}
-		if user := core.LowerName(l.user); covered[l.version()] && !to.wouldName(user) && to.admits(user) {
+		if user := core.LowerName(l.user); covered[version] && !to.wouldName(user) && to.admits(user) && to.attributes() == l.supply.attributes() {
 			leases = append(leases, l)
 		}
 	}

@@ -103,6 +103,7 @@ func (m *Machine) occupy(l *lease, sign int64) {
 		m.state.touchLicense(lic)
 	}
 	l.pool.add(stakes, sign)
+	m.state.countRun(m.store, l, sign)
 }
 
 func plus(a, b core.Pool, sign int64) core.Pool {

@@ -64,6 +64,7 @@ type state struct {
 	// Interned values that many licenses share.
 	texts       map[string]string
 	constraints map[string]*license.VersionRange
+	weights     map[license.Weights][]weight
 }
 
 func newState() *state {
@@ -99,6 +100,7 @@ type tenant struct {
 
 	licenses        map[core.LicenseID]*supply
 	products        map[core.ProductID][]*supply     // in order of creation
+	weighing        map[core.ProductID][]*supply     // those with a weight for a product, likewise
 	licenseByNumber []*supply                        // [number − 1]
 	licenseOrder    []*supply                        // by id
 	seatRequests    map[*supply]*license.SeatRequest // the latest of each license
@@ -185,6 +187,7 @@ type supply struct {
 
 	minClient   *minClientVersion     // nil: any client library
 	constraint  *license.VersionRange // nil: any version
+	weights     []weight              // in order of product
 	lastVersion string                // the version that lastVerdict is for
 	lastVerdict core.Code
 	lastFormat  fsm.Format

@@ -89,7 +89,7 @@ func (l *lease) leavesTo(later *lease) bool {
 	switch {
 	case later == nil:
 		return true
-	case l.stranded() && !later.stranded() && !l.suspendedAfter(later.issued), later.supply != l.supply && later.version() != l.version() && l.supply.constraint != nil:
+	case l.stranded() && !later.stranded() && !l.suspendedAfter(later.issued), later.supply != l.supply && later.licensedVersion() != l.licensedVersion() && l.supply.constraint != nil:
 		return false
 	case l.extra == nil || len(l.extra.Tallies) == 0:
 		return true
@@ -167,7 +167,7 @@ func (m *Machine) takeBack(l *lease, at int64, sequence uint64, uses int64) (int
 	taken.Uses += uses
 	m.put(layout.Key48(nil, layout.PrefixAdjusted, t.number, sequence), taken)
 	m.describeLease(audit.ActionContinue, audit.Success, l)
-	m.entry.LeaseID, m.entry.Count, m.entry.OverageCount = o.LeaseID, uses, -uses
+	m.entry.LeaseID, m.entry.Count, m.entry.OverageCount, m.entry.Units = o.LeaseID, uses, -uses, 0
 	m.recordAudit(t)
 	return uses, nil
 }

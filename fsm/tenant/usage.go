@@ -35,12 +35,13 @@ func (s *state) roll(store *fsm.Store, l *supply, g grain, u *usageRecord) {
 	for u.Period < now.number {
 		_, end := g.bounds(u.Period)
 		closed := u.upTo(inUse, end)
+		closed.Runs = runsUpTo(u.Runs, end)
 		closed.Users = l.closeUsers(store, served, g, u.Period)
 		closed.TurnedAway = l.closeUsers(store, turnedAway, g, u.Period)
 		if closed.used() {
 			store.Set(seriesKey(g, l, u.Period), txn.Append(nil, &closed, store.Format()))
 		}
-		if inUse == 0 {
+		if inUse == 0 && runsFrom(u.Runs, end) == nil {
 			*u = usageRecord{Period: now.number, ChangedMillis: now.start}
 			break
 		}
@@ -57,7 +58,7 @@ func (s *state) roll(store *fsm.Store, l *supply, g grain, u *usageRecord) {
 func (l *supply) held(g grain, number uint32, start int64) usageRecord {
 	u := usageRecord{Period: number, ChangedMillis: start, PeakInUse: l.seats.InUse()}
 	if g == grainMonth { // its peak is that after grants, see warning.go
-		u.OverageHeld = l.seats.Overage
+		u.OverageHeld, u.Runs = l.seats.Overage, runsFrom(l.usage.Runs, start)
 	} else {
 		u.OveragePeak = l.seats.Overage
 	}
@@ -74,7 +75,7 @@ func (u *usageRecord) upTo(inUse, millis int64) usageRecord {
 
 // used reports whether there was any activity in the period.
 func (u *usageRecord) used() bool {
-	return u.CommitCheckouts+u.OverageCheckouts+u.PeakInUse+u.SeatMillis > 0 || len(u.Refusals) > 0
+	return u.CommitCheckouts+u.OverageCheckouts+u.PeakInUse+u.SeatMillis > 0 || len(u.Refusals)+len(u.Runs) > 0
 }
 
 // granted counts a checkout, after which inUse seats are in use.

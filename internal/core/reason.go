@@ -221,6 +221,9 @@ const (
 // The queue, borrowing and seat rules.
 const (
 	WhyMeteringFixed    Why = "metering_fixed"
+	WhyWeightsFixed     Why = "weights_fixed" // the product
+	WhyHeavier          Why = "heavier"       // the product, and the license that has it lighter
+	WhyNoWeight         Why = "no_weight"     // the product
 	WhySeatsKept        Why = "seats_kept"
 	WhySeatsReserved    Why = "seats_reserved"
 	WhySeatsLinger      Why = "seats_linger" // for how many seconds

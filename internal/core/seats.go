@@ -16,6 +16,16 @@ const (
 	MaxWaitingRequests = 10_000
 	// MaxFallbacks bounds the fallbacks of a checkout (422).
 	MaxFallbacks = 16
+	// MaxWith bounds the further products of a checkout (422).
+	MaxWith = 16
+
+	// MaxWeights bounds the weights of a license, and MaxAttributes its attributes, which are up to
+	// MaxAttributeBytes as a JSON object (422).
+	MaxWeights        = 1000
+	MaxAttributes     = 50
+	MaxAttributeBytes = 4096
+	// MaxRuns bounds the products and versions that a license's usage tells apart in a month. Further versions are counted as none.
+	MaxRuns = 2 * MaxWeights
 
 	// MaxBorrowDays, MaxLinger, MaxLicensedNames, MaxNamedChangeDays, MaxFreeMinutes and MaxIncludedUses bound
 	// those terms of a license (422).

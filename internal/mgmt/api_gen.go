@@ -62,6 +62,7 @@ type Amount = json.Number
 type AnyLicense struct {
 	AddOn            bool                     `json:"add_on,omitzero"`
 	Annulled         bool                     `json:"annulled,omitzero"`
+	Attributes       Attributes               `json:"attributes,omitzero"`
 	Available        int64                    `json:"available,omitzero"`
 	Borrowed         int64                    `json:"borrowed,omitzero"`
 	CommitInUse      int64                    `json:"commit_in_use,omitzero"`
@@ -97,6 +98,7 @@ type AnyLicense struct {
 	VendorID         ID                       `json:"vendor_id,omitzero"`
 	Version          *string                  `json:"version,omitzero"`
 	Waiting          int64                    `json:"waiting,omitzero"`
+	Weights          Weights                  `json:"weights,omitzero"`
 }
 
 // AnyLicensePage defines model for AnyLicensePage.
@@ -104,6 +106,9 @@ type AnyLicensePage struct {
 	Items      []AnyLicense `json:"items"`
 	NextCursor NextCursor   `json:"next_cursor"`
 }
+
+// Attributes defines model for Attributes.
+type Attributes map[string]string
 
 // Audit defines model for Audit.
 type Audit struct {
@@ -124,8 +129,10 @@ type Audit struct {
 	Sequence     int64   `json:"sequence"`
 	TenantID     string  `json:"tenant_id,omitzero"`
 	Timestamp    *string `json:"timestamp"`
+	Units        Units   `json:"units,omitzero"`
 	User         string  `json:"user"`
 	VendorID     string  `json:"vendor_id,omitzero"`
+	Version      string  `json:"version,omitzero"`
 }
 
 // AuditDays defines model for AuditDays.
@@ -145,6 +152,21 @@ type AuditProof struct {
 	NextCursor    *string `json:"next_cursor,omitzero"`
 	Records       int64   `json:"records"`
 	Valid         bool    `json:"valid"`
+}
+
+// Beat defines model for Beat.
+type Beat struct {
+	Attributes  Attributes  `json:"attributes,omitzero"`
+	ExpiresAt   string      `json:"expires_at"`
+	GraceEndsAt GraceEndsAt `json:"grace_ends_at,omitzero"`
+
+	// LeaseID Examples: lease-1
+	LeaseID       LeaseID       `json:"lease_id"`
+	LicenseEndsAt LicenseEndsAt `json:"license_ends_at,omitzero"`
+	Parts         LeaseParts    `json:"parts,omitzero"`
+	Shortened     Shortened     `json:"shortened,omitzero"`
+	Token         Token         `json:"token,omitzero"`
+	With          []Beat        `json:"with,omitzero"`
 }
 
 // BillingCycle defines model for BillingCycle.
@@ -259,6 +281,9 @@ type Drain struct {
 // Email defines model for Email.
 type Email = string
 
+// EndReason defines model for EndReason.
+type EndReason = string
+
 // EnterpriseFee defines model for EnterpriseFee.
 type EnterpriseFee struct {
 	Agreed       bool               `json:"agreed"`
@@ -341,6 +366,35 @@ type GeneratedLicense struct {
 
 // GraceEndsAt defines model for GraceEndsAt.
 type GraceEndsAt = string
+
+// Grant defines model for Grant.
+type Grant struct {
+	Attributes       Attributes  `json:"attributes,omitzero"`
+	Borrowed         bool        `json:"borrowed,omitzero"`
+	Count            int64       `json:"count"`
+	EndedAt          string      `json:"ended_at,omitzero"`
+	ExpiresAt        string      `json:"expires_at"`
+	GraceEndsAt      GraceEndsAt `json:"grace_ends_at,omitzero"`
+	HeartbeatSeconds int64       `json:"heartbeat_seconds"`
+	IssuedAt         string      `json:"issued_at"`
+
+	// LeaseID Examples: lease-1
+	LeaseID       LeaseID       `json:"lease_id"`
+	LicenseEndsAt LicenseEndsAt `json:"license_ends_at,omitzero"`
+	LicenseID     ID            `json:"license_id"`
+	OverageCount  int64         `json:"overage_count"`
+	Parts         LeaseParts    `json:"parts,omitzero"`
+	PoolProductID PoolProductID `json:"pool_product_id,omitzero"`
+	ProductID     ID            `json:"product_id"`
+	Reason        EndReason     `json:"reason,omitzero"`
+	SharedCount   int64         `json:"shared_count,omitzero"`
+	Shortened     Shortened     `json:"shortened,omitzero"`
+	Token         Token         `json:"token,omitzero"`
+	Type          LeaseType     `json:"type"`
+	Units         Units         `json:"units,omitzero"`
+	User          string        `json:"user"`
+	With          []Grant       `json:"with,omitzero"`
+}
 
 // Group defines model for Group.
 type Group struct {
@@ -482,6 +536,9 @@ type KeyStatus = string
 // Layer defines model for Layer.
 type Layer = string
 
+// LeaseID Examples: lease-1
+type LeaseID = string
+
 // LeasePart defines model for LeasePart.
 type LeasePart struct {
 	Count        int64 `json:"count"`
@@ -498,6 +555,7 @@ type LeaseType = string
 // License defines model for License.
 type License struct {
 	AddOn         bool          `json:"add_on,omitzero"`
+	Attributes    Attributes    `json:"attributes,omitzero"`
 	Available     int64         `json:"available"`
 	Borrowed      int64         `json:"borrowed,omitzero"`
 	CommitInUse   int64         `json:"commit_in_use"`
@@ -520,6 +578,7 @@ type License struct {
 	VendorID      ID            `json:"vendor_id"`
 	Version       *string       `json:"version"`
 	Waiting       int64         `json:"waiting,omitzero"`
+	Weights       Weights       `json:"weights,omitzero"`
 }
 
 // LicenseChange defines model for LicenseChange.
@@ -543,12 +602,14 @@ type LicenseChangeContract struct {
 
 // LicenseChangeEntitlement defines model for LicenseChangeEntitlement.
 type LicenseChangeEntitlement struct {
+	Attributes    NewAttributes        `json:"attributes,omitzero"`
 	CommitQty     *int64               `json:"commit_qty,omitzero"`
 	MaxOverage    *int64               `json:"max_overage,omitzero"`
 	Metering      NewMetering          `json:"metering,omitzero"`
 	Pricing       LicenseChangePricing `json:"pricing,omitzero"`
 	SeatTerms     NewSeatTerms         `json:"seat_terms,omitzero"`
 	TotalLicenses *int64               `json:"total_licenses,omitzero"`
+	Weights       NewWeights           `json:"weights,omitzero"`
 }
 
 // LicenseChangePricing defines model for LicenseChangePricing.
@@ -673,6 +734,9 @@ type NewAdminToken struct {
 	TOTP          *bool      `json:"totp,omitzero"`
 }
 
+// NewAttributes defines model for NewAttributes.
+type NewAttributes map[string]string
+
 // NewBudget defines model for NewBudget.
 type NewBudget struct {
 	Amount   Money    `json:"amount"`
@@ -725,12 +789,14 @@ type NewLicenseCustomer struct {
 
 // NewLicenseEntitlement defines model for NewLicenseEntitlement.
 type NewLicenseEntitlement struct {
+	Attributes    NewAttributes     `json:"attributes,omitzero"`
 	CommitQty     Seats             `json:"commit_qty"`
 	MaxOverage    Seats             `json:"max_overage"`
 	Metering      NewMetering       `json:"metering,omitzero"`
 	Pricing       NewLicensePricing `json:"pricing"`
 	SeatTerms     NewSeatTerms      `json:"seat_terms,omitzero"`
 	TotalLicenses Seats             `json:"total_licenses"`
+	Weights       NewWeights        `json:"weights,omitzero"`
 }
 
 // NewLicensePricing defines model for NewLicensePricing.
@@ -911,6 +977,16 @@ type NewWebhook struct {
 	RoutingKey *string               `json:"routing_key,omitzero"`
 	URL        *string               `json:"url,omitzero"`
 }
+
+// NewWeight defines model for NewWeight.
+type NewWeight struct {
+	ProductID ID      `json:"product_id"`
+	Units     *int64  `json:"units,omitzero"`
+	Version   *string `json:"version,omitzero"`
+}
+
+// NewWeights defines model for NewWeights.
+type NewWeights = []NewWeight
 
 // NextCursor defines model for NextCursor.
 type NextCursor = string
@@ -1183,6 +1259,9 @@ type PlanUse struct {
 	Limit *int64 `json:"limit"`
 }
 
+// PoolProductID defines model for PoolProductId.
+type PoolProductID = string
+
 // Pricing defines model for Pricing.
 type Pricing struct {
 	CommitFeeMonthly Amount        `json:"commit_fee_monthly"`
@@ -1199,6 +1278,7 @@ type Problem struct {
 	Layer     Layer       `json:"layer,omitzero"`
 	LicenseID ID          `json:"license_id,omitzero"`
 	Limits    PlanLimits  `json:"limits,omitzero"`
+	ProductID string      `json:"product_id,omitzero"`
 	Remedy    string      `json:"remedy,omitzero"`
 	RequestID string      `json:"request_id"`
 	Retryable bool        `json:"retryable"`
@@ -1542,10 +1622,12 @@ type TenantLease struct {
 	LicenseID     string        `json:"license_id"`
 	OverageCount  int64         `json:"overage_count"`
 	Parts         LeaseParts    `json:"parts,omitzero"`
+	PoolProductID PoolProductID `json:"pool_product_id,omitzero"`
 	ProductID     string        `json:"product_id"`
 	SharedCount   int64         `json:"shared_count,omitzero"`
 	Shortened     Shortened     `json:"shortened,omitzero"`
 	Type          LeaseType     `json:"type"`
+	Units         Units         `json:"units,omitzero"`
 	User          string        `json:"user"`
 	VendorID      string        `json:"vendor_id"`
 }
@@ -1671,6 +1753,9 @@ type TenantTraffic struct {
 	TenantID         string           `json:"tenant_id,omitzero"`
 }
 
+// Token defines model for Token.
+type Token = string
+
 // TOTPReset defines model for TotpReset.
 type TOTPReset struct {
 	Email string `json:"email"`
@@ -1691,6 +1776,9 @@ type Trouble struct {
 
 // TroubleSubject defines model for TroubleSubject.
 type TroubleSubject = string
+
+// Units defines model for Units.
+type Units = int64
 
 // UnknownGroups defines model for UnknownGroups.
 type UnknownGroups = string
@@ -1827,12 +1915,14 @@ type VendorLicenseCustomer struct {
 
 // VendorLicenseEntitlement defines model for VendorLicenseEntitlement.
 type VendorLicenseEntitlement struct {
-	CommitQty     Seats     `json:"commit_qty"`
-	MaxOverage    Seats     `json:"max_overage"`
-	Metering      Metering  `json:"metering,omitzero"`
-	Pricing       Pricing   `json:"pricing"`
-	SeatTerms     SeatTerms `json:"seat_terms,omitzero"`
-	TotalLicenses Seats     `json:"total_licenses"`
+	Attributes    Attributes `json:"attributes,omitzero"`
+	CommitQty     Seats      `json:"commit_qty"`
+	MaxOverage    Seats      `json:"max_overage"`
+	Metering      Metering   `json:"metering,omitzero"`
+	Pricing       Pricing    `json:"pricing"`
+	SeatTerms     SeatTerms  `json:"seat_terms,omitzero"`
+	TotalLicenses Seats      `json:"total_licenses"`
+	Weights       Weights    `json:"weights,omitzero"`
 }
 
 // VendorLicensePool defines model for VendorLicensePool.
@@ -1940,6 +2030,16 @@ type WebhookWithSecret struct {
 
 // Weekday defines model for Weekday.
 type Weekday = string
+
+// Weight defines model for Weight.
+type Weight struct {
+	ProductID ID     `json:"product_id"`
+	Units     int64  `json:"units"`
+	Version   string `json:"version,omitzero"`
+}
+
+// Weights defines model for Weights.
+type Weights = []Weight
 
 // WhiteLabelRecord defines model for WhiteLabelRecord.
 type WhiteLabelRecord struct {

@@ -32,6 +32,10 @@ func (s *specimen) fill(v reflect.Value, name string) {
 		v.SetString("EUR")
 	case v.Type() == reflect.TypeFor[[]byte]():
 		v.SetBytes([]byte(strconv.Quote(name)))
+	case kind == reflect.String && strings.HasSuffix(name, "Attributes"):
+		v.SetString(`{"name":"` + name + `"}`)
+	case kind == reflect.String && strings.HasSuffix(name, "Weights"):
+		v.SetString(name + " 5 <=2027\n")
 	case kind == reflect.String:
 		v.SetString(name)
 	case kind == reflect.Bool:

@@ -173,7 +173,11 @@ func Messages(value []byte) (messages []byte, err error) {
 				if a.Sequence = 0; a.AtMillis == b.Millis {
 					a.AtMillis = 0
 				}
-				messages = txn.Append(messages, a, fsm.LatestFormat)
+				format := fsm.LatestFormat
+				if a.Version == "" && a.Units == 0 { // a block has nothing for them either
+					format = runsFormat - 1
+				}
+				messages = txn.Append(messages, a, format)
 				return true
 			})
 		}

@@ -1,0 +1,65 @@
+package api
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/golang-jwt/jwt/v5"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
+)
+
+func TestWeightsAttributesAndJobs(t *testing.T) {
+	const weights = `[{"product_id":"hpc","units":1},{"product_id":"solver","units":5,"version":"<=2027"}]`
+	const attributes = `{"edition":"<pro> \"x\"","nodes":""}`
+	_, p, id := apitest.Licensed(t, endlessWith(14, 0,
+		"/entitlement/weights", `[{"product_id":"solver","units":5,"version":"<=2027"},{"product_id":"hpc"}]`, "/entitlement/attributes", attributes)...)
+	apitest.Members(t, p.Do("GET", "/api/v1/licenses/"+id+"?consistency=linearizable", "").Body, `{"weights":`+weights+`,"attributes":`+attributes+`}`)
+
+	job := `{"product_id":"solver","version":"2027.1","user":"anna","token":true,"with":[{"product_id":"hpc","count":%d}]%s}`
+	refused := p.Post(apitest.PathCheckout, fmt.Sprintf(job, 10, "")).Wants(t, 409, "license_unavailable")
+	require.Equal(t, "hpc", refused.Text("product_id"))
+	require.Contains(t, refused.Text("detail"), "product hpc: ")
+	granted := p.Post(apitest.PathCheckout, fmt.Sprintf(job, 8, "")).Wants(t, 201, "")
+	apitest.Members(t, granted.Body, `{"product_id":"solver","count":1,"pool_product_id":"davinci","units":5,"attributes":`+attributes+`}`)
+	beat := p.Post(apitest.PathHeartbeat, `{"lease_id":"`+granted.Text("lease_id")+`","token":true}`).Wants(t, 200, "")
+	leases := p.Do("GET", "/api/v1/leases?consistency=linearizable", "").Items()
+	apitest.Members(t, leases[0], `{"version":"2027.1","job_id":"`+granted.Text("lease_id")+`"}`)
+	for _, token := range []string{granted.Text("token"), beat.Text("token")} {
+		claims := jwt.MapClaims{}
+		_, _, err := jwt.NewParser(jwt.WithJSONNumber()).ParseUnverified(token, claims)
+		require.NoError(t, err)
+		apitest.Members(t, map[string]any(claims), fmt.Sprintf(`{"prd":"solver","cnt":1,"atr":%s,"with":[{"jti":%q,"lic":%q,"vnd":%q,"prd":"hpc","cnt":8,"atr":%[1]s}]}`,
+			attributes, leases[1]["lease_id"], id, claims["vnd"]))
+	}
+	batch := p.Post("/api/v1/licenses/batch", `{"operations":[{"op":"checkout",`+fmt.Sprintf(job, 2, `,"wait_seconds":5`)[1:]+`]}`).Wants(t, 200, "")
+	require.Contains(t, string(batch.Raw), `"with":[{"product_id":"hpc","count":2}],"place":`)
+
+	for with, pointer := range map[string]string{
+		`[{"product_id":"Solver"}]`: "/with/0/product_id", `[{"count":2}]`: "/with/0/product_id", `[{"product_id":"hpc","count":0}]`: "/with/0/count", `["hpc"]`: "/with/0",
+	} {
+		reply := p.Post(apitest.PathCheckout, `{"product_id":"solver","user":"anna","with":`+with+`}`).Wants(t, 422, "invalid_field")
+		require.Contains(t, string(reply.Raw), `"`+pointer+`"`)
+	}
+}
+
+func TestVendorCantRaiseAWeightThatIsAgreed(t *testing.T) {
+	weights := func(units int) string { return fmt.Sprintf(`[{"product_id":"solver","units":%d}]`, units) }
+	vendor, p, id := apitest.Licensed(t, endlessWith(10, 0, "/entitlement/weights", weights(5))...)
+	amend := func(list string, status int, code string) {
+		apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"weights":`+list+`}}`).Wants(t, status, code)
+	}
+	for _, list := range []string{weights(6), weights(0), `[]`, `[{"product_id":"solver"},{"product_id":"solver"}]`, `[{"product_id":"solver"},{"product_id":"davinci"}]`} {
+		amend(list, 422, "invalid_field")
+	}
+	amend(`[{"product_id":"solver","units":4},{"product_id":"mesher","units":9}]`, 200, "")
+	another := func(units int, more ...string) string {
+		return apitest.Generation(p.Tenant, "davinci", endlessWith(10, 0, append(more, "/crm_opportunity_id", `"again"`, "/entitlement/weights", weights(units))...)...)
+	}
+	vendor.NewLicense(another(5, "/add_on", "true")).Wants(t, 422, "invalid_field")
+	apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/"+id+"/revoke", "").Wants(t, 200, "")
+	vendor.NewLicense(another(5)).Wants(t, 422, "invalid_field")
+	vendor.NewLicense(another(4)).Wants(t, 201, "")
+	vendor.NewLicense(another(3)).Wants(t, 409, "opportunity_conflict")
+}

@@ -1,0 +1,241 @@
+package tenant_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// jobDesk has so many seats of solver and of hpc, in licenses with those ids.
+func jobDesk(t *testing.T, solvers, cores int64) *desk {
+	d := poolDesk(t)
+	d.provide("solver", solvers, 0, licensedProduct("solver"))
+	d.provide("hpc", cores, 0, licensedProduct("hpc"))
+	return d
+}
+
+func item(product core.ProductID, count int64) license.Item {
+	return license.Item{ProductID: product, Count: count}
+}
+
+func (d *desk) job(user string, items ...license.Item) *license.Checkout {
+	c := d.wishFor(items[0].ProductID, user, items[0].Count)
+	c.Options = &license.CheckoutOptions{With: items[1:]}
+	return c
+}
+
+// patientJob is a job that waits, without overage. Its ticket goes by the user's name.
+func (d *desk) patientJob(user string, items ...license.Item) *license.Checkout {
+	c := d.patientWish(user, items[0].Count)
+	c.ProductID, c.Options.With = items[0].ProductID, items[1:]
+	return c
+}
+
+func (d *desk) place(c *license.Checkout) int64 {
+	d.t.Helper()
+	return inquire(d, license.QueryQueue, &license.ListQueue{Access: d.asKey("k1"), Intent: c.Intent}).Items[0].Place
+}
+
+// claim takes the seats that must be offered to a ticket.
+func (d *desk) claim(c *license.Checkout) core.LeaseID {
+	d.t.Helper()
+	require.Zero(d.t, d.place(c))
+	r := carryOut(d, license.OpCheckout, c)
+	require.Nil(d.t, r.Ticket)
+	return r.Lease.ID
+}
+
+func TestJobGetsAllOrNone(t *testing.T) {
+	d := jobDesk(t, 0, 8)
+	d.provide("solver", 0, 2)
+	d.skip()
+	refused := d.try(d.job("ann", item("solver", 1), item("hpc", 9)))
+	require.Equal(t, []any{core.LicenseUnavailable, core.ProductID("hpc")}, []any{refused.Code, refused.Lease.ProductID})
+	require.Equal(t, []any{core.ProductID("hpc"), int64(9)}, func(a license.Audit) []any { return []any{a.ProductID, a.Count} }(d.records()[0]))
+	require.Equal(t, core.ProductNotFound, d.try(d.job("ann", item("solver", 1), item("typo", 1))).Code)
+	require.Zero(t, d.inUse("solver")+d.cost())
+	require.EqualValues(t, 1, carryOut(d, license.OpPreview, d.job("ann", item("hpc", 8), item("solver", 1))).Lease.OverageCount)
+
+	c := d.job("ann", item("solver", 1), item("hpc", 8))
+	r := carryOut(d, license.OpCheckout, c)
+	require.Equal(t, []any{r.Lease.ID + 1, int64(8), r.Lease.ID}, []any{r.With[0].ID, r.With[0].Count, r.With[0].Extra.Job})
+	d.reopen()
+	again := carryOut(d, license.OpCheckout, c)
+	require.Equal(t, []any{true, r.Lease, r.With}, []any{again.Replayed, again.Lease, again.With})
+	d.work(3*day, r.Lease.ID)
+	require.EqualValues(t, 8, d.inUse("hpc"))
+	d.giveBack(r.With[0].ID)
+	require.Zero(t, d.inUse("solver")+d.inUse("hpc"))
+	d.giveBack(r.Lease.ID)
+	require.Len(t, d.charges(), 1)
+}
+
+func TestPartsOfAJobInOnePool(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 10, 0)
+	require.Equal(t, core.LicenseUnavailable, d.try(d.job("ann", item("solver", 1), item("mesher", 3))).Code)
+	turnDown(d, license.OpCheckout, d.patientJob("ann", item("solver", 1), item("mesher", 3)), core.LicenseUnavailable, core.WhyNeverEnough.Text())
+	bob := d.seatOf("mesher", "bob", 1)
+	ann := d.patientJob("ann", item("solver", 1), item("mesher", 2))
+	d.enqueue(ann)
+	require.Equal(t, core.LicenseUnavailable, d.try(d.wishFor("mesher", "cem", 1)).Code)
+	d.giveBack(bob.ID)
+	d.reopen()
+	d.claim(ann)
+	require.EqualValues(t, 9, d.inUse("lic-1"))
+
+	d.provide("suite", 1, 0, licensedProduct("suite"), licensedTerms(license.SeatTerms{Share: core.ShareUser}),
+		weighing(license.Weight{ProductID: "cad", Units: 1}, license.Weight{ProductID: "fem", Units: 1}))
+	dan := carryOut(d, license.OpCheckout, d.job("dan", item("cad", 1), item("fem", 1)))
+	eve := d.patientJob("eve", item("cad", 1), item("fem", 1))
+	d.enqueue(eve)
+	d.giveBack(dan.Lease.ID)
+	d.claim(eve)
+	require.EqualValues(t, 1, d.inUse("suite"))
+}
+
+func TestJobKeepsToACapOverAllItsProducts(t *testing.T) {
+	d := jobDesk(t, 0, 0)
+	d.provide("solver", 0, 5)
+	d.provide("hpc", 0, 5)
+	d.setRules(license.Rules{Caps: []license.Cap{{KeyID: "k1", MaxUses: 4, MaxMinor: -1}}})
+	require.Equal(t, core.OverageCapReached, d.try(d.job("ann", item("solver", 2), item("hpc", 3))).Code)
+	require.Empty(t, d.charges())
+	carryOut(d, license.OpCheckout, d.job("ann", item("solver", 2), item("hpc", 2)))
+}
+
+func TestCrashedJobIsOneUse(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 0, 20)
+	dead := carryOut(d, license.OpCheckout, d.job("ann", item("solver", 1), item("mesher", 2)))
+	d.pass(minute)
+	carryOut(d, license.OpReturn, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: dead.Lease.ID, Crashed: true})
+	require.Zero(t, d.inUse("lic-1"))
+	carryOut(d, license.OpCheckout, d.job("ann", item("solver", 1), item("mesher", 3)))
+	require.EqualValues(t, 11*10, d.cost(), "only the third mesher is new")
+}
+
+func TestJobsInOppositeOrderDontBlockEachOther(t *testing.T) {
+	d := jobDesk(t, 1, 8)
+	d.rulesOf("solver", license.SeatRule{Kind: license.RulePriority, By: license.TraitUser, Name: "ann", Number: 1})
+	d.rulesOf("hpc", license.SeatRule{Kind: license.RulePriority, By: license.TraitUser, Name: "bob", Number: 2})
+	solver, cores := d.seatOf("solver", "x", 1), d.seatOf("hpc", "y", 8)
+	ann, bob := d.patientJob("ann", item("solver", 1), item("hpc", 8)), d.patientJob("bob", item("hpc", 8), item("solver", 1))
+	require.Equal(t, []license.Item{item("hpc", 8)}, d.enqueue(ann).With)
+	d.enqueue(bob)
+	require.Len(t, inquire(d, license.QueryQueue, &license.ListQueue{LicenseID: "hpc"}).Items, 2)
+	d.giveBack(solver.ID)
+	require.Zero(t, d.state("solver").Held)
+	d.giveBack(cores.ID)
+	d.giveBack(d.claim(bob))
+	d.claim(ann)
+}
+
+func TestSeatsAreKeptForTheFirstJobOnly(t *testing.T) {
+	d := jobDesk(t, 1, 20)
+	d.provide("other", 1, 0, licensedProduct("other"))
+	solver := d.seatOf("solver", "x", 1)
+	jobs := make([]*license.Checkout, 40)
+	for i := range jobs {
+		jobs[i] = d.patientJob(fmt.Sprint("u", i), item("solver", 1), item("hpc", 8))
+		d.enqueue(jobs[i])
+	}
+	require.Nil(t, carryOut(d, license.OpCheckout, d.patientJob("ann", item("other", 1), item("hpc", 8))).Ticket)
+	d.seatOf("hpc", "bob", 4)
+	turnDown(d, license.OpCheckout, d.wishFor("hpc", "cem", 1), core.LicenseUnavailable, core.WhySeatsKept.Text())
+	d.giveBack(solver.ID)
+	for _, c := range jobs {
+		d.giveBack(d.claim(c))
+	}
+}
+
+func TestJobUnderALimitKeepsNothing(t *testing.T) {
+	d := jobDesk(t, 5, 8)
+	d.rulesOf("solver", license.SeatRule{Kind: license.RuleMax, Per: license.TraitUser, Number: 1})
+	own, cores := d.seatOf("solver", "ann", 1), d.seatOf("hpc", "x", 4)
+	ann, bob := d.patientJob("ann", item("solver", 1), item("hpc", 4)), d.patientJob("bob", item("solver", 1), item("hpc", 8))
+	d.enqueue(ann)
+	d.giveBack(d.seatOf("hpc", "y", 4).ID)
+	d.enqueue(bob)
+	turnDown(d, license.OpCheckout, d.wishFor("hpc", "y", 1), core.LicenseUnavailable, core.WhySeatsKept.Text())
+	d.reopen()
+	d.giveBack(cores.ID)
+	d.giveBack(d.claim(bob))
+	d.giveBack(own.ID)
+	d.claim(ann)
+}
+
+func TestJobEndsAsAWhole(t *testing.T) {
+	d := jobDesk(t, 1, 8)
+	start := func() license.LeaseResult {
+		return carryOut(d, license.OpCheckout, d.job("ann", item("solver", 1), item("hpc", 8)))
+	}
+	r := start()
+	carryOut(d, license.OpRelease, &license.Release{Actor: "boss", LeaseID: r.With[0].ID})
+	require.Zero(t, d.inUse("solver"))
+
+	r = start()
+	carryOut(d, license.OpHeartbeat, &license.Heartbeat{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: r.Lease.ID, Idle: true})
+	bob := d.patientWish("bob", 1)
+	bob.ProductID = "hpc"
+	d.giveBack(carryOut(d, license.OpCheckout, bob).Lease.ID)
+	beat := d.beat(r.Lease.ID)
+	require.Equal(t, []any{core.LeaseReleased, core.WhyReclaimed.Text()}, []any{beat.Code, beat.Detail})
+	require.Zero(t, d.inUse("solver"))
+
+	r = start()
+	cem := d.patientJob("cem", item("solver", 1), item("hpc", 1))
+	d.enqueue(cem)
+	carryOut(d, license.OpLeaveQueue, &license.LeaveQueue{Caller: cem.Caller, Intent: cem.Intent[:]})
+	require.Zero(t, d.state("solver").Waiting+d.state("hpc").Waiting)
+
+	d.provide("hpc", 8, 0, licensedStatus(core.LicenseRevoked))
+	require.Equal(t, d.now+day, d.beat(r.Lease.ID).Lease.Extra.GraceMillis)
+	d.work(12*hour, r.Lease.ID)
+	d.pass(12 * hour)
+	require.Equal(t, core.LicenseNotActive, d.beat(r.Lease.ID).Code)
+}
+
+// TestNoJobStarves has jobs with various needs wait beside a stream of checkouts that take every seat they can get.
+func TestNoJobStarves(t *testing.T) {
+	for seed := range uint64(10) {
+		random, d := rand.New(rand.NewPCG(seed, 0)), jobDesk(t, 2, 8)
+		d.tokens("tokens", 9, 0)
+		most := []license.Item{item("solver", 1), item("hpc", 8), item("mesher", 2)}
+		waiting, ends := map[int]*license.Checkout{}, map[int][]core.LeaseID{}
+		for step := 0; step < 30 || len(waiting) > 0; step++ {
+			require.Less(t, step, 150, "seed %d: %d jobs still wait", seed, len(waiting))
+			d.pass(1000)
+			if step < 30 {
+				var items []license.Item
+				for _, i := range random.Perm(3)[:2+random.IntN(2)] {
+					items = append(items, item(most[i].ProductID, 1+random.Int64N(most[i].Count)))
+				}
+				waiting[step] = d.patientJob(fmt.Sprint("job", step), items...)
+			}
+			for _, id := range ends[step] {
+				d.giveBack(id)
+			}
+			end := step + 1 + random.IntN(3)
+			for _, one := range most {
+				if r := d.try(d.wishFor(one.ProductID, "small", 1)); r.Code == core.OK {
+					ends[end] = append(ends[end], r.Lease.ID)
+				}
+			}
+			for i := 29; i >= 0; i-- {
+				if waiting[i] != nil {
+					if r := carryOut(d, license.OpCheckout, waiting[i]); r.Ticket == nil {
+						ends[end] = append(ends[end], r.Lease.ID)
+						delete(waiting, i)
+					}
+				}
+			}
+			require.True(t, d.inUse("solver") <= 2 && d.inUse("hpc") <= 8 && d.inUse("tokens") <= 9)
+		}
+	}
+}
