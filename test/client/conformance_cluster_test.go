@@ -58,16 +58,37 @@ func (s *servers) vendorKey() string {
 	return made.APIKey
 }
 
-// lend lets the seats of the tenant's license be borrowed.
-func (p *play) lend(vendorKey string, days int) {
-	license := func() object {
-		return p.ask(http.MethodGet, "licenses?consistency=linearizable")["items"].([]any)[0].(object)
+// sell gives the tenant's license the terms of a scenario.
+func (p *play) sell(s *scenario) {
+	terms := object{}
+	if s.BorrowDays > 0 {
+		terms["seat_terms"] = object{"max_borrow_days": s.BorrowDays}
 	}
-	terms := object{"entitlement": object{"seat_terms": object{"max_borrow_days": days}}}
-	if status, _, reply := p.request(0, http.MethodPatch, "vendors.localhost", vendorKey, "licenses/"+license()["license_id"].(string), terms); status/100 != 2 {
+	if s.Weights != nil {
+		terms["weights"] = s.Weights
+	}
+	if s.Attributes != nil {
+		terms["attributes"] = s.Attributes
+	}
+	if len(terms) > 0 {
+		p.amend(terms)
+	}
+}
+
+// amend changes the entitlement of the tenant's license, and waits until the tenant has the change.
+func (p *play) amend(terms object) {
+	license := func() (id, sold string) {
+		l := p.ask(http.MethodGet, "licenses?consistency=linearizable")["items"].([]any)[0].(object)
+		return l["license_id"].(string), string(jsonOf([]any{l["seat_terms"], l["weights"], l["attributes"]}))
+	}
+	id, before := license()
+	if status, _, reply := p.request(0, http.MethodPatch, "vendors.localhost", p.vendorKey, "licenses/"+id, object{"entitlement": terms}); status/100 != 2 {
 		p.t.Fatalf("amending the license: %d %v", status, reply)
 	}
-	waitFor(p.t, answerWithin, "the amended license", func() bool { return license()["seat_terms"] != nil })
+	waitFor(p.t, answerWithin, "the amended license", func() bool {
+		_, now := license()
+		return now != before
+	})
 }
 
 func (p *play) tickets() []any {

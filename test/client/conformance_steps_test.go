@@ -51,6 +51,7 @@ type action struct {
 	RotateKey       bool `json:"rotate_key"`
 	Company         *companyMood
 	Windows         *windowsSettings
+	Attributes      object
 
 	OK, Error object
 	// SilentMillis bounds the time from the last answered request to a loss.
@@ -163,7 +164,7 @@ func (p *play) act(a *action) {
 	}
 }
 
-// changeSurroundings performs a step about files, the key, the company's proxy or Windows' settings, and reports whether it was one.
+// changeSurroundings performs a step about files, the key, the license, the company's proxy or Windows' settings, and reports whether it was one.
 func (p *play) changeSurroundings(a *action) bool {
 	switch {
 	case a.Write != nil:
@@ -173,6 +174,8 @@ func (p *play) changeSurroundings(a *action) bool {
 		require.NoError(p.t, os.RemoveAll(p.local(a.Remove)))
 	case a.RotateKey:
 		p.proxies.rotate(p.values["key"], p.values["next_key"])
+	case a.Attributes != nil:
+		p.amend(object{"attributes": a.Attributes})
 	case a.Company != nil:
 		p.company.change(p.t, *a.Company)
 	case a.Windows != nil:

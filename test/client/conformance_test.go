@@ -54,6 +54,9 @@ type scenario struct {
 	Licenses int
 	// BorrowDays is how long seats may be borrowed.
 	BorrowDays int `json:"borrow_days"`
+	// Weights and Attributes are those of the license of "cad".
+	Weights    []object
+	Attributes object
 	// TTLMillis and HeartbeatMillis replace those of every lease.
 	TTLMillis       int `json:"ttl_ms"`
 	HeartbeatMillis int `json:"heartbeat_ms"`
@@ -89,9 +92,8 @@ func TestConformance(t *testing.T) {
 					if underWine(language) {
 						p.moveToWindows()
 					}
-					if s.BorrowDays > 0 {
-						p.lend(vendorKey, s.BorrowDays)
-					}
+					p.vendorKey = vendorKey
+					p.sell(s)
 					if s.Agent != "" {
 						p.startAgent(s.Agent)
 					}
@@ -159,6 +161,8 @@ type play struct {
 	values  map[string]string // what $names stand for
 	company *company
 	windows *windows // nil: the applications run on Linux
+
+	vendorKey string
 }
 
 const companyDomain = "licenses.test"
