@@ -39,9 +39,8 @@ func TestWorkstationUnderWine(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := newPlay(t, &c.scenario, cluster, "", "")
-			if c.scenario.BorrowDays > 0 {
-				p.lend(vendorKey, c.scenario.BorrowDays)
-			}
+			p.vendorKey = vendorKey
+			p.sell(&c.scenario)
 			c.play(newDesktop(p, command, tool))
 		})
 	}
