@@ -153,19 +153,30 @@ func (l *supply) followed() bool {
 	})
 }
 
-// lostDemand fills in who found no seat lately. Most licenses are ruled out by their month's counters.
+// lostDemand fills in who found no seat lately, also under the licenses that this one has followed. Most are ruled
+// out by their month's counters.
 func (v view) lostDemand(l *supply, now int64, c *license.Concern) error {
 	from := max(0, now-(core.LostDemandDays-1)*millisPerDay)
+	for was, until := l, now; was != nil && until >= from; was, until = was.forebear, was.StartMillis-1 {
+		if err := v.lostUnder(was, l, max(from, was.StartMillis), until, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lostUnder adds who found no seat of a license within a time, measured by the seats of the one that has its place now.
+func (v view) lostUnder(was, l *supply, from, until int64, c *license.Concern) error {
 	refused := false
-	for month := grainMonth.number(from); l.recent != nil && !refused && month <= grainMonth.number(now); month++ {
-		u, err := v.usageOf(l, grainMonth, month)
+	for month := grainMonth.number(from); was.recent != nil && !refused && month <= grainMonth.number(until); month++ {
+		u, err := v.usageOf(was, grainMonth, month)
 		if err != nil {
 			return err
 		}
 		refused = u.turnedAway() > 0
 	}
-	for day := grainDay.number(from); refused && day <= grainDay.number(now); day++ {
-		u, err := v.usageOf(l, grainDay, day)
+	for day := grainDay.number(from); refused && day <= grainDay.number(until); day++ {
+		u, err := v.usageOf(was, grainDay, day)
 		if err != nil {
 			return err
 		}

@@ -53,6 +53,21 @@ func TestLostDemandIsOfAWeek(t *testing.T) {
 	require.Empty(t, r.concerns("", "a", r.now+7*day))
 }
 
+func TestLostDemandOutlastsARenewal(t *testing.T) {
+	for seats, missing := range map[int64]int64{2: 3, 4: 1} {
+		d := poolDesk(t)
+		d.provide("old", 2, 0, until(midnight))
+		d.provide("new", seats, 0, from(midnight))
+		for i := range 5 {
+			d.try(d.wish(fmt.Sprint("u", i), 1))
+		}
+		d.pass(2 * day)
+		found := d.concerns("acme", "", d.now)
+		require.Len(t, found, 1)
+		require.Equal(t, []any{core.LicenseID("new"), int64(3), missing}, []any{found[0].LicenseID, found[0].LostPeople, found[0].Missing})
+	}
+}
+
 // TestConcernsOfManyLicenses has more of them than are looked at at a time.
 func TestConcernsOfManyLicenses(t *testing.T) {
 	r := working(t, license.Restrictions{}, "a")
