@@ -214,3 +214,18 @@ func TestWhoSeesNames(t *testing.T) {
 		p.As(owner, "PATCH", "/api/v1/privacy", bad).Wants(t, 422, "invalid_field")
 	}
 }
+
+func TestPersonWithMoreThanOneListHolds(t *testing.T) {
+	const leases = core.MaxBelongings + core.MaxBatchOperations
+	p := apitest.NewPool(t, leases, 0)
+	checkout := `{"op":"checkout","product_id":"` + string(p.Product) + `","user":"farm"}`
+	for range leases / core.MaxBatchOperations {
+		p.Post("/api/v1/licenses/batch", `{"operations":[`+strings.Repeat(checkout+",", core.MaxBatchOperations-1)+checkout+`]}`).Wants(t, 200, "")
+	}
+	owner := p.Admin()
+	export := p.As(owner, "GET", "/api/v1/privacy/export?name=farm&consistency=linearizable", "").Wants(t, 200, "")
+	require.Equal(t, leases, strings.Count(string(export.Raw), `{"kind":"belonging"`))
+	done := p.As(owner, "POST", "/api/v1/leavers/farm/offboard", "").Wants(t, 200, "")
+	require.Equal(t, leases, strings.Count(string(done.Raw), `"lease-`))
+	require.Empty(t, done.Body["remaining"])
+}

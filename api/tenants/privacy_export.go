@@ -206,13 +206,17 @@ func (x *personExport) seats() {
 		})
 		return p.Next
 	})
-	exportPages(x, license.QueryBelongings, &license.ListBelongings{Names: x.who.Names, NowMillis: x.shard.Now().UnixMilli()}, new(string), func(p *license.Belongings) string {
+	belongings := &license.ListBelongings{Names: x.who.Names, NowMillis: x.shard.Now().UnixMilli()}
+	exportPages(x, license.QueryBelongings, belongings, new(string), func(p *license.Belongings) string {
 		exportThose(x, "belonging", p.Items, func(b *license.Belonging) any {
 			if b.Kind == license.BelongsInvitation {
 				b.Name = "" // somebody else's address
 			}
 			return members{"kind": b.Kind, "id": b.ID, "name": b.Name}
 		})
+		if belongings.Skip += int64(len(p.Items)); p.More {
+			return "more"
+		}
 		return ""
 	})
 }

@@ -16767,8 +16767,8 @@ func (z ListAuditRuns) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *ListBelongings) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 4
+	o = append(o, 0x94)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Names)))
 	for za0001 := range z.Names {
 		o = msgp.AppendString(o, z.Names[za0001])
@@ -16778,6 +16778,7 @@ func (z *ListBelongings) MarshalMsg(b []byte) (o []byte, err error) {
 		o = msgp.AppendString(o, z.IDs[za0002])
 	}
 	o = msgp.AppendInt64(o, z.NowMillis)
+	o = msgp.AppendInt64(o, z.Skip)
 	return
 }
 
@@ -16789,8 +16790,8 @@ func (z *ListBelongings) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+	if zb0001 != 4 {
+		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
 		return
 	}
 	var zb0002 uint32
@@ -16842,6 +16843,11 @@ func (z *ListBelongings) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "NowMillis")
 		return
 	}
+	z.Skip, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Skip")
+		return
+	}
 	o = bts
 	return
 }
@@ -16856,7 +16862,7 @@ func (z *ListBelongings) Msgsize() (s int) {
 	for za0002 := range z.IDs {
 		s += msgp.StringPrefixSize + len(z.IDs[za0002])
 	}
-	s += msgp.Int64Size
+	s += msgp.Int64Size + msgp.Int64Size
 	return
 }
 

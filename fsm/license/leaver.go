@@ -70,9 +70,10 @@ type ListBelongings struct {
 	Names     []string
 	IDs       []string // of keys, webhooks, service accounts and invitations to look for
 	NowMillis int64    // the querying node's clock: the machine's own stands still without writes
+	Skip      int64    // so many are left out, which earlier pages had
 }
 
-// Belongings has at most MaxBelongings items, those that were made last.
+// Belongings has at most MaxBelongings items.
 //
 //msgp:tuple Belongings
 type Belongings struct {

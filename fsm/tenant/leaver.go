@@ -253,7 +253,11 @@ func (s *search) check(ids []string) (missing, foreign []string) {
 // belongings answers QueryBelongings.
 func (q *question) belongings(ask *license.ListBelongings) (list *license.Belongings, err error) {
 	list = &license.Belongings{}
+	skip := ask.Skip
 	s := &search{found: func(b license.Belonging) {
+		if skip--; skip >= 0 {
+			return
+		}
 		if list.More = len(list.Items) == core.MaxBelongings; !list.More {
 			list.Items = append(list.Items, b)
 		}

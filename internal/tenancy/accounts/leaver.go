@@ -36,21 +36,25 @@ type Offboarded struct {
 const offboardStep = 250
 
 // Offboard disables a person's user, bars checkouts under their addresses, ends all that they hold, and ends or keeps what they
-// have made. It can be repeated: after a failure, and for more than core.MaxBelongings things.
+// have made. It can be repeated after a failure.
 func Offboard(ctx context.Context, s *shard.Shard, tenant core.TenantID, o *Offboarding) (done Offboarded, w shard.Written, err error) {
-	list := func() (*license.Belongings, error) {
+	list := func(skip int) (*license.Belongings, error) {
 		ctx, cancel := shard.WithDeadline(ctx)
 		defer cancel()
-		return shard.ReadNow(ctx, s, tenant, license.QueryBelongings, &license.ListBelongings{Names: o.Names, NowMillis: s.Now().UnixMilli()})
+		return shard.ReadNow(ctx, s, tenant, license.QueryBelongings, &license.ListBelongings{Names: o.Names, NowMillis: s.Now().UnixMilli(), Skip: int64(skip)})
 	}
 	var items []license.Belonging
 	// The first round finds the sessions, and the second what the person has taken until they were barred.
 	for round := range 2 {
-		found, err := list()
-		if err != nil {
-			return done, w, err
+		var all []license.Belonging
+		for more := true; more; {
+			found, err := list(len(all))
+			if err != nil {
+				return done, w, err
+			}
+			all, more = append(all, found.Items...), found.More
 		}
-		next := o.chosen(found.Items, round == 0)
+		next := o.chosen(all, round == 0)
 		items = append(items, next...)
 		for must := round == 0; must || len(next) > 0; must = false {
 			var r *license.Offboarded
@@ -60,7 +64,7 @@ func Offboard(ctx context.Context, s *shard.Shard, tenant core.TenantID, o *Offb
 			next = next[r.Done:]
 		}
 	}
-	if done.Remaining, err = list(); err != nil {
+	if done.Remaining, err = list(0); err != nil {
 		return done, w, err
 	}
 	done.sort(items)

@@ -11,6 +11,9 @@ import (
 // Blocks that are more than apartMillis from each other are counted as lying in different places on disk.
 const apartMillis = 2000
 
+// recordCost is the effort of decoding a record and comparing its names.
+const recordCost = 20
+
 // Erase takes a person out of the runs from the erasure's position on, and learns where they were. It reports whether it has come
 // to the end of the log. It is called between two blocks.
 func (t *Txn) Erase(e *license.Erasure, effort *int) (done bool, err error) {
@@ -20,7 +23,7 @@ func (t *Txn) Erase(e *license.Erasure, effort *int) (done bool, err error) {
 	}
 	var last int64
 	whose := func(a *license.Audit, millis int64) (subject, actor bool) {
-		if *effort -= 2; millis-last > apartMillis {
+		if *effort -= recordCost; millis-last > apartMillis {
 			*effort, last = *effort-txn.ReadCost, millis
 		}
 		if subject, actor = e.Person.In(a); subject || actor {
