@@ -26,10 +26,10 @@ var ErrNotBorrowed = errors.New("no seat is borrowed")
 //
 // If the product is borrowed already, that seat is extended, whatever else the request says; if its file is lost, it
 // comes back. One that this program can't use is returned first. So is one whose grant was never heard of, which is why
-// the request's IdempotencyKey is not used. It can have neither Wait nor Fallbacks.
+// the request's IdempotencyKey is not used. It can't have Wait, Fallbacks or With.
 func (c *Client) Borrow(ctx context.Context, request CheckoutRequest, d time.Duration) (*BorrowedSeat, error) {
-	if request.Wait != 0 || len(request.Fallbacks) > 0 {
-		return nil, fmt.Errorf("%w: borrowing takes neither Wait nor Fallbacks", ErrConfig)
+	if request.Wait != 0 || len(request.Fallbacks) > 0 || len(request.With) > 0 {
+		return nil, fmt.Errorf("%w: borrowing takes no Wait, Fallbacks or With", ErrConfig)
 	}
 	if err := c.mayBorrow(d); err != nil {
 		return nil, err

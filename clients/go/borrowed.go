@@ -30,13 +30,14 @@ type BorrowedSeat struct {
 	vendorID string // empty if the token is of an earlier release
 	issuedAt time.Time
 
-	mu        sync.Mutex
-	token     string // empty unless the last check has proved the seat
-	expiresAt time.Time
-	latest    time.Time // that was known at that check
-	checked   time.Time // by the monotonic clock
-	shortened bool
-	end       LicenseEnd
+	mu         sync.Mutex
+	token      string // empty unless the last check has proved the seat
+	expiresAt  time.Time
+	latest     time.Time // that was known at that check
+	checked    time.Time // by the monotonic clock
+	shortened  bool
+	end        LicenseEnd
+	attributes map[string]string
 }
 
 // Borrowed returns the borrowed seat of a product, without a network. It verifies the token's signature,
@@ -106,7 +107,7 @@ func (s *BorrowedSeat) check() (*Claims, error) {
 		return nil, fmt.Errorf("%w: %w", ErrNotBorrowed, err)
 	}
 	s.token, s.expiresAt, s.latest, s.checked = l.Token, claims.ExpiresAt, latestOf(c.now(), l.Seen, claims.IssuedAt), time.Now()
-	s.shortened, s.end = l.Shortened, l.End
+	s.shortened, s.end, s.attributes = l.Shortened, l.End, claims.Attributes()
 	return claims, nil
 }
 
@@ -193,6 +194,13 @@ func (s *BorrowedSeat) ExpiresAt() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.expiresAt
+}
+
+// Attributes returns a copy of the vendor's own data in the seat's license, as of when it was last borrowed or extended.
+func (s *BorrowedSeat) Attributes() map[string]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return copyOf(s.attributes)
 }
 
 // Shortened reports whether the seat ends earlier than Borrow or Extend last asked for, since no license lends

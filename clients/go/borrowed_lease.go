@@ -18,7 +18,7 @@ const (
 // borrowedLease returns a lease of the borrowed seat that serves a checkout, or nil. This client's leases have no more of
 // its seats than it has.
 func (c *Client) borrowedLease(r *CheckoutRequest) *Lease {
-	if r.NoBorrowed || r.IdempotencyKey != "" || !c.loans.hasFiles() {
+	if r.NoBorrowed || r.IdempotencyKey != "" || len(r.With) > 0 || !c.loans.hasFiles() {
 		return nil
 	}
 	seat, count := &BorrowedSeat{ProductID: r.ProductID, client: c}, max(r.Count, 1)
@@ -39,7 +39,7 @@ func (c *Client) borrowedLease(r *CheckoutRequest) *Lease {
 	l := &Lease{
 		ID: seat.ID, LicenseID: seat.LicenseID, ProductID: seat.ProductID, User: seat.User, Type: Commit, Count: count,
 		IssuedAt: seat.issuedAt, HeartbeatInterval: borrowedLook, Borrowed: true,
-		client: c, ttl: borrowedTTL, id: seat.ID, expiresAt: seat.expiresAt, token: seat.token, end: seat.end,
+		client: c, ttl: borrowedTTL, id: seat.ID, expiresAt: seat.expiresAt, token: seat.token, end: seat.end, attributes: seat.attributes,
 		lapsesAt: now.Add(borrowedTTL), lapsesWall: now.Add(borrowedTTL).Round(0), seat: seat,
 	}
 	f.inUse[seat.ID] = append(f.inUse[seat.ID], l)
@@ -111,5 +111,8 @@ func (l *Lease) look() (*Beat, error) {
 		return nil, err
 	}
 	end := l.seat.LicenseEnd()
-	return &Beat{LeaseID: l.ID, ExpiresAt: l.seat.ExpiresAt(), Token: l.seat.Token(), LicenseEndsAt: end.At, GraceEndsAt: end.GraceEndsAt}, nil
+	return &Beat{
+		LeaseID: l.ID, ExpiresAt: l.seat.ExpiresAt(), Token: l.seat.Token(), LicenseEndsAt: end.At, GraceEndsAt: end.GraceEndsAt,
+		Attributes: pointerTo(l.seat.Attributes()),
+	}, nil
 }

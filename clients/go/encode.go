@@ -64,6 +64,10 @@ func (r *CheckoutRequest) encode() (operation, error) {
 		}
 		b[len(b)-1] = ']'
 	}
+	if len(r.With) > 0 {
+		with, _ := json.Marshal(r.With) // of strings and numbers: never fails
+		b = append(append(b, `,"with":`...), with...)
+	}
 	if r.Token {
 		b = append(b, `,"token":true`...)
 	}
@@ -92,6 +96,7 @@ type leaseBody struct {
 	time    serverTime // the latest that the lease's tokens have told
 	product string
 	count   int
+	with    []JobLease
 }
 
 // encode returns a heartbeat or a return, as path says.

@@ -113,6 +113,7 @@ type Error struct {
 	Retryable  bool          // whether the same request may succeed later
 	Layer      string        // the layer of access control that refused, if any
 	LicenseID  string        // the existing license, with ErrAlreadyExists
+	ProductID  string        // the product that a job is refused for
 	Fields     []FieldError  // the invalid parts of the request
 	RetryAfter time.Duration // from the Retry-After header; 0 if absent
 }
@@ -207,6 +208,7 @@ type problem struct {
 	Retryable bool         `json:"retryable"`
 	Layer     string       `json:"layer"`
 	LicenseID string       `json:"license_id"`
+	ProductID string       `json:"product_id"`
 	Errors    []FieldError `json:"errors"`
 }
 
@@ -220,7 +222,7 @@ func parseError(status int, header http.Header, body []byte) *Error {
 	if err := json.Unmarshal(body, &p); err == nil && p.Code != "" {
 		e.Code, e.Title, e.Detail, e.RequestID = cmp.Or(p.Subcode, p.Code), p.Title, p.Detail, p.RequestID
 		e.Retryable = p.Retryable || status == http.StatusRequestTimeout
-		e.Layer, e.LicenseID, e.Fields = p.Layer, p.LicenseID, p.Errors
+		e.Layer, e.LicenseID, e.ProductID, e.Fields = p.Layer, p.LicenseID, p.ProductID, p.Errors
 		return e
 	}
 	e.Title = http.StatusText(status)

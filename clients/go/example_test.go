@@ -81,6 +81,22 @@ func ExampleClient_Checkout() {
 	fmt.Println(lease.ID, lease.ExpiresAt())
 }
 
+// Take a solver and its cores, or neither.
+func ExampleItem() {
+	ctx, client := context.Background(), connect()
+	lease, err := client.Checkout(ctx, licenseclient.CheckoutRequest{
+		ProductID: "solver",
+		With:      []licenseclient.Item{{ProductID: "hpc", Count: 8}},
+		User:      "anna",
+		Wait:      10 * time.Minute,
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	lease.KeepAlive(ctx)
+	fmt.Println(lease.Attributes()["edition"], lease.With()[0].Count)
+}
+
 // Learn what became of a checkout that ended without an answer.
 func ExampleUnfinishedError() {
 	client := connect()

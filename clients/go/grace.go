@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 )
 
@@ -11,6 +12,7 @@ import (
 // product by then, and can't wait.
 func (c *Client) replacement(r *CheckoutRequest, g *grant) operation {
 	again := *r
+	again.With = slices.Clone(r.With)
 	if len(r.Fallbacks) > 0 {
 		again.ProductID, again.Fallbacks = g.ProductID, nil
 	}
@@ -103,6 +105,7 @@ func (l *Lease) askAgain(ctx context.Context, again operation) (replayed bool, e
 		l.client.notes.remove(l.id)
 	}
 	l.id, l.token, l.expiresAt, l.time = g.LeaseID, g.Token, g.ExpiresAt, told
+	l.attributes, l.with = g.Attributes, g.With
 	l.noteEnd(g.licenseEnd())
 	if !got.replayed {
 		l.lapsesAt = asked.Add(l.ttl)

@@ -123,6 +123,7 @@ func (l *Lease) extend(ctx context.Context, body leaseBody) (err error) {
 		l.token = beat.Token
 	}
 	l.time = body.time
+	l.noteAttributes(beat)
 	l.noteEnd(beat.licenseEnd())
 	return nil
 }
@@ -138,8 +139,8 @@ func (l *Lease) Resume(ctx context.Context) (*Lease, error) {
 	resumed := &Lease{
 		ID: l.id, LicenseID: l.LicenseID, ProductID: l.ProductID, User: l.User, Type: l.Type,
 		Count: l.Count, OverageCount: l.OverageCount, SharedCount: l.SharedCount, IssuedAt: l.IssuedAt,
-		Parts: l.Parts, HeartbeatInterval: l.HeartbeatInterval,
-		client: l.client, withToken: l.withToken, ttl: l.ttl, id: l.id, again: l.again, idle: l.idle, time: l.time,
+		PoolProductID: l.PoolProductID, Units: l.Units, Parts: l.Parts, HeartbeatInterval: l.HeartbeatInterval,
+		client: l.client, withToken: l.withToken, ttl: l.ttl, id: l.id, again: l.again, idle: l.idle, time: l.time, with: l.with,
 	}
 	l.mu.Unlock()
 	resumed.again.key = ""

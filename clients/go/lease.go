@@ -57,6 +57,9 @@ type CheckoutRequest struct {
 	// Fallbacks are up to 16 products or licenses that may serve the checkout in place of ProductID, in
 	// this order. The lease says which one did.
 	Fallbacks []string
+	// With makes the checkout a job of up to 16 further products, which gets all of them or none. Count, Version and
+	// Fallbacks are for ProductID alone. A server of an earlier release refuses it (ErrMalformedRequest).
+	With []Item
 
 	// Wait is how long to wait in the server's queue if no seat is free, to the second. Outages are
 	// retried for as long. At its end the error is ErrLicenseUnavailable. A server that has no queue
@@ -97,6 +100,11 @@ type grant struct {
 	GraceEndsAt   time.Time   `json:"grace_ends_at,omitzero"`
 	Shortened     bool        `json:"shortened,omitempty"`
 	Parts         []LeasePart `json:"parts,omitempty"`
+
+	PoolProductID string            `json:"pool_product_id,omitempty"`
+	Units         int               `json:"units,omitempty"`
+	Attributes    map[string]string `json:"attributes,omitempty"`
+	With          []JobLease        `json:"with,omitempty"`
 
 	// Of a replayed grant whose lease has ended since.
 	EndedAt time.Time `json:"ended_at,omitzero"`
@@ -139,8 +147,12 @@ func (g *grant) set(name string, value jsonValue) bool {
 		return value.moment(&g.GraceEndsAt)
 	case "shortened":
 		return value.truth(&g.Shortened)
-	case "parts":
+	case "parts", "attributes", "with":
 		return false // rare, and left to encoding/json
+	case "pool_product_id":
+		return value.text(&g.PoolProductID)
+	case "units":
+		return value.number(&g.Units)
 	case "ended_at":
 		return value.moment(&g.EndedAt)
 	case "reason":
@@ -161,6 +173,10 @@ type Lease struct {
 	OverageCount int
 	SharedCount  int       // seats that another lease of the same user or host held already
 	IssuedAt     time.Time // by the server's clock
+	// PoolProductID is the product whose seats the lease has by a weight, and Units is how many. OverageCount, SharedCount and
+	// Parts count these then. Without a weight both are zero, as in the lease of a borrowed seat.
+	PoolProductID string
+	Units         int
 	// Parts lists the seats by license, as they were granted; nil if all are of LicenseID.
 	Parts []LeasePart
 	// HeartbeatInterval is how often the server expects a heartbeat: a third of the TTL.
@@ -186,6 +202,8 @@ type Lease struct {
 	// lapsesWall is lapsesAt by the wall clock, which goes on while the machine is asleep.
 	lapsesWall time.Time
 	token      string
+	attributes map[string]string
+	with       []JobLease
 	time       serverTime
 	returned   bool
 	lost       chan struct{}      // closed when cause is set; nil until somebody asks for it
@@ -213,6 +231,8 @@ func (c *Client) newLease(g *grant, request *CheckoutRequest, one operation, rep
 		ID: g.LeaseID, LicenseID: g.LicenseID, ProductID: g.ProductID, User: g.User,
 		Type: g.Type, Count: g.Count, OverageCount: g.OverageCount, SharedCount: g.SharedCount, IssuedAt: g.IssuedAt,
 		HeartbeatInterval: time.Duration(g.HeartbeatSeconds * float64(time.Second)),
+		PoolProductID:     g.PoolProductID,
+		Units:             g.Units,
 		Parts:             g.Parts,
 		Replayed:          replayed,
 		client:            c,
@@ -223,6 +243,8 @@ func (c *Client) newLease(g *grant, request *CheckoutRequest, one operation, rep
 		lapsesAt:          lapsesAt,
 		lapsesWall:        lapsesAt.Round(0),
 		token:             g.Token,
+		attributes:        g.Attributes,
+		with:              g.With,
 		time:              told,
 		end:               g.licenseEnd(),
 	}
@@ -256,7 +278,7 @@ func (g *grant) ended() error {
 // up to a few seconds to leave the queue, and returns a lease that was granted at that moment.
 //
 // If this machine has borrowed enough seats of the product for the same user, they serve the checkout without a
-// network: see Lease.Borrowed. A request with an IdempotencyKey always goes to the server.
+// network: see Lease.Borrowed. A job, and a request with an IdempotencyKey, always go to the server.
 //
 // The lease ends after its TTL unless it is kept alive: see Lease.KeepAlive.
 func (c *Client) Checkout(ctx context.Context, request CheckoutRequest) (*Lease, error) {
@@ -307,6 +329,10 @@ type Beat struct {
 	Shortened bool `json:"shortened,omitempty"`
 	// Parts lists the seats by license if they are of several. It is a pointer so that Beats can be compared.
 	Parts *[]LeasePart `json:"parts,omitempty"`
+	// Attributes are those of the license; nil if it has none.
+	Attributes *map[string]string `json:"attributes,omitempty"`
+	// With lists the other leases of a job. Only their ID and Attributes are sure to be set.
+	With *[]JobLease `json:"with,omitempty"`
 }
 
 func (b *Beat) complete() bool { return b.LeaseID != "" && !b.ExpiresAt.IsZero() }
@@ -325,7 +351,7 @@ func (b *Beat) set(name string, value jsonValue) bool {
 		return value.moment(&b.GraceEndsAt)
 	case "shortened":
 		return value.truth(&b.Shortened)
-	case "parts":
+	case "parts", "attributes", "with":
 		return false // rare, and left to encoding/json
 	}
 	return true

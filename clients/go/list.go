@@ -5,6 +5,8 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -31,6 +33,22 @@ type LicenseInfo struct {
 	// empty if the contract is open-ended.
 	StartDate string `json:"start_date"`
 	EndDate   string `json:"end_date"`
+	// These are nil if the license has none. They are pointers so that LicenseInfos can be compared.
+	Weights    *[]Weight          `json:"weights,omitempty"`
+	Attributes *map[string]string `json:"attributes,omitempty"`
+}
+
+// Weight says that a seat of a product takes so many seats of a license's pool.
+type Weight struct {
+	ProductID string `json:"product_id"`
+	Units     int    `json:"units"`
+	Version   string `json:"version,omitempty"` // the range of versions; empty means the license's
+}
+
+// serves reports whether a product is the license's own, or has a weight in it. An ID in lower case has any spelling.
+func (l *LicenseInfo) serves(productID string) bool {
+	is := func(id string) bool { return id == productID || id == strings.ToLower(productID) }
+	return is(l.ProductID) || slices.ContainsFunc(valueOf(l.Weights), func(w Weight) bool { return is(w.ProductID) })
 }
 
 func (l *LicenseInfo) complete() bool { return l.LicenseID != "" }
@@ -52,6 +70,11 @@ type LeaseInfo struct {
 	SharedCount  int       `json:"shared_count,omitempty"`
 	Borrowed     bool      `json:"borrowed,omitempty"`
 	IdleSince    time.Time `json:"idle_since,omitzero"` // zero unless it is idle
+	Version      string    `json:"version,omitempty"`   // the application's, if it named one
+	JobID        string    `json:"job_id,omitempty"`    // the first lease of its job, if it is in one
+	// As in a Lease.
+	PoolProductID string `json:"pool_product_id,omitempty"`
+	Units         int    `json:"units,omitempty"`
 	// The rest is as in a Beat.
 	LicenseEndsAt time.Time    `json:"license_ends_at,omitzero"`
 	GraceEndsAt   time.Time    `json:"grace_ends_at,omitzero"`
@@ -84,11 +107,12 @@ func (c *Client) Licenses(ctx context.Context) iter.Seq2[LicenseInfo, error] {
 	return list[LicenseInfo](ctx, c, "/api/v1/licenses", url.Values{})
 }
 
-// LicensesOf is Licenses for one product. Earlier releases and offline agents send all licenses, so it takes them longer.
+// LicensesOf is Licenses for one product: its own, and those that have a weight for it. Earlier releases and offline agents
+// send all licenses, so it takes them longer.
 func (c *Client) LicensesOf(ctx context.Context, productID string) iter.Seq2[LicenseInfo, error] {
 	return func(yield func(LicenseInfo, error) bool) {
 		for license, err := range list[LicenseInfo](ctx, c, "/api/v1/licenses", url.Values{"product_id": {productID}}) {
-			if (err != nil || license.ProductID == productID) && !yield(license, err) {
+			if (err != nil || license.serves(productID)) && !yield(license, err) {
 				return
 			}
 		}

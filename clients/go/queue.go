@@ -37,6 +37,8 @@ type Ticket struct {
 	EstimatedWaitSeconds *float64  `json:"estimated_wait_seconds"`
 	QueuedAt             time.Time `json:"queued_at"`
 	ExpiresAt            time.Time `json:"expires_at"` // unless it is asked about again
+	// With lists the further products of a job. It is a pointer so that Tickets can be compared.
+	With *[]Item `json:"with,omitempty"`
 
 	// Only Client.Queue tells these.
 	Hostname string `json:"hostname"`

@@ -4,6 +4,7 @@ import (
 	"crypto/ed25519"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"sync/atomic"
@@ -113,6 +114,7 @@ func (r *root) verifyAgent(t *token, p *proof, agents int) error {
 		return beyond
 	}
 	seats, counted := 0, map[string]bool{}
+	hasAttributes, hasJob := false, len(p.With) == 0
 	for _, text := range t.header.Certificates {
 		c, err := r.verify(text, agents)
 		if err != nil {
@@ -123,12 +125,16 @@ func (r *root) verifyAgent(t *token, p *proof, agents int) error {
 			return beyond
 		}
 		seats, counted[c.LeaseID] = seats+c.Count, true
+		hasAttributes = hasAttributes || maps.Equal(c.Attributes, p.Attributes)
+		hasJob = hasJob || !c.Borrowed && slices.EqualFunc(c.With, p.With, func(a, b JobClaims) bool {
+			return a.isOf(new(b.lease())) && maps.Equal(a.Attributes, b.Attributes)
+		})
 		p.certifiedAt, p.certifiedUntil = max(p.certifiedAt, c.certifiedAt), min(p.certifiedUntil, *c.ExpiresAt)
 		if !c.Borrowed {
 			p.certifiedUntil = min(p.certifiedUntil, *c.IssuedAt+longestAlone)
 		}
 	}
-	if seats < p.Count {
+	if seats < p.Count || !hasAttributes || !hasJob {
 		return beyond
 	}
 	return nil

@@ -72,8 +72,8 @@ func (c *Client) answers(token, nonce, leaseID string) (*proof, error) {
 	return p, nil
 }
 
-// verifyGrant checks that a grant is the answer to a checkout, unless replies are not verified. After ErrToken it
-// may still hold seats: see returnUnfit.
+// verifyGrant checks that a grant is the answer to a checkout, and gives it its token's attributes, unless replies are not
+// verified. After ErrToken it may still hold seats: see returnUnfit.
 func (c *Client) verifyGrant(one operation, g *grant) (serverTime, error) {
 	if c.root == nil {
 		return serverTime{}, nil
@@ -87,6 +87,10 @@ func (c *Client) verifyGrant(one operation, g *grant) (serverTime, error) {
 	}
 	if err != nil {
 		return serverTime{}, err
+	}
+	g.Attributes = p.Attributes
+	for i, part := range p.With {
+		g.With[i].LicenseID, g.With[i].Attributes = part.LicenseID, part.Attributes
 	}
 	return c.root.tell(*p.IssuedAt), nil
 }
@@ -119,6 +123,10 @@ func (p *proof) grants(one operation, g *grant, fingerprint string) error {
 		differs = "number of seats"
 	case p.Version != r.Version:
 		differs = "version"
+	case !p.hasJob(g.With), !slices.EqualFunc(p.With, r.With, func(part JobClaims, item Item) bool {
+		return part.VendorID == p.VendorID && part.ProductID == item.ProductID && part.Count == max(item.Count, 1) && part.Version == item.Version
+	}):
+		differs = "list of further products"
 	case p.Fingerprint != fingerprint:
 		differs = "fingerprint"
 	case max(g.ExpiresAt.Sub(g.IssuedAt).Seconds(), g.HeartbeatSeconds) > float64(wholeSeconds(cmp.Or(r.TTL, defaultTTL))):
@@ -129,8 +137,13 @@ func (p *proof) grants(one operation, g *grant, fingerprint string) error {
 	return fmt.Errorf("%w: the grant has another %s than was asked for", ErrToken, differs)
 }
 
-// verifyBeat checks that a reply is the answer to a heartbeat, unless replies are not verified. It returns the latest
-// time that the server has told.
+// hasJob reports whether a token has exactly these further leases.
+func (p *proof) hasJob(with []JobLease) bool {
+	return slices.EqualFunc(p.With, with, func(part JobClaims, l JobLease) bool { return part.isOf(&l) })
+}
+
+// verifyBeat checks that a reply is the answer to a heartbeat, and gives it its token's attributes, unless replies are not
+// verified. It returns the latest time that the server has told.
 func (c *Client) verifyBeat(lease leaseBody, beat *Beat) (serverTime, error) {
 	if lease.nonce == "" {
 		return lease.time, nil
@@ -139,8 +152,12 @@ func (c *Client) verifyBeat(lease leaseBody, beat *Beat) (serverTime, error) {
 	if err != nil {
 		return lease.time, err
 	}
-	if lease.product != "" && (p.ProductID != lease.product || p.Count != lease.count) { // other tenants' leases have the same IDs
+	if lease.product != "" && (p.ProductID != lease.product || p.Count != lease.count || !p.hasJob(lease.with)) { // other tenants' leases have the same IDs
 		return lease.time, fmt.Errorf("%w: it is of another lease", ErrToken)
+	}
+	beat.Attributes, beat.With = pointerTo(p.Attributes), nil
+	for _, part := range p.With {
+		beat.With = new(append(valueOf(beat.With), part.lease()))
 	}
 	if math.IsInf(p.certifiedUntil, 1) {
 		return c.root.tell(*p.IssuedAt), nil

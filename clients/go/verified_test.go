@@ -23,6 +23,7 @@ type notary struct {
 	mu          sync.Mutex
 	claims      map[string]object // by lease: they replace those of its tokens
 	certificate object            // the claims of the agent's, which answers heartbeats; nil: the server does
+	added       object            // what the agent's token says beyond it
 	expired     string            // a lease whose next heartbeat is refused
 	nonces      []string
 	returns     [][]string // of each request that had any; none is answered
@@ -83,9 +84,14 @@ func (n *notary) answer(operations []any) (results []object, returned bool) {
 		case named && id == n.expired:
 			n.expired, results = "", append(results, object{"status": http.StatusGone, "code": ErrLeaseExpired})
 		default:
+			var with []JobLease
+			parts, _ := n.claims[id]["with"].([]JobClaims)
+			for _, part := range parts {
+				with = append(with, JobLease{ID: part.LeaseID, ProductID: part.ProductID, Count: part.Count})
+			}
 			results = append(results, object{
 				"status": http.StatusOK, "lease_id": id, "product_id": "cad", "count": 1, "issued_at": now, "expires_at": now.Add(time.Minute),
-				"heartbeat_seconds": 20, "token": n.token(id, op),
+				"heartbeat_seconds": 20, "token": n.token(id, op), "with": with,
 			})
 		}
 	}
@@ -109,7 +115,9 @@ func (n *notary) token(id string, op object) string {
 	}
 	maps.Copy(claims, n.certificate)
 	claims["agt"] = publicOf(n.agent)
-	return n.agent.sign(object{"alg": "EdDSA", "typ": "JWT", "pub": publicOf(n.agent), "crt": []string{n.server.sign(header, claims)}}, claims)
+	certificate := n.server.sign(header, claims)
+	maps.Copy(claims, n.added)
+	return n.agent.sign(object{"alg": "EdDSA", "typ": "JWT", "pub": publicOf(n.agent), "crt": []string{certificate}}, claims)
 }
 
 func checkoutOf(user string) Operation {
@@ -189,6 +197,38 @@ func TestEachReplacementHasItsOwnNonce(t *testing.T) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		wantEqual(t, len(slices.Compact(n.nonces)), 3)
+	})
+}
+
+func TestAJobUnderARootKey(t *testing.T) {
+	cores := func(id, edition string) object {
+		return object{"with": []JobClaims{{LeaseID: id, VendorID: "vector", ProductID: "hpc", Count: 8, Attributes: map[string]string{"edition": edition}}}}
+	}
+	job := CheckoutRequest{ProductID: "cad", User: "ann", With: []Item{{ProductID: "hpc", Count: 8}}}
+	underRootKey(t, "heartbeats", func(t *testing.T, n *notary, c *Client) {
+		n.claims["ann"] = cores("second", "basic")
+		lease := mustCheckout(t, c, job)
+		for _, n.claims["ann"] = range []object{nil, cores("another", "basic")} {
+			wantError(t, lease.Heartbeat(t.Context()), ErrToken)
+		}
+		n.claims["ann"], n.certificate = cores("second", "pro"), object{}
+		lease, err := lease.Resume(t.Context())
+		wantError(t, err, nil)
+		n.added = cores("second", "stolen")
+		wantError(t, lease.Heartbeat(t.Context()), ErrToken)
+		wantEqual(t, lease.With(), []JobLease{{ID: "second", ProductID: "hpc", Count: 8, Attributes: map[string]string{"edition": "pro"}}})
+	})
+	underRootKey(t, "a replacement", func(t *testing.T, n *notary, c *Client) {
+		n.claims["ann"] = cores("second", "basic")
+		lease := mustCheckout(t, c, job)
+		n.claims["ann"], n.expired = cores("fourth", "pro"), "ann"
+		lease.KeepAlive(t.Context())
+		time.Sleep(5 * time.Minute)
+		wantError(t, lease.Err(), nil)
+		wantEqual(t, lease.With()[0].ID, "fourth")
+	})
+	underRootKey(t, "is not borrowed", func(t *testing.T, _ *notary, c *Client) {
+		wantError(t, errorOf(c.Borrow(t.Context(), job, time.Hour)), ErrConfig)
 	})
 }
 

@@ -39,7 +39,17 @@ type Claims struct {
 	Borrowed    bool      // brw
 	VendorID    string    // vnd
 	Version     string    // ver: the application's, if the checkout named it
+
+	// Pointers, so that Claims can be compared.
+	attributes *map[string]string
+	with       *[]JobClaims
 }
+
+// Attributes returns a copy of atr: the vendor's own data in the license.
+func (c *Claims) Attributes() map[string]string { return copyOf(valueOf(c.attributes)) }
+
+// With returns the further leases of a job.
+func (c *Claims) With() []JobClaims { return valueOf(c.with) }
 
 // DefaultLeeway is the tolerated difference between this machine's clock and the server's.
 const DefaultLeeway = 30 * time.Second
@@ -132,6 +142,9 @@ type tokenClaims struct {
 	Nonce       string    `json:"nonce"`
 	Key         string    `json:"idk"`
 	AgentKey    string    `json:"agt"`
+
+	Attributes map[string]string `json:"atr"`
+	With       []JobClaims       `json:"with"`
 }
 
 // token is a compact JWS whose signature is not verified yet.
@@ -209,7 +222,10 @@ func (v *Verifier) check(t *tokenClaims) (*Claims, error) {
 		LeaseID: t.LeaseID, User: t.User, Issuer: t.Issuer,
 		IssuedAt: unixTime(*t.IssuedAt), ExpiresAt: unixTime(*t.ExpiresAt),
 		LicenseID: t.LicenseID, ProductID: t.ProductID, Type: t.Type, Count: t.Count,
-		Fingerprint: t.Fingerprint, Borrowed: t.Borrowed, VendorID: t.VendorID, Version: t.Version,
+		Fingerprint: t.Fingerprint, Borrowed: t.Borrowed, VendorID: t.VendorID, Version: t.Version, attributes: pointerTo(t.Attributes),
+	}
+	if len(t.With) > 0 {
+		c.with = &t.With
 	}
 	if !v.trusts(c.Issuer) {
 		return nil, fmt.Errorf("%w: %q", ErrTokenIssuer, c.Issuer)

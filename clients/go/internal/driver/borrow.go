@@ -23,5 +23,6 @@ func (a *application) borrowed(ctx context.Context, c *command) (object, error) 
 	}
 	return object{
 		"id": seat.ID, "product_id": seat.ProductID, "user": seat.User, "count": seat.Count, "remaining_seconds": int(seat.Remaining().Seconds()),
+		"attributes": seat.Attributes(),
 	}, nil
 }

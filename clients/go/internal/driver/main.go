@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log"
+	"maps"
 	"net/http"
 	"os"
 	"slices"
@@ -53,6 +54,7 @@ type command struct {
 	IdempotencyKey string `json:"idempotency_key"`
 	WaitMillis     int64  `json:"wait_ms"`
 	Fallbacks      []string
+	With           []licenseclient.Item
 	Project        string
 	Seconds        int64
 	Idle           bool
@@ -131,7 +133,7 @@ func (a *application) do(ctx context.Context, c *command) (object, error) {
 	case c.Op == "idle":
 		return object{}, named[0].SetIdle(ctx, c.Idle)
 	case c.Op == "state":
-		return object{"id": named[0].CurrentID(), "token": named[0].Token(), "lost": named[0].Err() != nil}, nil
+		return object{"id": named[0].CurrentID(), "token": named[0].Token(), "attributes": named[0].Attributes(), "lost": named[0].Err() != nil}, nil
 	case len(named) > 0:
 		return object{}, named[0].Return(ctx)
 	default:
@@ -173,7 +175,7 @@ func (a *application) checkout(ctx context.Context, c *command) (object, error) 
 	lease, err := a.client.Checkout(ctx, licenseclient.CheckoutRequest{
 		ProductID: c.ProductID, User: c.User, VendorID: c.VendorID, Count: c.Count, Version: c.Version,
 		TTL: millis(1000 * c.TTLSeconds), NoOverage: c.AllowOverage != nil && !*c.AllowOverage, Token: c.Token == true,
-		Metadata: c.Metadata, IdempotencyKey: c.IdempotencyKey, Fallbacks: c.Fallbacks, Project: c.Project,
+		Metadata: c.Metadata, IdempotencyKey: c.IdempotencyKey, Fallbacks: c.Fallbacks, With: c.With, Project: c.Project,
 		Wait: millis(c.WaitMillis), AllowOverage: c.AllowOverage != nil && *c.AllowOverage,
 		OnWait: func(t licenseclient.Ticket) { places = append(places, t.Place) },
 	})
@@ -188,10 +190,17 @@ func (a *application) checkout(ctx context.Context, c *command) (object, error) 
 		<-lease.Lost()
 		a.say(object{"lost": c.ID, "error": describe(lease.Err())})
 	}()
+	with := []object{}
+	for _, l := range lease.With() {
+		with = append(with, object{
+			"id": l.ID, "license_id": l.LicenseID, "product_id": l.ProductID, "count": l.Count, "overage_count": l.OverageCount, "attributes": l.Attributes,
+		})
+	}
 	return object{
 		"id": lease.ID, "license_id": lease.LicenseID, "product_id": lease.ProductID, "user": lease.User, "type": lease.Type,
 		"count": lease.Count, "overage_count": lease.OverageCount, "replayed": lease.Replayed, "token": lease.Token(),
 		"shared_count": lease.SharedCount, "borrowed": lease.Borrowed, "places": slices.Compact(places),
+		"attributes": lease.Attributes(), "units": lease.Units, "pool_product_id": lease.PoolProductID, "with": with,
 	}, nil
 }
 
@@ -209,9 +218,16 @@ func (a *application) verify(ctx context.Context, c *command) (object, error) {
 	if err != nil {
 		return nil, err
 	}
+	with := []object{}
+	for _, l := range claims.With() {
+		attributes := map[string]string{}
+		maps.Copy(attributes, l.Attributes)
+		with = append(with, object{"lease_id": l.LeaseID, "product_id": l.ProductID, "count": l.Count, "attributes": attributes})
+	}
 	return object{
 		"lease_id": claims.LeaseID, "user": claims.User, "issuer": claims.Issuer, "license_id": claims.LicenseID,
 		"product_id": claims.ProductID, "type": claims.Type, "count": claims.Count, "fingerprint": claims.Fingerprint,
+		"attributes": claims.Attributes(), "with": with,
 	}, nil
 }
 
