@@ -65,12 +65,15 @@ def arguments(command: Json) -> Json:
         given["ttl"] = given.pop("ttl_seconds")
     if "seconds" in given:
         given["duration"] = given.pop("seconds")
+    if "with" in given:
+        given["with_products"] = [cl.FurtherProduct(**one) for one in given.pop("with")]
     return given
 
 
 def granted(lease: cl.Lease | cl.AsyncLease) -> Json:
     names = "id license_id product_id user type count overage_count shared_count replayed token"
-    return pick(lease, f"{names} borrowed lost")
+    further = {"with": [vars(one) for one in lease.with_leases]}
+    return pick(lease, f"{names} borrowed lost attributes units pool_product_id") | further
 
 
 def places(tickets: list[cl.Ticket]) -> Json:
@@ -78,11 +81,14 @@ def places(tickets: list[cl.Ticket]) -> Json:
 
 
 def lent(seat: cl.BorrowedSeat | cl.AsyncBorrowedSeat) -> Json:
-    return {**pick(seat, "id product_id user count"), "remaining_seconds": int(seat.remaining)}
+    left = {"remaining_seconds": int(seat.remaining)}
+    return pick(seat, "id product_id user count attributes") | left
 
 
 def verified(claims: cl.Claims) -> Json:
-    return pick(claims, "lease_id user issuer license_id product_id type count fingerprint")
+    names = "lease_id product_id count attributes"
+    further = {"with": [pick(one, names) for one in claims.with_leases]}
+    return pick(claims, f"{names} user issuer license_id type fingerprint") | further
 
 
 def lost(command: Json, lease: cl.Lease | cl.AsyncLease) -> None:

@@ -35,12 +35,12 @@ class Signer:
             "x": base64url(self.public),
         }
 
-    def sign(self, claims):
+    def sign(self, claims, **more):
         """The key is its own root key."""
         name = self.published["x"]
         root = base64url(self.key.sign(f"cloudlicenses signing key {name}".encode()))
         header = {"alg": "EdDSA", "typ": "JWT", "kid": self.published["kid"]}
-        parts = (header | {"pub": name, "root": [root]}, claims)
+        parts = (header | {"pub": name, "root": [root]} | more, claims)
         signed = ".".join(base64url(json.dumps(part).encode()) for part in parts)
         return f"{signed}.{base64url(self.key.sign(signed.encode()))}"
 

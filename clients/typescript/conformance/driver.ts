@@ -33,6 +33,7 @@ interface Command {
   idempotency_key?: string;
   wait_ms?: number;
   fallbacks?: string[];
+  with?: { product_id: string; count?: number; version?: string }[];
   project?: string;
   idle: boolean;
   seconds: number;
@@ -82,6 +83,7 @@ const operations = {
       metadata: c.metadata,
       idempotencyKey: c.idempotency_key,
       fallbacks: c.fallbacks,
+      with: c.with?.map(({ product_id, count, version }) => ({ productId: product_id, count, version })),
       project: c.project,
       waitMs: c.wait_ms,
       onWait: ({ place }) => place === places.at(-1) || places.push(place),
@@ -90,9 +92,9 @@ const operations = {
     const report = () => write({ lost: c.id, error: explain(lease.signal.reason) });
     if (lease.signal.aborted) setImmediate(report);
     else lease.signal.addEventListener('abort', report);
-    const { id, user, type, count, replayed, borrowed, token } = lease;
-    const counts = { overage_count: lease.overageCount, shared_count: lease.sharedCount };
-    return { id, user, type, count, replayed, borrowed, token, places, license_id: lease.licenseId, product_id: lease.productId, ...counts };
+    const { user, type, replayed, borrowed, token, units } = lease;
+    const more = { shared_count: lease.sharedCount, pool_product_id: lease.poolProductId, with: lease.with.map(granted) };
+    return { ...granted(lease), user, type, replayed, borrowed, token, units, places, ...more };
   },
 
   idle: (c: Command) => present(leases.get(c.lease)).setIdle(c.idle),
@@ -112,8 +114,8 @@ const operations = {
   return_borrowed: (c: Command) => present(client).returnBorrowed(c.product_id),
 
   state(c: Command) {
-    const { id, token, signal } = present(leases.get(c.lease));
-    return { id, token, lost: signal.aborted };
+    const { id, token, attributes, signal } = present(leases.get(c.lease));
+    return { id, token, attributes, lost: signal.aborted };
   },
 
   return: (c: Command) => present(leases.get(c.lease)).return(),
@@ -123,12 +125,20 @@ const operations = {
   async verify({ token, issuer, keys }: Command) {
     const verifier = client?.verifier({ issuer, keys }) ?? new cl.Verifier({ issuer: issuer ?? '', keys: keys ?? {} });
     const claims = await verifier.verify(String(token));
-    return { ...claims, lease_id: claims.leaseId, license_id: claims.licenseId, product_id: claims.productId };
+    return { ...claims, ...stated(claims), license_id: claims.licenseId, with: claims.with.map(stated) };
   },
 };
 
-function lent({ id, productId, user, count, remainingMs }: cl.BorrowedSeat): object {
-  return { id, user, count, product_id: productId, remaining_seconds: Math.floor(remainingMs / 1000) };
+function granted({ id, licenseId, productId, count, overageCount, attributes }: cl.FurtherLease): object {
+  return { id, count, attributes, license_id: licenseId, product_id: productId, overage_count: overageCount };
+}
+
+function stated({ leaseId, productId, count, attributes }: cl.FurtherClaims): object {
+  return { count, attributes, lease_id: leaseId, product_id: productId };
+}
+
+function lent({ id, productId, user, count, attributes, remainingMs }: cl.BorrowedSeat): object {
+  return { id, user, count, attributes, product_id: productId, remaining_seconds: Math.floor(remainingMs / 1000) };
 }
 
 function present<T>(value: T | undefined): T {

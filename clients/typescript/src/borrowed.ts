@@ -1,5 +1,5 @@
 import type { Borrower, Proof } from './borrower.js';
-import type { CallOptions, TrustOptions } from './options.js';
+import type { Attributes, CallOptions, TrustOptions } from './options.js';
 import { clock, type Limit } from './time.js';
 import { borrowSeconds } from './wire.js';
 
@@ -40,6 +40,11 @@ export class BorrowedSeat {
 
   get count(): number {
     return this.#proof.claims.count;
+  }
+
+  /** The vendor's own data in the license. */
+  get attributes(): Attributes {
+    return this.#proof.claims.attributes;
   }
 
   /** By the server's clock. */

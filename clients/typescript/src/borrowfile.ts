@@ -8,7 +8,7 @@ import { quietly, systemCode } from './errors.js';
 import { machineId, readLine } from './machine.js';
 import type { Settings } from './settings.js';
 import { unverifiedClaims } from './token.js';
-import { isObject, number, parseObject, text, type Json } from './wire.js';
+import { number, parseObject, strings, text, type Json } from './wire.js';
 
 const RELEASED_SUFFIX = '.nodejs';
 /** Keeps frequent checks from writing to the disk each time. */
@@ -175,7 +175,7 @@ function parse(content: string): Entry | undefined {
     leaseId: text(saved.lease_id),
     expiresAt: Date.parse(text(saved.expires_at)) || 0,
     token: text(saved.token),
-    keys: Object.fromEntries(Object.entries(isObject(saved.keys) ? saved.keys : {}).map(([id, x]) => [id, text(x)])),
+    keys: strings(saved.keys),
     seenAt: 0,
   };
 }

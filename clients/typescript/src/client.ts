@@ -64,8 +64,8 @@ export class LicenseClient implements AsyncDisposable {
       await this.#recover(limit);
       const askedAt = clock.now();
       const answer = await this.#keeper.gatherer.send(call, limit);
-      const time = await this.#keeper.verify(call, answer.value);
-      const holding = this.#known(answer) ?? new Holding(this.#keeper, call, answer, askedAt, time);
+      const accepted = await this.#keeper.verify(call, answer.value);
+      const holding = this.#known(answer) ?? new Holding(this.#keeper, call, answer, askedAt, accepted);
       if (!this.#closing) return new Lease(holding, answer.replayed, this.#keeper.settings.timeoutMs);
       await holding.giveBack(limit).catch(() => {});
       throw closed();
@@ -160,9 +160,9 @@ export class LicenseClient implements AsyncDisposable {
       this.#waits.add(limit);
       if (this.#closing) limit.cancel(closed());
       const answer = await wait.run(limit, options.onWait).finally(() => this.#waits.delete(limit));
-      const time = await this.#keeper.verify(call, answer.value);
+      const accepted = await this.#keeper.verify(call, answer.value);
       const known = this.#known(answer);
-      const holding = known ?? new Holding(this.#keeper, request, answer, wait.askedAt, time);
+      const holding = known ?? new Holding(this.#keeper, request, answer, wait.askedAt, accepted);
       if (!limit.ended) return new Lease(holding, answer.replayed, settings.timeoutMs);
       if (!known) await new Limit(FAREWELL_MS).run((farewell) => holding.giveBack(farewell)).catch(() => {});
       throw wait.progress.endedBy(limit);
@@ -177,9 +177,9 @@ export class LicenseClient implements AsyncDisposable {
     return (given || vendorId) ?? given;
   }
 
-  /** A checkout with an idempotency key asks what has become of an earlier one, which only the server knows. */
-  async #fromBorrowed({ productId, user, vendorId, count, idempotencyKey }: CheckoutOptions, limit: Limit): Promise<Lease | undefined> {
-    if (limit.ended || idempotencyKey?.trim()) return undefined;
+  /** A checkout with an idempotency key asks what has become of an earlier one, which only the server knows. Only it grants jobs, too. */
+  async #fromBorrowed({ productId, user, vendorId, count, idempotencyKey, with: further }: CheckoutOptions, limit: Limit): Promise<Lease | undefined> {
+    if (limit.ended || idempotencyKey?.trim() || further?.length) return undefined;
     const held = await this.#seatUsers.take({ productId: productOf(productId, this.#productId), user, vendorId, count: count ?? 1 });
     if (!this.#closing) return held && new Lease(held, false, this.#keeper.settings.timeoutMs);
     await held?.giveBack(limit);

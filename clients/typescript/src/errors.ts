@@ -27,6 +27,7 @@ export interface Problem {
   retryAfterMs?: number;
   layer?: string;
   fields?: FieldError[];
+  productId?: string;
 }
 
 /** The server said no. Each code has a subclass; one that this version does not know is a plain `RefusalError`. */
@@ -48,8 +49,10 @@ export class RefusalError extends LicenseError {
   readonly layer: string;
   /** The invalid parts of the request. */
   readonly fields: readonly FieldError[];
+  /** The product that a job is refused for; else empty. */
+  readonly productId: string;
 
-  constructor({ status, code, detail, requestId = '', retryable = false, retryAfterMs = 0, layer = '', fields = [] }: Problem) {
+  constructor({ status, code, detail, requestId = '', retryable = false, retryAfterMs = 0, layer = '', fields = [], productId = '' }: Problem) {
     const parts = fields.map((field) => `; ${field.pointer ?? field.parameter ?? field.header ?? ''}: ${field.detail}`);
     const facts = [code, `HTTP ${status}`, requestId && `request ${requestId}`].filter(Boolean);
     super(`license server: ${detail}${parts.join('')} (${facts.join(', ')})`);
@@ -61,6 +64,7 @@ export class RefusalError extends LicenseError {
     this.retryAfterMs = retryAfterMs;
     this.layer = layer;
     this.fields = fields;
+    this.productId = productId;
   }
 }
 

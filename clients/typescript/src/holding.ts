@@ -2,10 +2,10 @@ import { LeaseExpiredError, LeaseNotFoundError, LeaseReleasedError } from './cod
 import { describe, LeaseLapsedError, TokenError, UnfinishedError, type LicenseError, type RefusalError } from './errors.js';
 import type { Keeper } from './keeper.js';
 import type { Held } from './lease.js';
-import type { ServerTime } from './root.js';
+import type { Accepted, ServerTime } from './root.js';
 import { FIRST_PAUSE_MS, isDefinite, retryAfterMs } from './sender.js';
 import { clock, jitter, Limit, SLACK_MS } from './time.js';
-import { heartbeatCall, renewalCall, returnCall, type Answer, type Grant, type Operation } from './wire.js';
+import { attributed, heartbeatCall, renewalCall, returnCall, type Answer, type Grant, type Operation } from './wire.js';
 
 /** Bounds the pause after a failed heartbeat. */
 const LONGEST_PAUSE_MS = 5000;
@@ -44,13 +44,13 @@ export class Holding implements Held {
   /** The heartbeat or renewal that is on its way. */
   #step: { limit: Limit; done: Promise<void> } | undefined;
 
-  /** `askedAt` is when the first attempt of the request began. `time` is from `Keeper.verify`. */
-  constructor(keeper: Keeper, request: Operation<Grant>, answer: Answer<Grant>, askedAt: number, time: ServerTime | undefined) {
+  /** `askedAt` is when the first attempt of the request began. `accepted` is from `Keeper.verify`. */
+  constructor(keeper: Keeper, request: Operation<Grant>, answer: Answer<Grant>, askedAt: number, accepted: Accepted) {
     this.#keeper = keeper;
     this.#request = request;
-    this.grant = answer.value;
+    this.grant = accepted.grant;
     if (this.grant.ended) this.#lose(this.grant.ended);
-    else this.#adopt(answer, askedAt, time);
+    else this.#adopt(answer, askedAt, accepted);
   }
 
   /** When `tick` has something to do. */
@@ -129,7 +129,7 @@ export class Holding implements Held {
     this.#keeper.forget(this);
   }
 
-  #adopt({ value: grant, replayed, sentAt }: Answer<Grant>, askedAt: number, time: ServerTime | undefined): void {
+  #adopt({ replayed, sentAt }: Answer<Grant>, askedAt: number, { grant, time }: Accepted): void {
     const before = this.ids.at(-1);
     this.grant = grant;
     this.#time = time;
@@ -165,8 +165,9 @@ export class Holding implements Held {
     this.#idleUnsent = false;
     try {
       const { value, sentAt } = await this.#keeper.gatherer.send(call, limit);
-      this.#time = root?.checkBeat(call, this.grant, value.token, this.#time);
-      this.grant = { ...this.grant, expiresAt: Math.max(this.grant.expiresAt, value.expiresAt), token: value.token || this.grant.token };
+      const { grant, time } = root?.checkBeat(call, this.grant, value.token, this.#time) ?? { grant: attributed(this.grant, value.attributes) };
+      this.#time = time;
+      this.grant = { ...grant, expiresAt: Math.max(grant.expiresAt, value.expiresAt), token: value.token || grant.token };
       this.#extend(sentAt);
     } catch (error) {
       if (!isGone(error)) throw error;
@@ -189,10 +190,10 @@ export class Holding implements Held {
   async #renew(renewal: Renewal, limit: Limit): Promise<void> {
     // With one nonce for all tries, a grant could be held back until the end of the grace period.
     const call = this.#keeper.challenge(renewal.call);
-    let answer, time;
+    let answer, accepted;
     try {
       answer = await this.#keeper.gatherer.send(call, limit);
-      if (!answer.value.ended) time = await this.#keeper.verify(call, answer.value);
+      accepted = answer.value.ended ? { grant: answer.value } : await this.#keeper.verify(call, answer.value);
     } catch (error) {
       renewal.unknown ||= error instanceof UnfinishedError && error.unknown;
       if (!(error instanceof TokenError) && !isDefinite(error)) throw error;
@@ -205,7 +206,7 @@ export class Holding implements Held {
     renewal.unknown = false;
     if (!answer.value.ended) {
       this.#renewal = undefined;
-      this.#adopt(answer, renewal.askedAt, time);
+      this.#adopt(answer, renewal.askedAt, accepted);
     } else if (this.state === 'held') {
       this.#ended(answer.value.ended);
     }

@@ -19,6 +19,17 @@ export {
 export type { FieldError, Problem } from './errors.js';
 export type { Lease } from './lease.js';
 export { VERSION } from './options.js';
-export type { BorrowOptions, CallOptions, CheckoutOptions, ClientOptions, LeaseType, Ticket, TrustOptions } from './options.js';
+export type {
+  Attributes,
+  BorrowOptions,
+  CallOptions,
+  CheckoutOptions,
+  ClientOptions,
+  FurtherLease,
+  FurtherProduct,
+  LeaseType,
+  Ticket,
+  TrustOptions,
+} from './options.js';
 export { Verifier } from './verifier.js';
-export type { Claims, VerifierOptions } from './verifier.js';
+export type { Claims, FurtherClaims, VerifierOptions } from './verifier.js';

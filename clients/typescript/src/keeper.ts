@@ -1,7 +1,7 @@
 import { Gatherer } from './gatherer.js';
 import type { Holding } from './holding.js';
 import { LeaseFile } from './leasefile.js';
-import type { ServerTime } from './root.js';
+import type { Accepted } from './root.js';
 import { Sender } from './sender.js';
 import type { Settings } from './settings.js';
 import { clock, Limit, SLACK_MS } from './time.js';
@@ -70,9 +70,9 @@ export class Keeper {
   }
 
   /** With a root key, throws unless a grant answers the checkout. One that does not may still hold seats, so it is returned. */
-  async verify(call: Operation<Grant>, grant: Grant): Promise<ServerTime | undefined> {
+  async verify(call: Operation<Grant>, grant: Grant): Promise<Accepted> {
     const { root, fingerprint } = this.settings;
-    if (!root) return undefined;
+    if (!root) return { grant };
     if (grant.ended) throw grant.ended; // it has no token
     try {
       return root.checkGrant(call, grant, fingerprint);

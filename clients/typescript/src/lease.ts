@@ -1,6 +1,6 @@
 import { LeaseLapsedError } from './errors.js';
 import { FAREWELL_MS } from './keeper.js';
-import type { CallOptions, LeaseType } from './options.js';
+import type { Attributes, CallOptions, FurtherLease, LeaseType } from './options.js';
 import { checkTimeout } from './settings.js';
 import { Limit } from './time.js';
 import type { Grant } from './wire.js';
@@ -69,6 +69,26 @@ export class Lease implements AsyncDisposable {
   /** How many of its seats another lease held at the checkout. Those cost nothing. */
   get sharedCount(): number {
     return this.#holding.grant.sharedCount;
+  }
+
+  /** The seats of a pool that it takes by a weight; 0 without one. */
+  get units(): number {
+    return this.#holding.grant.units;
+  }
+
+  /** The product of that pool; empty without a weight. */
+  get poolProductId(): string {
+    return this.#holding.grant.poolProductId;
+  }
+
+  /** The vendor's own data in the license, as of the latest heartbeat. */
+  get attributes(): Attributes {
+    return this.#holding.grant.attributes;
+  }
+
+  /** The leases of the checkout's further products, in their order. */
+  get with(): readonly FurtherLease[] {
+    return this.#holding.grant.with;
   }
 
   /** By the server's clock. */

@@ -4,6 +4,9 @@ export const VERSION = '0.1.0';
 /** How a lease's seats were granted: `overage` if at least one of them is. */
 export type LeaseType = 'commit' | 'overage';
 
+/** The vendor's own data in a license, such as an edition. */
+export type Attributes = Readonly<Record<string, string>>;
+
 export interface ClientOptions {
   /** The tenant's URL, such as `https://mercedes.cloudlicenses.com`. Default: `LICENSE_SERVER_URL`. */
   serverUrl?: string | undefined;
@@ -89,12 +92,33 @@ export interface CheckoutOptions extends CallOptions {
   idempotencyKey?: string | undefined;
   /** Products or licenses that may serve the checkout instead, in this order. */
   fallbacks?: readonly string[] | undefined;
+  /** Makes it a job, which gets all its products or none, and never a borrowed seat. The lease's heartbeats, return and loss are the whole job's. */
+  with?: readonly FurtherProduct[] | undefined;
   /** What the seats are used for. The tenant's rules may name it. */
   project?: string | undefined;
   /** How long to wait in the queue if no seat is free. It takes the place of `timeoutMs`. Default: 0. */
   waitMs?: number | undefined;
   /** Is told the place every few seconds while the checkout waits. What it throws ends the wait. */
   onWait?: ((ticket: Ticket) => void) | undefined;
+}
+
+/** What a job needs besides its first product. */
+export interface FurtherProduct {
+  productId: string;
+  /** Default: 1. */
+  count?: number | undefined;
+  /** Is checked against the license's range. */
+  version?: string | undefined;
+}
+
+/** The lease of a job's further product. It is kept, returned and lost with the first. */
+export interface FurtherLease {
+  readonly id: string;
+  readonly licenseId: string;
+  readonly productId: string;
+  readonly count: number;
+  readonly overageCount: number;
+  readonly attributes: Attributes;
 }
 
 /** Where a checkout stands in the queue. */

@@ -1,7 +1,8 @@
 import { randomBytes, verify, type KeyObject } from 'node:crypto';
+import { isDeepStrictEqual as equal } from 'node:util';
 import { ConfigError, type TokenError } from './errors.js';
 import { decodeStrictly, invalid, publicKey, Token, type Payload } from './token.js';
-import { amended, number, parseObject, text, type Grant, type Json, type Operation } from './wire.js';
+import { amended, attributed, number, objects, parseObject, strings, text, type Grant, type Json, type Operation } from './wire.js';
 
 /** Precedes the signing key in what a root key signs. */
 const CERTIFIED_KEY = 'cloudlicenses signing key ';
@@ -23,6 +24,12 @@ export interface Certified {
 /** Tells the server's time without this machine's clock: it is so many seconds ahead of `performance.now`. */
 export interface ServerTime {
   aheadSeconds: number;
+}
+
+/** A grant as the application gets it. With a root key it has its token's attributes, and the time that the server has told last. */
+export interface Accepted {
+  grant: Grant;
+  time?: ServerTime;
 }
 
 /** Verifies replies by the key that a vendor has built into its program, as docs/tokens.md says. */
@@ -47,32 +54,35 @@ export class Root {
   }
 
   /** Throws a TokenError unless a grant is the answer to a checkout, and has what that asked for. */
-  checkGrant(call: Operation<Grant>, grant: Grant, fingerprint: string): ServerTime {
+  checkGrant(call: Operation<Grant>, grant: Grant, fingerprint: string): Accepted {
     const { payload } = this.checkAnswer(call, grant.id, grant.token);
     const asked = parseObject(call.body) ?? {};
     const fallbacks: unknown[] = Array.isArray(asked.fallbacks) ? asked.fallbacks : [];
     const { prd, lic, cnt } = payload;
+    const wanted = objects(asked.with).map((one) => [this.#vendorId, one.product_id, one.count ?? 1, text(one.version)]);
+    const got = objects(payload.with).map((one) => [one.vnd, one.prd, one.cnt, text(one.ver)]);
     const fits = {
       'idempotency key': payload.idk === call.idempotencyKey,
       'kind of lease': !payload.brw,
       product: prd === grant.productId && (prd === asked.product_id || fallbacks.includes(prd) || fallbacks.includes(lic)),
       'number of seats': cnt === grant.count && cnt === (asked.count ?? 1),
+      'list of further products': equal(got, wanted) && isSameJob(payload, grant),
       version: text(payload.ver) === text(asked.version),
       fingerprint: text(payload.fpr) === fingerprint,
       TTL: Math.max(grant.expiresAt - grant.issuedAt, grant.heartbeatMs) <= (number(asked.ttl_seconds) || DEFAULT_TTL_SECONDS) * 1000,
     };
     const differs = Object.entries(fits).find(([, same]) => !same);
     if (differs) throw invalid(`the grant has another ${differs[0]} than was asked for`);
-    return timeOf(payload);
+    return { grant: attested(grant, payload), time: timeOf(payload) };
   }
 
-  /** Throws a TokenError unless a token is the answer to a heartbeat. Returns the time that the server has told last. */
-  checkBeat(call: Operation<unknown>, grant: Grant, token: string, time: ServerTime | undefined): ServerTime {
+  /** Throws a TokenError unless a token is the answer to a heartbeat. */
+  checkBeat(call: Operation<unknown>, grant: Grant, token: string, time: ServerTime | undefined): Accepted {
     const { payload, until } = this.checkAnswer(call, grant.id, token);
     // Other tenants' leases have the same IDs.
-    if (payload.prd !== grant.productId || payload.cnt !== grant.count) throw invalid('it is of another lease');
-    if (until === Infinity) return timeOf(payload);
-    if (time && time.aheadSeconds + performance.now() / 1000 < until) return time;
+    if (payload.prd !== grant.productId || payload.cnt !== grant.count || !isSameJob(payload, grant)) throw invalid('it is of another lease');
+    if (until === Infinity) return { grant: attested(grant, payload), time: timeOf(payload) };
+    if (time && time.aheadSeconds + performance.now() / 1000 < until) return { grant: attested(grant, payload), time };
     throw invalid('the certificate of the agent that has signed it has ended');
   }
 
@@ -124,8 +134,26 @@ export class Root {
     const distinct = new Set(certificates.map(({ jti }) => jti)).size === certificates.length;
     const seats = certificates.reduce((sum, { cnt }) => sum + number(cnt), 0);
     if (!certificates.every(covers) || !distinct || seats < number(payload.cnt)) throw beyondCertificate();
+    if (!certificates.some(({ atr }) => equal(strings(atr), strings(payload.atr)))) throw beyondCertificate();
+    const job = jobOf(payload);
+    if (job.length > 0 && !certificates.some((one) => one.brw !== true && equal(jobOf(one), job))) throw beyondCertificate();
     return Math.min(...certificates.map(({ exp, iat, brw }) => (brw === true ? exp : Math.min(exp, iat + LONGEST_ALONE_SECONDS))));
   }
+}
+
+/** Returns what an agent must repeat of its certificate's further leases. */
+function jobOf(payload: Payload): unknown[] {
+  return objects(payload.with).map(({ jti, prd, cnt, atr }) => [jti, prd, cnt, strings(atr)]);
+}
+
+function isSameJob(payload: Payload, grant: Grant): boolean {
+  const signed = objects(payload.with).map(({ jti, prd, cnt }) => [jti, prd, cnt]);
+  const granted = grant.with.map(({ id, productId, count }) => [id, productId, count]);
+  return equal(signed, granted);
+}
+
+function attested(grant: Grant, payload: Payload): Grant {
+  return attributed(grant, new Map([...objects(payload.with), payload].map(({ jti, atr }) => [text(jti), strings(atr)])));
 }
 
 function timeOf({ iat }: Payload): ServerTime {

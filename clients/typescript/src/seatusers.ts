@@ -118,7 +118,8 @@ function provedUntil({ endsAt }: Proof): number {
 }
 
 function grantOf({ token, claims }: Proof, count: number): Grant {
-  const { leaseId: id, licenseId, productId, user } = claims;
+  const { leaseId: id, licenseId, productId, user, attributes } = claims;
   const times = { issuedAt: claims.issuedAt.getTime(), expiresAt: claims.expiresAt.getTime(), heartbeatMs: LOOK_MS };
-  return { id, licenseId, productId, user, type: 'commit', count, overageCount: 0, sharedCount: 0, ...times, token, ended: undefined };
+  const seats = { count, overageCount: 0, sharedCount: 0, units: 0, poolProductId: '' };
+  return { id, licenseId, productId, user, type: 'commit', ...seats, ...times, attributes, with: [], token, ended: undefined };
 }

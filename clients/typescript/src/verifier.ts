@@ -1,9 +1,9 @@
 import type { KeyObject } from 'node:crypto';
 import { ConfigError, TokenExpiredError, TokenIssuerError, TokenNotYetError } from './errors.js';
 import type { PublishedKeys } from './keys.js';
-import type { CallOptions, LeaseType, TrustOptions } from './options.js';
+import type { Attributes, CallOptions, LeaseType, TrustOptions } from './options.js';
 import { invalid, publicKey, Token, type Payload } from './token.js';
-import { number, text } from './wire.js';
+import { number, objects, strings, text, type Json } from './wire.js';
 
 /** The end of the year 9999. */
 const LATEST_SECONDS = 253_402_300_799;
@@ -13,26 +13,33 @@ export interface VerifierOptions extends TrustOptions {
   leewayMs?: number | undefined;
 }
 
-/** What a lease token states. */
-export interface Claims {
+/** What a lease token states of each lease of a job. */
+export interface FurtherClaims {
   leaseId: string;
-  user: string;
-  /** The tenant's URL. */
-  issuer: string;
-  issuedAt: Date;
-  expiresAt: Date;
   licenseId: string;
   productId: string;
   /** Empty in the token of an older server. */
   vendorId: string;
   /** The application's version; empty if the checkout named none. */
   version: string;
-  type: LeaseType;
   count: number;
+  attributes: Attributes;
+}
+
+/** What a lease token states. */
+export interface Claims extends FurtherClaims {
+  user: string;
+  /** The tenant's URL. */
+  issuer: string;
+  issuedAt: Date;
+  expiresAt: Date;
+  type: LeaseType;
   /** That of the application which checked the lease out. */
   fingerprint: string;
   /** Whether the seats are borrowed for use without a network. */
   borrowed: boolean;
+  /** The further leases of a job. */
+  with: FurtherClaims[];
 }
 
 /** Checks lease tokens without asking the server about the lease. */
@@ -110,19 +117,27 @@ export class Verifier {
 
 function readClaims(payload: Payload): Claims {
   return {
-    leaseId: payload.jti,
+    ...readLease(payload),
     user: text(payload.sub),
     issuer: text(payload.iss),
     issuedAt: dateOf(payload.iat),
     expiresAt: dateOf(payload.exp),
-    licenseId: text(payload.lic),
-    productId: text(payload.prd),
-    vendorId: text(payload.vnd),
-    version: text(payload.ver),
     type: payload.typ === 'overage' ? 'overage' : 'commit',
-    count: number(payload.cnt),
     fingerprint: text(payload.fpr),
     borrowed: payload.brw === true,
+    with: objects(payload.with).map(readLease),
+  };
+}
+
+function readLease({ jti, lic, prd, vnd, ver, cnt, atr }: Json): FurtherClaims {
+  return {
+    leaseId: text(jti),
+    licenseId: text(lic),
+    productId: text(prd),
+    vendorId: text(vnd),
+    version: text(ver),
+    count: number(cnt),
+    attributes: strings(atr),
   };
 }
 

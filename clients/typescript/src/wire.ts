@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { STATUS_CODES } from 'node:http';
 import { refusalClasses } from './codes.js';
 import { ConfigError, describe, RefusalError, type FieldError } from './errors.js';
-import type { BorrowOptions, CheckoutOptions, LeaseType, Ticket } from './options.js';
+import type { Attributes, BorrowOptions, CheckoutOptions, FurtherLease, FurtherProduct, LeaseType, Ticket } from './options.js';
 
 /** The most operations that a batch may have. */
 export const MAX_BATCH = 1000;
@@ -49,12 +49,26 @@ export interface Grant {
   count: number;
   overageCount: number;
   sharedCount: number;
+  units: number;
+  poolProductId: string;
+  attributes: Attributes;
+  with: readonly FurtherLease[];
   issuedAt: number;
   expiresAt: number;
   heartbeatMs: number;
   token: string | undefined;
   /** Of a replayed grant whose lease is over. */
   ended: RefusalError | undefined;
+}
+
+/** The attributes of each lease of a job, by its ID. */
+export type JobAttributes = ReadonlyMap<string, Attributes>;
+
+/** The reply to a heartbeat. */
+export interface Beat {
+  expiresAt: number;
+  token: string;
+  attributes: JobAttributes;
 }
 
 /** The reply to a borrowing or its extension. The token says the rest. */
@@ -87,6 +101,20 @@ export function number(value: unknown): number {
   return typeof value === 'number' ? value : 0;
 }
 
+export function strings(value: unknown): Record<string, string> {
+  return Object.fromEntries(Object.entries(isObject(value) ? value : {}).map(([name, one]) => [name, text(one)]));
+}
+
+export function objects(value: unknown): Json[] {
+  return Array.isArray(value) ? value.map((one: unknown) => (isObject(one) ? one : {})) : [];
+}
+
+/** Returns a grant with these attributes in place of its own and its further leases'. */
+export function attributed(grant: Grant, byLease: JobAttributes): Grant {
+  const update = <T extends FurtherLease>(lease: T): T => ({ ...lease, attributes: byLease.get(lease.id) ?? {} });
+  return { ...update(grant), with: grant.with.map(update) };
+}
+
 /** Checks a header's value, and spells it so that Node, which writes Latin-1, sends UTF-8. */
 export function headerValue(name: string, value: string): string {
   // The messages leave the value out: it may be the key.
@@ -114,6 +142,7 @@ export function checkoutCall(options: CheckoutOptions, defaultProduct: string | 
   // A header arrives without the white space around it; a batch would keep it.
   const idempotencyKey = options.idempotencyKey?.trim() || randomUUID();
   headerValue('idempotencyKey', idempotencyKey);
+  const further = withMember(options.with ?? []);
   let body: string;
   try {
     body = JSON.stringify({
@@ -127,12 +156,20 @@ export function checkoutCall(options: CheckoutOptions, defaultProduct: string | 
       token: options.token,
       metadata: options.metadata,
       fallbacks: options.fallbacks?.length ? options.fallbacks : undefined,
+      with: further.length > 0 ? further : undefined,
       project: options.project || undefined,
     });
   } catch (cause) {
     throw new ConfigError(`metadata is not JSON: ${describe(cause)}`, { cause });
   }
   return { ...operation('checkout', body, parseGrant), idempotencyKey };
+}
+
+function withMember(products: readonly FurtherProduct[]): Json[] {
+  if (!Array.isArray(products) || !objects(products).every(({ productId, count }) => text(productId) && Number.isSafeInteger(count ?? 1))) {
+    throw new ConfigError('with must be a list of { productId, count?, version? }, with whole counts');
+  }
+  return products.map(({ productId, count, version }) => ({ product_id: productId, count, version }));
 }
 
 /** Returns a body with other members. Those that are undefined go. */
@@ -172,7 +209,9 @@ export function borrowSeconds(durationMs: number): number {
   throw new ConfigError('durationMs must be a number of milliseconds above 0');
 }
 
-export function borrowBody({ user, vendorId, count, version, project, metadata }: BorrowOptions, productId: string, seconds: number): string {
+export function borrowBody(options: BorrowOptions & Pick<CheckoutOptions, 'with'>, productId: string, seconds: number): string {
+  if (withMember(options.with ?? []).length > 0) throw new ConfigError('a job cannot be borrowed: borrow each product by itself');
+  const { user, vendorId, count, version, project, metadata } = options;
   return amended(checkoutCall({ user, vendorId, count, version, project, metadata }, productId).body, { borrow_seconds: seconds });
 }
 
@@ -191,16 +230,26 @@ function parseLoan(reply: Json): Loan | undefined {
   return { leaseId: text(reply.lease_id), token: text(reply.token), expiresAt: Date.parse(text(reply.expires_at)) || 0, remarks };
 }
 
-function parseGrant(reply: Json): Grant | undefined {
-  const grant: Grant = {
+function parseLease(reply: Json): FurtherLease {
+  return {
     id: text(reply.lease_id),
     licenseId: text(reply.license_id),
     productId: text(reply.product_id),
-    user: text(reply.user),
-    type: reply.type === 'overage' ? 'overage' : 'commit',
     count: number(reply.count),
     overageCount: number(reply.overage_count),
+    attributes: strings(reply.attributes),
+  };
+}
+
+function parseGrant(reply: Json): Grant | undefined {
+  const grant: Grant = {
+    ...parseLease(reply),
+    user: text(reply.user),
+    type: reply.type === 'overage' ? 'overage' : 'commit',
     sharedCount: number(reply.shared_count),
+    units: number(reply.units),
+    poolProductId: text(reply.pool_product_id),
+    with: objects(reply.with).map(parseLease),
     issuedAt: Date.parse(text(reply.issued_at)),
     expiresAt: Date.parse(text(reply.expires_at)),
     heartbeatMs: number(reply.heartbeat_seconds) * 1000,
@@ -215,10 +264,11 @@ function parseGrant(reply: Json): Grant | undefined {
   return grant.id && grant.expiresAt > grant.issuedAt && grant.heartbeatMs > 0 ? grant : undefined;
 }
 
-export function heartbeatCall(leaseId: string, token: boolean, idle: boolean): Operation<{ expiresAt: number; token: string }> {
+export function heartbeatCall(leaseId: string, token: boolean, idle: boolean): Operation<Beat> {
   return operation('heartbeat', JSON.stringify({ lease_id: leaseId, token: token || undefined, idle: idle || undefined }), (reply) => {
     const expiresAt = Date.parse(text(reply.expires_at));
-    return text(reply.lease_id) && expiresAt > 0 ? { expiresAt, token: text(reply.token) } : undefined;
+    const attributes = new Map([...objects(reply.with), reply].map((one) => [text(one.lease_id), strings(one.attributes)]));
+    return text(reply.lease_id) && expiresAt > 0 ? { expiresAt, token: text(reply.token), attributes } : undefined;
   });
 }
 
@@ -256,6 +306,7 @@ export function refusalOf(status: number, problem: Json, retryAfterMs: number): 
     retryable: problem.retryable === true || status === 408,
     retryAfterMs,
     layer: text(problem.layer),
+    productId: text(problem.product_id),
     fields: Array.isArray(problem.errors) ? problem.errors.filter(isObject).map(fieldOf) : [],
   });
 }

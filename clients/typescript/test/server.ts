@@ -20,10 +20,10 @@ export class Signer {
   readonly published = { kty: 'OKP', crv: 'Ed25519', kid: 'k1', x: String(this.#pair.publicKey.export({ format: 'jwk' }).x) };
 
   /** The key is its own root key. */
-  sign(claims: Json): string {
+  sign(claims: Json, more: Json = {}): string {
     const pub = this.published.x;
     const root = [sign(null, Buffer.from(`cloudlicenses signing key ${pub}`), this.#pair.privateKey).toString('base64url')];
-    const signed = [{ alg: 'EdDSA', typ: 'JWT', kid: 'k1', pub, root }, claims].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+    const signed = [{ alg: 'EdDSA', typ: 'JWT', kid: 'k1', pub, root, ...more }, claims].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
     return `${signed}.${sign(null, Buffer.from(signed), this.#pair.privateKey).toString('base64url')}`;
   }
 }

@@ -14,7 +14,10 @@ from ._sync import BorrowedSeat as BorrowedSeat
 from ._sync import Lease as Lease
 from ._sync import LicenseClient as LicenseClient
 from ._tokens import Claims as Claims
+from ._tokens import FurtherClaims as FurtherClaims
 from ._tokens import verify_token as verify_token
+from ._wire import FurtherLease as FurtherLease
+from ._wire import FurtherProduct as FurtherProduct
 from ._wire import LeaseType as LeaseType
 from ._wire import Ticket as Ticket
 from .errors import *  # noqa: F403

@@ -13,7 +13,7 @@ from ._errors import ClientClosedError, LicenseError
 from ._held import Checkout
 from ._proof import Trust
 from ._tokens import LEEWAY, Claims, Token
-from ._wire import Ticket, whole_seconds
+from ._wire import FurtherProduct, Ticket, whole_seconds, with_member
 from ._worker import CLOSE_LIMIT, bridge, post
 
 if TYPE_CHECKING:
@@ -108,6 +108,7 @@ class AsyncLicenseClient(BaseClient):
         token: bool = False,
         metadata: Mapping[str, Any] | None = None,
         fallbacks: Sequence[str] = (),
+        with_products: Sequence[FurtherProduct] = (),
         project: str | None = None,
         wait: float = 0,
         on_wait: Callable[[Ticket], object] | None = None,
@@ -129,6 +130,7 @@ class AsyncLicenseClient(BaseClient):
             "token": token,
             "metadata": metadata,
             "fallbacks": fallbacks,
+            "with": with_member(with_products),
             "project": project,
         }
         checkout = self._prepare(request, idempotency_key, wait)

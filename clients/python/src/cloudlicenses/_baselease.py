@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import math
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from datetime import datetime
 
@@ -13,12 +13,12 @@ from ._errors import ClientClosedError, LicenseError
 from ._held import Held
 from ._proof import Proof, Trust
 from ._settings import seconds
-from ._wire import LeaseType
+from ._wire import FurtherLease, LeaseType
 from ._worker import Session, finished
 
 
 class BaseLease:
-    """A lease's attributes. Those of its grant change if it is checked out again after expiring."""
+    """A lease's properties. Those of its grant change if it is checked out again after expiring."""
 
     def __init__(self, session: Session, held: Held, replayed: bool) -> None:
         self._session = session
@@ -61,6 +61,26 @@ class BaseLease:
     def shared_count(self) -> int:
         """How many of its seats another lease held at the checkout. Those cost nothing."""
         return self._held.grant.shared_count
+
+    @property
+    def units(self) -> int:
+        """The seats of a pool that it takes by a weight; 0 without one."""
+        return self._held.grant.units
+
+    @property
+    def pool_product_id(self) -> str:
+        """The product of that pool; empty without a weight."""
+        return self._held.grant.pool_product_id
+
+    @property
+    def attributes(self) -> Mapping[str, str]:
+        """The vendor's own data in the license, as of the latest heartbeat."""
+        return self._held.grant.attributes
+
+    @property
+    def with_leases(self) -> tuple[FurtherLease, ...]:
+        """The leases of the checkout's ``with_products``, in their order."""
+        return self._held.grant.with_leases
 
     @property
     def issued_at(self) -> datetime:
@@ -168,6 +188,11 @@ class BaseBorrowedSeat:
     @property
     def count(self) -> int:
         return self._proof.claims.count
+
+    @property
+    def attributes(self) -> Mapping[str, str]:
+        """The vendor's own data in the license."""
+        return self._proof.claims.attributes
 
     @property
     def expires_at(self) -> datetime:

@@ -171,7 +171,6 @@ def _read(path: str) -> Record | None:
 
 
 def _parse(fields: Json) -> Record:
-    keys = member(fields, "keys", dict, {})
     record = Record(
         product_id=member(fields, "product_id", str),
         request=member(fields, "request", str, ""),
@@ -179,7 +178,7 @@ def _parse(fields: Json) -> Record:
         lease_id=member(fields, "lease_id", str, ""),
         expires_at=_wire.timestamp(fields, "expires_at") if fields.get("expires_at") else None,
         token=member(fields, "token", str, ""),
-        keys={key_id: member(keys, key_id, str) for key_id in keys},
+        keys=_wire.strings(fields, "keys"),
     )
     if not record.lease_id and not record.request:
         raise ValueError("it names no lease")

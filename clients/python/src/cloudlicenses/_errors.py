@@ -34,6 +34,7 @@ class RefusalError(LicenseError):
         retryable: Whether the same request may succeed later.
         retry_after: Seconds to wait before that; 0 if the server did not say.
         fields: What is wrong with each invalid part of the request, such as ``/count``.
+        product_id: The product that a job is refused for; else empty.
     """
 
     code: str = ""
@@ -49,6 +50,7 @@ class RefusalError(LicenseError):
         retryable: bool = False,
         retry_after: float = 0,
         fields: Mapping[str, str] | None = None,
+        product_id: str = "",
     ) -> None:
         super().__init__(message)
         self.code = code or self.code
@@ -58,6 +60,7 @@ class RefusalError(LicenseError):
         self.retryable = retryable
         self.retry_after = retry_after
         self.fields = dict(fields or {})
+        self.product_id = product_id
 
 
 class UnfinishedError(LicenseError):

@@ -138,13 +138,15 @@ class Keeper:
             answer, asked = await self._ask(checkout)
         finally:
             self._pending.discard(checkout)
-        server_time = await self._verify(checkout.call, answer.value, _REJECT_LIMIT)
+        answer.value, server_time = await self._verify(checkout.call, answer.value, _REJECT_LIMIT)
         return self._hold(checkout, answer, asked, server_time), answer.replayed
 
-    async def _verify(self, call: Call[Grant], grant: Grant, patience: float) -> ServerTime | None:
+    async def _verify(
+        self, call: Call[Grant], grant: Grant, patience: float
+    ) -> tuple[Grant, ServerTime | None]:
         """With a root key, raises unless a grant counts. One that does not may still hold seats."""
         if self._settings.root is None:
-            return None
+            return grant, None
         if grant.ended is not None:
             raise grant.ended  # it has no token
         try:
@@ -265,9 +267,12 @@ class Keeper:
             self._gone(held, error)
             return 0
         beat = answer.value
-        if root is not None:
-            assert held.server_time is not None
-            held.server_time = root.check_beat(call.request(), beat.token, grant, held.server_time)
+        if root is None:
+            grant = grant.attributed(beat.attributes)
+        else:
+            known = held.server_time
+            assert known is not None
+            grant, held.server_time = root.check_beat(call.request(), beat.token, grant, known)
         held.grant = grant._replace(expires_at=beat.expires_at, token=beat.token or grant.token)
         held.extended = answer.sent
         return self._until_beat(held)
@@ -299,13 +304,13 @@ class Keeper:
     async def _adopt(self, held: Held, call: Call[Grant], answer: Answer[Grant]) -> bool:
         """Goes on under a new grant, or loses the lease if that does not count."""
         try:
-            held.server_time = await self._verify(call, answer.value, self._left(held))
+            grant, held.server_time = await self._verify(call, answer.value, self._left(held))
         except TokenError as error:
             self._lose(held, error)
             return False
-        old, new = held.grant.id, answer.value.id
+        old, new = held.grant.id, grant.id
         log.info("%s had expired, and goes on as %s", old, new)
-        held.grant, held.renewal = answer.value, None
+        held.grant, held.renewal = grant, None
         held.extended = held.renewal_asked if answer.replayed else answer.sent
         held.ids.append(new)
         self.held[new] = held

@@ -102,17 +102,28 @@ class Root:
             raise TokenError("the lease token is of another lease")
         return found
 
-    def check_grant(self, call: Call[Grant], grant: Grant, fingerprint: str) -> ServerTime:
-        """Raises a TokenError unless a grant and its token say what a checkout has asked for."""
+    def check_grant(
+        self, call: Call[Grant], grant: Grant, fingerprint: str
+    ) -> tuple[Grant, ServerTime]:
+        """Raises a TokenError unless a grant and its token say what a checkout has asked for.
+
+        Returns the grant with its token's attributes.
+        """
         request = call.request()
         found = self.answer(request, grant.id, grant.token)
         claims, fallbacks = found.claims, request.get("fallbacks", ())
         wanted = claims.product_id in (request["product_id"], *fallbacks)
+        asked = [
+            (self.vendor_id, one["product_id"], one.get("count") or 1, one.get("version", ""))
+            for one in request.get("with", ())
+        ]
+        got = [(c.vendor_id, c.product_id, c.count, c.version) for c in claims.with_leases]
         same = {
             "Idempotency-Key": found.token.unverified("idk") == call.key,
             "product": claims.product_id == grant.product_id
             and (wanted or claims.license_id in fallbacks),
             "number of seats": claims.count == grant.seats == (request.get("count") or 1),
+            "list of further products": got == asked and _is_same_job(claims, grant),
             "kind of lease": not claims.borrowed,
             "version": claims.version == request.get("version", ""),
             "fingerprint": claims.fingerprint == fingerprint,
@@ -121,21 +132,26 @@ class Root:
         for what, holds in same.items():
             if not holds:
                 raise TokenError(f"the grant or its token has another {what} than was asked for")
-        return ServerTime.of(claims)
+        return _attested(grant, claims), ServerTime.of(claims)
 
     def check_beat(
         self, request: Json, text: str | None, grant: Grant, known: ServerTime
-    ) -> ServerTime:
-        """Verifies the reply to a heartbeat, and returns the latest time that the server told."""
+    ) -> tuple[Grant, ServerTime]:
+        """Verifies the reply to a heartbeat.
+
+        Returns the grant with that token's attributes, and the latest time that the server told.
+        """
         found = self.answer(request, grant.id, text)
         # Each tenant numbers its own leases, so the ID alone could be that of a cheaper one.
         if (found.claims.product_id, found.claims.count) != (grant.product_id, grant.seats):
             raise TokenError("the lease token has another product or count than the lease")
+        if not _is_same_job(found.claims, grant):
+            raise TokenError("the lease token has other further products than the lease")
         if found.until == math.inf:
-            return ServerTime.of(found.claims)
-        if known.now() >= found.until:
+            known = ServerTime.of(found.claims)
+        elif known.now() >= found.until:
             raise TokenError("the lease token is of an agent whose certificate has ended")
-        return known
+        return _attested(grant, found.claims), known
 
     def _check_key(self, name: str, signatures: list[object]) -> None:
         if name == self._last_certified:
@@ -175,7 +191,27 @@ class Root:
             counted[lease.lease_id] = lease
         if sum(lease.count for lease in counted.values()) < claims.count:
             raise beyond
+        if all(lease.attributes != claims.attributes for lease in counted.values()):
+            raise beyond
+        jobs = [_job_of(lease) for lease in counted.values() if not lease.borrowed]
+        if claims.with_leases and _job_of(claims) not in jobs:
+            raise beyond
         return min(map(_end_of, counted.values()))
+
+
+def _job_of(claims: Claims) -> list[object]:
+    """Returns what an agent must repeat of its certificate's further leases."""
+    return [(c.lease_id, c.product_id, c.count, c.attributes) for c in claims.with_leases]
+
+
+def _is_same_job(claims: Claims, grant: Grant) -> bool:
+    signed = [(one.lease_id, one.product_id, one.count) for one in claims.with_leases]
+    return signed == [(one.id, one.product_id, one.count) for one in grant.with_leases]
+
+
+def _attested(grant: Grant, claims: Claims) -> Grant:
+    further = {one.lease_id: one.attributes for one in claims.with_leases}
+    return grant.attributed(further | {claims.lease_id: claims.attributes})
 
 
 def _end_of(certificate: Claims) -> float:

@@ -27,9 +27,9 @@ class SeatLeases:
 
     def take(self, checkout: Checkout) -> Held | None:
         """Returns a lease of the borrowed seat, if that serves the checkout and has room."""
-        if checkout.own_key:
-            return None
         request = checkout.call.request()
+        if checkout.own_key or "with" in request:
+            return None
         try:
             proof = prove(self._settings, request["product_id"], Trust())
         except NotBorrowedError:
@@ -58,6 +58,7 @@ class SeatLeases:
             interval=_LOOK_EVERY,
             token=proof.token,
             ended=None,
+            attributes=seat.attributes,
         )
         held = Held(checkout, grant, Moment.now(), borrowed=True)
         held.beating = asyncio.ensure_future(self._watch(held))
@@ -87,5 +88,9 @@ class SeatLeases:
         proof = prove(self._settings, grant.product_id, Trust())
         if proof.claims.lease_id != grant.id:
             raise missing(grant.product_id, f"{grant.id} has been given up")
-        held.grant = grant._replace(expires_at=proof.claims.expires_at, token=proof.token)
+        held.grant = grant._replace(
+            expires_at=proof.claims.expires_at,
+            token=proof.token,
+            attributes=proof.claims.attributes,
+        )
         held.extended = proof.checked

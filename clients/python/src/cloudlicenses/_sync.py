@@ -19,7 +19,7 @@ from ._errors import ClientClosedError, LicenseError
 from ._held import log
 from ._proof import Trust
 from ._tokens import LEEWAY, Claims, Token
-from ._wire import Ticket, whole_seconds
+from ._wire import FurtherProduct, Ticket, whole_seconds, with_member
 from ._worker import CLOSE_LIMIT, on_worker
 
 if TYPE_CHECKING:
@@ -152,6 +152,7 @@ class LicenseClient(BaseClient):
         token: bool = False,
         metadata: Mapping[str, Any] | None = None,
         fallbacks: Sequence[str] = (),
+        with_products: Sequence[FurtherProduct] = (),
         project: str | None = None,
         wait: float = 0,
         on_wait: Callable[[Ticket], object] | None = None,
@@ -173,6 +174,8 @@ class LicenseClient(BaseClient):
             token: Whether to get a signed token of the lease.
             metadata: Stored with the lease; up to 4 KiB as JSON.
             fallbacks: Products or licenses that may serve it instead, in this order.
+            with_products: Makes it a job, which gets all its products or none, and never a
+                borrowed seat. The lease's heartbeats, return and loss are the whole job's.
             project: What the seats are used for; the tenant's rules may name it.
             wait: Seconds to wait in the queue if no seat is free; may be ``math.inf``.
             on_wait: Told the place every few seconds, on this thread. An exception ends the wait.
@@ -196,6 +199,7 @@ class LicenseClient(BaseClient):
             "token": token,
             "metadata": metadata,
             "fallbacks": fallbacks,
+            "with": with_member(with_products),
             "project": project,
         }
         checkout = self._prepare(request, idempotency_key, wait)

@@ -7,7 +7,7 @@ import base64
 import contextlib
 import copy
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 
 from . import _clock, _wire
@@ -38,6 +38,19 @@ _END_OF_9999 = 253402300799
 
 
 @dataclass(frozen=True)
+class FurtherClaims:
+    """What a valid token says of a further lease of its job."""
+
+    lease_id: str
+    license_id: str
+    vendor_id: str
+    product_id: str
+    version: str
+    count: int
+    attributes: Mapping[str, str] = field(hash=False)
+
+
+@dataclass(frozen=True)
 class Claims:
     """What a valid token says of its lease."""
 
@@ -54,6 +67,8 @@ class Claims:
     borrowed: bool = False
     vendor_id: str = ""
     version: str = ""  # the application's, if the checkout named it
+    attributes: Mapping[str, str] = field(default_factory=dict, hash=False)
+    with_leases: tuple[FurtherClaims, ...] = ()
 
 
 def verify_token(
@@ -189,6 +204,20 @@ def _claims(data: Json) -> Claims:
         borrowed=data.get("brw") is True,
         vendor_id=member(data, "vnd", str, ""),
         version=member(data, "ver", str, ""),
+        attributes=_wire.strings(data, "atr"),
+        with_leases=tuple(map(_further_claims, _wire.objects(data, "with"))),
+    )
+
+
+def _further_claims(data: Json) -> FurtherClaims:
+    return FurtherClaims(
+        lease_id=member(data, "jti", str),
+        license_id=member(data, "lic", str, ""),
+        vendor_id=member(data, "vnd", str, ""),
+        product_id=member(data, "prd", str, ""),
+        version=member(data, "ver", str, ""),
+        count=member(data, "cnt", int, 0),
+        attributes=_wire.strings(data, "atr"),
     )
 
 

@@ -6,8 +6,8 @@ import enum
 import json
 import math
 import re
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta, timezone
 from email.utils import parsedate_to_datetime
 from typing import Any, Generic, NamedTuple, TypeVar
@@ -16,7 +16,7 @@ import httpx
 
 from ._clock import Moment
 from ._codes import BY_CODE
-from ._errors import RefusalError
+from ._errors import ConfigError, RefusalError
 
 T = TypeVar("T")
 Json = dict[str, Any]
@@ -83,6 +83,33 @@ class Failure(NamedTuple):
         return cls(refusal, unknown, final=not refusal.retryable, after=refusal.retry_after)
 
 
+@dataclass(frozen=True)
+class FurtherProduct:
+    """What a job needs besides its first product. The license must cover ``version``."""
+
+    product_id: str
+    count: int = 1
+    version: str | None = None
+
+
+@dataclass(frozen=True)
+class FurtherLease:
+    """The lease of a job's further product. It is kept, returned and lost with the first."""
+
+    id: str
+    license_id: str
+    product_id: str
+    count: int
+    overage_count: int
+    attributes: Mapping[str, str] = field(hash=False)
+
+
+class Beat(NamedTuple):
+    expires_at: datetime
+    token: str | None
+    attributes: Mapping[str, Mapping[str, str]]  # of each lease of the job, by its ID
+
+
 class Grant(NamedTuple):
     id: str
     license_id: str
@@ -98,11 +125,15 @@ class Grant(NamedTuple):
     interval: float
     token: str | None
     ended: RefusalError | None  # of a replayed grant whose lease is over
+    attributes: Mapping[str, str]
+    units: int = 0
+    pool_product_id: str = ""
+    with_leases: tuple[FurtherLease, ...] = ()
 
-
-class Beat(NamedTuple):
-    expires_at: datetime
-    token: str | None
+    def attributed(self, by_lease: Mapping[str, Mapping[str, str]]) -> Grant:
+        """Returns it with these attributes in place of its own and its further leases'."""
+        further = (replace(one, attributes=by_lease.get(one.id, {})) for one in self.with_leases)
+        return self._replace(attributes=by_lease.get(self.id, {}), with_leases=tuple(further))
 
 
 @dataclass(frozen=True)
@@ -155,6 +186,15 @@ def member(data: Json, name: str, kind: type[T], default: T | None = None) -> T:
     return value
 
 
+def strings(data: Json, name: str) -> dict[str, str]:
+    found = member(data, name, dict, {})
+    return {key: member(found, key, str) for key in found}
+
+
+def objects(data: Json, name: str) -> list[Json]:
+    return [as_object(one) for one in member(data, name, list, [])]
+
+
 def number(data: Json, name: str) -> float:
     value = data.get(name)
     if not isinstance(value, (int, float)) or not -1e15 < value < 1e15:
@@ -173,6 +213,14 @@ def timestamp(data: Json, name: str) -> datetime:
 
 def lease_type(name: str) -> LeaseType:
     return LeaseType.OVERAGE if name == "overage" else LeaseType.COMMIT
+
+
+def with_member(products: Sequence[FurtherProduct]) -> list[Json] | None:
+    if not isinstance(products, Sequence) or not all(
+        isinstance(one, FurtherProduct) for one in products
+    ):
+        raise ConfigError("with_products must be a list of FurtherProduct")
+    return [{k: v for k, v in vars(one).items() if v is not None} for one in products] or None
 
 
 def checkout_call(body: bytes | None, key: str) -> Call[Grant]:
@@ -216,7 +264,7 @@ def extend_call(lease_id: str, seconds: int, nonce: Json) -> Call[Loan]:
 def heartbeat_call(lease_id: str, nonce: Json, *, token: bool, idle: bool) -> Call[Beat]:
     flags = {name: True for name, on in (("token", token), ("idle", idle)) if on}
     body = {"lease_id": lease_id, **flags, **nonce}
-    return Call(_PREFIX + "heartbeat", encode(body), _parse_beat)
+    return Call(_PREFIX + "heartbeat", encode(body), lambda data: _parse_beat(lease_id, data))
 
 
 def return_call(lease_id: str, *, crashed: bool = False) -> Call[datetime]:
@@ -259,10 +307,25 @@ def parse_grant(data: Json) -> Grant:
         interval=number(data, "heartbeat_seconds"),
         token=member(data, "token", str, "") or None,
         ended=_ended(data) if data.get("ended_at") else None,
+        attributes=strings(data, "attributes"),
+        units=member(data, "units", int, 0),
+        pool_product_id=member(data, "pool_product_id", str, ""),
+        with_leases=tuple(map(_parse_further, objects(data, "with"))),
     )
     if not grant.id or grant.ttl <= 0 or grant.interval <= 0:
         raise ValueError("the grant has no ID, no TTL or no interval")
     return grant
+
+
+def _parse_further(data: Json) -> FurtherLease:
+    return FurtherLease(
+        id=member(data, "lease_id", str),
+        license_id=member(data, "license_id", str, ""),
+        product_id=member(data, "product_id", str, ""),
+        count=member(data, "count", int, 1),
+        overage_count=member(data, "overage_count", int, 0),
+        attributes=strings(data, "attributes"),
+    )
 
 
 def _ended(data: Json) -> RefusalError:
@@ -272,8 +335,10 @@ def _ended(data: Json) -> RefusalError:
     return parse_problem(410, {"code": code, "detail": detail})
 
 
-def _parse_beat(data: Json) -> Beat:
-    return Beat(timestamp(data, "expires_at"), member(data, "token", str, "") or None)
+def _parse_beat(lease_id: str, data: Json) -> Beat:
+    leases = {member(one, "lease_id", str): one for one in objects(data, "with")} | {lease_id: data}
+    attributes = {name: strings(one, "attributes") for name, one in leases.items()}
+    return Beat(timestamp(data, "expires_at"), member(data, "token", str, "") or None, attributes)
 
 
 def _parse_ticket(data: Json) -> Ticket:
@@ -302,7 +367,7 @@ def parse_problem(status: int, data: Json, after: float = 0, request_id: str = "
     detail = member(data, "detail", str, "")
     request_id = member(data, "request_id", str, "") or request_id
     fields = {}
-    for one in map(as_object, member(data, "errors", list, [])):
+    for one in objects(data, "errors"):
         part = "".join(member(one, name, str, "") for name in ("pointer", "parameter", "header"))
         fields[re.sub(r"^/operations/\d+", "", part)] = member(one, "detail", str, "")
     text = detail or member(data, "title", str, "") or httpx.codes.get_reason_phrase(status)
@@ -318,6 +383,7 @@ def parse_problem(status: int, data: Json, after: float = 0, request_id: str = "
         retryable=data.get("retryable") is True or status == 408,
         retry_after=after,
         fields=fields,
+        product_id=member(data, "product_id", str, ""),
     )
 
 
