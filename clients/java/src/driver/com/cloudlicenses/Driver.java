@@ -166,6 +166,10 @@ final class Driver {
             default -> request;
           };
     }
+    for (Json item : command.objects("with")) {
+      int count = item.has("count") ? item.integer("count") : 1;
+      request = request.with(item.text("product_id"), count, item.text("version"));
+    }
     return request;
   }
 
@@ -200,6 +204,8 @@ final class Driver {
         seat.user(),
         "count",
         seat.count(),
+        "attributes",
+        seat.attributes(),
         "remaining_seconds",
         seat.remaining().toSeconds());
   }
@@ -229,8 +235,40 @@ final class Driver {
                 "lost",
                 lease.isLost()));
     out.put("borrowed", lease.isBorrowed());
+    out.put("units", lease.units());
+    out.put("pool_product_id", lease.poolProductId());
+    out.put("attributes", lease.attributes());
+    out.put("with", lease.with().stream().map(Driver::describe).toList());
     lease.token().ifPresent(token -> out.put("token", token));
     return out;
+  }
+
+  private static Map<String, ?> describe(JobLease lease) {
+    return Map.of(
+        "id",
+        lease.id(),
+        "license_id",
+        lease.licenseId(),
+        "product_id",
+        lease.productId(),
+        "count",
+        lease.count(),
+        "overage_count",
+        lease.overageCount(),
+        "attributes",
+        lease.attributes());
+  }
+
+  private static Map<String, ?> describe(JobClaims claims) {
+    return Map.of(
+        "lease_id",
+        claims.leaseId(),
+        "product_id",
+        claims.productId(),
+        "count",
+        claims.count(),
+        "attributes",
+        claims.attributes());
   }
 
   private static Map<String, ?> describe(Claims claims) {
@@ -250,7 +288,11 @@ final class Driver {
         "count",
         claims.count(),
         "fingerprint",
-        claims.fingerprint());
+        claims.fingerprint(),
+        "attributes",
+        claims.attributes(),
+        "with",
+        claims.with().stream().map(Driver::describe).toList());
   }
 
   private static String name(LeaseType type) {
@@ -272,6 +314,8 @@ final class Driver {
               e.status(),
               "detail",
               e.detail(),
+              "product_id",
+              e.productId(),
               "request_id",
               e.requestId(),
               "retryable",

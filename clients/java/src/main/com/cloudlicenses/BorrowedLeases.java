@@ -51,7 +51,7 @@ final class BorrowedLeases {
 
   /** Returns null unless a borrowed seat serves the request. */
   Lease checkout(CheckoutRequest request) {
-    if (request.idempotencyKey != null) {
+    if (request.idempotencyKey != null || !request.with.isEmpty()) {
       return null;
     }
     Token token;

@@ -1,6 +1,8 @@
 package com.cloudlicenses;
 
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * Seats that this machine may use without a network. They need no heartbeats, and stay borrowed
@@ -35,6 +37,11 @@ public final class BorrowedSeat {
     return claims.count();
   }
 
+  /** {@return the vendor's own data in the license, as of the latest extension} */
+  public Map<String, String> attributes() {
+    return proof().map(proof -> proof.token().claims()).orElse(claims).attributes();
+  }
+
   /**
    * Tells how much longer the seats may be used. It checks the file as {@link
    * LicenseClient#borrowed} does.
@@ -42,11 +49,15 @@ public final class BorrowedSeat {
    * @return zero once that fails, such as after a return by another process
    */
   public Duration remaining() {
+    return proof().map(Borrower.Proof::left).orElse(Duration.ZERO);
+  }
+
+  private Optional<Borrower.Proof> proof() {
     try {
-      Borrower.Proof proof = borrower.prove(productId());
-      return proof.token().claims().leaseId().equals(id()) ? proof.left() : Duration.ZERO;
+      return Optional.of(borrower.prove(productId()))
+          .filter(proof -> proof.token().claims().leaseId().equals(id()));
     } catch (NotBorrowedException e) {
-      return Duration.ZERO;
+      return Optional.empty();
     }
   }
 

@@ -40,6 +40,9 @@ final class Borrower {
     if (request.waitNanos > 0 || !request.fallbacks().isEmpty()) {
       throw new ConfigException("borrowing takes neither a wait nor fallbacks");
     }
+    if (!request.with.isEmpty()) {
+      throw new ConfigException("borrowing takes no further products: borrow each by itself");
+    }
     return new BorrowedSeat(this, onWorker(() -> extendOrBorrow(request, seconds)));
   }
 
@@ -140,14 +143,14 @@ final class Borrower {
         throw e;
       }
     }
-    return borrowAnew(file, request.with("borrow_seconds", seconds));
+    return borrowAnew(file, request.set("borrow_seconds", seconds));
   }
 
   private Claims borrowAnew(BorrowFile file, CheckoutRequest request)
       throws LicenseException, InterruptedException {
     String nonce = settings.root() == null ? null : Root.nonce();
     // Nobody can release a borrowed seat, so the file knows of it before the server does.
-    Entry asking = Entry.asking((nonce == null ? request : request.with("nonce", nonce)).body());
+    Entry asking = Entry.asking((nonce == null ? request : request.set("nonce", nonce)).body());
     file.write(asking);
     Grant grant;
     try {

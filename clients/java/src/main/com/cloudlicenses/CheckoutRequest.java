@@ -1,6 +1,7 @@
 package com.cloudlicenses;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,20 +18,32 @@ import java.util.function.Consumer;
  * }</pre>
  */
 public final class CheckoutRequest {
+  /** A further product of a job. {@code version} is empty if it names none. */
+  record Item(String productId, int count, String version) {
+    Map<String, ?> members() {
+      return version.isEmpty()
+          ? Map.of("product_id", productId, "count", count)
+          : Map.of("product_id", productId, "count", count, "version", version);
+    }
+  }
+
   final String idempotencyKey; // null: a new one for each checkout
   final boolean token;
   final long waitNanos;
   final Consumer<? super QueuePlace> listener;
+  final List<Item> with;
   private final Map<String, Object> members;
 
   private CheckoutRequest(
       Map<String, Object> members,
+      List<Item> with,
       String idempotencyKey,
       long waitNanos,
       Consumer<? super QueuePlace> listener) {
     this.waitNanos = waitNanos;
     this.listener = listener;
     this.members = members;
+    this.with = with;
     this.idempotencyKey = idempotencyKey;
     token = Boolean.TRUE.equals(members.get("token"));
   }
@@ -42,7 +55,7 @@ public final class CheckoutRequest {
    * @return the request
    */
   public static CheckoutRequest forUser(String user) {
-    return new CheckoutRequest(Map.of(), null, 0, place -> {}).with("user", user);
+    return new CheckoutRequest(Map.of(), List.of(), null, 0, place -> {}).set("user", user);
   }
 
   /**
@@ -52,7 +65,7 @@ public final class CheckoutRequest {
    * @return a changed copy
    */
   public CheckoutRequest withProductId(String productId) {
-    return with("product_id", productId);
+    return set("product_id", productId);
   }
 
   /**
@@ -62,7 +75,7 @@ public final class CheckoutRequest {
    * @return a changed copy
    */
   public CheckoutRequest withVendorId(String vendorId) {
-    return with("vendor_id", vendorId);
+    return set("vendor_id", vendorId);
   }
 
   /**
@@ -72,7 +85,7 @@ public final class CheckoutRequest {
    * @return a changed copy
    */
   public CheckoutRequest withCount(int count) {
-    return with("count", count);
+    return set("count", count);
   }
 
   /**
@@ -82,7 +95,7 @@ public final class CheckoutRequest {
    * @return a changed copy
    */
   public CheckoutRequest withVersion(String version) {
-    return with("version", version);
+    return set("version", version);
   }
 
   /**
@@ -92,7 +105,7 @@ public final class CheckoutRequest {
    * @return a changed copy
    */
   public CheckoutRequest withTtl(Duration ttl) {
-    return with("ttl_seconds", ttl.getSeconds() + (ttl.getNano() > 0 ? 1 : 0));
+    return set("ttl_seconds", ttl.getSeconds() + (ttl.getNano() > 0 ? 1 : 0));
   }
 
   /**
@@ -103,7 +116,7 @@ public final class CheckoutRequest {
    * @return a changed copy
    */
   public CheckoutRequest withOverage(boolean allowed) {
-    return with("allow_overage", allowed);
+    return set("allow_overage", allowed);
   }
 
   /**
@@ -118,7 +131,7 @@ public final class CheckoutRequest {
     if (limit.isNegative()) {
       throw new ConfigException("the wait is negative");
     }
-    return new CheckoutRequest(members, idempotencyKey, Loop.nanos(limit), listener);
+    return new CheckoutRequest(members, with, idempotencyKey, Loop.nanos(limit), listener);
   }
 
   /**
@@ -129,7 +142,7 @@ public final class CheckoutRequest {
    */
   public CheckoutRequest withQueueListener(Consumer<? super QueuePlace> listener) {
     return new CheckoutRequest(
-        members, idempotencyKey, waitNanos, Objects.requireNonNull(listener, "listener"));
+        members, with, idempotencyKey, waitNanos, Objects.requireNonNull(listener, "listener"));
   }
 
   /**
@@ -139,7 +152,50 @@ public final class CheckoutRequest {
    * @return a changed copy
    */
   public CheckoutRequest withFallbacks(List<String> ids) {
-    return ids.isEmpty() ? without("fallbacks") : with("fallbacks", List.copyOf(ids));
+    return ids.isEmpty() ? without("fallbacks") : set("fallbacks", List.copyOf(ids));
+  }
+
+  /**
+   * Adds one seat of a further product, as {@link #with(String, int, String)} does.
+   *
+   * @param productId the ID of the product
+   * @return a changed copy
+   */
+  public CheckoutRequest with(String productId) {
+    return with(productId, 1);
+  }
+
+  /**
+   * Adds seats of a further product, as {@link #with(String, int, String)} does.
+   *
+   * @param productId the ID of the product
+   * @param count the number of seats
+   * @return a changed copy
+   */
+  public CheckoutRequest with(String productId, int count) {
+    return with(productId, count, "");
+  }
+
+  /**
+   * Adds seats of a further product, for up to 16. The checkout is then a job, which gets all of
+   * its products or none, also when it waits. One {@link Lease} keeps and returns them all.
+   *
+   * @param productId the ID of the product
+   * @param count the number of seats
+   * @param version the version of that product, or an empty string
+   * @return a changed copy
+   * @throws ConfigException if the count is less than 1
+   */
+  public CheckoutRequest with(String productId, int count, String version) {
+    Objects.requireNonNull(productId, "productId");
+    Objects.requireNonNull(version, "version");
+    if (count < 1) {
+      throw new ConfigException("the count of " + Json.write(productId) + " is less than 1");
+    }
+    List<Item> items = new ArrayList<>(with);
+    items.add(new Item(productId, count, version));
+    return new CheckoutRequest(members, items, idempotencyKey, waitNanos, listener)
+        .set("with", items.stream().map(Item::members).toList());
   }
 
   /**
@@ -149,7 +205,7 @@ public final class CheckoutRequest {
    * @return a changed copy
    */
   public CheckoutRequest withProject(String project) {
-    return with("project", project);
+    return set("project", project);
   }
 
   /**
@@ -158,7 +214,7 @@ public final class CheckoutRequest {
    * @return a changed copy
    */
   public CheckoutRequest withToken() {
-    return with("token", true);
+    return set("token", true);
   }
 
   /**
@@ -169,7 +225,7 @@ public final class CheckoutRequest {
    * @throws IllegalArgumentException if JSON cannot express a value
    */
   public CheckoutRequest withMetadata(Map<String, ?> metadata) {
-    return with("metadata", new Json.Raw(Json.write(Objects.requireNonNull(metadata, "metadata"))));
+    return set("metadata", new Json.Raw(Json.write(Objects.requireNonNull(metadata, "metadata"))));
   }
 
   /**
@@ -183,19 +239,19 @@ public final class CheckoutRequest {
   public CheckoutRequest withIdempotencyKey(String key) {
     // A header loses the space around it, and a batch would keep it.
     return new CheckoutRequest(
-        members, Settings.ascii("the idempotency key", key.strip()), waitNanos, listener);
+        members, with, Settings.ascii("the idempotency key", key.strip()), waitNanos, listener);
   }
 
-  CheckoutRequest with(String name, Object value) {
+  CheckoutRequest set(String name, Object value) {
     Map<String, Object> changed = new LinkedHashMap<>(members);
     changed.put(name, Objects.requireNonNull(value, name));
-    return new CheckoutRequest(changed, idempotencyKey, waitNanos, listener);
+    return new CheckoutRequest(changed, with, idempotencyKey, waitNanos, listener);
   }
 
   private CheckoutRequest without(String name) {
     Map<String, Object> changed = new LinkedHashMap<>(members);
     changed.remove(name);
-    return new CheckoutRequest(changed, idempotencyKey, waitNanos, listener);
+    return new CheckoutRequest(changed, with, idempotencyKey, waitNanos, listener);
   }
 
   /** Returns a request that names a product. */

@@ -2,7 +2,10 @@ package com.cloudlicenses;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** A granted checkout. {@code ended} is null unless it is the replay of a lease that is over. */
 record Grant(
@@ -14,6 +17,10 @@ record Grant(
     int count,
     int overageCount,
     int sharedCount,
+    int units,
+    String poolProductId,
+    Map<String, String> attributes,
+    List<JobLease> with,
     Instant issuedAt,
     Instant expiresAt,
     long ttlNanos,
@@ -21,11 +28,27 @@ record Grant(
     String token,
     RefusedException ended) {
 
-  /** The answer to a heartbeat. */
-  record Beat(Instant expiresAt, String token) {
+  /** The answer to a heartbeat. {@code with} has the attributes of further leases, by their ID. */
+  record Beat(
+      Instant expiresAt,
+      String token,
+      Map<String, String> attributes,
+      Map<String, Map<String, String>> with) {
     static Beat read(Json json) throws Json.Malformed {
       leaseId(json);
-      return new Beat(json.time("expires_at"), json.text("token"));
+      Map<String, Map<String, String>> with = new HashMap<>();
+      for (Json lease : json.objects("with")) {
+        with.put(lease.text("lease_id"), lease.textsByName("attributes"));
+      }
+      return new Beat(
+          json.time("expires_at"), json.text("token"), json.textsByName("attributes"), with);
+    }
+
+    /** Has no attributes but those in a verified token. */
+    static Beat provedBy(Token token, Instant expiresAt) {
+      Map<String, Map<String, String>> with = new HashMap<>();
+      token.claims().with().forEach(lease -> with.put(lease.leaseId(), lease.attributes()));
+      return new Beat(expiresAt, token.text(), token.claims().attributes(), with);
     }
   }
 
@@ -46,6 +69,10 @@ record Grant(
         json.integer("count"),
         json.integer("overage_count"),
         json.integer("shared_count"),
+        json.integer("units"),
+        json.text("pool_product_id"),
+        json.textsByName("attributes"),
+        json.objects("with", JobLease::read),
         issuedAt,
         expiresAt,
         ttl,
@@ -66,12 +93,21 @@ record Grant(
         count,
         0,
         0,
+        0,
+        "",
+        seat.attributes(),
+        List.of(),
         seat.issuedAt(),
         seat.expiresAt(),
         0,
         0,
         token.text(),
         null);
+  }
+
+  /** Returns the IDs of all of a job's leases. */
+  List<String> ids() {
+    return Stream.concat(Stream.of(id), with.stream().map(JobLease::id)).toList();
   }
 
   long intervalNanos() {
@@ -102,7 +138,7 @@ record Grant(
             + " at "
             + json.time("ended_at")
             + "; check out with a new idempotency key";
-    return Refused.of(new Problem(410, code, detail, "", false, Duration.ZERO, Map.of()));
+    return Refused.of(Problem.implied(410, code, detail));
   }
 
   Grant extendedBy(Beat beat) {
@@ -115,6 +151,12 @@ record Grant(
         count,
         overageCount,
         sharedCount,
+        units,
+        poolProductId,
+        beat.attributes(),
+        with.stream()
+            .map(lease -> lease.withAttributes(beat.with().getOrDefault(lease.id(), Map.of())))
+            .toList(),
         issuedAt,
         beat.expiresAt().isAfter(expiresAt) ? beat.expiresAt() : expiresAt,
         ttlNanos,

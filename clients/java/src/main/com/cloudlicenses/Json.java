@@ -11,8 +11,10 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** A JSON object. A member that is missing or null reads as empty, zero or false. */
 record Json(Map<?, ?> members) {
@@ -93,6 +95,25 @@ record Json(Map<?, ?> members) {
       texts.add(text);
     }
     return texts;
+  }
+
+  /** Reads an object of strings into a map that cannot be changed. */
+  Map<String, String> textsByName(String name) throws Malformed {
+    Json object = object(name);
+    Map<String, String> texts = new TreeMap<>();
+    for (Object key : object.members.keySet()) {
+      texts.put((String) key, object.text((String) key));
+    }
+    return Collections.unmodifiableMap(texts);
+  }
+
+  /** Reads an array of objects into a list that cannot be changed. */
+  <T> List<T> objects(String name, Call.Decoder<T> decoder) throws Malformed {
+    List<T> values = new ArrayList<>();
+    for (Json object : objects(name)) {
+      values.add(decoder.read(object));
+    }
+    return List.copyOf(values);
   }
 
   List<Json> objects(String name) throws Malformed {

@@ -32,7 +32,7 @@ final class Keeper extends Hold {
     }
   }
 
-  /** Every ID that the lease has had: the application may return it by an earlier one. */
+  /** Every ID that the lease or its job has had: the application may return it by any. */
   final List<String> ids = new ArrayList<>(1);
 
   private final Leases leases;
@@ -62,11 +62,16 @@ final class Keeper extends Hold {
     root = settings.root();
   }
 
-  /** Checks a grant before it is kept, if the client has a root key. */
-  void verify(CheckoutRequest request, Call.Answer<Grant> answer) throws TokenException {
-    if (root != null) {
-      time = root.verifyGrant(request, answer);
+  /** Returns what counts of a grant. With a root key, it is checked before it is kept. */
+  Call.Answer<Grant> verify(CheckoutRequest request, Call.Answer<Grant> answer)
+      throws TokenException {
+    if (root == null) {
+      return answer;
     }
+    Token token = root.verifyGrant(request, answer);
+    time = new Root.LeaseTime(token);
+    Grant told = answer.value();
+    return answer.with(told.extendedBy(Grant.Beat.provedBy(token, told.expiresAt())));
   }
 
   /** Takes a grant over. {@code asked} is when the first attempt of its checkout was made. */
@@ -77,7 +82,7 @@ final class Keeper extends Hold {
       lose(grant.ended());
       return;
     }
-    ids.add(grant.id());
+    ids.addAll(grant.ids());
     confirm(answer.replayed() ? asked : answer.sentAt());
     leases.hold(this, previous);
     reprieve();
@@ -196,10 +201,13 @@ final class Keeper extends Hold {
 
   private void extend(Call.Answer<Grant.Beat> answer) {
     try {
+      Grant.Beat beat = answer.value();
       if (root != null) {
-        time = root.verifyBeat(grant, time, answer);
+        Root.Proof proof = root.verifyBeat(grant, time, answer);
+        time = proof.until() == null ? new Root.LeaseTime(proof.token()) : time;
+        beat = Grant.Beat.provedBy(proof.token(), beat.expiresAt());
       }
-      grant = grant.extendedBy(answer.value());
+      grant = grant.extendedBy(beat);
       confirm(answer.sentAt());
       schedule(untold ? 0 : untilBeat());
     } catch (TokenException e) {
@@ -256,8 +264,9 @@ final class Keeper extends Hold {
   }
 
   private void takeOver(Call.Answer<Grant> answer, Loop.Moment asked) {
+    Call.Answer<Grant> verified;
     try {
-      verify(again, answer);
+      verified = verify(again, answer);
     } catch (TokenException e) {
       leases.reject(answer.value());
       if (returning != null) {
@@ -268,7 +277,7 @@ final class Keeper extends Hold {
       return;
     }
     replacement = null;
-    keep(answer, asked);
+    keep(verified, asked);
     if (returning != null) {
       sendReturn();
     }

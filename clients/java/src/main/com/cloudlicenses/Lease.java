@@ -1,6 +1,8 @@
 package com.cloudlicenses;
 
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -53,7 +55,7 @@ public final class Lease implements AutoCloseable {
     return hold.grant.count();
   }
 
-  /** {@return the number of seats that are overage} */
+  /** {@return the number of seats that are overage; with a weight, of units} */
   public int overageCount() {
     return hold.grant.overageCount();
   }
@@ -61,6 +63,31 @@ public final class Lease implements AutoCloseable {
   /** {@return how many of the seats another lease held when this one was granted} */
   public int sharedCount() {
     return hold.grant.sharedCount();
+  }
+
+  /** {@return how many seats of a pool the lease takes by a weight, or else 0} */
+  public int units() {
+    return hold.grant.units();
+  }
+
+  /** {@return the product whose pool the lease draws on by a weight, or else an empty string} */
+  public String poolProductId() {
+    return hold.grant.poolProductId();
+  }
+
+  /**
+   * Tells the vendor's own data in the license, such as an edition. With a root key, it is that of
+   * the verified token.
+   *
+   * @return the attributes as of the latest heartbeat; empty if there are none
+   */
+  public Map<String, String> attributes() {
+    return hold.grant.attributes();
+  }
+
+  /** {@return the leases of a job's further products, in the order in which they were asked for} */
+  public List<JobLease> with() {
+    return hold.grant.with();
   }
 
   /**

@@ -129,8 +129,7 @@ final class Leases {
     }
     Keeper keeper = new Keeper(this, request.narrowedTo(grant.productId()));
     try {
-      keeper.verify(request, answer);
-      deliver(keeper, answer, asked, result);
+      deliver(keeper, keeper.verify(request, answer), asked, result);
     } catch (TokenException e) {
       reject(grant).thenRun(() -> result.completeExceptionally(e));
     }
@@ -217,7 +216,7 @@ final class Leases {
       watch = loop.every(LOOK_EVERY, this::watch);
     }
     keepers.add(keeper);
-    byId.put(keeper.grant.id(), keeper);
+    keeper.grant.ids().forEach(id -> byId.put(id, keeper));
     file.add(keeper.grant.id());
     if (previous != null && !previous.id().equals(keeper.grant.id())) {
       file.remove(previous.id());

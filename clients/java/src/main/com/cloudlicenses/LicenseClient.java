@@ -69,7 +69,7 @@ public final class LicenseClient implements AutoCloseable {
    * request's {@linkplain CheckoutRequest#withWait wait}.
    *
    * <p>A seat that this machine has {@linkplain #borrow borrowed} for the same product and user is
-   * taken first, without a network, unless the request has an idempotency key.
+   * taken first, without a network, unless the request has an idempotency key or further products.
    *
    * @param request what is wanted
    * @return the lease, whose heartbeats have started
@@ -94,7 +94,8 @@ public final class LicenseClient implements AutoCloseable {
    * on this machine. If the product is borrowed already, those seats are extended instead. After an
    * unfinished call, borrow again or return the product.
    *
-   * @param request what is wanted, without a wait or fallbacks; its idempotency key is not used
+   * @param request what is wanted, without a wait, fallbacks or further products; its idempotency
+   *     key is not used
    * @param duration a minute to 30 days
    * @return the seats, which stay borrowed when the program ends
    * @throws LicenseException as for a checkout, such as {@link Refused.BorrowNotAllowed}

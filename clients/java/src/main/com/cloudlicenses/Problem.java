@@ -19,8 +19,14 @@ record Problem(
     String requestId,
     boolean retryable,
     Duration retryAfter,
-    Map<String, String> fields)
+    Map<String, String> fields,
+    String productId)
     implements Serializable {
+
+  /** Makes one that follows from the server's answers, although none of them was a refusal. */
+  static Problem implied(int status, String code, String detail) {
+    return new Problem(status, code, detail, "", false, Duration.ZERO, Map.of(), "");
+  }
 
   static Problem ofReply(int status, HttpHeaders headers, byte[] body) {
     Duration after = retryAfter(headers.firstValue("Retry-After").orElse(""));
@@ -31,7 +37,7 @@ record Problem(
       String start = new String(body, 0, Math.min(body.length, 200), StandardCharsets.UTF_8);
       String line = start.replaceAll("[\\s\\p{Cc}\\x{FFFD}]+", " ").strip();
       boolean retryable = status == 408 || (status >= 502 && status <= 504);
-      return new Problem(status, "", line, "", retryable, after, Map.of());
+      return new Problem(status, "", line, "", retryable, after, Map.of(), "");
     }
   }
 
@@ -56,7 +62,8 @@ record Problem(
         requestId,
         json.flag("retryable") || status == 408,
         after,
-        Collections.unmodifiableMap(fields));
+        Collections.unmodifiableMap(fields),
+        json.text("product_id"));
   }
 
   /** Parses seconds or a date (RFC 9110, 10.2.3). */

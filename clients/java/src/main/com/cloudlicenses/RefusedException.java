@@ -30,6 +30,11 @@ public class RefusedException extends LicenseException {
     return problem.detail();
   }
 
+  /** {@return the product that a job is refused for, or an empty string} */
+  public String productId() {
+    return problem.productId();
+  }
+
   /** {@return the ID of the request in the server's logs, or an empty string} */
   public String requestId() {
     return problem.requestId();

@@ -10,6 +10,8 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
 
 /**
  * Verifies replies by the key that a vendor has built into its program, as docs/tokens.md says. It
@@ -70,7 +72,7 @@ final class Root {
   }
 
   /** Checks that a grant is the answer to a request, and says what was asked for. */
-  LeaseTime verifyGrant(CheckoutRequest request, Call.Answer<Grant> answer) throws TokenException {
+  Token verifyGrant(CheckoutRequest request, Call.Answer<Grant> answer) throws TokenException {
     Grant grant = answer.value();
     Token token = verifyReply(grant.token(), answer.nonce(), grant.id()).token();
     Claims claims = token.claims();
@@ -86,7 +88,29 @@ final class Root {
     same("version", claims.version().equals(request.version()));
     same("fingerprint", claims.fingerprint().equals(fingerprint));
     same("TTL", Math.max(grant.ttlNanos(), grant.heartbeatNanos()) <= Loop.nanos(request.ttl()));
-    return new LeaseTime(token);
+    same(
+        "list of further products",
+        isOfJob(claims, grant) && pairwise(claims.with(), request.with, this::isAsAsked));
+    return token;
+  }
+
+  private boolean isAsAsked(JobClaims signed, CheckoutRequest.Item asked) {
+    return signed.vendorId().equals(vendorId)
+        && signed.productId().equals(asked.productId())
+        && signed.count() == asked.count()
+        && signed.version().equals(asked.version());
+  }
+
+  private static boolean isOfJob(Claims claims, Grant grant) {
+    return pairwise(
+        claims.with(),
+        grant.with(),
+        (signed, lease) -> signed.isOf(lease.id(), lease.productId(), lease.count()));
+  }
+
+  private static <A, B> boolean pairwise(List<A> first, List<B> second, BiPredicate<A, B> fit) {
+    return first.size() == second.size()
+        && IntStream.range(0, first.size()).allMatch(i -> fit.test(first.get(i), second.get(i)));
   }
 
   private static void same(String what, boolean holds) throws TokenException {
@@ -95,22 +119,21 @@ final class Root {
     }
   }
 
-  /** Checks that a reply is the answer to a heartbeat, and returns the lease's time after it. */
-  LeaseTime verifyBeat(Grant grant, LeaseTime time, Call.Answer<Grant.Beat> answer)
+  /** Checks that a reply is the answer to a heartbeat. */
+  Proof verifyBeat(Grant grant, LeaseTime time, Call.Answer<Grant.Beat> answer)
       throws TokenException {
     Proof proof = verifyReply(answer.value().token(), answer.nonce(), grant.id());
     Claims claims = proof.token().claims();
     // The leases of other tenants have the same IDs.
-    if (!claims.productId().equals(grant.productId()) || claims.count() != grant.count()) {
+    if (!claims.productId().equals(grant.productId())
+        || claims.count() != grant.count()
+        || !isOfJob(claims, grant)) {
       throw TokenException.invalid("it is of another lease");
     }
-    if (proof.until() == null) {
-      return new LeaseTime(proof.token());
-    }
-    if (!time.now().isBefore(proof.until())) {
+    if (proof.until() != null && !time.now().isBefore(proof.until())) {
       throw TokenException.invalid("the certificate of the agent that has signed it has ended");
     }
-    return time;
+    return proof;
   }
 
   Proof verifyReply(String text, String nonce, String leaseId) throws TokenException {
@@ -178,6 +201,8 @@ final class Root {
     Set<String> counted = new HashSet<>();
     Instant until = Instant.MAX;
     long seats = 0;
+    boolean attributesAllowed = false;
+    boolean jobAllowed = claims.with().isEmpty();
     for (String text : certificates) {
       Token certificate = certify(Token.parse(text), agents).token();
       Claims allowed = certificate.claims();
@@ -190,11 +215,18 @@ final class Root {
               && counted.add(allowed.leaseId())
               && (allowed.borrowed() || heartbeat));
       seats += allowed.count();
+      attributesAllowed |= allowed.attributes().equals(claims.attributes());
+      jobAllowed |= !allowed.borrowed() && pairwise(claims.with(), allowed.with(), Root::repeats);
       Instant alone = allowed.borrowed() ? until : allowed.issuedAt().plusSeconds(ALONE_SECONDS);
       until = Collections.min(List.of(until, allowed.expiresAt(), alone));
     }
-    within(seats >= claims.count());
+    within(seats >= claims.count() && attributesAllowed && jobAllowed);
     return until;
+  }
+
+  private static boolean repeats(JobClaims signed, JobClaims allowed) {
+    return signed.isOf(allowed.leaseId(), allowed.productId(), allowed.count())
+        && signed.attributes().equals(allowed.attributes());
   }
 
   private static void within(boolean holds) throws TokenException {

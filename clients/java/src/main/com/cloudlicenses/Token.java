@@ -88,7 +88,9 @@ record Token(
         json.text("fpr"),
         json.flag("brw"),
         json.text("vnd"),
-        json.text("ver"));
+        json.text("ver"),
+        json.textsByName("atr"),
+        json.objects("with", JobClaims::read));
   }
 
   private static Instant time(double seconds) {

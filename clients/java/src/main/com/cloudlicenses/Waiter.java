@@ -1,7 +1,6 @@
 package com.cloudlicenses;
 
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -90,7 +89,7 @@ final class Waiter {
     long withinAttempt = leases.settings.attemptTimeoutNanos() / Loop.SECOND - 1;
     // Without a ticket it is brief: only then is there a place to tell, and one to give up.
     long seconds = ticketId == null ? 1 : Math.max(1, Math.min(withinAttempt, MAX_WAIT_SECONDS));
-    String body = (ticketId == null ? request : request.with("ticket_id", ticketId)).body();
+    String body = (ticketId == null ? request : request.set("ticket_id", ticketId)).body();
     asked = loop.now();
     call = Call.waiting(body, key, seconds).provedTo(leases.settings.root());
     call.unknown = doubt != null;
@@ -145,9 +144,7 @@ final class Waiter {
       String detail =
           "no seat came free before the wait was over"
               + (place == null ? "" : ", at place " + place.number() + " in the queue");
-      fail(
-          Refused.of(
-              new Problem(409, "license_unavailable", detail, "", false, Duration.ZERO, Map.of())));
+      fail(Refused.of(Problem.implied(409, "license_unavailable", detail)));
     }
   }
 
