@@ -1,12 +1,13 @@
 //! Seats that are borrowed for use without a network.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 use crate::borrow_file::{BorrowFile, LONGEST, Record};
-use crate::borrow_proof::{none_of, time_left};
+use crate::borrow_proof::{Proved, none_of, time_left};
 use crate::checkout::{Order, whole_seconds};
 use crate::date::unix;
 use crate::engine::{Message, spawn};
@@ -47,13 +48,20 @@ impl BorrowedSeat {
         self.claims.count
     }
 
+    /// Returns the vendor's own data in the license, as of the latest extension.
+    pub fn attributes(&self) -> BTreeMap<String, String> {
+        self.proved().map_or_else(|| self.claims.attributes.clone(), |now| now.claims.attributes)
+    }
+
     /// Returns how much longer the seats may be used. It checks the file as [`Client::borrowed`]
     /// does, and is zero once that fails, such as after a return by another process.
     pub fn remaining(&self) -> Duration {
-        match self.client.0.prover.prove(self.product_id(), SystemTime::now()) {
-            Ok(proved) if proved.claims.lease_id == self.id() => proved.left,
-            _ => Duration::ZERO,
-        }
+        self.proved().map_or(Duration::ZERO, |proved| proved.left)
+    }
+
+    fn proved(&self) -> Option<Proved> {
+        let proved = self.client.0.prover.prove(self.product_id(), SystemTime::now());
+        proved.ok().filter(|proved| proved.claims.lease_id == self.id())
     }
 
     /// Borrows the seats for `duration` from now.
@@ -105,13 +113,18 @@ impl Client {
     ///
     /// As for [`checkout`](Self::checkout), such as with
     /// [`Code::BorrowNotAllowed`](crate::Code::BorrowNotAllowed). [`Error::Config`] if the request
-    /// waits or has fallbacks, the duration is out of range, or the folder can't be written.
+    /// waits or has fallbacks or further products, the duration is out of range, or the folder
+    /// can't be written.
     pub fn borrow(&self, request: impl Into<Checkout>, duration: Duration) -> Result<BorrowedSeat> {
         let seconds = borrow_seconds(duration)?;
-        let request = request.into().with("borrow_seconds", seconds);
+        let request = request.into().set("borrow_seconds", seconds);
         let order = self.order(request)?;
         if !order.wait.is_zero() || order.fallbacks().next().is_some() {
             return Err(Error::Config("borrowing takes neither a wait nor fallbacks".into()));
+        }
+        if !order.with.is_empty() {
+            let why = "borrowing takes no further products: borrow each by itself";
+            return Err(Error::Config(why.into()));
         }
         let _turn = lock(&self.0.borrowing);
         let file = self.0.prover.files.of(order.product_id())?;
@@ -247,7 +260,7 @@ impl Client {
         let (id, nonce) = (&old.lease_id, self.0.prover.root.as_ref().map(|_| random::nonce()));
         let heartbeat = Operation::extend(id, seconds).with_nonce(nonce);
         match self.call(heartbeat.clone()) {
-            Ok(Reply::Beat(Beat { expires_at, token, terms })) => {
+            Ok(Reply::Beat(Beat { expires_at, token, terms, .. })) => {
                 let unreturned = || proof_of(file, id).map(drop);
                 self.save(file, granted(file, id, expires_at, token, terms), &heartbeat, unreturned)
             }

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 
 use crate::queue::Listener;
 use crate::wire::{Kind, Operation};
-use crate::{Error, Place, Result, machine, random};
+use crate::{Error, JobItem, Place, Result, machine, random};
 
 /// The server's.
 const DEFAULT_TTL_SECONDS: u64 = 300;
@@ -21,6 +21,7 @@ const DEFAULT_TTL_SECONDS: u64 = 300;
 #[must_use]
 pub struct Checkout {
     members: Map<String, Value>,
+    with: Vec<JobItem>,
     idempotency_key: Option<String>,
     wait: Duration,
     pub(crate) listener: Option<Listener>,
@@ -29,39 +30,40 @@ pub struct Checkout {
 impl Checkout {
     /// Asks for one seat of the client's product for `user`, a name of 1 to 256 characters.
     pub fn new(user: impl Into<String>) -> Self {
-        Self { members: Map::new(), idempotency_key: None, wait: Duration::ZERO, listener: None }
-            .with("user", user.into())
+        let (members, with) = (Map::new(), Vec::new());
+        Self { members, with, idempotency_key: None, wait: Duration::ZERO, listener: None }
+            .set("user", user.into())
     }
 
     /// Asks for another product than the client's.
     pub fn product_id(self, id: impl Into<String>) -> Self {
-        self.with("product_id", id.into())
+        self.set("product_id", id.into())
     }
 
     /// Names another vendor than the client's, which a client with a root key refuses.
     pub fn vendor_id(self, id: impl Into<String>) -> Self {
-        self.with("vendor_id", id.into())
+        self.set("vendor_id", id.into())
     }
 
     /// Asks for several seats, which are granted all or none.
     pub fn count(self, seats: u32) -> Self {
-        self.with("count", seats)
+        self.set("count", seats)
     }
 
     /// Gives the application's version, which the license must then cover.
     pub fn version(self, version: impl Into<String>) -> Self {
-        self.with("version", version.into())
+        self.set("version", version.into())
     }
 
     /// Sets how long the lease lives without a heartbeat: 60 s to 24 h, by default 5 minutes.
     pub fn ttl(self, ttl: Duration) -> Self {
-        self.with("ttl_seconds", whole_seconds(ttl))
+        self.set("ttl_seconds", whole_seconds(ttl))
     }
 
     /// With `false`, declines seats that would be charged as overage. That is the default only for
     /// a checkout that [waits](Self::wait).
     pub fn allow_overage(self, allow: bool) -> Self {
-        self.with("allow_overage", allow)
+        self.set("allow_overage", allow)
     }
 
     /// Waits in the license's queue for up to this long if no seat is free, also through outages.
@@ -81,17 +83,29 @@ impl Checkout {
     pub fn fallbacks(mut self, ids: impl IntoIterator<Item = impl Into<String>>) -> Self {
         let ids: Vec<String> = ids.into_iter().map(Into::into).collect();
         self.members.remove("fallbacks");
-        if ids.is_empty() { self } else { self.with("fallbacks", ids) }
+        if ids.is_empty() { self } else { self.set("fallbacks", ids) }
+    }
+
+    /// Adds a further product, for up to 16. The checkout is then a job, which gets all of its
+    /// products or none, also when it waits. One [`Lease`](crate::Lease) keeps and returns them all.
+    ///
+    /// ```
+    /// # use cloudlicenses::{Checkout, JobItem};
+    /// let job = Checkout::new("anna").with("mesher").with(JobItem::new("hpc").count(8));
+    /// ```
+    pub fn with(mut self, item: impl Into<JobItem>) -> Self {
+        self.with.push(item.into());
+        self
     }
 
     /// Names the project that the seats are for, which the tenant's seat rules may refer to.
     pub fn project(self, name: impl Into<String>) -> Self {
-        self.with("project", name.into())
+        self.set("project", name.into())
     }
 
     /// With `true`, asks for a signed token that proves the lease to a [`Verifier`](crate::Verifier).
     pub fn token(self, wanted: bool) -> Self {
-        self.with("token", wanted)
+        self.set("token", wanted)
     }
 
     /// Adds an entry to what is stored with the lease, up to 4 KiB of JSON in all.
@@ -108,7 +122,7 @@ impl Checkout {
         self
     }
 
-    pub(crate) fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
+    pub(crate) fn set(mut self, name: &str, value: impl Into<Value>) -> Self {
         self.members.insert(name.into(), value.into());
         self
     }
@@ -122,7 +136,14 @@ impl Checkout {
         if self.idempotency_key.as_ref().is_some_and(|key| key.contains(char::is_control)) {
             return Err(Error::Config("the idempotency key has control characters in it".into()));
         }
+        if self.with.iter().any(|item| item.count == 0) {
+            return Err(Error::Config("a further product has a count of 0".into()));
+        }
+        if !self.with.is_empty() {
+            self.members.insert("with".into(), self.with.iter().map(JobItem::members).collect());
+        }
         Ok(Order {
+            with: self.with,
             token: self.members.get("token") == Some(&Value::Bool(true)),
             members: Value::Object(self.members),
             wait: self.wait,
@@ -158,6 +179,8 @@ pub(crate) fn whole_seconds(time: Duration) -> u64 {
 /// A checkout that is ready to be sent.
 pub(crate) struct Order {
     members: Value,
+    /// The further products of a job.
+    pub with: Vec<JobItem>,
     /// Zero if it does not wait.
     pub wait: Duration,
     pub token: bool,

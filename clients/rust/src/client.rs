@@ -61,7 +61,8 @@ impl Client {
     /// client's timeout is over, or else the request's [`wait`](Checkout::wait).
     ///
     /// If this machine has [borrowed](Self::borrow) enough seats of the product for the same user,
-    /// they serve a request without an idempotency key: see [`Lease::borrowed`].
+    /// they serve a request without an idempotency key or further products: see
+    /// [`Lease::borrowed`].
     ///
     /// # Errors
     ///

@@ -108,6 +108,8 @@ pub struct Refusal {
     pub title: String,
     /// What happened in this case, for people.
     pub detail: String,
+    /// The product that a job is refused for. Empty in other refusals.
+    pub product_id: String,
     /// Finds the request in the server's logs.
     pub request_id: String,
     /// Whether the same request may succeed later.

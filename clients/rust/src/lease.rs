@@ -1,3 +1,4 @@
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 use std::{fmt, mem};
@@ -7,7 +8,7 @@ use serde::Deserialize;
 use crate::engine::{Link, Message, SeatId};
 use crate::promise::{Promise, block_on, lock, promise};
 use crate::wire::{Beat, Grant};
-use crate::{Error, Result};
+use crate::{Claims, Error, JobLease, Result};
 
 /// How a lease's seats were granted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize)]
@@ -77,7 +78,7 @@ impl Lease {
         self.grant(|grant| grant.count)
     }
 
-    /// Returns how many of the seats are overage.
+    /// Returns how many of the seats, or with a weight of the units, are overage.
     pub fn overage_count(&self) -> u32 {
         self.grant(|grant| grant.overage_count)
     }
@@ -85,6 +86,27 @@ impl Lease {
     /// Returns how many of the seats another lease held when this one was granted. They cost nothing.
     pub fn shared_count(&self) -> u32 {
         self.grant(|grant| grant.shared_count)
+    }
+
+    /// Returns how many seats of a pool the lease takes by a weight, or else 0.
+    pub fn units(&self) -> u32 {
+        self.grant(|grant| grant.units)
+    }
+
+    /// Returns the product whose pool the lease draws on by a weight. It is empty without one.
+    pub fn pool_product_id(&self) -> String {
+        self.grant(|grant| grant.pool_product_id.clone())
+    }
+
+    /// Returns the vendor's own data in the license, such as an edition, as of the latest heartbeat.
+    /// With a root key, it is that of the verified token.
+    pub fn attributes(&self) -> BTreeMap<String, String> {
+        self.grant(|grant| grant.attributes.clone())
+    }
+
+    /// Returns the leases of a job's further products, in the order in which they were asked for.
+    pub fn with(&self) -> Vec<JobLease> {
+        self.grant(|grant| grant.with.clone())
     }
 
     /// Says whether nobody uses the application. An idle lease is released when somebody waits for
@@ -251,9 +273,8 @@ impl View {
         Self(Mutex::new(State { grant: grant.clone(), status: Status::Held, callbacks, waiting }))
     }
 
-    pub fn is_of(&self, product_id: &str, count: u32) -> bool {
-        let grant = &lock(&self.0).grant;
-        grant.product_id == product_id && grant.count == count
+    pub fn is_as_signed(&self, token: &Claims) -> bool {
+        lock(&self.0).grant.is_as_signed(token)
     }
 
     pub fn replace(&self, grant: &Grant) {
@@ -261,9 +282,7 @@ impl View {
     }
 
     pub fn extend(&self, beat: Beat) {
-        let grant = &mut lock(&self.0).grant;
-        grant.expires_at = beat.expires_at;
-        grant.token = beat.token.or(grant.token.take());
+        lock(&self.0).grant.extend(beat);
     }
 
     pub fn give_up(&self) {
@@ -299,6 +318,11 @@ impl View {
             Box::new(move || callback(why))
         };
         callbacks.into_iter().map(bind).collect()
+    }
+
+    #[cfg(test)]
+    pub fn grant(&self) -> Grant {
+        lock(&self.0).grant.clone()
     }
 
     #[cfg(test)]

@@ -115,6 +115,7 @@ impl Root {
             return Err(beyond());
         }
         let (mut seats, mut counted, mut ends) = (0, HashSet::new(), Vec::new());
+        let (mut has_attributes, mut has_job) = (false, token.with.is_empty());
         for text in certificates {
             let certificate = self.verify_below(text.as_str().ok_or_else(beyond)?, agents)?.claims;
             let own_beat =
@@ -123,6 +124,8 @@ impl Root {
                 && certificate.product_id == token.product_id
                 && certificate.expires_at >= token.expires_at
                 && (certificate.borrowed || own_beat);
+            has_attributes |= certificate.attributes == token.attributes;
+            has_job |= !certificate.borrowed && repeats_job(token, &certificate);
             if !covers || !counted.insert(certificate.lease_id) {
                 return Err(beyond());
             }
@@ -130,8 +133,15 @@ impl Root {
             ends.push(certificate.expires_at);
             ends.extend((!certificate.borrowed).then(|| certificate.issued_at + LONGEST_ALONE));
         }
-        ends.into_iter().min().filter(|_| seats >= token.count.into()).ok_or_else(beyond)
+        let covered = seats >= token.count.into() && has_attributes && has_job;
+        ends.into_iter().min().filter(|_| covered).ok_or_else(beyond)
     }
+}
+
+fn repeats_job(token: &Claims, certificate: &Claims) -> bool {
+    let mut pairs = token.with.iter().zip(&certificate.with);
+    token.with.len() == certificate.with.len()
+        && pairs.all(|(has, may)| has.seats() == may.seats() && has.attributes == may.attributes)
 }
 
 fn not_certified() -> Error {

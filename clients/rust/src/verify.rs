@@ -1,4 +1,4 @@
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use base64::Engine;
@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::promise::block_on;
 use crate::route::Base;
-use crate::{Client, Error, LeaseType, Result, TokenError};
+use crate::{Client, Error, JobClaims, LeaseType, Result, TokenError};
 
 const LEEWAY: Duration = Duration::from_secs(30);
 /// A token normally has under a kilobyte. An agent's has its certificates in it.
@@ -84,6 +84,12 @@ pub struct Claims {
     /// Whether the seats are borrowed for use without a network.
     #[serde(rename = "brw", default)]
     pub borrowed: bool,
+    /// The vendor's own data in the license.
+    #[serde(rename = "atr", default)]
+    pub attributes: BTreeMap<String, String>,
+    /// The further leases of a job, in the order in which they were asked for.
+    #[serde(default)]
+    pub with: Vec<JobClaims>,
     #[serde(rename = "mch", default)]
     pub(crate) machine: String,
     #[serde(default)]

@@ -336,6 +336,7 @@ fn problem(status: StatusCode, body: &Value) -> Option<Refusal> {
         status: status.as_u16(),
         title: text("title"),
         detail: text("detail"),
+        product_id: text("product_id"),
         request_id: text("request_id"),
         // A 408 can come on a connection that was idle (RFC 9110, 15.5.9).
         retryable: body["retryable"] == true || status == StatusCode::REQUEST_TIMEOUT,

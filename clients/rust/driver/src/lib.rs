@@ -5,7 +5,8 @@ use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
 
 use cloudlicenses::{
-    BorrowedSeat, Builder, Checkout, Client, Error, Lease, Result, TokenError, Verifier,
+    BorrowedSeat, Builder, Checkout, Client, Error, JobClaims, JobItem, JobLease, Lease, Result,
+    TokenError, Verifier,
 };
 use serde_json::{Value, json};
 
@@ -72,6 +73,7 @@ impl Application {
                 Ok(json!({
                     "id": seat.id(), "product_id": seat.product_id(), "user": seat.user(),
                     "count": seat.count(), "remaining_seconds": seat.remaining().as_secs(),
+                    "attributes": seat.attributes(),
                 }))
             }
             "return_borrowed" => match (interface, command["product_id"].as_str()) {
@@ -149,7 +151,8 @@ impl Application {
             "lease_id": claims.lease_id, "user": claims.user, "issuer": claims.issuer,
             "license_id": claims.license_id, "product_id": claims.product_id,
             "type": claims.lease_type.to_string(), "count": claims.count,
-            "fingerprint": claims.fingerprint,
+            "fingerprint": claims.fingerprint, "attributes": claims.attributes,
+            "with": claims.with.iter().map(job_claims).collect::<Value>(),
         }))
     }
 
@@ -211,8 +214,29 @@ fn request(command: &Value) -> Checkout {
                 request.fallbacks(value.as_array().unwrap().iter().flat_map(Value::as_str))
             }
             "project" => request.project(text()),
+            "with" => value.as_array().unwrap().iter().map(job_item).fold(request, Checkout::with),
             _ => request,
         }
+    })
+}
+
+fn job_item(item: &Value) -> JobItem {
+    JobItem::new(item["product_id"].as_str().unwrap())
+        .count(item["count"].as_u64().unwrap_or(1).try_into().unwrap())
+        .version(item["version"].as_str().unwrap_or_default())
+}
+
+fn job_lease(lease: &JobLease) -> Value {
+    json!({
+        "id": lease.id, "license_id": lease.license_id, "product_id": lease.product_id,
+        "count": lease.count, "overage_count": lease.overage_count, "attributes": lease.attributes,
+    })
+}
+
+fn job_claims(claims: &JobClaims) -> Value {
+    json!({
+        "lease_id": claims.lease_id, "product_id": claims.product_id, "count": claims.count,
+        "attributes": claims.attributes,
     })
 }
 
@@ -222,7 +246,9 @@ fn state(lease: &Lease) -> Value {
         "user": lease.user(), "type": lease.lease_type().to_string(), "count": lease.count(),
         "overage_count": lease.overage_count(), "replayed": lease.replayed(),
         "token": lease.token(), "lost": lease.loss().is_some(), "shared_count": lease.shared_count(),
-        "borrowed": lease.borrowed(),
+        "borrowed": lease.borrowed(), "attributes": lease.attributes(), "units": lease.units(),
+        "pool_product_id": lease.pool_product_id(),
+        "with": lease.with().iter().map(job_lease).collect::<Value>(),
     })
 }
 
@@ -232,6 +258,7 @@ fn describe(error: &Error) -> Value {
             "kind": "refused", "type": refusal.code.map(|code| format!("{code:?}")),
             "code": refusal.code_name, "status": refusal.status, "detail": refusal.detail,
             "request_id": refusal.request_id, "retryable": refusal.retryable,
+            "product_id": refusal.product_id,
         }),
         Error::Unfinished(call) => json!({
             "kind": "unfinished", "unknown": call.unknown, "idempotency_key": call.idempotency_key,

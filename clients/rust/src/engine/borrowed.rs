@@ -8,7 +8,7 @@ use super::{Engine, SeatId};
 use crate::borrow_proof::{none_of, unreadable};
 use crate::checkout::Order;
 use crate::lease::View;
-use crate::wire::{Beat, Grant, Terms, Time};
+use crate::wire::{Beat, Grant, Time};
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// How long a lease outlasts a file that can't be read, as while a virus scanner has locked it.
@@ -27,7 +27,7 @@ impl Engine {
     /// Returns a lease of this machine's borrowed seat, if that serves the checkout. This client's
     /// leases have no more of its seats than it has.
     pub(super) fn share(&mut self, seat: SeatId, order: &Order) -> Option<Arc<View>> {
-        if order.idempotency_key.is_some() {
+        if order.idempotency_key.is_some() || !order.with.is_empty() {
             return None;
         }
         let proved = self.prover.prove(order.product_id(), SystemTime::now()).ok()?;
@@ -73,7 +73,7 @@ impl Engine {
                     *seen_at = self.now.awake;
                     let (expires_at, token) =
                         (Time(proved.claims.expires_at), proved.token.clone());
-                    view.extend(Beat { expires_at, token: Some(token), terms: Terms::default() });
+                    view.extend(Beat::proved(proved.claims.clone(), Some(token), expires_at));
                     return true;
                 }
                 Ok(Ok(_)) => none_of(product_id),

@@ -22,7 +22,7 @@ const MOMENTS: u32 = 64;
 pub(super) struct Seat {
     pub order: Order,
     pub view: Arc<View>,
-    /// The lease's ID, after those that it had before.
+    /// The lease's ID, after those that it had before and those of its job's further leases.
     ids: Vec<String>,
     ttl: Duration,
     interval: Duration,
@@ -132,8 +132,10 @@ impl Engine {
     fn adopt(&mut self, id: SeatId, grant: &Grant, since: Duration) {
         let Some(seat) = self.seats.get_mut(&id) else { return };
         self.file.add(&grant.lease_id);
-        self.holders.entry(grant.lease_id.clone()).or_default().push(id);
-        seat.ids.push(grant.lease_id.clone());
+        for lease_id in grant.with.iter().map(|lease| &lease.id).chain([&grant.lease_id]) {
+            self.holders.entry(lease_id.clone()).or_default().push(id);
+            seat.ids.push(lease_id.clone());
+        }
         seat.view.replace(grant);
         (seat.again, seat.time) = (None, grant.time);
         seat.untold = seat.idle; // a new lease is not idle

@@ -1,5 +1,6 @@
 //! The engine with a clock and a server that the tests play.
 
+mod jobs;
 mod verified;
 mod waiting;
 

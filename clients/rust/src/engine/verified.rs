@@ -11,7 +11,7 @@ use crate::promise::Promise;
 use crate::root::Root;
 use crate::verify::invalid;
 use crate::wire::{Beat, Grant, Operation, Reply};
-use crate::{Claims, Error, Result};
+use crate::{Claims, Error, JobClaims, JobItem, Result};
 
 /// How long the return of a grant that does not count may take.
 const RETURN_TIMEOUT: Duration = Duration::from_secs(2);
@@ -55,10 +55,12 @@ impl Engine {
                 Some(ended) if kept.is_none() => return Ok(Err(ended.into())),
                 Some(_) => {}
                 None => {
-                    let told = self.verify_grant(&root, &call.operation, order, grant);
-                    let told =
-                        told.map_err(|why| Unfit { lease_id: grant.lease_id.clone(), why })?;
-                    grant.time = Some(ServerTime { told, came: self.now.awake });
+                    let token = self.verify_grant(&root, &call.operation, order, grant);
+                    let token =
+                        token.map_err(|why| Unfit { lease_id: grant.lease_id.clone(), why })?;
+                    grant.time = Some(ServerTime { told: token.issued_at, came: self.now.awake });
+                    let expires_at = grant.expires_at;
+                    grant.extend(Beat::proved(token, None, expires_at));
                 }
             },
             (Reply::Beat(beat), Some(id)) => {
@@ -69,18 +71,19 @@ impl Engine {
         Ok(result)
     }
 
-    /// Returns the server's time.
     fn verify_grant(
         &self,
         root: &Root,
         asked: &Operation,
         order: &Order,
         grant: &Grant,
-    ) -> Result<SystemTime> {
+    ) -> Result<Claims> {
         let token = root.answers(grant.token.as_deref(), asked, &grant.lease_id)?.claims;
         let Claims { product_id, license_id, count, .. } = &token;
         let is_fallback = order.fallbacks().any(|id| id == product_id || id == license_id);
         let longest = grant.ttl().as_secs_f64().max(grant.heartbeat_seconds);
+        let job = token.with.iter().map(JobClaims::asked);
+        let is_job = job.eq(order.with.iter().map(JobItem::asked));
         let checks = [
             ("idempotency key", asked.idempotency_key.as_ref() == Some(&token.idempotency_key)),
             ("product", *product_id == grant.product_id),
@@ -89,12 +92,14 @@ impl Engine {
             ("version", token.version == order.text("version")),
             ("fingerprint", token.fingerprint == self.prover.fingerprint),
             ("TTL", longest <= order.ttl().as_secs_f64()),
+            ("list of further products", is_job && grant.has_job(&token)),
+            ("vendor", token.with.iter().all(|lease| lease.vendor_id == root.vendor_id)),
         ];
         match checks.iter().find(|(_, holds)| !holds) {
             Some((what, _)) => {
                 Err(invalid(format!("the grant has another {what} than was asked for")))
             }
-            None => Ok(token.issued_at),
+            None => Ok(token),
         }
     }
 
@@ -103,12 +108,12 @@ impl Engine {
         root: &Root,
         asked: &Operation,
         id: SeatId,
-        beat: &Beat,
+        beat: &mut Beat,
     ) -> Result<()> {
         let Some(seat) = self.seats.get_mut(&id) else { return Ok(()) };
         let proof = root.answers(beat.token.as_deref(), asked, seat.lease_id())?;
         // Another tenant may have a lease with the same ID.
-        if !seat.view.is_of(&proof.claims.product_id, proof.claims.count) {
+        if !seat.view.is_as_signed(&proof.claims) {
             return Err(invalid("it is of another product or number of seats than the lease"));
         }
         let now = self.now.awake;
@@ -117,6 +122,7 @@ impl Engine {
             (Some(end), Some(ServerTime { told, came })) if told + (now - came) < end => {}
             _ => return Err(invalid("the certificate of the agent that has signed it has ended")),
         }
+        *beat = Beat::proved(proof.claims, beat.token.take(), beat.expires_at);
         Ok(())
     }
 

@@ -265,6 +265,8 @@ fn what_cannot_be_borrowed_is_not_asked_for() {
         let refused = client.borrow(Checkout::new("alice").wait(wait), duration);
         assert!(matches!(refused, Err(Error::Config(_))), "{refused:?}");
     }
-    let refused = client.borrow(Checkout::new("alice").fallbacks(["cam"]), DAY);
-    assert!(matches!(refused, Err(Error::Config(_))), "{refused:?}");
+    for request in [Checkout::new("alice").fallbacks(["cam"]), Checkout::new("alice").with("cam")] {
+        let refused = client.borrow(request, DAY);
+        assert!(matches!(refused, Err(Error::Config(_))), "{refused:?}");
+    }
 }

@@ -1,5 +1,6 @@
 //! What the server says of a lease.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use serde::de::Error as _;
@@ -7,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use ureq::http::StatusCode;
 
 use crate::engine::ServerTime;
-use crate::{Claims, Code, LeaseType, Refusal, date};
+use crate::{Claims, Code, JobClaims, JobLease, LeaseType, Refusal, date};
 
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
 pub(crate) struct Time(pub SystemTime);
@@ -46,6 +47,14 @@ pub(crate) struct Grant {
     pub overage_count: u32,
     #[serde(default)]
     pub shared_count: u32,
+    #[serde(default)]
+    pub units: u32,
+    #[serde(default)]
+    pub pool_product_id: String,
+    #[serde(default)]
+    pub attributes: BTreeMap<String, String>,
+    #[serde(default)]
+    pub with: Vec<JobLease>,
     pub issued_at: Time,
     pub expires_at: Time,
     pub heartbeat_seconds: f64,
@@ -77,6 +86,10 @@ impl Grant {
             count,
             overage_count: 0,
             shared_count: 0,
+            units: 0,
+            pool_product_id: String::new(),
+            attributes: claims.attributes,
+            with: Vec::new(),
             issued_at: Time(claims.issued_at),
             expires_at: Time(claims.expires_at),
             heartbeat_seconds: 0.0,
@@ -87,6 +100,25 @@ impl Grant {
             replayed: false,
             borrowed: true,
             time: None,
+        }
+    }
+
+    /// Whether a token has this product and number of seats, and the same further leases.
+    pub fn is_as_signed(&self, token: &Claims) -> bool {
+        self.product_id == token.product_id && self.count == token.count && self.has_job(token)
+    }
+
+    pub fn has_job(&self, token: &Claims) -> bool {
+        self.with.iter().map(JobLease::seats).eq(token.with.iter().map(JobClaims::seats))
+    }
+
+    pub fn extend(&mut self, beat: Beat) {
+        self.expires_at = beat.expires_at;
+        self.token = beat.token.or(self.token.take());
+        self.attributes = beat.attributes;
+        for lease in &mut self.with {
+            let told = beat.with.iter().find(|told| told.id == lease.id);
+            lease.attributes = told.map(|told| told.attributes.clone()).unwrap_or_default();
         }
     }
 
@@ -108,6 +140,24 @@ impl Grant {
 pub(crate) struct Beat {
     pub expires_at: Time,
     pub token: Option<String>,
+    #[serde(default)]
+    attributes: BTreeMap<String, String>,
+    /// Only their IDs and attributes are set.
+    #[serde(default)]
+    with: Vec<JobLease>,
     #[serde(flatten)]
     pub terms: Terms,
+}
+
+impl Beat {
+    /// Makes one that has no attributes but those in the claims of its verified token.
+    pub fn proved(claims: Claims, token: Option<String>, expires_at: Time) -> Self {
+        let lease = |JobClaims { lease_id, attributes, .. }| JobLease {
+            id: lease_id,
+            attributes,
+            ..JobLease::default()
+        };
+        let with = claims.with.into_iter().map(lease).collect();
+        Self { expires_at, token, attributes: claims.attributes, with, terms: Terms::default() }
+    }
 }

@@ -3,7 +3,7 @@
 use super::*;
 use crate::tests::tokens::{SERVER, public_key, token};
 
-fn verifying() -> Rig {
+pub(super) fn verifying() -> Rig {
     let root = Root::new(&public_key(SERVER), Some("vector")).unwrap();
     Rig::with_root(Duration::ZERO, Some(Arc::new(root)))
 }
