@@ -73,6 +73,14 @@ struct cloudlicenses_request : cloudlicenses::core::Draft<cloudlicenses::core::C
 };
 struct cloudlicenses_claims : cloudlicenses::core::TokenClaims {};
 
+struct cloudlicenses_attributes {
+    cloudlicenses::core::Attributes values;
+};
+
+struct cloudlicenses_parts {
+    std::vector<cloudlicenses::core::Part> values;
+};
+
 struct cloudlicenses_canceler {
     std::shared_ptr<std::atomic<bool>> canceled = std::make_shared<std::atomic<bool>>(false);
 };

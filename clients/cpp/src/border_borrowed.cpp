@@ -5,12 +5,14 @@ using namespace cloudlicenses::core;
 
 struct cloudlicenses_borrowed {
     cloudlicenses_borrowed(std::shared_ptr<Client> own, const Proof &proof)
-        : client(std::move(own)), claims(proof.claims), booted_at(proof.latest - boot_time()) {}
+        : client(std::move(own)), claims(proof.claims), booted_at(proof.latest - boot_time()),
+          attributes(claims.attributes) {}
 
     const std::shared_ptr<Client> client;
     const TokenClaims claims; // its times are outdated by an extension
     // Since 1970, by the last proof. With it the seat runs down even if the clock is held back.
     std::atomic<Duration> booted_at;
+    Attributes attributes; // under the client's lock
 };
 
 namespace {
@@ -67,6 +69,14 @@ int cloudlicenses_borrowed_count(const cloudlicenses_borrowed *seat) {
     return seat != nullptr ? seat->claims.count : 0;
 }
 
+cloudlicenses_error *cloudlicenses_borrowed_attributes(const cloudlicenses_borrowed *seat,
+                                                       cloudlicenses_attributes **attributes) {
+    return make_handle(attributes, "attributes", [&] {
+        const auto held = required(seat, "seat")->client->lock();
+        return new cloudlicenses_attributes{seat->attributes};
+    });
+}
+
 int64_t cloudlicenses_borrowed_remaining_ms(const cloudlicenses_borrowed *seat) {
     Duration remaining{0};
     quietly([&] {
@@ -81,6 +91,8 @@ cloudlicenses_error *cloudlicenses_borrowed_extend(cloudlicenses_borrowed *seat,
         const Borrower borrower = required(seat, "seat")->client->borrower();
         const Proof proof = borrower.extend(seat->claims, seconds);
         seat->booted_at = proof.latest - boot_time();
+        const auto held = seat->client->lock();
+        seat->attributes = proof.claims.attributes;
     });
 }
 

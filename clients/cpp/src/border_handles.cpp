@@ -138,6 +138,15 @@ int cloudlicenses_lease_borrowed(const cloudlicenses_lease *lease) {
     return grant_number(lease, &Grant::borrowed);
 }
 
+size_t cloudlicenses_lease_pool_product_id(const cloudlicenses_lease *lease, char *buffer,
+                                           size_t size) {
+    return copy_out(lease, &Grant::pool_product_id, buffer, size);
+}
+
+int cloudlicenses_lease_units(const cloudlicenses_lease *lease) {
+    return grant_number(lease, &Grant::units);
+}
+
 int cloudlicenses_lease_held(const cloudlicenses_lease *lease) {
     bool held = false;
     read_lease(lease, [&held](const Lease &state) { held = state.state == Lease::State::held; });

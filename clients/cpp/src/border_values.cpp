@@ -99,6 +99,10 @@ const char *cloudlicenses_error_request_id(const cloudlicenses_error *error) {
     return string_of(error, &Failure::request_id);
 }
 
+const char *cloudlicenses_error_product_id(const cloudlicenses_error *error) {
+    return string_of(error, &Failure::product_id);
+}
+
 const char *cloudlicenses_error_idempotency_key(const cloudlicenses_error *error) {
     return string_of(error, &Failure::idempotency_key);
 }
@@ -270,6 +274,17 @@ void cloudlicenses_request_set_project(cloudlicenses_request *request, const cha
 
 void cloudlicenses_request_add_fallback(cloudlicenses_request *request, const char *id) {
     use_text(request, "a fallback", id, [id](Checkout &wanted) { wanted.fallbacks.emplace_back(id); });
+}
+
+void cloudlicenses_request_add_with(cloudlicenses_request *request, const char *product_id, int count,
+                                    const char *version) {
+    use_text(request, "a further product or its version", version != nullptr ? product_id : nullptr,
+             [&](Checkout &wanted) {
+                 Part &part = wanted.with.emplace_back();
+                 part.product_id = product_id;
+                 part.count = count;
+                 part.version = version;
+             });
 }
 
 void cloudlicenses_request_set_wait_ms(cloudlicenses_request *request, int64_t ms) {

@@ -58,6 +58,9 @@ Proof Borrower::borrow(Checkout request, int64_t seconds) const {
     if (request.wait != 0ms || !request.fallbacks.empty()) {
         throw bad_config("a request to borrow can neither wait nor have fallbacks");
     }
+    if (!request.with.empty()) {
+        throw bad_config("a request to borrow cannot have further products: borrow each by itself");
+    }
     request = completed(std::move(request), settings_);
     request.ttl_seconds = 0;
     const std::string term = borrow_members(seconds);
@@ -235,7 +238,8 @@ Proof Borrower::prove(const std::string &product_id) const {
 }
 
 std::optional<Proof> Borrower::seat_for(const Checkout &request) const try {
-    if (!request.idempotency_key.empty()) { // it asks for the lease of that key
+    // A key asks for its own lease, and a job's seats are all of one checkout.
+    if (!request.idempotency_key.empty() || !request.with.empty()) {
         return std::nullopt;
     }
     const Proof proof = prove(request.product_id);

@@ -32,7 +32,7 @@ struct Failure : std::exception {
     int kind = CLOUDLICENSES_KIND_NONE;
     std::string message;
 
-    std::string code, detail, request_id;
+    std::string code, detail, request_id, product_id;
     int status = 0;
     bool retryable = false;
     Duration retry_after{0};

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "settings.hpp"
 #include "timers.hpp"
 
 namespace cloudlicenses::core {
@@ -52,6 +53,29 @@ inline std::optional<Duration> seconds_of(const Json &object, const char *name) 
 inline const Json::array_t *array_of(const Json &object, const char *name) {
     const Json *value = member_of(object, name);
     return value != nullptr ? value->get_ptr<const Json::array_t *>() : nullptr;
+}
+
+inline Attributes attributes_of(const Json &object, const char *name) {
+    Attributes attributes;
+    if (const Json *values = member_of(object, name); values != nullptr && values->is_object()) {
+        for (const auto &[key, value] : values->get_ref<const Json::object_t &>()) {
+            if (value.is_string()) {
+                attributes.emplace(key, value.get<std::string>());
+            }
+        }
+    }
+    return attributes;
+}
+
+// Reads each object of the member `with`.
+inline std::vector<Part> parts_of(const Json &object, Part (*read)(const Json &)) {
+    std::vector<Part> parts;
+    if (const auto *values = array_of(object, "with")) {
+        for (const Json &value : *values) {
+            parts.push_back(read(value));
+        }
+    }
+    return parts;
 }
 
 } // namespace cloudlicenses::core

@@ -71,7 +71,7 @@ LeasePtr Keeper::checkout(Checkout request, Done done, Wait::Told told) {
     call.key = lease->key;
     check_header("idempotency_key", call.key);
 
-    const auto ended = [this, lease, done = std::move(done)](const Outcome &got, Time asked_at) {
+    const auto ended = [this, lease, done = std::move(done)](Outcome got, Time asked_at) {
         waits_.erase(lease);
         if (got.failure) {
             done(got.failure);
@@ -298,11 +298,14 @@ void Keeper::begin_renewal(Lease &lease, const std::string &ended_id) const {
     lease.renewal = {timers_.now(), false};
 }
 
-void Keeper::renewed(const LeasePtr &lease, const Outcome &outcome) {
+void Keeper::renewed(const LeasePtr &lease, Outcome outcome) {
     timers_.cancel(lease->timer);
     const bool held = lease->state == Lease::State::held;
     if (!outcome.failure && outcome.grant.ended_at.empty()) {
-        if (const auto doubt = held ? doubt_grant(*lease, outcome.grant) : std::nullopt) {
+        if (!held) { // it is only to be returned, so nothing vouches for these
+            outcome.grant.attributes.clear();
+            outcome.grant.with.clear();
+        } else if (const auto doubt = doubt_grant(*lease, outcome.grant)) {
             lose(lease, *doubt);
             reject(outcome.grant, [] {});
             return;

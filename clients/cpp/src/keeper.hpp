@@ -89,7 +89,7 @@ public:
     void fail(const Failure &cause);
 
 private:
-    std::optional<Failure> doubt_grant(Lease &lease, const Grant &grant);
+    std::optional<Failure> doubt_grant(Lease &lease, Grant &grant);
     std::optional<Failure> doubt_beat(Lease &lease, const Grant &reply);
     void reject(const Grant &grant, std::function<void()> then);
     std::vector<LeasePtr> held_of(const std::string &seat_id) const;
@@ -105,7 +105,7 @@ private:
     void beat(const LeasePtr &lease);
     void beaten(const LeasePtr &lease, const Outcome &outcome);
     void begin_renewal(Lease &lease, const std::string &ended_id) const;
-    void renewed(const LeasePtr &lease, const Outcome &outcome);
+    void renewed(const LeasePtr &lease, Outcome outcome);
     bool is_held(const std::string &lease_id) const;
     void leave(const LeasePtr &lease);
     void returned(const LeasePtr &lease, const std::optional<Failure> &failure);

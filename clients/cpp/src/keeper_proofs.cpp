@@ -17,33 +17,41 @@ Duration term_of(const Proof &proof) {
     return std::min(longest_blindness, proof.claims.expires_at - proof.latest);
 }
 
+// Takes all attributes from a reply, or from its token's claims.
+template <class Source> void take_attributes(Grant &grant, const Source &source) {
+    grant.attributes = source.attributes;
+    for (size_t i = 0; i < grant.with.size(); ++i) {
+        grant.with[i].attributes = i < source.with.size() ? source.with[i].attributes : Attributes();
+    }
+}
+
 } // namespace
 
-// Why a grant does not count; nothing if it does.
-std::optional<Failure> Keeper::doubt_grant(Lease &lease, const Grant &grant) try {
+// Why a grant does not count; nothing if it does. Under a root key, it gets its token's attributes.
+std::optional<Failure> Keeper::doubt_grant(Lease &lease, Grant &grant) try {
     if (root_) {
         const TokenClaims claims = root_.verify_grant(grant, lease.request, lease.key, lease.nonce);
         lease.booted_at = claims.issued_at - timers_.now();
+        take_attributes(grant, claims);
     }
     return std::nullopt;
 } catch (const Failure &failure) {
     return failure;
 }
 
+// A heartbeat that counts updates the lease's attributes.
 std::optional<Failure> Keeper::doubt_beat(Lease &lease, const Grant &reply) try {
     if (!root_) {
+        take_attributes(lease.grant, reply);
         return std::nullopt;
     }
-    const TokenClaims claims = root_.verify_reply(reply, lease.grant.lease_id, lease.nonce);
-    // Another tenant may have a lease with the same ID.
-    if (claims.product_id != lease.grant.product_id || claims.count != lease.grant.count) {
-        return bad_token("it is of another product or number of seats than the lease");
-    }
+    const TokenClaims claims = root_.verify_beat(reply, lease.grant, lease.nonce);
     if (!claims.agent_until) {
         lease.booted_at = claims.issued_at - timers_.now();
     } else if (lease.booted_at + timers_.now() >= *claims.agent_until) {
         return bad_token("the certificate of the agent that has signed it has ended");
     }
+    take_attributes(lease.grant, claims);
     return std::nullopt;
 } catch (const Failure &failure) {
     return failure;
@@ -84,6 +92,7 @@ LeasePtr Keeper::use_borrowed(const Checkout &request, const Proof &proof, Look 
     grant.type = "commit";
     grant.token = proof.token;
     grant.count = count;
+    grant.attributes = seat.attributes;
     grant.borrowed = true;
     auto &served = borrowed_[seat.lease_id];
     const auto freed = [](const std::weak_ptr<Lease> &other) { return other.expired(); };
@@ -102,6 +111,7 @@ void Keeper::plan_look(const LeasePtr &lease, Look look, Time proved_at) {
             try {
                 const Proof proof = look(timers_.now() - proved_at);
                 lease->grant.token = proof.token;
+                lease->grant.attributes = proof.claims.attributes;
                 lease->lapses_at = timers_.now() + term_of(proof);
             } catch (const Failure &failure) {
                 if (!failure.unreadable || timers_.now() >= lease->lapses_at) {

@@ -16,6 +16,18 @@ std::vector<std::string> texts_of(const Json &object, const char *name) {
     return texts;
 }
 
+Part claimed_part(const Json &claims) {
+    Part part;
+    part.lease_id = text_of(claims, "jti");
+    part.product_id = text_of(claims, "prd");
+    part.license_id = text_of(claims, "lic");
+    part.vendor_id = text_of(claims, "vnd");
+    part.version = text_of(claims, "ver");
+    part.count = integer_of(claims, "cnt");
+    part.attributes = attributes_of(claims, "atr");
+    return part;
+}
+
 // The members that both formats have.
 SeatRecord seat_record_of(const Json &saved) {
     SeatRecord record;
@@ -81,6 +93,8 @@ std::optional<TokenClaims> parse_token_claims(std::string_view text) {
     claims.issued_at = *issued_at;
     claims.expires_at = *expires_at;
     claims.borrowed = truth_of(json, "brw");
+    claims.attributes = attributes_of(json, "atr");
+    claims.with = parts_of(json, claimed_part);
     return claims;
 }
 

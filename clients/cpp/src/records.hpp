@@ -24,6 +24,8 @@ struct TokenClaims {
     int count = 0;
     Duration issued_at{0}, expires_at{0};
     bool borrowed = false;
+    Attributes attributes;
+    std::vector<Part> with;
     // Set by a Root, if an agent has signed: when the first of its certificates ends.
     std::optional<Duration> agent_until;
 };

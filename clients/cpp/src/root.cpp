@@ -28,6 +28,19 @@ void require_as_asked(bool same, const std::string &what) {
     }
 }
 
+bool same_seats(const Part &a, const Part &b) {
+    return a.lease_id == b.lease_id && a.product_id == b.product_id && a.count == b.count;
+}
+
+bool same_terms(const Part &a, const Part &b) {
+    return same_seats(a, b) && a.attributes == b.attributes;
+}
+
+template <class Same>
+bool all_match(const std::vector<Part> &a, const std::vector<Part> &b, const Same &same) {
+    return std::equal(a.begin(), a.end(), b.begin(), b.end(), same);
+}
+
 } // namespace
 
 std::string Root::nonce() const { return *this ? to_base64url(random_bytes(18)) : ""; }
@@ -76,6 +89,8 @@ Duration Root::verify_agent(const TokenHeader &header, const TokenClaims &claims
     int64_t seats = 0;
     std::set<std::string> counted;
     Duration until = Duration::max();
+    bool has_attributes = false;
+    bool has_parts = claims.with.empty();
     for (const std::string &text : *header.certificates) {
         const TokenClaims certificate = verify(text, agents);
         const bool is_its_heartbeat =
@@ -88,11 +103,13 @@ Duration Root::verify_agent(const TokenHeader &header, const TokenClaims &claims
         }
         seats += certificate.count;
         until = std::min(until, certificate.expires_at);
+        has_attributes = has_attributes || certificate.attributes == claims.attributes;
         if (!certificate.borrowed) {
+            has_parts = has_parts || all_match(claims.with, certificate.with, same_terms);
             until = std::min(until, certificate.issued_at + longest_alone);
         }
     }
-    if (seats < claims.count) {
+    if (seats < claims.count || !has_attributes || !has_parts) {
         throw beyond_certificate();
     }
     return until;
@@ -127,6 +144,23 @@ TokenClaims Root::verify_grant(const Grant &grant, const Checkout &request, cons
     require_as_asked(claims.version == request.version, "version");
     require_as_asked(claims.fingerprint == settings_.fingerprint, "fingerprint");
     require_as_asked(longest.count() <= ttl_seconds, "TTL");
+    const auto as_asked = [this](const Part &got, const Part &asked) {
+        return got.product_id == asked.product_id && got.count == std::max(asked.count, 1) &&
+               got.version == asked.version && got.vendor_id == settings_.vendor_id;
+    };
+    require_as_asked(all_match(claims.with, request.with, as_asked) &&
+                         all_match(claims.with, grant.with, same_seats),
+                     "list of further products");
+    return claims;
+}
+
+TokenClaims Root::verify_beat(const Grant &reply, const Grant &held, const std::string &nonce) {
+    TokenClaims claims = verify_reply(reply, held.lease_id, nonce);
+    // Another tenant may have a lease with the same ID.
+    if (claims.product_id != held.product_id || claims.count != held.count ||
+        !all_match(claims.with, held.with, same_seats)) {
+        throw bad_token("it is of another product or number of seats than the lease");
+    }
     return claims;
 }
 

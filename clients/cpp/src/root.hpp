@@ -25,6 +25,8 @@ public:
     // Of a grant that must also be what was asked for under this idempotency key.
     TokenClaims verify_grant(const Grant &grant, const Checkout &request, const std::string &key,
                              const std::string &nonce);
+    // Of a heartbeat's reply that must be about the seats of this grant.
+    TokenClaims verify_beat(const Grant &reply, const Grant &held, const std::string &nonce);
 
 private:
     // `agents` have signed the tokens that this one is a certificate of.

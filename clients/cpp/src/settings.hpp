@@ -58,10 +58,21 @@ private:
     std::string url_in_file_; // at first
 };
 
+using Attributes = std::map<std::string, std::string, std::less<>>;
+
+// A further product of a job: as it is asked for, as it is granted, or as a token has it.
+struct Part {
+    std::string lease_id, product_id, license_id, vendor_id, version;
+    int count = 0;
+    int overage_count = 0;
+    Attributes attributes;
+};
+
 // What a checkout asks for; see cloudlicenses.h.
 struct Checkout {
     std::string user, product_id, vendor_id, version, metadata, idempotency_key, project;
     std::vector<std::string> fallbacks;
+    std::vector<Part> with;
     int count = 0;
     int64_t ttl_seconds = 0;
     std::optional<bool> allow_overage; // by default, only if it does not wait

@@ -39,6 +39,17 @@ std::optional<Outcome> ticket_of(const Json &reply) {
     return outcome;
 }
 
+Part granted_part(const Json &reply) {
+    Part part;
+    part.lease_id = text_of(reply, "lease_id");
+    part.product_id = text_of(reply, "product_id");
+    part.license_id = text_of(reply, "license_id");
+    part.count = integer_of(reply, "count");
+    part.overage_count = integer_of(reply, "overage_count");
+    part.attributes = attributes_of(reply, "attributes");
+    return part;
+}
+
 std::optional<Outcome> success_of(Op op, const Json &reply, bool replayed) {
     if (op == Op::keys) {
         return keys_of(reply);
@@ -51,6 +62,8 @@ std::optional<Outcome> success_of(Op op, const Json &reply, bool replayed) {
     if (grant.lease_id.empty() || has_controls(grant.lease_id) || !end) {
         return std::nullopt;
     }
+    grant.attributes = attributes_of(reply, "attributes");
+    grant.with = parts_of(reply, granted_part);
     if (op != Op::checkout && op != Op::wait) {
         return outcome;
     }
@@ -61,6 +74,8 @@ std::optional<Outcome> success_of(Op op, const Json &reply, bool replayed) {
     grant.count = integer_of(reply, "count");
     grant.overage_count = integer_of(reply, "overage_count");
     grant.shared_count = integer_of(reply, "shared_count");
+    grant.pool_product_id = text_of(reply, "pool_product_id");
+    grant.units = integer_of(reply, "units");
     grant.expires_at = *end;
     grant.ttl = *end - parse_time(text_of(reply, "issued_at")).value_or(*end);
     grant.interval = seconds_of(reply, "heartbeat_seconds").value_or(0ms);
@@ -99,6 +114,7 @@ Failure refusal_of(int status, const Json &problem, std::string_view body, std::
         refusal.message += (refusal.detail.empty() ? "no reason given" : refusal.detail) + " (";
     } else {
         refusal.detail = text_of(problem, "detail");
+        refusal.product_id = text_of(problem, "product_id");
         refusal.retryable = status == 408 || truth_of(problem, "retryable");
         refusal.request_id = text_of(problem, "request_id");
         if (refusal.request_id.empty()) {
@@ -131,6 +147,12 @@ std::string text_member(const char *name, const std::string &value) {
     return json_string(name) + ':' + json_string(value);
 }
 
+// These begin with a comma, and leave the defaults out.
+std::string count_and_version(int count, const std::string &version) {
+    return (count != 0 && count != 1 ? ",\"count\":" + std::to_string(count) : "") +
+           (version.empty() ? "" : ',' + text_member("version", version));
+}
+
 } // namespace
 
 std::string checkout_members(const Checkout &checkout) {
@@ -139,12 +161,7 @@ std::string checkout_members(const Checkout &checkout) {
     if (!checkout.vendor_id.empty()) {
         members += ',' + text_member("vendor_id", checkout.vendor_id);
     }
-    if (checkout.count != 0 && checkout.count != 1) {
-        members += ",\"count\":" + std::to_string(checkout.count);
-    }
-    if (!checkout.version.empty()) {
-        members += ',' + text_member("version", checkout.version);
-    }
+    members += count_and_version(checkout.count, checkout.version);
     if (checkout.ttl_seconds != 0) {
         members += ",\"ttl_seconds\":" + std::to_string(checkout.ttl_seconds);
     }
@@ -159,6 +176,14 @@ std::string checkout_members(const Checkout &checkout) {
         for (const std::string &fallback : checkout.fallbacks) {
             check_utf8("a fallback", fallback);
             members += json_string(fallback) + ',';
+        }
+        members.back() = ']';
+    }
+    if (!checkout.with.empty()) {
+        members += ",\"with\":[";
+        for (const Part &part : checkout.with) {
+            members += '{' + text_member("product_id", part.product_id) +
+                       count_and_version(part.count, part.version) + "},";
         }
         members.back() = ']';
     }

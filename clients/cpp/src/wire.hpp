@@ -22,10 +22,13 @@ enum class Op {
 
 // A granted checkout. The replies to heartbeats and returns have some of its members.
 struct Grant {
-    std::string lease_id, license_id, product_id, user, type, token;
+    std::string lease_id, license_id, product_id, user, type, token, pool_product_id;
     int count = 0;
     int overage_count = 0;
     int shared_count = 0;
+    int units = 0;
+    Attributes attributes;
+    std::vector<Part> with;
     Duration expires_at{0}; // since 1970
     Duration ttl{0};
     Duration interval{0}; // between heartbeats

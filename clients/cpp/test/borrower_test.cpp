@@ -92,6 +92,16 @@ TEST_F(Borrowing, ItCountsDownToItsExpiryWithoutARequest) {
     EXPECT_TRUE(has(doubt(), "expired") && calls.empty());
 }
 
+TEST_F(Borrowing, AJobIsNeitherBorrowedNorServed) {
+    borrow();
+    Checkout request;
+    request.user = "alice";
+    EXPECT_TRUE(borrower.seat_for(request));
+    request.with.emplace_back().product_id = "hpc";
+    EXPECT_FALSE(borrower.seat_for(request));
+    EXPECT_EQ(failure_of([&] { borrower.borrow(request, 60); }).kind, CLOUDLICENSES_KIND_CONFIG);
+}
+
 TEST_F(Borrowing, AClockThatIsSetBackGainsNothing) {
     const Proof proof = borrow();
     now += 10h;

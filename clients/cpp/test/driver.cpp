@@ -42,6 +42,7 @@ Json describe(const cl::Error &error) {
         json["detail"] = refusal->detail();
         json["request_id"] = refusal->request_id();
         json["retryable"] = refusal->retryable();
+        json["product_id"] = refusal->product_id();
     } else if (const auto *unfinished = dynamic_cast<const cl::UnfinishedError *>(&error)) {
         json["kind"] = "unfinished";
         json["unknown"] = unfinished->unknown();
@@ -67,6 +68,7 @@ void say(const Json &line) {
 
 Json state_of(const cl::Lease &lease) {
     Json state{{"id", lease.id()}};
+    state["attributes"] = lease.attributes();
     if (!lease.token().empty()) {
         state["token"] = lease.token();
     }
@@ -78,8 +80,25 @@ Json state_of(const cl::BorrowedSeat &seat) {
     state["product_id"] = seat.product_id();
     state["user"] = seat.user();
     state["count"] = seat.count();
+    state["attributes"] = seat.attributes();
     state["remaining_seconds"] = seat.remaining().count() / 1000;
     return state;
+}
+
+Json state_of(const std::vector<cl::JobPart> &parts, bool of_claims) {
+    Json states = Json::array();
+    for (const cl::JobPart &part : parts) {
+        Json state{{of_claims ? "lease_id" : "id", part.lease_id}};
+        state["product_id"] = part.product_id;
+        state["count"] = part.count;
+        state["attributes"] = part.attributes;
+        if (!of_claims) {
+            state["license_id"] = part.license_id;
+            state["overage_count"] = part.overage_count;
+        }
+        states.push_back(state);
+    }
+    return states;
 }
 
 cl::Request request_of(const Json &command) {
@@ -98,6 +117,10 @@ cl::Request request_of(const Json &command) {
     request.wait = milliseconds(command.value("wait_ms", 0));
     request.fallbacks = command.value("fallbacks", std::vector<std::string>());
     request.project = text(command, "project");
+    for (const Json &item : command.value("with", Json::array())) {
+        request.with.push_back(
+            {text(item, "product_id"), item.value("count", 1), text(item, "version")});
+    }
     return request;
 }
 
@@ -198,6 +221,9 @@ private:
         granted["count"] = lease->count();
         granted["overage_count"] = lease->overage_count();
         granted["shared_count"] = lease->shared_count();
+        granted["units"] = lease->units();
+        granted["pool_product_id"] = lease->pool_product_id();
+        granted["with"] = state_of(lease->with(), false);
         granted["places"] = places;
         granted["borrowed"] = lease->borrowed();
         granted["replayed"] = lease->replayed();
@@ -237,6 +263,8 @@ private:
         json["product_id"] = claims.product_id;
         json["type"] = claims.type;
         json["fingerprint"] = claims.fingerprint;
+        json["attributes"] = claims.attributes;
+        json["with"] = state_of(claims.with, true);
         return json;
     }
 

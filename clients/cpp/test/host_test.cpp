@@ -145,6 +145,9 @@ TEST(Host, NullIsAnError) {
     cloudlicenses_lease_free(lease);
     EXPECT_TRUE(!cloudlicenses::Lease().held() && cloudlicenses::Lease().id().empty());
     EXPECT_TRUE(BorrowedSeat().remaining() == 0ms && BorrowedSeat().id().empty());
+    EXPECT_TRUE(cloudlicenses::Lease().with().empty() && BorrowedSeat().attributes().empty());
+    EXPECT_STREQ(cloudlicenses_attributes_get(nullptr, nullptr),
+                 cloudlicenses_parts_lease_id(nullptr, 1));
 }
 
 TEST(Host, ALeaseMayOutliveItsClientInC) {

@@ -73,12 +73,14 @@ public:
         return key;
     }
 
-    // A token whose key is its own root key.
-    std::string sign(const std::string &claims) const {
+    // A token whose key is its own root key, or with a certificate an agent's.
+    std::string sign(const std::string &claims, const std::string &certificate = "") const {
         const std::string key = to_base64url(public_key());
-        const std::string header = R"({"alg":"EdDSA","typ":"JWT","kid":"k1","pub":")" + key +
-                                   R"(","root":[")" + signature_of("cloudlicenses signing key " + key) +
-                                   "\"]}";
+        const std::string warrant =
+            certificate.empty() ? R"("root":[")" + signature_of("cloudlicenses signing key " + key)
+                                : R"("crt":[")" + certificate;
+        const std::string header =
+            R"({"alg":"EdDSA","typ":"JWT","kid":"k1","pub":")" + key + "\"," + warrant + "\"]}";
         const std::string text = to_base64url(header) + '.' + to_base64url(claims);
         return text + '.' + signature_of(text);
     }

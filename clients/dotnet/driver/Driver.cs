@@ -60,7 +60,7 @@ internal static class Driver
             case "verify":
                 return Verify(command);
             case "state":
-                return WithToken(Named(), new() { ["id"] = Named().Id, ["lost"] = Named().Loss != null });
+                return WithState(Named(), new() { ["id"] = Named().Id, ["lost"] = Named().Loss != null });
             case "borrow":
                 return Describe(Client.Borrow(RequestOf(command), duration));
             case "borrowed":
@@ -139,6 +139,10 @@ internal static class Driver
             Wait = Millis(command["wait_ms"]),
         };
         AddAll(request.Fallbacks, command["fallbacks"]);
+        foreach (JsonNode? item in command["with"]?.AsArray() ?? [])
+        {
+            request.With.Add(new((string)item!["product_id"]!, (int?)item["count"] ?? 1, (string?)item["version"]));
+        }
         return request;
     }
 
@@ -156,7 +160,7 @@ internal static class Driver
         int id = (int)command["id"]!;
         Lease lease = Leases[id] = Client.Checkout(request);
         lease.Lost.Register(() => Say(new() { ["lost"] = id, ["error"] = Describe(lease.Loss!) }));
-        return WithToken(lease, new()
+        return WithState(lease, new()
         {
             ["id"] = lease.Id,
             ["license_id"] = lease.LicenseId,
@@ -169,11 +173,15 @@ internal static class Driver
             ["replayed"] = lease.Replayed,
             ["borrowed"] = lease.Borrowed,
             ["places"] = places,
+            ["units"] = lease.Units,
+            ["pool_product_id"] = lease.PoolProductId,
+            ["with"] = Describe(lease.With, part => new() { ["id"] = part.LeaseId, ["license_id"] = part.LicenseId, ["overage_count"] = part.OverageCount }),
         });
     }
 
-    private static JsonObject WithToken(Lease lease, JsonObject state)
+    private static JsonObject WithState(Lease lease, JsonObject state)
     {
+        state["attributes"] = Describe(lease.Attributes);
         if (lease.Token is string token)
         {
             state["token"] = token;
@@ -198,7 +206,26 @@ internal static class Driver
             ["type"] = claims.Type,
             ["count"] = claims.Count,
             ["fingerprint"] = claims.Fingerprint,
+            ["attributes"] = Describe(claims.Attributes),
+            ["with"] = Describe(claims.With, part => new() { ["lease_id"] = part.LeaseId }),
         };
+    }
+
+    private static JsonObject Describe(IReadOnlyDictionary<string, string> attributes) =>
+        new(attributes.Select(entry => KeyValuePair.Create(entry.Key, (JsonNode?)entry.Value)));
+
+    private static JsonArray Describe(IReadOnlyList<JobPart> parts, Func<JobPart, JsonObject> begin)
+    {
+        JsonArray all = [];
+        foreach (JobPart part in parts)
+        {
+            JsonObject json = begin(part);
+            json["product_id"] = part.ProductId;
+            json["count"] = part.Count;
+            json["attributes"] = Describe(part.Attributes);
+            all.Add((JsonNode)json);
+        }
+        return all;
     }
 
     private static JsonObject Describe(BorrowedSeat seat)
@@ -211,6 +238,7 @@ internal static class Driver
                 ["product_id"] = seat.ProductId,
                 ["user"] = seat.User,
                 ["count"] = seat.Count,
+                ["attributes"] = Describe(seat.Attributes),
                 ["remaining_seconds"] = (long)seat.Remaining.TotalSeconds,
             };
         }
@@ -229,6 +257,7 @@ internal static class Driver
                 ["detail"] = refusal.Detail,
                 ["request_id"] = refusal.RequestId,
                 ["retryable"] = refusal.Retryable,
+                ["product_id"] = refusal.ProductId,
             },
             UnfinishedException call => new() { ["kind"] = "unfinished", ["unknown"] = call.Unknown, ["idempotency_key"] = call.IdempotencyKey },
             LapsedException => new() { ["kind"] = "lapsed" },

@@ -33,6 +33,9 @@ public sealed class BorrowedSeat : IDisposable
     /// <summary>The number of seats.</summary>
     public int Count { get; }
 
+    /// <summary>The attributes in the seat's token, as of when this object was made or last extended.</summary>
+    public IReadOnlyDictionary<string, string> Attributes => TakeAttributes(cloudlicenses_borrowed_attributes(handle, out AttributesHandle copy), copy);
+
     /// <summary>Proves the seat again: zero once it has expired, is returned or cannot be proved, or its client is disposed.</summary>
     public TimeSpan Remaining => TimeSpan.FromMilliseconds(cloudlicenses_borrowed_remaining_ms(handle));
 

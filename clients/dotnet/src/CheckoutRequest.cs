@@ -43,6 +43,9 @@ public sealed class CheckoutRequest(string user)
     /// <summary>Up to 16 products or licenses that may serve in the product's place, in order.</summary>
     public IList<string> Fallbacks { get; } = [];
 
+    /// <summary>Up to 16 further products, which make the checkout a job: it gets all or none, as one lease.</summary>
+    public IList<JobItem> With { get; } = [];
+
     /// <summary>How long to wait in the queue if no seat is free, also through outages.</summary>
     public TimeSpan Wait { get; set; }
 
@@ -69,6 +72,10 @@ public sealed class CheckoutRequest(string user)
         foreach (string fallback in Fallbacks)
         {
             cloudlicenses_request_add_fallback(request, Utf8(fallback, nameof(Fallbacks)));
+        }
+        foreach (JobItem item in With)
+        {
+            cloudlicenses_request_add_with(request, Utf8(item.ProductId, nameof(With)), item.Count, Utf8(item.Version, nameof(With)));
         }
         return request;
     }

@@ -21,6 +21,8 @@ public sealed class Claims
         Borrowed = cloudlicenses_claims_borrowed(claims) != 0;
         IssuedAt = DateTimeOffset.FromUnixTimeMilliseconds(cloudlicenses_claims_issued_at_ms(claims));
         ExpiresAt = DateTimeOffset.FromUnixTimeMilliseconds(cloudlicenses_claims_expires_at_ms(claims));
+        Attributes = TakeAttributes(cloudlicenses_claims_attributes(claims, out AttributesHandle attributes), attributes);
+        With = JobPart.TakeAll(cloudlicenses_claims_with(claims, out PartsHandle parts), parts);
     }
 
     /// <summary>The lease that the token proves.</summary>
@@ -61,4 +63,10 @@ public sealed class Claims
 
     /// <summary>When the token ends.</summary>
     public DateTimeOffset ExpiresAt { get; }
+
+    /// <summary>The vendor's own data in the license.</summary>
+    public IReadOnlyDictionary<string, string> Attributes { get; }
+
+    /// <summary>The further leases of a job.</summary>
+    public IReadOnlyList<JobPart> With { get; }
 }

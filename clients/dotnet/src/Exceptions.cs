@@ -49,6 +49,7 @@ public partial class RefusedException : LicenseException
         Status = cloudlicenses_error_status(error);
         Detail = Text(cloudlicenses_error_detail(error));
         RequestId = Text(cloudlicenses_error_request_id(error));
+        ProductId = Text(cloudlicenses_error_product_id(error));
         Retryable = cloudlicenses_error_retryable(error) != 0;
         RetryAfter = TimeSpan.FromMilliseconds(cloudlicenses_error_retry_after_ms(error));
     }
@@ -64,6 +65,9 @@ public partial class RefusedException : LicenseException
 
     /// <summary>Finds the request in the server's log.</summary>
     public string RequestId { get; }
+
+    /// <summary>The product that a job is refused for; otherwise empty.</summary>
+    public string ProductId { get; }
 
     /// <summary>Whether the same call may succeed later.</summary>
     public bool Retryable { get; }

@@ -29,3 +29,7 @@ internal sealed class BorrowedHandle() : Handle(Native.cloudlicenses_borrowed_fr
 internal sealed class VerifierHandle() : Handle(Native.cloudlicenses_verifier_free);
 
 internal sealed class ClaimsHandle() : Handle(Native.cloudlicenses_claims_free);
+
+internal sealed class AttributesHandle() : Handle(Native.cloudlicenses_attributes_free);
+
+internal sealed class PartsHandle() : Handle(Native.cloudlicenses_parts_free);

@@ -59,6 +59,22 @@ internal static class Interop
         return Encoding.UTF8.GetString(bytes);
     }
 
+    /// <summary>Converts and frees the attributes that a function has copied, or throws its error.</summary>
+    internal static Dictionary<string, string> TakeAttributes(IntPtr error, AttributesHandle attributes)
+    {
+        using (attributes)
+        {
+            Check(error);
+            Dictionary<string, string> all = [];
+            for (uint i = 0; i < Native.cloudlicenses_attributes_size(attributes).ToUInt32(); i++)
+            {
+                IntPtr name = Native.cloudlicenses_attributes_name(attributes, new UIntPtr(i));
+                all[Text(name)] = Text(Native.cloudlicenses_attributes_get(attributes, name));
+            }
+            return all;
+        }
+    }
+
     // Both round away from 0, which would mean the default.
     internal static long Millis(TimeSpan time) => time.Ticks / TimeSpan.TicksPerMillisecond + Math.Sign(time.Ticks % TimeSpan.TicksPerMillisecond);
 

@@ -69,6 +69,18 @@ public sealed class Lease : IDisposable
     /// <summary>Whether a borrowed seat serves this lease. Returning the lease leaves that seat borrowed.</summary>
     public bool Borrowed => cloudlicenses_lease_borrowed(handle) != 0;
 
+    /// <summary>With a weight, the product whose pool serves the lease; otherwise empty.</summary>
+    public string PoolProductId => Read(cloudlicenses_lease_pool_product_id);
+
+    /// <summary>With a weight, how many of the pool's seats the lease takes; otherwise 0. Overage and shared seats count these units.</summary>
+    public int Units => cloudlicenses_lease_units(handle);
+
+    /// <summary>A copy of the license's attributes as of the last heartbeat. With a root key they are the token's.</summary>
+    public IReadOnlyDictionary<string, string> Attributes => TakeAttributes(cloudlicenses_lease_attributes(handle, out AttributesHandle copy), copy);
+
+    /// <summary>The further leases of a job, in the request's order. They are kept, returned and lost with this one.</summary>
+    public IReadOnlyList<JobPart> With => JobPart.TakeAll(cloudlicenses_lease_with(handle, out PartsHandle copy), copy);
+
     /// <summary>Whether the product may be used: the lease is neither lost, returned nor disposed. Sends nothing.</summary>
     public bool IsHeld
     {

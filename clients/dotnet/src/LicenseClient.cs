@@ -55,7 +55,7 @@ public sealed class LicenseClient : IDisposable
     internal ClientHandle Handle { get; }
 
     /// <summary>Takes seats, and blocks until the answer is definite or the timeout or wait is over.</summary>
-    /// <param name="request">What to check out. A seat that this machine has borrowed for it is used first.</param>
+    /// <param name="request">What to check out. A seat that this machine has borrowed for it is used first, unless it is a job.</param>
     /// <param name="cancellation">Ends a wait in the queue. A request without a wait runs to its end once it has started.</param>
     /// <exception cref="RefusedException">The server said no.</exception>
     /// <exception cref="UnfinishedException">No definite answer came in time.</exception>
@@ -118,7 +118,7 @@ public sealed class LicenseClient : IDisposable
     public void Return(string leaseId) => Check(cloudlicenses_return(Handle, Utf8(leaseId, nameof(leaseId))));
 
     /// <summary>Borrows seats for use without a network, or extends the product's seat if it is borrowed already.</summary>
-    /// <param name="request">It can neither wait nor have fallbacks.</param>
+    /// <param name="request">It cannot wait, or have fallbacks or further products.</param>
     /// <param name="duration">A minute to 30 days.</param>
     public BorrowedSeat Borrow(CheckoutRequest request, TimeSpan duration)
     {

@@ -38,6 +38,8 @@ internal static class Native
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern IntPtr cloudlicenses_error_request_id(IntPtr error);
     [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_error_product_id(IntPtr error);
+    [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern IntPtr cloudlicenses_error_idempotency_key(IntPtr error);
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern long cloudlicenses_error_retry_after_ms(IntPtr error);
@@ -124,6 +126,8 @@ internal static class Native
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern void cloudlicenses_request_add_fallback(RequestHandle request, byte[] id);
     [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern void cloudlicenses_request_add_with(RequestHandle request, byte[] productId, int count, byte[] version);
+    [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern void cloudlicenses_request_set_count(RequestHandle request, int count);
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern void cloudlicenses_request_set_ttl_seconds(RequestHandle request, long seconds);
@@ -172,6 +176,14 @@ internal static class Native
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern int cloudlicenses_lease_borrowed(LeaseHandle lease);
     [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern UIntPtr cloudlicenses_lease_pool_product_id(LeaseHandle lease, [Out] byte[] buffer, UIntPtr size);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern int cloudlicenses_lease_units(LeaseHandle lease);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_lease_attributes(LeaseHandle lease, out AttributesHandle attributes);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_lease_with(LeaseHandle lease, out PartsHandle parts);
+    [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern int cloudlicenses_lease_held(LeaseHandle lease);
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern IntPtr cloudlicenses_lease_loss(LeaseHandle lease);
@@ -201,6 +213,8 @@ internal static class Native
     internal static extern IntPtr cloudlicenses_borrowed_user(BorrowedHandle seat);
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern int cloudlicenses_borrowed_count(BorrowedHandle seat);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_borrowed_attributes(BorrowedHandle seat, out AttributesHandle attributes);
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern long cloudlicenses_borrowed_remaining_ms(BorrowedHandle seat);
     [DllImport(Library, CallingConvention = Cdecl)]
@@ -248,5 +262,39 @@ internal static class Native
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern long cloudlicenses_claims_expires_at_ms(ClaimsHandle claims);
     [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_claims_attributes(ClaimsHandle claims, out AttributesHandle attributes);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_claims_with(ClaimsHandle claims, out PartsHandle parts);
+    [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern void cloudlicenses_claims_free(IntPtr claims);
+
+    // Attributes, and the further leases of a job
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_attributes_get(AttributesHandle attributes, IntPtr name);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern UIntPtr cloudlicenses_attributes_size(AttributesHandle attributes);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_attributes_name(AttributesHandle attributes, UIntPtr index);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern void cloudlicenses_attributes_free(IntPtr attributes);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern UIntPtr cloudlicenses_parts_size(PartsHandle parts);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_parts_lease_id(PartsHandle parts, UIntPtr index);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_parts_product_id(PartsHandle parts, UIntPtr index);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_parts_license_id(PartsHandle parts, UIntPtr index);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern int cloudlicenses_parts_count(PartsHandle parts, UIntPtr index);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern int cloudlicenses_parts_overage_count(PartsHandle parts, UIntPtr index);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_parts_vendor_id(PartsHandle parts, UIntPtr index);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_parts_version(PartsHandle parts, UIntPtr index);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern IntPtr cloudlicenses_parts_attributes(PartsHandle parts, UIntPtr index, out AttributesHandle attributes);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern void cloudlicenses_parts_free(IntPtr parts);
 }

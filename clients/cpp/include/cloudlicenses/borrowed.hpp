@@ -2,11 +2,13 @@
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "errors.hpp"
+#include "job.hpp"
 
 namespace cloudlicenses {
 
@@ -21,6 +23,10 @@ public:
     std::string product_id() const { return cloudlicenses_borrowed_product_id(seat_.get()); }
     std::string user() const { return cloudlicenses_borrowed_user(seat_.get()); }
     int count() const noexcept { return cloudlicenses_borrowed_count(seat_.get()); }
+    /// Those in the seat's token, as of when this object was made or last extended.
+    std::map<std::string, std::string> attributes() const {
+        return detail::attributes_of(cloudlicenses_borrowed_attributes, seat_.get());
+    }
 
     /// Proves the seat again, and so sees what other programs have done with it: zero once it has
     /// expired, is returned or cannot be proved, or its client is closed. Sends nothing.

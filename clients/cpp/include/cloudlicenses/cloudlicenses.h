@@ -40,6 +40,8 @@ typedef struct cloudlicenses_lease cloudlicenses_lease;
 typedef struct cloudlicenses_borrowed cloudlicenses_borrowed;
 typedef struct cloudlicenses_verifier cloudlicenses_verifier;
 typedef struct cloudlicenses_claims cloudlicenses_claims;
+typedef struct cloudlicenses_attributes cloudlicenses_attributes;
+typedef struct cloudlicenses_parts cloudlicenses_parts;
 
 /* The version of the library that is loaded, such as "0.1.0". */
 CLOUDLICENSES_API const char *cloudlicenses_version(void);
@@ -74,6 +76,8 @@ CLOUDLICENSES_API const char *cloudlicenses_error_detail(const cloudlicenses_err
 CLOUDLICENSES_API const char *cloudlicenses_error_request_id(const cloudlicenses_error *error);
 CLOUDLICENSES_API int cloudlicenses_error_retryable(const cloudlicenses_error *error);
 CLOUDLICENSES_API int64_t cloudlicenses_error_retry_after_ms(const cloudlicenses_error *error);
+/* The product that a job is refused for; otherwise "". */
+CLOUDLICENSES_API const char *cloudlicenses_error_product_id(const cloudlicenses_error *error);
 
 /* Of an unfinished call: 1 if the server may have carried it out. Repeat a checkout with this key
  * to get that seat, charged once. Otherwise the seat comes free after its TTL. */
@@ -212,6 +216,11 @@ CLOUDLICENSES_API void cloudlicenses_request_set_project(cloudlicenses_request *
 /* A product or license that may serve in the product's place. Up to 16 are tried in order. */
 CLOUDLICENSES_API void cloudlicenses_request_add_fallback(cloudlicenses_request *request,
                                                           const char *id);
+/* A further product, which makes the checkout a job: it gets all of its products or none, as one
+ * lease. Up to 16. A count of 0 means 1, and the version may be "". */
+CLOUDLICENSES_API void cloudlicenses_request_add_with(cloudlicenses_request *request,
+                                                      const char *product_id, int count,
+                                                      const char *version);
 
 /* ---- Waiting ---- */
 
@@ -241,8 +250,8 @@ CLOUDLICENSES_API void cloudlicenses_canceler_free(cloudlicenses_canceler *cance
 
 /* Takes seats and keeps them by heartbeats. Blocks until the answer is definite or the timeout or
  * wait is over. With the key of an earlier checkout whose lease has ended, it is lost already, or
- * with a root key refused. A request without a key first uses the seats that this machine has
- * borrowed for its product and user, and sends nothing then. */
+ * with a root key refused. A request without a key or further products first uses the seats that
+ * this machine has borrowed for its product and user, and sends nothing then. */
 CLOUDLICENSES_API cloudlicenses_error *cloudlicenses_checkout(cloudlicenses_client *client,
                                                               const cloudlicenses_request *request,
                                                               cloudlicenses_lease **lease);
@@ -276,6 +285,17 @@ CLOUDLICENSES_API int cloudlicenses_lease_replayed(const cloudlicenses_lease *le
 /* 1 if a borrowed seat serves this lease. It is lost with CLOUDLICENSES_KIND_NOT_BORROWED when that
  * ends or is returned. Returning the lease leaves the seat borrowed. */
 CLOUDLICENSES_API int cloudlicenses_lease_borrowed(const cloudlicenses_lease *lease);
+/* With a weight: the product whose pool serves the lease, copied like the strings above, and how many
+ * of its seats the lease takes. Overage and shared seats count these units. Otherwise "" and 0. */
+CLOUDLICENSES_API size_t cloudlicenses_lease_pool_product_id(const cloudlicenses_lease *lease,
+                                                             char *buffer, size_t size);
+CLOUDLICENSES_API int cloudlicenses_lease_units(const cloudlicenses_lease *lease);
+/* Copies the license's attributes as of the last heartbeat. With a root key they are the token's. */
+CLOUDLICENSES_API cloudlicenses_error *
+cloudlicenses_lease_attributes(const cloudlicenses_lease *lease, cloudlicenses_attributes **attributes);
+/* Copies the further leases of a job. They are kept, returned and lost with this one. */
+CLOUDLICENSES_API cloudlicenses_error *cloudlicenses_lease_with(const cloudlicenses_lease *lease,
+                                                                cloudlicenses_parts **parts);
 
 /* 1 while the product may be used: the lease is neither lost nor returned. Sends nothing. */
 CLOUDLICENSES_API int cloudlicenses_lease_held(const cloudlicenses_lease *lease);
@@ -308,8 +328,8 @@ CLOUDLICENSES_API void cloudlicenses_lease_free(cloudlicenses_lease *lease);
  * They have no heartbeats, and outlast the program. A product ID of "" means the client's. ---- */
 
 /* Borrows seats for 60 s to 30 days. If the product is borrowed already, that seat is extended,
- * whatever else the request says. The request cannot wait or have fallbacks, and its TTL and key are
- * not used: after an unfinished call, borrow again or return the product. */
+ * whatever else the request says. The request cannot wait, or have fallbacks or further products. Its
+ * TTL and key are not used: after an unfinished call, borrow again or return the product. */
 CLOUDLICENSES_API cloudlicenses_error *cloudlicenses_borrow(cloudlicenses_client *client,
                                                             const cloudlicenses_request *request,
                                                             int64_t seconds,
@@ -329,6 +349,10 @@ CLOUDLICENSES_API const char *cloudlicenses_borrowed_license_id(const cloudlicen
 CLOUDLICENSES_API const char *cloudlicenses_borrowed_product_id(const cloudlicenses_borrowed *seat);
 CLOUDLICENSES_API const char *cloudlicenses_borrowed_user(const cloudlicenses_borrowed *seat);
 CLOUDLICENSES_API int cloudlicenses_borrowed_count(const cloudlicenses_borrowed *seat);
+/* Copies the attributes in the seat's token, as of when this handle was made or last extended. */
+CLOUDLICENSES_API cloudlicenses_error *
+cloudlicenses_borrowed_attributes(const cloudlicenses_borrowed *seat,
+                                  cloudlicenses_attributes **attributes);
 /* Proves the seat again, and so sees what other programs have done with it: 0 once it has expired,
  * is returned or cannot be proved, or its client is closed. Sends nothing. */
 CLOUDLICENSES_API int64_t cloudlicenses_borrowed_remaining_ms(const cloudlicenses_borrowed *seat);
@@ -376,7 +400,46 @@ CLOUDLICENSES_API int cloudlicenses_claims_count(const cloudlicenses_claims *cla
 CLOUDLICENSES_API int cloudlicenses_claims_borrowed(const cloudlicenses_claims *claims);
 CLOUDLICENSES_API int64_t cloudlicenses_claims_issued_at_ms(const cloudlicenses_claims *claims);
 CLOUDLICENSES_API int64_t cloudlicenses_claims_expires_at_ms(const cloudlicenses_claims *claims);
+/* These copy the license's attributes, and the further leases of a job. */
+CLOUDLICENSES_API cloudlicenses_error *
+cloudlicenses_claims_attributes(const cloudlicenses_claims *claims,
+                                cloudlicenses_attributes **attributes);
+CLOUDLICENSES_API cloudlicenses_error *cloudlicenses_claims_with(const cloudlicenses_claims *claims,
+                                                                 cloudlicenses_parts **parts);
 CLOUDLICENSES_API void cloudlicenses_claims_free(cloudlicenses_claims *claims);
+
+/* ---- Attributes, and the further leases of a job. Both are copies that never change, and that the
+ * caller frees. Their strings last until then. An index past the end is like NULL. ---- */
+
+/* The value of an attribute; "" if there is none of that name. */
+CLOUDLICENSES_API const char *cloudlicenses_attributes_get(const cloudlicenses_attributes *attributes,
+                                                           const char *name);
+CLOUDLICENSES_API size_t cloudlicenses_attributes_size(const cloudlicenses_attributes *attributes);
+/* The names are sorted. */
+CLOUDLICENSES_API const char *cloudlicenses_attributes_name(const cloudlicenses_attributes *attributes,
+                                                            size_t index);
+CLOUDLICENSES_API void cloudlicenses_attributes_free(cloudlicenses_attributes *attributes);
+
+/* The parts are in the order of the request. */
+CLOUDLICENSES_API size_t cloudlicenses_parts_size(const cloudlicenses_parts *parts);
+CLOUDLICENSES_API const char *cloudlicenses_parts_lease_id(const cloudlicenses_parts *parts,
+                                                           size_t index);
+CLOUDLICENSES_API const char *cloudlicenses_parts_product_id(const cloudlicenses_parts *parts,
+                                                             size_t index);
+CLOUDLICENSES_API const char *cloudlicenses_parts_license_id(const cloudlicenses_parts *parts,
+                                                             size_t index);
+CLOUDLICENSES_API int cloudlicenses_parts_count(const cloudlicenses_parts *parts, size_t index);
+/* Only a lease has it. */
+CLOUDLICENSES_API int cloudlicenses_parts_overage_count(const cloudlicenses_parts *parts, size_t index);
+/* Only claims have these two. */
+CLOUDLICENSES_API const char *cloudlicenses_parts_vendor_id(const cloudlicenses_parts *parts,
+                                                            size_t index);
+CLOUDLICENSES_API const char *cloudlicenses_parts_version(const cloudlicenses_parts *parts,
+                                                          size_t index);
+CLOUDLICENSES_API cloudlicenses_error *
+cloudlicenses_parts_attributes(const cloudlicenses_parts *parts, size_t index,
+                               cloudlicenses_attributes **attributes);
+CLOUDLICENSES_API void cloudlicenses_parts_free(cloudlicenses_parts *parts);
 
 #ifdef __cplusplus
 }

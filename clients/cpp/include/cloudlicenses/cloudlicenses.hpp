@@ -12,6 +12,7 @@
 
 #include "borrowed.hpp"
 #include "errors.hpp"
+#include "job.hpp"
 #include "request.hpp"
 
 namespace cloudlicenses {
@@ -78,6 +79,16 @@ public:
     /// Whether a borrowed seat serves this lease. It is lost with NotBorrowedError when that ends or is
     /// returned. Returning the lease leaves the seat borrowed.
     bool borrowed() const noexcept { return cloudlicenses_lease_borrowed(handle()) != 0; }
+    /// With a weight: the product whose pool serves the lease, and how many of its seats the lease
+    /// takes. Overage and shared seats count these units. Otherwise empty and 0.
+    std::string pool_product_id() const { return text(cloudlicenses_lease_pool_product_id); }
+    int units() const noexcept { return cloudlicenses_lease_units(handle()); }
+    /// The license's attributes as of the last heartbeat. With a root key they are the token's.
+    std::map<std::string, std::string> attributes() const {
+        return detail::attributes_of(cloudlicenses_lease_attributes, handle());
+    }
+    /// The further leases of a job, in the request's order. They are kept, returned and lost with this.
+    std::vector<JobPart> with() const { return detail::parts_of(cloudlicenses_lease_with, handle()); }
 
     /// Whether the product may be used: the lease is neither lost nor returned. Sends nothing.
     bool held() const noexcept { return cloudlicenses_lease_held(handle()) != 0; }
@@ -194,8 +205,8 @@ public:
 
     /// Takes seats. Throws a RefusedError if the server says no, and UnfinishedError if it says
     /// nothing definite. With the key of a checkout whose lease has ended, the lease is lost already,
-    /// or with a root key refused. A request without a key first uses the seats that this machine has
-    /// borrowed for its product and user, and sends nothing then.
+    /// or with a root key refused. A request without a key or further products first uses the seats
+    /// that this machine has borrowed for its product and user, and sends nothing then.
     Lease checkout(const Request &request) const {
         detail::CRequest c_request(request);
         Lease lease;
@@ -209,8 +220,9 @@ public:
     }
 
     /// Borrows seats for a minute to 30 days. If the product is borrowed already, that seat is
-    /// extended, whatever else the request says. The request cannot wait or have fallbacks, and its
-    /// TTL and key are not used: after an UnfinishedError, borrow again or return the product.
+    /// extended, whatever else the request says. The request cannot wait, or have fallbacks or further
+    /// products. Its TTL and key are not used: after an UnfinishedError, borrow again or return the
+    /// product.
     BorrowedSeat borrow(const Request &request, std::chrono::seconds duration) const {
         const detail::CRequest c_request(request);
         cloudlicenses_borrowed *seat = nullptr;
@@ -259,6 +271,8 @@ struct Claims {
     Time issued_at, expires_at;
     bool borrowed = false;
     std::string vendor_id{}, version{};
+    std::map<std::string, std::string> attributes{};
+    std::vector<JobPart> with{}; ///< the further leases of a job
 };
 
 /// Checks tokens without asking the server about their leases.
@@ -309,7 +323,9 @@ public:
                 Claims::Time(std::chrono::milliseconds(cloudlicenses_claims_expires_at_ms(c))),
                 cloudlicenses_claims_borrowed(c) != 0,
                 cloudlicenses_claims_vendor_id(c),
-                cloudlicenses_claims_version(c)};
+                cloudlicenses_claims_version(c),
+                detail::attributes_of(cloudlicenses_claims_attributes, c),
+                detail::parts_of(cloudlicenses_claims_with, c)};
     }
 
 private:

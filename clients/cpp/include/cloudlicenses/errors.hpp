@@ -89,7 +89,8 @@ public:
               Facts{cloudlicenses_error_code(error), cloudlicenses_error_detail(error),
                     cloudlicenses_error_request_id(error), cloudlicenses_error_status(error),
                     cloudlicenses_error_retryable(error) != 0,
-                    std::chrono::milliseconds(cloudlicenses_error_retry_after_ms(error))})) {}
+                    std::chrono::milliseconds(cloudlicenses_error_retry_after_ms(error)),
+                    cloudlicenses_error_product_id(error)})) {}
 
     /// Empty if a gateway answered in the server's place.
     const std::string &code() const noexcept { return facts_->code; }
@@ -100,6 +101,8 @@ public:
     int status() const noexcept { return facts_->status; }
     bool retryable() const noexcept { return facts_->retryable; }
     std::chrono::milliseconds retry_after() const noexcept { return facts_->retry_after; }
+    /// The product that a job is refused for; otherwise empty.
+    const std::string &product_id() const noexcept { return facts_->product_id; }
 
 private:
     struct Facts {
@@ -107,6 +110,7 @@ private:
         int status;
         bool retryable;
         std::chrono::milliseconds retry_after;
+        std::string product_id;
     };
     std::shared_ptr<const Facts> facts_;
 };

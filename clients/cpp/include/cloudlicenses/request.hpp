@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "errors.hpp"
+#include "job.hpp"
 
 namespace cloudlicenses {
 namespace detail {
@@ -66,6 +67,9 @@ struct Request {
     /// What it throws ends the wait, and is thrown by the checkout.
     std::function<void(const Waiting &)> on_waiting{};
     std::optional<Canceler> canceler{};
+
+    /// Up to 16 further products, which make the checkout a job: it gets all or none, as one Lease.
+    std::vector<JobItem> with{};
 };
 
 namespace detail {
@@ -91,6 +95,9 @@ public:
         cloudlicenses_request_set_project(r, c_str(request.project));
         for (const std::string &fallback : request.fallbacks) {
             cloudlicenses_request_add_fallback(r, c_str(fallback));
+        }
+        for (const JobItem &item : request.with) {
+            cloudlicenses_request_add_with(r, c_str(item.product_id), item.count, c_str(item.version));
         }
         cloudlicenses_request_set_wait_ms(r, request.wait.count());
         cloudlicenses_request_on_waiting(r, request.on_waiting ? tell : nullptr, this);
