@@ -62,6 +62,7 @@ const (
 	//	   people can be erased, names end with the retention, and tenants say who sees them
 	//	   licenses have weights and attributes; a checkout can be of several products; a product is found by its
 	//	   upper-case spelling; audit records have the application's version
+	//	   ranges of versions can compare as decimals
 	LatestFormat Format = 3
 )
 

@@ -39,6 +39,8 @@ type VersionRange struct {
 	form  versionForm
 	plain *semver.Constraints
 	long  *semver.Constraints
+
+	decimal []decimalBound // in place of the others
 }
 
 var errVersion = errors.New("not a version")
@@ -104,6 +106,9 @@ func (v *Version) Before(other *Version, f fsm.Format) bool {
 
 // ParseVersionRange parses a range. In a format that does not know its form, it is invalid.
 func ParseVersionRange(text string, f fsm.Format) (*VersionRange, error) {
+	if bounds, ok := strings.CutPrefix(text, decimalPrefix); ok && f >= 3 {
+		return parseDecimalRange(bounds)
+	}
 	r := &VersionRange{}
 	r.plain, _ = semver.NewConstraint(text)
 	var forms [release + 1]int
@@ -133,6 +138,9 @@ func ParseVersionRange(text string, f fsm.Format) (*VersionRange, error) {
 // Check returns invalid_field for a text that can't be compared with the range, and
 // version_not_allowed for a version outside of it.
 func (r *VersionRange) Check(version string, f fsm.Format) core.Code {
+	if r.decimal != nil {
+		return r.checkDecimal(version)
+	}
 	v, err := ParseVersion(version, f)
 	if err != nil {
 		return core.InvalidField

@@ -26,6 +26,11 @@ func TestVersionsAsVendorsWriteThem(t *testing.T) {
 		{"8.1 - 8.3", "8.1.0.4 8.2.0 8.3.0", "8.0.9.9 8.4.0", ""},
 		{">=8.2.0-SP1", "8.3.202612231830 8.3.0-rc1 8.2.0-SP2 8.2.1.7", "8.1.9 8.1.9.9", ""},
 		{">=2024.1.20240115103000", "2024.1.20240115103001", "2024.1.20240115102959", ""},
+		{"decimal <=11.10", "11.10 11.1 11.100 11.09 11 9.99 011.1 v11.10.7 11.1-SP2", "11.2 11.11 11.101 12 100", "R2026b 11,1 11.1x trunk"},
+		{"decimal <=2026.06", "2026.0315 2026.06", "2026.0601 2026.6", ""},
+		{"decimal <=2023.0108", "2023.0108 2023.01", "2023.02", ""},
+		{"decimal >2.300, < 3", "2.31 2.9", "2.3 2.25 3.0", ""},
+		{"decimal >=0.5 =0.50", "0.5", "0.05 5", ""},
 	} {
 		r, err := ParseVersionRange(c.in, fsm.LatestFormat)
 		require.NoError(t, err, c.in)
@@ -35,10 +40,15 @@ func TestVersionsAsVendorsWriteThem(t *testing.T) {
 			}
 		}
 	}
-	for _, in := range []string{">=R2026a, <9", "newest", ">>1", ">=8.0.0.0.0"} {
+	for _, in := range []string{">=R2026a, <9", "newest", ">>1", ">=8.0.0.0.0", "decimal ", "decimal 1.0", "decimal <=1.2.3", "decimal <=1 || >2", "decimal <1>0"} {
 		_, err := ParseVersionRange(in, fsm.LatestFormat)
 		require.Error(t, err, in)
 	}
+}
+
+func TestDecimalRangesNeedFormat3(t *testing.T) {
+	_, err := ParseVersionRange("decimal <=11.10", 2)
+	require.Error(t, err)
 }
 
 // Where a range and a version are both semantic, nothing but semver.org counts, in every format;
@@ -119,6 +129,7 @@ func TestNearlySemanticVersions(t *testing.T) {
 // FuzzVersions: whoever has a key can send a version, and every replica checks it. None may panic.
 func FuzzVersions(f *testing.F) {
 	f.Add(">=8.0.0 <9.x", "V8.1.0")
+	f.Add("decimal >=1.05, <2", "1.10")
 	f.Add("R2026a - R2027b", "8.2.0.2153-SP1")
 	f.Fuzz(func(t *testing.T, rangeText, text string) {
 		for _, format := range []fsm.Format{fsm.FirstFormat, fsm.LatestFormat} {
@@ -126,7 +137,7 @@ func FuzzVersions(f *testing.F) {
 			if other, err := ParseVersion(rangeText, format); err == nil && invalid == nil {
 				v.Before(other, format)
 			}
-			if r, err := ParseVersionRange(rangeText, format); err == nil && r.Check(text, format) == core.OK {
+			if r, err := ParseVersionRange(rangeText, format); err == nil && r.Check(text, format) == core.OK && r.decimal == nil {
 				require.NoError(t, invalid)
 			}
 		}
