@@ -1,8 +1,11 @@
 package acceptance_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -93,6 +96,44 @@ func TestLicense(t *testing.T) {
 
 	w.destroy()
 	require.Equal(t, "license_not_active", tenant.checkout(tenant.appKey, "sim"))
+}
+
+func TestWeightsAndAttributes(t *testing.T) {
+	t.Parallel()
+	tenant, vendor := newTenant(t), newVendor(t)
+	w := newWorkspace(t, vendor.env...)
+	l := newTerms(tenant, nil)
+	write := func(more string) { w.write("%s%s\n}\n", strings.TrimSuffix(l.String(), "}\n"), more) }
+	const weights = `weights = { solver = { units = 2, version = "<=2027" }, mesher = {} }`
+	write(`attributes = { edition = "pro " }`)
+	w.fails("plan", "white space")
+	write(weights + "\n" + `attributes = { edition = "<pro>", note = "" }`)
+	w.apply(actions{"license.l": "create"})
+	id := w.state("license.l").text("id")
+	license := "/licenses/" + id
+	require.Equal(t, "commit", tenant.checkout(tenant.appKey, "mesher"))
+	w.reimport("license.l", id)
+	w.settled()
+
+	vendor.call("PATCH", license, `{"entitlement": {"attributes": {"edition": "basic"}}}`)
+	write(`weights = { mesher = { units = 1 }, solver = { version = "<=2027" }, hpc = {} }`)
+	w.apply(actions{"license.l": "update"})
+	got := vendor.get(license)
+	got.has(t, "entitlement/weights/0/product_id", "hpc", "entitlement/weights/2/units", "1", "entitlement/weights/2/version", "<=2027")
+	require.NotContains(t, got.at("entitlement").value, "attributes")
+
+	// The state of an earlier release has neither, and leaves both alone.
+	vendor.call("PATCH", license, `{"entitlement": {"attributes": {"edition": "basic"}}}`)
+	state, attributes := parse(t, w.file("terraform.tfstate")), "resources/0/instances/0/attributes"
+	delete(state.at(attributes).value.(map[string]any), "weights")
+	delete(state.at(attributes).value.(map[string]any), "attributes")
+	text, err := json.Marshal(state.value)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(filepath.Join(w.dir, "terraform.tfstate"), text, 0o600))
+	l["max_overage"] = 2
+	write("")
+	w.apply(actions{"license.l": "update"})
+	vendor.get(license).has(t, "entitlement/weights/0/product_id", "hpc", "entitlement/attributes/edition", "basic")
 }
 
 func TestLicenseIsNotRevokedInVain(t *testing.T) {

@@ -30,6 +30,8 @@ type licenseModel struct {
 	Total          types.Int64  `tfsdk:"total_licenses"`
 	Commit         types.Int64  `tfsdk:"commit_qty"`
 	MaxOverage     types.Int64  `tfsdk:"max_overage"`
+	Weights        types.Map    `tfsdk:"weights"`
+	Attributes     types.Map    `tfsdk:"attributes"`
 	CommitFee      types.Number `tfsdk:"commit_fee_monthly"`
 	OverageFee     types.Number `tfsdk:"overage_per_use"`
 	Currency       types.String `tfsdk:"currency"`
@@ -70,6 +72,8 @@ func newLicense() resource.Resource {
 			"total_licenses":     seats("The most seats in use at a time: from `commit_qty` to `commit_qty + max_overage`."),
 			"commit_qty":         seats("The seats that the monthly fee covers."),
 			"max_overage":        seats("The seats beyond those, which are paid by use."),
+			"weights":            weightsAttribute(),
+			"attributes":         attributesAttribute(),
 			"commit_fee_monthly": schema.NumberAttribute{Required: true, MarkdownDescription: "The monthly fee. A raise counts after the running month and the days that are paid, or once the tenant accepts it."},
 			"overage_per_use":    schema.NumberAttribute{Required: true, MarkdownDescription: "The price of one use of an overage seat. A raise counts as that of the monthly fee does."},
 			"currency":           required("The currency of both prices, such as `EUR`."+fixed, isCurrency),
@@ -100,6 +104,9 @@ func validateLicense(m *licenseModel) error {
 		if known(fee) && fee.ValueBigFloat().Sign() < 0 {
 			all = append(all, errors.New("a price can't be negative"))
 		}
+	}
+	if _, own := m.Weights.Elements()[m.ProductID.ValueString()]; own {
+		all = append(all, errors.New("weights can't have the license's own product_id"))
 	}
 	return errors.Join(all...)
 }

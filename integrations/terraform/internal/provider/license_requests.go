@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/types"
@@ -34,6 +35,7 @@ func (m *licenseModel) amendment(old *licenseModel) mgmt.LicenseChange {
 		Product: mgmt.LicenseChangeProduct{Version: text(old.Version, m.Version)},
 		Entitlement: mgmt.LicenseChangeEntitlement{
 			TotalLicenses: count(old.Total, m.Total), CommitQty: count(old.Commit, m.Commit), MaxOverage: count(old.MaxOverage, m.MaxOverage),
+			Weights: changedWeights(old.Weights, m.Weights), Attributes: changedAttributes(old.Attributes, m.Attributes),
 			Pricing: mgmt.LicenseChangePricing{
 				CommitFeeMonthly: amount(old.CommitFee, m.CommitFee), OveragePerUse: amount(old.OverageFee, m.OverageFee), Currency: text(old.Currency, m.Currency),
 			},
@@ -65,6 +67,7 @@ func (m *licenseModel) request() mgmt.NewLicense {
 		},
 		Entitlement: mgmt.NewLicenseEntitlement{
 			TotalLicenses: m.Total.ValueInt64(), CommitQty: m.Commit.ValueInt64(), MaxOverage: m.MaxOverage.ValueInt64(),
+			Weights: changedWeights(types.Map{}, m.Weights), Attributes: changedAttributes(types.Map{}, m.Attributes),
 			Pricing: mgmt.NewLicensePricing{
 				CommitFeeMonthly: mgmt.Value(amountOf(m.CommitFee)), OveragePerUse: mgmt.Value(amountOf(m.OverageFee)), Currency: m.Currency.ValueString(),
 			},
@@ -112,7 +115,8 @@ func readLicense(ctx context.Context, api *client.Client, m *licenseModel) error
 	if l.Status == statusRevoked {
 		return client.ErrGone
 	}
-	if m.AutoProvision.IsNull() { // an import
+	imported := m.AutoProvision.IsNull()
+	if imported {
 		m.AutoProvision = types.BoolValue(l.Status != statusGenerated)
 	}
 	seats, prices, contract := &l.Entitlement, &l.Entitlement.Pricing, &l.Contract
@@ -121,6 +125,12 @@ func readLicense(ctx context.Context, api *client.Client, m *licenseModel) error
 	m.CustomerName, m.TenantID = types.StringValue(l.Customer.Name), types.StringValue(l.Customer.TenantID)
 	m.ProductID, m.ProductName, m.Version = types.StringValue(l.Product.ID), types.StringValue(l.Product.Name), textOrNull(mgmt.Value(l.Product.Version))
 	m.Total, m.Commit, m.MaxOverage = types.Int64Value(seats.TotalLicenses), types.Int64Value(seats.CommitQty), types.Int64Value(seats.MaxOverage)
+	if !m.Weights.IsNull() || imported && len(seats.Weights) > 0 {
+		m.Weights = weightsOf(seats.Weights)
+	}
+	if !m.Attributes.IsNull() || imported && len(seats.Attributes) > 0 {
+		m.Attributes = mapOf(seats.Attributes)
+	}
 	m.CommitFee, m.OverageFee, m.Currency = numberOf(prices.CommitFeeMonthly), numberOf(prices.OveragePerUse), types.StringValue(prices.Currency)
 	m.StartDate, m.AutoRenew, m.BillingCycle = types.StringValue(mgmt.Value(contract.StartDate)), types.BoolValue(contract.AutoRenew), types.StringValue(contract.BillingCycle)
 	// A day that has passed can't be made the end again, so a later end is a renewal and no drift.
@@ -138,7 +148,7 @@ func readLicense(ctx context.Context, api *client.Client, m *licenseModel) error
 func updateLicense(ctx context.Context, api *client.Client, c change[licenseModel]) error {
 	m, old, id := c.plan, c.state, c.state.ID.ValueString()
 	// Only what has changed is sent: the configured end of a renewed contract is in the past.
-	if amendment := m.amendment(old); amendment != (mgmt.LicenseChange{}) {
+	if amendment := m.amendment(old); !reflect.ValueOf(amendment).IsZero() {
 		if _, err := api.AmendLicense(ctx, id, amendment); err != nil {
 			return err
 		}

@@ -13,6 +13,12 @@ resource "cloudlicenses_license" "acme" {
   overage_per_use    = 499.90
   currency           = "EUR"
 
+  weights = {
+    viewer = {} # 1 unit
+    solver = { units = 4, version = "<=2027" }
+  }
+  attributes = { edition = "pro" }
+
   start_date = "2027-01-01"
   end_date   = "2027-12-31"
   auto_renew = true
