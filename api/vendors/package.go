@@ -41,6 +41,8 @@ type packageEntitlement struct {
 	CommitQty  int64                `json:"commit_qty"`
 	MaxOverage int64                `json:"max_overage"`
 	SeatTerms  *wire.ShownSeatTerms `json:"seat_terms,omitempty"`
+	Weights    []wire.ShownWeight   `json:"weights,omitempty"`
+	Attributes json.RawMessage      `json:"attributes,omitempty"`
 }
 
 // servePackage handles GET /packages/{id} on the vendors' host: it returns the license, signed
@@ -78,11 +80,13 @@ func (s *Service) servePackage(c *edge.Call) {
 
 func claims(c *edge.Call, l *directory.License) packageClaims {
 	shown := showLicense(c, l)
+	terms := &shown.Entitlement
 	claims := packageClaims{
 		ID: l.ID, Issuer: c.URLs.VendorsURL(), Subject: l.TenantID, Audience: shown.Customer.TenantURL,
 		IssuedAt: c.Shard.Now().Unix(), NotBefore: l.Terms.StartMillis / 1000,
 		VendorID: l.VendorID, Opportunity: l.OpportunityID, CRMAccount: l.Account(), Status: l.Status, AddOn: shown.AddOn, Product: shown.Product,
-		Entitlement: packageEntitlement{l.Terms.Total, l.Terms.CommitQty, l.Terms.MaxOverage, shown.Entitlement.SeatTerms}, Contract: shown.Contract,
+		Entitlement: packageEntitlement{l.Terms.Total, l.Terms.CommitQty, l.Terms.MaxOverage, terms.SeatTerms, terms.Weights, terms.Attributes},
+		Contract:    shown.Contract,
 	}
 	if !l.Terms.AutoRenew {
 		claims.Expires = l.Terms.EndMillis / 1000

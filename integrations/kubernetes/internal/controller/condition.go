@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -76,21 +77,40 @@ func asking(pod *corev1.Pod, r *inject.Request) bool {
 	return slices.ContainsFunc(statuses, func(c corev1.ContainerStatus) bool { return c.Name == name && c.State.Running != nil })
 }
 
+// unitsOf returns the seats of a license that one of a product takes; 0: it doesn't serve the product.
+func unitsOf(l *licenseclient.LicenseInfo, product string) int {
+	is := func(id string) bool { return id == product || id == strings.ToLower(product) }
+	if is(l.ProductID) {
+		return 1
+	}
+	if l.Weights != nil {
+		if i := slices.IndexFunc(*l.Weights, func(w licenseclient.Weight) bool { return is(w.ProductID) }); i >= 0 {
+			return (*l.Weights)[i].Units
+		}
+	}
+	return 0
+}
+
 // obstacle returns what the tenant's licenses show of why a pod waits. The pod's log has the server's own words.
 func obstacle(r *inject.Request, licenses []licenseclient.LicenseInfo) string {
 	i := slices.IndexFunc(licenses, func(l licenseclient.LicenseInfo) bool {
-		return l.ProductID == r.Product && l.Status == "provisioned" && (r.Vendor == "" || l.VendorID == r.Vendor)
+		return unitsOf(&l, r.Product) > 0 && l.Status == "provisioned" && (r.Vendor == "" || l.VendorID == r.Vendor)
 	})
 	if i < 0 {
 		return ": the tenant has no license of it in force"
 	}
-	switch l := licenses[i]; {
-	case r.Count > l.TotalLicenses:
-		return fmt.Sprintf(": the license has only %d", l.TotalLicenses)
-	case r.Count > l.Available:
-		return fmt.Sprintf(": %d of %d are in use", l.InUse, l.TotalLicenses)
-	case r.NoOverage && r.Count > l.CommitQty-l.CommitInUse:
-		return fmt.Sprintf(": %d of %d committed seats are in use, and the pod declines overage", l.CommitInUse, l.CommitQty)
+	l, weight := &licenses[i], ""
+	units := r.Count * unitsOf(l, r.Product)
+	if !strings.EqualFold(l.ProductID, r.Product) {
+		weight = fmt.Sprintf(" (%s of %s)", counted(units), l.ProductID)
+	}
+	switch {
+	case units > l.TotalLicenses:
+		return fmt.Sprintf("%s: the license has only %d", weight, l.TotalLicenses)
+	case units > l.Available:
+		return fmt.Sprintf("%s: %d of %d are in use", weight, l.InUse, l.TotalLicenses)
+	case r.NoOverage && units > l.CommitQty-l.CommitInUse:
+		return fmt.Sprintf("%s: %d of %d committed seats are in use, and the pod declines overage", weight, l.CommitInUse, l.CommitQty)
 	}
 	return "; if this lasts, the pod's log says why"
 }

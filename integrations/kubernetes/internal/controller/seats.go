@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -97,7 +98,7 @@ func (o *operator) look(ctx context.Context, key *v1alpha1.LicenseKey, pods []co
 				continue
 			}
 		}
-		s.usage.Seats += lease.Count
+		s.usage.Seats += cmp.Or(lease.Units, lease.Count) // as overage is counted
 		s.usage.OverageSeats += lease.OverageCount
 	}
 	if len(s.byPod) < len(running) {
