@@ -39,6 +39,19 @@ type allotmentFile struct {
 type Notice struct {
 	Shortened     bool      `json:"shortened,omitempty"`      // it ends earlier than was asked for
 	LicenseEndsAt time.Time `json:"license_ends_at,omitzero"` // zero unless that is near
+	HasWeights    bool      `json:"has_weights,omitempty"`    // other products draw on its own at the server, but not at a site
+	Weight
+}
+
+// Weight is what seats take of another product's pool; zero if they are their own product's.
+type Weight struct {
+	Pool  string `json:"pool_product_id,omitempty"`
+	Units int64  `json:"units,omitempty"` // of all the seats together
+}
+
+// weightIn returns the weight of a grant or a listed lease.
+func weightIn(lease object) Weight {
+	return Weight{lease.text("pool_product_id"), max(0, lease.number("units", 0))}
 }
 
 // The contents of a settlement file.

@@ -39,7 +39,7 @@ type Relay struct {
 	keys atomic.Pointer[reply] // the last JWKS
 
 	mu      sync.Mutex
-	leases  map[string]*kept  // by the id that the application knows, and by that of a replacement
+	leases  map[string]*kept  // by each of their ids
 	tickets map[string]func() // stops watching the process that waits
 }
 
@@ -142,9 +142,10 @@ func (r *Relay) start(ctx context.Context, c *call, op *operation) func() reply 
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	l := r.leases[op.fields.text("lease_id")]
+	id := op.fields.text("lease_id")
+	l := r.leases[id]
 	switch {
-	case l == nil || l.who.key != c.who.key || op.fields.has("borrow_seconds"):
+	case l == nil || l.who.key != c.who.key || op.fields.has("borrow_seconds"), l.over == nil && l.atServer(id) != l.current:
 		return r.pass(c, op, l)
 	case op.kind == opHeartbeat:
 		return r.heartbeat(l, op)
@@ -200,11 +201,11 @@ func (r *Relay) forgetTicket(id string) {
 }
 
 // pass leaves a heartbeat or a return to the server alone: the relay doesn't know the lease (l is nil), or
-// not with this key, whose secret may have been rotated.
+// not with this key, whose secret may have been rotated, or it is a further lease of a job.
 func (r *Relay) pass(c *call, op *operation, l *kept) func() reply {
 	id := op.fields.text("lease_id")
 	if l != nil {
-		op.fields = op.fields.with("lease_id", l.current)
+		op.fields = op.fields.with("lease_id", l.atServer(id))
 	}
 	sent := r.up.send(c.who, op)
 	return within(r.log, serverPatience, func() reply {

@@ -4,17 +4,17 @@ import (
 	"context"
 	"crypto/rand"
 	"net/http"
+	"slices"
 	"time"
-
-	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // kept is a lease that a relay keeps. Relay.mu guards it.
 type kept struct {
-	id       string // as the application knows it
-	current  string // at the server; another one once the seat was taken again
+	id       string   // as the application knows it
+	current  string   // at the server; another one once the seat was taken again
+	further  []string // the other leases of a job, as the application knows them
 	who      caller
 	ttl      time.Duration // the application's
 	hold     time.Duration // how much longer the server's is
@@ -26,7 +26,7 @@ type kept struct {
 	confirmed time.Time // the server's TTL counts from no earlier than this; zero: unknown
 	expiresAt time.Time // by the server's clock
 	token     string
-	licenses  object // what the server has last said of them
+	licenses  object // what the server has last said of them, also for further leases
 	expired   bool   // says the server
 	stale     bool   // the server has not answered the last heartbeat
 	requests  int    // heartbeats and returns that are on their way
@@ -43,7 +43,44 @@ type kept struct {
 }
 
 // ofLicenses are the members of a grant or a heartbeat that tell of the lease's licenses.
-var ofLicenses = []string{"license_ends_at", "grace_ends_at", "parts"}
+var ofLicenses = []string{"license_ends_at", "grace_ends_at", "parts", "attributes"}
+
+// licensesIn returns what a grant or a heartbeat says of the licenses of each lease.
+func licensesIn(body object) object {
+	return body.withEach(func(one object) object { return one.only(ofLicenses...).with("lease_id", one["lease_id"]) })
+}
+
+// furtherIn returns the ids of the further leases in a grant.
+func furtherIn(grant object) (ids []string) {
+	for _, one := range grant.leases()[1:] {
+		ids = append(ids, one.text("lease_id"))
+	}
+	return ids
+}
+
+// ids returns all by which a lease and the others of its job are known.
+func (l *kept) ids() []string {
+	return slices.Concat([]string{l.id, l.current}, l.further, furtherIn(l.grant))
+}
+
+// atServer returns the server's id for one of ids.
+func (l *kept) atServer(id string) string {
+	return translated(id, append([]string{l.id}, l.further...), append([]string{l.current}, furtherIn(l.grant)...))
+}
+
+// shown returns one lease of a reply with the id that the application knows.
+func (l *kept) shown(one object) object {
+	id := translated(one.text("lease_id"), append([]string{l.current}, furtherIn(l.grant)...), append([]string{l.id}, l.further...))
+	return one.with("lease_id", id)
+}
+
+// translated returns the id that has the same place in another list; otherwise id itself.
+func translated(id string, from, to []string) string {
+	if i := slices.Index(from, id); i >= 0 && i < len(to) {
+		return to[i]
+	}
+	return id
+}
 
 // elapsed returns the time since t by whichever clock says more: the monotonic one stops while the
 // machine sleeps, and the other may be set back.
@@ -57,9 +94,11 @@ func (l *kept) covered() bool {
 	return l.over == nil && !l.expired && !l.mayBeIdle() && elapsed(l.confirmed) < l.hold
 }
 
-// shortened returns the server's grant or heartbeat with the application's expiry.
+// shortened returns the server's grant or heartbeat with the application's ids and expiry.
 func (l *kept) shortened(got reply) reply {
-	got.body = got.body.with("expires_at", stamp(got.body.moment("expires_at").Add(-l.hold)))
+	got.body = got.body.withEach(func(one object) object {
+		return l.shown(one).with("expires_at", stamp(one.moment("expires_at").Add(-l.hold)))
+	})
 	return got
 }
 
@@ -67,7 +106,7 @@ func (l *kept) shortened(got reply) reply {
 func (l *kept) granted(grant object, since time.Time) {
 	l.grant, l.confirmed, l.stale = grant, since, since.IsZero()
 	l.expiresAt, l.token, l.expired = grant.moment("expires_at"), grant.text("token"), grant.has("ended_at")
-	l.licenses = grant.only(ofLicenses...)
+	l.licenses = licensesIn(grant)
 	// A site's agent grants less than was asked for when its allotment ends.
 	whole := l.expiresAt.Sub(grant.moment("issued_at"))
 	l.ttl = min(l.ttl, whole)
@@ -77,7 +116,7 @@ func (l *kept) granted(grant object, since time.Time) {
 // keep takes charge of a granted lease, and returns the application's reply.
 func (r *Relay) keep(who caller, op *operation, ttl time.Duration, process context.Context, got reply) reply {
 	id, product := got.body.text("lease_id"), got.body.text("product_id")
-	l := &kept{id: id, current: id, who: who, ttl: ttl, seen: time.Now()}
+	l := &kept{id: id, current: id, further: furtherIn(got.body), who: who, ttl: ttl, seen: time.Now()}
 	l.checkout = op.fields.without("wait_seconds", "ticket_id", "fallbacks").with("product_id", product)
 	if product != op.fields.text("product_id") {
 		delete(l.checkout, "vendor_id")
@@ -91,7 +130,7 @@ func (r *Relay) keep(who caller, op *operation, ttl time.Duration, process conte
 	}
 	l.granted(got.body, since)
 	got = l.shortened(got)
-	got.body["heartbeat_seconds"] = encode(seconds(l.ttl / 3))
+	got.body = got.body.withEach(func(one object) object { return one.with("heartbeat_seconds", seconds(l.ttl/3)) })
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -108,8 +147,22 @@ func (r *Relay) keep(who caller, op *operation, ttl time.Duration, process conte
 	return got
 }
 
+func (r *Relay) index(l *kept) {
+	for _, id := range l.ids() {
+		r.leases[id] = l
+	}
+}
+
+func (r *Relay) unindex(l *kept) {
+	for _, id := range l.ids() {
+		if r.leases[id] == l {
+			delete(r.leases, id)
+		}
+	}
+}
+
 func (r *Relay) add(l *kept, process context.Context) {
-	r.leases[l.id] = l
+	r.index(l)
 	l.unwatch = onEnd(r.log, process, func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -129,10 +182,7 @@ func (l *kept) finish(over reply) {
 
 func (r *Relay) forget(l *kept) {
 	l.finish(leaseReleased)
-	if r.leases[l.id] == l {
-		delete(r.leases, l.id)
-		delete(r.leases, l.current)
-	}
+	r.unindex(l)
 }
 
 var leaseReleased = refuse(http.StatusGone, core.LeaseReleased, "the lease was returned or released; check out again")
@@ -267,7 +317,7 @@ func (l *kept) extended(got reply, beat int, idle bool) {
 	if got.sentAt.Before(l.confirmed) {
 		return
 	}
-	l.confirmed, l.expiresAt, l.licenses = got.sentAt, got.body.moment("expires_at"), got.body.only(ofLicenses...)
+	l.confirmed, l.expiresAt, l.licenses = got.sentAt, got.body.moment("expires_at"), licensesIn(got.body)
 	if token := got.body.text("token"); token != "" {
 		l.token = token
 	}
@@ -286,8 +336,8 @@ func (r *Relay) answerAlone(l *kept, op *operation, outage reply) reply {
 	}
 	// The server's latest token certifies this relay for the lease, unless another relay is in between. Libraries take
 	// that for an hour.
-	var c claims
-	if _, _, err := jwt.NewParser().ParseUnverified(l.token, &c); err != nil || c.AgentKey != r.up.agentKey || elapsed(l.confirmed) >= time.Hour {
+	c := claimsOf(l.token)
+	if c.AgentKey != r.up.agentKey || elapsed(l.confirmed) >= time.Hour {
 		return outage
 	}
 	c.ExpiresAt = min(c.ExpiresAt, got.body.moment("expires_at").Unix())
@@ -299,7 +349,7 @@ func (r *Relay) answerAlone(l *kept, op *operation, outage reply) reply {
 // beat returns the answer to a heartbeat from what the server has confirmed.
 func (l *kept) beat() reply {
 	expiresAt := l.expiresAt.Add(min(0, elapsed(l.confirmed)-l.hold))
-	got := reply{status: http.StatusOK, body: l.licenses.with("expires_at", stamp(expiresAt))}
+	got := reply{status: http.StatusOK, body: l.licenses.withEach(func(one object) object { return l.shown(one).with("expires_at", stamp(expiresAt)) })}
 	if l.token != "" {
 		got.body["token"] = encode(l.token)
 	}
@@ -307,7 +357,7 @@ func (l *kept) beat() reply {
 }
 
 // takeAgain checks the seats of an expired lease out again for an application that still sends heartbeats.
-// Nobody has started anything, so it takes overage only where that continues a use.
+// Nobody has started anything, so it takes overage only where that continues a use: for a job, of each product.
 func (r *Relay) takeAgain(l *kept, expired string) reply {
 	retry := unanswered(false, "the seat is being taken again")
 	r.mu.Lock()
@@ -316,7 +366,8 @@ func (r *Relay) takeAgain(l *kept, expired string) reply {
 		return retry
 	}
 	if l.again == nil {
-		continues := l.grant.number("overage_count", 0) > 0 && elapsed(l.confirmed) < l.ttl+l.hold+core.ContinueUseWithin-time.Minute
+		committed := func(one object) bool { return one.number("overage_count", 0) <= 0 }
+		continues := !slices.ContainsFunc(l.grant.leases(), committed) && elapsed(l.confirmed) < l.ttl+l.hold+core.ContinueUseWithin-time.Minute
 		fields := l.checkout.with("allow_overage", continues).with("token", l.token != "")
 		l.again, l.againAt = &operation{kind: opCheckout, key: "again-" + rand.Text(), fields: fields}, time.Now()
 	}
@@ -343,13 +394,11 @@ func (r *Relay) takeAgain(l *kept, expired string) reply {
 
 // replace makes a grant the lease's. If that has ended meanwhile, the grant is returned.
 func (r *Relay) replace(l *kept, grant object) {
-	if l.current != l.id {
-		delete(r.leases, l.current)
-	}
+	r.unindex(l)
 	ttl := l.ttl
 	l.current, l.again, l.idleBeat = grant.text("lease_id"), nil, 0
 	l.granted(grant, l.againAt)
-	r.leases[l.id], r.leases[l.current] = l, l
+	r.index(l)
 	if l.over != nil || l.ttl < ttl { // the application counts on its TTL
 		l.ttl = ttl
 		r.abandon(l, "its seats are not to be had for as long again")

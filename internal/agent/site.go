@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -116,6 +117,9 @@ func (s *Site) restore() error {
 		return errors.New("the agent's key is damaged")
 	}
 	s.key = ed25519.NewKeyFromSeed(seed)
+	for _, a := range s.allotments {
+		a.attributes = claimsOf(a.Token).Attributes
+	}
 	for _, l := range leases {
 		s.index(l)
 	}
@@ -170,7 +174,7 @@ func (s *Site) sweep() error {
 	defer s.mu.Unlock()
 	for _, l := range s.live {
 		if time.Now().After(l.until) {
-			s.end(l, endExpired)
+			s.endJob(l, endExpired)
 		}
 	}
 	for _, l := range s.ended {
@@ -238,7 +242,7 @@ func (s *Site) held(product string) (all []*Allotment) {
 			all = append(all, a)
 		}
 	}
-	slices.SortFunc(all, func(a, b *Allotment) int { return a.EndsAt.Compare(b.EndsAt) })
+	slices.SortFunc(all, func(a, b *Allotment) int { return cmp.Or(a.EndsAt.Compare(b.EndsAt), cmp.Compare(a.ID, b.ID)) })
 	return all
 }
 

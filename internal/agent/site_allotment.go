@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/files/sitefile"
@@ -39,7 +40,7 @@ func (s *Site) request(wish Wish) ([]byte, error) {
 func (s *Site) settledLately(product string) []string {
 	ids, since := []string{}, s.clock.now().Add(-settlementReach)
 	for _, a := range s.allotments {
-		if a.ProductID == product && a.Settled && a.EndsAt.After(since) {
+		if strings.EqualFold(a.ProductID, product) && a.Settled && a.EndsAt.After(since) {
 			ids = append(ids, a.ID)
 		}
 	}
@@ -125,7 +126,7 @@ func (s *Site) settle(product string, force bool) ([]byte, error) {
 		if free := stamp(now.Add(time.Until(l.until))); free.After(settlement.FreeAt) {
 			settlement.FreeAt = free
 		}
-		s.end(l, endReleased)
+		s.end(l, endReleased) // for the rest of a job, see endIfBroken
 	}
 	settlement.Usage = *s.used(product)
 	delete(s.usage, product)

@@ -1,7 +1,9 @@
 package agent
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"slices"
@@ -36,6 +38,11 @@ type siteLease struct {
 	Watched     bool      `json:"watched"`
 	End         string    `json:"end,omitempty"`
 	EndedAt     time.Time `json:"ended_at,omitzero"`
+
+	Spelled   string   `json:"spelled,omitempty"`   // its product as the checkout wrote it
+	Allotment string   `json:"allotment,omitempty"` // whose attributes it has; see rest
+	Job       []string `json:"job,omitempty"`       // all leases of its job in order; nil: it is in none
+	Weight
 
 	// until is when it expires, or once it has ended is forgotten. It is by the monotonic clock, so that
 	// setting the machine's frees no seat that an application counts on.
@@ -110,88 +117,95 @@ func (s *Site) watch(l *siteLease, process context.Context) {
 		defer s.mu.Unlock()
 		if l.End == "" {
 			s.log.Info("a lease's process has ended", "lease", l.ID)
-			s.end(l, endExpired)
+			s.endJob(l, endExpired)
 		}
 	})
 }
 
-// products returns those that may serve a checkout, in order, as far as the site has ever held them.
-func (s *Site) products(op *operation) (products []string) {
-	for i, name := range append([]string{op.fields.text("product_id")}, member[[]string](op.fields, "fallbacks")...) {
-		for _, a := range s.allotments {
-			if (a.ProductID == name || (i > 0 && a.LicenseID == name)) && !slices.Contains(products, a.ProductID) {
-				products = append(products, a.ProductID)
-			}
-		}
-	}
-	return products
-}
-
-// checkout grants seats, refuses, or answers with a ticket.
-func (s *Site) checkout(c *call, op *operation) reply {
-	process := c.process()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	intents := intentsOf(c.who, op.key, op.fields.text("ticket_id"))
-	for _, intent := range intents {
-		if l := s.intents[intent]; l != nil && l.BodyHash != bodyHash(op) {
-			return keyReused
-		} else if l != nil {
-			return s.grantReply(c, op, l).withHeader(headerReplayed, "true")
-		}
-	}
-	t := s.ticketOf(intents)
-	switch {
-	case t == nil && op.fields.has("ticket_id"):
-		return refuse(http.StatusGone, core.TicketExpired, "the ticket has ended: check out again without ticket_id")
-	case t != nil && t.bodyHash != bodyHash(op):
-		return keyReused
-	case s.clock.setBack():
-		return s.clockRefusal()
-	}
-	products, count := s.products(op), op.fields.number("count", 1)
-	if len(products) == 0 {
-		return refuse(http.StatusNotFound, core.ProductNotFound, "the site has no allotment of this product")
-	}
-	if op.verified() {
-		if products = slices.DeleteFunc(products, func(p string) bool { return !s.certified(p, op.fields.text("vendor_id")) }); len(products) == 0 {
-			return refuse(http.StatusConflict, core.LicenseNotActive, "the application verifies its seats, and the site has an allotment of this product "+
-				"that is of another vendor or an earlier release: settle it, or refill it with the current 'agent submit'")
-		}
-	}
-	ttl, _ := op.ttl()
-	for _, product := range products {
-		_, promised := s.ahead(product, t)
-		if free := s.room(product, count+promised, ttl, nil); free >= core.MinTTL {
-			if t != nil {
-				intents = t.intents
-				s.leave(t)
-			}
-			return s.grantReply(c, op, s.grant(c, op, product, free, intents, process))
-		}
-	}
-	return s.noSeat(c, op, products, t, process)
-}
-
-func (s *Site) grant(c *call, op *operation, product string, ttl time.Duration, intents []string, process context.Context) *siteLease {
-	l := &siteLease{
+// grant returns the first of the leases that it makes, one for each want.
+func (s *Site) grant(c *call, op *operation, wants []want, ttl time.Duration, intents []string, process context.Context) *siteLease {
+	ids, now := make([]string, len(wants)), stamp(s.clock.now())
+	for i := range ids {
 		// Not a count, so that none is the id of a lease that the server or an earlier folder has granted.
-		ID:    core.LeaseID(1<<62 + rand.Uint64N(1<<62)).String(),
-		Owner: hash(c.who.key), LicenseID: s.licenseOf(product), ProductID: product,
-		User: op.fields.text("user"), Hostname: c.who.hostname, Fingerprint: c.who.fingerprint,
-		Count: op.fields.number("count", 1), TTLSeconds: seconds(ttl), IssuedAt: stamp(s.clock.now()),
-		Intents: intents, BodyHash: bodyHash(op), Watched: process != nil, Version: op.fields.text("version"),
+		ids[i] = core.LeaseID(1<<62 + rand.Uint64N(1<<62)).String()
 	}
-	if op.verified() {
-		l.VendorID = op.fields.text("vendor_id")
+	for i, w := range wants {
+		l := &siteLease{
+			ID: ids[i], Owner: hash(c.who.key), LicenseID: s.licenseOf(w.product), ProductID: w.product, Spelled: w.spelled, Version: w.version,
+			User: op.fields.text("user"), Hostname: c.who.hostname, Fingerprint: c.who.fingerprint,
+			Count: w.count, TTLSeconds: seconds(ttl), IssuedAt: now, Watched: process != nil,
+		}
+		if i == 0 {
+			l.Intents, l.BodyHash = intents, bodyHash(op)
+		}
+		if len(ids) > 1 {
+			l.Job = ids
+		}
+		if op.verified() {
+			l.VendorID = op.fields.text("vendor_id")
+		}
+		if s.rest(l, now); l.Allotment != "" {
+			a := s.allotments[l.Allotment]
+			l.LicenseID, l.Weight = a.LicenseID, Weight{a.Pool, a.Units / a.Seats * l.Count}
+		}
+		s.index(l)
+		s.watch(l, process)
+		s.ledger.put(recordLease, l.ID, l)
+		usage := s.used(w.product)
+		usage.Checkouts++
+		usage.PeakSeats = max(usage.PeakSeats, s.inUse(w.product, 0, nil))
 	}
-	s.index(l)
-	s.watch(l, process)
+	return s.live[ids[0]]
+}
+
+// rest gives a lease an allotment that lasts for its TTL from a time on, unless it has one: the last to end of those
+// with a seat left. So an edition goes to no more leases than the site has seats of it.
+func (s *Site) rest(l *siteLease, from time.Time) {
+	held := s.covering(l, from.Unix()+l.TTLSeconds)
+	if len(held) == 0 || slices.Contains(held, s.allotments[l.Allotment]) {
+		return
+	}
+	taken := map[string]int64{}
+	for _, other := range s.live {
+		taken[other.Allotment] += other.Count
+	}
+	slices.Reverse(held)
+	l.Allotment = held[max(0, slices.IndexFunc(held, func(a *Allotment) bool { return taken[a.ID] < a.Seats }))].ID
 	s.ledger.put(recordLease, l.ID, l)
-	usage := s.used(product)
-	usage.Checkouts++
-	usage.PeakSeats = max(usage.PeakSeats, s.inUse(product, 0, nil))
-	return l
+}
+
+func (s *Site) attributes(l *siteLease) map[string]string {
+	if a := s.allotments[l.Allotment]; a != nil {
+		return a.attributes
+	}
+	return nil
+}
+
+// job returns a lease and then the others of its job, as far as they are remembered.
+func (s *Site) job(l *siteLease) []*siteLease {
+	job := []*siteLease{l}
+	for _, id := range l.Job {
+		if other := cmp.Or(s.live[id], s.ended[id]); other != nil && other != l {
+			job = append(job, other)
+		}
+	}
+	return job
+}
+
+// endJob ends what is live of a lease and the others of its job.
+func (s *Site) endJob(l *siteLease, how string) {
+	for _, one := range s.job(l) {
+		if one.End == "" {
+			s.end(one, how)
+		}
+	}
+}
+
+// endIfBroken ends a job of which a settlement has released a lease. Its application uses the others until it asks.
+func (s *Site) endIfBroken(l *siteLease) {
+	if slices.ContainsFunc(l.Job, func(id string) bool { return s.live[id] == nil }) {
+		s.endJob(l, endReleased)
+	}
 }
 
 // licenseOf returns the license of the product's allotment that ends last.
@@ -220,33 +234,63 @@ func (s *Site) withEnd(body object, product string) object {
 	return body.with("license_ends_at", last.LicenseEndsAt).with("grace_ends_at", graceEnd)
 }
 
+// product returns a lease's product as its application knows it.
+func (l *siteLease) product() string { return cmp.Or(l.Spelled, l.ProductID) }
+
 func (l *siteLease) shown(expiresAt time.Time) object {
-	return objectOf(map[string]any{
-		"lease_id": l.ID, "license_id": l.LicenseID, "product_id": l.ProductID, "user": l.User, "type": "commit",
+	shown := objectOf(map[string]any{
+		"lease_id": l.ID, "license_id": l.LicenseID, "product_id": l.product(), "user": l.User, "type": "commit",
 		"count": l.Count, "overage_count": 0, "issued_at": l.IssuedAt, "expires_at": stamp(expiresAt),
 	})
+	if l.Pool != "" {
+		return shown.with("pool_product_id", l.Pool).with("units", l.Units)
+	}
+	return shown
+}
+
+// answer returns the body of a grant or a heartbeat by which a lease and its job last from a time on. show returns what
+// only that kind says of a lease.
+func (s *Site) answer(c *call, op *operation, l *siteLease, from time.Time, show func(*siteLease) object) object {
+	job := s.job(l)
+	shown := make([]object, len(job))
+	for i, one := range job {
+		if shown[i] = show(one); one.End != "" {
+			shown[i] = shown[i].with("ended_at", one.EndedAt).with("reason", one.End)
+			continue
+		}
+		s.rest(one, from)
+		if shown[i] = s.withEnd(shown[i], one.ProductID); len(s.attributes(one)) > 0 {
+			shown[i]["attributes"] = encode(s.attributes(one))
+		}
+		// The first has the earliest end of any.
+		if end := shown[i].moment("grace_ends_at"); !end.IsZero() && (!shown[0].has("grace_ends_at") || end.Before(shown[0].moment("grace_ends_at"))) {
+			maps.Copy(shown[0], shown[i].only("license_ends_at", "grace_ends_at"))
+		}
+	}
+	if len(job) > 1 {
+		shown[0]["with"] = encode(shown[1:])
+	}
+	if op.wantsToken() && l.End == "" {
+		shown[0]["token"] = encode(s.token(c, op, l, from))
+	}
+	return shown[0]
 }
 
 func (s *Site) grantReply(c *call, op *operation, l *siteLease) reply {
-	body := l.shown(l.IssuedAt.Add(l.ttl())).with("heartbeat_seconds", l.TTLSeconds/3)
-	if l.End != "" {
-		return reply{status: http.StatusCreated, body: body.with("ended_at", l.EndedAt).with("reason", l.End)}
-	}
-	if op.wantsToken() {
-		body = body.with("token", s.token(c, op, l, l.IssuedAt))
-	}
-	return reply{status: http.StatusCreated, body: s.withEnd(body, l.ProductID)}
+	return reply{status: http.StatusCreated, body: s.answer(c, op, l, l.IssuedAt, func(one *siteLease) object {
+		return one.shown(one.IssuedAt.Add(one.ttl())).with("heartbeat_seconds", one.TTLSeconds/3)
+	})}
 }
 
-// own returns the caller's lease, live or ended, or nil.
+// own returns the caller's lease, live or ended, or nil. It ends a job that is broken.
 func (s *Site) own(c *call, op *operation) *siteLease {
 	id := op.fields.text("lease_id")
-	for _, l := range []*siteLease{s.live[id], s.ended[id]} {
-		if l != nil && l.Owner == hash(c.who.key) {
-			return l
-		}
+	l := cmp.Or(s.live[id], s.ended[id])
+	if l == nil || l.Owner != hash(c.who.key) {
+		return nil
 	}
-	return nil
+	s.endIfBroken(l)
+	return l
 }
 
 // gone is the refusal for a lease that has ended or, if it is nil, is not there.
@@ -266,8 +310,11 @@ func (s *Site) heartbeat(c *call, op *operation) reply {
 	l := s.own(c, op)
 	if l != nil && l.Watched && l.unwatch == nil { // it is from before the agent's start
 		process := unlocked(&s.mu, c.process)
-		if process != nil && l.unwatch == nil && l.End == "" {
-			s.watch(l, process)
+		s.endIfBroken(l)
+		for _, one := range s.job(l) {
+			if process != nil && one.unwatch == nil && one.End == "" {
+				s.watch(one, process)
+			}
 		}
 	}
 	switch {
@@ -275,17 +322,20 @@ func (s *Site) heartbeat(c *call, op *operation) reply {
 		return l.gone()
 	case s.clock.setBack():
 		return s.clockRefusal()
-	case s.room(l.ProductID, l.Count, l.ttl(), l) < l.ttl():
-		// The lease lasts as long as was promised, and a refill may come before that.
-		return refuse(http.StatusConflict, core.LicenseNotActive, "the site's allotment ends before the lease would")
 	}
-	now := s.clock.now()
-	l.until = time.Now().Add(l.ttl())
-	body := objectOf(map[string]any{"lease_id": l.ID, "expires_at": stamp(now.Add(l.ttl()))})
-	if op.wantsToken() {
-		body["token"] = encode(s.token(c, op, l, now))
+	job, now := s.job(l), s.clock.now()
+	for _, one := range job {
+		if s.room(one.ProductID, one.Count, one.ttl(), one) < one.ttl() {
+			// The lease lasts as long as was promised, and a refill may come before that.
+			return refuse(http.StatusConflict, core.LicenseNotActive, "the site's allotment ends before the lease would").forPart(len(job) > 1, one.product())
+		}
 	}
-	return reply{status: http.StatusOK, body: s.withEnd(body, l.ProductID)}
+	for _, one := range job {
+		one.until = time.Now().Add(one.ttl())
+	}
+	return reply{status: http.StatusOK, body: s.answer(c, op, l, now, func(one *siteLease) object {
+		return objectOf(map[string]any{"lease_id": one.ID, "expires_at": stamp(now.Add(one.ttl()))})
+	})}
 }
 
 func (s *Site) giveBack(c *call, op *operation) reply {
@@ -296,7 +346,7 @@ func (s *Site) giveBack(c *call, op *operation) reply {
 		how = endExpired
 	}
 	if l != nil && l.End == "" {
-		s.end(l, how)
+		s.endJob(l, how)
 	}
 	if l == nil || l.End != how {
 		return l.gone()

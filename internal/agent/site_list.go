@@ -31,6 +31,12 @@ func (s *Site) read(r *http.Request) reply {
 		for id, l := range s.live {
 			if l.Owner == owner {
 				items[id] = l.shown(now.Add(time.Until(l.until))).with("hostname", l.Hostname).with("api_key_id", "")
+				if l.Version != "" {
+					items[id]["version"] = encode(l.Version)
+				}
+				if l.Job != nil {
+					items[id]["job_id"] = encode(l.Job[0])
+				}
 			}
 		}
 		return page(items, query, "license_id", "user")
@@ -43,13 +49,16 @@ func (s *Site) read(r *http.Request) reply {
 		}
 		return page(items, query, "license_id")
 	}
-	if license := s.licenses()[path.Base(r.URL.Path)]; license != nil {
-		return reply{status: http.StatusOK, body: license}
+	items = s.licenses()
+	for _, cursor := range slices.Sorted(maps.Keys(items)) {
+		if items[cursor].text("license_id") == path.Base(r.URL.Path) {
+			return reply{status: http.StatusOK, body: items[cursor]}
+		}
 	}
 	return refuse(http.StatusNotFound, core.NotFound, "the site has no allotment of this license")
 }
 
-// licenses shows the allotments of each product as one license, by its id.
+// licenses shows the allotments of each product as one license, by its cursor. Products with weights can have the same license.
 func (s *Site) licenses() map[string]object {
 	items := map[string]object{}
 	for product := range s.usage {
@@ -67,7 +76,10 @@ func (s *Site) licenses() map[string]object {
 		if waiting, _ := s.ahead(product, nil); waiting > 0 {
 			item["waiting"] = encode(waiting)
 		}
-		items[last.LicenseID] = item
+		if len(last.attributes) > 0 {
+			item["attributes"] = encode(last.attributes)
+		}
+		items[last.LicenseID+":"+product] = item
 	}
 	return items
 }

@@ -16,10 +16,12 @@ const maxTickets = 1000
 
 // ticket is a place in a site's queue: first come, first served. Tickets are not on the disk; after a
 // start their applications join again.
+//
+// A job has one ticket for all its products. So the first ticket of all is behind none, and each gets its turn.
 type ticket struct {
-	id, owner, product, user, hostname string
+	id, owner, user, hostname string
 
-	count    int64
+	wants    []want
 	intents  []string
 	bodyHash string
 	queuedAt time.Time
@@ -48,8 +50,10 @@ func (s *Site) ahead(product string, t *ticket) (tickets int, seats int64) {
 		if other == t {
 			break
 		}
-		if other.product == product {
-			tickets, seats = tickets+1, seats+other.count
+		for _, w := range other.wants {
+			if w.product == product {
+				tickets, seats = tickets+1, seats+w.count
+			}
 		}
 	}
 	return tickets, seats
@@ -64,26 +68,46 @@ func (s *Site) leave(t *ticket) {
 	}
 }
 
-// noSeat answers a checkout that gets no seat now; t is its ticket, or nil.
-func (s *Site) noSeat(c *call, op *operation, products []string, t *ticket, process context.Context) reply {
-	count, soon := op.fields.number("count", 1), s.clock.now().Add(core.MinTTL)
-	lasting := func(product string) int64 {
-		return seatsOf(slices.DeleteFunc(s.held(product), func(a *Allotment) bool { return a.EndsAt.Before(soon) }))
+// lasting returns the seats of a product that last for the shortest lease.
+func (s *Site) lasting(product string) int64 {
+	soon := s.clock.now().Add(core.MinTTL)
+	return seatsOf(slices.DeleteFunc(s.held(product), func(a *Allotment) bool { return a.EndsAt.Before(soon) }))
+}
+
+var (
+	allotmentOver = refuse(http.StatusConflict, core.LicenseNotActive, "the site's allotment has ended, or is settled")
+	tooFewFree    = refuse(http.StatusConflict, core.LicenseUnavailable, "fewer seats of the site's allotment are free than were asked for")
+)
+
+// worthWaiting returns the first of some wants that the site has enough seats for, free or not; otherwise -1 and the refusal.
+func (s *Site) worthWaiting(wants ...want) (int, reply) {
+	if !slices.ContainsFunc(wants, func(w want) bool { return s.lasting(w.product) > 0 }) {
+		return -1, allotmentOver
 	}
-	enough := slices.IndexFunc(products, func(product string) bool { return lasting(product) >= count })
+	return slices.IndexFunc(wants, func(w want) bool { return s.lasting(w.product) >= w.count }), tooFewFree
+}
+
+// noSeat answers a checkout that lacks seats of a product now; t is its ticket, or nil.
+func (s *Site) noSeat(c *call, op *operation, a ask, lacking string, t *ticket, process context.Context) reply {
+	for _, w := range a.further {
+		if enough, refusal := s.worthWaiting(w); enough < 0 {
+			s.leave(t)
+			return refusal.forPart(true, w.spelled)
+		}
+	}
+	enough, refusal := s.worthWaiting(a.choices...)
 	switch {
-	case !slices.ContainsFunc(products, func(product string) bool { return lasting(product) > 0 }):
+	case enough < 0:
 		s.leave(t)
-		return refuse(http.StatusConflict, core.LicenseNotActive, "the site's allotment has ended, or is settled")
-	case enough < 0 || (t == nil && (op.wait() == 0 || len(s.queue) >= maxTickets)):
-		s.leave(t)
-		return refuse(http.StatusConflict, core.LicenseUnavailable, "fewer seats of the site's allotment are free than were asked for")
+		return refusal.forPart(a.further != nil, op.fields.text("product_id"))
+	case t == nil && (op.wait() == 0 || len(s.queue) >= maxTickets):
+		return tooFewFree.forPart(a.further != nil, lacking)
 	case t == nil:
 		var id [16]byte
 		_, _ = rand.Read(id[:]) // it never fails
 		t = &ticket{
 			id: fmt.Sprintf("ticket-%x", id), owner: hash(c.who.key), user: op.fields.text("user"), hostname: c.who.hostname,
-			count: count, bodyHash: bodyHash(op), queuedAt: stamp(s.clock.now()),
+			bodyHash: bodyHash(op), queuedAt: stamp(s.clock.now()),
 		}
 		t.intents = intentsOf(c.who, op.key, t.id)
 		t.unwatch = onEnd(s.log, process, func() {
@@ -93,17 +117,26 @@ func (s *Site) noSeat(c *call, op *operation, products []string, t *ticket, proc
 		})
 		s.queue = append(s.queue, t)
 	}
-	t.product, t.seen = products[enough], time.Now()
+	t.wants, t.seen = a.by(a.choices[enough]), time.Now()
 	return reply{status: http.StatusAccepted, body: s.shownTicket(t)}
 }
 
 func (s *Site) shownTicket(t *ticket) object {
-	before, _ := s.ahead(t.product, t)
-	return objectOf(map[string]any{
-		"ticket_id": t.id, "status": "waiting", "license_id": s.licenseOf(t.product), "product_id": t.product,
-		"user": t.user, "count": t.count, "place": before + 1, "estimated_wait_seconds": nil,
+	place, items := 1, make([]object, len(t.wants))
+	for i, w := range t.wants {
+		before, _ := s.ahead(w.product, t)
+		place, items[i] = max(place, before+1), objectOf(map[string]any{"product_id": w.product, "count": w.count})
+	}
+	first := t.wants[0]
+	shown := objectOf(map[string]any{
+		"ticket_id": t.id, "status": "waiting", "license_id": s.licenseOf(first.product), "product_id": first.product,
+		"user": t.user, "count": first.count, "place": place, "estimated_wait_seconds": nil,
 		"queued_at": t.queuedAt, "expires_at": stamp(s.clock.now().Add(core.TicketLife - time.Since(t.seen))),
 	})
+	if len(items) > 1 {
+		shown["with"] = encode(items[1:])
+	}
+	return shown
 }
 
 // await repeats a checkout that got a ticket, until it gets something else or its time is over.

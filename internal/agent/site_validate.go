@@ -50,7 +50,16 @@ func isFallbacks(o object, name string) string {
 	return unless(names != nil && len(names) <= core.MaxFallbacks, fmt.Sprintf("must be up to %d products or licenses", core.MaxFallbacks))
 }
 
+func isWith(o object, name string) string {
+	items := member[[]object](o, name)
+	return unless(items != nil && len(items) <= core.MaxWith, fmt.Sprintf("must be up to %d objects", core.MaxWith))
+}
+
+// furtherProduct stands beside the kinds of operations for an item of a checkout's "with".
+const furtherProduct = "with"
+
 var (
+	isCount  = isNumber(1, core.MaxSeatsPerCheckout)
 	isID     = isText(core.MaxIDLength)
 	isBorrow = isNumber(seconds(core.MinTTL), core.MaxBorrowDays*86400)
 
@@ -58,34 +67,56 @@ var (
 	membersOf = map[string]map[string]check{
 		opCheckout: {
 			"product_id": isID, "vendor_id": isID, "version": isID, "ticket_id": isID, "project": isText(core.MaxUserLength),
-			"user": isText(core.MaxUserLength), "count": isNumber(1, core.MaxSeatsPerCheckout),
+			"user": isText(core.MaxUserLength), "count": isCount, "with": isWith,
 			"ttl_seconds":  isNumber(seconds(core.MinTTL), seconds(core.MaxTTL)),
 			"wait_seconds": isNumber(0, seconds(core.MaxWait)), "borrow_seconds": isBorrow,
 			"allow_overage": isFlag, "token": isFlag, "nonce": isID, "metadata": isMetadata, "fallbacks": isFallbacks,
 		},
-		opHeartbeat: {"lease_id": isID, "token": isFlag, "nonce": isID, "idle": isFlag, "borrow_seconds": isBorrow},
-		opReturn:    {"lease_id": isID, "crashed": isFlag},
+		opHeartbeat:    {"lease_id": isID, "token": isFlag, "nonce": isID, "idle": isFlag, "borrow_seconds": isBorrow},
+		opReturn:       {"lease_id": isID, "crashed": isFlag},
+		furtherProduct: {"product_id": isID, "count": isCount, "version": isID},
 	}
-	requiredOf = map[string][]string{opCheckout: {"product_id", "user"}, opHeartbeat: {"lease_id"}, opReturn: {"lease_id"}}
+	requiredOf = map[string][]string{
+		opCheckout: {"product_id", "user"}, opHeartbeat: {"lease_id"}, opReturn: {"lease_id"}, furtherProduct: {"product_id"},
+	}
 )
 
 // validate refuses an operation that the server would refuse for its form.
 func validate(op *operation) (refusal reply, ok bool) {
-	for _, name := range slices.Sorted(maps.Keys(op.fields)) {
-		check := membersOf[op.kind][name]
+	if refusal, ok := validateMembers(op.kind, op.fields, "/"); !ok {
+		return refusal, false
+	}
+	products := []string{core.LowerName(op.fields.text("product_id"))}
+	for i, item := range op.further() {
+		at, product := fmt.Sprintf("/with/%d/", i), core.LowerName(item.text("product_id"))
+		if refusal, ok := validateMembers(furtherProduct, item, at); !ok {
+			return refusal, false
+		}
+		if slices.Contains(products, product) {
+			return invalid("pointer", at+"product_id", "is in the checkout already: raise its count instead"), false
+		}
+		products = append(products, product)
+	}
+	return reply{}, true
+}
+
+// validateMembers checks an object of a kind. at is what the pointers of its members begin with.
+func validateMembers(kind string, o object, at string) (refusal reply, ok bool) {
+	for _, name := range slices.Sorted(maps.Keys(o)) {
+		check := membersOf[kind][name]
 		if check == nil {
 			return malformed(fmt.Sprintf("unknown member %.40q", name)), false
 		}
-		if !op.fields.has(name) {
+		if !o.has(name) {
 			continue
 		}
-		if wrong := check(op.fields, name); wrong != "" {
-			return invalid("pointer", "/"+name, wrong), false
+		if wrong := check(o, name); wrong != "" {
+			return invalid("pointer", at+name, wrong), false
 		}
 	}
-	for _, name := range requiredOf[op.kind] {
-		if !op.fields.has(name) {
-			return invalid("pointer", "/"+name, "is required"), false
+	for _, name := range requiredOf[kind] {
+		if !o.has(name) {
+			return invalid("pointer", at+name, "is required"), false
 		}
 	}
 	return reply{}, true

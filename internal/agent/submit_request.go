@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,7 +10,6 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -23,11 +23,12 @@ type allotting struct {
 	// of their seats that stand in for none yet.
 	unloaded []*Allotment
 	spare    int64
+	weights  map[string]Weight // of the site's leases by id, since heartbeats don't tell
 }
 
 // allot extends what the site has, and borrows what it lacks.
 func (s *submission) allot(ctx context.Context) error {
-	r := &allotting{submission: s}
+	r := &allotting{submission: s, weights: map[string]Weight{}}
 	if err := json.Unmarshal(s.file.Content, &r.request); err != nil {
 		return fmt.Errorf("the request: %w", err)
 	}
@@ -35,10 +36,11 @@ func (s *submission) allot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.readSupply(ctx); err != nil {
+	licenses, err := r.list(ctx, pathLicenses, url.Values{})
+	if err != nil {
 		return fmt.Errorf("listing the licenses: %w", err)
 	}
-	if r.supply.named != "" && r.Seats > r.supply.floating {
+	if r.supply = supplyOf(licenses, r.Wish); r.supply.named != "" && r.Seats > r.supply.floating {
 		return r.refuseNamed()
 	}
 	if err := r.findUnloaded(ctx, held); err != nil {
@@ -101,24 +103,27 @@ func (r *allotting) borrow(ctx context.Context, seats int64, part string) error 
 }
 
 // take notes the allotment that a reply has.
-func (s *submission) take(got reply) error {
-	a, err := s.allotmentIn(got)
+func (r *allotting) take(got reply) error {
+	a, err := r.allotmentIn(got)
 	if err == nil {
-		s.Allotments = append(slices.DeleteFunc(s.Allotments, func(old *Allotment) bool { return old.ID == a.ID }), a)
+		r.Allotments = append(slices.DeleteFunc(r.Allotments, func(old *Allotment) bool { return old.ID == a.ID }), a)
 	}
 	return err
 }
 
-func (s *submission) allotmentIn(got reply) (*Allotment, error) {
+func (r *allotting) allotmentIn(got reply) (*Allotment, error) {
 	if !got.ok() {
 		return nil, refusalOf(got)
 	}
 	if got.body.has("ended_at") {
 		return nil, errors.New("the request was answered before, and that allotment has ended: make a new one")
 	}
-	a, err := s.trust.allotment(got.body.text("token"), s.file.PublicKey)
+	a, err := r.trust.allotment(got.body.text("token"), r.file.PublicKey)
 	if err == nil {
-		a.Notice = Notice{Shortened: got.body.flag("shortened"), LicenseEndsAt: got.body.moment("license_ends_at")}
+		a.Notice = Notice{
+			Shortened: got.body.flag("shortened"), LicenseEndsAt: got.body.moment("license_ends_at"),
+			HasWeights: r.supply.hasWeights, Weight: cmp.Or(weightIn(got.body), r.weights[a.ID]),
+		}
 	}
 	return a, err
 }
@@ -136,12 +141,17 @@ func (r *allotting) findUnloaded(ctx context.Context, held []*Allotment) error {
 	for _, l := range leases {
 		id := l.text("lease_id")
 		known := slices.Contains(r.Settled, id) || slices.ContainsFunc(held, func(a *Allotment) bool { return a.ID == id })
-		if known || !l.flag("borrowed") || l.text("product_id") != r.ProductID {
+		if !l.flag("borrowed") || r.supply.idOf(l.text("product_id")) != r.supply.idOf(r.ProductID) {
+			continue
+		}
+		if r.weights[id] = weightIn(l); known {
 			continue
 		}
 		// This heartbeat extends nothing. It gets the token, which says whose the lease is.
 		got := r.send(ctx, opHeartbeat, "", map[string]any{"lease_id": id})
 		switch a, err := r.allotmentIn(got); {
+		case err == nil && a.ProductID != r.ProductID:
+			return fmt.Errorf("%s spells the product %s: request it so, or settle those seats first", id, a.ProductID)
 		case err == nil:
 			r.unloaded = append(r.unloaded, a)
 		case !errors.Is(err, errOtherAgent) && got.status != http.StatusGone && got.code() != core.LicenseNotActive:
@@ -150,29 +160,6 @@ func (r *allotting) findUnloaded(ctx context.Context, held []*Allotment) error {
 	}
 	r.Allotments, r.spare = slices.Clone(r.unloaded), seatsOf(r.unloaded)
 	return nil
-}
-
-// supply is what the licenses in force can lend of a product.
-type supply struct {
-	named          string // the id of one that is for named users; empty: none is
-	floating, free int64  // the committed seats of the others, and those of them that are not in use
-}
-
-func (r *allotting) readSupply(ctx context.Context) error {
-	licenses, err := r.list(ctx, pathLicenses, url.Values{})
-	today := time.Now().UTC().Format(time.DateOnly)
-	for _, l := range licenses {
-		switch terms := member[object](l, "seat_terms"); {
-		case l.text("product_id") != r.ProductID, r.VendorID != "" && l.text("vendor_id") != r.VendorID:
-		case l.text("status") != string(core.LicenseProvisioned), l.text("start_date") > today, terms.number("max_borrow_days", 0) == 0:
-		case terms.number("named_users", 0) > 0:
-			r.supply.named = l.text("license_id")
-		default:
-			r.supply.floating += l.number("commit_qty", 0)
-			r.supply.free += max(0, l.number("commit_qty", 0)-l.number("commit_in_use", 0))
-		}
-	}
-	return err
 }
 
 // refuseNamed refuses seats of a license for named users: the server would count the site as one of them.

@@ -31,6 +31,7 @@ type Allotment struct {
 	// VendorID is empty unless the token certifies the agent's key, which those of earlier releases don't.
 	VendorID string `json:"vendor_id,omitempty"`
 	Notice
+	attributes map[string]string // those of the token
 }
 
 // claims are those of a lease's token.
@@ -53,6 +54,28 @@ type claims struct {
 	Nonce       string `json:"nonce,omitempty"`
 	Key         string `json:"idk,omitempty"`
 	AgentKey    string `json:"agt,omitempty"`
+
+	Attributes map[string]string `json:"atr,omitempty"`
+	With       []partClaims      `json:"with,omitempty"`
+}
+
+// partClaims are those of a job's further lease.
+type partClaims struct {
+	ID         string            `json:"jti"`
+	LicenseID  string            `json:"lic"`
+	VendorID   string            `json:"vnd,omitempty"`
+	ProductID  string            `json:"prd"`
+	Version    string            `json:"ver,omitempty"`
+	Count      int64             `json:"cnt"`
+	Attributes map[string]string `json:"atr,omitempty"`
+}
+
+// claimsOf returns what a token says, without verifying it; nothing if it is no token.
+func claimsOf(token string) (c claims) {
+	if _, _, err := jwt.NewParser().ParseUnverified(token, &c); err != nil {
+		return claims{}
+	}
+	return c
 }
 
 // jwk is a public key (RFC 8037).
@@ -158,6 +181,6 @@ func (t *Trust) allotment(token string, agent ed25519.PublicKey) (*Allotment, er
 	}
 	return &Allotment{
 		ID: c.ID, LicenseID: c.LicenseID, VendorID: c.VendorID, ProductID: c.ProductID, Seats: c.Count, Token: token,
-		IssuedAt: time.Unix(c.IssuedAt, 0).UTC(), EndsAt: time.Unix(c.ExpiresAt, 0).UTC(),
+		IssuedAt: time.Unix(c.IssuedAt, 0).UTC(), EndsAt: time.Unix(c.ExpiresAt, 0).UTC(), attributes: c.Attributes,
 	}, nil
 }

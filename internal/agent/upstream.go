@@ -26,8 +26,8 @@ const (
 	// serverPatience is how long a call waits for the server: longer than the server tries, and shorter
 	// than an attempt of a client library lasts.
 	serverPatience = core.RequestTimeout + time.Second
-	// maxReplyBytes bounds a reply. The largest, 1,000 grants with tokens, has about 1 MiB.
-	maxReplyBytes = 16 << 20
+	// maxReplyBytes bounds a reply. The largest, 1,000 grants of jobs with attributes and tokens, has about 180 MiB.
+	maxReplyBytes = 256 << 20
 	// maxGathered bounds the operations of a caller that wait for their batch (503 overloaded).
 	maxGathered = 20 * core.MaxBatchOperations
 )

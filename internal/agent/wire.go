@@ -119,6 +119,21 @@ func (o object) only(names ...string) (c object) {
 	return c
 }
 
+// withEach returns a copy of a grant or a heartbeat in which each lease is changed, a job's further ones too.
+func (o object) withEach(change func(object) object) object {
+	further := member[[]object](o, "with")
+	for i, one := range further {
+		further[i] = change(one)
+	}
+	if o = change(o); len(further) > 0 {
+		return o.with("with", further)
+	}
+	return o
+}
+
+// leases returns the leases of a grant or a heartbeat: itself, and a job's further ones.
+func (o object) leases() []object { return append([]object{o}, member[[]object](o, "with")...) }
+
 // stamp returns a time as the API shows it.
 func stamp(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
 
@@ -170,6 +185,9 @@ func (op *operation) wait() time.Duration {
 
 // verified reports whether the application verifies the reply by its vendor's root key.
 func (op *operation) verified() bool { return op.fields.has("nonce") }
+
+// further returns the further products of a job.
+func (op *operation) further() []object { return member[[]object](op.fields, "with") }
 
 func (op *operation) wantsToken() bool { return op.verified() || op.fields.flag("token") }
 

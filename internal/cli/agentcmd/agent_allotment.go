@@ -1,12 +1,14 @@
 package agentcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -74,18 +76,30 @@ const nextSubmit = "Where the server can be reached, run: cloudlicenses agent su
 
 func printAllotments(w io.Writer, allotments []*agent.Allotment) error {
 	t := cmdutil.Table{Header: []string{"LEASE", "PRODUCT", "SEATS", "ENDS"}}
+	weighted := slices.ContainsFunc(allotments, func(a *agent.Allotment) bool { return a.Pool != "" })
+	if weighted {
+		t.Header = append(t.Header, "POOL", "UNITS")
+	}
 	for _, a := range allotments {
-		t.Add(a.ID, a.ProductID, strconv.FormatInt(a.Seats, 10), a.EndsAt.Format(time.RFC3339))
+		row := []string{a.ID, a.ProductID, strconv.FormatInt(a.Seats, 10), a.EndsAt.Format(time.RFC3339)}
+		if weighted {
+			row = append(row, cmp.Or(a.Pool, a.ProductID), strconv.FormatInt(cmp.Or(a.Units, a.Seats), 10))
+		}
+		t.Add(row...)
 	}
 	return t.Print(w)
 }
 
-// tellShortened prints a line for each allotment that ends earlier than was asked for.
-func tellShortened(stderr io.Writer, allotments []*agent.Allotment) {
+// tellLimits prints a line for each allotment that ends earlier than was asked for, and one if they are of tokens or a suite.
+func tellLimits(stderr io.Writer, allotments []*agent.Allotment) {
 	for _, a := range allotments {
 		if a.Shortened {
 			workstation.TellShortened(stderr, a.ID, a.ProductID, a.EndsAt)
 		}
+	}
+	if i := slices.IndexFunc(allotments, func(a *agent.Allotment) bool { return a.HasWeights }); i >= 0 {
+		_, _ = fmt.Fprintf(stderr, "cloudlicenses: at a site, seats of %s don't serve the products that have a weight in it: request each of those by itself\n",
+			allotments[i].ProductID)
 	}
 }
 
@@ -146,7 +160,7 @@ the allotments that the site has of the product.`,
 		if err != nil {
 			return fmt.Errorf("%s: %w", args[0], err)
 		}
-		tellShortened(cmd.ErrOrStderr(), held)
+		tellLimits(cmd.ErrOrStderr(), held)
 		return printAllotments(cmd.OutOrStdout(), held)
 	})
 }
@@ -254,7 +268,7 @@ func printSubmitted(cmd *cobra.Command, done agent.Submitted, out string) error 
 		return err
 	}
 	if done.Settlement == nil {
-		tellShortened(cmd.ErrOrStderr(), done.Allotments)
+		tellLimits(cmd.ErrOrStderr(), done.Allotments)
 		return writeCarried(cmd, out, done.File, "At the site, run: cloudlicenses agent load --data-dir DIR")
 	}
 	usage := done.Settlement.Usage
