@@ -94,6 +94,7 @@ func userRows(p *apitest.Pool, fresh func() license.User) map[string]userRow {
 		"GET /api/v1/audit/verify":          {path("/api/v1/audit/verify"), path(""), 200},
 		"GET /api/v1/licenses":              {path("/api/v1/licenses"), path(""), 200},
 		"GET /api/v1/licenses/{id}":         {path("/api/v1/licenses/" + string(p.License)), path(""), 200},
+		"GET /api/v1/licenses/{id}/runs":    {path("/api/v1/licenses/" + string(p.License) + "/runs"), path(""), 200},
 		"GET /api/v1/licenses/{id}/usage":   {path("/api/v1/licenses/" + string(p.License) + "/usage?start_date=2026-11-01&end_date=2026-11-30"), path(""), 200},
 		"GET /api/v1/leases":                {path("/api/v1/leases"), path(""), 200},
 		"GET /api/v1/webhooks":              {path("/api/v1/webhooks"), path(""), 200},

@@ -39,6 +39,7 @@ func vendorLicenseRows(v *apitest.Pool) map[string]userRow {
 		return "/api/v1/billing/overage/records/" + list.Body["items"].([]any)[0].(map[string]any)["record_id"].(string) + "/adjust"
 	}
 	return map[string]userRow{
+		"GET /api/v1/licenses/{id}/runs":      {path("/api/v1/licenses/" + kept + "/runs"), path(""), 200},
 		"GET /api/v1/billing/overage/records": {path("/api/v1/billing/overage/records?license_id=" + kept), path(""), 200},
 		"POST /api/v1/billing/overage/records/{id}/adjust": {charge, func() string {
 			return fmt.Sprintf(`{"license_id":%q,"uses":1,"reason":"a mistake"}`, charged)

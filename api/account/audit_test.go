@@ -23,11 +23,11 @@ import (
 func TestExportedAuditRecord(t *testing.T) {
 	a := &license.Audit{
 		Sequence: 9, AtMillis: 1500, Action: "checkout", Result: "success", KeyID: "key-1", LicenseID: "lic-1", ProductID: "cad", LeaseID: 4, User: "a,b",
-		Hostname: "ws", Address: "192.0.2.1", Fingerprint: "fp", LibVersion: "1.2", Count: 3, OverageCount: 2, Actor: "actor",
+		Hostname: "ws", Address: "192.0.2.1", Fingerprint: "fp", LibVersion: "1.2", Count: 3, OverageCount: 2, Actor: "actor", Version: "=1", Units: 15,
 	}
-	require.Equal(t, "timestamp,tenant_id,api_key_id,product,user,hostname,ip_address,fingerprint,result,action,license_id,lease_id,count,overage_count,lib_version,actor,sequence\n"+
-		`1970-01-01T00:00:01.500Z,acme,key-1,cad,"a,b",ws,192.0.2.1,fp,success,checkout,lic-1,lease-4,3,2,1.2,actor,9`+"\n", string(wire.AppendAuditRow([]byte(wire.AuditHeader("acme")), "acme", a)))
-	require.Equal(t, "1970-01-01T00:00:01Z,vector,,,,,,,,,,,0,0,,,0\n", string(wire.AppendAuditRow(nil, "@vector", &license.Audit{AtMillis: 1000})))
+	require.Equal(t, "timestamp,tenant_id,api_key_id,product,user,hostname,ip_address,fingerprint,result,action,license_id,lease_id,count,overage_count,lib_version,actor,sequence,version,units\n"+
+		`1970-01-01T00:00:01.500Z,acme,key-1,cad,"a,b",ws,192.0.2.1,fp,success,checkout,lic-1,lease-4,3,2,1.2,actor,9,'=1,15`+"\n", string(wire.AppendAuditRow([]byte(wire.AuditHeader("acme")), "acme", a)))
+	require.Equal(t, "1970-01-01T00:00:01Z,vector,,,,,,,,,,,0,0,,,0,,0\n", string(wire.AppendAuditRow(nil, "@vector", &license.Audit{AtMillis: 1000})))
 
 	c := edgetest.TenantsCall()
 	for accept, want := range map[string]string{

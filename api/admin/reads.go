@@ -187,6 +187,8 @@ type overageView struct {
 	User      string         `json:"user,omitempty"`
 	Project   string         `json:"project,omitempty"`
 	Shared    bool           `json:"shared,omitempty"`
+	ProductID core.ProductID `json:"product_id,omitempty"`
+	Version   string         `json:"version,omitempty"`
 }
 
 func showOverage(o *license.Overage) overageView {
@@ -228,6 +230,7 @@ func (c *Call) tenantOverage() error {
 	page := wire.NewPage(result.Items, result.Next, showOverage)
 	for i, cause := range found.Causes {
 		page.Items[i].User, page.Items[i].Project, page.Items[i].Shared = cause.User, cause.Project, cause.Shared
+		page.Items[i].ProductID, page.Items[i].Version = cause.ProductID, cause.Version
 	}
 	return c.Reply(http.StatusOK, page)
 }

@@ -70,6 +70,7 @@ var germanDetails = map[string]string{
 	"must be an e-mail address":                                             "muss eine E-Mail-Adresse sein",
 	"must be an e-mail address of at most 254 bytes, in ASCII before the @": "muss eine E-Mail-Adresse sein, ohne Umlaute vor dem @",
 	"must be person, key, project or department":                            "muss person, key, project oder department sein",
+	"must be person, key, project, department, product or version":          "muss person, key, project, department, product oder version sein",
 	"must be more than 0":                                                   "muss größer als 0 sein",
 	"must be a month such as 2025-11":                                       "muss ein Monat wie 2025-11 sein",
 	"must be YYYY-MM":                                                       "muss ein Monat wie 2025-11 sein",

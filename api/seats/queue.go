@@ -120,8 +120,12 @@ func appendTicket(b []byte, t *license.Ticket) []byte {
 	b = wire.AppendMember(b, `,"product_id":`, string(t.ProductID))
 	b = wire.AppendMember(b, `,"user":`, t.User)
 	b = wire.AppendNumber(b, `,"count":`, t.Count)
+	if b = appendClaim(b, `,"version":`, t.Version); t.Pool != "" {
+		b = wire.AppendNumber(wire.AppendMember(b, `,"pool_product_id":`, string(t.Pool)), `,"units":`, t.Units)
+	}
 	b = wire.AppendList(b, `,"with":`, t.With, func(b []byte, item *license.Item) []byte {
-		return wire.AppendNumber(wire.AppendMember(b, `"product_id":`, string(item.ProductID)), `,"count":`, item.Count)
+		b = wire.AppendNumber(wire.AppendMember(b, `"product_id":`, string(item.ProductID)), `,"count":`, item.Count)
+		return appendClaim(b, `,"version":`, item.Version)
 	})
 	b = wire.AppendNumber(b, `,"place":`, t.Place)
 	if t.EstimateMillis < 0 {

@@ -18,8 +18,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-const mustBeAxis = "must be person, key, project or department"
-
 type shownBudget struct {
 	BudgetID string        `json:"budget_id"`
 	By       core.CostAxis `json:"by"`
@@ -69,7 +67,7 @@ func servePutBudget(c *edge.Call) {
 	}
 	var w problem.Fields
 	b := license.Budget{Axis: in.By, Name: strings.TrimSpace(in.ID), Currency: in.Currency}
-	w.Check(!slices.Contains(core.CostAxes, in.By), "by", mustBeAxis)
+	w.Check(!slices.Contains(core.CostAxes, in.By), "by", "must be person, key, project or department")
 	w.Text("id", b.Name, core.MaxUserLength)
 	if _, err := in.Currency.Decimals(); err != nil {
 		w.Check(true, "currency", err.Error())

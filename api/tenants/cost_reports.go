@@ -53,11 +53,14 @@ func serveCostBreakdown(c *edge.Call) {
 		return
 	}
 	axis := core.CostAxis(c.HTTP.QueryArgs().Peek("by"))
-	if !slices.Contains(core.CostAxes, axis) {
-		c.RefuseQuery("by", mustBeAxis)
+	read := invoicing.ReadCaused
+	if axis.OfProducts() {
+		read = invoicing.ReadCausedByProduct
+	} else if !slices.Contains(core.CostAxes, axis) {
+		c.RefuseQuery("by", "must be person, key, project, department, product or version")
 		return
 	}
-	caused, fresh, err := invoicing.ReadCaused(c.Context(), c.Shard, c.Tenant, period, o.Read)
+	caused, fresh, err := read(c.Context(), c.Shard, c.Tenant, period, o.Read)
 	if !c.Answered(&fresh, err) {
 		return
 	}

@@ -358,6 +358,8 @@ type leaseEvent struct {
 	Type         string         `json:"type,omitempty"`
 	Count        int64          `json:"count"`
 	OverageCount int64          `json:"overage_count"`
+	Version      string         `json:"version,omitempty"`
+	Units        int64          `json:"units,omitempty"`
 	Reason       string         `json:"reason,omitempty"` // or the refusal's code
 }
 
@@ -458,7 +460,7 @@ func encodeRecords(tail *license.Tail, after position, most int) *chunk {
 		}
 		data := leaseEvent{
 			At: *wire.TimeText(a.AtMillis), LicenseID: a.LicenseID, ProductID: a.ProductID, KeyID: a.KeyID, User: a.User, Hostname: a.Hostname,
-			Count: a.Count, OverageCount: a.OverageCount, Reason: reason,
+			Count: a.Count, OverageCount: a.OverageCount, Version: a.Version, Units: a.Units, Reason: reason,
 		}
 		if a.LeaseID != 0 {
 			id, kind := a.LeaseID.String(), "commit"

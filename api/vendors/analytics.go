@@ -27,6 +27,8 @@ func analyticsRoutes() []edge.Route {
 		{Method: "GET", Path: "/api/v1/analytics/usage", Name: "analytics_usage", On: edge.OnVendors, Action: view, Handle: serveUsageAnalytics},
 		{Method: "GET", Path: "/api/v1/analytics/heatmap", Name: "analytics_heatmap", On: edge.OnVendors, Action: view, Handle: serveHeatmap},
 		{Method: "GET", Path: "/api/v1/licenses/{id}/usage", Name: "license_usage", On: edge.ForUsers, Action: view, Handle: serveLicenseUsage},
+		{Method: "GET", Path: "/api/v1/licenses/{id}/runs", Name: "license_runs", On: edge.ForUsers, Action: view, Handle: serveRuns},
+		{Method: "GET", Path: "/api/v1/licenses/{id}/runs", Name: "vendor_license_runs", On: edge.OnVendors, Action: view, Handle: serveRuns},
 	}
 }
 

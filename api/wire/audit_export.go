@@ -15,7 +15,7 @@ func AuditHeader(account core.TenantID) string {
 		owner = "vendor_id"
 	}
 	return "timestamp," + owner + ",api_key_id,product,user,hostname,ip_address,fingerprint,result," +
-		"action,license_id,lease_id,count,overage_count,lib_version,actor,sequence\n"
+		"action,license_id,lease_id,count,overage_count,lib_version,actor,sequence,version,units\n"
 }
 
 // AppendAuditLine appends a record as a line of JSON.
@@ -44,5 +44,7 @@ func AppendAuditRow(b []byte, tenant core.TenantID, a *license.Audit) []byte {
 	b = append(strconv.AppendInt(b, v.OverageCount, 10), ',')
 	b = append(billing.AppendCSVText(b, v.LibVersion), ',')
 	b = append(billing.AppendCSVText(b, v.Actor), ',')
-	return append(strconv.AppendUint(b, v.Sequence, 10), '\n')
+	b = append(strconv.AppendUint(b, v.Sequence, 10), ',')
+	b = append(billing.AppendCSVText(b, v.Version), ',')
+	return append(strconv.AppendInt(b, v.Units, 10), '\n')
 }

@@ -41,14 +41,16 @@ type SumCaused struct {
 	Limit int64
 }
 
-// CausedSum is the sum of the records with the same cause, key and currency.
+// CausedSum is the sum of the records with the same cause, key, currency and license.
 //
-//msgp:tuple CausedSum
+//msgp:vartuple CausedSum
 type CausedSum struct {
 	Cause    uint64 // see Overage.Cause
 	KeyID    core.KeyID
 	Currency core.Currency
 	Minor    int64 // saturates at the largest amount instead of overflowing
+
+	LicenseID core.LicenseID `since:"3"`
 }
 
 // CausedSums is a page of sums, to be added to those of other pages. Next is the next page's After; 0: there is none.

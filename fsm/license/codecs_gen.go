@@ -3410,12 +3410,13 @@ func (z *Cause) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *CausedSum) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 4
-	o = append(o, 0x94)
+	// array header, size 5
+	o = append(o, 0x95)
 	o = msgp.AppendUint64(o, z.Cause)
 	o = msgp.AppendString(o, string(z.KeyID))
 	o = msgp.AppendString(o, string(z.Currency))
 	o = msgp.AppendInt64(o, z.Minor)
+	o = msgp.AppendString(o, string(z.LicenseID))
 	return
 }
 
@@ -3427,37 +3428,66 @@ func (z *CausedSum) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 4 {
-		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
-		return
-	}
-	z.Cause, bts, err = msgp.ReadUint64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Cause")
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		z.Cause, bts, err = msgp.ReadUint64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "KeyID")
+			err = msgp.WrapError(err, "Cause")
 			return
 		}
-		z.KeyID = core.KeyID(zb0002)
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "KeyID")
+				return
+			}
+			z.KeyID = core.KeyID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Currency")
+				return
+			}
+			z.Currency = core.Currency(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Minor, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Currency")
+			err = msgp.WrapError(err, "Minor")
 			return
 		}
-		z.Currency = core.Currency(zb0003)
-	}
-	z.Minor, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Minor")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = core.LicenseID(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -3465,7 +3495,7 @@ func (z *CausedSum) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *CausedSum) Msgsize() (s int) {
-	s = 1 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size
+	s = 1 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.LicenseID))
 	return
 }
 
@@ -34139,8 +34169,8 @@ func (z Tick) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Ticket) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 15
-	o = append(o, 0x9f)
+	// array header, size 18
+	o = append(o, 0xdc, 0x0, 0x12)
 	o = msgp.AppendBytes(o, (z.Intent)[:])
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -34163,6 +34193,9 @@ func (z *Ticket) MarshalMsg(b []byte) (o []byte, err error) {
 		o = msgp.AppendInt64(o, z.With[za0002].Count)
 		o = msgp.AppendString(o, z.With[za0002].Version)
 	}
+	o = msgp.AppendString(o, z.Version)
+	o = msgp.AppendString(o, string(z.Pool))
+	o = msgp.AppendInt64(o, z.Units)
 	return
 }
 
@@ -34362,6 +34395,34 @@ func (z *Ticket) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Version, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Version")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0008 string
+			zb0008, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Pool")
+				return
+			}
+			z.Pool = core.ProductID(zb0008)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Units, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Units")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -34376,10 +34437,11 @@ func (z *Ticket) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Ticket) Msgsize() (s int) {
-	s = 1 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint64Size + msgp.ArrayHeaderSize
+	s = 3 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Project) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint64Size + msgp.ArrayHeaderSize
 	for za0002 := range z.With {
 		s += 1 + msgp.StringPrefixSize + len(string(z.With[za0002].ProductID)) + msgp.Int64Size + msgp.StringPrefixSize + len(z.With[za0002].Version)
 	}
+	s += msgp.StringPrefixSize + len(z.Version) + msgp.StringPrefixSize + len(string(z.Pool)) + msgp.Int64Size
 	return
 }
 

@@ -55,6 +55,10 @@ type Ticket struct {
 	ExpiresMillis  int64
 	Number         uint64 `since:"3"` // identifies lingering seats within their tenant
 	With           []Item `since:"3"` // of a job, whose Place and EstimateMillis are the largest of its products'
+
+	Version string         `since:"3"`
+	Pool    core.ProductID `since:"3"` // this and Units: see LeaseExtra
+	Units   int64          `since:"3"`
 }
 
 // EndHold ends a ticket or lingering seats at an administrator's request. Idempotent.

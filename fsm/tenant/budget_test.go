@@ -52,7 +52,7 @@ func TestCausesAreForgottenAlike(t *testing.T) {
 	r.reopen()
 	var last license.CausedSums
 	ask(t, r.m, "acme", license.QueryCausedSums.Op, &license.SumCaused{Month: license.PeriodOf(license.ByMonth, time.UnixMilli(r.now)), After: people}, &last)
-	require.Equal(t, []license.CausedSum{{Cause: people + 1, KeyID: "key-1", Currency: "EUR", Minor: 50_000}}, last.Items)
+	require.Equal(t, []license.CausedSum{{Cause: people + 1, KeyID: "key-1", Currency: "EUR", Minor: 50_000, LicenseID: "lic-1"}}, last.Items)
 	var found license.Causes
 	ask(t, r.m, "acme", license.QueryCauses.Op, &license.GetCauses{Causes: []uint64{6, people + 1, 0}}, &found)
 	require.Equal(t, []license.Cause{{User: "4"}, {User: "4"}, {}}, found.Causes)

@@ -120,7 +120,7 @@ func sumByCause(page *license.CausedSums, scan *fsm.Scan, limit int) error {
 		if err := txn.Decode(&o, scan.Value()); err != nil {
 			return err
 		}
-		of := license.CausedSum{Cause: o.Cause, KeyID: o.KeyID, Currency: o.Currency}
+		of := license.CausedSum{Cause: o.Cause, KeyID: o.KeyID, Currency: o.Currency, LicenseID: o.LicenseID}
 		at, known := places[of]
 		if !known {
 			at = len(page.Items)

@@ -22,7 +22,7 @@ func TestChargesHaveTheirCauses(t *testing.T) {
 		passed(o, license.OpCheckout, c)
 	}
 	sum := func(cause uint64, minor int64) license.CausedSum {
-		return license.CausedSum{Cause: cause, KeyID: "k1", Currency: "EUR", Minor: minor}
+		return license.CausedSum{Cause: cause, KeyID: "k1", Currency: "EUR", Minor: minor, LicenseID: "lic-cad"}
 	}
 	require.Equal(t, license.CausedSums{Items: []license.CausedSum{sum(1, 500_00), sum(2, 1000_00)}, Next: 3},
 		answerTo(o, "acme", license.QueryCausedSums, &license.SumCaused{Month: november, Limit: 3}))

@@ -89,7 +89,10 @@ func (s *search) seats() {
 			setIn(&s.others, l.key, s.others[l.key]+1)
 			continue
 		}
-		b := license.Belonging{Kind: license.BelongsLease, Person: user, ID: core.LeaseID(id).String(), Number: id, Name: productName(l.supply), Count: l.seats()}
+		b := license.Belonging{Kind: license.BelongsLease, Person: user, ID: core.LeaseID(id).String(), Number: id, Name: productName(l.supply), Count: l.count()}
+		if w := l.weighed(); w != nil {
+			b.Name = w.Product
+		}
 		if l.borrowed() {
 			b.Kind, b.Stays, b.UntilMillis = license.BelongsBorrowed, true, l.expires
 		}
@@ -103,6 +106,9 @@ func (s *search) seats() {
 			b := license.Belonging{Kind: license.BelongsLingering, Person: h.asker.user, ID: strconv.FormatUint(h.number, 10), Number: h.number, Count: h.seats()}
 			if h.isTicket() {
 				b.Kind, b.Name = license.BelongsTicket, productName(t.supply(h.Licenses[0]))
+				if w, _, _ := h.pool(h.Licenses[0]).weigh(h.asker); w != nil {
+					b.Name, b.Count = string(w.ProductID), h.Count
+				}
 			} else {
 				b.Name = productName(t.supply(h.License))
 			}

@@ -104,10 +104,10 @@ func (s *state) publicPart(h *hold) license.Ticket {
 	ticket := license.Ticket{
 		Intent: h.Intent, LicenseID: lic.ID, ProductID: lic.ProductID, KeyID: h.asker.key.ID, User: h.User, Hostname: h.Hostname, Project: h.Project,
 		Count: h.seats(), Priority: priority, Place: int64(place), EstimateMillis: lic.pool.estimate(int64(place), h.seatsIn(lic.pool)),
-		QueuedMillis: h.SinceMillis, ExpiresMillis: h.UntilMillis,
+		QueuedMillis: h.SinceMillis, ExpiresMillis: h.UntilMillis, Version: h.Version,
 	}
 	if w, _, _ := lic.pool.weigh(h.asker); w != nil && h.isTicket() {
-		ticket.ProductID, ticket.Count = w.ProductID, h.Count
+		ticket.ProductID, ticket.Count, ticket.Pool, ticket.Units = w.ProductID, h.Count, lic.ProductID, h.Count*w.Units
 	}
 	if h.isTicket() {
 		ticket.ExpiresMillis = max(h.UntilMillis, s.leadSince+offerLife)

@@ -13,6 +13,8 @@ type Caused struct {
 	Person, Project, Department string
 	Key                         core.KeyID
 	KeyName                     string
+	License                     core.LicenseID
+	Product, Version            string
 	Shared                      bool // charged for several people at once, and so for none of them
 	Currency                    core.Currency
 	Minor                       int64
@@ -44,7 +46,7 @@ func NamedRow(axis core.CostAxis, name string, currency core.Currency) RowID {
 	return RowID{RowNamed, name, currency}
 }
 
-// BreakdownRow is the overage of one person, key, project or department in one currency.
+// BreakdownRow is the overage of one person, key, project, department or product in one currency.
 type BreakdownRow struct {
 	RowID
 	Name  string // of a named row; of several spellings the first in the alphabet
@@ -62,9 +64,13 @@ func (c *Caused) row(axis core.CostAxis) (RowID, string) {
 		name = c.Project
 	case core.CostByDepartment:
 		name = c.Department
+	case core.CostByProduct:
+		name = c.Product
+	case core.CostByVersion:
+		name = c.Product + " " + c.Version
 	}
 	switch name = strings.TrimSpace(name); {
-	case c.Shared:
+	case c.Shared && !axis.OfProducts():
 		return RowID{Kind: RowShared, Currency: c.Currency}, ""
 	case name == "":
 		return RowID{Kind: RowUnassigned, Currency: c.Currency}, ""

@@ -9,9 +9,14 @@ const (
 	CostByKey        CostAxis = "key"        // its API key
 	CostByProject    CostAxis = "project"    // its project
 	CostByDepartment CostAxis = "department" // the department in its key's metadata
+	CostByProduct    CostAxis = "product"    // the product that it asked for
+	CostByVersion    CostAxis = "version"    // that product and its version
 )
 
-// CostAxes lists every axis.
+// OfProducts reports whether an axis says what ran, and not for whom. It has no budgets.
+func (a CostAxis) OfProducts() bool { return a == CostByProduct || a == CostByVersion }
+
+// CostAxes lists the axes that a budget can be for.
 var CostAxes = []CostAxis{CostByPerson, CostByKey, CostByProject, CostByDepartment}
 
 // Limits of budgets and breakdowns.

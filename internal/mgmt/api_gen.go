@@ -1125,12 +1125,14 @@ type Overage struct {
 	KeyID     string  `json:"key_id"`
 	LeaseID   string  `json:"lease_id"`
 	LicenseID string  `json:"license_id"`
+	ProductID string  `json:"product_id,omitzero"`
 	Project   string  `json:"project,omitzero"`
 	Sequence  int64   `json:"sequence"`
 	Shared    bool    `json:"shared,omitzero"`
 	UnitPrice Money   `json:"unit_price"`
 	User      string  `json:"user,omitzero"`
 	Uses      int64   `json:"uses"`
+	Version   string  `json:"version,omitzero"`
 }
 
 // OverageCap defines model for OverageCap.

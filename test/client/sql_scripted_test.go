@@ -29,6 +29,7 @@ type scriptedCopy struct {
 	staleness time.Duration
 	names     string // further members of acme in its group
 	erasures  string // the reply about them
+	ran       string // further members of audit records, and of a charge that only they bring
 }
 
 func newScriptedCopy(t *testing.T, db *postgres, name string) *scriptedCopy {
@@ -82,8 +83,10 @@ func (c *scriptedCopy) read(_ context.Context, url string, out any) error {
 		_, _ = fmt.Sscanf(query, "after=%d", &after) // the first read has none
 		for n := after + 1; n <= c.records[id]; n++ {
 			add(`{"sequence":%d,"lease_id":"lease-%[1]d","license_id":"LIC-%s","user":"ann@%[2]s","timestamp":%q,
-				"action":"checkout","result":"success","api_key_id":"k","count":1,"overage_count":0}`, n, id, at)
+				"action":"checkout","result":"success","api_key_id":"k","count":1,"overage_count":0%s}`, n, id, at, c.ran)
 		}
+	case list == "overage" && c.ran != "":
+		add(`{"sequence":1,"at":%q,"license_id":"LIC-%s","lease_id":"lease-2","key_id":"k","uses":25,"unit_price":4,"currency":"EUR"%s}`, at, id, c.ran)
 	}
 	return json.Unmarshal(fmt.Appendf(nil, `{"cluster_id":"c","clock":%q,"staleness_ms":%d,"items":[%s]}`,
 		at, c.staleness.Milliseconds(), strings.Join(items, ",")), out)
@@ -101,6 +104,7 @@ func (p *postgres) scripted(t *testing.T) {
 		require.Equal(t, synced+"|78", c.ask(t, "SELECT synced_at, (SELECT count(*) FROM borrows) FROM sync"))
 	})
 	t.Run("names end", p.namesEnd)
+	t.Run("what ran", p.whatRan)
 	t.Run("a replica behind the copy", func(t *testing.T) {
 		c := newScriptedCopy(t, p, "behind")
 		c.ask(t, "UPDATE sync_positions SET refreshed_at = now() - interval '1 day'")
@@ -157,4 +161,29 @@ func (p *postgres) namesEnd(t *testing.T) {
 
 	c.names, c.erasures = `,"erased_through":100010`, `{"forgotten_through":100010,"items":[]}`
 	require.ErrorContains(t, c.catchUp(), "--rebuild")
+}
+
+// whatRan migrates tables that know no weights. They get the columns of new ones, in the same order.
+func (p *postgres) whatRan(t *testing.T) {
+	const columns = `SELECT table_schema, table_name, array_agg(column_name || ' ' || data_type ORDER BY ordinal_position)
+		FROM information_schema.columns WHERE table_name IN ('audit', 'borrows', 'overage') GROUP BY 1, 2 ORDER BY 1, 2`
+	c := newScriptedCopy(t, p, "ran")
+	fresh := c.ask(t, columns)
+	c.ask(t, `ALTER TABLE audit DROP version CASCADE, DROP units; ALTER TABLE overage DROP product_id CASCADE, DROP version;
+		ALTER TABLE borrows DROP product_id CASCADE, DROP version, DROP units; UPDATE sync SET version = 4;
+		DO $$ DECLARE r record; BEGIN
+			FOR r IN SELECT schema_name, t FROM tenants, unnest(ARRAY['audit', 'borrows', 'overage']) t LOOP
+				EXECUTE format('CREATE VIEW %I.%I AS SELECT * FROM public.%2$I', r.schema_name, r.t);
+			END LOOP;
+		END $$`)
+	c.Close(t.Context())
+	c.records["acme"], c.ran = 2, `,"product":"solver","product_id":"solver","version":"2027.1","units":25`
+	require.NoError(t, c.catchUp())
+	require.Equal(t, fresh, c.ask(t, columns))
+	own := "SET search_path = " + c.ask(t, "SELECT schema_name FROM tenants WHERE tenant_id = 'acme'") + "; "
+	for table, want := range map[string]string{
+		"units FROM audit ORDER BY sequence": "||\nsolver|2027.1|25", "units FROM borrows ORDER BY id": "||\nsolver|2027.1|25", "uses FROM overage": "solver|2027.1|25",
+	} {
+		require.Equal(t, want, c.ask(t, own+"SELECT product_id, version, "+table))
+	}
 }

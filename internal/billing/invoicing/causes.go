@@ -1,6 +1,7 @@
 package invoicing
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -17,6 +18,28 @@ import (
 func ReadCaused(ctx context.Context, s *shard.Shard, tenant core.TenantID, month billing.Month, opt shard.ReadOptions) ([]billing.Caused, shard.Freshness, error) {
 	r := newReader(s, opt)
 	all, err := r.caused(ctx, tenant, month)
+	return all, r.Freshness(), err
+}
+
+// ReadCausedByProduct is ReadCaused, in which what was not charged by a weight has the product of its license.
+func ReadCausedByProduct(ctx context.Context, s *shard.Shard, tenant core.TenantID, month billing.Month, opt shard.ReadOptions) ([]billing.Caused, shard.Freshness, error) {
+	r := newReader(s, opt)
+	all, err := r.caused(ctx, tenant, month)
+	products := make(map[core.LicenseID]string)
+	list := license.ListLicenses{Limit: core.MaxListLimit}
+	for more := len(all) > 0; more; {
+		page, err := shard.FromAccount(ctx, r.Reader, tenant, license.QueryLicenses, &list)
+		if err != nil {
+			return nil, r.Freshness(), err
+		}
+		for i := range page.Items {
+			products[page.Items[i].License.ID] = string(page.Items[i].License.ProductID)
+		}
+		list.Cursor, more = page.Next, page.Next != ""
+	}
+	for i := range all {
+		all[i].Product = cmp.Or(all[i].Product, products[all[i].License])
+	}
 	return all, r.Freshness(), err
 }
 
@@ -48,7 +71,7 @@ func (r *reader) caused(ctx context.Context, tenant core.TenantID, month billing
 		cause, key := causes[sum.Cause], keys[sum.KeyID]
 		all = append(all, billing.Caused{
 			Person: cause.User, Project: cause.Project, Shared: cause.Shared, Key: sum.KeyID, KeyName: key.app, Department: key.department,
-			Currency: sum.Currency, Minor: minor,
+			License: sum.LicenseID, Product: string(cause.ProductID), Version: cause.Version, Currency: sum.Currency, Minor: minor,
 		})
 	}
 	return all, nil

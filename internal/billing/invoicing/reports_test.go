@@ -283,11 +283,13 @@ func TestHistoriesOfRunningLicenses(t *testing.T) {
 	}
 	shardtest.Query(m.Script, license.QuerySeatRules, func(_ core.TenantID, q *license.ListByName) (page license.SeatRulesPage) {
 		page.Items, page.Next = shardtest.Page([]license.SeatRules{
+			{ProductID: "solver", Rules: []license.SeatRule{{Kind: license.RuleReserve, Number: 2}}},
 			{ProductID: "ide", Rules: []license.SeatRule{{Kind: license.RuleMax, Number: 4}}},
 			{ProductID: "cad", Rules: []license.SeatRule{{Kind: license.RuleReserve, Number: 1}, {Kind: license.RuleReserve, Number: 2}}},
 		}, q.Cursor)
 		return page
 	})
+	m.licenses[0].Terms.Seats.Weights = license.WeightsOf([]license.Weight{{ProductID: "solver", Units: 5}})
 	rules := license.Rules{Caps: []license.Cap{{LicenseID: "lic-3"}}}
 	shardtest.Query(m.Script, license.QueryRules, func(core.TenantID, *license.GetRules) license.RulesResult {
 		return license.RulesResult{Rules: rules}
@@ -300,10 +302,15 @@ func TestHistoriesOfRunningLicenses(t *testing.T) {
 	history := func(at int, vendor string, since billing.Day, h billing.History) SizingHistory {
 		h.Today, h.Within = billing.Price{CommitFeeMonthly: 1000_00, OveragePerUse: 10_00, CommitQty: 5}, billing.Range{Start: since, End: now}
 		h.Prices = []billing.Price{{From: january.First(), CommitQty: 5}}
-		return SizingHistory{h, contractOf(&m.licenses[at], vendor), h.NetUses * 10_00, []core.LicenseID{m.licenses[at].ID}, false}
+		l := &m.licenses[at]
+		units := map[core.ProductID]int64{l.ProductID: 1}
+		if at == 0 {
+			units["solver"] = 5
+		}
+		return SizingHistory{h, contractOf(l, vendor), h.NetUses * 10_00, []core.LicenseID{l.ID}, units, false}
 	}
 	want := []SizingHistory{
-		history(0, "Vector", now-89, billing.History{OverageSeats: 15, Reserved: 3, NetUses: 39 + 128, Days: []billing.DayUse{
+		history(0, "Vector", now-89, billing.History{OverageSeats: 15, Reserved: 3 + 2*5, NetUses: 39 + 128, Days: []billing.DayUse{
 			{Day: now - 87, Peak: 1, OveragePeak: 2, CommitCheckouts: 3, Users: 4, SeatMillis: 5, OverageUses: 6, TurnedAway: 7},
 		}}),
 		history(2, "Vector", now-1, billing.History{}),

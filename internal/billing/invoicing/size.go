@@ -18,8 +18,9 @@ type SizingHistory struct {
 	Contract    billing.ContractLine
 	OverageCost int64 // what NetUses were charged, in minor units
 
-	pool []core.LicenseID // the licenses of its product that have begun, itself included
-	cut  bool             // the license was in use before its history, which begins within the last SizingDays
+	pool  []core.LicenseID         // the licenses of its product that have begun, itself included
+	units map[core.ProductID]int64 // that a seat of each product takes of the pool
+	cut   bool                     // the license was in use before its history, which begins within the last SizingDays
 }
 
 // ReadHistories returns the histories of a tenant's running licenses in order of id, or of the one with an
@@ -110,7 +111,7 @@ func steadySince(l *directory.License, pool []*directory.License) billing.Day {
 func historyOf(l *directory.License, pool []*directory.License, vendor string, today billing.Day) SizingHistory {
 	t, c := &l.Terms, contractOf(l, vendor)
 	since, included := steadySince(l, pool), int64(t.Seats.Metering.IncludedUses)
-	h := SizingHistory{Contract: c, History: billing.History{
+	h := SizingHistory{Contract: c, units: map[core.ProductID]int64{c.Product: 1}, History: billing.History{
 		Unit: c.Unit, IncludedUses: included, Lingers: t.Seats.LingerSeconds > 0, Within: billing.SizingRange(since, today, c.Unit, included),
 		Today:        billing.Price{CommitFeeMonthly: t.CommitFeeMinor, OveragePerUse: t.OverageFeeMinor, CommitQty: t.CommitQty},
 		OverageSeats: core.Entitlement{Total: t.Total, CommitQty: t.CommitQty, MaxOverage: t.MaxOverage}.OverageCapacity(),
@@ -118,6 +119,11 @@ func historyOf(l *directory.License, pool []*directory.License, vendor string, t
 	h.cut = h.Within.Start > firstDay(l) && h.Within.Start > today-billing.SizingDays+1
 	for _, o := range pool {
 		h.pool = append(h.pool, o.ID)
+		if runs(o) {
+			for _, w := range o.Terms.Seats.Weights.List() {
+				h.units[w.ProductID] = min(w.Units, cmp.Or(h.units[w.ProductID], w.Units))
+			}
+		}
 	}
 	for _, p := range l.Prices { // unlike the contract's, these have what was replaced on its first day
 		h.Prices = append(h.Prices, billing.Price{From: billing.DayAt(p.FromMillis), CommitQty: p.CommitQty})
@@ -149,7 +155,9 @@ func (r *reader) addRules(ctx context.Context, tenant core.TenantID, all []Sizin
 	}
 	for i := range all {
 		h := &all[i]
-		h.Reserved = reserved[h.Contract.Product]
+		for product, units := range h.units {
+			h.Reserved += reserved[product] * units
+		}
 		if set.Rules.DenyOverage || slices.ContainsFunc(set.Rules.Caps, func(c license.Cap) bool { return slices.Contains(h.pool, c.LicenseID) }) {
 			h.OverageSeats = 0
 		}

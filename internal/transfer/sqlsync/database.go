@@ -25,7 +25,7 @@ func statement(name string) string {
 
 const (
 	// version is that of the tables. A release that changes them raises it, and migrates.
-	version = 4
+	version = 5
 	// lockID names the advisory lock that lets one process write at a time.
 	lockID = "7163371412"
 	// maxDatabaseName leaves room for what roles add to it; PostgreSQL cuts names at 63 bytes.
@@ -107,7 +107,7 @@ func (d database) prepare(ctx context.Context) error {
 			return setup(err)
 		}
 		fallthrough
-	case "3": // a migration that is half done
+	case "3", "4": // 3 is a migration that is half done
 		return inUse(setup(d.script(ctx, statement("migrate"))), "the tables can't get their new columns")
 	default:
 		return fmt.Errorf("%w: its tables are of version %s, and this release knows %d", errSetup, found, version)

@@ -72,7 +72,7 @@ func withRig(t *testing.T, test func(*testing.T, *rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{
 			replies: map[string]string{"/v1/groups/1/tenants": `{"cluster_id":"c","items":[]}`},
-			rows:    map[string][]string{"inspect": {"bi|UTF8|sync_positions"}, "version": {"4"}, "last overage": {"NULL"}},
+			rows:    map[string][]string{"inspect": {"bi|UTF8|sync_positions"}, "version": {"5"}, "last overage": {"NULL"}},
 			fails:   failing(nil),
 		}
 		config.DialFunc = func(context.Context, string, string) (net.Conn, error) {

@@ -238,7 +238,7 @@ func TestDatabasesThatCannotBeUsed(t *testing.T) {
 		{"inspect", "bi|LATIN1|NULL", "", cannot + "its encoding is LATIN1; create it with ENCODING 'UTF8'"},
 		{"version", "1", "", ""},
 		{"migrate", "", "55P03", "the tables can't get their new columns while a reader has an open transaction; pg_stat_activity shows who"},
-		{"version", "5", "", cannot + "its tables are of version 5, and this release knows 4"},
+		{"version", "6", "", cannot + "its tables are of version 6, and this release knows 5"},
 		{"version", "", "42P01", cannot + "it fails"},
 		{"version", "", "4", "ERROR: it fails (SQLSTATE 4)"},
 		{"connect", "", "28P01", cannot + "it fails"},

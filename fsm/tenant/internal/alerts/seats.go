@@ -25,10 +25,11 @@ func (o *lookout) overage(a *license.Audit) {
 	}
 }
 
-// short raises an alert about seats.
+// short raises an alert about seats. It is the pool's, whichever product has asked for them by a weight.
 func (o *lookout) short(f *license.Alert) {
-	if f.Subject = string(f.ProductID); o.License(f.LicenseID) != nil {
-		f.Subject = string(o.License(f.LicenseID).VendorID) + "/" + f.Subject
+	f.Subject = string(f.ProductID)
+	if l := o.License(f.LicenseID); l != nil {
+		f.ProductID, f.Subject = l.ProductID, string(l.VendorID)+"/"+string(l.ProductID)
 	}
 	delete(o.eased, f.ProductID)
 	o.raise(f)
@@ -43,7 +44,9 @@ func (o *lookout) ease(a *license.Audit) {
 			return
 		}
 	}
-	o.eased[a.ProductID] = true
+	if l := o.License(a.LicenseID); l != nil {
+		o.eased[l.ProductID] = true
+	}
 }
 
 // endShortages ends the alerts about products that have eased enough. The machine is locked for reading.

@@ -3,10 +3,10 @@ WITH page AS (
     INSERT INTO audit
     SELECT $1, sequence, timestamp, action, result, nullif(api_key_id, ''), nullif(license_id, ''), nullif(product, ''), lease_id,
         nullif("user", ''), nullif(hostname, ''), nullif(ip_address, ''), nullif(fingerprint, ''), nullif(lib_version, ''),
-        count, overage_count, nullif(actor, ''), pricing
+        count, overage_count, nullif(actor, ''), pricing, version, units
     FROM json_to_recordset($2) AS r(sequence bigint, timestamp timestamptz, action text, result text, api_key_id text, license_id text,
         product text, lease_id text, "user" text, hostname text, ip_address text, fingerprint text, lib_version text,
-        count bigint, overage_count bigint, actor text, pricing jsonb)
+        count bigint, overage_count bigint, actor text, pricing jsonb, version text, units bigint)
     RETURNING *
 ), ends AS (
     -- A return that is repeated may be recorded again.
@@ -16,7 +16,8 @@ WITH page AS (
     ORDER BY borrow_id, sequence
 ), begun AS (
     INSERT INTO borrows
-    SELECT borrow_id, $1, license_id, coalesce("user", ''), hostname, key_id, count, overage_count, page.at, ends.at, ends.reason
+    SELECT borrow_id, $1, license_id, coalesce("user", ''), hostname, key_id, count, overage_count, page.at, ends.at, ends.reason,
+        CASE WHEN units IS NOT NULL THEN product_id END, version, units
     FROM page LEFT JOIN ends USING (borrow_id)
     WHERE result = 'success' AND action = 'checkout'
 ), ended AS (

@@ -65,6 +65,9 @@ CREATE TABLE borrows (
     borrowed_at   timestamptz NOT NULL,
     ended_at      timestamptz,
     end_reason    text,
+    product_id    text, -- null: its license's
+    version       text,
+    units         integer, -- null: it has no weight
     PRIMARY KEY (tenant_id, id),
     FOREIGN KEY (tenant_id, license_id) REFERENCES licenses (tenant_id, id) DEFERRABLE INITIALLY DEFERRED
 );
@@ -116,6 +119,8 @@ CREATE TABLE overage (
     "user"     text,
     project    text,
     shared     boolean NOT NULL DEFAULT false,
+    product_id text, -- null: its license's
+    version    text,
     PRIMARY KEY (tenant_id, month, sequence)
 );
 
@@ -138,6 +143,8 @@ CREATE TABLE audit (
     overage_count bigint NOT NULL,
     actor         text,
     pricing       jsonb,
+    version       text,
+    units         bigint,
     PRIMARY KEY (tenant_id, sequence)
 );
 CREATE INDEX ON audit USING brin (at);
