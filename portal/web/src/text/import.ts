@@ -16,7 +16,7 @@ const en = {
     name: 'Customer', crm: 'CRM account ID', tenant: 'Tenant ID', email: 'Contact email', productId: 'Product ID', productName: 'Product name', version: 'Versions',
     commit: 'Committed seats', overage: 'Maximum overage', total: 'Total seats', fee: 'Commit fee per month', use: 'Overage price', currency: 'Currency',
     start: 'First day', end: 'Last day', renew: 'Renews automatically', cycle: 'Billing', opportunity: 'Opportunity ID',
-    billed: 'Already billed until', fromDay: 'Cycles from first day',
+    billed: 'Already billed until', fromDay: 'Cycles from first day', weights: 'Weights', attributes: 'Attributes',
   },
   example: { name: 'Example Ltd', yes: 'yes', cycle: 'monthly' },
   file: {
@@ -91,7 +91,7 @@ const de: typeof en = {
     name: 'Kunde', crm: 'CRM-Konto-ID', tenant: 'Mandanten-ID', email: 'Kontakt-E-Mail', productId: 'Produkt-ID', productName: 'Produktname', version: 'Versionen',
     commit: 'Feste Plätze', overage: 'Maximale Mehrnutzung', total: 'Plätze insgesamt', fee: 'Grundgebühr pro Monat', use: 'Preis der Mehrnutzung', currency: 'Währung',
     start: 'Erster Tag', end: 'Letzter Tag', renew: 'Automatische Verlängerung', cycle: 'Abrechnung', opportunity: 'Opportunity-ID',
-    billed: 'Bereits abgerechnet bis', fromDay: 'Zeiträume ab erstem Tag',
+    billed: 'Bereits abgerechnet bis', fromDay: 'Zeiträume ab erstem Tag', weights: 'Gewichte', attributes: 'Attribute',
   },
   example: { name: 'Beispiel GmbH', yes: 'ja', cycle: 'monatlich' },
   file: {

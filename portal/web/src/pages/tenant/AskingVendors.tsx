@@ -12,8 +12,10 @@ import { pricedUnit, unitOf } from '../../parts/metering';
 import { Notice } from '../../parts/Notice';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { meteringSentences, seatSentences } from '../../parts/seat-terms';
+import { weightInWords } from '../../parts/weights';
 import { contractText } from '../../text/contracts';
 import { askingText as text } from '../../text/tenant';
+import { weightsText } from '../../text/weights';
 
 type Vendor = Schemas['LinkedVendor'];
 
@@ -87,6 +89,8 @@ function Offered({ offer: { product, entitlement: e, contract: c } }: { offer: V
       {words.fee(product.name, formatCount(e.commit_qty), money(e.pricing.commit_fee_monthly))}
       {more > 0 && words.overage(formatCount(more), money(e.pricing.overage_per_use), pricedUnit(unitOf(e.metering)))}
       <Text span display="block" size="sm">{contract.filter(Boolean).join(' ')}</Text>
+      {e.weights && <Text span display="block" size="sm">{weightsText.weightsText} {e.weights.map((w) => `${w.product_id}: ${weightInWords(w)}`).join('; ')}</Text>}
+      {e.attributes && <Text span display="block" size="sm" style={{ overflowWrap: 'anywhere' }}>{weightsText.attributes}: {Object.entries(e.attributes).map((pair) => pair.join('=')).join('; ')}</Text>}
       <Text span display="block" size="xs" c="dimmed">{[...(e.seat_terms ? seatSentences(e) : []), ...(e.metering ? meteringSentences(e) : [])].join(' ')}</Text>
     </List.Item>
   );

@@ -17,11 +17,12 @@ import { optionsOf, useFilters, useSetFilters, type Filter } from '../../parts/U
 import { When, useNow } from '../../parts/When';
 import { activityText } from '../../text/activity';
 import { auditText as text } from '../../text/tenant-audit';
+import { weightsText } from '../../text/weights';
 import { AuditKeeping } from '../shared/AuditKeeping';
 import { actionOptions, nameOfAction, nameOfResult } from './audit-names';
 import { AuditChain } from './AuditChain';
-import { useLicenses } from './data';
 import { useKeyNames } from './key-names';
+import { useProductNames } from './rules/data';
 
 type Entry = Schemas['Audit'];
 
@@ -34,7 +35,7 @@ export default function Audit() {
   const set = useFilters(names);
   const [opened, setOpened] = useState<Entry>();
   const [more, setMore] = useState(false);
-  const licenses = useLicenses().data?.items;
+  const products = useProductNames();
   const query = useMemo(() => toQuery(set), [set]);
   const list = useList<Entry>(['audit', query], (page, signal) => api.GET('/api/v1/audit', { params: { query: { ...query, ...page, order: 'desc' } }, signal }) as Promise<Answer<Page<Entry>>>, { most: logRows });
   const { keyName, keyChoices } = useKeyNames([set.key_id, ...list.items.map((e) => e.api_key_id)]);
@@ -46,7 +47,7 @@ export default function Audit() {
   const filters: Filter[] = [
     ...(set.user === undefined ? [] : [{ name: 'user', label: text.user, kind: 'select' } as const]),
     { name: 'action', label: text.action, kind: 'select', options: actionOptions },
-    { name: 'product_id', label: text.product, kind: 'select', options: optionsOf(licenses ?? [], (l) => l.product_id, (l) => l.product_name || l.product_id) },
+    { name: 'product_id', label: text.product, kind: 'select', options: optionsOf([...(products ?? [])], ([id]) => id, ([, name]) => name) },
     { name: 'key_id', label: text.key, kind: 'select', ...keyChoices },
     { name: 'result', label: text.result, kind: 'select', options: results.map((r) => ({ value: r, label: nameOfResult(r) })) },
   ];
@@ -131,11 +132,12 @@ function auditColumns(keyName: (id: string) => string, open: (entry: Entry) => v
     { accessor: 'action', title: text.action, value: (e) => nameOfAction(e.action), render: (e) => <Action entry={e} open={open} /> },
     { accessor: 'result', title: text.result, wide: true, value: (e) => nameOfResult(e.result), render: (e) => <Result result={e.result} /> },
     { accessor: 'user', title: text.user, wide: true, value: (e) => e.user || e.actor, render: (e) => <Clip miw={{ lg: 140 }} maw={240}>{e.user || e.actor}</Clip> },
-    { accessor: 'product', title: text.product, wide: true, render: (e) => <Clip maw={176}>{e.product}</Clip> },
+    { accessor: 'product', title: text.product, wide: true, also: [{ title: weightsText.version, value: (e) => e.version }], render: (e) => <><Clip maw={176}>{e.product}</Clip>{e.version && <Clip size="xs" c="dimmed" maw={176}>{e.version}</Clip>}</> },
     { accessor: 'api_key_id', title: text.key, wide: true, value: (e) => keyName(e.api_key_id), render: (e) => <Clip maw={120}>{keyName(e.api_key_id)}</Clip> },
     { accessor: 'ip_address', title: text.where, wide: true, value: (e) => e.hostname || e.ip_address, also: [{ title: text.address, value: (e) => e.ip_address }], render: (e) => <Where entry={e} /> },
     { accessor: 'license_id', title: text.license, optional: true },
     { accessor: 'count', title: text.seats, number: true, optional: true, value: (e) => e.count || null },
+    { accessor: 'units', title: weightsText.unitsHeading, number: true, optional: true },
     { accessor: 'sequence', title: text.sequence, number: true, optional: true },
   ];
 }
@@ -176,9 +178,11 @@ function Detail({ entry: e, keyName }: { entry: Entry; keyName: (id: string) => 
         [text.actor, some(e.actor)],
         [text.key, some(e.api_key_id) === undefined ? undefined : <>{keyName(e.api_key_id)} <span className="mono">{e.api_key_id}</span></>],
         [text.product, some(e.product)],
+        [weightsText.version, e.version],
         [text.license, mono(e.license_id)],
         [text.lease, mono(e.lease_id)],
         [text.seats, e.count === 0 ? undefined : formatCount(e.count)],
+        [weightsText.unitsHeading, e.units && formatCount(e.units)],
         [text.overage, e.overage_count === 0 ? undefined : formatCount(e.overage_count)],
         [text.host, some(e.hostname)],
         [text.address, some(e.ip_address)],

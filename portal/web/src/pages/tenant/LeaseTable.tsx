@@ -17,6 +17,8 @@ import { nameOrSomebody } from '../../text/privacy';
 import { seatsText } from '../../text/seats';
 import { tenantText as text } from '../../text/tenant';
 import { auditText } from '../../text/tenant-audit';
+import { weightsText } from '../../text/weights';
+import { Asked } from './Asked';
 import type { License } from './data';
 import { graceOf } from './pools';
 
@@ -27,10 +29,15 @@ export const leasesMillis = 30_000;
 
 export const leaseId = (lease: Lease): string => lease.lease_id;
 
+/** With a weight, its license's name is another product's. */
+export function productOfLease(lease: Lease, license: License | undefined): string {
+  return (lease.units === undefined && license?.product_name) || lease.product_id;
+}
+
 /** The live leases of a license; anybody can ask for one, and those who may end it can. */
 export function LeaseTable({ license }: { license: License }) {
   const list = useSearchedList<Lease>(['leases', license.license_id], (page, signal) => api.GET('/api/v1/leases', { params: { query: { license_id: license.license_id, ...page } }, signal }), leaseId, { refetchInterval: leasesMillis });
-  const { columns, actions, dialog } = useLeaseParts(() => license.product_name || license.product_id);
+  const { columns, actions, dialog } = useLeaseParts((l) => productOfLease(l, license));
   return (
     <Stack gap="xs" component="section" aria-label={text.license.holders}>
       <Title order={2}>{text.license.holders}</Title>
@@ -44,6 +51,7 @@ const stale = ['leases', 'license', 'licenses', 'alerts'];
 
 const releaseAll: BulkAction<Lease> = {
   ...listsText.leases,
+  text: `${listsText.leases.text} ${weightsText.mayEndJob}`,
   label: text.license.release,
   applies: (l) => l.borrowed !== true,
   run: (l) => api.POST('/api/v1/leases/{id}/release', { params: { path: { id: l.lease_id } } }),
@@ -70,6 +78,8 @@ function leaseColumns(release: ((lease: Lease) => void) | undefined): Column<Lea
     { accessor: 'project', title: listsText.project, optional: true },
     { accessor: 'type', title: text.license.type, wide: true, value: (l) => (l.borrowed === true ? text.license.borrowed : shared.status[l.type]), render: (l) => <><LeaseType lease={l} /><Marks lease={l} /></> },
     { accessor: 'count', title: text.license.count, number: true, optional: true },
+    { accessor: 'units', title: weightsText.unitsHeading, number: true, optional: true },
+    { accessor: 'version', title: weightsText.version, optional: true },
     { accessor: 'issued_at', title: text.license.since, number: true, date: true, wide: true, render: (l) => <Times lease={l} /> },
     { accessor: 'expires_at', title: text.license.expires, number: true, date: true, optional: true, render: (l) => <When at={l.expires_at} /> },
     { accessor: 'idle_since', title: text.license.idle, number: true, date: true, optional: true, render: (l) => <When at={l.idle_since} never="–" /> },
@@ -94,13 +104,13 @@ function LeaseType({ lease }: { lease: Lease }) {
 }
 
 function Marks({ lease }: { lease: Lease }) {
-  const { shared_count: seats = 0, count, idle_since: idle, parts = [] } = lease;
+  const { shared_count: seats = 0, count, units = count, idle_since: idle, parts = [] } = lease;
   const grace = graceOf(lease);
   return (
     <>
       {count > 1 && <Text size="xs" c="dimmed">{text.license.seats(formatCount(count))}</Text>}
       {parts.map((p) => <Text key={p.license_id} size="xs" c="dimmed" style={{ overflowWrap: 'anywhere' }}>{text.license.part(formatCount(p.count), p.license_id)}{p.overage_count > 0 && ` ${text.license.partOverage(formatCount(p.overage_count))}`}</Text>)}
-      {seats > 0 && <Text size="xs" c="dimmed">{seats === count ? text.license.shared : text.license.sharedSome(formatCount(seats))}</Text>}
+      {seats > 0 && <Text size="xs" c="dimmed">{seats === units ? text.license.shared : text.license.sharedSome(formatCount(seats))}</Text>}
       {grace !== undefined && <Text size="xs" c="var(--portal-warn)">{seatsText.graceUntil(formatClock(grace))}</Text>}
       {idle ? <Text size="xs" c="var(--portal-warn)" component="div">{text.license.idle} <When at={idle} /></Text> : null}
     </>
@@ -124,6 +134,7 @@ function Holder({ lease }: { lease: Lease }) {
       <Clip size="sm" fw={500} miw={{ sm: 176 }} maw={holderWidth}>{nameOrSomebody(lease.user)}</Clip>
       {lease.hostname !== '' && <Clip size="xs" c="dimmed" maw={holderWidth}>{lease.hostname}</Clip>}
       {lease.project ? <Clip size="xs" c="dimmed" maw={holderWidth}>{text.license.project(lease.project)}</Clip> : null}
+      <Asked lease={lease} />
       <Text size="xs" hiddenFrom="sm" component="div" c="dimmed">
         <LeaseType lease={lease} /> · {lease.borrowed === true ? <>{text.license.due} <When at={lease.expires_at} /></> : <When at={lease.issued_at} />}
         <Marks lease={lease} />
@@ -132,8 +143,8 @@ function Holder({ lease }: { lease: Lease }) {
   );
 }
 
-/** Asks whether to end a lease. */
-export function Release({ lease, product, why, onClose }: { lease: Pick<Lease, 'lease_id' | 'user' | 'hostname'> | undefined; product: string; why?: string; onClose: () => void }) {
+/** Asks whether to end a lease. One that comes with a `why` is known from an alert, which doesn't tell its job. */
+export function Release({ lease, product, why, onClose }: { lease: Pick<Lease, 'lease_id' | 'user' | 'hostname' | 'job_id'> | undefined; product: string; why?: string; onClose: () => void }) {
   const release = useWrite((id: string) => api.POST('/api/v1/leases/{id}/release', { params: { path: { id } } }), {
     stale,
     done: text.license.released(lease?.user ?? ''),
@@ -144,7 +155,7 @@ export function Release({ lease, product, why, onClose }: { lease: Pick<Lease, '
   const host = lease.hostname === '' ? '' : text.license.onHost(lease.hostname);
   return (
     <ConfirmByName opened onClose={onClose} title={text.license.releaseTitle(lease.user)} action={text.license.release} busy={release.isPending} error={release.error} onConfirm={() => release.mutate(lease.lease_id)}>
-      {why !== undefined && `${why} `}{text.license.releaseText(product, host)}
+      {why !== undefined && `${why} `}{text.license.releaseText(product, host)} {lease.job_id === undefined ? why !== undefined && weightsText.mayEndJob : weightsText.endsJob}
     </ConfirmByName>
   );
 }

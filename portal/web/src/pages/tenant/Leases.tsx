@@ -12,7 +12,7 @@ import { listsText } from '../../text/lists';
 import { tenantText as text } from '../../text/tenant';
 import { auditText } from '../../text/tenant-audit';
 import { navText } from '../../text/tenant-nav';
-import { leaseId, leasesMillis, useLeaseParts, type Lease } from './LeaseTable';
+import { leaseId, leasesMillis, productOfLease, useLeaseParts, type Lease } from './LeaseTable';
 import { useLicenseOf } from './data';
 import { licensePath } from './license-columns';
 
@@ -29,7 +29,7 @@ export default function Leases() {
   );
   const items = useMemo(() => all.items.filter((l) => (host === undefined || l.hostname === host) && (product === undefined || l.product_id === product)), [all.items, host, product]);
   const licenseOf = useLicenseOf();
-  const productOf = useMemo(() => (l: Lease): string => licenseOf(l.license_id)?.product_name || l.product_id, [licenseOf]);
+  const productOf = useMemo(() => (l: Lease): string => productOfLease(l, licenseOf(l.license_id)), [licenseOf]);
   const { columns: ofLease, actions, dialog } = useLeaseParts(productOf);
   const columns = useMemo(() => ofLease.flatMap((c) => (c.accessor === 'user' ? [withProduct(c, productOf), productColumn(productOf)] : c)), [ofLease, productOf]);
   const filters = useMemo((): Filter[] => [

@@ -21,6 +21,7 @@ import { StatusBadge } from '../../parts/StatusBadge';
 import { TermsCard } from '../../parts/TermsCard';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { Count, Money } from '../../parts/numbers';
+import { Runs, WeightCards } from '../../parts/weights';
 import { contractText } from '../../text/contracts';
 import { spendingText } from '../../text/costs';
 import { sizeText } from '../../text/right-size';
@@ -93,6 +94,7 @@ function Body({ license, request }: { license: License; request: SeatRequest | u
           <PoolCard license={license} others={others} />
           {others.length > 0 && <WholePool license={license} others={others} />}
           <LicenseUsage license={license} />
+          <Runs id={license.license_id} expected={[license, ...others].some((l) => l.weights !== undefined)} />
           <Restricted to="view_leases">
             <QueueTable license={license} waiting={sumOf([license, ...(inForce(license) ? others : [])], (l) => l.waiting ?? 0)} />
             <LeaseTable license={license} />
@@ -105,9 +107,10 @@ function Body({ license, request }: { license: License; request: SeatRequest | u
         <SimpleGrid cols={{ base: 1, sm: 2, lg: 1 }} spacing="md">
           <Terms license={license} />
           <TermsCard terms={license} />
+          <WeightCards terms={license} />
           <Restricted to="view_leases"><RulesCard product={license.product_id} /></Restricted>
           <MonthCosts license={license} />
-          <Restricted to="view_events"><RecentActivity named={() => license.product_name} license={license.license_id} most={8} /></Restricted>
+          <Restricted to="view_events"><RecentActivity named={(product) => (product === license.product_id ? license.product_name : undefined)} license={license.license_id} most={8} /></Restricted>
         </SimpleGrid>
       </Grid.Col>
     </Grid>

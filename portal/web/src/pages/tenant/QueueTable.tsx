@@ -16,6 +16,7 @@ import { freeText } from '../../text/free-seats';
 import { nameOrSomebody } from '../../text/privacy';
 import { tenantText } from '../../text/tenant';
 import { queueText as text } from '../../text/tenant-seats';
+import { askedFor, jobWith } from './Asked';
 import type { License } from './data';
 import { useQueue, type Ticket } from './queue';
 
@@ -65,11 +66,12 @@ function ticketColumns(product: string, remove: ((ticket: Ticket) => void) | und
 
 function Place({ ticket, product }: { ticket: Ticket; product: string }) {
   const priority = ticket.priority ?? 0;
+  const pool = ticket.pool_product_id ?? ticket.product_id;
   return (
     <>
       {ticket.status === 'offered' ? <StatusBadge status="offered" mood="good" label={text.offered} /> : <Text span inherit fw={600}><Count value={ticket.place} /></Text>}
       {/* With fallbacks a ticket has the best of its places. */}
-      {ticket.product_id !== product && <Text size="xs" c="dimmed">{text.elsewhere(ticket.product_id)}</Text>}
+      {pool !== product && ticket.with === undefined && <Text size="xs" c="dimmed">{text.elsewhere(pool)}</Text>}
       {priority !== 0 && <Text size="xs" c="dimmed" style={{ whiteSpace: 'nowrap' }}>{text.priority(formatCount(priority))}</Text>}
     </>
   );
@@ -78,11 +80,14 @@ function Place({ ticket, product }: { ticket: Ticket; product: string }) {
 const waiterWidth = 240;
 
 function Waiter({ ticket }: { ticket: Ticket }) {
+  const asked = askedFor(ticket, ticket.with !== undefined);
   return (
     <>
       <Clip size="sm" fw={500} maw={waiterWidth}>{nameOrSomebody(ticket.user)}</Clip>
       {ticket.hostname ? <Clip size="xs" c="dimmed" maw={waiterWidth}>{ticket.hostname}</Clip> : null}
       {ticket.project ? <Clip size="xs" c="dimmed" maw={waiterWidth}>{tenantText.license.project(ticket.project)}</Clip> : null}
+      {asked !== undefined && <Clip size="xs" maw={waiterWidth}>{asked}</Clip>}
+      {ticket.with && <Clip size="xs" c="dimmed" maw={waiterWidth}>{jobWith(ticket.with)}</Clip>}
       <Text size="xs" hiddenFrom="sm" component="div" c="dimmed">{text.seats(formatCount(ticket.count))} · <When at={ticket.queued_at} /></Text>
     </>
   );

@@ -40,3 +40,15 @@ export function freeInPool(rows: readonly FreeSeats[]): FreeSeats {
   const first = rows.find((r) => r.watched_until !== null) ?? (rows[0] as FreeSeats);
   return { ...first, in_use: sum('in_use'), waiting: sum('waiting'), free_commit: sum('free_commit'), free_overage: sum('free_overage') };
 }
+
+/** The weights that hold for a pool: those of its licenses in force, and of two for a product the lower. */
+export function weightsOf(pool: readonly License[]): Schemas['Weight'][] {
+  const all = pool.filter(inForce).flatMap((l) => l.weights ?? []).toSorted((a, b) => a.product_id.localeCompare(b.product_id) || b.units - a.units);
+  return [...new Map(all.map((w) => [w.product_id, w])).values()];
+}
+
+/** The names of the products that licenses serve, by id. One that has only a weight goes by its id. */
+export function productNames(licenses: readonly License[]): Map<string, string> {
+  const weighed = licenses.flatMap((l) => l.weights ?? []).map((w) => [w.product_id, w.product_id] as const);
+  return new Map([...weighed, ...licenses.map((l) => [l.product_id, l.product_name || l.product_id] as const)]);
+}

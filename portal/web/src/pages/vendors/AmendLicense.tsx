@@ -15,6 +15,7 @@ import { changedIn, changeOf, consequenceOf, mergeInto } from './amend';
 import type { License } from './data';
 import { isMeteringFixed, SeatFields } from './seat-terms';
 import { areTerms, ContractFields, EntitlementFields, shown, termsOf, type Terms } from './terms';
+import { WeightFields } from './WeightFields';
 
 /** A license was changed by somebody else while its form was open. */
 interface Meanwhile {
@@ -75,6 +76,7 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
           <EntitlementFields value={form} onChange={set} wrong={wrong} amending meteringFixed={isMeteringFixed(license)} />
           <Divider />
           <SeatFields value={form} onChange={set} wrong={wrong} />
+          <WeightFields value={form} onChange={set} error={amend.error} />
           <Divider />
           <ContractFields value={form} onChange={set} wrong={wrong} amending>
             <TextInput type="date" label={contractText.correctFrom} description={contractText.correctFromHint} inputWrapperOrder={['label', 'input', 'description', 'error']} max={today()} value={from} error={wrong('correct_from')} onChange={(e) => setFrom(e.currentTarget.value)} />

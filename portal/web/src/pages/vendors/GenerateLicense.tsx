@@ -24,6 +24,7 @@ import { Quote } from './Quote';
 import { staleByLicenses } from './sales';
 import { SeatFields } from './seat-terms';
 import { ContractFields, EntitlementFields } from './terms';
+import { WeightFields } from './WeightFields';
 
 /** A license by hand, as a CRM generates it by the API. The URL may name a customer, or a license to copy or renew. */
 export default function GenerateLicense() {
@@ -105,7 +106,10 @@ function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: Gener
           <AddOnField form={form} onChange={onChange} />
         </Section>
         <Section title={text.generate.entitlement}><EntitlementFields value={form} onChange={onChange} wrong={wrong} /></Section>
-        <Section title={text.generate.seats}><SeatFields value={form} onChange={onChange} wrong={wrong} /></Section>
+        <Section title={text.generate.seats}>
+          <SeatFields value={form} onChange={onChange} wrong={wrong} />
+          <WeightFields value={form} onChange={onChange} error={error} />
+        </Section>
         <Section title={text.generate.contract}>
           <ContractFields value={form} onChange={onChange} wrong={wrong}>
             <TextInput label={text.generate.opportunity} description={text.generate.opportunityHint} inputWrapperOrder={['label', 'input', 'description', 'error']} required maxLength={100} value={form.opportunity} error={wrong('crm_opportunity_id')} onChange={(e) => onChange({ opportunity: e.currentTarget.value })} />

@@ -15,6 +15,7 @@ import { useMay } from '../../api/session';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { TermsCard } from '../../parts/TermsCard';
 import { When } from '../../parts/When';
+import { Runs, WeightCards } from '../../parts/weights';
 import { poolText } from '../../text/seats';
 import { vendorText as text } from '../../text/vendors';
 import { AnswerButton } from './AnswerRequest';
@@ -47,9 +48,11 @@ export default function LicensePage() {
           <Contract license={license} />
           <InUse license={license} />
           <History license={license} />
+          <WeightCards terms={license.entitlement} />
         </SimpleGrid>
         <TermsCard terms={license.entitlement} />
         <UsageChart license={license} />
+        <Runs id={license.license_id} expected={license.entitlement.weights !== undefined} addOn={license.add_on} />
       </Stack>
     </>
   );

@@ -4,6 +4,7 @@ import { isNumber } from '../../numbers';
 import { vendorText as text } from '../../text/vendors';
 import type { Quantities } from './entitlement';
 import { bodyOf, type Terms } from './terms';
+import { readAttributes, readWeights } from './weights';
 
 export function changedIn(form: Terms, was: Terms): (keyof Terms)[] {
   return (Object.keys(was) as (keyof Terms)[]).filter((name) => form[name] !== was[name]);
@@ -14,8 +15,13 @@ export function changeOf(form: Terms, was: Terms, from = ''): Schemas['LicenseCh
   const body = bodyOf(form);
   const differences: Schemas['LicenseChange'] | undefined = differing(body, bodyOf(was));
   const change = from === '' ? (differences ?? {}) : { ...(differences ?? { entitlement: { pricing: body.entitlement.pricing } }), correct_from: from };
-  // The API replaces the metering as a whole.
-  return change.entitlement?.metering === undefined ? change : { ...change, entitlement: { ...change.entitlement, metering: body.entitlement.metering } };
+  // The API replaces each of these as a whole.
+  const whole = {
+    ...(change.entitlement?.metering !== undefined && { metering: body.entitlement.metering }),
+    ...(form.weights !== was.weights && { weights: readWeights(form.weights).value ?? [] }),
+    ...(form.attributes !== was.attributes && { attributes: readAttributes(form.attributes).value ?? {} }),
+  };
+  return Object.keys(whole).length === 0 ? change : { ...change, entitlement: { ...change.entitlement, ...whole } };
 }
 
 /** What of a body is not the same in another; undefined if all is. */

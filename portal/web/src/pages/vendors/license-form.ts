@@ -12,6 +12,7 @@ import type { WhatFor } from './GenerateFields';
 import { termAfter } from './renewals';
 import { areSeatTerms } from './seat-terms';
 import { bodyOf, newTerms, termsOf, type Terms } from './terms';
+import { readAttributes, readWeights } from './weights';
 
 export type Body = Schemas['NewLicense'];
 
@@ -54,7 +55,7 @@ export function requestOf(f: Form): Body {
     },
     ...terms,
     product: { id: f.productId.trim(), name: f.productName.trim() || undefined, ...terms.product, version: f.version.trim() || undefined },
-    entitlement: { ...terms.entitlement, seat_terms: { ...seats, ...graces } },
+    entitlement: { ...terms.entitlement, seat_terms: { ...seats, ...graces }, weights: readWeights(f.weights).value, attributes: readAttributes(f.attributes).value },
     contract: { ...terms.contract, billed_until: f.billed || undefined },
     auto_provision: f.provision,
     add_on: unless(false, f.addOn),
@@ -105,6 +106,8 @@ export function lacking(f: Form): string[] {
     [t.usePer(pricedUnit(f.unit)), fitsCurrency(f.use, f.currency)],
     [t.currency, /^[A-Z]{3}$/.test(f.currency)],
     [t.seats, areSeatTerms(f)],
+    [t.weights, readWeights(f.weights).error === undefined],
+    [t.attributes, readAttributes(f.attributes).error === undefined],
     [t.start, f.start !== ''],
     [t.end, f.end !== '' && f.end >= f.start],
     [t.opportunity, f.opportunity.trim() !== ''],

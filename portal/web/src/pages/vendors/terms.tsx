@@ -13,12 +13,13 @@ import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
 import { meaningOf, wrongQuantities, type Quantities } from './entitlement';
 import { areSeatTerms, MeteringFields, seatBodyOf, seatTermsOf, shownSeatTerms, type SeatTerms } from './seat-terms';
+import { areWeights, typedWeightsOf, type TypedWeights } from './weights';
 
 // The terms of a license: how each is read from it, sent, shown and typed. What
 // the quantities among them mean is in entitlement.ts; seat terms and metering are in seat-terms.tsx.
 
 /** The terms as a form has them. */
-export interface Terms extends Quantities, SeatTerms {
+export interface Terms extends Quantities, SeatTerms, TypedWeights {
   fee: Typed;
   use: Typed;
   currency: string;
@@ -37,7 +38,7 @@ export function newTerms(): Terms {
   return {
     total: 20, commit: 5, overage: 15, fee: 0, use: 0, currency: 'EUR',
     version: '', start: today(), end: addDays(today(), yearDays), renew: false, cycle: 'monthly', billed: '', fromDay: false,
-    ...seatTermsOf({}),
+    ...seatTermsOf({}), ...typedWeightsOf({}),
   };
 }
 
@@ -47,11 +48,11 @@ export function termsOf({ entitlement: e, product, contract: c }: License): Term
     fee: e.pricing.commit_fee_monthly, use: e.pricing.overage_per_use, currency: e.pricing.currency,
     version: product.version ?? '', start: c.start_date ?? '', end: c.end_date ?? '', renew: c.auto_renew, cycle: c.billing_cycle,
     billed: c.billed_until ?? '', fromDay: c.cycle_start === 'start_date',
-    ...seatTermsOf(e),
+    ...seatTermsOf(e), ...typedWeightsOf(e),
   };
 }
 
-/** The terms as requests have them. */
+/** The terms as requests have them, without weights and attributes. */
 export function bodyOf(t: Terms) {
   return {
     product: { version: t.version },
@@ -73,7 +74,7 @@ export function shown(name: keyof Terms, t: Terms): string {
   if (typeof value === 'boolean') return value ? text.license.yes : text.license.no;
   if (typeof value === 'number') return name === 'fee' || name === 'use' ? formatMoney(value, t.currency) : formatCount(value);
   if (name === 'cycle') return text.generate.cycles[t.cycle];
-  return name === 'start' || name === 'end' || name === 'billed' ? formatDay(value) : value;
+  return name === 'start' || name === 'end' || name === 'billed' ? formatDay(value) : value.replaceAll('\n', '; ');
 }
 
 /** The terms on a license's page, where some have a label of their own. */
@@ -98,9 +99,9 @@ export function factsOf(license: License) {
   };
 }
 
-/** Whether the server would take quantities, prices and seat terms. */
+/** Whether the server would take quantities, prices, seat terms and weights. */
 export function areTerms(t: Terms): boolean {
-  return wrongQuantities(t) === undefined && fitsCurrency(t.fee, t.currency) && fitsCurrency(t.use, t.currency) && areSeatTerms(t);
+  return wrongQuantities(t) === undefined && fitsCurrency(t.fee, t.currency) && fitsCurrency(t.use, t.currency) && areSeatTerms(t) && areWeights(t);
 }
 
 interface Props {

@@ -1,4 +1,4 @@
-import { Box, Button, Group, SegmentedControl, Stack, Text, useMatches } from '@mantine/core';
+import { Box, Button, Group, NativeSelect, SegmentedControl, Stack, Text, useMatches } from '@mantine/core';
 import { useMemo, useState, type ReactNode } from 'react';
 
 import type { Schemas } from '../../../api/client';
@@ -12,12 +12,12 @@ import { useFilters, useSetFilters } from '../../../parts/UrlFilters';
 import { spendingText as text } from '../../../text/costs';
 import { costsText } from '../../../text/tenant';
 import { BudgetForm, type Subject } from './BudgetForm';
-import { axes, useBreakdown, useBudgets, type Axis, type Budget } from './data';
+import { axes, breakdownAxes, useBreakdown, useBudgets, type BreakdownAxis, type Budget } from './data';
 import { BudgetMeter, Meter } from './Meter';
 
 type Row = Schemas['CostBreakdownRow'] & { label: string; why: string; share: number | null; budget: Budget | undefined };
 
-function wordsOf({ kind, id, name }: Schemas['CostBreakdownRow'], by: Axis): { label: string; why: string } {
+function wordsOf({ kind, id, name }: Schemas['CostBreakdownRow'], by: BreakdownAxis): { label: string; why: string } {
   const words = text.breakdown;
   if (kind === 'named') return { label: name, why: by === 'key' ? id : '' };
   if (kind === 'unassigned') return { label: words.unassigned[by], why: words.unassignedWhy[by] };
@@ -27,7 +27,7 @@ function wordsOf({ kind, id, name }: Schemas['CostBreakdownRow'], by: Axis): { l
 /** Who has caused a month's overage. */
 export function Breakdown({ month, monthField }: { month: string; monthField: ReactNode }) {
   const asked = useFilters(['by']).by;
-  const by = axes.find((axis) => axis === asked) ?? 'person';
+  const by = breakdownAxes.find((axis) => axis === asked) ?? 'person';
   const set = useSetFilters();
   const breakdown = useBreakdown(by, month);
   const budgets = useBudgets();
@@ -45,11 +45,13 @@ export function Breakdown({ month, monthField }: { month: string; monthField: Re
   }, [breakdown.data, budgets.data, by]);
   const columns = useMemo(() => columnsOf(by, phone, running ? setSubject : undefined), [by, phone, running]);
   const totals = breakdown.data?.totals ?? [];
+  const choice = { size: 'xs', className: 'no-print', 'aria-label': text.by, value: by, data: breakdownAxes.map((axis) => ({ value: axis, label: text.axes[axis] })) };
+  const choose = (to: string): void => set({ by: to === 'person' ? null : to, q: null });
   return (
     <Stack gap="md">
       <Group gap="xs">
         {monthField}
-        <SegmentedControl size="xs" className="no-print" aria-label={text.by} value={by} onChange={(to) => set({ by: to === 'person' ? null : to, q: null })} data={axes.map((axis) => ({ value: axis, label: text.axes[axis] }))} />
+        {phone ? <NativeSelect {...choice} onChange={(e) => choose(e.currentTarget.value)} /> : <SegmentedControl {...choice} onChange={choose} />}
       </Group>
       <DataTable<Row>
         label={text.breakdown.title}
@@ -65,11 +67,12 @@ export function Breakdown({ month, monthField }: { month: string; monthField: Re
 }
 
 /** Budgets are of the running month: without `onBudget` they are left out. */
-function columnsOf(by: Axis, phone: boolean, onBudget: ((subject: Subject) => void) | undefined): Column<Row>[] {
+function columnsOf(by: BreakdownAxis, phone: boolean, onBudget: ((subject: Subject) => void) | undefined): Column<Row>[] {
+  const budgeted = axes.find((axis) => axis === by);
   const budgetCell = ({ kind, id, name, currency, budget }: Row): ReactNode => {
-    if (onBudget === undefined) return null;
+    if (onBudget === undefined || budgeted === undefined) return null;
     if (budget !== undefined) return <BudgetMeter budget={budget} />;
-    return kind === 'named' && <Button size="compact-xs" variant="default" aria-label={text.budget.setFor(name)} onClick={() => onBudget({ by, id, name, currency })}>{text.budget.set}</Button>;
+    return kind === 'named' && <Button size="compact-xs" variant="default" aria-label={text.budget.setFor(name)} onClick={() => onBudget({ by: budgeted, id, name, currency })}>{text.budget.set}</Button>;
   };
   const columns: Column<Row>[] = [
     {
@@ -88,6 +91,6 @@ function columnsOf(by: Axis, phone: boolean, onBudget: ((subject: Subject) => vo
       render: (r) => r.share !== null && <Meter part={r.share} color="var(--portal-overage)">{formatPercent(r.share)}</Meter>,
     },
   ];
-  if (onBudget === undefined) return columns;
+  if (onBudget === undefined || budgeted === undefined) return columns;
   return [...columns, { accessor: 'budget', title: text.budget.one, wide: true, width: '22%', value: (r) => r.budget?.amount, render: budgetCell }];
 }

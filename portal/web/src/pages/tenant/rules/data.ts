@@ -7,6 +7,7 @@ import { Problem, unwrap } from '../../../api/problem';
 import { walk } from '../../../api/walk';
 import { rulesText as text } from '../../../text/tenant-seats';
 import { useLicenses } from '../data';
+import { productNames } from '../pools';
 import type { Change, Rules } from './rules';
 
 export type Group = Schemas['SeatGroup'];
@@ -47,7 +48,7 @@ export function useGroup(id: string, enabled = true): UseQueryResult<Group, Prob
 /** The names of the licensed products, by id; undefined until they are read. */
 export function useProductNames(): ReadonlyMap<string, string> | undefined {
   const { data } = useLicenses();
-  return useMemo(() => data && new Map(data.items.map((l) => [l.product_id, l.product_name || l.product_id] as const)), [data]);
+  return useMemo(() => data && productNames(data.items), [data]);
 }
 
 /** Changes a product's rules as they are now. The API replaces them all, and others may have changed some. */

@@ -15,12 +15,14 @@ import { Loading } from '../../../parts/Loading';
 import { PageHeader } from '../../../parts/PageHeader';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { When } from '../../../parts/When';
+import { WeightCards } from '../../../parts/weights';
 import { text as shared } from '../../../text/common';
 import { freeText as text } from '../../../text/free-seats';
 import { nameOrSomebody } from '../../../text/privacy';
 import { seatsText } from '../../../text/seats';
+import { Asked } from '../Asked';
 import { useLicenses, usePool, type License } from '../data';
-import { freeInPool, graceOf } from '../pools';
+import { freeInPool, graceOf, weightsOf } from '../pools';
 import { Availability, Watch, isComing, useListOfEach, type FreeSeats } from './free';
 
 type Lease = Schemas['Lease'];
@@ -34,6 +36,7 @@ function byEase(a: Lease, b: Lease): number {
 export default function Holders() {
   const { id = '' } = useParams();
   const pool = usePool(id);
+  const weights = weightsOf(pool);
   const ids = useLicenses().isLoading ? [] : [id, ...pool.filter((l) => l.license_id !== id && (l.status === 'provisioned' || l.in_use > 0)).map((l) => l.license_id)];
   const free = useListOfEach<FreeSeats>('free', ids, (query, signal) => api.GET('/api/v1/free-seats', { params: { query }, signal }));
   const leases = useListOfEach<Lease>('holders', ids, (query, signal) => api.GET('/api/v1/leases', { params: { query }, signal }));
@@ -58,6 +61,7 @@ export default function Holders() {
             <Text size="xs" c="dimmed">{text.askBackText}</Text>
           </Stack>
           <DataTable<Lease> label={text.holders} list={{ ...leases, items }} columns={columns} id={(l) => l.lease_id} empty={{ title: text.nobody, text: text.nobodyText }} />
+          {weights.length > 0 && <WeightCards terms={{ weights }} />}
         </Stack>
       )}
     </>
@@ -109,6 +113,7 @@ function holderColumns(me: string | undefined): Column<Lease>[] {
           <Clip size="sm" fw={500}>{mine(l) ? `${l.user} (${text.you})` : nameOrSomebody(l.user)}</Clip>
           <Text size="xs" c="dimmed" hiddenFrom="sm" component="div"><When at={l.issued_at} />{l.hostname !== '' && <Clip>{l.hostname}</Clip>}</Text>
           <Marks lease={l} />
+          <Asked lease={l} />
         </>
       ),
     },

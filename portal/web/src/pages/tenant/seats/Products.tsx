@@ -2,22 +2,29 @@ import { Anchor, Text } from '@mantine/core';
 import { useMemo } from 'react';
 import { Link, useNavigate } from 'react-router';
 
+import { Clip } from '../../../parts/Clip';
 import { DataTable, type Column } from '../../../parts/DataTable';
 import { PageHeader } from '../../../parts/PageHeader';
 import { Count } from '../../../parts/numbers';
 import { text as shared } from '../../../text/common';
 import { freeText as text } from '../../../text/free-seats';
-import { byPool, freeInPool, poolKey } from '../pools';
+import { weightsText } from '../../../text/weights';
+import { useLicenses } from '../data';
+import { byPool, freeInPool, poolKey, weightsOf } from '../pools';
 import { Availability, Watch, freeOf, isComing, useFreeSeats, type FreeSeats } from './free';
+
+/** `serves` lists the products that have a weight in the pool. */
+type Row = FreeSeats & { serves: string };
 
 const pathOf = (seats: FreeSeats): string => `/seats/${encodeURIComponent(seats.license_id)}`;
 
-const columns: Column<FreeSeats>[] = [
+const columns: Column<Row>[] = [
   {
-    accessor: 'product_name', title: text.product, also: [{ title: text.productId, value: (s) => s.product_id }],
+    accessor: 'product_name', title: text.product, also: [{ title: text.productId, value: (s) => s.product_id }, { title: weightsText.served, value: (s) => s.serves }],
     render: (s) => (
       <>
         <Anchor component={Link} to={pathOf(s)} size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{s.product_name}</Anchor>
+        {s.serves !== '' && <Clip size="xs" c="dimmed" maw={360}>{weightsText.serves(s.serves)}</Clip>}
         <Text size="xs" hiddenFrom="sm" component="div"><Availability seats={s} /></Text>
       </>
     ),
@@ -41,11 +48,16 @@ export default function Products() {
   const navigate = useNavigate();
   // Rows of later pages would push the first ones around.
   const coming = isComing(list);
-  const items = useMemo(() => (coming ? [] : [...byPool(list.items).values()].map(freeInPool).toSorted(byNeed)), [coming, list.items]);
+  const licenses = useLicenses().data?.items;
+  const items = useMemo(() => {
+    const pools = byPool(licenses ?? []);
+    const rowOf = ([key, shares]: [string, FreeSeats[]]): Row => ({ ...freeInPool(shares), serves: weightsOf(pools.get(key) ?? []).map((w) => w.product_id).join(', ') });
+    return coming ? [] : [...byPool(list.items)].map(rowOf).toSorted(byNeed);
+  }, [coming, list.items, licenses]);
   return (
     <>
       <PageHeader title={text.title} description={text.description} />
-      <DataTable<FreeSeats> label={text.products} list={{ ...list, items }} columns={columns} id={poolKey} empty={{ title: text.empty, text: text.emptyText }} onRowClick={(s) => void navigate(pathOf(s))} />
+      <DataTable<Row> label={text.products} list={{ ...list, items }} columns={columns} id={poolKey} empty={{ title: text.empty, text: text.emptyText }} onRowClick={(s) => void navigate(pathOf(s))} />
     </>
   );
 }

@@ -7,6 +7,7 @@ import { currencyFact, type Column } from '../../../parts/DataTable';
 import { StatusBadge } from '../../../parts/StatusBadge';
 import { importText as text } from '../../../text/import';
 import { salesText } from '../../../text/sales';
+import { weightsText } from '../../../text/weights';
 import { licensePath } from '../license-columns';
 import { TwoLines } from '../TwoLines';
 import type { Outcome, State } from './outcomes';
@@ -22,7 +23,14 @@ export const columns: readonly Column<Shown>[] = [
   {
     accessor: 'customer', title: text.columns.name, value: (r) => r.cells.name,
     also: [{ title: text.columns.crm, value: (r) => r.cells.crm }, { title: text.columns.productId, value: (r) => r.cells.productId }],
-    render: (r) => <><Clip maw={220}>{r.cells.name}</Clip><Clip maw={220} size="xs" c="dimmed">{r.request?.product.name ?? r.cells.productId}</Clip></>,
+    render: ({ cells, request: r }) => (
+      <>
+        <Clip maw={220}>{cells.name}</Clip>
+        <Clip maw={220} size="xs" c="dimmed">{r?.product.name ?? cells.productId}</Clip>
+        {r?.entitlement.weights && <Clip maw={220} size="xs" c="dimmed">{r.entitlement.weights.map((w) => `${w.product_id}: ${weightsText.units(w.units ?? 1)}`).join(' · ')}</Clip>}
+        {r?.entitlement.attributes && <Clip maw={220} size="xs" c="dimmed">{Object.entries(r.entitlement.attributes).map((pair) => pair.join(': ')).join(' · ')}</Clip>}
+      </>
+    ),
   },
   {
     accessor: 'seats', title: text.seats, number: true, wide: true, value: (r) => r.request?.entitlement.commit_qty,

@@ -130,3 +130,12 @@ test.each([
   expect(() => readSheet(bytes)).toThrow(expect.objectContaining({ readings: expect.arrayContaining([{ encoding, sample }]) }));
   expect(readSheet(bytes, encoding).rows[0]?.cells.name).toBe(sample);
 });
+
+test('weights and attributes, on lines or between semicolons', () => {
+  const cells = ['"solver 25 <=2027\nhpc";"edition=a  b; nodes=8"', 'solver 0;pro'];
+  const [sound, wrong] = read(utf8([`${heads};Weights;Attributes`, ...cells.map((more) => `A;1;a;tokens;5;1;EUR;15.03.2026;14.03.2028;${more}`)].join('\n'))).rows;
+  expect(sound?.request?.entitlement).toMatchObject({
+    weights: [{ product_id: 'solver', units: 25, version: '<=2027' }, { product_id: 'hpc', units: 1 }], attributes: { edition: 'a  b', nodes: '8' },
+  });
+  expect(wrong?.errors).toEqual([expect.stringMatching(/^Weights: “solver 0”/), expect.stringMatching(/^Attributes: “pro”/)]);
+});

@@ -38,6 +38,8 @@ const fieldByPointer: Readonly<Record<string, Field>> = {
   'entitlement/pricing/commit_fee_monthly': 'fee',
   'entitlement/pricing/overage_per_use': 'use',
   'entitlement/pricing/currency': 'currency',
+  'entitlement/weights': 'weights',
+  'entitlement/attributes': 'attributes',
   'contract/start_date': 'start',
   'contract/end_date': 'end',
 };
@@ -45,7 +47,7 @@ const fieldByPointer: Readonly<Record<string, Field>> = {
 /** A refusal by the columns that it is about. */
 export function refused(problem: Problem): Outcome {
   const errors = [...problem.fields].map(([pointer, what]) => {
-    const field = fieldByPointer[pointer];
+    const field = fieldByPointer[pointer] ?? fieldByPointer[pointer.split('/', 2).join('/')];
     return field === undefined ? what : `${text.columns[field]}: ${what}`;
   });
   return { state: 'wrong', errors: errors.length > 0 ? errors : [problem.message] };

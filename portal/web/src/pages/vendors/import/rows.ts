@@ -4,6 +4,7 @@ import type { Schemas } from '../../../api/client';
 import { decimalsOf } from '../../../numbers';
 import { importText as text } from '../../../text/import';
 import { wrongQuantities } from '../entitlement';
+import { readAttributes, readWeights, type Read } from '../weights';
 import { currencyIn, fitsCurrency, folded, isTwoWayDate, isTwoWayNumber, notationOf, readDay, readNumber, WrongCell, type Notation } from './cells';
 import type { Field, Sheet, SheetRow } from './sheet';
 
@@ -54,6 +55,10 @@ function readCycleStart(cell: string): 'start_date' | undefined {
   return cell === 'start_date' || (cell !== 'month' && readYes(cell)) ? 'start_date' : undefined;
 }
 
+function valueOf<T>({ value, error }: Read<T>): T | undefined {
+  return error === undefined ? value : refuse(error);
+}
+
 function readRow(row: SheetRow, notation: Notation, productNames: ReadonlyMap<string, string>): Row {
   if (row.misshapen) return { ...row, errors: [row.misshapen] };
   const errors: string[] = [];
@@ -90,7 +95,10 @@ function readRow(row: SheetRow, notation: Notation, productNames: ReadonlyMap<st
     crm_opportunity_id: read('opportunity', readId) ?? `import-${start}-${crm}`.slice(0, longestId),
     customer: { crm_account_id: crm, name, tenant_id: read('tenant', (cell) => cell.toLowerCase()), contact_email: read('email', String) },
     product: { id: product, name: read('productName', String) ?? productNames.get(product), version: read('version', String) },
-    entitlement: { total_licenses: total, commit_qty: commit, max_overage: overage, pricing },
+    entitlement: {
+      total_licenses: total, commit_qty: commit, max_overage: overage, pricing,
+      weights: read('weights', (cell) => valueOf(readWeights(cell))), attributes: read('attributes', (cell) => valueOf(readAttributes(cell))),
+    },
     contract: {
       start_date: start, end_date: end, auto_renew: read('renew', readYes) ?? false, billing_cycle: read('cycle', readCycle) ?? 'monthly',
       billed_until: read('billed', (cell) => readDay(cell, notation)), cycle_start: read('fromDay', readCycleStart),

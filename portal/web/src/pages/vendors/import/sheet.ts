@@ -41,6 +41,8 @@ const otherNames: Readonly<Record<Field, readonly string[]>> = {
   opportunity: ['crm_opportunity_id', 'opportunity'],
   billed: ['billed_until', 'abgerechnet bis'],
   fromDay: ['cycle_start'],
+  weights: [],
+  attributes: [],
 };
 
 const fieldByName = new Map(fields.flatMap((field) => [...headings.map((of) => of[field]), ...otherNames[field]].map((name) => [folded(name), field] as const)));
@@ -157,6 +159,7 @@ export function readSheet(bytes: Uint8Array, encoding?: string): Sheet {
     if (i <= at || row.every((cell) => cell === '') || heads.every((head, j) => head === (row[j] ?? ''))) continue;
     if (rows.length === mostRows) throw tooLarge();
     const cells = Object.fromEntries(fields.map((field) => [field, row[columns.indexOf(field)] ?? ''])) as Record<Field, string>;
+    for (const list of ['weights', 'attributes'] as const) cells[list] = written[columns.indexOf(list)] ?? ''; // their lines and spaces count
     const lacking = columns.slice(row.length).find((field) => field !== undefined);
     const tooLong = row.slice(width).some((cell) => cell !== '');
     rows.push({ line: i + 1, cells, misshapen: tooLong ? text.row.tooLong : lacking && text.row.tooShort(text.columns[lacking]) });
@@ -173,7 +176,7 @@ export function template(): string {
   const example: Record<Field, string> = {
     name: text.example.name, crm: 'ACC-1001', tenant: 'example', email: 'licenses@example.com', productId: 'my-product', productName: '', version: '',
     commit: '5', overage: '15', total: '20', fee, use, currency: 'EUR', start, end, renew: text.example.yes, cycle: text.example.cycle, opportunity: '',
-    billed: '', fromDay: '',
+    billed: '', fromDay: '', weights: '', attributes: '',
   };
   const rows = dsvFormat(fee.includes(',') ? ';' : ',').formatRows([fields.map((field) => text.columns[field]), fields.map((field) => example[field])]);
   return `\ufeff${rows.replaceAll('\n', '\r\n')}\r\n`;

@@ -1,0 +1,67 @@
+// Weights, attributes and jobs, for customers and vendors alike.
+
+import { formatCount as n } from '../format';
+import { inLanguage } from '../language';
+
+const units = (count: number): string => (count === 1 ? '1 unit' : `${n(count)} units`);
+const einheiten = (count: number): string => (count === 1 ? '1 Einheit' : `${n(count)} Einheiten`);
+
+const en = {
+  both: 'Weights and attributes',
+  weights: 'Weights',
+  weightsText: 'Each seat of these products takes so many seats of this license, called units.',
+  weightsHint: 'For tokens and suites: other products that draw on this license. On each line a product ID, its units and optionally its versions. Once a paid contract has begun, you can only add products and lower their units.',
+  attributes: 'Attributes',
+  attributesHint: 'Your own data, which applications get with each checkout. On each line a name=value. Put a value with a semicolon in double quotes.',
+  notAWeight: (line: string) => `“${line}” is not like “solver 25”, with 1 to 1,000,000 units.`,
+  notAnAttribute: (line: string) => `“${line}” is not like “edition=pro”.`,
+  twice: (name: string) => `“${name}” is there twice.`,
+  units,
+  unitsHeading: 'Units',
+  version: 'Version',
+  versions: (range: string) => `versions ${range}`,
+  ran: 'What ran this month',
+  product: 'Product',
+  checkouts: 'Checkouts',
+  seatHours: 'Seat-hours',
+  unitHours: 'Unit-hours',
+  nothingRan: 'Nothing yet',
+  nothingRanText: 'No product has drawn on this license by its weight this month.',
+  serves: (products: string) => `Serves ${products}`,
+  served: 'Serves',
+  inJob: 'part of a job',
+  jobWith: (products: string) => `in one job with ${products}`,
+  endsJob: 'It is part of a job, and all of the job’s leases end with it.',
+  mayEndJob: 'A lease that is part of a job ends the whole job.',
+};
+
+const de: typeof en = {
+  both: 'Gewichte und Attribute',
+  weights: 'Gewichte',
+  weightsText: 'Jeder Platz dieser Produkte belegt so viele Plätze dieser Lizenz, Einheiten genannt.',
+  weightsHint: 'Für Tokens und Suiten: weitere Produkte, die diese Lizenz nutzen. Je Zeile eine Produkt-ID, ihre Einheiten und wahlweise ihre Versionen. Hat ein bezahlter Vertrag begonnen, können Sie nur Produkte hinzufügen und Einheiten senken.',
+  attributes: 'Attribute',
+  attributesHint: 'Ihre eigenen Daten, die Anwendungen bei jeder Belegung erhalten. Je Zeile ein Name=Wert. Setzen Sie einen Wert mit Semikolon in doppelte Anführungszeichen.',
+  notAWeight: (line) => `„${line}“ hat nicht die Form „solver 25“, mit 1 bis 1.000.000 Einheiten.`,
+  notAnAttribute: (line) => `„${line}“ hat nicht die Form „edition=pro“.`,
+  twice: (name) => `„${name}“ kommt zweimal vor.`,
+  units: einheiten,
+  unitsHeading: 'Einheiten',
+  version: 'Version',
+  versions: (range) => `Versionen ${range}`,
+  ran: 'In diesem Monat genutzt',
+  product: 'Produkt',
+  checkouts: 'Belegungen',
+  seatHours: 'Platzstunden',
+  unitHours: 'Einheitenstunden',
+  nothingRan: 'Noch nichts',
+  nothingRanText: 'In diesem Monat hat kein Produkt diese Lizenz über sein Gewicht genutzt.',
+  serves: (products) => `Gilt für ${products}`,
+  served: 'Gilt für',
+  inJob: 'Teil eines Jobs',
+  jobWith: (products) => `in einem Job mit ${products}`,
+  endsJob: 'Die Belegung gehört zu einem Job, dessen Belegungen alle mit ihr enden.',
+  mayEndJob: 'Gehört eine Belegung zu einem Job, endet der ganze Job.',
+};
+
+export const weightsText = inLanguage({ en, de });
