@@ -50,7 +50,7 @@ func TestArchiveIsDownloadedAndVerified(t *testing.T) {
 	require.Regexp(t, `acme +2026-11 +1-1 +`+w.Hex()+` +the month was not over\nThe archives are valid. Kept heads: 1 on the chain, 0 of`,
 		clitest.MustRun(t, "audit", "verify-archive", "--jwks", jwks, "--heads", clitest.FileWith(t, signed), file))
 	_, out, _ := clitest.RunCommand(t, "audit", "verify-archive", "--jwks", jwks, "--records", "csv", file)
-	require.Regexp(t, "^timestamp,tenant_id,.*\n1970-01-01T00:00:01Z,acme,,,ann,,,,,checkout,,,0,0,,,1\n$", out)
+	require.Regexp(t, "^timestamp,tenant_id,.*\n1970-01-01T00:00:01Z,acme,,,ann,,,,,checkout,,,0,0,,,1,,0\n$", out)
 	_, out, _ = clitest.RunCommand(t, "audit", "verify-archive", "--jwks", jwks, "--records", "jsonl", file)
 	require.Regexp(t, `^\{"sequence":1,.*"user":"ann".*\}\n$`, out)
 	code, out, _ = clitest.RunCommand(t, "audit", "verify-archive", "--jwks", jwks, "--records", "csv", file, file)
