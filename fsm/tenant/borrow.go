@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -221,12 +222,14 @@ func (m *Machine) borrowAgain(k *key, c *license.Checkout) bool {
 // borrowedAmong is how many of a user's latest leases are searched for a borrowed one. A service account may have very many.
 const borrowedAmong = 1000
 
-// borrowedOn returns the lease that a checkout's user and machine have borrowed of a product with this key, or nil.
+// borrowedOn returns the lease that a checkout's user and machine have borrowed of a product with this key, or nil. It has the
+// checkout's spelling: a library would return a seat whose token has another, while that one's file still proves it.
 func (k *key) borrowedOn(c *license.Checkout, product core.ProductID, clock int64) *lease {
 	machine := c.Options.Machine
 	for l, n := k.tenant.held[c.User], 0; machine != "" && l != nil && n < borrowedAmong; l, n = l.older, n+1 {
 		if l.borrowed() && l.key == k && l.expires > clock && l.borrowedFor(machine, c.Caller.Fingerprint) &&
-			l.product() == product && (c.VendorID == "" || c.VendorID == l.supply.VendorID) {
+			l.product() == product && cmp.Or(core.ProductID(l.extra.Spelled), product) == c.ProductID &&
+			(c.VendorID == "" || c.VendorID == l.supply.VendorID) {
 			return l
 		}
 	}

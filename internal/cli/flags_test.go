@@ -31,7 +31,7 @@ func TestEveryFlagHasTheSameSyntax(t *testing.T) {
 
 func TestRepeatedFlags(t *testing.T) {
 	const want = `already set to "a"`
-	for _, command := range []string{"run", "checkout", "borrow", "borrow extend", "borrow return", "agent request", "agent settle"} {
+	for _, command := range []string{"borrow", "borrow extend", "borrow return", "agent request", "agent settle"} {
 		clitest.Misused(t, command+" --product a --product b", want)
 	}
 	for command, names := range cmdutil.SubjectFlags {

@@ -18,10 +18,12 @@ const (
 	AdminTokenEnv = "CLOUDLICENSES_ADMIN_TOKEN"
 )
 
-// These variables tell the program of `run` its lease, and the product that it has got.
+// These variables tell the program of `run` its lease, the product that it has got, that license's attributes, and the further leases of a job.
 const (
-	LeaseIDEnv   = "CLOUDLICENSES_LEASE_ID"
-	ProductIDEnv = "CLOUDLICENSES_PRODUCT_ID"
+	LeaseIDEnv    = "CLOUDLICENSES_LEASE_ID"
+	ProductIDEnv  = "CLOUDLICENSES_PRODUCT_ID"
+	AttributesEnv = "CLOUDLICENSES_ATTRIBUTES"
+	WithEnv       = "CLOUDLICENSES_WITH"
 )
 
 // ClientCertWarning is empty unless the client certificate of the environment expires soon or is unreadable.

@@ -17,7 +17,7 @@ import (
 // Day is the unit d of durations.
 const Day = 24 * time.Hour
 
-// SubjectFlags name what a command acts on, as --product does in every command. Whoever gives two values wants
+// SubjectFlags name what a command acts on, as --product does wherever it is no list. Whoever gives two values wants
 // both, so that is refused. Of other flags the last value counts, which lets scripts override their defaults.
 var SubjectFlags = map[string][]string{
 	"audit download":       {"period"},

@@ -73,6 +73,11 @@ func (f *borrowFlags) runE(do func(*cobra.Command, *licenseclient.Client) error)
 	}
 }
 
+func (f *borrowFlags) asBorrowed(client *licenseclient.Client) string {
+	seats, _ := client.BorrowedSeats() // a folder that can't be read proves nothing
+	return asBorrowed(seats, f.request.ProductID)
+}
+
 // NewBorrowCommand returns the command `borrow`.
 func NewBorrowCommand() *cobra.Command {
 	var f borrowFlags
@@ -97,6 +102,9 @@ and 69 if no server answers.
 		if has, err := client.Borrowed(f.request.ProductID); err == nil && (has.User != f.request.User || has.Count != f.request.Count) {
 			return fmt.Errorf("%s is borrowed already, with --user %s --count %d: return it first", has.ProductID, has.User, has.Count)
 		}
+		if other := f.asBorrowed(client); other != f.request.ProductID {
+			_, _ = fmt.Fprintf(cmd.ErrOrStderr(), "cloudlicenses: %s is borrowed already; this spelling takes a seat of its own\n", other)
+		}
 		seat, err := client.Borrow(cmd.Context(), f.request, time.Duration(f.span))
 		if err != nil {
 			return explainCheckout(cmd.Context(), client, &f.request, err)
@@ -108,7 +116,8 @@ and 69 if no server answers.
 		return printBorrowed(cmd, f.output, seat)
 	})
 	f.addTo(cmd)
-	addSeatFlags(cmd, &f.request, "product to borrow (required)")
+	addSeatFlags(cmd, &f.request)
+	cmd.Flags().StringVar(&f.request.ProductID, "product", "", "product to borrow, spelled as your programs ask for it (required)")
 	cmd.Flags().Var(&f.span, "for", "how long to borrow: 1m to 30d (required)")
 	f.output.AddTo(cmd.Flags())
 	return cmd
@@ -153,7 +162,7 @@ func newBorrowExtendCommand() *cobra.Command {
 		Example: `  cloudlicenses borrow extend --product davinci-configurator-se --for 14d`,
 		Args:    cmdutil.NoArgs,
 		RunE: f.runE(func(cmd *cobra.Command, client *licenseclient.Client) error {
-			seat, err := client.Borrowed(f.request.ProductID)
+			seat, err := client.Borrowed(f.asBorrowed(client))
 			if err == nil {
 				err = seat.Extend(cmd.Context(), time.Duration(f.span))
 			}
@@ -181,6 +190,7 @@ answer: in that case run the command again, so that others can have the seat.
 		Example: `  cloudlicenses borrow return --product davinci-configurator-se`,
 		Args:    cmdutil.NoArgs,
 		RunE: f.runE(func(cmd *cobra.Command, client *licenseclient.Client) error {
+			f.request.ProductID = f.asBorrowed(client)
 			if err := client.ReturnBorrowed(cmd.Context(), f.request.ProductID); err != nil {
 				code, failed := exitCodeOf(err), fmt.Errorf("return of %s: %w", f.request.ProductID, explainServer(client, err))
 				if code == cmdutil.ExitNoServer {

@@ -46,7 +46,7 @@ func completeProduct(cmd *cobra.Command, _ []string, typed string) ([]cobra.Comp
 		defer cancel()
 		for license, err := range client.Licenses(ctx) {
 			if err == nil {
-				products = append(products, license.ProductID)
+				products = append(products, servedBy(&license)...)
 			}
 		}
 	}

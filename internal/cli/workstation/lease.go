@@ -50,13 +50,13 @@ func NewCheckoutCommand() *cobra.Command {
 		Long: `Checks out a license and prints the lease. The lease is not renewed: it ends after its
 TTL, or when you return it with 'cloudlicenses return'. It never takes a borrowed seat.
 To hold a license for as long as a program runs, use 'cloudlicenses run'.
-` + checkoutExitCodes + EnvironmentHelp,
+` + productsHelp + checkoutExitCodes + EnvironmentHelp,
 		Example: `  export LICENSE_SERVER_URL=https://mercedes.cloudlicenses.com LICENSE_API_KEY=clsk_mercedes_…
   cloudlicenses checkout --product davinci-configurator-se --user alice@mercedes.com
   cloudlicenses checkout --product davinci-configurator-se --ttl 8h --output json`,
 		Args: cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := flags.check(); err != nil {
+			if err := flags.check(cmd.Flags()); err != nil {
 				return err
 			}
 			client, err := w.connect(cmd.ErrOrStderr())
@@ -94,7 +94,7 @@ func (w *workstation) tellBorrowed(request *licenseclient.CheckoutRequest, stder
 
 func printLease(cmd *cobra.Command, output cmdutil.OutputFormat, lease *licenseclient.Lease) error {
 	end, _ := lease.LicenseEnd()
-	TellEnd(cmd.ErrOrStderr(), lease.ProductID, end)
+	TellEnd(cmd.ErrOrStderr(), anyProductOf(lease), end)
 	if output == cmdutil.OutputJSON {
 		return cmdutil.PrintJSON(cmd.OutOrStdout(), struct {
 			LeaseID          string    `json:"lease_id"`
@@ -113,15 +113,31 @@ func printLease(cmd *cobra.Command, output cmdutil.OutputFormat, lease *licensec
 			LicenseEndsAt time.Time                 `json:"license_ends_at,omitzero"`
 			GraceEndsAt   time.Time                 `json:"grace_ends_at,omitzero"`
 			Parts         []licenseclient.LeasePart `json:"parts,omitempty"`
+
+			PoolProductID string                   `json:"pool_product_id,omitempty"`
+			Units         int                      `json:"units,omitempty"`
+			Attributes    map[string]string        `json:"attributes,omitempty"`
+			With          []licenseclient.JobLease `json:"with,omitempty"`
 		}{
 			lease.ID, lease.LicenseID, lease.ProductID, lease.User, string(lease.Type), lease.Count, lease.OverageCount, lease.SharedCount,
 			lease.IssuedAt, lease.ExpiresAt(), lease.HeartbeatInterval.Seconds(), lease.Token(), end.At, end.GraceEndsAt, lease.Parts,
+			lease.PoolProductID, lease.Units, lease.Attributes(), lease.With(),
 		})
 	}
-	t := cmdutil.Table{Header: []string{"LEASE", "LICENSE", "TYPE", "SEATS", "OVERAGE", "USER", "EXPIRES"}}
-	t.Add(lease.ID, lease.LicenseID, string(lease.Type), strconv.Itoa(lease.Count), strconv.Itoa(lease.OverageCount),
-		lease.User, lease.ExpiresAt().UTC().Format(time.RFC3339))
-	if err := t.Print(cmd.OutOrStdout()); err != nil {
+	t := cmdutil.Table{Header: []string{"LEASE", "LICENSE", "TYPE", "SEATS", "OVERAGE", "USER", "EXPIRES", "PRODUCT", "UNITS"}}
+	leases := leasesOf(lease)
+	for _, l := range leases {
+		kind, product := licenseclient.Commit, ""
+		if l.OverageCount > 0 {
+			kind = licenseclient.Overage
+		}
+		if len(leases) > 1 {
+			product = l.ProductID
+		}
+		t.Add(l.ID, l.LicenseID, string(kind), strconv.Itoa(l.Count), strconv.Itoa(l.OverageCount),
+			lease.User, utc(lease.ExpiresAt()), product, unitsText(l.Units, l.PoolProductID))
+	}
+	if err := withoutEmpty(&t, "PRODUCT", "UNITS").Print(cmd.OutOrStdout()); err != nil {
 		return err
 	}
 	if token := lease.Token(); token != "" {
@@ -192,7 +208,8 @@ func NewLeasesCommand() *cobra.Command {
 		Use:   "leases",
 		Short: "List live leases",
 		Long: `Lists the live leases that were checked out with the API key or, with --waiting, its
-checkouts that are in the queue.
+checkouts that are in the queue. UNITS, such as 25/tokens, is what a lease takes of a pool
+by its product's weight. That column and VERSION are left out if no lease has one.
 ` + EnvironmentHelp,
 		Example: `  cloudlicenses leases
   cloudlicenses leases --user alice@mercedes.com --output json`,
@@ -218,12 +235,12 @@ checkouts that are in the queue.
 			if output == cmdutil.OutputJSON {
 				return cmdutil.PrintJSON(cmd.OutOrStdout(), leases)
 			}
-			t := cmdutil.Table{Header: []string{"LEASE", "PRODUCT", "TYPE", "SEATS", "OVERAGE", "USER", "HOSTNAME", "EXPIRES"}}
+			t := cmdutil.Table{Header: []string{"LEASE", "PRODUCT", "TYPE", "SEATS", "OVERAGE", "USER", "HOSTNAME", "EXPIRES", "UNITS", "VERSION"}}
 			for _, l := range leases {
 				t.Add(l.LeaseID, l.ProductID, string(l.Type), strconv.Itoa(l.Count), strconv.Itoa(l.OverageCount),
-					l.User, l.Hostname, l.ExpiresAt.UTC().Format(time.RFC3339))
+					l.User, l.Hostname, utc(l.ExpiresAt), unitsText(l.Units, l.PoolProductID), l.Version)
 			}
-			return t.Print(cmd.OutOrStdout())
+			return withoutEmpty(&t, "UNITS", "VERSION").Print(cmd.OutOrStdout())
 		},
 	}
 	w.addTo(cmd)
@@ -243,7 +260,13 @@ func printQueue(ctx context.Context, cmd *cobra.Command, client *licenseclient.C
 		}
 		if filter.User == "" || filter.User == ticket.User {
 			tickets = append(tickets, ticket)
-			t.Add(strconv.Itoa(ticket.Place), ticket.ProductID, ticket.Status, strconv.Itoa(ticket.Count), ticket.User, ticket.Hostname, ticket.QueuedAt.UTC().Format(time.RFC3339))
+			products, seats := ticket.ProductID, strconv.Itoa(ticket.Count)
+			if ticket.With != nil {
+				for _, item := range *ticket.With {
+					products, seats = products+","+item.ProductID, seats+","+strconv.Itoa(item.Count)
+				}
+			}
+			t.Add(strconv.Itoa(ticket.Place), products, ticket.Status, seats, ticket.User, ticket.Hostname, utc(ticket.QueuedAt))
 		}
 	}
 	if output == cmdutil.OutputJSON {

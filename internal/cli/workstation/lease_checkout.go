@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
@@ -18,15 +19,15 @@ import (
 
 // checkoutFlags are the flags shared by checkout and run.
 type checkoutFlags struct {
-	request licenseclient.CheckoutRequest
-	wait    time.Duration
-	timeout time.Duration // the workstation's
+	request  licenseclient.CheckoutRequest
+	products []string // as they were given
+	wait     time.Duration
+	timeout  time.Duration // the workstation's
 }
 
-// addSeatFlags adds the flags that say which seats are wanted, and for whom.
-func addSeatFlags(cmd *cobra.Command, request *licenseclient.CheckoutRequest, productUsage string) {
+// addSeatFlags adds the flags that say how many seats are wanted, and for whom.
+func addSeatFlags(cmd *cobra.Command, request *licenseclient.CheckoutRequest) {
 	fs := cmd.Flags()
-	fs.StringVar(&request.ProductID, "product", "", productUsage)
 	fs.StringVar(&request.VendorID, "vendor", "", "vendor of the product, if several vendors use the same product ID")
 	fs.StringVar(&request.User, "user", currentUser(), "user of the license")
 	fs.IntVar(&request.Count, "count", 1, "number of seats; either all are granted or none")
@@ -42,14 +43,18 @@ func addChoiceFlags(cmd *cobra.Command, request *licenseclient.CheckoutRequest) 
 }
 
 func (f *checkoutFlags) addTo(cmd *cobra.Command) {
-	addSeatFlags(cmd, &f.request, "product to check out (required)")
+	addSeatFlags(cmd, &f.request)
 	addChoiceFlags(cmd, &f.request)
 	fs := cmd.Flags()
+	fs.StringArrayVar(&f.products, "product", nil, "`ID` of the product to check out (required); repeat it for several, each as ID or ID:SEATS")
 	fs.DurationVar(&f.request.TTL, "ttl", 0, "lifetime of the lease without a heartbeat: 1m to 24h (default 5m)")
 	fs.DurationVar(&f.wait, "wait", 0, "if no seat is free or no server answers, wait this long, such as 30m; overage is taken first, unless --no-overage")
 }
 
-func (f *checkoutFlags) check() error {
+func (f *checkoutFlags) check(fs *pflag.FlagSet) error {
+	if err := setProducts(fs, &f.request, f.products); err != nil {
+		return err
+	}
 	switch {
 	case f.request.ProductID == "":
 		return cmdutil.Usagef("--product is missing: set the product to check out")

@@ -93,8 +93,8 @@ func TestCheckoutFlags(t *testing.T) {
 		{0, 0, 0, "--count 0: want 1 or more"},
 		{1, time.Minute - 1, 0, "want 1m to 24h"}, {1, 24*time.Hour + 1, 0, "want 1m to 24h"},
 	} {
-		flags := checkoutFlags{request: licenseclient.CheckoutRequest{ProductID: "cad", Count: c.count, TTL: c.ttl}, wait: c.wait}
-		if err := flags.check(); c.want == "" {
+		flags := checkoutFlags{request: licenseclient.CheckoutRequest{Count: c.count, TTL: c.ttl}, products: []string{"cad"}, wait: c.wait}
+		if err := flags.check(nil); c.want == "" {
 			require.NoError(t, err)
 		} else {
 			require.ErrorContains(t, err, c.want)

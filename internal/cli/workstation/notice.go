@@ -3,6 +3,7 @@ package workstation
 import (
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
@@ -37,12 +38,18 @@ func seatsText(n int) string {
 	return fmt.Sprintf("%d seats", n)
 }
 
-// tellOverage prints a line if a lease has overage seats.
+// tellOverage prints a line for each product of which a lease has overage seats.
 func tellOverage(stderr io.Writer, lease *licenseclient.Lease) {
-	if lease.OverageCount == 0 {
-		return
+	for _, l := range leasesOf(lease) {
+		if l.OverageCount == 0 {
+			continue
+		}
+		taken := seatsText(l.OverageCount) + " of"
+		if l.Units > 0 {
+			taken = strings.Replace(taken, "seat", "unit", 1) + " " + l.PoolProductID + " for"
+		}
+		_, _ = fmt.Fprintf(stderr, "cloudlicenses: %s takes %s %s as overage, which can cost extra; --no-overage declines it\n", l.ID, taken, l.ProductID)
 	}
-	_, _ = fmt.Fprintf(stderr, "cloudlicenses: %s takes %s of %s as overage, which can cost extra; --no-overage declines it\n", lease.ID, seatsText(lease.OverageCount), lease.ProductID)
 }
 
 // announce tells what a program's new lease costs, how long it is borrowed, and when its license ends. It returns what tellEnd does.
@@ -62,7 +69,7 @@ func (r *licensedRun) tellEnd(lease *licenseclient.Lease) <-chan struct{} {
 	end, changed := lease.LicenseEnd()
 	if !end.IsZero() && !end.Equal(r.toldEnd) {
 		r.toldEnd = end
-		TellEnd(r.program.Stderr, lease.ProductID, end)
+		TellEnd(r.program.Stderr, anyProductOf(lease), end)
 	}
 	return changed
 }

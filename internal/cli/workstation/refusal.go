@@ -44,7 +44,7 @@ func exitCodeOf(err error) int {
 // explainCheckout explains a refused checkout, and gives it its exit code.
 func explainCheckout(ctx context.Context, client *licenseclient.Client, request *licenseclient.CheckoutRequest, err error) error {
 	if err = inFlags(err); errors.Is(err, licenseclient.ErrProductNotFound) {
-		err = fmt.Errorf("%w%s", err, suggestProduct(ctx, client, request.ProductID))
+		err = fmt.Errorf("%w%s", err, suggestProduct(ctx, client, refusedPart(*request, err).ProductID))
 	}
 	return cmdutil.CodedError{Err: explainFields(client, request, err), Code: exitCodeOf(err)}
 }
@@ -54,7 +54,10 @@ var checkoutFlag = map[string]string{
 	"/product_id": "--product", "/vendor_id": "--vendor", "/user": "--user",
 	"/count": "--count", "/version": "--app-version", "/ttl_seconds": "--ttl",
 	"/project": "--project", "/fallbacks": "--fallback", "/borrow_seconds": "--for",
+	"/with": "--product", "/with/product_id": "--product", "/with/count": "--product", "/with/version": "--app-version",
 }
+
+var listIndex = regexp.MustCompile(`/\d+`)
 
 // flagWords puts flags where the server's texts name members of a request.
 var flagWords = strings.NewReplacer(
@@ -71,7 +74,7 @@ func inFlags(err error) error {
 	refusal := *original
 	refusal.Detail, refusal.Fields = flagWords.Replace(refusal.Detail), nil
 	for _, field := range original.Fields {
-		field.Pointer = cmp.Or(checkoutFlag[strings.TrimRight(field.Pointer, "/0123456789")], field.Pointer) // without the index in a list
+		field.Pointer = cmp.Or(checkoutFlag[listIndex.ReplaceAllString(field.Pointer, "")], field.Pointer)
 		field.Detail = flagWords.Replace(field.Detail)
 		refusal.Fields = append(refusal.Fields, field)
 	}
@@ -82,7 +85,7 @@ func inFlags(err error) error {
 func explainFields(client *licenseclient.Client, request *licenseclient.CheckoutRequest, err error) error {
 	var refusal *licenseclient.Error
 	if !errors.As(err, &refusal) || refusal.Code != licenseclient.ErrInvalidField || len(refusal.Fields) == 0 {
-		return fmt.Errorf("checkout of %s: %w", request.ProductID, explainServer(client, err))
+		return fmt.Errorf("checkout of %s: %w", productsText(request), explainServer(client, err))
 	}
 	var wrong []string
 	for _, field := range refusal.Fields {
@@ -92,7 +95,7 @@ func explainFields(client *licenseclient.Client, request *licenseclient.Checkout
 		}
 		wrong = append(wrong, flag+": "+field.Detail)
 	}
-	return fmt.Errorf("checkout of %s: %s (%w)", request.ProductID, strings.Join(wrong, "; "), refusal.Code)
+	return fmt.Errorf("checkout of %s: %s (%w)", productsText(request), strings.Join(wrong, "; "), refusal.Code)
 }
 
 // explainFull adds to a refusal for lack of seats what the user can do, and returns any other error as it is.
@@ -101,14 +104,15 @@ func (f *checkoutFlags) explainFull(ctx context.Context, client *licenseclient.C
 	if !refused || exitCodeOf(err) != cmdutil.ExitNoSeat || original.Code == licenseclient.ErrRateLimited || f.wait > 0 && queueCannotHelp(err) {
 		return err
 	}
-	refusal, advice := *original, "To see who has seats: cloudlicenses status --product "+f.request.ProductID
+	refusal, advice := *original, "To see who has seats: cloudlicenses status "+productFlags(&f.request)
 	if f.wait == 0 {
-		p := poolOf(ctx, client, &f.request)
-		if p == nil || p.Seats+p.MaxOverage >= f.request.Count {
+		part := refusedPart(f.request, err)
+		p := poolOf(ctx, client, part)
+		if p == nil || p.Seats+p.MaxOverage >= p.seatsFor(part) {
 			advice = "To wait in the queue, add --wait 30m. " + advice
 		}
 		noneFree := refusal.Code == licenseclient.ErrLicenseUnavailable || refusal.Code == licenseclient.ErrOverageMaxExceeded
-		if p != nil && noneFree && p.InUse > 0 && p.InUse == p.Seats+p.MaxOverage {
+		if p != nil && noneFree && len(f.request.With) == 0 && len(p.Weights) == 0 && p.InUse > 0 && p.InUse == p.Seats+p.MaxOverage {
 			refusal.Detail = fmt.Sprintf("All %d seats are in use", p.InUse)
 			if p.InUse == 1 {
 				refusal.Detail = "The only seat is in use"
@@ -133,7 +137,7 @@ func poolOf(ctx context.Context, client *licenseclient.Client, request *licensec
 var notInImportedIDs = regexp.MustCompile(`[^a-z0-9._]`)
 
 // suggestProduct returns a hint at the product whose ID differs from a name only in case and punctuation, as that of an
-// imported feature does; "" if there is none. Of a tenant with many licenses it reads one page, and asks for two spellings.
+// imported feature does, or by a count; "" if there is none. Of a tenant with many licenses it reads one page, and asks for two spellings.
 func suggestProduct(ctx context.Context, client *licenseclient.Client, name string) string {
 	ctx, cancel := context.WithTimeout(ctx, hintTimeout)
 	defer cancel()
@@ -146,10 +150,14 @@ func suggestProduct(ctx context.Context, client *licenseclient.Client, name stri
 		}, id)
 	}
 	const page, hint = 100, "; did you mean --product %s?"
-	read := 0
+	read, parts := 0, counted.FindStringSubmatch(name)
 	for l, err := range client.Licenses(ctx) {
-		if err == nil && l.ProductID != name && letters(l.ProductID) == letters(name) {
-			return fmt.Sprintf(hint, l.ProductID)
+		for _, id := range servedBy(&l) {
+			if err == nil && id != name && letters(id) == letters(name) {
+				return fmt.Sprintf(hint, id)
+			} else if parts != nil && parts[1] == id {
+				return fmt.Sprintf(hint, id+" --count "+parts[2])
+			}
 		}
 		if read++; read == page {
 			break

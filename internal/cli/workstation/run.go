@@ -2,6 +2,7 @@ package workstation
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -50,6 +51,9 @@ rate limit, and ends at once if the license is too small. With --fallback,
 CLOUDLICENSES_PRODUCT_ID tells CMD which product it has got. A seat that this user has
 taken by 'cloudlicenses borrow' is used first, and without a network.
 
+CLOUDLICENSES_ATTRIBUTES has the license's attributes as a JSON object, and
+CLOUDLICENSES_WITH the leases of further products as a JSON array.
+
 On Linux and Windows the license is kept for as long as CMD runs, or anything that it has
 started, as a launcher does: also if run itself is killed. Daemons don't count: they leave
 their session, or on Windows their job. --return-at-exit turns that off.
@@ -72,10 +76,11 @@ func NewRunCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run --product P -- CMD [ARGS…]",
 		Short: "Run a program while holding a license",
-		Long:  runHelp + checkoutExitCodes + EnvironmentHelp,
+		Long:  runHelp + productsHelp + checkoutExitCodes + EnvironmentHelp,
 		Example: `  export LICENSE_SERVER_URL=https://mercedes.cloudlicenses.com LICENSE_API_KEY=clsk_mercedes_…
   cloudlicenses run --product davinci-configurator-se -- davinci --project door.dpa
-  cloudlicenses run --product davinci-configurator-se --wait 30m --no-overage -- make -j8`,
+  cloudlicenses run --product davinci-configurator-se --wait 30m --no-overage -- make -j8
+  cloudlicenses run --product solver --product hpc:8 --wait 30m -- solve model.inp`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return cmdutil.Usagef("no command to run: put it after --, as in 'cloudlicenses run --product P -- CMD ARGS'")
@@ -83,7 +88,7 @@ func NewRunCommand() *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := flags.check(); err != nil {
+			if err := flags.check(cmd.Flags()); err != nil {
 				return err
 			}
 			if onLost != lostWarn && onLost != lostStop {
@@ -183,16 +188,19 @@ func (r *licensedRun) runLeased(ctx context.Context) error {
 	lease.KeepAlive(keep)
 	r.announce(lease)
 
-	if err := r.start(lease.ID, lease.ProductID); err != nil {
+	if err := r.start(lease); err != nil {
 		giveBack(context.WithoutCancel(ctx), lease, false, r.program.Stderr)
 		return notStarted(r.program.Stderr, err)
 	}
 	return r.see(keep, stopKeeping, lease, signals)
 }
 
-func (r *licensedRun) start(leaseID, productID string) error {
-	r.product = productID
-	r.program.Env = append(os.Environ(), cmdutil.LeaseIDEnv+"="+leaseID, cmdutil.ProductIDEnv+"="+productID)
+func (r *licensedRun) start(lease *licenseclient.Lease) error {
+	r.product = lease.ProductID
+	attributes, _ := json.Marshal(lease.Attributes()) // of strings and numbers: never fails
+	with, _ := json.Marshal(leasesOf(lease)[1:])
+	r.program.Env = append(os.Environ(), cmdutil.LeaseIDEnv+"="+lease.ID, cmdutil.ProductIDEnv+"="+lease.ProductID,
+		cmdutil.AttributesEnv+"="+string(attributes), cmdutil.WithEnv+"="+string(with))
 	return r.started.Start()
 }
 

@@ -8,18 +8,19 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 )
 
 // borrowedFor returns a lease of the borrowed seat that serves a checkout, or nil. Unlike the client it also takes that of a
-// fallback or a license ID. It tells of seats that are of the right product but don't serve, since the checkout that follows may
+// fallback, a license ID or another spelling. It tells of seats that are of the right product but don't serve, since the checkout that follows may
 // find no server.
 func borrowedFor(client *licenseclient.Client, request *licenseclient.CheckoutRequest, stderr io.Writer) *licenseclient.Lease {
 	seats, _ := client.BorrowedSeats() // a folder that can't be read proves nothing
 	for _, name := range slices.Concat([]string{request.ProductID}, request.Fallbacks) {
 		for _, seat := range seats {
-			if seat.ProductID != name && seat.LicenseID != name {
+			if seat.ProductID != asBorrowed(seats, name) && seat.LicenseID != name {
 				continue
 			}
 			if lease := borrowedLease(client, *request, seat.ProductID); lease != nil {
@@ -29,6 +30,19 @@ func borrowedFor(client *licenseclient.Client, request *licenseclient.CheckoutRe
 		}
 	}
 	return nil
+}
+
+// asBorrowed returns a product as its borrowed seat spells it, if there is one.
+func asBorrowed(seats []*licenseclient.BorrowedSeat, product string) string {
+	spelled := product
+	for _, seat := range seats {
+		if seat.ProductID == product {
+			return product
+		} else if strings.EqualFold(seat.ProductID, product) {
+			spelled = seat.ProductID
+		}
+	}
+	return spelled
 }
 
 // borrowedLease returns a lease of a product's borrowed seat, or nil.
@@ -46,6 +60,8 @@ func whyNotUsed(seat *licenseclient.BorrowedSeat, request *licenseclient.Checkou
 		return whyUnusable(err) // it may serve another program, or this one once the clock is right
 	case err != nil:
 		return whyUnusable(err) + "; 'cloudlicenses borrow return' clears it away"
+	case len(request.With) > 0:
+		return "it can't be one of several products"
 	case seat.User != request.User:
 		return "it is for --user " + seat.User
 	case seat.Count < request.Count:
@@ -64,7 +80,7 @@ func (r *licensedRun) runBorrowed(ctx context.Context, lease *licenseclient.Leas
 	defer stopKeeping()
 	lease.KeepAlive(keep)
 	r.announce(lease)
-	if err := r.start(lease.ID, lease.ProductID); err != nil {
+	if err := r.start(lease); err != nil {
 		return notStarted(r.program.Stderr, err)
 	}
 	return r.see(keep, stopKeeping, lease, signals)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
@@ -125,7 +126,8 @@ const freeMargin = time.Minute
 // overageIsFree reports whether the lost lease's overage use would be continued without a charge. That takes the key that had the
 // lease: one that can't find it has replaced that key in its file.
 func (g *regaining) overageIsFree() bool {
-	return g.lost.OverageCount > 0 && !errors.Is(g.gone, licenseclient.ErrLeaseNotFound) &&
+	committed := func(l licenseclient.JobLease) bool { return l.OverageCount == 0 }
+	return !slices.ContainsFunc(leasesOf(g.lost), committed) && !errors.Is(g.gone, licenseclient.ErrLeaseNotFound) &&
 		time.Since(g.lost.ExpiresAt()) <= core.ContinueUseWithin-freeMargin
 }
 

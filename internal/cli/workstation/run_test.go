@@ -51,6 +51,7 @@ func TestWorkstation(t *testing.T) {
 	t.Run("borrowed by a program", func(t *testing.T) { useTheSeatOfAProgram(t, &file) })
 	t.Run("lost file", func(t *testing.T) { borrowAfterALostFile(t, &file) })
 	t.Run("completion", completeFlags)
+	t.Run("several products", func(t *testing.T) { takeSeveralProducts(t, &file) })
 	t.Run("borrow to the end", func(t *testing.T) { borrowToTheEnd(t, &file) })
 }
 

@@ -21,7 +21,8 @@ import (
 
 const statusHelp = `Lists the tenant's products: how many committed seats each has, how many seats are in use,
 how many committed ones are free, how much of the overage is taken, how many checkouts
-wait, and the last day of the term.
+wait, and the last day of the term. Below are the products that draw on one of these pools:
+how many units a seat of each takes, and how many of its seats the free units make.
 
 With --product, it also lists who holds seats of that product with this API key, and says
 whether a checkout with these flags would be granted now, and if not, why. That takes no
@@ -35,17 +36,18 @@ a server of an earlier release, which can't tell.
 func NewStatusCommand() *cobra.Command {
 	var w workstation
 	var request licenseclient.CheckoutRequest
+	var products []string
 	var output cmdutil.OutputFormat
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show products, free seats, and whether you would get one",
-		Long:  statusHelp + EnvironmentHelp,
+		Long:  statusHelp + productsHelp + EnvironmentHelp,
 		Example: `  cloudlicenses status
   cloudlicenses status --product davinci-configurator-se
   cloudlicenses status --product solver --count 8 --no-overage --output json`,
 		Args: cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := checkStatusFlags(cmd.Flags(), &request); err != nil {
+			if err := checkStatusFlags(cmd.Flags(), &request, products); err != nil {
 				return err
 			}
 			client, err := w.connect(cmd.ErrOrStderr())
@@ -71,7 +73,8 @@ func NewStatusCommand() *cobra.Command {
 		},
 	}
 	w.addTo(cmd)
-	addSeatFlags(cmd, &request, "show only this product, its holders, and whether a checkout would be granted")
+	cmd.Flags().StringArrayVar(&products, "product", nil, "show only the product with this `ID`, its holders, and whether a checkout would be granted; can be repeated")
+	addSeatFlags(cmd, &request)
 	addChoiceFlags(cmd, &request)
 	output.AddTo(cmd.Flags())
 	return cmd
@@ -85,7 +88,10 @@ func unanswered(err error) error {
 	return err
 }
 
-func checkStatusFlags(fs *pflag.FlagSet, request *licenseclient.CheckoutRequest) error {
+func checkStatusFlags(fs *pflag.FlagSet, request *licenseclient.CheckoutRequest, products []string) error {
+	if err := setProducts(fs, request, products); err != nil {
+		return err
+	}
 	for _, name := range []string{"user", "count", "app-version", "project", "fallback", "no-overage"} {
 		if request.ProductID == "" && fs.Changed(name) {
 			return cmdutil.Usagef("--%s describes a checkout: set --product too", name)
@@ -118,7 +124,41 @@ type productStatus struct {
 	StartDate    string `json:"start_date"`
 	EndDate      string `json:"end_date,omitempty"` // of the last successor; empty: open-ended
 
-	Holders []licenseclient.LeaseInfo `json:"holders,omitzero"` // only with --product
+	Weights []weightStatus            `json:"weights,omitempty"` // with --product, only of those that are named
+	Holders []licenseclient.LeaseInfo `json:"holders,omitzero"`  // only with --product
+}
+
+// weightStatus is a product that draws on another's pool.
+type weightStatus struct {
+	ProductID string `json:"product_id"`
+	Units     int    `json:"units"`
+	Free      int    `json:"free"` // its own seats
+}
+
+// addWeights adds those of a license in force. Of two for a product the lower counts.
+func (p *productStatus) addWeights(l *licenseclient.LicenseInfo) {
+	for _, w := range weightsOf(l) {
+		i, found := slices.BinarySearchFunc(p.Weights, w.ProductID, func(has weightStatus, id string) int { return cmp.Compare(has.ProductID, id) })
+		if !found {
+			p.Weights = slices.Insert(p.Weights, i, weightStatus{ProductID: w.ProductID, Units: w.Units})
+		}
+		p.Weights[i].Units = max(1, min(p.Weights[i].Units, w.Units))
+	}
+}
+
+// isNamed reports whether a request names the product, or has it as a fallback.
+func (w *weightStatus) isNamed(request *licenseclient.CheckoutRequest) bool {
+	return slices.ContainsFunc(append(productIDs(request), request.Fallbacks...), func(name string) bool { return strings.EqualFold(name, w.ProductID) })
+}
+
+// seatsFor returns how many of the pool's seats a request for one product takes.
+func (p *productStatus) seatsFor(request *licenseclient.CheckoutRequest) int {
+	for _, w := range p.Weights {
+		if w.isNamed(request) && !strings.EqualFold(p.ProductID, request.ProductID) {
+			return w.Units * request.Count
+		}
+	}
+	return request.Count
 }
 
 const (
@@ -136,6 +176,7 @@ func productsOf(ctx context.Context, client *licenseclient.Client, request *lice
 	for _, own := range byProduct(licenses) {
 		p := sumUp(own, today(client))
 		if request.ProductID != "" {
+			p.Weights = slices.DeleteFunc(p.Weights, func(w weightStatus) bool { return !w.isNamed(request) })
 			if p.Holders, err = holdersOf(ctx, client, own); err != nil {
 				return nil, err
 			}
@@ -162,10 +203,10 @@ func byProduct(licenses []licenseclient.LicenseInfo) (products [][]licenseclient
 	return products
 }
 
-// licensesFor reads the licenses that may serve a request; all, if it names no product.
+// licensesFor reads the licenses of the pools that may serve a request; all, if it names no product.
 func licensesFor(ctx context.Context, client *licenseclient.Client, request *licenseclient.CheckoutRequest) ([]licenseclient.LicenseInfo, error) {
 	found := map[string]licenseclient.LicenseInfo{}
-	for i, name := range slices.Concat([]string{request.ProductID}, request.Fallbacks) {
+	for i, name := range slices.Concat(productIDs(request), request.Fallbacks) {
 		list, some := client.LicensesOf(ctx, name), false
 		if name == "" {
 			list = client.Licenses(ctx)
@@ -176,7 +217,7 @@ func licensesFor(ctx context.Context, client *licenseclient.Client, request *lic
 			}
 			found[l.LicenseID], some = l, true
 		}
-		if i == 0 || some {
+		if i <= len(request.With) || some {
 			continue
 		}
 		if l, err := client.License(ctx, name); err == nil { // a fallback may name a license
@@ -185,10 +226,33 @@ func licensesFor(ctx context.Context, client *licenseclient.Client, request *lic
 			return nil, err
 		}
 	}
+	if request.ProductID != "" {
+		if err := completePools(ctx, client, found); err != nil {
+			return nil, err
+		}
+	}
 	maps.DeleteFunc(found, func(_ string, l licenseclient.LicenseInfo) bool {
 		return request.VendorID != "" && request.VendorID != l.VendorID
 	})
 	return slices.Collect(maps.Values(found)), nil
+}
+
+// completePools adds the other licenses of pools that have weights: an add-on doesn't repeat those.
+func completePools(ctx context.Context, client *licenseclient.Client, found map[string]licenseclient.LicenseInfo) error {
+	for _, pool := range byProduct(slices.Collect(maps.Values(found))) {
+		if !slices.ContainsFunc(pool, func(l licenseclient.LicenseInfo) bool { return l.Weights != nil }) {
+			continue
+		}
+		for l, err := range client.LicensesOf(ctx, pool[0].ProductID) {
+			if err != nil {
+				return err
+			}
+			if l.ProductID == pool[0].ProductID && l.VendorID == pool[0].VendorID {
+				found[l.LicenseID] = l
+			}
+		}
+	}
+	return nil
 }
 
 func holdersOf(ctx context.Context, client *licenseclient.Client, licenses []licenseclient.LicenseInfo) ([]licenseclient.LeaseInfo, error) {
@@ -225,6 +289,7 @@ func sumUp(licenses []licenseclient.LicenseInfo, today string) *productStatus {
 		begun := l.StartDate <= today
 		if begun {
 			p.Seats, p.MaxOverage = p.Seats+l.CommitQty, p.MaxOverage+min(l.MaxOverage, l.TotalLicenses-l.CommitQty)
+			p.addWeights(&l)
 		}
 		switch first := p.Status != statusActive && p.Status != statusNotStarted; {
 		case first && begun:
@@ -236,6 +301,9 @@ func sumUp(licenses []licenseclient.LicenseInfo, today string) *productStatus {
 		}
 	}
 	p.Free = max(0, p.Free+p.Seats)
+	for i, w := range p.Weights {
+		p.Weights[i].Free = p.Free / w.Units
+	}
 	return p
 }
 
@@ -256,21 +324,29 @@ func preview(ctx context.Context, client *licenseclient.Client, request *license
 		return p, nil
 	}
 	if p.Detail = flagWords.Replace(p.Detail); p.Reason == licenseclient.ErrProductNotFound {
-		p.Detail += suggestProduct(ctx, client, request.ProductID)
+		for _, id := range productIDs(request) {
+			if len(request.With) == 0 || strings.HasPrefix(p.Detail, "product "+id+": ") {
+				p.Detail += suggestProduct(ctx, client, id)
+			}
+		}
 	}
 	return p, cmdutil.ExitError{Code: exitCodeOf(&licenseclient.Error{Code: p.Reason})}
 }
 
 func (s *status) print(w io.Writer, request *licenseclient.CheckoutRequest) error {
 	products := cmdutil.Table{Header: []string{"PRODUCT", "VENDOR", "STATUS", "SEATS", "USED", "FREE", "OVERAGE", "WAITING", "ENDS"}}
-	holders := cmdutil.Table{Header: []string{"LEASE", "PRODUCT", "USER", "HOSTNAME", "SEATS", "SINCE"}}
+	weights := cmdutil.Table{Header: []string{"PRODUCT", "POOL", "UNITS", "FREE"}}
+	holders := cmdutil.Table{Header: []string{"LEASE", "PRODUCT", "USER", "HOSTNAME", "SEATS", "SINCE", "UNITS"}}
 	others := 0
 	for _, p := range s.Products {
 		products.Add(p.ProductID, p.VendorID, p.Status, strconv.Itoa(p.Seats), strconv.Itoa(p.InUse), strconv.Itoa(p.Free),
 			fmt.Sprintf("%d/%d", p.OverageInUse, p.MaxOverage), strconv.Itoa(p.Waiting), p.EndDate)
+		for _, weight := range p.Weights {
+			weights.Add(weight.ProductID, p.ProductID, strconv.Itoa(weight.Units), strconv.Itoa(weight.Free))
+		}
 		for _, l := range p.Holders {
-			holders.Add(l.LeaseID, l.ProductID, l.User, l.Hostname, strconv.Itoa(l.Count), utc(l.IssuedAt))
-			others -= l.Count - l.SharedCount
+			holders.Add(l.LeaseID, l.ProductID, l.User, l.Hostname, strconv.Itoa(l.Count), utc(l.IssuedAt), unitsText(l.Units, l.PoolProductID))
+			others -= cmp.Or(l.Units, l.Count) - l.SharedCount
 		}
 		others += p.InUse
 	}
@@ -278,22 +354,33 @@ func (s *status) print(w io.Writer, request *licenseclient.CheckoutRequest) erro
 	if len(products.Rows) > 0 || request.ProductID == "" {
 		_ = products.Print(&out)
 	}
-	if len(holders.Rows) > 0 {
-		out.WriteString("\n")
-		_ = holders.Print(&out)
+	for _, t := range []*cmdutil.Table{&weights, withoutEmpty(&holders, "UNITS")} {
+		if len(t.Rows) > 0 {
+			out.WriteString("\n")
+			_ = t.Print(&out)
+		}
 	}
 	if others > 0 && request.ProductID != "" {
 		fmt.Fprintf(&out, "\nOther API keys hold %s. An administrator can see who in the portal.\n", seatsText(others))
 	}
-	switch p := s.Checkout; {
-	case p == nil:
-	case !p.Granted:
-		fmt.Fprintf(&out, "\n%s would not get %s of %s: %s (%s)\n", request.User, seatsText(request.Count), request.ProductID, p.Detail, p.Reason)
-	case p.OverageCount > 0:
-		fmt.Fprintf(&out, "\n%s would get %s of %s, %d as overage, which can cost extra.\n", request.User, seatsText(p.Count), p.ProductID, p.OverageCount)
-	default:
-		fmt.Fprintf(&out, "\n%s would get %s of %s.\n", request.User, seatsText(p.Count), p.ProductID)
+	if s.Checkout != nil {
+		fmt.Fprintf(&out, "\n%s\n", verdictOf(s.Checkout, *request, len(weights.Rows) > 0))
 	}
 	_, err := io.WriteString(w, strings.TrimPrefix(out.String(), "\n"))
 	return err
+}
+
+// verdictOf puts a preview in words.
+func verdictOf(p *licenseclient.Preview, request licenseclient.CheckoutRequest, weighted bool) string {
+	request.ProductID = cmp.Or(p.ProductID, request.ProductID)
+	seats := strings.Join(eachProduct(&request, func(id string, count int) string { return seatsText(count) + " of " + id }), " and ")
+	switch {
+	case !p.Granted:
+		return fmt.Sprintf("%s would not get %s: %s (%s)", request.User, seats, p.Detail, p.Reason)
+	case p.OverageCount == 0:
+		return fmt.Sprintf("%s would get %s.", request.User, seats)
+	case weighted || len(request.With) > 0: // its count is not in seats of one product
+		return fmt.Sprintf("%s would get %s, with overage, which can cost extra.", request.User, seats)
+	}
+	return fmt.Sprintf("%s would get %s, %d as overage, which can cost extra.", request.User, seats, p.OverageCount)
 }

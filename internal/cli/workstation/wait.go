@@ -64,7 +64,7 @@ func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Clie
 		case !hopeless:
 			news.refused(err)
 		case f.borrowedSeatsWouldDo(ctx, client, err, begun):
-			news.waitsFor("seats of " + f.request.ProductID + " are borrowed, waiting for their return")
+			news.waitsFor("seats of " + refusedPart(f.request, err).ProductID + " are borrowed, waiting for their return")
 			pause = refusedPause
 		default:
 			return nil, err
@@ -83,7 +83,7 @@ func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Clie
 // everybody returned their seats. Only the detail tells that from a queue that is full.
 func queueCannotHelp(err error) bool {
 	refusal, ok := errors.AsType[*licenseclient.Error](err)
-	return ok && (refusal.Code == licenseclient.ErrSeatLimitReached || strings.HasPrefix(refusal.Detail, "waiting would not help"))
+	return ok && (refusal.Code == licenseclient.ErrSeatLimitReached || strings.Contains(refusal.Detail, "waiting would not help"))
 }
 
 // borrowedSeatsWouldDo reports whether the licenses may be large enough once their borrowed seats are back, which the
@@ -92,7 +92,8 @@ func (f *checkoutFlags) borrowedSeatsWouldDo(ctx context.Context, client *licens
 	if errors.Is(refusal, licenseclient.ErrSeatLimitReached) {
 		return false
 	}
-	licenses, err := licensesFor(ctx, client, &f.request)
+	part := refusedPart(f.request, refusal)
+	licenses, err := licensesFor(ctx, client, part)
 	if err != nil {
 		return begun
 	}
@@ -101,7 +102,7 @@ func (f *checkoutFlags) borrowedSeatsWouldDo(ctx context.Context, client *licens
 		if f.request.NoOverage {
 			p.MaxOverage = 0
 		}
-		return p.Seats+p.MaxOverage >= f.request.Count && slices.ContainsFunc(own, func(l licenseclient.LicenseInfo) bool { return l.Borrowed > 0 })
+		return p.Seats+p.MaxOverage >= p.seatsFor(part) && slices.ContainsFunc(own, func(l licenseclient.LicenseInfo) bool { return l.Borrowed > 0 })
 	})
 }
 
@@ -176,7 +177,11 @@ func (n *waitNews) waitsFor(what string) {
 }
 
 func (n *waitNews) noSeat() {
-	n.waitsFor("no seat of " + n.flags.request.ProductID + " is free, waiting for one")
+	if request := &n.flags.request; len(request.With) > 0 {
+		n.waitsFor("not all seats of " + productsText(request) + " are free, waiting for them")
+	} else {
+		n.waitsFor("no seat of " + request.ProductID + " is free, waiting for one")
+	}
 }
 
 func (n *waitNews) refused(err error) {
