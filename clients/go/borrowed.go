@@ -37,7 +37,7 @@ type BorrowedSeat struct {
 	checked    time.Time // by the monotonic clock
 	shortened  bool
 	end        LicenseEnd
-	attributes map[string]string
+	attributes *map[string]string // a pointer keeps the type comparable
 }
 
 // Borrowed returns the borrowed seat of a product, without a network. It verifies the token's signature,
@@ -107,7 +107,7 @@ func (s *BorrowedSeat) check() (*Claims, error) {
 		return nil, fmt.Errorf("%w: %w", ErrNotBorrowed, err)
 	}
 	s.token, s.expiresAt, s.latest, s.checked = l.Token, claims.ExpiresAt, latestOf(c.now(), l.Seen, claims.IssuedAt), time.Now()
-	s.shortened, s.end, s.attributes = l.Shortened, l.End, claims.Attributes()
+	s.shortened, s.end, s.attributes = l.Shortened, l.End, claims.attributes
 	return claims, nil
 }
 
@@ -200,7 +200,7 @@ func (s *BorrowedSeat) ExpiresAt() time.Time {
 func (s *BorrowedSeat) Attributes() map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return copyOf(s.attributes)
+	return copyOf(valueOf(s.attributes))
 }
 
 // Shortened reports whether the seat ends earlier than Borrow or Extend last asked for, since no license lends

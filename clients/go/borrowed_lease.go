@@ -39,7 +39,7 @@ func (c *Client) borrowedLease(r *CheckoutRequest) *Lease {
 	l := &Lease{
 		ID: seat.ID, LicenseID: seat.LicenseID, ProductID: seat.ProductID, User: seat.User, Type: Commit, Count: count,
 		IssuedAt: seat.issuedAt, HeartbeatInterval: borrowedLook, Borrowed: true,
-		client: c, ttl: borrowedTTL, id: seat.ID, expiresAt: seat.expiresAt, token: seat.token, end: seat.end, attributes: seat.attributes,
+		client: c, ttl: borrowedTTL, id: seat.ID, expiresAt: seat.expiresAt, token: seat.token, end: seat.end, attributes: valueOf(seat.attributes),
 		lapsesAt: now.Add(borrowedTTL), lapsesWall: now.Add(borrowedTTL).Round(0), seat: seat,
 	}
 	f.inUse[seat.ID] = append(f.inUse[seat.ID], l)

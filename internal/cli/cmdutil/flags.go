@@ -55,7 +55,7 @@ func ApplyFlagRules(cmd *cobra.Command) {
 		case "stringSlice":
 			f.Value = checkedList{CheckedValue{f.Value, oneLine}, f.Value.(pflag.SliceValue)}
 		}
-		if f.DefValue == "0s" || f.DefValue == "[]" { // pflag leaves these out of the help for its own types only
+		if f.DefValue == "0s" || f.DefValue == "[]" && f.Value.Type() != "stringArray" { // pflag leaves these out of the help for its own types only
 			f.DefValue = ""
 		}
 	})
