@@ -144,6 +144,10 @@ func TestImport(t *testing.T) {
 		{"a new license file amends licenses", s.testRenewal},
 		{"RLM, for a product that exists", s.testRLM},
 		{"a revoked license stays revoked", s.testRevoked},
+		{"a further order adds seats, and a renewal doesn't", s.testOrders},
+		{"packages, suites and tokens", s.testWeights},
+		{"overwrite takes away what the options no longer have", s.testTakingAway},
+		{"what an earlier release has made is recognized", s.testEarlierRelease},
 	} {
 		if !t.Run(step.name, step.do) {
 			return
@@ -155,7 +159,7 @@ func (s *importSite) both() []string { return append(append([]string{}, s.vendor
 
 func (s *importSite) testNothingMade(t *testing.T) {
 	shown := s.imports(t, 0, s.both(), "flexnet a.opt a.lic")
-	require.Regexp(t, `solver +until \S+ +commit_qty 3, version <=4.2, share user_host, max_borrow_days 3\n`, shown)
+	require.Regexp(t, `solver +until \S+ +commit_qty 1, version decimal <=4.2, share user_host, max_borrow_days 3\n`, shown)
 	require.Contains(t, shown, "a.opt:6: no file defines GROUP Guests")
 
 	s.write(t, "typo.opt", "EXLUDE viewer USER eve\n"+importedOptions)

@@ -32,15 +32,17 @@ did not understand, what has no counterpart, and what works in another way here.
                           the role admin in ` + sessionEnv + `, or ` + emailEnv + `
                           and ` + passwordEnv + ` of an owner or administrator
 
-Running it again changes nothing. If a license, a group or a product's rules exist and
-differ from the files, it shows how and changes nothing at all, unless --on-conflict says
-otherwise. Prices are 0. Signatures in the files are not verified.`
+Running it again changes nothing, and the file of a further order adds its seats. If a
+license, a group or a product's rules exist and differ from the files, it shows how and
+changes nothing at all, unless --on-conflict says otherwise. Prices are 0. Signatures in
+the files are not verified.`
 
 // importFlags are the flags of both import commands.
 type importFlags struct {
 	options      importer.Options
 	output       cmdutil.OutputFormat
 	apply        bool
+	addOn        bool
 	ignoreErrors bool
 	onConflict   string
 	tenant       string
@@ -77,6 +79,7 @@ func newImportFromCommand(dialect importer.Dialect, name, status string) *cobra.
 	fs := cmd.Flags()
 	fs.BoolVar(&f.apply, "apply", false, "make what is shown")
 	fs.StringVar(&f.onConflict, "on-conflict", conflictStop, "what to do with what exists and differs: stop, keep or overwrite")
+	fs.BoolVar(&f.addOn, "add-on", false, "the files are a further order: their new lines replace no license")
 	fs.BoolVar(&f.ignoreErrors, "ignore-errors", false, "apply although lines were not understood")
 	fs.StringSliceVar(&f.options.Daemons, "daemon", nil, "import only the features of these vendor daemons or ISVs")
 	fs.StringToStringVar(&f.options.ProductIDs, "product", nil, "the product of a feature, as `FEATURE=ID` (default: its name in lower case)")
@@ -84,7 +87,7 @@ func newImportFromCommand(dialect importer.Dialect, name, status string) *cobra.
 	fs.StringVar(&f.tenant, "tenant", "", "tenant that gets the licenses (default: that of LICENSE_SERVER_URL)")
 	fs.StringVar(&f.crmAccount, "crm-account", "", "the tenant's account in the vendor's CRM, if it is no customer yet")
 	fs.StringVar(&f.customerName, "customer-name", "", "name of a new customer (default: the tenant's id)")
-	fs.StringVar(&f.currency, "currency", "EUR", "currency of new licenses, which can't change later")
+	fs.StringVar(&f.currency, "currency", "EUR", "currency of a product's first license, which can't change later")
 	fs.StringVar(&f.caFile, "ca-file", "", "CA certificate of a cluster with its own CA: ca.crt from 'cert create-ca'")
 	fs.Lookup("product").DefValue = ""
 	f.output.AddTo(fs)
@@ -130,7 +133,7 @@ func (f *importFlags) run(cmd *cobra.Command, names []string) error {
 	if err != nil {
 		return err
 	}
-	job := &importJob{importFlags: f, plan: plan, today: f.options.Now.UTC().Format(time.DateOnly)}
+	job := &importJob{importFlags: f, files: files, plan: plan, today: f.options.Now.UTC().Format(time.DateOnly)}
 	if f.apply {
 		err = job.run(cmd.Context())
 	}
@@ -139,7 +142,9 @@ func (f *importFlags) run(cmd *cobra.Command, names []string) error {
 			*importer.Plan
 			Changes []*importChange `json:"changes,omitempty"`
 			Skipped string          `json:"skipped,omitempty"`
-		}{plan, job.changes, job.skipped}))
+			Besides []string        `json:"other_licensed_products,omitempty"`
+			Unnamed []string        `json:"other_ruled_products,omitempty"`
+		}{plan, job.changes, job.skipped, job.besides, job.unnamed}))
 	}
 	var out strings.Builder
 	if f.apply {

@@ -9,13 +9,14 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
-	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/transfer/importer"
 )
 
 // importJob carries a plan out. It compares all of it with the server before it changes anything.
 type importJob struct {
 	*importFlags
+	files []importer.File
 	plan  *importer.Plan
 	today string
 
@@ -23,6 +24,12 @@ type importJob struct {
 	knownIDs map[string][]string
 	changes  []*importChange
 	skipped  string // the half for which there are no credentials
+	// besides are the products that have imported licenses, and none in the files.
+	besides []string
+	// unnamed are the products that have rules, of a vendor whose options come without a license file and don't name them.
+	unnamed []string
+	// edition says that the tenant has a license of one of the lines.
+	edition bool
 }
 
 // importChange is one thing that the files ask for.
@@ -170,6 +177,12 @@ func (j *importJob) print(out *strings.Builder) {
 			fmt.Fprintf(out, "\n%s %s:\n  %s\n", c.Kind, c.Name, strings.Join(c.Difference, "\n  "))
 		}
 	}
+	if len(j.besides) > 0 {
+		fmt.Fprintf(out, "\nThe tenant keeps the imported licenses of products that the files have no seats of: %s.\n", someOf(j.besides, ", "))
+	}
+	if len(j.unnamed) > 0 {
+		fmt.Fprintf(out, "\nProducts that the options don't name keep their rules: %s. To take those away, add the license file.\n", someOf(j.unnamed, ", "))
+	}
 	if j.skipped != "" && len(j.changes) > 0 {
 		out.WriteString("\n" + j.skipped + "\n")
 	}
@@ -182,92 +195,48 @@ func (j *importJob) know(id string) {
 
 // productID returns the id of a planned product, in the case of one that exists: rules for "matlab"
 // would do nothing for "MATLAB".
-func (j *importJob) productID(p *importer.Product) (id string, exists bool) {
-	ids := j.knownIDs[strings.ToLower(p.ID)]
-	if len(ids) > 0 && !slices.Contains(ids, p.ID) {
+func (j *importJob) productID(planned string) (id string, exists bool) {
+	ids := j.knownIDs[strings.ToLower(planned)]
+	if len(ids) > 0 && !slices.Contains(ids, planned) {
 		return ids[0], true
 	}
-	return p.ID, len(ids) > 0
+	return planned, len(ids) > 0
 }
 
-// compareTenant finds the changes of groups and seat rules.
-func (j *importJob) compareTenant(ctx context.Context, a *publicAPI, withVendor bool) error {
-	licenses, err := mgmt.All(a.ListLicenses(ctx, mgmt.ListLicensesParams{}))
-	if err != nil {
-		return err
+func (j *importJob) hasLicenses() bool {
+	return slices.ContainsFunc(j.plan.Products, func(p importer.Product) bool { return len(p.Licenses) > 0 })
+}
+
+// packageOf returns the package of a pool that is named after it and a component, or "".
+func packageOf(pool, component string) string {
+	if name, ok := strings.CutSuffix(pool, "."+strings.ToLower(component)); ok {
+		return name
 	}
-	for _, l := range licenses {
-		j.know(l.ProductID)
-	}
-	if err := j.compareGroups(ctx, a); err != nil {
-		return err
-	}
-	all, err := mgmt.All(a.ListSeatRules(ctx))
-	if err != nil {
-		return err
-	}
-	existing := map[string][]string{}
-	for _, remote := range all {
-		rules, err := recode[importer.Rules](remote)
-		if err != nil {
-			return err
-		}
-		existing[remote.ProductID] = rules.Describe()
+	return ""
+}
+
+// mergePackages plans again if the tenant has a package's seats in the component's own pool, where earlier releases put
+// them. merged is asked about each planned pool of a package, with the id and the planned licenses of its component.
+func (j *importJob) mergePackages(merged func(pool *importer.Product, id string, own []importer.License) bool) error {
+	byName := map[string]importer.Product{}
+	for _, p := range j.plan.Products {
+		byName[p.Name] = p
 	}
 	for _, p := range j.plan.Products {
-		id, licensed := j.productID(&p)
-		have, want := existing[id], p.Rules.Describe()
-		c := &importChange{Kind: "seat rules", Name: id, make: func(ctx context.Context) error {
-			rules, err := recode[mgmt.NewSeatRules](p.Rules)
-			if err == nil {
-				_, err = a.PutSeatRules(ctx, id, rules)
-			}
-			return err
-		}}
-		switch {
-		case len(want) == 0 && len(have) == 0:
-			continue
-		case len(want) == 0:
-			c.Remark = "the files have none for this product"
-		case len(have) > 0:
-			c.Difference = importer.Difference(have, want)
+		if id, _ := j.productID(byName[p.Component].ID); p.Component != "" && merged(&p, id, byName[p.Component].Licenses) {
+			j.options.Merged = append(j.options.Merged, core.LowerName(p.Component))
 		}
-		if !licensed && (!withVendor || len(p.Licenses) == 0) {
-			c.Remark = "no license of this product yet; if it has another id, use --product"
-		}
-		j.add(c, len(have) > 0)
 	}
-	return nil
+	return j.planAgain(len(j.options.Merged) > 0)
 }
 
-func (j *importJob) compareGroups(ctx context.Context, a *publicAPI) error {
-	remote, err := mgmt.All(a.ListSeatGroups(ctx))
-	if err != nil {
-		return err
+func (j *importJob) planAgain(needed bool) error {
+	if !needed {
+		return nil
 	}
-	groups, err := recode[[]importer.Group](remote)
-	if err != nil {
-		return err
+	plan, err := importer.Read(j.files, j.options)
+	if err == nil {
+		*j.plan = *plan
 	}
-	for _, want := range j.plan.Groups {
-		c := &importChange{Kind: "group", Name: want.Name}
-		at := slices.IndexFunc(groups, func(g importer.Group) bool { return g.Name == want.Name })
-		switch members := want.Describe(); {
-		case at >= 0 && len(members) > 0:
-			// The files know nothing of these, so they stay.
-			want.EmailDomains, want.SSOGroups = groups[at].EmailDomains, groups[at].SSOGroups
-			c.Difference = importer.Difference(groups[at].Describe(), members)
-		case at < 0 && len(members) == 0:
-			c.Remark = "has no members yet"
-		}
-		c.make = func(ctx context.Context) error {
-			group, err := recode[mgmt.NewSeatGroup](want)
-			if err == nil {
-				_, err = a.PutSeatGroup(ctx, want.Name, group)
-			}
-			return err
-		}
-		j.add(c, at >= 0)
-	}
-	return nil
+	return err
 }

@@ -172,8 +172,8 @@ func TestImportComparesLicenses(t *testing.T) {
 	}{
 		"the same": {issued: []string{issuedLater, issuedCAD("past", ok, "2025-01-01", "2025-12-31", 9), issuedNow}, planned: []importer.License{now, later}, result: "unchanged|a, b"},
 		"the same terms": {
-			issued:  []string{`{"license_id":"a","status":"provisioned","product":{"id":"cad","version":"4"},"entitlement":{"max_overage":1,"seat_terms":{"named_users":2}}}`},
-			planned: []importer.License{{End: importer.Forever, Overage: 1, Version: "4", Terms: importer.Terms{NamedUsers: 2}}}, result: "unchanged|a",
+			issued:  []string{`{"license_id":"a","status":"provisioned","product":{"id":"cad","version":"4"},"entitlement":{"commit_qty":1,"max_overage":1,"seat_terms":{"named_users":2}}}`},
+			planned: []importer.License{{End: importer.Forever, Seats: 1, Overage: 1, Version: "4", Terms: importer.Terms{NamedUsers: 2}}}, result: "unchanged|a",
 		},
 		"none":        {planned: []importer.License{now, later}, result: "created|new, new", changes: []string{"import-acme-1", "import-acme-2"}},
 		"interrupted": {issued: []string{issuedNow}, planned: []importer.License{now, later}, result: "created|a, new", changes: []string{`"2027-01-01"},"crm_opportunity_id":"import-acme-2"`}},
@@ -215,7 +215,7 @@ func TestImportComparesLicenses(t *testing.T) {
 			out, err := applyImport(t, s, nil, importFlags{tenant: "acme", onConflict: conflictOverwrite}, plannedCAD(c.planned...))
 			require.Len(t, s.Changed(), len(c.changes))
 			if c.refusal != "" {
-				require.EqualError(t, err, "nothing was changed, since the license of cad can't be overwritten: "+c.refusal)
+				require.EqualError(t, err, "nothing was changed, since the license of cad can't be overwritten: "+c.refusal+", or use --add-on if the files are a further order")
 				return
 			}
 			require.NoError(t, err)
@@ -248,7 +248,8 @@ func TestImportSettlesConflicts(t *testing.T) {
 		listOf(`{"product_id":"CAD"}`, `{"product_id":"cam"}`, `{"product_id":"fem"}`),
 		listOf(`{"name":"crash","users":["ann"],"email_domains":["a.example"],"sso_groups":["cae"]}`, `{"name":"guests","users":["eve"]}`),
 		listOf(`{"product_id":"CAD","idle_timeout_seconds":600}`, `{"product_id":"cam","borrow_lowwater":1}`, `{"product_id":"fem","idle_timeout_seconds":900}`))
-	const printed = importHeader + "group|crash|%[1]s|-\ngroup|empty|%[2]s|has no members yet\ngroup|guests|unchanged|-\ngroup|new|%[2]s|-\n" +
+	const printed = importHeader + "group|crash|%[1]s|-\ngroup|empty|%[2]s|has no members yet\n" +
+		"group|guests|unchanged|keeps its members, since no file lists any; a GROUP line without members takes them away\ngroup|new|%[2]s|-\n" +
 		"seat rules|CAD|%[1]s|-\nseat rules|cam|unchanged|the files have none for this product\nseat rules|fem|unchanged|-\n" +
 		"seat rules|other|%[2]s|no license of this product yet; if it has another id, use --product\n" +
 		"\ngroup crash:\n  - user ann\n  + user ben\n\nseat rules CAD:\n  - idle_timeout_seconds 600\n  + idle_timeout_seconds 900\n" + leftToVendor
@@ -277,7 +278,7 @@ func TestImportSettlesConflicts(t *testing.T) {
 
 // TestImportStopsAtARefusal: nothing is changed unless all was read, and nothing after a change that fails.
 func TestImportStopsAtARefusal(t *testing.T) {
-	plan := plannedCAD(importer.License{Start: importDay, End: "2026-12-31", Seats: 3}, importer.License{Start: "2027-01-01", End: "2027-12-31"}, importer.License{Start: "2028-01-01", End: importer.Forever})
+	plan := plannedCAD(importer.License{Start: importDay, End: "2026-12-31", Seats: 3}, importer.License{Start: "2027-01-01", End: "2027-12-31", Seats: 2}, importer.License{Start: "2028-01-01", End: importer.Forever, Seats: 1})
 	vendor, tenant := vendorWith(issuedCAD("a", "provisioned", importDay, "2026-12-31", 1)), tenantWith(listOf(), listOf(), listOf())
 	vendor["PATCH /api/v1/licenses/a"] = []string{"{}"}
 	for _, replies := range []clitest.Script{vendor, tenant} {
@@ -290,7 +291,7 @@ func TestImportStopsAtARefusal(t *testing.T) {
 				require.Empty(t, s.Changed(), request)
 			} else {
 				require.Regexp(t, "^license cad: .*; the same command goes on from here$", err.Error())
-				require.Contains(t, out, "license|cad|differs|a\n")
+				require.Contains(t, out, "license|cad|differs|a;")
 				require.Len(t, s.Changed(), map[bool]int{true: 1, false: 2}[strings.HasPrefix(request, "PATCH")])
 			}
 			replies[request] = reply

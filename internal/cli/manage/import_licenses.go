@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,27 +15,51 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/transfer/importer"
 )
 
-// issuedLicense is a license that its vendor has issued.
+// issuedLicense is a license that its vendor has issued. It has a Key if an import has made it for one line.
 type issuedLicense struct {
 	importer.License
 	ID     string
 	Status core.LicenseStatus
+	AddOn  bool
+
+	amended  bool // since it was made for its line
+	imported bool
+	currency string
+	metering mgmt.Metering
 }
+
+// lineOpportunity matches the opportunity of a line's license:
+//
+//	import-<tenant>-<l: of a license file, r: of a report><the line's key>-<digest of its first terms>-<attempt>
+var lineOpportunity = regexp.MustCompile(`^import-.+-([lr])([0-9a-f]{10})-([0-9a-f]{10})-\d+$`)
+
+func termsDigest(l importer.License) string { return importer.Digest(l.End + " " + l.Describe()) }
 
 func issuedOf(l *mgmt.AnyLicense) issuedLicense {
 	e, t := &l.Entitlement, &l.Entitlement.SeatTerms
-	return issuedLicense{ID: l.LicenseID, Status: core.LicenseStatus(l.Status), License: importer.License{
-		Start: mgmt.Value(l.Contract.StartDate), End: cmp.Or(mgmt.Value(l.Contract.EndDate), importer.Forever),
-		Seats: e.CommitQty, Overage: e.MaxOverage, Version: mgmt.Value(l.Product.Version),
-		Terms: importer.Terms{
-			Share: t.Share, LingerSeconds: t.LingerSeconds, BorrowDays: t.MaxBorrowDays, NamedUsers: t.NamedUsers, NamedChangeDays: t.NamedUserChangeDays,
+	issued := issuedLicense{
+		ID: l.LicenseID, Status: core.LicenseStatus(l.Status), AddOn: l.AddOn, currency: e.Pricing.Currency, metering: e.Metering,
+		imported: strings.HasPrefix(l.CRMOpportunityID, "import-"),
+		License: importer.License{
+			Start: mgmt.Value(l.Contract.StartDate), End: cmp.Or(mgmt.Value(l.Contract.EndDate), importer.Forever),
+			Seats: e.CommitQty, Overage: e.MaxOverage, Version: mgmt.Value(l.Product.Version), Attributes: e.Attributes,
+			Terms: importer.Terms{
+				Share: cmp.Or(t.Share, "none"), LingerSeconds: t.LingerSeconds, BorrowDays: t.MaxBorrowDays, NamedUsers: t.NamedUsers, NamedChangeDays: t.NamedUserChangeDays,
+			},
 		},
-	}}
+	}
+	for _, w := range e.Weights {
+		issued.Weights = append(issued.Weights, importer.Weight(w))
+	}
+	if m := lineOpportunity.FindStringSubmatch(l.CRMOpportunityID); m != nil {
+		issued.Reported, issued.Key, issued.amended = m[1] == "r", m[2], m[3] != termsDigest(issued.License)
+	}
+	return issued
 }
 
 // compareVendor finds the changes of products and licenses.
 func (j *importJob) compareVendor(ctx context.Context, a *publicAPI) error {
-	if !slices.ContainsFunc(j.plan.Products, func(p importer.Product) bool { return len(p.Licenses) > 0 }) {
+	if !j.hasLicenses() {
 		return nil
 	}
 	if j.tenant == "" {
@@ -59,17 +85,62 @@ func (j *importJob) compareVendor(ctx context.Context, a *publicAPI) error {
 		listed[p.ProductID] = true
 		j.know(p.ProductID)
 	}
+	if err := j.mergePackages(func(pool *importer.Product, id string, _ []importer.License) bool {
+		apart := slices.ContainsFunc(licenses, func(l mgmt.AnyLicense) bool {
+			return l.Product.ID == pool.ID || len(l.Entitlement.Weights) == 1 && packageOf(l.Product.ID, id) != ""
+		})
+		return !apart && slices.ContainsFunc(issued[id], func(l issuedLicense) bool {
+			return l.Key == "" && !l.AddOn && (l.imported || l.End >= j.today) || l.Key != "" && l.Reported
+		})
+	}); err != nil {
+		return err
+	}
+	return j.compareProducts(a, listed, issued)
+}
+
+func (j *importJob) compareProducts(a *publicAPI, listed map[string]bool, issued map[string][]issuedLicense) error {
+	// served are the products that have seats of a license file, and packages those that have become pools.
+	keys, served, packages, besides := map[string]bool{}, map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for id, licenses := range issued {
+		for _, l := range slices.DeleteFunc(slices.Clone(licenses), j.isOver) {
+			keys[l.Key], served[id], besides[id] = l.Key != "", served[id] || l.Key != "" && !l.Reported, besides[id] || l.imported
+			for _, w := range l.Weights {
+				served[w.ProductID] = served[w.ProductID] || l.Key != ""
+			}
+			if len(l.Weights) == 1 {
+				packages[packageOf(id, l.Weights[0].ProductID)] = true
+			}
+		}
+	}
+	for _, p := range j.plan.Products {
+		j.edition = j.edition || slices.ContainsFunc(p.Licenses, func(l importer.License) bool { return keys[l.Key] })
+		for _, l := range p.Licenses {
+			for i, w := range l.Weights {
+				l.Weights[i].ProductID, _ = j.productID(w.ProductID)
+				j.know(l.Weights[i].ProductID)
+			}
+		}
+	}
 	for _, p := range j.plan.Products {
 		if len(p.Licenses) == 0 {
 			continue
 		}
-		p.ID, _ = j.productID(&p)
+		p.ID, _ = j.productID(p.ID)
+		switch besides[p.ID] = false; {
+		case p.Licenses[0].Reported && served[p.ID] && !j.addOn:
+			j.add(&importChange{Kind: "license", Name: p.ID, Remark: fmt.Sprintf("has the seats of a license file, whatever the report says (%d)", importer.SeatsOn(p.Licenses, j.today))}, true)
+			continue
+		case packages[p.ID] && len(issued[p.ID]) == 0 && len(p.Licenses[0].Weights) == 0:
+			return cmdutil.Usagef("%s was imported as a package: add the file that has its PACKAGE line", p.Name)
+		}
 		j.add(&importChange{Kind: "product", Name: p.ID, make: func(ctx context.Context) error {
 			_, err := a.CreateProduct(ctx, mgmt.NewProduct{ProductID: p.ID, Name: p.Name})
 			return err
 		}}, listed[p.ID])
 		j.compareLicenses(a, &p, issued[p.ID])
 	}
+	maps.DeleteFunc(besides, func(_ string, is bool) bool { return !is })
+	j.besides = slices.Sorted(maps.Keys(besides))
 	return nil
 }
 
@@ -93,55 +164,38 @@ func (j *importJob) findCustomer(ctx context.Context, a *publicAPI, licenses []m
 	return nil
 }
 
-// compareLicenses pairs a product's planned licenses, in the order of their days, with the issued ones in their way.
+// compareLicenses finds the changes of a product's licenses. Lines that only add seats are a change of their own if
+// others differ, so that --on-conflict keep makes them.
 func (j *importJob) compareLicenses(a *publicAPI, p *importer.Product, issued []issuedLicense) {
-	var live []issuedLicense
-	var have, want, revoked []string
-	describe := func(l importer.License) string { return l.Period(j.today) + ": " + l.Describe() }
-	slices.SortFunc(issued, func(a, b issuedLicense) int { return strings.Compare(a.Start, b.Start) })
-	for _, l := range issued {
-		switch {
-		case !slices.ContainsFunc(p.Licenses, l.Overlaps):
-		case l.Status == core.LicenseRevoked:
-			revoked = append(revoked, "revoked "+l.ID)
-		default:
-			live, have = append(live, l), append(have, describe(l.License))
-		}
-	}
-	for _, l := range p.Licenses {
-		want = append(want, describe(l))
-	}
-	c := &importChange{Kind: "license", Name: p.ID, Remark: licenseStates(live)}
-	// An import that was interrupted has made the first ones. But what was revoked must not come back unasked.
-	begun := len(have) <= len(want) && slices.Equal(have, want[:len(have)])
-	if !begun || len(revoked) > 0 && len(have) < len(want) {
-		if begun {
-			have = append(have, revoked...)
-		}
-		c.Difference = importer.Difference(have, want)
-	}
-	switch {
-	case len(live) > len(want):
-		c.Remark = "revoke " + live[len(live)-1].ID + " first"
-	case len(live) > 0 && live[0].Start <= j.today && p.Licenses[0].Start > j.today:
-		c.Remark = "let " + live[0].ID + " end before " + p.Licenses[0].Start + " first"
-	default:
-		c.make = func(ctx context.Context) error {
-			err := j.amend(ctx, a, p.Licenses, live)
-			for i := len(live); i < len(p.Licenses) && err == nil; i++ {
-				var made mgmt.GeneratedLicense
-				// The same id for the same attempt: two imports at once make one license.
-				opportunity := fmt.Sprintf("import-%s-%d", j.tenant, len(issued)+1)
-				if made, err = a.GenerateLicense(ctx, j.newLicense(p, p.Licenses[i], opportunity)); err == nil {
-					l := issuedLicense{License: p.Licenses[i], ID: made.LicenseID, Status: core.LicenseStatus(made.Status)}
-					issued, live = append(issued, l), append(live, l)
+	m := j.matchPool(p.Licenses, issued)
+	change := func(m *poolMatch, difference []string, lines []importer.License) {
+		c := &importChange{Kind: "license", Name: p.ID, Difference: difference, Remark: cmp.Or(m.blocked, m.remark(nil))}
+		if m.blocked == "" {
+			c.make = func(ctx context.Context) (err error) {
+				if difference != nil {
+					err = m.amend(ctx, a)
 				}
+				before := len(issued)
+				for i := 0; i < len(lines) && err == nil; i++ {
+					issued, err = j.generate(ctx, a, p, lines[i], issued)
+				}
+				m.doubtful = m.doubtful && err != nil
+				c.Remark = m.remark(issued[before:])
+				return err
 			}
-			c.Remark = licenseStates(live)
-			return err
+		} else if m.doubtful {
+			c.Remark += ", or use --add-on if the files are a further order"
 		}
+		j.add(c, len(lines) == 0)
 	}
-	j.add(c, len(live) == len(want))
+	difference := m.difference()
+	if difference == nil {
+		change(m, nil, slices.Concat(m.instead, m.added))
+		return
+	}
+	if change(m, difference, m.instead); len(m.added) > 0 {
+		change(&poolMatch{importJob: j}, nil, m.added)
+	}
 }
 
 // licenseStates lists licenses, with their status unless they are provisioned.
@@ -156,35 +210,40 @@ func licenseStates(licenses []issuedLicense) string {
 	return strings.Join(states, ", ")
 }
 
-// amend gives issued licenses the planned terms, and leaves their prices. No two may overlap on the way,
-// so those that end later than before come last, the latest first.
-func (j *importJob) amend(ctx context.Context, a *publicAPI, planned []importer.License, live []issuedLicense) error {
-	var order, longer []int
-	for i := range live {
-		switch have, want := live[i].License, planned[i]; {
-		case want.End > have.End:
-			longer = slices.Insert(longer, 0, i)
-		case have.Period(j.today) != want.Period(j.today) || have.Describe() != want.Describe():
-			order = append(order, i)
+// amend gives issued licenses the planned terms, and leaves their prices. Those that follow each other may not overlap
+// on the way, so those that end later than before come last, the latest first.
+func (m *poolMatch) amend(ctx context.Context, a *publicAPI) error {
+	var order, longer []licensePair
+	for _, p := range m.pairs {
+		switch {
+		case p.want.End > p.have.End:
+			longer = slices.Insert(longer, 0, p)
+		case !m.agree(p):
+			order = append(order, p)
 		}
 	}
-	for _, i := range append(order, longer...) {
-		want := planned[i]
+	for _, p := range append(order, longer...) {
+		want := p.want
 		change := mgmt.LicenseChange{
 			Product: mgmt.LicenseChangeProduct{Version: &want.Version},
 			Entitlement: mgmt.LicenseChangeEntitlement{
 				TotalLicenses: new(want.Seats + want.Overage), CommitQty: &want.Seats, MaxOverage: &want.Overage, SeatTerms: seatTerms(want.Terms),
+				Weights: newWeights(want.Weights), Attributes: m.attributes(p.have, want, m.issued),
 			},
 			Contract: mgmt.LicenseChangeContract{EndDate: &want.End},
 		}
 		if want.End == importer.Forever {
 			change.Contract.AutoRenew = new(false)
 		}
-		if live[i].Start > j.today {
+		if p.have.Start > m.today {
 			change.Contract.StartDate = &want.Start
 		}
-		if _, err := a.AmendLicense(ctx, live[i].ID, change); err != nil {
+		amended, err := a.AmendLicense(ctx, p.have.ID, change)
+		if err != nil {
 			return err
+		}
+		if want.Seats < p.have.Seats && amended.Entitlement.Pricing.Former.Until != "" {
+			m.remarks = append(m.remarks, fmt.Sprintf("fewer seats at the same fee are a raise, which waits for the paid days of %s", p.have.ID))
 		}
 	}
 	return nil
@@ -196,16 +255,70 @@ func seatTerms(t importer.Terms) mgmt.NewSeatTerms {
 	}
 }
 
-// newLicense returns the request that generates a license.
-func (j *importJob) newLicense(p *importer.Product, l importer.License, opportunity string) mgmt.NewLicense {
-	return mgmt.NewLicense{
+func newWeights(weights []importer.Weight) (list mgmt.NewWeights) {
+	for _, w := range weights {
+		list = append(list, mgmt.NewWeight{ProductID: w.ProductID, Units: &w.Units, Version: &w.Version})
+	}
+	return list
+}
+
+// attributes returns those that a license is to have: its line's, and those that the vendor has added. An add-on without any
+// would have those of the main license, so it gets the imported ones empty.
+func (j *importJob) attributes(have issuedLicense, want importer.License, pool []issuedLicense) mgmt.NewAttributes {
+	all := map[string]string{}
+	maps.Copy(all, have.Attributes)
+	for _, name := range importer.AttributeNames {
+		delete(all, name)
+	}
+	maps.Copy(all, want.Attributes)
+	if main := slices.IndexFunc(pool, j.isMain); have.AddOn && len(all) == 0 && main >= 0 {
+		for _, name := range importer.AttributeNames {
+			if pool[main].Attributes[name] != "" {
+				all[name] = ""
+			}
+		}
+	}
+	if len(all) == 0 && len(have.Attributes) == 0 {
+		return nil
+	}
+	return all
+}
+
+func (j *importJob) isMain(l issuedLicense) bool { return !l.AddOn && !j.isOver(l) }
+
+// generate makes a license, and returns the product's with it. That of a line is an add-on, unless it is the first.
+func (j *importJob) generate(ctx context.Context, a *publicAPI, p *importer.Product, line importer.License, issued []issuedLicense) ([]issuedLicense, error) {
+	l := issuedLicense{License: line, AddOn: line.Key != "" && slices.ContainsFunc(issued, j.isMain), currency: j.currency}
+	if at := slices.IndexFunc(issued, func(l issuedLicense) bool { return !j.isOver(l) }); at >= 0 {
+		l.currency, l.metering = cmp.Or(issued[at].currency, l.currency), issued[at].metering
+	}
+	// The same id for the same attempt: two imports at once make one license.
+	opportunity := fmt.Sprintf("import-%s-%d", j.tenant, len(issued)+1)
+	if line.Key != "" {
+		earlier := slices.DeleteFunc(slices.Clone(issued), func(l issuedLicense) bool { return l.Key != line.Key })
+		opportunity = fmt.Sprintf("import-%s-%s%s-%s-%d", j.tenant, map[bool]string{false: "l", true: "r"}[line.Reported], line.Key, termsDigest(line), len(earlier)+1)
+	}
+	request := mgmt.NewLicense{
 		CRMOpportunityID: opportunity,
 		Customer:         mgmt.NewLicenseCustomer{CRMAccountID: j.crmAccount, Name: j.customerName, TenantID: &j.tenant},
 		Product:          mgmt.NewLicenseProduct{ID: p.ID, Name: &p.Name, Version: &l.Version},
 		Entitlement: mgmt.NewLicenseEntitlement{
 			TotalLicenses: l.Seats + l.Overage, CommitQty: l.Seats, MaxOverage: l.Overage, SeatTerms: seatTerms(l.Terms),
-			Pricing: mgmt.NewLicensePricing{CommitFeeMonthly: "0", OveragePerUse: "0", Currency: j.currency},
+			Pricing: mgmt.NewLicensePricing{CommitFeeMonthly: "0", OveragePerUse: "0", Currency: l.currency},
+			Weights: newWeights(l.Weights), Attributes: j.attributes(l, line, issued),
 		},
 		Contract: mgmt.NewLicenseContract{StartDate: l.Start, EndDate: &l.End},
 	}
+	if l.AddOn {
+		request.AddOn = &l.AddOn
+	}
+	if m := l.metering; m.By != "" {
+		request.Entitlement.Metering = mgmt.NewMetering{By: m.By, Period: m.Period, FreeMinutes: &m.FreeMinutes, IncludedUses: &m.IncludedUses}
+	}
+	made, err := a.GenerateLicense(ctx, request)
+	if err != nil {
+		return issued, err
+	}
+	l.ID, l.Status = made.LicenseID, core.LicenseStatus(made.Status)
+	return append(slices.Clip(issued), l), nil
 }

@@ -46,7 +46,7 @@ func TestImportShowsItsPlan(t *testing.T) {
 	require.NoError(t, os.WriteFile("a.lic", []byte("INCREMENT cad acmed 1.0 permanent 2 SIGN=A0\nINCREMENT old acmed 1.0 1-jan-2001 1 SIGN=A1\n"), 0o600))
 	require.NoError(t, os.WriteFile("a.opt", []byte("GROUP crash anna ben\nRESERVE 1 cad GROUP crash\n"), 0o600))
 	require.Regexp(t, `^0 FILE\|READ AS\na.lic\|.+\na.opt\|.+\n\n`+
-		`PRODUCT\|PERIOD\|LICENSE\ncad\|permanent\|commit_qty 2, version <=1.0\n\n`+
+		`PRODUCT\|PERIOD\|LICENSE\ncad\|permanent\|commit_qty 2, version decimal <=1.0\n\n`+
 		`GROUP\|MEMBERS\ncrash\|anna, ben\n\n`+
 		`PRODUCT\|SEAT RULE\ncad\|reserve 1 for group crash\n\n`+
 		`(?s:.*)Left out:\n  a.lic:2: .+\n\nNothing was changed. To make this, add --apply.\n$`, clitest.Said(t, "import flexnet a.lic a.opt"))

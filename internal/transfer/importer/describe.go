@@ -24,6 +24,14 @@ func (l License) Describe() string {
 	add("max_borrow_days", t.BorrowDays, t.BorrowDays != 0)
 	add("named_users", t.NamedUsers, t.NamedUsers != 0)
 	add("named_user_change_days", t.NamedChangeDays, t.NamedChangeDays != 0)
+	var weights []string
+	for _, w := range l.Weights {
+		weights = append(weights, strings.TrimSpace(fmt.Sprintf("%s:%d %s", w.ProductID, w.Units, w.Version)))
+	}
+	add("weights", "["+strings.Join(slices.Sorted(slices.Values(weights)), ", ")+"]", len(weights) > 0)
+	for _, name := range AttributeNames {
+		add(name, `"`+l.Attributes[name]+`"`, l.Attributes[name] != "")
+	}
 	return strings.Join(parts, ", ")
 }
 
@@ -39,6 +47,12 @@ func (l License) Period(today string) string {
 	return cmp.Or(strings.Join(parts, " "), "permanent")
 }
 
+// SameTerms reports whether two licenses differ in their days and numbers of seats at most.
+func (l License) SameTerms(other License) bool {
+	l.Seats, l.Overage = other.Seats, other.Overage
+	return l.Describe() == other.Describe()
+}
+
 // Overlaps reports whether two licenses have a day in common.
 func (l License) Overlaps(other License) bool { return l.Start <= other.End && other.Start <= l.End }
 
@@ -52,17 +66,25 @@ func (w Who) String() string {
 	return strings.Join(parts, ", ")
 }
 
+// Lists returns the lists of rules, in the order of their optionKind.
+func (s *Rules) Lists() []*[]Rule {
+	return []*[]Rule{&s.Reserve, &s.Max, &s.Include, &s.Exclude, &s.Priority}
+}
+
+// Foreign reports whether no options file can have given a rule.
+func (r Rule) Foreign() bool {
+	return r.KeyID != "" || r.Overrides || r.Per != "" && r.Who != Who{Per: r.Per} || r.Level != nil && *r.Level < 1
+}
+
 // Describe returns a line for each rule, in order.
 func (s *Rules) Describe() (lines []string) {
-	for _, list := range []struct {
-		kind  string
-		rules []Rule
-	}{{"reserve", s.Reserve}, {"max", s.Max}, {"include", s.Include}, {"exclude", s.Exclude}, {"priority", s.Priority}} {
-		for _, rule := range list.rules {
+	for i, list := range s.Lists() {
+		kind := []string{"reserve", "max", "include", "exclude", "priority"}[i]
+		for _, rule := range *list {
 			if n := cmp.Or(rule.Seats, rule.Level); n != nil {
-				lines = append(lines, fmt.Sprintf("%s %d for %s", list.kind, *n, rule.Who))
+				lines = append(lines, fmt.Sprintf("%s %d for %s", kind, *n, rule.Who))
 			} else {
-				lines = append(lines, fmt.Sprintf("%s %s", list.kind, rule.Who))
+				lines = append(lines, fmt.Sprintf("%s %s", kind, rule.Who))
 			}
 		}
 	}
@@ -89,9 +111,12 @@ func (g *Group) Describe() (lines []string) {
 // Difference returns the lines that would go, after "- ", and those that would come, after "+ ".
 func Difference(have, want []string) (lines []string) {
 	only := func(mark string, these, others []string) {
-		others = slices.Sorted(slices.Values(others))
+		left := map[string]int{} // equal lines add up
+		for _, line := range others {
+			left[line]++
+		}
 		for _, line := range these {
-			if _, found := slices.BinarySearch(others, line); !found {
+			if left[line]--; left[line] < 0 {
 				lines = append(lines, mark+line)
 			}
 		}

@@ -11,19 +11,27 @@ import (
 
 // feature is what becomes a product.
 type feature struct {
-	name             string
-	grants, upgrades []*grant
+	name string
+	at   Place // of its first mention
+	// grants are the lines of its own pool, and drawn those of the pools in which it has a weight.
+	grants, drawn []*grant
+	// pack and component are set if it is the pool of a package's seats of a feature.
+	pack      string
+	component *feature
 	// rules are the lines that name somebody, and settings the last line of each other kind.
 	rules    []aimed
 	settings map[optionKind]*option
 }
 
-func (r *reader) feature(name string) *feature {
+func (r *reader) feature(name string, at Place) *feature {
 	if r.features[lower(name)] == nil {
-		r.features[lower(name)] = &feature{name: name, settings: map[optionKind]*option{}}
+		r.features[lower(name)] = &feature{name: name, at: at, settings: map[optionKind]*option{}}
 	}
 	return r.features[lower(name)]
 }
+
+// reach returns the lines for which a feature's rules hold.
+func (f *feature) reach() []*grant { return slices.Concat(f.grants, f.drawn) }
 
 func (r *reader) sortedFeatures() (features []*feature) {
 	for _, name := range slices.Sorted(maps.Keys(r.features)) {
@@ -55,11 +63,22 @@ func (r *reader) settleGrants() {
 			continue
 		}
 		r.noteAttributes(g)
-		f := r.feature(g.name)
-		f.grants = append(f.grants, g)
+		r.place(g)
 	}
 	for _, u := range upgrades {
 		r.upgrade(u)
+	}
+	for _, f := range r.sortedFeatures() {
+		r.countOnce(f)
+	}
+	for _, t := range r.tokens {
+		r.weighToken(t)
+	}
+	r.linkPools()
+	for _, b := range r.packages {
+		if !b.used {
+			r.note(b.Place, LeftOut, "no FEATURE or INCREMENT line enables this PACKAGE")
+		}
 	}
 	for _, g := range outranked {
 		if f := r.features[lower(g.name)]; f != nil && g.origin == fromUsage && g.seats != r.seatsToday(f) {
@@ -75,7 +94,7 @@ func (r *reader) sortsBefore(g, earlier *grant) bool {
 }
 
 func (r *reader) seatsToday(f *feature) (seats int64) {
-	for _, g := range f.grants {
+	for _, g := range f.reach() {
 		if g.start <= r.today {
 			seats += g.seats
 		}
@@ -98,13 +117,21 @@ func (r *reader) bestOrigins(grants []*grant) map[string]origin {
 }
 
 func (r *reader) withoutCopies(grants []*grant) (once []*grant) {
-	seen := map[string]*grant{}
+	seen := map[string][]*grant{}
 	for _, g := range grants {
-		if other := seen[g.identity]; other != nil && g.identity != "" {
-			r.note(g.Place, LeftOut, "is a copy of %s", other.Place)
-			continue
+		others := seen[g.identity]
+		at := slices.IndexFunc(others, g.repeats)
+		switch g.counts = at < 0; {
+		case !g.counts && (g.server != others[at].server || g.seats != others[at].seats):
+			r.note(g.Place, LeftOut, "is taken for the seats of %s, reported once more", others[at].Place)
+		case !g.counts:
+			r.note(g.Place, LeftOut, "is a copy of %s", others[at].Place)
+		case len(others) > 0:
+			r.note(g.Place, Differs, "adds to the seats of %s, which another server reports; if the two are one, leave a report out", others[0].Place)
 		}
-		seen[g.identity], once = g, append(once, g)
+		if g.counts {
+			seen[g.identity], once = append(others, g), append(once, g)
+		}
 	}
 	return once
 }
@@ -119,36 +146,27 @@ func (r *reader) packageOf(g *grant) *bundle {
 	return nil
 }
 
-// unpack replaces packages by their components. A suite stays one feature: its components draw on the
-// same seats, and as products each would have all of them.
+// unpack replaces packages by their components. A suite stays one feature, on which its components draw.
 func (r *reader) unpack(grants []*grant) (unpacked []*grant) {
 	for _, g := range grants {
 		b := r.packageOf(g)
 		switch {
-		case b == nil:
+		case b == nil: // the PACKAGE line of a suite may have come with an earlier order
+			g.share = r.suiteShare(g, nil)
 			unpacked = append(unpacked, g)
 			continue
 		case b.suite:
-			r.note(b.Place, Differs, "a suite is one product, which applications check out in place of its components")
-			// There V tells the components apart, which are one here.
-			if value, ok := g.attributes["SUITE_DUP_GROUP"]; ok {
-				g.share, _ = parseShare(strings.ReplaceAll(strings.ToUpper(value), "V", ""))
-			}
+			g.share, g.weights = r.suiteShare(g, b), r.suiteWeights(b)
 			unpacked = append(unpacked, g)
 		default:
 			for _, c := range b.components {
 				part := *g
 				part.pack, part.name, part.version = g, c.name, cmp.Or(c.version, g.version)
-				part.seats = min(g.seats, core.MaxSeats+1) * c.times
+				part.seats, part.times = min(g.seats, core.MaxSeats+1)*c.times, c.times
 				unpacked = append(unpacked, &part)
 			}
 		}
 		b.used = true
-	}
-	for _, b := range r.packages {
-		if !b.used {
-			r.note(b.Place, LeftOut, "no FEATURE or INCREMENT line enables this PACKAGE")
-		}
 	}
 	return unpacked
 }
@@ -172,7 +190,10 @@ func (r *reader) withoutSuperseded(grants []*grant) []*grant {
 			switch {
 			case gone[old], old.origin != fromLicense:
 			case g.start > max(r.today, old.start):
-				old.end = min(old.end, addDays(g.start, -1))
+				if old.end >= g.start {
+					old.end = addDays(g.start, -1)
+					r.note(old.Place, Differs, "ends on %s, since %s supersedes it", old.end, g.Place)
+				}
 			default:
 				gone[old] = true
 				r.note(old.Place, LeftOut, "is superseded by %s", g.Place)
@@ -213,9 +234,7 @@ func (g *grant) superseded(byName map[string][]*grant) (lines []*grant) {
 	return lines
 }
 
-const byTokens = "tokens: let the application check out the product that they stand for, with a count"
-
-// countable reports whether a line has seats now or later, and notes why not.
+// countable reports whether a line has seats now or later, and notes why not. It keeps tokens for later.
 func (r *reader) countable(g *grant) bool {
 	_, token := g.attributes["TOKEN"]
 	_, metered := g.attributes["METER_COUNTER"]
@@ -229,7 +248,7 @@ func (r *reader) countable(g *grant) bool {
 	case r.Dialect == RLM && strings.HasPrefix(name, "rlm_"):
 		r.note(g.Place, NoCounterpart, "%s is a license for RLM itself", g.name)
 	case token:
-		r.note(g.Place, NoCounterpart, byTokens)
+		r.tokens = append(r.tokens, g)
 	case metered:
 		r.note(g.Place, NoCounterpart, "meters that count down: overage is counted up, and billed")
 	case g.seats == 0 && r.Uncounted == 0:
@@ -240,127 +259,11 @@ func (r *reader) countable(g *grant) bool {
 	return false
 }
 
-// upgrade applies an UPGRADE line, which adds no seats, to the features that have seats of the versions that it takes.
-func (r *reader) upgrade(u *grant) {
-	if u.end < r.today {
-		r.note(u.Place, LeftOut, "expired on %s", u.end)
-		return
+// featuresNamed returns the feature of a name, and the pools that have seats of a package of that name.
+func (r *reader) featuresNamed(name string) []*feature {
+	pools := r.packed[lower(name)]
+	if f := r.features[lower(name)]; f != nil && !slices.Contains(pools, f) {
+		return append([]*feature{f}, pools...)
 	}
-	found := false
-	for _, f := range r.featuresNamed(u.name) {
-		if slices.ContainsFunc(f.grants, func(g *grant) bool {
-			return decimal(g.version) >= decimal(u.from) && decimal(g.version) < decimal(u.version)
-		}) || slices.ContainsFunc(f.upgrades, func(g *grant) bool { return decimal(g.version) >= decimal(u.from) }) {
-			found, f.upgrades = true, append(f.upgrades, u)
-		}
-	}
-	if !found {
-		r.note(u.Place, LeftOut, "no line has seats of %s for this UPGRADE", u.name)
-	}
-}
-
-// featuresNamed returns the feature of a name, and the components of a package of that name.
-func (r *reader) featuresNamed(name string) (features []*feature) {
-	if f := r.features[lower(name)]; f != nil {
-		features = append(features, f)
-	}
-	for _, b := range r.packages {
-		if !b.used || b.suite || !strings.EqualFold(b.name, name) {
-			continue
-		}
-		for _, c := range b.components {
-			if f := r.features[lower(c.name)]; f != nil && !slices.Contains(features, f) {
-				features = append(features, f)
-			}
-		}
-	}
-	return features
-}
-
-// licensesOf returns a license for each period in which the same lines of a feature are in force.
-func (r *reader) licensesOf(f *feature) []License {
-	var days []string
-	for _, g := range slices.Concat(f.grants, f.upgrades) {
-		days = append(days, max(g.start, r.today))
-		if g.end != Forever {
-			days = append(days, addDays(g.end, 1))
-		}
-	}
-	days = slices.Compact(slices.Sorted(slices.Values(days)))
-	licenses := []License{}
-	for i, day := range days {
-		l, ok := r.licenseOn(f, day)
-		if !ok {
-			continue
-		}
-		if l.Start, l.End = day, Forever; i+1 < len(days) {
-			l.End = addDays(days[i+1], -1)
-		}
-		if last := len(licenses) - 1; last >= 0 && licenses[last].End == addDays(day, -1) && licenses[last].Describe() == l.Describe() {
-			licenses[last].End = l.End
-			continue
-		}
-		licenses = append(licenses, l)
-	}
-	return licenses
-}
-
-// licenseOn adds up the lines that are in force on a day, if there are any.
-func (r *reader) licenseOn(f *feature, day string) (l License, ok bool) {
-	inForce := func(grants []*grant) []*grant {
-		return slices.DeleteFunc(slices.Clone(grants), func(g *grant) bool { return g.start > day || g.end < day })
-	}
-	grants := inForce(f.grants)
-	if len(grants) == 0 {
-		return l, false
-	}
-	var uncounted int64
-	first := r.termsOf(f, grants[0])
-	l.Terms = first
-	for i, g := range grants {
-		committed := min(cmp.Or(g.softLimit, g.seats), g.seats)
-		l.Seats, l.Overage = l.Seats+committed, l.Overage+g.overdraft+g.seats-committed
-		if g.seats == 0 {
-			uncounted = r.Uncounted
-		}
-		if t := r.termsOf(f, g); i > 0 {
-			l.Terms = mergeTerms(l.Terms, t)
-			if t.NamedUsers = min(t.NamedUsers, 1) * max(first.NamedUsers, 1); t != first {
-				r.note(g.Place, Differs, "the lines of %s become one pool, with the stricter of their terms; users are named only if all lines name them", f.name)
-			}
-		}
-	}
-	if o := f.settings[setOverdraft]; o != nil {
-		l.Overage = min(l.Overage, o.number)
-	}
-	at := grants[0].Place
-	l.Seats = r.bounded(at, "the number of seats", l.Seats+uncounted, core.MaxSeats)
-	l.Overage = r.bounded(at, "max_overage", l.Overage, core.MaxSeats-l.Seats)
-	l.Terms.NamedUsers = r.bounded(at, "named_users", l.Terms.NamedUsers, core.MaxLicensedNames)
-	l.Version = r.versionOf(f, grants, inForce(f.upgrades))
-	return l, true
-}
-
-// versionOf returns the range of versions of a pool: up to the highest of its lines.
-func (r *reader) versionOf(f *feature, grants, upgrades []*grant) string {
-	all := slices.Concat(grants, upgrades)
-	highest := slices.MaxFunc(all, func(a, b *grant) int { return cmp.Compare(decimal(a.version), decimal(b.version)) })
-	var older int64 // seats
-	for _, g := range grants {
-		if decimal(g.version) < decimal(highest.version) {
-			older += g.seats
-		}
-	}
-	for _, u := range upgrades {
-		if decimal(u.version) == decimal(highest.version) {
-			older -= u.seats
-		}
-	}
-	if older > 0 {
-		r.note(highest.Place, Differs, "the versions of %s become one pool: its older seats serve version %s too", f.name, highest.version)
-	}
-	if whole, fraction, _ := strings.Cut(highest.version, "."); len(whole) != 4 && paddedFraction.MatchString(fraction) {
-		r.note(highest.Place, Differs, "versions compare part by part, so %s becomes %s", highest.version, versionRange(highest.version))
-	}
-	return versionRange(highest.version)
+	return pools
 }

@@ -40,6 +40,16 @@ type grant struct {
 	attributes    map[string]string // by their name in upper case
 	// identity is the same for two copies of a line; "": it has none.
 	identity string
+	// server, inUse and counts are of a line of a status report.
+	server, inUse string
+	counts        bool // it is no copy, nor of another daemon
+
+	pool     *feature
+	times    int64 // its seats for each of its package's
+	weights  []weight
+	replaces bool
+	// linger and borrow are the options that change its terms.
+	linger, borrow *option
 
 	terms
 }
@@ -49,7 +59,7 @@ type bundle struct {
 	Place
 	name, daemon, version string
 	components            []component
-	suite, used           bool
+	suite, reserved, used bool
 }
 
 type component struct {
@@ -107,6 +117,12 @@ func (r *reader) parseGrant(s *statement, words []string) (g *grant, err error) 
 	if g.attributes, err = parseAttributes(words[3:]); err != nil {
 		return nil, err
 	}
+	if m := oldText.FindStringSubmatch(s.text()); m != nil && g.attributes["KEY"] == m[1] && strings.TrimSpace(m[2]) != "" {
+		g.attributes["VENDOR_STRING"] = strings.TrimSpace(m[2])
+	}
+	_, supersedes := g.attributes["SUPERSEDE"]
+	_, replaces := g.attributes["REPLACE"]
+	g.replaces = g.exclusive || supersedes || replaces || g.attributes["SUPERSEDE_SIGN"] != ""
 	var signed []string
 	for _, word := range words[3:] {
 		if name, _, _ := strings.Cut(squeezed(word), "="); !slices.Contains(unsigned, name) {
@@ -126,6 +142,9 @@ func squeezed(text string) string { return strings.ToUpper(strings.ReplaceAll(te
 
 // licenseKey matches the signature of old lines, which has no name.
 var licenseKey = regexp.MustCompile(`^(?:\d|[0-9A-Za-z+*=]*\d|[A-Fa-f]{12,}$)`)
+
+// oldText matches the signature of an old line and the vendor's text after it.
+var oldText = regexp.MustCompile(`^[^"=]* ([^\s"=]+) +"([^"]*)"`)
 
 func parseAttributes(words []string) (map[string]string, error) {
 	attributes := map[string]string{}
@@ -158,6 +177,7 @@ func (r *reader) readPackage(s *statement, words []string) error {
 		return err
 	}
 	b := &bundle{Place: s.Place, name: words[0], daemon: words[1], suite: strings.HasPrefix(strings.ToUpper(attributes["OPTIONS"]), "SUITE")}
+	b.reserved = strings.EqualFold(attributes["OPTIONS"], "SUITE_RESERVED")
 	if versionShape.MatchString(words[2]) {
 		b.version = words[2]
 	}
@@ -212,8 +232,6 @@ func parseSeats(text string) (int64, error) {
 var (
 	versionShape = regexp.MustCompile(`^\d{1,9}(?:\.\d{0,9}){0,3}$`)
 	dayShape     = regexp.MustCompile(`^(\d{1,2})-([A-Za-z]{3,9})-(\d{1,4})$`)
-	// paddedFraction matches the end of 1.05, which as a decimal is less than 1.1.
-	paddedFraction = regexp.MustCompile(`^0+[1-9]\d*$`)
 )
 
 // parseDay returns a date as 2027-12-31.
@@ -257,16 +275,8 @@ func versionRange(version string) string {
 	if version == "" {
 		return ""
 	}
-	parts := strings.Split(strings.TrimRight(version, "."), ".")
-	// The zeros of 2.500 are padding, but not those of the month in 2027.10.
-	if len(parts) == 2 && len(parts[0]) != 4 {
-		parts[1] = strings.TrimRight(parts[1], "0")
-	}
-	for i, part := range parts {
-		n, _ := strconv.Atoi(part) // none is 0
-		parts[i] = strconv.Itoa(n)
-	}
-	return "<=" + strings.Join(parts[:min(3, len(parts))], ".")
+	parts := strings.Split(version, ".")
+	return "decimal <=" + strings.TrimRight(strings.Join(parts[:min(2, len(parts))], "."), ".")
 }
 
 // selectDaemons drops the lines of other vendors than those that were asked for.

@@ -13,8 +13,9 @@ import (
 // groupKinds maps the keywords that define groups to the type by which options name them.
 var groupKinds = map[string]string{"GROUP": "GROUP", "USER_GROUP": "GROUP", "HOST_GROUP": "HOST_GROUP", "INTERNET_GROUP": "INTERNET_GROUP"}
 
-// groupKey identifies a group in the files, where each kind has names of its own.
-type groupKey struct{ kind, name string }
+// groupKey identifies a group in the files, where each kind has names of its own. So has each file, since it is for one
+// daemon; that of a group that none defines is "".
+type groupKey struct{ kind, name, file string }
 
 // groupTable has the groups in the order of their first mention.
 type groupTable struct {
@@ -54,11 +55,11 @@ func (t *groupTable) sorted() []Group {
 }
 
 // groupKey returns a group's key. Only FlexNet tells groups apart by case.
-func (r *reader) groupKey(keyword, name string) groupKey {
+func (r *reader) groupKey(keyword, name, file string) groupKey {
 	if r.Dialect == RLM {
 		name = lower(name)
 	}
-	return groupKey{groupKinds[keyword], name}
+	return groupKey{groupKinds[keyword], name, file}
 }
 
 // ipAddress matches addresses of IPv4, with wildcards and ranges, and of IPv6.
@@ -78,7 +79,7 @@ func (r *reader) readGroup(s *statement, words []string) error {
 	for _, at := range s.wrapped {
 		r.note(at, Differs, "is taken for more members of %s, although no backslash ends the line before", brief(words[0]))
 	}
-	key := r.groupKey(s.keyword, words[0])
+	key := r.groupKey(s.keyword, words[0], s.File)
 	known := r.groups.byKey[key] != nil
 	g := r.groups.get(key)
 	if !known {
@@ -87,6 +88,7 @@ func (r *reader) readGroup(s *statement, words []string) error {
 			r.note(s.Place, Differs, "the group %s is named %s", brief(words[0]), g.Name)
 		}
 	}
+	g.Emptied = len(words) == 1 && (g.Emptied || !known)
 	for _, word := range words[1:] {
 		quoted := strings.Contains(word, " ")
 		for member := range strings.FieldsFuncSeq(word, func(c rune) bool { return !quoted && (c == ',' || c == ';') }) {
@@ -117,17 +119,19 @@ func hostName(name string) string {
 // groupOf returns the name of the group that an option names. One that the files don't define is
 // empty, so that the rule is for nobody, as it was.
 func (r *reader) groupOf(o *option) string {
-	key := r.groupKey(o.whoType, o.name)
+	key := r.groupKey(o.whoType, o.name, o.File)
 	if slices.Contains(r.groups.defined, key) {
 		return r.groups.get(key).Name
 	}
-	for _, other := range r.groups.defined {
-		if other.kind == key.kind && strings.EqualFold(other.name, key.name) {
-			r.note(o.Place, Differs, "%s is taken for the group %s", brief(o.name), brief(other.name))
-			return r.groups.get(other).Name
+	for _, ownFile := range []bool{true, false} {
+		for _, other := range r.groups.defined {
+			if other.kind == key.kind && strings.EqualFold(other.name, key.name) && ownFile == (other.file == o.File) {
+				r.note(o.Place, Differs, "%s is taken for the group %s of %s", brief(o.name), brief(other.name), other.file)
+				return r.groups.get(other).Name
+			}
 		}
 	}
-	name := r.groups.get(groupKey{key.kind, lower(key.name)}).Name
+	name := r.groups.get(groupKey{kind: key.kind, name: lower(key.name)}).Name
 	r.note(o.Place, Differs, "no file defines %s %s: the rule is for nobody until the group %s has members", key.kind, brief(o.name), name)
 	return name
 }
@@ -142,13 +146,13 @@ func (r *reader) whoOf(o *option) []Who {
 			return nil
 		}
 		// Without its only include, a product would be open to everybody.
-		name := r.groups.get(groupKey{"INTERNET_GROUP", lower(o.whoType + "-" + strings.ReplaceAll(o.name, "*", "x"))}).Name
+		name := r.groups.get(groupKey{kind: "INTERNET_GROUP", name: lower(o.whoType + "-" + strings.ReplaceAll(o.name, "*", "x"))}).Name
 		r.note(o.Place, NoCounterpart, "%s by address or display: these hosts are shut out until they are in the group %s", o.keyword, name)
 		return []Who{{Group: name}}
 	case each && groupKinds[o.whoType] != "":
 		var all []Who
 		for _, key := range r.groups.defined {
-			if key.kind == groupKinds[o.whoType] {
+			if key.kind == groupKinds[o.whoType] && key.file == o.File {
 				all = append(all, Who{Group: r.groups.get(key).Name})
 			}
 		}

@@ -85,6 +85,7 @@ type option struct {
 	// attribute and value select some of the feature's lines, if they are set.
 	attribute, value string
 	whoType, name    string
+	shownBy          *grant // the line of a status report that has it
 }
 
 // readOption reads the words after the keyword of a line of an options file.

@@ -42,7 +42,14 @@ type Options struct {
 	Daemons []string
 	// ProductIDs has the ids of features that are not to get theirs from their name.
 	ProductIDs map[string]string
+	// Merged are the features, in lower case, that have the seats of their packages in their own pool.
+	Merged []string
+	// Packed stands in for PACKAGE lines if the files have no seats.
+	Packed []Packed
 }
+
+// Packed is a component of a package.
+type Packed struct{ Package, Component string }
 
 // Plan is what an import makes. All lists are sorted.
 type Plan struct {
@@ -51,6 +58,10 @@ type Plan struct {
 	Products []Product `json:"products"`
 	Groups   []Group   `json:"groups"`
 	Notes    []Note    `json:"notes"`
+	// HasOptions says that one of the files is an options file, or empty: what it lacks is not wanted.
+	HasOptions bool `json:"-"`
+	// Strays are the products that options name, and of which the files have no seats.
+	Strays []string `json:"-"`
 }
 
 // Source says what a file was found to be.
@@ -59,16 +70,18 @@ type Source struct {
 	Kind string `json:"kind"`
 }
 
-// Product stands for a feature.
+// Product stands for a feature, or for the seats that a package has of one.
 type Product struct {
 	ID   string `json:"product_id"`
 	Name string `json:"name"`
-	// Licenses follow each other, since a tenant has one license of a product at a time.
+	// Component is the feature, if this is its pool in a package.
+	Component string `json:"component,omitempty"`
+	// Licenses add up. A product without any may draw on others by their weights.
 	Licenses []License `json:"licenses"`
 	Rules    Rules     `json:"seat_rules"`
 }
 
-// License has the seats of all lines of a feature that are in force from Start to End, both included.
+// License has the seats of a line, from Start to End, both included.
 type License struct {
 	Start   string `json:"start_date"`
 	End     string `json:"end_date"`
@@ -76,6 +89,25 @@ type License struct {
 	Overage int64  `json:"max_overage"`
 	Version string `json:"version,omitempty"` // a range
 	Terms   Terms  `json:"seat_terms"`
+
+	Weights    []Weight          `json:"weights,omitempty"`
+	Attributes map[string]string `json:"attributes,omitempty"`
+	Source     Place             `json:"source"`
+
+	// Key tells the line from the product's others, in whichever file and form it comes.
+	Key string `json:"-"`
+	// Replaces says that the line may take the place of others, and Reported that it is of a status report.
+	Replaces bool `json:"-"`
+	Reported bool `json:"-"`
+
+	version string // as the line has it
+}
+
+// Weight is one of the weights of the API.
+type Weight struct {
+	ProductID string `json:"product_id"`
+	Units     int64  `json:"units"`
+	Version   string `json:"version,omitempty"`
 }
 
 // Terms are the seat_terms of the API.
@@ -113,6 +145,8 @@ type Rule struct {
 	Who
 	Seats *int64 `json:"seats,omitempty"`
 	Level *int64 `json:"level,omitempty"`
+
+	Overrides bool `json:"overrides,omitempty"`
 }
 
 // Group is a group as the API takes and returns it. A planned group is empty if the files don't
@@ -123,6 +157,8 @@ type Group struct {
 	Hosts        []string `json:"hosts,omitempty"`
 	EmailDomains []string `json:"email_domains,omitempty"`
 	SSOGroups    []string `json:"sso_groups,omitempty"`
+	// Emptied says that a file defines the group without members.
+	Emptied bool `json:"-"`
 }
 
 // Place is a line of a file, counted from 1.
@@ -160,15 +196,18 @@ type reader struct {
 
 	grants   []*grant
 	upgrades []*grant
+	tokens   []*grant
 	packages []*bundle
 	options  []*option
 	// reserved are the reservations that lmstat shows; they count only without an options file.
-	reserved   []*option
-	unnamed    []Place // of the pools that rlmstat shows to have reservations
-	hasOptions bool
-	groups     groupTable
+	reserved    []*option
+	unnamed     []Place // of the pools that rlmstat shows to have reservations
+	optionFiles []string
+	groups      groupTable
 	// features are found by their name in lower case.
 	features map[string]*feature
+	// packed are the pools that have seats of a package, by its name in lower case.
+	packed map[string][]*feature
 	// roamDays is what RLM's license rlm_roam allows, by ISV.
 	roamDays map[string]int64
 }
@@ -178,7 +217,7 @@ type reader struct {
 func Read(files []File, o Options) (*Plan, error) {
 	r := &reader{
 		Options: o, today: o.Now.UTC().Format(time.DateOnly), noted: map[Note]bool{}, features: map[string]*feature{}, roamDays: map[string]int64{},
-		plan: Plan{Daemons: []string{}, Products: []Product{}, Groups: []Group{}, Notes: []Note{}},
+		packed: map[string][]*feature{}, plan: Plan{Daemons: []string{}, Products: []Product{}, Groups: []Group{}, Notes: []Note{}},
 	}
 	order := map[string]int{}
 	for i, f := range files {
@@ -210,7 +249,7 @@ func (r *reader) readFile(f File) (string, error) {
 	}
 	switch dialect := statusDialect(lines); dialect {
 	case "":
-		return r.readStatements(joinStatements(lines))
+		return r.readStatements(f.Name, joinStatements(lines))
 	case r.Dialect:
 		return r.readStatus(lines)
 	default:
@@ -238,9 +277,20 @@ func (r *reader) makeProducts() error {
 		}
 		ids[lower(name)] = id
 	}
+	id := func(name string) string { return cmp.Or(ids[lower(name)], identifier(name, "product")) }
 	taken := map[string]string{}
 	for _, f := range r.sortedFeatures() {
-		p := Product{ID: cmp.Or(ids[lower(f.name)], identifier(f.name, "product")), Name: f.name, Licenses: r.licensesOf(f)}
+		p := Product{ID: id(f.name), Name: f.name, Licenses: []License{}}
+		if len(r.grants) > 0 {
+			p.Licenses = r.licensesOf(f, id)
+		}
+		if f.component != nil {
+			p.Component = f.component.name
+			p.ID = cmp.Or(ids[lower(f.name)], identifier(f.pack+"."+id(p.Component), "product"))
+			p.Name = brief(f.pack) + "/" + brief(p.Component)
+		} else if p.ID != f.name && p.ID != lower(f.name) && f.at.Line > 0 {
+			r.note(f.at, Differs, "applications must ask for %s in place of %s", p.ID, f.name)
+		}
 		if other, ok := taken[p.ID]; ok {
 			return fmt.Errorf("the features %q and %q would both become the product %s: give one of them another id", other, f.name, p.ID)
 		}

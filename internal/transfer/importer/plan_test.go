@@ -144,7 +144,7 @@ func TestKnownWords(t *testing.T) {
 	const attribute, seats = "FEATURE a b 1.0 permanent 1 %s=1", "FEATURE a b 1.0 permanent %s"
 	for _, c := range []struct{ line, words, note string }{
 		{attribute, "KEY AUTH CK SN ISSUER NOTICE ASSET_INFO DIST_INFO USER_INFO VENDOR_INFO SORT CUSTOMER CONTRACT AKEY TYPE _ID _LINE_ITEM", ""},
-		{attribute, "VENDOR_STRING OPTIONS", "nothing hands a text"},
+		{attribute, "VENDOR_STRING OPTIONS", ""},
 		{attribute, "PLATFORMS TIMEZONE TZ VM_PLATFORMS DISABLE TS_OK ONE_TS_OK FLOAT_OK", "any kind of machine"},
 		{attribute, "MIN_REMOVE MIN_TIMEOUT", "the tenant decides"},
 		{attribute, "CAPACITY", "by count"},
@@ -190,13 +190,10 @@ func TestOtherDialectIsRefused(t *testing.T) {
 
 func TestOverlaps(t *testing.T) {
 	march := License{Start: "2027-03-01", End: "2027-03-31"}
-	for other, want := range map[License]bool{
-		{Start: "2027-02-01", End: "2027-02-28"}: false,
-		{Start: "2027-02-01", End: "2027-03-01"}: true,
-		{Start: "2027-03-31", End: Forever}:      true,
-		{Start: "2027-04-01", End: Forever}:      false,
+	for days, want := range map[[2]string]bool{
+		{"2027-02-01", "2027-02-28"}: false, {"2027-02-01", "2027-03-01"}: true, {"2027-03-31", Forever}: true, {"2027-04-01", Forever}: false,
 	} {
-		require.Equal(t, want, march.Overlaps(other), other)
+		require.Equal(t, want, march.Overlaps(License{Start: days[0], End: days[1]}), days)
 	}
 }
 

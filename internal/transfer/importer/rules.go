@@ -16,23 +16,29 @@ type aimed struct {
 
 // applyOptions hands each option to its features.
 func (r *reader) applyOptions() {
-	if !r.hasOptions {
-		r.options = r.reserved
+	if len(r.optionFiles) == 0 {
+		r.options = slices.DeleteFunc(r.reserved, func(o *option) bool { return !o.shownBy.counts })
 	}
 	licensed := len(r.grants) > 0
-	for _, o := range r.options {
-		if !licensed && !o.all {
-			r.feature(o.feature)
-		}
+	if !licensed {
+		r.assumeFeatures()
 	}
-	all := r.sortedFeatures()
+	// A pool's rules hold for all that draws on it.
+	all := slices.DeleteFunc(r.sortedFeatures(), func(f *feature) bool { return len(f.grants) == 0 && len(f.drawn) > 0 })
+	foreign := r.foreignFiles()
 	for _, o := range r.options {
 		features := all
 		switch {
 		case !o.all:
 			if features = r.featuresNamed(o.feature); len(features) == 0 {
-				r.noteStray(o)
+				r.note(o.Place, LeftOut, "no seats of %s are imported", o.feature)
+				if !foreign[o.File] {
+					r.plan.Strays = append(r.plan.Strays, identifier(o.feature, "product"))
+				}
 			}
+		case foreign[o.File]:
+			features = nil
+			r.note(o.Place, LeftOut, "is taken for another daemon's, since its file names no feature that is imported")
 		case len(all) == 0 && !licensed:
 			r.note(o.Place, NotUnderstood, "%s is for all features, but the files name none: add the license file or a status report", o.keyword)
 		case !licensed:
@@ -42,47 +48,149 @@ func (r *reader) applyOptions() {
 			r.aim(o, f)
 		}
 	}
+	for _, f := range r.sortedFeatures() {
+		r.joinIncludes(f)
+	}
 }
 
-// noteStray explains an option whose feature has become no product.
-func (r *reader) noteStray(o *option) {
-	for _, b := range r.packages {
-		if b.used && b.suite && slices.ContainsFunc(b.components, func(c component) bool { return strings.EqualFold(c.name, o.feature) }) {
-			r.note(o.Place, NoCounterpart, "%s is a component of the suite %s: rules are for the whole suite", o.feature, b.name)
-			return
+// assumeFeatures takes the features that options name, for lack of a license file.
+func (r *reader) assumeFeatures() {
+	for _, p := range r.Packed {
+		r.place(&grant{name: p.Component, pack: &grant{name: p.Package}})
+	}
+	r.linkPools()
+	for _, o := range r.options {
+		if !o.all && r.packed[lower(o.feature)] == nil {
+			r.feature(o.feature, o.Place)
 		}
 	}
-	r.note(o.Place, LeftOut, "no seats of %s are imported", o.feature)
 }
 
+// foreignFiles returns those of several options files that name features, but none that is imported.
+func (r *reader) foreignFiles() map[string]bool {
+	foreign := map[string]bool{}
+	for _, o := range r.options {
+		if was, seen := foreign[o.File]; !o.all && (was || !seen) {
+			foreign[o.File] = len(r.optionFiles) > 1 && len(r.featuresNamed(o.feature)) == 0
+		}
+	}
+	return foreign
+}
+
+// aim finds the lines of a feature that an option is for.
 func (r *reader) aim(o *option, f *feature) {
-	grants := f.grants
+	grants := f.reach()
+	if !o.all && !strings.EqualFold(o.feature, f.name) { // it names a package
+		grants = slices.DeleteFunc(grants, func(g *grant) bool { return g.pack == nil || !strings.EqualFold(g.pack.name, o.feature) })
+		if f.component == nil && len(grants) == len(f.reach()) {
+			r.note(o.Place, Differs, "is for all seats of %s, since the tenant has those of its packages in one pool", f.name)
+		}
+	}
 	switch {
 	case o.attribute == "":
 	case len(grants) == 0 || grants[0].origin != fromLicense:
 		r.note(o.Place, Differs, "is for all seats of %s: without the license file, %s selects no pool", f.name, brief(o.attribute))
 	default:
-		upgraded := o.attribute == "VERSION" && slices.ContainsFunc(f.upgrades, o.selects)
-		if grants = slices.DeleteFunc(slices.Clone(grants), func(g *grant) bool { return !upgraded && !o.selects(g) }); len(grants) == 0 {
+		if grants = slices.DeleteFunc(grants, func(g *grant) bool { return !o.selects(g) }); len(grants) == 0 {
 			r.note(o.Place, LeftOut, "no line of %s has %s=%s", f.name, brief(o.attribute), brief(o.value))
 			return
 		}
 	}
-	if len(grants) < len(f.grants) && (o.kind == ruleReserve || o.kind >= rulePriority) {
+	if len(f.drawn) == 0 {
+		r.record(o, f, grants)
+	} else {
+		r.aimAtPools(o, f, grants)
+	}
+}
+
+// aimAtPools hands on an option for a feature with weights. Its own rules hold in each of its pools, so what is for
+// some of them, or counts seats, goes to its pools in packages, which serve nothing else.
+func (r *reader) aimAtPools(o *option, f *feature, grants []*grant) {
+	pools := poolsOf(grants)
+	packed := slices.DeleteFunc(slices.Clone(pools), func(p *feature) bool { return p.component == nil })
+	to := []*feature{f}
+	switch {
+	case !o.who && o.kind != setIdle:
+		if to = packed; slices.Contains(pools, f) {
+			to = append(to, f)
+		}
+		if len(to) < len(pools) && !o.all {
+			r.note(o.Place, NoCounterpart, "%s is for a whole pool, so it does nothing where %s draws on a suite or on tokens", o.keyword, f.name)
+		}
+	case o.kind == ruleReserve && len(packed) > 0 && len(poolsOf(f.reach())) > 1:
+		if to = packed[:1]; len(pools) > 1 {
+			r.note(o.Place, Differs, "%s has several pools: the seats are kept in that of the package %s", f.name, packed[0].pack)
+		}
+		pools = to
+	case len(grants) < len(f.reach()) && len(packed) == len(pools):
+		to = packed
+	}
+	if len(pools) > 1 && slices.Contains([]optionKind{ruleReserve, ruleMax, setLowWater, setRoamCount, setOverdraft}, o.kind) {
+		r.note(o.Place, Differs, "%s counts in each of the %d pools of %s", o.keyword, len(pools), f.name)
+	}
+	for _, p := range to {
+		r.record(o, p, slices.DeleteFunc(slices.Clone(grants), func(g *grant) bool { return g.pool != p && (p != f || o.kind >= setLinger) }))
+	}
+}
+
+// record gives a feature an option that is for some of the lines in its reach.
+func (r *reader) record(o *option, f *feature, grants []*grant) {
+	if o.kind >= setLinger && (len(grants) == 0 || len(r.grants) == 0) {
+		r.note(o.Place, NoCounterpart, "%s is a term of the license: it needs the license file, and the vendor's key", o.keyword)
+		return
+	}
+	if o.kind == setLinger || o.kind == setBorrowHours {
+		for _, g := range grants {
+			if o.kind == setLinger {
+				g.linger = o
+			} else {
+				g.borrow = o
+			}
+		}
+		return
+	}
+	if len(grants) < len(f.reach()) && (o.kind == ruleReserve || o.kind >= rulePriority) && o.attribute+lower(o.feature) != lower(f.name) && !o.all {
 		r.note(o.Place, Differs, "is for all seats of %s, whose pools become one", f.name)
 	}
 	switch last := f.settings[o.kind]; {
 	case o.who:
 		f.rules = append(f.rules, aimed{o, grants})
-		return
 	case last == nil || last.all || !o.all:
 		f.settings[o.kind] = o
 	}
-	switch {
-	case o.kind == setIdle:
+	if o.kind == setIdle {
 		r.note(o.Place, Differs, "%s: an idle seat is taken back only when somebody waits for it", o.keyword)
-	case o.kind >= setLinger && len(f.grants) == 0:
-		r.note(o.Place, NoCounterpart, "%s is a term of the license: it needs the license file, and the vendor's key", o.keyword)
+	}
+}
+
+// joinIncludes makes one list of a feature's includes and those of its pools, or a checkout would have to be on both.
+func (r *reader) joinIncludes(f *feature) {
+	isInclude := func(a aimed) bool { return a.kind == ruleInclude }
+	own, pools := slices.DeleteFunc(slices.Clone(f.rules), func(a aimed) bool { return !isInclude(a) }), poolsOf(f.drawn)
+	listed := slices.DeleteFunc(slices.Clone(pools), func(p *feature) bool { return !slices.ContainsFunc(p.rules, isInclude) })
+	if len(own) == 0 || len(listed) == 0 {
+		return
+	}
+	if len(f.grants) == 0 && !slices.ContainsFunc(pools, func(p *feature) bool { return p.component == nil }) {
+		f.rules = slices.DeleteFunc(f.rules, isInclude)
+		for _, a := range own {
+			for _, p := range poolsOf(a.grants) {
+				p.rules = append(p.rules, aimed{a.option, slices.DeleteFunc(slices.Clone(a.grants), func(g *grant) bool { return g.pool != p })})
+			}
+		}
+		return
+	}
+	for _, p := range listed {
+		for _, a := range p.rules {
+			if isInclude(a) && a.all {
+				f.rules = append(f.rules, aimed{a.option, f.reach()})
+			}
+		}
+		for _, a := range slices.Concat(own, p.rules) {
+			if isInclude(a) && !a.all {
+				r.note(a.Place, Differs, "whoever uses %s with a seat of %s must be included in both", f.name, p.name)
+			}
+		}
 	}
 }
 
@@ -90,7 +198,7 @@ func (r *reader) aim(o *option, f *feature) {
 func (r *reader) rulesOf(f *feature, p *Product) (rules Rules) {
 	var seats int64
 	if len(p.Licenses) > 0 {
-		seats = p.Licenses[0].Seats
+		seats = SeatsOn(p.Licenses, p.Licenses[0].Start)
 	}
 	var reserved int64
 	for _, a := range f.rules {
@@ -98,7 +206,7 @@ func (r *reader) rulesOf(f *feature, p *Product) (rules Rules) {
 			r.note(a.Place, NoCounterpart, "%s for some of the seats of %s, whose pools become one, restricts nobody; a reservation keeps seats for somebody", a.keyword, f.name)
 			continue
 		}
-		if a.kind == ruleInclude && len(a.grants) < len(f.grants) {
+		if a.kind == ruleInclude && len(a.grants) < len(f.reach()) {
 			r.note(a.Place, Differs, "is for all seats of %s, whose pools become one", f.name)
 		}
 		for _, who := range r.whoOf(a.option) {
@@ -131,10 +239,10 @@ func (s *Rules) count() int {
 // coversAll reports whether a rule may hold for the one pool that a feature's lines become. A
 // restriction of some of them must not shut anybody out of the others.
 func (r *reader) coversAll(f *feature, a aimed) bool {
-	if a.kind == ruleReserve || a.kind == rulePriority || len(a.grants) == len(f.grants) {
+	if a.kind == ruleReserve || a.kind == rulePriority || len(a.grants) == len(f.reach()) {
 		return true
 	}
-	return a.kind != ruleMax && !slices.ContainsFunc(f.grants, func(g *grant) bool {
+	return a.kind != ruleMax && !slices.ContainsFunc(f.reach(), func(g *grant) bool {
 		return !slices.ContainsFunc(f.rules, func(b aimed) bool {
 			return b.kind == a.kind && slices.Contains(b.grants, g) && (a.kind == ruleInclude || b.whoType == a.whoType && b.name == a.name)
 		})
@@ -143,7 +251,7 @@ func (r *reader) coversAll(f *feature, a aimed) bool {
 
 // addRule adds a rule. Of several for the same people reservations add up; otherwise the first counts.
 func (r *reader) addRule(rules *Rules, f *feature, o *option, who Who) {
-	list := []*[]Rule{&rules.Reserve, &rules.Max, &rules.Include, &rules.Exclude, &rules.Priority}[o.kind]
+	list := rules.Lists()[o.kind]
 	at := slices.IndexFunc(*list, func(rule Rule) bool { return rule.Who == who })
 	rule := Rule{Who: who}
 	switch o.kind {
@@ -207,7 +315,7 @@ func (r *reader) intoGroup(rules []Rule, name string) (rest []Rule) {
 			continue
 		}
 		if g == nil {
-			g = r.groups.get(groupKey{"", name})
+			g = r.groups.get(groupKey{name: name})
 			rest = append(rest, Rule{Who: Who{Group: g.Name}})
 		}
 		if rule.User != "" {

@@ -73,7 +73,7 @@ func joinStatements(lines []line) (statements []*statement) {
 		if open.isGroup() && open.quotes%2 == 0 {
 			text, _, _ = strings.Cut(text, " #") // or the comment would hide the members on the next lines
 		}
-		open.parts, open.quotes, open.fields = append(open.parts, text), open.quotes+strings.Count(text, `"`), open.fields+len(words)
+		open.parts, open.quotes, open.fields = append(open.parts, strings.TrimSpace(text)), open.quotes+strings.Count(text, `"`), open.fields+len(words)
 		before = l
 	}
 	return statements
@@ -135,7 +135,13 @@ var errUnknownKind = errors.New("is neither a license file, an options file nor 
 
 // readStatements reads a license file or an options file. They have no keyword in common, so a mail
 // that has both is read as well.
-func (r *reader) readStatements(statements []*statement) (kind string, err error) {
+func (r *reader) readStatements(file string, statements []*statement) (kind string, err error) {
+	if r.Dialect == RLM && isServerOptions(file, statements) {
+		for _, s := range statements {
+			r.note(s.Place, NoCounterpart, "says who may administer RLM, not who gets seats: users have roles for that")
+		}
+		return "options of RLM itself", nil
+	}
 	var licenses, options bool
 	for _, s := range statements {
 		words := splitWords(s.text())
@@ -163,7 +169,10 @@ func (r *reader) readStatements(statements []*statement) (kind string, err error
 		}
 		licenses, options = licenses || isLicense, options || !isLicense && isKeyword(s.keyword)
 	}
-	r.hasOptions = r.hasOptions || options
+	if options {
+		r.optionFiles = append(r.optionFiles, file)
+	}
+	r.plan.HasOptions = r.plan.HasOptions || options || len(statements) == 0
 	switch {
 	case licenses && options:
 		return "license and options file", nil
@@ -175,6 +184,26 @@ func (r *reader) readStatements(statements []*statement) (kind string, err error
 		return "empty, or only comments", nil
 	}
 	return "", errUnknownKind
+}
+
+// privileges are what rlm.opt has in place of products.
+var privileges = strings.Fields("edit_meter edit_options edit_rlm_options edit_xfer extend_roam logfiles manage_service remove reread shutdown status")
+
+// isServerOptions recognizes rlm.opt by its name, or else by its rules, which name privileges only.
+func isServerOptions(file string, statements []*statement) (found bool) {
+	if strings.EqualFold(file[strings.LastIndexAny(file, `/\`)+1:], "rlm.opt") {
+		return true
+	}
+	for _, s := range statements {
+		form, rule := ruleForms[s.keyword]
+		switch words := splitWords(s.text()); {
+		case (s.keyword == "INCLUDE" || s.keyword == "EXCLUDE") && len(words) > 1 && slices.Contains(privileges, lower(words[1])):
+			found = true
+		case grantFields[s.keyword] > 0, rule && !(form.all && form.who):
+			return false
+		}
+	}
+	return found
 }
 
 // isProse tells the text of a mail from a statement with a mistake.

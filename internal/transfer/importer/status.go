@@ -3,7 +3,10 @@ package importer
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -16,7 +19,7 @@ var (
 	serverLine   = regexp.MustCompile(`(?i)^License server status: *(\S+)`)
 	daemonLine   = regexp.MustCompile(`^(\S+): UP v`)
 	usersLine    = regexp.MustCompile(`(?i)^Users of (\S+):(?: +(.*))?$`)
-	issuedPart   = regexp.MustCompile(`(?i)^\(Total of +(\d+) +licenses? +issued`)
+	issuedPart   = regexp.MustCompile(`(?i)^\(Total of +(\d+) +licenses? +issued(?:; +Total of +(\d+))?`)
 	poolLine     = regexp.MustCompile(`(?i)^"(\S+)" v([\d.]+), vendor: ([^\s,]+)(?:, expiry: (\S+))?`)
 	reservedLine = regexp.MustCompile(`(?i)^(\d+) RESERVATIONs? for (\w+) (\S+)`)
 	listingHead  = regexp.MustCompile(`(?i)^Feature +Version +# ?licenses +(Vendor|Expires)`)
@@ -70,11 +73,6 @@ func (r *reader) readStatus(lines []line) (kind string, err error) {
 func (r *reader) readUsage(lines []line) {
 	var server, daemon string
 	var g *grant
-	var repeated bool
-	seen := map[string]bool{}
-	for _, known := range r.grants {
-		seen[known.identity] = true
-	}
 	for i, l := range lines {
 		if m := serverLine.FindStringSubmatch(l.text); m != nil {
 			server, daemon = m[1], ""
@@ -86,13 +84,12 @@ func (r *reader) readUsage(lines []line) {
 				rest = strings.TrimSpace(rest + " " + lines[i+1].text)
 			}
 			if g = r.usageGrant(l.Place, m[1], rest); g != nil {
-				g.daemon, g.identity = daemon, "usage "+server+" "+g.name
-				repeated, seen[g.identity] = seen[g.identity], true
+				g.daemon, g.server, g.identity = daemon, server, "usage "+lower(g.name)
 			}
 		} else if m := poolLine.FindStringSubmatch(l.text); m != nil && g != nil {
 			r.addPool(l.Place, g, m[2], m[3], m[4])
-		} else if m := reservedLine.FindStringSubmatch(l.text); m != nil && g != nil && !repeated {
-			o := &option{Place: l.Place, form: ruleForms["RESERVE"], keyword: "RESERVE"}
+		} else if m := reservedLine.FindStringSubmatch(l.text); m != nil && g != nil {
+			o := &option{Place: l.Place, form: ruleForms["RESERVE"], keyword: "RESERVE", shownBy: g}
 			if err := o.parse([]string{m[1], g.name, m[2], m[3]}, FlexNet); err != nil {
 				r.note(l.Place, NotUnderstood, "%v", err)
 				continue
@@ -109,6 +106,7 @@ func (r *reader) usageGrant(at Place, name, rest string) *grant {
 	switch m := issuedPart.FindStringSubmatch(rest); {
 	case err != nil:
 	case m != nil:
+		g.inUse = m[2]
 		if g.seats, err = parseNumber(m[1]); err == nil && g.seats == 0 {
 			r.note(at, LeftOut, "has no seats")
 			return nil
@@ -135,6 +133,9 @@ func (r *reader) addPool(at Place, g *grant, version, daemon, expiry string) {
 	if err != nil || !versionShape.MatchString(version) {
 		r.note(at, NotUnderstood, "want a pool's version and expiry")
 		return
+	}
+	if end != Forever || g.version != "" && (end != g.end || decimal(version) != decimal(g.version)) {
+		r.note(g.Place, Differs, "lmstat -a shows only the pools in use, and not their sizes, so all seats of %s get the latest end and the highest version of those: add the license file or lmstat -i", g.name)
 	}
 	if g.version == "" || end > g.end {
 		g.end = end
@@ -166,18 +167,50 @@ func (r *reader) readListing(lines []line) {
 		if order == "vendor" {
 			m[4], m[5] = m[5], m[4]
 		}
-		r.addListed(&grant{Place: l.Place, name: m[1], version: m[2], daemon: m[5]}, m[3], m[4], copies.identity(m[1:]...))
+		r.addListed(&grant{Place: l.Place, name: m[1], version: m[2], daemon: m[5]}, m[3], m[4], copies.identity("", m[1:]...))
 	}
 }
 
 // copyCounter tells equal rows of one report apart, which add up, but not those of two reports.
 type copyCounter map[string]int
 
-func (c copyCounter) identity(fields ...string) string {
+func (c copyCounter) identity(server string, fields ...string) string {
 	key := strings.Join(fields, " ")
-	c[key]++
-	return "listed " + key + " " + strconv.Itoa(c[key])
+	c[server+" "+key]++
+	return "listed " + key + " " + strconv.Itoa(c[server+" "+key])
 }
+
+// repeats reports whether g has the seats of a line with the same identity once more. In doubt it has, so that no seat
+// is counted twice.
+func (g *grant) repeats(other *grant) bool {
+	if g.server == "" || other.server == "" {
+		return true
+	}
+	for a := range strings.SplitSeq(g.server, ",") {
+		for b := range strings.SplitSeq(other.server, ",") {
+			portA, hostA := splitServer(a)
+			portB, hostB := splitServer(b)
+			if (portA == portB || portA == "" || portB == "") && (hostA == hostB || (isAddress(hostA) != isAddress(hostB) || hostA == "localhost" || hostB == "localhost") && g.seats == other.seats) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// splitServer returns the parts of [port@]host, the host without its domain.
+func splitServer(server string) (port, host string) {
+	port, host, ok := strings.Cut(lower(server), "@")
+	if !ok {
+		port, host = "", port
+	}
+	if !isAddress(host) {
+		host, _, _ = strings.Cut(host, ".")
+	}
+	return port, host
+}
+
+func isAddress(host string) bool { return ipAddress.MatchString(host) }
 
 func (r *reader) addListed(g *grant, count, expiry, identity string) {
 	var errSeats, errEnd, errVersion error
@@ -218,7 +251,7 @@ func (r *reader) readRlmstat(lines []line) {
 		}
 		count, expiry := rlmCount.FindStringSubmatch(details), rlmExpiry.FindStringSubmatch(details)
 		if strings.HasPrefix(lower(details), "token") {
-			r.note(l.Place, NoCounterpart, byTokens)
+			r.note(l.Place, NoCounterpart, "rlmstat does not show what a token stands for: add the license file")
 			continue
 		}
 		if count == nil {
@@ -228,7 +261,7 @@ func (r *reader) readRlmstat(lines []line) {
 		if expiry == nil {
 			expiry = []string{"", "permanent"}
 		}
-		g := &grant{Place: l.Place, name: m[1], version: m[2], daemon: isv, attributes: map[string]string{}}
+		g := &grant{Place: l.Place, name: m[1], version: m[2], daemon: isv, server: server, attributes: map[string]string{}}
 		for _, detail := range rlmDetail.FindAllStringSubmatch(details, -1) {
 			g.attributes[strings.ToUpper(detail[1])] = detail[2]
 		}
@@ -241,9 +274,12 @@ func (r *reader) readRlmstat(lines []line) {
 
 // noteStatusGaps says what the reports that are imported can't tell.
 func (r *reader) noteStatusGaps() {
-	told := map[string]bool{}
+	told, alike := map[string]bool{}, map[string][]*grant{}
 	for _, f := range r.sortedFeatures() {
 		for _, g := range f.grants {
+			if figures := fmt.Sprintf("%s %s %s %d", g.File, g.server, g.inUse, g.seats); g.inUse != "" {
+				alike[figures] = append(alike[figures], g)
+			}
 			if g.origin == fromLicense || told[g.File] {
 				continue
 			}
@@ -254,7 +290,15 @@ func (r *reader) noteStatusGaps() {
 			r.note(Place{g.File, 1}, Differs, "a status report does not show all terms, such as sharing and borrowing: add the license file")
 		}
 	}
-	if r.hasOptions {
+	for _, figures := range slices.Sorted(maps.Keys(alike)) {
+		if grants := alike[figures]; len(grants) > 1 {
+			for _, g := range grants {
+				r.note(g.Place, Differs, "%d features have the same figures, %d issued and %s in use. Each gets %[2]d seats, which is too many if they share a package or tokens: add the license file",
+					len(grants), g.seats, g.inUse)
+			}
+		}
+	}
+	if len(r.optionFiles) > 0 {
 		return
 	}
 	if len(r.reserved) > 0 {

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,7 +18,7 @@ type terms struct {
 	lingerSeconds           int64
 	borrowHours             int64
 	namedUsers, changeHours int64
-	overdraft, softLimit    int64
+	overdraft, beyond       int64 // beyond: the seats above a soft limit
 	issued                  string
 	noRoaming               bool
 }
@@ -42,9 +43,8 @@ var attributeUses = func() map[string]string {
 	uses := map[string]string{}
 	for use, names := range map[string]string{
 		imported: "DUP_GROUP SHARE BORROW MAX_ROAM MAX_ROAM_COUNT LINGER HOLD USER_BASED NAMED_USER OVERDRAFT SOFT_LIMIT START ISSUED SUPERSEDE REPLACE " +
-			"HOSTID TOKEN METER_COUNTER SUITE_DUP_GROUP SUPERSEDE_SIGN",
+			"HOSTID TOKEN METER_COUNTER SUITE_DUP_GROUP SUPERSEDE_SIGN VENDOR_STRING OPTIONS",
 		label: "KEY SIGN SIGN2 SIG AUTH CK _CK SN ISSUER NOTICE ASSET_INFO DIST_INFO USER_INFO VENDOR_INFO SORT CUSTOMER CONTRACT AKEY TYPE _ID _LINE_ITEM",
-		"nothing hands a text to the application":                      "VENDOR_STRING OPTIONS",
 		"only users can be named; include the hosts by a seat rule":    "HOST_BASED",
 		"a license is valid on any kind of machine, anywhere":          "PLATFORMS TIMEZONE TZ VM_PLATFORMS DISABLE TS_OK ONE_TS_OK FLOAT_OK",
 		"seats linger for a time after the return, not the checkout":   "MIN_CHECKOUT",
@@ -94,7 +94,7 @@ func (g *grant) readTerms() (err error) {
 		case "OVERDRAFT":
 			g.overdraft = number(0)
 		case "SOFT_LIMIT":
-			g.softLimit = number(0)
+			g.beyond = max(g.seats-cmp.Or(number(0), g.seats), 0)
 		case "START":
 			g.start, err = parseDay(value)
 		case "ISSUED":
@@ -152,10 +152,54 @@ func (r *reader) noteAttributes(g *grant) {
 			if _, differs := parseShare(value); differs != "" {
 				r.note(g.Place, Differs, "%s=%s: %s", name, brief(value), differs)
 			}
+		case name == "VENDOR_STRING", name == "OPTIONS":
+			if value != "" && g.texts() == nil {
+				r.note(g.Place, NoCounterpart, "%s: the attributes of a license have %d bytes at most", name, core.MaxAttributeBytes)
+			}
 		case name == "OVERDRAFT", name == "SOFT_LIMIT":
 			r.note(g.Place, Differs, "%s: the seats beyond it are overage, free until the vendor sets a price", name)
 		}
 	}
+}
+
+// AttributeNames are the attributes of a license that an import sets: a line's, in lower case.
+var AttributeNames = []string{"options", "vendor_string"}
+
+// texts returns the vendor's own data in a line, unless it is too long.
+func (g *grant) texts() map[string]string {
+	texts := map[string]string{}
+	for _, name := range AttributeNames {
+		if value := g.attributes[strings.ToUpper(name)]; value != "" {
+			texts[name] = value
+		}
+	}
+	if text, _ := json.Marshal(texts); len(texts) == 0 || len(text) > core.MaxAttributeBytes { // strings always encode
+		return nil
+	}
+	return texts
+}
+
+// suiteShare returns who shares a seat of a suite.
+func (r *reader) suiteShare(g *grant, b *bundle) core.Share {
+	value, ok := g.attributes["SUITE_DUP_GROUP"]
+	if !ok {
+		if b != nil && b.reserved && g.share == core.ShareNone {
+			r.note(b.Place, Differs, "SUITE_RESERVED: all that a user runs of the suite shares one seat")
+			return core.ShareUser
+		}
+		return g.share
+	}
+	share, differs := parseShare(strings.ReplaceAll(strings.ToUpper(value), "V", ""))
+	if differs == "" && share != core.ShareNone && share != g.share {
+		differs = "several runs of one component share a seat too"
+	}
+	if differs == "" && strings.Contains(strings.ToUpper(value), "V") {
+		differs = "the vendor's data does not tell checkouts apart"
+	}
+	if differs != "" {
+		r.note(g.Place, Differs, "SUITE_DUP_GROUP=%s: %s", brief(value), differs)
+	}
+	return share
 }
 
 // borrowDays converts the longest borrowing.
@@ -176,37 +220,19 @@ func (r *reader) bounded(at Place, what string, n, most int64) int64 {
 }
 
 // termsOf returns the seat terms of one line, with what the options file changes of them.
-func (r *reader) termsOf(f *feature, g *grant) Terms {
-	t := Terms{Share: core.ShareNames[g.share], NamedUsers: g.namedUsers}
+func (r *reader) termsOf(g *grant) Terms {
+	t := Terms{Share: core.ShareNames[g.share], NamedUsers: r.bounded(g.Place, "named_users", g.namedUsers, core.MaxLicensedNames)}
 	t.LingerSeconds = r.bounded(g.Place, "linger_seconds", g.lingerSeconds, maxLingerSeconds)
 	t.NamedChangeDays = r.bounded(g.Place, "named_user_change_days", (g.changeHours+23)/24, core.MaxNamedChangeDays)
-	if o := f.settings[setLinger]; o != nil {
+	if o := g.linger; o != nil {
 		t.LingerSeconds = max(t.LingerSeconds, r.bounded(o.Place, "linger_seconds", o.number, maxLingerSeconds))
 	}
 	at, hours := g.Place, cmp.Or(g.borrowHours, 24*r.roamDays[lower(g.daemon)])
-	if o := f.settings[setBorrowHours]; o != nil && o.number < hours {
+	if o := g.borrow; o != nil && o.number < hours {
 		at, hours = o.Place, o.number
 	}
 	if !g.noRoaming {
 		t.BorrowDays = r.borrowDays(at, hours)
 	}
 	return t
-}
-
-// mergeTerms returns the terms of one license for several lines: the stricter of each.
-func mergeTerms(a, b Terms) Terms {
-	if a.Share != b.Share && a.Share != "none" {
-		a.Share = "user_host"
-	}
-	if b.Share == "none" {
-		a.Share = b.Share
-	}
-	a.LingerSeconds, a.BorrowDays = max(a.LingerSeconds, b.LingerSeconds), min(a.BorrowDays, b.BorrowDays)
-	// A limit on users would shut out those who have the other line's seats.
-	if a.NamedUsers == 0 || b.NamedUsers == 0 {
-		a.NamedUsers, a.NamedChangeDays = 0, 0
-		return a
-	}
-	a.NamedUsers, a.NamedChangeDays = a.NamedUsers+b.NamedUsers, max(a.NamedChangeDays, b.NamedChangeDays)
-	return a
 }

@@ -5,6 +5,7 @@ import (
 	"mime/quotedprintable"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode"
@@ -18,13 +19,13 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-const sitePlan = `solver until 2027-06-30: commit_qty 15, version <=4.2, share user_host, linger_seconds 60, max_borrow_days 3
-solver from 2027-07-01: commit_qty 10, version <=4.2, share user_host, max_borrow_days 3
+const sitePlan = `solver permanent: commit_qty 10, version decimal <=4.200, share user_host, max_borrow_days 3
+solver until 2027-06-30: commit_qty 5, version decimal <=4.200, share user_host, linger_seconds 60, max_borrow_days 3
 solver: reserve 2 for group crash
 solver: max 3 for each user
 solver: exclude user intern
 solver: borrow_lowwater 4
-viewer permanent: commit_qty 3, max_overage 2, version <=1.0, named_users 6
+viewer permanent: commit_qty 3, max_overage 2, version decimal <=1.0, named_users 6
 viewer: include group rigs
 viewer: exclude user intern
 group crash [user anna, user carl, user dora lee, user jürgen]
@@ -149,11 +150,12 @@ func FuzzRead(f *testing.F) {
 		}
 		for _, p := range plan.Products {
 			require.NoError(t, core.ValidateID(p.ID))
-			end := ""
+			keys := map[string]bool{}
 			for _, l := range p.Licenses {
-				require.True(t, today <= l.Start && end < l.Start && l.Start <= l.End, p)
-				require.True(t, l.Seats > 0 && l.Overage >= 0 && l.Seats+l.Overage <= core.MaxSeats, p)
-				end = l.End
+				require.True(t, today <= l.Start && l.Start <= l.End && !keys[l.Key], p)
+				require.True(t, l.Seats >= 0 && l.Seats+l.Overage > 0 && l.Overage >= 0 && l.Seats+l.Overage <= core.MaxSeats, p)
+				require.False(t, slices.ContainsFunc(l.Weights, func(w Weight) bool { return w.ProductID == p.ID }), p)
+				keys[l.Key] = true
 			}
 		}
 		for _, g := range plan.Groups {

@@ -1,0 +1,150 @@
+package importer
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// place puts a line into its pool. The seats that a package has of a component are a pool of their own, so that the
+// package's rules reach no others.
+func (r *reader) place(g *grant) {
+	g.pool = r.feature(g.name, g.Place)
+	if component := g.pool; g.pack != nil {
+		if !slices.Contains(r.Merged, lower(g.name)) {
+			g.pool = r.feature(g.pack.name+"/"+g.name, g.Place)
+			g.pool.pack, g.pool.component = g.pack.name, component
+			g.weights = []weight{{name: g.name, units: 1}}
+		}
+		if pools := r.packed[lower(g.pack.name)]; !slices.Contains(pools, g.pool) {
+			r.packed[lower(g.pack.name)] = append(pools, g.pool)
+		}
+	}
+	g.pool.grants = append(g.pool.grants, g)
+}
+
+// weight says that a feature takes units of a line's pool.
+type weight struct {
+	name, version string // "": the line's
+	units         int64
+}
+
+// suiteWeights returns the weights of a suite's components.
+func (r *reader) suiteWeights(b *bundle) (weights []weight) {
+	for _, c := range b.components {
+		if c.times > 1 {
+			r.note(b.Place, Differs, "a component of a suite takes one of its seats, whatever its count is")
+		}
+		if !strings.EqualFold(c.name, b.name) {
+			weights = r.withWeight(b.Place, weights, weight{c.name, c.version, 1})
+		}
+	}
+	return weights
+}
+
+// withWeight adds a weight to a license's, which have one for each product.
+func (r *reader) withWeight(at Place, weights []weight, w weight) []weight {
+	switch i := slices.IndexFunc(weights, func(o weight) bool { return strings.EqualFold(o.name, w.name) }); {
+	case i < 0 && len(weights) == core.MaxWeights:
+		r.note(at, NotUnderstood, "a pool serves %d products at most", core.MaxWeights)
+	case i < 0:
+		return append(slices.Clip(weights), w)
+	case weights[i].units != w.units:
+		r.note(at, NoCounterpart, "a product has one weight in a pool, and %s has the weight %d already", w.name, weights[i].units)
+	case weights[i].version != "" && decimal(w.version) > decimal(weights[i].version):
+		weights = slices.Clone(weights)
+		weights[i] = w
+	}
+	return weights
+}
+
+// tokenPart matches one of the licenses that a token of RLM stands for: <product version count>.
+var tokenPart = regexp.MustCompile(`< *([^\s<>]+) +(\d[\d.]*) +(\d+) *>`)
+
+// weighToken gives the product of a token a weight in the pools that it stands for.
+func (r *reader) weighToken(t *grant) {
+	if t.start > r.today {
+		r.note(t.Place, NoCounterpart, "a weight has no days of its own: import this token again from %s", t.start)
+		return
+	}
+	if !r.weigh(t, t, 1, map[*grant]bool{}) {
+		return
+	}
+	r.feature(t.name, t.Place)
+	if t.share != core.ShareNone || t.lingerSeconds+t.borrowHours+t.namedUsers+t.beyond > 0 || t.noRoaming || len(t.texts()) > 0 {
+		r.note(t.Place, Differs, "a token has the terms and options of the license that it stands for")
+	}
+	r.noteAttributes(t)
+}
+
+// weigh follows a token, which t takes so many times, to the lines that have seats. It reports whether there are any.
+func (r *reader) weigh(t, by *grant, times int64, seen map[*grant]bool) (found bool) {
+	seen[by] = true
+	parts := tokenPart.FindAllStringSubmatch(by.attributes["TOKEN"], -1)
+	if len(parts) == 0 || len(parts) != strings.Count(by.attributes["TOKEN"], "<") {
+		r.note(by.Place, NotUnderstood, `want token="<product version count>"`)
+		return false
+	}
+	if len(parts) > 1 {
+		r.note(t.Place, NoCounterpart, "a token for several products at once: let the application take those in one checkout")
+		return false
+	}
+	name, least := parts[0][1], decimal(parts[0][2])
+	count, _ := parseNumber(parts[0][3]) // too large is 0
+	if times *= count; times < 1 || times > core.MaxSeatsPerCheckout {
+		r.note(t.Place, NotUnderstood, "a token stands for 1 to %d seats", core.MaxSeatsPerCheckout)
+		return false
+	}
+	if f := r.features[lower(name)]; f != nil && !strings.EqualFold(name, t.name) {
+		for _, g := range f.grants {
+			if decimal(g.version) < least {
+				continue
+			}
+			if found, g.weights = true, r.withWeight(t.Place, g.weights, weight{t.name, t.version, times}); g.end > min(t.end, by.end) {
+				r.note(t.Place, Differs, "a weight has no days of its own: %s goes on after %s, as long as %s", t.name, min(t.end, by.end), f.name)
+			}
+		}
+	}
+	for _, next := range r.tokens {
+		if strings.EqualFold(next.name, name) && decimal(next.version) >= least && next.start <= r.today && !seen[next] {
+			found = r.weigh(t, next, times, seen) || found
+		}
+	}
+	if !found && t == by {
+		r.note(t.Place, NoCounterpart, "no seats of %s %s are imported for this token: add the file that has them", brief(name), parts[0][2])
+	}
+	return found
+}
+
+// linkPools tells each feature which lines of other pools it draws on.
+func (r *reader) linkPools() {
+	for _, f := range r.sortedFeatures() {
+		for _, g := range f.grants {
+			for _, w := range g.weights {
+				line := g
+				if f.component == nil {
+					line = new(*g)
+					line.version = cmp.Or(w.version, g.version)
+				}
+				user := r.feature(w.name, g.Place)
+				user.drawn = append(user.drawn, line)
+			}
+			if first := f.grants[0]; !slices.Equal(g.weights, first.weights) {
+				r.note(g.Place, Differs, "the lines of %s become one pool, whose seats all serve the products and versions of any of them", f.name)
+			}
+		}
+	}
+}
+
+// poolsOf returns the pools of some lines, in order.
+func poolsOf(grants []*grant) (pools []*feature) {
+	for _, g := range grants {
+		if !slices.Contains(pools, g.pool) {
+			pools = append(pools, g.pool)
+		}
+	}
+	return pools
+}

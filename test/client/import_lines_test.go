@@ -1,0 +1,195 @@
+package client
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// seats returns the committed seats of a product's licenses that have begun.
+func (s *importSite) seats(t *testing.T, product string) (seats float64) {
+	t.Helper()
+	for _, item := range s.licenses(t, product) {
+		l := item.(map[string]any)
+		if l["contract"].(map[string]any)["start_date"].(string) <= time.Now().UTC().Format(time.DateOnly) {
+			seats += l["entitlement"].(map[string]any)["commit_qty"].(float64)
+		}
+	}
+	return seats
+}
+
+// grant returns the reply to a checkout that succeeds.
+func (s *importSite) grant(t *testing.T, product, user, version string) map[string]any {
+	t.Helper()
+	status, reply := s.call(t, "POST", s.Demo.TenantURL+"/api/v1/licenses/checkout", s.Demo.APIKey, fmt.Sprintf(`{"product_id": %q, "user": %q, "version": %q}`, product, user, version))
+	require.Equal(t, http.StatusCreated, status, reply)
+	return reply
+}
+
+// settled requires that importing files once more changes nothing, in any way of settling conflicts.
+func (s *importSite) settled(t *testing.T, args string) {
+	t.Helper()
+	for _, way := range []string{"stop", "overwrite"} {
+		require.NotRegexp(t, "created|overwritten", s.applies(t, s.both(), args+" --on-conflict "+way), way)
+	}
+}
+
+func (s *importSite) testOrders(t *testing.T) {
+	const first = "INCREMENT Mesh acmed 11.10 permanent 3 VENDOR_STRING=\"edition=pro\" SIGN=A0\n"
+	s.write(t, "first.lic", first)
+	s.write(t, "more.lic", "INCREMENT Mesh acmed 11.2 NEXT_YEAR 1 SIGN=A1\n")
+	s.write(t, "same.lic", "INCREMENT Mesh acmed 11.2 NEXT_YEAR 1 SIGN=A2\n")
+	s.applies(t, s.both(), "flexnet first.lic")
+	require.Equal(t, "version_not_allowed", s.checkout(t, "Mesh", "anna", `, "version": "11.2"`))
+	require.Equal(t, map[string]any{"vendor_string": "edition=pro"}, s.grant(t, "Mesh", "anna", "11.10")["attributes"])
+
+	require.Regexp(t, `created .*the tenant also has \S+ \(permanent, commit_qty 3\)`, s.imports(t, 0, s.both(), "flexnet more.lic --apply"))
+	require.Equal(t, map[string]any{"vendor_string": ""}, s.grant(t, "Mesh", "ben", "11.2")["attributes"])
+	s.applies(t, s.both(), "flexnet same.lic")
+	for _, files := range []string{"first.lic", "more.lic", "same.lic more.lic first.lic"} {
+		s.settled(t, "flexnet "+files)
+	}
+	require.EqualValues(t, 5, s.seats(t, "mesh"))
+
+	s.write(t, "first.lic", first+"UPGRADE Mesh acmed 11.0 12.0 permanent 1 SIGN=A3\n")
+	s.write(t, "status.txt", "Users of Mesh:  (Total of 5 licenses issued;  Total of 0 licenses in use)\n")
+	const all = "flexnet first.lic more.lic same.lic"
+	s.imports(t, 1, s.both(), all+" --apply")
+	s.applies(t, s.both(), all+" --on-conflict keep")
+	s.settled(t, "flexnet status.txt")
+	require.EqualValues(t, 5, s.seats(t, "mesh"))
+	s.applies(t, s.both(), all+" --on-conflict overwrite")
+	s.settled(t, all)
+	require.EqualValues(t, 5, s.seats(t, "mesh"))
+	s.grant(t, "Mesh", "carl", "12.0")
+	require.Equal(t, "license_unavailable", s.checkout(t, "Mesh", "dora", `, "version": "12.0"`))
+
+	s.write(t, "year1.lic", "INCREMENT post acmed 1.0 NEXT_YEAR 2 SIGN=B0\n")
+	s.write(t, "year2.lic", "INCREMENT post acmed 1.0 IN_TWO_YEARS 2 SIGN=B1\n")
+	s.write(t, "large.lic", "INCREMENT post acmed 1.0 permanent 3 SIGN=B2\n")
+	s.applies(t, s.both(), "flexnet year1.lic")
+	require.Contains(t, s.imports(t, 1, s.both(), "flexnet year2.lic --apply"), "use --add-on")
+	s.applies(t, s.both(), "flexnet year2.lic --on-conflict overwrite")
+	s.settled(t, "flexnet year2.lic")
+	require.EqualValues(t, 2, s.seats(t, "post"))
+	s.applies(t, s.both(), "flexnet large.lic --add-on")
+	s.settled(t, "flexnet large.lic --add-on")
+	require.EqualValues(t, 5, s.seats(t, "post"))
+}
+
+func (s *importSite) testWeights(t *testing.T) {
+	s.write(t, "p.lic", `PACKAGE basic acmed 1.0 COMPONENTS="draw" SIGN=4A
+INCREMENT basic acmed 1.0 permanent 1 SIGN=4B
+PACKAGE prem acmed 1.0 COMPONENTS="draw fem" SIGN=4C
+INCREMENT prem acmed 1.0 permanent 2 SIGN=4D
+PACKAGE studio acmed 1.0 COMPONENTS="CUT:3.10 glue" OPTIONS=SUITE SIGN=4E
+INCREMENT studio acmed 1.0 permanent 1 SUITE_DUP_GROUP=UH SIGN=4F
+`)
+	s.write(t, "p.opt", "INCLUDE prem USER anna\nEXCLUDE glue USER ben\n")
+	s.applies(t, s.vendor, "flexnet p.lic --tenant mercedes")
+	s.applies(t, s.service, "flexnet p.opt")
+	s.settled(t, "flexnet p.lic p.opt")
+	require.Equal(t, "basic.draw", s.grant(t, "draw", "ben", "1.0")["pool_product_id"])
+	require.Equal(t, "license_unavailable", s.checkout(t, "draw", "carl", ""))
+	require.Equal(t, "prem.draw", s.grant(t, "draw", "anna", "1.0")["pool_product_id"])
+	require.Equal(t, "seat_not_allowed", s.checkout(t, "fem", "ben", ""))
+	require.Equal(t, "seat_not_allowed", s.checkout(t, "glue", "ben", ""))
+	s.grant(t, "CUT", "anna", "3.10")
+	s.grant(t, "glue", "anna", "1.0")
+	require.Equal(t, "license_unavailable", s.checkout(t, "CUT", "ben", ""))
+	s.write(t, "more.lic", "INCREMENT basic acmed 1.0 permanent 1 SIGN=5A\n")
+	require.Contains(t, s.imports(t, 2, s.both(), "flexnet more.lic --apply"), "add the file that has its PACKAGE line")
+
+	s.write(t, "t.lic", "LICENSE acme units 1.0 permanent 5 sig=A0\nLICENSE acme bake 2.0 permanent token token=\"<units 1.0 3>\" sig=A1\n")
+	s.write(t, "rlm.opt", "INCLUDEALL user licadmin\n")
+	s.applies(t, s.both(), "rlm t.lic rlm.opt")
+	s.settled(t, "rlm t.lic")
+	require.EqualValues(t, 3, s.grant(t, "bake", "anna", "2.0")["units"])
+	require.Equal(t, "license_unavailable", s.checkout(t, "bake", "ben", ""))
+}
+
+func (s *importSite) testTakingAway(t *testing.T) {
+	s.write(t, "d.lic", "INCREMENT ra acmed 1.0 permanent 3 SIGN=A0\nINCREMENT rb acmed 1.0 permanent 3 SIGN=A1\n")
+	s.write(t, "d.opt", "GROUP team anna\nINCLUDE rb GROUP team\nEXCLUDE ra USER ben\n")
+	s.write(t, "o.lic", "INCREMENT rc otherd 1.0 permanent 3 SIGN=A0\n")
+	s.write(t, "o.opt", "GROUP team otto\nINCLUDE rc GROUP team\n")
+	s.applies(t, s.both(), "flexnet d.lic d.opt")
+	require.Contains(t, s.applies(t, s.both(), "flexnet o.lic o.opt"), "group team-2 created")
+	s.settled(t, "flexnet o.lic o.opt")
+	s.settled(t, "flexnet d.lic d.opt")
+	require.Equal(t, "seat_not_allowed", s.checkout(t, "rc", "anna", ""))
+
+	s.put(t, "/api/v1/seat-rules/ra", `{"exclude": [{"user": "ben"}], "priority": [{"user": "eve", "level": -1}]}`)
+	s.write(t, "d.opt", "GROUP team\nINCLUDE rb GROUP team\n")
+	require.Contains(t, s.imports(t, 1, s.service, "flexnet d.lic d.opt --apply"), "group team:\n  - user anna\n\nseat rules ra:\n  - exclude user ben\n\n")
+	s.applies(t, s.service, "flexnet d.lic d.opt --on-conflict overwrite")
+	s.settled(t, "flexnet d.lic d.opt")
+	require.Equal(t, "seat_not_allowed", s.checkout(t, "rb", "anna", ""))
+	s.grant(t, "ra", "ben", "1.0")
+	s.grant(t, "rc", "otto", "1.0")
+	_, rules := s.call(t, "GET", s.Demo.TenantURL+"/api/v1/seat-rules/ra", s.session, "")
+	require.Len(t, rules["priority"], 1)
+
+	s.write(t, "d.opt", "# none\n")
+	s.applies(t, s.service, "flexnet d.lic d.opt --on-conflict overwrite")
+	s.grant(t, "rb", "anna", "1.0")
+
+	s.write(t, "d.opt", "EXCLUDE ra USER otto\n")
+	require.Regexp(t, "keep their rules: .*rc", s.imports(t, 0, s.service, "flexnet d.opt --apply --on-conflict overwrite"))
+	require.Equal(t, "seat_not_allowed", s.checkout(t, "rc", "anna", ""))
+}
+
+// testEarlierRelease begins with the licenses that the release 231d1b8e266c makes of a file, with prices.
+func (s *importSite) testEarlierRelease(t *testing.T) {
+	const file = `INCREMENT sum acmed 11.10 permanent 2 SIGN=A0
+INCREMENT sum acmed 11.10 31-dec-2090 1 SIGN=A1
+PACKAGE kit acmed 1.0 COMPONENTS="bolt" SIGN=A2
+INCREMENT kit acmed 1.0 permanent 2 SIGN=A3
+INCREMENT bolt acmed 1.0 permanent 1 SIGN=A4
+PACKAGE set acmed 1.0 COMPONENTS="nut" OPTIONS=SUITE SIGN=A5
+INCREMENT set acmed 1.0 permanent 1 SIGN=A6
+`
+	account := s.licenses(t, "solver")[0].(map[string]any)["customer"].(map[string]any)["crm_account_id"]
+	today := time.Now().UTC().Format(time.DateOnly)
+	for _, made := range []string{"sum 1 <=11.1 3 " + today + " 2090-12-31", "sum 2 <=11.1 2 2091-01-01 9999-12-31", "bolt 1 <=1.0 3 " + today + " 9999-12-31", "set 1 <=1.0 1 " + today + " 9999-12-31"} {
+		l := strings.Fields(made)
+		s.call(t, "POST", s.Demo.VendorURL+"/api/v1/products", s.Demo.VendorKey, fmt.Sprintf(`{"product_id": %q, "name": %[1]q}`, l[0]))
+		status, reply := s.call(t, "POST", s.Demo.VendorURL+"/api/v1/licenses/generate", s.Demo.VendorKey, fmt.Sprintf(
+			`{"product": {"id": %[1]q, "name": %[1]q, "version": %[3]q}, "crm_opportunity_id": "import-mercedes-%[2]s", "contract": {"start_date": %[5]q, "end_date": %[6]q},
+			"entitlement": {"total_licenses": %[4]s, "commit_qty": %[4]s, "max_overage": 0, "metering": {"free_minutes": 5}, "pricing": {"commit_fee_monthly": 10, "overage_per_use": 1, "currency": "CHF"}},
+			"customer": {"crm_account_id": %[7]q, "name": "Mercedes", "tenant_id": "mercedes"}}`, l[0], l[1], l[2], l[3], l[4], l[5], account))
+		require.Equal(t, http.StatusCreated, status, reply)
+	}
+	seats := func() []float64 {
+		return []float64{s.seats(t, "sum"), s.seats(t, "bolt"), s.seats(t, "kit.bolt"), s.seats(t, "set")}
+	}
+	s.write(t, "e.lic", file)
+	s.write(t, "e.opt", "INCLUDE kit USER anna\n")
+	require.NotContains(t, s.applies(t, s.both(), "flexnet e.lic"), "created")
+	require.Contains(t, s.imports(t, 0, s.service, "flexnet e.lic e.opt --apply"), "e.opt:1: INCLUDE for some of the seats of bolt")
+	require.Equal(t, []float64{3, 3, 0, 1}, seats())
+
+	s.write(t, "part.lic", "INCREMENT sum acmed 11.10 31-dec-2090 1 SIGN=A1\n")
+	require.Contains(t, s.imports(t, 1, s.both(), "flexnet part.lic --apply"), "use --add-on")
+
+	s.write(t, "e.lic", "INCREMENT sum acmed 12.0 permanent 2 SIGN=B0\n"+file+"INCREMENT kit acmed 1.0 NEXT_YEAR 1 SIGN=B1\n")
+	s.applies(t, s.both(), "flexnet e.lic")
+	require.Equal(t, []float64{5, 4, 0, 1}, seats())
+	s.applies(t, s.both(), "flexnet e.lic --on-conflict overwrite")
+	s.settled(t, "flexnet e.lic")
+	require.Equal(t, []float64{5, 4, 0, 1}, seats())
+	s.grant(t, "nut", "anna", "1.0")
+	for _, user := range []string{"anna", "ben", "carl"} {
+		s.grant(t, "sum", user, "11.10")
+	}
+
+	s.write(t, "more.lic", "INCREMENT set acmed 1.0 permanent 1 SIGN=C0\nINCREMENT bolt acmed 1.0 IN_TWO_YEARS 1 SIGN=C1\n")
+	s.applies(t, s.both(), "flexnet more.lic --add-on")
+	require.Equal(t, []float64{5, 5, 0, 1}, seats(), "a line that is just like the license is taken for it")
+	s.applies(t, s.both(), "flexnet e.lic more.lic")
+	require.Equal(t, []float64{5, 5, 0, 2}, seats())
+}
