@@ -61,17 +61,19 @@ func TestProductsOfAPoolInItsQueueAndAlert(t *testing.T) {
 	take := func(what string) *apitest.Reply {
 		return p.Post(apitest.PathCheckout, `{"user":"anna","product_id":`+what+`}`)
 	}
-	take(`"solver","count":2`).Wants(t, 201, "")
+	lease := take(`"solver","count":2`).Wants(t, 201, "").Text("lease_id")
 	take(`"solver"`).Wants(t, 409, "license_unavailable")
 	take(`"mesher"`).Wants(t, 409, "license_unavailable")
 	p.Alert(func(a *license.Alert) bool { return a.Count == 2 })
 	require.Equal(t, []string{"[open davinci " + id + "]"}, read("alerts?", "status", "product_id", "license_id"))
 
-	ticket := p.Post("/api/v1/licenses/batch", `{"operations":[{"op":"checkout","user":"anna","product_id":"solver","version":"2027.1","wait_seconds":5}]}`)
+	ticket := p.Post("/api/v1/licenses/batch", `{"operations":[{"op":"checkout","user":"anna","product_id":"solver","version":"2027.1","wait_seconds":600}]}`)
 	require.Contains(t, string(ticket.Raw), `"count":1,"version":"2027.1","pool_product_id":"davinci","units":5`)
 	require.ElementsMatch(t, []string{"[lease solver 2]", "[ticket solver 1]"}, read("leavers/anna?", "kind", "name", "count"))
 
 	p.As(owner, "POST", "/api/v1/leavers/anna/offboard", `{}`).Wants(t, 200, "")
 	p.Review()
 	require.Equal(t, []string{"[resolved]"}, read("alerts?", "status"))
+	p.Post(apitest.PathHeartbeat, `{"lease_id":"`+lease+`"}`)
+	require.Equal(t, []string{"[solver]"}, read("audit?action=heartbeat", "product"))
 }

@@ -176,7 +176,7 @@ func (p *pool) refuseKeeping(borrowed *lease) (core.Code, string) {
 func (m *Machine) extendBorrowing(l *lease, h *license.Heartbeat) {
 	s, t := m.state, l.pool.tenant
 	if code, detail := m.refuseExtension(l, h); code != core.OK {
-		m.refuseLease(t, actionBorrow, l.key, &h.Caller, h.LeaseID, l.supply, code, core.LayerNone)
+		m.refuseLease(t, actionBorrow, l.key, &h.Caller, h.LeaseID, l.supply, l.extra, code, core.LayerNone)
 		m.result.Detail = detail
 		return
 	}

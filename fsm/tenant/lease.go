@@ -88,7 +88,7 @@ func (m *Machine) refusePastGrace(action string, l *lease, c *license.Caller) bo
 		m.state.touchLease(l)
 	}
 	if detail != "" {
-		m.refuseLease(l.pool.tenant, action, l.key, c, core.LeaseID(l.id), l.supply, core.LicenseNotActive, core.LayerNone)
+		m.refuseLease(l.pool.tenant, action, l.key, c, core.LeaseID(l.id), l.supply, l.extra, core.LicenseNotActive, core.LayerNone)
 		m.result.Detail = detail
 	}
 	return detail != ""
@@ -107,7 +107,7 @@ func (m *Machine) applyReturn(t *tenant, r *license.Return) (*license.LeaseResul
 		return &m.result, err
 	}
 	if r.Crashed && l.borrowed() {
-		m.refuseLease(t, audit.ActionReturn, l.key, &r.Caller, r.LeaseID, l.supply, core.LeaseBorrowed, core.LayerNone)
+		m.refuseLease(t, audit.ActionReturn, l.key, &r.Caller, r.LeaseID, l.supply, l.extra, core.LeaseBorrowed, core.LayerNone)
 		return &m.result, nil
 	}
 	others, _ := t.others(l.id, l.extra.job())
@@ -149,7 +149,7 @@ func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.
 	}
 	expired := code == core.KeyExpired && scope == core.ScopeReturn && m.state.pooling
 	if code != core.OK && !expired {
-		m.refuseLease(t, action, k, c, id, nil, code, layer)
+		m.refuseLease(t, action, k, c, id, nil, nil, code, layer)
 		return nil, true, nil
 	}
 	if !expired {
@@ -171,14 +171,14 @@ func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.
 	}
 	switch {
 	case !own:
-		m.refuseLease(t, action, k, c, id, nil, code, layer)
+		m.refuseLease(t, action, k, c, id, nil, nil, code, layer)
 		return nil, true, nil
 	case l != nil:
 		return l, false, nil
 	case r.End == repeats:
 		m.result = license.LeaseResult{Lease: t.publicRecord(r)}
 	default:
-		m.refuseLease(t, action, k, c, id, t.supply(r.License), endCode(r.End), core.LayerNone)
+		m.refuseLease(t, action, k, c, id, t.supply(r.License), r.Extra, endCode(r.End), core.LayerNone)
 		if r.Extra != nil && r.Extra.Reclaimed {
 			m.result.Detail = core.WhyReclaimed.Text()
 		}
@@ -187,12 +187,15 @@ func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.
 }
 
 // refuseLease records the refusal of a known key and sets the reply.
-func (m *Machine) refuseLease(t *tenant, action string, k *key, c *license.Caller, id core.LeaseID, lic *supply, code core.Code, layer core.Layer) {
+func (m *Machine) refuseLease(t *tenant, action string, k *key, c *license.Caller, id core.LeaseID, lic *supply, x *leaseExtra, code core.Code, layer core.Layer) {
 	m.countRefusal(lic, code)
 	m.describeCaller(action, code, k, c)
 	m.entry.LeaseID = id
 	if lic != nil {
 		m.entry.LicenseID, m.entry.ProductID = lic.ID, lic.ProductID
+	}
+	if x != nil && x.Weighed != nil {
+		m.entry.ProductID = core.ProductID(x.Weighed.Product)
 	}
 	m.recordAudit(t)
 	m.result = license.LeaseResult{Code: code, Layer: layer, Detail: k.refusal(code, c, m.state.clock)}

@@ -27,7 +27,7 @@ export default function Leases() {
     leaseId,
     { refetchInterval: leasesMillis },
   );
-  const items = useMemo(() => all.items.filter((l) => (host === undefined || l.hostname === host) && (product === undefined || l.product_id === product)), [all.items, host, product]);
+  const items = useMemo(() => all.items.filter((l) => (host === undefined || l.hostname === host) && (product === undefined || l.product_id === product || l.pool_product_id === product)), [all.items, host, product]);
   const licenseOf = useLicenseOf();
   const productOf = useMemo(() => (l: Lease): string => productOfLease(l, licenseOf(l.license_id)), [licenseOf]);
   const { columns: ofLease, actions, dialog } = useLeaseParts(productOf);

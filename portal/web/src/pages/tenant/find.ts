@@ -19,7 +19,7 @@ export const find: Finder = async (q, signal) => {
   if (request.length > 0) return request;
   const [{ items: licenses }, leases, entries, keys, users] = await Promise.all([queryClient.fetchQuery(allLicenses), findLeases(q, signal), findEntries(q, signal), findKeys(q, signal), findUsers(q, signal)]);
   const products = new Map(licenses.map((l) => [l.license_id, l.product_name] as const));
-  const holding = (held: Lease[]): string => text.holds(some(held.map((l) => products.get(l.license_id) || l.product_id)));
+  const holding = (held: Lease[]): string => text.holds(some(held.map((l) => (l.units === undefined && products.get(l.license_id)) || l.product_id)));
   const people = holders(q, 'user', leases, entries).map((h) => shownHolder(h, text.groups.people, IconUser, holding(h.held), { user: h.name }));
   const hosts = holders(q, 'hostname', leases, entries).map((h) => shownHolder(h, text.groups.hosts, IconDeviceDesktop, text.usedBy(some(h.held.map((l) => l.user))), { host: h.name }));
   const inLeases = leases.length > 0 ? link('/leases', { q }) : link('/audit', { q });
@@ -28,7 +28,7 @@ export const find: Finder = async (q, signal) => {
 };
 
 function findLicenses(q: string, licenses: License[]): Found[] {
-  const found = licenses.filter((l) => matches(q, l.product_name, l.product_id, l.license_id, l.vendor_id));
+  const found = licenses.filter((l) => matches(q, l.product_name, l.product_id, l.license_id, l.vendor_id, ...(l.weights ?? []).map((w) => w.product_id)));
   return best(q, found.map((l) => ({ group: text.groups.licenses, label: l.product_name || l.product_id, description: l.license_id, icon: IconLicense, to: `/licenses/${encodeURIComponent(l.license_id)}` })), link('/licenses', { q }));
 }
 
