@@ -90,7 +90,11 @@ func TestCrashAnywhere(t *testing.T) {
 	t.Logf("seed %d", seed)
 	crashes, distinct := 0, map[uint64]bool{}
 	for round := range uint64(atRace(4)) {
-		log, hashes := stream(t, seed+round, 250)
+		world := seed + round
+		if round == 1 {
+			world = seed/12*12 + weighedSeed
+		}
+		log, hashes := stream(t, world, 250)
 		c := newCamera(seed+round, 6, atRace(60)+15)
 		c.on.Store(true)
 		m := openMachine(t, c.wrapped(), "data", fsm.Options{WriteEvery: 100 * time.Microsecond, FlushEvery: 2 * time.Millisecond, MemTableBytes: 64 << 10})

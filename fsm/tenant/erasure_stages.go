@@ -114,7 +114,7 @@ func (m *Machine) endHoldings(t *tenant, e *license.Erasure) (done bool, err err
 			return false, nil
 		}
 	}
-	holds := slices.DeleteFunc(slices.Collect(maps.Values(t.seats.holds)), func(h *hold) bool { return !e.Person.Is(h.User, h.Hostname, "") })
+	holds := slices.DeleteFunc(slices.Collect(maps.Values(t.seats.holds)), func(h *hold) bool { return h.Job.Part > 0 || !e.Person.Is(h.User, h.Hostname, "") })
 	slices.SortFunc(holds, byNumber)
 	for _, h := range holds {
 		m.removeHold(h, audit.ActorPlatform, &byPlatform)

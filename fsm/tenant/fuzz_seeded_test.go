@@ -57,6 +57,7 @@ func TestSeededFuzz(t *testing.T) {
 		fuzz(t, s.r.log, 10)
 	})
 	t.Run("random", func(t *testing.T) { fuzz(t, randomLog(t, seed, 200), 20) })
+	t.Run("jobs", func(t *testing.T) { fuzz(t, randomLog(t, 12*seed+weighedSeed, 200), 20) })
 }
 
 func encodeSamples(all []sample) (messages [][]byte) {

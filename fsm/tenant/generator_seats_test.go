@@ -46,7 +46,7 @@ func (g *generator) seatFounding(tenant core.TenantID, steps []step) []step {
 	for _, s := range steps {
 		g.addTerms(s)
 	}
-	return append(steps,
+	steps = append(steps,
 		g.to(license.OpPutSSO.Op, tenant, &license.PutSSO{
 			By: platform, Issuer: "https://id.acme", ClientID: "cloudlicenses", ClientSecret: "secret", EmailDomains: []string{"sso.example"}, DefaultRole: core.RoleViewer,
 		}),
@@ -56,6 +56,10 @@ func (g *generator) seatFounding(tenant core.TenantID, steps []step) []step {
 		}),
 		g.group(tenant, "g0"), g.group(tenant, "g1"), g.seatRules(tenant, "cad"), g.seatRules(tenant, "cam"),
 	)
+	if g.weighs {
+		steps = append(steps, g.seatRules(tenant, "fem"), g.seatRules(tenant, "mesh"))
+	}
+	return steps
 }
 
 // addTerms gives the license of a step, if it has one, seat terms.
@@ -85,7 +89,9 @@ func (g *generator) addTerms(s step) {
 	if g.seats.restless {
 		more, l.MaxOverage, l.Total = 0, l.MaxOverage+3, l.Total+3
 	}
-	l.CommitQty, l.Total = l.CommitQty+more, l.Total+more
+	if l.CommitQty, l.Total = l.CommitQty+more, l.Total+more; g.weighs {
+		g.weigh(l)
+	}
 }
 
 func (g *generator) group(tenant core.TenantID, name string) step {
@@ -177,14 +183,14 @@ func (g *generator) seatAdministration(tenant core.TenantID) step {
 			By: platform, LicenseID: core.LicenseID(fmt.Sprint("lic-", g.pick(4))), Users: someOf(g, "alice", "bob", "dee@sso.example", "eve"),
 		})
 	}
-	return g.seatRules(tenant, oneOf[core.ProductID](g, "cad", "cam"))
+	return g.seatRules(tenant, g.product("cad", "cam"))
 }
 
 func (g *generator) seatCheckout(tenant core.TenantID) *license.Checkout {
 	g.serial++
 	c := &license.Checkout{
 		Intent: serial(g.serial), Request: serial(g.serial), IntentByClient: g.chance(70),
-		VendorID: "vector", ProductID: oneOf[core.ProductID](g, "cad", "cad", "cad", "cam"),
+		VendorID: "vector", ProductID: g.product("cad", "cad", "cad", "cam"),
 		User:  oneOf(g, "alice", "alice", "Alice", "bob", "bob", "cy@rd.acme.example", "dee@sso.example"),
 		Count: int64(1 + g.pick(2)*g.pick(3)), TTLMillis: oneOf[int64](g, 60, 90, 300, 3600, 86400, 86400) * second, AllowOverage: g.chance(60),
 		Caller: license.Caller{KeyHash: keyHash(string(tenant) + oneOf(g, " k0", " k0", " k0", " k0", " k2", " k1")), Hostname: oneOf(g, "ws-1", "ws-1", "WS-1", "hil-1", "hil-2", ""), Address: "10.0.0.1"},
@@ -202,7 +208,10 @@ func (g *generator) seatCheckout(tenant core.TenantID) *license.Checkout {
 	case n < 67:
 		o.BorrowMillis, c.Caller.Fingerprint = oneOf(g, minute, 10*minute, 2*hour, 48*hour), "laptop"
 	}
-	if o.Waits || o.BorrowMillis > 0 || o.Project != "" || o.Fallbacks != nil {
+	if g.weighs {
+		g.makeJob(c, &o)
+	}
+	if o.Waits || o.BorrowMillis > 0 || o.Project != "" || o.Fallbacks != nil || o.With != nil {
 		c.Options = &o
 	}
 	h := fnv.New64a()
@@ -253,7 +262,9 @@ func (w *seatWorld) saw(s step, r license.LeaseResult) {
 		if r.Ticket != nil {
 			w.tickets = append(w.tickets, s)
 		} else if r.Code == core.OK && !r.Replayed {
-			w.leases = append(w.leases, seatLease{s.tenant, r.Lease.ID, b.Caller, r.Lease.Borrowed()})
+			for _, l := range append(r.With, r.Lease) {
+				w.leases = append(w.leases, seatLease{s.tenant, l.ID, b.Caller, l.Borrowed()})
+			}
 		}
 	case *license.Return:
 		if r.Code != core.LeaseBorrowed {

@@ -31,6 +31,7 @@ type generator struct {
 	// The latest revision of a license, by tenant and id.
 	revisions map[string]int
 	seats     *seatWorld // nil: licenses and checkouts are plain
+	weighs    bool       // a world with seats has weights and jobs too
 }
 
 func newGenerator(pick func(int) int) *generator {
@@ -359,6 +360,7 @@ func randomLog(t rapid.TB, seed uint64, n int) []entry {
 func generate(t rapid.TB, seed uint64, n int, look func(*rig)) *rig {
 	t.Helper()
 	g := generatorFor(seed)
+	g.weighs = seed%12 == weighedSeed
 	r := newRig(t, smallStore())
 	look(r)
 	founding := g.founding()

@@ -130,6 +130,9 @@ func (h *hold) countInQueue(p *pool, sign int64) {
 		placeUnder(st.parked, under, h, sign, p.inQueue)
 		return
 	}
+	if !h.inJob() {
+		st.alone.place(h, sign, p.inQueue)
+	}
 	if st.ready.place(h, sign, p.inQueue); h.AllowOverage {
 		st.willing += sign
 	}
@@ -150,8 +153,10 @@ func (m *Machine) keepHold(h *hold) {
 
 // dropHold ends a hold, and the rest of its job. Its seats, and those that were kept for it, go to the next in the queue.
 func (m *Machine) dropHold(h *hold) {
-	for _, part := range h.parts() {
-		m.dropPart(part)
+	for i, part := range h.parts() {
+		if m.dropPart(part); i > 0 {
+			m.effort -= 2 * changeCost
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -26,7 +27,7 @@ func partsOf(c *license.Checkout) []*license.Checkout {
 		part := *c
 		part.ProductID, part.Count, part.AppVersion, part.Metadata = item.ProductID, item.Count, item.Version, nil
 		part.Options = &license.CheckoutOptions{Project: c.Options.Project, Waits: c.Options.Waits}
-		part.Intent[len(part.Intent)-1] ^= byte(i + 1)
+		part.Intent[8] ^= 0xc0 | byte(i) // which no request's id has
 		parts = append(parts, &part)
 	}
 	return parts
@@ -81,18 +82,67 @@ func (m *Machine) checkOutJob(k *key, c *license.Checkout) error {
 	return nil
 }
 
-// plan decides each part of a job as if those before it had their seats. It returns the first that would get none, with its refusal.
+// plan decides all parts of a job. It returns one that would get no seats, with its refusal. A job that would wait takes
+// idle seats before overage.
 func (m *Machine) plan(job []*attempt) (plan []placing, lacking *attempt) {
+	plan, lacking = m.planPools(job)
+	reclaimed := false
+	for i, a := range job {
+		if lacking == nil && a.options.Waits && !a.preview && plan[i].overage > 0 && (a.ticket == nil || a.ticket.waits()) {
+			p, q := plan[i].pool, plan[i].quote
+			idle, kept := p.seating.idle.size, m.aheadOfPosition(p, a.position(p))
+			for _, one := range plan[:i] {
+				if one.pool == p {
+					kept.keep(p, &one.quote)
+				}
+			}
+			a.earlier = nil
+			m.requoteFromIdle(p, &a.want, &q, kept)
+			reclaimed = reclaimed || p.seating.idle.size < idle
+		}
+	}
+	if reclaimed {
+		return m.planPools(job)
+	}
+	return plan, lacking
+}
+
+// planPools lets the parts with the fewest pools choose first, so that no other takes the only seats that they can have.
+func (m *Machine) planPools(job []*attempt) (plan []placing, lacking *attempt) {
+	fewest := func(a, b *attempt) int { return cmp.Compare(len(a.pools), len(b.pools)) }
+	if slices.IsSortedFunc(job, fewest) {
+		return m.planInOrder(job)
+	}
+	sorted := slices.SortedStableFunc(slices.Values(job), fewest)
+	if plan, lacking = m.planInOrder(sorted); lacking == nil {
+		bound := make([]*attempt, len(job))
+		for i, a := range sorted {
+			one := *a
+			one.pools, bound[a.part.Part] = []*pool{plan[i].pool}, &one
+		}
+		if plan, lacking = m.planInOrder(bound); lacking == nil {
+			return plan, nil
+		}
+	}
+	return m.planInOrder(job)
+}
+
+// planInOrder decides each part as if those before it had their seats, and no longer what was set aside for them.
+func (m *Machine) planInOrder(job []*attempt) (plan []placing, lacking *attempt) {
 	k := job[0].key
 	spent := spendRecord{k.spent.Month, slices.Clone(k.spent.Sums)}
 	var trial []*lease
+	aside := map[*hold]holdRecord{}
 	for _, a := range job {
-		a.earlier = plan
+		if a.earlier = plan; len(a.pools) > 1 { // a suite's seat that an earlier part has serves this one too
+			slices.SortStableFunc(a.pools, func(p, q *pool) int { return first(a.sharesEarlier(p), a.sharesEarlier(q)) })
+		}
 		p, q := m.choose(a)
 		if p == nil {
 			lacking = a
 			break
 		}
+		p.takeOnTrial(&a.want, &q, aside)
 		l := &lease{pool: p, key: k, extra: &leaseExtra{ShareKey: q.shareKey}}
 		l.assign(q.stakes)
 		l.extra.Tallies, l.extra.Generation = p.seating.talliesFor(&q.fit, q.commit, q.overage), p.Generation
@@ -105,18 +155,50 @@ func (m *Machine) plan(job []*attempt) (plan []placing, lacking *attempt) {
 	for _, one := range plan {
 		one.pool.seating.uncounted -= one.uses
 	}
+	for h, was := range aside { // in any order: the result is the same
+		h.untrack()
+		h.holdRecord = was
+		h.track()
+	}
 	k.spent = spent
 	return plan, lacking
 }
 
-// continuedBefore returns the uses that the earlier parts of a want's job continue in a pool.
-func (w *want) continuedBefore(p *pool) (paid, credited int64) {
-	for _, one := range w.earlier {
-		if one.pool == p {
-			paid, credited = paid+one.paid, credited+one.credited
+// takeOnTrial takes the seats of a quote from a want's offer, or from what lingers for it. It notes what the holds were.
+func (p *pool) takeOnTrial(w *want, q *quote, were map[*hold]holdRecord) {
+	own := p.ownHolds(w, &q.fit)
+	for _, h := range own {
+		if _, noted := were[h]; !noted {
+			were[h] = h.holdRecord
 		}
 	}
-	return paid, credited
+	if len(own) == 1 && own[0].isTicket() {
+		own[0].untrack()
+		return
+	}
+	takeLingering(own, q)
+	for _, h := range own {
+		if !h.tracked && h.seats() > 0 {
+			h.lingerOn(p)
+			h.track()
+		}
+	}
+}
+
+// sharesEarlier reports whether an earlier part of an attempt's job has seats of a pool that it can share, unless that is for a fallback.
+func (a *attempt) sharesEarlier(p *pool) bool {
+	return a.products != nil && p.servesAs(a.asker, a.products[0]) &&
+		slices.ContainsFunc(a.earlier, func(one placing) bool { return one.pool == p && one.shareKey != "" })
+}
+
+// creditedBefore returns the uses that the earlier parts of a want's job continue in a pool.
+func (w *want) creditedBefore(p *pool) (credited int64) {
+	for _, one := range w.earlier {
+		if one.pool == p {
+			credited += one.credited
+		}
+	}
+	return credited
 }
 
 // seatJob grants what is planned.

@@ -62,14 +62,15 @@ func (m *Machine) claimAsJob(job []*attempt) bool {
 
 // waitAsJob is wait for all parts of a job.
 func (m *Machine) waitAsJob(job []*attempt) {
-	queues, needs := make([][]uint32, len(job)), map[*pool]int64{}
+	queues := make([][]uint32, len(job))
 	for i, a := range job {
-		if a.earlier = nil; len(a.pools) == 1 && a.pools[0].lead.sharers(&a.want) == "" { // the pool must have enough for all of these
-			a.beside = needs[a.pools[0]]
-			needs[a.pools[0]] = a.seatsIn(a.pools[0])
+		a.earlier = nil
+		if queues[i] = m.worthWaitingFor(a); len(queues[i]) == 0 {
+			m.refuseWaiting(a)
+			return
 		}
-		queues[i], a.beside = m.worthWaitingFor(a), 0
-		if len(queues[i]) == 0 {
+		if !m.fitTogether(job[:i+1], queues) {
+			a.quote = quote{code: core.LicenseUnavailable, detail: core.WhyNeverEnough.Text()}
 			m.refuseWaiting(a)
 			return
 		}
@@ -80,6 +81,26 @@ func (m *Machine) waitAsJob(job []*attempt) {
 	if m.settleStirred(); !m.claimAsJob(job) {
 		m.answerWithTicket(job[0])
 	}
+}
+
+// fitTogether reports whether the only pool of the last of some parts can ever serve all of them that have no other.
+func (m *Machine) fitTogether(parts []*attempt, queues [][]uint32) bool {
+	last, only := parts[len(parts)-1], queues[len(parts)-1]
+	p := last.key.tenant.supply(only[0]).pool
+	if len(only) > 1 {
+		return true
+	}
+	all, q := want{asker: newAsker(last.key, "", "", ""), overage: last.overage}, quote{licenses: p.force}
+	shares := slices.ContainsFunc(p.force, func(l *supply) bool { return l.sharers(&last.want) != "" })
+	for i, a := range parts {
+		if slices.Equal(queues[i], only) && !shares {
+			all.count += a.seatsIn(p)
+			q.fit.reserves = append(q.fit.reserves, a.fitIn(p).reserves...)
+		}
+	}
+	slices.Sort(q.fit.reserves)
+	q.fit.reserves, q.fit.limits = slices.Compact(q.fit.reserves), slices.DeleteFunc(slices.Clone(last.fitIn(p).limits), tallyKey.ofComponent)
+	return all.count <= last.seatsIn(p) || m.withinReach(p, &all, &q, 0)
 }
 
 // asTicket returns the attempt of a job's part that waits, in the pools that can decide it now.
@@ -98,14 +119,17 @@ func (m *Machine) offerToJob(parts []*hold) bool {
 	job := make([]*attempt, len(parts))
 	for i, h := range parts {
 		job[i] = h.asTicket()
+		for _, p := range job[i].pools {
+			m.effort -= 4*quoteCost + p.seating.alone.size
+		}
 	}
-	m.effort -= len(job) * quoteCost
 	plan, lacking := m.plan(job)
 	if lacking != nil {
 		return false
 	}
 	for i, h := range parts {
 		m.offer(plan[i].pool, h, &plan[i].quote)
+		m.effort -= 2 * changeCost
 	}
 	return true
 }
@@ -113,15 +137,28 @@ func (m *Machine) offerToJob(parts []*hold) bool {
 // serveJob is a step of serve. It reports whether the job has got an offer, or is parked.
 func (m *Machine) serveJob(p *pool, h *hold, kept *ahead) (changed bool) {
 	parts := h.parts()
-	if m.offerToJob(parts) {
+	hopeless := slices.ContainsFunc(parts, func(part *hold) bool {
+		return !slices.ContainsFunc(part.Licenses, func(number uint32) bool {
+			its := part.pool(number)
+			return !its.Recounting && m.hasChance(its, part, &ahead{})
+		})
+	})
+	if hopeless && p.seating.ready.at(0) != h { // as most are in a long queue
+		return false
+	} else if !hopeless && m.offerToJob(parts) {
 		return true
 	}
 	for _, part := range parts {
 		changed = m.parkPart(part) || changed
 	}
-	if h.leads(p) {
-		for _, part := range parts {
-			m.keepForPart(p, part, kept, true)
+	if !h.leads(p) {
+		return changed
+	}
+	for _, part := range parts {
+		idle := p.seating.idle.size
+		if m.keepForPart(p, part, kept, true); p.seating.idle.size < idle && m.offerToJob(parts) { // it may need no more
+			*kept = ahead{behind: kept.behind}
+			return true
 		}
 	}
 	return changed
@@ -131,7 +168,12 @@ func (m *Machine) serveJob(p *pool, h *hold, kept *ahead) (changed bool) {
 func (m *Machine) parkPart(h *hold) (changed bool) {
 	for _, p := range h.asTicket().pools {
 		if at := h.positionIn(p); !h.placeIn(p).Parked {
-			q := m.quote(p, h.want(), &ahead{behind: &at})
+			m.effort -= 2*quoteCost + p.rules().cost(p.tenant)
+			w, kept := h.want(), &ahead{behind: &at}
+			q := m.quote(p, w, kept)
+			if q.limited() && h.leads(p) {
+				m.requoteFromIdle(p, w, &q, kept)
+			}
 			changed = q.code != core.OK && m.park(p, h, &q) || changed
 		}
 	}
@@ -144,6 +186,7 @@ func (m *Machine) parkPart(h *hold) (changed bool) {
 				part.untrack()
 				at.Parked, at.Rule, changed = true, stalled.rule, true
 				m.keepHold(part)
+				m.effort -= changeCost
 				m.stir(part.pool(part.Licenses[i]))
 			}
 		}
@@ -159,6 +202,7 @@ func (m *Machine) wakeJob(h *hold) {
 				part.untrack()
 				at.Parked, at.Rule = false, 0
 				m.keepHold(part)
+				m.effort -= changeCost
 				m.stir(part.pool(part.Licenses[i]))
 			}
 		}
@@ -173,9 +217,17 @@ func (h *hold) leads(p *pool) bool {
 	})
 }
 
+// leadingParts returns the parts of the job that leads in a pool, if one does.
+func (p *pool) leadingParts() []*hold {
+	if ready := &p.seating.ready; ready.size > 0 && ready.at(0).inJob() && ready.at(0).leads(p) {
+		return ready.at(0).parts()
+	}
+	return nil
+}
+
 // keepForPart is keepFor for a part of a job that leads. If its seats are free, no more than those are kept.
 func (m *Machine) keepForPart(p *pool, h *hold, kept *ahead, reclaims bool) {
-	if at := h.placeIn(p); at == nil || at.Parked || !m.hasChance(p, h, kept) {
+	if at := h.placeIn(p); at == nil || at.Parked || !m.hasChance(p, h, kept) || m.keptElsewhere(p, h) {
 		return
 	}
 	w := h.want()
@@ -187,12 +239,27 @@ func (m *Machine) keepForPart(p *pool, h *hold, kept *ahead, reclaims bool) {
 		m.keepFor(p, w, &q, kept)
 		return
 	}
-	kept.stakes, kept.seats = joined(kept.stakes, q.stakes...), plus(kept.seats, core.Pool{Commit: q.commit, Overage: q.overage}, 1)
+	kept.keep(p, &q)
+}
+
+// keptElsewhere reports whether a part leaves a pool to the other parts of its job, since one that it has to itself has seats for it.
+func (m *Machine) keptElsewhere(p *pool, h *hold) bool {
+	alone := func(p *pool) bool {
+		return !slices.ContainsFunc(h.parts(), func(part *hold) bool { return part != h && part.placeIn(p) != nil })
+	}
+	return len(h.Licenses) > 1 && !alone(p) && slices.ContainsFunc(h.asTicket().pools, func(other *pool) bool {
+		return h.leads(other) && alone(other) && m.quote(other, h.want(), &ahead{}).code == core.OK
+	})
+}
+
+// keep keeps the seats of a quote.
+func (a *ahead) keep(p *pool, q *quote) {
+	a.stakes, a.seats = joined(a.stakes, q.stakes...), plus(a.seats, core.Pool{Commit: q.commit, Overage: q.overage}, 1)
 	for _, t := range p.seating.talliesFor(&q.fit, q.commit, q.overage) {
 		if t.Reserved {
-			kept.reserves, kept.seats.Commit = append(kept.reserves, t.Rule), kept.seats.Commit-t.Seats
+			a.reserves, a.seats.Commit = append(a.reserves, t.Rule), a.seats.Commit-t.Seats
 		} else {
-			setIn(&kept.room, tallyKey{t.Rule, t.Name}, kept.room[tallyKey{t.Rule, t.Name}]+t.Seats)
+			setIn(&a.room, tallyKey{t.Rule, t.Name}, a.room[tallyKey{t.Rule, t.Name}]+t.Seats)
 		}
 	}
 }

@@ -82,7 +82,7 @@ func TestPartsOfAJobInOnePool(t *testing.T) {
 	turnDown(d, license.OpCheckout, d.patientJob("ann", item("solver", 1), item("mesher", 3)), core.LicenseUnavailable, core.WhyNeverEnough.Text())
 	bob := d.seatOf("mesher", "bob", 1)
 	ann := d.patientJob("ann", item("solver", 1), item("mesher", 2))
-	d.enqueue(ann)
+	require.EqualValues(t, 1, d.enqueue(ann).Place, "it doesn't stand behind itself")
 	require.Equal(t, core.LicenseUnavailable, d.try(d.wishFor("mesher", "cem", 1)).Code)
 	d.giveBack(bob.ID)
 	d.reopen()
@@ -238,4 +238,96 @@ func TestNoJobStarves(t *testing.T) {
 			require.True(t, d.inUse("solver") <= 2 && d.inUse("hpc") <= 8 && d.inUse("tokens") <= 9)
 		}
 	}
+}
+
+func limitOf(seats int64) license.SeatRule {
+	return license.SeatRule{Kind: license.RuleMax, Number: seats}
+}
+
+func TestPartsOfAJobHaveTheirOwnLimits(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 10, 0)
+	d.rulesOf("mesher", limitOf(1))
+	bob := d.seatOf("solver", "bob", 1)
+	ann := d.patientJob("ann", item("solver", 1), item("mesher", 1))
+	d.enqueue(ann)
+	d.giveBack(bob.ID)
+	d.claim(ann)
+	d.rulesOf("tokens", limitOf(6))
+	turnDown(d, license.OpCheckout, d.patientJob("cem", item("solver", 1), item("mesher", 1)), core.LicenseUnavailable, core.WhyNeverEnough.Text())
+}
+
+func TestPartLeavesAnotherItsOnlyPool(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("both", 5, 0)
+	d.provide("spare", 2, 0, licensedProduct("spare"), weighing(mesher2))
+	r := carryOut(d, license.OpCheckout, d.job("ann", item("mesher", 1), item("solver", 1)))
+	require.Equal(t, []core.LicenseID{"spare", "both"}, []core.LicenseID{r.Lease.LicenseID, r.With[0].LicenseID})
+}
+
+func TestJobTakesOneSeatOfOneSuite(t *testing.T) {
+	d := poolDesk(t)
+	d.suite("basic", 1, "cad")
+	d.suite("premium", 1, "cad", "fem")
+	carryOut(d, license.OpCheckout, d.job("ann", item("cad", 1), item("fem", 1)))
+	require.Equal(t, []int64{0, 1}, []int64{d.inUse("basic"), d.inUse("premium")})
+}
+
+func TestLingeringSeatsServeOnePartOfAJob(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 10, 0, licensedTerms(license.SeatTerms{LingerSeconds: 600}), weighing(solver5, mesher2))
+	d.rulesOf("tokens", license.SeatRule{Kind: license.RuleReserve, By: license.TraitUser, Name: "ci", Number: 5})
+	d.giveBack(d.seatOf("solver", "ann", 1).ID)
+	require.Equal(t, core.LicenseUnavailable, d.try(d.job("ann", item("solver", 1), item("mesher", 1))).Code)
+	require.EqualValues(t, 5, d.state("lic-1").Held)
+	d.seatOf("solver", "ci", 1)
+}
+
+func TestJobTakesItsOfferAtACap(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 2, 7)
+	d.setRules(license.Rules{Caps: []license.Cap{{LicenseID: "lic-1", MaxUses: 5, MaxMinor: -1}}})
+	d.rulesOf("mesher", limitOf(1))
+	bob := d.seatOf("mesher", "bob", 1)
+	ann := d.patientJob("ann", item("solver", 1), item("mesher", 1))
+	ann.AllowOverage = true
+	d.enqueue(ann)
+	d.giveBack(bob.ID)
+	d.claim(ann)
+	require.EqualValues(t, 5*10, d.cost())
+}
+
+func TestJobThatWouldWaitTakesIdleSeatsBeforeOverage(t *testing.T) {
+	d := jobDesk(t, 1, 8)
+	d.provide("hpc", 8, 8)
+	carryOut(d, license.OpHeartbeat, &license.Heartbeat{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: d.seatOf("hpc", "bob", 8).ID, Idle: true})
+	ann := d.patientJob("ann", item("solver", 1), item("hpc", 8))
+	ann.AllowOverage = true
+	require.Zero(t, carryOut(d, license.OpCheckout, ann).With[0].OverageCount)
+}
+
+func TestReleaseOfAnEndedPartEndsItsJob(t *testing.T) {
+	d := jobDesk(t, 1, 8)
+	r := carryOut(d, license.OpCheckout, d.job("ann", item("solver", 1), item("hpc", 8)))
+	carryOut(d, license.OpHeartbeat, &license.Heartbeat{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: r.Lease.ID, Idle: true})
+	bob := d.patientWish("bob", 1)
+	bob.ProductID = "solver"
+	carryOut(d, license.OpCheckout, bob)
+	require.Equal(t, core.LeaseReleased, submit(d, license.OpRelease, &license.Release{Actor: "boss", LeaseID: r.Lease.ID}).Code)
+	require.Zero(t, d.inUse("hpc"))
+}
+
+func TestJobGetsRoomUnderALimitFromIdleLeases(t *testing.T) {
+	d := jobDesk(t, 5, 8)
+	d.rulesOf("hpc", limitOf(1))
+	carryOut(d, license.OpHeartbeat, &license.Heartbeat{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: d.seatOf("hpc", "bob", 1).ID, Idle: true})
+	require.Nil(t, carryOut(d, license.OpCheckout, d.patientJob("ann", item("solver", 1), item("hpc", 1))).Ticket)
+}
+
+func TestSeatsAreKeptForAPartInOnePool(t *testing.T) {
+	d := jobDesk(t, 1, 1)
+	d.tokens("tokens", 7, 0)
+	d.seatOf("hpc", "x", 1)
+	d.enqueue(d.patientJob("ann", item("solver", 1), item("mesher", 1), item("hpc", 1)))
+	d.seatOf("tokens", "bob", 5)
 }

@@ -233,8 +233,9 @@ func (m *Machine) applyRelease(t *tenant, r *license.Release) (*license.LeaseRes
 	m.result = license.LeaseResult{Code: core.LeaseNotFound}
 	if found {
 		m.result = license.LeaseResult{Code: endCode(m.record.End), Lease: t.publicRecord(&m.record)}
+		err = m.endIfBroken(t, uint64(r.LeaseID), m.record.Extra.job())
 	}
-	return &m.result, nil
+	return &m.result, err
 }
 
 // release ends a live lease against its holder's will.

@@ -42,12 +42,16 @@ func BenchmarkLimits(b *testing.B) {
 			require.NoError(b, w.m.Close())
 		}
 	}
+	reportCosts(b, costs)
+	b.ReportMetric(float64(costs[1][besideTickets])/float64(costs[1][withoutTickets]), "beside-tickets-ratio")
+}
+
+func reportCosts(b *testing.B, costs [2]map[string]time.Duration) {
 	names := slices.SortedFunc(maps.Keys(costs[1]), func(x, y string) int { return cmp.Compare(costs[1][y], costs[1][x]) })
 	for _, name := range names {
 		fmt.Fprintf(b.Output(), "%10s %10s  %s\n", costs[0][name].Round(100), costs[1][name].Round(100), name)
 	}
 	b.ReportMetric(costs[1][names[0]].Seconds()*1000, "longest-ms")
-	b.ReportMetric(float64(costs[1][besideTickets])/float64(costs[1][withoutTickets]), "beside-tickets-ratio")
 }
 
 const (

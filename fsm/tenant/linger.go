@@ -91,7 +91,11 @@ func (m *Machine) lingerable(p *pool, w *want, seats core.Pool, were []stake) []
 	if p.pooled {
 		most := taken.Available(e)
 		for _, limit := range f.limits {
-			most = min(most, max(0, p.seating.roomUnder(limit)))
+			room := max(0, p.seating.roomUnder(limit))
+			if limit.ofComponent() {
+				room *= f.units
+			}
+			most = min(most, room)
 		}
 		seats.Commit = min(seats.Commit, most)
 		seats.Overage = min(seats.Overage, most-seats.Commit)
@@ -135,19 +139,10 @@ func (st *seating) lingeringFor(user string, f *fit) []*hold {
 	})
 }
 
-// stopLingering takes as many lingering seats from a user as are granted or offered to them: first those of the same
-// license and type, then of the same license, and the oldest first.
+// stopLingering takes as many lingering seats from a user as are granted or offered to them.
 func (m *Machine) stopLingering(p *pool, user string, q *quote) {
-	holds, wanted := p.seating.lingeringFor(user, &q.fit), slices.Clone(q.stakes)
-	for pass := range 4 {
-		crossed, anywhere := pass%2 == 1, pass >= 2
-		for _, h := range holds {
-			if stakes, changed := without(h.stakes(), wanted, crossed, anywhere); changed {
-				h.untrack()
-				h.assign(stakes)
-			}
-		}
-	}
+	holds := p.seating.lingeringFor(user, &q.fit)
+	takeLingering(holds, q)
 	for _, h := range holds {
 		if h.tracked {
 			continue
@@ -157,11 +152,31 @@ func (m *Machine) stopLingering(p *pool, user string, q *quote) {
 			continue
 		}
 		m.free(p, h.Tallies, h.Generation)
-		f := p.rules().fit(p, h.asker)
-		h.Paid = h.Overage
-		h.tally(p, &f)
+		h.lingerOn(p)
 		m.keepHold(h)
 	}
+}
+
+// takeLingering takes the seats of a quote from holds: first those of the same license and type, then of the same
+// license, and the oldest first. It leaves those that it changes untracked.
+func takeLingering(holds []*hold, q *quote) {
+	wanted := slices.Clone(q.stakes)
+	for pass := range 4 {
+		crossed, anywhere := pass%2 == 1, pass >= 2
+		for _, h := range holds {
+			if stakes, changed := without(h.stakes(), wanted, crossed, anywhere); changed {
+				h.untrack()
+				h.assign(stakes)
+			}
+		}
+	}
+}
+
+// lingerOn says what the remaining seats of an untracked hold count for.
+func (h *hold) lingerOn(p *pool) {
+	f := p.rules().fit(p, h.asker)
+	h.Paid = h.Overage
+	h.tally(p, &f)
 }
 
 // without takes seats off both lists, of which it changes wanted in place: seats of the same license or of any, and of

@@ -195,6 +195,7 @@ func TestMovesChangeNothing(t *testing.T) {
 	for seed := range uint64(atRace(5)) {
 		slow := fsm.Options{WriteEvery: -1, FlushEvery: -1} // many steps of a move then share a cut
 		w := &movingWorld{t: t, g: generatorFor(seed), still: newRig(t, fastStore()), home: newRig(t, fastStore()), other: emptyGroup(t, slow), epoch: 1}
+		w.g.weighs = seed == 3
 		for _, steps := range w.g.founding() {
 			w.apply(epochStart, steps)
 		}

@@ -16,13 +16,16 @@ func (m *Machine) aheadOf(p *pool, priority int64) *ahead {
 func (m *Machine) aheadOfPosition(p *pool, own position) *ahead {
 	var at position
 	kept := &ahead{behind: &at}
-	for h := range p.seating.ready.all() {
+	for _, h := range p.leadingParts() {
+		if at = h.positionIn(p); at.compare(own) < 0 {
+			m.keepForPart(p, h, kept, false)
+		}
+	}
+	for h := range p.seating.alone.all() {
 		if at = h.positionIn(p); at.compare(own) >= 0 || p.exhausted(kept) {
 			break
 		}
-		if h.inJob() && h.leads(p) {
-			m.keepForPart(p, h, kept, false)
-		} else if !h.inJob() && m.hasChance(p, h, kept) {
+		if m.hasChance(p, h, kept) {
 			w := h.want()
 			q := m.quote(p, w, kept)
 			m.keepFor(p, w, &q, kept)
@@ -100,7 +103,7 @@ func (m *Machine) keepFor(p *pool, w *want, q *quote, kept *ahead) {
 	}
 	if q.limited() {
 		if !kept.commit {
-			setIn(&kept.room, q.over, kept.room[q.over]+w.seatsIn(p))
+			setIn(&kept.room, q.over, kept.room[q.over]+p.seating.need(&q.fit, q.over, w.seatsIn(p)))
 		}
 		return
 	}
@@ -137,20 +140,20 @@ func (m *Machine) serve(p *pool) (done bool) {
 		return st.ready.size == 0
 	}
 	var at position
-	kept, cost, jobs := &ahead{behind: &at}, 0, 0
-	for i := 0; i < st.ready.size && !p.exhausted(kept); {
-		h := st.ready.at(i)
-		if at = h.positionIn(p); h.inJob() && jobs == mostJobsTried || !m.hasChance(p, h, kept) {
-			i++
-			continue
-		}
-		if h.inJob() {
+	kept, queue, cost, jobs := &ahead{behind: &at}, &st.ready, 0, 0
+	for i := 0; i < queue.size && !p.exhausted(kept); {
+		h := queue.at(i)
+		if at = h.positionIn(p); h.inJob() {
 			changed, next := m.serveJob(p, h, kept), position{at.priority, h.head() + uint64(h.Job.Parts)}
-			if i = st.ready.search(func(other *hold) int { return other.positionIn(p).compare(next) }); !changed {
-				jobs++
+			if !changed {
+				if jobs++; jobs == mostJobsTried || m.effort <= 0 {
+					queue = &st.alone
+				}
+			}
+			if i = queue.search(func(other *hold) int { return other.positionIn(p).compare(next) }); !changed {
 				continue
 			}
-		} else if !m.serveTicket(p, h, kept) {
+		} else if !m.hasChance(p, h, kept) || !m.serveTicket(p, h, kept) {
 			i++
 			continue
 		}

@@ -46,7 +46,7 @@ func (p *pool) inQueue(a, b *hold) int { return a.positionIn(p).compare(b.positi
 func (h *hold) takePlace(p *pool) {
 	if len(h.Places) == 0 {
 		for _, number := range h.Licenses {
-			f := h.pool(number).rules().fit(p, h.asker)
+			f := h.pool(number).rules().fit(h.pool(number), h.asker)
 			h.Places = append(h.Places, queuePlace{Priority: f.priority, Reserves: f.reserves})
 		}
 	} else {
@@ -64,14 +64,14 @@ func (m *Machine) park(p *pool, h *hold, q *quote) bool {
 	switch {
 	case !p.pooled || at == nil || noSeat(q.code) && !q.limited():
 		return false
-	case !q.limited() || h.seatsIn(p) > p.rules().Rules[under.rule].Number:
+	case !q.limited() || h.needUnder(p, under) > p.rules().rule(under.rule).Number:
 		under = barred
 	}
 	h.untrack()
 	at.Parked, at.Rule, at.Name = true, under.rule, under.name
 	m.keepHold(h)
 	for _, limit := range q.fit.limits { // it may have been woken in place of another
-		if first := p.seating.parked[limit]; limit != under && first.size > 0 && first.at(0).seatsIn(p) <= p.seating.roomUnder(limit) {
+		if first := p.seating.parked[limit]; limit != under && first.size > 0 && first.at(0).needUnder(p, limit) <= p.seating.roomUnder(limit) {
 			m.free(p, []tally{{Rule: limit.rule, Name: limit.name}}, p.Generation)
 		}
 	}
@@ -87,7 +87,7 @@ func (m *Machine) unpark(p *pool, h *hold) {
 }
 
 func (st *seating) roomUnder(limit tallyKey) int64 {
-	return st.rules.Rules[limit.rule].Number - st.tallies[limit]
+	return st.rules.rule(limit.rule).Number - st.tallies[limit]
 }
 
 // wakeUnder unparks the first ticket under a limit, which may be served from idle leases, and as many more as there is room for.
@@ -98,7 +98,7 @@ func (m *Machine) wakeUnder(p *pool, limit tallyKey) {
 	}
 	for room, woken := st.roomUnder(limit), 0; st.parked[limit].size > 0 && woken < mostWoken; woken++ {
 		h := st.parked[limit].at(0)
-		if room -= h.seatsIn(p); room < 0 && woken > 0 {
+		if room -= h.needUnder(p, limit); room < 0 && woken > 0 {
 			return
 		}
 		m.unpark(p, h)
@@ -147,7 +147,7 @@ func (p *pool) parkedBefore(limit tallyKey, behind *position, most int64) (seats
 		if behind == nil || seats > most || h.positionIn(p).compare(*behind) >= 0 {
 			break
 		}
-		seats += h.seatsIn(p)
+		seats += h.needUnder(p, limit)
 	}
 	return seats
 }

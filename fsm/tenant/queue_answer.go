@@ -60,8 +60,10 @@ func (t *tenant) findTickets(k *key, ask *license.ListQueue, after uint64) (foun
 		holds = maps.Values(t.seats.holds)
 	}
 	for h := range holds {
-		of := ask.LicenseID == "" || lic != nil && slices.ContainsFunc(h.parts(), func(part *hold) bool { return part.isOf(lic) })
-		if of && h.isTicket() != ask.Lingering && h.number > after && (k == nil || h.asker.key == k) {
+		if h.isTicket() == ask.Lingering || h.number <= after || k != nil && h.asker.key != k {
+			continue
+		}
+		if ask.LicenseID == "" || lic != nil && slices.ContainsFunc(h.parts(), func(part *hold) bool { return part.isOf(lic) }) {
 			found = append(found, h)
 		}
 	}
@@ -94,7 +96,8 @@ func (s *state) publicPart(h *hold) license.Ticket {
 	if h.waits() {
 		for _, number := range h.Licenses {
 			p := h.pool(number)
-			if at := p.seating.waiting.search(func(other *hold) int { return p.inQueue(other, h) }); place == 0 || at+1 < place {
+			own := position{h.positionIn(p).priority, h.head()}
+			if at := p.seating.waiting.search(func(other *hold) int { return other.positionIn(p).compare(own) }); place == 0 || at+1 < place {
 				lic, place, priority = p.leadFor(p.versionFor(h.asker)), at+1, h.positionIn(p).priority
 			}
 		}

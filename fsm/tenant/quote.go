@@ -16,9 +16,7 @@ type want struct {
 	ticket       *hold // its own; nil: it has none
 	preview      bool  // no lease is moved for it
 
-	// Of a job's part.
-	earlier []placing // the parts before it, which have their seats on trial
-	beside  int64     // seats of other parts that it wants too
+	earlier []placing // the parts of its job that have their seats on trial
 
 	fitted *pool // whose rules fit is by
 	fit    fit
@@ -27,7 +25,7 @@ type want struct {
 func (w *want) borrows() bool { return w.borrowMillis > 0 }
 
 // seatsIn returns how many seats of a pool a want takes.
-func (w *want) seatsIn(p *pool) int64 { return p.seatsOf(w.asker, w.count) + w.beside }
+func (w *want) seatsIn(p *pool) int64 { return p.seatsOf(w.asker, w.count) }
 
 func (w *want) fitIn(p *pool) fit {
 	if w.fitted != p {
@@ -106,7 +104,7 @@ func noSeat(code core.Code) bool {
 // ownHolds returns the holds in a pool whose seats are a want's.
 func (p *pool) ownHolds(w *want, f *fit) []*hold {
 	if h := w.ticket; h != nil && !h.waits() && h.pool(h.License) == p { // its offer has taken what lingered
-		return slices.DeleteFunc(h.parts(), func(part *hold) bool { return part.pool(part.License) != p })
+		return []*hold{h}
 	}
 	return p.seating.lingeringFor(w.user, f)
 }
@@ -164,11 +162,12 @@ func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 		return q.refused(core.BorrowNotAllowed, core.WhyBorrowFloor.Text(p.borrowable()))
 	}
 	n := seats - p.joinShare(w, &q)
-	if n == 0 {
-		return q
-	}
-	if q.over, q.detail = p.overLimit(&q.fit, own, n, before); q.detail != "" {
+	q.fit.count, q.fit.shareKey = w.count, q.shareKey
+	counted := st.counted(q.fit, n)
+	if q.over, q.detail = p.overLimit(&counted, own, n, before); q.detail != "" {
 		return q.refused(core.SeatLimitReached, q.detail)
+	} else if n == 0 {
+		return q
 	}
 	if len(before.commitOf) > 0 && slices.ContainsFunc(q.fit.reserves, func(rule uint32) bool { return st.unused(rule) > 0 && !slices.Contains(before.reserves, rule) }) {
 		reserved := *before // its reserved seats may be of those licenses
@@ -197,9 +196,8 @@ func (m *Machine) priced(p *pool, w *want, own []*hold, q quote) quote {
 	for _, h := range own {
 		paid, offered = paid+h.Paid, offered+h.Uses
 	}
-	paidBefore, creditedBefore := w.continuedBefore(p)
-	q.paid = min(q.overage, max(0, paid-paidBefore))
-	q.credited = min(q.overage-q.paid, m.credit(holder{p, w.key, w.sent}, w.sentHost)-creditedBefore)
+	q.paid = min(q.overage, paid)
+	q.credited = min(q.overage-q.paid, m.credit(holder{p, w.key, w.sent}, w.sentHost)-w.creditedBefore(p))
 	if p.pooled {
 		q.kept = min(q.overage-q.paid-q.credited, max(0, p.notInUse(q.licenses).Commit-q.commit))
 	}
@@ -251,10 +249,10 @@ func (p *pool) overLimit(f *fit, own []*hold, n int64, before *ahead) (tallyKey,
 				}
 			}
 		}
-		if owned < n {
+		if owned < n || n == 0 && f.shareKey != "" && limit.ofComponent() {
 			room -= before.room[limit] + p.parkedBefore(limit, before.behind, room)
 		}
-		if r := &st.rules.Rules[limit.rule]; n > room {
+		if r := st.rules.rule(limit.rule); st.need(f, limit, n) > room {
 			whom := string(r.By) + " " + r.Name
 			if r.Per != "" {
 				whom = string(r.Per) + " " + cmp.Or(limit.name, "unknown")
@@ -282,13 +280,17 @@ func (m *Machine) mayHaveOverage(p *pool, licenses []*supply, w *want, seats int
 func (m *Machine) withinReach(p *pool, w *want, q *quote, gone int64) bool {
 	st, f, seats := p.seating, &q.fit, w.seatsIn(p)
 	for _, limit := range f.limits {
-		if seats > st.rules.Rules[limit.rule].Number-st.borrowedFor[limit] {
+		wanted := seats
+		if limit.ofComponent() {
+			wanted = w.count
+		}
+		if wanted > st.rules.rule(limit.rule).Number-st.borrowedFor[limit] {
 			return false
 		}
 	}
 	others := st.rules.reservedSeats - st.borrowedReserved // reserved, and not borrowed
 	for _, rule := range f.reserves {
-		others -= st.rules.Rules[rule].Number - st.borrowedFor[tallyKey{rule: rule}]
+		others -= st.rules.rule(rule).Number - st.borrowedFor[tallyKey{rule: rule}]
 	}
 	online, fitting := max(0, p.limit.CommitQty-st.borrowed-gone), int64(0)
 	for _, l := range q.licenses {

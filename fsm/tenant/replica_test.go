@@ -107,7 +107,7 @@ func requireUsage(t rapid.TB, want, got []license.Usage, of string) {
 // flush intervals, memtable size, restarts, snapshots) have the same hash after each entry,
 // and so does one restored from another.
 func TestReplicasAgree(t *testing.T) {
-	for seed := range uint64(atRace(2)) {
+	for _, seed := range []uint64{weighedSeed, 0, 1}[:atRace(2)+1] {
 		log, hashes := stream(t, seed, atRace(500)/2+50)
 		for name, o := range map[string]fsm.Options{
 			"eager": fastStore(), "tiny memtable": {WriteEvery: 1, FlushBytes: 1 << 10, MemTableBytes: 32 << 10, DirtyBytes: 1}, "default": {},
@@ -132,7 +132,7 @@ func TestReplicasAgree(t *testing.T) {
 // continues like the original. Entries applied while the snapshot is written are not part of
 // it.
 func TestSnapshotAtAnyIndex(t *testing.T) {
-	log, hashes := stream(t, 7, 200)
+	log, hashes := stream(t, weighedSeed, 200)
 	giver := newRig(t, fastStore())
 	taker := openMachine(t, giver.fs, "taker", fastStore())
 	defer func() { require.NoError(t, taker.Close()) }()

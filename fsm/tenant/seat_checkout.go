@@ -149,7 +149,7 @@ func (m *Machine) seatCheckout(t *tenant, k *key, c *license.Checkout) error {
 	if err != nil {
 		return err
 	}
-	if m.settleStirred(); ended > 0 && m.try(a) {
+	if m.settleStirred(); ended > 0 && m.try(a) || m.tryFallbacks(a) {
 		return nil
 	}
 	if a.options.Waits {
@@ -158,6 +158,20 @@ func (m *Machine) seatCheckout(t *tenant, k *key, c *license.Checkout) error {
 		m.refuseAttempt(a)
 	}
 	return nil
+}
+
+// tryFallbacks is try for the fallbacks that draw on the same pool as a product before them, which has stood for it so far.
+func (m *Machine) tryFallbacks(a *attempt) bool {
+	for i := 1; i < len(a.products); i++ {
+		rest, who := *a, *a.asker
+		who.products = a.products[i:]
+		rest.asker, rest.fitted = &who, nil
+		rest.pools = slices.DeleteFunc(slices.Clone(a.pools), func(p *pool) bool { return !p.servesAs(&who, who.products[0]) || p.servesAs(a.asker, who.products[0]) })
+		if m.try(&rest) {
+			return true
+		}
+	}
+	return false
 }
 
 // collectFor ends the overdue leases of an attempt's pools, and returns how many.

@@ -77,8 +77,8 @@ type productRules struct {
 	tried  []ruleSubject
 
 	// Only the rules of a pool with weights have these, see weight_rules.go.
-	components map[core.ProductID]component
-	scopes     []core.ProductID // by index
+	components []component   // in order of product
+	costliest  *productRules // of those
 }
 
 // ruleSubject is whom a rule names.
@@ -117,20 +117,19 @@ func countsSeats(r *license.SeatRule) bool {
 
 // countsLike reports whether tallies by other rules mean the same by these, whatever their numbers of seats.
 func (p *productRules) countsLike(other *productRules) bool {
-	at := func(p *productRules, i int) (r license.SeatRule, scope core.ProductID) {
+	at := func(p *productRules, i int) (r license.SeatRule) {
 		if i < len(p.Rules) && countsSeats(&p.Rules[i]) {
-			r, scope = p.Rules[i], p.scope(i)
+			r = p.Rules[i]
 			r.Number = 0
 		}
-		return r, scope
+		return r
 	}
 	for i := range max(len(p.Rules), len(other.Rules)) {
-		mine, scope := at(p, i)
-		if theirs, theirScope := at(other, i); mine != theirs || scope != theirScope {
+		if at(p, i) != at(other, i) {
 			return false
 		}
 	}
-	return true
+	return p.componentsCountLike(other)
 }
 
 // cost returns the effort of finding out what the rules say about somebody.
@@ -141,6 +140,9 @@ func (p *productRules) cost(t *tenant) int {
 			tried += g.patterns()
 		}
 	}
+	if p.costliest != nil {
+		return tried*patternCost + p.costliest.cost(t)
+	}
 	return tried * patternCost
 }
 
@@ -150,6 +152,11 @@ type fit struct {
 	reserves []uint32
 	limits   []tallyKey
 	priority int64
+
+	// What the limits of a product with a weight count.
+	units    int64  // its weight
+	count    int64  // its seats; 0: as many as the units make
+	shareKey string // of the leases that it shares with
 }
 
 // about returns the indexes of the rules that name an asker, in order, and those of them that only may.

@@ -135,6 +135,7 @@ func (p *pool) dropTallies() {
 	clear(st.tallies)
 	clear(st.standby)
 	clear(st.borrowedFor)
+	clear(st.sharedFor)
 	st.reserved, st.borrowedReserved, st.freed = 0, 0, nil
 }
 

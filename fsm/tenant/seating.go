@@ -20,7 +20,8 @@ type seating struct {
 	standby          map[uint32]ordered[*lease] // by reservation: those that it names, with committed seats that none counts
 	aside            core.Pool                  // seats of holds
 	borrowed         int64
-	borrowedFor      map[tallyKey]int64 // of the tallies
+	borrowedFor      map[tallyKey]int64    // of the tallies
+	sharedFor        map[sharedLimit]int64 // likewise
 	borrowedReserved int64
 	reserved         int64 // reserved seats that are taken
 	lingered         int64 // committed seats that linger
@@ -28,7 +29,8 @@ type seating struct {
 	holds     ordered[*hold]              // all, by number
 	waiting   ordered[*hold]              // tickets without an offer, in their order
 	ready     ordered[*hold]              // of those, the ones that are not parked
-	willing   int64                       // of those, how many would take overage
+	alone     ordered[*hold]              // of the ready ones, those that are in no job
+	willing   int64                       // of the ready ones, how many would take overage
 	parked    map[tallyKey]ordered[*hold] // the others
 	offers    int
 	leaning   []*hold            // offers that count on shared seats, by number
@@ -76,7 +78,7 @@ func (p *pool) seated() *seating {
 			rules: noRules, tallies: map[tallyKey]int64{}, standby: map[uint32]ordered[*lease]{}, borrowedFor: map[tallyKey]int64{},
 			parked: map[tallyKey]ordered[*hold]{}, lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, named: map[string]*namedUser{},
 			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*lease]struct{}{},
-			overage: map[uint32]ordered[*lease]{}, uncountedOf: map[*key]int64{},
+			overage: map[uint32]ordered[*lease]{}, uncountedOf: map[*key]int64{}, sharedFor: map[sharedLimit]int64{},
 		}
 	}
 	return p.seating
@@ -236,8 +238,11 @@ func (st *seating) countForRules(l *lease, sign int64) {
 	x := l.extra
 	st.addTallies(x.Tallies, sign)
 	for _, t := range x.Tallies {
+		if limit := (tallyKey{t.Rule, t.Name}); x.ShareKey != "" && limit.ofComponent() {
+			addTo(st.sharedFor, sharedLimit{x.ShareKey, limit}, sign*t.Seats)
+		}
 		if !x.Borrowed {
-			break
+			continue
 		}
 		if addTo(st.borrowedFor, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
 			st.borrowedReserved += sign * t.Seats
@@ -307,7 +312,7 @@ func (st *seating) unusedInAll() int64 { return st.rules.reservedSeats - st.rese
 
 // unused returns how many seats of a reservation nobody has.
 func (st *seating) unused(rule uint32) int64 {
-	return max(0, st.rules.Rules[rule].Number-st.tallies[tallyKey{rule: rule}])
+	return max(0, st.rules.rule(rule).Number-st.tallies[tallyKey{rule: rule}])
 }
 
 // unusedOf adds that up for some reservations.
@@ -320,11 +325,10 @@ func (st *seating) unusedOf(rules []uint32) (seats int64) {
 
 // talliesFor returns what seats that are not tallied yet count for. Reserved seats are used first.
 func (st *seating) talliesFor(f *fit, commit, overage int64) (tallies []tally) {
-	if commit+overage == 0 {
-		return nil
-	}
 	for _, limit := range f.limits {
-		tallies = append(tallies, tally{Rule: limit.rule, Name: limit.name, Seats: commit + overage})
+		if seats := st.need(f, limit, commit+overage); seats > 0 {
+			tallies = append(tallies, tally{Rule: limit.rule, Name: limit.name, Seats: seats})
+		}
 	}
 	for _, rule := range f.reserves {
 		if seats := min(commit, st.unused(rule)); seats > 0 {
@@ -352,6 +356,7 @@ func (m *Machine) retrack(l *lease) {
 	if l.extra != nil || len(f.limits)+len(f.reserves) > 0 {
 		x := l.extras()
 		before, generation := x.Tallies, x.Generation
+		f.count, f.shareKey = l.count(), x.ShareKey
 		if x.tally(p, &f, int64(l.commit), int64(l.overage)); !slices.Equal(before, x.Tallies) {
 			m.free(p, before, generation)
 		}
@@ -373,4 +378,5 @@ func (m *Machine) unseat(l *lease) {
 	m.state.timers.set(l.timerID(), never)
 	m.free(l.pool, l.extra.Tallies, l.extra.Generation)
 	m.passSeats(l, counted)
+	m.passLimits(l)
 }

@@ -267,6 +267,7 @@ func (m *Machine) reviewHold(p *pool, h *hold) {
 	case h.inJob(): // it has kept its place, and gets a new offer if it can
 		for _, part := range h.parts() {
 			m.requeue(part, part.Licenses)
+			m.effort -= changeCost
 		}
 	case h.isTicket():
 		if len(p.force) > 0 && !m.reoffer(p, h) {

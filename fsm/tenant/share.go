@@ -26,7 +26,7 @@ func (l *supply) shareKey(w *want) string {
 
 // mayShare reports whether a pool may have leases whose seats a want can share.
 func (p *pool) mayShare(w *want) bool {
-	if w.ticket != nil && w.ticket.placeIn(p) != nil { // it knows its reservations
+	if w.ticket != nil && w.ticket.placeIn(p) != nil && !p.Recounting { // it knows its reservations
 		w = &want{asker: w.asker, fitted: p, fit: fit{reserves: w.ticket.placeIn(p).Reserves}}
 	}
 	return slices.ContainsFunc(p.force, func(l *supply) bool { return p.seating.shares[l.shareKey(w)] != nil })
@@ -73,7 +73,9 @@ func (p *pool) withReservations(sharers string, w *want) string {
 	key, rules := sharers, p.rules()
 	if len(rules.reserves) > 0 {
 		for _, i := range w.fitIn(p).reserves {
-			key += beforeReservations + string(rules.Rules[i].By) + " " + rules.Rules[i].Name
+			if i < componentRules { // the products of a suite share, whichever of them has a reservation
+				key += beforeReservations + string(rules.Rules[i].By) + " " + rules.Rules[i].Name
+			}
 		}
 	}
 	return key

@@ -90,6 +90,12 @@ func (p *pool) weigh(a *asker) (w *weight, code core.Code, detail string) {
 	return w, code, detail
 }
 
+// servesAs reports whether a pool would serve an asker with a product.
+func (p *pool) servesAs(a *asker, product string) bool {
+	w, code, _ := p.weigh(a)
+	return code == core.OK && string((&quote{weight: w}).product(p)) == product
+}
+
 // versionFor returns the version of an asker that a pool's licenses have to accept. A weight's own range replaces theirs.
 func (p *pool) versionFor(a *asker) string {
 	if w, _, _ := p.weigh(a); w != nil && w.constraint != nil {
@@ -137,9 +143,16 @@ func (l *lease) count() int64 {
 	return l.seats()
 }
 
-// includedIn reports whether a lease's product is its pool's own, or has a weight in one of the licenses that counts says.
+// includedIn reports whether a lease's product is its pool's own, or has a weight for its version in one of the licenses that counts says.
 func (l *lease) includedIn(counts func(*supply) bool) bool {
-	return l.weighed() == nil || slices.ContainsFunc(l.pool.supplies, func(lic *supply) bool { return counts(lic) && lic.weightOf(l.product()) != nil })
+	return l.weighed() == nil || slices.ContainsFunc(l.pool.supplies, func(lic *supply) bool {
+		w := lic.weightOf(l.product())
+		if w == nil || !counts(lic) {
+			return false
+		}
+		code, _ := w.accepts(l.version())
+		return code == core.OK
+	})
 }
 
 // dropped reports whether a lease's pool goes on without its product.
@@ -223,8 +236,11 @@ func (m *Machine) addProduct(a *attempt, product core.ProductID) (by *supply, co
 			by, code, detail = lic, its, why
 		}
 	}
-	if weighing != nil { // a holder who has a suite's seat takes no other
-		slices.SortStableFunc(a.pools[from:], func(p, q *pool) int { return first(p.mayShare(&a.want), q.mayShare(&a.want)) })
+	if weighing != nil { // a holder who has a suite's seat takes no other, and a renewal doesn't make a pool younger
+		slices.SortFunc(a.pools[from:], func(p, q *pool) int {
+			return cmp.Or(first(p.mayShare(&a.want), q.mayShare(&a.want)), first(p.lead.ProductID == product, q.lead.ProductID == product),
+				cmp.Compare(p.supplies[0].number, q.supplies[0].number))
+		})
 	}
 	return by, code, detail
 }

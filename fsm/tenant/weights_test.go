@@ -70,17 +70,20 @@ func TestWeightsTakeUnits(t *testing.T) {
 	require.EqualValues(t, 8, d.inUse("lic-1"))
 }
 
+// suite provides one whose seats are shared by a user's products.
+func (d *desk) suite(product core.ProductID, seats int64, components ...core.ProductID) {
+	d.t.Helper()
+	var weights []license.Weight
+	for _, id := range components {
+		weights = append(weights, license.Weight{ProductID: id, Units: 1})
+	}
+	d.provide(core.LicenseID(product), seats, 0, licensedProduct(product), licensedTerms(license.SeatTerms{Share: core.ShareUser}), weighing(weights...))
+}
+
 func TestSuiteHasOneSeatForAHolder(t *testing.T) {
 	d := poolDesk(t)
-	suite := func(product core.ProductID, components ...core.ProductID) []func(*license.License) {
-		var weights []license.Weight
-		for _, id := range components {
-			weights = append(weights, license.Weight{ProductID: id, Units: 1})
-		}
-		return []func(*license.License){licensedProduct(product), licensedTerms(license.SeatTerms{Share: core.ShareUser}), weighing(weights...)}
-	}
-	d.provide("basic", 1, 0, suite("basic", "cad")...)
-	d.provide("premium", 1, 0, suite("premium", "cad", "fem")...)
+	d.suite("basic", 1, "cad")
+	d.suite("premium", 1, "cad", "fem")
 	fem := d.seatOf("fem", "ann", 1)
 	require.EqualValues(t, "premium", d.seatOf("cad", "ann", 1).LicenseID, "she has that seat anyway")
 	require.EqualValues(t, "basic", d.seatOf("cad", "bob", 1).LicenseID)
@@ -230,4 +233,81 @@ func TestLeaseHasTheAttributesOfItsLicense(t *testing.T) {
 		[]string{ann.Extra.Attributes, d.seatOf("cad", "bob", 1).Extra.Attributes, d.seatOf("cad", "cem", 1).Extra.Attributes})
 	d.provide("lic-1", 1, 0, edition("max"))
 	require.JSONEq(t, `{"edition":"max"}`, d.beat(ann.ID).Lease.Extra.Attributes)
+}
+
+func TestLimitOfAComponentCountsSharedSeats(t *testing.T) {
+	d := poolDesk(t)
+	d.suite("suite", 5, "cad", "fem")
+	d.rulesOf("fem", limitOf(1))
+	d.seatOf("cad", "ann", 1)
+	d.seatOf("cad", "bob", 1)
+	one, two := d.seatOf("fem", "ann", 1), d.seatOf("fem", "ann", 1)
+	for _, l := range []license.Lease{one, two} {
+		require.Equal(t, core.SeatLimitReached, d.try(d.wishFor("fem", "bob", 1)).Code)
+		d.reopen()
+		d.giveBack(l.ID)
+	}
+	d.seatOf("fem", "bob", 1)
+}
+
+func TestLimitOfAComponentOutlastsItsWeight(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 100, 0)
+	d.rulesOf("solver", license.SeatRule{Kind: license.RuleMax, Per: license.TraitUser, Number: 2})
+	d.seatOf("solver", "ann", 1)
+	d.tokens("lic-1", 100, 0, weighing(license.Weight{ProductID: "solver", Units: 2}))
+	d.seatOf("solver", "ann", 1)
+	turnDown(d, license.OpCheckout, d.wishFor("solver", "ann", 1), core.SeatLimitReached, core.WhyOverLimit.Text(2, "user ann"))
+}
+
+func TestReservedComponentSharesTheSuitesSeat(t *testing.T) {
+	d := poolDesk(t)
+	d.suite("suite", 1, "cad", "fem")
+	d.rulesOf("cad", license.SeatRule{Kind: license.RuleReserve, By: license.TraitUser, Name: "ann", Number: 1})
+	d.seatOf("cad", "ann", 1)
+	d.seatOf("fem", "ann", 1)
+}
+
+func TestTicketHasItsReservationInEachPool(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("own", 1, 0, licensedProduct("solver"))
+	d.tokens("tokens", 6, 0)
+	d.rulesOf("solver", license.SeatRule{Kind: license.RuleReserve, By: license.TraitUser, Name: "ci*", Number: 1})
+	d.seatOf("solver", "ci-1", 1)
+	second := d.seatOf("solver", "ci-2", 1)
+	d.seatOf("tokens", "ann", 1)
+	bob, ci := d.patientWish("bob", 1), d.patientWish("ci-3", 1)
+	bob.ProductID, ci.ProductID = "tokens", "solver"
+	d.enqueue(bob)
+	d.enqueue(ci)
+	d.giveBack(second.ID)
+	d.claim(ci)
+}
+
+func TestFallbackInTheSamePool(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 4, 0)
+	c := d.wishFor("solver", "ann", 1)
+	c.Options = &license.CheckoutOptions{Fallbacks: []string{"mesher"}}
+	require.EqualValues(t, "mesher", carryOut(d, license.OpCheckout, c).Lease.ProductID)
+}
+
+func TestLeaseOfAVersionWithoutAWeightHasAGrace(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("old", 10, 0, until(midnight))
+	d.tokens("new", 10, 0, from(midnight), weighing(license.Weight{ProductID: "solver", Units: 5, Versions: ">=2"}))
+	c := d.wishFor("solver", "ann", 1)
+	c.AppVersion = "1.0"
+	id := carryOut(d, license.OpCheckout, c).Lease.ID
+	d.work(day, id)
+	require.NotZero(t, d.beat(id).Lease.Extra.GraceMillis)
+}
+
+func TestRenewedPoolStaysTheOlder(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("old", 10, 0, until(midnight))
+	d.provide("spare", 10, 0, licensedProduct("spare"), weighing(mesher2))
+	d.tokens("new", 10, 0, from(midnight))
+	d.pass(day)
+	require.EqualValues(t, "new", d.seatOf("mesher", "ann", 1).LicenseID)
 }
