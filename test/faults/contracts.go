@@ -136,19 +136,27 @@ func (c *contractWork) send(ctx context.Context, a attempt) (ans answer, done bo
 
 func (c *contractWork) generate(ctx context.Context, seats int64, addOn bool) (id string) {
 	c.sold++
-	terms := seatsOf(seats)
+	ans, _ := c.send(ctx, sale(c.vendor, c.tenant, fmt.Sprint("deal-", c.sold), contractProduct, seatsOf(seats), addOn))
+	sleep(ctx, changeEvery)
+	return soldID(ans)
+}
+
+// sale is the request that generates a license with a price.
+func sale(vendor, to *tenant, deal, product string, terms map[string]any, addOn bool) attempt {
 	terms["pricing"] = map[string]any{"commit_fee_monthly": 100, "overage_per_use": 1, "currency": "EUR"}
-	ans, _ := c.send(ctx, attempt{method: "POST", path: "/api/v1/licenses/generate", body: map[string]any{
-		"crm_opportunity_id": fmt.Sprint("deal-", c.sold), "add_on": addOn, "entitlement": terms,
-		"customer": map[string]any{"crm_account_id": "account-1", "name": "Customer", "tenant_id": c.tenant.id},
-		"product":  map[string]any{"id": contractProduct},
+	return attempt{tenant: vendor, method: "POST", path: "/api/v1/licenses/generate", body: map[string]any{
+		"crm_opportunity_id": deal, "add_on": addOn, "entitlement": terms,
+		"customer": map[string]any{"crm_account_id": "account-" + to.id, "name": "Customer", "tenant_id": to.id},
+		"product":  map[string]any{"id": product},
 		"contract": map[string]any{"start_date": time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly), "end_date": nil},
-	}})
+	}}
+}
+
+func soldID(ans answer) string {
 	var made struct {
 		ID string `json:"license_id"`
 	}
-	_ = json.Unmarshal(ans.body, &made) // without an id, the next change is refused
-	sleep(ctx, changeEvery)
+	_ = json.Unmarshal(ans.body, &made) // without an id, the next request is refused
 	return made.ID
 }
 

@@ -116,8 +116,11 @@ func chaos(ctx context.Context, opt options, dir string) error {
 			return err
 		}
 	}
-	if view.Format > 2 { // earlier ones have no add-ons, and count each license alone
+	if view.Format > 2 { // earlier ones have no add-ons or jobs, and count each license alone
 		if f.contracts, err = newContractWork(ctx, f.rig, f.work); err != nil {
+			return err
+		}
+		if f.jobs, err = newJobWork(ctx, f.rig, f.work, f.contracts.vendor); err != nil {
 			return err
 		}
 	}

@@ -42,7 +42,7 @@ func (n *nemesis) moveTenant(ctx context.Context, to int, kill bool) (strike, er
 	movable := slices.DeleteFunc(slices.Clone(n.tenants), func(t *tenant) bool { return t.beacon != "" }) // those stand for their groups
 	t, groups := movable[n.rng.IntN(len(movable))], n.rig.cfg.groups+n.rig.added
 	if n.seated != nil && n.rng.IntN(2) == 0 {
-		t = n.seated
+		t = n.seated[n.rng.IntN(len(n.seated))]
 	}
 	if from, _ := strconv.Atoi(t.group); to == 0 || to == from {
 		to = 1 + (from+n.rng.IntN(max(1, groups-1)))%groups

@@ -55,7 +55,7 @@ type nemesis struct {
 	gauges  []*gauge
 	work    *workload
 	tenants []*tenant // of work
-	seated  *tenant   // of the guests who wait and borrow; nil: none
+	seated  []*tenant // of the guests who wait and borrow, and of the jobs
 	found   *findings
 	rng     *rand.Rand
 	clock   clock

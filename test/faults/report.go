@@ -40,6 +40,7 @@ type report struct {
 
 	Seats     *seatTally     `json:"seats,omitempty"`
 	Contracts *contractTally `json:"contracts,omitempty"`
+	Jobs      *jobTally      `json:"jobs,omitempty"`
 
 	// StuckDisk counts nodes that ended because the machine's disk took more
 	// than two seconds for a write, as they must, and were started again.
@@ -149,6 +150,9 @@ func (r *report) print(w io.Writer) {
 	}
 	if c := r.Contracts; c != nil {
 		p("contracts    %d granted, %d refused · %d amendments, %d add-ons revoked, %d licenses revoked for a successor", c.Granted, c.Refused, c.Amendments, c.AddOns, c.Successors)
+	}
+	if j := r.Jobs; j != nil {
+		p("jobs         %d granted, %d of them after a wait, %d refused", j.Granted, j.Waited, j.Refused)
 	}
 	p("histories    %d pools, %d operations checked", r.Pools, r.Operations)
 	p("faults       effective/injected · longest time in which a group acknowledged no write · how long it lasted: median, longest")

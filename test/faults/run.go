@@ -68,6 +68,7 @@ type faultRun struct {
 	watchers  *expiryWatch
 	seats     *seatWork     // nil: none
 	contracts *contractWork // nil: none
+	jobs      *jobWork      // nil: none
 	stormed   time.Duration // for about how long clients worked under faults
 	report    report
 }
@@ -190,7 +191,10 @@ func (f *faultRun) storm(parent context.Context) error {
 	nem := &nemesis{rig: f.rig, prober: f.prober, gauges: f.gauges, work: f.work, tenants: f.tenants, found: f.found, clock: f.clock, kinds: f.kinds(),
 		rng: rand.New(rand.NewPCG(f.opt.seed, 1)), struck: func(s strike) { fmt.Println(tellStrike(s)) }, inOrder: f.opt.upgrade}
 	if f.seats != nil {
-		nem.seated = f.seats.tenant
+		nem.seated = append(nem.seated, f.seats.tenant)
+	}
+	if f.jobs != nil {
+		nem.seated = append(nem.seated, f.jobs.tenant)
 	}
 	if len(nem.kinds) == 0 {
 		return fmt.Errorf("no fault is called %q", f.opt.only)
@@ -202,7 +206,7 @@ func (f *faultRun) storm(parent context.Context) error {
 	}
 	clients := f.work.start(ctx, hard, f.opt.clients, f.opt.rate, f.opt.seed)
 	guests, began := f.seats.start(ctx, hard, f.opt.seed), time.Now()
-	customers := f.contracts.start(ctx, hard, f.opt.seed)
+	customers, jobs := f.contracts.start(ctx, hard, f.opt.seed), f.jobs.start(ctx, hard, f.opt.seed)
 	watching := f.watchers.start(ctx, hard)
 	gauging := f.startGauges(ctx, hard, nem.outage)
 	var striking sync.WaitGroup
@@ -218,6 +222,7 @@ func (f *faultRun) storm(parent context.Context) error {
 	clients.Wait()
 	guests.Wait()
 	customers.Wait()
+	jobs.Wait()
 	gauging.Wait()
 	fmt.Printf("%s clients have settled; waiting for the last expiries\n", f.stamp())
 	watching.Wait()
@@ -343,6 +348,7 @@ func (f *faultRun) judge(ctx context.Context, months []string) {
 	}
 	if f.contracts != nil {
 		f.judgeContracts()
+		f.judgeJobs(ctx, months)
 	}
 	f.report.StuckDisk = f.rig.stuckDisk.Load()
 	if f.report.Granted = f.work.tally.granted.Load(); f.report.Granted == 0 {
