@@ -11,6 +11,9 @@
 //
 // Package books, below this one, tests M3 to M5: deals, corrections, and numbers across restores.
 //
+// With weights all of this holds in units, and the runs add up to the leases. A job has all of its products or none, ends as a
+// whole, and neither blocks another for good nor is passed while it is first.
+//
 // A seed gives a history: steps of programs, of a vendor, of a tenant's administrator and of the cluster. A tenant
 // machine lives through it. The judges know what was sent, the replies and the public lists. They share no code with
 // the machine or its reference model, and where a promise leaves the machine a choice, they accept every choice.
@@ -21,5 +24,6 @@
 //
 //	go test ./test/promises                                    # a few hundred seeds
 //	go test ./test/promises -run TestPromises -seeds 10000     # more
+//	go test ./test/promises -run TestPromises -weights         # all of them with weights and jobs
 //	go test ./test/promises -run TestPromises -seed 42 -seeds 1
 package promises

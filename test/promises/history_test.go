@@ -21,6 +21,7 @@ type author struct {
 	*rand.Rand
 	features map[string]bool
 	metering map[core.ProductID]license.Metering
+	weighs   bool // it has weights and jobs
 	started  int
 	running  []string
 }
@@ -38,8 +39,8 @@ func sometimes[T any](a *author, feature string, n int, of ...T) (value T) {
 	return value
 }
 
-func history(seed uint64, upgrades bool) []step {
-	a := &author{Rand: rand.New(rand.NewPCG(seed, 0)), features: map[string]bool{}, metering: map[core.ProductID]license.Metering{}}
+func history(seed uint64, upgrades, weighs bool) []step {
+	a := &author{Rand: rand.New(rand.NewPCG(seed, 0)), features: map[string]bool{}, metering: map[core.ProductID]license.Metering{}, weighs: weighs}
 	var steps []step
 	for _, product := range products {
 		a.metering[product] = license.Metering{
@@ -86,7 +87,7 @@ func (a *author) product() core.ProductID {
 }
 
 func (a *author) terms(product core.ProductID) license.License {
-	return license.License{
+	l := license.License{
 		VendorID: "vector", ProductID: product, ProductName: "Tool", Status: core.LicenseProvisioned,
 		Terms: license.Terms{
 			CommitQty: pick[int64](a, 1, 1, 2, 2, 3, 5), MaxOverage: pick[int64](a, 0, 0, 1, 2, 4, 8), Currency: "EUR",
@@ -99,6 +100,10 @@ func (a *author) terms(product core.ProductID) license.License {
 			ExpiryGrace: sometimes(a, "grace", 2, license.NoGrace, 3600, 2*86400), RevocationGrace: sometimes(a, "grace", 2, license.NoGrace, 3*86400),
 		},
 	}
+	if a.weighs {
+		a.weigh(&l)
+	}
+	return l
 }
 
 func sale(terms license.License, begins, lasts int64) step {
@@ -164,18 +169,21 @@ func (a *author) start() step {
 	o := &license.CheckoutOptions{Project: sometimes(a, "projects", 2, "x"), BorrowMillis: sometimes(a, "borrow", 6, day/2, 3*day, 20*day)}
 	p.wish = license.Checkout{
 		Caller: license.Caller{Hostname: fmt.Sprint("ws-", who/2+sometimes(a, "hosts", 4, 1)), Fingerprint: "app"}, IntentByClient: true,
-		ProductID: a.product(), User: users[who], Count: 1 + sometimes[int64](a, "counts", 3, 1, 1, 2), TTLMillis: ttl,
+		ProductID: a.asked(), User: users[who], Count: 1 + sometimes[int64](a, "counts", 3, 1, 1, 2), TTLMillis: ttl,
 		AppVersion: sometimes(a, "versions", 1, "1.0.0", "2.0.0"), AllowOverage: a.IntN(4) > 0, Options: o,
 	}
 	if sometimes(a, "two products", 3, true) {
-		o.Fallbacks = []string{string(products[1-slices.Index(products, p.wish.ProductID)])}
+		o.Fallbacks = []string{string(products[1-max(0, slices.Index(products, p.wish.ProductID))])}
 	}
-	if o.BorrowMillis == 0 && (sometimes(a, "queue", 2, true) || a.IntN(8) == 0) {
+	if a.weighs && o.BorrowMillis == 0 && a.IntN(5) < 2 {
+		o.With = a.further(p.wish.ProductID)
+	}
+	if o.BorrowMillis == 0 && (sometimes(a, "queue", 2, true) || a.IntN(8) == 0 || o.With != nil && a.IntN(2) == 0) {
 		o.Waits, p.patience, p.slow, p.wish.AllowOverage = true, pick(a, minute, 3*minute), a.IntN(3) == 0, a.IntN(3) == 0
 	}
 	a.running = append(a.running, p.name)
 	text := fmt.Sprintf("%s: %s on %s wants %d of %s", p.name, p.wish.User, p.wish.Caller.Hostname, p.wish.Count, p.wish.ProductID) +
-		details("or", o.Fallbacks, "version", p.wish.AppVersion, "project", o.Project, "other key", p.slot == 1, "no overage", !p.wish.AllowOverage,
+		details("or", o.Fallbacks, "with", o.With, "version", p.wish.AppVersion, "project", o.Project, "other key", p.slot == 1, "no overage", !p.wish.AllowOverage,
 			"waits", o.Waits, "slowly", p.slow, "borrows hours", o.BorrowMillis/hour)
 	return step{text, func(w *world) { w.start(p) }}
 }
@@ -249,7 +257,7 @@ func (a *author) restart() step {
 }
 
 func (a *author) rules() step {
-	rules := license.SeatRules{ProductID: a.product(), BorrowLowWater: sometimes[int64](a, "borrow", 4, 1), IdleMillis: pick(a, 0, 0, 30*second)}
+	rules := license.SeatRules{ProductID: a.asked(), BorrowLowWater: sometimes[int64](a, "borrow", 4, 1), IdleMillis: pick(a, 0, 0, 30*second)}
 	n := func() int64 { return pick[int64](a, 1, 1, 2, 3) }
 	for _, r := range []license.SeatRule{
 		{Kind: license.RuleReserve, By: license.TraitUser, Name: "ci", Number: n()},

@@ -17,19 +17,28 @@ type program struct {
 	patience int64 // for how long it waits
 	slow     bool  // it takes an offer only with its next request
 
-	key            core.KeyID
-	format         fsm.Format // in which it began
-	began, polled  int64
-	lease          license.Lease // as it was granted, but for its expiry
-	idle           bool
+	key           core.KeyID
+	format        fsm.Format // in which it began
+	began, polled int64
+	lease         license.Lease  // as it was granted, but for its expiry
+	product       core.ProductID // that it was granted; its lease names the pool, and counts units
+	job           []*program     // all parts
+	*fate
 	declined       bool     // the settings declined overage for it, since it waited
-	dead           bool     // it sends nothing any more
-	ended          bool     // its lease was returned or released
 	expired        int64    // when its lease did
 	again, earlier *program // the runs after and before a crash
 
-	warned int64    // when its grace is over, as its last heartbeat said
-	behind *program // whose dead lease and restart both had committed seats when it got overage
+	warned  int64    // when its grace is over, as its last heartbeat said
+	dropped int64    // since when its heartbeats have found no weight for it
+	behind  *program // whose dead lease and restart both had committed seats when it got overage
+}
+
+// fate is what the parts of a job have in common.
+type fate struct {
+	idle  bool
+	dead  bool // it sends nothing any more
+	ended bool // its lease was returned or released
+	lost  bool // one of its leases has ended by itself
 }
 
 func (p *program) granted() bool { return p.lease.Count > 0 }
@@ -61,18 +70,24 @@ func (w *world) note(o outcome) {
 
 // on acts on a program that has a ticket or a lease, and is alive.
 func (w *world) on(name string, act func(*program)) {
-	if p := w.byName[name]; slices.Contains(w.programs, p) && !p.dead {
+	if p := w.byName[name]; p != nil && w.has(p) && !p.dead {
 		act(p)
 	}
 }
 
+// has reports whether any part of a program has a ticket or a lease.
+func (w *world) has(p *program) bool {
+	return slices.ContainsFunc(w.programs, func(o *program) bool { return o.fate == p.fate })
+}
+
 func (w *world) start(plan program) *program {
-	if len(w.programs) >= 40 {
+	if len(w.programs) >= 40 || plan.wish.Options.With != nil && w.format < 3 {
 		return nil
 	}
-	p := &program{name: plan.name, slot: plan.slot, wish: plan.wish, patience: plan.patience, slow: plan.slow, began: w.now, format: w.format}
+	p := &program{name: plan.name, slot: plan.slot, wish: plan.wish, patience: plan.patience, slow: plan.slow, began: w.now, format: w.format, fate: &fate{}}
 	p.key, p.wish.Caller.KeyHash = w.keys[p.slot].ID, w.keys[p.slot].Hash
 	p.wish.Intent = [16]byte{byte(w.step), byte(w.step >> 8), 1}
+	p.divide()
 	w.byName[p.name], w.byIntent[p.wish.Intent] = p, p
 	w.programs = append(w.programs, p)
 	w.checkOut(p, false)
@@ -84,7 +99,7 @@ func (w *world) request(p *program, continues bool) license.LeaseResult {
 	if options.Continues = continues; options.Waits {
 		w.waited = w.now
 	}
-	if wish.Options = &options; !options.Waits && options.Project == "" && options.BorrowMillis == 0 && options.Fallbacks == nil {
+	if wish.Options = &options; !options.Waits && options.Project == "" && options.BorrowMillis == 0 && options.Fallbacks == nil && options.With == nil {
 		wish.Options = nil
 	}
 	return try(w, license.OpCheckout, &wish)
@@ -92,9 +107,9 @@ func (w *world) request(p *program, continues bool) license.LeaseResult {
 
 func (w *world) checkOut(p *program, continues bool) {
 	before, polled := w.seen, p.polled
-	var free map[core.ProductID]room
+	var free []map[core.ProductID]room
 	if w.judged() {
-		free = w.rooms(p)
+		free = w.roomsOfParts(p)
 	}
 	r := w.request(p, continues)
 	p.polled = w.now
@@ -110,23 +125,50 @@ func (w *world) checkOut(p *program, continues bool) {
 			w.say("%s waits in place %d", p.name, r.Ticket.Place)
 			// A cap may have been reached since the offer, and a ticket of format 2 tells its version with its next request.
 			capped, untold := len(w.settings.Caps) > 0 && p.wish.AllowOverage, polled <= w.upgraded && p.format != w.format
-			if t != nil && w.judged() && !capped && (!untold || hasVersion(w.licenses[t.LicenseID], p)) {
+			if t != nil && w.judged() && !capped && (!untold || w.hasVersion(w.licenses[t.LicenseID], p, true)) {
 				w.broken("S4", "an offer can't be taken", "by %s, of %s", p.name, t.LicenseID)
 			}
 		}
 		w.judgeWant(p, free, "a checkout has to wait beside a free seat")
 	default:
-		p.lease, w.byLease[l.ID], w.granted = *l, p, append(w.granted, p)
-		p.declined = p.wish.Options.Waits && w.settings.DenyWaiting
-		if w.verbose {
-			w.say("%s gets %d of %s until %s%s", p.name, l.Count, l.LicenseID, clock(l.ExpiresMillis), details("overage", l.OverageCount, "shared", l.Count-own(l), "parts", extra(l).Parts))
+		w.judgeWhole(p, &r)
+		for i, lease := range append([]license.Lease{*l}, r.With...) {
+			w.take(p.job[i], lease)
 		}
 	}
-	w.note(outcome{who: p.name, what: "seats, overage, own seats, expiry " + string(l.ProductID), code: r.Code, numbers: [4]int64{l.Count, l.OverageCount, own(l), l.ExpiresMillis}})
-	w.look()
-	if p.granted() && w.judged() {
-		w.judgeGrant(p)
-		w.judgeOverage(p, free[l.ProductID])
+	for _, part := range p.job {
+		l = &part.lease
+		w.note(outcome{who: part.name, what: "seats, overage, own seats, expiry " + string(l.ProductID), code: r.Code, numbers: [4]int64{l.Count, l.OverageCount, own(l), l.ExpiresMillis}})
+	}
+	if w.look(); !p.granted() || !w.judged() {
+		return
+	}
+	w.judgePassing(p, before)
+	taken := map[core.ProductID]int64{}
+	for i, part := range p.job {
+		pool := part.lease.ProductID
+		w.judgeGrant(part)
+		if r := free[i][pool]; r.product == part.product || !w.weighed {
+			r.committed, r.unused = r.committed-taken[pool], r.unused-taken[pool]
+			w.judgeOverage(part, r)
+		}
+		taken[pool] += own(&part.lease)
+	}
+}
+
+// take notes the lease of a program.
+func (w *world) take(p *program, lease license.Lease) {
+	l := &p.lease
+	p.product, p.lease, w.byLease[lease.ID], w.granted = lease.ProductID, lease, p, append(w.granted, p)
+	p.declined = p.wish.Options.Waits && w.settings.DenyWaiting
+	if inUnits(l); p.product != l.ProductID {
+		w.addToRun(runOf(p, w.now), 1, 0, 0)
+	}
+	if p != p.job[0] {
+		w.programs = append(w.programs, p)
+	}
+	if w.verbose {
+		w.say("%s gets %d of %s until %s%s", p.name, l.Count, l.LicenseID, clock(l.ExpiresMillis), details("overage", l.OverageCount, "shared", l.Count-own(l), "parts", extra(l).Parts))
 	}
 }
 
@@ -136,6 +178,8 @@ func (w *world) retry(p *program) {
 		w.checkOut(p, false)
 	} else if r := w.request(p, false); r.Code == core.OK && r.Lease.ID != p.lease.ID {
 		w.broken("M2", "a retry gets another lease", "%s", p.name)
+	} else {
+		p.ended = p.lost
 	}
 }
 
@@ -164,22 +208,27 @@ func (w *world) claim() {
 // beat sends the heartbeats of those programs that have a lease.
 func (w *world) beat(programs ...*program) {
 	var replies []license.LeaseResult
-	programs = slices.DeleteFunc(slices.Clone(programs), func(p *program) bool { return !p.beats() })
+	var beating []*program
 	for _, p := range programs {
-		replies = append(replies, w.extend(p, 0))
+		if p = p.job[0]; p.beats() && !slices.Contains(beating, p) {
+			beating, replies = append(beating, p), append(replies, w.extend(p, 0))
+		}
 	}
-	if len(programs) > 0 {
+	if len(beating) > 0 {
 		w.look()
 	}
-	for i, p := range programs {
-		w.judgeHeartbeat(p, &replies[i])
+	for i, p := range beating {
+		w.judgeJobsHeartbeat(p, &replies[i])
 	}
 }
 
 func (w *world) extend(p *program, borrowMillis int64) license.LeaseResult {
 	r := try(w, license.OpHeartbeat, &license.Heartbeat{Caller: p.wish.Caller, LeaseID: p.lease.ID, Idle: p.idle, BorrowMillis: borrowMillis})
-	if r.Code == core.OK {
-		p.lease.ExpiresMillis = r.Lease.ExpiresMillis
+	if p.ended = p.lost; r.Code == core.OK {
+		w.judgeWhole(p, &r)
+		for _, part := range p.job {
+			part.lease.ExpiresMillis = r.Lease.ExpiresMillis
+		}
 	} else {
 		w.say("%s is not extended: %s %s", p.name, r.Code, r.Detail)
 		p.dead = borrowMillis == 0
@@ -198,11 +247,11 @@ func (w *world) borrowLonger(p *program, millis int64) {
 
 // stop returns a program's lease, or leaves the queue.
 func (w *world) stop(p *program) {
-	if p.dead || !slices.Contains(w.programs, p) {
+	if p.dead || !w.has(p) {
 		return
 	}
 	if p.ended = true; p.granted() {
-		do(w, license.OpReturn, &license.Return{Caller: p.wish.Caller, LeaseID: p.lease.ID})
+		end(w, p, license.OpReturn, &license.Return{Caller: p.wish.Caller, LeaseID: w.anyLease(p)})
 	} else {
 		w.say("%s leaves the queue", p.name)
 		do(w, license.OpLeaveQueue, &license.LeaveQueue{Caller: p.wish.Caller, Intent: p.wish.Intent[:]})
@@ -216,21 +265,22 @@ func (w *world) crash(p *program, returns bool) {
 		return
 	}
 	p.dead = true
-	if w.pass(w.now + second); returns && slices.Contains(w.programs, p) {
-		p.ended = true
-		do(w, license.OpReturn, &license.Return{Caller: p.wish.Caller, LeaseID: p.lease.ID, Crashed: true})
+	if w.pass(w.now + second); returns && w.has(p) {
+		end(w, p, license.OpReturn, &license.Return{Caller: p.wish.Caller, LeaseID: p.lease.ID, Crashed: true})
 		w.look()
 	}
-	if p.again = w.start(*p); p.again != nil {
-		p.again.earlier = p
+	if again := w.start(*p); again != nil {
+		for i, part := range p.job {
+			part.again, again.job[i].earlier = again.job[i], part
+		}
 	}
 }
 
 // release has the administrator end a lease.
 func (w *world) release(p *program) {
-	if p.granted() && !p.lease.Borrowed() && slices.Contains(w.programs, p) {
-		p.ended, p.dead = true, true // the meters take it for a crash
-		do(w, license.OpRelease, &license.Release{Actor: "admin", LeaseID: p.lease.ID})
+	if p.granted() && !p.lease.Borrowed() && w.has(p) {
+		p.dead = true // the meters take it for a crash
+		end(w, p, license.OpRelease, &license.Release{Actor: "admin", LeaseID: w.anyLease(p)})
 		w.look()
 	}
 }
@@ -254,6 +304,7 @@ func (w *world) gone(p *program, before *view) bool {
 		p.expired = w.now
 	case p.idle && (len(before.tickets) > 0 || w.waited == w.now):
 		w.say("%s was idle, and has lost its lease", p.name)
+		p.lost = p.inJob()
 	default:
 		w.broken("S2", "a lease is lost", "%s", p.name)
 	}

@@ -17,10 +17,11 @@ import (
 var (
 	firstSeed = flag.Uint64("seed", 1, "the first seed")
 	seeds     = flag.Uint64("seeds", 300, "how many seeds to run")
+	weighs    = flag.Bool("weights", false, "give every history weights and jobs")
 	examples  = flag.Int("examples", 1, "how many histories to shrink and print for each kind of breach")
 )
 
-// TestPromises lives through histories in the latest format. Every fourth begins in format 2.
+// TestPromises lives through histories in the latest format. Every fourth begins in format 2, and every third has weights and jobs.
 func TestPromises(t *testing.T) {
 	found := map[string][]uint64{}
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
@@ -28,7 +29,7 @@ func TestPromises(t *testing.T) {
 		if seed%4 == 0 {
 			v.format = 2
 		}
-		steps := history(seed, v.format != v.finalFormat)
+		steps := history(seed, v.format != v.finalFormat, seed%3 == 0 || *weighs)
 		if b, _ := judge(steps, v); b != nil {
 			kind := b.promise + ": " + b.what
 			if found[kind] = append(found[kind], seed); len(found[kind]) <= *examples {
@@ -55,7 +56,7 @@ func TestFormat2BreaksThem(t *testing.T) {
 		{362, "M2", "a crash or an outage is charged"},
 	} {
 		v := variant{format: 2, finalFormat: 2, only: c.promise}
-		steps := history(c.seed, false)
+		steps := history(c.seed, false, false)
 		b, _ := judge(steps, v)
 		require.NotNil(t, b, "%+v", c)
 		require.Equal(t, c.promise+c.what, b.promise+b.what)

@@ -68,7 +68,7 @@ func (w *world) measure(at int64, unsure bool) {
 			case p.dead && overdue:
 				s.overdue += l.Count
 			case next != nil && next.format == w.format && next.lease.ProductID == product && next.granted():
-				s.twice = append(s.twice, again{p, l.Count})
+				s.twice = append(s.twice, again{p, min(l.Count, next.lease.Count)})
 			}
 		}
 		if s.least = max(0, s.least); unsure {
@@ -132,5 +132,5 @@ func (w *world) willing(l *sold) (seats int64) {
 // serves reports whether a license can surely serve a running program.
 func (w *world) serves(l *sold, p *program) bool {
 	is, canBe := w.named(l, p.wish.User)
-	return is && canBe && w.fits(l, p)
+	return is && canBe && w.fits(l, p) && !slices.ContainsFunc(w.pools[l.ProductID], func(o *sold) bool { return o.inForce(w.now) && o.Seats.Attributes != l.Seats.Attributes })
 }

@@ -1,6 +1,7 @@
 package promises
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -71,6 +72,7 @@ func (w *world) under(r license.SeatRule, who person, product core.ProductID, le
 
 // reserved returns the free seats of a product that are reserved, but not for somebody.
 func (w *world) reserved(product core.ProductID, leases []license.Lease, who person) (seats int64) {
+	seats = w.reservedByWeights(product)
 	for _, r := range w.rules[product].Rules {
 		if r.Kind == license.RuleReserve && !w.names(r, who) {
 			u, _ := w.under(r, who, product, leases, nil)
@@ -90,7 +92,7 @@ func (w *world) named(l *sold, user string, tickets ...license.Ticket) (is, canB
 	is = slices.ContainsFunc(list.Users, func(n license.NamedUser) bool { return n.User == user })
 	places := int(max(list.Max, int64(l.Seats.NamedUsers))) - len(list.Users) // the pool's licenses share the list
 	for _, t := range tickets {
-		if !is && t.Place == 0 && t.User != user && w.licenses[t.LicenseID].Seats.NamedUsers > 0 {
+		if !is && t.Place == 0 && t.User != user && (t.With != nil || w.licenses[t.LicenseID].Seats.NamedUsers > 0) {
 			places--
 		}
 	}
@@ -98,12 +100,12 @@ func (w *world) named(l *sold, user string, tickets ...license.Ticket) (is, canB
 }
 
 // The histories have the versions 1.0.0 and 2.0.0, and the ranges <2.0.0 and >=2.0.0.
-func hasVersion(l *sold, p *program) bool {
-	return l.Constraint == "" || p.wish.AppVersion == "" || (l.Constraint[0] == '<') == (p.wish.AppVersion[0] == '1')
+func inRange(versions, version string) bool {
+	return versions == "" || version == "" || (versions[0] == '<') == (version[0] == '1')
 }
 
 func (w *world) fits(l *sold, p *program) bool {
-	if !hasVersion(l, p) || int64(l.Seats.BorrowDays)*day < p.wish.Options.BorrowMillis {
+	if !w.hasVersion(l, p, true) || int64(l.Seats.BorrowDays)*day < p.wish.Options.BorrowMillis {
 		return false
 	}
 	_, canBe := w.named(l, p.wish.User, w.seen.tickets...)
@@ -112,6 +114,8 @@ func (w *world) fits(l *sold, p *program) bool {
 
 // room is how many seats a program can surely have. It may get more.
 type room struct {
+	open           bool           // its rules and weights let it have any
+	product        core.ProductID // that it would get
 	committed, all int64
 	unused         int64 // committed seats, with those that are kept for others
 	kept           int64 // seats that are reserved, linger or may be kept for tickets
@@ -119,20 +123,30 @@ type room struct {
 
 func (w *world) rooms(p *program) map[core.ProductID]room {
 	rooms := map[core.ProductID]room{}
-	for _, product := range p.products() {
-		if !w.shutOut(product, p.person()) && (p.wish.Options.BorrowMillis == 0 || w.rules[product].BorrowLowWater == 0) {
-			rooms[product] = w.room(p, product)
+	for _, pool := range products {
+		its := w.takes(p, pool)
+		if its.Units > 0 && !w.shutOut(pool, p.person()) && !w.shutOut(its.ProductID, p.person()) &&
+			(p.wish.Options.BorrowMillis == 0 || w.rules[pool].BorrowLowWater == 0) {
+			rooms[pool] = w.room(p, pool)
 		}
 	}
 	return rooms
 }
 
+func (w *world) roomsOfParts(p *program) (all []map[core.ProductID]room) {
+	for _, part := range p.job {
+		all = append(all, w.rooms(part))
+	}
+	return all
+}
+
 func (w *world) room(p *program, product core.ProductID) (r room) {
 	holds, first := w.holdsAgainst(p, product)
 	leases := w.seen.leases
-	if first && p.wish.Options.Waits {
+	if first && p.wish.Options.Waits && (!p.inJob() || len(w.seen.tickets) == 0) {
 		leases = w.withoutIdle(product)
 	}
+	r.open, r.product = w.withinOwnLimits(p, product, holds), w.takes(p, product).ProductID
 	by := useByLicense(leases)
 	for _, l := range w.pools[product] {
 		u := by[l.ID]
@@ -158,9 +172,10 @@ func (w *world) room(p *program, product core.ProductID) (r room) {
 // holdsAgainst returns the tickets and lingering seats that may come before a program, and whether no ticket does.
 func (w *world) holdsAgainst(p *program, product core.ProductID) (holds []license.Ticket, first bool) {
 	mine := w.seen.ticket(p)
-	leads := mine != nil && mine.Place == 1 && w.licenses[mine.LicenseID].ProductID == product
+	leads := mine != nil && mine.Place == 1 && w.licenses[mine.LicenseID].ProductID == product && !p.inJob()
 	for _, t := range w.seen.tickets {
-		if o := w.byIntent[t.Intent]; o != p && slices.Contains(o.products(), product) && (t.Place == 0 || !leads) {
+		o := w.byIntent[t.Intent]
+		if t.Count = w.mayKeep(o, product); o.fate != p.fate && t.Count > 0 && (t.Place == 0 || !leads) {
 			holds = append(holds, t)
 		}
 	}
@@ -172,13 +187,13 @@ func (w *world) holdsAgainst(p *program, product core.ProductID) (holds []licens
 		switch {
 		case l.ProductID != product:
 		case (person{t.User, t.Project}) == p.person() && t.Hostname == p.wish.Caller.Hostname && l.inForce(w.now) && w.fits(l, p) &&
-			p.wish.Options.BorrowMillis == 0 && (w.mayPay(p) || !w.hasOverage(product)):
+			p.wish.Options.BorrowMillis == 0 && (w.mayPay(p) || !w.hasOverage(product)) && !p.inJob() && !(w.weighed && w.ruled()):
 			back += t.Count
 		default:
 			others = append(others, t)
 		}
 	}
-	if back >= p.wish.Count { // the seats are its own, whoever else has some
+	if back >= w.wants(p, product) { // the seats are its own, whoever else has some
 		return holds, first
 	}
 	return append(holds, others...), first
@@ -194,7 +209,7 @@ func (w *world) withoutIdle(product core.ProductID) []license.Lease {
 		return w.seen.leases
 	}
 	return slices.DeleteFunc(slices.Clone(w.seen.leases), func(l license.Lease) bool {
-		since, timeout := extra(&l).IdleMillis, w.rules[product].IdleMillis
+		since, timeout := extra(&l).IdleMillis, max(w.rules[product].IdleMillis, w.rules[w.byLease[l.ID].product].IdleMillis)
 		if timeout > 0 {
 			timeout += pollEvery // it may be noticed with the ticket's next request
 		}
@@ -214,15 +229,20 @@ func (w *world) couldEver(p *program) bool {
 	seen := w.seen
 	defer func() { w.seen = seen }()
 	w.seen = &view{leases: slices.DeleteFunc(slices.Clone(seen.leases), func(l license.Lease) bool { return !l.Borrowed() })}
-	return !p.dead && w.rooms(p)[p.wish.ProductID].committed >= p.wish.Count
+	rooms := w.roomsOfParts(p)
+	for _, byPool := range rooms {
+		for pool, r := range byPool {
+			r.all, r.open = 0, r.open && (r.product == p.wish.ProductID || p.inJob())
+			byPool[pool] = r
+		}
+	}
+	return !p.dead && w.fitsAll(p, rooms)
 }
 
 // judgeWant judges that a program has got no seat.
-func (w *world) judgeWant(p *program, rooms map[core.ProductID]room, what string) {
-	for _, product := range p.products() {
-		if r := rooms[product]; r.committed >= p.wish.Count || r.all >= p.wish.Count && w.mayPay(p) {
-			w.broken("S4", what, "%s wants %d, and %s has for it %+v\n%s", p.name, p.wish.Count, product, r, w.seen)
-		}
+func (w *world) judgeWant(p *program, rooms []map[core.ProductID]room, what string) {
+	if rooms != nil && w.fitsAll(p, rooms) {
+		w.broken("S4", what, "%s wants %d, and there is for it %+v\n%s", p.name, p.wish.Count, rooms, w.seen)
 	}
 }
 
@@ -233,9 +253,14 @@ func (w *world) judgeLists() {
 	for _, t := range v.tickets {
 		if p := w.byIntent[t.Intent]; t.Place == 0 {
 			held += t.Count
-		} else if !p.dead {
-			product := w.licenses[t.LicenseID].ProductID // fallbacks that were closed to it count from its next request
-			w.judgeWant(p, map[core.ProductID]room{product: w.rooms(p)[product]}, "a ticket waits beside a free seat")
+		} else if !p.dead && (p.polled >= w.sold || !w.weighed && !p.inJob()) { // pools that were closed to it count from its next request
+			rooms := w.roomsOfParts(p)
+			for i, part := range p.job {
+				maps.DeleteFunc(rooms[i], func(pool core.ProductID, _ room) bool {
+					return i == 0 && pool != w.licenses[t.LicenseID].ProductID || i > 0 && w.wants(part, "cad") > 0 && w.wants(part, "sim") > 0
+				})
+			}
+			w.judgeWant(p, rooms, "a ticket waits beside a free seat")
 		}
 	}
 	reserved := map[core.ProductID]int64{}
@@ -276,12 +301,13 @@ func (w *world) judgeLists() {
 // judgeGrant judges the lists after a grant.
 func (w *world) judgeGrant(p *program) {
 	lease, product, by := &p.lease, p.lease.ProductID, useByLicense(w.seen.leases)
+	w.judgeWeight(p)
 	if w.shutOut(product, p.person()) || lease.OverageCount > 0 && (!p.wish.AllowOverage || lease.Borrowed()) {
 		w.broken("S1", "a grant is against a rule or the caller's wish", "%s", p.name)
 	}
 	for _, part := range parts(lease) {
 		l := w.licenses[part.LicenseID]
-		if is, _ := w.named(l, p.wish.User); !l.inForce(w.now) || !hasVersion(l, p) || !is {
+		if is, _ := w.named(l, p.wish.User); !l.inForce(w.now) || !w.hasVersion(l, p, false) || !is {
 			w.broken("S1", "a grant is of a license that is closed to the caller", "%s gets %s", p.name, l)
 		}
 		if u := by[l.ID]; part.Count > 0 && u.all > l.Total || part.Count > part.OverageCount && u.committed() > l.CommitQty {
@@ -347,16 +373,17 @@ func (w *world) judgeHeartbeat(p *program, r *license.LeaseResult) {
 	if lease == nil || !w.judged() {
 		return
 	}
+	w.judgeDropped(p, r)
 	over := slices.ContainsFunc(parts(lease), func(part license.LeasePart) bool { return w.now >= w.graceEnd(w.licenses[part.LicenseID]) })
 	switch {
 	case over && r.Code == core.OK:
 		w.broken("S3", "a lease is extended after its grace", "%s has %+v", p.name, parts(lease))
-	case !over && r.Code != core.OK && w.unmetered(lease) && (w.now >= p.warned && p.warned != 0 || w.licenses[lease.LicenseID].Seats.ExpiryGrace == license.NoGrace):
+	case !over && r.Code != core.OK && (w.unmetered(lease) || p.dropped != 0) && (w.now >= p.warned && p.warned != 0 || w.licenses[lease.LicenseID].Seats.ExpiryGrace == license.NoGrace):
 	case r.Code == core.OK:
 		p.warned = extra(&r.Lease).GraceMillis
 	case !over:
 		w.broken("S2", "a heartbeat is refused before the grace is over", "%s has %+v", p.name, parts(lease))
-	default:
+	case !w.dropped(p):
 		by, free := useByLicense(w.seen.leases), own(lease)
 		for _, l := range w.pools[lease.ProductID] {
 			if free -= by[l.ID].all; l.inForce(w.now) && w.serves(l, p) && (!w.shares(l.ProductID) || l.Seats.Share == w.licenses[lease.LicenseID].Seats.Share) {

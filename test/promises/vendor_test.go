@@ -18,6 +18,7 @@ type sold struct {
 	license.License
 	revoked                 int64 // when; 0: it is not
 	everShared, everOverage bool
+	weights                 []license.Weight
 }
 
 func (l *sold) end() int64 { return cmp.Or(l.revoked, l.EndMillis, never) }
@@ -69,7 +70,12 @@ func (w *world) midnight(days int64) int64 { return (w.now/day + days) * day }
 
 func (w *world) provision(l *sold) {
 	if w.format < 3 {
-		l.Seats.ExpiryGrace, l.Seats.RevocationGrace = 0, 0
+		l.Seats.ExpiryGrace, l.Seats.RevocationGrace, l.Seats.Weights, l.Seats.Attributes = 0, 0, "", ""
+	}
+	l.weights, w.weighed, w.sold = l.Seats.Weights.List(), w.weighed || l.Seats.Weights != "", max(w.sold, w.now+1)
+	for _, one := range append(l.Seats.Weights.List(), license.Weight{ProductID: l.ProductID, Units: 1}) {
+		of := [2]core.ProductID{l.ProductID, one.ProductID}
+		w.heaviest[of] = max(w.heaviest[of], one.Units)
 	}
 	l.Revision++
 	l.everShared, l.everOverage = l.everShared || l.Seats.Share != core.ShareNone, l.everOverage || l.MaxOverage > 0
@@ -156,7 +162,7 @@ func (l *sold) String() string {
 	s := l.Seats
 	return text + details("add-on", l.AddOn, "versions", l.Constraint, "per", s.Metering.Unit.Noun(), "free minutes", s.Metering.FreeMinutes,
 		"included", s.Metering.IncludedUses, "share", s.Share, "linger", s.LingerSeconds, "borrow days", s.BorrowDays,
-		"named users", s.NamedUsers, "expiry grace", s.ExpiryGrace, "revocation grace", s.RevocationGrace)
+		"named users", s.NamedUsers, "expiry grace", s.ExpiryGrace, "revocation grace", s.RevocationGrace, "weights", l.weights, "attributes", s.Attributes)
 }
 
 // details words the pairs of name and value whose value is set.

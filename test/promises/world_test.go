@@ -48,6 +48,9 @@ type world struct {
 	licenses  map[core.LicenseID]*sold
 	pools     map[core.ProductID][]*sold
 	cuts      []int64
+	sold      int64                       // tickets that have asked since then know all licenses and rules
+	weighed   bool                        // a license has had weights
+	heaviest  map[[2]core.ProductID]int64 // the highest weight that a pool has had for a product
 
 	keys     [2]license.Key
 	settings license.Rules
@@ -61,7 +64,10 @@ type world struct {
 	byLease  map[core.LeaseID]*program
 
 	seen     *view
-	lingered bool // a seat has, at some time
+	unseen   int64 // unit milliseconds of leases that have ended at some time within an outage
+	looked   int64
+	runs     map[runKey][3]int64 // checkouts, and milliseconds of seats and of units
+	lingered bool                // a seat has, at some time
 	samples  map[core.ProductID][]sample
 	earlier  []license.Overage // charged before the upgrade
 	outcomes []outcome
@@ -94,7 +100,7 @@ func newWorld(v variant) *world {
 		variant: v, home: newGroup(1), epoch: 1, now: firstDay, seen: &view{},
 		licenses: map[core.LicenseID]*sold{}, pools: map[core.ProductID][]*sold{}, rules: map[core.ProductID]license.SeatRules{},
 		byName: map[string]*program{}, byIntent: map[[16]byte]*program{}, byLease: map[core.LeaseID]*program{},
-		samples: map[core.ProductID][]sample{},
+		samples: map[core.ProductID][]sample{}, heaviest: map[[2]core.ProductID]int64{}, runs: map[runKey][3]int64{},
 	}
 }
 
@@ -113,6 +119,7 @@ func (w *world) live(steps []step) {
 		w.note(outcome{what: "leases, tickets and lingering seats", numbers: [4]int64{int64(len(w.seen.leases)), int64(len(w.seen.tickets)), sum(w.seen.lingering)}})
 	}
 	w.judgeCharges()
+	w.judgeRuns()
 }
 
 // view is what the public lists show at one time.
@@ -158,7 +165,7 @@ func (w *world) look() {
 	access := license.Access{NowMillis: w.now}
 	v := &view{
 		licenses: ask(w, license.QueryLicenses, &license.ListLicenses{Access: access, Limit: 100}).Items,
-		leases:   ask(w, license.QueryLeases, &license.ListLeases{Access: access, Limit: 100}).Items,
+		leases:   ask(w, license.QueryLeases, &license.ListLeases{Access: access, Limit: 200}).Items,
 		tickets:  ask(w, license.QueryQueue, &license.ListQueue{Access: access, Limit: 100}).Items,
 	}
 	for _, l := range v.licenses {
@@ -172,10 +179,13 @@ func (w *world) look() {
 		}
 	}
 	before := w.seen
+	w.convert(v)
+	w.countRuns(v)
 	w.seen, w.lingered = v, w.lingered || len(v.lingering) > 0
 	w.programs = slices.DeleteFunc(w.programs, func(p *program) bool { return w.gone(p, before) })
 	if w.judged() {
 		w.judgeLists()
+		w.judgeJobs()
 	}
 	w.measure(w.now, false)
 }
@@ -287,7 +297,7 @@ func (w *world) setRules(rules license.SeatRules) {
 		w.say("refused: %s", ack.Detail)
 		return
 	}
-	w.rules[rules.ProductID] = rules
+	w.rules[rules.ProductID], w.sold = rules, w.now+1
 }
 
 func (w *world) setSettings(settings license.Rules) {
@@ -332,7 +342,7 @@ func (w *world) clear() {
 	for _, t := range w.seen.lingering {
 		w.endHold(t, true)
 	}
-	for _, product := range products {
+	for _, product := range append([]core.ProductID{"cad"}, components...) {
 		w.setRules(license.SeatRules{ProductID: product})
 	}
 	w.look()
