@@ -70,13 +70,18 @@ func (w Weights) check(f fsm.Format) string {
 	if len(list) > core.MaxWeights {
 		return core.WhyTooMany.In(field, core.MaxWeights)
 	}
+	ranges := map[string]bool{}
 	for i, one := range list {
 		switch {
 		case core.ValidateID(string(one.ProductID)) != nil, i > 0 && one.ProductID <= list[i-1].ProductID:
 			return core.WhyNotAnID.In(field)
 		case one.Units < 1 || one.Units > core.MaxSeatsPerCheckout:
 			return core.WhyOutOfRange.In(field, 1, core.MaxSeatsPerCheckout)
-		case one.Versions != "":
+		case one.Versions == "" || ranges[one.Versions]:
+		case len(ranges) == core.MaxWeightRanges: // each takes long to parse
+			return core.WhyTooMany.In(field+"/version", core.MaxWeightRanges)
+		default:
+			ranges[one.Versions] = true
 			if _, err := ParseVersionRange(one.Versions, f); err != nil {
 				return core.WhyNotAVersionRange.In(field)
 			}

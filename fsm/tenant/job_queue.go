@@ -25,12 +25,13 @@ func (h *hold) inJob() bool { return h.Job.Parts > 0 }
 func (h *hold) head() uint64 { return h.number - uint64(h.Job.Part) }
 
 // parts returns the tracked parts of a job, or else the hold itself.
-func (h *hold) parts() (parts []*hold) {
+func (h *hold) parts() []*hold {
 	if !h.inJob() {
 		return []*hold{h}
 	}
+	holds, parts := h.tenant().seats.holds, make([]*hold, 0, h.Job.Parts)
 	for i := range uint64(h.Job.Parts) {
-		if part := h.tenant().seats.holds[h.head()+i]; part != nil {
+		if part := holds[h.head()+i]; part != nil {
 			parts = append(parts, part)
 		}
 	}

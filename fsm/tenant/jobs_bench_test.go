@@ -82,7 +82,7 @@ func (w *crowded) jobs() {
 func (w *crowded) weights() {
 	var weights []license.Weight
 	for i := range w.of(core.MaxWeights) {
-		weights = append(weights, license.Weight{ProductID: core.ProductID(fmt.Sprint("p", i)), Units: 2, Versions: fmt.Sprintf(">=1.%d <2027", i)})
+		weights = append(weights, license.Weight{ProductID: core.ProductID(fmt.Sprint("p", i)), Units: 2, Versions: fmt.Sprintf(">=1.%d <2027", i%core.MaxWeightRanges)})
 	}
 	provide := func(name string, id core.LicenseID, changes ...func(*license.License)) {
 		changes = append(changes, licensedProduct("tokens"), weighing(weights...))

@@ -33,8 +33,10 @@ func (h *hold) placeIn(p *pool) *queuePlace {
 }
 
 func (h *hold) positionIn(p *pool) position {
-	if at := h.placeIn(p); at != nil && !h.inJob() {
-		return position{at.Priority, h.number}
+	if !h.inJob() {
+		if at := h.placeIn(p); at != nil {
+			return position{at.Priority, h.number}
+		}
 	}
 	return position{h.Priority, h.number}
 }

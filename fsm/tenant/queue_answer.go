@@ -56,19 +56,20 @@ func (t *tenant) findTickets(k *key, ask *license.ListQueue, after uint64) (foun
 		return found
 	}
 	lic, holds := t.licenses[ask.LicenseID], maps.Values(t.seats.tickets)
-	if ask.Lingering {
-		holds = maps.Values(t.seats.holds)
+	switch {
+	case ask.LicenseID == "" && !ask.Lingering:
+	case lic == nil || lic.pool.seating == nil:
+		return nil
+	default:
+		holds = lic.pool.seating.holds.all()
 	}
 	for h := range holds {
-		if h.isTicket() == ask.Lingering || h.number <= after || k != nil && h.asker.key != k {
-			continue
-		}
-		if ask.LicenseID == "" || lic != nil && slices.ContainsFunc(h.parts(), func(part *hold) bool { return part.isOf(lic) }) {
-			found = append(found, h)
+		if h.isTicket() != ask.Lingering && h.head() > after && (k == nil || h.asker.key == k) && (lic == nil || h.isOf(lic)) {
+			found = append(found, t.seats.holds[h.head()])
 		}
 	}
 	slices.SortFunc(found, byNumber)
-	return found
+	return slices.Compact(found)
 }
 
 // isOf reports whether a hold has seats of a license, or waits for some.

@@ -162,7 +162,9 @@ func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 		return q.refused(core.BorrowNotAllowed, core.WhyBorrowFloor.Text(p.borrowable()))
 	}
 	n := seats - p.joinShare(w, &q)
-	q.fit.count, q.fit.shareKey = w.count, q.shareKey
+	if q.weight != nil {
+		q.fit.count, q.fit.shareKey = w.count, q.shareKey
+	}
 	counted := st.counted(q.fit, n)
 	if q.over, q.detail = p.overLimit(&counted, own, n, before); q.detail != "" {
 		return q.refused(core.SeatLimitReached, q.detail)

@@ -128,7 +128,7 @@ func (st *seating) need(f *fit, limit tallyKey, seats int64) int64 {
 
 // counted returns a fit without the limits that somebody needs no room under, because they share their seats.
 func (st *seating) counted(f fit, seats int64) fit {
-	if f.shareKey != "" {
+	if f.shareKey != "" || seats == 0 {
 		f.limits = slices.DeleteFunc(slices.Clone(f.limits), func(limit tallyKey) bool { return st.need(&f, limit, seats) == 0 })
 	}
 	return f

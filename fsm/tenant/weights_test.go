@@ -311,3 +311,15 @@ func TestRenewedPoolStaysTheOlder(t *testing.T) {
 	d.pass(day)
 	require.EqualValues(t, "new", d.seatOf("mesher", "ann", 1).LicenseID)
 }
+
+func TestWeightsHaveFewRanges(t *testing.T) {
+	weights := make([]license.Weight, 2*core.MaxWeightRanges)
+	for i := range weights {
+		weights[i] = license.Weight{ProductID: core.ProductID(fmt.Sprint("p", i)), Units: 1, Versions: fmt.Sprint("<", i%core.MaxWeightRanges)}
+	}
+	d := poolDesk(t)
+	d.tokens("lic-1", 1, 0, weighing(weights...))
+	weights[0].Versions = ">1"
+	turnDown(d, license.OpProvision, &license.Provision{License: d.revision("lic-1", 1, 0, weighing(weights...))},
+		core.InvalidField, core.WhyTooMany.In("entitlement/weights/version", core.MaxWeightRanges))
+}

@@ -24,6 +24,8 @@ const (
 	MaxWeights        = 1000
 	MaxAttributes     = 50
 	MaxAttributeBytes = 4096
+	// MaxWeightRanges bounds the different ranges of versions that the weights of a license have (422).
+	MaxWeightRanges = 100
 	// MaxRuns bounds the products and versions that a license's usage tells apart in a month. Further versions are counted as none.
 	MaxRuns = 2 * MaxWeights
 
