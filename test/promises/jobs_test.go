@@ -43,8 +43,9 @@ func (w *world) anyLease(p *program) core.LeaseID { return p.job[w.step%len(p.jo
 
 // end sends a request that ends a job. If it has lost a part, the request may be refused, and ends the rest all the same.
 func end[P any, PM fsm.Message[P]](w *world, p *program, c license.Command[P, license.LeaseResult], payload PM) {
-	p.ended = true
-	if r := try[P, license.LeaseResult, PM](w, c, payload); r.Code != core.OK && !p.lost {
+	r := try[P, license.LeaseResult, PM](w, c, payload)
+	p.ended = r.Code != core.LeaseNotFound // after a day, the rest is left to expire
+	if p.dead = p.dead || !p.ended; r.Code != core.OK && !p.lost {
 		w.broken("C3", "a valid command is refused", "%T: %s %s", payload, r.Code, r.Detail)
 	}
 }

@@ -176,6 +176,8 @@ func (w *world) take(p *program, lease license.Lease) {
 func (w *world) retry(p *program) {
 	if !p.granted() {
 		w.checkOut(p, false)
+	} else if w.seen.lease(p.lease.ID) == nil { // its intent may be forgotten
+		return
 	} else if r := w.request(p, false); r.Code == core.OK && r.Lease.ID != p.lease.ID {
 		w.broken("M2", "a retry gets another lease", "%s", p.name)
 	} else {
@@ -224,7 +226,7 @@ func (w *world) beat(programs ...*program) {
 
 func (w *world) extend(p *program, borrowMillis int64) license.LeaseResult {
 	r := try(w, license.OpHeartbeat, &license.Heartbeat{Caller: p.wish.Caller, LeaseID: p.lease.ID, Idle: p.idle, BorrowMillis: borrowMillis})
-	if p.ended = p.lost; r.Code == core.OK {
+	if p.ended = p.lost && r.Code != core.LeaseNotFound; r.Code == core.OK {
 		w.judgeWhole(p, &r)
 		for _, part := range p.job {
 			part.lease.ExpiresMillis = r.Lease.ExpiresMillis

@@ -72,7 +72,8 @@ func (w *world) provision(l *sold) {
 	if w.format < 3 {
 		l.Seats.ExpiryGrace, l.Seats.RevocationGrace, l.Seats.Weights, l.Seats.Attributes = 0, 0, "", ""
 	}
-	l.weights, w.weighed, w.sold = l.Seats.Weights.List(), w.weighed || l.Seats.Weights != "", max(w.sold, w.now+1)
+	l.weights = slices.DeleteFunc(l.Seats.Weights.List(), func(one license.Weight) bool { return one.ProductID == l.ProductID })
+	l.Seats.Weights, w.weighed, w.sold = license.WeightsOf(l.weights), w.weighed || l.Seats.Weights != "", max(w.sold, w.now+1)
 	for _, one := range append(l.Seats.Weights.List(), license.Weight{ProductID: l.ProductID, Units: 1}) {
 		of := [2]core.ProductID{l.ProductID, one.ProductID}
 		w.heaviest[of] = max(w.heaviest[of], one.Units)
