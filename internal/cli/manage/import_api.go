@@ -96,6 +96,8 @@ func (a *publicAPI) explain(r *refusal) error {
 		return cmdutil.CodedError{Err: fmt.Errorf("%s: the user has a second factor: set %s to the token of a service account, or of a session from POST /api/v1/login", a.URL, sessionEnv), Code: cmdutil.ExitForbidden}
 	case r.is(core.Unauthenticated), r.is(core.KeyExpired):
 		return cmdutil.CodedError{Err: fmt.Errorf("%s: %s; check %s", a.URL, cmp.Or(r.Detail, r.Title), a.credentials), Code: cmdutil.ExitForbidden}
+	case len(r.Errors) > 0 && r.Errors[0].Pointer == "/product/version":
+		return fmt.Errorf("%s: takes no decimal ranges of versions until its upgrade is finished: %w", a.URL, r)
 	case r.Status == http.StatusForbidden:
 		return cmdutil.CodedError{Err: fmt.Errorf("%s: %w", a.URL, r), Code: cmdutil.ExitForbidden}
 	}

@@ -141,6 +141,7 @@ func TestImportExplainsRefusals(t *testing.T) {
 		{[]string{`401 {"code":"unauthenticated","detail":"no"}`}, cmdutil.ExitForbidden, ": no; check " + vendorKeyEnv},
 		{[]string{`401 {"code":"unauthenticated","detail":"no","errors":[{"pointer":"/email"}]}`}, cmdutil.ExitForbidden, ": no; check " + vendorKeyEnv},
 		{[]string{`401 {"code":"unauthenticated","errors":[{"pointer":"/totp"}]}`}, cmdutil.ExitForbidden, ": the user has a second factor"},
+		{[]string{`422 {"code":"invalid_field","errors":[{"pointer":"/product/version"}]}`}, cmdutil.ExitFailed, ": takes no decimal ranges"},
 		{[]string{`400 {"code":"invalid_request","detail":"no","errors":[{"pointer":"/totp"}]}`}, cmdutil.ExitFailed, ": no: totp (400 invalid_request)"},
 	} {
 		s := clitest.Play(t, clitest.Script{"GET /a": c.replies})

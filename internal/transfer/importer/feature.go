@@ -136,14 +136,15 @@ func (r *reader) withoutCopies(grants []*grant) (once []*grant) {
 	return once
 }
 
-// packageOf returns the last PACKAGE line that a line enables, or nil.
-func (r *reader) packageOf(g *grant) *bundle {
-	for _, b := range slices.Backward(r.packages) {
-		if g.origin == fromLicense && strings.EqualFold(b.name, g.name) && (b.version == "" || decimal(b.version) == decimal(g.version)) {
-			return b
+// packageOf returns the last PACKAGE line that a line enables, unless another supersedes it; or nil.
+func (r *reader) packageOf(g *grant) (found *bundle) {
+	for _, b := range r.packages {
+		if g.origin == fromLicense && strings.EqualFold(b.name, g.name) && (b.version == "" || decimal(b.version) == decimal(g.version)) &&
+			(found == nil || !found.supersedes || found.issued <= b.issued) {
+			found = b
 		}
 	}
-	return nil
+	return found
 }
 
 // unpack replaces packages by their components. A suite stays one feature, on which its components draw.

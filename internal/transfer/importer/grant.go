@@ -58,8 +58,10 @@ type grant struct {
 type bundle struct {
 	Place
 	name, daemon, version string
+	issued                string
 	components            []component
 	suite, reserved, used bool
+	supersedes            bool
 }
 
 type component struct {
@@ -178,6 +180,10 @@ func (r *reader) readPackage(s *statement, words []string) error {
 	}
 	b := &bundle{Place: s.Place, name: words[0], daemon: words[1], suite: strings.HasPrefix(strings.ToUpper(attributes["OPTIONS"]), "SUITE")}
 	b.reserved = strings.EqualFold(attributes["OPTIONS"], "SUITE_RESERVED")
+	_, b.supersedes = attributes["SUPERSEDE"]
+	if day, err := parseDay(attributes["ISSUED"]); err == nil && day != Forever {
+		b.issued = day
+	}
 	if versionShape.MatchString(words[2]) {
 		b.version = words[2]
 	}

@@ -18,7 +18,12 @@ func (r *reader) upgrade(u *grant) {
 	for _, f := range r.featuresNamed(u.name) {
 		lines := slices.Clone(f.grants)
 		slices.Reverse(lines)
-		later := func(g *grant) int { return max(0, cmp.Compare(g.Line, u.Line)) }
+		later := func(g *grant) int {
+			if g.File == u.File && g.Line <= u.Line {
+				return 0
+			}
+			return 1
+		}
 		slices.SortStableFunc(lines, func(a, b *grant) int { return later(a) - later(b) })
 		left := u.seats
 		for _, g := range lines {

@@ -129,7 +129,7 @@ func (r *reader) aimAtPools(o *option, f *feature, grants []*grant) {
 		r.note(o.Place, Differs, "%s counts in each of the %d pools of %s", o.keyword, len(pools), f.name)
 	}
 	for _, p := range to {
-		r.record(o, p, slices.DeleteFunc(slices.Clone(grants), func(g *grant) bool { return g.pool != p && (p != f || o.kind >= setLinger) }))
+		r.record(o, p, slices.DeleteFunc(slices.Clone(grants), func(g *grant) bool { return g.pool != p && (p != f || o.kind == setLinger || o.kind == setBorrowHours) }))
 	}
 }
 
@@ -149,7 +149,7 @@ func (r *reader) record(o *option, f *feature, grants []*grant) {
 		}
 		return
 	}
-	if len(grants) < len(f.reach()) && (o.kind == ruleReserve || o.kind >= rulePriority) && o.attribute+lower(o.feature) != lower(f.name) && !o.all {
+	if len(grants) < len(f.reach()) && (o.kind == ruleReserve || o.kind >= rulePriority) {
 		r.note(o.Place, Differs, "is for all seats of %s, whose pools become one", f.name)
 	}
 	switch last := f.settings[o.kind]; {

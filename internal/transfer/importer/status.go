@@ -293,7 +293,7 @@ func (r *reader) noteStatusGaps() {
 	for _, figures := range slices.Sorted(maps.Keys(alike)) {
 		if grants := alike[figures]; len(grants) > 1 {
 			for _, g := range grants {
-				r.note(g.Place, Differs, "%d features have the same figures, %d issued and %s in use. Each gets %[2]d seats, which is too many if they share a package or tokens: add the license file",
+				r.note(g.Place, Differs, "%d features have the same figures, %d issued and %s in use. Each gets that many seats, which is too many if they share a package or tokens: add the license file",
 					len(grants), g.seats, g.inUse)
 			}
 		}
