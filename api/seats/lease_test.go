@@ -143,6 +143,19 @@ func TestTokensNameTheKeyOfTheirCheckout(t *testing.T) {
 	}
 }
 
+func TestVerifiedTokensListOneVendorsLeases(t *testing.T) {
+	c := callOf(edgetest.NewCall(apitest.Live.Server))
+	job := &license.LeaseResult{
+		Lease: license.Lease{ID: 1, VendorID: "vector"}, With: []license.Lease{{ID: 2, VendorID: "other"}, {ID: 3, VendorID: "vector"}},
+	}
+	for _, nonce := range [][]byte{[]byte("n"), nil} {
+		claims, err := base64.RawURLEncoding.DecodeString(strings.Split(string(c.appendToken(nil, job, &body.Operation{Kind: body.Heartbeat, Nonce: nonce}, nil)), ".")[1])
+		require.NoError(t, err)
+		require.Equal(t, nonce == nil, strings.Contains(string(claims), `"jti":"lease-2"`))
+		require.Contains(t, string(claims), `"jti":"lease-3"`)
+	}
+}
+
 // A return names its machine only where the key has no such lease.
 func TestReturnOfAnotherKeysBorrowedLease(t *testing.T) {
 	s := edgetest.NewHandlerScript(t)

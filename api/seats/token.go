@@ -1,6 +1,8 @@
 package seats
 
 import (
+	"slices"
+
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
@@ -40,7 +42,7 @@ func (c *call) appendToken(b []byte, r *license.LeaseResult, o *body.Operation, 
 	claims = appendClaim(claims, `,"ver":`, version)
 	claims = wire.AppendMember(claims, `,"typ":`, string(l.Type()))
 	claims = wire.AppendNumber(claims, `,"cnt":`, l.Count)
-	claims = wire.AppendList(wire.AppendAttributes(claims, `,"atr":`, l), `,"with":`, r.With, appendPartClaims)
+	claims = wire.AppendList(wire.AppendAttributes(claims, `,"atr":`, l), `,"with":`, provedParts(r, o), appendPartClaims)
 	claims = wire.AppendMember(claims, `,"fpr":`, l.Fingerprint)
 	claims = appendClaim(claims, `,"agt":`, string(c.HTTP.Request.Header.Peek(wire.HeaderAgentKey)))
 	claims = appendClaim(claims, `,"nonce":`, string(o.Nonce))
@@ -50,6 +52,15 @@ func (c *call) appendToken(b []byte, r *license.LeaseResult, o *body.Operation, 
 		claims = appendClaim(claims, `,"idk":`, string(key))
 	}
 	return s.Sign(b, s.Header, append(claims, '}'))
+}
+
+// provedParts returns the further leases that a token lists. An application that verifies knows them by id, product and
+// count, which another vendor's leases can have in another tenant. So it is told only of its own vendor's.
+func provedParts(r *license.LeaseResult, o *body.Operation) []license.Lease {
+	if o.Nonce == nil {
+		return r.With
+	}
+	return slices.DeleteFunc(slices.Clone(r.With), func(l license.Lease) bool { return l.VendorID != r.Lease.VendorID })
 }
 
 // appendPartClaims appends the claims of a job's further lease.

@@ -2,6 +2,8 @@ package agent
 
 import (
 	"context"
+	"log/slog"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -181,6 +183,14 @@ func TestRelayKeepsAJob(t *testing.T) {
 		require.Empty(t, leases)
 		require.Empty(t, keptBy(relay))
 	})
+}
+
+func TestRelayAloneSignsOneVendorsLeases(t *testing.T) {
+	r := NewRelay(&url.URL{}, nil, time.Hour, slog.New(slog.DiscardHandler))
+	with := []partClaims{{ID: "lease-2", VendorID: "other"}, {ID: "lease-3", VendorID: "acme"}}
+	l := &kept{hold: time.Hour, confirmed: time.Now(), token: signToken(serverKey, &claims{VendorID: "acme", AgentKey: r.up.agentKey, With: with})}
+	got := r.answerAlone(l, &operation{fields: object{"nonce": encode("n")}}, reply{})
+	require.Equal(t, with[1:], claimsOf(got.body.text("token")).With)
 }
 
 func TestSupplyCountsSeatsOfTheProduct(t *testing.T) {

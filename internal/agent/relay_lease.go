@@ -340,6 +340,7 @@ func (r *Relay) answerAlone(l *kept, op *operation, outage reply) reply {
 	if c.AgentKey != r.up.agentKey || elapsed(l.confirmed) >= time.Hour {
 		return outage
 	}
+	c.With = slices.DeleteFunc(c.With, func(part partClaims) bool { return part.VendorID != c.VendorID }) // as the server does for a nonce
 	c.ExpiresAt = min(c.ExpiresAt, got.body.moment("expires_at").Unix())
 	c.IssuedAt, c.Nonce, c.Key, c.AgentKey = c.ExpiresAt-seconds(l.ttl), op.fields.text("nonce"), "", ""
 	got.body["token"] = encode(signToken(r.key, &c, l.token))
