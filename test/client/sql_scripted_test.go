@@ -176,6 +176,8 @@ func (p *postgres) whatRan(t *testing.T) {
 				EXECUTE format('CREATE VIEW %I.%I AS SELECT * FROM public.%2$I', r.schema_name, r.t);
 			END LOOP;
 		END $$`)
+	c.ask(t, `INSERT INTO overage (tenant_id, month, sequence, at, license_id, borrow_id, key_id, uses, unit_price, currency)
+		SELECT 'acme', date_trunc('month', at AT TIME ZONE 'UTC'), 1, at, 'LIC-acme', 'lease-2', 'k', 25, 4, 'EUR' FROM audit WHERE tenant_id = 'acme'`)
 	c.Close(t.Context())
 	c.records["acme"], c.ran = 2, `,"product":"solver","product_id":"solver","version":"2027.1","units":25`
 	require.NoError(t, c.catchUp())

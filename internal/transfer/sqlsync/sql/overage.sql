@@ -6,4 +6,5 @@ SELECT $1, date_trunc('month', at AT TIME ZONE 'UTC'), sequence, at, license_id,
 FROM json_to_recordset($2) AS r(sequence bigint, at timestamptz, license_id text, lease_id text, key_id text, uses bigint, unit_price numeric,
     currency text, kept_uses bigint, "user" text, project text, shared boolean, product_id text, version text)
 ON CONFLICT (tenant_id, month, sequence) DO UPDATE
-SET (kept_uses, "user", project, shared) = (excluded.kept_uses, excluded."user", excluded.project, excluded.shared)
+SET (kept_uses, "user", project, shared, product_id, version)
+    = (excluded.kept_uses, excluded."user", excluded.project, excluded.shared, excluded.product_id, excluded.version)
