@@ -34,9 +34,9 @@ const columns: Column<Run>[] = [
   { accessor: 'unit_hours', title: text.unitHours, number: true, wide: true, render: (r) => hours(r.unit_hours) },
 ];
 
-/** The products that have drawn on a license this month. An add-on may have some without weights of its own, so it says that there are none only if they are `expected`. */
-export function Runs({ id, expected, addOn = false }: { id: string; expected: boolean; addOn?: boolean }) {
-  const runs = useApi(['runs', id], (signal) => api.GET('/api/v1/licenses/{id}/runs', { params: { path: { id } }, signal }), { enabled: expected || addOn, staleTime: 0, refetchInterval: 60_000 });
+/** The products that have drawn on a license this month. The weights may be another license's, so it says that there are none only if they are `expected`. */
+export function Runs({ id, expected }: { id: string; expected: boolean }) {
+  const runs = useApi(['runs', id], (signal) => api.GET('/api/v1/licenses/{id}/runs', { params: { path: { id } }, signal }), { staleTime: 0, refetchInterval: 60_000 });
   if (!expected && (runs.data?.items.length ?? 0) === 0) return null;
   return (
     <Stack gap="xs" component="section" aria-label={text.ran}>

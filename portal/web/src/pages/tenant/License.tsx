@@ -94,7 +94,7 @@ function Body({ license, request }: { license: License; request: SeatRequest | u
           <PoolCard license={license} others={others} />
           {others.length > 0 && <WholePool license={license} others={others} />}
           <LicenseUsage license={license} />
-          <Runs id={license.license_id} expected={[license, ...others].some((l) => l.weights !== undefined)} />
+          {[license, ...others].some((l) => l.weights !== undefined) && <Runs id={license.license_id} expected />}
           <Restricted to="view_leases">
             <QueueTable license={license} waiting={sumOf([license, ...(inForce(license) ? others : [])], (l) => l.waiting ?? 0)} />
             <LeaseTable license={license} />

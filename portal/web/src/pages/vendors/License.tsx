@@ -52,7 +52,7 @@ export default function LicensePage() {
         </SimpleGrid>
         <TermsCard terms={license.entitlement} />
         <UsageChart license={license} />
-        <Runs id={license.license_id} expected={license.entitlement.weights !== undefined} addOn={license.add_on} />
+        <Runs id={license.license_id} expected={license.entitlement.weights !== undefined} />
       </Stack>
     </>
   );
