@@ -185,6 +185,16 @@ func TestRelayKeepsAJob(t *testing.T) {
 	})
 }
 
+func TestRelayKeepsTheVendorOfAJobThatFellBack(t *testing.T) {
+	withRelay(t, func(t *testing.T, s *testSite, _ *tap, relay *door) {
+		s.allotOther("cam", time.Hour)
+		job := relay.do(201, opCheckout, `{"product_id":"fem","fallbacks":["cad"],"vendor_id":"acme","user":"anna","with":[{"product_id":"cam"}]}`)
+		require.Contains(t, keptBy(relay), job.text("lease_id"))
+		again := relay.backend.(*Relay).leases[job.text("lease_id")].checkout
+		require.JSONEq(t, `{"product_id":"cad","vendor_id":"acme"}`, again.only("product_id", "vendor_id", "fallbacks").String())
+	})
+}
+
 func TestRelayAloneSignsOneVendorsLeases(t *testing.T) {
 	r := NewRelay(&url.URL{}, nil, time.Hour, slog.New(slog.DiscardHandler))
 	with := []partClaims{{ID: "lease-2", VendorID: "other"}, {ID: "lease-3", VendorID: "acme"}}

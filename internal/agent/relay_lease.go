@@ -118,7 +118,7 @@ func (r *Relay) keep(who caller, op *operation, ttl time.Duration, process conte
 	id, product := got.body.text("lease_id"), got.body.text("product_id")
 	l := &kept{id: id, current: id, further: furtherIn(got.body), who: who, ttl: ttl, seen: time.Now()}
 	l.checkout = op.fields.without("wait_seconds", "ticket_id", "fallbacks").with("product_id", product)
-	if product != op.fields.text("product_id") {
+	if product != op.fields.text("product_id") && len(op.further()) == 0 { // a job's other products need their vendor
 		delete(l.checkout, "vendor_id")
 	}
 	if op.verified() { // it would refuse the tokens of another lease
