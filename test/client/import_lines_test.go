@@ -49,7 +49,8 @@ func (s *importSite) testOrders(t *testing.T) {
 
 	require.Regexp(t, `created .*the tenant also has \S+ \(permanent, commit_qty 3\)`, s.imports(t, 0, s.both(), "flexnet more.lic --apply"))
 	require.Equal(t, map[string]any{"vendor_string": ""}, s.grant(t, "Mesh", "ben", "11.2")["attributes"])
-	s.applies(t, s.both(), "flexnet same.lic")
+	require.Contains(t, s.imports(t, 1, s.both(), "flexnet same.lic --apply"), "use --add-on", "it may only have a new signature")
+	s.applies(t, s.both(), "flexnet same.lic --add-on")
 	for _, files := range []string{"first.lic", "more.lic", "same.lic more.lic first.lic"} {
 		s.settled(t, "flexnet "+files)
 	}
@@ -81,6 +82,54 @@ func (s *importSite) testOrders(t *testing.T) {
 	require.EqualValues(t, 5, s.seats(t, "post"))
 }
 
+// testDoubts imports files that may add to the tenant's seats or replace them, one after the other.
+func (s *importSite) testDoubts(t *testing.T) {
+	for name, text := range map[string]string{
+		"ten":     "INCREMENT weld acmed 1.0 NEXT_YEAR 10 SIGN=D0",
+		"eight":   "INCREMENT weld acmed 1.0 NEXT_YEAR 8 SIGN=D1",
+		"renewal": "INCREMENT weld acmed 1.0 permanent 9 SIGN=D2",
+		"less":    "INCREMENT weld acmed 1.0 IN_TWO_YEARS 4 SIGN=D3",
+		"trim":    "INCREMENT trim acmed 1.0 permanent 3 SIGN=E0",
+		"upgrade": "UPGRADE trim acmed 1.0 2.0 permanent 3 SIGN=E1",
+		"fold":    "INCREMENT fold acmed 1.0 permanent 3 SIGN=F0",
+		"bend":    "INCREMENT bend acmed 1.0 permanent 3 SUPERSEDE=fold ISSUED=1-jan-2020 SIGN=F1",
+		"first":   "INCREMENT press acmed 1.0 31-dec-2090 3 SIGN=A0",
+		"next":    "INCREMENT press acmed 1.0 31-dec-2091 3 START=1-jan-2091 SIGN=A1",
+	} {
+		s.write(t, name, text+"\n")
+	}
+	for _, c := range []struct {
+		args, product string
+		code, seats   int
+	}{
+		{"ten", "weld", 0, 10},
+		{"eight", "weld", 1, 10},
+		{"renewal", "weld", 1, 10},
+		{"renewal --on-conflict keep", "weld", 0, 10},
+		{"renewal --on-conflict overwrite", "weld", 0, 9},
+		{"ten renewal", "weld", 1, 9},
+		{"eight", "weld", 1, 9},
+		{"less --on-conflict overwrite", "weld", 0, 4},
+		{"trim", "trim", 0, 3},
+		{"trim upgrade --add-on", "trim", 1, 3},
+		{"trim upgrade --add-on --on-conflict overwrite", "trim", 0, 3},
+		{"fold", "fold", 0, 3},
+		{"fold bend", "bend", 1, 0},
+		{"first", "press", 0, 3},
+		{"next", "press", 0, 3},
+	} {
+		s.imports(t, c.code, s.both(), "flexnet --apply "+c.args)
+		require.EqualValues(t, c.seats, s.seats(t, c.product), c.args)
+	}
+	require.Len(t, s.licenses(t, "press"), 2)
+	for _, l := range s.licenses(t, "press") {
+		require.NotEqual(t, true, l.(map[string]any)["add_on"], "a renewal is a successor")
+	}
+	status, reply := s.call(t, "POST", s.Demo.VendorURL+"/api/v1/licenses/"+s.licenses(t, "weld")[0].(map[string]any)["license_id"].(string)+"/revoke", s.Demo.VendorKey, "")
+	require.Equal(t, http.StatusOK, status, reply)
+	require.Contains(t, s.imports(t, 1, s.both(), "flexnet less --apply"), "- revoked")
+}
+
 func (s *importSite) testWeights(t *testing.T) {
 	s.write(t, "p.lic", `PACKAGE basic acmed 1.0 COMPONENTS="draw" SIGN=4A
 INCREMENT basic acmed 1.0 permanent 1 SIGN=4B
@@ -104,10 +153,11 @@ INCREMENT studio acmed 1.0 permanent 1 SUITE_DUP_GROUP=UH SIGN=4F
 	s.write(t, "more.lic", "INCREMENT basic acmed 1.0 permanent 1 SIGN=5A\n")
 	require.Contains(t, s.imports(t, 2, s.both(), "flexnet more.lic --apply"), "add the file that has its PACKAGE line")
 
-	s.write(t, "t.lic", "LICENSE acme units 1.0 permanent 5 sig=A0\nLICENSE acme bake 2.0 permanent token token=\"<units 1.0 3>\" sig=A1\n")
+	s.write(t, "t.lic", "LICENSE acme units 1.0 permanent 5 sig=A0\nLICENSE acme bake 2.0 NEXT_YEAR token token=\"<units 1.0 3>\" sig=A1\n")
 	s.write(t, "rlm.opt", "INCLUDEALL user licadmin\n")
 	s.applies(t, s.both(), "rlm t.lic rlm.opt")
 	s.settled(t, "rlm t.lic")
+	require.Len(t, s.licenses(t, "units"), 2, "the token ends before its seats")
 	require.EqualValues(t, 3, s.grant(t, "bake", "anna", "2.0")["units"])
 	require.Equal(t, "license_unavailable", s.checkout(t, "bake", "ben", ""))
 }
@@ -192,4 +242,7 @@ INCREMENT set acmed 1.0 permanent 1 SIGN=A6
 	require.Equal(t, []float64{5, 5, 0, 1}, seats(), "a line that is just like the license is taken for it")
 	s.applies(t, s.both(), "flexnet e.lic more.lic")
 	require.Equal(t, []float64{5, 5, 0, 2}, seats())
+
+	s.write(t, "renewal.lic", "INCREMENT set acmed 2.0 permanent 3 SIGN=D0\n")
+	require.Contains(t, s.imports(t, 1, s.both(), "flexnet renewal.lic --apply --on-conflict overwrite"), "revoke ", "or the further order would count twice")
 }

@@ -145,6 +145,7 @@ func TestImport(t *testing.T) {
 		{"RLM, for a product that exists", s.testRLM},
 		{"a revoked license stays revoked", s.testRevoked},
 		{"a further order adds seats, and a renewal doesn't", s.testOrders},
+		{"in doubt an import stops", s.testDoubts},
 		{"packages, suites and tokens", s.testWeights},
 		{"overwrite takes away what the options no longer have", s.testTakingAway},
 		{"what an earlier release has made is recognized", s.testEarlierRelease},

@@ -141,6 +141,11 @@ func (j *importJob) compareProducts(a *publicAPI, listed map[string]bool, issued
 	}
 	maps.DeleteFunc(besides, func(_ string, is bool) bool { return !is })
 	j.besides = slices.Sorted(maps.Keys(besides))
+	for _, id := range j.besides {
+		if slices.ContainsFunc(issued[id], j.isReplaced) {
+			j.compareLicenses(a, &importer.Product{ID: id}, issued[id])
+		}
+	}
 	return nil
 }
 
@@ -286,9 +291,17 @@ func (j *importJob) attributes(have issuedLicense, want importer.License, pool [
 
 func (j *importJob) isMain(l issuedLicense) bool { return !l.AddOn && !j.isOver(l) }
 
-// generate makes a license, and returns the product's with it. That of a line is an add-on, unless it is the first.
+// addsOn reports whether a line's license is an add-on: unless it is the first, or succeeds a main license.
+func (j *importJob) addsOn(line importer.License, issued []issuedLicense) bool {
+	mains := slices.DeleteFunc(slices.Clone(issued), func(l issuedLicense) bool { return !j.isMain(l) })
+	succeeds := slices.ContainsFunc(mains, func(l issuedLicense) bool { return line.Follows(l.License) }) &&
+		!slices.ContainsFunc(mains, func(l issuedLicense) bool { return line.Overlaps(l.License) })
+	return line.OnlyWeights() || line.Key != "" && len(mains) > 0 && !succeeds
+}
+
+// generate makes a license, and returns the product's with it.
 func (j *importJob) generate(ctx context.Context, a *publicAPI, p *importer.Product, line importer.License, issued []issuedLicense) ([]issuedLicense, error) {
-	l := issuedLicense{License: line, AddOn: line.Key != "" && slices.ContainsFunc(issued, j.isMain), currency: j.currency}
+	l := issuedLicense{License: line, AddOn: j.addsOn(line, issued), currency: j.currency}
 	if at := slices.IndexFunc(issued, func(l issuedLicense) bool { return !j.isOver(l) }); at >= 0 {
 		l.currency, l.metering = cmp.Or(issued[at].currency, l.currency), issued[at].metering
 	}

@@ -39,8 +39,13 @@ func (j *importJob) matchPool(lines []importer.License, issued []issuedLicense) 
 	lines = m.pair(lines, func(p licensePair) bool { return p.have.Key != "" && p.have.Key == p.want.Key && j.agree(p) })
 	lines = m.pair(lines, func(p licensePair) bool { return (p.have.amended || p.have.Reported) && j.agree(p) })
 	lines = m.pair(lines, func(p licensePair) bool { return p.have.Key != "" && p.have.Key == p.want.Key })
-	m.matchNew(m.matchSums(lines))
+	seated := m.matchSums(slices.DeleteFunc(slices.Clone(lines), importer.License.OnlyWeights))
+	m.matchNew(m.pair(seated, func(p licensePair) bool { // a vendor may have entered an order by hand
+		return !j.addOn && p.have.Key == "" && p.have.AddOn && p.have.Seats == p.want.Seats && p.have.Period(j.today) == p.want.Period(j.today)
+	}))
+	m.added = append(m.added, slices.DeleteFunc(lines, func(l importer.License) bool { return !l.OnlyWeights() })...)
 	m.findGone()
+	m.block(slices.DeleteFunc(slices.Clone(m.others), func(l issuedLicense) bool { return !j.isReplaced(l) }))
 	for _, p := range m.pairs {
 		if p.have.Start <= j.today && p.want.Start > j.today && m.blocked == "" {
 			m.blocked = "let " + p.have.ID + " end before " + p.want.Start + " first"
@@ -51,6 +56,18 @@ func (j *importJob) matchPool(lines []importer.License, issued []issuedLicense) 
 
 func (j *importJob) isOver(l issuedLicense) bool {
 	return l.Status == core.LicenseRevoked || l.End < j.today
+}
+
+// isReplaced reports whether the files have a license's line, and others that take its place.
+func (j *importJob) isReplaced(l issuedLicense) bool {
+	return !l.amended && !j.isOver(l) && slices.Contains(j.plan.Replaced, l.Key)
+}
+
+// block stops the import if some licenses would have to go.
+func (m *poolMatch) block(licenses []issuedLicense) {
+	if len(licenses) > 0 && m.blocked == "" {
+		m.blocked = "revoke " + licenseStates(licenses) + " first"
+	}
 }
 
 func (j *importJob) describe(l importer.License) string {
@@ -90,21 +107,22 @@ func (m *poolMatch) pair(lines []importer.License, fits func(licensePair) bool) 
 // inTheWay returns the other licenses, of lines or not, that have a day in common with one of some lines.
 func (m *poolMatch) inTheWay(lines []importer.License, ofLines bool) (issued []issuedLicense, plain []importer.License) {
 	for _, l := range m.others {
-		if (l.Key != "") == ofLines && (ofLines || !l.AddOn) && slices.ContainsFunc(lines, l.Overlaps) {
+		if (l.Key != "") == ofLines && (ofLines || !l.AddOn) && !l.OnlyWeights() && slices.ContainsFunc(lines, l.Overlaps) {
 			issued, plain = append(issued, l), append(plain, l.License)
 		}
 	}
 	return issued, plain
 }
 
-// lesser compares new lines with licenses that they might replace. A renewal has neither fewer seats nor an earlier end.
-func (m *poolMatch) lesser(lines, licenses []importer.License) (fewer, shorter bool) {
-	if slices.ContainsFunc(lines, func(l importer.License) bool { return l.Replaces || l.Reported }) {
-		return false, false
+// lesser reports whether new lines are taken for a further order without asking. A renewal or a new edition may have
+// fewer seats than the licenses that it replaces, or an earlier end, but hardly both.
+func (m *poolMatch) lesser(lines, licenses []importer.License) bool {
+	if m.onConflict == conflictOverwrite || slices.ContainsFunc(lines, func(l importer.License) bool { return l.Replaces || l.Reported }) {
+		return false
 	}
 	seats, end := importer.Extent(lines, m.today)
 	hasSeats, hasEnd := importer.Extent(licenses, m.today)
-	return seats < hasSeats, end < hasEnd
+	return seats < hasSeats && end < hasEnd
 }
 
 // matchSums finds lines in the licenses that were made by hand or by an earlier release, each of which has the sum of
@@ -123,10 +141,12 @@ func (m *poolMatch) matchSums(lines []importer.License) []importer.License {
 		apart := !slices.ContainsFunc(lines, func(line importer.License) bool {
 			return slices.ContainsFunc(plain, func(l importer.License) bool { return l.End == line.End })
 		})
-		if fewer, shorter := m.lesser(lines, plain); m.addOn || fewer && shorter && apart {
+		if m.addOn || apart && m.lesser(lines, plain) {
 			return lines
 		}
 		chosen, rest, m.doubtful = lines, nil, len(m.pairs) == 0
+		olds, _ := m.inTheWay(lines, true) // whose seats the sum of the lines may hold too
+		m.block(olds)
 	}
 	sums := importer.Sum(chosen)
 	if len(stock) > len(sums) {
@@ -148,13 +168,17 @@ func (m *poolMatch) matchSums(lines []importer.License) []importer.License {
 // matchNew decides whether lines without a license add to the licenses of other lines, or replace them.
 func (m *poolMatch) matchNew(lines []importer.License) {
 	olds, plain := m.inTheWay(lines, true)
-	fewer, shorter := m.lesser(lines, plain)
-	reported := slices.ContainsFunc(olds, func(l issuedLicense) bool { return l.Reported })
-	// Files that have a line that was imported are a new edition of those files.
-	order := !m.edition && len(m.pairs) == 0 && !reported && (fewer && shorter || (fewer || shorter) && m.onConflict != conflictOverwrite)
+	if m.addOn {
+		olds = slices.DeleteFunc(olds, func(l issuedLicense) bool { return !m.isReplaced(l) })
+	}
+	// Files that have a line that was imported are a new edition of those files. A line may also be one that has been
+	// overwritten since, or one with a new signature.
+	order := !m.addOn && !m.edition && len(m.pairs) == 0 && m.lesser(lines, plain) && !slices.ContainsFunc(olds, func(l issuedLicense) bool {
+		return l.Reported || l.amended || slices.ContainsFunc(lines, func(line importer.License) bool { return m.agree(licensePair{l, line}) })
+	})
 	switch {
-	case len(olds) > 0 && !m.addOn && !order:
-		m.doubtful = true
+	case len(olds) > 0 && !order:
+		m.doubtful = !m.addOn
 		for _, alike := range []func(licensePair) bool{
 			m.agree,
 			func(p licensePair) bool { return p.have.End == p.want.End },
@@ -165,11 +189,9 @@ func (m *poolMatch) matchNew(lines []importer.License) {
 				return alike(p) && slices.ContainsFunc(olds, func(l issuedLicense) bool { return l.ID == p.have.ID })
 			})
 		}
-		if left := slices.DeleteFunc(olds, func(l issuedLicense) bool {
+		m.block(slices.DeleteFunc(olds, func(l issuedLicense) bool {
 			return !slices.ContainsFunc(m.others, func(o issuedLicense) bool { return o.ID == l.ID })
-		}); len(left) > 0 {
-			m.blocked = "revoke " + licenseStates(left) + " first"
-		}
+		}))
 		fallthrough
 	case slices.ContainsFunc(lines, func(l importer.License) bool { return l.Replaces }):
 		m.instead = append(m.instead, lines...)
@@ -178,15 +200,26 @@ func (m *poolMatch) matchNew(lines []importer.License) {
 	}
 }
 
-// findGone looks for what was revoked, which must not come back unasked.
+// findGone looks for what was revoked or overwritten, which must not come back unasked.
 func (m *poolMatch) findGone() {
 	lines := slices.Concat(m.instead, m.added)
 	for _, l := range m.issued {
-		replaced := slices.ContainsFunc(m.issued, func(o issuedLicense) bool { return !m.isOver(o) && o.Overlaps(l.License) })
-		if m.isOver(l) && slices.ContainsFunc(lines, func(line importer.License) bool {
-			return l.Key != "" && l.Key == line.Key || l.Key == "" && !l.AddOn && !replaced && !m.addOn && l.Overlaps(line)
+		state, replaced := string(l.Status), slices.ContainsFunc(m.issued, func(o issuedLicense) bool { return !m.isOver(o) && o.Overlaps(l.License) })
+		if !m.isOver(l) {
+			state = "overwritten in"
+		}
+		if slices.ContainsFunc(lines, func(line importer.License) bool {
+			switch {
+			case l.Key != "" && l.Key == line.Key:
+				return m.isOver(l) || !m.addOn
+			case m.addOn || !m.isOver(l):
+				return false
+			case l.Key != "":
+				return m.agree(licensePair{l, line})
+			}
+			return !l.AddOn && !replaced && l.Overlaps(line)
 		}) {
-			m.gone, m.instead, m.added = append(m.gone, string(l.Status)+" "+l.ID), lines, nil
+			m.gone, m.instead, m.added = append(m.gone, state+" "+l.ID), lines, nil
 		}
 	}
 }

@@ -56,6 +56,9 @@ func (l License) SameTerms(other License) bool {
 // Overlaps reports whether two licenses have a day in common.
 func (l License) Overlaps(other License) bool { return l.Start <= other.End && other.Start <= l.End }
 
+// Follows reports whether a license begins on the day after another's last.
+func (l License) Follows(other License) bool { return addDays(l.Start, -1) == other.End }
+
 func (w Who) String() string {
 	var parts []string
 	for _, part := range [][2]string{{"user", w.User}, {"host", w.Host}, {"project", w.Project}, {"key", w.KeyID}, {"group", w.Group}, {"each", w.Per}} {

@@ -60,6 +60,7 @@ func (r *reader) settleGrants() {
 	for _, g := range counted {
 		if served := first[lower(g.name)]; g.exclusive && served != g {
 			r.note(g.Place, LeftOut, "only one FEATURE line of %s counts (%s); INCREMENT lines add up", g.name, served.Place)
+			r.replaced(g)
 			continue
 		}
 		r.noteAttributes(g)
@@ -197,6 +198,7 @@ func (r *reader) withoutSuperseded(grants []*grant) []*grant {
 				}
 			default:
 				gone[old] = true
+				r.replaced(old)
 				r.note(old.Place, LeftOut, "is superseded by %s", g.Place)
 			}
 		}

@@ -75,6 +75,7 @@ func (r *reader) cut(g, u *grant, seats int64) {
 	r.raise(pieces[0], u)
 	f := g.pool
 	if g.seats -= seats; g.seats == 0 {
+		r.replaced(g)
 		f.grants = slices.DeleteFunc(f.grants, func(o *grant) bool { return o == g })
 	} else { // what is counted for the whole line is shared out
 		names := g.namedUsers * seats / (g.seats + seats)
@@ -139,7 +140,7 @@ func (r *reader) licensesOf(f *feature, id func(name string) string) []License {
 		keys[g.identity]++
 		l := License{
 			Start: max(g.start, r.today), End: g.end, Version: versionRange(g.version), Terms: r.termsOf(g), Attributes: g.texts(), Source: g.Place,
-			Key: Digest(fmt.Sprint(g.identity, " ", keys[g.identity])), Replaces: g.replaces, Reported: g.origin != fromLicense, version: g.version,
+			Key: g.key(keys[g.identity]), Replaces: g.replaces, Reported: g.origin != fromLicense, version: g.version,
 		}
 		if l.Seats = r.bounded(g.Place, "the number of seats", g.seats-g.beyond, core.MaxSeats); g.seats == 0 {
 			l.Seats = r.Uncounted
@@ -151,10 +152,7 @@ func (r *reader) licensesOf(f *feature, id func(name string) string) []License {
 			}
 		}
 		l.Overage = r.bounded(g.Place, "max_overage", min(g.overdraft+g.beyond, max(left, 0)), core.MaxSeats-l.Seats)
-		for _, w := range g.weights {
-			l.Weights = append(l.Weights, Weight{id(w.name), w.units, versionRange(w.version)})
-		}
-		slices.SortFunc(l.Weights, func(a, b Weight) int { return strings.Compare(a.ProductID, b.ProductID) })
+		l.Weights = weightsUntil("", g.weights, id)
 		if strings.Count(strings.TrimRight(g.version, ".0"), ".") > 1 {
 			r.note(g.Place, Differs, "versions compare as decimals, so %s becomes %s", g.version, l.Version)
 		}
@@ -163,9 +161,18 @@ func (r *reader) licensesOf(f *feature, id func(name string) string) []License {
 		}
 		licenses = append(licenses, l)
 	}
+	if len(licenses) == 0 {
+		return licenses
+	}
 	slices.SortStableFunc(licenses, ByDays)
-	return licenses
+	return append(licenses, r.tokenLicenses(f, licenses[0], id)...)
 }
+
+// key returns the Key of a line's nth license in a pool.
+func (g *grant) key(n int) string { return Digest(fmt.Sprint(g.identity, " ", n)) }
+
+// replaced records that other lines have taken the place of one.
+func (r *reader) replaced(g *grant) { r.plan.Replaced = append(r.plan.Replaced, g.key(1)) }
 
 // ByDays orders licenses by their first day, and then the longest first.
 func ByDays(a, b License) int {

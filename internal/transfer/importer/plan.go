@@ -62,6 +62,8 @@ type Plan struct {
 	HasOptions bool `json:"-"`
 	// Strays are the products that options name, and of which the files have no seats.
 	Strays []string `json:"-"`
+	// Replaced are the keys of the lines whose place other lines have taken.
+	Replaced []string `json:"-"`
 }
 
 // Source says what a file was found to be.

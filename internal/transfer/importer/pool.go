@@ -2,6 +2,7 @@ package importer
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -30,6 +31,7 @@ func (r *reader) place(g *grant) {
 type weight struct {
 	name, version string // "": the line's
 	units         int64
+	end           string // "": the line's
 }
 
 // suiteWeights returns the weights of a suite's components.
@@ -39,15 +41,15 @@ func (r *reader) suiteWeights(b *bundle) (weights []weight) {
 			r.note(b.Place, Differs, "a component of a suite takes one of its seats, whatever its count is")
 		}
 		if !strings.EqualFold(c.name, b.name) {
-			weights = r.withWeight(b.Place, weights, weight{c.name, c.version, 1})
+			weights = r.withWeight(b.Place, weights, weight{name: c.name, version: c.version, units: 1})
 		}
 	}
 	return weights
 }
 
-// withWeight adds a weight to a license's, which have one for each product.
+// withWeight adds a weight to a line's, which have one for each product and end.
 func (r *reader) withWeight(at Place, weights []weight, w weight) []weight {
-	switch i := slices.IndexFunc(weights, func(o weight) bool { return strings.EqualFold(o.name, w.name) }); {
+	switch i := slices.IndexFunc(weights, func(o weight) bool { return strings.EqualFold(o.name, w.name) && o.end == w.end }); {
 	case i < 0 && len(weights) == core.MaxWeights:
 		r.note(at, NotUnderstood, "a pool serves %d products at most", core.MaxWeights)
 	case i < 0:
@@ -67,10 +69,10 @@ var tokenPart = regexp.MustCompile(`< *([^\s<>]+) +(\d[\d.]*) +(\d+) *>`)
 // weighToken gives the product of a token a weight in the pools that it stands for.
 func (r *reader) weighToken(t *grant) {
 	if t.start > r.today {
-		r.note(t.Place, NoCounterpart, "a weight has no days of its own: import this token again from %s", t.start)
+		r.note(t.Place, NoCounterpart, "a token that has not begun gets no weight: import it again from %s", t.start)
 		return
 	}
-	if !r.weigh(t, t, 1, map[*grant]bool{}) {
+	if !r.weigh(t, t, 1, t.end, map[*grant]bool{}) {
 		return
 	}
 	r.feature(t.name, t.Place)
@@ -80,8 +82,8 @@ func (r *reader) weighToken(t *grant) {
 	r.noteAttributes(t)
 }
 
-// weigh follows a token, which t takes so many times, to the lines that have seats. It reports whether there are any.
-func (r *reader) weigh(t, by *grant, times int64, seen map[*grant]bool) (found bool) {
+// weigh follows a token, which t takes so many times until a day, to the lines that have seats. It reports whether there are any.
+func (r *reader) weigh(t, by *grant, times int64, end string, seen map[*grant]bool) (found bool) {
 	seen[by] = true
 	parts := tokenPart.FindAllStringSubmatch(by.attributes["TOKEN"], -1)
 	if len(parts) == 0 || len(parts) != strings.Count(by.attributes["TOKEN"], "<") {
@@ -99,18 +101,18 @@ func (r *reader) weigh(t, by *grant, times int64, seen map[*grant]bool) (found b
 		return false
 	}
 	if f := r.features[lower(name)]; f != nil && !strings.EqualFold(name, t.name) {
-		for _, g := range f.grants {
-			if decimal(g.version) < least {
-				continue
-			}
-			if found, g.weights = true, r.withWeight(t.Place, g.weights, weight{t.name, t.version, times}); g.end > min(t.end, by.end) {
-				r.note(t.Place, Differs, "a weight has no days of its own: %s goes on after %s, as long as %s", t.name, min(t.end, by.end), f.name)
-			}
+		lines := slices.DeleteFunc(slices.Clone(f.grants), func(g *grant) bool { return decimal(g.version) < least })
+		w := weight{name: t.name, version: t.version, units: times}
+		if slices.ContainsFunc(lines, func(g *grant) bool { return g.end > end }) {
+			w.end = end
+		}
+		for _, g := range lines {
+			found, g.weights = true, r.withWeight(t.Place, g.weights, w)
 		}
 	}
 	for _, next := range r.tokens {
 		if strings.EqualFold(next.name, name) && decimal(next.version) >= least && next.start <= r.today && !seen[next] {
-			found = r.weigh(t, next, times, seen) || found
+			found = r.weigh(t, next, times, min(end, next.end), seen) || found
 		}
 	}
 	if !found && t == by {
@@ -118,6 +120,39 @@ func (r *reader) weigh(t, by *grant, times int64, seen map[*grant]bool) (found b
 	}
 	return found
 }
+
+// tokenLicenses returns a license without seats for each day on which tokens end before their pool does. It has their
+// weights, and otherwise the terms of the pool's first license.
+func (r *reader) tokenLicenses(f *feature, first License, id func(name string) string) (licenses []License) {
+	byEnd := map[string][]weight{}
+	for _, g := range f.grants {
+		for _, w := range g.weights {
+			if w.end >= first.Start {
+				byEnd[w.end] = r.withWeight(g.Place, byEnd[w.end], w)
+			}
+		}
+	}
+	first.Seats, first.Overage, first.Replaces, first.Terms.NamedUsers, first.Terms.NamedChangeDays = 0, 0, false, 0, 0
+	for _, end := range slices.Sorted(maps.Keys(byEnd)) {
+		first.End, first.Key, first.Weights = end, Digest("tokens "+end), weightsUntil(end, byEnd[end], id)
+		licenses = append(licenses, first)
+	}
+	return licenses
+}
+
+// weightsUntil returns the weights that have an end, as the API takes them.
+func weightsUntil(end string, weights []weight, id func(name string) string) (list []Weight) {
+	for _, w := range weights {
+		if w.end == end {
+			list = append(list, Weight{id(w.name), w.units, versionRange(w.version)})
+		}
+	}
+	slices.SortFunc(list, func(a, b Weight) int { return strings.Compare(a.ProductID, b.ProductID) })
+	return list
+}
+
+// OnlyWeights reports whether a license has no seats, but the weights of tokens that end with it.
+func (l License) OnlyWeights() bool { return l.Seats+l.Overage == 0 && len(l.Weights) > 0 }
 
 // linkPools tells each feature which lines of other pools it draws on.
 func (r *reader) linkPools() {

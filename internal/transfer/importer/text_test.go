@@ -153,7 +153,7 @@ func FuzzRead(f *testing.F) {
 			keys := map[string]bool{}
 			for _, l := range p.Licenses {
 				require.True(t, today <= l.Start && l.Start <= l.End && !keys[l.Key], p)
-				require.True(t, l.Seats >= 0 && l.Seats+l.Overage > 0 && l.Overage >= 0 && l.Seats+l.Overage <= core.MaxSeats, p)
+				require.True(t, l.Seats >= 0 && (l.Seats+l.Overage > 0 || l.OnlyWeights()) && l.Overage >= 0 && l.Seats+l.Overage <= core.MaxSeats, p)
 				require.False(t, slices.ContainsFunc(l.Weights, func(w Weight) bool { return w.ProductID == p.ID }), p)
 				keys[l.Key] = true
 			}
