@@ -56,6 +56,7 @@ type ContractLine struct {
 	Start, End   Day     // both inclusive
 	Cycle        Cycle
 	Unit         core.OverageUnit // what one overage use is
+	Weighted     bool             // other products take its seats by their weights
 	AddOn        bool             // it may run beside other licenses of the product
 	// MadeMillis and RevokedMillis are when the license was generated and revoked, in Unix ms.
 	MadeMillis, RevokedMillis int64
@@ -110,6 +111,14 @@ func (c *ContractLine) Validate() error {
 		}
 	}
 	return nil
+}
+
+// noun returns what documents call one overage use. One checkout can take many units of a pool with weights.
+func (c *ContractLine) noun() string {
+	if c.Weighted && c.Unit == core.UnitUse {
+		return "unit"
+	}
+	return c.Unit.Noun()
 }
 
 // appendUnit appends the member that says what the license's overage uses are, unless they are checkouts.

@@ -246,11 +246,11 @@ func (ds *drafts) addOverage(c *ContractLine, s OverageSum, books *Books) {
 func (d *draft) describe() {
 	switch d.rank {
 	case rankOverage:
-		d.item.Description = fmt.Sprintf("%s - Overage (%s)", d.contract.ProductName, counted(d.uses, d.contract.Unit.Noun()))
+		d.item.Description = fmt.Sprintf("%s - Overage (%s)", d.contract.ProductName, counted(d.uses, d.contract.noun()))
 	case rankAdjustment:
 		d.item.Description = d.contract.ProductName + " - Overage adjustment"
 		if d.uses != 0 {
-			d.item.Description += fmt.Sprintf(" (%s)", counted(d.uses, d.contract.Unit.Noun()))
+			d.item.Description += fmt.Sprintf(" (%s)", counted(d.uses, d.contract.noun()))
 		}
 	}
 }

@@ -49,6 +49,9 @@ func TestInvoiceNamesTheUnit(t *testing.T) {
 	require.Equal(t, []string{
 		"DaVinci Configurator SE - Overage (1 seat-hour): 0.00", "DaVinci Configurator SE - Overage (3 seat-hours): 1500.00", "6500.00",
 	}, shortly(t, list[0])[1:])
+	m.Unit, m.Weighted = core.UnitUse, true
+	list = invoices(t, "2025-11", []*ContractLine{m}, uses(t, m, "2025-11", 20))
+	require.Equal(t, "DaVinci Configurator SE - Overage (20 units): 10000.00", shortly(t, list[0])[1])
 }
 
 // TestInvoiceDocument checks that the webhook's body is exactly what billing systems
