@@ -83,7 +83,7 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 		if err := c.look(view{s, t, m.store}, l, now); err != nil {
 			return false, err
 		}
-		n += concernWeight
+		n += concernWeight + len(l.pool.supplies)/scanShare
 	}
 	return true, nil
 }
@@ -200,12 +200,13 @@ func (l *supply) addedSince(day int64) (seats int64) {
 
 // shortage fills in whether seats are short now, or were today.
 func (v view) shortage(l *supply, now int64, c *license.Concern) error {
-	state := v.state.shown(l)
-	c.Full, c.Waiting = l == l.pool.lead && l.pool.seats.InUse() > 0, state.Waiting
-	for _, one := range l.pool.force {
-		if shown := v.state.shown(one); shown.Available() > 0 && (one == l || one.Seats.NamedUsers == 0) {
-			c.Full = false
-		}
+	if p := l.pool; l == p.lead {
+		its := p.unavailable()
+		c.Waiting = v.state.shownWith(l, its[l]).Waiting
+		c.Full = p.seats.InUse() > 0 && !slices.ContainsFunc(p.force, func(one *supply) bool {
+			shown := v.state.shownWith(one, its[one])
+			return shown.Available() > 0 && (one == l || one.Seats.NamedUsers == 0)
+		})
 	}
 	today := grainDay.number(now)
 	u, err := v.usageOf(l, grainDay, today)

@@ -297,3 +297,16 @@ func TestCapWithoutANameGoesByAnID(t *testing.T) {
 	require.Equal(t, []license.CapUse{{LicenseID: "lic-1", Name: "cad", Used: 1, Limit: 1}, {KeyID: "k2", Name: "k2", Used: 1, Limit: 1}},
 		inquire(d, license.QueryConcerns, &license.ListConcerns{}).Caps)
 }
+
+// TestConcernsOfAPoolOfManyLicenses would take minutes if each license looked at all pairs of the others.
+func TestConcernsOfAPoolOfManyLicenses(t *testing.T) {
+	d, put := newDesk(t, "acme"), &license.PutLicenses{}
+	for i := range 1000 {
+		put.Licenses = append(put.Licenses, d.revision(core.LicenseID(fmt.Sprint("lic-", i)), 1, 0, addOn))
+	}
+	carryOut(d, license.OpLicenses, put)
+	d.seat("farm", 1000)
+	found := d.concerns("acme", "", d.now)
+	require.Len(t, found, 1)
+	require.True(t, found[0].Full)
+}

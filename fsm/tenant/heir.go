@@ -14,14 +14,17 @@ import (
 // findHeirs pairs a pool's licenses with those that follow them, those that have already done so first and then those on equal terms, and
 // notes which of these are heirs.
 func (p *pool) findHeirs() {
+	beginning := map[int64][]*supply{}
 	for _, l := range p.supplies {
-		l.heir, l.forebear = nil, nil
+		if l.heir, l.forebear = nil, nil; len(p.supplies) > 1 {
+			beginning[l.StartMillis] = append(beginning[l.StartMillis], l)
+		}
 	}
 	followed := map[*supply]bool{}
 	for _, fits := range []func(l, next *supply) bool{(*supply).wasFollowedBy, (*supply).equals, (*supply).isWithin, func(_, _ *supply) bool { return true }} {
 		for _, l := range p.supplies {
-			for _, next := range p.supplies {
-				if l.EndMillis == next.StartMillis && !followed[l] && next.forebear == nil && l.AddOn == next.AddOn &&
+			for _, next := range beginning[l.EndMillis] {
+				if !followed[l] && next.forebear == nil && l.AddOn == next.AddOn &&
 					l.EndMillis != 0 && !l.revokedBefore(l.EndMillis) && !next.revokedBefore(l.EndMillis) && fits(l, next) {
 					if followed[l], next.forebear = true, l; l.isWithin(next) && !l.endedUnnoticed() {
 						l.heir = next

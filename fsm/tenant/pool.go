@@ -199,24 +199,25 @@ func (p *pool) lingerSeconds() (seconds int32) {
 	return seconds
 }
 
-// show adds a license's share of the pool's numbers to its state.
-func (p *pool) show(l *supply, to *license.LicenseState) {
-	to.Held, to.Borrowed = l.aside.InUse(), l.borrowed
+// unavailable is the free seats of a license that nobody can have, see license.LicenseState.
+type unavailable struct{ carried, reserved int64 }
+
+// unavailable returns those of the licenses that have any. It goes through all of them, so callers that do too ask once.
+func (p *pool) unavailable() (all map[*supply]unavailable) {
 	free := func(l *supply) int64 { return max(0, l.Total-l.seats.InUse()-l.aside.InUse()) }
 	taken, reserved := p.taken(), int64(0)
 	if st := p.seating; st != nil {
-		if reserved = min(max(0, st.unusedInAll()), max(0, p.limit.CommitQty-taken.Commit)); l == p.lead {
-			to.Waiting = int64(st.waiting.size)
-		}
+		reserved = min(max(0, st.unusedInAll()), max(0, p.limit.CommitQty-taken.Commit))
 	}
 	carried := -taken.Available(p.limit)
-	for _, one := range p.force {
-		carried += free(one)
+	for _, l := range p.force {
+		carried += free(l)
 	}
-	for _, one := range p.force {
-		c, r := min(carried, free(one)), min(reserved, max(0, one.CommitQty-one.seats.Commit-one.aside.Commit))
-		if carried, reserved = carried-c, reserved-r; one == l {
-			to.Carried, to.Reserved = c, r
+	for _, l := range p.force {
+		its := unavailable{min(carried, free(l)), min(reserved, max(0, l.CommitQty-l.seats.Commit-l.aside.Commit))}
+		if carried, reserved = carried-its.carried, reserved-its.reserved; its != (unavailable{}) {
+			setIn(&all, l, its)
 		}
 	}
+	return all
 }

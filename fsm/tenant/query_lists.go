@@ -37,6 +37,8 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 			page.Items = []license.LicenseState{v.state.shown(l)}
 			return nil
 		}
+		var last *pool
+		var its map[*supply]unavailable
 		limit, product := txn.PageSize(ask.Limit), v.state.known(v.tenant, ask.ProductID)
 		for _, l := range v.tenant.licenseOrder[v.tenant.licensesAfter(ask.Cursor):] {
 			if product != "" && l.ProductID != product && l.weightOf(product) == nil {
@@ -46,7 +48,10 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 				page.Next = string(page.Items[limit-1].License.ID)
 				break
 			}
-			page.Items = append(page.Items, v.state.shown(l))
+			if last != l.pool {
+				last, its = l.pool, l.pool.unavailable()
+			}
+			page.Items = append(page.Items, v.state.shownWith(l, its[l]))
 		}
 		return nil
 	})
@@ -65,9 +70,16 @@ func (t *tenant) licensesAfter(cursor string) int {
 	return i
 }
 
-func (s *state) shown(l *supply) license.LicenseState {
-	shown := license.LicenseState{License: l.License, CommitInUse: l.seats.Commit, OverageInUse: l.seats.Overage}
-	l.pool.show(l, &shown)
+func (s *state) shown(l *supply) license.LicenseState { return s.shownWith(l, l.pool.unavailable()[l]) }
+
+func (s *state) shownWith(l *supply, its unavailable) license.LicenseState {
+	shown := license.LicenseState{
+		License: l.License, CommitInUse: l.seats.Commit, OverageInUse: l.seats.Overage,
+		Held: l.aside.InUse(), Borrowed: l.borrowed, Carried: its.carried, Reserved: its.reserved,
+	}
+	if st := l.pool.seating; st != nil && l == l.pool.lead {
+		shown.Waiting = int64(st.waiting.size)
+	}
 	shown.License.Status = l.statusAt(s.clock)
 	month := s.now[grainMonth].number
 	if u, running := s.usageIn(l, grainMonth, month); running {

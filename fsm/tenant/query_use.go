@@ -107,7 +107,7 @@ func (s *state) addUse(sum *license.ProductUse, l *supply, now int64) {
 	}
 	sum.CommitInUse += l.seats.Commit
 	sum.OverageInUse += l.seats.Overage
-	shown := s.shown(l)
+	shown := s.shownWith(l, unavailable{}) // the sum has no free seats
 	sum.Waiting += shown.Waiting
 	at := slices.IndexFunc(sum.OverageCosts, func(c license.Cost) bool { return c.Currency == l.Currency })
 	if at < 0 {

@@ -183,9 +183,9 @@ func (i inventory) Short(id core.LicenseID) bool {
 	if of == nil {
 		return false
 	}
-	full := len(of.pool.force) > 0
+	full, its := len(of.pool.force) > 0, of.pool.unavailable()
 	for _, l := range of.pool.force {
-		shown := i.s.shown(l)
+		shown := i.s.shownWith(l, its[l])
 		if shown.Waiting > 0 || reached(0, l.seats.Overage, l.entitlement().OverageCapacity()) > 0 {
 			return true
 		}
