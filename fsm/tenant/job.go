@@ -86,23 +86,21 @@ func (m *Machine) checkOutJob(k *key, c *license.Checkout) error {
 // idle seats before overage.
 func (m *Machine) plan(job []*attempt) (plan []placing, lacking *attempt) {
 	plan, lacking = m.planPools(job)
-	reclaimed := false
 	for i, a := range job {
-		if lacking == nil && a.options.Waits && !a.preview && plan[i].overage > 0 && (a.ticket == nil || a.ticket.waits()) {
-			p, q := plan[i].pool, plan[i].quote
-			idle, kept := p.seating.idle.size, m.aheadOfPosition(p, a.position(p))
-			for _, one := range plan[:i] {
-				if one.pool == p {
-					kept.keep(p, &one.quote)
-				}
-			}
-			a.earlier = nil
-			m.requoteFromIdle(p, &a.want, &q, kept)
-			reclaimed = reclaimed || p.seating.idle.size < idle
+		if lacking != nil || !a.options.Waits || a.preview || plan[i].overage == 0 || a.ticket != nil && !a.ticket.waits() {
+			continue
 		}
-	}
-	if reclaimed {
-		return m.planPools(job)
+		p, q := plan[i].pool, plan[i].quote
+		idle, kept := p.seating.idle.size, m.aheadOfPosition(p, a.position(p))
+		for _, one := range plan[:i] {
+			if one.pool == p {
+				kept.keep(p, &one.quote)
+			}
+		}
+		a.earlier = nil
+		if m.requoteFromIdle(p, &a.want, &q, kept); p.seating.idle.size < idle {
+			plan, lacking = m.planPools(job)
+		}
 	}
 	return plan, lacking
 }

@@ -210,11 +210,29 @@ func (m *Machine) wakeJob(h *hold) {
 	}
 }
 
+// stirJob has the pools settled in which a job may keep seats: one of its parts may no longer be worth waiting for.
+func (m *Machine) stirJob(h *hold) {
+	if !h.inJob() {
+		return
+	}
+	for _, part := range h.parts() {
+		for _, number := range part.Licenses {
+			if p := part.pool(number); h.isFirstIn(p) {
+				m.stir(p)
+			}
+		}
+	}
+	m.effort -= int(h.Job.Parts)
+}
+
+func (h *hold) isFirstIn(p *pool) bool {
+	return p.seating.ready.size > 0 && p.seating.ready.at(0).head() == h.head()
+}
+
 // leads reports whether a job is first in a pool's queue, and each of its parts in one of its own.
 func (h *hold) leads(p *pool) bool {
-	first := func(p *pool) bool { return p.seating.ready.size > 0 && p.seating.ready.at(0).head() == h.head() }
-	return first(p) && !slices.ContainsFunc(h.parts(), func(part *hold) bool {
-		return !slices.ContainsFunc(part.Licenses, func(number uint32) bool { return first(part.pool(number)) })
+	return h.isFirstIn(p) && !slices.ContainsFunc(h.parts(), func(part *hold) bool {
+		return !slices.ContainsFunc(part.Licenses, func(number uint32) bool { return h.isFirstIn(part.pool(number)) })
 	})
 }
 

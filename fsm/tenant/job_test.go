@@ -331,3 +331,22 @@ func TestSeatsAreKeptForAPartInOnePool(t *testing.T) {
 	d.enqueue(d.patientJob("ann", item("solver", 1), item("mesher", 1), item("hpc", 1)))
 	d.seatOf("tokens", "bob", 5)
 }
+
+func TestNothingIsKeptForAJobWhoseLicenseHasEnded(t *testing.T) {
+	d := jobDesk(t, 1, 8)
+	d.seatOf("solver", "x", 1)
+	d.enqueue(d.patientJob("ann", item("solver", 1), item("hpc", 8)))
+	d.provide("solver", 1, 0, licensedStatus(core.LicenseRevoked))
+	d.seatOf("hpc", "bob", 8)
+}
+
+func TestSeatsThatNoJobKeepsAreShownAsFree(t *testing.T) {
+	d := jobDesk(t, 1, 8)
+	d.seatOf("solver", "x", 1)
+	bob := d.patientWish("bob", 1)
+	bob.ProductID = "solver"
+	d.enqueue(bob)
+	d.enqueue(d.patientJob("ann", item("solver", 1), item("hpc", 8)))
+	hpc := inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{}).Items[0]
+	require.Equal(t, []any{core.LicenseID("hpc"), int64(8)}, []any{hpc.LicenseID, hpc.Commit})
+}

@@ -264,6 +264,7 @@ func (m *Machine) reviewHold(p *pool, h *hold) {
 		h.takePlace(p)
 		m.keepHold(h)
 		m.wakeJob(h)
+		m.stirJob(h)
 	case h.inJob(): // it has kept its place, and gets a new offer if it can
 		for _, part := range h.parts() {
 			m.requeue(part, part.Licenses)

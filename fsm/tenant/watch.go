@@ -27,7 +27,7 @@ func (s *state) freeSeats(l *supply, id core.UserID) license.FreeSeats {
 	}
 	p, kept := l.pool, &ahead{}
 	if st := p.seating; st != nil {
-		if kept.commit, kept.overage = st.ready.size > 0, st.willing > 0; l == p.lead {
+		if kept.commit, kept.overage = st.alone.size > 0 || p.leadingParts() != nil, st.willing > 0; l == p.lead {
 			free.Waiting = int64(st.waiting.size)
 		}
 	}

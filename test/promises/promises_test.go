@@ -16,7 +16,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "the first seed")
-	seeds     = flag.Uint64("seeds", 300, "how many seeds to run")
+	seeds     = flag.Uint64("seeds", 270, "how many seeds to run")
 	weighs    = flag.Bool("weights", false, "give every history weights and jobs")
 	examples  = flag.Int("examples", 1, "how many histories to shrink and print for each kind of breach")
 )

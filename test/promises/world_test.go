@@ -268,7 +268,7 @@ func (w *world) rotateKey(slot int) {
 	do(w, license.OpRotateKey, &license.RotateKey{By: platform, ID: k.ID, Hash: k.Hash})
 	for _, p := range w.programs {
 		if p.key == k.ID {
-			p.wish.Caller.KeyHash = k.Hash
+			p.wish.Caller.KeyHash, p.job[0].wish.Caller.KeyHash = k.Hash, k.Hash
 		}
 	}
 }
