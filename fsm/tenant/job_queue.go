@@ -155,7 +155,7 @@ func (m *Machine) serveJob(p *pool, h *hold, kept *ahead) (changed bool) {
 	if !h.leads(p) {
 		return changed
 	}
-	for _, part := range parts {
+	for _, part := range fewestPoolsFirst(parts) {
 		idle := p.seating.idle.size
 		if m.keepForPart(p, part, kept, true); p.seating.idle.size < idle && m.offerToJob(parts) { // it may need no more
 			*kept = ahead{behind: kept.behind}
@@ -236,10 +236,15 @@ func (h *hold) leads(p *pool) bool {
 	})
 }
 
+// fewestPoolsFirst returns parts in the order in which planPools gives them seats.
+func fewestPoolsFirst(parts []*hold) []*hold {
+	return slices.SortedStableFunc(slices.Values(parts), func(a, b *hold) int { return len(a.Licenses) - len(b.Licenses) })
+}
+
 // leadingParts returns the parts of the job that leads in a pool, if one does.
 func (p *pool) leadingParts() []*hold {
 	if ready := &p.seating.ready; ready.size > 0 && ready.at(0).inJob() && ready.at(0).leads(p) {
-		return ready.at(0).parts()
+		return fewestPoolsFirst(ready.at(0).parts())
 	}
 	return nil
 }
