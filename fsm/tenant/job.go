@@ -132,11 +132,12 @@ func (m *Machine) planInOrder(job []*attempt) (plan []placing, lacking *attempt)
 	var trial []*lease
 	aside := map[*hold]holdRecord{}
 	for _, a := range job {
-		if a.earlier = plan; len(a.pools) > 1 { // a suite's seat that an earlier part has serves this one too
-			slices.SortStableFunc(a.pools, func(p, q *pool) int { return first(a.sharesEarlier(p), a.sharesEarlier(q)) })
+		pools := a.pools
+		if a.earlier = plan; len(pools) > 1 { // a suite's seat that an earlier part has serves this one too
+			a.pools = slices.SortedStableFunc(slices.Values(pools), func(p, q *pool) int { return first(a.sharesEarlier(p), a.sharesEarlier(q)) })
 		}
 		p, q := m.choose(a)
-		if p == nil {
+		if a.pools = pools; p == nil {
 			lacking = a
 			break
 		}
