@@ -113,20 +113,20 @@ func (c *ContractLine) Validate() error {
 	return nil
 }
 
-// noun returns what documents call one overage use. One checkout can take many units of a pool with weights.
-func (c *ContractLine) noun() string {
+// billedUnit returns what bills call one overage use.
+func (c *ContractLine) billedUnit() core.OverageUnit {
 	if c.Weighted && c.Unit == core.UnitUse {
-		return "unit"
+		return core.UnitWeighed
 	}
-	return c.Unit.Noun()
+	return c.Unit
 }
 
 // appendUnit appends the member that says what the license's overage uses are, unless they are checkouts.
 func (c *ContractLine) appendUnit(b []byte) []byte {
-	if c.Unit == core.UnitUse {
+	if c.billedUnit() == core.UnitUse {
 		return b
 	}
-	return appendTextField(b, "overage_unit", c.Unit.Noun())
+	return appendTextField(b, "overage_unit", c.billedUnit().Noun())
 }
 
 // covered returns the days for which the commit fee is owed.

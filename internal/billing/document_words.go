@@ -61,7 +61,7 @@ var english = documentWords{
 		core.UnitUse: "per checkout", core.UnitPersonHour: "per person and hour",
 		core.UnitPersonDay: "per person and day", core.UnitPersonMonth: "per person and month",
 		core.UnitPeakDay: "per seat at the daily peak", core.UnitPeakMonth: "per seat at the monthly peak",
-		core.UnitSeatHour: "per seat and hour",
+		core.UnitSeatHour: "per seat and hour", core.UnitWeighed: "per unit",
 	},
 }
 
@@ -91,7 +91,7 @@ var german = documentWords{
 	share: "Anteil am Umsatz aus Mehrnutzung", shareOf: "%s von %s",
 	license: "Lizenz %s", seat: "1 fester Platz", seats: "%s feste Plätze",
 	units: map[core.OverageUnit]string{
-		core.UnitUse: "je Belegung", core.UnitPersonHour: "je Person und Stunde",
+		core.UnitUse: "je Belegung", core.UnitWeighed: "je Einheit", core.UnitPersonHour: "je Person und Stunde",
 		core.UnitPersonDay: "je Person und Tag", core.UnitPersonMonth: "je Person und Monat",
 		core.UnitPeakDay: "je Platz der Tagesspitze", core.UnitPeakMonth: "je Platz der Monatsspitze",
 		core.UnitSeatHour: "je Platz und Stunde",

@@ -110,8 +110,8 @@ func (e *Export) pdfLines(s *statement, charges iter.Seq2[Charge, error]) ([]pdf
 		}
 		c := row.contract
 		product := c.ProductName
-		if c.Unit != core.UnitUse || c.Weighted {
-			product += " (" + c.noun() + "s)"
+		if unit := c.billedUnit(); unit != core.UnitUse {
+			product += " (" + unit.Noun() + "s)"
 		}
 		lines = append(lines, pdfLine{texts: [...]string{
 			s.fit(c.CustomerName, pdfColumns[0].width), s.fit(c.CRMAccount, pdfColumns[1].width),

@@ -227,7 +227,7 @@ func (ds *drafts) addOverage(c *ContractLine, s OverageSum, books *Books) {
 		return
 	}
 	d := draft{contract: c, currency: s.Currency, rank: rankOverage, from: s.UnitPrice, uses: s.Uses, item: c.line(LineOverage, of.Days())}
-	d.item.Amount, d.item.Quantity, d.item.UnitPrice, d.item.PerUnit, d.item.Unit = s.Minor, s.Uses, s.UnitPrice, true, c.Unit
+	d.item.Amount, d.item.Quantity, d.item.UnitPrice, d.item.PerUnit, d.item.Unit = s.Minor, s.Uses, s.UnitPrice, true, c.billedUnit()
 	d.item.Of, d.item.Replaces = of, source.Void
 	if s.Adjustment { // all adjustments of a license's month share a line, whatever their price
 		d.rank, d.from, d.item.Kind = rankAdjustment, int64(of), LineAdjustment
@@ -246,11 +246,11 @@ func (ds *drafts) addOverage(c *ContractLine, s OverageSum, books *Books) {
 func (d *draft) describe() {
 	switch d.rank {
 	case rankOverage:
-		d.item.Description = fmt.Sprintf("%s - Overage (%s)", d.contract.ProductName, counted(d.uses, d.contract.noun()))
+		d.item.Description = fmt.Sprintf("%s - Overage (%s)", d.contract.ProductName, counted(d.uses, d.contract.billedUnit().Noun()))
 	case rankAdjustment:
 		d.item.Description = d.contract.ProductName + " - Overage adjustment"
 		if d.uses != 0 {
-			d.item.Description += fmt.Sprintf(" (%s)", counted(d.uses, d.contract.noun()))
+			d.item.Description += fmt.Sprintf(" (%s)", counted(d.uses, d.contract.billedUnit().Noun()))
 		}
 	}
 }

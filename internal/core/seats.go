@@ -103,6 +103,8 @@ const (
 	UnitPeakDay
 	UnitPeakMonth
 	UnitSeatHour
+	// UnitWeighed is UnitUse as bills name it for a pool with weights, of which one checkout takes many. No license has it.
+	UnitWeighed
 )
 
 var overageUnits = [...]struct{ by, period, noun string }{
@@ -113,10 +115,11 @@ var overageUnits = [...]struct{ by, period, noun string }{
 	UnitPeakDay:     {"peak", "day", "daily peak seat"},
 	UnitPeakMonth:   {"peak", "month", "monthly peak seat"},
 	UnitSeatHour:    {"hours", "", "seat-hour"},
+	UnitWeighed:     {"", "", "unit"},
 }
 
-// Valid reports whether u is one of the units.
-func (u OverageUnit) Valid() bool { return int(u) < len(overageUnits) }
+// Valid reports whether u is a unit that a license can have.
+func (u OverageUnit) Valid() bool { return u < UnitWeighed }
 
 // Metering returns the public form of a valid unit. Not every kind has a period.
 func (u OverageUnit) Metering() (by, period string) {
@@ -132,7 +135,7 @@ func (u OverageUnit) ByPerson() bool { return u >= UnitPersonHour && u <= UnitPe
 // ParseOverageUnit is the reverse of Metering. If there is no such unit, periods has those that by can have;
 // it is nil if by itself is unknown.
 func ParseOverageUnit(by, period string) (u OverageUnit, periods []string, ok bool) {
-	for i, known := range overageUnits {
+	for i, known := range overageUnits[:UnitWeighed] {
 		switch {
 		case known.by == by && known.period == period:
 			return OverageUnit(i), nil, true
