@@ -11,6 +11,7 @@ import { useNavigate } from 'react-router';
 import { may, useSession } from '../api/session';
 import { text } from '../text/common';
 import { findText } from '../text/find';
+import { entriesOf } from './navigation';
 import type { Found, SiteDefinition } from './pages';
 
 /** Opens the palette, for those who do not know Ctrl-K. */
@@ -39,10 +40,11 @@ export function Palette({ definition }: { definition: SiteDefinition }) {
   const query = typed.trim();
   const { found, searching, error } = useFound(definition.finder, query);
   const own: Found[] = [
-    ...definition.pages.flatMap(({ path, nav, permission }) => (nav === undefined || !may(session, permission) ? [] : [{ group: text.shell.pages, ...nav, to: `/${path}` }])),
+    ...entriesOf(definition.pages, session).flatMap((entry) => entry.tabs.map(({ label, page }) => ({ group: text.shell.pages, label, description: label === entry.label ? undefined : entry.label, icon: entry.icon, to: `/${page.path}` }))),
     ...definition.actions.filter((a) => may(session, a.permission)).map((a) => ({ group: text.shell.actions, label: a.label, icon: a.icon, to: a.to })),
   ];
-  const all = [...own.filter(({ label }) => label.toLowerCase().includes(query.toLowerCase())), ...found];
+  const matches = (words = ''): boolean => words.toLowerCase().includes(query.toLowerCase());
+  const all = [...own.filter((f) => matches(f.label)), ...own.filter((f) => !matches(f.label) && matches(f.description)), ...found];
   // Enter opens the first result, also if it is pressed before that has come.
   const [entered, setEntered] = useState(false);
   const first = all[0]?.to;

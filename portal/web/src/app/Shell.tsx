@@ -1,19 +1,21 @@
 import { AppShell, Burger, Group, NavLink, ScrollArea, Stack, Text } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
-import { Fragment, useEffect, useMemo, useRef } from 'react';
-import { NavLink as RouterNavLink, Outlet, useLocation } from 'react-router';
+import { useEffect, useMemo, useRef } from 'react';
+import { Link, Outlet, useLocation } from 'react-router';
 
-import { may, useSession } from '../api/session';
+import { useSession } from '../api/session';
 import { useLiveStream } from '../live/live';
 import { site } from '../site';
 import { text } from '../text/common';
 import { Away } from './Away';
+import { EntryTabs } from './EntryTabs';
 import { Interrupted } from './Interrupted';
 import { LiveBadge } from './LiveBadge';
 import { Logo } from './Logo';
+import { entriesOf, tabAt, type Entry } from './navigation';
 import { useLoadAhead } from './page-files';
 import { Palette, PaletteButton } from './Palette';
-import type { ShellPage, SiteDefinition } from './pages';
+import type { SiteDefinition } from './pages';
 import { SchemeSwitch } from './SchemeSwitch';
 import { Suspended } from './Suspended';
 import { UserMenu } from './UserMenu';
@@ -25,8 +27,10 @@ export default function Shell({ definition }: { definition: SiteDefinition }) {
   const { pathname } = useLocation();
   const main = useNewPage(pathname, close);
   useLiveStream(definition.live);
-  const pages = useMemo(() => definition.pages.filter((p) => p.nav !== undefined && may(session, p.permission)), [definition, session]);
-  useLoadAhead(pages);
+  const entries = useMemo(() => entriesOf(definition.pages, session), [definition, session]);
+  useLoadAhead(useMemo(() => entries.flatMap((e) => e.tabs.map((t) => t.page)), [entries]));
+  const tab = tabAt(entries, pathname);
+  const entry = entries.find((e) => tab !== undefined && e.tabs.includes(tab));
   return (
     <>
       <a className="skip-link" href="#main">{text.shell.skip}</a>
@@ -51,12 +55,13 @@ export default function Shell({ definition }: { definition: SiteDefinition }) {
         </AppShell.Header>
         <AppShell.Navbar aria-label={text.shell.navigation} style={{ background: 'var(--portal-canvas)' }}>
           <AppShell.Section grow component={ScrollArea} p="xs">
-            <Links pages={pages} pathname={pathname} />
+            <Links entries={entries} here={entry} />
           </AppShell.Section>
         </AppShell.Navbar>
         <AppShell.Main id="main" ref={main} tabIndex={-1} maw={1440}>
           {definition.live ? <Interrupted /> : <Away />}
           <Suspended />
+          {tab !== undefined && entry !== undefined && entry.tabs.length > 1 && <EntryTabs entry={entry} here={tab} />}
           <Outlet />
         </AppShell.Main>
       </AppShell>
@@ -65,20 +70,19 @@ export default function Shell({ definition }: { definition: SiteDefinition }) {
   );
 }
 
-function Links({ pages, pathname }: { pages: readonly ShellPage[]; pathname: string }) {
-  return pages.map(({ path, nav }, i) => nav && (
-    <Fragment key={path}>
-      {nav.group !== undefined && nav.group !== pages[i - 1]?.nav?.group && <Text size="xs" fw={500} c="dimmed" px="sm" mt="sm" mb={2}>{nav.group}</Text>}
-      <NavLink
-        component={RouterNavLink}
-        to={`/${path}`}
-        label={nav.label}
-        active={pathname === `/${path}` || pathname.startsWith(`/${path}/`)}
-        leftSection={<nav.icon size={18} stroke={1.6} />}
-        style={{ borderRadius: 'var(--mantine-radius-md)' }}
-        py={{ base: 7, sm: 4 }}
-      />
-    </Fragment>
+function Links({ entries, here }: { entries: readonly Entry[]; here: Entry | undefined }) {
+  return entries.map((entry) => (
+    <NavLink
+      key={entry.label}
+      component={Link}
+      to={`/${entry.tabs[0].page.path}`}
+      label={entry.label}
+      active={entry === here}
+      aria-current={entry === here ? 'page' : undefined}
+      leftSection={<entry.icon size={18} stroke={1.6} />}
+      style={{ borderRadius: 'var(--mantine-radius-md)' }}
+      py={7}
+    />
   ));
 }
 

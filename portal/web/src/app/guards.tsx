@@ -1,12 +1,13 @@
 import { Container } from '@mantine/core';
 import { lazy, Suspense, useEffect, useState, type ReactNode } from 'react';
-import { Navigate, Outlet, useLocation } from 'react-router';
+import { generatePath, Navigate, Outlet, useLocation, useParams } from 'react-router';
 
 import { answerProof, useProofAsked } from '../api/proof';
 import { may, useMay, useSession, type Permission } from '../api/session';
 import { Loading } from '../parts/Loading';
 import { ProblemAlert } from '../parts/ProblemAlert';
 import { RestrictedPage } from '../parts/Restricted';
+import { entriesOf } from './navigation';
 import { useRest } from './rest';
 import type { SiteDefinition } from './pages';
 
@@ -76,8 +77,13 @@ export const returnPath = {
 export function Home({ definition }: { definition: SiteDefinition }) {
   const [next] = useState(returnPath.take);
   const session = useSession().data;
-  const own = definition.pages.find((p) => p.startOf !== undefined && p.startOf === session?.user?.role);
-  const first = own ?? definition.pages.find((p) => p.nav !== undefined && may(session, p.permission)) ?? definition.pages.find((p) => may(session, p.permission));
+  const first = entriesOf(definition.pages, session)[0]?.tabs[0].page ?? definition.pages.find((p) => may(session, p.permission));
   if (next !== '/') return <Navigate replace to={next} />;
   return first === undefined ? <RestrictedPage /> : <Navigate replace to={`/${first.path}`} />;
+}
+
+/** Leads from a former address to today's, with its IDs, query and fragment. */
+export function Moved({ to }: { to: string }) {
+  const { search, hash } = useLocation();
+  return <Navigate replace to={{ pathname: generatePath(`/${to}`, useParams()), search, hash }} />;
 }

@@ -14,10 +14,12 @@ export interface Page {
 export interface ShellPage extends Page {
   /** Those without it get no link, and are told so at the page's address. */
   permission?: Permission;
-  /** In the navigation and the palette; missing: reached from another page. Neighbors of one `group` stand under it as their heading. */
-  nav?: { label: string; icon: Icon; group?: string };
-  /** Users of this role start here instead of on the first page. */
-  startOf?: 'viewer';
+  /** An entry of the navigation, and its first tab. A page with neither this nor `tab` is reached from another page. */
+  nav?: { label: string; icon: Icon };
+  /** A tab of the entry whose path is `of`. An entry's own page has one only if its tab is named otherwise than the entry. */
+  tab?: { of: string; label: string };
+  /** Users of this role start here, and have this page as their only entry. */
+  startOf?: { role: 'viewer'; icon: Icon };
 }
 
 /** Something to do at once, from the palette (Ctrl-K). */
@@ -47,6 +49,8 @@ export type Finder = (query: string, signal: AbortSignal) => Promise<Found[]>;
 export interface SiteDefinition {
   /** Pages in the order of the navigation; the first one permitted is home. */
   pages: readonly ShellPage[];
+  /** Former paths and today's, such as `'old/:id': 'new/:id'`. Mails that were sent link to them. */
+  moved?: Readonly<Record<string, string>>;
   /** Pages that need no session. */
   open: readonly Page[];
   actions: readonly QuickAction[];

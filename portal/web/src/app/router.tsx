@@ -6,7 +6,7 @@ import { entryText as text } from '../text/entry';
 import { Broken } from './Broken';
 import { componentOf } from './page-files';
 import type { Page, ShellPage, SiteDefinition } from './pages';
-import { Home, Permitted, RequireSession, WithSession } from './guards';
+import { Home, Moved, Permitted, RequireSession, WithSession } from './guards';
 
 const NotFound = lazy(() => import('../pages/shared/NotFound'));
 const ProblemPage = lazy(() => import('../pages/shared/ProblemPage'));
@@ -48,6 +48,7 @@ export function createRouter(definition: SiteDefinition): ReturnType<typeof crea
       errorElement: <Broken />,
       children: [
         ...definition.open.map(openRoute),
+        ...Object.entries(definition.moved ?? {}).map(([path, to]) => ({ path, element: <Moved to={to} /> })),
         { path: 'problems/:code', element: <Waiting><ProblemPage /></Waiting> },
         ...(hasShell ? [shell] : []),
         ...(hasShell ? [{ element: <Waiting><WithSession then={<Shell definition={definition} />} /></Waiting>, errorElement: <Broken />, children: [lost] }] : [lost]),

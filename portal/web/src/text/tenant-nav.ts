@@ -3,7 +3,6 @@
 import { inLanguage } from '../language';
 
 const en = {
-  groups: { usage: 'Usage', finance: 'Finance', security: 'Security', company: 'Company' },
   home: 'Home',
   licenses: 'Licenses',
   seats: 'Seats',
@@ -24,7 +23,6 @@ const en = {
 };
 
 const de: typeof en = {
-  groups: { usage: 'Nutzung', finance: 'Finanzen', security: 'Sicherheit', company: 'Unternehmen' },
   home: 'Start',
   licenses: 'Lizenzen',
   seats: 'Plätze',

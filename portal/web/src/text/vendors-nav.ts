@@ -3,7 +3,6 @@
 import { inLanguage } from '../language';
 
 const en = {
-  groups: { sales: 'Sales', reports: 'Reports', setup: 'Setup', company: 'Company' },
   dashboard: 'Dashboard',
   licenses: 'Licenses',
   requests: 'Requests',
@@ -22,7 +21,6 @@ const en = {
 };
 
 const de: typeof en = {
-  groups: { sales: 'Vertrieb', reports: 'Berichte', setup: 'Einrichtung', company: 'Unternehmen' },
   dashboard: 'Dashboard',
   licenses: 'Lizenzen',
   requests: 'Anfragen',
