@@ -15,7 +15,7 @@ var signUpInvitationLetter = parse(text{
 	subject: "{{.Vendor}} has {{if eq .Count 1}}a license{{else}}{{.Count}} licenses{{end}} ready for {{.Company}}",
 	before: []string{
 		"Hello{{with .Name}} {{.}}{{end}},",
-		"{{.Vendor}} provides its licenses through {{.Site}}. To use yours, sign up {{.Company}} there with the tenant ID “{{.Tenant}}”.",
+		"{{.Vendor}} provides its licenses through {{.Site}}. To use yours, sign up {{.Company}} there with the customer ID “{{.Tenant}}”.",
 	},
 	link:  "Sign up",
 	after: []string{"You confirm your company’s domain with a DNS record, which your IT can set. If you don’t know this vendor, ignore this email."},
@@ -23,7 +23,7 @@ var signUpInvitationLetter = parse(text{
 	subject: "{{.Vendor}} hält {{if eq .Count 1}}eine Lizenz{{else}}{{.Count}} Lizenzen{{end}} für {{.Company}} bereit",
 	before: []string{
 		"Guten Tag{{with .Name}} {{.}}{{end}},",
-		"{{.Vendor}} stellt Lizenzen über {{.Site}} bereit. Um Ihre zu nutzen, registrieren Sie {{.Company}} dort mit der Mandanten-ID „{{.Tenant}}“.",
+		"{{.Vendor}} stellt Lizenzen über {{.Site}} bereit. Um Ihre zu nutzen, registrieren Sie {{.Company}} dort mit der Kunden-ID „{{.Tenant}}“.",
 	},
 	link:  "Registrieren",
 	after: []string{"Die Domain Ihres Unternehmens bestätigen Sie mit einem DNS-Eintrag, den Ihre IT anlegen kann. Wenn Sie diesen Hersteller nicht kennen, ignorieren Sie diese E-Mail."},

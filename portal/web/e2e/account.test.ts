@@ -31,7 +31,7 @@ afterAll(async () => {
 async function logIn(path: string): Promise<{ context: BrowserContext; page: Page; noErrors: () => void }> {
   const opened = await openPage(browser);
   await opened.page.goto(servers.url(tenant, `/login?next=${encodeURIComponent(path)}`));
-  await opened.page.getByLabel('E-mail address').fill(owner);
+  await opened.page.getByLabel('Email address').fill(owner);
   await opened.page.getByLabel('Password', { exact: true }).fill(password);
   await opened.page.keyboard.press('Enter');
   return opened;
@@ -79,7 +79,7 @@ test('long after logging in, a new owner takes a proof of who one is', async () 
   const invite = async (): Promise<void> => {
     await page.getByRole('button', { name: 'Invite user' }).click();
     await page.getByLabel('Name', { exact: true }).fill('Otto Owner');
-    await page.getByLabel('E-mail address').fill('otto@acme.com');
+    await page.getByLabel('Email address').fill('otto@acme.com');
     await page.getByRole('dialog').getByRole('radio', { name: /^Owner/ }).check();
     await page.keyboard.press('Enter');
   };
@@ -91,7 +91,7 @@ test('long after logging in, a new owner takes a proof of who one is', async () 
   await axe(page);
   await proof.getByRole('button', { name: 'Log in again instead' }).click();
   await page.waitForURL('**/login?next=%2Fusers*');
-  await page.getByLabel('E-mail address').fill(owner);
+  await page.getByLabel('Email address').fill(owner);
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.keyboard.press('Enter');
   await page.getByRole('dialog').getByRole('radio', { name: /^Owner/ }).waitFor();

@@ -70,7 +70,7 @@ export async function signIn(page: Page, cluster: Cluster, as: 'tenant' | 'vendo
   const { email, password } = who ?? (as === 'tenant' ? { email: demo.admin_email, password: demo.admin_password } : { email: demo.vendor_email, password: demo.vendor_password });
   await page.goto(cluster.url(as === 'tenant' ? demo.tenant_id : 'vendors', '/login'));
   if (as === 'vendor') await page.getByLabel('Vendor ID').fill(demo.vendor_id);
-  await page.getByLabel('E-mail address').fill(email);
+  await page.getByLabel('Email address').fill(email);
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.getByRole('button', { name: 'Log in', exact: true }).click();
   await page.getByRole('button', { name: /^Account of/ }).waitFor();
@@ -91,9 +91,10 @@ export async function enter(page: Page, cluster: Cluster, as: 'tenant' | 'vendor
   await page.getByRole('button', { name: /^Account of/, includeHidden: true }).waitFor(); // a dialog may be open
 }
 
-/** Follows an entry of the main navigation. A page that has loaded may have other links with the same words. */
-export function go(page: Page, name: string): Promise<void> {
-  return page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name, exact: true }).click();
+/** Follows an entry of the main navigation, and then one of its tabs. A page that has loaded may have other links with the same words. */
+export async function go(page: Page, name: string, tab?: string): Promise<void> {
+  await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name, exact: true }).click();
+  if (tab !== undefined) await page.getByRole('navigation', { name, exact: true }).getByRole('link', { name: tab, exact: true }).click();
 }
 
 /** In the page: what axe finds, and the markup with what of it is visible. */
@@ -130,12 +131,12 @@ export async function axe(page: Page): Promise<void> {
   await page.emulateMedia({ colorScheme: 'light' });
 }
 
-/** Waits until nothing scrolls sideways on a screen of some size. */
+/** Waits until nothing but rows of tabs scrolls sideways on a screen of some size. */
 export async function fits(page: Page, viewport: { width: number; height: number }): Promise<void> {
   await page.setViewportSize(viewport);
   await until('nothing to scroll sideways', async () => {
     const wider = await page.evaluate(() =>
-      [...document.querySelectorAll('html, main *')]
+      [...document.querySelectorAll('html, main *:not(.entry-tabs, [role="tablist"])')]
         .filter((e) => e.scrollWidth > e.clientWidth && (e.tagName === 'HTML' || ['auto', 'scroll'].includes(getComputedStyle(e).overflowX)))
         .map((e) => e.className),
     );

@@ -66,12 +66,12 @@ test('the company signs up: a record in its DNS, a mail, a password', async () =
   await page.getByRole('link', { name: 'Choose Professional' }).click();
   await page.getByRole('group', { name: 'Company' }).getByLabel('Name').fill(company.name);
   await page.getByLabel('Domain').fill(company.domain);
-  expect(await page.getByLabel('Tenant ID').inputValue()).toBe(company.tenant);
+  expect(await page.getByLabel('Customer ID').inputValue()).toBe(company.tenant);
   await page.getByRole('combobox', { name: 'Country' }).fill('Germany');
   await page.getByRole('option', { name: 'Germany' }).click();
   const fields = page.getByRole('group', { name: 'First administrator' });
   await fields.getByLabel('Name').fill(admin.name);
-  await fields.getByLabel('E-mail address').fill(admin.email);
+  await fields.getByLabel('Email address').fill(admin.email);
   await page.keyboard.press('Enter');
   await page.getByText('Waiting for the record').waitFor();
   expect((await cluster.admin('GET', `/v1/tenants/${company.tenant}`)).status).toBe(404);
@@ -82,7 +82,7 @@ test('the company signs up: a record in its DNS, a mail, a password', async () =
   expect((await cluster.admin('GET', `/v1/tenants/${company.tenant}`)).json()).toMatchObject({ status: 'active', plan: 'professional' });
 
   await setPassword(page, welcomeLink(await mailTo(cluster.ready.mail_dir, admin.email)), admin.password);
-  await page.getByLabel('E-mail address').fill(admin.email);
+  await page.getByLabel('Email address').fill(admin.email);
   await page.getByLabel('Password', { exact: true }).fill(admin.password);
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'Home', level: 1 }).waitFor();
@@ -97,7 +97,7 @@ test('the vendor generates a license for it by form, and it is there', async () 
   await page.getByText('New customer', { exact: true }).click();
   await page.getByLabel('Company name').fill(company.name);
   await page.getByLabel('CRM account ID').fill(company.crm);
-  await page.getByLabel('Tenant ID').fill(company.tenant);
+  await page.getByLabel('Customer ID').fill(company.tenant);
   await page.getByRole('combobox', { name: 'Product ID' }).fill(product.id);
   await page.getByRole('combobox', { name: 'Product ID' }).press('Tab');
   await page.getByLabel('Product name').fill(product.name);
@@ -109,7 +109,7 @@ test('the vendor generates a license for it by form, and it is there', async () 
   await page.getByLabel('Price per overage use').fill('500');
   await page.getByLabel('First day').fill(`${lastMonth}-01`);
   await page.getByRole('main').getByRole('button', { name: 'Generate license' }).click();
-  await page.getByRole('heading', { name: 'Provisioned' }).waitFor();
+  await page.getByRole('heading', { name: 'Active' }).waitFor();
   await page.getByText(`${company.name} can check it out now.`).waitFor();
 
   const { items } = (await askCustomer('/api/v1/licenses')).json<{ items: { license_id: string; total_licenses: number; commit_qty: number; max_overage: number }[] }>();

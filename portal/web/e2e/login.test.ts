@@ -30,7 +30,7 @@ test('a session that ends anywhere leads to the log-in', async () => {
   expect((await cluster.ask(demo.tenant_id, 'POST', '/api/v1/logout', { token: session ?? '' })).status).toBe(204);
   await page.getByRole('button', { name: 'Invite user' }).click();
   await page.getByLabel('Name', { exact: true }).fill('Bea Becker');
-  await page.getByLabel('E-mail address').fill('bea@mercedes.com');
+  await page.getByLabel('Email address').fill('bea@mercedes.com');
   await page.keyboard.press('Enter');
   await page.waitForURL('**/login?next=*');
   noErrors();
@@ -54,7 +54,7 @@ test('a second factor is set up, asked for, and removed', async () => {
   await page.getByRole('button', { name: /^Account of/ }).click();
   await page.getByRole('menuitem', { name: 'Log out' }).click();
   await page.waitForURL('**/login');
-  await page.getByLabel('E-mail address').fill(demo.admin_email);
+  await page.getByLabel('Email address').fill(demo.admin_email);
   await page.getByLabel('Password', { exact: true }).fill(demo.admin_password);
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'Second factor' }).waitFor();
@@ -86,10 +86,10 @@ test('who forgot the password gets a link by mail, once', async () => {
   const forgot = page.getByRole('link', { name: 'Forgot your password?' });
   await forgot.click();
   await forgot.waitFor({ state: 'detached' }); // that page has such a field, too
-  await page.getByLabel('E-mail address').fill(demo.admin_email);
+  await page.getByLabel('Email address').fill(demo.admin_email);
   await axe(page);
   await page.keyboard.press('Enter');
-  await page.getByText('an e-mail is on its way').waitFor();
+  await page.getByText('an email is on its way').waitFor();
   const link = welcomeLink(await mailTo(cluster.ready.mail_dir, demo.admin_email, 'password'));
   for (const outcome of ['**/login', null]) {
     await page.goto(link);
@@ -98,7 +98,7 @@ test('who forgot the password gets a link by mail, once', async () => {
     if (outcome === null) await page.getByText('This link is not valid.').waitFor();
     else {
       await page.waitForURL(outcome);
-      expect(await page.getByLabel('E-mail address').inputValue()).toBe(demo.admin_email);
+      expect(await page.getByLabel('Email address').inputValue()).toBe(demo.admin_email);
     }
   }
   await axe(page);

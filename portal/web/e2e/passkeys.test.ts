@@ -36,7 +36,7 @@ const passkeys = () => page.getByRole('region', { name: 'Passkeys' });
 test('who has added a passkey logs in without a password', async () => {
   await page.goto(servers.url(tenant, '/login?next=/account'));
   await page.getByRole('button', { name: 'Log in with a passkey' }).waitFor();
-  await page.getByLabel('E-mail address').fill(owner);
+  await page.getByLabel('Email address').fill(owner);
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.keyboard.press('Enter');
 

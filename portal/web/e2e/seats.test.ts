@@ -84,10 +84,10 @@ async function setRules(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Add group' }).click();
   await dialog.getByLabel('Name').fill('ADAS');
   await dialog.getByLabel('Users').fill('Greta\nhana');
-  await dialog.getByLabel('E-mail domains').fill('no domain');
+  await dialog.getByLabel('Email domains').fill('no domain');
   await dialog.getByRole('button', { name: 'Save' }).click();
   await dialog.getByText('“no domain”:').waitFor();
-  await dialog.getByLabel('E-mail domains').fill('adas.mercedes.com');
+  await dialog.getByLabel('Email domains').fill('adas.mercedes.com');
   await submit(page);
   await page.getByRole('cell', { name: 'Users: greta, hana' }).waitFor();
 
@@ -135,19 +135,19 @@ async function watchSeats(page: Page, license: string): Promise<string> {
   await page.getByText('Reserved 1').waitFor();
   const greta = await take('greta', 201); // the month's peak: two above the commitment
   expect((await asApplication('return', { lease_id: greta.lease_id }, 'greta')).status).toBe(200);
-  const borrowed = rowOf(page, 'Current leases', 'anna');
+  const borrowed = rowOf(page, 'Holders', 'anna');
   await borrowed.getByRole('cell', { name: 'Borrowed', exact: true }).waitFor();
   expect(await borrowed.getByRole('button', { name: /^Release/ }).count()).toBe(0);
-  await rowOf(page, 'Current leases', 'Project eq-2027').waitFor();
-  await rowOf(page, 'Current leases', 'Shared').waitFor();
-  await rowOf(page, 'Current leases', 'Went idle').filter({ hasText: 'chen' }).waitFor();
+  await rowOf(page, 'Holders', 'Project eq-2027').waitFor();
+  await rowOf(page, 'Holders', 'Shared').waitFor();
+  await rowOf(page, 'Holders', 'Went idle').filter({ hasText: 'chen' }).waitFor();
 
   // The queue comes without a reload, by priority, and a seat that is freed is offered to its first.
   const [farid] = await Promise.all([take('farid', 202, { wait_seconds: 1 }), take('ines', 202, { wait_seconds: 1, project: 'release' })]);
   await page.getByText('2 waiting').waitFor();
   await rowOf(page, 'Waiting for a seat', 'farid').getByRole('cell', { name: '2', exact: true }).waitFor();
   await page.getByText('ines joined the queue for CANoe Pro').waitFor();
-  await page.getByRole('button', { name: 'Release the lease of chen' }).click();
+  await page.getByRole('button', { name: 'Release the seat of chen' }).click();
   await submit(page, 'Release');
   await rowOf(page, 'Waiting for a seat', 'ines').getByText('Offered').waitFor();
   await page.getByText('Held 1').waitFor();
@@ -197,7 +197,7 @@ async function addOn(vendor: Page, tenant: Page): Promise<void> {
   await tenant.getByRole('region', { name: 'Not every seat is for everyone' }).getByText('Add-on').waitFor();
   await axe(tenant);
   await tenant.goto(cluster.url(cluster.ready.demo.tenant_id, new URL(vendor.url()).pathname));
-  await tenant.getByText('Together: 3 of 11 in use, 7 free.').waitFor();
+  await tenant.getByText('In total: 3 of 11 in use, 7 free.').waitFor();
 }
 
 test('a vendor sets seat terms, and its customer sets rules and sees who holds and who waits', async () => {

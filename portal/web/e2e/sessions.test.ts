@@ -59,7 +59,7 @@ test('Back after a log-out shows nobody’s data, nor the former user’s to the
     await page.goto(tenant('/account'));
     await logOut(page);
     if (next !== 'nobody') {
-      await page.getByLabel('E-mail address').fill(vera.email);
+      await page.getByLabel('Email address').fill(vera.email);
       await page.getByLabel('Password', { exact: true }).fill(vera.password);
       await page.keyboard.press('Enter');
       await page.getByRole('button', { name: `Account of ${next}` }).waitFor();
@@ -135,7 +135,7 @@ test('a lost answer says that it may have happened, and the list shows that it d
     return route.abort('connectionreset');
   });
   await page.getByLabel('Name', { exact: true }).fill('Lou Lost');
-  await page.getByLabel('E-mail address').fill('lou@mercedes.com');
+  await page.getByLabel('Email address').fill('lou@mercedes.com');
   await page.keyboard.press('Enter');
   await page.getByRole('alert').getByText('It may have happened').waitFor();
   await page.getByRole('table', { includeHidden: true }).getByText('lou@mercedes.com').waitFor();
@@ -219,7 +219,7 @@ test('what is wrong with a field stands at it', async () => {
   const { context, page } = await openPage(browser);
   await page.goto(cluster.url('vendors', '/reset'));
   await page.getByLabel('Vendor ID').fill('Not An Id!');
-  await page.getByLabel('E-mail address').fill('a@b.de');
+  await page.getByLabel('Email address').fill('a@b.de');
   await page.keyboard.press('Enter');
   await page.locator('input[aria-invalid="true"]').waitFor();
   expect(await page.getByLabel('Vendor ID').getAttribute('aria-invalid')).toBe('true');
@@ -249,7 +249,7 @@ test('rows that one may no longer read are not shown any more', async () => {
     body: JSON.stringify({ type: 'about:blank', title: 'Forbidden role', status: 403, detail: 'your role does not allow this', code: 'forbidden_role', request_id: 'r', retryable: false }),
   }));
   await page.getByLabel('Name', { exact: true }).fill('Nora Neu');
-  await page.getByLabel('E-mail address').fill('nora@mercedes.com');
+  await page.getByLabel('Email address').fill('nora@mercedes.com');
   const asked = page.waitForRequest('**/api/v1/me'); // the role may have changed
   await page.keyboard.press('Enter');
   await page.getByText('These rows could not be loaded').waitFor();

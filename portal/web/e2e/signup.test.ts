@@ -41,7 +41,7 @@ test('the landing page says what this is and what it costs', async () => {
   await page.getByText('Vendors pay 2.5% of their overage revenue').waitFor();
   expect(await page.getByRole('link', { name: /^Choose/ }).count()).toBe(plans.items.length);
   await axe(page);
-  await page.getByLabel('Tenant ID').fill(cluster.ready.demo.tenant_id);
+  await page.getByLabel('Customer ID').fill(cluster.ready.demo.tenant_id);
   await page.keyboard.press('Enter');
   await page.waitForURL(cluster.url(cluster.ready.demo.tenant_id, '/login'));
   noErrors();
@@ -53,22 +53,22 @@ test('a company signs up, proves its domain and logs in', async () => {
   await page.goto(cluster.url('', '/signup?plan=startup'));
   await page.getByRole('group', { name: 'Company' }).getByLabel('Name').fill(' Bayerische Motoren Werke AG\u00a0');
   await page.getByLabel('Domain').fill('https://www.bmw.example/de/index.html?a=1');
-  expect(await page.getByLabel('Tenant ID').inputValue()).toBe('bmw');
-  await page.getByLabel('Tenant ID').fill('mercedes');
+  expect(await page.getByLabel('Customer ID').inputValue()).toBe('bmw');
+  await page.getByLabel('Customer ID').fill('mercedes');
   await page.getByRole('combobox', { name: 'Country' }).fill('Germany');
   await page.getByRole('option', { name: 'Germany' }).click();
   const admin = page.getByRole('group', { name: 'First administrator' });
   await admin.getByLabel('Name').fill('Bea Becker');
-  await admin.getByLabel('E-mail address').fill('bea@bmw.example');
+  await admin.getByLabel('Email address').fill('bea@bmw.example');
   await page.reload(); // what was typed stays
-  expect(await page.getByLabel('Tenant ID').inputValue()).toBe('mercedes');
+  expect(await page.getByLabel('Customer ID').inputValue()).toBe('mercedes');
   await page.getByRole('combobox', { name: 'Region' }).click();
   await page.getByRole('option', { name: 'eu-central' }).click();
   expect((await cluster.ask('', 'GET', '/api/v1/regions')).json()).toEqual({ items: ['eu-central'] });
   await page.getByRole('button', { name: 'Continue' }).click();
   await page.getByText('Is taken, or looks like one that is').waitFor();
   await axe(page);
-  await page.getByLabel('Tenant ID').fill('bmw');
+  await page.getByLabel('Customer ID').fill('bmw');
   await page.getByRole('button', { name: 'Continue' }).click();
 
   await page.getByText('Waiting for the record').waitFor();
@@ -84,12 +84,12 @@ test('a company signs up, proves its domain and logs in', async () => {
   const tenants = (await cluster.admin('GET', '/v1/tenants/bmw')).json<{ id: string; status: string }>();
   expect(tenants).toMatchObject({ id: 'bmw', status: 'active' });
   await choosePassword(page, welcomeLink(await mailTo(cluster.ready.mail_dir, 'bea@bmw.example')));
-  await page.getByLabel('E-mail address').fill('bea@bmw.example');
+  await page.getByLabel('Email address').fill('bea@bmw.example');
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.keyboard.press('Enter');
   await page.getByRole('navigation', { name: 'Main navigation' }).waitFor();
   await page.getByRole('region', { name: 'Get started' }).getByText('bmw', { exact: true }).waitFor();
-  await page.getByRole('button', { name: 'Copy tenant ID' }).waitFor();
+  await page.getByRole('button', { name: 'Copy customer ID' }).waitFor();
   await axe(page);
   await go(page, 'Webhooks');
   await page.getByText('Add one to be told when licenses are provisioned').waitFor();
@@ -107,7 +107,7 @@ test('a vendor signs up on the vendors’ host and logs in', async () => {
   await page.getByRole('option', { name: 'United States', exact: true }).click();
   const admin = page.getByRole('group', { name: 'First administrator' });
   await admin.getByLabel('Name').fill('Gil Green');
-  await admin.getByLabel('E-mail address').fill('gil@greenhills.example');
+  await admin.getByLabel('Email address').fill('gil@greenhills.example');
   await axe(page);
   await page.getByRole('button', { name: 'Continue' }).click();
   await page.getByText('Waiting for the record').waitFor();
@@ -115,7 +115,7 @@ test('a vendor signs up on the vendors’ host and logs in', async () => {
   await page.getByRole('heading', { name: 'Domain verified' }).waitFor();
   await choosePassword(page, welcomeLink(await mailTo(cluster.ready.mail_dir, 'gil@greenhills.example')));
   expect(await page.getByLabel('Vendor ID').inputValue()).toBe('greenhills');
-  await page.getByLabel('E-mail address').fill('gil@greenhills.example');
+  await page.getByLabel('Email address').fill('gil@greenhills.example');
   await page.getByLabel('Password', { exact: true }).fill(password);
   await axe(page);
   await page.keyboard.press('Enter');
@@ -163,9 +163,9 @@ test('the record may be set by somebody else, when the page is long closed', asy
   await page.getByRole('option', { name: 'Sweden' }).click();
   const admin = page.getByRole('group', { name: 'First administrator' });
   await admin.getByLabel('Name').fill('Pia Persson');
-  await admin.getByLabel('E-mail address').fill('pia@polestar.example');
+  await admin.getByLabel('Email address').fill('pia@polestar.example');
   await page.getByRole('button', { name: 'Continue' }).click();
-  const link = await page.getByRole('link', { name: 'E-mail this to your IT team' }).getAttribute('href');
+  const link = await page.getByRole('link', { name: 'Email this to your IT team' }).getAttribute('href');
   noErrors();
   await context.close();
 

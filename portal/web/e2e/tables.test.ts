@@ -41,7 +41,7 @@ async function timed<T>(what: string, step: () => Promise<T>): Promise<T> {
 }
 
 async function exported(page: Page, as: 'CSV' | 'Excel'): Promise<Buffer> {
-  await button(page, 'Export rows').click();
+  await button(page, 'Export').click();
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: as }).click()]);
   return readFile(await download.path());
 }
@@ -128,7 +128,7 @@ test('the palette leads to a person’s seats, which are released together', asy
     await says(page, `${count(sizes.licenses + 1)} rows`);
   });
   await timed('leases, all', async () => {
-    await go(page, 'Leases');
+    await go(page, 'Licenses', 'Holders');
     await says(page, `${count(sizes.leases)} rows`);
   });
   await page.evaluate(() => window.dispatchEvent(new Event('beforeprint')));
@@ -145,7 +145,7 @@ test('the palette leads to a person’s seats, which are released together', asy
   await axe(page);
   await fits(page, phone);
   await button(page, 'Release').click();
-  const dialog = page.getByRole('dialog', { name: 'Release 4 leases?' });
+  const dialog = page.getByRole('dialog', { name: 'Release 4 checkouts?' });
   await dialog.waitFor();
   const held = () => read<{ items: { lease_id: string }[] }>(cluster, owner, '/api/v1/leases?user=person-5@mercedes.com');
   const kept = (await held()).items[2]?.lease_id;
@@ -170,7 +170,7 @@ test('the palette leads to a person’s seats, which are released together', asy
   await search(page, 'refused');
   await says(page, '1 row');
   await button(page, 'Clear filters').click();
-  await choose(page, 'Action', 'Lease released');
+  await choose(page, 'Action', 'Seat released');
   await says(page, '3 rows');
   await choose(page, 'Product', 'Tool 0');
   await says(page, 'Nothing matches these filters');
@@ -181,7 +181,7 @@ test('the palette leads to a person’s seats, which are released together', asy
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { level: 1, name: 'Tool 42' }).waitFor();
 
-  await go(page, 'Fingerprints');
+  await go(page, 'API keys', 'Fingerprints');
   await search(page, 'sha256');
   await page.getByText(/^3 (of \S+ )?rows$/).waitFor();
   await page.getByRole('checkbox', { name: 'Select this page' }).check();

@@ -41,7 +41,7 @@ test('an alert appears, is acknowledged and resolved, and one click revokes a ke
   await page.getByRole('button', { name: `Ask ${lease?.user} for the seat` }).click();
   await page.getByText(`You have asked for the seat of ${lease?.user}.`).waitFor();
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, `/alerts?release=${lease?.lease_id}`));
-  await page.getByRole('dialog', { name: `Release the lease of ${lease?.user}?` }).getByRole('button', { name: 'Release' }).click();
+  await page.getByRole('dialog', { name: `Release the seat of ${lease?.user}?` }).getByRole('button', { name: 'Release' }).click();
   await page.getByRole('row', { name: /Somebody asks for a seat/ }).getByRole('cell', { name: /^Resolved/ }).waitFor();
 
   // The link of messages: the question is open, and one click is enough.

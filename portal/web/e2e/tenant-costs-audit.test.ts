@@ -105,7 +105,7 @@ test('overage is broken down, and a budget set in its row is mailed about', asyn
 test('the audit log is filtered, verified and downloaded', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
-  await go(page, 'Audit');
+  await go(page, 'Audit log');
   await page.getByText(/^Chain verified up to record \d+$/).waitFor();
   await page.getByRole('row').filter({ hasText: 'alice@mercedes.com' }).first().waitFor();
   await axe(page);

@@ -31,7 +31,7 @@ test('fingerprints are learned, blocked, named and allowed', async () => {
   expect((await run('ws-2', 'sha256:2222')).status).toBe(201);
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
-  await go(page, 'Fingerprints');
+  await go(page, 'API keys', 'Fingerprints');
   await expect.poll(async () => { await page.reload(); await page.getByRole('heading', { name: 'Application fingerprints' }).waitFor(); return page.getByText('sha256:2222').count(); }, { timeout: 30_000, interval: 1_000 }).toBe(1);
   await axe(page);
 

@@ -50,15 +50,15 @@ test('from the log-in to a key, a checkout, its release and the audit log', asyn
   await row.getByText('1 / 20').waitFor();
 
   await row.getByRole('link').click();
-  await page.getByRole('button', { name: 'Release the lease of robot@mercedes.com' }).click();
+  await page.getByRole('button', { name: 'Release the seat of robot@mercedes.com' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Release' }).click();
   await page.getByText('0 of 20 seats in use').waitFor();
   await page.getByText('of robot@mercedes.com was released').waitFor();
   expect(await read<Pool>(cluster, token, `/api/v1/licenses/${id}`)).toMatchObject({ in_use: 0 });
 
-  await go(page, 'Audit');
+  await go(page, 'Audit log');
   await page.getByRole('row').filter({ hasText: 'robot@mercedes.com' }).filter({ hasText: 'Checkout' }).filter({ hasText: 'Pipeline 7' }).waitFor();
-  await page.getByRole('row').filter({ hasText: 'Lease released' }).waitFor();
+  await page.getByRole('row').filter({ hasText: 'Seat released' }).waitFor();
   const { items } = await read<{ items: { action: string; lease_id: string | null }[] }>(cluster, token, '/api/v1/audit');
   expect(items.filter((r) => r.lease_id === (lease as Granted).lease_id).map((r) => r.action)).toEqual(['checkout', 'release']);
   noErrors();
@@ -88,7 +88,7 @@ test.each(Object.entries(links))('a user with the role %s sees what is theirs', 
   const { context, page, noErrors } = await openPage(browser);
   const { tenant_id: tenant, license_id: id } = cluster.ready.demo;
   await page.goto(cluster.url(tenant, '/login'));
-  await page.getByLabel('E-mail address').fill(email);
+  await page.getByLabel('Email address').fill(email);
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.keyboard.press('Enter');
   const navigation = page.getByRole('navigation', { name: 'Main navigation' });
@@ -104,7 +104,7 @@ test.each(Object.entries(links))('a user with the role %s sees what is theirs', 
   await page.goto(cluster.url(tenant, '/settings'));
   if (role === 'admin') {
     await page.getByRole('tab', { name: 'Overage rules' }).waitFor();
-    expect(await page.getByRole('tab', { name: 'Delete tenant' }).count()).toBe(0);
+    expect(await page.getByRole('tab', { name: 'Delete company' }).count()).toBe(0);
   } else {
     await page.getByText('Your role does not allow this').waitFor();
   }

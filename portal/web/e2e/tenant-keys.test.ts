@@ -113,7 +113,7 @@ test('a key is generated, restricted, rotated and revoked', async () => {
   await row.getByRole('button', { name: `Actions for ${name}` }).click();
   await page.getByRole('menuitem', { name: 'Revoke' }).click();
   const revoke = page.getByRole('dialog', { name: `Revoke ${name}?` });
-  await revoke.getByLabel('Release its leases too').check();
+  await revoke.getByLabel('Release its seats too').check();
   await revoke.getByLabel(`Type ${name} to confirm`).fill(name);
   await axe(page);
   await revoke.getByRole('button', { name: 'Revoke' }).click();

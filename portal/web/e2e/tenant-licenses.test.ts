@@ -106,8 +106,8 @@ test('a license shows who holds it, and a lease is released', async () => {
   await fits(page, laptop);
   await axe(page);
 
-  await row.getByRole('button', { name: 'Release the lease of bea@mercedes.com' }).click();
-  const dialog = page.getByRole('dialog', { name: 'Release the lease of bea@mercedes.com?' });
+  await row.getByRole('button', { name: 'Release the seat of bea@mercedes.com' }).click();
+  const dialog = page.getByRole('dialog', { name: 'Release the seat of bea@mercedes.com?' });
   await axe(page);
   await dialog.getByRole('button', { name: 'Release' }).click();
   await row.waitFor({ state: 'detached' });

@@ -36,7 +36,7 @@ test('the node of an open dashboard is killed: it reconnects, and misses nothing
   await page.getByLabel('New password').fill(password);
   await page.keyboard.press('Enter');
   await page.waitForURL('**/login');
-  await page.getByLabel('E-mail address').fill(owner);
+  await page.getByLabel('Email address').fill(owner);
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.keyboard.press('Enter');
   const row = page.getByRole('row').filter({ hasText: 'cad' });

@@ -30,7 +30,7 @@ test('without a leader every page says in red that nobody can check out, until i
   await page.getByLabel('New password').fill(password);
   await page.keyboard.press('Enter');
   await page.waitForURL('**/login');
-  await page.getByLabel('E-mail address').fill(owner);
+  await page.getByLabel('Email address').fill(owner);
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.keyboard.press('Enter');
   await page.locator('[data-live="live"]').waitFor();

@@ -126,8 +126,8 @@ test('single sign-on is told to be set up, and refusals stand at their fields', 
   await axe(page);
   await page.getByLabel('Issuer').fill('https://127.0.0.1');
   await page.getByLabel('Client ID').fill('portal');
-  await page.getByRole('combobox', { name: 'E-mail domains' }).fill('mercedes.com');
-  await page.getByRole('combobox', { name: 'E-mail domains' }).press('Enter');
+  await page.getByRole('combobox', { name: 'Email domains' }).fill('mercedes.com');
+  await page.getByRole('combobox', { name: 'Email domains' }).press('Enter');
   await page.getByRole('button', { name: 'Save' }).click();
   await page.getByRole('alert').first().waitFor();
   await axe(page);
@@ -135,10 +135,10 @@ test('single sign-on is told to be set up, and refusals stand at their fields', 
 });
 
 test('the tenant is deleted by its typed name, and kept after all', async () => {
-  const { page, end } = await openSettings('Delete tenant');
-  await page.getByRole('button', { name: 'Delete tenant' }).click();
+  const { page, end } = await openSettings('Delete company');
+  await page.getByRole('button', { name: 'Delete company' }).click();
   const dialog = page.getByRole('dialog');
-  const action = dialog.getByRole('button', { name: 'Delete tenant' });
+  const action = dialog.getByRole('button', { name: 'Delete company' });
   expect(await action.isDisabled()).toBe(true);
   await dialog.getByLabel('Type mercedes to confirm').fill('mercedes');
   await axe(page);

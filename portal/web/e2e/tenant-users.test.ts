@@ -34,7 +34,7 @@ test('who is not logged in is led to the log-in, and back', async () => {
   await page.goto(cluster.url(demo.tenant_id, '/users'));
   await page.waitForURL('**/login?next=%2Fusers');
   await axe(page);
-  await page.getByLabel('E-mail address').fill(demo.admin_email);
+  await page.getByLabel('Email address').fill(demo.admin_email);
   await page.getByLabel('Password', { exact: true }).fill('not the password');
   await page.getByRole('button', { name: 'Log in', exact: true }).click();
   await page.getByRole('alert').getByText('is wrong').waitFor();
@@ -59,7 +59,7 @@ test('an owner invites, changes and removes a user', async () => {
   await axe(page);
   await page.keyboard.press('Enter');
   await page.getByLabel('Name', { exact: true }).fill('Bea Becker');
-  await page.getByLabel('E-mail address').fill('bea@mercedes.com');
+  await page.getByLabel('Email address').fill('bea@mercedes.com');
   await page.getByLabel('Billing').check();
   await page.keyboard.press('Enter');
   await page.getByText('The invitation is on its way to bea@mercedes.com.').waitFor();

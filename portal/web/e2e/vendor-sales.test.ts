@@ -87,7 +87,7 @@ test('a contract is renewed from its row, by a form that adds up and survives a 
   await page.getByText('Fill in or correct: Opportunity ID').waitFor();
   await page.getByLabel('Opportunity ID').fill('SF-renewal');
   await page.keyboard.press('Enter');
-  await page.getByRole('heading', { name: 'Provisioned' }).waitFor();
+  await page.getByRole('heading', { name: 'Active' }).waitFor();
   expect((await licenses('tenant_id=bmw'))[1]).toMatchObject({ contract: { start_date: `${year + 1}-01-01`, end_date: `${year + 1}-12-31` }, entitlement: { commit_qty: 8 } });
   await go(page, 'Renewals');
   await row('BMW AG').filter({ hasText: 'Renewed' }).getByRole('link', { name: 'Next license' }).waitFor();
@@ -109,7 +109,7 @@ test('a license tells who changed it, and is copied for another customer', async
   await page.getByRole('combobox', { name: 'Customer' }).click();
   await page.getByRole('option', { name: /Tesla/ }).click();
   await page.getByRole('main').getByRole('button', { name: 'Generate license' }).click();
-  await page.getByRole('heading', { name: 'Provisioned' }).waitFor();
+  await page.getByRole('heading', { name: 'Active' }).waitFor();
   expect(await licenses('tenant_id=tesla&product_id=davinci-configurator-se')).toMatchObject([{ entitlement: { total_licenses: 12, pricing: { overage_per_use: 450 } } }]);
 });
 
@@ -155,7 +155,7 @@ test('a customer that has not signed up is invited, and the link fills in the si
   const mail = (await mailTo(cluster.ready.mail_dir, 'it@polestar.example')).replaceAll(/=\r?\n/g, '').replaceAll('=3D', '=');
   await page.goto(/https?:\/\/\S+\/signup\?\S+/.exec(mail)?.[0] ?? '');
   expect(await page.getByLabel('Name', { exact: true }).first().inputValue()).toBe('Polestar AB');
-  expect(await page.getByLabel('Tenant ID').inputValue()).toBe('polestar');
+  expect(await page.getByLabel('Customer ID').inputValue()).toBe('polestar');
 });
 
 test('a webhook gets a test event', async () => {

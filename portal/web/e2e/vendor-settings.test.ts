@@ -211,7 +211,7 @@ test('each role sees its pages alone', async () => {
     const { context, page, noErrors } = await openPage(browser);
     await page.goto(cluster.url('vendors', '/login'));
     await page.getByLabel('Vendor ID').fill(demo.vendor_id);
-    await page.getByLabel('E-mail address').fill(email);
+    await page.getByLabel('Email address').fill(email);
     await page.getByLabel('Password', { exact: true }).fill(password);
     await page.keyboard.press('Enter');
     const navigation = page.getByRole('navigation', { name: 'Main navigation' });

@@ -39,7 +39,7 @@ test('tokens, from the vendor’s form to the customer’s holders, rules and co
   const holder = page.getByRole('row').filter({ hasText: 'solver 2027.1 · 10 units' });
   await holder.getByText('in one job with 2 × hpc').waitFor();
   await holder.getByRole('button', { name: 'Release' }).click();
-  await page.getByRole('dialog').getByText('all of the job’s leases end with it').waitFor();
+  await page.getByRole('dialog').getByText('all of the job’s seats are released with it').waitFor();
 
   const open = (to: string) => page.goto(new URL(to, page.url()).href);
   await open('/seats');

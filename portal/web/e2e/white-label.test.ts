@@ -43,7 +43,7 @@ test('a white-label host has its vendor’s name and mark, and lets its users in
   expect(await page.getByRole('button', { name: 'Log in with a passkey' }).count()).toBe(0); // by plain HTTP there is none
   await axe(page);
   await shoot(page, 'vendors', 'white-label');
-  await page.getByLabel('E-mail address').fill(demo.vendor_email);
+  await page.getByLabel('Email address').fill(demo.vendor_email);
   await page.getByLabel('Password', { exact: true }).fill(demo.vendor_password);
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'Dashboard', level: 1 }).waitFor();

@@ -15,6 +15,8 @@ test('times are relative, and exact in UTC', () => {
   const now = Date.parse('2026-11-26T13:00:00Z');
   expect(formatRelative('2026-11-26T12:57:00Z', now)).toBe('3 minutes ago');
   expect(formatRelative('2026-11-28T13:00:00Z', now)).toBe('in 2 days');
+  expect(formatRelative('2026-11-26T14:59:00Z', now)).toBe('in 2 hours');
+  expect(formatRelative('2026-11-26T12:00:20Z', now)).toBe('1 hour ago');
   expect(formatRelative('2026-11-26T13:00:00Z', now)).toBe('now');
   expect(formatUTC('2026-11-26T13:05:19.7Z')).toBe('2026-11-26 13:05:19 UTC');
 });

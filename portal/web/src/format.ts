@@ -70,10 +70,10 @@ const steps: readonly [Intl.RelativeTimeFormatUnit, number][] = [
 /** How long ago, or how soon. */
 export function formatRelative(time: string, now: number): string {
   const seconds = Math.round((new Date(time).getTime() - now) / 1000);
-  for (const [unit, length] of steps) {
-    if (Math.abs(seconds) >= length) {
-      return relatives.format(Math.trunc(seconds / length), unit);
-    }
+  for (const [i, [unit, length]] of steps.entries()) {
+    // 59 minutes and 40 seconds are an hour, not 60 minutes.
+    const smaller = steps[i + 1]?.[1] ?? 1;
+    if (Math.abs(seconds) >= length - smaller / 2) return relatives.format(Math.sign(seconds) * Math.round(Math.abs(seconds) / length), unit);
   }
   return relatives.format(0, 'second');
 }

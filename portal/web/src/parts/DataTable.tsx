@@ -40,8 +40,10 @@ interface Props<T> {
   actions?: readonly BulkAction<T>[];
   /** Names a row in the dialog of an action. Default: the first column's value. */
   nameOf?: (row: T) => string;
-  /** Without the toolbar: for a few rows that never become more. */
+  /** Without the toolbar, however many rows there are. */
   bare?: boolean;
+  /** False where the page has an Export of its own. */
+  exported?: boolean;
   /** The height in pixels of what stands for the heading and the rows while they load. */
   placeholder?: number;
   onRowClick?: (row: T) => void;
@@ -49,10 +51,12 @@ interface Props<T> {
 
 const none: readonly never[] = [];
 const printedRows = 1_000;
+/** So many rows are taken in at a glance, and get no toolbar. */
+const fewRows = 5;
 
 /** A table of the portal: sorted, searched, paged and exported in the browser, with actions on several rows. */
 export function DataTable<T extends object>(props: Props<T>) {
-  const { label, list, columns, id, empty, name, sorted, searched = false, pageSize = 25, filters = none, actions = none, bare = false, placeholder = 260, onRowClick } = props;
+  const { label, list, columns, id, empty, name, sorted, searched = false, pageSize = 25, filters = none, actions = none, bare = false, exported = true, placeholder = 260, onRowClick } = props;
   const view = useView(list.items, columns, { name, sorted, searched, pageSize });
   const clear = useClear([view.searchParam, ...filters.map((f) => (typeof f === 'string' ? f : f.name))]);
   const selection = useSelection(id);
@@ -65,6 +69,9 @@ export function DataTable<T extends object>(props: Props<T>) {
   const nameOf = props.nameOf ?? ((row: T) => String((columns[0] && valueOf(columns[0], row)) || id(row)));
   const nothing = list.items.length === 0 && !isLoading(list);
   const unfilled = nothing && clear === undefined && list.more !== true;
+  // Once it is there it stays: a search that is being typed must not lose its field.
+  const [tools, setTools] = useState(false);
+  if (!tools && (list.items.length > fewRows || list.more === true || clear !== undefined)) setTools(true);
 
   let body: ReactNode = <Rows label={label} rows={rows} view={view} id={id} selection={actions.length === 0 ? undefined : selection} onRowClick={onRowClick} />;
   if (rows.length === 0) {
@@ -78,7 +85,7 @@ export function DataTable<T extends object>(props: Props<T>) {
       {list.error !== null && <ProblemAlert title={nothing ? shared.table.failed : undefined} error={list.error} onRetry={list.retry} />}
       {!(unfilled && list.error !== null) && (
         <Box className={`card ${classes['frame']}`}>
-          {!bare && !unfilled && <Toolbar label={label} list={list} columns={columns} view={view} filters={filters.filter((f) => typeof f !== 'string')} clear={rows.length > 0 ? clear : undefined} />}
+          {!bare && !unfilled && tools && <Toolbar label={label} exported={exported} list={list} columns={columns} view={view} filters={filters.filter((f) => typeof f !== 'string')} clear={rows.length > 0 ? clear : undefined} />}
           {body}
           {selected.length > 0 && <SelectionBar selected={selected} matching={view.rows} actions={actions} onSelect={selection.set} onAsk={setAsked} />}
           {printing ? rows.length < view.rows.length && <Text size="xs">{text.printed(rows.length, view.rows.length)}</Text> : <Pages view={view} pageSize={pageSize} />}

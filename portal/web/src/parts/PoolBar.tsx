@@ -9,7 +9,6 @@ export interface Pool {
   in_use: number;
   commit_in_use: number;
   overage_in_use: number;
-  available: number;
   waiting?: number;
   held?: number;
   reserved?: number;
@@ -25,18 +24,14 @@ function takenOf(pool: Pool): Part[] {
   return [[shared.chart.commit, pool.commit_in_use, 'var(--portal-commit)'], [shared.chart.overage, pool.overage_in_use, 'var(--portal-overage)'], ...kept.filter(([, seats]) => seats > 0)];
 }
 
-function partsOf(pool: Pool): Part[] {
-  return [...takenOf(pool), [text.free, pool.available, freeColor]];
-}
-
-/** A pool's seats as a bar: commit, overage, held and reserved, then what is free. */
+/** A pool's seats as a bar: commit, overage, held and reserved, then what is left. */
 export function PoolBar({ pool, height = 6 }: { pool: Pool; height?: number }) {
   const all = Math.max(pool.total_licenses, pool.in_use, 1);
   return (
     <Box
       h={height}
       role="img"
-      aria-label={text.bar(partsOf(pool).map(([name, seats]) => `${formatCount(seats)} ${formatMidSentence(name)}`).join(', '))}
+      aria-label={text.bar(takenOf(pool).map(([name, seats]) => `${formatCount(seats)} ${formatMidSentence(name)}`).join(', '))}
       style={{ display: 'flex', gap: 1, overflow: 'hidden', borderRadius: height / 2, background: freeColor }}
     >
       {takenOf(pool).map(([name, seats, color]) => <Box key={name} w={`${(seats / all) * 100}%`} style={{ background: color, transition: 'width 150ms' }} />)}
@@ -63,11 +58,12 @@ export function PoolUse({ pool }: { pool: Pool }) {
   );
 }
 
-/** What the colors of a pool's bar stand for, with their numbers. */
-export function PoolLegend({ pool }: { pool: Pool }) {
+/** What the colors of a pool's bar stand for, with their numbers. `free` counts the committed seats that the reader could take. */
+export function PoolLegend({ pool, free }: { pool: Pool; free: number | undefined }) {
+  const parts: Part[] = free === undefined ? takenOf(pool) : [...takenOf(pool), [text.free, free, freeColor]];
   return (
     <Group gap="md" style={{ rowGap: 4 }}>
-      {partsOf(pool).map(([name, seats, color]) => (
+      {parts.map(([name, seats, color]) => (
         <Group key={name} gap={6} wrap="nowrap">
           <Box w={10} h={10} aria-hidden style={{ borderRadius: 2, background: color }} />
           <Text size="sm" className="num">{name} <Text span inherit fw={600}>{formatCount(seats)}</Text></Text>

@@ -10,15 +10,27 @@ import { Count } from './numbers';
 // What a license's page shows of weights and attributes, to its customer and its vendor.
 
 type Run = Schemas['Run'];
+type Weight = Schemas['Weight'];
 
-export function weightInWords({ units, version }: Schemas['Weight']): string {
+export function weightInWords({ units, version }: Weight): string {
   return version === undefined ? text.units(units) : `${text.units(units)}, ${text.versions(version)}`;
 }
+
+const weightColumns: Column<Weight>[] = [
+  { accessor: 'product_id', title: text.product, render: (w) => <span style={{ overflowWrap: 'anywhere' }}>{w.product_id}</span> },
+  { accessor: 'units', title: text.unitsHeading, number: true, render: (w) => <span style={{ whiteSpace: 'normal', overflowWrap: 'anywhere' }}>{weightInWords(w)}</span> },
+];
 
 export function WeightCards({ terms: { weights, attributes } }: { terms: Pick<Schemas['License'], 'weights' | 'attributes'> }) {
   return (
     <>
-      {weights && <Facts title={text.weights} facts={weights.map((w) => [w.product_id, weightInWords(w)])}><Text size="xs" c="dimmed">{text.weightsText}</Text></Facts>}
+      {weights && (
+        <Stack gap="xs" component="section" aria-label={text.weights}>
+          <Title order={2} size="h3">{text.weights}</Title>
+          <Text size="xs" c="dimmed">{text.weightsText}</Text>
+          <DataTable<Weight> name="weights" pageSize={10} exported={false} label={text.weights} list={{ items: weights, pending: false, fetching: false, error: null, retry: () => undefined }} columns={weightColumns} id={(w) => w.product_id} empty={{ title: text.weights, text: text.weightsText }} />
+        </Stack>
+      )}
       {attributes && <Facts title={text.attributes} facts={Object.entries(attributes)} />}
     </>
   );

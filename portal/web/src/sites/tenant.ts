@@ -23,6 +23,7 @@ export const definition: SiteDefinition = {
     { path: 'right-size', permission: 'view_costs', tab: { of: 'costs', label: nav.rightSize }, load: () => import('../pages/tenant/size/RightSize') },
     { path: 'invoices', permission: 'view_costs', tab: { of: 'costs', label: nav.invoices }, load: () => import('../pages/shared/invoices/Received') },
     { path: 'invoices/:id', permission: 'view_costs', load: () => import('../pages/shared/invoices/ReceivedInvoice') },
+    { path: 'overage-rules', permission: 'view_settings', tab: { of: 'costs', label: nav.overageRules }, load: () => import('../pages/tenant/settings/Overage') },
     { path: 'billing-details', permission: 'view_costs', load: () => import('../pages/tenant/BillingDetails') },
     { path: 'keys', permission: 'view_keys', nav: { label: nav.keys, icon: IconKey }, load: () => import('../pages/tenant/Keys') },
     { path: 'fingerprints', permission: 'view_fingerprints', tab: { of: 'keys', label: nav.fingerprints }, load: () => import('../pages/tenant/Fingerprints') },

@@ -100,7 +100,7 @@ const en = {
   tenant: {
     back: 'All tenants',
     facts: 'Tenant',
-    customerId: 'Customer ID',
+    customerId: 'Platform ID',
     url: 'Portal and API',
     epoch: 'Placement epoch',
     created: 'Signed up',
@@ -225,7 +225,7 @@ const en = {
 
   deliveries: {
     title: 'Deliveries',
-    description: 'E-mails and webhooks waiting to be delivered, and those that could not be delivered.',
+    description: 'Emails and webhooks waiting to be delivered, and those that could not be delivered.',
     group: 'Group',
     pendingMails: 'Pending mail',
     next: 'Mail waits until',
@@ -246,7 +246,7 @@ const en = {
     error: 'Last error',
     failed: 'Failed',
     deadEmptyTitle: 'No undeliverable mail',
-    deadEmptyText: 'E-mails are retried for three days unless the mail server rejects them permanently. Each group keeps its last 1,000 failures.',
+    deadEmptyText: 'Emails are retried for three days unless the mail server rejects them permanently. Each group keeps its last 1,000 failures.',
   },
 
   refusals: {
@@ -396,7 +396,7 @@ const de: typeof en = {
   tenant: {
     back: 'Alle Mandanten',
     facts: 'Mandant',
-    customerId: 'Kunden-ID',
+    customerId: 'Plattform-ID',
     url: 'Portal und API',
     epoch: 'Epoche der Zuordnung',
     created: 'Registriert',

@@ -15,10 +15,10 @@ const en = {
 
   flow: {
     title: 'How it works',
-    alt: 'A vendor provisions a license to a customer’s tenant; applications check seats out there and return them; both sides see usage and costs.',
+    alt: 'A vendor provisions a license to a customer; applications check seats out there and return them; both sides see usage and costs.',
     steps: [
       { title: 'Vendor', text: 'Closes a deal; the CRM provisions the license' },
-      { title: 'Your tenant', text: '20 seats: 5 committed, 15 overage' },
+      { title: 'Your company', text: '20 seats: 5 committed, 15 overage' },
       { title: 'Your applications', text: 'Check out, keep alive, return' },
       { title: 'Usage & costs', text: 'Live for you, billed by the vendor' },
     ],
@@ -48,8 +48,8 @@ const en = {
   },
 
   find: {
-    title: 'Log in to your tenant',
-    label: 'Tenant ID',
+    title: 'Log in to your company',
+    label: 'Customer ID',
     hint: (example: string) => `Your portal is at ${example}.`,
     submit: 'Go to login',
     vendors: 'Vendor login',
@@ -66,8 +66,8 @@ const en = {
     domainHint: 'For example, mercedes.com',
     country: 'Country',
     taxId: 'Tax ID (optional)',
-    tenant: 'Tenant',
-    tenantId: 'Tenant ID',
+    tenant: 'Account',
+    tenantId: 'Customer ID',
     tenantIdHint: (url: string) => `Your portal and API address: ${url}`,
     vendor: 'Vendor account',
     vendorId: 'Vendor ID',
@@ -80,7 +80,7 @@ const en = {
     planOption: (name: string, vendors: string, seats: string) => `${name}: ${vendors.toLowerCase()}, ${seats.toLowerCase()}`,
     admin: 'First administrator',
     adminName: 'Name',
-    adminEmail: 'E-mail address',
+    adminEmail: 'Email address',
     adminEmailHint: 'We send a link to set your password here once your domain is verified.',
     submit: 'Continue',
     haveAccount: 'Already have an account?',
@@ -93,15 +93,15 @@ const en = {
     name: 'Name',
     value: 'Value',
     waiting: 'Waiting for the record',
-    waitingText: (email: string) => `You can close this page. We keep checking for seven days and e-mail ${email} as soon as the record is there.`,
-    mailIT: 'E-mail this to your IT team',
+    waitingText: (email: string) => `You can close this page. We keep checking for seven days and email ${email} as soon as the record is there.`,
+    mailIT: 'Email this to your IT team',
     mailSubject: (domain: string) => `DNS record for ${domain}`,
     mailBody: (domain: string, name: string, value: string) =>
       `Hello,\n\nplease add this record to the DNS of ${domain}. It proves to our license server that the domain is ours.\n\nType: TXT\nName: ${name}\nValue: ${value}\n\nIt is needed within seven days and can be removed once I have access.\n`,
     checked: 'Last checked:',
     checkNow: 'Check now',
     verified: 'Domain verified',
-    mailed: (email: string) => `Your account is ready. An e-mail with a link to set your password is on its way to ${email}.`,
+    mailed: (email: string) => `Your account is ready. An email with a link to set your password is on its way to ${email}.`,
     open: 'Open your portal',
     over: 'This sign-up is already complete or has expired. Log in or start again.',
     again: 'Start again',
@@ -111,8 +111,8 @@ const en = {
 
   unknown: {
     title: 'Company not found',
-    text: (host: string) => `${host} does not belong to any company here. Check the spelling of your tenant ID.`,
-    home: 'Find your tenant',
+    text: (host: string) => `${host} does not belong to any company here. Check the spelling of your customer ID.`,
+    home: 'Find your company',
   },
 
   problem: {
@@ -138,10 +138,10 @@ const de: typeof en = {
 
   flow: {
     title: 'So funktioniert es',
-    alt: 'Ein Hersteller stellt dem Mandanten eines Kunden eine Lizenz bereit. Anwendungen belegen dort Plätze und geben sie frei. Beide Seiten sehen Nutzung und Kosten.',
+    alt: 'Ein Hersteller stellt einem Kunden eine Lizenz bereit. Anwendungen belegen dort Plätze und geben sie frei. Beide Seiten sehen Nutzung und Kosten.',
     steps: [
       { title: 'Hersteller', text: 'Schließt den Vertrag, das CRM liefert die Lizenz' },
-      { title: 'Ihr Mandant', text: '20 Plätze: 5 fest, 15 als Mehrnutzung' },
+      { title: 'Ihr Unternehmen', text: '20 Plätze: 5 fest, 15 als Mehrnutzung' },
       { title: 'Ihre Anwendungen', text: 'Belegen, halten, freigeben' },
       { title: 'Nutzung & Kosten', text: 'Live für Sie, abgerechnet vom Hersteller' },
     ],
@@ -170,8 +170,8 @@ const de: typeof en = {
   },
 
   find: {
-    title: 'Bei Ihrem Mandanten anmelden',
-    label: 'Mandanten-ID',
+    title: 'Bei Ihrem Unternehmen anmelden',
+    label: 'Kunden-ID',
     hint: (example) => `Ihr Portal finden Sie unter ${example}.`,
     submit: 'Zur Anmeldung',
     vendors: 'Anmeldung für Hersteller',
@@ -188,8 +188,8 @@ const de: typeof en = {
     domainHint: 'Zum Beispiel mercedes.com',
     country: 'Land',
     taxId: 'USt-IdNr. (optional)',
-    tenant: 'Mandant',
-    tenantId: 'Mandanten-ID',
+    tenant: 'Konto',
+    tenantId: 'Kunden-ID',
     tenantIdHint: (url) => `Adresse Ihres Portals und Ihrer API: ${url}`,
     vendor: 'Herstellerkonto',
     vendorId: 'Hersteller-ID',
@@ -233,8 +233,8 @@ const de: typeof en = {
 
   unknown: {
     title: 'Unternehmen nicht gefunden',
-    text: (host) => `${host} gehört hier zu keinem Unternehmen. Prüfen Sie die Schreibweise Ihrer Mandanten-ID.`,
-    home: 'Mandanten finden',
+    text: (host) => `${host} gehört hier zu keinem Unternehmen. Prüfen Sie die Schreibweise Ihrer Kunden-ID.`,
+    home: 'Unternehmen finden',
   },
 
   problem: {

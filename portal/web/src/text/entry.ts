@@ -22,7 +22,7 @@ const en = {
     admin: 'Operator login',
     vendorId: 'Vendor ID',
     vendorIdHint: 'The ID your company signed up with, such as vector-de.',
-    email: 'E-mail address',
+    email: 'Email address',
     password: 'Password',
     submit: 'Log in',
     passkey: 'Log in with a passkey',

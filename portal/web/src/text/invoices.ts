@@ -6,7 +6,7 @@ import { inLanguage } from '../language';
 const en = {
   invoices: 'Invoices',
   description: 'What your customers are billed.',
-  operatorDescription: 'Plan fees of tenants and shares of vendors.',
+  operatorDescription: 'Plan fees of customers and shares of vendors.',
   tabs: { earnings: 'Earnings', journal: 'Journal', received: 'Platform fees', settings: 'Invoice settings' },
   number: 'Number',
   customer: 'Customer',
@@ -76,7 +76,7 @@ const en = {
     decimals: 'E-invoices allow two decimals, and an amount here has more.',
   },
   setUp: 'Invoices need your address and VAT details, unless your own system issues them.',
-  setUpOperator: 'Tenants and vendors are invoiced once you have entered your company’s details.',
+  setUpOperator: 'Customers and vendors are invoiced once you have entered your company’s details.',
   setUpAction: 'Add details',
 
   drafts: 'Drafts',
@@ -126,7 +126,7 @@ const en = {
 const de: typeof en = {
   invoices: 'Rechnungen',
   description: 'Was Ihren Kunden berechnet wird.',
-  operatorDescription: 'Tarifgebühren der Mandanten und Umsatzanteile der Hersteller.',
+  operatorDescription: 'Tarifgebühren der Kunden und Umsatzanteile der Hersteller.',
   tabs: { earnings: 'Einnahmen', journal: 'Journal', received: 'Plattformgebühren', settings: 'Rechnungsangaben' },
   number: 'Nummer',
   customer: 'Kunde',
@@ -196,7 +196,7 @@ const de: typeof en = {
     decimals: 'E-Rechnungen erlauben zwei Nachkommastellen; ein Betrag hat hier mehr.',
   },
   setUp: 'Rechnungen brauchen Ihre Anschrift und Steuerangaben, sofern nicht Ihr eigenes System sie ausstellt.',
-  setUpOperator: 'Mandanten und Hersteller erhalten Rechnungen, sobald Ihre Firmenangaben hinterlegt sind.',
+  setUpOperator: 'Kunden und Hersteller erhalten Rechnungen, sobald Ihre Firmenangaben hinterlegt sind.',
   setUpAction: 'Angaben ergänzen',
 
   drafts: 'Entwürfe',

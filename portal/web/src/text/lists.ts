@@ -5,7 +5,7 @@ import { inLanguage } from '../language';
 
 const counted = (one: string, many: string) => (count: number): string => (count === 1 ? `1 ${one}` : `${formatCount(count)} ${many}`);
 
-const leases = counted('lease', 'leases');
+const leases = counted('checkout', 'checkouts');
 const keys = counted('key', 'keys');
 const fingerprints = counted('fingerprint', 'fingerprints');
 const alerts = counted('alert', 'alerts');
@@ -23,7 +23,7 @@ const en = {
   licenseId: 'License ID',
   vendorId: 'Vendor ID',
   productId: 'Product ID',
-  tenantId: 'Tenant ID',
+  tenantId: 'Customer ID',
   seats: 'Seats',
   committed: 'Committed seats',
   commitFee: 'Commit fee',
@@ -38,7 +38,7 @@ const en = {
     question: (count: number) => `Revoke ${keys(count)}?`,
     text: 'The keys stop working for good. This cannot be undone.',
     done: (count: number) => `${keys(count)} revoked.`,
-    releaseLeases: 'Release their leases too',
+    releaseLeases: 'Release their seats too',
   },
   fingerprints: {
     allow: {
@@ -67,7 +67,7 @@ const en = {
   licenses: {
     suspend: {
       question: (count: number) => `Suspend ${licenses(count)}?`,
-      text: 'New checkouts are refused until you resume them. Existing leases continue, but not beyond their contracts and graces.',
+      text: 'New checkouts are refused until you resume them. Seats in use keep working, but not beyond their contracts and graces.',
       done: (count: number) => `${licenses(count)} suspended.`,
     },
     resume: {
@@ -100,7 +100,7 @@ const de: typeof en = {
   licenseId: 'Lizenz-ID',
   vendorId: 'Hersteller-ID',
   productId: 'Produkt-ID',
-  tenantId: 'Mandanten-ID',
+  tenantId: 'Kunden-ID',
   seats: 'Plätze',
   committed: 'Feste Plätze',
   commitFee: 'Grundgebühr',

@@ -5,7 +5,7 @@ import { inLanguage } from '../language';
 const en = {
   somebody: 'A colleague',
   whoSees: 'Who sees what people are doing',
-  whoSeesText: 'This applies to leases, the queue, alerts and live events. Everybody sees their own leases, and billing users see costs by person. Only owners can change it.',
+  whoSeesText: 'This applies to holders, the queue, alerts and live events. Everybody sees their own seats, and billing users see costs by person. Only owners can change it.',
   names: 'Names, machines and projects',
   idle: 'Since when a seat is idle',
   circles: { everyone: 'All users, and applications', users: 'All users', administrators: 'Owners and administrators', nobody: 'Nobody' },
@@ -23,7 +23,7 @@ const en = {
   cutOff: 'The export is incomplete and was not saved. Try again.',
   erase: 'Erase',
   eraseTitle: (name: string) => `Erase ${name}?`,
-  eraseText: 'Their leases end and their user is removed. Their names, machines and addresses are taken out of all records. Costs, invoices and the audit chain stay as they are. This can’t be undone.',
+  eraseText: 'Their seats are released and their user is removed. Their names, machines and addresses are taken out of all records. Costs, invoices and the audit chain stay as they are. This can’t be undone.',
   lift: 'Lift the seat rules that exclude or limit this person',
   begun: 'The erasure has begun. Settings, Privacy shows its progress.',
   erasures: 'Erasures of the last 30 days',

@@ -91,11 +91,11 @@ const seatsEn = {
     host: 'Everyone on one host counts as one person.',
     user_host: 'A user counts once on each host.',
   },
-  free: (time: string) => `Overage is free until a lease has lasted ${time}.`,
+  free: (time: string) => `Overage is free until a seat has been in use for ${time}.`,
   included: (amount: string) => `Each month includes ${amount} at no charge.`,
   /** What a price is for. */
   priced: (one: string) => (one === 'use' ? 'overage use' : one),
-  usage: 'Overage usage',
+  usage: 'Overage charged',
   times: {
     second: { one: 'second', many: 'seconds' },
     minute: { one: 'minute', many: 'minutes' },

@@ -31,7 +31,7 @@ const en = {
   types: { desktop: 'Desktop', ci_cd: 'CI/CD', cloud_service: 'Cloud service' } as Readonly<Record<string, string>>,
   typeTexts: { desktop: 'On one person’s workstation', ci_cd: 'In a pipeline, on changing machines', cloud_service: 'On a server, for many users' },
   scopeNames: { 'license:checkout': 'Check out', 'license:return': 'Return', 'metrics:read': 'Metrics' },
-  scopeTexts: { 'license:checkout': 'Check out licenses, keep them alive and view them', 'license:return': 'Return its own leases before they expire', 'metrics:read': 'Let Prometheus read seats in use, refusals and overage costs' },
+  scopeTexts: { 'license:checkout': 'Check out licenses, keep them alive and view them', 'license:return': 'Return its own seats before they expire', 'metrics:read': 'Let Prometheus read seats in use, refusals and overage costs' },
 
   steps: { app: 'Application', access: 'Access', limits: 'Restrictions' },
   name: 'Name',
@@ -76,14 +76,14 @@ const en = {
 
   rotate: 'Rotate secret',
   rotateTitle: (name: string) => `Rotate the secret of ${name}?`,
-  rotateText: 'The key gets a new secret and keeps its leases. The previous secret can keep working for a while, so you have time to update the application.',
+  rotateText: 'The key gets a new secret and keeps its seats. The previous secret can keep working for a while, so you have time to update the application.',
   overlap: 'Previous secret expires',
   overlaps: [['86400', 'In 1 day'], ['604800', 'In 7 days'], ['3600', 'In 1 hour'], ['0', 'Immediately']] as Choices,
 
   revoke: 'Revoke',
   revokeTitle: (name: string) => `Revoke ${name}?`,
   revokeText: 'The key stops working for good. This cannot be undone.',
-  releaseLeases: 'Release its leases too',
+  releaseLeases: 'Release its seats too',
   releaseLeasesHint: 'Otherwise they stay active until they expire. Borrowed seats always do.',
   revoked: (name: string) => `${name} is revoked.`,
 };

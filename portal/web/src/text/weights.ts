@@ -31,8 +31,8 @@ const en = {
   served: 'Serves',
   inJob: 'part of a job',
   jobWith: (products: string) => `in one job with ${products}`,
-  endsJob: 'It is part of a job, and all of the job’s leases end with it.',
-  mayEndJob: 'A lease that is part of a job ends the whole job.',
+  endsJob: 'It is part of a job, and all of the job’s seats are released with it.',
+  mayEndJob: 'Releasing a seat that is part of a job ends the whole job.',
 };
 
 const de: typeof en = {

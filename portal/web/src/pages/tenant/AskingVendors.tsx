@@ -89,7 +89,7 @@ function Offered({ offer: { product, entitlement: e, contract: c } }: { offer: V
       {words.fee(product.name, formatCount(e.commit_qty), money(e.pricing.commit_fee_monthly))}
       {more > 0 && words.overage(formatCount(more), money(e.pricing.overage_per_use), pricedUnit(unitOf(e.metering)))}
       <Text span display="block" size="sm">{contract.filter(Boolean).join(' ')}</Text>
-      {e.weights && <Text span display="block" size="sm">{weightsText.weightsText} {e.weights.map((w) => `${w.product_id}: ${weightInWords(w)}`).join('; ')}</Text>}
+      {e.weights && <Text span display="block" size="sm" mah={160} tabIndex={0} style={{ overflowY: 'auto' }}>{weightsText.weightsText} {e.weights.map((w) => `${w.product_id}: ${weightInWords(w)}`).join('; ')}</Text>}
       {e.attributes && <Text span display="block" size="sm" style={{ overflowWrap: 'anywhere' }}>{weightsText.attributes}: {Object.entries(e.attributes).map((pair) => pair.join('=')).join('; ')}</Text>}
       <Text span display="block" size="xs" c="dimmed">{[...(e.seat_terms ? seatSentences(e) : []), ...(e.metering ? meteringSentences(e) : [])].join(' ')}</Text>
     </List.Item>

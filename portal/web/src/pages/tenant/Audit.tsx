@@ -1,5 +1,4 @@
 import { Button, Drawer, Group, Text, TextInput, UnstyledButton } from '@mantine/core';
-import { IconDownload } from '@tabler/icons-react';
 import { useMemo, useState } from 'react';
 
 import { api, type Schemas } from '../../api/client';
@@ -8,8 +7,7 @@ import type { Answer } from '../../api/problem';
 import { formatCount, formatTime, formatUTC } from '../../format';
 import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
-import { DownloadButton } from '../../parts/DownloadButton';
-import { ExcelButton } from '../../parts/ExcelButton';
+import { excelAndCSV, ExportMenu } from '../../parts/ExportMenu';
 import { Facts } from '../../parts/Facts';
 import { PageHeader } from '../../parts/PageHeader';
 import { StatusBadge } from '../../parts/StatusBadge';
@@ -59,8 +57,7 @@ export default function Audit() {
         actions={
           <>
             <AuditChain />
-            <DownloadButton variant="default" leftSection={<IconDownload size={16} />} name="audit.csv" read={download}>{text.download}</DownloadButton>
-            <ExcelButton name="audit" read={download} />
+            <ExportMenu files={excelAndCSV('audit', download)} />
           </>
         }
       />
@@ -73,6 +70,7 @@ export default function Audit() {
         columns={useMemo(() => auditColumns(keyName, setOpened), [keyName])}
         id={(e) => String(e.sequence)}
         searched
+        exported={false}
         pageSize={50}
         filters={[...filters, 'from', 'to']}
         empty={{ title: text.emptyTitle, text: text.emptyText }}

@@ -23,7 +23,7 @@ export function CapFacts() {
     <Facts title={text.caps} facts={caps.map((cap) => [text.capOf(nameOf(cap)), limitsOf(cap)] as const)}>
       <Text size="sm" c="dimmed">
         {deny ? text.denied : caps.length === 0 ? text.noCaps : text.capsText}{' '}
-        <Anchor component={Link} to="/settings?tab=overage" underline="always">{text.change}</Anchor>
+        <Anchor component={Link} to="/overage-rules" underline="always">{text.change}</Anchor>
       </Text>
     </Facts>
   );

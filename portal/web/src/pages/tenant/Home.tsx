@@ -1,5 +1,4 @@
-import { Anchor, Button, Grid, Group, SimpleGrid, Skeleton, Stack, Text, Title } from '@mantine/core';
-import { IconPlus } from '@tabler/icons-react';
+import { Anchor, Grid, Group, SimpleGrid, Skeleton, Stack, Title } from '@mantine/core';
 import { Link, useNavigate } from 'react-router';
 
 import { api } from '../../api/client';
@@ -10,7 +9,6 @@ import { locale } from '../../language';
 import { RecentActivity } from '../../live/RecentActivity';
 import { AreaCommitOverage, chartHeight } from '../../parts/charts';
 import { DataTable } from '../../parts/DataTable';
-import { formatUses, unitOf } from '../../parts/metering';
 import { PageHeader } from '../../parts/PageHeader';
 import { Waiting } from '../../parts/PoolBar';
 import { ProblemAlert } from '../../parts/ProblemAlert';
@@ -19,24 +17,30 @@ import { Stat } from '../../parts/Stat';
 import { Count, Money } from '../../parts/numbers';
 import { month } from '../../parts/period';
 import { homeText as text } from '../../text/home';
-import { unitsText } from '../../text/seats';
-import { HomeSteps } from './HomeSteps';
+import { HomeSteps, useCheckedOut } from './HomeSteps';
 import { Today } from './Today';
-import { overageUses, useCosts, useLicenses, type License } from './data';
+import { useCosts, useLicenses, type License } from './data';
 import { mainCurrencyFirst, useFullestFirst } from './home-order';
 import { licensePath, useLicenseColumns } from './license-columns';
 import { noLicenses } from './no-licenses';
-import { inForce } from './pools';
+import { inForce, sumOf } from './pools';
 import { useWaiting } from './queue';
+import { isWhole, useFreeSeats } from './seats/free';
 
-/** The tenant's dashboard: what needs the reader, what is in use, what it costs, and what happens now. */
+/** A customer's home: what needs the reader, what is in use, what it costs, and what happens now. */
 export default function Home() {
   const licenses = useLicenses();
-  const waiting = [licenses, useCosts(month()), useLastDay()].some((query) => query.isLoading);
+  const checkedOut = useCheckedOut();
+  const free = useFreeSeats();
+  const waiting = [licenses, checkedOut, useCosts(month()), useLastDay()].some((query) => query.isLoading) || free.pending;
+  const none = licenses.data?.items.length === 0;
   return (
     <>
       <PageHeader title={text.title} description={useMay('view_costs') ? text.description : text.descriptionUse} />
-      <Today waiting={waiting}>{licenses.data?.items.length === 0 ? <HomeSteps /> : <Overview />}</Today>
+      <Today waiting={waiting}>
+        {(none || checkedOut.data === false) && <HomeSteps licensed={!none} />}
+        {!none && <Overview />}
+      </Today>
     </>
   );
 }
@@ -69,7 +73,6 @@ function Overview() {
                 onRowClick={(l) => void navigate(licensePath(l.license_id))}
               />
             </Stack>
-            <Restricted to="manage_keys"><Keys /></Restricted>
           </Stack>
         </Grid.Col>
         <Grid.Col span={{ base: 12, lg: 4 }}>
@@ -101,41 +104,22 @@ function Figures() {
   const costs = useCosts(month());
   const sum = (of: (l: License) => number): number => (licenses.data?.items ?? []).reduce((n, l) => n + of(l), 0);
   const waiting = useWaiting(licenses.data?.items ?? []);
+  const free = useFreeSeats();
   const pending = licenses.data === undefined; // an error is told by the table
   return (
     <>
       {costs.error !== null && <ProblemAlert error={costs.error} onRetry={() => void costs.refetch()} />}
-      <SimpleGrid cols={{ base: 2, md: seesCosts ? 4 : 2 }} spacing="md" mb="lg">
+      <SimpleGrid cols={{ base: 1, xs: seesCosts ? 3 : 2 }} spacing="md" mb="lg">
         <Stat
           label={text.inUse}
           pending={pending}
           value={<Count value={sum((l) => l.in_use)} />}
-          hint={<>{text.ofSeats(formatCount(sum((l) => (inForce(l) ? l.total_licenses : 0))))} · {text.freeSeats(formatCount(sum((l) => (inForce(l) ? l.available : 0))))}{waiting > 0 && <> · <Waiting count={waiting} /></>}</>}
+          hint={<>{text.ofSeats(formatCount(sum((l) => (inForce(l) ? l.total_licenses : 0))))}{isWhole(free) && ` · ${text.freeSeats(formatCount(sumOf(free.items, (s) => s.free_commit)))}`}{waiting > 0 && <> · <Waiting count={waiting} /></>}</>}
         />
-        <Stat label={text.overageNow} pending={pending} value={<Count value={sum((l) => l.overage_in_use)} />} hint={text.overageNowHint} />
-        {seesCosts && (
-          <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="md" style={{ gridColumn: 'span 2' }}>
-            <MonthUses />
-            <MonthCost />
-          </SimpleGrid>
-        )}
+        <Stat label={text.overageSeats} pending={pending} value={<Count value={sum((l) => l.overage_in_use)} />} hint={text.overageSeatsHint} />
+        {seesCosts && <MonthCost />}
       </SimpleGrid>
     </>
-  );
-}
-
-function MonthUses() {
-  const costs = useCosts(month());
-  const licenses = useLicenses().data?.items;
-  const [first, ...others] = costs.data === undefined ? [] : overageUses(costs.data);
-  const unit = first?.unit ?? unitOf(licenses?.find((l) => l.max_overage > 0)?.metering);
-  return (
-    <Stat
-      label={unitsText[unit].heading}
-      pending={costs.data === undefined}
-      value={<Count value={first?.uses ?? 0} />}
-      hint={others.length === 0 ? text.overageUsesHint : text.overageUsesAlso(others.map((o) => formatUses(o.uses, o.unit)).join(', '))}
-    />
   );
 }
 
@@ -154,17 +138,5 @@ function MonthCost() {
         </>
       )}
     />
-  );
-}
-
-function Keys() {
-  return (
-    <Group className="card" p="md" justify="space-between" component="section" aria-label={text.keysTitle}>
-      <Stack gap={2}>
-        <Title order={2} size="h3">{text.keysTitle}</Title>
-        <Text size="sm" c="dimmed">{text.keysText}</Text>
-      </Stack>
-      <Button component={Link} to="/keys?new=1" leftSection={<IconPlus size={16} />}>{text.generate}</Button>
-    </Group>
   );
 }

@@ -1,9 +1,11 @@
 import { Tabs } from '@mantine/core';
 
 import type { Schemas } from '../../api/client';
+import { useSession } from '../../api/session';
 import { SecretOnce } from '../../parts/SecretOnce';
 import { Snippet } from '../../parts/Snippet';
 import { keysText as text } from '../../text/tenant-keys';
+import { useFreeSeats } from './seats/free';
 
 type Made = Schemas['GeneratedKey'];
 
@@ -18,8 +20,13 @@ export function KeySecret({ made, rotated, onClose }: { made: Made | undefined; 
 
 function Snippets({ made, snippet }: { made: Made; snippet: NonNullable<Made['integration_snippet']> }) {
   const { environment_variables: env, config_file: file } = snippet;
+  const user = useSession().data?.user?.email;
+  // Trying it should cost no overage. With no seat to check out, it lists the licenses.
+  const seats = useFreeSeats().items;
+  const product = (seats.find((s) => s.free_commit > 0) ?? seats.find((s) => s.free_overage > 0))?.product_id;
+  const authorization = `-H "Authorization: Bearer ${made.api_key}"`;
   if (made.scopes?.every((scope) => scope === 'metrics:read')) {
-    return <Snippet label={text.snippets.curl}>{`curl ${made.tenant_url}/api/v1/metrics \\\n  -H "Authorization: Bearer ${made.api_key}"`}</Snippet>;
+    return <Snippet label={text.snippets.curl}>{`curl ${made.tenant_url}/api/v1/metrics \\\n  ${authorization}`}</Snippet>;
   }
   const snippets = {
     env: Object.entries(env).map(([name, value]) => `export ${name}=${value}`).join('\n'),
@@ -27,12 +34,12 @@ function Snippets({ made, snippet }: { made: Made; snippet: NonNullable<Made['in
     // Programs that are started from the desktop see only what is stored for the user.
     windows: Object.entries(env).map(([name, value]) => `setx ${name} "${value}"`).join('\n'),
     file: JSON.stringify(file, null, 2),
-    curl: [
-      `curl -X POST ${made.tenant_url}/api/v1/licenses/checkout \\`,
-      `  -H "Authorization: Bearer ${made.api_key}" \\`,
-      '  -H "Content-Type: application/json" \\',
-      `  -d '{"product_id": "PRODUCT", "user": "you@example.com"}'`,
-    ].join('\n'),
+    curl: (product === undefined ? [`curl ${made.tenant_url}/api/v1/licenses`, authorization] : [
+      `curl -X POST ${made.tenant_url}/api/v1/licenses/checkout`,
+      authorization,
+      '-H "Content-Type: application/json"',
+      `-d '${JSON.stringify({ product_id: product, user }).replaceAll("'", "'\\''")}'`,
+    ]).join(' \\\n  '),
   };
   const labels = { env: 'Linux, macOS', windows: 'Windows', powershell: 'PowerShell', file: text.snippets.file, curl: text.snippets.curl };
   const kinds = Object.keys(labels) as (keyof typeof labels)[];

@@ -1,17 +1,22 @@
-import { Button, Group, Stack, Text, Title } from '@mantine/core';
-import { useMemo, useState, type ReactNode } from 'react';
+import { Anchor, Button, Group, Stack, Text, Title } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useCallback, useMemo, useState } from 'react';
+import { Link } from 'react-router';
 
 import { api, type Schemas } from '../../api/client';
-import { useWrite } from '../../api/hooks';
-import { useMay } from '../../api/session';
+import { useWrite, type List } from '../../api/hooks';
+import { useMay, useSession } from '../../api/session';
+import { walk } from '../../api/walk';
 import { formatClock, formatCount } from '../../format';
 import { Clip } from '../../parts/Clip';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { DataTable, buttonsColumn, type BulkAction, type Column } from '../../parts/DataTable';
 import { StatusBadge } from '../../parts/StatusBadge';
+import type { Filter } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
 import { useSearchedList } from '../../parts/table/searched';
 import { text as shared } from '../../text/common';
+import { freeText } from '../../text/free-seats';
 import { listsText } from '../../text/lists';
 import { nameOrSomebody } from '../../text/privacy';
 import { seatsText } from '../../text/seats';
@@ -19,30 +24,30 @@ import { tenantText as text } from '../../text/tenant';
 import { auditText } from '../../text/tenant-audit';
 import { weightsText } from '../../text/weights';
 import { Asked } from './Asked';
-import type { License } from './data';
+import { useLicenseOf, type License } from './data';
+import { licensePath } from './license-columns';
 import { graceOf } from './pools';
 
 export type Lease = Schemas['Lease'];
 
 /** A lease becomes idle, or is borrowed for longer, without an event. */
 export const leasesMillis = 30_000;
+const mostAlerts = 1_000;
 
 export const leaseId = (lease: Lease): string => lease.lease_id;
 
-/** With a weight, its license's name is another product's. */
-export function productOfLease(lease: Lease, license: License | undefined): string {
-  return (lease.units === undefined && license?.product_name) || lease.product_id;
+/** Names a lease's product. With a weight, its license's name is another product's. */
+export function useProductOfLease(): (lease: Lease) => string {
+  const licenseOf = useLicenseOf();
+  return useCallback((l) => (l.units === undefined && licenseOf(l.license_id)?.product_name) || l.product_id, [licenseOf]);
 }
 
-/** The live leases of a license; anybody can ask for one, and those who may end it can. */
-export function LeaseTable({ license }: { license: License }) {
+export function LicenseHolders({ license }: { license: License }) {
   const list = useSearchedList<Lease>(['leases', license.license_id], (page, signal) => api.GET('/api/v1/leases', { params: { query: { license_id: license.license_id, ...page } }, signal }), leaseId, { refetchInterval: leasesMillis });
-  const { columns, actions, dialog } = useLeaseParts((l) => productOfLease(l, license));
   return (
     <Stack gap="xs" component="section" aria-label={text.license.holders}>
       <Title order={2}>{text.license.holders}</Title>
-      <DataTable<Lease> label={text.license.holders} list={list} columns={columns} id={leaseId} pageSize={10} actions={actions} empty={{ title: text.license.holdersEmpty, text: text.license.holdersEmptyText }} />
-      {dialog}
+      <LeaseTable list={list} pageSize={10} />
     </Stack>
   );
 }
@@ -59,21 +64,36 @@ const releaseAll: BulkAction<Lease> = {
   danger: true,
 };
 
-/** What tables of leases have in common, as far as the role allows it. */
-export function useLeaseParts(productOf: (lease: Lease) => string): { columns: Column<Lease>[]; actions: BulkAction<Lease>[]; dialog: ReactNode } {
+/** The one list of holders. Anybody can request a seat, and those who may release it can. */
+export function LeaseTable(props: { list: List<Lease>; pageSize?: number; sorted?: string; filters?: readonly Filter[] }) {
   const releases = useMay('release_lease');
+  const productOf = useProductOfLease();
   const [asked, setAsked] = useState<Lease>();
-  return {
-    columns: useMemo(() => leaseColumns(releases ? setAsked : undefined), [releases]),
-    actions: releases ? [releaseAll] : [],
-    dialog: asked && <Release lease={asked} product={productOf(asked)} onClose={() => setAsked(undefined)} />,
-  };
+  const columns = useMemo(() => leaseColumns(productOf, releases ? setAsked : undefined), [productOf, releases]);
+  return (
+    <>
+      <DataTable<Lease>
+        {...props}
+        label={text.license.holders}
+        columns={columns}
+        id={leaseId}
+        actions={releases ? [releaseAll] : []}
+        nameOf={(l) => `${l.user}, ${productOf(l)}`}
+        empty={{ title: text.license.holdersEmpty, text: text.license.holdersEmptyText }}
+      />
+      {asked && <Release lease={asked} product={productOf(asked)} onClose={() => setAsked(undefined)} />}
+    </>
+  );
 }
 
-function leaseColumns(release: ((lease: Lease) => void) | undefined): Column<Lease>[] {
+function leaseColumns(productOf: (lease: Lease) => string, release: ((lease: Lease) => void) | undefined): Column<Lease>[] {
   const also = [{ title: auditText.host, value: (l: Lease) => l.hostname }, { title: listsText.project, value: (l: Lease) => l.project }, { title: text.license.count, value: (l: Lease) => l.count }];
   return [
-    { accessor: 'user', title: text.license.userAtHost, also, render: (l) => <Holder lease={l} /> },
+    { accessor: 'user', title: text.license.userAtHost, also, render: (l) => <Holder lease={l} product={productOf(l)} /> },
+    {
+      accessor: 'product', title: text.licenses.product, wide: true, value: productOf, also: [{ title: listsText.licenseId, value: (l) => l.license_id }],
+      render: (l) => <Anchor component={Link} to={licensePath(l.license_id)} size="sm" lineClamp={2} style={{ overflowWrap: 'anywhere' }}>{productOf(l)}</Anchor>,
+    },
     { accessor: 'hostname', title: auditText.host, optional: true },
     { accessor: 'project', title: listsText.project, optional: true },
     { accessor: 'type', title: text.license.type, wide: true, value: (l) => (l.borrowed === true ? text.license.borrowed : shared.status[l.type]), render: (l) => <><LeaseType lease={l} /><Marks lease={l} /></> },
@@ -86,16 +106,35 @@ function leaseColumns(release: ((lease: Lease) => void) | undefined): Column<Lea
     { accessor: 'lease_id', title: listsText.id, optional: true },
     buttonsColumn((l) => (
       <Group gap={4} justify="flex-end">
-        <AskBack lease={l} />
+        <RequestSeat key={l.lease_id} lease={l} />
         {release !== undefined && l.borrowed !== true && <Button size="compact-xs" variant="default" aria-label={text.license.releaseOf(l.user)} onClick={() => release(l)}>{text.license.release}</Button>}
       </Group>
     )),
   ];
 }
 
-function AskBack({ lease }: { lease: Lease }) {
-  const ask = useWrite(() => api.POST('/api/v1/leases/{id}/ask-back', { params: { path: { id: lease.lease_id } } }), { stale: ['alerts'], done: text.license.askedBack(nameOrSomebody(lease.user)) });
-  return <Button size="compact-xs" variant="default" loading={ask.isPending} disabled={ask.isSuccess} aria-label={text.license.askBackOf(nameOrSomebody(lease.user))} onClick={() => ask.mutate(undefined)}>{ask.isSuccess ? text.license.asked : text.license.askBack}</Button>;
+/** The leases that somebody has requested: each has an alert until it ends. */
+function useRequested(): ReadonlySet<string | null> | undefined {
+  return useQuery({
+    queryKey: ['alerts', 'requested'],
+    queryFn: async ({ signal }) => {
+      const { items } = await walk((cursor) => api.GET('/api/v1/alerts', { params: { query: { rule: 'seat_wanted', limit: 100, cursor } }, signal }), { enough: mostAlerts });
+      return new Set(items.filter((a) => a.status !== 'resolved').map((a) => a.lease_id));
+    },
+  }).data;
+}
+
+function useIsMine(lease: Lease): boolean {
+  return lease.user.toLowerCase() === useSession().data?.user?.email;
+}
+
+function RequestSeat({ lease }: { lease: Lease }) {
+  const holder = nameOrSomebody(lease.user);
+  const ask = useWrite(() => api.POST('/api/v1/leases/{id}/ask-back', { params: { path: { id: lease.lease_id } } }), { stale: ['alerts'], done: text.license.askedBack(holder) });
+  const requested = useRequested()?.has(lease.lease_id) === true || ask.isSuccess;
+  const label = requested ? text.license.asked : text.license.askBack;
+  if (useIsMine(lease)) return null;
+  return <Button size="compact-xs" variant="default" loading={ask.isPending} disabled={requested} title={freeText.askBackText} aria-label={freeText.of(label, holder)} onClick={() => ask.mutate(undefined)}>{label}</Button>;
 }
 
 function LeaseType({ lease }: { lease: Lease }) {
@@ -128,10 +167,12 @@ function Times({ lease }: { lease: Lease }) {
 
 const holderWidth = 240;
 
-function Holder({ lease }: { lease: Lease }) {
+function Holder({ lease, product }: { lease: Lease; product: string }) {
+  const mine = useIsMine(lease);
   return (
     <>
-      <Clip size="sm" fw={500} miw={{ sm: 176 }} maw={holderWidth}>{nameOrSomebody(lease.user)}</Clip>
+      <Clip size="sm" fw={500} miw={{ sm: 176 }} maw={holderWidth}>{mine ? `${lease.user} (${text.license.you})` : nameOrSomebody(lease.user)}</Clip>
+      <Clip size="xs" hiddenFrom="sm" maw={holderWidth}>{product}</Clip>
       {lease.hostname !== '' && <Clip size="xs" c="dimmed" maw={holderWidth}>{lease.hostname}</Clip>}
       {lease.project ? <Clip size="xs" c="dimmed" maw={holderWidth}>{text.license.project(lease.project)}</Clip> : null}
       <Asked lease={lease} />

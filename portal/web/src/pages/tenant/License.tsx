@@ -27,7 +27,7 @@ import { spendingText } from '../../text/costs';
 import { sizeText } from '../../text/right-size';
 import { poolText, unitsText } from '../../text/seats';
 import { tenantText as text } from '../../text/tenant';
-import { LeaseTable } from './LeaseTable';
+import { LicenseHolders } from './LeaseTable';
 import { LicenseUsage, useUsage } from './LicenseUsage';
 import { LingeringTable } from './LingeringTable';
 import { NamedUsers } from './NamedUsers';
@@ -38,6 +38,7 @@ import { useCostsByLicense, useLicense, useLicenses, usePool, useVendorName, typ
 import { licensePath } from './license-columns';
 import { counts, inForce, sumOf } from './pools';
 import { RulesCard } from './rules/RulesCard';
+import { askFree, isWhole, useListOfEach, type FreeSeats } from './seats/free';
 import { AskVendor } from './size/AskVendor';
 import { RequestState } from './size/RequestState';
 import { useSeatRequests, type SeatRequest } from './size/data';
@@ -84,20 +85,23 @@ function ChangeSeats({ license }: { license: License }) {
 }
 
 function Body({ license, request }: { license: License; request: SeatRequest | undefined }) {
-  const others = usePool(license.license_id).filter((l) => l.license_id !== license.license_id && counts(l));
+  const pool = usePool(license.license_id);
+  const others = pool.filter((l) => l.license_id !== license.license_id && counts(l));
+  const seats = useListOfEach<FreeSeats>('free', [license, ...others].map((l) => l.license_id), askFree);
+  const freeIn = (licenses: License[]) => (isWhole(seats) ? sumOf(seats.items.filter((s) => licenses.some((l) => l.license_id === s.license_id)), (s) => s.free_commit) : undefined);
   return (
     <Grid gap="md">
       <Grid.Col span={{ base: 12, lg: 8 }}>
         <Stack gap="md">
           <RaisedPrice license={license} />
           {request !== undefined && <RequestState request={request} />}
-          <PoolCard license={license} others={others} />
-          {others.length > 0 && <WholePool license={license} others={others} />}
+          <PoolCard license={license} others={others} free={freeIn([license])} />
+          {others.length > 0 && <WholePool license={license} others={others} free={freeIn(pool)} />}
           <LicenseUsage license={license} />
           {[license, ...others].some((l) => l.weights !== undefined) && <Runs id={license.license_id} expected />}
           <Restricted to="view_leases">
             <QueueTable license={license} waiting={sumOf([license, ...(inForce(license) ? others : [])], (l) => l.waiting ?? 0)} />
-            <LeaseTable license={license} />
+            <LicenseHolders license={license} />
             <LingeringTable license={license} />
             {(license.seat_terms?.named_users ?? 0) > 0 && <NamedUsers license={license.license_id} />}
           </Restricted>
@@ -137,15 +141,19 @@ function RaisedPrice({ license: { license_id: id, commit_qty: committed, pricing
   );
 }
 
+interface PoolProps {
+  license: License;
+  others: License[];
+  free: number | undefined;
+}
+
 /** The other licenses that a product's seats come from, and their sum with this one. */
-function WholePool({ license, others }: { license: License; others: License[] }) {
+function WholePool({ license, others, free }: PoolProps) {
   const all = [license, ...others];
-  const force = all.filter(inForce);
-  const sums = [sumOf(all, (l) => l.in_use), sumOf(force, (l) => l.total_licenses), sumOf(force, (l) => l.available)] as const;
   return (
     <Stack className="card" p="md" gap="xs" component="section" aria-label={text.license.wholePool}>
       <Title order={2} size="h3">{text.license.wholePool}</Title>
-      <Text size="sm" className="num">{text.license.together(formatCount(sums[0]), formatCount(sums[1]), formatCount(sums[2]))}</Text>
+      <Text size="sm" className="num">{text.license.together(formatCount(sumOf(all, (l) => l.in_use)), formatCount(sumOf(all.filter(inForce), (l) => l.total_licenses)), free === undefined ? '…' : formatCount(free))}</Text>
       {others.map((l) => (
         <Group key={l.license_id} gap="xs" justify="space-between" fz="sm">
           <Group gap="xs">
@@ -160,7 +168,7 @@ function WholePool({ license, others }: { license: License; others: License[] })
   );
 }
 
-function PoolCard({ license, others }: { license: License; others: License[] }) {
+function PoolCard({ license, others, free }: PoolProps) {
   const excess = sumOf([license, ...others], (l) => l.in_use) - sumOf([license, ...others.filter(inForce)], (l) => l.total_licenses);
   const { waiting = 0, held = 0, borrowed = 0 } = license;
   return (
@@ -170,7 +178,7 @@ function PoolCard({ license, others }: { license: License; others: License[] }) 
         {waiting > 0 && <Text size="sm"><Waiting count={waiting} /></Text>}
       </Group>
       <PoolBar pool={license} height={12} />
-      <PoolLegend pool={license} />
+      <PoolLegend pool={license} free={free} />
       {borrowed + held > 0 && <Text size="sm" c="dimmed">{borrowed > 0 && poolText.borrowed(formatCount(borrowed))} {held > 0 && poolText.heldText}</Text>}
       {excess > 0 && <Text size="sm" c="var(--portal-warn)">{text.license.over(formatCount(excess))}</Text>}
     </Stack>

@@ -17,8 +17,11 @@ import { nameOrSomebody } from '../../text/privacy';
 import { tenantText } from '../../text/tenant';
 import { queueText as text } from '../../text/tenant-seats';
 import { askedFor, jobWith } from './Asked';
-import type { License } from './data';
+import { usePool, type License } from './data';
+import { wantedIn, weightsOf } from './pools';
 import { useQueue, type Ticket } from './queue';
+
+type Row = Ticket & { wanted: number };
 
 /** Who waits for a license's seats, in their order; nothing while nobody does. `waiting` is the count of its whole pool. */
 export function QueueTable({ license, waiting }: { license: License; waiting: number }) {
@@ -31,14 +34,16 @@ function Queue({ license }: { license: License }) {
   const [asked, setAsked] = useState<Ticket>();
   const product = license.product_id;
   const queue = useQueue(license.license_id);
-  const tickets = queue.data?.items ?? [];
+  const weights = weightsOf(usePool(license.license_id));
+  const rowOf = (t: Ticket): Row => ({ ...t, wanted: wantedIn(product, weights, t) });
+  const tickets = (queue.data?.items ?? []).map(rowOf);
   const list = listOf(queue, tickets);
   const columns = useMemo(() => ticketColumns(product, removes ? setAsked : undefined), [product, removes]);
   if (tickets.length === 0 && queue.error === null && asked === undefined) return null;
   return (
     <Stack gap="xs" component="section" aria-label={text.title}>
       <Title order={2}>{text.title}</Title>
-      <DataTable<Ticket> name="queue" pageSize={10} label={text.title} list={list} columns={columns} id={(t) => t.ticket_id} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+      <DataTable<Row> name="queue" pageSize={10} label={text.title} list={list} columns={columns} id={(t) => t.ticket_id} empty={{ title: text.emptyTitle, text: text.emptyText }} />
       {queue.data?.more === true && <Text size="sm" c="dimmed">{text.more(formatCount(tickets.length))}</Text>}
       {asked !== undefined && <Remove ticket={asked} onClose={() => setAsked(undefined)} />}
     </Stack>
@@ -54,13 +59,13 @@ function Remove({ ticket: { ticket_id: id, user }, onClose }: { ticket: Ticket; 
   );
 }
 
-function ticketColumns(product: string, remove: ((ticket: Ticket) => void) | undefined): Column<Ticket>[] {
+function ticketColumns(product: string, remove: ((ticket: Ticket) => void) | undefined): Column<Row>[] {
   return [
     { accessor: 'place', title: text.place, render: (t) => <Place ticket={t} product={product} /> },
     { accessor: 'user', title: tenantText.license.userAtHost, also: [{ title: freeText.host, value: (t) => t.hostname }], render: (t) => <Waiter ticket={t} /> },
-    { accessor: 'count', title: tenantText.license.count, number: true, wide: true, render: (t) => <Count value={t.count} /> },
+    { accessor: 'wanted', title: tenantText.license.count, number: true, wide: true, render: (t) => <Count value={t.wanted} /> },
     { accessor: 'queued_at', title: text.since, date: true, number: true, wide: true, render: (t) => <Times ticket={t} /> },
-    ...(remove === undefined ? [] : [buttonsColumn<Ticket>((t) => <Button size="compact-xs" variant="default" aria-label={text.removeOf(t.user)} onClick={() => remove(t)}>{text.remove}</Button>)]),
+    ...(remove === undefined ? [] : [buttonsColumn<Row>((t) => <Button size="compact-xs" variant="default" aria-label={text.removeOf(t.user)} onClick={() => remove(t)}>{text.remove}</Button>)]),
   ];
 }
 
@@ -79,7 +84,7 @@ function Place({ ticket, product }: { ticket: Ticket; product: string }) {
 
 const waiterWidth = 240;
 
-function Waiter({ ticket }: { ticket: Ticket }) {
+function Waiter({ ticket }: { ticket: Row }) {
   const asked = askedFor(ticket, ticket.with !== undefined);
   return (
     <>
@@ -88,7 +93,7 @@ function Waiter({ ticket }: { ticket: Ticket }) {
       {ticket.project ? <Clip size="xs" c="dimmed" maw={waiterWidth}>{tenantText.license.project(ticket.project)}</Clip> : null}
       {asked !== undefined && <Clip size="xs" maw={waiterWidth}>{asked}</Clip>}
       {ticket.with && <Clip size="xs" c="dimmed" maw={waiterWidth}>{jobWith(ticket.with)}</Clip>}
-      <Text size="xs" hiddenFrom="sm" component="div" c="dimmed">{text.seats(formatCount(ticket.count))} · <When at={ticket.queued_at} /></Text>
+      <Text size="xs" hiddenFrom="sm" component="div" c="dimmed">{text.seats(formatCount(ticket.wanted))} · <When at={ticket.queued_at} /></Text>
     </>
   );
 }

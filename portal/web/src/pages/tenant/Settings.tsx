@@ -3,13 +3,13 @@ import { lazy, Suspense } from 'react';
 import { useSearchParams } from 'react-router';
 
 import { useMay } from '../../api/session';
+import { Moved } from '../../app/guards';
 import { Loading } from '../../parts/Loading';
 import { PageHeader } from '../../parts/PageHeader';
 import { settingsText as text } from '../../text/tenant-settings';
 
 const sections = {
   plan: lazy(() => import('./settings/Plan')),
-  overage: lazy(() => import('./settings/Overage')),
   alerts: lazy(() => import('./settings/Alerts')),
   login: lazy(() => import('../shared/LoginRules')),
   sso: lazy(() => import('./settings/SingleSignOn')),
@@ -25,6 +25,7 @@ export default function Settings() {
   const [params, setParams] = useSearchParams();
   const names = (Object.keys(sections) as Name[]).filter((n) => n !== 'deletion' || deletes);
   const open = names.find((n) => n === params.get('tab')) ?? 'plan';
+  if (params.get('tab') === 'overage') return <Moved to="overage-rules" />; // mails link to it
   return (
     <>
       <PageHeader title={text.title} description={text.description} />

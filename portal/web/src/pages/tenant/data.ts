@@ -6,7 +6,6 @@ import { useApi, type Page } from '../../api/hooks';
 import type { Answer, Problem } from '../../api/problem';
 import { useMay } from '../../api/session';
 import { walk } from '../../api/walk';
-import { allUnits, unitNamed, type Unit } from '../../parts/metering';
 import { month } from '../../parts/period';
 import { useKeyNames } from './key-names';
 import { poolKey } from './pools';
@@ -106,13 +105,6 @@ export function usePool(id: string): License[] {
     const one = data?.items.find((l) => l.license_id === id);
     return data === undefined || one === undefined ? [] : data.items.filter((l) => poolKey(l) === poolKey(one));
   }, [data, id]);
-}
-
-/** A month's overage for each unit that has any: hours and persons don't add up. */
-export function overageUses(costs: Costs): { unit: Unit; uses: number }[] {
-  const products = costs.vendors.flatMap((v) => v.products);
-  const usesOf = (unit: Unit): number => products.filter((p) => unitNamed(p.overage_unit) === unit).reduce((n, p) => n + p.overage_checkouts, 0);
-  return allUnits.map((unit) => ({ unit, uses: usesOf(unit) })).filter(({ uses }) => uses !== 0);
 }
 
 /** What a cap is about: a license by its product, a key by its application. */

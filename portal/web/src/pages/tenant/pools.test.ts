@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { Schemas } from '../../api/client';
-import { byPool, freeInPool, graceOf } from './pools';
+import { byPool, freeInPool, graceOf, wantedIn } from './pools';
 
 function row(id: string, more: Partial<Schemas['FreeSeats']>): Schemas['FreeSeats'] {
   return { license_id: id, vendor_id: 'vector', product_id: 'cad', product_name: 'CAD', in_use: 0, waiting: 0, free_commit: 0, free_overage: 0, watched_until: null, ...more };
@@ -25,4 +25,11 @@ test('a lease is in grace once its license has ended', () => {
 
 test('a pool is watched through the license that is', () => {
   expect(freeInPool([row('base', {}), row('more', { watched_until: '2027-01-01T00:00:00Z' })]).license_id).toBe('more');
+});
+
+test('a queue shows what a job wants of its own pool', () => {
+  const job = { product_id: 'cad', count: 1, with: [{ product_id: 'hpc', count: 8 }, { product_id: 'solver', count: 2 }] } as Schemas['Ticket'];
+  const weights = [{ product_id: 'mesher', units: 3 }, { product_id: 'solver', units: 10 }];
+  expect([wantedIn('cad', [], job), wantedIn('hpc', [], job), wantedIn('tokens', weights, job)]).toEqual([1, 8, 20]);
+  expect(wantedIn('tokens', weights, { ...job, product_id: 'mesher', pool_product_id: 'tokens', units: 3 })).toBe(23);
 });

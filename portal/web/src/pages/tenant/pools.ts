@@ -52,3 +52,11 @@ export function productNames(licenses: readonly License[]): Map<string, string> 
   const weighed = licenses.flatMap((l) => l.weights ?? []).map((w) => [w.product_id, w.product_id] as const);
   return new Map([...weighed, ...licenses.map((l) => [l.product_id, l.product_name || l.product_id] as const)]);
 }
+
+/** The seats that a ticket wants of a product's pool: of a job, only the parts that this pool serves. */
+export function wantedIn(product: string, weights: readonly Schemas['Weight'][], ticket: Schemas['Ticket']): number {
+  const unitsOf = (id: string): number => weights.find((w) => w.product_id === id)?.units ?? Number(id === product);
+  const first = (ticket.pool_product_id ?? ticket.product_id) === product ? (ticket.units ?? ticket.count) : 0;
+  // One that is here only by a fallback doesn't say which.
+  return first + sumOf(ticket.with ?? [], (item) => item.count * unitsOf(item.product_id)) || ticket.count;
+}

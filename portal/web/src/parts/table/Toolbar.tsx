@@ -14,6 +14,7 @@ import type { View } from './view';
 
 interface Props<T> {
   label: string;
+  exported: boolean;
   list: List<T>;
   columns: readonly Column<T>[];
   view: View<T>;
@@ -23,7 +24,7 @@ interface Props<T> {
 }
 
 /** Above a table: search and filters, the count of rows, columns and export. */
-export function Toolbar<T>({ label, list, columns, view, filters, clear }: Props<T>) {
+export function Toolbar<T>({ label, exported, list, columns, view, filters, clear }: Props<T>) {
   const fields: Filter[] = [{ name: view.searchParam, label: text.search, kind: 'text' }, ...filters];
   const values = useFilters(fields.map((f) => f.name));
   const set = useSetFilters();
@@ -37,7 +38,7 @@ export function Toolbar<T>({ label, list, columns, view, filters, clear }: Props
         <Text size="xs" c="dimmed" className="num" mr={6} aria-live="polite" aria-busy={list.fetching} ta="right" lh={1.2}>{countOf(list, view.rows.length)}</Text>
         <SortMenu columns={columns} view={view} />
         <ColumnChoice columns={columns} view={view} />
-        <ExportMenu label={label} view={view} ready={view.rows.length > 0 && !isLoading(list)} />
+        {exported && <ExportRows label={label} view={view} ready={view.rows.length > 0 && !isLoading(list)} />}
       </Group>
     </Group>
   );
@@ -88,7 +89,7 @@ function ColumnChoice<T>({ columns, view }: Pick<Props<T>, 'columns' | 'view'>) 
   );
 }
 
-function ExportMenu<T>({ label, view, ready }: { label: string; view: View<T>; ready: boolean }) {
+function ExportRows<T>({ label, view, ready }: { label: string; view: View<T>; ready: boolean }) {
   const [busy, setBusy] = useState(false);
   const download = async (type: 'csv' | 'xlsx'): Promise<void> => {
     setBusy(true);

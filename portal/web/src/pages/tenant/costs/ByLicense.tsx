@@ -1,5 +1,4 @@
 import { Anchor, Box, Group, Skeleton, Stack, Table, Text } from '@mantine/core';
-import { IconDownload } from '@tabler/icons-react';
 import { useMemo, type ReactNode } from 'react';
 import { Link } from 'react-router';
 
@@ -9,8 +8,7 @@ import { unwrap } from '../../../api/problem';
 import { formatDay, formatMoney } from '../../../format';
 import { currencyFact, DataTable, type Column } from '../../../parts/DataTable';
 import { Differences } from '../../../parts/Differences';
-import { DownloadButton } from '../../../parts/DownloadButton';
-import { ExcelButton } from '../../../parts/ExcelButton';
+import { excelAndCSV, ExportMenu } from '../../../parts/ExportMenu';
 import { formatUses, unitNamed } from '../../../parts/metering';
 import { Count, Money } from '../../../parts/numbers';
 import { month as thisMonth } from '../../../parts/period';
@@ -53,7 +51,7 @@ export function ByLicense({ month, monthField }: { month: string; monthField: Re
       {(costs.isPending || (rows?.length ?? 0) > 0) && <Totals totals={costs.data?.totals} rows={rows ?? []} month={month} />}
       {ready ? (
         <>
-          <DataTable<Row> label={text.title} list={listOf(costs, rows)} columns={running ? runningColumns : columns} sorted="-total" id={(r) => `${r.license_id} ${r.currency}`} empty={{ title: text.emptyTitle, text: text.emptyText }} />
+          <DataTable<Row> label={text.title} list={listOf(costs, rows)} columns={running ? runningColumns : columns} sorted="-total" exported={false} id={(r) => `${r.license_id} ${r.currency}`} empty={{ title: text.emptyTitle, text: text.emptyText }} />
           <PlanFee fee={costs.data?.plan} />
           <CapFacts />
         </>
@@ -71,13 +69,7 @@ function PlanFee({ fee }: { fee: Costs['plan'] }) {
 
 function Download({ month }: { month: string }) {
   const read = async () => ({ data: new Blob([costsCSV(await unwrap(api.GET('/api/v1/costs', { params: { query: { period: month } } })))], { type: 'text/csv' }), response: new Response() });
-  const name = `costs-${month}`;
-  return (
-    <Group gap="xs" visibleFrom="xs">
-      <DownloadButton variant="default" leftSection={<IconDownload size={16} />} name={`${name}.csv`} read={read}>{text.download}</DownloadButton>
-      <ExcelButton name={name} read={read} />
-    </Group>
-  );
+  return <ExportMenu files={excelAndCSV(`costs-${month}`, read)} />;
 }
 
 function Forecast({ rows, currency, month }: { rows: readonly Row[]; currency: string; month: string }) {

@@ -1,31 +1,23 @@
-import { Anchor, Button, Group, Stack, Text, Title } from '@mantine/core';
+import { Anchor, Group, Stack, Text, Title } from '@mantine/core';
 import { IconArrowLeft } from '@tabler/icons-react';
 import { useMemo } from 'react';
 import { Link, useParams } from 'react-router';
 
-import { api, type Schemas } from '../../../api/client';
-import { useWrite } from '../../../api/hooks';
-import { useSession } from '../../../api/session';
-import { formatClock, formatCount, formatTime } from '../../../format';
+import { api } from '../../../api/client';
+import { formatCount, formatTime } from '../../../format';
 import { AddOn } from '../../../parts/AddOn';
-import { Clip } from '../../../parts/Clip';
-import { DataTable, type Column } from '../../../parts/DataTable';
 import { EmptyState } from '../../../parts/EmptyState';
 import { Loading } from '../../../parts/Loading';
 import { PageHeader } from '../../../parts/PageHeader';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
-import { When } from '../../../parts/When';
 import { WeightCards } from '../../../parts/weights';
-import { text as shared } from '../../../text/common';
 import { freeText as text } from '../../../text/free-seats';
-import { nameOrSomebody } from '../../../text/privacy';
 import { seatsText } from '../../../text/seats';
-import { Asked } from '../Asked';
+import { tenantText } from '../../../text/tenant';
+import { LeaseTable, type Lease } from '../LeaseTable';
 import { useLicenses, usePool, type License } from '../data';
-import { freeInPool, graceOf, weightsOf } from '../pools';
-import { Availability, Watch, isComing, useListOfEach, type FreeSeats } from './free';
-
-type Lease = Schemas['Lease'];
+import { freeInPool, weightsOf } from '../pools';
+import { Availability, Watch, askFree, isComing, useListOfEach, type FreeSeats } from './free';
 
 /** Idle seats are the easiest to get back, then those held longest. */
 function byEase(a: Lease, b: Lease): number {
@@ -38,12 +30,10 @@ export default function Holders() {
   const pool = usePool(id);
   const weights = weightsOf(pool);
   const ids = useLicenses().isLoading ? [] : [id, ...pool.filter((l) => l.license_id !== id && (l.status === 'provisioned' || l.in_use > 0)).map((l) => l.license_id)];
-  const free = useListOfEach<FreeSeats>('free', ids, (query, signal) => api.GET('/api/v1/free-seats', { params: { query }, signal }));
+  const free = useListOfEach<FreeSeats>('free', ids, askFree);
   const leases = useListOfEach<Lease>('holders', ids, (query, signal) => api.GET('/api/v1/leases', { params: { query }, signal }));
-  const me = useSession().data?.user?.email;
   // A lease with seats of several licenses is in the list of each.
   const items = useMemo(() => [...new Map(leases.items.map((l) => [l.lease_id, l])).values()].toSorted(byEase), [leases.items]);
-  const columns = useMemo(() => holderColumns(me), [me]);
   const pending = free.pending || isComing(free);
   const seats = pending || free.items.length === 0 ? undefined : freeInPool(free.items);
   return (
@@ -57,10 +47,10 @@ export default function Holders() {
           <Summary seats={seats} />
           {free.items.length > 1 && <Restrictions rows={free.items} pool={pool} />}
           <Stack gap={2}>
-            <Title order={2}>{text.holders}</Title>
+            <Title order={2}>{tenantText.license.holders}</Title>
             <Text size="xs" c="dimmed">{text.askBackText}</Text>
           </Stack>
-          <DataTable<Lease> label={text.holders} list={{ ...leases, items }} columns={columns} id={(l) => l.lease_id} empty={{ title: text.nobody, text: text.nobodyText }} />
+          <LeaseTable list={{ ...leases, items }} />
           {weights.length > 0 && <WeightCards terms={{ weights }} />}
         </Stack>
       )}
@@ -101,36 +91,4 @@ function Restrictions({ rows, pool }: { rows: FreeSeats[]; pool: License[] }) {
 function restrictionsOf(license: License | undefined): string {
   const named = license?.seat_terms?.named_users ?? 0;
   return [named > 0 && seatsText.named(formatCount(named)), license?.version && text.versions(license.version)].filter(Boolean).join(' ');
-}
-
-function holderColumns(me: string | undefined): Column<Lease>[] {
-  const mine = (l: Lease): boolean => l.user.toLowerCase() === me;
-  return [
-    {
-      accessor: 'user', title: text.person, also: [{ title: text.project, value: (l) => l.project }],
-      render: (l) => (
-        <>
-          <Clip size="sm" fw={500}>{mine(l) ? `${l.user} (${text.you})` : nameOrSomebody(l.user)}</Clip>
-          <Text size="xs" c="dimmed" hiddenFrom="sm" component="div"><When at={l.issued_at} />{l.hostname !== '' && <Clip>{l.hostname}</Clip>}</Text>
-          <Marks lease={l} />
-          <Asked lease={l} />
-        </>
-      ),
-    },
-    { accessor: 'hostname', title: text.host, wide: true, render: (l) => <Clip>{l.hostname}</Clip> },
-    { accessor: 'issued_at', title: text.since, date: true, number: true, wide: true, render: (l) => <When at={l.issued_at} /> },
-    { accessor: 'actions', title: <span className="visually-hidden">{shared.table.actions}</span>, textAlign: 'right', width: 120, render: (l) => !mine(l) && <AskBack key={l.lease_id} lease={l} /> },
-  ];
-}
-
-function Marks({ lease }: { lease: Lease }) {
-  const grace = graceOf(lease);
-  const marks = [grace && seatsText.graceUntil(formatClock(grace)), lease.idle_since !== undefined && text.idle, lease.borrowed === true && text.borrowed, lease.count > 1 && text.seats(lease.count), lease.project].filter(Boolean);
-  return marks.length > 0 && <Clip size="xs" c={lease.idle_since === undefined ? 'dimmed' : 'var(--portal-warn)'}>{marks.join(' · ')}</Clip>;
-}
-
-function AskBack({ lease }: { lease: Lease }) {
-  const ask = useWrite(() => api.POST('/api/v1/leases/{id}/ask-back', { params: { path: { id: lease.lease_id } } }), { stale: ['alerts'], done: text.askedBack(nameOrSomebody(lease.user)) });
-  const label = ask.isSuccess ? text.asked : text.askBack;
-  return <Button size="xs" variant="default" loading={ask.isPending} disabled={ask.isSuccess} aria-label={text.of(label, nameOrSomebody(lease.user))} onClick={() => ask.mutate(undefined)}>{label}</Button>;
 }

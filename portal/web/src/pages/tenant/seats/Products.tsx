@@ -29,7 +29,7 @@ const columns: Column<Row>[] = [
       </>
     ),
   },
-  { accessor: 'free', title: text.freeSeats, wide: true, value: freeOf, render: (s) => <Availability seats={s} /> },
+  { accessor: 'free', title: text.freeSeats, wide: true, value: (s) => s.free_commit, render: (s) => <Availability seats={s} /> },
   {
     accessor: 'in_use', title: text.inUse, number: true, wide: true,
     render: (s) => <><Count value={s.in_use} dimZero />{s.waiting > 0 && <Text size="xs" c="dimmed">{text.waiting(s.waiting)}</Text>}</>,

@@ -12,6 +12,8 @@ export type FreeSeats = Schemas['FreeSeats'];
 /** Seats linger, and leases become idle, without an event. */
 export const seatsMillis = 30_000;
 
+export const askFree: Ask<FreeSeats> = (query, signal) => api.GET('/api/v1/free-seats', { params: { query }, signal });
+
 /** The licenses in force. Its key has it read anew whenever leases change. */
 export function useFreeSeats(): List<FreeSeats> {
   return useList<FreeSeats>(['leases', 'free'], (query, signal) => api.GET('/api/v1/free-seats', { params: { query }, signal }), { refetchInterval: seatsMillis });
@@ -35,6 +37,11 @@ export function isComing(list: List<unknown>): boolean {
   return list.more === true && list.fetching && list.loadMore === undefined;
 }
 
+export function isWhole(list: List<unknown>): boolean {
+  return !list.pending && list.more !== true && list.error === null;
+}
+
+/** The seats that the reader could take, overage included. */
 export function freeOf(seats: FreeSeats): number {
   return seats.free_commit + seats.free_overage;
 }

@@ -7,8 +7,10 @@ import { useMay } from '../../../api/session';
 import { ConfirmByName } from '../../../parts/ConfirmByName';
 import { DataTable, type Column } from '../../../parts/DataTable';
 import { Facts } from '../../../parts/Facts';
+import { PageHeader } from '../../../parts/PageHeader';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { text as shared } from '../../../text/common';
+import { navText } from '../../../text/tenant-nav';
 import { settingsText } from '../../../text/tenant-settings';
 import { useCapLimits } from '../CapFacts';
 import { useCapName, useSettings, type Cap, type Settings } from '../data';
@@ -21,13 +23,18 @@ const text = settingsText.overage;
 export default function Overage() {
   const settings = useSettings();
   const { data, error } = settings;
-  if (data === undefined) return error === null ? <Skeleton h={160} /> : <ProblemAlert error={error} onRetry={() => void settings.refetch()} />;
+  const missing = error === null ? <Skeleton h={160} /> : <ProblemAlert error={error} onRetry={() => void settings.refetch()} />;
   return (
-    <Stack gap="lg">
-      <Deny overage={data.overage} />
-      <Caps caps={data.overage.caps} />
-      <Facts title={text.warnings} facts={[]}><Text size="sm" c="dimmed">{text.warningsText}</Text></Facts>
-    </Stack>
+    <>
+      <PageHeader title={navText.overageRules} />
+      {data === undefined ? missing : (
+        <Stack gap="lg">
+          <Deny overage={data.overage} />
+          <Caps caps={data.overage.caps} />
+          <Facts title={text.warnings} facts={[]}><Text size="sm" c="dimmed">{text.warningsText}</Text></Facts>
+        </Stack>
+      )}
+    </>
   );
 }
 

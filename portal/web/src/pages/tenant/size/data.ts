@@ -5,7 +5,7 @@ import { useApi } from '../../../api/hooks';
 import type { Problem } from '../../../api/problem';
 import { useMay } from '../../../api/session';
 import { formatMoney } from '../../../format';
-import { formatUses, unitOf, type Unit } from '../../../parts/metering';
+import { unitOf, type Unit } from '../../../parts/metering';
 import { sizeText as text } from '../../../text/right-size';
 
 export type Size = Schemas['RightSize'];
@@ -31,15 +31,8 @@ export function formatResting(amount: number, currency: string, ...on: Commitmen
   return on.some((c) => c.accuracy === 'estimate') ? text.about(shown) : shown;
 }
 
-/** "27 overage uses cost €13,500.00; 8 more committed seats would have cost €8,000.00." */
-export function comparison(size: Size, other: Commitment): string {
-  const { current, currency } = size;
-  const seats = other.commit_qty - current.commit_qty;
-  const unit = unitOfSize(size);
-  const cost = formatResting(current.overage_cost, currency, current);
-  const overage = unit === 'use' ? text.usesCost(current.overage_uses, cost) : text.overageCost(formatUses(current.overage_uses, unit), cost);
-  const was = current.overage_cost > 0 ? `${overage}; ` : '';
-  const change = (seats > 0 ? text.more : text.fewer)(Math.abs(seats), formatMoney(Math.abs(other.extra_commit_fee), currency));
-  const left = other.overage_cost > 0 || other.accuracy === 'estimate' ? text.withOverage(formatResting(other.overage_cost, currency, other)) : '';
-  return [`${was}${change}${left}.`, other.accuracy === 'at_least' && text.atLeast, other.turns_away && text.turnsAway].filter(Boolean).join(' ');
+/** "Now €12,500.00; with 9 seats €14,500.00." */
+export function comparison({ current, currency }: Size, other: Commitment): string {
+  const totals = text.compared(formatResting(current.total, currency, current), other.commit_qty, formatResting(other.total, currency, other));
+  return [totals, other.accuracy === 'at_least' && text.atLeast, other.turns_away && text.turnsAway].filter(Boolean).join(' ');
 }

@@ -6,7 +6,7 @@ import { readSheet, template } from './sheet';
 
 const utf8 = (content: string): Uint8Array => new TextEncoder().encode(content);
 const read = (bytes: Uint8Array, chosen: Notation = {}) => readRows(readSheet(bytes), chosen, new Map([['cad', 'CAD Pro']]));
-const heads = 'Customer;CRM account ID;Tenant ID;Product ID;Committed seats;Commit fee per month;Currency;First day;Last day';
+const heads = 'Customer;CRM account ID;Customer ID;Product ID;Committed seats;Commit fee per month;Currency;First day;Last day';
 const errorsOf = (...rows: string[]): string[] => read(utf8([heads, ...rows].join('\n'))).rows.map((row) => row.errors.join(' '));
 
 const german = [
@@ -77,7 +77,7 @@ test('each row says what is wrong with it', () => {
     '',
     'Overlaps row 2: same customer and product.',
     '',
-    'Row 2 has another tenant ID for this CRM account.',
+    'Row 2 has another customer ID for this CRM account.',
     expect.stringMatching(/^Customer: Required\. CRM account ID: .* shortened .* Committed seats: “2,5” is not a whole number\. Commit fee per month: “10 USD” is not in EUR\.$/),
     'The last day is before the first.',
     'The row has more cells than there are headings.',

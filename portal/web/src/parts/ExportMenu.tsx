@@ -1,0 +1,40 @@
+import { Button, Menu } from '@mantine/core';
+import { IconDownload } from '@tabler/icons-react';
+
+import { useWrite } from '../api/hooks';
+import type { Answer } from '../api/problem';
+import { tableText as text } from '../text/table';
+import { save } from './DownloadButton';
+
+export interface ExportFile {
+  label: string;
+  name: string;
+  /** Asks with parseAs: 'blob'. */
+  read: () => Promise<Answer<unknown>>;
+}
+
+/** A CSV file of the API, and the same for Excel, which in many languages reads CSV wrongly. */
+export function excelAndCSV(name: string, read: ExportFile['read']): ExportFile[] {
+  const readWorkbook = async () => {
+    const answer = await read();
+    if (!(answer.data instanceof Blob)) return answer;
+    const { toExcel } = await import('./excel');
+    return { ...answer, data: await toExcel(await answer.data.text()) };
+  };
+  return [{ label: text.excel, name: `${name}.xlsx`, read: readWorkbook }, { label: text.csv, name: `${name}.csv`, read }];
+}
+
+/** A page's one Export. Its tables then have none: `exported={false}`. */
+export function ExportMenu({ files }: { files: readonly ExportFile[] }) {
+  const download = useWrite(async ({ name, read }: ExportFile) => {
+    const answer = await read();
+    if (answer.data instanceof Blob) save(answer.data, name);
+    return answer;
+  });
+  return (
+    <Menu position="bottom-end" withInitialFocusPlaceholder={false}>
+      <Menu.Target><Button variant="default" leftSection={<IconDownload size={16} />} loading={download.isPending}>{text.export}</Button></Menu.Target>
+      <Menu.Dropdown>{files.map((file) => <Menu.Item key={file.name} onClick={() => download.mutate(file)}>{file.label}</Menu.Item>)}</Menu.Dropdown>
+    </Menu>
+  );
+}
