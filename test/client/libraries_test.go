@@ -15,13 +15,13 @@ import (
 // command that shows no output may print anything.
 func TestClientGuides(t *testing.T) {
 	guides := map[string]string{
-		"go/guide":      "docs/guides/application/go.md", // its README's code is in its examples
+		"go/guide":      "docs/developers/go.md", // its README's code is in its examples
 		"vendor-python": "clients/vendor-template/python/README.md",
 		"vendor-cpp":    "clients/vendor-template/cpp/README.md",
 	}
 	for _, language := range []string{"python", "cpp", "rust", "typescript", "java", "dotnet"} {
 		guides[language+"/readme"] = "clients/" + language + "/README.md"
-		guides[language+"/guide"] = "docs/guides/application/" + language + ".md"
+		guides[language+"/guide"] = "docs/developers/" + language + ".md"
 	}
 	root, err := filepath.Abs("../..")
 	if err != nil {
