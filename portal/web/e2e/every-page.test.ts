@@ -1,4 +1,4 @@
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { enter, openBrowser, openPage, wide } from './browser';
@@ -6,7 +6,7 @@ import { Cluster, until } from './cluster';
 import { checkouts, makeLicenses, people } from './tenant-data';
 import { makeCustomers } from './vendor-data';
 
-// What holds for every page of every navigation. A new entry is tested without a word here.
+// What holds for every page of every navigation. A new entry or tab is tested without a word here.
 
 const mostShift = 0.05;
 /** A4 within the margins of styles.css, in CSS pixels. */
@@ -103,20 +103,25 @@ function faultsOnPaper(): string[] {
   return [...new Set(faults)].slice(0, 3);
 }
 
+function pathsOf(links: Locator): Promise<string[]> {
+  return links.evaluateAll((all) => all.map((a) => a.getAttribute('href') ?? ''));
+}
+
 test.concurrent.each(portals)('no page of the $name jumps, and each prints whole', async ({ open, also }) => {
   const { context, page, noErrors } = await openPage(browser);
   await page.addInitScript(watch);
   await open(page);
   const links = page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link');
   await links.first().waitFor();
-  const paths = [...(await links.evaluateAll((all) => all.map((a) => a.getAttribute('href') ?? ''))), ...also()];
-  expect(paths.length).toBeGreaterThan(4);
+  const paths = new Set([...(await pathsOf(links)), ...also()]);
+  expect(paths.size).toBeGreaterThan(4);
   const faults: string[] = [];
   for (const path of paths) {
     await page.emulateMedia({ media: 'screen', colorScheme: 'dark' });
     await page.setViewportSize(wide);
     await page.goto(new URL(path, page.url()).href);
     const shifts = await until(`all of ${path}`, () => page.evaluate(shiftsWhenWhole), 60_000);
+    for (const tab of await pathsOf(page.locator('.entry-tabs a'))) paths.add(tab);
     const shift = shifts.reduce((sum, s) => sum + s.value, 0);
     if (shift >= mostShift) faults.push(`${path} shifts by ${shift.toFixed(3)}: ${shifts.toSorted((a, b) => b.value - a.value)[0]?.moved}`);
     await page.emulateMedia({ media: 'print' });

@@ -124,7 +124,7 @@ test('the company sees it and makes a key for an application in the wizard', asy
   const { page, noErrors } = customer;
   await page.reload();
   await page.getByRole('region', { name: 'Licensed products' }).getByRole('row').filter({ hasText: product.name }).getByText('0 / 20').waitFor();
-  await page.getByRole('link', { name: 'Generate new key for application' }).click();
+  await page.getByRole('link', { name: 'Generate API key' }).click();
   const wizard = page.getByRole('dialog', { name: 'Generate an API key' });
   await wizard.getByLabel('Name').fill('DaVinci Workstation 042');
   await page.keyboard.press('Enter');

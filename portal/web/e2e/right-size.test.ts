@@ -56,15 +56,17 @@ test('an engineer sees who holds the seats, asks for one back, and is told when 
   await page.getByRole('link', { name: /DaVinci/ }).click();
   await page.getByRole('button', { name: /^Tell me when one is free/ }).click();
   await page.getByText('It won’t be reserved for you.').waitFor();
-  await page.getByRole('button', { name: 'Ask back: ben@mercedes.com' }).click();
+  await page.getByRole('button', { name: 'Request seat: ben@mercedes.com' }).click();
   await mailTo(mails, demo.admin_email, 'vera@mercedes.com asks');
+  await page.reload();
+  await page.getByRole('button', { name: 'Requested: ben@mercedes.com' }).waitFor();
   await fits(page, phone);
   await axe(page);
 
   await asOwner('PATCH', '/api/v1/settings', { overage: { deny: false } });
   expect(await mailTo(mails, vera.email, 'is free')).toContain(`/seats/${demo.license_id}`);
   await giveBack(cluster, held);
-  await page.getByText('15 free at extra cost').waitFor();
+  await page.getByText('0 free, 15 at extra cost').waitFor();
   expect(await page.getByRole('button', { name: /^Cancel email/ }).count()).toBe(0);
   noErrors();
   await context.close();
@@ -74,14 +76,14 @@ test('one click asks for the seats that would have cost less, and one click gran
   const { mail_dir: mails, demo } = cluster.ready;
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'tenant', '/right-size');
-  await page.getByRole('cell', { name: /^More seats cost less/ }).getByText('27 overage uses cost €13,500.00; 8 more committed seats would have cost €8,000.00.').waitFor();
+  await page.getByRole('cell', { name: /^More seats cost less/ }).getByText('Now €18,500.00; with 13 seats €13,000.00.').waitFor();
   await axe(page);
   await fits(page, phone);
   await fits(page, laptop);
   await page.getByRole('button', { name: /^Raise to 13/ }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Committed seats').fill('9');
-  await dialog.getByText('4 more committed seats would have cost €4,000.00, with overage of about €7,000.00.').waitFor();
+  await dialog.getByText('Now €18,500.00; with 9 seats about €16,000.00.').waitFor();
   await dialog.getByLabel('Committed seats').fill('13');
   await dialog.getByLabel('Note to the vendor').fill('Two <b>new</b> teams');
   await dialog.getByRole('button', { name: 'Send request' }).click();

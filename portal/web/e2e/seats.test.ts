@@ -197,7 +197,7 @@ async function addOn(vendor: Page, tenant: Page): Promise<void> {
   await tenant.getByRole('region', { name: 'Not every seat is for everyone' }).getByText('Add-on').waitFor();
   await axe(tenant);
   await tenant.goto(cluster.url(cluster.ready.demo.tenant_id, new URL(vendor.url()).pathname));
-  await tenant.getByText('In total: 3 of 11 in use, 7 free.').waitFor();
+  await tenant.getByText('In total: 3 of 11 in use, 5 free.').waitFor();
 }
 
 test('a vendor sets seat terms, and its customer sets rules and sees who holds and who waits', async () => {

@@ -91,7 +91,7 @@ test('a company signs up, proves its domain and logs in', async () => {
   await page.getByRole('region', { name: 'Get started' }).getByText('bmw', { exact: true }).waitFor();
   await page.getByRole('button', { name: 'Copy customer ID' }).waitFor();
   await axe(page);
-  await go(page, 'Webhooks');
+  await go(page, 'Settings', 'Webhooks');
   await page.getByText('Add one to be told when licenses are provisioned').waitFor();
   noErrors();
   await context.close();

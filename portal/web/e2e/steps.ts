@@ -1,4 +1,4 @@
-import type { Page } from 'playwright-core';
+import type { Download, Page } from 'playwright-core';
 import { expect } from 'vitest';
 
 import type { Cluster } from './cluster';
@@ -17,4 +17,11 @@ export async function setPassword(page: Page, link: string, password: string): P
   await page.getByLabel('New password').fill(password);
   await page.keyboard.press('Enter');
   await page.waitForURL('**/login');
+}
+
+/** Takes a file from the page's one Export. */
+export async function exportAs(page: Page, name: string): Promise<Download> {
+  await page.getByRole('button', { name: 'Export', exact: true }).click();
+  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name, exact: true }).click()]);
+  return download;
 }

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { axe, enter, go, openBrowser, openPage } from './browser';
 import { Cluster, until } from './cluster';
 import { mailTo } from './mail';
+import { exportAs } from './steps';
 import { checkout, checkouts, giveBack, makeLicenses, ownerToken, people, read } from './tenant-data';
 
 interface AuditPage {
@@ -46,10 +47,10 @@ test('costs are shown by product, as a forecast and as a file', async () => {
   await page.getByRole('row').filter({ hasText: 'Multi 8.2' }).getByText('€8,000.00').last().waitFor();
   await axe(page);
 
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download CSV' }).click()]);
+  const download = await exportAs(page, 'CSV');
   expect(download.suggestedFilename()).toBe(`costs-${costs.period}.csv`);
   expect(await readFile(await download.path(), 'utf8')).toContain(',5,5000.00,2,1000.00,6000.00,EUR');
-  const [workbook] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download Excel' }).click()]);
+  const workbook = await exportAs(page, 'Excel');
   expect(workbook.suggestedFilename()).toBe(`costs-${costs.period}.xlsx`);
   expect((await readFile(await workbook.path())).subarray(0, 2).toString()).toBe('PK'); // a zip file
 
@@ -126,7 +127,7 @@ test('the audit log is filtered, verified and downloaded', async () => {
   await page.keyboard.press('Escape');
   await drawer.waitFor({ state: 'detached' });
 
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download CSV' }).click()]);
+  const download = await exportAs(page, 'CSV');
   const csv = await readFile(await download.path(), 'utf8');
   expect(csv.trim().split('\n')).toHaveLength(2);
   expect(csv).toContain('late@mercedes.com');

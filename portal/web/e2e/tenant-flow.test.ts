@@ -39,20 +39,27 @@ test('from the log-in to a key, a checkout, its release and the audit log', asyn
   await wizard.getByRole('button', { name: 'Generate key' }).click();
   const secret = page.getByRole('dialog', { name: 'Your new API key' });
   const apiKey = (await secret.getByRole('group', { name: 'API key' }).innerText()).trim();
+  await secret.getByRole('tab', { name: /curl/ }).click();
+  await secret.getByText(`{"product_id":"${cluster.ready.demo.product_id}","user":"${cluster.ready.demo.admin_email}"}`).waitFor();
   await secret.getByRole('button', { name: 'I have stored it safely' }).click();
 
   // The application checks out with it, and home shows that.
   await go(page, 'Home');
   const row = page.getByRole('row').filter({ hasText: 'DaVinci Configurator SE' });
   await row.getByText('0 / 20').waitFor();
+  await page.getByText('of 20 seats · 5 free').waitFor();
+  const steps = page.getByRole('region', { name: 'Get started' });
+  await steps.getByText('2 of 4 done').waitFor();
   await page.locator('[data-live="live"]').waitFor();
   const [lease] = await checkouts(cluster, ['robot@mercedes.com'], apiKey);
   await row.getByText('1 / 20').waitFor();
+  await steps.waitFor({ state: 'detached' });
 
   await row.getByRole('link').click();
   await page.getByRole('button', { name: 'Release the seat of robot@mercedes.com' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Release' }).click();
   await page.getByText('0 of 20 seats in use').waitFor();
+  await page.getByText('Free 5').waitFor();
   await page.getByText('of robot@mercedes.com was released').waitFor();
   expect(await read<Pool>(cluster, token, `/api/v1/licenses/${id}`)).toMatchObject({ in_use: 0 });
 
@@ -76,9 +83,9 @@ async function invite(email: string, role: string): Promise<void> {
 }
 
 const links = {
-  viewer: ['Home', 'Seats', 'Licenses', 'Leases', 'Seat rules', 'Alerts'],
-  billing: ['Home', 'Seats', 'Licenses', 'Leases', 'Seat rules', 'Costs', 'Right size', 'Invoices', 'Alerts'],
-  admin: ['Home', 'Seats', 'Licenses', 'Leases', 'Seat rules', 'Costs', 'Right size', 'Invoices', 'API keys', 'Fingerprints', 'Alerts', 'Audit', 'Users', 'Webhooks', 'Settings'],
+  viewer: ['Seats'],
+  billing: ['Home', 'Licenses', 'Costs'],
+  admin: ['Home', 'Licenses', 'Costs', 'API keys', 'Users', 'Audit log', 'Settings'],
 };
 
 test.each(Object.entries(links))('a user with the role %s sees what is theirs', async (role, pages) => {
@@ -92,18 +99,17 @@ test.each(Object.entries(links))('a user with the role %s sees what is theirs', 
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.keyboard.press('Enter');
   const navigation = page.getByRole('navigation', { name: 'Main navigation' });
-  await navigation.getByRole('link', { name: 'Home' }).click(); // viewers start elsewhere
+  await page.getByRole('link', { name: 'Home', exact: true }).first().click(); // for viewers a tab
   expect(await navigation.getByRole('link').allInnerTexts()).toEqual(pages);
   await page.getByText('Licensed products').waitFor(); // the page is there
   expect(await page.getByText('This month’s cost').count()).toBe(role === 'viewer' ? 0 : 1);
-  expect(await page.getByRole('link', { name: 'Generate new key for application' }).count()).toBe(role === 'admin' ? 1 : 0);
 
   await page.goto(cluster.url(tenant, `/licenses/${id}`));
   await page.getByRole('row').filter({ hasText: `used-by-${role}@mercedes.com` }).waitFor();
-  expect(await page.getByRole('button', { name: /^Release the lease/ }).count() > 0).toBe(role === 'admin');
+  expect(await page.getByRole('button', { name: /^Release the seat/ }).count() > 0).toBe(role === 'admin');
   await page.goto(cluster.url(tenant, '/settings'));
   if (role === 'admin') {
-    await page.getByRole('tab', { name: 'Overage rules' }).waitFor();
+    await page.getByRole('tab', { name: 'Privacy' }).waitFor();
     expect(await page.getByRole('tab', { name: 'Delete company' }).count()).toBe(0);
   } else {
     await page.getByText('Your role does not allow this').waitFor();

@@ -41,7 +41,7 @@ async function key(): Promise<Key> {
 test('a key is generated, restricted, rotated and revoked', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
-  await page.getByRole('link', { name: 'Generate new key for application' }).click();
+  await page.getByRole('link', { name: 'Generate API key' }).click();
 
   // Three steps; Enter leads to the next one, and not past what is missing.
   const wizard = page.getByRole('dialog', { name: 'Generate an API key' });

@@ -83,10 +83,11 @@ test('the catalog is filtered by its URL', async () => {
   await product.waitFor();
   await fits(page, laptop);
   await axe(page);
-  await page.getByLabel('Search rows').fill('no such thing');
+  expect(await page.getByLabel('Search rows').count()).toBe(0); // three rows need none
+  await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/licenses?q=no+such+thing&status=provisioned'));
   await page.getByText('Nothing matches these filters').waitFor();
-  expect(new URL(page.url()).searchParams.get('q')).toBe('no such thing');
-  await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/licenses?q=davinci&status=provisioned'));
+  await page.getByLabel('Search rows').fill('davinci');
+  await page.waitForURL('**q=davinci*');
   await product.click();
   await page.getByRole('heading', { name: 'DaVinci Configurator SE', level: 1 }).waitFor();
   noErrors();

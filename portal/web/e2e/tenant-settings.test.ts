@@ -67,7 +67,9 @@ test('the plan is shown with its limits, and changed', async () => {
 });
 
 test('overage is capped, and refused as a whole', async () => {
-  const { page, end } = await openSettings('Overage rules');
+  const { page, end } = await openSettings('Privacy');
+  await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/settings?tab=overage')); // as in mails
+  await page.waitForURL('**/overage-rules?tab=overage');
   await page.getByText('No caps').waitFor();
   await page.getByRole('button', { name: 'Add cap' }).click();
   const form = page.getByRole('dialog', { name: 'Add a cap' });
@@ -154,7 +156,7 @@ test('the tenant is deleted by its typed name, and kept after all', async () => 
 
 test('a webhook endpoint is added, and its secret shown once', async () => {
   const { page, end } = await openSettings('Company & plan');
-  await go(page, 'Webhooks');
+  await go(page, 'Settings', 'Webhooks');
   await page.getByRole('button', { name: 'Add endpoint' }).first().click();
   const form = page.getByRole('dialog', { name: 'Add a webhook endpoint' });
   await form.getByLabel('URL').fill('https://127.0.0.1:9/hooks');

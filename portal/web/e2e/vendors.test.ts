@@ -105,7 +105,7 @@ test('licenses are filtered in the URL; one is amended, suspended, resumed and r
   await table.getByRole('cell', { name: 'Polestar AB', exact: true }).waitFor();
   await axe(page);
   await page.getByRole('combobox', { name: 'Status' }).click();
-  await page.getByRole('option', { name: 'Waiting for tenant' }).click();
+  await page.getByRole('option', { name: 'Awaiting sign-up' }).click();
   await page.waitForURL('**/licenses?status=waiting_for_tenant');
   await table.getByRole('cell', { name: 'BMW AG', exact: true }).waitFor({ state: 'detached' });
   await page.getByRole('button', { name: 'Clear filters' }).click();
