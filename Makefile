@@ -42,8 +42,8 @@ packages: ## build the packages of server and client libraries into dist/ (CLIEN
 	for client in $(CLIENTS); do $(MAKE) -C clients/$$client package; done
 	$(MAKE) -C deploy/packages package
 
-run: build ## build, and start a three-node cluster with demo data on this machine (ARGS: flags of dev)
-	$(BIN) dev $(ARGS)
+run: build ## build, and start a three-node cluster with a live demo on this machine (ARGS: flags of dev)
+	$(BIN) dev --live-demo $(ARGS)
 
 tour: build ## a minute with three real processes: 20 seats, the one too many, the leader killed
 	docs/tour.sh

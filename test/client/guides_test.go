@@ -212,7 +212,7 @@ func (r *reader) mailedToken(t *testing.T, address string) (token string) {
 	return token
 }
 
-// startDev starts the cluster that `make run` does, and reads what it prints.
+// startDev starts the cluster of `make run` without its history, and reads what it prints.
 func startDev(t *testing.T) (port int, r *reader) {
 	t.Helper()
 	port = freePorts(t, 2*nodes) // the admin addresses follow

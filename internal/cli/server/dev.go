@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -44,6 +45,7 @@ type devConfig struct {
 	http      string
 	nodes     int
 	demo      bool
+	liveDemo  bool
 	readyFile string
 	logLevel  string
 	traces    node.TraceConfig
@@ -54,6 +56,8 @@ type devConfig struct {
 // devInfo records how a data folder of `dev` was created.
 type devInfo struct {
 	Nodes int `json:"nodes"`
+	// Paused is the cluster's time when --live-demo stopped. It is zero once the cluster has run again.
+	Paused time.Time `json:"paused,omitzero"`
 }
 
 // NewDevCommand returns the command `dev`.
@@ -71,6 +75,11 @@ other ports.
 The demo data includes a vendor, and a tenant with an API key and a license for 5
 committed and 15 overage seats. dev prints a command that checks out a seat.
 
+--live-demo adds two vendors and two customers, 90 days of use with invoices, and light
+traffic, which leaves those 20 seats free. It prints links that log in to the portals,
+and writes passwords and keys to access.txt in the data folder. Only a new data folder
+gets the history and the traffic.
+
 Differences from a production cluster:
   - Sign-ups are verified by a built-in DNS server. To set its records, use PUT
     /v1/dev/dns on the admin address.
@@ -86,6 +95,7 @@ stopped, start dev again with the same folder.
 To stop the cluster, press Ctrl-C, close the terminal or send SIGTERM. The nodes finish
 requests in progress before they stop.`,
 		Example: `  cloudlicenses dev
+  cloudlicenses dev --live-demo
   cloudlicenses dev --http 127.0.0.1:9000 --data-dir /tmp/cluster --ready-file /tmp/ready.json`,
 		Args:    cmdutil.NoArgs,
 		PreRunE: needsNodeSystem,
@@ -102,6 +112,7 @@ requests in progress before they stop.`,
 	fs.StringVar(&cfg.http, "http", "127.0.0.1:8080", "address of the first node's public API; the other nodes use the ports that follow")
 	fs.IntVar(&cfg.nodes, "nodes", 3, "number of nodes")
 	fs.BoolVar(&cfg.demo, "demo", true, "create demo data: a vendor, a tenant, a license and API keys")
+	fs.BoolVar(&cfg.liveDemo, "live-demo", false, "add more companies, 90 days of history and live traffic, and print links that log in")
 	fs.StringVar(&cfg.readyFile, "ready-file", "", "JSON file to write when the cluster is ready")
 	fs.StringVar(&cfg.logLevel, "log-level", "info", "log level: debug, info, warn or error")
 	addTraceFlags(fs, &cfg.traces, 1)
@@ -121,6 +132,8 @@ func (c *devConfig) validate() error {
 		return cmdutil.Usagef("--nodes %d: want 1–%d", c.nodes, devMaxNodes)
 	case port != 0 && port+c.nodes-1 > 65535:
 		return cmdutil.Usagef("--http %s: node %d would need port %d", net.JoinHostPort(host, strconv.Itoa(port)), c.nodes-1, port+c.nodes-1)
+	case c.liveDemo && !c.demo:
+		return cmdutil.Usagef("--live-demo builds on the demo data: leave out --demo=false")
 	case c.dataDir == "":
 		return cmdutil.Usagef("--data-dir is empty")
 	}
@@ -135,6 +148,8 @@ const devLogWriteLimit = 15 * time.Second
 // devCluster is a running cluster of `dev`.
 type devCluster struct {
 	cfg   *devConfig
+	info  devInfo   // as it was before this start
+	live  *liveDemo // nil without --live-demo
 	kek   []byte
 	nodes []*node.Node
 	dns   *dnstxt.Server
@@ -166,19 +181,31 @@ func runDev(ctx context.Context, cfg *devConfig, stdout io.Writer) error {
 	if err := d.prepare(); err != nil {
 		return err
 	}
+	drain := d.stop
+	if cfg.liveDemo {
+		drain = d.stopLive
+		if err := d.prepareLive(); err != nil {
+			return err
+		}
+	}
 	began := time.Now()
 	if err := d.start(); err != nil {
 		return errors.Join(err, d.stop())
 	}
 	// Only now is it certain that no other process uses the folder.
-	if err := cmdutil.RemoveReadyFile(cfg.readyFile); err != nil {
+	if err := errors.Join(cmdutil.RemoveReadyFile(cfg.readyFile), d.writeInfo(time.Time{})); err != nil {
 		return errors.Join(err, d.stop())
 	}
 	p := &printer{w: stdout}
 	err = node.Run(ctx, d.nodes, node.Lifecycle{
-		Ready:    func() error { return d.ready(ctx, stdout, began) },
+		Ready: func() error {
+			if err := d.ready(ctx, stdout, began); ctx.Err() == nil {
+				return err
+			}
+			return nil // a signal has interrupted it
+		},
 		Draining: func() { p.printf("\ncloudlicenses: draining%s\n", cmdutil.DrainReason(ctx)) },
-		Drain:    d.stop,
+		Drain:    drain,
 	})
 	if err != nil {
 		return err
@@ -190,14 +217,14 @@ func runDev(ctx context.Context, cfg *devConfig, stdout io.Writer) error {
 // prepare checks that the folder belongs to a cluster of this size, and creates its key.
 func (d *devCluster) prepare() error {
 	path := filepath.Join(d.cfg.dataDir, devInfoFile)
-	var info devInfo
-	if err := files.ReadJSON(path, &info); err == nil {
+	info := &d.info
+	if err := files.ReadJSON(path, info); err == nil {
 		if info.Nodes != d.cfg.nodes {
 			return fmt.Errorf("data folder %s belongs to a cluster of %d nodes: start with --nodes %d, or use another --data-dir", d.cfg.dataDir, info.Nodes, info.Nodes)
 		}
 	} else if !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("data folder %s is damaged: %w; remove it to start over", d.cfg.dataDir, err)
-	} else if err := files.WriteJSON(path, devInfo{d.cfg.nodes}, files.ModePublic); err != nil {
+	} else if err := d.writeInfo(time.Time{}); err != nil {
 		return err
 	}
 	keyPath := filepath.Join(d.cfg.dataDir, pki.KEKFile)
@@ -209,6 +236,15 @@ func (d *devCluster) prepare() error {
 	var err error
 	d.kek, err = cmdutil.ReadSecret(keyPath, "")
 	return err
+}
+
+func (d *devCluster) writeInfo(paused time.Time) error {
+	return files.WriteJSON(filepath.Join(d.cfg.dataDir, devInfoFile), devInfo{d.cfg.nodes, paused}, files.ModePublic)
+}
+
+// nodeDir returns the data folder of node i, which is named after it.
+func (d *devCluster) nodeDir(i int) string {
+	return filepath.Join(d.cfg.dataDir, fmt.Sprintf("n%d", i+1))
 }
 
 // start opens all listeners first, so that a port in use is detected before anything runs.
@@ -257,9 +293,9 @@ func (d *devCluster) wire(w *node.Config, i int) error {
 	if port != 0 {
 		port, adminPort = port+i, port+d.cfg.nodes+i
 	}
-	w.ID = fmt.Sprintf("n%d", i+1)
+	w.DataDir = d.nodeDir(i)
+	w.ID = filepath.Base(w.DataDir)
 	w.Version, _ = cmdutil.BuildVersion()
-	w.DataDir = filepath.Join(d.cfg.dataDir, w.ID)
 	if w.Edge, err = claim("--http", net.JoinHostPort(host, strconv.Itoa(port))); err != nil {
 		return err
 	}
@@ -280,6 +316,9 @@ func (d *devCluster) wire(w *node.Config, i int) error {
 	w.Now = shiftedClock(d.cfg.clockOffset, "")
 	w.Logger, w.Log, w.Traces = d.log, d.tail, d.cfg.traces
 	w.Tuning.LogWriteLimit, w.MinFreeDisk = devLogWriteLimit, core.MinFreeDisk
+	if d.live != nil {
+		d.live.wire(w)
+	}
 	return nil
 }
 
@@ -314,8 +353,16 @@ func (d *devCluster) ready(ctx context.Context, stdout io.Writer, began time.Tim
 	for _, n := range d.nodes {
 		file.Nodes = append(file.Nodes, readyNodeOf(n))
 	}
+	if d.live != nil {
+		if err := d.beginLive(ctx, stdout); err != nil {
+			return fmt.Errorf("demo: %w", err)
+		}
+	}
 	if d.cfg.demo {
 		demo, err := makeDemo(ctx, d.nodes[0].Shard, d.cfg.dataDir)
+		if err == nil && d.live != nil {
+			err = d.runLive(ctx, demo)
+		}
 		if err != nil {
 			return fmt.Errorf("demo: %w", err)
 		}
@@ -335,8 +382,23 @@ func (d *devCluster) ready(ctx context.Context, stdout io.Writer, began time.Tim
 	return nil
 }
 
-// welcome prints where everything is, and what to do next.
+// welcome prints what to do next.
 func (d *devCluster) welcome(w io.Writer, file *cmdutil.ReadyFile, took time.Duration) error {
+	if d.live == nil {
+		return d.describe(w, file, took)
+	}
+	var all bytes.Buffer
+	if err := d.describe(&all, file, took); err != nil {
+		return err
+	}
+	if err := atomicfile.Write(filepath.Join(d.cfg.dataDir, accessFile), all.Bytes(), files.ModeSecret); err != nil {
+		return err
+	}
+	return d.welcomeLive(w, file.Demo, took)
+}
+
+// describe prints where everything is, and the keys and passwords.
+func (d *devCluster) describe(w io.Writer, file *cmdutil.ReadyFile, took time.Duration) error {
 	p := &printer{w: w}
 	p.printf("cloudlicenses: a cluster of %d nodes is up after %.1f s, in %s (log: %s)\n\n",
 		len(file.Nodes), took.Seconds(), d.cfg.dataDir, filepath.Join(d.cfg.dataDir, devLogFile))

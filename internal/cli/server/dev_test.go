@@ -26,7 +26,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
 )
 
-// TestDev starts the cluster that `make run` starts, uses it as a newcomer
+// TestDev starts the cluster of plain `dev`, uses it as a newcomer
 // would, and starts it again on the same folder.
 func TestDev(t *testing.T) {
 	dir := t.TempDir()

@@ -109,7 +109,8 @@ const (
 	DemoTenant  core.TenantID  = "mercedes"
 	DemoProduct core.ProductID = "davinci-configurator-se"
 
-	demoAccount = "ACC-98765"
+	// DemoAccount is the tenant's account in the vendor's CRM.
+	DemoAccount = "ACC-98765"
 )
 
 // Demo provisions the demo: 20 seats, 5 of them committed, at EUR 5000.00 a month and EUR
@@ -121,7 +122,7 @@ func Demo(ctx context.Context, s *shard.Shard, apiKey, vendorKey string) (Provis
 		VendorID:      DemoVendor,
 		VendorName:    "Vector Informatik GmbH",
 		LicensePrefix: "vector",
-		CRMAccount:    demoAccount,
+		CRMAccount:    DemoAccount,
 		Licenses: []LicenseSpec{{
 			ProductID:   DemoProduct,
 			ProductName: "DaVinci Configurator SE",

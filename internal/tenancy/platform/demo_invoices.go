@@ -18,7 +18,7 @@ func DemoInvoices(ctx context.Context, s *shard.Shard) error {
 	if err != nil || len(terms.Settings.Series) > 0 {
 		return err
 	}
-	_, _, err = shard.Do(ctx, s, account, license.OpBuyer, &license.SetBuyer{By: by, Customer: demoAccount, Buyer: license.Buyer{
+	_, _, err = shard.Do(ctx, s, account, license.OpBuyer, &license.SetBuyer{By: by, Customer: DemoAccount, Buyer: license.Buyer{
 		Party: license.Party{
 			Name: "Mercedes-Benz AG", Street: "Beispielallee 120", PostalCode: "70372", City: "Stuttgart", Country: "DE", VATID: "DE123456789",
 			Contact: "Kreditorenbuchhaltung", Email: "rechnungen@mercedes.example",
