@@ -15,7 +15,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/files/atomicfile"
 )
 
-// keyKinds replace the keys and certificates of a secured cluster, by the steps of docs/operations.md.
+// keyKinds replace the keys and certificates of a secured cluster, by the steps of docs/operators.
 var keyKinds = []faultKind{
 	{"turn-join-token", 1, turning(func(r *rig, ctx context.Context) error { return r.turnShared(ctx, r.tokenFile()) })},
 	{"turn-gossip-key", 1, turning(func(r *rig, ctx context.Context) error { return r.turnShared(ctx, r.everywhere("gossip.key")...) })},

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	reference = root + "/docs/monitoring.md"
+	reference = root + "/docs/reference/metrics.md"
 	runbooks  = root + "/docs/runbooks/"
 )
 
@@ -22,7 +22,7 @@ func TestEveryAlertHasARunbook(t *testing.T) {
 	for _, a := range alerts(t) {
 		name := a.Alert + ".md"
 		require.True(t, strings.HasSuffix(a.Annotations["runbook_url"], "/docs/runbooks/"+name), a.Alert)
-		require.Regexp(t, `(?s)^# `+a.Alert+`\n.*\n## Look\n.*\n## Act\n`, read(t, runbooks+name))
+		require.Regexp(t, `(?s)^# `+a.Alert+`\n.*\n## Diagnose\n.*\n## Fix\n`, read(t, runbooks+name))
 		require.Regexp(t, `\(`+name+`\) \| [^|]*`+a.Labels["severity"], index)
 		files[runbooks+name] = true
 	}
@@ -31,7 +31,7 @@ func TestEveryAlertHasARunbook(t *testing.T) {
 
 func TestLinksLeadSomewhere(t *testing.T) {
 	link, heading, sign := regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]+))?\)`), regexp.MustCompile(`(?m)^#+ (.+)`), regexp.MustCompile(`[^\w -]`)
-	for _, page := range append(glob(t, runbooks+"*"), reference, "../README.md") {
+	for _, page := range append(glob(t, runbooks+"*"), reference, root+"/docs/operators/monitor-a-cluster.md", "../README.md") {
 		for _, l := range link.FindAllStringSubmatch(read(t, page), -1) {
 			path := page
 			if l[1] != "" {
@@ -70,7 +70,7 @@ func TestRunbookCommandsExist(t *testing.T) {
 	require.NotEmpty(t, asked)
 }
 
-// requireRunbooksLook runs what the runbooks ask of the cluster under "Look".
+// requireRunbooksLook runs what the runbooks ask of the cluster under "Diagnose".
 func requireRunbooksLook(t *testing.T, m *market) {
 	bin := t.TempDir()
 	path, err := filepath.Abs(server())
@@ -80,7 +80,7 @@ func requireRunbooksLook(t *testing.T, m *market) {
 		"HOST=acme."+domain, "METRICS_KEY="+m.customerKey, "CURL_CA_BUNDLE="+m.ca, "https_proxy="+m.proxy, "no_proxy=127.0.0.1")
 	done := map[string]bool{}
 	for _, page := range glob(t, runbooks+"Cloudlicenses*") {
-		look, _, _ := strings.Cut(read(t, page), "\n## Act\n")
+		look, _, _ := strings.Cut(read(t, page), "\n## Fix\n")
 		for _, line := range promptLine.FindAllStringSubmatch(look, -1) {
 			if text := line[1]; !done[text] && (strings.HasPrefix(text, "cloudlicenses cluster ") || strings.HasPrefix(text, "curl ")) {
 				done[text] = true

@@ -209,7 +209,7 @@ func TestKEKIsReplaced(t *testing.T) {
 	}
 }
 
-// TestCAIsReplaced follows the steps of docs/operations.md.
+// TestCAIsReplaced follows the steps of docs/operators/renew-certificates.md.
 func TestCAIsReplaced(t *testing.T) {
 	s := startSecured(t)
 	next := filepath.Join(t.TempDir(), "certs2")

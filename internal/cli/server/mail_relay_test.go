@@ -103,7 +103,7 @@ func TestMailWithoutAPassword(t *testing.T) {
 	server.TLSConfig = &tls.Config{Certificates: self.TLS.Certificates}
 	go func() { _ = server.Serve(listener) }()
 
-	manual := regexp.MustCompile("(?s)### Mail without a password.*?```yaml\n(.*?)```").FindStringSubmatch(clitest.ReadText(t, "../../../docs/operations.md"))[1]
+	manual := regexp.MustCompile("(?s)## Use a relay without a password.*?```yaml\n(.*?)```").FindStringSubmatch(clitest.ReadText(t, "../../../docs/operators/send-email.md"))[1]
 	cfg, err := parseServer(t, plainNode+strings.Replace(manual, "relay.example.com:25", listener.Addr().String(), 1)+"smtp_ca_file: "+ca, nil)
 	require.NoError(t, err)
 	require.NoError(t, cfg.validate())

@@ -15,14 +15,19 @@ import (
 
 // TestManualHasEveryKeyAndMetric checks the manual against the server's settings and the metrics in the sources.
 func TestManualHasEveryKeyAndMetric(t *testing.T) {
-	manual := clitest.ReadText(t, "../../../docs/operations.md")
+	pages, err := filepath.Glob("../../../docs/operators/*.md")
+	require.NoError(t, err)
+	manual := clitest.ReadText(t, "../../../docs/reference/server-configuration.md")
+	for _, page := range pages {
+		manual += clitest.ReadText(t, page)
+	}
 	flags := pflag.NewFlagSet("server", pflag.ContinueOnError)
 	addServerFlags(flags, new(serverConfig))
 	flags.VisitAll(func(f *pflag.Flag) {
 		named := regexp.MustCompile(`--` + f.Name + `[^a-z-]|\b` + strings.ReplaceAll(f.Name, "-", "_") + "[:`]")
 		require.True(t, f.Hidden || named.MatchString(manual), "the manual lacks --%s", f.Name)
 	})
-	table := clitest.ReadText(t, "../../../docs/monitoring.md")
+	table := clitest.ReadText(t, "../../../docs/reference/metrics.md")
 	metric, found := regexp.MustCompile(`"(cloudlicenses_[a-z_]+)"`), 0
 	for _, folder := range []string{"api", "cluster", "cmd", "internal", "shard"} {
 		require.NoError(t, filepath.WalkDir("../../../"+folder, func(path string, _ fs.DirEntry, err error) error {

@@ -408,7 +408,7 @@ func TestErrorsTellNothingOfTheNetwork(t *testing.T) {
 }
 
 // TestDocumentation checks that docs/webhooks.md lists the events and the retry schedule
-// for receivers, and docs/operations.md for operators.
+// for receivers, and docs/operators/send-email.md for operators.
 func TestDocumentation(t *testing.T) {
 	read := func(path string) string {
 		text, err := os.ReadFile(path)
@@ -424,7 +424,7 @@ func TestDocumentation(t *testing.T) {
 		text := strings.NewReplacer("m0s", " min", "h0m0s", " h", "s", " s").Replace(wait.String())
 		waits = append(waits, text)
 	}
-	require.Contains(t, read("../../../docs/operations.md"), "(after "+strings.Join(waits, ", ")+")")
+	require.Contains(t, read("../../../docs/operators/send-email.md"), "(after "+strings.Join(waits, ", ")+")")
 	last := len(waits) - 1
 	require.Contains(t, webhooks, "after "+strings.Join(waits[:last], ", ")+" and "+waits[last])
 }
