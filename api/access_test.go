@@ -54,6 +54,7 @@ func accessRows(p *apitest.Pool) map[string]accessRow {
 		"POST /api/v1/tenants/verify":   {ok: 422, body: none},
 		"POST /api/v1/vendors/register": {ok: 422, body: none},
 		"POST /api/v1/vendors/verify":   {ok: 422, body: none},
+		"POST /api/v1/login/find":       {ok: 422, body: none},
 		"GET /.well-known/jwks.json":    {ok: 200, body: none},
 		"GET /openapi.yaml":             {ok: 200, body: none},
 		"GET /healthz":                  {ok: 200, body: none},

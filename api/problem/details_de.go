@@ -147,6 +147,8 @@ var germanDetails = map[string]string{
 	"has a tenant already":                                                                                      "gehört schon zu einem Mandanten",
 	"has a vendor already":                                                                                      "gehört schon zu einem Hersteller",
 	"is taken: choose another one":                                                                              "ist schon vergeben",
+	"too many searches from this address; wait":                                                                 "zu viele Suchen von dieser Adresse",
+	"is taken: enter it if it is this customer's, or else choose another one":                                   "ist schon vergeben: Geben Sie sie ein, wenn sie diesem Kunden gehört, oder wählen Sie eine andere",
 	"is taken, or looks like one that is":                                                                       "ist schon vergeben oder einer vergebenen zu ähnlich",
 	"the tenant id is taken, or looks like one that is":                                                         "die Mandanten-ID ist schon vergeben oder einer vergebenen zu ähnlich",
 	"the vendor id is taken, or looks like one that is":                                                         "die Hersteller-ID ist schon vergeben oder einer vergebenen zu ähnlich",

@@ -22,6 +22,7 @@ type Config struct {
 type Service struct {
 	cfg           Config
 	registrations registrations
+	searches      registrations // for a login
 }
 
 // New returns a service.
@@ -32,6 +33,8 @@ func (s *Service) Routes() []edge.Route {
 	return slices.Concat([]edge.Route{
 		{Method: "POST", Path: "/api/v1/tenants/register", Name: "register", On: edge.OnApex, Handle: s.serveRegister},
 		{Method: "POST", Path: "/api/v1/tenants/verify", Name: "verify", On: edge.OnApex, Handle: s.serveVerify},
+		{Method: "POST", Path: "/api/v1/login/find", Name: "login_find", On: edge.OnApex, Handle: s.serveFindLogin},
+		{Method: "POST", Path: "/api/v1/login/find", Name: "login_find", On: edge.OnVendorsOpen, Handle: s.serveFindLogin},
 		{Method: "GET", Path: "/.well-known/jwks.json", Name: "jwks", On: edge.OnAnywhere, Handle: s.serveJWKS},
 		{Method: "GET", Path: "/openapi.yaml", Name: "openapi", On: edge.Everywhere, Handle: s.serveOpenAPI},
 		{Method: "GET", Path: "/api/v1/plans", Name: "plans", On: edge.OnAnywhere, Handle: servePlans},

@@ -48,6 +48,7 @@ type newLicense struct {
 		CRMAccount   string `json:"crm_account_id"`
 		Name         string `json:"name"`
 		TenantID     string `json:"tenant_id"`
+		NewTenant    bool   `json:"new_tenant"`
 		ContactEmail string `json:"contact_email"`
 	} `json:"customer"`
 	Product struct {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -17,6 +18,7 @@ func init() {
 	answer(QueryRegistration, (*state).registration)
 	answer(QueryRegistrations, (*state).unfinished)
 	answer(QueryPending, (*state).pendingRegistrations)
+	answer(QueryDomain, (*state).ofDomain)
 }
 
 const (
@@ -278,6 +280,20 @@ func (s *state) tenantAdmitted(c *TenantAdmitted) *Ack {
 func (s *state) registration(q *GetTenant) *RegistrationResult {
 	if r := s.registrations.byID[q.ID]; r != nil {
 		return &RegistrationResult{Registration: *r}
+	}
+	return &RegistrationResult{Code: core.TenantNotFound}
+}
+
+// ofDomain answers QueryDomain.
+func (s *state) ofDomain(q *GetDomain) *RegistrationResult {
+	var kind core.TenantID
+	if q.Vendor {
+		kind = core.VendorID("any").Account()
+	}
+	for domain := q.Domain; domain != ""; _, domain, _ = strings.Cut(domain, ".") {
+		if key := domainKey(kind, domain); s.registrations.proved(key) {
+			return s.registration(&GetTenant{ID: s.registrations.byDomain[key]})
+		}
 	}
 	return &RegistrationResult{Code: core.TenantNotFound}
 }

@@ -18,6 +18,7 @@ var (
 	QueryRegistration  = Query[GetTenant, RegistrationResult]{Op: 6}
 	QueryRegistrations = Query[fsm.Nothing, Unfinished]{Op: 7}
 	QueryPending       = Query[fsm.Nothing, PendingRegistrations]{Op: 8, Since: 2}
+	QueryDomain        = Query[GetDomain, RegistrationResult]{Op: 10, Since: 3}
 )
 
 // RegistrationStatus is the progress of a sign-up.
@@ -108,6 +109,14 @@ type RegistrationResult struct {
 
 // Refusal implements fsm.Result.
 func (r *RegistrationResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
+
+// GetDomain queries the registration of the tenant, or else the vendor, that has proved a domain or the nearest one above it.
+//
+//msgp:tuple GetDomain
+type GetDomain struct {
+	Domain string // A-labels, lower case
+	Vendor bool
+}
 
 // Unfinished lists tenants and vendors' accounts whose sagas are in progress, ordered by id.
 //

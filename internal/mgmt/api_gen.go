@@ -784,6 +784,7 @@ type NewLicenseCustomer struct {
 	ContactEmail *string   `json:"contact_email,omitzero"`
 	CRMAccountID ForeignID `json:"crm_account_id"`
 	Name         string    `json:"name"`
+	NewTenant    *bool     `json:"new_tenant,omitzero"`
 	TenantID     *string   `json:"tenant_id,omitzero"`
 }
 

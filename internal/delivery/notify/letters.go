@@ -63,7 +63,7 @@ func (i userInvitation) Letter(lang core.Language) (Letter, error) {
 
 // Letter returns the mail's content, or an error if the URL is invalid.
 func (p passwordReset) Letter(lang core.Language) (Letter, error) {
-	return resetLetter.render(lang, p.TenantURL, "/welcome", oneTime(p.VendorID, p.Token), fields{"Expires": p.ExpiresAt.UTC()}, nil)
+	return resetLetter.render(lang, p.TenantURL, "/welcome", oneTime(p.VendorID, p.Token), fields{"Vendor": string(p.VendorID), "Expires": p.ExpiresAt.UTC()}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.

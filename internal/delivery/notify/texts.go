@@ -61,7 +61,7 @@ var invitationText = text{
 
 var resetText = text{
 	subject: "Set a new password for {{.Site}}",
-	before:  []string{"A new password was asked for, for your account at {{.Site}}."},
+	before:  []string{"A new password was asked for, for your account at {{.Site}}.{{with .Vendor}} Your vendor ID is {{.}}.{{end}}"},
 	link:    "Set a new password",
 	after: []string{
 		"The link works once, until {{.Expires}}.",

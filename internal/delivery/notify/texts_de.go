@@ -49,7 +49,7 @@ var germanRoles = map[core.Role]string{
 
 var germanResetText = text{
 	subject: "Neues Passwort für {{.Site}} festlegen",
-	before:  []string{"Für Ihr Konto bei {{.Site}} wurde ein neues Passwort angefordert."},
+	before:  []string{"Für Ihr Konto bei {{.Site}} wurde ein neues Passwort angefordert.{{with .Vendor}} Ihre Hersteller-ID ist {{.}}.{{end}}"},
 	link:    "Neues Passwort festlegen",
 	after:   []string{germanLinkOnce, "Wenn Sie das nicht waren, ignorieren Sie diese E-Mail. Ihr Passwort bleibt dann unverändert."},
 }
