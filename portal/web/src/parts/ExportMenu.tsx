@@ -5,6 +5,7 @@ import { useWrite } from '../api/hooks';
 import type { Answer } from '../api/problem';
 import { tableText as text } from '../text/table';
 import { save } from './DownloadButton';
+import { sheetOf, type Column } from './table/columns';
 
 export interface ExportFile {
   label: string;
@@ -22,6 +23,15 @@ export function excelAndCSV(name: string, read: ExportFile['read']): ExportFile[
     return { ...answer, data: await toExcel(await answer.data.text()) };
   };
   return [{ label: text.excel, name: `${name}.xlsx`, read: readWorkbook }, { label: text.csv, name: `${name}.csv`, read }];
+}
+
+/** The rows of one of the page's tables, for Excel. */
+export function tableFile<T>(title: string, name: string, rows: readonly T[], columns: readonly Column<T>[]): ExportFile {
+  const read = async () => {
+    const { sheetToExcel } = await import('./excel');
+    return { data: await sheetToExcel(sheetOf(rows, columns)), response: new Response() };
+  };
+  return { label: `${title} (${text.excel})`, name: `${name}.xlsx`, read };
 }
 
 /** A page's one Export. Its tables then have none: `exported={false}`. */

@@ -6,7 +6,6 @@ import { entryText } from './entry';
 const en = {
   ...entryText,
   sites: { apex: 'Sign-up', tenant: 'License portal', vendors: 'Vendor portal', admin: 'Operators', unknown: 'Unknown host' },
-  excel: 'Download Excel',
 
   shell: {
     skip: entryText.skip,
@@ -68,6 +67,12 @@ const en = {
     noToken: 'This link is incomplete. Open it again from the email, or request a new one.',
     tokenOver: 'This link is not valid. It may be incomplete, already used or expired.',
     newLink: 'Request a new link',
+  },
+
+  findLogin: {
+    title: 'Find your company’s ID',
+    text: 'Enter your work email address. We’ll send you the ID, and a link in case you need a new password too.',
+    otherwise: 'This works for addresses at the domain that your company signed up with. Otherwise, look at the link in your invitation email, or ask your administrator.',
   },
 
   reset: {
@@ -288,7 +293,6 @@ const en = {
 const de: typeof en = {
   ...entryText,
   sites: { apex: 'Registrierung', tenant: 'Lizenzportal', vendors: 'Herstellerportal', admin: 'Betreiber', unknown: 'Unbekannter Host' },
-  excel: 'Excel herunterladen',
 
   shell: {
     skip: entryText.skip,
@@ -350,6 +354,12 @@ const de: typeof en = {
     noToken: 'Dieser Link ist unvollständig. Öffnen Sie ihn erneut aus der E-Mail oder fordern Sie einen neuen an.',
     tokenOver: 'Dieser Link ist ungültig. Er ist unvollständig, schon verwendet oder abgelaufen.',
     newLink: 'Neuen Link anfordern',
+  },
+
+  findLogin: {
+    title: 'ID Ihres Unternehmens finden',
+    text: 'Geben Sie Ihre geschäftliche E-Mail-Adresse ein. Wir senden Ihnen die ID und einen Link, falls Sie auch ein neues Passwort brauchen.',
+    otherwise: 'Das geht für Adressen der Domain, mit der sich Ihr Unternehmen registriert hat. Sehen Sie sonst im Link Ihrer Einladung nach, oder fragen Sie Ihren Administrator.',
   },
 
   reset: {

@@ -14,7 +14,7 @@ const en = {
   repeat: 'Importing a file again never doubles a license.',
   columns: {
     name: 'Customer', crm: 'CRM account ID', tenant: 'Customer ID', email: 'Contact email', productId: 'Product ID', productName: 'Product name', version: 'Versions',
-    commit: 'Committed seats', overage: 'Maximum overage', total: 'Total seats', fee: 'Commit fee per month', use: 'Overage price', currency: 'Currency',
+    commit: 'Committed seats', overage: 'Overage seats', total: 'Total seats', fee: 'Commit fee per month', use: 'Overage price', currency: 'Currency',
     start: 'First day', end: 'Last day', renew: 'Renews automatically', cycle: 'Billing', opportunity: 'Opportunity ID',
     billed: 'Already billed until', fromDay: 'Cycles from first day', weights: 'Weights', attributes: 'Attributes',
   },
@@ -89,7 +89,7 @@ const de: typeof en = {
   repeat: 'Ein erneuter Import derselben Datei verdoppelt keine Lizenz.',
   columns: {
     name: 'Kunde', crm: 'CRM-Konto-ID', tenant: 'Kunden-ID', email: 'Kontakt-E-Mail', productId: 'Produkt-ID', productName: 'Produktname', version: 'Versionen',
-    commit: 'Feste Plätze', overage: 'Maximale Mehrnutzung', total: 'Plätze insgesamt', fee: 'Grundgebühr pro Monat', use: 'Preis der Mehrnutzung', currency: 'Währung',
+    commit: 'Feste Plätze', overage: 'Zusätzliche Plätze', total: 'Plätze insgesamt', fee: 'Grundgebühr pro Monat', use: 'Preis der Mehrnutzung', currency: 'Währung',
     start: 'Erster Tag', end: 'Letzter Tag', renew: 'Automatische Verlängerung', cycle: 'Abrechnung', opportunity: 'Opportunity-ID',
     billed: 'Bereits abgerechnet bis', fromDay: 'Zeiträume ab erstem Tag', weights: 'Gewichte', attributes: 'Attribute',
   },

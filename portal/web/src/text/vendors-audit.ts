@@ -20,7 +20,7 @@ const en = {
   emptyText: 'Changes to licenses, customers, keys and users appear here.',
   actions: {
     'license.generate': 'License generated',
-    'license.provision': 'License provisioned',
+    'license.provision': 'License delivered',
     'license.amend': 'License amended',
     'license.suspend': 'License suspended',
     'license.resume': 'License resumed',
@@ -66,7 +66,7 @@ const de: typeof en = {
   emptyText: 'Hier erscheinen Änderungen an Lizenzen, Kunden, Schlüsseln und Benutzern.',
   actions: {
     'license.generate': 'Lizenz erstellt',
-    'license.provision': 'Lizenz bereitgestellt',
+    'license.provision': 'Lizenz zugestellt',
     'license.amend': 'Lizenz geändert',
     'license.suspend': 'Lizenz gesperrt',
     'license.resume': 'Lizenz entsperrt',

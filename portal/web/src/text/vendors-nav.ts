@@ -3,7 +3,7 @@
 import { inLanguage } from '../language';
 
 const en = {
-  dashboard: 'Dashboard',
+  home: 'Home',
   licenses: 'Licenses',
   requests: 'Requests',
   customers: 'Customers',
@@ -21,7 +21,7 @@ const en = {
 };
 
 const de: typeof en = {
-  dashboard: 'Dashboard',
+  home: 'Start',
   licenses: 'Lizenzen',
   requests: 'Anfragen',
   customers: 'Kunden',

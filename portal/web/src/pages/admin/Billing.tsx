@@ -12,7 +12,6 @@ import { Money } from '../../parts/numbers';
 import { lastMonths } from '../../parts/period';
 import { adminText } from '../../text/admin';
 import { differencesText } from '../../text/differences';
-import { BillingTabs } from '../shared/invoices/BillingTabs';
 import { formatBasisPoints } from '../../parts/basis-points';
 import type { Fee, Share } from './data';
 import { planName } from './plan-name';
@@ -38,13 +37,11 @@ export default function Billing() {
         description={text.description(formatMonth(month))}
         actions={<NativeSelect aria-label={text.month} data={months} value={month} onChange={(e) => setFilters({ period: e.currentTarget.value })} />}
       />
-      <BillingTabs>
-        {wrong}
-        <Stack gap="xl">
-          {month === thisMonth() && <Text size="sm" c="dimmed">{text.running}</Text>}
-          <Shares month={month}><Fees month={month} /></Shares>
-        </Stack>
-      </BillingTabs>
+      {wrong}
+      <Stack gap="xl">
+        {month === thisMonth() && <Text size="sm" c="dimmed">{text.running}</Text>}
+        <Shares month={month}><Fees month={month} /></Shares>
+      </Stack>
     </>
   );
 }

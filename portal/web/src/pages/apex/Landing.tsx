@@ -96,6 +96,7 @@ function FindTenant() {
           <Button type="submit" variant="default">{text.find.submit}</Button>
         </Group>
       </form>
+      <Anchor component={Link} to="/find" size="sm">{common.login.forgotId}</Anchor>
       <Anchor href={hostURL('vendors', '/login')} size="sm">{text.find.vendors}</Anchor>
     </Stack>
   );

@@ -66,7 +66,7 @@ function Register({ onRegistered }: { onRegistered: (pending: Pending) => void }
   const { id } = form.values.tenant;
   form.watch('company.domain', ({ value, previousValue }) => {
     const { tenant } = form.getValues();
-    if (tenant.id === idOf(previousValue)) form.setFieldValue('tenant.id', idOf(value));
+    if (!params.has('tenant') && tenant.id === idOf(previousValue)) form.setFieldValue('tenant.id', idOf(value));
   });
   return (
     <OpenPage width={680} title={text.signUp.title} description={text.signUp.description}>

@@ -130,6 +130,7 @@ function PasswordForm({ busy, busyByPasskey, error, onEnter, onPasskey }: FormPr
         <Button type="submit" size="md" loading={busy}>{text.login.submit}</Button>
         {hasPasskeys && <Button variant="default" size="md" loading={busyByPasskey} onClick={byPasskey}>{text.login.passkey}</Button>}
         <Anchor component={Link} to="/reset" size="sm" ta="center">{text.login.forgot}</Anchor>
+        {asksVendor && <Anchor component={Link} to="/find" size="sm" ta="center">{text.login.forgotId}</Anchor>}
       </Stack>
     </form>
   );

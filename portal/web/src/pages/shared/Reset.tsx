@@ -32,6 +32,7 @@ export default function Reset() {
           </Stack>
         </form>
       )}
+      {asksVendor && <Anchor component={Link} to="/find" size="sm" ta="center">{text.login.forgotId}</Anchor>}
       <Anchor component={Link} to="/login" size="sm" ta="center">{text.reset.back}</Anchor>
     </OpenPage>
   );

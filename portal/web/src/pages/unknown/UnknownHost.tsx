@@ -8,7 +8,7 @@ import { OpenPage } from '../shared/OpenPage';
 export default function UnknownHost() {
   return (
     <OpenPage title={text.unknown.title} description={text.unknown.text(window.location.hostname)}>
-      <Button component="a" href={hostURL('', '/#login')}>{text.unknown.home}</Button>
+      <Button component="a" href={hostURL('', '/find')}>{text.unknown.home}</Button>
     </OpenPage>
   );
 }

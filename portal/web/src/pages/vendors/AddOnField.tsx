@@ -4,13 +4,13 @@ import { useEffect, useEffectEvent } from 'react';
 
 import { vendorText as text } from '../../text/vendors';
 import { useLicensesOf } from './data';
-import { besideOf, poolTermsOf, type Form } from './license-form';
+import { accountOf, besideOf, poolTermsOf, type Form } from './license-form';
 
 const typingMillis = 300;
 
 /** Makes a new license an add-on, and gives it the metering and currency of the license that it adds to. */
 export function AddOnField({ form, onChange }: { form: Form; onChange: (change: Partial<Form>) => void }) {
-  const [crm] = useDebouncedValue(form.crm.trim(), typingMillis);
+  const [crm] = useDebouncedValue(accountOf(form), typingMillis);
   const [product] = useDebouncedValue(form.productId.trim(), typingMillis);
   const { data } = useLicensesOf(crm, product, form.addOn && crm !== '' && product !== '');
   const beside = form.addOn ? besideOf(form, data?.items ?? []) : undefined;

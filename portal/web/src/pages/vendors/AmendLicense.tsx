@@ -13,8 +13,8 @@ import { contractText } from '../../text/contracts';
 import { vendorText as text } from '../../text/vendors';
 import { changedIn, changeOf, consequenceOf, mergeInto } from './amend';
 import type { License } from './data';
-import { isMeteringFixed, SeatFields } from './seat-terms';
-import { areTerms, ContractFields, EntitlementFields, shown, termsOf, type Terms } from './terms';
+import { isMeteringFixed, MeteringFields, SeatFields } from './seat-terms';
+import { areTerms, BillingFields, PriceFields, SeatCountFields, shown, TermFields, termsOf, totalOf, type Terms } from './terms';
 import { WeightFields } from './WeightFields';
 
 /** A license was changed by somebody else while its form was open. */
@@ -53,7 +53,7 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
         setWas(now);
         return;
       }
-      const what = quantitiesChanged(form, was) ? consequenceOf(form, fresh.pool?.in_use ?? 0) : undefined;
+      const what = totalOf(form) !== totalOf(was) ? consequenceOf(form, fresh.pool?.in_use ?? 0) : undefined;
       if (what === undefined) send();
       else setAsked(what);
     },
@@ -73,14 +73,18 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
         <Stack gap="md">
           <Text size="sm" c="dimmed">{text.license.amendText}</Text>
           {meanwhile !== undefined && <Changed meanwhile={meanwhile} form={form} onTake={() => setForm(was)} />}
-          <EntitlementFields value={form} onChange={set} wrong={wrong} amending meteringFixed={isMeteringFixed(license)} />
+          <SeatCountFields value={form} onChange={set} wrong={wrong} />
+          <PriceFields value={form} onChange={set} wrong={wrong} amending />
+          <MeteringFields value={form} onChange={set} wrong={wrong} fixed={isMeteringFixed(license)} />
           <Divider />
           <SeatFields value={form} onChange={set} wrong={wrong} />
           <WeightFields value={form} onChange={set} error={amend.error} />
           <Divider />
-          <ContractFields value={form} onChange={set} wrong={wrong} amending>
+          <TermFields value={form} onChange={set} wrong={wrong} amending />
+          <BillingFields value={form} onChange={set} wrong={wrong} amending>
+            <TextInput label={text.generate.version} value={form.version} error={wrong('product/version')} onChange={(e) => set({ version: e.currentTarget.value })} />
             <TextInput type="date" label={contractText.correctFrom} description={contractText.correctFromHint} inputWrapperOrder={['label', 'input', 'description', 'error']} max={today()} value={from} error={wrong('correct_from')} onChange={(e) => setFrom(e.currentTarget.value)} />
-          </ContractFields>
+          </BillingFields>
           {error !== null && <ProblemAlert error={error} />}
           <Group justify="flex-end" gap="xs">
             <Button variant="default" onClick={onClose}>{shared.actions.cancel}</Button>
@@ -93,10 +97,6 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
       </ConfirmByName>
     </>
   );
-}
-
-function quantitiesChanged(form: Terms, was: Terms): boolean {
-  return form.total !== was.total || form.commit !== was.commit || form.overage !== was.overage;
 }
 
 function Changed({ meanwhile: { before, now }, form, onTake }: { meanwhile: Meanwhile; form: Terms; onTake: () => void }) {

@@ -1,14 +1,12 @@
 import { Group, Select, Skeleton, Stack, Text } from '@mantine/core';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { IconDownload } from '@tabler/icons-react';
 
 import { api } from '../../api/client';
 import { retryWhereItHelps, useApi } from '../../api/hooks';
 import type { Problem } from '../../api/problem';
 import { formatCount } from '../../format';
 import { AreaCommitOverage, HeatMap } from '../../parts/charts';
-import { DownloadButton } from '../../parts/DownloadButton';
-import { ExcelButton } from '../../parts/ExcelButton';
+import { excelAndCSV, ExportMenu } from '../../parts/ExportMenu';
 import { PageHeader } from '../../parts/PageHeader';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { daysIn, useRange, type Range } from '../../parts/range';
@@ -18,7 +16,6 @@ import { useFilters, useSetFilters } from '../../parts/UrlFilters';
 import { vendorText as text } from '../../text/vendors';
 import { CustomerSelect } from './CustomerSelect';
 import { useProducts } from './data';
-import { LostDemand } from './LostDemand';
 import { readUsage, readUsageCsv, type Usage, type UsageFilter } from './usage';
 import { UsageChart } from './UsageChart';
 import { UsageTable } from './UsageTable';
@@ -26,7 +23,7 @@ import { UsageTable } from './UsageTable';
 const filters = ['customer_crm_id', 'product_id'] as const;
 const mostHeatmapDays = 92;
 
-/** Who uses which product, when, and what found no seat. */
+/** Who uses which product, when, and how many were refused. */
 export default function Analytics() {
   const range = useRange();
   const filter = useFilters(filters);
@@ -39,7 +36,7 @@ export default function Analytics() {
   const used = (query.data?.items ?? []).filter((u) => u.totals.checkouts > 0 || u.totals.turned_away > 0 || u.totals.seat_hours > 0);
   return (
     <>
-      <PageHeader title={text.analytics.title} description={text.analytics.description} actions={<Csv range={range} filter={filter} />} />
+      <PageHeader title={text.analytics.title} description={text.analytics.description} actions={<ExportMenu files={excelAndCSV(`usage-${range.from}-${range.to}`, () => readUsageCsv(range, filter))} />} />
       <Group gap="xs" align="flex-end" mb="md" role="search">
         <RangeBar />
         <Filters filter={filter} known={query.data?.items ?? []} />
@@ -56,7 +53,6 @@ export default function Analytics() {
         {!query.isPending && <UsageTable used={used} error={query.error} onRetry={() => void query.refetch()} />}
         {query.data?.more === true && <Text size="xs" c="dimmed">{text.analytics.truncated(formatCount(query.data.items.length))}</Text>}
         {!query.isPending && <Peaks range={range} filter={filter} />}
-        {query.data !== undefined && <LostDemand used={used} by={range.by} />}
       </Stack>
     </>
   );
@@ -72,17 +68,6 @@ function Filters({ filter, known }: { filter: UsageFilter; known: readonly Usage
     <>
       <Select w={170} clearable label={text.analytics.product} placeholder={text.customers.any} data={[...products].map(([value, label]) => ({ value, label }))} value={product} onChange={(v) => set({ product_id: v })} />
       <CustomerSelect w={170} value={crm} onChange={(v) => set({ customer_crm_id: v })} />
-    </>
-  );
-}
-
-function Csv({ range, filter }: { range: Range; filter: UsageFilter }) {
-  const name = `usage-${range.from}-${range.to}`;
-  const read = () => readUsageCsv(range, filter);
-  return (
-    <>
-      <DownloadButton variant="default" leftSection={<IconDownload size={16} />} name={`${name}.csv`} read={read}>{text.analytics.csv}</DownloadButton>
-      <ExcelButton name={name} read={read} />
     </>
   );
 }

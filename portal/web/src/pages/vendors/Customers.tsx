@@ -1,6 +1,7 @@
-import { Group, Switch } from '@mantine/core';
+import { Button, Group, Switch } from '@mantine/core';
+import { IconPlus } from '@tabler/icons-react';
 import { useMemo } from 'react';
-import { useNavigate } from 'react-router';
+import { Link, useNavigate } from 'react-router';
 
 import { api } from '../../api/client';
 import { useList, useWrite } from '../../api/hooks';
@@ -8,13 +9,13 @@ import { useMay } from '../../api/session';
 import { formatMoney } from '../../format';
 import { Clip } from '../../parts/Clip';
 import { currencyFact, DataTable, type Column } from '../../parts/DataTable';
+import { PageHeader } from '../../parts/PageHeader';
 import { Restricted } from '../../parts/Restricted';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { When } from '../../parts/When';
 import { text as shared } from '../../text/common';
 import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
-import { CustomerTabs, LinkCustomer } from './CustomerTabs';
 import { useSettings, type Customer } from './data';
 import { customerPath, joined, useRevenue } from './sales';
 import { NameLink, TwoLines } from './TwoLines';
@@ -39,17 +40,26 @@ export default function Customers() {
     return list.items.map((c): Row => Object.assign({ revenue: revenue.get(c.crm_account_id) ?? [] }, c)).toSorted((a, b) => rankOf(a) - rankOf(b));
   }, [list.items, report.data]);
   return (
-    <CustomerTabs here="linked">
+    <>
+      <PageHeader title={text.customers.title} description={text.customers.description} actions={<AddCustomer />} />
       <DataTable<Row>
         label={text.customers.title}
         list={joined(list, rows, report.isLoading)}
         columns={mayCosts ? columns : columns.filter((c) => c.accessor !== 'revenue')}
         id={(c) => c.crm_account_id}
-        empty={{ title: text.customers.emptyTitle, text: text.customers.emptyText, action: <LinkCustomer /> }}
+        empty={{ title: text.customers.emptyTitle, text: text.customers.emptyText, action: <AddCustomer /> }}
         onRowClick={(c) => void navigate(customerPath(c.crm_account_id))}
       />
       {!list.pending && !report.isLoading && <Restricted to="view_settings"><ForAll /></Restricted>}
-    </CustomerTabs>
+    </>
+  );
+}
+
+function AddCustomer() {
+  return (
+    <Restricted to="manage_licenses">
+      <Button component={Link} to="/licenses/new?customer=new" variant="default" leftSection={<IconPlus size={16} />}>{text.customers.add}</Button>
+    </Restricted>
   );
 }
 

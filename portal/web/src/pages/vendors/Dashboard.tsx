@@ -16,7 +16,7 @@ import { salesText } from '../../text/sales';
 import { salesNav } from '../../text/sales-nav';
 import { vendorText as text } from '../../text/vendors';
 import { Figures, RevenueTable, useOverview } from './DashboardFigures';
-import { Steps } from './DashboardSteps';
+import { Steps, useBeginner } from './DashboardSteps';
 import { Year } from './DashboardYear';
 import { useLicenses, type License } from './data';
 import { activeColumns, licensePath } from './license-columns';
@@ -29,11 +29,13 @@ export default function Dashboard() {
   const any = useApi(['licenses', 'any'], (signal) => api.GET('/api/v1/licenses', { params: { query: { limit: 1 } }, signal }));
   const months = [useOverview(0, mayCosts), useOverview(-1, mayCosts)]; // their currencies decide how high the page is
   const empty = manages && any.data?.items.length === 0;
+  const beginner = useBeginner(manages && mayCosts);
   return (
     <>
       <PageHeader title={text.dashboard.title} description={text.dashboard.description(formatMonth(month()))} actions={<Generate />} />
-      {empty ? <Steps /> : (
-        <Today waiting={any.isPending || months.some((m) => m.isLoading)}>
+      {empty ? <Steps sold={false} /> : (
+        <Today waiting={any.isPending || beginner === undefined || months.some((m) => m.isLoading)}>
+          {beginner === true && <Steps sold />}
           <Stack gap="xl">
             {mayCosts && <><Stack gap="sm"><Figures /><Year /></Stack><RevenueTable /></>}
             <Active />

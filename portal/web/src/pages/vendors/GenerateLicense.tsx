@@ -1,4 +1,4 @@
-import { Button, Checkbox, Group, Skeleton, Stack, Text, TextInput, Title } from '@mantine/core';
+import { Button, Grid, Group, Skeleton, Stack, Text, Title } from '@mantine/core';
 import type { FormEvent, ReactNode } from 'react';
 import { Link, useNavigate, useSearchParams } from 'react-router';
 
@@ -14,17 +14,14 @@ import { text as shared } from '../../text/common';
 import { salesText } from '../../text/sales';
 import { salesNav } from '../../text/sales-nav';
 import { vendorText as text } from '../../text/vendors';
-import { AddOnField } from './AddOnField';
-import { useLicense, type License } from './data';
+import { useCustomerChoices, useLicense, useProducts, type License } from './data';
 import { GeneratedCard } from './GeneratedCard';
-import { CustomerFields, ProductFields } from './GenerateFields';
+import { CustomerFields, fromCatalog, Options, ProductField } from './GenerateFields';
 import classes from './GenerateLicense.module.css';
-import { copyOf, lacking, newForm, renewalOf, requestOf, type Body, type Form } from './license-form';
+import { copyOf, lacking, newForm, renewalOf, requestOf, tenantOf, type Body, type Form } from './license-form';
 import { Quote } from './Quote';
 import { staleByLicenses } from './sales';
-import { SeatFields } from './seat-terms';
-import { ContractFields, EntitlementFields } from './terms';
-import { WeightFields } from './WeightFields';
+import { PriceFields, SeatCountFields, TermFields } from './terms';
 
 /** A license by hand, as a CRM generates it by the API. The URL may name a customer, or a license to copy or renew. */
 export default function GenerateLicense() {
@@ -35,15 +32,27 @@ export default function GenerateLicense() {
   return (
     <>
       <PageHeader title={text.generate.title} description={text.generate.description} actions={<Button component={Link} to="/licenses/import" variant="default">{salesNav.import}</Button>} />
-      <Generate key={link} link={link} given={{ crm: params.get('crm') ?? '', name: params.get('name') ?? '', tenant: params.get('tenant') ?? '' }} />
+      <Blank key={link} params={params} />
     </>
   );
 }
 
+const waiting = <Skeleton h={720} maw={880} />;
+
+/** A vendor without customers has a new one, and a vendor with one product sells that. */
+function Blank({ params }: { params: URLSearchParams }) {
+  const [customers, catalog] = [useCustomerChoices(''), useProducts()];
+  if (customers.isPending || catalog.isPending) return waiting;
+  const [crm, name, tenant] = [params.get('crm') ?? '', params.get('name') ?? '', params.get('tenant') ?? ''];
+  const kind = params.get('customer') === 'new' || (crm === '' && customers.data?.length === 0) ? 'new' : 'linked';
+  const [only, another] = catalog.data?.items.filter((p) => !p.archived) ?? [];
+  return <Generate link={params.toString()} given={{ kind, crm, name, tenant, ...(only !== undefined && another === undefined && { productId: only.product_id, ...fromCatalog(only) }) }} />;
+}
+
 function From({ link, id, take }: { link: string; id: string; take: (license: License) => Partial<Form> }) {
-  const query = useLicense(id);
-  if (query.data !== undefined) return <Generate link={link} given={take(query.data)} />;
-  return query.error === null ? <Skeleton h={720} maw={880} /> : <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />;
+  const [query, catalog] = [useLicense(id), useProducts()];
+  if (query.data === undefined && query.error !== null) return <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />;
+  return query.data === undefined || catalog.isPending ? waiting : <Generate link={link} given={take(query.data)} />;
 }
 
 function Generate({ link, given }: { link: string; given: Partial<Form> }) {
@@ -53,9 +62,9 @@ function Generate({ link, given }: { link: string; given: Partial<Form> }) {
   const another = (): void => {
     if (link !== '') return void navigate('/licenses/new');
     generate.reset();
-    setForm(newForm());
+    setForm(newForm(given));
   };
-  if (generate.data !== undefined) return <GeneratedCard generated={generate.data} customer={form.name} tenant={form.tenant} onAnother={another} />;
+  if (generate.data !== undefined) return <GeneratedCard generated={generate.data} customer={form.name} tenant={tenantOf(form)} email={form.email.trim()} onAnother={another} />;
   return (
     <GenerateForm
       form={form}
@@ -70,10 +79,10 @@ function Generate({ link, given }: { link: string; given: Partial<Form> }) {
 
 function Section({ title, children }: { title: string; children: ReactNode }) {
   return (
-    <Stack component="section" aria-label={title} className="card" p="md" gap="sm">
-      <Title order={2}>{title}</Title>
-      {children}
-    </Stack>
+    <Grid component="section" aria-label={title} p="md" gap="xs" className={classes['section']}>
+      <Grid.Col span={{ base: 12, md: 1.8 }}><Title order={2} size="h3">{title}</Title></Grid.Col>
+      <Grid.Col span={{ base: 12, md: 10.2 }}><Stack gap="sm">{children}</Stack></Grid.Col>
+    </Grid>
   );
 }
 
@@ -100,22 +109,14 @@ function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: Gener
   return (
     <form onSubmit={submit} className={classes['form']}>
       <Stack gap="md" maw={880}>
-        <Section title={text.generate.customer}><CustomerFields form={form} onChange={onChange} wrong={wrong} /></Section>
-        <Section title={text.generate.product}>
-          <ProductFields form={form} onChange={onChange} wrong={wrong} />
-          <AddOnField form={form} onChange={onChange} />
-        </Section>
-        <Section title={text.generate.entitlement}><EntitlementFields value={form} onChange={onChange} wrong={wrong} /></Section>
-        <Section title={text.generate.seats}>
-          <SeatFields value={form} onChange={onChange} wrong={wrong} />
-          <WeightFields value={form} onChange={onChange} error={error} />
-        </Section>
-        <Section title={text.generate.contract}>
-          <ContractFields value={form} onChange={onChange} wrong={wrong}>
-            <TextInput label={text.generate.opportunity} description={text.generate.opportunityHint} inputWrapperOrder={['label', 'input', 'description', 'error']} required maxLength={100} value={form.opportunity} error={wrong('crm_opportunity_id')} onChange={(e) => onChange({ opportunity: e.currentTarget.value })} />
-          </ContractFields>
-          <Checkbox label={text.generate.provision} checked={form.provision} onChange={(e) => onChange({ provision: e.currentTarget.checked })} />
-        </Section>
+        <div className="card">
+          <Section title={text.generate.customer}><CustomerFields form={form} onChange={onChange} wrong={wrong} /></Section>
+          <Section title={text.generate.product}><ProductField form={form} onChange={onChange} wrong={wrong} /></Section>
+          <Section title={text.generate.seats}><SeatCountFields value={form} onChange={onChange} wrong={wrong} /></Section>
+          <Section title={text.generate.price}><PriceFields value={form} onChange={onChange} wrong={wrong} /></Section>
+          <Section title={text.generate.term}><TermFields value={form} onChange={onChange} wrong={wrong} /></Section>
+          <Section title={text.generate.options}><Options form={form} onChange={onChange} wrong={wrong} error={error} /></Section>
+        </div>
         {over && <Notice mood="warn" title={text.generate.over(formatDay(form.end))}>{text.generate.overText}</Notice>}
         {error !== null && <ProblemAlert error={error} />}
         {overlapped !== undefined && (

@@ -1,19 +1,22 @@
 import { Anchor, Button, Group, Stack, Text, ThemeIcon, Title } from '@mantine/core';
 import { IconCheck, IconClock } from '@tabler/icons-react';
+import { useState } from 'react';
 import { Link } from 'react-router';
 
 import type { Schemas } from '../../api/client';
 import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
+import { ContactDialog } from './Contact';
 import { licensePath } from './license-columns';
 import { PackageLink } from './PackageLink';
+import { useContacts } from './sales';
 
-function saysOf({ status, reason }: Schemas['GeneratedLicense'], customer: string, tenant: string): readonly [string, string] {
+function saysOf({ status, reason }: Schemas['GeneratedLicense'], customer: string): readonly [string, string] {
   switch (status) {
     case 'provisioned':
       return [text.generate.provisioned, text.generate.provisionedText(customer)];
     case 'waiting_for_tenant':
-      return [text.generate.waiting, reason === 'vendor_not_accepted' ? text.generate.notAcceptedText(customer) : text.generate.waitingText(tenant)];
+      return reason === 'vendor_not_accepted' ? [text.generate.notAccepted, text.generate.notAcceptedText(customer)] : [text.generate.waiting, text.generate.waitingText(customer)];
     case 'expired':
       return [text.generate.expired, text.generate.expiredText];
     default:
@@ -22,14 +25,15 @@ function saysOf({ status, reason }: Schemas['GeneratedLicense'], customer: strin
 }
 
 /** What became of a license that was just generated. */
-export function GeneratedCard({ generated, customer, tenant, onAnother }: {
+export function GeneratedCard({ generated, customer, tenant, email, onAnother }: {
   generated: Schemas['GeneratedLicense'];
   customer: string;
   tenant: string;
+  email: string;
   onAnother: () => void;
 }) {
   const there = generated.status === 'provisioned';
-  const [title, says] = saysOf(generated, customer, tenant);
+  const [title, says] = saysOf(generated, customer);
   return (
     <Stack className="card" p="xl" align="center" ta="center" gap="sm" role="status" data-status={generated.status}>
       <ThemeIcon size={48} radius="xl" variant="default" c={there ? 'var(--portal-good)' : 'var(--portal-warn)'}>{there ? <IconCheck aria-hidden /> : <IconClock aria-hidden />}</ThemeIcon>
@@ -38,11 +42,23 @@ export function GeneratedCard({ generated, customer, tenant, onAnother }: {
       <Text size="sm" c="dimmed" maw={480}>{says}</Text>
       {there && <Anchor href={generated.customer_tenant} size="sm">{generated.customer_tenant}</Anchor>}
       <Group justify="center" gap="xs" mt="sm">
-        {generated.reason === 'tenant_missing' && <Button component={Link} to={`/customers/waiting?q=${encodeURIComponent(tenant.trim())}`}>{salesText.waiting.invite}</Button>}
+        {generated.reason === 'tenant_missing' && <Invite tenant={tenant} company={customer} email={email} />}
         <Button variant={generated.reason === 'tenant_missing' ? 'default' : 'filled'} component={Link} to={licensePath(generated.license_id)}>{text.generate.open}</Button>
         {generated.status !== 'expired' && <PackageLink id={generated.license_id}>{text.generate.package}</PackageLink>}
         <Button variant="default" onClick={onAnother}>{text.generate.another}</Button>
       </Group>
     </Stack>
+  );
+}
+
+function Invite({ tenant, company, email }: { tenant: string; company: string; email: string }) {
+  const { contacts, coming } = useContacts();
+  const [open, setOpen] = useState(false);
+  const contact = contacts?.get(tenant) ?? { tenant_id: tenant, name: '', email, phone: '', invited_at: null };
+  return (
+    <>
+      <Button disabled={coming} onClick={() => setOpen(true)}>{contact.invited_at === null ? salesText.waiting.invite : salesText.waiting.again}</Button>
+      <ContactDialog invite to={open ? { tenant, company, contact } : undefined} onClose={() => setOpen(false)} />
+    </>
   );
 }

@@ -23,8 +23,9 @@ export function OverageTable({ from, to, crm, totals = false }: { from: string; 
       <DataTable<Charge>
         label={text.overage}
         name="overage"
+        exported={!totals}
         list={listOf(query, items)}
-        columns={crm === undefined || totals ? allColumns : ownColumns}
+        columns={crm === undefined || totals ? chargeColumns : ownColumns}
         id={(c) => `${c.license} ${c.currency}`}
         empty={{ title: text.emptyTitle, text: text.emptyText }}
       />
@@ -79,7 +80,7 @@ const product: Column<Charge> = {
   ),
 };
 
-const allColumns: readonly Column<Charge>[] = [
+export const chargeColumns: readonly Column<Charge>[] = [
   {
     accessor: 'customer',
     title: text.customer,

@@ -74,7 +74,7 @@ function Bar({ usage, longest }: { usage: Usage; longest: number }) {
   );
 }
 
-export const hatched = 'repeating-linear-gradient(45deg, var(--portal-refused) 0 3px, transparent 3px 6px)';
+const hatched = 'repeating-linear-gradient(45deg, var(--portal-refused) 0 3px, transparent 3px 6px)';
 
 function Legend({ turnedAway }: { turnedAway: string | undefined }) {
   const names = [['var(--portal-commit)', shared.chart.commit], ['var(--portal-overage)', shared.chart.overage], ...(turnedAway === undefined ? [] : [[hatched, turnedAway]])] as const;

@@ -17,6 +17,7 @@ export function UsageTable({ used, error, onRetry }: { used: readonly Usage[]; e
   const items = used.toSorted((a, b) => b.totals.seat_hours - a.totals.seat_hours || b.totals.checkouts - a.totals.checkouts);
   return (
     <DataTable<Usage>
+      exported={false}
       label={text.analytics.who}
       list={{ items, pending: false, fetching: false, error: items.length > 0 ? error : null, retry: onRetry }}
       columns={columns}

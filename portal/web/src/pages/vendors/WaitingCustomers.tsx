@@ -5,11 +5,11 @@ import { useMay } from '../../api/session';
 import { Clip } from '../../parts/Clip';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { InboxAction } from '../../parts/Inbox';
+import { PageHeader } from '../../parts/PageHeader';
 import { When } from '../../parts/When';
 import { salesText } from '../../text/sales';
 import { vendorText } from '../../text/vendors';
 import { contactColumn, ContactDialog, type Addressee } from './Contact';
-import { CustomerTabs } from './CustomerTabs';
 import { actionColumn } from './row-actions';
 import { joined, useContacts, useWaiting, type Waiting } from './sales';
 import { NameLink, TwoLines } from './TwoLines';
@@ -30,7 +30,8 @@ export default function WaitingCustomers() {
   ));
   const contact = contactColumn<Row>((r) => r.to, manages && contacts !== undefined ? (to) => setAsked({ to, invite: false }) : undefined);
   return (
-    <CustomerTabs here="waiting">
+    <>
+      <PageHeader title={text.title} description={text.description} />
       <DataTable<Row>
         label={text.title}
         list={joined(list, rows, coming)}
@@ -40,7 +41,7 @@ export default function WaitingCustomers() {
         empty={{ title: text.emptyTitle, text: text.emptyText }}
       />
       <ContactDialog to={asked?.to} invite={asked?.invite} onClose={() => setAsked(undefined)} />
-    </CustomerTabs>
+    </>
   );
 }
 

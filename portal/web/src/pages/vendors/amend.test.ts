@@ -8,7 +8,7 @@ const was: Terms = { ...newTerms(), fee: 5_000, use: 500, version: '>=8.0.0', st
 test('an amendment has what was changed, and nothing else', () => {
   expect(changeOf(was, was)).toEqual({});
   expect(changeOf({ ...was, use: 450 }, was)).toEqual({ entitlement: { pricing: { overage_per_use: 450 } } });
-  expect(changeOf({ ...was, total: 18, version: '' }, was)).toEqual({ entitlement: { total_licenses: 18 }, product: { version: '' } });
+  expect(changeOf({ ...was, commit: 3, version: '' }, was)).toEqual({ entitlement: { total_licenses: 18, commit_qty: 3 }, product: { version: '' } });
   expect(changeOf({ ...was, renew: false, end: '2027-12-31' }, was)).toEqual({ contract: { auto_renew: false, end_date: '2027-12-31' } });
 });
 
@@ -38,10 +38,10 @@ test('seat terms may be left empty, but not be too large or no number', () => {
 });
 
 test('what somebody else changed meanwhile goes into the form, and is not sent back', () => {
-  const now: Terms = { ...was, total: 19, fee: 6_000 };
-  const merged = mergeInto({ ...was, total: 18, cycle: 'yearly' }, was, now);
-  expect(merged).toEqual({ ...was, total: 18, fee: 6_000, cycle: 'yearly' });
-  expect(changeOf(merged, now)).toEqual({ entitlement: { total_licenses: 18 }, contract: { billing_cycle: 'yearly' } });
+  const now: Terms = { ...was, commit: 4, fee: 6_000 };
+  const merged = mergeInto({ ...was, overage: 14, cycle: 'yearly' }, was, now);
+  expect(merged).toEqual({ ...was, commit: 4, overage: 14, fee: 6_000, cycle: 'yearly' });
+  expect(changeOf(merged, now)).toEqual({ entitlement: { total_licenses: 18, max_overage: 14 }, contract: { billing_cycle: 'yearly' } });
 });
 
 test('changes are said as they are read elsewhere', () => {

@@ -1,9 +1,7 @@
 import type { Schemas } from '../../api/client';
 import { formatCount } from '../../format';
-import { isNumber } from '../../numbers';
 import { vendorText as text } from '../../text/vendors';
-import type { Quantities } from './entitlement';
-import { bodyOf, type Terms } from './terms';
+import { bodyOf, totalOf, type Terms } from './terms';
 import { readAttributes, readWeights } from './weights';
 
 export function changedIn(form: Terms, was: Terms): (keyof Terms)[] {
@@ -38,8 +36,8 @@ export function mergeInto(form: Terms, was: Terms, now: Terms): Terms {
 }
 
 /** What a person should know before so few seats are left, or undefined. */
-export function consequenceOf({ total, commit, overage }: Quantities, inUse: number): string | undefined {
-  if (!isNumber(total) || !isNumber(commit) || !isNumber(overage)) return undefined;
+export function consequenceOf(terms: Terms, inUse: number): string | undefined {
+  const total = totalOf(terms);
   if (total === 0) return text.license.amendNone(formatCount(inUse));
   return total < inUse ? text.license.amendFewer(formatCount(total), formatCount(inUse)) : undefined;
 }

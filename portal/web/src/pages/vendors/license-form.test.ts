@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { License } from './data';
-import { besideOf, newForm, poolTermsOf, renewalOf, requestOf } from './license-form';
+import { besideOf, lacking, newForm, poolTermsOf, renewalOf, requestOf, tenantOf } from './license-form';
 
 function license(start: string, end: string, more: Partial<License> = {}): License {
   return {
@@ -27,4 +27,24 @@ test('an add-on takes metering and currency from a license of its own time', () 
   expect(besideOf(form, [...others, current])).toBe(current);
   expect(besideOf({ ...form, productId: 'cam' }, [current])).toBeUndefined();
   expect(poolTermsOf(current)).toEqual({ currency: 'CHF', unit: 'seatHour', freeMinutes: 5, included: 2 });
+});
+
+test('a new customer needs only a name', () => {
+  const form = newForm({ kind: 'new', name: 'AUDI AG', productId: 'cad' });
+  expect(lacking(form)).toEqual([]);
+  expect(requestOf(form)).toMatchObject({ crm_opportunity_id: form.reference, customer: { crm_account_id: 'audi', tenant_id: 'audi', new_tenant: true }, entitlement: { total_licenses: 20 } });
+  expect(requestOf({ ...form, tenant: ' Audi-DE ', crm: 'ACC-7' }).customer).toEqual({ crm_account_id: 'ACC-7', name: 'AUDI AG', tenant_id: 'audi-de' });
+  expect(lacking({ ...form, name: 'トヨタ自動車' })).toHaveLength(1);
+});
+
+test.each([
+  ['Müller & Söhne GmbH & Co. KG', 'mueller-soehne'], ['Société Générale S.A.', 'societe-generale'], ['3M', ''], [`${'a'.repeat(49)} b`, 'a'.repeat(49)],
+])('%s is proposed the ID “%s”', (name, id) => {
+  expect(tenantOf(newForm({ kind: 'new', name }))).toBe(id);
+});
+
+test('a renewal has no more seats than its license, whose overage could not all be reached', () => {
+  const old = license('2027-01-01', '2027-12-31');
+  Object.assign(old.entitlement, { total_licenses: 10, commit_qty: 6, max_overage: 15 });
+  expect(requestOf(newForm(renewalOf(old))).entitlement).toMatchObject({ total_licenses: 10, commit_qty: 6, max_overage: 4 });
 });

@@ -7,8 +7,6 @@ import { today } from '../../parts/period';
 import { defaultGraces } from '../../parts/seat-terms';
 import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
-import { wrongQuantities } from './entitlement';
-import type { WhatFor } from './GenerateFields';
 import { termAfter } from './renewals';
 import { areSeatTerms } from './seat-terms';
 import { bodyOf, newTerms, termsOf, type Terms } from './terms';
@@ -16,21 +14,51 @@ import { readAttributes, readWeights } from './weights';
 
 export type Body = Schemas['NewLicense'];
 
+/** For whom a license is, and of what. */
+interface WhatFor {
+  kind: 'linked' | 'new';
+  crm: string;
+  name: string;
+  tenant: string;
+  email: string;
+  productId: string;
+  productName: string;
+  version: string;
+}
+
 export interface Form extends WhatFor, Terms {
   opportunity: string;
+  /** Stands for an opportunity that isn't given, so that a form sent twice makes one license. */
+  reference: string;
   provision: boolean;
   addOn: boolean;
 }
 
-// A person without a CRM has no opportunity: this one says where it came from.
 export function newForm(given: Partial<Form> = {}): Form {
   const now = new Date().toISOString();
   return {
     ...newTerms(),
     kind: 'linked', crm: '', name: '', tenant: '', email: '', productId: '', productName: '', provision: true, addOn: false,
-    opportunity: `portal-${now.slice(0, 19).replace(/\D/g, '')}`,
+    opportunity: '', reference: `portal-${now.replace(/\D/g, '')}`,
     ...given,
   };
+}
+
+const legalForms = /(-(ab|ag|as|bv|co|corp|gmbh|inc|kg|llc|ltd|nv|oy|plc|sa|sarl|se|spa|ug))+$/;
+const spelled: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ß: 'ss' };
+const longestTenantId = 50;
+
+/** The customer's tenant ID: as it is given, or else made of its name, "Müller & Söhne GmbH" → mueller-soehne. */
+export function tenantOf({ kind, tenant, name }: WhatFor): string {
+  if (kind === 'linked' || tenant.trim() !== '') return tenant.trim().toLowerCase();
+  const latin = name.normalize('NFC').toLowerCase().replaceAll(/[äöüß]/g, (letter) => spelled[letter] ?? '').normalize('NFKD').replaceAll(/[\p{M}.]/gu, '');
+  const words = (latin.match(/[a-z0-9]+/g) ?? []).join('-').replace(legalForms, '');
+  return /^[a-z]/.test(words) ? words.slice(0, longestTenantId).replace(/-$/, '') : '';
+}
+
+/** A vendor without a CRM knows a new customer by its tenant ID. */
+export function accountOf(f: WhatFor): string {
+  return f.crm.trim() || (f.kind === 'new' ? tenantOf(f) : '');
 }
 
 function unless<T>(standard: T, value: T): T | undefined {
@@ -46,11 +74,12 @@ export function requestOf(f: Form): Body {
     revocation_grace_seconds: unless(defaultGraces.revocationGrace, seats.revocation_grace_seconds),
   };
   return {
-    crm_opportunity_id: f.opportunity.trim(),
+    crm_opportunity_id: f.opportunity.trim() || f.reference,
     customer: {
-      crm_account_id: f.crm.trim(),
+      crm_account_id: accountOf(f),
       name: f.name.trim(),
-      tenant_id: f.tenant.trim() || undefined,
+      tenant_id: tenantOf(f) || undefined,
+      new_tenant: unless(false, f.kind === 'new' && f.tenant.trim() === ''),
       contact_email: f.email.trim() || undefined,
     },
     ...terms,
@@ -65,7 +94,7 @@ export function requestOf(f: Form): Body {
 /** A license of the customer that an add-on would be in force with. */
 export function besideOf(f: Form, licenses: readonly License[]): License | undefined {
   return licenses.find(({ status, product, customer, contract: c }) =>
-    status !== 'revoked' && status !== 'expired' && product.id === f.productId.trim() && customer.crm_account_id === f.crm.trim()
+    status !== 'revoked' && status !== 'expired' && product.id === f.productId.trim() && customer.crm_account_id === accountOf(f)
     && (c.start_date ?? '') <= f.end && (c.end_date === null || c.auto_renew || c.end_date >= f.start));
 }
 
@@ -92,25 +121,21 @@ export function renewalOf(l: License): Partial<Form> {
 export function lacking(f: Form): string[] {
   const t = text.generate;
   const fresh = f.kind === 'new';
-  const counted = [f.total, f.commit, f.overage].every(isNumber);
   const checks: [string, boolean][] = [
     [t.customer, fresh || f.crm !== ''],
     [t.name, !fresh || f.name.trim() !== ''],
-    [t.crm, !fresh || f.crm.trim() !== ''],
-    [t.tenant, !fresh || f.tenant.trim() !== ''],
+    [t.tenant, !fresh || f.name.trim() === '' || tenantOf(f) !== ''],
     [t.productId, f.productId.trim() !== ''],
-    [t.total, counted ? wrongQuantities(f) === undefined : isNumber(f.total)],
     [t.commit, isNumber(f.commit)],
     [t.overage, isNumber(f.overage)],
     [t.fee, fitsCurrency(f.fee, f.currency)],
     [t.usePer(pricedUnit(f.unit)), fitsCurrency(f.use, f.currency)],
     [t.currency, /^[A-Z]{3}$/.test(f.currency)],
-    [t.seats, areSeatTerms(f)],
+    [t.seatTerms, areSeatTerms(f)],
     [t.weights, readWeights(f.weights).error === undefined],
     [t.attributes, readAttributes(f.attributes).error === undefined],
     [t.start, f.start !== ''],
     [t.end, f.end !== '' && f.end >= f.start],
-    [t.opportunity, f.opportunity.trim() !== ''],
   ];
   return checks.filter(([, ok]) => !ok).map(([label]) => label);
 }

@@ -1,4 +1,4 @@
-import { Checkbox, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
+import { Checkbox, Select, SimpleGrid, TextInput } from '@mantine/core';
 import type { ReactNode } from 'react';
 
 import type { Schemas } from '../../api/client';
@@ -11,15 +11,17 @@ import { contractText } from '../../text/contracts';
 import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
-import { meaningOf, wrongQuantities, type Quantities } from './entitlement';
-import { areSeatTerms, MeteringFields, seatBodyOf, seatTermsOf, shownSeatTerms, type SeatTerms } from './seat-terms';
+import { areSeatTerms, seatBodyOf, seatTermsOf, shownSeatTerms, type SeatTerms } from './seat-terms';
 import { areWeights, typedWeightsOf, type TypedWeights } from './weights';
 
-// The terms of a license: how each is read from it, sent, shown and typed. What
-// the quantities among them mean is in entitlement.ts; seat terms and metering are in seat-terms.tsx.
+// The terms of a license: how each is read from it, sent, shown and typed.
+// Seat terms and metering are in seat-terms.tsx.
 
 /** The terms as a form has them. */
-export interface Terms extends Quantities, SeatTerms, TypedWeights {
+export interface Terms extends SeatTerms, TypedWeights {
+  commit: Typed;
+  /** Those that can be reached: with the committed seats they are the total. */
+  overage: Typed;
   fee: Typed;
   use: Typed;
   currency: string;
@@ -36,7 +38,7 @@ const yearDays = 364; // the last day is included
 
 export function newTerms(): Terms {
   return {
-    total: 20, commit: 5, overage: 15, fee: 0, use: 0, currency: 'EUR',
+    commit: 5, overage: 15, fee: 0, use: 0, currency: 'EUR',
     version: '', start: today(), end: addDays(today(), yearDays), renew: false, cycle: 'monthly', billed: '', fromDay: false,
     ...seatTermsOf({}), ...typedWeightsOf({}),
   };
@@ -44,7 +46,7 @@ export function newTerms(): Terms {
 
 export function termsOf({ entitlement: e, product, contract: c }: License): Terms {
   return {
-    total: e.total_licenses, commit: e.commit_qty, overage: e.max_overage,
+    commit: e.commit_qty, overage: Math.min(e.max_overage, e.total_licenses - e.commit_qty),
     fee: e.pricing.commit_fee_monthly, use: e.pricing.overage_per_use, currency: e.pricing.currency,
     version: product.version ?? '', start: c.start_date ?? '', end: c.end_date ?? '', renew: c.auto_renew, cycle: c.billing_cycle,
     billed: c.billed_until ?? '', fromDay: c.cycle_start === 'start_date',
@@ -52,12 +54,16 @@ export function termsOf({ entitlement: e, product, contract: c }: License): Term
   };
 }
 
+export function totalOf({ commit, overage }: Terms): number {
+  return Number(commit) + Number(overage);
+}
+
 /** The terms as requests have them, without weights and attributes. */
 export function bodyOf(t: Terms) {
   return {
     product: { version: t.version },
     entitlement: {
-      total_licenses: Number(t.total),
+      total_licenses: totalOf(t),
       commit_qty: Number(t.commit),
       max_overage: Number(t.overage),
       pricing: { commit_fee_monthly: Number(t.fee), overage_per_use: Number(t.use), currency: t.currency },
@@ -94,14 +100,14 @@ export function factsOf(license: License) {
     [contractText.annulled, license.annulled ? contractText.annulledText : undefined],
   ] as const).filter(([, value]) => value !== undefined);
   return {
-    entitlement: [fact('version'), fact('total'), fact('commit'), fact('overage'), fact('fee'), fact('use', text.license.use(pricedUnit(t.unit))), ...raised],
+    entitlement: [fact('version'), [text.generate.total, formatCount(totalOf(t))] as const, fact('commit'), fact('overage'), fact('fee'), fact('use', text.license.use(pricedUnit(t.unit))), ...raised],
     contract: [[text.license.period, `${shown('start', t)} – ${end}`] as const, fact('renew', text.license.renew), fact('cycle', text.license.cycle), ...billing],
   };
 }
 
 /** Whether the server would take quantities, prices, seat terms and weights. */
 export function areTerms(t: Terms): boolean {
-  return wrongQuantities(t) === undefined && fitsCurrency(t.fee, t.currency) && fitsCurrency(t.use, t.currency) && areSeatTerms(t) && areWeights(t);
+  return isNumber(t.commit) && isNumber(t.overage) && fitsCurrency(t.fee, t.currency) && fitsCurrency(t.use, t.currency) && areSeatTerms(t) && areWeights(t);
 }
 
 interface Props {
@@ -109,46 +115,53 @@ interface Props {
   onChange: (change: Partial<Terms>) => void;
   /** What is wrong with a field, by its JSON pointer. */
   wrong: (pointer: string) => string | undefined;
-  /** The license exists: it keeps its currency, may have no dates, and its product isn't asked for. */
+  /** The license exists: it keeps its currency, and may have no dates. */
   amending?: boolean;
 }
 
-/** Quantities, prices and metering, with a check of T ≤ C + M while they are typed. */
-export function EntitlementFields({ value, onChange, wrong, amending = false, meteringFixed = false }: Props & { meteringFixed?: boolean }) {
-  const refused = wrongQuantities(value);
-  const seats = { required: true, decimals: 0, most: 100_000_000 } as const;
-  const price = { required: true, decimals: decimalsOf(value.currency), unit: value.currency } as const;
+export function SeatCountFields({ value, onChange, wrong }: Props) {
+  const seats = { required: true, decimals: 0, most: 100_000_000, below: true } as const;
+  const total = isNumber(value.commit) && isNumber(value.overage) ? ` ${text.generate.inAll(formatCount(totalOf(value)))}` : '';
   return (
-    <Stack gap="sm">
-      <SimpleGrid cols={{ base: 1, xs: 3 }} spacing="sm">
-        <NumberField {...seats} label={text.generate.total} value={value.total} error={wrong('entitlement/total_licenses')} onChange={(total) => onChange({ total })} />
-        <NumberField {...seats} label={text.generate.commit} value={value.commit} error={wrong('entitlement/commit_qty')} onChange={(commit) => onChange({ commit })} />
-        <NumberField {...seats} label={text.generate.overage} value={value.overage} error={wrong('entitlement/max_overage')} onChange={(overage) => onChange({ overage })} />
-      </SimpleGrid>
-      <Text size="sm" role="status" c={refused === undefined ? 'dimmed' : 'var(--portal-bad)'}>{refused ?? meaningOf(value)}</Text>
-      <SimpleGrid cols={{ base: 1, xs: 3 }} spacing="sm">
-        <NumberField {...price} label={text.generate.fee} below description={isNumber(value.commit) && value.commit > 0 ? salesText.form.covers(value.commit) : undefined} value={value.fee} error={wrong('entitlement/pricing/commit_fee_monthly')} onChange={(fee) => onChange({ fee })} />
-        <NumberField {...price} label={text.generate.usePer(pricedUnit(value.unit))} value={value.use} error={wrong('entitlement/pricing/overage_per_use')} onChange={(use) => onChange({ use })} />
-        <TextInput label={text.generate.currency} required maxLength={3} disabled={amending} value={value.currency} error={wrong('entitlement/pricing/currency')} onChange={(e) => onChange({ currency: e.currentTarget.value.toUpperCase() })} />
-      </SimpleGrid>
-      <MeteringFields value={value} onChange={onChange} wrong={wrong} fixed={meteringFixed} />
-    </Stack>
+    <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="sm">
+      <NumberField {...seats} label={text.generate.commit} description={text.generate.commitHint} value={value.commit} error={wrong('entitlement/commit_qty')} onChange={(commit) => onChange({ commit })} />
+      <NumberField {...seats} label={text.generate.overage} description={text.generate.overageHint + total} value={value.overage} error={wrong('entitlement/max_overage') ?? wrong('entitlement/total_licenses')} onChange={(overage) => onChange({ overage })} />
+    </SimpleGrid>
   );
 }
 
-/** Dates, billing and renewal; children are fields beside them that are no terms. */
-export function ContractFields({ value, onChange, wrong, amending = false, children }: Props & { children?: ReactNode }) {
+export function PriceFields({ value, onChange, wrong, amending = false }: Props) {
+  const price = { required: true, decimals: decimalsOf(value.currency), unit: value.currency } as const;
+  return (
+    <SimpleGrid cols={{ base: 1, xs: 3 }} spacing="sm">
+      <NumberField {...price} label={text.generate.fee} below description={isNumber(value.commit) && value.commit > 0 ? salesText.form.covers(value.commit) : undefined} value={value.fee} error={wrong('entitlement/pricing/commit_fee_monthly')} onChange={(fee) => onChange({ fee })} />
+      <NumberField {...price} label={text.generate.usePer(pricedUnit(value.unit))} value={value.use} error={wrong('entitlement/pricing/overage_per_use')} onChange={(use) => onChange({ use })} />
+      <TextInput label={text.generate.currency} required maxLength={3} disabled={amending} value={value.currency} error={wrong('entitlement/pricing/currency')} onChange={(e) => onChange({ currency: e.currentTarget.value.toUpperCase() })} />
+    </SimpleGrid>
+  );
+}
+
+export function TermFields({ value, onChange, wrong, amending = false }: Props) {
+  return (
+    <>
+      <SimpleGrid cols={2} spacing="sm">
+        <TextInput type="date" label={text.generate.start} required={!amending} value={value.start} error={wrong('contract/start_date')} onChange={(e) => onChange({ start: e.currentTarget.value })} />
+        <TextInput type="date" label={text.generate.end} required={!amending} value={value.end} error={wrong('contract/end_date')} onChange={(e) => onChange({ end: e.currentTarget.value })} />
+      </SimpleGrid>
+      <Checkbox label={text.generate.renew} checked={value.renew} onChange={(e) => onChange({ renew: e.currentTarget.checked })} />
+    </>
+  );
+}
+
+/** Children are further fields beside these. */
+export function BillingFields({ value, onChange, wrong, amending = false, children }: Props & { children?: ReactNode }) {
   return (
     <>
       <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="sm">
-        <TextInput type="date" label={text.generate.start} required={!amending} value={value.start} error={wrong('contract/start_date')} onChange={(e) => onChange({ start: e.currentTarget.value })} />
-        <TextInput type="date" label={text.generate.end} required={!amending} value={value.end} error={wrong('contract/end_date')} onChange={(e) => onChange({ end: e.currentTarget.value })} />
-        {amending && <TextInput label={text.generate.version} value={value.version} error={wrong('product/version')} onChange={(e) => onChange({ version: e.currentTarget.value })} />}
         <Select label={text.generate.cycle} allowDeselect={false} data={Object.entries(text.generate.cycles).map(([cycle, label]) => ({ value: cycle, label }))} value={value.cycle} onChange={(cycle) => cycle !== null && onChange({ cycle: cycle as Terms['cycle'] })} />
         <TextInput type="date" label={text.generate.billed} description={contractText.billedUntilHint} inputWrapperOrder={['label', 'input', 'description', 'error']} value={value.billed} error={wrong('contract/billed_until')} onChange={(e) => onChange({ billed: e.currentTarget.value })} />
         {children}
       </SimpleGrid>
-      <Checkbox label={text.generate.renew} checked={value.renew} onChange={(e) => onChange({ renew: e.currentTarget.checked })} />
       {!amending && <Checkbox label={text.generate.fromDay} description={contractText.fromDayHint} checked={value.fromDay} onChange={(e) => onChange({ fromDay: e.currentTarget.checked })} />}
     </>
   );

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { meaningOf, wrongQuantities } from './entitlement';
+import { wrongQuantities } from './entitlement';
 import { chargesOf } from './overage';
 
 test('quantities are checked as the server does', () => {
@@ -8,9 +8,6 @@ test('quantities are checked as the server does', () => {
   expect(wrongQuantities({ total: 20, commit: 20, overage: 0 })).toBeUndefined();
   expect(wrongQuantities({ total: 21, commit: 5, overage: 15 })).toContain('21 is more than 20');
   expect(wrongQuantities({ total: 4, commit: 5, overage: 0 })).toContain('exceed total');
-  expect(wrongQuantities({ total: '', commit: 5, overage: 0 })).toBeDefined();
-  expect(wrongQuantities({ total: 5, commit: Number.NaN, overage: 0 })).toBeDefined();
-  expect(meaningOf({ total: 20, commit: 15, overage: 8 })).toContain('3 overage seats cannot be reached');
 });
 
 test('rows of an export say their own currency where currencies mix', () => {

@@ -9,9 +9,7 @@ import { PageHeader } from '../../../parts/PageHeader';
 import { today } from '../../../parts/period';
 import { useFilters } from '../../../parts/UrlFilters';
 import { detailsText as text } from '../../../text/invoice-details';
-import { invoicesText } from '../../../text/invoices';
-import { billingText } from '../../../text/vendors-billing';
-import { BillingTabs } from './BillingTabs';
+import { salesNav } from '../../../text/sales-nav';
 import { formatRate, isOperator, issuing, prefilled, useInvoiceSettings } from './data';
 import { bindText, DetailsForm, hintBelow, orNull, Pair, PartyFields, pointersOf, Section, useDetails, type Details } from './DetailsForm';
 import { ExchangeRates, ratePointers, type Rate } from './ExchangeRates';
@@ -31,12 +29,10 @@ export default function InvoiceSettings() {
   const wanted = currency === undefined || period === undefined ? undefined : { currency, period };
   return (
     <>
-      <PageHeader title={billingText.title} description={isOperator ? invoicesText.operatorDescription : invoicesText.description} />
-      <BillingTabs>
-        {settings?.paused === true && <Resume settings={settings} />}
-        {/* Resuming changes the numbers. */}
-        {settings === undefined ? <Pending query={query} height={900} /> : <Form key={`${settings.paused} ${currency} ${period}`} settings={settings} wanted={wanted} />}
-      </BillingTabs>
+      <PageHeader title={salesNav.invoiceSettings} />
+      {settings?.paused === true && <Resume settings={settings} />}
+      {/* Resuming changes the numbers. */}
+      {settings === undefined ? <Pending query={query} height={900} /> : <Form key={`${settings.paused} ${currency} ${period}`} settings={settings} wanted={wanted} />}
     </>
   );
 }
@@ -83,7 +79,7 @@ function Form({ settings, wanted }: { settings: Settings; wanted: Omit<Rate, 'ra
   // A number that can't be read would stop the form, unseen.
   const choose = (issuer: string): void => set({ issuer, ...Object.fromEntries(Object.entries(valuesOf(settings)).filter(([field]) => Number.isNaN(values[field as keyof Values]))) });
   return (
-    <DetailsForm label={invoicesText.tabs.settings} form={form} shown={[...shown, ...ratePointers(values.exchange_rates)]}>
+    <DetailsForm label={salesNav.invoiceSettings} form={form} shown={[...shown, ...ratePointers(values.exchange_rates)]}>
       <Section title={text.issuer}>
         <Radio.Group aria-label={text.issuer} value={values.issuer ?? null} onChange={choose}>
           <Pair>{issuers.map((issuer) => <Radio key={issuer} value={issuer} label={text.issuers[issuer]} description={text.issuerHints[issuer]} />)}</Pair>

@@ -19,7 +19,6 @@ import { text as shared } from '../../../text/common';
 import { detailsText } from '../../../text/invoice-details';
 import { invoicesText as text } from '../../../text/invoices';
 import { billingText } from '../../../text/vendors-billing';
-import { BillingTabs } from './BillingTabs';
 import { customerOf, isOperator, issuing, paths, useInvoices, useInvoiceSettings, type Invoice, type Narrowed } from './data';
 import { Drafts } from './Drafts';
 import { InvoiceTable } from './InvoiceTable';
@@ -42,24 +41,22 @@ export default function Invoices() {
   );
   return (
     <>
-      <PageHeader title={billingText.title} description={isOperator ? text.operatorDescription : text.description} actions={run} />
-      <BillingTabs>
-        {/* What may stand above the table is waited for, so that the table doesn't jump. */}
-        {drafts.isPending || settings.isPending ? <Skeleton h={420} /> : (
-          <>
-            {settings.data?.paused === true && (
-              <Notice mood="warn" title={detailsText.resume.title}><Anchor component={Link} to={paths.settings} size="sm">{detailsText.resume.action}</Anchor></Notice>
-            )}
-            {(settings.data?.gaps?.length ?? 0) > 0 && <SetUp unnamed={settings.data?.seller.name === ''} />}
-            {wrong}
-            <Drafts list={listOf(drafts, drafts.data?.items)} />
-            {drafts.data !== undefined && drafts.data.items.length > 0 && <Title order={2} mb="sm">{text.statuses.issued}</Title>}
-            <Sums narrowed={{ period, customer }} />
-            <InvoiceTable list={list} filters={filtersOf(all.items)} />
-          </>
-        )}
-      </BillingTabs>
-      <Modal opened={running} onClose={() => setRunning(false)} title={billingText.runTitle}><Run onClose={() => setRunning(false)} /></Modal>
+      <PageHeader title={text.invoices} description={isOperator ? text.operatorDescription : text.description} actions={run} />
+      {/* What may stand above the table is waited for, so that the table doesn't jump. */}
+      {drafts.isPending || settings.isPending ? <Skeleton h={420} /> : (
+        <>
+          {settings.data?.paused === true && (
+            <Notice mood="warn" title={detailsText.resume.title}><Anchor component={Link} to={paths.settings} size="sm">{detailsText.resume.action}</Anchor></Notice>
+          )}
+          {(settings.data?.gaps?.length ?? 0) > 0 && <SetUp unnamed={settings.data?.seller.name === ''} />}
+          {wrong}
+          <Drafts list={listOf(drafts, drafts.data?.items)} />
+          {drafts.data !== undefined && drafts.data.items.length > 0 && <Title order={2} mb="sm">{text.statuses.issued}</Title>}
+          <Sums narrowed={{ period, customer }} />
+          <InvoiceTable list={list} filters={filtersOf(all.items)} />
+        </>
+      )}
+      <Modal opened={running} onClose={() => setRunning(false)} title={billingText.run}><Run onClose={() => setRunning(false)} /></Modal>
     </>
   );
 }

@@ -1,5 +1,4 @@
 import { Anchor, Group, Stack, Text, TextInput, Title } from '@mantine/core';
-import { IconDownload } from '@tabler/icons-react';
 import { Link } from 'react-router';
 
 import { api, type Schemas } from '../../../api/client';
@@ -8,16 +7,16 @@ import type { Answer } from '../../../api/problem';
 import { formatDay } from '../../../format';
 import { Clip } from '../../../parts/Clip';
 import { currencyFact, DataTable, type Column } from '../../../parts/DataTable';
-import { DownloadButton } from '../../../parts/DownloadButton';
+import { ExportMenu, tableFile } from '../../../parts/ExportMenu';
 import { Money } from '../../../parts/numbers';
 import { PageHeader } from '../../../parts/PageHeader';
 import { firstDay, lastDay, month } from '../../../parts/period';
 import { useFilters, useSetFilters } from '../../../parts/UrlFilters';
 import { detailsText } from '../../../text/invoice-details';
 import { invoicesText } from '../../../text/invoices';
+import { salesNav } from '../../../text/sales-nav';
 import { billingText } from '../../../text/vendors-billing';
-import { BillingTabs } from './BillingTabs';
-import { formatRate, isOperator, issuing, pathTo } from './data';
+import { formatRate, issuing, pathTo } from './data';
 
 type Sum = Schemas['JournalSum'];
 type Entry = Schemas['JournalEntry'];
@@ -35,42 +34,29 @@ export default function Journal() {
   const query = useApi(['invoices', 'journal', days], (signal) => api.GET(issuing('/journal'), { params: { query: days }, signal }) as Promise<Answer<Schemas['Journal']>>);
   const { sums = [], items = [] } = query.data ?? {};
   const national = sums.some((s) => s.national_currency !== undefined);
+  const [ofSums, ofEntries] = national ? [sumColumns, entryColumns] : [sumColumns.slice(0, -1), entryColumns.slice(0, -1)];
+  const name = `journal-${from}-${to}`;
+  const files = [
+    ...formats.map(([format, label]) => ({ label, name: `${name}.${format}`, read: () => api.GET(issuing('/journal'), { params: { query: { ...days, format } }, parseAs: 'blob' }) })),
+    ...(query.data === undefined ? [] : [tableFile(text.sums, `${name}-sums`, sums, ofSums), tableFile(text.documents, name, items, ofEntries)]),
+  ];
   return (
     <>
-      <PageHeader title={billingText.title} description={isOperator ? invoicesText.operatorDescription : invoicesText.description} />
-      <BillingTabs>
-        <Stack gap="sm">
-          <Text size="sm" c="dimmed">{text.text}</Text>
-          <Group justify="space-between" align="flex-end" gap="sm">
-            <Group gap="xs" role="search">
-              <TextInput w={160} type="date" label={billingText.from} value={from} onChange={(e) => setFilters({ start_date: e.currentTarget.value })} />
-              <TextInput w={160} type="date" label={billingText.to} value={to} onChange={(e) => setFilters({ end_date: e.currentTarget.value })} />
-            </Group>
-            <Group gap="xs">
-              {formats.map(([format, label]) => (
-                <DownloadButton
-                  key={format}
-                  variant="default"
-                  aria-label={billingText.exportAs(label)}
-                  leftSection={<IconDownload size={16} />}
-                  name={`journal-${from}-${to}.${format}`}
-                  read={() => api.GET(issuing('/journal'), { params: { query: { ...days, format } }, parseAs: 'blob' })}
-                >
-                  {label}
-                </DownloadButton>
-              ))}
-            </Group>
-          </Group>
-          <Title order={2} mt="sm">{text.sums}</Title>
-          <DataTable<Sum> label={text.sums} name="sums" pageSize={10} list={listOf(query, sums)} columns={national ? sumColumns : sumColumns.slice(0, -1)} id={(s) => JSON.stringify(s)} empty={empty} />
-          {items.length > 0 && (
-            <>
-              <Title order={2} mt="sm">{text.documents}</Title>
-              <DataTable<Entry> label={text.documents} list={listOf(query, items)} columns={national ? entryColumns : entryColumns.slice(0, -1)} id={(e) => e.invoice_id} empty={empty} />
-            </>
-          )}
-        </Stack>
-      </BillingTabs>
+      <PageHeader title={salesNav.journal} description={text.text} actions={<ExportMenu files={files} />} />
+      <Stack gap="sm">
+        <Group gap="xs" role="search">
+          <TextInput w={160} type="date" label={billingText.from} value={from} onChange={(e) => setFilters({ start_date: e.currentTarget.value })} />
+          <TextInput w={160} type="date" label={billingText.to} value={to} onChange={(e) => setFilters({ end_date: e.currentTarget.value })} />
+        </Group>
+        <Title order={2} mt="sm">{text.sums}</Title>
+        <DataTable<Sum> label={text.sums} name="sums" pageSize={10} list={listOf(query, sums)} exported={false} columns={ofSums} id={(s) => JSON.stringify(s)} empty={empty} />
+        {items.length > 0 && (
+          <>
+            <Title order={2} mt="sm">{text.documents}</Title>
+            <DataTable<Entry> label={text.documents} list={listOf(query, items)} exported={false} columns={ofEntries} id={(e) => e.invoice_id} empty={empty} />
+          </>
+        )}
+      </Stack>
     </>
   );
 }

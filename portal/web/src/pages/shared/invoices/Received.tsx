@@ -8,8 +8,8 @@ import { PageHeader } from '../../../parts/PageHeader';
 import { site } from '../../../site';
 import { detailsText } from '../../../text/invoice-details';
 import { invoicesText as text } from '../../../text/invoices';
+import { salesNav } from '../../../text/sales-nav';
 import { billingText } from '../../../text/vendors-billing';
-import { BillingTabs } from './BillingTabs';
 import { columns as c, downloadsColumn, numberColumn } from './columns';
 import { mostInvoices, paths, pathTo, useNewestFirst, type Invoice } from './data';
 
@@ -29,7 +29,7 @@ export default function Received() {
       onRowClick={(i) => void navigate(pathTo('received', i.invoice_id))}
     />
   );
-  if (site.name === 'vendors') return <><PageHeader title={billingText.title} description={text.sharesDescription} /><BillingTabs>{table}</BillingTabs></>;
+  if (site.name === 'vendors') return <><PageHeader title={salesNav.received} description={text.sharesDescription} />{table}</>;
   return (
     <>
       <PageHeader title={text.invoices} description={text.receivedDescription} actions={<Button variant="default" component={Link} to={paths.ownDetails}>{detailsText.details}</Button>} />
