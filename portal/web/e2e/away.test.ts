@@ -31,7 +31,7 @@ test('vendors and operators are told within seconds that nothing is answered, un
   await operator.page.getByText('Everything is healthy').waitFor();
 
   cluster.freeze();
-  await go(vendor.page, 'Products');
+  await go(vendor.page, 'Licenses', 'Products');
   await Promise.all([vendor, operator].map(({ page }) => alarm(page).waitFor({ timeout: 10_000 })));
   await axe(vendor.page);
   cluster.thaw();

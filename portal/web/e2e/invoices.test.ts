@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { axe, enter, fits, go, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
+import { readExport } from './steps';
 import { asVendor, checkOut, makeCustomers, people } from './vendor-data';
 
 let cluster: Cluster;
@@ -158,14 +159,13 @@ test('the operator invoices plans and shares, and the vendor finds its invoice',
   await page.goto(`${admin}/login`);
   await page.getByLabel('Operator token').fill(cluster.ready.admin_token);
   await page.keyboard.press('Enter');
-  await go(page, 'Billing');
-  await page.getByRole('tab', { name: 'Invoices' }).click();
+  await go(page, 'Billing', 'Invoices');
   await page.getByRole('link', { name: 'Add details' }).click();
   await fillIn(page, { 'Legal name': 'Plattform GmbH', Prefix: 'PF-' });
   await save(page);
-  await page.getByRole('tab', { name: 'Invoices' }).click();
-  await page.getByRole('button', { name: 'Run a month' }).click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Run a month' }).click();
+  await go(page, 'Billing', 'Invoices');
+  await page.getByRole('button', { name: 'Create invoices' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Create invoices' }).click();
   await page.getByRole('row').filter({ hasText: 'Vector Informatik GmbH' }).getByRole('link').waitFor();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await look(page);
@@ -227,8 +227,8 @@ test('a vendor marks an invoice as paid, credits a part, voids it, and finds all
 
   await page.goto(cluster.url('vendors', `/billing/journal?start_date=${iso(day(1))}&end_date=${iso(day(28))}`));
   await page.getByRole('table', { name: 'Sums' }).getByRole('cell', { name: '€437.00', exact: true }).waitFor();
-  expect((await download(page, button('Download CSV'))).content).toMatch(/,RE-0044,[^,]+,credit_note,RE-0041,.*,-100\.00,-19\.00,-119\.00,/);
-  expect((await download(page, button('Download ZIP'))).content).toContain('RE-0044.pdf');
+  expect((await readExport(page, 'CSV')).content).toMatch(/,RE-0044,[^,]+,credit_note,RE-0041,.*,-100\.00,-19\.00,-119\.00,/);
+  expect((await readExport(page, 'ZIP')).content).toContain('RE-0044.pdf');
   await look(page);
 
   await page.getByRole('table', { name: 'Documents' }).getByRole('link', { name: 'RE-0041', exact: true }).click();
@@ -240,7 +240,7 @@ test('a vendor marks an invoice as paid, credits a part, voids it, and finds all
   await page.getByText('€10,580.00 is not invoiced yet.').waitFor(); // with the draft that is still held
   await page.getByRole('table', { name: 'Not invoiced' }).getByRole('cell', { name: 'Mercedes-Benz AG', exact: true }).waitFor();
   await look(page);
-  await go(page, 'Dashboard');
+  await go(page, 'Home');
   await page.getByText('1 void invoice has not been replaced').waitFor({ state: 'attached' }); // other lines may come first, and fold it away
 
   await enter(page, cluster, 'tenant', `/costs?month=${iso(day(0)).slice(0, 7)}`);

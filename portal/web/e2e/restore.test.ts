@@ -37,9 +37,9 @@ test('after a restore, the operator confirms the next invoice number', async () 
   await page.getByLabel('Operator token').fill(servers.adminToken);
   await page.keyboard.press('Enter');
   await page.getByText('Invoicing is paused until you confirm the next invoice number').waitFor();
-  await go(page, 'Billing');
-  await page.getByRole('tab', { name: 'Invoices', exact: true }).click();
-  await page.getByRole('tabpanel', { name: 'Invoices' }).getByRole('link', { name: 'Resume invoicing' }).click();
+  await go(page, 'Billing', 'Invoices');
+  await page.getByRole('heading', { name: 'Invoices', level: 1 }).waitFor();
+  await page.getByRole('main').getByRole('link', { name: 'Resume invoicing' }).click();
 
   const form = page.getByRole('form', { name: 'Resume invoicing' });
   await form.getByLabel('Next invoice number').fill('PF-0042');

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { axe, enter, fits, go, laptop, openBrowser, openPage, phone, shoot } from './browser';
 import { Cluster, until, type Reply } from './cluster';
+import { unfold } from './steps';
 import { ownerToken, read, type Granted } from './tenant-data';
 
 // One license with every seat term, from the vendor's form to the customer's queue and costs, and an add-on to it.
@@ -47,10 +48,11 @@ async function submit(page: Page, button = 'Save'): Promise<void> {
 async function generate(page: Page): Promise<string> {
   await enter(page, cluster, 'vendor', `/licenses/new?crm=ACC-98765&name=Mercedes-Benz+AG&tenant=${cluster.ready.demo.tenant_id}`);
   await page.getByRole('combobox', { name: 'Product ID' }).fill(product.id);
+  await unfold(page);
   await page.getByLabel('Charge overage').selectOption('By the month’s peak');
   await page.getByLabel('Checkouts that share a seat').selectOption('Those of one user');
   const typed = {
-    'Product name': product.name, 'Total seats': '6', 'Committed seats': '4', 'Maximum overage': '2', 'Commit fee per month': '2000',
+    'Product name': product.name, 'Committed seats': '4', 'Overage seats': '2', 'Commit fee per month': '2000',
     'Price per monthly peak seat': '300', 'Included each month': '1', 'Named users': '12', 'Maximum borrow period': '7',
   };
   for (const [name, value] of Object.entries(typed)) await page.getByRole('textbox', { name }).fill(value);
@@ -180,7 +182,8 @@ async function nameUsers(page: Page): Promise<void> {
 async function addOn(vendor: Page, tenant: Page): Promise<void> {
   await vendor.goto(new URL(`/licenses/new?crm=ACC-98765&name=Mercedes-Benz+AG&tenant=${cluster.ready.demo.tenant_id}`, vendor.url()).href);
   await vendor.getByRole('combobox', { name: 'Product ID' }).fill(product.id);
-  const typed = { 'Product name': product.name, 'Total seats': '5', 'Committed seats': '5', 'Maximum overage': '0', 'Grace after revocation': '2', 'Opportunity ID': 'five-more' };
+  await unfold(vendor);
+  const typed = { 'Product name': product.name, 'Committed seats': '5', 'Overage seats': '0', 'Grace after revocation': '2', 'Opportunity ID': 'five-more' };
   for (const [name, value] of Object.entries(typed)) await vendor.getByRole('textbox', { name }).fill(value);
   await vendor.getByRole('button', { name: 'Generate license' }).click();
   await vendor.getByRole('button', { name: 'Make it an add-on' }).click();

@@ -1,3 +1,5 @@
+import { readFile } from 'node:fs/promises';
+
 import type { Download, Page } from 'playwright-core';
 import { expect } from 'vitest';
 
@@ -24,4 +26,16 @@ export async function exportAs(page: Page, name: string): Promise<Download> {
   await page.getByRole('button', { name: 'Export', exact: true }).click();
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name, exact: true }).click()]);
   return download;
+}
+
+/** Opens those options of the license form that are folded. */
+export async function unfold(page: Page): Promise<void> {
+  await page.locator('summary').first().waitFor();
+  await page.locator('details').evaluateAll((all) => all.forEach((fold) => fold.setAttribute('open', '')));
+}
+
+/** The name and the bytes of such a file. */
+export async function readExport(page: Page, name: string): Promise<{ file: string; content: string }> {
+  const got = await exportAs(page, name);
+  return { file: got.suggestedFilename(), content: await readFile(await got.path(), 'latin1') };
 }

@@ -68,7 +68,7 @@ test('a customer’s home says what to do, the most pressing first, and nothing 
   await context.close();
 });
 
-test('a vendor’s dashboard says who needs seats, and whose contract ends', async () => {
+test('a vendor’s Home says who needs seats, and whose contract ends', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
   const lines = page.getByRole('region', { name: 'Today' }).getByRole('listitem');

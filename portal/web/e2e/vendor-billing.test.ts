@@ -1,10 +1,9 @@
-import { readFile } from 'node:fs/promises';
-
-import type { Browser, Page } from 'playwright-core';
+import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { axe, enter, fits, go, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
+import { readExport } from './steps';
 import { asVendor, checkOut, lastMonthsYear, licenseLastMonth, makeCustomers, people, type Customer } from './vendor-data';
 
 let cluster: Cluster;
@@ -25,16 +24,11 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-async function download(page: Page, name: string): Promise<{ file: string; content: string }> {
-  const [got] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name }).click()]);
-  return { file: got.suggestedFilename(), content: await readFile(await got.path(), 'latin1') };
-}
-
-test('customers are found by name, CRM account and tenant; auto-provisioning is set', async () => {
+test('customers are found by name, CRM account and tenant; automatic delivery is set', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
   await go(page, 'Customers');
-  await page.getByRole('heading', { name: 'Customers', level: 1 }).waitFor(); // the dashboard has a table of customers, too
+  await page.getByRole('heading', { name: 'Customers', level: 1 }).waitFor(); // Home has a table of customers, too
   const table = page.getByRole('table');
   await table.getByText('Mercedes-Benz AG').waitFor();
   await axe(page);
@@ -48,9 +42,9 @@ test('customers are found by name, CRM account and tenant; auto-provisioning is 
   await table.getByText('Mercedes-Benz AG').click();
 
   await page.getByRole('heading', { name: 'Mercedes-Benz AG', level: 1 }).waitFor();
-  const provisioning = page.getByRole('region', { name: 'Auto-provisioning' });
+  const provisioning = page.getByRole('region', { name: 'Automatic delivery' });
   await provisioning.getByText('Off').click();
-  await page.getByText('Auto-provisioning of Mercedes-Benz AG is set.').waitFor();
+  await page.getByText('Automatic delivery to Mercedes-Benz AG is set.').waitFor();
   const { items } = (await asVendor(cluster, 'GET', '/api/v1/customers?consistency=linearizable')).json<{ items: { crm_account_id: string; auto_provision: boolean | null }[] }>();
   expect(items.find((c) => c.crm_account_id === 'ACC-98765')?.auto_provision).toBe(false);
   await page.getByRole('region', { name: 'This month' }).getByRole('cell', { name: '€7,500.00', exact: true }).waitFor();
@@ -67,11 +61,12 @@ test('overage is exported, and a use taken back', async () => {
   await row.getByRole('cell', { name: '€7,500.00', exact: true }).waitFor();
   await page.getByText('Overage in EUR').waitFor();
   await axe(page);
-  const csv = await download(page, 'Download CSV');
+  const csv = await readExport(page, 'CSV');
   expect(csv.file).toMatch(/^overage-\d{4}-\d\d-01-.*\.csv$/);
   expect(csv.content).toMatch(/ACC-98765,Mercedes-Benz AG,.*7500\.00/);
-  expect((await download(page, 'Download PDF')).content.slice(0, 5)).toBe('%PDF-');
-  expect(JSON.parse((await download(page, 'Download JSON')).content)).toMatchObject({ vendor_id: 'vector-de' });
+  expect((await readExport(page, 'PDF')).content.slice(0, 5)).toBe('%PDF-');
+  expect(JSON.parse((await readExport(page, 'JSON')).content)).toMatchObject({ vendor_id: 'vector-de' });
+  expect((await readExport(page, 'Table with fees (Excel)')).content.slice(0, 2)).toBe('PK');
 
   await row.getByRole('link', { name: /^Overage records of/ }).click();
   const records = page.getByRole('table');
@@ -94,11 +89,10 @@ test('overage is exported, and a use taken back', async () => {
 test('a month is invoiced, and an invoice voided by a credit note', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
-  await go(page, 'Billing');
-  await page.getByRole('tab', { name: 'Invoices' }).click();
+  await go(page, 'Billing', 'Invoices');
   await page.getByText('No invoices yet').waitFor();
-  await page.getByRole('button', { name: 'Run a month' }).click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Run a month' }).click();
+  await page.getByRole('button', { name: 'Create invoices' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Create invoices' }).click();
   await page.getByText(/created, 0 already existed/).waitFor();
   const invoices = page.getByRole('table');
   await invoices.getByRole('cell', { name: 'Robert Bosch GmbH', exact: true }).waitFor();
@@ -129,9 +123,7 @@ test('analytics tell who uses what, when, and what was refused', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
   await go(page, 'Analytics');
-  const lost = page.getByRole('region', { name: 'Lost demand' });
-  await lost.getByRole('cell', { name: 'All overage seats were taken', exact: true }).waitFor();
-  await page.getByRole('region', { name: 'Checkouts by customer and product' }).getByText(/^\d+ found no seat$/).first().waitFor();
+  await page.getByRole('region', { name: 'Checkouts by customer and product' }).getByText(/^\d+ refused$/).first().waitFor();
   await page.getByRole('region', { name: 'Peak times: seats in use on average' }).waitFor();
   await axe(page);
   await fits(page, phone);
@@ -139,13 +131,12 @@ test('analytics tell who uses what, when, and what was refused', async () => {
   await fits(page, phone);
   await axe(page);
   await page.getByRole('button', { name: 'Show as a chart' }).click();
-  const csv = await download(page, 'CSV');
+  const csv = await readExport(page, 'CSV');
   expect(csv.content.split('\n')[0]).toContain('CRM_Account_ID,Customer_Name,Product');
   for (const c of customers) expect(csv.content).toContain(c.crm);
   await page.getByRole('combobox', { name: 'Product' }).click();
   await page.getByRole('option', { name: 'CANoe' }).click();
   await page.waitForURL('**/analytics?product_id=canoe');
-  await lost.getByText('Everyone got a seat in this period.').waitFor();
   await page.getByText('Hour', { exact: true }).click();
   await page.waitForURL('**by=hour**');
   const overTime = page.getByRole('region', { name: 'Checkouts over time' });

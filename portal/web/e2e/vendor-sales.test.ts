@@ -46,7 +46,7 @@ async function licenses(query: string): Promise<{ license_id: string }[]> {
   return (await asVendor(cluster, 'GET', `/api/v1/licenses?consistency=linearizable&${query}`)).json<{ items: { license_id: string }[] }>().items;
 }
 
-test('the dashboard leads to whom to call, and the license is amended from that row', async () => {
+test('Home leads to whom to call, and the license is amended from that row', async () => {
   await page.getByRole('region', { name: 'Revenue', exact: true }).getByRole('row').filter({ hasText: 'USD' }).getByText('$2,500.00').first().waitFor();
   const largest = page.getByRole('region', { name: 'Largest customers' }).getByRole('listitem');
   await largest.first().waitFor();
@@ -67,29 +67,28 @@ test('the dashboard leads to whom to call, and the license is amended from that 
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await look();
   await row('BMW AG').getByRole('button', { name: 'Amend' }).click();
-  await page.getByLabel('Total seats').fill('12');
   await page.getByLabel('Committed seats').fill('8');
   await page.getByRole('dialog').getByRole('button', { name: 'Amend' }).click();
   await row('BMW AG').getByText('has 12, 8 committed').waitFor();
 });
 
 test('a contract is renewed from its row, by a form that adds up and survives a reload', async () => {
-  await go(page, 'Renewals');
+  await go(page, 'Licenses', 'Renewals');
   await row('BMW AG').getByText('10 of 12').waitFor();
   await look();
   await row('BMW AG').getByRole('link', { name: 'Renew' }).click();
   await page.getByText('For all 8 committed seats.').waitFor();
   await page.getByLabel('Commit fee per month').fill('1200');
-  await page.getByLabel('Opportunity ID').fill('');
+  await page.getByLabel('Overage seats').fill('');
   await page.reload();
   await page.getByText('€14,400.00 a year').waitFor();
   await page.getByText(`First invoice on Feb 1, ${year + 1}: €1,200.00.`).waitFor();
-  await page.getByText('Fill in or correct: Opportunity ID').waitFor();
-  await page.getByLabel('Opportunity ID').fill('SF-renewal');
+  await page.getByText('Fill in or correct: Overage seats').waitFor();
+  await page.getByLabel('Overage seats').fill('4');
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'Active' }).waitFor();
   expect((await licenses('tenant_id=bmw'))[1]).toMatchObject({ contract: { start_date: `${year + 1}-01-01`, end_date: `${year + 1}-12-31` }, entitlement: { commit_qty: 8 } });
-  await go(page, 'Renewals');
+  await go(page, 'Licenses', 'Renewals');
   await row('BMW AG').filter({ hasText: 'Renewed' }).getByRole('link', { name: 'Next license' }).waitFor();
 });
 
@@ -144,8 +143,7 @@ test('a file of a German Excel is previewed, imported, and imported again withou
 });
 
 test('a customer that has not signed up is invited, and the link fills in the sign-up', async () => {
-  await go(page, 'Customers');
-  await page.getByRole('tab', { name: 'Waiting (2)' }).click();
+  await go(page, 'Customers', 'Waiting');
   await row('Müller').getByRole('link', { name: 'it@mueller.example' }).waitFor();
   await look();
   await row('Polestar').getByRole('button', { name: 'Invite' }).click();

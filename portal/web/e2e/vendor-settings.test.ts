@@ -52,7 +52,7 @@ function statusOf(key: string): Promise<number> {
 test('an API key is generated, rotated with an overlap and revoked', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
-  await go(page, 'API keys');
+  await go(page, 'Settings', 'API keys');
   await page.getByRole('main').getByRole('button', { name: 'Generate key' }).click();
   await page.getByLabel('Name', { exact: true }).fill('Salesforce');
   await axe(page);
@@ -84,7 +84,7 @@ test('an API key is generated, rotated with an overlap and revoked', async () =>
 test('an endpoint is told of events, and a delivery is sent again', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
-  await go(page, 'Webhooks');
+  await go(page, 'Settings', 'Webhooks');
   await page.getByRole('main').getByRole('button', { name: 'Add endpoint' }).first().click();
   const { url, ids, close } = await receiver();
   await page.getByLabel('URL').fill('https://user:secret@hooks.vector.example');
@@ -130,7 +130,7 @@ test('an endpoint is told of events, and a delivery is sent again', async () => 
 test('the catalog and the settings are changed, and a white-label host verified', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'vendor');
-  await go(page, 'Products');
+  await go(page, 'Licenses', 'Products');
   await page.getByRole('button', { name: 'Edit: CANoe' }).click();
   await page.getByLabel('Oldest client library').fill('2.4.0');
   await page.keyboard.press('Enter');
@@ -199,8 +199,8 @@ test('each role sees its pages alone', async () => {
   const login = await cluster.ask('vendors', 'POST', '/api/v1/login', { body: { vendor_id: demo.vendor_id, email: demo.vendor_email, password: demo.vendor_password } });
   const { token } = login.json<{ token: string }>();
   const roles = {
-    viewer: ['Dashboard', 'Licenses', 'Requests', 'Customers', 'Renewals', 'Lost demand', 'Analytics', 'Products'],
-    billing: ['Dashboard', 'Licenses', 'Requests', 'Customers', 'Renewals', 'Lost demand', 'Billing', 'Analytics', 'Products'],
+    viewer: ['Home', 'Customers', 'Licenses', 'Analytics'],
+    billing: ['Home', 'Customers', 'Licenses', 'Billing', 'Analytics'],
   } as const;
   for (const [role, pages] of Object.entries(roles)) {
     const email = `${role}@vector.example`;
@@ -225,7 +225,7 @@ test('each role sees its pages alone', async () => {
     noErrors();
     await context.close();
   }
-  await go(owner.page, 'Users');
+  await go(owner.page, 'Settings', 'Users');
   await owner.page.getByRole('table').getByText('viewer@vector.example').waitFor();
   await axe(owner.page);
   owner.noErrors();

@@ -46,7 +46,7 @@ test('a white-label host has its vendor’s name and mark, and lets its users in
   await page.getByLabel('Email address').fill(demo.vendor_email);
   await page.getByLabel('Password', { exact: true }).fill(demo.vendor_password);
   await page.keyboard.press('Enter');
-  await page.getByRole('heading', { name: 'Dashboard', level: 1 }).waitFor();
+  await page.getByRole('heading', { name: 'Home', level: 1 }).waitFor();
   await header.getByText(name).waitFor();
   expect(await page.title()).toContain(name);
   await axe(page);

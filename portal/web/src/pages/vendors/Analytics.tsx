@@ -6,7 +6,7 @@ import { retryWhereItHelps, useApi } from '../../api/hooks';
 import type { Problem } from '../../api/problem';
 import { formatCount } from '../../format';
 import { AreaCommitOverage, HeatMap } from '../../parts/charts';
-import { excelAndCSV, ExportMenu } from '../../parts/ExportMenu';
+import { excelAndCSV, ExportMenu, tableFile } from '../../parts/ExportMenu';
 import { PageHeader } from '../../parts/PageHeader';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { daysIn, useRange, type Range } from '../../parts/range';
@@ -18,7 +18,7 @@ import { CustomerSelect } from './CustomerSelect';
 import { useProducts } from './data';
 import { readUsage, readUsageCsv, type Usage, type UsageFilter } from './usage';
 import { UsageChart } from './UsageChart';
-import { UsageTable } from './UsageTable';
+import { usageColumns, UsageTable } from './UsageTable';
 
 const filters = ['customer_crm_id', 'product_id'] as const;
 const mostHeatmapDays = 92;
@@ -34,9 +34,11 @@ export default function Analytics() {
     placeholderData: keepPreviousData,
   });
   const used = (query.data?.items ?? []).filter((u) => u.totals.checkouts > 0 || u.totals.turned_away > 0 || u.totals.seat_hours > 0);
+  const name = `usage-${range.from}-${range.to}`;
+  const files = [...excelAndCSV(name, () => readUsageCsv(range, filter)), tableFile(text.analytics.who, `${name}-totals`, used, usageColumns)];
   return (
     <>
-      <PageHeader title={text.analytics.title} description={text.analytics.description} actions={<ExportMenu files={excelAndCSV(`usage-${range.from}-${range.to}`, () => readUsageCsv(range, filter))} />} />
+      <PageHeader title={text.analytics.title} description={text.analytics.description} actions={<ExportMenu files={files} />} />
       <Group gap="xs" align="flex-end" mb="md" role="search">
         <RangeBar />
         <Filters filter={filter} known={query.data?.items ?? []} />

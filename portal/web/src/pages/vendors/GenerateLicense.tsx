@@ -107,7 +107,7 @@ function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: Gener
   };
   const wrong = (pointer: string): string | undefined => (backwards && pointer === 'contract/end_date' ? text.generate.endBefore : error?.field(pointer));
   return (
-    <form onSubmit={submit} className={classes['form']}>
+    <form onSubmit={submit}>
       <Stack gap="md" maw={880}>
         <div className="card">
           <Section title={text.generate.customer}><CustomerFields form={form} onChange={onChange} wrong={wrong} /></Section>
@@ -125,7 +125,7 @@ function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: Gener
             {!form.addOn && <Button size="xs" variant="default" onClick={() => onChange({ addOn: true })}>{text.generate.makeAddOn}</Button>}
           </Group>
         )}
-        <Group className="card" p="md" justify="space-between" gap="sm" pos={{ base: 'static', sm: 'sticky' }} bottom={8} style={{ zIndex: 2, boxShadow: 'var(--mantine-shadow-md)' }}>
+        <Group className="card" p="md" justify="space-between" gap="sm">
           <Stack gap={2} flex={1} miw={260} mih={62}>
             <Quote terms={form} />
             <Text size="xs" id="lacking" c="var(--portal-warn)">{!ready && salesText.form.missing(lacks.join(', '))}</Text>

@@ -20,14 +20,14 @@ export function UsageTable({ used, error, onRetry }: { used: readonly Usage[]; e
       exported={false}
       label={text.analytics.who}
       list={{ items, pending: false, fetching: false, error: items.length > 0 ? error : null, retry: onRetry }}
-      columns={columns}
+      columns={usageColumns}
       id={(u) => u.license_id}
       empty={{ title: text.analytics.emptyTitle, text: text.analytics.emptyText }}
     />
   );
 }
 
-const columns: readonly Column<Usage>[] = [
+export const usageColumns: readonly Column<Usage>[] = [
   { accessor: 'customer_name', title: text.analytics.customer, render: (u) => <><Anchor component={Link} to={licensePath(u.license_id)} size="sm" fw={500} c="var(--mantine-color-text)">{u.customer_name}</Anchor><Text size="xs" c="dimmed" hiddenFrom="sm">{u.product_name}</Text></> },
   { accessor: 'product_name', title: text.analytics.product, wide: true, render: (u) => <Text size="sm">{u.product_name}</Text> },
   { accessor: 'seat_hours', value: (u) => u.totals.seat_hours, title: text.analytics.seatHours, number: true, wide: true, render: (u) => hours.format(u.totals.seat_hours) },

@@ -1,4 +1,4 @@
-import { Anchor, Group, Stack, Text, TextInput, Title } from '@mantine/core';
+import { Anchor, Group, Stack, TextInput, Title } from '@mantine/core';
 import { Link } from 'react-router';
 
 import { api, type Schemas } from '../../../api/client';
