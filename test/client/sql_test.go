@@ -28,10 +28,12 @@ type sqlCopy struct {
 
 // guideSQL returns the blocks of SQL in the manual.
 func guideSQL(t *testing.T) (blocks []string) {
-	text, err := os.ReadFile("../../docs/sql.md")
-	require.NoError(t, err)
-	for _, block := range regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
-		blocks = append(blocks, block[1])
+	for _, page := range []string{"operators/copy-data-to-postgresql.md", "administrators/query-with-sql.md"} {
+		text, err := os.ReadFile("../../docs/" + page)
+		require.NoError(t, err)
+		for _, block := range regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
+			blocks = append(blocks, block[1])
+		}
 	}
 	return blocks
 }

@@ -1,4 +1,4 @@
-// The stream of a real cluster is what docs/events.md says.
+// The stream of a real cluster is what docs/reference/live-events.md says.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -7,7 +7,7 @@ import { after, before, test } from "node:test";
 
 import { Cluster, until } from "../../github-action/test/cluster.js";
 
-const manual = readFileSync(join(import.meta.dirname, "../../../docs/events.md"), "utf8");
+const manual = readFileSync(join(import.meta.dirname, "../../../docs/reference/live-events.md"), "utf8");
 const cluster = new Cluster();
 
 before(() => cluster.start());

@@ -147,7 +147,7 @@ func TestSenderByItself(t *testing.T) {
 	require.WithinRange(t, o.RetryAt, before.Add(4*time.Second), time.Now().Add(5*time.Second))
 }
 
-// TestScheduleIsAsDocumented has the figures of docs/webhooks.md.
+// TestScheduleIsAsDocumented has the figures of docs/reference/webhooks.md.
 func TestScheduleIsAsDocumented(t *testing.T) {
 	const m, h = time.Minute, time.Hour
 	require.Equal(t, []time.Duration{5 * time.Second, m, 5 * m, 30 * m, 2 * h, 5 * h, 10 * h, 14 * h, 20 * h, 20 * h}, Schedule())

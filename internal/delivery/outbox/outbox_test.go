@@ -407,7 +407,7 @@ func TestErrorsTellNothingOfTheNetwork(t *testing.T) {
 	require.Equal(t, "the receiver answered 500", textOf(errors.New("the receiver answered 500")))
 }
 
-// TestDocumentation checks that docs/webhooks.md lists the events and the retry schedule
+// TestDocumentation checks that docs/reference/webhooks.md lists the events and the retry schedule
 // for receivers, and docs/operators/send-email.md for operators.
 func TestDocumentation(t *testing.T) {
 	read := func(path string) string {
@@ -415,7 +415,7 @@ func TestDocumentation(t *testing.T) {
 		require.NoError(t, err)
 		return strings.Join(strings.Fields(string(text)), " ")
 	}
-	webhooks := read("../../../docs/webhooks.md")
+	webhooks := read("../../../docs/reference/webhooks.md")
 	for _, kind := range core.EventKinds {
 		require.Contains(t, webhooks, "`"+string(kind)+"`")
 	}

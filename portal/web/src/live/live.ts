@@ -7,7 +7,7 @@ import { openStream, type StreamEvent, type StreamState } from './stream';
 
 const activityTypes = ['lease.granted', 'lease.returned', 'lease.expired', 'checkout.denied', 'queue.joined', 'queue.offered', 'queue.left'] as const;
 
-/** What happened to a lease or a ticket, or a refusal (docs/events.md). */
+/** What happened to a lease or a ticket, or a refusal (docs/reference/live-events.md). */
 export interface Activity {
   id: string;
   type: (typeof activityTypes)[number];

@@ -15,7 +15,7 @@ import { webhooksText as text } from '../../text/webhooks';
 type Endpoint = Schemas['Webhook'];
 type Kind = Schemas['EventKind'];
 
-// What an account is told of (docs/webhooks.md).
+// What an account is told of (docs/reference/webhooks.md).
 const ofBoth: readonly Kind[] = ['license.provisioned', 'license.amended', 'license.suspended', 'license.resumed', 'license.revoked', 'user.created', 'user.removed', 'audit.head'];
 const kinds: readonly Kind[] = site.name === 'tenant'
   ? [...ofBoth, 'overage.warning', 'alert.raised', 'alert.acknowledged', 'alert.resolved']
