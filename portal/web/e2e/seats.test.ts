@@ -138,7 +138,7 @@ async function watchSeats(page: Page, license: string): Promise<string> {
   const greta = await take('greta', 201); // the month's peak: two above the commitment
   expect((await asApplication('return', { lease_id: greta.lease_id }, 'greta')).status).toBe(200);
   const borrowed = rowOf(page, 'Holders', 'anna');
-  await borrowed.getByRole('cell', { name: 'Borrowed', exact: true }).waitFor();
+  await borrowed.getByText('Borrowed', { exact: true }).filter({ visible: true }).waitFor();
   expect(await borrowed.getByRole('button', { name: /^Release/ }).count()).toBe(0);
   await rowOf(page, 'Holders', 'Project eq-2027').waitFor();
   await rowOf(page, 'Holders', 'Shared').waitFor();

@@ -2,8 +2,8 @@ import { Link } from 'react-router';
 
 import type { Entry, Tab } from './navigation';
 
-// Not scrollIntoView, which moves the place where the Tab key starts.
-function center(tab: HTMLElement | null): void {
+/** Scrolls a row of tabs to one of them. scrollIntoView would move the place where the Tab key starts. */
+export function center(tab: HTMLElement | null): void {
   tab?.parentElement?.scrollTo({ left: tab.offsetLeft - (tab.parentElement.clientWidth - tab.clientWidth) / 2 });
 }
 

@@ -58,9 +58,11 @@ export function PoolUse({ pool }: { pool: Pool }) {
   );
 }
 
-/** What the colors of a pool's bar stand for, with their numbers. `free` counts the committed seats that the reader could take. */
-export function PoolLegend({ pool, free }: { pool: Pool; free: number | undefined }) {
-  const parts: Part[] = free === undefined ? takenOf(pool) : [...takenOf(pool), [text.free, free, freeColor]];
+/** What the colors of a pool's bar stand for, with their numbers. `free` is what the reader could take. */
+export function PoolLegend({ pool, free }: { pool: Pool; free: { commit: number; overage: number } | undefined }) {
+  const parts = takenOf(pool);
+  if (free !== undefined) parts.push([text.free, free.commit, freeColor]);
+  if (free !== undefined && free.overage > 0) parts.push([text.extra, free.overage, freeColor]);
   return (
     <Group gap="md" style={{ rowGap: 4 }}>
       {parts.map(([name, seats, color]) => (

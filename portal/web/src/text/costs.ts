@@ -9,7 +9,7 @@ const en = {
   currency: 'Currency',
   next: {
     title: 'Next use',
-    free: 'Free',
+    free: 'No charge',
     committed: 'A committed seat is available',
     paid: 'Below the peak already charged',
     included: 'Included',

@@ -95,7 +95,7 @@ const seatsEn = {
   included: (amount: string) => `Each month includes ${amount} at no charge.`,
   /** What a price is for. */
   priced: (one: string) => (one === 'use' ? 'overage use' : one),
-  usage: 'Overage charged',
+  usage: 'Overage counted',
   times: {
     second: { one: 'second', many: 'seconds' },
     minute: { one: 'minute', many: 'minutes' },
@@ -149,6 +149,7 @@ export const seatsText = inLanguage({ en: seatsEn, de: seatsDe });
 const poolEn = {
   bar: (parts: string) => `Seats: ${parts}`,
   free: 'Free',
+  extra: 'At extra cost',
   held: 'Held',
   reserved: 'Reserved',
   waiting: (n: string) => `${n} waiting`,
@@ -159,6 +160,7 @@ const poolEn = {
 const poolDe: typeof poolEn = {
   bar: (parts) => `Plätze: ${parts}`,
   free: 'Frei',
+  extra: 'Gegen Aufpreis',
   held: 'Freigehalten',
   reserved: 'Reserviert',
   waiting: (n) => (n === '1' ? '1 wartet' : `${n} warten`),

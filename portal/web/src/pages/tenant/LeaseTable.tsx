@@ -87,16 +87,14 @@ export function LeaseTable(props: { list: List<Lease>; pageSize?: number; sorted
 }
 
 function leaseColumns(productOf: (lease: Lease) => string, release: ((lease: Lease) => void) | undefined): Column<Lease>[] {
+  const type = { title: text.license.type, value: (l: Lease) => (l.borrowed === true ? text.license.borrowed : shared.status[l.type]) };
   const also = [{ title: auditText.host, value: (l: Lease) => l.hostname }, { title: listsText.project, value: (l: Lease) => l.project }, { title: text.license.count, value: (l: Lease) => l.count }];
   return [
     { accessor: 'user', title: text.license.userAtHost, also, render: (l) => <Holder lease={l} product={productOf(l)} /> },
-    {
-      accessor: 'product', title: text.licenses.product, wide: true, value: productOf, also: [{ title: listsText.licenseId, value: (l) => l.license_id }],
-      render: (l) => <Anchor component={Link} to={licensePath(l.license_id)} size="sm" lineClamp={2} style={{ overflowWrap: 'anywhere' }}>{productOf(l)}</Anchor>,
-    },
+    { accessor: 'product', title: text.licenses.product, wide: true, value: productOf, also: [type, { title: listsText.licenseId, value: (l) => l.license_id }], render: (l) => <Product lease={l} name={productOf(l)} /> },
     { accessor: 'hostname', title: auditText.host, optional: true },
     { accessor: 'project', title: listsText.project, optional: true },
-    { accessor: 'type', title: text.license.type, wide: true, value: (l) => (l.borrowed === true ? text.license.borrowed : shared.status[l.type]), render: (l) => <><LeaseType lease={l} /><Marks lease={l} /></> },
+    { accessor: 'type', ...type, optional: true },
     { accessor: 'count', title: text.license.count, number: true, optional: true },
     { accessor: 'units', title: weightsText.unitsHeading, number: true, optional: true },
     { accessor: 'version', title: weightsText.version, optional: true },
@@ -105,7 +103,7 @@ function leaseColumns(productOf: (lease: Lease) => string, release: ((lease: Lea
     { accessor: 'idle_since', title: text.license.idle, number: true, date: true, optional: true, render: (l) => <When at={l.idle_since} never="–" /> },
     { accessor: 'lease_id', title: listsText.id, optional: true },
     buttonsColumn((l) => (
-      <Group gap={4} justify="flex-end">
+      <Group gap={4} justify="flex-end" ml="auto" w={{ base: 'min-content', sm: 'auto' }}>
         <RequestSeat key={l.lease_id} lease={l} />
         {release !== undefined && l.borrowed !== true && <Button size="compact-xs" variant="default" aria-label={text.license.releaseOf(l.user)} onClick={() => release(l)}>{text.license.release}</Button>}
       </Group>
@@ -135,6 +133,16 @@ function RequestSeat({ lease }: { lease: Lease }) {
   const label = requested ? text.license.asked : text.license.askBack;
   if (useIsMine(lease)) return null;
   return <Button size="compact-xs" variant="default" loading={ask.isPending} disabled={requested} title={freeText.askBackText} aria-label={freeText.of(label, holder)} onClick={() => ask.mutate(undefined)}>{label}</Button>;
+}
+
+function Product({ lease, name }: { lease: Lease; name: string }) {
+  return (
+    <>
+      <Anchor component={Link} to={licensePath(lease.license_id)} size="sm" lineClamp={2} miw={120} style={{ overflowWrap: 'anywhere' }}>{name}</Anchor>
+      <Text size="xs" component="div"><LeaseType lease={lease} /></Text>
+      <Marks lease={lease} />
+    </>
+  );
 }
 
 function LeaseType({ lease }: { lease: Lease }) {

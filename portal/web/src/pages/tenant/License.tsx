@@ -85,18 +85,17 @@ function ChangeSeats({ license }: { license: License }) {
 }
 
 function Body({ license, request }: { license: License; request: SeatRequest | undefined }) {
-  const pool = usePool(license.license_id);
-  const others = pool.filter((l) => l.license_id !== license.license_id && counts(l));
+  const others = usePool(license.license_id).filter((l) => l.license_id !== license.license_id && counts(l));
   const seats = useListOfEach<FreeSeats>('free', [license, ...others].map((l) => l.license_id), askFree);
-  const freeIn = (licenses: License[]) => (isWhole(seats) ? sumOf(seats.items.filter((s) => licenses.some((l) => l.license_id === s.license_id)), (s) => s.free_commit) : undefined);
+  const sums = (rows: FreeSeats[]) => (isWhole(seats) ? { commit: sumOf(rows, (s) => s.free_commit), overage: sumOf(rows, (s) => s.free_overage) } : undefined);
   return (
     <Grid gap="md">
       <Grid.Col span={{ base: 12, lg: 8 }}>
         <Stack gap="md">
           <RaisedPrice license={license} />
           {request !== undefined && <RequestState request={request} />}
-          <PoolCard license={license} others={others} free={freeIn([license])} />
-          {others.length > 0 && <WholePool license={license} others={others} free={freeIn(pool)} />}
+          <PoolCard license={license} others={others} free={sums(seats.items.filter((s) => s.license_id === license.license_id))} />
+          {others.length > 0 && <WholePool license={license} others={others} free={sums(seats.items)} />}
           <LicenseUsage license={license} />
           {[license, ...others].some((l) => l.weights !== undefined) && <Runs id={license.license_id} expected />}
           <Restricted to="view_leases">
@@ -144,7 +143,7 @@ function RaisedPrice({ license: { license_id: id, commit_qty: committed, pricing
 interface PoolProps {
   license: License;
   others: License[];
-  free: number | undefined;
+  free: { commit: number; overage: number } | undefined;
 }
 
 /** The other licenses that a product's seats come from, and their sum with this one. */
@@ -153,7 +152,7 @@ function WholePool({ license, others, free }: PoolProps) {
   return (
     <Stack className="card" p="md" gap="xs" component="section" aria-label={text.license.wholePool}>
       <Title order={2} size="h3">{text.license.wholePool}</Title>
-      <Text size="sm" className="num">{text.license.together(formatCount(sumOf(all, (l) => l.in_use)), formatCount(sumOf(all.filter(inForce), (l) => l.total_licenses)), free === undefined ? '…' : formatCount(free))}</Text>
+      <Text size="sm" className="num">{text.license.together(formatCount(sumOf(all, (l) => l.in_use)), formatCount(sumOf(all.filter(inForce), (l) => l.total_licenses)), free === undefined ? '…' : formatCount(free.commit))}</Text>
       {others.map((l) => (
         <Group key={l.license_id} gap="xs" justify="space-between" fz="sm">
           <Group gap="xs">

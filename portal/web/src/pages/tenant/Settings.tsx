@@ -3,6 +3,7 @@ import { lazy, Suspense } from 'react';
 import { useSearchParams } from 'react-router';
 
 import { useMay } from '../../api/session';
+import { center } from '../../app/EntryTabs';
 import { Moved } from '../../app/guards';
 import { Loading } from '../../parts/Loading';
 import { PageHeader } from '../../parts/PageHeader';
@@ -31,7 +32,7 @@ export default function Settings() {
       <PageHeader title={text.title} description={text.description} />
       <Tabs value={open} keepMounted={false} onChange={(tab) => setParams(tab === null || tab === 'plan' ? {} : { tab }, { replace: true })}>
         <Tabs.List mb="lg" aria-label={text.tabsLabel}>
-          {names.map((n) => <Tabs.Tab key={n} value={n}>{text.tabs[n]}</Tabs.Tab>)}
+          {names.map((n) => <Tabs.Tab key={n} value={n} ref={n === open ? center : undefined}>{text.tabs[n]}</Tabs.Tab>)}
         </Tabs.List>
         {names.map((n) => {
           const Section = sections[n];
