@@ -4,8 +4,6 @@ package client
 
 import (
 	"os/exec"
-	"path/filepath"
-	"strings"
 	"testing"
 )
 
@@ -19,15 +17,9 @@ func TestGuides(t *testing.T) {
 			t.Fatalf("the guides need %s: install it", tool)
 		}
 	}
-	files, err := filepath.Glob("../../docs/guides/*.md")
-	if err != nil || len(files) != 1 {
-		t.Fatalf("%d guides: %v", len(files), err)
-	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".md"), func(t *testing.T) { followGuide(t, file) })
-	}
 	t.Run("administrators", func(t *testing.T) { followGuide(t, "../../docs/administrators/get-started.md") })
 	t.Run("flexnet", func(t *testing.T) { followGuide(t, "../../docs/administrators/migrate-from-flexnet.md") })
+	t.Run("vendors", func(t *testing.T) { followGuide(t, "../../docs/vendors/issue-your-first-license.md") })
 	t.Run("developers", func(t *testing.T) {
 		const dir = "../../docs/developers/"
 		followGuide(t, dir+"check-out-a-seat.md", dir+"handle-errors.md", dir+"retry-a-checkout.md", dir+"wait-for-a-seat.md")
