@@ -3,6 +3,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/http"
@@ -73,7 +74,9 @@ func (d *Demo) CatchUp(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := d.everyCrew(func(c *crew) error { return c.workHour(ctx, at.Local()) }); err != nil {
+		// An hour is finished in any case, so that the crews know which seats they have.
+		err := d.everyCrew(func(c *crew) error { return c.workHour(context.WithoutCancel(ctx), at.Local()) })
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 	}
