@@ -100,7 +100,7 @@ test('a vendor signs up, adds its product and says who issues invoices', async (
     'VAT ID': 'DE123456789', 'VAT rate': '19', IBAN: 'DE02 1203 0000 0000 2020 51',
   });
   await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByText('Saved.').waitFor();
+  await page.getByText('Saved.', { exact: true }).waitFor();
   await go(page, 'Home');
   await steps(page).getByText('2 of 5 done').waitFor();
 });
@@ -155,7 +155,7 @@ test('the customer signs up by the invitation, accepts the offer and makes a key
   await page.getByRole('link', { name: 'Billing details' }).click();
   await fillIn(page, { 'Street address': 'Auto-Union-Straße 1', 'Postal code': '85057', City: 'Ingolstadt', Email: 'payable@audi-group.example' });
   await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByText('Saved.').waitFor();
+  await page.getByText('Saved.', { exact: true }).waitFor();
 });
 
 test('the application checks out past the commitment, and both sides see the same', async () => {
@@ -175,9 +175,9 @@ test('the application checks out past the commitment, and both sides see the sam
   }
   await own.getByText('7 / 20').waitFor();
   await page.getByRole('region', { name: 'Recent activity' }).getByText(`guest-${overageUses - 1} checked out`).waitFor();
+  await steps(page).waitFor({ state: 'detached' });
   await page.reload();
   await page.getByText('€5,000.00 commit fees + €22,000.00 overage').waitFor();
-  expect(await steps(page).count()).toBe(0);
 
   await vendor.page.goto(cluster.url('vendors', '/dashboard')); // as in mails that were sent
   const sold = vendor.page.getByRole('table').getByRole('row').filter({ hasText: buyer.name });
@@ -215,7 +215,8 @@ test('after the month the customer is mailed a complete invoice, and finds it wi
   await page.getByRole('link', { name: 'Forgot your ID?' }).click();
   await page.getByLabel('Email address').fill(buyer.email);
   await page.keyboard.press('Enter');
-  await page.goto(new URL('/invoices', welcomeLink(await mailTo(cluster.ready.mail_dir, buyer.email, 'new password'))).href);
+  expect(await mailTo(cluster.ready.mail_dir, buyer.email, 'new password')).toContain(`your account at ${buyer.id}.`);
+  await page.goto(cluster.url(buyer.id, '/invoices'));
   await logIn(page, buyer.email);
   await page.getByRole('row').filter({ hasText: seller.name }).getByRole('link').click();
   const lines = page.getByRole('region', { name: 'Lines' });

@@ -7,7 +7,7 @@ import { firstDay, lastDay, month } from '../../parts/period';
 import { useFilters, useSetFilters } from '../../parts/UrlFilters';
 import { billingText as text } from '../../text/vendors-billing';
 import { CustomerSelect } from './CustomerSelect';
-import { NotInvoiced } from './NotInvoiced';
+import { NotInvoiced, useNotInvoiced } from './NotInvoiced';
 import { chargesOf, exportQuery, useOverage } from './overage';
 import { chargeColumns, OverageTable } from './OverageTable';
 
@@ -30,6 +30,7 @@ export default function Billing() {
     { label: text.pdf, name: `${name}.pdf`, read: read('pdf') },
     { label: text.json, name: `${name}.json`, read: read('json') },
     ...(data === undefined ? [] : [tableFile(text.withFees, `billing-${from}-${to}`, chargesOf(data), chargeColumns)]),
+    ...useNotInvoiced(past, crm).files,
   ];
   return (
     <>

@@ -50,7 +50,7 @@ function Total({ charge: c }: { charge: Charge }) {
   return (
     <>
       <Money amount={c.total} currency={c.currency} />
-      <Text size="xs" c="dimmed" hiddenFrom="sm">{text.cost} <Money amount={c.cost} currency={c.currency} /></Text>
+      <Text size="xs" c="dimmed" hiddenFrom="sm">{text.overage} <Money amount={c.cost} currency={c.currency} /></Text>
     </>
   );
 }
