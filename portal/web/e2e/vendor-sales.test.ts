@@ -57,7 +57,7 @@ test('Home leads to whom to call, and the license is amended from that row', asy
   await chart.getByRole('row').nth(1).getByText('$2,500.00').first().waitFor();
   expect(await chart.getByRole('row').count()).toBe(13);
 
-  await page.getByRole('link', { name: /Found no seat/ }).click();
+  await page.getByRole('link', { name: /^Refused/ }).click();
   await row('BMW AG').getByRole('button', { name: 'Add contact' }).click();
   await page.getByRole('dialog').getByLabel('Name').fill('Eva Huber');
   await page.getByRole('dialog').getByLabel('Phone').fill('+49 (0)89 382-0');
