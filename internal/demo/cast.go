@@ -46,12 +46,14 @@ type product struct {
 var (
 	davinci  = product{vendor: firstVendor, id: string(platform.DemoProduct), name: "DaVinci Configurator SE", version: "8.2.0"}
 	analyzer = product{vendor: firstVendor, id: "bus-analyzer", name: "Bus Analyzer", version: "4.1.0"}
-	tokens   = product{vendor: "quillon", id: "sim-tokens", name: "Simulation Tokens", version: "12.0.0", tokens: true}
+	tokens   = product{vendor: "quillon", id: "quillon-tokens", name: "Simulation Tokens", version: "12.0.0", tokens: true}
 	harness  = product{vendor: "larkmoor", id: "harness-designer", name: "Harness Designer", version: "6.3.0"}
 )
 
-// A job takes a solver and jobCores cores.
+// A job takes a solver and jobCores cores. The ids differ from those of the guides, which add products to the same customer.
 const (
+	solver      = "quillon-solver"
+	solverCore  = "quillon-core"
 	solverUnits = 12
 	jobCores    = 8
 )

@@ -134,7 +134,7 @@ func (c *crew) come(checkout object) operation {
 		"project": projects[i%len(projects)], "metadata": object{"demo": true},
 	})
 	if c.product.tokens {
-		checkout["product_id"], checkout["with"] = "solver", []object{{"product_id": "hpc-core", "count": jobCores}}
+		checkout["product_id"], checkout["with"] = solver, []object{{"product_id": solverCore, "count": jobCores}}
 	}
 	c.workers = append(c.workers, w)
 	return operation{w, checkout}

@@ -119,7 +119,7 @@ func (d *Demo) order(s *sale) object {
 		"pricing": object{"commit_fee_monthly": s.fee, "overage_per_use": s.price, "currency": "EUR"},
 	}
 	if s.product.tokens {
-		entitlement["weights"] = []object{{"product_id": "solver", "units": solverUnits}, {"product_id": "hpc-core"}}
+		entitlement["weights"] = []object{{"product_id": solver, "units": solverUnits}, {"product_id": solverCore}}
 	}
 	customer := object{"crm_account_id": crmAccount(s.customer), "tenant_id": s.customer}
 	for _, c := range customers {
