@@ -126,6 +126,41 @@ func TestPortalOfWhiteLabelHost(t *testing.T) {
 	require.Contains(t, string(r.Raw), `data-site="vendors" data-tenant=""`)
 }
 
+// TestManual: every host has the same pages, under the portal's policy.
+func TestManual(t *testing.T) {
+	v, id := apitest.NewVendor(t)
+	edge, admin := newPortal(t, nil)
+	start := apitest.Send(t, edge, "localhost", "GET", "/docs", "").Wants(t, 200, "")
+	require.Empty(t, start.Header.Get("X-Robots-Tag"))
+	policy := apitest.Send(t, edge, "localhost", "GET", "/", "", asBrowser).Header.Get("Content-Security-Policy")
+	for host, addr := range map[string]string{"nobody-here.localhost": edge, apitest.VendorsHost: edge, v.VerifyHost(id): edge, "": admin} {
+		r := apitest.Send(t, addr, host, "GET", "/docs/", "", asBrowser).Wants(t, 200, "")
+		require.Equal(t, start.Raw, r.Raw, host)
+		require.Equal(t, "text/html; charset=utf-8", r.Header.Get("Content-Type"))
+		require.Equal(t, policy, r.Header.Get("Content-Security-Policy"))
+		require.Equal(t, "noindex", r.Header.Get("X-Robots-Tag"))
+		apitest.Send(t, addr, host, "GET", "/docs", "", apitest.Header{"If-None-Match", r.Header.Get("Etag")}).Wants(t, 304, "")
+		require.Contains(t, string(apitest.Send(t, addr, host, "GET", "/docs/adr", "").Wants(t, 404, "").Raw), "Page not found")
+	}
+	apitest.Send(t, edge, "localhost", "POST", "/docs", "").Wants(t, 404, "not_found")
+
+	for route, want := range map[[2]string][]string{
+		{"leases", "POST /api/v1/licenses/checkout"}:   {"developers"},
+		{"licenses", "POST /api/v1/licenses/generate"}: {"vendors"},
+		{"billing", "GET /api/v1/costs"}:               {"administrators"},
+		{"users", "GET /api/v1/users"}:                 {"administrators", "vendors"},
+		{"operators", "GET /v1/cluster"}:               {"operators"},
+	} {
+		var readers []string
+		for _, reader := range []string{"developers", "administrators", "vendors", "operators"} {
+			if page := apitest.Send(t, edge, "localhost", "GET", "/docs/api/"+reader+"/"+route[0], ""); bytes.Contains(page.Raw, []byte(route[1]+"\n")) {
+				readers = append(readers, reader)
+			}
+		}
+		require.Equal(t, want, readers, route)
+	}
+}
+
 func TestPortalOfOperators(t *testing.T) {
 	_, admin := newPortal(t, nil)
 	for _, path := range []string{"/", "/tenants/x", "/problems/no_leader"} {

@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/account"
 	"github.com/cloudlicenses/cloudlicenses/api/admin"
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
@@ -36,6 +37,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/portal"
+	"github.com/cloudlicenses/cloudlicenses/portal/manual"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -104,6 +106,7 @@ type Config struct {
 	DataDir string
 	// Portal is the web application served to browsers; nil means the embedded one.
 	Portal *portal.App
+	Legal  portal.Legal
 }
 
 // Server is the API of one node. The embedded server is that of the public address.
@@ -127,6 +130,7 @@ func New(cfg Config) *Server {
 		TrustedProxies: cfg.TrustedProxies, ProxyClientCerts: cfg.ProxyClientCerts, ClientCAs: cfg.ClientCAs,
 		IdleTimeout: cfg.IdleTimeout, MaxAnonymous: cfg.MaxAnonymous, MaxAnonymousPerClient: cfg.MaxAnonymousPerClient,
 		Logger: cfg.Logger, Tracer: cfg.Tracer, Sampler: cfg.Sampler, Metrics: cfg.Metrics, Portal: cfg.Portal,
+		Legal: cfg.Legal, Docs: new(portal.Docs),
 	}.WithDefaults()
 	grace := cmp.Or(cfg.DeletionGrace, core.DeletionGrace)
 	s := &Server{
@@ -149,6 +153,7 @@ func New(cfg Config) *Server {
 	s.Vendors = vendors.New(vendors.Config{Signers: s.Signers, Resolver: cfg.Resolver, Webhooks: cfg.Webhooks})
 	s.Public = public.New(public.Config{Signers: s.Signers, Resolver: cfg.Resolver, OpenAPI: openAPI})
 	s.Route(scim.Routes(), s.Seats.Routes(), s.Public.Routes(), s.Account.Routes(), s.Tenants.Routes(), s.Vendors.Routes(), invoices.Routes())
+	shared.Docs.Manual = manual.New(manual.Sources{Files: cloudlicenses.Manual, OpenAPI: openAPI, Readers: s.readersOf})
 	if cfg.Node != nil {
 		shared.Metrics.MustRegister(s.Account.NodeMetrics(s.Context()))
 	}

@@ -26,7 +26,11 @@ type Place struct {
 	Tenant string // of a tenant's host: its id
 	Domain string // the platform's
 	Secure bool   // over HTTPS, and never otherwise
+	Legal  Legal
 }
+
+// Legal are the operator's links in the footer of the pages that need no login. An empty one is left out.
+type Legal struct{ Contact, Terms, Privacy, Imprint string }
 
 // Request is what of an HTTP request decides its answer.
 type Request struct {
@@ -84,28 +88,39 @@ func (a *App) File(r *Request) *Answer {
 const csp = "default-src 'self'; script-src 'self'; worker-src blob:; style-src 'self' 'unsafe-inline'; img-src 'self' data: https:; " +
 	"font-src 'self' data:; connect-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'; object-src 'none'"
 
-// Page answers a request that Navigates with the application.
-func (a *App) Page(at *Place, r *Request) *Answer {
-	secured := []Header{
+// secured returns the headers of every page.
+func secured(at *Place) []Header {
+	headers := []Header{
 		{"Content-Security-Policy", csp},
 		{"X-Content-Type-Options", "nosniff"},
 		{"Referrer-Policy", "no-referrer"},
 		{"X-Frame-Options", "DENY"},
-		{"Vary", "Accept, Accept-Encoding"},
 	}
 	if at.Secure {
-		secured = append(secured, Header{"Strict-Transport-Security", "max-age=31536000"})
+		headers = append(headers, Header{"Strict-Transport-Security", "max-age=31536000"})
 	}
-	page := a.index.fill(at)
-	// Not packed: it fits a packet as it is, and whoever asks would cost us more
-	// than we save.
-	f := &file{contentType: typeHTML, cacheControl: "no-cache", etag: etagOf(page), plain: page}
-	if at.Site != Unknown {
-		return r.answer(f, secured...)
+	return headers
+}
+
+// Page answers a request that Navigates with the application.
+func (a *App) Page(at *Place, r *Request) *Answer {
+	page, headers := a.index.fill(at), append(secured(at), Header{"Vary", "Accept, Accept-Encoding"})
+	if at.Site == Unknown {
+		return r.notFound(page, headers...)
 	}
+	return r.answer(pageFile(page), headers...)
+}
+
+// pageFile is not packed: it fits a few packets as it is, and whoever asks would cost us more than we save.
+func pageFile(page []byte) *file {
+	return &file{contentType: typeHTML, cacheControl: "no-cache", etag: etagOf(page), plain: page}
+}
+
+// notFound sends a page with the status 404, which has no conditions (RFC 9110, 13.2.1).
+func (r *Request) notFound(page []byte, headers ...Header) *Answer {
 	whole := *r
-	whole.IfNoneMatch = "" // what is not found has no conditions (RFC 9110, 13.2.1)
-	answer := whole.answer(f, secured...)
+	whole.IfNoneMatch = ""
+	answer := whole.answer(pageFile(page), headers...)
 	answer.Status = http.StatusNotFound
 	return answer
 }
@@ -118,6 +133,11 @@ func (t *template) fill(at *Place) []byte {
 	b.WriteString(`data-site="` + html.EscapeString(string(at.Site)))
 	b.WriteString(`" data-tenant="` + html.EscapeString(at.Tenant))
 	b.WriteString(`" data-domain="` + html.EscapeString(at.Domain) + `"`)
+	for _, link := range [][2]string{{"contact", at.Legal.Contact}, {"terms", at.Legal.Terms}, {"privacy", at.Legal.Privacy}, {"imprint", at.Legal.Imprint}} {
+		if link[1] != "" {
+			b.WriteString(` data-` + link[0] + `="` + html.EscapeString(link[1]) + `"`)
+		}
+	}
 	b.Write(t.after)
 	return b.Bytes()
 }

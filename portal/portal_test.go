@@ -209,3 +209,8 @@ func TestEmbedded(t *testing.T) {
 	require.Equal(t, http.StatusOK, a.Status)
 	require.Contains(t, string(a.Body), `data-site="apex" data-tenant="" data-domain="localhost"`)
 }
+
+func TestLegalLinks(t *testing.T) {
+	at := &portal.Place{Site: portal.Apex, Domain: "localhost", Legal: portal.Legal{Contact: "mailto:a@b", Imprint: `https://a/"><b`}}
+	require.Contains(t, string(newApp(t).Page(at, get("/")).Body), `data-domain="localhost" data-contact="mailto:a@b" data-imprint="https://a/&#34;&gt;&lt;b">`)
+}

@@ -26,12 +26,21 @@ func (c *Call) PortalRequest() *portal.Request {
 	}
 }
 
-// servePortal answers with a file of the portal, or with a page if a browser navigates here.
-// It returns false if neither applies.
+// servePortal answers with a file of the portal or the manual, or with a page if a browser navigates here.
+// It returns false if none applies.
 func (c *Call) servePortal(at site) bool {
 	r := c.PortalRequest()
 	if file := c.server.portal.File(r); file != nil {
 		c.sendPortal(file)
+		return true
+	}
+	// The manual asks nothing of the cluster, so it can be read during an outage.
+	of := portal.Unknown
+	if !at.stranger && !at.Vendors && at.tenant == "" {
+		of = portal.Apex
+	}
+	if page := c.server.cfg.Docs.Answer(c.server.portalPlace(of), r); page != nil {
+		c.sendPortal(page)
 		return true
 	}
 	return c.ServePage(at, r)
@@ -67,7 +76,7 @@ func (c *Call) place(at site) *portal.Place {
 }
 
 func (s *Server) portalPlace(of portal.Site) *portal.Place {
-	return &portal.Place{Site: of, Domain: s.Domain, Secure: s.cfg.Scheme == "https"}
+	return &portal.Place{Site: of, Domain: s.Domain, Secure: s.cfg.Scheme == "https", Legal: s.cfg.Legal}
 }
 
 // sendPortal sends the portal's answer.
@@ -91,10 +100,13 @@ func (c *NetCall) ServePortal() bool {
 		Method: c.R.Method, Path: c.R.URL.Path,
 		Accept: h.Get("Accept"), AcceptEncoding: h.Get("Accept-Encoding"), IfNoneMatch: h.Get("If-None-Match"),
 	}
-	app := c.edge.portal
+	app, place := c.edge.portal, c.edge.portalPlace(portal.Admin)
 	answer := app.File(r)
+	if answer == nil {
+		answer = c.edge.cfg.Docs.Answer(place, r)
+	}
 	if answer == nil && r.Navigates() {
-		answer = app.Page(c.edge.portalPlace(portal.Admin), r)
+		answer = app.Page(place, r)
 	}
 	if answer == nil {
 		return false

@@ -68,6 +68,9 @@ type Config struct {
 	Metrics *prometheus.Registry
 	// Portal is the web application served to browsers; nil means the embedded one.
 	Portal *portal.App
+	Legal  portal.Legal
+	// Docs is served at /docs; nil: nothing is.
+	Docs *portal.Docs
 }
 
 // WithDefaults returns the configuration with a value for all that has a default.

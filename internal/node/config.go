@@ -19,6 +19,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
+	"github.com/cloudlicenses/cloudlicenses/portal"
 )
 
 // Config is the configuration for Start, filled in by `dev` and `server`.
@@ -48,6 +49,7 @@ type Config struct {
 	ACME                 *acme.Config // for the public API's certificates; nil: only files
 	TrustedProxies       []netip.Prefix
 	ProxyCerts           bool
+	Legal                portal.Legal
 	Resolver             string         // host:port of the DNS resolver
 	DNS                  *dnstxt.Server // of the dev command; nil: none
 	Mailer               notify.Mailer  // nil: mails stay in the outbox

@@ -138,7 +138,7 @@ func (n *Node) newEdge(registry *prometheus.Registry) *api.Server {
 		Resolver: cfg.Resolver, DeletionGrace: cfg.DeletionGrace, IdleTimeout: cfg.IdleTimeout,
 		MaxAnonymous: cfg.MaxAnonymous, MaxAnonymousPerClient: cfg.MaxPerClient,
 		Webhooks: cfg.Webhooks, Providers: cfg.Webhooks, Warnings: n.warnings, Operators: cfg.Operators, About: cfg.about(),
-		Tracer: n.traces.tracer, Sampler: n.traces.sampler, DataDir: cfg.DataDir,
+		Tracer: n.traces.tracer, Sampler: n.traces.sampler, DataDir: cfg.DataDir, Legal: cfg.Legal,
 	})
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/files"
 	"github.com/cloudlicenses/cloudlicenses/internal/node"
+	"github.com/cloudlicenses/cloudlicenses/portal"
 )
 
 // envPrefix is the prefix of the server's environment variables; the key in capitals follows.
@@ -61,6 +62,7 @@ type serverConfig struct {
 	acmeConfig
 	node.TraceConfig
 	outbound outboundConfig
+	legal    portal.Legal
 
 	ReadyFile      string
 	AdminTokenFile string
@@ -156,6 +158,7 @@ func addServerFlags(fs *pflag.FlagSet, c *serverConfig) {
 	addMailFlags(fs, c)
 	addOpenIDFlags(fs, c)
 	addOutboundFlags(fs, &c.outbound)
+	addLegalFlags(fs, &c.legal)
 	fs.DurationVar(&c.DeletionGrace, "deletion-grace", core.DeletionGrace, "how long the deletion of a tenant can be canceled")
 	fs.Uint64Var(&c.MinFreeDisk, "min-free-disk", core.MinFreeDisk, "bytes to keep free on the disk of the data folder; below that, new writes are refused (503 storage_full); 0: no limit")
 	fs.DurationVar(&c.ElectionTimeout, "election-timeout", cluster.ElectionTimeout, "how long a group waits for its leader before it elects another; longer on machines that are slow or throttled, the same on every node")
@@ -336,7 +339,7 @@ func (c *serverConfig) check() error {
 		return cmdutil.Usagef("--dns-resolver %q: want host:port, such as 127.0.0.1:53", c.DNSResolver)
 	}
 	_, ofProxy := c.outbound.proxy()
-	if err := errors.Join(c.checkMail(), c.checkACME(), c.checkOpenID(), checkTraces(c.TraceConfig), ofProxy); err != nil {
+	if err := errors.Join(c.checkMail(), c.checkACME(), c.checkOpenID(), checkTraces(c.TraceConfig), checkLegal(c.legal), ofProxy); err != nil {
 		return err
 	}
 	if err := c.validateAddresses(); err != nil {

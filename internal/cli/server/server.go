@@ -162,7 +162,7 @@ func (c *serverConfig) wire(now time.Time) (node.Config, error) {
 		return w, err
 	}
 	w.DeletionGrace, w.IdleTimeout = c.DeletionGrace, c.IdleTimeout
-	w.ProxyCerts = c.ProxyCerts
+	w.ProxyCerts, w.Legal = c.ProxyCerts, c.legal
 	w.MaxAnonymous, w.MaxPerClient = c.MaxAnonymous, c.MaxPerClient
 	w.Resolver = resolverOf(c.DNSResolver, "/etc/resolv.conf")
 	if err := errors.Join(c.wireMail(&w), c.wireACME(&w), c.wireOpenID(&w), c.outbound.wire(&w)); err != nil {

@@ -1,0 +1,89 @@
+// The manual's color scheme and search. Its pages can be read without this script.
+
+try {
+  const chosen = localStorage.getItem('mantine-color-scheme-value'); // in the portal of this host
+  if (chosen === 'light' || chosen === 'dark') document.documentElement.style.colorScheme = chosen;
+} catch {
+  // Without storage the system's scheme applies.
+}
+
+const mostResults = 30;
+let index;
+
+/** Loads the passages once, when somebody first searches. */
+function passages() {
+  index ??= fetch('/docs/search.json').then((response) => {
+    if (!response.ok) throw new Error(`status ${response.status}`);
+    return response.json();
+  }).catch((error) => {
+    index = undefined;
+    throw error;
+  });
+  return index;
+}
+
+/** Returns the passages that have all words. Headings count most, and the reader's own part comes first. */
+function find(all, words) {
+  const part = location.pathname.replace('/api/', '/').split('/')[2];
+  const phrase = words.join(' ');
+  return all.map((passage) => {
+    const [heading, place, text] = [passage.heading, passage.place, passage.text].map((s) => s.toLowerCase());
+    const scores = words.map((word) => 8 * heading.includes(word) + 2 * place.includes(word) + Math.min(3, text.split(word).length - 1));
+    const bonus = 8 * heading.includes(phrase) + 3 * text.includes(phrase) + 3 * passage.url.split(/[/#]/).includes(part) + 2 * !passage.url.startsWith('/docs/api/');
+    return { passage, score: scores.includes(0) ? 0 : scores.reduce((a, b) => a + b, bonus) };
+  }).filter((hit) => hit.score > 0).sort((a, b) => b.score - a.score).map((hit) => hit.passage);
+}
+
+function element(name, properties, ...children) {
+  const made = Object.assign(document.createElement(name), properties);
+  made.append(...children);
+  return made;
+}
+
+function result({ url, heading, place, text }, word) {
+  const at = text.toLowerCase().indexOf(word);
+  const from = at < 60 ? 0 : text.lastIndexOf(' ', at - 40) + 1;
+  const excerpt = `${from > 0 ? '… ' : ''}${text.slice(from, from + 180)}${text.length > from + 180 ? ' …' : ''}`;
+  return element('li', {}, element('a', { href: url }, heading), element('small', {}, place), element('span', {}, excerpt));
+}
+
+document.addEventListener('DOMContentLoaded', () => {
+  const input = document.getElementById('Search');
+  const results = document.getElementById('Results');
+  const [, status, list] = results.children;
+
+  async function search() {
+    const query = input.value;
+    const words = query.toLowerCase().split(/\s+/).filter(Boolean);
+    results.hidden = words.length === 0;
+    if (results.hidden) return;
+    window.scrollTo(0, 0);
+    try {
+      const all = await passages();
+      if (input.value !== query) return;
+      const found = find(all, words);
+      list.replaceChildren(...found.slice(0, mostResults).map((passage) => result(passage, words[0])));
+      status.textContent = found.length > mostResults ? `The best ${mostResults} of ${found.length} results` : `${found.length || 'No'} result${found.length === 1 ? '' : 's'}`;
+    } catch {
+      status.textContent = 'The search could not be loaded. Check your connection and type again.';
+    }
+  }
+
+  input.addEventListener('input', search);
+  input.addEventListener('keydown', (event) => {
+    if (event.key === 'Enter' && !results.hidden) list.querySelector('a')?.click();
+  });
+  document.addEventListener('keydown', (event) => {
+    if (event.key !== '/' || event.target === input) return;
+    event.preventDefault();
+    input.select();
+  });
+  // A link to a heading of this page loads nothing, and the results would cover the heading.
+  document.addEventListener('click', (event) => {
+    if (event.target.closest('a')?.pathname === location.pathname && !event.ctrlKey && !event.metaKey) results.hidden = true;
+  });
+  const contents = document.getElementById('Contents');
+  contents.scrollTop = (contents.querySelector('[aria-current]')?.offsetTop ?? 0) - contents.clientHeight / 3;
+  input.value = new URLSearchParams(location.search).get('q') ?? '';
+  void search();
+});

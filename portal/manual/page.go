@@ -1,0 +1,210 @@
+package manual
+
+import (
+	"bytes"
+	"html/template"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/util"
+)
+
+// repository is where links lead whose files the site doesn't have.
+const repository = "https://github.com/cloudlicenses/cloudlicenses/blob/HEAD/"
+
+// page is a Markdown file.
+type page struct {
+	URL, Title string
+	Headings   []heading // of the second level
+	Parent     *page
+	Children   []*page
+	Lists      bool // its text is a list of its children
+
+	source string // the path in the repository
+	text   []byte
+	tree   ast.Node
+	listed []string // the addresses that its lists and tables link to
+}
+
+type heading struct{ ID, Text string }
+
+// markdown passes on no HTML and no javascript: link, since the pages share their origin with the portals. Bare URLs
+// are examples here, and stay text.
+func markdown() goldmark.Markdown {
+	return goldmark.New(goldmark.WithExtensions(extension.Table, extension.Strikethrough))
+}
+
+// all returns the nodes of a type at and below n, in the order of the text.
+func all[T ast.Node](n ast.Node) (found []T) {
+	_ = ast.Walk(n, func(n ast.Node, entering bool) (ast.WalkStatus, error) { // it fails only if this does
+		if t, ok := n.(T); ok && entering {
+			found = append(found, t)
+		}
+		return ast.WalkContinue, nil
+	})
+	return found
+}
+
+var fileTitle = regexp.MustCompile(`title="([^"]+)"`)
+
+func parse(source string, content []byte) *page {
+	p := &page{URL: address(source), source: source, text: content, tree: markdown().Parser().Parse(text.NewReader(content))}
+	for _, raw := range all[*ast.RawHTML](p.tree) { // a placeholder, as in <tenant>.example.com
+		if tag := raw.Segments.Value(content); !bytes.HasPrefix(tag, []byte("<!--")) {
+			raw.Parent().ReplaceChild(raw.Parent(), raw, ast.NewString(tag))
+		}
+	}
+	for _, code := range all[*ast.FencedCodeBlock](p.tree) {
+		if code.Info == nil {
+			continue
+		}
+		if title := fileTitle.FindSubmatch(code.Info.Value(content)); title != nil {
+			caption := ast.NewParagraph()
+			caption.SetAttributeString("class", "file")
+			caption.AppendChild(caption, ast.NewString(title[1]))
+			code.Parent().InsertBefore(code.Parent(), code, caption)
+		}
+	}
+	taken := map[string]int{}
+	for _, h := range all[*ast.Heading](p.tree) {
+		title := p.plain(h)
+		id := anchor(title)
+		if taken[id]++; taken[id] > 1 {
+			id += "-" + strconv.Itoa(taken[id]-1)
+		}
+		h.SetAttributeString("id", id)
+		switch {
+		case p.Title == "":
+			p.Title = title
+		case h.Level == 2:
+			p.Headings = append(p.Headings, heading{id, title})
+		}
+	}
+	return p
+}
+
+// anchor returns the id that GitHub gives a heading, so that a link works in both places.
+func anchor(title string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r == ' ':
+			return '-'
+		case r == '-' || r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r):
+			return unicode.ToLower(r)
+		}
+		return -1
+	}, title)
+}
+
+// plain returns the words of a node.
+func (p *page) plain(n ast.Node) string {
+	var b bytes.Buffer
+	for _, n := range all[ast.Node](n) {
+		if n.Type() == ast.TypeBlock {
+			b.WriteByte(' ')
+		}
+		switch n := n.(type) {
+		case *ast.Text:
+			b.Write(util.UnescapePunctuations(n.Value(p.text)))
+			if n.SoftLineBreak() || n.HardLineBreak() {
+				b.WriteByte(' ')
+			}
+		case *ast.String:
+			b.Write(n.Value)
+		case *ast.FencedCodeBlock:
+			b.Write(n.Lines().Value(p.text))
+		}
+	}
+	return strings.Join(strings.Fields(b.String()), " ")
+}
+
+// Holds reports whether an address is that of the page, or lies below it.
+func (p *page) Holds(url string) bool { return strings.HasPrefix(url+"/", p.URL+"/") }
+
+// Reference reports whether the page describes routes.
+func (p *page) Reference() bool { return path.Dir(path.Dir(p.source))+"/" == referenceFolder }
+
+// link turns the links to files of the repository into addresses. A file that the site doesn't have is linked in the
+// repository, and its path is shown for readers who can't get there.
+func (p *page) link(has func(source string) bool) {
+	resolve := func(n ast.Node, destination []byte) []byte {
+		to, err := url.Parse(string(destination))
+		if err != nil || to.Scheme != "" || to.Path == "" || path.IsAbs(to.Path) {
+			return destination
+		}
+		source := path.Join(path.Dir(p.source), to.Path)
+		switch {
+		case source == "api/openapi.yaml":
+			to.Path = root + "/api"
+		case has(source):
+			to.Path = address(source)
+		default:
+			n.SetAttributeString("data-source", source)
+			to.Path = source
+			return []byte(repository + to.String())
+		}
+		if _, inText := n.Parent().(*ast.Paragraph); !inText || n.Parent().Parent() != p.tree {
+			p.listed = append(p.listed, to.Path)
+		}
+		return []byte(to.String())
+	}
+	for _, link := range all[*ast.Link](p.tree) {
+		link.Destination = resolve(link, link.Destination)
+	}
+	for _, image := range all[*ast.Image](p.tree) {
+		image.Destination = resolve(image, image.Destination)
+	}
+}
+
+// focusable lets the keyboard scroll what is wider than the page.
+var focusable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
+
+func (p *page) html() (template.HTML, error) {
+	var b bytes.Buffer
+	err := markdown().Renderer().Render(&b, p.text, p.tree)
+	return template.HTML(focusable.Replace(b.String())), err
+}
+
+// passage is what the search finds: a heading and the text up to the next.
+type passage struct {
+	URL     string `json:"url"`
+	Heading string `json:"heading"`
+	Place   string `json:"place"`
+	Text    string `json:"text"`
+}
+
+func (p *page) passages() (found []passage) {
+	place := p.Title
+	if p.Parent != nil && p.Parent.Parent != nil {
+		place = p.Parent.Title + " › " + place
+	}
+	for n := p.tree.FirstChild(); n != nil; n = n.NextSibling() {
+		h, isHeading := n.(*ast.Heading)
+		switch {
+		case isHeading && h.Level <= 3:
+			id, _ := h.AttributeString("id")
+			found = append(found, passage{URL: p.URL + "#" + id.(string), Heading: p.plain(h), Place: place})
+		case found == nil:
+		case n.Kind() == ast.KindList && p.Reference():
+			// Routes share most of their fields, whose descriptions would be most of the index.
+			var names []string
+			for _, code := range all[*ast.CodeSpan](n) {
+				names = append(names, p.plain(code))
+			}
+			slices.Sort(names)
+			found[len(found)-1].Text += strings.Join(slices.Compact(names), " ") + " "
+		default:
+			found[len(found)-1].Text += p.plain(n) + " "
+		}
+	}
+	return found
+}
