@@ -70,13 +70,20 @@ func (s *Site) File(url string) []byte {
 		return content
 	}
 	for _, source := range []string{"docs/" + name, name} {
-		if served(source) && address(source) == url {
-			if content, err := fs.ReadFile(s.sources.Files, source); err == nil {
-				return content
-			}
+		if content := s.attachment(source); content != nil && address(source) == url {
+			return content
 		}
 	}
 	return nil
+}
+
+// attachment returns a file that is served as it is, such as a picture; nil: there is none.
+func (s *Site) attachment(source string) []byte {
+	if !served(source) || path.Ext(address(source)) == "" {
+		return nil
+	}
+	content, _ := fs.ReadFile(s.sources.Files, source) // embedded files fail only by not being there
+	return content
 }
 
 // NotFound returns the page for an address that has nothing.
@@ -109,11 +116,9 @@ func (s *Site) read() (map[string]*page, error) {
 	}
 	pages := map[string]*page{}
 	for name, text := range texts {
-		p := parse(name, text)
-		if other := pages[p.URL]; other != nil {
-			return nil, fmt.Errorf("%s and %s have the same address", name, other.source)
+		if url := address(name); pages[url] == nil || path.Base(name) == "README.md" { // of a.md and a/README.md
+			pages[url] = parse(name, text)
 		}
-		pages[p.URL] = p
 	}
 	// The root, and a folder in it, that has no README.md gets a page that lists its pages.
 	for _, url := range slices.Collect(maps.Keys(pages)) {
@@ -185,7 +190,7 @@ func (s *Site) render() (map[string][]byte, error) {
 			if linked := pages[address(source)]; linked != nil {
 				return linked.source == source || path.Dir(linked.source) == source
 			}
-			return path.Ext(source) != "" && s.File(address(source)) != nil
+			return s.attachment(source) != nil
 		})
 	}
 	arrange(pages)

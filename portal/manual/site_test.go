@@ -41,6 +41,14 @@ func TestEveryLinkResolves(t *testing.T) {
 			follow(from, html.UnescapeString(string(link[1])))
 		}
 	}
+	pages, err := site.read()
+	require.NoError(t, err)
+	require.NoError(t, fs.WalkDir(cloudlicenses.Manual, ".", func(name string, _ fs.DirEntry, err error) error {
+		if p := pages[address(name)]; p != nil && path.Ext(name) == ".md" && p.source != name {
+			broken = append(broken, name+": "+p.source+" has its address")
+		}
+		return err
+	}))
 	var index []passage
 	require.NoError(t, json.Unmarshal(site.File(searchURL), &index))
 	require.Greater(t, len(index), 500)

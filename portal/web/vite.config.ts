@@ -9,6 +9,7 @@ const proxy = {
   // A page and an answer share this path: what a browser navigates to is the page.
   '/problems': { target: server, changeOrigin: false, bypass: (r: { headers: { accept?: string }; url?: string }) => (r.headers.accept?.includes('text/html') === true ? r.url : undefined) },
   '/api': { target: server, changeOrigin: false },
+  '/docs': { target: server, changeOrigin: false },
   '/packages': { target: server, changeOrigin: false },
   ...(admin === undefined ? {} : { '/v1': { target: admin, changeOrigin: false } }),
 };

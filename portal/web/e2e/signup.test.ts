@@ -40,7 +40,14 @@ test('the landing page says what this is and what it costs', async () => {
   await page.getByText('$199.00 per month from next month').waitFor();
   await page.getByText('Vendors pay 2.5% of their overage revenue').waitFor();
   expect(await page.getByRole('link', { name: /^Choose/ }).count()).toBe(plans.items.length);
+  await page.getByRole('img', { name: /^A customer’s portal/ }).evaluate((picture: HTMLImageElement) => picture.decode());
+  expect(await page.getByRole('contentinfo').getByRole('link').allTextContents()).toEqual(['Docs', 'API reference']); // dev has no legal links
   await axe(page);
+  await page.getByRole('link', { name: 'API reference' }).click();
+  await page.getByRole('searchbox').fill('/api/v1/licenses/heartbeat ttl_seconds');
+  await page.getByRole('link', { name: 'Extend a lease', exact: true }).click();
+  await page.waitForURL(cluster.url('', '/docs/api/developers/leases#extend-a-lease'));
+  await page.goto(cluster.url(''));
   await page.getByLabel('Customer ID').fill(cluster.ready.demo.tenant_id);
   await page.keyboard.press('Enter');
   await page.waitForURL(cluster.url(cluster.ready.demo.tenant_id, '/login'));

@@ -9,6 +9,7 @@ import { site } from '../site';
 import { text } from '../text/common';
 import { Away } from './Away';
 import { EntryTabs } from './EntryTabs';
+import { Help, helpWithSeats } from './Help';
 import { Interrupted } from './Interrupted';
 import { LiveBadge } from './LiveBadge';
 import { Logo } from './Logo';
@@ -48,6 +49,7 @@ export default function Shell({ definition }: { definition: SiteDefinition }) {
             <Group gap="xs" wrap="nowrap">
               {definition.live && <LiveBadge />}
               <PaletteButton />
+              <Help to={site.name === 'tenant' && session?.user?.role === 'viewer' ? helpWithSeats : undefined} />
               <SchemeSwitch />
               <UserMenu />
             </Group>

@@ -3,7 +3,7 @@
 import { inLanguage } from '../language';
 
 const en = {
-  nav: { label: 'Main navigation', plans: 'Plans', vendors: 'For vendors', api: 'API', login: 'Log in', signUp: 'Sign up' },
+  nav: { label: 'Main navigation', plans: 'Plans', vendors: 'For vendors', docs: 'Docs', api: 'API reference', login: 'Log in', signUp: 'Sign up' },
 
   hero: {
     title: 'Every seat of every license, shared by everyone who needs it',
@@ -11,6 +11,20 @@ const en = {
     signUp: 'Sign up your company',
     vendor: 'I sell software',
     pageTitle: 'Licenses as a service',
+    code: 'A checkout in Python',
+    clients: 'Also for C, C++, Go, Java, .NET, Rust and TypeScript',
+    picture: 'A customer’s portal, with the seats in use, this month’s cost and the latest checkouts',
+  },
+
+  vendors: {
+    title: 'For vendors',
+    text: 'Sell floating licenses without shipping a license server.',
+    steps: [
+      { title: 'Add a client library', text: 'Your product checks a seat out when it starts. With the root key built in, it runs only with a seat that you have sold.' },
+      { title: 'Deliver licenses', text: 'Create a license in the portal, or from your CRM with one API call. Your customer runs no server.' },
+      { title: 'Bill what is used', text: 'Committed seats and overage become monthly invoices. You see which customers need more seats.' },
+    ],
+    guide: 'Read the vendor guide',
   },
 
   flow: {
@@ -122,11 +136,12 @@ const en = {
     yes: 'Yes, with the same Idempotency-Key',
     no: 'No, fix the cause first',
     unknown: 'Unknown problem',
+    search: 'Find this code in the manual',
   },
 };
 
 const de: typeof en = {
-  nav: { label: 'Hauptnavigation', plans: 'Tarife', vendors: 'Für Hersteller', api: 'API', login: 'Anmelden', signUp: 'Registrieren' },
+  nav: { label: 'Hauptnavigation', plans: 'Tarife', vendors: 'Für Hersteller', docs: 'Handbuch', api: 'API-Referenz', login: 'Anmelden', signUp: 'Registrieren' },
 
   hero: {
     title: 'Jeder Lizenzplatz für alle, die ihn gerade brauchen',
@@ -134,6 +149,20 @@ const de: typeof en = {
     signUp: 'Unternehmen registrieren',
     vendor: 'Ich verkaufe Software',
     pageTitle: 'Lizenzen als Service',
+    code: 'Eine Belegung in Python',
+    clients: 'Auch für C, C++, Go, Java, .NET, Rust und TypeScript',
+    picture: 'Das Portal eines Kunden mit den belegten Plätzen, den Kosten des Monats und den letzten Belegungen',
+  },
+
+  vendors: {
+    title: 'Für Hersteller',
+    text: 'Verkaufen Sie Floating-Lizenzen, ohne einen Lizenzserver auszuliefern.',
+    steps: [
+      { title: 'Bibliothek einbinden', text: 'Ihr Produkt belegt beim Start einen Platz. Mit eingebautem Stammschlüssel läuft es nur mit einem Platz, den Sie verkauft haben.' },
+      { title: 'Lizenzen liefern', text: 'Erstellen Sie eine Lizenz im Portal oder mit einem API-Aufruf aus Ihrem CRM. Ihr Kunde betreibt keinen Server.' },
+      { title: 'Nutzung abrechnen', text: 'Aus festen Plätzen und Mehrnutzung werden monatliche Rechnungen. Sie sehen, welche Kunden mehr Plätze brauchen.' },
+    ],
+    guide: 'Anleitung für Hersteller lesen',
   },
 
   flow: {
@@ -244,6 +273,7 @@ const de: typeof en = {
     yes: 'Ja, mit demselben Idempotency-Key',
     no: 'Nein, zuerst die Ursache beheben',
     unknown: 'Unbekanntes Problem',
+    search: 'Diesen Code im Handbuch suchen',
   },
 };
 

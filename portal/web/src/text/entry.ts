@@ -9,6 +9,8 @@ const en = {
   close: 'Close',
   dismiss: 'Dismiss',
   language: 'Language',
+  help: 'Help',
+  legal: { contact: 'Contact', terms: 'Terms', privacy: 'Privacy notice', imprint: 'Imprint' },
   scheme: {
     label: (now: string, next: string) => `Color scheme: ${now}. Switch to: ${next}`,
     light: 'Light',
@@ -92,6 +94,8 @@ const de: typeof en = {
   close: 'Schließen',
   dismiss: 'Ausblenden',
   language: 'Sprache',
+  help: 'Hilfe',
+  legal: { contact: 'Kontakt', terms: 'Nutzungsbedingungen', privacy: 'Datenschutz', imprint: 'Impressum' },
   scheme: {
     label: (now, next) => `Farbschema: ${now}. Wechseln zu: ${next}`,
     light: 'Hell',

@@ -1,11 +1,13 @@
-import { Anchor, Box, Button, Container, Group, SimpleGrid, Stack, Text, TextInput, Title } from '@mantine/core';
+import { Anchor, Box, Button, Container, Group, Image, SimpleGrid, Stack, Text, TextInput, Title, useComputedColorScheme } from '@mantine/core';
 import { useEffect, useState, type FormEvent } from 'react';
 import { Link, useLocation } from 'react-router';
 
 import { LanguageSwitch } from '../../app/LanguageSwitch';
+import { LegalLinks } from '../../app/LegalLinks';
 import { Logo } from '../../app/Logo';
 import { SchemeSwitch } from '../../app/SchemeSwitch';
 import { usePageTitle } from '../../parts/PageHeader';
+import { ShareNote } from '../../parts/prices';
 import { hostURL } from '../../site';
 import { entryText as common } from '../../text/entry';
 import { apexText as text } from '../../text/apex';
@@ -25,24 +27,20 @@ export default function Landing() {
       <main id="main">
         <Container size="lg" py={{ base: 40, sm: 72 }}>
           <Stack gap={64}>
-            <Hero />
+            <SimpleGrid cols={{ base: 1, md: 2 }} spacing={40} style={{ alignItems: 'center' }}><Hero /><Example /></SimpleGrid>
+            <Screenshot />
             <Stack component="section" gap="lg" aria-labelledby="flow">
               <Title order={2} id="flow">{text.flow.title}</Title>
               <FlowPicture />
-              <SimpleGrid cols={{ base: 1, sm: 3 }}>
-                {text.facts.map((fact) => (
-                  <Stack key={fact.title} className="card" p="md" gap={4}>
-                    <Title order={3}>{fact.title}</Title>
-                    <Text size="sm" c="dimmed">{fact.text}</Text>
-                  </Stack>
-                ))}
-              </SimpleGrid>
+              <Cards cards={text.facts} />
             </Stack>
             <Plans />
+            <ForVendors />
             <FindTenant />
           </Stack>
         </Container>
       </main>
+      <Footer />
     </>
   );
 }
@@ -55,8 +53,8 @@ function Header() {
           <Group gap="sm" wrap="nowrap"><Logo /><Text fw={600} visibleFrom="xs">{common.product}</Text></Group>
           <Group component="nav" aria-label={text.nav.label} gap="md" wrap="nowrap">
             <Anchor href="#plans" size="sm" c="var(--mantine-color-text)" visibleFrom="sm">{text.nav.plans}</Anchor>
-            <Anchor href={hostURL('vendors')} size="sm" c="var(--mantine-color-text)" visibleFrom="sm">{text.nav.vendors}</Anchor>
-            <Anchor href="/openapi.yaml" size="sm" c="var(--mantine-color-text)" visibleFrom="sm">{text.nav.api}</Anchor>
+            <Anchor href="#vendors" size="sm" c="var(--mantine-color-text)" visibleFrom="sm">{text.nav.vendors}</Anchor>
+            <Anchor href="/docs" size="sm" c="var(--mantine-color-text)">{text.nav.docs}</Anchor>
             <Anchor href="#login" size="sm" c="var(--mantine-color-text)">{text.nav.login}</Anchor>
             <Button component={Link} to="/signup" size="xs" visibleFrom="xs">{text.nav.signUp}</Button>
             <LanguageSwitch />
@@ -75,9 +73,77 @@ function Hero() {
       <Text size="lg" c="dimmed">{text.hero.text}</Text>
       <Group gap="sm">
         <Button component={Link} to="/signup" size="md">{text.hero.signUp}</Button>
-        <Button component="a" href={hostURL('vendors', '/signup')} size="md" variant="default">{text.hero.vendor}</Button>
+        <Button component="a" href="#vendors" size="md" variant="default">{text.hero.vendor}</Button>
       </Group>
     </Stack>
+  );
+}
+
+const example = `from cloudlicenses import LicenseClient
+
+client = LicenseClient(product_id="solver")
+
+with client.checkout(user="alice@example.com"):
+    run_simulation()`;
+
+function Example() {
+  return (
+    <Stack gap="xs" miw={0}>
+      <Box component="pre" className="card mono" m={0} p="lg" lh={1.7} tabIndex={0} role="group" aria-label={text.hero.code} style={{ overflowX: 'auto' }}>{example}</Box>
+      <Anchor href="/docs/developers" size="sm">{text.hero.clients}</Anchor>
+    </Stack>
+  );
+}
+
+const screenshots = { light: '/docs/screenshots/tenant-home-light-wide.png', dark: '/docs/screenshots/tenant-home-dark-wide.png' };
+
+/** The top of the manual's picture. Its place is kept while it loads. */
+function Screenshot() {
+  const scheme = useComputedColorScheme('light', { getInitialValueInEffect: false });
+  return <Image className="card" src={screenshots[scheme]} alt={text.hero.picture} radius="md" style={{ aspectRatio: '16 / 9', objectPosition: 'top' }} />;
+}
+
+function Cards({ cards }: { cards: readonly { title: string; text: string }[] }) {
+  return (
+    <SimpleGrid cols={{ base: 1, sm: 3 }}>
+      {cards.map((card) => (
+        <Stack key={card.title} className="card" p="md" gap={4}>
+          <Title order={3}>{card.title}</Title>
+          <Text size="sm" c="dimmed">{card.text}</Text>
+        </Stack>
+      ))}
+    </SimpleGrid>
+  );
+}
+
+function ForVendors() {
+  return (
+    <Stack component="section" id="vendors" gap="lg" aria-labelledby="vendors-title">
+      <Stack gap={4}>
+        <Title order={2} id="vendors-title">{text.vendors.title}</Title>
+        <Text size="sm" c="dimmed">{text.vendors.text}</Text>
+      </Stack>
+      <Cards cards={text.vendors.steps} />
+      <ShareNote />
+      <Group gap="sm">
+        <Button component="a" href={hostURL('vendors', '/signup')}>{text.signUp.vendorTitle}</Button>
+        <Button component="a" href="/docs/vendors" variant="default">{text.vendors.guide}</Button>
+      </Group>
+    </Stack>
+  );
+}
+
+function Footer() {
+  return (
+    <Box component="footer" py="lg" style={{ borderTop: '1px solid var(--mantine-color-default-border)' }}>
+      <Container size="lg">
+        <Group>
+          <Anchor href="/docs" size="sm" c="dimmed">{text.nav.docs}</Anchor>
+          <Anchor href="/docs/api" size="sm" c="dimmed">{text.nav.api}</Anchor>
+          <LegalLinks />
+        </Group>
+      </Container>
+    </Box>
   );
 }
 

@@ -3,7 +3,7 @@ import { Link } from 'react-router';
 
 import { usePlans, type Plan } from '../../api/plans';
 import { formatCount, formatMoney } from '../../format';
-import { priceInWords, ShareNote } from '../../parts/prices';
+import { priceInWords } from '../../parts/prices';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { apexText as text } from '../../text/apex';
 
@@ -27,7 +27,6 @@ export function Plans() {
             : plans.data.items.map((plan) => <PlanCard key={plan.plan} plan={plan} />)}
         </SimpleGrid>
       )}
-      <ShareNote />
     </Stack>
   );
 }
