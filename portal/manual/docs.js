@@ -26,12 +26,14 @@ function passages() {
 function find(all, words) {
   const part = location.pathname.replace('/api/', '/').split('/')[2];
   const phrase = words.join(' ');
+  const seen = new Set(); // a route can be in several readers' parts
   return all.map((passage) => {
     const [heading, place, text] = [passage.heading, passage.place, passage.text].map((s) => s.toLowerCase());
     const scores = words.map((word) => 8 * heading.includes(word) + 2 * place.includes(word) + Math.min(3, text.split(word).length - 1));
-    const bonus = 8 * heading.includes(phrase) + 3 * text.includes(phrase) + 3 * passage.url.split(/[/#]/).includes(part) + 2 * !passage.url.startsWith('/docs/api/');
+    const bonus = 8 * heading.includes(phrase) + 3 * text.includes(phrase) + 3 * passage.url.split(/[/#]/).includes(part) + 2 * !passage.url.startsWith('/docs/api');
     return { passage, score: scores.includes(0) ? 0 : scores.reduce((a, b) => a + b, bonus) };
-  }).filter((hit) => hit.score > 0).sort((a, b) => b.score - a.score).map((hit) => hit.passage);
+  }).filter((hit) => hit.score > 0).sort((a, b) => b.score - a.score).map((hit) => hit.passage)
+    .filter(({ heading, text }) => !seen.has(heading + text) && seen.add(heading + text));
 }
 
 function element(name, properties, ...children) {

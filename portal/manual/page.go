@@ -14,6 +14,7 @@ import (
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/extension"
+	tables "github.com/yuin/goldmark/extension/ast"
 	"github.com/yuin/goldmark/text"
 	"github.com/yuin/goldmark/util"
 )
@@ -32,7 +33,7 @@ type page struct {
 	source string // the path in the repository
 	text   []byte
 	tree   ast.Node
-	listed []string // the addresses that its lists and tables link to
+	listed []string // the addresses that it links to after its introduction
 }
 
 type heading struct{ ID, Text string }
@@ -54,6 +55,9 @@ func all[T ast.Node](n ast.Node) (found []T) {
 	return found
 }
 
+// longCell is the number of bytes above which a cell keeps a readable width on a phone.
+const longCell = 40
+
 var fileTitle = regexp.MustCompile(`title="([^"]+)"`)
 
 func parse(source string, content []byte) *page {
@@ -72,6 +76,11 @@ func parse(source string, content []byte) *page {
 			caption.SetAttributeString("class", "file")
 			caption.AppendChild(caption, ast.NewString(title[1]))
 			code.Parent().InsertBefore(code.Parent(), code, caption)
+		}
+	}
+	for _, cell := range all[*tables.TableCell](p.tree) {
+		if len(p.plain(cell)) > longCell {
+			cell.SetAttributeString("class", "long")
 		}
 	}
 	taken := map[string]int{}
@@ -152,7 +161,7 @@ func (p *page) link(has func(source string) bool) {
 			to.Path = source
 			return []byte(repository + to.String())
 		}
-		if _, inText := n.Parent().(*ast.Paragraph); !inText || n.Parent().Parent() != p.tree {
+		if !p.introduces(n.Parent()) {
 			p.listed = append(p.listed, to.Path)
 		}
 		return []byte(to.String())
@@ -163,6 +172,14 @@ func (p *page) link(has func(source string) bool) {
 	for _, image := range all[*ast.Image](p.tree) {
 		image.Destination = resolve(image, image.Destination)
 	}
+}
+
+// introduces reports whether n is one of the paragraphs that follow the title.
+func (p *page) introduces(n ast.Node) bool {
+	for n != nil && n.Kind() == ast.KindParagraph {
+		n = n.PreviousSibling()
+	}
+	return n == p.tree.FirstChild()
 }
 
 // focusable lets the keyboard scroll what is wider than the page.

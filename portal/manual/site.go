@@ -148,7 +148,6 @@ func arrange(pages map[string]*page) {
 		}
 	}
 	for _, p := range pages {
-		// Lists and tables say the order. A link in the text before them does not.
 		place := func(child *page) uint {
 			return uint(slices.IndexFunc(p.listed, func(url string) bool { return child.Holds(url) })) // none: the largest
 		}

@@ -30,9 +30,14 @@ func TestEveryLinkResolves(t *testing.T) {
 	spec, err := fs.ReadFile(tree, "api/openapi.yaml")
 	require.NoError(t, err)
 	site := New(Sources{Files: cloudlicenses.Manual, OpenAPI: spec, Readers: forDevelopers})
+	pages, err := site.read()
+	require.NoError(t, err)
 	var broken []string
 	follow := func(from, link string) {
 		if why := whyBroken(site, from, link); why != "" {
+			if p := pages[from]; p != nil {
+				from = p.source
+			}
 			broken = append(broken, from+": "+strings.TrimPrefix(link, repository)+": "+why)
 		}
 	}
@@ -41,8 +46,6 @@ func TestEveryLinkResolves(t *testing.T) {
 			follow(from, html.UnescapeString(string(link[1])))
 		}
 	}
-	pages, err := site.read()
-	require.NoError(t, err)
 	require.NoError(t, fs.WalkDir(cloudlicenses.Manual, ".", func(name string, _ fs.DirEntry, err error) error {
 		if p := pages[address(name)]; p != nil && path.Ext(name) == ".md" && p.source != name {
 			broken = append(broken, name+": "+p.source+" has its address")

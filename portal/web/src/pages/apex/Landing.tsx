@@ -81,15 +81,15 @@ function Hero() {
 
 const example = `from cloudlicenses import LicenseClient
 
-client = LicenseClient(product_id="solver")
+client = LicenseClient(product_id="cfd")
 
-with client.checkout(user="alice@example.com"):
+with client.checkout(user="alice"):
     run_simulation()`;
 
 function Example() {
   return (
     <Stack gap="xs" miw={0}>
-      <Box component="pre" className="card mono" m={0} p="lg" lh={1.7} tabIndex={0} role="group" aria-label={text.hero.code} style={{ overflowX: 'auto' }}>{example}</Box>
+      <Box component="pre" className="card mono" m={0} p={{ base: 'sm', sm: 'lg' }} lh={1.7} tabIndex={0} role="group" aria-label={text.hero.code} style={{ overflowX: 'auto' }}>{example}</Box>
       <Anchor href="/docs/developers" size="sm">{text.hero.clients}</Anchor>
     </Stack>
   );
