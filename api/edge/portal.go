@@ -34,7 +34,7 @@ func (c *Call) servePortal(at site) bool {
 		c.sendPortal(file)
 		return true
 	}
-	// The manual asks nothing of the cluster, so it can be read during an outage.
+	// Unlike a page of the portal, the manual needs no look-up of the tenant, which an outage would hold up.
 	of := portal.Unknown
 	if !at.stranger && !at.Vendors && at.tenant == "" {
 		of = portal.Apex

@@ -64,6 +64,7 @@ type Config struct {
 	About                               monitor.About
 	DataDir                             string
 	Portal                              *portal.App
+	Legal                               portal.Legal
 }
 
 // Server is an api.Server.
