@@ -218,7 +218,7 @@ func TestWhoSeesNames(t *testing.T) {
 func TestPersonWithMoreThanOneListHolds(t *testing.T) {
 	const leases = core.MaxBelongings + core.MaxBatchOperations
 	p := apitest.NewPool(t, leases, 0)
-	checkout := `{"op":"checkout","product_id":"` + string(p.Product) + `","user":"farm"}`
+	checkout := `{"op":"checkout","product_id":"` + p.Product + `","user":"farm"}`
 	for range leases / core.MaxBatchOperations {
 		p.Post("/api/v1/licenses/batch", `{"operations":[`+strings.Repeat(checkout+",", core.MaxBatchOperations-1)+checkout+`]}`).Wants(t, 200, "")
 	}

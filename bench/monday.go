@@ -111,7 +111,7 @@ func (m *morning) start(ctx context.Context, people *sync.WaitGroup) {
 	var files syscall.Rlimit
 	_ = syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) // if that fails, no connection is kept
 	for i := range m.keys {
-		at(i, len(m.keys), func() { m.work(ctx, i, uint64(i+spareFiles+m.sizes.SignOns*3) < files.Cur) })
+		at(i, len(m.keys), func() { m.work(i, uint64(i+spareFiles+m.sizes.SignOns*3) < files.Cur) })
 	}
 	for i := range m.sizes.SignOns {
 		at(1, 2, func() { m.count("sign_ons", func() error { return m.signOn(ctx, i) }) })
@@ -141,7 +141,7 @@ func (m *morning) count(what string, do func() error) bool {
 
 // work is a workstation: it checks a seat out at any node, and holds it for the rest of the morning. It keeps its
 // connection if this process has a descriptor for that.
-func (m *morning) work(ctx context.Context, i int, keepsConnection bool) {
+func (m *morning) work(i int, keepsConnection bool) {
 	c := newConn(m.rig.servers[i%len(m.rig.servers)].http, m.rig.tls)
 	defer c.close()
 	var lease struct {

@@ -325,20 +325,6 @@ type chargeRecord struct {
 	Spent    uint64 // so many charges from this one on are known to be taken back in full
 }
 
-// work is a step of settling a pool. Values are stored.
-type work uint8
-
-const (
-	workNone work = iota
-	workHeirs
-	workBorrowed
-	workDeclining
-	workStranded
-	workLeases
-	workHolds
-	workOffers
-)
-
 // restartRecord is a lease that may turn out to have continued a dead one of its holder, see restart.go.
 //
 //msgp:tuple restartRecord

@@ -25,6 +25,20 @@ const (
 	patternCost = 1      // of trying a rule or a group's pattern on somebody
 )
 
+// work is a step of settling a pool. Values are stored.
+type work uint8
+
+const (
+	workNone work = iota
+	workHeirs
+	workBorrowed
+	workDeclining
+	workStranded
+	workLeases
+	workHolds
+	workOffers
+)
+
 // stir notes that a pool may have to be settled, or its watchers told. That happens at the end of the command.
 func (m *Machine) stir(p *pool) {
 	if p.watched > 0 {

@@ -215,11 +215,12 @@ func (m *Machine) addProduct(a *attempt, product core.ProductID) (by *supply, co
 	product = m.state.known(t, product)
 	weighing, from := t.weighing[product], len(a.pools)
 	if weighing != nil && c.VendorID == "" {
-		ofOne, sure := *c, false
-		if ofOne.VendorID, sure = m.state.vendorFor(t, product); !sure {
+		vendor, sure := m.state.vendorFor(t, product)
+		if !sure {
 			return nil, core.InvalidField, core.WhySeveralVendors.In("vendor_id")
 		}
-		c = &ofOne
+		ofOne := *c
+		ofOne.VendorID, c = vendor, &ofOne
 	}
 	if by, code, detail = m.licenseFor(t, c, product); code == core.OK {
 		a.add(by.pool, product)
