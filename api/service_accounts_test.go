@@ -90,11 +90,11 @@ func TestTodayAnnouncesServiceAccountsExpiry(t *testing.T) {
 	}
 	var told []string
 	for _, it := range p.As(owner, "GET", "/api/v1/today", "").Wants(t, 200, "").Items() {
-		if it["app_name"] != nil {
-			told = append(told, fmt.Sprint(it["kind"], " ", it["app_name"], " ", it["severity"]))
+		if it["what"] == "service_account" {
+			told = append(told, fmt.Sprint(it["kind"], " ", it["name"], " ", it["severity"]))
 		}
 	}
-	require.Equal(t, []string{"service_account_expired in-2 warning", "service_account_expires in3 warning", "service_account_expires in20 info"}, told)
+	require.Equal(t, []string{"expired in-2 warning", "expires in3 warning", "expires in20 info"}, told)
 }
 
 func TestScreen(t *testing.T) {

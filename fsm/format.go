@@ -63,6 +63,7 @@ const (
 	//	   licenses have weights and attributes; a checkout can be of several products; a product is found by its
 	//	   upper-case spelling; audit records have the application's version
 	//	   ranges of versions can compare as decimals
+	//	   tenants are mailed what expires, and licenses that are unusable; free seats are those of the reader; invitations name a plan
 	LatestFormat Format = 3
 )
 

@@ -33,7 +33,7 @@ func serveToday(c *edge.Call) {
 	if c.Vendor != "" {
 		all, fresh, err = today.OfVendor(c.Context(), c.Shard, c.Vendor, c.May, o.Read)
 	} else {
-		all, fresh, err = today.OfTenant(c.Context(), c.Shard, c.Tenant, c.May, o.Read)
+		all, fresh, err = today.OfTenant(c.Context(), c.Shard, c.Tenant, c.May, o.Read, c.Undecided()...)
 	}
 	if c.Answered(&fresh, err) {
 		c.Send(fasthttp.StatusOK, all)

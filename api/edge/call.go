@@ -271,6 +271,9 @@ func (c *Call) Refuse(p *problem.Problem) {
 	if p.Code == core.HostnameNotAllowed && p.Detail == "" {
 		p.Detail = c.whichHostname()
 	}
+	if p.Code.NoSeat() && c.Tenant != "" {
+		p.SeatsURL = c.URLs.TenantURL(c.Tenant) + "/seats"
+	}
 	c.Out = problem.Append(c.Out[:0], c.URLs.Problems, p, c.ID.Text[:], c.Language())
 	h := &c.HTTP.Response.Header
 	h.SetContentType(wire.TypeProblem)
@@ -290,6 +293,7 @@ func (c *Call) Refuse(p *problem.Problem) {
 		c.HTTP.SetConnectionClose() // only a new one can have another certificate
 	}
 	c.CountRefusal(p)
+	c.countUndecided(m.Code)
 	c.HTTP.SetStatusCode(status)
 	c.HTTP.Response.SetBody(c.Out)
 	c.inSCIM()

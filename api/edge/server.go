@@ -95,20 +95,21 @@ type Server struct {
 	// Replies is what the node remembers of its replies, for operators.
 	Replies replies
 
-	cfg     Config
-	shard   *shard.Shard
-	hosts   *platform.Hosts
-	logger  *slog.Logger
-	router  *router // for every host but the vendors'
-	vendors *router // for the vendors' host
-	metrics *metrics
-	portal  *portal.App
-	refused refusals
-	traffic traffic
-	lines   *Lines
-	loads   sync.Map // *load by cluster.GroupID
-	proxies proxies
-	trusts  *trusts
+	cfg       Config
+	shard     *shard.Shard
+	hosts     *platform.Hosts
+	logger    *slog.Logger
+	router    *router // for every host but the vendors'
+	vendors   *router // for the vendors' host
+	metrics   *metrics
+	portal    *portal.App
+	refused   refusals
+	undecided undecided
+	traffic   traffic
+	lines     *Lines
+	loads     sync.Map // *load by cluster.GroupID
+	proxies   proxies
+	trusts    *trusts
 
 	http *fasthttp.Server
 	h2   *h2

@@ -63,6 +63,7 @@ type Problem struct {
 	Use       *license.PlanUse // with plan_limit_exceeded; nil: unknown
 	RetryIn   int              // seconds for Retry-After; 0: the default of the code
 	Remedy    string           // path to POST to before the same request succeeds; empty: none
+	SeatsURL  string           // the page that shows who has the seats; empty: they are not the matter
 }
 
 // BodyTooLarge is the detail of body_too_large.
@@ -183,6 +184,9 @@ func Append(b []byte, urls URLs, p *Problem, requestID []byte, asked core.Langua
 		if limits, err := json.Marshal(wire.ShowLimits(p.Use)); err == nil { // strings and numbers always encode
 			b = append(append(b, `,"limits":`...), limits...)
 		}
+	}
+	if p.SeatsURL != "" {
+		b = wire.AppendMember(b, `,"seats_url":`, p.SeatsURL)
 	}
 	if p.Remedy != "" {
 		b = append(b, `,"remedy":`...)

@@ -4,6 +4,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
+	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -30,10 +31,39 @@ type shownFreeSeats struct {
 	Commit       int64          `json:"free_commit"`
 	Overage      int64          `json:"free_overage"`
 	WatchedUntil *string        `json:"watched_until"`
+
+	Units   bool          `json:"units"`
+	Refusal *shownRefusal `json:"refusal"`
+	Rules   []shownMyRule `json:"rules"`
 }
 
-func showFreeSeats(f *license.FreeSeats) shownFreeSeats {
-	return shownFreeSeats{f.LicenseID, f.VendorID, f.ProductID, f.ProductName, f.InUse, f.Waiting, f.Commit, f.Overage, wire.TimeText(f.WatchedMillis)}
+// shownRefusal is what a checkout of the reader would get, whatever is free.
+type shownRefusal struct {
+	Code    core.Code `json:"code"`
+	Subcode core.Code `json:"subcode,omitempty"`
+	Cause   core.Why  `json:"cause"`
+	Detail  string    `json:"detail"`
+}
+
+// shownMyRule is a seat rule that names the reader.
+type shownMyRule struct {
+	Kind license.RuleKind `json:"kind"`
+	Rule shownSeatRule    `json:"rule"`
+}
+
+func showFreeSeats(lang core.Language, f *license.FreeSeats) shownFreeSeats {
+	shown := shownFreeSeats{
+		f.LicenseID, f.VendorID, f.ProductID, f.ProductName, f.InUse, f.Waiting, f.Commit, f.Overage, wire.TimeText(f.WatchedMillis), f.Units, nil, []shownMyRule{},
+	}
+	if f.Refusal != core.OK {
+		reason, _ := core.ParseReason(f.Detail)
+		code, subcode := f.Refusal.Public()
+		shown.Refusal = &shownRefusal{code, subcode, reason.Why, problem.OfDecision(f.Refusal, core.LayerNone, f.Detail, "").Message().In(lang)}
+	}
+	for i := range f.Rules {
+		shown.Rules = append(shown.Rules, shownMyRule{f.Rules[i].Kind, showSeatRule(&f.Rules[i])})
+	}
+	return shown
 }
 
 // serveFreeSeats handles GET /api/v1/free-seats.
@@ -44,13 +74,13 @@ func serveFreeSeats(c *edge.Call) {
 	}
 	list := &license.ListFreeSeats{UserID: c.User.User.ID, ID: core.LicenseID(c.HTTP.QueryArgs().Peek("license_id")), Cursor: o.Cursor, Limit: o.Limit}
 	if page, ok := edge.Read(c, license.QueryFreeSeats, list, o); ok {
-		c.Send(fasthttp.StatusOK, wire.NewPage(page.Items, page.Next, showFreeSeats))
+		c.Send(fasthttp.StatusOK, wire.NewPage(page.Items, page.Next, func(f *license.FreeSeats) shownFreeSeats { return showFreeSeats(c.Language(), f) }))
 	}
 }
 
 // watchSeats handles PUT and DELETE /api/v1/licenses/{id}/watch.
 func watchSeats(c *edge.Call, off bool) {
 	if result, ok := edge.Do(c, license.OpWatchSeats, &license.WatchSeats{By: c.By(), LicenseID: core.LicenseID(c.PathID), Off: off}); ok {
-		c.Send(fasthttp.StatusOK, showFreeSeats(&result.Seats))
+		c.Send(fasthttp.StatusOK, showFreeSeats(c.Language(), &result.Seats))
 	}
 }

@@ -79,21 +79,25 @@ func showSeatRules(r *license.SeatRules) shownSeatRules {
 		*shown.list(kind) = []shownSeatRule{}
 	}
 	for i := range r.Rules {
-		rule, one := &r.Rules[i], shownSeatRule{Per: r.Rules[i].Per, Overrides: r.Rules[i].Overrides}
-		if rule.By != "" {
-			*one.name(rule.By) = rule.Name
-		}
-		switch rule.Kind {
-		case license.RuleReserve, license.RuleMax:
-			one.Seats = &rule.Number
-		case license.RulePriority:
-			one.Level = &rule.Number
-		case license.RuleInclude, license.RuleExclude:
-		}
-		list := shown.list(rule.Kind)
-		*list = append(*list, one)
+		list := shown.list(r.Rules[i].Kind)
+		*list = append(*list, showSeatRule(&r.Rules[i]))
 	}
 	return shown
+}
+
+func showSeatRule(rule *license.SeatRule) shownSeatRule {
+	one := shownSeatRule{Per: rule.Per, Overrides: rule.Overrides}
+	if rule.By != "" {
+		*one.name(rule.By) = rule.Name
+	}
+	switch rule.Kind {
+	case license.RuleReserve, license.RuleMax:
+		one.Seats = &rule.Number
+	case license.RulePriority:
+		one.Level = &rule.Number
+	case license.RuleInclude, license.RuleExclude:
+	}
+	return one
 }
 
 // check returns the rules of a body, and the errors in its fields.

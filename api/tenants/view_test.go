@@ -16,7 +16,9 @@ import (
 func TestViews(t *testing.T) {
 	c := edgetest.CallAt(time.UnixMilli(1000))
 	apitest.Views(t, map[string]func(*testing.T) string{
-		"free-seats":  apitest.ViewOf(showFreeSeats),
+		"free-seats": apitest.ViewOf(func(f *license.FreeSeats) shownFreeSeats { return showFreeSeats(core.English, f) }, func(f *license.FreeSeats) {
+			f.Rules = []license.SeatRule{{Kind: license.RuleExclude, By: license.TraitUser, Name: "vera"}}
+		}),
 		"group":       apitest.ViewOf(showGroup),
 		"next-use":    apitest.ViewOf(showNextUse),
 		"client-ca":   apitest.ViewOf(edge.For(c, showClientCA)),

@@ -3,6 +3,7 @@ package vendors
 import (
 	"errors"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"time"
@@ -111,6 +112,7 @@ type waitingCustomer struct {
 	Products   []string         `json:"product_names"`
 
 	vendorName string
+	seats      int64
 }
 
 // waitingCustomers reads a page of the customers that licenses wait for, in order of tenant, or only
@@ -141,8 +143,18 @@ func waitingCustomers(c *edge.Call, only core.TenantID, o edge.ListOptions) (all
 			return nil, "", false
 		}
 		one, since := waitingCustomer{TenantID: tenant, CRMAccount: first.Account(), Name: first.Company, Reason: waitsFor(r), vendorName: r.Vendor()}, first.CreatedMillis
+		// A renewal takes no more seats than the license that it follows.
+		begins := int64(math.MaxInt64)
+		for _, l := range waiting[tenant] {
+			if l.Terms.EndMillis != 0 {
+				begins = min(begins, l.Terms.EndMillis-1)
+			}
+		}
 		for _, l := range waiting[tenant] {
 			one.Licenses, one.Products, since = append(one.Licenses, l.ID), append(one.Products, l.ProductName), min(since, l.CreatedMillis)
+			if l.Terms.StartMillis <= begins {
+				one.seats += l.Terms.Total
+			}
 		}
 		if one.Since = wire.TimeText(since); one.Reason != "" { // or it has come meanwhile
 			all = append(all, one)
@@ -190,6 +202,9 @@ func (s *Service) serveInviteContact(c *edge.Call) {
 	to := &found[0]
 	invite := &license.InviteContact{
 		By: c.By(), TenantID: to.TenantID, VendorName: to.vendorName, Company: to.Name, BaseURL: c.URLs.BaseURL(), Language: in.Language, Licenses: int64(len(to.Licenses)),
+	}
+	if plan := core.PlanFor(to.seats); plan != core.PlanFree && c.Shard.Format() >= 3 {
+		invite.Plan = plan
 	}
 	if r, ok := edge.Do(c, license.OpInviteContact, invite); ok {
 		c.Send(fasthttp.StatusOK, showContact(&r.Contact))

@@ -4962,8 +4962,8 @@ func (z *ClientCAs) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Concern) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 20
-	o = append(o, 0xdc, 0x0, 0x14)
+	// array header, size 22
+	o = append(o, 0xdc, 0x0, 0x16)
 	o = msgp.AppendString(o, string(z.TenantID))
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.VendorID))
@@ -4984,6 +4984,8 @@ func (z *Concern) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.RequestMillis)
 	o = msgp.AppendInt64(o, z.WantedQty)
 	o = msgp.AppendInt64(o, z.CommitQty)
+	o = msgp.AppendString(o, z.Unusable)
+	o = msgp.AppendBool(o, z.Units)
 	return
 }
 
@@ -4995,125 +4997,206 @@ func (z *Concern) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 20 {
-		err = msgp.ArrayError{Wanted: 20, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "TenantID")
+				return
+			}
+			z.TenantID = core.TenantID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = core.LicenseID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "VendorID")
+				return
+			}
+			z.VendorID = core.VendorID(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Product, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "TenantID")
+			err = msgp.WrapError(err, "Product")
 			return
 		}
-		z.TenantID = core.TenantID(zb0002)
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Total, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "LicenseID")
+			err = msgp.WrapError(err, "Total")
 			return
 		}
-		z.LicenseID = core.LicenseID(zb0003)
-	}
-	{
-		var zb0004 string
-		zb0004, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Full, bts, err = msgp.ReadBoolBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "VendorID")
+			err = msgp.WrapError(err, "Full")
 			return
 		}
-		z.VendorID = core.VendorID(zb0004)
-	}
-	z.Product, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Product")
-		return
-	}
-	z.Total, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Total")
-		return
-	}
-	z.Full, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Full")
-		return
-	}
-	z.Waiting, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Waiting")
-		return
-	}
-	z.TurnedAway, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "TurnedAway")
-		return
-	}
-	z.Denied, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Denied")
-		return
-	}
-	z.SinceMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "SinceMillis")
-		return
-	}
-	z.RaiseMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "RaiseMillis")
-		return
-	}
-	z.LostDays, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "LostDays")
-		return
-	}
-	z.LostPeople, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "LostPeople")
-		return
-	}
-	z.Missing, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Missing")
-		return
-	}
-	z.EndMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "EndMillis")
-		return
-	}
-	z.Renews, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Renews")
-		return
-	}
-	{
-		var zb0005 string
-		zb0005, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Waiting, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Request")
+			err = msgp.WrapError(err, "Waiting")
 			return
 		}
-		z.Request = RequestStatus(zb0005)
-	}
-	z.RequestMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "RequestMillis")
-		return
-	}
-	z.WantedQty, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "WantedQty")
-		return
-	}
-	z.CommitQty, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CommitQty")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.TurnedAway, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "TurnedAway")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Denied, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Denied")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.SinceMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "SinceMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.RaiseMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "RaiseMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.LostDays, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LostDays")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.LostPeople, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LostPeople")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Missing, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Missing")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.EndMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "EndMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Renews, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Renews")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0005 string
+			zb0005, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Request")
+				return
+			}
+			z.Request = RequestStatus(zb0005)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.RequestMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "RequestMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.WantedQty, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "WantedQty")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CommitQty, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CommitQty")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Unusable, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Unusable")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Units, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Units")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -5121,15 +5204,15 @@ func (z *Concern) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Concern) Msgsize() (s int) {
-	s = 3 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Request)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 3 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Request)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Unusable) + msgp.BoolSize
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
 func (z *Concerns) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 8
-	o = append(o, 0x98)
+	// array header, size 9
+	o = append(o, 0x99)
 	o = msgp.AppendString(o, string(z.Code))
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Licenses)))
 	for za0001 := range z.Licenses {
@@ -5168,6 +5251,14 @@ func (z *Concerns) MarshalMsg(b []byte) (o []byte, err error) {
 		o, err = z.Sizes[za0005].MarshalMsg(o)
 		if err != nil {
 			err = msgp.WrapError(err, "Sizes", za0005)
+			return
+		}
+	}
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Refused)))
+	for za0006 := range z.Refused {
+		o, err = z.Refused[za0006].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Refused", za0006)
 			return
 		}
 	}
@@ -5374,6 +5465,31 @@ func (z *Concerns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0012 uint32
+		zb0012, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Refused")
+			return
+		}
+		if zb0012 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Refused) >= int(zb0012) {
+			z.Refused = (z.Refused)[:zb0012]
+		} else {
+			z.Refused = make([]RefusalRun, zb0012)
+		}
+		for za0006 := range z.Refused {
+			bts, err = z.Refused[za0006].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Refused", za0006)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5407,6 +5523,10 @@ func (z *Concerns) Msgsize() (s int) {
 	s += msgp.ArrayHeaderSize
 	for za0005 := range z.Sizes {
 		s += z.Sizes[za0005].Msgsize()
+	}
+	s += msgp.ArrayHeaderSize
+	for za0006 := range z.Refused {
+		s += z.Refused[za0006].Msgsize()
 	}
 	return
 }
@@ -8416,6 +8536,146 @@ func (z Expire) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *Expiring) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Items)))
+	for za0001 := range z.Items {
+		o, err = z.Items[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+	}
+	o = msgp.AppendInt64(o, z.MailedMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Expiring) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Code")
+			return
+		}
+		z.Code = core.Code(zb0002)
+	}
+	var zb0003 uint32
+	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Items")
+		return
+	}
+	if zb0003 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Items) >= int(zb0003) {
+		z.Items = (z.Items)[:zb0003]
+	} else {
+		z.Items = make([]Expiry, zb0003)
+	}
+	for za0001 := range z.Items {
+		bts, err = z.Items[za0001].UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+	}
+	z.MailedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "MailedMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Expiring) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.ArrayHeaderSize
+	for za0001 := range z.Items {
+		s += z.Items[za0001].Msgsize()
+	}
+	s += msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Expiry) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o = msgp.AppendString(o, z.What)
+	o = msgp.AppendString(o, z.Name)
+	o = msgp.AppendInt64(o, z.Count)
+	o = msgp.AppendInt64(o, z.AtMillis)
+	o = msgp.AppendInt64(o, z.NewsMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Expiry) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 5 {
+		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
+		return
+	}
+	z.What, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "What")
+		return
+	}
+	z.Name, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Name")
+		return
+	}
+	z.Count, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Count")
+		return
+	}
+	z.AtMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "AtMillis")
+		return
+	}
+	z.NewsMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "NewsMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Expiry) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.What) + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *ExternalAction) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 8
@@ -9440,8 +9700,8 @@ func (z FormerFees) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *FreeSeats) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 9
-	o = append(o, 0x99)
+	// array header, size 13
+	o = append(o, 0x9d)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -9451,6 +9711,17 @@ func (z *FreeSeats) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Commit)
 	o = msgp.AppendInt64(o, z.Overage)
 	o = msgp.AppendInt64(o, z.WatchedMillis)
+	o = msgp.AppendString(o, string(z.Refusal))
+	o = msgp.AppendString(o, z.Detail)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Rules)))
+	for za0001 := range z.Rules {
+		o, err = z.Rules[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Rules", za0001)
+			return
+		}
+	}
+	o = msgp.AppendBool(o, z.Units)
 	return
 }
 
@@ -9462,66 +9733,151 @@ func (z *FreeSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 9 {
-		err = msgp.ArrayError{Wanted: 9, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = core.LicenseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "VendorID")
+				return
+			}
+			z.VendorID = core.VendorID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = core.ProductID(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ProductName, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "LicenseID")
+			err = msgp.WrapError(err, "ProductName")
 			return
 		}
-		z.LicenseID = core.LicenseID(zb0002)
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.InUse, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "VendorID")
+			err = msgp.WrapError(err, "InUse")
 			return
 		}
-		z.VendorID = core.VendorID(zb0003)
-	}
-	{
-		var zb0004 string
-		zb0004, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Waiting, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "ProductID")
+			err = msgp.WrapError(err, "Waiting")
 			return
 		}
-		z.ProductID = core.ProductID(zb0004)
-	}
-	z.ProductName, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "ProductName")
-		return
-	}
-	z.InUse, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "InUse")
-		return
-	}
-	z.Waiting, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Waiting")
-		return
-	}
-	z.Commit, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Commit")
-		return
-	}
-	z.Overage, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Overage")
-		return
-	}
-	z.WatchedMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "WatchedMillis")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Commit, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Commit")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Overage, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Overage")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.WatchedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "WatchedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0005 string
+			zb0005, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Refusal")
+				return
+			}
+			z.Refusal = core.Code(zb0005)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Detail, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Detail")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0006 uint32
+		zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Rules")
+			return
+		}
+		if zb0006 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Rules) >= int(zb0006) {
+			z.Rules = (z.Rules)[:zb0006]
+		} else {
+			z.Rules = make([]SeatRule, zb0006)
+		}
+		for za0001 := range z.Rules {
+			bts, err = z.Rules[za0001].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Rules", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Units, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Units")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -9529,7 +9885,11 @@ func (z *FreeSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *FreeSeats) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Refusal)) + msgp.StringPrefixSize + len(z.Detail) + msgp.ArrayHeaderSize
+	for za0001 := range z.Rules {
+		s += z.Rules[za0001].Msgsize()
+	}
+	s += msgp.BoolSize
 	return
 }
 
@@ -11064,8 +11424,8 @@ func (z *HeatmapCell) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *InviteContact) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 7
-	o = append(o, 0x97)
+	// array header, size 8
+	o = append(o, 0x98)
 	o, err = z.By.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "By")
@@ -11077,6 +11437,7 @@ func (z *InviteContact) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendString(o, z.BaseURL)
 	o = msgp.AppendString(o, z.Language)
 	o = msgp.AppendInt64(o, z.Licenses)
+	o = msgp.AppendString(o, string(z.Plan))
 	return
 }
 
@@ -11088,48 +11449,86 @@ func (z *InviteContact) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 7 {
-		err = msgp.ArrayError{Wanted: 7, Got: zb0001}
-		return
-	}
-	bts, err = z.By.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "By")
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		bts, err = z.By.UnmarshalMsg(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "TenantID")
+			err = msgp.WrapError(err, "By")
 			return
 		}
-		z.TenantID = core.TenantID(zb0002)
-	}
-	z.VendorName, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "VendorName")
-		return
-	}
-	z.Company, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Company")
-		return
-	}
-	z.BaseURL, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "BaseURL")
-		return
-	}
-	z.Language, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Language")
-		return
-	}
-	z.Licenses, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Licenses")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "TenantID")
+				return
+			}
+			z.TenantID = core.TenantID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.VendorName, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "VendorName")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Company, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Company")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.BaseURL, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "BaseURL")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Language, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Language")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Licenses, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Licenses")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Plan")
+				return
+			}
+			z.Plan = core.Plan(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -11137,7 +11536,7 @@ func (z *InviteContact) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *InviteContact) Msgsize() (s int) {
-	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(z.VendorName) + msgp.StringPrefixSize + len(z.Company) + msgp.StringPrefixSize + len(z.BaseURL) + msgp.StringPrefixSize + len(z.Language) + msgp.Int64Size
+	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(z.VendorName) + msgp.StringPrefixSize + len(z.Company) + msgp.StringPrefixSize + len(z.BaseURL) + msgp.StringPrefixSize + len(z.Language) + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Plan))
 	return
 }
 
@@ -17500,10 +17899,11 @@ func (z ListDueHeads) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z ListDueWeeks) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 2
-	o = append(o, 0x92)
+	// array header, size 3
+	o = append(o, 0x93)
 	o = msgp.AppendInt64(o, z.NowMillis)
 	o = msgp.AppendInt64(o, z.From)
+	o = msgp.AppendBool(o, z.Customers)
 	return
 }
 
@@ -17515,19 +17915,38 @@ func (z *ListDueWeeks) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
-		return
-	}
-	z.NowMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "NowMillis")
-		return
-	}
-	z.From, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "From")
-		return
+	for zb0001 > 0 {
+		z.NowMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "NowMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.From, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "From")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Customers, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Customers")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -17535,7 +17954,7 @@ func (z *ListDueWeeks) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z ListDueWeeks) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize
 	return
 }
 
@@ -17618,6 +18037,42 @@ func (z *ListErasures) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z ListErasures) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z ListExpiring) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 1
+	o = append(o, 0x91)
+	o = msgp.AppendInt64(o, z.NowMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ListExpiring) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 1 {
+		err = msgp.ArrayError{Wanted: 1, Got: zb0001}
+		return
+	}
+	z.NowMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "NowMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ListExpiring) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size
 	return
 }
 
@@ -19920,6 +20375,70 @@ func (z *Mail) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Mail) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(z.Token) + msgp.StringPrefixSize + len(string(z.Purpose)) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Company)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *MailExpiring) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.AfterMillis)
+	o = msgp.AppendInt64(o, z.NowMillis)
+	o = msgp.AppendBytes(o, z.Today)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *MailExpiring) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.AfterMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "AfterMillis")
+		return
+	}
+	z.NowMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "NowMillis")
+		return
+	}
+	var zb0002 uint32
+	zb0002, bts, err = msgp.ReadBytesHeader(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Today")
+		return
+	}
+	if zb0002 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if z.Today == nil || uint32(cap(z.Today)) < zb0002 {
+		z.Today = make([]byte, zb0002)
+	} else {
+		z.Today = z.Today[:zb0002]
+	}
+	if uint32(len(bts)) < zb0002 {
+		err = msgp.ErrShortBytes
+		return
+	}
+	copy(z.Today, bts[:zb0002])
+	bts = bts[zb0002:]
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *MailExpiring) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.BytesPrefixSize + len(z.Today)
 	return
 }
 
@@ -25190,8 +25709,8 @@ func (z *ProvidedUsers) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Provision) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 6
+	o = append(o, 0x96)
 	o, err = z.License.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "License")
@@ -25204,6 +25723,7 @@ func (z *Provision) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendString(o, z.Notice.Email)
 	o = msgp.AppendString(o, z.Notice.Message)
 	o = msgp.AppendString(o, z.TenantDomain)
+	o = msgp.AppendBool(o, z.Waits)
 	return
 }
 
@@ -25271,6 +25791,14 @@ func (z *Provision) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Waits, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Waits")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -25285,7 +25813,7 @@ func (z *Provision) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Provision) Msgsize() (s int) {
-	s = 1 + z.License.Msgsize() + msgp.StringPrefixSize + len(z.VendorName) + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + 1 + msgp.StringPrefixSize + len(z.Notice.Email) + msgp.StringPrefixSize + len(z.Notice.Message) + msgp.StringPrefixSize + len(z.TenantDomain)
+	s = 1 + z.License.Msgsize() + msgp.StringPrefixSize + len(z.VendorName) + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + 1 + msgp.StringPrefixSize + len(z.Notice.Email) + msgp.StringPrefixSize + len(z.Notice.Message) + msgp.StringPrefixSize + len(z.TenantDomain) + msgp.BoolSize
 	return
 }
 
@@ -27139,6 +27667,102 @@ func (z *Record) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Record) Msgsize() (s int) {
 	s = 1 + msgp.BytesPrefixSize + len(z.Key) + msgp.BytesPrefixSize + len(z.Value)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *RefusalRun) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 9
+	o = append(o, 0x99)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendString(o, z.Why)
+	o = msgp.AppendString(o, string(z.KeyID))
+	o = msgp.AppendString(o, z.AppName)
+	o = msgp.AppendString(o, string(z.LicenseID))
+	o = msgp.AppendString(o, z.Product)
+	o = msgp.AppendInt64(o, z.Count)
+	o = msgp.AppendInt64(o, z.FirstMillis)
+	o = msgp.AppendInt64(o, z.LastMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *RefusalRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 9 {
+		err = msgp.ArrayError{Wanted: 9, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Code")
+			return
+		}
+		z.Code = core.Code(zb0002)
+	}
+	z.Why, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Why")
+		return
+	}
+	{
+		var zb0003 string
+		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "KeyID")
+			return
+		}
+		z.KeyID = core.KeyID(zb0003)
+	}
+	z.AppName, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "AppName")
+		return
+	}
+	{
+		var zb0004 string
+		zb0004, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LicenseID")
+			return
+		}
+		z.LicenseID = core.LicenseID(zb0004)
+	}
+	z.Product, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Product")
+		return
+	}
+	z.Count, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Count")
+		return
+	}
+	z.FirstMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "FirstMillis")
+		return
+	}
+	z.LastMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "LastMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *RefusalRun) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(z.Why) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(z.AppName) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

@@ -39,7 +39,7 @@ type PutContact struct {
 // InviteContact mails a customer's contact an invitation to sign up. Repeated within
 // SignUpInvitationPause, it sends nothing.
 //
-//msgp:tuple InviteContact
+//msgp:vartuple InviteContact
 type InviteContact struct {
 	By         By
 	TenantID   core.TenantID
@@ -47,7 +47,8 @@ type InviteContact struct {
 	Company    string // the customer's, as the vendor calls it
 	BaseURL    string // of the platform's own host
 	Language   string
-	Licenses   int64 // how many wait
+	Licenses   int64     // how many wait
+	Plan       core.Plan `since:"3"` // that they fit; empty: the smallest
 }
 
 // ContactResult is the result of the commands about contacts.

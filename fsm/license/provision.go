@@ -36,6 +36,8 @@ type Provision struct {
 	Notice     Notice
 	// TenantDomain is the one that the tenant has proved; empty: none.
 	TenantDomain string `since:"2"`
+	// Waits means that the license stays sold if it does not fit the plan, so the tenant is told.
+	Waits bool `since:"3"`
 }
 
 // Notice is a mail to a license's contact. If Email is empty, there is no notice.

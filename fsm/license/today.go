@@ -1,12 +1,22 @@
 package license
 
-import "github.com/cloudlicenses/cloudlicenses/internal/core"
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
 
 // The queries about what needs somebody's attention.
 var (
 	// QueryConcerns covers its tenant or, if it names none, a vendor's licenses in the whole group.
 	QueryConcerns = Query[ListConcerns, Concerns]{Op: 213, Since: 2}
 	QueryLastDay  = Query[SumLastDay, Series]{Op: 214, Since: 2}
+)
+
+// The messages about what expires.
+var (
+	QueryExpiring  = Query[ListExpiring, Expiring]{Op: 238, Since: 3}
+	OpMailExpiring = Command[MailExpiring, Ack]{Op: 238, Since: 3}
 )
 
 // ListConcerns asks for what needs attention.
@@ -32,11 +42,28 @@ type Concerns struct {
 	KeptCosts    []Cost `since:"3"`
 
 	Sizes []SizeUse `since:"3"` // that are nearly at their limits
+
+	Refused []RefusalRun `since:"3"`
+}
+
+// RefusalRun counts checkouts of a key that were refused alike, as far as the replica that answers has seen them.
+//
+//msgp:tuple RefusalRun
+type RefusalRun struct {
+	Code        core.Code
+	Why         string // a core.Why; empty: the code says it all
+	KeyID       core.KeyID
+	AppName     string
+	LicenseID   core.LicenseID // empty: none was found, or the key is at fault
+	Product     string         // its name, or else what was asked for; empty: the key is at fault
+	Count       int64
+	FirstMillis int64
+	LastMillis  int64
 }
 
 // Concern is what is the matter with a license. Days are those of UTC.
 //
-//msgp:tuple Concern
+//msgp:vartuple Concern
 type Concern struct {
 	TenantID  core.TenantID
 	LicenseID core.LicenseID
@@ -65,6 +92,9 @@ type Concern struct {
 	RequestMillis int64 // when it was made, or answered
 	WantedQty     int64
 	CommitQty     int64 // now
+
+	Unusable string `since:"3"` // core.CauseSuspended or core.CauseCustomerSuspended; empty: neither
+	Units    bool   `since:"3"` // it has weights
 }
 
 // CapUse is how much of a cap is used, in uses or, with a Currency, in its minor units.
@@ -85,4 +115,62 @@ type CapUse struct {
 //msgp:tuple SumLastDay
 type SumLastDay struct {
 	NowMillis int64
+}
+
+// ListExpiring asks for a tenant's keys and contracts that expire soon, or lately have.
+//
+//msgp:tuple ListExpiring
+type ListExpiring struct {
+	NowMillis int64
+}
+
+// Expiring is what expires.
+//
+//msgp:tuple Expiring
+type Expiring struct {
+	Code         core.Code
+	Items        []Expiry
+	MailedMillis int64 // see MailExpiring
+}
+
+// Expiry is the things of one kind that expire on one day.
+//
+//msgp:tuple Expiry
+type Expiry struct {
+	What       string // such as core.ExpiryKey
+	Name       string // of the first
+	Count      int64
+	AtMillis   int64 // of the first
+	NewsMillis int64 // when one of them has last come near enough for a mail; 0: none has
+}
+
+// Add counts something that was made at a time and expires at another, if that is near.
+func (e *Expiring) Add(what, name string, made, at, now int64) {
+	const day = 24 * 60 * 60 * 1000
+	if at == 0 || at-now > core.ExpiresDays*day || now-at > core.ExpiredDays*day {
+		return
+	}
+	i := slices.IndexFunc(e.Items, func(x Expiry) bool {
+		return x.AtMillis/day == at/day && x.AtMillis > now == (at > now) && x.What == what
+	})
+	if i < 0 {
+		i, e.Items = len(e.Items), append(e.Items, Expiry{What: what, Name: name, AtMillis: at})
+	}
+	x := &e.Items[i]
+	x.Count++
+	for _, ahead := range [...]int64{core.ExpiresDays, 7, 1} {
+		// Who has just made it knows when it expires.
+		if mark := at - ahead*day; made+day/2 < mark && mark <= now {
+			x.NewsMillis = max(x.NewsMillis, mark)
+		}
+	}
+}
+
+// MailExpiring tells the owners and administrators what expires, unless they were told after AfterMillis.
+//
+//msgp:tuple MailExpiring
+type MailExpiring struct {
+	AfterMillis int64  // the MailedMillis that the sender has read
+	NowMillis   int64  // the next one
+	Today       []byte // a core.Today as JSON
 }

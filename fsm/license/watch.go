@@ -22,7 +22,7 @@ type WatchSeats struct {
 
 // FreeSeats says what anybody could check out of a license in force now.
 //
-//msgp:tuple FreeSeats
+//msgp:vartuple FreeSeats
 type FreeSeats struct {
 	LicenseID   core.LicenseID
 	VendorID    core.VendorID
@@ -34,6 +34,12 @@ type FreeSeats struct {
 	Overage     int64 // free overage seats, if the tenant's rules allow one
 	// WatchedMillis is when the watch of the user who asks ends; 0: there is none.
 	WatchedMillis int64
+
+	// Only a query sets these. Commit and Overage are then what its user could check out.
+	Refusal core.Code  `since:"3"` // that the user would get whatever is free; empty: none
+	Detail  string     `since:"3"` // its Reason
+	Rules   []SeatRule `since:"3"` // that name the user
+	Units   bool       `since:"3"` // the pool has weights
 }
 
 // WatchResult holds a license's free seats after a change of a watch, or the reason for a refusal.
@@ -48,7 +54,7 @@ type WatchResult struct {
 // Refusal implements fsm.Result.
 func (r *WatchResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
 
-// ListFreeSeats lists the licenses in force after Cursor, in order of id.
+// ListFreeSeats lists the licenses in force, and the suspended ones, after Cursor, in order of id.
 //
 //msgp:tuple ListFreeSeats
 type ListFreeSeats struct {

@@ -12,10 +12,11 @@ var (
 
 // ListDueWeeks asks for the accounts whose weekly mail is due.
 //
-//msgp:tuple ListDueWeeks
+//msgp:vartuple ListDueWeeks
 type ListDueWeeks struct {
 	NowMillis int64
 	From      int64 // the Next of the page before
+	Customers bool  `since:"3"` // all active customers instead, whatever is due
 }
 
 // DueWeeks is a page of accounts whose weekly mail is due.

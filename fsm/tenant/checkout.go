@@ -155,6 +155,9 @@ func (m *Machine) grant(t *tenant, k *key, lic *supply, c *license.Checkout, com
 	s := m.state
 	t.leaseSequence++
 	t.use(k, lic)
+	if k.inRuns {
+		k.endRuns(c)
+	}
 	l := &lease{
 		id: t.leaseSequence, pool: lic.pool, supply: lic, key: k,
 		user: c.User, hostname: c.Caller.Hostname, fingerprint: c.Caller.Fingerprint, notes: notesOf(string(c.Metadata), m.versionOf(c)),
@@ -205,6 +208,7 @@ func (m *Machine) refuseCheckout(t *tenant, k *key, lic *supply, code core.Code,
 	c := &m.checkout
 	m.refuseEarlierAttempts(k, c)
 	m.countRefusal(lic, code)
+	k.noteRefusal(c, lic, code, layer, detail, m.state.clock)
 	if lic != nil && code.NoSeat() && m.store.Format() >= 2 {
 		lic.recent.of(turnedAway).count(c.User)
 	}

@@ -30,6 +30,7 @@ func (q *question) concerns(ask *license.ListConcerns) (*license.Concerns, error
 				return reached(0, s.Used, s.Max) < core.NearlyUsed
 			})
 			scan.found.Wanted, scan.found.Alerts = v.tenant.alerts.CountOpen()
+			scan.found.Refused = v.tenant.refusedLately(max(v.state.clock, ask.NowMillis))
 			return nil
 		})
 		if err != nil || code != core.OK {
@@ -113,7 +114,14 @@ func (c *concernScan) look(v view, l *supply, now int64) error {
 			return err
 		}
 	}
+	switch {
+	case l.Status == core.LicenseSuspended:
+		found.Unusable = core.CauseSuspended
+	case v.tenant.status == core.TenantSuspended && l.inForce(now):
+		found.Unusable = core.CauseCustomerSuspended
+	}
 	if found != (license.Concern{}) {
+		found.Units = l.pool.hasWeights()
 		found.TenantID, found.LicenseID, found.VendorID, found.Total = v.tenant.name, l.ID, l.VendorID, l.Total
 		found.Product = cmp.Or(l.ProductName, string(l.ProductID))
 		c.found.Licenses = append(c.found.Licenses, found)

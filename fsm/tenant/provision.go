@@ -28,6 +28,9 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 		l.Status = core.LicenseProvisioned
 	}
 	if m.refuseProvision(t, known, l) {
+		if p.Waits && m.ack.Code == core.PlanLimitExceeded {
+			m.mailUnfit(t, l, p.VendorName)
+		}
 		m.keepRejection(t, l)
 		return &m.ack, nil
 	}
@@ -121,6 +124,9 @@ func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor str
 	}
 	m.storeLicense(l)
 	m.statusEvent(t, before.Status, &l.License)
+	if before.Status != l.Status && l.Status == core.LicenseSuspended && m.store.Format() >= 3 {
+		m.mailUnusable(t, &l.License, core.TodayItem{Cause: core.CauseSuspended, Vendor: vendor})
+	}
 	before.Status, before.Revision, before.EndedMillis, before.Follows = l.Status, l.Revision, l.EndedMillis, l.Follows
 	if before == l.License {
 		return

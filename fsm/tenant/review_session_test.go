@@ -39,6 +39,8 @@ func reviewQuerySamples() []sample {
 		{"QueryFingerprints", license.QueryFingerprints.Op, true, &license.ListFingerprints{Status: core.StatusWaiting, KeyID: "key-1", ProductID: "cad", Cursor: "7", Limit: 50}},
 		{"QueryDataKeys", license.QueryDataKeys.Op, false, &license.ListDataKeys{From: 1, Limit: 10}},
 		{"QueryConcerns", license.QueryConcerns.Op, true, &license.ListConcerns{VendorID: "vector", NowMillis: epochStart}},
+		{"QueryExpiring", license.QueryExpiring.Op, true, &license.ListExpiring{NowMillis: epochStart}},
+		{"OpMailExpiring", license.OpMailExpiring.Op, true, &license.MailExpiring{NowMillis: epochStart, Today: []byte(`{"items":[]}`)}},
 		{"QueryDueWeeks", license.QueryDueWeeks.Op, false, &license.ListDueWeeks{NowMillis: epochStart, From: 1}},
 		{"QueryLastDay", license.QueryLastDay.Op, true, &license.SumLastDay{NowMillis: epochStart}},
 		{"QueryDueHeads", license.QueryDueHeads.Op, false, &license.ListDueHeads{Day: 20_000}},

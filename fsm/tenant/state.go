@@ -155,6 +155,8 @@ type tenant struct {
 	book      invoices.Book
 	catalog   vendors.Catalog
 	alerts    alerts.State
+
+	refusalRuns []*refusalRun // local to this replica, not part of the state
 }
 
 // isCustomer reports whether t is neither a vendor's account nor the operators'. A tombstone
@@ -215,6 +217,7 @@ type key struct {
 	// local to this replica, not part of the state
 	reads   readCount
 	refused limitRefusals
+	inRuns  bool // it may have some of its tenant's refusalRuns
 
 	dirty bool
 }

@@ -22,6 +22,11 @@ func init() {
 // freeSeats returns what somebody whom no rule names could check out of a license in force, and until when a
 // user watches it.
 func (s *state) freeSeats(l *supply, id core.UserID) license.FreeSeats {
+	return s.freeBy(l, id, &fit{}, nil)
+}
+
+// freeBy is freeSeats for somebody with reservations, and seats that linger.
+func (s *state) freeBy(l *supply, id core.UserID, f *fit, own []*hold) license.FreeSeats {
 	free := license.FreeSeats{
 		LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), InUse: l.seats.InUse(),
 	}
@@ -31,9 +36,9 @@ func (s *state) freeSeats(l *supply, id core.UserID) license.FreeSeats {
 			free.Waiting = int64(st.waiting.size)
 		}
 	}
-	taken, at := p.takenFrom(&fit{}, nil, kept), slices.Index(p.force, l)
+	taken, at := p.takenFrom(f, own, kept), slices.Index(p.force, l)
 	upTo := func(n int) core.Pool {
-		return p.within(taken, p.force[:n], func(l *supply) core.Pool { return l.room(nil) })
+		return p.within(taken, p.force[:n], func(l *supply) core.Pool { return l.room(own) })
 	}
 	seats := plus(upTo(at+1), upTo(max(0, at)), -1) // its share of the pool's
 	free.Commit = seats.Commit
@@ -150,8 +155,8 @@ func (q *question) freeSeats(ask *license.ListFreeSeats) (*license.FreeSeatsPage
 				page.Next = string(page.Items[limit-1].LicenseID)
 				break
 			}
-			if l.inForce(v.state.clock) && (ask.ID == "" || ask.ID == l.ID) {
-				page.Items = append(page.Items, v.state.freeSeats(l, ask.UserID))
+			if now := v.state.clock; l.StartMillis <= now && !l.over(now) && (ask.ID == "" || ask.ID == l.ID) {
+				page.Items = append(page.Items, v.state.freeTo(l, ask.UserID))
 			}
 		}
 		return nil

@@ -43,7 +43,13 @@ func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error
 		all, due.Next = all[:from+txn.Stretch], int64(from+txn.Stretch)
 	}
 	for _, t := range all[from:] {
-		if m.state.tenants[t.name] != t || t.status != core.TenantActive || t.alerts.MailedMonday() >= monday {
+		if m.state.tenants[t.name] != t || t.status != core.TenantActive {
+			continue
+		}
+		if ask.Customers && t.isCustomer() {
+			due.Items = append(due.Items, license.DueWeek{TenantID: t.name})
+		}
+		if ask.Customers || t.alerts.MailedMonday() >= monday {
 			continue
 		}
 		if _, vendor := t.name.Vendor(); !vendor && !t.isCustomer() {

@@ -59,6 +59,16 @@ func HighestListFee() (minor int64) {
 	return minor
 }
 
+// PlanFor returns the smallest plan that takes so many seats of one vendor.
+func PlanFor(seats int64) Plan {
+	for i := range plans {
+		if plans[i].Allow(1, seats) {
+			return plans[i].Plan
+		}
+	}
+	return PlanEnterprise
+}
+
 // PlanNames returns the names of all plans, smallest first.
 func PlanNames() []string {
 	names := make([]string, len(plans))

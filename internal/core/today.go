@@ -36,8 +36,9 @@ const (
 	TodayAlertsOpen    TodayKind = "alerts_open"    // Count alerts are open, and one of them is no item of its own
 	TodayAlertsLost    TodayKind = "alerts_lost"    // the Service behind an endpoint doesn't take alerts, for a Reason
 
-	TodayServiceAccountExpires TodayKind = "service_account_expires" // the service account AppName expires on Date, which is in Days
-	TodayServiceAccountExpired TodayKind = "service_account_expired" // it has expired, on Date
+	TodayCheckoutsRefused TodayKind = "checkouts_refused" // Count checkouts got a Code, for a Cause, and no other item says so
+	TodayExpires          TodayKind = "expires"           // Count of What, the first by Name, expire on Date, which is in Days
+	TodayExpired          TodayKind = "expired"           // they have expired, on Date
 
 	TodayOverageWhileWaiting TodayKind = "overage_while_waiting" // declining overage for checkouts that wait would have saved Amount this month
 	TodayOverageWhileKept    TodayKind = "overage_while_kept"    // so would declining it while committed seats are kept
@@ -70,15 +71,43 @@ const (
 	TodayContractEnds TodayKind = "contract_ends"
 	// TodayContractRenews is the same for contracts that renew by themselves; only vendors are told.
 	TodayContractRenews TodayKind = "contract_renews"
+	// TodayLicenseUnusable: Count licenses with so many Seats are sold, and give none, for a Cause.
+	TodayLicenseUnusable TodayKind = "license_unusable"
 	// TodayRestored: the cluster was restored at Since, and has lost what came after AsOf.
 	TodayRestored TodayKind = "restored"
+)
+
+// Why a license is unusable.
+const (
+	CausePlan              = "plan"               // it does not fit the tenant's plan, whose Limit of seats the item has
+	CauseSuspended         = "suspended"          // by its vendor
+	CauseNotDelivered      = "not_delivered"      // its vendor has generated it, and not provisioned it
+	CauseCustomerSuspended = "customer_suspended" // by the operator
+)
+
+// What can expire.
+const (
+	ExpiryKey            = "key"
+	ExpiryServiceAccount = "service_account"
+	ExpiryClientCA       = "client_ca"
+	ExpiryCRL            = "revocation_list"
+	ExpiryContract       = "contract" // only in mails: Today has TodayContractEnds
+)
+
+// A run of refusals is at least RefusalsInARun alike. It is urgent for RefusalsFresh after the latest, and
+// forgotten after RefusalsKept.
+const (
+	RefusalsInARun = 3
+	RefusalsFresh  = 15 * time.Minute
+	RefusalsKept   = 24 * time.Hour
 )
 
 // What is worth an item.
 const (
 	LostDemandDays   = 7  // back, including today
 	ContractEndsDays = 30 // ahead
-	ServiceDays      = 30 // before and after a service account expires
+	ExpiresDays      = 30 // before something expires
+	ExpiredDays      = 7  // and after
 	AnswerDays       = 7  // after a vendor has answered a request
 	RestoredDays     = 14 // after a restore
 	NearlyUsed       = 80 // percent of a cap or budget
@@ -106,6 +135,13 @@ type TodayItem struct {
 	Size       string    `json:"size,omitempty"`        // one of SizeNames
 	Group      string    `json:"group_name,omitempty"`
 	Policy     string    `json:"policy,omitempty"` // of a rate limit, as in the RateLimit-Policy header
+
+	Code    Code   `json:"code,omitempty"`
+	Subcode Code   `json:"subcode,omitempty"`
+	Cause   string `json:"cause,omitempty"` // a Why, or why a license is unusable
+	What    string `json:"what,omitempty"`  // expires
+	Name    string `json:"name,omitempty"`
+	Units   bool   `json:"units,omitempty"` // Seats and Wanted are units of a pool with weights
 
 	EndpointID EndpointID `json:"endpoint_id,omitempty"`
 	Service    string     `json:"service,omitempty"` // Slack or PagerDuty

@@ -1285,6 +1285,7 @@ type Problem struct {
 	Remedy    string      `json:"remedy,omitzero"`
 	RequestID string      `json:"request_id"`
 	Retryable bool        `json:"retryable"`
+	SeatsURL  string      `json:"seats_url,omitzero"`
 	Status    int64       `json:"status"`
 	Subcode   Subcode     `json:"subcode,omitzero"`
 	Title     string      `json:"title"`

@@ -155,6 +155,7 @@ func (n *Node) startJobs() {
 		"invoices":       invoicing.RunInvoicesMonthly,
 		"budgets":        invoicing.WatchBudgets,
 		"weekly mail":    today.MailWeekly,
+		"expiry mail":    today.MailExpiring,
 	} {
 		n.jobs.Go(name, func(ctx context.Context) { job(ctx, n.Shard) })
 	}

@@ -34,6 +34,7 @@ const (
 	KindAlert            = KindPrefix + "alert"
 	KindRestored         = KindPrefix + "restored"
 	KindWeekly           = KindPrefix + "weekly"
+	KindAttention        = KindPrefix + "attention" // a Weekly about what can't wait for Monday
 	KindOperatorsWeek    = KindPrefix + "operators_week"
 	KindBillingChanged   = KindPrefix + "billing_changed"
 	KindInvoice          = KindPrefix + "invoice"

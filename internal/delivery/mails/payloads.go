@@ -45,6 +45,7 @@ type SignUpInvitation struct {
 	VendorName string        `json:"vendor_name"`
 	Language   string        `json:"language,omitempty"`
 	Count      int64         `json:"count"`
+	Plan       core.Plan     `json:"plan,omitempty"`
 }
 
 // VendorLink is the JSON payload of mail.vendor_linked and mail.vendor_asks.

@@ -32,6 +32,10 @@ var signUpInvitationLetter = parse(text{
 // Letter returns the mail's content, or an error if the URL is invalid. The recipient is no user, so the
 // vendor may have chosen the language.
 func (i signUpInvitation) Letter(lang core.Language) (Letter, error) {
-	return signUpInvitationLetter.render(cmp.Or(core.Language(i.Language), lang), i.BaseURL, "/signup", url.Values{"tenant": {string(i.Customer)}, "company": {i.Company}},
+	query := url.Values{"tenant": {string(i.Customer)}, "company": {i.Company}}
+	if i.Plan != "" {
+		query.Set("plan", string(i.Plan))
+	}
+	return signUpInvitationLetter.render(cmp.Or(core.Language(i.Language), lang), i.BaseURL, "/signup", query,
 		fields{"Tenant": string(i.Customer), "Company": i.Company, "Name": i.Name, "Vendor": i.VendorName, "Count": i.Count}, nil)
 }

@@ -15,6 +15,7 @@ import (
 type weekly struct {
 	mails.Weekly[core.Today]
 	VendorID core.VendorID `json:"-"` // empty: it goes to a tenant's user
+	atOnce   bool          // it is not Monday's
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid. Items of a kind that a later
@@ -45,6 +46,9 @@ func (w weekly) Letter(lang core.Language) (Letter, error) {
 	f := fields{"Count": int64(len(d.Lines)) + more, "More": more, "VendorID": string(w.VendorID)}
 	d.Subject, d.Intro, d.More, d.Note = say(weeklySubject, f), say(weeklyIntro, f), say(weeklyMore, f), say(weeklyNote, f)
 	d.Home, d.Stop = Link{say(weeklyHome, f), home}, Link{say(weeklyStop, f), "/account"}
+	if w.atOnce && len(d.Lines) > 0 {
+		d.Subject, d.Intro, d.Note, d.Stop = d.Lines[0].Text, say(attentionIntro, f), "", Link{}
+	}
 	if failed != nil {
 		return Letter{}, failed
 	}
@@ -54,7 +58,8 @@ func (w weekly) Letter(lang core.Language) (Letter, error) {
 func fieldsOf(it *core.TodayItem) fields {
 	return fields{
 		"Product": it.Product, "Vendor": it.Vendor, "Domain": it.Domain, "Customer": it.Customer, "App": it.AppName, "Budget": it.Budget, "AsOf": it.AsOf,
-		"Size": it.Size, "Group": it.Group,
+		"Size": it.Size, "Group": it.Group, "Code": string(cmp.Or(it.Subcode, it.Code)), "Cause": it.Cause, "What": it.What, "Name": it.Name, "Units": it.Units,
+		"Exceeds": exceeds(it),
 		"Service": it.Service, "Reason": it.Reason,
 		"Count": it.Count, "Seats": it.Seats, "Wanted": it.Wanted, "People": it.People, "Waiting": it.Waiting, "Days": it.Days, "Date": day(it.Date),
 		"Percent": it.Percent, "Used": priced(it.Currency, it.Used), "Limit": priced(it.Currency, it.Limit), "Amount": priced(it.Currency, it.Amount),
@@ -101,4 +106,22 @@ func toLicenses(it *core.TodayItem) string {
 		return "/licenses?vendor=" + url.QueryEscape(string(it.VendorID))
 	}
 	return "/licenses?crm_account_id=" + url.QueryEscape(it.CRMAccount)
+}
+
+// exceeds reports whether an item's seats alone are more than its limit.
+func exceeds(it *core.TodayItem) bool {
+	limit, err := it.Limit.Int64()
+	return err == nil && it.Seats > limit
+}
+
+// toCure leads a customer to where a license can be made usable, or to the licenses.
+func toCure(it *core.TodayItem) string {
+	if it.Cause == core.CausePlan {
+		return "/settings"
+	}
+	return "/licenses"
+}
+
+func toExpiring(it *core.TodayItem) string {
+	return cmp.Or(map[string]string{core.ExpiryServiceAccount: "/users?tab=services", core.ExpiryContract: "/licenses"}[it.What], "/keys")
 }

@@ -27,6 +27,7 @@ func weeklyOfAll(vendor bool, n int64, name string) weekly {
 		w.Today.Items = append(w.Today.Items, core.TodayItem{
 			Kind: kind, Severity: core.SeverityWarning, LicenseID: "lic-1", Product: "CANoe" + name, VendorID: of, Vendor: "Vector" + name,
 			Domain: "vector.com", CRMAccount: "ACC 1" + name, Customer: "HELLA" + name, AppName: "CI" + name,
+			Code: core.KeyExpired, Cause: core.CauseSuspended, What: core.ExpiryKey, Name: "CI" + name,
 			Service: "Slack", Reason: "Slack answered 404 no_service" + name,
 			Count: n, Seats: 2*n - 1, Wanted: n + 2, Days: 4*n - 3, People: 5*n - 4, Waiting: 6*n - 5,
 			Date: "2026-12-31", AsOf: time.Date(2026, 12, 30, 23, 0, 0, 0, time.UTC), Budget: "Chassis" + name, Percent: 83, Used: "1000.00", Limit: "1200.00", Amount: "1500.00", Currency: "EUR",
@@ -66,7 +67,7 @@ func TestWeeklyOfItemsThatSayLess(t *testing.T) {
 		{Kind: core.TodayCapNear, AppName: "CI", Percent: 80, Used: "1600", Limit: "2000"},
 	}}
 	for i, texts := range [][]string{
-		{"6 things", "CAD: 1200 people were turned away today\n", "CAD: 2 are waiting", "CI has used 80%", ": 1600 of 2000\n", "And 3 more.", "/licenses/a%2Fb\n"},
+		{"6 things", "CAD: 1200 people were refused today\n", "CAD: 2 are waiting", "CI has used 80%", ": 1600 of 2000\n", "And 3 more.", "/licenses/a%2Fb\n"},
 		{"CAD: 1.200 Personen wurden heute abgewiesen\n", "CAD: 2 warten", "CI hat 80 %", ": 1.600 von 2.000\n"},
 	} {
 		l, err := w.Letter(languages[i])

@@ -17,13 +17,34 @@ var (
 		"{{with .VendorID}}Ihre Hersteller-ID lautet {{.}}. {{end}}Sie erhalten diese E-Mail montags, wenn etwas ansteht.")
 	weeklyStop = inBoth("Turn it off", "Abbestellen")
 
+	attentionIntro = inBoth("This needs your attention.", "Das braucht Ihre Aufmerksamkeit.")
+
 	viewLicense = inBoth("View license{{if gt .Count 1}}s{{end}}", "Lizenz{{if gt .Count 1}}en{{end}} ansehen")
 	review      = inBoth("Review", "Prüfen")
 )
 
 const (
-	lostText       = `{{if eq .Days 1}}{{some .People "person was" "people were"}} turned away on one{{else}}up to {{some .People "person a day was" "people a day were"}} turned away on {{.Days}}{{end}} of the last 7 days`
+	lostText       = `{{if eq .Days 1}}{{some .People "person was" "people were"}} refused on one{{else}}up to {{some .People "person a day was" "people a day were"}} refused on {{.Days}}{{end}} of the last 7 days`
 	germanLostText = `An {{if eq .Days 1}}einem{{else}}{{.Days}}{{end}} der letzten 7 Tage {{if eq .People 1}}wurde eine Person{{else}}wurden {{if gt .Days 1}}bis zu {{end}}{{.People}} Personen{{end}} abgewiesen`
+)
+
+// What expires, and why a license is unusable.
+const (
+	whatText = `{{if eq .What "key"}}The API key{{else if eq .What "client_ca"}}The client CA{{else if eq .What "revocation_list"}}The revocation list of` +
+		`{{else if eq .What "contract"}}The license for{{else}}The service account{{end}} “{{.Name}}”`
+	germanWhatText = `{{if eq .What "key"}}Der API-Schlüssel{{else if eq .What "client_ca"}}Die Client-CA{{else if eq .What "revocation_list"}}Die Sperrliste von` +
+		`{{else if eq .What "contract"}}Die Lizenz für{{else}}Das Dienstkonto{{end}} „{{.Name}}“`
+	othersText       = `{{if gt .Count 1}} (one of {{.Count}} on that day){{end}}`
+	germanOthersText = `{{if gt .Count 1}} (insgesamt {{.Count}} an diesem Tag){{end}}`
+
+	unusableText = `{{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} can’t be used: ` +
+		`{{if eq .Cause "plan"}}{{if .Exceeds}}{{.Seats}} seats are needed, and the plan has {{.Limit}}{{else}}the plan has no room beside the other licenses{{end}}` +
+		`{{else if eq .Cause "suspended"}}suspended by {{or .Vendor "you"}}{{else if eq .Cause "customer_suspended"}}the operator has suspended the account` +
+		`{{else}}not delivered yet{{end}}`
+	germanUnusableText = `{{if eq .Count 1}}{{.Product}} ist{{else}}{{.Count}} Lizenzen sind{{end}} nicht nutzbar: ` +
+		`{{if eq .Cause "plan"}}{{if .Exceeds}}Nötig sind {{.Seats}} Plätze, der Tarif hat {{.Limit}}{{else}}Der Tarif reicht neben den anderen Lizenzen nicht aus{{end}}` +
+		`{{else if eq .Cause "suspended"}}von {{or .Vendor "Ihnen"}} ausgesetzt{{else if eq .Cause "customer_suspended"}}Der Betreiber hat das Konto gesperrt` +
+		`{{else}}noch nicht zugestellt{{end}}`
 )
 
 var restoredLine = weeklyLine{inBoth(
@@ -34,25 +55,26 @@ var restoredLine = weeklyLine{inBoth(
 var tenantLines = map[core.TodayKind]weeklyLine{
 	core.TodayRestored: restoredLine,
 	core.TodaySeatsShort: {inBoth(
-		`{{.Product}}: {{with .People}}{{some . "person was" "people were"}} turned away today{{end}}{{if and .People .Waiting}} and {{end}}{{with .Waiting}}{{some . "is" "are"}} waiting{{end}}`,
+		`{{.Product}}: {{with .People}}{{some . "person was" "people were"}} refused today{{end}}{{if and .People .Waiting}} and {{end}}{{with .Waiting}}{{some . "is" "are"}} waiting{{end}}`,
 		`{{.Product}}: {{with .People}}{{some . "Person wurde" "Personen wurden"}} heute abgewiesen{{end}}{{if and .People .Waiting}} und {{end}}{{with .Waiting}}{{some . "wartet" "warten"}}{{end}}`,
 	), viewLicense, toLicense},
 	core.TodayDemandLost: {inBoth(
-		`{{.Product}} is {{some .Seats "seat" "seats"}} short: `+lostText,
-		`Bei {{.Product}} {{if eq .Seats 1}}fehlt{{else}}fehlen{{end}} {{some .Seats "Platz" "Plätze"}}: `+germanLostText,
+		`{{.Product}} is {{if .Units}}{{some .Seats "unit" "units"}}{{else}}{{some .Seats "seat" "seats"}}{{end}} short: `+lostText,
+		`Bei {{.Product}} {{if eq .Seats 1}}fehlt{{else}}fehlen{{end}} {{if .Units}}{{some .Seats "Einheit" "Einheiten"}}{{else}}{{some .Seats "Platz" "Plätze"}}{{end}}: `+germanLostText,
 	), viewLicense, toLicense},
 	core.TodayOverageDenied: {inBoth(
 		`{{.Product}}: {{some .Count "checkout was" "checkouts were"}} refused today because overage is turned off`,
 		`{{.Product}}: {{some .Count "Belegung wurde" "Belegungen wurden"}} heute abgewiesen, weil Mehrnutzung ausgeschaltet ist`,
 	), inBoth("Allow overage", "Mehrnutzung erlauben"), to("/settings?tab=overage")},
-	core.TodayServiceAccountExpires: {inBoth(
-		`The service account “{{.App}}” expires on {{.Date}}`,
-		`Das Dienstkonto „{{.App}}“ läuft am {{.Date}} ab`,
-	), inBoth("Extend it", "Verlängern"), to("/users?tab=services")},
-	core.TodayServiceAccountExpired: {inBoth(
-		`The service account “{{.App}}” expired on {{.Date}}`,
-		`Das Dienstkonto „{{.App}}“ ist am {{.Date}} abgelaufen`,
-	), inBoth("Extend it", "Verlängern"), to("/users?tab=services")},
+	core.TodayExpires: {inBoth(whatText+` expires on {{.Date}}`+othersText, germanWhatText+` läuft am {{.Date}} ab`+germanOthersText), review, toExpiring},
+	core.TodayExpired: {inBoth(whatText+` expired on {{.Date}}`+othersText, germanWhatText+` ist am {{.Date}} abgelaufen`+germanOthersText), review, toExpiring},
+	core.TodayLicenseUnusable: {inBoth(unusableText, germanUnusableText), inBoth(
+		`{{if eq .Cause "plan"}}Upgrade{{else}}View licenses{{end}}`, `{{if eq .Cause "plan"}}Tarif wechseln{{else}}Lizenzen ansehen{{end}}`,
+	), toCure},
+	core.TodayCheckoutsRefused: {inBoth(
+		`{{some .Count "checkout" "checkouts"}}{{with .Product}} of {{.}}{{end}}{{with .App}} by “{{.}}”{{end}} {{if eq .Count 1}}was{{else}}were{{end}} refused ({{.Code}})`,
+		`{{some .Count "Belegung" "Belegungen"}}{{with .Product}} von {{.}}{{end}}{{with .App}} durch „{{.}}“{{end}} {{if eq .Count 1}}wurde{{else}}wurden{{end}} abgewiesen ({{.Code}})`,
+	), inBoth("See why", "Grund ansehen"), to("/home")},
 	core.TodayKeyLimited: {inBoth(
 		`A rate limit has refused {{some .Count "checkout" "checkouts"}} by “{{.App}}”`,
 		`Ein Anfragelimit hat {{some .Count "Belegung" "Belegungen"}} von „{{.App}}“ abgewiesen`,
@@ -72,7 +94,7 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 		`{{if eq .People 1}}Eine Person ist{{else}}{{.People}} Personen sind{{end}} ausgeschieden, aber Plätze oder Zugänge bestehen weiter`,
 	), review, to("/users?tab=leavers")},
 	core.TodayGroupsUnstated: {inBoth(
-		`Your identity provider did not state the groups of {{some .People "person" "people"}} at their last log-in`,
+		`Your identity provider did not state the groups of {{some .People "person" "people"}} at their last login`,
 		`Ihr Identitätsanbieter hat bei der letzten Anmeldung von {{if eq .People 1}}einer Person{{else}}{{.People}} Personen{{end}} keine Gruppen genannt`,
 	), review, to("/users")},
 	core.TodayGroupsUndecided: {inBoth(
@@ -112,12 +134,12 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 		`{{if eq .Count 1}}{{.Product}} endet{{else}}{{.Count}} Lizenzen von {{.Vendor}} enden{{end}} am {{.Date}}, ohne Verlängerung`,
 	), viewLicense, toLicenses},
 	core.TodaySeatsGranted: {inBoth(
-		`{{.Vendor}} has answered your request: {{.Product}} now has {{some .Seats "committed seat" "committed seats"}}`,
-		`{{.Vendor}} hat Ihre Anfrage beantwortet: {{.Product}} hat jetzt {{some .Seats "festen Platz" "feste Plätze"}}`,
+		`{{.Vendor}} has answered your request: {{.Product}} now has {{if .Units}}{{some .Seats "committed unit" "committed units"}}{{else}}{{some .Seats "committed seat" "committed seats"}}{{end}}`,
+		`{{.Vendor}} hat Ihre Anfrage beantwortet: {{.Product}} hat jetzt {{if .Units}}{{some .Seats "feste Einheit" "feste Einheiten"}}{{else}}{{some .Seats "festen Platz" "feste Plätze"}}{{end}}`,
 	), viewLicense, toLicense},
 	core.TodaySeatsDeclined: {inBoth(
-		`{{.Vendor}} has declined your request for {{some .Wanted "committed seat" "committed seats"}} of {{.Product}}`,
-		`{{.Vendor}} hat Ihre Anfrage über {{some .Wanted "festen Platz" "feste Plätze"}} für {{.Product}} abgelehnt`,
+		`{{.Vendor}} has declined your request for {{if .Units}}{{some .Wanted "committed unit" "committed units"}}{{else}}{{some .Wanted "committed seat" "committed seats"}}{{end}} of {{.Product}}`,
+		`{{.Vendor}} hat Ihre Anfrage über {{if .Units}}{{some .Wanted "feste Einheit" "feste Einheiten"}}{{else}}{{some .Wanted "festen Platz" "feste Plätze"}}{{end}} für {{.Product}} abgelehnt`,
 	), viewLicense, toLicense},
 	core.TodayAlertsLost: {inBoth(
 		`Alerts don’t reach {{.Service}}: {{.Reason}}`,
@@ -130,14 +152,15 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 }
 
 var vendorLines = map[core.TodayKind]weeklyLine{
-	core.TodayRestored: restoredLine,
+	core.TodayRestored:        restoredLine,
+	core.TodayLicenseUnusable: {inBoth(`{{.Customer}}: `+unusableText, `{{.Customer}}: `+germanUnusableText), viewLicense, toLicenses},
 	core.TodaySeatsRequested: {inBoth(
-		`{{.Customer}} is asking for {{some .Wanted "committed seat" "committed seats"}} of {{.Product}} instead of {{.Seats}}`,
-		`{{.Customer}} bittet um {{some .Wanted "festen Platz" "feste Plätze"}} für {{.Product}} statt {{.Seats}}`,
+		`{{.Customer}} is asking for {{if .Units}}{{some .Wanted "committed unit" "committed units"}}{{else}}{{some .Wanted "committed seat" "committed seats"}}{{end}} of {{.Product}} instead of {{.Seats}}`,
+		`{{.Customer}} bittet um {{if .Units}}{{some .Wanted "feste Einheit" "feste Einheiten"}}{{else}}{{some .Wanted "festen Platz" "feste Plätze"}}{{end}} für {{.Product}} statt {{.Seats}}`,
 	), inBoth("Answer", "Beantworten"), to("/requests")},
 	core.TodayDemandLost: {inBoth(
-		`{{.Customer}} needs {{some .Seats "more seat" "more seats"}} of {{.Product}}: `+lostText,
-		`{{.Customer}} braucht {{some .Seats "weiteren Platz" "weitere Plätze"}} für {{.Product}}: `+germanLostText,
+		`{{.Customer}} needs {{if .Units}}{{some .Seats "more unit" "more units"}}{{else}}{{some .Seats "more seat" "more seats"}}{{end}} of {{.Product}}: `+lostText,
+		`{{.Customer}} braucht {{if .Units}}{{some .Seats "weitere Einheit" "weitere Einheiten"}}{{else}}{{some .Seats "weiteren Platz" "weitere Plätze"}}{{end}} für {{.Product}}: `+germanLostText,
 	), viewLicense, toLicense},
 	core.TodayContractEnds: {inBoth(
 		`{{.Customer}}: {{if eq .Count 1}}the contract for {{.Product}} ends{{else}}{{.Count}} contracts end{{end}} on {{.Date}}, without renewal`,

@@ -22,6 +22,8 @@ var (
 	severities = []core.Severity{core.SeverityUrgent, core.SeverityWarning, core.SeverityInfo}
 	kinds      = []core.TodayKind{
 		core.TodayRestored,
+		core.TodayLicenseUnusable,
+		core.TodayCheckoutsRefused,
 		core.TodayKeyLimited,
 		core.TodaySeatsShort,
 		core.TodayOverageDenied,
@@ -34,8 +36,8 @@ var (
 		core.TodayInvoicesVoid,
 		core.TodayDraftsOpen,
 		core.TodayDemandLost,
-		core.TodayServiceAccountExpired,
-		core.TodayServiceAccountExpires,
+		core.TodayExpired,
+		core.TodayExpires,
 		core.TodayLimitNear,
 		core.TodayContractEnds,
 		core.TodayCapNear,
@@ -82,7 +84,7 @@ type sharing struct {
 func (l *list) add(it item, worth int64) { l.entries = append(l.entries, &entry{it, worth}) }
 
 // count adds an item about one license, or counts the license in the item that is there for its party and date.
-func (l *list) count(it item, party string, worth int64) {
+func (l *list) count(it item, party string, worth int64) *entry {
 	of := sharing{it.Kind, party, it.Date}
 	if l.shared[of] == nil {
 		if l.shared == nil {
@@ -92,6 +94,7 @@ func (l *list) count(it item, party string, worth int64) {
 		l.shared[of] = l.entries[len(l.entries)-1]
 	}
 	l.shared[of].Count++
+	return l.shared[of]
 }
 
 // ordered returns the items, the most pressing first.

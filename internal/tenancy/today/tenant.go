@@ -19,10 +19,12 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-// OfTenant returns what needs a customer's people.
-func OfTenant(ctx context.Context, s *shard.Shard, id core.TenantID, may May, opt shard.ReadOptions) (core.Today, shard.Freshness, error) {
-	t := &tenantList{list: list{now: s.Now()}, shard: s, reader: s.NewReader(opt), id: id, may: may}
-	for _, add := range []func(context.Context) error{t.addVendors, t.addConcerns, t.addLimited, t.addDetails, t.addPeople, t.addBudgets, t.addServices, t.addLostAlerts, t.addRestored} {
+// OfTenant returns what needs a customer's people. refused are the checkouts that its machine has not seen.
+func OfTenant(ctx context.Context, s *shard.Shard, id core.TenantID, may May, opt shard.ReadOptions, refused ...license.RefusalRun) (core.Today, shard.Freshness, error) {
+	t := &tenantList{list: list{now: s.Now()}, shard: s, reader: s.NewReader(opt), id: id, may: may, refused: refused}
+	for _, add := range []func(context.Context) error{
+		t.addVendors, t.addConcerns, t.addSold, t.addLimited, t.addDetails, t.addPeople, t.addBudgets, t.addExpiring, t.addLostAlerts, t.addRestored,
+	} {
 		if err := add(ctx); err != nil {
 			return core.Today{}, shard.Freshness{}, fmt.Errorf("what needs %s: %w", id, err)
 		}
@@ -38,16 +40,18 @@ func OfTenant(ctx context.Context, s *shard.Shard, id core.TenantID, may May, op
 // tenantList gathers a customer's items.
 type tenantList struct {
 	list
-	shard   *shard.Shard
-	reader  *shard.Reader
-	id      core.TenantID
-	may     May
-	vendors map[core.VendorID]string // names
+	shard    *shard.Shard
+	reader   *shard.Reader
+	id       core.TenantID
+	may      May
+	vendors  map[core.VendorID]string // names
+	accepted map[core.VendorID]bool
+	refused  []license.RefusalRun
 }
 
 // addVendors reads the vendors' names, and adds those that wait.
 func (t *tenantList) addVendors(ctx context.Context) error {
-	t.vendors = make(map[core.VendorID]string)
+	t.vendors, t.accepted = make(map[core.VendorID]string), make(map[core.VendorID]bool)
 	ask := directory.ListLinks{TenantID: t.id, Limit: core.MaxListLimit}
 	for more := true; more; more = ask.Cursor != "" {
 		page, err := shard.FromDirectory(ctx, t.reader, directory.QueryLinks, &ask)
@@ -56,7 +60,7 @@ func (t *tenantList) addVendors(ctx context.Context) error {
 		}
 		for i := range page.Items {
 			v := &page.Items[i]
-			t.vendors[v.Link.VendorID] = v.Name
+			t.vendors[v.Link.VendorID], t.accepted[v.Link.VendorID] = v.Name, v.Link.AskedMillis == 0 && v.Link.BlockedMillis == 0
 			if v.Link.AskedMillis != 0 && v.Link.BlockedMillis == 0 && t.may(core.ActManageSettings) {
 				t.add(item{
 					Kind: core.TodayVendorWaits, Severity: core.SeverityWarning, Since: timeAt(v.Link.AskedMillis),
@@ -89,7 +93,13 @@ func (t *tenantList) addConcerns(ctx context.Context) error {
 	}
 	for i := range found.Licenses {
 		c := &found.Licenses[i]
-		about := item{LicenseID: c.LicenseID, Product: c.Product, VendorID: c.VendorID}
+		about := item{LicenseID: c.LicenseID, Product: c.Product, VendorID: c.VendorID, Units: c.Units}
+		switch c.Unusable {
+		case core.CauseSuspended:
+			t.unusable(about, string(c.VendorID), c.Unusable, c.Total, core.SeverityUrgent)
+		case core.CauseCustomerSuspended:
+			t.unusable(about, "", c.Unusable, c.Total, core.SeverityUrgent)
+		}
 		t.addSeats(about, c)
 		t.addAnswer(about, c)
 		if c.EndMillis != 0 && !c.Renews {
@@ -106,6 +116,7 @@ func (t *tenantList) addConcerns(ctx context.Context) error {
 	for i := 0; i < len(found.Sizes) && t.may(core.ActManageSettings); i++ {
 		t.addSize(&found.Sizes[i])
 	}
+	t.addRefused(append(found.Refused, t.refused...))
 	t.addSavings(core.TodayOverageWhileWaiting, found.WaitingCosts)
 	t.addSavings(core.TodayOverageWhileKept, found.KeptCosts)
 	if found.Wanted > 0 && t.may(core.ActReleaseLease) {

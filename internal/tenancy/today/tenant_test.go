@@ -128,6 +128,9 @@ func troubled(s *shardtest.Script) {
 		}}
 	})
 	shardtest.Query(s, license.QueryServiceAccounts, nil)
+	shardtest.Query(s, license.QueryExpiring, nil)
+	shardtest.Query(s, license.QueryClientCAs, nil)
+	shardtest.DirectoryQuery(s, directory.QueryLicenses, nil)
 	shardtest.Query(s, license.QueryLeavers, func(core.TenantID, *license.ListLeavers) license.Leavers {
 		return license.Leavers{Total: 2, Unstated: 3, Undecided: true}
 	})

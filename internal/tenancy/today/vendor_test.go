@@ -101,6 +101,9 @@ func TestWhatNeedsAVendor(t *testing.T) {
 		}}[asked%2]}
 	})
 	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) (page directory.LicensePage) {
+		if q.Status == core.LicenseGenerated {
+			return page
+		}
 		require.Equal(t, []any{core.VendorID("vector"), core.LicenseWaitingForTenant}, []any{q.VendorID, q.Status})
 		page.Items, page.Next = shardtest.Page([]directory.License{
 			{ID: "f", TenantID: "opel", ProductID: "ide", CreatedMillis: 7000}, {ID: "g", TenantID: "opel"},

@@ -32,27 +32,40 @@ func MailWeekly(ctx context.Context, s *shard.Shard) {
 
 // mailDue queues the mails that are due at a time.
 func mailDue(ctx context.Context, s *shard.Shard, now time.Time) error {
+	return mailEach(ctx, s, license.ListDueWeeks{NowMillis: now.UnixMilli()}, "weekly mail", func(ctx context.Context, due *license.DueWeek) error {
+		return mailWeek(ctx, s, due)
+	})
+}
+
+// mailer queues a mail for an account.
+type mailer func(context.Context, *license.DueWeek) error
+
+// mailEach does a job for the accounts that the groups of this node list.
+func mailEach(ctx context.Context, s *shard.Shard, ask license.ListDueWeeks, job string, mail mailer) error {
 	var errs []error
 	for _, group := range s.LicenseGroups() {
 		if s.Leads(group) && s.Format() >= license.OpMailWeek.Since {
-			errs = append(errs, mailGroup(ctx, s, group, now))
+			errs = append(errs, mailGroup(ctx, s, group, ask, job, mail))
 		}
 	}
 	return errors.Join(errs...)
 }
 
 // mailGroup goes on after an account that fails, and returns the last such error.
-func mailGroup(ctx context.Context, s *shard.Shard, group cluster.GroupID, now time.Time) (failed error) {
-	ask := license.ListDueWeeks{NowMillis: now.UnixMilli()}
+func mailGroup(ctx context.Context, s *shard.Shard, group cluster.GroupID, ask license.ListDueWeeks, job string, mail mailer) (failed error) {
 	for more := true; more; more = ask.From != 0 {
 		page, _, err := shard.ReadGroup(ctx, s, group, license.QueryDueWeeks, &ask, shard.ReadOptions{})
 		if err != nil {
 			return err
 		}
 		for i := 0; i < len(page.Items) && s.Leads(group) && ctx.Err() == nil; i++ {
-			err := panics.Catch(s.Logger(), panics.Job, func() error { return mailWeek(ctx, s, &page.Items[i]) }, "job", "weekly mail", "tenant", string(page.Items[i].TenantID))
+			err := panics.Catch(s.Logger(), panics.Job, func() error {
+				ctx, cancel := context.WithTimeout(ctx, weeklyTimeout)
+				defer cancel()
+				return mail(ctx, &page.Items[i])
+			}, "job", job, "tenant", string(page.Items[i].TenantID))
 			if err != nil {
-				failed = fmt.Errorf("the weekly mail of %s: %w", page.Items[i].TenantID, err)
+				failed = fmt.Errorf("the %s of %s: %w", job, page.Items[i].TenantID, err)
 			}
 		}
 		ask.From = page.Next
@@ -62,8 +75,6 @@ func mailGroup(ctx context.Context, s *shard.Shard, group cluster.GroupID, now t
 
 // mailWeek mails what an administrator's home page would say.
 func mailWeek(ctx context.Context, s *shard.Shard, due *license.DueWeek) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, weeklyTimeout)
-	defer cancel()
 	var all core.Today
 	if vendor, ok := due.TenantID.Vendor(); ok {
 		all, _, err = OfVendor(ctx, s, vendor, core.RoleAdmin.May, shard.ReadOptions{})

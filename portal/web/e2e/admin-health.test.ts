@@ -41,6 +41,7 @@ test('a node that is away and groups without leader stand on top, and afterwards
 
   await servers.kill('n2'); // one of three is no quorum
   await alert.getByText(/^2 of 3 nodes are down: nobody can check out/).waitFor(failover);
+  await page.getByRole('alert').filter({ hasText: /^Outage: .*Missing: n2, n3\. Start them/ }).getByRole('link', { name: 'Open the runbook' }).waitFor(failover);
   const failed = await checkOut(); // the balancer leads to n1
   expect(failed.status).toBe(503);
 

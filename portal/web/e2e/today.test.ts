@@ -43,7 +43,7 @@ test('a customer’s home says what to do, the most pressing first, and nothing 
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
   const lines = page.getByRole('region', { name: 'Today' }).getByRole('listitem');
-  await lines.first().getByText('DaVinci IDE is full: 2 people were turned away today').waitFor();
+  await lines.first().getByText('DaVinci IDE is full: 2 people were refused today').waitFor();
   await lines.getByText('PREEvision ends in 10 days, without renewal').waitFor();
   const chart = page.getByRole('region', { name: 'Peak seats, last 24 hours' });
   await chart.locator('.recharts-surface').first().waitFor();
@@ -60,7 +60,7 @@ test('a customer’s home says what to do, the most pressing first, and nothing 
   expect(await chart.getByRole('row').last().getByRole('cell').nth(1).textContent()).toBe('18');
 
   await checkout(cluster, 'zoe@mercedes.com', undefined, 'davinci-ide');
-  await lines.first().getByText('3 people were turned away today').waitFor();
+  await lines.first().getByText('3 people were refused today').waitFor();
   expect(await lines.first().getByRole('link', { name: 'Release a seat' }).getAttribute('href')).toBe('/leases?product=davinci-ide');
   await lines.first().getByRole('link', { name: 'Ask the vendor for more' }).click();
   await page.getByRole('dialog', { name: /DaVinci IDE/ }).waitFor();

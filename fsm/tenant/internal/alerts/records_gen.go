@@ -51,8 +51,8 @@ func (z factRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *reviewRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 7
-	o = append(o, 0x97)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendUint64(o, z.Sequence)
 	o = msgp.AppendInt64(o, z.Millis)
 	o = msgp.AppendInt64(o, z.ForgotMillis)
@@ -60,6 +60,7 @@ func (z *reviewRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Facts)
 	o = msgp.AppendInt64(o, z.HeadDay)
 	o = msgp.AppendInt64(o, z.MailedMonday)
+	o = msgp.AppendInt64(o, z.MailedExpiring)
 	return
 }
 
@@ -71,44 +72,78 @@ func (z *reviewRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 7 {
-		err = msgp.ArrayError{Wanted: 7, Got: zb0001}
-		return
-	}
-	z.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Sequence")
-		return
-	}
-	z.Millis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Millis")
-		return
-	}
-	z.ForgotMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "ForgotMillis")
-		return
-	}
-	bts, err = msgp.ReadExactBytes(bts, (z.Salt)[:])
-	if err != nil {
-		err = msgp.WrapError(err, "Salt")
-		return
-	}
-	z.Facts, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Facts")
-		return
-	}
-	z.HeadDay, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "HeadDay")
-		return
-	}
-	z.MailedMonday, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "MailedMonday")
-		return
+	for zb0001 > 0 {
+		z.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Sequence")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Millis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Millis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ForgotMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ForgotMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = msgp.ReadExactBytes(bts, (z.Salt)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "Salt")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Facts, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Facts")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.HeadDay, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "HeadDay")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.MailedMonday, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "MailedMonday")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.MailedExpiring, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "MailedExpiring")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -116,6 +151,6 @@ func (z *reviewRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *reviewRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }

@@ -149,3 +149,12 @@ func (t *Txn) SetMailedMonday(monday int64) {
 	t.reviewed.MailedMonday = monday
 	t.storeReviewed()
 }
+
+// MailedExpiring returns when the tenant was last told of what expires, in Unix milliseconds.
+func (s *State) MailedExpiring() int64 { return s.reviewed.MailedExpiring }
+
+// SetMailedExpiring stores what MailedExpiring returns.
+func (t *Txn) SetMailedExpiring(millis int64) {
+	t.reviewed.MailedExpiring = millis
+	t.storeReviewed()
+}

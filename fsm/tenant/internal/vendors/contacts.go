@@ -99,6 +99,7 @@ func (t *Txn) applyInviteContact(p *license.InviteContact) (*license.ContactResu
 	t.auditContact(actionContactInvite, actor, &p.By, p.TenantID)
 	t.Mail(mails.KindSignUpInvitation, &mails.SignUpInvitation{
 		BaseURL: p.BaseURL, Customer: p.TenantID, Company: p.Company, Email: c.Email, Name: c.Name, VendorName: p.VendorName, Language: p.Language, Count: p.Licenses,
+		Plan: p.Plan,
 	}, 0)
 	return r, nil
 }

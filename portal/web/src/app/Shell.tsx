@@ -1,6 +1,6 @@
 import { AppShell, Burger, Group, NavLink, ScrollArea, Stack, Text } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
-import { useEffect, useMemo, useRef } from 'react';
+import { Suspense, useEffect, useMemo, useRef } from 'react';
 import { Link, Outlet, useLocation } from 'react-router';
 
 import { useSession } from '../api/session';
@@ -63,6 +63,7 @@ export default function Shell({ definition }: { definition: SiteDefinition }) {
         <AppShell.Main id="main" ref={main} tabIndex={-1} maw={1440}>
           {definition.live ? <Interrupted /> : <Away />}
           <Suspended />
+          {definition.Banner && <Suspense><definition.Banner /></Suspense>}
           {tab !== undefined && entry !== undefined && entry.tabs.length > 1 && <EntryTabs entry={entry} here={tab} />}
           <Outlet />
         </AppShell.Main>

@@ -56,6 +56,8 @@ export interface SiteDefinition {
   actions: readonly QuickAction[];
   /** What the palette finds besides pages and actions; its file comes with the first search. */
   finder?: () => Promise<{ find: Finder }>;
+  /** Stands above every page. */
+  Banner?: ComponentType;
   /** Whether there is a stream of events. */
   live: boolean;
 }

@@ -1,4 +1,5 @@
 import { IconBuilding, IconBuildingStore, IconListCheck, IconReceipt, IconSend, IconServer2, IconShieldX } from '@tabler/icons-react';
+import { lazy } from 'react';
 
 import type { SiteDefinition } from '../app/pages';
 import { navText as nav } from '../text/admin-nav';
@@ -7,6 +8,7 @@ import { salesNav } from '../text/sales-nav';
 /** The operators' portal, on the admin address. */
 export const definition: SiteDefinition = {
   live: false,
+  Banner: lazy(() => import('../pages/admin/Outage')),
   open: [{ path: 'login', load: () => import('../pages/shared/LogIn') }],
   pages: [
     { path: 'cluster', nav: { label: nav.cluster, icon: IconServer2 }, load: () => import('../pages/admin/Cluster') },

@@ -3,6 +3,15 @@
 import { inLanguage } from '../language';
 
 const en = {
+  outage: {
+    title: (groups: string) => `Outage: customers in ${groups} can’t check out`,
+    directory: 'Outage: the directory has no leader, so sign-ups and new licenses wait',
+    noMajority: (nodes: string) => `Missing: ${nodes}. Start them. If their data is lost, see “cluster recover --help” and “cluster restore --help”.`,
+    noLeader: 'Enough nodes answer, but none leads. If this lasts, compare their clocks and logs.',
+    doctor: '“cloudlicenses cluster doctor” says more and collects what support needs.',
+    runbook: 'Open the runbook',
+    cluster: 'See nodes and groups',
+  },
   calm: 'Everything is healthy, and nothing went wrong in the last 24 hours.',
   calmSince: (time: string) => `Everything is healthy. The history begins with the start of the longest-running node (${time}).`,
   ended: {
@@ -64,6 +73,15 @@ const en = {
 };
 
 const de: typeof en = {
+  outage: {
+    title: (groups) => `Ausfall: Hier können Kunden nichts belegen: ${groups}`,
+    directory: 'Ausfall: Das Verzeichnis hat keinen Leader, Registrierungen und neue Lizenzen warten',
+    noMajority: (nodes) => `Es fehlen: ${nodes}. Starten Sie sie. Sind ihre Daten verloren, siehe „cluster recover --help“ und „cluster restore --help“.`,
+    noLeader: 'Genug Knoten antworten, aber keiner führt. Hält das an, vergleichen Sie ihre Uhren und Logs.',
+    doctor: '„cloudlicenses cluster doctor“ sagt mehr und sammelt, was der Support braucht.',
+    runbook: 'Runbook öffnen',
+    cluster: 'Knoten und Gruppen ansehen',
+  },
   calm: 'Alles in Ordnung. Auch in den letzten 24 Stunden gab es keine Störung.',
   calmSince: (time) => `Alles in Ordnung. Der Verlauf beginnt mit dem Start des am längsten laufenden Knotens (${time}).`,
   ended: {

@@ -8,6 +8,20 @@ const some = (n: number, one: string, many: string): string => `${formatCount(n)
 const amount = (n: number, currency: string | undefined): string => (currency === undefined ? formatCount(n) : formatMoney(n, currency));
 const joined = (parts: (string | false)[], and: string): string => parts.filter((p) => p !== false).join(and);
 
+/** A pool with weights has units. */
+const seatsOrUnits = (n: number, units: boolean, kind = ''): string => (units ? some(n, `${kind}unit`, `${kind}units`) : some(n, `${kind}seat`, `${kind}seats`));
+const germanSeats = (n: number, units: boolean, kind = ''): string =>
+  (units ? some(n, `${kind} Einheit`.trim(), `${kind} Einheiten`.trim()) : some(n, kind ? `${kind}n Platz` : 'Platz', `${kind} Plätze`.trim()));
+
+interface Unusable {
+  cause: string;
+  count: number;
+  seats: number;
+  limit: number;
+  product_name: string;
+  vendor_name: string;
+}
+
 interface Use {
   percent: number;
   used: number;
@@ -20,20 +34,36 @@ const wann = (days: number): string => ['heute', 'morgen'][days] ?? `in ${days} 
 
 const en = {
   seatsShort: (product: string, full: boolean, people: number, waiting: number) =>
-    `${product}${full ? ' is full' : ''}: ${joined([people > 0 && `${some(people, 'person was', 'people were')} turned away today`, waiting > 0 && `${some(waiting, 'is', 'are')} waiting`], ' and ')}`,
-  seatsFull: (product: string, seats: number) => (seats === 1 ? `The only seat of ${product} is taken` : `All ${formatCount(seats)} seats of ${product} are taken`),
+    `${product}${full ? ' is full' : ''}: ${joined([people > 0 && `${some(people, 'person was', 'people were')} refused today`, waiting > 0 && `${some(waiting, 'is', 'are')} waiting`], ' and ')}`,
+  seatsFull: (product: string, seats: number, units: boolean) => (seats === 1 ? `The only seat of ${product} is in use` : `All ${formatCount(seats)} ${units ? 'units' : 'seats'} of ${product} are in use`),
   overageDenied: (product: string, n: number) => `${product}: ${some(n, 'checkout was', 'checkouts were')} refused today because overage is turned off`,
-  serviceEnds: (name: string, day: string, over: boolean) => `The service account “${name}” ${over ? 'expired' : 'expires'} on ${formatDay(day)}`,
+  refused: (n: number, product: string, key: string) => `${some(n, 'checkout', 'checkouts')}${product && ` of ${product}`}${key && ` by “${key}”`} ${n === 1 ? 'was' : 'were'} refused`,
+  expiry: (what: string, name: string, others: number, day: string, over: boolean) =>
+    `${{ key: 'The API key', client_ca: 'The client CA', revocation_list: 'The revocation list of' }[what] ?? 'The service account'} “${name}”${others > 0 ? ` and ${formatCount(others)} more` : ''} ${over ? 'expired' : others > 0 ? 'expire' : 'expires'} on ${formatDay(day)}`,
+  needsPlan: (seats: number, limit: number): string =>
+    (limit > 0 && seats > limit ? `${formatCount(seats)} seats are needed, and the plan has ${formatCount(limit)}` : 'the plan has no room beside the other licenses'),
+  unusable: (u: Unusable): string => `${u.count === 1 ? u.product_name : `${formatCount(u.count)} licenses`} can’t be used: ${{
+    plan: en.needsPlan(u.seats, u.limit), suspended: `suspended by ${u.vendor_name || 'you'}`, customer_suspended: 'the operator has suspended the account',
+  }[u.cause] ?? 'not delivered yet'}`,
+  askAbout: (cause: string, vendor: string): string =>
+    ({ plan: 'Delivery follows by itself once your plan is large enough.', suspended: `Ask ${vendor} to lift the suspension.`, customer_suspended: 'Ask your operator to resume it.' })[cause] ?? `Ask ${vendor} to deliver.`,
+  offerUnfit: (why: string) => `These licenses don’t fit your plan: ${why}. They are delivered once you upgrade.`,
+  vendorCan: {
+    plan: 'Ask the customer to upgrade. Delivery then follows by itself.',
+    suspended: 'The customer’s checkouts are refused until you resume the license.',
+    customer_suspended: 'The customer has to settle this with the operator.',
+    not_delivered: 'Deliver it on the license’s page.',
+  } as Partial<Record<string, string>>,
   keyLimited: (key: string, n: number) => `“${key}” is at its rate limit: ${some(n, 'checkout was', 'checkouts were')} refused`,
   companyLimited: (key: string, n: number) => `Your company is at its rate limit: ${some(n, 'checkout', 'checkouts')} by “${key}” ${n === 1 ? 'was' : 'were'} refused`,
   capNear: (name: string, u: Use) => `${name} has used ${formatPercent(u.percent / 100)} of this month’s overage cap: ${amount(u.used, u.currency)} of ${amount(u.limit, u.currency)}`,
   seatsWanted: (n: number) => (n === 1 ? 'A colleague is asking for a seat that someone else holds' : `Colleagues are asking for ${formatCount(n)} seats that others hold`),
   vendorWaits: (vendor: string) => `${vendor} wants to provide licenses to you`,
   priceRaised: (vendor: string, product: string, n: number, day: string) => `${vendor} is raising the price of ${n === 1 ? product : `${formatCount(n)} licenses`} on ${formatDay(day)}`,
-  asked: (wanted: number) => `You have asked the vendor for ${some(wanted, 'committed seat', 'committed seats')}.`,
-  seatsGranted: (vendor: string, product: string, seats: number) => `${vendor} has answered your request: ${product} now has ${some(seats, 'committed seat', 'committed seats')}`,
-  seatsDeclined: (vendor: string, product: string, wanted: number) => `${vendor} has declined your request for ${some(wanted, 'committed seat', 'committed seats')} of ${product}`,
-  seatsRequested: (customer: string, product: string, wanted: number, seats: number) => `${customer} is asking for ${some(wanted, 'committed seat', 'committed seats')} of ${product} instead of ${formatCount(seats)}`,
+  asked: (wanted: number, units: boolean) => `You have asked the vendor for ${seatsOrUnits(wanted, units, 'committed ')}.`,
+  seatsGranted: (vendor: string, product: string, seats: number, units: boolean) => `${vendor} has answered your request: ${product} now has ${seatsOrUnits(seats, units, 'committed ')}`,
+  seatsDeclined: (vendor: string, product: string, wanted: number, units: boolean) => `${vendor} has declined your request for ${seatsOrUnits(wanted, units, 'committed ')} of ${product}`,
+  seatsRequested: (customer: string, product: string, wanted: number, seats: number, units: boolean) => `${customer} is asking for ${seatsOrUnits(wanted, units, 'committed ')} of ${product} instead of ${formatCount(seats)}`,
   limitNear: (size: string, name: string, u: Use) =>
     `You have ${formatCount(u.used)} of at most ${formatCount(u.limit)} ${{ users: 'users', keys: 'API keys', group_entries: `entries in the group ${name}` }[size] ?? `named users for ${name}`}`,
   limitNearDetail: 'Remove what is no longer needed, or ask your operator for a higher limit. The Enterprise plan takes 100,000.',
@@ -51,9 +81,9 @@ const en = {
   restoredVendor: 'Keys and licenses that you revoked in that time are back. Generate new licenses again, and say until when they are billed. Invoicing waits until you confirm the next number.',
   alertsLost: (service: string) => `Alerts don’t reach ${service}`,
   alertsOpen: (n: number) => `${some(n, 'alert is', 'alerts are')} open`,
-  youNeed: (product: string, seats: number) => `${product} is ${some(seats, 'seat', 'seats')} short`,
-  customerNeeds: (customer: string, product: string, seats: number) => `${customer} needs ${some(seats, 'more seat', 'more seats')} of ${product}`,
-  lost: (people: number, days: number) => (days === 1 ? `${some(people, 'person was', 'people were')} turned away on one of the last 7 days.` : `Up to ${some(people, 'person', 'people')} a day ${people === 1 ? 'was' : 'were'} turned away on ${days} of the last 7 days.`),
+  youNeed: (product: string, seats: number, units: boolean) => `${product} is ${seatsOrUnits(seats, units)} short`,
+  customerNeeds: (customer: string, product: string, seats: number, units: boolean) => `${customer} needs ${seatsOrUnits(seats, units, 'more ')} of ${product}`,
+  lost: (people: number, days: number) => (days === 1 ? `${some(people, 'person was', 'people were')} refused on one of the last 7 days.` : `Up to ${some(people, 'person', 'people')} a day ${people === 1 ? 'was' : 'were'} refused on ${days} of the last 7 days.`),
   licenseEnds: (vendor: string, product: string, n: number, days: number) => `${n === 1 ? `${product} ends` : `${formatCount(n)} licenses from ${vendor} end`} ${when(days)}, without renewal`,
   contractEnds: (customer: string, product: string, n: number, days: number) => `${customer}: ${n === 1 ? `the contract for ${product} ends` : `${formatCount(n)} contracts end`} ${when(days)}, without renewal`,
   contractRenews: (customer: string, product: string, n: number, days: number) => `${customer}: ${n === 1 ? `the contract for ${product} renews` : `${formatCount(n)} contracts renew`} automatically ${when(days + 1)}`,
@@ -79,6 +109,11 @@ const en = {
     deny_while_kept: 'Refuse such overage',
     raiseLimit: 'Raise limit',
     extend: 'Extend',
+    replace: 'Replace',
+    upgrade: 'Upgrade',
+    overageRules: 'View overage rules',
+    seatRules: 'View seat rules',
+    audit: 'View audit log',
     keys: 'View keys',
     changeCap: 'Change cap',
     costs: 'View costs',
@@ -99,19 +134,34 @@ const en = {
 const de: typeof en = {
   seatsShort: (product, full, people, waiting) =>
     `${product}${full ? ' ist voll belegt' : ''}: ${joined([people > 0 && `${some(people, 'Person wurde', 'Personen wurden')} heute abgewiesen`, waiting > 0 && some(waiting, 'wartet', 'warten')], ', ')}`,
-  seatsFull: (product, seats) => (seats === 1 ? `Der einzige Platz von ${product} ist belegt` : `Alle ${formatCount(seats)} Plätze von ${product} sind belegt`),
+  seatsFull: (product, seats, units) => (seats === 1 ? `Der einzige Platz von ${product} ist belegt` : `Alle ${formatCount(seats)} ${units ? 'Einheiten' : 'Plätze'} von ${product} sind belegt`),
   overageDenied: (product, n) => `${product}: ${some(n, 'Belegung wurde', 'Belegungen wurden')} heute abgewiesen, weil Mehrnutzung ausgeschaltet ist`,
-  serviceEnds: (name, day, over) => `Das Dienstkonto „${name}“ ${over ? 'ist' : 'läuft'} am ${formatDay(day)} ${over ? 'abgelaufen' : 'ab'}`,
+  refused: (n, product, key) => `${some(n, 'Belegung', 'Belegungen')}${product && ` von ${product}`}${key && ` durch „${key}“`} ${n === 1 ? 'wurde' : 'wurden'} abgewiesen`,
+  expiry: (what, name, others, day, over) =>
+    `${{ key: 'Der API-Schlüssel', client_ca: 'Die Client-CA', revocation_list: 'Die Sperrliste von' }[what] ?? 'Das Dienstkonto'} „${name}“ ${others > 0 ? `und ${formatCount(others)} weitere ${over ? 'sind' : 'laufen'}` : over ? 'ist' : 'läuft'} am ${formatDay(day)} ${over ? 'abgelaufen' : 'ab'}`,
+  needsPlan: (seats, limit) => (limit > 0 && seats > limit ? `Nötig sind ${formatCount(seats)} Plätze, der Tarif hat ${formatCount(limit)}` : 'Der Tarif reicht neben den anderen Lizenzen nicht aus'),
+  unusable: (u) => `${u.count === 1 ? `${u.product_name} ist` : `${formatCount(u.count)} Lizenzen sind`} nicht nutzbar: ${{
+    plan: de.needsPlan(u.seats, u.limit), suspended: `von ${u.vendor_name || 'Ihnen'} ausgesetzt`, customer_suspended: 'Der Betreiber hat das Konto gesperrt',
+  }[u.cause] ?? 'noch nicht zugestellt'}`,
+  askAbout: (cause, vendor) =>
+    ({ plan: 'Die Zustellung folgt von selbst, sobald Ihr Tarif reicht.', suspended: `Bitten Sie ${vendor}, die Aussetzung aufzuheben.`, customer_suspended: 'Wenden Sie sich an Ihren Betreiber.' })[cause] ?? `Bitten Sie ${vendor} um die Zustellung.`,
+  offerUnfit: (why) => `Diese Lizenzen passen nicht in Ihren Tarif: ${why}. Sie werden nach einem Tarifwechsel zugestellt.`,
+  vendorCan: {
+    plan: 'Bitten Sie den Kunden um einen größeren Tarif. Die Zustellung folgt dann von selbst.',
+    suspended: 'Die Belegungen des Kunden werden abgewiesen, bis Sie die Lizenz fortsetzen.',
+    customer_suspended: 'Der Kunde muss das mit dem Betreiber klären.',
+    not_delivered: 'Stellen Sie sie auf der Seite der Lizenz zu.',
+  },
   keyLimited: (key, n) => `„${key}“ hat sein Anfragelimit erreicht: ${some(n, 'Belegung wurde', 'Belegungen wurden')} abgewiesen`,
   companyLimited: (key, n) => `Ihr Unternehmen hat sein Anfragelimit erreicht: ${some(n, 'Belegung', 'Belegungen')} von „${key}“ ${n === 1 ? 'wurde' : 'wurden'} abgewiesen`,
   capNear: (name, u) => `${name} hat ${formatPercent(u.percent / 100)} der monatlichen Obergrenze für Mehrnutzung verbraucht: ${amount(u.used, u.currency)} von ${amount(u.limit, u.currency)}`,
   seatsWanted: (n) => (n === 1 ? 'Jemand bittet um einen Platz, der belegt ist' : `Es gibt ${formatCount(n)} Bitten um Plätze, die belegt sind`),
   vendorWaits: (vendor) => `${vendor} möchte Ihnen Lizenzen bereitstellen`,
   priceRaised: (vendor, product, n, day) => `${vendor} erhöht zum ${formatDay(day)} den Preis von ${n === 1 ? product : `${formatCount(n)} Lizenzen`}`,
-  asked: (wanted) => `Sie haben beim Hersteller ${some(wanted, 'festen Platz', 'feste Plätze')} angefragt.`,
-  seatsGranted: (vendor, product, seats) => `${vendor} hat Ihre Anfrage beantwortet: ${product} hat jetzt ${some(seats, 'festen Platz', 'feste Plätze')}`,
-  seatsDeclined: (vendor, product, wanted) => `${vendor} hat Ihre Anfrage über ${some(wanted, 'festen Platz', 'feste Plätze')} für ${product} abgelehnt`,
-  seatsRequested: (customer, product, wanted, seats) => `${customer} bittet um ${some(wanted, 'festen Platz', 'feste Plätze')} für ${product} statt ${formatCount(seats)}`,
+  asked: (wanted, units) => `Sie haben beim Hersteller ${germanSeats(wanted, units, 'feste')} angefragt.`,
+  seatsGranted: (vendor, product, seats, units) => `${vendor} hat Ihre Anfrage beantwortet: ${product} hat jetzt ${germanSeats(seats, units, 'feste')}`,
+  seatsDeclined: (vendor, product, wanted, units) => `${vendor} hat Ihre Anfrage über ${germanSeats(wanted, units, 'feste')} für ${product} abgelehnt`,
+  seatsRequested: (customer, product, wanted, seats, units) => `${customer} bittet um ${germanSeats(wanted, units, 'feste')} für ${product} statt ${formatCount(seats)}`,
   limitNear: (size, name, u) =>
     `Sie haben ${formatCount(u.used)} von höchstens ${formatCount(u.limit)} ${{ users: 'Benutzern', keys: 'API-Schlüsseln', group_entries: `Einträgen in der Gruppe ${name}` }[size] ?? `benannten Benutzern für ${name}`}`,
   limitNearDetail: 'Entfernen Sie, was nicht mehr gebraucht wird, oder bitten Sie Ihren Betreiber um ein höheres Limit. Der Tarif Enterprise erlaubt 100.000.',
@@ -129,8 +179,8 @@ const de: typeof en = {
   restoredVendor: 'In dieser Zeit widerrufene Schlüssel und Lizenzen gelten wieder. Erzeugen Sie neue Lizenzen erneut, und geben Sie an, bis wann sie abgerechnet sind. Rechnungen warten, bis Sie die nächste Nummer bestätigen.',
   alertsLost: (service) => `Warnungen erreichen ${service} nicht`,
   alertsOpen: (n) => `${some(n, 'Warnung ist', 'Warnungen sind')} offen`,
-  youNeed: (product, seats) => `Bei ${product} ${seats === 1 ? 'fehlt' : 'fehlen'} ${some(seats, 'Platz', 'Plätze')}`,
-  customerNeeds: (customer, product, seats) => `${customer} braucht ${some(seats, 'weiteren Platz', 'weitere Plätze')} für ${product}`,
+  youNeed: (product, seats, units) => `Bei ${product} ${seats === 1 ? 'fehlt' : 'fehlen'} ${germanSeats(seats, units)}`,
+  customerNeeds: (customer, product, seats, units) => `${customer} braucht ${germanSeats(seats, units, 'weitere')} für ${product}`,
   lost: (people, days) => (days === 1 ? `An einem der letzten 7 Tage ${people === 1 ? 'wurde' : 'wurden'} ${some(people, 'Person', 'Personen')} abgewiesen.` : `An ${days} der letzten 7 Tage ${people === 1 ? 'wurde je eine Person' : `wurden bis zu ${formatCount(people)} Personen`} abgewiesen.`),
   licenseEnds: (vendor, product, n, days) => `${n === 1 ? `${product} endet` : `${formatCount(n)} Lizenzen von ${vendor} enden`} ${wann(days)}, ohne Verlängerung`,
   contractEnds: (customer, product, n, days) => `${customer}: ${n === 1 ? `Der Vertrag für ${product} endet` : `${formatCount(n)} Verträge enden`} ${wann(days)}, ohne Verlängerung`,
@@ -157,6 +207,11 @@ const de: typeof en = {
     deny_while_kept: 'Solche Mehrnutzung abweisen',
     raiseLimit: 'Limit erhöhen',
     extend: 'Verlängern',
+    replace: 'Ersetzen',
+    upgrade: 'Tarif wechseln',
+    overageRules: 'Regeln ansehen',
+    seatRules: 'Platzregeln ansehen',
+    audit: 'Audit-Log ansehen',
     keys: 'Schlüssel ansehen',
     changeCap: 'Obergrenze ändern',
     costs: 'Kosten ansehen',

@@ -13,12 +13,12 @@ import { When } from '../../parts/When';
 import { Count } from '../../parts/numbers';
 import { adminText } from '../../text/admin';
 import { watchText } from '../../text/admin-watch';
-import { groupName, largestLag, type Cluster as ClusterView, type Group, type Node } from './health';
+import { fittingHours, groupName, largestLag, type Cluster as ClusterView, type Group, type Node } from './health';
 import { Load } from './Load';
 import { Past } from './Past';
 import { Replicas } from './Replicas';
 import { Today } from './Today';
-import { useOutbox } from './data';
+import { useCluster, useIncidents, useOutbox } from './data';
 import { formatBytes, formatMillis } from './measures';
 
 const text = adminText.cluster;
@@ -29,7 +29,7 @@ type Machine = Schemas['Machine'];
 
 /** Nodes and groups, read anew every two seconds; what is wrong stands on top. */
 export default function Cluster() {
-  const query = useApi<ClusterView>(['cluster'], (signal) => api.GET('/v1/cluster', { signal }), { refetchInterval: refreshMillis, staleTime: 0 });
+  const query = useCluster(refreshMillis);
   const machines = useApi(['machines'], (signal) => api.GET('/v1/machines', { signal }), { refetchInterval: machinesMillis }).data;
   const nodeColumns = useMemo(() => columnsOfNodes(query.data?.groups ?? [], machines?.items ?? []), [query.data, machines]);
   const failing = query.error !== null;
@@ -74,7 +74,8 @@ const periods = Object.entries(watchText.load.periods).map(([value, label]) => (
 function OverTime() {
   const { hours: asked } = useFilters(['hours']);
   const setFilters = useSetFilters();
-  const hours = periods.find((p) => p.value === asked)?.value ?? '24';
+  const incidents = useIncidents();
+  const hours = periods.find((p) => p.value === asked)?.value ?? String(fittingHours(periods.map((p) => Number(p.value)), incidents.data?.items ?? [], incidents.dataUpdatedAt));
   return (
     <Section id="load" title={watchText.load.title} aside={<SegmentedControl size="xs" aria-label={watchText.load.period} value={hours} onChange={(value) => setFilters({ hours: value })} data={periods} />}>
       <Load hours={Number(hours)} />
@@ -91,7 +92,7 @@ function Figures({ cluster }: { cluster: ClusterView | undefined }) {
   const deliveries = outbox.data?.groups ?? [];
   const waiting = deliveries.reduce((sum, g) => sum + g.pending.mails + g.pending.webhooks, 0);
   const dead = deliveries.reduce((sum, g) => sum + g.dead.mails + g.dead.webhooks, 0);
-  const part = (n: number, all: number) => text.of(formatCount(n), formatCount(all));
+  const part = (n: number, all: number) => <span style={{ color: n < all ? 'var(--portal-bad)' : undefined }}>{text.of(formatCount(n), formatCount(all))}</span>;
   return (
     <SimpleGrid cols={{ base: 2, lg: 4 }} spacing="sm">
       <Stat label={text.nodes} pending={pending} value={part(nodes.filter((n) => n.state === 'alive').length, nodes.length)} hint={regions === '' ? undefined : text.nodesHint(regions)} />

@@ -10,20 +10,20 @@ import { adminText } from '../../text/admin';
 import { watchText as text } from '../../text/admin-watch';
 import { todayText } from '../../text/today';
 import { paths, useInvoiceSettings } from '../shared/invoices/data';
-import { useOutbox } from './data';
+import { useIncidents, useOutbox } from './data';
 import { groupName, troubles, type Cluster } from './health';
 import { TenantLink } from './TenantLink';
 
 type Incident = Schemas['Incident'];
 
-const refreshMillis = 5_000;
+const refreshMillis = 60_000;
 const dayMillis = 24 * 3_600_000;
 
 /** What is wrong now, then what went wrong in the last 24 hours, and whom it hurt. */
 export function Today({ cluster, failed, children }: { cluster: Cluster | undefined; failed: unknown; children: ReactNode }) {
-  const query = useApi(['incidents'], (signal) => api.GET('/v1/incidents', { signal }), { refetchInterval: refreshMillis });
+  const query = useIncidents();
   const outbox = useOutbox();
-  const unpriced = useApi(['enterprise-fee'], (signal) => api.GET('/v1/billing/unpriced', { signal }), { refetchInterval: 12 * refreshMillis });
+  const unpriced = useApi(['enterprise-fee'], (signal) => api.GET('/v1/billing/unpriced', { signal }), { refetchInterval: refreshMillis });
   const invoicing = useInvoiceSettings();
   const incidents = query.data?.items ?? [];
   const undeliverable = outbox.data?.groups.reduce((sum, g) => sum + g.dead.mails, 0) ?? 0;

@@ -28,3 +28,15 @@ const historyMillis = 10_000;
 export function useHistory(): UseQueryResult<Schemas['History'], Problem> {
   return useApi(['history'], (signal) => api.GET('/v1/history', { signal }), { refetchInterval: historyMillis });
 }
+
+/** Nodes and groups, as they are now. */
+export function useCluster(everyMillis: number): UseQueryResult<Schemas['Cluster'], Problem> {
+  return useApi(['cluster'], (signal) => api.GET('/v1/cluster', { signal }), { refetchInterval: everyMillis, staleTime: 0 });
+}
+
+const incidentsMillis = 5_000;
+
+/** What went wrong in the last 24 hours. */
+export function useIncidents() {
+  return useApi(['incidents'], (signal) => api.GET('/v1/incidents', { signal }), { refetchInterval: incidentsMillis });
+}

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { lagOf, largestLag, laggingEntries, troubles, type Cluster, type Group, type Node } from './health';
+import { fittingHours, lagOf, largestLag, laggingEntries, outageOf, troubles, type Cluster, type Group, type Node } from './health';
 
 const node = (id: string, state: Node['state'] = 'alive'): Node => ({ id, state, http: '', region: 'eu', zone: 'a', version: '1' });
 const group = (id: number, leader: string | null, applied: readonly number[]): Group => ({
@@ -41,4 +41,17 @@ test('most nodes being away is one trouble, which says what it means', () => {
   const groups = [group(0, null, [5_000, -1, -1]), group(1, null, [5_000, -1, -1])];
   const found = troubles({ nodes: [node('n1'), node('n2', 'dead'), node('n3', 'suspect')], groups });
   expect(found.map((t) => t.text)).toEqual([expect.stringMatching(/^2 of 3 nodes are down: nobody can check out in license group 1 /)]);
+});
+
+test('an outage names the nodes that a majority lacks', () => {
+  const nodes = [node('n1'), node('n2', 'dead'), node('n3', 'dead')];
+  expect(outageOf({ nodes, groups: [group(1, 'n1', [1, 1, 1])] })).toBeUndefined();
+  expect(outageOf({ nodes, groups: [group(0, null, [1, -1, -1]), group(1, null, [1, -1, -1])] })).toMatchObject({ checkouts: true, missing: 'n2, n3' });
+  expect(outageOf({ nodes: ['n1', 'n2', 'n3'].map((id) => node(id)), groups: [group(0, null, [1, 1, -1])] })).toMatchObject({ checkouts: false, missing: '' });
+});
+
+test('the period fits the latest outage', () => {
+  const outage = { kind: 'outage' as const, of: ['1'], from: '2026-12-24T20:00:00Z', to: null, failed_requests: 0, tenants_hurt: 0, hurt_most: [] };
+  const after = (hours: number) => fittingHours([1, 6, 24], [outage], Date.parse(outage.from) + hours * 3_600_000);
+  expect([after(0.1), after(2), after(30), fittingHours([1, 6, 24], [], 0)]).toEqual([1, 6, 24, 24]);
 });

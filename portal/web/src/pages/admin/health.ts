@@ -67,3 +67,32 @@ export function troubles({ nodes, groups }: Cluster, lasting: readonly Schemas['
   }
   return [...bad, ...warn];
 }
+
+export interface Outage {
+  /** The groups without a leader. */
+  groups: string;
+  /** Whether one of them holds tenants. */
+  checkouts: boolean;
+  /** The nodes that a group lacks for a majority; empty: all have theirs. */
+  missing: string;
+}
+
+/** What can't be written to now; undefined while every group has a leader. */
+export function outageOf({ nodes, groups }: Cluster): Outage | undefined {
+  const leaderless = groups.filter((g) => g.leader === null);
+  if (leaderless.length === 0) return undefined;
+  const states = new Map(nodes.map((n) => [n.id, n.state]));
+  const missing = leaderless.flatMap((g) => {
+    const voters = g.replicas.filter((r) => r.role !== 'learner');
+    const gone = voters.filter((r) => r.role === 'unknown' || states.get(r.node) !== 'alive');
+    return 2 * gone.length >= voters.length ? gone.map((r) => r.node) : [];
+  });
+  const holding = leaderless.filter((g) => g.id !== 0);
+  return { groups: holding.map((g) => formatMidSentence(groupName(g))).join(', '), checkouts: holding.length > 0, missing: [...new Set(missing)].toSorted().join(', ') };
+}
+
+/** The shortest of some periods, in hours, that shows the latest outage from its start; 24 without one. */
+export function fittingHours(periods: readonly number[], incidents: readonly Schemas['Incident'][], now: number): number {
+  const began = Math.max(...incidents.filter((i) => i.kind === 'outage' || i.failed_requests > 0 || (i.kind === 'node' && i.to === null)).map((i) => Date.parse(i.from)));
+  return Number.isFinite(began) ? (periods.find((hours) => now - began < hours * 3_600_000) ?? Math.max(...periods)) : 24;
+}

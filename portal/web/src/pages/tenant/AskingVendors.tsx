@@ -1,6 +1,7 @@
-import { Button, Group, List, Modal, Stack, Text } from '@mantine/core';
+import { Anchor, Button, Group, List, Modal, Stack, Text } from '@mantine/core';
 import { IconBuildingStore } from '@tabler/icons-react';
 import type { UseQueryResult } from '@tanstack/react-query';
+import { Link } from 'react-router';
 
 import { api, type Schemas } from '../../api/client';
 import { useApi, useWrite, type Page } from '../../api/hooks';
@@ -16,6 +17,7 @@ import { weightInWords } from '../../parts/weights';
 import { contractText } from '../../text/contracts';
 import { askingText as text } from '../../text/tenant';
 import { weightsText } from '../../text/weights';
+import { todayText } from '../../text/today';
 
 type Vendor = Schemas['LinkedVendor'];
 
@@ -62,12 +64,27 @@ function Offer({ vendor, onDecided }: { vendor: Vendor; onDecided?: () => void }
       <List size="sm">
         {vendor.waiting_licenses.map((offer) => <Offered key={offer.license_id} offer={offer} />)}
       </List>
+      <Unfit vendor={vendor} />
       <Text size="sm">{contractText.offer.binds}</Text>
       <Group gap="xs">
         <Button size="xs" loading={accept.isPending} disabled={refuse.isPending} onClick={() => accept.mutate(undefined)}>{text.accept}</Button>
         <Button size="xs" variant="default" loading={refuse.isPending} disabled={accept.isPending} onClick={() => refuse.mutate(undefined)}>{text.refuse}</Button>
       </Group>
     </Stack>
+  );
+}
+
+/** Says so if the licenses that begin first don't fit the plan. */
+function Unfit({ vendor }: { vendor: Vendor }) {
+  const plan = useApi(['plan'], (signal) => api.GET('/api/v1/plan', { signal })).data;
+  if (plan === undefined) return null;
+  const firstEnd = vendor.waiting_licenses.map((l) => l.contract.end_date ?? '9999').toSorted()[0] ?? '';
+  const seats = vendor.waiting_licenses.filter((l) => (l.contract.start_date ?? '') <= firstEnd).reduce((sum, l) => sum + l.entitlement.total_licenses, 0);
+  if (plan.seats.in_use + seats <= (plan.seats.limit ?? Infinity) && plan.vendors.in_use < (plan.vendors.limit ?? Infinity)) return null;
+  return (
+    <Text size="sm" c="var(--portal-bad)">
+      {todayText.offerUnfit(todayText.needsPlan(seats, plan.seats.limit ?? 0))} <Anchor component={Link} to="/settings" inherit>{todayText.actions.upgrade}</Anchor>
+    </Text>
   );
 }
 

@@ -3,6 +3,7 @@ import { useState, type ReactNode } from 'react';
 import { may, useSession, type Permission } from '../../api/session';
 import { InboxAction as Action } from '../../parts/Inbox';
 import { todayText as text } from '../../text/today';
+import { refusalsText } from '../../text/today-refusals';
 import { TodayInbox, type TodayItem, type Wording } from '../shared/Today';
 import { VendorOffer } from './AskingVendors';
 import { RaiseLimit } from './LimitedKeys';
@@ -24,7 +25,7 @@ export function Today({ waiting, children }: { waiting: boolean; children: React
   const close = (): void => open(undefined);
   return (
     <>
-      <TodayInbox word={(item) => aboutSeats(item, licenseOf(item.license_id), allowed) ?? aboutAccount(item, allowed, () => open(item))} everyMillis={everyMillis} waiting={waiting}>{children}</TodayInbox>
+      <TodayInbox word={(item) => aboutSeats(item, licenseOf(item.license_id), allowed) ?? aboutTrouble(item, allowed) ?? aboutAccount(item, allowed, () => open(item))} everyMillis={everyMillis} waiting={waiting}>{children}</TodayInbox>
       {opened?.kind === 'key_limited' && <RaiseLimit limited={{ ...opened, policy: opened.policy ?? 'key-minute' }} onClose={close} />}
       {opened?.kind === 'vendor_waits' && <VendorOffer id={opened.vendor_id} title={opened.vendor_name} onClose={close} />}
     </>
@@ -39,18 +40,18 @@ function aboutSeats(item: TodayItem, license: License | undefined, allowed: May)
   const release = allowed('release_lease') ? <Action to={leases}>{text.actions.release}</Action> : holders;
   const view = <Action to={path}>{text.actions.license}</Action>;
   const ask = allowed('manage_settings') && item.wanted === 0 && <Action to={`${path}?ask=`}>{text.actions.askVendor}</Action>;
-  const asked = item.wanted > 0 ? text.asked(item.wanted) : undefined;
+  const asked = item.wanted > 0 ? text.asked(item.wanted, item.units) : undefined;
   switch (item.kind) {
     case 'seats_short':
       return { text: text.seatsShort(product, item.full, item.people, item.waiting), detail: asked, actions: <>{item.full ? release : view}{ask}</> };
     case 'seats_full':
-      return { text: text.seatsFull(product, item.seats), actions: holders };
+      return { text: text.seatsFull(product, item.seats, item.units), actions: holders };
     case 'demand_lost':
-      return { text: text.youNeed(product, item.seats), detail: <>{text.lost(item.people, item.days)} {asked}</>, actions: <>{ask}{view}</> };
+      return { text: text.youNeed(product, item.seats, item.units), detail: <>{text.lost(item.people, item.days)} {asked}</>, actions: <>{ask}{view}</> };
     case 'seats_granted':
-      return { text: text.seatsGranted(item.vendor_name, product, item.seats), actions: view };
+      return { text: text.seatsGranted(item.vendor_name, product, item.seats, item.units), actions: view };
     case 'seats_declined':
-      return { text: text.seatsDeclined(item.vendor_name, product, item.wanted), actions: view };
+      return { text: text.seatsDeclined(item.vendor_name, product, item.wanted, item.units), actions: view };
     case 'overage_denied':
       return {
         text: text.overageDenied(product, item.count),
@@ -58,6 +59,48 @@ function aboutSeats(item: TodayItem, license: License | undefined, allowed: May)
       };
     case 'seats_wanted':
       return { text: text.seatsWanted(item.count), actions: <Action to="/alerts?status=open&rule=seat_wanted">{text.actions.review}</Action> };
+    default:
+      return undefined;
+  }
+}
+
+/** Where the cause or code of a refusal is fixed, and who may go there. The others lead to the license, or to the audit log. */
+const cures: [reasons: RegExp, path: string, action: keyof typeof text.actions, needs: Permission][] = [
+  [/^(key_|missing_scope|hostname_|ip_|client_cert|unauthenticated|wrong_tenant|rate_limited)/, '/keys', 'keys', 'view_keys'],
+  [/^fingerprint_/, '/fingerprints', 'review', 'view_keys'],
+  [/^overage_(cap_reached|declined)/, '/settings?tab=overage', 'overageRules', 'manage_settings'],
+  [/^seat_\w+ person_left/, '/users', 'review', 'manage_users'],
+  [/^seat_\w+ (?!not_named)/, '/seat-rules', 'seatRules', 'manage_settings'],
+  [/^product_not_found/, '/licenses', 'licenses', 'view_licenses'],
+];
+
+/** What keeps people from working, or soon will. */
+function aboutTrouble(item: TodayItem, allowed: May): ReturnType<Wording> {
+  switch (item.kind) {
+    case 'checkouts_refused': {
+      const code = item.subcode ?? item.code ?? '';
+      const [, path, action, needs] = cures.find(([reasons]) => reasons.test(`${code} ${item.cause}`))
+        ?? (item.license_id === '' ? [undefined, '/audit', 'audit', 'view_audit'] as const : [undefined, licensePath(item.license_id), 'license', 'view_licenses'] as const);
+      return {
+        text: text.refused(item.count, item.product_name, item.app_name),
+        detail: `${refusalsText[item.cause] ?? refusalsText[code] ?? ''} (${code})`,
+        actions: allowed(needs) && <Action to={path}>{text.actions[action]}</Action>,
+      };
+    }
+    case 'license_unusable':
+      return {
+        text: text.unusable(item),
+        detail: text.askAbout(item.cause, item.vendor_name),
+        actions: item.cause === 'plan'
+          ? allowed('manage_settings') && <Action to="/settings">{text.actions.upgrade}</Action>
+          : item.cause === 'suspended' && <Action to={item.count > 1 ? '/licenses' : licensePath(item.license_id)}>{text.actions[item.count > 1 ? 'licenses' : 'license']}</Action>,
+      };
+    case 'expires':
+    case 'expired':
+      return {
+        text: text.expiry(item.what, item.name, item.count - 1, item.date, item.kind === 'expired'),
+        actions: item.what === 'service_account' ? <Action to="/users?tab=services">{text.actions.extend}</Action> : <Action to="/keys">{text.actions.replace}</Action>,
+      };
     default:
       return undefined;
   }
@@ -111,9 +154,6 @@ function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnTy
       return { text: text.priceRaised(vendor, product, count, item.date), actions: view };
     case 'vendor_waits':
       return { text: text.vendorWaits(`${vendor} (${item.vendor_domain ?? item.vendor_id})`), actions: <Action onClick={open}>{text.actions.review}</Action> };
-    case 'service_account_expires':
-    case 'service_account_expired':
-      return { text: text.serviceEnds(item.app_name, item.date, item.kind === 'service_account_expired'), actions: <Action to="/users?tab=services">{text.actions.extend}</Action> };
     case 'restored':
       return { text: text.restored(item.as_of, item.since ?? item.as_of), detail: text.restoredTenant, actions: <Action to="/keys">{text.actions.keys}</Action> };
     case 'leavers':

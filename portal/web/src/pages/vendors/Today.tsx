@@ -21,15 +21,17 @@ function word(item: TodayItem, session: Session | null | undefined): ReturnType<
     ? <Action to={`/licenses?crm_account_id=${encodeURIComponent(item.crm_account_id)}`}>{text.actions.licenses}</Action>
     : <Action to={`/licenses/${id}`}>{text.actions.license}</Action>;
   switch (item.kind) {
+    case 'license_unusable':
+      return { text: `${customer}: ${text.unusable(item)}`, detail: text.vendorCan[item.cause], actions: view };
     case 'seats_requested':
       return {
-        text: text.seatsRequested(customer, product, item.wanted, item.seats),
+        text: text.seatsRequested(customer, product, item.wanted, item.seats, item.units),
         detail: item.days > 0 ? text.lost(item.people, item.days) : undefined,
         actions: manages ? <Action to={`/requests?license=${id}`}>{text.actions.answer}</Action> : view,
       };
     case 'demand_lost':
       return {
-        text: text.customerNeeds(customer, product, item.seats),
+        text: text.customerNeeds(customer, product, item.seats, item.units),
         detail: text.lost(item.people, item.days),
         actions: <>{view}<Action to={`/customers/${encodeURIComponent(item.crm_account_id)}`}>{text.actions.customer}</Action></>,
       };

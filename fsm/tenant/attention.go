@@ -1,0 +1,78 @@
+package tenant
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
+)
+
+// Some items of Today can't wait for Monday's mail: a license that has become unusable, and what expires.
+
+func init() {
+	answer(license.QueryExpiring, (*question).expiring)
+	handle(license.OpMailExpiring, (*Machine).applyMailExpiring)
+}
+
+// expiring answers QueryExpiring.
+func (q *question) expiring(ask *license.ListExpiring) (*license.Expiring, error) {
+	found := &license.Expiring{}
+	code, err := q.read(func(v view) error {
+		t, now := v.tenant, max(v.state.clock, ask.NowMillis)
+		found.MailedMillis = t.alerts.MailedExpiring()
+		for k := range t.unrevoked.all() {
+			found.Add(core.ExpiryKey, cmp.Or(k.AppName, string(k.ID)), k.CreatedMillis, k.ExpiresMillis, now)
+		}
+		for _, l := range t.licenseByNumber {
+			if l.inForce(now) && !l.AutoRenew && l.EndMillis != 0 && l.EndMillis-now <= core.ExpiresDays*millisPerDay && !l.followed() {
+				found.Add(core.ExpiryContract, productName(l), l.StartMillis, l.EndMillis-1, now)
+			}
+		}
+		return nil
+	})
+	found.Code = code
+	return found, err
+}
+
+func (m *Machine) applyMailExpiring(t *tenant, p *license.MailExpiring) (*license.Ack, error) {
+	if !json.Valid(p.Today) {
+		return m.acked(core.InvalidField, core.WhyUnknown.In("today")), nil
+	}
+	if p.AfterMillis == t.alerts.MailedExpiring() && p.NowMillis > p.AfterMillis {
+		m.on(t).alerts().SetMailedExpiring(p.NowMillis)
+		mailAttention(m, t, json.RawMessage(p.Today))
+	}
+	return m.acked(core.OK, ""), nil
+}
+
+// mailAttention mails a core.Today to the owners and administrators.
+func mailAttention[T any](m *Machine, t *tenant, today T) {
+	for _, u := range t.users.Recipients((*license.User).Leads) {
+		m.on(t).Mail(mails.KindAttention, &mails.Weekly[T]{TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, Today: today}, 0)
+	}
+}
+
+// mailUnusable completes an item about a license, and mails it.
+func (m *Machine) mailUnusable(t *tenant, l *license.License, it core.TodayItem) {
+	it.Kind, it.Severity, it.Count, it.Seats = core.TodayLicenseUnusable, core.SeverityUrgent, 1, l.Total
+	it.LicenseID, it.Product, it.Vendor = l.ID, cmp.Or(l.ProductName, string(l.ProductID)), cmp.Or(it.Vendor, string(l.VendorID))
+	mailAttention(m, t, core.Today{Items: []core.TodayItem{it}})
+}
+
+// mailUnfit mails that a license does not fit the plan. Of those that come together, the first one does.
+func (m *Machine) mailUnfit(t *tenant, l *license.License, vendor string) {
+	const togetherMillis = 10 * 60_000
+	if slices.ContainsFunc(t.rejected, func(r *rejectedRevision) bool {
+		return r.Ack.Code == core.PlanLimitExceeded && m.state.clock-r.AtMillis < togetherMillis
+	}) {
+		return
+	}
+	it := core.TodayItem{Cause: core.CausePlan, Vendor: vendor}
+	if most := m.ack.Use.MaxSeats; most > 0 {
+		it.Limit = count(most)
+	}
+	m.mailUnusable(t, l, it)
+}

@@ -1,0 +1,88 @@
+package tenant
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// maxRulesShown bounds the rules that a user is shown of a license.
+const maxRulesShown = 20
+
+// freeTo returns what a user could check out of a license under their address, and by which rules. It knows
+// no host, project or key, so rules about those neither give nor take.
+func (s *state) freeTo(l *supply, id core.UserID) license.FreeSeats {
+	p, t, name := l.pool, l.tenant, ""
+	if u := t.users.ByID(id); u != nil {
+		name = u.Email
+	}
+	a, rules := newAsker(&key{}, name, "", ""), p.rules()
+	f := rules.fit(p, a)
+	f.limits = slices.DeleteFunc(f.limits, func(limit tallyKey) bool {
+		per := rules.rule(limit.rule).Per
+		return per != "" && per != license.TraitUser
+	})
+	var own []*hold
+	if p.seating != nil {
+		own = p.seating.lingeringFor(a.user, &f)
+	}
+	free := s.freeBy(l, id, &f, own)
+	free.Units = p.hasWeights()
+	naming, _ := rules.about(p, a)
+	for _, i := range naming[:min(len(naming), maxRulesShown)] {
+		free.Rules = append(free.Rules, rules.Rules[i])
+	}
+	if free.Refusal, free.Detail = s.closedTo(l, a, &f, own); free.Refusal != core.OK {
+		free.Commit, free.Overage = 0, 0
+		return free
+	}
+	for _, limit := range f.limits {
+		room := p.seating.roomUnder(limit)
+		for _, h := range own {
+			room += h.Commit + h.Overage
+		}
+		free.Commit = max(0, min(free.Commit, room))
+		free.Overage = max(0, min(free.Overage, room-free.Commit))
+	}
+	return free
+}
+
+// closedTo returns the refusal that an asker gets of a license, whatever is free.
+func (s *state) closedTo(l *supply, a *asker, f *fit, own []*hold) (core.Code, string) {
+	p := l.pool
+	if !l.inForce(s.clock) {
+		return core.LicenseNotActive, l.whyInactive(s.clock)
+	}
+	if code, detail := l.tenant.refuseStanding(); code != core.OK {
+		return code, detail
+	}
+	switch {
+	case f.refusal != "" && (f.refusal != core.WhyNotIncluded.Text() || !p.includesMachines()):
+		return core.SeatNotAllowed, f.refusal
+	case p.seating == nil:
+		return core.OK, ""
+	case !l.admits(a.user):
+		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
+	}
+	if _, detail := p.overLimit(f, own, 1, &ahead{}); detail != "" {
+		return core.SeatLimitReached, detail
+	}
+	return core.OK, ""
+}
+
+// includesMachines reports whether a rule may include a checkout for something else than its user.
+func (p *pool) includesMachines() bool {
+	return slices.ContainsFunc(p.rules().Rules, func(r license.SeatRule) bool {
+		if r.Kind != license.RuleInclude || r.By != license.TraitGroup {
+			return r.Kind == license.RuleInclude && r.By != license.TraitUser
+		}
+		g := p.tenant.seats.groups[r.Name]
+		return g != nil && len(g.hosts.plain)+len(g.hosts.patterns) > 0
+	})
+}
+
+// hasWeights reports whether the seats of a pool are units.
+func (p *pool) hasWeights() bool {
+	return len(p.lead.weights) > 0 || slices.ContainsFunc(p.force, func(l *supply) bool { return len(l.weights) > 0 })
+}

@@ -1,0 +1,54 @@
+package today
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// TestExpiryIsMailed 30, 7 and 1 days ahead, once each, but not when a key is made.
+func TestExpiryIsMailed(t *testing.T) {
+	t.Parallel()
+	c := shardtest.New(t)
+	c.Start(0, 1, 2)
+	ctx, s, made := t.Context(), c.Shards[0], time.Now()
+	_, err := platform.CreateTenant(ctx, s, platform.CreateTenantRequest{ID: "mercedes"})
+	require.NoError(t, err)
+	addUser(t, s, "mercedes", "olga", core.RoleOwner, license.SetPreferences{})
+	for name, days := range map[string]time.Duration{"short": 2, "yearly": 365} {
+		_, _, err = shard.Do(ctx, s, "mercedes", license.OpKey, &license.PutKey{By: license.By{Platform: true}, Key: license.Key{
+			ID: core.KeyID("key-" + name), Hash: [32]byte{name[0]}, AppName: name, Scopes: core.ScopeCheckout, CreatedMillis: made.UnixMilli(), ExpiresMillis: made.Add(days * day).UnixMilli(),
+		}})
+		require.NoError(t, err)
+	}
+	tenant, err := s.Tenant(ctx, "mercedes")
+	require.NoError(t, err)
+	var mailed []int
+	var subject string
+	for _, days := range []int{0, 6, 7, 334, 335, 336, 357, 358, 359, 364, 365, 380} {
+		require.NoError(t, mailExpiring(ctx, c.Shards[c.Leader(cluster.GroupID(tenant.Group))], "mercedes", made.Add(time.Duration(days)*day+time.Minute)))
+		count := 0
+		for _, o := range shardtest.Outbox(t, s, cluster.GroupID(tenant.Group)) {
+			if o.Kind == mails.KindAttention {
+				l, err := notify.Compose(o.Kind, o.Payload, "", core.English)
+				require.NoError(t, err)
+				count, subject = count+1, l.Subject
+			}
+		}
+		if count > len(mailed) {
+			mailed = append(mailed, days)
+		}
+	}
+	require.Equal(t, []int{6, 335, 358, 364}, mailed)
+	require.Contains(t, subject, "The API key “yearly” expires on ")
+}
