@@ -73,7 +73,7 @@ var provocations = map[core.Code]func(r refusing) func() *apitest.Reply{
 	},
 	core.MissingScope:       func(r refusing) func() *apitest.Reply { return r.with(r.NewKey(core.ScopeReturn, time.Time{})) },
 	core.HostnameNotAllowed: func(r refusing) func() *apitest.Reply { return r.restricted(`,"allowed_hostnames":["ws-1"]`) },
-	core.IPNotAllowed:       func(r refusing) func() *apitest.Reply { return r.restricted(`,"allowed_ips":["192.0.2.0/24"]`) },
+	core.IPNotAllowed:       func(r refusing) func() *apitest.Reply { return r.restricted(`,"allowed_ip_ranges":["192.0.2.0/24"]`) },
 	core.ProductNotFound:    func(r refusing) func() *apitest.Reply { r.Product = "cat"; return r.asks("") },
 	core.InvalidField:       func(r refusing) func() *apitest.Reply { return r.asks(`,"count":0`) },
 	core.VersionNotAllowed:  func(r refusing) func() *apitest.Reply { return r.asks(`,"version":"7.0.0"`) },
@@ -108,7 +108,7 @@ var provocations = map[core.Code]func(r refusing) func() *apitest.Reply{
 		return r.asks("", again)
 	},
 	core.RateLimited: func(r refusing) func() *apitest.Reply {
-		ask := r.restricted(`,"rate_limit":{"requests_per_hour":1}`)
+		ask := r.restricted(`,"requests_per_hour":1`)
 		ask().Wants(r.t, 201, "")
 		return ask
 	},
@@ -181,7 +181,7 @@ func TestFreeSeatsOfTheReader(t *testing.T) {
 	today := func() []core.TodayKind { return kindsOf(todayOf(t, p.As(vera, "GET", pathToday, ""))) }
 	for range core.RefusalsInARun {
 		require.Empty(t, today())
-		r.asks("")().Wants(t, 403, "forbidden_role")
+		r.asks("")().Wants(t, 403, "seat_not_allowed")
 	}
 	p.Checkout("ben").Wants(t, 201, "")
 	require.Equal(t, []core.TodayKind{"checkouts_refused"}, today())
@@ -224,7 +224,8 @@ func TestTodayOfUnusableLicenses(t *testing.T) {
 	require.Equal(t, []string{"Product davinci can’t be used: 20 seats are needed, and the plan has 10"}, subjects())
 
 	p.As(owner, "PATCH", "/api/v1/plan", `{"plan":"startup"}`).Wants(t, 200, "")
-	require.Eventually(t, func() bool { return vendor.Sales("/api/v1/licenses/"+id).Text("status") == "provisioned" }, time.Minute, 20*time.Millisecond)
+	// This node runs no jobs, so the vendor finishes the delivery.
+	apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/provision", fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}}`, id, p.Tenant)).Wants(t, 200, "")
 	both()
 
 	apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/"+id+"/suspend", "").Wants(t, 200, "")

@@ -13,11 +13,10 @@ const maxRulesShown = 20
 // freeTo returns what a user could check out of a license under their address, and by which rules. It knows
 // no host, project or key, so rules about those neither give nor take.
 func (s *state) freeTo(l *supply, id core.UserID) license.FreeSeats {
-	p, t, name := l.pool, l.tenant, ""
-	if u := t.users.ByID(id); u != nil {
-		name = u.Email
+	p, rules, a := l.pool, noRules, newAsker(&key{}, "", "", "")
+	if u := l.tenant.users.ByID(id); u != nil { // no rule names a service account
+		rules, a = p.rules(), newAsker(a.key, u.Email, "", "")
 	}
-	a, rules := newAsker(&key{}, name, "", ""), p.rules()
 	f := rules.fit(p, a)
 	f.limits = slices.DeleteFunc(f.limits, func(limit tallyKey) bool {
 		per := rules.rule(limit.rule).Per
@@ -60,7 +59,7 @@ func (s *state) closedTo(l *supply, a *asker, f *fit, own []*hold) (core.Code, s
 	switch {
 	case f.refusal != "" && (f.refusal != core.WhyNotIncluded.Text() || !p.includesMachines()):
 		return core.SeatNotAllowed, f.refusal
-	case p.seating == nil:
+	case p.seating == nil || a.user == "":
 		return core.OK, ""
 	case !l.admits(a.user):
 		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())

@@ -147,6 +147,7 @@ func (w *large) read() {
 		median(c[0]+"named users", license.QueryNamedUsers.Op, &license.ListByName{Name: "lic", Limit: 100, Search: c[1]})
 	}
 	median("Today's concerns", license.QueryConcerns.Op, &license.ListConcerns{})
+	median("Today's expiring keys", license.QueryExpiring.Op, &license.ListExpiring{})
 	median("Today's limited keys", license.QueryLimited.Op, &license.ListLimited{})
 	began := threadTime()
 	inquire(w.desk.of(""), license.QueryHash, &fsm.Nothing{})

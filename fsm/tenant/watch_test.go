@@ -100,7 +100,7 @@ func TestFreeSeatsAreOfLicensesInForce(t *testing.T) {
 	for _, id := range []core.LicenseID{"d", "c", "b", "a"} {
 		d.provide(id, 1, 0, licensedProduct(core.ProductID(id)), func(l *license.License) { l.ProductName = "" })
 	}
-	d.provide("b", 1, 0, licensedStatus(core.LicenseSuspended))
+	d.provide("b", 1, 0, licensedStatus(core.LicenseRevoked))
 	for q, want := range map[license.ListFreeSeats]string{
 		{}: "a c d >", {Limit: 2}: "a c >c", {Limit: 2, Cursor: "c"}: "d >", {ID: "c"}: "c >", {ID: "b"}: ">",
 	} {

@@ -48,7 +48,7 @@ func TestStoredPayloads(t *testing.T) {
 			"mail.sign_up_invitation", `"base_url":"https://example.test","customer_tenant_id":"acme","company":"Acme","vendor_name":"V","count":2,"language":"en"`,
 			in(core.English, signUpInvitation{BaseURL: "https://example.test", Customer: "acme", Company: "Acme", Name: "Ann Lee", VendorName: "V", Count: 2}.Letter),
 		},
-		{"mail.weekly", `"today":{"omitted":3}`, in(de, weekly{mails.Weekly[core.Today]{TenantURL: url, Today: core.Today{Omitted: 3}}, "vector"}.Letter)},
+		{"mail.weekly", `"today":{"omitted":3}`, in(de, weekly{mails.Weekly[core.Today]{TenantURL: url, Today: core.Today{Omitted: 3}}, "vector", false}.Letter)},
 		{"mail.operators_week", `"week":{"portal_url":"https://n1.example","checkouts":9}`, in(de, func(core.Language) (Letter, error) {
 			return (&OperatorsWeek{PortalURL: "https://n1.example", Checkouts: 9}).Letter()
 		})},

@@ -28,9 +28,9 @@ func (w weekly) Letter(lang core.Language) (Letter, error) {
 		failed = cmp.Or(failed, err)
 		return strings.Join(said, "")
 	}
-	known, home := tenantLines, "/home"
+	known := tenantLines
 	if w.VendorID != "" {
-		known, home = vendorLines, "/dashboard"
+		known = vendorLines
 	}
 	d, more := Digest{BaseURL: w.TenantURL}, w.Today.Omitted
 	for i := range w.Today.Items {
@@ -45,7 +45,7 @@ func (w weekly) Letter(lang core.Language) (Letter, error) {
 	}
 	f := fields{"Count": int64(len(d.Lines)) + more, "More": more, "VendorID": string(w.VendorID)}
 	d.Subject, d.Intro, d.More, d.Note = say(weeklySubject, f), say(weeklyIntro, f), say(weeklyMore, f), say(weeklyNote, f)
-	d.Home, d.Stop = Link{say(weeklyHome, f), home}, Link{say(weeklyStop, f), "/account"}
+	d.Home, d.Stop = Link{say(weeklyHome, f), "/home"}, Link{say(weeklyStop, f), "/account"}
 	if w.atOnce && len(d.Lines) > 0 {
 		d.Subject, d.Intro, d.Note, d.Stop = d.Lines[0].Text, say(attentionIntro, f), "", Link{}
 	}

@@ -94,5 +94,5 @@ func TestWeeklyOfHostileNames(t *testing.T) {
 }
 
 func weeklyOf(url string, vendor core.VendorID) weekly {
-	return weekly{mails.Weekly[core.Today]{TenantURL: url}, vendor}
+	return weekly{mails.Weekly[core.Today]{TenantURL: url}, vendor, false}
 }

@@ -3,6 +3,7 @@ package today
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -96,6 +97,9 @@ func planSeats(ctx context.Context, r *shard.Reader, id core.TenantID, known map
 		return nil
 	}
 	tenant, err := r.Tenant(ctx, id)
+	if errors.Is(err, shard.ErrTenantNotFound) { // it is deleted
+		err = nil
+	}
 	terms, _ := core.Plan(tenant.Plan).Terms()
 	known[id] = terms.MaxSeats
 	return err

@@ -90,7 +90,7 @@ func MailExpiring(ctx context.Context, s *shard.Shard) {
 			return nil
 		}
 		looked = now.Truncate(time.Hour)
-		return mailEach(ctx, s, license.ListDueWeeks{Customers: true}, "expiry mail", func(ctx context.Context, due *license.DueWeek) error {
+		return mailEach(ctx, s, license.ListDueWeeks{Customers: true}, "expiry mail", func(ctx context.Context, s *shard.Shard, due *license.DueWeek) error {
 			return mailExpiring(ctx, s, due.TenantID, now)
 		})
 	})

@@ -32,13 +32,11 @@ func MailWeekly(ctx context.Context, s *shard.Shard) {
 
 // mailDue queues the mails that are due at a time.
 func mailDue(ctx context.Context, s *shard.Shard, now time.Time) error {
-	return mailEach(ctx, s, license.ListDueWeeks{NowMillis: now.UnixMilli()}, "weekly mail", func(ctx context.Context, due *license.DueWeek) error {
-		return mailWeek(ctx, s, due)
-	})
+	return mailEach(ctx, s, license.ListDueWeeks{NowMillis: now.UnixMilli()}, "weekly mail", mailWeek)
 }
 
 // mailer queues a mail for an account.
-type mailer func(context.Context, *license.DueWeek) error
+type mailer func(context.Context, *shard.Shard, *license.DueWeek) error
 
 // mailEach does a job for the accounts that the groups of this node list.
 func mailEach(ctx context.Context, s *shard.Shard, ask license.ListDueWeeks, job string, mail mailer) error {
@@ -62,7 +60,7 @@ func mailGroup(ctx context.Context, s *shard.Shard, group cluster.GroupID, ask l
 			err := panics.Catch(s.Logger(), panics.Job, func() error {
 				ctx, cancel := context.WithTimeout(ctx, weeklyTimeout)
 				defer cancel()
-				return mail(ctx, &page.Items[i])
+				return mail(ctx, s, &page.Items[i])
 			}, "job", job, "tenant", string(page.Items[i].TenantID))
 			if err != nil {
 				failed = fmt.Errorf("the %s of %s: %w", job, page.Items[i].TenantID, err)

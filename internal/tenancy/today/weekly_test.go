@@ -167,6 +167,9 @@ func TestWhatIsMailed(t *testing.T) {
 	shardtest.Query(s, license.QueryLimited, nil)
 	shardtest.Query(s, license.QueryEndpoints, nil)
 	shardtest.Query(s, license.QueryServiceAccounts, nil)
+	shardtest.Query(s, license.QueryExpiring, nil)
+	shardtest.Query(s, license.QueryClientCAs, nil)
+	shardtest.DirectoryQuery(s, directory.QueryLicenses, nil)
 	shardtest.Query(s, license.QueryLeavers, nil)
 	shardtest.Query(s, license.QueryBudgets, nil)
 	shardtest.Command(s, license.OpMailWeek, nil)
@@ -182,11 +185,11 @@ func TestWhatIsMailed(t *testing.T) {
 	require.Equal(t, []string{`WARN msg="weekly mails can't be queued yet" error="` + failed + `\n` + failed + `"`}, s.Logged())
 
 	accounts[0] = "full"
-	s.EachFailure(func() error { return mailGroup(t.Context(), s.Shard, 1, s.Now) })
-	require.NoError(t, mailGroup(t.Context(), s.Shard, 3, s.Now))
+	s.EachFailure(func() error { return mailGroup(t.Context(), s.Shard, 1, license.ListDueWeeks{NowMillis: s.Now.UnixMilli()}, "weekly mail", mailWeek) })
+	require.NoError(t, mailGroup(t.Context(), s.Shard, 3, license.ListDueWeeks{NowMillis: s.Now.UnixMilli()}, "weekly mail", mailWeek))
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	require.NoError(t, mailGroup(over, s.Shard, 1, s.Now))
+	require.NoError(t, mailGroup(over, s.Shard, 1, license.ListDueWeeks{NowMillis: s.Now.UnixMilli()}, "weekly mail", mailWeek))
 	require.Empty(t, s.Commands(), "another node leads that group, or this one stops")
 	s.Uses = 1
 	require.NoError(t, mailDue(t.Context(), s.Shard, s.Now), "not before the upgrade")
