@@ -43,7 +43,7 @@ export function Steps({ sold }: { sold: boolean }) {
         { title: text.invoices, text: text.invoicesText, done: invoicing?.gaps?.length === 0, action: go(paths.settings, text.choose) },
         { title: text.license, text: text.licenseText, done: sold, action: <Group gap="xs">{go('/licenses/new', vendorText.generate.action)}{go('/licenses/import', text.import)}</Group> },
         { title: text.customer, text: text.customerText, done: active.length > 0, action: sold ? go('/customers/waiting', salesText.waiting.title) : undefined },
-        { title: text.library, text: text.libraryText, done: false, action: <Button component="a" href="/docs/developers/" size="xs" variant="default">{text.guide}</Button> },
+        { title: text.library, text: text.libraryText, done: false, action: <Button component="a" href="/docs/developers" size="xs" variant="default">{text.guide}</Button> },
       ]}
     />
   );
