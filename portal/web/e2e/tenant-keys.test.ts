@@ -40,8 +40,8 @@ async function key(): Promise<Key> {
 
 test('a key is generated, restricted, rotated and revoked', async () => {
   const { context, page, noErrors } = await openPage(browser);
-  await enter(page, cluster);
-  await page.getByRole('link', { name: 'Generate API key' }).click();
+  await enter(page, cluster, 'tenant', '/keys');
+  await page.getByRole('button', { name: 'Generate key' }).click();
 
   // Three steps; Enter leads to the next one, and not past what is missing.
   const wizard = page.getByRole('dialog', { name: 'Generate an API key' });

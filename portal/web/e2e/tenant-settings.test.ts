@@ -145,7 +145,7 @@ test('the tenant is deleted by its typed name, and kept after all', async () => 
   await dialog.getByLabel('Type mercedes to confirm').fill('mercedes');
   await axe(page);
   await action.click();
-  await page.getByText('This tenant is being deleted').waitFor();
+  await page.getByText('This company is being deleted').waitFor();
   expect((await read<Standing>(cluster, token, '/api/v1/deletion')).status).toBe('deleting');
   await axe(page);
   await page.getByRole('button', { name: 'Cancel deletion' }).click();

@@ -45,14 +45,14 @@ export function HomeSteps({ licensed }: { licensed: boolean }) {
           title: text.key,
           text: text.keyText,
           done: (keys.data?.items.length ?? 0) > 0,
-          action: managesKeys && <Button size="xs" variant="default" component={Link} to="/keys?new=1">{text.generate}</Button>,
+          action: keys.isSuccess && <Button size="xs" variant="default" component={Link} to="/keys?new=1">{text.generate}</Button>,
         },
         { title: text.checkout, text: text.checkoutText, done: false },
         {
           title: text.users,
           text: text.usersText,
           done: (users.data?.items.length ?? 0) > 1,
-          action: managesUsers && <Button size="xs" variant="default" component={Link} to="/users?invite=1">{text.invite}</Button>,
+          action: users.isSuccess && <Button size="xs" variant="default" component={Link} to="/users?invite=1">{text.invite}</Button>,
         },
       ]}
     />
