@@ -68,6 +68,11 @@ test('an engineer sees who holds the seats, asks for one back, and is told when 
   await giveBack(cluster, held);
   await page.getByText('0 free, 15 at extra cost').waitFor();
   expect(await page.getByRole('button', { name: /^Cancel email/ }).count()).toBe(0);
+
+  expect((await asOwner('PUT', `/api/v1/seat-rules/${demo.product_id}`, { exclude: [{ user: 'vera*' }] })).status).toBe(200);
+  await page.reload();
+  await page.getByText('No seat for you').waitFor();
+  await page.getByRole('region', { name: 'Seat rules that apply to you' }).getByText('Users matching vera*').waitFor();
   noErrors();
   await context.close();
 });

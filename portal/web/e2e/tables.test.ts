@@ -182,7 +182,8 @@ test('the palette leads to a person’s seats, which are released together', asy
   await page.getByRole('heading', { level: 1, name: 'Tool 42' }).waitFor();
 
   await go(page, 'API keys', 'Fingerprints');
-  await search(page, 'sha256');
+  await page.waitForURL('**/fingerprints');
+  await page.goto(`${page.url()}?q=sha256`); // so few rows have no field for it
   await page.getByText(/^3 (of \S+ )?rows$/).waitFor();
   await page.getByRole('checkbox', { name: 'Select this page' }).check();
   await button(page, 'Block').click();

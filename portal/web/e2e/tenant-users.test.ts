@@ -102,7 +102,7 @@ test('a leaver’s seat is listed and ended', async () => {
   await page.getByLabel('Offboard someone else').fill('lea@mercedes.com');
   await page.keyboard.press('Enter');
   const dialog = page.getByRole('dialog', { name: 'Offboard lea@mercedes.com' });
-  await dialog.getByText(/^Lease: /).waitFor();
+  await dialog.getByText(/^Seat in use: /).waitFor();
   await axe(page);
   await dialog.getByRole('button', { name: 'Offboard' }).click();
   await page.getByText('lea@mercedes.com is offboarded.', { exact: true }).waitFor();

@@ -55,7 +55,7 @@ function aboutSeats(item: TodayItem, license: License | undefined, allowed: May)
     case 'overage_denied':
       return {
         text: text.overageDenied(product, item.count),
-        actions: <>{allowed('manage_settings') && <Action to="/settings?tab=overage">{text.actions.allowOverage}</Action>}{release}</>,
+        actions: <>{allowed('manage_settings') && <Action to="/overage-rules">{text.actions.allowOverage}</Action>}{release}</>,
       };
     case 'seats_wanted':
       return { text: text.seatsWanted(item.count), actions: <Action to="/alerts?status=open&rule=seat_wanted">{text.actions.review}</Action> };
@@ -68,7 +68,7 @@ function aboutSeats(item: TodayItem, license: License | undefined, allowed: May)
 const cures: [reasons: RegExp, path: string, action: keyof typeof text.actions, needs: Permission][] = [
   [/^(key_|missing_scope|hostname_|ip_|client_cert|unauthenticated|wrong_tenant|rate_limited)/, '/keys', 'keys', 'view_keys'],
   [/^fingerprint_/, '/fingerprints', 'review', 'view_keys'],
-  [/^overage_(cap_reached|declined)/, '/settings?tab=overage', 'overageRules', 'manage_settings'],
+  [/^overage_(cap_reached|declined)/, '/overage-rules', 'overageRules', 'manage_settings'],
   [/^seat_\w+ person_left/, '/users', 'review', 'manage_users'],
   [/^seat_\w+ (?!not_named)/, '/seat-rules', 'seatRules', 'manage_settings'],
   [/^product_not_found/, '/licenses', 'licenses', 'view_licenses'],
@@ -140,7 +140,7 @@ function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnTy
     case 'cap_near':
       return {
         text: text.capNear(product || item.app_name, { ...item, currency: item.currency }),
-        actions: <>{allowed('manage_settings') && <Action to="/settings?tab=overage">{text.actions.changeCap}</Action>}<Action to="/costs">{text.actions.costs}</Action></>,
+        actions: <>{allowed('manage_settings') && <Action to="/overage-rules">{text.actions.changeCap}</Action>}<Action to="/costs">{text.actions.costs}</Action></>,
       };
     case 'budget_near':
       return { text: text.budgetNear(item.budget_name, { ...item, currency: item.currency }), actions: <Action to="/costs?tab=budgets">{text.actions.budgets}</Action> };

@@ -17,6 +17,12 @@ test('the seats of a product’s licenses add up', () => {
   expect(freeInPool(rows)).toMatchObject({ in_use: 3, waiting: 1, free_commit: 7, free_overage: 4 });
 });
 
+test('a pool refuses the reader only if all its licenses do', () => {
+  const refused = (cause: string) => row(cause, { refusal: { code: 'seat_not_allowed', cause, detail: '' } });
+  expect(freeInPool([refused('not_named'), row('more', { free_commit: 5, refusal: null })])).toMatchObject({ license_id: 'more', refusal: null });
+  expect(freeInPool([refused('license_suspended'), refused('excluded')]).refusal?.cause).toBe('excluded');
+});
+
 test('a lease is in grace once its license has ended', () => {
   const grace = '2999-01-08T00:00:00Z';
   const leases = [{}, { license_ends_at: '2999-01-01T00:00:00Z', grace_ends_at: grace }, { license_ends_at: '2020-01-01T00:00:00Z', grace_ends_at: grace }];

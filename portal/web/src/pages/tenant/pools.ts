@@ -34,11 +34,12 @@ export function graceOf({ license_ends_at: ends, grace_ends_at: grace, borrowed 
   return ends !== undefined && Date.parse(ends) <= Date.now() && borrowed !== true ? grace : undefined;
 }
 
-/** A pool's free seats, from the shares of its licenses in force, of which there is at least one. */
+/** A pool's free seats, from the shares of its licenses, of which there is at least one. It refuses the reader only if they all do. */
 export function freeInPool(rows: readonly FreeSeats[]): FreeSeats {
   const sum = (of: 'in_use' | 'waiting' | 'free_commit' | 'free_overage'): number => sumOf(rows, (r) => r[of]);
-  const first = rows.find((r) => r.watched_until !== null) ?? (rows[0] as FreeSeats);
-  return { ...first, in_use: sum('in_use'), waiting: sum('waiting'), free_commit: sum('free_commit'), free_overage: sum('free_overage') };
+  const open = rows.find((r) => !r.refusal) ?? rows.find((r) => r.refusal?.cause !== 'license_suspended') ?? (rows[0] as FreeSeats);
+  const first = rows.find((r) => r.watched_until !== null) ?? open;
+  return { ...first, refusal: open.refusal, in_use: sum('in_use'), waiting: sum('waiting'), free_commit: sum('free_commit'), free_overage: sum('free_overage') };
 }
 
 /** The weights that hold for a pool: those of its licenses in force, and of two for a product the lower. */

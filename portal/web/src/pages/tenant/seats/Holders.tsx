@@ -4,9 +4,10 @@ import { useMemo } from 'react';
 import { Link, useParams } from 'react-router';
 
 import { api } from '../../../api/client';
-import { formatCount, formatTime } from '../../../format';
+import { formatCount, formatSentence, formatTime } from '../../../format';
 import { AddOn } from '../../../parts/AddOn';
 import { EmptyState } from '../../../parts/EmptyState';
+import { Facts } from '../../../parts/Facts';
 import { Loading } from '../../../parts/Loading';
 import { PageHeader } from '../../../parts/PageHeader';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
@@ -14,9 +15,11 @@ import { WeightCards } from '../../../parts/weights';
 import { freeText as text } from '../../../text/free-seats';
 import { seatsText } from '../../../text/seats';
 import { tenantText } from '../../../text/tenant';
+import { rulesText } from '../../../text/tenant-seats';
 import { LeaseTable, type Lease } from '../LeaseTable';
 import { useLicenses, usePool, type License } from '../data';
 import { freeInPool, weightsOf } from '../pools';
+import { effectOf, kinds, whoOf } from '../rules/rules';
 import { Availability, Watch, askFree, isComing, useListOfEach, type FreeSeats } from './free';
 
 /** Idle seats are the easiest to get back, then those held longest. */
@@ -45,6 +48,7 @@ export default function Holders() {
       {seats !== undefined && (
         <Stack gap="md">
           <Summary seats={seats} />
+          <OwnRules rules={seats.rules ?? []} />
           {free.items.length > 1 && <Restrictions rows={free.items} pool={pool} />}
           <Stack gap={2}>
             <Title order={2}>{tenantText.license.holders}</Title>
@@ -63,11 +67,26 @@ function Summary({ seats }: { seats: FreeSeats }) {
     <Group className="card" p="md" justify="space-between" gap="sm" component="section" aria-label={text.freeSeats}>
       <Stack gap={2} role="status">
         <Text component="div" fz="lg" fw={600}><Availability seats={seats} /></Text>
+        {seats.refusal && <Text size="sm">{formatSentence(seats.refusal.detail)}</Text>}
         <Text size="sm" c="dimmed">{text.used(seats.in_use)}{seats.waiting > 0 && ` · ${text.waiting(seats.waiting)}`}</Text>
         {seats.watched_until !== null && <Text size="sm">{text.watchedUntil(formatTime(seats.watched_until))}</Text>}
       </Stack>
       <Watch seats={seats} />
     </Group>
+  );
+}
+
+/** The seat rules that name the reader. */
+function OwnRules({ rules }: { rules: NonNullable<FreeSeats['rules']> }) {
+  if (rules.length === 0) return null;
+  return (
+    <Facts title={text.ownRules} facts={[]}>
+      {rules.map(({ kind: named, rule }, i) => {
+        const kind = kinds.find((k) => k === named);
+        const { what, name } = whoOf(rule, (id) => id);
+        return kind && <Text key={i} size="sm" style={{ overflowWrap: 'anywhere' }}>{rulesText.kinds[kind].title}: {[`${what} ${name}`, effectOf(kind, rule)].filter(Boolean).join(', ')}</Text>;
+      })}
+    </Facts>
   );
 }
 

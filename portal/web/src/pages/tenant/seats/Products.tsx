@@ -2,6 +2,7 @@ import { Anchor, Text } from '@mantine/core';
 import { useMemo } from 'react';
 import { Link, useNavigate } from 'react-router';
 
+import { formatSentence } from '../../../format';
 import { Clip } from '../../../parts/Clip';
 import { DataTable, type Column } from '../../../parts/DataTable';
 import { PageHeader } from '../../../parts/PageHeader';
@@ -26,6 +27,7 @@ const columns: Column<Row>[] = [
         <Anchor component={Link} to={pathOf(s)} size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{s.product_name}</Anchor>
         {s.serves !== '' && <Clip size="xs" c="dimmed" maw={360}>{weightsText.serves(s.serves)}</Clip>}
         <Text size="xs" hiddenFrom="sm" component="div"><Availability seats={s} /></Text>
+        {s.refusal && <Text size="xs" c="dimmed">{formatSentence(s.refusal.detail)}</Text>}
       </>
     ),
   },

@@ -47,12 +47,13 @@ export function freeOf(seats: FreeSeats): number {
 }
 
 export function Availability({ seats }: { seats: FreeSeats }) {
-  if (seats.free_commit > 0) return <StatusBadge status="free" mood="good" label={text.free(seats.free_commit)} />;
+  if (seats.refusal) return <StatusBadge status="refused" mood="bad" label={seats.refusal.cause === 'license_suspended' ? text.suspended : text.notForYou} />;
+  if (seats.free_commit > 0) return <StatusBadge status="free" mood="good" label={(seats.units === true ? text.freeUnits : text.free)(seats.free_commit)} />;
   if (seats.free_overage > 0) return <StatusBadge status="overage" mood="warn" label={text.overageOnly(seats.free_overage)} />;
   return <StatusBadge status="full" mood="bad" label={text.full} />;
 }
 
-/** Orders or cancels the mail about a free seat; nothing while there is one. */
+/** Orders or cancels the mail about a free seat; nothing while there is one, or while none would help. */
 export function Watch({ seats, compact = false }: { seats: FreeSeats; compact?: boolean }) {
   const { license_id: id, product_name: product } = seats;
   const watching = seats.watched_until !== null;
@@ -60,7 +61,7 @@ export function Watch({ seats, compact = false }: { seats: FreeSeats; compact?: 
     stale: ['leases'],
     done: (now, on) => (on ? (now.watched_until === null ? text.freeNow : text.watching)(product) : text.unwatched),
   });
-  if (!watching && freeOf(seats) > 0) return null;
+  if (!watching && (freeOf(seats) > 0 || seats.refusal)) return null;
   const order = compact ? text.watchShort : text.watch;
   const label = watching ? text.unwatch : order;
   const Icon = watching ? IconBellOff : IconBell;
