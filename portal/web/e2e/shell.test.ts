@@ -69,6 +69,7 @@ test('a role sees what it may, and is told of what it may not', async () => {
   await go(page, 'Seats', 'Home');
   await page.getByText('What your company uses right now.', { exact: true }).waitFor(); // and nothing of costs
   expect(await page.getByRole('link', { name: 'Users' }).count()).toBe(0);
+  expect(await page.getByRole('link', { name: 'Help' }).getAttribute('href')).toBe('/docs/developers');
   await page.goto(cluster.url(demo.tenant_id, '/users'));
   await page.getByText('Your role does not allow this').waitFor();
   await page.keyboard.press('Control+k');
