@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// What an operation and a node's company cost, as measured on two cores; see docs/scale.md.
+// What an operation and a node's company cost, as measured on two cores; see docs/reference/scale.md.
 const (
 	leaderMicros   = 61.5 // of processor time, for a checkout or a return at full load
 	followerMicros = 10.0 // likewise, at each of two followers

@@ -15,7 +15,7 @@ func hasToken(o *body.Operation, l *license.Lease) bool {
 	return (o.Token || o.Nonce != nil || l.Borrowed()) && l.End == core.EndNone
 }
 
-// appendToken appends the signed token with which a lease answers an operation; docs/tokens.md has its claims. It is
+// appendToken appends the signed token with which a lease answers an operation; docs/reference/lease-tokens.md has its claims. It is
 // valid from when the lease was granted or, unless it is borrowed, last extended, until it expires or its announced grace
 // ends. key is the operation's Idempotency-Key, or nil.
 func (c *call) appendToken(b []byte, r *license.LeaseResult, o *body.Operation, key []byte) []byte {

@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// loan is the content of a borrowed seat's file, which all client libraries share (docs/tokens.md). The seat is
+// loan is the content of a borrowed seat's file, which all client libraries share (docs/reference/borrowed-seat-files.md). The seat is
 // being asked for (Request), borrowed (Token), or being returned (neither). Whatever a crash or an outage cuts short,
 // the next call finishes.
 type loan struct {

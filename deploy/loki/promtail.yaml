@@ -1,5 +1,5 @@
 # promtail, started with -config.expand-env=true: sends the log of the node on this machine to Loki 3
-# at LOKI_URL, such as https://loki.example.com/loki/api/v1/push. See docs/logs-and-traces.md.
+# at LOKI_URL, such as https://loki.example.com/loki/api/v1/push. See docs/operators/collect-logs.md.
 server:
   disable: true
 

@@ -10,7 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// seatWorld is what a generator remembers beyond a plain one, to use all of docs/seats.md.
+// seatWorld is what a generator remembers beyond a plain one, to use all of docs/reference/seats.md.
 type seatWorld struct {
 	metering map[core.LicenseID]license.Metering // which never changes
 	leases   []seatLease                         // roughly the live ones

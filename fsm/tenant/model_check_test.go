@@ -41,7 +41,7 @@ func (m *model) reach(is bool, name string) bool {
 	return is
 }
 
-// TestSeatsLikeModel compares the machine with the model in worlds that use all of docs/seats.md, across restarts
+// TestSeatsLikeModel compares the machine with the model in worlds that use all of docs/reference/seats.md, across restarts
 // and snapshots, and demands that every case has come about. `-worlds 2000` looks further.
 func TestSeatsLikeModel(t *testing.T) {
 	reached, played := map[string]int{}, 0

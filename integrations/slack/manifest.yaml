@@ -1,4 +1,4 @@
-# A Slack app that can post to one channel, and do nothing else. See docs/alerts.md.
+# A Slack app that can post to one channel, and do nothing else. See docs/administrators/handle-alerts.md.
 display_information:
   name: cloudlicenses
   description: Alerts about your licenses, and requests that wait for your decision

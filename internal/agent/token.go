@@ -99,7 +99,7 @@ func publicOf(key ed25519.PrivateKey) ed25519.PublicKey {
 	return ed25519.PublicKey(key[ed25519.SeedSize:])
 }
 
-// signToken signs claims. certificates are the tokens that name the key as their agent's (docs/tokens.md).
+// signToken signs claims. certificates are the tokens that name the key as their agent's (docs/reference/lease-tokens.md).
 func signToken(key ed25519.PrivateKey, c *claims, certificates ...string) string {
 	token, public := jwt.NewWithClaims(jwt.SigningMethodEdDSA, c), jwkOf(key)
 	token.Header["kid"] = public.ID

@@ -8,7 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// TestOverageUnits checks the units against docs/seats.md. Their numbers are stored.
+// TestOverageUnits checks the units against docs/reference/seats.md. Their numbers are stored.
 func TestOverageUnits(t *testing.T) {
 	for number, want := range []struct {
 		unit             core.OverageUnit

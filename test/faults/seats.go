@@ -127,7 +127,7 @@ type seatPool struct {
 	visits []visit // that are over
 }
 
-// seatWork is the clients of a tenant whose licenses have all that docs/seats.md adds to a checkout.
+// seatWork is the clients of a tenant whose licenses have all that docs/reference/seats.md adds to a checkout.
 type seatWork struct {
 	rig    *rig
 	work   *workload

@@ -19,7 +19,7 @@
 // the machine or its reference model, and where a promise leaves the machine a choice, they accept every choice.
 // A history that breaks a promise is shrunk to the steps that matter, and printed with its replies.
 //
-// Of the limits of M2 that docs/billing.md lists, histories reach two, which the judges allow: an included use that is taken back
+// Of the limits of M2 that docs/reference/overage.md lists, histories reach two, which the judges allow: an included use that is taken back
 // in a later month is not passed on to another charge, and a program that started again before the upgrade to format 3 counts twice.
 //
 //	go test ./test/promises                                    # a few hundred seeds

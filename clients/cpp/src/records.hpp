@@ -1,4 +1,5 @@
-// The JSON of tokens and of files, which all client libraries share: see docs/tokens.md.
+// The JSON of tokens and of files, which all client libraries share: see
+// docs/reference/lease-tokens.md.
 #pragma once
 
 #include <optional>

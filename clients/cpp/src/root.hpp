@@ -8,8 +8,9 @@
 
 namespace cloudlicenses::core {
 
-// Verifies tokens and replies by the key that a vendor has built into its program, as docs/tokens.md
-// says. It looks at no clock, throws token errors, and is for one thread at a time.
+// Verifies tokens and replies by the key that a vendor has built into its program, as
+// docs/reference/lease-tokens.md says. It looks at no clock, throws token errors, and is for one
+// thread at a time.
 class Root {
 public:
     explicit Root(const Settings &settings) : settings_(settings) {}

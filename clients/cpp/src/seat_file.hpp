@@ -8,7 +8,8 @@
 
 namespace cloudlicenses::core {
 
-// The files of a product's borrowed seat, which all client libraries share (docs/tokens.md):
+// The files of a product's borrowed seat, which all client libraries share
+// (docs/reference/borrowed-seat-files.md):
 //
 //     seat-A-B.json   a SeatRecord
 //     seat-A-B.seen   the latest time that this machine's clock has shown, in seconds since 1970

@@ -1,4 +1,5 @@
-//! The files of borrowed seats, which the clients in all languages share (`docs/tokens.md`).
+//! The files of borrowed seats, which the clients in all languages share
+//! (`docs/reference/borrowed-seat-files.md`).
 //!
 //! Neither the API key nor the fingerprint is part of a name, so a seat is still found when they
 //! have changed. The machine is, since machines may share a home folder. A file is replaced as a

@@ -1,4 +1,4 @@
-//! Several products in one checkout (`docs/jobs.md`).
+//! Several products in one checkout (`docs/developers/check-out-several-products.md`).
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! Verifies tokens by the key that a vendor has built into its program (`docs/tokens.md`). Nothing
-//! here looks at a clock.
+//! Verifies tokens by the key that a vendor has built into its program
+//! (`docs/reference/lease-tokens.md`). Nothing here looks at a clock.
 
 use std::collections::HashSet;
 use std::sync::Mutex;

@@ -31,7 +31,7 @@ export interface Entry {
 }
 
 /**
- * The files of a borrowed seat, which all client libraries share (docs/tokens.md). Each is replaced as a whole, and so
+ * The files of a borrowed seat, which all client libraries share (docs/reference/borrowed-seat-files.md). Each is replaced as a whole, and so
  * needs no lock. The time has a file of its own, so that noting it brings no returned seat back.
  */
 export class BorrowFile {

@@ -13,7 +13,7 @@ const EARLY_PAUSE_MS = 1000;
 /** A ticket that is not given up ends by itself. */
 const LEAVE_MS = 2000;
 
-/** A checkout that waits in the server's queue (docs/seats.md): it asks again and again under one idempotency key. */
+/** A checkout that waits in the server's queue (docs/reference/queue.md): it asks again and again under one idempotency key. */
 export class Wait {
   /** No later than the request that got the seat, by `clock`. */
   askedAt = clock.now();

@@ -32,7 +32,7 @@ export interface Accepted {
   time?: ServerTime;
 }
 
-/** Verifies replies by the key that a vendor has built into its program, as docs/tokens.md says. */
+/** Verifies replies by the key that a vendor has built into its program, as docs/reference/lease-tokens.md says. */
 export class Root {
   readonly #key: KeyObject;
   readonly #vendorId: string;

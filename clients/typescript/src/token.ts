@@ -1,4 +1,4 @@
-// What all checks of a lease token share. The format is in docs/tokens.md.
+// What all checks of a lease token share. The format is in docs/reference/lease-tokens.md.
 
 import { createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { TokenError } from './errors.js';

@@ -19,7 +19,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-// deal is the rules of docs/billing.md for one license, day by day.
+// deal is the rules of docs/reference/fees.md for one license, day by day.
 type deal struct {
 	directory.License
 	first, last billing.Day

@@ -1,4 +1,6 @@
-"""The files of a borrowed seat, which the clients in all languages share (docs/tokens.md).
+"""The files of a borrowed seat, which the clients in all languages share.
+
+See docs/reference/borrowed-seat-files.md.
 
 Each is replaced as a whole, and needs no lock. The latest time that the clock has shown has a file
 of its own, so that noting it cannot bring back a seat that another process is returning.

@@ -1,4 +1,7 @@
-"""What identifies the application and its installation (docs/fingerprints.md)."""
+"""What identifies the application and its installation.
+
+See docs/administrators/allow-installations.md.
+"""
 
 from __future__ import annotations
 

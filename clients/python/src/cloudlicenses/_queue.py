@@ -1,4 +1,4 @@
-"""A checkout that waits in the server's queue (docs/seats.md)."""
+"""A checkout that waits in the server's queue (docs/reference/queue.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Verifies replies by the key that a vendor has built into its program (docs/tokens.md).
+"""Verifies replies by the key that a vendor has built into its program.
+
+See docs/reference/lease-tokens.md.
 
 Nothing here reads the wall clock: a random value of each request proves that its reply is new.
 """

@@ -12,7 +12,7 @@ import { unitsText } from '../../text/seats';
 import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
 
-// The terms of docs/seats.md: how a license's seats are used, and how its overage counts.
+// The terms of docs/vendors/set-seat-terms.md: how a license's seats are used, and how its overage counts.
 
 type Share = keyof typeof text.generate.shares;
 

@@ -26,8 +26,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
 /**
- * The file of a product's borrowed seats, which all client libraries share (docs/tokens.md). It is
- * replaced as a whole and has no lock: the server gives a machine the same lease again.
+ * The file of a product's borrowed seats, which all client libraries share
+ * (docs/reference/borrowed-seat-files.md). It is replaced as a whole and has no lock: the server
+ * gives a machine the same lease again.
  *
  * <p>{@code earlier} is the file of this library's first release. It is read while there is no
  * other, and deleted with the next change. Either path is null if it has no folder.

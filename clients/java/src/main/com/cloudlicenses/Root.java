@@ -14,8 +14,9 @@ import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Verifies replies by the key that a vendor has built into its program, as docs/tokens.md says. It
- * never reads this machine's wall clock. Safe for concurrent use.
+ * Verifies replies by the key that a vendor has built into its program, as
+ * docs/reference/lease-tokens.md says. It never reads this machine's wall clock. Safe for
+ * concurrent use.
  */
 final class Root {
   /** So many agents may sign in a row: a site's, and a machine's behind it. */

@@ -4,7 +4,7 @@ import { isNumber, type Typed } from '../../../numbers';
 import { formatDuration } from '../../../parts/duration';
 import { rulesText as text } from '../../../text/tenant-seats';
 
-// A product's seat rules (docs/seats.md): how each is read, typed and put among the others.
+// A product's seat rules (docs/administrators/set-seat-rules.md): how each is read, typed and put among the others.
 
 export const kinds = ['reserve', 'max', 'include', 'exclude', 'priority'] as const;
 export const traits = ['group', 'user', 'host', 'project', 'key_id'] as const;
