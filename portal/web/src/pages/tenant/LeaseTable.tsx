@@ -138,7 +138,7 @@ function RequestSeat({ lease }: { lease: Lease }) {
 function Product({ lease, name }: { lease: Lease; name: string }) {
   return (
     <>
-      <Anchor component={Link} to={licensePath(lease.license_id)} size="sm" lineClamp={2} miw={120} style={{ overflowWrap: 'anywhere' }}>{name}</Anchor>
+      <Anchor component={Link} to={licensePath(lease.license_id)} size="sm" lineClamp={2} miw={96} style={{ overflowWrap: 'anywhere' }}>{name}</Anchor>
       <Text size="xs" component="div"><LeaseType lease={lease} /></Text>
       <Marks lease={lease} />
     </>
@@ -179,7 +179,7 @@ function Holder({ lease, product }: { lease: Lease; product: string }) {
   const mine = useIsMine(lease);
   return (
     <>
-      <Clip size="sm" fw={500} miw={{ sm: 176 }} maw={holderWidth}>{mine ? `${lease.user} (${text.license.you})` : nameOrSomebody(lease.user)}</Clip>
+      <Clip size="sm" fw={500} miw={{ sm: 144 }} maw={holderWidth}>{mine ? `${lease.user} (${text.license.you})` : nameOrSomebody(lease.user)}</Clip>
       <Clip size="xs" hiddenFrom="sm" maw={holderWidth}>{product}</Clip>
       {lease.hostname !== '' && <Clip size="xs" c="dimmed" maw={holderWidth}>{lease.hostname}</Clip>}
       {lease.project ? <Clip size="xs" c="dimmed" maw={holderWidth}>{text.license.project(lease.project)}</Clip> : null}

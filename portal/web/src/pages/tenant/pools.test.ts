@@ -18,7 +18,7 @@ test('the seats of a product’s licenses add up', () => {
 });
 
 test('a pool refuses the reader only if all its licenses do', () => {
-  const refused = (cause: string) => row(cause, { refusal: { code: 'seat_not_allowed', cause, detail: '' } });
+  const refused = (cause: string) => row(cause, { refusal: { code: 'forbidden_role', cause, detail: '' } });
   expect(freeInPool([refused('not_named'), row('more', { free_commit: 5, refusal: null })])).toMatchObject({ license_id: 'more', refusal: null });
   expect(freeInPool([refused('license_suspended'), refused('excluded')]).refusal?.cause).toBe('excluded');
 });
