@@ -295,7 +295,7 @@ func TestFailedSagaBlocksItsTenantAlone(t *testing.T) {
 	})
 	require.True(t, shard.RefusedWith(resumeLicenses(t.Context(), s.Shard), core.NotFound))
 	require.Equal(t, []any{
-		shardtest.To("bmw", &license.LinkVendor{Asks: true}), shardtest.To("mercedes", &license.Provision{License: granted(&waiting("")[0].License)}),
+		shardtest.To("bmw", &license.LinkVendor{Asks: true}), shardtest.To("mercedes", &license.Provision{License: granted(&waiting("")[0].License), Waits: true}),
 		&directory.LicenseSynced{ID: "lic-1", Revision: 1, Notified: true},
 	}, s.Commands())
 }
@@ -311,7 +311,7 @@ func TestSagasOfATenantGoInOrder(t *testing.T) {
 		page.Links = append(page.Links, directory.LinkedVendor{Link: directory.Link{TenantID: "bmw", VendorID: vendor}})
 		page.Licenses = append(page.Licenses, directory.LicenseResult{License: l})
 		links = append(links, shardtest.To("bmw", &license.LinkVendor{VendorID: vendor}), &directory.LinkTold{TenantID: "bmw", VendorID: vendor})
-		licenses = append(licenses, shardtest.To("bmw", &license.Provision{License: granted(&l)}), &directory.LicenseSynced{ID: l.ID, Revision: 1, Notified: true})
+		licenses = append(licenses, shardtest.To("bmw", &license.Provision{License: granted(&l), Waits: true}), &directory.LicenseSynced{ID: l.ID, Revision: 1, Notified: true})
 	}
 	shardtest.DirectoryQuery(s, directory.QueryUnprovisioned, func(*directory.List) directory.Unprovisioned { return page })
 	require.Equal(t, append(links, licenses...), s.EachFailure(func() error { return resumeLicenses(t.Context(), s.Shard) }))
