@@ -185,7 +185,9 @@ func TestWhatIsMailed(t *testing.T) {
 	require.Equal(t, []string{`WARN msg="weekly mails can't be queued yet" error="` + failed + `\n` + failed + `"`}, s.Logged())
 
 	accounts[0] = "full"
-	s.EachFailure(func() error { return mailGroup(t.Context(), s.Shard, 1, license.ListDueWeeks{NowMillis: s.Now.UnixMilli()}, "weekly mail", mailWeek) })
+	s.EachFailure(func() error {
+		return mailGroup(t.Context(), s.Shard, 1, license.ListDueWeeks{NowMillis: s.Now.UnixMilli()}, "weekly mail", mailWeek)
+	})
 	require.NoError(t, mailGroup(t.Context(), s.Shard, 3, license.ListDueWeeks{NowMillis: s.Now.UnixMilli()}, "weekly mail", mailWeek))
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
