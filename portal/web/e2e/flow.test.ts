@@ -223,6 +223,6 @@ test('after the month the customer is mailed a complete invoice, and finds it wi
   await lines.getByText('€32,130.00').waitFor();
   expect(await lines.getByRole('definition').allTextContents()).toEqual(['€27,000.00', '€5,130.00', '€32,130.00']);
   const sheet = await page.getByRole('main').innerText();
-  for (const fact of [seller.name, 'Werkstraße 1', 'DE123456789', buyer.name, '85057 Ingolstadt', product.name, 'DE02', 'Due']) expect(sheet).toContain(fact);
+  for (const fact of [seller.name, 'Werkstraße 1', 'DE123456789', buyer.name, '85057 Ingolstadt', product.name, 'DE02', 'On receipt']) expect(sheet).toContain(fact);
   await page.getByRole('button', { name: /as XRechnung$/ }).waitFor();
 });

@@ -145,8 +145,7 @@ test('a vendor completes a draft, corrects it and issues it', async () => {
   await total.getByText('+ $2,975.00').waitFor();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await look(page);
-  await page.getByRole('combobox', { name: 'Customer' }).click();
-  await page.getByRole('option', { name: 'Mercedes-Benz AG' }).click();
+  await page.goto(cluster.url('vendors', '/billing/invoices?customer=ACC-98765')); // so few rows have no filters of their own
   await total.getByText('€6,545.00').waitFor();
   await page.getByRole('link', { name: 'RE-0043' }).waitFor({ state: 'detached' });
   noErrors();

@@ -10,7 +10,7 @@ import { Money } from '../../../parts/numbers';
 import { detailsText } from '../../../text/invoice-details';
 import { invoicesText as text } from '../../../text/invoices';
 import { billingText } from '../../../text/vendors-billing';
-import { dateOf, dueOf, InvoiceStatus } from './columns';
+import { dateOf, dueOf, isDueOnReceipt, InvoiceStatus } from './columns';
 import { formatRate, isEInvoice, pathTo, titleOf, useInvoice, type Invoice, type Party } from './data';
 
 type Line = Invoice['line_items'][number];
@@ -36,7 +36,7 @@ export function Sheet({ invoice: i, received = false, buyer }: { invoice: Invoic
           facts={[
             [text.status, <InvoiceStatus key="status" invoice={i} />],
             [text.date, day(dateOf(i))],
-            [text.due, day(dueOf(i))],
+            [text.due, day(dueOf(i)) ?? (isDueOnReceipt(i) ? text.onReceipt : undefined)],
             [text.paidOn, day(i.paid_on)],
             [text.order, i.purchase_order || undefined],
             [text.reference, i.buyer_reference || undefined],

@@ -36,6 +36,11 @@ export function dueOf(i: Invoice): string | null {
   return ['void', 'credit_note', 'held'].includes(statusOf(i)) ? null : i.due_date;
 }
 
+/** As the PDF says of an invoice without a due date. */
+export function isDueOnReceipt(i: Invoice): boolean {
+  return statusOf(i) === 'issued' && i.statement !== true && i.total > 0;
+}
+
 export function dateOf(i: Invoice): string | null {
   return i.held === true ? null : i.issue_date;
 }
