@@ -193,14 +193,14 @@ async function addOn(vendor: Page, tenant: Page): Promise<void> {
   await vendor.getByText('or 2 days after it is revoked').waitFor();
   await vendor.getByText('Add-on', { exact: true }).waitFor();
 
-  // Of nine committed seats three are in use and one is reserved.
+  // Of nine committed seats three are in use and one is reserved, and a user may take two.
   await tenant.goto(cluster.url(cluster.ready.demo.tenant_id, '/seats'));
-  await tenant.getByRole('row').filter({ hasText: product.name }).getByRole('cell', { name: '5 free', exact: true }).click();
+  await tenant.getByRole('row').filter({ hasText: product.name }).getByRole('cell', { name: '2 free', exact: true }).click();
   await tenant.getByRole('region', { name: 'Free seats' }).getByText('3 in use').waitFor();
   await tenant.getByRole('region', { name: 'Not every seat is for everyone' }).getByText('Add-on').waitFor();
   await axe(tenant);
   await tenant.goto(cluster.url(cluster.ready.demo.tenant_id, new URL(vendor.url()).pathname));
-  await tenant.getByText('In total: 3 of 11 in use, 5 free.').waitFor();
+  await tenant.getByText('In total: 3 of 11 in use, 2 free.').waitFor();
 }
 
 test('a vendor sets seat terms, and its customer sets rules and sees who holds and who waits', async () => {
