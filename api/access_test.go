@@ -99,7 +99,7 @@ func TestAccess(t *testing.T) {
 				apitest.Send(t, apitest.Live.Edge, "localhost", route.Method, path, "{}", apitest.Header{"Authorization", authorization}).Wants(t, row.ok, "invalid_field")
 			}
 			hosts := []string{string(p.Tenant) + ".localhost", "nobody.localhost"}
-			if strings.HasPrefix(path, "/api/v1/vendors/") {
+			if strings.HasPrefix(path, "/api/v1/vendors/") || path == "/api/v1/login/find" {
 				apitest.Send(t, apitest.Live.Edge, apitest.VendorsHost, route.Method, path, "{}").Wants(t, row.ok, "invalid_field")
 			} else {
 				hosts = append(hosts, apitest.VendorsHost)

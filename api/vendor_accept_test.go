@@ -15,7 +15,8 @@ import (
 func newStranger(t *testing.T) (*apitest.Pool, string) {
 	t.Helper()
 	id := apitest.FreshID()
-	name, token := apitest.RecordOf(t, apitest.VendorDo(t, "", "POST", "/api/v1/vendors/register", apitest.VendorSignUp(id)).Wants(t, 201, ""))
+	address := apitest.ServeAlso(t, apitest.Config{}, nil) // which counts sign-ups apart from those of other tests
+	name, token := apitest.RecordOf(t, apitest.Send(t, address, apitest.VendorsHost, "POST", "/api/v1/vendors/register", apitest.VendorSignUp(id)).Wants(t, 201, ""))
 	require.NoError(t, apitest.Live.DNS.Set(name, "cloudlicenses-verify="+token))
 	apitest.VendorDo(t, "", "POST", "/api/v1/vendors/verify", apitest.VendorVerification(id, token)).Wants(t, 200, "")
 	p := &apitest.Pool{T: t, Tenant: core.VendorID(id).Account()}
