@@ -134,8 +134,11 @@ func TestContractsThatEndAreConcerns(t *testing.T) {
 			TenantID: "acme", LicenseID: core.LicenseID("lic-" + product), VendorID: "vector", Product: strings.ToUpper(product), Total: 1, EndMillis: o.now + in, Renews: product == "renews",
 		}
 	}
+	suspended := ends("suspended", 0)
+	suspended.EndMillis, suspended.Unusable = 0, core.CauseSuspended
 	want := []license.Concern{
-		ends("last", 1), ends("week", 7*oneDay), ends("longer", 7*oneDay+1), ends("month", 30*oneDay), ends("renews", 2*oneDay), ends("rival", 10*oneDay), ends("canceled", 10*oneDay),
+		ends("last", 1), ends("week", 7*oneDay), ends("longer", 7*oneDay+1), ends("month", 30*oneDay), ends("renews", 2*oneDay), suspended,
+		ends("rival", 10*oneDay), ends("canceled", 10*oneDay),
 	}
 	require.Equal(t, want, o.concerns("acme", "", o.now))
 	require.Equal(t, want, o.concerns("", "vector", o.now))

@@ -28,6 +28,7 @@ func reviewSamples() []sample {
 		{"OpDataKeys", license.OpDataKeys.Op, false, &license.PutDataKeys{Keys: []license.NewDataKey{{Number: 1, Old: []byte("old"), New: []byte("new")}}}},
 		{"OpSkipIDs", license.OpSkipIDs.Op, false, &license.SkipIDs{}},
 		{"OpTellRestore", license.OpTellRestore.Op, false, &license.TellRestore{}},
+		{"OpMailExpiring", license.OpMailExpiring.Op, true, &license.MailExpiring{NowMillis: epochStart, Today: []byte(`{"items":[]}`)}},
 	}
 }
 
@@ -40,7 +41,6 @@ func reviewQuerySamples() []sample {
 		{"QueryDataKeys", license.QueryDataKeys.Op, false, &license.ListDataKeys{From: 1, Limit: 10}},
 		{"QueryConcerns", license.QueryConcerns.Op, true, &license.ListConcerns{VendorID: "vector", NowMillis: epochStart}},
 		{"QueryExpiring", license.QueryExpiring.Op, true, &license.ListExpiring{NowMillis: epochStart}},
-		{"OpMailExpiring", license.OpMailExpiring.Op, true, &license.MailExpiring{NowMillis: epochStart, Today: []byte(`{"items":[]}`)}},
 		{"QueryDueWeeks", license.QueryDueWeeks.Op, false, &license.ListDueWeeks{NowMillis: epochStart, From: 1}},
 		{"QueryLastDay", license.QueryLastDay.Op, true, &license.SumLastDay{NowMillis: epochStart}},
 		{"QueryDueHeads", license.QueryDueHeads.Op, false, &license.ListDueHeads{Day: 20_000}},
