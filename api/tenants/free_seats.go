@@ -35,6 +35,7 @@ type shownFreeSeats struct {
 	Units   bool          `json:"units"`
 	Refusal *shownRefusal `json:"refusal"`
 	Rules   []shownMyRule `json:"rules"`
+	Room    int64         `json:"limit_left,omitempty"`
 }
 
 // shownRefusal is what a checkout of the reader would get, whatever is free.
@@ -53,7 +54,7 @@ type shownMyRule struct {
 
 func showFreeSeats(lang core.Language, f *license.FreeSeats) shownFreeSeats {
 	shown := shownFreeSeats{
-		f.LicenseID, f.VendorID, f.ProductID, f.ProductName, f.InUse, f.Waiting, f.Commit, f.Overage, wire.TimeText(f.WatchedMillis), f.Units, nil, []shownMyRule{},
+		f.LicenseID, f.VendorID, f.ProductID, f.ProductName, f.InUse, f.Waiting, f.Commit, f.Overage, wire.TimeText(f.WatchedMillis), f.Units, nil, []shownMyRule{}, f.Room,
 	}
 	if f.Refusal != core.OK {
 		reason, _ := core.ParseReason(f.Detail)

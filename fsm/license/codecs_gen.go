@@ -9700,8 +9700,8 @@ func (z FormerFees) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *FreeSeats) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 13
-	o = append(o, 0x9d)
+	// array header, size 14
+	o = append(o, 0x9e)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -9722,6 +9722,7 @@ func (z *FreeSeats) MarshalMsg(b []byte) (o []byte, err error) {
 		}
 	}
 	o = msgp.AppendBool(o, z.Units)
+	o = msgp.AppendInt64(o, z.Room)
 	return
 }
 
@@ -9871,6 +9872,14 @@ func (z *FreeSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Room, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Room")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -9889,7 +9898,7 @@ func (z *FreeSeats) Msgsize() (s int) {
 	for za0001 := range z.Rules {
 		s += z.Rules[za0001].Msgsize()
 	}
-	s += msgp.BoolSize
+	s += msgp.BoolSize + msgp.Int64Size
 	return
 }
 

@@ -40,6 +40,7 @@ type FreeSeats struct {
 	Detail  string     `since:"3"` // its Reason
 	Rules   []SeatRule `since:"3"` // that name the user
 	Units   bool       `since:"3"` // the pool has weights
+	Room    int64      `since:"3"` // what the user's limits leave of all the pool's licenses together; 0: no limit, or a Refusal
 }
 
 // WatchResult holds a license's free seats after a change of a watch, or the reason for a refusal.

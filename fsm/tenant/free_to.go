@@ -41,6 +41,9 @@ func (s *state) freeTo(l *supply, id core.UserID) license.FreeSeats {
 		for _, h := range own {
 			room += h.Commit + h.Overage
 		}
+		if free.Room == 0 || room < free.Room {
+			free.Room = max(0, room)
+		}
 		free.Commit = max(0, min(free.Commit, room))
 		free.Overage = max(0, min(free.Overage, room-free.Commit))
 	}

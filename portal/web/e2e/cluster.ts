@@ -95,6 +95,8 @@ function ending(child: ChildProcess): string | undefined {
 export class Cluster {
   readonly ready: Ready;
   readonly port: number;
+  /** The standard output of `dev`. */
+  printed = '';
   private readonly process: ChildProcess;
   private readonly folder: string;
   private stopping = false;
@@ -106,15 +108,16 @@ export class Cluster {
     this.folder = folder;
   }
 
-  /** `at` is the time on the cluster's clock. */
-  static async start({ at, data }: { at?: Date; data?: string } = {}): Promise<Cluster> {
+  /** `at` is the time on the cluster's clock. `live` starts the demo of `make run`. */
+  static async start({ at, data, live = false }: { at?: Date; data?: string; live?: boolean } = {}): Promise<Cluster> {
     if (!existsSync(binary)) throw new Error(`${binary} is missing: run make build`);
     const folder = data ?? await mkdtemp(join(tmpdir(), 'cloudlicenses-e2e-'));
     const file = join(folder, 'ready.json');
     const port = await freePorts();
     const args = ['dev', '--data-dir', join(folder, 'data'), '--http', `127.0.0.1:${port}`, '--ready-file', file];
     if (at !== undefined) args.push(`--clock-offset=${at.getTime() - Date.now()}ms`);
-    const child = spawn(binary, args, { stdio: ['ignore', 'ignore', 'pipe'] });
+    if (live) args.push('--live-demo');
+    const child = spawn(binary, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     let log = '';
     child.stderr.on('data', (chunk: Buffer) => {
       log = (log + chunk.toString()).slice(-4_000);
@@ -125,6 +128,9 @@ export class Cluster {
         return existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Ready) : undefined;
       });
       const cluster = new Cluster(ready, port, child, folder);
+      child.stdout.on('data', (chunk: Buffer) => {
+        cluster.printed += chunk.toString();
+      });
       child.once('close', (code) => {
         if (!cluster.stopping || code !== 0) process.stderr.write(`dev on port ${port} ended with ${ending(child)}: ${log}
 `);

@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, go, laptop, openBrowser, openPage, shoot } from './browser';
+import { axe, enter, fits, go, laptop, openBrowser, openPage } from './browser';
 import { Cluster } from './cluster';
 import { checkout, checkouts, giveBack, makeLicenses, ownerToken, people, read, type Granted, type Pool } from './tenant-data';
 
@@ -69,7 +69,6 @@ test('home shows seats, overage and costs, and moves with every checkout', async
   await page.getByText('zoe@mercedes.com returned').waitFor();
   await fits(page, laptop);
   await axe(page);
-  await shoot(page, 'tenant', 'home', { fullPage: true, dark: true });
   noErrors();
   await context.close();
 });

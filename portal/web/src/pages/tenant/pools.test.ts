@@ -17,6 +17,11 @@ test('the seats of a product’s licenses add up', () => {
   expect(freeInPool(rows)).toMatchObject({ in_use: 3, waiting: 1, free_commit: 7, free_overage: 4 });
 });
 
+test('the reader’s limit counts once for a pool', () => {
+  const rows = [row('base', { free_commit: 1, free_overage: 2, limit_left: 3 }), row('more', { free_commit: 1, free_overage: 2, limit_left: 3 })];
+  expect(freeInPool(rows)).toMatchObject({ free_commit: 2, free_overage: 1 });
+});
+
 test('a pool refuses the reader only if all its licenses do', () => {
   const refused = (cause: string) => row(cause, { refusal: { code: 'forbidden_role', cause, detail: '' } });
   expect(freeInPool([refused('not_named'), row('more', { free_commit: 5, refusal: null })])).toMatchObject({ license_id: 'more', refusal: null });

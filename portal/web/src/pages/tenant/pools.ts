@@ -39,7 +39,9 @@ export function freeInPool(rows: readonly FreeSeats[]): FreeSeats {
   const sum = (of: 'in_use' | 'waiting' | 'free_commit' | 'free_overage'): number => sumOf(rows, (r) => r[of]);
   const open = rows.find((r) => !r.refusal) ?? rows.find((r) => r.refusal?.cause !== 'license_suspended') ?? (rows[0] as FreeSeats);
   const first = rows.find((r) => r.watched_until !== null) ?? open;
-  return { ...first, refusal: open.refusal, in_use: sum('in_use'), waiting: sum('waiting'), free_commit: sum('free_commit'), free_overage: sum('free_overage') };
+  const left = open.limit_left ?? Infinity;
+  const commit = Math.min(sum('free_commit'), left);
+  return { ...first, refusal: open.refusal, in_use: sum('in_use'), waiting: sum('waiting'), free_commit: commit, free_overage: Math.min(sum('free_overage'), left - commit) };
 }
 
 /** The weights that hold for a pool: those of its licenses in force, and of two for a product the lower. */
