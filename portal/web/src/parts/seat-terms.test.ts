@@ -45,7 +45,7 @@ test('a license’s terms are said in sentences', () => {
   ]);
   expect(meteringSentences(terms).slice(1)).toEqual([
     'A user counts once, on any number of hosts.',
-    'Overage is free until a lease has lasted 15 minutes.',
+    'Overage is free until a seat has been in use for 15 minutes.',
     'Each month includes 2 person-months at no charge.',
   ]);
 });
