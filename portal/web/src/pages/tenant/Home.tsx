@@ -23,7 +23,7 @@ import { useCosts, useLicenses, type License } from './data';
 import { mainCurrencyFirst, useFullestFirst } from './home-order';
 import { licensePath, useLicenseColumns } from './license-columns';
 import { noLicenses } from './no-licenses';
-import { inForce, sumOf } from './pools';
+import { freeInAll, inForce } from './pools';
 import { useWaiting } from './queue';
 import { isWhole, useFreeSeats } from './seats/free';
 
@@ -114,7 +114,7 @@ function Figures() {
           label={text.inUse}
           pending={pending}
           value={<Count value={sum((l) => l.in_use)} />}
-          hint={<>{text.ofSeats(formatCount(sum((l) => (inForce(l) ? l.total_licenses : 0))))}{isWhole(free) && ` · ${text.freeSeats(formatCount(sumOf(free.items, (s) => s.free_commit)))}`}{waiting > 0 && <> · <Waiting count={waiting} /></>}</>}
+          hint={<>{text.ofSeats(formatCount(sum((l) => (inForce(l) ? l.total_licenses : 0))))}{isWhole(free) && ` · ${text.freeSeats(formatCount(freeInAll(free.items).commit))}`}{waiting > 0 && <> · <Waiting count={waiting} /></>}</>}
         />
         <Stat label={text.overageSeats} pending={pending} value={<Count value={sum((l) => l.overage_in_use)} />} hint={text.overageSeatsHint} />
         {seesCosts && <MonthCost />}

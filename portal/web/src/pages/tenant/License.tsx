@@ -36,7 +36,7 @@ import { useNextUses } from './costs/data';
 import { NextPrice } from './costs/NextPrice';
 import { useCostsByLicense, useLicense, useLicenses, usePool, useVendorName, type License } from './data';
 import { licensePath } from './license-columns';
-import { counts, inForce, sumOf } from './pools';
+import { counts, freeInAll, inForce, sumOf } from './pools';
 import { RulesCard } from './rules/RulesCard';
 import { askFree, isWhole, useListOfEach, type FreeSeats } from './seats/free';
 import { AskVendor } from './size/AskVendor';
@@ -87,7 +87,7 @@ function ChangeSeats({ license }: { license: License }) {
 function Body({ license, request }: { license: License; request: SeatRequest | undefined }) {
   const others = usePool(license.license_id).filter((l) => l.license_id !== license.license_id && counts(l));
   const seats = useListOfEach<FreeSeats>('free', [license, ...others].map((l) => l.license_id), askFree);
-  const sums = (rows: FreeSeats[]) => (isWhole(seats) ? { commit: sumOf(rows, (s) => s.free_commit), overage: sumOf(rows, (s) => s.free_overage) } : undefined);
+  const sums = (rows: FreeSeats[]) => (isWhole(seats) ? freeInAll(rows) : undefined);
   return (
     <Grid gap="md">
       <Grid.Col span={{ base: 12, lg: 8 }}>

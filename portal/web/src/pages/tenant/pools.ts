@@ -44,6 +44,12 @@ export function freeInPool(rows: readonly FreeSeats[]): FreeSeats {
   return { ...first, refusal: open.refusal, in_use: sum('in_use'), waiting: sum('waiting'), free_commit: commit, free_overage: Math.min(sum('free_overage'), left - commit) };
 }
 
+/** The free seats of any licenses, added up pool by pool. */
+export function freeInAll(rows: readonly FreeSeats[]): { commit: number; overage: number } {
+  const pools = [...byPool(rows).values()].map(freeInPool);
+  return { commit: sumOf(pools, (p) => p.free_commit), overage: sumOf(pools, (p) => p.free_overage) };
+}
+
 /** The weights that hold for a pool: those of its licenses in force, and of two for a product the lower. */
 export function weightsOf(pool: readonly License[]): Schemas['Weight'][] {
   const all = pool.filter(inForce).flatMap((l) => l.weights ?? []).toSorted((a, b) => a.product_id.localeCompare(b.product_id) || b.units - a.units);
