@@ -46,11 +46,15 @@ func TestForgottenIDIsMailed(t *testing.T) {
 
 func TestProposedTenantIDReachesNoStranger(t *testing.T) {
 	vendor, stranger, _ := apitest.Licensed(t)
-	generate := func(tenant core.TenantID) *apitest.Reply {
-		return vendor.NewLicense(strings.Replace(apitest.Generation(tenant, "other"), `"tenant_id":`, `"new_tenant":true,"tenant_id":`, 1))
+	generate := func(tenant core.TenantID, product string, set ...string) *apitest.Reply {
+		return vendor.NewLicense(strings.Replace(apitest.Generation(tenant, product, set...), `"tenant_id":`, `"new_tenant":true,"tenant_id":`, 1))
 	}
-	for _, taken := range []core.TenantID{stranger.Tenant, "0perator"} {
-		require.Equal(t, []string{"/customer/tenant_id"}, apitest.ErrorPointers(generate(taken).Wants(t, 422, "invalid_field")), taken)
+	fresh, signingUp := core.TenantID(apitest.FreshID()), apitest.FreshID()
+	apitest.Send(t, apitest.ServeAlso(t, apitest.Config{}, nil), "localhost", "POST", "/api/v1/tenants/register", apitest.SignUp(signingUp+"m")).Wants(t, 201, "")
+	for _, taken := range []core.TenantID{stranger.Tenant, "0perator", core.TenantID(signingUp + "m"), core.TenantID(signingUp + "rn")} {
+		require.Equal(t, []string{"/customer/tenant_id"}, apitest.ErrorPointers(generate(taken, "other").Wants(t, 422, "invalid_field")), taken)
 	}
-	require.Equal(t, "tenant_missing", generate(core.TenantID(apitest.FreshID())).Wants(t, 201, "").Text("reason"))
+	require.Equal(t, "tenant_missing", generate(fresh, "other").Wants(t, 201, "").Text("reason"))
+	generate(fresh, "third", "/customer/name", `"Customer GmbH"`).Wants(t, 422, "invalid_field")
+	generate(fresh, "third").Wants(t, 201, "")
 }

@@ -67,7 +67,7 @@ func (s *Service) serveGenerate(c *edge.Call) {
 		return
 	}
 	g, contact, w := n.check()
-	if !c.Valid(w) || n.Customer.NewTenant && !isVacant(c, g.TenantID) || !s.mayMail(c, contact) {
+	if !c.Valid(w) || n.Customer.NewTenant && !isVacant(c, &g) || !s.mayMail(c, contact) {
 		return
 	}
 	g.VendorID = c.Vendor
@@ -104,16 +104,17 @@ func (s *Service) serveGenerate(c *edge.Call) {
 	})
 }
 
-// isVacant keeps a license for a proposed tenant id from reaching a stranger who has that id. If it
+// isVacant keeps a license for a proposed tenant id from reaching a stranger who has that id, or will. If it
 // returns false, the refusal has been sent.
-func isVacant(c *edge.Call, id core.TenantID) bool {
-	_, _, err := shard.ReadDirectory(c.Context(), c.Shard, directory.QueryTenant, &directory.GetTenant{ID: id}, shard.ReadOptions{Linearizable: true})
+func isVacant(c *edge.Call, g *directory.GenerateLicense) bool {
+	ask := &directory.GetVacancy{ID: g.TenantID, VendorID: c.Vendor, Company: g.Company}
+	_, _, err := shard.ReadDirectory(c.Context(), c.Shard, directory.QueryVacancy, ask, shard.ReadOptions{Linearizable: true})
 	if err != nil && !shard.IsRefusal(err) {
 		c.Fail(err)
 		return false
 	}
 	var w problem.Fields
-	w.Check(err == nil || id.ValidateSignUp() != nil, "customer/tenant_id", "is taken: enter it if it is this customer's, or else choose another one")
+	w.Check(err != nil, "customer/tenant_id", "is taken: enter it if it is this customer's, or else choose another one")
 	return c.Valid(w)
 }
 

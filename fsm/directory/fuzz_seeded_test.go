@@ -50,7 +50,8 @@ func querySamples(t *testing.T) (all [][]byte) {
 	payloads := []msgp.Marshaler{
 		new(fsm.Nothing), &List{Limit: 2}, &GetTenant{ID: "mercedes"}, &GetVendor{ID: "vector-de"}, &GetLicense{}, &FindToken{},
 		&ListLicenses{VendorID: "vector-de", Limit: 2}, &ListCustomers{VendorID: "vector-de", Limit: 2},
-		&ListLinks{}, &ListUnsettled{}, &ListVendorEvents{Limit: 2}, &ListCertFiles{}, &GetDomain{Domain: "mercedes.com"},
+		&ListLinks{}, &ListUnsettled{}, &ListVendorEvents{Limit: 2}, &ListCertFiles{},
+		&GetDomain{Domain: "mercedes.com"}, &GetVacancy{ID: "mercedes", VendorID: "vector-de"},
 	}
 	for _, sample := range licenseSamples() {
 		if _, ok := sample.body.(*GenerateLicense); ok {

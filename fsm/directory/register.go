@@ -19,6 +19,7 @@ func init() {
 	answer(QueryRegistrations, (*state).unfinished)
 	answer(QueryPending, (*state).pendingRegistrations)
 	answer(QueryDomain, (*state).ofDomain)
+	answer(QueryVacancy, (*state).vacancy)
 }
 
 const (
@@ -282,6 +283,15 @@ func (s *state) registration(q *GetTenant) *RegistrationResult {
 		return &RegistrationResult{Registration: *r}
 	}
 	return &RegistrationResult{Code: core.TenantNotFound}
+}
+
+// vacancy answers QueryVacancy.
+func (s *state) vacancy(q *GetVacancy) *RegistrationResult {
+	forAnother := func(c *Customer) bool { return c.TenantID == q.ID && c.Company != q.Company }
+	if q.ID.ValidateSignUp() != nil || s.registrations.looks[q.ID.Skeleton()] > 0 || slices.ContainsFunc(s.customers.byVendor[q.VendorID], forAnother) {
+		return &RegistrationResult{Code: core.AlreadyExists}
+	}
+	return &RegistrationResult{}
 }
 
 // ofDomain answers QueryDomain.

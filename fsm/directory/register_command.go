@@ -19,6 +19,7 @@ var (
 	QueryRegistrations = Query[fsm.Nothing, Unfinished]{Op: 7}
 	QueryPending       = Query[fsm.Nothing, PendingRegistrations]{Op: 8, Since: 2}
 	QueryDomain        = Query[GetDomain, RegistrationResult]{Op: 10, Since: 3}
+	QueryVacancy       = Query[GetVacancy, RegistrationResult]{Op: 11, Since: 3}
 )
 
 // RegistrationStatus is the progress of a sign-up.
@@ -116,6 +117,16 @@ func (r *RegistrationResult) Refusal() (core.Code, string) { return r.Code, r.De
 type GetDomain struct {
 	Domain string // A-labels, lower case
 	Vendor bool
+}
+
+// GetVacancy asks whether a vendor can propose a tenant ID to a company. It is refused if nobody could sign up with
+// the ID, or if the vendor has proposed it to another company.
+//
+//msgp:tuple GetVacancy
+type GetVacancy struct {
+	ID       core.TenantID
+	VendorID core.VendorID
+	Company  string
 }
 
 // Unfinished lists tenants and vendors' accounts whose sagas are in progress, ordered by id.
