@@ -157,6 +157,25 @@ func TestTodayOfEveryRefusal(t *testing.T) {
 	}
 }
 
+// TestTodayOfAFleetThatIsHalfRefused: build agents share their key and user.
+func TestTodayOfAFleetThatIsHalfRefused(t *testing.T) {
+	p := apitest.NewPool(t, 10, 0)
+	r := refusing{p, t, p.Admin()}.sold()
+	ask := func(host, version string) *apitest.Reply {
+		return r.asks(`,"version":"`+version+`"`, apitest.Header{"X-Hostname", host})()
+	}
+	refused := func() bool {
+		return slices.ContainsFunc(todayOf(t, p.As(r.owner, "GET", pathToday, "")), func(it core.TodayItem) bool { return it.Kind == core.TodayCheckoutsRefused })
+	}
+	for range core.RefusalsInARun {
+		require.NotEqual(t, 201, ask("old", "7.0.0").StatusCode)
+		ask("new", "8.0.0").Wants(t, 201, "")
+	}
+	require.True(t, refused())
+	ask("old", "8.0.0").Wants(t, 201, "")
+	require.False(t, refused())
+}
+
 // TestFreeSeatsOfTheReader: a rule that names the reader is applied and shown. Its refusals are an item until they end.
 func TestFreeSeatsOfTheReader(t *testing.T) {
 	p := apitest.NewPool(t, 5, 2)

@@ -117,7 +117,7 @@ type SumLastDay struct {
 	NowMillis int64
 }
 
-// ListExpiring asks for a tenant's keys and contracts that expire soon, or lately have.
+// ListExpiring asks for a tenant's keys that expire soon, or lately have.
 //
 //msgp:tuple ListExpiring
 type ListExpiring struct {
@@ -163,6 +163,9 @@ func (e *Expiring) Add(what, name string, made, at, now int64) {
 		if mark := at - ahead*day; made+day/2 < mark && mark <= now {
 			x.NewsMillis = max(x.NewsMillis, mark)
 		}
+	}
+	if what == core.ExpiryCRL && at <= now { // a daily list lives too short for the marks above
+		x.NewsMillis = max(x.NewsMillis, at)
 	}
 }
 

@@ -26,11 +26,6 @@ func (q *question) expiring(ask *license.ListExpiring) (*license.Expiring, error
 		for k := range t.unrevoked.all() {
 			found.Add(core.ExpiryKey, cmp.Or(k.AppName, string(k.ID)), k.CreatedMillis, k.ExpiresMillis, now)
 		}
-		for _, l := range t.licenseByNumber {
-			if l.inForce(now) && !l.AutoRenew && l.EndMillis != 0 && l.EndMillis-now <= core.ExpiresDays*millisPerDay && !l.followed() {
-				found.Add(core.ExpiryContract, productName(l), l.StartMillis, l.EndMillis-1, now)
-			}
-		}
 		return nil
 	})
 	found.Code = code

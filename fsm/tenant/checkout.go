@@ -156,7 +156,7 @@ func (m *Machine) grant(t *tenant, k *key, lic *supply, c *license.Checkout, com
 	t.leaseSequence++
 	t.use(k, lic)
 	if k.inRuns {
-		k.endRuns(c)
+		k.endRuns(c, m.state.clock)
 	}
 	l := &lease{
 		id: t.leaseSequence, pool: lic.pool, supply: lic, key: k,

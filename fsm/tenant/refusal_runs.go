@@ -19,6 +19,7 @@ type refusalRun struct {
 	refusalKind
 	license     *supply // may be nil
 	user        uint32  // the hash of the latest: names must be erasable
+	machine     uint32  // that of its hostname and address
 	count       int64
 	first, last int64 // Unix ms
 }
@@ -30,11 +31,13 @@ type refusalKind struct {
 	product core.ProductID // empty: the key is at fault
 }
 
-// hashOfUser is FNV-1a.
-func hashOfUser(name string) uint32 {
+// hashOfNames is FNV-1a.
+func hashOfNames(names ...string) uint32 {
 	h := uint32(2166136261)
-	for i := range len(name) {
-		h = (h ^ uint32(name[i])) * 16777619
+	for _, name := range names {
+		for i := range len(name) {
+			h = (h ^ uint32(name[i])) * 16777619
+		}
 	}
 	return h
 }
@@ -56,7 +59,8 @@ func (k *key) noteRefusal(c *license.Checkout, lic *supply, code core.Code, laye
 		at, t.refusalRuns = len(t.refusalRuns), append(t.refusalRuns, &refusalRun{refusalKind: kind, first: now})
 	}
 	r := t.refusalRuns[at]
-	r.license, r.user, r.last, k.inRuns = lic, hashOfUser(c.User), now, true
+	r.license, r.user, r.last, k.inRuns = lic, hashOfNames(c.User), now, true
+	r.machine = hashOfNames(c.Caller.Hostname, c.Caller.Address)
 	r.count++
 }
 
@@ -75,12 +79,14 @@ func (t *tenant) makeRoomForRun(now int64) {
 	t.refusalRuns = slices.DeleteFunc(t.refusalRuns, func(r *refusalRun) bool { return r == least })
 }
 
-// endRuns forgets the runs whose latest checkout is now granted.
-func (k *key) endRuns(c *license.Checkout) {
-	user := hashOfUser(c.User)
+// endRuns forgets the runs whose latest checkout is now granted. Build agents share a user, so a grant to another
+// machine counts only once the refusals have stopped: the refused one may be a pod that never returns.
+func (k *key) endRuns(c *license.Checkout, now int64) {
+	const quietMillis = 15 * 60_000
+	user, machine := hashOfNames(c.User), hashOfNames(c.Caller.Hostname, c.Caller.Address)
 	k.inRuns = false
 	k.tenant.refusalRuns = slices.DeleteFunc(k.tenant.refusalRuns, func(r *refusalRun) bool {
-		ends := r.key == k && r.user == user && (r.product == "" || r.product == c.ProductID)
+		ends := r.key == k && r.user == user && (r.product == "" || r.product == c.ProductID) && (r.machine == machine || now-r.last >= quietMillis)
 		k.inRuns = k.inRuns || r.key == k && !ends
 		return ends
 	})

@@ -91,7 +91,6 @@ const (
 	ExpiryServiceAccount = "service_account"
 	ExpiryClientCA       = "client_ca"
 	ExpiryCRL            = "revocation_list"
-	ExpiryContract       = "contract" // only in mails: Today has TodayContractEnds
 )
 
 // A run of refusals is at least RefusalsInARun alike. It is urgent for RefusalsFresh after the latest, and

@@ -123,5 +123,8 @@ func toCure(it *core.TodayItem) string {
 }
 
 func toExpiring(it *core.TodayItem) string {
-	return cmp.Or(map[string]string{core.ExpiryServiceAccount: "/users?tab=services", core.ExpiryContract: "/licenses"}[it.What], "/keys")
+	if it.What == core.ExpiryServiceAccount {
+		return "/users?tab=services"
+	}
+	return "/keys"
 }

@@ -31,9 +31,9 @@ const (
 // What expires, and why a license is unusable.
 const (
 	whatText = `{{if eq .What "key"}}The API key{{else if eq .What "client_ca"}}The client CA{{else if eq .What "revocation_list"}}The revocation list of` +
-		`{{else if eq .What "contract"}}The license for{{else}}The service account{{end}} “{{.Name}}”`
+		`{{else}}The service account{{end}} “{{.Name}}”`
 	germanWhatText = `{{if eq .What "key"}}Der API-Schlüssel{{else if eq .What "client_ca"}}Die Client-CA{{else if eq .What "revocation_list"}}Die Sperrliste von` +
-		`{{else if eq .What "contract"}}Die Lizenz für{{else}}Das Dienstkonto{{end}} „{{.Name}}“`
+		`{{else}}Das Dienstkonto{{end}} „{{.Name}}“`
 	othersText       = `{{if gt .Count 1}} (one of {{.Count}} on that day){{end}}`
 	germanOthersText = `{{if gt .Count 1}} (insgesamt {{.Count}} an diesem Tag){{end}}`
 
@@ -65,7 +65,7 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 	core.TodayOverageDenied: {inBoth(
 		`{{.Product}}: {{some .Count "checkout was" "checkouts were"}} refused today because overage is turned off`,
 		`{{.Product}}: {{some .Count "Belegung wurde" "Belegungen wurden"}} heute abgewiesen, weil Mehrnutzung ausgeschaltet ist`,
-	), inBoth("Allow overage", "Mehrnutzung erlauben"), to("/settings?tab=overage")},
+	), inBoth("Allow overage", "Mehrnutzung erlauben"), to("/overage-rules")},
 	core.TodayExpires: {inBoth(whatText+` expires on {{.Date}}`+othersText, germanWhatText+` läuft am {{.Date}} ab`+germanOthersText), review, toExpiring},
 	core.TodayExpired: {inBoth(whatText+` expired on {{.Date}}`+othersText, germanWhatText+` ist am {{.Date}} abgelaufen`+germanOthersText), review, toExpiring},
 	core.TodayLicenseUnusable: {inBoth(unusableText, germanUnusableText), inBoth(
@@ -88,7 +88,7 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 	core.TodayCapNear: {inBoth(
 		`{{or .Product .App}} has used {{.Percent}}% of this month’s overage cap: {{.Used}} of {{.Limit}}`,
 		`{{or .Product .App}} hat {{.Percent}} % der monatlichen Obergrenze für Mehrnutzung verbraucht: {{.Used}} von {{.Limit}}`,
-	), inBoth("Change cap", "Obergrenze ändern"), to("/settings?tab=overage")},
+	), inBoth("Change cap", "Obergrenze ändern"), to("/overage-rules")},
 	core.TodayLeavers: {inBoth(
 		`{{some .People "person has" "people have"}} left, and what they hold or have made goes on`,
 		`{{if eq .People 1}}Eine Person ist{{else}}{{.People}} Personen sind{{end}} ausgeschieden, aber Plätze oder Zugänge bestehen weiter`,
@@ -112,11 +112,11 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 	core.TodayOverageWhileWaiting: {inBoth(
 		`Checkouts that could have waited for a seat have cost {{.Amount}} in overage this month`,
 		`Belegungen, die auf einen Platz hätten warten können, haben in diesem Monat {{.Amount}} an Mehrnutzung gekostet`,
-	), inBoth("Let them wait", "Warten lassen"), to("/settings?tab=overage")},
+	), inBoth("Let them wait", "Warten lassen"), to("/overage-rules")},
 	core.TodayOverageWhileKept: {inBoth(
 		`Overage has cost {{.Amount}} this month while committed seats were kept for others`,
 		`Mehrnutzung hat in diesem Monat {{.Amount}} gekostet, während feste Plätze für andere freigehalten wurden`,
-	), inBoth("Decline such overage", "Diese Mehrnutzung ablehnen"), to("/settings?tab=overage")},
+	), inBoth("Decline such overage", "Diese Mehrnutzung ablehnen"), to("/overage-rules")},
 	core.TodaySeatsWanted: {inBoth(
 		`Colleagues are asking for {{some .Count "seat" "seats"}} that others hold`,
 		`Es gibt {{some .Count "Bitte um einen Platz, der belegt ist" "Bitten um Plätze, die belegt sind"}}`,

@@ -54,16 +54,14 @@ func (t *tenantList) expiring(ctx context.Context) (*license.Expiring, error) {
 	return all, nil
 }
 
-// addExpiring adds what expires soon, or lately has. Contracts have items of their own.
+// addExpiring adds what expires soon, or lately has. Contracts have items and alerts of their own.
 func (t *tenantList) addExpiring(ctx context.Context) error {
 	all, err := t.expiring(ctx)
 	if err != nil {
 		return err
 	}
 	for i := range all.Items {
-		if x := &all.Items[i]; x.What != core.ExpiryContract {
-			t.addExpiry(x)
-		}
+		t.addExpiry(&all.Items[i])
 	}
 	return nil
 }

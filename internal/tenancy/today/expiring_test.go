@@ -25,9 +25,9 @@ func TestExpiryIsMailed(t *testing.T) {
 	_, err := platform.CreateTenant(ctx, s, platform.CreateTenantRequest{ID: "mercedes"})
 	require.NoError(t, err)
 	addUser(t, s, "mercedes", "olga", core.RoleOwner, license.SetPreferences{})
-	for name, days := range map[string]time.Duration{"short": 2, "yearly": 365} {
+	for name, life := range map[string]time.Duration{"short": 2 * day, "yearly": 365 * day} {
 		_, _, err = shard.Do(ctx, s, "mercedes", license.OpKey, &license.PutKey{By: license.By{Platform: true}, Key: license.Key{
-			ID: core.KeyID("key-" + name), Hash: [32]byte{name[0]}, AppName: name, Scopes: core.ScopeCheckout, CreatedMillis: made.UnixMilli(), ExpiresMillis: made.Add(days * day).UnixMilli(),
+			ID: core.KeyID("key-" + name), Hash: [32]byte{name[0]}, AppName: name, Scopes: core.ScopeCheckout, CreatedMillis: made.UnixMilli(), ExpiresMillis: made.Add(life).UnixMilli(),
 		}})
 		require.NoError(t, err)
 	}
@@ -51,4 +51,13 @@ func TestExpiryIsMailed(t *testing.T) {
 	}
 	require.Equal(t, []int{6, 335, 358, 364}, mailed)
 	require.Contains(t, subject, "The API key “yearly” expires on ")
+}
+
+func TestDailyRevocationListIsNewsOnceItHasExpired(t *testing.T) {
+	next := 100 * day.Milliseconds()
+	for now, news := range map[int64]int64{next - 1: 0, next + 1: next} {
+		var all license.Expiring
+		all.Add(core.ExpiryCRL, "CA", next-(18*time.Hour).Milliseconds(), next, now)
+		require.Equal(t, news, all.Items[0].NewsMillis)
+	}
 }
