@@ -10,7 +10,7 @@ import (
 
 // A job that waits holds no seat, and is offered all of them at once. It stands in the queues of all its products with one
 // priority and number, so jobs come in the same order everywhere. Free seats are kept for it only while it is first in
-// all of them. The first job of all always is, so none starves; until then others may use what it can't yet.
+// all of them. The first job of all always is, unless a limit has parked it; until then others may use what it can't yet.
 
 // mostJobsTried is for how many jobs of a queue one pass looks whether all of their seats are free. Those further
 // back find out when they ask again.
