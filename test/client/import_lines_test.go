@@ -85,6 +85,14 @@ func (s *importSite) testOrders(t *testing.T) {
 // testDoubts imports files that may add to the tenant's seats or replace them, one after the other.
 func (s *importSite) testDoubts(t *testing.T) {
 	for name, text := range map[string]string{
+		"long":    "INCREMENT cast acmed 1.0 IN_TWO_YEARS 10 SIGN=C0",
+		"short":   "INCREMENT cast acmed 1.0 NEXT_YEAR 8 SIGN=C1",
+		"bought":  "INCREMENT mill acmed 1.0 permanent 10 ISSUED=1-jan-2021 SIGN=B0",
+		"trial":   "INCREMENT mill acmed 1.0 NEXT_YEAR 3 ISSUED=1-jan-2020 SIGN=B1",
+		"undated": "INCREMENT mill acmed 1.0 NEXT_YEAR 3 SIGN=B2",
+		"feature": "FEATURE mill acmed 1.0 NEXT_YEAR 3 ISSUED=1-jan-2022 SIGN=B3",
+		"order":   "INCREMENT mill acmed 1.0 NEXT_YEAR 2 START=1-jan-2022 SIGN=B4",
+		"renewed": "INCREMENT mill acmed 1.0 IN_TWO_YEARS 2 ISSUED=1-jan-2023 SIGN=B5",
 		"ten":     "INCREMENT weld acmed 1.0 NEXT_YEAR 10 SIGN=D0",
 		"eight":   "INCREMENT weld acmed 1.0 NEXT_YEAR 8 SIGN=D1",
 		"renewal": "INCREMENT weld acmed 1.0 permanent 9 SIGN=D2",
@@ -102,6 +110,17 @@ func (s *importSite) testDoubts(t *testing.T) {
 		args, product string
 		code, seats   int
 	}{
+		{"long", "cast", 0, 10},
+		{"short", "cast", 1, 10},
+		{"short --on-conflict keep", "cast", 0, 10},
+		{"short --add-on", "cast", 0, 18},
+		{"bought", "mill", 0, 10},
+		{"trial", "mill", 1, 10},
+		{"undated", "mill", 1, 10},
+		{"feature", "mill", 1, 10},
+		{"order", "mill", 0, 12},
+		{"renewed", "mill", 1, 12},
+		{"bought order", "mill", 0, 12},
 		{"ten", "weld", 0, 10},
 		{"eight", "weld", 1, 10},
 		{"renewal", "weld", 1, 10},
@@ -121,6 +140,7 @@ func (s *importSite) testDoubts(t *testing.T) {
 		s.imports(t, c.code, s.both(), "flexnet --apply "+c.args)
 		require.EqualValues(t, c.seats, s.seats(t, c.product), c.args)
 	}
+	require.Regexp(t, "nothing was changed.*--add-on.*--on-conflict overwrite", s.imports(t, 1, s.both(), "flexnet --apply trial"))
 	require.Len(t, s.licenses(t, "press"), 2)
 	for _, l := range s.licenses(t, "press") {
 		require.NotEqual(t, true, l.(map[string]any)["add_on"], "a renewal is a successor")
@@ -162,6 +182,17 @@ INCREMENT studio acmed 1.0 permanent 1 SUITE_DUP_GROUP=UH SIGN=4F
 	require.Equal(t, "license_unavailable", s.checkout(t, "bake", "ben", ""))
 }
 
+func (s *importSite) testNamedAndFloating(t *testing.T) {
+	s.write(t, "n.lic", "INCREMENT calc acmed 1.0 permanent 2 USER_BASED asset_info=7 SIGN=A0\nINCREMENT calc acmed 1.0 permanent 1 SIGN=A1\n")
+	s.write(t, "n.opt", "INCLUDE calc:asset_info=7 USER anna\nINCLUDE calc:asset_info=7 USER ben\n")
+	s.applies(t, s.both(), "flexnet n.lic n.opt")
+	s.settled(t, "flexnet n.lic n.opt")
+	s.grant(t, "calc", "stranger", "1.0")
+	require.Equal(t, "license_unavailable", s.checkout(t, "calc", "another", ""))
+	s.grant(t, "calc", "anna", "1.0")
+	s.grant(t, "calc", "ben", "1.0")
+}
+
 func (s *importSite) testTakingAway(t *testing.T) {
 	s.write(t, "d.lic", "INCREMENT ra acmed 1.0 permanent 3 SIGN=A0\nINCREMENT rb acmed 1.0 permanent 3 SIGN=A1\n")
 	s.write(t, "d.opt", "GROUP team anna\nINCLUDE rb GROUP team\nEXCLUDE ra USER ben\n")
@@ -183,6 +214,11 @@ func (s *importSite) testTakingAway(t *testing.T) {
 	s.grant(t, "rc", "otto", "1.0")
 	_, rules := s.call(t, "GET", s.Demo.TenantURL+"/api/v1/seat-rules/ra", s.session, "")
 	require.Len(t, rules["priority"], 1)
+
+	s.write(t, "o.opt", "INCLUDE rc GROUP team\n")
+	require.Contains(t, s.imports(t, 0, s.service, "flexnet o.lic o.opt --apply"), "overwrite takes them away")
+	s.applies(t, s.service, "flexnet o.lic o.opt --on-conflict overwrite")
+	require.Equal(t, "seat_not_allowed", s.checkout(t, "rc", "otto", ""), "the group's line is gone")
 
 	s.write(t, "d.opt", "# none\n")
 	s.applies(t, s.service, "flexnet d.lic d.opt --on-conflict overwrite")
@@ -222,6 +258,10 @@ INCREMENT set acmed 1.0 permanent 1 SIGN=A6
 	require.NotContains(t, s.applies(t, s.both(), "flexnet e.lic"), "created")
 	require.Contains(t, s.imports(t, 0, s.service, "flexnet e.lic e.opt --apply"), "e.opt:1: INCLUDE for some of the seats of bolt")
 	require.Equal(t, []float64{3, 3, 0, 1}, seats())
+
+	s.write(t, "old.lic", "INCREMENT set acmed 1.0 NEXT_YEAR 1 SIGN=90\nINCREMENT bolt acmed 1.0 NEXT_YEAR 1 SIGN=91\n")
+	require.Contains(t, s.imports(t, 0, s.both(), "flexnet old.lic --apply --on-conflict keep"), "use --add-on")
+	require.Equal(t, []float64{3, 3, 0, 1}, seats(), "that release may have overwritten these lines")
 
 	s.write(t, "part.lic", "INCREMENT sum acmed 11.10 31-dec-2090 1 SIGN=A1\n")
 	require.Contains(t, s.imports(t, 1, s.both(), "flexnet part.lic --apply"), "use --add-on")

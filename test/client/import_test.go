@@ -147,6 +147,7 @@ func TestImport(t *testing.T) {
 		{"a further order adds seats, and a renewal doesn't", s.testOrders},
 		{"in doubt an import stops", s.testDoubts},
 		{"packages, suites and tokens", s.testWeights},
+		{"named seats stay with their users", s.testNamedAndFloating},
 		{"overwrite takes away what the options no longer have", s.testTakingAway},
 		{"what an earlier release has made is recognized", s.testEarlierRelease},
 	} {

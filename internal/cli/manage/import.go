@@ -32,10 +32,10 @@ did not understand, what has no counterpart, and what works in another way here.
                           the role admin in ` + sessionEnv + `, or ` + emailEnv + `
                           and ` + passwordEnv + ` of an owner or administrator
 
-Running it again changes nothing, and the file of a further order adds its seats. If a
+Running it again changes nothing, and a further line in a file adds its seats. If a
 license, a group or a product's rules exist and differ from the files, it shows how and
-changes nothing at all, unless --on-conflict says otherwise. Prices are 0. Signatures in
-the files are not verified.`
+changes nothing at all, unless --add-on or --on-conflict says otherwise. Prices are 0.
+Signatures in the files are not verified.`
 
 // importFlags are the flags of both import commands.
 type importFlags struct {

@@ -41,6 +41,8 @@ type importChange struct {
 	// Difference says how what exists differs from the files; none: it doesn't exist, or is the same.
 	Difference []string `json:"difference,omitempty"`
 
+	// doubtful says that the files may be a further order.
+	doubtful bool
 	// make creates or overwrites it; nil: there is nothing to do, or it can't be overwritten.
 	make func(context.Context) error
 }
@@ -138,6 +140,9 @@ func (j *importJob) settleConflicts() error {
 		case c.Result != resultConflict:
 		case j.onConflict == conflictKeep:
 			c.Result, c.make = resultKept, nil
+		case j.onConflict == conflictStop && c.doubtful:
+			return fmt.Errorf("nothing was changed, since the files may add to the seats of %s or replace them (- exists, + is in the files): "+
+				"add --add-on for a further order, --on-conflict overwrite to replace them, or --on-conflict keep to leave them", c.Name)
 		case j.onConflict == conflictStop:
 			return errors.New("nothing was changed, since what exists differs from the files (- exists, + is in the files): add --on-conflict keep or overwrite")
 		case c.make == nil:

@@ -30,8 +30,8 @@ type issuedLicense struct {
 
 // lineOpportunity matches the opportunity of a line's license:
 //
-//	import-<tenant>-<l: of a license file, r: of a report><the line's key>-<digest of its first terms>-<attempt>
-var lineOpportunity = regexp.MustCompile(`^import-.+-([lr])([0-9a-f]{10})-([0-9a-f]{10})-\d+$`)
+//	import-<tenant>-<l: of a license file, r: of a report><the line's key>-<digest of its first terms>-<attempt>[-<the line's date>]
+var lineOpportunity = regexp.MustCompile(`^import-.+-([lr])([0-9a-f]{10})-([0-9a-f]{10})-\d+(?:-(\d{4}-\d\d-\d\d))?$`)
 
 func termsDigest(l importer.License) string { return importer.Digest(l.End + " " + l.Describe()) }
 
@@ -51,8 +51,9 @@ func issuedOf(l *mgmt.AnyLicense) issuedLicense {
 	for _, w := range e.Weights {
 		issued.Weights = append(issued.Weights, importer.Weight(w))
 	}
+	issued.Issued = issued.Start // any line from before may have been counted or superseded in it
 	if m := lineOpportunity.FindStringSubmatch(l.CRMOpportunityID); m != nil {
-		issued.Reported, issued.Key, issued.amended = m[1] == "r", m[2], m[3] != termsDigest(issued.License)
+		issued.Reported, issued.Key, issued.amended, issued.Issued = m[1] == "r", m[2], m[3] != termsDigest(issued.License), m[4]
 	}
 	return issued
 }
@@ -174,7 +175,7 @@ func (j *importJob) findCustomer(ctx context.Context, a *publicAPI, licenses []m
 func (j *importJob) compareLicenses(a *publicAPI, p *importer.Product, issued []issuedLicense) {
 	m := j.matchPool(p.Licenses, issued)
 	change := func(m *poolMatch, difference []string, lines []importer.License) {
-		c := &importChange{Kind: "license", Name: p.ID, Difference: difference, Remark: cmp.Or(m.blocked, m.remark(nil))}
+		c := &importChange{Kind: "license", Name: p.ID, Difference: difference, Remark: cmp.Or(m.blocked, m.remark(nil)), doubtful: m.doubtful}
 		if m.blocked == "" {
 			c.make = func(ctx context.Context) (err error) {
 				if difference != nil {
@@ -310,6 +311,7 @@ func (j *importJob) generate(ctx context.Context, a *publicAPI, p *importer.Prod
 	if line.Key != "" {
 		earlier := slices.DeleteFunc(slices.Clone(issued), func(l issuedLicense) bool { return l.Key != line.Key })
 		opportunity = fmt.Sprintf("import-%s-%s%s-%s-%d", j.tenant, map[bool]string{false: "l", true: "r"}[line.Reported], line.Key, termsDigest(line), len(earlier)+1)
+		opportunity = strings.TrimSuffix(opportunity+"-"+line.Issued, "-")
 	}
 	request := mgmt.NewLicense{
 		CRMOpportunityID: opportunity,

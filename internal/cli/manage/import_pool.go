@@ -114,15 +114,18 @@ func (m *poolMatch) inTheWay(lines []importer.License, ofLines bool) (issued []i
 	return issued, plain
 }
 
-// lesser reports whether new lines are taken for a further order without asking. A renewal or a new edition may have
-// fewer seats than the licenses that it replaces, or an earlier end, but hardly both.
-func (m *poolMatch) lesser(lines, licenses []importer.License) bool {
-	if m.onConflict == conflictOverwrite || slices.ContainsFunc(lines, func(l importer.License) bool { return l.Replaces || l.Reported }) {
-		return false
+// further reports whether new lines are taken for a further order without asking. Any line may be a renewal, a reduced
+// contract or an old edition of a license that ends. So the licenses in its way must be permanent, and the line must be
+// one that adds up, ends, has fewer seats than they, and is no older than they are.
+func (m *poolMatch) further(lines, licenses []importer.License) bool {
+	rival := func(l issuedLicense) bool {
+		return !l.OnlyWeights() && slices.ContainsFunc(lines, func(line importer.License) bool {
+			return line.Overlaps(l.License) && (l.End != importer.Forever || line.Issued < l.Issued)
+		})
 	}
-	seats, end := importer.Extent(lines, m.today)
-	hasSeats, hasEnd := importer.Extent(licenses, m.today)
-	return seats < hasSeats && end < hasEnd
+	return m.onConflict != conflictOverwrite && !slices.ContainsFunc(m.others, rival) &&
+		!slices.ContainsFunc(lines, func(l importer.License) bool { return l.Replaces || l.Reported || l.End == importer.Forever }) &&
+		importer.MostSeats(lines, m.today) < importer.MostSeats(licenses, m.today)
 }
 
 // matchSums finds lines in the licenses that were made by hand or by an earlier release, each of which has the sum of
@@ -137,11 +140,7 @@ func (m *poolMatch) matchSums(lines []importer.License) []importer.License {
 	}
 	chosen, rest := importer.Among(lines, plain, m.today, func(chosen []importer.License) bool { return slices.EqualFunc(stock, importer.Sum(chosen), recognized) })
 	if chosen == nil {
-		// If one of the lines were in those licenses, one of them would end with it.
-		apart := !slices.ContainsFunc(lines, func(line importer.License) bool {
-			return slices.ContainsFunc(plain, func(l importer.License) bool { return l.End == line.End })
-		})
-		if m.addOn || apart && m.lesser(lines, plain) {
+		if m.addOn || m.further(lines, plain) {
 			return lines
 		}
 		chosen, rest, m.doubtful = lines, nil, len(m.pairs) == 0
@@ -171,11 +170,10 @@ func (m *poolMatch) matchNew(lines []importer.License) {
 	if m.addOn {
 		olds = slices.DeleteFunc(olds, func(l issuedLicense) bool { return !m.isReplaced(l) })
 	}
-	// Files that have a line that was imported are a new edition of those files. A line may also be one that has been
-	// overwritten since, or one with a new signature.
-	order := !m.addOn && !m.edition && len(m.pairs) == 0 && m.lesser(lines, plain) && !slices.ContainsFunc(olds, func(l issuedLicense) bool {
-		return l.Reported || l.amended || slices.ContainsFunc(lines, func(line importer.License) bool { return m.agree(licensePair{l, line}) })
-	})
+	// Files that have a line that was imported are a new edition of those files. A report's seats, or those that have been
+	// amended since, may include the lines'.
+	order := !m.addOn && !m.edition && len(m.pairs) == 0 && m.further(lines, plain) &&
+		!slices.ContainsFunc(olds, func(l issuedLicense) bool { return l.Reported || l.amended })
 	switch {
 	case len(olds) > 0 && !order:
 		m.doubtful = !m.addOn

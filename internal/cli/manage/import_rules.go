@@ -183,11 +183,15 @@ func (j *importJob) compareGroups(ctx context.Context, a *publicAPI, existing ma
 			j.renameGroup(want, name)
 		}
 		have, exists := groups[want.Name]
+		// Its line may have been deleted, and a right that the files no longer give must not stay.
+		dropped := want.Undefined && j.plan.HasOptions && theirs[want.Name] == "" && j.favors(want.Name)
 		switch members := want.Describe(); {
-		case exists && (len(members) > 0 || want.Emptied):
+		case exists && (len(members) > 0 || want.Emptied || dropped && ours[want.Name] != "" && j.onConflict == conflictOverwrite):
 			// The files know nothing of these, so they stay.
 			want.EmailDomains, want.SSOGroups = have.EmailDomains, have.SSOGroups
 			c.Difference = importer.Difference(have.Describe(), members)
+		case dropped && len(have.Describe()) > 0:
+			c.Remark = "keeps its members, which no file lists; importing again with --on-conflict overwrite takes them away"
 		case exists && len(have.Describe()) > 0:
 			c.Remark = "keeps its members, since no file lists any; a GROUP line without members takes them away"
 		case !exists && len(members) == 0:
@@ -203,6 +207,13 @@ func (j *importJob) compareGroups(ctx context.Context, a *publicAPI, existing ma
 		j.add(c, exists)
 	}
 	return nil
+}
+
+// favors reports whether a planned rule gives a group's members what others don't get.
+func (j *importJob) favors(group string) bool {
+	return slices.ContainsFunc(j.plan.Products, func(p importer.Product) bool {
+		return slices.ContainsFunc(slices.Concat(p.Rules.Include, p.Rules.Reserve, p.Rules.Priority), func(r importer.Rule) bool { return r.Group == group })
+	})
 }
 
 // groupUsers returns for each group a product whose rules name it: one that the files name, and another.
@@ -236,7 +247,9 @@ func (j *importJob) groupName(want *importer.Group, groups map[string]importer.G
 		g, exists := groups[name]
 		return exists && len(importer.Difference(g.Describe(), want.Describe())) == 0
 	}
-	if theirs[want.Name] == "" || len(want.Describe()) == 0 && !want.Emptied || same(want.Name) && ours[want.Name] != "" {
+	listed := len(want.Describe()) > 0 || want.Emptied
+	fits := !listed || same(want.Name)
+	if theirs[want.Name] == "" || fits && ours[want.Name] != "" {
 		return want.Name
 	}
 	for n := 2; ; n++ {
@@ -244,9 +257,9 @@ func (j *importJob) groupName(want *importer.Group, groups map[string]importer.G
 		_, exists := groups[name]
 		switch {
 		case slices.ContainsFunc(j.plan.Groups, func(g importer.Group) bool { return g.Name == name }):
-		case !exists && same(want.Name):
+		case !exists && fits:
 			return want.Name
-		case !exists, same(name), ours[name] != "" && theirs[name] == "":
+		case !exists, listed && same(name), ours[name] != "" && theirs[name] == "":
 			return name
 		}
 	}

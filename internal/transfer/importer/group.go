@@ -131,15 +131,18 @@ func (r *reader) groupOf(o *option) string {
 			}
 		}
 	}
-	name := r.groups.get(groupKey{kind: key.kind, name: lower(key.name)}).Name
-	r.note(o.Place, Differs, "no file defines %s %s: the rule is for nobody until the group %s has members", key.kind, brief(o.name), name)
-	return name
+	g := r.groups.get(groupKey{kind: key.kind, name: lower(key.name)})
+	g.Undefined = true
+	r.note(o.Place, Differs, "no file defines %s %s: the rule is for nobody until the group %s has members", key.kind, brief(o.name), g.Name)
+	return g.Name
 }
 
 // whoOf returns whom an option names; several for ALL_GROUPS, and none if rules can't name them.
 func (r *reader) whoOf(o *option) []Who {
 	each := o.kind == ruleMax && (o.name == "*" || strings.EqualFold(o.name, "ALL_"+o.whoType+"S"))
 	switch {
+	case o.joined != "":
+		return []Who{{Group: o.joined}}
 	case slices.Contains([]string{"INTERNET", "INTERNET_GROUP", "DISPLAY"}, o.whoType), o.whoType == "HOST" && ipAddress.MatchString(o.name):
 		if o.kind != ruleInclude {
 			r.note(o.Place, NoCounterpart, "%s by %s: %s", o.keyword, o.whoType, byAddress)

@@ -85,6 +85,7 @@ type option struct {
 	// attribute and value select some of the feature's lines, if they are set.
 	attribute, value string
 	whoType, name    string
+	joined           string // the group that it is for in their place, if it stands for several lines
 	shownBy          *grant // the line of a status report that has it
 }
 

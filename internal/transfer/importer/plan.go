@@ -98,6 +98,8 @@ type License struct {
 
 	// Key tells the line from the product's others, in whichever file and form it comes.
 	Key string `json:"-"`
+	// Issued is the line's ISSUED, or else its START; "": it has neither.
+	Issued string `json:"-"`
 	// Replaces says that the line may take the place of others, and Reported that it is of a status report.
 	Replaces bool `json:"-"`
 	Reported bool `json:"-"`
@@ -161,6 +163,8 @@ type Group struct {
 	SSOGroups    []string `json:"sso_groups,omitempty"`
 	// Emptied says that a file defines the group without members.
 	Emptied bool `json:"-"`
+	// Undefined says that a rule names the group, and no line defines it.
+	Undefined bool `json:"-"`
 }
 
 // Place is a line of a file, counted from 1.

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -201,7 +202,7 @@ func (r *reader) rulesOf(f *feature, p *Product) (rules Rules) {
 		seats = SeatsOn(p.Licenses, p.Licenses[0].Start)
 	}
 	var reserved int64
-	for _, a := range f.rules {
+	for _, a := range r.withReservations(f, p) {
 		if !r.coversAll(f, a) {
 			r.note(a.Place, NoCounterpart, "%s for some of the seats of %s, whose pools become one, restricts nobody; a reservation keeps seats for somebody", a.keyword, f.name)
 			continue
@@ -230,6 +231,64 @@ func (r *reader) rulesOf(f *feature, p *Product) (rules Rules) {
 		r.note(f.rules[0].Place, NotUnderstood, "%s has more than %d rules: put users and hosts into groups", f.name, core.MaxSeatRules)
 	}
 	return rules
+}
+
+// withReservations returns a feature's rules. If includes are for some of its lines and leave others open, a
+// reservation of those lines' seats takes their place.
+func (r *reader) withReservations(f *feature, p *Product) []aimed {
+	var made []aimed
+	replaced, counted := map[*option]bool{}, map[*option]int64{}
+	for _, g := range f.grants {
+		includes := slices.DeleteFunc(slices.Clone(f.rules), func(a aimed) bool { return a.kind != ruleInclude || !slices.Contains(a.grants, g) })
+		if len(includes) == 0 || len(f.drawn) > 0 || g.seats == 0 || g.start > r.today || r.coversAll(f, includes[0]) {
+			continue
+		}
+		o := *includes[0].option
+		if o.kind, o.number = ruleReserve, g.seats; len(includes) > 1 {
+			if o.joined = r.groupOfAll(includes, p.ID+"-include"); o.joined == "" {
+				continue
+			}
+		}
+		for _, a := range includes {
+			r.note(a.Place, Differs, "INCLUDE for some of the seats of %s, whose pools become one, reserves the %d seats of %s", f.name, g.seats, g.Place)
+			if replaced[a.option] = true; g.end != Forever {
+				r.note(a.Place, Differs, "the reservation outlasts its line: import again after %s", g.end)
+			}
+		}
+		for _, a := range f.rules { // a RESERVE may keep some of them already
+			if a.kind == ruleReserve && slices.Contains(a.grants, g) && (len(a.grants) < len(f.grants) || a.whoType == o.whoType && a.name == o.name) {
+				kept := min(a.number-counted[a.option], o.number)
+				o.number, counted[a.option] = o.number-kept, counted[a.option]+kept
+			}
+		}
+		if o.number > 0 {
+			made = append(made, aimed{&o, []*grant{g}})
+		}
+	}
+	return append(slices.DeleteFunc(slices.Clone(f.rules), func(a aimed) bool { return replaced[a.option] }), made...)
+}
+
+// groupOfAll returns a group of all whom some rules name, or "" if the files don't list them as users and hosts.
+func (r *reader) groupOfAll(rules []aimed, name string) string {
+	var users, hosts []string
+	for _, a := range rules {
+		switch who := r.whoOf(a.option)[0]; {
+		case who.User != "":
+			users = append(users, who.User)
+		case who.Host != "":
+			hosts = append(hosts, who.Host)
+		default:
+			at := slices.IndexFunc(r.groups.defined, func(key groupKey) bool { return r.groups.get(key).Name == who.Group })
+			if at < 0 {
+				return ""
+			}
+			g := r.groups.get(r.groups.defined[at])
+			users, hosts = append(users, g.Users...), append(hosts, g.Hosts...)
+		}
+	}
+	g := r.groups.get(groupKey{name: name, file: fmt.Sprint(users, hosts)}) // one for each list
+	g.Users, g.Hosts, g.Emptied = users, hosts, len(users)+len(hosts) == 0
+	return g.Name
 }
 
 func (s *Rules) count() int {

@@ -275,19 +275,22 @@ func (r *reader) readRlmstat(lines []line) {
 // noteStatusGaps says what the reports that are imported can't tell.
 func (r *reader) noteStatusGaps() {
 	told, alike := map[string]bool{}, map[string][]*grant{}
+	for _, g := range r.grants { // also those that lmstat -i outranks, which doesn't show what is shared either
+		if f := r.features[lower(g.name)]; g.counts && g.inUse != "" && f != nil && len(f.grants) > 0 && f.grants[0].origin != fromLicense {
+			figures := fmt.Sprintf("%s %s %s %d", g.File, g.server, g.inUse, g.seats)
+			alike[figures] = append(alike[figures], g)
+		}
+	}
 	for _, f := range r.sortedFeatures() {
 		for _, g := range f.grants {
-			if figures := fmt.Sprintf("%s %s %s %d", g.File, g.server, g.inUse, g.seats); g.inUse != "" {
-				alike[figures] = append(alike[figures], g)
-			}
 			if g.origin == fromLicense || told[g.File] {
 				continue
 			}
 			told[g.File] = true
 			if g.origin == fromUsage {
-				r.note(Place{g.File, 1}, Differs, "lmstat -a shows versions and ends only of features in use, so the others get none: add the license file or lmstat -i")
+				r.note(Place{g.File, 1}, Differs, "lmstat -a shows versions and ends only of pools in use, so other seats get theirs, or none: add the license file or lmstat -i")
 			}
-			r.note(Place{g.File, 1}, Differs, "a status report does not show all terms, such as sharing and borrowing: add the license file")
+			r.note(Place{g.File, 1}, Differs, "a status report does not show all terms, nor which features share seats, so counts may be too high: add the license file")
 		}
 	}
 	for _, figures := range slices.Sorted(maps.Keys(alike)) {

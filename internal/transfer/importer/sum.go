@@ -148,10 +148,10 @@ func Among(lines, licenses []License, today string, fits func(chosen []License) 
 	return chosen, rest
 }
 
-// Extent returns the most committed seats that licenses have on a day from today on, and their last day.
-func Extent(licenses []License, today string) (seats int64, end string) {
+// MostSeats returns the most committed seats that licenses have on a day from today on.
+func MostSeats(licenses []License, today string) (seats int64) {
 	for _, l := range licenses {
-		seats, end = max(seats, SeatsOn(licenses, max(l.Start, today))), max(end, l.End)
+		seats = max(seats, SeatsOn(licenses, max(l.Start, today)))
 	}
-	return seats, end
+	return seats
 }
