@@ -189,6 +189,7 @@ func TestWatchedSeat(t *testing.T) {
 	}
 	commit := take()
 	require.Nil(t, watch(vera, "PUT"), "an overage seat is free")
+	p.As(vera, "PUT", a.at+"/watch?product_id=solver", "").Wants(t, 409, "license_not_active")
 	overage := take()
 	p.As(a.session, "PATCH", "/api/v1/settings", `{"overage":{"deny":true}}`).Wants(t, 200, "")
 	for _, session := range []string{vera, vera, ben} {

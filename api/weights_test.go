@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -62,4 +63,52 @@ func TestVendorCantRaiseAWeightThatIsAgreed(t *testing.T) {
 	vendor.NewLicense(another(5)).Wants(t, 422, "invalid_field")
 	vendor.NewLicense(another(4)).Wants(t, 201, "")
 	vendor.NewLicense(another(3)).Wants(t, 409, "opportunity_conflict")
+}
+
+// TestSuccessorInheritsWhatItsRequestOmits, as those of the CRMs do.
+func TestSuccessorInheritsWhatItsRequestOmits(t *testing.T) {
+	const weights, attributes = `[{"product_id":"solver","units":5}]`, `{"edition":"pro"}`
+	vendor, p, _ := apitest.Licensed(t, "/contract/end_date", `"2090-12-31"`, "/contract/auto_renew", "false",
+		"/entitlement/weights", weights, "/entitlement/attributes", attributes, "/entitlement/seat_terms", `{"share":"user"}`)
+	request := func(year int, more ...string) string {
+		return apitest.Generation(p.Tenant, "davinci", append([]string{
+			"/crm_opportunity_id", fmt.Sprintf(`"renewal-%d"`, year), "/contract/auto_renew", "false",
+			"/contract/start_date", fmt.Sprintf(`"%d-01-01"`, year), "/contract/end_date", fmt.Sprintf(`"%d-12-31"`, year),
+		}, more...)...)
+	}
+	for i, c := range []struct {
+		sent                       []string
+		weights, attributes, share bool
+		annulled                   bool
+	}{
+		{weights: true, attributes: true, share: true},
+		{sent: []string{"/add_on", "true"}},
+		{sent: []string{"/entitlement/weights", "[]"}, attributes: true, annulled: true},
+		{sent: []string{"/entitlement/attributes", "{}"}, weights: true, share: true},
+		{sent: []string{"/entitlement/seat_terms", `{"share":"none"}`}, weights: true},
+		{sent: []string{"/entitlement/weights", "[]"}},
+		{},
+	} {
+		path := "/api/v1/licenses/" + vendor.NewLicense(request(2091+i, c.sent...)).Wants(t, 201, "").Text("license_id")
+		shown := string(apitest.VendorDo(t, vendor.Key, "GET", path+"?consistency=linearizable", "").Wants(t, 200, "").Raw)
+		for term, has := range map[string]bool{weights: c.weights, attributes: c.attributes, `"share":"user"`: c.share} {
+			require.Equal(t, has, strings.Contains(shown, term), "year %d, %s: %s", i, term, shown)
+		}
+		if c.annulled {
+			apitest.VendorDo(t, vendor.Key, "POST", path+"/annul", "").Wants(t, 200, "")
+		}
+	}
+	vendor.NewLicense(request(2091)).Wants(t, 200, "")
+	vendor.NewLicense(request(2091, "/entitlement/weights", "[]")).Wants(t, 409, "opportunity_conflict")
+}
+
+func TestOverageRecordsSayWhatRan(t *testing.T) {
+	vendor, p, id := apitest.Licensed(t, endlessWith(0, 10, "/entitlement/weights", `[{"product_id":"solver","units":5}]`)...)
+	p.Post(apitest.PathCheckout, `{"product_id":"solver","version":"9.1.0","user":"anna"}`).Wants(t, 201, "")
+	p.Post(apitest.PathCheckout, `{"product_id":"davinci","user":"ben"}`).Wants(t, 201, "")
+	page := apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/billing/overage/records?consistency=linearizable&license_id="+id, "").Wants(t, 200, "")
+	require.Len(t, page.Items(), 2, string(page.Raw))
+	apitest.Members(t, page.Items()[0], `{"product_id":"solver","version":"9.1.0","uses":5}`)
+	require.NotContains(t, page.Items()[1], "product_id")
+	require.NotContains(t, string(page.Raw), "anna")
 }

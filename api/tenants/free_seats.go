@@ -81,7 +81,15 @@ func serveFreeSeats(c *edge.Call) {
 
 // watchSeats handles PUT and DELETE /api/v1/licenses/{id}/watch.
 func watchSeats(c *edge.Call, off bool) {
-	if result, ok := edge.Do(c, license.OpWatchSeats, &license.WatchSeats{By: c.By(), LicenseID: core.LicenseID(c.PathID), Off: off}); ok {
+	watch := &license.WatchSeats{By: c.By(), LicenseID: core.LicenseID(c.PathID), Off: off}
+	if product := string(c.HTTP.QueryArgs().Peek("product_id")); product != "" && !off {
+		if core.ValidateID(product) != nil {
+			c.RefuseQuery("product_id", core.ErrID.Error())
+			return
+		}
+		watch.ProductID = core.ProductID(product)
+	}
+	if result, ok := edge.Do(c, license.OpWatchSeats, watch); ok {
 		c.Send(fasthttp.StatusOK, showFreeSeats(c.Language(), &result.Seats))
 	}
 }

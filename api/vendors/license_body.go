@@ -109,6 +109,22 @@ func (n *newLicense) check() (g directory.GenerateLicense, contact license.Notic
 	return g, contact, w
 }
 
+// complete adds to a checked request whose it is, which terms it declines to inherit, and its hash.
+func (n *newLicense) complete(c *edge.Call, g *directory.GenerateLicense, contact license.Notice) {
+	sent, s := &n.Entitlement, &g.Terms.Seats
+	for field, declined := range map[license.AmendFields]bool{
+		license.AmendWeights:    sent.Weights != nil && s.Weights == "",
+		license.AmendAttributes: sent.Attributes != nil && s.Attributes == "",
+		license.AmendShare:      sent.SeatTerms.Share != nil && s.Share == core.ShareNone,
+	} {
+		if declined && c.Shard.Format() >= 3 { // until then there is nothing to inherit
+			g.Without |= field
+		}
+	}
+	g.VendorID = c.Vendor
+	g.RequestHash = hashGeneration(g, contact)
+}
+
 // hashGeneration hashes a decoded request, so that equivalent requests have the same hash. It
 // may be compared with hashes made long ago, so the text of a request must never change: a new member is
 // added to it only if it is set.
@@ -133,6 +149,9 @@ func hashGeneration(g *directory.GenerateLicense, contact license.Notice) [32]by
 	}
 	if s != t.Seats {
 		text = fmt.Appendf(text, " weights %q %q", t.Seats.Weights, t.Seats.Attributes)
+	}
+	if without := g.Without &^ license.AmendShare; without != 0 { // releases have hashed "share": "none" like none at all
+		text = fmt.Appendf(text, " without %d", without)
 	}
 	return sha256.Sum256(text)
 }

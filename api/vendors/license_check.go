@@ -56,8 +56,7 @@ func checkLicense(c *edge.Call, r *shard.Reader, n *newLicense) (core.LicenseID,
 	if len(w) > 0 {
 		return "", &problem.Problem{Code: core.InvalidField, Detail: "the license has invalid fields", Invalid: w}, nil
 	}
-	g.VendorID = c.Vendor
-	g.RequestHash = hashGeneration(&g, contact)
+	n.complete(c, &g, contact)
 	result, err := shard.FromDirectory(c.Context(), r, directory.QueryGeneration, &g)
 	var refusal *shard.Refusal
 	switch {

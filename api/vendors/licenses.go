@@ -70,8 +70,7 @@ func (s *Service) serveGenerate(c *edge.Call) {
 	if !c.Valid(w) || n.Customer.NewTenant && !isVacant(c, &g) || !s.mayMail(c, contact) {
 		return
 	}
-	g.VendorID = c.Vendor
-	g.RequestHash = hashGeneration(&g, contact)
+	n.complete(c, &g, contact)
 	action := license.ExternalAction{Action: "license.generate", ProductID: g.ProductID, Subject: g.CRMAccount}
 	r, ok := edge.Audited(c, action, func() (directory.LicenseResult, shard.Written, error) {
 		r, written, err := platform.GenerateLicense(c.Context(), c.Shard, g, contact)

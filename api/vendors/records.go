@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,7 +42,9 @@ type shownRecord struct {
 	Amount    json.Number    `json:"amount"`
 	Currency  core.Currency  `json:"currency"`
 	At        *string        `json:"charged_at"`
-	Adjusts   *string        `json:"adjusts"` // the record that this one corrects
+	Adjusts   *string        `json:"adjusts"`              // the record that this one corrects
+	ProductID core.ProductID `json:"product_id,omitempty"` // that ran by its weight
+	Version   string         `json:"version,omitempty"`
 }
 
 // recordID returns a record's id: its month and its number.
@@ -162,7 +165,36 @@ func serveOverageRecords(c *edge.Call) {
 		last := &page.Items[len(page.Items)-1]
 		page.Next = strconv.FormatUint(shownNumber(numbers.records, last.Sequence, last.Masked), 10)
 	}
-	c.Send(fasthttp.StatusOK, wire.NewPage(page.Items, page.Next, numbers.show))
+	causes, err := causesOf(c, l.TenantID, page.Items, o.Read)
+	if err != nil {
+		c.Fail(err)
+		return
+	}
+	c.Send(fasthttp.StatusOK, wire.NewPage(page.Items, page.Next, func(o *license.Overage) shownRecord {
+		shown, cause := numbers.show(o), causes[o.Cause]
+		shown.ProductID, shown.Version = cause.ProductID, cause.Version // its user and project are not the vendor's to see
+		return shown
+	}))
+}
+
+// causesOf returns the causes of some records by their numbers.
+func causesOf(c *edge.Call, tenant core.TenantID, records []license.Overage, opt shard.ReadOptions) (map[uint64]license.Cause, error) {
+	causes := map[uint64]license.Cause{}
+	for i := range records {
+		if o := &records[i]; o.Cause != 0 && o.ChargeMasked { // earlier charges are older than weights
+			causes[o.Cause] = license.Cause{}
+		}
+	}
+	for numbers := range slices.Chunk(slices.Collect(maps.Keys(causes)), license.MaxCausesAsked) {
+		found, _, err := shard.Read(c.Context(), c.Shard, tenant, license.QueryCauses, &license.GetCauses{Causes: numbers}, opt)
+		if err != nil {
+			return nil, err
+		}
+		for i, cause := range found.Causes {
+			causes[numbers[i]] = cause
+		}
+	}
+	return causes, nil
 }
 
 // serveAdjust handles POST /api/v1/billing/overage/records/{id}/adjust.

@@ -2442,8 +2442,8 @@ func (z *FoundCustomer) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *GenerateLicense) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 12
-	o = append(o, 0x9c)
+	// array header, size 13
+	o = append(o, 0x9d)
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, z.OpportunityID)
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -2460,6 +2460,7 @@ func (z *GenerateLicense) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.AutoProvision)
 	o = msgp.AppendBytes(o, (z.NoticeKey)[:])
 	o = msgp.AppendUint8(o, uint8(z.Notice))
+	o = msgp.AppendUint32(o, uint32(z.Without))
 	return
 }
 
@@ -2471,85 +2472,138 @@ func (z *GenerateLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 12 {
-		err = msgp.ArrayError{Wanted: 12, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "VendorID")
+				return
+			}
+			z.VendorID = core.VendorID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OpportunityID, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "VendorID")
+			err = msgp.WrapError(err, "OpportunityID")
 			return
 		}
-		z.VendorID = core.VendorID(zb0002)
-	}
-	z.OpportunityID, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "OpportunityID")
-		return
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = core.ProductID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ProductName, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "ProductID")
+			err = msgp.WrapError(err, "ProductName")
 			return
 		}
-		z.ProductID = core.ProductID(zb0003)
-	}
-	z.ProductName, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "ProductName")
-		return
-	}
-	z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CRMAccount")
-		return
-	}
-	z.Company, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Company")
-		return
-	}
-	{
-		var zb0004 string
-		zb0004, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "TenantID")
+			err = msgp.WrapError(err, "CRMAccount")
 			return
 		}
-		z.TenantID = core.TenantID(zb0004)
-	}
-	bts, err = msgp.ReadExactBytes(bts, (z.RequestHash)[:])
-	if err != nil {
-		err = msgp.WrapError(err, "RequestHash")
-		return
-	}
-	bts, err = z.Terms.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Terms")
-		return
-	}
-	z.AutoProvision, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "AutoProvision")
-		return
-	}
-	bts, err = msgp.ReadExactBytes(bts, (z.NoticeKey)[:])
-	if err != nil {
-		err = msgp.WrapError(err, "NoticeKey")
-		return
-	}
-	{
-		var zb0005 uint8
-		zb0005, bts, err = msgp.ReadUint8Bytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Company, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Notice")
+			err = msgp.WrapError(err, "Company")
 			return
 		}
-		z.Notice = NoticePlace(zb0005)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "TenantID")
+				return
+			}
+			z.TenantID = core.TenantID(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = msgp.ReadExactBytes(bts, (z.RequestHash)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "RequestHash")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Terms.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Terms")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.AutoProvision, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "AutoProvision")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = msgp.ReadExactBytes(bts, (z.NoticeKey)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "NoticeKey")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0005 uint8
+			zb0005, bts, err = msgp.ReadUint8Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Notice")
+				return
+			}
+			z.Notice = NoticePlace(zb0005)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Without")
+				return
+			}
+			z.Without = license.AmendFields(zb0006)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -2557,7 +2611,7 @@ func (z *GenerateLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *GenerateLicense) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.OpportunityID) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.CRMAccount) + msgp.StringPrefixSize + len(z.Company) + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + z.Terms.Msgsize() + msgp.BoolSize + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Uint8Size
+	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.OpportunityID) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.CRMAccount) + msgp.StringPrefixSize + len(z.Company) + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + z.Terms.Msgsize() + msgp.BoolSize + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Uint8Size + msgp.Uint32Size
 	return
 }
 

@@ -23,7 +23,7 @@ func refuseLicense(code core.Code, detail string) *LicenseResult {
 }
 
 // checkGeneration returns the result of a generation that makes no new license, or else whether the
-// new one is to be provisioned immediately. It completes c from a customer that is known.
+// new one is to be provisioned immediately. It completes c from a known customer and its licenses.
 func (s *state) checkGeneration(c *GenerateLicense) (settled *LicenseResult, provision bool) {
 	vendor := s.vendors[c.VendorID]
 	if vendor == nil {
@@ -40,6 +40,7 @@ func (s *state) checkGeneration(c *GenerateLicense) (settled *LicenseResult, pro
 		c.CRMAccount = customer.CRMAccount
 		c.TenantID = cmp.Or(c.TenantID, customer.TenantID)
 	}
+	s.inherit(c)
 	if refusal := s.refuseGeneration(c, customer); refusal != nil {
 		return refusal, false
 	}
@@ -48,6 +49,33 @@ func (s *state) checkGeneration(c *GenerateLicense) (settled *LicenseResult, pro
 		return refuseLicense(core.PlanLimitExceeded, core.WhyLicensesWait.Text(core.MaxWaitingLicenses)), false
 	}
 	return nil, provision
+}
+
+// inherit gives a successor the weights and attributes that its request says nothing of: CRMs don't know them. Sharing
+// comes with the weights, since it makes a suite of them. An add-on needs none, as those of its pool hold for it.
+func (s *state) inherit(c *GenerateLicense) {
+	var last *License
+	for _, o := range s.licenses.ofProduct(c.TenantID, c.VendorID, c.ProductID) {
+		void := o.Deal.Annulled || o.Status == core.LicenseRevoked && o.RevokedMillis < o.Terms.StartMillis
+		if void || o.Terms.AddOn || o.Terms.StartMillis > c.Terms.StartMillis {
+			continue
+		}
+		if last == nil || cmp.Or(cmp.Compare(o.Terms.StartMillis, last.Terms.StartMillis), cmp.Compare(o.CreatedMillis, last.CreatedMillis)) >= 0 {
+			last = o
+		}
+	}
+	if last == nil || c.Terms.AddOn {
+		return
+	}
+	own, its := &c.Terms.Seats, &last.Terms.Seats
+	if c.Without&license.AmendAttributes == 0 {
+		own.Attributes = cmp.Or(own.Attributes, its.Attributes)
+	}
+	if c.Without&license.AmendWeights == 0 && own.Weights == "" && its.Weights != "" {
+		if own.Weights = its.Weights; c.Without&license.AmendShare == 0 {
+			own.Share = cmp.Or(own.Share, its.Share)
+		}
+	}
 }
 
 // generateLicense creates a license and, if it is to be provisioned immediately, the intent of

@@ -171,7 +171,7 @@ type EnterLicenses struct {
 // invalid_entitlement, invalid_field, license_not_active (the tenant is suspended or has
 // blocked the vendor), not_found (no such vendor).
 //
-//msgp:tuple GenerateLicense
+//msgp:vartuple GenerateLicense
 type GenerateLicense struct {
 	VendorID      core.VendorID
 	OpportunityID string
@@ -185,6 +185,8 @@ type GenerateLicense struct {
 	AutoProvision bool
 	NoticeKey     [16]byte
 	Notice        NoticePlace // where the contact's notice has been stored
+	// Without says which of weights, attributes and sharing Terms lack on purpose. A successor inherits the others.
+	Without license.AmendFields `since:"3"`
 }
 
 // ProvisionLicense provisions a license that was only generated. Repeating it changes nothing.

@@ -36949,8 +36949,8 @@ func (z *WatchResult) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *WatchSeats) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 4
+	o = append(o, 0x94)
 	o, err = z.By.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "By")
@@ -36958,6 +36958,7 @@ func (z *WatchSeats) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendBool(o, z.Off)
+	o = msgp.AppendString(o, string(z.ProductID))
 	return
 }
 
@@ -36969,28 +36970,54 @@ func (z *WatchSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
-		return
-	}
-	bts, err = z.By.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "By")
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		bts, err = z.By.UnmarshalMsg(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "LicenseID")
+			err = msgp.WrapError(err, "By")
 			return
 		}
-		z.LicenseID = core.LicenseID(zb0002)
-	}
-	z.Off, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Off")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = core.LicenseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Off, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Off")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = core.ProductID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -36998,17 +37025,18 @@ func (z *WatchSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *WatchSeats) Msgsize() (s int) {
-	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.BoolSize
+	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.ProductID))
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
 func (z Watcher) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 2
-	o = append(o, 0x92)
+	// array header, size 3
+	o = append(o, 0x93)
 	o = msgp.AppendString(o, string(z.UserID))
 	o = msgp.AppendInt64(o, z.UntilMillis)
+	o = msgp.AppendString(o, string(z.ProductID))
 	return
 }
 
@@ -37020,23 +37048,46 @@ func (z *Watcher) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "UserID")
+				return
+			}
+			z.UserID = core.UserID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "UserID")
+			err = msgp.WrapError(err, "UntilMillis")
 			return
 		}
-		z.UserID = core.UserID(zb0002)
-	}
-	z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "UntilMillis")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = core.ProductID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -37044,7 +37095,7 @@ func (z *Watcher) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z Watcher) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.UserID)) + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(string(z.UserID)) + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.ProductID))
 	return
 }
 
@@ -37055,10 +37106,11 @@ func (z *Watchers) MarshalMsg(b []byte) (o []byte, err error) {
 	o = append(o, 0x91)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Users)))
 	for za0001 := range z.Users {
-		// array header, size 2
-		o = append(o, 0x92)
+		// array header, size 3
+		o = append(o, 0x93)
 		o = msgp.AppendString(o, string(z.Users[za0001].UserID))
 		o = msgp.AppendInt64(o, z.Users[za0001].UntilMillis)
+		o = msgp.AppendString(o, string(z.Users[za0001].ProductID))
 	}
 	return
 }
@@ -37097,23 +37149,46 @@ func (z *Watchers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Users", za0001)
 			return
 		}
-		if zb0003 != 2 {
-			err = msgp.ArrayError{Wanted: 2, Got: zb0003}
-			return
-		}
-		{
-			var zb0004 string
-			zb0004, bts, err = msgp.ReadStringBytes(bts)
+		for zb0003 > 0 {
+			{
+				var zb0004 string
+				zb0004, bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Users", za0001, "UserID")
+					return
+				}
+				z.Users[za0001].UserID = core.UserID(zb0004)
+			}
+			if zb0003--; zb0003 == 0 {
+				break
+			}
+			z.Users[za0001].UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Users", za0001, "UserID")
+				err = msgp.WrapError(err, "Users", za0001, "UntilMillis")
 				return
 			}
-			z.Users[za0001].UserID = core.UserID(zb0004)
-		}
-		z.Users[za0001].UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Users", za0001, "UntilMillis")
-			return
+			if zb0003--; zb0003 == 0 {
+				break
+			}
+			{
+				var zb0005 string
+				zb0005, bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Users", za0001, "ProductID")
+					return
+				}
+				z.Users[za0001].ProductID = core.ProductID(zb0005)
+			}
+			if zb0003--; zb0003 == 0 {
+				break
+			}
+			for ; zb0003 > 0; zb0003-- {
+				bts, err = msgp.Skip(bts)
+				if err != nil {
+					err = msgp.WrapError(err)
+					return
+				}
+			}
 		}
 	}
 	o = bts
@@ -37124,7 +37199,7 @@ func (z *Watchers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 func (z *Watchers) Msgsize() (s int) {
 	s = 1 + msgp.ArrayHeaderSize
 	for za0001 := range z.Users {
-		s += 1 + msgp.StringPrefixSize + len(string(z.Users[za0001].UserID)) + msgp.Int64Size
+		s += 1 + msgp.StringPrefixSize + len(string(z.Users[za0001].UserID)) + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Users[za0001].ProductID))
 	}
 	return
 }

@@ -13,11 +13,12 @@ var (
 // WatchSeats has a user mailed once when a license has a free seat, or with Off not any more. If it has one
 // now, nothing is watched.
 //
-//msgp:tuple WatchSeats
+//msgp:vartuple WatchSeats
 type WatchSeats struct {
 	By        By
 	LicenseID core.LicenseID
 	Off       bool
+	ProductID core.ProductID `since:"3"` // one with a weight in the pool; empty: the license's own
 }
 
 // FreeSeats says what anybody could check out of a license in force now.
@@ -83,8 +84,9 @@ type Watchers struct {
 
 // Watcher is a user who watches a license until a time in Unix milliseconds.
 //
-//msgp:tuple Watcher
+//msgp:vartuple Watcher
 type Watcher struct {
 	UserID      core.UserID
 	UntilMillis int64
+	ProductID   core.ProductID `since:"3"` // as in WatchSeats
 }

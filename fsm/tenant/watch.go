@@ -75,8 +75,18 @@ func (m *Machine) applyWatchSeats(t *tenant, p *license.WatchSeats) (*license.Wa
 			return w.UserID == u.ID || w.UntilMillis <= now || t.users.ByID(w.UserID) == nil
 		})
 	}
-	if free := m.state.freeSeats(l, ""); !p.Off && free.Commit+free.Overage == 0 {
-		users = append(users, license.Watcher{UserID: u.ID, UntilMillis: now + core.WatchLife.Milliseconds()})
+	watcher, free := license.Watcher{UserID: u.ID, UntilMillis: now + core.WatchLife.Milliseconds()}, m.state.freeSeats(l, "")
+	lacks := free.Commit+free.Overage == 0
+	if p.ProductID != "" && p.ProductID != l.ProductID {
+		w, code, detail := l.pool.weightOf(p.ProductID, "")
+		if code != core.OK {
+			return &license.WatchResult{Code: code, Detail: detail}, nil
+		}
+		_, all := m.state.freeAround(l)
+		watcher.ProductID, lacks = p.ProductID, all.Commit+all.Overage < w.Units
+	}
+	if !p.Off && lacks {
+		users = append(users, watcher)
 	}
 	m.setWatchers(l, users)
 	return &license.WatchResult{Seats: m.state.freeSeats(l, u.ID)}, nil
@@ -113,23 +123,50 @@ func (m *Machine) tellWatchers() {
 	m.watched = reuse(m.watched)
 }
 
-// tellWatchersOf mails who watches a license if it has a free seat, or another of its pool that is for anybody.
-func (m *Machine) tellWatchersOf(watched *supply) {
-	s, t := m.state, watched.tenant
+// freeAround returns the free seats of a license and of the others of its pool that are for anybody: of the first that has any, and of all.
+func (s *state) freeAround(watched *supply) (first license.FreeSeats, all core.Pool) {
 	for _, l := range watched.pool.force {
 		free := s.freeSeats(l, "")
 		if free.Commit+free.Overage == 0 || !l.inForce(s.clock) || l != watched && watched.serving && l.Seats.NamedUsers > 0 {
 			continue
 		}
-		for _, w := range watched.watchers.Users {
-			if u := t.users.ByID(w.UserID); u != nil && u.Status == core.UserActive && w.UntilMillis > s.clock {
-				m.on(t).Mail(mails.KindSeatFree, &mails.SeatFree{
-					TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, LicenseID: l.ID, Product: free.ProductName, Overage: free.Commit == 0,
-				}, 0)
-			}
+		if first.LicenseID == "" {
+			first = free
 		}
-		m.setWatchers(watched, nil)
+		all.Commit, all.Overage = all.Commit+free.Commit, all.Overage+free.Overage
+	}
+	return first, all
+}
+
+// tellWatchersOf mails those who watch a license and for whose product enough is free.
+func (m *Machine) tellWatchersOf(watched *supply) {
+	s, t := m.state, watched.tenant
+	free, all := s.freeAround(watched)
+	if free.LicenseID == "" {
 		return
+	}
+	var left []license.Watcher
+	for _, w := range watched.watchers.Users {
+		if w.UntilMillis <= s.clock {
+			continue
+		}
+		product, overage := free.ProductName, free.Commit == 0
+		if w.ProductID != "" {
+			its, code, _ := watched.pool.weightOf(w.ProductID, "")
+			if code != core.OK || all.Commit+all.Overage < its.Units {
+				left = append(left, w)
+				continue
+			}
+			product, overage = string(w.ProductID), all.Commit < its.Units
+		}
+		if u := t.users.ByID(w.UserID); u != nil && u.Status == core.UserActive {
+			m.on(t).Mail(mails.KindSeatFree, &mails.SeatFree{
+				TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, LicenseID: free.LicenseID, Product: product, Overage: overage,
+			}, 0)
+		}
+	}
+	if len(left) < len(watched.watchers.Users) {
+		m.setWatchers(watched, left)
 	}
 }
 

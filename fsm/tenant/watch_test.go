@@ -191,3 +191,26 @@ func TestRulesFreeTheSeatsOfSeveralLicenses(t *testing.T) {
 	require.Len(t, d.recipients(mails.KindSeatFree), 2)
 	d.reopen()
 }
+
+// TestWatchWaitsForTheUnitsOfItsProduct, which may be of several licenses.
+func TestWatchWaitsForTheUnitsOfItsProduct(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 3, 0)
+	d.tokens("lic-2", 3, 0, addOn)
+	leases := []license.Lease{d.seatOf("mesher", "ann", 1), d.seatOf("mesher", "bob", 1), d.seatOf("tokens", "cem", 1)}
+	vera, will := d.user("vera", core.RoleViewer), d.user("will", core.RoleViewer)
+	watch := func(by license.By, product core.ProductID) int64 {
+		return carryOut(d, license.OpWatchSeats, &license.WatchSeats{By: by, LicenseID: "lic-1", ProductID: product}).Seats.WatchedMillis
+	}
+	turnDown(d, license.OpWatchSeats, &license.WatchSeats{By: vera, LicenseID: "lic-1", ProductID: "cam"}, core.LicenseNotActive, core.WhyNoWeight.Text("cam"))
+	require.NotZero(t, watch(vera, "solver"))
+	require.NotZero(t, watch(will, "mesher"))
+	for i, want := range []string{`"will@.*"product_name":"mesher"`, `"vera@.*"product_name":"solver","overage":false`, `^$`} {
+		d.giveBack(leases[i].ID)
+		sent := d.mails()
+		require.LessOrEqual(t, len(sent), 1)
+		require.Regexp(t, want, strings.Join(sent, ""))
+		d.reopen()
+	}
+	require.Zero(t, watch(vera, "solver"), "its units are free")
+}

@@ -327,6 +327,12 @@ func (j *importJob) generate(ctx context.Context, a *publicAPI, p *importer.Prod
 	if l.AddOn {
 		request.AddOn = &l.AddOn
 	}
+	// A successor has what its line says, and inherits nothing.
+	if e := &request.Entitlement; slices.ContainsFunc(issued, func(l issuedLicense) bool { return len(l.Weights)+len(l.Attributes) > 0 }) {
+		if e.Weights = append(mgmt.NewWeights{}, e.Weights...); e.Attributes == nil {
+			e.Attributes = mgmt.NewAttributes{}
+		}
+	}
 	if m := l.metering; m.By != "" {
 		request.Entitlement.Metering = mgmt.NewMetering{By: m.By, Period: m.Period, FreeMinutes: &m.FreeMinutes, IncludedUses: &m.IncludedUses}
 	}

@@ -44,6 +44,9 @@ test('tokens, from the vendor’s form to the customer’s holders, rules and co
   const open = (to: string) => page.goto(new URL(to, page.url()).href);
   await open('/seats');
   await page.getByText('Serves hpc, solver').waitFor();
+  await page.getByRole('button', { name: 'Tell me: sim-tokens' }).click(); // 8 units are free
+  await page.getByRole('menuitem', { name: 'solver: 10 units' }).click();
+  await page.getByText('You’ll get an email when a seat of solver is free.').waitFor();
   await open('/seat-rules');
   await page.getByRole('link', { name: 'solver' }).waitFor();
   await open('/costs?tab=breakdown&by=version');

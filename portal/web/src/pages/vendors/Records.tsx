@@ -20,6 +20,7 @@ import { When } from '../../parts/When';
 import { text as shared } from '../../text/common';
 import { unitsText } from '../../text/seats';
 import { billingText as text } from '../../text/vendors-billing';
+import { weightsText } from '../../text/weights';
 import { useLicense } from './data';
 
 type Charged = Schemas['OverageRecord'];
@@ -61,10 +62,11 @@ const factsIn = (unit: Unit): Column<Charged>[] => [
   {
     accessor: 'record_id',
     title: text.record,
-    also: [{ title: text.keptUses, value: (r) => r.kept_uses ?? 0 }],
+    also: [{ title: text.keptUses, value: (r) => r.kept_uses ?? 0 }, { title: weightsText.product, value: (r) => r.product_id }, { title: weightsText.version, value: (r) => r.version }],
     render: (r) => (
       <>
         <Text span className="mono" style={{ overflowWrap: 'anywhere' }}>{r.record_id}</Text>
+        {r.product_id !== undefined && <Text size="xs" style={{ overflowWrap: 'anywhere' }}>{r.product_id} {r.version}</Text>}
         {r.adjusts !== null && <Text size="xs" c="dimmed" style={{ overflowWrap: 'anywhere' }}>{text.adjusts(r.adjusts)}</Text>}
         {r.kept_uses !== undefined && <Text size="xs" c="dimmed">{text.kept(formatUses(r.kept_uses, unit))}</Text>}
         <Text size="xs" c="dimmed" component="div" hiddenFrom="sm"><When at={r.charged_at} /></Text>

@@ -32,6 +32,8 @@ export interface Form extends WhatFor, Terms {
   reference: string;
   provision: boolean;
   addOn: boolean;
+  /** The form began with a license's weights and attributes. If they are emptied, the new one doesn't inherit them. */
+  renews?: boolean;
 }
 
 export function newForm(given: Partial<Form> = {}): Form {
@@ -84,7 +86,12 @@ export function requestOf(f: Form): Body {
     },
     ...terms,
     product: { id: f.productId.trim(), name: f.productName.trim() || undefined, ...terms.product, version: f.version.trim() || undefined },
-    entitlement: { ...terms.entitlement, seat_terms: { ...seats, ...graces }, weights: readWeights(f.weights).value, attributes: readAttributes(f.attributes).value },
+    entitlement: {
+      ...terms.entitlement,
+      seat_terms: { ...seats, ...graces },
+      weights: readWeights(f.weights).value ?? (f.renews === true ? [] : undefined),
+      attributes: readAttributes(f.attributes).value ?? (f.renews === true ? {} : undefined),
+    },
     contract: { ...terms.contract, billed_until: f.billed || undefined },
     auto_provision: f.provision,
     add_on: unless(false, f.addOn),
@@ -114,7 +121,7 @@ export function copyOf(l: License): Partial<Form> {
 export function renewalOf(l: License): Partial<Form> {
   const { start, end } = termsOf(l);
   const { crm_account_id: crm, name, tenant_id: tenant } = l.customer;
-  return { ...copyOf(l), ...(start !== '' && end !== '' && termAfter(start, end)), kind: l.provisioned_at === null ? 'new' : 'linked', crm, name, tenant };
+  return { ...copyOf(l), ...(start !== '' && end !== '' && termAfter(start, end)), kind: l.provisioned_at === null ? 'new' : 'linked', crm, name, tenant, renews: true };
 }
 
 /** The labels of the fields that keep the form from being sent, in its order. */

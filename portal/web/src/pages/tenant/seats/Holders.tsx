@@ -3,7 +3,7 @@ import { IconArrowLeft } from '@tabler/icons-react';
 import { useMemo } from 'react';
 import { Link, useParams } from 'react-router';
 
-import { api } from '../../../api/client';
+import { api, type Schemas } from '../../../api/client';
 import { formatCount, formatSentence, formatTime } from '../../../format';
 import { AddOn } from '../../../parts/AddOn';
 import { EmptyState } from '../../../parts/EmptyState';
@@ -47,7 +47,7 @@ export default function Holders() {
       {seats === undefined && !pending && (free.error === null ? <EmptyState title={text.missing}>{text.missingText}</EmptyState> : <ProblemAlert error={free.error} onRetry={free.retry} />)}
       {seats !== undefined && (
         <Stack gap="md">
-          <Summary seats={seats} />
+          <Summary seats={seats} weights={weights} />
           <OwnRules rules={seats.rules ?? []} />
           {free.items.length > 1 && <Restrictions rows={free.items} pool={pool} />}
           <Stack gap={2}>
@@ -62,7 +62,7 @@ export default function Holders() {
   );
 }
 
-function Summary({ seats }: { seats: FreeSeats }) {
+function Summary({ seats, weights }: { seats: FreeSeats; weights: Schemas['Weight'][] }) {
   return (
     <Group className="card" p="md" justify="space-between" gap="sm" component="section" aria-label={text.freeSeats}>
       <Stack gap={2} role="status">
@@ -71,7 +71,7 @@ function Summary({ seats }: { seats: FreeSeats }) {
         <Text size="sm" c="dimmed">{text.used(seats.in_use)}{seats.waiting > 0 && ` · ${text.waiting(seats.waiting)}`}</Text>
         {seats.watched_until !== null && <Text size="sm">{text.watchedUntil(formatTime(seats.watched_until))}</Text>}
       </Stack>
-      <Watch seats={seats} />
+      <Watch seats={seats} weights={weights} />
     </Group>
   );
 }

@@ -15,7 +15,7 @@ import { byPool, freeInPool, poolKey, weightsOf } from '../pools';
 import { Availability, Watch, freeOf, isComing, useFreeSeats, type FreeSeats } from './free';
 
 /** `serves` lists the products that have a weight in the pool. */
-type Row = FreeSeats & { serves: string };
+type Row = FreeSeats & { serves: string; weights: ReturnType<typeof weightsOf> };
 
 const pathOf = (seats: FreeSeats): string => `/seats/${encodeURIComponent(seats.license_id)}`;
 
@@ -36,7 +36,7 @@ const columns: Column<Row>[] = [
     accessor: 'in_use', title: text.inUse, number: true, wide: true,
     render: (s) => <><Count value={s.in_use} dimZero />{s.waiting > 0 && <Text size="xs" c="dimmed">{text.waiting(s.waiting)}</Text>}</>,
   },
-  { accessor: 'actions', title: <span className="visually-hidden">{shared.table.actions}</span>, textAlign: 'right', render: (s) => <Watch seats={s} compact /> },
+  { accessor: 'actions', title: <span className="visually-hidden">{shared.table.actions}</span>, textAlign: 'right', render: (s) => <Watch seats={s} weights={s.weights} compact /> },
 ];
 
 /** Those without a free seat first, then those in use. */
@@ -53,7 +53,10 @@ export default function Products() {
   const licenses = useLicenses().data?.items;
   const items = useMemo(() => {
     const pools = byPool(licenses ?? []);
-    const rowOf = ([key, shares]: [string, FreeSeats[]]): Row => ({ ...freeInPool(shares), serves: weightsOf(pools.get(key) ?? []).map((w) => w.product_id).join(', ') });
+    const rowOf = ([key, shares]: [string, FreeSeats[]]): Row => {
+      const weights = weightsOf(pools.get(key) ?? []);
+      return { ...freeInPool(shares), weights, serves: weights.map((w) => w.product_id).join(', ') };
+    };
     return coming ? [] : [...byPool(list.items)].map(rowOf).toSorted(byNeed);
   }, [coming, list.items, licenses]);
   return (

@@ -1,4 +1,4 @@
-import { Button } from '@mantine/core';
+import { Button, Menu } from '@mantine/core';
 import { IconBell, IconBellOff } from '@tabler/icons-react';
 
 import { api, type Schemas } from '../../../api/client';
@@ -6,6 +6,7 @@ import { useList, useWrite, type List, type Page } from '../../../api/hooks';
 import type { Answer } from '../../../api/problem';
 import { StatusBadge } from '../../../parts/StatusBadge';
 import { freeText as text } from '../../../text/free-seats';
+import { weightsText } from '../../../text/weights';
 
 export type FreeSeats = Schemas['FreeSeats'];
 
@@ -53,21 +54,35 @@ export function Availability({ seats }: { seats: FreeSeats }) {
   return <StatusBadge status="full" mood="bad" label={text.full} />;
 }
 
-/** Orders or cancels the mail about a free seat; nothing while there is one, or while none would help. */
-export function Watch({ seats, compact = false }: { seats: FreeSeats; compact?: boolean }) {
-  const { license_id: id, product_name: product } = seats;
+/** Orders or cancels the mail about a free seat; nothing while there is one, or while none would help. With weights, it asks for which product. */
+export function Watch({ seats, weights, compact = false }: { seats: FreeSeats; weights: readonly Schemas['Weight'][]; compact?: boolean }) {
+  const { license_id: id, product_name: own } = seats;
   const watching = seats.watched_until !== null;
-  const change = useWrite((on: boolean) => (on ? api.PUT : api.DELETE)('/api/v1/licenses/{id}/watch', { params: { path: { id } } }), {
+  const change = useWrite(({ on, product }: { on: boolean; product?: string }) => (on
+    ? api.PUT('/api/v1/licenses/{id}/watch', { params: { path: { id }, query: { product_id: product } } })
+    : api.DELETE('/api/v1/licenses/{id}/watch', { params: { path: { id } } })), {
     stale: ['leases'],
-    done: (now, on) => (on ? (now.watched_until === null ? text.freeNow : text.watching)(product) : text.unwatched),
+    done: (now, { on, product = own }) => (on ? (now.watched_until === null ? text.freeNow : text.watching)(product) : text.unwatched),
   });
-  if (!watching && (freeOf(seats) > 0 || seats.refusal)) return null;
+  const lacking = weights.filter((w) => w.units > freeOf(seats));
+  if (!watching && ((freeOf(seats) > 0 && lacking.length === 0) || seats.refusal)) return null;
   const order = compact ? text.watchShort : text.watch;
   const label = watching ? text.unwatch : order;
   const Icon = watching ? IconBellOff : IconBell;
-  return (
-    <Button size={compact ? 'xs' : 'sm'} variant={watching || compact ? 'default' : 'filled'} leftSection={compact ? undefined : <Icon size={14} aria-hidden />} aria-label={text.of(label, product)} loading={change.isPending} onClick={() => change.mutate(!watching)}>
+  const asks = !watching && lacking.length > 0;
+  const button = (
+    <Button size={compact ? 'xs' : 'sm'} variant={watching || compact ? 'default' : 'filled'} leftSection={compact ? undefined : <Icon size={14} aria-hidden />} aria-label={text.of(label, own)} loading={change.isPending} onClick={asks ? undefined : () => change.mutate({ on: !watching })}>
       {label}
     </Button>
+  );
+  if (!asks) return button;
+  return (
+    <Menu position="bottom-end">
+      <Menu.Target>{button}</Menu.Target>
+      <Menu.Dropdown mah={320} maw={320} style={{ overflowY: 'auto', overflowWrap: 'anywhere' }}>
+        {lacking.map((w) => <Menu.Item key={w.product_id} onClick={() => change.mutate({ on: true, product: w.product_id })}>{w.product_id}: {weightsText.units(w.units)}</Menu.Item>)}
+        {freeOf(seats) === 0 && <Menu.Item onClick={() => change.mutate({ on: true })}>{own}: {weightsText.units(1)}</Menu.Item>}
+      </Menu.Dropdown>
+    </Menu>
   );
 }
