@@ -101,6 +101,8 @@ func (s *importSite) testDoubts(t *testing.T) {
 		"upgrade": "UPGRADE trim acmed 1.0 2.0 permanent 3 SIGN=E1",
 		"fold":    "INCREMENT fold acmed 1.0 permanent 3 SIGN=F0",
 		"bend":    "INCREMENT bend acmed 1.0 permanent 3 SUPERSEDE=fold ISSUED=1-jan-2020 SIGN=F1",
+		"report":  "Users of saw:  (Total of 6 licenses issued;  Total of 0 licenses in use)",
+		"suite":   "PACKAGE shop acmed 1.0 COMPONENTS=saw OPTIONS=SUITE SIGN=90\nINCREMENT shop acmed 1.0 permanent 6 SIGN=91",
 		"first":   "INCREMENT press acmed 1.0 31-dec-2090 3 SIGN=A0",
 		"next":    "INCREMENT press acmed 1.0 31-dec-2091 3 START=1-jan-2091 SIGN=A1",
 	} {
@@ -134,6 +136,11 @@ func (s *importSite) testDoubts(t *testing.T) {
 		{"trim upgrade --add-on --on-conflict overwrite", "trim", 0, 3},
 		{"fold", "fold", 0, 3},
 		{"fold bend", "bend", 1, 0},
+		{"bend", "bend", 1, 0},
+		{"bend --on-conflict keep", "bend", 0, 3},
+		{"report", "saw", 0, 6},
+		{"suite", "shop", 1, 0},
+		{"report suite --on-conflict overwrite", "shop", 1, 0},
 		{"first", "press", 0, 3},
 		{"next", "press", 0, 3},
 	} {

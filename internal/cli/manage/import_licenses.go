@@ -22,10 +22,11 @@ type issuedLicense struct {
 	Status core.LicenseStatus
 	AddOn  bool
 
-	amended  bool // since it was made for its line
-	imported bool
-	currency string
-	metering mgmt.Metering
+	amended   bool // since it was made for its line
+	displaced bool // by a line of another product
+	imported  bool
+	currency  string
+	metering  mgmt.Metering
 }
 
 // lineOpportunity matches the opportunity of a line's license:
@@ -143,11 +144,30 @@ func (j *importJob) compareProducts(a *publicAPI, listed map[string]bool, issued
 	maps.DeleteFunc(besides, func(_ string, is bool) bool { return !is })
 	j.besides = slices.Sorted(maps.Keys(besides))
 	for _, id := range j.besides {
+		for i, l := range issued[id] {
+			issued[id][i].displaced = l.imported && j.displaces(id, l)
+		}
 		if slices.ContainsFunc(issued[id], j.isReplaced) {
 			j.compareLicenses(a, &importer.Product{ID: id}, issued[id])
 		}
 	}
 	return nil
+}
+
+// displaces reports whether a line takes the place of another product's license: it supersedes that product, or it
+// has the seats that a report showed for it.
+func (j *importJob) displaces(id string, l issuedLicense) bool {
+	name := strings.ToLower(id)
+	if len(l.Weights) == 1 {
+		name = cmp.Or(packageOf(name, l.Weights[0].ProductID), name)
+	}
+	return slices.ContainsFunc(j.plan.Products, func(p importer.Product) bool {
+		return slices.ContainsFunc(p.Licenses, func(line importer.License) bool {
+			listed := slices.Contains(line.Supersedes, [2]string{name, ""}) || slices.Contains(line.Supersedes, [2]string{name, l.Version})
+			return line.Overlaps(l.License) && (listed && (l.Key == "" || l.Issued < line.Issued) ||
+				l.Reported && !j.addOn && slices.ContainsFunc(line.Weights, func(w importer.Weight) bool { return w.ProductID == id }))
+		})
+	})
 }
 
 // findCustomer looks up the tenant's account. A new one must be named, so that a mistyped tenant gets nothing.

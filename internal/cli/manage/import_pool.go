@@ -58,9 +58,9 @@ func (j *importJob) isOver(l issuedLicense) bool {
 	return l.Status == core.LicenseRevoked || l.End < j.today
 }
 
-// isReplaced reports whether the files have a license's line, and others that take its place.
+// isReplaced reports whether the files say that other lines take the place of a license's.
 func (j *importJob) isReplaced(l issuedLicense) bool {
-	return !l.amended && !j.isOver(l) && slices.Contains(j.plan.Replaced, l.Key)
+	return !j.isOver(l) && (l.displaced || !l.amended && slices.Contains(j.plan.Replaced, l.Key))
 }
 
 // block stops the import if some licenses would have to go.

@@ -153,6 +153,10 @@ func (r *reader) licensesOf(f *feature, id func(name string) string) []License {
 		}
 		l.Overage = r.bounded(g.Place, "max_overage", min(g.overdraft+g.beyond, max(left, 0)), core.MaxSeats-l.Seats)
 		l.Weights = weightsUntil("", g.weights, id)
+		for entry := range strings.FieldsSeq(strings.ReplaceAll(cmp.Or(g.attributes["REPLACE"], g.attributes["SUPERSEDE"]), ",", " ")) {
+			name, version, _ := strings.Cut(entry, ":")
+			l.Supersedes = append(l.Supersedes, [2]string{lower(id(name)), versionRange(version)})
+		}
 		if strings.Count(strings.TrimRight(g.version, ".0"), ".") > 1 {
 			r.note(g.Place, Differs, "versions compare as decimals, so %s becomes %s", g.version, l.Version)
 		}

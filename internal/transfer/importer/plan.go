@@ -100,6 +100,8 @@ type License struct {
 	Key string `json:"-"`
 	// Issued is the line's ISSUED, or else its START; "": it has neither.
 	Issued string `json:"-"`
+	// Supersedes has the products that the line lists as replaced, in lower case, each with a version range; "": any.
+	Supersedes [][2]string `json:"-"`
 	// Replaces says that the line may take the place of others, and Reported that it is of a status report.
 	Replaces bool `json:"-"`
 	Reported bool `json:"-"`
