@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
+	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -72,6 +74,16 @@ func (h hosted) Apply(e cluster.Entry) ([][]byte, error) {
 		return h.tenants.ApplyLocal(e.Index, e.StampMillis, e.Commands, e.Values)
 	}
 	return h.stateMachine.Apply(e.Index, e.StampMillis, e.Commands, e.WantResults)
+}
+
+// Query implements cluster.Machine. If the machine has stopped, or a snapshot has just replaced its store, the query
+// is not at fault, and the caller may ask again.
+func (h hosted) Query(query []byte) ([]byte, error) {
+	answer, err := h.stateMachine.Query(query)
+	if errors.Is(err, panics.ErrPanic) || errors.Is(err, fsm.ErrClosed) {
+		return nil, fmt.Errorf("%w: %w", cluster.ErrNoLeader, err)
+	}
+	return answer, err
 }
 
 // Snapshot implements cluster.Machine.
