@@ -125,10 +125,14 @@ func (h *hold) countInQueue(p *pool, sign int64) {
 	st := p.seated()
 	st.holds.place(h, sign, byNumber)
 	st.waiting.place(h, sign, p.inQueue)
-	if at := h.placeIn(p); at != nil && at.Parked {
-		under := tallyKey{at.Rule, at.Name}
-		placeUnder(st.parked, under, h, sign, p.inQueue)
-		return
+	if at := h.placeIn(p); at != nil {
+		for _, limit := range at.Awaited {
+			placeUnder(st.awaited, tallyKey{limit.Rule, limit.Name}, h, sign, p.inQueue)
+		}
+		if at.Parked {
+			placeUnder(st.parked, tallyKey{at.Rule, at.Name}, h, sign, p.inQueue)
+			return
+		}
 	}
 	if !h.inJob() {
 		st.alone.place(h, sign, p.inQueue)

@@ -10,7 +10,8 @@ import (
 
 // A job that waits holds no seat, and is offered all of them at once. It stands in the queues of all its products with one
 // priority and number, so jobs come in the same order everywhere. Free seats are kept for it only while it is first in
-// all of them. The first job of all always is, unless a limit has parked it; until then others may use what it can't yet.
+// all of them; until then others may use what it can't yet. The first job of all always is, unless a limit has parked it,
+// and no limit that it has waited for is filled again at its cost. So no job starves.
 
 // mostJobsTried is for how many jobs of a queue one pass looks whether all of their seats are free. Those further
 // back find out when they ask again.
@@ -193,6 +194,19 @@ func (m *Machine) parkPart(h *hold) (changed bool) {
 		}
 	}
 	return changed
+}
+
+// keptForJob returns the room under a limit that is kept for the first job that has waited for it, if that job is before a
+// position. Two limits might otherwise never have room at once.
+func (p *pool) keptForJob(limit tallyKey, behind *position) (seats int64) {
+	parts := p.seating.awaited[limit]
+	for h := range parts.all() {
+		if behind == nil || h.head() != parts.at(0).head() || h.positionIn(p).compare(*behind) >= 0 {
+			break
+		}
+		seats += h.needUnder(p, limit)
+	}
+	return seats
 }
 
 // wakeJob unparks the parts of a job that were stalled for one that is back in a queue.

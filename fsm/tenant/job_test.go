@@ -244,6 +244,69 @@ func limitOf(seats int64) license.SeatRule {
 	return license.SeatRule{Kind: license.RuleMax, Number: seats}
 }
 
+// Others take the room under each limit as soon as it is free, and the two are never free at once by themselves.
+func TestJobUnderTwoLimitsIsServed(t *testing.T) {
+	onHost := license.SeatRule{Kind: license.RuleMax, By: license.TraitHost, Name: "farm", Number: 1}
+	for name, second := range map[string]core.ProductID{"of two products": "hpc", "of one product": "solver"} {
+		t.Run(name, func(t *testing.T) {
+			d := jobDesk(t, 5, 5)
+			if d.rulesOf("solver", maxFor("a*", 1), onHost); second == "hpc" {
+				d.rulesOf("solver", maxFor("a*", 1))
+				d.rulesOf("hpc", onHost)
+			}
+			rivals := []func() *license.Checkout{
+				func() *license.Checkout { return d.wishFor("solver", "abe", 1) },
+				func() *license.Checkout { c := d.wishFor(second, "bob", 1); c.Caller.Hostname = "farm"; return c },
+			}
+			running := []license.LeaseResult{d.try(rivals[0]()), d.try(rivals[1]())}
+			job := d.patientJob("ann", item("solver", 1), item("hpc", 1))
+			job.Caller.Hostname = "farm"
+			for turn := 0; carryOut(d, license.OpCheckout, job).Ticket != nil; turn++ {
+				require.Less(t, turn, 4, "the job is passed again and again")
+				if r := &running[turn%2]; r.Code == core.OK {
+					d.giveBack(r.Lease.ID)
+					carryOut(d, license.OpCheckout, job)
+					d.provide("solver", 6+int64(turn), 0, licensedProduct("solver")) // reviews the queue
+					d.reopen()
+					*r = d.try(rivals[turn%2]())
+				}
+			}
+		})
+	}
+}
+
+func TestRoomUnderALimitIsKeptForOneJob(t *testing.T) {
+	d := jobDesk(t, 5, 50)
+	d.rulesOf("solver", maxFor("a*", 1))
+	d.rulesOf("hpc", limitOf(10))
+	d.seatOf("solver", "abe", 1)
+	cores := d.seatOf("hpc", "x", 10)
+	jobs := []*license.Checkout{d.patientJob("a1", item("hpc", 4), item("solver", 1)), d.patientJob("a2", item("hpc", 4), item("solver", 1))}
+	d.enqueue(jobs[0])
+	d.enqueue(jobs[1])
+	d.giveBack(cores.ID)
+	d.seatOf("hpc", "y", 6)
+	bob := d.patientWish("bob", 4)
+	bob.ProductID = "hpc"
+	d.enqueue(bob)
+	for _, c := range jobs {
+		carryOut(d, license.OpLeaveQueue, &license.LeaveQueue{Caller: c.Caller, Intent: c.Intent[:]})
+	}
+	d.claim(bob)
+}
+
+// Both tickets would fit under the limits that they are parked at, but for what the job keeps.
+func TestTicketsBehindAJobDontWakeEachOtherForever(t *testing.T) {
+	d := jobDesk(t, 1, 50)
+	d.rulesOf("hpc", maxFor("a*", 3), license.SeatRule{Kind: license.RuleMax, By: license.TraitHost, Name: "farm", Number: 2})
+	d.seatOf("solver", "x", 1)
+	for _, c := range []*license.Checkout{d.patientJob("a0", item("hpc", 2), item("solver", 1)), d.patientWish("a1", 1), d.patientWish("a2", 2)} {
+		c.ProductID, c.Caller.Hostname = "hpc", "farm"
+		d.enqueue(c)
+	}
+	require.Nil(t, d.m.Due(d.now))
+}
+
 func TestPartsOfAJobHaveTheirOwnLimits(t *testing.T) {
 	d := poolDesk(t)
 	d.tokens("lic-1", 10, 0)

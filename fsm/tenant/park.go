@@ -3,6 +3,7 @@ package tenant
 import (
 	"cmp"
 	"math"
+	"slices"
 )
 
 // A ticket that waits for room under a limit is parked there, and costs other checkouts nothing. It is looked at again
@@ -47,17 +48,40 @@ func (p *pool) inQueue(a, b *hold) int { return a.positionIn(p).compare(b.positi
 // takePlace gives an untracked ticket its place by a pool's rules, and unparks it there.
 func (h *hold) takePlace(p *pool) {
 	if len(h.Places) == 0 {
-		for _, number := range h.Licenses {
-			f := h.pool(number).rules().fit(h.pool(number), h.asker)
-			h.Places = append(h.Places, queuePlace{Priority: f.priority, Reserves: f.reserves})
+		h.takePlaces(nil, nil)
+		return
+	}
+	at := h.placeIn(p)
+	if *at = h.newPlace(p, at.Awaited); !h.inJob() {
+		h.Priority = h.Places[0].Priority
+	}
+}
+
+// takePlaces gives an untracked ticket its places anew. Before, it had some in the pools of some licenses.
+func (h *hold) takePlaces(licenses []uint32, had []queuePlace) {
+	for _, number := range h.Licenses {
+		var awaited []tally
+		for i := range had {
+			if h.pool(licenses[i]) == h.pool(number) {
+				awaited = had[i].Awaited
+			}
 		}
-	} else {
-		f := p.rules().fit(p, h.asker)
-		*h.placeIn(p) = queuePlace{Priority: f.priority, Reserves: f.reserves}
+		h.Places = append(h.Places, h.newPlace(h.pool(number), awaited))
 	}
 	if !h.inJob() {
 		h.Priority = h.Places[0].Priority
 	}
+}
+
+func (h *hold) newPlace(p *pool, awaited []tally) queuePlace {
+	f := p.rules().fit(p, h.asker)
+	at := queuePlace{Priority: f.priority, Reserves: f.reserves}
+	for _, limit := range awaited {
+		if slices.Contains(f.limits, tallyKey{limit.Rule, limit.Name}) {
+			at.Awaited = append(at.Awaited, limit)
+		}
+	}
+	return at
 }
 
 // park parks a ticket that a quote refuses for a limit or for good, and reports whether it did.
@@ -71,9 +95,13 @@ func (m *Machine) park(p *pool, h *hold, q *quote) bool {
 	}
 	h.untrack()
 	at.Parked, at.Rule, at.Name = true, under.rule, under.name
+	if limit := (tally{Rule: under.rule, Name: under.name}); h.inJob() && under != barred && !slices.Contains(at.Awaited, limit) {
+		at.Awaited = append(at.Awaited, limit)
+	}
 	m.keepHold(h)
-	for _, limit := range q.fit.limits { // it may have been woken in place of another
-		if first := p.seating.parked[limit]; limit != under && first.size > 0 && first.at(0).needUnder(p, limit) <= p.seating.roomUnder(limit) {
+	for _, limit := range q.fit.limits { // it may have been woken in place of a later one
+		first := p.seating.parked[limit]
+		if limit != under && first.size > 0 && p.inQueue(h, first.at(0)) < 0 && first.at(0).needUnder(p, limit) <= p.seating.roomUnder(limit) {
 			m.free(p, []tally{{Rule: limit.rule, Name: limit.name}}, p.Generation)
 		}
 	}

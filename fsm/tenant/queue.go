@@ -136,7 +136,7 @@ func (m *Machine) answerWithTicket(a *attempt) {
 
 // requeue lets a ticket wait in the queues of some licenses' pools, without an offer.
 func (m *Machine) requeue(h *hold, licenses []uint32) {
-	before := h.Licenses
+	before, places := h.Licenses, h.Places
 	same := h.tracked && h.waits() && slices.Equal(before, licenses) && !slices.ContainsFunc(h.Places, func(at queuePlace) bool { return at.Parked })
 	if h.untrack(); !h.waits() {
 		m.free(h.pool(h.License), h.Tallies, h.Generation)
@@ -144,7 +144,7 @@ func (m *Machine) requeue(h *hold, licenses []uint32) {
 	h.Licenses, h.License, h.Commit, h.Overage, h.Paid, h.Tallies, h.Stakes, h.Generation, h.Places = licenses, 0, 0, 0, 0, nil, nil, 0, nil
 	if h.Units = 0; m.state.pooling {
 		h.leaveRepeated()
-		h.takePlace(h.pool(licenses[0]))
+		h.takePlaces(before, places)
 	}
 	m.keepHold(h)
 	for _, number := range slices.Concat(h.Licenses, before) {

@@ -252,7 +252,7 @@ func (p *pool) overLimit(f *fit, own []*hold, n int64, before *ahead) (tallyKey,
 			}
 		}
 		if owned < n || n == 0 && f.shareKey != "" && limit.ofComponent() {
-			room -= before.room[limit] + p.parkedBefore(limit, before.behind, room)
+			room -= max(before.room[limit]+p.parkedBefore(limit, before.behind, room), p.keptForJob(limit, before.behind))
 		}
 		if r := st.rules.rule(limit.rule); st.need(f, limit, n) > room {
 			whom := string(r.By) + " " + r.Name

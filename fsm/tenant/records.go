@@ -432,6 +432,8 @@ type queuePlace struct {
 	Parked bool
 	Rule   uint32
 	Name   string
+	// Awaited are the limits under which a part of a job has been parked, without seats; see keptForJob.
+	Awaited []tally
 }
 
 // meterRecord is the running period of a person's or a pool's overage, see meter.go.

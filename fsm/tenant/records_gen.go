@@ -2883,8 +2883,8 @@ func (z *poolRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *queuePlace) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 6
+	o = append(o, 0x96)
 	o = msgp.AppendInt64(o, z.Priority)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Reserves)))
 	for za0001 := range z.Reserves {
@@ -2893,6 +2893,14 @@ func (z *queuePlace) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.Parked)
 	o = msgp.AppendUint32(o, z.Rule)
 	o = msgp.AppendString(o, z.Name)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Awaited)))
+	for za0002 := range z.Awaited {
+		o, err = z.Awaited[za0002].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Awaited", za0002)
+			return
+		}
+	}
 	return
 }
 
@@ -2904,8 +2912,8 @@ func (z *queuePlace) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 5 {
-		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
+	if zb0001 != 6 {
+		err = msgp.ArrayError{Wanted: 6, Got: zb0001}
 		return
 	}
 	z.Priority, bts, err = msgp.ReadInt64Bytes(bts)
@@ -2950,13 +2958,38 @@ func (z *queuePlace) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Name")
 		return
 	}
+	var zb0003 uint32
+	zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Awaited")
+		return
+	}
+	if zb0003 > z0b4f9ce8limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Awaited) >= int(zb0003) {
+		z.Awaited = (z.Awaited)[:zb0003]
+	} else {
+		z.Awaited = make([]tally, zb0003)
+	}
+	for za0002 := range z.Awaited {
+		bts, err = z.Awaited[za0002].UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Awaited", za0002)
+			return
+		}
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *queuePlace) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Reserves) * (msgp.Uint32Size)) + msgp.BoolSize + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Name)
+	s = 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Reserves) * (msgp.Uint32Size)) + msgp.BoolSize + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Name) + msgp.ArrayHeaderSize
+	for za0002 := range z.Awaited {
+		s += z.Awaited[za0002].Msgsize()
+	}
 	return
 }
 

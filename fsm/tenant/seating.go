@@ -32,6 +32,7 @@ type seating struct {
 	alone     ordered[*hold]              // of the ready ones, those that are in no job
 	willing   int64                       // of the ready ones, how many would take overage
 	parked    map[tallyKey]ordered[*hold] // the others
+	awaited   map[tallyKey]ordered[*hold] // parts of jobs, by the limits that they have waited for
 	offers    int
 	leaning   []*hold            // offers that count on shared seats, by number
 	lingering map[string][]*hold // by user in lower case, oldest first
@@ -76,7 +77,8 @@ func (p *pool) seated() *seating {
 	if p.seating == nil {
 		p.seating = &seating{
 			rules: noRules, tallies: map[tallyKey]int64{}, standby: map[uint32]ordered[*lease]{}, borrowedFor: map[tallyKey]int64{},
-			parked: map[tallyKey]ordered[*hold]{}, lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, named: map[string]*namedUser{},
+			parked: map[tallyKey]ordered[*hold]{}, awaited: map[tallyKey]ordered[*hold]{},
+			lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, named: map[string]*namedUser{},
 			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*lease]struct{}{},
 			overage: map[uint32]ordered[*lease]{}, uncountedOf: map[*key]int64{}, sharedFor: map[sharedLimit]int64{},
 		}
