@@ -62,32 +62,45 @@ func (m *Machine) daysLentAt(l *lease, at int64) (days int64) {
 		return 0
 	}
 	homeless, since := l.homelessAt(at)
-	var committed, lent, fresh int64
+	usable := func(lic *supply) bool {
+		code, _ := lic.acceptsVersion(l.licensedVersion(), m.store.Format())
+		return code == core.OK && lic.Seats.BorrowDays > 0 && (lic.Seats.NamedUsers == 0 || l.supply.Seats.NamedUsers > 0)
+	}
+	all, lent, fresh := -p.rules().BorrowLowWater-l.ownSeats(), -l.ownSeats(), -homeless // seats that are left for others
+	var apart []*supply                                                                  // in force, but not for this lease
 	for _, lic := range p.supplies {
 		if !lic.inForce(at) || lic.superseded(at) {
 			continue
 		}
-		committed += lic.CommitQty
-		code, _ := lic.acceptsVersion(l.licensedVersion(), m.store.Format())
-		named := lic.Seats.NamedUsers == 0 || l.supply.Seats.NamedUsers > 0
-		if code == core.OK && named && lic.Seats.BorrowDays > 0 {
+		if all += lic.CommitQty; usable(lic) {
 			lent, fresh, days = lent+lic.CommitQty, fresh+lic.newSeatsSince(since), max(days, int64(lic.Seats.BorrowDays))
+		} else {
+			apart = append(apart, lic)
 		}
 	}
-	room, fresh := min(lent, committed-p.rules().BorrowLowWater)-l.ownSeats(), fresh-homeless
-	if room >= p.seating.borrowed && (homeless == 0 || fresh >= p.seating.borrowed) {
+	if min(all, lent) >= p.seating.borrowed && (homeless == 0 || fresh >= p.seating.borrowed) {
 		return days
 	}
 	for _, other := range p.leases {
 		if other != l && other.borrowed() && other.expires > at {
 			seats, _ := other.homelessAt(at)
-			room, fresh = room-other.ownSeats(), fresh-seats
+			all, lent, fresh = all-other.ownSeats(), lent-other.ownSeats()+other.seatsAt(at, apart), fresh-seats
 		}
 	}
-	if room < 0 || homeless > 0 && fresh < 0 {
+	if min(all, lent) < 0 || homeless > 0 && fresh < 0 {
 		return 0
 	}
 	return days
+}
+
+// seatsAt returns the seats of a lease that will be of some licenses at a later time.
+func (l *lease) seatsAt(at int64, licenses []*supply) (seats int64) {
+	for _, s := range l.stakes() {
+		if slices.Contains(licenses, l.pool.tenant.supply(s.License).heirAt(at)) {
+			seats += s.Commit
+		}
+	}
+	return seats
 }
 
 // homelessAt returns the seats of a lease whose licenses have ended without an heir by a time, and when the last of them did.

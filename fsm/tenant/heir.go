@@ -103,8 +103,11 @@ func (l *supply) origin() uint32 {
 }
 
 // succeeded returns the license that has the place of l by now.
-func (l *supply) succeeded() *supply {
-	for l.heir != nil && l.heir.StartMillis <= l.pool.SettledMillis {
+func (l *supply) succeeded() *supply { return l.heirAt(l.pool.SettledMillis) }
+
+// heirAt returns the license that has the place of l at a time.
+func (l *supply) heirAt(at int64) *supply {
+	for l.heir != nil && l.heir.StartMillis <= at {
 		l = l.heir
 	}
 	return l
@@ -134,6 +137,18 @@ func (m *Machine) passToHeirs(l *lease) {
 	l.untrack()
 	m.move(l, stakes)
 	l.track()
+}
+
+// passHoldToHeirs does the same for seats that are set aside.
+func (m *Machine) passHoldToHeirs(h *hold) {
+	if h.waits() {
+		return
+	}
+	if stakes, changed := h.tenant().inherited(h.stakes()); changed {
+		h.untrack()
+		h.assign(stakes)
+		m.keepHold(h)
+	}
 }
 
 // hasBequest reports whether a license still has seats in use or set aside that are its heir's by now.

@@ -177,7 +177,7 @@ func (m *Machine) topUp(mt *meter, l *lease, at int64, goesOn bool) {
 	p, seats := mt.pool, mt.Seats
 	if p.pooled && mt.Person == "" {
 		if mt.Seats = p.countedSeats(""); goesOn {
-			seats, goesOn = mt.Seats, mt.Seats > 0 && (p.Work == workNone || p.Work >= workHolds) // until then their licenses are not settled
+			seats, goesOn = mt.Seats, mt.Seats > 0 && (p.Work == workNone || p.Work >= workHoldHeirs) // until then their licenses are not settled
 		}
 	}
 	if needs := mt.needs(l, goesOn); needs > mt.Paid {

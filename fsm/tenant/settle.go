@@ -35,6 +35,7 @@ const (
 	workDeclining
 	workStranded
 	workLeases
+	workHoldHeirs
 	workHolds
 	workOffers
 )
@@ -182,7 +183,7 @@ func (m *Machine) reviewHolders(p *pool) {
 		return
 	}
 	cost := changeCost + p.rules().cost(p.tenant)
-	for ; p.Work < workHolds; p.Work, p.Cursor = p.Work+1, 0 {
+	for ; p.Work < workHoldHeirs; p.Work, p.Cursor = p.Work+1, 0 {
 		if p.skips() {
 			continue
 		}
@@ -205,22 +206,33 @@ func (m *Machine) reviewHolders(p *pool) {
 			}
 		}
 	}
-	for st := p.seating; p.Work == workHolds && st != nil; {
-		at := st.holds.search(func(h *hold) int { return cmp.Compare(h.number, p.Cursor+1) })
-		if at == st.holds.size {
-			break
-		}
-		p.Cursor = st.holds.at(at).number
-		m.reviewHold(p, st.holds.at(at))
-		if m.effort -= cost; m.effort <= 0 {
-			return
+	for st := p.seating; p.Work < workOffers && st != nil; p.Work, p.Cursor = p.Work+1, 0 {
+		for !p.skips() {
+			at := st.holds.search(func(h *hold) int { return cmp.Compare(h.number, p.Cursor+1) })
+			if at == st.holds.size {
+				break
+			}
+			h := st.holds.at(at)
+			if p.Cursor = h.number; p.Work == workHoldHeirs {
+				m.passHoldToHeirs(h)
+				m.effort -= changeCost
+			} else {
+				m.reviewHold(p, h)
+				m.effort -= cost
+			}
+			if m.effort <= 0 {
+				return
+			}
 		}
 	}
 	p.Work, p.Cursor, p.Recounting, p.HeirsOnly = workNone, 0, false, false
 }
 
-// skips reports whether a pool's next step of reviewing its leases would change nothing.
+// skips reports whether a pool's next step of reviewing its holders would change nothing.
 func (p *pool) skips() bool {
+	if p.Work == workHoldHeirs {
+		return !slices.ContainsFunc(p.supplies, (*supply).hasBequest)
+	}
 	return p.Work < workLeases && !p.hasStranded() || p.Work > workHeirs && p.HeirsOnly ||
 		p.Work == workBorrowed && (p.seating == nil || p.seating.borrowed == 0) ||
 		p.Work == workDeclining && (!p.timed() || p.limit.MaxOverage == 0)
@@ -264,15 +276,7 @@ func (m *Machine) reviewLease(l *lease) {
 }
 
 func (m *Machine) reviewHold(p *pool, h *hold) {
-	if !h.waits() {
-		if stakes, changed := p.tenant.inherited(h.stakes()); changed {
-			h.untrack()
-			h.assign(stakes)
-			m.keepHold(h)
-		}
-	}
 	switch {
-	case p.HeirsOnly:
 	case h.waits():
 		h.untrack()
 		h.takePlace(p)

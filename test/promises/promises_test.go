@@ -42,6 +42,21 @@ func TestPromises(t *testing.T) {
 	}
 }
 
+// TestRareHistories repeats histories with weights that few seeds have.
+func TestRareHistories(t *testing.T) {
+	for name, c := range map[string]struct {
+		seed   uint64
+		format fsm.Format
+	}{
+		"lingering seats pass to an heir while another license shrinks": {880, 2},
+		"a seat is borrowed past a renewal beside a license with names": {3279, fsm.LatestFormat},
+	} {
+		v := variant{format: c.format, finalFormat: fsm.LatestFormat}
+		b, _ := judge(history(c.seed, v.format != v.finalFormat, true), v)
+		require.Nil(t, b, name)
+	}
+}
+
 // TestFormat2BreaksThem shows that the judges find what was wrong with the rules of format 2.
 func TestFormat2BreaksThem(t *testing.T) {
 	for _, c := range []struct {
