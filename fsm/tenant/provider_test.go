@@ -196,6 +196,13 @@ func TestMistakenDeactivationIsUndone(t *testing.T) {
 	require.Equal(t, "cadsim", d.gets(sam))
 	require.Equal(t, core.UserDisabled, d.provision("kim", kim, "2", false).Status)
 	require.Empty(t, d.gets(kim))
+
+	d.provision("sam", sam, "1", true)
+	carryOut(d, license.OpOffboard, &license.Offboard{By: platform, Names: []string{sam}})
+	d.reopen()
+	d.provision("sam", sam, "1", true)
+	require.Equal(t, core.UserDisabled, d.provision("sam", sam, "1", false).Status, "offboarded after the deactivation")
+	require.Empty(t, d.gets(sam))
 }
 
 func TestSuccessorInheritsNothing(t *testing.T) {

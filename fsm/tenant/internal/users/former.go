@@ -248,6 +248,10 @@ func (t *Txn) Offboard(by *license.By, actor string, names []string) (code core.
 			} else if r.Code != core.OK {
 				return r.Code, r.Detail, nil
 			}
+			if u.Profile.Inactive { // the provider may no longer enable them
+				u.Profile.Inactive = false
+				t.storeUser(u)
+			}
 		}
 	}
 	for _, name := range names {
