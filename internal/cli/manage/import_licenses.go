@@ -331,7 +331,9 @@ func (j *importJob) generate(ctx context.Context, a *publicAPI, p *importer.Prod
 	if line.Key != "" {
 		earlier := slices.DeleteFunc(slices.Clone(issued), func(l issuedLicense) bool { return l.Key != line.Key })
 		opportunity = fmt.Sprintf("import-%s-%s%s-%s-%d", j.tenant, map[bool]string{false: "l", true: "r"}[line.Reported], line.Key, termsDigest(line), len(earlier)+1)
-		opportunity = strings.TrimSuffix(opportunity+"-"+line.Issued, "-")
+		if dated := opportunity + "-" + line.Issued; line.Issued != "" && len(dated) <= core.MaxIDLength {
+			opportunity = dated
+		}
 	}
 	request := mgmt.NewLicense{
 		CRMOpportunityID: opportunity,
