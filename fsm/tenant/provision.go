@@ -28,10 +28,11 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 		l.Status = core.LicenseProvisioned
 	}
 	if m.refuseProvision(t, known, l) {
-		if p.Waits && m.ack.Code == core.PlanLimitExceeded {
+		told := p.Waits && m.ack.Code == core.PlanLimitExceeded
+		if told {
 			m.mailUnfit(t, l, p.VendorName)
 		}
-		m.keepRejection(t, l)
+		m.keepRejection(t, l, told)
 		return &m.ack, nil
 	}
 	if known != nil {

@@ -542,12 +542,13 @@ type linkRecord struct {
 // rejectedRecord is the latest refused revision of a license. Its key is its number, in order
 // of time.
 //
-//msgp:tuple rejectedRecord
+//msgp:vartuple rejectedRecord
 type rejectedRecord struct {
 	LicenseID core.LicenseID
 	Revision  uint64
 	AtMillis  int64
 	Ack       license.Ack
+	Told      bool `since:"3"` // a mail about licenses that don't fit the plan stands for it, see mailUnfit
 }
 
 // gatheredRecord is the latest mail about new licenses to somebody, sent or still to be sent. Its

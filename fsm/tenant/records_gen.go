@@ -3144,8 +3144,8 @@ func (z regrouping) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *rejectedRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 4
-	o = append(o, 0x94)
+	// array header, size 5
+	o = append(o, 0x95)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendUint64(o, z.Revision)
 	o = msgp.AppendInt64(o, z.AtMillis)
@@ -3154,6 +3154,7 @@ func (z *rejectedRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Ack")
 		return
 	}
+	o = msgp.AppendBool(o, z.Told)
 	return
 }
 
@@ -3165,33 +3166,58 @@ func (z *rejectedRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 4 {
-		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = core.LicenseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Revision, bts, err = msgp.ReadUint64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "LicenseID")
+			err = msgp.WrapError(err, "Revision")
 			return
 		}
-		z.LicenseID = core.LicenseID(zb0002)
-	}
-	z.Revision, bts, err = msgp.ReadUint64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Revision")
-		return
-	}
-	z.AtMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "AtMillis")
-		return
-	}
-	bts, err = z.Ack.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Ack")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.AtMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "AtMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Ack.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Ack")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Told, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Told")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -3199,7 +3225,7 @@ func (z *rejectedRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *rejectedRecord) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint64Size + msgp.Int64Size + z.Ack.Msgsize()
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint64Size + msgp.Int64Size + z.Ack.Msgsize() + msgp.BoolSize
 	return
 }
 

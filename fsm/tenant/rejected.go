@@ -51,7 +51,7 @@ func (t *tenant) findRejected(id core.LicenseID) int {
 
 // keepRejection stores m.ack as the reply to a revision, and removes refusals that are too old
 // or too many.
-func (m *Machine) keepRejection(t *tenant, l *license.License) {
+func (m *Machine) keepRejection(t *tenant, l *license.License, told bool) {
 	if m.store.Format() == fsm.FirstFormat {
 		m.ack.Detail = firstWords(l, m.ack.Detail)
 	}
@@ -61,7 +61,7 @@ func (m *Machine) keepRejection(t *tenant, l *license.License) {
 	for len(t.rejected) >= core.MaxRefusedRevisions || len(t.rejected) > 0 && m.state.clock-t.rejected[0].AtMillis >= rejectionMemory {
 		m.removeRejected(t, 0)
 	}
-	r := &rejectedRevision{rejectedRecord{LicenseID: l.ID, Revision: l.Revision, AtMillis: m.state.clock, Ack: m.ack}, t.nextRejected()}
+	r := &rejectedRevision{rejectedRecord{LicenseID: l.ID, Revision: l.Revision, AtMillis: m.state.clock, Ack: m.ack, Told: told}, t.nextRejected()}
 	t.rejected = append(t.rejected, r)
 	m.put(layout.Key48(nil, layout.PrefixRejected, t.number, r.number), &r.rejectedRecord)
 }
