@@ -27,6 +27,9 @@ var customers = [3]company{
 	{"ostwind", "Ostwind Rail Systems AG", "Beispielufer 48", "20457", "Hamburg", "DE444444442"},
 }
 
+// prospect has bought a license, and has not signed up yet.
+var prospect = company{id: "hallberg", name: "Hallberg Landtechnik GmbH"}
+
 var operator = company{"operator", "License Cloud Operations GmbH", "Musterplatz 1", "60311", "Frankfurt am Main", "DE555555550"}
 
 // party returns the company as invoices have it.
@@ -68,19 +71,24 @@ type sale struct {
 	endsIn int
 	// peak is how many people want it in the busiest hour of a busy day, and live how many while the demo runs.
 	peak, live int
+	// maxCost is the customer's cap on a month's overage, in EUR; 0: none.
+	maxCost float64
 }
 
 var sales = [...]sale{
 	// The plain demo has generated this license. Its seats stay free for whoever tries the demo.
 	{customer: firstCustomer, department: "ECU software", product: davinci, commit: 5, peak: 6},
 	{customer: firstCustomer, department: "Vehicle networks", product: analyzer, commit: 8, fee: 3200, endsIn: 20, peak: 10, live: 10},
-	{customer: firstCustomer, department: "Crash simulation", product: tokens, commit: 100, overage: 60, fee: 9000, price: 4, endsIn: 200, peak: 6, live: 4},
-	{customer: firstCustomer, department: "Electrics", product: harness, commit: 14, overage: 6, fee: 4200, price: 40, endsIn: -30, peak: 9, live: 6},
+	{customer: firstCustomer, department: "Crash simulation", product: tokens, commit: 100, overage: 60, fee: 9000, price: 4, endsIn: 200, peak: 6, live: 4, maxCost: 8000},
+	{customer: firstCustomer, department: "Electrics", product: harness, commit: 14, overage: 6, fee: 4200, price: 40, endsIn: -30, peak: 9, live: 6, maxCost: 1000},
 	{customer: customers[1].id, department: "Motor control", product: davinci, commit: 4, overage: 6, fee: 4000, price: 120, endsIn: -45, peak: 6, live: 3},
 	{customer: customers[1].id, department: "Acoustics", product: tokens, commit: 60, overage: 40, fee: 5400, price: 4, endsIn: 40, peak: 4, live: 2},
 	{customer: customers[2].id, department: "Signaling", product: analyzer, commit: 6, overage: 4, fee: 2400, price: 60, endsIn: 150, peak: 8, live: 5},
 	{customer: customers[2].id, department: "Rolling stock", product: harness, commit: 5, overage: 5, fee: 1500, price: 40, endsIn: 55, peak: 6, live: 3},
 }
+
+// awaited is the prospect's license. Its contract begins today.
+var awaited = sale{customer: prospect.id, product: analyzer, commit: 4, overage: 2, fee: 1600, price: 60, endsIn: 364}
 
 // short is the sale whose people wait for seats.
 var short = &sales[1]

@@ -14,6 +14,8 @@ import (
 const (
 	// liveStep is how often people look at their seats and tickets while the demo runs. An offer lasts 30 s.
 	liveStep = 5 * time.Second
+	// liveLongest is how long a step may take, and so delay a stop.
+	liveLongest = 30 * time.Second
 	// liveStay is after how many steps, on average, one of a crew leaves. So few checkouts raise no alert.
 	liveStay = 20
 	// liveBeat is how many steps lie between heartbeats.
@@ -110,16 +112,16 @@ func (c *crew) workLive(ctx context.Context) error {
 }
 
 func (c *crew) goHome(ctx context.Context) error {
-	s := c.session(ctx)
 	var batch []operation
 	for len(c.workers) > 0 {
 		if op := c.leave(); op.of.ticket != "" {
-			s.do("DELETE /queue/"+op.of.ticket, nil, nil)
+			// A ticket that is gone, or that stays until it expires, must not keep the seats from being returned.
+			c.session(ctx).do("DELETE /queue/"+op.of.ticket, nil, nil)
 		} else {
 			batch = append(batch, op)
 		}
 	}
-	return c.send(s, batch...)
+	return c.send(c.session(ctx), batch...)
 }
 
 // come adds somebody who is not at work yet, and returns the checkout, with the given members added.

@@ -69,9 +69,14 @@ func (d *Demo) CatchUp(ctx context.Context) error {
 	for at := d.Clock.Now().Truncate(time.Hour).Add(time.Hour); at.Before(d.Clock.Present()); at = at.Add(time.Hour) {
 		d.Clock.Set(at)
 		if now := at.Add(-time.Hour).UTC().Month(); now != month {
+			if month != 0 { // a start alone pays nothing
+				if err := d.payInvoices(ctx); err != nil {
+					return err
+				}
+			}
 			month = now
-			if err := d.closeMonth(ctx); err != nil {
-				return err
+			if err := invoicing.InvoiceDue(ctx, d.Node.Shard); err != nil && ctx.Err() == nil { // as the cluster would within seconds
+				d.Log.Warn("the demo leaves invoices to the monthly run", "error", err)
 			}
 		}
 		// An hour is finished in any case, so that the crews know which seats they have.
@@ -103,8 +108,8 @@ func (d *Demo) everyCrew(do func(*crew) error) error {
 	return all.Wait()
 }
 
-// closeMonth records that the invoices so far are paid, and issues those that are due, as the cluster would within seconds.
-func (d *Demo) closeMonth(ctx context.Context) error {
+// payInvoices records that the invoices so far are paid.
+func (d *Demo) payInvoices(ctx context.Context) error {
 	for _, v := range vendors {
 		s := d.asVendor(ctx, v.id)
 		var invoices struct {
@@ -123,10 +128,7 @@ func (d *Demo) closeMonth(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := invoicing.InvoiceDue(ctx, d.Node.Shard); err != nil {
-		d.Log.Warn("the demo leaves invoices to the monthly run", "error", err)
-	}
-	return ctx.Err()
+	return nil
 }
 
 // Arrive brings people to work, whatever the time of day.
@@ -144,9 +146,12 @@ func (d *Demo) Work(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		if err := d.everyCrew(func(c *crew) error { return c.workLive(ctx) }); err != nil && ctx.Err() == nil {
+		// A step is finished in any case, so that GoHome knows which seats to return.
+		step, cancel := context.WithTimeout(context.WithoutCancel(ctx), liveLongest)
+		if err := d.everyCrew(func(c *crew) error { return c.workLive(step) }); err != nil {
 			d.Log.Warn("a request of the demo has failed", "error", err)
 		}
+		cancel()
 	}
 }
 

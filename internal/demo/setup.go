@@ -36,7 +36,7 @@ func (d *Demo) CreateCompanies(ctx context.Context) error {
 
 // MakePast sets the companies up, and takes them from the clock's time to the present.
 func (d *Demo) MakePast(ctx context.Context) error {
-	steps := []func(context.Context) error{d.putOwners, d.setUpOperator, d.setUpVendors, d.setUpCustomers, d.CatchUp, d.leaveOpen}
+	steps := []func(context.Context) error{d.putOwners, d.setUpOperator, d.setUpVendors, d.setUpCustomers, d.CatchUp, d.leaveOpen, d.sellToProspect}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
@@ -122,18 +122,19 @@ func (d *Demo) order(s *sale) object {
 		entitlement["weights"] = []object{{"product_id": solver, "units": solverUnits}, {"product_id": solverCore}}
 	}
 	customer := object{"crm_account_id": crmAccount(s.customer), "tenant_id": s.customer}
-	for _, c := range customers {
+	for _, c := range append(customers[:], prospect) {
 		if c.id == s.customer {
 			customer["name"] = c.name + mark
 		}
 	}
+	start := end.AddDate(0, 0, 1).AddDate(-1, 0, 0)
+	contract := object{"start_date": start.Format(time.DateOnly), "end_date": end.Format(time.DateOnly), "auto_renew": true}
+	if until := d.billedUntil(); until.After(start) {
+		contract["billed_until"] = until.Format(time.DateOnly)
+	}
 	return object{
 		"crm_opportunity_id": "demo-" + s.name(), "customer": customer, "product": object{"id": s.product.id, "name": s.product.name},
-		"entitlement": entitlement, "auto_provision": true,
-		"contract": object{
-			"start_date": end.AddDate(0, 0, 1).AddDate(-1, 0, 0).Format(time.DateOnly), "end_date": end.Format(time.DateOnly), "auto_renew": true,
-			"billed_until": d.billedUntil().Format(time.DateOnly),
-		},
+		"entitlement": entitlement, "auto_provision": true, "contract": contract,
 	}
 }
 
@@ -174,7 +175,7 @@ func (d *Demo) subscribe(s *session, account string, events ...string) {
 	d.Webhooks[account] = made.ID
 }
 
-// leaveOpen makes what still waits for an answer: invitations, and a request for seats.
+// leaveOpen makes what still waits for an answer: invitations, and a request for seats. It also caps overage.
 func (d *Demo) leaveOpen(ctx context.Context) error {
 	s := d.asCustomer(ctx, firstCustomer)
 	var held struct {
@@ -184,14 +185,28 @@ func (d *Demo) leaveOpen(ctx context.Context) error {
 		}
 	}
 	s.do("GET /licenses", nil, &held)
+	var caps []object
 	for _, l := range held.Items {
+		for i := range sales {
+			if sale := &sales[i]; sale.customer == firstCustomer && sale.product.id == l.Product && sale.maxCost > 0 {
+				caps = append(caps, object{"license_id": l.ID, "max_cost": sale.maxCost})
+			}
+		}
 		if l.Product == short.product.id {
 			s.do("PUT /licenses/"+l.ID+"/seat-request", object{"commit_qty": short.peak, "note": "Our network team waits for seats on most days."}, nil)
 		}
 	}
+	s.do("PATCH /settings", object{"overage": object{"caps": caps}}, nil)
 	s.do("POST /users", object{"email": address("controlling", firstCustomer), "name": "Demo Controller", "role": "billing"}, nil)
 	s.do("POST /users", object{"email": address("engineer", firstCustomer), "name": "Demo Engineer", "role": "viewer"}, nil)
 	s.do("POST /logout", nil, nil)
+	return s.err
+}
+
+func (d *Demo) sellToProspect(ctx context.Context) error {
+	s := d.asVendor(ctx, awaited.product.vendor)
+	s.do("POST /licenses/generate", d.order(&awaited), nil)
+	s.do("PUT /contacts/"+prospect.id, object{"name": "Purchasing", "email": address("purchasing", prospect.id)}, nil)
 	return s.err
 }
 

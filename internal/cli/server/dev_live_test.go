@@ -58,6 +58,7 @@ func TestLiveDemo(t *testing.T) {
 		require.NotEqual(t, file.Demo.LicenseID, lease["license_id"], "its 20 seats are free")
 	}
 	require.Len(t, vendor("customers"), 3)
+	require.Len(t, vendor("customers/waiting"), 1)
 	require.Len(t, vendor("seat-requests"), 1)
 	invoices := vendor("billing/invoices")
 	require.GreaterOrEqual(t, len(invoices), 6)
