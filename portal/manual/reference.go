@@ -160,6 +160,14 @@ func reference(openAPI []byte, readers func(method, path string) []Reader) (map[
 // line returns a description in one line.
 func line(o object) string { return strings.Join(strings.Fields(o.get("description").Value), " ") }
 
+// blocks is like line, but keeps a description of several paragraphs or tables as it is, with an empty line after it.
+func blocks(o object) string {
+	if text := strings.TrimSpace(o.get("description").Value); strings.Contains(text, "\n\n") {
+		return text + "\n\n"
+	}
+	return line(o)
+}
+
 func (w *writer) operation(route string, item, operation object) {
 	w.printf("\n## %s\n\n```http\n%s\n```\n\n%s\n\n", operation.get("summary").Value, route, operation.get("description").Value)
 	security := operation.get("security")
@@ -179,7 +187,7 @@ func (w *writer) operation(route string, item, operation object) {
 			parameter = w.resolve(parameter)
 			schema := w.resolve(parameter.get("schema"))
 			facts := append([]string{parameter.get("in").Value}, w.facts(schema, parameter.get("required").Value == "true")...)
-			w.field("", parameter.get("name").Value, facts, cmp.Or(line(parameter), line(schema)), schema)
+			w.field("", parameter.get("name").Value, facts, cmp.Or(blocks(parameter), blocks(schema)), schema)
 		}
 	}
 	if body := operation.get("requestBody"); body != missing {
@@ -219,7 +227,7 @@ func (w *writer) fields(indent string, schema object, within []string) {
 	required := schema.get("required").values()
 	for name, member := range schema.get("properties").members {
 		resolved := w.resolve(member)
-		w.field(indent, name, w.facts(resolved, slices.Contains(required, name)), line(resolved), resolved)
+		w.field(indent, name, w.facts(resolved, slices.Contains(required, name)), blocks(resolved), resolved)
 		w.fields(indent+"  ", member, within)
 	}
 	w.fields(indent, schema.get("items"), within)
@@ -252,7 +260,7 @@ func (w *writer) field(indent, name string, facts []string, description string, 
 		description += " Matches `" + pattern + "`."
 	}
 	if description != "" {
-		w.printf("\\\n%s  %s", indent, strings.TrimSpace(description))
+		w.printf("\\\n%s  %s", indent, strings.ReplaceAll(strings.TrimSpace(description), "\n", "\n"+indent+"  "))
 	}
 	w.printf("\n")
 }

@@ -187,3 +187,12 @@ func TestReference(t *testing.T) {
 	_, err = reference([]byte(smallSpec), func(string, string) []Reader { return nil })
 	require.EqualError(t, err, "nobody can call PUT /things/{id}")
 }
+
+func TestFieldKeepsItsTable(t *testing.T) {
+	spec := strings.Replace(smallSpec, "Of <one> thing.", `"Is one of:\n\n| size | is |\n|---|---|\n| 1 | small |\n", enum: [1]`, 1)
+	pages, err := reference([]byte(spec), forDevelopers)
+	require.NoError(t, err)
+	body, err := parse("", pages["docs/api/developers/leases.md"]).html()
+	require.NoError(t, err)
+	require.Regexp(t, `(?s)<td>small</td>\s*</tr>\s*</tbody>\s*</table>\s*<p>Values: <code>1</code>.</p>\s*</li>\s*<li>.*parts`, string(body))
+}
