@@ -13,6 +13,7 @@ import { BulkDialog, SelectionBar, type Asked } from './table/Selection';
 import { Toolbar, isLoading } from './table/Toolbar';
 import type { BulkAction } from './table/bulk';
 import { valueOf, type Column } from './table/columns';
+import { useOffer } from './table/exports';
 import classes from './table/table.module.css';
 import { usePrinting, useView, type View } from './table/view';
 
@@ -58,6 +59,7 @@ const fewRows = 5;
 export function DataTable<T extends object>(props: Props<T>) {
   const { label, list, columns, id, empty, name, sorted, searched = false, pageSize = 25, filters = none, actions = none, bare = false, exported = true, placeholder = 260, onRowClick } = props;
   const view = useView(list.items, columns, { name, sorted, searched, pageSize });
+  const offered = useOffer(label, view, exported && view.rows.length > 0 && !isLoading(list));
   const clear = useClear([view.searchParam, ...filters.map((f) => (typeof f === 'string' ? f : f.name))]);
   const selection = useSelection(id);
   const [asked, setAsked] = useState<Asked<T>>();
@@ -85,7 +87,7 @@ export function DataTable<T extends object>(props: Props<T>) {
       {list.error !== null && <ProblemAlert title={nothing ? shared.table.failed : undefined} error={list.error} onRetry={list.retry} />}
       {!(unfilled && list.error !== null) && (
         <Box className={`card ${classes['frame']}`}>
-          {!bare && !unfilled && tools && <Toolbar label={label} exported={exported} list={list} columns={columns} view={view} filters={filters.filter((f) => typeof f !== 'string')} clear={rows.length > 0 ? clear : undefined} />}
+          {!bare && !unfilled && tools && <Toolbar label={label} exported={exported && !offered} list={list} columns={columns} view={view} filters={filters.filter((f) => typeof f !== 'string')} clear={rows.length > 0 ? clear : undefined} />}
           {body}
           {selected.length > 0 && <SelectionBar selected={selected} matching={view.rows} actions={actions} onSelect={selection.set} onAsk={setAsked} />}
           {printing ? rows.length < view.rows.length && <Text size="xs">{text.printed(rows.length, view.rows.length)}</Text> : <Pages view={view} pageSize={pageSize} />}

@@ -6,6 +6,7 @@ import type { Answer } from '../api/problem';
 import { tableText as text } from '../text/table';
 import { save } from './DownloadButton';
 import { sheetOf, type Column } from './table/columns';
+import { rowsFileName, type OfferedTable } from './table/exports';
 
 export interface ExportFile {
   label: string;
@@ -34,7 +35,16 @@ export function tableFile<T>(title: string, name: string, rows: readonly T[], co
   return { label: `${title} (${text.excel})`, name: `${name}.xlsx`, read };
 }
 
-/** A page's one Export. Its tables then have none: `exported={false}`. */
+/** The files of the tables within a `TableOffers`. */
+export function offeredFiles(tables: readonly OfferedTable[]): ExportFile[] {
+  return tables.toSorted((a, b) => a.label.localeCompare(b.label)).flatMap(({ label, file }) => (['xlsx', 'csv'] as const).map((type) => ({
+    label: `${label} (${type === 'csv' ? text.csv : text.excel})`,
+    name: rowsFileName(label, type),
+    read: async () => ({ data: await file(type), response: new Response() }),
+  })));
+}
+
+/** A page's one Export. Its tables then have none: they are within a `TableOffers`, or have `exported={false}`. */
 export function ExportMenu({ files }: { files: readonly ExportFile[] }) {
   const download = useWrite(async ({ name, read }: ExportFile) => {
     const answer = await read();
@@ -43,7 +53,7 @@ export function ExportMenu({ files }: { files: readonly ExportFile[] }) {
   });
   return (
     <Menu position="bottom-end" withInitialFocusPlaceholder={false}>
-      <Menu.Target><Button variant="default" leftSection={<IconDownload size={16} />} loading={download.isPending}>{text.export}</Button></Menu.Target>
+      <Menu.Target><Button variant="default" leftSection={<IconDownload size={16} />} disabled={files.length === 0} loading={download.isPending}>{text.export}</Button></Menu.Target>
       <Menu.Dropdown>{files.map((file) => <Menu.Item key={file.name} onClick={() => download.mutate(file)}>{file.label}</Menu.Item>)}</Menu.Dropdown>
     </Menu>
   );

@@ -9,6 +9,7 @@ import { useMay } from '../../api/session';
 import { formatCount, formatDay, formatMoney } from '../../format';
 import { RecentActivity } from '../../live/RecentActivity';
 import { AddOn } from '../../parts/AddOn';
+import { ExportMenu, offeredFiles } from '../../parts/ExportMenu';
 import { Facts } from '../../parts/Facts';
 import { Loading } from '../../parts/Loading';
 import { pricedUnit, unitOf } from '../../parts/metering';
@@ -21,6 +22,7 @@ import { StatusBadge } from '../../parts/StatusBadge';
 import { TermsCard } from '../../parts/TermsCard';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { Count, Money } from '../../parts/numbers';
+import { TableOffers, type OfferedTable } from '../../parts/table/exports';
 import { Runs, WeightCards } from '../../parts/weights';
 import { contractText } from '../../text/contracts';
 import { spendingText } from '../../text/costs';
@@ -50,6 +52,7 @@ export default function LicensePage() {
   const requests = useSeatRequests();
   const usage = useUsage(id);
   const licenses = useLicenses();
+  const [tables, setTables] = useState<OfferedTable[]>([]);
   // These decide how high the top of the page is, so it waits for them, once.
   const [shown, setShown] = useState<string>();
   if (shown !== id && [requests, usage, licenses].every((query) => !query.isLoading || query.failureCount > 0)) setShown(id);
@@ -58,8 +61,8 @@ export default function LicensePage() {
       <Anchor component={Link} to="/licenses" size="sm" mb="xs" display="inline-flex" style={{ alignItems: 'center', gap: 4 }}><IconArrowLeft size={14} aria-hidden />{text.license.back}</Anchor>
       {license !== undefined && shown === id ? (
         <>
-          <PageHeader title={license.product_name || license.product_id} description={<><span className="mono">{license.license_id}</span> <AddOn of={license} /></>} actions={<ChangeSeats license={license} />} />
-          <Body license={license} request={requests.data?.items.find((r) => r.license_id === id)} />
+          <PageHeader title={license.product_name || license.product_id} description={<><span className="mono">{license.license_id}</span> <AddOn of={license} /></>} actions={<><ExportMenu files={offeredFiles(tables)} /><ChangeSeats license={license} /></>} />
+          <TableOffers value={setTables}><Body license={license} request={requests.data?.items.find((r) => r.license_id === id)} /></TableOffers>
         </>
       ) : (
         <div>

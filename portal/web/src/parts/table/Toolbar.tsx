@@ -8,7 +8,8 @@ import { text as shared } from '../../text/common';
 import { tableText as text } from '../../text/table';
 import { save } from '../DownloadButton';
 import { FilterField, useFilters, useSetFilters, type Filter } from '../UrlFilters';
-import { isData, sheetOf, type Column } from './columns';
+import { isData, type Column } from './columns';
+import { rowsFile, rowsFileName, type RowsType } from './exports';
 import classes from './table.module.css';
 import type { View } from './view';
 
@@ -91,13 +92,10 @@ function ColumnChoice<T>({ columns, view }: Pick<Props<T>, 'columns' | 'view'>) 
 
 function ExportRows<T>({ label, view, ready }: { label: string; view: View<T>; ready: boolean }) {
   const [busy, setBusy] = useState(false);
-  const download = async (type: 'csv' | 'xlsx'): Promise<void> => {
+  const download = async (type: RowsType): Promise<void> => {
     setBusy(true);
     try {
-      const { sheetToCSV, sheetToExcel } = await import('../excel');
-      const sheet = sheetOf(view.rows, view.shown);
-      const name = label.toLowerCase().replace(/[^\p{L}\p{N}]+/gu, '-');
-      save(type === 'csv' ? sheetToCSV(sheet) : await sheetToExcel(sheet), `${name}-${new Date().toISOString().slice(0, 10)}.${type}`);
+      save(await rowsFile(view, type), rowsFileName(label, type));
     } catch {
       notifications.show({ message: text.exportFailed, color: 'red' });
     } finally {
