@@ -11,7 +11,7 @@ const en = {
   plan: {
     company: 'Company',
     name: 'Name',
-    tenant: 'Customer ID',
+    tenant: 'Customer ID (tenant ID)',
     url: 'URL',
     status: 'Status',
     current: 'Your plan',
@@ -166,7 +166,7 @@ const de: typeof en = {
   plan: {
     company: 'Unternehmen',
     name: 'Name',
-    tenant: 'Kunden-ID',
+    tenant: 'Kunden-ID (Tenant-ID)',
     url: 'URL',
     status: 'Status',
     current: 'Ihr Tarif',
