@@ -17912,7 +17912,7 @@ func (z ListDueWeeks) MarshalMsg(b []byte) (o []byte, err error) {
 	o = append(o, 0x93)
 	o = msgp.AppendInt64(o, z.NowMillis)
 	o = msgp.AppendInt64(o, z.From)
-	o = msgp.AppendBool(o, z.Customers)
+	o = msgp.AppendBool(o, z.Everybody)
 	return
 }
 
@@ -17941,9 +17941,9 @@ func (z *ListDueWeeks) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		z.Customers, bts, err = msgp.ReadBoolBytes(bts)
+		z.Everybody, bts, err = msgp.ReadBoolBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Customers")
+			err = msgp.WrapError(err, "Everybody")
 			return
 		}
 		if zb0001--; zb0001 == 0 {

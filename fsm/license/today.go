@@ -117,7 +117,7 @@ type SumLastDay struct {
 	NowMillis int64
 }
 
-// ListExpiring asks for a tenant's keys that expire soon, or lately have.
+// ListExpiring asks for an account's keys and allotments that expire soon, or lately have.
 //
 //msgp:tuple ListExpiring
 type ListExpiring struct {

@@ -16,7 +16,7 @@ var (
 type ListDueWeeks struct {
 	NowMillis int64
 	From      int64 // the Next of the page before
-	Customers bool  `since:"3"` // all active customers instead, whatever is due
+	Everybody bool  `since:"3"` // all active customers and vendors instead, whatever is due
 }
 
 // DueWeeks is a page of accounts whose weekly mail is due.

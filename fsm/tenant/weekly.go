@@ -46,14 +46,14 @@ func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error
 		if m.state.tenants[t.name] != t || t.status != core.TenantActive {
 			continue
 		}
-		if ask.Customers && t.isCustomer() {
-			due.Items = append(due.Items, license.DueWeek{TenantID: t.name})
-		}
-		if ask.Customers || t.alerts.MailedMonday() >= monday {
-			continue
-		}
 		if _, vendor := t.name.Vendor(); !vendor && !t.isCustomer() {
 			continue // the operators' account
+		}
+		if ask.Everybody {
+			due.Items = append(due.Items, license.DueWeek{TenantID: t.name})
+		}
+		if ask.Everybody || t.alerts.MailedMonday() >= monday {
+			continue
 		}
 		zone := t.rules.Alerts.TimeZone
 		if mornings[zone] == 0 {

@@ -91,7 +91,11 @@ const (
 	ExpiryServiceAccount = "service_account"
 	ExpiryClientCA       = "client_ca"
 	ExpiryCRL            = "revocation_list"
+	ExpiryAllotment      = "allotment" // of the air-gapped site with that Name
 )
+
+// SiteFingerprintPrefix begins the fingerprint with which an air-gapped site borrows its allotments.
+const SiteFingerprintPrefix = "agent:"
 
 // A run of refusals is at least RefusalsInARun alike. It is urgent for RefusalsFresh after the latest, and
 // forgotten after RefusalsKept.

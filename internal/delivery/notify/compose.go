@@ -36,7 +36,7 @@ func Compose(kind string, payload []byte, vendor core.VendorID, lang core.Langua
 		mails.KindRestored:    new(restored),
 		mails.KindSeatRequest: new(seatRequest), mails.KindSeatAnswer: new(seatRequest), mails.KindSeatFree: new(seatFree),
 		mails.KindWeekly: &weekly{VendorID: vendor}, mails.KindOperatorsWeek: new(operatorsWeek),
-		mails.KindAttention:      &weekly{atOnce: true},
+		mails.KindAttention:      &weekly{VendorID: vendor, atOnce: true},
 		mails.KindBillingChanged: new(billingChanged),
 	}[kind]
 	if into == nil {

@@ -123,8 +123,11 @@ func toCure(it *core.TodayItem) string {
 }
 
 func toExpiring(it *core.TodayItem) string {
-	if it.What == core.ExpiryServiceAccount {
+	switch it.What {
+	case core.ExpiryServiceAccount:
 		return "/users?tab=services"
+	case core.ExpiryAllotment:
+		return "/leases?user=" + url.QueryEscape(it.Name)
 	}
 	return "/keys"
 }

@@ -21,6 +21,9 @@ var (
 
 	viewLicense = inBoth("View license{{if gt .Count 1}}s{{end}}", "Lizenz{{if gt .Count 1}}en{{end}} ansehen")
 	review      = inBoth("Review", "Prüfen")
+
+	expiresLine = weeklyLine{inBoth(whatText+` expires on {{.Date}}`+othersText, germanWhatText+` läuft am {{.Date}} ab`+germanOthersText), review, toExpiring}
+	expiredLine = weeklyLine{inBoth(whatText+` expired on {{.Date}}`+othersText, germanWhatText+` ist am {{.Date}} abgelaufen`+germanOthersText), review, toExpiring}
 )
 
 const (
@@ -31,9 +34,9 @@ const (
 // What expires, and why a license is unusable.
 const (
 	whatText = `{{if eq .What "key"}}The API key{{else if eq .What "client_ca"}}The client CA{{else if eq .What "revocation_list"}}The revocation list of` +
-		`{{else}}The service account{{end}} “{{.Name}}”`
+		`{{else if eq .What "allotment"}}The allotment of the air-gapped site{{else}}The service account{{end}} “{{.Name}}”`
 	germanWhatText = `{{if eq .What "key"}}Der API-Schlüssel{{else if eq .What "client_ca"}}Die Client-CA{{else if eq .What "revocation_list"}}Die Sperrliste von` +
-		`{{else}}Das Dienstkonto{{end}} „{{.Name}}“`
+		`{{else if eq .What "allotment"}}Das Kontingent des Standorts{{else}}Das Dienstkonto{{end}} „{{.Name}}“`
 	othersText       = `{{if gt .Count 1}} (one of {{.Count}} on that day){{end}}`
 	germanOthersText = `{{if gt .Count 1}} (insgesamt {{.Count}} an diesem Tag){{end}}`
 
@@ -66,8 +69,8 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 		`{{.Product}}: {{some .Count "checkout was" "checkouts were"}} refused today because overage is turned off`,
 		`{{.Product}}: {{some .Count "Belegung wurde" "Belegungen wurden"}} heute abgewiesen, weil Mehrnutzung ausgeschaltet ist`,
 	), inBoth("Allow overage", "Mehrnutzung erlauben"), to("/overage-rules")},
-	core.TodayExpires: {inBoth(whatText+` expires on {{.Date}}`+othersText, germanWhatText+` läuft am {{.Date}} ab`+germanOthersText), review, toExpiring},
-	core.TodayExpired: {inBoth(whatText+` expired on {{.Date}}`+othersText, germanWhatText+` ist am {{.Date}} abgelaufen`+germanOthersText), review, toExpiring},
+	core.TodayExpires: expiresLine,
+	core.TodayExpired: expiredLine,
 	core.TodayLicenseUnusable: {inBoth(unusableText, germanUnusableText), inBoth(
 		`{{if eq .Cause "plan"}}Upgrade{{else}}View licenses{{end}}`, `{{if eq .Cause "plan"}}Tarif wechseln{{else}}Lizenzen ansehen{{end}}`,
 	), toCure},
@@ -152,6 +155,8 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 }
 
 var vendorLines = map[core.TodayKind]weeklyLine{
+	core.TodayExpires:         expiresLine,
+	core.TodayExpired:         expiredLine,
 	core.TodayRestored:        restoredLine,
 	core.TodayLicenseUnusable: {inBoth(`{{.Customer}}: `+unusableText, `{{.Customer}}: `+germanUnusableText), viewLicense, toLicenses},
 	core.TodaySeatsRequested: {inBoth(

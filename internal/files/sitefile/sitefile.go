@@ -10,6 +10,8 @@ import (
 	"encoding/json"
 	"errors"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The kinds of files.
@@ -73,5 +75,5 @@ func Open(text []byte) (*File, error) {
 // Fingerprint returns the X-App-Fingerprint of the agent that has a key.
 func Fingerprint(key ed25519.PublicKey) string {
 	sum := sha256.Sum256(key)
-	return "agent:" + hex.EncodeToString(sum[:])
+	return core.SiteFingerprintPrefix + hex.EncodeToString(sum[:])
 }

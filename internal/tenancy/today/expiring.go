@@ -66,6 +66,14 @@ func (t *tenantList) addExpiring(ctx context.Context) error {
 	return nil
 }
 
+// addExpiring adds the same for a vendor's own account.
+func (v *vendorList) addExpiring(ctx context.Context) error {
+	own := &tenantList{list: list{now: v.now}, shard: v.shard, reader: v.reader, id: v.id.Account(), may: v.may}
+	err := own.addExpiring(ctx)
+	v.entries = append(v.entries, own.entries...)
+	return err
+}
+
 func (l *list) addExpiry(x *license.Expiry) {
 	at := time.UnixMilli(x.AtMillis).UTC()
 	it := item{Kind: core.TodayExpired, Severity: core.SeverityWarning, What: x.What, Name: x.Name, Count: x.Count, Date: at.Format(time.DateOnly)}
@@ -78,7 +86,7 @@ func (l *list) addExpiry(x *license.Expiry) {
 	l.add(it, -x.AtMillis)
 }
 
-// MailExpiring tells the customers in the groups that this node leads what has come near its end. It looks once in
+// MailExpiring tells the customers and vendors in the groups that this node leads what has come near its end. It looks once in
 // each hour of the cluster's clock, and returns when ctx ends.
 func MailExpiring(ctx context.Context, s *shard.Shard) {
 	var looked time.Time
@@ -88,9 +96,13 @@ func MailExpiring(ctx context.Context, s *shard.Shard) {
 			return nil
 		}
 		looked = now.Truncate(time.Hour)
-		return mailEach(ctx, s, license.ListDueWeeks{Customers: true}, "expiry mail", func(ctx context.Context, s *shard.Shard, due *license.DueWeek) error {
-			return mailExpiring(ctx, s, due.TenantID, now)
-		})
+		return mailAllExpiring(ctx, s, now)
+	})
+}
+
+func mailAllExpiring(ctx context.Context, s *shard.Shard, now time.Time) error {
+	return mailEach(ctx, s, license.ListDueWeeks{Everybody: true}, "expiry mail", func(ctx context.Context, s *shard.Shard, due *license.DueWeek) error {
+		return mailExpiring(ctx, s, due.TenantID, now)
 	})
 }
 

@@ -1,6 +1,7 @@
 package today
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -51,6 +52,39 @@ func TestExpiryIsMailed(t *testing.T) {
 	}
 	require.Equal(t, []int{6, 335, 358, 364}, mailed)
 	require.Contains(t, subject, "The API key “yearly” expires on ")
+}
+
+// TestVendorsKeyIsAnnounced: its CRM stops with it.
+func TestVendorsKeyIsAnnounced(t *testing.T) {
+	t.Parallel()
+	c := shardtest.New(t)
+	c.Start(0, 1, 2)
+	ctx, s, now, account := t.Context(), c.Shards[0], time.Now(), platform.DemoVendor.Account()
+	_, err := platform.Demo(ctx, s, "", "")
+	require.NoError(t, err)
+	addUser(t, s, account, "olga", core.RoleOwner, license.SetPreferences{})
+	_, _, err = shard.Do(ctx, s, account, license.OpKey, &license.PutKey{By: license.By{Platform: true}, Key: license.Key{
+		ID: "key-crm", Hash: [32]byte{1}, AppName: "CRM", Scopes: core.ScopeCheckout, CreatedMillis: now.UnixMilli(), ExpiresMillis: now.Add(10 * day).UnixMilli(),
+	}})
+	require.NoError(t, err)
+	all, _, err := OfVendor(ctx, s, platform.DemoVendor, core.RoleAdmin.May, shard.ReadOptions{Linearizable: true})
+	require.NoError(t, err)
+	require.True(t, slices.ContainsFunc(all.Items, func(it item) bool { return it.Kind == core.TodayExpires && it.Name == "CRM" }), "%+v", all)
+
+	placed, err := s.Tenant(ctx, account)
+	require.NoError(t, err)
+	group := cluster.GroupID(placed.Group)
+	require.NoError(t, mailAllExpiring(ctx, c.Shards[c.Leader(group)], now.Add(4*day)))
+	var subjects []string
+	for _, o := range shardtest.Outbox(t, s, group) {
+		if o.Kind == mails.KindAttention {
+			l, err := notify.Compose(o.Kind, o.Payload, platform.DemoVendor, core.English)
+			require.NoError(t, err)
+			subjects = append(subjects, l.Subject)
+		}
+	}
+	require.Len(t, subjects, 1)
+	require.Contains(t, subjects[0], "The API key “CRM” expires on ")
 }
 
 func TestDailyRevocationListIsNewsOnceItHasExpired(t *testing.T) {

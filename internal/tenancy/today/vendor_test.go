@@ -129,6 +129,9 @@ func TestWhatNeedsAVendor(t *testing.T) {
 		return page
 	})
 	shardtest.DirectoryQuery(s, directory.QueryVendor, nil)
+	shardtest.Query(s, license.QueryServiceAccounts, nil)
+	shardtest.Query(s, license.QueryExpiring, nil)
+	shardtest.Query(s, license.QueryClientCAs, nil)
 	shardtest.Query(s, license.QueryInvoiceTerms, func(core.TenantID, *license.GetInvoiceTerms) license.InvoiceTerms {
 		return license.InvoiceTerms{Settings: license.InvoiceSettings{Issuer: license.IssuerVendor}}
 	})

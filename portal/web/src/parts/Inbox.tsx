@@ -109,5 +109,5 @@ export function InboxAction({ to, onClick, busy, disabled, children }: { to?: st
   const look = { size: 'compact-sm', variant: 'default', fz: 'xs', fw: 500, px: 10 } as const;
   return to === undefined
     ? <Button {...look} onClick={onClick} loading={busy} disabled={disabled}>{children}</Button>
-    : <Button {...look} component={Link} to={to}>{children}</Button>;
+    : <Button {...look} component={Link} to={to} reloadDocument={to.startsWith('/docs')}>{children}</Button>;
 }

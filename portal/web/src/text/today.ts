@@ -39,7 +39,7 @@ const en = {
   overageDenied: (product: string, n: number) => `${product}: ${some(n, 'checkout was', 'checkouts were')} refused today because overage is turned off`,
   refused: (n: number, product: string, key: string) => `${some(n, 'checkout', 'checkouts')}${product && ` of ${product}`}${key && ` by “${key}”`} ${n === 1 ? 'was' : 'were'} refused`,
   expiry: (what: string, name: string, others: number, day: string, over: boolean) =>
-    `${{ key: 'The API key', client_ca: 'The client CA', revocation_list: 'The revocation list of' }[what] ?? 'The service account'} “${name}”${others > 0 ? ` and ${formatCount(others)} more` : ''} ${over ? 'expired' : others > 0 ? 'expire' : 'expires'} on ${formatDay(day)}`,
+    `${{ key: 'The API key', client_ca: 'The client CA', revocation_list: 'The revocation list of', allotment: 'The allotment of the air-gapped site' }[what] ?? 'The service account'} “${name}”${others > 0 ? ` and ${formatCount(others)} more` : ''} ${over ? 'expired' : others > 0 ? 'expire' : 'expires'} on ${formatDay(day)}`,
   needsPlan: (seats: number, limit: number): string =>
     (limit > 0 && seats > limit ? `${formatCount(seats)} seats are needed, and the plan has ${formatCount(limit)}` : 'the plan has no room beside the other licenses'),
   unusable: (u: Unusable): string => `${u.count === 1 ? u.product_name : `${formatCount(u.count)} licenses`} can’t be used: ${{
@@ -110,6 +110,7 @@ const en = {
     raiseLimit: 'Raise limit',
     extend: 'Extend',
     replace: 'Replace',
+    refill: 'How to refill',
     upgrade: 'Upgrade',
     overageRules: 'View overage rules',
     seatRules: 'View seat rules',
@@ -138,7 +139,7 @@ const de: typeof en = {
   overageDenied: (product, n) => `${product}: ${some(n, 'Belegung wurde', 'Belegungen wurden')} heute abgewiesen, weil Mehrnutzung ausgeschaltet ist`,
   refused: (n, product, key) => `${some(n, 'Belegung', 'Belegungen')}${product && ` von ${product}`}${key && ` durch „${key}“`} ${n === 1 ? 'wurde' : 'wurden'} abgewiesen`,
   expiry: (what, name, others, day, over) =>
-    `${{ key: 'Der API-Schlüssel', client_ca: 'Die Client-CA', revocation_list: 'Die Sperrliste von' }[what] ?? 'Das Dienstkonto'} „${name}“ ${others > 0 ? `und ${formatCount(others)} weitere ${over ? 'sind' : 'laufen'}` : over ? 'ist' : 'läuft'} am ${formatDay(day)} ${over ? 'abgelaufen' : 'ab'}`,
+    `${{ key: 'Der API-Schlüssel', client_ca: 'Die Client-CA', revocation_list: 'Die Sperrliste von', allotment: 'Das Kontingent des Standorts' }[what] ?? 'Das Dienstkonto'} „${name}“ ${others > 0 ? `und ${formatCount(others)} weitere ${over ? 'sind' : 'laufen'}` : over ? 'ist' : 'läuft'} am ${formatDay(day)} ${over ? 'abgelaufen' : 'ab'}`,
   needsPlan: (seats, limit) => (limit > 0 && seats > limit ? `Nötig sind ${formatCount(seats)} Plätze, der Tarif hat ${formatCount(limit)}` : 'Der Tarif reicht neben den anderen Lizenzen nicht aus'),
   unusable: (u) => `${u.count === 1 ? `${u.product_name} ist` : `${formatCount(u.count)} Lizenzen sind`} nicht nutzbar: ${{
     plan: de.needsPlan(u.seats, u.limit), suspended: `von ${u.vendor_name || 'Ihnen'} ausgesetzt`, customer_suspended: 'Der Betreiber hat das Konto gesperrt',
@@ -203,6 +204,7 @@ const de: typeof en = {
     holders: 'Belegungen ansehen',
     askVendor: 'Mehr Plätze anfragen',
     allowOverage: 'Mehrnutzung erlauben',
+    refill: 'Anleitung zum Verlängern',
     deny_waiting: 'Warten lassen',
     deny_while_kept: 'Solche Mehrnutzung abweisen',
     raiseLimit: 'Limit erhöhen',

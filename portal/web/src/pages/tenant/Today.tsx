@@ -99,7 +99,9 @@ function aboutTrouble(item: TodayItem, allowed: May): ReturnType<Wording> {
     case 'expired':
       return {
         text: text.expiry(item.what, item.name, item.count - 1, item.date, item.kind === 'expired'),
-        actions: item.what === 'service_account' ? <Action to="/users?tab=services">{text.actions.extend}</Action> : <Action to="/keys">{text.actions.replace}</Action>,
+        actions: item.what === 'allotment'
+          ? <Action to="/docs/administrators/serve-an-air-gapped-site#refill-the-site">{text.actions.refill}</Action>
+          : item.what === 'service_account' ? <Action to="/users?tab=services">{text.actions.extend}</Action> : <Action to="/keys">{text.actions.replace}</Action>,
       };
     default:
       return undefined;

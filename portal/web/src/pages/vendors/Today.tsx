@@ -44,6 +44,9 @@ function word(item: TodayItem, session: Session | null | undefined): ReturnType<
       return { text: text.contractRenews(customer, product, count, item.days), actions: view };
     case 'not_signed_up':
       return { text: text.notSignedUp(customer, count), actions: manages ? <Action to="/customers/waiting">{text.actions.invite}</Action> : view };
+    case 'expires':
+    case 'expired':
+      return { text: text.expiry(item.what, item.name, count - 1, item.date, item.kind === 'expired'), actions: <Action to="/keys">{text.actions.replace}</Action> };
     case 'restored':
       return { text: text.restored(item.as_of, item.since ?? item.as_of), detail: text.restoredVendor, actions: <Action to="/audit">{text.actions.review}</Action> };
     case 'not_accepted':
