@@ -47,7 +47,7 @@ test('from the log-in to a key, a checkout, its release and the audit log', asyn
   await go(page, 'Home');
   const row = page.getByRole('row').filter({ hasText: 'DaVinci Configurator SE' });
   await row.getByText('0 / 20').waitFor();
-  await page.getByText('of 20 seats · 5 free').waitFor();
+  await page.getByText('of 20 seats · 5 free, 15 at extra cost').waitFor();
   const steps = page.getByRole('region', { name: 'Get started' });
   await steps.getByText('2 of 4 done').waitFor();
   await page.locator('[data-live="live"]').waitFor();

@@ -221,6 +221,7 @@ const en = {
   },
 
   when: { never: 'Never' },
+  starts: (day: string) => `Starts ${day}`,
 
   status: {
     invited: 'Invited',
@@ -507,6 +508,7 @@ const de: typeof en = {
   },
 
   when: { never: 'Nie' },
+  starts: (day) => `Beginnt am ${day}`,
 
   status: {
     invited: 'Eingeladen',

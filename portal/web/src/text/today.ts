@@ -142,14 +142,14 @@ const de: typeof en = {
     `${{ key: 'Der API-Schlüssel', client_ca: 'Die Client-CA', revocation_list: 'Die Sperrliste von', allotment: 'Das Kontingent des Standorts' }[what] ?? 'Das Dienstkonto'} „${name}“ ${others > 0 ? `und ${formatCount(others)} weitere ${over ? 'sind' : 'laufen'}` : over ? 'ist' : 'läuft'} am ${formatDay(day)} ${over ? 'abgelaufen' : 'ab'}`,
   needsPlan: (seats, limit) => (limit > 0 && seats > limit ? `Nötig sind ${formatCount(seats)} Plätze, der Tarif hat ${formatCount(limit)}` : 'Der Tarif reicht neben den anderen Lizenzen nicht aus'),
   unusable: (u) => `${u.count === 1 ? `${u.product_name} ist` : `${formatCount(u.count)} Lizenzen sind`} nicht nutzbar: ${{
-    plan: de.needsPlan(u.seats, u.limit), suspended: `von ${u.vendor_name || 'Ihnen'} ausgesetzt`, customer_suspended: 'Der Betreiber hat das Konto gesperrt',
+    plan: de.needsPlan(u.seats, u.limit), suspended: `von ${u.vendor_name || 'Ihnen'} gesperrt`, customer_suspended: 'Der Betreiber hat das Konto gesperrt',
   }[u.cause] ?? 'noch nicht zugestellt'}`,
   askAbout: (cause, vendor) =>
-    ({ plan: 'Die Zustellung folgt von selbst, sobald Ihr Tarif reicht.', suspended: `Bitten Sie ${vendor}, die Aussetzung aufzuheben.`, customer_suspended: 'Wenden Sie sich an Ihren Betreiber.' })[cause] ?? `Bitten Sie ${vendor} um die Zustellung.`,
+    ({ plan: 'Die Zustellung folgt von selbst, sobald Ihr Tarif reicht.', suspended: `Bitten Sie ${vendor}, die Sperre aufzuheben.`, customer_suspended: 'Wenden Sie sich an Ihren Betreiber.' })[cause] ?? `Bitten Sie ${vendor} um die Zustellung.`,
   offerUnfit: (why) => `Diese Lizenzen passen nicht in Ihren Tarif: ${why}. Sie werden nach einem Tarifwechsel zugestellt.`,
   vendorCan: {
     plan: 'Bitten Sie den Kunden um einen größeren Tarif. Die Zustellung folgt dann von selbst.',
-    suspended: 'Die Belegungen des Kunden werden abgewiesen, bis Sie die Lizenz fortsetzen.',
+    suspended: 'Die Belegungen des Kunden werden abgewiesen, bis Sie die Lizenz entsperren.',
     customer_suspended: 'Der Kunde muss das mit dem Betreiber klären.',
     not_delivered: 'Stellen Sie sie auf der Seite der Lizenz zu.',
   },

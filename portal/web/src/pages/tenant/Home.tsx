@@ -1,4 +1,6 @@
 import { Anchor, Grid, Group, SimpleGrid, Skeleton, Stack, Title } from '@mantine/core';
+import { useQueryClient } from '@tanstack/react-query';
+import { useEffect, useRef } from 'react';
 import { Link, useNavigate } from 'react-router';
 
 import { api } from '../../api/client';
@@ -17,13 +19,15 @@ import { Stat } from '../../parts/Stat';
 import { Count, Money } from '../../parts/numbers';
 import { month } from '../../parts/period';
 import { homeText as text } from '../../text/home';
+import { weightsText } from '../../text/weights';
 import { HomeSteps, useCheckedOut } from './HomeSteps';
 import { Today } from './Today';
 import { useCosts, useLicenses, type License } from './data';
 import { mainCurrencyFirst, useFullestFirst } from './home-order';
+import { usageOf } from './home-use';
 import { licensePath, useLicenseColumns } from './license-columns';
 import { noLicenses } from './no-licenses';
-import { freeInAll, inForce } from './pools';
+import { sumOf } from './pools';
 import { useWaiting } from './queue';
 import { isWhole, useFreeSeats } from './seats/free';
 
@@ -34,6 +38,7 @@ export default function Home() {
   const free = useFreeSeats();
   const waiting = [licenses, checkedOut, useCosts(month()), useLastDay()].some((query) => query.isLoading) || free.pending;
   const none = licenses.data?.items.length === 0;
+  useFollowLicenses(licenses.data?.items.length);
   return (
     <>
       <PageHeader title={text.title} description={useMay('view_costs') ? text.description : text.descriptionUse} />
@@ -43,6 +48,18 @@ export default function Home() {
       </Today>
     </>
   );
+}
+
+/** No event tells of a new license: what depends on the licenses is read anew when their number changes. */
+function useFollowLicenses(count: number | undefined): void {
+  const client = useQueryClient();
+  const known = useRef(count);
+  useEffect(() => {
+    if (known.current !== undefined && known.current !== count) {
+      for (const queryKey of [['leases', 'free'], ['costs']]) void client.invalidateQueries({ queryKey });
+    }
+    known.current = count;
+  }, [client, count]);
 }
 
 function Overview() {
@@ -98,25 +115,41 @@ function LastDay() {
   return <AreaCommitOverage title={text.lastDay} points={points} formatAt={(at) => hours.format(new Date(at))} />;
 }
 
+function overage(licenses: readonly License[]): number {
+  return sumOf(licenses, (l) => l.overage_in_use);
+}
+
 function Figures() {
   const licenses = useLicenses();
   const seesCosts = useMay('view_costs');
   const costs = useCosts(month());
-  const sum = (of: (l: License) => number): number => (licenses.data?.items ?? []).reduce((n, l) => n + of(l), 0);
   const waiting = useWaiting(licenses.data?.items ?? []);
   const free = useFreeSeats();
+  const usage = (inUnits: boolean) => usageOf(licenses.data?.items ?? [], isWhole(free) ? free.items : [], inUnits);
+  const [seats, units] = [usage(false), usage(true)];
+  const main = seats.licenses.length === 0 && units.licenses.length > 0 ? units : seats;
   const pending = licenses.data === undefined; // an error is told by the table
   return (
     <>
       {costs.error !== null && <ProblemAlert error={costs.error} onRetry={() => void costs.refetch()} />}
       <SimpleGrid cols={{ base: 1, xs: seesCosts ? 3 : 2 }} spacing="md" mb="lg">
         <Stat
-          label={text.inUse}
+          label={main === units ? text.unitsInUse : text.inUse}
           pending={pending}
-          value={<Count value={sum((l) => l.in_use)} />}
-          hint={<>{text.ofSeats(formatCount(sum((l) => (inForce(l) ? l.total_licenses : 0))))}{isWhole(free) && ` · ${text.freeSeats(formatCount(freeInAll(free.items).commit))}`}{waiting > 0 && <> · <Waiting count={waiting} /></>}</>}
+          value={<Count value={main.inUse} />}
+          hint={(
+            <>
+              <div>{main.rest}{waiting > 0 && <> · <Waiting count={waiting} /></>}</div>
+              {main === seats && units.licenses.length > 0 && <div>{formatCount(units.inUse)} {units.rest}</div>}
+            </>
+          )}
         />
-        <Stat label={text.overageSeats} pending={pending} value={<Count value={sum((l) => l.overage_in_use)} />} hint={text.overageSeatsHint} />
+        <Stat
+          label={text.overageSeats}
+          pending={pending}
+          value={<Count value={overage(main.licenses)} />}
+          hint={main === seats && overage(units.licenses) > 0 ? `${text.overageSeatsHint}, ${text.costAlso(weightsText.units(overage(units.licenses)))}` : text.overageSeatsHint}
+        />
         {seesCosts && <MonthCost />}
       </SimpleGrid>
     </>

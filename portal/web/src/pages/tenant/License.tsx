@@ -18,7 +18,7 @@ import { PageHeader } from '../../parts/PageHeader';
 import { PoolBar, PoolLegend, PoolUse, Waiting } from '../../parts/PoolBar';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { Restricted } from '../../parts/Restricted';
-import { StatusBadge } from '../../parts/StatusBadge';
+import { LicenseBadge } from '../../parts/license-status';
 import { TermsCard } from '../../parts/TermsCard';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { Count, Money } from '../../parts/numbers';
@@ -161,7 +161,7 @@ function WholePool({ license, others, free }: PoolProps) {
           <Group gap="xs">
             <Anchor component={Link} to={licensePath(l.license_id)} className="mono" style={{ overflowWrap: 'anywhere' }}>{l.license_id}</Anchor>
             <AddOn of={l} />
-            {l.status !== 'provisioned' && <StatusBadge status={l.status} />}
+            {!inForce(l) && <LicenseBadge status={l.status} start={l.start_date} />}
           </Group>
           <PoolUse pool={l} />
         </Group>
@@ -207,7 +207,7 @@ function Terms({ license }: { license: License }) {
       <Facts
         title={text.license.contract}
         facts={[
-          [text.license.status, <StatusBadge key="s" status={license.status} />],
+          [text.license.status, <LicenseBadge key="s" status={license.status} start={license.start_date} />],
           [text.license.vendor, vendorName(license.vendor_id)],
           [text.license.product, <span key="p" className="mono">{license.product_id}</span>],
           [text.license.start, license.start_date === null ? '–' : formatDay(license.start_date)],

@@ -8,12 +8,12 @@ import { AddOn } from '../../parts/AddOn';
 import { Clip } from '../../parts/Clip';
 import { currencyFact, type Column } from '../../parts/DataTable';
 import { PoolUse } from '../../parts/PoolBar';
-import { StatusBadge } from '../../parts/StatusBadge';
+import { LicenseBadge, statusName } from '../../parts/license-status';
 import { Money } from '../../parts/numbers';
-import { text as shared } from '../../text/common';
 import { listsText } from '../../text/lists';
 import { tenantText as text } from '../../text/tenant';
 import { useCostsByLicense, useLicenses, useVendorName, type License } from './data';
+import { inForce } from './pools';
 
 export function licensePath(id: string): string {
   return `/licenses/${encodeURIComponent(id)}`;
@@ -40,7 +40,7 @@ export function useLicenseColumns(catalog: boolean): Column<License>[] {
       { accessor: 'vendor', ...vendor, optional: true },
       { accessor: 'product_id', title: text.license.product, optional: true },
       { accessor: 'vendor_id', title: listsText.vendorId, optional: true },
-      { accessor: 'status', title: text.licenses.status, wide: true, optional: !catalog, value: (l) => shared.status[l.status], render: (l) => <StatusBadge status={l.status} /> },
+      { accessor: 'status', title: text.licenses.status, wide: true, optional: !catalog, value: (l) => statusName(l.status, l.start_date), render: (l) => <LicenseBadge status={l.status} start={l.start_date} /> },
       { accessor: 'in_use', title: text.licenses.inUse, number: true, also: [seats], render: (l) => <PoolUse pool={l} /> },
       { accessor: 'seats', ...seats, number: true, optional: true },
       { accessor: 'commit_qty', title: text.license.commit, number: true, optional: true },
@@ -64,7 +64,7 @@ function Product({ license, status, vendor }: { license: License; status: boolea
       <Group gap="xs">
         <Anchor component={Link} to={licensePath(license.license_id)} size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{license.product_name || license.product_id}</Anchor>
         <AddOn of={license} />
-        {status && license.status !== 'provisioned' && <Text span size="xs"><StatusBadge status={license.status} /></Text>}
+        {status && !inForce(license) && <Text span size="xs"><LicenseBadge status={license.status} start={license.start_date} /></Text>}
       </Group>
       <Clip size="xs" c="dimmed" maw={240}>{vendor}</Clip>
       {!status && <Clip fz="xs" c="dimmed" className="mono" visibleFrom="sm" maw={240}>{license.license_id}</Clip>}

@@ -8,6 +8,7 @@ import { useApi } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { formatMonth } from '../../format';
 import { currencyFact, DataTable, type Column } from '../../parts/DataTable';
+import { isAhead } from '../../parts/license-status';
 import { Money } from '../../parts/numbers';
 import { PageHeader } from '../../parts/PageHeader';
 import { month } from '../../parts/period';
@@ -89,7 +90,7 @@ function byWorth(licenses: readonly License[]): License[] {
 function Active() {
   const navigate = useNavigate();
   const list = useLicenses({ status: 'provisioned' });
-  const items = useMemo(() => byWorth(list.items), [list.items]);
+  const items = useMemo(() => byWorth(list.items.filter((l) => !isAhead(l.status, l.contract.start_date))), [list.items]);
   return (
     <Stack gap="sm" component="section" aria-label={text.dashboard.active}>
       <Title order={2}>{text.dashboard.active}</Title>

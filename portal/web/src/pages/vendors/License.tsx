@@ -12,7 +12,7 @@ import { useRange } from '../../parts/range';
 import { RangeBar } from '../../parts/RangeBar';
 import { formatPeriod, seatsOver } from '../../parts/series';
 import { useMay } from '../../api/session';
-import { StatusBadge } from '../../parts/StatusBadge';
+import { LicenseBadge } from '../../parts/license-status';
 import { TermsCard } from '../../parts/TermsCard';
 import { When } from '../../parts/When';
 import { Runs, WeightCards } from '../../parts/weights';
@@ -39,7 +39,7 @@ export default function LicensePage() {
     <>
       <PageHeader
         title={license.license_id}
-        description={<Group gap="sm" component="span"><span>{license.product.name} · {license.customer.name}</span><AddOn of={license} /><StatusBadge status={license.status} /></Group>}
+        description={<Group gap="sm" component="span"><span>{license.product.name} · {license.customer.name}</span><AddOn of={license} /><LicenseBadge status={license.status} start={license.contract.start_date} /></Group>}
         actions={<><AnswerButton license={id} /><LicenseActions license={license} /></>}
       />
       <Stack gap="md">

@@ -8,8 +8,7 @@ import { currencyFact, type Column } from '../../parts/DataTable';
 import { formatUses, unitOf } from '../../parts/metering';
 import { Money } from '../../parts/numbers';
 import { PoolUse } from '../../parts/PoolBar';
-import { StatusBadge } from '../../parts/StatusBadge';
-import { text as shared } from '../../text/common';
+import { LicenseBadge, statusName } from '../../parts/license-status';
 import { listsText } from '../../text/lists';
 import { seatsText } from '../../text/seats';
 import { tableText } from '../../text/table';
@@ -45,7 +44,7 @@ const use: Column<License> = { accessor: 'pool', title: text.licenses.use, numbe
 const overage: Column<License> = {
   accessor: 'this_month', title: text.licenses.overage, number: true, wide: true, value: (l) => l.this_month?.overage_cost, also: [currency], render: (l) => <Overage license={l} />,
 };
-const status: Column<License> = { accessor: 'status', title: text.licenses.status, wide: true, value: (l) => shared.status[l.status], render: (l) => <StatusBadge status={l.status} /> };
+const status: Column<License> = { accessor: 'status', title: text.licenses.status, wide: true, value: (l) => statusName(l.status, l.contract.start_date), render: (l) => <LicenseBadge status={l.status} start={l.contract.start_date} /> };
 const until: Column<License> = {
   accessor: 'until',
   title: text.licenses.until,
@@ -86,7 +85,7 @@ function Named({ license: l, own = false }: { license: License; own?: boolean })
       <Anchor component={Link} to={licensePath(l.license_id)} className="mono" display="inline-block" w={{ sm: 'max-content' }} style={breaks}>{l.license_id}</Anchor>
       <Text size="xs" c="dimmed" style={breaks}>{l.product.name} <AddOn of={l} /></Text>
       {!own && <Text size="xs" c="dimmed" component="div" hiddenFrom="sm" style={breaks}>{l.customer.name}</Text>}
-      <Text size="xs" component="div" hiddenFrom="sm"><StatusBadge status={l.status} /></Text>
+      <Text size="xs" component="div" hiddenFrom="sm"><LicenseBadge status={l.status} start={l.contract.start_date} /></Text>
     </>
   );
 }
