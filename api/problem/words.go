@@ -138,7 +138,7 @@ var Words = map[core.Why]string{
 	core.WhyLicenseEnded:     "the license ended on %s at 24:00 UTC",
 
 	core.WhyTenantUnverified:    "the tenant has not been verified yet",
-	core.WhyTenantSuspended:     "the tenant is suspended: only the platform can resume it",
+	core.WhyTenantSuspended:     "the customer's account is suspended: only the operator can resume it",
 	core.WhyTenantDeleting:      "the tenant is being deleted; one of its owners can still undo this",
 	core.WhyTenantDeleted:       "the tenant was deleted, and its id cannot be reused",
 	core.WhyDeletionFinal:       "the deletion has begun and cannot be undone",

@@ -135,7 +135,7 @@ var germanWords = map[core.Why]string{
 	core.WhyLicenseEnded:     "die Lizenz endete am %s um 24:00 Uhr UTC",
 
 	core.WhyTenantUnverified:    "der Mandant ist noch nicht bestätigt",
-	core.WhyTenantSuspended:     "der Mandant ist gesperrt: Nur der Betreiber kann ihn entsperren",
+	core.WhyTenantSuspended:     "das Konto des Kunden ist gesperrt: Nur der Betreiber kann es entsperren",
 	core.WhyTenantDeleting:      "der Mandant wird gelöscht. Ein Inhaber kann das noch abbrechen",
 	core.WhyTenantDeleted:       "der Mandant wurde gelöscht, und seine ID lässt sich nicht erneut verwenden",
 	core.WhyDeletionFinal:       "die Löschung hat begonnen und lässt sich nicht mehr abbrechen",

@@ -46,7 +46,7 @@ const (
 		`{{else}}not delivered yet{{end}}`
 	germanUnusableText = `{{if eq .Count 1}}{{.Product}} ist{{else}}{{.Count}} Lizenzen sind{{end}} nicht nutzbar: ` +
 		`{{if eq .Cause "plan"}}{{if .Exceeds}}Nötig sind {{.Seats}} Plätze, der Tarif hat {{.Limit}}{{else}}Der Tarif reicht neben den anderen Lizenzen nicht aus{{end}}` +
-		`{{else if eq .Cause "suspended"}}von {{or .Vendor "Ihnen"}} ausgesetzt{{else if eq .Cause "customer_suspended"}}Der Betreiber hat das Konto gesperrt` +
+		`{{else if eq .Cause "suspended"}}von {{or .Vendor "Ihnen"}} gesperrt{{else if eq .Cause "customer_suspended"}}Der Betreiber hat das Konto gesperrt` +
 		`{{else}}noch nicht zugestellt{{end}}`
 )
 
