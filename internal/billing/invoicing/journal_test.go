@@ -187,6 +187,11 @@ func TestDraftsWithGapsAreHeld(t *testing.T) {
 	y.settings(t, "vector-de", "INV-", license.InvoiceSettings{InAdvance: true})
 	y.enter(t, "mercedes", license.Party{})
 	y.generate(t, "cad", nil)
+	_, err := platform.CreateTenant(t.Context(), y.s, platform.CreateTenantRequest{ID: "hella"})
+	require.NoError(t, err)
+	y.generate(t, "ide", func(g *directory.GenerateLicense) {
+		g.TenantID, g.CRMAccount, g.Terms.StartMillis = "hella", "ACC-hella", ofYear(time.June).First().UnixMillis()
+	})
 	y.runs(t, time.January, time.February)
 	require.Empty(t, y.kept(t))
 	drafts, _, err := invoicing.WaitingDrafts(t.Context(), y.s, "vector-de", latest)
@@ -196,6 +201,9 @@ func TestDraftsWithGapsAreHeld(t *testing.T) {
 	wanted, err := invoicing.DetailsWanted(t.Context(), y.s, "mercedes", []core.VendorID{"vector-de"}, latest)
 	require.NoError(t, err)
 	require.True(t, wanted)
+	wanted, err = invoicing.DetailsWanted(t.Context(), y.s, "hella", []core.VendorID{"vector-de"}, latest)
+	require.NoError(t, err)
+	require.False(t, wanted, "the drafts are another customer's")
 
 	y.enter(t, "mercedes", party("Mercedes", "DE"))
 	y.runs(t, time.February, time.February)

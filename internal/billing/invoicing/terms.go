@@ -85,11 +85,15 @@ func ReadOwnEntry(ctx context.Context, s *shard.Shard, id core.TenantID, opt sha
 }
 
 // DetailsWanted reports whether a tenant has entered no address while one of these vendors, or the platform, holds
-// invoices for want of one. A vendor whose account doesn't answer holds none.
+// invoices to it for want of one. A vendor whose account doesn't answer holds none.
 func DetailsWanted(ctx context.Context, s *shard.Shard, id core.TenantID, vendors []core.VendorID, opt shard.ReadOptions) (bool, error) {
 	r := newReader(s, opt)
 	own, err := r.ownEntry(ctx, id)
 	if err != nil || own.Party.Street != "" {
+		return false, err
+	}
+	tenant, err := r.Tenant(ctx, id)
+	if err != nil {
 		return false, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, booksPatience)
@@ -97,9 +101,46 @@ func DetailsWanted(ctx context.Context, s *shard.Shard, id core.TenantID, vendor
 	return slices.ContainsFunc(append(vendors, core.OperatorVendor), func(vendor core.VendorID) bool {
 		done, err := shard.FromAccount(ctx, r.Reader, vendor.Account(), license.QueryInvoiced, &license.GetInvoiced{})
 		return err == nil && slices.ContainsFunc(done.Ledger.Months, func(m license.LedgerMonth) bool {
-			return slices.Contains(m.Gaps, string(billing.GapBuyerAddress))
+			month := billing.Month(m.Month)
+			return slices.Contains(m.Gaps, string(billing.GapBuyerAddress)) && billing.DayAt(tenant.CreatedMillis).Month() <= month &&
+				r.billsWithoutAddress(ctx, vendor, id, month)
 		})
 	}), nil
+}
+
+// billsWithoutAddress reports whether a vendor had a contract with a tenant in a month, and has entered no address for it.
+// Computing the month's drafts would be exact, but takes too long for a page that every customer polls.
+func (r *reader) billsWithoutAddress(ctx context.Context, vendor core.VendorID, id core.TenantID, month billing.Month) bool {
+	lacks := func(customer string) bool {
+		terms, err := r.terms(ctx, vendor.Account(), license.GetInvoiceTerms{Customer: buyerKey(customer)})
+		return err == nil && terms.Buyer.Party.Street == ""
+	}
+	if vendor == core.OperatorVendor {
+		life, err := shard.FromDirectory(ctx, r.Reader, directory.QueryLife, &directory.GetTenant{ID: id})
+		if err != nil {
+			return false
+		}
+		if fee, err := PlanFeeOf(&life.Life, month); err == nil && fee.Total != 0 && lacks(string(id)) {
+			return true
+		}
+	}
+	from, until := month.First().UnixMillis(), (month + 1).First().UnixMillis()
+	list := directory.ListLicenses{VendorID: vendor, TenantID: id, Limit: core.MaxListLimit}
+	for more := true; more; more = list.Cursor != "" {
+		page, err := shard.FromDirectory(ctx, r.Reader, directory.QueryLicenses, &list)
+		if err != nil {
+			return false
+		}
+		for i := range page.Items {
+			l := &page.Items[i]
+			ended := !l.Terms.AutoRenew && l.Terms.EndMillis != 0 && l.Terms.EndMillis <= from
+			if l.Synced > 0 && l.Terms.StartMillis < until && !ended && lacks(cmp.Or(l.CRMAccount, string(id))) {
+				return true
+			}
+		}
+		list.Cursor = page.Next
+	}
+	return false
 }
 
 // buyerKey returns the one form of a customer's id under which its vendor keeps it.
