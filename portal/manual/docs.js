@@ -22,15 +22,22 @@ function passages() {
   return index;
 }
 
-/** Returns the passages that have all words. Headings count most, and the reader's own part comes first. */
-function find(all, words) {
+/** The verb "check out" and its noun find each other. */
+function plain(text) {
+  return text.toLowerCase().replaceAll(/\bcheck out\b/g, 'checkout');
+}
+
+/** Returns the passages that have all words. Headings and the whole phrase count most, and the reader's own part comes first. */
+function find(all, typed) {
   const part = location.pathname.replace('/api/', '/').split('/')[2];
-  const phrase = words.join(' ');
+  const phrase = plain(typed.join(' '));
+  const words = phrase.split(' ');
   const seen = new Set(); // a route can be in several readers' parts
   return all.map((passage) => {
-    const [heading, place, text] = [passage.heading, passage.place, passage.text].map((s) => s.toLowerCase());
-    const scores = words.map((word) => 8 * heading.includes(word) + 2 * place.includes(word) + Math.min(3, text.split(word).length - 1));
-    const bonus = 8 * heading.includes(phrase) + 3 * text.includes(phrase) + 3 * passage.url.split(/[/#]/).includes(part) + 2 * !passage.url.startsWith('/docs/api');
+    const [heading, place, text] = [passage.heading, passage.place, passage.text].map(plain);
+    const scores = words.map((word) => 2 * place.includes(word) + (heading.includes(word) ? 9 : Math.min(3, text.split(word).length - 1)));
+    const bonus = (heading.includes(phrase) ? 16 : 8 * text.includes(phrase)) + heading.startsWith(phrase)
+      + 3 * passage.url.split(/[/#]/).includes(part) + 2 * !passage.url.startsWith('/docs/api');
     return { passage, score: scores.includes(0) ? 0 : scores.reduce((a, b) => a + b, bonus) };
   }).filter((hit) => hit.score > 0).sort((a, b) => b.score - a.score).map((hit) => hit.passage)
     .filter(({ heading, text }) => !seen.has(heading + text) && seen.add(heading + text));
