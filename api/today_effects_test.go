@@ -260,6 +260,12 @@ func TestTodayOfUnusableLicenses(t *testing.T) {
 	apitest.AdminDo(t, "PATCH", operator, `{"status":"active"}`).Wants(t, 200, "")
 	vendor.NewLicense(apitest.Generation(p.Tenant, "kept", "/auto_provision", "false")).Wants(t, 201, "")
 	both("not_delivered")
+
+	p.Post(apitest.PathCheckout, `{"product_id":"davinci","user":"ann"}`).Wants(t, 201, "")
+	apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/"+id+"/revoke", "").Wants(t, 200, "")
+	first := todayOf(t, p.As(owner, "GET", pathToday, ""))[0]
+	require.Equal(t, []any{core.CauseRevoked, core.SeverityUrgent}, []any{first.Cause, first.Severity})
+	require.Contains(t, subjects(), "Product davinci can’t be used: revoked, so running programs lose their seats after the grace period")
 }
 
 func TestInvitationPresetsAPlanThatFits(t *testing.T) {

@@ -4962,8 +4962,8 @@ func (z *ClientCAs) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Concern) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 22
-	o = append(o, 0xdc, 0x0, 0x16)
+	// array header, size 24
+	o = append(o, 0xdc, 0x0, 0x18)
 	o = msgp.AppendString(o, string(z.TenantID))
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.VendorID))
@@ -4986,6 +4986,8 @@ func (z *Concern) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.CommitQty)
 	o = msgp.AppendString(o, z.Unusable)
 	o = msgp.AppendBool(o, z.Units)
+	o = msgp.AppendInt64(o, z.GraceMillis)
+	o = msgp.AppendBool(o, z.Shrinks)
 	return
 }
 
@@ -5190,6 +5192,22 @@ func (z *Concern) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.GraceMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "GraceMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Shrinks, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Shrinks")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5204,7 +5222,7 @@ func (z *Concern) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Concern) Msgsize() (s int) {
-	s = 3 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Request)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Unusable) + msgp.BoolSize
+	s = 3 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Request)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Unusable) + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize
 	return
 }
 

@@ -93,8 +93,11 @@ type Concern struct {
 	WantedQty     int64
 	CommitQty     int64 // now
 
-	Unusable string `since:"3"` // core.CauseSuspended or core.CauseCustomerSuspended; empty: neither
+	Unusable string `since:"3"` // core.CauseSuspended, core.CauseCustomerSuspended or core.CauseRevoked; empty: none
 	Units    bool   `since:"3"` // it has weights
+
+	GraceMillis int64 `since:"3"` // until when the leases of a revoked license are extended; 0: it has none
+	Shrinks     bool  `since:"3"` // at EndMillis a successor with fewer seats or products begins
 }
 
 // CapUse is how much of a cap is used, in uses or, with a Currency, in its minor units.

@@ -78,7 +78,7 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 		if c.only != nil {
 			c.avoidable(l, grainMonth.number(now))
 		}
-		if c.license++; c.only == nil && l.VendorID != c.VendorID || l.over(now) {
+		if c.license++; c.only == nil && l.VendorID != c.VendorID || l.over(now) && (c.only == nil || !l.revokedLately(now)) {
 			continue
 		}
 		if err := c.look(view{s, t, m.store}, l, now); err != nil {
@@ -115,6 +115,11 @@ func (c *concernScan) look(v view, l *supply, now int64) error {
 		}
 	}
 	switch {
+	case l.Status == core.LicenseRevoked:
+		found = license.Concern{Unusable: core.CauseRevoked}
+		if l.seats.InUse() > 0 && l.graceEnd() > now {
+			found.GraceMillis = l.graceEnd()
+		}
 	case l.Status == core.LicenseSuspended:
 		found.Unusable = core.CauseSuspended
 	case v.tenant.status == core.TenantSuspended && l.inForce(now):
@@ -139,8 +144,12 @@ func (c *concernScan) request(r license.SeatRequest, l *supply, now int64, found
 
 // inForce fills in what can be the matter with a license in force.
 func (c *concernScan) inForce(v view, l *supply, now int64, found *license.Concern) error {
-	if l.EndMillis != 0 && l.EndMillis-now <= core.ContractEndsDays*millisPerDay && !l.followed() {
-		found.EndMillis, found.Renews = l.EndMillis, l.AutoRenew
+	if l.EndMillis != 0 && l.EndMillis-now <= core.ContractEndsDays*millisPerDay {
+		if next := l.successor(); next == nil {
+			found.EndMillis, found.Renews = l.EndMillis, l.AutoRenew
+		} else if c.only != nil && !l.AutoRenew && next.givesLess(l) {
+			found.EndMillis, found.Shrinks = l.EndMillis, true
+		}
 	}
 	if err := v.lostDemand(l, now, found); err != nil || c.only == nil {
 		return err
@@ -151,14 +160,29 @@ func (c *concernScan) inForce(v view, l *supply, now int64, found *license.Conce
 	return v.shortage(l, now, found)
 }
 
-// followed reports whether the vendor has another license for the product that begins after this one.
-func (l *supply) followed() bool {
+// successor returns the license that follows one without a gap, or nil.
+func (l *supply) successor() *supply {
 	if l.AddOn {
-		return l.heir != nil
+		return l.heir
 	}
-	return slices.ContainsFunc(l.tenant.products[l.ProductID], func(next *supply) bool {
-		return next.VendorID == l.VendorID && !next.AddOn && next.StartMillis >= l.EndMillis && next.Status != core.LicenseRevoked
-	})
+	for _, next := range l.tenant.products[l.ProductID] {
+		if next.VendorID == l.VendorID && !next.AddOn && next.StartMillis == l.EndMillis && next.Status != core.LicenseRevoked {
+			return next
+		}
+	}
+	return nil
+}
+
+// givesLess reports whether a license has fewer seats than another, or lacks one of its products.
+func (l *supply) givesLess(than *supply) bool {
+	return l.CommitQty < than.CommitQty || l.Total < than.Total ||
+		slices.ContainsFunc(than.weights, func(w weight) bool { return l.weightOf(w.ProductID) == nil })
+}
+
+// revokedLately reports whether a license was revoked within its term in the last days, and no later one has taken its place.
+func (l *supply) revokedLately(now int64) bool {
+	return l.Status == core.LicenseRevoked && now-l.EndedMillis < core.ExpiredDays*millisPerDay && l.EndedMillis >= l.StartMillis && !l.ended(l.EndedMillis) &&
+		!slices.ContainsFunc(l.pool.force, func(other *supply) bool { return other.AddOn == l.AddOn && other.number > l.number })
 }
 
 // lostDemand fills in who found no seat lately, also under the licenses that this one has followed. Most are ruled

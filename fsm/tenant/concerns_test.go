@@ -145,6 +145,45 @@ func TestContractsThatEndAreConcerns(t *testing.T) {
 	require.Equal(t, license.Concerns{Code: core.StalePlacement}, answerTo(o, "moving", license.QueryConcerns, &license.ListConcerns{}))
 }
 
+func TestOnlyAWholeSuccessorSilencesAnEnd(t *testing.T) {
+	solver := weighing(license.Weight{ProductID: "solver", Units: 1})
+	for name, c := range map[string]struct {
+		start, seats  int64
+		change        func(*license.License)
+		ends, shrinks bool
+	}{
+		"equal":       {midnight, 5, solver, false, false},
+		"after a gap": {midnight + day, 5, solver, true, false},
+		"fewer seats": {midnight, 4, solver, true, true},
+		"no weight":   {midnight, 5, weighing(), true, true},
+	} {
+		d := poolDesk(t)
+		d.provide("old", 5, 0, solver, until(midnight))
+		d.provide("new", c.seats, 0, c.change, from(c.start))
+		found := append(inquire(d, license.QueryConcerns, &license.ListConcerns{}).Licenses, license.Concern{})[0]
+		require.Equal(t, []bool{c.ends, c.shrinks}, []bool{found.EndMillis == midnight, found.Shrinks}, name)
+	}
+}
+
+func TestRevocationIsAConcernUntilItIsReplacedOrOld(t *testing.T) {
+	for _, replaced := range []bool{true, false} {
+		d := poolDesk(t)
+		concerns := func() []license.Concern { return inquire(d, license.QueryConcerns, &license.ListConcerns{}).Licenses }
+		d.provide("old", 5, 0)
+		d.seat("ann", 1)
+		d.provide("old", 5, 0, licensedStatus(core.LicenseRevoked))
+		require.Equal(t, []any{core.CauseRevoked, d.now + day}, []any{concerns()[0].Unusable, concerns()[0].GraceMillis})
+		if replaced {
+			d.provide("new", 5, 0)
+		} else {
+			d.pass(6 * day)
+			require.Equal(t, []any{core.CauseRevoked, int64(0)}, []any{concerns()[0].Unusable, concerns()[0].GraceMillis})
+			d.pass(day)
+		}
+		require.Empty(t, concerns())
+	}
+}
+
 // TestRequestIsAConcernUntilAWeekAfterItsAnswer: the vendor's ends with the answer.
 func TestRequestIsAConcernUntilAWeekAfterItsAnswer(t *testing.T) {
 	o := newOffice(t, "acme")

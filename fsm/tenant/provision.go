@@ -125,8 +125,12 @@ func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor str
 	}
 	m.storeLicense(l)
 	m.statusEvent(t, before.Status, &l.License)
-	if before.Status != l.Status && l.Status == core.LicenseSuspended && m.store.Format() >= 3 {
+	switch {
+	case before.Status == l.Status || m.store.Format() < 3:
+	case l.Status == core.LicenseSuspended:
 		m.mailUnusable(t, &l.License, core.TodayItem{Cause: core.CauseSuspended, Vendor: vendor})
+	case l.seats.InUse() > 0 && l.revokedLately(m.state.clock):
+		m.mailUnusable(t, &l.License, core.TodayItem{Cause: core.CauseRevoked, Vendor: vendor})
 	}
 	before.Status, before.Revision, before.EndedMillis, before.Follows = l.Status, l.Revision, l.EndedMillis, l.Follows
 	if before == l.License {

@@ -162,7 +162,7 @@ func (i inventory) LicenseAt(index int) *license.License {
 	return &i.t.licenseByNumber[index].License
 }
 
-func (i inventory) Followed(id core.LicenseID) bool { return i.t.licenses[id].followed() }
+func (i inventory) Followed(id core.LicenseID) bool { return i.t.licenses[id].successor() != nil }
 
 func (i inventory) OverageMarks(id core.LicenseID) (marks []*mails.Warning) {
 	of := i.t.licenses[id]

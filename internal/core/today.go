@@ -83,7 +83,11 @@ const (
 	CauseSuspended         = "suspended"          // by its vendor
 	CauseNotDelivered      = "not_delivered"      // its vendor has generated it, and not provisioned it
 	CauseCustomerSuspended = "customer_suspended" // by the operator
+	CauseRevoked           = "revoked"            // lately, and nothing has replaced it
 )
+
+// CauseSmaller says of a contract that ends that its successor has fewer seats or products.
+const CauseSmaller = "smaller"
 
 // What can expire.
 const (

@@ -43,11 +43,11 @@ const (
 	unusableText = `{{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} can’t be used: ` +
 		`{{if eq .Cause "plan"}}{{if .Exceeds}}{{.Seats}} seats are needed, and the plan has {{.Limit}}{{else}}the plan has no room beside the other licenses{{end}}` +
 		`{{else if eq .Cause "suspended"}}suspended by {{or .Vendor "you"}}{{else if eq .Cause "customer_suspended"}}the operator has suspended the account` +
-		`{{else}}not delivered yet{{end}}`
+		`{{else if eq .Cause "revoked"}}revoked, so running programs lose their seats after the grace period{{else}}not delivered yet{{end}}`
 	germanUnusableText = `{{if eq .Count 1}}{{.Product}} ist{{else}}{{.Count}} Lizenzen sind{{end}} nicht nutzbar: ` +
 		`{{if eq .Cause "plan"}}{{if .Exceeds}}Nötig sind {{.Seats}} Plätze, der Tarif hat {{.Limit}}{{else}}Der Tarif reicht neben den anderen Lizenzen nicht aus{{end}}` +
 		`{{else if eq .Cause "suspended"}}von {{or .Vendor "Ihnen"}} gesperrt{{else if eq .Cause "customer_suspended"}}Der Betreiber hat das Konto gesperrt` +
-		`{{else}}noch nicht zugestellt{{end}}`
+		`{{else if eq .Cause "revoked"}}widerrufen, laufende Programme verlieren ihre Plätze nach der Nachfrist{{else}}noch nicht zugestellt{{end}}`
 )
 
 var restoredLine = weeklyLine{inBoth(
@@ -133,8 +133,10 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 		`{{.Vendor}} erhöht zum {{.Date}} den Preis von {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}}`,
 	), viewLicense, toLicenses},
 	core.TodayContractEnds: {inBoth(
-		`{{if eq .Count 1}}{{.Product}} ends{{else}}{{.Count}} licenses from {{.Vendor}} end{{end}} on {{.Date}}, without renewal`,
-		`{{if eq .Count 1}}{{.Product}} endet{{else}}{{.Count}} Lizenzen von {{.Vendor}} enden{{end}} am {{.Date}}, ohne Verlängerung`,
+		`{{if eq .Count 1}}{{.Product}} ends{{else}}{{.Count}} licenses from {{.Vendor}} end{{end}} on {{.Date}}, `+
+			`{{if eq .Cause "smaller"}}and the renewal has fewer seats or products{{else}}without renewal{{end}}`,
+		`{{if eq .Count 1}}{{.Product}} endet{{else}}{{.Count}} Lizenzen von {{.Vendor}} enden{{end}} am {{.Date}}, `+
+			`{{if eq .Cause "smaller"}}und die Verlängerung hat weniger Plätze oder Produkte{{else}}ohne Verlängerung{{end}}`,
 	), viewLicense, toLicenses},
 	core.TodaySeatsGranted: {inBoth(
 		`{{.Vendor}} has answered your request: {{.Product}} now has {{if .Units}}{{some .Seats "committed unit" "committed units"}}{{else}}{{some .Seats "committed seat" "committed seats"}}{{end}}`,

@@ -52,6 +52,15 @@ func (l *list) unusable(it item, party, cause string, seats int64, severity core
 	l.count(it, party+" "+cause+" "+string(severity), 0).Seats += seats
 }
 
+// addRevoked adds a license that was revoked, which is urgent while programs still run on it.
+func (t *tenantList) addRevoked(it item, c *license.Concern) {
+	severity := core.SeverityWarning
+	if c.GraceMillis != 0 {
+		severity, it.Date = core.SeverityUrgent, timeAt(c.GraceMillis).Format(time.DateOnly)
+	}
+	t.unusable(it, string(c.VendorID), c.Unusable, c.Total, severity)
+}
+
 // underWay is for how long a license may be on its way to its tenant's group without an item.
 const underWay = 5 * time.Minute
 

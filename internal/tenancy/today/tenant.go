@@ -99,11 +99,17 @@ func (t *tenantList) addConcerns(ctx context.Context) error {
 			t.unusable(about, string(c.VendorID), c.Unusable, c.Total, core.SeverityUrgent)
 		case core.CauseCustomerSuspended:
 			t.unusable(about, "", c.Unusable, c.Total, core.SeverityUrgent)
+		case core.CauseRevoked:
+			t.addRevoked(about, c)
 		}
 		t.addSeats(about, c)
 		t.addAnswer(about, c)
 		if c.EndMillis != 0 && !c.Renews {
-			t.ending(about, string(c.VendorID), c.EndMillis, false)
+			ends := about
+			if c.Shrinks {
+				ends.Cause = core.CauseSmaller
+			}
+			t.ending(ends, string(c.VendorID)+" "+ends.Cause, c.EndMillis, false)
 		}
 		if c.RaiseMillis != 0 && t.may(core.ActViewCosts) {
 			about.Kind, about.Severity, about.Date = core.TodayPriceRaised, core.SeverityWarning, timeAt(c.RaiseMillis).Format(time.DateOnly)

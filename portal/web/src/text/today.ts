@@ -43,10 +43,10 @@ const en = {
   needsPlan: (seats: number, limit: number): string =>
     (limit > 0 && seats > limit ? `${formatCount(seats)} seats are needed, and the plan has ${formatCount(limit)}` : 'the plan has no room beside the other licenses'),
   unusable: (u: Unusable): string => `${u.count === 1 ? u.product_name : `${formatCount(u.count)} licenses`} can’t be used: ${{
-    plan: en.needsPlan(u.seats, u.limit), suspended: `suspended by ${u.vendor_name || 'you'}`, customer_suspended: 'the operator has suspended the account',
+    plan: en.needsPlan(u.seats, u.limit), suspended: `suspended by ${u.vendor_name || 'you'}`, customer_suspended: 'the operator has suspended the account', revoked: 'revoked',
   }[u.cause] ?? 'not delivered yet'}`,
   askAbout: (cause: string, vendor: string): string =>
-    ({ plan: 'Delivery follows by itself once your plan is large enough.', suspended: `Ask ${vendor} to lift the suspension.`, customer_suspended: 'Ask your operator to resume it.' })[cause] ?? `Ask ${vendor} to deliver.`,
+    ({ plan: 'Delivery follows by itself once your plan is large enough.', suspended: `Ask ${vendor} to lift the suspension.`, customer_suspended: 'Ask your operator to resume it.', revoked: `If you still need it, ask ${vendor} for a new license.` })[cause] ?? `Ask ${vendor} to deliver.`,
   offerUnfit: (why: string) => `These licenses don’t fit your plan: ${why}. They are delivered once you upgrade.`,
   vendorCan: {
     plan: 'Ask the customer to upgrade. Delivery then follows by itself.',
@@ -84,7 +84,9 @@ const en = {
   youNeed: (product: string, seats: number, units: boolean) => `${product} is ${seatsOrUnits(seats, units)} short`,
   customerNeeds: (customer: string, product: string, seats: number, units: boolean) => `${customer} needs ${seatsOrUnits(seats, units, 'more ')} of ${product}`,
   lost: (people: number, days: number) => (days === 1 ? `${some(people, 'person was', 'people were')} refused on one of the last 7 days.` : `Up to ${some(people, 'person', 'people')} a day ${people === 1 ? 'was' : 'were'} refused on ${days} of the last 7 days.`),
-  licenseEnds: (vendor: string, product: string, n: number, days: number) => `${n === 1 ? `${product} ends` : `${formatCount(n)} licenses from ${vendor} end`} ${when(days)}, without renewal`,
+  licenseEnds: (vendor: string, product: string, n: number, days: number, smaller: boolean) =>
+    `${n === 1 ? `${product} ends` : `${formatCount(n)} licenses from ${vendor} end`} ${when(days)}, ${smaller ? 'and the renewal has fewer seats or products' : 'without renewal'}`,
+  graceEnds: (day: string) => `Running programs lose their seats on ${formatDay(day)}.`,
   contractEnds: (customer: string, product: string, n: number, days: number) => `${customer}: ${n === 1 ? `the contract for ${product} ends` : `${formatCount(n)} contracts end`} ${when(days)}, without renewal`,
   contractRenews: (customer: string, product: string, n: number, days: number) => `${customer}: ${n === 1 ? `the contract for ${product} renews` : `${formatCount(n)} contracts renew`} automatically ${when(days + 1)}`,
   notSignedUp: (customer: string, n: number) => `${customer} has not signed up yet: ${some(n, 'license is', 'licenses are')} waiting`,
@@ -142,10 +144,10 @@ const de: typeof en = {
     `${{ key: 'Der API-Schlüssel', client_ca: 'Die Client-CA', revocation_list: 'Die Sperrliste von', allotment: 'Das Kontingent des Standorts' }[what] ?? 'Das Dienstkonto'} „${name}“ ${others > 0 ? `und ${formatCount(others)} weitere ${over ? 'sind' : 'laufen'}` : over ? 'ist' : 'läuft'} am ${formatDay(day)} ${over ? 'abgelaufen' : 'ab'}`,
   needsPlan: (seats, limit) => (limit > 0 && seats > limit ? `Nötig sind ${formatCount(seats)} Plätze, der Tarif hat ${formatCount(limit)}` : 'Der Tarif reicht neben den anderen Lizenzen nicht aus'),
   unusable: (u) => `${u.count === 1 ? `${u.product_name} ist` : `${formatCount(u.count)} Lizenzen sind`} nicht nutzbar: ${{
-    plan: de.needsPlan(u.seats, u.limit), suspended: `von ${u.vendor_name || 'Ihnen'} gesperrt`, customer_suspended: 'Der Betreiber hat das Konto gesperrt',
+    plan: de.needsPlan(u.seats, u.limit), suspended: `von ${u.vendor_name || 'Ihnen'} gesperrt`, customer_suspended: 'Der Betreiber hat das Konto gesperrt', revoked: 'widerrufen',
   }[u.cause] ?? 'noch nicht zugestellt'}`,
   askAbout: (cause, vendor) =>
-    ({ plan: 'Die Zustellung folgt von selbst, sobald Ihr Tarif reicht.', suspended: `Bitten Sie ${vendor}, die Sperre aufzuheben.`, customer_suspended: 'Wenden Sie sich an Ihren Betreiber.' })[cause] ?? `Bitten Sie ${vendor} um die Zustellung.`,
+    ({ plan: 'Die Zustellung folgt von selbst, sobald Ihr Tarif reicht.', suspended: `Bitten Sie ${vendor}, die Sperre aufzuheben.`, customer_suspended: 'Wenden Sie sich an Ihren Betreiber.', revoked: `Bitten Sie ${vendor} bei Bedarf um eine neue Lizenz.` })[cause] ?? `Bitten Sie ${vendor} um die Zustellung.`,
   offerUnfit: (why) => `Diese Lizenzen passen nicht in Ihren Tarif: ${why}. Sie werden nach einem Tarifwechsel zugestellt.`,
   vendorCan: {
     plan: 'Bitten Sie den Kunden um einen größeren Tarif. Die Zustellung folgt dann von selbst.',
@@ -183,7 +185,9 @@ const de: typeof en = {
   youNeed: (product, seats, units) => `Bei ${product} ${seats === 1 ? 'fehlt' : 'fehlen'} ${germanSeats(seats, units)}`,
   customerNeeds: (customer, product, seats, units) => `${customer} braucht ${germanSeats(seats, units, 'weitere')} für ${product}`,
   lost: (people, days) => (days === 1 ? `An einem der letzten 7 Tage ${people === 1 ? 'wurde' : 'wurden'} ${some(people, 'Person', 'Personen')} abgewiesen.` : `An ${days} der letzten 7 Tage ${people === 1 ? 'wurde je eine Person' : `wurden bis zu ${formatCount(people)} Personen`} abgewiesen.`),
-  licenseEnds: (vendor, product, n, days) => `${n === 1 ? `${product} endet` : `${formatCount(n)} Lizenzen von ${vendor} enden`} ${wann(days)}, ohne Verlängerung`,
+  licenseEnds: (vendor, product, n, days, smaller) =>
+    `${n === 1 ? `${product} endet` : `${formatCount(n)} Lizenzen von ${vendor} enden`} ${wann(days)}, ${smaller ? 'und die Verlängerung hat weniger Plätze oder Produkte' : 'ohne Verlängerung'}`,
+  graceEnds: (day) => `Laufende Programme verlieren ihre Plätze am ${formatDay(day)}.`,
   contractEnds: (customer, product, n, days) => `${customer}: ${n === 1 ? `Der Vertrag für ${product} endet` : `${formatCount(n)} Verträge enden`} ${wann(days)}, ohne Verlängerung`,
   contractRenews: (customer, product, n, days) => `${customer}: ${n === 1 ? `Der Vertrag für ${product} verlängert` : `${formatCount(n)} Verträge verlängern`} sich ${wann(days + 1)} automatisch`,
   notSignedUp: (customer, n) => `${customer} hat sich noch nicht registriert: ${some(n, 'Lizenz wartet', 'Lizenzen warten')}`,

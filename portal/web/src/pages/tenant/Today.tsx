@@ -90,10 +90,10 @@ function aboutTrouble(item: TodayItem, allowed: May): ReturnType<Wording> {
     case 'license_unusable':
       return {
         text: text.unusable(item),
-        detail: text.askAbout(item.cause, item.vendor_name),
+        detail: `${item.date ? `${text.graceEnds(item.date)} ` : ''}${text.askAbout(item.cause, item.vendor_name)}`,
         actions: item.cause === 'plan'
           ? allowed('manage_settings') && <Action to="/settings">{text.actions.upgrade}</Action>
-          : item.cause === 'suspended' && <Action to={item.count > 1 ? '/licenses' : licensePath(item.license_id)}>{text.actions[item.count > 1 ? 'licenses' : 'license']}</Action>,
+          : ['suspended', 'revoked'].includes(item.cause) && <Action to={item.count > 1 ? '/licenses' : licensePath(item.license_id)}>{text.actions[item.count > 1 ? 'licenses' : 'license']}</Action>,
       };
     case 'expires':
     case 'expired':
@@ -151,7 +151,7 @@ function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnTy
     case 'overage_while_kept':
       return offer('deny_while_kept', text.paidKept(item.amount, item.currency), allowed);
     case 'contract_ends':
-      return { text: text.licenseEnds(vendor, product, count, item.days), actions: view };
+      return { text: text.licenseEnds(vendor, product, count, item.days, item.cause === 'smaller'), actions: view };
     case 'price_raised':
       return { text: text.priceRaised(vendor, product, count, item.date), actions: view };
     case 'vendor_waits':
