@@ -260,7 +260,7 @@ test('deliveries and refusals are counted', async () => {
 });
 
 test('the audit log says which operator changed what, who logs in with a second factor', async () => {
-  const made = await cluster.admin('POST', '/v1/tokens', { name: 'ann', scope: 'all', totp: true });
+  const made = await cluster.admin('POST', '/v1/tokens', { name: 'ann', scope: 'all', totp: true, expires_in_days: 3 });
   expect(made.status, made.body).toBe(201);
   const { token, secret } = made.json<{ token: string; secret: string }>();
   const { context, page, noErrors } = await openPage(browser);
@@ -273,6 +273,7 @@ test('the audit log says which operator changed what, who logs in with a second 
   await axe(page);
   await page.getByLabel('Code').fill(totp(secret));
   await page.keyboard.press('Enter');
+  await page.getByText('The operator token “ann” expires on').waitFor();
   await visit(page, 'Vendors');
   await page.reload();
   expect((await cluster.admin('POST', '/v1/vendors', { id: 'hella-de' })).status).toBe(201);

@@ -12,6 +12,8 @@ const en = {
     runbook: 'Open the runbook',
     cluster: 'See nodes and groups',
   },
+  tokenExpires: (name: string, day: string, over: boolean) => `The operator token “${name}” ${over ? 'expired' : 'expires'} on ${day}`,
+  replaceToken: 'Replace it with “cloudlicenses cluster token create”, and then revoke it.',
   calm: 'Everything is healthy, and nothing went wrong in the last 24 hours.',
   calmSince: (time: string) => `Everything is healthy. The history begins with the start of the longest-running node (${time}).`,
   ended: {
@@ -82,6 +84,8 @@ const de: typeof en = {
     runbook: 'Runbook öffnen',
     cluster: 'Knoten und Gruppen ansehen',
   },
+  tokenExpires: (name, day, over) => `Das Betreiber-Token „${name}“ ${over ? 'ist' : 'läuft'} am ${day} ${over ? 'abgelaufen' : 'ab'}`,
+  replaceToken: 'Ersetzen Sie es mit „cloudlicenses cluster token create“, und widerrufen Sie es dann.',
   calm: 'Alles in Ordnung. Auch in den letzten 24 Stunden gab es keine Störung.',
   calmSince: (time) => `Alles in Ordnung. Der Verlauf beginnt mit dem Start des am längsten laufenden Knotens (${time}).`,
   ended: {

@@ -18,7 +18,7 @@ const retired: [word: RegExp, instead: string, except?: RegExp][] = [
   [/\bsign(s|ed)?[ -]in\b|\blog-in/i, 'log in, login'],
   [/entitlement/i, 'seats'],
   [/\bleases?\b(?! ID| token)/i, 'seat, in use, holder', /admin/],
-  [/\btenants?\b|mandant/i, 'customer, company; Kunde, Unternehmen', /admin/],
+  [/\btenants?\b(?![ -]ID)|mandant/i, 'customer, company; Kunde, Unternehmen', /admin/],
   [/ohne Platz|abgelehnte Belegung/i, 'abgewiesen'],
   [/Mehrnutzung jetzt/i, 'zusätzliche Plätze'],
   [/^Plätze ändern$/, 'Änderung anfragen'],

@@ -1,8 +1,8 @@
 import { Fragment, type ReactNode } from 'react';
 
 import { api, type Schemas } from '../../api/client';
-import { useApi } from '../../api/hooks';
-import { formatClock, formatCount } from '../../format';
+import { useApi, useList } from '../../api/hooks';
+import { formatClock, formatCount, formatDay } from '../../format';
 import { Inbox, InboxAction, type InboxLine } from '../../parts/Inbox';
 import { formatDuration, formatRoughly } from '../../parts/duration';
 import { feeInWords } from '../../parts/enterprise-fee';
@@ -24,6 +24,7 @@ export function Today({ cluster, failed, children }: { cluster: Cluster | undefi
   const query = useIncidents();
   const outbox = useOutbox();
   const unpriced = useApi(['enterprise-fee'], (signal) => api.GET('/v1/billing/unpriced', { signal }), { refetchInterval: refreshMillis });
+  const tokens = useList(['operator-tokens'], (page, signal) => api.GET('/v1/tokens', { signal, params: { query: page } }), { refetchInterval: refreshMillis });
   const invoicing = useInvoiceSettings();
   const incidents = query.data?.items ?? [];
   const undeliverable = outbox.data?.groups.reduce((sum, g) => sum + g.dead.mails, 0) ?? 0;
@@ -33,10 +34,19 @@ export function Today({ cluster, failed, children }: { cluster: Cluster | undefi
     ...present(cluster, incidents),
     ...(undeliverable === 0 ? [] : [{ id: 'mail', severity: 'warning', text: text.undeliverable(formatCount(undeliverable), undeliverable === 1), actions: <InboxAction to="/deliveries">{text.deliveries}</InboxAction> } as const]),
     ...incidents.flatMap((incident) => (incident.to === null ? [] : [ended(incident, incident.to)])),
+    ...tokens.items.flatMap((token) => expiring(token, query.dataUpdatedAt)),
     ...aboutInvoices(invoicing.data),
     ...(unpriced.data?.items ?? []).map(withoutFee),
   ];
   return <Inbox lines={lines} error={failed} calm={recent ? text.calmSince(formatClock(known)) : text.calm}>{children}</Inbox>;
+}
+
+/** A token from 30 days before its end until 7 days after. A backup job or a monitor stops with it. */
+function expiring({ name, expires_at: end, revoked_at: revoked }: Schemas['AdminToken'], now: number): InboxLine[] {
+  if (end === null || revoked !== null) return [];
+  const days = (Date.parse(end) - now) / dayMillis;
+  if (days > 30 || days < -7) return [];
+  return [{ id: `token ${name}`, severity: days > 7 ? 'info' : 'warning', text: text.tokenExpires(name, formatDay(end), days <= 0), detail: text.replaceToken }];
 }
 
 /** The platform's own invoicing. */
