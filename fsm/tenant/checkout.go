@@ -113,7 +113,11 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *supply, c *license.Checkout)
 		}
 	}
 	if code != core.OK {
-		m.refuseCheckout(t, k, lic, code, core.LayerNone, "")
+		detail := ""
+		if code.NoSeat() && lic.pool.tooSmallFor(c.Count) {
+			detail = core.WhyNeverEnough.Text()
+		}
+		m.refuseCheckout(t, k, lic, code, core.LayerNone, detail)
 		return nil
 	}
 	l := m.grant(t, k, lic, c, commit, overage, nil)
@@ -129,6 +133,11 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *supply, c *license.Checkout)
 		m.result.Lease.ExpiresMillis = firstExpiry(l.issued, int64(l.ttl))
 	}
 	return nil
+}
+
+// tooSmallFor reports whether a pool could not give so many seats if all were free. Formats 1 and 2 don't say.
+func (p *pool) tooSmallFor(seats int64) bool {
+	return p.pooled && seats-p.limit.CommitQty > p.limit.OverageCapacity()
 }
 
 // seats decides by the license's entitlement and the tenant's rules and caps, without changing
@@ -203,13 +212,24 @@ func (s *state) admitLease(t *tenant, l *lease) {
 	s.schedule(l)
 }
 
+var seatsReserved = core.WhySeatsReserved.Text()
+
+// byReservation reports whether a refusal for want of seats is a seat rule's doing, and no shortage. Formats 1 and 2 count it as one.
+func (p *pool) byReservation(code core.Code, detail string) bool {
+	return p.pooled && code.NoSeat() && detail == seatsReserved
+}
+
 // refuseCheckout records the refusal of a known key and returns the reply. lic may be nil.
 func (m *Machine) refuseCheckout(t *tenant, k *key, lic *supply, code core.Code, layer core.Layer, detail string) *license.LeaseResult {
 	c := &m.checkout
 	m.refuseEarlierAttempts(k, c)
-	m.countRefusal(lic, code)
+	counted := code
+	if lic != nil && lic.pool.byReservation(code, detail) {
+		counted = core.SeatLimitReached
+	}
+	m.countRefusal(lic, counted)
 	k.noteRefusal(c, lic, code, layer, detail, m.state.clock)
-	if lic != nil && code.NoSeat() && m.store.Format() >= 2 {
+	if lic != nil && counted.NoSeat() && m.store.Format() >= 2 {
 		lic.recent.of(turnedAway).count(c.User)
 	}
 	m.describeCaller(audit.ActionCheckout, code, k, &c.Caller)

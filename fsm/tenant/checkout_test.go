@@ -222,7 +222,7 @@ func TestFallbacksHideNoMistake(t *testing.T) {
 	c.AppVersion, c.Options = "eight", &license.CheckoutOptions{Fallbacks: []string{"lic-2"}}
 	turnDown(d, license.OpCheckout, c, core.InvalidField, core.WhyNotAVersion.In("version"))
 	c.AppVersion, c.VendorID = "8", "vector"
-	turnDown(d, license.OpCheckout, c, core.LicenseUnavailable, "")
+	turnDown(d, license.OpCheckout, c, core.LicenseUnavailable, core.WhyNeverEnough.Text())
 	c.VendorID = "rival"
 	require.EqualValues(t, "lic-2", carryOut(d, license.OpCheckout, c).Lease.LicenseID)
 }

@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -10,9 +11,12 @@ import (
 // maxRulesShown bounds the rules that a user is shown of a license.
 const maxRulesShown = 20
 
+// maxRulesTried bounds the rules of products with a weight that one read tries.
+const maxRulesTried = 10_000
+
 // freeTo returns what a user could check out of a license under their address, and by which rules. It knows
 // no host, project or key, so rules about those neither give nor take.
-func (s *state) freeTo(l *supply, id core.UserID) license.FreeSeats {
+func (s *state) freeTo(l *supply, id core.UserID, effort *int) license.FreeSeats {
 	p, rules, a := l.pool, noRules, newAsker(&key{}, "", "", "")
 	if u := l.tenant.users.ByID(id); u != nil { // no rule names a service account
 		rules, a = p.rules(), newAsker(a.key, u.Email, "", "")
@@ -32,7 +36,12 @@ func (s *state) freeTo(l *supply, id core.UserID) license.FreeSeats {
 	for _, i := range naming[:min(len(naming), maxRulesShown)] {
 		free.Rules = append(free.Rules, rules.Rules[i])
 	}
-	if free.Refusal, free.Detail = s.closedTo(l, a, &f, own); free.Refusal != core.OK {
+	if free.Refusal, free.Detail = s.closedTo(l, a, &f, own); free.Refusal == core.OK && len(rules.components) > 0 {
+		if free.Detail = p.closedByProducts(a, effort); free.Detail != "" {
+			free.Refusal = core.SeatNotAllowed
+		}
+	}
+	if free.Refusal != core.OK {
 		free.Commit, free.Overage = 0, 0
 		return free
 	}
@@ -60,7 +69,7 @@ func (s *state) closedTo(l *supply, a *asker, f *fit, own []*hold) (core.Code, s
 		return code, detail
 	}
 	switch {
-	case f.refusal != "" && (f.refusal != core.WhyNotIncluded.Text() || !p.includesMachines()):
+	case f.refusal != "" && (f.refusal != core.WhyNotIncluded.Text() || !p.rules().includesMachines(p.tenant)):
 		return core.SeatNotAllowed, f.refusal
 	case p.seating == nil || a.user == "":
 		return core.OK, ""
@@ -73,13 +82,35 @@ func (s *state) closedTo(l *supply, a *asker, f *fit, own []*hold) (core.Code, s
 	return core.OK, ""
 }
 
+// closedByProducts returns a refusal if the rules of every product with a weight in a pool refuse an asker.
+// It returns none once the effort is spent.
+func (p *pool) closedByProducts(a *asker, effort *int) (refusal string) {
+	rules := p.rules()
+	for _, l := range p.force {
+		for _, w := range l.weights {
+			at, found := rules.findComponent(w.ProductID)
+			if !found || *effort < 0 {
+				return ""
+			}
+			c := rules.components[at]
+			*effort -= 1 + len(c.Rules)
+			its := c.fit(p, a).refusal
+			if its == "" || its == core.WhyNotIncluded.Text() && c.includesMachines(p.tenant) {
+				return ""
+			}
+			refusal = cmp.Or(refusal, its)
+		}
+	}
+	return refusal
+}
+
 // includesMachines reports whether a rule may include a checkout for something else than its user.
-func (p *pool) includesMachines() bool {
-	return slices.ContainsFunc(p.rules().Rules, func(r license.SeatRule) bool {
+func (p *productRules) includesMachines(t *tenant) bool {
+	return slices.ContainsFunc(p.Rules, func(r license.SeatRule) bool {
 		if r.Kind != license.RuleInclude || r.By != license.TraitGroup {
 			return r.Kind == license.RuleInclude && r.By != license.TraitUser
 		}
-		g := p.tenant.seats.groups[r.Name]
+		g := t.seats.groups[r.Name]
 		return g != nil && len(g.hosts.plain)+len(g.hosts.patterns) > 0
 	})
 }

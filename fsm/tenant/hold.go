@@ -125,6 +125,7 @@ func (h *hold) countInQueue(p *pool, sign int64) {
 	st := p.seated()
 	st.holds.place(h, sign, byNumber)
 	st.waiting.place(h, sign, p.inQueue)
+	addTo(st.waiters, h.head(), sign)
 	if at := h.placeIn(p); at != nil {
 		for _, limit := range at.Awaited {
 			placeUnder(st.awaited, tallyKey{limit.Rule, limit.Name}, h, sign, p.inQueue)

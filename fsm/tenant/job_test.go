@@ -83,6 +83,8 @@ func TestPartsOfAJobInOnePool(t *testing.T) {
 	bob := d.seatOf("mesher", "bob", 1)
 	ann := d.patientJob("ann", item("solver", 1), item("mesher", 2))
 	require.EqualValues(t, 1, d.enqueue(ann).Place, "it doesn't stand behind itself")
+	require.EqualValues(t, 1, d.state("lic-1").Waiting)
+	require.EqualValues(t, 1, inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{}).Items[0].Waiting)
 	require.Equal(t, core.LicenseUnavailable, d.try(d.wishFor("mesher", "cem", 1)).Code)
 	d.giveBack(bob.ID)
 	d.reopen()

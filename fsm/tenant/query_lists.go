@@ -78,7 +78,7 @@ func (s *state) shownWith(l *supply, its unavailable) license.LicenseState {
 		Held: l.aside.InUse(), Borrowed: l.borrowed, Carried: its.carried, Reserved: its.reserved,
 	}
 	if st := l.pool.seating; st != nil && l == l.pool.lead {
-		shown.Waiting = int64(st.waiting.size)
+		shown.Waiting = int64(len(st.waiters))
 	}
 	shown.License.Status = l.statusAt(s.clock)
 	month := s.now[grainMonth].number

@@ -162,8 +162,10 @@ func (m *Machine) worthWaitingFor(a *attempt) (licenses []uint32) {
 		switch {
 		case q.code != core.OK && !noSeat(q.code):
 		case q.code != core.OK && !m.withinReach(p, &a.want, &q, 0):
-			if !q.limited() {
+			if !q.limited() && !p.byReservation(q.code, q.detail) {
 				q = q.refused(core.LicenseUnavailable, core.WhyNeverEnough.Text())
+			} else if !q.limited() {
+				q.code = core.LicenseUnavailable
 			}
 		case a.ticket == nil && p.seating.waiting.size >= core.MaxWaiting:
 			q = q.refused(core.LicenseUnavailable, core.WhyQueueFull.Text())

@@ -202,6 +202,9 @@ func (a *attempt) recounting() bool {
 func (m *Machine) refuseAttempt(a *attempt) {
 	c := &m.checkout // the record is of the part that is refused
 	c.ProductID, c.Count, c.AppVersion = a.checkout.ProductID, a.checkout.Count, a.checkout.AppVersion
+	if a.quote.code.NoSeat() && a.quote.detail == "" && !slices.ContainsFunc(a.pools, func(p *pool) bool { return !p.tooSmallFor(a.seatsIn(p)) }) {
+		a.quote.detail = core.WhyNeverEnough.Text()
+	}
 	if m.refuseCheckout(a.key.tenant, a.key, a.by, a.quote.code, core.LayerNone, a.quote.detail); a.part.Parts > 0 {
 		m.result.Lease.ProductID = c.ProductID
 	}

@@ -28,6 +28,7 @@ type seating struct {
 
 	holds     ordered[*hold]              // all, by number
 	waiting   ordered[*hold]              // tickets without an offer, in their order
+	waiters   map[uint64]int64            // how many of those each job or single ticket has, by its head
 	ready     ordered[*hold]              // of those, the ones that are not parked
 	alone     ordered[*hold]              // of the ready ones, those that are in no job
 	willing   int64                       // of the ready ones, how many would take overage
@@ -77,7 +78,7 @@ func (p *pool) seated() *seating {
 	if p.seating == nil {
 		p.seating = &seating{
 			rules: noRules, tallies: map[tallyKey]int64{}, standby: map[uint32]ordered[*lease]{}, borrowedFor: map[tallyKey]int64{},
-			parked: map[tallyKey]ordered[*hold]{}, awaited: map[tallyKey]ordered[*hold]{},
+			parked: map[tallyKey]ordered[*hold]{}, awaited: map[tallyKey]ordered[*hold]{}, waiters: map[uint64]int64{},
 			lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, named: map[string]*namedUser{},
 			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*lease]struct{}{},
 			overage: map[uint32]ordered[*lease]{}, uncountedOf: map[*key]int64{}, sharedFor: map[sharedLimit]int64{},

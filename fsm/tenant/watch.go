@@ -33,7 +33,7 @@ func (s *state) freeBy(l *supply, id core.UserID, f *fit, own []*hold) license.F
 	p, kept := l.pool, &ahead{}
 	if st := p.seating; st != nil {
 		if kept.commit, kept.overage = st.alone.size > 0 || p.leadingParts() != nil, st.willing > 0; l == p.lead {
-			free.Waiting = int64(st.waiting.size)
+			free.Waiting = int64(len(st.waiters))
 		}
 	}
 	taken, at := p.takenFrom(f, own, kept), slices.Index(p.force, l)
@@ -185,7 +185,7 @@ func (m *Machine) stirWatched(t *tenant) {
 
 // freeSeats answers QueryFreeSeats.
 func (q *question) freeSeats(ask *license.ListFreeSeats) (*license.FreeSeatsPage, error) {
-	page, limit := &license.FreeSeatsPage{}, txn.PageSize(ask.Limit)
+	page, limit, effort := &license.FreeSeatsPage{}, txn.PageSize(ask.Limit), maxRulesTried
 	code, err := q.read(func(v view) error {
 		for _, l := range v.tenant.licenseOrder[v.tenant.licensesAfter(ask.Cursor):] {
 			if len(page.Items) == limit {
@@ -193,7 +193,7 @@ func (q *question) freeSeats(ask *license.ListFreeSeats) (*license.FreeSeatsPage
 				break
 			}
 			if now := v.state.clock; l.StartMillis <= now && !l.over(now) && (ask.ID == "" || ask.ID == l.ID) {
-				page.Items = append(page.Items, v.state.freeTo(l, ask.UserID))
+				page.Items = append(page.Items, v.state.freeTo(l, ask.UserID, &effort))
 			}
 		}
 		return nil

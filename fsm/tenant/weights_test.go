@@ -323,3 +323,43 @@ func TestWeightsHaveFewRanges(t *testing.T) {
 	turnDown(d, license.OpProvision, &license.Provision{License: d.revision("lic-1", 1, 0, weighing(weights...))},
 		core.InvalidField, core.WhyTooMany.In("entitlement/weights/version", core.MaxWeightRanges))
 }
+
+func TestCheckoutThatNeverFitsIsToldSo(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic-1", 20, 0)
+	d.tokens("lic-2", 4, 0)
+	turnDown(d, license.OpCheckout, d.wish("ann", 21), core.LicenseUnavailable, core.WhyNeverEnough.Text())
+	turnDown(d, license.OpCheckout, d.wishFor("solver", "ann", 1), core.LicenseUnavailable, core.WhyNeverEnough.Text())
+	d.seatOf("cad", "bob", 1)
+	turnDown(d, license.OpCheckout, d.wish("ann", 20), core.LicenseUnavailable, "")
+}
+
+func TestPoolIsClosedToWhomAllItsProductsRefuse(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 75, 0)
+	d.user("vera", core.RoleViewer)
+	free := func() []any {
+		f := inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{UserID: "vera"}).Items[0]
+		return []any{f.Commit, f.Refusal, f.Detail}
+	}
+	rule := license.SeatRule{Kind: license.RuleExclude, By: license.TraitUser, Name: "vera@acme.example"}
+	d.rulesOf("mesher", rule)
+	require.Equal(t, []any{int64(75), core.OK, ""}, free())
+	d.rulesOf("solver", rule)
+	require.Equal(t, []any{int64(0), core.SeatNotAllowed, core.WhyExcluded.Text(rule.By, rule.Name)}, free())
+}
+
+func TestReservedSeatsAreNoShortage(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic-1", 3, 0)
+	d.rulesOf("cad", license.SeatRule{Kind: license.RuleReserve, By: license.TraitHost, Name: "hil-*", Number: 3})
+	waits := d.wish("bob", 1)
+	waits.Options = &license.CheckoutOptions{Waits: true}
+	for _, c := range []*license.Checkout{d.wish("ann", 1), waits} {
+		turnDown(d, license.OpCheckout, c, core.LicenseUnavailable, core.WhySeatsReserved.Text())
+	}
+	found := inquire(d, license.QueryConcerns, &license.ListConcerns{NowMillis: epochStart})
+	require.Empty(t, found.Licenses)
+	require.Len(t, found.Refused, 1)
+	require.Equal(t, []any{string(core.WhySeatsReserved), int64(2)}, []any{found.Refused[0].Why, found.Refused[0].Count})
+}

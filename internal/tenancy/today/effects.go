@@ -22,7 +22,8 @@ func (t *tenantList) addRefused(runs []license.RefusalRun) {
 	alike := make(map[item]*entry)
 	for i := range runs {
 		r, why := &runs[i], core.Why(runs[i].Why)
-		if ofCode[r.Code] < core.RefusalsInARun || why == core.WhyLicenseSuspended || why == core.WhyTenantSuspended { // these are unusable licenses
+		stray := ofCode[r.Code] < core.RefusalsInARun && why != core.WhySeatsReserved
+		if stray || why == core.WhyLicenseSuspended || why == core.WhyTenantSuspended { // these are unusable licenses
 			continue
 		}
 		it := item{Kind: core.TodayCheckoutsRefused, Severity: core.SeverityWarning, Cause: r.Why, LicenseID: r.LicenseID, Product: r.Product}
@@ -39,7 +40,7 @@ func (t *tenantList) addRefused(runs []license.RefusalRun) {
 			e.Since = timeAt(r.FirstMillis)
 		}
 		// Strangers can send what has no key, and a company's own rules may be meant to refuse.
-		meant := why == core.WhyExcluded || why == core.WhyPersonLeft || r.Code == core.OverageDeclined || r.Code == core.SeatLimitReached
+		meant := why == core.WhyExcluded || why == core.WhyPersonLeft || why == core.WhySeatsReserved || r.Code == core.OverageDeclined || r.Code == core.SeatLimitReached
 		if r.KeyID != "" && !meant && t.now.Sub(time.UnixMilli(r.LastMillis)) < core.RefusalsFresh {
 			e.Severity = core.SeverityUrgent
 		}

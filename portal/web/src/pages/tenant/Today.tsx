@@ -71,6 +71,7 @@ const cures: [reasons: RegExp, path: string, action: keyof typeof text.actions, 
   [/^overage_(cap_reached|declined)/, '/overage-rules', 'overageRules', 'manage_settings'],
   [/^seat_\w+ person_left/, '/users', 'review', 'manage_users'],
   [/^seat_\w+ (?!not_named)/, '/seat-rules', 'seatRules', 'manage_settings'],
+  [/ seats_reserved$/, '/seat-rules', 'seatRules', 'manage_settings'],
   [/^product_not_found/, '/licenses', 'licenses', 'view_licenses'],
 ];
 

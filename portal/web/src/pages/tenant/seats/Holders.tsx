@@ -4,7 +4,7 @@ import { useMemo } from 'react';
 import { Link, useParams } from 'react-router';
 
 import { api, type Schemas } from '../../../api/client';
-import { formatCount, formatSentence, formatTime } from '../../../format';
+import { formatCount, formatTime } from '../../../format';
 import { AddOn } from '../../../parts/AddOn';
 import { EmptyState } from '../../../parts/EmptyState';
 import { Facts } from '../../../parts/Facts';
@@ -18,9 +18,9 @@ import { tenantText } from '../../../text/tenant';
 import { rulesText } from '../../../text/tenant-seats';
 import { LeaseTable, type Lease } from '../LeaseTable';
 import { useLicenses, usePool, type License } from '../data';
-import { freeInPool, weightsOf } from '../pools';
+import { freeInPool, sumOf, weightsOf } from '../pools';
 import { effectOf, kinds, whoOf } from '../rules/rules';
-import { Availability, Watch, askFree, isComing, useListOfEach, type FreeSeats } from './free';
+import { Availability, Watch, askFree, isComing, useListOfEach, whyNone, type FreeSeats } from './free';
 
 /** Idle seats are the easiest to get back, then those held longest. */
 function byEase(a: Lease, b: Lease): number {
@@ -47,7 +47,7 @@ export default function Holders() {
       {seats === undefined && !pending && (free.error === null ? <EmptyState title={text.missing}>{text.missingText}</EmptyState> : <ProblemAlert error={free.error} onRetry={free.retry} />)}
       {seats !== undefined && (
         <Stack gap="md">
-          <Summary seats={seats} weights={weights} />
+          <Summary seats={seats} weights={weights} why={whyNone(seats, weights, sumOf(pool, (l) => l.reserved ?? 0))} />
           <OwnRules rules={seats.rules ?? []} />
           {free.items.length > 1 && <Restrictions rows={free.items} pool={pool} />}
           <Stack gap={2}>
@@ -62,12 +62,12 @@ export default function Holders() {
   );
 }
 
-function Summary({ seats, weights }: { seats: FreeSeats; weights: Schemas['Weight'][] }) {
+function Summary({ seats, weights, why }: { seats: FreeSeats; weights: Schemas['Weight'][]; why: string | undefined }) {
   return (
     <Group className="card" p="md" justify="space-between" gap="sm" component="section" aria-label={text.freeSeats}>
       <Stack gap={2} role="status">
-        <Text component="div" fz="lg" fw={600}><Availability seats={seats} /></Text>
-        {seats.refusal && <Text size="sm">{formatSentence(seats.refusal.detail)}</Text>}
+        <Text component="div" fz="lg" fw={600}><Availability seats={seats} weights={weights} /></Text>
+        {why !== undefined && <Text size="sm">{why}</Text>}
         <Text size="sm" c="dimmed">{text.used(seats.in_use)}{seats.waiting > 0 && ` · ${text.waiting(seats.waiting)}`}</Text>
         {seats.watched_until !== null && <Text size="sm">{text.watchedUntil(formatTime(seats.watched_until))}</Text>}
       </Stack>

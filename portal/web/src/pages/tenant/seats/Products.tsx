@@ -2,7 +2,6 @@ import { Anchor, Text } from '@mantine/core';
 import { useMemo } from 'react';
 import { Link, useNavigate } from 'react-router';
 
-import { formatSentence } from '../../../format';
 import { Clip } from '../../../parts/Clip';
 import { DataTable, type Column } from '../../../parts/DataTable';
 import { PageHeader } from '../../../parts/PageHeader';
@@ -11,11 +10,11 @@ import { text as shared } from '../../../text/common';
 import { freeText as text } from '../../../text/free-seats';
 import { weightsText } from '../../../text/weights';
 import { useLicenses } from '../data';
-import { byPool, freeInPool, poolKey, weightsOf } from '../pools';
-import { Availability, Watch, freeOf, isComing, useFreeSeats, type FreeSeats } from './free';
+import { byPool, freeInPool, poolKey, sumOf, weightsOf } from '../pools';
+import { Availability, Watch, freeOf, isComing, useFreeSeats, whyNone, type FreeSeats } from './free';
 
 /** `serves` lists the products that have a weight in the pool. */
-type Row = FreeSeats & { serves: string; weights: ReturnType<typeof weightsOf> };
+type Row = FreeSeats & { serves: string; why: string | undefined; weights: ReturnType<typeof weightsOf> };
 
 const pathOf = (seats: FreeSeats): string => `/seats/${encodeURIComponent(seats.license_id)}`;
 
@@ -26,12 +25,12 @@ const columns: Column<Row>[] = [
       <>
         <Anchor component={Link} to={pathOf(s)} size="sm" fw={500} style={{ overflowWrap: 'anywhere' }}>{s.product_name}</Anchor>
         {s.serves !== '' && <Clip size="xs" c="dimmed" maw={360}>{weightsText.serves(s.serves)}</Clip>}
-        <Text size="xs" hiddenFrom="sm" component="div"><Availability seats={s} /></Text>
-        {s.refusal && <Text size="xs" c="dimmed">{formatSentence(s.refusal.detail)}</Text>}
+        <Text size="xs" hiddenFrom="sm" component="div"><Availability seats={s} weights={s.weights} /></Text>
+        {s.why !== undefined && <Text size="xs" c="dimmed">{s.why}</Text>}
       </>
     ),
   },
-  { accessor: 'free', title: text.freeSeats, wide: true, value: (s) => s.free_commit, render: (s) => <Availability seats={s} /> },
+  { accessor: 'free', title: text.freeSeats, wide: true, value: (s) => s.free_commit, render: (s) => <Availability seats={s} weights={s.weights} /> },
   {
     accessor: 'in_use', title: text.inUse, number: true, wide: true,
     render: (s) => <><Count value={s.in_use} dimZero />{s.waiting > 0 && <Text size="xs" c="dimmed">{text.waiting(s.waiting)}</Text>}</>,
@@ -55,7 +54,9 @@ export default function Products() {
     const pools = byPool(licenses ?? []);
     const rowOf = ([key, shares]: [string, FreeSeats[]]): Row => {
       const weights = weightsOf(pools.get(key) ?? []);
-      return { ...freeInPool(shares), weights, serves: weights.map((w) => w.product_id).join(', ') };
+      const seats = freeInPool(shares);
+      const why = whyNone(seats, weights, sumOf(pools.get(key) ?? [], (l) => l.reserved ?? 0));
+      return { ...seats, weights, why, serves: weights.map((w) => w.product_id).join(', ') };
     };
     return coming ? [] : [...byPool(list.items)].map(rowOf).toSorted(byNeed);
   }, [coming, list.items, licenses]);

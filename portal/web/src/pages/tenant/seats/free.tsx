@@ -4,6 +4,7 @@ import { IconBell, IconBellOff } from '@tabler/icons-react';
 import { api, type Schemas } from '../../../api/client';
 import { useList, useWrite, type List, type Page } from '../../../api/hooks';
 import type { Answer } from '../../../api/problem';
+import { formatSentence } from '../../../format';
 import { StatusBadge } from '../../../parts/StatusBadge';
 import { freeText as text } from '../../../text/free-seats';
 import { weightsText } from '../../../text/weights';
@@ -47,8 +48,21 @@ export function freeOf(seats: FreeSeats): number {
   return seats.free_commit + seats.free_overage;
 }
 
-export function Availability({ seats }: { seats: FreeSeats }) {
+/** The lightest of a pool's weights, if fewer units are free; else 0. */
+function unmet(seats: FreeSeats, weights: readonly Schemas['Weight'][]): number {
+  return weights.length > 0 && weights.every((w) => w.units > freeOf(seats)) ? Math.min(...weights.map((w) => w.units)) : 0;
+}
+
+/** Why the reader gets no seat, unless all are simply in use. `reserved` are the pool's unused reserved seats. */
+export function whyNone(seats: FreeSeats, weights: readonly Schemas['Weight'][], reserved: number): string | undefined {
+  if (seats.refusal) return formatSentence(seats.refusal.detail);
+  if (freeOf(seats) === 0) return reserved > 0 ? text.reserved(reserved, seats.units === true) : undefined;
+  return unmet(seats, weights) > 0 ? text.tooFew(unmet(seats, weights)) : undefined;
+}
+
+export function Availability({ seats, weights = [] }: { seats: FreeSeats; weights?: readonly Schemas['Weight'][] }) {
   if (seats.refusal) return <StatusBadge status="refused" mood="bad" label={seats.refusal.cause === 'license_suspended' ? text.suspended : text.notForYou} />;
+  if (unmet(seats, weights) > 0) return <StatusBadge status="full" mood="bad" label={text.full} />;
   if (seats.free_commit > 0) return <StatusBadge status="free" mood="good" label={(seats.units === true ? text.freeUnits : text.free)(seats.free_commit)} />;
   if (seats.free_overage > 0) return <StatusBadge status="overage" mood="warn" label={text.overageOnly(seats.free_overage)} />;
   return <StatusBadge status="full" mood="bad" label={text.full} />;
