@@ -214,9 +214,10 @@ func (s *state) admitLease(t *tenant, l *lease) {
 
 var seatsReserved = core.WhySeatsReserved.Text()
 
-// byReservation reports whether a refusal for want of seats is a seat rule's doing, and no shortage. Formats 1 and 2 count it as one.
+// byReservation reports whether a refusal for want of seats is a seat rule's doing, and no shortage: reservations keep more
+// seats unused than are in use. A busy pool with a few reserved seats is still short. Formats 1 and 2 count all as shortages.
 func (p *pool) byReservation(code core.Code, detail string) bool {
-	return p.pooled && code.NoSeat() && detail == seatsReserved
+	return p.pooled && code.NoSeat() && detail == seatsReserved && p.seating != nil && p.seating.unusedInAll() > p.seats.InUse()
 }
 
 // refuseCheckout records the refusal of a known key and returns the reply. lic may be nil.

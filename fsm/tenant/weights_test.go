@@ -362,4 +362,9 @@ func TestReservedSeatsAreNoShortage(t *testing.T) {
 	require.Empty(t, found.Licenses)
 	require.Len(t, found.Refused, 1)
 	require.Equal(t, []any{string(core.WhySeatsReserved), int64(2)}, []any{found.Refused[0].Why, found.Refused[0].Count})
+
+	d.rulesOf("cad", license.SeatRule{Kind: license.RuleReserve, By: license.TraitHost, Name: "hil-*", Number: 1})
+	d.seat("ann", 2)
+	turnDown(d, license.OpCheckout, d.wish("bob", 1), core.LicenseUnavailable, core.WhySeatsReserved.Text())
+	require.EqualValues(t, 1, inquire(d, license.QueryConcerns, &license.ListConcerns{NowMillis: epochStart}).Licenses[0].TurnedAway, "a busy pool is short")
 }
