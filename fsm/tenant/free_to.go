@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -13,6 +14,9 @@ const maxRulesShown = 20
 
 // maxRulesTried bounds the rules of products with a weight that one read tries.
 const maxRulesTried = 10_000
+
+// behindAll is the position of a checkout that does not wait.
+var behindAll = position{math.MinInt64, math.MaxUint64}
 
 // freeTo returns what a user could check out of a license under their address, and by which rules. It knows
 // no host, project or key, so rules about those neither give nor take.
@@ -46,7 +50,7 @@ func (s *state) freeTo(l *supply, id core.UserID, effort *int) license.FreeSeats
 		return free
 	}
 	for _, limit := range f.limits {
-		room := p.seating.roomUnder(limit)
+		room := p.seating.roomUnder(limit) - p.keptForJob(limit, &behindAll)
 		for _, h := range own {
 			room += h.Commit + h.Overage
 		}
@@ -76,7 +80,7 @@ func (s *state) closedTo(l *supply, a *asker, f *fit, own []*hold) (core.Code, s
 	case !l.admits(a.user):
 		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
 	}
-	if _, detail := p.overLimit(f, own, 1, &ahead{}); detail != "" {
+	if _, detail := p.overLimit(f, own, 1, &ahead{behind: &behindAll}); detail != "" {
 		return core.SeatLimitReached, detail
 	}
 	return core.OK, ""

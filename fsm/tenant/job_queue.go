@@ -169,7 +169,7 @@ func (m *Machine) serveJob(p *pool, h *hold, kept *ahead) (changed bool) {
 // parkPart parks a part where it waits for a limit, and stalls its job if that is everywhere. It reports whether it did either.
 func (m *Machine) parkPart(h *hold) (changed bool) {
 	for _, p := range h.asTicket().pools {
-		if at := h.positionIn(p); !h.placeIn(p).Parked {
+		if at := (position{h.Priority, h.head()}); !h.placeIn(p).Parked { // nothing is kept from it for its own job
 			m.effort -= 2*quoteCost + p.rules().cost(p.tenant)
 			w, kept := h.want(), &ahead{behind: &at}
 			q := m.quote(p, w, kept)

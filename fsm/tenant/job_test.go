@@ -277,6 +277,21 @@ func TestJobUnderTwoLimitsIsServed(t *testing.T) {
 	}
 }
 
+func TestPartsThatShareASeatNeedRoomForOne(t *testing.T) {
+	d := jobDesk(t, 1, 2)
+	d.suite("premium", 5, "cad", "fem")
+	d.rulesOf("premium", maxFor("a*", 1))
+	abe, x, y := d.seatOf("cad", "abe", 1), d.seatOf("hpc", "x", 1), d.seatOf("hpc", "y", 1)
+	job := d.patientJob("ann", item("cad", 1), item("fem", 1), item("hpc", 2))
+	d.enqueue(job)
+	d.giveBack(abe.ID)
+	d.giveBack(x.ID)
+	d.enqueue(job)
+	turnDown(d, license.OpCheckout, d.wishFor("hpc", "z", 1), core.LicenseUnavailable, core.WhySeatsKept.Text())
+	d.giveBack(y.ID)
+	d.claim(job)
+}
+
 func TestRoomUnderALimitIsKeptForOneJob(t *testing.T) {
 	d := jobDesk(t, 5, 50)
 	d.rulesOf("solver", maxFor("a*", 1))
@@ -288,6 +303,7 @@ func TestRoomUnderALimitIsKeptForOneJob(t *testing.T) {
 	d.enqueue(jobs[1])
 	d.giveBack(cores.ID)
 	d.seatOf("hpc", "y", 6)
+	turnDown(d, license.OpCheckout, d.wishFor("hpc", "y", 1), core.SeatLimitReached, core.WhySeatsKept.Text())
 	bob := d.patientWish("bob", 4)
 	bob.ProductID = "hpc"
 	d.enqueue(bob)

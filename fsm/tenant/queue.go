@@ -49,7 +49,7 @@ func (a *attempt) position(p *pool) position {
 	case h.waits():
 		return position{h.Priority, h.head()}
 	}
-	return position{math.MinInt64, math.MaxUint64}
+	return behindAll
 }
 
 // continueTicket answers the checkout of a ticket. It reports whether there is one, or should have been.

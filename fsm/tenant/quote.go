@@ -251,10 +251,16 @@ func (p *pool) overLimit(f *fit, own []*hold, n int64, before *ahead) (tallyKey,
 				}
 			}
 		}
+		forJob := int64(0) // beyond what is kept anyway
 		if owned < n || n == 0 && f.shareKey != "" && limit.ofComponent() {
-			room -= max(before.room[limit]+p.parkedBefore(limit, before.behind, room), p.keptForJob(limit, before.behind))
+			kept := before.room[limit] + p.parkedBefore(limit, before.behind, room)
+			room, forJob = room-kept, max(0, p.keptForJob(limit, before.behind)-kept)
 		}
-		if r := st.rules.rule(limit.rule); st.need(f, limit, n) > room {
+		need := st.need(f, limit, n)
+		if need <= room && need > room-forJob {
+			return limit, core.WhySeatsKept.Text()
+		}
+		if r := st.rules.rule(limit.rule); need > room {
 			whom := string(r.By) + " " + r.Name
 			if r.Per != "" {
 				whom = string(r.Per) + " " + cmp.Or(limit.name, "unknown")
