@@ -56,7 +56,7 @@ func (s *state) checkGeneration(c *GenerateLicense) (settled *LicenseResult, pro
 func (s *state) inherit(c *GenerateLicense) {
 	var last *License
 	for _, o := range s.licenses.ofProduct(c.TenantID, c.VendorID, c.ProductID) {
-		void := o.Deal.Annulled || o.Status == core.LicenseRevoked && o.RevokedMillis < o.Terms.StartMillis
+		void := o.Deal.Annulled || o.refused() || o.Status == core.LicenseRevoked && o.RevokedMillis < o.Terms.StartMillis
 		if void || o.Terms.AddOn || o.Terms.StartMillis > c.Terms.StartMillis {
 			continue
 		}
