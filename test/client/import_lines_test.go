@@ -222,6 +222,9 @@ func (s *importSite) testTakingAway(t *testing.T) {
 	_, rules := s.call(t, "GET", s.Demo.TenantURL+"/api/v1/seat-rules/ra", s.session, "")
 	require.Len(t, rules["priority"], 1)
 
+	s.write(t, "o.opt", "INCLUDE rc GROUP team\nMAX 1 rc GROUP team\n")
+	require.Contains(t, s.imports(t, 0, s.service, "flexnet o.lic o.opt --apply --on-conflict keep"), "keeps its members, since no file lists any", "the group also restricts")
+
 	s.write(t, "o.opt", "INCLUDE rc GROUP team\n")
 	require.Contains(t, s.imports(t, 0, s.service, "flexnet o.lic o.opt --apply"), "overwrite takes them away")
 	s.applies(t, s.service, "flexnet o.lic o.opt --on-conflict overwrite")

@@ -331,9 +331,7 @@ func (j *importJob) generate(ctx context.Context, a *publicAPI, p *importer.Prod
 	if line.Key != "" {
 		earlier := slices.DeleteFunc(slices.Clone(issued), func(l issuedLicense) bool { return l.Key != line.Key })
 		opportunity = fmt.Sprintf("import-%s-%s%s-%s-%d", j.tenant, map[bool]string{false: "l", true: "r"}[line.Reported], line.Key, termsDigest(line), len(earlier)+1)
-		if dated := opportunity + "-" + line.Issued; line.Issued != "" && len(dated) <= core.MaxIDLength {
-			opportunity = dated
-		}
+		opportunity = strings.TrimSuffix(opportunity+"-"+line.Issued, "-")
 	}
 	request := mgmt.NewLicense{
 		CRMOpportunityID: opportunity,

@@ -209,11 +209,16 @@ func (j *importJob) compareGroups(ctx context.Context, a *publicAPI, existing ma
 	return nil
 }
 
-// favors reports whether a planned rule gives a group's members what others don't get.
-func (j *importJob) favors(group string) bool {
-	return slices.ContainsFunc(j.plan.Products, func(p importer.Product) bool {
-		return slices.ContainsFunc(slices.Concat(p.Rules.Include, p.Rules.Reserve, p.Rules.Priority), func(r importer.Rule) bool { return r.Group == group })
-	})
+// favors reports whether planned rules give a group's members what others don't get, and none restricts them.
+func (j *importJob) favors(group string) (favored bool) {
+	names := func(r importer.Rule) bool { return r.Group == group }
+	for _, p := range j.plan.Products {
+		if slices.ContainsFunc(slices.Concat(p.Rules.Exclude, p.Rules.Max), names) {
+			return false
+		}
+		favored = favored || slices.ContainsFunc(slices.Concat(p.Rules.Include, p.Rules.Reserve, p.Rules.Priority), names)
+	}
+	return favored
 }
 
 // groupUsers returns for each group a product whose rules name it: one that the files name, and another.

@@ -137,13 +137,18 @@ func (r *reader) groupOf(o *option) string {
 	return g.Name
 }
 
+// byAddress reports whether an option names machines by their address or display.
+func (o *option) byAddress() bool {
+	return slices.Contains([]string{"INTERNET", "INTERNET_GROUP", "DISPLAY"}, o.whoType) || o.whoType == "HOST" && ipAddress.MatchString(o.name)
+}
+
 // whoOf returns whom an option names; several for ALL_GROUPS, and none if rules can't name them.
 func (r *reader) whoOf(o *option) []Who {
 	each := o.kind == ruleMax && (o.name == "*" || strings.EqualFold(o.name, "ALL_"+o.whoType+"S"))
 	switch {
 	case o.joined != "":
 		return []Who{{Group: o.joined}}
-	case slices.Contains([]string{"INTERNET", "INTERNET_GROUP", "DISPLAY"}, o.whoType), o.whoType == "HOST" && ipAddress.MatchString(o.name):
+	case o.byAddress():
 		if o.kind != ruleInclude {
 			r.note(o.Place, NoCounterpart, "%s by %s: %s", o.keyword, o.whoType, byAddress)
 			return nil

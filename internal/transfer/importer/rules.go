@@ -244,7 +244,7 @@ func (r *reader) withReservations(f *feature, p *Product) []aimed {
 			continue
 		}
 		o := *includes[0].option
-		if o.kind, o.number = ruleReserve, g.seats; len(includes) > 1 {
+		if o.kind, o.number = ruleReserve, g.seats; len(includes) > 1 || o.byAddress() {
 			if o.joined = r.groupOfAll(includes, p.ID+"-include"); o.joined == "" {
 				continue
 			}
@@ -272,6 +272,9 @@ func (r *reader) withReservations(f *feature, p *Product) []aimed {
 func (r *reader) groupOfAll(rules []aimed, name string) string {
 	var users, hosts []string
 	for _, a := range rules {
+		if a.byAddress() {
+			return ""
+		}
 		switch who := r.whoOf(a.option)[0]; {
 		case who.User != "":
 			users = append(users, who.User)
