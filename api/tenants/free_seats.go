@@ -36,6 +36,8 @@ type shownFreeSeats struct {
 	Refusal *shownRefusal `json:"refusal"`
 	Rules   []shownMyRule `json:"rules"`
 	Room    int64         `json:"limit_left,omitempty"`
+
+	Closed []core.ProductID `json:"closed_products,omitempty"`
 }
 
 // shownRefusal is what a checkout of the reader would get, whatever is free.
@@ -54,7 +56,7 @@ type shownMyRule struct {
 
 func showFreeSeats(lang core.Language, f *license.FreeSeats) shownFreeSeats {
 	shown := shownFreeSeats{
-		f.LicenseID, f.VendorID, f.ProductID, f.ProductName, f.InUse, f.Waiting, f.Commit, f.Overage, wire.TimeText(f.WatchedMillis), f.Units, nil, []shownMyRule{}, f.Room,
+		f.LicenseID, f.VendorID, f.ProductID, f.ProductName, f.InUse, f.Waiting, f.Commit, f.Overage, wire.TimeText(f.WatchedMillis), f.Units, nil, []shownMyRule{}, f.Room, f.Closed,
 	}
 	if f.Refusal != core.OK {
 		reason, _ := core.ParseReason(f.Detail)

@@ -9718,8 +9718,8 @@ func (z FormerFees) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *FreeSeats) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 14
-	o = append(o, 0x9e)
+	// array header, size 15
+	o = append(o, 0x9f)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -9741,6 +9741,10 @@ func (z *FreeSeats) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendBool(o, z.Units)
 	o = msgp.AppendInt64(o, z.Room)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Closed)))
+	for za0002 := range z.Closed {
+		o = msgp.AppendString(o, string(z.Closed[za0002]))
+	}
 	return
 }
 
@@ -9898,6 +9902,35 @@ func (z *FreeSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0007 uint32
+		zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Closed")
+			return
+		}
+		if zb0007 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Closed) >= int(zb0007) {
+			z.Closed = (z.Closed)[:zb0007]
+		} else {
+			z.Closed = make([]core.ProductID, zb0007)
+		}
+		for za0002 := range z.Closed {
+			{
+				var zb0008 string
+				zb0008, bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Closed", za0002)
+					return
+				}
+				z.Closed[za0002] = core.ProductID(zb0008)
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -9916,7 +9949,10 @@ func (z *FreeSeats) Msgsize() (s int) {
 	for za0001 := range z.Rules {
 		s += z.Rules[za0001].Msgsize()
 	}
-	s += msgp.BoolSize + msgp.Int64Size
+	s += msgp.BoolSize + msgp.Int64Size + msgp.ArrayHeaderSize
+	for za0002 := range z.Closed {
+		s += msgp.StringPrefixSize + len(string(z.Closed[za0002]))
+	}
 	return
 }
 

@@ -41,8 +41,8 @@ func (s *state) freeTo(l *supply, id core.UserID, effort *int) license.FreeSeats
 		free.Rules = append(free.Rules, rules.Rules[i])
 	}
 	if free.Refusal, free.Detail = s.closedTo(l, a, &f, own); free.Refusal == core.OK && len(rules.components) > 0 {
-		if free.Detail = p.closedByProducts(a, effort); free.Detail != "" {
-			free.Refusal = core.SeatNotAllowed
+		if free.Closed, free.Detail = p.closedByProducts(a, effort); free.Detail != "" {
+			free.Refusal, free.Closed = core.SeatNotAllowed, nil
 		}
 	}
 	if free.Refusal != core.OK {
@@ -86,26 +86,26 @@ func (s *state) closedTo(l *supply, a *asker, f *fit, own []*hold) (core.Code, s
 	return core.OK, ""
 }
 
-// closedByProducts returns a refusal if the rules of every product with a weight in a pool refuse an asker.
-// It returns none once the effort is spent.
-func (p *pool) closedByProducts(a *asker, effort *int) (refusal string) {
+// closedByProducts returns the products with a weight in a pool whose rules refuse an asker, and a refusal if that is all of
+// them. Once the effort is spent, the rest count as open.
+func (p *pool) closedByProducts(a *asker, effort *int) (closed []core.ProductID, refusal string) {
 	rules := p.rules()
-	for _, l := range p.force {
-		for _, w := range l.weights {
-			at, found := rules.findComponent(w.ProductID)
-			if !found || *effort < 0 {
-				return ""
-			}
-			c := rules.components[at]
-			*effort -= 1 + len(c.Rules)
-			its := c.fit(p, a).refusal
-			if its == "" || its == core.WhyNotIncluded.Text() && c.includesMachines(p.tenant) {
-				return ""
-			}
-			refusal = cmp.Or(refusal, its)
+	for _, c := range rules.components {
+		if *effort -= 1 + len(c.Rules); *effort < 0 {
+			return closed, ""
+		}
+		if its := c.fit(p, a).refusal; its != "" && (its != core.WhyNotIncluded.Text() || !c.includesMachines(p.tenant)) {
+			closed, refusal = append(closed, c.ProductID), cmp.Or(refusal, its)
 		}
 	}
-	return refusal
+	for _, l := range p.force {
+		for _, w := range l.weights {
+			if _, found := slices.BinarySearch(closed, w.ProductID); !found {
+				return closed, ""
+			}
+		}
+	}
+	return closed, refusal
 }
 
 // includesMachines reports whether a rule may include a checkout for something else than its user.

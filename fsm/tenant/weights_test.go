@@ -340,13 +340,13 @@ func TestPoolIsClosedToWhomAllItsProductsRefuse(t *testing.T) {
 	d.user("vera", core.RoleViewer)
 	free := func() []any {
 		f := inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{UserID: "vera"}).Items[0]
-		return []any{f.Commit, f.Refusal, f.Detail}
+		return []any{f.Commit, f.Refusal, f.Detail, fmt.Sprint(f.Closed)}
 	}
 	rule := license.SeatRule{Kind: license.RuleExclude, By: license.TraitUser, Name: "vera@acme.example"}
 	d.rulesOf("mesher", rule)
-	require.Equal(t, []any{int64(75), core.OK, ""}, free())
+	require.Equal(t, []any{int64(75), core.OK, "", "[mesher]"}, free())
 	d.rulesOf("solver", rule)
-	require.Equal(t, []any{int64(0), core.SeatNotAllowed, core.WhyExcluded.Text(rule.By, rule.Name)}, free())
+	require.Equal(t, []any{int64(0), core.SeatNotAllowed, core.WhyExcluded.Text(rule.By, rule.Name), "[]"}, free())
 }
 
 func TestReservedSeatsAreNoShortage(t *testing.T) {

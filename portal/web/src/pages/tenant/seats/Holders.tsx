@@ -100,7 +100,7 @@ function Restrictions({ rows, pool }: { rows: FreeSeats[]; pool: License[] }) {
       {shown.map(({ seats, license }) => (
         <Group key={seats.license_id} gap="xs" justify="space-between" fz="sm">
           <span>{restrictionsOf(license) || text.unrestricted} <AddOn of={license} /></span>
-          <Availability seats={seats} />
+          <Availability seats={seats} weights={[]} />
         </Group>
       ))}
     </Stack>

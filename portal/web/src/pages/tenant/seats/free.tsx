@@ -57,10 +57,11 @@ function unmet(seats: FreeSeats, weights: readonly Schemas['Weight'][]): number 
 export function whyNone(seats: FreeSeats, weights: readonly Schemas['Weight'][], reserved: number): string | undefined {
   if (seats.refusal) return formatSentence(seats.refusal.detail);
   if (freeOf(seats) === 0) return reserved > 0 ? text.reserved(reserved, seats.units === true) : undefined;
-  return unmet(seats, weights) > 0 ? text.tooFew(unmet(seats, weights)) : undefined;
+  if (unmet(seats, weights) > 0) return text.tooFew(unmet(seats, weights));
+  return seats.closed_products && text.closed(seats.closed_products.slice(0, 10).join(', '), seats.closed_products.length > 10);
 }
 
-export function Availability({ seats, weights = [] }: { seats: FreeSeats; weights?: readonly Schemas['Weight'][] }) {
+export function Availability({ seats, weights }: { seats: FreeSeats; weights: readonly Schemas['Weight'][] }) {
   if (seats.refusal) return <StatusBadge status="refused" mood="bad" label={seats.refusal.cause === 'license_suspended' ? text.suspended : text.notForYou} />;
   if (unmet(seats, weights) > 0) return <StatusBadge status="full" mood="bad" label={text.full} />;
   if (seats.free_commit > 0) return <StatusBadge status="free" mood="good" label={(seats.units === true ? text.freeUnits : text.free)(seats.free_commit)} />;
