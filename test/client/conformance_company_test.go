@@ -133,8 +133,7 @@ func companyCA(t *testing.T) (dir string) {
 		KeyUsage: x509.KeyUsageCertSign, BasicConstraintsValid: true, IsCA: true,
 		ExtraExtensions: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 19}, Value: isCA}},
 	}
-	certificate, err := x509.CreateCertificate(rand.Reader, ca, ca, key.Public(), key)
-	require.NoError(t, err)
+	certificate := fitForWine(t, func() ([]byte, error) { return x509.CreateCertificate(rand.Reader, ca, ca, key.Public(), key) })
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	require.NoError(t, err)
 	dir = t.TempDir()

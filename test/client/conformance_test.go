@@ -79,8 +79,16 @@ func TestConformance(t *testing.T) {
 	// The proxies make the faults: a busy machine must not add elections to them.
 	shared := startServers(t, func(int) []string { return []string{"--insecure", "--election-timeout", "2s"} })
 	vendorKey := shared.vendorKey()
-	certs := t.TempDir()
-	run(t, nil, "cert", "create-ca", "--cert-dir", certs)
+	var certs string
+	fitForWine(t, func() ([]byte, error) {
+		certs = t.TempDir()
+		run(t, nil, "cert", "create-ca", "--cert-dir", certs)
+		ca, err := tls.LoadX509KeyPair(filepath.Join(certs, "ca.crt"), filepath.Join(certs, "ca.key"))
+		if err != nil {
+			return nil, err
+		}
+		return ca.Leaf.Raw, nil
+	})
 	run(t, nil, "cert", "create-client", "--cert-dir", certs, "--name", "ws-042")
 	for _, language := range slices.Sorted(maps.Keys(drivers)) {
 		t.Run(language, func(t *testing.T) {
@@ -229,12 +237,11 @@ func serverTLS(t *testing.T, certs, host string) *tls.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
-	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
-		Subject: pkix.Name{CommonName: host}, DNSNames: []string{host}, NotBefore: ca.Leaf.NotBefore, NotAfter: time.Now().Add(time.Hour),
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-	}, ca.Leaf, key.Public(), ca.PrivateKey)
-	if err != nil {
-		t.Fatal(err)
-	}
+	der := fitForWine(t, func() ([]byte, error) {
+		return x509.CreateCertificate(rand.Reader, &x509.Certificate{
+			Subject: pkix.Name{CommonName: host}, DNSNames: []string{host}, NotBefore: ca.Leaf.NotBefore, NotAfter: time.Now().Add(time.Hour),
+			KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		}, ca.Leaf, key.Public(), ca.PrivateKey)
+	})
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, ClientAuth: tls.RequestClientCert}
 }

@@ -5,10 +5,13 @@ package client
 import (
 	"bytes"
 	"crypto/sha1" //nolint:gosec // Windows names certificates by it
+	"crypto/x509"
+	"encoding/asn1"
 	byteorder "encoding/binary"
 	"encoding/pem"
 	"fmt"
 	"maps"
+	"math/big"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -38,6 +41,23 @@ func scenariosOf(t *testing.T, driver string, all map[string]*scenario) map[stri
 		delete(played, name)
 	}
 	return played
+}
+
+// fitForWine makes certificates until both numbers of one's P-256 signature have all 32 bytes. Wine 8 refuses the one in 128 that
+// has a shorter number.
+func fitForWine(t *testing.T, create func() ([]byte, error)) []byte {
+	for {
+		der, err := create()
+		require.NoError(t, err)
+		certificate, err := x509.ParseCertificate(der)
+		require.NoError(t, err)
+		var signature struct{ R, S *big.Int }
+		_, err = asn1.Unmarshal(certificate.Signature, &signature)
+		require.NoError(t, err)
+		if min(signature.R.BitLen(), signature.S.BitLen()) > 31*8 {
+			return der
+		}
+	}
 }
 
 // moveToWindows makes the applications of a scenario run under Wine.
