@@ -47,7 +47,7 @@ const (
 	germanUnusableText = `{{if eq .Count 1}}{{.Product}} ist{{else}}{{.Count}} Lizenzen sind{{end}} nicht nutzbar: ` +
 		`{{if eq .Cause "plan"}}{{if .Exceeds}}Nötig sind {{.Seats}} Plätze, der Tarif hat {{.Limit}}{{else}}Der Tarif reicht neben den anderen Lizenzen nicht aus{{end}}` +
 		`{{else if eq .Cause "suspended"}}von {{or .Vendor "Ihnen"}} gesperrt{{else if eq .Cause "customer_suspended"}}Der Betreiber hat das Konto gesperrt` +
-		`{{else if eq .Cause "revoked"}}widerrufen, laufende Programme verlieren ihre Plätze nach der Nachfrist{{else}}noch nicht zugestellt{{end}}`
+		`{{else if eq .Cause "revoked"}}widerrufen, laufende Anwendungen verlieren ihre Plätze nach der Nachfrist{{else}}noch nicht zugestellt{{end}}`
 )
 
 var restoredLine = weeklyLine{inBoth(
