@@ -138,7 +138,8 @@ func (s *state) freeAround(watched *supply) (first license.FreeSeats, all core.P
 	return first, all
 }
 
-// tellWatchersOf mails those who watch a license and for whose product enough is free.
+// tellWatchersOf mails those who watch a license and for whose product enough is free. Only that ends a watch here, and time
+// does not: replicas may differ in whether a grant stirs a pool.
 func (m *Machine) tellWatchersOf(watched *supply) {
 	s, t := m.state, watched.tenant
 	free, all := s.freeAround(watched)
@@ -147,9 +148,6 @@ func (m *Machine) tellWatchersOf(watched *supply) {
 	}
 	var left []license.Watcher
 	for _, w := range watched.watchers.Users {
-		if w.UntilMillis <= s.clock {
-			continue
-		}
 		product, overage := free.ProductName, free.Commit == 0
 		if w.ProductID != "" {
 			its, code, _ := watched.pool.weightOf(w.ProductID, "")
@@ -159,7 +157,7 @@ func (m *Machine) tellWatchersOf(watched *supply) {
 			}
 			product, overage = string(w.ProductID), all.Commit < its.Units
 		}
-		if u := t.users.ByID(w.UserID); u != nil && u.Status == core.UserActive {
+		if u := t.users.ByID(w.UserID); u != nil && u.Status == core.UserActive && w.UntilMillis > s.clock {
 			m.on(t).Mail(mails.KindSeatFree, &mails.SeatFree{
 				TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, LicenseID: free.LicenseID, Product: product, Overage: overage,
 			}, 0)

@@ -214,3 +214,20 @@ func TestWatchWaitsForTheUnitsOfItsProduct(t *testing.T) {
 	}
 	require.Zero(t, watch(vera, "solver"), "its units are free")
 }
+
+// Whether a grant stirs a pool that has become plain depends on when the replica started.
+func TestExpiredWatchIsAlikeAfterARestart(t *testing.T) {
+	hashAfter := func(restarts bool) any {
+		d := poolDesk(t)
+		d.tokens("lic-1", 3, 0)
+		carryOut(d, license.OpWatchSeats, &license.WatchSeats{By: d.user("vera", core.RoleViewer), LicenseID: "lic-1", ProductID: "solver"})
+		d.provide("lic-1", 3, 0, weighing())
+		d.pass(core.WatchLife.Milliseconds() + day)
+		if restarts {
+			d.reopen()
+		}
+		d.seatOf("tokens", "ann", 1)
+		return hashOf(t, d.m)
+	}
+	require.Equal(t, hashAfter(false), hashAfter(true))
+}
