@@ -43,7 +43,7 @@ type FreeSeats struct {
 	Units   bool       `since:"3"` // the pool has weights
 	Room    int64      `since:"3"` // what the user's limits leave of all the pool's licenses together; 0: no limit, or a Refusal
 
-	Closed []core.ProductID `since:"3"` // those with a weight whose rules refuse the user, unless that is all of them
+	Closed []core.ProductID `since:"3"` // those with a weight whose rules refuse the user
 }
 
 // WatchResult holds a license's free seats after a change of a watch, or the reason for a refusal.

@@ -1,7 +1,6 @@
 package tenant
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
@@ -40,15 +39,11 @@ func (s *state) freeTo(l *supply, id core.UserID, effort *int) license.FreeSeats
 	for _, i := range naming[:min(len(naming), maxRulesShown)] {
 		free.Rules = append(free.Rules, rules.Rules[i])
 	}
-	if free.Refusal, free.Detail = s.closedTo(l, a, &f, own); free.Refusal == core.OK && len(rules.components) > 0 {
-		if free.Closed, free.Detail = p.closedByProducts(a, effort); free.Detail != "" {
-			free.Refusal, free.Closed = core.SeatNotAllowed, nil
-		}
-	}
-	if free.Refusal != core.OK {
+	if free.Refusal, free.Detail = s.closedTo(l, a, &f, own); free.Refusal != core.OK {
 		free.Commit, free.Overage = 0, 0
 		return free
 	}
+	free.Closed = p.closedProducts(rules, a, effort)
 	for _, limit := range f.limits {
 		room := p.seating.roomUnder(limit) - p.keptForJob(limit, &behindAll)
 		for _, h := range own {
@@ -86,26 +81,18 @@ func (s *state) closedTo(l *supply, a *asker, f *fit, own []*hold) (core.Code, s
 	return core.OK, ""
 }
 
-// closedByProducts returns the products with a weight in a pool whose rules refuse an asker, and a refusal if that is all of
-// them. Once the effort is spent, the rest count as open.
-func (p *pool) closedByProducts(a *asker, effort *int) (closed []core.ProductID, refusal string) {
-	rules := p.rules()
+// closedProducts returns the products with a weight whose rules refuse an asker, who may still check out the pool's own.
+// Once the effort is spent, the rest count as open.
+func (p *pool) closedProducts(rules *productRules, a *asker, effort *int) (closed []core.ProductID) {
 	for _, c := range rules.components {
 		if *effort -= 1 + len(c.Rules); *effort < 0 {
-			return closed, ""
+			break
 		}
 		if its := c.fit(p, a).refusal; its != "" && (its != core.WhyNotIncluded.Text() || !c.includesMachines(p.tenant)) {
-			closed, refusal = append(closed, c.ProductID), cmp.Or(refusal, its)
+			closed = append(closed, c.ProductID)
 		}
 	}
-	for _, l := range p.force {
-		for _, w := range l.weights {
-			if _, found := slices.BinarySearch(closed, w.ProductID); !found {
-				return closed, ""
-			}
-		}
-	}
-	return closed, refusal
+	return closed
 }
 
 // includesMachines reports whether a rule may include a checkout for something else than its user.

@@ -431,3 +431,12 @@ func TestSeatsThatNoJobKeepsAreShownAsFree(t *testing.T) {
 	hpc := inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{}).Items[0]
 	require.Equal(t, []any{core.LicenseID("hpc"), int64(8)}, []any{hpc.LicenseID, hpc.Commit})
 }
+
+func TestNoRoomIsKeptForAJobThatCanNeverFit(t *testing.T) {
+	d := jobDesk(t, 5, 50)
+	d.rulesOf("hpc", limitOf(10))
+	d.seatOf("hpc", "x", 3)
+	d.enqueue(d.patientJob("ann", item("hpc", 8), item("solver", 1)))
+	d.rulesOf("hpc", limitOf(5))
+	d.seatOf("hpc", "bob", 2)
+}

@@ -95,7 +95,9 @@ func (m *Machine) park(p *pool, h *hold, q *quote) bool {
 	}
 	h.untrack()
 	at.Parked, at.Rule, at.Name = true, under.rule, under.name
-	if limit := (tally{Rule: under.rule, Name: under.name}); h.inJob() && under != barred && !slices.Contains(at.Awaited, limit) {
+	if limit := (tally{Rule: under.rule, Name: under.name}); under == barred {
+		at.Awaited = nil
+	} else if h.inJob() && !slices.Contains(at.Awaited, limit) {
 		at.Awaited = append(at.Awaited, limit)
 	}
 	m.keepHold(h)

@@ -243,20 +243,20 @@ func (p *pool) overLimit(f *fit, own []*hold, n int64, before *ahead) (tallyKey,
 		owned += h.Commit + h.Overage
 	}
 	for _, limit := range f.limits {
-		room := st.roomUnder(limit)
+		need, ownRoom := st.need(f, limit, n), int64(0)
 		for _, h := range own {
 			for _, t := range h.Tallies {
 				if (tallyKey{t.Rule, t.Name}) == limit && h.Generation == p.Generation {
-					room += t.Seats
+					ownRoom += t.Seats
 				}
 			}
 		}
+		room := st.roomUnder(limit) + ownRoom
 		forJob := int64(0) // beyond what is kept anyway
-		if owned < n || n == 0 && f.shareKey != "" && limit.ofComponent() {
+		if owned < n || n == 0 && f.shareKey != "" && ownRoom < need {
 			kept := before.room[limit] + p.parkedBefore(limit, before.behind, room)
 			room, forJob = room-kept, max(0, p.keptForJob(limit, before.behind)-kept)
 		}
-		need := st.need(f, limit, n)
 		if need <= room && need > room-forJob {
 			return limit, core.WhySeatsKept.Text()
 		}

@@ -334,7 +334,7 @@ func TestCheckoutThatNeverFitsIsToldSo(t *testing.T) {
 	turnDown(d, license.OpCheckout, d.wish("ann", 20), core.LicenseUnavailable, "")
 }
 
-func TestPoolIsClosedToWhomAllItsProductsRefuse(t *testing.T) {
+func TestFreeSeatsNameTheProductsThatRefuseTheirReader(t *testing.T) {
 	d := poolDesk(t)
 	d.tokens("lic-1", 75, 0)
 	d.user("vera", core.RoleViewer)
@@ -346,7 +346,8 @@ func TestPoolIsClosedToWhomAllItsProductsRefuse(t *testing.T) {
 	d.rulesOf("mesher", rule)
 	require.Equal(t, []any{int64(75), core.OK, "", "[mesher]"}, free())
 	d.rulesOf("solver", rule)
-	require.Equal(t, []any{int64(0), core.SeatNotAllowed, core.WhyExcluded.Text(rule.By, rule.Name), "[]"}, free())
+	require.Equal(t, []any{int64(75), core.OK, "", "[mesher solver]"}, free())
+	d.seatOf("tokens", rule.Name, 75)
 }
 
 func TestReservedSeatsAreNoShortage(t *testing.T) {
@@ -367,4 +368,18 @@ func TestReservedSeatsAreNoShortage(t *testing.T) {
 	d.seat("ann", 2)
 	turnDown(d, license.OpCheckout, d.wish("bob", 1), core.LicenseUnavailable, core.WhySeatsReserved.Text())
 	require.EqualValues(t, 1, inquire(d, license.QueryConcerns, &license.ListConcerns{NowMillis: epochStart}).Licenses[0].TurnedAway, "a busy pool is short")
+}
+
+func TestOfferOfASharedSeatOwesLaterTicketsNoRoom(t *testing.T) {
+	d := poolDesk(t)
+	d.suite("suite", 5, "cad", "fem")
+	d.rulesOf("cad", limitOf(1))
+	cem := d.seatOf("cad", "cem", 1)
+	d.seatOf("fem", "ann", 1)
+	ann, bob := d.patientWish("ann", 1), d.patientWish("bob", 1)
+	d.enqueue(ann)
+	d.enqueue(bob)
+	d.giveBack(cem.ID)
+	d.giveBack(d.claim(ann))
+	d.claim(bob)
 }
