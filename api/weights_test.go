@@ -82,7 +82,10 @@ func TestSuccessorInheritsWhatItsRequestOmits(t *testing.T) {
 		annulled                   bool
 	}{
 		{weights: true, attributes: true, share: true},
-		{sent: []string{"/add_on", "true"}},
+		{sent: []string{"/add_on", "true", "/contract/start_date", `"2091-06-01"`, "/contract/end_date", `"2091-12-31"`}, weights: true, share: true},
+		{sent: []string{"/add_on", "true", "/contract/start_date", `"2091-06-01"`}, weights: true, attributes: true, share: true},
+		{sent: []string{"/entitlement/weights", weights}, weights: true, attributes: true, share: true},
+		{sent: []string{"/add_on", "true", "/contract/start_date", `"2091-06-01"`}, share: true}, // into that successor
 		{sent: []string{"/entitlement/weights", "[]"}, attributes: true, annulled: true},
 		{sent: []string{"/entitlement/attributes", "{}"}, weights: true, share: true},
 		{sent: []string{"/entitlement/seat_terms", `{"share":"none"}`}, weights: true},
@@ -111,4 +114,15 @@ func TestOverageRecordsSayWhatRan(t *testing.T) {
 	apitest.Members(t, page.Items()[0], `{"product_id":"solver","version":"9.1.0","uses":5}`)
 	require.NotContains(t, page.Items()[1], "product_id")
 	require.NotContains(t, string(page.Raw), "anna")
+}
+
+func TestVendorCantNarrowTheSharingOfASuite(t *testing.T) {
+	vendor, _, id := apitest.Licensed(t, endlessWith(1, 10, "/entitlement/weights", `[{"product_id":"cad"}]`, "/entitlement/seat_terms", `{"share":"user_host"}`)...)
+	amend := func(share string, status int, code string) {
+		apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"seat_terms":{"share":"`+share+`"}}}`).Wants(t, status, code)
+	}
+	amend("user", 200, "")
+	for _, share := range []string{"none", "host", "user_host"} {
+		amend(share, 422, "invalid_field")
+	}
 }

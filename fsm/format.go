@@ -62,7 +62,7 @@ const (
 	//	   people can be erased, names end with the retention, and tenants say who sees them
 	//	   licenses have weights and attributes; a checkout can be of several products; a product is found by its
 	//	   upper-case spelling; audit records have the application's version
-	//	   a successor inherits weights and attributes; a watch can be for a product with a weight
+	//	   a successor or add-on inherits weights and attributes; a watch can be for a product with a weight
 	//	   ranges of versions can compare as decimals
 	//	   tenants are mailed what expires, and licenses that are unusable; free seats are those of the reader; invitations name a plan
 	LatestFormat Format = 3

@@ -206,6 +206,8 @@ var Words = map[core.Why]string{
 
 	core.WhyWeightsFixed:     "cannot raise or remove the weight of %s once the contract has begun: end this license, and generate one that follows it",
 	core.WhyHeavier:          "cannot have a higher weight for %s than license %s, which is agreed for some of these days",
+	core.WhySharingFixed:     "cannot be narrowed for a suite once the contract has begun: end this license, and generate one that follows it",
+	core.WhySpelled:          "is spelled %s in your licenses: use that ID",
 	core.WhyNoWeight:         "no license in force includes %s any more",
 	core.WhyMeteringFixed:    "cannot change once the contract has begun: end this license, and generate one that follows it",
 	core.WhyNotThePools:      "must be the same as that of %s, since the seats of both licenses are in one pool",

@@ -203,6 +203,8 @@ var germanWords = map[core.Why]string{
 
 	core.WhyWeightsFixed:     "kann das Gewicht von %s nach Vertragsbeginn weder erhöhen noch entfernen: Beenden Sie diese Lizenz und erstellen Sie eine Folgelizenz",
 	core.WhyHeavier:          "darf für %s kein höheres Gewicht haben als die Lizenz %s, die für einige dieser Tage vereinbart ist",
+	core.WhySharingFixed:     "kann für eine Suite nach Vertragsbeginn nicht eingeschränkt werden: Beenden Sie diese Lizenz und erstellen Sie eine Folgelizenz",
+	core.WhySpelled:          "heißt in Ihren Lizenzen %s: Verwenden Sie diese ID",
 	core.WhyNoWeight:         "Keine gültige Lizenz enthält %s mehr",
 	core.WhyMeteringFixed:    "lässt sich nach Vertragsbeginn nicht mehr ändern: Beenden Sie diese Lizenz und erstellen Sie eine Folgelizenz",
 	core.WhyNotThePools:      "muss mit %s übereinstimmen, weil die Plätze beider Lizenzen einen Pool bilden",

@@ -51,33 +51,6 @@ func (s *state) checkGeneration(c *GenerateLicense) (settled *LicenseResult, pro
 	return nil, provision
 }
 
-// inherit gives a successor the weights and attributes that its request says nothing of: CRMs don't know them. Sharing
-// comes with the weights, since it makes a suite of them. An add-on needs none, as those of its pool hold for it.
-func (s *state) inherit(c *GenerateLicense) {
-	var last *License
-	for _, o := range s.licenses.ofProduct(c.TenantID, c.VendorID, c.ProductID) {
-		void := o.Deal.Annulled || o.refused() || o.Status == core.LicenseRevoked && o.RevokedMillis < o.Terms.StartMillis
-		if void || o.Terms.AddOn || o.Terms.StartMillis > c.Terms.StartMillis {
-			continue
-		}
-		if last == nil || cmp.Or(cmp.Compare(o.Terms.StartMillis, last.Terms.StartMillis), cmp.Compare(o.CreatedMillis, last.CreatedMillis)) >= 0 {
-			last = o
-		}
-	}
-	if last == nil || c.Terms.AddOn {
-		return
-	}
-	own, its := &c.Terms.Seats, &last.Terms.Seats
-	if c.Without&license.AmendAttributes == 0 {
-		own.Attributes = cmp.Or(own.Attributes, its.Attributes)
-	}
-	if c.Without&license.AmendWeights == 0 && own.Weights == "" && its.Weights != "" {
-		if own.Weights = its.Weights; c.Without&license.AmendShare == 0 {
-			own.Share = cmp.Or(own.Share, its.Share)
-		}
-	}
-}
-
 // generateLicense creates a license and, if it is to be provisioned immediately, the intent of
 // the saga that does so.
 func (s *state) generateLicense(c *GenerateLicense) *LicenseResult {

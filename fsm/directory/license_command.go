@@ -185,7 +185,7 @@ type GenerateLicense struct {
 	AutoProvision bool
 	NoticeKey     [16]byte
 	Notice        NoticePlace // where the contact's notice has been stored
-	// Without says which of weights, attributes and sharing Terms lack on purpose. A successor inherits the others.
+	// Without says which of weights, attributes and sharing Terms lack on purpose. A successor or an add-on inherits the others.
 	Without license.AmendFields `since:"3"`
 }
 

@@ -92,6 +92,9 @@ func (s *state) refuseAmendment(l *License, terms *license.Contract) *LicenseRes
 	if heavier, missing := terms.Seats.Weights.Above(l.Terms.Seats.Weights); heavier+missing != "" && !unused && l.priced() {
 		return refuseLicense(core.InvalidField, core.WhyWeightsFixed.In("entitlement/weights", cmp.Or(heavier, missing)))
 	}
+	if was := &l.Terms.Seats; was.Weights != "" && !terms.Seats.Share.Covers(was.Share) && !unused && l.priced() {
+		return refuseLicense(core.InvalidField, core.WhySharingFixed.In("entitlement/seat_terms/share"))
+	}
 	ends := terms.EndMillis != 0 && terms.EndMillis != l.Terms.EndMillis
 	if ends && terms.EndMillis <= s.meta.ClockMillis && s.out.Format() >= 2 { // those days may be invoiced
 		return refuseLicense(core.InvalidField, core.WhyEndPassed.In("contract/end_date"))

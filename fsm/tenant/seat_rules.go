@@ -64,7 +64,9 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 // refuseSeatRules returns the Reason why rules don't fit the tenant, or "".
 func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 	old := t.seats.rules[r.ProductID]
-	switch {
+	switch known := s.known(t, r.ProductID); {
+	case known != r.ProductID && !r.Empty(): // they would hold for no checkout
+		return core.WhySpelled.In("product_id", known)
 	case len(r.Rules) > core.MaxSeatRules:
 		return core.WhyTooMany.In("rules", core.MaxSeatRules)
 	case old == nil && !r.Empty() && len(t.seats.rules) >= core.MaxRuledProducts:

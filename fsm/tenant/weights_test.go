@@ -383,3 +383,12 @@ func TestOfferOfASharedSeatOwesLaterTicketsNoRoom(t *testing.T) {
 	d.giveBack(d.claim(ann))
 	d.claim(bob)
 }
+
+func TestRulesUnderAnotherSpellingAreRefused(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 5, 0)
+	for sent, known := range map[core.ProductID]string{"TOKENS": "tokens", "Solver": "solver"} {
+		rules := license.SeatRules{ProductID: sent, Rules: []license.SeatRule{limitOf(1)}}
+		turnDown(d, license.OpSeatRules, &license.PutSeatRules{By: platform, Rules: rules}, core.InvalidField, core.WhySpelled.In("product_id", known))
+	}
+}

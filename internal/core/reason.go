@@ -223,7 +223,9 @@ const (
 	WhyMeteringFixed    Why = "metering_fixed"
 	WhyWeightsFixed     Why = "weights_fixed" // the product
 	WhyHeavier          Why = "heavier"       // the product, and the license that has it lighter
-	WhyNoWeight         Why = "no_weight"     // the product
+	WhySharingFixed     Why = "sharing_fixed"
+	WhySpelled          Why = "spelled"   // the product
+	WhyNoWeight         Why = "no_weight" // the product
 	WhySeatsKept        Why = "seats_kept"
 	WhySeatsReserved    Why = "seats_reserved"
 	WhySeatsLinger      Why = "seats_linger" // for how many seconds

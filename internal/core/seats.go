@@ -88,6 +88,9 @@ const (
 	ShareUserHost Share = ShareUser | ShareHost
 )
 
+// Covers reports whether all leases that share their seats in another way do so in this one.
+func (s Share) Covers(other Share) bool { return other == ShareNone || s != ShareNone && s&other == s }
+
 // ShareNames are the public names of the ways to share, by value.
 var ShareNames = []string{"none", "user", "host", "user_host"}
 
