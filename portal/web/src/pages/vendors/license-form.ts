@@ -105,10 +105,10 @@ export function besideOf(f: Form, licenses: readonly License[]): License | undef
     && (c.start_date ?? '') <= f.end && (c.end_date === null || c.auto_renew || c.end_date >= f.start));
 }
 
-/** What all licenses of a pool must agree on. */
+/** What all licenses of a pool must agree on, and a suite's sharing. */
 export function poolTermsOf(l: License): Partial<Form> {
-  const { currency, unit, freeMinutes, included } = termsOf(l);
-  return { currency, unit, freeMinutes, included };
+  const { currency, unit, freeMinutes, included, share } = termsOf(l);
+  return { currency, unit, freeMinutes, included, ...(l.entitlement.weights?.length ? { share } : {}) };
 }
 
 /** A license's product and terms for another customer. Its dates stay unless they are past. */
