@@ -140,6 +140,7 @@ type Alert struct {
 	LeaseID    core.LeaseID // seat_wanted
 	ToldMillis int64        `since:"3"` // when messages about it were last sent
 	Untold     bool         `since:"3"` // no message has said that it is open, so none says that it is over
+	Fleet      bool         `since:"3"` // new_source, unusual_rate: the key's hostnames change, as those of pods and CI runners do
 }
 
 // AskBack asks for the seats of a live lease. It only writes an audit record, of which the review makes

@@ -406,8 +406,8 @@ func (z *AdjustResult) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Alert) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 24
-	o = append(o, 0xdc, 0x0, 0x18)
+	// array header, size 25
+	o = append(o, 0xdc, 0x0, 0x19)
 	o = msgp.AppendUint64(o, uint64(z.ID))
 	o = msgp.AppendString(o, string(z.Rule))
 	o = msgp.AppendString(o, z.Subject)
@@ -432,6 +432,7 @@ func (z *Alert) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint64(o, uint64(z.LeaseID))
 	o = msgp.AppendInt64(o, z.ToldMillis)
 	o = msgp.AppendBool(o, z.Untold)
+	o = msgp.AppendBool(o, z.Fleet)
 	return
 }
 
@@ -668,6 +669,14 @@ func (z *Alert) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Fleet, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Fleet")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -682,7 +691,7 @@ func (z *Alert) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Alert) Msgsize() (s int) {
-	s = 3 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.Rule)) + msgp.StringPrefixSize + len(z.Subject) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Address) + msgp.StringPrefixSize + len(z.Fingerprint) + msgp.Uint8Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.HandledBy) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Asker) + msgp.Uint64Size + msgp.Int64Size + msgp.BoolSize
+	s = 3 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.Rule)) + msgp.StringPrefixSize + len(z.Subject) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.StringPrefixSize + len(z.Address) + msgp.StringPrefixSize + len(z.Fingerprint) + msgp.Uint8Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.HandledBy) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Asker) + msgp.Uint64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize
 	return
 }
 

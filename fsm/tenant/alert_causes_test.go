@@ -157,15 +157,38 @@ func TestOfficeThatMovesHidesNoTheft(t *testing.T) {
 		keys = append(keys, license.Key{ID: core.KeyID(fmt.Sprint("desk-", i))})
 	}
 	o := taughtOffice(t, keys...)
+	for i, k := range keys {
+		o.checkOutFrom(string(k.ID), "ws-1", fmt.Sprint("10.1.0.", i))
+	}
+	o.reviewed()
+	require.Len(t, o.told(), core.MaxAddressAlerts)
+	require.Equal(t, "open ws-1 10.1.0.2 [ip_address] 23", o.places()[2])
+	o.checkOutFrom("k1", "ws-1", "10.66.6.6")
+	o.reviewed()
+	require.Equal(t, []string{"alert.raised alert-4 new_source"}, o.told())
+	require.Equal(t, "open ws-1 10.66.6.6 [ip_address] 1", o.places()[3])
 	for _, k := range keys {
-		o.checkOutFrom(string(k.ID), "ws-1", "10.1.0.1")
+		o.checkOutFrom(string(k.ID), "thief", "203.0.113.9")
 	}
 	o.reviewed()
 	o.requireHeldBack(core.MaxAlertsTold)
-	o.checkOutFrom("k1", "ws-1", "10.66.6.6")
+	require.Len(t, o.alerts(), 4+len(keys), "each key on an unknown machine is named")
+}
+
+func TestHomeOfficesHideNoTheftOfAFleetsKey(t *testing.T) {
+	o := taughtOffice(t, license.Key{ID: "pods", AppType: "cloud_service"})
+	homes := manyAlerts(core.AlertNewSource, 120+core.MaxAlerts)
+	for i := range homes {
+		homes[i].News, homes[i].Address = license.NewAddress, fmt.Sprintf("2001:db8:%x::1", i)
+	}
+	o.alarm(homes[:120]...)
+	o.requireHeldBack(100)
+	o.checkOutFrom("pods", "thief", "203.0.113.9")
 	o.reviewed()
-	require.Equal(t, []string{"alert.raised alert-26 new_source"}, o.told())
-	require.Equal(t, "open ws-1 10.66.6.6 [ip_address] 1", o.places()[25])
+	require.Equal(t, []string{"alert.raised alert-121 new_source"}, o.told())
+	o.reopen()
+	o.alarm(homes[120:]...)
+	require.Contains(t, o.places(), "open thief 203.0.113.9 [ip_address] 1")
 }
 
 func TestCriticalFloodSaysThatItIsHeldBack(t *testing.T) {

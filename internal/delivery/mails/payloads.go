@@ -246,6 +246,8 @@ type Alert struct {
 	Usual       int64            `json:"usual,omitempty"`
 	Asker       string           `json:"asked_by,omitempty"`
 	LeaseID     string           `json:"lease_id,omitempty"`
+	// Fleet says that the key is for machines whose names change, such as pods and CI runners.
+	Fleet bool `json:"changing_hostnames,omitempty"`
 	// MoreHeldBack says that the hour's limit is reached: further alerts like this one send no messages.
 	MoreHeldBack bool `json:"more_held_back,omitempty"`
 }

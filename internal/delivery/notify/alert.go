@@ -177,6 +177,13 @@ var severities = map[core.AlertRule]string{
 	core.AlertLicenseEnds: "info", core.AlertSeatWanted: "info", core.AlertVendorWaits: "info", mails.TestRule: "info",
 }
 
+func (a *Alert) severity() string {
+	if a.Rule == core.AlertUnusualRate && a.Fleet { // every rollout looks like that
+		return "info"
+	}
+	return either(severities[a.Rule], "warning")
+}
+
 // PagerDutyBody returns an event about the alert for PagerDuty's Events API v2
 // (developer.pagerduty.com/docs/events-api-v2). All events about an alert have the same dedup_key, so
 // they are one incident.
@@ -217,7 +224,7 @@ func (a *Alert) PagerDutyBody(kind core.EventKind, routingKey string) ([]byte, e
 	if kind == core.EventAlertRaised {
 		label, _ := a.link()
 		event.Payload = &payload{
-			Summary: fmt.Sprintf("%.1024s", a.title()), Source: string(a.TenantID), Severity: either(severities[a.Rule], "warning"),
+			Summary: fmt.Sprintf("%.1024s", a.title()), Source: string(a.TenantID), Severity: a.severity(),
 			Timestamp: a.At.UTC().Format(time.RFC3339), Class: string(a.Rule), Details: make(map[string]string),
 		}
 		for _, fact := range a.facts() {

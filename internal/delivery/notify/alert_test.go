@@ -76,3 +76,8 @@ func TestNamesInAnAlertAreOneLine(t *testing.T) {
 		require.NotContains(t, string(body), "revoke", "there is no key")
 	}
 }
+
+func TestRolloutIsNotCritical(t *testing.T) {
+	require.Equal(t, "info", (&Alert{Rule: core.AlertUnusualRate, Fleet: true}).severity())
+	require.Equal(t, "critical", (&Alert{Rule: core.AlertNewSource, Fleet: true}).severity())
+}

@@ -32,7 +32,7 @@ func (t *Txn) alertData(a *license.Alert) *mails.Alert {
 		TenantID: t.Name, TenantURL: t.URL, ID: a.ID.String(), Rule: a.Rule, Status: a.Status, Count: a.Count,
 		At: mails.Time(a.LastMillis), KeyID: a.KeyID, LicenseID: a.LicenseID, ProductID: a.ProductID,
 		User: a.User, Hostname: a.Hostname, Address: a.Address, Fingerprint: a.Fingerprint, New: a.News.Members(), Value: a.Value, Usual: a.Usual,
-		Asker: a.Asker,
+		Asker: a.Asker, Fleet: a.Fleet,
 	}
 	if a.LeaseID != 0 {
 		d.LeaseID = a.LeaseID.String()

@@ -17,10 +17,12 @@ type kind struct {
 	news license.News
 	// private is whether a new address is of a private network, where they come and go with every desk.
 	private bool
+	// fleet is whether the key's hostnames say nothing. Its theft would otherwise look like a laptop that has moved.
+	fleet bool
 }
 
 func kindOf(a *license.Alert) kind {
-	k := kind{rule: a.Rule, news: a.News}
+	k := kind{rule: a.Rule, news: a.News, fleet: a.Fleet}
 	if moved(a) {
 		_, k.private = networkOf(a.Address)
 	}
@@ -78,18 +80,20 @@ func sameCause(alerts []*license.Alert, found *license.Alert) *license.Alert {
 
 // samePlace is sameCause for a key or a user in a new place. Another kind of news is another alert, and so
 // is another new address, up to core.MaxAddressAlerts: beyond that it is a key that roams within a network,
-// a user who travels, or the users of a company that has a new address.
+// a user who travels, or the users or workstations of a company that has a new address.
 func samePlace(alerts []*license.Alert, found *license.Alert) *license.Alert {
 	var ofSubject, ofAddress []*license.Alert // of the same kind, the latest first
+	its := kindOf(found)
+	desks := found.News == license.NewAddress && !found.Fleet && found.Hostname != "" // machines that their keys know
 	for _, a := range slices.Backward(alerts) {
 		switch {
 		case a.Rule != found.Rule || a.Status == core.AlertResolved || found.LastMillis >= a.LastMillis+alertMemory:
 		case a.Subject == found.Subject && a.Address == found.Address && found.News&^a.News == 0:
 			return a
-		case a.Subject != found.Subject && a.Address != found.Address, kindOf(a) != kindOf(found), origin(a) != origin(found):
+		case a.Subject != found.Subject && a.Address != found.Address && !(desks && its.private), kindOf(a) != its, origin(a) != origin(found):
 		case a.Subject == found.Subject:
 			ofSubject = append(ofSubject, a)
-		case a.Rule == core.AlertNewLogin:
+		case a.Rule == core.AlertNewLogin || desks:
 			ofAddress = append(ofAddress, a)
 		}
 	}

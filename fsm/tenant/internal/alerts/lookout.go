@@ -138,7 +138,7 @@ func (o *lookout) countCheckout(h *license.Habit, a *license.Audit) {
 	}
 	h.Count++
 	if h.Count == max(core.UnusualFactor*h.Usual, core.MinUnusualRate)+1 && taught(h, a.AtMillis) {
-		f := about(core.AlertUnusualRate, string(a.KeyID), a)
+		f := o.aboutKey(core.AlertUnusualRate, a)
 		f.Value, f.Usual = h.Count, h.Usual
 		o.raise(f)
 	}
@@ -163,7 +163,7 @@ func (o *lookout) refused(a *license.Audit) {
 
 func (o *lookout) newSource(a *license.Audit, news license.News) {
 	if news != 0 {
-		f := about(core.AlertNewSource, string(a.KeyID), a)
+		f := o.aboutKey(core.AlertNewSource, a)
 		f.News = news
 		o.raise(f)
 	}
@@ -245,6 +245,14 @@ func about(rule core.AlertRule, subject string, a *license.Audit) *license.Alert
 		Rule: rule, Subject: subject, Count: 1, FirstMillis: a.AtMillis, LastMillis: a.AtMillis, KeyID: a.KeyID, LicenseID: a.LicenseID,
 		ProductID: a.ProductID, User: a.User, Hostname: a.Hostname, Address: a.Address, Fingerprint: a.Fingerprint,
 	}
+}
+
+// aboutKey is about for the key of a checkout.
+func (o *lookout) aboutKey(rule core.AlertRule, a *license.Audit) *license.Alert {
+	f := about(rule, string(a.KeyID), a)
+	k, _ := o.Key(a.KeyID)
+	f.Fleet = o.Format() >= 3 && k != nil && k.Changing()&license.NewHostname != 0
+	return f
 }
 
 // raise adds an alert to the findings, or to the one of its cause among them. It reports false if the tenant
