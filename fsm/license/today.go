@@ -93,10 +93,10 @@ type Concern struct {
 	WantedQty     int64
 	CommitQty     int64 // now
 
-	Unusable string `since:"3"` // core.CauseSuspended, core.CauseCustomerSuspended or core.CauseRevoked; empty: none
+	Unusable string `since:"3"` // core.CauseSuspended, core.CauseCustomerSuspended, core.CauseRevoked or core.CauseExpired; empty: none
 	Units    bool   `since:"3"` // it has weights
 
-	GraceMillis int64 `since:"3"` // until when the leases of a revoked license are extended; 0: it has none
+	GraceMillis int64 `since:"3"` // until when the leases of a revoked or expired license are extended; 0: it has none
 	Shrinks     bool  `since:"3"` // at EndMillis a successor with fewer seats or products begins
 }
 

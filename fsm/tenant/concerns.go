@@ -78,7 +78,7 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 		if c.only != nil {
 			c.avoidable(l, grainMonth.number(now))
 		}
-		if c.license++; c.only == nil && l.VendorID != c.VendorID || l.over(now) && (c.only == nil || !l.revokedLately(now)) {
+		if c.license++; c.only == nil && l.VendorID != c.VendorID || l.over(now) && !c.misses(l, now) {
 			continue
 		}
 		if err := c.look(view{s, t, m.store}, l, now); err != nil {
@@ -87,6 +87,14 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 		n += concernWeight + len(l.pool.supplies)/scanShare
 	}
 	return true, nil
+}
+
+// misses reports whether a license that is over still concerns the reader. A vendor knows what it has revoked.
+func (c *concernScan) misses(l *supply, now int64) bool {
+	if l.Status == core.LicenseRevoked {
+		return c.only != nil && l.revokedLately(now)
+	}
+	return l.lapsed(now)
 }
 
 // avoidable adds what a license has charged in a month that a rule of the tenant would have declined.
@@ -115,8 +123,10 @@ func (c *concernScan) look(v view, l *supply, now int64) error {
 		}
 	}
 	switch {
-	case l.Status == core.LicenseRevoked:
-		found = license.Concern{Unusable: core.CauseRevoked}
+	case l.over(now):
+		if found = (license.Concern{Unusable: core.CauseExpired}); l.Status == core.LicenseRevoked {
+			found.Unusable = core.CauseRevoked
+		}
 		if l.seats.InUse() > 0 && l.graceEnd() > now {
 			found.GraceMillis = l.graceEnd()
 		}
@@ -183,6 +193,13 @@ func (l *supply) givesLess(than *supply) bool {
 func (l *supply) revokedLately(now int64) bool {
 	return l.Status == core.LicenseRevoked && now-l.EndedMillis < core.ExpiredDays*millisPerDay && l.EndedMillis >= l.StartMillis && !l.ended(l.EndedMillis) &&
 		!slices.ContainsFunc(l.pool.force, func(other *supply) bool { return other.AddOn == l.AddOn && other.number > l.number })
+}
+
+// lapsed reports whether a license has ended in the last days, and none in force serves its product.
+func (l *supply) lapsed(now int64) bool {
+	serves := func(other *supply) bool { return other.VendorID == l.VendorID && other.inForce(now) }
+	return l.pool.pooled && l.over(now) && l.endMillis() >= l.StartMillis && now-l.endMillis() < core.ExpiredDays*millisPerDay &&
+		!slices.ContainsFunc(l.pool.supplies, serves) && !slices.ContainsFunc(l.tenant.weighing[l.ProductID], serves)
 }
 
 // lostDemand fills in who found no seat lately, also under the licenses that this one has followed. Most are ruled

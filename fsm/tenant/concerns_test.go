@@ -352,3 +352,28 @@ func TestConcernsOfAPoolOfManyLicenses(t *testing.T) {
 	require.Len(t, found, 1)
 	require.True(t, found[0].Full)
 }
+
+func TestExpiryIsShownUntilItIsReplacedOrOld(t *testing.T) {
+	for _, replaced := range []bool{true, false} {
+		d := poolDesk(t)
+		d.provide("old", 5, 0, until(midnight))
+		d.pass(midnight + day - d.now)
+		d.reopen()
+		concerns := func() []license.Concern {
+			return inquire(d, license.QueryConcerns, &license.ListConcerns{}).Licenses
+		}
+		seats := func() []license.FreeSeats {
+			return inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{ID: "old"}).Items
+		}
+		require.Equal(t, core.CauseExpired, concerns()[0].Unusable)
+		require.Equal(t, core.LicenseNotActive, seats()[0].Refusal)
+		require.Zero(t, seats()[0].Commit)
+		if replaced {
+			d.provide("new", 5, 0, from(midnight+day))
+		} else {
+			d.pass(6 * day)
+		}
+		require.Empty(t, concerns())
+		require.Empty(t, seats())
+	}
+}

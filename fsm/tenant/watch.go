@@ -190,7 +190,7 @@ func (q *question) freeSeats(ask *license.ListFreeSeats) (*license.FreeSeatsPage
 				page.Next = string(page.Items[limit-1].LicenseID)
 				break
 			}
-			if now := v.state.clock; l.StartMillis <= now && !l.over(now) && (ask.ID == "" || ask.ID == l.ID) {
+			if now := v.state.clock; (ask.ID == "" || ask.ID == l.ID) && l.StartMillis <= now && (!l.over(now) || l.lapsed(now)) {
 				page.Items = append(page.Items, v.state.freeTo(l, ask.UserID, &effort))
 			}
 		}

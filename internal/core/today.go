@@ -84,6 +84,7 @@ const (
 	CauseNotDelivered      = "not_delivered"      // its vendor has generated it, and not provisioned it
 	CauseCustomerSuspended = "customer_suspended" // by the operator
 	CauseRevoked           = "revoked"            // lately, and nothing has replaced it
+	CauseExpired           = "expired"            // likewise
 )
 
 // CauseSmaller says of a contract that ends that its successor has fewer seats or products.

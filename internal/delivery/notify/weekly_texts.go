@@ -43,11 +43,11 @@ const (
 	unusableText = `{{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} can’t be used: ` +
 		`{{if eq .Cause "plan"}}{{if .Exceeds}}{{.Seats}} seats are needed, and the plan has {{.Limit}}{{else}}the plan has no room beside the other licenses{{end}}` +
 		`{{else if eq .Cause "suspended"}}suspended by {{or .Vendor "you"}}{{else if eq .Cause "customer_suspended"}}the operator has suspended the account` +
-		`{{else if eq .Cause "revoked"}}revoked, so running programs lose their seats after the grace period{{else}}not delivered yet{{end}}`
+		`{{else if eq .Cause "revoked"}}revoked, so running programs lose their seats after the grace period{{else if eq .Cause "expired"}}expired without renewal{{else}}not delivered yet{{end}}`
 	germanUnusableText = `{{if eq .Count 1}}{{.Product}} ist{{else}}{{.Count}} Lizenzen sind{{end}} nicht nutzbar: ` +
 		`{{if eq .Cause "plan"}}{{if .Exceeds}}Nötig sind {{.Seats}} Plätze, der Tarif hat {{.Limit}}{{else}}Der Tarif reicht neben den anderen Lizenzen nicht aus{{end}}` +
 		`{{else if eq .Cause "suspended"}}von {{or .Vendor "Ihnen"}} gesperrt{{else if eq .Cause "customer_suspended"}}Der Betreiber hat das Konto gesperrt` +
-		`{{else if eq .Cause "revoked"}}widerrufen, laufende Anwendungen verlieren ihre Plätze nach der Nachfrist{{else}}noch nicht zugestellt{{end}}`
+		`{{else if eq .Cause "revoked"}}widerrufen, laufende Anwendungen verlieren ihre Plätze nach der Nachfrist{{else if eq .Cause "expired"}}ohne Verlängerung abgelaufen{{else}}noch nicht zugestellt{{end}}`
 )
 
 var restoredLine = weeklyLine{inBoth(

@@ -53,8 +53,8 @@ func (l *list) unusable(it item, party, cause string, seats int64, severity core
 	l.count(it, party+" "+cause+" "+string(severity), 0).Seats += seats
 }
 
-// addRevoked adds a license that was revoked, which is urgent while programs still run on it.
-func (t *tenantList) addRevoked(it item, c *license.Concern) {
+// addEnded adds a license that was revoked or has expired, which is urgent while programs still run on it.
+func (t *tenantList) addEnded(it item, c *license.Concern) {
 	severity := core.SeverityWarning
 	if c.GraceMillis != 0 {
 		severity, it.Date = core.SeverityUrgent, timeAt(c.GraceMillis).Format(time.DateOnly)

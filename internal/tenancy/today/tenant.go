@@ -99,8 +99,8 @@ func (t *tenantList) addConcerns(ctx context.Context) error {
 			t.unusable(about, string(c.VendorID), c.Unusable, c.Total, core.SeverityUrgent)
 		case core.CauseCustomerSuspended:
 			t.unusable(about, "", c.Unusable, c.Total, core.SeverityUrgent)
-		case core.CauseRevoked:
-			t.addRevoked(about, c)
+		case core.CauseRevoked, core.CauseExpired:
+			t.addEnded(about, c)
 		}
 		t.addSeats(about, c)
 		t.addAnswer(about, c)

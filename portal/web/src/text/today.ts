@@ -43,15 +43,16 @@ const en = {
   needsPlan: (seats: number, limit: number): string =>
     (limit > 0 && seats > limit ? `${formatCount(seats)} seats are needed, and the plan has ${formatCount(limit)}` : 'the plan has no room beside the other licenses'),
   unusable: (u: Unusable): string => `${u.count === 1 ? u.product_name : `${formatCount(u.count)} licenses`} can’t be used: ${{
-    plan: en.needsPlan(u.seats, u.limit), suspended: `suspended by ${u.vendor_name || 'you'}`, customer_suspended: 'the operator has suspended the account', revoked: 'revoked',
+    plan: en.needsPlan(u.seats, u.limit), suspended: `suspended by ${u.vendor_name || 'you'}`, customer_suspended: 'the operator has suspended the account', revoked: 'revoked', expired: 'expired without renewal',
   }[u.cause] ?? 'not delivered yet'}`,
   askAbout: (cause: string, vendor: string): string =>
-    ({ plan: 'Delivery follows by itself once your plan is large enough.', suspended: `Ask ${vendor} to lift the suspension.`, customer_suspended: 'Ask your operator to resume it.', revoked: `If you still need it, ask ${vendor} for a new license.` })[cause] ?? `Ask ${vendor} to deliver.`,
+    ({ plan: 'Delivery follows by itself once your plan is large enough.', suspended: `Ask ${vendor} to lift the suspension.`, customer_suspended: 'Ask your operator to resume it.', revoked: `If you still need it, ask ${vendor} for a new license.`, expired: `If you still need it, ask ${vendor} to renew it.` })[cause] ?? `Ask ${vendor} to deliver.`,
   offerUnfit: (why: string) => `These licenses don’t fit your plan: ${why}. They are delivered once you upgrade.`,
   vendorCan: {
     plan: 'Ask the customer to upgrade. Delivery then follows by itself.',
     suspended: 'The customer’s checkouts are refused until you resume the license.',
     customer_suspended: 'The customer has to settle this with the operator.',
+    expired: 'The customer’s checkouts are refused until you renew the license.',
     not_delivered: 'Deliver it on the license’s page.',
   } as Partial<Record<string, string>>,
   keyLimited: (key: string, n: number) => `“${key}” is at its rate limit: ${some(n, 'checkout was', 'checkouts were')} refused`,
@@ -144,15 +145,16 @@ const de: typeof en = {
     `${{ key: 'Der API-Schlüssel', client_ca: 'Die Client-CA', revocation_list: 'Die Sperrliste von', allotment: 'Das Kontingent des Standorts' }[what] ?? 'Das Dienstkonto'} „${name}“ ${others > 0 ? `und ${formatCount(others)} weitere ${over ? 'sind' : 'laufen'}` : over ? 'ist' : 'läuft'} am ${formatDay(day)} ${over ? 'abgelaufen' : 'ab'}`,
   needsPlan: (seats, limit) => (limit > 0 && seats > limit ? `Nötig sind ${formatCount(seats)} Plätze, der Tarif hat ${formatCount(limit)}` : 'Der Tarif reicht neben den anderen Lizenzen nicht aus'),
   unusable: (u) => `${u.count === 1 ? `${u.product_name} ist` : `${formatCount(u.count)} Lizenzen sind`} nicht nutzbar: ${{
-    plan: de.needsPlan(u.seats, u.limit), suspended: `von ${u.vendor_name || 'Ihnen'} gesperrt`, customer_suspended: 'Der Betreiber hat das Konto gesperrt', revoked: 'widerrufen',
+    plan: de.needsPlan(u.seats, u.limit), suspended: `von ${u.vendor_name || 'Ihnen'} gesperrt`, customer_suspended: 'Der Betreiber hat das Konto gesperrt', revoked: 'widerrufen', expired: 'ohne Verlängerung abgelaufen',
   }[u.cause] ?? 'noch nicht zugestellt'}`,
   askAbout: (cause, vendor) =>
-    ({ plan: 'Die Zustellung folgt von selbst, sobald Ihr Tarif reicht.', suspended: `Bitten Sie ${vendor}, die Sperre aufzuheben.`, customer_suspended: 'Wenden Sie sich an Ihren Betreiber.', revoked: `Bitten Sie ${vendor} bei Bedarf um eine neue Lizenz.` })[cause] ?? `Bitten Sie ${vendor} um die Zustellung.`,
+    ({ plan: 'Die Zustellung folgt von selbst, sobald Ihr Tarif reicht.', suspended: `Bitten Sie ${vendor}, die Sperre aufzuheben.`, customer_suspended: 'Wenden Sie sich an Ihren Betreiber.', revoked: `Bitten Sie ${vendor} bei Bedarf um eine neue Lizenz.`, expired: `Bitten Sie ${vendor} bei Bedarf um eine Verlängerung.` })[cause] ?? `Bitten Sie ${vendor} um die Zustellung.`,
   offerUnfit: (why) => `Diese Lizenzen passen nicht in Ihren Tarif: ${why}. Sie werden nach einem Tarifwechsel zugestellt.`,
   vendorCan: {
     plan: 'Bitten Sie den Kunden um einen größeren Tarif. Die Zustellung folgt dann von selbst.',
     suspended: 'Die Belegungen des Kunden werden abgewiesen, bis Sie die Lizenz entsperren.',
     customer_suspended: 'Der Kunde muss das mit dem Betreiber klären.',
+    expired: 'Die Belegungen des Kunden werden abgewiesen, bis Sie die Lizenz verlängern.',
     not_delivered: 'Stellen Sie sie auf der Seite der Lizenz zu.',
   },
   keyLimited: (key, n) => `„${key}“ hat sein Anfragelimit erreicht: ${some(n, 'Belegung wurde', 'Belegungen wurden')} abgewiesen`,

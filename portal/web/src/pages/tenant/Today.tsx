@@ -94,7 +94,7 @@ function aboutTrouble(item: TodayItem, allowed: May): ReturnType<Wording> {
         detail: `${item.date ? `${text.graceEnds(item.date)} ` : ''}${text.askAbout(item.cause, item.vendor_name)}`,
         actions: item.cause === 'plan'
           ? allowed('manage_settings') && <Action to="/settings">{text.actions.upgrade}</Action>
-          : ['suspended', 'revoked'].includes(item.cause) && <Action to={item.count > 1 ? '/licenses' : licensePath(item.license_id)}>{text.actions[item.count > 1 ? 'licenses' : 'license']}</Action>,
+          : ['suspended', 'revoked', 'expired'].includes(item.cause) && <Action to={item.count > 1 ? '/licenses' : licensePath(item.license_id)}>{text.actions[item.count > 1 ? 'licenses' : 'license']}</Action>,
       };
     case 'expires':
     case 'expired':

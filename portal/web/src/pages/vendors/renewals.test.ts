@@ -45,3 +45,8 @@ test('the next term is as long as the last', () => {
   expect(termAfter('2027-01-31', '2027-02-27')).toEqual({ start: '2027-02-28', end: '2027-03-30' });
   expect(termAfter('2027-01-01', '2027-01-10')).toEqual({ start: '2027-01-11', end: '2027-01-20' });
 });
+
+test('a license that follows after a gap is no renewal', () => {
+  const both = [license('old', 'a', '2026-01-01', '2027-01-10'), license('late', 'a', '2027-02-11', null)];
+  expect(['2027-01-10', '2027-02-10', '2027-02-11'].map((day) => renewalsOf(both, day)[0]?.sequel)).toEqual(['ends', 'ended', undefined]);
+});

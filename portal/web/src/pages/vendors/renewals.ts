@@ -10,7 +10,7 @@ export interface Renewal {
   /** Until the last day; negative once it is past. */
   days: number;
   sequel: Sequel;
-  /** The license that follows. */
+  /** The license that follows without a gap. */
   next: License | undefined;
 }
 
@@ -38,8 +38,9 @@ export function renewalsOf(licenses: readonly License[], today: string): Renewal
       const end = license.contract.end_date;
       if (end === null) return [];
       const days = daysBetween(today, end);
-      const next = same.find((other) => (other.contract.start_date ?? '') > end);
-      if (days < -lapsedDays || (days < 0 && next !== undefined)) return [];
+      const next = same.find((other) => other.contract.start_date === addDays(end, 1));
+      const replaced = same.some(({ contract: { start_date: start } }) => start !== null && start > end && start <= today);
+      if (days < -lapsedDays || replaced) return [];
       const alone = license.contract.auto_renew ? 'renews' : days < 0 ? 'ended' : 'ends';
       return [{ license, end, days, next, sequel: next === undefined ? alone : 'renewed' }];
     }),

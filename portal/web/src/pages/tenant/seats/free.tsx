@@ -61,8 +61,10 @@ export function whyNone(seats: FreeSeats, weights: readonly Schemas['Weight'][],
   return seats.closed_products && text.closed(seats.closed_products.slice(0, 10).join(', '), seats.closed_products.length > 10);
 }
 
+const refusals: Partial<Record<string, string>> = { license_suspended: text.suspended, license_ended: text.licenseEnded, license_revoked: text.licenseEnded };
+
 export function Availability({ seats, weights }: { seats: FreeSeats; weights: readonly Schemas['Weight'][] }) {
-  if (seats.refusal) return <StatusBadge status="refused" mood="bad" label={seats.refusal.cause === 'license_suspended' ? text.suspended : text.notForYou} />;
+  if (seats.refusal) return <StatusBadge status="refused" mood="bad" label={refusals[seats.refusal.cause] ?? text.notForYou} />;
   if (unmet(seats, weights) > 0) return <StatusBadge status="full" mood="bad" label={text.full} />;
   if (seats.free_commit > 0) return <StatusBadge status="free" mood="good" label={(seats.units === true ? text.freeUnits : text.free)(seats.free_commit)} />;
   if (seats.free_overage > 0) return <StatusBadge status="overage" mood="warn" label={text.overageOnly(seats.free_overage)} />;
