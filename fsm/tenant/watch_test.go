@@ -101,6 +101,8 @@ func TestFreeSeatsAreOfLicensesInForce(t *testing.T) {
 		d.provide(id, 1, 0, licensedProduct(core.ProductID(id)), func(l *license.License) { l.ProductName = "" })
 	}
 	d.provide("b", 1, 0, licensedStatus(core.LicenseRevoked))
+	require.Equal(t, core.WhyLicenseRevoked.Text(), inquire(d, license.QueryFreeSeats, &license.ListFreeSeats{ID: "b"}).Items[0].Detail)
+	d.pass(core.ExpiredDays * day)
 	for q, want := range map[license.ListFreeSeats]string{
 		{}: "a c d >", {Limit: 2}: "a c >c", {Limit: 2, Cursor: "c"}: "d >", {ID: "c"}: "c >", {ID: "b"}: ">",
 	} {
