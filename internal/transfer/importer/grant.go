@@ -38,6 +38,7 @@ type grant struct {
 	seats         int64             // 0: uncounted
 	exclusive     bool              // a FEATURE line of FlexNet, which adds to no other
 	attributes    map[string]string // by their name in upper case
+	padded        bool              // the vendor's text has spaces at an end
 	// identity is the same for two copies of a line; "": it has none.
 	identity string
 	// server, inUse and counts are of a line of a status report.
@@ -122,6 +123,7 @@ func (r *reader) parseGrant(s *statement, words []string) (g *grant, err error) 
 	if m := oldText.FindStringSubmatch(s.text()); m != nil && g.attributes["KEY"] == m[1] && strings.TrimSpace(m[2]) != "" {
 		g.attributes["VENDOR_STRING"] = strings.TrimSpace(m[2])
 	}
+	g.padded = paddedText.MatchString(s.text())
 	_, supersedes := g.attributes["SUPERSEDE"]
 	_, replaces := g.attributes["REPLACE"]
 	g.replaces = g.exclusive || supersedes || replaces || g.attributes["SUPERSEDE_SIGN"] != ""
@@ -144,6 +146,8 @@ func squeezed(text string) string { return strings.ToUpper(strings.ReplaceAll(te
 
 // licenseKey matches the signature of old lines, which has no name.
 var licenseKey = regexp.MustCompile(`^(?:\d|[0-9A-Za-z+*=]*\d|[A-Fa-f]{12,}$)`)
+
+var paddedText = regexp.MustCompile(`(?i) (VENDOR_STRING|options)="( |[^"]* ")`)
 
 // oldText matches the signature of an old line and the vendor's text after it.
 var oldText = regexp.MustCompile(`^[^"=]* ([^\s"=]+) +"([^"]*)"`)

@@ -244,6 +244,7 @@ func Read(files []File, o Options) (*Plan, error) {
 	if err := r.makeProducts(); err != nil {
 		return nil, err
 	}
+	r.noteSplitSeats()
 	r.plan.Groups = r.groups.sorted()
 	slices.SortStableFunc(r.plan.Notes, func(a, b Note) int { return cmp.Or(order[a.File]-order[b.File], a.Line-b.Line) })
 	return &r.plan, nil

@@ -154,6 +154,24 @@ func weightsUntil(end string, weights []weight, id func(name string) string) (li
 // OnlyWeights reports whether a license has no seats, but the weights of tokens that end with it.
 func (l License) OnlyWeights() bool { return l.Seats+l.Overage == 0 && len(l.Weights) > 0 }
 
+// noteSplitSeats notes the lines of packages that have seats of a feature beside another pool. The license manager may
+// have counted those together.
+func (r *reader) noteSplitSeats() {
+	pools := map[string]int{}
+	for _, p := range r.plan.Products {
+		if len(p.Licenses) > 0 {
+			pools[lower(cmp.Or(p.Component, p.Name))]++
+		}
+	}
+	for _, p := range r.plan.Products {
+		for _, l := range p.Licenses {
+			if pools[lower(p.Component)] > 1 {
+				r.note(l.Source, Differs, "some of its components have other seats too, and one checkout takes all of its seats from one pool")
+			}
+		}
+	}
+}
+
 // linkPools tells each feature which lines of other pools it draws on.
 func (r *reader) linkPools() {
 	for _, f := range r.sortedFeatures() {

@@ -155,6 +155,8 @@ func (r *reader) noteAttributes(g *grant) {
 		case name == "VENDOR_STRING", name == "OPTIONS":
 			if value != "" && g.texts() == nil {
 				r.note(g.Place, NoCounterpart, "%s: the attributes of a license have %d bytes at most", name, core.MaxAttributeBytes)
+			} else if g.padded {
+				r.note(g.Place, Differs, "%s: the attribute has no spaces at its ends", name)
 			}
 		case name == "OVERDRAFT", name == "SOFT_LIMIT":
 			r.note(g.Place, Differs, "%s: the seats beyond it are overage, free until the vendor sets a price", name)
@@ -169,7 +171,7 @@ var AttributeNames = []string{"options", "vendor_string"}
 func (g *grant) texts() map[string]string {
 	texts := map[string]string{}
 	for _, name := range AttributeNames {
-		if value := g.attributes[strings.ToUpper(name)]; value != "" {
+		if value := strings.TrimSpace(g.attributes[strings.ToUpper(name)]); value != "" {
 			texts[name] = value
 		}
 	}
