@@ -82,7 +82,7 @@ func TestSuccessorInheritsWhatItsRequestOmits(t *testing.T) {
 		annulled                   bool
 	}{
 		{weights: true, attributes: true, share: true},
-		{sent: []string{"/add_on", "true", "/contract/start_date", `"2091-06-01"`, "/contract/end_date", `"2091-12-31"`}, weights: true, share: true},
+		{sent: []string{"/add_on", "true", "/contract/start_date", `"2091-06-01"`, "/contract/end_date", `"2091-12-31"`}, share: true},
 		{sent: []string{"/add_on", "true", "/contract/start_date", `"2091-06-01"`}, weights: true, attributes: true, share: true},
 		{sent: []string{"/entitlement/weights", weights}, weights: true, attributes: true, share: true},
 		{sent: []string{"/add_on", "true", "/contract/start_date", `"2091-06-01"`}, share: true}, // into that successor

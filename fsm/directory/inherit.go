@@ -17,17 +17,15 @@ func (s *state) inherit(c *GenerateLicense) {
 		return
 	}
 	own, its := &c.Terms.Seats, last.Terms.Seats
-	if c.Without&(license.AmendShare|license.AmendWeights) == 0 && its.Weights != "" {
+	if c.Without&license.AmendShare == 0 && its.Weights != "" && (c.Terms.AddOn || c.Without&license.AmendWeights == 0) {
 		own.Share = cmp.Or(own.Share, its.Share)
 	}
-	// The terms of a main license in force hold for an add-on anyway. Its copies are for the time after, and must neither
-	// override a successor's nor get the request refused.
+	// The terms of a main license in force hold for an add-on anyway. It gets copies only if it is sold for days that no
+	// main license has, and if they don't get the request refused.
 	if c.Terms.AddOn {
-		if s.superseded(last, &last.Terms) {
+		end := last.Terms.EndMillis
+		if s.lastsUntil(&last.Terms, end) || c.Terms.EndMillis != 0 && c.Terms.EndMillis <= end || s.superseded(last, &last.Terms) {
 			return
-		}
-		if end := last.Terms.EndMillis; s.lastsUntil(&last.Terms, end) || !s.lastsUntil(&c.Terms, end) {
-			its.Attributes = ""
 		}
 		with := c.Terms
 		with.Seats.Weights = its.Weights

@@ -92,7 +92,8 @@ func (s *state) refuseAmendment(l *License, terms *license.Contract) *LicenseRes
 	if heavier, missing := terms.Seats.Weights.Above(l.Terms.Seats.Weights); heavier+missing != "" && !unused && l.priced() {
 		return refuseLicense(core.InvalidField, core.WhyWeightsFixed.In("entitlement/weights", cmp.Or(heavier, missing)))
 	}
-	if was := &l.Terms.Seats; was.Weights != "" && !terms.Seats.Share.Covers(was.Share) && !unused && l.priced() {
+	weighs := func(o *License) bool { return o.Terms.Seats.Weights != "" && (o == l || l.Terms.AddOn && !o.over()) }
+	if !terms.Seats.Share.Covers(l.Terms.Seats.Share) && !unused && l.priced() && slices.ContainsFunc(s.licenses.beside(l), weighs) {
 		return refuseLicense(core.InvalidField, core.WhySharingFixed.In("entitlement/seat_terms/share"))
 	}
 	ends := terms.EndMillis != 0 && terms.EndMillis != l.Terms.EndMillis

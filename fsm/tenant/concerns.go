@@ -195,9 +195,11 @@ func (l *supply) revokedLately(now int64) bool {
 		!slices.ContainsFunc(l.pool.force, func(other *supply) bool { return other.AddOn == l.AddOn && other.number > l.number })
 }
 
-// lapsed reports whether a license has ended in the last days, and none in force serves its product.
+// lapsed reports whether a license has ended in the last days, and no other for its product has run since.
 func (l *supply) lapsed(now int64) bool {
-	serves := func(other *supply) bool { return other.VendorID == l.VendorID && other.inForce(now) }
+	serves := func(other *supply) bool {
+		return other.VendorID == l.VendorID && other.StartMillis <= now && (!other.over(now) || other.endMillis() > l.endMillis())
+	}
 	return l.pool.pooled && l.over(now) && l.endMillis() >= l.StartMillis && now-l.endMillis() < core.ExpiredDays*millisPerDay &&
 		!slices.ContainsFunc(l.pool.supplies, serves) && !slices.ContainsFunc(l.tenant.weighing[l.ProductID], serves)
 }

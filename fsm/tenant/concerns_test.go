@@ -370,6 +370,9 @@ func TestExpiryIsShownUntilItIsReplacedOrOld(t *testing.T) {
 		require.Zero(t, seats()[0].Commit)
 		if replaced {
 			d.provide("new", 5, 0, from(midnight+day))
+			d.provide("new", 5, 0, licensedStatus(core.LicenseSuspended))
+			require.Empty(t, seats(), "it was renewed")
+			d.provide("new", 5, 0, licensedStatus(core.LicenseProvisioned))
 		} else {
 			d.pass(6 * day)
 		}

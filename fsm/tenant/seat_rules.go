@@ -65,7 +65,7 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 	old := t.seats.rules[r.ProductID]
 	switch known := s.known(t, r.ProductID); {
-	case known != r.ProductID && !r.Empty(): // they would hold for no checkout
+	case old == nil && !r.Empty() && known != r.ProductID: // they would hold for no checkout
 		return core.WhySpelled.In("product_id", known)
 	case len(r.Rules) > core.MaxSeatRules:
 		return core.WhyTooMany.In("rules", core.MaxSeatRules)

@@ -262,7 +262,8 @@ func (o *lookout) raise(f *license.Alert) bool {
 	if !rules.Wants(f.Rule) || f.LastMillis < o.latest-recentMillis {
 		return false
 	}
-	if same := sameCause(o.raised, f); same != nil {
+	// Format 2 can't tell a fleet's key from a workstation's, so each key has its own.
+	if same := sameCause(o.raised, f); same != nil && (o.Format() >= 3 || !f.Rule.OfKey() || same.KeyID == f.KeyID) {
 		absorb(same, f)
 		return true
 	}
