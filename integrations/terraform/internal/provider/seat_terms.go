@@ -78,7 +78,11 @@ func putSeatTerms(ctx context.Context, api *client.Client, c change[seatTermsMod
 		return err
 	}
 	if terms := m.amendment(new(seatTermsModel).take(l.Entitlement.SeatTerms)); terms != (mgmt.NewSeatTerms{}) {
-		if c.state == nil && l.Entitlement.SeatTerms != (mgmt.SeatTerms{}) {
+		others := l.Entitlement.SeatTerms
+		if terms.Share == "" { // it stays, as when it is inherited from a suite
+			others.Share = ""
+		}
+		if c.state == nil && others != (mgmt.SeatTerms{}) {
 			return errExists("this license has other seat terms", id)
 		}
 		if _, err := api.AmendLicense(ctx, id, mgmt.LicenseChange{Entitlement: mgmt.LicenseChangeEntitlement{SeatTerms: terms}}); err != nil {
