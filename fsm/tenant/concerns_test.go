@@ -80,7 +80,7 @@ func TestConcernsOfManyLicenses(t *testing.T) {
 	require.Equal(t, core.OK, codeOf(t, r.apply(encode(license.OpLicenses.Op, "acme", 1, put))[0]))
 	require.Len(t, r.concerns("acme", "", r.now), 500)
 	require.Len(t, r.concerns("", "vector", r.now), 500)
-	require.Empty(t, r.concerns("acme", "", r.now+hour), "they are over")
+	require.Empty(t, r.concerns("acme", "", r.now+hour+7*oneDay), "they are long over")
 }
 
 // TestLastDay adds up the licenses' hours, and goes on where the machine's clock stands still.
@@ -136,8 +136,10 @@ func TestContractsThatEndAreConcerns(t *testing.T) {
 	}
 	suspended := ends("suspended", 0)
 	suspended.EndMillis, suspended.Unusable = 0, core.CauseSuspended
+	over := ends("over", 0)
+	over.EndMillis, over.Unusable = 0, core.CauseExpired
 	want := []license.Concern{
-		ends("last", 1), ends("week", 7*oneDay), ends("longer", 7*oneDay+1), ends("month", 30*oneDay), ends("renews", 2*oneDay), suspended,
+		over, ends("last", 1), ends("week", 7*oneDay), ends("longer", 7*oneDay+1), ends("month", 30*oneDay), ends("renews", 2*oneDay), suspended,
 		ends("rival", 10*oneDay), ends("canceled", 10*oneDay),
 	}
 	require.Equal(t, want, o.concerns("acme", "", o.now))
@@ -206,9 +208,10 @@ func TestRequestIsAConcernUntilAWeekAfterItsAnswer(t *testing.T) {
 	passed(o, license.OpWithdrawRequest, &license.WithdrawRequest{By: platform, LicenseID: "lic-c"})
 	want[0].Request, want[0].RequestMillis, want[0].CommitQty = license.RequestGranted, o.now, 4
 	want[1].Request, want[1].RequestMillis = license.RequestDeclined, o.now
-	require.Empty(t, o.concerns("", "vector", o.now+1))
-	require.Equal(t, want[:2], o.concerns("acme", "", o.now+7*oneDay-1))
-	require.Empty(t, o.concerns("acme", "", o.now+7*oneDay))
+	want[2] = license.Concern{TenantID: "acme", LicenseID: "lic-d", VendorID: "vector", Product: "D", Total: 9, Unusable: core.CauseExpired}
+	require.Equal(t, want[2:3], o.concerns("", "vector", o.now+1))
+	require.Equal(t, want[:3], o.concerns("acme", "", o.now+7*oneDay-1))
+	require.Equal(t, want[2:3], o.concerns("acme", "", o.now+7*oneDay))
 }
 
 func TestRaiseIsAConcernUntilItCounts(t *testing.T) {
