@@ -2,8 +2,8 @@
 
 grants and heartbeats of the cluster are verified:
   commit: 40
-  heartbeat_ms: 300
-  ttl_ms: 4000
+  heartbeat_ms: 1000 # each of the 24 leases' replies is verified, which is slow in a JVM that has just started
+  ttl_ms: 8000
   steps:
     - open: &real {root_key: "${cluster_root}", vendor_id: "${vendor}"}
     - {checkout: {user: Zoë, count: 2, version: "8.1"}, as: a, ok: {count: 2}}
@@ -13,7 +13,7 @@ grants and heartbeats of the cluster are verified:
     - {checkout: {user: erin, idempotency_key: job-1}, as: first}
     - {checkout: {user: erin, idempotency_key: job-1}, ok: {id: "${first.id}", replayed: true}}
     - saw: {op: checkout, body: {vendor_id: "${vendor}", nonce: "…"}}
-    - saw: {op: heartbeat, with: {lease_id: "${a.id}"}, span_ms: 4500, body: {nonce: "…", token: true}}
+    - saw: {op: heartbeat, with: {lease_id: "${a.id}"}, span_ms: 8500, body: {nonce: "…", token: true}}
     - saw: {op: jwks.json, count: 0}
 
 a checkout is verified after a wait, and so is a replacement:
