@@ -397,7 +397,7 @@ func (j *judge) dashboards() {
 }
 
 func (j *judge) monday() {
-	f := j.figures("monday")
+	f := j.figuresWith("neighbor_p99_ratio")
 	j.row("Monday morning: refused", "0",
 		fmt.Sprintf("%.0f, with %s checkouts and %.0f single sign-ons", f["refused"], thousands(f["checkouts"]), f["sign_ons"]), f != nil, f["refused"] == 0)
 	j.row("Monday morning: a neighbor's p99, against before", "≤ 2 ×",

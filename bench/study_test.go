@@ -104,6 +104,7 @@ func TestMonday(t *testing.T) {
 	f := report.Results[2].Figures
 	require.Equal(t, []float64{50, 70, scrapes}, []float64{f["checkouts"], f["sign_ons"], f["scrapes"]})
 	require.Positive(t, f["neighbor_p99_ratio"])
+	require.Contains(t, report.judge(), Goal{Measure: "Monday morning: refused", Goal: "0", Figure: "0, with 50 checkouts and 70 single sign-ons", Verdict: met})
 }
 
 // TestStudies runs small versions of the studies and checks their figures.
