@@ -10,13 +10,13 @@ import (
 
 // What an operation and a node's company cost, as measured on two cores; see docs/reference/scale.md.
 const (
-	leaderMicros   = 61.5 // of processor time, for a checkout or a return at full load
-	followerMicros = 10.0 // likewise, at each of two followers
+	leaderMicros   = 49.1 // of processor time, for a checkout or a return at full load
+	followerMicros = 8.3  // likewise, at each of two followers
 	// aloneShare and peerShare are what an idle node uses of a core: by itself, and for each other node.
 	aloneShare = 0.013
 	peerShare  = 0.0011
 	// groupRate is the most that one group commits in a second, in batches.
-	groupRate = 115_000
+	groupRate = 155_000
 	// usable is the share of the processors that may be busy before latency grows.
 	usable = 0.75
 )
