@@ -52,9 +52,6 @@ func findWeight(list []Weight, product core.ProductID) (int, bool) {
 
 // Above returns a product that takes more units than it does by others, and one of theirs that is missing; "": none.
 func (w Weights) Above(others Weights) (heavier, missing core.ProductID) {
-	if w == others { // as with most add-ons
-		return "", ""
-	}
 	list := w.List()
 	for _, other := range others.List() {
 		if at, found := findWeight(list, other.ProductID); !found {
