@@ -3,6 +3,7 @@
 import asyncio
 import socket
 import ssl
+import time
 import traceback
 from datetime import datetime
 
@@ -79,6 +80,21 @@ def test_a_refused_login_is_not_repeated_for_each_call_of_a_batch(server, proxie
     errors = proxied._session.submit(three).result(PATIENCE)
     assert [(e.unknown, "HTTP 407" in str(e)) for e in errors] == [(False, True)] * 3
     assert len(server.requests) == 1
+
+
+def test_a_process_that_stalls_past_the_timeout_knows_that_nothing_was_sent(connect, monkeypatch):
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        monkeypatch.setenv("https_proxy", f"127.0.0.1:{silent.getsockname()[1]}")
+        client = connect(server_url="https://acme.invalid", timeout=0.3)
+
+        async def stalled(worker):
+            request = {"product_id": None, "vendor_id": None, "user": "alice"}
+            asyncio.get_running_loop().call_later(0.1, time.sleep, 0.5)
+            await worker.keeper.checkout(client._prepare(request, None, 0))
+
+        with pytest.raises(cl.UnfinishedError) as caught:
+            client._session.submit(stalled).result(PATIENCE)
+    assert not caught.value.unknown
 
 
 def test_a_refused_login_ends_a_wait_that_has_a_place(server, proxied):

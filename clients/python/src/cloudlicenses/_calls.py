@@ -7,7 +7,7 @@ import copy
 import math
 import time
 from collections import deque
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from . import _proxy, _wire
@@ -46,6 +46,12 @@ class _Waiter:
     deadline: float
     outcome: asyncio.Future[Answer[Any] | Failure | None]  # None: it was never sent
     departed: bool = False
+    timer: asyncio.TimerHandle = field(init=False)
+
+    def __post_init__(self) -> None:
+        # A little late, so that a batch with the same deadline can say what became of it.
+        delay = self.deadline - time.monotonic() + 0.1
+        self.timer = self.outcome.get_loop().call_later(delay, self.expire)
 
     def settle(self, outcome: Answer[Any] | Failure | None) -> None:
         if not self.outcome.done():
@@ -129,15 +135,13 @@ class Caller:
         else:
             self._gathering.append(waiter)
             self._gatherer = self._gatherer or loop.create_task(self._gather())
-        # A little late, so that a request with the same deadline can say what became of it.
-        timer = loop.call_later(deadline - time.monotonic() + 0.1, waiter.expire)
         try:
             return await waiter.outcome
         except asyncio.CancelledError:
             call.unknown |= waiter.departed
             raise
         finally:
-            timer.cancel()
+            waiter.timer.cancel()
 
     def _launch_singles(self) -> None:
         while self._singles and len(self._flights) < _MOST_REQUESTS:
@@ -165,6 +169,9 @@ class Caller:
         flight = asyncio.ensure_future(self._fly(group))
         self._flights.add(flight)
         flight.add_done_callback(self._landed)
+        if len(group) == 1:  # its request ends at the deadline, and knows whether it was sent
+            group[0].timer.cancel()
+            flight.add_done_callback(lambda _: group[0].expire())
         return flight
 
     def _landed(self, flight: asyncio.Task[None]) -> None:

@@ -46,17 +46,19 @@ final class Exchange {
     return sent;
   }
 
-  /** The request got no further than the relay or the proxy. */
+  /** The request got no further than the proxy. */
   synchronized void unsent() {
     sent = false;
   }
 
-  private synchronized boolean maySend() {
+  /** Counts the request as sent, unless it has ended. */
+  synchronized boolean maySend() {
     sent |= !over;
     return !over;
   }
 
-  void addBody(HttpRequest.Builder request) {
+  /** With {@code relayDecides}, the body is not sent until the relay passes it on. */
+  void addBody(HttpRequest.Builder request, boolean relayDecides) {
     if (deletes) {
       request.DELETE();
     }
@@ -67,7 +69,7 @@ final class Exchange {
     // HttpClient subscribes once it is connected and the handshake is done.
     Flow.Publisher<ByteBuffer> watched =
         subscriber -> {
-          if (maySend()) {
+          if (relayDecides || maySend()) {
             HttpRequest.BodyPublishers.ofByteArray(bytes).subscribe(subscriber);
           } else {
             HttpRequest.BodyPublishers.noBody().subscribe(subscriber);

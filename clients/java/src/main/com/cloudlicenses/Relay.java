@@ -14,6 +14,7 @@ import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,9 +41,13 @@ final class Relay implements Closeable {
    */
   static final String TICKET_HEADER = "Proxy-Ticket";
 
+  /** Names a request without TLS, which HttpClient hands over before the relay is connected. */
+  static final String EXCHANGE_HEADER = "Proxy-Exchange";
+
   private static final int MAX_HEAD = 16 << 10;
   private static final int HEAD_TIMEOUT_MILLIS = 10_000;
   private static final Pattern LENGTH = Pattern.compile("(?i)\r\nContent-Length: (\\d{1,9})\r\n");
+  private static final Pattern EXCHANGE = Pattern.compile("\r\n" + EXCHANGE_HEADER + ": (\\S+)");
   private static final Pattern STATUS = Pattern.compile("HTTP/1\\.\\d (\\d{3})");
 
   /** Keeps other processes of this machine out. */
@@ -56,6 +61,7 @@ final class Relay implements Closeable {
   private final Executor workers;
   private final ServerSocket listener;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+  private final Map<String, Exchange> expected = new ConcurrentHashMap<>();
   private volatile IOException failure;
 
   Relay(
@@ -84,6 +90,17 @@ final class Relay implements Closeable {
   /** Returns why the latest connection to the node failed, or null if it did not. */
   IOException failure() {
     return failure;
+  }
+
+  /** Returns the value of {@link #EXCHANGE_HEADER} for a request. */
+  String expect(Exchange exchange) {
+    String name = UUID.randomUUID().toString();
+    expected.put(name, exchange);
+    return name;
+  }
+
+  void forget(Exchange exchange) {
+    expected.values().remove(exchange);
   }
 
   boolean isClosed() {
@@ -131,7 +148,13 @@ final class Relay implements Closeable {
       } else {
         workers.execute(() -> copyReplies(server, client));
         for (; !isClosed(); head = readHead(in)) {
-          send(server, head.replace(ticketLine, plainLines) + readBody(head, in));
+          String body = readBody(head, in);
+          Matcher name = EXCHANGE.matcher(head);
+          Exchange exchange = name.find() ? expected.get(name.group(1)) : null;
+          if (exchange == null || !exchange.maySend()) {
+            return; // its caller was told that it was not sent
+          }
+          send(server, name.replaceFirst("").replace(ticketLine, plainLines) + body);
         }
       }
     } catch (IOException e) {

@@ -106,9 +106,12 @@ final class Transport {
         retire(route, link); // or every further attempt would use the same silent connection
       }
       throw e;
+    } finally {
+      if (relay != null) {
+        relay.forget(exchange);
+      }
     }
     if (relay != null && reply.headers().allValues(Relay.TICKET_HEADER).contains(relay.ticket)) {
-      exchange.unsent();
       IOException beyond = relay.failure();
       throw beyond != null ? beyond : new ConnectException();
     }
@@ -143,7 +146,11 @@ final class Transport {
     if (exchange.idempotencyKey != null) {
       request.header("Idempotency-Key", exchange.idempotencyKey);
     }
-    exchange.addBody(request);
+    boolean relayDecides = relay != null && !secure;
+    if (relayDecides) {
+      request.header(Relay.EXCHANGE_HEADER, relay.expect(exchange));
+    }
+    exchange.addBody(request, relayDecides);
     return request.build();
   }
 

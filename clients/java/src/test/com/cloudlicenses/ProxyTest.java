@@ -100,6 +100,23 @@ class ProxyTest {
   }
 
   @Test
+  void nothingIsSentWhileTheProxyTakesNoConnection() throws Exception {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    try (ServerSocket proxy = new ServerSocket(0, 1, loopback);
+        Socket first = new Socket(loopback, proxy.getLocalPort());
+        Socket second = new Socket(loopback, proxy.getLocalPort())) {
+      assertTrue(first.isConnected() && second.isConnected(), "they fill the backlog");
+      LicenseClient.Builder options = FakeServer.options("http://acme.licenses.test");
+      options.environment = Map.of("http_proxy", "127.0.0.1:" + proxy.getLocalPort());
+      try (LicenseClient client = options.timeout(Duration.ofSeconds(1)).build()) {
+        assertFalse(
+            assertThrows(UnfinishedException.class, () -> client.checkout("alice"))
+                .isOutcomeUnknown());
+      }
+    }
+  }
+
+  @Test
   void aRefusalEndsAWaitThatHasAPlace() throws Exception {
     try (FakeServer proxy = new FakeServer()) {
       proxy.answers.put(
