@@ -205,6 +205,40 @@ func TestMistakenDeactivationIsUndone(t *testing.T) {
 	require.Empty(t, d.gets(sam))
 }
 
+func TestLoginNameIsThePerson(t *testing.T) {
+	d := withGroups(t, license.UnknownAllow)
+	p := providedUser(1)
+	says := func(login string, inactive bool) {
+		p.Profile.UserName, p.Profile.Inactive = login, inactive
+		p.Profile.Revision, p.Create = carryOut(d, license.OpProvideUser, p).Items[0].Profile.Revision, false
+		d.reopen()
+	}
+	join := func(group string) {
+		carryOut(d, license.OpProvideGroup, &license.ProvideGroup{By: platform, ID: group, Create: true, Name: group, Add: []core.UserID{p.ID}, Stated: true})
+	}
+	says("ESchmidt", false)
+	join("eng")
+	require.Equal(t, "cadsim", d.gets("eschmidt"))
+	says("deleted-eschmidt", true)
+	require.Empty(t, d.gets("eschmidt")+d.gets("deleted-eschmidt"))
+	says("eschmidt", false)
+	require.Equal(t, "cadsim", d.gets("eschmidt"))
+
+	carryOut(d, license.OpOffboard, &license.Offboard{By: platform, Names: []string{p.Email}})
+	require.Empty(t, d.gets("eschmidt"))
+	carryOut(d, license.OpUpdateUser, &license.UpdateUser{By: platform, ID: p.ID, Status: core.UserActive})
+	join("contractors")
+	require.Equal(t, "sim", d.gets("eschmidt"))
+	says("emeier", false)
+	require.Equal(t, []string{"", "sim", "cad"}, []string{d.gets("eschmidt"), d.gets("emeier"), d.gets("jenkins")})
+	carryOut(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: p.ID})
+	require.Empty(t, d.gets("emeier"), "the exclusion stays")
+
+	p = providedUser(2)
+	says("deleted-eschmidt", false)
+	require.Equal(t, "cad", d.gets("deleted-eschmidt"), "the name has gone to somebody else")
+}
+
 func TestSuccessorInheritsNothing(t *testing.T) {
 	d := withProvider(t)
 	d.user("sam", core.RoleAdmin)

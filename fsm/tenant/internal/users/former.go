@@ -20,7 +20,7 @@ const (
 	actionUserOffboard = "user.offboard"
 )
 
-// former is an address that a user has lost, or whose checkouts are barred.
+// former is an address or a login name that a user has lost, or whose checkouts are barred.
 type former struct {
 	formerRecord
 	sequence uint64
@@ -56,7 +56,7 @@ func (t *formerTable) count(f *former, sign int) {
 
 // former returns nil for an address of which nothing is remembered.
 func (t *Table) former(email string) *former {
-	if len(t.formers.order) == 0 || !strings.Contains(email, "@") {
+	if len(t.formers.order) == 0 {
 		return nil
 	}
 	return t.formers.byEmail[sha256.Sum256([]byte(email))]
@@ -92,6 +92,34 @@ func (t *Txn) rememberRemoved(u *user) {
 	t.remember(u.User.Email, func(f *formerRecord) {
 		f.Groups, f.Removed, f.Issuer, f.Identity = groups, u.User.ID, u.Identity.Issuer, u.Identity.sum()
 	})
+	t.rememberLogin(t.Users.login(u), groups)
+}
+
+// login returns the provider's name for a user, if it is nobody's address; else "". Checkouts under it are that user's.
+func (t *Table) login(u *user) string {
+	if name := core.LowerName(u.Profile.UserName); t.byEmail[name] == nil {
+		return name
+	}
+	return ""
+}
+
+// rememberLogin keeps the exclusions in force for a login name that a user loses.
+func (t *Txn) rememberLogin(name string, groups []string) {
+	if name != "" && (len(groups) > 0 || t.Users.former(name) != nil) {
+		t.remember(name, func(f *formerRecord) { f.Groups = groups })
+	}
+}
+
+// followLogin passes a user's bar on to a new login name.
+func (t *Txn) followLogin(u *user, old string) {
+	if name := t.Users.login(u); name != old {
+		if old != "" {
+			t.rememberLogin(old, t.lastGroups(u))
+		}
+		if name != "" {
+			t.bar(t.Users.Barred(u.User.Email), name)
+		}
+	}
 }
 
 // removed reports whether a person without a user had one, or has left. Somebody else at the same provider may have the address by now.
@@ -100,12 +128,16 @@ func (t *Table) removed(email string, identity identityRecord) bool {
 	return t.formers.byIdentity[identity.sum()] > 0 || f != nil && (f.Removed != "" || f.Barred) && f.Issuer != identity.Issuer
 }
 
-// addresses returns a user's address, and the earlier ones that no other user has, or was removed with.
+// addresses returns a user's address and login name, and the earlier addresses that no other user has, or was removed with.
 func (t *Table) addresses(u *user) []string {
-	return append(slices.DeleteFunc(slices.Clone(u.Earlier), func(email string) bool {
+	all := slices.DeleteFunc(slices.Clone(u.Earlier), func(email string) bool {
 		f := t.former(email)
-		return t.byEmail[email] != nil || f != nil && f.Removed != ""
-	}), u.User.Email)
+		return t.byEmail[email] != nil || t.byUserName[email] != nil || f != nil && f.Removed != ""
+	})
+	if name := t.login(u); name != "" {
+		all = append(all, name)
+	}
+	return append(all, u.User.Email)
 }
 
 // bar bars or allows checkouts under some addresses, and reports whether that is a change.
@@ -171,8 +203,10 @@ func (t *Txn) readdress(u *user, email, actor, address string) {
 	t.auditUser(actionUserUpdate, audit.Success, actor, address, u)
 }
 
-// named returns the user with an address or id, or nil.
-func (t *Table) named(name string) *user { return cmp.Or(t.byEmail[name], t.byID[core.UserID(name)]) }
+// named returns the user with an address, id or login name, or nil.
+func (t *Table) named(name string) *user {
+	return cmp.Or(t.byEmail[name], t.byID[core.UserID(name)], t.byUserName[name])
+}
 
 // NamesOf returns some names of a person, and with them the id and all addresses of their user, sorted.
 func (t *Table) NamesOf(names []string) []string {
@@ -255,7 +289,7 @@ func (t *Txn) Offboard(by *license.By, actor string, names []string) (code core.
 		}
 	}
 	for _, name := range names {
-		if strings.Contains(name, "@") && t.bar(true, name) {
+		if (strings.Contains(name, "@") || t.Users.byUserName[name] != nil) && t.bar(true, name) {
 			t.Audit(&license.Audit{Action: actionUserOffboard, Result: audit.Success, User: name, Actor: actor, Address: by.Address})
 		}
 	}

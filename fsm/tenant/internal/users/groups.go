@@ -1,6 +1,7 @@
 package users
 
 import (
+	"cmp"
 	"hash/crc32"
 	"slices"
 
@@ -28,9 +29,12 @@ const (
 	Inside
 )
 
-// Membership returns whether an address is in one of some groups of the provider.
+// Membership returns whether an address or a login name is in one of some groups of the provider.
 func (t *Table) Membership(email string, groups []string) (m Membership) {
-	u, unknown := t.byEmail[email], false
+	u, unknown := cmp.Or(t.byEmail[email], t.byUserName[email]), false
+	if u != nil {
+		email = u.User.Email
+	}
 	for _, name := range groups {
 		one, known := t.stated(u, name)
 		m, unknown = max(m, one), unknown || !known

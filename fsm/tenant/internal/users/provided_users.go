@@ -113,6 +113,7 @@ func (t *Txn) applyProvideUser(p *license.ProvideUser) (*license.ProvidedUsers, 
 	if r, err := t.followStatus(u, p); err != nil || r != nil {
 		return r, err
 	}
+	login := t.Users.login(u)
 	if u.User.Email != p.Email {
 		t.readdress(u, p.Email, actor, p.By.Address)
 	} else if !created && u.Profile.Inactive == inactive {
@@ -122,6 +123,7 @@ func (t *Txn) applyProvideUser(p *license.ProvideUser) (*license.ProvidedUsers, 
 	u.Profile, u.User.Provisioned = p.Profile, true
 	u.Profile.Inactive, u.Profile.Revision, u.Profile.ModifiedMillis = inactive, p.Profile.Revision+1, t.Now
 	t.Users.indexProfile(u, true)
+	t.followLogin(u, login)
 	if u.User.Role != core.RoleOwner {
 		u.User.Name = p.Name
 	}
