@@ -215,6 +215,7 @@ var Words = map[core.Why]string{
 	core.WhyRecounting:       "the product's seat rules have just changed, and its leases are being counted",
 	core.WhySeatsKept:        "the free seats are kept for those who wait in the queue",
 	core.WhySeatsReserved:    "the free seats are reserved for others",
+	core.WhyOverhang:         "leases of %s from an earlier license are still running, and count against the free seats until they end",
 	core.WhySeatsLinger:      "the free seats linger for their last users, for %s seconds after each return",
 	core.WhyNeverEnough:      "waiting would not help: the license has fewer seats than were asked for, apart from those that are borrowed or reserved for others. Overage counts only with allow_overage, and within the caps",
 	core.WhyQueueFull:        "no seat is free, and the license's queue is full",

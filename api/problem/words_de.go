@@ -212,6 +212,7 @@ var germanWords = map[core.Why]string{
 	core.WhyRecounting:       "die Platzregeln des Produkts wurden gerade geändert, und seine Belegungen werden neu gezählt",
 	core.WhySeatsKept:        "die freien Plätze sind den Wartenden vorbehalten",
 	core.WhySeatsReserved:    "die freien Plätze sind für andere reserviert",
+	core.WhyOverhang:         "%s läuft noch unter einer früheren Lizenz; diese Plätze werden bis zu ihrer Freigabe auf die freien angerechnet",
 	core.WhySeatsLinger:      "die freien Plätze werden nach jeder Freigabe %s Sekunden für ihre letzten Benutzer freigehalten",
 	core.WhyNeverEnough:      "Warten hilft nicht: Ohne ausgeliehene und für andere reservierte Plätze hat die Lizenz weniger als angefragt. Mehrnutzung zählt nur, wenn sie erlaubt ist, und bis zu den Obergrenzen",
 	core.WhyQueueFull:        "kein Platz ist frei, und die Warteschlange der Lizenz ist voll",

@@ -254,6 +254,7 @@ func (m *Machine) auditRelease(l *lease, actor string) {
 func (m *Machine) endLease(l *lease, reason core.EndReason) {
 	s, p := m.state, l.pool
 	t := p.tenant
+	m.stirSiblings(l)
 	m.unseat(l)
 	m.occupy(l, -1)
 	m.stir(p)

@@ -89,7 +89,7 @@ func (m *Machine) allKept(p *pool, w *want, kept []*supply) bool {
 }
 
 // keepFor keeps for a ticket what it waits for: room under a limit, or the free seats that it can use. Nothing is kept
-// while it depends on seats that linger for hours.
+// while it depends on seats that linger for hours, or on leases in another pool.
 func (m *Machine) keepFor(p *pool, w *want, q *quote, kept *ahead) {
 	gone := int64(0)
 	if int64(p.lingerSeconds()) > int64(core.MaxWait.Seconds()) {
@@ -98,7 +98,7 @@ func (m *Machine) keepFor(p *pool, w *want, q *quote, kept *ahead) {
 			gone -= own.Commit
 		}
 	}
-	if len(q.licenses) == 0 || !m.withinReach(p, w, q, gone) {
+	if len(q.licenses) == 0 || q.overhung || !m.withinReach(p, w, q, gone) {
 		return
 	}
 	if q.limited() {

@@ -78,6 +78,7 @@ type quote struct {
 	fit      fit
 	licenses []*supply // that may serve it
 	over     tallyKey  // the limit that refuses it
+	overhung bool      // it is refused for leases in another pool
 	code     core.Code
 	detail   string
 }
@@ -183,6 +184,11 @@ func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 			q.code, q.detail = core.LicenseUnavailable, cmp.Or(q.detail, core.WhyNoneToBorrow.Text())
 		}
 		return q.refused(q.code, q.detail)
+	}
+	if p.keepsForOverhang(q.product(p), n, own) {
+		q = q.refused(core.LicenseUnavailable, core.WhyOverhang.Text(q.product(p)))
+		q.overhung = true
+		return q
 	}
 	q.stakes = m.state.stakesFor(q.licenses, core.Pool{Commit: q.commit, Overage: q.overage}, own, before)
 	p.beginShare(w, &q)

@@ -226,6 +226,7 @@ const (
 	WhySharingFixed     Why = "sharing_fixed"
 	WhySpelled          Why = "spelled"   // the product
 	WhyNoWeight         Why = "no_weight" // the product
+	WhyOverhang         Why = "overhang"  // the product
 	WhySeatsKept        Why = "seats_kept"
 	WhySeatsReserved    Why = "seats_reserved"
 	WhySeatsLinger      Why = "seats_linger" // for how many seconds

@@ -161,6 +161,10 @@ func (w *world) room(p *program, product core.ProductID) (r room) {
 	}
 	r.kept = sum(holds) + w.reserved(product, leases, p.person())
 	r.committed, r.all = r.unused-r.kept, r.all-r.kept
+	if beyond := w.beyondOtherPools(r.product, product); beyond > 0 {
+		r.all -= beyond * w.takes(p, product).Units
+		r.committed = min(r.committed, r.all)
+	}
 	for _, rule := range w.rulesFor(product, license.RuleMax, p.person()) {
 		u, held := w.under(rule, p.person(), product, leases, holds)
 		left := rule.Number - u.all - held
@@ -314,15 +318,14 @@ func (w *world) judgeGrant(p *program) {
 			w.broken("S1", "a grant exceeds its license", "%+v of %s", u, l)
 		}
 	}
-	var live, bought int64
+	live, bought := int64(0), w.bought(product)
 	for _, l := range w.pools[product] {
-		if live += by[l.ID].all; l.inForce(w.now) {
-			bought += l.Total
-		}
+		live += by[l.ID].all
 	}
 	if own(lease) > 0 && live > bought {
 		w.broken("S1", "a grant exceeds what was bought", "%d seats of %s are in use, and %d are licensed", live, product, bought)
 	}
+	w.judgeAllPools(p)
 	for _, rule := range w.rulesFor(product, license.RuleMax, p.person()) {
 		if u, _ := w.under(rule, p.person(), product, w.seen.leases, nil); own(lease) > 0 && u.all > rule.Number {
 			w.broken("S1", "a grant exceeds a max", "%d seats under %+v", u.all, rule)

@@ -180,6 +180,52 @@ func (w *world) withinOwnLimits(p *program, pool core.ProductID, holds []license
 	})
 }
 
+// beyondOtherPools returns the most seats of a product that run in other pools than one, where those have too few for them.
+func (w *world) beyondOtherPools(product, but core.ProductID) (seats int64) {
+	free := map[core.ProductID]int64{}
+	for _, pool := range products {
+		free[pool] = w.bought(pool)
+	}
+	for i := range w.seen.leases {
+		free[w.seen.leases[i].ProductID] -= own(&w.seen.leases[i])
+	}
+	for _, l := range w.seen.leases {
+		if o := w.byLease[l.ID]; l.ProductID != but && o.product == product && (free[l.ProductID] < 0 || w.weight(l.ProductID, product, "").Units == 0) {
+			seats += o.wish.Count
+		}
+	}
+	return seats
+}
+
+// bought returns the seats of a pool's licenses in force.
+func (w *world) bought(pool core.ProductID) (seats int64) {
+	for _, l := range w.pools[pool] {
+		if l.inForce(w.now) {
+			seats += l.Total
+		}
+	}
+	return seats
+}
+
+// judgeAllPools judges a grant by what all pools together allow of its product. Leases may have been granted by lower weights, or share.
+func (w *world) judgeAllPools(p *program) {
+	var live, allowed int64
+	for _, pool := range products {
+		units := w.weight(pool, p.product, "").Units
+		for _, l := range w.seen.leases {
+			if o := w.byLease[l.ID]; l.ProductID == pool && o.product == p.product && !w.shares(pool) {
+				live, units = live+o.wish.Count, min(units, l.Count/o.wish.Count)
+			}
+		}
+		if units > 0 {
+			allowed += w.bought(pool) / units
+		}
+	}
+	if live > allowed && own(&p.lease) > 0 {
+		w.broken("S1", "a grant exceeds what was bought in all pools", "%d seats of %s are in use, and %d are licensed", live, p.product, allowed)
+	}
+}
+
 // judgeWeight judges a grant by its product's weight and rules.
 func (w *world) judgeWeight(p *program) {
 	pool := p.lease.ProductID
