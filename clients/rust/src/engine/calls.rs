@@ -22,7 +22,7 @@ const PAUSE_GRID: Duration = Duration::from_millis(20);
 /// An attempt with less time would only turn a known outcome into an unknown one. An attempt that
 /// runs out with its call has as long to report whether it was sent at all.
 const MARGIN: Duration = Duration::from_millis(200);
-/// How far beyond its end a wait may go for the answer to its last request.
+/// How far beyond its end a checkout may go for the answer to its last request.
 const OVERTIME: Duration = Duration::from_secs(3);
 const MOST_OPERATIONS: usize = 1000;
 /// Servers take a megabyte.
@@ -191,9 +191,13 @@ impl<P> Calls<P> {
         for &id in &ids {
             let Some(call) = self.open.get_mut(&id) else { continue };
             call.begin_attempt(now.total());
-            // A heartbeat's deadline may be the lapse of its lease, which must not be put off.
-            let margin =
-                if call.operation.kind == Kind::Heartbeat { Duration::ZERO } else { MARGIN };
+            let margin = match (call.operation.kind, ids.len()) {
+                // Its deadline may be the lapse of its lease, which must not be put off.
+                (Kind::Heartbeat, _) => Duration::ZERO,
+                // Its request ends at the deadline too, and knows whether it was sent.
+                (Kind::Checkout, 1) => OVERTIME,
+                _ => MARGIN,
+            };
             let due = call.deadline + margin;
             self.set(id, Stage::Sent, due);
         }

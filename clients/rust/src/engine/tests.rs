@@ -155,6 +155,18 @@ fn has_lapsed(view: &View) -> bool {
 }
 
 #[test]
+fn a_request_that_reports_late_still_says_that_nothing_was_sent() {
+    let mut rig = Rig::new(Duration::ZERO);
+    let mut answer = rig.check_out(0, "alice");
+    let trip = rig.next("checkout");
+    rig.now.awake += Duration::from_secs(31);
+    rig.step();
+    let failure = Failure::NotSent { why: "refused".into(), hopeless: false };
+    rig.tell([Message::Landed(trip.id, failure.into())]);
+    assert!(matches!(ready(&mut answer), Err(Error::Unfinished(call)) if !call.unknown));
+}
+
+#[test]
 fn a_short_sleep_is_followed_by_a_heartbeat_that_may_fail() {
     let (mut rig, view) = Rig::holding(Duration::ZERO);
     rig.sleep(TTL / 10);
