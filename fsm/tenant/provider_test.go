@@ -237,6 +237,26 @@ func TestLoginNameIsThePerson(t *testing.T) {
 	p = providedUser(2)
 	says("deleted-eschmidt", false)
 	require.Equal(t, "cad", d.gets("deleted-eschmidt"), "the name has gone to somebody else")
+	carryOut(d, license.OpOffboard, &license.Offboard{By: platform, Names: []string{providedUser(1).Email, "deleted-eschmidt"}})
+	require.Equal(t, "cadcad", d.gets("deleted-eschmidt")+d.gets(p.Email), "who is not the leaver")
+
+	says("kim", true)
+	p.Profile.ExternalID = "successor"
+	says("lee", false)
+	require.Equal(t, []string{"", "cad"}, []string{d.gets("kim"), d.gets("lee")})
+	for _, name := range []string{p.Email, "*@acme.example"} {
+		d.rulesOf("cad", license.SeatRule{Kind: license.RuleExclude, By: license.TraitUser, Name: name})
+		require.Empty(t, d.gets("lee"), name)
+	}
+}
+
+func TestRemovalLeavesALoginNameRestricted(t *testing.T) {
+	d, p := withGroups(t, license.UnknownRestrict), providedUser(1)
+	p.Profile.UserName = "es"
+	carryOut(d, license.OpProvideUser, p)
+	require.Empty(t, d.gets("es"))
+	carryOut(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: p.ID})
+	require.Empty(t, d.gets("es"))
 }
 
 func TestSuccessorInheritsNothing(t *testing.T) {

@@ -169,14 +169,16 @@ func (p *productRules) about(in *pool, a *asker) (rules, doubtful []uint32) {
 			rules = append(rules, p.naming[ruleSubject{by, name}]...)
 		}
 	}
-	// What takes from a person also does so after a change of address, and with spaces around the name.
-	bare := *a
+	// What takes from a person also does so after a change of address, under their login name, and with spaces around the name.
+	bare := a.user
 	if in.pooled {
-		bare.user = strings.TrimSpace(a.user)
+		bare = strings.TrimSpace(a.user)
 	}
-	others := in.tenant.users.Earlier(bare.user)
-	if bare.user != a.user {
-		others = append(slices.Clone(others), bare.user)
+	address := in.tenant.users.Address(bare)
+	aliases := slices.Compact([]string{a.user, bare, address})[1:]
+	others := in.tenant.users.Earlier(address)
+	if len(aliases) > 0 { // a login name may also be an earlier address
+		others = append(slices.DeleteFunc(slices.Clone(others), func(name string) bool { return name == bare }), aliases...)
 	}
 	for _, name := range others {
 		if !strings.Contains(name, "*") {
@@ -186,7 +188,7 @@ func (p *productRules) about(in *pool, a *asker) (rules, doubtful []uint32) {
 	rules = append(rules, doubtful...)
 	for _, s := range p.tried {
 		m := in.names(s, a)
-		if m == users.Outside && len(others) > 0 && (in.tenant.hasEntry(s, others) || bare.user != a.user && in.names(s, &bare) != users.Outside) {
+		if m == users.Outside && len(others) > 0 && (in.tenant.hasEntry(s, others) || in.namesAs(s, *a, aliases)) {
 			m = users.Doubtful
 		}
 		if m != users.Outside {
@@ -199,6 +201,16 @@ func (p *productRules) about(in *pool, a *asker) (rules, doubtful []uint32) {
 	slices.Sort(rules)
 	slices.Sort(doubtful)
 	return rules, doubtful
+}
+
+// namesAs reports whether a rule's subject may include an asker under one of some other names.
+func (p *pool) namesAs(s ruleSubject, a asker, names []string) bool {
+	for _, a.user = range names {
+		if p.names(s, &a) != users.Outside {
+			return true
+		}
+	}
+	return false
 }
 
 // hasEntry reports whether a rule's subject is a group that lists one of some users by name.

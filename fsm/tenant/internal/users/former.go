@@ -103,18 +103,27 @@ func (t *Table) login(u *user) string {
 	return ""
 }
 
+// Address returns the address of the user with a login name, or else the name.
+func (t *Table) Address(name string) string {
+	if u := t.byUserName[name]; u != nil && t.byEmail[name] == nil {
+		return u.User.Email
+	}
+	return name
+}
+
 // rememberLogin keeps the exclusions in force for a login name that a user loses.
 func (t *Txn) rememberLogin(name string, groups []string) {
-	if name != "" && (len(groups) > 0 || t.Users.former(name) != nil) {
+	if name != "" {
 		t.remember(name, func(f *formerRecord) { f.Groups = groups })
 	}
 }
 
-// followLogin passes a user's bar on to a new login name.
-func (t *Txn) followLogin(u *user, old string) {
+// followLogin passes a user's bar on to a new login name. An old one that was barred stays so.
+func (t *Txn) followLogin(u *user, old string, barred bool) {
 	if name := t.Users.login(u); name != old {
-		if old != "" {
+		if old != "" && old != u.User.Email {
 			t.rememberLogin(old, t.lastGroups(u))
+			t.bar(barred || t.Users.Barred(old), old)
 		}
 		if name != "" {
 			t.bar(t.Users.Barred(u.User.Email), name)
@@ -203,10 +212,8 @@ func (t *Txn) readdress(u *user, email, actor, address string) {
 	t.auditUser(actionUserUpdate, audit.Success, actor, address, u)
 }
 
-// named returns the user with an address, id or login name, or nil.
-func (t *Table) named(name string) *user {
-	return cmp.Or(t.byEmail[name], t.byID[core.UserID(name)], t.byUserName[name])
-}
+// named returns the user with an address or id, or nil. A login name finds nobody: it may have gone to somebody else than is meant.
+func (t *Table) named(name string) *user { return cmp.Or(t.byEmail[name], t.byID[core.UserID(name)]) }
 
 // NamesOf returns some names of a person, and with them the id and all addresses of their user, sorted.
 func (t *Table) NamesOf(names []string) []string {
@@ -289,7 +296,7 @@ func (t *Txn) Offboard(by *license.By, actor string, names []string) (code core.
 		}
 	}
 	for _, name := range names {
-		if (strings.Contains(name, "@") || t.Users.byUserName[name] != nil) && t.bar(true, name) {
+		if email := t.Users.Address(name); strings.Contains(email, "@") && slices.Contains(names, email) && t.bar(true, name) {
 			t.Audit(&license.Audit{Action: actionUserOffboard, Result: audit.Success, User: name, Actor: actor, Address: by.Address})
 		}
 	}

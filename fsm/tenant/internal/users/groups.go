@@ -1,7 +1,6 @@
 package users
 
 import (
-	"cmp"
 	"hash/crc32"
 	"slices"
 
@@ -31,10 +30,8 @@ const (
 
 // Membership returns whether an address or a login name is in one of some groups of the provider.
 func (t *Table) Membership(email string, groups []string) (m Membership) {
-	u, unknown := cmp.Or(t.byEmail[email], t.byUserName[email]), false
-	if u != nil {
-		email = u.User.Email
-	}
+	email = t.Address(email)
+	u, unknown := t.byEmail[email], false
 	for _, name := range groups {
 		one, known := t.stated(u, name)
 		m, unknown = max(m, one), unknown || !known
@@ -42,10 +39,12 @@ func (t *Table) Membership(email string, groups []string) (m Membership) {
 	if m != Outside || !unknown {
 		return m
 	}
-	if t.sso.Unknown == license.UnknownRestrict && allowsEmail(&t.sso, email) {
+	f := t.former(email)
+	lostName := u == nil && f != nil && f.Removed == ""
+	if t.sso.Unknown == license.UnknownRestrict && (lostName || allowsEmail(&t.sso, email)) {
 		return Doubtful
 	}
-	if f := t.former(email); f != nil && slices.ContainsFunc(groups, func(name string) bool {
+	if f != nil && slices.ContainsFunc(groups, func(name string) bool {
 		_, known := t.stated(u, name)
 		return !known && among(f.Groups, name)
 	}) {

@@ -106,6 +106,8 @@ func (t *Txn) applyProvideUser(p *license.ProvideUser) (*license.ProvidedUsers, 
 		u.User = license.User{ID: p.ID, Email: p.Email, Name: p.Name, Role: t.Users.firstRole(p.Email), Status: core.UserInvited, CreatedMillis: t.Now}
 		t.create(u, actor, p.By.Address)
 	}
+	login := t.Users.login(u)
+	barred := t.Users.Barred(login)
 	if err := t.handOver(u, p, actor); err != nil {
 		return nil, err
 	}
@@ -113,7 +115,6 @@ func (t *Txn) applyProvideUser(p *license.ProvideUser) (*license.ProvidedUsers, 
 	if r, err := t.followStatus(u, p); err != nil || r != nil {
 		return r, err
 	}
-	login := t.Users.login(u)
 	if u.User.Email != p.Email {
 		t.readdress(u, p.Email, actor, p.By.Address)
 	} else if !created && u.Profile.Inactive == inactive {
@@ -123,7 +124,7 @@ func (t *Txn) applyProvideUser(p *license.ProvideUser) (*license.ProvidedUsers, 
 	u.Profile, u.User.Provisioned = p.Profile, true
 	u.Profile.Inactive, u.Profile.Revision, u.Profile.ModifiedMillis = inactive, p.Profile.Revision+1, t.Now
 	t.Users.indexProfile(u, true)
-	t.followLogin(u, login)
+	t.followLogin(u, login, barred)
 	if u.User.Role != core.RoleOwner {
 		u.User.Name = p.Name
 	}
