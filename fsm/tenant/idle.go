@@ -25,7 +25,7 @@ func (m *Machine) setIdle(l *lease, idle bool) {
 
 // requoteFromIdle serves a want that waits from idle leases, if its quote has no seats or has overage that would be charged.
 func (m *Machine) requoteFromIdle(p *pool, w *want, q *quote, kept *ahead) {
-	if kept.commit || p.seating.idle.size == 0 {
+	if kept.commit || p.seating.idle.size == 0 || q.overhung != "" && kept.overhung != nil {
 		return
 	}
 	lacks := noSeat(q.code) && (p.pooled || !q.limited())

@@ -62,7 +62,7 @@ func (m *Machine) hasChance(p *pool, h *hold, kept *ahead) bool {
 		return false
 	case len(st.lingering) > 0 && st.lingering[h.asker.user] != nil, len(st.shares) > 0 && p.mayShare(w):
 		return true
-	case p.full():
+	case p.full(), kept.behindOverhang(p, w):
 		return false
 	case !kept.commit && !m.allKept(p, w, kept.commitOf),
 		w.overage && !kept.overage && m.mayHaveOverage(p, p.force, w, 1) && !m.allKept(p, w, kept.overageOf):
@@ -89,7 +89,7 @@ func (m *Machine) allKept(p *pool, w *want, kept []*supply) bool {
 }
 
 // keepFor keeps for a ticket what it waits for: room under a limit, or the free seats that it can use. Nothing is kept
-// while it depends on seats that linger for hours, or on leases in another pool.
+// while it depends on seats that linger for hours.
 func (m *Machine) keepFor(p *pool, w *want, q *quote, kept *ahead) {
 	gone := int64(0)
 	if int64(p.lingerSeconds()) > int64(core.MaxWait.Seconds()) {
@@ -98,7 +98,11 @@ func (m *Machine) keepFor(p *pool, w *want, q *quote, kept *ahead) {
 			gone -= own.Commit
 		}
 	}
-	if len(q.licenses) == 0 || q.overhung || !m.withinReach(p, w, q, gone) {
+	if len(q.licenses) == 0 || !m.withinReach(p, w, q, gone) {
+		return
+	}
+	if q.overhung != "" {
+		setIn(&kept.overhung, q.overhung, true)
 		return
 	}
 	if q.limited() {

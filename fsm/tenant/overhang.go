@@ -36,32 +36,43 @@ func (p *pool) unitsOf(product core.ProductID) int64 {
 	return 0
 }
 
-// running returns how many seats of a product are in use in a pool.
-func (p *pool) running(product core.ProductID) (seats int64) {
-	var units, others int64
-	for _, l := range p.supplies {
-		for i := range l.usage.Runs {
-			if r := &l.usage.Runs[i]; r.Product == string(product) {
-				seats, units = seats+r.Seats, units+r.Units
-			} else {
-				others += r.Units
-			}
+// instance is what the leases have in common that run a product on the same shared seats.
+type instance struct {
+	shareKey string
+	product  core.ProductID
+	count    int64
+}
+
+// countWeighed adds a lease with a weight, or with the sign −1 removes it.
+func (st *seating) countWeighed(l *lease, sign int64) {
+	if st.running == nil {
+		st.running, st.instances = map[core.ProductID]int64{}, map[instance]int64{}
+	}
+	st.weighed += sign * l.ownSeats()
+	same := instance{l.extra.ShareKey, l.product(), l.count()}
+	if same.shareKey != "" {
+		before := st.instances[same]
+		if addTo(st.instances, same, sign); before > 0 && before+sign > 0 {
+			return
 		}
 	}
-	switch inUse := p.seats.InUse(); {
-	case product == p.lead.ProductID:
-		return max(0, inUse-others)
-	case units > inUse: // runs count shared seats for each lease
-		return inUse / (units / seats)
+	addTo(st.running, same.product, sign*same.count)
+}
+
+// running returns how many seats of a product are in use in a pool.
+func (p *pool) running(product core.ProductID) int64 {
+	var running, weighed int64
+	if st := p.seating; st != nil {
+		running, weighed = st.running[product], st.weighed
 	}
-	return seats
+	if product == p.lead.ProductID {
+		return p.seats.InUse() - weighed
+	}
+	return running
 }
 
 // overhang returns how many seats of a product are in use in a pool beyond what its licenses in force allow.
 func (p *pool) overhang(product core.ProductID) int64 {
-	if p.seats.InUse() == 0 {
-		return 0
-	}
 	switch units, excess := p.unitsOf(product), p.seats.InUse()-p.limit.Total; {
 	case units == 0:
 		return p.running(product)
@@ -84,26 +95,50 @@ func (p *pool) roomFor(product core.ProductID, taken int64) int64 {
 	return max(0, p.limit.Total-taken) / units
 }
 
-// keepsForOverhang reports whether a product's overhang would lack room if it got n more seats of a pool, in place of some holds.
-func (p *pool) keepsForOverhang(product core.ProductID, n int64, own []*hold) bool {
+// besideOverhang refuses a quote whose seats are needed for its product's overhang, or for an earlier ticket that waits for that to end.
+func (p *pool) besideOverhang(w *want, q quote, own []*hold, before *ahead) quote {
+	product := q.product(p)
 	siblings, lacking := p.siblings(product), int64(0)
 	for _, other := range siblings {
 		lacking += other.overhang(product)
 	}
 	if lacking == 0 {
-		return false
+		return q
+	}
+	seats := w.seatsIn(p)
+	if q.weight == nil || p.seating.instances[instance{q.shareKey, product, w.count}] > 0 {
+		seats -= q.shared
 	}
 	for _, other := range siblings {
 		lacking -= other.roomFor(product, other.taken().InUse())
 	}
-	return lacking > p.roomFor(product, p.taken(own...).InUse()+n)
+	switch {
+	case seats == 0:
+	case lacking > p.roomFor(product, p.taken(own...).InUse()+seats):
+		q = q.refused(core.LicenseUnavailable, core.WhyOverhang.Text(product))
+		q.overhung = product
+	case before.overhung[product] && len(own) == 0:
+		q = q.refused(core.LicenseUnavailable, core.WhySeatsKept.Text())
+		q.overhung = product
+	}
+	return q
 }
 
-// stirSiblings serves the queues of the pools that have kept room for a lease that is about to end.
+// behindOverhang reports whether an earlier ticket waits for the overhang of the product that a want would get.
+func (a *ahead) behindOverhang(p *pool, w *want) bool {
+	if a.overhung == nil {
+		return false
+	}
+	weight, _, _ := p.weigh(w.asker)
+	return a.overhung[(&quote{weight: weight}).product(p)]
+}
+
+// stirSiblings serves the queues of the pools that may have kept room for a lease that is about to end.
 func (m *Machine) stirSiblings(l *lease) {
-	if siblings := l.pool.siblings(l.product()); siblings != nil && l.pool.overhang(l.product()) > 0 {
-		for _, p := range siblings {
-			m.stir(p)
+	p := l.pool
+	if siblings := p.siblings(l.product()); siblings != nil && (p.seats.InUse() > p.limit.Total || p.unitsOf(l.product()) == 0) {
+		for _, other := range siblings {
+			m.stir(other)
 		}
 	}
 }

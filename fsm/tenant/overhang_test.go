@@ -71,6 +71,36 @@ func TestOverhangHoldsUpNoOtherProduct(t *testing.T) {
 	d.seatOf("mesher", "cem", 1)
 }
 
+func TestNobodyOvertakesATicketBehindAnOverhang(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("old", 1, 0, licensedProduct("solver"), until(midnight))
+	d.tokens("new", 15, 0, from(midnight))
+	d.work(midnight-d.now+hour, d.seatOf("solver", "ann", 1).ID)
+	bob, large := d.seatOf("solver", "bob", 1), d.patientWish("cem", 2)
+	large.ProductID = "solver"
+	d.enqueue(large)
+	turnDown(d, license.OpCheckout, d.wishFor("solver", "dan", 1), core.LicenseUnavailable, core.WhySeatsKept.Text())
+	d.giveBack(bob.ID)
+	d.claim(large)
+}
+
+func TestOverhangCountsSharedSeatsOnce(t *testing.T) {
+	d := poolDesk(t)
+	shared := func(l *license.License) { l.Seats.Share = core.ShareUser }
+	d.tokens("old", 30, 0, until(midnight), shared)
+	old := []core.LeaseID{d.seatOf("solver", "ann", 1).ID, d.seatOf("solver", "ann", 1).ID, d.seatOf("mesher", "bob", 5).ID}
+	d.suite("suite", 2, "solver", "fem")
+	d.work(midnight-d.now+hour, old...)
+	d.reopen()
+	d.seatOf("solver", "cem", 1)
+	d.seatOf("solver", "cem", 1)
+	d.seatOf("fem", "dan", 1)
+	d.giveBack(old[0])
+	turnDown(d, license.OpCheckout, d.wishFor("solver", "dan", 1), core.LicenseUnavailable, core.WhyOverhang.Text("solver"))
+	d.giveBack(old[1])
+	d.seatOf("solver", "dan", 1)
+}
+
 func TestEverybodyCanRestartInANewSuite(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("cad", 2, 0, licensedProduct("cad"), until(midnight))

@@ -41,9 +41,10 @@ type ahead struct {
 	stakes              []stake   // those that a job could have already
 	seats               core.Pool // their sum, without reserved ones
 	reserves            []uint32
-	room                map[tallyKey]int64 // under limits
-	behind              *position          // of whom they are ahead; nil: parked tickets don't count
-	searches            int                // for leases that could move over, in this pass through the queue
+	room                map[tallyKey]int64      // under limits
+	overhung            map[core.ProductID]bool // all that these products could have beside their overhang
+	behind              *position               // of whom they are ahead; nil: parked tickets don't count
+	searches            int                     // for leases that could move over, in this pass through the queue
 }
 
 // leaves returns the free seats of a license that are not kept, with those of one's own holds.
@@ -76,9 +77,9 @@ type quote struct {
 
 	weight   *weight // nil: it is of the pool's own product
 	fit      fit
-	licenses []*supply // that may serve it
-	over     tallyKey  // the limit that refuses it
-	overhung bool      // it is refused for leases in another pool
+	licenses []*supply      // that may serve it
+	over     tallyKey       // the limit that refuses it
+	overhung core.ProductID // whose overhang refuses it
 	code     core.Code
 	detail   string
 }
@@ -170,7 +171,7 @@ func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 	if q.over, q.detail = p.overLimit(&counted, own, n, before); q.detail != "" {
 		return q.refused(core.SeatLimitReached, q.detail)
 	} else if n == 0 {
-		return q
+		return p.besideOverhang(w, q, own, before)
 	}
 	if len(before.commitOf) > 0 && slices.ContainsFunc(q.fit.reserves, func(rule uint32) bool { return st.unused(rule) > 0 && !slices.Contains(before.reserves, rule) }) {
 		reserved := *before // its reserved seats may be of those licenses
@@ -185,9 +186,7 @@ func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 		}
 		return q.refused(q.code, q.detail)
 	}
-	if p.keepsForOverhang(q.product(p), n, own) {
-		q = q.refused(core.LicenseUnavailable, core.WhyOverhang.Text(q.product(p)))
-		q.overhung = true
+	if q = p.besideOverhang(w, q, own, before); q.code != core.OK {
 		return q
 	}
 	q.stakes = m.state.stakesFor(q.licenses, core.Pool{Commit: q.commit, Overage: q.overage}, own, before)

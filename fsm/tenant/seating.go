@@ -26,6 +26,11 @@ type seating struct {
 	reserved         int64 // reserved seats that are taken
 	lingered         int64 // committed seats that linger
 
+	// Of the leases with a weight.
+	weighed   int64                    // their own seats
+	running   map[core.ProductID]int64 // seats as they were asked for, of each instance once
+	instances map[instance]int64
+
 	holds     ordered[*hold]              // all, by number
 	waiting   ordered[*hold]              // tickets without an offer, in their order
 	waiters   map[uint64]int64            // how many of those each job or single ticket has, by its head
@@ -183,6 +188,9 @@ func (st *seating) count(l *lease, sign int64) {
 		st.countForRules(l, sign)
 	}
 	st.countUses(l.key, sign*x.Uncounted)
+	if x.Weighed != nil {
+		st.countWeighed(l, sign)
+	}
 	if x.Borrowed {
 		st.borrowed += sign * int64(l.commit)
 		for _, s := range l.stakes() {
