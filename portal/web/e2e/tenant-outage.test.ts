@@ -34,6 +34,7 @@ test('without a leader every page says in red that nobody can check out, until i
   await page.getByLabel('Password', { exact: true }).fill(password);
   await page.keyboard.press('Enter');
   await page.locator('[data-live="live"]').waitFor();
+  await page.locator('section[aria-label="Today"][aria-busy="false"]').waitFor();
   const alarm = page.getByRole('alert').filter({ hasText: 'Checkouts are interrupted' });
   expect(await alarm.count()).toBe(0);
 
@@ -42,6 +43,7 @@ test('without a leader every page says in red that nobody can check out, until i
   await servers.kill('n3');
   await alarm.waitFor({ timeout: 10_000 });
   await page.locator('[data-live="interrupted"]').waitFor();
+  await page.getByRole('region', { name: 'Today' }).getByText('Nobody can check out licenses right now.').waitFor();
   await axe(page);
 
   await page.reload();
