@@ -250,6 +250,18 @@ func TestLoginNameIsThePerson(t *testing.T) {
 	}
 }
 
+func TestEarlierLoginNameIsStillThePerson(t *testing.T) {
+	d, p := withGroups(t, license.UnknownAllow), providedUser(1)
+	for _, p.Profile.UserName = range []string{"old", "new"} {
+		p.Profile.Revision, p.Create = carryOut(d, license.OpProvideUser, p).Items[0].Profile.Revision, false
+	}
+	d.rulesOf("sim", license.SeatRule{Kind: license.RuleExclude, By: license.TraitUser, Name: "old"})
+	require.Equal(t, "cad", d.gets("new"))
+	require.Subset(t, inquire(d, license.QueryPerson, &license.Person{Names: []string{p.Email}}).Person.Names, []string{"old", "new"})
+	carryOut(d, license.OpOffboard, &license.Offboard{By: platform, Names: []string{p.Email}})
+	require.Empty(t, d.gets("old"))
+}
+
 func TestRemovalLeavesALoginNameRestricted(t *testing.T) {
 	d, p := withGroups(t, license.UnknownRestrict), providedUser(1)
 	p.Profile.UserName = "es"

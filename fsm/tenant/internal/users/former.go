@@ -92,7 +92,9 @@ func (t *Txn) rememberRemoved(u *user) {
 	t.remember(u.User.Email, func(f *formerRecord) {
 		f.Groups, f.Removed, f.Issuer, f.Identity = groups, u.User.ID, u.Identity.Issuer, u.Identity.sum()
 	})
-	t.rememberLogin(t.Users.login(u), groups)
+	if name := t.Users.login(u); name != "" {
+		t.remember(name, func(f *formerRecord) { f.Groups, f.Removed = groups, u.User.ID })
+	}
 }
 
 // login returns the provider's name for a user, if it is nobody's address; else "". Checkouts under it are that user's.
@@ -103,6 +105,8 @@ func (t *Table) login(u *user) string {
 	return ""
 }
 
+func isAddress(name string) bool { return strings.Contains(name, "@") }
+
 // Address returns the address of the user with a login name, or else the name.
 func (t *Table) Address(name string) string {
 	if u := t.byUserName[name]; u != nil && t.byEmail[name] == nil {
@@ -111,24 +115,29 @@ func (t *Table) Address(name string) string {
 	return name
 }
 
-// rememberLogin keeps the exclusions in force for a login name that a user loses.
-func (t *Txn) rememberLogin(name string, groups []string) {
-	if name != "" {
-		t.remember(name, func(f *formerRecord) { f.Groups = groups })
+// followLogin is readdress for a login name that may have changed. An old one that was barred stays so: the user may be a
+// leaver's successor.
+func (t *Txn) followLogin(u *user, old string, wasBarred bool) {
+	name, barred := t.Users.login(u), t.Users.Barred(u.User.Email)
+	if name == old {
+		return
+	}
+	if old != "" && old != u.User.Email {
+		groups := t.lastGroups(u)
+		t.remember(old, func(f *formerRecord) { f.Groups, f.Barred = groups, barred || wasBarred })
+		if barred || !wasBarred {
+			u.rename(old, name)
+		}
+	}
+	if name != "" && (barred || t.Users.former(name) != nil) {
+		t.remember(name, func(f *formerRecord) { f.Barred, f.Removed = barred, "" })
 	}
 }
 
-// followLogin passes a user's bar on to a new login name. An old one that was barred stays so.
-func (t *Txn) followLogin(u *user, old string, barred bool) {
-	if name := t.Users.login(u); name != old {
-		if old != "" && old != u.User.Email {
-			t.rememberLogin(old, t.lastGroups(u))
-			t.bar(barred || t.Users.Barred(old), old)
-		}
-		if name != "" {
-			t.bar(t.Users.Barred(u.User.Email), name)
-		}
-	}
+// rename adds an address or a login name to a user's earlier ones.
+func (u *user) rename(old, next string) {
+	u.Earlier = append(slices.DeleteFunc(u.Earlier, func(other string) bool { return other == old || other == next }), old)
+	u.Earlier = u.Earlier[max(0, len(u.Earlier)-core.MaxEarlierAddresses):]
 }
 
 // removed reports whether a person without a user had one, or has left. Somebody else at the same provider may have the address by now.
@@ -137,7 +146,7 @@ func (t *Table) removed(email string, identity identityRecord) bool {
 	return t.formers.byIdentity[identity.sum()] > 0 || f != nil && (f.Removed != "" || f.Barred) && f.Issuer != identity.Issuer
 }
 
-// addresses returns a user's address and login name, and the earlier addresses that no other user has, or was removed with.
+// addresses returns a user's address and login name, and the earlier ones that no other user has, or was removed with.
 func (t *Table) addresses(u *user) []string {
 	all := slices.DeleteFunc(slices.Clone(u.Earlier), func(email string) bool {
 		f := t.former(email)
@@ -172,7 +181,7 @@ func (t *Table) Barred(name string) bool {
 	return f != nil && f.Barred
 }
 
-// Earlier returns the addresses that the user with an address has had. The caller must not change them.
+// Earlier returns the addresses and login names that the user with an address has had. The caller must not change them.
 func (t *Table) Earlier(email string) []string {
 	if len(t.formers.order) == 0 { // nobody has given one up
 		return nil
@@ -206,8 +215,7 @@ func (t *Txn) readdress(u *user, email, actor, address string) {
 	t.auditUser(actionUserAddress, audit.Success, actor, address, u)
 	delete(t.Users.byEmail, old)
 	u.User.Email, t.Users.byEmail[email] = email, u
-	u.Earlier = append(slices.DeleteFunc(u.Earlier, func(other string) bool { return other == email }), old)
-	u.Earlier = u.Earlier[max(0, len(u.Earlier)-core.MaxEarlierAddresses):]
+	u.rename(old, email)
 	t.bar(t.Users.Barred(old), email)
 	t.auditUser(actionUserUpdate, audit.Success, actor, address, u)
 }
@@ -281,8 +289,10 @@ func (t *Txn) Offboard(by *license.By, actor string, names []string) (code core.
 	if slices.Contains(names, actor) {
 		return core.InvalidField, core.WhyOwnLeave.Text(), nil
 	}
+	var theirs []string
 	for _, name := range names {
 		if u := t.Users.byEmail[name]; u != nil {
+			theirs = append(theirs, t.Users.addresses(u)...)
 			r, err := t.applyUpdateUser(&license.UpdateUser{By: *by, ID: u.User.ID, Status: core.UserDisabled})
 			if err != nil {
 				return "", "", err
@@ -296,7 +306,7 @@ func (t *Txn) Offboard(by *license.By, actor string, names []string) (code core.
 		}
 	}
 	for _, name := range names {
-		if email := t.Users.Address(name); strings.Contains(email, "@") && slices.Contains(names, email) && t.bar(true, name) {
+		if (slices.Contains(theirs, name) || isAddress(name) && t.Users.Address(name) == name) && t.bar(true, name) {
 			t.Audit(&license.Audit{Action: actionUserOffboard, Result: audit.Success, User: name, Actor: actor, Address: by.Address})
 		}
 	}

@@ -40,7 +40,7 @@ func (t *Table) Membership(email string, groups []string) (m Membership) {
 		return m
 	}
 	f := t.former(email)
-	lostName := u == nil && f != nil && f.Removed == ""
+	lostName := u == nil && f != nil && (f.Removed == "" || !isAddress(email))
 	if t.sso.Unknown == license.UnknownRestrict && (lostName || allowsEmail(&t.sso, email)) {
 		return Doubtful
 	}

@@ -30,7 +30,7 @@ type userRecord struct {
 	Dropped      []uint32          `since:"3"` // the checksums of those that it stated beyond the limit, sorted
 	Member       []uint32          `since:"3"` // the numbers of the provider's groups that the user is in, sorted
 	Profile      license.Profile   `since:"3"`
-	Earlier      []string          `since:"3"` // addresses, oldest first
+	Earlier      []string          `since:"3"` // addresses and login names, oldest first
 	InvitedBy    core.UserID       `since:"3"`
 	Before       []string          `since:"3"` // the groups of the removed user who had the address, until the provider says otherwise, sorted
 }

@@ -216,7 +216,7 @@ func (t *Txn) unbind(u *user, actor, address string) {
 // checkPromoted has a new owner whose address has ever changed start from that address: an administrator may have put it on a
 // user of their own, or have borrowed this one to set a password.
 func (t *Txn) checkPromoted(u *user, before core.Role, actor, address string) {
-	if u.User.Role != core.RoleOwner || before == core.RoleOwner || len(u.Earlier) == 0 {
+	if u.User.Role != core.RoleOwner || before == core.RoleOwner || !slices.ContainsFunc(u.Earlier, isAddress) {
 		return
 	}
 	if u.User.SSO {
