@@ -213,14 +213,14 @@ func (d *displacement) seatsOf(r *restart, ended bool) int64 {
 	return r.Seats - r.Overage
 }
 
-// liveOrEnded returns a live lease, or one that says who had an ended one, which expires when it ended; nil: it is forgotten.
+// liveOrEnded returns a live lease, or one that says who had an ended one, which expires when it ended; nil: it is forgotten, or has left the pool.
 func (m *Machine) liveOrEnded(p *pool, id core.LeaseID) (*lease, error) {
 	t := p.tenant
-	if l := t.leases.get(uint64(id)); l != nil {
+	if l := p.lease(uint64(id)); l != nil {
 		return l, nil
 	}
 	m.effort -= endedCost
-	if found, err := m.findEnded(t, uint64(id)); err != nil || !found {
+	if found, err := m.findEnded(t, uint64(id)); err != nil || !found || t.supply(m.record.License).ProductID != p.lead.ProductID {
 		return nil, err
 	}
 	r := &m.record

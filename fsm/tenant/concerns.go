@@ -195,13 +195,16 @@ func (l *supply) revokedLately(now int64) bool {
 		!slices.ContainsFunc(l.pool.force, func(other *supply) bool { return other.AddOn == l.AddOn && other.number > l.number })
 }
 
-// lapsed reports whether a license has ended in the last days, and no other for its product has run since.
+// lapsed reports whether a license has ended in the last days, and no other has run since for its product, or for each that it has a weight for.
 func (l *supply) lapsed(now int64) bool {
 	serves := func(other *supply) bool {
 		return other.VendorID == l.VendorID && other.StartMillis <= now && (!other.over(now) || other.endMillis() > l.endMillis())
 	}
+	missing := func(product core.ProductID) bool {
+		return !slices.ContainsFunc(l.tenant.products[product], serves) && !slices.ContainsFunc(l.tenant.weighing[product], serves)
+	}
 	return l.pool.pooled && l.over(now) && l.endMillis() >= l.StartMillis && now-l.endMillis() < core.ExpiredDays*millisPerDay &&
-		!slices.ContainsFunc(l.pool.supplies, serves) && !slices.ContainsFunc(l.tenant.weighing[l.ProductID], serves)
+		missing(l.ProductID) && (l.weights == nil || slices.ContainsFunc(l.weights, func(w weight) bool { return missing(w.ProductID) }))
 }
 
 // lostDemand fills in who found no seat lately, also under the licenses that this one has followed. Most are ruled

@@ -18,7 +18,7 @@ func (m *Machine) refund(d *displacement, c *openCharge, until, most, committed 
 		seats := min(uses, committed)
 		committed -= seats
 		m.endCharge(dead, c, uses, seats)
-		l := dead.pool.tenant.leases.get(uint64(paid))
+		l := dead.pool.lease(uint64(paid))
 		if l == nil || len(l.pool.supplies) == 1 {
 			return
 		}

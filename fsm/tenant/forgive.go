@@ -254,7 +254,7 @@ func (f *forgiveness) gave(o *license.Overage, s span) {
 	}
 	switch mt := p.meter(); {
 	case !p.timed():
-		if l := p.tenant.leases.get(uint64(o.LeaseID)); l != nil && l.overage > 0 {
+		if l := p.lease(uint64(o.LeaseID)); l != nil && l.overage > 0 {
 			p.seated()
 			f.m.effort -= changeCost
 			f.m.improve(l, f.m.aheadOf(p, math.MinInt64), s.uses)

@@ -72,7 +72,7 @@ func (m *Machine) relieve(r *restart, seats int64) {
 // unpay takes uses off the running period of the person of a live lease or of the dead one, who then gets better seats or is charged again.
 func (f *forgiveness) unpay(o *license.Overage, s span) {
 	p := f.dead.pool
-	l := p.tenant.leases.get(uint64(o.LeaseID))
+	l := p.lease(uint64(o.LeaseID))
 	if uint64(o.LeaseID) == f.dead.id {
 		l, s.to = f.dead, p.periodEnd(o.AtMillis)
 	} else if l == nil {
@@ -106,7 +106,7 @@ func (f *forgiveness) reseat() {
 		f.m.relieve(l.asRestart(), int64(had-l.overage))
 	}
 	for _, c := range f.cheaper {
-		if l := f.dead.pool.tenant.leases.get(c.lease); l != nil {
+		if l := f.dead.pool.lease(c.lease); l != nil {
 			f.m.takeRoomOf(c.of, l, c.seats)
 		}
 	}

@@ -71,6 +71,15 @@ func (l *lease) ending(clock int64) (first *supply) {
 	return first
 }
 
+// sharedEnding is ending for the seats that a lease needs of others. They become its own when those end.
+func (l *lease) sharedEnding(clock int64) *supply {
+	st, key := l.pool.seating, l.extra.ShareKey
+	if owners := st.lapsing[key]; owners != nil && st.shares[key].seats-owners.seats < l.seats() {
+		return owners.oldest().ending(clock)
+	}
+	return nil
+}
+
 // noteSurplus gives a lease a grace while a meter can't count its seats beyond a commitment that has shrunk, as under a
 // smaller successor: it has declined overage, or there is none for it. So it does when its pool has no weight for its product any more.
 func (m *Machine) noteSurplus(l *lease) {
@@ -157,6 +166,9 @@ func (l *lease) roomAfter(lic *supply) bool {
 // warnOfEnd adds to the public view of a live lease when its licenses end, if that is near or past.
 func (s *state) warnOfEnd(l *lease, to *license.Lease) {
 	lic := l.ending(s.clock)
+	if lic == nil && l.tracked && l.extra.Shared > 0 {
+		lic = l.sharedEnding(s.clock)
+	}
 	if lic == nil {
 		lic = l.leftBehindBy(s.clock + core.EndWarning.Milliseconds())
 	}

@@ -75,7 +75,7 @@ func (m *Machine) continueCharge(h *handover, c *openCharge) error {
 	if c.bystander != nil {
 		offer, most = m.keptFrom(d, c.bystander, most)
 		commit = min(commit, d.room(c.issued))
-	} else if c.holder != dead.holder() || c.issued <= dead.lastSign() || !dead.leavesTo(dead.pool.tenant.leases.get(c.lease)) {
+	} else if c.holder != dead.holder() || c.issued <= dead.lastSign() || !dead.leavesTo(dead.pool.lease(c.lease)) {
 		return nil
 	}
 	if most = min(most, c.uses, commit+h.overage); most == 0 {
@@ -149,7 +149,7 @@ func (m *Machine) chargedUntil(c *openCharge) (int64, error) {
 // seats, or, if it has ended, nobody can continue it any more.
 func (m *Machine) endCharge(dead *lease, c *openCharge, uses, committed int64) {
 	t := dead.pool.tenant
-	if later := t.leases.get(c.lease); later != nil {
+	if later := dead.pool.lease(c.lease); later != nil {
 		m.commitSeats(later, dead, min(committed, later.paidOverage()))
 		return
 	}

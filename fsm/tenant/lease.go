@@ -71,6 +71,7 @@ func (m *Machine) extend(l *lease, idle bool) {
 func (m *Machine) mayExtend(action string, l *lease, c *license.Caller) bool {
 	m.rehome(l)
 	m.findPayers(l)
+	m.transfer(l)
 	m.noteSurplus(l)
 	return !m.refusePastGrace(action, l, c)
 }
@@ -250,10 +251,9 @@ func (m *Machine) auditRelease(l *lease, actor string) {
 	m.recordAudit(l.pool.tenant)
 }
 
-// endLease frees a live lease's seats and moves its record to the ended leases.
-func (m *Machine) endLease(l *lease, reason core.EndReason) {
-	s, p := m.state, l.pool
-	t := p.tenant
+// giveSeatsUp frees a live lease's seats.
+func (m *Machine) giveSeatsUp(l *lease) {
+	p := l.pool
 	m.stirSiblings(l)
 	m.unseat(l)
 	m.occupy(l, -1)
@@ -262,6 +262,13 @@ func (m *Machine) endLease(l *lease, reason core.EndReason) {
 		m.leaveCompany(l)
 		m.completeOffers(l)
 	}
+}
+
+// endLease frees a live lease's seats and moves its record to the ended leases.
+func (m *Machine) endLease(l *lease, reason core.EndReason) {
+	s, p := m.state, l.pool
+	t := p.tenant
+	m.giveSeatsUp(l)
 	if l.leavesItsSeatsSilent() {
 		m.addRestart(l, restartRecord{Seats: l.seats(), From: m.read(p), To: m.read(p), LastLease: t.leaseSequence})
 	} else if l.mayContinueAUse() && (p.limit.MaxOverage > 0 || p.LastOverage > l.id) {

@@ -1,13 +1,14 @@
 package tenant
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A product with a weight can run in several pools, and a renewal can move it from one to another. Its leases stay where they
-// are for their grace. What they have there beyond the licenses in force is the product's overhang, for which its other pools keep room.
+// A product with a weight can run in several pools. What its leases have in one beyond the licenses in force, because they
+// could not be transferred, is its overhang. Its other pools keep room for that.
 
 // siblings returns the other pools of the same vendor that have or had a product.
 func (p *pool) siblings(product core.ProductID) (others []*pool) {
@@ -102,7 +103,7 @@ func (p *pool) besideOverhang(w *want, q quote, own []*hold, before *ahead) quot
 	for _, other := range siblings {
 		lacking += other.overhang(product)
 	}
-	if lacking == 0 {
+	if lacking == 0 || w.moves {
 		return q
 	}
 	seats := w.seatsIn(p)
@@ -112,9 +113,13 @@ func (p *pool) besideOverhang(w *want, q quote, own []*hold, before *ahead) quot
 	for _, other := range siblings {
 		lacking -= other.roomFor(product, other.taken().InUse())
 	}
+	taken := p.taken(own...).InUse()
+	if p.taken().InUse()-taken >= seats { // they are its own, whatever is set aside for others
+		taken = p.seats.InUse()
+	}
 	switch {
 	case seats == 0:
-	case lacking > p.roomFor(product, p.taken(own...).InUse()+seats):
+	case lacking > p.roomFor(product, taken+seats):
 		q = q.refused(core.LicenseUnavailable, core.WhyOverhang.Text(product))
 		q.overhung = product
 	case before.overhung[product] && len(own) == 0:
@@ -138,6 +143,19 @@ func (m *Machine) stirSiblings(l *lease) {
 	p := l.pool
 	if siblings := p.siblings(l.product()); siblings != nil && (p.seats.InUse() > p.limit.Total || p.unitsOf(l.product()) == 0) {
 		for _, other := range siblings {
+			m.stir(other)
+		}
+	}
+}
+
+// stirAllSiblings does so for all that runs in a pool whose licenses have changed.
+func (m *Machine) stirAllSiblings(p *pool) {
+	products := []core.ProductID{p.lead.ProductID}
+	if p.seating != nil {
+		products = append(products, slices.Sorted(maps.Keys(p.seating.running))...)
+	}
+	for _, product := range products {
+		for _, other := range p.siblings(product) {
 			m.stir(other)
 		}
 	}

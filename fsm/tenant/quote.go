@@ -15,6 +15,7 @@ type want struct {
 	borrowMillis int64 // 0: it doesn't borrow
 	ticket       *hold // its own; nil: it has none
 	preview      bool  // no lease is moved for it
+	moves        bool  // it is a lease of another pool
 
 	earlier []placing // the parts of its job that have their seats on trial
 

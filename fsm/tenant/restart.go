@@ -105,6 +105,16 @@ func (m *Machine) dropRestarts(t *tenant, user string, n int) {
 	setList(t.restarts, user, t.restarts[user][n:])
 }
 
+// dropRestartOf forgets that a lease is a restart.
+func (m *Machine) dropRestartOf(l *lease) {
+	t := l.pool.tenant
+	if at, found := t.amongRestarts(l.user, l.id); found {
+		m.effort -= len(t.restarts[l.user]) / scanShare
+		m.store.Delete(layout.Key48(nil, layout.PrefixRestart, t.number, l.id))
+		setList(t.restarts, l.user, slices.Delete(t.restarts[l.user], at, at+1))
+	}
+}
+
 func (t *tenant) amongRestarts(user string, lease uint64) (at int, found bool) {
 	return slices.BinarySearchFunc(t.restarts[user], lease, func(r *restart, id uint64) int { return cmp.Compare(r.lease, id) })
 }

@@ -256,12 +256,9 @@ func (m *Machine) seat(p *pool, a *attempt, q *quote) {
 	if a.ticket == nil || a.ticket.waits() { // an offer has taken what lingered
 		m.stopLingering(p, a.user, q)
 	}
-	x := &leaseExtra{Project: a.options.Project, Borrowed: a.borrows(), Machine: a.options.Machine, ShareKey: q.shareKey, Shared: q.shared, Stakes: several(q.stakes)}
-	if x.tally(p, &q.fit, q.commit, q.overage); p.pooled {
+	x := q.extra(p)
+	if x.Project, x.Borrowed, x.Machine = a.options.Project, a.borrows(), a.options.Machine; p.pooled {
 		x.Spelled, x.Job = a.spelling(q.product(p)), a.part
-	}
-	if q.weight != nil {
-		x.Weighed = &weighed{Product: string(q.weight.ProductID), Units: q.weight.Units}
 	}
 	if x.Waited = p.pooled && a.options.Waits && q.overage > 0; p.timed() {
 		x.Declines = !a.overage
@@ -281,8 +278,22 @@ func (m *Machine) seat(p *pool, a *attempt, q *quote) {
 	m.noteRestart(l)
 	m.result = license.LeaseResult{Lease: m.state.public(l)}
 	m.result.Lease.ExpiresMillis = l.expires
-	if q.shareKey != "" && q.shared < a.seatsIn(p) {
-		m.wakeLike(p, a.asker, lic.Seats.Share == core.ShareHost)
-	}
+	m.wakeSharers(p, &a.want, q)
 	m.stir(p) // a ticket may share its seats
+}
+
+// extra returns what a quote of a pool says about its lease.
+func (q *quote) extra(p *pool) *leaseExtra {
+	x := &leaseExtra{ShareKey: q.shareKey, Shared: q.shared, Stakes: several(q.stakes)}
+	if x.tally(p, &q.fit, q.commit, q.overage); q.weight != nil {
+		x.Weighed = &weighed{Product: string(q.weight.ProductID), Units: q.weight.Units}
+	}
+	return x
+}
+
+// wakeSharers wakes the tickets that could share the seats that a want has just got.
+func (m *Machine) wakeSharers(p *pool, w *want, q *quote) {
+	if q.shareKey != "" && q.shared < w.seatsIn(p) {
+		m.wakeLike(p, w.asker, p.tenant.supply(q.stakes[0].License).Seats.Share == core.ShareHost)
+	}
 }

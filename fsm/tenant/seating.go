@@ -44,7 +44,8 @@ type seating struct {
 	lingering map[string][]*hold // by user in lower case, oldest first
 	shares    map[string]*leaseSet
 	stranded  ordered[*lease]
-	idle      ordered[*lease] // the longest first
+	lapsing   map[string]*leaseSet // of shares: the stranded leases with seats of their own
+	idle      ordered[*lease]      // the longest first
 
 	named        map[string]*namedUser
 	namedOrder   ordered[*namedUser] // by name
@@ -84,7 +85,7 @@ func (p *pool) seated() *seating {
 		p.seating = &seating{
 			rules: noRules, tallies: map[tallyKey]int64{}, standby: map[uint32]ordered[*lease]{}, borrowedFor: map[tallyKey]int64{},
 			parked: map[tallyKey]ordered[*hold]{}, awaited: map[tallyKey]ordered[*hold]{}, waiters: map[uint64]int64{},
-			lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, named: map[string]*namedUser{},
+			lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, lapsing: map[string]*leaseSet{}, named: map[string]*namedUser{},
 			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*lease]struct{}{},
 			overage: map[uint32]ordered[*lease]{}, uncountedOf: map[*key]int64{}, sharedFor: map[sharedLimit]int64{},
 		}
@@ -232,7 +233,9 @@ func (st *seating) count(l *lease, sign int64) {
 		}
 	}
 	if x.Stranded {
-		st.stranded.place(l, sign, oldestFirst)
+		if st.stranded.place(l, sign, oldestFirst); x.ShareKey != "" && l.ownSeats() > 0 {
+			addToSet(st.lapsing, x.ShareKey, l, l.ownSeats(), sign)
+		}
 	}
 	if x.Counting && x.Spared > 0 {
 		st.spared += sign * x.Spared

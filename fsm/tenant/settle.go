@@ -68,10 +68,7 @@ func (m *Machine) settleStirred() {
 // settle decides which license serves each lease, what lingers, what reservations still lack, who gets an offer,
 // who is committed, and what the meters count.
 func (m *Machine) settle(p *pool) {
-	if p.boundary <= m.state.clock {
-		m.endBorrowings(p)
-		m.resupply(p, p.outline())
-	} else if p.graceEnd <= m.state.clock {
+	if !m.crossBoundary(p) && p.graceEnd <= m.state.clock {
 		p.SettledMillis, p.graceEnd = m.state.clock, p.graceEndAfter(m.state.clock)
 	}
 	m.reviewHolders(p)
@@ -90,6 +87,16 @@ func (m *Machine) settle(p *pool) {
 		p.CapsRenew = m.state.now[grainMonth].end
 	}
 	m.keepPool(p)
+}
+
+// crossBoundary resupplies a pool if one of its licenses has begun or ended, and reports whether it did.
+func (m *Machine) crossBoundary(p *pool) bool {
+	if p.boundary > m.state.clock {
+		return false
+	}
+	m.endBorrowings(p)
+	m.resupply(p, p.outline())
+	return true
 }
 
 // catchUp settles a license's pool before a command uses it, if its timer has not got to that. It reports whether it did.
@@ -147,6 +154,7 @@ func (m *Machine) resupply(p *pool, was []footing) {
 	switch {
 	case was == nil || !slices.Equal(was, p.outline()):
 		m.unsettle(p)
+		m.stirAllSiblings(p)
 	case !slices.ContainsFunc(p.supplies, (*supply).hasBequest):
 		m.stirOrKeep(p)
 	case p.Work == workNone || p.HeirsOnly:
@@ -190,6 +198,7 @@ func (m *Machine) reviewHolders(p *pool) {
 		for l := range m.leasesAfter(p, p.Cursor) {
 			switch p.Cursor = l.id; {
 			case l.pool != p:
+			case !p.HeirsOnly && l.dropped(m.state.clock) && m.transfer(l): // before it takes the room of those that stay
 			case p.Work == workHeirs:
 				m.passToHeirs(l)
 				m.effort -= changeCost
@@ -259,7 +268,9 @@ func (m *Machine) leasesAfter(p *pool, id uint64) iter.Seq[*lease] {
 
 func (m *Machine) reviewLease(l *lease) {
 	p := l.pool
-	m.rehome(l)
+	if m.rehome(l); m.transfer(l) {
+		return
+	}
 	if x := l.extra; x != nil && x.ShareKey != "" {
 		m.rekeyShare(l)
 	}

@@ -46,7 +46,7 @@ func (m *Machine) continueMetered(l *lease, restarts []restart, commit, overage 
 	}
 	if p.timed() {
 		for _, r := range restarts {
-			if later := p.tenant.leases.get(r.lease); later != nil && later.tracked && later.overage > 0 && commit > 0 && l.leavesTo(later) {
+			if later := p.lease(r.lease); later != nil && later.tracked && later.overage > 0 && commit > 0 && l.leavesTo(later) {
 				taken := min(commit, r.Seats, int64(later.overage))
 				m.continueUncounted(later, l, taken, 0)
 				commit -= taken

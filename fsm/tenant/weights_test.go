@@ -303,6 +303,17 @@ func TestLeaseOfAVersionWithoutAWeightHasAGrace(t *testing.T) {
 	require.NotZero(t, d.beat(id).Lease.Extra.GraceMillis)
 }
 
+func TestLeaseIsWarnedOfTheEndOfSeatsThatItShares(t *testing.T) {
+	d, shared := poolDesk(t), func(l *license.License) { l.Seats.Share = core.ShareUser }
+	d.tokens("main", 10, 0, shared, until(midnight))
+	ids := []core.LeaseID{d.seatOf("solver", "ann", 1).ID, d.seatOf("mesher", "ann", 1).ID, d.seatOf("solver", "bob", 1).ID, d.seatOf("mesher", "bob", 1).ID}
+	d.tokens("more", 5, 0, shared, addOn)
+	d.work(midnight-d.now+hour, ids...)
+	for i, want := range []int64{0, 0, midnight + 7*day, midnight + 7*day} {
+		require.Equal(t, want, d.beat(ids[i]).Lease.Extra.GraceMillis, i)
+	}
+}
+
 func TestRenewedPoolStaysTheOlder(t *testing.T) {
 	d := poolDesk(t)
 	d.tokens("old", 10, 0, until(midnight))

@@ -131,12 +131,12 @@ func (w *world) judgeCharges() {
 // forgiven reports whether a program of a product has died around a time, and its user has had another lease. The
 // customer may then pay less than was used.
 func (w *world) forgiven(product core.ProductID, from, until int64) bool {
-	for _, p := range w.byLease {
+	for _, p := range slices.Concat(w.granted, w.left) {
 		if p.lease.ProductID != product || !p.dead || p.lease.IssuedMillis > until+ttl || max(p.expired, p.lease.ExpiresMillis)+31*day < from {
 			continue
 		}
 		for _, o := range w.byLease {
-			if o != p && o.wish.User == p.wish.User && o.lease.IssuedMillis >= p.lease.IssuedMillis {
+			if o.lease.ID != p.lease.ID && o.wish.User == p.wish.User && o.lease.IssuedMillis >= p.lease.IssuedMillis {
 				return true
 			}
 		}
@@ -230,7 +230,7 @@ func (w *world) shares(product core.ProductID) bool {
 
 // largest returns the most seats that a lease of a program's user has had.
 func (w *world) largest(p *program) (seats int64) {
-	for _, o := range w.granted {
+	for _, o := range slices.Concat(w.granted, w.left) {
 		if o.wish.User == p.wish.User {
 			seats = max(seats, o.lease.Count)
 		}

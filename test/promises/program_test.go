@@ -125,7 +125,7 @@ func (w *world) checkOut(p *program, continues bool) {
 			w.say("%s waits in place %d", p.name, r.Ticket.Place)
 			// A cap may have been reached since the offer, and a ticket of format 2 tells its version with its next request.
 			capped, untold := len(w.settings.Caps) > 0 && p.wish.AllowOverage, polled <= w.upgraded && p.format != w.format
-			if t != nil && w.judged() && !capped && w.licenses[t.LicenseID].inForce(w.now) && (!untold || w.hasVersion(w.licenses[t.LicenseID], p, true)) {
+			if t != nil && w.judged() && !capped && !w.yields(p) && w.licenses[t.LicenseID].inForce(w.now) && (!untold || w.hasVersion(w.licenses[t.LicenseID], p, true)) {
 				w.broken("S4", "an offer can't be taken", "by %s, of %s", p.name, t.LicenseID)
 			}
 		}

@@ -50,6 +50,10 @@ func TestRareHistories(t *testing.T) {
 	}{
 		"lingering seats pass to an heir while another license shrinks": {880, 2},
 		"a seat is borrowed past a renewal beside a license with names": {3279, fsm.LatestFormat},
+		"a product leaves a pool that shrinks":                          {1329, fsm.LatestFormat},
+		"an add-on ends an overhang":                                    {6123, fsm.LatestFormat},
+		"seats linger beside an overhang":                               {6357, fsm.LatestFormat},
+		"a lease passes to a suite that is being renewed":               {7977, fsm.LatestFormat},
 	} {
 		v := variant{format: c.format, finalFormat: fsm.LatestFormat}
 		b, _ := judge(history(c.seed, v.format != v.finalFormat, true), v)

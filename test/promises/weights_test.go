@@ -122,7 +122,10 @@ func (w *world) convert(v *view) {
 			w.broken("S1", "a lease is listed that nobody was told of", "%+v", l)
 			continue
 		}
-		if inUnits(l); product != p.product || count != p.wish.Count || l.ProductID != p.lease.ProductID || l.Count != p.lease.Count {
+		if inUnits(l); l.ProductID != p.lease.ProductID {
+			w.follow(p, l)
+		}
+		if product != p.product || count != p.wish.Count || l.ProductID != p.lease.ProductID || l.Count != p.lease.Count {
 			w.broken("S2", "a lease changes its product or its units", "%s: %+v", p.name, l)
 		}
 		if lic := w.licenses[l.LicenseID]; extra(l).Attributes != lic.Seats.Attributes && (!lic.AddOn || lic.Seats.Attributes != "") {
@@ -135,6 +138,17 @@ func (w *world) convert(v *view) {
 		if !w.weighed && t.With == nil {
 			t.Count = w.byIntent[t.Intent].wish.Count
 		}
+	}
+}
+
+// follow notes that a program's lease has passed to another pool.
+func (w *world) follow(p *program, l *license.Lease) {
+	was := *p
+	w.left = append(w.left, &was)
+	p.lease.ProductID, p.lease.Count, p.lease.OverageCount, p.dropped = l.ProductID, l.Count, 0, 0
+	p.declined = p.declined || w.metering(was.lease.ProductID).Unit == core.UnitUse || !w.oneMeter(was.lease.ProductID)
+	if l.Count != w.wants(p, l.ProductID) {
+		w.broken("S1", "a lease passes on by another weight than the lowest in force", "%s has %d", p.name, l.Count)
 	}
 }
 
@@ -195,6 +209,13 @@ func (w *world) beyondOtherPools(product, but core.ProductID) (seats int64) {
 		}
 	}
 	return seats
+}
+
+// yields reports whether a product that a program wants runs beyond a pool's licenses. Offers yield to those at work.
+func (w *world) yields(p *program) bool {
+	return w.weighed && slices.ContainsFunc(p.job, func(part *program) bool {
+		return slices.ContainsFunc(part.products(), func(product core.ProductID) bool { return w.beyondOtherPools(product, "") > 0 })
+	})
 }
 
 // bought returns the seats of a pool's licenses in force.
@@ -289,8 +310,14 @@ func (w *world) addToRun(r runKey, checkouts, seatMillis, unitMillis int64) {
 func (w *world) countRuns(now *view) {
 	for _, l := range w.seen.leases {
 		p := w.byLease[l.ID]
-		if w.elected == w.now && now.lease(l.ID) == nil {
+		is := now.lease(l.ID)
+		if w.elected == w.now && (is == nil || is.ProductID != l.ProductID) {
 			w.unseen += l.Count * (w.now - w.looked)
+			for _, pool := range products {
+				if pool != l.ProductID {
+					w.passed += p.wish.Count * w.heaviest[[2]core.ProductID{pool, p.product}] * (w.now - w.looked)
+				}
+			}
 		}
 		for at := w.looked; at < w.now && p.product != l.ProductID; at = nextMonth(at) {
 			millis := min(w.now, nextMonth(at)) - at
@@ -311,7 +338,7 @@ func (w *world) judgeRuns() {
 		}
 	}
 	maps.DeleteFunc(w.runs, func(_ runKey, lacks [3]int64) bool {
-		return lacks[0] == 0 && min(lacks[1], lacks[2]) >= 0 && max(lacks[1], lacks[2]) <= w.unseen
+		return lacks[0] == 0 && min(lacks[1], lacks[2]) >= -w.passed && max(lacks[1], lacks[2]) <= w.unseen
 	})
 	if len(w.runs) > 0 {
 		r := slices.MinFunc(slices.Collect(maps.Keys(w.runs)), func(a, b runKey) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })

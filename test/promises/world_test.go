@@ -59,12 +59,14 @@ type world struct {
 
 	programs []*program // those with a ticket or a lease
 	granted  []*program
+	left     []*program // as they were in a pool that they have left
 	byName   map[string]*program
 	byIntent map[[16]byte]*program
 	byLease  map[core.LeaseID]*program
 
 	seen     *view
-	unseen   int64 // unit milliseconds of leases that have ended at some time within an outage
+	unseen   int64 // unit milliseconds of leases that have left their pool at some time within an outage
+	passed   int64 // what those may have had of another pool meanwhile
 	looked   int64
 	runs     map[runKey][3]int64 // checkouts, and milliseconds of seats and of units
 	lingered bool                // a seat has, at some time

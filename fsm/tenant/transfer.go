@@ -1,0 +1,109 @@
+package tenant
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// A renewal can move a product from its own license into tokens or a suite, or out of them. A lease that its pool leaves
+// behind then passes to another pool of its product, with its id. It is decided like a checkout that comes before all
+// tickets, and is no new use.
+
+// transfer moves a lease that would be in its grace to a pool that has room for it, and reports whether it did. Only a lease
+// that has overage gets any: its own license may be about to be replaced, and it would not come back.
+func (m *Machine) transfer(l *lease) bool {
+	siblings, now := l.pool.siblings(l.product()), m.state.clock
+	if siblings == nil || !l.pool.pooled || l.borrowed() || l.ending(now) == nil && !l.dropped(now) {
+		return false
+	}
+	w := &want{asker: l.asker(), count: l.count(), overage: l.overage > 0, moves: true}
+	w.products = []string{string(l.product())}
+	var to *pool
+	var best quote
+	for _, p := range siblings {
+		if m.crossBoundary(p); !p.pooled || p.Recounting {
+			continue
+		}
+		q := m.quoteTransfer(l, p, w)
+		// Nobody becomes a named user by this, since a name may have to stay for months.
+		if q.code != core.OK || slices.ContainsFunc(q.stakes, func(s stake) bool { return p.tenant.supply(s.License).wouldName(w.user) }) {
+			continue
+		}
+		if to == nil || q.overage == 0 && (best.overage > 0 || q.shared > best.shared) {
+			to, best = p, q
+		}
+	}
+	if to != nil {
+		m.leavePool(l)
+		m.enterPool(l, to, w, &best)
+		m.effort -= 2 * changeCost
+	}
+	return to != nil
+}
+
+// quoteTransfer decides the want of a lease in another pool.
+func (m *Machine) quoteTransfer(l *lease, p *pool, w *want) quote {
+	st := p.seated()
+	m.effort -= quoteCost + len(p.supplies) + st.rules.cost(p.tenant)
+	for _, lic := range p.force { // seats can be shared only under a license in force
+		if set := st.shares[lic.shareKey(w)]; set != nil && p.Work == workHeirs {
+			m.effort -= len(set.leases)
+			for _, other := range byID(set.leases) {
+				m.passToHeirs(other)
+			}
+		}
+	}
+	if w.overage && l.commit == 0 && !l.pool.timed() && !p.timed() { // the use has been paid for, and keeps its type
+		if q := m.quote(p, w, &ahead{commit: true}); q.code == core.OK {
+			return q
+		}
+	}
+	return m.quote(p, w, &ahead{})
+}
+
+// leavePool frees the seats of a lease that lives on.
+func (m *Machine) leavePool(l *lease) {
+	m.giveSeatsUp(l)
+	m.dropRestartOf(l)
+	m.state.unschedule(l)
+	for _, s := range l.stakes() {
+		m.state.uncountHandedOver(l.pool.tenant.supply(s.License))
+	}
+}
+
+// enterPool gives a lease that has left its pool the seats that another has quoted.
+func (m *Machine) enterPool(l *lease, p *pool, w *want, q *quote) {
+	s, was := m.state, l.extras()
+	m.stopLingering(p, w.user, q)
+	x := q.extra(p)
+	x.Project, x.IdleMillis, x.Spelled, x.Job, x.LastMillis = was.Project, was.IdleMillis, was.Spelled, was.Job, was.LastMillis
+	if p.timed() {
+		x.Declines = was.Declines || !l.pool.timed() && !w.overage // its checkout may have
+		if until := l.issued + int64(p.Metering.FreeMinutes)*60_000; q.overage > 0 && until > s.clock {
+			x.FreeUntilMillis = until
+		}
+	}
+	l.pool, l.extra, l.takenOver = p, x, 0
+	l.assign(q.stakes)
+	l.track()
+	s.schedule(l)
+	s.touchLease(l)
+	m.occupy(l, 1)
+	if m.countPeaks(l, false); q.shared > 0 {
+		m.joinCompany(l)
+	}
+	m.meterLease(l, s.clock)
+	m.noteRestart(l)
+	m.wakeSharers(p, w, q)
+	p.LongestTTL = max(p.LongestTTL, l.ttl)
+	m.stirOrKeep(p)
+}
+
+// lease returns a live lease that has been of a pool; nil: it has ended, or passed to another.
+func (p *pool) lease(id uint64) *lease {
+	if l := p.tenant.leases.get(id); l != nil && l.supply.ProductID == p.lead.ProductID {
+		return l
+	}
+	return nil
+}
