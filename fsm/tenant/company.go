@@ -13,7 +13,12 @@ func (m *Machine) joinCompany(l *lease) {
 	if l.extra.Company = (&company{From: now}); len(set.leases) > 2 {
 		return
 	}
-	first, c := set.oldest(), company{Seats: l.extra.Shared, From: now}
+	first, c := l, company{Seats: l.extra.Shared, From: now}
+	for other := range set.leases { // a lease from another pool may be the older one
+		if other != l {
+			first = other
+		}
+	}
 	if was := first.extra.Company; was != nil && first.restartedBefore(was.To.AtMillis) {
 		c.Seats, c.From = max(c.Seats, was.Seats), was.From
 	}

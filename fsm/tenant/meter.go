@@ -333,7 +333,7 @@ func (m *Machine) balanceMeters(p *pool) {
 		m.topUpPerson(st.meters[l.extra.Person], l, now)
 	}
 	raiser := st.raiser
-	if st.raiser = nil; raiser != nil && !raiser.extra.Counting {
+	if st.raiser = nil; raiser != nil && (raiser.pool != p || !raiser.extra.Counting) {
 		raiser = nil
 	}
 	if mt := p.meter(); mt != nil && now < mt.UntilMillis {

@@ -13,7 +13,7 @@ import (
 // siblings returns the other pools of the same vendor that have or had a product.
 func (p *pool) siblings(product core.ProductID) (others []*pool) {
 	t := p.tenant
-	if t.weighing[product] == nil {
+	if t.weighing[product] == nil && product == p.lead.ProductID {
 		return nil
 	}
 	for _, licenses := range [...][]*supply{t.products[product], t.weighing[product]} {
@@ -98,12 +98,15 @@ func (p *pool) roomFor(product core.ProductID, taken int64) int64 {
 
 // besideOverhang refuses a quote whose seats are needed for its product's overhang, or for an earlier ticket that waits for that to end.
 func (p *pool) besideOverhang(w *want, q quote, own []*hold, before *ahead) quote {
+	if w.moves {
+		return q
+	}
 	product := q.product(p)
 	siblings, lacking := p.siblings(product), int64(0)
 	for _, other := range siblings {
 		lacking += other.overhang(product)
 	}
-	if lacking == 0 || w.moves {
+	if lacking == 0 {
 		return q
 	}
 	seats := w.seatsIn(p)

@@ -242,6 +242,7 @@ func TestLoginNameIsThePerson(t *testing.T) {
 
 	says("kim", true)
 	p.Profile.ExternalID = "successor"
+	says("lee", true)
 	says("lee", false)
 	require.Equal(t, []string{"", "cad"}, []string{d.gets("kim"), d.gets("lee")})
 	for _, name := range []string{p.Email, "*@acme.example"} {

@@ -197,7 +197,7 @@ func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 
 // priced works out which of a quote's overage is charged, and refuses it if the tenant's rules or caps do.
 func (m *Machine) priced(p *pool, w *want, own []*hold, q quote) quote {
-	if q.overage == 0 {
+	if q.overage == 0 || w.moves && !p.timed() { // that is no new use
 		return q
 	}
 	var paid, offered int64

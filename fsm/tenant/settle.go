@@ -68,14 +68,19 @@ func (m *Machine) settleStirred() {
 // settle decides which license serves each lease, what lingers, what reservations still lack, who gets an offer,
 // who is committed, and what the meters count.
 func (m *Machine) settle(p *pool) {
-	if !m.crossBoundary(p) && p.graceEnd <= m.state.clock {
+	crossed := m.crossBoundary(p)
+	if !crossed && p.graceEnd <= m.state.clock {
 		p.SettledMillis, p.graceEnd = m.state.clock, p.graceEndAfter(m.state.clock)
 	}
 	m.reviewHolders(p)
 	if p.seating != nil {
 		done := p.Work != workNone || m.rehomeStranded(p)
 		m.passFreed(p)
-		if done = done && (p.Recounting || m.serve(p) && m.promote(p)); !done && p.Work == workNone {
+		later := crossed && len(p.tenant.weighing) > 0 && p.seating.waiting.size > 0
+		if later { // leases of other pools that end at this time come before tickets
+			m.stir(p)
+		}
+		if done = done && (later || p.Recounting || m.serve(p) && m.promote(p)); !done && p.Work == workNone {
 			p.Work = workOffers
 		}
 		m.balanceMeters(p)
@@ -204,7 +209,9 @@ func (m *Machine) reviewHolders(p *pool) {
 				m.effort -= changeCost
 			case p.Work == workBorrowed && !l.borrowed(), p.Work == workDeclining && !l.declinesOverage():
 			case p.Work < workLeases:
-				m.rehome(l)
+				if m.rehome(l); p.Work == workStranded && l.overage == 0 { // before those that can do with overage
+					m.transfer(l)
+				}
 				m.effort -= cost
 			default:
 				m.reviewLease(l)

@@ -11,13 +11,17 @@ import (
 // tickets, and is no new use.
 
 // transfer moves a lease that would be in its grace to a pool that has room for it, and reports whether it did. Only a lease
-// that has overage gets any: its own license may be about to be replaced, and it would not come back.
+// that was granted overage gets any: its own license may be about to be replaced, and it would not come back.
 func (m *Machine) transfer(l *lease) bool {
-	siblings, now := l.pool.siblings(l.product()), m.state.clock
-	if siblings == nil || !l.pool.pooled || l.borrowed() || l.ending(now) == nil && !l.dropped(now) {
+	now := m.state.clock
+	if len(l.pool.tenant.weighing) == 0 && l.weighed() == nil || !l.pool.pooled || l.borrowed() || l.ending(now) == nil && !l.dropped(now) {
 		return false
 	}
-	w := &want{asker: l.asker(), count: l.count(), overage: l.overage > 0, moves: true}
+	siblings := l.pool.siblings(l.product())
+	if siblings == nil || l.mayBeTwice() && l.pastGrace(now) == "" {
+		return false
+	}
+	w := &want{asker: l.asker(), count: l.count(), overage: l.overage > 0 && (l.extra == nil || l.extra.Demoted == 0), moves: true}
 	w.products = []string{string(l.product())}
 	var to *pool
 	var best quote
@@ -42,6 +46,25 @@ func (m *Machine) transfer(l *lease) bool {
 	return to != nil
 }
 
+// mayBeTwice reports whether a lease may be that of a crashed program, or of its restart. They stay until that is known, since only
+// their own pool can take back what it has charged.
+func (l *lease) mayBeTwice() bool {
+	restarts := func(dead, later *lease) bool {
+		return dead.holder() == later.holder() && dead.product() == later.product() && dead.lastSign() < later.issued && !dead.borrowed() && later.overage > 0
+	}
+	for n, o := 0, l.older; o != nil && n < fewLooks; n, o = n+1, o.older {
+		if restarts(o, l) {
+			return true
+		}
+	}
+	for n, o := 0, l.newer; o != nil && n < fewLooks; n, o = n+1, o.newer {
+		if restarts(l, o) {
+			return true
+		}
+	}
+	return false
+}
+
 // quoteTransfer decides the want of a lease in another pool.
 func (m *Machine) quoteTransfer(l *lease, p *pool, w *want) quote {
 	st := p.seated()
@@ -54,12 +77,19 @@ func (m *Machine) quoteTransfer(l *lease, p *pool, w *want) quote {
 			}
 		}
 	}
+	var bequests []stake
+	for _, lic := range p.supplies {
+		if lic.hasBequest() {
+			taken := lic.takenBut(nil)
+			bequests = append(bequests, stake{lic.succeeded().number, taken.Commit, taken.Overage})
+		}
+	}
 	if w.overage && l.commit == 0 && !l.pool.timed() && !p.timed() { // the use has been paid for, and keeps its type
-		if q := m.quote(p, w, &ahead{commit: true}); q.code == core.OK {
+		if q := m.quote(p, w, &ahead{commit: true, stakes: bequests}); q.code == core.OK {
 			return q
 		}
 	}
-	return m.quote(p, w, &ahead{})
+	return m.quote(p, w, &ahead{stakes: bequests})
 }
 
 // leavePool frees the seats of a lease that lives on.
@@ -83,6 +113,8 @@ func (m *Machine) enterPool(l *lease, p *pool, w *want, q *quote) {
 		if until := l.issued + int64(p.Metering.FreeMinutes)*60_000; q.overage > 0 && until > s.clock {
 			x.FreeUntilMillis = until
 		}
+	} else if was.Uncounted > 0 && q.overage > 0 { // its use is yet to be charged
+		x.FreeUntilMillis, x.Uncounted = was.FreeUntilMillis, q.overage
 	}
 	l.pool, l.extra, l.takenOver = p, x, 0
 	l.assign(q.stakes)
@@ -92,6 +124,9 @@ func (m *Machine) enterPool(l *lease, p *pool, w *want, q *quote) {
 	m.occupy(l, 1)
 	if m.countPeaks(l, false); q.shared > 0 {
 		m.joinCompany(l)
+	}
+	if x.FreeUntilMillis != 0 {
+		m.noteOverage(l)
 	}
 	m.meterLease(l, s.clock)
 	m.noteRestart(l)

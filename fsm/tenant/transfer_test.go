@@ -56,22 +56,83 @@ func TestLeasesFollowTheirProductToAnotherPool(t *testing.T) {
 }
 
 func TestTransferCostsWhatARenewalDoes(t *testing.T) {
-	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitSeatHour, core.UnitPeakDay} {
-		for _, commit := range []int64{1, 3, 5} {
+	seat := func(d *desk, user string, count int64) core.LeaseID { return d.seatOf("solver", user, count).ID }
+	three := func(d *desk) []core.LeaseID { return []core.LeaseID{seat(d, "ann", 2), seat(d, "bob", 1)} }
+	for name, c := range map[string]struct {
+		commit int64 // from midnight on; 2 before
+		terms  license.Metering
+		start  func(*desk) []core.LeaseID
+	}{
+		"equal terms":  {commit: 2, start: three},
+		"more seats":   {commit: 5, start: three},
+		"free minutes": {commit: 2, terms: license.Metering{FreeMinutes: 10}, start: three},
+		"a crash": {commit: 2, start: func(d *desk) []core.LeaseID {
+			seat(d, "ann", 2)
+			d.pass(20 * second)
+			return []core.LeaseID{seat(d, "ann", 2)}
+		}},
+		"overage before a committed seat": {commit: 2, start: func(d *desk) []core.LeaseID {
+			ann, bob := seat(d, "ann", 1), seat(d, "bob", 2)
+			d.giveBack(ann)
+			return []core.LeaseID{bob, seat(d, "cem", 1)}
+		}},
+	} {
+		for _, c.terms.Unit = range []core.OverageUnit{core.UnitUse, core.UnitSeatHour, core.UnitPeakDay} {
 			cost := func(product core.ProductID, weights ...license.Weight) int64 {
-				d := poolDesk(t)
-				d.provide("old", 1, 2, licensedProduct("solver"), priced(10), metered(unit), until(midnight))
-				d.provide("new", commit, 3, licensedProduct(product), priced(10), metered(unit), weighing(weights...), from(midnight))
-				ids := []core.LeaseID{d.seatOf("solver", "ann", 1).ID, d.seatOf("solver", "bob", 1).ID, d.seatOf("solver", "cem", 1).ID}
-				d.work(midnight-d.now+hour, ids...)
-				ids = append(ids, d.seatOf("solver", "dan", 1).ID)
-				d.work(10*hour, ids...)
-				d.giveAllBack(ids)
+				d, terms := poolDesk(t), licensedTerms(license.SeatTerms{Metering: c.terms})
+				d.provide("old", 2, 2, licensedProduct("solver"), priced(10), terms, until(midnight))
+				d.provide("new", c.commit, 2, licensedProduct(product), priced(10), terms, weighing(weights...), from(midnight))
+				d.pass(midnight - d.now - minute)
+				ids := c.start(d)
+				d.work(2*day, ids...)
+				d.reopen()
+				require.Zero(t, d.inUse("old"), name)
+				d.giveAllBack(append(ids, seat(d, "dan", 1)))
 				return d.cost()
 			}
-			require.Equal(t, cost("solver"), cost("tokens", license.Weight{ProductID: "solver", Units: 1}), "%v with %d committed", unit, commit)
+			var rounding float64
+			if c.terms.Unit == core.UnitSeatHour { // each pool charges an hour that has begun
+				rounding = 10
+			}
+			require.InDelta(t, cost("solver"), cost("tokens", license.Weight{ProductID: "solver", Units: 1}), rounding, "%s, %v", name, c.terms.Unit)
 		}
 	}
+}
+
+func TestTransferComesAfterHeirsAndBeforeTickets(t *testing.T) {
+	for _, order := range [][2]int{{0, 1}, {1, 0}} {
+		d := poolDesk(t)
+		sell := [2]func(){
+			func() { d.provide("own", 2, 0, licensedProduct("solver"), until(midnight)) },
+			func() { d.tokens("old", 10, 0, until(midnight)) },
+		}
+		sell[order[0]]()
+		sell[order[1]]()
+		d.tokens("heir", 10, 0, from(midnight))
+		d.tokens("more", 10, 0, from(midnight), addOn)
+		d.pass(midnight - d.now - second)
+		d.seatOf("solver", "ann", 2)
+		d.seatOf("mesher", "bob", 5)
+		cem := d.patientWish("cem", 5)
+		cem.ProductID = "mesher"
+		d.enqueue(cem)
+		d.pass(2 * second)
+		require.Equal(t, []int64{0, 10, 10}, []int64{d.inUse("own"), d.inUse("heir"), d.inUse("more")}, order)
+	}
+}
+
+func TestPoolChargesNothingToALeaseThatHasLeft(t *testing.T) {
+	d, at, own := poolDesk(t), midnight+hour, licensedProduct("solver")
+	terms := licensedTerms(license.SeatTerms{Share: core.ShareUser, Metering: license.Metering{Unit: core.UnitPeakDay}})
+	d.provide("old", 5, 10, own, terms, priced(10), until(at))
+	d.provide("next", 0, 5, own, terms, priced(10), from(at))
+	d.tokens("tokens", 0, 5, metered(core.UnitPeakDay), priced(1000), weighing(license.Weight{ProductID: "solver", Units: 1}), from(at))
+	d.pass(at - d.now - second)
+	d.seatOf("solver", "cem", 5)
+	d.seatOf("solver", "ann", 1)
+	d.seatOf("solver", "ann", 1)
+	d.pass(2 * second)
+	require.EqualValues(t, 5*10+2*1000, d.cost())
 }
 
 func TestTransferredLeasesShareASuite(t *testing.T) {

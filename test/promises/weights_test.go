@@ -147,7 +147,7 @@ func (w *world) follow(p *program, l *license.Lease) {
 	w.left = append(w.left, &was)
 	p.lease.ProductID, p.lease.Count, p.lease.OverageCount, p.dropped = l.ProductID, l.Count, 0, 0
 	p.declined = p.declined || w.metering(was.lease.ProductID).Unit == core.UnitUse || !w.oneMeter(was.lease.ProductID)
-	if l.Count != w.wants(p, l.ProductID) {
+	if l.Count != w.wants(p, l.ProductID) && p.format == w.format { // format 2 keeps no version
 		w.broken("S1", "a lease passes on by another weight than the lowest in force", "%s has %d", p.name, l.Count)
 	}
 }
@@ -296,7 +296,11 @@ type runKey struct {
 }
 
 func runOf(p *program, at int64) runKey {
-	return runKey{license.PeriodOf(license.ByMonth, time.UnixMilli(at)), p.product, p.wish.AppVersion}
+	version := p.wish.AppVersion
+	if p.format < 3 { // it has one only if it waited until the upgrade
+		version = p.lease.Version
+	}
+	return runKey{license.PeriodOf(license.ByMonth, time.UnixMilli(at)), p.product, version}
 }
 
 func (w *world) addToRun(r runKey, checkouts, seatMillis, unitMillis int64) {

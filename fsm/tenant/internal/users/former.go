@@ -115,9 +115,9 @@ func (t *Table) Address(name string) string {
 	return name
 }
 
-// followLogin is readdress for a login name that may have changed. An old one that was barred stays so: the user may be a
-// leaver's successor.
-func (t *Txn) followLogin(u *user, old string, wasBarred bool) {
+// followLogin is readdress for a login name that may have changed. An old one that was barred stays so, and is not
+// that of a leaver's successor.
+func (t *Txn) followLogin(u *user, old string, wasBarred, successor bool) {
 	name, barred := t.Users.login(u), t.Users.Barred(u.User.Email)
 	if name == old {
 		return
@@ -125,19 +125,13 @@ func (t *Txn) followLogin(u *user, old string, wasBarred bool) {
 	if old != "" && old != u.User.Email {
 		groups := t.lastGroups(u)
 		t.remember(old, func(f *formerRecord) { f.Groups, f.Barred = groups, barred || wasBarred })
-		if barred || !wasBarred {
-			u.rename(old, name)
+		if !successor && !slices.Contains(u.Earlier, old) && len(u.Earlier) < 2*core.MaxEarlierAddresses { // it displaces no address
+			u.Earlier = append(u.Earlier, old)
 		}
 	}
 	if name != "" && (barred || t.Users.former(name) != nil) {
 		t.remember(name, func(f *formerRecord) { f.Barred, f.Removed = barred, "" })
 	}
-}
-
-// rename adds an address or a login name to a user's earlier ones.
-func (u *user) rename(old, next string) {
-	u.Earlier = append(slices.DeleteFunc(u.Earlier, func(other string) bool { return other == old || other == next }), old)
-	u.Earlier = u.Earlier[max(0, len(u.Earlier)-core.MaxEarlierAddresses):]
 }
 
 // removed reports whether a person without a user had one, or has left. Somebody else at the same provider may have the address by now.
@@ -215,7 +209,8 @@ func (t *Txn) readdress(u *user, email, actor, address string) {
 	t.auditUser(actionUserAddress, audit.Success, actor, address, u)
 	delete(t.Users.byEmail, old)
 	u.User.Email, t.Users.byEmail[email] = email, u
-	u.rename(old, email)
+	u.Earlier = append(slices.DeleteFunc(u.Earlier, func(other string) bool { return other == email || other == old }), old)
+	u.Earlier = u.Earlier[max(0, len(u.Earlier)-core.MaxEarlierAddresses):]
 	t.bar(t.Users.Barred(old), email)
 	t.auditUser(actionUserUpdate, audit.Success, actor, address, u)
 }

@@ -107,7 +107,7 @@ func (t *Txn) applyProvideUser(p *license.ProvideUser) (*license.ProvidedUsers, 
 		t.create(u, actor, p.By.Address)
 	}
 	login := t.Users.login(u)
-	barred := t.Users.Barred(login)
+	barred, successor := t.Users.Barred(login), u.isSucceededBy(p)
 	if err := t.handOver(u, p, actor); err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func (t *Txn) applyProvideUser(p *license.ProvideUser) (*license.ProvidedUsers, 
 	u.Profile, u.User.Provisioned = p.Profile, true
 	u.Profile.Inactive, u.Profile.Revision, u.Profile.ModifiedMillis = inactive, p.Profile.Revision+1, t.Now
 	t.Users.indexProfile(u, true)
-	t.followLogin(u, login, barred)
+	t.followLogin(u, login, barred, successor)
 	if u.User.Role != core.RoleOwner {
 		u.User.Name = p.Name
 	}
@@ -140,11 +140,15 @@ func (t *Table) firstRole(email string) core.Role {
 	return t.sso.DefaultRole
 }
 
+func (u *user) isSucceededBy(p *license.ProvideUser) bool {
+	before, next := u.Profile.ExternalID, p.Profile.ExternalID
+	return u.User.Status == core.UserDisabled && u.User.Role != core.RoleOwner && before != "" && next != "" && before != next
+}
+
 // handOver takes the role and all ways to log in from a disabled user who gets another ExternalID. Providers match by name, so
 // that is how a leaver's successor at the same address arrives.
 func (t *Txn) handOver(u *user, p *license.ProvideUser, actor string) error {
-	before, next := u.Profile.ExternalID, p.Profile.ExternalID
-	if u.User.Status != core.UserDisabled || u.User.Role == core.RoleOwner || before == "" || next == "" || before == next {
+	if !u.isSucceededBy(p) {
 		return nil
 	}
 	t.dropPassword(u, actor, p.By.Address)
