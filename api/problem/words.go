@@ -194,6 +194,7 @@ var Words = map[core.Why]string{
 	core.WhyUserRemoved:      "this person has been removed here, and has to be invited again: ask an administrator of the tenant",
 	core.WhyPersonLeft:       "this user has been deactivated, and gets no seats: ask an administrator of the tenant",
 	core.WhyMaybeExcluded:    "the product's seat rules exclude the group %s, and the identity provider has not said that this user is outside it: log in to the portal once by single sign-on, or ask an administrator",
+	core.WhyLoginName:        "%s is the login name of the user %s: offboard the user by that address",
 	core.WhyOwnLeave:         "nobody can offboard themselves: ask another administrator",
 	core.WhyNameTaken:        "the name %s is taken",
 	core.WhyChangedMeanwhile: "another request has changed the user in the meantime: try again",

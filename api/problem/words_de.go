@@ -191,6 +191,7 @@ var germanWords = map[core.Why]string{
 	core.WhyUserRemoved:      "diese Person wurde hier entfernt und muss neu eingeladen werden: Wenden Sie sich an einen Administrator",
 	core.WhyPersonLeft:       "dieser Benutzer wurde deaktiviert und erhält keine Plätze: Wenden Sie sich an einen Administrator",
 	core.WhyMaybeExcluded:    "die Platzregeln des Produkts schließen die Gruppe %s aus, und der Identitätsanbieter hat nicht bestätigt, dass dieser Benutzer nicht dazugehört: Melden Sie sich einmal per Single Sign-on im Portal an oder wenden Sie sich an einen Administrator",
+	core.WhyLoginName:        "%s ist der Anmeldename des Benutzers %s: Geben Sie diese Adresse an",
 	core.WhyOwnLeave:         "niemand kann den eigenen Austritt abwickeln: Wenden Sie sich an einen anderen Administrator",
 	core.WhyNameTaken:        "der Name %s ist vergeben",
 	core.WhyChangedMeanwhile: "eine andere Anfrage hat den Benutzer inzwischen geändert: Versuchen Sie es erneut",

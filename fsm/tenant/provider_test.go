@@ -259,8 +259,16 @@ func TestEarlierLoginNameIsStillThePerson(t *testing.T) {
 	d.rulesOf("sim", license.SeatRule{Kind: license.RuleExclude, By: license.TraitUser, Name: "old"})
 	require.Equal(t, "cad", d.gets("new"))
 	require.Subset(t, inquire(d, license.QueryPerson, &license.Person{Names: []string{p.Email}}).Person.Names, []string{"old", "new"})
+	turnDown(d, license.OpOffboard, &license.Offboard{By: platform, Names: []string{"new"}}, core.InvalidField, core.WhyLoginName.Text("new", p.Email))
 	carryOut(d, license.OpOffboard, &license.Offboard{By: platform, Names: []string{p.Email}})
 	require.Empty(t, d.gets("old"))
+
+	other := providedUser(2)
+	for _, other.Profile.UserName = range []string{"old", "third"} {
+		other.Profile.Revision, other.Create = carryOut(d, license.OpProvideUser, other).Items[0].Profile.Revision, false
+	}
+	d.reopen()
+	require.NotContains(t, inquire(d, license.QueryPerson, &license.Person{Names: []string{p.Email}}).Person.Names, "old", "somebody else has had it since")
 }
 
 func TestRemovalLeavesALoginNameRestricted(t *testing.T) {

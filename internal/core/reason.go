@@ -324,6 +324,7 @@ const (
 	WhyUserRemoved      Why = "user_removed"
 	WhyPersonLeft       Why = "person_left"
 	WhyMaybeExcluded    Why = "maybe_excluded" // the group
+	WhyLoginName        Why = "login_name"     // that name, and its user's address
 	WhyOwnLeave         Why = "own_leave"
 	WhyNameTaken        Why = "name_taken" // the name
 	WhyChangedMeanwhile Why = "changed_meanwhile"

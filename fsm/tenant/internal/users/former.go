@@ -124,7 +124,7 @@ func (t *Txn) followLogin(u *user, old string, wasBarred, successor bool) {
 	}
 	if old != "" && old != u.User.Email {
 		groups := t.lastGroups(u)
-		t.remember(old, func(f *formerRecord) { f.Groups, f.Barred = groups, barred || wasBarred })
+		t.remember(old, func(f *formerRecord) { f.Groups, f.Barred, f.Renamed = groups, barred || wasBarred, u.User.ID })
 		if !successor && !slices.Contains(u.Earlier, old) && len(u.Earlier) < 2*core.MaxEarlierAddresses { // it displaces no address
 			u.Earlier = append(u.Earlier, old)
 		}
@@ -140,11 +140,11 @@ func (t *Table) removed(email string, identity identityRecord) bool {
 	return t.formers.byIdentity[identity.sum()] > 0 || f != nil && (f.Removed != "" || f.Barred) && f.Issuer != identity.Issuer
 }
 
-// addresses returns a user's address and login name, and the earlier ones that no other user has, or was removed with.
+// addresses returns a user's address and login name, and the earlier ones that no other user has had since.
 func (t *Table) addresses(u *user) []string {
 	all := slices.DeleteFunc(slices.Clone(u.Earlier), func(email string) bool {
 		f := t.former(email)
-		return t.byEmail[email] != nil || t.byUserName[email] != nil || f != nil && f.Removed != ""
+		return t.byEmail[email] != nil || t.byUserName[email] != nil || f != nil && (f.Removed != "" || cmp.Or(f.Renamed, u.User.ID) != u.User.ID)
 	})
 	if name := t.login(u); name != "" {
 		all = append(all, name)
@@ -199,7 +199,7 @@ func (t *Table) Knows(name string) (known, left bool) {
 // readdress gives a user an address that no user has. What excluded the earlier one goes on doing so.
 func (t *Txn) readdress(u *user, email, actor, address string) {
 	old, groups := u.User.Email, t.lastGroups(u)
-	t.remember(old, func(f *formerRecord) { f.Groups, f.Removed = groups, "" })
+	t.remember(old, func(f *formerRecord) { f.Groups, f.Removed, f.Renamed = groups, "", "" })
 	if _, known := t.Users.stated(u, ""); !known && len(groups) > 0 {
 		t.remember(email, func(f *formerRecord) {
 			f.Groups = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.Groups, groups))))
@@ -283,6 +283,11 @@ func (t *Txn) askerID(by *license.By) core.UserID {
 func (t *Txn) Offboard(by *license.By, actor string, names []string) (code core.Code, detail string, err error) {
 	if slices.Contains(names, actor) {
 		return core.InvalidField, core.WhyOwnLeave.Text(), nil
+	}
+	for _, name := range names { // a login name alone would leave its user at work
+		if email := t.Users.Address(name); email != name && !t.Users.Barred(email) && (len(names) == 1 || !slices.ContainsFunc(names, isAddress)) {
+			return core.InvalidField, core.WhyLoginName.Text(name, email), nil
+		}
 	}
 	var theirs []string
 	for _, name := range names {

@@ -17,8 +17,8 @@ const (
 // MarshalMsg implements msgp.Marshaler
 func (z *formerRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendBytes(o, (z.Email)[:])
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Groups)))
 	for za0002 := range z.Groups {
@@ -28,6 +28,7 @@ func (z *formerRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendString(o, z.Issuer)
 	o = msgp.AppendBytes(o, (z.Identity)[:])
 	o = msgp.AppendBool(o, z.Barred)
+	o = msgp.AppendString(o, string(z.Renamed))
 	return
 }
 
@@ -109,6 +110,18 @@ func (z *formerRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		{
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Renamed")
+				return
+			}
+			z.Renamed = core.UserID(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -127,7 +140,7 @@ func (z *formerRecord) Msgsize() (s int) {
 	for za0002 := range z.Groups {
 		s += msgp.StringPrefixSize + len(z.Groups[za0002])
 	}
-	s += msgp.StringPrefixSize + len(string(z.Removed)) + msgp.StringPrefixSize + len(z.Issuer) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.BoolSize
+	s += msgp.StringPrefixSize + len(string(z.Removed)) + msgp.StringPrefixSize + len(z.Issuer) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Renamed))
 	return
 }
 
