@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -71,10 +72,15 @@ func (l *lease) ending(clock int64) (first *supply) {
 	return first
 }
 
-// sharedEnding is ending for the seats that a lease needs of others. They become its own when those end.
+// sharedEnding is ending for the seats that a lease needs of others. They become its own when those end, and
+// go on if a license has room for them.
 func (l *lease) sharedEnding(clock int64) *supply {
+	if !l.tracked || l.extra.Shared == 0 {
+		return nil
+	}
+	hasRoom := func(lic *supply) bool { return lic.roomBeside(lic.seats).Commit >= l.extra.Shared }
 	st, key := l.pool.seating, l.extra.ShareKey
-	if owners := st.lapsing[key]; owners != nil && st.shares[key].seats-owners.seats < l.seats() {
+	if owners := st.lapsing[key]; owners != nil && st.shares[key].seats-owners.seats < l.seats() && !slices.ContainsFunc(l.pool.force, hasRoom) {
 		return owners.oldest().ending(clock)
 	}
 	return nil
@@ -117,7 +123,7 @@ func (l *lease) surplusEnd() int64 {
 
 // pastGrace returns the Reason why a lease is no longer extended, or "".
 func (l *lease) pastGrace(clock int64) string {
-	if lic := l.ending(clock); lic != nil && clock >= lic.graceEnd() {
+	if lic := cmp.Or(l.ending(clock), l.sharedEnding(clock)); lic != nil && clock >= lic.graceEnd() {
 		return lic.whyInactive(clock)
 	} else if clock >= l.surplusEnd() && l.dropped(clock) {
 		return core.WhyNoWeight.Text(l.product())
@@ -165,10 +171,7 @@ func (l *lease) roomAfter(lic *supply) bool {
 
 // warnOfEnd adds to the public view of a live lease when its licenses end, if that is near or past.
 func (s *state) warnOfEnd(l *lease, to *license.Lease) {
-	lic := l.ending(s.clock)
-	if lic == nil && l.tracked && l.extra.Shared > 0 {
-		lic = l.sharedEnding(s.clock)
-	}
+	lic := cmp.Or(l.ending(s.clock), l.sharedEnding(s.clock))
 	if lic == nil {
 		lic = l.leftBehindBy(s.clock + core.EndWarning.Milliseconds())
 	}

@@ -167,6 +167,9 @@ func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 	n := seats - p.joinShare(w, &q)
 	if q.weight != nil {
 		q.fit.count, q.fit.shareKey = w.count, q.shareKey
+		if n == 0 && len(own) == 1 && own[0] == w.ticket { // an offer of shared seats has left what lingers
+			own = append(own, st.lingeringFor(w.user, &q.fit)...)
+		}
 	}
 	counted := st.counted(q.fit, n)
 	if q.over, q.detail = p.overLimit(&counted, own, n, before); q.detail != "" {

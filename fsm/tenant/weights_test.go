@@ -303,7 +303,7 @@ func TestLeaseOfAVersionWithoutAWeightHasAGrace(t *testing.T) {
 	require.NotZero(t, d.beat(id).Lease.Extra.GraceMillis)
 }
 
-func TestLeaseIsWarnedOfTheEndOfSeatsThatItShares(t *testing.T) {
+func TestLeaseEndsWithTheSeatsThatItShares(t *testing.T) {
 	d, shared := poolDesk(t), func(l *license.License) { l.Seats.Share = core.ShareUser }
 	d.tokens("main", 10, 0, shared, until(midnight))
 	ids := []core.LeaseID{d.seatOf("solver", "ann", 1).ID, d.seatOf("mesher", "ann", 1).ID, d.seatOf("solver", "bob", 1).ID, d.seatOf("mesher", "bob", 1).ID}
@@ -311,6 +311,11 @@ func TestLeaseIsWarnedOfTheEndOfSeatsThatItShares(t *testing.T) {
 	d.work(midnight-d.now+hour, ids...)
 	for i, want := range []int64{0, 0, midnight + 7*day, midnight + 7*day} {
 		require.Equal(t, want, d.beat(ids[i]).Lease.Extra.GraceMillis, i)
+	}
+	d.work(7*day-2*hour, ids...)
+	d.pass(2 * hour)
+	for i, want := range []core.Code{core.OK, core.OK, core.LicenseNotActive, core.LicenseNotActive} {
+		require.Equal(t, want, d.beat(ids[i]).Code, i)
 	}
 }
 

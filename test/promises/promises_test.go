@@ -54,6 +54,7 @@ func TestRareHistories(t *testing.T) {
 		"an add-on ends an overhang":                                    {6123, fsm.LatestFormat},
 		"seats linger beside an overhang":                               {6357, fsm.LatestFormat},
 		"a lease passes to a suite that is being renewed":               {7977, fsm.LatestFormat},
+		"a shared seat is offered beside its user's lingering one":      {11018, fsm.LatestFormat},
 		"an amendment takes a product's last weight":                    {11782, fsm.LatestFormat},
 		"a lease without a weight becomes overage":                      {12474, fsm.LatestFormat},
 	} {

@@ -377,14 +377,20 @@ func (w *world) judgeHeartbeat(p *program, r *license.LeaseResult) {
 		return
 	}
 	w.judgeDropped(p, r)
-	over := slices.ContainsFunc(parts(lease), func(part license.LeasePart) bool { return w.now >= w.graceEnd(w.licenses[part.LicenseID]) })
+	pastGrace := func(l *license.Lease) bool {
+		return slices.ContainsFunc(parts(l), func(part license.LeasePart) bool { return w.now >= w.graceEnd(w.licenses[part.LicenseID]) })
+	}
+	endedOwner := func(o license.Lease) bool {
+		return o.ProductID == lease.ProductID && (o.User == lease.User || o.Hostname == lease.Hostname) && own(&o) > 0 && pastGrace(&o)
+	}
+	over := pastGrace(lease)
 	switch {
 	case over && r.Code == core.OK:
 		w.broken("S3", "a lease is extended after its grace", "%s has %+v", p.name, parts(lease))
 	case !over && r.Code != core.OK && (w.unmetered(lease) || p.dropped != 0) && (w.now >= p.warned && p.warned != 0 || w.licenses[lease.LicenseID].Seats.ExpiryGrace == license.NoGrace):
 	case r.Code == core.OK:
 		p.warned = extra(&r.Lease).GraceMillis
-	case !over:
+	case !over && !(own(lease) < lease.Count && slices.ContainsFunc(w.seen.leases, endedOwner)):
 		w.broken("S2", "a heartbeat is refused before the grace is over", "%s has %+v", p.name, parts(lease))
 	case !w.dropped(p):
 		by, free := useByLicense(w.seen.leases), own(lease)
