@@ -143,9 +143,8 @@ func (a *ahead) behindOverhang(p *pool, w *want) bool {
 
 // stirSiblings serves the queues of the pools that may have kept room for a lease that is about to end.
 func (m *Machine) stirSiblings(l *lease) {
-	p := l.pool
-	if siblings := p.siblings(l.product()); siblings != nil && (p.seats.InUse() > p.limit.Total || p.unitsOf(l.product()) == 0) {
-		for _, other := range siblings {
+	if p := l.pool; p.seats.InUse() > p.limit.Total || p.unitsOf(l.product()) == 0 {
+		for _, other := range p.siblings(l.product()) {
 			m.stir(other)
 		}
 	}

@@ -114,7 +114,8 @@ func (m *Machine) enterPool(l *lease, p *pool, w *want, q *quote) {
 			x.FreeUntilMillis = until
 		}
 	} else if was.Uncounted > 0 && q.overage > 0 { // its use is yet to be charged
-		x.FreeUntilMillis, x.Uncounted = was.FreeUntilMillis, q.overage
+		owed := (was.Uncounted*w.seatsIn(p) + l.seats() - 1) / l.seats() // in this pool's units
+		x.FreeUntilMillis, x.Uncounted = was.FreeUntilMillis, min(owed, q.overage)
 	}
 	l.pool, l.extra, l.takenOver = p, x, 0
 	l.assign(q.stakes)

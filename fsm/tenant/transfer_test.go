@@ -99,6 +99,16 @@ func TestTransferCostsWhatARenewalDoes(t *testing.T) {
 	}
 }
 
+func TestTransferChargesOnlyTheUsesThatAreOwed(t *testing.T) {
+	d, free := poolDesk(t), licensedTerms(license.SeatTerms{Metering: license.Metering{FreeMinutes: 10}})
+	d.provide("old", 2, 1, licensedProduct("solver"), priced(50), free, until(midnight))
+	d.tokens("new", 0, 15, from(midnight))
+	d.pass(midnight - d.now - minute)
+	d.work(hour, d.seatOf("solver", "ann", 3).ID)
+	require.EqualValues(t, 15, d.inUse("new"))
+	require.EqualValues(t, 5*10, d.cost(), "one of the three solvers was overage")
+}
+
 func TestTransferComesAfterHeirsAndBeforeTickets(t *testing.T) {
 	for _, order := range [][2]int{{0, 1}, {1, 0}} {
 		d := poolDesk(t)
