@@ -10,12 +10,16 @@ export function leaveFor({ url, pending }: { url: string; pending: string }): vo
   window.location.assign(url);
 }
 
-/** What the provider has the browser bring back, once, if this tab has left for it. */
-export function takeAnswer(params: URLSearchParams): Schemas['OpenIDAnswer'] | undefined {
+/** What the provider has the browser bring back, if this tab has left for it. */
+export function readAnswer(params: URLSearchParams): Schemas['OpenIDAnswer'] | undefined {
   const pending = sessionStorage.getItem(pendingKey);
   const state = params.get('state');
   if (pending === null || state === null) return undefined;
-  sessionStorage.removeItem(pendingKey);
   const said = (name: string): string => params.get(name) ?? '';
   return { pending, state, code: said('code'), iss: said('iss'), error: said('error') };
+}
+
+/** An answer is valid once, so a reload must not send it again. */
+export function forgetAnswer(): void {
+  sessionStorage.removeItem(pendingKey);
 }

@@ -1,5 +1,6 @@
 import { MantineProvider } from '@mantine/core';
 import { QueryClientProvider } from '@tanstack/react-query';
+import { lazy, Suspense } from 'react';
 import { createRoot } from 'react-dom/client';
 import { MemoryRouter, Route, Routes } from 'react-router';
 import { expect, test, vi } from 'vitest';
@@ -7,7 +8,7 @@ import { expect, test, vi } from 'vitest';
 import { meKey, queryClient } from '../api/hooks';
 import { askProof } from '../api/proof';
 import type { Session } from '../api/session';
-import { nextPath, RequireSession } from './guards';
+import { Home, nextPath, RequireSession, returnPath } from './guards';
 
 test.each([
   ['/users?status=active#top', '/users?status=active#top'],
@@ -62,4 +63,30 @@ test.each([
   await expect.poll(() => answered.mock.calls).toEqual([[false]]);
   await expect.poll(() => document.body.textContent).not.toContain('Confirm it’s you');
   root.unmount();
+});
+
+test('single sign-on leads back to its page once, even if React discards the first render', async () => {
+  const Late = lazy(() => Promise.resolve({ default: () => null }));
+  const definition = { open: [], actions: [], live: false, pages: [{ path: 'first', load: () => Promise.resolve({ default: () => null }) }] };
+  queryClient.setQueryData(meKey, sessionOf('ann'));
+  const homeLeadsTo = async (page: string): Promise<void> => {
+    const root = createRoot(document.body.appendChild(document.createElement('div')));
+    root.render(
+      <QueryClientProvider client={queryClient}>
+        <MemoryRouter>
+          <Routes>
+            <Route path="/" element={<Suspense><Home definition={definition} /><Late /></Suspense>} />
+            <Route path="/first" element="First page" />
+            <Route path="/users" element="Users" />
+          </Routes>
+        </MemoryRouter>
+      </QueryClientProvider>,
+    );
+    await shows(page);
+    root.unmount();
+  };
+  returnPath.keep('/users');
+  await homeLeadsTo('Users');
+  expect(returnPath.read()).toBe('/');
+  await homeLeadsTo('First page');
 });

@@ -66,16 +66,14 @@ export function Permitted({ permission, children }: { permission: Permission | u
 /** Where one was before single sign-on, which always comes back to the first page. */
 export const returnPath = {
   keep: (next: string): void => sessionStorage.setItem(returnKey, next),
-  take: (): string => {
-    const next = sessionStorage.getItem(returnKey);
-    sessionStorage.removeItem(returnKey);
-    return nextPath(next);
-  },
+  read: (): string => nextPath(sessionStorage.getItem(returnKey)),
+  forget: (): void => sessionStorage.removeItem(returnKey),
 };
 
 /** The role's own page or the first that it permits, or the one before single sign-on. */
 export function Home({ definition }: { definition: SiteDefinition }) {
-  const [next] = useState(returnPath.take);
+  const [next] = useState(returnPath.read);
+  useEffect(() => returnPath.forget(), []); // not while rendering: React may discard a render and its state
   const session = useSession().data;
   const first = entriesOf(definition.pages, session)[0]?.tabs[0].page ?? definition.pages.find((p) => may(session, p.permission));
   if (next !== '/') return <Navigate replace to={next} />;

@@ -4,7 +4,7 @@ import { useSearchParams } from 'react-router';
 
 import { api, operatorToken, type Schemas } from '../../api/client';
 import { meKey, queryClient, useApi, useWrite } from '../../api/hooks';
-import { leaveFor, takeAnswer } from '../../api/openid';
+import { forgetAnswer, leaveFor, readAnswer } from '../../api/openid';
 import { nextPath, returnPath } from '../../app/guards';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { entryText as text } from '../../text/entry';
@@ -28,7 +28,7 @@ function bearer(token: string): { Authorization: string } {
 /** On the admin address a token takes the place of user and password. One with a second factor opens a session. */
 export function OperatorLogIn() {
   const [params] = useSearchParams();
-  const [answer] = useState(() => takeAnswer(params));
+  const [answer] = useState(() => readAnswer(params));
   const [token, setToken] = useState('');
   const [asked, setAsked] = useState<Held>(); // whose second factor is asked for
   const [code, setCode] = useState('');
@@ -97,7 +97,9 @@ function WithProvider({ answer, next, onToken }: { answer: Schemas['OpenIDAnswer
   });
   const { mutate } = finish;
   useEffect(() => {
-    if (answer !== undefined) mutate(answer);
+    if (answer === undefined) return;
+    forgetAnswer();
+    mutate(answer);
   }, [answer, mutate]);
   if (provider === null) return null;
   const leave = (): void => {
