@@ -18,6 +18,8 @@ const flags = [
 const unoptimized = '--js-flags=--no-maglev --no-turbofan';
 // With a pause after each step, a locator that is ambiguous once its page has loaded fails every time.
 const slowMo = Number(process.env.PAUSE_MS ?? 0);
+// Answers that come late and out of order expose what relies on a fast machine.
+const jitter = Number(process.env.JITTER_MS ?? 0);
 const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const screenshots = resolve(import.meta.dirname, '../../../docs/screenshots');
 
@@ -35,6 +37,14 @@ export function openBrowser({ pageMemory = false, optimized = false } = {}): Pro
   return chromium.launch({ executablePath, slowMo, args: optimized ? flags : [...flags, unoptimized], ...(pageMemory ? { ignoreDefaultArgs: ['--disable-back-forward-cache'] } : {}) });
 }
 
+/** In the page: delays each request and each answer by a random time, mostly a short one. */
+function delayFetches(maxMillis: number): void {
+  const send = window.fetch.bind(window);
+  const after = window.setTimeout.bind(window); // a test may replace the clock later
+  const delay = (): Promise<void> => new Promise((done) => after(done, Math.random() ** 3 * maxMillis));
+  window.fetch = (...request) => delay().then(() => send(...request)).finally(delay);
+}
+
 /**
  * A page of its own context. What a page logs as an error fails `noErrors`. Unless `loadAhead`
  * is set, the browser saves data, so that the portal loads only the pages that are opened.
@@ -43,6 +53,7 @@ export async function openPage(browser: Browser, { locale = 'en-US', loadAhead =
   const context = await browser.newContext({ viewport: wide, locale, timezoneId: 'Europe/Berlin', colorScheme: 'light', reducedMotion: 'reduce' });
   context.setDefaultTimeout(stepTimeout);
   if (!loadAhead) await context.addInitScript("Object.defineProperty(navigator.connection, 'saveData', { value: true })");
+  if (jitter > 0) await context.addInitScript(delayFetches, jitter);
   const page = await context.newPage();
   const errors: string[] = [];
   page.on('pageerror', (error) => errors.push(String(error)));
