@@ -75,6 +75,8 @@ type productRules struct {
 	// tried name groups, patterns or everybody.
 	naming map[ruleSubject][]uint32
 	tried  []ruleSubject
+	// restricting has those that take from users and groups, by the checksum of whom they name.
+	restricting map[uint32][]uint32
 
 	// Only the rules of a pool with weights have these, see weight_rules.go.
 	components []component   // in order of product
@@ -100,6 +102,10 @@ func newProductRules(r *license.SeatRules, number uint64) *productRules {
 		}
 		if s.by == license.TraitGroup && restricts(&p.Rules[i]) {
 			p.restricted = append(p.restricted, s.name)
+		}
+		if (s.by == license.TraitUser || s.by == license.TraitGroup) && restricts(&p.Rules[i]) {
+			sum := s.checksum()
+			setIn(&p.restricting, sum, append(p.restricting[sum], uint32(i)))
 		}
 		p.counts = p.counts || countsSeats(&p.Rules[i])
 		p.closed = p.closed || p.Rules[i].Kind == license.RuleInclude
@@ -169,28 +175,8 @@ func (p *productRules) about(in *pool, a *asker) (rules, doubtful []uint32) {
 			rules = append(rules, p.naming[ruleSubject{by, name}]...)
 		}
 	}
-	// What takes from a person also does so after a change of address, under their login name, and with spaces around the name.
-	bare := a.user
-	if in.pooled {
-		bare = strings.TrimSpace(a.user)
-	}
-	address := in.tenant.users.Address(bare)
-	aliases := slices.Compact([]string{a.user, bare, address})[1:]
-	others := in.tenant.users.Earlier(address)
-	if len(aliases) > 0 { // a login name may also be an earlier address
-		others = append(slices.DeleteFunc(slices.Clone(others), func(name string) bool { return name == bare }), aliases...)
-	}
-	for _, name := range others {
-		if !strings.Contains(name, "*") {
-			doubtful = append(doubtful, p.naming[ruleSubject{license.TraitUser, name}]...)
-		}
-	}
-	rules = append(rules, doubtful...)
 	for _, s := range p.tried {
 		m := in.names(s, a)
-		if m == users.Outside && len(others) > 0 && (in.tenant.hasEntry(s, others) || in.namesAs(s, *a, aliases)) {
-			m = users.Doubtful
-		}
 		if m != users.Outside {
 			rules = append(rules, p.naming[s]...)
 		}
@@ -199,24 +185,14 @@ func (p *productRules) about(in *pool, a *asker) (rules, doubtful []uint32) {
 		}
 	}
 	slices.Sort(rules)
+	if more := p.byAlias(in, a); more != nil {
+		more = slices.DeleteFunc(more, func(i uint32) bool { _, named := slices.BinarySearch(rules, i); return named })
+		rules, doubtful = append(rules, more...), append(doubtful, more...)
+		slices.Sort(rules)
+		rules = slices.Compact(rules)
+	}
 	slices.Sort(doubtful)
 	return rules, doubtful
-}
-
-// namesAs reports whether a rule's subject may include an asker under one of some other names.
-func (p *pool) namesAs(s ruleSubject, a asker, names []string) bool {
-	for _, a.user = range names {
-		if p.names(s, &a) != users.Outside {
-			return true
-		}
-	}
-	return false
-}
-
-// hasEntry reports whether a rule's subject is a group that lists one of some users by name.
-func (t *tenant) hasEntry(s ruleSubject, names []string) bool {
-	g := t.seats.groups[s.name]
-	return g != nil && s.by == license.TraitGroup && slices.ContainsFunc(names, func(name string) bool { return g.users.plain[name] })
 }
 
 // fit applies the rules to an asker of a pool. A rule that only may name it takes all that it would, and gives nothing.

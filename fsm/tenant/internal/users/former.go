@@ -89,6 +89,7 @@ func (t *Txn) remember(email string, change func(*formerRecord)) {
 // rememberRemoved keeps a removed user's exclusions in force, and the user from coming back by the default role.
 func (t *Txn) rememberRemoved(u *user) {
 	groups := t.lastGroups(u)
+	t.rememberAliases(u)
 	t.remember(u.User.Email, func(f *formerRecord) {
 		f.Groups, f.Removed, f.Issuer, f.Identity = groups, u.User.ID, u.Identity.Issuer, u.Identity.sum()
 	})
@@ -124,7 +125,9 @@ func (t *Txn) followLogin(u *user, old string, wasBarred, successor bool) {
 	}
 	if old != "" && old != u.User.Email {
 		groups := t.lastGroups(u)
-		t.remember(old, func(f *formerRecord) { f.Groups, f.Barred, f.Renamed = groups, barred || wasBarred, u.User.ID })
+		t.remember(old, func(f *formerRecord) {
+			f.Groups, f.Barred, f.Renamed, f.Subjects = groups, barred || wasBarred, u.User.ID, nil
+		})
 		if !successor && !slices.Contains(u.Earlier, old) && len(u.Earlier) < 2*core.MaxEarlierAddresses { // it displaces no address
 			u.Earlier = append(u.Earlier, old)
 		}
@@ -175,17 +178,6 @@ func (t *Table) Barred(name string) bool {
 	return f != nil && f.Barred
 }
 
-// Earlier returns the addresses and login names that the user with an address has had. The caller must not change them.
-func (t *Table) Earlier(email string) []string {
-	if len(t.formers.order) == 0 { // nobody has given one up
-		return nil
-	}
-	if u := t.byEmail[email]; u != nil {
-		return u.Earlier
-	}
-	return nil
-}
-
 // Knows reports whether an address or id is, or was, a user's, and whether that user has left.
 func (t *Table) Knows(name string) (known, left bool) {
 	if u := t.named(name); u != nil {
@@ -199,7 +191,7 @@ func (t *Table) Knows(name string) (known, left bool) {
 // readdress gives a user an address that no user has. What excluded the earlier one goes on doing so.
 func (t *Txn) readdress(u *user, email, actor, address string) {
 	old, groups := u.User.Email, t.lastGroups(u)
-	t.remember(old, func(f *formerRecord) { f.Groups, f.Removed, f.Renamed = groups, "", "" })
+	t.remember(old, func(f *formerRecord) { f.Groups, f.Removed, f.Renamed, f.Subjects = groups, "", u.User.ID, nil })
 	if _, known := t.Users.stated(u, ""); !known && len(groups) > 0 {
 		t.remember(email, func(f *formerRecord) {
 			f.Groups = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.Groups, groups))))

@@ -45,7 +45,8 @@ type formerRecord struct {
 	Issuer   string      // that the removed user was bound to; empty: none
 	Identity [32]byte    // SHA-256 of issuer and subject
 	Barred   bool        // checkouts under it are refused
-	Renamed  core.UserID // who last had it as a login name, and has another now
+	Renamed  core.UserID // who last had it, and has another now
+	Subjects []uint32    // see Txn.Subjects, of a removed user's other names
 }
 
 // identityRecord is the user's identity at an OpenID provider, recorded at the first single

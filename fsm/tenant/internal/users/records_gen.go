@@ -17,8 +17,8 @@ const (
 // MarshalMsg implements msgp.Marshaler
 func (z *formerRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 7
-	o = append(o, 0x97)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendBytes(o, (z.Email)[:])
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Groups)))
 	for za0002 := range z.Groups {
@@ -29,6 +29,10 @@ func (z *formerRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBytes(o, (z.Identity)[:])
 	o = msgp.AppendBool(o, z.Barred)
 	o = msgp.AppendString(o, string(z.Renamed))
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Subjects)))
+	for za0004 := range z.Subjects {
+		o = msgp.AppendUint32(o, z.Subjects[za0004])
+	}
 	return
 }
 
@@ -122,6 +126,31 @@ func (z *formerRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Subjects")
+			return
+		}
+		if zb0005 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Subjects) >= int(zb0005) {
+			z.Subjects = (z.Subjects)[:zb0005]
+		} else {
+			z.Subjects = make([]uint32, zb0005)
+		}
+		for za0004 := range z.Subjects {
+			z.Subjects[za0004], bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Subjects", za0004)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -140,7 +169,7 @@ func (z *formerRecord) Msgsize() (s int) {
 	for za0002 := range z.Groups {
 		s += msgp.StringPrefixSize + len(z.Groups[za0002])
 	}
-	s += msgp.StringPrefixSize + len(string(z.Removed)) + msgp.StringPrefixSize + len(z.Issuer) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Renamed))
+	s += msgp.StringPrefixSize + len(string(z.Removed)) + msgp.StringPrefixSize + len(z.Issuer) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Renamed)) + msgp.ArrayHeaderSize + (len(z.Subjects) * (msgp.Uint32Size))
 	return
 }
 

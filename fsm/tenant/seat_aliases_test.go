@@ -1,0 +1,61 @@
+package tenant_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+)
+
+func TestExclusionOfOneNameCoversAll(t *testing.T) {
+	const before, now = "e.schmidt@contractor.example", "e.meier@acme.example"
+	names := []string{before, "eschmidt", now, "emeier"}
+	for _, entry := range append([]string{"*@acme.example"}, names...) {
+		for by, subject := range map[license.Trait]string{license.TraitUser: entry, license.TraitGroup: "listed"} {
+			t.Run(string(by)+" "+entry, func(t *testing.T) {
+				d, p := withGroups(t, license.UnknownAllow), providedUser(1)
+				for i := 0; i < len(names); i += 2 {
+					p.Email, p.Profile.UserName = names[i], names[i+1]
+					p.Profile.Revision, p.Create = carryOut(d, license.OpProvideUser, p).Items[0].Profile.Revision, false
+				}
+				carryOut(d, license.OpGroup, &license.PutGroup{By: platform, Group: license.Group{Name: "listed", Users: []string{entry}}})
+				d.rulesOf("cad", license.SeatRule{Kind: license.RuleExclude, By: by, Name: subject})
+				d.rulesOf("sim", license.SeatRule{Kind: license.RuleInclude, By: by, Name: subject})
+				check := func(when string) {
+					for _, name := range names {
+						want := ""
+						if name == entry || name == now && entry[0] == '*' {
+							want = "sim" // another name gets no rights
+						}
+						require.Equal(t, want, d.gets(name), "%s %s", name, when)
+					}
+					require.Equal(t, "cad", d.gets("jenkins"))
+				}
+				check("after the renaming")
+				carryOut(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: p.ID})
+				d.reopen()
+				check("after the removal")
+
+				if entry != "emeier" {
+					next := providedUser(2)
+					next.Email, next.Profile.UserName = "emil@other.example", "emeier"
+					carryOut(d, license.OpProvideUser, next)
+					require.Equal(t, "cad", d.gets("emeier"), "the name has gone to somebody else")
+				}
+			})
+		}
+	}
+}
+
+func TestEarlierDomainRestrictsNoMore(t *testing.T) {
+	d := withGroups(t, license.UnknownAllow)
+	d.rulesOf("cad", license.SeatRule{Kind: license.RuleExclude, By: license.TraitUser, Name: "*@contractor.example"})
+	p := providedUser(1)
+	for _, p.Email = range []string{"sam@contractor.example", sam} {
+		p.Profile.Revision, p.Create = carryOut(d, license.OpProvideUser, p).Items[0].Profile.Revision, false
+	}
+	require.Equal(t, "cad", d.gets(sam))
+	carryOut(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: p.ID})
+	require.Equal(t, "cad", d.gets(sam))
+}
