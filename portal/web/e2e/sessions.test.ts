@@ -1,4 +1,4 @@
-import type { Browser, BrowserContext, Page } from 'playwright-core';
+import type { Browser, BrowserContext, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { axe, enter, openBrowser, openPage, signIn } from './browser';
@@ -194,9 +194,15 @@ test('an operator’s old token does not stand in the way of a new one', async (
   const admin = nodes[0]?.admin ?? '';
   await page.goto(`${admin}/login`);
   await page.evaluate(() => sessionStorage.setItem('cloudlicenses.operator', 'of a cluster that is no more'));
+  // The old token is refused only after the new one was accepted.
+  const held: Route[] = [];
+  await page.route('**/v1/cluster', (route) => (route.request().headers()['authorization']?.endsWith('no more') === true ? held.push(route) : route.continue()));
   await page.reload();
+  const old = await until('the old token to be checked', () => held[0]);
   await page.getByLabel('Operator token').fill(admin_token);
   await page.keyboard.press('Enter');
+  await expect.poll(() => page.evaluate(() => sessionStorage.getItem('cloudlicenses.operator'))).toBe(admin_token);
+  await old.continue();
   await page.getByRole('heading', { name: 'Operator login' }).waitFor({ state: 'detached' });
   expect(await page.evaluate(() => sessionStorage.getItem('cloudlicenses.operator'))).toBe(admin_token);
   await context.close();

@@ -2,18 +2,19 @@ import { notifications } from '@mantine/notifications';
 import {
   MutationCache,
   QueryCache,
-  QueryClient,
   useInfiniteQuery,
   useMutation,
   useQuery,
   useQueryClient,
   type InfiniteData,
+  type QueryClient,
   type QueryKey,
   type UseMutationResult,
   type UseQueryResult,
 } from '@tanstack/react-query';
 import { useEffect, useMemo, useState } from 'react';
 
+import { FreshClient } from './fresh';
 import { isProblem, unwrap, type Answer, type Problem } from './problem';
 import { askProof, proofPath } from './proof';
 
@@ -42,7 +43,7 @@ function onError(error: unknown): void {
   }
 }
 
-export const queryClient: QueryClient = new QueryClient({
+export const queryClient: QueryClient = new FreshClient({
   queryCache: new QueryCache({
     onError: (error, query) => {
       if (query.queryKey[0] !== meKey[0]) onError(error);

@@ -27,9 +27,10 @@ export interface Session {
 }
 
 async function readSession(signal: AbortSignal): Promise<Session | null> {
+  const token = operatorToken.get();
   try {
     if (site.name === 'admin') {
-      if (operatorToken.get() === null) return null;
+      if (token === null) return null;
       await unwrap(api.GET('/v1/cluster', { signal }));
       return { user: undefined, vendorId: undefined, companyName: '', suspended: false, needsFactor: false, permissions: new Set(), operator: true };
     }
@@ -47,7 +48,7 @@ async function readSession(signal: AbortSignal): Promise<Session | null> {
     };
   } catch (error) {
     if (isProblem(error) && error.status === 401) {
-      if (site.name === 'admin') operatorToken.clear();
+      if (token !== null && token === operatorToken.get()) operatorToken.clear(); // unless a log-in has replaced it meanwhile
       return null;
     }
     throw error;

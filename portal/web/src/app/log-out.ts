@@ -23,6 +23,7 @@ export async function endSession(): Promise<void> {
     }
     announceSession(null);
   }
+  await queryClient.cancelQueries({ queryKey: meKey }); // a late answer would bring the session back
   // What shows the session goes first, then what it was shown of.
   queryClient.setQueryData(meKey, null);
   queryClient.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== meKey[0] });

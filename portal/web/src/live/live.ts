@@ -1,6 +1,7 @@
 import { focusManager, type InfiniteData, type Query, type QueryClient } from '@tanstack/react-query';
 import { useEffect, useSyncExternalStore } from 'react';
 
+import { patch } from '../api/fresh';
 import { meKey, queryClient } from '../api/hooks';
 import type { Schemas } from '../api/client';
 import { openStream, type StreamEvent, type StreamState } from './stream';
@@ -52,10 +53,8 @@ function set(change: Partial<Live>): void {
 /** Puts a pool into every list and page that shows its license. */
 export function putPool(client: QueryClient, pool: Pool): void {
   const merge = <T extends { license_id: string }>(l: T): T => (l.license_id === pool.license_id ? { ...l, ...zeros, ...pool } : l);
-  client.setQueriesData<{ items: Schemas['License'][] }>({ queryKey: ['licenses'] }, (page) =>
-    page === undefined || !Array.isArray(page.items) ? page : { ...page, items: page.items.map(merge) },
-  );
-  client.setQueriesData<Schemas['License']>({ queryKey: ['license', pool.license_id] }, (l) => (l === undefined ? l : merge(l)));
+  patch<{ items: Schemas['License'][] }>(client, ['licenses'], (page) => (Array.isArray(page.items) ? { ...page, items: page.items.map(merge) } : page));
+  patch<Schemas['License']>(client, ['license', pool.license_id], merge);
 }
 
 /** Stands for all that is on a page. */
