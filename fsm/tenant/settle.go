@@ -312,7 +312,9 @@ func (m *Machine) reviewHold(p *pool, h *hold) {
 		}
 	default:
 		m.trimLingering(p, h)
+		return
 	}
+	m.transferTicket(p, h)
 }
 
 // free notes that seats no longer count for some rules, so that others can have them.

@@ -143,3 +143,43 @@ func (p *pool) lease(id uint64) *lease {
 	}
 	return nil
 }
+
+// transferTicket moves a ticket that a pool can no longer serve to the other pools of its products. Its next request would
+// do that too, but others could take its seats before.
+func (m *Machine) transferTicket(p *pool, h *hold) {
+	if len(p.tenant.weighing) == 0 && h.Products == nil || p.mayServe(h.asker) {
+		return
+	}
+	who := *h.asker
+	if who.products == nil {
+		for _, number := range h.Licenses {
+			who.products = append(who.products, string(h.pool(number).lead.ProductID))
+		}
+	}
+	a := &attempt{want: *h.want()}
+	a.asker = &who
+	for _, product := range who.products {
+		for _, other := range p.siblings(core.ProductID(product)) {
+			m.effort -= 2*quoteCost + other.rules().cost(p.tenant)
+			if m.crossBoundary(other); other.pooled && other.mayServe(&who) && !slices.Contains(a.pools, other) {
+				other.seated()
+				a.pools = append(a.pools, other)
+			}
+		}
+	}
+	licenses := m.worthWaitingFor(a)
+	if licenses == nil {
+		return
+	}
+	at := slices.IndexFunc(h.Licenses, func(number uint32) bool { return h.pool(number) == p })
+	h.asker, h.Products = &who, who.products
+	m.requeue(h, slices.Concat(h.Licenses[:max(at, 0)], licenses, h.Licenses[at+1:]))
+	m.wakeJob(h)
+	m.effort -= changeCost
+}
+
+// mayServe reports whether a pool has a license in force for one of an asker's products.
+func (p *pool) mayServe(a *asker) bool {
+	_, code, _ := p.weigh(a)
+	return len(p.force) > 0 && code == core.OK
+}

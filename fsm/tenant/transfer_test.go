@@ -1,6 +1,7 @@
 package tenant_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -176,4 +177,63 @@ func TestPoolWhoseProductsHaveMovedOnHasNotLapsed(t *testing.T) {
 	require.Len(t, inquire(d, license.QueryConcerns, &license.ListConcerns{}).Licenses, 1, "the mesher has no license")
 	d.provide("mesher", 1, 0, licensedProduct("mesher"))
 	require.Empty(t, inquire(d, license.QueryConcerns, &license.ListConcerns{}).Licenses)
+}
+
+func TestTicketsFollowTheirProductToAnotherPool(t *testing.T) {
+	own := licensedProduct("solver")
+	for name, sell := range map[string]func(d *desk){
+		"into tokens": func(d *desk) {
+			d.provide("old", 1, 0, own, until(midnight))
+			d.tokens("new", 5, 0, from(midnight))
+		},
+		"out of tokens that go on": func(d *desk) {
+			d.tokens("old", 5, 0, until(midnight))
+			d.tokens("next", 5, 0, from(midnight), weighing(mesher2))
+			d.provide("new", 1, 0, own, from(midnight))
+		},
+	} {
+		for _, kind := range []string{"waiting", "offered", "waiting job", "offered job"} {
+			t.Run(name+", "+kind, func(t *testing.T) {
+				d := poolDesk(t)
+				sell(d)
+				d.provide("viewer", 1, 0, licensedProduct("viewer"))
+				d.pass(midnight - d.now - second)
+				held, items := d.seatOf("solver", "ann", 1).ID, []license.Item{{ProductID: "solver", Count: 1}}
+				if strings.HasSuffix(kind, "job") {
+					items = append(items, license.Item{ProductID: "viewer", Count: 1})
+				}
+				first, next := d.patientJob("bob", items...), d.patientJob("cem", items...)
+				carryOut(d, license.OpCheckout, first)
+				carryOut(d, license.OpCheckout, next)
+				require.Equal(t, []int64{1, 2}, []int64{d.place(first), d.place(next)})
+				if strings.HasPrefix(kind, "offered") {
+					d.giveBack(held)
+					d.pass(2 * second)
+				} else {
+					d.pass(2 * second)
+					d.giveBack(held)
+				}
+				d.reopen()
+				require.Equal(t, core.LicenseUnavailable, d.try(d.wishFor("solver", "newcomer", 1)).Code)
+				require.EqualValues(t, 1, d.place(next))
+				d.giveBack(d.claim(first))
+				d.claim(next)
+			})
+		}
+	}
+}
+
+func TestLeasesOfAllPoolsMoveBeforeTickets(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("solver", 1, 0, licensedProduct("solver"), until(midnight))
+	d.tokens("new", 11, 0, from(midnight))
+	d.provide("mesher", 3, 0, licensedProduct("mesher"), until(midnight))
+	d.pass(midnight - d.now - second)
+	d.seatOf("solver", "ann", 1)
+	d.seatOf("mesher", "bob", 3)
+	waiting := d.patientJob("cem", license.Item{ProductID: "solver", Count: 1})
+	carryOut(d, license.OpCheckout, waiting)
+	d.pass(2 * second)
+	require.EqualValues(t, 11, d.inUse("new"))
+	require.EqualValues(t, 1, d.place(waiting))
 }
