@@ -17,14 +17,12 @@ afterAll(async () => {
   await servers?.stop();
 });
 
-const failover = { timeout: 45_000 }; // gossip's suspicion, an election, a start
-
 test('a node that is away and groups without leader stand on top, and afterwards whom that hurt', async () => {
   const { context, page, noErrors } = await openPage(browser);
   await page.goto(servers.adminURL('n1', '/'));
   await page.getByLabel('Operator token').fill(servers.adminToken);
   await page.keyboard.press('Enter');
-  await page.getByText('Everything is healthy').waitFor(failover);
+  await page.getByText('Everything is healthy').waitFor();
 
   const made = await servers.admin('POST', '/v1/tenants', { id: 'hella', company: 'HELLA GmbH & Co. KGaA', licenses: { product: 'cad', commit: 5, max_overage: 0 } });
   const checkOut = () => servers.ask('hella', 'POST', '/api/v1/licenses/checkout', made.json<{ api_key: string }>().api_key, { product_id: 'cad', user: 'ann' });
@@ -32,16 +30,16 @@ test('a node that is away and groups without leader stand on top, and afterwards
 
   await servers.kill('n3');
   const alert = page.getByRole('region', { name: 'Today' }).getByRole('alert');
-  await alert.getByText(/^Node n3 is (suspect|dead)\. /).waitFor(failover);
-  await page.getByRole('region', { name: 'Groups', exact: true }).getByText('no answer').first().waitFor(failover);
-  await page.getByRole('region', { name: 'Nodes' }).getByRole('row').filter({ hasText: 'n3' }).getByText('Dead').waitFor(failover);
-  await page.getByRole('img', { name: /^Node n3: Dead since / }).waitFor(failover);
+  await alert.getByText(/^Node n3 is (suspect|dead)\. /).waitFor();
+  await page.getByRole('region', { name: 'Groups', exact: true }).getByText('no answer').first().waitFor();
+  await page.getByRole('region', { name: 'Nodes' }).getByRole('row').filter({ hasText: 'n3' }).getByText('Dead').waitFor();
+  await page.getByRole('img', { name: /^Node n3: Dead since / }).waitFor();
   await axe(page);
   await shoot(page, 'admin', 'cluster-away');
 
   await servers.kill('n2'); // one of three is no quorum
-  await alert.getByText(/^2 of 3 nodes are down: nobody can check out/).waitFor(failover);
-  await page.getByRole('alert').filter({ hasText: /^Outage: .*Missing: n2, n3\. Start them/ }).getByRole('link', { name: 'Open the runbook' }).waitFor(failover);
+  await alert.getByText(/^2 of 3 nodes are down: nobody can check out/).waitFor();
+  await page.getByRole('alert').filter({ hasText: /^Outage: .*Missing: n2, n3\. Start them/ }).getByRole('link', { name: 'Open the runbook' }).waitFor();
   const failed = await checkOut(); // the balancer leads to n1
   expect(failed.status).toBe(503);
 
@@ -49,9 +47,9 @@ test('a node that is away and groups without leader stand on top, and afterwards
   servers.run('n3');
   const outage = page.getByRole('listitem').filter({ hasText: /^Checkouts were interrupted for .*: License group/ }).filter({ hasText: '1 request failed' });
   await outage.getByRole('link', { name: 'HELLA GmbH & Co. KGaA' }).waitFor();
-  await alert.first().waitFor({ state: 'detached', ...failover });
-  await page.getByRole('img', { name: /^Node n3: Alive since / }).waitFor(failover);
-  await page.getByRole('region', { name: 'Errors per second' }).locator('.recharts-line').waitFor(failover);
+  await alert.first().waitFor({ state: 'detached' });
+  await page.getByRole('img', { name: /^Node n3: Alive since / }).waitFor();
+  await page.getByRole('region', { name: 'Errors per second' }).locator('.recharts-line').waitFor();
   await axe(page);
 
   const id = failed.json<{ request_id: string }>().request_id;

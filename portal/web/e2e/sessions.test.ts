@@ -91,7 +91,7 @@ test('a session that ends elsewhere leads to the log-in by itself', async () => 
   await enter(page, cluster, 'tenant', '/account');
   await page.locator('[data-live="live"]').waitFor();
   expect((await cluster.ask(cluster.ready.demo.tenant_id, 'POST', '/api/v1/logout', { token: await sessionOf(context) })).status).toBe(204);
-  await page.waitForURL('**/login?next=%2Faccount', { timeout: 40_000 });
+  await page.waitForURL('**/login?next=%2Faccount');
   await context.close();
 });
 
@@ -116,7 +116,7 @@ test('a tab that nobody looks at holds no connection', async () => {
   await hidden.locator('[data-live="live"]').waitFor();
   expect(streams).toHaveLength(1);
 
-  const ended = hidden.waitForEvent('requestfailed', { predicate: (r) => r.url().endsWith('/api/v1/events'), timeout: 15_000 });
+  const ended = hidden.waitForEvent('requestfailed', { predicate: (r) => r.url().endsWith('/api/v1/events') });
   await hidden.evaluate(() => {
     Reflect.deleteProperty(window, 'shown');
     document.dispatchEvent(new Event('visibilitychange'));

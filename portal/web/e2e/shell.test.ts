@@ -24,11 +24,11 @@ test('the badge says when the connection is lost, and when it is back', async ()
   const badge = page.locator('[data-live]');
   await page.locator('[data-live="live"]').waitFor();
   cluster.freeze(); // the connection stays, and says nothing any more
-  await page.locator('[data-live="reconnecting"], [data-live="offline"]').waitFor({ timeout: 40_000 });
+  await page.locator('[data-live="reconnecting"], [data-live="offline"]').waitFor();
   await badge.hover();
   await page.getByRole('tooltip').getByText(/Nothing is missed|out of date/).waitFor();
   cluster.thaw();
-  await page.locator('[data-live="live"]').waitFor({ timeout: 40_000 });
+  await page.locator('[data-live="live"]').waitFor();
   await context.close();
 });
 
@@ -140,7 +140,7 @@ test('a suspended company is told so on each page', async () => {
   }
   await axe(page);
   expect((await cluster.admin('PATCH', `/v1/tenants/${demo.tenant_id}`, { status: 'active' })).status).toBe(200);
-  await page.getByText('Your company is suspended').waitFor({ state: 'detached', timeout: 45_000 });
+  await page.getByText('Your company is suspended').waitFor({ state: 'detached' });
   noErrors();
   await context.close();
 });

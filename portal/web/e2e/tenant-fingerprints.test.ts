@@ -2,7 +2,8 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { axe, enter, fits, go, openBrowser, openPage, phone } from './browser';
-import { Cluster, type Reply } from './cluster';
+import { Cluster, until, type Reply } from './cluster';
+import { ownerToken, read } from './tenant-data';
 
 let cluster: Cluster;
 let browser: Browser;
@@ -26,13 +27,20 @@ function run(host: string, fingerprint?: string): Promise<Reply> {
   });
 }
 
+/** Waits until the review of the audit log has found some fingerprints. */
+async function reviewed(query: string, count: number): Promise<void> {
+  const token = await ownerToken(cluster);
+  await until(`${count} fingerprints`, async () => (await read<{ items: unknown[] }>(cluster, token, `/api/v1/fingerprints${query}`)).items.length === count);
+}
+
 test('fingerprints are learned, blocked, named and allowed', async () => {
   expect((await run('ws-1', 'sha256:1111')).status).toBe(201);
   expect((await run('ws-2', 'sha256:2222')).status).toBe(201);
+  await reviewed('', 2);
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster);
   await go(page, 'API keys', 'Fingerprints');
-  await expect.poll(async () => { await page.reload(); await page.getByRole('heading', { name: 'Application fingerprints' }).waitFor(); return page.getByText('sha256:2222').count(); }, { timeout: 30_000, interval: 1_000 }).toBe(1);
+  await expect.poll(() => page.getByText('sha256:2222').count()).toBe(1);
   await axe(page);
 
   await page.getByRole('button', { name: 'Block ws-1' }).click();
@@ -50,8 +58,9 @@ test('fingerprints are learned, blocked, named and allowed', async () => {
   expect((await run('ws-2', 'sha256:2222')).status).toBe(201);
   expect((await run('ws-3', 'sha256:3333')).status).toBe(403);
   expect((await run('ws-4')).status).toBe(403);
+  await reviewed('?status=waiting', 2);
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/fingerprints?status=waiting'));
-  await expect.poll(async () => { await page.reload(); await page.getByRole('heading', { name: 'Application fingerprints' }).waitFor(); return page.getByRole('button', { name: /^Allow / }).count(); }, { timeout: 30_000, interval: 1_000 }).toBe(2);
+  await expect.poll(() => page.getByRole('button', { name: /^Allow / }).count()).toBe(2);
   await page.getByText('No fingerprint').waitFor();
   await page.getByRole('button', { name: 'Allow ws-3' }).click();
   await page.getByRole('dialog', { name: 'Allow ws-3?' }).getByRole('button', { name: 'Allow' }).click();

@@ -49,7 +49,7 @@ test('the node of an open dashboard is killed: it reconnects, and misses nothing
   await servers.killFirst();
   await reconnecting;
   await checkout('meanwhile@acme.com');
-  await page.locator('[data-live="live"]').waitFor({ timeout: 20_000 });
+  await page.locator('[data-live="live"]').waitFor();
   await row.getByText('2 / 10').waitFor();
   await page.getByText('meanwhile@acme.com checked out cad').waitFor();
   expect(await page.getByText('before@acme.com checked out cad').count()).toBe(1); // nothing comes twice

@@ -41,17 +41,17 @@ test('without a leader every page says in red that nobody can check out, until i
   // The balancer leads to n1, which stays.
   await servers.kill('n2');
   await servers.kill('n3');
-  await alarm.waitFor({ timeout: 10_000 });
+  await alarm.waitFor();
   await page.locator('[data-live="interrupted"]').waitFor();
   await page.getByRole('region', { name: 'Today' }).getByText('Nobody can check out licenses right now.').waitFor();
   await axe(page);
 
   await page.reload();
-  await alarm.waitFor({ timeout: 20_000 });
+  await alarm.waitFor();
   expect(await page.getByRole('main').getByText('of 0 seats').count()).toBe(0);
 
   servers.run('n2');
-  await alarm.waitFor({ state: 'detached', timeout: 60_000 });
+  await alarm.waitFor({ state: 'detached' });
   await page.locator('[data-live="live"]').waitFor();
   await page.getByRole('row').filter({ hasText: 'cad' }).getByText('0 / 10').waitFor();
   noErrors();
