@@ -87,7 +87,7 @@ var Words = map[core.Why]string{
 	core.WhyIntentReused:       "this intent has reserved other ids",
 	core.WhyOpportunityUsed:    "another request has generated a license of this product for the opportunity: amend that license, or repeat the same request",
 
-	core.WhyUsersFull:           "the maximum number of users is reached",
+	core.WhyUsersFull:           "the maximum number of users is reached: remove users, or ask the operator to raise the limit",
 	core.WhyKeysFull:            "the maximum number of API keys is reached: revoke keys that are no longer used",
 	core.WhyTokensFull:          "the maximum number of admin tokens is reached: use the name of a revoked one",
 	core.WhyProductsFull:        "the maximum number of products is reached",

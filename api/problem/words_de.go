@@ -85,7 +85,7 @@ var germanWords = map[core.Why]string{
 	core.WhyIntentReused:       "dieser Vorgang hat andere IDs reserviert",
 	core.WhyOpportunityUsed:    "für diese Opportunity wurde schon eine Lizenz dieses Produkts mit anderen Angaben erstellt: Ändern Sie jene Lizenz oder verwenden Sie eine andere Opportunity-ID",
 
-	core.WhyUsersFull:           "die Höchstzahl an Benutzern ist erreicht",
+	core.WhyUsersFull:           "die Höchstzahl an Benutzern ist erreicht: Entfernen Sie Benutzer, oder bitten Sie den Betreiber, die Grenze zu erhöhen",
 	core.WhyKeysFull:            "die Höchstzahl an API-Schlüsseln ist erreicht: Widerrufen Sie Schlüssel, die nicht mehr gebraucht werden",
 	core.WhyTokensFull:          "die Höchstzahl an Betreiber-Token ist erreicht: Verwenden Sie den Namen eines widerrufenen",
 	core.WhyProductsFull:        "die Höchstzahl an Produkten ist erreicht",

@@ -232,7 +232,7 @@ type ListUsers struct {
 	ID     core.UserID // if set, only this user (not_found if missing)
 	Cursor string
 	Limit  int64
-	Search string          `since:"3"` // words in the address or the name
+	Search string          `since:"3"` // words in the address, the name or the login name
 	Role   core.Role       `since:"3"` // if set, only those who have it
 	Status core.UserStatus `since:"3"` // likewise
 }

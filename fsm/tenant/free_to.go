@@ -35,7 +35,11 @@ func (s *state) freeTo(l *supply, id core.UserID, effort *int) license.FreeSeats
 	}
 	free := s.freeBy(l, id, &f, own)
 	free.Units = p.hasWeights()
-	naming, _ := rules.about(p, a)
+	naming, doubtful := rules.about(p, a)
+	naming = slices.DeleteFunc(naming, func(i uint32) bool {
+		_, doubt := slices.BinarySearch(doubtful, i)
+		return doubt && !restricts(&rules.Rules[i])
+	})
 	for _, i := range naming[:min(len(naming), maxRulesShown)] {
 		free.Rules = append(free.Rules, rules.Rules[i])
 	}

@@ -37,6 +37,7 @@ type group struct {
 
 	users, hosts, domains nameSet
 	SSOGroups             []string
+	digests               map[uint64]int64 // how many users and domains have each
 }
 
 type groupEntry struct {
@@ -47,7 +48,7 @@ type groupEntry struct {
 func byEntry(a, b groupEntry) int { return cmp.Compare(a.GroupEntry, b.GroupEntry) }
 
 func newGroup(r *license.Group, number uint64) *group {
-	g := &group{stored: *r, number: number}
+	g := &group{stored: *r, number: number, digests: map[uint64]int64{}}
 	for _, e := range r.Entries() {
 		if _, has := g.find(e); !has {
 			g.place(groupEntry{GroupEntry: e}, 1)
@@ -73,10 +74,12 @@ func (g *group) place(e groupEntry, sign int64) {
 	switch e.Kind() {
 	case license.EntryUser:
 		g.users.place(e.Name(), sign)
+		addTo(g.digests, digest(e.Name()), sign)
 	case license.EntryHost:
 		g.hosts.place(e.Name(), sign)
 	case license.EntryDomain:
 		g.domains.place(e.Name(), sign)
+		addTo(g.digests, digest("@"+e.Name()), sign)
 	case license.EntrySSOGroup:
 		g.SSOGroups = placed(g.SSOGroups, e.Name(), sign, strings.Compare)
 	}

@@ -75,7 +75,7 @@ func (c change) Touch() { c.m.state.touchTenant(c.t) }
 
 func (c change) users() *users.Txn {
 	return &users.Txn{Txn: c.txn(), Users: &c.t.users, MaxUsers: c.m.state.limit(c.t, core.SizeUsers), NamedGroups: c.t.namedGroups,
-		Subjects: c.t.aliasSubjects, Demoted: func(u *license.User) error { return c.m.withdrawProvisioned(c.t, u) }}
+		Entries: c.t.entriesFor, Demoted: func(u *license.User) error { return c.m.withdrawProvisioned(c.t, u) }}
 }
 
 func (v view) users() users.View {

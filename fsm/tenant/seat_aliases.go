@@ -1,7 +1,7 @@
 package tenant
 
 import (
-	"hash/crc32"
+	"hash/fnv"
 	"slices"
 	"strings"
 
@@ -18,11 +18,7 @@ func (p *productRules) byAlias(in *pool, a *asker) (rules []uint32) {
 	if in.pooled {
 		bare = strings.TrimSpace(bare)
 	}
-	if len(p.restricting) > 0 {
-		for _, sum := range in.tenant.users.FormerSubjects(bare) {
-			rules = append(rules, p.restricting[sum]...)
-		}
-	}
+	rules = p.byDigest(in.tenant, in.tenant.users.FormerEntries(bare))
 	other := in.tenant.users.Aliases(bare)
 	if bare != a.user {
 		other.Current = append(other.Current, bare)
@@ -49,29 +45,64 @@ func (g *group) hasEntry(names []string) bool {
 	return g != nil && slices.ContainsFunc(names, func(name string) bool { return g.users.plain[name] })
 }
 
-func (s ruleSubject) checksum() uint32 {
-	return crc32.ChecksumIEEE([]byte(string(s.by) + " " + s.name))
+// A removed user's names are not kept. Each has the digests of the entries by which rules and groups can refer to the others.
+
+// digest returns that of a user's name or pattern, or of "@" and a domain.
+func digest(entry string) uint64 {
+	h := fnv.New64a()
+	_, _ = h.Write([]byte(entry)) // which never fails
+	return h.Sum64()
 }
 
-// aliasSubjects returns the sorted checksums of how rules can refer to some names: as they are, as *@domain, and by the
-// groups that list them. To find other patterns, it would have to read the rules of all products.
-func (t *tenant) aliasSubjects(of users.Aliases) (sums []uint32) {
-	if of.Current == nil && of.Earlier == nil {
-		return nil
+// byDigest returns the indexes of the rules that restrict one of some entries, or name a group that has one.
+func (p *productRules) byDigest(t *tenant, entries []uint64) (rules []uint32) {
+	for _, entry := range entries {
+		rules = append(rules, p.restricting[entry]...)
+		for _, s := range p.tried {
+			if g := t.seats.groups[s.name]; s.by == license.TraitGroup && g != nil && g.digests[entry] > 0 {
+				rules = append(rules, p.naming[s]...)
+			}
+		}
 	}
-	for _, name := range slices.Concat(of.Current, of.Earlier) {
-		sums = append(sums, ruleSubject{license.TraitUser, name}.checksum())
-	}
-	for _, name := range of.Current {
+	return rules
+}
+
+// mostRulePatterns is how many patterns of all products' rules a removal tries, and mostMatches how many patterns it keeps for a name.
+const (
+	mostRulePatterns = 10_000
+	mostMatches      = 32
+)
+
+// entriesFor returns the digests of some names, of their domains, and of the tenant's patterns that match them.
+func (t *tenant) entriesFor(names users.Aliases) (digests []uint64) {
+	entries := slices.Concat(names.Current, names.Earlier)
+	for _, name := range names.Current {
 		if at := strings.LastIndexByte(name, '@'); at >= 0 {
-			sums = append(sums, ruleSubject{license.TraitUser, "*" + name[at:]}.checksum())
+			for domain, more := name[at+1:], true; more; _, domain, more = strings.Cut(domain, ".") {
+				entries = append(entries, "@"+domain)
+			}
+		}
+		found := slices.DeleteFunc(t.userPatterns(), func(pattern string) bool { return !matches(pattern, name) })
+		slices.Sort(found)
+		found = slices.Compact(found)
+		entries = append(entries, found[:min(len(found), mostMatches)]...)
+	}
+	for _, entry := range entries {
+		digests = append(digests, digest(entry))
+	}
+	return digests
+}
+
+// userPatterns returns those of groups and, unless they are too many, of restricting rules, in any order.
+func (t *tenant) userPatterns() (patterns []string) {
+	for _, rules := range t.seats.rules {
+		if patterns = append(patterns, rules.userPatterns...); len(patterns) > mostRulePatterns {
+			patterns = nil
+			break
 		}
 	}
-	for name, g := range t.seats.groups {
-		if g.hasEntry(of.Earlier) || slices.ContainsFunc(of.Current, func(user string) bool { return g.lists(&asker{user: user}) }) {
-			sums = append(sums, ruleSubject{license.TraitGroup, name}.checksum())
-		}
+	for _, g := range t.seats.groups {
+		patterns = append(patterns, g.users.patterns...)
 	}
-	slices.Sort(sums)
-	return slices.Compact(sums)
+	return patterns
 }

@@ -75,8 +75,9 @@ type productRules struct {
 	// tried name groups, patterns or everybody.
 	naming map[ruleSubject][]uint32
 	tried  []ruleSubject
-	// restricting has those that take from users and groups, by the checksum of whom they name.
-	restricting map[uint32][]uint32
+	// Of the rules that take from users: their indexes by the digest of whom they name, and their patterns.
+	restricting  map[uint64][]uint32
+	userPatterns []string
 
 	// Only the rules of a pool with weights have these, see weight_rules.go.
 	components []component   // in order of product
@@ -103,9 +104,11 @@ func newProductRules(r *license.SeatRules, number uint64) *productRules {
 		if s.by == license.TraitGroup && restricts(&p.Rules[i]) {
 			p.restricted = append(p.restricted, s.name)
 		}
-		if (s.by == license.TraitUser || s.by == license.TraitGroup) && restricts(&p.Rules[i]) {
-			sum := s.checksum()
-			setIn(&p.restricting, sum, append(p.restricting[sum], uint32(i)))
+		if s.by == license.TraitUser && restricts(&p.Rules[i]) {
+			entry := digest(s.name)
+			if setIn(&p.restricting, entry, append(p.restricting[entry], uint32(i))); strings.Contains(s.name, "*") {
+				p.userPatterns = append(p.userPatterns, s.name)
+			}
 		}
 		p.counts = p.counts || countsSeats(&p.Rules[i])
 		p.closed = p.closed || p.Rules[i].Kind == license.RuleInclude
@@ -211,7 +214,7 @@ func (p *productRules) fit(in *pool, a *asker) (f fit) {
 			if name := a.trait(r.Per); name != "" || r.Per != license.TraitProject { // without a project, it is in none
 				f.limits = append(f.limits, tallyKey{i, name})
 			}
-		case r.Kind == license.RuleExclude && doubt && r.By == license.TraitGroup:
+		case r.Kind == license.RuleExclude && doubt && r.By == license.TraitGroup && in.names(ruleSubject{r.By, r.Name}, a) == users.Doubtful:
 			f.refusal = cmp.Or(f.refusal, core.WhyMaybeExcluded.Text(r.Name))
 		case r.Kind == license.RuleExclude:
 			f.refusal = core.WhyExcluded.Text(r.By, r.Name)

@@ -15,8 +15,8 @@ const (
 
 	// MaxFormerUsers is of how many addresses a tenant remembers that their users are gone; the oldest is forgotten first.
 	MaxFormerUsers = 200_000
-	// MaxEarlierAddresses is how many of a user's earlier addresses count as theirs when they leave.
-	MaxEarlierAddresses = 5
+	// MaxEarlierNames is how many of a user's earlier addresses and login names still count as theirs.
+	MaxEarlierNames = 10
 	// MaxLeaverNames bounds the names that are given for one person (422).
 	MaxLeaverNames = 20
 	// MaxBelongings bounds a list of what a person holds and has made.

@@ -42,20 +42,22 @@ func (t *Table) aliasesOf(u *user, except string) (a Aliases) {
 }
 
 // rememberAliases keeps what restricts one name of a removed user in force for the others.
-func (t *Txn) rememberAliases(u *user) {
+func (t *Txn) rememberAliases(u *user, groups []string) {
 	for _, name := range t.Users.addresses(u) {
-		subjects := t.Subjects(t.Users.aliasesOf(u, name))
-		t.remember(name, func(f *formerRecord) { f.Subjects = subjects })
+		entries := t.Entries(t.Users.aliasesOf(u, name))
+		t.remember(name, func(f *formerRecord) {
+			f.Entries, f.Groups = entries, slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.Groups, groups))))
+		})
 	}
 }
 
-// FormerSubjects returns the Subjects of the other names of the removed user who was the last to have a name.
-func (t *Table) FormerSubjects(name string) []uint32 {
+// FormerEntries returns the Entries of the other names of the removed user who was the last to have a name.
+func (t *Table) FormerEntries(name string) []uint64 {
 	if len(t.formers.order) == 0 || t.byEmail[name] != nil || t.byUserName[name] != nil {
 		return nil
 	}
 	if f := t.former(name); f != nil {
-		return f.Subjects
+		return f.Entries
 	}
 	return nil
 }

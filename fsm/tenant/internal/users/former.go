@@ -89,7 +89,7 @@ func (t *Txn) remember(email string, change func(*formerRecord)) {
 // rememberRemoved keeps a removed user's exclusions in force, and the user from coming back by the default role.
 func (t *Txn) rememberRemoved(u *user) {
 	groups := t.lastGroups(u)
-	t.rememberAliases(u)
+	t.rememberAliases(u, groups)
 	t.remember(u.User.Email, func(f *formerRecord) {
 		f.Groups, f.Removed, f.Issuer, f.Identity = groups, u.User.ID, u.Identity.Issuer, u.Identity.sum()
 	})
@@ -126,9 +126,9 @@ func (t *Txn) followLogin(u *user, old string, wasBarred, successor bool) {
 	if old != "" && old != u.User.Email {
 		groups := t.lastGroups(u)
 		t.remember(old, func(f *formerRecord) {
-			f.Groups, f.Barred, f.Renamed, f.Subjects = groups, barred || wasBarred, u.User.ID, nil
+			f.Groups, f.Barred, f.Renamed, f.Entries = groups, barred || wasBarred, u.User.ID, nil
 		})
-		if !successor && !slices.Contains(u.Earlier, old) && len(u.Earlier) < 2*core.MaxEarlierAddresses { // it displaces no address
+		if !successor && !slices.Contains(u.Earlier, old) && len(u.Earlier) < core.MaxEarlierNames { // it displaces no address
 			u.Earlier = append(u.Earlier, old)
 		}
 	}
@@ -191,7 +191,7 @@ func (t *Table) Knows(name string) (known, left bool) {
 // readdress gives a user an address that no user has. What excluded the earlier one goes on doing so.
 func (t *Txn) readdress(u *user, email, actor, address string) {
 	old, groups := u.User.Email, t.lastGroups(u)
-	t.remember(old, func(f *formerRecord) { f.Groups, f.Removed, f.Renamed, f.Subjects = groups, "", u.User.ID, nil })
+	t.remember(old, func(f *formerRecord) { f.Groups, f.Removed, f.Renamed, f.Entries = groups, "", u.User.ID, nil })
 	if _, known := t.Users.stated(u, ""); !known && len(groups) > 0 {
 		t.remember(email, func(f *formerRecord) {
 			f.Groups = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.Groups, groups))))
@@ -202,7 +202,7 @@ func (t *Txn) readdress(u *user, email, actor, address string) {
 	delete(t.Users.byEmail, old)
 	u.User.Email, t.Users.byEmail[email] = email, u
 	u.Earlier = append(slices.DeleteFunc(u.Earlier, func(other string) bool { return other == email || other == old }), old)
-	u.Earlier = u.Earlier[max(0, len(u.Earlier)-core.MaxEarlierAddresses):]
+	u.Earlier = u.Earlier[max(0, len(u.Earlier)-core.MaxEarlierNames):]
 	t.bar(t.Users.Barred(old), email)
 	t.auditUser(actionUserUpdate, audit.Success, actor, address, u)
 }

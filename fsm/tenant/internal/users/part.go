@@ -28,8 +28,8 @@ type Txn struct {
 	MaxUsers int
 	// NamedGroups returns the provider's groups that the tenant's own refer to.
 	NamedGroups func() map[string]bool
-	// Subjects returns the checksums of the ways in which seat rules can refer to some names.
-	Subjects func(Aliases) []uint32
+	// Entries returns the digests of the entries by which seat rules and groups can refer to some names.
+	Entries func(Aliases) []uint64
 	// Demoted is called for a user who is removed, or is no owner or administrator after a change.
 	Demoted func(*license.User) error
 }

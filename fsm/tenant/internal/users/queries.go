@@ -44,7 +44,7 @@ func queryUsers(read txn.Reader[View], ask *license.ListUsers) (page *license.Us
 			for _, one := range rest[:min(len(rest), txn.Stretch)] {
 				u := &one.User
 				wanted := (ask.Role == "" || u.Role == ask.Role) && (ask.Status == "" || u.Status == ask.Status)
-				if string(u.ID) > ask.Cursor && (beyond == "" || u.ID < beyond) && wanted && search.Finds(u.Email, u.Name) {
+				if string(u.ID) > ask.Cursor && (beyond == "" || u.ID < beyond) && wanted && search.Finds(u.Email, u.Name, one.Profile.UserName) {
 					page.Items = append(page.Items, *u)
 				}
 				from = one.number + 1

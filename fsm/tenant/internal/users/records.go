@@ -46,7 +46,7 @@ type formerRecord struct {
 	Identity [32]byte    // SHA-256 of issuer and subject
 	Barred   bool        // checkouts under it are refused
 	Renamed  core.UserID // who last had it, and has another now
-	Subjects []uint32    // see Txn.Subjects, of a removed user's other names
+	Entries  []uint64    // see Txn.Entries, of a removed user's other names
 }
 
 // identityRecord is the user's identity at an OpenID provider, recorded at the first single

@@ -29,9 +29,9 @@ func (z *formerRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBytes(o, (z.Identity)[:])
 	o = msgp.AppendBool(o, z.Barred)
 	o = msgp.AppendString(o, string(z.Renamed))
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Subjects)))
-	for za0004 := range z.Subjects {
-		o = msgp.AppendUint32(o, z.Subjects[za0004])
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Entries)))
+	for za0004 := range z.Entries {
+		o = msgp.AppendUint64(o, z.Entries[za0004])
 	}
 	return
 }
@@ -129,22 +129,22 @@ func (z *formerRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		var zb0005 uint32
 		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Subjects")
+			err = msgp.WrapError(err, "Entries")
 			return
 		}
 		if zb0005 > z0b4f9ce8limitArrays {
 			err = msgp.ErrLimitExceeded
 			return
 		}
-		if cap(z.Subjects) >= int(zb0005) {
-			z.Subjects = (z.Subjects)[:zb0005]
+		if cap(z.Entries) >= int(zb0005) {
+			z.Entries = (z.Entries)[:zb0005]
 		} else {
-			z.Subjects = make([]uint32, zb0005)
+			z.Entries = make([]uint64, zb0005)
 		}
-		for za0004 := range z.Subjects {
-			z.Subjects[za0004], bts, err = msgp.ReadUint32Bytes(bts)
+		for za0004 := range z.Entries {
+			z.Entries[za0004], bts, err = msgp.ReadUint64Bytes(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Subjects", za0004)
+				err = msgp.WrapError(err, "Entries", za0004)
 				return
 			}
 		}
@@ -169,7 +169,7 @@ func (z *formerRecord) Msgsize() (s int) {
 	for za0002 := range z.Groups {
 		s += msgp.StringPrefixSize + len(z.Groups[za0002])
 	}
-	s += msgp.StringPrefixSize + len(string(z.Removed)) + msgp.StringPrefixSize + len(z.Issuer) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Renamed)) + msgp.ArrayHeaderSize + (len(z.Subjects) * (msgp.Uint32Size))
+	s += msgp.StringPrefixSize + len(string(z.Removed)) + msgp.StringPrefixSize + len(z.Issuer) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Renamed)) + msgp.ArrayHeaderSize + (len(z.Entries) * (msgp.Uint64Size))
 	return
 }
 
