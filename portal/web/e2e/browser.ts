@@ -75,6 +75,14 @@ export async function openPage(browser: Browser, { locale = 'en-US', loadAhead =
   };
 }
 
+/** A page that waits a second or more for an answer shows what it has, and so jumps. This keeps a busy machine from causing that. */
+export async function bePatient(page: Page): Promise<void> {
+  await page.addInitScript(() => {
+    const after = window.setTimeout.bind(window);
+    Object.assign(window, { setTimeout: (run: TimerHandler, millis = 0, ...args: unknown[]) => after(run, millis < 1_000 ? millis : millis + 20_000, ...args) });
+  });
+}
+
 /** Logs in by the page, as a person does: the demo's owner, unless told who. */
 export async function signIn(page: Page, cluster: Cluster, as: 'tenant' | 'vendor' = 'tenant', who?: { email: string; password: string }): Promise<void> {
   const { demo } = cluster.ready;

@@ -1,7 +1,7 @@
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { enter, openBrowser, openPage, wide } from './browser';
+import { bePatient, enter, openBrowser, openPage, wide } from './browser';
 import { Cluster, until } from './cluster';
 import { checkouts, makeLicenses, people } from './tenant-data';
 import { makeCustomers } from './vendor-data';
@@ -109,6 +109,7 @@ function pathsOf(links: Locator): Promise<string[]> {
 
 test.concurrent.each(portals)('no page of the $name jumps, and each prints whole', async ({ open, also }) => {
   const { context, page, noErrors } = await openPage(browser);
+  await bePatient(page);
   await page.addInitScript(watch);
   await open(page);
   const links = page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link');

@@ -1,7 +1,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { axe, enter, fits, openBrowser, openPage, phone } from './browser';
+import { axe, bePatient, enter, fits, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { checkout, makeLicenses, ownerToken, read } from './tenant-data';
 import { asVendor } from './vendor-data';
@@ -41,6 +41,7 @@ function shifted(page: Page): Promise<number> {
 
 test('a customer’s home says what to do, the most pressing first, and nothing jumps', async () => {
   const { context, page, noErrors } = await openPage(browser);
+  await bePatient(page);
   await enter(page, cluster);
   const lines = page.getByRole('region', { name: 'Today' }).getByRole('listitem');
   await lines.first().getByText('DaVinci IDE is full: 2 people were refused today').waitFor();

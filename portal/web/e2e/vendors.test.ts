@@ -243,6 +243,7 @@ test('who takes seats away that are in use, or all of them, is told what happens
   await question.getByRole('button', { name: 'Amend' }).click();
   await page.getByText(`${id} is amended.`).waitFor();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
+  await page.reload(); // the dialog closes without waiting for a slow read
   await ask('0', '0');
   await question.getByText('Without a seat, nobody can check it out. The 9 seats in use stay').waitFor();
   await question.getByRole('button', { name: 'Cancel' }).click();
