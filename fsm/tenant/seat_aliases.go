@@ -18,7 +18,9 @@ func (p *productRules) byAlias(in *pool, a *asker) (rules []uint32) {
 	if in.pooled {
 		bare = strings.TrimSpace(bare)
 	}
-	rules = p.byDigest(in.tenant, in.tenant.users.FormerEntries(bare))
+	if entries := in.tenant.users.FormerEntries(bare); len(entries) > 0 {
+		rules = p.byDigest(in.tenant, entries)
+	}
 	other := in.tenant.users.Aliases(bare)
 	if bare != a.user {
 		other.Current = append(other.Current, bare)
@@ -58,10 +60,10 @@ func digest(entry string) uint64 {
 func (p *productRules) byDigest(t *tenant, entries []uint64) (rules []uint32) {
 	for _, entry := range entries {
 		rules = append(rules, p.restricting[entry]...)
-		for _, s := range p.tried {
-			if g := t.seats.groups[s.name]; s.by == license.TraitGroup && g != nil && g.digests[entry] > 0 {
-				rules = append(rules, p.naming[s]...)
-			}
+	}
+	for _, s := range p.tried {
+		if g := t.seats.groups[s.name]; s.by == license.TraitGroup && g != nil && slices.ContainsFunc(entries, func(e uint64) bool { return g.digests[e] > 0 }) {
+			rules = append(rules, p.naming[s]...)
 		}
 	}
 	return rules
@@ -78,6 +80,7 @@ func (t *tenant) entriesFor(names users.Aliases) (digests []uint64) {
 	entries := slices.Concat(names.Current, names.Earlier)
 	for _, name := range names.Current {
 		if at := strings.LastIndexByte(name, '@'); at >= 0 {
+			entries = append(entries, "*"+name[at:]) // the usual pattern needs no search
 			for domain, more := name[at+1:], true; more; _, domain, more = strings.Cut(domain, ".") {
 				entries = append(entries, "@"+domain)
 			}

@@ -188,13 +188,16 @@ func (m *Machine) stirOrKeep(p *pool) {
 	}
 }
 
-// reviewHolders goes on with the review of a pool's leases, and then of its holds, oldest first. Leases pass to heirs
-// before others take the room there, borrowed ones before those that can be ended, and those before the ones that can
-// become overage. All have passed on before any changes the type of its seats for them.
+// reviewHolders goes on with the review of a pool's leases, and then of its holds, oldest first.
 func (m *Machine) reviewHolders(p *pool) {
-	if p.Work == workNone || m.effort <= 0 {
-		return
+	if p.Work != workNone && m.effort > 0 && m.reviewLeases(p) && m.reviewHolds(p) {
+		p.Work, p.Cursor, p.Recounting, p.HeirsOnly = workNone, 0, false, false
 	}
+}
+
+// reviewLeases passes leases to heirs before others take the room there, borrowed ones before those that can be ended, and
+// those before the ones that can become overage. All have passed on before any changes the type of its seats for them.
+func (m *Machine) reviewLeases(p *pool) (done bool) {
 	cost := changeCost + p.rules().cost(p.tenant)
 	for ; p.Work < workHoldHeirs; p.Work, p.Cursor = p.Work+1, 0 {
 		if p.skips() {
@@ -218,10 +221,15 @@ func (m *Machine) reviewHolders(p *pool) {
 				m.effort -= cost
 			}
 			if m.effort--; m.effort <= 0 {
-				return
+				return false
 			}
 		}
 	}
+	return true
+}
+
+func (m *Machine) reviewHolds(p *pool) (done bool) {
+	cost, awaited := changeCost+p.rules().cost(p.tenant), false
 	for st := p.seating; p.Work < workOffers && st != nil; p.Work, p.Cursor = p.Work+1, 0 {
 		for !p.skips() {
 			at := st.holds.search(func(h *hold) int { return cmp.Compare(h.number, p.Cursor+1) })
@@ -229,6 +237,12 @@ func (m *Machine) reviewHolders(p *pool) {
 				break
 			}
 			h := st.holds.at(at)
+			if !awaited && p.leavesBehind(h) {
+				if awaited = m.reviewOtherPools(p); !awaited {
+					return false
+				}
+				continue
+			}
 			if p.Cursor = h.number; p.Work == workHoldHeirs {
 				m.passHoldToHeirs(h)
 				m.effort -= changeCost
@@ -237,11 +251,11 @@ func (m *Machine) reviewHolders(p *pool) {
 				m.effort -= cost
 			}
 			if m.effort <= 0 {
-				return
+				return false
 			}
 		}
 	}
-	p.Work, p.Cursor, p.Recounting, p.HeirsOnly = workNone, 0, false, false
+	return true
 }
 
 // skips reports whether a pool's next step of reviewing its holders would change nothing.
@@ -312,9 +326,10 @@ func (m *Machine) reviewHold(p *pool, h *hold) {
 		}
 	default:
 		m.trimLingering(p, h)
-		return
 	}
-	m.transferTicket(p, h)
+	if p.leavesBehind(h) {
+		m.transferTicket(p, h)
+	}
 }
 
 // free notes that seats no longer count for some rules, so that others can have them.

@@ -144,12 +144,34 @@ func (p *pool) lease(id uint64) *lease {
 	return nil
 }
 
-// transferTicket moves a ticket that a pool can no longer serve to the other pools of its products. Its next request would
+// leavesBehind reports whether a hold is a ticket that a pool can no longer serve, while another might.
+func (p *pool) leavesBehind(h *hold) bool {
+	return h.isTicket() && (len(p.tenant.weighing) > 0 || h.Products != nil) && !p.mayServe(h.asker)
+}
+
+// reviewOtherPools lets the leases of a vendor's other pools move, before the tickets of one can take their room.
+func (m *Machine) reviewOtherPools(p *pool) (done bool) {
+	all := p.tenant.licenseByNumber
+	defer func() { m.effort -= len(all) / scanShare }() // afterwards, so that each step makes progress
+	underReview := func(p *pool) bool { return p.Work != workNone && p.Work <= workLeases }
+	for other := range poolsOf(all) {
+		if !other.pooled || len(other.leases) == 0 || other.lead.VendorID != p.lead.VendorID || other.boundary > m.state.clock && !underReview(other) {
+			continue
+		}
+		if m.crossBoundary(other); underReview(other) {
+			m.reviewLeases(other)
+			m.stir(other)
+		}
+		if m.effort -= 4*changeCost + len(other.supplies); m.effort <= 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// transferTicket moves a ticket that a pool leaves behind to the other pools of its products. Its next request would
 // do that too, but others could take its seats before.
 func (m *Machine) transferTicket(p *pool, h *hold) {
-	if len(p.tenant.weighing) == 0 && h.Products == nil || p.mayServe(h.asker) {
-		return
-	}
 	who := *h.asker
 	if who.products == nil {
 		for _, number := range h.Licenses {
@@ -160,7 +182,7 @@ func (m *Machine) transferTicket(p *pool, h *hold) {
 	a.asker = &who
 	for _, product := range who.products {
 		for _, other := range p.siblings(core.ProductID(product)) {
-			m.effort -= 2*quoteCost + other.rules().cost(p.tenant)
+			m.effort -= 2*quoteCost + len(other.supplies) + other.rules().cost(p.tenant)
 			if m.crossBoundary(other); other.pooled && other.mayServe(&who) && !slices.Contains(a.pools, other) {
 				other.seated()
 				a.pools = append(a.pools, other)

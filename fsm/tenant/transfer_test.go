@@ -1,6 +1,7 @@
 package tenant_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -224,16 +225,27 @@ func TestTicketsFollowTheirProductToAnotherPool(t *testing.T) {
 }
 
 func TestLeasesOfAllPoolsMoveBeforeTickets(t *testing.T) {
-	d := poolDesk(t)
-	d.provide("solver", 1, 0, licensedProduct("solver"), until(midnight))
-	d.tokens("new", 11, 0, from(midnight))
-	d.provide("mesher", 3, 0, licensedProduct("mesher"), until(midnight))
-	d.pass(midnight - d.now - second)
-	d.seatOf("solver", "ann", 1)
-	d.seatOf("mesher", "bob", 3)
-	waiting := d.patientJob("cem", license.Item{ProductID: "solver", Count: 1})
-	carryOut(d, license.OpCheckout, waiting)
-	d.pass(2 * second)
-	require.EqualValues(t, 11, d.inUse("new"))
-	require.EqualValues(t, 1, d.place(waiting))
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitSeatHour} {
+		for _, meshers := range []int64{3, 900} { // the latter move in several entries
+			d := poolDesk(t)
+			d.provide("solver", 1, 0, licensedProduct("solver"), until(midnight))
+			d.tokens("new", 5+2*meshers, 0, from(midnight), metered(unit))
+			d.provide("mesher", meshers, 0, licensedProduct("mesher"), until(midnight))
+			d.pass(midnight - d.now - second)
+			d.seatOf("solver", "ann", 1)
+			for i := range meshers {
+				d.seatOf("mesher", fmt.Sprint("user", i), 1)
+			}
+			waiting := d.patientJob("cem", item("solver", 1))
+			carryOut(d, license.OpCheckout, waiting)
+			d.pass(2 * second)
+			d.reopen()
+			for range 10 {
+				d.pass(1)
+			}
+			require.Equal(t, 5+2*meshers, d.inUse("new"), "%s, %d", unit.Noun(), meshers)
+			require.EqualValues(t, 1, d.place(waiting))
+			require.EqualValues(t, "new", inquire(d, license.QueryQueue, &license.ListQueue{Access: d.asKey("k1")}).Items[0].LicenseID)
+		}
+	}
 }
