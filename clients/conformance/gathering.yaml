@@ -8,8 +8,10 @@ calls go together while a request is on its way:
     - fault: {do: hold, times: 1}
     - {checkout: {user: first}, as: first, later: true}
     - saw: {op: checkout, count: 1, batch: false}
+    - fault: {do: slow}
     - {checkout: {user: alice}, times: 199, as: a}
     - heal: true
+    - fault: {op: heartbeat, do: slow}
     - await: first
     - saw: {op: checkout, count: 200, keys: 200, most_requests: 100}
     - seats: 200
@@ -43,6 +45,7 @@ a batch that breaks is settled call by call:
     - fault: {op: batch, do: reply, times: 1, after: true, status: 200, body: {results: []}}
     - {checkout: {user: first}, as: first, later: true}
     - saw: {op: checkout, count: 1}
+    - fault: {do: slow}
     - {checkout: {user: alice}, times: 20}
     - heal: true
     - await: first

@@ -38,6 +38,7 @@ type fault struct {
 	//	half     send half of the cluster's reply, and close the connection
 	//	stall    send half of the cluster's reply, and nothing more
 	//	hold     pass the request on once the fault is healed
+	//	slow     pass the request on after slowLine
 	//	reply    answer with Status, Headers and Body
 	//	refuse   answer with Status and the problem in Body, for each operation of a batch
 	//	endless  answer with a body that does not end
@@ -56,6 +57,22 @@ type fault struct {
 
 	healed chan struct{}
 	used   int
+}
+
+// slowLine is longer than a busy machine takes to start several calls, so that they meet a request in flight.
+const slowLine = 500 * time.Millisecond
+
+// delay keeps a request for as long as a fault says, and returns what is left of the fault.
+func (f *fault) delay() *fault {
+	switch f.Do {
+	case "hold":
+		<-f.healed
+	case "slow":
+		time.Sleep(slowLine)
+	default:
+		return f
+	}
+	return &fault{}
 }
 
 // operation is a call that a proxy saw, by itself or in a batch.
@@ -197,10 +214,8 @@ func (p *proxies) serve(at string, w http.ResponseWriter, r *http.Request) {
 	if f == nil {
 		f = &fault{}
 	}
-	if f.Do == "hold" {
-		<-f.healed
-	}
-	unharmed := f.Do == "" || f.Do == "hold" || f.Do == "hint"
+	f = f.delay()
+	unharmed := f.Do == "" || f.Do == "hint"
 	var status int
 	var reply []byte
 	if f.Do == "tamper" {
@@ -347,7 +362,7 @@ func (f *fault) reply(operations []*operation) (int, []byte) {
 func (f *fault) send(ctx context.Context, w http.ResponseWriter, status int, reply []byte) {
 	w.Header().Set("Content-Length", strconv.Itoa(len(reply)))
 	switch f.Do {
-	case "", "hold", "hint", "reply", "refuse", "tamper", "repeat":
+	case "", "hint", "reply", "refuse", "tamper", "repeat":
 		w.WriteHeader(status)
 		_, _ = w.Write(reply)
 		return
