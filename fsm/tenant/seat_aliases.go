@@ -18,10 +18,10 @@ func (p *productRules) byAlias(in *pool, a *asker) (rules []uint32) {
 	if in.pooled {
 		bare = strings.TrimSpace(bare)
 	}
-	if entries := in.tenant.users.FormerEntries(bare); len(entries) > 0 {
-		rules = p.byDigest(in.tenant, entries)
-	}
 	other := in.tenant.users.Aliases(bare)
+	if len(other.Entries) > 0 {
+		rules = p.byDigest(in.tenant, other.Entries)
+	}
 	if bare != a.user {
 		other.Current = append(other.Current, bare)
 	}

@@ -9,6 +9,7 @@ import (
 type Aliases struct {
 	Current []string // the address and the login name
 	Earlier []string
+	Entries []uint64 // all that is left of a removed user's names, see Txn.Entries
 }
 
 // Aliases returns the other names of the user who has a name, or was the last to have it.
@@ -16,11 +17,11 @@ func (t *Table) Aliases(name string) Aliases {
 	u := cmp.Or(t.byEmail[name], t.byUserName[name])
 	if u == nil {
 		f := t.former(name)
-		if f == nil || f.Removed != "" {
+		if f == nil {
 			return Aliases{}
 		}
-		if u = t.byID[f.Renamed]; u == nil || !slices.Contains(u.Earlier, name) {
-			return Aliases{}
+		if u = t.byID[f.Renamed]; u == nil || f.Removed != "" || !slices.Contains(u.Earlier, name) {
+			return Aliases{Entries: f.Entries}
 		}
 	}
 	return t.aliasesOf(u, name)
@@ -49,15 +50,4 @@ func (t *Txn) rememberAliases(u *user, groups []string) {
 			f.Entries, f.Groups = entries, slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.Groups, groups))))
 		})
 	}
-}
-
-// FormerEntries returns the Entries of the other names of the removed user who was the last to have a name.
-func (t *Table) FormerEntries(name string) []uint64 {
-	if len(t.formers.order) == 0 || t.byEmail[name] != nil || t.byUserName[name] != nil {
-		return nil
-	}
-	if f := t.former(name); f != nil {
-		return f.Entries
-	}
-	return nil
 }
