@@ -69,7 +69,8 @@ func (p *productRules) byDigest(t *tenant, entries []uint64) (rules []uint32) {
 	return rules
 }
 
-// mostRulePatterns is how many patterns of all products' rules a removal tries, and mostMatches how many patterns it keeps for a name.
+// mostRulePatterns is how many patterns of all products' rules a removal tries, and mostMatches how many patterns it keeps for a name,
+// or entries of an earlier removal.
 const (
 	mostRulePatterns = 10_000
 	mostMatches      = 32
@@ -93,7 +94,8 @@ func (t *tenant) entriesFor(names users.Aliases) (digests []uint64) {
 	for _, entry := range entries {
 		digests = append(digests, digest(entry))
 	}
-	return digests
+	inherited := slices.DeleteFunc(slices.Clone(names.Entries), func(e uint64) bool { return slices.Contains(digests, e) })
+	return append(digests, inherited[:min(len(inherited), mostMatches)]...)
 }
 
 // userPatterns returns those of groups and, unless they are too many, of restricting rules, in any order.

@@ -78,3 +78,17 @@ func TestRemovalKeepsEarlierNamesInTheProvidersGroups(t *testing.T) {
 	carryOut(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: p.ID})
 	require.Empty(t, d.gets("old"))
 }
+
+func TestAddingAPersonAgainLiftsNoExclusion(t *testing.T) {
+	d := withGroups(t, license.UnknownAllow)
+	d.rulesOf("cad", license.SeatRule{Kind: license.RuleExclude, By: license.TraitUser, Name: "first"})
+	for i, login := range []string{"first", "second", "third"} {
+		p := providedUser(i + 1)
+		p.Email, p.Profile.UserName = sam, login
+		carryOut(d, license.OpProvideUser, p)
+		require.Empty(t, d.gets(sam)+d.gets(login), "added as %s", login)
+		carryOut(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: p.ID})
+		d.reopen()
+		require.Empty(t, d.gets(sam)+d.gets(login), "removed as %s", login)
+	}
+}

@@ -28,6 +28,9 @@ func (t *Table) Aliases(name string) Aliases {
 }
 
 func (t *Table) aliasesOf(u *user, except string) (a Aliases) {
+	if f := t.former(u.User.Email); f != nil { // the person may have been removed, and added again
+		a.Entries = f.Entries
+	}
 	current := []string{u.User.Email, t.login(u)}
 	for _, name := range current {
 		if name != except && name != "" {
