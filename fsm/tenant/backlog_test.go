@@ -49,8 +49,12 @@ func TestBacklogOfALargeLease(t *testing.T) {
 	}
 }
 
-// TestBacklogOfManyRestarts takes many entries, each at a later time.
 func TestBacklogOfManyRestarts(t *testing.T) {
+	require.Zero(t, workOffManyRestarts(t).cost())
+}
+
+// workOffManyRestarts takes many entries, each at a later time.
+func workOffManyRestarts(t *testing.T) *desk {
 	d := poolDesk(t)
 	d.provide("lic", 2000, 1000, metered(core.UnitPersonDay))
 	dead := d.seat("ann", 1000)
@@ -64,5 +68,5 @@ func TestBacklogOfManyRestarts(t *testing.T) {
 		d.now++
 		d.apply(due)
 	}
-	require.Zero(t, d.cost())
+	return d
 }

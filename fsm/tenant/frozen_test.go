@@ -36,9 +36,10 @@ func TestFrozenLogs(t *testing.T) {
 		for _, f := range files {
 			logs[f.Name()] = freeze(t, sessionLog(t, f.Name()))
 		}
-		for seed := range uint64(4) {
+		for _, seed := range []uint64{0, 1, 2, 3, weighedSeed, 12 + weighedSeed} {
 			logs[fmt.Sprint("random", seed)] = freeze(t, randomLog(t, seed, 300))
 		}
+		logs["backlog"] = freeze(t, workOffManyRestarts(t).log)
 		return logs
 	}, func(t *testing.T, _ string, kept frozen.Log) {
 		var log []entry

@@ -3,10 +3,7 @@
 package client
 
 import (
-	"cmp"
-	"crypto/sha256"
 	byteorder "encoding/binary"
-	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -15,11 +12,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 )
-
-func machineHeader(id string) string {
-	host, _ := os.Hostname()
-	return fmt.Sprintf("sha256:%x", sha256.Sum256([]byte("cloudlicenses machine\n"+cmp.Or(id, strings.ToLower(host)))))
-}
 
 // plainEnvironment has no settings of ours or for proxies.
 func plainEnvironment() (all []string) {

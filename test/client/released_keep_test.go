@@ -33,11 +33,14 @@ func TestKeepRelease(t *testing.T) {
 	k, p = openKept(t, *releaseBinary, data, time.Now())
 	k.administer()
 	k.addPasskey(&facts)
+	k.provision(&facts)
 	k.bill(lastMonth)
 	packKept(t, folder, "borrowed.tgz", k.borrow())
 	packKept(t, folder, "site.tgz", k.allot(&facts))
 	k.work()
 	k.operate()
+	k.erase()
+	facts.Job = k.checkOut("solver", "anna", `,"with":[{"product_id":"mesher","count":2}]`).text("lease_id")
 	facts.Lease = k.checkOut("scarce", "first", "").text("lease_id")
 	k.send("tenant PUT /api/v1/licenses/"+k.licenseOf("scarce")+"/watch", "")
 	facts.Ticket = k.checkOut("scarce", "second", `,"wait_seconds":1`).text("ticket_id")
@@ -68,7 +71,7 @@ func (k *kept) answers(lastMonth time.Time) map[string]any {
 		"admin /v1/": {"tenants", "vendors", "tokens", "tenants/mercedes/overage?month=" + month, "tenants/mercedes/usage?month=" + month, "tenants/mercedes/audit?limit=12"},
 		"tenant /api/v1/": {
 			"users", "keys", "webhooks", "settings", "plan", "vendors", "groups", "seat-rules", "seat-requests", "budgets", "sso", "client-cas",
-			"me/passkeys", "fingerprints", "invoices", "billing-details", "leases",
+			"me/passkeys", "fingerprints", "invoices", "billing-details", "leases", "service-accounts", "privacy/erasures", "leavers", "licenses",
 			"licenses/" + k.licenseOf("named") + "/named-users", "licenses/" + k.licenseOf("named") + "/lingering",
 		},
 		"vendor /api/v1/": {
@@ -84,9 +87,11 @@ func (k *kept) answers(lastMonth time.Time) map[string]any {
 	return answers
 }
 
-// inFlight are the kinds of records that a cluster at rest doesn't have.
-var inFlight = map[string]bool{
+// notAtRest are the kinds of records that a new cluster at rest doesn't have.
+var notAtRest = map[string]bool{
+	"PrefixAudit":    true, // only before format 3; the earlier releases' folders have it
 	"PrefixArriving": true, // only while a tenant moves
+	"PrefixBacklog":  true, // only for a few entries after a crash; the frozen log "backlog" has one
 	"PrefixVoid":     true, // only for minutes, after a checkout was refused during a change of leader
 }
 
@@ -111,7 +116,7 @@ func missingKinds(t *testing.T, data string) (missing []string) {
 		source, err := os.ReadFile(file)
 		require.NoError(t, err)
 		for _, declared := range declaration.FindAllStringSubmatch(string(source), -1) {
-			if !kinds[declared[2]] && !inFlight[declared[1]] {
+			if !kinds[declared[2]] && !notAtRest[declared[1]] {
 				missing = append(missing, declared[1])
 			}
 			delete(kinds, declared[2])
@@ -123,11 +128,8 @@ func missingKinds(t *testing.T, data string) (missing []string) {
 
 // TestEveryKindIsKept: the latest release's folder has every kind of record but those that came after it.
 func TestEveryKindIsKept(t *testing.T) {
-	const latest = "231d1b8e266c"
-	unreleased := []string{
-		"PrefixService", "PrefixReads", "PrefixMailPace", "PrefixPool", "PrefixProvided", "PrefixFormer", "PrefixRestart", "PrefixBacklog", "PrefixCharge", "PrefixAuditRun",
-		"PrefixGroupEntry", "PrefixErasure",
-	}
+	const latest = "3d072d595f96"
+	var unreleased []string
 	require.ElementsMatch(t, unreleased, missingKinds(t, unpackReleased(t, "testdata/released/"+latest, "data.tgz")),
 		"name a new kind in unreleased, and write one in released_use_test.go for the next release")
 }

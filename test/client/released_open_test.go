@@ -1,9 +1,7 @@
 package client
 
 import (
-	"crypto/sha256"
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -14,8 +12,6 @@ import (
 
 	"github.com/descope/virtualwebauthn"
 	"github.com/stretchr/testify/require"
-
-	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 )
 
 // keptFacts are what the users of a kept cluster know.
@@ -23,6 +19,7 @@ type keptFacts struct {
 	// At is when the cluster stopped. Tests set their clocks by it, and so pass on any date.
 	At                       time.Time
 	Lease, Ticket, SiteLease string
+	Job, ServiceToken        string // from release 0.3 on
 	Passkey                  virtualwebauthn.Credential
 	UserHandle               []byte
 }
@@ -56,7 +53,13 @@ func TestReleasedFolders(t *testing.T) {
 			}
 			k.logsInByPasskey(&facts)
 			k.servesTicket(&facts)
-			k.returnsBorrowed(folder, &facts)
+			if filepath.Base(folder) == secondRelease {
+				k.returnsBorrowedByProgram(folder, &facts)
+			} else {
+				k.returnsBorrowed(folder, &facts)
+				k.returnsJob(&facts)
+				k.listsProvided(&facts)
+			}
 			k.settlesSite(folder, &facts)
 			p.stop()
 
@@ -117,43 +120,24 @@ func (k *kept) servesTicket(facts *keptFacts) {
 	require.NotEmpty(k.t, k.checkOut("scarce", "second", `,"wait_seconds":1,"ticket_id":"`+facts.Ticket+`"`).text("lease_id"))
 }
 
+func (k *kept) returnsJob(facts *keptFacts) {
+	leases := len(k.items("tenant", "leases"))
+	k.send("key POST /api/v1/licenses/return", `{"lease_id":%q}`, facts.Job)
+	require.Len(k.t, k.items("tenant", "leases"), leases-2)
+}
+
+func (k *kept) listsProvided(facts *keptFacts) {
+	provider := *k
+	provider.token = facts.ServiceToken
+	require.Contains(k.t, string(provider.do("tenant", "GET", "/scim/v2/Groups", nil)), `"displayName":"brakes"`)
+}
+
 func onlyFile(t *testing.T, pattern string) string {
 	t.Helper()
 	files, err := filepath.Glob(pattern)
 	require.NoError(t, err)
 	require.Len(t, files, 1, pattern)
 	return files[0]
-}
-
-// machineID is that of the machine that the tests run on.
-func machineID() string {
-	machine, err := os.ReadFile("/etc/machine-id")
-	if err != nil {
-		machine, _ = os.ReadFile("/var/lib/dbus/machine-id") // some containers have neither
-	}
-	return strings.TrimSpace(string(machine))
-}
-
-func (k *kept) returnsBorrowed(folder string, facts *keptFacts) {
-	t := k.t
-	var file struct{ Fingerprint string }
-	text := readKept(t, onlyFile(t, filepath.Join(unpackReleased(t, folder, "borrowed.tgz"), "*.go.json")), &file)
-	options := licenseclient.Options{ServerURL: k.ready.Demo.TenantURL, APIKey: k.ready.Demo.APIKey, LeaseDir: filepath.Join(t.TempDir(), "leases"), Fingerprint: file.Fingerprint}
-	options.BorrowTrust.Now = func() time.Time { return facts.At }
-	c := connect(t, options)
-	// The release's name for the file depends on the machine's id.
-	short := func(text string) []byte { sum := sha256.Sum256([]byte(text)); return sum[:8] }
-	name := fmt.Sprintf("borrowed-%x-%x.go.json", short("mercedes.localhost\n"+machineID()), short("portable"))
-	require.NoError(t, os.MkdirAll(options.LeaseDir, 0o700))
-	require.NoError(t, os.WriteFile(filepath.Join(options.LeaseDir, name), text, 0o600))
-
-	borrowed, err := c.Borrowed("portable")
-	require.NoError(t, err)
-	require.Equal(t, "traveler", borrowed.User)
-	require.NoError(t, borrowed.Extend(t.Context(), 20*24*time.Hour))
-	leases := len(k.items("tenant", "leases"))
-	require.NoError(t, borrowed.Return(t.Context()))
-	require.Len(t, k.items("tenant", "leases"), leases-1)
 }
 
 // startSite runs a site's agent on a folder that has the server's keys, too.

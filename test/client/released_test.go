@@ -31,8 +31,8 @@ import (
 //	site.tgz      the folder of a site's agent; that of a machine stores nothing
 //	borrowed.tgz  the file of a borrowed seat
 //
-// The first release had no backups, agents or borrowed seats.
-const firstRelease = "2dec8a81790c"
+// The first release had no backups, agents or borrowed seats. The second borrowed for a program, not a machine.
+const firstRelease, secondRelease = "2dec8a81790c", "231d1b8e266c"
 
 var (
 	keepRelease   = flag.String("keep", "", "keep what -released writes as the release of this commit or tag")
@@ -135,6 +135,7 @@ func (k *kept) do(site, method, path string, body any) []byte {
 var changing = map[string]bool{
 	"last_login_at": true, "last_used_at": true, "in_use": true, "commit_in_use": true, "overage_in_use": true, "available": true,
 	"consecutive_failures": true, // a pending delivery is tried again
+	"paused":               true, // a restore pauses invoicing
 }
 
 // lasting returns a reply without what may change, and without the cluster's port.

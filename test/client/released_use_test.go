@@ -60,6 +60,7 @@ func (k *kept) sell(now time.Time) {
 	k.generate(keptContract("mercedes", "portable", now, 9, 0, `,"seat_terms":{"max_borrow_days":30}`))
 	k.generate(keptContract("mercedes", "named", now, 3, 0, `,"seat_terms":{"named_users":3,"linger_seconds":3600}`))
 	k.generate(keptContract("mercedes", "metered", now, 1, 5, `,"metering":{"by":"person","period":"month"}`))
+	k.generate(keptContract("mercedes", "tokens", now, 100, 0, `,"weights":[{"product_id":"solver","units":25},{"product_id":"mesher","units":10}],"attributes":{"edition":"pro"}`))
 	key := k.send("admin POST /v1/tenants", `{"id":"gone","licenses":{"product":"cad","commit":1}}`).text("api_key")
 	k.generate(keptContract("gone", "metered", now, 1, 5, ""))
 	agentAt(k.t, strings.Replace(k.ready.Demo.TenantURL, "mercedes", "gone", 1), key).do(201, "checkout", `{"product_id":"metered","user":"gus","count":3}`)
@@ -88,6 +89,7 @@ func (k *kept) administer() {
 	k.send("tenant POST /api/v1/users", `{"email":"bob@mercedes.com","name":"Bob","role":"billing"}`)
 	k.send("tenant POST /api/v1/keys/generate", `{"app_name":"build farm","allowed_ip_ranges":["10.0.0.0/8"],"checkouts_per_minute":30}`)
 	k.send("tenant PUT /api/v1/groups/lab", `{"users":["anna@mercedes.com"],"hosts":["lab-1"]}`)
+	k.send("tenant PATCH /api/v1/groups/lab", `{"add":{"users":["cem"]}}`)
 	k.send("tenant PUT /api/v1/seat-rules/portable", `{"reserve":[{"group":"lab","seats":1}],"exclude":[{"user":"eve"}]}`)
 	k.send("tenant PUT /api/v1/licenses/"+k.licenseOf("named")+"/named-users", `{"users":["anna@mercedes.com"]}`)
 	k.send("tenant PUT /api/v1/licenses/"+k.licenseOf("scarce")+"/seat-request", `{"commit_qty":4,"note":"A new team"}`)
@@ -120,6 +122,25 @@ func (k *kept) addPasskey(facts *keptFacts) {
 		virtualwebauthn.CreateAttestationResponse(k.relyingParty(), virtualwebauthn.NewAuthenticator(), facts.Passkey, *options))
 }
 
+// provision leaves a service account, and what an identity provider has said with it: a group, a member and a leaver.
+func (k *kept) provision(facts *keptFacts) {
+	facts.ServiceToken = k.send("tenant POST /api/v1/service-accounts", `{"name":"scim","role":"admin"}`).text("token")
+	provider := *k
+	provider.token = facts.ServiceToken
+	add := func(name string) string {
+		return provider.send("tenant POST /scim/v2/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"%s@mercedes.com","active":true}`, name).text("id")
+	}
+	provider.send("tenant POST /scim/v2/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"brakes","members":[{"value":%q},{"value":%q}]}`, add("dora"), add("emil"))
+	provider.send("tenant DELETE /scim/v2/Users/"+k.find("tenant", "users", "email", "emil@mercedes.com").text("id"), "")
+}
+
+// erase leaves an erasure that is done.
+func (k *kept) erase() {
+	k.send("key POST /api/v1/licenses/return", "%s", k.checkOut("portable", "forgotten", "").leaseOf())
+	k.send("tenant POST /api/v1/privacy/erasures", `{"names":["forgotten@mercedes.com"]}`)
+	waitFor(k.t, agentPatience, "the erasure", func() bool { return k.items("tenant", "privacy/erasures")[0].(map[string]any)["status"] == "done" })
+}
+
 // bill leaves invoices, a credit note, and the corrected draft that follows it.
 func (k *kept) bill(lastMonth time.Time) {
 	month := lastMonth.Format("2006-01")
@@ -135,12 +156,10 @@ func (k *kept) bill(lastMonth time.Time) {
 
 // borrow returns the folder with the file of a borrowed seat.
 func (k *kept) borrow() string {
-	k.t.Setenv("HOME", k.t.TempDir())
-	k.t.Setenv("XDG_CACHE_HOME", "")
+	state := k.t.TempDir()
+	k.t.Setenv("XDG_STATE_HOME", state)
 	k.command(*releaseBinary, "borrow", "--product", "portable", "--user", "traveler", "--for", "7d")
-	cache, err := os.UserCacheDir()
-	require.NoError(k.t, err)
-	return filepath.Join(cache, "cloudlicenses", "leases")
+	return filepath.Join(state, "cloudlicenses", "borrowed")
 }
 
 // allot returns the folder of a site that has settled one allotment and uses another.

@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/frozen"
 )
 
 const customer core.TenantID = "acme"
@@ -48,6 +49,7 @@ func newGroup(number uint32) *group {
 
 // apply applies one entry at the world's time.
 func (w *world) apply(g *group, commands ...[]byte) [][]byte {
+	w.log = append(w.log, frozen.Entry{StampMillis: w.now, Commands: commands})
 	return must(g.Apply(g.AppliedIndex()+1, w.now, commands, true))
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/frozen"
 )
 
 const (
@@ -42,6 +43,7 @@ type world struct {
 	epoch                  uint32
 	step                   int
 	now, elected, upgraded int64
+	log                    []frozen.Entry
 	waited                 int64 // when a checkout last was ready to wait
 
 	contracts []*contract

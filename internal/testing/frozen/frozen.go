@@ -36,7 +36,7 @@ type Entry struct {
 // Each checks the named cases that are kept under a name, for each format. With -freeze it first keeps
 // those of the latest format, and fails if that is frozen already.
 func Each[T any](t *testing.T, name string, latest func() map[string]T, check func(t *testing.T, name string, kept T)) {
-	base := filepath.Join("..", "testdata", "frozen", name)
+	base := filepath.Join("../../fsm/testdata/frozen", name) // all callers are two folders deep
 	if *freeze {
 		write(t, fmt.Sprintf("%s-%d.json.gz", base, fsm.LatestFormat), latest())
 	}
