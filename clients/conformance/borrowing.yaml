@@ -150,6 +150,15 @@ a seat is proved by its machine, or without one by its fingerprint:
     - {app: new, return_borrowed: {}}
     - seats: 0
 
+a seat that is borrowed by fingerprint outlasts a new version of the library:
+  borrow_days: 1
+  steps:
+    - {app: old, open: {root_key: "${root}", vendor_id: "${vendor}", lib_version: 0.1.0}}
+    - fault: {op: checkout, do: tamper, times: 1, forge: {claims: {mch: null}}}
+    - {app: old, borrow: {user: alice, seconds: 3600}, as: a}
+    - {app: new, open: {root_key: "${root}", vendor_id: "${vendor}"}}
+    - {app: new, borrowed: {}, ok: {id: "${a.id}"}}
+
 with a root key, a borrowed seat counts only if that certifies it:
   borrow_days: 1
   steps:

@@ -88,6 +88,12 @@ the application's fingerprint is sent:
     - checkout: {user: alice}
     - saw: {op: checkout, headers: {X-App-Fingerprint: "${fingerprint}", X-App-Binary: "${binary}", X-Lib-Version: 1.2.3, X-Hostname: ws-042}}
 
+a new version of the library keeps the fingerprint:
+  steps:
+    - {open: {}, fingerprint_of: 0.1.0}
+    - checkout: {user: alice}
+    - saw: {op: checkout, headers: {X-App-Fingerprint: "${fingerprint}", X-Lib-Version: "${version}"}}
+
 a key of the caller's own gives the same lease again:
   commit: 2
   steps:

@@ -1,6 +1,7 @@
 package licenseclient
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -8,16 +9,20 @@ import (
 	"os"
 )
 
+// noVendorVersion is hashed in place of the version of a vendor's library. It is the same in all
+// languages and never changes, because customers have allowed the fingerprints made with it.
+const noVendorVersion = "0.1.0"
+
 // ExecutableFingerprint returns an application fingerprint for Options.Fingerprint: "sha256:"
 // and a hash of the running executable's content, its path, the machine's id (if there is one)
-// and libVersion. A patched or copied application has a different fingerprint. It reads the
-// whole executable; call it once.
+// and libVersion, which is Options.LibVersion and may be empty. A patched or copied application
+// has a different fingerprint. It reads the whole executable; call it once.
 func ExecutableFingerprint(libVersion string) (string, error) {
 	path, err := os.Executable()
 	if err != nil {
 		return "", fmt.Errorf("fingerprint: %w", err)
 	}
-	return fingerprint(path, machineID(), libVersion)
+	return fingerprint(path, machineID(), cmp.Or(libVersion, noVendorVersion))
 }
 
 // MachineFingerprint returns a fingerprint of an application's name and, on Linux, the machine's id, else its host

@@ -1,4 +1,4 @@
-VERSION := 0.1.0
+VERSION := $(shell cat ../../VERSION)
 TFPLUGINDOCS := v0.25.0
 
 ROOT := $(abspath ../..)

@@ -60,6 +60,8 @@ type action struct {
 	WithinMillis int `json:"within_ms"`
 	// Alone says that the token of a state is one that a machine's agent has signed.
 	Alone bool
+	// FingerprintOf is the version in ${fingerprint}, for an application that opens without lib_version.
+	FingerprintOf string `json:"fingerprint_of"`
 	// RemainingSeconds bounds that member of an answer.
 	RemainingSeconds []float64 `json:"remaining_seconds"`
 }
@@ -238,8 +240,8 @@ func (p *play) command(a *action, op string, members object) {
 		p.t.Fatalf("the answer took %s", took)
 	}
 	if op == "open" && a.Error == nil {
-		if members["lib_version"] != nil {
-			p.fingerprint(c.driver.answer(c.ids[0]).OK["application"].(string), members["lib_version"].(string))
+		if version, _ := members["lib_version"].(string); version != "" || a.FingerprintOf != "" {
+			p.fingerprint(c.driver.answer(c.ids[0]).OK["application"].(string), cmp.Or(version, a.FingerprintOf))
 		}
 		p.warmUp(c.driver, members)
 	}

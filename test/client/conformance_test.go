@@ -24,6 +24,8 @@ import (
 	"time"
 
 	"github.com/knadh/koanf/parsers/yaml"
+
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 )
 
 // drivers are the programs that the scenarios run, under clients/.
@@ -195,8 +197,8 @@ func newPlay(t *testing.T, s *scenario, shared *servers, program, certs string) 
 			"tenant": tenant, "host": host, "key": cluster.tenant(tenant, max(s.Commit, 1), s.Overage, flags...), "lease_dir": t.TempDir(),
 			"public_key": publicKeyNamed("k1"), "root": publicKeyNamed("root"), "machine": machineHeader(machineID()), "vendor": "operator",
 			"cache_dir": t.TempDir(), "config_dir": t.TempDir(), "state_dir": t.TempDir(), "closed.port": strconv.Itoa(freePorts(t, 1)),
-			"machine_id": machineID(),
-			"ca_file":    filepath.Join(certs, "ca.crt"), "client_cert": filepath.Join(certs, "ws-042.crt"), "client_key": filepath.Join(certs, "ws-042.key"),
+			"machine_id": machineID(), "version": licenseclient.Version,
+			"ca_file": filepath.Join(certs, "ca.crt"), "client_cert": filepath.Join(certs, "ws-042.crt"), "client_key": filepath.Join(certs, "ws-042.key"),
 		},
 	}
 	p.values["next_key"] = p.values["key"] + "2"

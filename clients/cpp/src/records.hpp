@@ -47,7 +47,7 @@ struct SeatRecord {
 
 std::string to_json(const SeatRecord &record);
 std::optional<SeatRecord> parse_seat_record(std::string_view text);
-// As release 0.1.0 wrote it: with one key, a request without braces, and no expires_at.
+// As release 0.2 wrote it: with one key, a request without braces, and no expires_at.
 std::optional<SeatRecord> parse_released_seat_record(std::string_view text);
 
 // The file that comes with a new API key. What it lacks is empty.

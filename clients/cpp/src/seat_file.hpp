@@ -15,7 +15,7 @@ namespace cloudlicenses::core {
 //     seat-A-B.seen   the latest time that this machine's clock has shown, in seconds since 1970
 //
 // Each is replaced as a whole and needs no lock. Noting the time brings no returned seat back.
-// While there is no record, that of release 0.1.0 counts, which the first change deletes:
+// While there is no record, that of release 0.2 counts, which the first change deletes:
 //
 //     borrowed-A-B.c-seat   the time in 12 digits, a line feed, and the record
 class SeatFile {

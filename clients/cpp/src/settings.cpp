@@ -143,7 +143,6 @@ Settings::Settings(const Wishes &wishes) : Wishes(wishes), machine(machine_id())
     }
 
     fill(hostname, machine_name());
-    fill(lib_version, library_version);
     user_agent = trimmed(user_agent + " cloudlicenses-cpp/" + library_version);
     timeout = timeout == 0ms ? 30s : timeout;
     attempt_timeout = attempt_timeout == 0ms ? 7s : attempt_timeout; // the server's limit is 5 s
@@ -158,6 +157,7 @@ Settings::Settings(const Wishes &wishes) : Wishes(wishes), machine(machine_id())
     choose_folders();
     check_certificates();
     identify_application();
+    fill(lib_version, library_version); // after the fingerprint, which must not have it
 }
 
 void Settings::check_root() {
@@ -288,9 +288,12 @@ void Settings::identify_application() {
     application = content ? path : "";
     binary_hash = content ? "sha256:" + hex(*content) : "";
 
+    // Without a vendor's library, the version is one that never changes, because customers have
+    // allowed the fingerprints made with it.
+    const std::string version = lib_version.empty() ? "0.1.0" : lib_version;
     // Each part follows its length, so that no two ways of splitting the same bytes collide.
     std::string parts;
-    for (const std::string &part : {content.value_or(""), path, machine, lib_version}) {
+    for (const std::string &part : {content.value_or(""), path, machine, version}) {
         parts += std::to_string(part.size()) + ':' + part;
     }
     fill(fingerprint, "sha256:" + hex(sha256(parts)));

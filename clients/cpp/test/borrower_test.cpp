@@ -181,7 +181,7 @@ TEST_F(Borrowing, TheOptionsSayWhomSeatsAndVerifiersTrust) {
     EXPECT_THROW(cloudlicenses::Client{options}, ConfigError);
 }
 
-// The file is one that release 0.1.0 has written.
+// The file is one that release 0.2 has written.
 TEST_F(Borrowing, TheReleasedFileCountsUntilTheFirstChange) {
     const Folder cache;
     const std::string product = "davinci-configurator-se";

@@ -206,7 +206,7 @@ impl Builder {
                 None => env::current_exe().and_then(|file| Application::read(&file)).ok(),
             };
         let version = self.lib_version.as_deref().unwrap_or(VERSION);
-        let prover = Arc::new(self.prover(&home, application.as_ref(), version)?);
+        let prover = Arc::new(self.prover(&home, application.as_ref())?);
         let notes_dir = self.notes_dir().filter(|_| !self.no_lease_file);
 
         let binary = application.as_ref().map(Application::hash).unwrap_or_default();
@@ -236,12 +236,7 @@ impl Builder {
         })
     }
 
-    fn prover(
-        &self,
-        home: &Base,
-        application: Option<&Application>,
-        version: &str,
-    ) -> Result<Prover, String> {
+    fn prover(&self, home: &Base, application: Option<&Application>) -> Result<Prover, String> {
         let root = self.root_key.as_ref().map(|key| Root::new(key, self.vendor_id.as_deref()));
         let root = root.transpose()?.map(Arc::new);
         if self.pinned_keys.as_ref().is_some_and(Vec::is_empty) {
@@ -250,6 +245,7 @@ impl Builder {
         let pinned =
             verify::pin(self.pinned_keys.iter().flatten().map(|(id, key)| (&**id, &**key)))?;
         let machine_id = machine::id();
+        let version = self.lib_version.as_deref().unwrap_or(machine::NO_VENDOR_VERSION);
         let own = || machine::fingerprint(application, &machine_id, version);
         let fingerprint = self.fingerprint.clone().unwrap_or_else(own);
         let machine = machine::header(&machine_id);

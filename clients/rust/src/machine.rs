@@ -48,6 +48,10 @@ impl Application {
     }
 }
 
+/// Hashed in place of the version of a vendor's library. It never changes, because customers have
+/// allowed the fingerprints made with it.
+pub(crate) const NO_VENDOR_VERSION: &str = "0.1.0";
+
 /// Returns the value of `X-App-Fingerprint`. Each part is preceded by its length, so that no two
 /// ways of splitting the same bytes collide.
 pub(crate) fn fingerprint(file: Option<&Application>, machine: &str, version: &str) -> String {

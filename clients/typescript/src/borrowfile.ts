@@ -39,7 +39,7 @@ export class BorrowFile {
   /** All are missing if there is no folder for them. */
   readonly #json: string | undefined;
   readonly #seen: string | undefined;
-  /** That of release 0.1.0: read while there is no other, and deleted with the first change. */
+  /** That of release 0.2: read while there is no other, and deleted with the first change. */
   readonly #released: string | undefined;
 
   constructor(settings: Settings, productId: string) {

@@ -5,8 +5,11 @@ import path from 'node:path';
 import { ConfigError, describe } from './errors.js';
 import { machineId } from './machine.js';
 
+/** Hashed in place of the version of a vendor's library. It never changes, because customers have allowed the fingerprints made with it. */
+const NO_VENDOR_VERSION = '0.1.0';
+
 /** Returns the application's file and the values of X-App-Fingerprint and X-App-Binary. */
-export function identify(application: string | undefined, libVersion: string): { file: string; fingerprint: string; binary: string } {
+export function identify(application: string | undefined, libVersion: string | undefined): { file: string; fingerprint: string; binary: string } {
   let file = application || mainFile();
   let content: Buffer;
   try {
@@ -18,7 +21,7 @@ export function identify(application: string | undefined, libVersion: string): {
     return { file, fingerprint: '', binary: '' };
   }
   const all = createHash('sha256');
-  for (const part of [content, file, machineId(), libVersion]) all.update(`${Buffer.byteLength(part)}:`).update(part);
+  for (const part of [content, file, machineId(), libVersion || NO_VENDOR_VERSION]) all.update(`${Buffer.byteLength(part)}:`).update(part);
   return { file, fingerprint: `sha256:${all.digest('hex')}`, binary: `sha256:${content.toString('hex')}` };
 }
 

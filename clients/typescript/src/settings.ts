@@ -57,7 +57,7 @@ export function readSettings(options: ClientOptions, env: NodeJS.ProcessEnv = pr
   if (!Number.isFinite(graceMs) || graceMs < 0) throw new ConfigError('graceMs must be a number of milliseconds, 0 or more');
   const hostname = options.hostname || os.hostname().trim();
   const libVersion = options.libVersion || VERSION;
-  const identity = identify(options.application, libVersion);
+  const identity = identify(options.application, options.libVersion);
   const fingerprint = options.fingerprint || identity.fingerprint;
   const agent = options.userAgent ? `${headerValue('userAgent', options.userAgent)} ` : '';
   const { caFile } = options;

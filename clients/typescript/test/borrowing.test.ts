@@ -186,8 +186,8 @@ test('with a root key, an earlier token extends no seat', async (t) => {
 
 const digest = (value: string) => createHash('sha256').update(value).digest('hex').slice(0, 16);
 
-test('the file of release 0.1.0 proves its seat, and moves to the state folder with the next change', async (t) => {
-  const content = readFileSync(new URL('../../test/testdata/seat-of-0.1.0', import.meta.url), 'utf8');
+test('the file of release 0.2 proves its seat, and moves to the state folder with the next change', async (t) => {
+  const content = readFileSync(new URL('../../test/testdata/seat-of-0.2', import.meta.url), 'utf8');
   const [server, cache, state] = [await Server.start(t), folder(t), folder(t)];
   const leases = path.join(cache, 'cloudlicenses/leases');
   mkdirSync(leases, { recursive: true });

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
 import { machineId } from '../src/machine.js';
-import { ConfigError, type CheckoutOptions, type ClientOptions } from '../src/index.js';
+import { ConfigError, VERSION, type CheckoutOptions, type ClientOptions } from '../src/index.js';
 import { readSettings } from '../src/settings.js';
 import { checkoutCall } from '../src/wire.js';
 import { folder, Server } from './server.js';
@@ -95,6 +95,6 @@ test('a request has the fingerprint, and the hostname in UTF-8', async (t) => {
   assert.equal(headers['x-app-binary'], `sha256:${content}`);
   assert.equal(headers['x-app-fingerprint'], `sha256:${createHash('sha256').update('32:').update(content, 'hex').update(rest).digest('hex')}`);
   assert.equal(Buffer.from(String(headers['x-hostname']), 'latin1').toString(), 'MÜLLER-PC 東京');
-  assert.equal(headers['user-agent'], 'davinci/8 cloudlicenses-typescript/0.1.0');
+  assert.equal(headers['user-agent'], `davinci/8 cloudlicenses-typescript/${VERSION}`);
   assert.equal(server.seen[0]?.user, 'Jörg');
 });

@@ -9,7 +9,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses
     app.kubernetes.io/instance: "cloudlicenses"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -27,7 +27,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses
     app.kubernetes.io/instance: "cloudlicenses"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
 data:
   server.yaml: |
     admin: :8081
@@ -53,7 +53,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses
     app.kubernetes.io/instance: "cloudlicenses"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
 spec:
   type: ClusterIP
   selector:
@@ -71,7 +71,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses
     app.kubernetes.io/instance: "cloudlicenses"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
 spec:
   clusterIP: None
   # Nodes are ready only once they have found each other.
@@ -95,7 +95,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses
     app.kubernetes.io/instance: "cloudlicenses"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.4.0"
 spec:
   replicas: 3
   serviceName: cloudlicenses-peers
@@ -111,7 +111,7 @@ spec:
       labels:
         app.kubernetes.io/name: cloudlicenses
         app.kubernetes.io/instance: "cloudlicenses"
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.4.0"
       annotations:
         checksum/config: b68716be0805a77b042bc714e3b4937cacab442207fa37dffe528b93bc57fbd9
     spec:
@@ -144,7 +144,7 @@ spec:
               app.kubernetes.io/instance: "cloudlicenses"
       containers:
         - name: server
-          image: "cloudlicenses:0.1.0"
+          image: "cloudlicenses:0.4.0"
           imagePullPolicy: IfNotPresent
           command: [/usr/bin/cloudlicenses]
           # A node is known by its pod's name, so any address may change. Brackets fit IPv4 and IPv6.

@@ -231,7 +231,7 @@ func completeBench(cfg *bench.Config, flags *benchFlags) error {
 	if peers := filepath.Join(filepath.Dir(cfg.Binary), "bench-peers"); files.Exists(peers) {
 		cfg.PeersBinary = peers
 	}
-	_, cfg.Commit = cmdutil.BuildVersion()
+	cfg.Commit = cmdutil.BuildCommit()
 	cfg.Out = flags.out
 	if cfg.Rounds == 0 && (cfg.Floor || cfg.Against != "") {
 		cfg.Rounds = benchRounds

@@ -221,7 +221,7 @@ func TestBenchKeepsItsResults(t *testing.T) {
 	require.Equal(t, cmdutil.ExitOK, code, errs)
 	require.Contains(t, errs, "hot", "the progress")
 	require.JSONEq(t, clitest.ReadText(t, filepath.Join(out, "bench.json")), printed)
-	_, commit := cmdutil.BuildVersion()
+	commit := cmdutil.BuildCommit()
 	require.Contains(t, printed, `"commit": "`+commit+`"`)
 
 	require.Regexp(t, `^0 SYSTEM\|.*\nengine\|(?s:.*)\nMeasured on `, clitest.Said(t, line+t.TempDir()))

@@ -11,50 +11,43 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Version and Commit are set by the Makefile (-ldflags -X); a plain `go build` uses what Go
-// itself records. The commit is abbreviated to commitDigits, with +dirty appended if the
-// sources had been modified.
+// Version is a copy of the file VERSION. Commit is set by the Makefile (-ldflags -X); a plain
+// `go build` uses what Go itself records. It is abbreviated to commitDigits, with +dirty appended
+// if the sources had been modified.
 var (
-	Version string
+	Version = "0.4.0"
 	Commit  string
 )
 
 const commitDigits = 12
 
-// BuildVersion returns the version and the commit of this binary.
-func BuildVersion() (v, c string) {
-	v, c = Version, Commit
+// BuildCommit returns the commit of this binary.
+func BuildCommit() string {
 	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return cmp.Or(v, "devel"), cmp.Or(c, "unknown")
+	if Commit != "" || !ok {
+		return cmp.Or(Commit, "unknown")
 	}
-	if v == "" && info.Main.Version != "(devel)" {
-		v = info.Main.Version
+	settings := map[string]string{}
+	for _, s := range info.Settings {
+		settings[s.Key] = s.Value
 	}
-	if c == "" {
-		settings := map[string]string{}
-		for _, s := range info.Settings {
-			settings[s.Key] = s.Value
-		}
-		c = settings["vcs.revision"]
-		if c == "" { // `go install …@version`: a pseudo-version ends with the commit
-			c = info.Main.Version[strings.LastIndexByte(info.Main.Version, '-')+1:]
-			if _, err := hex.DecodeString(c); err != nil || len(c) != commitDigits {
-				c = ""
-			}
-		}
-		c = c[:min(len(c), commitDigits)]
-		if settings["vcs.modified"] == "true" {
-			c += "+dirty"
+	c := settings["vcs.revision"]
+	if c == "" { // `go install …@version`: a pseudo-version ends with the commit
+		c = info.Main.Version[strings.LastIndexByte(info.Main.Version, '-')+1:]
+		if _, err := hex.DecodeString(c); err != nil || len(c) != commitDigits {
+			return "unknown"
 		}
 	}
-	return cmp.Or(v, "devel"), cmp.Or(c, "unknown")
+	c = c[:min(len(c), commitDigits)]
+	if settings["vcs.modified"] == "true" {
+		c += "+dirty"
+	}
+	return c
 }
 
 // VersionLine is the output of `version` and --version.
 func VersionLine() string {
-	v, c := BuildVersion()
-	return fmt.Sprintf("cloudlicenses %s (commit %s, %s)", v, c, runtime.Version())
+	return fmt.Sprintf("cloudlicenses %s (commit %s, %s)", Version, BuildCommit(), runtime.Version())
 }
 
 func newVersionCommand() *cobra.Command {
@@ -67,12 +60,11 @@ func newVersionCommand() *cobra.Command {
 		Args: NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if output == OutputJSON {
-				v, c := BuildVersion()
 				return PrintJSON(cmd.OutOrStdout(), struct {
 					Version string `json:"version"`
 					Commit  string `json:"commit"`
 					Go      string `json:"go"`
-				}{v, c, runtime.Version()})
+				}{Version, BuildCommit(), runtime.Version()})
 			}
 			_, err := fmt.Fprintln(cmd.OutOrStdout(), VersionLine())
 			return err

@@ -1,6 +1,6 @@
 package server
 
-// Releases up to 231d1b8e266c misread some settings: `node_id: 010` was 8, and a byte-order mark was a part of
+// Releases up to 0.2 misread some settings: `node_id: 010` was 8, and a byte-order mark was a part of
 // the join token. This file keeps the clusters running that were formed so.
 
 import (

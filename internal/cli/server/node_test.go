@@ -65,7 +65,7 @@ func TestNodeUsesItsSettings(t *testing.T) {
 		}
 		return string(text), err
 	}
-	v, _ := cmdutil.BuildVersion()
+	v := cmdutil.Version
 	for path, parts := range map[string][]string{
 		"/v1/cluster": {`"http":"https://n1.example.test:8443"`, `"admin":"` + w.AdminURL, `"region":"eu-west"`, `"zone":"b"`, `"version":"` + v},
 		"/v1/node":    {`"reserve_bytes":4096`, `"version":"` + v, "certificate " + cert + " expires on"},

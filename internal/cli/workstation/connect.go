@@ -85,13 +85,12 @@ func (w *workstation) connectAs(stderr io.Writer, fingerprint string) (*licensec
 	if w.holder {
 		name = "cloudlicenses-run/"
 	}
-	v, _ := cmdutil.BuildVersion()
 	client, err := licenseclient.New(licenseclient.Options{
 		ServerURL:   settings.ServerURL,
 		APIKey:      settings.APIKey,
 		ConfigFile:  settings.ConfigFile,
 		HTTPClient:  &http.Client{Transport: transport},
-		UserAgent:   name + v,
+		UserAgent:   name + cmdutil.Version,
 		Timeout:     w.timeout,
 		Endpoints:   w.endpoints,
 		Hostname:    w.hostname,

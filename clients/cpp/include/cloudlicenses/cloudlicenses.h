@@ -43,7 +43,7 @@ typedef struct cloudlicenses_claims cloudlicenses_claims;
 typedef struct cloudlicenses_attributes cloudlicenses_attributes;
 typedef struct cloudlicenses_parts cloudlicenses_parts;
 
-/* The version of the library that is loaded, such as "0.1.0". */
+/* The version of the library that is loaded, such as "1.2.3". */
 CLOUDLICENSES_API const char *cloudlicenses_version(void);
 
 /* ---- Errors. Their strings last as long as the error. ---- */

@@ -37,7 +37,7 @@ class BaseClient:
         vendor_id: str | None = None,
         config_file: str | os.PathLike[str] | None = None,
         grace_period: float = 0,
-        lib_version: str = VERSION,
+        lib_version: str | None = None,
         application: str | os.PathLike[str] | None = None,
         fingerprint: str | None = None,
         hostname: str | None = None,
@@ -83,12 +83,13 @@ class BaseClient:
         machine, notes = _fingerprint.Machine.this(), _leasefile.folder_for(lease_dir)
         if fingerprint is None:
             fingerprint = self._application.fingerprint(machine.id, lib_version)
+        version = VERSION if lib_version is None else lib_version
         agent = b"%s cloudlicenses-python/%s" % (header("user_agent", user_agent), VERSION.encode())
         headers = {
             b"Host": homes[0].url.netloc,
             b"Accept": b"application/json",
             b"User-Agent": agent.lstrip(),
-            b"X-Lib-Version": header("lib_version", lib_version),
+            b"X-Lib-Version": header("lib_version", version),
             b"X-Hostname": header("hostname", hostname),
             b"X-Machine-Id": machine.header.encode(),
             b"X-App-Fingerprint": header("fingerprint", fingerprint),

@@ -15,6 +15,10 @@ from typing import NamedTuple
 
 from ._errors import ConfigError
 
+# Hashed in place of the version of a vendor's library. It never changes, because customers have
+# allowed the fingerprints made with it.
+_NO_VENDOR_VERSION = "0.1.0"
+
 
 class Application(NamedTuple):
     path: Path | None
@@ -23,10 +27,11 @@ class Application(NamedTuple):
     def binary(self) -> str:
         return f"sha256:{self.digest.hex()}" if self.digest else ""
 
-    def fingerprint(self, machine: str, lib_version: str) -> str:
+    def fingerprint(self, machine: str, lib_version: str | None) -> str:
+        version = _NO_VENDOR_VERSION if lib_version is None else lib_version
         whole = hashlib.sha256()
         path = os.fsencode(self.path or "")
-        for part in (self.digest, path, machine.encode(), lib_version.encode()):
+        for part in (self.digest, path, machine.encode(), version.encode()):
             whole.update(b"%d:%s" % (len(part), part))
         return f"sha256:{whole.hexdigest()}"
 

@@ -25,7 +25,7 @@ import javax.net.ssl.SSLContext;
  */
 public final class LicenseClient implements AutoCloseable {
   /** The version of this library. */
-  public static final String VERSION = "0.1.0";
+  public static final String VERSION = "0.4.0";
 
   final Leases leases;
   private final Loop loop;
@@ -202,7 +202,7 @@ public final class LicenseClient implements AutoCloseable {
     String hostname;
     Path application;
     String fingerprint;
-    String libVersion = VERSION;
+    String libVersion;
     String userAgent;
     Path leaseDirectory;
     boolean leaseFile = true;

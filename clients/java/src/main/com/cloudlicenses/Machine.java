@@ -27,6 +27,10 @@ import java.util.regex.Pattern;
 
 /** What a client says about the machine and the application that it runs in. */
 final class Machine {
+  // Hashed in place of the version of a vendor's library. It never changes, because customers have
+  // allowed the fingerprints made with it.
+  private static final String NO_VENDOR_VERSION = "0.1.0";
+
   private static final String SYSTEM = System.getProperty("os.name", "");
   static final boolean WINDOWS = SYSTEM.startsWith("Windows");
   static final boolean MAC = SYSTEM.startsWith("Mac");
@@ -169,10 +173,11 @@ final class Machine {
 
   /** Each part is prefixed with its length, so that no two ways to split the same bytes collide. */
   static String fingerprint(byte[] content, String path, String machineId, String libVersion) {
+    String version = libVersion == null ? NO_VENDOR_VERSION : libVersion;
     MessageDigest all = sha256();
     for (byte[] part :
         List.of(
-            content, path.getBytes(UTF_8), machineId.getBytes(UTF_8), libVersion.getBytes(UTF_8))) {
+            content, path.getBytes(UTF_8), machineId.getBytes(UTF_8), version.getBytes(UTF_8))) {
       all.update((part.length + ":").getBytes(UTF_8));
       all.update(part);
     }

@@ -65,7 +65,8 @@ record Settings(
         (options.userAgent == null ? "" : ascii("userAgent", options.userAgent) + " ")
             + "cloudlicenses-java/"
             + LicenseClient.VERSION);
-    headers.put("X-Lib-Version", ascii("libVersion", options.libVersion));
+    String version = options.libVersion == null ? LicenseClient.VERSION : options.libVersion;
+    headers.put("X-Lib-Version", ascii("libVersion", version));
     headers.put("X-Machine-Id", Machine.header());
     Path application = identify(options, headers);
     String fingerprint = headers.getOrDefault("X-App-Fingerprint", "");
