@@ -5,10 +5,12 @@ SHELL := bash
 .DEFAULT_GOAL := build
 
 GO      ?= go
+# Go, with the flags that the tests and the packages use too.
+OUR_GO  := . .ci/go-env && $(GO)
 BIN     := bin/cloudlicenses
 # bench/results is what a benchmark of this very commit leaves.
 COMMIT  := $(shell git rev-parse --short=12 HEAD 2>/dev/null || echo unknown)$(if $(shell git status --porcelain -- . ':!bench/results' 2>/dev/null),+dirty)
-VERSION ?= $(shell git describe --tags --match 'v[0-9]*' --always --dirty 2>/dev/null || echo devel)
+VERSION ?= $(shell cat VERSION)
 BUILD   := github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil
 LDFLAGS := -s -w -X $(BUILD).Version=$(VERSION) -X $(BUILD).Commit=$(COMMIT)
 # Every module of the workspace.
@@ -26,8 +28,8 @@ ARGS     ?=
 .PHONY: build portal packages run tour check test test-all tools lint race golden fuzz chaos prove upgrade soak bench generate clean help
 
 build: ## build bin/cloudlicenses, portal included
-	@$(GO) run ./portal/pack -check 2>/dev/null || $(MAKE) portal
-	$(GO) build -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/cloudlicenses
+	@$(OUR_GO) run ./portal/pack -check 2>/dev/null || $(MAKE) portal
+	$(OUR_GO) build -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/cloudlicenses
 
 $(INSTALLED): $(WEB)/package-lock.json
 	@command -v npm >/dev/null || { echo 'npm is missing: the portal is built with Node.js 20.19 or newer (https://nodejs.org).' >&2; exit 1; }
@@ -36,7 +38,7 @@ $(INSTALLED): $(WEB)/package-lock.json
 
 portal: $(INSTALLED) ## build the portal into portal/built.zip, which belongs into the commit
 	cd $(WEB) && npm run build
-	$(GO) run ./portal/pack
+	@$(OUR_GO) run ./portal/pack
 
 packages: ## build the packages of server and client libraries into dist/ (CLIENTS, ARCHES: some of them; `make tools` installs the compilers)
 	for client in $(CLIENTS); do $(MAKE) -C clients/$$client package; done
@@ -51,13 +53,13 @@ tour: build ## a minute with three real processes: 20 seats, the one too many, t
 check: ## gofmt, vet and `make test`
 	.ci/stages format vet test
 
-test: ## all Go tests of server and Go client, real clusters included; needs only Go
+test: ## all Go tests of server and Go client, real clusters included; needs only Go (LONG=1: with all seeds)
 	.ci/stages test
 	@echo 'Left to `make test-all`: linters, the race detector, tests that need root or other programs, fault injection,'
 	@echo 'upgrades, the portal in a browser, the other clients, Windows under Wine, the integrations and the packages.'
 
 test-all: ## `make test` and everything else that CI runs, on Linux; installs the tools that it needs
-	.ci/stages test rest
+	LONG=1 .ci/stages test rest
 
 tools: ## install all system packages that `make test-all` uses
 	.ci/tools
@@ -75,24 +77,24 @@ fuzz: ## every fuzz target for FUZZTIME (20s)
 	FUZZTIME=$(FUZZTIME) .ci/stages fuzz
 
 chaos: ## faults against real processes: SEED (0: a new one), DURATION
-	$(GO) run ./test/faults --seed $(SEED) --duration $(DURATION) $(ARGS)
+	@$(OUR_GO) run ./test/faults --seed $(SEED) --duration $(DURATION) $(ARGS)
 
 upgrade: ## under load, upgrade a cluster from this tree to a release to come, back, and again
-	$(GO) run ./test/faults --upgrade $(ARGS)
+	@$(OUR_GO) run ./test/faults --upgrade $(ARGS)
 
 prove: ## plant each known bug, and demand that the fault harness catches it
-	$(GO) run ./test/faults --prove $(ARGS)
+	@$(OUR_GO) run ./test/faults --prove $(ARGS)
 
 bench: build ## measure the whole performance table into bench/results (ARGS: flags of bench)
-	$(GO) build -C bench/peers -o ../../bin/bench-peers .
+	@$(OUR_GO) build -C bench/peers -o ../../bin/bench-peers .
 	mkdir -p bench/results
 	$(BIN) bench --full --out bench/results $(ARGS) | tee bench/results/table.txt
 
 soak: ## chaos for an hour, with a new seed, in a secured cluster whose keys are replaced
-	$(GO) run ./test/faults --seed $(SEED) --duration 1h --secure $(ARGS)
+	@$(OUR_GO) run ./test/faults --seed $(SEED) --duration 1h --secure $(ARGS)
 
-generate: ## regenerate the codecs of commands and records, the management client and the clients' error codes
-	for m in $(MODULES); do (cd $$m && $(GO) generate ./...); done
+generate: ## regenerate the codecs of commands and records, the management client, the clients' error codes and the copies of VERSION
+	. .ci/go-env && for m in $(MODULES); do (cd $$m && $(GO) generate ./...); done
 
 clean: ## remove what was built; data folders stay
 	rm -rf bin dist {clients,integrations,deploy}/*/build test/openapi/build
