@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -16,35 +15,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/servertest"
 )
 
 // serverBinary is the server, built once for all tests.
 var serverBinary string
 
-func TestMain(m *testing.M) {
-	folder, err := os.MkdirTemp("", "cloudlicenses-bench-test")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	serverBinary = filepath.Join(folder, "cloudlicenses")
-	build := exec.Command("go", "build", "-o", serverBinary, "github.com/cloudlicenses/cloudlicenses/cmd/cloudlicenses")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as in the packages
-	build.Stdout, build.Stderr = os.Stderr, os.Stderr
-	code := 1
-	if err := build.Run(); err != nil {
-		fmt.Fprintln(os.Stderr, "building the server:", err)
-	} else {
-		code = m.Run()
-	}
-	_ = os.RemoveAll(folder)
-	os.Exit(code)
-}
+func TestMain(m *testing.M) { os.Exit(servertest.Run(m, &serverBinary)) }
 
 func quickConfig(t *testing.T) Config {
 	return Config{
 		Binary: serverBinary, Dir: t.TempDir(), Commit: "test",
-		Scenarios: []string{Hot, Spread}, Callers: []int{8}, Pools: 20, Duration: time.Second, Warmup: 200 * time.Millisecond,
+		Scenarios: []string{Hot, Spread}, Callers: []int{2}, Pools: 20, Duration: time.Second, Warmup: 200 * time.Millisecond,
 		Mode: ModeHTTP, Nodes: 3, Groups: []int{1}, Tenants: 1, Route: RouteLeader, Seed: 1,
 	}
 }

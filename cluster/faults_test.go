@@ -355,6 +355,8 @@ func TestFaults(t *testing.T) {
 	seeds := []uint64{1, 2, 3}
 	if *faultSeed != 0 {
 		seeds = []uint64{*faultSeed}
+	} else if testing.Short() {
+		seeds = seeds[:1]
 	}
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

@@ -91,6 +91,9 @@ func TestHostsOfThePlatform(t *testing.T) {
 	} {
 		require.Equal(t, want, edgeOf(s).Serves(t.Context(), name), name)
 	}
+	down := apitest.NewProbe(t)
+	down.Down = true
+	down.Ask("unseen.localhost", "", "GET", "/api/v1/login", "").Wants(t, 503, "storage_full")
 	c := edgeOf(s).Acquire(&fasthttp.RequestCtx{})
 	for host, want := range map[string]site{
 		"LocalHost.:80": {}, "Vendors.localhost": {Vendors: true}, "ACME.localhost.": {tenant: "acme"}, strings.ToUpper(own): {Vendors: true, Vendor: id},

@@ -12,9 +12,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
@@ -40,13 +41,14 @@ func TestRootKeyOfASeed(t *testing.T) {
 
 // A root key certifies the key that it began with and all later ones, and no earlier one.
 func TestRootsCertifyLaterKeys(t *testing.T) {
-	node, script, _ := apitest.OperatorsScript(t)
+	script := shardtest.NewScript(t).Join()
+	kek, err := secrets.NewKeys(make([]byte, secrets.KEKBytes)) // the script's
+	require.NoError(t, err)
 	for i, newRoot := range []bool{false, true, false} {
-		seed := apitest.TestKeys.WrapSecret("signing key", bytes.Repeat([]byte{byte(i)}, ed25519.SeedSize))
+		seed := kek.WrapSecret("signing key", bytes.Repeat([]byte{byte(i)}, ed25519.SeedSize))
 		script.Init.SigningKeys = append(script.Init.SigningKeys, directory.SigningKey{Seed: seed, NewRoot: newRoot})
 	}
-	keysOf(node).now.Store(nil)
-	all := keysOf(node).All()
+	all := NewKeys(script.Shard).All()
 	require.Len(t, all, 4)
 	first, second := all[0].Root, all[2].Root
 	require.NotEqual(t, first, second)
@@ -72,35 +74,34 @@ func TestRootsCertifyLaterKeys(t *testing.T) {
 
 // TestTokensAreSignedWithoutTheDirectory: by the keys that are known, or else by the first.
 func TestTokensAreSignedWithoutTheDirectory(t *testing.T) {
-	node := apitest.NewProbe(t)
-	node.Down = true
-	require.Equal(t, NewSigner(apitest.Live.Shard.Secrets().TokenSeed).ID, keysOf(node).Current().ID)
+	script := shardtest.NewScript(t).Join()
+	script.Before = func(cluster.GroupID, bool) error { return cluster.ErrStorageFull }
+	keys := NewKeys(script.Shard)
+	require.Equal(t, NewSigner(script.Shard.Secrets().TokenSeed).ID, keys.Current().ID)
 	known := []*Signer{{ID: "first"}, {ID: "second"}}
-	keysOf(node).now.Store(&signerList{all: known})
-	require.Equal(t, known, keysOf(node).All())
-	require.Equal(t, "second", keysOf(node).Current().ID)
-	node.Ask("unseen.localhost", "", "GET", "/api/v1/login", "").Wants(t, 503, "storage_full")
+	keys.now.Store(&signerList{all: known})
+	require.Equal(t, known, keys.All())
+	require.Equal(t, "second", keys.Current().ID)
 }
 
 // TestSigningKeysAreReadOnceASecond, and each signs from its very moment on.
 func TestSigningKeysAreReadOnceASecond(t *testing.T) {
-	node, script, _ := apitest.OperatorsScript(t)
-	reads := 0
+	script := shardtest.NewScript(t).Join()
+	keys, reads := NewKeys(script.Shard), 0
 	shardtest.DirectoryQuery(script, directory.QueryCluster, func(*fsm.Nothing) directory.ClusterResult { reads++; return directory.ClusterResult{} })
 	synctest.Test(t, func(t *testing.T) {
 		for range 5 {
-			require.Len(t, keysOf(node).All(), 1)
-			keysOf(node).read()
+			require.Len(t, keys.All(), 1)
+			keys.read()
 			time.Sleep(600 * time.Millisecond)
 		}
 		require.Equal(t, 3, reads)
 		all := []*Signer{{ID: "a", from: time.Now().Add(time.Hour)}, {ID: "b", from: time.Now().Add(1)}, {ID: "c", from: time.Now().Add(2)}}
-		keysOf(node).now.Store(&signerList{all: all, until: time.Now().Add(time.Second)})
+		keys.now.Store(&signerList{all: all, until: time.Now().Add(time.Second)})
 		for _, want := range all {
-			require.Same(t, want, keysOf(node).Current())
+			script.Now = time.Now()
+			require.Same(t, want, keys.Current())
 			time.Sleep(time.Nanosecond)
 		}
 	})
 }
-
-func keysOf(node *apitest.Probe) *Keys { return apitest.Part[*Keys](node.Server) }

@@ -31,7 +31,11 @@ func TestSeededFuzz(t *testing.T) {
 	for op, name := range commandNames {
 		assert.True(t, name == "" || sampled[byte(op)], "commandSamples lacks %s", name)
 	}
-	for round := range uint64(30) {
+	rounds := uint64(30)
+	if testing.Short() {
+		rounds = 6
+	}
+	for round := range rounds {
 		t.Run(strconv.FormatUint(round, 10), func(t *testing.T) {
 			seed := seed<<8 + round
 			for _, log := range [][]entry{variedLog(t, seed, 200), livelyLog(t, seed, 200), randomLog(rand.New(rand.NewPCG(seed, 1)), 100)} {

@@ -16,6 +16,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/crashfs"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/machinefuzz"
 )
 
 // camera takes crash clones of a file system that is being written to.
@@ -83,15 +84,11 @@ func (c *camera) durable(index uint64) {
 // must be exactly that of its applied index, which must not be below the last durable
 // snapshot, and replaying the log must lead to the state of a machine that never crashed.
 func TestCrashAnywhere(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	if testing.Short() {
-		seed = 1
-	}
-	t.Logf("seed %d", seed)
+	seed := machinefuzz.Seed(t)
 	crashes, distinct := 0, map[uint64]bool{}
-	for round := range uint64(atRace(4)) {
+	for round := range uint64(seeded(4)) {
 		world := seed + round
-		if round == 1 {
+		if round == 0 {
 			world = seed/12*12 + weighedSeed
 		}
 		log, hashes := stream(t, world, 250)
@@ -117,8 +114,8 @@ func TestCrashAnywhere(t *testing.T) {
 			distinct[recovers(t, shot, log, hashes, fmt.Sprintf("seed %d, crash %d", seed+round, i))] = true
 		}
 	}
-	require.Greater(t, crashes, atRace(100))
-	require.Greater(t, len(distinct), atRace(10), "crashes at many indexes")
+	require.Greater(t, crashes, seeded(100))
+	require.Greater(t, len(distinct), seeded(10), "crashes at many indexes")
 }
 
 // recovers opens the disk left by a crash and checks it. It returns the recovered index.

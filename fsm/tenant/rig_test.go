@@ -258,6 +258,14 @@ func atRace(n int) int {
 	return n
 }
 
+// seeded returns how many of n seeded runs to make: fewer also with -short, as in `make test` outside CI.
+func seeded(n int) int {
+	if testing.Short() {
+		return max(1, n/5)
+	}
+	return atRace(n)
+}
+
 // platform is who needs no session.
 var platform = license.By{Platform: true}
 

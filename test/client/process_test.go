@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,32 +14,13 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/servertest"
 )
 
 // binary is the server, built once for all tests.
 var binary string
 
-func TestMain(m *testing.M) {
-	folder, err := os.MkdirTemp("", "cloudlicenses-client-test")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	binary = filepath.Join(folder, "cloudlicenses")
-	build := exec.Command("go", "build", "-o", binary, "github.com/cloudlicenses/cloudlicenses/cmd/cloudlicenses")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as in the packages
-	build.Stdout, build.Stderr = os.Stderr, os.Stderr
-	code := 1
-	if err := build.Run(); err != nil {
-		fmt.Fprintln(os.Stderr, "building the server:", err)
-	} else {
-		code = m.Run()
-	}
-	if err := os.RemoveAll(folder); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-	}
-	os.Exit(code)
-}
+func TestMain(m *testing.M) { os.Exit(servertest.Run(m, &binary)) }
 
 const (
 	startWithin = 60 * time.Second

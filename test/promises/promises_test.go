@@ -24,7 +24,11 @@ var (
 // TestPromises lives through histories in the latest format. Every fourth begins in format 2, and every third has weights and jobs.
 func TestPromises(t *testing.T) {
 	found := map[string][]uint64{}
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+	count := *seeds
+	if testing.Short() {
+		count /= 5
+	}
+	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		v := variant{format: fsm.LatestFormat, finalFormat: fsm.LatestFormat}
 		if seed%4 == 0 {
 			v.format = 2

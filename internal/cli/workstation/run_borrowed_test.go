@@ -52,7 +52,7 @@ func useTheSeatOfAProgram(t *testing.T, file *cmdutil.ReadyFile) {
 		}
 		if offline.Load() && strings.HasSuffix(r.URL.Path, "/checkout") { // a lease that lapses at once
 			w := httptest.NewRecorder()
-			_, _ = io.WriteString(w, strings.Replace(granted(99), "03:09:05Z", "03:04:05.1Z", 1))
+			_, _ = io.WriteString(w, strings.NewReplacer("03:09:05Z", "03:04:05.1Z", `"heartbeat_seconds":100`, `"heartbeat_seconds":1`).Replace(granted(99)))
 			return w.Result(), nil
 		} else if offline.Load() {
 			err = errors.New("no network")

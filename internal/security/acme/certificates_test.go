@@ -17,6 +17,7 @@ import (
 // TestHosts: a host gets a certificate at its first handshake, and a new one before that expires. A
 // stranger's name gets what the files have, and is never ordered.
 func TestHosts(t *testing.T) {
+	t.Parallel()
 	addr := freeAddr(t)
 	server := acmetest.New(t, acmetest.NewDNS(t, "example.test", "127.0.0.1"), addr.Port, 20*time.Second)
 	trio := startTrio(t, nil)
@@ -59,6 +60,7 @@ func TestHosts(t *testing.T) {
 // starts again has them at once. The loss of the directory's leader on the way does not matter. Other
 // hosts get their own certificates.
 func TestWildcard(t *testing.T) {
+	t.Parallel()
 	dns, addr := acmetest.NewDNS(t, "example.test", "127.0.0.1"), freeAddr(t)
 	server := acmetest.New(t, dns, addr.Port, 24*time.Hour)
 	hosts := &served{}
@@ -96,6 +98,7 @@ func TestWildcard(t *testing.T) {
 
 // TestDelegatedChallengeBehindAProxy: the name server takes no updates of the domain itself.
 func TestDelegatedChallengeBehindAProxy(t *testing.T) {
+	t.Parallel()
 	dns, addr := acmetest.NewDNS(t, "challenges.test"), freeAddr(t)
 	dns.SetAlias("_acme-challenge.example.test", "licenses.challenges.test")
 	server := acmetest.New(t, dns, addr.Port, 24*time.Hour)
@@ -120,6 +123,7 @@ func TestDelegatedChallengeBehindAProxy(t *testing.T) {
 // TestFailuresAreTold: a host that can't get a certificate keeps what the files have, and is named. A
 // visit an hour later repeats the order. A renewal that fails is told before the certificate expires.
 func TestFailuresAreTold(t *testing.T) {
+	t.Parallel()
 	addr := freeAddr(t)
 	dns := acmetest.NewDNS(t, "example.test") // it knows no address
 	server := acmetest.New(t, dns, addr.Port, 20*time.Second)

@@ -13,6 +13,7 @@ import (
 // TestOrdersFollowAnUpgrade: a cluster of the first release is upgraded node by node, with ACME in the
 // configuration. The directory takes certificates only when all nodes are new.
 func TestOrdersFollowAnUpgrade(t *testing.T) {
+	t.Parallel()
 	dns, addr := acmetest.NewDNS(t, "example.test", "127.0.0.1"), freeAddr(t)
 	server := acmetest.New(t, dns, addr.Port, 24*time.Hour)
 	trio := shardtest.New(t)
@@ -42,6 +43,7 @@ func TestOrdersFollowAnUpgrade(t *testing.T) {
 // TestHostVisitedWithoutALeader: a tenant's host, which gets a certificate of its own without DNS, is
 // first visited while the directory has no leader.
 func TestHostVisitedWithoutALeader(t *testing.T) {
+	t.Parallel()
 	addr := freeAddr(t)
 	server := acmetest.New(t, acmetest.NewDNS(t, "example.test", "127.0.0.1"), addr.Port, 24*time.Hour)
 	trio := startTrio(t, nil)
@@ -59,6 +61,7 @@ func TestHostVisitedWithoutALeader(t *testing.T) {
 
 // TestVisitorsDontWaitForFailedOrders: a host whose order fails is visited at a node that does not order.
 func TestVisitorsDontWaitForFailedOrders(t *testing.T) {
+	t.Parallel()
 	addr := freeAddr(t)
 	server := acmetest.New(t, acmetest.NewDNS(t, "example.test"), addr.Port, 24*time.Hour)
 	hosts := &served{}

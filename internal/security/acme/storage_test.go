@@ -25,6 +25,7 @@ import (
 // TestStorage: what one node stores, another reads; locks keep others out until they are released or
 // their node is gone.
 func TestStorage(t *testing.T) {
+	t.Parallel()
 	var ahead atomic.Int64
 	trio := startTrio(t, func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) })
 	logger := slog.New(slog.DiscardHandler)

@@ -41,13 +41,17 @@ type Server struct {
 	ordered []string
 }
 
+// The server takes these settings only from the environment, which parallel tests can't change.
+func init() {
+	_ = os.Setenv("PEBBLE_VA_NOSLEEP", "1")
+	_ = os.Setenv("PEBBLE_AUTHZREUSE", "0")
+	_ = os.Setenv("PEBBLE_WFE_NONCEREJECT", "0") // a repeated order would count twice
+}
+
 // New starts an ACME server that validates TLS-ALPN-01 at tlsPort, finds hosts through dns, and issues
 // certificates of a certain lifetime, in whole seconds. It stops when the test ends.
 func New(t *testing.T, dns *DNS, tlsPort int, life time.Duration) *Server {
 	t.Helper()
-	t.Setenv("PEBBLE_VA_NOSLEEP", "1")
-	t.Setenv("PEBBLE_AUTHZREUSE", "0")
-	t.Setenv("PEBBLE_WFE_NONCEREJECT", "0") // a repeated order would count twice
 	logger := log.New(io.Discard, "", 0)
 	store := db.NewMemoryStore()
 	require.NoError(t, store.AddExternalAccountKeyByID(KeyID, MACKey))

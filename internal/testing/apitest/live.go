@@ -32,6 +32,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/portal"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -197,7 +198,7 @@ func NodeConfig(id, dir string) engine.Config {
 		NodeID: id, DataDir: dir, RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
 		BootstrapExpect: 1, Groups: 2, Replicas: 1, Region: "eu-central", Zone: "a", Version: "test",
 		HTTPURL: "http://127.0.0.1:1", AdminURL: "http://127.0.0.1:2", Fatal: func(err error) { panic(err) },
-		Logger: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
+		Logger: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(), Tuning: cluster.Tuning{SegmentBytes: shardtest.SegmentBytes},
 	}}
 }
 

@@ -156,6 +156,7 @@ func (s *Script) Join() *Script {
 	node, err := cluster.Start(cluster.Config{
 		LogKey: logKey, Format: uint8(fsm.LatestFormat), NodeID: "n0", DataDir: dir, RaftAddr: freeAddr(s.t), GossipAddr: freeAddr(s.t),
 		BootstrapExpect: 1, Groups: 2, Replicas: 3, Region: "eu-central", Logger: slog.New(slog.DiscardHandler),
+		Tuning:     cluster.Tuning{SegmentBytes: SegmentBytes},
 		Fatal:      func(err error) { s.t.Errorf("node n0: %v", err) },
 		NewMachine: func(cluster.GroupID, string) (cluster.Machine, error) { return &idle{}, nil },
 	})

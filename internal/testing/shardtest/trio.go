@@ -31,6 +31,10 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
+// SegmentBytes is the size of a test node's log files. A node fills its first ones with zeros when it starts, and with
+// the default that is most of what a test writes.
+const SegmentBytes = 256 << 10
+
 // counted counts the queries of a machine.
 type counted struct {
 	cluster.Machine
@@ -105,7 +109,7 @@ func (c *Trio) Start(which ...int) {
 				return counted{m, &c.Asked[i][id]}, err
 			},
 			// The nodes share one clock. If a test moves it while they compare it, none must stop leading.
-			Tuning: cluster.Tuning{SnapshotEntries: 50, ClockPatience: -1, MaxClockOffset: math.MaxInt64}, Now: c.Now,
+			Tuning: cluster.Tuning{SnapshotEntries: 50, SegmentBytes: SegmentBytes, ClockPatience: -1, MaxClockOffset: math.MaxInt64}, Now: c.Now,
 		}})
 		require.NoError(c.T, err)
 		c.mu.Lock()

@@ -1,9 +1,0 @@
-package signing_test
-
-import (
-	"testing"
-
-	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest/apinode"
-)
-
-func TestMain(m *testing.M) { apinode.Main(m) }
