@@ -93,7 +93,7 @@ func TestTurns(t *testing.T) {
 // TestGoClient lets callers share the Go client, also of a cluster with TLS.
 func TestGoClient(t *testing.T) {
 	cfg := quickConfig(t)
-	cfg.Gathered, cfg.Verified, cfg.TLS, cfg.Callers = true, true, true, []int{32}
+	cfg.Gathered, cfg.Verified, cfg.TLS, cfg.Nodes, cfg.Callers = true, true, true, 1, []int{32}
 	report, err := Run(t.Context(), cfg)
 	require.NoError(t, err)
 	require.Len(t, report.Results, 4)
@@ -101,7 +101,7 @@ func TestGoClient(t *testing.T) {
 	require.Equal(t, systemVerified, report.Ratios[0].Other)
 	for i := range report.Results {
 		requireSound(t, &report.Results[i])
-		require.Equal(t, "1 group, TLS, gathered", report.Results[i].Scheme)
+		require.Equal(t, "1 nodes, 1 group, TLS, gathered", report.Results[i].Scheme)
 	}
 }
 

@@ -110,15 +110,17 @@ func TestMonday(t *testing.T) {
 // TestStudies runs small versions of the studies and checks their figures.
 func TestStudies(t *testing.T) {
 	cfg := quickConfig(t)
-	cfg.Scenarios = []string{"million", "billing", "dashboards", "idle", "kills", "moves", "elections"}
 	cfg.Sizes = Sizes{Leases: 5000, BilledTenants: 3, BilledRecords: 60, Dashboards: 6, Kills: 2, Moves: 2, MovedLeases: 2000, Idle: time.Second, Elections: time.Second, SnapshotEntries: 50}
-	report, err := Run(t.Context(), cfg)
-	require.NoError(t, err)
 	figures := map[string]map[string]float64{}
-	for _, r := range report.Results {
-		figures[r.Scenario] = r.Figures
-		require.Equal(t, report.Go, r.Go, r.Name())
-		require.False(t, r.Started.Before(report.Started), r.Name())
+	for nodes, scenarios := range map[int][]string{1: {"billing", "dashboards", "idle", "moves"}, 3: {"million", "kills", "elections"}} {
+		cfg.Nodes, cfg.Scenarios = nodes, scenarios
+		report, err := Run(t.Context(), cfg)
+		require.NoError(t, err)
+		for _, r := range report.Results {
+			figures[r.Scenario] = r.Figures
+			require.Equal(t, report.Go, r.Go, r.Name())
+			require.False(t, r.Started.Before(report.Started), r.Name())
+		}
 	}
 	million := figures["million"]
 	require.InDelta(t, 5000, million["leases"], 0)

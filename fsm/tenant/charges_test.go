@@ -425,7 +425,7 @@ func TestCrashOfALargeLease(t *testing.T) {
 
 func TestCrashAddsNoCostToRandomStories(t *testing.T) {
 	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPersonHour, core.UnitPeakDay, core.UnitSeatHour} {
-		for seed := range uint64(seeded(100)) {
+		for seed := range uint64(runs(100)) {
 			t.Run(fmt.Sprint(unit.Noun(), "/", seed), func(t *testing.T) {
 				committed, seats := int64(1+seed%4), int64(1+seed/4%2)
 				returned, dead := twins(t, seats, func(d *desk) {
@@ -561,7 +561,7 @@ func TestSeveralCrashesAddNoUse(t *testing.T) {
 		return uses
 	}
 	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitPersonDay, core.UnitPeakDay} {
-		for seed := range uint64(seeded(200)) {
+		for seed := range uint64(runs(200)) {
 			t.Run(fmt.Sprint(unit.Noun(), "/", seed), func(t *testing.T) {
 				require.LessOrEqual(t, uses(t, unit, seed, true), uses(t, unit, seed, false))
 			})

@@ -86,7 +86,7 @@ func (c *camera) durable(index uint64) {
 func TestCrashAnywhere(t *testing.T) {
 	seed := machinefuzz.Seed(t)
 	crashes, distinct := 0, map[uint64]bool{}
-	for round := range uint64(seeded(4)) {
+	for round := range uint64(runs(4)) {
 		world := seed + round
 		if round == 0 {
 			world = seed/12*12 + weighedSeed
@@ -114,8 +114,8 @@ func TestCrashAnywhere(t *testing.T) {
 			distinct[recovers(t, shot, log, hashes, fmt.Sprintf("seed %d, crash %d", seed+round, i))] = true
 		}
 	}
-	require.Greater(t, crashes, seeded(100))
-	require.Greater(t, len(distinct), seeded(10), "crashes at many indexes")
+	require.Greater(t, crashes, runs(100))
+	require.Greater(t, len(distinct), runs(10), "crashes at many indexes")
 }
 
 // recovers opens the disk left by a crash and checks it. It returns the recovered index.

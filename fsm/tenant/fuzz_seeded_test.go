@@ -43,7 +43,7 @@ func TestSeededFuzz(t *testing.T) {
 		for _, e := range log {
 			entries = append(entries, machinefuzz.Entry{StampMillis: e.stamp, Commands: e.commands})
 		}
-		for round := range uint64(seeded(rounds)) {
+		for round := range uint64(runs(rounds)) {
 			target.Run(t, seed<<8+round, entries, 250)
 		}
 	}

@@ -45,7 +45,7 @@ func (m *model) reach(is bool, name string) bool {
 // and snapshots, and demands that every case has come about. `-worlds 2000` looks further.
 func TestSeatsLikeModel(t *testing.T) {
 	reached, played := map[string]int{}, 0
-	for n := range seeded(*seatWorlds) {
+	for n := range runs(*seatWorlds) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			played++
 			g, r, m := generatorFor(uint64(2*n+1)), newRig(t, fsm.Options{WriteEvery: -1, FlushEvery: -1, MemTableBytes: 256 << 10}), newModel()

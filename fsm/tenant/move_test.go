@@ -192,7 +192,7 @@ func TestEverythingMoves(t *testing.T) {
 // TestMovesChangeNothing moves a tenant back and forth under random commands, with attempts that fail and
 // restarts, beside a twin that stays where it is.
 func TestMovesChangeNothing(t *testing.T) {
-	for _, seed := range []uint64{3, 0, 1, 2, 4}[:seeded(5)] {
+	for _, seed := range []uint64{3, 0, 1, 2, 4}[:runs(5)] {
 		slow := fsm.Options{WriteEvery: -1, FlushEvery: -1} // many steps of a move then share a cut
 		w := &movingWorld{t: t, g: generatorFor(seed), still: newRig(t, fastStore()), home: newRig(t, fastStore()), other: emptyGroup(t, slow), epoch: 1}
 		w.g.weighs = seed == 3

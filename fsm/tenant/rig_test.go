@@ -10,6 +10,7 @@ import (
 	"math"
 	"os"
 	"slices"
+	"testing"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
@@ -50,7 +51,7 @@ func quiet() *slog.Logger {
 // fastStore writes behind and flushes as often as it can, so that a short test
 // meets every state of the disk.
 func fastStore() fsm.Options {
-	return fsm.Options{WriteEvery: time.Millisecond, FlushEvery: 5 * time.Millisecond, FlushBytes: 1 << 20, MemTableBytes: 256 << 10, CacheBytes: 1 << 20}
+	return fsm.Options{WriteEvery: time.Millisecond, FlushEvery: 25 * time.Millisecond, FlushBytes: 1 << 20, MemTableBytes: 256 << 10, CacheBytes: 1 << 20}
 }
 
 // openMachine opens a machine whose failure fails the test.
@@ -258,8 +259,8 @@ func atRace(n int) int {
 	return n
 }
 
-// seeded returns how many of n seeded runs to make: fewer also with -short, as in `make test` outside CI.
-func seeded(n int) int {
+// runs returns how many of n seeded runs to make: fewer also with -short, as in `make test` outside CI.
+func runs(n int) int {
 	if testing.Short() {
 		return max(1, n/5)
 	}

@@ -229,11 +229,11 @@ func TestDump(t *testing.T) {
 				t.Fatalf("%v: %s", err, line)
 			}
 			kinds[record.Kind]++
-			if _, list := record.Value.([]any); !list && record.Kind != "k" { // a wrapped data key
+			if _, list := record.Value.([]any); !list && record.Kind != "k" && record.Kind != "^" { // a wrapped data key, and a time
 				t.Errorf("not msgpack: %s", line)
 			}
 		})
-		if kinds["L"] < 8 || kinds["A"] == 0 || kinds["O"] == 0 || kinds["T"] < 2 {
+		if kinds["L"] < 8 || kinds["A"]+kinds["8"] == 0 || kinds["O"] == 0 || kinds["T"] < 2 {
 			t.Errorf("records by kind: %v", kinds)
 		}
 	}

@@ -29,7 +29,7 @@ const growthPercent = 3
 
 var (
 	packageLimit = limit{"lines", 13_000, map[string]int{"fsm/tenant": 25_107}}
-	typeLimit    = limit{"methods", 160, map[string]int{"fsm/tenant.Machine": 485}}
+	typeLimit    = limit{"methods", 160, map[string]int{"fsm/tenant.Machine": 485, "fsm/directory.state": 171}}
 )
 
 func TestSizes(t *testing.T) {

@@ -12,8 +12,17 @@ import (
 // variable names a program that is built already. `make test` builds one for all packages.
 const variable = "TEST_SERVER"
 
-// Run sets path to the program, runs a package's tests, and returns their exit code.
+// UseDisk puts the process's temporary folders on a disk. `make test` keeps them in memory where it can, and names
+// the disk in TEST_DISK.
+func UseDisk() {
+	if disk := os.Getenv("TEST_DISK"); disk != "" {
+		_ = os.Setenv("TMPDIR", disk) // the name is valid
+	}
+}
+
+// Run sets path to the program, runs a package's tests with their folders on a disk, and returns their exit code.
 func Run(m *testing.M, path *string) int {
+	UseDisk()
 	if *path = os.Getenv(variable); *path != "" {
 		return m.Run()
 	}
