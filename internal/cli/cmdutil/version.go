@@ -45,6 +45,10 @@ func BuildCommit() string {
 	return c
 }
 
+// NodeVersion is what a node tells its cluster, such as 1.2.0+0123456789ab. The commit tells builds
+// of one version apart during an upgrade.
+func NodeVersion() string { return Version + "+" + strings.ReplaceAll(BuildCommit(), "+", ".") }
+
 // VersionLine is the output of `version` and --version.
 func VersionLine() string {
 	return fmt.Sprintf("cloudlicenses %s (commit %s, %s)", Version, BuildCommit(), runtime.Version())

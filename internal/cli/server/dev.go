@@ -295,7 +295,7 @@ func (d *devCluster) wire(w *node.Config, i int) error {
 	}
 	w.DataDir = d.nodeDir(i)
 	w.ID = filepath.Base(w.DataDir)
-	w.Version = cmdutil.Version
+	w.Version = cmdutil.NodeVersion()
 	if w.Edge, err = claim("--http", net.JoinHostPort(host, strconv.Itoa(port))); err != nil {
 		return err
 	}

@@ -167,7 +167,7 @@ func TestDevWiring(t *testing.T) {
 	require.WithinDuration(t, time.Now().Add(time.Hour), w.Now(), time.Minute)
 	w.Now = nil // functions can't be compared
 	require.Equal(t, node.Config{
-		ID: "n2", Version: cmdutil.Version, DataDir: filepath.Join("d", "n2"), Edge: w.Edge, Admin: w.Admin, EdgeURL: "http://" + freeport.Loopback(port+1), AdminURL: "http://" + freeport.Loopback(port+5),
+		ID: "n2", Version: cmdutil.Version + "+unknown", DataDir: filepath.Join("d", "n2"), Edge: w.Edge, Admin: w.Admin, EdgeURL: "http://" + freeport.Loopback(port+1), AdminURL: "http://" + freeport.Loopback(port+5),
 		RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", BootstrapExpect: 4, Groups: 3, Replicas: 3, Region: "eu-central", Domain: "localhost",
 		KEKs: [][]byte{d.kek}, Resolver: d.dns.Addr(), DNS: d.dns, Mailer: d.mail, MailFrom: notify.Address{Name: "cloudlicenses", Email: "no-reply@localhost"},
 		Webhooks: privateWebhooks(), Logger: d.log, Log: d.tail, Traces: d.cfg.traces,

@@ -181,7 +181,7 @@ func (c *serverConfig) wire(now time.Time) (node.Config, error) {
 		_ = w.Edge.Close()
 		return w, err
 	}
-	w.Version = cmdutil.Version
+	w.Version = cmdutil.NodeVersion()
 	w.ID, w.DataDir, w.CertDir = c.NodeID, c.DataDir, c.CertDir
 	w.EdgeURL = cmp.Or(c.AdvertiseHTTP, baseURL(scheme, w.Edge, c.Raft))
 	w.AdminURL = cmp.Or(c.AdvertiseAdmin, baseURL(scheme, w.Admin, c.Raft))
