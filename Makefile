@@ -25,10 +25,14 @@ DURATION ?= 3m
 FUZZTIME ?= 20s
 ARGS     ?=
 
-.PHONY: build portal packages run tour check test test-all tools lint race golden fuzz chaos prove upgrade soak bench generate clean help
+.PHONY: build compile portal packages run tour check test test-all tools lint race golden fuzz chaos prove upgrade soak bench generate clean help
 
 build: ## build bin/cloudlicenses, portal included
 	@$(OUR_GO) run ./portal/pack -check 2>/dev/null || $(MAKE) portal
+	@$(MAKE) --no-print-directory compile
+
+# With the portal as it is committed, also where its sources have changed.
+compile:
 	$(OUR_GO) build -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/cloudlicenses
 
 $(INSTALLED): $(WEB)/package-lock.json
@@ -86,7 +90,8 @@ prove: ## plant each known bug, and demand that the fault harness catches it
 	@$(OUR_GO) run ./test/faults --prove $(ARGS)
 
 bench: build ## measure the whole performance table into bench/results (ARGS: flags of bench)
-	@$(OUR_GO) build -C bench/peers -o ../../bin/bench-peers .
+	@# With Go's own flags: ours leave libraries unoptimized that the peers depend on.
+	GOFLAGS= $(GO) build -C bench/peers -o ../../bin/bench-peers .
 	mkdir -p bench/results
 	$(BIN) bench --full --out bench/results $(ARGS) | tee bench/results/table.txt
 
