@@ -68,7 +68,7 @@ func TestSeatsLikeModel(t *testing.T) {
 			r.reopen()
 		})
 	}
-	if t.Failed() || played < 60 {
+	if t.Failed() || played < 60 { // fewer worlds, as with -short, miss some cases
 		return
 	}
 	cases := slices.Clone(seatCases)

@@ -66,6 +66,7 @@ func (k *kept) returnsBorrowedByProgram(folder string, facts *keptFacts) {
 
 // returnsBorrowed opens a file that is bound to the machine that made it. So its token is signed again for this
 // machine, with a key that replaces the file's own. Everything else is as the release wrote it.
+// It can't be extended, since the server still knows it as the other machine's.
 func (k *kept) returnsBorrowed(folder string, facts *keptFacts) {
 	var file struct {
 		Token string

@@ -47,7 +47,7 @@ func TestReleasedFolders(t *testing.T) {
 			readKept(t, filepath.Join(folder, "kept.json"), &facts)
 			data := unpackReleased(t, folder, "data.tgz")
 			k, p := openKept(t, binary, data, facts.stillTime())
-			k.answersAsKept(folder)
+			k.answersAsKept(folder, strings.NewReplacer())
 			if filepath.Base(folder) == firstRelease {
 				return
 			}
@@ -64,7 +64,7 @@ func TestReleasedFolders(t *testing.T) {
 			p.stop()
 
 			restored := k.restore(folder, data, &facts)
-			restored.answersAsKept(folder)
+			restored.answersAsKept(folder, strings.NewReplacer(`"paused": false`, `"paused": true`)) // a restore pauses invoicing
 			restored.send("key POST /api/v1/licenses/heartbeat", `{"lease_id":%q}`, facts.Lease)
 
 			k, _ = openKept(t, binary, unpackReleased(t, folder, "data.tgz"), facts.At.AddDate(10, 0, 0))
@@ -84,13 +84,13 @@ func (k *kept) checkOut(product, user, more string) agentReply {
 	return k.send("key POST /api/v1/licenses/checkout", `{"product_id":%q,"user":"%s@mercedes.com"%s}`, product, user, more)
 }
 
-func (k *kept) answersAsKept(folder string) {
+func (k *kept) answersAsKept(folder string, changes *strings.Replacer) {
 	k.t.Helper()
 	var answers map[string]json.RawMessage
 	readKept(k.t, filepath.Join(folder, "answers.json"), &answers)
 	for question, answer := range answers {
 		site, path, _ := strings.Cut(question, " ")
-		if want, got := k.lasting(answer), k.lasting(k.do(site, http.MethodGet, path, nil)); !keeps(want, got) {
+		if want, got := k.lasting([]byte(changes.Replace(string(answer)))), k.lasting(k.do(site, http.MethodGet, path, nil)); !keeps(want, got) {
 			k.t.Errorf("%s: want\n%v, got\n%v", question, want, got)
 		}
 	}

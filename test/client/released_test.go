@@ -135,7 +135,6 @@ func (k *kept) do(site, method, path string, body any) []byte {
 var changing = map[string]bool{
 	"last_login_at": true, "last_used_at": true, "in_use": true, "commit_in_use": true, "overage_in_use": true, "available": true,
 	"consecutive_failures": true, // a pending delivery is tried again
-	"paused":               true, // a restore pauses invoicing
 }
 
 // lasting returns a reply without what may change, and without the cluster's port.
