@@ -87,7 +87,7 @@ func (n *nemesis) goBackLate(context.Context) (strike, error) {
 		n.found.add(flawExit, "the older release does not refuse the newer format: %v", err)
 		p.end()
 	}
-	if s.Effective = p.complained("this release knows formats up to") || p.complained("is foreign"); !s.Effective {
+	if s.Effective = p.complained("this release knows") || p.complained("is foreign"); !s.Effective {
 		n.found.add(flawExit, "the older release does not say what is wrong with the newer format:\n%s", p.logTail(5))
 	}
 	p.older = false
