@@ -237,13 +237,10 @@ func (r *runner) beside(ctx context.Context, s *subject, b *biller, figures map[
 		done := make(chan error, 1)
 		go func() {
 			var err error
-			for n := 0; err == nil && exporting.Err() == nil; n++ {
-				if _, err = b.vendor(n%len(b.rig.servers)).Fetch(exporting, month("csv")); err == nil {
+			for n := 0; err == nil && (n == 0 || exporting.Err() == nil); n++ {
+				if _, err = b.vendor(n%len(b.rig.servers)).Fetch(ctx, month("csv")); err == nil {
 					made++
 				}
-			}
-			if exporting.Err() != nil {
-				err = nil
 			}
 			done <- err
 		}()

@@ -70,6 +70,9 @@ func (r *runner) dashboards(ctx context.Context) error {
 				return err
 			}
 			beside, err := r.watchRound(ctx, s, fmt.Sprintf("%d dashboards", r.cfg.Sizes.Dashboards))
+			if err == nil {
+				err = awaitEvents(ctx, told)
+			}
 			if err = errors.Join(err, stop()); err != nil {
 				return err
 			}
@@ -84,6 +87,16 @@ func (r *runner) dashboards(ctx context.Context) error {
 			figures[name], figures[name+"_with_dashboards"] = middle(without, of), middle(with, of)
 		}
 		r.note("dashboards", p.scheme(), p, time.Since(begin), figures)
+		return nil
+	})
+}
+
+// awaitEvents waits until the streams have received something. Their events come later than a short load ends.
+func awaitEvents(ctx context.Context, told func() int64) error {
+	return await(ctx, "event on the dashboards", readyWithin, func() error {
+		if told() == 0 {
+			return errors.New("the streams are silent")
+		}
 		return nil
 	})
 }

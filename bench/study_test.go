@@ -64,6 +64,7 @@ func TestEngineVerifies(t *testing.T) {
 }
 
 func TestSteady(t *testing.T) {
+	t.Parallel()
 	cfg := quickConfig(t)
 	cfg.Scenarios, cfg.Nodes, cfg.Sizes = []string{"steady"}, 1, Sizes{SteadyTenants: 12, Steady: 10 * time.Second}
 	report, err := Run(t.Context(), cfg)
@@ -79,6 +80,7 @@ func TestSteady(t *testing.T) {
 }
 
 func TestFleet(t *testing.T) {
+	t.Parallel()
 	cfg := quickConfig(t)
 	cfg.Scenarios, cfg.Sizes = []string{"fleet"}, Sizes{FleetLeases: 300, Fleet: 2 * time.Second}
 	report, err := Run(t.Context(), cfg)
@@ -97,6 +99,7 @@ func TestFleet(t *testing.T) {
 
 // TestMonday has more sign-ons at once than a provider has places.
 func TestMonday(t *testing.T) {
+	t.Parallel()
 	cfg := quickConfig(t)
 	cfg.Scenarios, cfg.Nodes, cfg.Sizes = []string{"monday"}, 1, Sizes{Workstations: 50, Products: 7, SignOns: core.MaxSSORequests + 6, Morning: 5 * time.Second}
 	report, err := Run(t.Context(), cfg)
@@ -109,6 +112,7 @@ func TestMonday(t *testing.T) {
 
 // TestStudies runs small versions of the studies and checks their figures.
 func TestStudies(t *testing.T) {
+	t.Parallel()
 	cfg := quickConfig(t)
 	cfg.Sizes = Sizes{Leases: 5000, BilledTenants: 3, BilledRecords: 60, Dashboards: 6, Kills: 2, Moves: 2, MovedLeases: 2000, Idle: time.Second, Elections: time.Second, SnapshotEntries: 50}
 	figures := map[string]map[string]float64{}

@@ -41,12 +41,24 @@ type worker struct {
 	_    [64]byte // padding, since done is read by another core
 }
 
-// window is the measured part of a run.
-type window struct{ from, to time.Time }
+// window is the measured part of a run. If the system stalls for all of it, it lasts until the first answer.
+type window struct {
+	from, to time.Time
+	// began is set once the CPU times at the start have been read.
+	began atomic.Bool
+	// answered is when the first operation that started after that has ended.
+	answered atomic.Pointer[time.Time]
+}
+
+// empty reports whether the measurement has begun, and has no operation yet.
+func (w *window) empty() bool { return w.answered.Load() == nil && w.began.Load() }
 
 // operate makes the next heartbeat, checkout or return. Operations for which counted returns true
 // are added to the numbers, with their latency measured from since.
-func (w *worker) operate(span window, since time.Time, counted func(since, end time.Time) bool) {
+func (w *worker) operate(span *window, since time.Time, counted func(since, end time.Time) bool) {
+	if span.empty() {
+		defer func() { span.answered.CompareAndSwap(nil, new(time.Now())) }()
+	}
 	var err error
 	beats := w.beats > 0 && w.pools.Float64() < w.beats
 	switch {
@@ -93,11 +105,11 @@ func (w *worker) fault(err error, in, refused bool) {
 
 // closed works without pauses until the window ends. Operations count if they complete
 // within the window.
-func (w *worker) closed(ctx context.Context, span window) {
-	counted := func(_, end time.Time) bool { return !end.Before(span.from) && end.Before(span.to) }
+func (w *worker) closed(ctx context.Context, span *window) {
+	counted := func(_, end time.Time) bool { return !end.Before(span.from) && (end.Before(span.to) || span.empty()) }
 	for ctx.Err() == nil {
 		start := time.Now()
-		if !start.Before(span.to) {
+		if !start.Before(span.to) && span.answered.Load() != nil {
 			return
 		}
 		w.operate(span, start, counted)
@@ -106,7 +118,7 @@ func (w *worker) closed(ctx context.Context, span window) {
 
 // open makes one operation for each due time. Operations count if they were due within
 // the window, however late they complete.
-func (w *worker) open(ctx context.Context, span window, due <-chan time.Time) {
+func (w *worker) open(ctx context.Context, span *window, due <-chan time.Time) {
 	counted := func(since, _ time.Time) bool { return !since.Before(span.from) }
 	giveUp := span.to.Add(max(span.to.Sub(span.from), leastPatience))
 	for since := range due {

@@ -112,9 +112,20 @@ func cpuUsed(servers []int) usage {
 	for left := slices.Clone(servers); len(left) > 0; {
 		pid := left[0]
 		left = append(left[1:], children[pid]...)
-		used.servers += float64(all[pid].ticks) / clockTick
+		used.servers += ownSeconds(pid) + float64(all[pid].childTicks)/clockTick
 	}
 	return used
+}
+
+// ownSeconds returns the CPU time of a process's threads, or 0 if it has ended. It reads the clock that
+// clock_getcpuclockid(3) names, since /proc rounds to ticks.
+func ownSeconds(pid int) float64 {
+	const scheduled = 2 // the kernel's CPUCLOCK_SCHED
+	var used unix.Timespec
+	if unix.ClockGettime(int32(^pid<<3|scheduled), &used) != nil {
+		return 0
+	}
+	return float64(used.Nano()) / 1e9
 }
 
 // machineBusy returns the non-idle CPU seconds of all cores since the machine was booted,
@@ -153,8 +164,8 @@ func CPUSeconds(pids []int) float64 { return cpuUsed(pids).servers }
 // process is the relevant part of /proc/PID/stat.
 type process struct {
 	parent int
-	// ticks of CPU time, including those of children that have exited.
-	ticks int64
+	// childTicks is the CPU time of children that have exited.
+	childTicks int64
 }
 
 // processes returns all of the machine's processes.
@@ -177,7 +188,7 @@ func processes() map[int]process {
 	return all
 }
 
-// parseStat parses these fields, see proc(5): 4 ppid, 14 utime, 15 stime, 16 cutime and
+// parseStat parses these fields, see proc(5): 4 ppid, 16 cutime and
 // 17 cstime. The second field, the name, is in parentheses and may contain anything.
 func parseStat(line string) (p process, ok bool) {
 	_, rest, ok := strings.Cut(line[max(strings.LastIndexByte(line, ')'), 0):], ") ")
@@ -190,12 +201,12 @@ func parseStat(line string) (p process, ok bool) {
 		return p, false
 	}
 	p.parent = parent
-	for _, field := range fields[11:15] {
+	for _, field := range fields[13:15] {
 		n, err := strconv.ParseInt(field, 10, 64)
 		if err != nil {
 			return p, false
 		}
-		p.ticks += n
+		p.childTicks += n
 	}
 	return p, true
 }

@@ -20,25 +20,26 @@ const paceTick = 100 * time.Microsecond
 const dueAhead = 1 << 16
 
 // pace starts a goroutine that sends the times at which operations become due, rate per
-// second and evenly spaced from start until end, and then closes the channel. It never
-// skips any.
-func pace(ctx context.Context, start, end time.Time, rate float64) (<-chan time.Time, error) {
+// second and evenly spaced through warm-up and window, and then closes the channel. It never
+// skips any. So that the window has an operation, one is due at its start, and the last one waits for it to begin.
+func pace(ctx context.Context, span *window, warmup time.Duration, rate float64) (<-chan time.Time, error) {
 	alarm, err := newAlarm(paceTick)
 	if err != nil {
 		return nil, err
 	}
 	due := make(chan time.Time, dueAhead)
+	at := func(n int) time.Time { return span.from.Add(time.Duration(float64(n) / rate * float64(time.Second))) }
 	go func() {
 		defer close(due)
 		defer func() { _ = alarm.Close() }()
 		var tick [8]byte
-		for n := 0; ; {
+		for n := -int(warmup.Seconds() * rate); ; {
 			for now := time.Now(); ; n++ {
-				next := start.Add(time.Duration(float64(n) / rate * float64(time.Second)))
-				if !next.Before(end) {
+				next := at(n)
+				if !next.Before(span.to) {
 					return
 				}
-				if next.After(now) {
+				if next.After(now) || !span.began.Load() && !at(n+1).Before(span.to) {
 					break
 				}
 				select {
@@ -47,7 +48,7 @@ func pace(ctx context.Context, start, end time.Time, rate float64) (<-chan time.
 					return
 				}
 			}
-			if _, err := alarm.Read(tick[:]); err != nil {
+			if _, err := alarm.Read(tick[:]); err != nil || ctx.Err() != nil {
 				return
 			}
 		}

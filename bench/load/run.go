@@ -130,10 +130,10 @@ type usage struct {
 // of the measurement until its last operation.
 func drive(ctx context.Context, workers []*worker, o *Options) (used usage, took time.Duration, err error) {
 	start := time.Now()
-	span := window{from: start.Add(o.Warmup), to: start.Add(o.Warmup + o.Duration)}
+	span := &window{from: start.Add(o.Warmup), to: start.Add(o.Warmup + o.Duration)}
 	work := func(w *worker) { w.closed(ctx, span) }
 	if o.Rate > 0 {
-		due, err := pace(ctx, start, span.to, o.Rate/float64(o.Batch))
+		due, err := pace(ctx, span, o.Warmup, o.Rate/float64(o.Batch))
 		if err != nil {
 			return used, 0, err
 		}
@@ -143,37 +143,42 @@ func drive(ctx context.Context, workers []*worker, o *Options) (used usage, took
 	for _, w := range workers {
 		wg.Go(func() { work(w) })
 	}
-	watched := make(chan struct{})
+	idle := make(chan struct{})
+	var end time.Time
 	go func() {
-		defer close(watched)
-		used = watch(ctx, workers, o, start, span)
+		defer close(idle)
+		wg.Wait()
+		end = time.Now()
 	}()
-	wg.Wait()
-	end := time.Now()
-	<-watched
-	if end.Before(span.to) || o.Rate == 0 {
-		end = span.to
+	used = watch(ctx, workers, o, span, idle)
+	<-idle
+	if answered := span.answered.Load(); o.Rate == 0 && answered != nil {
+		end = *answered
 	}
-	return used, end.Sub(span.from), nil
+	return used, max(o.Duration, end.Sub(span.from)), nil
 }
 
-// watch measures the CPU time used in the window and reports the progress.
-func watch(ctx context.Context, workers []*worker, o *Options, start time.Time, span window) usage {
+// watch measures the CPU time used in the window and reports the progress. idle is closed when all workers have ended.
+func watch(ctx context.Context, workers []*worker, o *Options, span *window, idle <-chan struct{}) usage {
+	start := span.from.Add(-o.Warmup)
 	tick := time.NewTicker(progressEvery)
 	defer tick.Stop()
 	var before usage
-	begin := time.NewTimer(time.Until(span.from))
-	finish := time.NewTimer(time.Until(span.to))
-	defer begin.Stop()
-	defer finish.Stop()
+	var finish <-chan time.Time
+	begin := time.After(time.Until(span.from))
 	for {
 		select {
-		case <-begin.C:
+		case <-begin:
 			before = used(workers, o)
+			span.began.Store(true)
+			finish = time.After(time.Until(span.to))
 			if o.Measuring != nil {
 				go o.Measuring()
 			}
-		case <-finish.C:
+		case <-finish:
+			if span.empty() {
+				<-idle
+			}
 			after := used(workers, o)
 			tell(workers, o, start)
 			return usage{

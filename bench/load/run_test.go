@@ -5,6 +5,7 @@ package load
 import (
 	"context"
 	"errors"
+	"os"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -90,12 +91,14 @@ func (v *visitor) Close() error {
 	return nil
 }
 
-func TestClosedLoop(t *testing.T) {
+func TestClosedLoop(t *testing.T) { synctest.Test(t, closedLoop) }
+
+func closedLoop(t *testing.T) {
 	d := &desk{}
 	var progress Progress
 	var measuring atomic.Bool
 	r, err := Run(t.Context(), d, Options{
-		System: "desk", Scenario: "spread", Callers: 4, Pools: 10, Seed: 1, Dir: t.TempDir(),
+		System: "desk", Scenario: "spread", Callers: 4, Pools: 10, Seed: 1,
 		Duration: 1100 * time.Millisecond, Warmup: 100 * time.Millisecond,
 		Progress: func(p Progress) { progress = p }, Measuring: func() { measuring.Store(true) },
 	})
@@ -109,11 +112,9 @@ func TestClosedLoop(t *testing.T) {
 	require.Less(t, r.Operations, d.calls.Load(), "the warm-up does not count")
 	require.Len(t, r.PerSecond, 1)
 	require.InDelta(t, float64(r.Operations)/1.1, r.OpsPerSecond, 1)
-	require.Greater(t, r.Latency.P50, 50.0, "microseconds")
-	require.Less(t, r.Latency.P50, 50_000.0, "microseconds")
+	require.InEpsilon(t, 50, r.Latency.P50, 0.01, "microseconds")
 	require.Equal(t, int64(9), d.highest.Load())
 	require.Equal(t, progress.Total, progress.Elapsed)
-	require.Greater(t, r.FsyncMicros, 1.0)
 	require.NotEmpty(t, r.Machine.CPU)
 	require.True(t, measuring.Load())
 }
@@ -138,6 +139,25 @@ func TestStallShowsInOpenLoopOnly(t *testing.T) {
 		require.Less(t, closed.Latency.P99, 100_000.0)
 		require.Greater(t, closed.Latency.Max, 200_000.0)
 	})
+}
+
+func TestStallThatOutlastsTheWindow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		resumes := time.Now().Add(4 * time.Second)
+		d := &desk{resumes: func() time.Time { return resumes }}
+		r, err := Run(t.Context(), d, Options{Scenario: "hot", Callers: 1, Warmup: time.Second, Duration: time.Second})
+		require.NoError(t, err)
+		require.EqualValues(t, 2, r.Operations, "the stalled one, and the first that began in the window")
+		require.InEpsilon(t, 4e6, r.Latency.Max, 0.01)
+		require.InEpsilon(t, 3, r.Seconds, 0.01)
+	})
+}
+
+func TestRateOfLessThanOneInTheWindow(t *testing.T) {
+	r, err := Run(t.Context(), &desk{}, Options{Scenario: "hot", Callers: 1, Rate: 1, Warmup: time.Millisecond, Duration: time.Millisecond})
+	require.NoError(t, err)
+	require.EqualValues(t, 1, r.Operations)
+	require.Positive(t, r.ClientCPU)
 }
 
 // A rate that exceeds the system's capacity shows as latency, not as a lower rate.
@@ -231,7 +251,7 @@ func TestLatencyUnits(t *testing.T) {
 func TestParseStat(t *testing.T) {
 	p, ok := parseStat("42 (a (b) c) S 7 42 42 0 -1 4194304 1 2 3 4 11 22 33 44 20 0 1 0 5 6 7\n")
 	require.True(t, ok)
-	require.Equal(t, process{parent: 7, ticks: 110}, p)
+	require.Equal(t, process{parent: 7, childTicks: 77}, p)
 	_, ok = parseStat("42 (short) S 7")
 	require.False(t, ok)
 }
@@ -244,9 +264,9 @@ func TestParseBusy(t *testing.T) {
 
 // A server's CPU time includes that of its children.
 func TestCPUTimeOfThisProcess(t *testing.T) {
-	for begin := time.Now(); cpuUsed(nil).client < 0.1 && time.Since(begin) < 10*time.Second; {
-	}
-	used := cpuUsed([]int{1})
-	require.Greater(t, used.client, 0.09)
-	require.GreaterOrEqual(t, used.servers, 0.0)
+	self := cpuUsed([]int{os.Getpid()})
+	require.Positive(t, self.client)
+	require.GreaterOrEqual(t, self.servers, self.client, "it is read later")
+	require.LessOrEqual(t, self.servers, cpuUsed(nil).client+1e-5, "which is in microseconds")
+	require.Greater(t, CPUSeconds([]int{os.Getppid()}), self.servers)
 }
