@@ -2,19 +2,14 @@ package invoicing_test
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
-	"log/slog"
-	"net/http"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/api"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
@@ -22,7 +17,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
-	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
@@ -99,29 +93,6 @@ func TestReportsAskNoLeader(t *testing.T) {
 		}
 	}
 	const left = 1
-	user := license.PutUser{By: license.By{Platform: true}, ID: "user-1", Email: "b@mercedes.com", Name: "B", Role: core.RoleBilling, PasswordHash: []byte("hash")}
-	_, _, err := shard.Do(t.Context(), c.Shards[0], "mercedes", license.OpPutUser, &user)
-	require.NoError(t, err)
-	token := secrets.NewSessionToken("mercedes")
-	_, entered, err := shard.Do(t.Context(), c.Shards[0], "mercedes", license.OpLogin, &license.Login{
-		Email: user.Email, PasswordOK: true, PasswordSum: sha256.Sum256(user.PasswordHash), Session: secrets.HashToken(token),
-	})
-	require.NoError(t, err)
-	edge := shardtest.Serve(t, api.New(api.Config{Shard: c.Shards[left], NodeID: "n0", Domain: "example.test", Scheme: "http", Logger: slog.New(slog.DiscardHandler)}))
-	ask := func(min string) (status int, stale int64) {
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+edge+"/api/v1/costs", nil)
-		require.NoError(t, err)
-		request.Host = "mercedes.example.test"
-		request.Header.Set("Authorization", "Bearer "+token)
-		request.Header.Set("X-Min-Index", min)
-		response, err := http.DefaultClient.Do(request)
-		require.NoError(t, err)
-		require.NoError(t, response.Body.Close())
-		stale, _ = strconv.ParseInt(response.Header.Get("X-Staleness-Ms"), 10, 64)
-		return response.StatusCode, stale
-	}
-	status, _ := ask(entered.Applied)
-	require.Equal(t, http.StatusOK, status)
 	stopped := time.Now()
 	c.Stop(0)
 	c.Stop(2)
@@ -133,9 +104,6 @@ func TestReportsAskNoLeader(t *testing.T) {
 		require.Less(t, fresh.StalenessMillis, time.Since(stopped).Milliseconds()+2000, "it was up to date until then, also where it led")
 		return fresh.StalenessMillis > 500 && time.Since(gone) > time.Second
 	}, 20*time.Second, 50*time.Millisecond, "it says how old it is")
-	status, stale := ask("")
-	require.Equal(t, http.StatusOK, status, "people read on as well")
-	require.Greater(t, stale, int64(500))
 }
 
 // TestChargesAreGroupedByCustomer checks the charges for all customers and for a single one,

@@ -1,4 +1,4 @@
-package platform_test
+package api_test
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
@@ -188,6 +190,7 @@ func (b *begun) want() []string {
 // not be logged as done. The leader of the vendor's group is lost before its pending
 // entries are due.
 func TestDeedsAreNotedThroughDeathAtEveryStep(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
 	var ahead atomic.Int64
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
@@ -210,7 +213,7 @@ func TestDeedsAreNotedThroughDeathAtEveryStep(t *testing.T) {
 			require.True(t, all[len(all)-1].failed)
 		}
 	}
-	require.NoError(t, platform.ResumeLicensesNow(c, c.Shards[1]))
+	finishSagas(c)
 	group := cluster.GroupID(c.Tenant("@vector-de").Group)
 	gone := c.Leader(group)
 	c.Stop(gone)
@@ -236,6 +239,21 @@ func TestDeedsAreNotedThroughDeathAtEveryStep(t *testing.T) {
 	proof, err := shard.ReadNow(t.Context(), c.Shards[1], "@vector-de", license.QueryVerify, &license.VerifyAudit{})
 	require.NoError(t, err)
 	require.True(t, proof.Valid, proof.Detail)
+}
+
+// finishSagas has the directory's leader provision the licenses that dead nodes have left unfinished.
+func finishSagas(c *shardtest.Trio) {
+	ctx, stop := context.WithCancel(c.T.Context())
+	var resuming sync.WaitGroup
+	defer resuming.Wait()
+	defer stop()
+	for _, s := range c.Shards {
+		resuming.Go(func() { platform.ResumeLicenses(ctx, s) })
+	}
+	require.Eventually(c.T, func() bool {
+		page, _, err := shard.ReadDirectory(ctx, c.Shards[0], directory.QueryUnprovisioned, &directory.List{Limit: 1}, shard.ReadOptions{Linearizable: true})
+		return err == nil && len(page.Links)+len(page.Licenses) == 0
+	}, time.Minute, 20*time.Millisecond)
 }
 
 // isIn requires that a log has the result of a deed exactly once.
