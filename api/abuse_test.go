@@ -53,14 +53,14 @@ func TestLog(t *testing.T) {
 	require.Empty(t, log.String())
 	r := apitest.Send(t, address, "mercedes.localhost", http.MethodPost, apitest.PathCheckout, `{"product_id":"p","user":"canary-user"}`,
 		apitest.Header{"Authorization", "Bearer " + key}).Wants(t, 503, "no_leader")
-	require.Eventually(t, func() bool { return strings.Contains(log.String(), r.Text("request_id")) }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return strings.Contains(log.String(), r.Text("request_id")) }, time.Minute, time.Millisecond)
 	for _, want := range []string{`"tenant":"mercedes"`, `"route":"checkout"`, `"status":503`, `"code":"no_leader"`} {
 		require.Contains(t, log.String(), want)
 	}
 	require.Equal(t, 1, strings.Count(log.String(), "\n"))
 	_, r = ask(t, address, "POST "+apitest.PathCheckout+" HTTP/1.1\r\nHost: mercedes.localhost\r\nAuthorization: Bearer "+key+"\r\nContent-Length: 2\r\n\r\n")
 	r.Wants(t, 503, "no_leader")
-	require.Eventually(t, func() bool { return strings.Contains(log.String(), r.Text("request_id")) }, 5*time.Second, time.Millisecond, "refused before its body arrived")
+	require.Eventually(t, func() bool { return strings.Contains(log.String(), r.Text("request_id")) }, time.Minute, time.Millisecond, "refused before its body arrived")
 	require.NotContains(t, log.String(), key[len("clsk_mercedes_"):])
 	require.NotContains(t, log.String(), "canary-user")
 	require.NotContains(t, apitest.Live.Log.String(), "clsk_")

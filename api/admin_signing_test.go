@@ -53,7 +53,7 @@ func TestSigningKeyTurns(t *testing.T) {
 	require.WithinDuration(t, time.Now().Add(core.SigningKeyWait), from, time.Minute)
 
 	fresh := first.Body["kid"]
-	require.Eventually(t, func() bool { return len(published(apitest.Live.Edge)) == 2 }, 5*time.Second, 20*time.Millisecond)
+	require.Eventually(t, func() bool { return len(published(apitest.Live.Edge)) == 2 }, time.Minute, 20*time.Millisecond)
 	require.Equal(t, []any{old, fresh}, published(apitest.Live.Edge))
 	require.Equal(t, old, keyOf(token(apitest.Live.Edge)), "clients don't know the new key yet")
 

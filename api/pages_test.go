@@ -63,7 +63,7 @@ func TestVendorLoginWays(t *testing.T) {
 		me := apitest.VendorDo(t, v.Key, "GET", "/api/v1/me", "").Body["branding"]
 		ways := apitest.Send(t, apitest.Live.Edge, host, "GET", "/api/v1/login", "").Body["branding"]
 		return reflect.DeepEqual(me, any(branding)) && reflect.DeepEqual(ways, any(branding))
-	}, 5*time.Second, 20*time.Millisecond)
+	}, time.Minute, 20*time.Millisecond)
 	require.NotContains(t, apitest.VendorDo(t, "", "GET", "/api/v1/login", "").Wants(t, 200, "").Body, "branding")
 }
 

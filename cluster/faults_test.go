@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -91,7 +92,7 @@ func (n *network) dialer(from string, nameOf func(addr string) string) func(stri
 		if err != nil {
 			return nil, err
 		}
-		d := &conduit{Conn: c, net: n, from: from, to: to, answers: make(chan answer, 1<<16)}
+		d := &conduit{Conn: c, net: n, from: from, to: to, answers: make(chan answer, 1<<12)}
 		go d.listen()
 		n.mu.Lock()
 		n.conns[d] = struct{}{}
@@ -123,8 +124,8 @@ func (c *conduit) Write(b []byte) (int, error) {
 
 // listen reads ahead, so that a delayed answer does not delay those behind it further.
 func (c *conduit) listen() {
+	b := make([]byte, 64<<10)
 	for {
-		b := make([]byte, 64<<10)
 		k, err := c.Conn.Read(b)
 		c.net.mu.Lock()
 		cut, late := c.net.cut[[2]string{c.to, c.from}], c.net.late[[2]string{c.to, c.from}]
@@ -134,7 +135,7 @@ func (c *conduit) listen() {
 		}
 		c.net.mu.Unlock()
 		if !cut || err != nil {
-			c.answers <- answer{b[:k], err, time.Now().Add(late)}
+			c.answers <- answer{bytes.Clone(b[:k]), err, time.Now().Add(late)}
 		}
 		if err != nil {
 			return

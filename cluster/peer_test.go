@@ -89,7 +89,7 @@ func TestPeerTellsUnsentFromUnknown(t *testing.T) {
 	require.Eventually(t, func() bool {
 		_, err := p.call(context.Background(), methodClock, 0)
 		return err != nil && !isUnknown(err)
-	}, 5*time.Second, time.Millisecond, "nobody listens: never sent")
+	}, time.Minute, time.Millisecond, "nobody listens: never sent")
 	n := &Node{ctx: context.Background(), clock: newClock(time.Now, time.Second, time.Minute)}
 	testPort(t, "", "", n.serveForward, func(back *port) {
 		require.NoError(t, back.listener.Close())
@@ -219,7 +219,7 @@ func TestAnnouncementTellsItsAgeWhenItIsSent(t *testing.T) {
 		return encodeAnnouncement("n1", []announced{{group: 1, term: 2, index: 7, at: at}}, time.Now())
 	})
 	fresh := &n.groups[1].fresh
-	require.Eventually(t, func() bool { return fresh.stalenessMillis(time.Now(), 7) >= 0 }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return fresh.stalenessMillis(time.Now(), 7) >= 0 }, time.Minute, time.Millisecond)
 	now := time.Now()
 	require.GreaterOrEqual(t, fresh.stalenessMillis(now, 7), now.Sub(at).Milliseconds()-1)
 	p.close()

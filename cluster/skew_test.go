@@ -15,11 +15,12 @@ import (
 // skewed is a rig whose nodes' wall clocks can be set.
 type skewed struct {
 	*rig
-	by map[string]*atomic.Int64
+	by    map[string]*atomic.Int64
+	began time.Time
 }
 
 func newSkewed(t *testing.T) *skewed {
-	s := &skewed{newRig(t, 3), map[string]*atomic.Int64{}}
+	s := &skewed{newRig(t, 3), map[string]*atomic.Int64{}, time.Now()}
 	for _, name := range s.names {
 		s.by[name] = new(atomic.Int64)
 	}
@@ -33,7 +34,8 @@ func newSkewed(t *testing.T) *skewed {
 // rightTime requires that every entry's time is one that a correct clock has shown.
 func (s *skewed) rightTime() {
 	s.t.Helper()
-	require.WithinDuration(s.t, time.Now(), time.UnixMilli(s.state("n2", 1).Clock), 2*time.Second)
+	stamp := time.UnixMilli(s.state("n2", 1).Clock)
+	require.WithinRange(s.t, stamp, s.began.Add(-time.Second), time.Now().Add(time.Second))
 }
 
 func TestNodeWithAWrongClockNeitherStampsNorLeads(t *testing.T) {

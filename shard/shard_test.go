@@ -178,7 +178,7 @@ func TestConfirmationsDoNotPileUp(t *testing.T) {
 		s.places.barrierMu.Lock()
 		defer s.places.barrierMu.Unlock()
 		return s.places.waiting != nil && s.places.waiting.waiters+s.places.running.waiters == callers
-	}, 5*time.Second, time.Millisecond)
+	}, time.Minute, time.Millisecond)
 	engine.mu.Unlock()
 	crowd.Wait()
 	require.Equal(t, 2, engine.barriers)

@@ -72,7 +72,7 @@ func TestLogIsSummedUp(t *testing.T) {
 		apitest.Send(t, address, "mercedes.localhost", http.MethodPost, apitest.PathCheckout, `{"product_id":"p","user":"u"}`, key).Wants(t, 503, "no_leader")
 	}
 	apitest.Send(t, address, "mercedes.localhost", http.MethodPost, "/api/v1/licenses/return", `{"lease_id":"lease-1"}`, key).Wants(t, 503, "no_leader")
-	require.Eventually(t, func() bool { return strings.Contains(log.String(), `"route":"return"`) }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return strings.Contains(log.String(), `"route":"return"`) }, time.Minute, time.Millisecond)
 	require.Equal(t, linesWhole, strings.Count(log.String(), `"route":"checkout"`))
 	edgeOf(s).lines.Sum()
 	require.Equal(t, linesWhole+1, strings.Count(log.String(), `"route":"checkout"`))

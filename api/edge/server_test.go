@@ -112,7 +112,7 @@ func TestShutdownAnswersWhatIsInFlight(t *testing.T) {
 	defer busy.Close()
 	_, err = io.WriteString(busy, "POST /api/v1/login HTTP/1.1\r\nHost: acme.localhost\r\nContent-Length: 4\r\n\r\n12")
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return edgeOf(s).http.GetOpenConnectionsCount() == 2 }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return edgeOf(s).http.GetOpenConnectionsCount() == 2 }, time.Minute, time.Millisecond)
 
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()

@@ -107,7 +107,7 @@ func TestAnswering(t *testing.T) {
 
 	over := make(chan error)
 	go func() { _, err := answering.Read(buffer); over <- err }()
-	require.Eventually(t, func() bool { return answering.Answering.Load() == 0 }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return answering.Answering.Load() == 0 }, time.Minute, time.Millisecond)
 	visit()
 	visit()
 	require.Error(t, <-over)

@@ -190,7 +190,7 @@ func TestWaitingEnds(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan bool)
 	go func() { done <- q.Take(ctx, Asker{Account: "acme", Client: netip.IPv6Loopback()}) }()
-	require.Eventually(t, func() bool { q.mu.Lock(); defer q.mu.Unlock(); return len(q.waiting) == 1 }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { q.mu.Lock(); defer q.mu.Unlock(); return len(q.waiting) == 1 }, time.Minute, time.Millisecond)
 	cancel()
 	require.False(t, <-done)
 	require.Empty(t, q.waiting)

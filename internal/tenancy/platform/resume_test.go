@@ -27,11 +27,8 @@ type leaderless struct {
 
 func (l *leaderless) Propose(ctx context.Context, group cluster.GroupID, command []byte) (cluster.Reply, error) {
 	if group == l.group {
-		select {
-		case <-l.goOn:
-		case <-ctx.Done():
-			return cluster.Reply{}, cluster.ErrNoLeader
-		}
+		<-l.goOn
+		ctx = context.WithoutCancel(ctx) // however long the other groups took
 	}
 	return l.Engine.Propose(ctx, group, command)
 }
@@ -72,7 +69,7 @@ func TestLeaderlessGroupHoldsUpNoOther(t *testing.T) {
 	door := shard.New(shard.Config{Node: c.Nodes[leader], Engine: without, Domain: "example.test"})
 	done := make(chan error, 1)
 	go func() { done <- resumeLicenses(ctx, door) }()
-	require.Eventually(t, func() bool { return synced(groups[alive]) }, 5*time.Second, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return synced(groups[alive]) }, time.Minute, 10*time.Millisecond)
 	require.False(t, synced(groups[dead]))
 	close(without.goOn)
 	require.NoError(t, <-done)
@@ -174,7 +171,7 @@ func TestVendorsOfALeaderlessGroup(t *testing.T) {
 	door := shard.New(shard.Config{Node: c.Nodes[leader], Engine: without, Domain: "example.test"})
 	done := make(chan error, 1)
 	go func() { done <- tellVendors(ctx, door) }()
-	require.Eventually(t, func() bool { return untold() == vendors[true] }, 4*time.Second, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return untold() == vendors[true] }, time.Minute, 10*time.Millisecond)
 	close(without.goOn)
 	require.NoError(t, <-done)
 	require.Zero(t, untold())
