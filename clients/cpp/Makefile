@@ -14,6 +14,10 @@ build := cmake --build build --parallel $(JOBS) --target
 build_windows := cmake --build build/windows --parallel $(JOBS) --target
 sodium := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/cloudlicenses/sodium-windows-$(firstword $(shell cksum cmake/fetch-sodium))
 
+# With ccache, a new clone compiles only what differs from earlier ones.
+export CMAKE_CXX_COMPILER_LAUNCHER ?= $(shell command -v ccache)
+export CCACHE_BASEDIR ?= $(CURDIR)
+
 .PHONY: check lint test format driver driver-windows dll package configure configure-windows mingw
 
 check: lint test

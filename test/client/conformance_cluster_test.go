@@ -8,6 +8,11 @@ import (
 	"io"
 	"net/http"
 	"strings"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
 // request asks a node itself, and returns the reply if it is JSON. The status is 0 if the node is away.
@@ -43,6 +48,16 @@ func (p *play) ask(method, path string) (reply object) {
 		return status/100 == 2
 	})
 	return reply
+}
+
+// tenantFor makes the tenant of a scenario, and returns its key. Starting `tenant create` would cost more than most scenarios do.
+func (s *servers) tenantFor(id string, of *scenario) string {
+	admin := mgmt.Client{URL: s.ready[0].Nodes[0].Admin, Token: s.ready[0].AdminToken, HTTP: http.DefaultClient}
+	made, err := admin.CreateTenant(s.t.Context(), mgmt.NewTenant{ID: id, Plan: string(core.DefaultPlan), Licenses: mgmt.NewTenantLicenses{
+		Product: "cad", Commit: new(int64(max(of.Commit, 1))), MaxOverage: new(int64(of.Overage)), Count: mgmt.Optional(int64(of.Licenses)),
+	}})
+	require.NoError(s.t, err)
+	return made.APIKey
 }
 
 // vendorKey makes a key of the vendor whose licenses `tenant create` gives out.

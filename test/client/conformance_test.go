@@ -186,15 +186,11 @@ func newPlay(t *testing.T, s *scenario, shared *servers, program, certs string) 
 	}
 	tenant := fmt.Sprintf("tenant-%d", tenants.Add(1))
 	host, scheme := tenant+".localhost", "http"
-	var flags []string
-	if s.Licenses > 0 {
-		flags = []string{"--count", strconv.Itoa(s.Licenses)}
-	}
 	p := &play{
 		t: t, program: program, cluster: &cluster, apps: map[string]*driver{}, calls: map[string]*calls{},
 		proxies: &proxies{t: t, upstream: cluster.address(0, 0), scenario: s, expired: map[any]bool{}, agents: map[string]string{}},
 		values: map[string]string{
-			"tenant": tenant, "host": host, "key": cluster.tenant(tenant, max(s.Commit, 1), s.Overage, flags...), "lease_dir": t.TempDir(),
+			"tenant": tenant, "host": host, "key": cluster.tenantFor(tenant, s), "lease_dir": t.TempDir(),
 			"public_key": publicKeyNamed("k1"), "root": publicKeyNamed("root"), "machine": machineHeader(machineID()), "vendor": "operator",
 			"cache_dir": t.TempDir(), "config_dir": t.TempDir(), "state_dir": t.TempDir(), "closed.port": strconv.Itoa(freePorts(t, 1)),
 			"machine_id": machineID(), "version": licenseclient.Version,
