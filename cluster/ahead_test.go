@@ -39,8 +39,9 @@ func (d *slowDisk) String() string { return "slow disk" }
 // leader's disk is still writing. Until that is done, nobody is answered and nobody applies
 // the entry.
 func TestNothingShowsBeforeTheLeadersOwnDiskHasIt(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
-	r.tuning.ElectionTimeout = steadyTimeout
+	r.candidate = "n1"
 	disks := map[string]*slowDisk{}
 	for _, name := range r.names {
 		disks[name] = &slowDisk{}

@@ -26,6 +26,8 @@ type rig struct {
 	gossip map[string]string
 	tuning cluster.Tuning
 	change func(*cluster.Config)
+	// candidate is the only node that stands for election, so that no stall gives a group another leader; empty: all do.
+	candidate string
 
 	mu    sync.Mutex
 	nodes map[string]*cluster.Node
@@ -90,6 +92,11 @@ func (r *rig) config(name string) cluster.Config {
 		},
 		Logger: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level})),
 		Tuning: r.tuning,
+	}
+	if name == r.candidate {
+		cfg.Tuning.ElectionTimeout, cfg.Tuning.LeaderRest = steadyTimeout, time.Hour
+	} else if r.candidate != "" {
+		cfg.Tuning.ElectionTimeout = time.Minute
 	}
 	if r.change != nil {
 		r.change(&cfg)
@@ -164,7 +171,9 @@ func (r *rig) propose(name string, id cluster.GroupID, command []byte) int64 {
 }
 
 func TestThreeNodesFormAndCommit(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
+	r.candidate = "n1"
 	r.change = func(c *cluster.Config) {
 		c.AdminURL, c.Zone, c.Version = "http://admin."+c.NodeID, "zone-"+c.NodeID, "v1"
 	}

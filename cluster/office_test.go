@@ -6,25 +6,16 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/cloudlicenses/cloudlicenses/cluster"
 )
 
 // Voters that hear their leader but answer slowly, as on a machine short of CPU time, don't
 // cost it its leadership: an election would add to the load.
 func TestLateAnswersCostNoOffice(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	net := newNetwork()
 	net.between(r)
-	dial := r.change
-	r.change = func(c *cluster.Config) {
-		dial(c)
-		// n1 stands first. The others allow for a heartbeat that waits for an earlier one's answer, and
-		// then for a new connection.
-		if c.Tuning.ElectionTimeout = 5 * time.Second; c.NodeID == "n1" {
-			c.Tuning.ElectionTimeout = steadyTimeout
-		}
-	}
+	r.candidate = "n1"
 	r.start(r.names...)
 	r.ready(r.names...)
 	leader := r.leader(1)

@@ -105,6 +105,7 @@ func TestFollowerThatComesBackToAnIdleGroupIsTold(t *testing.T) {
 // nobody writes.
 func TestFollowerInALaterTermOfAnIdleGroupIsFound(t *testing.T) {
 	r, net := newRig(t, 3), newNetwork()
+	r.tuning.ElectionTimeout = steadyTimeout
 	net.between(r)
 	leader := r.startIdle()
 	others := slices.DeleteFunc(slices.Clone(r.names), func(name string) bool { return name == leader })

@@ -75,7 +75,7 @@ func TestClocksOnBothSidesDoNotStopService(t *testing.T) {
 		}
 		return sum
 	}
-	require.Eventually(t, func() bool { return r.nodes["n3"].Leads(1) && r.nodes["n3"].Leads(2) }, 20*time.Second, 20*time.Millisecond)
+	require.Eventually(t, func() bool { return r.nodes["n3"].Leads(0) && r.nodes["n3"].Leads(1) && r.nodes["n3"].Leads(2) }, 20*time.Second, 20*time.Millisecond)
 	before := term()
 	for i := range 30 {
 		r.propose(r.names[i%3], 1, add(fmt.Sprint(i), 1))

@@ -97,8 +97,9 @@ func TestLateAnswersConfirmNoLeader(t *testing.T) {
 
 // A learner knows nothing of a successor that it did not vote for.
 func TestLearnersConfirmNoLeader(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 4)
-	r.tuning.ElectionTimeout = steadyTimeout // a successor would answer the learner
+	r.candidate = "n1" // a successor would answer the learner
 	net := newNetwork()
 	net.between(r)
 	dial := r.change
@@ -137,8 +138,9 @@ func TestLearnersConfirmNoLeader(t *testing.T) {
 
 // A voter that does not answer gets only a few calls, however many reads there are.
 func TestSilentVoterIsNotFlooded(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
-	r.tuning.ElectionTimeout = steadyTimeout
+	r.candidate = "n1"
 	net := newNetwork()
 	net.between(r)
 	var dials atomic.Int64

@@ -23,7 +23,9 @@ import (
 )
 
 func TestClusterServesThroughEveryNode(t *testing.T) {
+	t.Parallel()
 	c := shardtest.New(t)
+	c.Steady = true
 	c.Start(0, 1, 2)
 	for i := range c.Nodes {
 		require.Equal(t, *c.Shards[0].Secrets(), *c.Shards[i].Secrets())
@@ -83,8 +85,8 @@ func TestClusterServesThroughEveryNode(t *testing.T) {
 			}
 			return nil
 		})
+		go c.Shards[i].ReviewLogs(leading, func(core.TenantID, int64, string) (string, error) { return "signed", nil })
 	}
-	go c.Shards[c.Leader(group)].ReviewLogs(leading, func(core.TenantID, int64, string) (string, error) { return "signed", nil })
 	for range 3 {
 		require.Equal(t, c.Leader(shard.DirectoryGroup), <-worked)
 	}

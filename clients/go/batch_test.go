@@ -10,7 +10,6 @@ import (
 	"regexp"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -92,33 +91,16 @@ func TestBatchRepeatsTheUndecided(t *testing.T) {
 
 // Operations that the cluster can't decide are sent again, but not for ever.
 func TestBatchEndsInTime(t *testing.T) {
-	var asked atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		asked.Add(1)
-		fmt.Fprint(w, `{"results":[{"status":503,"code":"no_leader","retryable":true}]}`)
-	}))
-	t.Cleanup(server.Close)
-	c, err := New(Options{ServerURL: server.URL, APIKey: testKey, Timeout: time.Second})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	done := make(chan []Result, 1)
-	go func() {
-		results, _ := c.Batch(t.Context(), []Operation{ReturnOp("lease-1")})
-		done <- results
-	}()
-	select {
-	case results := <-done:
-		if len(results) != 1 || !errors.Is(results[0].Err, ErrNoLeader) {
-			t.Errorf("%+v", results)
-		}
-		if asked.Load() < 2 {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		s.script(results(`{"status":503,"code":"no_leader","retryable":true}`))
+		got, _ := s.Batch(t.Context(), []Operation{ReturnOp("lease-1")})
+		wantEqual(t, len(got), 1)
+		wantError(t, got[0].Err, ErrNoLeader)
+		wantBetween(t, s.elapsed(), time.Millisecond, time.Second)
+		if len(s.requests()) < 2 {
 			t.Error("they were sent once")
 		}
-	case <-time.After(5 * time.Second):
-		t.Fatal("it has no deadline")
-	}
+	}, func(o *Options) { o.Timeout = time.Second })
 }
 
 func TestLists(t *testing.T) {

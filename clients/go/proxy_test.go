@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -17,8 +18,11 @@ func behindProxy(t *testing.T, proxy, server string) *Client {
 	wantError(t, err, nil)
 	through.User = url.UserPassword("ann", "secret")
 	c, err := New(Options{
-		ServerURL: server, APIKey: testKey, LeaseDir: os.DevNull, Timeout: time.Second,
-		HTTPClient: &http.Client{Transport: &http.Transport{Proxy: http.ProxyURL(through)}},
+		ServerURL: server, APIKey: testKey, LeaseDir: os.DevNull,
+		HTTPClient: &http.Client{Transport: &http.Transport{Proxy: func(*http.Request) (*url.URL, error) {
+			time.Sleep(time.Millisecond) // a virtual clock reaches no deadline if attempts take no time
+			return through, nil
+		}}},
 	})
 	wantError(t, err, nil)
 	t.Cleanup(c.Close)
@@ -47,8 +51,10 @@ func TestAProxysRefusalEndsTheCall(t *testing.T) {
 func TestAProxyThatIsDownIsNamed(t *testing.T) {
 	proxy := httptest.NewServer(nil)
 	proxy.Close()
-	_, err := behindProxy(t, proxy.URL, "https://acme.example.com").Heartbeat(t.Context(), "lease-1", false)
-	if down, ok := errors.AsType[*ProxyError](err); !ok || down.Proxy != proxy.Listener.Addr().String() || down.Status != 0 {
-		t.Error(err)
-	}
+	synctest.Test(t, func(t *testing.T) { // the clock stands still while a connection is being refused
+		_, err := behindProxy(t, proxy.URL, "https://acme.example.com").Heartbeat(t.Context(), "lease-1", false)
+		if down, ok := errors.AsType[*ProxyError](err); !ok || down.Proxy != proxy.Listener.Addr().String() || down.Status != 0 {
+			t.Error(err)
+		}
+	})
 }

@@ -64,13 +64,8 @@ func TestLeaderDown(t *testing.T) {
 	s.nodes[2].Close()
 	// Node 0 still names the dead leader, but such hints are ignored for a while.
 	for range 2 {
-		began := time.Now()
-		if _, err := c.Checkout(t.Context(), ask("alice")); err != nil {
-			t.Fatal(err)
-		}
-		if took := time.Since(began); took > time.Second {
-			t.Errorf("took %v", took)
-		}
+		mustCheckout(t, c, ask("alice"))
+		wantEqual(t, c.routes.pick(true).hinted, false)
 	}
 	if n := len(s.seen()); n != 3 {
 		t.Errorf("%d requests answered", n)

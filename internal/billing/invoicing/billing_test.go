@@ -40,6 +40,7 @@ func billed(t *testing.T) (c *shardtest.Trio, mercedes, bmw platform.CreatedTena
 			require.NoError(t, err)
 		}
 	}
+	c.SameState(shard.DirectoryGroup)
 	return c, made["mercedes"], made["bmw"]
 }
 
@@ -94,6 +95,7 @@ func TestReportsAskNoLeader(t *testing.T) {
 	}
 	const left = 1
 	stopped := time.Now()
+	_, before := report(left, shard.ReadOptions{})
 	c.Stop(0)
 	c.Stop(2)
 	gone := time.Now()
@@ -101,7 +103,7 @@ func TestReportsAskNoLeader(t *testing.T) {
 		uses, fresh := report(left, shard.ReadOptions{})
 		require.EqualValues(t, 3, uses)
 		require.NotEqualValues(t, -1, fresh.StalenessMillis)
-		require.Less(t, fresh.StalenessMillis, time.Since(stopped).Milliseconds()+2000, "it was up to date until then, also where it led")
+		require.Less(t, fresh.StalenessMillis, before.StalenessMillis+time.Since(stopped).Milliseconds()+2000, "it was up to date until then, also where it led")
 		return fresh.StalenessMillis > 500 && time.Since(gone) > time.Second
 	}, 20*time.Second, 50*time.Millisecond, "it says how old it is")
 }

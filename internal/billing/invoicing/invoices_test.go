@@ -55,7 +55,9 @@ func newYear(t *testing.T) *year {
 }
 
 // ofYear returns a month of that year; 13 is the January after it.
-func ofYear(m time.Month) billing.Month { return billing.NewMonth(time.Now().UTC().Year()+1, m) }
+func ofYear(m time.Month) billing.Month { return billing.NewMonth(nextYear, m) }
+
+var nextYear = time.Now().UTC().Year() + 1
 
 // at sets the clock of all nodes.
 func (y *year) at(millis int64) {

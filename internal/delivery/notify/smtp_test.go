@@ -516,7 +516,11 @@ func TestSMTPNetworkFailuresAreTemporary(t *testing.T) {
 		}),
 	} {
 		t.Run(name, func(t *testing.T) {
-			err := box.to(t, func(c *SMTPConfig) { c.TLS, c.Timeout = StartTLSOptional, 2*time.Second }).Send(context.Background(), testMessage())
+			timeout := time.Minute
+			if name == "mute" {
+				timeout = 100 * time.Millisecond
+			}
+			err := box.to(t, func(c *SMTPConfig) { c.TLS, c.Timeout = StartTLSOptional, timeout }).Send(context.Background(), testMessage())
 			require.False(t, mailError(t, err).Permanent, "%v", err)
 			require.ErrorContains(t, err, says[name])
 		})

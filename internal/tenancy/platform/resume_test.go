@@ -65,6 +65,7 @@ func TestLeaderlessGroupHoldsUpNoOther(t *testing.T) {
 		return r.License.Synced == 1
 	}
 	const dead, alive = 1, 2
+	c.SameState(shard.DirectoryGroup) // a pass reads its own replica
 	without := &leaderless{Engine: c.Nodes[leader], group: dead, goOn: make(chan struct{})}
 	door := shard.New(shard.Config{Node: c.Nodes[leader], Engine: without, Domain: "example.test"})
 	done := make(chan error, 1)
@@ -167,6 +168,7 @@ func TestVendorsOfALeaderlessGroup(t *testing.T) {
 		return len(toldOf(page))
 	}
 	require.Equal(t, 8, untold())
+	c.SameState(shard.DirectoryGroup) // a pass reads its own replica
 	without := &leaderless{Engine: c.Nodes[leader], group: dead, goOn: make(chan struct{})}
 	door := shard.New(shard.Config{Node: c.Nodes[leader], Engine: without, Domain: "example.test"})
 	done := make(chan error, 1)

@@ -21,6 +21,7 @@ import (
 func TestExpiryIsMailed(t *testing.T) {
 	t.Parallel()
 	c := shardtest.New(t)
+	c.Replicas = 1 // so that the node that mails stays the leader
 	c.Start(0, 1, 2)
 	ctx, s, made := t.Context(), c.Shards[0], time.Now()
 	_, err := platform.CreateTenant(ctx, s, platform.CreateTenantRequest{ID: "mercedes"})
@@ -58,6 +59,7 @@ func TestExpiryIsMailed(t *testing.T) {
 func TestVendorsKeyIsAnnounced(t *testing.T) {
 	t.Parallel()
 	c := shardtest.New(t)
+	c.Replicas = 1 // so that the node that mails stays the leader
 	c.Start(0, 1, 2)
 	ctx, s, now, account := t.Context(), c.Shards[0], time.Now(), platform.DemoVendor.Account()
 	_, err := platform.Demo(ctx, s, "", "")
@@ -74,6 +76,7 @@ func TestVendorsKeyIsAnnounced(t *testing.T) {
 	placed, err := s.Tenant(ctx, account)
 	require.NoError(t, err)
 	group := cluster.GroupID(placed.Group)
+	c.SameState(shard.DirectoryGroup)
 	require.NoError(t, mailAllExpiring(ctx, c.Shards[c.Leader(group)], now.Add(4*day)))
 	var subjects []string
 	for _, o := range shardtest.Outbox(t, s, group) {

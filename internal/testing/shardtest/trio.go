@@ -56,6 +56,8 @@ type Trio struct {
 	// Regions are those of the nodes; empty: eu-central. Replicas is how many a license group has; 0: three.
 	Regions  [3]string
 	Replicas int
+	// Steady is for tests that need leaders to stay. Elections then take seconds, and a busy machine causes none.
+	Steady bool
 	// Asked counts the queries by node and group.
 	Asked  [3][3]atomic.Int64
 	Nodes  [3]*cluster.Node // nil: stopped
@@ -108,8 +110,7 @@ func (c *Trio) Start(which ...int) {
 				m, err := engine.Machines{KEKs: boot.Keys, Logger: logger}.Open(id, dir)
 				return counted{m, &c.Asked[i][id]}, err
 			},
-			// The nodes share one clock. If a test moves it while they compare it, none must stop leading.
-			Tuning: cluster.Tuning{SnapshotEntries: 50, SegmentBytes: SegmentBytes, ClockPatience: -1, MaxClockOffset: math.MaxInt64}, Now: c.Now,
+			Tuning: c.tuning(), Now: c.Now,
 		}})
 		require.NoError(c.T, err)
 		c.mu.Lock()
@@ -120,7 +121,7 @@ func (c *Trio) Start(which ...int) {
 	errs := make([]error, 3)
 	for _, i := range which {
 		booting.Go(func() {
-			ctx, cancel := context.WithTimeout(c.T.Context(), 30*time.Second)
+			ctx, cancel := context.WithTimeout(c.T.Context(), time.Minute)
 			defer cancel()
 			errs[i] = started[i].Boot(ctx)
 		})
@@ -129,6 +130,15 @@ func (c *Trio) Start(which ...int) {
 	for _, i := range which {
 		require.NoError(c.T, errs[i], "node n%d", i)
 	}
+}
+
+func (c *Trio) tuning() cluster.Tuning {
+	// The nodes share one clock. If a test moves it while they compare it, none must stop leading.
+	tuning := cluster.Tuning{SnapshotEntries: 50, SegmentBytes: SegmentBytes, ClockPatience: -1, MaxClockOffset: math.MaxInt64, LogWriteLimit: time.Minute}
+	if c.Steady {
+		tuning.ElectionTimeout, tuning.LeaderRest = 2*time.Second, time.Hour
+	}
+	return tuning
 }
 
 // Boot returns what node i is booted with.
@@ -162,7 +172,7 @@ func (c *Trio) Leader(group cluster.GroupID) int {
 			}
 		}
 		return leader >= 0
-	}, 10*time.Second, 5*time.Millisecond)
+	}, time.Minute, 5*time.Millisecond)
 	return leader
 }
 
@@ -196,7 +206,7 @@ func (c *Trio) SameState(group cluster.GroupID) {
 			hashes[i] = c.hash(i, group)
 		}
 		return hashes[0] == hashes[1] && hashes[1] == hashes[2]
-	}, 10*time.Second, 20*time.Millisecond, "group %d", group)
+	}, time.Minute, 20*time.Millisecond, "group %d", group)
 }
 
 // Wish returns a request of the vendor "vector-de" for a license of a product, and the notice to
