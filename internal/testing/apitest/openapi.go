@@ -95,7 +95,7 @@ var specCompiler = sync.OnceValue(func() *jsonschema.Compiler {
 		panic(err)
 	}
 	compiler := jsonschema.NewCompiler()
-	if err := compiler.AddResource("openapi.yaml", closed); err != nil {
+	if err := compiler.AddResource(specURL, closed); err != nil {
 		panic(err)
 	}
 	return compiler
@@ -103,10 +103,13 @@ var specCompiler = sync.OnceValue(func() *jsonschema.Compiler {
 
 var specCompiling sync.Mutex
 
+// specURL is absolute, because the compiler fails to resolve a relative one in a folder with a space in its path.
+const specURL = "file:///openapi.yaml"
+
 // allows checks a value against the schema p.
 func (p specPart) allows(value any) error {
 	specCompiling.Lock()
-	schema, err := specCompiler().Compile("openapi.yaml" + p.pointer)
+	schema, err := specCompiler().Compile(specURL + p.pointer)
 	specCompiling.Unlock()
 	if err != nil {
 		panic(err)
