@@ -1,9 +1,7 @@
 package cluster_test
 
 import (
-	"bytes"
 	"encoding/binary"
-	"encoding/gob"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -34,14 +32,14 @@ type toyState struct {
 
 func openToy(dir string) (*toy, error) {
 	t := &toy{dir: dir, state: toyState{Seen: map[string]int64{}}}
-	b, err := os.ReadFile(filepath.Join(dir, "state"))
+	b, err := os.ReadFile(filepath.Join(dir, "state.json"))
 	if os.IsNotExist(err) {
 		return t, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	return t, gob.NewDecoder(bytes.NewReader(b)).Decode(&t.state)
+	return t, json.Unmarshal(b, &t.state)
 }
 
 func add(id string, amount int64) []byte { return fmt.Appendf(nil, "add %s %d", id, amount) }
@@ -123,32 +121,31 @@ type toySnapshot struct {
 func (t *toy) Snapshot() (cluster.Snapshot, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var b bytes.Buffer
-	err := gob.NewEncoder(&b).Encode(t.state) // JSON would sort the ids each time
-	return toySnapshot{t, b.Bytes()}, err
+	b, err := json.Marshal(t.state)
+	return toySnapshot{t, b}, err
 }
 
 func (s toySnapshot) Persist(dir string) error {
-	if err := os.WriteFile(filepath.Join(dir, "state"), s.b, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "state.json"), s.b, 0o600); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(s.t.dir, "state"), s.b, 0o600)
+	return os.WriteFile(filepath.Join(s.t.dir, "state.json"), s.b, 0o600)
 }
 
 func (toySnapshot) Release() {}
 
 func (t *toy) Restore(dir string) error {
-	b, err := os.ReadFile(filepath.Join(dir, "state"))
+	b, err := os.ReadFile(filepath.Join(dir, "state.json"))
 	if err != nil {
 		return err
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.state = toyState{Seen: map[string]int64{}}
-	if err := gob.NewDecoder(bytes.NewReader(b)).Decode(&t.state); err != nil {
+	if err := json.Unmarshal(b, &t.state); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(t.dir, "state"), b, 0o600)
+	return os.WriteFile(filepath.Join(t.dir, "state.json"), b, 0o600)
 }
 
 func (t *toy) Close() error { return nil }
