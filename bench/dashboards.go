@@ -4,6 +4,7 @@ package bench
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -91,7 +92,7 @@ func (r *runner) dashboards(ctx context.Context) error {
 	})
 }
 
-// awaitEvents waits until the streams have received something. Their events come later than a short load ends.
+// awaitEvents waits until the streams have received an event, which can be later than a short load ends.
 func awaitEvents(ctx context.Context, told func() int64) error {
 	return await(ctx, "event on the dashboards", readyWithin, func() error {
 		if told() == 0 {
@@ -163,7 +164,7 @@ func (c *rig) logInOwner(ctx context.Context, tenant string) (string, error) {
 
 // watch opens n event streams, spread evenly over the nodes, and sends the reads that the
 // pages with these streams would send. stop ends both; told returns the number of bytes
-// received on the streams since all of them were open.
+// received on the streams since their first events.
 func (c *rig) watch(ctx context.Context, session string, n int) (stop func() error, told func() int64, err error) {
 	var sum atomic.Int64
 	var reading sync.WaitGroup
@@ -196,9 +197,11 @@ func (c *rig) watch(ctx context.Context, session string, n int) (stop func() err
 	for _, conn := range conns {
 		reading.Go(func() {
 			b := make([]byte, 16<<10)
-			for {
+			for told := false; ; {
 				n, err := conn.Read(b)
-				sum.Add(int64(n))
+				if told = told || bytes.Contains(b[:n], []byte("event:")); told {
+					sum.Add(int64(n))
+				}
 				if err != nil {
 					return
 				}

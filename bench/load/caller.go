@@ -41,7 +41,7 @@ type worker struct {
 	_    [64]byte // padding, since done is read by another core
 }
 
-// window is the measured part of a run. If the system stalls for all of it, it lasts until the first answer.
+// window is the measured part of a run. It is extended until one operation that started in it has ended.
 type window struct {
 	from, to time.Time
 	// began is set once the CPU times at the start have been read.

@@ -124,6 +124,7 @@ func dismiss(workers []*worker) error {
 type usage struct {
 	servers, client, machine float64
 	operations               int64
+	over                     time.Duration // between the two readings
 }
 
 // drive runs the workers through warm-up and measurement. took is the time from the start
@@ -164,12 +165,13 @@ func watch(ctx context.Context, workers []*worker, o *Options, span *window, idl
 	tick := time.NewTicker(progressEvery)
 	defer tick.Stop()
 	var before usage
+	var read time.Time
 	var finish <-chan time.Time
 	begin := time.After(time.Until(span.from))
 	for {
 		select {
 		case <-begin:
-			before = used(workers, o)
+			before, read = used(workers, o), time.Now()
 			span.began.Store(true)
 			finish = time.After(time.Until(span.to))
 			if o.Measuring != nil {
@@ -183,7 +185,7 @@ func watch(ctx context.Context, workers []*worker, o *Options, span *window, idl
 			tell(workers, o, start)
 			return usage{
 				after.servers - before.servers, after.client - before.client, after.machine - before.machine,
-				after.operations - before.operations,
+				after.operations - before.operations, time.Since(read),
 			}
 		case <-tick.C:
 			tell(workers, o, start)
@@ -243,7 +245,7 @@ func gather(r *Result, workers []*worker, used usage, took, window time.Duration
 	r.Latency = latencyOf(all)
 	r.Seconds = took.Seconds()
 	r.OpsPerSecond = float64(r.Operations) / r.Seconds
-	r.OthersCPU = max(0, used.machine-used.servers-used.client) / window.Seconds()
+	r.OthersCPU = max(0, used.machine-used.servers-used.client) / max(window, used.over).Seconds()
 	if used.operations > 0 {
 		r.ServerCPU = used.servers * 1e5 / float64(used.operations)
 		r.ClientCPU = used.client * 1e5 / float64(used.operations)
