@@ -15,12 +15,11 @@ import (
 // skewed is a rig whose nodes' wall clocks can be set.
 type skewed struct {
 	*rig
-	by    map[string]*atomic.Int64
-	began time.Time
+	by map[string]*atomic.Int64
 }
 
 func newSkewed(t *testing.T) *skewed {
-	s := &skewed{newRig(t, 3), map[string]*atomic.Int64{}, time.Now()}
+	s := &skewed{newRig(t, 3), map[string]*atomic.Int64{}}
 	for _, name := range s.names {
 		s.by[name] = new(atomic.Int64)
 	}
@@ -34,8 +33,10 @@ func newSkewed(t *testing.T) *skewed {
 // rightTime requires that every entry's time is one that a correct clock has shown.
 func (s *skewed) rightTime() {
 	s.t.Helper()
+	before := time.Now()
+	s.propose("n2", 1, add("now", 0))
 	stamp := time.UnixMilli(s.state("n2", 1).Clock)
-	require.WithinRange(s.t, stamp, s.began.Add(-time.Second), time.Now().Add(time.Second))
+	require.WithinRange(s.t, stamp, before.Add(-time.Second), time.Now().Add(time.Second))
 }
 
 func TestNodeWithAWrongClockNeitherStampsNorLeads(t *testing.T) {
