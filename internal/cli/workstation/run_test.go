@@ -218,16 +218,18 @@ func TestRunTellsWhyNoServerAnswers(t *testing.T) {
 	gone := clitest.FreeAddress(t)
 	t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
 	exitCodes := map[string]string{
-		"run --product p --timeout 2s -- true": "69", "checkout --product p --timeout 2s": "69", "leases --timeout 2s": "69",
-		"return lease-1 --timeout 2s": "1", // as if one of several can't be returned
+		"run --product p --timeout %s -- true": "69", "checkout --product p --timeout %s": "69", "leases --timeout %s": "69",
+		"return lease-1 --timeout %s": "1", // as if one of several can't be returned
 	}
+	// An untrusted certificate ends a call, however long the handshake takes. A closed port is tried until the timeout.
+	timeouts := map[string]string{server.URL: "1m", "http://" + gone: "2s"}
 	for address, want := range map[string]string{server.URL: "--ca-file", "http://" + gone: "connection refused: nothing listens at " + gone} {
 		t.Setenv("LICENSE_SERVER_URL", address)
 		outcomes := map[string]chan string{}
-		for line := range exitCodes { // each waits for its timeout
+		for line := range exitCodes {
 			outcome := make(chan string, 1)
 			outcomes[line] = outcome
-			go func() { outcome <- clitest.Said(t, line) }()
+			go func() { outcome <- clitest.Said(t, fmt.Sprintf(line, timeouts[address])) }()
 		}
 		for line, code := range exitCodes {
 			told := <-outcomes[line]

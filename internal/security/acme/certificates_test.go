@@ -20,7 +20,7 @@ func TestHosts(t *testing.T) {
 	t.Parallel()
 	addr := freeAddr(t)
 	server := acmetest.New(t, acmetest.NewDNS(t, "example.test", "127.0.0.1"), addr.Port, 20*time.Second)
-	trio := startTrio(t, nil)
+	trio := startTrio(t)
 	hosts := &served{}
 	hosts.set("licenses.vector.test", true)
 	hosts.set("n1.example.test", true)
@@ -65,7 +65,7 @@ func TestWildcard(t *testing.T) {
 	server := acmetest.New(t, dns, addr.Port, 24*time.Hour)
 	hosts := &served{}
 	hosts.set("licenses.vector.test", true)
-	trio := startTrio(t, nil)
+	trio := startTrio(t)
 	key, err := ParseTSIGKey(acmetest.TSIGKey)
 	require.NoError(t, err)
 	leader := trio.Leader(shard.DirectoryGroup)
@@ -109,7 +109,7 @@ func TestDelegatedChallengeBehindAProxy(t *testing.T) {
 	key, err := ParseTSIGKey(acmetest.TSIGKey)
 	require.NoError(t, err)
 	p := open(t, addr, Config{
-		Shard: startTrio(t, nil).Shards[0], Keys: kek(t, 1), Serves: new(served).has, Directory: server.URL, CAs: certs(t, server.CAFile),
+		Shard: startTrio(t).Shards[0], Keys: kek(t, 1), Serves: new(served).has, Directory: server.URL, CAs: certs(t, server.CAFile),
 		DNS:   &DNS{Server: dns.Addr, Key: key, Alias: "Licenses.challenges.test."},
 		Proxy: http.ProxyURL(&url.URL{Scheme: "http", Host: proxy.Listener.Addr().String(), User: url.UserPassword(proxytest.User, proxytest.Password)}),
 	})
@@ -130,7 +130,7 @@ func TestFailuresAreTold(t *testing.T) {
 	hosts := &served{}
 	hosts.set("failing.vector.test", true)
 	p := open(t, addr, Config{
-		Shard: startTrio(t, nil).Shards[0], Keys: kek(t, 1), Serves: hosts.has, Directory: server.URL, CAs: certs(t, server.CAFile),
+		Shard: startTrio(t).Shards[0], Keys: kek(t, 1), Serves: hosts.has, Directory: server.URL, CAs: certs(t, server.CAFile),
 		CheckEvery: 200 * time.Millisecond,
 	})
 	shown, err := p.shows("failing.vector.test")

@@ -46,7 +46,7 @@ func TestHostVisitedWithoutALeader(t *testing.T) {
 	t.Parallel()
 	addr := freeAddr(t)
 	server := acmetest.New(t, acmetest.NewDNS(t, "example.test", "127.0.0.1"), addr.Port, 24*time.Hour)
-	trio := startTrio(t, nil)
+	trio := startTrio(t)
 	hosts := &served{}
 	hosts.set("mercedes.example.test", true)
 	p := open(t, addr, Config{Shard: trio.Shards[0], Keys: kek(t, 1), Serves: hosts.has, Directory: server.URL, CAs: certs(t, server.CAFile)})
@@ -66,7 +66,7 @@ func TestVisitorsDontWaitForFailedOrders(t *testing.T) {
 	server := acmetest.New(t, acmetest.NewDNS(t, "example.test"), addr.Port, 24*time.Hour)
 	hosts := &served{}
 	hosts.set("failing.vector.test", true)
-	trio := startTrio(t, nil)
+	trio := startTrio(t)
 	cfg := Config{Keys: kek(t, 1), Serves: hosts.has, Directory: server.URL, CAs: certs(t, server.CAFile), Shard: trio.Shards[0]}
 	one := open(t, addr, cfg)
 	cfg.Shard = trio.Shards[1]

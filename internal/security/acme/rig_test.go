@@ -126,10 +126,9 @@ func freeAddr(t *testing.T) *net.TCPAddr {
 	return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: number}
 }
 
-func startTrio(t *testing.T, now func() time.Time) *shardtest.Trio {
+func startTrio(t *testing.T) *shardtest.Trio {
 	t.Helper()
 	c := shardtest.New(t)
-	c.Now = now
 	c.Start(0, 1, 2)
 	return c
 }

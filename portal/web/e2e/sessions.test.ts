@@ -192,12 +192,13 @@ test('an operator’s old token does not stand in the way of a new one', async (
   const { context, page } = await openPage(browser);
   const { nodes, admin_token } = cluster.ready;
   const admin = nodes[0]?.admin ?? '';
-  await page.goto(`${admin}/login`);
-  await page.evaluate(() => sessionStorage.setItem('cloudlicenses.operator', 'of a cluster that is no more'));
+  await page.addInitScript(() => {
+    sessionStorage['cloudlicenses.operator'] ??= 'of a cluster that is no more';
+  });
   // The old token is refused only after the new one was accepted.
   const held: Route[] = [];
   await page.route('**/v1/cluster', (route) => (route.request().headers()['authorization']?.endsWith('no more') === true ? held.push(route) : route.continue()));
-  await page.reload();
+  await page.goto(`${admin}/login`);
   const old = await until('the old token to be checked', () => held[0]);
   await page.getByLabel('Operator token').fill(admin_token);
   await page.keyboard.press('Enter');
