@@ -29,6 +29,8 @@ type Config struct {
 	RaftAddr string
 	// GossipAddr is memberlist's listen address (TCP and UDP), host:port.
 	GossipAddr string
+	// AdvertiseRaft and AdvertiseGossip are where other nodes reach those two, host:port; empty: at the bound addresses.
+	AdvertiseRaft, AdvertiseGossip string
 	// Join lists gossip addresses of the cluster. It may include the node's own.
 	Join []string
 	// BootstrapExpect is how many nodes must have met before they form a cluster; 0: wait to

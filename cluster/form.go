@@ -218,7 +218,7 @@ func (n *Node) admitted(ctx context.Context) error {
 
 // rejoin has the leaders of this node's groups add it as a learner.
 func (n *Node) rejoin(ctx context.Context, p *placement) error {
-	request, err := json.Marshal(rejoinRequest{n.cfg.NodeID, n.port.listener.Addr().String()})
+	request, err := json.Marshal(rejoinRequest{n.cfg.NodeID, n.RaftAddr()})
 	if err != nil {
 		return err
 	}
@@ -321,7 +321,7 @@ func (n *Node) coordinate(ctx context.Context) error {
 		n.mu.Unlock()
 		return nil
 	}
-	nodes := map[string]string{n.cfg.NodeID: n.port.listener.Addr().String()}
+	nodes := map[string]string{n.cfg.NodeID: n.RaftAddr()}
 	peers := map[string]*peer{}
 	lowest := true
 	for id, m := range n.members {
@@ -390,7 +390,7 @@ func (n *Node) promise(b []byte) error {
 		return errors.New("already in a cluster")
 	case n.promised != "" && n.promised != p.ID && now.Before(n.promisedUntil):
 		return errors.New("promised to another coordinator")
-	case p.Nodes[n.cfg.NodeID] != n.port.listener.Addr().String():
+	case p.Nodes[n.cfg.NodeID] != n.RaftAddr():
 		return errors.New("known by another address")
 	}
 	// The promise must be durable before it counts: a founder that restarts must remember it.

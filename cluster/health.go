@@ -48,7 +48,7 @@ func (n *Node) CheckRoutes() error {
 func (n *Node) findCutRoute(ctx context.Context) error {
 	answers := n.askStatus(ctx)
 	for _, g := range n.mergeStatus(answers) {
-		if g.ID == 0 || g.Leader == "" || g.Leader == n.cfg.NodeID || n.metaOf(g.Leader).Region != n.cfg.Region {
+		if g.ID == 0 || g.Leader == "" || g.Leader == n.cfg.NodeID || n.metaOf(g.Leader).Region != n.Region() {
 			continue
 		}
 		unheard := n.LeaderOf(g.ID) == "" && replicasOf(answers, g.ID)[g.Leader].Leader == g.Leader

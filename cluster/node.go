@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -85,20 +86,6 @@ func (t *Tuning) defaults() {
 			return socket.Direct(conn), err
 		}
 	}
-}
-
-// identity ties a data folder to one node of one cluster.
-type identity struct {
-	NodeID    string `json:"node_id"`
-	ClusterID string `json:"cluster_id,omitempty"`
-	// HoldFormat is the format that the cluster is to keep; 0: none.
-	HoldFormat uint8 `json:"hold_format,omitempty"`
-	// Succeeds is the cluster whose state this one took over, until the state says so itself.
-	Succeeds string `json:"succeeds,omitempty"`
-	// Origin says more about that state.
-	Origin *Origin `json:"origin,omitempty"`
-	// Incarnation numbers the data folders that a node has had; 0: the first, or it is not known.
-	Incarnation uint32 `json:"incarnation,omitempty"`
 }
 
 // Node is one member of the cluster, with its replicas.
@@ -387,92 +374,6 @@ func (n *Node) Leads(id GroupID) bool {
 	return g != nil && g.isLeader()
 }
 
-// ClusterID returns the id of the cluster this node belongs to; empty: none yet.
-func (n *Node) ClusterID() string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.identity.ClusterID
-}
-
-// AdoptClusterID permanently ties the data folder to a cluster. From then on nodes of other
-// clusters are refused.
-func (n *Node) AdoptClusterID(id string) error {
-	n.mu.Lock()
-	own := n.identity.ClusterID
-	if own == "" {
-		next := n.identity
-		next.ClusterID = id
-		if err := n.storeIdentity(next); err != nil {
-			n.mu.Unlock()
-			return err
-		}
-		n.identity = next
-	}
-	n.mu.Unlock()
-	if own != "" && own != id {
-		return fmt.Errorf("data folder %s belongs to cluster %s, this cluster is %s", n.cfg.DataDir, own, id)
-	}
-	n.tellMeta()
-	return nil
-}
-
-// Succeeds returns the id of an earlier cluster while this node has its state and no other node may join;
-// empty: none.
-func (n *Node) Succeeds() string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.identity.Succeeds
-}
-
-// Succeeded opens this node to others, once the state belongs to the new cluster.
-func (n *Node) Succeeded() error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	next := n.identity
-	next.Succeeds, next.Origin = "", nil
-	if err := n.storeIdentity(next); err != nil {
-		return err
-	}
-	n.identity = next
-	return nil
-}
-
-func (n *Node) loadIdentity() error {
-	path := filepath.Join(n.cfg.DataDir, "node.json")
-	b, err := os.ReadFile(path)
-	if errors.Is(err, os.ErrNotExist) {
-		if _, err := os.Stat(filepath.Join(n.cfg.DataDir, unfinishedFile)); err == nil {
-			return fmt.Errorf("the data folder %s has an unfinished restore: empty it and restore again", n.cfg.DataDir)
-		}
-		for _, name := range []string{"placement.json", "promise", "log"} {
-			if _, err := os.Stat(filepath.Join(n.cfg.DataDir, name)); err == nil {
-				return fmt.Errorf("%s is missing, but the folder has been in use: write {\"node_id\": \"<the id of the node it belongs to>\"} into it", path)
-			}
-		}
-		n.identity = identity{NodeID: n.cfg.NodeID}
-		return n.storeIdentity(n.identity)
-	}
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(b, &n.identity); err != nil || n.identity.NodeID == "" {
-		return fmt.Errorf("%s is damaged: write {\"node_id\": \"<this node's id>\"} into it", path)
-	}
-	if n.identity.NodeID != n.cfg.NodeID {
-		return fmt.Errorf("data folder %s belongs to node %q: start it with --node-id %s, or give node %q a folder of its own",
-			n.cfg.DataDir, n.identity.NodeID, n.identity.NodeID, n.cfg.NodeID)
-	}
-	return nil
-}
-
-func (n *Node) storeIdentity(id identity) error {
-	b, err := json.Marshal(id)
-	if err != nil {
-		return err
-	}
-	return raftlog.WriteFile(filepath.Join(n.cfg.DataDir, "node.json"), b)
-}
-
 // ServerAddr implements raft.ServerAddressProvider. A node's address is the one gossip
 // currently reports, or, until gossip reports one, its address when the cluster was formed. An unknown
 // one is empty, and no error: Raft would then call the address in its configuration, whoever has that now.
@@ -492,10 +393,10 @@ func (n *Node) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	return nodeAddress(node, n.placed.Nodes[node]), nil
 }
 
-// RaftAddr returns the bound address of the cluster port.
-func (n *Node) RaftAddr() string { return n.port.listener.Addr().String() }
+// RaftAddr returns where other nodes reach the cluster port.
+func (n *Node) RaftAddr() string { return cmp.Or(n.cfg.AdvertiseRaft, n.port.listener.Addr().String()) }
 
-// GossipAddr returns the bound gossip address.
+// GossipAddr returns where other nodes reach this one by gossip.
 func (n *Node) GossipAddr() string { return n.gossipAddr }
 
 // setPlaced puts a placement into use. The caller holds n.mu or is the only goroutine.

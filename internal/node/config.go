@@ -37,6 +37,8 @@ type Config struct {
 	// same on all nodes; empty means EdgeURL.
 	ReplyURL             string
 	RaftAddr, GossipAddr string
+	AdvertiseRaft        string // empty: RaftAddr
+	AdvertiseGossip      string // empty: GossipAddr
 	Join                 []string
 	BootstrapExpect      int
 	Groups, Replicas     int

@@ -95,7 +95,7 @@ func Start(cfg Config) (*Node, error) {
 	n.Engine, err = engine.Start(engine.Config{
 		Config: cluster.Config{
 			NodeID: cfg.ID, DataDir: cfg.DataDir, MinFreeDisk: cfg.MinFreeDisk,
-			RaftAddr: cfg.RaftAddr, GossipAddr: cfg.GossipAddr,
+			RaftAddr: cfg.RaftAddr, GossipAddr: cfg.GossipAddr, AdvertiseRaft: cfg.AdvertiseRaft, AdvertiseGossip: cfg.AdvertiseGossip,
 			Join: cfg.Join, BootstrapExpect: cfg.BootstrapExpect,
 			Groups: cfg.Groups, Replicas: cfg.Replicas,
 			Region: cfg.Region, Zone: cfg.Zone, Version: cfg.Version,

@@ -47,7 +47,7 @@ func Start(cfg Config) (*Engine, error) {
 		return nil, err
 	}
 	e := &Engine{boot: shard.BootConfig{
-		Keys: cfg.KEKs, Region: cfg.Region, Domain: cfg.Domain, DataDir: cfg.DataDir, AdminTokenFile: cfg.AdminTokenFile,
+		Keys: cfg.KEKs, Domain: cfg.Domain, DataDir: cfg.DataDir, AdminTokenFile: cfg.AdminTokenFile,
 	}}
 	logger := cfg.Logger.With("node", cfg.NodeID) // package cluster adds the ID itself
 	cfg.Format = cmp.Or(cfg.Format, uint8(fsm.LatestFormat))
@@ -74,6 +74,7 @@ func Start(cfg Config) (*Engine, error) {
 	if e.Node, err = cluster.Start(cfg.Config); err != nil {
 		return nil, err
 	}
+	e.boot.Region = e.Node.Region()
 	e.Shard = shard.New(shard.Config{
 		Node: e.Node, Domain: cfg.Domain, Logger: logger, Now: cfg.Now, TenantURL: cfg.TenantURL, VendorsURL: cfg.VendorsURL,
 	})
