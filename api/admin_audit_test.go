@@ -74,6 +74,7 @@ func TestOperatorsAudit(t *testing.T) {
 		{"POST /v1/tenants/{tenant}/move", `{}`, 422, ""},
 		{"DELETE /v1/tenants/{tenant}/move", ``, 200, "tenant.cancel_move TENANT"},
 		{"POST /v1/groups", `{"region":"moon"}`, 409, "cluster.add_group region=moon region_unavailable"},
+		{"POST /v1/cluster/rename-region", `{"from":"moon","to":"mars"}`, 404, "cluster.rename_region from=moon to=mars not_found"},
 		{"POST /v1/tenants/{tenant}/deletion", `{"grace_seconds":3600}`, 202, "tenant.delete TENANT grace=1h0m0s"},
 		{"DELETE /v1/tenants/{tenant}/deletion", ``, 200, "tenant.keep TENANT"},
 		{"POST /v1/tokens", `{"name":"TOKEN","scope":"read"}`, 201, "token.create TOKEN scope=read"},

@@ -108,6 +108,7 @@ func routeCalls(t *testing.T) (calls []routeCall) {
 	add("", admin, always(`{}`), 200, "POST /v1/cluster/rebalance")
 	add("", admin, always(`{"cancel":true}`), 200, "POST /v1/cluster/drain")
 	add("", admin, always(`{"id":1}`), 202, "POST /v1/groups")
+	add("", admin, always(`{"from":"eu-central","to":"eu-central"}`), 200, "POST /v1/cluster/rename-region")
 	add("", admin, none, 200, "DELETE /v1/tenants/{tenant}/move")
 	add("", admin, none, 200, "GET /v1/cluster/placement", "GET /v1/groups/{group}/tenants", "GET /v1/groups/{group}/dead-mails",
 		"GET /v1/vendors", "GET /v1/vendors/{vendor}", "GET /v1/tenants", "GET /v1/tenants/{tenant}", "GET /v1/tokens", "GET /v1/audit",

@@ -28,6 +28,11 @@ type identity struct {
 	FormerRegions []string `json:"former_regions,omitempty"`
 }
 
+const regionRenamed = "this node's region has been renamed: update --region"
+
+// ID returns this node's id.
+func (n *Node) ID() string { return n.cfg.NodeID }
+
 // ClusterID returns the id of the cluster this node belongs to; empty: none yet.
 func (n *Node) ClusterID() string {
 	n.mu.Lock()
@@ -87,7 +92,7 @@ func (n *Node) loadIdentity() (err error) {
 		return n.storeIdentity(n.identity)
 	}
 	if n.identity.Region != n.cfg.Region {
-		n.log.Warn("this node's region has been renamed: update --region", "from", n.cfg.Region, "to", n.identity.Region)
+		n.log.Warn(regionRenamed, "from", n.cfg.Region, "to", n.identity.Region)
 	}
 	return nil
 }
@@ -149,6 +154,9 @@ func (n *Node) RenameRegion(to string) error {
 		n.identity = next
 	}
 	n.mu.Unlock()
+	if err == nil && to != n.cfg.Region {
+		n.log.Warn(regionRenamed, "from", n.cfg.Region, "to", to)
+	}
 	n.tellMeta()
 	return err
 }

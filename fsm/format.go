@@ -65,7 +65,8 @@ const (
 	//	   a successor or add-on inherits weights and attributes; a watch can be for a product with a weight
 	//	   ranges of versions can compare as decimals
 	//	   tenants are mailed what expires, and licenses that are unusable; free seats are those of the reader; invitations name a plan
-	LatestFormat Format = 3
+	//	4: regions can be renamed
+	LatestFormat Format = 4
 )
 
 // ErrNewer means that something is of a later format than this release knows.

@@ -3,6 +3,7 @@ package shard
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -52,7 +53,7 @@ func (s *Shard) followPlacement(ctx context.Context) error {
 		return err
 	}
 	if s.record.Store(&r.Init); r.Init.Revision <= s.node.Revision() {
-		return nil
+		return s.followRenames(ctx, &r.Init)
 	}
 	to := cluster.Placement{Revision: r.Init.Revision, Groups: placedNow(&r.Init, r.Init.Directory), Folders: map[string]cluster.Folder{}}
 	to.Founders = map[cluster.GroupID]map[string]uint32{}
@@ -66,7 +67,7 @@ func (s *Shard) followPlacement(ctx context.Context) error {
 	for _, n := range r.Init.Nodes {
 		to.Folders[n.ID] = cluster.Folder{Incarnation: n.Incarnation, Leaves: n.State == directory.NodeLeaves, Gone: n.State == directory.NodeGone}
 	}
-	return s.node.Place(to)
+	return errors.Join(s.node.Place(to), s.followRenames(ctx, &r.Init))
 }
 
 // tendMembers does what nobody has to ask for.
@@ -136,7 +137,7 @@ func (s *Shard) members(ctx context.Context) (*membership, error) {
 	}
 	m.placed = placedNow(&r.Init, voters)
 	m.planner.asked = int(r.Init.Replicas)
-	members := s.node.Members()
+	members := s.nodesBy(&r.Init)
 	for _, n := range members {
 		switch r.Init.Node(n.ID).State {
 		case directory.NodeLeaves:

@@ -12,7 +12,7 @@ import (
 // GroupsWithin returns, in order, the license groups of a region whose replicas are all in it. A
 // replica whose region is unknown counts as outside.
 func (s *Shard) GroupsWithin(region string) []uint32 {
-	within := groupsWithin(region, s.node.Placement(), s.node.Members())
+	within := groupsWithin(region, s.node.Placement(), s.nodes())
 	for _, g := range s.groups() {
 		if g.Region != region { // it is away from home
 			within = slices.DeleteFunc(within, func(id uint32) bool { return id == g.ID })
@@ -55,7 +55,7 @@ func (s *Shard) Outside(ctx context.Context, region string) (outside []uint32) {
 	if len(groups) == 0 || s.Format() < outsideFormat {
 		return nil
 	}
-	members := s.node.Members()
+	members := s.nodes()
 	if !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.Region != region }) {
 		return nil
 	}
@@ -84,10 +84,15 @@ func (s *Shard) Outside(ctx context.Context, region string) (outside []uint32) {
 // outsideFormat is the first format in which the directory can be told of those groups.
 const outsideFormat = 3
 
-// Guests returns the groups of other regions that this node has on its disk, except for stretched ones.
+// Guests returns the groups of other regions that this node has on its disk, except for stretched ones
+// that are not wholly in this region.
 func (s *Shard) Guests() (guests []directory.Group) {
+	own := s.Region()
 	for _, g := range s.groups() {
-		if own := s.Region(); own != "" && g.Region != own && s.node.Stores(cluster.GroupID(g.ID)) && !stretched(&g, s.node.Members()) {
+		if own == "" || g.Region == own || !s.node.Stores(cluster.GroupID(g.ID)) {
+			continue
+		}
+		if !stretched(&g, s.nodes()) || slices.Contains(groupsWithin(own, s.node.Placement(), s.nodes()), g.ID) {
 			guests = append(guests, g)
 		}
 	}
@@ -97,7 +102,7 @@ func (s *Shard) Guests() (guests []directory.Group) {
 // Regions returns the regions in which accounts can sign up: this node's first, then by name.
 func (s *Shard) Regions() []string {
 	regions := []string{}
-	for _, m := range s.node.Members() {
+	for _, m := range s.nodes() {
 		if m.Region != "" && !slices.Contains(regions, m.Region) && len(s.GroupsWithin(m.Region)) > 0 {
 			regions = append(regions, m.Region)
 		}
@@ -128,7 +133,7 @@ func groupsWithin(region string, placement map[cluster.GroupID][]string, members
 // Within reports whether a license group is among GroupsWithin, and has no replica elsewhere that is still
 // to move away.
 func (s *Shard) Within(ctx context.Context, group uint32, region string) bool {
-	members := s.node.Members()
+	members := s.nodes()
 	outside := func(r cluster.ReplicaStatus) bool {
 		return !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.ID == r.Node && m.Region == region })
 	}
@@ -140,7 +145,7 @@ func (s *Shard) Within(ctx context.Context, group uint32, region string) bool {
 // Spans reports whether a license group is known to have a replica outside a region.
 func (s *Shard) Spans(group uint32, region string) bool {
 	nodes := s.node.Placement()[cluster.GroupID(group)]
-	return slices.ContainsFunc(s.node.Members(), func(m cluster.Member) bool { return m.Region != region && slices.Contains(nodes, m.ID) })
+	return slices.ContainsFunc(s.nodes(), func(m cluster.Member) bool { return m.Region != region && slices.Contains(nodes, m.ID) })
 }
 
 // LicenseGroups returns all groups but the directory, in order.

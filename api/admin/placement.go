@@ -95,6 +95,30 @@ func (c *Call) addGroup() error {
 	}{added.ID, added.Region, added.Nodes})
 }
 
+// renameRegion handles POST /v1/cluster/rename-region.
+func (c *Call) renameRegion() error {
+	var body struct {
+		From string `json:"from"`
+		To   string `json:"to"`
+	}
+	if err := c.decode(&body); err != nil {
+		return err
+	}
+	if body.From == "" || utf8.RuneCountInString(body.From) > core.MaxUserLength { // --region takes more than ids
+		return problem.InvalidMember("/from", "must be a region, such as eu-central")
+	}
+	if core.ValidateID(body.To) != nil {
+		return problem.InvalidMember("/to", "must be a region, such as eu-central")
+	}
+	err := c.Logged("cluster.rename_region", changed("", "from", body.From, "to", body.To), func() error {
+		return c.server.shard.RenameRegion(c.R.Context(), body.From, body.To)
+	})
+	if err != nil {
+		return err
+	}
+	return c.Reply(http.StatusOK, body)
+}
+
 // moveTenant handles POST /v1/tenants/{tenant}/move.
 func (c *Call) moveTenant() error {
 	var body struct {

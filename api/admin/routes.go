@@ -21,6 +21,7 @@ func clusterRoutes() []Route {
 		{patternRemove, false, (*Call).removeNode},
 		{"GET /v1/cluster/placement", false, (*Call).placement},
 		{"POST /v1/groups", false, (*Call).addGroup},
+		{"POST /v1/cluster/rename-region", false, (*Call).renameRegion},
 		{patternBackup, false, (*Call).backup},
 		{"POST /v1/cluster/signing-keys", false, (*Call).rotateSigningKey},
 		{"POST /v1/cluster/root-keys", false, (*Call).rotateRootKey},

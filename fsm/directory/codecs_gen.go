@@ -2968,8 +2968,8 @@ func (z *Group) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Init) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 15
-	o = append(o, 0x9f)
+	// array header, size 16
+	o = append(o, 0xdc, 0x0, 0x10)
 	o = msgp.AppendString(o, z.ClusterID)
 	o = msgp.AppendString(o, z.Domain)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Groups)))
@@ -3012,6 +3012,14 @@ func (z *Init) MarshalMsg(b []byte) (o []byte, err error) {
 		o = msgp.AppendString(o, z.Expected[za0005])
 	}
 	o = msgp.AppendInt64(o, z.Replicas)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Renames)))
+	for za0006 := range z.Renames {
+		o, err = z.Renames[za0006].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Renames", za0006)
+			return
+		}
+	}
 	return
 }
 
@@ -3311,6 +3319,31 @@ func (z *Init) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0011 uint32
+		zb0011, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Renames")
+			return
+		}
+		if zb0011 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Renames) >= int(zb0011) {
+			z.Renames = (z.Renames)[:zb0011]
+		} else {
+			z.Renames = make([]Rename, zb0011)
+		}
+		for za0006 := range z.Renames {
+			bts, err = z.Renames[za0006].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Renames", za0006)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3325,7 +3358,7 @@ func (z *Init) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Init) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.ClusterID) + msgp.StringPrefixSize + len(z.Domain) + msgp.ArrayHeaderSize
+	s = 3 + msgp.StringPrefixSize + len(z.ClusterID) + msgp.StringPrefixSize + len(z.Domain) + msgp.ArrayHeaderSize
 	for za0001 := range z.Groups {
 		s += z.Groups[za0001].Msgsize()
 	}
@@ -3345,7 +3378,10 @@ func (z *Init) Msgsize() (s int) {
 	for za0005 := range z.Expected {
 		s += msgp.StringPrefixSize + len(z.Expected[za0005])
 	}
-	s += msgp.Int64Size
+	s += msgp.Int64Size + msgp.ArrayHeaderSize
+	for za0006 := range z.Renames {
+		s += z.Renames[za0006].Msgsize()
+	}
 	return
 }
 
@@ -7055,6 +7091,119 @@ func (z *RegistrationStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z RegistrationStatus) Msgsize() (s int) {
 	s = msgp.StringPrefixSize + len(string(z))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Rename) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, z.From)
+	o = msgp.AppendString(o, z.To)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Exempt)))
+	for za0001 := range z.Exempt {
+		o = msgp.AppendString(o, z.Exempt[za0001])
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Rename) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.From, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "From")
+		return
+	}
+	z.To, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "To")
+		return
+	}
+	var zb0002 uint32
+	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Exempt")
+		return
+	}
+	if zb0002 > zf95c3605limitArrays {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	if cap(z.Exempt) >= int(zb0002) {
+		z.Exempt = (z.Exempt)[:zb0002]
+	} else {
+		z.Exempt = make([]string, zb0002)
+	}
+	for za0001 := range z.Exempt {
+		z.Exempt[za0001], bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Exempt", za0001)
+			return
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Rename) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.From) + msgp.StringPrefixSize + len(z.To) + msgp.ArrayHeaderSize
+	for za0001 := range z.Exempt {
+		s += msgp.StringPrefixSize + len(z.Exempt[za0001])
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z RenameRegion) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendString(o, z.From)
+	o = msgp.AppendString(o, z.To)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *RenameRegion) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	z.From, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "From")
+		return
+	}
+	z.To, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "To")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z RenameRegion) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.From) + msgp.StringPrefixSize + len(z.To)
 	return
 }
 

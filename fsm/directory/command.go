@@ -88,6 +88,8 @@ type Init struct {
 	// Expected lists the nodes that the restore named, and Replicas is how many of them it asked to hold each group.
 	Expected []string `since:"3"`
 	Replicas int64    `since:"3"`
+	// Renames are those of regions, oldest first.
+	Renames []Rename `since:"4"`
 }
 
 // Group is a license group with its placement.

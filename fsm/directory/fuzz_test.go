@@ -48,6 +48,7 @@ func commandSamples() [][]byte {
 		command(OpMoveTenant.Op, &MoveTenant{ID: "acme", To: 2}),
 		command(OpAdvanceMove.Op, &AdvanceMove{ID: "acme", Epoch: 1, Stage: MoveCopying, Copied: true}),
 		command(OpAddGroup.Op, &AddGroup{Group: Group{ID: 4, Region: "eu", Nodes: []string{"n1"}}}),
+		command(OpRenameRegion.Op, &RenameRegion{From: "eu", To: "europe"}),
 		command(OpSucceed.Op, &SucceedCluster{From: "c1", ClusterID: "c2", Secrets: []byte{1}, Groups: twoRegions().Groups}),
 	}
 	r := rand.New(rand.NewPCG(1, 1))

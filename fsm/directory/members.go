@@ -170,6 +170,7 @@ func (s *state) admitNode(c *AdmitNode) *Admitted {
 	if admitted.State == NodeGone {
 		admitted.State = NodeStays
 	}
+	s.exemptFromRenames(c.ID)
 	s.putNode(admitted)
 	return &Admitted{Incarnation: admitted.Incarnation}
 }

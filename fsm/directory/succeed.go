@@ -37,7 +37,7 @@ func (s *state) succeed(c *SucceedCluster) *Ack {
 	next := *s.cluster
 	next.ClusterID, next.Secrets, next.Groups = c.ClusterID, c.Secrets, c.Groups
 	next.RestoredMillis, next.AsOfMillis, next.Expected, next.Replicas = c.RestoredMillis, c.AsOfMillis, c.Expected, c.Replicas
-	next.Directory, next.Nodes = nil, nil // as the one node has them that the new cluster begins with
+	next.Directory, next.Nodes, next.Renames = nil, nil, nil // as the one node has them that the new cluster begins with
 	s.replaceCluster(&next)
 	s.reviseAll()
 	if c.RestoredMillis != 0 {

@@ -110,6 +110,7 @@ const (
 	WhyVendorMissing       Why = "vendor_missing"
 	WhyNoNode              Why = "no_node"             // its id
 	WhyNoGroup             Why = "no_group"            // its id
+	WhyNoRegion            Why = "no_region"           // its name
 	WhyRegionWithoutNode   Why = "region_without_node" // the region
 	WhyNodesAway           Why = "nodes_away"          // how many replicas a new group would have, and the nodes
 	WhyCustomerMissing     Why = "customer_missing"
@@ -156,7 +157,9 @@ const (
 	WhyProductExists      Why = "product_exists"
 	WhyKeyExists          Why = "key_exists" // its id
 	WhySecondFactorExists Why = "second_factor_exists"
-	WhyClusterExists      Why = "cluster_exists" // its id
+	WhyClusterExists      Why = "cluster_exists"      // its id
+	WhyRegionsHaveGroups  Why = "regions_have_groups" // the two
+	WhyRegionNameTaken    Why = "region_name_taken"   // the name, and the region that had it
 	WhyPlacementChanged   Why = "placement_changed"
 	WhyMajorityNeedsNode  Why = "majority_needs_node" // the node, and the groups
 	WhyTenantMoves        Why = "tenant_moves"        // the group that it moves to

@@ -1334,6 +1334,12 @@ type Rebalance struct {
 	DryRun *bool `json:"dry_run,omitzero"`
 }
 
+// RegionRename defines model for RegionRename.
+type RegionRename struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
 // Replica defines model for Replica.
 type Replica struct {
 	AppliedIndex int64        `json:"applied_index"`
@@ -2532,6 +2538,12 @@ func (c Client) Rebalance(ctx context.Context, body Rebalance) (Moves, error) {
 func (c Client) RemoveNode(ctx context.Context, body NodeRemoval) (Moves, error) {
 	r := Request{Method: "POST", Path: "/v1/cluster/remove", Body: body}
 	return Reply[Moves](ctx, c, r)
+}
+
+// RenameRegion calls POST /v1/cluster/rename-region.
+func (c Client) RenameRegion(ctx context.Context, body RegionRename) (RegionRename, error) {
+	r := Request{Method: "POST", Path: "/v1/cluster/rename-region", Body: body}
+	return Reply[RegionRename](ctx, c, r)
 }
 
 // RotateRootKey calls POST /v1/cluster/root-keys.

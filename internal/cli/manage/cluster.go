@@ -20,7 +20,7 @@ func NewClusterCommand() *cobra.Command {
 		"Commands for a running cluster. They connect to a node's admin address.\n"+operatorEnvironment,
 		newClusterStatusCommand(), newClusterTopCommand(), newClusterDoctorCommand(), newClusterJoinCommand(), newClusterUpgradeCommand(), newClusterTokenCommand(),
 		newClusterAuditCommand(), newClusterRotateSigningKeyCommand(), newClusterRewrapCommand(), newClusterDrainCommand(), newClusterRebalanceCommand(), newClusterRemoveCommand(),
-		newClusterGroupsCommand(), newClusterAddGroupCommand(), newClusterMoveTenantCommand(),
+		newClusterGroupsCommand(), newClusterAddGroupCommand(), newClusterMoveTenantCommand(), newClusterRenameRegionCommand(),
 		newClusterBackupCommand(), newClusterRestoreCommand(),
 		newClusterRecoverCommand(), newClusterSkipEntryCommand())
 }

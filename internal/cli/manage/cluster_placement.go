@@ -146,6 +146,47 @@ func (o *operator) addGroup(ctx context.Context, region string, patience time.Du
 	})
 }
 
+func newClusterRenameRegionCommand() *cobra.Command {
+	op := &operator{}
+	cmd := &cobra.Command{
+		Use:   "rename-region OLD NEW",
+		Short: "Rename a region",
+		Long: `Gives a region another name, with its nodes, groups, tenants, vendors and sign-ups. No
+node has to restart, and one that is down follows when it is back. Two regions that
+both have groups can't be merged.
+` + operatorEnvironment,
+		Example: `  cloudlicenses cluster rename-region eu-central us-east`,
+		Args:    cmdutil.ExactArgs(2, "the region's present name and its new one"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := op.connect(); err != nil {
+				return err
+			}
+			done, err := op.RenameRegion(cmd.Context(), mgmt.RegionRename{From: args[0], To: args[1]})
+			if err != nil {
+				return err
+			}
+			err = op.await(cmd.Context(), time.Minute, func(s *clusterStatus) string {
+				for _, n := range s.Nodes {
+					if n.State == "alive" && n.Region == done.From && n.Region != done.To {
+						return fmt.Sprintf("the region has been renamed, but %s has not followed yet: see its log", n.ID)
+					}
+				}
+				return ""
+			})
+			if err != nil {
+				return err
+			}
+			if op.output == cmdutil.OutputJSON {
+				return cmdutil.PrintJSON(cmd.OutOrStdout(), done)
+			}
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is now %s. Set --region %[2]s in the configuration of its nodes.\n", done.From, done.To)
+			return err
+		},
+	}
+	op.addTo(cmd)
+	return cmd
+}
+
 func newClusterMoveTenantCommand() *cobra.Command {
 	op := &operator{}
 	var group string

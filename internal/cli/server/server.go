@@ -67,6 +67,9 @@ SIGHUP has no effect.`,
 			if err := cfg.validate(); err != nil {
 				return err
 			}
+			if cfg.BootstrapExpect > 0 && storedNodeID(cfg.DataDir) == "" && !cmd.Flags().Changed("region") && cfg.origins["region"] == "" {
+				cfg.remarks = append(cfg.remarks, "--region is not set, so a new cluster tells its customers that their data is in "+cfg.Region+"; 'cluster rename-region' changes that")
+			}
 			return runServer(cmd.Context(), &cfg, cmd.ErrOrStderr())
 		},
 	}
