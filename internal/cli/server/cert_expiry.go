@@ -14,7 +14,7 @@ func (c *certificates) files() []pki.CertificateFile {
 	sec, dir := c.now.Load(), c.cfg.CertDir
 	files := []pki.CertificateFile{
 		{Name: "ca", Path: filepath.Join(dir, pki.CACertFile), Cert: sec.ca},
-		{Name: "node", Path: filepath.Join(dir, pki.NodeCertFile), Cert: sec.Admin.Certificates[0].Leaf},
+		{Name: "node", Path: filepath.Join(dir, pki.NodeCertFile), Cert: sec.firstToExpire},
 	}
 	if c.cfg.HTTPCert != "" {
 		files = append(files, pki.CertificateFile{Name: "http", Path: c.cfg.HTTPCert, Cert: sec.Edge.Certificates[0].Leaf})
@@ -22,12 +22,15 @@ func (c *certificates) files() []pki.CertificateFile {
 	return files
 }
 
-// Expiring returns a warning for each certificate that expires soon.
+// Expiring returns a warning for each certificate that expires soon, or that other nodes refuse.
 func (c *certificates) Expiring(now time.Time) (warnings []string) {
 	for _, f := range c.files() {
 		if warning := f.Warning(now); warning != "" {
 			warnings = append(warnings, warning)
 		}
+	}
+	if unfit := c.now.Load().unfit; unfit != nil {
+		warnings = append(warnings, unfit.Error())
 	}
 	return warnings
 }

@@ -65,7 +65,7 @@ func TestEveryCertificateOfANodeIsRevoked(t *testing.T) {
 func TestListsOfSeveralCAs(t *testing.T) {
 	var lists string
 	var cas, nodes []*x509.Certificate
-	for _, name := range []string{"replaced", "old", "new"} {
+	for _, name := range []string{"old", "old", "new"} { // the first has been replaced
 		dir := t.TempDir()
 		clitest.MustRun(t, "cert", "create-ca", "--cert-dir", dir, "--name", name)
 		clitest.MustRun(t, "cert", "create-node", "--cert-dir", dir, "--node-id", "n1")

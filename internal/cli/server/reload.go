@@ -30,6 +30,10 @@ func loadCertificates(cfg *serverConfig, now time.Time) (*certificates, error) {
 	if err != nil {
 		return nil, err
 	}
+	// A node that may be alone works with such a certificate, and gets a warning.
+	if sec.unfit != nil && cfg.BootstrapExpect != 1 && storedNodeID(cfg.DataDir) == "" {
+		return nil, sec.unfit
+	}
 	c := &certificates{cfg: cfg}
 	c.now.Store(&sec)
 	return c, nil
@@ -38,6 +42,9 @@ func loadCertificates(cfg *serverConfig, now time.Time) (*certificates, error) {
 // reload reads the files again. If they are invalid, the current certificates stay in force.
 func (c *certificates) reload(now time.Time) error {
 	sec, err := loadSecurity(c.cfg, now)
+	if err == nil && c.now.Load().unfit == nil {
+		err = sec.unfit
+	}
 	if err == nil {
 		c.now.Store(&sec)
 	}
@@ -80,11 +87,7 @@ func verifyServer(cs tls.ConnectionState, roots *x509.CertPool) error {
 	if len(cs.PeerCertificates) == 0 {
 		return errors.New("the other node presented no certificate")
 	}
-	between := x509.NewCertPool()
-	for _, cert := range cs.PeerCertificates[1:] {
-		between.AddCert(cert)
-	}
-	_, err := cs.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: between, DNSName: pki.NodeName})
+	_, err := cs.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: poolOf(cs.PeerCertificates[1:]), DNSName: pki.NodeName})
 	return err
 }
 
@@ -172,5 +175,5 @@ func (c *certificates) reloadAndTell(logger *slog.Logger) {
 	}
 	// Last, since operators take this line to mean that the keys are in use.
 	logger.Info("the certificates were reloaded",
-		"node_expires", sec.Admin.Certificates[0].Leaf.NotAfter, "http_expires", sec.Edge.Certificates[0].Leaf.NotAfter, "revoked", len(sec.revoked))
+		"node_expires", sec.firstToExpire.NotAfter, "http_expires", sec.Edge.Certificates[0].Leaf.NotAfter, "revoked", len(sec.revoked))
 }

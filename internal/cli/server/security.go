@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,6 +25,10 @@ type nodeSecurity struct {
 	node.Security
 	// ca is the cluster's CA; of several the one that expires last.
 	ca *x509.Certificate
+	// firstToExpire is the node's certificate, or one that it depends on.
+	firstToExpire *x509.Certificate
+	// unfit says why the node's certificate serves only a cluster of one node; nil: it serves any.
+	unfit error
 	// revoked are the nodes' certificates that ca.crl lists.
 	revoked pki.RevokedCerts
 	// keks are the keys of --kek-file.
@@ -44,9 +49,8 @@ func loadSecurity(cfg *serverConfig, now time.Time) (nodeSecurity, error) {
 	} else if err != nil {
 		return sec, err
 	}
-	pool := x509.NewCertPool()
+	pool := poolOf(cas)
 	for _, ca := range cas {
-		pool.AddCert(ca)
 		if sec.ca == nil || ca.NotAfter.After(sec.ca.NotAfter) {
 			sec.ca = ca
 		}
@@ -59,14 +63,11 @@ func loadSecurity(cfg *serverConfig, now time.Time) (nodeSecurity, error) {
 	if err != nil {
 		return sec, err
 	}
-	if err := checkNodeCert(node.Leaf, pool, cfg.NodeID, now, filepath.Join(dir, pki.NodeCertFile), remake); err != nil {
-		return sec, err
-	}
 	if sec.revoked, err = pki.ReadCRLs(filepath.Join(dir, pki.CRLFile), cas); err != nil {
 		return sec, err
 	}
-	if sec.revoked.Has(node.Leaf) {
-		return sec, fmt.Errorf("certificate %s was revoked; %s", filepath.Join(dir, pki.NodeCertFile), remake)
+	if err := sec.checkNodeCert(node, pool, cfg.NodeID, now, filepath.Join(dir, pki.NodeCertFile), remake); err != nil {
+		return sec, err
 	}
 	sec.RaftServer, sec.RaftClient = raftTLS(node, pool, sec.revoked)
 	sec.Admin = adminTLS(node)
@@ -161,28 +162,50 @@ func loadPair(certPath, keyPath, remedy string) (tls.Certificate, error) {
 	return pair, nil
 }
 
-// checkNodeCert checks a certificate for anything that would make other nodes reject it.
-func checkNodeCert(leaf *x509.Certificate, pool *x509.CertPool, nodeID string, now time.Time, path, remake string) error {
-	if now.After(leaf.NotAfter) {
-		return fmt.Errorf("certificate %s expired on %s; %s", path, leaf.NotAfter.UTC().Format(time.RFC3339), remake)
-	}
-	if now.Before(leaf.NotBefore) {
-		return fmt.Errorf("certificate %s is not valid before %s; is this machine's clock right?", path, leaf.NotBefore.UTC().Format(time.RFC3339))
-	}
-	_, err := leaf.Verify(x509.VerifyOptions{
-		Roots: pool, CurrentTime: now,
-		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
-	})
+// checkNodeCert checks a certificate for anything that would make other nodes reject it. It sets firstToExpire and unfit.
+func (sec *nodeSecurity) checkNodeCert(pair tls.Certificate, pool *x509.CertPool, nodeID string, now time.Time, path, remake string) error {
+	shown, err := x509.ParseCertificates(slices.Concat(pair.Certificate...))
 	if err != nil {
-		return fmt.Errorf("certificate %s is not signed by a CA beside it (%w); %s", path, err, remake)
+		return fmt.Errorf("certificate %s: %w", path, err)
 	}
-	if leaf.VerifyHostname(pki.NodeName) != nil {
-		return fmt.Errorf("certificate %s is not a node's; %s", path, remake)
+	leaf := pair.Leaf
+	options := x509.VerifyOptions{Roots: pool, Intermediates: poolOf(shown[1:]), CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
+	chains, err := leaf.Verify(options)
+	switch {
+	case now.After(leaf.NotAfter):
+		return fmt.Errorf("certificate %s expired on %s; %s", path, leaf.NotAfter.UTC().Format(time.RFC3339), remake)
+	case now.Before(leaf.NotBefore):
+		return fmt.Errorf("certificate %s is not valid before %s; is this machine's clock right?", path, leaf.NotBefore.UTC().Format(time.RFC3339))
+	case err != nil:
+		return fmt.Errorf("certificate %s is not signed by a CA beside it (%w); append valid certificates of its intermediate CAs to it, or %s", path, err, remake)
+	case leaf.VerifyHostname(pki.NodeName) != nil:
+		return fmt.Errorf("certificate %s is not a node's: it lacks the DNS name %s; %s", path, pki.NodeName, remake)
+	case leaf.Subject.CommonName != nodeID:
+		return fmt.Errorf("certificate %s is that of node %q, not of %q: its common name must be the node's ID; %s", path, leaf.Subject.CommonName, nodeID, remake)
+	case slices.ContainsFunc(shown, sec.revoked.Has):
+		return fmt.Errorf("certificate %s was revoked; %s", path, remake)
 	}
-	if leaf.Subject.CommonName != nodeID {
-		return fmt.Errorf("certificate %s is that of node %q, not of %q; %s", path, leaf.Subject.CommonName, nodeID, remake)
+	byEnd := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
+	var ends []*x509.Certificate
+	for _, chain := range chains {
+		ends = append(ends, slices.MinFunc(chain, byEnd))
+	}
+	sec.firstToExpire = slices.MaxFunc(ends, byEnd)
+	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
+		options.KeyUsages[0] = usage
+		if _, err := leaf.Verify(options); err != nil {
+			sec.unfit = fmt.Errorf("certificate %s or one of its CAs lacks the extended key usage %s, so other nodes refuse it; have it issued with serverAuth and clientAuth", path, usage)
+		}
 	}
 	return nil
+}
+
+func poolOf(certs []*x509.Certificate) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, cert := range certs {
+		pool.AddCert(cert)
+	}
+	return pool
 }
 
 // joinTokens returns the tokens to accept by --join-token or --join-token-file. The first is the one to show.

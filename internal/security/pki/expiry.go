@@ -23,6 +23,9 @@ func (f CertificateFile) Warning(now time.Time) string {
 	if expires.Sub(now) >= min(expiryWarning, expires.Sub(f.Cert.NotBefore)/3) {
 		return ""
 	}
+	if f.Name == "node" && f.Cert.IsCA {
+		return fmt.Sprintf("certificate %s expires with its CA %q on %s: renew both", f.Path, f.Cert.Subject.CommonName, expires.Format(time.DateOnly))
+	}
 	return fmt.Sprintf("certificate %s expires on %s: renew it", f.Path, expires.Format(time.DateOnly))
 }
 

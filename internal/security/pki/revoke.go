@@ -128,9 +128,9 @@ func (r RevokedCerts) Has(cert *x509.Certificate) bool {
 	return r[string(cert.RawIssuer)+cert.SerialNumber.String()]
 }
 
-// Check returns an error if the other end presented a revoked certificate.
+// Check returns an error if the other end presented a revoked certificate, its own or an intermediate CA's.
 func (r RevokedCerts) Check(cs tls.ConnectionState) error {
-	if len(cs.PeerCertificates) > 0 && r.Has(cs.PeerCertificates[0]) {
+	if slices.ContainsFunc(cs.PeerCertificates, r.Has) {
 		return fmt.Errorf("the certificate of node %s was revoked", cs.PeerCertificates[0].Subject.CommonName)
 	}
 	return nil
@@ -152,8 +152,10 @@ func ReadCRLs(path string, cas []*x509.Certificate) (RevokedCerts, error) {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 		blocks++
-		// That of a CA which has been replaced is of no use any more.
-		if !slices.ContainsFunc(cas, func(ca *x509.Certificate) bool { return list.CheckSignatureFrom(ca) == nil }) {
+		// The list of a CA that was replaced under the same name must not revoke its successor's serial numbers.
+		// That of an unknown CA counts: it may be the intermediate of another node.
+		named := slices.ContainsFunc(cas, func(ca *x509.Certificate) bool { return bytes.Equal(ca.RawSubject, list.RawIssuer) })
+		if named && !slices.ContainsFunc(cas, func(ca *x509.Certificate) bool { return list.CheckSignatureFrom(ca) == nil }) {
 			continue
 		}
 		for _, entry := range list.RevokedCertificateEntries {
