@@ -97,7 +97,7 @@ func (n *Node) diagnose(ctx context.Context) error {
 	var errs []error
 	if len(n.aliveMembers()) < 2 {
 		for _, addr := range n.cfg.Join {
-			if addr == n.cfg.GossipAddr {
+			if addr == n.cfg.GossipAddr || addr == n.cfg.AdvertiseGossip {
 				continue
 			}
 			if _, err := n.Node.JoinPeers([]string{addr}); err != nil {

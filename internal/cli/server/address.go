@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,11 +32,8 @@ func (c *serverConfig) validateAddresses() error {
 			return cmdutil.Usagef("%s %q: %w", a.flag, a.value, err)
 		}
 	}
-	for _, a := range []flagAddress{{"--raft", c.Raft}, {"--gossip", c.Gossip}} {
-		host, _, err := cmdutil.SplitAddress(a.value)
-		if err != nil || isUnspecified(host) {
-			return cmdutil.Usagef("%s %s: set the address at which the other nodes reach this one, not a wildcard address", a.flag, a.value)
-		}
+	if err := cmp.Or(checkAdvertised("raft", c.Raft, c.AdvertiseRaft), checkAdvertised("gossip", c.Gossip, c.AdvertiseGossip)); err != nil {
+		return err
 	}
 	for _, u := range []flagAddress{{"--advertise-http", c.AdvertiseHTTP}, {"--advertise-admin", c.AdvertiseAdmin}} {
 		if u.value == "" {
@@ -50,6 +48,18 @@ func (c *serverConfig) validateAddresses() error {
 		if _, _, err := cmdutil.SplitAddress(j); err != nil {
 			return cmdutil.Usagef("--join %q: %w", j, err)
 		}
+	}
+	return nil
+}
+
+// checkAdvertised checks that other nodes are told an address that they can dial.
+func checkAdvertised(name, listens, advertised string) error {
+	host, port, err := cmdutil.SplitAddress(cmp.Or(advertised, listens))
+	switch {
+	case advertised != "" && (err != nil || port == 0 || isUnspecified(host)):
+		return cmdutil.Usagef("--advertise-%s %q: want the host:port at which the other nodes reach this one", name, advertised)
+	case isUnspecified(host):
+		return cmdutil.Usagef("--%s %s: set the address at which the other nodes reach this one, not a wildcard address, or add --advertise-%[1]s", name, listens)
 	}
 	return nil
 }

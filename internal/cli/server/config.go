@@ -40,8 +40,10 @@ type serverConfig struct {
 	Raft   string
 	Gossip string
 
-	AdvertiseHTTP  string
-	AdvertiseAdmin string
+	AdvertiseHTTP   string
+	AdvertiseAdmin  string
+	AdvertiseRaft   string
+	AdvertiseGossip string
 
 	BootstrapExpect int
 	Join            []string
@@ -128,10 +130,12 @@ func addServerFlags(fs *pflag.FlagSet, c *serverConfig) {
 	fs.StringVar(&c.DataDir, "data-dir", "", "folder for this node's data; created if missing (required)")
 	fs.StringVar(&c.HTTP, "http", "127.0.0.1:8080", "listen address of the public API")
 	fs.StringVar(&c.Admin, "admin", "127.0.0.1:8081", "listen address for operators, metrics and health checks")
-	fs.StringVar(&c.Raft, "raft", "127.0.0.1:7000", "address for Raft and forwarded requests; other nodes must be able to reach it")
-	fs.StringVar(&c.Gossip, "gossip", "127.0.0.1:7001", "address for cluster membership (TCP and UDP); other nodes must be able to reach it")
+	fs.StringVar(&c.Raft, "raft", "127.0.0.1:7000", "listen address for Raft and forwarded requests")
+	fs.StringVar(&c.Gossip, "gossip", "127.0.0.1:7001", "listen address for cluster membership (TCP and UDP)")
 	fs.StringVar(&c.AdvertiseHTTP, "advertise-http", "", "base URL at which clients reach this node's public API (default: derived from --http)")
 	fs.StringVar(&c.AdvertiseAdmin, "advertise-admin", "", "base URL of this node's admin address (default: derived from --admin)")
+	fs.StringVar(&c.AdvertiseRaft, "advertise-raft", "", "host:port at which other nodes reach --raft (default: the same address)")
+	fs.StringVar(&c.AdvertiseGossip, "advertise-gossip", "", "host:port at which other nodes reach --gossip (default: the same address)")
 	fs.IntVar(&c.BootstrapExpect, "bootstrap-expect", 0, "number of nodes to wait for before forming a new cluster; 0: join an existing one")
 	fs.StringSliceVar(&c.Join, "join", nil, "gossip addresses of nodes to join; can include this node's own")
 	fs.StringVar(&c.JoinToken, "join-token", "", "token that nodes show each other; must be the same on every node")

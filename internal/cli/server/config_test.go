@@ -280,7 +280,9 @@ func TestServerWiring(t *testing.T) {
 		Legal: portal.Legal{Contact: "mailto:c@example.com", Terms: "https://t", Privacy: "https://p", Imprint: "https://i"},
 	}, w)
 	cfg.AdvertiseHTTP, cfg.AdvertiseAdmin = "https://a", "https://b"
+	cfg.AdvertiseRaft, cfg.AdvertiseGossip = "n1:1", "n1:2"
 	advertised, err := cfg.wire(time.Now())
+	require.Equal(t, []string{"n1:1", "n1:2"}, []string{advertised.AdvertiseRaft, advertised.AdvertiseGossip})
 	require.NoError(t, err)
 	defer advertised.CloseListeners()
 	require.Equal(t, "https://a https://b", advertised.EdgeURL+" "+advertised.AdminURL)
@@ -352,6 +354,11 @@ func TestServerConfigLimits(t *testing.T) {
 		"--join-token t --join-token-file f":                                                        "can't be set together",
 		"--raft :7000":                                                                              "not a wildcard address",
 		"--gossip 0.0.0.0:7001":                                                                     "not a wildcard address",
+		"--raft :7000 --gossip 0.0.0.0:7001 --advertise-raft n1:1 --advertise-gossip [::1]:2":       "",
+		"--gossip :7001 --advertise-raft n1:1":                                                      "add --advertise-gossip",
+		"--advertise-raft n1":                                                                       "want the host:port",
+		"--advertise-raft n1:0":                                                                     "want the host:port",
+		"--advertise-gossip 0.0.0.0:1":                                                              "want the host:port",
 		"--node-id n{":                                                                              "--node-id",
 		"--node-id n[":                                                                              "--node-id",
 		"--node-id n:":                                                                              "--node-id",

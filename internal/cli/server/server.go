@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -186,9 +187,13 @@ func (c *serverConfig) wire(now time.Time) (node.Config, error) {
 	}
 	w.Version = cmdutil.NodeVersion()
 	w.ID, w.DataDir, w.CertDir = c.NodeID, c.DataDir, c.CertDir
-	w.EdgeURL = cmp.Or(c.AdvertiseHTTP, baseURL(scheme, w.Edge, c.Raft))
-	w.AdminURL = cmp.Or(c.AdvertiseAdmin, baseURL(scheme, w.Admin, c.Raft))
+	w.EdgeURL = cmp.Or(c.AdvertiseHTTP, baseURL(scheme, w.Edge, cmp.Or(c.AdvertiseRaft, c.Raft)))
+	w.AdminURL = cmp.Or(c.AdvertiseAdmin, baseURL(scheme, w.Admin, cmp.Or(c.AdvertiseRaft, c.Raft)))
 	w.RaftAddr, w.GossipAddr = c.Raft, c.Gossip
+	if strings.HasPrefix(c.Gossip, ":") { // memberlist needs a host
+		w.GossipAddr = "0.0.0.0" + c.Gossip
+	}
+	w.AdvertiseRaft, w.AdvertiseGossip = c.AdvertiseRaft, c.AdvertiseGossip
 	w.Join, w.BootstrapExpect = c.Join, c.BootstrapExpect
 	w.Groups, w.Replicas = c.Groups, c.Replicas
 	w.Region, w.Zone, w.Domain = c.Region, c.Zone, c.Domain
