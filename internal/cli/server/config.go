@@ -104,7 +104,9 @@ type serverConfig struct {
 	// compaction. 0 means the engine's default.
 	SnapshotEntries int64
 
-	// certificates are set by wire; nil with --insecure.
+	// checkOnly is --check. It is no setting: in a file it would keep the node from ever starting.
+	checkOnly bool
+	// certificates are set by read; nil with --insecure.
 	certificates *certificates
 	// origins says where the value of a key comes from, unless it was set by a flag.
 	origins origins
@@ -184,6 +186,7 @@ func (c *serverConfig) load(fs *pflag.FlagSet, environ []string) (err error) {
 	flags := map[string]*pflag.Flag{}
 	fs.VisitAll(func(f *pflag.Flag) { flags[flagKey(f.Name)] = f })
 	delete(flags, "help")
+	delete(flags, "check")
 	settings := map[string]setting{}
 	if path := configPath(fs, environ); path != "" {
 		if settings, err = readConfigFile(path, flags); err != nil {

@@ -122,7 +122,7 @@ func (c *serverConfig) wireMail(w *node.Config) error {
 	if c.WebhookAllowPrivate {
 		w.Webhooks = privateWebhooks()
 	}
-	if c.MailDir != "" {
+	if c.MailDir != "" && !c.checkOnly {
 		folder, err := notify.NewFolder(c.MailDir)
 		if err != nil {
 			return fmt.Errorf("--mail-dir: %w", err)

@@ -27,7 +27,7 @@ func NewCommand() *cobra.Command {
 		Short: "Run one node of a cluster",
 		Long: `Runs one node of a cluster.
 
-You can also set each flag in a YAML file (--config) or as an environment variable:
+You can also put each setting in a YAML file (--config) or an environment variable:
 --node-id is node_id in the file and CLOUDLICENSES_NODE_ID in the environment. Flags
 take precedence over environment variables, which take precedence over the file.
 Durations need a unit, such as 90s, 1h30m or 30d.
@@ -71,10 +71,14 @@ SIGHUP has no effect.`,
 			if cfg.BootstrapExpect > 0 && storedNodeID(cfg.DataDir) == "" && !cmd.Flags().Changed("region") && cfg.origins["region"] == "" {
 				cfg.remarks = append(cfg.remarks, "--region is not set, so a new cluster tells its customers that their data is in "+cfg.Region+"; 'cluster rename-region' changes that")
 			}
+			if cfg.checkOnly {
+				return checkServer(&cfg, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			}
 			return runServer(cmd.Context(), &cfg, cmd.ErrOrStderr())
 		},
 	}
 	cmd.Flags().SortFlags = false
+	cmd.Flags().BoolVar(&cfg.checkOnly, "check", false, "check the settings, keys, certificates and whose the data folder is, and exit; opens no port and writes nothing")
 	addServerFlags(cmd.Flags(), &cfg)
 	return cmd
 }
@@ -119,6 +123,7 @@ func runServer(ctx context.Context, cfg *serverConfig, stderr io.Writer) error {
 	}
 	n, err := node.Start(wiring)
 	if err != nil {
+		wiring.CloseListeners()
 		return err
 	}
 	if cfg.certificates != nil {
@@ -150,14 +155,9 @@ func runServer(ctx context.Context, cfg *serverConfig, stderr io.Writer) error {
 	return cmdutil.RemoveReadyFile(cfg.ReadyFile)
 }
 
-// wire opens the listeners and reads the certificates: everything that can fail without
-// touching the data folder.
-func (c *serverConfig) wire(now time.Time) (node.Config, error) {
-	var w node.Config
-	var err error
-	scheme := "http"
+// read returns what the settings' files contribute to a node's configuration.
+func (c *serverConfig) read(now time.Time) (w node.Config, err error) {
 	if !c.Insecure {
-		scheme = "https"
 		if c.certificates, err = loadCertificates(c, now); err != nil {
 			return w, err
 		}
@@ -172,8 +172,20 @@ func (c *serverConfig) wire(now time.Time) (node.Config, error) {
 	if err := errors.Join(c.wireMail(&w), c.wireACME(&w), c.wireOpenID(&w), c.outbound.wire(&w)); err != nil {
 		return w, err
 	}
-	if w.TrustedProxies, err = c.proxies(); err != nil {
+	w.TrustedProxies, err = c.proxies()
+	return w, err
+}
+
+// wire reads the certificates and opens the listeners: everything that can fail without
+// touching the data folder.
+func (c *serverConfig) wire(now time.Time) (node.Config, error) {
+	w, err := c.read(now)
+	if err != nil {
 		return w, err
+	}
+	scheme := "https"
+	if c.Insecure {
+		scheme = "http"
 	}
 	if err := errors.Join(checkFree("--raft", c.Raft), checkFree("--gossip", c.Gossip)); err != nil {
 		return w, err

@@ -263,6 +263,15 @@ func OpenFolder(keks [][]byte, dataDir string) (*Keys, cipher.AEAD, error) {
 	return keys, logKey, err
 }
 
+// CheckFolder returns the error of OpenFolder for keys that don't fit, and writes nothing.
+func CheckFolder(keks [][]byte, dataDir string) error {
+	if _, err := os.Stat(filepath.Join(dataDir, logKeyFile)); errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	_, _, err := OpenFolder(keks, dataDir)
+	return err
+}
+
 // LogKey returns the key of the node's own log, and creates it if the data directory has none.
 // The key is stored there in wrapped form and is never replicated. LogKey returns ErrKEK if it
 // was wrapped with a different key.
