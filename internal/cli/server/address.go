@@ -10,10 +10,12 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // flagAddress is a listen address with the flag that set it, for error messages.
@@ -62,6 +64,13 @@ func checkAdvertised(name, listens, advertised string) error {
 		return cmdutil.Usagef("--%s %s: set the address at which the other nodes reach this one, not a wildcard address, or add --advertise-%[1]s", name, listens)
 	}
 	return nil
+}
+
+// validDomain reports whether requests can name hosts below a domain. That also works with underscores, a final dot
+// and an IPv4 address.
+func validDomain(domain string) bool {
+	ip, _ := netip.ParseAddr(domain)
+	return ip.Is4() || core.ValidHost(strings.ReplaceAll(strings.TrimSuffix(domain, "."), "_", "x"))
 }
 
 // lookupTimeout bounds the lookup of a host name in a listen address.

@@ -316,6 +316,8 @@ func (c *serverConfig) check() error {
 		return cmdutil.Usagef("--join-token and --join-token-file can't be set together")
 	case c.Domain == "":
 		return cmdutil.Usagef("--domain is empty")
+	case !validDomain(c.Domain):
+		return cmdutil.Usagef("--domain %q: want a host name such as licenses.example.com, without scheme, port or path", c.Domain)
 	case c.Region == "":
 		return cmdutil.Usagef("--region is empty")
 	case (c.HTTPCert == "") != (c.HTTPKey == ""):

@@ -367,7 +367,11 @@ func TestServerConfigLimits(t *testing.T) {
 		"--otlp-endpoint http://127.0.0.1:1#a":                                                      "without user, query and fragment",
 		"--smtp-password-file f":                                                                    "require --smtp-addr",
 		"--smtp-addr a/b:25 --mail-from a@example.com":                                              "want host:port",
-		"--smtp-addr a:25 --domain a..b":                                                            "--mail-from is missing",
+		"--domain Lic.Example.":                                                                     "",
+		"--domain https://lic.example":                                                              "want a host name",
+		"--domain lic.example:443":                                                                  "want a host name",
+		"--domain *.lic.example":                                                                    "want a host name",
+		"--smtp-addr a:25 --domain 192.0.2.1":                                                       "--mail-from is missing",
 		"--mail-from nobody":                                                                        `--mail-from "nobody"`,
 	} {
 		cfg, err := parseServer(t, good, nil, strings.Fields(flags)...)
