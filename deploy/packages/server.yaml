@@ -16,3 +16,4 @@ http: 0.0.0.0:443
 # bootstrap_expect: 3
 # join: [10.0.0.1:7001, 10.0.0.2:7001, 10.0.0.3:7001]
 # domain: example.com
+# region: us-east    # where the machines are; customers see this name
