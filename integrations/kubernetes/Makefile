@@ -32,7 +32,7 @@ test: programs
 rendered:
 	@mkdir -p build/manifests
 	($(call render,cloudlicenses-operator,cloudlicenses-system)) >build/manifests/operator.yaml
-	($(call render,cloudlicenses,cloudlicenses,--set domain=licenses.example.com)) >build/manifests/cluster.yaml
+	($(call render,cloudlicenses,cloudlicenses,--set domain=licenses.example.com --set region=eu-central)) >build/manifests/cluster.yaml
 
 generate: rendered
 	cp build/manifests/*.yaml manifests/

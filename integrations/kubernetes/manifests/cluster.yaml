@@ -43,6 +43,7 @@ data:
     - cloudlicenses-2.cloudlicenses-peers.cloudlicenses.svc.cluster.local:7001
     join_token_file: /etc/cloudlicenses/keys/join.token
     kek_file: /etc/cloudlicenses/keys/kek.key
+    region: eu-central
 ---
 # Source: cloudlicenses/templates/services.yaml
 apiVersion: v1
@@ -113,7 +114,7 @@ spec:
         app.kubernetes.io/instance: "cloudlicenses"
         app.kubernetes.io/version: "0.4.0"
       annotations:
-        checksum/config: b68716be0805a77b042bc714e3b4937cacab442207fa37dffe528b93bc57fbd9
+        checksum/config: 0adfe581c07781aa5fd08dc7da30549c0f39fde2e67186cb4d391f7537e26c05
     spec:
       automountServiceAccountToken: false
       # A Service named cloudlicenses would set CLOUDLICENSES_* variables, which the server reads as settings.

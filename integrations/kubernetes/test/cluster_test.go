@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -67,11 +68,18 @@ func TestChartValues(t *testing.T) {
 	const chart = "../charts/cloudlicenses"
 	for values, want := range map[string]string{
 		"replicas=3": "set domain", "domain=example.com,replica=5": "replica", "domain=example.com,config.raft=x": "config.raft is set by the chart",
+		"domain=example.com,region=a,config.region=b":        "region and config.region differ",
+		"domain=example.com,backup.claim=a,backup.s3=s3://b": "set either",
+		"domain=example.com,maintenance.mode=restore":        "set backup.claim or backup.s3",
 	} {
 		require.ErrorContains(t, helm("install", "bad", chart, "--dry-run=server", "--set="+values), want)
 	}
+	// What --reuse-values makes of the values of 0.3.
+	require.NoError(t, helm("install", "old", chart, "--dry-run=server",
+		"--set=domain=example.com,region=null,nodeIssuer=null,backup=null,maintenance=null,podMonitor=null"))
 	require.NoError(t, helm("install", "full", chart, "--namespace=full", "--create-namespace", "--set=domain=example.com,replicas=5,"+
 		"tlsSecret=wildcard,extraSecrets={smtp},service.type=LoadBalancer,service.annotations.a=b,storage.className=fast,podAnnotations.a=b,"+
+		"config.region=us-west,backup.s3=s3://bucket/licenses,backup.envSecret=s3,backup.serviceAccountName=role,"+
 		"nodeSelector.disk=ssd,tolerations[0].operator=Exists,imagePullSecrets[0].name=pull,config.min_free_disk=1073741824"))
 	var set appsv1.StatefulSet
 	var config corev1.ConfigMap
@@ -81,12 +89,20 @@ func TestChartValues(t *testing.T) {
 	require.Len(t, set.Spec.Template.Spec.Volumes, 4)
 	require.Contains(t, config.Data["server.yaml"], "http_cert: /etc/cloudlicenses/tls/tls.crt")
 	require.Contains(t, config.Data["server.yaml"], "min_free_disk: 1073741824")
+	require.Contains(t, config.Data["server.yaml"], "region: us-west")
+	var backup batchv1.CronJob
+	require.NoError(t, kube.Get(ctx, client.ObjectKey{Namespace: "full", Name: "full-backup"}, &backup))
+	pod := backup.Spec.JobTemplate.Spec.Template.Spec
+	require.Equal(t, "role", pod.ServiceAccountName)
+	require.Equal(t, "s3", pod.Containers[0].EnvFrom[0].SecretRef.Name)
+	require.Contains(t, pod.Containers[0].Args, "--to=s3://bucket/licenses")
 }
 
 // cluster plays the StatefulSet's controller for a release of the chart.
 type cluster struct {
 	*testing.T
 	dir   string
+	ca    string   // the folder of the CA that has signed the nodes' certificates
 	ports []string // http, admin, raft, gossip
 	ips   []string // by ordinal
 	boxes [4]*sandbox
@@ -95,27 +111,49 @@ type cluster struct {
 
 const release, releaseNamespace = "lic", "licensing"
 
-// install follows the README: it applies the keys, and installs or upgrades the chart.
+// install follows the guide: it applies the keys, and installs or upgrades the chart.
 func (c *cluster) install(replicas int) {
 	keys := spawn([]string{"CLOUDLICENSES_BIN=" + programs["cloudlicenses"]},
 		"../charts/cloudlicenses/make-keys.sh", c.dir+"/ca", releaseNamespace, release, "localhost", fmt.Sprint(replicas))
 	require.NoError(c, keys.wait())
 	apply(c.T, []byte(keys.output()))
-	require.NoError(c, helm("upgrade", "--install", release, "../charts/cloudlicenses", "--namespace="+releaseNamespace, fmt.Sprintf(
-		"--set=domain=localhost,replicas=%d,config.election_timeout=2s,ports.http=%[2]s,service.port=%[2]s,ports.admin=%s,ports.raft=%s,ports.gossip=%s",
-		replicas, c.ports[0], c.ports[1], c.ports[2], c.ports[3])))
+	c.ca = c.dir + "/ca"
+	require.NoError(c, c.upgrade(fmt.Sprint("replicas=", replicas)))
+}
+
+// upgrade is `helm upgrade --values FILE --set VALUES`.
+func (c *cluster) upgrade(values string) error {
+	return helm("upgrade", "--install", release, "../charts/cloudlicenses", "--namespace="+releaseNamespace,
+		"--set=domain=localhost,region=us-east,config.election_timeout=2s,backup.claim=backups,podMonitor.enabled=true",
+		fmt.Sprintf("--set=ports.http=%[1]s,service.port=%[1]s,ports.admin=%s,ports.raft=%s,ports.gossip=%s", c.ports[0], c.ports[1], c.ports[2], c.ports[3]),
+		"--set="+values)
+}
+
+func (c *cluster) get(name string, object client.Object) {
+	c.Helper()
+	require.NoError(c, kube.Get(ctx, client.ObjectKey{Namespace: releaseNamespace, Name: name}, object))
+}
+
+// loseVolumes kills nodes and deletes their data.
+func (c *cluster) loseVolumes(ordinals ...int) {
+	for _, i := range ordinals {
+		c.nodes[i].kill()
+		require.NoError(c, os.RemoveAll(c.boxes[i].folder("data")))
+	}
 }
 
 // start makes a pod of the StatefulSet and runs it at its address, with the data of the pod before.
 func (c *cluster) start(ordinal int) {
 	var set appsv1.StatefulSet
-	require.NoError(c, kube.Get(ctx, client.ObjectKey{Namespace: releaseNamespace, Name: release}, &set))
+	c.get(release, &set)
+	require.Less(c, ordinal, int(*set.Spec.Replicas))
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: releaseNamespace, Name: fmt.Sprintf("%s-%d", release, ordinal)}, Spec: set.Spec.Template.Spec}
 	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: set.Spec.VolumeClaimTemplates[0].Name, VolumeSource: corev1.VolumeSource{
 		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-" + pod.Name},
 	}})
 	require.NoError(c, kube.Create(ctx, pod, client.DryRunAll))
 	box := &sandbox{pod: pod, dir: filepath.Join(c.dir, pod.Name), ip: c.ips[ordinal]}
+	require.NoError(c, os.RemoveAll(box.dir))
 	// Every address of a pod is its one address.
 	box.network = []string{"http: :", "http: " + box.ip + ":", "admin: :", "admin: " + box.ip + ":"}
 	for i, ip := range c.ips {
@@ -138,6 +176,18 @@ func (c *cluster) awaitReady(ordinals ...int) {
 	}
 }
 
+// restart kills the first three nodes and starts them together, at new addresses if there are any.
+func (c *cluster) restart(ips ...string) {
+	copy(c.ips, ips)
+	for i := range 3 {
+		c.nodes[i].kill()
+	}
+	for i := range 3 {
+		c.start(i)
+	}
+	c.awaitReady(0, 1, 2)
+}
+
 // operate is `kubectl exec lic-0 -- cloudlicenses …`. Pod 0 is at 127.0.0.1 whenever it is called, since the
 // certificates have no addresses, and localhost is the only one of their names that resolves here.
 func (c *cluster) operate(args ...string) string {
@@ -150,7 +200,7 @@ func (c *cluster) operate(args ...string) string {
 
 // through returns a client that reaches one node, as a Service would make it.
 func (c *cluster) through(ordinal int, apiKey string) *licenseclient.Client {
-	httpClient, err := seat.HTTPClient(readFile(c.T, c.dir+"/ca/ca.crt"))
+	httpClient, err := seat.HTTPClient(readFile(c.T, c.ca+"/ca.crt"))
 	require.NoError(c, err)
 	httpClient.Transport.(*http.Transport).DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, c.ips[ordinal]+":"+c.ports[0])
@@ -162,7 +212,7 @@ func (c *cluster) through(ordinal int, apiKey string) *licenseclient.Client {
 	return server
 }
 
-func TestClusterKeepsItsLeasesWhenAddressesChange(t *testing.T) {
+func TestClusterKeepsItsLeases(t *testing.T) {
 	t.Parallel()
 	subnet := fmt.Sprintf("127.%d.%d.", 1+rand.N(250), rand.N(250))
 	c := &cluster{T: t, dir: t.TempDir(), ports: freePorts(4), ips: []string{"127.0.0.1", subnet + "2", subnet + "3", subnet + "4"}}
@@ -174,19 +224,10 @@ func TestClusterKeepsItsLeasesWhenAddressesChange(t *testing.T) {
 		}
 	})
 	require.NoError(t, kube.Create(ctx, restricted(releaseNamespace)))
+	c.defineForeignKinds()
 	c.install(3)
-	restart := func(ips ...string) {
-		copy(c.ips, ips)
-		for i := range 3 {
-			c.nodes[i].kill()
-		}
-		for i := range 3 {
-			c.start(i)
-		}
-		c.awaitReady(0, 1, 2)
-	}
-	restart()
-	created := c.operate("tenant", "create", "--id=acme", "--license=cad", "--commit=1")
+	c.restart()
+	created := c.operate("tenant", "create", "--id=acme", "--region=us-east", "--license=cad", "--commit=1")
 	apiKey := regexp.MustCompile(`clsk_\w+`).FindString(created)
 	require.NotEmpty(t, apiKey, created)
 	request := licenseclient.CheckoutRequest{ProductID: "cad", User: "ann", TTL: time.Hour}
@@ -200,18 +241,20 @@ func TestClusterKeepsItsLeasesWhenAddressesChange(t *testing.T) {
 			require.ErrorIs(t, err, licenseclient.ErrLicenseUnavailable)
 		}
 	}
+	c.scrape()
+	c.operate("cluster", "upgrade", "--hold")
+	backup := c.backUp()
 
 	t.Log("all nodes are killed, and come back at new addresses")
-	restart(subnet+"11", subnet+"12", subnet+"13")
+	c.restart(subnet+"11", subnet+"12", subnet+"13")
 	stillHeld(0, 1, 2)
 
 	t.Log("they come back at each other's addresses")
-	restart(subnet+"12", subnet+"13", subnet+"11")
+	c.restart(subnet+"12", subnet+"13", subnet+"11")
 	stillHeld(0, 1, 2)
 
 	t.Log("a node comes back with an empty volume")
-	c.nodes[1].kill()
-	require.NoError(t, os.RemoveAll(c.boxes[1].dir))
+	c.loseVolumes(1)
 	c.ips[1] = subnet + "14"
 	c.start(1)
 	c.awaitReady(1)
@@ -229,4 +272,14 @@ func TestClusterKeepsItsLeasesWhenAddressesChange(t *testing.T) {
 		stillHeld(2-i, 3)
 	}
 	await(t, "lic-3", func() string { return c.operate("cluster", "status") })
+	require.Regexp(t, `(?m)^lic-0 .* yes$`, c.operate("cluster", "upgrade"), "the hold outlasts its pod")
+
+	t.Log("all volumes are lost, and the backup is restored")
+	c.restore(backup)
+	stillHeld(0, 1, 2)
+
+	t.Log("two volumes are lost, and the cluster is recovered from the third, with an issuer's certificates")
+	c.recoverFromSecond()
+	stillHeld(0, 1, 2)
+	c.scrape()
 }

@@ -31,9 +31,19 @@ func (s *sandbox) local(c *corev1.Container, text string) string {
 		pairs = append(pairs, "/usr/bin/"+name, programs[name])
 	}
 	for _, mount := range c.VolumeMounts {
-		pairs = append(pairs, mount.MountPath, filepath.Join(s.dir, mount.Name))
+		pairs = append(pairs, mount.MountPath, s.folder(mount.Name))
 	}
 	return strings.NewReplacer(pairs...).Replace(text)
+}
+
+// folder returns that of a volume. A claim's lies beside the pod's own folder, where other pods find it.
+func (s *sandbox) folder(volume string) string {
+	for _, v := range s.pod.Spec.Volumes {
+		if v.Name == volume && v.PersistentVolumeClaim != nil {
+			return filepath.Join(filepath.Dir(s.dir), v.PersistentVolumeClaim.ClaimName)
+		}
+	}
+	return filepath.Join(s.dir, volume)
 }
 
 func (s *sandbox) secret(name string) (map[string][]byte, error) {
@@ -46,7 +56,7 @@ func (s *sandbox) secret(name string) (map[string][]byte, error) {
 func (s *sandbox) mount() error {
 	for _, volume := range s.pod.Spec.Volumes {
 		files, err := s.files(&volume)
-		dir := filepath.Join(s.dir, volume.Name)
+		dir := s.folder(volume.Name)
 		if err := errors.Join(err, os.MkdirAll(dir, 0o755)); err != nil {
 			return err
 		}

@@ -1,4 +1,4 @@
-{{- $keys := .Values.keysSecret | default (printf "%s-keys" .Release.Name) -}}
+{{- $keys := include "cluster.keysSecret" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -15,7 +15,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "cluster.labels" . | nindent 4 }}
 spec:
-  replicas: {{ .Values.replicas }}
+  replicas: {{ if (.Values.maintenance).mode }}0{{ else }}{{ .Values.replicas }}{{ end }}
   serviceName: {{ .Release.Name }}-peers
   # No node is ready before the others have started. Updates still go one by one.
   podManagementPolicy: Parallel
@@ -32,13 +32,7 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
       {{- with include "cluster.placement" . }}{{ . | trim | nindent 6 }}{{ end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+      securityContext: {{- include "cluster.podSecurity" . | nindent 8 }}
       {{- if .Values.oneNodePerMachine }}
       affinity:
         podAntiAffinity:
@@ -88,10 +82,7 @@ spec:
           lifecycle:
             preStop: {sleep: {seconds: 5}}
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+          securityContext: {{- include "cluster.containerSecurity" . | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/cloudlicenses}
             - {name: config, mountPath: /etc/cloudlicenses/config, readOnly: true}
@@ -110,6 +101,28 @@ spec:
           projected:
             defaultMode: 288 # 0440
             sources:
+              {{- if .Values.nodeIssuer }}
+              - secret:
+                  name: {{ $keys }}
+                  items:
+                    - {key: kek.key, path: kek.key}
+                    - {key: join.token, path: join.token}
+                    {{- range until (int .Values.replicas) }}
+                    - {key: gossip.key, path: {{ $.Release.Name }}-{{ . }}/gossip.key}
+                    {{- end }}
+              {{- range until (int .Values.replicas) }}
+              {{- $pod := printf "%s-%d" $.Release.Name . }}
+              - secret:
+                  name: {{ $pod }}-tls
+                  items:
+                    {{- if eq . 0 }}
+                    - {key: ca.crt, path: ca.crt}
+                    {{- end }}
+                    - {key: ca.crt, path: {{ $pod }}/ca.crt}
+                    - {key: tls.crt, path: {{ $pod }}/node.crt}
+                    - {key: tls.key, path: {{ $pod }}/node.key}
+              {{- end }}
+              {{- else }}
               - secret:
                   name: {{ $keys }}
                   items:
@@ -130,6 +143,7 @@ spec:
                     {{- range until (int .Values.replicas) }}
                     - {key: ca.crl, path: {{ $.Release.Name }}-{{ . }}/ca.crl}
                     {{- end }}
+              {{- end }}
         {{- with .Values.tlsSecret }}
         - name: tls
           secret: {secretName: {{ . }}, defaultMode: 288}
@@ -140,13 +154,7 @@ spec:
         {{- end }}
   volumeClaimTemplates:
     - metadata: {name: data}
-      spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
-        storageClassName: {{ . }}
-        {{- end }}
-        resources:
-          requests: {storage: {{ .Values.storage.size }} }
+      spec: {{- include "cluster.claim" . | nindent 8 }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -1,0 +1,27 @@
+{{- $backups := include "cluster.backups" . }}
+{{- if $backups }}
+{{- $backup := dict "task" "backup" "schedule" .Values.backup.schedule "retries" 6 "args" (list "backup"
+  (print "--to=" $backups) (printf "--keep=%d" (int .Values.backup.keep))
+  (printf "--admin=https://%s-0.%s:%d" .Release.Name (include "cluster.peers" .) (int .Values.ports.admin))
+  "--ca-file=/etc/cloudlicenses/keys/ca.crt" "--admin-token-file=/etc/cloudlicenses/keys/token") }}
+{{- $verify := dict "task" "verify" "schedule" .Values.backup.verifySchedule "retries" 1 "args" (list "backup" "verify"
+  $backups "--kek-file=/etc/cloudlicenses/keys/kek.key") }}
+{{- range list $backup $verify }}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ include "cluster.jobPrefix" $ }}-{{ .task }}
+  namespace: {{ $.Release.Namespace }}
+  labels: {{- include "cluster.labels" $ | nindent 4 }}
+spec:
+  schedule: {{ required "backup lacks a schedule: use --reset-then-reuse-values instead of --reuse-values" .schedule | quote }}
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  suspend: {{ not (empty ($.Values.maintenance).mode) }}
+  jobTemplate:
+    spec:
+      backoffLimit: {{ .retries }}
+      template: {{- include "cluster.jobPod" (set . "root" $) | nindent 8 }}
+{{- end }}
+{{- end }}
