@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -58,6 +60,14 @@ func (h shelf) key(b []byte, segment uint64, list []byte) []byte {
 	return append(binary.BigEndian.AppendUint64(append(b, byte(h), 0), h.place(segment)), list...)
 }
 
+// segments returns the keys of the segments from first to last.
+func (h shelf) segments(first, last uint64) span {
+	if h.place(first) > h.place(last) {
+		first, last = last, first
+	}
+	return span{h.key(nil, first, nil), h.key(nil, last, []byte{0xff})}
+}
+
 // splitPartKey is the reverse of shelf.key. list is nil for any other key.
 func splitPartKey(key []byte) (segment uint64, list []byte) {
 	if h := shelf(key[0]); len(key) > partKeyAt && key[1] == 0 && (h == shelves[0] || h == shelves[1]) {
@@ -93,9 +103,8 @@ func eachPart(key, kept []byte, visit func(part []byte, segment uint64) error) e
 }
 
 // shelve adds a change of a list to a batch as a part of a segment.
-func (s *Store) shelve(batch *pebble.Batch, segment uint64, c *change) error {
+func (s *Store) shelve(batch *pebble.Batch, h shelf, segment uint64, c *change) error {
 	key := c.bytes()
-	h, _ := s.shelfOf(key)
 	kept, err := s.ring.of(key)
 	if err != nil {
 		return err
@@ -119,18 +128,61 @@ func pointAt(batch *pebble.Batch, segment uint64, key []byte, c *change) error {
 	return op.Finish()
 }
 
-// dropParts deletes the parts that a list has in segments, before it is replaced or deleted.
-func (s *Store) dropParts(batch *pebble.Batch, h shelf, key []byte) error {
-	kept, err := s.read(key)
-	if err != nil {
+// apartFromHistory ends tables where the shelves do, so that merging live records rewrites no history.
+func apartFromHistory(first []byte) (_ pebble.SpanPolicy, end []byte, _ error) {
+	for _, end := range [][]byte{{0, 1}, {0xff}} {
+		if bytes.Compare(first, end) < 0 {
+			return pebble.SpanPolicy{}, end, nil
+		}
+	}
+	return pebble.SpanPolicy{}, nil, nil
+}
+
+// bundle is the latest segments of a shelf, while they are too small for a table of their own.
+type bundle struct {
+	first uint64
+	bytes int
+	// closed is the earlier ones that the sweeper has yet to lower.
+	closed span
+}
+
+const bundleBytes = 2 << 20
+
+// add has Pebble merge a new segment with the bundle: deleting an unused key at its far end makes their tables overlap.
+func (b *bundle) add(batch *pebble.Batch, h shelf, segment uint64, size int) error {
+	switch {
+	case size == 0:
+		return nil
+	case b.bytes+size > bundleBytes:
+		*b = bundle{segment, size, b.closed.around(h.segments(cmp.Or(b.first, segment), segment))}
+		return nil
+	case b.first == 0:
+		b.first, b.bytes = segment, size
+		return nil
+	}
+	b.bytes += size
+	return batch.Delete(h.key(nil, b.first, []byte{byte(h)}), nil)
+}
+
+// lower takes the tables of some segments out of the top level, where Pebble would rewrite them along with live records. Taken one at a
+// time, they are only moved, unless they are a bundle.
+func (s *Store) lower(segments span) error {
+	if segments.empty() {
+		return nil
+	}
+	if err := s.flushUnlessClosed(); err != nil {
 		return err
 	}
-	return eachPart(key, kept, func(part []byte, segment uint64) error {
-		if part != nil {
-			return nil
+	for {
+		levels, err := s.db.SSTables(pebble.WithKeyRangeFilter(segments.lo, segments.hi))
+		if err != nil || len(levels[0]) == 0 {
+			return err
 		}
-		return batch.Delete(h.key(nil, segment, key), nil)
-	})
+		table := spanOf(&levels[0][0])
+		if err := s.db.Compact(s.erasing, table.lo, table.hi, false); err != nil && !errors.Is(err, errNoSpace) {
+			return err
+		}
+	}
 }
 
 // diskReader reads the disk as of one moment.

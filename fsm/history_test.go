@@ -21,11 +21,14 @@ type historyStore struct {
 	shrunk chan struct{}
 }
 
-func openHistory(t *testing.T, fs vfs.FS, sealer Sealer) *historyStore {
+func openHistory(t *testing.T, fs vfs.FS, sealer Sealer, changes ...func(*Options)) *historyStore {
 	h := &historyStore{t: t, want: map[string]string{}, random: rand.NewChaCha8([32]byte{}), shrunk: make(chan struct{}, 1)}
 	cfg := sealedConfig(fs, sealer)
 	cfg.Lists, cfg.History = []byte("el"), [...]byte{'e', 'l'}
 	cfg.Options = Options{WriteEvery: -1, FlushEvery: -1, Shrunk: func() { signal(h.shrunk) }}
+	for _, change := range changes {
+		change(&cfg.Options)
+	}
 	var err error
 	h.Store, err = OpenStore(cfg)
 	require.NoError(t, err)
@@ -146,7 +149,7 @@ func TestListThatIsReplacedLeavesNoParts(t *testing.T) {
 	h.want = map[string]string{string(tenantKey('l', 1, 0)): "whole"}
 	require.NoError(t, h.Flush())
 	h.check()
-	require.Equal(t, 1, h.parts())
+	require.Eventually(t, func() bool { return h.parts() == 1 }, time.Minute, time.Millisecond)
 }
 
 func TestSweepGoesOnAfterARestart(t *testing.T) {

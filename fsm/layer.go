@@ -45,10 +45,11 @@ type layer struct {
 	filed   int32        // place in changes of the last item that was filed
 	filing  sync.Mutex   // guards what readers change: the filing of items, and their joining
 	// imports means that the owner may have newer values in memory, see Store.Import.
-	imports bool
-	scrubs  bool      // see Store.Scrub
-	listed  [256]bool // first bytes of the keys that have had items
-	full    bool      // it is to be sealed soon
+	imports  bool
+	rewrites rewrites
+	scrubs   bool      // see Store.Scrub
+	listed   [256]bool // first bytes of the keys that have had items
+	full     bool      // it is to be sealed soon
 }
 
 // change is the new value of a key; nil: deleted.

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -36,8 +37,12 @@ type Options struct {
 	// stop. If nil, the failure is logged and returned by every later Apply; a failure that
 	// Pebble can't survive ends the process.
 	Fatal func(error)
-	// Shrunk, if set, is called when files with deleted history have been removed. Snapshots may still have them.
+	// Damaged, if set, is called in place of Fatal whenever a damaged file is met. It must not call the machine.
+	Damaged func(error)
+	// Shrunk, if set, is called when background work has removed files. Snapshots may still have them.
 	Shrunk func()
+	// Claim, if set, waits until the disk can spare so many bytes for background work, which calls done once they are written.
+	Claim func(ctx context.Context, w Work, bytes uint64) (done func(), err error)
 }
 
 func (o Options) withDefaults() Options {
@@ -96,8 +101,7 @@ var (
 	ErrSnapshotTaken = errors.New("another snapshot of this machine is still held")
 )
 
-// Damaged returns an error about a damaged folder. The caller must add what to remove:
-// snapshots share the folder's files, so removing the folder alone may not help. If the reason is
+// Damaged returns an error about a damaged folder. If the reason is
 // that the system could not read it, for example because too many files are open, its content may
 // be fine, and the error is no ErrDamaged.
 func Damaged(dir string, why error) error {

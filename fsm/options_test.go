@@ -99,7 +99,7 @@ func TestWhatPebbleReports(t *testing.T) {
 	require.NoError(t, s.Err(), "whoever opens it is told by the read")
 	started := openOnRequest(t, vfs.NewMem())
 	started.pebbleOptions(false).EventListener.DataCorruption(rot)
-	require.EqualError(t, started.Err(), "data folder data is damaged: 1.sst: bad checksum")
+	require.EqualError(t, started.Err(), "1.sst is damaged: bad checksum")
 
 	for why, want := range map[error]string{
 		syscall.ENOSPC: "data folder data: no space left on device", pebble.ErrCorruption: "damaged: data folder data: pebble: corruption",

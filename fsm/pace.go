@@ -24,7 +24,13 @@ const (
 	mergeFiles vfs.DiskWriteCategory = "pebble-compaction"
 	// mergeTables is how many L0 tables are compacted at a time.
 	mergeTables = 12
+	// A compaction gives up rather than take the last mergeFloor bytes of the disk, which the log needs. Pebble then deletes
+	// what it has written, and tries again after floorRest.
+	mergeFloor = 6 * tableBytes
+	floorRest  = 5 * time.Second
 )
+
+var errNoSpace = errors.New("the disk has no space for a compaction")
 
 // pacedFS makes flushes and compactions pause between their writes.
 type pacedFS struct {
@@ -34,6 +40,12 @@ type pacedFS struct {
 
 // Create implements vfs.FS.
 func (p pacedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	if category == mergeFiles && p.store.cfg.Options.Claim != nil {
+		if disk, err := p.GetDiskUsage(p.store.path); err == nil && disk.AvailBytes < mergeFloor {
+			p.store.rest(floorRest)
+			return nil, errNoSpace
+		}
+	}
 	f, err := p.FS.Create(name, category)
 	switch {
 	case err != nil:

@@ -22,7 +22,7 @@ func TestPacedFilesRest(t *testing.T) {
 	for category, want := range map[vfs.DiskWriteCategory]bool{
 		flushFiles: true, mergeFiles: true, vfs.WriteCategoryUnspecified: false,
 	} {
-		f, err := pacedFS{vfs.NewMem(), nil}.Create("000001.sst", category)
+		f, err := pacedFS{vfs.NewMem(), new(Store)}.Create("000001.sst", category)
 		require.NoError(t, err)
 		paced, is := f.(*pacedFile)
 		require.Equal(t, want, is, category)
@@ -44,7 +44,7 @@ func TestPacedFilesRest(t *testing.T) {
 			}
 			return nil
 		}))
-		f, err = pacedFS{full, nil}.Create("000002.sst", category)
+		f, err = pacedFS{full, new(Store)}.Create("000002.sst", category)
 		require.NoError(t, err)
 		_, err = f.Write(make([]byte, restAfter))
 		require.ErrorIs(t, err, syscall.ENOSPC)
@@ -53,7 +53,7 @@ func TestPacedFilesRest(t *testing.T) {
 			require.NoError(t, err)
 			require.ErrorIs(t, end(), syscall.ENOSPC)
 		}
-		_, err = pacedFS{full, nil}.Create("000003.sst", category)
+		_, err = pacedFS{full, new(Store)}.Create("000003.sst", category)
 		require.ErrorIs(t, err, syscall.ENOSPC)
 	}
 }

@@ -71,8 +71,8 @@ func (s *Store) startReseal() {
 	s.readers.Add(1)
 	go func() {
 		defer s.readers.Done()
-		if err := s.reseal(); err != nil && s.erasing.Err() == nil {
-			_ = s.fail(fmt.Errorf("data folder %s: encrypt with a new data key: %w", s.cfg.Dir, err))
+		if err := s.reseal(); err != nil {
+			s.abandon(resealing, err)
 		}
 	}()
 }
@@ -80,8 +80,6 @@ func (s *Store) startReseal() {
 // reseal encrypts everything that lies under replaced keys with their successors, and forgets the
 // replaced ones, until there are none.
 func (s *Store) reseal() error {
-	turn := time.NewTicker(resealEvery)
-	defer turn.Stop()
 	for {
 		s.commitMu.Lock()
 		replaced, err := s.replacedNow()
@@ -95,16 +93,10 @@ func (s *Store) reseal() error {
 		for key := range replaced {
 			scopes[binary.BigEndian.Uint32([]byte(key[len(keyReplaced):]))] = true
 		}
-		for from := []byte{0}; from != nil; {
-			if from, err = s.resealSome(from, scopes); err != nil {
-				return err
-			}
-			select {
-			case <-s.erasing.Done():
-				return nil
-			case <-turn.C:
-			}
+		if err := s.byTable(allKeys, func(piece span) error { return s.resealPiece(piece, scopes) }); err != nil {
+			return err
 		}
+		s.release()
 		if err := s.forgetReplaced(replaced); err != nil {
 			return err
 		}
@@ -112,38 +104,44 @@ func (s *Store) reseal() error {
 	}
 }
 
-// resealSome goes on at the key from, and returns where to go on next; nil: that was the last.
-func (s *Store) resealSome(from []byte, scopes map[uint32]bool) (next []byte, err error) {
-	err = s.commitOwn(func(batch *pebble.Batch) error {
-		it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: from})
-		if err != nil {
-			return err
-		}
-		records, size := 0, 0
-		for it.First(); it.Valid() && err == nil; it.Next() {
-			if records++; records > resealRecords || size > resealBytes {
-				next = slices.Clone(it.Key())
-				break
-			}
-			segment, key := splitPartKey(it.Key())
-			if key == nil {
-				key = it.Key()
-			}
-			if key[0] == 0 { // the store's own
-				continue
-			}
-			var how keeping
-			if how, err = s.ring.of(key); err != nil || !how.sealed || !scopes[how.scope] {
-				continue
-			}
-			var kept []byte
-			if kept, err = it.ValueAndErr(); err == nil {
-				size += len(kept)
-				err = s.resealOne(batch, segment, key, kept)
-			}
-		}
-		return errors.Join(err, it.Error(), it.Close())
+// resealPiece is reseal for a piece of byTable.
+func (s *Store) resealPiece(piece span, scopes map[uint32]bool) error {
+	var changed bool
+	err := s.withSpace(resealing, 2*s.size(piece), func() (err error) { // once as changes, once merged
+		changed, err = s.edit(piece, func(it *pebble.Iterator, batch *pebble.Batch) ([]byte, error) { return s.resealSome(it, batch, scopes) })
+		return err
 	})
+	if err != nil || !changed {
+		return err
+	}
+	return s.compact(resealing, piece)
+}
+
+// resealSome is a step of edit.
+func (s *Store) resealSome(it *pebble.Iterator, batch *pebble.Batch, scopes map[uint32]bool) (next []byte, err error) {
+	records, size := 0, 0
+	for it.First(); it.Valid() && err == nil; it.Next() {
+		if records++; records > resealRecords || size > resealBytes {
+			next = slices.Clone(it.Key())
+			break
+		}
+		segment, key := splitPartKey(it.Key())
+		if key == nil {
+			key = it.Key()
+		}
+		if key[0] == 0 { // the store's own
+			continue
+		}
+		var how keeping
+		if how, err = s.ring.of(key); err != nil || !how.sealed || !scopes[how.scope] {
+			continue
+		}
+		var kept []byte
+		if kept, err = it.ValueAndErr(); err == nil {
+			size += len(kept)
+			err = s.resealOne(batch, segment, key, kept)
+		}
+	}
 	return next, err
 }
 
@@ -239,6 +237,7 @@ func (s *Store) DataKeys(each func(scope uint32, wrapped []byte)) (replacing boo
 		return false, s.failRead(err)
 	}
 	replacing = it.SeekGE(keyReplaced) && bytes.HasPrefix(it.Key(), keyReplaced)
+	err = it.Error() // the next seek forgets it
 	prefix := []byte{s.cfg.Sealing.KeyPrefix}
 	for ok := it.SeekGE(prefix); ok && bytes.HasPrefix(it.Key(), prefix) && err == nil; ok = it.Next() {
 		var wrapped []byte
@@ -260,10 +259,10 @@ func (s *Store) Purge() error {
 	defer s.readers.Done()
 	err := s.WriteBehind()
 	if err == nil {
-		err = s.sweepAll()
+		_, err = s.sweepAll()
 	}
 	if err == nil {
-		err = s.db.Compact(s.erasing, []byte{0}, bytes.Repeat([]byte{0xff}, 16), false)
+		err = s.compact(scrubbing, allKeys)
 	}
 	if err != nil {
 		return fmt.Errorf("data folder %s: rewrite the database: %w", s.cfg.Dir, err)

@@ -283,8 +283,10 @@ func TestResealingGoesInPieces(t *testing.T) {
 	})
 	require.NoError(t, s.WriteBehind())
 	for tenant, want := range map[uint32]int{1: 1000, 2: 3} {
-		next, err := s.resealSome(tenantKey('s', tenant, 0), map[uint32]bool{tenant: true})
+		it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: tenantKey('s', tenant, 0)})
 		require.NoError(t, err)
+		next, err := s.resealSome(it, s.db.NewBatch(), map[uint32]bool{tenant: true})
+		require.NoError(t, errors.Join(err, it.Close()))
 		require.Equal(t, tenantKey('s', tenant, want), next)
 	}
 }
@@ -374,12 +376,11 @@ func TestResealingThatFailsEndsTheStore(t *testing.T) {
 		require.NoError(t, s.db.Set([]byte(key), append([]byte{1}, make([]byte, 40)...), pebble.NoSync))
 		s.Start(new(idleOwner))
 		s.readers.Wait()
-		require.ErrorContains(t, s.Err(), "encrypt with a new data key")
+		require.ErrorContains(t, s.Err(), "encrypting with a new data key")
 		require.ErrorContains(t, s.Err(), want)
 		replacing, err := s.DataKeys(func(uint32, []byte) {})
 		require.Equal(t, []any{true, nil}, []any{replacing, err})
-		_, err = s.resealSome([]byte("z"), nil)
-		require.Equal(t, s.Err(), err)
+		require.ErrorIs(t, s.resealPiece(allKeys, nil), s.Err())
 		require.NoError(t, errors.Join(s.db.Flush(), s.Close()))
 		if key[0] == 0 {
 			_, err = OpenStore(sealedConfig(fs, &hashedKeys{}))

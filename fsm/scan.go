@@ -10,13 +10,14 @@ import (
 // Scan iterates over records in key order, as of the moment it was opened. It is used without
 // the owner's lock, by one goroutine.
 type Scan struct {
-	s       *Store
-	it      *diskReader
-	overlay []change // changes in the range, in scan order
-	ranges  [][2][]byte
-	back    bool // from the last record to the first
-	started bool
-	bare    bool // it reads no values from the disk
+	s        *Store
+	it       *diskReader
+	overlay  []change // changes in the range, in scan order
+	ranges   [][2][]byte
+	back     bool // from the last record to the first
+	started  bool
+	applying bool // an entry depends on it
+	bare     bool // it reads no values from the disk
 
 	key, value []byte
 	err        error
@@ -50,11 +51,11 @@ func (s *Store) scan(lo, hi []byte, back bool) (*Scan, error) {
 	if len(hi) > 0 && hi[0] == 0xff {
 		hi = []byte{0xff}
 	}
-	c := &Scan{s: s, back: back}
+	c := &Scan{s: s, back: back, applying: s.applying}
 	newest := make(map[string]change)
 	disk, layers, err := s.view()
 	if err != nil {
-		return nil, fmt.Errorf("data folder %s: read: %w", s.cfg.Dir, err)
+		return nil, c.failed(err)
 	}
 	for _, l := range layers {
 		for _, r := range l.ranges {
@@ -185,7 +186,14 @@ func (c *Scan) Close() error {
 	}
 	c.s.readers.Done()
 	if err != nil {
-		return fmt.Errorf("data folder %s: read: %w", c.s.cfg.Dir, err)
+		return c.failed(err)
 	}
 	return nil
+}
+
+func (c *Scan) failed(err error) error {
+	if err = fmt.Errorf("data folder %s: read: %w", c.s.cfg.Dir, err); c.applying && IsDamage(err) {
+		return c.s.fail(err)
+	}
+	return err
 }

@@ -14,7 +14,7 @@ import (
 //	"\0scrub"  →  applied index(8)
 var keyScrub = []byte("\x00scrub")
 
-// scrubEvery is the least time between two scrubs, each of which may rewrite all history.
+// scrubEvery is the least time between two scrubs, each of which may rewrite all live records.
 const scrubEvery = 12 * time.Hour
 
 // Scrub has all that was replaced or deleted so far removed from the files, in the background. The caller holds the owner's lock.
@@ -25,23 +25,15 @@ func noteScrub(c *cut) error {
 	if !c.layer.scrubs {
 		return nil
 	}
-	c.littered = true
 	return c.batch.Set(keyScrub, binary.BigEndian.AppendUint64(nil, c.index), nil)
 }
 
-// scrub rewrites the files if that was asked for, and reports whether it was.
-func (s *Store) scrub() (done bool, err error) {
-	asked, err := s.read(keyScrub)
-	if err != nil || asked == nil {
-		return false, err
+// scrub rewrites the files, and deletes the record that has asked for it.
+func (s *Store) scrub(asked []byte) error {
+	if err := s.compact(scrubbing, allKeys); err != nil {
+		return err
 	}
-	if err := s.db.Compact(s.erasing, []byte{0}, bytes.Repeat([]byte{0xff}, 16), true); err != nil {
-		return false, err
-	}
-	if s.cfg.Options.Shrunk != nil {
-		s.cfg.Options.Shrunk()
-	}
-	return true, s.commitOwn(func(batch *pebble.Batch) error {
+	return s.commitOwn(func(batch *pebble.Batch) error {
 		if now, err := s.read(keyScrub); err != nil || !bytes.Equal(now, asked) {
 			return err
 		}

@@ -1,14 +1,9 @@
 package fsm
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
-
-	"github.com/cockroachdb/pebble/v2/sstable"
-	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 // Snapshot is a captured state; its methods are those of cluster.Snapshot.
@@ -101,7 +96,7 @@ func (s *Store) Restored(dir string) (*Store, error) {
 	}
 	var next *Store
 	if err == nil {
-		err = s.checkTables(path) // before Pebble rewrites any of them
+		err = checkFiles(s.fs, path) // before Pebble rewrites any of them
 	}
 	if err == nil {
 		next, err = open(s.cfg, number, false)
@@ -110,43 +105,6 @@ func (s *Store) Restored(dir string) (*Store, error) {
 		return nil, errors.Join(fmt.Errorf("restore the snapshot in %s: %w", dir, err), s.fs.RemoveAll(path))
 	}
 	return next, nil
-}
-
-// checkTables reads every block of a database that is not open. Damage must be found before
-// the state becomes active, not when somebody reads the affected records.
-func (s *Store) checkTables(path string) error {
-	options := s.pebbleOptions(false)
-	options.EnsureDefaults()
-	names, err := s.fs.List(path)
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		if !strings.HasSuffix(name, ".sst") {
-			continue
-		}
-		if err := checkTable(s.fs, s.fs.PathJoin(path, name), options.MakeReaderOptions()); err != nil {
-			return Damaged(path, fmt.Errorf("table %s: %w", name, err))
-		}
-	}
-	return nil
-}
-
-func checkTable(fs vfs.FS, path string, options sstable.ReaderOptions) error {
-	f, err := fs.Open(path, vfs.SequentialReadsOption)
-	if err != nil {
-		return err
-	}
-	readable, err := sstable.NewSimpleReadable(f)
-	if err != nil {
-		return errors.Join(err, f.Close())
-	}
-	// NewReader closes readable if it fails.
-	table, err := sstable.NewReader(context.Background(), readable, options)
-	if err != nil {
-		return err
-	}
-	return errors.Join(table.ValidateBlockChecksums(), table.Close())
 }
 
 // Discard closes a store that was not started, and removes its database unless it is the
@@ -211,9 +169,9 @@ func (s *Store) Close() error {
 // end stops the write-behind and waits for remaining users of the database.
 func (s *Store) end() {
 	close(s.stop)
+	s.stopErasing()
 	<-s.done
 	s.persists.Wait()
-	s.stopErasing()
 	s.readers.Wait()
 }
 

@@ -16,7 +16,6 @@ import (
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/sstable/block"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -56,16 +55,19 @@ type Store struct {
 	format  Format // of the last entry applied; see Raise
 	// dirtyKeys is how many records to be encrypted the owner wrote into the last cut.
 	dirtyKeys int
+	applying  bool // an entry is being applied
 	held      bool // a snapshot holds back the write-behind
 	stopped   bool // closed, or replaced by a restored store
 
 	mu   sync.Mutex // guards cuts; taken after the owner's lock
 	cuts []*cut     // sealed but not committed, oldest first
 
-	commitMu   sync.Mutex // one committer at a time; taken before mu
-	written    Format     // on disk; guarded by commitMu
-	resealing  bool       // reseal runs; guarded by commitMu
-	committed  uint64     // last entry in Pebble; guarded by commitMu
+	commitMu   sync.Mutex           // one committer at a time; taken before mu
+	written    Format               // on disk; guarded by commitMu
+	resealing  bool                 // reseal runs; guarded by commitMu
+	committed  uint64               // last entry in Pebble; guarded by commitMu
+	bundles    [len(shelves)]bundle // guarded by commitMu
+	unswept    rewrites             // in Pebble, and new to the sweeper; guarded by commitMu
 	watch      atomic.Pointer[Watch]
 	unflushed  atomic.Int64
 	batchBytes atomic.Int64 // room for the next cut, going by the last one
@@ -74,7 +76,11 @@ type Store struct {
 	persists   sync.WaitGroup
 	readers    sync.WaitGroup // scans and gets outside the owner's lock
 
-	erasing     context.Context // for eraseKeys; ends when the store is closed
+	backlog    atomic.Int64  // see backlog.go
+	behind     atomic.Bool   // the last entry has added to a long backlog
+	unreleased atomic.Uint64 // bytes rewritten since the last release
+
+	erasing     context.Context // for background work; ends when the store is closed
 	stopErasing context.CancelFunc
 
 	failure atomic.Pointer[error]
@@ -185,9 +191,12 @@ func (c *StoreConfig) fill() {
 
 // open opens the numbered database and checks that it belongs to this machine.
 func open(cfg StoreConfig, number uint64, create bool) (*Store, error) {
+	return openAt(cfg, cfg.FS.PathJoin(cfg.Dir, folderName(number)), number, create)
+}
+
+func openAt(cfg StoreConfig, path string, number uint64, create bool) (*Store, error) {
 	s := &Store{
-		cfg: cfg, fs: cfg.FS, number: number, format: FirstFormat, written: FirstFormat, log: cfg.Logger, pending: newLayer(0),
-		path:    cfg.FS.PathJoin(cfg.Dir, folderName(number)),
+		cfg: cfg, fs: cfg.FS, number: number, format: FirstFormat, written: FirstFormat, log: cfg.Logger, pending: newLayer(0), path: path,
 		changed: make(chan struct{}, 1), full: make(chan struct{}, 1), littered: make(chan struct{}, 1),
 		wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 	}
@@ -232,17 +241,14 @@ func (s *Store) pebbleOptions(create bool) *pebble.Options {
 		CompactionConcurrencyRange:  func() (int, int) { return 1, 1 },
 		EventListener: &pebble.EventListener{
 			BackgroundError: func(err error) {
-				_ = s.fail(fmt.Errorf("data folder %s: %w", s.cfg.Dir, err))
-			},
-			// By default Pebble would end the process. While a database is being opened or
-			// restored, the reader gets the error and reports it.
-			DataCorruption: func(info pebble.DataCorruptionInfo) {
-				if s.serving.Load() {
-					_ = s.fail(Damaged(s.cfg.Dir, fmt.Errorf("%s: %w", info.Path, info.Details)))
+				if !errors.Is(err, errNoSpace) && !s.survives(err) {
+					_ = s.fail(fmt.Errorf("data folder %s: %w", s.cfg.Dir, err))
 				}
 			},
+			DataCorruption: s.corrupted,
 		},
 	}
+	o.Experimental.SpanPolicyFunc = apartFromHistory
 	s.merges.listen(o.EventListener)
 	// The default scheduler wakes up ten times a second to check whether more compactions may
 	// run. With at most one at a time, the next can only begin when one ends.
@@ -255,7 +261,8 @@ func (s *Store) pebbleOptions(create bool) *pebble.Options {
 		return settings
 	})
 	for i := range o.Levels {
-		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+		o.Levels[i].FilterPolicy = filterPolicy
+		o.TargetFileSizes[i] = tableBytes
 		o.Levels[i].BlockSize = 16 << 10 // of the default 4 KiB, most parts of history would each fill one
 	}
 	return o
@@ -317,6 +324,9 @@ func (s *Store) Start(owner Owner) {
 // Applied returns the index of the last entry applied. The caller holds the owner's lock.
 func (s *Store) Applied() uint64 { return s.applied }
 
+// Applying records that an entry begins. The caller holds the owner's lock until SetApplied.
+func (s *Store) Applying() { s.applying = true }
+
 // SetApplied records that an entry was applied completely. The caller holds the owner's lock.
 func (s *Store) SetApplied(index uint64) {
 	// The first entry after a cut arms the write timer. If changed is full, the timer is about
@@ -324,7 +334,7 @@ func (s *Store) SetApplied(index uint64) {
 	if s.applied == s.sealed && s.cfg.Options.WriteEvery >= 0 {
 		signal(s.changed)
 	}
-	s.applied = index
+	s.applied, s.applying = index, false
 }
 
 // signal wakes the goroutine that receives from c, unless it is about to wake up.
@@ -397,10 +407,6 @@ func (s *Store) Get(key []byte) ([]byte, error) {
 	return value, nil
 }
 
-func (s *Store) failRead(err error) error {
-	return s.fail(fmt.Errorf("data folder %s: read: %w", s.cfg.Dir, err))
-}
-
 // view returns an iterator over the disk's current state, and the layers that are not in it,
 // oldest first: each cut is in one or the other, never in both. The caller holds the owner's
 // lock, at least for reading.
@@ -463,7 +469,7 @@ func (s *Store) fail(err error) error {
 	if pebble.IsCorruptionError(err) && !errors.Is(err, ErrDamaged) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
-	if s.failure.CompareAndSwap(nil, &err) && !errors.Is(err, panics.ErrPanic) { // a panic stops only this group
+	if s.failure.CompareAndSwap(nil, &err) && !errors.Is(err, panics.ErrPanic) && !s.survives(err) { // those stop only this replica
 		s.log.Error("storage of the machine failed", "group", s.cfg.Group, "error", err)
 		if s.cfg.Options.Fatal != nil {
 			go s.cfg.Options.Fatal(err) // the caller may hold locks that it needs

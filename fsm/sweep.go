@@ -6,14 +6,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// When a range of history is deleted, its lists are gone at once. Their parts lie in many segments, so each replica
+// When history is deleted or replaced, its lists are gone at once. Their parts lie in many segments, so each replica
 // sweeps them away later, a little at a time. Until then it has a record:
 //
 //	"\0sweep" applied index(8) number(4)  →  first segment(8) last segment(8) length of lo(2) lo hi
@@ -24,9 +23,8 @@ const (
 	sweepKeys = 4096
 	// From longRun parts in a row on, they are deleted as a range.
 	longRun = 16
-	// The files of swept segments are rewritten in slices of about sliceBytes, which bounds the free space that it takes. Of more than
-	// smallSweep bytes, a slice is left as it is unless 1/sweptShare of it is deleted: one small tenant must not cause all history to be rewritten.
-	sliceBytes = 128 << 20
+	// In more than smallSweep bytes of segments, a table is left as it is unless 1/sweptShare of it is deleted: one small tenant must not
+	// cause all history to be rewritten.
 	smallSweep = 4 << 30
 	sweptShare = 8
 )
@@ -38,32 +36,54 @@ type debris struct {
 	first, last uint64 // segments
 }
 
-// noteDebris adds a record to a batch that deletes a range, if the range has parts in segments.
-func (s *Store) noteDebris(batch *pebble.Batch, record, lo, hi []byte) (some bool, err error) {
-	if _, history := s.shelfOf(lo); !history {
-		return false, nil
+// include adds the segments of a list on disk.
+func (d *debris) include(key, kept []byte) error {
+	return eachPart(key, kept, func(part []byte, segment uint64) error {
+		if part == nil {
+			d.first, d.last = min(cmp.Or(d.first, segment), segment), max(d.last, segment)
+		}
+		return nil
+	})
+}
+
+// note adds the record to a cut, unless there are no segments.
+func (d *debris) note(c *cut) error {
+	if d.last == 0 {
+		return nil
 	}
-	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: lo, UpperBound: hi})
+	c.debris++
+	record := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(slices.Clone(keySweep), c.index), c.debris)
+	value := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, d.first), d.last)
+	return c.batch.Set(record, slices.Concat(binary.BigEndian.AppendUint16(value, uint16(len(d.lo))), d.lo, d.hi), nil)
+}
+
+// noteRange notes the debris of a range that a cut deletes.
+func (s *Store) noteRange(c *cut, keys span) error {
+	if _, history := s.shelfOf(keys.lo); !history {
+		return nil
+	}
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: keys.lo, UpperBound: keys.hi})
 	if err != nil {
-		return false, err
+		return err
 	}
-	first, last := uint64(math.MaxUint64), uint64(0)
+	d := debris{lo: keys.lo, hi: keys.hi}
 	for it.First(); it.Valid() && err == nil; it.Next() {
 		var kept []byte
 		if kept, err = it.ValueAndErr(); err == nil {
-			err = eachPart(it.Key(), kept, func(part []byte, segment uint64) error {
-				if part == nil {
-					first, last = min(first, segment), max(last, segment)
-				}
-				return nil
-			})
+			err = d.include(it.Key(), kept)
 		}
 	}
-	if err = errors.Join(err, it.Close()); err != nil || first > last {
-		return false, err
+	return errors.Join(err, it.Close(), d.note(c))
+}
+
+// noteList notes the debris of a list that a cut replaces or deletes.
+func (s *Store) noteList(c *cut, key []byte) error {
+	kept, err := s.read(key)
+	if kept == nil {
+		return err
 	}
-	value := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, first), last)
-	return true, batch.Set(record, slices.Concat(binary.BigEndian.AppendUint16(value, uint16(len(lo))), lo, hi), nil)
+	d := debris{lo: key, hi: after(key)}
+	return errors.Join(err, d.include(key, kept), d.note(c))
 }
 
 // debrisNow returns all debris, by its first segment.
@@ -94,12 +114,9 @@ func (s *Store) sweeper() {
 	defer s.readers.Done()
 	var rested <-chan time.Time // nil: it may scrub
 	for s.erasing.Err() == nil {
-		scrubbed, err := false, s.sweepAll()
-		if err == nil && rested == nil {
-			scrubbed, err = s.scrub()
-		}
-		if err != nil && s.erasing.Err() == nil {
-			_ = s.fail(fmt.Errorf("data folder %s: delete history: %w", s.cfg.Dir, err))
+		scrubbed, err := s.tidy(rested == nil)
+		if err != nil {
+			s.abandon(sweeping, err)
 			return
 		}
 		if scrubbed {
@@ -114,52 +131,66 @@ func (s *Store) sweeper() {
 	}
 }
 
-// sweepAll sweeps the debris that there is now. That in the same segments of a shelf is swept in one pass.
-func (s *Store) sweepAll() error {
+// tidy does what the cuts so far have left to the sweeper.
+func (s *Store) tidy(mayScrub bool) (scrubbed bool, err error) {
+	s.commitMu.Lock()
+	rewritten, bundles := s.unswept, s.bundles
+	s.unswept, s.bundles[0].closed, s.bundles[1].closed = rewrites{}, span{}, span{}
+	s.commitMu.Unlock()
+	if err := errors.Join(s.lower(bundles[0].closed), s.lower(bundles[1].closed)); err != nil {
+		return false, err
+	}
+	asked, err := s.read(keyScrub) // before the debris, which it has to cover
+	if err != nil {
+		return false, err
+	}
+	swept, err := s.sweepAll()
+	if err == nil && !rewritten.keys.empty() {
+		swept, err = true, s.compact(sweeping, rewritten.keys)
+	}
+	if err == nil && mayScrub && asked != nil {
+		scrubbed, err = true, s.scrub(asked)
+	}
+	if swept || scrubbed {
+		s.release()
+	}
+	s.backlog.Add(-rewritten.bytes)
+	return scrubbed, err
+}
+
+// sweepAll sweeps the debris that there is now, and reports whether there was any. That in the same tables is swept in one pass.
+func (s *Store) sweepAll() (some bool, err error) {
 	all, err := s.debrisNow()
 	for _, h := range shelves {
 		left := slices.DeleteFunc(slices.Clone(all), func(d debris) bool { on, _ := s.shelfOf(d.lo); return on != h })
 		for len(left) > 0 && err == nil {
 			n, last := 1, left[0].last
-			for ; n < len(left) && left[n].first <= last; n++ {
+			for ; n < len(left) && (left[n].first <= last || s.size(h.segments(last, left[n].first)) < tableBytes); n++ {
 				last = max(last, left[n].last)
 			}
-			err, left = s.sweep(h, left[0].first, last, left[:n]), left[n:]
+			err, left = s.sweep(h, h.segments(left[0].first, last), left[:n]), left[n:]
 		}
 	}
-	return err
+	return len(all) > 0, err
 }
 
-// sweep deletes some debris, which is all in the segments from first to last, and frees the disk.
-func (s *Store) sweep(h shelf, first, last uint64, all []debris) error {
-	if h.place(first) > h.place(last) {
-		first, last = last, first
-	}
-	lo, hi := h.key(nil, first, nil), h.key(nil, last, []byte{0xff})
+// size estimates what a span takes on disk.
+func (s *Store) size(keys span) uint64 {
+	size, _ := s.db.EstimateDiskUsage(keys.lo, keys.hi) // whoever reads the span gets the error
+	return size
+}
+
+// sweep deletes some debris, which is all in these segments, and frees the disk.
+func (s *Store) sweep(h shelf, segments span, all []debris) error {
 	slices.SortFunc(all, func(a, b debris) int { return bytes.Compare(a.lo, b.lo) })
-	b := broom{shelf: h, all: all}
-	whole, err := s.db.EstimateDiskUsage(lo, hi)
-	for from := lo; from != nil && err == nil; s.rest(resealEvery) {
-		if err = s.erasing.Err(); err == nil {
-			from, err = s.sweepSome(&b, from, hi)
+	b, small := broom{shelf: h, all: all}, s.size(segments) <= smallSweep
+	err := s.byTable(segments, func(piece span) error {
+		b.swept = 0
+		if _, err := s.edit(piece, b.sweepSome); err != nil || !small && b.swept < s.size(piece)/sweptShare {
+			return err
 		}
-		end, size := from, uint64(0)
-		if from == nil {
-			end = hi
-		}
-		if err == nil {
-			size, err = s.db.EstimateDiskUsage(lo, end)
-		}
-		if err != nil || size < sliceBytes && from != nil {
-			continue
-		}
-		if b.swept > 0 && (whole <= smallSweep || b.swept >= size/sweptShare) {
-			if err = s.db.Compact(s.erasing, lo, end, false); err == nil && s.cfg.Options.Shrunk != nil {
-				s.cfg.Options.Shrunk()
-			}
-		}
-		lo, b.swept = end, 0
-	}
+		return s.compact(sweeping, piece)
+	})
 	if err != nil {
 		return err
 	}
@@ -169,18 +200,6 @@ func (s *Store) sweep(h shelf, first, last uint64, all []debris) error {
 		}
 		return err
 	})
-}
-
-func (s *Store) sweepSome(b *broom, from, hi []byte) (next []byte, err error) {
-	err = s.commitOwn(func(batch *pebble.Batch) error {
-		it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: hi})
-		if err != nil {
-			return err
-		}
-		next, err = b.sweepSome(it, batch)
-		return errors.Join(err, it.Close())
-	})
-	return next, err
 }
 
 // broom goes through the segments of a shelf, and skips the lists that have no debris.
@@ -233,18 +252,4 @@ func (b *broom) endRun(batch *pebble.Batch) (err error) {
 		err = errors.Join(err, batch.Delete(key, nil))
 	}
 	return err
-}
-
-// commitOwn commits a batch of the store's own, between two cuts.
-func (s *Store) commitOwn(fill func(*pebble.Batch) error) error {
-	s.commitMu.Lock()
-	defer s.commitMu.Unlock()
-	if err := s.Err(); err != nil {
-		return err
-	}
-	batch := s.db.NewBatch()
-	if err := fill(batch); err != nil {
-		return errors.Join(err, batch.Close())
-	}
-	return s.commitBatch(batch)
 }

@@ -22,8 +22,7 @@ type cut struct {
 	batch  *pebble.Batch // the owner's other records; the layers follow at the commit
 	index  uint64
 	format Format
-	// littered means that its batch leaves debris, see sweep.go.
-	littered bool
+	debris uint32 // records of that in its batch, see sweep.go
 }
 
 // Writer receives the records that a machine keeps in memory and writes behind. Keys and
@@ -169,7 +168,9 @@ func (s *Store) commitCut(c *cut) error {
 		return err
 	}
 	s.committed = c.index
-	if c.littered {
+	s.unswept.add(c.layer.rewrites)
+	closed := slices.ContainsFunc(s.bundles[:], func(b bundle) bool { return !b.closed.empty() })
+	if closed || c.debris > 0 || c.layer.scrubs || s.unswept.bytes > 0 {
 		signal(s.littered)
 	}
 	if keys.destroyed {
@@ -198,15 +199,12 @@ func (s *Store) commitBatch(batch *pebble.Batch) error {
 
 // fill adds a layer's changes to a cut's batch, encrypting them as configured.
 func (s *Store) fill(c *cut, l *layer) error {
-	for i, r := range l.ranges {
-		record := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(slices.Clone(keySweep), c.index), uint32(i))
-		some, err := s.noteDebris(c.batch, record, r[0], r[1])
-		if err = errors.Join(err, c.batch.DeleteRange(r[0], r[1], nil)); err != nil {
+	for _, r := range l.ranges {
+		if err := errors.Join(s.noteRange(c, span{r[0], r[1]}), c.batch.DeleteRange(r[0], r[1], nil)); err != nil {
 			return err
 		}
-		c.littered = c.littered || some
 	}
-	var shelved []*change
+	var shelved [len(shelves)][]*change
 	var room []byte
 	whole := func(c *change) *change { // valid until the next call
 		if c.items != (chain{}) {
@@ -223,14 +221,15 @@ func (s *Store) fill(c *cut, l *layer) error {
 		history = history && c.format >= historyFormat
 		var err error
 		if history && !change.added {
-			err = s.dropParts(c.batch, h, key)
+			err = s.noteList(c, key)
 		}
 		switch {
 		case err != nil:
 		case change.value == nil && change.items == (chain{}):
 			err = c.batch.Delete(key, nil)
 		case history:
-			shelved, err = append(shelved, change), pointAt(c.batch, c.index, key, change)
+			at := slices.Index(shelves[:], h)
+			shelved[at], err = append(shelved[at], change), pointAt(c.batch, c.index, key, change)
 		default:
 			err = s.write(c.batch, key, whole(change))
 		}
@@ -238,8 +237,14 @@ func (s *Store) fill(c *cut, l *layer) error {
 			return err
 		}
 	}
-	for _, change := range shelved {
-		if err := s.shelve(c.batch, c.index, whole(change)); err != nil {
+	for i, h := range shelves {
+		before := c.batch.Len()
+		for _, change := range shelved[i] {
+			if err := s.shelve(c.batch, h, c.index, whole(change)); err != nil {
+				return err
+			}
+		}
+		if err := s.bundles[i].add(c.batch, h, c.index, c.batch.Len()-before); err != nil {
 			return err
 		}
 	}
@@ -376,7 +381,7 @@ func (s *Store) Crowded(dirty int) bool {
 	}
 	p := s.pending
 	keys := s.ring != nil && len(p.kinds[s.ring.sealing.KeyPrefix]) > 0 // a deleted or replaced data key leaves the disk at once
-	if keys || max(dirty, len(p.changes)) > cutRecords || p.bytes > cutBytes || len(p.ranges) > cutRanges {
+	if keys || max(dirty, len(p.changes)) > cutRecords || p.bytes > cutBytes || len(p.ranges) > cutRanges || p.rewrites.bytes >= backlogBytes {
 		s.CutSoon()
 	}
 	return p.bytes+int64(dirty)*dirtyRecordBytes > s.cfg.Options.DirtyBytes

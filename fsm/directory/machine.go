@@ -69,6 +69,11 @@ func Open(cfg Config) (*Machine, error) {
 	return m, nil
 }
 
+// CheckSnapshot returns an error unless Restore would take the state in cfg.Dir.
+func CheckSnapshot(cfg Config) error {
+	return fsm.CheckSnapshot(cfg.store(), func(s *fsm.Store) error { _, err := loadState(s); return err })
+}
+
 func (cfg *Config) store() fsm.StoreConfig {
 	return fsm.StoreConfig{Dir: cfg.Dir, FS: cfg.FS, Kind: diskKind, Group: cfg.Group, Options: cfg.Store, Logger: cfg.Logger}
 }
@@ -114,6 +119,7 @@ func (m *Machine) Apply(index uint64, stampMillis int64, commands [][]byte, want
 	case index <= m.store.Applied():
 		return nil, fmt.Errorf("directory: entry %d comes after entry %d", index, m.store.Applied())
 	}
+	m.store.Applying()
 	m.state.advance(stampMillis)
 	if wantResults {
 		results = make([][]byte, 0, len(changes))
@@ -137,6 +143,14 @@ func (m *Machine) AppliedIndex() uint64 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.store.Applied()
+}
+
+// Tables is fsm.Store.Tables.
+func (m *Machine) Tables() []string {
+	m.mu.RLock()
+	store := m.store
+	m.mu.RUnlock()
+	return store.Tables()
 }
 
 // Format implements cluster.Machine.

@@ -132,9 +132,11 @@ type Lead struct {
 
 // Expire ends up to Limit leases that are due at the entry's time.
 //
-//msgp:tuple Expire
+//msgp:vartuple Expire
 type Expire struct {
 	Limit int64
+	// ErasuresWait leaves out the step of an erasure that it otherwise takes.
+	ErasuresWait bool `since:"4"`
 }
 
 // PutTenant creates a tenant in this group, or raises its epoch. Idempotent.

@@ -339,3 +339,21 @@ func TestNamesEndWithTheRetention(t *testing.T) {
 	require.Equal(t, 4*d.charges()[0].Cost(), d.cost())
 	d.reopen()
 }
+
+func TestErasureWaitsForSpaceWhileLeasesExpire(t *testing.T) {
+	d, space := (&desk{rig: newRig(t, fastStore()), format: fsm.LatestFormat}).open("acme"), false
+	require.NoError(t, d.m.Close())
+	var err error
+	d.m, err = tenant.Open(tenant.Config{Dir: d.dir, FS: d.fs, Store: d.opts, Group: 1, Sealer: testSealer{}, MayErase: func() bool { return space }})
+	require.NoError(t, err)
+	d.provide("lic", 1, 0)
+	d.seat("holder", 1)
+	carryOut(d, license.OpErase, erasureOf("zelda"))
+	require.Nil(t, d.m.Due(d.now))
+	d.now += time.Hour.Milliseconds()
+	require.NotNil(t, d.m.Due(d.now))
+	require.Zero(t, d.settleErasure().Stage)
+	require.Nil(t, d.m.Due(d.now), "the lease has expired")
+	space = true
+	require.NotZero(t, d.settleErasure().DoneMillis)
+}

@@ -46,21 +46,27 @@ func (s *state) expiry(l *lease) int64 {
 }
 
 // bound returns a lower bound of the time when anything is next due.
-func (s *state) bound() int64 { return min(s.due.bound(), s.othersDue()) }
+func (s *state) bound() int64 { return min(s.due.bound(), s.othersDue(), s.erasures.next()) }
 
-// othersDue returns when something other than a lease is next due.
+// othersDue returns when something other than a lease or an erasure is next due.
 func (s *state) othersDue() int64 {
-	return min(s.intentsDue(), s.timers.next(), s.ticketsDue(), s.erasures.next())
+	return min(s.intentsDue(), s.timers.next(), s.ticketsDue())
 }
 
 // Due returns an Expire command to propose if anything is due, or nil. (Every entry starts by
 // running the timers, and writing overdue intents to the audit log.)
 func (m *Machine) Due(nowMillis int64) []byte {
 	at := max(nowMillis, m.clock.Load())
-	if m.nextDue.Load() > at || !m.someDue(at) {
+	if m.nextDue.Load() > at {
 		return nil
 	}
-	return m.command(license.OpExpire.Op, &license.Expire{Limit: expireBatch})
+	var erasing, backlogged bool
+	m.reading(func() { erasing, backlogged = m.state.erasures.next() <= at, m.store.Backlogged() })
+	wait := erasing && (m.cfg.MayErase != nil && !m.cfg.MayErase() || backlogged)
+	if (wait || !erasing) && !m.someDue(at) {
+		return nil
+	}
+	return m.command(license.OpExpire.Op, &license.Expire{Limit: expireBatch, ErasuresWait: wait})
 }
 
 // someDue skips leases that were extended since they were scheduled. This corrects bounds
@@ -96,6 +102,9 @@ func (m *Machine) applyExpire(e *license.Expire) (*license.Ack, error) {
 		}
 	}
 	m.expireTickets(e.Limit)
+	if e.ErasuresWait {
+		return m.acked(core.OK, ""), nil
+	}
 	err := m.eraseSome()
 	return m.acked(core.OK, ""), err
 }

@@ -35,6 +35,8 @@ type Config struct {
 	// Sealer unwraps the data keys that encrypt records at rest; nil: records are stored
 	// unencrypted.
 	Sealer fsm.Sealer
+	// MayErase reports whether all replicas have the disk space for an erasure's next step; nil: they have.
+	MayErase func() bool
 }
 
 // Machine is the state machine for the tenants of one Raft group; see cluster.Machine for the
@@ -108,6 +110,11 @@ func Open(cfg Config) (*Machine, error) {
 	return m, nil
 }
 
+// CheckSnapshot returns an error unless Restore would take the state in cfg.Dir.
+func CheckSnapshot(cfg Config) error {
+	return fsm.CheckSnapshot(cfg.store(), func(s *fsm.Store) error { _, err := load(s); return err })
+}
+
 func (cfg *Config) store() fsm.StoreConfig {
 	return fsm.StoreConfig{
 		Dir: cfg.Dir, FS: cfg.FS, Kind: diskKind, Group: cfg.Group, Options: cfg.Store, Logger: cfg.Logger,
@@ -150,7 +157,7 @@ func (m *Machine) apply(index uint64, stampMillis int64, commands [][]byte, want
 	crowded := err == nil && m.store.Crowded(m.state.dirtyRecords())
 	store := m.store
 	m.mu.Unlock()
-	if crowded {
+	if store.KeepPace(); crowded {
 		err = store.WriteBehind()
 	}
 	return results, err
@@ -175,6 +182,7 @@ func (m *Machine) applyLocked(index uint64, stampMillis int64, commands [][]byte
 	case index <= s.applied:
 		return nil, fmt.Errorf("entry %d: the machine has applied %d already", index, s.applied)
 	}
+	m.store.Applying()
 	m.leads, m.payload = wantResults, nil
 	m.noteRestore(commands)
 	m.advance(stampMillis)
@@ -331,6 +339,9 @@ func (m *Machine) Tenants() int {
 // WriteBehind hands all changes to the store and waits until they are written, though not
 // necessarily durable.
 func (m *Machine) WriteBehind() error { return m.current().WriteBehind() }
+
+// Tables is fsm.Store.Tables.
+func (m *Machine) Tables() []string { return m.current().Tables() }
 
 // Flush makes everything applied durable.
 func (m *Machine) Flush() error { return m.current().Flush() }

@@ -47,7 +47,7 @@ func (t *Txn) Erase(e *license.Erasure, effort *int) (done bool, err error) {
 		if damaged != nil || erased == 0 { // verifying shows what is wrong
 			continue
 		}
-		t.Store.Set(runs.key, value)
+		t.Store.Rewrite(runs.key, value)
 		if e.Records += erased; run.Plain() {
 			e.Hidden += erased
 		}
