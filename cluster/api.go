@@ -68,6 +68,8 @@ type Config struct {
 
 	// NewMachine opens the machine of a group in its own folder.
 	NewMachine func(group GroupID, dir string) (Machine, error)
+	// CheckFile returns an ErrDamaged if a file of a machine or of its snapshot is not as it was written; nil: no check.
+	CheckFile func(path string) error
 	// Now is the node's clock; nil: the system's.
 	Now func() time.Time
 	// Fatal is called with the reason when the node can't go on; nil: log and exit(1).
@@ -140,8 +142,12 @@ type ReplicaStatus struct {
 	DiffersFrom []string `json:"differs_from,omitempty"`
 	// Behind is set while it catches up with its leader.
 	Behind bool `json:"behind,omitempty"`
-	// Halt is set once it has stopped after a panic. A voter's role is then unknown.
+	// Halt is set once it has stopped after a panic or at a damaged file. A voter's role is then unknown.
 	Halt *Halt `json:"halt,omitempty"`
+	// Joining is set until a new replica has caught up, and votes if it is to.
+	Joining bool `json:"joining,omitempty"`
+	// Damage names a damaged file.
+	Damage string `json:"damage,omitempty"`
 }
 
 // GroupStatus is one group as the cluster sees it.

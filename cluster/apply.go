@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,7 +23,6 @@ type applier struct {
 	group   GroupID
 	machine Machine
 	origin  uint64
-	dir     string // the data folder, where incoming snapshots are unpacked
 	// durable returns once this node's own disk holds the log up to an index.
 	durable func(index uint64) error
 	// answer receives the results of an entry that this node proposed, and when the machine began with it.
@@ -66,9 +63,9 @@ type indexWaiter struct {
 
 var _ raft.BatchingFSM = (*applier)(nil)
 
-func newApplier(group GroupID, m Machine, origin uint64, dir string, fail func(error)) *applier {
+func newApplier(group GroupID, m Machine, origin uint64, fail func(error)) *applier {
 	a := &applier{
-		group: group, machine: m, origin: origin, dir: dir, fail: fail, log: slog.Default(),
+		group: group, machine: m, origin: origin, fail: fail, log: slog.Default(),
 		halt: func(_ uint64, err error) { fail(err) }, skips: func(uint64) (bool, error) { return false, nil },
 		durable: func(uint64) error { return nil }, answer: func([]byte, [][]byte, uint64, time.Time) {},
 		values: func([]byte) []any { return nil },
@@ -144,7 +141,7 @@ var errMachineFailed = errors.New("machine has failed")
 func (a *applier) giveUp(entry uint64, err error) {
 	a.failed.Store(true)
 	switch {
-	case errors.Is(err, panics.ErrPanic):
+	case errors.Is(err, panics.ErrPanic), errors.Is(err, ErrDamaged):
 		a.halt(entry, err)
 	case !errors.Is(err, ErrClosed):
 		a.fail(err)
@@ -275,13 +272,21 @@ func (s *machineSnapshot) Persist(sink raft.SnapshotSink) error {
 // Release implements raft.FSMSnapshot.
 func (s *machineSnapshot) Release() { s.snapshot.Release() }
 
-// Restore implements raft.FSM: it replaces the machine's state with that of a snapshot.
+// Restore implements raft.FSM: it replaces the machine's state with that of a snapshot. The machine links the stored files, so the
+// state takes its space once.
 func (a *applier) Restore(r io.ReadCloser) error {
 	defer r.Close()
 	if a.failed.Load() {
 		return errMachineFailed
 	}
-	if err := panics.Catch(a.log, panics.Machine, func() error { return a.restore(r) }, "group", a.group); err != nil {
+	if counted, ok := r.(raft.ReadCloserWrapper); ok {
+		r = counted.WrappedReadCloser()
+	}
+	stored, ok := r.(*snapshotReader)
+	if !ok {
+		return fmt.Errorf("unknown snapshot reader %T", r)
+	}
+	if err := panics.Catch(a.log, panics.Machine, func() error { return a.restore(stored.store.dataDir(stored.id)) }, "group", a.group); err != nil {
 		err = fmt.Errorf("group %d: restore snapshot: %w", a.group, err)
 		a.giveUp(0, err)
 		return err
@@ -289,18 +294,7 @@ func (a *applier) Restore(r io.ReadCloser) error {
 	return nil
 }
 
-func (a *applier) restore(r io.Reader) error {
-	dir := filepath.Join(a.dir, fmt.Sprintf("restore-%d", a.group))
-	if err := os.RemoveAll(dir); err != nil {
-		return err
-	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	if err := readStream(r, dir); err != nil {
-		return err
-	}
+func (a *applier) restore(dir string) error {
 	if plant.On(plant.HalfSnapshot) {
 		// The planted bug: the old state is served under the new index.
 		a.applied.Store(a.machine.AppliedIndex())

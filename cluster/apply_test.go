@@ -23,7 +23,7 @@ func TestWhatAnApplierAsksAndTells(t *testing.T) {
 		var told []string
 		tell := func(format string, args ...any) { told = append(told, fmt.Sprintf(format, args...)) }
 		m, start := new(echoMachine), time.Now()
-		a := newApplier(1, m, 99, t.TempDir(), func(err error) { tell("%v", err) })
+		a := newApplier(1, m, 99, func(err error) { tell("%v", err) })
 		a.durable = func(index uint64) error {
 			tell("await %d", index)
 			time.Sleep(time.Second)
@@ -39,7 +39,7 @@ func TestWhatAnApplierAsksAndTells(t *testing.T) {
 		}, told)
 		require.Equal(t, history{{From: 1, To: 1, Origin: 99}, {From: 2, To: 2, Origin: 98}, {From: 3, To: 7, Origin: 99}}, a.chronicle.history())
 
-		a = newApplier(1, m, 99, t.TempDir(), func(err error) { t.Error(err) })
+		a = newApplier(1, m, 99, func(err error) { t.Error(err) })
 		a.Apply(command(8, 99, "the next after a start"))
 		a.stop()
 		require.Nil(t, a.Apply(command(9, 99, "too late")))
@@ -49,7 +49,7 @@ func TestWhatAnApplierAsksAndTells(t *testing.T) {
 
 func TestReadsWaitForTheirIndexes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newApplier(1, new(echoMachine), 99, t.TempDir(), func(err error) { t.Error(err) })
+		a := newApplier(1, new(echoMachine), 99, func(err error) { t.Error(err) })
 		impatient, cancel := context.WithCancel(t.Context())
 		ended := make(chan string, 4)
 		for i, ctx := range []context.Context{t.Context(), t.Context(), impatient, t.Context()} {
@@ -85,7 +85,7 @@ func (*released) Persist(string) error { return io.ErrShortWrite }
 func (r *released) Release()           { r.times++ }
 
 func TestStateGoesThroughASnapshot(t *testing.T) {
-	a := newApplier(1, new(journal), 99, t.TempDir(), func(err error) { t.Error(err) })
+	a := newApplier(1, new(journal), 99, func(err error) { t.Error(err) })
 	a.ApplyBatch([]*raft.Log{command(1, 7, "a"), command(2, 7, "b"), {Index: 3, Type: raft.LogConfiguration}})
 	s := failureless(openSnapshotStore(t.TempDir()))
 	sink := failureless(s.Create(1, 3, 1, raft.Configuration{}, 3, nil))
@@ -97,16 +97,14 @@ func TestStateGoesThroughASnapshot(t *testing.T) {
 	logs := restingLog(t, vfs.NewMem())
 	defer logs.Close()
 	for applied, want := range [][]string{{"a", "b"}, {"a", "b"}, nil} {
-		m, dir := &journal{state: journalState{Applied: uint64(applied)}}, t.TempDir()
-		require.NoError(t, os.MkdirAll(dir+"/restore-1/state", 0o700))
-		g := &group{log: logs.Group(1), snaps: s, machine: m, apply: newApplier(1, m, 99, dir, nil)}
+		m := &journal{state: journalState{Applied: uint64(applied)}}
+		g := &group{log: logs.Group(1), snaps: s, machine: m, apply: newApplier(1, m, 99, nil)}
 		require.NoError(t, g.log.StoreLogs(logtest.Entries(1, 2, 1)))
 		require.True(t, failureless(g.recover()))
 		require.Equal(t, want, m.now().Commands)
 		logtest.RequireLog(t, g.log, 0, 0, 0)
 		require.Empty(t, s.inUse)
 		if want != nil {
-			require.NoDirExists(t, dir+"/restore-1")
 			require.NoError(t, failureOf(g.apply.Snapshot()), "Raft goes on where the snapshot ends")
 		}
 	}
@@ -115,13 +113,13 @@ func TestStateGoesThroughASnapshot(t *testing.T) {
 	require.NoError(t, errors.Join(err, a.Restore(stream)))
 	require.Empty(t, s.inUse)
 	broken := &restored{echoMachine{broken: true}}
-	require.ErrorContains(t, failureOf((&group{log: logs.Group(1), snaps: s, machine: broken, apply: newApplier(1, broken, 99, t.TempDir(), nil)}).recover()), "restore its newest snapshot: broken")
+	require.ErrorContains(t, failureOf((&group{log: logs.Group(1), snaps: s, machine: broken, apply: newApplier(1, broken, 99, nil)}).recover()), "restore its newest snapshot: broken")
 	require.Empty(t, s.inUse)
 
 	require.NoError(t, os.Remove(s.dir+"/"+sink.ID()+"/data/state"))
 	require.ErrorContains(t, failureOf((&group{log: logs.Group(1), snaps: s, machine: broken}).recover()), "open its newest snapshot")
 
-	require.EqualError(t, failureOf(newApplier(1, new(echoMachine), 99, "", nil).Snapshot()), "no")
+	require.EqualError(t, failureOf(newApplier(1, new(echoMachine), 99, nil).Snapshot()), "no")
 	state := new(released)
 	taken := &machineSnapshot{snapshot: state}
 	require.ErrorIs(t, taken.Persist(sink), io.ErrShortWrite)

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -29,7 +28,7 @@ func (n *Node) Holds(id GroupID) bool { return n.group(id) != nil }
 // files stay as they are until they are released.
 func (n *Node) Capture(ctx context.Context, id GroupID, minIndex uint64) (*Capture, error) {
 	g := n.group(id)
-	if g == nil || g.halted() != nil {
+	if g == nil || g.halted() != nil || g.arriving.Load() {
 		return nil, ErrNoGroup
 	}
 	pause := time.NewTicker(TickInterval)
@@ -40,7 +39,7 @@ func (n *Node) Capture(ctx context.Context, id GroupID, minIndex uint64) (*Captu
 			var held *snapshotMeta
 			if held, err = g.snaps.hold(); err == nil && held.Index >= minIndex {
 				return &Capture{
-					Dir: filepath.Join(g.snaps.dir, held.ID, "data"), Index: held.Index, Term: held.Term, Applied: held.MachineIndex,
+					Dir: g.snaps.dataDir(held.ID), Index: held.Index, Term: held.Term, Applied: held.MachineIndex,
 					Release: func() { g.snaps.release(held.ID) },
 				}, nil
 			}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"math"
+	"path/filepath"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -13,6 +14,29 @@ type shrinker interface{ Shrunk() <-chan struct{} }
 
 // shrinkRetry is the pause after a snapshot for that has failed.
 const shrinkRetry = 10 * time.Second
+
+// tightEvery is how often a node with little space looks for snapshots that keep files alive.
+const tightEvery = 2 * time.Second
+
+// snapshotKeeps returns how many bytes of the newest snapshot are tables that the machine has deleted.
+func (g *group) snapshotKeeps() (bytes int64) {
+	m, ok := g.machine.(tabled)
+	snapshots, _ := g.snaps.List()
+	if !ok || len(snapshots) == 0 {
+		return 0
+	}
+	live := map[string]bool{}
+	for _, path := range m.Tables() {
+		live[filepath.Base(path)] = true
+	}
+	files, _, _ := streamFiles(g.snaps.dataDir(snapshots[0].ID))
+	for _, f := range files {
+		if filepath.Ext(f.name) == ".sst" && !live[f.name] {
+			bytes += f.size
+		}
+	}
+	return bytes
+}
 
 // compact takes a snapshot whenever the log has grown by SnapshotBytes or SnapshotEntries, and
 // keeps about a quarter of that for followers that lag.
@@ -35,6 +59,10 @@ func (g *group) compact() {
 			err = g.store(0)
 		case <-g.aged:
 			err, had = g.removeThrough(had), g.raft.LastIndex()
+		case <-g.tight:
+			if again == nil && g.snapshotKeeps() > spareStep {
+				again = time.After(0)
+			}
 		case <-shrunk:
 			again = time.After(0)
 		case <-again:

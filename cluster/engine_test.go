@@ -56,7 +56,7 @@ func command(index, origin uint64, commands ...string) *raft.Log {
 // per log.
 func TestApplierAnswersEveryLogAndSkipsWhatIsOnDisk(t *testing.T) {
 	m := &echoMachine{applied: 4}
-	a := newApplier(1, m, 99, t.TempDir(), func(err error) { t.Error(err) })
+	a := newApplier(1, m, 99, func(err error) { t.Error(err) })
 	answers := a.ApplyBatch([]*raft.Log{
 		command(3, 99, "old"), {Index: 4, Type: raft.LogConfiguration}, command(5, 99, "a", "b"),
 		{Index: 6, Type: raft.LogConfiguration}, command(7, 98, "not ours"),
@@ -79,7 +79,7 @@ func TestApplierStopsAtTheFirstFailure(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := &echoMachine{}
 			failures := 0
-			a := newApplier(1, m, 99, t.TempDir(), func(error) { failures++ })
+			a := newApplier(1, m, 99, func(error) { failures++ })
 			a.ApplyBatch([]*raft.Log{command(1, 99, "a")})
 			m.broken = name == "machine"
 			answers := a.ApplyBatch([]*raft.Log{bad, command(3, 99, "c")})
@@ -104,20 +104,15 @@ func (m *restored) Restore(string) error {
 // TestRestoredReplicaAnswers checks that a read that waits for an entry is answered from a snapshot that
 // holds it, and that a snapshot that can't be restored counts for nothing.
 func TestRestoredReplicaAnswers(t *testing.T) {
-	dir := t.TempDir()
-	files, _, err := streamFiles(dir)
-	require.NoError(t, err)
-	var snapshot bytes.Buffer
-	require.NoError(t, writeStream(&snapshot, dir, files))
 	m := &restored{echoMachine{broken: true}}
-	a := newApplier(1, m, 99, t.TempDir(), func(error) {})
-	require.ErrorContains(t, a.restore(bytes.NewReader(snapshot.Bytes())), "broken")
+	a := newApplier(1, m, 99, func(error) {})
+	require.ErrorContains(t, a.restore(""), "broken")
 	require.Zero(t, a.applied.Load())
 	m.broken = false
 	done := make(chan error, 1)
 	go func() { done <- a.wait(context.Background(), 9) }()
 	require.Eventually(t, func() bool { return a.waiting.Load() > 0 }, 20*time.Second, time.Millisecond)
-	require.NoError(t, a.restore(&snapshot))
+	require.NoError(t, a.restore(""))
 	require.NoError(t, <-done)
 	require.EqualValues(t, 9, a.applied.Load())
 }

@@ -13,6 +13,8 @@ var (
 	ErrOverloaded = errors.New("too many commands are waiting")
 	// ErrStorageFull means that the leader's disk is short of space; nothing was proposed.
 	ErrStorageFull = errors.New("disk has too little room")
+	// ErrDamaged is wrapped by the errors that a damaged file of a replica causes.
+	ErrDamaged = errors.New("the replica is damaged")
 	// ErrNoGroup means that the node asked has no replica of the group.
 	ErrNoGroup = errors.New("no such group")
 	// ErrNotCaughtUp means that the replica did not reach the requested index in time.

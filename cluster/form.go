@@ -23,7 +23,7 @@ type placement struct {
 	Nodes  map[string]string `json:"nodes"`
 	Groups []placedGroup     `json:"groups"` // in order of id, the directory first
 	// Late is set by the node itself if it joined after the formation, or rejoined without its
-	// data folder. It must not vote based on the formation's configuration.
+	// data folder, or has deleted a replica. It must not vote based on the formation's configuration.
 	Late bool `json:"late,omitempty"`
 
 	// Revision and Folders are from the latest Placement.
@@ -468,7 +468,7 @@ func (n *Node) loadPlacement() error {
 	}
 	var p placement
 	if err := json.Unmarshal(b, &p); err != nil || len(p.Groups) == 0 {
-		return fmt.Errorf("%s is damaged: remove the data folder %s and start the node again, it is rebuilt from the other nodes", n.placementPath(), n.cfg.DataDir)
+		return fmt.Errorf("%s is damaged: %s", n.placementPath(), raftlog.Advice(n.cfg.DataDir))
 	}
 	n.setPlaced(&p)
 	return nil
@@ -477,6 +477,8 @@ func (n *Node) loadPlacement() error {
 // openGroups opens this node's replicas, also those that are to move away: until they have, their votes may be
 // needed. A node that is not in the placement only opens the directory, whose leader adds it as a learner.
 func (n *Node) openGroups(p *placement) error {
+	n.changing.Lock()
+	defer n.changing.Unlock()
 	for _, id := range p.Dropping {
 		if err := n.finishDrop(id); err != nil {
 			return err
@@ -490,16 +492,9 @@ func (n *Node) openGroups(p *placement) error {
 		if slices.Contains(g.Nodes, n.cfg.NodeID) && !p.Late && p.Revision == 0 {
 			form = p.servers(g.ID)
 		}
-		opened, err := n.openGroup(g.ID, form)
-		if err != nil {
+		if err := n.host(g.ID, form, false); err != nil {
 			return err
 		}
-		n.mu.Lock()
-		n.groups[g.ID] = opened
-		if g.ID == 0 {
-			n.directory.Store(opened)
-		}
-		n.mu.Unlock()
 	}
 	return nil
 }
@@ -535,6 +530,7 @@ func (g *group) promote(ctx context.Context, learner raft.Server) bool {
 	if !g.node.present(string(learner.ID)) {
 		return false
 	}
+	asked := time.Now()
 	if want := g.apply.applied.Load(); !g.caughtUp(ctx, string(learner.ID), want) {
 		if err := g.raft.Barrier(callTimeout).Error(); err != nil {
 			g.node.log.Debug("barrier for a learner", "group", g.id, "err", err)
@@ -543,6 +539,13 @@ func (g *group) promote(ctx context.Context, learner raft.Server) bool {
 			return false
 		}
 	}
+	if !g.source.changing.TryLock() {
+		return false
+	}
+	defer g.source.changing.Unlock()
+	if asked.Sub(g.source.demoted) < demotedRest { // the answer may be from a replica that is being deleted
+		return false
+	}
 	err := g.raft.AddVoter(learner.ID, learner.Address, 0, callTimeout).Error()
 	g.node.log.Info("node votes", "member", learner.ID, "group", g.id, "err", err)
 	return err == nil
@@ -550,21 +553,8 @@ func (g *group) promote(ctx context.Context, learner raft.Server) bool {
 
 // caughtUp asks a learner whether it has applied an index.
 func (g *group) caughtUp(ctx context.Context, node string, want uint64) bool {
-	p := g.node.peerByID(node)
-	if p == nil {
-		return false
-	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	b, err := p.call(ctx, methodStatus, 0)
-	var replicas []ownStatus
-	if err != nil || Unmarshal(b, &replicas) != nil {
-		return false
-	}
-	for _, s := range replicas {
-		if s.Group == g.id {
-			return s.Applied >= want
-		}
-	}
-	return false
+	s, answers := g.statusAt(ctx, node)
+	return answers && s.Applied >= want && s.Halt == nil
 }

@@ -161,9 +161,11 @@ func TestWhatANodeSaysAboutItself(t *testing.T) {
 		n.lookAtSpace()
 		delegate := (*gossipDelegate)(n.Node)
 		said := delegate.NodeMeta(maxMetaBytes)
-		require.JSONEq(t, fmt.Sprintf(`{"r":"n1","h":"http://n1","a":"admin","g":"eu","z":"a","v":"v1","c":"one","b":%d,"e":1,"n":1,"f":true,"l":true,"k":2,"u":1,"o":1,"y":true,"d":true}`, born), string(said))
+		require.JSONEq(t, fmt.Sprintf(`{"r":"n1","h":"http://n1","a":"admin","g":"eu","z":"a","v":"v1","c":"one","b":%d,"e":1,"n":1,"f":true,"l":true,"k":2,"u":1,"o":1,"y":true,"d":true,"s":32}`, born), string(said))
 		require.Equal(t, said, delegate.NodeMeta(len(said)))
-		require.Nil(t, delegate.NodeMeta(len(said)-1))
+		short := delegate.NodeMeta(len(said) - 1)
+		require.Len(t, short, len(said)-len(`,"s":32`))
+		require.Nil(t, delegate.NodeMeta(len(short)-1))
 		require.NoError(t, n.Place(Placement{Revision: 1, Folders: map[string]Folder{"n1": {Leaves: true}}}))
 		require.Equal(t, []Member{{
 			ID: "n1", State: "alive", RaftAddr: "n1", HTTPURL: "http://n1", AdminURL: "admin", Region: "eu", Zone: "a", Version: "v1", Format: 2,
@@ -409,7 +411,7 @@ func TestWhatKeepsANodeFromStarting(t *testing.T) {
 	cfg.GossipAddr, cfg.Keys.Gossip = "127.0.0.1:0", [][]byte{{1}}
 	require.ErrorContains(t, failureOf(Start(cfg)), "gossip key")
 	require.NoError(t, os.WriteFile(cfg.DataDir+"/log/notes", nil, 0o600))
-	require.ErrorContains(t, failureOf(Start(cfg)), "if the folder is damaged, remove "+cfg.DataDir+" and start the node again")
+	require.ErrorContains(t, failureOf(Start(cfg)), "keep the data folder "+cfg.DataDir)
 	require.NoError(t, os.WriteFile(cfg.DataDir+"/placement.json", nil, 0o600))
 	require.ErrorContains(t, failureOf(Start(cfg)), "placement.json is damaged")
 }

@@ -10,10 +10,16 @@ import (
 
 // Format returns the format that the cluster uses, as far as this node has heard.
 func (n *Node) Format() uint8 {
-	if g := n.directory.Load(); g != nil {
-		return g.machine.Format()
+	g := n.directory.Load()
+	switch {
+	case g == nil && n.damageOf(0) == "":
+		return 1
+	case g == nil:
+		return max(1, uint8(n.heardFormat.Load()))
+	case g.arriving.Load():
+		return max(g.machine.Format(), uint8(n.heardFormat.Load()))
 	}
-	return 1
+	return g.machine.Format()
 }
 
 // known returns the newest format that a node knows; the first release announces none.

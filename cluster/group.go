@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -38,6 +36,7 @@ type group struct {
 	tuning  sync.Mutex
 	storing sync.Mutex // held while a snapshot is taken
 	sending transfers
+	source  source
 	fresh   freshness
 	stall   stall
 	witness *witness
@@ -53,6 +52,7 @@ type group struct {
 	everLed atomic.Bool // only for plant.StaleRead
 
 	arriving atomic.Bool // the replica has moved here, and does not answer yet
+	yielding atomic.Bool // a rebuild waits for it to hand the group over
 
 	leaderApplied atomic.Uint64 // the index that another node last announced as leader
 	leaderStall   stall
@@ -61,6 +61,7 @@ type group struct {
 	halting  chan struct{} // closed once haltedBy is set
 	marks    marks
 	skipped  chan struct{} // the log has an entry that was skipped
+	tight    chan struct{} // the disk has little space above its reserve
 	aged     chan struct{} // a LogPeriod has passed
 
 	closing sync.Once
@@ -73,13 +74,12 @@ type group struct {
 // openGroup opens a replica. Its Raft starts from what is on disk. If there is nothing yet and
 // form is not empty, it is bootstrapped with the servers in form.
 func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
-	name := strconv.FormatUint(uint64(id), 10)
-	dir := filepath.Join(n.cfg.DataDir, "groups", name)
+	dir := n.groupPath("groups", id)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 	g := &group{id: id, node: n, led: make(chan struct{}), stop: make(chan struct{}), halting: make(chan struct{}), skipped: make(chan struct{}, 1), aged: make(chan struct{}, 1),
-		tick: make(chan struct{}, 1), grown: make(chan struct{}, 1), metrics: n.metrics.group(id), asked: map[raft.ServerID]chan struct{}{}}
+		tight: make(chan struct{}, 1), tick: make(chan struct{}, 1), grown: make(chan struct{}, 1), metrics: n.metrics.group(id), asked: map[raft.ServerID]chan struct{}{}}
 	err := g.marks.load(n.cfg.DataDir, id)
 	if err != nil {
 		return nil, err
@@ -88,17 +88,18 @@ func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
 		return nil, fmt.Errorf("open group %d: %w", id, err)
 	}
 	g.log = n.logs.Group(id)
-	if g.snaps, err = openSnapshotStore(filepath.Join(n.cfg.DataDir, "snapshots", name)); err != nil {
+	if g.snaps, err = openSnapshotStore(n.groupPath("snapshots", id)); err != nil {
 		return nil, err
 	}
+	g.snaps.check, g.snaps.full = n.checkSnapshot, func() bool { return n.lacking(n.space.floor()/2) > 0 }
 	var seed [8]byte
 	_, _ = rand.Read(seed[:])
 	origin := binary.BigEndian.Uint64(seed[:])
-	g.apply = newApplier(id, g.machine, origin, n.cfg.DataDir, n.fail)
+	g.apply = newApplier(id, g.machine, origin, n.fail)
 	g.apply.log, g.apply.halt, g.apply.skips = n.log, g.halt, g.skips
 	there, err := g.recover()
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, g.machine.Close())
 	}
 	if there {
 		form = nil
@@ -149,8 +150,7 @@ func (g *group) recover() (there bool, err error) {
 		lost = fmt.Sprintf("its log begins at %d but its newest snapshot ends at %d", first, snapshot)
 	}
 	if lost != "" {
-		return false, fmt.Errorf("group %d: %s: the data folder %s lost a part of its log; "+
-			"remove the folder and start the node again, it is rebuilt from the others", g.id, lost, g.node.cfg.DataDir)
+		return false, fmt.Errorf("group %d: %s: the data folder lost a part of its log; %s", g.id, lost, raftlog.Advice(g.node.cfg.DataDir))
 	}
 	return last > 0 || snapshot > 0, nil
 }
@@ -168,7 +168,7 @@ func (g *group) recoverSnapshot(newest *raft.SnapshotMeta) error {
 	if err != nil {
 		return fmt.Errorf("group %d: open its newest snapshot: %w", g.id, err)
 	}
-	if err := g.apply.restore(r); err != nil {
+	if err := g.apply.restore(g.snaps.dataDir(newest.ID)); err != nil {
 		return errors.Join(fmt.Errorf("group %d: restore its newest snapshot: %w", g.id, err), r.Close())
 	}
 	return r.Close()
@@ -219,13 +219,13 @@ func (g *group) startRaft(form []raft.Server) error {
 	stable.Beats = &g.log.Beats
 	if len(form) > 0 {
 		if err := stable.BeginAnew(); err != nil {
-			return fmt.Errorf("group %d: %w: remove the data folder %s and start the node again, it is rebuilt from the others", g.id, err, n.cfg.DataDir)
+			return fmt.Errorf("group %d: %w; %s", g.id, err, raftlog.Advice(n.cfg.DataDir))
 		}
 		if err := raft.BootstrapCluster(cfg, log, stable, g.snaps, g.trans, raft.Configuration{Servers: form}); err != nil {
 			return fmt.Errorf("form group %d: %w", g.id, err)
 		}
 	}
-	patient := &patientTransport{cappedTransport: g.trans, patience: leaderPatience * n.electionTimeout(g.id), transfers: &g.sending, voters: map[raft.ServerID]*heard{}}
+	patient := &patientTransport{cappedTransport: g.trans, patience: leaderPatience * n.electionTimeout(g.id), transfers: &g.sending, maySend: g.maySend, voters: map[raft.ServerID]*heard{}}
 	if g.raft, err = raft.NewRaft(cfg, g.apply, appliedLog{log, g.apply}, stable, g.snaps, patient); err != nil {
 		return fmt.Errorf("start group %d: %w", g.id, err)
 	}
@@ -314,7 +314,7 @@ func (g *group) follow() {
 		if busy || g.raft.State() != raft.Leader {
 			continue
 		}
-		switch {
+		switch why := g.unfit(); {
 		case !g.node.guard.ok():
 			g.resign()
 			if to := g.successor(turn, func(id string) bool { return g.node.guard.right(id) }); to != nil && time.Since(moved) > clockPause {
@@ -335,12 +335,13 @@ func (g *group) follow() {
 				busy = true
 				go func() { opening <- g.handOver(to, "this disk has little room") }()
 			}
-		case g.node.drained.Load() && time.Since(moved) > clockPause:
+		case why != "" && time.Since(moved) > clockPause:
 			moved = time.Now()
+			g.yielding.Store(false)
 			if to := g.successor(turn, g.node.mayLead); to != nil {
 				turn++
 				busy = true
-				go func() { opening <- g.handOver(to, "this node is drained") }()
+				go func() { opening <- g.handOver(to, why) }()
 			}
 		default:
 			if cmd := g.due(); cmd != nil {
@@ -502,6 +503,9 @@ func (g *group) beat(number uint64) {
 	}
 	if g.log.Appended.Load() >= g.node.cfg.Tuning.SnapshotBytes || g.log.Entries.Load() >= g.node.cfg.Tuning.SnapshotEntries {
 		poke(g.grown)
+	}
+	if g.node.space.lacks.Load() > 0 && number%uint64(tightEvery/TickInterval) == 0 {
+		poke(g.tight)
 	}
 	if number%uint64(time.Second/TickInterval) == 0 && g.logsSkipped() {
 		poke(g.skipped)

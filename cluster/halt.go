@@ -7,7 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
 )
 
-// Halt says why a replica has stopped. After a panic a machine's state can't be trusted, so its
+// Halt says why a replica has stopped. After a panic, or an entry that needs a damaged file, a machine's state can't be trusted, so its
 // replica leaves Raft until the node is restarted. The node's other groups go on, and so does this
 // one if a majority of its replicas is left. skip.go has the way past an entry that halts them all.
 type Halt struct {
@@ -25,8 +25,8 @@ func (g *group) halted() *Halt { return g.haltedBy.Load() }
 // halt stops the replica. It does not wait for that, since Raft's own goroutines call it.
 func (g *group) halt(entry uint64, cause error) {
 	g.apply.failed.Store(true)
-	if errors.Is(cause, panics.ErrInStorage) {
-		entry = 0
+	if errors.Is(g.node.noted(g.id, cause), ErrDamaged) || errors.Is(cause, panics.ErrInStorage) {
+		entry = 0 // which is not at fault
 	}
 	if entry > 0 {
 		if err := g.marks.set(entry, markHalted); err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // A leader hands its group over when another replica is better placed to lead: when its node
-// is stopping or about to, its disk is short of space, or its clock is off.
+// is stopping or about to, its disk is short of space, its clock is off, or its replica is damaged.
 
 // Drain makes this node hand over the groups that it leads, or comes to lead, until it is restarted or
 // Drain(false).
@@ -72,9 +72,27 @@ func (n *Node) mayLead(node string) bool {
 	return !m.Drained && (!m.Low || n.space.low.Load())
 }
 
-// handOver hands leadership to another replica. Until that one leads, this one continues with
+// unfit says why this replica is to leave leading to another; empty: there is no reason.
+func (g *group) unfit() string {
+	switch {
+	case g.node.drained.Load():
+		return "this node is drained"
+	case g.node.damageOf(g.id) != "":
+		return "this replica is damaged"
+	case g.yielding.Load():
+		return "this replica is to be rebuilt"
+	}
+	return ""
+}
+
+// handOver hands leadership to another replica, unless that is damaged. Until that one leads, this one continues with
 // what it can still do.
 func (g *group) handOver(to *raft.Server, why string) error {
+	ctx, cancel := context.WithTimeout(g.node.ctx, statusPatience)
+	defer cancel()
+	if r, _ := g.statusAt(ctx, string(to.ID)); r.Damage != "" && g.node.guard.ok() { // a wrong clock is worse
+		return ErrDamaged
+	}
 	g.node.log.Warn("handing leadership over", "group", g.id, "to", to.ID, "why", why)
 	return g.raft.LeadershipTransferToServer(to.ID, to.Address).Error()
 }

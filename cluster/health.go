@@ -86,6 +86,11 @@ func (n *Node) metaOf(node string) meta {
 // CheckReplicas returns an error while a group serves without this node's replica, because that has
 // halted or has not caught up since the start. Stopping another node could then stop the group.
 func (n *Node) CheckReplicas() error {
+	for id := range n.unopened() {
+		if n.ledSince(id, time.Time{}) {
+			return fmt.Errorf("the replica of group %d has halted", id)
+		}
+	}
 	for _, g := range n.localGroups() {
 		switch {
 		case g.arriving.Load() || !g.stays():

@@ -150,12 +150,10 @@ func TestWitnessRemembersWhoDiffers(t *testing.T) {
 }
 
 func TestSnapshotEndsAReplicasHistory(t *testing.T) {
-	var snapshot bytes.Buffer
-	require.NoError(t, writeStream(&snapshot, "", nil))
-	a := newApplier(1, new(restored), 99, t.TempDir(), func(err error) { t.Error(err) })
+	a := newApplier(1, new(restored), 99, func(err error) { t.Error(err) })
 	a.Apply(command(1, 7, "a"))
 	require.Equal(t, history{{From: 1, To: 1, Origin: 7}}, a.chronicle.history())
-	require.NoError(t, a.restore(&snapshot))
+	require.NoError(t, a.restore(""))
 	a.Apply(command(10, 7, "b"))
 	require.Equal(t, history{{From: 10, To: 10, Origin: 7}}, a.chronicle.history())
 }

@@ -33,7 +33,7 @@ type Machine interface {
 	// Apply applies an entry and returns one result per command if the entry wants results,
 	// else nil. It must depend on nothing but the state and the entry. An error, such as an
 	// undecodable command or a failed write, means that the machine can't go on; the node
-	// stops. After a panic, or an error that wraps panics.ErrPanic, only the replica does (see Halt).
+	// stops. After a panic, or an error that wraps panics.ErrPanic or ErrDamaged, only the replica does (see Halt).
 	// The machine must then keep its half-changed state from the disk and from queries.
 	Apply(e Entry) ([][]byte, error)
 
@@ -69,7 +69,7 @@ type Machine interface {
 	Snapshot() (Snapshot, error)
 
 	// Restore replaces the state with the one in dir, a folder filled by a Snapshot's Persist,
-	// possibly on another node. The machine may move or link its files away. Restore is atomic
+	// possibly on another node. The machine may link its files, and leaves them as they are. Restore is atomic
 	// across a crash at any step.
 	Restore(dir string) error
 

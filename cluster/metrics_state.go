@@ -16,6 +16,10 @@ var (
 		"The last log entry that this node's replica has applied.", []string{"group"}, nil)
 	descHalted = prometheus.NewDesc("cloudlicenses_replica_halted",
 		"1 while this node's replica is stopped after a panic of its state machine.", []string{"group"}, nil)
+	descDamaged = prometheus.NewDesc("cloudlicenses_replica_damaged",
+		"1 while this node's replica has a damaged file.", []string{"group"}, nil)
+	descWaits = prometheus.NewDesc("cloudlicenses_disk_awaited_bytes",
+		"The most disk space that background work of this node is waiting for.", nil, nil)
 	descClock = prometheus.NewDesc("cloudlicenses_clock_offset_seconds",
 		"How far this node's clock is ahead of the median of all nodes; negative: behind.", nil, nil)
 	descSegments = prometheus.NewDesc("cloudlicenses_log_segments",
@@ -29,7 +33,7 @@ type stateMetrics struct{ node *Node }
 
 // Describe implements prometheus.Collector.
 func (stateMetrics) Describe(c chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{descMembers, descLag, descApplied, descHalted, descClock, descSegments} {
+	for _, d := range []*prometheus.Desc{descMembers, descLag, descApplied, descHalted, descDamaged, descWaits, descClock, descSegments} {
 		c <- d
 	}
 }
@@ -47,6 +51,15 @@ func (m stateMetrics) Collect(c chan<- prometheus.Metric) {
 	for state, count := range members {
 		gauge(descMembers, count, state)
 	}
+	damaged := n.Damage()
+	for id := range damaged {
+		gauge(descDamaged, 1, strconv.FormatUint(uint64(id), 10))
+	}
+	var awaited uint64
+	for _, w := range n.Waits() {
+		awaited = max(awaited, w.Bytes)
+	}
+	gauge(descWaits, float64(awaited))
 	for _, g := range n.localGroups() {
 		group, applied := strconv.FormatUint(uint64(g.id), 10), g.apply.applied.Load()
 		lag := time.Duration(g.fresh.stalenessMillis(time.Now(), applied)) * time.Millisecond
@@ -55,8 +68,11 @@ func (m stateMetrics) Collect(c chan<- prometheus.Metric) {
 		}
 		gauge(descLag, lag.Seconds(), group)
 		gauge(descApplied, float64(applied), group)
+		if damaged[g.id] == "" {
+			gauge(descDamaged, 0, group)
+		}
 		halted := 0.0
-		if g.reportedHalt() != nil {
+		if g.reportedHalt() != nil && damaged[g.id] == "" {
 			halted = 1
 		}
 		gauge(descHalted, halted, group)

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
 	"os"
@@ -105,6 +106,7 @@ type Node struct {
 	clock      *clock
 	guard      clockGuard
 	space      space
+	damage     damage
 	past       past
 	answerer   atomic.Pointer[Answerer] // nil: nobody answers
 	metrics    *metrics
@@ -121,7 +123,10 @@ type Node struct {
 	office     office       // only used by run
 	stranger   atomic.Int64 // when it last met a node of another cluster, Unix seconds
 	failOnce   sync.Once
-	checking   singleflight.Group // lets health checks share their questions to other nodes
+	changing   sync.Mutex // held while a replica is opened or dropped after the start
+	// heardFormat is the cluster's format by gossip, for the time in which the directory's replica is damaged or being rebuilt.
+	heardFormat atomic.Uint32
+	checking    singleflight.Group // lets health checks share their questions to other nodes
 
 	mu            sync.Mutex
 	identity      identity
@@ -193,6 +198,7 @@ func (n *Node) open() error {
 		return err
 	}
 	n.stable.Fail = n.fail
+	n.removeLeftovers()
 	if err := n.loadIdentity(); err != nil {
 		return err
 	}
@@ -201,7 +207,7 @@ func (n *Node) open() error {
 	}
 	logs, err := raftlog.Open(filepath.Join(dir, "log"), n.cfg.Tuning.FS, n.cfg.Tuning.SegmentBytes, n.fail)
 	if err != nil {
-		return fmt.Errorf("%w; if the folder is damaged, remove %s and start the node again: it is rebuilt from the others", err, dir)
+		return fmt.Errorf("%w; %s", err, raftlog.Advice(dir))
 	}
 	logs.Latency = n.metrics.logWrite
 	logs.Encrypt(n.cfg.LogKey)
@@ -221,6 +227,18 @@ func (n *Node) open() error {
 		return fmt.Errorf("addresses, region, zone and version take %d bytes together, %d at most: choose shorter ones", size, maxMetaBytes)
 	}
 	return n.startGossip()
+}
+
+// removeLeftovers frees the space of copies that were interrupted. Only releases up to 0.3 made restore-<group>.
+func (n *Node) removeLeftovers() {
+	for _, pattern := range []string{"restore-[0-9]*", "snapshots/*/*.tmp"} {
+		names, _ := fs.Glob(os.DirFS(n.cfg.DataDir), pattern)
+		for _, name := range names {
+			if err := os.RemoveAll(filepath.Join(n.cfg.DataDir, name)); err != nil {
+				n.log.Warn("remove an interrupted copy", "err", err)
+			}
+		}
+	}
 }
 
 func (n *Node) openPort() error {
@@ -254,12 +272,17 @@ func clientTLS(cfg *tls.Config) *tls.Config {
 // that have caught up.
 func (n *Node) run() {
 	defer n.background.Done()
+	if n.awaitSpace(n.ctx, 0, WorkStart, func() uint64 { return n.lacking(n.space.floor()) }) != nil {
+		return
+	}
 	if err := n.form(n.ctx); err != nil {
 		if n.ctx.Err() == nil {
 			n.fail(err)
 		}
 		return
 	}
+	n.background.Add(1)
+	go n.patrol()
 	ticker := time.NewTicker(50 * time.Millisecond)
 	defer ticker.Stop()
 	patience := time.Now().Add(catchUpPatience)
@@ -436,6 +459,8 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	}
 	n.cancel()
 	n.background.Wait()
+	n.changing.Lock()
+	defer n.changing.Unlock()
 	// Also close any group that was opened while this was going on.
 	n.mu.Lock()
 	groups = groups[:0]

@@ -18,6 +18,7 @@ type patientTransport struct {
 	cappedTransport
 	patience  time.Duration
 	transfers *transfers
+	maySend   func(to string, r *snapshotReader) error
 
 	mu     sync.Mutex
 	voters map[raft.ServerID]*heard // state per voter in its latest term; mu

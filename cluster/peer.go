@@ -48,6 +48,9 @@ const (
 	methodHistory    method = 20 // history, id of the caller → history
 	methodTraced     method = 21 // a proposal or query in an envelope (trace.go) → its reply
 	methodProbe      method = 22 // → OK; that an earlier release does not know it is an answer, too
+	methodOffer      method = 23 // size u64 → OK if there is disk space for such a snapshot
+	methodRebuild    method = 24 // → control message of a Rebuild of the callee's replica
+	methodDemote     method = 25 // id of a node → control message of a Rebuild; empty: its replica has no vote
 )
 
 // sentWraps is the age of a connection at which sent starts over: 49.7 days.

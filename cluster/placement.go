@@ -6,11 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -198,124 +195,6 @@ func (n *Node) isVoid(incarnation string) {
 	if incarnation == strconv.FormatUint(uint64(n.identity.Incarnation), 10) {
 		n.fail(errVoid(n.cfg.NodeID, n.cfg.DataDir))
 	}
-}
-
-// followPlacement opens the replicas that this node is to have, and drops those that it has no more.
-func (n *Node) followPlacement(ctx context.Context) {
-	n.mu.Lock()
-	placed := n.placed
-	n.mu.Unlock()
-	if placed.Revision == 0 {
-		return
-	}
-	for _, p := range placed.Groups {
-		here := n.group(p.ID)
-		switch holds := p.isAt(n.cfg.NodeID); {
-		case here == nil && (holds || n.Stores(p.ID)):
-			opened, err := n.openGroup(p.ID, p.first())
-			if err != nil {
-				n.log.Error("open a replica that moves here", "group", p.ID, "err", err)
-				continue
-			}
-			opened.arriving.Store(true)
-			n.mu.Lock()
-			n.groups[p.ID] = opened
-			n.mu.Unlock()
-		case holds && here.arriving.Load():
-			here.arriving.Store(here.fresh.stalenessMillis(time.Now(), here.apply.applied.Load()) < 0)
-		case !holds && here != nil && n.released(ctx, p.ID):
-			if err := n.drop(ctx, here); err != nil {
-				n.fail(fmt.Errorf("drop the replica of group %d: %w", p.ID, err))
-			}
-		}
-	}
-}
-
-// released asks the other nodes whether a group has been taken from this one for good.
-func (n *Node) released(ctx context.Context, id GroupID) bool {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	for _, p := range n.alivePeers() {
-		if _, err := p.call(ctx, methodReleased, id, []byte(n.cfg.NodeID)); err == nil {
-			return true
-		}
-	}
-	return false
-}
-
-// release returns nil if this node leads the group and the committed configuration lacks a node.
-func (g *group) release(node string) error {
-	for range 2 { // the barrier commits the first configuration, unless the node comes back meanwhile
-		future := g.raft.GetConfiguration()
-		if err := future.Error(); err != nil {
-			return err
-		}
-		if _, has := find(future.Configuration(), node); has {
-			return errors.New("the node still has a replica")
-		}
-		if !g.isLeader() || g.raft.Barrier(callTimeout).Error() != nil {
-			return ErrNoLeader
-		}
-	}
-	return nil
-}
-
-// drop closes a replica and removes what it has on disk, except for its term and vote. It asks once more when the
-// replica is closed: until then the leader could have counted on it again.
-func (n *Node) drop(ctx context.Context, g *group) error {
-	n.mu.Lock()
-	delete(n.groups, g.id)
-	n.mu.Unlock()
-	if err := g.close(); err != nil {
-		return err
-	}
-	if !n.released(ctx, g.id) {
-		return nil // it is opened again
-	}
-	if err := n.dropping(g.id, true); err != nil {
-		return err
-	}
-	n.log.Info("the group's replica has moved away", "group", g.id)
-	return n.finishDrop(g.id)
-}
-
-// Stores reports whether this node has a replica of a group on disk.
-func (n *Node) Stores(id GroupID) bool {
-	_, err := os.Stat(filepath.Join(n.cfg.DataDir, "groups", strconv.FormatUint(uint64(id), 10)))
-	return err == nil
-}
-
-func (n *Node) finishDrop(id GroupID) error {
-	log := n.logs.Group(id)
-	last, _ := log.LastIndex()
-	err := log.DeleteRange(0, last)
-	for _, kept := range []string{"snapshots", "groups"} {
-		if err == nil {
-			err = os.RemoveAll(filepath.Join(n.cfg.DataDir, kept, strconv.FormatUint(uint64(id), 10)))
-		}
-	}
-	if err != nil {
-		return err
-	}
-	n.logs.Purge()
-	return n.dropping(id, false)
-}
-
-// dropping notes durably whether a group's replica is being removed.
-func (n *Node) dropping(id GroupID, begins bool) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	next := *n.placed
-	next.Dropping = slices.DeleteFunc(slices.Clone(next.Dropping), func(other GroupID) bool { return other == id })
-	if begins {
-		next.Dropping = append(next.Dropping, id)
-		next.Groups = withoutFounders(next.Groups, func(other GroupID) bool { return other == id })
-	}
-	if err := n.storePlacement(&next); err != nil {
-		return err
-	}
-	n.placed = &next
-	return nil
 }
 
 func find(c raft.Configuration, node string) (raft.Server, bool) {

@@ -182,7 +182,7 @@ func TestReplayThatIsStoppedLeavesNothingOut(t *testing.T) {
 	for round := range 80 {
 		m := &strict{}
 		h := &heldReplay{
-			LogStore: stored, applier: newApplier(1, m, 2, "", func(error) {}),
+			LogStore: stored, applier: newApplier(1, m, 2, func(error) {}),
 			reached: make(chan struct{}), read: make(chan struct{}), resume: make(chan struct{}),
 		}
 		d.cache = failureless(raft.NewLogCache(1, h))

@@ -137,6 +137,7 @@ func (s *StoppedNode) Succeed(clusterID string) error {
 	}
 	// The new identity comes first, so that no node of the present cluster meets the new voter.
 	next := identity{NodeID: s.NodeID, ClusterID: clusterID, Succeeds: s.identity.Succeeds, Origin: s.identity.Origin}
+	next.Region, next.FormerRegions = s.identity.Region, s.identity.FormerRegions
 	if next.Succeeds == "" {
 		next.Succeeds, next.Origin = s.ClusterID, &Origin{}
 		for _, g := range s.Groups { // the latest, since other groups may have been idle

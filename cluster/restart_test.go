@@ -338,7 +338,7 @@ func TestGroupWhoseFormationWasCutShort(t *testing.T) {
 		defer r.mu.Unlock()
 		return r.fatal["n1"] != nil
 	}, 20*time.Second, 10*time.Millisecond)
-	require.ErrorContains(t, r.fatal["n1"], "remove the data folder")
+	require.ErrorContains(t, r.fatal["n1"], "keep the data folder")
 }
 
 // A folder whose log begins after its state is refused with a message that says what to

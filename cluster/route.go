@@ -64,7 +64,7 @@ func (n *Node) Query(ctx context.Context, id GroupID, query []byte, opt ReadOpti
 	if g := n.group(id); plant.On(plant.StaleRead) && g != nil && g.everLed.Load() {
 		opt.Linearizable = false
 	}
-	if g := n.group(id); g != nil && g.halted() == nil && (!opt.Linearizable && !g.arriving.Load() || g.raft.State() == raft.Leader) {
+	if g := n.group(id); g != nil && g.halted() == nil && (!opt.Linearizable && g.servesReads() || g.raft.State() == raft.Leader) {
 		return g.query(ctx, query, opt)
 	}
 	head := make([]byte, 9)
@@ -79,6 +79,11 @@ func (n *Node) Query(ctx context.Context, id GroupID, query []byte, opt ReadOpti
 	r, err := splitReply(b)
 	r.LeaderURL = url
 	return r, err
+}
+
+// servesReads reports whether a follower answers reads. A damaged one does only while there is no leader to ask.
+func (g *group) servesReads() bool {
+	return !g.arriving.Load() && (g.node.damageOf(g.id) == "" || g.node.LeaderOf(g.id) == "")
 }
 
 // toLeader sends a request to the node that leads a group. The error is ErrNoLeader if the

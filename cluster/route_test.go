@@ -203,6 +203,13 @@ cloudlicenses_replica_halted{group="1"} 0
 # HELP cloudlicenses_clock_offset_seconds How far this node's clock is ahead of the median of all nodes; negative: behind.
 # TYPE cloudlicenses_clock_offset_seconds gauge
 cloudlicenses_clock_offset_seconds 0
+# HELP cloudlicenses_disk_awaited_bytes The most disk space that background work of this node is waiting for.
+# TYPE cloudlicenses_disk_awaited_bytes gauge
+cloudlicenses_disk_awaited_bytes 0
+# HELP cloudlicenses_replica_damaged 1 while this node's replica has a damaged file.
+# TYPE cloudlicenses_replica_damaged gauge
+cloudlicenses_replica_damaged{group="0"} 0
+cloudlicenses_replica_damaged{group="1"} 0
 # HELP cloudlicenses_log_segments Files of this node's Raft log.
 # TYPE cloudlicenses_log_segments gauge
 cloudlicenses_log_segments 1

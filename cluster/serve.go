@@ -179,7 +179,7 @@ func (w *replyWriter) run() {
 // the leader or refused; nothing is forwarded twice.
 func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []byte) ([]byte, error) {
 	switch m {
-	case methodPropose, methodProposeAll, methodQuery, methodRejoin, methodReleased, methodHistory:
+	case methodPropose, methodProposeAll, methodQuery, methodRejoin, methodReleased, methodHistory, methodDemote:
 		g := n.group(group)
 		if g == nil || g.halted() != nil {
 			return nil, ErrNoGroup
@@ -195,6 +195,8 @@ func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []by
 			return answerProposeAll(ctx, g, payload)
 		case methodRejoin:
 			return nil, g.takeIn(payload)
+		case methodDemote:
+			return n.answerRebuild(g.demote(ctx, string(payload)))
 		case methodHistory:
 			return g.answerHistory(payload)
 		case methodReleased:
@@ -202,6 +204,10 @@ func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []by
 		default:
 			return answerQuery(ctx, g, payload)
 		}
+	case methodRebuild:
+		return n.answerRebuild(n.rebuild(ctx, group))
+	case methodOffer:
+		return nil, n.answerOffer(group, payload)
 	case methodTraced:
 		return n.answerTraced(ctx, group, payload)
 	case methodGoodbye:

@@ -34,6 +34,10 @@ type snapshotStore struct {
 	// be nil.
 	installed func(*raft.SnapshotMeta) error
 
+	// check examines the files of such a snapshot before it is kept, and full ends its transfer.
+	check func(dir string) error
+	full  func() bool
+
 	// stale means that the newest snapshot links files that the machine has deleted. The next one replaces it even at the same index.
 	stale atomic.Bool
 
@@ -89,8 +93,11 @@ func openSnapshotStore(dir string) (*snapshotStore, error) {
 			}
 		}
 	}
-	return &snapshotStore{dir: dir, inUse: map[string]int{}}, nil
+	return &snapshotStore{dir: dir, inUse: map[string]int{}, check: func(string) error { return nil }, full: func() bool { return false }}, nil
 }
+
+// dataDir returns the folder with a snapshot's files.
+func (s *snapshotStore) dataDir(id string) string { return filepath.Join(s.dir, id, "data") }
 
 // Create implements raft.SnapshotStore.
 func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
@@ -154,6 +161,9 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 			continue
 		}
 		meta, err := s.meta(e.Name())
+		if _, gone := os.Stat(filepath.Join(s.dir, e.Name())); errors.Is(gone, os.ErrNotExist) {
+			continue // just pruned
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -186,8 +196,7 @@ func (s *snapshotStore) describe(id string) (*snapshotMeta, error) {
 	}
 	meta := new(snapshotMeta)
 	if err := json.Unmarshal(b, meta); err != nil {
-		return nil, fmt.Errorf("snapshot %s is damaged (%w): remove the node's data folder and start it again, it is rebuilt from the others",
-			filepath.Join(s.dir, id), err)
+		return nil, fmt.Errorf("%w: snapshot %s: %w", ErrDamaged, filepath.Join(s.dir, id), err)
 	}
 	return meta, nil
 }
@@ -202,7 +211,7 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 		s.release(id)
 		return nil, nil, err
 	}
-	dir := filepath.Join(s.dir, id, "data")
+	dir := s.dataDir(id)
 	files, size, err := streamFiles(dir)
 	if err == nil && size != meta.Size {
 		err = fmt.Errorf("snapshot %s has %d bytes, its description says %d", id, size, meta.Size)
@@ -213,7 +222,7 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	}
 	r, w := io.Pipe()
 	go func() { w.CloseWithError(writeStream(w, dir, files)) }()
-	return meta, &snapshotReader{PipeReader: r, store: s, id: id}, nil
+	return meta, &snapshotReader{PipeReader: r, store: s, id: id, size: size}, nil
 }
 
 // hold returns the newest snapshot, which stays until it is released.
@@ -239,17 +248,22 @@ func (s *snapshotStore) release(id string) {
 	defer s.mu.Unlock()
 	if s.inUse[id]--; s.inUse[id] == 0 {
 		delete(s.inUse, id)
+		_ = s.pruneLocked() // the next snapshot tries again, and reports it
 	}
 }
 
 // prune removes all but the newest snapshot, except those being read.
 func (s *snapshotStore) prune() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.pruneLocked()
+}
+
+func (s *snapshotStore) pruneLocked() error {
 	metas, err := s.List()
 	if err != nil {
 		return err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	var errs []error
 	for _, m := range metas[min(1, len(metas)):] {
 		if s.inUse[m.ID] > 0 {
@@ -269,6 +283,7 @@ type snapshotReader struct {
 	*io.PipeReader
 	store *snapshotStore
 	id    string
+	size  int64
 	once  sync.Once
 }
 
@@ -299,6 +314,9 @@ func (k *snapshotSink) dataDir() string { return filepath.Join(k.tmp, "data") }
 
 // Write implements raft.SnapshotSink: p is a part of the stream.
 func (k *snapshotSink) Write(p []byte) (int, error) {
+	if k.store.full() { // others have taken the space since it was offered
+		return 0, ErrStorageFull
+	}
 	if k.stream == nil {
 		r, w := io.Pipe()
 		k.stream, k.unpacked = w, make(chan error, 1)
@@ -318,7 +336,11 @@ func (k *snapshotSink) Close() error {
 	}
 	if k.stream != nil {
 		_ = k.stream.Close()
-		if err := <-k.unpacked; err != nil {
+		err := <-k.unpacked
+		if err == nil {
+			err = k.store.check(k.dataDir()) // releases up to 0.3 send what they have
+		}
+		if err != nil {
 			k.ended = true
 			return errors.Join(fmt.Errorf("receive snapshot: %w", err), os.RemoveAll(k.tmp))
 		}

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"os"
@@ -65,7 +64,7 @@ func TestStaleSnapshotIsReplacedAtTheSameIndex(t *testing.T) {
 
 // A snapshot under a lower index than its state would have entries applied twice.
 func TestNoSnapshotWhileTheLogIsReadAgain(t *testing.T) {
-	a := newApplier(1, &journal{state: journalState{Applied: 2}}, 99, t.TempDir(), func(err error) { t.Error(err) })
+	a := newApplier(1, &journal{state: journalState{Applied: 2}}, 99, func(err error) { t.Error(err) })
 	a.ApplyBatch([]*raft.Log{command(1, 99, "a")})
 	require.ErrorContains(t, failureOf(a.Snapshot()), "still reading the log")
 	a.ApplyBatch([]*raft.Log{command(2, 99, "b")})
@@ -79,12 +78,16 @@ func (*mute) Apply(Entry) ([][]byte, error) { return nil, nil }
 
 func TestWhatEndsAnApplier(t *testing.T) {
 	for want, fail := range map[string]func(a *applier){
-		"group 1: restore snapshot: snapshot stream is damaged":       func(a *applier) { require.Error(t, a.Restore(io.NopCloser(bytes.NewReader(nil)))) },
+		"group 1: restore snapshot: broken": func(a *applier) {
+			a.machine = &restored{echoMachine{broken: true}}
+			unread, _ := io.Pipe()
+			require.Error(t, a.Restore(&snapshotReader{PipeReader: unread, store: failureless(openSnapshotStore(t.TempDir()))}))
+		},
 		"group 1, log entry 1: machine gave 0 results for 1 commands": func(a *applier) { a.Apply(command(1, 99, "a")) },
 		"group 1, log entry 3: entries 1 to 2 are missing":            func(a *applier) { a.Apply(command(3, 98, "a")) },
 	} {
 		var failures []string
-		a := newApplier(1, new(mute), 99, t.TempDir(), func(err error) { failures = append(failures, err.Error()) })
+		a := newApplier(1, new(mute), 99, func(err error) { failures = append(failures, err.Error()) })
 		fail(a)
 		require.Equal(t, errMachineFailed, a.Apply(command(5, 98, "b")))
 		require.Equal(t, []string{want}, failures)

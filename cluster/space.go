@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -15,6 +16,12 @@ type space struct {
 	free    atomic.Uint64
 	low     atomic.Bool // less than reserve
 	out     atomic.Bool // less than reserve / smallShare
+
+	// For background work, see claim.go.
+	lacks   atomic.Uint32 // as in meta
+	mu      sync.Mutex
+	claimed uint64
+	waits   map[waiter]Wait
 }
 
 // takes reports whether there is room for commands; grows: some of them create something new.
@@ -37,28 +44,40 @@ func (n *Node) watchSpace() {
 	}
 }
 
-func (n *Node) lookAtSpace() {
+// freeSpace asks the disk, if it is watched.
+func (n *Node) freeSpace() (free uint64, known bool) {
 	if n.space.reserve == 0 {
-		return
+		return 0, false
 	}
 	usage, err := n.cfg.Tuning.FS.GetDiskUsage(n.cfg.DataDir)
 	if err != nil {
 		n.log.Debug("how much room the data folder has is not known", "err", err)
+	}
+	return usage.AvailBytes, err == nil
+}
+
+func (n *Node) lookAtSpace() {
+	free, known := n.freeSpace()
+	if !known {
 		return // keep the previous state
 	}
-	n.space.free.Store(usage.AvailBytes)
-	low := usage.AvailBytes < n.space.reserve
-	n.metrics.room(usage.AvailBytes, low)
-	out := usage.AvailBytes < n.space.reserve/smallShare
+	n.space.free.Store(free)
+	low := free < n.space.reserve
+	n.metrics.room(free, low)
+	out := free < n.space.reserve/smallShare
 	if !n.space.out.Swap(out) && out {
-		n.log.Error("the data folder is nearly full: heartbeats and returns are refused, too", "free", usage.AvailBytes)
+		n.log.Error("the data folder is nearly full: heartbeats and returns are refused, too", "free", free)
+	}
+	lacks := uint32(spareSteps - min(excess(free, n.space.reserve)/spareStep, spareSteps))
+	if n.space.lacks.Swap(lacks) != lacks {
+		n.tellMetaWithin(time.Nanosecond)
 	}
 	switch was := n.space.low.Swap(low); {
 	case low && !was:
-		n.log.Warn("the data folder has little room: new writes are refused", "free", usage.AvailBytes, "reserve", n.space.reserve)
+		n.log.Warn("the data folder has little room: new writes are refused", "free", free, "reserve", n.space.reserve)
 		n.tellMeta()
 	case was && !low:
-		n.log.Info("the data folder has room again: writes are taken", "free", usage.AvailBytes)
+		n.log.Info("the data folder has room again: writes are taken", "free", free)
 		n.tellMeta()
 	}
 }

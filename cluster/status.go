@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"math"
+	"slices"
 	"sort"
 	"sync"
 	"time"
@@ -162,11 +163,14 @@ type ownStatus struct {
 	// learners don't.
 	Servers map[string]bool `json:"servers"`
 	// Differs lists the nodes whose replicas are from another time than this one.
-	Differs []string        `json:"differs,omitempty"`
-	Behind  bool            `json:"behind,omitempty"`
-	Halt    *Halt           `json:"halt,omitempty"`
-	Waiting bool            `json:"waiting,omitempty"` // at Halt's entry, which it may still apply
-	Marks   map[uint64]mark `json:"marks,omitempty"`
+	Differs  []string        `json:"differs,omitempty"`
+	Behind   bool            `json:"behind,omitempty"`
+	Halt     *Halt           `json:"halt,omitempty"`
+	Waiting  bool            `json:"waiting,omitempty"` // at Halt's entry, which it may still apply
+	Marks    map[uint64]mark `json:"marks,omitempty"`
+	Damage   string          `json:"damage,omitempty"`
+	Placed   bool            `json:"placed,omitempty"` // it is to vote
+	Arriving bool            `json:"arriving,omitempty"`
 }
 
 func (n *Node) ownStatus() []ownStatus {
@@ -176,6 +180,7 @@ func (n *Node) ownStatus() []ownStatus {
 			Group: g.id, Leader: n.LeaderOf(g.id), Term: g.raft.CurrentTerm(), Commit: g.raft.CommitIndex(),
 			Applied: g.apply.applied.Load(), Servers: map[string]bool{}, Differs: g.witness.others(),
 			Behind: g.behind(), Halt: g.reportedHalt(), Marks: g.marks.all(),
+			Damage: n.damageOf(g.id), Placed: slices.Contains(n.Voters(g.id), n.cfg.NodeID), Arriving: g.arriving.Load(),
 		}
 		s.Reached = max(s.Applied, g.raft.AppliedIndex())
 		switch g.raft.State() {
@@ -195,6 +200,9 @@ func (n *Node) ownStatus() []ownStatus {
 			}
 		}
 		all = append(all, s)
+	}
+	for id, reason := range n.unopened() {
+		all = append(all, ownStatus{Group: id, Role: "unknown", Halt: &Halt{Reason: reason}, Damage: reason})
 	}
 	return all
 }
@@ -219,10 +227,27 @@ func (n *Node) askStatus(ctx context.Context) map[string][]ownStatus {
 	return answers
 }
 
+// statusPatience is how long a node has to answer "at once".
+const statusPatience = 500 * time.Millisecond
+
+// statusAt asks another node for its replica of the group.
+func (g *group) statusAt(ctx context.Context, node string) (s ownStatus, answers bool) {
+	p := g.node.peerByID(node)
+	if p == nil {
+		return s, false
+	}
+	b, err := p.call(ctx, methodStatus, 0)
+	var replicas []ownStatus
+	if err != nil || Unmarshal(b, &replicas) != nil {
+		return s, false
+	}
+	s, answers = replicasOf(map[string][]ownStatus{node: replicas}, g.id)[node]
+	return s, answers
+}
+
 // askPeers asks every other node the same (briefly). take gets their replies, several at a time.
 func (n *Node) askPeers(ctx context.Context, m method, take func(id string, reply []byte), payload ...[]byte) {
-	const patience = 500 * time.Millisecond
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, statusPatience)
 	defer cancel()
 	var asked sync.WaitGroup
 	for id, p := range n.alivePeers() {
@@ -279,8 +304,8 @@ func (n *Node) mergeStatus(answers map[string][]ownStatus) []GroupStatus {
 				if s.Group != id {
 					continue
 				}
-				r.Role, r.AppliedIndex, r.Behind, r.Halt = s.Role, s.Reached, s.Behind, s.Halt
-				if !votes {
+				r.Role, r.AppliedIndex, r.Behind, r.Halt, r.Damage = s.Role, s.Reached, s.Behind, s.Halt, s.Damage
+				if r.Joining = s.Arriving || s.Placed && !votes; !votes {
 					r.Role = "learner"
 				}
 			}

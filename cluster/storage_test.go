@@ -71,8 +71,7 @@ func TestSnapshotsAreKeptStreamedAndPruned(t *testing.T) {
 	_, _, opened := s.Open(metas[0].ID)
 	_, held := s.hold()
 	for _, err := range []error{listed, opened, held, s.prune()} {
-		require.ErrorContains(t, err, "is damaged")
-		require.ErrorContains(t, err, "remove the node's data folder")
+		require.ErrorIs(t, err, ErrDamaged)
 	}
 	require.Empty(t, s.inUse)
 

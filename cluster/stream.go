@@ -150,7 +150,9 @@ func readStreamFile(br *bufio.Reader, dir string, nameLength int) error {
 	defer dst.Close()
 	sum := crc32.New(castagnoli)
 	_, _ = io.WriteString(sum, name)
-	if _, err := io.CopyN(io.MultiWriter(dst, sum), br, int64(size)); err != nil {
+	if _, err := io.CopyN(io.MultiWriter(dst, sum), br, int64(size)); errors.As(err, new(*os.PathError)) {
+		return err // of this disk
+	} else if err != nil {
 		return fmt.Errorf("%w: %w", errStream, err)
 	}
 	var want [4]byte

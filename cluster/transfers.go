@@ -37,9 +37,22 @@ func (t *patientTransport) InstallSnapshot(id raft.ServerID, target raft.ServerA
 	}
 	t.transfers.running.Add(1)
 	defer t.transfers.running.Add(-1)
+	if r, ok := data.(*snapshotReader); ok {
+		if err := t.maySend(string(id), r); err != nil {
+			return err
+		}
+	}
 	err := t.cappedTransport.InstallSnapshot(id, target, args, resp, data)
 	if err == nil && resp.Success {
 		t.transfers.arrived.Store(true)
 	}
 	return err
+}
+
+// maySend returns an error if a node has no space for a snapshot, or one of its files is damaged.
+func (g *group) maySend(to string, r *snapshotReader) error {
+	if err := g.offerSnapshot(to, r.size); err != nil {
+		return err
+	}
+	return g.node.noted(g.id, g.node.checkSnapshot(r.store.dataDir(r.id)))
 }

@@ -13,6 +13,11 @@ import (
 // Keys returns the holder of the key in --kek-file, or nil until Boot has opened the cluster's secrets.
 func (s *Shard) Keys() *secrets.Keys { return s.keys.Load() }
 
+// HasSpace is cluster.Node.HasSpace.
+func (s *Shard) HasSpace(group cluster.GroupID, what string, bytes uint64) bool {
+	return s.node.HasSpace(group, what, bytes)
+}
+
 // Capture stores the state of this node's replica of a group, with everything that was acknowledged before
 // the call. The caller releases it.
 func (s *Shard) Capture(ctx context.Context, group cluster.GroupID) (*cluster.Capture, error) {

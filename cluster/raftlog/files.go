@@ -36,3 +36,8 @@ func WriteFile(path string, content []byte) error {
 	}
 	return SyncDir(vfs.Default, filepath.Dir(path))
 }
+
+// Advice says what to do with a data folder that can't be opened. Its node can't know whether the others still need it.
+func Advice(dir string) string {
+	return "keep the data folder " + dir + ", and run 'cluster status' at another node: it says whether this one can start with an empty folder"
+}

@@ -13,6 +13,7 @@ import (
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -53,7 +54,7 @@ func OpenStableWith(options raftboltdb.Options, log *slog.Logger) (*StableStore,
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return nil, fmt.Errorf("%s is locked: another process uses this data folder", path)
-	case errors.Is(err, os.ErrPermission):
+	case errors.Is(err, os.ErrPermission), errors.Is(err, syscall.ENOSPC):
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	case err != nil:
 		return nil, damagedStable(path, err)
@@ -83,8 +84,7 @@ func openBolt(options raftboltdb.Options) (db *raftboltdb.BoltStore, err error) 
 }
 
 func damagedStable(path string, err error) error {
-	return fmt.Errorf("%s is damaged (%w): remove the data folder %s and start the node again, it is rebuilt from the other nodes",
-		path, err, filepath.Dir(path))
+	return fmt.Errorf("%s is damaged (%w): %s", path, err, Advice(filepath.Dir(path)))
 }
 
 // Group returns the part of the store that is one group's.

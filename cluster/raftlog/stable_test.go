@@ -76,7 +76,7 @@ func TestWhatTheChecksumTellsOfAStableStore(t *testing.T) {
 			require.NoError(t, err, name)
 			require.NoError(t, s.Close())
 		} else {
-			require.ErrorContains(t, err, fmt.Sprintf("%s/stable.db is damaged (%s): remove the data folder %[1]s and", dir, c.refusal), name)
+			require.ErrorContains(t, err, fmt.Sprintf("%s/stable.db is damaged (%s): keep the data folder %[1]s, and", dir, c.refusal), name)
 		}
 	}
 

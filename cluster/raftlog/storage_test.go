@@ -267,7 +267,7 @@ func TestStableStoreThatIsCutShortIsRefused(t *testing.T) {
 			require.NoError(t, s.Close())
 			continue
 		}
-		require.ErrorContains(t, err, "start the node again", "cut to %d bytes", size)
+		require.ErrorContains(t, err, "keep the data folder", "cut to %d bytes", size)
 	}
 	for at := 0; at < len(whole); at += 4096 {
 		noise := bytes.Clone(whole)

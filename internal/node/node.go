@@ -18,7 +18,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/api"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
@@ -294,10 +293,6 @@ func (n *Node) Drain() error {
 // Fail ends the process. A node that can't continue must neither write nor answer anything
 // more, so that its data stays as it is on disk.
 func (n *Node) Fail(err error) {
-	if errors.Is(err, fsm.ErrDamaged) {
-		err = fmt.Errorf("%w; remove the node's whole data folder %s (a part may not help, since snapshots share its files) and start the node again: it is rebuilt from the others, most of which must be up",
-			err, n.cfg.DataDir)
-	}
 	n.cfg.Logger.Error("the node can't continue", "error", err)
 	if errors.Is(err, cluster.ErrRemoved) && n.started.Load() {
 		if err := n.Drain(); err != nil {

@@ -14,15 +14,11 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/files"
 )
 
-// TestDamagedTable: a node with a damaged database stops with advice on what to remove, and
-// following it works.
+// TestDamagedTable: a node that can't open a group's only replica stops, and keeps its folder.
 func TestDamagedTable(t *testing.T) {
 	t.Parallel()
-	nodes := clitest.StartNodes(t, 3, "--bootstrap-expect", "3", "--groups", "1")
-	for _, n := range nodes {
-		clitest.Becomes(t, "http://"+n.HTTP+"/healthz", 200)
-	}
-	broken := nodes[2]
+	broken := clitest.StartNodes(t, 1, "--bootstrap-expect", "1", "--groups", "1")[0]
+	clitest.Becomes(t, "http://"+broken.HTTP+"/healthz", 200)
 	folder := broken.Args[4]
 	broken.Drain(t)
 	tables, err := filepath.Glob(filepath.Join(folder, "groups", "1", "*", "*.sst"))
@@ -38,11 +34,5 @@ func TestDamagedTable(t *testing.T) {
 	cmd.WaitDelay = time.Second
 	out, err := cmd.CombinedOutput()
 	require.Error(t, err)
-	require.Contains(t, string(out), "remove the node's whole data folder "+folder+" ")
-	require.NoError(t, os.RemoveAll(folder))
-	broken.Run(t)
-	clitest.Becomes(t, "http://"+broken.HTTP+"/healthz", 200)
-	for _, n := range nodes {
-		n.Drain(t)
-	}
+	require.Contains(t, string(out), "no other node has this group: keep the data folder")
 }

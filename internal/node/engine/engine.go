@@ -58,7 +58,12 @@ func Start(cfg Config) (*Engine, error) {
 	}
 	if cfg.NewMachine == nil {
 		restored := func() license.Restore { return e.Shard.Restored() } // MayLead has waited for the shard
-		cfg.NewMachine = Machines{KEKs: cfg.KEKs, Logger: logger, Fatal: cfg.Fatal, Pulse: cfg.Pulse, Restored: restored}.Open
+		node := func() *cluster.Node {
+			<-assembled
+			return e.Node
+		}
+		cfg.CheckFile = func(path string) error { return marked(fsm.CheckFile(path)) }
+		cfg.NewMachine = Machines{KEKs: cfg.KEKs, Logger: logger, Fatal: cfg.Fatal, Pulse: cfg.Pulse, Restored: restored, Node: node}.Open
 	}
 	cfg.BeforeJoin = func(ctx context.Context) error {
 		select {

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -29,6 +30,7 @@ type stateMachine interface {
 	Query(query []byte) ([]byte, error)
 	Snapshot() (fsm.Snapshot, error)
 	Purge() error
+	Tables() []string
 	Restore(dir string) error
 	Close() error
 }
@@ -69,12 +71,30 @@ func (h hosted) Due(nowMillis int64) []byte {
 }
 
 // Apply implements cluster.Machine.
-func (h hosted) Apply(e cluster.Entry) ([][]byte, error) {
+func (h hosted) Apply(e cluster.Entry) (results [][]byte, err error) {
 	if h.tenants != nil && e.Values != nil {
-		return h.tenants.ApplyLocal(e.Index, e.StampMillis, e.Commands, e.Values)
+		results, err = h.tenants.ApplyLocal(e.Index, e.StampMillis, e.Commands, e.Values)
+	} else {
+		results, err = h.stateMachine.Apply(e.Index, e.StampMillis, e.Commands, e.WantResults)
 	}
-	return h.stateMachine.Apply(e.Index, e.StampMillis, e.Commands, e.WantResults)
+	return results, marked(err)
 }
+
+// Restore implements cluster.Machine.
+func (h hosted) Restore(dir string) error { return marked(h.stateMachine.Restore(dir)) }
+
+// marked makes the error of a damaged file a cluster.ErrDamaged.
+func marked(err error) error {
+	if err == nil || !fsm.IsDamage(err) {
+		return err
+	}
+	return damageError{err}
+}
+
+type damageError struct{ error }
+
+// Unwrap serves errors.Is.
+func (d damageError) Unwrap() []error { return []error{d.error, cluster.ErrDamaged} }
 
 // Query implements cluster.Machine. If the machine has stopped, or a snapshot has just replaced its store, the query
 // is not at fault, and the caller may ask again.
@@ -83,7 +103,7 @@ func (h hosted) Query(query []byte) ([]byte, error) {
 	if errors.Is(err, panics.ErrPanic) || errors.Is(err, fsm.ErrClosed) {
 		return nil, fmt.Errorf("%w: %w", cluster.ErrNoLeader, err)
 	}
-	return answer, err
+	return answer, marked(err)
 }
 
 // Snapshot implements cluster.Machine.
@@ -118,15 +138,37 @@ type Machines struct {
 	Pulse func(group cluster.GroupID, outboxHead uint64, nowMillis int64)
 	// Restored, if set, is shard.Shard.Restored.
 	Restored func() license.Restore
+	// Node, if set, returns the node that shares out the disk space and hears of damage.
+	Node func() *cluster.Node
+}
+
+// erasureSpace covers the backlog of an erasure on a replica that is somewhat behind, and the sweep that ends it.
+const erasureSpace = 40 << 20
+
+// CheckSnapshot returns an error unless a node with these keys could start from the state of a group in a folder.
+func CheckSnapshot(group cluster.GroupID, dir string, keks *secrets.Keys) error {
+	if group == shard.DirectoryGroup {
+		return directory.CheckSnapshot(directory.Config{Dir: dir})
+	}
+	return tenant.CheckSnapshot(tenant.Config{Dir: dir, Group: uint32(group), Sealer: keks})
 }
 
 // Open opens the machine of a group in a folder.
 func (m Machines) Open(group cluster.GroupID, dir string) (cluster.Machine, error) {
 	logger, options := m.Logger.With("group", uint32(group)), fsm.Options{Fatal: m.Fatal}
+	var mayErase func() bool
+	if m.Node != nil {
+		node := m.Node()
+		mayErase = func() bool { return node.HasSpace(group, "erasing personal data", erasureSpace) }
+		options.Damaged = func(err error) { node.NoteDamage(group, err) }
+		options.Claim = func(ctx context.Context, w fsm.Work, bytes uint64) (func(), error) {
+			return node.Claim(ctx, group, w.What, bytes, w.Frees)
+		}
+	}
 	if group == shard.DirectoryGroup {
 		machine, err := directory.Open(directory.Config{Dir: dir, Store: options, Logger: logger})
 		if err != nil {
-			return nil, fmt.Errorf("group %d: %w", group, err)
+			return nil, fmt.Errorf("group %d: %w", group, marked(err))
 		}
 		return hosted{stateMachine: machine}, nil
 	}
@@ -137,9 +179,9 @@ func (m Machines) Open(group cluster.GroupID, dir string) (cluster.Machine, erro
 		default:
 		}
 	}
-	machine, err := tenant.Open(tenant.Config{Dir: dir, Store: options, Logger: logger, Group: uint32(group), Sealer: m.KEKs})
+	machine, err := tenant.Open(tenant.Config{Dir: dir, Store: options, Logger: logger, Group: uint32(group), Sealer: m.KEKs, MayErase: mayErase})
 	if err != nil {
-		return nil, fmt.Errorf("group %d: %w", group, err)
+		return nil, fmt.Errorf("group %d: %w", group, marked(err))
 	}
 	openMachines.Store(machine, nil)
 	h := hosted{stateMachine: machine, shrunk: shrunk, tenants: machine, restored: m.Restored}

@@ -1,0 +1,172 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/dustin/go-humanize"
+)
+
+// Background work asks for disk space before it writes, and waits rather than take what checkouts need.
+
+const (
+	// claimMargin stays free above the reserve, for what the log and the machines write meanwhile.
+	claimMargin = 16 << 20
+	// Nodes tell each other what they have above the reserve, in up to spareSteps steps.
+	spareStep  = 8 << 20
+	spareSteps = 32
+	// mostFloor bounds space.floor.
+	mostFloor = 64 << 20
+	// waitMemory is how long a wait is shown after its last try. Raft offers a snapshot at least every 10 s.
+	waitMemory = 15 * time.Second
+)
+
+// The work of the cluster itself.
+const (
+	WorkStart   = "starting"
+	WorkInstall = "copying the leader's state"
+)
+
+// Wait is background work that lacks disk space.
+type Wait struct {
+	Group GroupID
+	What  string
+	Node  string // whose disk it is
+	Bytes uint64 // that are missing
+	tried time.Time
+}
+
+func (w Wait) String() string {
+	what := w.What
+	if what != WorkStart {
+		what += fmt.Sprintf(" in group %d", w.Group)
+	}
+	return fmt.Sprintf("%s waits for %s more free disk space on %s", what, humanize.IBytes(w.Bytes), w.Node)
+}
+
+type waiter struct {
+	group GroupID
+	what  string
+}
+
+// excess returns by how much a is greater than b.
+func excess(a, b uint64) uint64 { return a - min(a, b) }
+
+// floor is the free space without which replicas don't start or grow by a snapshot, since their next write could end the node.
+func (s *space) floor() uint64 { return min(s.reserve/smallShare, mostFloor) }
+
+// lacking returns what the disk lacks to have so many bytes free.
+func (n *Node) lacking(bytes uint64) uint64 {
+	if free, known := n.freeSpace(); known {
+		return excess(bytes, free)
+	}
+	return 0
+}
+
+// fits reports whether work lacks nothing, and otherwise remembers that it waits.
+func (n *Node) fits(w Wait) bool {
+	s, key := &n.space, waiter{w.Group, w.What}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if w.Bytes == 0 {
+		delete(s.waits, key)
+		return true
+	}
+	if time.Since(s.waits[key].tried) > waitMemory {
+		n.log.Warn("waiting for disk space", "work", w.What, "group", w.Group, "disk", w.Node, "missing_bytes", w.Bytes)
+	}
+	if s.waits == nil {
+		s.waits = map[waiter]Wait{}
+	}
+	w.tried = time.Now()
+	s.waits[key] = w
+	return false
+}
+
+// Waits returns this node's work that waits for disk space.
+func (n *Node) Waits() []Wait {
+	n.space.mu.Lock()
+	defer n.space.mu.Unlock()
+	maps.DeleteFunc(n.space.waits, func(_ waiter, w Wait) bool { return time.Since(w.tried) > waitMemory })
+	return slices.SortedFunc(maps.Values(n.space.waits), func(a, b Wait) int { return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.What, b.What)) })
+}
+
+// awaitSpace waits until work on this node lacks nothing.
+func (n *Node) awaitSpace(ctx context.Context, id GroupID, what string, lacks func() uint64) error {
+	for !n.fits(Wait{Group: id, What: what, Node: n.cfg.NodeID, Bytes: lacks()}) {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(spaceInterval):
+		}
+	}
+	return nil
+}
+
+// Claim waits until this node's disk can spare so many bytes, and counts them as used until done is called. Work that frees space
+// may use half of the reserve if checkouts are refused already, since it is the way out.
+func (n *Node) Claim(ctx context.Context, id GroupID, what string, bytes uint64, frees bool) (done func(), err error) {
+	s := &n.space
+	err = n.awaitSpace(ctx, id, what, func() uint64 {
+		keep := s.reserve + claimMargin
+		if frees && s.low.Load() {
+			keep = s.reserve / 2
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		lacks := n.lacking(keep + s.claimed + bytes)
+		if lacks == 0 {
+			s.claimed += bytes
+		}
+		return lacks
+	})
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.claimed -= bytes
+	}, err
+}
+
+// HasSpace reports whether each present replica of a group has so many bytes above its reserve, 256 MiB at most. It is for work that
+// goes through the log, which a replica can't refuse.
+func (n *Node) HasSpace(id GroupID, what string, bytes uint64) bool {
+	w := Wait{Group: id, What: what}
+	for _, node := range n.Voters(id) {
+		spare := excess(spareSteps, uint64(n.metaOf(node).Lacks)) * spareStep
+		if lacks := excess(min(bytes, spareSteps*spareStep), spare); lacks > w.Bytes && n.present(node) {
+			w.Node, w.Bytes = node, lacks
+		}
+	}
+	return n.fits(w)
+}
+
+// offerSnapshot returns an error if a node has no space for a snapshot.
+func (g *group) offerSnapshot(node string, size int64) error {
+	p := g.node.peerByID(node)
+	if p == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(g.node.ctx, callTimeout)
+	defer cancel()
+	if _, err := p.call(ctx, methodOffer, g.id, binary.BigEndian.AppendUint64(nil, uint64(size))); errors.Is(err, ErrStorageFull) {
+		return err
+	}
+	return nil // also for an earlier release, which doesn't know the question
+}
+
+// answerOffer is the other end of offerSnapshot.
+func (n *Node) answerOffer(id GroupID, payload []byte) error {
+	if len(payload) != 8 {
+		return errShortFrame
+	}
+	if !n.fits(Wait{Group: id, What: WorkInstall, Node: n.cfg.NodeID, Bytes: n.lacking(binary.BigEndian.Uint64(payload) + n.space.floor())}) {
+		return ErrStorageFull
+	}
+	return nil
+}
