@@ -39,6 +39,7 @@ func TestOperatorsAudit(t *testing.T) {
 		{"POST /v1/cluster/drain", `{"cancel":true}`, 200, "cluster.drain n1 cancel=true"},
 		{"POST /v1/cluster/rebalance", `{}`, 200, "cluster.rebalance "},
 		{"POST /v1/cluster/rebalance", `{"dry_run":true}`, 200, ""},
+		{"POST /v1/cluster/rebuild", `{"node":"n9","group":1}`, 409, "cluster.rebuild n9 group=1 already_exists"},
 		{"POST /v1/cluster/remove", `{"node":"n9"}`, 404, "cluster.remove n9 cancel=false not_found"},
 		{"POST /v1/cluster/keks", `{"use":"x"}`, 422, "cluster.kek n1 use=x finish=false invalid_field"},
 		{"POST /v1/cluster/backup", `{"groups":[0,1,99]}`, 200, "cluster.backup groups=1,0"},

@@ -73,8 +73,10 @@ func (c *Call) backup() error {
 
 // endBackup records how a backup has ended, and returns what its caller is told.
 func (s *Server) endBackup(err error) error {
-	s.backedUp(err)
-	if errors.Is(err, backup.ErrChanged) {
+	if !errors.Is(err, cluster.ErrDamaged) { // which is reported for as long as it lasts
+		s.backedUp(err)
+	}
+	if errors.Is(err, backup.ErrChanged) || errors.Is(err, cluster.ErrDamaged) {
 		return &problem.Problem{Code: core.Internal, Detail: "%s", Args: []any{err.Error()}}
 	}
 	return err
@@ -127,7 +129,8 @@ func (c *Call) capture(ids []cluster.GroupID) (groups []backup.Captured, release
 			return nil, release, err
 		}
 		held = append(held, h)
-		groups = append(groups, backup.Captured{Dir: h.Dir, Group: backup.Group{
+		check := func(path string) error { return c.server.cfg.Node.CheckFile(id, path) }
+		groups = append(groups, backup.Captured{Dir: h.Dir, Check: check, Group: backup.Group{
 			ClusterID: c.server.cfg.Node.ClusterID(), ID: uint32(id), At: time.Now().UTC(), Entry: h.Index, Term: h.Term, Applied: h.Applied,
 		}})
 	}

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -57,6 +58,27 @@ func (s *Server) diskWarning() []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("storage_full: the data folder has %d bytes free, and --min-free-disk is %d: new writes to the groups that this node leads are refused", free, reserve)}
+}
+
+// damageWarnings names a damaged file of each replica that has one.
+func (s *Server) damageWarnings() (all []string) {
+	damage := s.cfg.Node.Damage()
+	for _, id := range slices.Sorted(maps.Keys(damage)) {
+		all = append(all, fmt.Sprintf("group %d: %s", id, damage[id]))
+	}
+	return all
+}
+
+// spaceWarnings says what background work waits for disk space.
+func (s *Server) spaceWarnings() (all []string) {
+	for _, w := range s.cfg.Node.Waits() {
+		text := w.String()
+		if w.What == cluster.WorkInstall && s.cfg.Node.Applied(w.Group) > 0 {
+			text += fmt.Sprintf("; 'cluster rebuild %s --group %d' deletes its old state first", w.Node, w.Group)
+		}
+		all = append(all, text)
+	}
+	return all
 }
 
 // Troubles returns which groups can't be written to from this node, and why, as far as it can

@@ -46,6 +46,8 @@ func (s *Server) ownTroubles() []ownTrouble {
 		add(monitor.Certificates, s.cfg.Warnings()...)
 	}
 	add(monitor.Disk, s.diskWarning()...)
+	add(troubleSpace, s.spaceWarnings()...)
+	add(troubleDamage, s.damageWarnings()...)
 	add(monitor.Clock, s.clockWarning()...)
 	if failed := s.backupFailed.Load(); failed != nil && time.Since(failed.at) < failedBackupLife {
 		add(monitor.Backups, "a backup failed here at "+failed.at.Format(time.RFC3339)+", and none has worked here since: "+failed.why)
@@ -58,8 +60,8 @@ func (s *Server) ownTroubles() []ownTrouble {
 	return troubles
 }
 
-// troubleRegion is a subject of troubles that has no history.
-const troubleRegion = "region"
+// These subjects of troubles have no history.
+const troubleRegion, troubleSpace, troubleDamage = "region", "space", "damage"
 
 // Observe remembers what becomes of the cluster, until ctx ends. It lets other nodes ask this one.
 func (s *Server) Observe(ctx context.Context) {
@@ -92,8 +94,8 @@ func (s *Server) observe() {
 		states[cluster.Subject{What: what, Of: s.cfg.NodeID}] = monitor.Well
 	}
 	for _, trouble := range s.ownTroubles() {
-		if trouble.What != troubleRegion {
-			states[cluster.Subject{What: trouble.What, Of: s.cfg.NodeID}] = monitor.Trouble
+		if subject := (cluster.Subject{What: trouble.What, Of: s.cfg.NodeID}); states[subject] != "" {
+			states[subject] = monitor.Trouble
 		}
 	}
 	node.Observe(states)

@@ -1,10 +1,14 @@
 package admin
 
 import (
+	"errors"
 	"net/http"
 	"strconv"
+	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -60,4 +64,39 @@ func (c *Call) removeNode() error {
 		return err
 	}
 	return c.Reply(http.StatusOK, view)
+}
+
+// A request for a rebuild makes an attempt every rebuildPause, for up to rebuildPatience.
+const rebuildPause, rebuildPatience = 200 * time.Millisecond, 10 * time.Second
+
+// rebuild handles POST /v1/cluster/rebuild: a node deletes its replica of a group, and copies the leader's.
+func (c *Call) rebuild() error {
+	var body struct {
+		Node  string           `json:"node"`
+		Group *cluster.GroupID `json:"group"`
+	}
+	if err := c.decode(&body); err != nil {
+		return err
+	}
+	if body.Group == nil {
+		return problem.InvalidMember("/group", "is required")
+	}
+	var r cluster.Rebuild
+	group := strconv.FormatUint(uint64(*body.Group), 10)
+	err := c.Logged("cluster.rebuild", changed(body.Node, "group", group), func() (err error) {
+		for giveUp := time.Now().Add(rebuildPatience); ; time.Sleep(rebuildPause) {
+			switch r, err = c.server.cfg.Node.Rebuild(c.R.Context(), body.Node, *body.Group); {
+			case errors.Is(err, cluster.ErrNoGroup):
+				return &problem.Problem{Code: core.NotFound, Detail: "%s has no replica of group %s", Args: []any{body.Node, group}}
+			case r.Refused != "":
+				return &problem.Problem{Code: core.AlreadyExists, Detail: "group %s can't be rebuilt on %s: %s", Args: []any{group, body.Node, r.Refused}}
+			case err != nil || r.WaitsFor == "" || time.Now().After(giveUp):
+				return err
+			}
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return c.Reply(http.StatusOK, r)
 }

@@ -18,6 +18,7 @@ func clusterRoutes() []Route {
 		{patternUpgrade, false, (*Call).upgrade},
 		{"POST /v1/cluster/drain", false, (*Call).drain},
 		{"POST /v1/cluster/rebalance", false, (*Call).rebalance},
+		{"POST /v1/cluster/rebuild", false, (*Call).rebuild},
 		{patternRemove, false, (*Call).removeNode},
 		{"GET /v1/cluster/placement", false, (*Call).placement},
 		{"POST /v1/groups", false, (*Call).addGroup},

@@ -1334,6 +1334,17 @@ type Rebalance struct {
 	DryRun *bool `json:"dry_run,omitzero"`
 }
 
+// Rebuild defines model for Rebuild.
+type Rebuild struct {
+	Group int64  `json:"group"`
+	Node  string `json:"node"`
+}
+
+// RebuildState defines model for RebuildState.
+type RebuildState struct {
+	WaitsFor string `json:"waits_for,omitzero"`
+}
+
 // RegionRename defines model for RegionRename.
 type RegionRename struct {
 	From string `json:"from"`
@@ -1344,8 +1355,10 @@ type RegionRename struct {
 type Replica struct {
 	AppliedIndex int64        `json:"applied_index"`
 	Behind       bool         `json:"behind,omitzero"`
+	Damage       string       `json:"damage,omitzero"`
 	DiffersFrom  []string     `json:"differs_from,omitzero"`
 	Halt         *ReplicaHalt `json:"halt,omitzero"`
+	Joining      bool         `json:"joining,omitzero"`
 	Node         string       `json:"node"`
 	Role         ReplicaRole  `json:"role"`
 }
@@ -2532,6 +2545,12 @@ func (c Client) Placement(ctx context.Context) (Placement, error) {
 func (c Client) Rebalance(ctx context.Context, body Rebalance) (Moves, error) {
 	r := Request{Method: "POST", Path: "/v1/cluster/rebalance", Body: body}
 	return Reply[Moves](ctx, c, r)
+}
+
+// RebuildReplica calls POST /v1/cluster/rebuild.
+func (c Client) RebuildReplica(ctx context.Context, body Rebuild) (RebuildState, error) {
+	r := Request{Method: "POST", Path: "/v1/cluster/rebuild", Body: body}
+	return Reply[RebuildState](ctx, c, r)
 }
 
 // RemoveNode calls POST /v1/cluster/remove.

@@ -22,7 +22,7 @@ func NewClusterCommand() *cobra.Command {
 		newClusterAuditCommand(), newClusterRotateSigningKeyCommand(), newClusterRewrapCommand(), newClusterDrainCommand(), newClusterRebalanceCommand(), newClusterRemoveCommand(),
 		newClusterGroupsCommand(), newClusterAddGroupCommand(), newClusterMoveTenantCommand(), newClusterRenameRegionCommand(),
 		newClusterBackupCommand(), newClusterRestoreCommand(),
-		newClusterRecoverCommand(), newClusterSkipEntryCommand())
+		newClusterRebuildCommand(), newClusterRecoverCommand(), newClusterSkipEntryCommand())
 }
 
 // clusterStatus is a cluster as one node sees it, and what askNodes adds.

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
-	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/transfer/backup"
 )
 
@@ -163,6 +162,7 @@ func (o *operator) backUp(cmd *cobra.Command, store *backup.Store, keep int, ful
 
 func newBackupListCommand() *cobra.Command {
 	var output cmdutil.OutputFormat
+	var from backupSource
 	cmd := &cobra.Command{
 		Use:     "list LOCATION",
 		Short:   "List backups",
@@ -170,7 +170,7 @@ func newBackupListCommand() *cobra.Command {
 		Example: `  cloudlicenses cluster backup list /mnt/backups`,
 		Args:    oneLocation,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			store, err := openStore(cmd, args[0])
+			store, err := from.openStore(cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -196,6 +196,7 @@ func newBackupListCommand() *cobra.Command {
 		},
 	}
 	output.AddTo(cmd.Flags())
+	from.addAsOf(cmd)
 	return cmd
 }
 
@@ -204,61 +205,4 @@ func oneLocation(cmd *cobra.Command, args []string) error {
 		return cmdutil.Usagef("%q requires the location of backups: a folder or s3://BUCKET/PREFIX", cmd.CommandPath())
 	}
 	return nil
-}
-
-func newBackupVerifyCommand() *cobra.Command {
-	var name, kek string
-	cmd := &cobra.Command{
-		Use:   "verify LOCATION",
-		Short: "Check that a backup is whole",
-		Long: `Reads and decrypts a whole backup, and compares it with what the cluster has
-written.
-` + locationHelp,
-		Example: `  cloudlicenses cluster backup verify /mnt/backups --kek-file kek.key`,
-		Args:    oneLocation,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			store, b, keys, err := openBackup(cmd, args[0], name, kek)
-			if err != nil {
-				return err
-			}
-			err = store.Verify(cmd.Context(), b, keys)
-			if errors.Is(err, backup.ErrDamaged) {
-				return fmt.Errorf("%w; take a new one with 'cluster backup --full'", err)
-			}
-			if err != nil {
-				return err
-			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is whole: %d groups, %s.\n", b.Name, len(b.Groups), humanize.Bytes(uint64(b.Size())))
-			return err
-		},
-	}
-	cmd.Flags().StringVar(&name, "backup", "", "name of the backup (default: the latest)")
-	cmd.Flags().StringVar(&kek, "kek-file", "", "file with the key that protects the cluster's secrets (required)")
-	return cmd
-}
-
-// openBackup finds a backup, and reads the key that opens it.
-func openBackup(cmd *cobra.Command, location, name, kek string) (*backup.Store, *backup.Backup, *secrets.Keys, error) {
-	if kek == "" {
-		return nil, nil, nil, cmdutil.Usagef("--kek-file is missing: the key that the cluster's nodes have")
-	}
-	keks, err := cmdutil.ReadSecrets(kek, "set the cluster's key with --kek-file")
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	keys, err := secrets.NewKeys(keks...)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	store, err := openStore(cmd, location)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	b, err := store.Find(cmd.Context(), name)
-	if err == nil && len(b.Groups) > 0 {
-		if its := keys.Only(b.Groups[0].Key); its != nil {
-			keys = its
-		}
-	}
-	return store, b, keys, err
 }

@@ -147,11 +147,12 @@ func (o *operator) takeGroups(ctx context.Context, store *countingStore, earlier
 			all.groups = append(all.groups, g)
 			missing = slices.DeleteFunc(missing, func(id uint32) bool { return id == g.ID && id != 0 })
 		}
-		done := len(missing) == 1 // only the directory, which every node has
+		done := len(missing) == 1 && slices.ContainsFunc(got, func(g backup.Group) bool { return g.ID == 0 }) // the directory stays in missing
 		if done || len(missing) < wanted {
 			all.nodes = append(all.nodes, from.id)
 		}
 		if done {
+			o.URL = from.url // the node at --admin may have died
 			return all, nil
 		}
 	}

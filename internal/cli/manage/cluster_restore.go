@@ -10,12 +10,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/transfer/backup"
 )
 
+// logSpace is what the log of a new node takes.
+const logSpace = 2 * raftlog.SegmentBytes
+
 func newClusterRestoreCommand() *cobra.Command {
-	var name, kek string
+	var b backupSource
 	folder := &cluster.RestoredFolder{}
 	cmd := &cobra.Command{
 		Use:   "restore LOCATION",
@@ -45,45 +50,51 @@ same seats twice.
 			case folder.Replicas < 1:
 				return cmdutil.Usagef("--replicas must be positive")
 			}
-			began := time.Now()
-			store, b, keys, err := openBackup(cmd, args[0], name, kek)
-			if err != nil {
-				return err
-			}
-			if err := b.Check(keys); err != nil {
-				return err
-			}
-			id, err := uuid.NewV7()
-			if err != nil {
-				return fmt.Errorf("make a cluster id: %w", err)
-			}
-			folder.ClusterID, folder.Succeeds = id.String(), b.Groups[0].ClusterID
-			asOf := slices.MinFunc(b.Groups, func(a, b backup.Group) int { return a.At.Compare(b.At) }).At
-			folder.AsOfMillis = asOf.UnixMilli()
-			groups := make([]cluster.RestoredGroup, len(b.Groups))
-			for i := range b.Groups {
-				g := &b.Groups[i]
-				groups[i] = cluster.RestoredGroup{
-					ID: cluster.GroupID(g.ID), Index: g.Entry, Term: g.Term, Applied: g.Applied,
-					Fill: func(dir string) error { return store.Fetch(cmd.Context(), g, keys, dir) },
-				}
-			}
-			if err := cluster.Restore(folder, groups); err != nil {
-				return fmt.Errorf("restore backup %s: %w", b.Name, err)
-			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Restored backup %s, %s in %s, as cluster %s. Start node %s, and then the others\nwith empty data folders.\n\n%s",
-				b.Name, humanize.Bytes(uint64(b.Size())), time.Since(began).Round(100*time.Millisecond), id, folder.NodeID, aboutRestore(folder, began))
-			return err
+			return b.restore(cmd, args[0], folder)
 		},
 	}
-	cmd.Flags().StringVar(&name, "backup", "", "name of the backup (default: the latest)")
-	cmd.Flags().StringVar(&kek, "kek-file", "", "file with the key that protects the cluster's secrets (required)")
+	b.addTo(cmd)
 	cmd.Flags().StringVar(&folder.Dir, "data-dir", "", "data folder to make; it must be empty or missing (required)")
 	cmd.Flags().StringVar(&folder.NodeID, "node-id", "", "ID of the node that the folder is for (required)")
 	cmd.Flags().StringSliceVar(&folder.Nodes, "nodes", nil, "IDs of all nodes of the new cluster (required)")
 	cmd.Flags().IntVar(&folder.Replicas, "replicas", 3, "replicas of each license group")
 	cmd.Flags().BoolVar(&folder.AcrossRegions, "across-regions", false, "place groups on --nodes whatever their regions, for a cluster whose groups span regions")
 	return cmd
+}
+
+// restore makes a data folder of the backup.
+func (s *backupSource) restore(cmd *cobra.Command, location string, folder *cluster.RestoredFolder) error {
+	began := time.Now()
+	if err := s.open(cmd, location); err != nil {
+		return err
+	}
+	if err := needSpace(folder.Dir, s.Size()+logSpace); err != nil {
+		return err
+	}
+	if err := needSpace(folder.Dir, s.Size()+logSpace+core.MinFreeDisk); err != nil {
+		warnf(cmd, "to take checkouts with the default --min-free-disk, %v", err)
+	}
+	id, err := uuid.NewV7()
+	if err != nil {
+		return fmt.Errorf("make a cluster id: %w", err)
+	}
+	folder.ClusterID, folder.Succeeds = id.String(), s.Groups[0].ClusterID
+	asOf := slices.MinFunc(s.Groups, func(a, b backup.Group) int { return a.At.Compare(b.At) }).At
+	folder.AsOfMillis = asOf.UnixMilli()
+	groups := make([]cluster.RestoredGroup, len(s.Groups))
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		groups[i] = cluster.RestoredGroup{
+			ID: cluster.GroupID(g.ID), Index: g.Entry, Term: g.Term, Applied: g.Applied,
+			Fill: func(dir string) error { return s.unpack(cmd.Context(), g, dir) },
+		}
+	}
+	if err := cluster.Restore(folder, groups); err != nil {
+		return fmt.Errorf("restore backup %s: %w", s.Name, err)
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Restored backup %s, %s in %s, as cluster %s. Start node %s, and then the others\nwith empty data folders.\n\n%s",
+		s.Name, humanize.Bytes(uint64(s.Size())), time.Since(began).Round(100*time.Millisecond), id, folder.NodeID, aboutRestore(folder, began))
+	return err
 }
 
 // afterRestore is what holds for a restore and a recovery alike.

@@ -24,7 +24,7 @@ func (s *clusterStatus) troubles() []string {
 	since := map[string]string{}   // the first of them
 	odd := s.outvoted()
 	for _, g := range s.Groups {
-		trouble := cmp.Or(halts(&g), difference(&g, odd), weakness(&g, away))
+		trouble := cmp.Or(damage(&g), halts(&g), difference(&g, odd), weakness(&g, away, s.mayEmpty()))
 		if trouble == "" {
 			continue
 		}
@@ -56,6 +56,11 @@ func (s *clusterStatus) troubles() []string {
 	return lines
 }
 
+// mayEmpty reports whether every group that answers has a leader and no damage, and so needs nothing from the folders of missing nodes.
+func (s *clusterStatus) mayEmpty() bool {
+	return !slices.ContainsFunc(s.Groups, func(g mgmt.Group) bool { return g.Leader == nil || damage(&g) != "" })
+}
+
 // toSecond cuts a time's fractions of a second off.
 func toSecond(at string) string {
 	if parsed, err := time.Parse(time.RFC3339Nano, at); err == nil {
@@ -73,7 +78,7 @@ func sinceThen(at string) string {
 }
 
 // weakness says what is wrong with a group, with %s in place of its name; empty: nothing.
-func weakness(g *mgmt.Group, away map[string]string) string {
+func weakness(g *mgmt.Group, away map[string]string, mayEmpty bool) string {
 	voters, learners := 0, 0
 	var missing, behind []string
 	for _, r := range g.Replicas {
@@ -91,16 +96,19 @@ func weakness(g *mgmt.Group, away map[string]string) string {
 	}
 	slices.Sort(missing)
 	spare := voters - (len(g.Replicas)-learners)/2 - 1
-	who := strings.Join(missing, ", ")
+	who, start := strings.Join(missing, ", "), ". Start it, and keep its data folder."
+	if mayEmpty {
+		start = ". Start it, or a node with its ID and an empty data folder."
+	}
 	switch {
 	case g.Leader == nil && spare < 0:
 		return "Without a majority: %s. Its tenants can't check out. Missing: " + who + ". Start them; if their data is lost, see 'cluster recover --help' and 'cluster restore --help'."
 	case g.Leader == nil:
 		return "Without a leader: %s. Its tenants can't check out. If this lasts, compare the nodes' clocks and logs."
 	case len(missing) > 0 && spare > 0:
-		return "Short of a replica: %s. Missing: " + who + ". Start it, or a node with its ID and an empty data folder."
+		return "Short of a replica: %s. Missing: " + who + start
 	case len(missing) > 0:
-		return "One step from an outage: %s. Missing: " + who + ". Start it, or a node with its ID and an empty data folder."
+		return "One step from an outage: %s. Missing: " + who + start
 	case len(behind) > 0:
 		return "Catching up: %s on " + strings.Join(behind, ", ") + ". Stop no other node until that is done."
 	case learners > 0 && spare == 0:

@@ -10,7 +10,7 @@ output-options:
   include-operation-ids: [
     # the cluster
     addGroup, cancelMove, cluster, drain, groupHash, health, history, joinCluster, moveTenant, node, outbox, placement,
-    rebalance, removeNode, renameRegion, rotateRootKey, rotateSigningKey, showKEKs, traffic, upgradeCluster, useKEK,
+    rebalance, rebuildReplica, removeNode, renameRegion, rotateRootKey, rotateSigningKey, showKEKs, traffic, upgradeCluster, useKEK,
     # operators
     adminTokens, createAdminToken, endOperatorSession, logInOperator, operatorsAudit, revokeAdminToken, verifyOperatorsAudit,
     # accounts, for operators

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,8 +13,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
-// Verify reads a whole backup, and returns an error unless every file is as it was captured.
-func (s *Store) Verify(ctx context.Context, b *Backup, keys *secrets.Keys) error {
+// Verify reads a whole backup, and returns an error unless every file is as it was captured, and passes the checks. It needs no disk.
+func (s *Store) Verify(ctx context.Context, b *Backup, keys *secrets.Keys, checks ...func(name string, content []byte) error) error {
 	seal, err := newSealer(keys)
 	if err == nil {
 		err = b.Check(keys)
@@ -28,8 +29,14 @@ func (s *Store) Verify(ctx context.Context, b *Backup, keys *secrets.Keys) error
 				continue
 			}
 			seen[f.Object] = true
-			if err := s.copyObject(ctx, seal, f.Object, io.Discard); err != nil {
+			content := bytes.NewBuffer(make([]byte, 0, f.Size))
+			if err := s.copyObject(ctx, seal, f.Object, content); err != nil {
 				return err
+			}
+			for _, check := range checks {
+				if err := check(f.Name, content.Bytes()); err != nil {
+					return fmt.Errorf("%w: group %d: %w", ErrDamaged, b.Groups[i].ID, err)
+				}
 			}
 		}
 	}

@@ -31,6 +31,8 @@ type knownFile struct {
 	Size          int64  `json:"size"`
 	ModifiedNanos int64  `json:"modified"`
 	Object        string `json:"object"`
+	// Checked is missing in what releases up to 0.3 remember, so those files are read once more.
+	Checked bool `json:"checked"`
 }
 
 // knownFiles holds such files by group and name. On disk it is
@@ -42,8 +44,8 @@ type knownFiles map[uint32]map[string]knownFile
 
 // describe lists the files of a captured group, and returns the immutable ones. It reads all but those that
 // are known and need not be sent.
-func (s *sealer) describe(g *Group, dir string, known map[string]knownFile, have func(object string) bool) (map[string]knownFile, error) {
-	entries, err := os.ReadDir(dir)
+func (s *sealer) describe(g *Group, from *Captured, known map[string]knownFile, have func(object string) bool) (map[string]knownFile, error) {
+	entries, err := os.ReadDir(from.Dir)
 	if err != nil {
 		return nil, err
 	}
@@ -54,10 +56,14 @@ func (s *sealer) describe(g *Group, dir string, known map[string]knownFile, have
 			return nil, err
 		}
 		name, before := e.Name(), known[e.Name()]
-		f := knownFile{info.Size(), info.ModTime().UnixNano(), before.Object}
+		f := knownFile{info.Size(), info.ModTime().UnixNano(), before.Object, true}
 		same := f == before && f.Object != ""
 		if !same || !have(f.Object) {
-			if f.Object, err = s.nameFile(filepath.Join(dir, name)); err != nil {
+			path := filepath.Join(from.Dir, name)
+			if f.Object, err = s.nameFile(path); err == nil && from.Check != nil {
+				err = from.Check(path)
+			}
+			if err != nil {
 				return nil, err
 			}
 		}

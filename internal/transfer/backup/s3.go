@@ -89,17 +89,16 @@ func (w whole) Read(b []byte) (int, error) {
 }
 
 func (b *bucket) get(ctx context.Context, name string) (io.ReadCloser, error) {
-	object, err := b.client.GetObject(ctx, b.name, path.Join(b.prefix, name), minio.GetObjectOptions{})
-	if err != nil {
-		return nil, err
+	return b.getVersion(ctx, name, "")
+}
+
+// getVersion reads the current version if none is named.
+func (b *bucket) getVersion(ctx context.Context, name, version string) (io.ReadCloser, error) {
+	content, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, path.Join(b.prefix, name), minio.GetObjectOptions{VersionID: version})
+	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+		err = os.ErrNotExist
 	}
-	if _, err := object.Stat(); err != nil { // the first request
-		if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
-			err = os.ErrNotExist
-		}
-		return nil, errors.Join(err, object.Close())
-	}
-	return object, nil
+	return content, err
 }
 
 func (b *bucket) list(ctx context.Context, folder string) (map[string]stored, error) {

@@ -34,6 +34,8 @@ func isolate(t *testing.T) {
 
 // lockedS3 is the S3 server of rclone, which checks signatures and checksums. Like a bucket with Object Lock, it demands the latter.
 type lockedS3 struct {
+	clock gofakes3.TimeSourceAdvancer // of the stored versions
+
 	mu        sync.Mutex
 	locked    string // a part of the names that can't be removed
 	downloads int    // of objects
@@ -43,7 +45,8 @@ type lockedS3 struct {
 const s3Location = "s3://backups/licenses"
 
 func startLockedS3(t *testing.T) *lockedS3 {
-	storage, s := s3mem.New(), &lockedS3{}
+	s := &lockedS3{clock: gofakes3.FixedTimeSource(time.Now())}
+	storage := s3mem.New(s3mem.WithTimeSource(s.clock))
 	require.NoError(t, storage.CreateBucket(t.Context(), "backups"))
 	s3 := gofakes3.New(storage, gofakes3.WithV4Auth(map[string]string{"user": "password"})).Server()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -87,6 +90,28 @@ func (s *lockedS3) seen() (downloads int, token string) {
 func startS3(t *testing.T) string {
 	startLockedS3(t)
 	return s3Location
+}
+
+func TestHiddenBackupIsReadAsOfAnEarlierTime(t *testing.T) {
+	s3 := startLockedS3(t)
+	s, err := Open(s3Location)
+	require.NoError(t, err)
+	require.NoError(t, s.files.(*bucket).client.EnableVersioning(t.Context(), "backups"))
+	b, before := takeAt(t, s, 1, "a"), s3.clock.Now()
+	s3.clock.Advance(time.Hour)
+	put(t, s.files, "objects/"+b.Objects()[0], "overwritten")
+	require.NoError(t, s.files.remove(t.Context(), "backups/"+b.Name+".json"))
+
+	for after, want := range map[time.Duration]error{-time.Minute: ErrNoBackup, time.Minute: nil, 2 * time.Hour: ErrNoBackup} {
+		s, err := Open(s3Location)
+		require.NoError(t, err)
+		require.NoError(t, s.Rewind(t.Context(), before.Add(after)))
+		found, err := s.Find(t.Context(), "")
+		if err == nil {
+			err = s.Verify(t.Context(), found, newKeys(t, 1))
+		}
+		require.ErrorIs(t, err, want, after)
+	}
 }
 
 func TestWhatIsLockedGoesLater(t *testing.T) {

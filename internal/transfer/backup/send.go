@@ -19,6 +19,8 @@ import (
 type Captured struct {
 	Group
 	Dir string
+	// Check, if set, examines a file before it is first sent.
+	Check func(path string) error
 }
 
 // partName is the header with the name of an object.
@@ -47,7 +49,7 @@ func (n *Sender) Send(parts *multipart.Writer, keys *secrets.Keys, groups []Capt
 	err = n.withKnown(s, func(known knownFiles) error {
 		for i, g := range groups {
 			described[i] = g.Group
-			now, err := s.describe(&described[i], g.Dir, known[g.ID], have)
+			now, err := s.describe(&described[i], &g, known[g.ID], have)
 			if err != nil {
 				return fmt.Errorf("read the state of group %d: %w", g.ID, err)
 			}

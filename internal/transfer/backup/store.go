@@ -92,6 +92,9 @@ func (s *Store) Names(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
+// ErrNoBackup means that a store lacks the backup that was asked for.
+var ErrNoBackup = errors.New("there is no backup")
+
 // Find returns a backup by its name; empty: the latest.
 func (s *Store) Find(ctx context.Context, name string) (*Backup, error) {
 	names, err := s.Names(ctx)
@@ -99,13 +102,13 @@ func (s *Store) Find(ctx context.Context, name string) (*Backup, error) {
 		return nil, err
 	}
 	if name == "" && len(names) == 0 {
-		return nil, errors.New("there is no backup at this location")
+		return nil, fmt.Errorf("%w at this location", ErrNoBackup)
 	}
 	if name == "" {
 		name = names[len(names)-1]
 	}
 	if !slices.Contains(names, name) {
-		return nil, fmt.Errorf("there is no backup %s", name)
+		return nil, fmt.Errorf("%w %s", ErrNoBackup, name)
 	}
 	return s.read(ctx, name)
 }

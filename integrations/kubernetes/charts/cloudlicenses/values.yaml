@@ -81,6 +81,8 @@ maintenance:
   # For recover: the number of the pod whose volume is left, and the cluster's ID. Without the ID, nothing changes.
   node: 0
   confirm: ""
+  # More flags for the Job, such as --as-of=TIME or --across-regions.
+  args: []
 
 # For the Prometheus Operator.
 podMonitor:

@@ -12,6 +12,7 @@ const en = {
     outage: (away: number, nodes: number, groups: string) => `${away} of ${nodes} nodes are down: nobody can check out in ${groups} until one of them is back.`,
     nodeAway: (node: string, state: string) => `Node ${node} is ${state}. Its groups run with one replica fewer until it is back.`,
     unreachable: (group: string, node: string) => `The replica of ${group} on ${node} does not answer.`,
+    damaged: (group: string, node: string) => `The replica of ${group} on ${node} is damaged. Run “cloudlicenses cluster status” to see what to do.`,
     lagging: (group: string, node: string, entries: string) => `The replica of ${group} on ${node} is ${entries} entries behind.`,
     own: {
       disk: (node: string) => `The disk of ${node} is nearly full. New writes to the groups that it leads are refused.`,
@@ -287,7 +288,7 @@ const en = {
     emptyTitle: 'No changes yet',
     emptyText: 'What you and other operators change is recorded here permanently.',
     actions: {
-      'cluster.join': 'Nodes joined', 'cluster.upgrade': 'Upgrade', 'cluster.signing_key': 'Signing key replaced', 'cluster.root_key': 'Root key replaced', 'cluster.backup': 'Backup', 'cluster.drain': 'Drain', 'cluster.rebalance': 'Groups spread', 'cluster.kek': 'Key replaced', 'cluster.remove': 'Node removed', 'cluster.add_group': 'Group added', 'cluster.rename_region': 'Region renamed', 'cluster.succeed': 'State of another cluster taken over',
+      'cluster.join': 'Nodes joined', 'cluster.upgrade': 'Upgrade', 'cluster.signing_key': 'Signing key replaced', 'cluster.root_key': 'Root key replaced', 'cluster.backup': 'Backup', 'cluster.drain': 'Drain', 'cluster.rebuild': 'Replica rebuild', 'cluster.rebalance': 'Groups spread', 'cluster.kek': 'Key replaced', 'cluster.remove': 'Node removed', 'cluster.add_group': 'Group added', 'cluster.rename_region': 'Region renamed', 'cluster.succeed': 'State of another cluster taken over',
       'tenant.create': 'Tenant created', 'tenant.change': 'Tenant changed', 'tenant.limits': 'Tenant limited', 'tenant.delete': 'Tenant deletion started', 'tenant.keep': 'Tenant deletion canceled', 'tenant.move': 'Tenant move started', 'tenant.cancel_move': 'Tenant move canceled',
       'user.reset_factor': 'Second factor removed', 'account.data_key': 'Data key replaced', 'vendor.create': 'Vendor created', 'vendor.change': 'Vendor changed', 'vendor.key': 'Vendor key created', 'vendor.revenue_share': 'Revenue share changed', 'tenant.enterprise_fee': 'Enterprise fee set',
       'billing.invoice_settings_update': 'Invoice settings changed', 'billing.buyer_update': 'Billing details changed', 'billing.invoice_run': 'Month invoiced',
@@ -308,6 +309,7 @@ const de: typeof en = {
     outage: (away, nodes, groups) => `${away} von ${nodes} Knoten sind ausgefallen. Bis einer zurück ist, sind hier keine Belegungen möglich: ${groups}.`,
     nodeAway: (node, state) => `Knoten ${node} ist ${state}. Seine Gruppen laufen bis zu seiner Rückkehr mit einem Replikat weniger.`,
     unreachable: (group, node) => `Das Replikat von ${group} auf ${node} antwortet nicht.`,
+    damaged: (group, node) => `Das Replikat von ${group} auf ${node} ist beschädigt. „cloudlicenses cluster status“ zeigt, was zu tun ist.`,
     lagging: (group, node, entries) => `Das Replikat von ${group} auf ${node} liegt ${entries} Einträge zurück.`,
     own: {
       disk: (node) => `Der Datenträger von ${node} ist fast voll. Neue Schreibzugriffe auf die Gruppen, die er führt, werden abgewiesen.`,
@@ -583,7 +585,7 @@ const de: typeof en = {
     emptyTitle: 'Noch keine Änderungen',
     emptyText: 'Was Sie und andere Betreiber ändern, wird hier dauerhaft festgehalten.',
     actions: {
-      'cluster.join': 'Knoten beigetreten', 'cluster.upgrade': 'Upgrade', 'cluster.signing_key': 'Signaturschlüssel ersetzt', 'cluster.root_key': 'Stammschlüssel ersetzt', 'cluster.backup': 'Sicherung', 'cluster.drain': 'Knoten geräumt', 'cluster.rebalance': 'Gruppen verteilt', 'cluster.kek': 'Schlüssel ersetzt', 'cluster.remove': 'Knoten entfernt', 'cluster.add_group': 'Gruppe hinzugefügt', 'cluster.rename_region': 'Region umbenannt', 'cluster.succeed': 'Zustand eines anderen Clusters übernommen',
+      'cluster.join': 'Knoten beigetreten', 'cluster.upgrade': 'Upgrade', 'cluster.signing_key': 'Signaturschlüssel ersetzt', 'cluster.root_key': 'Stammschlüssel ersetzt', 'cluster.backup': 'Sicherung', 'cluster.drain': 'Knoten geräumt', 'cluster.rebuild': 'Neuaufbau eines Replikats', 'cluster.rebalance': 'Gruppen verteilt', 'cluster.kek': 'Schlüssel ersetzt', 'cluster.remove': 'Knoten entfernt', 'cluster.add_group': 'Gruppe hinzugefügt', 'cluster.rename_region': 'Region umbenannt', 'cluster.succeed': 'Zustand eines anderen Clusters übernommen',
       'tenant.create': 'Mandant erstellt', 'tenant.change': 'Mandant geändert', 'tenant.limits': 'Limits des Mandanten geändert', 'tenant.delete': 'Löschung des Mandanten begonnen', 'tenant.keep': 'Löschung des Mandanten abgebrochen', 'tenant.move': 'Umzug des Mandanten begonnen', 'tenant.cancel_move': 'Umzug des Mandanten abgebrochen',
       'user.reset_factor': 'Zweiter Faktor entfernt', 'account.data_key': 'Datenschlüssel ersetzt', 'vendor.create': 'Hersteller erstellt', 'vendor.change': 'Hersteller geändert', 'vendor.key': 'Herstellerschlüssel erstellt', 'vendor.revenue_share': 'Umsatzanteil geändert', 'tenant.enterprise_fee': 'Enterprise-Gebühr festgelegt',
       'billing.invoice_settings_update': 'Rechnungseinstellungen geändert', 'billing.buyer_update': 'Rechnungsdaten geändert', 'billing.invoice_run': 'Monat abgerechnet',

@@ -40,5 +40,5 @@ metadata:
   labels: {{- include "cluster.labels" . | nindent 4 }}
 spec:
   backoffLimit: 0
-  template: {{- include "cluster.jobPod" (dict "root" . "task" $mode "args" $args "data" (print "data-" $node)) | nindent 4 }}
+  template: {{- include "cluster.jobPod" (dict "root" . "task" $mode "args" (concat $args (.Values.maintenance.args | default list)) "data" (print "data-" $node)) | nindent 4 }}
 {{- end }}

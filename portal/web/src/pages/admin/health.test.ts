@@ -20,6 +20,11 @@ test('a cluster that is well has no troubles', () => {
   expect(troubles(well, [disk]).map((t) => [t.text, t.incident])).toEqual([[expect.stringMatching(/^The disk of n2 is nearly full/), disk]]);
 });
 
+test('a damaged replica is a trouble', () => {
+  const damaged: Group = { ...group(1, 'n1', []), replicas: [{ node: 'n1', role: 'leader', applied_index: 5_000, damage: '000014.sst' }] };
+  expect(troubles({ nodes: [node('n1')], groups: [damaged] }).map((t) => t.text)).toEqual([expect.stringMatching(/on n1 is damaged/)]);
+});
+
 test('a group without leader comes before a replica that lags', () => {
   const found = troubles({
     nodes: [node('n1'), node('n2')],

@@ -56,6 +56,7 @@ export function troubles({ nodes, groups }: Cluster, lasting: readonly Schemas['
   for (const group of groups) {
     for (const replica of group.replicas) {
       const lag = lagOf(group, replica);
+      if (replica.damage !== undefined) bad.push({ severity: 'bad', about: 'groups', text: text.damaged(groupName(group), replica.node) });
       // Of a node that is away it is said already.
       if (lag === undefined && !away.has(replica.node)) warn.push({ severity: 'warn', about: 'groups', text: text.unreachable(groupName(group), replica.node) });
       if (lag !== undefined && lag >= laggingEntries) warn.push({ severity: 'warn', about: 'groups', text: text.lagging(groupName(group), replica.node, formatCount(lag)) });
