@@ -33,6 +33,8 @@ const (
 	flawOvertaken flaw = "overtaken"       // a seat went past a ticket
 	flawPlace     flaw = "place-lost"      // a ticket that was kept alive is gone, or further back
 	flawKept      flaw = "not-kept"        // a reserved or lingering seat was not there for its user
+	flawHidden    flaw = "hidden-damage"   // a damaged file that no status shows
+	flawSpace     flaw = "disk-space"      // background work took the space that checkouts need
 	// maxFlawsShown of a kind are printed as they are found.
 	maxFlawsShown  = 5
 	maxFlawsOfKind = 1000

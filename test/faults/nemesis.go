@@ -89,9 +89,9 @@ func (n *nemesis) between(low, high time.Duration) time.Duration {
 func (n *nemesis) rampage(ctx, hard context.Context) {
 	order := n.rng.Perm(len(n.kinds))
 	for i := 0; ctx.Err() == nil; i++ {
-		kind := n.draw()
+		kind, repeats := n.draw()
 		switch {
-		case n.inOrder && i == len(n.kinds):
+		case (n.inOrder || !repeats) && i == len(n.kinds):
 			return
 		case n.inOrder:
 			kind = n.kinds[i]
@@ -148,18 +148,19 @@ func (n *nemesis) calmSince() time.Time {
 	return n.calmFrom
 }
 
-func (n *nemesis) draw() faultKind {
+// draw chooses a kind by weight, if any has one.
+func (n *nemesis) draw() (faultKind, bool) {
 	total := 0
 	for _, k := range n.kinds {
 		total += k.weight
 	}
-	at := n.rng.IntN(total)
+	at := n.rng.IntN(max(total, 1))
 	for _, k := range n.kinds {
 		if at -= k.weight; at < 0 {
-			return k
+			return k, true
 		}
 	}
-	panic("unreachable: the weights sum to total")
+	return faultKind{}, false
 }
 
 // victim chooses a random group's leader, or a node that follows it, and returns

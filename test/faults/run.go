@@ -255,7 +255,7 @@ func (f *faultRun) kinds() []faultKind {
 	}
 	kinds := slices.Concat(faultKinds, addressKinds, clockKinds, restartKinds)
 	if f.opt.release == "" { // the one before knows nothing of them
-		kinds = slices.Concat(kinds, memberKinds, moveKinds)
+		kinds = slices.Concat(kinds, memberKinds, moveKinds, damageKinds)
 		if f.rig.cfg.secured() {
 			kinds = append(kinds, keyKinds...)
 		}
@@ -271,6 +271,9 @@ func (f *faultRun) kinds() []faultKind {
 	}
 	if os.Geteuid() == 0 {
 		kinds = append(kinds, rootKinds...)
+		if f.opt.duration >= longRun || f.opt.only != "" {
+			kinds = append(kinds, tightKind)
+		}
 	}
 	if f.opt.only == "" {
 		return kinds

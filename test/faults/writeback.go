@@ -26,11 +26,18 @@ const fickleRoom = 2 << 30
 
 // newFickleDisk copies a folder to such a disk, which then lies over the folder.
 func newFickleDisk(folder string) (*fickleDisk, error) {
+	return mountDisk(folder, `mount -t tmpfs -o size=`+strconv.Itoa(fickleRoom)+` none "$ROOM" && mkdir "$ROOM/disk" &&
+		truncate -s 8G "$ROOM/image" && mkfs.ext4 -q -O ^has_journal "$ROOM/image" && mount -o loop "$ROOM/image" "$ROOM/disk" &&
+		cp -a --sparse=always "$FOLDER/." "$ROOM/disk" && sync -f "$ROOM/disk" && mount --bind "$ROOM/disk" "$FOLDER"`)
+}
+
+// mountDisk runs a script that mounts something over a folder, in a new mount namespace.
+func mountDisk(folder, script string) (*fickleDisk, error) {
 	d := &fickleDisk{folder: folder, room: folder + ".room"}
 	if err := os.MkdirAll(d.room, 0o700); err != nil {
 		return nil, err
 	}
-	d.holder = exec.Command("unshare", "--mount", "--propagation", "private", "sleep", "600")
+	d.holder = exec.Command("unshare", "--mount", "--propagation", "private", "sleep", "3600")
 	d.holder.SysProcAttr = childAttributes()
 	if err := d.holder.Start(); err != nil {
 		return nil, err
@@ -45,9 +52,7 @@ func newFickleDisk(folder string) (*fickleDisk, error) {
 		})
 	}
 	if err == nil {
-		err = d.run(`mount -t tmpfs -o size=` + strconv.Itoa(fickleRoom) + ` none "$ROOM" && mkdir "$ROOM/disk" &&
-			truncate -s 8G "$ROOM/image" && mkfs.ext4 -q -O ^has_journal "$ROOM/image" && mount -o loop "$ROOM/image" "$ROOM/disk" &&
-			cp -a --sparse=always "$FOLDER/." "$ROOM/disk" && sync -f "$ROOM/disk" && mount --bind "$ROOM/disk" "$FOLDER"`)
+		err = d.run(script)
 	}
 	if err != nil {
 		return nil, errors.Join(err, d.close())
@@ -58,6 +63,11 @@ func newFickleDisk(folder string) (*fickleDisk, error) {
 // within precedes the command line of a process that is to see the disk.
 func (d *fickleDisk) within() []string {
 	return []string{"nsenter", "--mount=/proc/" + strconv.Itoa(d.holder.Process.Pid) + "/ns/mnt", "--"}
+}
+
+// seen returns the path at which the harness sees the disk.
+func (d *fickleDisk) seen() string {
+	return filepath.Join("/proc", strconv.Itoa(d.holder.Process.Pid), "root", d.folder)
 }
 
 // run runs a shell's script where the disk is seen.
@@ -87,8 +97,7 @@ func (d *fickleDisk) forget() error {
 // keep brings what is on the disk back to the folder beneath it.
 func (d *fickleDisk) keep() error {
 	fresh := d.folder + ".kept"
-	seen := filepath.Join("/proc", strconv.Itoa(d.holder.Process.Pid), "root", d.folder)
-	if out, err := exec.Command("cp", "-a", "--sparse=always", seen, fresh).CombinedOutput(); err != nil {
+	if out, err := exec.Command("cp", "-a", "--sparse=always", d.seen(), fresh).CombinedOutput(); err != nil {
 		return fmt.Errorf("copy the folder back: %w: %.300s", err, out)
 	}
 	return errors.Join(os.RemoveAll(d.folder), os.Rename(fresh, d.folder))

@@ -1,0 +1,245 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// tightKind takes minutes, so it strikes once, and only in a longRun or by its name.
+var tightKind = faultKind{"tight-disks", 0, (*nemesis).tightDisks}
+
+const (
+	longRun      = 20 * time.Minute
+	tightReserve = 32 << 20
+	// The history of the large tenant doesn't fit on the disks twice.
+	largeBatches, smallBatches = 2000, 100
+	rewrittenWithin            = 5 * time.Minute
+	erasedPerson               = "leaver"
+)
+
+// tightCluster is a cluster beside the one under test, on disks of its own.
+type tightCluster struct {
+	*rig
+	disks                  []*fickleDisk
+	large, small, neighbor *tenant
+	owner                  *tenant // a session of large
+}
+
+// tightDisks takes a cluster whose disks are two thirds full through each kind of copy. None may touch the reserve.
+func (n *nemesis) tightDisks(ctx context.Context) (s strike, err error) {
+	s.Target = "a new cluster"
+	dir, err := os.MkdirTemp(n.rig.cfg.dir, "tight-")
+	if err != nil {
+		return s, err
+	}
+	c := &tightCluster{}
+	c.rig, err = newRig(rigConfig{
+		dir: dir, binary: n.rig.cfg.binary, nodes: 3, founders: 3, groups: 2, env: n.rig.cfg.env, found: n.found,
+		flags: []string{"--min-free-disk", strconv.Itoa(tightReserve)},
+	})
+	if err != nil {
+		return s, err
+	}
+	defer func() {
+		c.close()
+		for _, d := range c.disks {
+			err = errors.Join(err, d.close())
+		}
+		if s.Effective = err == nil; err != nil {
+			n.found.add(flawSpace, "%v; see %s", err, dir)
+		}
+	}()
+	if err := c.fill(ctx); err != nil {
+		return s, err
+	}
+	s.Detail = fmt.Sprintf("%d MiB free, and at least", c.leastFree()>>20)
+	for _, step := range []struct {
+		name string
+		run  func(context.Context) error
+	}{{"erasure", c.erase}, {"new data key", c.rekey}, {"move", c.move}, {"replaced node", c.replace}, {"restore", c.restore}} {
+		began := time.Now()
+		least, err := c.watching(ctx, step.run)
+		if s.Detail += fmt.Sprintf(" · %d in %s (%.0f s)", least>>20, step.name, time.Since(began).Seconds()); err != nil {
+			return s, fmt.Errorf("%s: %w", step.name, err)
+		}
+	}
+	return s, nil
+}
+
+// fill starts the cluster, writes history, and then shrinks the disks.
+func (c *tightCluster) fill(ctx context.Context) (err error) {
+	for _, p := range c.nodes {
+		d, err := mountDisk(p.dir, `mkdir -p "$FOLDER" && mount -t tmpfs -o size=2g,mode=700 none "$FOLDER"`)
+		if err != nil {
+			return err
+		}
+		c.disks, p.argv = append(c.disks, d), append(d.within(), p.argv...)
+	}
+	if err := c.start(ctx); err != nil {
+		return err
+	}
+	const email = "owner@large.example"
+	create := func(id string, flags ...string) (t *tenant) {
+		if err == nil {
+			t, err = c.createTenant(ctx, tenantSpec{id, entitlement{Commit: 100_000}, 1}, flags...)
+		}
+		return t
+	}
+	if c.large, c.small, c.neighbor = create("large", "--owner-email", email), create("small"), create("neighbor"); err != nil {
+		return err
+	}
+	if err := errors.Join(c.work(ctx, c.small, smallBatches), c.work(ctx, c.large, largeBatches)); err != nil {
+		return err
+	}
+	for _, p := range c.nodes { // which writes what they have in memory
+		if err := errors.Join(p.terminate(drainWithin), p.start(), c.awaitHealthy(ctx)); err != nil {
+			return err
+		}
+	}
+	c.owner, err = c.logIn(ctx, c.large, email)
+	size := (2<<30 - c.leastFree()) * 3 / 2
+	for _, d := range c.disks {
+		err = errors.Join(err, d.run(fmt.Sprintf(`mount -o remount,size=%d "$FOLDER"`, size)))
+	}
+	return err
+}
+
+// work checks out and returns batches of seats, with names that can't be compressed. One in ten is the erased person's.
+func (c *tightCluster) work(ctx context.Context, t *tenant, batches int) error {
+	send := func(ops []map[string]any) (answer, error) {
+		return c.ask(ctx, attempt{tenant: t, method: "POST", path: "/api/v1/licenses/batch", body: map[string]any{"operations": ops}})
+	}
+	for range batches {
+		ops := make([]map[string]any, 100)
+		for i := range ops {
+			user := erasedPerson
+			for i%10 != 0 && len(user) < 200 {
+				user += rand.Text()
+			}
+			ops[i] = map[string]any{"op": "checkout", "product_id": t.pools[0].product, "user": user}
+		}
+		ans, err := send(ops)
+		var reply struct{ Results []checkoutReply }
+		if err != nil || json.Unmarshal(ans.body, &reply) != nil || len(reply.Results) != len(ops) || reply.Results[0].LeaseID == "" {
+			return errors.Join(err, fmt.Errorf("a batch of checkouts got %.300s", ans.body))
+		}
+		for i, r := range reply.Results {
+			ops[i] = map[string]any{"op": "return", "lease_id": r.LeaseID}
+		}
+		if _, err := send(ops); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *tightCluster) leastFree() uint64 {
+	least := ^uint64(0)
+	for _, d := range c.disks {
+		disk, _ := vfs.Default.GetDiskUsage(d.seen()) // a failure counts as full
+		least = min(least, disk.AvailBytes)
+	}
+	return least
+}
+
+// watching runs a step while the neighbor checks out, and ends it if the neighbor is refused for lack of space.
+func (c *tightCluster) watching(ctx context.Context, step func(context.Context) error) (least uint64, err error) {
+	ctx, stop := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	var refused error
+	least = c.leastFree()
+	watcher.Go(func() {
+		checkout := (&operation{pool: c.neighbor.pools[0], req: request{Kind: opCheckout, User: "neighbor", Count: 1}}).attempt()
+		for ; ctx.Err() == nil; sleep(ctx, 100*time.Millisecond) {
+			if least = min(least, c.leastFree()); c.gate.do(0, checkout, attemptTimeout).code == "storage_full" {
+				refused = errors.New("a neighbor's checkout got storage_full")
+				stop()
+			}
+		}
+	})
+	err = step(ctx)
+	stop()
+	watcher.Wait()
+	if least < tightReserve {
+		err = errors.Join(fmt.Errorf("only %d MiB were free", least>>20), err)
+	}
+	return least, errors.Join(refused, err)
+}
+
+// erase erases a person while a node is down for a time, so that it has to catch up.
+func (c *tightCluster) erase(ctx context.Context) error {
+	const path = "/api/v1/privacy/erasures"
+	if _, err := c.ask(ctx, attempt{tenant: c.owner, method: "POST", path: path, body: map[string]any{"names": []string{erasedPerson}}}); err != nil {
+		return err
+	}
+	if err := c.nodes[2].kill(); err != nil {
+		return err
+	}
+	sleep(ctx, 20*time.Second)
+	if err := c.nodes[2].start(); err != nil {
+		return err
+	}
+	return await(ctx, "the erasure's end", rewrittenWithin, func() error {
+		sleep(ctx, time.Second)
+		ans, err := c.ask(ctx, attempt{tenant: c.owner, method: "GET", path: path})
+		if err == nil && !bytes.Contains(ans.body, []byte(`"done"`)) {
+			return fmt.Errorf("%.200s", ans.body)
+		}
+		return errors.Join(err, c.awaitHealthy(ctx))
+	})
+}
+
+func (c *tightCluster) rekey(ctx context.Context) error {
+	if _, err := c.operate(c.nodes[0], "tenant", "rotate-data-key", c.large.id); err != nil {
+		return err
+	}
+	return await(ctx, "the old key's end", rewrittenWithin, func() error {
+		for _, p := range c.nodes {
+			if !p.complained("the old keys are deleted") {
+				return fmt.Errorf("%s still has it", p.id)
+			}
+		}
+		return nil
+	})
+}
+
+// move also has the source delete history, as retention does.
+func (c *tightCluster) move(context.Context) error {
+	to := map[string]string{"1": "2", "2": "1"}[c.small.group]
+	_, err := c.operate(c.nodes[0], "cluster", "move-tenant", c.small.id, "--to", to, "--wait", rewrittenWithin.String())
+	return err
+}
+
+const emptyFolder = `find "$FOLDER" -mindepth 1 -delete`
+
+func (c *tightCluster) replace(ctx context.Context) error {
+	return errors.Join(c.nodes[1].kill(), c.disks[1].run(emptyFolder), c.nodes[1].start(), c.awaitHealthy(ctx))
+}
+
+// restore replaces the cluster with its backup.
+func (c *tightCluster) restore(ctx context.Context) error {
+	if _, err := c.operate(c.nodes[0], "cluster", "backup", "--to", c.backupDir()); err != nil {
+		return err
+	}
+	kek := c.backupDir() + ".key"
+	err := copyFile(strings.Replace(c.kekFile(), c.nodes[0].dir, c.disks[0].seen(), 1), kek)
+	for i, p := range c.nodes {
+		err = errors.Join(err, p.kill(), c.disks[i].run(emptyFolder))
+	}
+	if err != nil {
+		return err
+	}
+	c.nodes[0].dir = c.disks[0].seen()
+	return c.startRestored(ctx, c.backupDir(), kek)
+}
