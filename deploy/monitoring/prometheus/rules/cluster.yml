@@ -103,6 +103,14 @@ groups:
           summary: 'Group {{ $labels.group }} has halted on {{ $labels.instance }}.'
           runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesReplicaHalted.md
 
+      - alert: CloudlicensesReplicaDamaged
+        expr: max by (cluster, instance, group) (cloudlicenses_replica_damaged{job="cloudlicenses"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Group {{ $labels.group }} has a damaged file on {{ $labels.instance }}.'
+          runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesReplicaDamaged.md
+
       - alert: CloudlicensesPanics
         expr: sum by (cluster, instance, where) (increase(cloudlicenses_panics_total{job="cloudlicenses"}[30m])) > 0
         for: 1m
@@ -156,6 +164,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} refuses writes: its disk is full.'
           runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesStorageFull.md
+
+      - alert: CloudlicensesWaitingForSpace
+        expr: max by (cluster, instance) (cloudlicenses_disk_awaited_bytes{job="cloudlicenses"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Background work of {{ $labels.instance }} waits for {{ $value | humanize1024 }}B of disk space.'
+          runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesWaitingForSpace.md
 
       - alert: CloudlicensesDiskFilling
         expr: |

@@ -156,6 +156,29 @@ tests:
               runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesReplicaHalted.md
       - {alertname: CloudlicensesReplicaHalted, eval_time: 15m, exp_alerts: []}
 
+  - name: group 2 is damaged on n1, and its rebuild waits for disk space
+    interval: 1m
+    input_series:
+      - {series: 'cloudlicenses_replica_damaged{job="cloudlicenses", cluster="a", instance="n1", group="2"}', values: 0x4 1x5 0x19}
+      - {series: 'cloudlicenses_disk_awaited_bytes{job="cloudlicenses", cluster="a", instance="n1"}', values: 0x10 1048576x19}
+    alert_rule_test:
+      - alertname: CloudlicensesReplicaDamaged
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: a, instance: n1, group: '2'}
+            exp_annotations:
+              summary: 'Group 2 has a damaged file on n1.'
+              runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesReplicaDamaged.md
+      - {alertname: CloudlicensesReplicaDamaged, eval_time: 15m, exp_alerts: []}
+      - {alertname: CloudlicensesWaitingForSpace, eval_time: 15m, exp_alerts: []}
+      - alertname: CloudlicensesWaitingForSpace
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: a, instance: n1}
+            exp_annotations:
+              summary: 'Background work of n1 waits for 1MiB of disk space.'
+              runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesWaitingForSpace.md
+
   - name: a handler of n1 panics once
     interval: 1m
     input_series:
