@@ -28,7 +28,10 @@ func (n *Node) Holds(id GroupID) bool { return n.group(id) != nil }
 // files stay as they are until they are released.
 func (n *Node) Capture(ctx context.Context, id GroupID, minIndex uint64) (*Capture, error) {
 	g := n.group(id)
-	if g == nil || g.halted() != nil || g.arriving.Load() {
+	if g == nil || g.halted() != nil || g.arriving.Load() && g.apply.applied.Load() == 0 {
+		return nil, ErrNoGroup
+	}
+	if n.damage.of(id) != "" && len(n.Voters(id)) > 1 { // left to a healthy replica
 		return nil, ErrNoGroup
 	}
 	pause := time.NewTicker(TickInterval)

@@ -21,7 +21,7 @@ const (
 	// Nodes tell each other what they have above the reserve, in up to spareSteps steps.
 	spareStep  = 8 << 20
 	spareSteps = 32
-	// mostFloor bounds space.floor.
+	// mostFloor bounds Disk.floor.
 	mostFloor = 64 << 20
 	// waitMemory is how long a wait is shown after its last try. Raft offers a snapshot at least every 10 s.
 	waitMemory = 15 * time.Second
@@ -59,19 +59,19 @@ type waiter struct {
 func excess(a, b uint64) uint64 { return a - min(a, b) }
 
 // floor is the free space without which replicas don't start or grow by a snapshot, since their next write could end the node.
-func (s *space) floor() uint64 { return min(s.reserve/smallShare, mostFloor) }
+func (s *Disk) floor() uint64 { return min(s.reserve/smallShare, mostFloor) }
 
 // lacking returns what the disk lacks to have so many bytes free.
-func (n *Node) lacking(bytes uint64) uint64 {
-	if free, known := n.freeSpace(); known {
+func (s *Disk) lacking(bytes uint64) uint64 {
+	if free, known := s.measure(); known {
 		return excess(bytes, free)
 	}
 	return 0
 }
 
 // fits reports whether work lacks nothing, and otherwise remembers that it waits.
-func (n *Node) fits(w Wait) bool {
-	s, key := &n.space, waiter{w.Group, w.What}
+func (s *Disk) fits(w Wait) bool {
+	key := waiter{w.Group, w.What}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if w.Bytes == 0 {
@@ -79,7 +79,7 @@ func (n *Node) fits(w Wait) bool {
 		return true
 	}
 	if time.Since(s.waits[key].tried) > waitMemory {
-		n.log.Warn("waiting for disk space", "work", w.What, "group", w.Group, "disk", w.Node, "missing_bytes", w.Bytes)
+		s.log.Warn("waiting for disk space", "work", w.What, "group", w.Group, "disk", w.Node, "missing_bytes", w.Bytes)
 	}
 	if s.waits == nil {
 		s.waits = map[waiter]Wait{}
@@ -90,16 +90,16 @@ func (n *Node) fits(w Wait) bool {
 }
 
 // Waits returns this node's work that waits for disk space.
-func (n *Node) Waits() []Wait {
-	n.space.mu.Lock()
-	defer n.space.mu.Unlock()
-	maps.DeleteFunc(n.space.waits, func(_ waiter, w Wait) bool { return time.Since(w.tried) > waitMemory })
-	return slices.SortedFunc(maps.Values(n.space.waits), func(a, b Wait) int { return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.What, b.What)) })
+func (s *Disk) Waits() []Wait {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.waits, func(_ waiter, w Wait) bool { return time.Since(w.tried) > waitMemory })
+	return slices.SortedFunc(maps.Values(s.waits), func(a, b Wait) int { return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.What, b.What)) })
 }
 
-// awaitSpace waits until work on this node lacks nothing.
-func (n *Node) awaitSpace(ctx context.Context, id GroupID, what string, lacks func() uint64) error {
-	for !n.fits(Wait{Group: id, What: what, Node: n.cfg.NodeID, Bytes: lacks()}) {
+// await waits until work on this node lacks nothing.
+func (s *Disk) await(ctx context.Context, id GroupID, what string, lacks func() uint64) error {
+	for !s.fits(Wait{Group: id, What: what, Node: s.cfg.NodeID, Bytes: lacks()}) {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -111,16 +111,18 @@ func (n *Node) awaitSpace(ctx context.Context, id GroupID, what string, lacks fu
 
 // Claim waits until this node's disk can spare so many bytes, and counts them as used until done is called. Work that frees space
 // may use half of the reserve if checkouts are refused already, since it is the way out.
-func (n *Node) Claim(ctx context.Context, id GroupID, what string, bytes uint64, frees bool) (done func(), err error) {
-	s := &n.space
-	err = n.awaitSpace(ctx, id, what, func() uint64 {
+func (s *Disk) Claim(ctx context.Context, id GroupID, what string, bytes uint64, frees bool) (done func(), err error) {
+	err = s.await(ctx, id, what, func() uint64 {
 		keep := s.reserve + claimMargin
-		if frees && s.low.Load() {
+		switch {
+		case frees && s.low.Load():
 			keep = s.reserve / 2
+		case frees:
+			keep = s.reserve
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		lacks := n.lacking(keep + s.claimed + bytes)
+		lacks := s.lacking(keep + s.claimed + bytes)
 		if lacks == 0 {
 			s.claimed += bytes
 		}
@@ -133,6 +135,9 @@ func (n *Node) Claim(ctx context.Context, id GroupID, what string, bytes uint64,
 	}, err
 }
 
+// Tight reports whether this node has less than 256 MiB above its reserve.
+func (s *Disk) Tight() bool { return s.lacks.Load() > 0 }
+
 // HasSpace reports whether each present replica of a group has so many bytes above its reserve, 256 MiB at most. It is for work that
 // goes through the log, which a replica can't refuse.
 func (n *Node) HasSpace(id GroupID, what string, bytes uint64) bool {
@@ -143,7 +148,7 @@ func (n *Node) HasSpace(id GroupID, what string, bytes uint64) bool {
 			w.Node, w.Bytes = node, lacks
 		}
 	}
-	return n.fits(w)
+	return n.space.fits(w)
 }
 
 // offerSnapshot returns an error if a node has no space for a snapshot.
@@ -161,11 +166,11 @@ func (g *group) offerSnapshot(node string, size int64) error {
 }
 
 // answerOffer is the other end of offerSnapshot.
-func (n *Node) answerOffer(id GroupID, payload []byte) error {
+func (s *Disk) answerOffer(id GroupID, payload []byte) error {
 	if len(payload) != 8 {
 		return errShortFrame
 	}
-	if !n.fits(Wait{Group: id, What: WorkInstall, Node: n.cfg.NodeID, Bytes: n.lacking(binary.BigEndian.Uint64(payload) + n.space.floor())}) {
+	if !s.fits(Wait{Group: id, What: WorkInstall, Node: s.cfg.NodeID, Bytes: s.lacking(binary.BigEndian.Uint64(payload) + s.floor())}) {
 		return ErrStorageFull
 	}
 	return nil

@@ -60,7 +60,7 @@ func (g *group) compact() {
 		case <-g.aged:
 			err, had = g.removeThrough(had), g.raft.LastIndex()
 		case <-g.tight:
-			if again == nil && g.snapshotKeeps() > spareStep {
+			if kept := g.snapshotKeeps(); again == nil && (kept > spareStep || kept > 1<<20 && len(g.node.space.Waits()) > 0) {
 				again = time.After(0)
 			}
 		case <-shrunk:

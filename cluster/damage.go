@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -27,34 +28,40 @@ const (
 	mostRoundRest  = 24 * time.Hour
 )
 
-// damage says what is wrong with this node's replicas. The files damaged/<group> keep it across restarts.
-type damage struct {
+// Damage says what is wrong with this node's replicas. The files damaged/<group> keep it across restarts.
+type Damage struct {
+	cfg *Config
+	log *slog.Logger
+
 	mu      sync.Mutex
 	reasons map[GroupID]string
 }
 
+// Damage returns the node's record of damage.
+func (n *Node) Damage() *Damage { return &n.damage }
+
 // groupPath returns a group's entry in a part of the data folder.
-func (n *Node) groupPath(part string, id GroupID) string {
-	return filepath.Join(n.cfg.DataDir, part, strconv.FormatUint(uint64(id), 10))
+func (c *Config) groupPath(part string, id GroupID) string {
+	return filepath.Join(c.DataDir, part, strconv.FormatUint(uint64(id), 10))
 }
 
-// Damage returns what is wrong with each damaged replica of this node.
-func (n *Node) Damage() map[GroupID]string {
-	n.damage.mu.Lock()
-	defer n.damage.mu.Unlock()
-	return maps.Clone(n.damage.reasons)
+// All returns what is wrong with each damaged replica of this node.
+func (d *Damage) All() map[GroupID]string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return maps.Clone(d.reasons)
 }
 
-// damageOf returns what is wrong with a replica; empty: nothing.
-func (n *Node) damageOf(id GroupID) string {
-	n.damage.mu.Lock()
-	defer n.damage.mu.Unlock()
-	return n.damage.reasons[id]
+// of returns what is wrong with a replica; empty: nothing.
+func (d *Damage) of(id GroupID) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.reasons[id]
 }
 
-// NoteDamage records that this node's replica of a group is damaged.
-func (n *Node) NoteDamage(id GroupID, cause error) {
-	d, path := &n.damage, n.groupPath("damaged", id)
+// Note records that this node's replica of a group is damaged.
+func (d *Damage) Note(id GroupID, cause error) {
+	path := d.cfg.groupPath("damaged", id)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.reasons[id] != "" {
@@ -64,40 +71,40 @@ func (n *Node) NoteDamage(id GroupID, cause error) {
 		d.reasons = map[GroupID]string{}
 	}
 	d.reasons[id] = cause.Error()
-	n.log.Error("the replica is damaged; see 'cluster status'", "group", id, "err", cause)
+	d.log.Error("the replica is damaged; see 'cluster status'", "group", id, "err", cause)
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), raftlog.WriteFile(path, []byte(cause.Error()))); err != nil {
-		n.log.Warn("remember the damage", "group", id, "err", err)
+		d.log.Warn("remember the damage", "group", id, "err", err)
 	}
 }
 
-// recallDamage reads what NoteDamage has stored.
-func (n *Node) recallDamage(id GroupID) {
-	if reason, err := os.ReadFile(n.groupPath("damaged", id)); err == nil {
-		n.NoteDamage(id, errors.New(string(reason)))
+// recall reads what Note has stored.
+func (d *Damage) recall(id GroupID) {
+	if reason, err := os.ReadFile(d.cfg.groupPath("damaged", id)); err == nil {
+		d.Note(id, errors.New(string(reason)))
 	}
 }
 
-func (n *Node) forgetDamage(id GroupID) error {
-	n.damage.mu.Lock()
-	defer n.damage.mu.Unlock()
-	delete(n.damage.reasons, id)
-	return os.RemoveAll(n.groupPath("damaged", id))
+func (d *Damage) forget(id GroupID) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.reasons, id)
+	return os.RemoveAll(d.cfg.groupPath("damaged", id))
 }
 
-// noted is NoteDamage for any error, which it returns.
-func (n *Node) noted(id GroupID, err error) error {
+// noted is Note for any error, which it returns.
+func (d *Damage) noted(id GroupID, err error) error {
 	if errors.Is(err, ErrDamaged) {
-		n.NoteDamage(id, err)
+		d.Note(id, err)
 	}
 	return err
 }
 
 // CheckFile checks a file of this node's replica of a group, and records damage.
-func (n *Node) CheckFile(id GroupID, path string) error {
-	if n.cfg.CheckFile == nil {
+func (d *Damage) CheckFile(id GroupID, path string) error {
+	if d.cfg.CheckFile == nil {
 		return nil
 	}
-	return n.noted(id, n.cfg.CheckFile(path))
+	return d.noted(id, d.cfg.CheckFile(path))
 }
 
 // checkSnapshot checks the files of a snapshot.
@@ -142,7 +149,7 @@ func (g *group) checkFiles(rest time.Duration) error {
 		case <-time.After(min(rest*time.Since(began), time.Minute)):
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return g.node.noted(g.id, err)
+			return g.node.damage.noted(g.id, err)
 		}
 	}
 	return nil
@@ -160,10 +167,10 @@ func (n *Node) patrol() {
 			if g.halted() != nil {
 				continue
 			}
-			known := n.damageOf(g.id) != ""
+			known := n.damage.of(g.id) != ""
 			err := g.checkFiles(checkRest)
 			if err == nil && known && g.halted() == nil { // the file is gone
-				err = n.forgetDamage(g.id)
+				err = n.damage.forget(g.id)
 			}
 			if err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrClosed) {
 				n.log.Warn("check the files of a replica", "group", g.id, "err", err)
@@ -179,7 +186,7 @@ func (n *Node) patrol() {
 
 // unopened returns the replicas that are too damaged to be opened.
 func (n *Node) unopened() map[GroupID]string {
-	damaged := n.Damage()
+	damaged := n.damage.All()
 	maps.DeleteFunc(damaged, func(id GroupID, _ string) bool { return n.Holds(id) })
 	return damaged
 }
@@ -192,6 +199,6 @@ func (n *Node) goesOnWithout(id GroupID, cause error) error {
 	if voters := n.Voters(id); n.Succeeds() != "" || len(voters) == 1 && voters[0] == n.cfg.NodeID {
 		return fmt.Errorf("%w; no other node has this group: keep the data folder, and restore a backup into a new one", cause)
 	}
-	n.NoteDamage(id, cause)
+	n.damage.Note(id, cause)
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 func (n *Node) Format() uint8 {
 	g := n.directory.Load()
 	switch {
-	case g == nil && n.damageOf(0) == "":
+	case g == nil && n.damage.of(0) == "":
 		return 1
 	case g == nil:
 		return max(1, uint8(n.heardFormat.Load()))

@@ -74,7 +74,7 @@ type group struct {
 // openGroup opens a replica. Its Raft starts from what is on disk. If there is nothing yet and
 // form is not empty, it is bootstrapped with the servers in form.
 func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
-	dir := n.groupPath("groups", id)
+	dir := n.cfg.groupPath("groups", id)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -88,10 +88,10 @@ func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
 		return nil, fmt.Errorf("open group %d: %w", id, err)
 	}
 	g.log = n.logs.Group(id)
-	if g.snaps, err = openSnapshotStore(n.groupPath("snapshots", id)); err != nil {
+	if g.snaps, err = openSnapshotStore(n.cfg.groupPath("snapshots", id)); err != nil {
 		return nil, err
 	}
-	g.snaps.check, g.snaps.full = n.checkSnapshot, func() bool { return n.lacking(n.space.floor()/2) > 0 }
+	g.snaps.check, g.snaps.full = n.checkSnapshot, func() bool { return n.space.lacking(n.space.floor()/2) > 0 }
 	var seed [8]byte
 	_, _ = rand.Read(seed[:])
 	origin := binary.BigEndian.Uint64(seed[:])
@@ -504,7 +504,7 @@ func (g *group) beat(number uint64) {
 	if g.log.Appended.Load() >= g.node.cfg.Tuning.SnapshotBytes || g.log.Entries.Load() >= g.node.cfg.Tuning.SnapshotEntries {
 		poke(g.grown)
 	}
-	if g.node.space.lacks.Load() > 0 && number%uint64(tightEvery/TickInterval) == 0 {
+	if g.node.space.Tight() && number%uint64(tightEvery/TickInterval) == 0 {
 		poke(g.tight)
 	}
 	if number%uint64(time.Second/TickInterval) == 0 && g.logsSkipped() {

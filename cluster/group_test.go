@@ -148,7 +148,9 @@ func TestWhatANodeSaysOfItsDisk(t *testing.T) {
 			require.Equal(t, []int{c.little, c.full, c.back}, []int{n.said("has little room"), n.said("is nearly full"), n.said("has room again")}, c)
 			require.Equal(t, []any{float64(c.shown), c.shown < 1000}, []any{testutil.ToFloat64(n.metrics.freeBytes), n.members["n1"].meta.Low}, c)
 		}
-		n.space = space{}
+		n.space.reserve = 0
+		n.space.free.Store(0)
+		n.space.low.Store(false)
 		n.lookAtSpace()
 		require.Zero(t, n.space.free.Load(), "it is not watched")
 	})

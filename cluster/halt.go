@@ -25,7 +25,7 @@ func (g *group) halted() *Halt { return g.haltedBy.Load() }
 // halt stops the replica. It does not wait for that, since Raft's own goroutines call it.
 func (g *group) halt(entry uint64, cause error) {
 	g.apply.failed.Store(true)
-	if errors.Is(g.node.noted(g.id, cause), ErrDamaged) || errors.Is(cause, panics.ErrInStorage) {
+	if errors.Is(g.node.damage.noted(g.id, cause), ErrDamaged) || errors.Is(cause, panics.ErrInStorage) {
 		entry = 0 // which is not at fault
 	}
 	if entry > 0 {

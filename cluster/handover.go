@@ -77,7 +77,7 @@ func (g *group) unfit() string {
 	switch {
 	case g.node.drained.Load():
 		return "this node is drained"
-	case g.node.damageOf(g.id) != "":
+	case g.node.damage.of(g.id) != "":
 		return "this replica is damaged"
 	case g.yielding.Load():
 		return "this replica is to be rebuilt"

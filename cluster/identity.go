@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
@@ -88,8 +89,11 @@ func (n *Node) loadIdentity() (err error) {
 		return err
 	}
 	if n.identity.Region == "" {
+		used := n.identity.NodeID != ""
 		n.identity.NodeID, n.identity.Region = n.cfg.NodeID, n.cfg.Region
-		return n.storeIdentity(n.identity)
+		if err := n.storeIdentity(n.identity); !used || !errors.Is(err, syscall.ENOSPC) { // else the next start stores it
+			return err
+		}
 	}
 	if n.identity.Region != n.cfg.Region {
 		n.log.Warn(regionRenamed, "from", n.cfg.Region, "to", n.identity.Region)

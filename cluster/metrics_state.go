@@ -51,12 +51,12 @@ func (m stateMetrics) Collect(c chan<- prometheus.Metric) {
 	for state, count := range members {
 		gauge(descMembers, count, state)
 	}
-	damaged := n.Damage()
+	damaged := n.damage.All()
 	for id := range damaged {
 		gauge(descDamaged, 1, strconv.FormatUint(uint64(id), 10))
 	}
 	var awaited uint64
-	for _, w := range n.Waits() {
+	for _, w := range n.space.Waits() {
 		awaited = max(awaited, w.Bytes)
 	}
 	gauge(descWaits, float64(awaited))

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"net"
 	"os"
@@ -105,8 +104,8 @@ type Node struct {
 	gossipAddr string
 	clock      *clock
 	guard      clockGuard
-	space      space
-	damage     damage
+	space      Disk
+	damage     Damage
 	past       past
 	answerer   atomic.Pointer[Answerer] // nil: nobody answers
 	metrics    *metrics
@@ -166,8 +165,8 @@ func Start(cfg Config) (*Node, error) {
 		leaders: map[GroupID]heardLeader{}, metrics: newMetrics(cfg.Metrics),
 		clock: newClock(cfg.Now, cfg.Tuning.MaxClockOffset, cfg.Tuning.ClockPatience),
 		guard: clockGuard{limit: cfg.Tuning.MaxClockOffset}, began: time.Now(),
-		space: space{reserve: cfg.MinFreeDisk},
 	}
+	n.space, n.damage = Disk{cfg: &n.cfg, log: n.log, reserve: cfg.MinFreeDisk}, Damage{cfg: &n.cfg, log: n.log}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.raftLogger = newRaftLogger(n.log)
 	if err := n.open(); err != nil {
@@ -198,7 +197,7 @@ func (n *Node) open() error {
 		return err
 	}
 	n.stable.Fail = n.fail
-	n.removeLeftovers()
+	n.space.removeLeftovers()
 	if err := n.loadIdentity(); err != nil {
 		return err
 	}
@@ -227,18 +226,6 @@ func (n *Node) open() error {
 		return fmt.Errorf("addresses, region, zone and version take %d bytes together, %d at most: choose shorter ones", size, maxMetaBytes)
 	}
 	return n.startGossip()
-}
-
-// removeLeftovers frees the space of copies that were interrupted. Only releases up to 0.3 made restore-<group>.
-func (n *Node) removeLeftovers() {
-	for _, pattern := range []string{"restore-[0-9]*", "snapshots/*/*.tmp"} {
-		names, _ := fs.Glob(os.DirFS(n.cfg.DataDir), pattern)
-		for _, name := range names {
-			if err := os.RemoveAll(filepath.Join(n.cfg.DataDir, name)); err != nil {
-				n.log.Warn("remove an interrupted copy", "err", err)
-			}
-		}
-	}
 }
 
 func (n *Node) openPort() error {
@@ -272,7 +259,7 @@ func clientTLS(cfg *tls.Config) *tls.Config {
 // that have caught up.
 func (n *Node) run() {
 	defer n.background.Done()
-	if n.awaitSpace(n.ctx, 0, WorkStart, func() uint64 { return n.lacking(n.space.floor()) }) != nil {
+	if n.space.await(n.ctx, 0, WorkStart, func() uint64 { return n.space.lacking(n.space.floor()) }) != nil {
 		return
 	}
 	if err := n.form(n.ctx); err != nil {

@@ -157,7 +157,7 @@ func (g *group) read(ctx context.Context, query []byte, opt ReadOptions) (Reply,
 	if errors.Is(err, panics.ErrInStorage) {
 		g.halt(0, err)
 	}
-	if errors.Is(g.node.noted(g.id, err), ErrDamaged) || err != nil && g.halted() != nil {
+	if errors.Is(g.node.damage.noted(g.id, err), ErrDamaged) || err != nil && g.halted() != nil {
 		return Reply{}, ErrNoLeader // another replica may answer
 	}
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -65,10 +66,10 @@ func (n *Node) rebuild(ctx context.Context, id GroupID) (Rebuild, error) {
 	switch {
 	case n.ending.Load():
 		return Rebuild{}, ErrClosed
-	case g == nil && n.damageOf(id) == "":
+	case g == nil && n.damage.of(id) == "":
 		return Rebuild{}, ErrNoGroup
 	}
-	if r := spares(n.cfg.NodeID, replicasOf(n.askStatus(ctx), id)); r != (Rebuild{}) {
+	if r := spares(n.cfg.NodeID, n.Voters(id), replicasOf(n.askStatus(ctx), id)); r != (Rebuild{}) {
 		return r, nil
 	}
 	if g != nil && g.raft.State() == raft.Leader {
@@ -116,7 +117,7 @@ func (n *Node) reopen(id GroupID, empty bool) error {
 
 // spares says whether a group can do without a node's replica, from what its replicas say: another one must be healthy, most of the other
 // voters must work, and none may be waiting for its vote.
-func spares(node string, replicas map[string]ownStatus) Rebuild {
+func spares(node string, placed []string, replicas map[string]ownStatus) Rebuild {
 	var best ownStatus
 	for _, r := range replicas {
 		if knowsBetter(r, best) {
@@ -137,7 +138,7 @@ func spares(node string, replicas map[string]ownStatus) Rebuild {
 			if works && r.Damage == "" {
 				healthy++
 			}
-		case works && r.Placed:
+		case slices.Contains(placed, other): // also if it is away: two empty replicas could elect a leader that lacks entries
 			learner = other
 		}
 	}
@@ -156,14 +157,20 @@ func spares(node string, replicas map[string]ownStatus) Rebuild {
 type source struct {
 	// changing is held while a vote is given or taken, and guards the other fields.
 	changing sync.Mutex
-	checking chan error // nil: no check is under way
-	checked  time.Time  // when all files were found whole
+	checking chan verdict // nil: no check is under way
+	checked  time.Time    // when all files were found whole
 	demoted  time.Time
+}
+
+// verdict is the end of a check.
+type verdict struct {
+	err error
+	at  time.Time
 }
 
 const (
 	// checkLife is how long a check of the leader's files counts.
-	checkLife = 10 * time.Second
+	checkLife = time.Minute
 	// demotedRest leaves a node the time to close its replica before that is promoted again.
 	demotedRest = time.Second
 )
@@ -171,7 +178,7 @@ const (
 // demote takes a replica's vote, if this node leads the group and can replace it.
 func (g *group) demote(ctx context.Context, node string) (Rebuild, error) {
 	s := &g.source
-	if !g.isLeader() || g.node.damageOf(g.id) != "" {
+	if !g.isLeader() || g.node.damage.of(g.id) != "" {
 		return awaitsLeader, nil
 	}
 	if !s.changing.TryLock() {
@@ -181,13 +188,13 @@ func (g *group) demote(ctx context.Context, node string) (Rebuild, error) {
 	if r := g.checkAsSource(); r != (Rebuild{}) {
 		return r, nil
 	}
-	if r := spares(node, replicasOf(g.node.askStatus(ctx), g.id)); r != (Rebuild{}) {
+	if r := spares(node, g.node.Voters(g.id), replicasOf(g.node.askStatus(ctx), g.id)); r != (Rebuild{}) {
 		return r, nil
 	}
 	if g.raft.DemoteVoter(raft.ServerID(node), 0, callTimeout).Error() != nil {
 		return awaitsLeader, nil
 	}
-	s.demoted = time.Now()
+	s.demoted, s.checked = time.Now(), time.Now() // the node asks once more
 	return Rebuild{}, nil
 }
 
@@ -198,16 +205,19 @@ func (g *group) checkAsSource() Rebuild {
 		return Rebuild{}
 	}
 	if s.checking == nil {
-		s.checking = make(chan error, 1)
-		go func(done chan<- error) { done <- g.checkFiles(0) }(s.checking)
+		s.checking = make(chan verdict, 1)
+		go func(done chan<- verdict) { done <- verdict{g.checkFiles(0), time.Now()} }(s.checking)
 	}
 	select {
-	case err := <-s.checking:
-		if s.checking = nil; err != nil {
+	case v := <-s.checking:
+		switch s.checking = nil; {
+		case errors.Is(v.err, ErrDamaged), errors.Is(v.err, ErrClosed):
 			return awaitsLeader
+		case v.err != nil:
+			return Rebuild{Refused: g.node.cfg.NodeID + " can't check its files: " + v.err.Error()}
 		}
-		s.checked = time.Now()
-		return Rebuild{}
+		s.checked = v.at
+		return g.checkAsSource()
 	case <-time.After(time.Second):
 		return Rebuild{WaitsFor: g.node.cfg.NodeID + " to check its files"}
 	}

@@ -58,7 +58,7 @@ func (s *sim) untilWhole(n *simNode) {
 		return n.Applied(1) > 0 && leader.servers(1) == "n1 n2 n3"
 	})
 	require.Contains(s.t, n.journal(1).now().Commands, "kept")
-	require.Empty(s.t, n.Damage())
+	require.Empty(s.t, n.damage.All())
 	require.NoError(s.t, n.ended())
 }
 
@@ -75,7 +75,7 @@ func TestDamagedLeaderSendsNothingAndYields(t *testing.T) {
 		leader, others := s.compacted()
 		s.spoil(leader)
 		s.untilWhole(s.replace(others[0]))
-		require.Contains(t, leader.Damage()[1], leader.cfg.DataDir)
+		require.Contains(t, leader.damage.All()[1], leader.cfg.DataDir)
 		require.False(t, leader.Leads(1))
 		require.Empty(t, s.rebuild(others[1], leader, 1))
 		s.untilWhole(leader)
@@ -133,6 +133,13 @@ func TestRebuildKeepsAReplicaThatIsNeeded(t *testing.T) {
 	})
 }
 
+func TestRebuildWaitsForALearnerThatIsAway(t *testing.T) {
+	servers := map[string]bool{"n1": true, "n2": true, "n3": false, "n4": false}
+	replicas := map[string]ownStatus{"n1": {Role: "leader", Servers: servers}, "n2": {Servers: servers}}
+	require.Equal(t, Rebuild{WaitsFor: "n3 to catch up"}, spares("n2", []string{"n1", "n2", "n3"}, replicas))
+	require.Zero(t, spares("n2", []string{"n1", "n2"}, replicas), "the directory's other learners never vote")
+}
+
 func TestRebuildOfTheDirectorysLeaderKeepsTheFormat(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		for _, n := range s.form(3) {
@@ -156,11 +163,11 @@ func TestSnapshotWaitsForSpace(t *testing.T) {
 		n, size := others[0], uint64(failureless(leader.group(1).snaps.List())[0].Size)
 		n.free.Store(n.space.floor() + size - 7)
 		require.Empty(t, s.rebuild(n, n, 1))
-		s.until("it waits", func() bool { return len(n.Waits()) > 0 })
-		require.Equal(t, "copying the leader's state in group 1 waits for 7 B more free disk space on "+n.name, n.Waits()[0].String())
+		s.until("it waits", func() bool { return len(n.space.Waits()) > 0 })
+		require.Equal(t, "copying the leader's state in group 1 waits for 7 B more free disk space on "+n.name, n.space.Waits()[0].String())
 		n.free.Add(7)
 		s.untilWhole(n)
-		require.Empty(t, n.Waits())
+		require.Empty(t, n.space.Waits())
 	})
 }
 
@@ -169,24 +176,24 @@ func TestBackgroundWorkStaysAboveTheReserve(t *testing.T) {
 		nodes := s.form(3)
 		n, claimed := nodes[0], make(chan error, 1)
 		n.free.Store(n.space.reserve + claimMargin + 100)
-		done := failureless(n.Claim(t.Context(), 1, "first", 60, false))
+		done := failureless(n.space.Claim(t.Context(), 1, "first", 60, false))
 		go func() {
-			done, err := n.Claim(t.Context(), 1, "second", 60, true)
+			done, err := n.space.Claim(t.Context(), 1, "second", 60, false)
 			done()
 			claimed <- err
 		}()
 		s.pass(2 * spaceInterval)
-		require.Equal(t, "second in group 1 waits for 20 B more free disk space on n1", n.Waits()[0].String())
+		require.Equal(t, "second in group 1 waits for 20 B more free disk space on n1", n.space.Waits()[0].String())
 		done()
 		require.NoError(t, <-claimed)
 
 		require.True(t, nodes[1].HasSpace(1, "erasing", claimMargin))
 		require.False(t, nodes[1].HasSpace(1, "erasing", claimMargin+1<<20))
-		require.Equal(t, "erasing in group 1 waits for 1.0 MiB more free disk space on n1", nodes[1].Waits()[0].String())
+		require.Equal(t, "erasing in group 1 waits for 1.0 MiB more free disk space on n1", nodes[1].space.Waits()[0].String())
 
 		n.free.Store(n.space.reserve - 1)
 		s.pass(2 * spaceInterval)
-		require.NoError(t, errors.Join(failureOf(n.Claim(t.Context(), 1, "deleting", 60, true)), n.ended()))
+		require.NoError(t, errors.Join(failureOf(n.space.Claim(t.Context(), 1, "deleting", 60, true)), n.ended()))
 	})
 }
 
@@ -199,7 +206,7 @@ func TestNodeOnAFullDiskWaits(t *testing.T) {
 		n.begin(n.pulse, n.run)
 		s.pass(2 * spaceInterval)
 		require.False(t, n.Holds(1))
-		require.Equal(t, "starting waits for 250 B more free disk space on "+n.name, n.Waits()[0].String())
+		require.Equal(t, "starting waits for 250 B more free disk space on "+n.name, n.space.Waits()[0].String())
 		n.free.Store(250)
 		s.untilWhole(n)
 	})

@@ -26,7 +26,7 @@ func (n *Node) followPlacement(ctx context.Context) {
 		case holds && here != nil && here.arriving.Load():
 			here.arriving.Store(here.fresh.stalenessMillis(time.Now(), here.apply.applied.Load()) < 0)
 		case placed.Revision == 0:
-		case here == nil && n.damageOf(p.ID) != "":
+		case here == nil && n.damage.of(p.ID) != "":
 			if !holds && n.released(ctx, p.ID) {
 				n.failDrop(p.ID, n.remove(p.ID))
 			}
@@ -48,7 +48,7 @@ func (n *Node) failDrop(id GroupID, err error) {
 
 // host opens a replica and puts it into use, unless it is too damaged. One that is arriving answers nothing until it has caught up.
 func (n *Node) host(id GroupID, form []raft.Server, arriving bool) error {
-	n.recallDamage(id)
+	n.damage.recall(id)
 	g, err := n.openGroup(id, form)
 	if err != nil {
 		return n.goesOnWithout(id, err)
@@ -122,7 +122,7 @@ func (n *Node) remove(id GroupID) error {
 
 // Stores reports whether this node has a replica of a group on disk.
 func (n *Node) Stores(id GroupID) bool {
-	_, err := os.Stat(n.groupPath("groups", id))
+	_, err := os.Stat(n.cfg.groupPath("groups", id))
 	return err == nil
 }
 
@@ -133,10 +133,10 @@ func (n *Node) finishDrop(id GroupID) error {
 	err := log.DeleteRange(0, last)
 	for _, kept := range []string{"snapshots", "groups"} {
 		if err == nil {
-			err = os.RemoveAll(n.groupPath(kept, id))
+			err = os.RemoveAll(n.cfg.groupPath(kept, id))
 		}
 	}
-	if err = errors.Join(err, n.forgetDamage(id)); err != nil {
+	if err = errors.Join(err, n.damage.forget(id)); err != nil {
 		return err
 	}
 	n.logs.Purge()

@@ -83,7 +83,7 @@ func (n *Node) Query(ctx context.Context, id GroupID, query []byte, opt ReadOpti
 
 // servesReads reports whether a follower answers reads. A damaged one does only while there is no leader to ask.
 func (g *group) servesReads() bool {
-	return !g.arriving.Load() && (g.node.damageOf(g.id) == "" || g.node.LeaderOf(g.id) == "")
+	return !g.arriving.Load() && (g.node.damage.of(g.id) == "" || g.node.LeaderOf(g.id) == "")
 }
 
 // toLeader sends a request to the node that leads a group. The error is ErrNoLeader if the

@@ -207,7 +207,7 @@ func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []by
 	case methodRebuild:
 		return n.answerRebuild(n.rebuild(ctx, group))
 	case methodOffer:
-		return nil, n.answerOffer(group, payload)
+		return nil, n.space.answerOffer(group, payload)
 	case methodTraced:
 		return n.answerTraced(ctx, group, payload)
 	case methodGoodbye:

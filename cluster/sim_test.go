@@ -119,8 +119,9 @@ func (s *sim) open(name string) *simNode {
 	n := &Node{
 		cfg: cfg, log: cfg.Logger, raftLogger: newRaftLogger(cfg.Logger), born: time.Now().UnixMilli(), began: time.Now(), ready: make(chan struct{}),
 		members: map[string]*member{}, groups: map[GroupID]*group{}, leaders: map[GroupID]heardLeader{}, metrics: newMetrics(nil),
-		clock: newClock(cfg.Now, cfg.Tuning.MaxClockOffset, cfg.Tuning.ClockPatience), guard: clockGuard{limit: cfg.Tuning.MaxClockOffset}, space: space{reserve: cfg.MinFreeDisk},
+		clock: newClock(cfg.Now, cfg.Tuning.MaxClockOffset, cfg.Tuning.ClockPatience), guard: clockGuard{limit: cfg.Tuning.MaxClockOffset},
 	}
+	n.space, n.damage = Disk{cfg: &n.cfg, log: n.log, reserve: cfg.MinFreeDisk}, Damage{cfg: &n.cfg, log: n.log}
 	sn.Node = n
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	require.NoError(s.t, os.MkdirAll(cfg.DataDir, 0o700))

@@ -214,7 +214,7 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	dir := s.dataDir(id)
 	files, size, err := streamFiles(dir)
 	if err == nil && size != meta.Size {
-		err = fmt.Errorf("snapshot %s has %d bytes, its description says %d", id, size, meta.Size)
+		err = fmt.Errorf("%w: snapshot %s has %d bytes, its description says %d", ErrDamaged, id, size, meta.Size)
 	}
 	if err != nil {
 		s.release(id)

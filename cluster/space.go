@@ -1,17 +1,23 @@
 package cluster
 
 import (
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 )
 
-// space tracks whether the data folder's disk has room for new writes. If it does not, a
+// Disk tracks whether the data folder's disk has room for new writes. If it does not, a
 // leader refuses commands that create something new and hands its groups to replicas with
 // room: a log or a machine that could not write would end the node, and with it reads. Other
 // commands are accepted down to a quarter of the reserve. What remains is for the engine's own
 // writes (expiries, the log of other leaders, snapshots).
-type space struct {
+type Disk struct {
+	cfg     *Config
+	log     *slog.Logger
 	reserve uint64 // bytes to keep free; 0: not watched
 	free    atomic.Uint64
 	low     atomic.Bool // less than reserve
@@ -24,8 +30,11 @@ type space struct {
 	waits   map[waiter]Wait
 }
 
+// Disk returns the disk of the node's data folder.
+func (n *Node) Disk() *Disk { return &n.space }
+
 // takes reports whether there is room for commands; grows: some of them create something new.
-func (s *space) takes(grows bool) bool {
+func (s *Disk) takes(grows bool) bool {
 	return !s.low.Load() || !grows && !s.out.Load()
 }
 
@@ -44,20 +53,20 @@ func (n *Node) watchSpace() {
 	}
 }
 
-// freeSpace asks the disk, if it is watched.
-func (n *Node) freeSpace() (free uint64, known bool) {
-	if n.space.reserve == 0 {
+// measure asks the disk, if it is watched.
+func (s *Disk) measure() (free uint64, known bool) {
+	if s.reserve == 0 {
 		return 0, false
 	}
-	usage, err := n.cfg.Tuning.FS.GetDiskUsage(n.cfg.DataDir)
+	usage, err := s.cfg.Tuning.FS.GetDiskUsage(s.cfg.DataDir)
 	if err != nil {
-		n.log.Debug("how much room the data folder has is not known", "err", err)
+		s.log.Debug("how much room the data folder has is not known", "err", err)
 	}
 	return usage.AvailBytes, err == nil
 }
 
 func (n *Node) lookAtSpace() {
-	free, known := n.freeSpace()
+	free, known := n.space.measure()
 	if !known {
 		return // keep the previous state
 	}
@@ -87,4 +96,16 @@ func (n *Node) lookAtSpace() {
 // watched.
 func (n *Node) Space() (free, reserve uint64, low bool) {
 	return n.space.free.Load(), n.space.reserve, n.space.low.Load()
+}
+
+// removeLeftovers frees the space of copies that were interrupted. Only releases up to 0.3 made restore-<group>.
+func (s *Disk) removeLeftovers() {
+	for _, pattern := range []string{"restore-[0-9]*", "snapshots/*/*.tmp"} {
+		names, _ := fs.Glob(os.DirFS(s.cfg.DataDir), pattern)
+		for _, name := range names {
+			if err := os.RemoveAll(filepath.Join(s.cfg.DataDir, name)); err != nil {
+				s.log.Warn("remove an interrupted copy", "err", err)
+			}
+		}
+	}
 }

@@ -180,7 +180,7 @@ func (n *Node) ownStatus() []ownStatus {
 			Group: g.id, Leader: n.LeaderOf(g.id), Term: g.raft.CurrentTerm(), Commit: g.raft.CommitIndex(),
 			Applied: g.apply.applied.Load(), Servers: map[string]bool{}, Differs: g.witness.others(),
 			Behind: g.behind(), Halt: g.reportedHalt(), Marks: g.marks.all(),
-			Damage: n.damageOf(g.id), Placed: slices.Contains(n.Voters(g.id), n.cfg.NodeID), Arriving: g.arriving.Load(),
+			Damage: n.damage.of(g.id), Placed: slices.Contains(n.Voters(g.id), n.cfg.NodeID), Arriving: g.arriving.Load(),
 		}
 		s.Reached = max(s.Applied, g.raft.AppliedIndex())
 		switch g.raft.State() {

@@ -51,8 +51,11 @@ func (t *patientTransport) InstallSnapshot(id raft.ServerID, target raft.ServerA
 
 // maySend returns an error if a node has no space for a snapshot, or one of its files is damaged.
 func (g *group) maySend(to string, r *snapshotReader) error {
+	if g.node.damage.of(g.id) != "" {
+		return ErrDamaged
+	}
 	if err := g.offerSnapshot(to, r.size); err != nil {
 		return err
 	}
-	return g.node.noted(g.id, g.node.checkSnapshot(r.store.dataDir(r.id)))
+	return g.node.damage.noted(g.id, g.node.checkSnapshot(r.store.dataDir(r.id)))
 }

@@ -11,7 +11,8 @@ import (
 const (
 	// backlogBytes is the backlog, before compression, at which a leader waits for its sweeper.
 	backlogBytes = 16 << 20
-	// A replica that catches up gets such entries faster than its leader made them. From farBehind on, it pauses after each.
+	// A replica that catches up gets such entries faster than its leader made them. From farBehind on, it pauses after each
+	// if its disk is tight.
 	farBehind   = 3 * backlogBytes
 	behindPause = 100 * time.Millisecond
 )
@@ -35,7 +36,7 @@ func (s *Store) Rewrite(key, value []byte) {
 		one.keys = span{slices.Clone(key), after(key)}
 	}
 	s.pending.rewrites.add(one)
-	s.behind.Store(s.backlog.Add(one.bytes) >= farBehind)
+	s.behind.Store(s.backlog.Add(one.bytes) >= farBehind && s.cfg.Options.Tight != nil && s.cfg.Options.Tight())
 }
 
 // Backlogged reports whether work that calls Rewrite has to wait.

@@ -41,6 +41,8 @@ type Options struct {
 	Damaged func(error)
 	// Shrunk, if set, is called when background work has removed files. Snapshots may still have them.
 	Shrunk func()
+	// Tight, if set, reports whether the disk has little to spare.
+	Tight func() bool
 	// Claim, if set, waits until the disk can spare so many bytes for background work, which calls done once they are written.
 	Claim func(ctx context.Context, w Work, bytes uint64) (done func(), err error)
 }

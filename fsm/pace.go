@@ -41,6 +41,9 @@ type pacedFS struct {
 // Create implements vfs.FS.
 func (p pacedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	if category == mergeFiles && p.store.cfg.Options.Claim != nil {
+		if p.store.mergeFailed.Swap(false) { // Pebble repeats it at once
+			p.store.rest(floorRest)
+		}
 		if disk, err := p.GetDiskUsage(p.store.path); err == nil && disk.AvailBytes < mergeFloor {
 			p.store.rest(floorRest)
 			return nil, errNoSpace

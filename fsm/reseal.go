@@ -71,8 +71,8 @@ func (s *Store) startReseal() {
 	s.readers.Add(1)
 	go func() {
 		defer s.readers.Done()
-		if err := s.reseal(); err != nil {
-			s.abandon(resealing, err)
+		for again := true; again; {
+			again = s.retries(resealing, s.reseal())
 		}
 	}()
 }
@@ -84,7 +84,7 @@ func (s *Store) reseal() error {
 		s.commitMu.Lock()
 		replaced, err := s.replacedNow()
 		if err != nil || len(replaced) == 0 {
-			s.resealing = false
+			s.resealing = err != nil
 			s.commitMu.Unlock()
 			return err
 		}

@@ -15,8 +15,10 @@ import (
 const (
 	// tableBytes is the size of the tables that Pebble writes, on every level.
 	tableBytes = 4 << 20
-	// sliceBytes is how much is rewritten before the old files are released.
+	// sliceBytes is how much is rewritten before the old files are released. That links all others anew, so a large
+	// database has larger slices. A node that is short of space releases them earlier by itself.
 	sliceBytes = 32 << 20
+	mostSlices = 100
 )
 
 // Work is a kind of background work that needs disk space.
@@ -180,7 +182,7 @@ func (s *Store) compact(w Work, keys span) error {
 		if err != nil {
 			return err
 		}
-		if keys.lo = piece.hi; s.unreleased.Add(size) >= sliceBytes {
+		if keys.lo = piece.hi; s.unreleased.Add(size) >= max(sliceBytes, mergeSize(levels, allKeys)/mostSlices) {
 			s.release()
 		}
 	}
@@ -246,9 +248,15 @@ func (s *Store) release() {
 	}
 }
 
-// abandon handles the error that has ended background work. Damage ends nothing else.
-func (s *Store) abandon(w Work, err error) {
-	if s.erasing.Err() == nil && !s.survives(err) {
-		_ = s.fail(fmt.Errorf("data folder %s: %s: %w", s.cfg.Dir, w.What, err))
+// retries handles an error of background work, and reports whether to try again. It rests first after damage, which may pass.
+func (s *Store) retries(w Work, err error) bool {
+	if err == nil || s.erasing.Err() != nil || s.Err() != nil {
+		return false
 	}
+	if !s.survives(err) {
+		_ = s.fail(fmt.Errorf("data folder %s: %s: %w", s.cfg.Dir, w.What, err))
+		return false
+	}
+	s.rest(damageRetry)
+	return true
 }

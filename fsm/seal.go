@@ -350,9 +350,9 @@ func (s *Store) eraseKeys() {
 	s.readers.Add(1)
 	go func() {
 		defer s.readers.Done()
-		err := s.db.Compact(s.erasing, keyReplaced, []byte{1}, false)
+		err := s.compact(scrubbing, span{keyReplaced, []byte{1}})
 		if err == nil {
-			err = s.db.Compact(s.erasing, []byte{s.ring.sealing.KeyPrefix}, []byte{s.ring.sealing.KeyPrefix + 1}, false)
+			err = s.compact(scrubbing, span{[]byte{s.ring.sealing.KeyPrefix}, []byte{s.ring.sealing.KeyPrefix + 1}})
 		}
 		if err != nil && s.erasing.Err() == nil {
 			s.log.Warn("a deleted data key may stay in the database's files for a while", "group", s.cfg.Group, "error", err)

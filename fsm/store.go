@@ -83,9 +83,11 @@ type Store struct {
 	erasing     context.Context // for background work; ends when the store is closed
 	stopErasing context.CancelFunc
 
-	failure atomic.Pointer[error]
-	stuck   atomic.Bool // Pebble hit a fatal error: closing it may hang
-	serving atomic.Bool // started: from now on a failure stops the machine
+	failure     atomic.Pointer[error]
+	damaged     atomic.Bool // it has met a damaged file
+	mergeFailed atomic.Bool // so has the last compaction
+	stuck       atomic.Bool // Pebble hit a fatal error: closing it may hang
+	serving     atomic.Bool // started: from now on a failure stops the machine
 
 	changed  chan struct{} // buffered 1: there is something to seal
 	full     chan struct{} // buffered 1: that is not to wait
@@ -237,16 +239,15 @@ func (s *Store) pebbleOptions(create bool) *pebble.Options {
 		MemTableSize:                s.cfg.Options.MemTableBytes,
 		MemTableStopWritesThreshold: 4,
 		L0CompactionThreshold:       mergeTables,
-		L0StopWritesThreshold:       1000,
+		L0StopWritesThreshold:       stopWrites,
 		CompactionConcurrencyRange:  func() (int, int) { return 1, 1 },
 		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) {
-				if !errors.Is(err, errNoSpace) && !s.survives(err) {
-					_ = s.fail(fmt.Errorf("data folder %s: %w", s.cfg.Dir, err))
-				}
-			},
-			DataCorruption: s.corrupted,
+			BackgroundError: s.backgroundError,
+			DataCorruption:  s.corrupted,
 		},
+	}
+	if s.cfg.readOnly {
+		o.MaxOpenFiles = 100 // those of a backup are in memory
 	}
 	o.Experimental.SpanPolicyFunc = apartFromHistory
 	s.merges.listen(o.EventListener)

@@ -23,7 +23,7 @@ const (
 	sweepKeys = 4096
 	// From longRun parts in a row on, they are deleted as a range.
 	longRun = 16
-	// In more than smallSweep bytes of segments, a table is left as it is unless 1/sweptShare of it is deleted: one small tenant must not
+	// In more than smallSweep bytes of segments, a table is left to the next scrub unless 1/sweptShare of it is deleted: one small tenant must not
 	// cause all history to be rewritten.
 	smallSweep = 4 << 30
 	sweptShare = 8
@@ -115,8 +115,10 @@ func (s *Store) sweeper() {
 	var rested <-chan time.Time // nil: it may scrub
 	for s.erasing.Err() == nil {
 		scrubbed, err := s.tidy(rested == nil)
+		if s.retries(sweeping, err) {
+			continue
+		}
 		if err != nil {
-			s.abandon(sweeping, err)
 			return
 		}
 		if scrubbed {
@@ -137,6 +139,7 @@ func (s *Store) tidy(mayScrub bool) (scrubbed bool, err error) {
 	rewritten, bundles := s.unswept, s.bundles
 	s.unswept, s.bundles[0].closed, s.bundles[1].closed = rewrites{}, span{}, span{}
 	s.commitMu.Unlock()
+	defer s.backlog.Add(-rewritten.bytes)
 	if err := errors.Join(s.lower(bundles[0].closed), s.lower(bundles[1].closed)); err != nil {
 		return false, err
 	}
@@ -154,7 +157,6 @@ func (s *Store) tidy(mayScrub bool) (scrubbed bool, err error) {
 	if swept || scrubbed {
 		s.release()
 	}
-	s.backlog.Add(-rewritten.bytes)
 	return scrubbed, err
 }
 

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -137,7 +138,7 @@ func (s *Store) commit() (err error) {
 }
 
 func (s *Store) commitCut(c *cut) error {
-	if err := s.Err(); err != nil {
+	if err := cmp.Or(s.Err(), s.piledUp()); err != nil {
 		return err
 	}
 	keys, err := s.followKeys(c)

@@ -129,7 +129,7 @@ func (c *Call) capture(ids []cluster.GroupID) (groups []backup.Captured, release
 			return nil, release, err
 		}
 		held = append(held, h)
-		check := func(path string) error { return c.server.cfg.Node.CheckFile(id, path) }
+		check := func(path string) error { return c.server.cfg.Node.Damage().CheckFile(id, path) }
 		groups = append(groups, backup.Captured{Dir: h.Dir, Check: check, Group: backup.Group{
 			ClusterID: c.server.cfg.Node.ClusterID(), ID: uint32(id), At: time.Now().UTC(), Entry: h.Index, Term: h.Term, Applied: h.Applied,
 		}})

@@ -62,7 +62,7 @@ func (s *Server) diskWarning() []string {
 
 // damageWarnings names a damaged file of each replica that has one.
 func (s *Server) damageWarnings() (all []string) {
-	damage := s.cfg.Node.Damage()
+	damage := s.cfg.Node.Damage().All()
 	for _, id := range slices.Sorted(maps.Keys(damage)) {
 		all = append(all, fmt.Sprintf("group %d: %s", id, damage[id]))
 	}
@@ -71,7 +71,7 @@ func (s *Server) damageWarnings() (all []string) {
 
 // spaceWarnings says what background work waits for disk space.
 func (s *Server) spaceWarnings() (all []string) {
-	for _, w := range s.cfg.Node.Waits() {
+	for _, w := range s.cfg.Node.Disk().Waits() {
 		text := w.String()
 		if w.What == cluster.WorkInstall && s.cfg.Node.Applied(w.Group) > 0 {
 			text += fmt.Sprintf("; 'cluster rebuild %s --group %d' deletes its old state first", w.Node, w.Group)

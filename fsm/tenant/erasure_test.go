@@ -350,7 +350,7 @@ func TestErasureWaitsForSpaceWhileLeasesExpire(t *testing.T) {
 	d.seat("holder", 1)
 	carryOut(d, license.OpErase, erasureOf("zelda"))
 	require.Nil(t, d.m.Due(d.now))
-	d.now += time.Hour.Milliseconds()
+	d.now += 25 * hour
 	require.NotNil(t, d.m.Due(d.now))
 	require.Zero(t, d.settleErasure().Stage)
 	require.Nil(t, d.m.Due(d.now), "the lease has expired")

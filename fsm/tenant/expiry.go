@@ -60,9 +60,9 @@ func (m *Machine) Due(nowMillis int64) []byte {
 	if m.nextDue.Load() > at {
 		return nil
 	}
-	var erasing, backlogged bool
-	m.reading(func() { erasing, backlogged = m.state.erasures.next() <= at, m.store.Backlogged() })
-	wait := erasing && (m.cfg.MayErase != nil && !m.cfg.MayErase() || backlogged)
+	var erasing bool
+	m.reading(func() { erasing = m.state.erasures.next() <= at })
+	wait := erasing && (m.cfg.MayErase != nil && !m.cfg.MayErase() || m.current().Backlogged())
 	if (wait || !erasing) && !m.someDue(at) {
 		return nil
 	}

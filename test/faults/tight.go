@@ -102,12 +102,14 @@ func (c *tightCluster) fill(ctx context.Context) (err error) {
 	if err := errors.Join(c.work(ctx, c.small, smallBatches), c.work(ctx, c.large, largeBatches)); err != nil {
 		return err
 	}
+	if c.owner, err = c.logIn(ctx, c.large, email); err != nil {
+		return err
+	}
 	for _, p := range c.nodes { // which writes what they have in memory
 		if err := errors.Join(p.terminate(drainWithin), p.start(), c.awaitHealthy(ctx)); err != nil {
 			return err
 		}
 	}
-	c.owner, err = c.logIn(ctx, c.large, email)
 	size := (2<<30 - c.leastFree()) * 3 / 2
 	for _, d := range c.disks {
 		err = errors.Join(err, d.run(fmt.Sprintf(`mount -o remount,size=%d "$FOLDER"`, size)))

@@ -153,7 +153,7 @@ func TestBackupOfSeveralNodes(t *testing.T) {
 
 	clitest.WriteText(t, "both", fmt.Sprintf("%x\n%x\n", other, kek))
 	require.NoError(t, pki.WriteSecret("other", other))
-	require.Equal(t, "0 Backup 20260601T000000.000Z is whole: 3 groups, 3.0 kB.\n", clitest.Said(t, "cluster backup verify b --kek-file both --backup 20260601T000000.000Z"))
+	require.Regexp(t, "^1 .*group 0 doesn't open: .*database does not exist", clitest.Said(t, "cluster backup verify b --kek-file both --backup 20260601T000000.000Z"))
 	require.Regexp(t, "^1 ", clitest.Said(t, "cluster backup verify b --kek-file other"))
 	require.Regexp(t, "^1 .*there is no backup x", clitest.Said(t, "cluster backup verify b --kek-file both --backup x"))
 	clitest.Misused(t, "cluster backup verify b --kek-file none", "key missing")

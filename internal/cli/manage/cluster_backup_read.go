@@ -16,7 +16,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/node/engine"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/transfer/backup"
@@ -87,12 +86,17 @@ func (s *backupSource) explain(err error) error {
 	return err
 }
 
-// unpack writes a group's files into a new folder, and loads them as a node would.
+// unpack writes a group's files into a new folder, and loads them.
 func (s *backupSource) unpack(ctx context.Context, g *backup.Group, dir string) error {
 	if err := s.store.Fetch(ctx, g, s.key, dir); err != nil {
 		return s.explain(err)
 	}
-	err := engine.CheckSnapshot(cluster.GroupID(g.ID), dir, s.keks)
+	return s.load(g, vfs.Default, dir)
+}
+
+// load checks a group's files, and loads them as a node would.
+func (s *backupSource) load(g *backup.Group, fs vfs.FS, dir string) error {
+	err := engine.CheckSnapshot(cluster.GroupID(g.ID), fs, dir, s.keks)
 	if fsm.IsDamage(err) && !errors.Is(err, secrets.ErrKEK) {
 		return fmt.Errorf("%w: group %d doesn't open: %w", backup.ErrDamaged, g.ID, err)
 	}
@@ -113,44 +117,20 @@ func needSpace(dir string, bytes int64) error {
 	return nil
 }
 
-// verify unpacks one group after the other. Without a place for that it checks the files in memory, and opened is false.
-func (s *backupSource) verify(cmd *cobra.Command) (opened bool, err error) {
-	var largest int64
-	for i := range s.Groups {
-		largest = max(largest, s.Groups[i].Size())
-	}
-	scratch, err := os.MkdirTemp("", "cloudlicenses-verify-")
-	if err == nil {
-		defer func() { _ = os.RemoveAll(scratch) }()
-		err = needSpace(os.TempDir(), largest+core.MinFreeDisk) // a node may share the disk
-	}
-	if err != nil {
-		warnf(cmd, "only the files' checksums are checked; to open the backup too, set TMPDIR to another folder: %v", err)
-		return false, s.explain(s.store.Verify(cmd.Context(), s.Backup, s.key, fsm.CheckContent))
-	}
-	for i := range s.Groups {
-		dir := filepath.Join(scratch, "group")
-		if err := errors.Join(s.unpack(cmd.Context(), &s.Groups[i], dir), os.RemoveAll(dir)); err != nil {
-			return false, err
-		}
-	}
-	return true, nil
-}
-
 func newBackupVerifyCommand() *cobra.Command {
 	var b backupSource
 	cmd := &cobra.Command{
 		Use:   "verify LOCATION",
 		Short: "Check that a backup can be restored",
 		Long: `Reads and decrypts a whole backup, checks every file, and loads each group as a node
-would. It unpacks one group at a time in the temporary folder (TMPDIR).
+would. It needs the memory of the largest group, and no disk space.
 ` + locationHelp,
 		Example: `  cloudlicenses cluster backup verify /mnt/backups --kek-file kek.key`,
 		Args:    oneLocation,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			opened, err := false, b.open(cmd, args[0])
+			err := b.open(cmd, args[0])
 			if err == nil {
-				opened, err = b.verify(cmd)
+				err = b.explain(b.store.Verify(cmd.Context(), b.Backup, b.key, b.load))
 			}
 			if errors.Is(err, backup.ErrDamaged) {
 				return fmt.Errorf("%w; take a new one with 'cluster backup --full'", err)
@@ -158,11 +138,7 @@ would. It unpacks one group at a time in the temporary folder (TMPDIR).
 			if err != nil {
 				return err
 			}
-			text := fmt.Sprintf("Backup %s is whole: %d groups, %s.", b.Name, len(b.Groups), humanize.Bytes(uint64(b.Size())))
-			if opened {
-				text += " Each group opens."
-			}
-			_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is whole: %d groups, %s. Each group opens.\n", b.Name, len(b.Groups), humanize.Bytes(uint64(b.Size())))
 			return err
 		},
 	}

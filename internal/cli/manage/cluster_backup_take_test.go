@@ -55,20 +55,25 @@ func TestBackupStaysWithItsNode(t *testing.T) {
 func TestNextBackupRepairs(t *testing.T) {
 	playReplicas(t)
 	clitest.MustRun(t, "cluster", "backup", "--to", "b")
-	objects, err := filepath.Glob("b/objects/*")
-	require.NoError(t, err)
-	clitest.WriteText(t, objects[0], strings.Repeat("x", 1179)) // of the right size
+	intact := func(name string) *backup.Backup { // these nodes send no databases, so the command would fail
+		b, cmd := backupSource{name: name, kek: "kek"}, newBackupVerifyCommand()
+		cmd.SetContext(t.Context())
+		require.NoError(t, b.open(cmd, "b"))
+		require.NoError(t, b.store.Verify(t.Context(), b.Backup, b.key))
+		return b.Backup
+	}
+	clitest.WriteText(t, filepath.Join("b/objects", intact("").Groups[0].Files[0].Object), strings.Repeat("x", 1179)) // of the right size
 	require.Regexp(t, "(?s)^1 .*is damaged: object .*'cluster backup --full'", clitest.Said(t, "cluster backup verify b --kek-file kek"))
 	require.Regexp(t, `(?s)^0 .*New: 1.2 kB.*Warning: backup 20260601T000000.000Z has missing or damaged files \(1\)`, clitest.Said(t, "cluster backup --to b"))
-	require.Contains(t, clitest.Said(t, "cluster backup verify b --kek-file kek"), "is whole")
-	require.Contains(t, clitest.Said(t, "cluster backup verify b --kek-file kek --backup 20260601T000000.000Z"), "is whole")
+	intact("")
+	intact("20260601T000000.000Z")
 	require.Contains(t, clitest.MustRun(t, "cluster", "backup", "--to", "b", "--full"), "New: 2.4 kB")
 
 	const description = "backups/20260603T000000.000Z.json"
 	clitest.WriteText(t, "b/"+description, "{")
 	require.Regexp(t, "(?s)^1 .*20260602T.*is damaged: "+description, clitest.Said(t, "cluster backup list b"))
 	require.Regexp(t, "(?s)^0 .*removed: 3.*Warning: the description of backup 20260603T000000.000Z is damaged", clitest.Said(t, "cluster backup --to b --keep 1"))
-	require.Contains(t, clitest.Said(t, "cluster backup verify b --kek-file kek"), "is whole")
+	intact("")
 }
 
 func TestNodeThatTakesFewNamesGetsTheLargest(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 func newClusterRebuildCommand() *cobra.Command {
 	op := &operator{}
-	var groups []int64
+	var only int64
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "rebuild NODE",
@@ -37,11 +37,12 @@ A replica that its group can't do without is left as it is.
 			if err != nil {
 				return err
 			}
-			if len(groups) == 0 {
-				groups = status.groupsAt(args[0])
-			}
+			groups := status.groupsAt(args[0])
 			if len(groups) == 0 {
 				return fmt.Errorf("there is no node %s", args[0])
+			}
+			if cmd.Flags().Changed("group") {
+				groups = []int64{only}
 			}
 			var done []string
 			for _, group := range groups {
@@ -58,7 +59,7 @@ A replica that its group can't do without is left as it is.
 		},
 	}
 	op.addTo(cmd)
-	cmd.Flags().Int64SliceVar(&groups, "group", nil, "rebuild only these groups")
+	cmd.Flags().Int64Var(&only, "group", 0, "rebuild only this group; 0 is the directory")
 	cmd.Flags().DurationVar(&wait, "wait", time.Hour, "how long to wait for each step")
 	return cmd
 }

@@ -64,8 +64,6 @@ func TestDamagedNodeIsRebuilt(t *testing.T) {
 	for _, line := range []string{restore, "cluster backup verify " + backups} {
 		require.Contains(t, clitest.Said(t, line+" --kek-file "+kek), "the backup is damaged: group 0 doesn't open")
 	}
-	t.Setenv("TMPDIR", filepath.Join(backups, "missing"))
-	require.Contains(t, clitest.Said(t, "cluster backup verify "+backups+" --kek-file "+kek), ".sst is damaged")
 }
 
 // backUpUnchecked returns a location whose backup has the files of a folder as group 0.

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"sync"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
@@ -146,11 +148,11 @@ type Machines struct {
 const erasureSpace = 40 << 20
 
 // CheckSnapshot returns an error unless a node with these keys could start from the state of a group in a folder.
-func CheckSnapshot(group cluster.GroupID, dir string, keks *secrets.Keys) error {
+func CheckSnapshot(group cluster.GroupID, fs vfs.FS, dir string, keks *secrets.Keys) error {
 	if group == shard.DirectoryGroup {
-		return directory.CheckSnapshot(directory.Config{Dir: dir})
+		return directory.CheckSnapshot(directory.Config{FS: fs, Dir: dir})
 	}
-	return tenant.CheckSnapshot(tenant.Config{Dir: dir, Group: uint32(group), Sealer: keks})
+	return tenant.CheckSnapshot(tenant.Config{FS: fs, Dir: dir, Group: uint32(group), Sealer: keks})
 }
 
 // Open opens the machine of a group in a folder.
@@ -160,9 +162,10 @@ func (m Machines) Open(group cluster.GroupID, dir string) (cluster.Machine, erro
 	if m.Node != nil {
 		node := m.Node()
 		mayErase = func() bool { return node.HasSpace(group, "erasing personal data", erasureSpace) }
-		options.Damaged = func(err error) { node.NoteDamage(group, err) }
+		options.Tight = node.Disk().Tight
+		options.Damaged = func(err error) { node.Damage().Note(group, err) }
 		options.Claim = func(ctx context.Context, w fsm.Work, bytes uint64) (func(), error) {
-			return node.Claim(ctx, group, w.What, bytes, w.Frees)
+			return node.Disk().Claim(ctx, group, w.What, bytes, w.Frees)
 		}
 	}
 	if group == shard.DirectoryGroup {

@@ -64,16 +64,10 @@ func (b *Backup) At() (at time.Time) {
 
 // Size returns the size of all files, before encryption.
 func (b *Backup) Size() (size int64) {
-	for i := range b.Groups {
-		size += b.Groups[i].Size()
-	}
-	return size
-}
-
-// Size returns the size of the group's files.
-func (g *Group) Size() (size int64) {
-	for _, f := range g.Files {
-		size += f.Size
+	for _, g := range b.Groups {
+		for _, f := range g.Files {
+			size += f.Size
+		}
 	}
 	return size
 }

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,36 +11,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
-
-// Verify reads a whole backup, and returns an error unless every file is as it was captured, and passes the checks. It needs no disk.
-func (s *Store) Verify(ctx context.Context, b *Backup, keys *secrets.Keys, checks ...func(name string, content []byte) error) error {
-	seal, err := newSealer(keys)
-	if err == nil {
-		err = b.Check(keys)
-	}
-	if err != nil {
-		return err
-	}
-	seen := map[string]bool{}
-	for i := range b.Groups {
-		for _, f := range b.Groups[i].Files {
-			if seen[f.Object] {
-				continue
-			}
-			seen[f.Object] = true
-			content := bytes.NewBuffer(make([]byte, 0, f.Size))
-			if err := s.copyObject(ctx, seal, f.Object, content); err != nil {
-				return err
-			}
-			for _, check := range checks {
-				if err := check(f.Name, content.Bytes()); err != nil {
-					return fmt.Errorf("%w: group %d: %w", ErrDamaged, b.Groups[i].ID, err)
-				}
-			}
-		}
-	}
-	return nil
-}
 
 // Fetch writes a group's files into a folder, which is made.
 func (s *Store) Fetch(ctx context.Context, g *Group, keys *secrets.Keys, dir string) error {

@@ -43,8 +43,6 @@ spec:
       imagePullPolicy: {{ $values.image.pullPolicy }}
       command: [/usr/bin/cloudlicenses, cluster]
       args: {{- toYaml .args | nindent 8 }}
-      env:
-        - {name: TMPDIR, value: /var/tmp/cloudlicenses}
       {{- with $backup.envSecret }}
       envFrom:
         - secretRef: {name: {{ quote . }} }
@@ -53,7 +51,6 @@ spec:
       securityContext: {{- include "cluster.containerSecurity" . | nindent 8 }}
       volumeMounts:
         - {name: keys, mountPath: /etc/cloudlicenses/keys, readOnly: true}
-        - {name: tmp, mountPath: /var/tmp/cloudlicenses}
         {{- if $backup.claim }}
         - {name: backups, mountPath: /var/backups/cloudlicenses, readOnly: {{ ne .task "backup" }} }
         {{- end }}
@@ -77,7 +74,6 @@ spec:
               name: {{ include "cluster.keysSecret" .root }}
               items: [{key: kek.key, path: kek.key}]
           {{- end }}
-    - {name: tmp, emptyDir: {}}
     {{- with $backup.claim }}
     - name: backups
       persistentVolumeClaim: {claimName: {{ quote . }} }
