@@ -120,7 +120,7 @@ func (n *Node) checkSnapshot(dir string) error {
 
 // checkFiles checks the tables of the machine and the files of its snapshots. After each it rests so many times as long as that took.
 // Files that vanish meanwhile, or that the machine is still writing, don't count.
-func (g *group) checkFiles(rest time.Duration) error {
+func (g *group) checkFiles(rest int64) error {
 	var paths []string
 	if m, ok := g.machine.(tabled); ok {
 		paths = m.Tables()
@@ -146,7 +146,7 @@ func (g *group) checkFiles(rest time.Duration) error {
 			return ErrClosed
 		case <-g.node.ctx.Done():
 			return ErrClosed
-		case <-time.After(min(rest*time.Since(began), time.Minute)):
+		case <-time.After(min(time.Duration(rest)*time.Since(began), time.Minute)):
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return g.node.damage.noted(g.id, err)
