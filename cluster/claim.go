@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -37,7 +38,7 @@ const (
 type Wait struct {
 	Group GroupID
 	What  string
-	Node  string // whose disk it is
+	Node  string // whose disk it is; several have commas between them
 	Bytes uint64 // that are missing
 	tried time.Time
 }
@@ -141,11 +142,11 @@ func (s *Disk) Tight() bool { return s.lacks.Load() > 0 }
 // HasSpace reports whether each present replica of a group has so many bytes above its reserve, 256 MiB at most. It is for work that
 // goes through the log, which a replica can't refuse.
 func (n *Node) HasSpace(id GroupID, what string, bytes uint64) bool {
-	w := Wait{Group: id, What: what}
+	w, needed := Wait{Group: id, What: what}, min((bytes+spareStep-1)/spareStep, spareSteps)*spareStep
 	for _, node := range n.Voters(id) {
 		spare := excess(spareSteps, uint64(n.metaOf(node).Lacks)) * spareStep
-		if lacks := excess(min(bytes, spareSteps*spareStep), spare); lacks > w.Bytes && n.present(node) {
-			w.Node, w.Bytes = node, lacks
+		if lacks := excess(needed, spare); lacks > 0 && n.present(node) {
+			w.Node, w.Bytes = strings.TrimPrefix(w.Node+", "+node, ", "), max(w.Bytes, lacks)
 		}
 	}
 	return n.space.fits(w)

@@ -144,7 +144,7 @@ func spares(node string, placed []string, replicas map[string]ownStatus) Rebuild
 	}
 	switch {
 	case healthy == 0:
-		return Rebuild{Refused: "no other replica is there and healthy: start the nodes that are missing, or else restore a backup"}
+		return Rebuild{Refused: "no other replica is there and healthy: see 'cluster status'"}
 	case working <= voters/2:
 		return Rebuild{Refused: "the group would lose its majority: start the nodes that are missing first"}
 	case learner != "" && best.Servers[node]:

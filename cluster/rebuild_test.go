@@ -189,7 +189,7 @@ func TestBackgroundWorkStaysAboveTheReserve(t *testing.T) {
 
 		require.True(t, nodes[1].HasSpace(1, "erasing", claimMargin))
 		require.False(t, nodes[1].HasSpace(1, "erasing", claimMargin+1<<20))
-		require.Equal(t, "erasing in group 1 waits for 1.0 MiB more free disk space on n1", nodes[1].space.Waits()[0].String())
+		require.Equal(t, "erasing in group 1 waits for 8.0 MiB more free disk space on n1", nodes[1].space.Waits()[0].String())
 
 		n.free.Store(n.space.reserve - 1)
 		s.pass(2 * spaceInterval)

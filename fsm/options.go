@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
@@ -107,6 +108,9 @@ var (
 // that the system could not read it, for example because too many files are open, its content may
 // be fine, and the error is no ErrDamaged.
 func Damaged(dir string, why error) error {
+	if info := pebble.ExtractDataCorruptionInfo(why); info != nil {
+		return damagedFile(info.Path, info.Details)
+	}
 	if errors.As(why, new(syscall.Errno)) && !errors.Is(why, os.ErrNotExist) {
 		return fmt.Errorf("open data folder %s: %w", dir, why)
 	}

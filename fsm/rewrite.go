@@ -102,6 +102,8 @@ func (s *Store) edit(piece span, some func(*pebble.Iterator, *pebble.Batch) (nex
 	step := func() error {
 		s.commitMu.Lock()
 		defer s.commitMu.Unlock()
+		s.hurried.Add(1) // cuts wait for these flushes
+		defer s.hurried.Add(-1)
 		if err := errors.Join(s.Err(), s.erasing.Err()); err != nil {
 			return err
 		}

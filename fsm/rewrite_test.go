@@ -17,6 +17,7 @@ const agedCuts = 10
 // aged returns a store with a table of history for each of its cuts. Two tenants have a list in each.
 func aged(t *testing.T, prefix byte, changes ...func(*Options)) *historyStore {
 	h := openHistory(t, vfs.NewMem(), &hashedKeys{}, changes...)
+	h.hurried.Add(1) // the clock stands still while a cut waits for a flush
 	require.NoError(t, h.Raise(historyFormat))
 	h.change(func() { h.Set(dataKey(1), []byte("one")); h.Set(dataKey(2), []byte("two")) })
 	for list := range agedCuts {

@@ -59,6 +59,9 @@ func (n *Node) watchForming(ctx context.Context, giveUp context.CancelCauseFunc)
 // whyUnformed says what the cluster is missing: replicas of groups if it had formed before,
 // otherwise nodes. found is the result of diagnose.
 func (n *Node) whyUnformed(ctx context.Context, found error) string {
+	if waits := n.Node.Disk().Waits(); len(waits) > 0 {
+		return waits[0].String()
+	}
 	if troubles := n.API.Admin.Troubles(ctx); len(troubles) > 0 {
 		if found != nil {
 			troubles = append(troubles, found.Error())

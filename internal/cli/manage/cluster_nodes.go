@@ -2,6 +2,9 @@ package manage
 
 import (
 	"context"
+	"encoding/json"
+	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -51,11 +54,39 @@ func (s *clusterStatus) askNodes(ctx context.Context, o *operator) {
 	}
 	var mu sync.Mutex
 	o.eachNode(ctx, s.alive(), func(its *operator, node string) {
-		own, _ := its.once().Node(ctx)
+		var warnings []string
+		if s.silent(node) { // without the directory it can't check a token
+			warnings = its.readinessWarnings(ctx)
+		} else if own, err := its.once().Node(ctx); err == nil {
+			for _, trouble := range own.Troubles {
+				warnings = append(warnings, trouble.Text+sinceThen(toSecond(mgmt.Value(trouble.Since))))
+			}
+		}
 		mu.Lock()
 		defer mu.Unlock()
-		for _, trouble := range own.Troubles {
-			s.warnings[node] = append(s.warnings[node], trouble.Text+sinceThen(toSecond(mgmt.Value(trouble.Since))))
+		if len(warnings) > 0 {
+			s.warnings[node] = warnings
 		}
 	})
+}
+
+// silent reports whether a node's replica of the directory is out of service.
+func (s *clusterStatus) silent(node string) bool {
+	return len(s.Groups) > 0 && slices.ContainsFunc(s.Groups[0].Replicas, func(r mgmt.Replica) bool { return r.Node == node && r.Role == "unknown" })
+}
+
+// readinessWarnings returns those of /readyz, whatever its status.
+func (o *operator) readinessWarnings(ctx context.Context) []string {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, o.URL+"/readyz", nil)
+	if err != nil {
+		return nil
+	}
+	response, err := o.HTTP.Do(request)
+	if err != nil {
+		return nil
+	}
+	defer func() { _ = response.Body.Close() }()
+	var ready struct{ Warnings []string }
+	_ = json.NewDecoder(response.Body).Decode(&ready) // then there are none
+	return ready.Warnings
 }

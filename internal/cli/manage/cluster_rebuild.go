@@ -81,10 +81,19 @@ func (s *clusterStatus) groupsAt(node string) []int64 {
 
 // rebuild rebuilds one replica, and returns once it is back in service.
 func (o *operator) rebuild(ctx context.Context, node string, group int64, wait time.Duration, tell func(string) string) error {
+	err := o.await(ctx, min(wait, operatorPatience), func(s *clusterStatus) string {
+		if slices.ContainsFunc(s.Groups, func(g mgmt.Group) bool { return g.ID == group && g.Leader == nil }) {
+			return fmt.Sprintf("group %d has no leader to copy from: start the missing nodes; if most replicas have halted, see 'cluster recover --help'", group)
+		}
+		return ""
+	})
+	if err != nil {
+		return err
+	}
 	attempt := func(ctx context.Context) (mgmt.RebuildState, error) {
 		return o.RebuildReplica(ctx, mgmt.Rebuild{Node: node, Group: group})
 	}
-	err := awaitReply(ctx, attempt, wait, func(r mgmt.RebuildState) string {
+	err = awaitReply(ctx, attempt, wait, func(r mgmt.RebuildState) string {
 		if r.WaitsFor == "" {
 			return ""
 		}

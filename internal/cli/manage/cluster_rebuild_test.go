@@ -90,3 +90,14 @@ func TestNeedSpaceNamesTheBytes(t *testing.T) {
 	require.NoError(t, needSpace(dir, 1))
 	require.ErrorContains(t, needSpace(dir, 1<<60), dir+" needs 1.0 EiB of free disk space, and has ")
 }
+
+func TestStatusSaysWhyANodeHasNotStarted(t *testing.T) {
+	const waits = "starting waits for 8.0 MiB more free disk space on n3"
+	op := &operator{Client: adminClient("", "", clitest.InMemory{Handler: clitest.NewScripted(clitest.Script{"GET /readyz": {`503 {"warnings":["` + waits + `"]}`}})})}
+	status := statusOf("n1 n2 n3", "n1:n1,n2,N3")
+	status.Nodes[2].Admin = "http://n3"
+	status.askNodes(t.Context(), op)
+	require.Equal(t, []string{
+		"One step from an outage: group 0. Missing: n3 (does not answer). Keep its data folder, and see below.", "n3: " + waits + ".",
+	}, status.troubles())
+}

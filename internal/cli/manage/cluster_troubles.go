@@ -24,7 +24,7 @@ func (s *clusterStatus) troubles() []string {
 	since := map[string]string{}   // the first of them
 	odd := s.outvoted()
 	for _, g := range s.Groups {
-		trouble := cmp.Or(damage(&g), halts(&g), difference(&g, odd), weakness(&g, away, s.mayEmpty()))
+		trouble := cmp.Or(damage(&g), halts(&g), difference(&g, odd), weakness(&g, away, s.remedy()))
 		if trouble == "" {
 			continue
 		}
@@ -56,9 +56,15 @@ func (s *clusterStatus) troubles() []string {
 	return lines
 }
 
-// mayEmpty reports whether every group that answers has a leader and no damage, and so needs nothing from the folders of missing nodes.
-func (s *clusterStatus) mayEmpty() bool {
-	return !slices.ContainsFunc(s.Groups, func(g mgmt.Group) bool { return g.Leader == nil || damage(&g) != "" })
+// remedy says what to do about nodes whose replicas are missing. It offers an empty folder only if every group has a leader and no damage.
+func (s *clusterStatus) remedy() string {
+	switch {
+	case slices.ContainsFunc(slices.Collect(maps.Keys(s.warnings)), s.silent):
+		return ". Keep its data folder, and see below."
+	case slices.ContainsFunc(s.Groups, func(g mgmt.Group) bool { return g.Leader == nil || damage(&g) != "" }):
+		return ". Start it, and keep its data folder."
+	}
+	return ". Start it, or a node with its ID and an empty data folder."
 }
 
 // toSecond cuts a time's fractions of a second off.
@@ -78,7 +84,7 @@ func sinceThen(at string) string {
 }
 
 // weakness says what is wrong with a group, with %s in place of its name; empty: nothing.
-func weakness(g *mgmt.Group, away map[string]string, mayEmpty bool) string {
+func weakness(g *mgmt.Group, away map[string]string, remedy string) string {
 	voters, learners := 0, 0
 	var missing, behind []string
 	for _, r := range g.Replicas {
@@ -96,19 +102,16 @@ func weakness(g *mgmt.Group, away map[string]string, mayEmpty bool) string {
 	}
 	slices.Sort(missing)
 	spare := voters - (len(g.Replicas)-learners)/2 - 1
-	who, start := strings.Join(missing, ", "), ". Start it, and keep its data folder."
-	if mayEmpty {
-		start = ". Start it, or a node with its ID and an empty data folder."
-	}
+	who := strings.Join(missing, ", ")
 	switch {
 	case g.Leader == nil && spare < 0:
 		return "Without a majority: %s. Its tenants can't check out. Missing: " + who + ". Start them; if their data is lost, see 'cluster recover --help' and 'cluster restore --help'."
 	case g.Leader == nil:
 		return "Without a leader: %s. Its tenants can't check out. If this lasts, compare the nodes' clocks and logs."
 	case len(missing) > 0 && spare > 0:
-		return "Short of a replica: %s. Missing: " + who + start
+		return "Short of a replica: %s. Missing: " + who + remedy
 	case len(missing) > 0:
-		return "One step from an outage: %s. Missing: " + who + start
+		return "One step from an outage: %s. Missing: " + who + remedy
 	case len(behind) > 0:
 		return "Catching up: %s on " + strings.Join(behind, ", ") + ". Stop no other node until that is done."
 	case learners > 0 && spare == 0:

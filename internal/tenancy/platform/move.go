@@ -29,9 +29,10 @@ const (
 	// cancelLook is how often a copy looks whether it has been canceled.
 	cancelLook = time.Second
 	// A copy needs leastSpace on the target's disks. As it grows, it needs up to mostSpace, for what their logs and memories
-	// hold before it shows.
+	// hold before it shows. After a wait of settleTime, all of it does.
 	leastSpace = 24 << 20
 	mostSpace  = 192 << 20
+	settleTime = 45 * time.Second
 )
 
 var errCanceled = errors.New("the move was canceled, or another node has taken it over")
@@ -120,7 +121,7 @@ type move struct {
 	shard  *shard.Shard
 	tenant directory.Tenant // as the directory last had it
 	fenced time.Time        // zero: not by this node
-	sent   uint64           // bytes
+	sent   uint64           // bytes, which may not show on the target's disks yet
 	loads  bool             // the target has all records, and loads them in a bounded number of empty pages
 	copied bool             // the target has everything
 	serves bool             // the group in which the tenant goes on has been told
@@ -236,8 +237,11 @@ func (m *move) copy(ctx context.Context, resume bool) error {
 
 // awaitSpace waits until the target's disks can take another page. A fenced tenant doesn't wait.
 func (m *move) awaitSpace(ctx context.Context) error {
-	t := &m.tenant
+	t, began := &m.tenant, time.Now()
 	for m.fenced.IsZero() && !m.shard.HasSpace(cluster.GroupID(t.Move.To), "receiving tenant "+string(t.ID), min(leastSpace+m.sent, mostSpace)) {
+		if time.Since(began) > settleTime {
+			m.sent = 0
+		}
 		if !m.shard.Leads(cluster.GroupID(t.Move.From)) {
 			return cluster.ErrNoLeader
 		}
