@@ -87,7 +87,7 @@ func (h hosted) Restore(dir string) error { return marked(h.stateMachine.Restore
 
 // marked makes the error of a damaged file a cluster.ErrDamaged.
 func marked(err error) error {
-	if err == nil || !fsm.IsDamage(err) {
+	if err == nil || !fsm.IsDamage(err) || errors.Is(err, secrets.ErrKEK) { // no rebuild helps a node that lacks a key
 		return err
 	}
 	return damageError{err}
