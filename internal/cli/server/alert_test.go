@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -133,5 +134,9 @@ func TestStolenKey(t *testing.T) {
 	require.Len(t, slack.got(), 1)
 	letters, err := filepath.Glob(filepath.Join(file.MailDir, "*.eml"))
 	require.NoError(t, err)
+	// The clock has moved on a day, so scheduled mails may be there too.
+	letters = slices.DeleteFunc(letters, func(path string) bool {
+		return !strings.Contains(clitest.ReadText(t, path), "Unusual license activity")
+	})
 	require.Len(t, letters, 1, "to the only user")
 }
