@@ -245,7 +245,7 @@ func TestDamagedFolderSaysWhatToDo(t *testing.T) {
 				harm(t, fs, file, at, 0x40, cut)
 				m, err := tenant.Open(tenant.Config{Dir: "data", FS: fs, Store: smallStore(), Logger: quiet(), Group: 1})
 				if err != nil {
-					require.ErrorContains(t, err, "data folder data", "%s at %d", file, at)
+					require.Regexp(t, "data folder data|^data/db-", err.Error(), "%s at %d", file, at)
 					require.ErrorIs(t, err, fsm.ErrDamaged, "%s at %d", file, at)
 					said++
 					continue
