@@ -20,9 +20,9 @@ import (
 // An operator ends this by a rebuild (rebuild.go).
 
 const (
-	// After each file, the background check rests checkRest times as long as the file took. After all files it rests roundRest times
-	// as long as they took, within the two bounds.
-	checkRest      = 20
+	// The background check reads at most checkRate bytes a second. After all files it rests roundRest times as long as that takes,
+	// within the two bounds. Measured times would let a busy machine put it off.
+	checkRate      = 16 << 20
 	roundRest      = 10
 	leastRoundRest = time.Minute
 	mostRoundRest  = 24 * time.Hour
@@ -118,9 +118,9 @@ func (n *Node) checkSnapshot(dir string) error {
 	return err
 }
 
-// checkFiles checks the tables of the machine and the files of its snapshots. After each it rests so many times as long as that took.
+// checkFiles checks the tables of the machine and the files of its snapshots. After each it rests for what rest makes of its size.
 // Files that vanish meanwhile, or that the machine is still writing, don't count.
-func (g *group) checkFiles(rest int64) error {
+func (g *group) checkFiles(rest func(size int64) time.Duration) error {
 	var paths []string
 	if m, ok := g.machine.(tabled); ok {
 		paths = m.Tables()
@@ -134,7 +134,6 @@ func (g *group) checkFiles(rest int64) error {
 	}
 	checked := map[string]fs.FileInfo{} // snapshots link the machine's tables
 	for _, path := range paths {
-		began := time.Now()
 		info, err := os.Stat(path)
 		if err != nil || g.node.cfg.CheckFile == nil || os.SameFile(info, checked[info.Name()]) {
 			continue
@@ -146,7 +145,7 @@ func (g *group) checkFiles(rest int64) error {
 			return ErrClosed
 		case <-g.node.ctx.Done():
 			return ErrClosed
-		case <-time.After(min(time.Duration(rest)*time.Since(began), time.Minute)):
+		case <-time.After(rest(info.Size())):
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return g.node.damage.noted(g.id, err)
@@ -162,13 +161,18 @@ type tabled interface{ Tables() []string }
 func (n *Node) patrol() {
 	defer n.background.Done()
 	for {
-		began := time.Now()
+		var round time.Duration
+		rest := func(size int64) time.Duration {
+			d := time.Duration(size) * time.Second / checkRate
+			round += d
+			return d
+		}
 		for _, g := range n.localGroups() {
 			if g.halted() != nil {
 				continue
 			}
 			known := n.damage.of(g.id) != ""
-			err := g.checkFiles(checkRest)
+			err := g.checkFiles(rest)
 			if err == nil && known && g.halted() == nil { // the file is gone
 				err = n.damage.forget(g.id)
 			}
@@ -179,7 +183,7 @@ func (n *Node) patrol() {
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-time.After(min(max(roundRest*time.Since(began), leastRoundRest), mostRoundRest)):
+		case <-time.After(min(max(roundRest*round, leastRoundRest), mostRoundRest)):
 		}
 	}
 }

@@ -206,7 +206,8 @@ func (g *group) checkAsSource() Rebuild {
 	}
 	if s.checking == nil {
 		s.checking = make(chan verdict, 1)
-		go func(done chan<- verdict) { done <- verdict{g.checkFiles(0), time.Now()} }(s.checking)
+		atOnce := func(int64) time.Duration { return 0 }
+		go func(done chan<- verdict) { done <- verdict{g.checkFiles(atOnce), time.Now()} }(s.checking)
 	}
 	select {
 	case v := <-s.checking:

@@ -16,7 +16,7 @@ var damageKinds = []faultKind{
 	{"flip-bit-stopped", 2, func(n *nemesis, ctx context.Context) (strike, error) { return n.flipBit(ctx, true) }},
 }
 
-// noticedWithin covers a node's rest between two rounds of checks, which grows on a busy machine.
+// noticedWithin covers a node's rest between two rounds of checks, and two rounds.
 const noticedWithin = 150 * time.Second
 
 // flipBit damages a table and follows the runbook CloudlicensesReplicaDamaged.
