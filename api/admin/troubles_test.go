@@ -98,8 +98,9 @@ func TestWhatOperatorsLearnFromAllNodes(t *testing.T) {
 	c.requests()
 	c.week()
 	c.changes()
+	c.stop[2]() // first, since n1 and n3 alone couldn't tell whose clock is wrong
+	require.Eventually(t, func() bool { return c.servers[0].clockWarning() == nil }, time.Minute, 20*time.Millisecond)
 	c.stop[1]()
-	c.stop[2]()
 	const leaderless = " has no leader: it has 1 of 3 replicas and needs 2; n2 …"
 	c.says(1, "GET /readyz", `503 {"status":"not_ready","node":"n1","reasons":["no license group has a leader that this node reaches",`+
 		`"directory group 0`+leaderless+`","license group 1`+leaderless+`","license group 2`+leaderless+`"]}`)
