@@ -107,17 +107,20 @@ func (r *rig) compareHashes(ctx context.Context, group string) error {
 	if err != nil {
 		return err
 	}
-	var first mgmt.StateHash
+	// All at once: hashing a large state can take longer than the time between two entries.
+	hashes, failures := make([]mgmt.StateHash, len(holders)), make([]error, len(holders))
+	var asking sync.WaitGroup
 	for i, n := range holders {
-		h, err := r.op.at(n.admin).GroupHash(ctx, group)
-		if err != nil {
-			return err
-		}
-		switch {
+		asking.Go(func() { hashes[i], failures[i] = r.op.at(n.admin).GroupHash(ctx, group) })
+	}
+	asking.Wait()
+	if err := errors.Join(failures...); err != nil {
+		return err
+	}
+	for i, n := range holders {
+		switch first, h := hashes[0], hashes[i]; {
 		case h.Hash == "":
 			return fmt.Errorf("%s gives no hash of group %s", n.id, group)
-		case i == 0:
-			first = h
 		case h.AppliedIndex != first.AppliedIndex:
 			return fmt.Errorf("group %s: %s is at %d, %s at %d", group, holders[0].id, first.AppliedIndex, n.id, h.AppliedIndex)
 		case h.Hash != first.Hash:
