@@ -54,7 +54,7 @@ func (s *Server) ownTroubles() []ownTrouble {
 	}
 	for _, g := range s.shard.Guests() {
 		add(troubleRegion, fmt.Sprintf("data outside its region: this node is in %s and has group %d of %s. Start the nodes of %[3]s; if they are there and this lasts, run 'cluster rebalance'. "+
-			"If both names mean the same place, run 'cluster rename-region %[3]s %[1]s'",
+			"If both names mean the same place and %[1]s has no group yet, run 'cluster rename-region %[3]s %[1]s'",
 			s.shard.Region(), g.ID, g.Region))
 	}
 	return troubles

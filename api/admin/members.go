@@ -90,7 +90,7 @@ func (c *Call) rebuild() error {
 				return &problem.Problem{Code: core.NotFound, Detail: "%s has no replica of group %s", Args: []any{body.Node, group}}
 			case r.Refused != "":
 				return &problem.Problem{Code: core.AlreadyExists, Detail: "group %s can't be rebuilt on %s: %s", Args: []any{group, body.Node, r.Refused}}
-			case err != nil || r.WaitsFor == "" || time.Now().After(giveUp):
+			case err != nil || r.WaitsFor == "" || time.Now().After(giveUp) || c.R.Context().Err() != nil:
 				return err
 			}
 		}
