@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/bits"
 	"slices"
 	"strings"
 	"time"
@@ -19,9 +20,10 @@ import (
 const (
 	// claimMargin stays free above the reserve, for what the log and the machines write meanwhile.
 	claimMargin = 16 << 20
-	// Nodes tell each other what they have above the reserve, in up to spareSteps steps.
-	spareStep  = 8 << 20
-	spareSteps = 32
+	// spareStep is the unit in which nodes tell each other what they have above the reserve.
+	spareStep = 8 << 20
+	// tightSpare is the bound of Disk.Tight.
+	tightSpare = 256 << 20
 	// mostFloor bounds Disk.floor.
 	mostFloor = 64 << 20
 	// waitMemory is how long a wait is shown after its last try. Raft offers a snapshot at least every 10 s.
@@ -59,8 +61,19 @@ type waiter struct {
 // excess returns by how much a is greater than b.
 func excess(a, b uint64) uint64 { return a - min(a, b) }
 
-// floor is the free space without which replicas don't start or grow by a snapshot, since their next write could end the node.
+// grain returns the precision with which so much spare space is announced, so that a large disk seldom has news.
+func grain(bytes uint64) uint64 { return max(spareStep, uint64(1)<<bits.Len64(bytes>>5)) }
+
+// floor is the free space without which replicas don't start, since their next write could end the node.
 func (s *Disk) floor() uint64 { return min(s.reserve/smallShare, mostFloor) }
+
+// besideSnapshot is what stays free while a snapshot arrives: the reserve, unless checkouts are refused already.
+func (s *Disk) besideSnapshot() uint64 {
+	if s.low.Load() {
+		return s.floor()
+	}
+	return s.reserve
+}
 
 // lacking returns what the disk lacks to have so many bytes free.
 func (s *Disk) lacking(bytes uint64) uint64 {
@@ -129,23 +142,32 @@ func (s *Disk) Claim(ctx context.Context, id GroupID, what string, bytes uint64,
 		}
 		return lacks
 	})
+	if err != nil {
+		return nil, err
+	}
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.claimed -= bytes
-	}, err
+	}, nil
 }
 
-// Tight reports whether this node has less than 256 MiB above its reserve.
-func (s *Disk) Tight() bool { return s.lacks.Load() > 0 }
+// Tight reports whether this node has little space above its reserve.
+func (s *Disk) Tight() bool {
+	return s.spare.Load() > 0 && excess(s.free.Load(), s.reserve) < tightSpare
+}
 
-// HasSpace reports whether each present replica of a group has so many bytes above its reserve, 256 MiB at most. It is for work that
+// HasSpace reports whether each present replica of a group has so many bytes above its reserve. It is for work that
 // goes through the log, which a replica can't refuse.
 func (n *Node) HasSpace(id GroupID, what string, bytes uint64) bool {
-	w, needed := Wait{Group: id, What: what}, min((bytes+spareStep-1)/spareStep, spareSteps)*spareStep
+	w, step := Wait{Group: id, What: what}, grain(bytes)
+	needed := (bytes + step - 1) / step * step
 	for _, node := range n.Voters(id) {
-		spare := excess(spareSteps, uint64(n.metaOf(node).Lacks)) * spareStep
-		if lacks := excess(needed, spare); lacks > 0 && n.present(node) {
+		spare := n.metaOf(node).Spare
+		if spare == 0 || !n.present(node) {
+			continue
+		}
+		if lacks := excess(needed, (spare-1)*spareStep); lacks > 0 {
 			w.Node, w.Bytes = strings.TrimPrefix(w.Node+", "+node, ", "), max(w.Bytes, lacks)
 		}
 	}
@@ -171,7 +193,7 @@ func (s *Disk) answerOffer(id GroupID, payload []byte) error {
 	if len(payload) != 8 {
 		return errShortFrame
 	}
-	if !s.fits(Wait{Group: id, What: WorkInstall, Node: s.cfg.NodeID, Bytes: s.lacking(binary.BigEndian.Uint64(payload) + s.floor())}) {
+	if !s.fits(Wait{Group: id, What: WorkInstall, Node: s.cfg.NodeID, Bytes: s.lacking(binary.BigEndian.Uint64(payload) + s.besideSnapshot())}) {
 		return ErrStorageFull
 	}
 	return nil

@@ -91,7 +91,7 @@ func (n *Node) openGroup(id GroupID, form []raft.Server) (*group, error) {
 	if g.snaps, err = openSnapshotStore(n.cfg.groupPath("snapshots", id)); err != nil {
 		return nil, err
 	}
-	g.snaps.check, g.snaps.full = n.checkSnapshot, func() bool { return n.space.lacking(n.space.floor()/2) > 0 }
+	g.snaps.check, g.snaps.full = n.checkSnapshot, func() bool { return n.space.lacking(n.space.besideSnapshot()) > 0 }
 	var seed [8]byte
 	_, _ = rand.Read(seed[:])
 	origin := binary.BigEndian.Uint64(seed[:])

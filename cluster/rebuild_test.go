@@ -161,7 +161,7 @@ func TestSnapshotWaitsForSpace(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		leader, others := s.compacted()
 		n, size := others[0], uint64(failureless(leader.group(1).snaps.List())[0].Size)
-		n.free.Store(n.space.floor() + size - 7)
+		n.free.Store(n.space.reserve + size - 7)
 		require.Empty(t, s.rebuild(n, n, 1))
 		s.until("it waits", func() bool { return len(n.space.Waits()) > 0 })
 		require.Equal(t, "copying the leader's state in group 1 waits for 7 B more free disk space on "+n.name, n.space.Waits()[0].String())
@@ -190,6 +190,15 @@ func TestBackgroundWorkStaysAboveTheReserve(t *testing.T) {
 		require.True(t, nodes[1].HasSpace(1, "erasing", claimMargin))
 		require.False(t, nodes[1].HasSpace(1, "erasing", claimMargin+1<<20))
 		require.Equal(t, "erasing in group 1 waits for 8.0 MiB more free disk space on n1", nodes[1].space.Waits()[0].String())
+
+		for _, other := range nodes {
+			other.free.Store(other.space.reserve + 100<<30)
+		}
+		n.free.Store(n.space.reserve + 10<<30 + 100<<20)
+		s.pass(2 * spaceInterval)
+		require.True(t, nodes[1].HasSpace(1, "erasing", 10<<30))
+		require.False(t, nodes[1].HasSpace(1, "erasing", 12<<30-1))
+		require.Equal(t, "erasing in group 1 waits for 2.0 GiB more free disk space on n1", nodes[1].space.Waits()[0].String())
 
 		n.free.Store(n.space.reserve - 1)
 		s.pass(2 * spaceInterval)

@@ -24,7 +24,7 @@ type Disk struct {
 	out     atomic.Bool // less than reserve / smallShare
 
 	// For background work, see claim.go.
-	lacks   atomic.Uint32 // as in meta
+	spare   atomic.Uint64 // as in meta
 	mu      sync.Mutex
 	claimed uint64
 	waits   map[waiter]Wait
@@ -77,8 +77,8 @@ func (n *Node) lookAtSpace() {
 	if !n.space.out.Swap(out) && out {
 		n.log.Error("the data folder is nearly full: heartbeats and returns are refused, too", "free", free)
 	}
-	lacks := uint32(spareSteps - min(excess(free, n.space.reserve)/spareStep, spareSteps))
-	if n.space.lacks.Swap(lacks) != lacks {
+	above := excess(free, n.space.reserve)
+	if spare := 1 + (above-above%grain(above))/spareStep; n.space.spare.Swap(spare) != spare {
 		n.tellMetaWithin(time.Nanosecond)
 	}
 	switch was := n.space.low.Swap(low); {
