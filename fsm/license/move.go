@@ -14,6 +14,8 @@ var (
 	OpResume = Command[Attempt, Resumed]{Op: 164, Since: 3}
 
 	QueryPage = Query[GetPage, PageResult]{Op: 160, Since: 2}
+	// QueryStored measures a tenant's records on one replica's disk, a stretch at a time.
+	QueryStored = Query[GetStored, Stored]{Op: 161, Since: 4}
 )
 
 // Attempt identifies an attempt to move a tenant.
@@ -107,4 +109,20 @@ type PageResult struct {
 type Settle struct {
 	Attempt Attempt
 	Here    bool
+}
+
+// GetStored asks for the size of a stretch of a tenant's records.
+//
+//msgp:tuple GetStored
+type GetStored struct {
+	From []byte // the last answer's Next; empty at first
+}
+
+// Stored answers QueryStored.
+//
+//msgp:tuple Stored
+type Stored struct {
+	Code  core.Code
+	Bytes uint64
+	Next  []byte // empty after the last stretch
 }

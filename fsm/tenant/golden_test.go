@@ -106,6 +106,7 @@ func querySamples() []sample {
 		{"QueryUse", license.QueryUse.Op, true, &license.SumUse{VendorID: "vector", UsedOnly: true, Limit: 10}},
 		{"QueryLogLengths", license.QueryLogLengths.Op, false, &license.ListLogLengths{Cursor: "7", Limit: 50}},
 		{"QueryLimited", license.QueryLimited.Op, true, &license.ListLimited{NowMillis: epochStart}},
+		{"QueryStored", license.QueryStored.Op, true, &license.GetStored{From: []byte("A")}},
 		{"QueryPage", license.QueryPage.Op, false, &license.GetPage{Attempt: license.Attempt{TenantID: "acme", Epoch: 2}, Number: 1}},
 	}, slices.Concat(userQuerySamples(), webhookQuerySamples(), vendorQuerySamples(), provisionQuerySamples(), billingQuerySamples(), budgetQuerySamples(), ssoQuerySamples(), reviewQuerySamples(), clientCAQuerySamples(), seatQuerySamples(), privacyQuerySamples())...)
 }

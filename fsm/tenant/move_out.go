@@ -14,7 +14,34 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-func init() { answer(license.QueryPage, (*question).page) }
+func init() {
+	answer(license.QueryPage, (*question).page)
+	answer(license.QueryStored, (*question).stored)
+}
+
+// stored answers QueryStored.
+func (q *question) stored(ask *license.GetStored) (*license.Stored, error) {
+	var prefixes [][]byte
+	var store *fsm.Store
+	code, err := q.read(func(v view) error {
+		prefixes, store = v.state.prefixesOf(v.tenant), v.store
+		return nil
+	})
+	slices.SortFunc(prefixes, bytes.Compare)
+	sum := &license.Stored{Code: code}
+	for _, lo := range prefixes {
+		hi := layout.Successor(lo)
+		if bytes.Compare(lo, ask.From) < 0 {
+			lo = ask.From
+		}
+		if err == nil && sum.Next == nil && bytes.Compare(lo, hi) < 0 {
+			var size uint64
+			size, sum.Next, err = store.Measure(lo, hi)
+			sum.Bytes += size
+		}
+	}
+	return sum, err
+}
 
 // A page ends once it has this much: the target's other tenants wait while it is applied.
 const (

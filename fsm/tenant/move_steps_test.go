@@ -46,6 +46,30 @@ func liveLeases(t *testing.T, r *rig, epoch uint32) []license.Lease {
 	return page.Items
 }
 
+func TestTenantIsMeasuredInStretches(t *testing.T) {
+	m := withLeases(t, 5000)
+	m.from.reopen()
+	var query license.GetStored
+	var measured, stretches uint64
+	for ; stretches == 0 || len(query.From) > 0; stretches++ {
+		var stretch license.Stored
+		askAt(t, m.from.m, "acme", 1, license.QueryStored.Op, &query, &stretch)
+		require.Equal(t, core.OK, stretch.Code)
+		measured, query.From = measured+stretch.Bytes, stretch.Next
+	}
+	require.Greater(t, stretches, uint64(1))
+	var files int64
+	persist(t, m.from.m, m.from.fs, "snapshot")
+	names, err := m.from.fs.List("snapshot")
+	require.NoError(t, err)
+	for _, name := range names {
+		info, err := m.from.fs.Stat("snapshot/" + name)
+		require.NoError(t, err)
+		files += info.Size()
+	}
+	require.InEpsilon(t, files, measured, 0.25)
+}
+
 func TestFencedTenantDoesNothing(t *testing.T) {
 	m := withLeases(t, 3)
 	_, sequences := pendingOf(t, m.from, "acme")

@@ -28,11 +28,6 @@ const (
 	maxFence = 10 * time.Second
 	// cancelLook is how often a copy looks whether it has been canceled.
 	cancelLook = time.Second
-	// A copy needs leastSpace on the target's disks. As it grows, it needs up to mostSpace, for what their logs and memories
-	// hold before it shows. After a wait of settleTime, all of it does.
-	leastSpace = 24 << 20
-	mostSpace  = 192 << 20
-	settleTime = 45 * time.Second
 )
 
 var errCanceled = errors.New("the move was canceled, or another node has taken it over")
@@ -121,7 +116,6 @@ type move struct {
 	shard  *shard.Shard
 	tenant directory.Tenant // as the directory last had it
 	fenced time.Time        // zero: not by this node
-	sent   uint64           // bytes, which may not show on the target's disks yet
 	loads  bool             // the target has all records, and loads them in a bounded number of empty pages
 	copied bool             // the target has everything
 	serves bool             // the group in which the tenant goes on has been told
@@ -138,6 +132,9 @@ func (m *move) attempt(ctx context.Context, id core.TenantID, source uint32) err
 	resumable := m.shard.Format() >= license.OpResume.Since
 	switch now := m.tenant.Move; {
 	case now.Stage == directory.MoveWaiting:
+		if fits, err := m.awaitSpace(ctx); !fits {
+			return err
+		}
 		if err := m.advance(ctx, false); err != nil {
 			return err
 		}
@@ -201,8 +198,8 @@ func (m *move) copy(ctx context.Context, resume bool) error {
 	rounds, pages, looked := 0, 0, time.Now()
 	for ; !m.copied; ask.Number, ask.From = ask.Number+1, nil {
 		number := ask.Number % license.PagesOfASender
-		if err := m.awaitSpace(ctx); err != nil {
-			return err
+		if m.fenced.IsZero() && !m.hasSpace(leastSpace) {
+			return errNoSpace
 		}
 		next, _, err := shard.ReadGroup(ctx, s, from, license.QueryPage, &ask, shard.ReadOptions{Linearizable: true})
 		if err != nil {
@@ -211,7 +208,6 @@ func (m *move) copy(ctx context.Context, resume bool) error {
 		if err := m.send(ctx, &next.Page); err != nil {
 			return fmt.Errorf("send page %d to group %d: %w", number, t.Move.To, err)
 		}
-		m.sent += uint64(next.Page.Msgsize())
 		m.copied, m.loads = next.Page.Last, !m.fenced.IsZero() && next.CaughtUp
 		switch pages++; {
 		case !next.CaughtUp && len(next.Page.Records) == 0:
@@ -230,31 +226,6 @@ func (m *move) copy(ctx context.Context, resume bool) error {
 				return err
 			}
 			looked = time.Now()
-		}
-	}
-	return nil
-}
-
-// awaitSpace waits until the target's disks can take another page. A fenced tenant doesn't wait.
-func (m *move) awaitSpace(ctx context.Context) error {
-	t, began := &m.tenant, time.Now()
-	for m.fenced.IsZero() && !m.shard.HasSpace(cluster.GroupID(t.Move.To), "receiving tenant "+string(t.ID), min(leastSpace+m.sent, mostSpace)) {
-		if time.Since(began) > settleTime {
-			m.sent = 0
-		}
-		if !m.shard.Leads(cluster.GroupID(t.Move.From)) {
-			return cluster.ErrNoLeader
-		}
-		if _, err := shard.ReadPlaced(ctx, m.shard, t, license.QueryVerify, &license.VerifyAudit{HeadOnly: true}); shard.IsRefusal(err) {
-			return nil // an earlier leader has fenced it
-		}
-		if err := m.inVain(ctx); err != nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(cancelLook):
 		}
 	}
 	return nil

@@ -207,6 +207,7 @@ func scriptMove(s *shardtest.Script, caughtUp func(page uint64) bool) (*director
 		c.DataKey = c.DataKey[:min(6, len(c.DataKey))] // its format and owner
 		return ok
 	})
+	shardtest.Query(s, license.QueryStored, nil)
 	shardtest.Command(s, license.OpReceive, nil)
 	shardtest.Command(s, license.OpSettle, nil)
 	return t, told

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
@@ -46,6 +47,8 @@ type Script struct {
 	Reply cluster.Reply
 	// Before, if set, may hold up an answer or fail in its place. Several calls may run at a time.
 	Before func(group cluster.GroupID, atLeader bool) error
+	// Free, if set before Join, is the free space that the node sees above its reserve.
+	Free *atomic.Uint64
 	// Node and its data folder are set by Join.
 	Node *cluster.Node
 	Dir  string
@@ -153,10 +156,14 @@ func (s *Script) Join() *Script {
 	require.NoError(s.t, err)
 	logKey, err := keys.LogKey(dir)
 	require.NoError(s.t, err)
+	tuning, reserve := cluster.Tuning{SegmentBytes: SegmentBytes}, uint64(0)
+	if s.Free != nil {
+		tuning.FS, reserve = sizedDisk{vfs.Default, s.Free}, core.MinFreeDisk
+	}
 	node, err := cluster.Start(cluster.Config{
 		LogKey: logKey, Format: uint8(fsm.LatestFormat), NodeID: "n0", DataDir: dir, RaftAddr: freeAddr(s.t), GossipAddr: freeAddr(s.t),
 		BootstrapExpect: 1, Groups: 2, Replicas: 3, Region: "eu-central", Logger: slog.New(slog.DiscardHandler),
-		Tuning:     cluster.Tuning{SegmentBytes: SegmentBytes},
+		Tuning: tuning, MinFreeDisk: reserve,
 		Fatal:      func(err error) { s.t.Errorf("node n0: %v", err) },
 		NewMachine: func(cluster.GroupID, string) (cluster.Machine, error) { return &idle{}, nil },
 	})
@@ -171,6 +178,16 @@ func (s *Script) Join() *Script {
 	s.Dir = dir
 	s.Logged()
 	return s
+}
+
+// sizedDisk is a real disk that reports Script.Free.
+type sizedDisk struct {
+	vfs.FS
+	free *atomic.Uint64
+}
+
+func (d sizedDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{AvailBytes: core.MinFreeDisk + d.free.Load()}, nil
 }
 
 // idle is a machine without a state, and so without commands or queries. Its snapshots are empty.

@@ -1,0 +1,63 @@
+package platform
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// An attempt to move a tenant begins when all of it fits on the target's disks. If others take that space meanwhile, the attempt fails,
+// and the target deletes the partial copy.
+
+const (
+	// leastSpace stays free above the reserve during a copy.
+	leastSpace = 24 << 20
+	// The target's logs hold pages for a while, uncompressed: about logShare times the tenant's size, and at most mostLogs.
+	logShare = 4
+	mostLogs = 192 << 20
+)
+
+var errNoSpace = errors.New("the target has run out of disk space")
+
+func (m *move) hasSpace(bytes uint64) bool {
+	return m.shard.HasSpace(cluster.GroupID(m.tenant.Move.To), "receiving tenant "+string(m.tenant.ID), bytes)
+}
+
+// awaitSpace waits until the tenant fits, or the move is no longer this node's to begin.
+func (m *move) awaitSpace(ctx context.Context) (fits bool, err error) {
+	size, err := m.measure(ctx)
+	if err != nil {
+		return false, fmt.Errorf("measure the tenant: %w", err)
+	}
+	for !m.hasSpace(size + min(logShare*size, mostLogs) + leastSpace) {
+		select {
+		case <-ctx.Done():
+			return false, ctx.Err()
+		case <-time.After(cancelLook):
+		}
+		now, _, err := Life(ctx, m.shard, m.tenant.ID)
+		if wish := now.Tenant.Move; err != nil || wish == nil || *wish != *m.tenant.Move || !m.shard.Leads(cluster.GroupID(wish.From)) {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// measure returns the tenant's size on disk, or 0 in a format that can't tell.
+func (m *move) measure(ctx context.Context) (size uint64, err error) {
+	if m.shard.Format() < license.QueryStored.Since {
+		return 0, nil
+	}
+	var ask license.GetStored
+	for {
+		stretch, err := shard.ReadPlaced(ctx, m.shard, &m.tenant, license.QueryStored, &ask)
+		if size, ask.From = size+stretch.Bytes, stretch.Next; err != nil || len(ask.From) == 0 {
+			return size, err
+		}
+	}
+}
