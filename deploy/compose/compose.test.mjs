@@ -95,7 +95,10 @@ test('three nodes grant a seat, and keep it through a backup and a restore', asy
   makeKeys()
   // No DNS knows the services' names here, so the certificates get their addresses too. A renewal keeps them.
   for (const [name, ip] of Object.entries(ips)) run(CLOUDLICENSES_BIN, ['cert', 'create-node', '--cert-dir=keys', `--node-id=${name}`, `--host=${ip}`])
+  const rotated = 'ab'.repeat(32)
+  for (const name of Object.keys(ips)) fs.writeFileSync(`${dir}/keys/${name}/join.token`, rotated)
   makeKeys()
+  assert.equal(fs.readFileSync(`${dir}/keys/n1/join.token`, 'utf8'), rotated)
   assert.equal(fs.statSync(`${dir}/keys`).mode & 0o777, 0o700)
 
   const services = render(settings)
@@ -122,8 +125,11 @@ test('three nodes grant a seat, and keep it through a backup and a restore', asy
   const { lease_id } = await post('n2', 'checkout', { product_id: 'cad', user: 'ann', ttl_seconds: 3600 })
 
   const { token } = JSON.parse(operate('cluster token create nightly --scope backup --output json'))
-  const { backup, restore } = render({ ...settings, BACKUP_TOKEN: token }, '--profile=jobs')
+  const { backup, verify, restore } = render({ ...settings, BACKUP_TOKEN: token }, '--profile=jobs')
   run(CLOUDLICENSES_BIN, ...localize(backup))
+  run(CLOUDLICENSES_BIN, ...localize(verify))
+  const mistyped = render({ ...settings, BACKUP_NAME: '20200101T000000.000Z' }, '--profile=jobs')
+  assert.throws(() => run(CLOUDLICENSES_BIN, ...localize(mistyped.verify)), { stderr: /20200101T000000/ })
   await down()
   fs.rmSync(`${dir}/volumes`, { recursive: true })
   run(CLOUDLICENSES_BIN, ...localize(restore))

@@ -55,7 +55,7 @@ services:
     ports: ["${ADDRESS:-127.0.0.1}:8445:8443", "127.0.0.1:8083:8081"]
     volumes: ["n3:/var/lib/cloudlicenses", "./keys/n3:/etc/cloudlicenses:ro"]
 
-  # These two start only with `docker compose run`.
+  # These start only with `docker compose run`.
   backup:
     <<: *container
     profiles: [jobs]
@@ -65,6 +65,13 @@ services:
     environment:
       CLOUDLICENSES_ADMIN_TOKEN: ${BACKUP_TOKEN:-}
     volumes: ["${BACKUPS:-./backups}:/var/backups/cloudlicenses", "./keys/n1/ca.crt:/etc/cloudlicenses/ca.crt:ro"]
+
+  verify:
+    <<: *container
+    profiles: [jobs]
+    network_mode: none
+    command: cluster backup verify /var/backups/cloudlicenses --backup=${BACKUP_NAME:-} --kek-file=/etc/cloudlicenses/kek.key
+    volumes: ["${BACKUPS:-./backups}:/var/backups/cloudlicenses:ro", "./keys/n1:/etc/cloudlicenses:ro"]
 
   restore:
     <<: *container

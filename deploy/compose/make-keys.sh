@@ -16,7 +16,9 @@ chmod 700 "$keys"
 [[ -e $keys/join.token ]] || od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$keys/join.token"
 for node in n1 n2 n3; do
   "$program" cert create-node --cert-dir "$keys" --node-id "$node" --domain "$1" --host "$node" --host localhost >/dev/null
-  cp "$keys"/{gossip.key,kek.key,join.token} "$keys/$node"
+  for file in gossip.key kek.key join.token; do # a node's copy may have been rotated since
+    [[ -e $keys/$node/$file ]] || cp "$keys/$file" "$keys/$node"
+  done
   # The container's user must read its folder. On the host, the mode of the folder above keeps others out.
   chmod -R a+rX "$keys/$node"
 done
