@@ -79,7 +79,12 @@ func MoveTenants(ctx context.Context, s *shard.Shard) {
 		}
 		bySource := make(map[uint32][]directory.Tenant)
 		for _, t := range placement.Moving {
-			bySource[t.Move.From] = append(bySource[t.Move.From], t)
+			if t.Status != core.TenantDeleting || t.Move.Stage != directory.MoveWaiting {
+				bySource[t.Move.From] = append(bySource[t.Move.From], t)
+			} else if s.Leads(cluster.GroupID(t.Move.From)) { // a move may wait for long, and the deletion would wait for it
+				_, _, failed := shard.DoDirectory(ctx, s, directory.OpMoveTenant, &directory.MoveTenant{ID: t.ID, Cancel: true})
+				err = errors.Join(err, failed)
+			}
 		}
 		for source, tenants := range bySource {
 			if _, taken := busy.LoadOrStore(source, true); !taken {
@@ -89,7 +94,7 @@ func MoveTenants(ctx context.Context, s *shard.Shard) {
 				})
 			}
 		}
-		return nil
+		return err
 	})
 }
 
@@ -116,6 +121,7 @@ type move struct {
 	shard  *shard.Shard
 	tenant directory.Tenant // as the directory last had it
 	fenced time.Time        // zero: not by this node
+	size   uint64           // of the tenant on disk; mostUnseen until it is measured
 	loads  bool             // the target has all records, and loads them in a bounded number of empty pages
 	copied bool             // the target has everything
 	serves bool             // the group in which the tenant goes on has been told
@@ -127,7 +133,7 @@ func (m *move) attempt(ctx context.Context, id core.TenantID, source uint32) err
 	if err != nil || now.Tenant.Move == nil || now.Tenant.Move.From != source {
 		return err
 	}
-	m.tenant = now.Tenant
+	m.tenant, m.size = now.Tenant, mostUnseen
 	var failure error
 	resumable := m.shard.Format() >= license.OpResume.Since
 	switch now := m.tenant.Move; {
@@ -198,7 +204,7 @@ func (m *move) copy(ctx context.Context, resume bool) error {
 	rounds, pages, looked := 0, 0, time.Now()
 	for ; !m.copied; ask.Number, ask.From = ask.Number+1, nil {
 		number := ask.Number % license.PagesOfASender
-		if m.fenced.IsZero() && !m.hasSpace(leastSpace) {
+		if m.fenced.IsZero() && !m.hasSpace(0) {
 			return errNoSpace
 		}
 		next, _, err := shard.ReadGroup(ctx, s, from, license.QueryPage, &ask, shard.ReadOptions{Linearizable: true})

@@ -15,26 +15,30 @@ import (
 // and the target deletes the partial copy.
 
 const (
-	// leastSpace stays free above the reserve during a copy.
+	// During a copy, leastSpace stays free above the reserve, and so does what may not show on the target's disks yet: at most mostUnseen.
 	leastSpace = 24 << 20
+	mostUnseen = 96 << 20
 	// The target's logs hold pages for a while, uncompressed: about logShare times the tenant's size, and at most mostLogs.
 	logShare = 4
-	mostLogs = 192 << 20
+	mostLogs = 128 << 20
 )
 
 var errNoSpace = errors.New("the target has run out of disk space")
 
+// hasSpace reports whether the target has so many bytes beyond what stays free.
 func (m *move) hasSpace(bytes uint64) bool {
+	bytes += leastSpace + min(m.size, mostUnseen)
 	return m.shard.HasSpace(cluster.GroupID(m.tenant.Move.To), "receiving tenant "+string(m.tenant.ID), bytes)
 }
 
 // awaitSpace waits until the tenant fits, or the move is no longer this node's to begin.
 func (m *move) awaitSpace(ctx context.Context) (fits bool, err error) {
-	size, err := m.measure(ctx)
-	if err != nil {
-		return false, fmt.Errorf("measure the tenant: %w", err)
+	if m.shard.Format() >= license.QueryStored.Since {
+		if m.size, err = m.measure(ctx); err != nil {
+			return false, fmt.Errorf("measure the tenant: %w", err)
+		}
 	}
-	for !m.hasSpace(size + min(logShare*size, mostLogs) + leastSpace) {
+	for !m.hasSpace(m.size + min(logShare*m.size, mostLogs)) {
 		select {
 		case <-ctx.Done():
 			return false, ctx.Err()
@@ -48,11 +52,8 @@ func (m *move) awaitSpace(ctx context.Context) (fits bool, err error) {
 	return true, nil
 }
 
-// measure returns the tenant's size on disk, or 0 in a format that can't tell.
+// measure returns the tenant's size on disk.
 func (m *move) measure(ctx context.Context) (size uint64, err error) {
-	if m.shard.Format() < license.QueryStored.Since {
-		return 0, nil
-	}
 	var ask license.GetStored
 	for {
 		stretch, err := shard.ReadPlaced(ctx, m.shard, &m.tenant, license.QueryStored, &ask)

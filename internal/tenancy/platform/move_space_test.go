@@ -1,19 +1,21 @@
 package platform
 
 import (
+	"context"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
-// largeMove is scriptMove for a tenant of 808 MiB, which needs 1 GiB of free space.
+// largeMove is scriptMove for a tenant of 776 MiB, which needs 1 GiB of free space.
 func largeMove(t *testing.T, free uint64) (*shardtest.Script, *directory.Tenant) {
 	t.Parallel()
 	s := shardtest.NewScript(t)
@@ -24,7 +26,7 @@ func largeMove(t *testing.T, free uint64) (*shardtest.Script, *directory.Tenant)
 		if q.From == nil {
 			return license.Stored{Bytes: 400 << 20, Next: []byte("A")}
 		}
-		return license.Stored{Bytes: 408 << 20}
+		return license.Stored{Bytes: 376 << 20}
 	})
 	s.Commands()
 	return s, tenant
@@ -57,11 +59,27 @@ func TestMoveThatWaitsCanBeCanceled(t *testing.T) {
 func TestMoveThatRunsOutOfSpaceDeletesItsCopy(t *testing.T) {
 	s, tenant := largeMove(t, 1<<30)
 	shardtest.Command(s, license.OpReceive, func(core.TenantID, *license.Page) (ok license.Ack) {
-		s.Free.Store(leastSpace - 1)
-		require.Eventually(t, func() bool { return !s.Node.HasSpace(2, "looking", leastSpace) }, time.Minute, time.Millisecond)
+		s.Free.Store(120<<20 - 1)
+		require.Eventually(t, func() bool { return !s.Node.HasSpace(2, "looking", 120<<20) }, time.Minute, time.Millisecond)
 		return ok
 	})
 	require.ErrorIs(t, attemptMove(t.Context(), s.Shard, "acme", 1), errNoSpace)
 	require.EqualValues(t, 1, tenant.Group)
 	require.Contains(t, s.Commands(), shardtest.Sent{Group: 2, Payload: &license.Settle{Attempt: license.Attempt{TenantID: "acme", Epoch: 2}}})
+}
+
+func TestDeletionCancelsAMoveThatWaits(t *testing.T) {
+	s, tenant := largeMove(t, 0)
+	tenant.Status = core.TenantDeleting
+	ctx, end := context.WithTimeout(t.Context(), time.Minute)
+	defer end()
+	shardtest.DirectoryQuery(s, directory.QueryPlacement, func(*fsm.Nothing) directory.Placement {
+		return directory.Placement{Moving: []directory.Tenant{*tenant}}
+	})
+	shardtest.DirectoryCommand(s, directory.OpMoveTenant, func(*directory.MoveTenant) (ok directory.TenantResult) {
+		end()
+		return ok
+	})
+	MoveTenants(ctx, s.Shard)
+	require.Contains(t, s.Commands(), &directory.MoveTenant{ID: "acme", Cancel: true})
 }
