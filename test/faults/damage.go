@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,7 +41,11 @@ func (n *nemesis) flipBit(ctx context.Context, stopped bool) (strike, error) {
 	err = await(ctx, "a status that names the damage", noticedWithin, func() error {
 		sleep(ctx, 200*time.Millisecond)
 		_, gone := os.Stat(table) // a compaction may have had its blocks in memory
-		if s.Effective = len(n.rig.damaged(ctx, asked)) > 0; s.Effective || gone != nil {
+		damaged, err := n.rig.damaged(ctx, asked)
+		if err != nil {
+			return err
+		}
+		if s.Effective = len(damaged) > 0; s.Effective || gone != nil {
 			return nil
 		}
 		return errors.New("no replica is said to be damaged")
@@ -76,8 +81,8 @@ func (n *nemesis) flipInTable(p *process) (string, error) {
 }
 
 // damaged returns the roles of damaged replicas by their nodes.
-func (r *rig) damaged(ctx context.Context, asked *process) map[string]string {
-	view, _ := r.op.at(asked.admin).Cluster(ctx)
+func (r *rig) damaged(ctx context.Context, asked *process) (map[string]string, error) {
+	view, err := r.op.at(asked.admin).Cluster(ctx)
 	roles := map[string]string{}
 	for _, g := range view.Groups {
 		for _, replica := range g.Replicas {
@@ -86,14 +91,14 @@ func (r *rig) damaged(ctx context.Context, asked *process) map[string]string {
 			}
 		}
 	}
-	return roles
+	return roles, err
 }
 
 // mend checks that a damaged node gives up leading and spoils neither a backup nor another node, and rebuilds it.
 func (n *nemesis) mend(ctx context.Context, p, asked *process) error {
 	err := await(ctx, "healthy leaders", readyWithin, func() error {
-		if n.rig.damaged(ctx, asked)[p.id] == "leader" {
-			return errors.New("the damaged replica leads")
+		if roles, err := n.rig.damaged(ctx, asked); err != nil || roles[p.id] == "leader" {
+			return cmp.Or(err, errors.New("the damaged replica leads"))
 		}
 		_, err := n.rig.leaders(ctx)
 		return err
@@ -104,7 +109,11 @@ func (n *nemesis) mend(ctx context.Context, p, asked *process) error {
 	if err == nil {
 		_, err = n.rig.operate(asked, "cluster", "rebuild", p.id, "--wait", (2 * readyWithin).String())
 	}
-	if left := n.rig.damaged(ctx, asked); err == nil && len(left) > 0 {
+	if err != nil {
+		return err
+	}
+	left, err := n.rig.damaged(ctx, asked)
+	if len(left) > 0 {
 		return fmt.Errorf("damaged after the rebuild: %v", left)
 	}
 	return err

@@ -183,7 +183,7 @@ func (r *rig) run(args ...string) ([]byte, error) {
 	var out, complaint bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	if err := cmd.Run(); err != nil {
-		return nil, fmt.Errorf("%s: %w: %.500s", strings.Join(args, " "), err, complaint.String())
+		return out.Bytes(), fmt.Errorf("%s: %w: %.500s", strings.Join(args, " "), err, complaint.String())
 	}
 	return out.Bytes(), nil
 }

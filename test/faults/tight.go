@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"strconv"
 	"strings"
@@ -25,6 +26,7 @@ const (
 	// The history of the large tenant doesn't fit on the disks twice.
 	largeBatches, smallBatches = 2000, 100
 	rewrittenWithin            = 5 * time.Minute
+	longestGap                 = 15 * time.Second
 	erasedPerson               = "leaver"
 )
 
@@ -67,9 +69,15 @@ func (n *nemesis) tightDisks(ctx context.Context) (s strike, err error) {
 	for _, step := range []struct {
 		name string
 		run  func(context.Context) error
-	}{{"erasure", c.erase}, {"new data key", c.rekey}, {"move", c.move}, {"replaced node", c.replace}, {"restore", c.restore}} {
+	}{
+		{"erasure", c.erase}, {"new data key", c.rekey}, {"move", c.move},
+		{"move that waits", c.moveTooMuch}, {"replaced node", c.replace}, {"restore", c.restore},
+	} {
 		began := time.Now()
-		least, err := c.watching(ctx, step.run)
+		least, gap, err := c.watching(ctx, step.run)
+		if gap > longestGap && step.name != "restore" { // which stops all nodes
+			err = errors.Join(fmt.Errorf("the neighbor got no seat for %s", gap), err)
+		}
 		if s.Detail += fmt.Sprintf(" · %d in %s (%.0f s)", least>>20, step.name, time.Since(began).Seconds()); err != nil {
 			return s, fmt.Errorf("%s: %w", step.name, err)
 		}
@@ -156,15 +164,21 @@ func (c *tightCluster) leastFree() uint64 {
 }
 
 // watching runs a step while the neighbor checks out, and ends it if the neighbor is refused for lack of space.
-func (c *tightCluster) watching(ctx context.Context, step func(context.Context) error) (least uint64, err error) {
+// It returns the least free space, and the longest time without a grant.
+func (c *tightCluster) watching(ctx context.Context, step func(context.Context) error) (least uint64, gap time.Duration, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	var refused error
 	least = c.leastFree()
 	watcher.Go(func() {
 		checkout := (&operation{pool: c.neighbor.pools[0], req: request{Kind: opCheckout, User: "neighbor", Count: 1}}).attempt()
-		for ; ctx.Err() == nil; sleep(ctx, 100*time.Millisecond) {
-			if least = min(least, c.leastFree()); c.gate.do(0, checkout, attemptTimeout).code == "storage_full" {
+		for granted := time.Now(); ctx.Err() == nil; sleep(ctx, 100*time.Millisecond) {
+			ans := c.gate.do(0, checkout, attemptTimeout)
+			least, gap = min(least, c.leastFree()), max(gap, time.Since(granted))
+			switch {
+			case ans.status == http.StatusCreated:
+				granted = time.Now()
+			case ans.code == "storage_full":
 				refused = errors.New("a neighbor's checkout got storage_full")
 				stop()
 			}
@@ -176,7 +190,7 @@ func (c *tightCluster) watching(ctx context.Context, step func(context.Context) 
 	if least < tightReserve {
 		err = errors.Join(fmt.Errorf("only %d MiB were free", least>>20), err)
 	}
-	return least, errors.Join(refused, err)
+	return least, gap, errors.Join(refused, err)
 }
 
 // erase erases a person while a node is down for a time, so that it has to catch up.
@@ -216,11 +230,29 @@ func (c *tightCluster) rekey(ctx context.Context) error {
 	})
 }
 
+var otherGroup = map[string]string{"1": "2", "2": "1"}
+
 // move also has the source delete history, as retention does.
 func (c *tightCluster) move(context.Context) error {
-	to := map[string]string{"1": "2", "2": "1"}[c.small.group]
-	_, err := c.operate(c.nodes[0], "cluster", "move-tenant", c.small.id, "--to", to, "--wait", rewrittenWithin.String())
+	_, err := c.operate(c.nodes[0], "cluster", "move-tenant", c.small.id, "--to", otherGroup[c.small.group], "--wait", rewrittenWithin.String())
 	return err
+}
+
+// moveTooMuch asks to move the tenant that doesn't fit twice, and cancels that once it waits.
+func (c *tightCluster) moveTooMuch(ctx context.Context) error {
+	if _, err := c.operate(c.nodes[0], "cluster", "move-tenant", c.large.id, "--to", otherGroup[c.large.group], "--wait", "10s"); err == nil {
+		return errors.New("the tenant has moved, although it doesn't fit")
+	}
+	waits := await(ctx, "a status that says what the move waits for", readyWithin, func() error {
+		sleep(ctx, time.Second)
+		status, err := c.operate(c.nodes[0], "cluster", "status")
+		if !bytes.Contains(status, []byte("receiving tenant large")) {
+			return errors.Join(err, fmt.Errorf("%s", status))
+		}
+		return nil
+	})
+	_, err := c.operate(c.nodes[0], "cluster", "move-tenant", c.large.id, "--cancel")
+	return errors.Join(waits, err)
 }
 
 const emptyFolder = `find "$FOLDER" -mindepth 1 -delete`
