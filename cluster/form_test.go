@@ -161,10 +161,10 @@ func TestWhatANodeSaysAboutItself(t *testing.T) {
 		n.lookAtSpace()
 		delegate := (*gossipDelegate)(n.Node)
 		said := delegate.NodeMeta(maxMetaBytes)
-		require.JSONEq(t, fmt.Sprintf(`{"r":"n1","h":"http://n1","a":"admin","g":"eu","z":"a","v":"v1","c":"one","b":%d,"e":1,"n":1,"f":true,"l":true,"k":2,"u":1,"o":1,"y":true,"d":true,"s":32}`, born), string(said))
+		require.JSONEq(t, fmt.Sprintf(`{"r":"n1","h":"http://n1","a":"admin","g":"eu","z":"a","v":"v1","c":"one","b":%d,"e":1,"n":1,"f":true,"l":true,"k":2,"u":1,"o":1,"y":true,"d":true,"s":1}`, born), string(said))
 		require.Equal(t, said, delegate.NodeMeta(len(said)))
 		short := delegate.NodeMeta(len(said) - 1)
-		require.Len(t, short, len(said)-len(`,"s":32`))
+		require.Len(t, short, len(said)-len(`,"s":1`))
 		require.Nil(t, delegate.NodeMeta(len(short)-1))
 		require.NoError(t, n.Place(Placement{Revision: 1, Folders: map[string]Folder{"n1": {Leaves: true}}}))
 		require.Equal(t, []Member{{

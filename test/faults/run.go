@@ -180,7 +180,7 @@ func (f *faultRun) close() {
 
 // storm is the main part: clients, faults and expiry watchers at once.
 func (f *faultRun) storm(parent context.Context) error {
-	hard, cancel := context.WithTimeout(parent, f.opt.duration+4*time.Minute)
+	hard, cancel := context.WithTimeout(parent, f.opt.duration+3*rewrittenWithin) // the last fault may be tightKind
 	defer cancel()
 	ctx, stop := context.WithTimeout(hard, f.opt.duration)
 	defer stop()
