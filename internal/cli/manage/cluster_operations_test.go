@@ -179,7 +179,7 @@ func TestGroupsAreListed(t *testing.T) {
 1|eu|n1 n2|7
 2|eu|n1|0
 Group 1 has replicas outside eu: n2.
-acme waits for the leader of group 1 to copy it to group 2.
+acme waits for the leader of group 1 to copy it to group 2; if that lasts, see 'cluster status'.
 acme is being copied from group 1 to group 2 (attempt 3).
 acme is still in group 1: attempt 3 to copy it to group 2 failed.
 acme stays in group 1; group 2 has yet to delete its copy.
@@ -398,7 +398,7 @@ func TestRecoverNeedsAWholeNode(t *testing.T) {
 	left := &cluster.StoppedNode{NodeID: "n1", ClusterID: "c", Groups: []cluster.StoppedGroup{{ID: 0, Index: 7, At: time.Unix(0, 0).In(time.FixedZone("", 3600))}, {ID: 1, Index: 9}}}
 	require.NoError(t, recoverCluster(&out, left, ""))
 	require.Equal(t, "Node n1 of cluster c has:\n\nGROUP|LAST ENTRY|LAST CHANGE\n0|7|1970-01-01T00:00:00Z\n1|9|-\n\n"+
-		"What other nodes had beyond that is lost. Nothing has changed yet. To go on, add\n--confirm c\n", clitest.Columns(out.String()))
+		"Stop every other node first: it could still grant seats.\nWhat other nodes had beyond that is lost. Nothing has changed yet. To go on, add\n--confirm c\n", clitest.Columns(out.String()))
 }
 
 func TestOutboxStatus(t *testing.T) {

@@ -28,7 +28,7 @@ func progress(p mgmt.TenantPlace) string {
 	case m.Attempts > 0:
 		return fmt.Sprintf("%s is still in group %d: attempt %d to copy it to group %d failed", p.TenantID, m.From, m.Attempts, m.To)
 	}
-	return fmt.Sprintf("%s waits for the leader of group %d to copy it to group %d", p.TenantID, m.From, m.To)
+	return fmt.Sprintf("%s waits for the leader of group %d to copy it to group %d; if that lasts, see 'cluster status'", p.TenantID, m.From, m.To)
 }
 
 func newClusterGroupsCommand() *cobra.Command {

@@ -23,9 +23,10 @@ func newClusterRecoverCommand() *cobra.Command {
 		Use:   "recover",
 		Short: "Make a new cluster of a node that is left",
 		Long: `For when the data of most nodes is lost for good, so that the cluster has no
-majority and waits for ever. Stop the node that is left, and run this on its
-machine. It shows how far the node's state goes, and changes nothing without
---confirm. If several nodes are left, use the one whose state goes furthest.
+majority and waits for ever. Stop every node, including damaged ones, and run this
+on the machine of the one that is left. It shows how far the node's state goes,
+and changes nothing without --confirm. If several nodes are left, use the one
+whose state goes furthest.
 
 With --confirm, the node becomes a new cluster with the same tenants, licenses,
 leases, keys and tokens. Start it, and then the others with empty data folders:
@@ -78,7 +79,8 @@ func recoverCluster(w io.Writer, left *cluster.StoppedNode, confirm string) erro
 		return fmt.Errorf("it has nothing of group %v of the cluster, so no cluster can be made of it", left.Missing)
 	}
 	if confirm == "" {
-		_, err := fmt.Fprintf(w, "\nWhat other nodes had beyond that is lost. Nothing has changed yet. To go on, add\n--confirm %s\n", left.ClusterID)
+		_, err := fmt.Fprintf(w, "\nStop every other node first: it could still grant seats.\n"+
+			"What other nodes had beyond that is lost. Nothing has changed yet. To go on, add\n--confirm %s\n", left.ClusterID)
 		return err
 	}
 	if confirm != left.ClusterID {
