@@ -369,6 +369,18 @@ func TestLaterPlacements(t *testing.T) {
 	})
 }
 
+// Gossip about a removed node can arrive after its machine has started again.
+func TestEmptyFolderIsNotTakenForTheRemovedOne(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n := s.open("n1")
+		n.isVoid("0")
+		require.NoError(t, n.ended())
+		n.placed = &placement{}
+		n.isVoid("0")
+		require.ErrorIs(t, n.ended(), ErrRemoved)
+	})
+}
+
 func TestWhichFoldersAreVoid(t *testing.T) {
 	p := placement{Folders: map[string]Folder{"replaced": {Incarnation: 2}, "removed": {Incarnation: 2, Gone: true}}}
 	for node, want := range map[string][]bool{"replaced": {true, false, false}, "removed": {true, true, false}, "other": {false, false, false}} {

@@ -188,11 +188,12 @@ func (n *Node) refuseVoid(id string, m *meta) bool {
 	return true
 }
 
-// isVoid ends this node if its folder is the one that another node calls void.
+// isVoid ends this node if its folder is the one that another node calls void. A folder that hasn't joined is never meant,
+// although it has no incarnation yet, like the first one that it replaces.
 func (n *Node) isVoid(incarnation string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if incarnation == strconv.FormatUint(uint64(n.identity.Incarnation), 10) {
+	if n.placed != nil && incarnation == strconv.FormatUint(uint64(n.identity.Incarnation), 10) {
 		n.fail(errVoid(n.cfg.NodeID, n.cfg.DataDir))
 	}
 }
