@@ -258,7 +258,11 @@ func (c *tightCluster) moveTooMuch(ctx context.Context) error {
 const emptyFolder = `find "$FOLDER" -mindepth 1 -delete`
 
 func (c *tightCluster) replace(ctx context.Context) error {
-	return errors.Join(c.nodes[1].kill(), c.disks[1].run(emptyFolder), c.nodes[1].start(), c.awaitHealthy(ctx))
+	if err := errors.Join(c.nodes[1].kill(), c.disks[1].run(emptyFolder), c.nodes[1].start()); err != nil {
+		return err
+	}
+	// If the leader still has its whole log, the node replays the erasure, at the pace of a tight disk.
+	return await(ctx, "the new replicas", rewrittenWithin, func() error { return c.awaitHealthy(ctx) })
 }
 
 // restore replaces the cluster with its backup.
