@@ -111,6 +111,9 @@ func (o *office) lasts(leaders map[GroupID]string) time.Duration {
 	return time.Since(o.since)
 }
 
+// mostBehind is how many entries a replica may have left to apply if it is only to share the work. As a leader it answers nothing before that.
+const mostBehind = 16
+
 // spreadLeaders hands a group over to a node that leads at least two fewer than this one.
 func (n *Node) spreadLeaders() {
 	leaders, leads := map[GroupID]string{}, map[string]int{}
@@ -129,7 +132,7 @@ func (n *Node) spreadLeaders() {
 			m := &n.members[id].meta
 			return leads[id] < leads[n.cfg.NodeID]-1 && m.Ready && !m.Low && !m.Drained && n.guard.right(id)
 		})
-		if to == nil {
+		if to == nil || !g.caughtUp(n.ctx, string(to.ID), excess(g.apply.applied.Load(), mostBehind)) {
 			continue
 		}
 		if err := g.handOver(to, "it leads fewer groups"); err != nil {
