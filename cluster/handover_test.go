@@ -163,7 +163,17 @@ func TestWorkIsSpreadOnlyToNodesThatAreFit(t *testing.T) {
 		n1.members["n2"].meta.Low, n1.members["n2"].meta.Ready = false, false
 		n1.mu.Unlock()
 		stays("not ready")
+		for _, id := range []GroupID{1, 2} {
+			n2.journal(id).slow.Store(true)
+			defer n2.journal(id).slow.Store(false) // or the node could not stop after a failure
+			for range 60 {
+				require.NoError(t, failureOf(n1.Propose(t.Context(), id, []byte("a"))))
+			}
+		}
 		n2.free.Store(1000)
+		stays("it has much left to apply")
+		n2.journal(1).slow.Store(false)
+		n2.journal(2).slow.Store(false)
 		s.until("n2 leads one", func() bool { return n2.Leads(1) || n2.Leads(2) })
 		terms++
 		stays("a difference of one is none")

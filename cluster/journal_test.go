@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // journal is a machine that lists its commands. Each is its own result, and "stranger" is refused.
@@ -23,6 +24,7 @@ type journal struct {
 	leader            atomic.Value // the node that last asked for the command that opens a term
 	admitAt, lookedAt atomic.Int64 // the times that Admit and Due were last given
 
+	slow   atomic.Bool // each entry takes 100 ms
 	closes atomic.Int32
 	purges atomic.Int32
 	offers atomic.Int32 // of what is due; they end at 1000, since a leader that spins would stop the clock
@@ -36,6 +38,9 @@ type journalState struct {
 }
 
 func (j *journal) Apply(e Entry) ([][]byte, error) {
+	if j.slow.Load() {
+		time.Sleep(100 * time.Millisecond)
+	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.state.Applied, j.state.Stamp = e.Index, e.StampMillis
