@@ -371,6 +371,7 @@ func TestInterruptedMovesComeFirst(t *testing.T) {
 		tried = append(tried, q.ID)
 		return directory.LifeResult{Tenant: tenants[q.ID]}
 	})
+	shardtest.Query(s, license.QueryStored, nil)
 	shardtest.Command(s, license.OpSettle, nil)
 	shardtest.Command(s, license.OpExpect, func(core.TenantID, *license.Expect) license.Ack { return license.Ack{Code: core.AlreadyExists} })
 	shardtest.DirectoryCommand(s, directory.OpAdvanceMove, func(*directory.AdvanceMove) directory.TenantResult {
