@@ -119,7 +119,9 @@ func TestVendorsAreAccepted(t *testing.T) {
 		})
 	}
 	require.NoError(t, many.Wait())
-	vendor, _, err = SetVendor(ctx, s, "busy", "", core.TenantSuspended, nil)
+	patient, cancel := context.WithTimeout(ctx, 2*time.Minute) // with the race detector, this can outlast a request's own deadline
+	defer cancel()
+	vendor, _, err = SetVendor(patient, s, "busy", "", core.TenantSuspended, nil)
 	require.NoError(t, err, "although it ends more offers than one command does")
 	require.Equal(t, core.TenantSuspended, vendor.Status)
 
