@@ -21,12 +21,13 @@ func (t cappedTransport) continueAtItsEnd(id raft.ServerID, target raft.ServerAd
 	return err == nil && answer.Success, err
 }
 
-// overtookSnapshot reports whether a follower has compacted its log past a snapshot that it is about to be sent.
+// overtookSnapshot reports whether a follower already has all entries of a snapshot that it is about to be sent.
+// It may then have a newer snapshot of its own, and would refuse this one.
 func (t cappedTransport) overtookSnapshot(id raft.ServerID, target raft.ServerAddress, snapshot *raft.InstallSnapshotRequest) (bool, error) {
 	ask := raft.AppendEntriesRequest{RPCHeader: snapshot.RPCHeader, Term: snapshot.Term, PrevLogEntry: snapshot.LastLogIndex, PrevLogTerm: snapshot.LastLogTerm}
 	var answer raft.AppendEntriesResponse
-	if err := t.NetworkTransport.AppendEntries(id, target, &ask, &answer); err != nil {
-		return false, err
+	if err := t.NetworkTransport.AppendEntries(id, target, &ask, &answer); err != nil || answer.Success {
+		return err == nil, err
 	}
 	return t.continueAtItsEnd(id, target, &ask, &answer)
 }

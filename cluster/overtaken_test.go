@@ -9,7 +9,14 @@ import (
 )
 
 func TestFollowerThatCompactedUnheardCatchesUp(t *testing.T) {
-	for name, leaderCompacts := range map[string]bool{"the leader has its log": false, "the leader has an older snapshot": true} {
+	for name, c := range map[string]struct {
+		leaderCompacts bool
+		keeps          uint64
+	}{
+		"the leader has its log":                       {false, 1},
+		"the leader has an older snapshot":             {true, 1},
+		"the follower still has that snapshot's entry": {true, 6},
+	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T, s *sim) {
 				s.form(3)
@@ -20,13 +27,13 @@ func TestFollowerThatCompactedUnheardCatchesUp(t *testing.T) {
 				for i := range unheard {
 					s.propose(leader, "a")
 					s.pass(time.Millisecond)
-					if leaderCompacts && i == 2 {
+					if c.leaderCompacts && i == 2 {
 						require.NoError(t, leader.group(1).store(0))
 					}
 				}
-				require.NoError(t, follower.group(1).store(1))
+				require.NoError(t, follower.group(1).store(c.keeps))
 				first, _ := follower.group(1).log.FirstIndex()
-				require.Greater(t, first, leader.group(1).raft.LastIndex()-3, "it has compacted what the leader will send again")
+				require.Greater(t, first, leader.group(1).raft.LastIndex()-c.keeps-2, "it has compacted what the leader will send again")
 				follower.cutOff()
 				follower.mute.Store(false)
 				follower.cut.Store(false)
