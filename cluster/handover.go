@@ -85,13 +85,36 @@ func (g *group) unfit() string {
 	return ""
 }
 
-// handOver hands leadership to another replica, unless that is damaged. Until that one leads, this one continues with
-// what it can still do.
-func (g *group) handOver(to *raft.Server, why string) error {
+// mostBehind is how many entries a successor may have left to apply. As a leader it answers nothing before that.
+const mostBehind = 16
+
+// awaitSuccessor returns an error if another replica is damaged, or doesn't soon get to where this one is now.
+func (g *group) awaitSuccessor(node string) error {
 	ctx, cancel := context.WithTimeout(g.node.ctx, statusPatience)
 	defer cancel()
-	if r, _ := g.statusAt(ctx, string(to.ID)); r.Damage != "" && g.node.guard.ok() { // a wrong clock is worse
-		return ErrDamaged
+	want := excess(g.apply.applied.Load(), mostBehind)
+	for {
+		switch r, answers := g.statusAt(ctx, node); {
+		case r.Damage != "":
+			return ErrDamaged
+		case answers && r.Applied >= want && r.Halt == nil:
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return ErrNotCaughtUp
+		case <-time.After(TickInterval):
+		}
+	}
+}
+
+// handOver hands leadership to another replica that can take it. Until that one leads, this one continues with
+// what it can still do.
+func (g *group) handOver(to *raft.Server, why string) error {
+	if g.node.guard.ok() { // with a wrong clock it can do nothing, so any successor is better
+		if err := g.awaitSuccessor(string(to.ID)); err != nil {
+			return err
+		}
 	}
 	g.node.log.Warn("handing leadership over", "group", g.id, "to", to.ID, "why", why)
 	return g.raft.LeadershipTransferToServer(to.ID, to.Address).Error()
@@ -111,9 +134,6 @@ func (o *office) lasts(leaders map[GroupID]string) time.Duration {
 	return time.Since(o.since)
 }
 
-// mostBehind is how many entries a replica may have left to apply if it is only to share the work. As a leader it answers nothing before that.
-const mostBehind = 16
-
 // spreadLeaders hands a group over to a node that leads at least two fewer than this one.
 func (n *Node) spreadLeaders() {
 	leaders, leads := map[GroupID]string{}, map[string]int{}
@@ -132,7 +152,7 @@ func (n *Node) spreadLeaders() {
 			m := &n.members[id].meta
 			return leads[id] < leads[n.cfg.NodeID]-1 && m.Ready && !m.Low && !m.Drained && n.guard.right(id)
 		})
-		if to == nil || !g.caughtUp(n.ctx, string(to.ID), excess(g.apply.applied.Load(), mostBehind)) {
+		if to == nil {
 			continue
 		}
 		if err := g.handOver(to, "it leads fewer groups"); err != nil {

@@ -42,6 +42,26 @@ func TestDrainedNodeLeadsNothing(t *testing.T) {
 	})
 }
 
+func TestDrainWaitsForASuccessorThatHasCaughtUp(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.form(3)
+		leader, others := s.leader(1)
+		for _, n := range others {
+			defer n.journal(1).slowDown()()
+		}
+		for range 100 {
+			s.propose(leader, "a")
+		}
+		term := leader.term(1)
+		leader.Drain(true)
+		s.pass(3 * time.Second)
+		require.True(t, leader.Leads(1), "the others have 7 s of entries left")
+		others[1].journal(1).slow.Store(false)
+		s.until("the one that has caught up leads", func() bool { return others[1].Leads(1) })
+		require.Equal(t, term+1, leader.term(1))
+	})
+}
+
 func TestLeaderWithLittleRoom(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		s.form(3)
@@ -164,8 +184,7 @@ func TestWorkIsSpreadOnlyToNodesThatAreFit(t *testing.T) {
 		n1.mu.Unlock()
 		stays("not ready")
 		for _, id := range []GroupID{1, 2} {
-			n2.journal(id).slow.Store(true)
-			defer n2.journal(id).slow.Store(false) // or the node could not stop after a failure
+			defer n2.journal(id).slowDown()()
 			for range 60 {
 				require.NoError(t, failureOf(n1.Propose(t.Context(), id, []byte("a"))))
 			}
@@ -297,7 +316,7 @@ func TestLeaderDoesNotSpinDuringAHandover(t *testing.T) {
 		leader, others := s.leader(1)
 		others[0].cutOff()
 		s.propose(leader, "a") // which the successor has to get first
-		go func() { _ = leader.group(1).handOver(&raft.Server{ID: raft.ServerID(others[0].name)}, "a test") }()
+		leader.group(1).raft.LeadershipTransferToServer(raft.ServerID(others[0].name), "")
 		s.pass(0)
 		j := leader.journal(1)
 		j.mu.Lock()

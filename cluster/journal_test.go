@@ -116,3 +116,12 @@ func (s journalState) Persist(dir string) error {
 }
 
 func (journalState) Release() {}
+
+// slowDown makes the journal slow. Call undo before its node stops: the virtual clock stands still while that waits for an entry.
+func (j *journal) slowDown() (undo func()) {
+	j.slow.Store(true)
+	return func() {
+		j.slow.Store(false)
+		time.Sleep(time.Second)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -264,7 +265,8 @@ func (g *group) takeFrom(s raft.Server, placed *placement) (done bool, err error
 	case g.id == 0 && !votes && !gone:
 		return false, nil // every node has a replica of the directory
 	case node == g.node.cfg.NodeID:
-		to := g.successor(placed.Revision, func(id string) bool { return slices.Contains(placed.voters(g.id), id) })
+		turn := uint64(time.Now().Unix()) // another one next time, in case this one is damaged or lags
+		to := g.successor(turn, func(id string) bool { return slices.Contains(placed.voters(g.id), id) })
 		if to == nil {
 			return true, ErrNoLeader
 		}
