@@ -17,6 +17,8 @@ const (
 	contractClients = 10
 	// changeEvery is shorter than most leases last, so that they meet changes.
 	changeEvery = 700 * time.Millisecond
+	// longestChange outlasts every fault.
+	longestChange = 5 * time.Minute
 )
 
 // contractWork is the clients of a product whose vendor keeps changing its licenses.
@@ -24,7 +26,8 @@ type contractWork struct {
 	rig            *rig
 	work           *workload
 	tenant, vendor *tenant
-	sold           int // licenses so far
+	sold           int       // licenses so far
+	changed        time.Time // when the tenant last saw a change
 
 	mu       sync.Mutex
 	licensed []licensed // in order of time
@@ -109,14 +112,25 @@ func seatsOf(total int64) map[string]any {
 // amended only once, so a request that arrives late undoes nothing.
 func (c *contractWork) sell(ctx context.Context) {
 	const addOnSeats = 2
+	defer func() {
+		if idle := time.Since(c.changed); idle > longestChange {
+			c.work.found.add(flawNoFault, "no change of a license has reached the tenant in the last %s", idle.Round(time.Second))
+		}
+	}()
+	c.changed = time.Now()
 	for first, then := int64(3), int64(5); ctx.Err() == nil; first, then = then, first {
 		c.atMost(first)
+		// After midnight, fewer seats wait for the end of the month. That round ends early.
+		today, cancel := context.WithDeadline(ctx, time.Now().Truncate(24*time.Hour).Add(24*time.Hour))
 		base := c.generate(ctx, first, false)
 		c.atMost(max(first, then))
-		c.change(ctx, &c.tally.Amendments, base, attempt{method: "PATCH", body: map[string]any{"entitlement": seatsOf(then)}}, then, then)
-		c.atMost(then + addOnSeats)
-		addOn := c.generate(ctx, addOnSeats, true)
-		c.change(ctx, &c.tally.AddOns, addOn, attempt{method: "POST", path: "/revoke"}, 0, then)
+		c.change(today, &c.tally.Amendments, base, attempt{method: "PATCH", body: map[string]any{"entitlement": seatsOf(then)}}, then, then)
+		if today.Err() == nil {
+			c.atMost(then + addOnSeats)
+			addOn := c.generate(ctx, addOnSeats, true)
+			c.change(ctx, &c.tally.AddOns, addOn, attempt{method: "POST", path: "/revoke"}, 0, then)
+		}
+		cancel()
 		c.change(ctx, &c.tally.Successors, base, attempt{method: "POST", path: "/revoke"}, 0, 0)
 	}
 }
@@ -172,6 +186,7 @@ func (c *contractWork) change(ctx context.Context, count *int, id string, a atte
 		ans := c.settle(ctx, attempt{tenant: c.tenant, method: "GET", path: "/api/v1/licenses/" + id + "?consistency=linearizable"})
 		if ans.status == http.StatusOK && json.Unmarshal(ans.body, &seen) == nil && (seen.Status == "revoked" || seats > 0 && seen.Total == seats) {
 			c.atMost(left)
+			c.changed = time.Now()
 			c.locked(func() { *count++ })
 			if left > 0 {
 				sleep(ctx, changeEvery)
