@@ -348,7 +348,12 @@ func (c *chaos) check() {
 	require.LessOrEqual(c.t, int64(len(c.done)), first.Sum, "an acknowledged addition is lost")
 	require.LessOrEqual(c.t, first.Sum, int64(len(c.done)+c.unknown), "an addition took effect that nobody asked for")
 	for _, name := range c.names[1:] {
-		require.Equal(c.t, first, c.state(name, 1), "replica %s differs", name)
+		var other toyState
+		require.Eventually(c.t, func() bool { // each new leader adds an entry
+			first, other = c.state("n1", 1), c.state(name, 1)
+			return first.Applied == other.Applied
+		}, time.Minute, time.Millisecond)
+		require.Equal(c.t, first, other, "replica %s differs", name)
 	}
 }
 
