@@ -27,7 +27,7 @@ func (l ownLog) GetLog(index uint64, out *raft.Log) error {
 		return err
 	}
 	err := l.LogCache.GetLog(index, out)
-	if m := l.log.Installed.Load(); m != nil && m.Index == index && errors.Is(err, raft.ErrLogNotFound) {
+	if m := l.log.Snapshot.Load(); m != nil && m.Index == index && errors.Is(err, raft.ErrLogNotFound) {
 		// A follower whose log continues beyond its snapshot looks only in the log for the
 		// term of the entry before the next one.
 		*out = raft.Log{Index: m.Index, Term: m.Term, Type: noEntry}

@@ -158,6 +158,7 @@ func (g *group) recover() (there bool, err error) {
 // recoverSnapshot brings log and machine up to the newest snapshot if a crash kept them from
 // getting there.
 func (g *group) recoverSnapshot(newest *raft.SnapshotMeta) error {
+	g.log.NoteSnapshot(newest)
 	if err := trimLog(g.log, newest); err != nil {
 		return err
 	}
@@ -204,6 +205,7 @@ func (g *group) startRaft(form []raft.Server) error {
 		g.apply.durable = g.log.Await
 	}
 	g.apply.passed = g.log.Passed
+	g.snaps.taken = g.log.NoteSnapshot
 	g.snaps.installed = func(m *raft.SnapshotMeta) error {
 		last, err := log.LastIndex()
 		if err != nil {
@@ -290,8 +292,8 @@ func (g *group) follow() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	opening := make(chan error, 1)
-	busy := false       // a command of ours is in flight
-	var moved time.Time // when a handover was last attempted
+	busy := false                     // a command of ours is in flight
+	var moved, movedForRoom time.Time // when a handover was last attempted
 	for turn := uint64(0); ; {
 		select {
 		case <-g.stop:
@@ -306,6 +308,9 @@ func (g *group) follow() {
 			}
 			g.metrics.elected()
 		case err := <-opening:
+			if errors.Is(err, ErrNotCaughtUp) || errors.Is(err, errUnfit) {
+				movedForRoom = time.Now().Add(clockPause - roomPause) // no handover began, so the next one is tried soon
+			}
 			if busy = false; err != nil {
 				continue // with the next tick: during a handover Raft refuses every command at once
 			}
@@ -328,8 +333,8 @@ func (g *group) follow() {
 		case !g.isLeader():
 			busy = true
 			go func() { opening <- g.openTerm(ctx) }()
-		case g.node.space.low.Load() && time.Since(moved) > roomPause:
-			moved = time.Now()
+		case g.node.space.low.Load() && time.Since(movedForRoom) > roomPause:
+			movedForRoom = time.Now()
 			if to := g.successor(turn, func(id string) bool { return !g.node.members[id].meta.Low }); to != nil {
 				turn++
 				busy = true

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"sync"
 	"time"
@@ -88,16 +89,18 @@ func (g *group) unfit() string {
 // mostBehind is how many entries a successor may have left to apply. As a leader it answers nothing before that.
 const mostBehind = 16
 
-// awaitSuccessor returns an error if another replica is damaged, or doesn't soon get to where this one is now.
+var errUnfit = errors.New("the successor is damaged or halted")
+
+// awaitSuccessor returns errUnfit, or ErrNotCaughtUp if another replica doesn't soon get to where this one is now.
 func (g *group) awaitSuccessor(node string) error {
 	ctx, cancel := context.WithTimeout(g.node.ctx, statusPatience)
 	defer cancel()
 	want := excess(g.apply.applied.Load(), mostBehind)
 	for {
 		switch r, answers := g.statusAt(ctx, node); {
-		case r.Damage != "":
-			return ErrDamaged
-		case answers && r.Applied >= want && r.Halt == nil:
+		case r.Damage != "" || r.Halt != nil:
+			return errUnfit
+		case answers && r.Applied >= want:
 			return nil
 		}
 		select {
@@ -155,9 +158,12 @@ func (n *Node) spreadLeaders() {
 		if to == nil {
 			continue
 		}
-		if err := g.handOver(to, "it leads fewer groups"); err != nil {
+		err := g.handOver(to, "it leads fewer groups")
+		if err != nil {
 			n.log.Debug("hand leadership over", "group", g.id, "err", err)
 		}
-		return
+		if !errors.Is(err, errUnfit) { // one that lags would make each further group wait too
+			return
+		}
 	}
 }

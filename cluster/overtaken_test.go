@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -44,6 +45,32 @@ func TestFollowerThatCompactedUnheardCatchesUp(t *testing.T) {
 				require.Equal(t, term, leader.term(1))
 				s.restart(follower)
 				s.allHave(strings.Repeat("a ", unheard+1) + "b")
+			})
+		})
+	}
+}
+
+func TestFormerLeaderWithOnlyUncommittedEntriesCatchesUp(t *testing.T) {
+	for name, restarts := range map[string]bool{"running": false, "restarted": true} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T, s *sim) {
+				s.form(3)
+				former, others := s.leader(1)
+				s.propose(former, "a")
+				s.pass(time.Second)
+				former.cutOff()
+				ctx, cancel := context.WithTimeout(t.Context(), TickInterval)
+				defer cancel()
+				require.ErrorIs(t, failureOf(former.Propose(ctx, 1, []byte("lost"))), ErrOutcomeUnknown)
+				require.NoError(t, former.group(1).store(0))
+				s.until("another one leads", func() bool { return others[0].Leads(1) || others[1].Leads(1) })
+				s.pass(2 * time.Second)
+				if restarts {
+					s.restart(former)
+				} else {
+					former.cut.Store(false)
+				}
+				s.allHave("a b")
 			})
 		})
 	}

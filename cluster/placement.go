@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -265,7 +265,7 @@ func (g *group) takeFrom(s raft.Server, placed *placement) (done bool, err error
 	case g.id == 0 && !votes && !gone:
 		return false, nil // every node has a replica of the directory
 	case node == g.node.cfg.NodeID:
-		turn := uint64(time.Now().Unix()) // another one next time, in case this one is damaged or lags
+		turn := uint64(rand.Uint32()) // not always the same one, which may be damaged or lag
 		to := g.successor(turn, func(id string) bool { return slices.Contains(placed.voters(g.id), id) })
 		if to == nil {
 			return true, ErrNoLeader

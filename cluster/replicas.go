@@ -129,7 +129,7 @@ func (n *Node) Stores(id GroupID) bool {
 func (n *Node) finishDrop(id GroupID) error {
 	log := n.logs.Group(id)
 	last, _ := log.LastIndex()
-	log.Installed.Store(nil)
+	log.Snapshot.Store(nil)
 	err := log.DeleteRange(0, last)
 	for _, kept := range []string{"snapshots", "groups"} {
 		if err == nil {

@@ -33,8 +33,10 @@ type snapshotStore struct {
 	// installed is called with a snapshot received from the leader, before Raft uses it. May
 	// be nil.
 	installed func(*raft.SnapshotMeta) error
+	// taken is called with a snapshot of this replica, before Raft shortens the log. May be nil.
+	taken func(*raft.SnapshotMeta)
 
-	// check examines the files of such a snapshot before it is kept, and full ends its transfer.
+	// check examines the files of a received snapshot before it is kept, and full ends its transfer.
 	check func(dir string) error
 	full  func() bool
 
@@ -52,7 +54,7 @@ type snapshotStore struct {
 // them against the term of the snapshot's last entry.
 func trimLog(log raft.LogStore, m *raft.SnapshotMeta) error {
 	if own, ok := log.(ownLog); ok {
-		own.log.Installed.Store(m)
+		own.log.NoteSnapshot(m)
 	}
 	first, err := log.FirstIndex()
 	if err != nil || first == 0 || first > m.Index {
@@ -349,12 +351,19 @@ func (k *snapshotSink) Close() error {
 	if err := k.seal(); err != nil {
 		return errors.Join(fmt.Errorf("keep snapshot: %w", err), os.RemoveAll(k.tmp))
 	}
-	if k.stream != nil && k.store.installed != nil {
+	if k.stream == nil {
+		if k.store.taken != nil {
+			k.store.taken(&k.meta.SnapshotMeta)
+		}
+		return k.store.prune()
+	}
+	if k.store.installed != nil {
 		if err := k.store.installed(&k.meta.SnapshotMeta); err != nil {
 			return fmt.Errorf("trim the log below an installed snapshot: %w", err)
 		}
 	}
-	return k.store.prune()
+	_ = k.store.prune() // the log is trimmed, so Raft has to restore it; the next snapshot reports a failure
+	return nil
 }
 
 func (k *snapshotSink) seal() error {

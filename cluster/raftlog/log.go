@@ -46,9 +46,8 @@ type Log struct {
 	// Beats is held for reading while a heartbeat is handled outside Raft's main goroutine,
 	// and for writing while a term begins.
 	Beats sync.RWMutex
-	// Installed describes the newest snapshot taken over from a leader or found at the start;
-	// nil: none.
-	Installed atomic.Pointer[raft.SnapshotMeta]
+	// Snapshot describes the replica's newest snapshot; nil: none.
+	Snapshot atomic.Pointer[raft.SnapshotMeta]
 
 	first  uint64     // index of the first entry, if there is one; the store's mu
 	places []logPlace // of the entries from first on; the store's mu
@@ -405,4 +404,13 @@ func (g *Log) mayGoAhead(logs []*raft.Log) bool {
 		}
 	}
 	return true
+}
+
+// NoteSnapshot sets Snapshot, unless that is newer.
+func (g *Log) NoteSnapshot(m *raft.SnapshotMeta) {
+	for {
+		if was := g.Snapshot.Load(); was != nil && was.Index > m.Index || g.Snapshot.CompareAndSwap(was, m) {
+			return
+		}
+	}
 }
