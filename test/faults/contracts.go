@@ -14,7 +14,7 @@ import (
 const (
 	contractProduct = "plm"
 	// contractClients are more than the product ever has seats.
-	contractClients = 10
+	contractClients = 11
 	// changeEvery is shorter than most leases last, so that they meet changes.
 	changeEvery = 700 * time.Millisecond
 	// longestChange outlasts every fault.
@@ -103,15 +103,15 @@ func (c *contractWork) atMost(seats int64) {
 	c.locked(func() { c.licensed = append(c.licensed, licensed{c.work.clock.now(), seats}) })
 }
 
-// seatsOf is the entitlement of so many seats, of which one is overage.
+// seatsOf is the entitlement of so many seats, of which two are committed. After midnight, a smaller commitment would wait for the month's end.
 func seatsOf(total int64) map[string]any {
-	return map[string]any{"total_licenses": total, "commit_qty": total - 1, "max_overage": 1}
+	return map[string]any{"total_licenses": total, "commit_qty": 2, "max_overage": total - 2}
 }
 
 // sell goes round: a license is amended, gets an add-on, loses it, and is revoked for a successor. Each license is
 // amended only once, so a request that arrives late undoes nothing.
 func (c *contractWork) sell(ctx context.Context) {
-	const addOnSeats = 2
+	const addOnSeats = 3
 	defer func() {
 		if idle := time.Since(c.changed); idle > longestChange {
 			c.work.found.add(flawNoFault, "no change of a license has reached the tenant in the last %s", idle.Round(time.Second))
@@ -120,17 +120,12 @@ func (c *contractWork) sell(ctx context.Context) {
 	c.changed = time.Now()
 	for first, then := int64(3), int64(5); ctx.Err() == nil; first, then = then, first {
 		c.atMost(first)
-		// After midnight, fewer seats wait for the end of the month. That round ends early.
-		today, cancel := context.WithDeadline(ctx, time.Now().Truncate(24*time.Hour).Add(24*time.Hour))
 		base := c.generate(ctx, first, false)
 		c.atMost(max(first, then))
-		c.change(today, &c.tally.Amendments, base, attempt{method: "PATCH", body: map[string]any{"entitlement": seatsOf(then)}}, then, then)
-		if today.Err() == nil {
-			c.atMost(then + addOnSeats)
-			addOn := c.generate(ctx, addOnSeats, true)
-			c.change(ctx, &c.tally.AddOns, addOn, attempt{method: "POST", path: "/revoke"}, 0, then)
-		}
-		cancel()
+		c.change(ctx, &c.tally.Amendments, base, attempt{method: "PATCH", body: map[string]any{"entitlement": seatsOf(then)}}, then, then)
+		c.atMost(then + addOnSeats)
+		addOn := c.generate(ctx, addOnSeats, true)
+		c.change(ctx, &c.tally.AddOns, addOn, attempt{method: "POST", path: "/revoke"}, 0, then)
 		c.change(ctx, &c.tally.Successors, base, attempt{method: "POST", path: "/revoke"}, 0, 0)
 	}
 }
