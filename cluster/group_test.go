@@ -290,3 +290,20 @@ func TestFailureEndsTheProcessByDefault(t *testing.T) {
 	require.EqualError(t, err, "exit status 1")
 	require.Contains(t, string(out), "ERROR node can't go on err=EOF")
 }
+
+func TestNodeSaysWhichGroupItLoads(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) {
+			c.NewMachine = func(id GroupID, _ string) (Machine, error) {
+				time.Sleep(time.Duration(id) * time.Second)
+				return new(journal), nil
+			}
+		}
+		s.expect = 1
+		n := s.start("n1")
+		s.until("it loads group 1", func() bool { id, loading := n.Loading(); return loading && id == 1 })
+		s.until("it is ready", n.isReady)
+		_, loading := n.Loading()
+		require.False(t, loading)
+	})
+}

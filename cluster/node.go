@@ -118,7 +118,8 @@ type Node struct {
 	ticked     atomic.Int64 // when the pulse last ran, nanoseconds since born
 	began      time.Time
 	ending     atomic.Bool
-	drained    atomic.Bool  // it hands over every group that it comes to lead
+	drained    atomic.Bool // it hands over every group that it comes to lead
+	loading    atomic.Pointer[GroupID]
 	office     office       // only used by run
 	stranger   atomic.Int64 // when it last met a node of another cluster, Unix seconds
 	failOnce   sync.Once

@@ -62,6 +62,9 @@ func (n *Node) whyUnformed(ctx context.Context, found error) string {
 	if waits := n.Node.Disk().Waits(); len(waits) > 0 {
 		return waits[0].String()
 	}
+	if id, loading := n.Node.Loading(); loading {
+		return fmt.Sprintf("this node is loading group %d from its disk", id)
+	}
 	if troubles := n.API.Admin.Troubles(ctx); len(troubles) > 0 {
 		if found != nil {
 			troubles = append(troubles, found.Error())
@@ -76,7 +79,7 @@ func whoIsMissing(met, expected int, found error) string {
 	switch {
 	case found != nil:
 		return found.Error()
-	case expected == 0:
+	case expected == 0 && met < 2:
 		return "no node in --join answers yet: are they running?"
 	case met < expected:
 		return fmt.Sprintf("%d of %d nodes have met: start the others with the same --join", met, expected)

@@ -93,6 +93,7 @@ func TestWhoIsMissing(t *testing.T) {
 		found         error
 	}{
 		"no node in --join answers":                    {1, 0, nil},
+		"the nodes have met":                           {3, 0, nil},
 		"2 of 3 nodes have met: start the others":      {2, 3, nil},
 		"the nodes have met, and are forming":          {3, 3, nil},
 		"node n2 at 10.0.0.2:7000: connection refused": {3, 3, errors.New("node n2 at 10.0.0.2:7000: connection refused")},

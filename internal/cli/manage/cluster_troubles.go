@@ -56,15 +56,24 @@ func (s *clusterStatus) troubles() []string {
 	return lines
 }
 
-// remedy says what to do about nodes whose replicas are missing. It offers an empty folder only if every group has a leader and no damage.
+// remedy says what to do about nodes whose replicas are missing. It offers an empty folder only if the node doesn't run, and every group has a leader and no damage.
 func (s *clusterStatus) remedy() string {
 	switch {
 	case slices.ContainsFunc(slices.Collect(maps.Keys(s.warnings)), s.silent):
 		return ". Keep its data folder, and see below."
 	case slices.ContainsFunc(s.Groups, func(g mgmt.Group) bool { return g.Leader == nil || damage(&g) != "" }):
 		return ". Start it, and keep its data folder."
+	case slices.ContainsFunc(s.alive(), s.lacksReplica):
+		return ". A node that runs may still be loading its groups: see its log, and keep its data folder."
 	}
 	return ". Start it, or a node with its ID and an empty data folder."
+}
+
+// lacksReplica reports whether one of a node's replicas doesn't answer.
+func (s *clusterStatus) lacksReplica(n mgmt.Node) bool {
+	return slices.ContainsFunc(s.Groups, func(g mgmt.Group) bool {
+		return slices.ContainsFunc(g.Replicas, func(r mgmt.Replica) bool { return r.Node == n.ID && r.Role == "unknown" })
+	})
 }
 
 // toSecond cuts a time's fractions of a second off.
