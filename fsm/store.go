@@ -467,7 +467,9 @@ func (s *Store) Err() error {
 // fail stores the first failure and returns it. Corruption found by Pebble, in whatever
 // operation, becomes an ErrDamaged.
 func (s *Store) fail(err error) error {
-	if pebble.IsCorruptionError(err) && !errors.Is(err, ErrDamaged) {
+	if info := pebble.ExtractDataCorruptionInfo(err); info != nil {
+		err = damagedFile(info.Path, info.Details)
+	} else if pebble.IsCorruptionError(err) && !errors.Is(err, ErrDamaged) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if s.failure.CompareAndSwap(nil, &err) && !errors.Is(err, panics.ErrPanic) && !s.survives(err) { // those stop only this replica
