@@ -27,6 +27,8 @@ type StoppedNode struct {
 	Groups    []StoppedGroup
 	// Missing lists the groups of the cluster that the folder has nothing of.
 	Missing []GroupID
+	// Damaged lists those in which the node has found a damaged file.
+	Damaged []GroupID
 
 	dir      string
 	identity identity
@@ -78,6 +80,9 @@ func OpenStopped(dir string, key cipher.AEAD, logger *slog.Logger) (*StoppedNode
 			continue
 		}
 		s.Groups = append(s.Groups, found)
+		if _, err := os.Stat((&Config{DataDir: dir}).groupPath("damaged", g.ID)); err == nil {
+			s.Damaged = append(s.Damaged, g.ID)
+		}
 	}
 	return s, nil
 }

@@ -32,9 +32,14 @@ func TestOneNodeSucceedsItsCluster(t *testing.T) {
 	for _, name := range r.names {
 		require.NoError(t, r.nodes[name].AdoptClusterID("old"))
 	}
+	r.nodes["n3"].Damage().Note(2, cluster.ErrDamaged)
 	for _, name := range r.names {
 		r.stop(name)
 	}
+	damaged, opened := cluster.OpenStopped(filepath.Join(r.dir, "n3"), nil, slog.Default())
+	require.NoError(t, opened)
+	require.Equal(t, []cluster.GroupID{2}, damaged.Damaged)
+	require.NoError(t, damaged.Close())
 	require.NoError(t, os.Rename(filepath.Join(r.dir, "n2"), filepath.Join(r.dir, "found")))
 	require.NoError(t, os.RemoveAll(filepath.Join(r.dir, "n3")))
 

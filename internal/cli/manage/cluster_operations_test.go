@@ -399,6 +399,10 @@ func TestRecoverNeedsAWholeNode(t *testing.T) {
 	require.NoError(t, recoverCluster(&out, left, ""))
 	require.Equal(t, "Node n1 of cluster c has:\n\nGROUP|LAST ENTRY|LAST CHANGE\n0|7|1970-01-01T00:00:00Z\n1|9|-\n\n"+
 		"Stop every other node first: it could still grant seats.\nWhat other nodes had beyond that is lost. Nothing has changed yet. To go on, add\n--confirm c\n", clitest.Columns(out.String()))
+
+	left.Damaged = []cluster.GroupID{1}
+	require.NoError(t, recoverCluster(&out, left, ""))
+	require.Contains(t, out.String(), "its replica of group 1 is damaged")
 }
 
 func TestOutboxStatus(t *testing.T) {

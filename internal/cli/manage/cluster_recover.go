@@ -25,8 +25,8 @@ func newClusterRecoverCommand() *cobra.Command {
 		Long: `For when the data of most nodes is lost for good, so that the cluster has no
 majority and waits for ever. Stop every node, including damaged ones, and run this
 on the machine of the one that is left. It shows how far the node's state goes,
-and changes nothing without --confirm. If several nodes are left, use the one
-whose state goes furthest.
+and changes nothing without --confirm. If several nodes are left, use the healthy
+one whose state goes furthest.
 
 With --confirm, the node becomes a new cluster with the same tenants, licenses,
 leases, keys and tokens. Start it, and then the others with empty data folders:
@@ -77,6 +77,12 @@ func recoverCluster(w io.Writer, left *cluster.StoppedNode, confirm string) erro
 	}
 	if len(left.Missing) > 0 {
 		return fmt.Errorf("it has nothing of group %v of the cluster, so no cluster can be made of it", left.Missing)
+	}
+	for _, id := range left.Damaged {
+		if _, err := fmt.Fprintf(w, "\nWarning: its replica of group %d is damaged, so no other node could copy it.\n"+
+			"Recover from a healthy node or restore a backup, and keep every node's data folder until then.\n", id); err != nil {
+			return err
+		}
 	}
 	if confirm == "" {
 		_, err := fmt.Fprintf(w, "\nStop every other node first: it could still grant seats.\n"+
