@@ -17,6 +17,9 @@ import (
 // answerWithin bounds whatever a scenario waits for.
 const answerWithin = 45 * time.Second
 
+// firstAnswerWithin also covers the start of a driver's runtime, such as a JVM under Wine.
+const firstAnswerWithin = 4 * time.Minute
+
 // driver is a running application, which uses a client library as it is told to
 // (clients/conformance/README.md).
 type driver struct {
@@ -117,7 +120,13 @@ func (d *driver) loss(lease int) *said {
 
 func (d *driver) await(what string, find func() *said) (found *said) {
 	d.t.Helper()
-	waitFor(d.t, answerWithin, what, func() bool {
+	within := answerWithin
+	d.mu.Lock()
+	if len(d.answers) == 0 {
+		within = firstAnswerWithin
+	}
+	d.mu.Unlock()
+	waitFor(d.t, within, what, func() bool {
 		ended := d.hasEnded()
 		d.mu.Lock()
 		defer d.mu.Unlock()
