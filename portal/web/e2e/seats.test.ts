@@ -143,26 +143,47 @@ async function watchSeats(page: Page, license: string): Promise<string> {
   await rowOf(page, 'Holders', 'Project eq-2027').waitFor();
   await rowOf(page, 'Holders', 'Shared').waitFor();
   await rowOf(page, 'Holders', 'Went idle').filter({ hasText: 'chen' }).waitFor();
+  return dario.lease_id;
+}
 
-  // The queue comes without a reload, by priority, and a seat that is freed is offered to its first.
-  const [farid] = await Promise.all([take('farid', 202, { wait_seconds: 1 }), take('ines', 202, { wait_seconds: 1, project: 'release' })]);
+/** Joins the queue, and keeps the place with an open request, however long the page takes. */
+async function waitInQueue(user: string, more: object = {}): Promise<{ ticket: string; reply: Promise<Reply> }> {
+  const { ticket_id: ticket } = await take(user, 202, { wait_seconds: 1, ...more });
+  return { ticket, reply: asApplication('checkout', { product_id: product.id, user, wait_seconds: 3_600, ticket_id: ticket, ...more }, user) };
+}
+
+async function leaveQueue(ticket: string): Promise<void> {
+  await cluster.ask(cluster.ready.demo.tenant_id, 'DELETE', `/api/v1/queue/${ticket}`, { token: cluster.ready.demo.api_key });
+}
+
+/** The queue comes without a reload, by priority. */
+async function watchQueue(page: Page): Promise<void> {
+  const farid = await waitInQueue('farid');
+  const ines = await waitInQueue('ines', { project: 'release' });
   await page.getByText('2 waiting').waitFor();
   await rowOf(page, 'Waiting for a seat', 'farid').getByRole('cell', { name: '2', exact: true }).waitFor();
   await page.getByText('ines joined the queue for CANoe Pro').waitFor();
-  await page.getByRole('button', { name: 'Release the seat of chen' }).click();
-  await submit(page, 'Release');
-  await rowOf(page, 'Waiting for a seat', 'ines').getByText('Offered').waitFor();
-  await page.getByText('Held 1').waitFor();
-  await shoot(page, 'tenant', 'queue', { fullPage: true });
-  await go(page, 'Home');
-  await page.getByRole('row').filter({ hasText: product.name }).getByText('1 waiting').waitFor();
-  await cluster.ask(cluster.ready.demo.tenant_id, 'DELETE', `/api/v1/queue/${farid.ticket_id}`, { token: cluster.ready.demo.api_key });
-  await page.getByText('1 waiting').first().waitFor({ state: 'detached' });
-  await page.goBack();
   await page.getByRole('button', { name: 'Remove ines from the queue' }).click();
   await submit(page, 'Remove');
+  expect((await ines.reply).status).toBe(410);
+  await go(page, 'Home');
+  await page.getByRole('row').filter({ hasText: product.name }).getByText('1 waiting').waitFor();
+  await leaveQueue(farid.ticket);
+  expect((await farid.reply).status).toBe(410);
+  await page.getByText('1 waiting').first().waitFor({ state: 'detached' });
+  await page.goBack();
+}
+
+/** A seat that is freed is offered to the first in the queue. An offer lasts 30 seconds, so only one look falls into it. */
+async function watchOffer(page: Page): Promise<void> {
+  await page.locator('[data-live="live"]').waitFor();
+  await page.getByRole('button', { name: 'Release the seat of chen' }).click();
+  const [farid, ines] = await Promise.all([take('farid', 202, { wait_seconds: 1 }), take('ines', 202, { wait_seconds: 1, project: 'release' })]);
+  await Promise.all([submit(page, 'Release'), rowOf(page, 'Waiting for a seat', 'ines').getByText('Offered').waitFor(), page.getByText('Held 1').waitFor()]);
+  await shoot(page, 'tenant', 'queue', { fullPage: true });
+  await leaveQueue(farid.ticket_id);
+  await leaveQueue(ines.ticket_id);
   await page.getByRole('region', { name: 'Waiting for a seat' }).waitFor({ state: 'detached' });
-  return dario.lease_id;
 }
 
 async function nameUsers(page: Page): Promise<void> {
@@ -209,6 +230,8 @@ test('a vendor sets seat terms, and its customer sets rules and sees who holds a
   const license = await generate(vendor.page);
   await setRules(page);
   const dario = await watchSeats(page, license);
+  await watchQueue(page);
+  await watchOffer(page);
   await nameUsers(page);
 
   // A month's peak does not grow with the days: two seats, of which one is included, and the fees of two licenses.
