@@ -42,23 +42,42 @@ func TestDrainedNodeLeadsNothing(t *testing.T) {
 	})
 }
 
-func TestDrainWaitsForASuccessorThatHasCaughtUp(t *testing.T) {
+func TestHandoverWaitsForASuccessorThatHasCaughtUp(t *testing.T) {
+	for name, begin := range map[string]func(*simNode){
+		"drained":  func(n *simNode) { n.Drain(true) },
+		"low disk": func(n *simNode) { n.free.Store(999); n.lookAtSpace() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T, s *sim) {
+				s.form(3)
+				leader, others := s.leader(1)
+				for _, n := range others {
+					defer n.journal(1).slowDown()()
+				}
+				for range 200 {
+					s.propose(leader, "a")
+				}
+				term, began := leader.term(1), time.Now()
+				begin(leader)
+				s.pass(3 * time.Second)
+				require.True(t, leader.Leads(1), "the others have 17 s of entries left")
+				others[1].journal(1).slow.Store(false)
+				s.until("the one that has caught up leads", func() bool { return others[1].Leads(1) })
+				require.Equal(t, term+1, leader.term(1))
+				require.Less(t, time.Since(began), roomPause)
+			})
+		})
+	}
+}
+
+func TestHaltedReplicaIsNoSuccessor(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
-		s.form(3)
-		leader, others := s.leader(1)
-		for _, n := range others {
-			defer n.journal(1).slowDown()()
-		}
-		for range 100 {
-			s.propose(leader, "a")
-		}
-		term := leader.term(1)
-		leader.Drain(true)
-		s.pass(3 * time.Second)
-		require.True(t, leader.Leads(1), "the others have 7 s of entries left")
-		others[1].journal(1).slow.Store(false)
-		s.until("the one that has caught up leads", func() bool { return others[1].Leads(1) })
-		require.Equal(t, term+1, leader.term(1))
+		s.fragileAt("n3")
+		halted, _ := s.poison()
+		require.Len(t, halted, 1)
+		leader, _ := s.leader(1)
+		require.ErrorIs(t, leader.group(1).handOver(&raft.Server{ID: "n3"}, "a test"), errUnfit)
+		s.propose(leader, "b")
 	})
 }
 
