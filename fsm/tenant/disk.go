@@ -442,9 +442,8 @@ func (l *loader) finish() error {
 			s.noteUnreviewed(t)
 		}
 	}
-	hour := s.clock / millisPerHour
-	for _, h := range []int64{hour - 1, hour} { // intents outlive their leases by 15 minutes
-		if err := txn.Each(l.store, endedKey(nil, max(0, h), 0, 0)[:5], l.take); err != nil {
+	for hour := max(0, s.clock-clientMemory) / millisPerHour; hour <= s.clock/millisPerHour; hour++ { // intents outlive their leases
+		if err := txn.Each(l.store, endedKey(nil, hour, 0, 0)[:5], l.take); err != nil {
 			return fmt.Errorf("ended leases: %w", err)
 		}
 	}
