@@ -219,23 +219,22 @@ func (n *Node) closeEdge() {
 	}
 }
 
-// Patiently retries try for up to patience if it fails because of elections or overload. try
-// must be safe to repeat.
+// Patiently retries try if it fails because of elections or overload, for up to patience after its
+// first failure. try must be safe to repeat.
 func Patiently(ctx context.Context, patience time.Duration, try func() error) error {
+	err := try()
 	giveUp := time.Now().Add(patience)
 	pause := time.NewTicker(patiencePause)
 	defer pause.Stop()
-	for {
-		err := try()
-		if !passing(err) || time.Now().After(giveUp) {
-			return err
-		}
+	for passing(err) && !time.Now().After(giveUp) {
 		select {
 		case <-ctx.Done():
 			return err
 		case <-pause.C:
+			err = try()
 		}
 	}
+	return err
 }
 
 // passing reports whether an error may be due to an election or a temporary overload.

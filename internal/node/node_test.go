@@ -94,3 +94,17 @@ func TestNodesAreDrainedIfTheyCantSayThatTheyAreReady(t *testing.T) {
 	require.ErrorIs(t, err, io.EOF)
 	require.Equal(t, []string{"draining", "drain"}, steps)
 }
+
+func TestPatienceBeginsWithTheFirstFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		loaded := false
+		require.NoError(t, Patiently(t.Context(), BootPatience, func() error {
+			if loaded {
+				return nil
+			}
+			time.Sleep(2 * BootPatience)
+			loaded = true
+			return cluster.ErrNoLeader
+		}))
+	})
+}
