@@ -101,7 +101,7 @@ const (
 	// refused.
 	smallShare = 4
 	// roomPause is how long a leader that is short of disk space waits between attempts to
-	// hand its group over: a handover blocks all proposals.
+	// hand its group over: a handover blocks all proposals. If none began, it waits only clockPause.
 	roomPause = 10 * time.Second
 
 	// dialTimeout bounds connecting to a peer, and callTimeout a control call that has no
