@@ -99,6 +99,7 @@ func recoverCluster(w io.Writer, left *cluster.StoppedNode, confirm string) erro
 	if err := left.Succeed(id.String()); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(w, "\nThe node is the new cluster %s now. Start it, and then the other nodes\nwith empty data folders.\n\n%s", id, afterRestore)
+	_, err = fmt.Fprintf(w, "\nThe node is the new cluster %s now. Start it, and then the other nodes\n"+
+		"with empty data folders. Keep their old folders until 'cluster status' says that all is well.\n\n%s", id, afterRestore)
 	return err
 }

@@ -64,7 +64,7 @@ func (s *clusterStatus) remedy() string {
 	case slices.ContainsFunc(s.Groups, func(g mgmt.Group) bool { return g.Leader == nil || damage(&g) != "" }):
 		return ". Start it, and keep its data folder."
 	case slices.ContainsFunc(s.alive(), s.lacksReplica):
-		return ". A node that runs may still be loading its groups: see its log, and keep its data folder."
+		return ". Keep its data folder, and start it if it is stopped. If it runs, it may still be loading its groups: see its log."
 	}
 	return ". Start it, or a node with its ID and an empty data folder."
 }

@@ -44,7 +44,7 @@ func TestTroubles(t *testing.T) {
 			"One step from an outage: group 0. Missing: n3 (does not answer). Start it, or a node with its ID and an empty data folder.",
 		}},
 		{"n1 n2 n3", "n1:n1,n2,n3 n1:n1,n2,N3", []string{
-			"One step from an outage: group 1. Missing: n3 (does not answer). A node that runs may still be loading its groups: see its log, and keep its data folder.",
+			"One step from an outage: group 1. Missing: n3 (does not answer). Keep its data folder, and start it if it is stopped. If it runs, it may still be loading its groups: see its log.",
 		}},
 		{"n1 n2=left n3=dead", "-:n1,N2,N3", []string{
 			"Without a majority: group 0. Its tenants can't check out. Missing: n2 (left since T), n3 (dead since T). Start them; if their data is lost, see 'cluster recover --help' and 'cluster restore --help'.",
