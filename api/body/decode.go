@@ -291,11 +291,10 @@ func (d *Decoder) number64(name string, least, most int64) int64 {
 		d.wrongType(name, "must be an integer")
 		return 0
 	}
-	text := d.number()
+	n, ok := d.integer()
 	if d.Failed() {
 		return 0
 	}
-	n, ok := Integer(text)
 	if !ok || n < least || n > most {
 		d.complain(name, "must be an integer from "+strconv.FormatInt(least, 10)+" to "+strconv.FormatInt(most, 10))
 	}
@@ -317,6 +316,9 @@ func (d *Decoder) boolean(name string) bool {
 
 // object returns an object as its JSON text.
 func (d *Decoder) object(name string, most int) []byte {
+	if d.packed {
+		return d.packedObject(name, most)
+	}
 	if d.peek() != '{' {
 		d.wrongType(name, "must be an object")
 		return nil
@@ -338,64 +340,4 @@ func (d *Decoder) wrongType(name, detail string) {
 	if !d.Failed() {
 		d.complain(name, detail)
 	}
-}
-
-// DecodeBatch decodes {"operations":[…]} into ops. Each operation holds its own errors.
-func (d *Decoder) DecodeBatch(body []byte, ops []Operation) []Operation {
-	d.Reset(body)
-	ops = ops[:0]
-	if !d.open('{') {
-		d.wrongType("", "must be an object")
-		d.End()
-		return ops
-	}
-	seen := false
-	for first := true; d.more(&first, '}'); {
-		name := d.key()
-		switch {
-		case d.Failed():
-			return ops
-		case string(name) != "operations":
-			d.fail("unknown member %s", quoteName(name))
-			return ops
-		case seen:
-			d.duplicate(name)
-			return ops
-		}
-		seen = true
-		ops = d.operations(ops)
-	}
-	d.End()
-	switch {
-	case d.Failed():
-	case !seen:
-		d.complain("/operations", "is required")
-	case len(d.Invalid) == 0 && (len(ops) < 1 || len(ops) > core.MaxBatchOperations):
-		d.complain("/operations", "must be 1 to "+strconv.Itoa(core.MaxBatchOperations)+" operations")
-	}
-	return ops
-}
-
-func (d *Decoder) operations(ops []Operation) []Operation {
-	if !d.open('[') {
-		d.wrongType("/operations", "must be an array")
-		return ops
-	}
-	for first := true; d.more(&first, ']'); {
-		if len(ops) > core.MaxBatchOperations {
-			d.Skip() // over the limit: the rest must only be valid JSON
-			continue
-		}
-		ops = append(ops, Operation{})
-		o := &ops[len(ops)-1]
-		d.operation(None, o)
-		if len(d.Invalid) > 0 {
-			at := "/operations/" + strconv.Itoa(len(ops)-1)
-			for i := range d.Invalid {
-				d.Invalid[i].Pointer = at + d.Invalid[i].Pointer
-			}
-			o.Invalid, d.Invalid = d.Invalid, nil
-		}
-	}
-	return ops
 }

@@ -22,6 +22,9 @@ type Reader struct {
 	Problem string // the error, for a human reader; empty: none so far
 	Args    []any  // for the %s in Problem, where that can be translated
 	scratch []byte
+
+	packed bool                      // the text is MessagePack; see packed.go
+	left   [core.MaxJSONDepth]uint32 // if so, the unread entries of each open map and array
 }
 
 // byteOrderMark is what some editors and programs put before a text (RFC 8259, 8.1).
@@ -58,6 +61,9 @@ func (r *Reader) failHere(problem string) {
 
 // peek returns the first byte of the next token, or 0 at the end.
 func (r *Reader) peek() byte {
+	if r.packed && r.at < len(r.text) {
+		return tokenOf[r.text[r.at]]
+	}
 	for r.at < len(r.text) {
 		switch c := r.text[r.at]; c {
 		case ' ', '\t', '\n', '\r':
@@ -81,18 +87,24 @@ func (r *Reader) open(what byte) bool {
 	if r.peek() != what || r.Failed() {
 		return false
 	}
-	r.at++
 	r.depth++
 	if r.depth > core.MaxJSONDepth {
 		r.fail("the body is nested deeper than " + strconv.Itoa(core.MaxJSONDepth) + " levels")
 		return false
 	}
+	if r.packed {
+		return r.openPacked(what)
+	}
+	r.at++
 	return true
 }
 
 // more reports whether another member or element follows; *first is true before the first one.
 // At the end it consumes the closing byte.
 func (r *Reader) more(first *bool, closing byte) bool {
+	if r.packed {
+		return r.morePacked()
+	}
 	c := r.peek()
 	switch {
 	case r.Failed():
@@ -123,6 +135,9 @@ func (r *Reader) key() []byte {
 		return nil
 	}
 	name := r.str()
+	if r.packed {
+		return name
+	}
 	if r.peek() != ':' {
 		r.failHere("expected ':'")
 		return nil
@@ -133,6 +148,9 @@ func (r *Reader) key() []byte {
 
 // str reads a string; the next byte must be its opening quote.
 func (r *Reader) str() []byte {
+	if r.packed {
+		return r.packedString()
+	}
 	r.at++
 	start := r.at
 	for i := start; i < len(r.text); i++ {
@@ -271,6 +289,14 @@ func (r *Reader) number() []byte {
 	return r.text[start:r.at]
 }
 
+// integer reads a number, and reports whether it is an integer.
+func (r *Reader) integer() (int64, bool) {
+	if r.packed {
+		return r.packedInteger()
+	}
+	return Integer(r.number())
+}
+
 func (r *Reader) digits() bool {
 	from := r.at
 	for r.at < len(r.text) && r.text[r.at] >= '0' && r.text[r.at] <= '9' {
@@ -281,6 +307,10 @@ func (r *Reader) digits() bool {
 
 // literal reads true, false or null.
 func (r *Reader) literal(word string) {
+	if r.packed {
+		r.at++
+		return
+	}
 	if len(r.text)-r.at < len(word) || string(r.text[r.at:r.at+len(word)]) != word {
 		r.failHere("invalid literal")
 		return
@@ -308,6 +338,8 @@ func (r *Reader) Skip() {
 		r.literal("false")
 	case c == 'n':
 		r.literal("null")
+	case c == '0' && r.packed:
+		r.packedInteger()
 	case c == '-' || c >= '0' && c <= '9':
 		r.number()
 	default:
@@ -372,7 +404,14 @@ func Integer(text []byte) (int64, bool) {
 		return n, true
 	}
 	f, err := strconv.ParseFloat(string(text), 64)
-	if err != nil || f != math.Trunc(f) || math.Abs(f) > 1<<53 {
+	if err != nil {
+		return 0, false
+	}
+	return whole(f)
+}
+
+func whole(f float64) (int64, bool) {
+	if f != math.Trunc(f) || math.Abs(f) > 1<<53 {
 		return 0, false
 	}
 	return int64(f), true

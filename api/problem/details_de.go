@@ -52,6 +52,7 @@ var germanDetails = map[string]string{
 	"must be a string":            "muss ein Text sein",
 	"must be a list":              "muss eine Liste sein",
 	"must be an Ed25519 public key in base64url":       "muss ein öffentlicher Ed25519-Schlüssel in base64url sein",
+	"must be a string that holds a JSON object":        "muss eine Zeichenkette mit einem JSON-Objekt sein",
 	"must be an object":                                "muss ein Objekt sein",
 	"must be a whole number":                           "muss eine ganze Zahl sein",
 	"must be one of %s":                                "muss einer dieser Werte sein: %s",

@@ -17,6 +17,8 @@ const (
 	HeaderLibVersion  = "X-Lib-Version"
 	HeaderTraceParent = "Traceparent"
 
+	TypeMessagePack = "application/vnd.msgpack"
+
 	TypeJSON    = "application/json"
 	TypeProblem = "application/problem+json"
 	TypeCSV     = "text/csv"

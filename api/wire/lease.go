@@ -49,7 +49,15 @@ func appendGrant(b []byte, l *license.Lease) []byte {
 	b = AppendNumber(b, `,"overage_count":`, l.OverageCount)
 	b = AppendTime(append(b, `,"issued_at":`...), l.IssuedMillis)
 	b = AppendTime(append(b, `,"expires_at":`...), l.ExpiresMillis)
-	b = AppendNumber(b, `,"heartbeat_seconds":`, l.TTLMillis/3000)
+	return appendGrantDetails(AppendNumber(b, `,"heartbeat_seconds":`, l.TTLMillis/3000), l)
+}
+
+// AppendGrantDetails appends only those members of AppendGrant that a plain lease doesn't have, each after a comma.
+func AppendGrantDetails(b []byte, r *license.LeaseResult) []byte {
+	return AppendList(appendGrantDetails(b, &r.Lease), `,"with":`, r.With, appendGrant)
+}
+
+func appendGrantDetails(b []byte, l *license.Lease) []byte {
 	if l.Extra != nil {
 		b = AppendAttributes(appendExtra(b, l.Extra), `,"attributes":`, l)
 	}
@@ -93,7 +101,15 @@ func AppendBeat(b []byte, r *license.LeaseResult) []byte {
 
 func appendBeat(b []byte, l *license.Lease) []byte {
 	b = AppendLeaseID(append(b, `"lease_id":`...), l.ID)
-	b = AppendTime(append(b, `,"expires_at":`...), l.ExpiresMillis)
+	return appendBeatDetails(AppendTime(append(b, `,"expires_at":`...), l.ExpiresMillis), l)
+}
+
+// AppendBeatDetails is AppendGrantDetails for a heartbeat.
+func AppendBeatDetails(b []byte, r *license.LeaseResult) []byte {
+	return AppendList(appendBeatDetails(b, &r.Lease), `,"with":`, r.With, appendBeat)
+}
+
+func appendBeatDetails(b []byte, l *license.Lease) []byte {
 	if l.Extra != nil {
 		b = AppendAttributes(appendSupply(b, l.Extra), `,"attributes":`, l)
 	}
