@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strconv"
 	"time"
 )
 
@@ -40,7 +39,7 @@ func (c *Client) Borrow(ctx context.Context, request CheckoutRequest, d time.Dur
 		return nil, err
 	}
 	checkout = c.withNonce(checkout)
-	checkout.body = append(strconv.AppendInt(append(checkout.body[:len(checkout.body)-1], `,"borrow_seconds":`...), wholeSeconds(d), 10), '}')
+	checkout.borrow = d
 	c.endLeft(ctx)
 	seat := &BorrowedSeat{ProductID: request.ProductID, client: c}
 	err = c.changeLoan(ctx, request.ProductID, func(ctx context.Context, file loanFile, old *loan) error {

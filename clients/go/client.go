@@ -22,10 +22,11 @@ type Client struct {
 	// not, or of a later read. Reads must be at least as recent, so that a caller sees its own
 	// writes and the cause of a refusal, and never goes back in time. It is nil until the
 	// first answer.
-	seen   atomic.Pointer[sighting]
-	notes  *leaseNotes
-	gather gatherer
-	listed atomic.Pointer[time.Time] // the Date of the last read's reply; nil: there was none
+	seen    atomic.Pointer[sighting]
+	notes   *leaseNotes
+	gather  gatherer
+	packing packing
+	listed  atomic.Pointer[time.Time] // the Date of the last read's reply; nil: there was none
 
 	root    *root  // nil: replies are not verified
 	machine string // X-Machine-Id
@@ -97,6 +98,7 @@ func New(options Options) (*Client, error) {
 	c.routes.homes, c.routes.follow = homes, direct
 	c.routes.avoid = make(map[string]time.Time)
 	c.gather.born, c.gather.off = time.Now(), options.Separate
+	c.packing.on = options.SignedBatches
 	return c, nil
 }
 

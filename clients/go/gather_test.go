@@ -409,7 +409,7 @@ func join(c *Client) (*trip, int) {
 	c.gather.mu.Lock()
 	defer c.gather.mu.Unlock()
 	c.gather.busy = true
-	return c.gather.join(leaseBody{id: "lease-98"}.encode(pathReturn), c.options.Timeout)
+	return c.gather.join(context.Background(), leaseBody{id: "lease-98"}.operation(pathReturn), c.options.Timeout)
 }
 
 // stillClock runs a test with a client whose requests all fail, while no time passes.

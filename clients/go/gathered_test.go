@@ -3,6 +3,7 @@ package licenseclient
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 )
@@ -63,11 +64,15 @@ func TestWhatAGatheredCallIsTold(t *testing.T) {
 	})
 }
 
+func ofSize(size int) operation {
+	return operation{path: pathReturn, lease: strings.Repeat("x", size-new(operation).size())}
+}
+
 func TestSizeOfAGatheredBatch(t *testing.T) {
 	for size, want := range map[int]int{100: 1000, 256<<10 - 1: 3, 256 << 10: 2} {
 		stillClock(t, func(t *testing.T, c *Client, _ chan<- struct{}) {
 			for range want + 1 {
-				c.gather.join(operation{body: make([]byte, size)}, time.Minute)
+				c.gather.join(t.Context(), ofSize(size), time.Minute)
 			}
 			first := c.gather.waiting[0]
 			c.depart()
@@ -133,7 +138,7 @@ func TestCallsThatLeftFillNoBatch(t *testing.T) {
 	stillClock(t, func(t *testing.T, c *Client, _ chan<- struct{}) {
 		first, _ := join(c)
 		for range 2 * MaxBatch {
-			c.gather.leave(c.gather.join(operation{body: make([]byte, 1<<10)}, time.Minute))
+			c.gather.leave(c.gather.join(t.Context(), ofSize(1<<10), time.Minute))
 		}
 		last, _ := join(c)
 		wantEqual(t, []any{last == first, last.callers}, []any{true, 2})

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 )
 
@@ -12,7 +11,6 @@ import (
 // product by then, and can't wait.
 func (c *Client) replacement(r *CheckoutRequest, g *grant) operation {
 	again := *r
-	again.With = slices.Clone(r.With)
 	if len(r.Fallbacks) > 0 {
 		again.ProductID, again.Fallbacks = g.ProductID, nil
 	}
@@ -86,7 +84,7 @@ func (l *Lease) askAgain(ctx context.Context, again operation) (replayed bool, e
 		l.mu.Unlock()
 		return false, err
 	}
-	told, unfit := l.client.verifyGrant(again, &g)
+	told, unfit := l.client.verifyGrant(&again, &g, &got)
 	if errors.Is(unfit, ErrToken) {
 		l.client.returnUnfit(ctx, g.LeaseID)
 	}

@@ -30,7 +30,8 @@ func (l *Lease) ExpiresAt() time.Time {
 	return l.expiresAt
 }
 
-// Token returns the latest signed token of the lease; empty unless the checkout asked for one, or is verified.
+// Token returns the latest signed token of the lease; empty unless the checkout asked for one, or is verified
+// without Options.SignedBatches.
 func (l *Lease) Token() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

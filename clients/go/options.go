@@ -46,6 +46,10 @@ type Options struct {
 	// program, as the vendors' portal shows them, and never read them from a setting. Every grant and heartbeat is then
 	// verified, whatever this machine's clock says, or fails with ErrToken. VendorID is also that of all checkouts.
 	RootKey, VendorID string
+	// SignedBatches, with RootKey, verifies one signature for each batch instead of a token for each lease. It proves the same,
+	// and is several times faster with many concurrent callers. A lease then has no token unless it is requested.
+	// Agents and servers of earlier releases still sign each lease.
+	SignedBatches bool
 
 	// Endpoints are base URLs of single nodes, tried in turn when ServerURL does not answer.
 	// Requests to them carry ServerURL's host name. They let a client survive the loss of any

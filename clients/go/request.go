@@ -39,6 +39,7 @@ type call struct {
 	path   string // absolute, escaped
 	query  url.Values
 	body   []byte // nil if there is none
+	packed bool   // it is MessagePack
 	// key is the Idempotency-Key; empty if the request is idempotent anyway.
 	key string
 	// write: the call goes to the leader, its outcome may be unknown, and it advances the
@@ -78,6 +79,10 @@ type answer struct {
 	replayed  bool      // an earlier reply, repeated for its Idempotency-Key
 	sentAt    time.Time // when the successful attempt was sent
 	requestID string
+
+	// Of a result in a signed batch.
+	batch *batchProof
+	seats seats
 }
 
 // do sends a call until it gets a definite answer, and decodes a successful one into reply. A
@@ -119,6 +124,8 @@ func (c *Client) do(ctx context.Context, call call, reply checked) (answer, erro
 		switch {
 		case c.key.replaced(key, err):
 			next.atOnce = true
+		case call.packed && ctx.Err() == nil && (sent.Load() || next.refusal != nil || errors.Is(err, ErrReply)) && c.packing.endsAt(err):
+			return answer{}, errRepeatInJSON
 		case next.final:
 			return answer{}, unfinished.orRefusal(next)
 		case next.is(ErrNotCaughtUp) && call.from == seenBefore:
@@ -304,6 +311,7 @@ func (c *Client) attempt(
 		return answer{}, err
 	}
 	c.routes.learn(res.Header, time.Now())
+	c.packing.learn(call.packed, res.Header)
 	c.saw(call, res.Header.Get(appliedHeader))
 	if !call.write {
 		c.noteDate(res.Header.Get("Date"))
@@ -383,7 +391,10 @@ func (c *Client) request(ctx context.Context, to target, call call) (*http.Reque
 	if c.options.BinaryHash != "" {
 		header.Set("X-App-Binary", c.options.BinaryHash)
 	}
-	if call.body != nil {
+	if call.packed {
+		header.Set("Accept", typePacked+", application/json")
+		header.Set("Content-Type", typePacked)
+	} else if call.body != nil {
 		header.Set("Content-Type", "application/json")
 	}
 	if call.key != "" {

@@ -33,7 +33,9 @@ type root struct {
 
 // newRoot returns nil without Options.RootKey.
 func newRoot(o *Options) (r *root, _ error) {
-	if o.RootKey == "" {
+	if o.RootKey == "" && o.SignedBatches {
+		return nil, fmt.Errorf("%w: SignedBatches needs RootKey", ErrConfig)
+	} else if o.RootKey == "" {
 		return r, nil
 	}
 	key, err := base64url.DecodeString(o.RootKey)
@@ -84,10 +86,17 @@ func (r *root) verify(text string, agents int) (*proof, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.VendorID != r.vendor {
-		return nil, fmt.Errorf("%w: it is of the vendor %q, not of %q", ErrToken, p.VendorID, r.vendor)
+	if err := r.checkVendor(p.VendorID); err != nil {
+		return nil, err
 	}
 	return p, nil
+}
+
+func (r *root) checkVendor(vendor string) error {
+	if vendor != r.vendor {
+		return fmt.Errorf("%w: it is of the vendor %q, not of %q", ErrToken, vendor, r.vendor)
+	}
+	return nil
 }
 
 var errNotCertified = fmt.Errorf("%w: its key is not certified by the vendor's root key, so it is from another license server", ErrToken)

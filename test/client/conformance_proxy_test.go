@@ -46,7 +46,8 @@ type fault struct {
 	//	tamper   set the members in Request of each operation, and those in Body of its reply; null removes one
 	//	repeat   answer with the cluster's first reply to such an operation
 	//
-	// With tamper, Forge signs the reply's token anew, and Key replaces the Idempotency-Key.
+	// With tamper, Forge signs the reply's token anew, and Key replaces the Idempotency-Key. In MessagePack,
+	// Forge signs the batch anew, and Results picks the results that are passed on.
 	Do      string
 	Status  int
 	Headers map[string]string
@@ -54,6 +55,7 @@ type fault struct {
 	Request object
 	Forge   *forgery
 	Key     string
+	Results []int
 
 	healed chan struct{}
 	used   int
@@ -82,6 +84,8 @@ type operation struct {
 	batch       bool
 	header      http.Header
 	body, reply object // reply: the cluster's
+	nonce       string // of its batch
+	packedReply []byte // to the whole batch, of which it is the first
 	arrived     time.Time
 	passed      bool // to the cluster and back, unharmed
 }
@@ -171,16 +175,16 @@ func (p *proxies) record(at string, r *http.Request, body []byte) ([]*operation,
 		one.header.Set("Client-Certificate", r.TLS.PeerCertificates[0].Subject.CommonName)
 	}
 	operations := []*operation{&one}
-	var batch struct{ Operations []object }
+	var batch batchBody
 	if one.op != "batch" {
 		_ = json.Unmarshal(body, &one.body) // a GET has none
-	} else if json.Unmarshal(body, &batch) == nil {
+	} else if batch.decode(r.Header, body) == nil {
 		operations = nil
 		for _, members := range batch.Operations {
 			part := one
 			part.op, _ = members["op"].(string)
 			part.key, _ = members["idempotency_key"].(string)
-			part.batch, part.body = true, members
+			part.batch, part.body, part.nonce = true, members, batch.Nonce
 			operations = append(operations, &part)
 		}
 	}
@@ -218,7 +222,7 @@ func (p *proxies) serve(at string, w http.ResponseWriter, r *http.Request) {
 	unharmed := f.Do == "" || f.Do == "hint"
 	var status int
 	var reply []byte
-	if f.Do == "tamper" {
+	if f.Do == "tamper" && (f.Request != nil || f.Key != "") {
 		body = f.tamper(r, operations)
 	}
 	if unharmed || f.After || f.Do == "half" || f.Do == "stall" || f.Do == "tamper" {
@@ -261,12 +265,17 @@ func (p *proxies) forward(header http.Header, r *http.Request, body []byte, oper
 	if response.StatusCode == http.StatusNoContent {
 		return response.StatusCode, nil
 	}
+	maps.Copy(header, response.Header)
+	if header.Del("X-Leader"); !p.scenario.Packed {
+		header.Del("Accept-Post")
+	}
+	if isPacked(header) {
+		return response.StatusCode, p.passPacked(response.Body, operations, f)
+	}
 	var reply object
 	if err := json.NewDecoder(response.Body).Decode(&reply); err != nil {
 		panic(http.ErrAbortHandler)
 	}
-	maps.Copy(header, response.Header)
-	header.Del("X-Leader")
 	results, batch := reply["results"].([]any)
 	if !batch {
 		results = []any{reply}
@@ -296,6 +305,8 @@ func (f *fault) tamper(r *http.Request, operations []*operation) []byte {
 		}
 	}
 	switch {
+	case isPacked(r.Header):
+		return packedOf(batchBody{operations[0].nonce, bodies})
 	case operations[0].batch:
 		return jsonOf(object{"operations": bodies})
 	case bodies[0] == nil:
@@ -314,6 +325,9 @@ func (f *fault) tamperWithReply(result object) {
 
 func (p *proxies) firstReply(op string) (int, []byte) {
 	for _, o := range p.operations() {
+		if o.op == op && o.packedReply != nil {
+			return http.StatusOK, o.packedReply
+		}
 		if o.op == op && o.reply != nil {
 			return map[string]int{"checkout": http.StatusCreated, "heartbeat": http.StatusOK}[op], jsonOf(o.reply)
 		}

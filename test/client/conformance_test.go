@@ -72,7 +72,9 @@ type scenario struct {
 	Agent string
 	// Windows says that it is for the drivers under Wine alone.
 	Windows bool
-	Steps   []object
+	// Packed lets batches in MessagePack through the proxies. Only the Go client sends them.
+	Packed bool
+	Steps  []object
 }
 
 // TestConformance plays every scenario with every client.

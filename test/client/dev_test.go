@@ -115,6 +115,7 @@ func TestDev(t *testing.T) {
 	t.Run("leader", func(t *testing.T) { oneLeader(t, dialed) })
 	t.Run("token", func(t *testing.T) { testToken(t, clients, demo.ProductID, demo.LicenseID) })
 	t.Run("batch", func(t *testing.T) { testBatch(t, clients[1], demo.ProductID) })
+	t.Run("encodings", func(t *testing.T) { testEncodings(t, demo.TenantURL, demo.APIKey, demo.ProductID) })
 	t.Run("refusals", func(t *testing.T) {
 		testRefusals(t, clients[2], demo.ProductID, demo.TenantURL, demo.APIKey)
 	})

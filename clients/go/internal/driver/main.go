@@ -41,6 +41,7 @@ type command struct {
 	ClientCert           string `json:"client_cert"`
 	ClientKey            string `json:"client_key"`
 	RootKey              string `json:"root_key"`
+	SignedBatches        bool   `json:"signed_batches"`
 	FromEnv              bool   `json:"from_env"`
 
 	User, Version  string
@@ -58,6 +59,7 @@ type command struct {
 	Project        string
 	Seconds        int64
 	Idle           bool
+	Batch          int
 
 	Lease   int
 	LeaseID string `json:"lease_id"`
@@ -132,6 +134,12 @@ func (a *application) do(ctx context.Context, c *command) (object, error) {
 		return object{}, a.client.ReturnBorrowed(ctx, c.ProductID)
 	case c.Op == "idle":
 		return object{}, named[0].SetIdle(ctx, c.Idle)
+	case c.Op == "state" && c.Batch > 0:
+		if len(named) > 0 {
+			c.LeaseID = named[0].CurrentID()
+		}
+		_, err := a.batch(ctx, licenseclient.HeartbeatOp(c.LeaseID, false), c.Batch)
+		return object{}, err
 	case c.Op == "state":
 		return object{"id": named[0].CurrentID(), "token": named[0].Token(), "attributes": named[0].Attributes(), "lost": named[0].Err() != nil}, nil
 	case len(named) > 0:
@@ -148,7 +156,7 @@ func (a *application) open(c *command) (object, error) {
 		LibVersion: c.LibVersion, Separate: c.Separate, ClientCert: c.ClientCert, ClientKey: c.ClientKey,
 		Timeout: millis(c.TimeoutMillis), AttemptTimeout: millis(c.AttemptTimeoutMillis), Grace: millis(c.GraceMillis),
 	}
-	o.RootKey, o.VendorID = c.RootKey, c.VendorID
+	o.RootKey, o.VendorID, o.SignedBatches = c.RootKey, c.VendorID, c.SignedBatches
 	if c.FromEnv {
 		found, err := licenseclient.OptionsFromEnv()
 		if err != nil {
@@ -172,7 +180,7 @@ func (a *application) open(c *command) (object, error) {
 
 func (a *application) checkout(ctx context.Context, c *command) (object, error) {
 	places := []int{}
-	lease, err := a.client.Checkout(ctx, licenseclient.CheckoutRequest{
+	lease, err := a.take(ctx, c.Batch, licenseclient.CheckoutRequest{
 		ProductID: c.ProductID, User: c.User, VendorID: c.VendorID, Count: c.Count, Version: c.Version,
 		TTL: millis(1000 * c.TTLSeconds), NoOverage: c.AllowOverage != nil && !*c.AllowOverage, Token: c.Token == true,
 		Metadata: c.Metadata, IdempotencyKey: c.IdempotencyKey, Fallbacks: c.Fallbacks, With: c.With, Project: c.Project,

@@ -1,0 +1,67 @@
+package licenseclient
+
+import (
+	"crypto/ed25519"
+	"crypto/sha256"
+	"fmt"
+	"math"
+	"sync"
+)
+
+// With Options.SignedBatches a batch has one nonce, and one signature over its request and its results. A result without a
+// token then stands for the token that it would have had, and passes the same checks.
+
+// batchProof is what the signature of a batch says.
+type batchProof struct {
+	Request     string  `json:"req"`
+	Results     string  `json:"res"`
+	Fingerprint string  `json:"fpr"`
+	IssuedAt    float64 `json:"iat"`
+
+	nonce string
+	asked func() string // the digest of the request
+	err   error         // why it proves nothing
+}
+
+// expectProof hashes a request while it is on its way.
+func expectProof(nonce string, request []byte) *batchProof {
+	p := &batchProof{nonce: nonce, asked: sync.OnceValue(func() string { return digestOf(request) })}
+	go p.asked()
+	return p
+}
+
+// verify checks that the root's cluster has given this reply to this request, and reads the claims.
+func (p *batchProof) verify(r *root, reply *batchReply) error {
+	if reply.signature == "" {
+		return fmt.Errorf("%w: the batch has no signature, so it is not from the vendor's license server", ErrToken)
+	}
+	t, err := parseToken(reply.signature)
+	if err != nil {
+		return err
+	}
+	key, err := base64url.DecodeString(t.header.PublicKey)
+	if err != nil || len(key) != ed25519.PublicKeySize || t.header.Type != "batch+jwt" || !r.certifies(&t.header) {
+		return errNotCertified
+	}
+	switch err := t.read(key, p); {
+	case err != nil:
+		return err
+	case p.Request != p.asked():
+		return fmt.Errorf("%w: the batch answers another request", ErrToken)
+	case p.Results != digestOf([]byte(reply.packed)):
+		return fmt.Errorf("%w: the results of the batch are not those that were signed", ErrToken)
+	}
+	return nil
+}
+
+func digestOf(b []byte) string {
+	sum := sha256.Sum256(b)
+	return base64url.EncodeToString(sum[:])
+}
+
+// complete adds what the batch and a result's seats say to the claims of a missing token.
+func (p *batchProof) complete(claims *proof, of seats) {
+	claims.VendorID, claims.ProductID, claims.Count = of.vendor, of.product, of.count
+	claims.Fingerprint, claims.IssuedAt = p.Fingerprint, &p.IssuedAt
+	claims.certifiedAt, claims.certifiedUntil = p.IssuedAt, math.Inf(1)
+}
