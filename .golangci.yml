@@ -67,7 +67,7 @@ linters:
               desc: a machine never knows Raft
         "cluster (bytes in, bytes out, no package of ours but core)":
           list-mode: lax
-          files: ["**/cluster/*.go", "**/raftlog/*.go", "!$test"]
+          files: ["**/cluster/*.go", "**/raftlog/*.go", "**/raftpipe/*.go", "!$test"]
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/fsm
               desc: cluster never knows what a command means; node/engine hands it a Machine
@@ -248,7 +248,7 @@ linters:
               desc: importer reads nothing but its arguments
         "server (only commands import the client)":
           list-mode: lax
-          files: ["**/cluster/*.go", "**/raftlog/*.go", "**/shard/*.go", "**/accounts/*.go", "**/invoicing/*.go", "**/platform/*.go", "**/fsm/*.go", "**/fsm/**/*.go", "**/internal/core/*.go", "!$test"]
+          files: ["**/cluster/*.go", "**/raftlog/*.go", "**/raftpipe/*.go", "**/shard/*.go", "**/accounts/*.go", "**/invoicing/*.go", "**/platform/*.go", "**/fsm/*.go", "**/fsm/**/*.go", "**/internal/core/*.go", "!$test"]
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/clients
               desc: the server never imports a client

@@ -29,7 +29,11 @@ func (g *group) halt(entry uint64, cause error) {
 		entry = 0 // which is not at fault
 	}
 	if entry > 0 {
-		if err := g.marks.set(entry, markHalted); err != nil {
+		m := markHalted
+		if g.apply.applied.Load() >= entry || g.marks.of(entry) == markAnswered {
+			m = markAnswered
+		}
+		if err := g.marks.set(entry, m); err != nil {
 			g.node.log.Error("record the entry that halted a replica", "group", g.id, "entry", entry, "err", err)
 		}
 	}

@@ -97,6 +97,38 @@ func TestPanicStopsOneGroupUntilItsEntryIsSkipped(t *testing.T) {
 	})
 }
 
+// hasty is a fragile journal that answers "poison" before it panics.
+type hasty struct{ fragile }
+
+func (h hasty) Apply(e Entry) ([][]byte, error) {
+	if string(e.Commands[0]) == "poison" && e.Answer != nil {
+		e.Answer([][]byte{nil})
+	}
+	return h.fragile.Apply(e)
+}
+
+func TestEntryThatWasAnsweredIsNeverSkipped(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) {
+			c.Groups, c.NewMachine = 2, func(GroupID, string) (Machine, error) { return hasty{fragile{new(journal)}}, nil }
+		}
+		s.form(3)
+		leader, others := s.leader(1)
+		entry := s.propose(leader, "poison").Index
+		s.pass(10 * time.Second)
+		require.ErrorContains(t, ApproveSkip(s.restart(leader).cfg.DataDir, 1, entry, true), "was acknowledged")
+		for _, n := range others {
+			require.NoError(t, n.group(1).marks.set(entry, markForced))
+			s.restart(n)
+		}
+		s.fragileAt()
+		for _, n := range s.all() {
+			s.restart(n)
+		}
+		s.allHave("poison b")
+	})
+}
+
 func TestFixedReleaseAppliesTheEntry(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		s.fragileAt("n1", "n2", "n3")

@@ -27,6 +27,12 @@ func writeSteadily(conn net.Conn, b []byte) (written int, err error) {
 	return written, nil
 }
 
+// steadyConn is a connection that writes steadily.
+type steadyConn struct{ net.Conn }
+
+// Write implements net.Conn.
+func (c steadyConn) Write(b []byte) (int, error) { return writeSteadily(c.Conn, b) }
+
 // requestReader reads requests. A caller may be idle between two, but not in the middle of one.
 type requestReader struct {
 	conn  net.Conn

@@ -17,7 +17,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
-// An entry that halts every replica was acknowledged to nobody, so the group can go on without it.
+// An entry that halts every replica was acknowledged to nobody, unless it has markAnswered, so the group can go on without it.
 // But replicas would differ for good if one skipped an entry that another applied. So an operator
 // only approves a skip, and each replica checks with the others when it gets to the entry again.
 
@@ -31,6 +31,7 @@ const (
 	markApproved mark = "approved" // by an operator, to be skipped
 	markForced   mark = "forced"   // approved even if some replicas don't answer
 	markSkipped  mark = "skipped"
+	markAnswered mark = "answered" // halted after Entry.Answer: skipped only by force, in this replica's absence
 )
 
 func (m mark) approves() bool { return m == markApproved || m == markForced }
@@ -108,6 +109,8 @@ func ApproveSkip(dataDir string, id GroupID, index uint64, force bool) error {
 		return os.WriteFile(filepath.Join(m.dir, strconv.FormatUint(index, 10)), []byte(approval), 0o600)
 	case markSkipped:
 		return nil
+	case markAnswered:
+		return fmt.Errorf("entry %d of group %d was acknowledged before it halted the replica, so it can't be skipped", index, id)
 	case markNone:
 	}
 	return fmt.Errorf("entry %d has not halted the replica of group %d in %s: 'cluster status' names the nodes, the group and the entry", index, id, dataDir)
@@ -116,7 +119,8 @@ func ApproveSkip(dataDir string, id GroupID, index uint64, force bool) error {
 // skips reports whether the replica leaves an entry out. If the entry has halted it before, it waits
 // until the other replicas' states decide that; the error is ErrClosed if it stops meanwhile.
 func (g *group) skips(index uint64) (bool, error) {
-	if own := g.marks.of(index); own == markNone || own == markSkipped {
+	own := g.marks.of(index)
+	if own == markNone || own == markSkipped {
 		return own == markSkipped, nil
 	}
 	n := g.node
@@ -127,7 +131,9 @@ func (g *group) skips(index uint64) (bool, error) {
 			n.log.Warn("skipping a log entry, as an operator has approved", "group", g.id, "entry", index)
 			return true, g.marks.set(index, markSkipped)
 		}
-		if decided {
+		if decided && own == markAnswered {
+			return false, nil
+		} else if decided {
 			return false, g.marks.set(index, markHalted) // an approval must not count at a later replay
 		}
 		select {
@@ -181,7 +187,7 @@ func decideSkip(self string, index uint64, replicas map[string]ownStatus) (skip,
 		}
 		approves := r.Marks[index].approves()
 		halted := r.Halt != nil && r.Halt.Entry == index && !r.Waiting
-		applied = applied || r.Applied >= index
+		applied = applied || r.Applied >= index || r.Marks[index] == markAnswered
 		undecided = undecided || !approves && !halted && (answers || own != markForced)
 		if !votes {
 			continue
