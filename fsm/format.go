@@ -65,7 +65,7 @@ const (
 	//	   a successor or add-on inherits weights and attributes; a watch can be for a product with a weight
 	//	   ranges of versions can compare as decimals
 	//	   tenants are mailed what expires, and licenses that are unusable; free seats are those of the reader; invitations name a plan
-	//	4: regions can be renamed; erasures wait for disk space; a move measures its tenant first
+	//	4: regions can be renamed; erasures wait for disk space; a move measures its tenant first; the salts of an audit block come from one stream
 	LatestFormat Format = 4
 )
 

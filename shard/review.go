@@ -19,7 +19,7 @@ import (
 // How much of the audit logs one review reads.
 const (
 	reviewTenants = 256
-	reviewRecords = 2000
+	reviewRecords = 10_000 // each review costs a log entry
 	// reviewTimeout bounds the reviews that a group gets at a time, so that it doesn't hold up others.
 	reviewTimeout = 30 * time.Second
 	// Each review of a tenant costs something, however few records are new. So the next reviews wait for tenantPause

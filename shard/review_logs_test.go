@@ -24,7 +24,7 @@ func TestLogsAreReviewed(t *testing.T) {
 	shardtest.Query(s, license.QueryUnreviewed, func(_ core.TenantID, q *license.ListUnreviewed) (none license.Review) {
 		if q.Ends {
 			ends++
-		} else if *q == (license.ListUnreviewed{Tenants: 256, Records: 2000, NowMillis: s.Now.UnixMilli()}) {
+		} else if *q == (license.ListUnreviewed{Tenants: 256, Records: 10_000, NowMillis: s.Now.UnixMilli()}) {
 			reviews++
 		}
 		return none

@@ -25,7 +25,7 @@ func TestReviewGoesOnUntilNothingIsNew(t *testing.T) {
 		require.Empty(t, tenant)
 		var query license.ListUnreviewed
 		require.NoError(t, decode(payload, &query))
-		require.Equal(t, license.ListUnreviewed{Tenants: 1, Records: 2000, Only: "mercedes", NowMillis: now.UnixMilli()}, query)
+		require.Equal(t, license.ListUnreviewed{Tenants: 1, Records: 10_000, Only: "mercedes", NowMillis: now.UnixMilli()}, query)
 	}
 	engine.query = func(n int, opt cluster.ReadOptions) (cluster.Reply, error) {
 		require.True(t, opt.Linearizable)

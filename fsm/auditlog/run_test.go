@@ -157,3 +157,19 @@ func TestTextsThatRepeatAreWrittenOnce(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, want, records)
 }
+
+// Replicas must agree on salts, whichever Go has built them.
+func TestSaltsOfAStream(t *testing.T) {
+	var state Salts
+	seen := map[string]bool{}
+	var salt []byte
+	for range 2 {
+		block := Stream{Of: &state}
+		for range 500 {
+			salt = block.appendNext(nil)
+			require.True(t, len(salt) == saltSize && salt[0] != digestMark && !seen[string(salt)] && !bytes.Contains(state[:], salt[1:8]))
+			seen[string(salt)] = true
+		}
+	}
+	require.Equal(t, "4c7681e8d8e1c76e10b6f3b2", hex.EncodeToString(salt))
+}

@@ -357,7 +357,7 @@ func (l *loader) intent(t *tenant, i storedIntent) {
 	if i.until != never {
 		l.expiring = append(l.expiring, f)
 	}
-	l.s.intents.leases[f.slot.moment][f.slot.key] = i.lease
+	l.s.intents.leases.set(f.slot.key, i.lease)
 }
 
 func (l *loader) ended(key, value []byte) error {

@@ -80,3 +80,6 @@ func InMemory(m *Machine, name core.TenantID, after uint64) (all, some bool) {
 	log := &m.state.tenants[name].audit
 	return log.Recent(after) != nil, log.Recent(log.Len()) != nil
 }
+
+// Unencoded returns how many audit records wait for the end of the entry that is being applied.
+func Unencoded(m *Machine) int { return len(m.unencoded) }

@@ -138,10 +138,8 @@ func (s *state) hashIntents(h *stateHasher) {
 			sum[i] += binary.BigEndian.Uint64(one[8*i:])
 		}
 	}
-	for _, leases := range s.intents.leases {
-		for key, lease := range leases {
-			add(key, lease)
-		}
+	for key, lease := range s.intents.leases.all() {
+		add(key, lease)
 	}
 	for id := range s.intents.server.all(s.clock) {
 		add(id.key, id.lease)

@@ -18,9 +18,9 @@ type intentKey [16]byte
 // of their leases, live or ended.
 type intents struct {
 	server requestIDs
-	// leases has those that clients have supplied, in several maps so that none grows large. client holds those to be forgotten, in
+	// leases has those that clients have supplied. client holds those to be forgotten, in
 	// order of time. An intent is queued once its lease has ended.
-	leases [intentMoments]map[intentKey]uint64 // intent scoped to the API key → lease id
+	leases clientIntents
 	client fifo[forgetting]
 }
 
@@ -47,26 +47,12 @@ func (k *key) slot(intent intentKey) intentSlot {
 	return intentSlot{k.scoped(intent), binary.BigEndian.Uint16(intent[4:]) >> 7}
 }
 
-func newIntents() (i intents) {
-	for moment := range i.leases {
-		i.leases[moment] = make(map[intentKey]uint64)
-	}
-	return i
-}
-
 // lease returns the lease granted to the intent in a slot.
 func (i *intents) lease(s intentSlot, now int64) (uint64, bool) {
-	if id, ok := i.leases[s.moment][s.key]; ok {
+	if id := i.leases.get(s.key); id != 0 {
 		return id, true
 	}
 	return i.server.lease(s, now)
-}
-
-// drop forgets an intent, unless another lease has been granted to it since.
-func (i *intents) drop(s intentSlot, lease uint64) {
-	if known := i.leases[s.moment]; known[s.key] == lease {
-		delete(known, s.key)
-	}
 }
 
 const (
@@ -89,7 +75,7 @@ func (k *key) scoped(intent intentKey) intentKey {
 // granted records the intent of a new lease.
 func (i *intents) granted(l *lease) {
 	if slot := l.key.slot(l.intent); l.byClient {
-		i.leases[slot.moment][slot.key] = l.id
+		i.leases.set(slot.key, l.id)
 	} else {
 		i.server.add(forgetting{l.issued + serverMemory, slot, l.key.tenant.number, l.id})
 	}
@@ -106,7 +92,7 @@ func (i *intents) ended(l *lease, now int64) {
 func (i *intents) forget(now int64) {
 	i.server.forget(now)
 	for f, ok := i.client.front(); ok && f.at <= now; f, ok = i.client.front() {
-		i.drop(f.slot, f.lease)
+		i.leases.drop(f.slot.key, f.lease)
 		i.client.pop()
 	}
 }
@@ -120,12 +106,12 @@ func (i *intents) forgetTenant(t *tenant) {
 	}
 	for f := range i.client.all() {
 		if f.tenant == t.number {
-			i.drop(f.slot, f.lease)
+			i.leases.drop(f.slot.key, f.lease)
 		}
 	}
 	for _, slot := range t.leases.order {
 		if l := slot.lease; l != nil {
-			i.drop(l.key.slot(l.intent), l.id)
+			i.leases.drop(l.key.scoped(l.intent), l.id)
 		}
 	}
 }

@@ -24,9 +24,10 @@ func TestLocalResultsAreTheEncodedOnes(t *testing.T) {
 	remote, local := openMachine(t, vfs.NewMem(), "data", fastStore()), openMachine(t, vfs.NewMem(), "data", fastStore())
 	var want [][]byte
 	var values []any
+	early := 0 // audit records that were encoded after their answer
 	for _, e := range log {
 		some := make([]any, len(e.commands))
-		encoded, err := local.ApplyLocal(e.index, e.stamp, e.commands, some)
+		encoded, err := local.ApplyLocal(e.index, e.stamp, e.commands, some, func([][]byte) { early += tenant.Unencoded(local) })
 		require.NoError(t, err)
 		for i, result := range applyEntry(t, remote, e) {
 			if some[i] == nil {
@@ -37,6 +38,11 @@ func TestLocalResultsAreTheEncodedOnes(t *testing.T) {
 		}
 	}
 	require.Greater(t, len(values), 100)
+	require.Greater(t, early, 50)
+	var hashes [2]license.StateHash // which cover the audit logs' heads
+	ask(t, remote, "", license.QueryHash.Op, nil, &hashes[0])
+	ask(t, local, "", license.QueryHash.Op, nil, &hashes[1])
+	require.Equal(t, hashes[0], hashes[1])
 	for i, value := range values {
 		result, _ := value.(*license.LeaseResult)
 		encoded, err := fsm.Append(nil, result, fsm.LatestFormat)

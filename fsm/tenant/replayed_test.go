@@ -60,8 +60,14 @@ func replayed(t *testing.T, log []entry) string {
 	fs := vfs.NewMem()
 	m := openMachine(t, fs, "data", fsm.Options{WriteEvery: -1, FlushEvery: -1})
 	h, stored := sha256.New(), sha256.New()
-	for _, e := range log {
-		for _, result := range applyEntry(t, m, e) {
+	for i, e := range log {
+		var answer func([][]byte)
+		if i%2 == 0 { // as a leader, which encodes audit records last
+			answer = func([][]byte) {}
+		}
+		results, err := m.ApplyLocal(e.index, e.stamp, e.commands, nil, answer)
+		require.NoError(t, err)
+		for _, result := range results {
 			fmt.Fprintf(h, "%d %x\n", len(result), result)
 		}
 		var state license.StateHash

@@ -72,7 +72,6 @@ func newState() *state {
 		tenants:     make(map[core.TenantID]*tenant),
 		removed:     make(map[core.TenantID]bool),
 		away:        make(map[core.TenantID]*tenant),
-		intents:     newIntents(),
 		texts:       make(map[string]string),
 		constraints: make(map[string]*license.VersionRange),
 	}

@@ -50,7 +50,7 @@ func (m *Machine) warmIntents(commands [][]byte) {
 	if m.state.intents.client.length < fewIntents {
 		return
 	}
-	slots := m.warmSlots[:0]
+	cells := m.warmCells[:0]
 	for _, command := range commands[:min(len(commands), mostIntents)] {
 		if len(command) == 0 || fsm.Op(command[0]) != license.OpCheckout.Op {
 			continue
@@ -58,14 +58,15 @@ func (m *Machine) warmIntents(commands [][]byte) {
 		_, name, payload, _ := fsm.SplitHeader(command)
 		if intent, ok := m.callers.intentIn(payload); ok {
 			if t := m.state.tenantNamed(name); t != nil && t.usual.key != nil {
-				slots = append(slots, t.usual.key.slot(intent))
+				cells = append(cells, m.state.intents.leases.home(t.usual.key.scoped(intent)))
 			}
 		}
 	}
-	for _, slot := range slots {
-		m.warmed += byte(m.state.intents.leases[slot.moment][slot.key])
+	for _, cell := range cells {
+		m.warmed += touch(cell)
 	}
-	m.warmSlots = slots
+	clear(cells)
+	m.warmCells = cells
 }
 
 // intentIn returns the intent of a checkout's payload, and whether its client has chosen it.

@@ -3,10 +3,14 @@
 package budget
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/vmihailenco/msgpack/v5"
 )
 
 // cost is that of one operation.
@@ -15,25 +19,54 @@ type cost struct {
 	machineAllocs int // in Admit and Apply
 	logBytes      int // of its command in the Raft log
 	storedBytes   int // of the keys and values that it adds or changes in Pebble, before encryption and compression
+	reviewAllocs  int // in the review of its whole request
 }
 
 // budgets are exact, so that what one change saves isn't spent unnoticed by the next.
 var budgets = map[string]cost{
-	"checkout":        {3, 6, 138, 193},
-	"heartbeat":       {1, 3, 67, 91},
-	"return":          {1, 3, 67, 184},
-	"batch/checkout":  {2, 3, 138, 191},
-	"batch/heartbeat": {0, 0, 68, 92},
-	"batch/return":    {0, 0, 68, 184},
+	"checkout":  {3, 6, 138, 193, 0},
+	"heartbeat": {1, 3, 67, 91, 0},
+	"return":    {1, 3, 67, 184, 0},
+
+	"batch/checkout":  {2, 3, 138, 191, 0},
+	"batch/heartbeat": {0, 0, 68, 92, 0},
+	"batch/return":    {0, 0, 68, 184, 0},
+
+	"packed/checkout":  {2, 3, 146, 199, 0},
+	"packed/heartbeat": {0, 0, 68, 100, 0},
+	"packed/return":    {0, 0, 68, 192, 0},
+
+	"company/checkout":  {3, 34, 138, 254, 63},
+	"company/heartbeat": {1, 3, 67, 151, 19},
+	"company/return":    {1, 6, 67, 244, 56},
+
+	"company/signed/checkout":  {2, 30, 146, 258, 69},
+	"company/signed/heartbeat": {0, 0, 68, 160, 19},
+	"company/signed/return":    {0, 3, 68, 252, 62},
+}
+
+// form is how requests are made, and of which tenant.
+type form struct {
+	size           int
+	packed, signed bool
+	company        bool // see becomeCompany
+}
+
+var forms = map[string]form{
+	"":                {size: 1},
+	"batch/":          {size: 100},
+	"packed/":         {size: 100, packed: true},
+	"company/":        {size: 1, company: true},
+	"company/signed/": {size: 100, packed: true, signed: true, company: true},
 }
 
 const requests = 101
 
 func TestBudgets(t *testing.T) {
-	for prefix, size := range map[string]int{"": 1, "batch/": 100} {
-		r := newRig(t)
+	for prefix, form := range forms {
+		r := newRig(t, form)
 		for _, op := range []string{"checkout", "heartbeat", "return"} {
-			if got, want := r.measure(op, size), budgets[prefix+op]; got != want {
+			if got, want := r.measure(op), budgets[prefix+op]; got != want {
 				t.Errorf("%s costs %+v, and its budget is %+v.\n"+
 					"If it costs less, lower the budget. If it costs more, keep the new work off plain operations, or raise\n"+
 					"the budget and say why in the commit. CONTRIBUTING.md shows how to find an allocation.", prefix+op, got, want)
@@ -42,16 +75,16 @@ func TestBudgets(t *testing.T) {
 	}
 }
 
-// measure sends requests of size operations each. It takes the median of their allocations, which leaves
+// measure sends requests. It takes the median of their allocations, which leaves
 // out what happens now and then: a table grows, or a pool is refilled after a garbage collection.
-func (r *rig) measure(op string, size int) cost {
-	before := r.records()
+func (r *rig) measure(op string) cost {
+	before, size := r.records(), r.size
 	r.Now = r.Now.Add(pause)
 	r.logBytes.Store(0)
-	var edge, machine []int
+	var edge, machine, review []int
 	for n := range requests {
-		all, applying := r.post(request(op, n*size+1, size))
-		edge, machine = append(edge, all-applying), append(machine, applying)
+		all, applying := r.post(r.request(op, n*size+1))
+		edge, machine, review = append(edge, all-applying), append(machine, applying), append(review, r.review())
 	}
 	stored := 0
 	for key, value := range r.records() {
@@ -61,23 +94,37 @@ func (r *rig) measure(op string, size int) cost {
 	}
 	slices.Sort(edge)
 	slices.Sort(machine)
+	slices.Sort(review)
 	r.t.Logf("%d × %s: %d allocations at the edge, %d in the machine", size, op, edge[requests/2], machine[requests/2])
 	operations := requests * size
-	return cost{edge[requests/2] / size, machine[requests/2] / size, int(r.logBytes.Load()) / operations, stored / operations}
+	return cost{edge[requests/2] / size, machine[requests/2] / size, int(r.logBytes.Load()) / operations, stored / operations, review[requests/2]}
 }
 
-// request returns the route and body of an operation on size leases, which a tenant numbers from 1.
-func request(op string, first, size int) (route, body string) {
-	var items []string
-	for n := first; n < first+size; n++ {
-		members := fmt.Sprintf(`"lease_id":"lease-%d"`, n)
+// request returns the route and body of an operation on leases, which a tenant numbers from 1.
+func (r *rig) request(op string, first int) (route string, body []byte) {
+	type object = map[string]any
+	var items []object
+	for n := first; n < first+r.size; n++ {
+		item := object{"op": op, "lease_id": fmt.Sprint("lease-", n)}
 		if op == "checkout" {
-			members = fmt.Sprintf(`"product_id":"cad","user":"user-%02d@example.com"`, n%50)
+			if item = (object{"op": op, "product_id": "cad", "user": fmt.Sprintf("user-%02d@example.com", n%50)}); r.packed {
+				item["idempotency_key"] = fmt.Sprint("key-", n) // as the Go client sends one
+			}
 		}
-		if size == 1 {
-			return op, "{" + members + "}"
-		}
-		items = append(items, fmt.Sprintf(`{"op":%q,%s}`, op, members))
+		items = append(items, item)
 	}
-	return "batch", `{"operations":[` + strings.Join(items, ",") + "]}"
+	route, whole, marshal := "batch", object{"operations": items}, json.Marshal
+	if r.size == 1 {
+		route, whole = op, items[0]
+		delete(whole, "op")
+	}
+	if r.packed {
+		marshal = msgpack.Marshal
+	}
+	if r.signed {
+		whole["nonce"] = fmt.Sprint("nonce-", first)
+	}
+	body, err := marshal(whole)
+	require.NoError(r.t, err)
+	return route, body
 }

@@ -36,6 +36,8 @@ const pause = time.Minute
 type rig struct {
 	*shardtest.Script // the directory and the clock
 
+	form
+	shard   *shard.Shard
 	t       *testing.T
 	config  tenant.Config
 	machine *tenant.Machine
@@ -50,12 +52,12 @@ type rig struct {
 	response fasthttp.Response
 }
 
-func newRig(t *testing.T) *rig {
+func newRig(t *testing.T, f form) *rig {
 	runtime.GOMAXPROCS(1) // as in testing.AllocsPerRun: each processor has pools of its own
 	keys, err := secrets.NewKeys(make([]byte, secrets.KEKBytes))
 	require.NoError(t, err)
 	quiet := slog.New(slog.DiscardHandler)
-	r := &rig{Script: shardtest.NewScript(t).Join(), t: t, key: secrets.NewAPIKey("acme")}
+	r := &rig{Script: shardtest.NewScript(t).Join(), form: f, t: t, key: secrets.NewAPIKey("acme")}
 	r.config = tenant.Config{Dir: t.TempDir(), Group: 1, Logger: quiet, Store: fsm.Options{WriteEvery: -1, FlushEvery: -1}}
 	r.open()
 	t.Cleanup(func() { require.NoError(t, r.machine.Close()) })
@@ -74,12 +76,47 @@ func newRig(t *testing.T) *rig {
 		ID: "key-1", Hash: secrets.HashAPIKey(s.Secrets().KeyHMAC, r.key), Scopes: core.ScopeCheckout | core.ScopeReturn,
 	}})
 	require.NoError(t, err)
+	if r.shard = s; f.company {
+		r.becomeCompany()
+	}
 
 	r.conn, err = net.Dial("tcp", shardtest.Serve(t, api.New(api.Config{Shard: s, Domain: "localhost", Logger: quiet})))
 	require.NoError(t, err)
 	t.Cleanup(func() { r.conn.Close() })
 	r.reader = bufio.NewReader(r.conn)
 	return r
+}
+
+// becomeCompany gives the tenant what real ones have: an add-on, seat rules and a leaver.
+func (r *rig) becomeCompany() {
+	by := license.By{Platform: true}
+	do(r, license.OpLicenses, &license.PutLicenses{Licenses: []license.License{{
+		ID: "lic-vector-acme-2026-002", VendorID: "vector", ProductID: "cad", Status: core.LicenseProvisioned, AddOn: true,
+		Terms: license.Terms{Total: 50, CommitQty: 50, Currency: "EUR"},
+	}}})
+	do(r, license.OpSeatRules, &license.PutSeatRules{By: by, Rules: license.SeatRules{ProductID: "cad", Rules: []license.SeatRule{
+		{Kind: license.RuleMax, Per: license.TraitUser, Number: 1000},
+		{Kind: license.RuleReserve, By: license.TraitUser, Name: "user-0*", Number: 20},
+		{Kind: license.RuleExclude, By: license.TraitUser, Name: "guest-*"},
+	}}})
+	do(r, license.OpPutUser, &license.PutUser{By: by, ID: "user-1", Email: "left@example.com", Name: "Left", Role: core.RoleAdmin})
+	do(r, license.OpRemoveUser, &license.RemoveUser{By: by, ID: "user-1", Bar: true})
+}
+
+func do[P, R any, PM fsm.Message[P], RM fsm.Result[R]](r *rig, c license.Command[P, R], payload PM) {
+	_, _, err := shard.Do[P, R, PM, RM](r.t.Context(), r.shard, "acme", c, payload)
+	require.NoError(r.t, err)
+}
+
+// review reviews a company's new audit records for alerts, and returns the allocations of that.
+func (r *rig) review() int {
+	if !r.company {
+		return 0
+	}
+	defer r.logBytes.Store(r.logBytes.Load())
+	before := allocations()
+	require.NoError(r.t, r.shard.ReviewNow(r.t.Context(), "acme"))
+	return int(allocations() - before)
 }
 
 func (r *rig) open() {
@@ -107,9 +144,13 @@ func allocations() int64 {
 }
 
 // post returns the allocations of a request, and the machine's share of them. It makes none itself meanwhile.
-func (r *rig) post(route, body string) (all, machine int) {
+func (r *rig) post(route string, body []byte) (all, machine int) {
+	encoding := "json"
+	if r.packed {
+		encoding = "vnd.msgpack"
+	}
 	request := fmt.Appendf(nil, "POST /api/v1/licenses/%s HTTP/1.1\r\nHost: acme.localhost\r\nAuthorization: Bearer %s\r\n"+
-		"Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", route, r.key, len(body), body)
+		"Content-Type: application/%s\r\nContent-Length: %d\r\n\r\n%s", route, r.key, encoding, len(body), body)
 	r.machineAllocs.Store(0)
 	before := allocations()
 	_, err := r.conn.Write(request)
@@ -118,7 +159,7 @@ func (r *rig) post(route, body string) (all, machine int) {
 	}
 	after := allocations()
 	require.NoError(r.t, err)
-	require.Contains(r.t, string(r.response.Body()), `"lease_id"`)
+	require.Contains(r.t, string(r.response.Body()), "lease-")
 	require.NotContains(r.t, string(r.response.Body()), `"code"`)
 	return int(after - before), int(r.machineAllocs.Load())
 }
@@ -141,7 +182,7 @@ func (r *rig) ProposeAll(_ context.Context, _ cluster.GroupID, commands [][]byte
 		r.logBytes.Add(int64(len(command)))
 	}
 	values := make([]any, len(commands))
-	results, err := r.machine.ApplyLocal(index, now, commands, values)
+	results, err := r.machine.ApplyLocal(index, now, commands, values, func([][]byte) {})
 	r.machineAllocs.Add(allocations() - before)
 	r.replies = r.replies[:0]
 	for i, result := range results {

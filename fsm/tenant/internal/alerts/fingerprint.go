@@ -137,6 +137,7 @@ func (t Tenant) reviewFingerprints(log *license.ReviewedLog, records []license.A
 	for _, s := range log.Fingerprints {
 		seen[use{s.Fingerprint, s.KeyID, s.ProductID, s.Refused}] = true
 	}
+	var last license.SeenFingerprint
 	for i := range records {
 		a := &records[i]
 		refused := a.Result == string(core.FingerprintBlocked)
@@ -146,10 +147,11 @@ func (t Tenant) reviewFingerprints(log *license.ReviewedLog, records []license.A
 		s := license.SeenFingerprint{
 			Fingerprint: a.Fingerprint, Binary: a.Binary, KeyID: a.KeyID, ProductID: a.ProductID, Hostname: a.Hostname, AtMillis: a.AtMillis, Refused: refused,
 		}
-		if u := (use{a.Fingerprint, a.KeyID, a.ProductID, refused}); !seen[u] && t.isNews(&s) {
+		if u := (use{a.Fingerprint, a.KeyID, a.ProductID, refused}); s != last && !seen[u] && t.isNews(&s) {
 			seen[u] = true
 			log.Fingerprints = append(log.Fingerprints, s)
 		}
+		last = s
 	}
 }
 

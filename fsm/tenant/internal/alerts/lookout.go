@@ -28,6 +28,13 @@ type lookout struct {
 	latest   int64                         // the later of the machine's clock and the asker's
 	checked  *sourceSet                    // as of the first look: the facts may be forgotten between two
 	err      error
+
+	// The records of a batch differ in little more than their users, and what they share is looked at once.
+	last struct {
+		from  source         // of the last grant
+		habit *license.Habit // of its key
+		eased core.LicenseID // whose product was last added to eased, and is still there
+	}
 }
 
 // source is what a checkout says of where it comes from.
@@ -111,15 +118,15 @@ func taught(h *license.Habit, at int64) bool {
 }
 
 func (o *lookout) granted(a *license.Audit) {
-	h := o.habit(a.KeyID)
-	if h == nil {
-		return
-	}
-	if h.FirstMillis == 0 {
-		h.FirstMillis = a.AtMillis
-	}
-	if news := o.news(a, 0); taught(h, a.AtMillis) {
-		o.newSource(a, news)
+	h := o.last.habit
+	if from := (source{a.KeyID, a.Address, a.Hostname, a.Fingerprint}); h == nil || from != o.last.from {
+		if h = o.habit(a.KeyID); h == nil {
+			return
+		}
+		h.FirstMillis, o.last.from, o.last.habit = cmp.Or(h.FirstMillis, a.AtMillis), from, h
+		if news := o.news(a, 0); taught(h, a.AtMillis) {
+			o.newSource(a, news)
+		}
 	}
 	o.countCheckout(h, a)
 	if o.Rules().Alerts.OffHours(a.AtMillis) {

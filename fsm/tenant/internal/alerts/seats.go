@@ -32,6 +32,7 @@ func (o *lookout) short(f *license.Alert) {
 		f.ProductID, f.Subject = l.ProductID, string(l.VendorID)+"/"+string(l.ProductID)
 	}
 	delete(o.eased, f.ProductID)
+	o.last.eased = ""
 	o.raise(f)
 }
 
@@ -44,8 +45,11 @@ func (o *lookout) ease(a *license.Audit) {
 			return
 		}
 	}
+	if a.LicenseID == o.last.eased {
+		return
+	}
 	if l := o.License(a.LicenseID); l != nil {
-		o.eased[l.ProductID] = true
+		o.eased[l.ProductID], o.last.eased = true, a.LicenseID
 	}
 }
 

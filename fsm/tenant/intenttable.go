@@ -1,0 +1,112 @@
+package tenant
+
+import (
+	"hash/maphash"
+	"iter"
+)
+
+// clientIntents maps the intents that clients have chosen, scoped to their API keys, to lease ids. There are millions, so
+// a look-up misses the processor's caches: here once, at a place that warm.go can read beforehand, and in a map three times
+// in a row. There are many tables so that none takes long to resize.
+type clientIntents [1 << intentTableBits]intentTable
+
+const intentTableBits = 10
+
+// intentTable is a hash table with linear probing.
+type intentTable struct {
+	cells []intentCell // none, or a power of two
+	used  int
+}
+
+type intentCell struct {
+	key   intentKey
+	lease uint64 // 0: the cell is free
+}
+
+func (c *clientIntents) tableOf(key intentKey) (t *intentTable, hash uint64) {
+	hash = maphash.Comparable(requestSeed, key)
+	return &c[hash>>(64-intentTableBits)], hash
+}
+
+func (t *intentTable) wrap(at uint64) uint64 { return at & uint64(len(t.cells)-1) }
+
+// probe returns the place of a key, or else the free one that it would get.
+func (t *intentTable) probe(key intentKey, hash uint64) uint64 {
+	at := t.wrap(hash)
+	for t.cells[at].lease != 0 && t.cells[at].key != key {
+		at = t.wrap(at + 1)
+	}
+	return at
+}
+
+func (t *intentTable) resize(size int) {
+	old := t.cells
+	t.cells = make([]intentCell, size)
+	for _, cell := range old {
+		if cell.lease != 0 {
+			t.cells[t.probe(cell.key, maphash.Comparable(requestSeed, cell.key))] = cell
+		}
+	}
+}
+
+// home returns the cell at which the search for a key begins, or nil.
+func (c *clientIntents) home(key intentKey) *intentCell {
+	if t, hash := c.tableOf(key); t.used > 0 {
+		return &t.cells[t.wrap(hash)]
+	}
+	return nil
+}
+
+// get returns 0 for an unknown intent.
+func (c *clientIntents) get(key intentKey) (lease uint64) {
+	if t, hash := c.tableOf(key); t.used > 0 {
+		return t.cells[t.probe(key, hash)].lease
+	}
+	return 0
+}
+
+func (c *clientIntents) set(key intentKey, lease uint64) {
+	t, hash := c.tableOf(key)
+	if 4*t.used >= 3*len(t.cells) {
+		t.resize(max(4, 2*len(t.cells)))
+	}
+	cell := &t.cells[t.probe(key, hash)]
+	if cell.lease == 0 {
+		t.used++
+	}
+	*cell = intentCell{key, lease}
+}
+
+// drop forgets an intent, unless another lease has been granted to it since.
+func (c *clientIntents) drop(key intentKey, lease uint64) {
+	t, hash := c.tableOf(key)
+	if t.used == 0 {
+		return
+	}
+	gap := t.probe(key, hash)
+	if t.cells[gap].lease != lease {
+		return
+	}
+	for at := t.wrap(gap + 1); t.cells[at].lease != 0; at = t.wrap(at + 1) {
+		if t.wrap(at-maphash.Comparable(requestSeed, t.cells[at].key)) >= t.wrap(at-gap) { // its search would end at the gap
+			t.cells[gap], gap = t.cells[at], at
+		}
+	}
+	t.cells[gap] = intentCell{}
+	if t.used--; t.used < len(t.cells)/8 {
+		t.resize(len(t.cells) / 2)
+	}
+}
+
+// all returns the intents and their leases, in any order.
+func (c *clientIntents) all() iter.Seq2[intentKey, uint64] {
+	return func(yield func(intentKey, uint64) bool) {
+		for i := range c {
+			for _, cell := range c[i].cells {
+				if cell.lease != 0 && !yield(cell.key, cell.lease) {
+					return
+				}
+			}
+		}
+	}
+}
