@@ -25,7 +25,7 @@ DURATION ?= 3m
 FUZZTIME ?= 20s
 ARGS     ?=
 
-.PHONY: build compile portal packages run tour check test test-all tools lint race golden fuzz chaos prove upgrade soak bench generate clean help
+.PHONY: build compile portal packages run tour check test test-all tools lint race golden fuzz chaos prove upgrade soak bench bench-short bench-peers generate clean help
 
 build: ## build bin/cloudlicenses, portal included
 	@$(OUR_GO) run ./portal/pack -check 2>/dev/null || $(MAKE) portal
@@ -89,9 +89,14 @@ upgrade: ## under load, upgrade a cluster from this tree to a release to come, b
 prove: ## plant each known bug, and demand that the fault harness catches it
 	@$(OUR_GO) run ./test/faults --prove $(ARGS)
 
-bench: build ## measure the whole performance table into bench/results (ARGS: flags of bench)
+bench-peers:
 	@# With Go's own flags: ours leave libraries unoptimized that the peers depend on.
 	GOFLAGS= $(GO) build -C bench/peers -o ../../bin/bench-peers .
+
+bench-short: build bench-peers ## measure the README's table, in about ten minutes (ARGS: flags of bench)
+	$(BIN) bench --short $(ARGS)
+
+bench: build bench-peers ## measure the whole performance table into bench/results (ARGS: flags of bench)
 	mkdir -p bench/results
 	$(BIN) bench --full --out bench/results $(ARGS) | tee bench/results/table.txt
 

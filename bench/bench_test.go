@@ -282,3 +282,15 @@ func TestParseHead(t *testing.T) {
 	}
 	require.False(t, isHeader([]byte(strings.Repeat("c", 14)), "content-length"))
 }
+
+func TestShortForm(t *testing.T) {
+	cfg := quickConfig(t)
+	cfg.Nodes, cfg.Callers = 1, []int{8}
+	report, err := Short(t.Context(), cfg)
+	require.NoError(t, err)
+	require.Len(t, report.Missing, len(PeerNames))
+	require.Len(t, report.Results, 6)
+	ops := func(i int) float64 { return report.Results[i].OpsPerSecond }
+	require.Equal(t, []Headline{{systemCluster, ops(4), ops(5), ops(1), report.Results[0].Latency.P50}, {systemVerified, ops(2), ops(3), 0, 0}}, report.Headlines)
+	require.Equal(t, [2]float64{ops(4) / ops(2), ops(4) / ops(2)}, report.Ratios[0].OpsRange)
+}

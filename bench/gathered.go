@@ -61,7 +61,7 @@ func (t *httpTarget) shareClients(rootKey string) error {
 			HTTPClient: &http.Client{Transport: &http.Transport{DialContext: dial, TLSClientConfig: t.tls}},
 		}
 		if rootKey != "" {
-			options.RootKey, options.VendorID = rootKey, string(core.OperatorVendor)
+			options.RootKey, options.VendorID, options.SignedBatches = rootKey, string(core.OperatorVendor), true
 		}
 		client, err := licenseclient.New(options)
 		if err != nil {

@@ -24,6 +24,8 @@ type Report struct {
 	Results []load.Result `json:"results"`
 	// Ratios compare the cluster with what has taken turns with it.
 	Ratios []Ratio `json:"ratios,omitempty"`
+	// Headlines are the README's table, of a short run.
+	Headlines []Headline `json:"headlines,omitempty"`
 	// Goals are evaluated only by a run of the whole performance table.
 	Goals []Goal `json:"goals,omitempty"`
 	// Missing lists what could not be measured, and why.

@@ -40,6 +40,7 @@ type benchFlags struct {
 	rate   string
 	out    string
 	full   bool
+	short  bool
 	output cmdutil.OutputFormat
 }
 
@@ -76,7 +77,10 @@ measured just before.
 The client shares the processors with the servers. Compare results only with others
 from the same run, such as those of --floor, --against and --peers, not with results from another
 machine.`,
-		Example: `  # Scenarios hot and spread with 1 to 256 callers, and an echo server for comparison:
+		Example: `  # The README's table, in about ten minutes:
+  cloudlicenses bench --short
+
+  # Scenarios hot and spread with 1 to 256 callers, and an echo server for comparison:
   cloudlicenses bench --echo
 
   # Five rounds in turn with the last release, and the median ratios:
@@ -105,6 +109,9 @@ machine.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := checkBenchFlags(cmd.Flags(), cfg.Scenarios); err != nil {
 				return err
+			}
+			if flags.short {
+				shorten(cmd.Flags(), &cfg)
 			}
 			if err := completeBench(&cfg, &flags); err != nil {
 				return err
@@ -139,7 +146,7 @@ func addBenchFlags(fs *pflag.FlagSet, cfg *bench.Config, flags *benchFlags) {
 	fs.IntVar(&cfg.Tenants, "tenants", 1, "number of tenants that share the load")
 	fs.IntVar(&cfg.Batch, "batch", 0, "use the batch endpoint with this many operations per request (1–1000)")
 	fs.BoolVar(&cfg.Gathered, "gathered", false, "let all callers share one Go client, which sends what they want at the same time together")
-	fs.BoolVar(&cfg.Verified, "verified", false, "with --gathered: take turns with callers that verify each grant by the root key, and print the ratios")
+	fs.BoolVar(&cfg.Verified, "verified", false, "with --gathered: take turns with callers that verify signed batches by the root key, and print the ratios")
 	fs.StringVar(&cfg.Route, "route", bench.RouteLeader, "node that receives the requests: leader (of the tenant's group) or any (which forwards them)")
 	fs.BoolVar(&cfg.TLS, "tls", false, "secure the cluster with certificates and use HTTPS")
 	fs.IntVar(&cfg.Nodes, "nodes", 3, "number of nodes in the cluster")
@@ -153,6 +160,7 @@ func addBenchFlags(fs *pflag.FlagSet, cfg *bench.Config, flags *benchFlags) {
 	fs.StringSliceVar(&cfg.Peers, "peers", nil, "also measure other systems: "+strings.Join(bench.PeerNames, ", ")+" (requires bench-peers in the same folder as this program)")
 	fs.StringVar(&cfg.Profile, "profile", "", "profile the leader (with --mode engine: this process) during each measurement and save the profile in --out: "+strings.Join(bench.Profiles, ", "))
 	fs.BoolVar(&flags.full, "full", false, "measure the whole performance table with its own scenarios, and compare the results with the goals")
+	fs.BoolVar(&flags.short, "short", false, "measure the README's table in about ten minutes: 5 rounds of 2s, in turn with verified batches and the peers")
 	fs.StringVar(&cfg.URL, "url", "", "measure a running cluster instead: URL of one of its nodes")
 	fs.StringVar(&cfg.Host, "host", "", "host name of the tenant, if it is not in the URL (with --url)")
 	fs.StringVar(&cfg.APIKey, "api-key", "", "API key of the tenant (with --url; default: LICENSE_API_KEY)")
@@ -197,9 +205,10 @@ func checkBenchFlags(fs *pflag.FlagSet, scenarios []string) error {
 		flags  []string
 		why    string
 	}{
-		{url, []string{"full", "nodes", "groups", "tenants"}, "can't be used with --url: it applies only to a cluster that bench starts"},
+		{url, []string{"full", "short", "nodes", "groups", "tenants"}, "can't be used with --url: it applies only to a cluster that bench starts"},
 		{!url, []string{"host", "api-key", "ca-file", "product"}, "requires --url: it applies only to a running cluster"},
 		{full, []string{"scenario", "rate", "batch", "gathered", "verified", "mode", "route", "tls", "nodes", "groups", "tenants", "echo", "floor", "against", "rounds", "engine-baseline", "peers", "profile"}, "can't be used with --full, which measures everything"},
+		{fs.Changed("short"), []string{"full", "scenario", "callers", "rate", "batch", "gathered", "verified", "mode", "groups", "echo", "floor", "against", "engine-baseline", "peers"}, "can't be used with --short, which has its own measurements"},
 	} {
 		for _, name := range rule.flags {
 			if rule.broken && fs.Changed(name) {
@@ -270,6 +279,8 @@ func runBench(ctx context.Context, cfg bench.Config, flags *benchFlags, stdout, 
 	measure := bench.Run
 	if flags.full {
 		measure = bench.Full
+	} else if flags.short {
+		measure = bench.Short
 	}
 	report, err := measure(ctx, cfg)
 	progress.close()
@@ -318,7 +329,7 @@ func printBench(w io.Writer, report *bench.Report) error {
 		goals.Add(g.Measure, g.Goal, g.Figure, g.Verdict)
 	}
 	var err error
-	for _, t := range []*cmdutil.Table{loads, costs, figures, benchRatios(report), goals} {
+	for _, t := range []*cmdutil.Table{loads, costs, figures, benchRatios(report), goals, benchHeadlines(report)} {
 		if len(t.Rows) > 0 {
 			err = errors.Join(err, t.Print(w))
 			_, blank := fmt.Fprintln(w)
@@ -334,7 +345,7 @@ func printBench(w io.Writer, report *bench.Report) error {
 }
 
 func benchRatios(report *bench.Report) *cmdutil.Table {
-	t := &cmdutil.Table{Header: []string{"MEDIAN RATIO OF", "TO", "ROUNDS", "OPS/S", "P50", "P99", "SERVERS' CPU", "DISK bytes"}}
+	t := &cmdutil.Table{Header: []string{"MEDIAN RATIO OF", "TO", "ROUNDS", "OPS/S", "P50", "P99", "SERVERS' CPU", "DISK bytes", "RANGE OF OPS/S"}}
 	for _, r := range report.Ratios {
 		row := []string{r.Name, r.Other, strconv.Itoa(r.Rounds)}
 		for _, ratio := range []float64{r.OpsPerSecond, r.P50, r.P99, r.ServerCPU, r.DiskBytes} {
@@ -342,7 +353,7 @@ func benchRatios(report *bench.Report) *cmdutil.Table {
 				row[len(row)-1] = fmt.Sprintf("%.2f", ratio)
 			}
 		}
-		t.Add(row...)
+		t.Add(append(row, fmt.Sprintf("%.2f to %.2f", r.OpsRange[0], r.OpsRange[1]))...)
 	}
 	return t
 }
