@@ -326,6 +326,14 @@ linters:
       - path: ^fsm/(writebehind|pace|reseal|sweep)\.go$
         linters: [forbidigo]
         text: time\.New(Ticker|Timer)
+      # A cipher whose key is in the machine's state.
+      - path: ^fsm/auditlog/salt\.go$
+        linters: [forbidigo]
+        text: rand\.ChaCha8|s\.cipher\.
+      # Tests of the API's MessagePack use another implementation than the server's.
+      - path: ^(api/body|test/budget|test/client)/.*_test\.go$
+        linters: [depguard]
+        text: vmihailenco/msgpack
       # The public codes are an open list: a switch picks the few it treats.
       - linters: [exhaustive]
         text: core\.MalformedRequest
