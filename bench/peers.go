@@ -41,7 +41,7 @@ func (r *runner) peers(ctx context.Context, names, scenarios []string, callers [
 func (r *runner) peer(ctx context.Context, name string, scenarios []string, callers []int, gathered bool) error {
 	r.cfg.Progress.Begin("peer "+name, 0)
 	if r.cfg.PeersBinary == "" {
-		r.report.missing("peer "+name, "bench-peers is not beside this program: build it with `GOFLAGS= go build -C bench/peers -o ../../bin/bench-peers .`")
+		r.report.missing("peer "+name, "bench-peers is not beside this program: build it with `make bench-peers`")
 		r.cfg.Progress.End("missing: no bench-peers")
 		return nil
 	}
