@@ -21,7 +21,6 @@ var forbidden = map[string]string{
 	"github.com/valyala/fasthttp":     "HTTP belongs to api/",
 	"net/http":                        "HTTP belongs to api/",
 	"math/rand":                       "replicas would differ: make it before the command and carry it in",
-	"math/rand/v2":                    "replicas would differ: make it before the command and carry it in",
 	"crypto/rand":                     "replicas would differ: make it before the command and carry it in",
 	"github.com/google/uuid":          "ids are made before the command",
 	"github.com/cloudlicenses/cloudlicenses/cluster":    "the cluster hosts machines, not the reverse",
@@ -49,6 +48,9 @@ func TestLayout(t *testing.T) {
 		for _, spec := range file.Imports {
 			name, err := strconv.Unquote(spec.Path.Value)
 			require.NoError(t, err)
+			if name == "math/rand/v2" && spec.Name != nil {
+				t.Errorf("%s renames %s, which hides its uses from this test", path, name)
+			}
 			if why, bad := forbidden[name]; bad {
 				t.Errorf("%s imports %s: %s", path, name, why)
 			}
@@ -60,6 +62,9 @@ func TestLayout(t *testing.T) {
 				return true
 			}
 			pkg, ok := sel.X.(*ast.Ident)
+			if ok && pkg.Name == "rand" && sel.Sel.Name != "ChaCha8" { // a cipher, whose output depends only on its key
+				t.Errorf("%s uses rand.%s: %s", set.Position(sel.Pos()), sel.Sel.Name, forbidden["math/rand"])
+			}
 			if !ok || pkg.Name != "time" || (sel.Sel.Name != "Now" && sel.Sel.Name != "Since" && sel.Sel.Name != "Until") {
 				return true
 			}
