@@ -21,7 +21,7 @@ import (
 // command. commands/cpu-s is based on the CPU time of the whole process, including Pebble's flushes
 // and compactions and the encoding of the commands, so it is meaningful on a busy machine as well.
 func BenchmarkApply(b *testing.B) {
-	for _, tenants := range []int{1, 2000} {
+	for _, tenants := range []int{1, 10, 10_000} {
 		b.Run(fmt.Sprintf("tenants=%d", tenants), func(b *testing.B) { benchmarkApply(b, tenants) })
 	}
 }
@@ -31,6 +31,7 @@ func benchmarkApply(b *testing.B, tenants int) {
 	require.NoError(b, err)
 	defer func() { require.NoError(b, m.Close()) }()
 	const pools, perEntry = 64, 128
+	const stride = 7919 // a prime, so that each tenant has its turn, but not in the order of their memory
 	products := make([]core.ProductID, pools)
 	for i := range products {
 		products[i] = core.ProductID(fmt.Sprintf("cad-%02d", i))
@@ -68,7 +69,7 @@ func benchmarkApply(b *testing.B, tenants int) {
 		b.StopTimer()
 		for i := range perEntry {
 			lease++
-			name, product := names[lease%uint64(tenants)], products[0]
+			name, product := names[lease*stride%uint64(tenants)], products[0]
 			if tenants == 1 {
 				product = products[lease%pools]
 			}

@@ -53,6 +53,40 @@ func TestLocalResultsAreTheEncodedOnes(t *testing.T) {
 	require.NoError(t, local.Close())
 }
 
+// An entry with more audit records than may wait leaves the same chain on its leader as on a follower.
+func TestManyRecordsOfOneEntry(t *testing.T) {
+	leader, follower := newDesk(t, "acme"), newDesk(t, "acme")
+	var commands [][]byte
+	for i := range 2100 {
+		commands = append(commands, encode(license.OpCheckout.Op, "acme", 1, leader.wish(fmt.Sprint("user-", i), 1)))
+	}
+	waiting := 0
+	_, err := leader.m.ApplyLocal(leader.index+1, leader.now, commands, nil, func([][]byte) { waiting = tenant.Unencoded(leader.m) })
+	require.NoError(t, err)
+	_, err = follower.m.Apply(follower.index+1, follower.now, commands, false)
+	require.NoError(t, err)
+	require.Equal(t, 2100-2048, waiting)
+	require.Equal(t, hashOf(t, follower.m), hashOf(t, leader.m))
+}
+
+// A review looks at 32 records at a time, and may end within a block.
+func TestReviewEndsAtItsLimit(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.reviewedAlerts()
+	var commands [][]byte
+	for i := range 100 {
+		commands = append(commands, encode(license.OpCheckout.Op, "acme", 1, d.wish(fmt.Sprint("user-", i), 1)))
+	}
+	d.apply(commands...)
+	for _, records := range []int64{31, 32, 33, 4} {
+		found := inquire(d.of(""), license.QueryUnreviewed, &license.ListUnreviewed{Records: records, NowMillis: d.now})
+		require.EqualValues(t, records, found.Logs[0].Through-found.Logs[0].After)
+		require.Equal(t, records != 4, found.More)
+		carryOut(d.of(""), license.OpReview, &found)
+	}
+	require.Empty(t, inquire(d.of(""), license.QueryUnreviewed, &license.ListUnreviewed{NowMillis: d.now}).Logs)
+}
+
 func TestReviewReadsTheDiskOnlyAfterAChangeOfLeader(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.provide("lic", 1, 0)

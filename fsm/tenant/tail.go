@@ -38,7 +38,7 @@ func (q *question) tail(ask *license.TailAudit) (*license.Tail, error) {
 	if scan == nil {
 		return tail, nil
 	}
-	page, err := audit.ReadPage(&list, scan, ask.After, nil)
+	page, err := audit.ReadPage(&list, scan, ask.After)
 	if err != nil {
 		return nil, err
 	}

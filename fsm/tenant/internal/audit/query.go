@@ -33,7 +33,7 @@ func queryAudit(read txn.Reader[View], ask *license.ListAudit) (*license.AuditPa
 	if err != nil || code != core.OK {
 		return &license.AuditPage{Code: code}, err
 	}
-	return ReadPage(ask, scan, after, nil)
+	return ReadPage(ask, scan, after)
 }
 
 // Scan opens a reader of the runs that may contain records after the cursor. It may narrow ask.
@@ -58,18 +58,17 @@ func (v View) Scan(ask *license.ListAudit, at int64, after uint64) (*Reader, err
 	return v.runs(from, to, ask.Newest)
 }
 
-// ReadPage fills a page from a reader, and closes it. The items are appended to room, which is
-// empty.
-func ReadPage(ask *license.ListAudit, scan *Reader, after uint64, room []license.Audit) (*license.AuditPage, error) {
-	page, err := auditPage(ask, scan, after, room)
+// ReadPage fills a page from a reader, and closes it.
+func ReadPage(ask *license.ListAudit, scan *Reader, after uint64) (*license.AuditPage, error) {
+	page, err := auditPage(ask, scan, after)
 	if closeErr := scan.Close(); err == nil {
 		err = closeErr
 	}
 	return page, err
 }
 
-func auditPage(ask *license.ListAudit, scan *Reader, after uint64, room []license.Audit) (*license.AuditPage, error) {
-	page := &license.AuditPage{Items: room}
+func auditPage(ask *license.ListAudit, scan *Reader, after uint64) (*license.AuditPage, error) {
+	page := &license.AuditPage{}
 	limit, search := txn.PageSize(ask.Limit), fsm.ParseSearch(ask.Search)
 	most := int(min(cmp.Or(ask.MostScanned, txn.MaxScanned), txn.MaxScanned))
 	scanned, full := 0, false

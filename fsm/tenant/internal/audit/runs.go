@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"iter"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/auditlog"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 )
 
@@ -125,6 +127,24 @@ func (r *Reader) blocks(back bool, visit func(*auditlog.Block) bool) error {
 		}
 	}
 	return nil
+}
+
+// Each calls visit with the records after one, oldest first, until it returns false. It leaves out the blocks before a
+// time, and closes the reader. A record is valid during the call, and its texts afterwards too.
+func (r *Reader) Each(after uint64, fromMillis int64, visit func(*license.Audit) bool) error {
+	var damaged error
+	more := true
+	later := func(a *license.Audit) bool {
+		more = a.Sequence <= after || visit(a)
+		return more
+	}
+	err := r.blocks(false, func(b *auditlog.Block) bool {
+		if b.Millis >= fromMillis && b.Last() > after {
+			damaged = b.Each(later)
+		}
+		return more && damaged == nil
+	})
+	return cmp.Or(err, damaged, r.Close())
 }
 
 // Close ends the reader, and returns the first error that reading has met.
