@@ -57,7 +57,7 @@ func TestBatch(t *testing.T) {
 	if err := results[0].Lease.Return(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if r := c.result(&operation{path: pathCheckout}, &batchReply{Results: []jsonValue{`{"status":201}`}}, 0, time.Now(), nil); !errors.Is(r.Err, ErrReply) || r.Lease != nil {
+	if r := c.result(&operation{path: pathCheckout}, &batchReply{Results: []batchResult{{details: `{"status":201}`}}}, 0, time.Now(), nil); !errors.Is(r.Err, ErrReply) || r.Lease != nil {
 		t.Errorf("a lease without an id: %+v", r)
 	}
 }

@@ -79,11 +79,11 @@ func TestUsualRepliesAreReadDirectly(t *testing.T) {
 	wantEqual(t, got, grant{LeaseID: "lease-1", Count: 2, SharedCount: 1, HeartbeatSeconds: 0.5, IssuedAt: time.Date(2026, time.December, 1, 8, 0, 0, 0, time.UTC)})
 	var batch batchReply
 	wantEqual(t, readObject(`{"results":[1],"results":[ {"a":1} , 2],"more":[3]}`, batch.set), true)
-	wantEqual(t, batch.Results, []jsonValue{`{"a":1}`, `2`})
+	wantEqual(t, batch.Results, []batchResult{{details: `{"a":1}`}, {details: `2`}})
 	tricky := []jsonValue{`{"a":"}"}`, `{"a":"\"}"}`, `{"a":{"b":1},"c":2}`, `{"a":"{"}`, `{"a":["]"]}`, `{"a":"` + jsonValue(strings.Repeat("x", longestFlat)) + `"}`}
-	for _, result := range tricky {
-		wantEqual(t, readObject(`{"results":[`+string(result)+`,{}]}`, batch.set), true)
-		wantEqual(t, batch.Results, []jsonValue{result, `{}`})
+	for _, text := range tricky {
+		wantEqual(t, readObject(`{"results":[`+string(text)+`,{}]}`, batch.set), true)
+		wantEqual(t, batch.Results, []batchResult{{details: string(text)}, {details: `{}`}})
 	}
 	for value, want := range map[jsonValue][2]bool{"true": {true, true}, "false": {true, false}, "null": {false, false}} {
 		var is bool

@@ -10,7 +10,7 @@ import (
 
 // batchReply is the wire form of the results. There must be one for each operation.
 type batchReply struct {
-	Results []jsonValue `json:"results"` // or their MessagePack
+	Results []batchResult `json:"results"`
 	want    int
 	answer  answer
 
@@ -24,22 +24,26 @@ func (r *batchReply) set(name string, value jsonValue) bool {
 	if name != "results" {
 		return true
 	}
-	r.Results = make([]jsonValue, 0, r.want)
-	return readArray(string(value), func(result string) { r.Results = append(r.Results, jsonValue(result)) })
+	r.Results = make([]batchResult, 0, r.want)
+	return readArray(string(value), func(text string) { r.Results = append(r.Results, batchResult{details: text}) })
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (r *batchResult) UnmarshalJSON(text []byte) error {
+	*r = batchResult{details: string(text)}
+	return nil
 }
 
 // outcome decodes the i-th result, into reply if the operation has succeeded. A refusal is an *Error.
 func (r *batchReply) outcome(i int, one *operation, reply members) (status int, got answer, err error) {
-	var head outcomeHead
-	got, text := r.answer, strings.Clone(string(r.Results[i])) // a lease must not keep the whole batch in memory
-	if r.packed != "" {
-		result := (&unpacker{rest: text}).result()
-		result.fill(reply, one)
-		head.Status, got.seats, text = result.status, result.seats, result.details
-		if text == "" && head.succeeded() && reply.complete() {
+	result, got := &r.Results[i], r.answer
+	head := outcomeHead{Status: result.status}
+	if got.seats = result.seats; r.packed != "" {
+		if result.fill(reply, one); result.details == "" && head.succeeded() && reply.complete() {
 			return head.Status, got, nil
 		}
 	}
+	text := strings.Clone(result.details) // a lease must not keep the whole batch in memory
 	if head, err = decodeResult(text, head, reply); err == nil && !head.succeeded() {
 		refusal := parseError(head.Status, http.Header{}, []byte(text))
 		refusal.RetryAfter = time.Duration(head.RetryAfter) * time.Second
