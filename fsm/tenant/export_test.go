@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -79,6 +80,17 @@ func InMemory(m *Machine, name core.TenantID, after uint64) (all, some bool) {
 	defer m.mu.RUnlock()
 	log := &m.state.tenants[name].audit
 	return log.Recent(after) != nil, log.Recent(log.Len()) != nil
+}
+
+// EachOnDisk visits a tenant's audit records as a review does when they are not in memory.
+func EachOnDisk(m *Machine, name core.TenantID, visit func(*license.Audit) bool) error {
+	m.mu.RLock()
+	scan, err := view{m.state, m.state.tenants[name], m.store}.audit().Scan(&license.ListAudit{}, 0, 0)
+	m.mu.RUnlock()
+	if err != nil {
+		return err
+	}
+	return scan.Each(0, 0, visit)
 }
 
 // Unencoded returns how many audit records wait for the end of the entry that is being applied.

@@ -87,6 +87,14 @@ func TestReviewEndsAtItsLimit(t *testing.T) {
 	require.Empty(t, inquire(d.of(""), license.QueryUnreviewed, &license.ListUnreviewed{NowMillis: d.now}).Logs)
 }
 
+// Close waits for every reader of the store.
+func TestMachineClosesAfterAReviewHasPanicked(t *testing.T) {
+	d := newDesk(t, "acme")
+	require.NoError(t, d.m.Flush())
+	require.Panics(t, func() { _ = tenant.EachOnDisk(d.m, "acme", func(*license.Audit) bool { panic("in a look") }) })
+	require.NoError(t, d.m.Close())
+}
+
 func TestReviewReadsTheDiskOnlyAfterAChangeOfLeader(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.provide("lic", 1, 0)

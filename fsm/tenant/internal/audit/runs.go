@@ -131,20 +131,21 @@ func (r *Reader) blocks(back bool, visit func(*auditlog.Block) bool) error {
 
 // Each calls visit with the records after one, oldest first, until it returns false. It leaves out the blocks before a
 // time, and closes the reader. A record is valid during the call, and its texts afterwards too.
-func (r *Reader) Each(after uint64, fromMillis int64, visit func(*license.Audit) bool) error {
+func (r *Reader) Each(after uint64, fromMillis int64, visit func(*license.Audit) bool) (err error) {
+	defer func() { err = cmp.Or(err, r.Close()) }() // also after a panic, since the store waits for its readers
 	var damaged error
 	more := true
 	later := func(a *license.Audit) bool {
 		more = a.Sequence <= after || visit(a)
 		return more
 	}
-	err := r.blocks(false, func(b *auditlog.Block) bool {
+	err = r.blocks(false, func(b *auditlog.Block) bool {
 		if b.Millis >= fromMillis && b.Last() > after {
 			damaged = b.Each(later)
 		}
 		return more && damaged == nil
 	})
-	return cmp.Or(err, damaged, r.Close())
+	return cmp.Or(err, damaged)
 }
 
 // Close ends the reader, and returns the first error that reading has met.
