@@ -77,7 +77,7 @@ func TestWhatOnlyMessagePackCanGetWrong(t *testing.T) {
 		with("count", "\x01 "):                   "unexpected data after the value at byte 53",
 		with("count", "\xcd\x01"):                "incomplete value at byte 52",
 		with("count", "\xca\x40\x00\x00\x00"):    "",
-		with("version", "\xc4\x01a"):             "expected a value at byte 54",
+		with("version", "\xc4\x01a"):             "unsupported type, such as bin or ext, at byte 54",
 		with("version", "\xa1\xff"):              "invalid UTF-8 in a string at byte 54",
 		with("version", "\xdb\xff\xff\xff\xff"):  "incomplete value at byte 54",
 		with("metadata", "\x80"):                 "/operations/0/metadata: must be a string that holds a JSON object",

@@ -342,6 +342,8 @@ func (r *Reader) Skip() {
 		r.packedInteger()
 	case c == '-' || c >= '0' && c <= '9':
 		r.number()
+	case r.packed && r.at < len(r.text):
+		r.failHere("unsupported type, such as bin or ext,")
 	default:
 		r.failHere("expected a value")
 	}
