@@ -31,5 +31,5 @@ func TestWhatABatchAsksFirst(t *testing.T) {
 	licenses, c := edgetest.NoteQuery(s, license.QueryLicenses, license.LicensePage{}), callOf(s.OfTenant("", "", ""))
 	c.Caller.Hostname = "ws"
 	require.True(t, c.mayBatch())
-	require.Equal(t, license.ListLicenses{Access: license.Access{Caller: c.Caller, ByKey: true, NowMillis: s.Now.UnixMilli(), Uncounted: true}, Limit: 1}, *licenses)
+	require.Equal(t, license.ListLicenses{Access: license.Access{Caller: c.Caller, ByKey: true, NowMillis: s.Now.UnixMilli(), Uncounted: true}, Cursor: "\xff"}, *licenses)
 }
