@@ -36,13 +36,13 @@ var budgets = map[string]cost{
 	"packed/heartbeat": {0, 0, 68, 100, 0},
 	"packed/return":    {0, 0, 68, 192, 0},
 
-	"company/checkout":  {3, 34, 138, 254, 63},
+	"company/checkout":  {3, 34, 138, 254, 62},
 	"company/heartbeat": {1, 3, 67, 151, 19},
-	"company/return":    {1, 6, 67, 244, 56},
+	"company/return":    {1, 6, 67, 244, 55},
 
-	"company/signed/checkout":  {2, 30, 146, 258, 69},
+	"company/signed/checkout":  {2, 30, 146, 258, 68},
 	"company/signed/heartbeat": {0, 0, 68, 160, 19},
-	"company/signed/return":    {0, 3, 68, 252, 62},
+	"company/signed/return":    {0, 3, 68, 252, 61},
 }
 
 // form is how requests are made, and of which tenant.
@@ -77,6 +77,7 @@ func TestBudgets(t *testing.T) {
 
 // measure sends requests. It takes the median of their allocations, which leaves
 // out what happens now and then: a table grows, or a pool is refilled after a garbage collection.
+// Of reviews it takes the fewest: on a slow machine, most of them renew the context that proposals share for 50 ms.
 func (r *rig) measure(op string) cost {
 	before, size := r.records(), r.size
 	r.Now = r.Now.Add(pause)
@@ -94,10 +95,9 @@ func (r *rig) measure(op string) cost {
 	}
 	slices.Sort(edge)
 	slices.Sort(machine)
-	slices.Sort(review)
 	r.t.Logf("%d × %s: %d allocations at the edge, %d in the machine", size, op, edge[requests/2], machine[requests/2])
 	operations := requests * size
-	return cost{edge[requests/2] / size, machine[requests/2] / size, int(r.logBytes.Load()) / operations, stored / operations, review[requests/2]}
+	return cost{edge[requests/2] / size, machine[requests/2] / size, int(r.logBytes.Load()) / operations, stored / operations, slices.Min(review)}
 }
 
 // request returns the route and body of an operation on leases, which a tenant numbers from 1.
