@@ -23,6 +23,8 @@ func TestBooksOfAVendor(t *testing.T) {
 	do("PUT", "/settings", settings+`}`).Wants(t, 200, "")
 	do("PUT", "/buyer?customer=A", `{"buyer":{"name":"=Acme","street":"Weg 2","postal_code":"1","city":"Ulm","country":"DE","email":"ap@acme.example"},"purchase_order":"PO-1"}`).Wants(t, 200, "")
 	apitest.Members(t, apitest.Only(t, do("GET", "/drafts?period=2025-11", ""), "items"), `{"held":true,"gaps":["exchange_rate"]}`)
+	apitest.Members(t, do("POST", "/invoices/run?period=2025-11&including_held=false", "").Wants(t, 200, "").Body, `{"issued":[],"held":1}`)
+	do("POST", "/invoices/run?period=2025-11&including_held=no", "").Wants(t, 422, "invalid_field")
 	apitest.Members(t, apitest.Only(t, do("GET", "/not-invoiced?period=2025-11", ""), "items"), `{"crm_account_id":"A","total":5000.00}`)
 	do("PUT", "/settings", settings+`,"exchange_rates":[{"currency":"USD","period":"2025-11","rate":0.925}]}`).Wants(t, 200, "")
 	require.Len(t, do("PUT", "/settings", settings+`}`).Wants(t, 200, "").Body["exchange_rates"], 1, "a program that doesn't know them keeps them")
@@ -58,6 +60,7 @@ func TestBooksOfAVendor(t *testing.T) {
 	do("GET", "/journal?start_date=2025-01-01&end_date=2026-01-02", "").Wants(t, 422, "invalid_field")
 
 	do("POST", "/resume", `{"next_number":"INV-0002"}`).Wants(t, 422, "invalid_field")
+	do("POST", "/resume", `{"next_number":"RE-0010"}`).Wants(t, 422, "invalid_field") // only a restore loses a prefix
 	apitest.Members(t, do("POST", "/resume", `{"next_number":"INV-0010"}`).Wants(t, 200, "").Body, `{"next_number":"INV-0010"}`)
 	do("PUT", "/settings", `{"issuer":"vendor"}`).Wants(t, 200, "")
 	statement := apitest.Only(t, do("POST", "/invoices/run?period=2025-12", ""), "issued")

@@ -119,7 +119,7 @@ func TestCompleteInvoice(t *testing.T) {
 		numbers = append(numbers, apitest.Only(t, page, "items")["number"])
 		cursor, more = page.Body["next_cursor"].(string)
 	}
-	require.Equal(t, []any{"RE-1003", "RE-1001", "RE-1002"}, numbers)
+	require.Equal(t, []any{nil, "RE-1001", "RE-1002"}, numbers, "the last one has gaps, and is a statement")
 	file := tenant.As(owner, "GET", "/api/v1"+invoice+"/document?format=xrechnung", "").Wants(t, 200, "")
 	require.Contains(t, string(file.Raw), ">2594.35<")
 	require.Contains(t, file.Header.Get("Content-Disposition"), "RE-1001")

@@ -66,6 +66,8 @@ const (
 	//	   ranges of versions can compare as decimals
 	//	   tenants are mailed what expires, and licenses that are unusable; free seats are those of the reader; invitations name a plan
 	//	4: regions can be renamed; erasures wait for disk space; a move measures its tenant first; the salts of an audit block come from one stream
+	//	   an incomplete invoice that goes to a billing system is a statement to its buyer; accounts keep which numbers a restore has lost;
+	//	   crediting an included use makes a priced one free
 	LatestFormat Format = 4
 )
 

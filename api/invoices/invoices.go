@@ -191,7 +191,15 @@ func (c *Request) run(ctx context.Context) (any, error) {
 	if month == 0 {
 		return nil, problem.BadParameter("period", "is missing: name a month that is over, such as 2025-11")
 	}
-	run, err := invoicing.RunInvoices(ctx, c.Shard, c.Seller, month, c.By, true)
+	var run invoicing.InvoiceRun
+	switch held, given := c.Query("including_held"); {
+	case !given || held == "true":
+		run, err = invoicing.RunInvoices(ctx, c.Shard, c.Seller, month, c.By, true)
+	case held == "false":
+		run, err = invoicing.RunComplete(ctx, c.Shard, c.Seller, month, c.By)
+	default:
+		err = problem.BadParameter("including_held", "must be true or false")
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +213,8 @@ func (c *Request) showRun(ctx context.Context, run *invoicing.InvoiceRun) (any, 
 		Period string         `json:"period"`
 		Known  int            `json:"known"`
 		Issued []shownInvoice `json:"issued"`
-	}{run.Month.String(), run.Known, allItems(issued, c.show).Items}, err
+		Held   int64          `json:"held,omitempty"`
+	}{run.Month.String(), run.Known, allItems(issued, c.show).Items, run.Held}, err
 }
 
 // invoiceReader reads the invoice that a path names.

@@ -50,6 +50,18 @@ type journalSum struct {
 	journalAmounts
 }
 
+// journalLoss is a period whose documents a restore has lost.
+type journalLoss struct {
+	Start string `json:"start_date"`
+	End   string `json:"end_date"`
+	First string `json:"first_number,omitempty"`
+	Next  string `json:"next_number,omitempty"`
+}
+
+func showLoss(l *license.Loss) journalLoss {
+	return journalLoss{billing.DayAt(l.AsOfMillis).String(), billing.DayAt(l.RestoredMillis).String(), l.First, l.Next}
+}
+
 func showAmounts(key invoicing.TaxKey, currency core.Currency, net, tax, national int64) journalAmounts {
 	shown := journalAmounts{
 		Country: key.Country, VATID: key.VATID, Category: license.TaxCategories[key.Category], Rate: json.Number(billing.BasisPoints(key.Rate).Percent()),
@@ -117,17 +129,23 @@ func (c *Request) journal(ctx context.Context) (any, error) {
 		return &Attachment{name: name, contentType: "application/zip", Stream: func(w io.Writer) error { return writeJournalZIP(w, &j, days.End) }}, nil
 	}
 	return struct {
-		Items []journalEntry `json:"items"`
-		Sums  []journalSum   `json:"sums"`
-	}{allItems(j.Documents, showJournalEntry).Items, allItems(j.Sums, showJournalSum).Items}, nil
+		Items   []journalEntry `json:"items"`
+		Sums    []journalSum   `json:"sums"`
+		Missing []journalLoss  `json:"missing,omitempty"`
+	}{allItems(j.Documents, showJournalEntry).Items, allItems(j.Sums, showJournalSum).Items, allItems(j.Missing, showLoss).Items}, nil
 }
 
-// journalCSV has a row for each document. Its columns are the members of the JSON.
+// journalCSV has a row for each document, after one without amounts for each loss. Its columns are the members of the JSON.
 func journalCSV(j *invoicing.Journal) []byte {
 	b := []byte("issue_date,number,invoice_id,kind,refers_to,period_start,period_end,customer,buyer_name,purchase_order," +
 		"buyer_country,buyer_vat_id,tax_category,tax_rate,currency,total,tax,total_with_tax,national_currency,national_tax\n")
-	for i := range j.Documents {
-		e := showJournalEntry(&j.Documents[i])
+	entries := allItems(j.Missing, func(of *license.Loss) journalEntry {
+		l := showLoss(of)
+		return journalEntry{IssueDate: l.Start, Number: l.First, Kind: "missing", RefersTo: l.Next, Start: l.Start, End: l.End}
+	}).Items
+	entries = append(entries, allItems(j.Documents, showJournalEntry).Items...)
+	for i := range entries {
+		e := &entries[i]
 		for _, text := range []string{e.IssueDate, e.Number, e.ID, string(e.Kind), e.RefersTo, e.Start, e.End, e.Customer, e.Name, e.Order, e.Country, e.VATID, e.Category} {
 			b = append(billing.AppendCSVText(b, text), ',')
 		}

@@ -113,11 +113,15 @@ func (c *Request) resume(ctx context.Context) (any, error) {
 		return nil, err
 	}
 	var w problem.Fields
-	next, through := int64(0), billing.Month(0)
+	next, prefix, through := int64(0), "", billing.Month(0)
 	if text := string(in.Next); text != "" && text != "null" {
 		_ = json.Unmarshal(in.Next, &text) // unless it is a string, it stays as it was sent
-		next, err = strconv.ParseInt(strings.TrimPrefix(text, v.Settings.Numbering().Prefix), 10, 64)
-		w.Check(err != nil || next < 1 || next > core.MaxFirstNumber, "next_number", "must be a number such as %s", v.Settings.Numbering().Next())
+		typed := strings.TrimRight(text, "0123456789")
+		if next, err = strconv.ParseInt(text[len(typed):], 10, 64); typed != v.Settings.Numbering().Prefix {
+			prefix = typed // the lost cluster may have had another
+		}
+		wrong := prefix != "" && (!v.Paused || prefix == "-" || !core.ValidNumberPrefix(prefix))
+		w.Check(err != nil || wrong || next < 1 || next > core.MaxFirstNumber, "next_number", "must be a number such as %s", v.Settings.Numbering().Next())
 	}
 	if in.Through != "" {
 		through, err = billing.ParseMonth(in.Through)
@@ -127,7 +131,7 @@ func (c *Request) resume(ctx context.Context) (any, error) {
 	if err := w.Err(); err != nil {
 		return nil, err
 	}
-	if c.Written, err = invoicing.Resume(ctx, c.Shard, c.Seller, invoicing.Resumption{Next: next, Through: through, Held: in.Held}, c.By); err != nil {
+	if c.Written, err = invoicing.Resume(ctx, c.Shard, c.Seller, invoicing.Resumption{Next: next, Prefix: prefix, Through: through, Held: in.Held}, c.By); err != nil {
 		return nil, err
 	}
 	return c.settingsAfter(ctx)

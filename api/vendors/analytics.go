@@ -158,7 +158,8 @@ func showPoint(grain uint8, p *license.SeriesPoint) shownPoint {
 }
 
 // showSeries converts points, in order, and computes their totals.
-func showSeries(grain uint8, points []license.SeriesPoint) (t shownTotals, series []shownPoint) {
+func showSeries(grain uint8, u *invoicing.LicenseUsage) (t shownTotals, series []shownPoint) {
+	points := u.Points
 	series, millis := make([]shownPoint, len(points)), int64(0)
 	for i := range points {
 		p := showPoint(grain, &points[i])
@@ -167,11 +168,10 @@ func showSeries(grain uint8, points []license.SeriesPoint) (t shownTotals, serie
 		t.OverageCheckouts += p.OverageCheckouts
 		t.OverageUses += p.OverageUses
 		t.Refusals += p.Refusals
-		t.TurnedAway += p.TurnedAway
 		t.PeakInUse, t.OveragePeak = max(t.PeakInUse, p.PeakInUse), max(t.OveragePeak, p.OveragePeak)
 		millis += points[i].SeatMillis
 	}
-	t.SeatHours = seatHours(millis)
+	t.SeatHours, t.TurnedAway = seatHours(millis), u.TurnedAway
 	return t, series
 }
 
@@ -197,7 +197,7 @@ func serveUsageAnalytics(c *edge.Call) {
 			LicenseID: u.Contract.License, ProductID: u.Contract.Product, ProductName: u.Contract.ProductName,
 			TenantID: u.Contract.Tenant, CRMAccount: u.Contract.CRMAccount, Customer: u.Contract.CustomerName,
 		}
-		item.Totals, item.Series = showSeries(q.grain, u.Points)
+		item.Totals, item.Series = showSeries(q.grain, u)
 		return item
 	})
 	if c.Preferred(wire.TypeCSV) != "" {
@@ -297,7 +297,7 @@ func serveLicenseUsage(c *edge.Call) {
 		return
 	}
 	id := core.LicenseID(c.PathID)
-	points, found, fresh, err := invoicing.LicenseHistory(c.Context(), c.Shard, c.Tenant, id, q.in, o.Read)
+	u, found, fresh, err := invoicing.LicenseHistory(c.Context(), c.Shard, c.Tenant, id, q.in, o.Read)
 	switch {
 	case err != nil:
 		c.Fail(err)
@@ -311,7 +311,7 @@ func serveLicenseUsage(c *edge.Call) {
 			Totals     shownTotals    `json:"totals"`
 			Series     []shownPoint   `json:"series"`
 		}{LicenseID: id, Resolution: q.name}
-		shown.Totals, shown.Series = showSeries(q.grain, points)
+		shown.Totals, shown.Series = showSeries(q.grain, &u)
 		c.Send(fasthttp.StatusOK, shown)
 	}
 }

@@ -146,7 +146,7 @@ func TestLicenseUsage(t *testing.T) {
 // TestSeriesOfUsage: totals are sums, except for peaks, and CSV has the same numbers.
 func TestSeriesOfUsage(t *testing.T) {
 	usage := shownUsage{LicenseID: "lic-1", ProductName: "CAD", CRMAccount: "ACC", Customer: "A, B"}
-	usage.Totals, usage.Series = showSeries(license.ByDay, []license.SeriesPoint{
+	usage.Totals, usage.Series = showSeries(license.ByDay, &invoicing.LicenseUsage{TurnedAway: 77, Points: []license.SeriesPoint{
 		{
 			Period: 1, CommitCheckouts: 1, OverageCheckouts: 2, OverageUses: 4, PeakInUse: 9, OveragePeak: 5, SeatMillis: 5_400_000, Users: 6, TurnedAway: 7,
 			Refusals: []license.Refusals{{Code: core.RateLimited, Count: 3}, {Code: core.LicenseUnavailable, Count: 5}},
@@ -155,7 +155,7 @@ func TestSeriesOfUsage(t *testing.T) {
 			Period: 2, CommitCheckouts: 10, OverageCheckouts: 20, OverageUses: 40, PeakInUse: 8, OveragePeak: 6, SeatMillis: 3600, Users: 60, TurnedAway: 70,
 			Refusals: []license.Refusals{{Code: core.RateLimited, Count: 80}},
 		},
-	})
+	}})
 	require.Equal(t, shownTotals{Checkouts: 33, OverageCheckouts: 22, OverageUses: 44, Refusals: 88, PeakInUse: 9, OveragePeak: 6, SeatHours: "1.501", TurnedAway: 77}, usage.Totals)
 	require.Equal(t, map[core.Code]int64{core.RateLimited: 3, core.LicenseUnavailable: 5}, usage.Series[0].RefusalsByCode)
 	c := edgetest.TenantsCall()

@@ -11999,8 +11999,8 @@ func (z *InvoiceDelivery) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *InvoiceDetails) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 23
-	o = append(o, 0xdc, 0x0, 0x17)
+	// array header, size 25
+	o = append(o, 0xdc, 0x0, 0x19)
 	o = msgp.AppendString(o, z.Number)
 	o, err = z.Seller.MarshalMsg(o)
 	if err != nil {
@@ -12047,6 +12047,8 @@ func (z *InvoiceDetails) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.National.TaxMinor)
 	o = msgp.AppendString(o, z.ReplacesNumber)
 	o = msgp.AppendBool(o, z.Settled)
+	o = msgp.AppendBool(o, z.Withheld)
+	o = msgp.AppendUint32(o, z.CorrectsMonth)
 	return
 }
 
@@ -12322,6 +12324,22 @@ func (z *InvoiceDetails) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Withheld, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Withheld")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CorrectsMonth, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CorrectsMonth")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -12336,7 +12354,7 @@ func (z *InvoiceDetails) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *InvoiceDetails) Msgsize() (s int) {
-	s = 3 + msgp.StringPrefixSize + len(z.Number) + z.Seller.Msgsize() + z.Buyer.Msgsize() + msgp.StringPrefixSize + len(z.IBAN) + msgp.StringPrefixSize + len(z.BIC) + msgp.StringPrefixSize + len(z.Note) + msgp.StringPrefixSize + len(z.Reference) + msgp.StringPrefixSize + len(z.Language) + msgp.StringPrefixSize + len(z.PurchaseOrder) + 1 + msgp.BoolSize + msgp.Int64Size + 1 + msgp.StringPrefixSize + len(z.Tax.Category) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Tax.Note) + msgp.Int64Size + msgp.StringPrefixSize + len(z.VoidsNumber) + msgp.Int64Size + msgp.BoolSize + 1 + msgp.StringPrefixSize + len(z.Corrects.ID) + msgp.StringPrefixSize + len(z.Corrects.Number) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Reason) + msgp.StringPrefixSize + len(z.Replaces) + msgp.BoolSize + msgp.StringPrefixSize + len(z.MailTo) + 1 + msgp.StringPrefixSize + len(string(z.National.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.ReplacesNumber) + msgp.BoolSize
+	s = 3 + msgp.StringPrefixSize + len(z.Number) + z.Seller.Msgsize() + z.Buyer.Msgsize() + msgp.StringPrefixSize + len(z.IBAN) + msgp.StringPrefixSize + len(z.BIC) + msgp.StringPrefixSize + len(z.Note) + msgp.StringPrefixSize + len(z.Reference) + msgp.StringPrefixSize + len(z.Language) + msgp.StringPrefixSize + len(z.PurchaseOrder) + 1 + msgp.BoolSize + msgp.Int64Size + 1 + msgp.StringPrefixSize + len(z.Tax.Category) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Tax.Note) + msgp.Int64Size + msgp.StringPrefixSize + len(z.VoidsNumber) + msgp.Int64Size + msgp.BoolSize + 1 + msgp.StringPrefixSize + len(z.Corrects.ID) + msgp.StringPrefixSize + len(z.Corrects.Number) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Reason) + msgp.StringPrefixSize + len(z.Replaces) + msgp.BoolSize + msgp.StringPrefixSize + len(z.MailTo) + 1 + msgp.StringPrefixSize + len(string(z.National.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.ReplacesNumber) + msgp.BoolSize + msgp.BoolSize + msgp.Uint32Size
 	return
 }
 
@@ -15656,8 +15674,8 @@ func (z *Leavers) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Ledger) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 6
+	o = append(o, 0x96)
 	o = msgp.AppendUint32(o, z.FromDay)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Months)))
 	for za0001 := range z.Months {
@@ -15670,6 +15688,14 @@ func (z *Ledger) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.ResumedMillis)
 	o = msgp.AppendInt64(o, z.FormerMillis)
 	o = msgp.AppendUint64(o, z.Changes)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Losses)))
+	for za0002 := range z.Losses {
+		o, err = z.Losses[za0002].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Losses", za0002)
+			return
+		}
+	}
 	return
 }
 
@@ -15681,51 +15707,96 @@ func (z *Ledger) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 5 {
-		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
-		return
-	}
-	z.FromDay, bts, err = msgp.ReadUint32Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "FromDay")
-		return
-	}
-	var zb0002 uint32
-	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Months")
-		return
-	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if cap(z.Months) >= int(zb0002) {
-		z.Months = (z.Months)[:zb0002]
-	} else {
-		z.Months = make([]LedgerMonth, zb0002)
-	}
-	for za0001 := range z.Months {
-		bts, err = z.Months[za0001].UnmarshalMsg(bts)
+	for zb0001 > 0 {
+		z.FromDay, bts, err = msgp.ReadUint32Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Months", za0001)
+			err = msgp.WrapError(err, "FromDay")
 			return
 		}
-	}
-	z.ResumedMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "ResumedMillis")
-		return
-	}
-	z.FormerMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "FormerMillis")
-		return
-	}
-	z.Changes, bts, err = msgp.ReadUint64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Changes")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Months")
+			return
+		}
+		if zb0002 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Months) >= int(zb0002) {
+			z.Months = (z.Months)[:zb0002]
+		} else {
+			z.Months = make([]LedgerMonth, zb0002)
+		}
+		for za0001 := range z.Months {
+			bts, err = z.Months[za0001].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Months", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ResumedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ResumedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.FormerMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "FormerMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Changes, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Changes")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Losses")
+			return
+		}
+		if zb0003 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Losses) >= int(zb0003) {
+			z.Losses = (z.Losses)[:zb0003]
+		} else {
+			z.Losses = make([]Loss, zb0003)
+		}
+		for za0002 := range z.Losses {
+			bts, err = z.Losses[za0002].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Losses", za0002)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -15737,7 +15808,10 @@ func (z *Ledger) Msgsize() (s int) {
 	for za0001 := range z.Months {
 		s += z.Months[za0001].Msgsize()
 	}
-	s += msgp.Int64Size + msgp.Int64Size + msgp.Uint64Size
+	s += msgp.Int64Size + msgp.Int64Size + msgp.Uint64Size + msgp.ArrayHeaderSize
+	for za0002 := range z.Losses {
+		s += z.Losses[za0002].Msgsize()
+	}
 	return
 }
 
@@ -20458,6 +20532,66 @@ func (z *Logout) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Logout) Msgsize() (s int) {
 	s = 1 + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(z.Address)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Loss) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o = msgp.AppendInt64(o, z.AsOfMillis)
+	o = msgp.AppendInt64(o, z.RestoredMillis)
+	o = msgp.AppendString(o, z.First)
+	o = msgp.AppendString(o, z.Next)
+	o = msgp.AppendUint32(o, z.Day)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Loss) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 5 {
+		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
+		return
+	}
+	z.AsOfMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "AsOfMillis")
+		return
+	}
+	z.RestoredMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "RestoredMillis")
+		return
+	}
+	z.First, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "First")
+		return
+	}
+	z.Next, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Next")
+		return
+	}
+	z.Day, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Day")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Loss) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.First) + msgp.StringPrefixSize + len(z.Next) + msgp.Uint32Size
 	return
 }
 
@@ -29025,8 +29159,8 @@ func (z *Restrictions) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *ResumeInvoicing) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 5
+	o = append(o, 0x95)
 	o, err = z.By.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "By")
@@ -29034,6 +29168,8 @@ func (z *ResumeInvoicing) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendInt64(o, z.RestoredMillis)
 	o = msgp.AppendInt64(o, z.Next)
+	o = msgp.AppendString(o, z.Prefix)
+	o = msgp.AppendInt64(o, z.AsOfMillis)
 	return
 }
 
@@ -29045,24 +29181,54 @@ func (z *ResumeInvoicing) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
-		return
-	}
-	bts, err = z.By.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "By")
-		return
-	}
-	z.RestoredMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "RestoredMillis")
-		return
-	}
-	z.Next, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Next")
-		return
+	for zb0001 > 0 {
+		bts, err = z.By.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "By")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.RestoredMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "RestoredMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Next, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Next")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Prefix, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Prefix")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.AsOfMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "AsOfMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -29070,7 +29236,7 @@ func (z *ResumeInvoicing) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *ResumeInvoicing) Msgsize() (s int) {
-	s = 1 + z.By.Msgsize() + msgp.Int64Size + msgp.Int64Size
+	s = 1 + z.By.Msgsize() + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Prefix) + msgp.Int64Size
 	return
 }
 

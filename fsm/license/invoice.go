@@ -68,7 +68,7 @@ type InvoiceSequel struct {
 	Corrected   int64    // the sum of those that are not void
 	ReplacedBy  string   // of a void one: the first document that bills its lines again, even if that came to 0
 	Along       bool     // it was voided because the invoice that it corrects was
-	// Lost means that it was issued elsewhere, and its number and date are unknown. It is kept only for its corrections, and not shown.
+	// Lost means that it was issued elsewhere, and its date is unknown, as its number may be. It is kept only for its corrections, and not shown.
 	Lost bool
 }
 
@@ -219,7 +219,7 @@ type IssueInvoice struct {
 	Invoice Invoice
 	Body    []byte // JSON in the format of the vendor's billing system
 	Shares  []Share
-	// Lost means that a cluster which was lost has issued it. It gets no number, and nobody is told of it.
+	// Lost means that a cluster which was lost has issued it. It keeps the number that it comes with, if any, and nobody is told of it.
 	Lost bool `since:"3"`
 	// Corrected is what the sender has read as the Later.Corrected of the invoice that this one corrects.
 	Corrected int64 `since:"3"`

@@ -10,7 +10,7 @@ var (
 
 // Ledger is what an account knows of its invoices without reading them.
 //
-//msgp:tuple Ledger
+//msgp:vartuple Ledger
 type Ledger struct {
 	// FromDay is the Unix day of the first document that Months count; 0: none yet. Earlier ones may exist.
 	FromDay uint32
@@ -20,6 +20,18 @@ type Ledger struct {
 	FormerMillis  int64 // ResumedMillis before that
 	// Changes grows whenever a document is stored. Whoever keeps a copy learns from it when to read again.
 	Changes uint64
+	Losses  []Loss `since:"4"` // oldest first
+}
+
+// Loss is the period that a restore has lost, and the numbers that were given in it.
+//
+//msgp:tuple Loss
+type Loss struct {
+	AsOfMillis     int64
+	RestoredMillis int64
+	First          string // the number with which the backup would have gone on
+	Next           string // the one that the vendor has confirmed; empty: it is not known
+	Day            uint32 // the Unix day on which it has done so
 }
 
 // LedgerMonth is about the documents of one period.
@@ -53,9 +65,11 @@ type SetInvoicePaid struct {
 
 // ResumeInvoicing skips numbers that a lost cluster may have given, and lets invoicing go on after a restore.
 //
-//msgp:tuple ResumeInvoicing
+//msgp:vartuple ResumeInvoicing
 type ResumeInvoicing struct {
 	By             By
 	RestoredMillis int64
-	Next           int64 // of the series in use; 0: as it is. It is refused if it has been given.
+	Next           int64  // of the series in use; 0: as it is. It is refused if it has been given.
+	Prefix         string `since:"4"` // of the series to use from now on; empty: as it is
+	AsOfMillis     int64  `since:"4"` // when the lost period began
 }

@@ -127,6 +127,19 @@ func (s *InvoiceSettings) Numbering() NumberSeries {
 	return s.Series[0]
 }
 
+// SeriesWith returns what Series becomes if a prefix is put into use.
+func (s *InvoiceSettings) SeriesWith(prefix string) []NumberSeries {
+	all := []NumberSeries{{Prefix: prefix, First: 1}}
+	for _, series := range s.Series {
+		if series.Prefix == prefix {
+			all[0] = series
+		} else if series.Issued > 0 {
+			all = append(all, series)
+		}
+	}
+	return all
+}
+
 // SetInvoiceSettings replaces a vendor's settings. It is refused if it changes the first number of a
 // series that has invoices.
 //
@@ -246,6 +259,10 @@ type InvoiceDetails struct {
 	// ReplacesNumber is that of Replaces. With Settled, which the machine sets, that one was paid, and so this one is.
 	ReplacesNumber string `since:"3"`
 	Settled        bool   `since:"3"`
+
+	Withheld bool `since:"4"` // its buyer sees a statement in its place
+	// CorrectsMonth is the month of Corrects, if that was issued elsewhere under a number that is not known.
+	CorrectsMonth uint32 `since:"4"`
 }
 
 // InvoiceRef names an invoice.

@@ -1,6 +1,8 @@
 package tenant
 
 import (
+	"slices"
+
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
@@ -24,12 +26,15 @@ func (m *Machine) applyAdjust(t *tenant, p *license.Adjust) (*license.AdjustResu
 	if l == nil || l.VendorID != p.VendorID || l.ID != p.LicenseID || o.Adjusts != 0 {
 		return &license.AdjustResult{Code: core.NotFound, Detail: core.WhyOverageMissing.Text()}, nil
 	}
-	for i := range taken.Made {
-		if a := &taken.Made[i]; a.ID == p.ID && a.Record.Uses == -p.Uses {
-			return &license.AdjustResult{Record: a.Record, Replayed: true}, nil
-		} else if a.ID == p.ID {
+	if same := slices.DeleteFunc(slices.Clone(taken.Made), func(a adjustment) bool { return a.ID != p.ID }); len(same) > 0 {
+		uses := int64(0)
+		for i := range same {
+			uses -= same[i].Record.Uses
+		}
+		if uses != p.Uses {
 			return &license.AdjustResult{Code: core.IdempotencyKeyReused}, nil
 		}
+		return &license.AdjustResult{Record: same[0].Record, Replayed: true}, nil
 	}
 	left := o.Uses - taken.Uses
 	switch {
@@ -38,16 +43,71 @@ func (m *Machine) applyAdjust(t *tenant, p *license.Adjust) (*license.AdjustResu
 	case len(taken.Made) >= core.MaxAdjustments:
 		return &license.AdjustResult{Code: core.InvalidField, Detail: core.WhyAdjustedTooOften.In("uses"), Left: left}, nil
 	}
-	record := m.adjust(t, l, o, p)
-	taken.Uses += p.Uses
-	taken.Made = append(taken.Made, adjustment{ID: p.ID, Record: record})
+	first, included := len(taken.Made), p.Uses-m.pricedUses(l, &standing{o, taken}, p.Uses)
+	take := func(uses, priceMinor int64) {
+		if part := *o; uses > 0 {
+			part.PriceMinor = priceMinor
+			taken.Made = append(taken.Made, adjustment{ID: p.ID, Record: m.adjust(t, l, &part, &license.Adjust{Month: p.Month, Uses: uses})})
+		}
+	}
+	take(p.Uses-included, o.PriceMinor)
+	take(included, 0)
+	taken.Uses, taken.Freed = taken.Uses+p.Uses, max(0, taken.Freed-included)
 	m.put(layout.Key48(nil, layout.PrefixAdjusted, t.number, o.Sequence), taken)
+	if err := m.passOnIncluded(l, o, included); err != nil {
+		return nil, err
+	}
 	m.entry = license.Audit{
 		Action: "overage.adjust", Result: audit.Success, LicenseID: l.ID, ProductID: l.ProductID, LeaseID: o.LeaseID, KeyID: o.KeyID,
 		User: p.Reason, Count: p.Uses, OverageCount: -p.Uses, Actor: string(p.VendorID),
 	}
 	m.recordAudit(t)
-	return &license.AdjustResult{Record: record, Left: left - p.Uses}, nil
+	return &license.AdjustResult{Record: taken.Made[first].Record, Left: left - p.Uses}, nil
+}
+
+// pricedUses returns how many of some uses of a charge are credited at its price. The others count as included ones.
+func (m *Machine) pricedUses(l *supply, o *standing, uses int64) int64 {
+	if m.store.Format() < 4 || o.PriceMinor == 0 {
+		return uses * min(1, o.PriceMinor)
+	}
+	uses = min(uses, max(0, o.Uses-o.taken.Uses-o.taken.Freed))
+	if month := m.state.now[grainMonth].number; l.pool.Metering.IncludedUses > 0 && grainMonth.number(o.AtMillis) == month {
+		_, minor := l.pool.spent(month, o.Currency) // takeBack may have refunded them with an included charge
+		uses = min(uses, max(0, minor)/o.PriceMinor)
+	}
+	return uses
+}
+
+// passOnIncluded gives the included uses that were credited of a charge to the priced uses that followed it in its pool and month.
+// So the month costs the same whenever they are credited. It looks at as many of the month's last charges as its effort allows.
+func (m *Machine) passOnIncluded(l *supply, credited *license.Overage, uses int64) error {
+	if uses == 0 || m.store.Format() < 4 || l.pool.Metering.IncludedUses == 0 || l.overageFee(credited.AtMillis) == 0 {
+		return nil
+	}
+	t, month, search := l.tenant, grainMonth.number(credited.AtMillis), m.searchCharges(l.pool, nil)
+	var later []*standing
+	for o := range search.before(license.PeriodStart(license.ByMonth, month+1).UnixMilli()) {
+		if o.Sequence <= credited.Sequence {
+			break
+		}
+		later = append(later, o)
+	}
+	for _, o := range slices.Backward(later) {
+		of, current := t.licenses[o.LicenseID], month == m.state.now[grainMonth].number
+		freed := m.pricedUses(of, o, uses)
+		if freed == 0 {
+			continue
+		}
+		m.putAdjustment(t, o.Overage, month, -freed, o.PriceMinor)
+		m.putAdjustment(t, o.Overage, month, freed, 0)
+		m.uncount(t, of, o.Overage, current, 0, license.Price(o.PriceMinor, freed))
+		if current {
+			of.takenIn(month).Included += freed
+		}
+		o.taken.Freed, uses = o.taken.Freed+freed, uses-freed
+		m.put(layout.Key48(nil, layout.PrefixAdjusted, t.number, o.Sequence), o.taken)
+	}
+	return search.err
 }
 
 // applyReprice corrects the price of overage records. Their uses go on counting.
@@ -62,7 +122,7 @@ func (m *Machine) applyReprice(t *tenant, p *license.Reprice) (*license.Ack, err
 		if err != nil {
 			return nil, err
 		}
-		uses, less := o.Uses-taken.Uses, o.PriceMinor-p.PriceMinor
+		uses, less := o.Uses-taken.Uses-taken.Freed, o.PriceMinor-p.PriceMinor
 		if o.LicenseID != l.ID || o.Adjusts != 0 || uses <= 0 || less <= 0 {
 			continue
 		}

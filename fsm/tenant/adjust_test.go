@@ -267,9 +267,50 @@ func TestAdjustmentIsExplained(t *testing.T) {
 	require.Equal(t, license.AdjustResult{Code: core.InvalidField, Detail: core.WhyAdjustedTooOften.In("uses"), Left: 8}, adjust(1, 1))
 }
 
-// TestIncludedUseComesBack: an included use that is taken back is included again, and a paid one is not.
+// TestCreditOfIncludedUses: a month costs what its other uses would have cost alone, whenever and in whichever order some are credited.
+func TestCreditOfIncludedUses(t *testing.T) {
+	for name, c := range map[string]struct {
+		steps string // a digit credits that record, "+" is the uses of two people, and "m" the next month
+		want  int64
+	}{
+		"before": {"1+", 300_00}, "after": {"+1", 300_00}, "next month": {"+m1", 300_00}, "and goes on": {"+1+", 2700_00},
+		"then a freed one": {"+12", 0}, "a priced one first": {"+21", 0}, "all": {"+m132", 0}, "a partly freed one": {"+13+", 1500_00},
+	} {
+		o, l := newOffice(t, "acme"), floating("cad", 50, 0)
+		l.Seats.Metering.IncludedUses = 3
+		o.provide(l)
+		o.giveBack(o.seat("cad", "test", 3))
+		for _, step := range c.steps {
+			switch step {
+			case 'm':
+				o.now += 11 * oneDay
+			case '+':
+				for _, fee := range []int64{900_00, 300_00} {
+					l.OverageFeeMinor = fee
+					o.provide(l)
+					o.giveBack(o.seat("cad", "ann", 2))
+				}
+			default:
+				adjust := &license.Adjust{ID: serial(uint64(step)), VendorID: "vector", LicenseID: l.ID, Month: november, Sequence: uint64(step - '0'), Uses: 2}
+				if step == '1' {
+					adjust.Uses = 3
+				}
+				first := passed(o, license.OpAdjust, adjust)
+				o.reopen()
+				require.Equal(t, license.AdjustResult{Record: first.Record, Replayed: true}, outcome(o, license.OpAdjust, adjust), name)
+			}
+		}
+		var cost int64
+		for _, r := range append(o.charges(), answerTo(o, o.name, license.QueryOverage, &license.ListOverage{Month: "2026-12", Limit: 100}).Items...) {
+			cost += r.Cost()
+		}
+		require.Equal(t, c.want, cost, name)
+	}
+}
+
+// TestIncludedUseComesBack: up to format 3, an included use that is taken back is included again, and a paid one is not.
 func TestIncludedUseComesBack(t *testing.T) {
-	o, l := newOffice(t, "acme"), floating("cad", 10, 0)
+	o, l := newOfficeIn(t, 3, "acme"), floating("cad", 10, 0)
 	l.Seats.Metering.IncludedUses = 2
 	o.provide(l)
 	o.seat("cad", "alice", 3)

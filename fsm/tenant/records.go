@@ -502,6 +502,7 @@ type adjustedRecord struct {
 	Pledged int64   `since:"3"` // its uses that are claimed by such charges
 	Claims  []claim `since:"3"` // uses of cheaper charges, in whose place its own were taken back
 	Lowered int64   `since:"3"` // by how much its price was corrected
+	Freed   int64   `since:"4"` // its uses that are left, and have become included ones
 }
 
 // claim is some uses of an overage record.

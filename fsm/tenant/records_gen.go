@@ -18,8 +18,8 @@ const (
 // MarshalMsg implements msgp.Marshaler
 func (z *adjustedRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 6
+	o = append(o, 0x96)
 	o = msgp.AppendInt64(o, z.Uses)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Made)))
 	for za0001 := range z.Made {
@@ -42,6 +42,7 @@ func (z *adjustedRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		o = msgp.AppendInt64(o, z.Claims[za0003].Uses)
 	}
 	o = msgp.AppendInt64(o, z.Lowered)
+	o = msgp.AppendInt64(o, z.Freed)
 	return
 }
 
@@ -163,6 +164,14 @@ func (z *adjustedRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Freed, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Freed")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -181,7 +190,7 @@ func (z *adjustedRecord) Msgsize() (s int) {
 	for za0001 := range z.Made {
 		s += 1 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + z.Made[za0001].Record.Msgsize()
 	}
-	s += msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Claims) * (24 + msgp.Int64Size + msgp.Uint64Size + msgp.Int64Size)) + msgp.Int64Size
+	s += msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Claims) * (24 + msgp.Int64Size + msgp.Uint64Size + msgp.Int64Size)) + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

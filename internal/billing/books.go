@@ -79,6 +79,11 @@ func (b *Books) overage(id core.LicenseID, month, of Month) Source {
 	return whole
 }
 
+// charged returns which documents have billed the charges of an earlier month.
+func (b *Books) charged(id core.LicenseID, month Month) Source {
+	return cmp.Or(b.Sources[Supply{id, month, true, month}], b.Sources[Supply{id, month, true, 0}])
+}
+
 // feeMonths returns the months whose fee is billed for the first time, or anew, with the invoice of a period.
 func (b *Books) feeMonths(c *ContractLine, period Month) []Month {
 	due := func(period Month) []Month {

@@ -28,6 +28,7 @@ type Document struct {
 
 	Cancels       string // number of the document that this one cancels, or empty
 	CancelsIssued Day
+	CancelsMonth  Month // if set, Cancels is only an id, and people are told the month that it billed
 	CancelReason  string
 	Partly        bool   // it only corrects that document
 	Replaces      string // number of the void invoice that it replaces, or empty
@@ -131,7 +132,7 @@ const (
 
 	// The law asks for these (Directive 2006/112/EC, articles 226 and 230), and EN 16931 does not.
 	GapSellerVATID  Gap = "seller_vat_id" // for reverse charge
-	GapExchangeRate Gap = "exchange_rate" // VAT is not stated in the national currency of a seller in the EU
+	GapExchangeRate Gap = "exchange_rate" // VAT is not stated in the seller's NationalCurrency
 )
 
 // ErrNoEInvoice means that a document is a draft or a statement, or has gaps.

@@ -25,7 +25,7 @@ type documentWords struct {
 	replaces, settled                                               string
 	statement, statementNote, dated, nationalTax                    string
 	corrects, correctsOf, difference, lessBilled, offset            string
-	cancels, cancelsOf, reason                                      string
+	cancels, cancelsOf, reason, correctsFor                         string
 	payBy, payNow, payTo, credited                                  string
 	reverseCharge, outsideScope, exempt                             string
 	commit, overage, adjustment, plan, share, shareOf               string
@@ -45,7 +45,8 @@ var english = documentWords{
 	vatID: "VAT ID", taxNumber: "Tax number", page: "Page %d of %d",
 	cancels: "Cancels %s.", cancelsOf: "Cancels %s of %s.", reason: "Reason: %s",
 	corrects: "Corrects %s.", correctsOf: "Corrects %s of %s.", difference: "%s: commit fee adjustment", lessBilled: "%s less %s already billed",
-	offset: "Discounts and credits already given", nationalTax: "VAT in %s: %s (1 %s = %s %s)",
+	correctsFor: "Corrects the invoice for %s.",
+	offset:      "Discounts and credits already given", nationalTax: "VAT in %s: %s (1 %s = %s %s)",
 	statement: "Statement", statementNote: "This statement is not an invoice. The supplier invoices separately.", dated: "Date",
 	replaces: "Replaces %s.", settled: "This invoice has been paid.",
 	payBy: "Payment is due in full by %s.", payNow: "Payment is due on receipt.",
@@ -78,7 +79,8 @@ var german = documentWords{
 	vatID: "USt-IdNr.", taxNumber: "Steuernummer", page: "Seite %d von %d",
 	cancels: "Storno zu %s.", cancelsOf: "Storno zu %s vom %s.", reason: "Grund: %s",
 	corrects: "Korrektur zu %s.", correctsOf: "Korrektur zu %s vom %s.", difference: "%s: Korrektur der Grundgebühr", lessBilled: "%s abzüglich bereits berechneter %s",
-	offset: "Bereits gewährte Nachlässe und Erstattungen", nationalTax: "Umsatzsteuer in %s: %s (1 %s = %s %s)",
+	correctsFor: "Korrektur zur Rechnung für %s.",
+	offset:      "Bereits gewährte Nachlässe und Erstattungen", nationalTax: "Umsatzsteuer in %s: %s (1 %s = %s %s)",
 	statement: "Aufstellung", statementNote: "Diese Aufstellung ist keine Rechnung. Die Rechnung erhalten Sie gesondert.", dated: "Datum",
 	replaces: "Ersetzt %s.", settled: "Diese Rechnung ist bereits bezahlt.",
 	payBy: "Zahlbar ohne Abzug bis zum %s.", payNow: "Zahlbar sofort ohne Abzug.",
@@ -242,6 +244,9 @@ func (w *worded) cancellation() string {
 		dated, plain = w.words.correctsOf, w.words.corrects
 	}
 	what := cmp.Or(filled(dated, w.Cancels, w.date(w.CancelsIssued)), filled(plain, w.Cancels))
+	if w.CancelsMonth != 0 {
+		what = filled(w.words.correctsFor, w.days(w.CancelsMonth.Days()))
+	}
 	return joined(" ", what, filled(w.words.replaces, w.Replaces), filled(w.words.reason, w.CancelReason))
 }
 

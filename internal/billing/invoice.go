@@ -234,7 +234,7 @@ func (ds *drafts) addOverage(c *ContractLine, s OverageSum, books *Books) {
 		d.item.Quantity, d.item.UnitPrice, d.item.PerUnit = 1, 0, false
 	}
 	if of != s.Month {
-		charged := books.overage(s.License, of, of)
+		charged := books.charged(s.License, of)
 		if charged.Voided { // nothing is to be credited until that is replaced
 			return
 		}

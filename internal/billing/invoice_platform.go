@@ -3,6 +3,7 @@ package billing
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -30,33 +31,42 @@ func (s *PlanStatement) Invoices(company string, books *Books) ([]Invoice, error
 			name := strings.ToUpper(string(l.Plan[:1])) + string(l.Plan[1:])
 			v.Lines = append(v.Lines, LineItem{
 				License: id, Description: name + " plan, " + l.Days.String(), Amount: l.Minor, Quantity: 1, Kind: LinePlan, Name: name, Days: l.Days,
+				Replaces: books.overage(id, s.Period, s.Period).Void,
 			})
 		}
 	}
-	return v.replacing(books).appendParts(nil)
+	return v.appendParts(nil)
 }
 
-// replacing has the lines of the platform's invoice name the void one that had them.
-func (v Invoice) replacing(books *Books) Invoice {
-	for i := range v.Lines {
-		v.Lines[i].Replaces = books.overage(v.Lines[i].License, v.Period, v.Period).Void
-	}
-	return v
-}
+const sharePrefix = "share:"
 
-// Invoices returns the invoice for a share of a vendor's overage revenue, or none if it is 0 or billed.
+// IsShare reports whether an id in the platform's books is that of a share.
+func IsShare(id core.LicenseID) bool { return strings.HasPrefix(string(id), sharePrefix) }
+
+// Invoices returns what is not billed of a share of a vendor's overage revenue. The part of an earlier month corrects
+// that month's invoice, and waits while there is none to correct.
 func (l *ShareLine) Invoices(vendorName string, books *Books) ([]Invoice, error) {
-	id := core.LicenseID(fmt.Sprintf("share:%s:%x", l.Currency, sha256.Sum256([]byte(l.Vendor)))) // its id may be as long as a license's
-	if books.Overage[id] == MarkBilled || l.Share == 0 {
-		return nil, nil
-	}
+	id := core.LicenseID(fmt.Sprintf("%s%s:%x", sharePrefix, l.Currency, sha256.Sum256([]byte(l.Vendor)))) // its id may be as long as a license's
 	v := platformInvoice(l.Vendor.Account(), vendorName, l.Month, l.Currency)
-	revenue := core.Money{Minor: l.Revenue, Currency: l.Currency}
-	v.Lines = []LineItem{{
-		License: id, Description: fmt.Sprintf("Revenue share (%s%% of %s %s)", l.Rate.Percent(), revenue, l.Currency), Amount: l.Share, Quantity: 1,
-		Kind: LineShare, Days: l.Month.Days(), Revenue: l.Revenue, Rate: l.Rate,
-	}}
-	return v.replacing(books).appendParts(nil)
+	for _, p := range l.Parts {
+		source, revenue := books.overage(id, l.Month, p.Of), core.Money{Minor: p.Revenue, Currency: l.Currency}
+		if source.Mark == MarkBilled || p.Share == 0 {
+			continue
+		}
+		item := LineItem{
+			License: id, Description: fmt.Sprintf("Revenue share (%s%% of %s %s)", p.Rate.Percent(), revenue, l.Currency), Amount: p.Share, Quantity: 1,
+			Kind: LineShare, Days: p.Of.Days(), Revenue: p.Revenue, Rate: p.Rate, Of: p.Of, Replaces: source.Void,
+		}
+		if p.Of != l.Month {
+			charged := books.charged(id, p.Of)
+			if charged.Voided || charged.Mark == 0 && !slices.Contains(books.Held, p.Of) {
+				continue
+			}
+			item.Corrects = charged.Invoice
+		}
+		v.Lines = append(v.Lines, item)
+	}
+	return v.appendParts(nil)
 }
 
 // Percent returns the rate as a number of percent, such as "19" or "2.5".

@@ -36,13 +36,13 @@ func TestInvoiceOfPlanFees(t *testing.T) {
 
 func TestInvoiceOfAShare(t *testing.T) {
 	november := month(t, "2025-11")
-	share := ShareLine{Vendor: "vector-de", Month: november, Currency: "EUR", Revenue: 22_000_00, Rate: 250, Share: 550_00}
+	share := shareOf("vector-de", november, "EUR", 22_000_00, 250, 550_00)
 	id := core.LicenseID(fmt.Sprintf("share:EUR:%x", sha256.Sum256([]byte("vector-de")))) // as the books have it
 	want := Invoice{
 		Kind: KindInvoice, State: InvoiceIssued, Vendor: core.OperatorVendor, Tenant: "@vector-de", CustomerName: "Vector", Period: november,
 		Currency: "EUR", Total: 550_00, Lines: []LineItem{{
 			License: id, Description: "Revenue share (2.5% of 22000.00 EUR)", Amount: 550_00, Quantity: 1, Kind: LineShare, Days: november.Days(),
-			Revenue: 22_000_00, Rate: 250,
+			Revenue: 22_000_00, Rate: 250, Of: november,
 		}},
 	}.WithPart(1)
 	for mark, want := range map[Mark][]Invoice{0: {want}, MarkAgain: {want}, MarkBilled: nil} {
@@ -50,7 +50,7 @@ func TestInvoiceOfAShare(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, got, mark)
 	}
-	share.Revenue, share.Share = 1, 0
+	share = shareOf("vector-de", november, "EUR", 1, 250, 0)
 	got, err := share.Invoices("Vector", &Books{})
 	require.NoError(t, err)
 	require.Empty(t, got)

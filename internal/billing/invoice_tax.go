@@ -1,7 +1,6 @@
 package billing
 
 import (
-	"cmp"
 	"errors"
 	"math"
 	"regexp"
@@ -19,7 +18,7 @@ func TaxAbroad(seller, buyer *Party) (TaxCategory, bool) {
 	switch {
 	case seller.Country == "" || buyer.Country == "" || buyer.Country == seller.Country:
 		return TaxUnstated, false
-	case euVATIDs[home] == nil || euVATIDs[vatPrefix(buyer.Country)] == nil:
+	case !InEU(seller.Country) || !InEU(buyer.Country):
 		return TaxOutsideScope, true
 	case len(buyer.VATID) > 2 && buyer.VATID[:2] != home && euVATIDs[buyer.VATID[:2]] != nil:
 		return TaxReverseCharge, true
@@ -37,12 +36,20 @@ func TaxOn(net int64, rate BasisPoints) (int64, error) {
 	return tax, err
 }
 
-// NationalCurrency returns the currency in which a seller in the EU has to state VAT, or "" for other countries.
+// InEU reports whether the EU's rules for VAT apply in a country.
+func InEU(country string) bool { return euVATIDs[vatPrefix(country)] != nil }
+
+// NationalCurrency returns the currency in which a seller has to state VAT, or "" if no such rule of its country is known.
 func NationalCurrency(country string) core.Currency {
-	if euVATIDs[vatPrefix(country)] == nil {
-		return ""
+	if c := nationalCurrencies[country]; c != "" || !InEU(country) {
+		return c
 	}
-	return cmp.Or(map[string]core.Currency{"CZ": "CZK", "DK": "DKK", "HU": "HUF", "PL": "PLN", "RO": "RON", "SE": "SEK"}[country], "EUR")
+	return "EUR"
+}
+
+var nationalCurrencies = map[string]core.Currency{
+	"CZ": "CZK", "DK": "DKK", "HU": "HUF", "PL": "PLN", "RO": "RON", "SE": "SEK",
+	"GB": "GBP", "IM": "GBP", "NO": "NOK", "AE": "AED", "SA": "SAR", "SG": "SGD",
 }
 
 // RateDecimals is the number of decimals in an exchange rate, and RateOne the rate 1.

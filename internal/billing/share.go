@@ -37,9 +37,18 @@ type ShareLine struct {
 	Currency core.Currency
 	Revenue  int64 // minor units, the sum of the records
 	Rate     BasisPoints
-	Share    int64 // minor units, Revenue × Rate rounded once, half away from zero
+	Share    int64       // minor units, the sum of the parts
+	Parts    []SharePart // oldest first
 	// NotInvoiced is the part of Revenue that no valid invoice of the vendor bills. The share is owed on it too.
 	NotInvoiced int64
+}
+
+// SharePart is about the charges of one month: the line's own, or an earlier one of which some were taken back.
+type SharePart struct {
+	Of      Month
+	Revenue int64
+	Rate    BasisPoints // of that month
+	Share   int64       // Revenue × Rate rounded once, half away from zero
 }
 
 // ShareStatement is the platform's revenue share.
@@ -52,14 +61,14 @@ type ShareStatement struct {
 }
 
 // RevenueShare computes the statement from the sums: a line for each vendor, month and
-// currency, rounded once. Adjustments lower the share as they lower the revenue; if they
+// currency. Adjustments lower the share at the rate of their charges; if they
 // outweigh a month's charges, its share is negative. Errors in one vendor's sums do not
 // affect the others. Error: ErrShare.
-func RevenueShare(rates map[core.VendorID]BasisPoints, sums []VendorSum) (ShareStatement, error) {
+func RevenueShare(rates func(core.VendorID, Month) BasisPoints, sums []VendorSum) (ShareStatement, error) {
 	byVendor := make(map[core.VendorID][]OverageSum)
 	for i := range sums {
 		v := &sums[i]
-		if rate := rates[v.Vendor]; rate < MinShare || rate > MaxShare {
+		if rate := rates(v.Vendor, cmp.Or(v.Sum.Of, v.Sum.Month)); rate < MinShare || rate > MaxShare {
 			return ShareStatement{}, fmt.Errorf("%w: %s has %d", ErrShare, v.Vendor, rate)
 		}
 		byVendor[v.Vendor] = append(byVendor[v.Vendor], v.Sum)
@@ -67,7 +76,7 @@ func RevenueShare(rates map[core.VendorID]BasisPoints, sums []VendorSum) (ShareS
 	var s ShareStatement
 	var totals tally
 	for _, vendor := range slices.Sorted(maps.Keys(byVendor)) {
-		lines, err := shareLines(vendor, rates[vendor], byVendor[vendor])
+		lines, err := shareLines(vendor, rates, byVendor[vendor])
 		with := slices.Clone(totals)
 		for i := range lines {
 			if err == nil {
@@ -86,7 +95,7 @@ func RevenueShare(rates map[core.VendorID]BasisPoints, sums []VendorSum) (ShareS
 
 // shareLines returns the lines of one vendor. Errors: ErrRecord, ErrOverflow,
 // core.ErrCurrency.
-func shareLines(vendor core.VendorID, rate BasisPoints, sums []OverageSum) (lines []ShareLine, err error) {
+func shareLines(vendor core.VendorID, rates func(core.VendorID, Month) BasisPoints, sums []OverageSum) (lines []ShareLine, err error) {
 	type key struct {
 		month    Month
 		currency core.Currency
@@ -102,14 +111,19 @@ func shareLines(vendor core.VendorID, rate BasisPoints, sums []OverageSum) (line
 		if !found {
 			place = len(lines)
 			places[k] = place
-			lines = append(lines, ShareLine{Vendor: vendor, Month: k.month, Currency: k.currency, Rate: rate})
+			lines = append(lines, ShareLine{Vendor: vendor, Month: k.month, Currency: k.currency, Rate: rates(vendor, k.month)})
 		}
-		if lines[place].Revenue, err = add(lines[place].Revenue, sum.Minor); err != nil {
+		l, of := &lines[place], cmp.Or(sum.Of, sum.Month)
+		at, found := slices.BinarySearchFunc(l.Parts, of, func(p SharePart, of Month) int { return cmp.Compare(p.Of, of) })
+		if !found {
+			l.Parts = slices.Insert(l.Parts, at, SharePart{Of: of, Rate: rates(vendor, of)})
+		}
+		if l.Parts[at].Revenue, err = add(l.Parts[at].Revenue, sum.Minor); err != nil {
 			return nil, err
 		}
 	}
 	for i := range lines {
-		if lines[i].Share, err = portion(lines[i].Revenue, uint64(rate), 100*100); err != nil {
+		if err := lines[i].addUp(); err != nil {
 			return nil, err
 		}
 	}
@@ -117,4 +131,18 @@ func shareLines(vendor core.VendorID, rate BasisPoints, sums []OverageSum) (line
 		return cmp.Or(cmp.Compare(a.Month, b.Month), strings.Compare(string(a.Currency), string(b.Currency)))
 	})
 	return lines, nil
+}
+
+func (l *ShareLine) addUp() (err error) {
+	for i := range l.Parts {
+		p := &l.Parts[i]
+		if p.Share, err = portion(p.Revenue, uint64(p.Rate), 100*100); err != nil {
+			return err
+		}
+		if l.Revenue, err = add(l.Revenue, p.Revenue); err != nil {
+			return err
+		}
+		l.Share += p.Share // at most a twentieth of each part
+	}
+	return nil
 }

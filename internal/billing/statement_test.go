@@ -10,6 +10,14 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+func always(rates map[core.VendorID]BasisPoints) func(core.VendorID, Month) BasisPoints {
+	return func(vendor core.VendorID, _ Month) BasisPoints { return rates[vendor] }
+}
+
+func shareOf(vendor core.VendorID, m Month, c core.Currency, revenue int64, rate BasisPoints, share int64) ShareLine {
+	return ShareLine{vendor, m, c, revenue, rate, share, []SharePart{{m, revenue, rate, share}}, 0}
+}
+
 func TestRevenueShare(t *testing.T) {
 	m := mercedes(t)
 	odd := uses(t, m, "2025-11", 1)
@@ -18,29 +26,29 @@ func TestRevenueShare(t *testing.T) {
 	yen := uses(t, m, "2025-11", 3)
 	yen.Currency, yen.UnitPrice, yen.Minor = "JPY", 1200, 3600
 	rates := map[core.VendorID]BasisPoints{"vector-de": 250, "greenhills": 500, "altair": 200}
-	got, err := RevenueShare(rates, []VendorSum{
+	got, err := RevenueShare(always(rates), []VendorSum{
 		{"vector-de", back}, {"vector-de", yen}, {"vector-de", uses(t, m, "2025-11", 44)}, {"vector-de", odd}, {"greenhills", yen}, {"vector-de", uses(t, m, "2025-11", 12)},
 	})
 	require.NoError(t, err)
 	require.Equal(t, ShareStatement{
 		Lines: []ShareLine{
-			{"greenhills", month(t, "2025-11"), "JPY", 3600, 500, 180, 0},
-			{"vector-de", month(t, "2025-11"), "EUR", 28000_20, 250, 700_01, 0},
-			{"vector-de", month(t, "2025-11"), "JPY", 3600, 250, 90, 0},
-			{"vector-de", month(t, "2025-12"), "EUR", -20, 250, -1, 0},
+			shareOf("greenhills", month(t, "2025-11"), "JPY", 3600, 500, 180),
+			shareOf("vector-de", month(t, "2025-11"), "EUR", 28000_20, 250, 700_01),
+			shareOf("vector-de", month(t, "2025-11"), "JPY", 3600, 250, 90),
+			shareOf("vector-de", month(t, "2025-12"), "EUR", -20, 250, -1),
 		},
 		Totals: []CurrencyTotal{{"EUR", 700_00}, {"JPY", 270}},
 	}, got)
-	got, err = RevenueShare(map[core.VendorID]BasisPoints{"vector-de": 200}, []VendorSum{{"vector-de", yen}})
+	got, err = RevenueShare(always(map[core.VendorID]BasisPoints{"vector-de": 200}), []VendorSum{{"vector-de", yen}})
 	require.NoError(t, err)
 	require.Equal(t, []CurrencyTotal{{"JPY", 72}}, got.Totals, "the least rate")
 	for _, rate := range []BasisPoints{0, 199, 501, -250} {
-		_, err := RevenueShare(map[core.VendorID]BasisPoints{"vector-de": rate}, []VendorSum{{"vector-de", yen}})
+		_, err := RevenueShare(always(map[core.VendorID]BasisPoints{"vector-de": rate}), []VendorSum{{"vector-de", yen}})
 		require.ErrorIs(t, err, ErrShare)
 	}
 	large := uses(t, m, "2025-11", 1)
 	large.UnitPrice, large.Minor = math.MaxInt64, math.MaxInt64
-	got, err = RevenueShare(rates, []VendorSum{{"vector-de", large}})
+	got, err = RevenueShare(always(rates), []VendorSum{{"vector-de", large}})
 	require.NoError(t, err, "128 bits between")
 	require.Equal(t, int64(230584300921369395), got.Totals[0].Minor)
 	broken := large
@@ -50,17 +58,17 @@ func TestRevenueShare(t *testing.T) {
 		for _, sum := range sums {
 			all = append(all, VendorSum{"vector-de", sum})
 		}
-		got, err = RevenueShare(rates, all)
+		got, err = RevenueShare(always(rates), all)
 		require.NoError(t, err, name)
 		require.Equal(t, []core.VendorID{"altair", "vector-de"}, got.Failed, name)
-		require.Equal(t, []ShareLine{{"greenhills", month(t, "2025-11"), "JPY", 3600, 500, 180, 0}}, got.Lines, name)
+		require.Equal(t, []ShareLine{shareOf("greenhills", month(t, "2025-11"), "JPY", 3600, 500, 180)}, got.Lines, name)
 		require.Equal(t, []CurrencyTotal{{"JPY", 180}}, got.Totals, name)
 	}
 	rates, all := map[core.VendorID]BasisPoints{}, []VendorSum{}
 	for _, vendor := range []core.VendorID{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l", "m", "n", "o", "p", "q", "r", "s", "t", "u"} {
 		rates[vendor], all = 500, append(all, VendorSum{vendor, large})
 	}
-	got, err = RevenueShare(rates, all)
+	got, err = RevenueShare(always(rates), all)
 	require.NoError(t, err)
 	require.Equal(t, []core.VendorID{"u"}, got.Failed, "no total past the limit")
 }
@@ -78,7 +86,7 @@ func TestFailedVendorIsInNoTotal(t *testing.T) {
 		vendor := core.VendorID(letter)
 		rates[vendor], all = 500, append(all, VendorSum{vendor, yen}, VendorSum{vendor, large})
 	}
-	got, err := RevenueShare(rates, all)
+	got, err := RevenueShare(always(rates), all)
 	require.NoError(t, err)
 	require.Equal(t, []core.VendorID{"u"}, got.Failed)
 	require.Len(t, got.Lines, 2*20)

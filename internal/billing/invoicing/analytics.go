@@ -33,8 +33,9 @@ type Periods struct {
 
 // LicenseUsage is the usage of one of a vendor's licenses.
 type LicenseUsage struct {
-	Contract billing.ContractLine
-	Points   []license.SeriesPoint
+	Contract   billing.ContractLine
+	Points     []license.SeriesPoint
+	TurnedAway int64 // in all periods, see countByDay
 }
 
 // VendorUsage returns the usage of at most limit of a vendor's licenses, in order of
@@ -54,11 +55,11 @@ func VendorUsage(ctx context.Context, s *shard.Shard, vendor core.VendorID, filt
 			next = string(all[limit-1].Contract.License)
 			break
 		}
-		points, err := r.series(ctx, c.Tenant, vendor, c.License, in)
+		u, err := r.usage(ctx, c, in)
 		if err != nil {
 			return nil, "", shard.Freshness{}, err
 		}
-		all = append(all, LicenseUsage{*c, points})
+		all = append(all, u)
 	}
 	return all, next, r.Freshness(), nil
 }
@@ -86,6 +87,51 @@ func (r *reader) series(ctx context.Context, tenant core.TenantID, vendor core.V
 		return nil, nil
 	}
 	return found.Points, err
+}
+
+// usage reads the usage of a vendor's license.
+func (r *reader) usage(ctx context.Context, c *billing.ContractLine, in Periods) (u LicenseUsage, err error) {
+	u.Contract = *c
+	if u.Points, err = r.series(ctx, c.Tenant, c.Vendor, c.License, in); err != nil {
+		return u, err
+	}
+	err = r.countByDay(ctx, &u, in)
+	return u, err
+}
+
+// countByDay counts the people who were turned away once a day, in each month and in all. Only that can be added up over
+// any days, so that all reports agree.
+func (r *reader) countByDay(ctx context.Context, u *LicenseUsage, in Periods) error {
+	dayOf := func(period uint32) uint32 {
+		return license.PeriodOf(license.ByDay, license.PeriodStart(in.Grain, period))
+	}
+	c, counted := &u.Contract, uint32(0)
+	for i := range u.Points {
+		p := &u.Points[i]
+		days := Periods{license.ByDay, dayOf(p.Period), max(dayOf(p.Period)+1, dayOf(p.Period+1))}
+		if p.TurnedAway == 0 || days.To == counted { // or another hour of a day that is counted
+			continue
+		}
+		people := p.TurnedAway
+		if counted = days.To; in.Grain != license.ByDay {
+			points, err := r.series(ctx, c.Tenant, c.Vendor, c.License, days)
+			if err != nil {
+				return err
+			}
+			people = max(people, turnedAway(points))
+		}
+		if u.TurnedAway += people; in.Grain == license.ByMonth {
+			p.TurnedAway = people
+		}
+	}
+	return nil
+}
+
+func turnedAway(days []license.SeriesPoint) (people int64) {
+	for i := range days {
+		people += days[i].TurnedAway
+	}
+	return people
 }
 
 // VendorHeatmap sums the hours [from, to) of a vendor's licenses by hour of the week,
@@ -118,10 +164,13 @@ func VendorHeatmap(ctx context.Context, s *shard.Shard, vendor core.VendorID, fi
 
 // LicenseHistory returns the usage of one of a tenant's licenses; found is false if the
 // tenant has no such license.
-func LicenseHistory(ctx context.Context, s *shard.Shard, tenant core.TenantID, id core.LicenseID, in Periods, opt shard.ReadOptions) (points []license.SeriesPoint, found bool, fresh shard.Freshness, err error) {
+func LicenseHistory(ctx context.Context, s *shard.Shard, tenant core.TenantID, id core.LicenseID, in Periods, opt shard.ReadOptions) (u LicenseUsage, found bool, fresh shard.Freshness, err error) {
 	series, fresh, err := shard.Read(ctx, s, tenant, license.QuerySeries, &license.GetSeries{LicenseID: id, Grain: in.Grain, From: in.From, To: in.To}, opt)
 	if shard.RefusedWith(err, core.NotFound) {
-		return nil, false, fresh, nil
+		return u, false, fresh, nil
 	}
-	return series.Points, err == nil, fresh, err
+	if u = (LicenseUsage{Contract: billing.ContractLine{Tenant: tenant, License: id}, Points: series.Points}); err == nil {
+		err = newReader(s, opt).countByDay(ctx, &u, in)
+	}
+	return u, err == nil, fresh, err
 }

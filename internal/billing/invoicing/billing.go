@@ -304,7 +304,7 @@ func (r *reader) sumsOfGone(ctx context.Context, v *VendorCharges, tenant core.T
 // overage revenue.
 func RevenueShare(ctx context.Context, s *shard.Shard, month billing.Month, opt shard.ReadOptions) (billing.ShareStatement, shard.Freshness, error) {
 	r := newReader(s, opt)
-	rates := make(map[core.VendorID]billing.BasisPoints)
+	rates := make(shareRates)
 	var sums []billing.VendorSum
 	unbilled := make(map[core.VendorID][]billing.Unbilled)
 	list := directory.List{Limit: core.MaxListLimit}
@@ -315,7 +315,7 @@ func RevenueShare(ctx context.Context, s *shard.Shard, month billing.Month, opt 
 		}
 		for i := range page.Items {
 			v := &page.Items[i]
-			rates[v.ID] = shareRate(v, month)
+			rates[v.ID] = v
 			found, behind, err := r.vendorCharges(ctx, v.ID, "", month.Days())
 			if err != nil {
 				return billing.ShareStatement{}, shard.Freshness{}, err
@@ -335,7 +335,7 @@ func RevenueShare(ctx context.Context, s *shard.Shard, month billing.Month, opt 
 		}
 		list.Cursor, more = page.Next, page.Next != ""
 	}
-	statement, err := billing.RevenueShare(rates, sums)
+	statement, err := billing.RevenueShare(rates.of, sums)
 	for i := range statement.Lines {
 		l := &statement.Lines[i]
 		for _, u := range unbilled[l.Vendor] {

@@ -133,7 +133,7 @@ func (b *books) markMonth(id core.LicenseID, m billing.Month, span *license.Span
 			}
 		}
 		b.Amounts[id][m], b.Fees[id][m], source = billed, billing.MarkBilled, known
-	case span.Overage && m != b.month && !b.adjusted[m]:
+	case span.Overage && m != b.month && !b.adjusted[m] && !billing.IsShare(id):
 		return
 	case span.Overage:
 		if m == b.month && span.Of == 0 {

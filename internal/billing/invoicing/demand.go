@@ -14,7 +14,7 @@ import (
 // Demand is what was asked of a license in a month, where that was more than its committed seats.
 type Demand struct {
 	billing.LicenseRevenue
-	TurnedAway int64 // people who found no seat, each once
+	TurnedAway int64 // people who found no seat, each once a day
 	Days       int64 // on which somebody found none
 	Peak       int64 // seats in use at the most
 	// Needed is how many seats would have served everybody: of all days, the most seats in use plus
@@ -72,6 +72,7 @@ func (r *reader) demand(ctx context.Context, l billing.LicenseRevenue, month bil
 		return d, err
 	}
 	days, err := by(license.ByDay)
+	d.TurnedAway = max(d.TurnedAway, turnedAway(days))
 	for i := range days {
 		if day := &days[i]; day.TurnedAway > 0 {
 			d.Days++

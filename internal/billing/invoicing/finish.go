@@ -54,6 +54,7 @@ func (p *plan) finish(ctx context.Context, due *document) (kept license.Invoice,
 	case of.Later.Lost && !p.hooked && len(gapsOf(of)) > 0: // whoever has issued it has filled them
 		filled := *of
 		filled.Details = p.details(of, due.buyer, p.taxOf(due.buyer, billing.Month(of.Month).Last()))
+		filled.Details.Number = of.Details.Number
 		kept.Details = p.correcting(&filled, due.buyer)
 	default:
 		kept.Details = p.correcting(of, due.buyer)
@@ -123,7 +124,9 @@ func (p *plan) ownLines(ctx context.Context, due *document) (all []license.Corre
 	return all, true, nil
 }
 
-func isAdjustment(l license.InvoiceLine) bool { return l.Facts.Kind == string(billing.LineAdjustment) }
+func isAdjustment(l license.InvoiceLine) bool {
+	return l.Facts.Kind == string(billing.LineAdjustment) || l.Facts.Kind == string(billing.LineShare)
+}
 
 // details returns what a new invoice says besides its amounts.
 func (v *seller) details(kept *license.Invoice, to *buyer, tax license.Tax) license.InvoiceDetails {
@@ -145,6 +148,9 @@ func (v *seller) details(kept *license.Invoice, to *buyer, tax license.Tax) lice
 func (v *seller) correcting(of *license.Invoice, to *buyer) license.InvoiceDetails {
 	d, s := of.Details, &v.Settings
 	d.Corrects = license.InvoiceRef{ID: of.ID, Number: d.Number, Millis: of.CreatedMillis}
+	if d.CorrectsMonth = 0; of.Later.Lost && d.Number == "" && !d.Statement && v.s.Format() >= 4 {
+		d.CorrectsMonth = of.Month
+	}
 	d.Number, d.Reason, d.Replaces, d.ReplacesNumber, d.Settled = "", "", "", "", false
 	d.IBAN, d.BIC, d.Payment = s.IBAN, s.BIC, cmp.Or(to.Payment, s.Payment)
 	return d
@@ -167,7 +173,12 @@ func (v *seller) complete(kept *license.Invoice, email string) (err error) {
 		n.TaxMinor, err = billing.Convert(core.Money{Minor: d.TaxMinor, Currency: kept.Currency}, n.Currency, n.Rate)
 	}
 	// What has gaps and goes to a billing system is most likely not the invoice that the customer is meant to get.
-	if d.MailTo = ""; v.r.ledger && !d.Statement && (!v.hooked || len(gapsOf(kept)) == 0) {
+	// A correction goes the way that its invoice went.
+	elsewhere := v.hooked && len(gapsOf(kept)) > 0 && d.MailTo == ""
+	if d.Corrects.ID == "" {
+		d.Withheld = elsewhere && v.s.Format() >= 4
+	}
+	if d.MailTo = ""; v.r.ledger && !d.Statement && !elsewhere && !d.Withheld {
 		d.MailTo = cmp.Or(email, d.Buyer.Email)
 	}
 	return err
@@ -188,7 +199,7 @@ func (p *plan) holds(kept *license.Invoice) bool {
 	if !p.r.ledger || !p.leavesPaper(kept) || kept.Details.Corrects.ID != "" {
 		return false
 	}
-	return p.books.OnlyHeld && slices.Contains(p.marks, markLost) || (!p.hooked || p.books.OnlyHeld) && len(gapsOf(kept)) > 0
+	return p.held && slices.Contains(p.marks, markLost) || (!p.hooked || p.held) && len(gapsOf(kept)) > 0
 }
 
 // issue puts a document into the vendor's account, which numbers it and, with post, sends it to the billing system.

@@ -99,6 +99,7 @@ func (v *Invoice) Document(language string) *billing.Document {
 	}
 	if of := &d.Corrects; of.ID != "" {
 		doc.Cancels, doc.CancelReason, doc.Partly = cmp.Or(of.Number, of.ID), d.Reason, true
+		doc.CancelsMonth = billing.Month(d.CorrectsMonth)
 	}
 	if d.Corrects.Millis != 0 {
 		doc.CancelsIssued = billing.DayAt(d.Corrects.Millis)

@@ -42,6 +42,7 @@ const (
 	atMonthEnd occasion = iota // drafts with gaps are held
 	forHeld                    // likewise, to see whether their gaps have been filled
 	onRequest                  // all is issued, and void invoices are replaced
+	ifComplete                 // likewise, but what the automatic run would hold is held
 	afterLoss                  // a lost cluster has run it: what it would have issued counts as billed, and the rest is held
 	writeOff                   // all of it counts as billed
 )
@@ -53,7 +54,12 @@ func RunInvoices(ctx context.Context, s *shard.Shard, vendor core.VendorID, mont
 	if byHand {
 		on = onRequest
 	}
-	return retried(func() (InvoiceRun, error) { return runInvoices(ctx, s, vendor, month, by, on) })
+	return retried(func() (InvoiceRun, error) { return runInvoices(ctx, s, vendor, month, by, on, nil) })
+}
+
+// RunComplete is RunInvoices by hand, except that held drafts stay so.
+func RunComplete(ctx context.Context, s *shard.Shard, vendor core.VendorID, month billing.Month, by license.By) (InvoiceRun, error) {
+	return retried(func() (InvoiceRun, error) { return runInvoices(ctx, s, vendor, month, by, ifComplete, nil) })
 }
 
 // retried repeats a run that met another one.
@@ -69,16 +75,16 @@ func retried(once func() (InvoiceRun, error)) (InvoiceRun, error) {
 	}
 }
 
-func runInvoices(ctx context.Context, s *shard.Shard, vendor core.VendorID, month billing.Month, by license.By, on occasion) (InvoiceRun, error) {
-	run, again := InvoiceRun{Month: month}, replacing(nil)
-	if on == onRequest {
+func runInvoices(ctx context.Context, s *shard.Shard, vendor core.VendorID, month billing.Month, by license.By, on occasion, lost lostNumbers) (InvoiceRun, error) {
+	run, again, byHand := InvoiceRun{Month: month}, replacing(nil), on == onRequest || on == ifComplete
+	if byHand {
 		again = replaceMonth(month)
 	}
 	p, err := planMonth(ctx, s, vendor, month, again)
 	if err != nil {
 		return run, err
 	}
-	if run.Known = p.known(); p.Paused && on != afterLoss && on != writeOff {
+	if run.Known, p.lost = p.known(), lost; p.Paused && on != afterLoss && on != writeOff {
 		return run, errPaused
 	}
 	if p.Paused { // the lost documents had the ids of the time before
@@ -87,14 +93,14 @@ func runInvoices(ctx context.Context, s *shard.Shard, vendor core.VendorID, mont
 		p.identify(eraOf(p.Ledger.FormerMillis))
 	}
 	errs := p.failed // a failure for one customer does not hold up the others
-	if on == atMonthEnd || on == onRequest {
+	if on == atMonthEnd || byHand {
 		errs = append(errs, p.resend(ctx, p.there, by)...)
 	}
 	done := license.Invoiced{Month: uint32(month)}
 	for i := 0; i < len(p.due) && !stops(errs); i++ {
 		errs = append(errs, p.settle(ctx, &run, &p.due[i], by, on, &done))
 	}
-	for i := 0; i < len(p.there) && on == onRequest && !stops(errs); i++ {
+	for i := 0; i < len(p.there) && byHand && !stops(errs); i++ {
 		errs = append(errs, p.correctAgain(ctx, &run, &p.there[i], by))
 	}
 	if err := errors.Join(errs...); err != nil {
@@ -119,13 +125,18 @@ func runInvoices(ctx context.Context, s *shard.Shard, vendor core.VendorID, mont
 	return run, err
 }
 
+// waits reports whether a run leaves a document as a draft.
+func (p *plan) waits(kept *license.Invoice, on occasion) bool {
+	return on != onRequest && on != writeOff && (p.holds(kept) || on == afterLoss && p.books.OnlyHeld)
+}
+
 // settle issues a document that is due, or counts it in held.
 func (p *plan) settle(ctx context.Context, run *InvoiceRun, due *document, by license.By, on occasion, held *license.Invoiced) error {
 	kept, err := p.finish(ctx, due)
 	if err != nil {
 		return fmt.Errorf("invoice %s: %w", due.ID, err)
 	}
-	if on != onRequest && on != writeOff && (p.holds(&kept) || on == afterLoss && p.books.OnlyHeld) {
+	if p.waits(&kept, on) {
 		held.Held++
 		for _, gap := range gapsOf(&kept) {
 			if !slices.Contains(held.Gaps, string(gap)) {
@@ -135,6 +146,7 @@ func (p *plan) settle(ctx context.Context, run *InvoiceRun, due *document, by li
 		return nil
 	}
 	command := &license.IssueInvoice{By: by, Invoice: kept, Shares: p.r.sharesOf(&due.Invoice), Lost: on == afterLoss || on == writeOff}
+	command.Invoice.Details.Number = p.lost[kept.ID]
 	of := p.earlier[due.corrects]
 	if of != nil {
 		command.Corrected = of.Later.Corrected
@@ -177,8 +189,14 @@ func (p *plan) adjustedIn(ctx context.Context, void *license.Invoice) (months []
 		}
 	}
 	var found VendorCharges
+	since := billing.Range{Start: (p.month + 1).First(), End: p.Through.Last()}
+	if vendor, isShare := void.TenantID.Vendor(); isShare && void.Void && p.month < p.Through {
+		if found, _, err = p.r.vendorCharges(ctx, vendor, "", since); err != nil {
+			return nil, err
+		}
+	}
 	for _, its := range byTenant {
-		if _, err := p.r.chargesOf(ctx, &found, its, "", billing.Range{Start: (p.month + 1).First(), End: p.Through.Last()}); err != nil {
+		if _, err := p.r.chargesOf(ctx, &found, its, "", since); err != nil {
 			return nil, err
 		}
 	}

@@ -16,7 +16,8 @@ import (
 // a void is a document of its own day, the sums of past days never change. Statements are not in it.
 type Journal struct {
 	Documents []Invoice
-	Sums      []TaxSum // by currency, category, rate, and the buyer's country and VAT ID
+	Sums      []TaxSum       // by currency, category, rate, and the buyer's country and VAT ID
+	Missing   []license.Loss // restores that have lost documents of those days, or may have
 }
 
 // TaxSum is a line of a tax return.
@@ -46,6 +47,7 @@ func ReadJournal(ctx context.Context, s *shard.Shard, vendor core.VendorID, days
 	if err != nil {
 		return j, fresh, err
 	}
+	j.Missing = v.lostOn(days)
 	months := []uint32{0} // all
 	if from := v.Ledger.FromDay; from != 0 && from < dayNumber(days.Start) {
 		months = nil
@@ -78,6 +80,17 @@ func ReadJournal(ctx context.Context, s *shard.Shard, vendor core.VendorID, days
 	}
 	err = j.sumUp()
 	return j, r.Freshness(), err
+}
+
+// lostOn returns the restores whose lost periods have some of the days, unless the vendor has confirmed that no number was given.
+func (v *Standing) lostOn(days billing.Range) []license.Loss {
+	all := slices.Clone(v.Ledger.Losses)
+	if v.Paused || v.RestoredMillis != 0 && !slices.ContainsFunc(all, func(l license.Loss) bool { return l.RestoredMillis == v.RestoredMillis }) {
+		all = append(all, license.Loss{AsOfMillis: v.AsOfMillis, RestoredMillis: v.RestoredMillis})
+	}
+	return slices.DeleteFunc(all, func(l license.Loss) bool {
+		return l.Next != "" && l.Next == l.First || billing.DayAt(l.AsOfMillis) > days.End || billing.DayAt(l.RestoredMillis) < days.Start
+	})
 }
 
 func (j *Journal) sumUp() (err error) {

@@ -114,7 +114,7 @@ func invoiceVendor(ctx context.Context, s *shard.Shard, vendor core.VendorID, la
 			on = forHeld
 		}
 		run, err := retried(func() (InvoiceRun, error) {
-			return runInvoices(ctx, s, vendor, months[i], license.By{Platform: true}, on)
+			return runInvoices(ctx, s, vendor, months[i], license.By{Platform: true}, on, nil)
 		})
 		if waits = waits || run.Held > 0; err != nil {
 			errs = append(errs, fmt.Errorf("invoices of %s: %w", vendor, err))

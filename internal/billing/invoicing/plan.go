@@ -22,6 +22,8 @@ type plan struct {
 	tenants   map[core.LicenseID]core.TenantID
 	contracts []billing.ContractLine
 	marks     []string // of the month
+	held      bool     // it has been run, and has held drafts
+	lost      lostNumbers
 
 	there   []license.Invoice                      // issued before
 	earlier map[billing.InvoiceID]*license.Invoice // those that documents of the plan correct or replace
@@ -29,7 +31,7 @@ type plan struct {
 	failed  []error                                // of customers whose invoices can't be computed
 }
 
-// A month keeps these marks among its gaps for as long as it has held drafts. They bind the automatic run alone.
+// A month keeps these marks among its gaps for as long as it has held drafts. They don't bind a run that issues everything.
 const (
 	markNoSeller = "no_seller" // the platform had named no seller when the month ended, so its plans and shares are not billed
 	markLost     = "lost"      // a lost cluster may have issued the drafts, so they are not issued
@@ -83,7 +85,8 @@ func planMonth(ctx context.Context, s *shard.Shard, vendor core.VendorID, month 
 		return nil, err
 	}
 	p.books.From, p.books.Through, p.books.Held, p.books.InAdvance = p.From, p.Through, p.HeldMonths(), p.Settings.InAdvance
-	p.books.DraftDays, p.books.OnlyHeld = billing.Day(p.Settings.DraftDays), again == nil && month <= p.Through && slices.Contains(p.books.Held, month)
+	p.held = month <= p.Through && slices.Contains(p.books.Held, month)
+	p.books.DraftDays, p.books.OnlyHeld = billing.Day(p.Settings.DraftDays), again == nil && p.held
 	for i := range found.Contracts {
 		c := &found.Contracts[i]
 		p.tenants[c.License] = c.Tenant
@@ -97,9 +100,7 @@ func planMonth(ctx context.Context, s *shard.Shard, vendor core.VendorID, month 
 			return nil, err
 		}
 	}
-	if again == nil {
-		p.marks = slices.DeleteFunc(slices.Clone(p.Ledger.Month(uint32(month)).Gaps), func(gap string) bool { return gap != markNoSeller && gap != markLost })
-	}
+	p.marks = slices.DeleteFunc(slices.Clone(p.Ledger.Month(uint32(month)).Gaps), func(gap string) bool { return gap != markLost && (gap != markNoSeller || again != nil) })
 	if vendor == core.OperatorVendor && p.Settings.Seller.Name == "" {
 		p.mark(markNoSeller)
 	}

@@ -61,7 +61,7 @@ func TestDraftHasTheTermsOfBothParties(t *testing.T) {
 		},
 		Details: license.InvoiceDetails{
 			Seller: seller, Buyer: license.Party{ID: "ACC-bmw", Name: "Own"}, IBAN: "DE89", BIC: "COBA", Note: "HRB 1", Reference: "own", Language: "de",
-			PurchaseOrder: "PO-1", Payment: license.PaymentTerms{Stated: true, Days: 30}, Tax: tax, TaxMinor: 190_00, OwnEntry: true,
+			PurchaseOrder: "PO-1", Payment: license.PaymentTerms{Stated: true, Days: 30}, Tax: tax, TaxMinor: 190_00, OwnEntry: true, Withheld: true,
 		},
 	}}
 	draft := func() Invoice {

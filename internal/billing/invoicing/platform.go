@@ -61,7 +61,7 @@ func (p *plan) shareInvoices(ctx context.Context, v *directory.Vendor, month bil
 	if err != nil {
 		return nil, fmt.Errorf("share of %s: %w", v.ID, err)
 	}
-	statement, err := billing.RevenueShare(map[core.VendorID]billing.BasisPoints{v.ID: shareRate(v, month)}, vendorSums(nil, v.ID, &found))
+	statement, err := billing.RevenueShare(shareRates{v.ID: v}.of, vendorSums(nil, v.ID, &found))
 	if len(statement.Failed) > 0 {
 		err = billing.ErrRecord
 	}
@@ -78,9 +78,11 @@ func (p *plan) shareInvoices(ctx context.Context, v *directory.Vendor, month bil
 	return all, nil
 }
 
-// shareRate returns the platform's share of a vendor's overage revenue in a month.
-func shareRate(v *directory.Vendor, month billing.Month) billing.BasisPoints {
-	return billing.BasisPoints(cmp.Or(v.ShareAt(month.First().UnixMillis()), core.DefaultShareRate))
+type shareRates map[core.VendorID]*directory.Vendor
+
+// of returns the platform's share of a vendor's overage revenue in a month.
+func (all shareRates) of(vendor core.VendorID, month billing.Month) billing.BasisPoints {
+	return billing.BasisPoints(cmp.Or(all[vendor].ShareAt(month.First().UnixMillis()), core.DefaultShareRate))
 }
 
 // vendorSums appends the sums of a vendor's charges that are not 0.

@@ -164,11 +164,22 @@ func (r *reader) received(ctx context.Context, account core.TenantID, f Filter, 
 	is := receivedBy(account, contracts)
 	page, err = r.find(ctx, to, f, func(v *Invoice) bool { return is(v) && (id == "" || v.ID == id) })
 	for i := range page.Items {
-		if v := &page.Items[i]; v.Details.Number == "" && !v.Details.Statement { // in format 1, reasons were written for the vendor alone
+		switch v := &page.Items[i]; {
+		case v.Details.Withheld:
+			v.Details = statementOf(&v.Details)
+		case v.Details.Number == "" && !v.Details.Statement: // in format 1, reasons were written for the vendor alone
 			v.VoidReason = ""
 		}
 	}
 	return page, err
+}
+
+// statementOf returns the details that a statement has too: no numbers, no tax, and nothing about paying.
+func statementOf(d *license.InvoiceDetails) license.InvoiceDetails {
+	return license.InvoiceDetails{
+		Statement: true, Seller: d.Seller, Buyer: d.Buyer, OwnEntry: d.OwnEntry, Reference: d.Reference, Language: d.Language, PurchaseOrder: d.PurchaseOrder,
+		VoidsMillis: d.VoidsMillis, Corrects: license.InvoiceRef{ID: d.Corrects.ID, Millis: d.Corrects.Millis}, Reason: d.Reason, Replaces: d.Replaces,
+	}
 }
 
 // receivedBy returns whether a document is to an account with these contracts. A credit note by hand names no license, and

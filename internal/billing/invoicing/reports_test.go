@@ -116,9 +116,9 @@ func TestUsageIsListedByLicense(t *testing.T) {
 	m.series[license.GetSeries{LicenseID: "lic-1", Grain: in.Grain, From: in.From, To: in.To}] = []license.SeriesPoint{{Users: 1}}
 	for id, want := range map[core.LicenseID]int{"lic-1": 1, "lic-2": 0} {
 		m.EachFailure(func() error {
-			points, found, _, err := LicenseHistory(t.Context(), m.Shard, "mercedes", id, in, anyReplica)
+			u, found, _, err := LicenseHistory(t.Context(), m.Shard, "mercedes", id, in, anyReplica)
 			require.Equal(t, err == nil && want == 1, found)
-			require.Equal(t, found, len(points) == 1)
+			require.Equal(t, found, len(u.Points) == 1)
 			return err
 		})
 	}
@@ -243,8 +243,8 @@ func TestPlatformsStatements(t *testing.T) {
 	m.vendors[1].ShareRate = 500
 	for _, m.behind = range []core.LicenseID{"", "lic-1"} {
 		require.Equal(t, []billing.ShareLine{
-			{Vendor: "rival", Month: march, Currency: "EUR", Revenue: 160_00, Rate: 250, Share: 4_00, NotInvoiced: 160_00},
-			{Vendor: "vector", Month: march, Currency: "EUR", Revenue: 110_00, Rate: 500, Share: 5_50, NotInvoiced: 110_00},
+			{Vendor: "rival", Month: march, Currency: "EUR", Revenue: 160_00, Rate: 250, Share: 4_00, NotInvoiced: 160_00, Parts: []billing.SharePart{{Of: march, Revenue: 160_00, Rate: 250, Share: 4_00}}},
+			{Vendor: "vector", Month: march, Currency: "EUR", Revenue: 110_00, Rate: 500, Share: 5_50, NotInvoiced: 110_00, Parts: []billing.SharePart{{Of: march, Revenue: 110_00, Rate: 500, Share: 5_50}}},
 		}, report(m, func(ctx context.Context, s *shard.Shard) (billing.ShareStatement, shard.Freshness, error) {
 			return RevenueShare(ctx, s, march, anyReplica)
 		}).Lines)

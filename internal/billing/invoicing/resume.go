@@ -1,7 +1,9 @@
 package invoicing
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
@@ -12,9 +14,13 @@ import (
 // Resumption is what a vendor knows of invoices that were issued elsewhere, mostly by a cluster that was lost.
 type Resumption struct {
 	Next    int64         // the next number; 0: as it is
+	Prefix  string        // of that number, which is used from now on; empty: as it is
 	Through billing.Month // the last month that has its invoices
 	Held    bool          // so have the drafts with gaps; otherwise they wait to be issued by hand
 }
+
+// lostNumbers are those of lost documents, by id.
+type lostNumbers map[string]string
 
 // Resume lets a vendor's invoicing go on after a restore. At other times it only skips numbers, or counts held drafts as billed.
 // Refusal: invalid_field.
@@ -23,7 +29,7 @@ func Resume(ctx context.Context, s *shard.Shard, vendor core.VendorID, in Resump
 	if err != nil {
 		return shard.Written{}, err
 	}
-	series, first := v.Settings.Numbering(), max(v.Through+1, v.From)
+	series, first := v.Settings.SeriesWith(cmp.Or(in.Prefix, v.Settings.Numbering().Prefix))[0], max(v.Through+1, v.From)
 	refuse := func(detail string) (shard.Written, error) {
 		return shard.Written{}, &shard.Refusal{Code: core.InvalidField, Detail: detail}
 	}
@@ -35,21 +41,62 @@ func Resume(ctx context.Context, s *shard.Shard, vendor core.VendorID, in Resump
 	case in.Through == 0 && (in.Held || v.Paused && first <= monthOver(s)):
 		return refuse(core.WhyMonthsUnknown.In("invoiced_through", (first - 1).String()))
 	}
-	months := v.HeldMonths()
+	months := slices.DeleteFunc(v.HeldMonths(), func(month billing.Month) bool { return !v.Paused && in.occasion(month) == afterLoss })
 	for month := first; v.Paused && month <= min(in.Through, monthOver(s)); month++ {
-		months = append(months, month)
+		if !slices.Contains(months, month) {
+			months = append(months, month)
+		}
+	}
+	numbers, err := v.lostNumbers(ctx, &in, series, months)
+	for i := 0; i < len(months) && err == nil; i++ {
+		_, err = retried(func() (InvoiceRun, error) {
+			return runInvoices(ctx, s, vendor, months[i], by, in.occasion(months[i]), numbers)
+		})
+	}
+	if err != nil {
+		return shard.Written{}, err
+	}
+	command := &license.ResumeInvoicing{By: by, RestoredMillis: v.RestoredMillis, Next: in.Next, Prefix: in.Prefix}
+	if s.Format() >= 4 {
+		command.AsOfMillis = v.AsOfMillis
+	}
+	_, written, err := shard.Do(ctx, s, vendor.Account(), license.OpResumeInvoicing, command)
+	return written, err
+}
+
+func (in *Resumption) occasion(month billing.Month) occasion {
+	if in.Held && month <= in.Through {
+		return writeOff
+	}
+	return afterLoss
+}
+
+// lostNumbers returns the numbers that the lost runs of some months have given, or none if they are in doubt: the runs must
+// account for every number that is skipped, and nobody may have issued their documents in another order.
+func (v *seller) lostNumbers(ctx context.Context, in *Resumption, series license.NumberSeries, months []billing.Month) (lostNumbers, error) {
+	all, skipped := make(lostNumbers), in.Next-series.First-series.Issued
+	if !v.Paused || skipped < 1 || skipped > 1 && (in.Held || v.Settings.DraftDays > 0) {
+		return all, nil
 	}
 	for _, month := range months {
-		on := afterLoss
-		if in.Held && month <= in.Through {
-			on = writeOff
-		} else if !v.Paused {
-			continue
+		p, err := planMonth(ctx, v.s, v.vendor, month, nil)
+		if err != nil {
+			return nil, err
 		}
-		if _, err := retried(func() (InvoiceRun, error) { return runInvoices(ctx, s, vendor, month, by, on) }); err != nil {
-			return shard.Written{}, err
+		p.identify(eraOf(p.Ledger.ResumedMillis))
+		for i := range p.due {
+			kept, err := p.finish(ctx, &p.due[i])
+			if err != nil {
+				return nil, err
+			}
+			if p.leavesPaper(&kept) && !kept.Details.Statement && !p.waits(&kept, in.occasion(month)) {
+				all[kept.ID] = series.Next()
+				series.Issued++
+			}
 		}
 	}
-	_, written, err := shard.Do(ctx, s, vendor.Account(), license.OpResumeInvoicing, &license.ResumeInvoicing{By: by, RestoredMillis: v.RestoredMillis, Next: in.Next})
-	return written, err
+	if int64(len(all)) != skipped {
+		clear(all)
+	}
+	return all, nil
 }

@@ -25,6 +25,7 @@ type Standing struct {
 	Ledger   license.Ledger
 	// RestoredMillis is when the cluster was last restored, if the vendor existed then. It is Paused until it resumes.
 	RestoredMillis int64
+	AsOfMillis     int64 // when the period that was lost began
 	Paused         bool
 }
 
@@ -86,7 +87,7 @@ func (v *seller) readStanding(ctx context.Context) error {
 	}
 	v.SignUp.Name = v.name
 	if restored := cluster.Init.RestoredMillis; of.Vendor.CreatedMillis < restored {
-		v.RestoredMillis, v.Paused = restored, done.Ledger.ResumedMillis != restored
+		v.RestoredMillis, v.AsOfMillis, v.Paused = restored, cluster.Init.AsOfMillis, done.Ledger.ResumedMillis != restored
 	}
 	return nil
 }

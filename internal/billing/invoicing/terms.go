@@ -34,7 +34,7 @@ func (r *reader) terms(ctx context.Context, account core.TenantID, ask license.G
 
 // signedUp returns the party that a sign-up describes. Its tax ID is a VAT ID if it has the form of its member state's.
 func signedUp(p license.Party) license.Party {
-	if id, err := billing.ParseVATID(p.TaxNumber, p.Country); err == nil && billing.NationalCurrency(p.Country) != "" {
+	if id, err := billing.ParseVATID(p.TaxNumber, p.Country); err == nil && billing.InEU(p.Country) {
 		p.VATID, p.TaxNumber = id, ""
 	}
 	return p

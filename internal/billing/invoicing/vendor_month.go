@@ -18,7 +18,7 @@ type VendorMonth struct {
 	Checkouts        int64
 	OverageCheckouts int64 // the checkouts among them that used overage seats
 	Refusals         int64 // checkouts refused for lack of a seat; other refusals don't count
-	TurnedAway       int64 // who found no seat: each user counts once for each license
+	TurnedAway       int64 // who found no seat: each user counts once a day for each license
 	Totals           []billing.CostTotal
 	Differences      billing.Differences
 }
@@ -35,7 +35,7 @@ func ReadVendorMonth(ctx context.Context, s *shard.Shard, vendor core.VendorID, 
 	case err == nil && behind: // a total must be complete
 		err = errUnknownLicense
 	case err == nil:
-		err = r.countMonth(ctx, vendor, &m, charged.Charges)
+		err = r.countMonth(ctx, &m, charged.Charges)
 	}
 	if err == nil {
 		m.Differences, err = r.differences(ctx, vendor, month, &charged)
@@ -45,7 +45,7 @@ func ReadVendorMonth(ctx context.Context, s *shard.Shard, vendor core.VendorID, 
 }
 
 // countMonth fills in m from the month's charges and the usage of their licenses.
-func (r *reader) countMonth(ctx context.Context, vendor core.VendorID, m *VendorMonth, charges []billing.Charge) (err error) {
+func (r *reader) countMonth(ctx context.Context, m *VendorMonth, charges []billing.Charge) (err error) {
 	if m.Totals, err = billing.VendorTotals(m.Month, charges); err != nil {
 		return err
 	}
@@ -58,10 +58,11 @@ func (r *reader) countMonth(ctx context.Context, vendor core.VendorID, m *Vendor
 			continue
 		}
 		licenses[c.License] = true
-		points, err := r.series(ctx, c.Tenant, vendor, c.License, in)
+		u, err := r.usage(ctx, c, in)
 		if err != nil {
 			return err
 		}
+		points := u.Points
 		for j := range points {
 			m.Checkouts += points[j].CommitCheckouts + points[j].OverageCheckouts
 			m.OverageCheckouts += points[j].OverageCheckouts

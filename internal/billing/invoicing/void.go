@@ -70,7 +70,7 @@ func mirrorDetails(mirror, of *license.Invoice) {
 	d := of.Details
 	d.Number, d.VoidsNumber, d.VoidsMillis, d.TaxMinor, d.Payment = "", d.Number, of.CreatedMillis, -d.TaxMinor, license.PaymentTerms{}
 	d.Corrects, d.Reason, d.National.TaxMinor = license.InvoiceRef{}, "", -d.National.TaxMinor
-	d.Replaces, d.ReplacesNumber, d.Settled = "", "", false
+	d.Replaces, d.ReplacesNumber, d.Settled, d.CorrectsMonth = "", "", false, 0
 	mirror.Details = d
 	for i := range mirror.Lines {
 		facts := of.Lines[i].Facts

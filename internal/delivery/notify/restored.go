@@ -52,19 +52,25 @@ var (
 	}, {
 		"Licenses that you received are missing: ask their vendors to generate them again.",
 		"Lizenzen, die Sie erhalten haben, fehlen: Bitten Sie die Hersteller, sie erneut zu erzeugen.",
+	}, {
+		"Licenses and renewals that you ended or refused run on, and are billed: end or refuse them again now. If one has renewed meanwhile, ask its vendor to end and credit it.",
+		"Lizenzen und Verlängerungen, die Sie beendet oder abgelehnt haben, laufen weiter und werden berechnet: Beenden Sie sie jetzt erneut, oder lehnen Sie sie erneut ab. Hat sich eine inzwischen verlängert, bitten Sie den Hersteller, sie zu beenden und zu erstatten.",
+	}, {
+		"Your plan, caps, billing details, requests for seats, and the vendors and changes that you accepted or blocked are as before. A deletion of your account is undone. Repeat these changes.",
+		"Tarif, Obergrenzen, Rechnungsdaten, Platzanfragen sowie angenommene oder gesperrte Hersteller und Änderungen haben den früheren Stand. Eine Löschung Ihres Kontos ist aufgehoben. Wiederholen Sie diese Änderungen.",
 	}}
 	vendorChecks = [][2]words{{
-		"Invoicing waits until you confirm your next invoice number, under Invoices. Issued invoices are missing here, but their numbers are taken.",
-		"Es werden keine Rechnungen gestellt, bis Sie unter Rechnungen die nächste Rechnungsnummer bestätigen. Gestellte Rechnungen fehlen hier, ihre Nummern sind aber vergeben.",
+		"Invoicing waits until you confirm your next invoice number, under Invoices. Enter it with its prefix. Issued invoices are missing here and in the journal, but their numbers are taken.",
+		"Es werden keine Rechnungen gestellt, bis Sie unter Rechnungen die nächste Rechnungsnummer bestätigen. Geben Sie sie mit Präfix ein. Gestellte Rechnungen fehlen hier und im Journal, ihre Nummern sind aber vergeben.",
 	}, {
 		"Licenses that you generated are gone. Generate them again, with contract.billed_until if you have already billed them. They get new IDs.",
 		"Erzeugte Lizenzen fehlen. Erzeugen Sie sie erneut, mit contract.billed_until, falls Sie sie schon abgerechnet haben. Sie erhalten neue IDs.",
 	}, {
-		"Licenses that you amended, suspended or revoked are as before: repeat these changes.",
-		"Geänderte, gesperrte oder widerrufene Lizenzen haben den früheren Stand: Wiederholen Sie diese Änderungen.",
+		"Licenses that you amended, suspended or revoked, or that customers ended or refused, are as before and may renew: repeat these changes.",
+		"Geänderte, gesperrte, widerrufene sowie von Kunden beendete oder abgelehnte Lizenzen haben den früheren Stand und können sich verlängern: Wiederholen Sie diese Änderungen.",
 	}, {
-		"Your customers' overage is not recorded, and the seats that they borrowed are no longer counted.",
-		"Die Mehrnutzung Ihrer Kunden ist nicht erfasst, und ausgeliehene Plätze werden nicht mehr gezählt.",
+		"Your customers' overage and your credits of overage are not recorded, and the seats that they borrowed are no longer counted.",
+		"Die Mehrnutzung Ihrer Kunden und deren Erstattungen sind nicht erfasst, und ausgeliehene Plätze werden nicht mehr gezählt.",
 	}}
 )
 

@@ -81,14 +81,14 @@ test('one click asks for the seats that would have cost less, and one click gran
   const { mail_dir: mails, demo } = cluster.ready;
   const { context, page, noErrors } = await openPage(browser);
   await enter(page, cluster, 'tenant', '/right-size');
-  await page.getByRole('cell', { name: /^More seats cost less/ }).getByText('Now €18,500.00; with 13 seats €13,000.00.').waitFor();
+  await page.getByRole('cell', { name: /^More seats cost less/ }).getByText('Now €18,500.00 a month; with 13 seats €13,000.00.').waitFor();
   await axe(page);
   await fits(page, phone);
   await fits(page, laptop);
   await page.getByRole('button', { name: /^Raise to 13/ }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Committed seats').fill('9');
-  await dialog.getByText('Now €18,500.00; with 9 seats about €16,000.00.').waitFor();
+  await dialog.getByText('Now €18,500.00 a month; with 9 seats about €16,000.00.').waitFor();
   await dialog.getByLabel('Committed seats').fill('13');
   await dialog.getByLabel('Note to the vendor').fill('Two <b>new</b> teams');
   await dialog.getByRole('button', { name: 'Send request' }).click();

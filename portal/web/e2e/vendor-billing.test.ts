@@ -94,8 +94,12 @@ test('a month is invoiced, and an invoice voided by a credit note', async () => 
   await page.getByRole('button', { name: 'Create invoices' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Create invoices' }).click();
   await page.getByText(/created, 0 already existed/).waitFor();
-  const invoices = page.getByRole('table');
-  await invoices.getByRole('cell', { name: 'Robert Bosch GmbH', exact: true }).waitFor();
+  await page.getByRole('dialog').getByRole('link', { name: /^Robert Bosch GmbH/ }).waitFor(); // it has no address
+  await axe(page);
+  await page.keyboard.press('Escape');
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  const invoices = page.getByRole('table').filter({ hasText: 'RE-100' });
+  await invoices.getByRole('cell', { name: 'Mercedes-Benz AG', exact: true }).waitFor();
   await axe(page);
 
   await invoices.getByRole('row').filter({ hasText: 'Mercedes-Benz AG' }).getByRole('link').click();

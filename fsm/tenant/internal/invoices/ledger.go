@@ -1,6 +1,7 @@
 package invoices
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -53,7 +54,7 @@ func (t *Txn) applyInvoiced(p *license.Invoiced) (*license.Ack, error) {
 	return txn.Ack(core.OK, ""), nil
 }
 
-// applyResume moves the series in use ahead, and records the restore that this answers.
+// applyResume moves a series ahead and puts it into use, and records the restore that this answers.
 func (t *Txn) applyResume(p *license.ResumeInvoicing) (*license.InvoiceTerms, error) {
 	actor, code := t.Authorize(&p.By, core.ActManageBilling)
 	if code != core.OK {
@@ -64,23 +65,44 @@ func (t *Txn) applyResume(p *license.ResumeInvoicing) (*license.InvoiceTerms, er
 	if err := txn.Get(t.Store, key, &s); err != nil {
 		return nil, err
 	}
-	series := s.Numbering()
+	was := s.Numbering()
+	all := s.SeriesWith(cmp.Or(p.Prefix, was.Prefix))
+	series := &all[0]
 	switch {
+	case !core.ValidNumberPrefix(series.Prefix):
+		return refusedTerms(core.InvalidField, core.WhyNotANumberPrefix.In("next_number")), nil
+	case len(all) > core.MaxNumberSeries:
+		return refusedTerms(core.InvalidField, core.WhyTooMany.In("next_number", core.MaxNumberSeries)), nil
 	case p.Next < 0 || p.Next > core.MaxFirstNumber:
 		return refusedTerms(core.InvalidField, core.WhyOutOfRange.In("next_number", 1, core.MaxFirstNumber)), nil
 	case p.Next != 0 && p.Next < series.First+series.Issued:
 		return refusedTerms(core.InvalidField, core.WhyNumberGiven.In("next_number", series.Next())), nil
 	case p.Next != 0:
-		series.Issued = p.Next - series.First
-		s.Series = append([]license.NumberSeries{series}, s.Series[min(1, len(s.Series)):]...)
+		series.Issued, s.Series = p.Next-series.First, all
 		t.Put(key, &s)
 	}
 	if l := &t.Book.ledger; l.ResumedMillis != p.RestoredMillis {
 		l.FormerMillis, l.ResumedMillis = l.ResumedMillis, p.RestoredMillis
+		if p.AsOfMillis != 0 {
+			l.Losses = append(l.Losses, license.Loss{AsOfMillis: p.AsOfMillis, RestoredMillis: p.RestoredMillis, First: was.Next(), Next: series.Next(), Day: t.today()})
+		}
 	}
 	t.StoreBook()
 	t.auditTerms(actionInvoiceResume, series.Next(), actor, &p.By)
 	return &license.InvoiceTerms{Settings: s}, nil
+}
+
+// doubtDays is for how long after resuming a vendor may still be repeating the settings that a restore has lost.
+const doubtDays = 30
+
+// doubtNumbers pauses invoicing again in those days, since the lost cluster may have used the new prefix too.
+func (t *Txn) doubtNumbers() {
+	if l := &t.Book.ledger; len(l.Losses) > 0 {
+		if last := &l.Losses[len(l.Losses)-1]; last.RestoredMillis == l.ResumedMillis && t.today() <= last.Day+doubtDays {
+			l.ResumedMillis = l.FormerMillis
+			t.StoreBook()
+		}
+	}
 }
 
 // queryInvoiced answers QueryInvoiced.
@@ -88,7 +110,7 @@ func queryInvoiced(read txn.Reader[View], _ *license.GetInvoiced) (*license.Invo
 	result := &license.InvoicedResult{}
 	code, err := read(func(v View) error {
 		result.Month, result.Ledger = v.Book.month, v.Book.ledger
-		result.Ledger.Months = slices.Clone(result.Ledger.Months)
+		result.Ledger.Months, result.Ledger.Losses = slices.Clone(result.Ledger.Months), slices.Clone(result.Ledger.Losses)
 		return nil
 	})
 	result.Code = code

@@ -71,14 +71,7 @@ func (t *Txn) applyInvoiceSettings(p *license.SetInvoiceSettings) (*license.Invo
 	if refusal := t.refuseSettings(p, &before); refusal != nil {
 		return refusal, nil
 	}
-	series := []license.NumberSeries{{Prefix: p.Prefix, First: 1}}
-	for _, s := range before.Series {
-		if s.Prefix == p.Prefix {
-			series[0] = s
-		} else if s.Issued > 0 {
-			series = append(series, s)
-		}
-	}
+	series := before.SeriesWith(p.Prefix)
 	switch now := &series[0]; {
 	case len(series) > core.MaxNumberSeries:
 		return refusedTerms(core.InvalidField, core.WhyTooMany.In("number_prefix", core.MaxNumberSeries)), nil
@@ -94,6 +87,9 @@ func (t *Txn) applyInvoiceSettings(p *license.SetInvoiceSettings) (*license.Invo
 	}
 	if t.Format() >= 3 {
 		dateTax(&p.Settings, &before, p.TaxFrom, t.today())
+	}
+	if p.Prefix != before.Numbering().Prefix {
+		t.doubtNumbers()
 	}
 	t.Put(layout.Key4(layout.PrefixInvoicing, t.Number), &p.Settings)
 	t.auditTerms(actionInvoiceSettings, t.tellPayee(p, &before, actor), actor, &p.By)

@@ -51,7 +51,7 @@ func newUsageSource() datasource.DataSource {
 		"overage_checkouts": numberField("Those of them that took overage seats."),
 		"overage_uses":      numberField("The overage seats charged."),
 		"refusals":          numberField("The refused requests."),
-		"turned_away":       numberField("The users who found no seat, each once in a period."),
+		"turned_away":       numberField("The users who found no seat, each once a day."),
 		"peak_in_use":       numberField("The most seats in use at a time."),
 		"overage_peak":      numberField("The most overage seats in use at a time."),
 		"seat_hours":        numberField("Seats times the hours that they were held."),

@@ -116,6 +116,9 @@ const en = {
     nationalTax: 'VAT in national currency',
     empty: 'Nothing was issued on these days',
     emptyText: 'Statements are not listed here.',
+    lost: (from: string, to: string) => `A restore has lost the documents issued from ${from} to ${to}`,
+    lostNumbers: (first: string, next: string) => `The numbers from ${first} and before ${next} are missing.`,
+    lostText: 'Add them from your own books.',
   },
 
   receivedDescription: 'From your vendors and for your plan.',
@@ -236,6 +239,9 @@ const de: typeof en = {
     nationalTax: 'Steuer in Landeswährung',
     empty: 'An diesen Tagen wurde nichts ausgestellt',
     emptyText: 'Aufstellungen erscheinen hier nicht.',
+    lost: (from, to) => `Durch eine Wiederherstellung fehlen die Belege vom ${from} bis ${to}`,
+    lostNumbers: (first, next) => `Es fehlen die Nummern ab ${first} und vor ${next}.`,
+    lostText: 'Ergänzen Sie sie aus Ihrer Buchhaltung.',
   },
 
   receivedDescription: 'Von Ihren Herstellern und für Ihren Tarif.',

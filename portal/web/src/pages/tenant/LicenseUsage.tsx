@@ -47,7 +47,7 @@ export function LicenseUsage({ license }: { license: License }) {
           <SimpleGrid cols={{ base: 2, sm: 4 }} spacing="sm">
             <Stat label={text.license.checkouts} pending={pending} value={<Count value={totals?.checkouts ?? 0} />} />
             <Stat label={unitsText[unitOf(license.metering)].heading} pending={pending} value={<Count value={totals?.overage_uses ?? 0} />} />
-            <Stat label={text.license.turnedAway} pending={pending} value={<Count value={totals?.turned_away ?? 0} />} hint={shared.chart.oncePer[range.by]} />
+            <Stat label={text.license.turnedAway} pending={pending} value={<Count value={totals?.turned_away ?? 0} />} hint={shared.chart.onceADay} />
             <Stat label={text.license.seatHours} pending={pending} value={<Count value={Math.round((totals?.seat_hours ?? 0) * 10) / 10} />} />
           </SimpleGrid>
         </>

@@ -49,7 +49,7 @@ export default function Analytics() {
         {used.length > 0 && (
           <>
             <AreaCommitOverage title={text.analytics.overTime} unit={text.analytics.checkouts} points={checkoutsOver(used.map((u) => u.series), range.from, range.to, range.by)} formatAt={formatPeriod(range.by)} />
-            <UsageChart used={used} by={range.by} />
+            <UsageChart used={used} />
           </>
         )}
         {!query.isPending && <UsageTable used={used} error={query.error} onRetry={() => void query.refetch()} />}

@@ -2,7 +2,6 @@ import { Box, Group, Stack, Table, Text } from '@mantine/core';
 
 import { formatCount } from '../../format';
 import { ChartCard } from '../../parts/charts';
-import type { Resolution } from '../../parts/series';
 import { text as shared } from '../../text/common';
 import { vendorText as text } from '../../text/vendors';
 import type { Usage } from './usage';
@@ -15,7 +14,7 @@ function demandOf({ totals }: Usage): number {
 }
 
 /** Checkouts of each license, commit and overage, and those who found no seat, as bars beside each other's names. */
-export function UsageChart({ used, by }: { used: readonly Usage[]; by: Resolution }) {
+export function UsageChart({ used }: { used: readonly Usage[] }) {
   const shown = used.toSorted((a, b) => demandOf(b) - demandOf(a)).slice(0, most);
   const longest = Math.max(1, ...shown.map(demandOf));
   const table = (
@@ -46,7 +45,7 @@ export function UsageChart({ used, by }: { used: readonly Usage[]; by: Resolutio
     <ChartCard title={text.analytics.whoChart} table={table}>
       <Stack gap="xs" role="img" aria-label={shown.map((u) => `${u.customer_name}, ${u.product_name}: ${formatCount(u.totals.checkouts)}${u.totals.turned_away > 0 ? `, ${text.analytics.turnedAwayCount(formatCount(u.totals.turned_away))}` : ''}`).join('; ')}>
         {shown.map((u) => <Bar key={u.license_id} usage={u} longest={longest} />)}
-        <Legend turnedAway={shown.some((u) => u.totals.turned_away > 0) ? `${shared.chart.turnedAway}: ${shared.chart.oncePer[by]}` : undefined} />
+        <Legend turnedAway={shown.some((u) => u.totals.turned_away > 0) ? `${shared.chart.turnedAway}: ${shared.chart.onceADay}` : undefined} />
       </Stack>
     </ChartCard>
   );

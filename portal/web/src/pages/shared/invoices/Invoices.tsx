@@ -19,7 +19,7 @@ import { text as shared } from '../../../text/common';
 import { detailsText } from '../../../text/invoice-details';
 import { invoicesText as text } from '../../../text/invoices';
 import { billingText } from '../../../text/vendors-billing';
-import { customerOf, isOperator, issuing, paths, useInvoices, useInvoiceSettings, type Invoice, type Narrowed } from './data';
+import { customerOf, isOperator, issuing, paths, pathTo, useInvoices, useInvoiceSettings, type Invoice, type Narrowed } from './data';
 import { Drafts } from './Drafts';
 import { InvoiceTable } from './InvoiceTable';
 
@@ -101,16 +101,19 @@ function Sums({ narrowed }: { narrowed: Narrowed }) {
 function Run({ onClose }: { onClose: () => void }) {
   const over = lastMonths(months, -1);
   const [period, setPeriod] = useState(over[0] ?? '');
-  const run = useWrite((p: string) => api.POST(issuing('/invoices/run'), { params: { query: { period: p } } }), {
+  const run = useWrite((p: string) => api.POST(issuing('/invoices/run'), { params: { query: { period: p, including_held: false } } }), {
     stale: ['invoices'],
     done: (r) => billingText.ran(formatMonth(r.period), formatCount(r.issued.length), formatCount(r.known)),
     failed: 'self',
-    onSuccess: onClose,
+    onSuccess: (r) => {
+      if (r.held === undefined) onClose();
+    },
   });
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     run.mutate(period);
   };
+  if (run.data?.held !== undefined) return <Held period={run.data.period} />;
   return (
     <form onSubmit={submit}>
       <Stack gap="md">
@@ -123,5 +126,17 @@ function Run({ onClose }: { onClose: () => void }) {
         </Group>
       </Stack>
     </form>
+  );
+}
+
+/** The drafts that a run has left. The page's own list lacks those that only a run by hand makes. */
+function Held({ period }: { period: string }) {
+  const drafts = useApi(['invoices', 'drafts', period], (signal) => api.GET(issuing('/drafts'), { params: { query: { period } }, signal }));
+  return (
+    <Stack gap="xs">
+      <Text size="sm">{billingText.stillHeld}</Text>
+      {drafts.error !== null && <ProblemAlert error={drafts.error} />}
+      {drafts.data?.items.map((i) => <Anchor key={i.invoice_id} component={Link} to={pathTo('drafts', i.invoice_id)} size="sm">{i.buyer.name}, {formatMoney(i.total, i.currency)}</Anchor>)}
+    </Stack>
   );
 }

@@ -8,6 +8,7 @@ import { formatDay } from '../../../format';
 import { Clip } from '../../../parts/Clip';
 import { currencyFact, DataTable, type Column } from '../../../parts/DataTable';
 import { ExportMenu, tableFile } from '../../../parts/ExportMenu';
+import { Notice } from '../../../parts/Notice';
 import { Money } from '../../../parts/numbers';
 import { PageHeader } from '../../../parts/PageHeader';
 import { firstDay, lastDay, month } from '../../../parts/period';
@@ -32,7 +33,7 @@ export default function Journal() {
   const setFilters = useSetFilters();
   const days = { start_date: from, end_date: to };
   const query = useApi(['invoices', 'journal', days], (signal) => api.GET(issuing('/journal'), { params: { query: days }, signal }) as Promise<Answer<Schemas['Journal']>>);
-  const { sums = [], items = [] } = query.data ?? {};
+  const { sums = [], items = [], missing = [] } = query.data ?? {};
   const national = sums.some((s) => s.national_currency !== undefined);
   const [ofSums, ofEntries] = national ? [sumColumns, entryColumns] : [sumColumns.slice(0, -1), entryColumns.slice(0, -1)];
   const name = `journal-${from}-${to}`;
@@ -48,6 +49,9 @@ export default function Journal() {
           <TextInput w={160} type="date" label={billingText.from} value={from} onChange={(e) => setFilters({ start_date: e.currentTarget.value })} />
           <TextInput w={160} type="date" label={billingText.to} value={to} onChange={(e) => setFilters({ end_date: e.currentTarget.value })} />
         </Group>
+        {missing.map(({ start_date: start, end_date: end, first_number: first, next_number: next }) => (
+          <Notice key={`${end} ${next}`} mood="warn" title={text.lost(formatDay(start), formatDay(end))}>{first && next && text.lostNumbers(first, next)} {text.lostText}</Notice>
+        ))}
         <Title order={2} mt="sm">{text.sums}</Title>
         <DataTable<Sum> label={text.sums} name="sums" pageSize={10} list={listOf(query, sums)} exported={false} columns={ofSums} id={(s) => JSON.stringify(s)} empty={empty} />
         {items.length > 0 && (

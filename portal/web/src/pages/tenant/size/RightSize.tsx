@@ -18,7 +18,7 @@ import { sizeText as text } from '../../../text/right-size';
 import { AddOnById } from '../license-columns';
 import { AskVendor } from './AskVendor';
 import { Withdraw } from './RequestState';
-import { comparison, formatResting, unitOfSize, useSeatRequests, type SeatRequest, type Size } from './data';
+import { comparison, formatResting, monthlyCost, unitOfSize, useSeatRequests, type SeatRequest, type Size } from './data';
 
 /** The kinds of advice, the most pressing first. */
 const moods = { turned_away: 'bad', overage: 'warn', unused: 'warn', none: 'good', too_early: 'quiet', no_price: 'quiet' } as const;
@@ -27,7 +27,7 @@ const filters = [{ name: 'advice', label: text.advice, kind: 'select', options: 
 
 // Overage and unused seats are both money, and are ordered together.
 const rank = ({ advice }: Size): number => advices.indexOf(advice === 'unused' ? 'overage' : advice);
-const worth = (s: Size): number => (s.advice === 'turned_away' ? s.turned_away : (s.alternative?.saving ?? s.overage_cost));
+const worth = (s: Size): number => (s.advice === 'turned_away' ? s.turned_away : (savingOf(s) ?? s.overage_cost));
 
 function byWorth(a: Size, b: Size): number {
   return rank(a) - rank(b) || worth(b) - worth(a) || a.product_name.localeCompare(b.product_name);
@@ -90,8 +90,9 @@ function sizeColumns(action: (size: Size) => ReactNode): Column<Size>[] {
   ];
 }
 
-function savingOf({ alternative }: Size): number | undefined {
-  return alternative !== null && alternative.saving > 0 ? alternative.saving : undefined;
+function savingOf(size: Size): number | undefined {
+  const { current, alternative } = size;
+  return alternative !== null && alternative.saving > 0 ? Math.round((monthlyCost(size, current) - monthlyCost(size, alternative)) * 100) / 100 : undefined;
 }
 
 function Saving({ size }: { size: Size }) {

@@ -31,8 +31,15 @@ export function formatResting(amount: number, currency: string, ...on: Commitmen
   return on.some((c) => c.accuracy === 'estimate') ? text.about(shown) : shown;
 }
 
-/** "Now €12,500.00; with 9 seats €14,500.00." */
-export function comparison({ current, currency }: Size, other: Commitment): string {
-  const totals = text.compared(formatResting(current.total, currency, current), other.commit_qty, formatResting(other.total, currency, other));
+/** What a commitment costs in an average month. The current one's fee tells how many months are compared. */
+export function monthlyCost({ current }: Size, c: Commitment): number {
+  const months = current.commit_fee / current.commit_fee_monthly || 1;
+  return c.commit_fee_monthly + c.overage_cost / months;
+}
+
+/** "Now €12,500.00 a month; with 9 seats €14,500.00." */
+export function comparison(size: Size, other: Commitment): string {
+  const cost = (c: Commitment): string => formatResting(monthlyCost(size, c), size.currency, c);
+  const totals = text.compared(cost(size.current), other.commit_qty, cost(other));
   return [totals, other.accuracy === 'at_least' && text.atLeast, other.turns_away && text.turnsAway].filter(Boolean).join(' ');
 }
