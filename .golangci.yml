@@ -212,6 +212,16 @@ linters:
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses
               desc: portal is told what a host is; tenants and routes belong to api
+        "deal (a function of licenses, a change and a time)":
+          list-mode: strict
+          files: ["**/billing/deal/*.go", "!$test"]
+          allow:
+            - $gostd
+            - github.com/cloudlicenses/cloudlicenses/internal/core$
+            - github.com/cloudlicenses/cloudlicenses/internal/billing$
+            - github.com/cloudlicenses/cloudlicenses/fsm$
+            - github.com/cloudlicenses/cloudlicenses/fsm/license$
+            - github.com/cloudlicenses/cloudlicenses/fsm/directory$
         "billing (pure functions: core, and the libraries for PDF, fonts and country names only)":
           list-mode: strict
           files: ["**/billing/*.go", "!$test"]

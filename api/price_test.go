@@ -40,9 +40,9 @@ func TestRaisedPrice(t *testing.T) {
 	require.Equal(t, both, tenant.As(session, "GET", at+"?consistency=linearizable", "").Wants(t, 200, "").Body["pricing"])
 	told := 0
 	for _, o := range apitest.Outgoing(t) {
-		if o.Kind == mails.KindPriceRaise && o.TenantID == tenant.Tenant && strings.Contains(string(o.Payload), owner.Email) {
+		if o.Kind == mails.KindChange && o.TenantID == tenant.Tenant && strings.Contains(string(o.Payload), owner.Email) {
 			told++
-			require.Contains(t, string(o.Payload), `"overage_per_use":5000.00,"overage_before":500.00`)
+			require.Contains(t, string(o.Payload), `{"term":"overage_per_use","value":"5000.00","before":"500.00","waits":true}`)
 		}
 	}
 	require.Equal(t, 1, told)

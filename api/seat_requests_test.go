@@ -161,9 +161,9 @@ func TestSeatRequestMeetsChanges(t *testing.T) {
 	require.Equal(t, json.Number("3"), fewer.Body["granted_commit_qty"])
 	require.Equal(t, map[string]any{"commit_fee_monthly": json.Number("2400.00"), "overage_per_use": json.Number("500.00"), "currency": "EUR"}, a.get(a.at)["pricing"])
 
-	for commit, status := range []string{"closed", "granted"} { // amendments by hand: from 3 seats to 2, and back
+	for commit, status := range []string{"closed", "granted"} { // amendments by hand: from 3 seats to 2, which wait, and to 4
 		a.ask(9).Wants(t, 200, "")
-		amend(fmt.Sprintf(`{"commit_qty":%d,"total_licenses":17}`, commit+2))
+		amend(fmt.Sprintf(`{"commit_qty":%d,"total_licenses":17}`, 2*commit+2))
 		require.Equal(t, status, a.status())
 	}
 	for seats := range core.MaxSeatRequestsADay - 6 {

@@ -102,13 +102,13 @@ func TestTodayOfContracts(t *testing.T) {
 	tenant.Checkout("chen").Wants(t, 409, "overage_declined")
 
 	all := todayOf(t, tenant.As(owner, "GET", pathToday, ""))
-	require.Equal(t, []core.TodayKind{"overage_denied", "contract_ends", "cap_near", "vendor_waits", "price_raised"}, kindsOf(all))
+	require.Equal(t, []core.TodayKind{"overage_denied", "contract_ends", "cap_near", "vendor_waits", "price_raised", "refusable"}, kindsOf(all))
 	require.Equal(t, []any{int64(2), int64(10), apitest.DayFromNow(10)}, []any{all[1].Count, all[1].Days, all[1].Date})
 	require.Equal(t, []any{int64(83), json.Number("1000.00"), json.Number("1200.00"), core.Currency("EUR")}, []any{all[2].Percent, all[2].Used, all[2].Limit, all[2].Currency})
 	as := func(role core.Role) []core.TodayKind {
 		return kindsOf(todayOf(t, tenant.As(tenant.NewSession(tenant.NewUser(string(role), role)), "GET", pathToday, "")))
 	}
-	require.Equal(t, []core.TodayKind{"overage_denied", "contract_ends", "cap_near", "price_raised"}, as(core.RoleBilling))
+	require.Equal(t, []core.TodayKind{"overage_denied", "contract_ends", "cap_near", "price_raised", "refusable"}, as(core.RoleBilling))
 	require.Equal(t, []core.TodayKind{"overage_denied", "contract_ends"}, as(core.RoleViewer))
 
 	require.Equal(t, []core.TodayKind{"contract_ends", "invoicing_setup", "not_signed_up", "contract_renews"}, kindsOf(todayOf(t, apitest.VendorDo(t, vendor.Key, "GET", pathToday, ""))))

@@ -3,7 +3,9 @@ package api
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -48,12 +50,119 @@ func (d *deal) cost(n billing.Month) string {
 	return fmt.Sprint(totals[0].(map[string]any)["commit_fee"])
 }
 
+func (d *deal) checkOut(seats int) *apitest.Reply {
+	return d.tenant.Post(apitest.PathCheckout, fmt.Sprintf(`{"product_id":"davinci","user":"u","count":%d}`, seats)).Wants(d.T, 201, "")
+}
+
+// open returns what the customer can accept or refuse of a license, or nil.
+func (d *deal) open(at string) map[string]any {
+	for _, one := range d.get("/api/v1/changes?license_id=" + strings.TrimPrefix(at, "/api/v1/licenses/") + "&").Items() {
+		return one
+	}
+	return nil
+}
+
+// TestQuoteIsWhatHappens: the same figures before a change, in its reply, in the mail, for the customer, and in the costs.
+func TestQuoteIsWhatHappens(t *testing.T) {
+	d := newDeal(t)
+	const more = `{"entitlement":{"commit_qty":50,"total_licenses":65,"pricing":{"commit_fee_monthly":50000}}}`
+	asked := d.get(d.at + "/quote?commit_qty=50&").Body
+	quote := d.sell("POST", d.at+"/quote", more).Wants(t, 200, "").Body
+	require.Equal(t, "5000.00", d.cost(2))
+	apitest.Members(t, quote, `{"waits":false,"commit_fee_monthly":50000.00,"this_month_before":5000.00,"total_before":60000.00}`)
+	require.Equal(t, quote["total"], asked["total"])
+	require.Nil(t, asked["refusable_until"])
+
+	require.Equal(t, quote, d.sell("PATCH", d.at, more).Wants(t, 200, "").Body["quote"])
+	var mail struct{ Quote json.RawMessage }
+	require.NoError(t, json.Unmarshal([]byte(d.tenant.MailsOf(t, mails.KindChange)[0]), &mail))
+	text, err := json.Marshal(quote)
+	require.NoError(t, err)
+	require.JSONEq(t, string(text), string(mail.Quote))
+	require.Equal(t, quote["total"], number(t, d.open(d.at), "quote", "total"))
+	require.Equal(t, fmt.Sprint(quote["this_month"]), d.cost(2))
+	require.Equal(t, "50000.00", d.cost(3))
+
+	d.checkOut(5)
+	seats := d.open(d.at)["refusable"].([]any)[1].(map[string]any)
+	apitest.Members(t, seats, fmt.Sprintf(`{"kind":"seats","needed":false,"until":%q}`, quote["refusable_until"]))
+	d.tenant.As(d.session, "POST", d.at+"/refuse", `{"item":"seats-2020-01-01"}`).Wants(t, 422, "invalid_field")
+	refuse := fmt.Sprintf(`{"item":%q}`, seats["item"])
+	require.Equal(t, seats["quote"], d.tenant.As(d.session, "POST", d.at+"/refuse", refuse).Wants(t, 200, "").Body)
+	d.tenant.As(d.session, "POST", d.at+"/refuse", refuse).Wants(t, 200, "")
+	require.Len(t, d.get("/api/v1/audit?action=license.refuse&").Items(), 1)
+	require.Equal(t, json.Number("5"), d.get(d.at + "?").Body["commit_qty"])
+	require.Equal(t, "5000.00", d.cost(2))
+	require.Contains(t, string(d.sell("GET", d.at+"?consistency=linearizable", "").Raw), `"refusals":[{"kind":"seats"`)
+	require.Contains(t, string(d.sell("GET", "/api/v1/today?consistency=linearizable", "").Raw), `"kind":"refused"`)
+}
+
+func TestChangeWaitsWhole(t *testing.T) {
+	d := newDeal(t, "/entitlement/seat_terms", `{"share":"user"}`)
+	const worse = `{"entitlement":{"commit_qty":10,"total_licenses":25,"seat_terms":{"share":"none"}}}`
+	written := d.sell("PATCH", d.at, worse).Wants(t, 200, "").Body
+	require.Equal(t, json.Number("10"), number(t, written, "entitlement", "commit_qty"))
+	apitest.Members(t, number(t, written, "in_force", "entitlement"), `{"commit_qty":5,"total_licenses":20}`)
+	apitest.Members(t, d.get(d.at + "?").Body["seat_terms"], `{"share":"user"}`)
+	require.Equal(t, json.Number("1"), d.checkOut(6).Body["overage_count"])
+
+	accept := fmt.Sprintf(`{"commit_fee_monthly":5000,"overage_per_use":500,"change_id":%q}`, number(t, d.open(d.at), "acceptable", "change_id"))
+	d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"named_users":1}}}`).Wants(t, 200, "")
+	d.tenant.As(d.session, "POST", d.at+"/accept-price", accept).Wants(t, 422, "invalid_field")
+	d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"named_users":0}}}`).Wants(t, 200, "")
+	accepted := d.tenant.As(d.session, "POST", d.at+"/accept-price", accept).Wants(t, 200, "").Body
+	require.Equal(t, json.Number("10"), accepted["commit_qty"])
+	require.Nil(t, accepted["seat_terms"])
+}
+
+func TestDearerReplacementIsAnOffer(t *testing.T) {
+	for _, accepts := range []bool{true, false} {
+		d := newDeal(t)
+		d.sell("POST", d.at+"/revoke", "").Wants(t, 200, "")
+		made := d.vendor.NewLicense(apitest.Generation(d.tenant.Tenant, "davinci", "/crm_opportunity_id", `"again"`,
+			"/contract/start_date", fmt.Sprintf("%q", d.first.First()), "/contract/end_date", fmt.Sprintf("%q", (d.first+11).Last()),
+			"/entitlement/pricing/commit_fee_monthly", "9000")).Wants(t, 201, "")
+		at := "/api/v1/licenses/" + made.Text("license_id")
+		require.Equal(t, "waiting_for_tenant", made.Text("status"))
+		apitest.Members(t, made.Body["quote"], fmt.Sprintf(`{"waits":true,"from":%q,"this_month":0.00,"total":81000.00}`, (d.first+3).First()))
+		require.Contains(t, d.tenant.MailsOf(t, mails.KindChange)[0], `"offer":true`)
+		require.Contains(t, string(d.get("/api/v1/today?").Raw), `"kind":"offer_waits"`)
+		require.Equal(t, "0.00", d.cost(3))
+		if !accepts {
+			d.tenant.As(d.session, "POST", at+"/refuse", `{"item":"license"}`).Wants(t, 200, "")
+			require.Equal(t, "revoked", d.sell("GET", at+"?consistency=linearizable", "").Text("status"))
+			continue
+		}
+		promised := number(t, d.open(at), "acceptable", "quote", "total")
+		d.tenant.As(d.session, "POST", at+"/accept-price", `{"commit_fee_monthly":9000,"overage_per_use":500}`).Wants(t, 200, "")
+		d.checkOut(1)
+		require.Equal(t, promised, number(t, d.open(at), "quote", "total"))
+		require.Equal(t, []string{"5000.00", "9000.00"}, []string{d.cost(0), d.cost(3)})
+	}
+}
+
+// TestConcurrentChangesAreAllMade: a decision that another has overtaken is made again.
+func TestConcurrentChangesAreAllMade(t *testing.T) {
+	d := newDeal(t)
+	var all sync.WaitGroup
+	status := make([]int, 8)
+	for i := range status {
+		all.Go(func() {
+			status[i] = d.vendor.NewLicense(apitest.Generation(d.tenant.Tenant, "davinci", "/crm_opportunity_id", fmt.Sprintf(`"add-%d"`, i), "/add_on", "true")).StatusCode
+		})
+	}
+	all.Wait()
+	require.Equal(t, slices.Repeat([]int{201}, 8), status)
+}
+
 func TestCustomerEndsAccessButNotTheDebt(t *testing.T) {
 	d := newDeal(t)
 	last := (d.first + 11).Last().String()
 	d.sell("POST", d.at+"/waive", "").Wants(t, 422, "invalid_field")
 	d.sell("PATCH", d.at, `{"contract":{"end_date":"2099-12-31"}}`).Wants(t, 200, "")
-	require.Contains(t, d.tenant.MailsOf(t, mails.KindEndMoved)[0], `"end_date":"2099-12-31","end_date_before":"`+last)
+	require.Contains(t, d.tenant.MailsOf(t, mails.KindChange)[0], `{"term":"end_date","value":"2099-12-31","before":"`+last)
+	require.Empty(t, d.get("/api/v1/commitments?").Items(), "nobody has used it")
+	d.checkOut(1)
 	apitest.Members(t, d.get("/api/v1/commitments?").Items()[0], `{"owed_until":"`+last+`","ended":false,"currency":"EUR"}`)
 	require.Empty(t, d.get("/api/v1/commitments?vendor_id=other&").Items())
 
@@ -110,7 +219,7 @@ func TestFewerSeatsAtTheSameFeeWait(t *testing.T) {
 	require.Equal(t, json.Number("0"), number(t, cut.Body, "entitlement", "commit_qty"))
 	seen := d.get(d.at + "?").Body
 	require.Equal(t, []any{json.Number("5"), json.Number("0")}, []any{seen["commit_qty"], number(t, seen, "pricing", "former", "next_commit_qty")})
-	require.Contains(t, d.tenant.MailsOf(t, mails.KindPriceRaise)[0], `"commit_qty_before":5`)
+	require.Contains(t, d.tenant.MailsOf(t, mails.KindChange)[0], `{"term":"commit_qty","value":"0","before":"5","waits":true}`)
 	const accept = `{"commit_fee_monthly":5000,"overage_per_use":500,"commit_qty":%d}`
 	d.tenant.As(d.session, "POST", d.at+"/accept-price", fmt.Sprintf(accept, 3)).Wants(t, 422, "invalid_field")
 	require.Equal(t, json.Number("0"), d.tenant.As(d.session, "POST", d.at+"/accept-price", fmt.Sprintf(accept, 0)).Wants(t, 200, "").Body["commit_qty"])

@@ -207,7 +207,11 @@ func TestDeedsAreNotedThroughDeathAtEveryStep(t *testing.T) {
 			all = append(all, begin(c, d, keys, product, never, &shardtest.Dying{Left: left, Late: late}))
 			return all[len(all)-1].failed
 		})
-		require.GreaterOrEqual(t, steps, 3, "%s: intention, deed, note", d.action)
+		least := 3 // intention, deed, note
+		if d.refused {
+			least = 2 // the node refuses it by itself
+		}
+		require.GreaterOrEqual(t, steps, least, d.action)
 		for left := range steps {
 			all = append(all, begin(c, d, keys, fmt.Sprintf("deed-%d-%d", n, left), left, &shardtest.Dying{Left: never}))
 			require.True(t, all[len(all)-1].failed)

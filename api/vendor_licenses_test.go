@@ -51,6 +51,7 @@ func vendorLicenseRows(v *apitest.Pool) map[string]userRow {
 		"GET /api/v1/licenses":               {path("/api/v1/licenses"), path(""), 200},
 		"GET /api/v1/licenses/{id}":          {path("/api/v1/licenses/" + kept), path(""), 200},
 		"PATCH /api/v1/licenses/{id}":        {path("/api/v1/licenses/" + kept), path(`{"entitlement":{"total_licenses":19}}`), 200},
+		"POST /api/v1/licenses/{id}/quote":   {path("/api/v1/licenses/" + kept + "/quote"), path(`{"entitlement":{"commit_qty":6}}`), 200},
 		"POST /api/v1/licenses/{id}/suspend": of("/suspend"),
 		"POST /api/v1/licenses/{id}/resume":  of("/resume"),
 		"POST /api/v1/licenses/{id}/revoke":  of("/revoke"),
@@ -74,6 +75,8 @@ func linkedVendorRows(p *apitest.Pool) map[string]userRow {
 	}
 	v, id := apitest.NewVendor(p.T)
 	offered := v.NewLicense(apitest.Generation(p.Tenant, "linked")).Wants(p.T, 201, "")
+	staying, _ := apitest.NewVendor(p.T)
+	kept := "/api/v1/licenses/" + staying.NewLicense(apitest.Generation(p.Tenant, "kept")).Wants(p.T, 201, "").Text("license_id")
 	path := func(s string) func() string { return func() string { return s } }
 	return map[string]userRow{
 		"GET /api/v1/vendors":               {path("/api/v1/vendors"), path(""), 200},
@@ -82,6 +85,9 @@ func linkedVendorRows(p *apitest.Pool) map[string]userRow {
 		"POST /api/v1/vendors/{id}/refuse":  {path("/api/v1/vendors/" + string(id) + "/refuse"), path(""), 200},
 
 		"POST /api/v1/licenses/{id}/accept-price": {path("/api/v1/licenses/" + offered.Text("license_id") + "/accept-price"), path(`{"commit_fee_monthly":1,"overage_per_use":1}`), 200},
+		"POST /api/v1/licenses/{id}/refuse":       {path(kept + "/refuse"), path(`{"item":"renewal"}`), 200},
+		"GET /api/v1/licenses/{id}/quote":         {path(kept + "/quote?commit_qty=5"), path(""), 200},
+		"GET /api/v1/changes":                     {path("/api/v1/changes"), path(""), 200},
 		"POST /api/v1/vendors/{id}/accept":        {path("/api/v1/vendors/" + string(id) + "/accept"), path(""), 200},
 	}
 }
@@ -142,6 +148,7 @@ func TestAmendedLicense(t *testing.T) {
 	changed := apitest.VendorDo(t, vendor.Key, "PATCH", at, `{"entitlement":{"total_licenses":7,"max_overage":2,"pricing":{"overage_per_use":400.5}}}`).Wants(t, 200, "")
 	require.Equal(t, json.Number("400.50"), changed.Body["entitlement"].(map[string]any)["pricing"].(map[string]any)["overage_per_use"])
 	require.NotEmpty(t, changed.Header.Get(wire.HeaderApplied))
+	tenant.As(tenant.Admin(), "POST", at+"/accept-price", `{"commit_fee_monthly":5000,"overage_per_use":400.5}`).Wants(t, 200, "") // fewer seats wait for that
 	tenant.Checkout("alice").Wants(t, 201, "")
 	tenant.Checkout("alice").Wants(t, 409, "overage_max_exceeded")
 	overage := apitest.AdminDo(t, "GET", "/v1/tenants/"+string(tenant.Tenant)+"/overage?consistency=linearizable&period="+time.Now().UTC().Format("2006-01"), "")

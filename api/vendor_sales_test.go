@@ -111,7 +111,7 @@ func TestCheckLicensesChangesNothing(t *testing.T) {
 		apitest.Generation(tenant.Tenant, "davinci", "/crm_opportunity_id", `"another"`),
 		apitest.Generation(tenant.Tenant, "new", "/product/version", `"not a range"`),
 	}, ",")+`]}`).Wants(t, 200, "")
-	require.Equal(t, "{}", r.Member(t, "results", 0))
+	require.Equal(t, "60000.00", r.Member(t, "results", 0, "quote", "total"))
 	require.JSONEq(t, fmt.Sprintf(`{"license_id":%q}`, id), r.Member(t, "results", 1))
 	for i, code := range []string{`"opportunity_conflict"`, `"already_exists"`, `"invalid_field"`} {
 		require.Equal(t, code, r.Member(t, "results", i+2, "problem", "code"))

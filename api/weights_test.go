@@ -45,24 +45,45 @@ func TestWeightsAttributesAndJobs(t *testing.T) {
 	}
 }
 
-func TestVendorCantRaiseAWeightThatIsAgreed(t *testing.T) {
+func TestHigherWeightWaits(t *testing.T) {
 	weights := func(units int) string { return fmt.Sprintf(`[{"product_id":"solver","units":%d}]`, units) }
 	vendor, p, id := apitest.Licensed(t, endlessWith(10, 0, "/entitlement/weights", weights(5))...)
-	amend := func(list string, status int, code string) {
-		apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"weights":`+list+`}}`).Wants(t, status, code)
+	amend := func(list string, status int, code string) *apitest.Reply {
+		return apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"weights":`+list+`}}`).Wants(t, status, code)
 	}
-	for _, list := range []string{weights(6), weights(0), `[]`, `[{"product_id":"solver"},{"product_id":"solver"}]`, `[{"product_id":"solver"},{"product_id":"davinci"}]`} {
+	for _, list := range []string{weights(0), `[{"product_id":"solver"},{"product_id":"solver"}]`, `[{"product_id":"solver"},{"product_id":"davinci"}]`} {
 		amend(list, 422, "invalid_field")
 	}
-	amend(`[{"product_id":"solver","units":4},{"product_id":"mesher","units":9}]`, 200, "")
-	another := func(units int, more ...string) string {
-		return apitest.Generation(p.Tenant, "davinci", endlessWith(10, 0, append(more, "/crm_opportunity_id", `"again"`, "/entitlement/weights", weights(units))...)...)
+	for _, list := range []string{weights(6), `[]`} {
+		require.JSONEq(t, weights(5), amend(list, 200, "").Member(t, "in_force", "entitlement", "weights"))
 	}
-	vendor.NewLicense(another(5, "/add_on", "true")).Wants(t, 422, "invalid_field")
+	p.Post(apitest.PathCheckout, `{"product_id":"solver","user":"anna","count":2}`).Wants(t, 201, "")
+	require.Nil(t, amend(weights(4), 200, "").Body["in_force"])
 	apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/"+id+"/revoke", "").Wants(t, 200, "")
-	vendor.NewLicense(another(5)).Wants(t, 422, "invalid_field")
-	vendor.NewLicense(another(4)).Wants(t, 201, "")
-	vendor.NewLicense(another(3)).Wants(t, 409, "opportunity_conflict")
+	heavier := apitest.Generation(p.Tenant, "davinci", endlessWith(10, 0, "/crm_opportunity_id", `"again"`, "/entitlement/weights", weights(6))...)
+	require.Equal(t, "waiting_for_tenant", vendor.NewLicense(heavier).Wants(t, 201, "").Text("status"))
+}
+
+// TestAddOnHasTheWeightsOfTheLicenseBesideIt, and keeps them once it is alone.
+func TestAddOnHasTheWeightsOfTheLicenseBesideIt(t *testing.T) {
+	vendor, p, id := apitest.Licensed(t, endlessWith(10, 0, "/entitlement/weights", `[{"product_id":"solver","units":5}]`)...)
+	generate := func(opportunity string, more ...string) string {
+		request := apitest.Generation(p.Tenant, "davinci", endlessWith(10, 0, append(more, "/crm_opportunity_id", opportunity)...)...)
+		return vendor.NewLicense(request).Wants(t, 201, "").Text("license_id")
+	}
+	solvers := func(count, status int, code string) {
+		t.Helper()
+		r := p.Post(apitest.PathCheckout, fmt.Sprintf(`{"product_id":"solver","user":"anna","count":%d}`, count)).Wants(t, status, code)
+		if status == 201 {
+			p.GiveBack(r)
+		}
+	}
+	generate(`"more"`, "/add_on", "true")
+	apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/"+id+"/annul", "").Wants(t, 200, "")
+	solvers(2, 201, "")
+	generate(`"heavier"`, "/entitlement/weights", `[{"product_id":"solver","units":10}]`)
+	solvers(2, 201, "")
+	solvers(3, 409, "license_unavailable")
 }
 
 // TestSuccessorInheritsWhatItsRequestOmits, as those of the CRMs do.
@@ -82,11 +103,10 @@ func TestSuccessorInheritsWhatItsRequestOmits(t *testing.T) {
 		annulled                   bool
 	}{
 		{weights: true, attributes: true, share: true},
-		{sent: []string{"/add_on", "true", "/contract/start_date", `"2091-06-01"`, "/contract/end_date", `"2091-12-31"`}, share: true},
+		{sent: []string{"/add_on", "true", "/contract/start_date", `"2091-06-01"`, "/contract/end_date", `"2091-12-31"`}, weights: true, attributes: true, share: true},
 		{sent: []string{"/add_on", "true", "/contract/start_date", `"2091-06-01"`}, weights: true, attributes: true, share: true},
 		{sent: []string{"/entitlement/weights", weights}, weights: true, attributes: true, share: true},
-		{sent: []string{"/add_on", "true", "/contract/start_date", `"2091-06-01"`}, share: true}, // into that successor
-		{sent: []string{"/entitlement/weights", "[]"}, attributes: true, annulled: true},
+		{sent: []string{"/entitlement/weights", "[]"}, attributes: true, share: true, annulled: true},
 		{sent: []string{"/entitlement/attributes", "{}"}, weights: true, share: true},
 		{sent: []string{"/entitlement/seat_terms", `{"share":"none"}`}, weights: true},
 		{sent: []string{"/entitlement/weights", "[]"}},
@@ -114,15 +134,4 @@ func TestOverageRecordsSayWhatRan(t *testing.T) {
 	apitest.Members(t, page.Items()[0], `{"product_id":"solver","version":"9.1.0","uses":5}`)
 	require.NotContains(t, page.Items()[1], "product_id")
 	require.NotContains(t, string(page.Raw), "anna")
-}
-
-func TestVendorCantNarrowTheSharingOfASuite(t *testing.T) {
-	vendor, _, id := apitest.Licensed(t, endlessWith(1, 10, "/entitlement/weights", `[{"product_id":"cad"}]`, "/entitlement/seat_terms", `{"share":"user_host"}`)...)
-	amend := func(share string, status int, code string) {
-		apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"seat_terms":{"share":"`+share+`"}}}`).Wants(t, status, code)
-	}
-	amend("user", 200, "")
-	for _, share := range []string{"none", "host", "user_host"} {
-		amend(share, 422, "invalid_field")
-	}
 }

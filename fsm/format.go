@@ -68,6 +68,7 @@ const (
 	//	4: regions can be renamed; erasures wait for disk space; a move measures its tenant first; the salts of an audit block come from one stream
 	//	   an incomplete invoice that goes to a billing system is a statement to its buyer; accounts keep which numbers a restore has lost;
 	//	   crediting an included use makes a priced one free
+	//	   changes of contract are decided before the log, and wait whole; licenses can be offers; tenants refuse items
 	LatestFormat Format = 4
 )
 

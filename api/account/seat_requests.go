@@ -10,9 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
-	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
@@ -48,6 +46,7 @@ type shownSeatRequest struct {
 	GrantedQty  *int64                 `json:"granted_commit_qty"`
 	Answer      string                 `json:"answer"`
 	License     *shownRequestedLicense `json:"license,omitempty"` // for vendors
+	Quote       *core.Quote            `json:"quote,omitempty"`   // of a grant
 }
 
 // shownRequestedLicense is what a vendor needs to know to answer a request.
@@ -74,18 +73,13 @@ func showSeatRequest(r *license.SeatRequest) shownSeatRequest {
 	return shown
 }
 
-// feeFor returns a license's monthly fee in proportion to a number of seats, or false if there is none.
-func feeFor(l *directory.License, seats int64) (int64, bool) {
-	return billing.Price{CommitFeeMonthly: l.Terms.CommitFeeMinor, CommitQty: l.Terms.CommitQty}.FeeFor(seats)
-}
-
 func showVendorSeatRequest(r *platform.SeatRequest) shownSeatRequest {
 	shown, l := showSeatRequest(&r.SeatRequest), &r.License
 	shown.License = &shownRequestedLicense{
 		TenantID: l.TenantID, Company: l.Company, CRMAccount: l.Account(), Revision: l.Revision, CommitQty: l.Terms.CommitQty, Total: l.Terms.Total,
 		Currency: l.Terms.Currency, CommitFee: wire.MoneyText(l.Terms.CommitFeeMinor, l.Terms.Currency),
 	}
-	if fee, ok := feeFor(l, r.CommitQty); ok && r.Status == license.RequestOpen {
+	if fee, ok := r.FeeFor(r.CommitQty); ok && r.Status == license.RequestOpen {
 		proposed := wire.MoneyText(fee, l.Terms.Currency)
 		shown.License.ProposedFee = &proposed
 	}
@@ -208,7 +202,7 @@ func serveGrantRequest(c *edge.Call) {
 		w.Check(r.CommitQty > r.BeforeQty && seats <= r.BeforeQty, "commit_qty", "must be more than the license had")
 		w.Check(r.CommitQty < r.BeforeQty && seats >= r.BeforeQty, "commit_qty", "must be less than the license had")
 	}
-	fee, proportional := feeFor(&r.License, seats)
+	fee, proportional := r.FeeFor(seats)
 	if in.CommitFee != nil || !proportional {
 		fee = w.Money(in.CommitFee, r.License.Terms.Currency, "commit_fee_monthly")
 	}
@@ -222,16 +216,19 @@ func serveGrantRequest(c *edge.Call) {
 	if !c.Valid(w) {
 		return
 	}
+	var changed platform.Changed
 	if !granted {
 		action := license.ExternalAction{Action: "license.amend", LicenseID: a.ID, ProductID: r.License.ProductID, Subject: r.License.Account()}
-		if _, ok = edge.Audited(c, action, func() (directory.LicenseResult, shard.Written, error) {
+		if changed, ok = edge.Audited(c, action, func() (platform.Changed, shard.Written, error) {
 			return platform.AmendLicense(c.Context(), c.Shard, a)
 		}); !ok {
 			return
 		}
 	}
 	if r, fresh, err := platform.ReadSeatRequest(c.Context(), c.Shard, c.Vendor, a.ID); c.Answered(&fresh, err) {
-		c.Send(fasthttp.StatusOK, showVendorSeatRequest(&r))
+		shown := showVendorSeatRequest(&r)
+		shown.Quote = changed.Quote
+		c.Send(fasthttp.StatusOK, shown)
 	}
 }
 

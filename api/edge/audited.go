@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -23,9 +24,15 @@ func Audited[R any](c *Call, a license.ExternalAction, act func() (R, shard.Writ
 	result, written, err := act()
 	done := license.ExternalAction{ID: a.ID, LicenseID: a.LicenseID, ProductID: a.ProductID, Subject: a.Subject}
 	repeated := false
-	switch r := any(result).(type) {
+	outcome := any(result)
+	if changed, ok := outcome.(platform.Changed); ok {
+		outcome = changed.LicenseResult
+	}
+	switch r := outcome.(type) {
 	case directory.LicenseResult:
 		done.LicenseID, done.ProductID, done.Subject, repeated = r.License.ID, r.License.ProductID, r.License.Account(), r.Replayed
+	case Repeated:
+		repeated = bool(r)
 	case *license.AdjustResult:
 		repeated = r.Replayed
 	}
@@ -69,3 +76,6 @@ func (c *Call) whoIsGone() string {
 	}
 	return "the tenant has been deleted"
 }
+
+// Repeated is a result of Audited that says only whether the same had been done before.
+type Repeated bool

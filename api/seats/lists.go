@@ -1,17 +1,13 @@
 package seats
 
 import (
-	"encoding/json"
-
 	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
-	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
-	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -73,50 +69,6 @@ func (c *call) sendLicense(o edge.ListOptions) {
 	}
 	c.Out = wire.AppendLicense(c.Out[:0], &page.Items[0], c.prices(&page.Items[0].License))
 	c.Reply(fasthttp.StatusOK)
-}
-
-// serveAcceptPrice handles POST /api/v1/licenses/{id}/accept-price.
-func (c *call) serveAcceptPrice() {
-	var in struct {
-		CommitFee   *json.RawMessage `json:"commit_fee_monthly"`
-		OverageFee  *json.RawMessage `json:"overage_per_use"`
-		CommitQty   *int64           `json:"commit_qty"`
-		CorrectFrom *string          `json:"correct_from"`
-	}
-	if !c.Decode(&in) {
-		return
-	}
-	now := edge.ListOptions{Read: shard.ReadOptions{Linearizable: true}}
-	page, ok := c.licenses(&license.ListLicenses{Access: c.Access(), ID: core.LicenseID(c.PathID), Limit: 1}, now)
-	if !ok {
-		return
-	}
-	if len(page.Items) == 0 {
-		c.Refuse(&problem.Problem{Code: core.NotFound})
-		return
-	}
-	l := &page.Items[0].License
-	var w problem.Fields
-	a := directory.AmendLicense{VendorID: l.VendorID, ID: l.ID, Fields: license.AmendFormer}
-	a.Terms.CommitFeeMinor = w.Money(in.CommitFee, l.Currency, "commit_fee_monthly")
-	a.Terms.OverageFeeMinor = w.Money(in.OverageFee, l.Currency, "overage_per_use")
-	a.FromMillis, _ = w.Day(in.CorrectFrom, "correct_from")
-	if in.CommitQty != nil && c.Shard.Format() >= 3 { // until then no seats wait to go
-		a.Asked, a.AskedQty = true, *in.CommitQty
-	}
-	if !c.Valid(w) {
-		return
-	}
-	if l.Former.UntilMillis > c.Shard.Now().UnixMilli() {
-		action := license.ExternalAction{Action: "license.accept_price", LicenseID: l.ID, ProductID: l.ProductID}
-		_, ok = edge.Audited(c.Call, action, func() (struct{}, shard.Written, error) {
-			_, written, err := platform.AmendLicense(c.Context(), c.Shard, a)
-			return struct{}{}, written, err
-		})
-	}
-	if ok {
-		c.sendLicense(now)
-	}
 }
 
 // onlooker returns the user who reads a list, once the cluster has settings on what users see.

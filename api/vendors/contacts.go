@@ -126,7 +126,7 @@ func waitingCustomers(c *edge.Call, only core.TenantID, o edge.ListOptions) (all
 			return nil, "", false
 		}
 		for i := range page.Items {
-			if l := &page.Items[i]; string(l.TenantID) > o.Cursor {
+			if l := &page.Items[i]; string(l.TenantID) > o.Cursor && !l.IsOffer() {
 				waiting[l.TenantID] = append(waiting[l.TenantID], l)
 			}
 		}

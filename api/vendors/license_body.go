@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -111,15 +112,9 @@ func (n *newLicense) check() (g directory.GenerateLicense, contact license.Notic
 
 // complete adds to a checked request whose it is, which terms it declines to inherit, and its hash.
 func (n *newLicense) complete(c *edge.Call, g *directory.GenerateLicense, contact license.Notice) {
-	sent, s := &n.Entitlement, &g.Terms.Seats
-	for field, declined := range map[license.AmendFields]bool{
-		license.AmendWeights:    sent.Weights != nil && s.Weights == "",
-		license.AmendAttributes: sent.Attributes != nil && s.Attributes == "",
-		license.AmendShare:      sent.SeatTerms.Share != nil && s.Share == core.ShareNone,
-	} {
-		if declined && c.Shard.Format() >= 3 { // until then there is nothing to inherit
-			g.Without |= field
-		}
+	_, stated := readSeatTerms(new(problem.Fields), &n.Entitlement, g.ProductID)
+	if c.Shard.Format() >= 3 { // until then there is nothing to inherit
+		g.Without = stated & g.Terms.Seats.Defaults()
 	}
 	g.VendorID = c.Vendor
 	g.RequestHash = hashGeneration(g, contact)
@@ -150,7 +145,7 @@ func hashGeneration(g *directory.GenerateLicense, contact license.Notice) [32]by
 	if s != t.Seats {
 		text = fmt.Appendf(text, " weights %q %q", t.Seats.Weights, t.Seats.Attributes)
 	}
-	if without := g.Without &^ license.AmendShare; without != 0 { // releases have hashed "share": "none" like none at all
+	if without := g.Without & (license.AmendWeights | license.AmendAttributes); without != 0 { // releases have hashed other defaults like omissions
 		text = fmt.Appendf(text, " without %d", without)
 	}
 	return sha256.Sum256(text)
@@ -285,8 +280,9 @@ func readBilled(w *problem.Fields, sent json.RawMessage) int64 {
 }
 
 func showLicense(c *edge.Call, l *directory.License) wire.ShownLicense {
-	offer := wire.ShowOffer(l, c.Shard.Now().UnixMilli())
-	return wire.ShownLicense{
+	now := c.Shard.Now().UnixMilli()
+	offer := wire.ShowOffer(l, now)
+	shown := wire.ShownLicense{
 		LicenseID: l.ID, OpportunityID: l.OpportunityID, Status: l.Status, AddOn: offer.AddOn,
 		Customer: wire.ShownLicensee{CRMAccount: l.Account(), Name: l.Company, TenantID: l.TenantID, TenantURL: c.URLs.TenantURL(l.TenantID)},
 		Product:  offer.Product, Entitlement: offer.Entitlement, Contract: offer.Contract,
@@ -295,4 +291,16 @@ func showLicense(c *edge.Call, l *directory.License) wire.ShownLicense {
 		SuspendedAt: wire.TimeText(l.SuspendedMillis), RevokedAt: wire.TimeText(l.RevokedMillis),
 		OwedUntil: wire.LastDayText(l.Deal.OwedMillis), Annulled: l.Deal.Annulled,
 	}
+	if deal.Waits(l, now) {
+		shown.InForce = wire.ShowInForce(l, now)
+	}
+	if l.IsOffer() {
+		shown.OfferUntil = wire.LastDayText(l.Deal.OfferMillis)
+	}
+	for _, item := range l.Deal.Items {
+		if item.RefusedMillis != 0 {
+			shown.Refusals = append(shown.Refusals, wire.ShownRefusal{Kind: item.Kind, At: wire.TimeText(item.RefusedMillis)})
+		}
+	}
+	return shown
 }

@@ -8,15 +8,16 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
-	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-// checkedLicense is what a request to generate a license would come to. It is empty for a new license.
+// checkedLicense is what a request to generate a license would come to.
 type checkedLicense struct {
 	LicenseID core.LicenseID  `json:"license_id,omitempty"` // that the same request has generated
 	Problem   json.RawMessage `json:"problem,omitempty"`
+	Quote     *core.Quote     `json:"quote,omitempty"` // of a new license
 }
 
 // serveCheckLicenses handles POST /api/v1/licenses/check. It changes nothing.
@@ -32,16 +33,14 @@ func serveCheckLicenses(c *edge.Call) {
 	if !c.Valid(w) {
 		return
 	}
-	// The leader answers, or a license that was generated a moment ago might look new.
-	r := c.Shard.NewReader(shard.ReadOptions{Linearizable: true})
 	results := make([]checkedLicense, len(in.Licenses))
 	for i := range in.Licenses {
-		known, p, err := checkLicense(c, r, &in.Licenses[i])
+		p, err := checkLicense(c, &in.Licenses[i], &results[i])
 		if err != nil {
 			c.Fail(err)
 			return
 		}
-		if results[i].LicenseID = known; p != nil {
+		if p != nil {
 			results[i].Problem = problem.Append(nil, c.URLs.Problems, p, c.ID.Text[:], c.Language())
 		}
 	}
@@ -50,24 +49,23 @@ func serveCheckLicenses(c *edge.Call) {
 	}{results})
 }
 
-// checkLicense returns the license that a request has already generated, or why it would be refused.
-func checkLicense(c *edge.Call, r *shard.Reader, n *newLicense) (core.LicenseID, *problem.Problem, error) {
+// checkLicense fills in the license that a request has already generated or the quote, or returns why it would be refused.
+func checkLicense(c *edge.Call, n *newLicense, into *checkedLicense) (*problem.Problem, error) {
 	g, contact, w := n.check()
 	if len(w) > 0 {
-		return "", &problem.Problem{Code: core.InvalidField, Detail: "the license has invalid fields", Invalid: w}, nil
+		return &problem.Problem{Code: core.InvalidField, Detail: "the license has invalid fields", Invalid: w}, nil
 	}
 	n.complete(c, &g, contact)
-	result, err := shard.FromDirectory(c.Context(), r, directory.QueryGeneration, &g)
+	result, err := platform.CheckGeneration(c.Context(), c.Shard, g)
 	var refusal *shard.Refusal
 	switch {
 	case !errors.As(err, &refusal):
-		if err != nil {
-			return "", nil, err
-		}
-		return result.License.ID, nil, nil
+		into.LicenseID, into.Quote = result.License.ID, result.Quote
+		return nil, err
 	case refusal.Code == core.OpportunityConflict && inOtherForm(c, &g, contact, result.Other):
-		return result.Other, nil, nil
+		into.LicenseID = result.Other
+		return nil, nil
 	}
 	refusal.LicenseID = result.Other
-	return "", problem.OfRefusal(refusal, ""), nil
+	return problem.OfRefusal(refusal, ""), nil
 }

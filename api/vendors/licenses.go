@@ -1,10 +1,8 @@
 package vendors
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
-	"strconv"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -30,11 +28,12 @@ func (s *Service) vendorLicenseRoutes() []edge.Route {
 		{Method: "GET", Path: "/api/v1/licenses", Name: "vendor_licenses", On: edge.OnVendors, Action: view, Handle: serveVendorLicenses},
 		{Method: "GET", Path: "/api/v1/licenses/{id}", Name: "vendor_license", On: edge.OnVendors, Action: view, Handle: serveVendorLicense},
 		{Method: "PATCH", Path: "/api/v1/licenses/{id}", Name: "amend", On: edge.OnVendors, Action: manage, Handle: serveAmend},
+		{Method: "POST", Path: "/api/v1/licenses/{id}/quote", Name: "license_quote", On: edge.OnVendors, Action: view, Handle: serveQuoteChange},
 		{Method: "POST", Path: "/api/v1/licenses/{id}/suspend", Name: "license_suspend", On: edge.OnVendors, Action: manage, Handle: serveSuspend},
 		{Method: "POST", Path: "/api/v1/licenses/{id}/resume", Name: "license_resume", On: edge.OnVendors, Action: manage, Handle: serveResume},
-		{Method: "POST", Path: "/api/v1/licenses/{id}/revoke", Name: "license_revoke", On: edge.OnVendors, Action: manage, Handle: serveRevoke},
-		{Method: "POST", Path: "/api/v1/licenses/{id}/annul", Name: "license_annul", On: edge.OnVendors, Action: manage, Handle: serveAnnul},
-		{Method: "POST", Path: "/api/v1/licenses/{id}/waive", Name: "license_waive", On: edge.OnVendors, Action: manage, Handle: serveWaive},
+		{Method: "POST", Path: "/api/v1/licenses/{id}/revoke", Name: "license_revoke", On: edge.OnVendors, Action: manage, Handle: serveEnding("license.revoke")},
+		{Method: "POST", Path: "/api/v1/licenses/{id}/annul", Name: "license_annul", On: edge.OnVendors, Action: manage, Handle: serveEnding("license.annul")},
+		{Method: "POST", Path: "/api/v1/licenses/{id}/waive", Name: "license_waive", On: edge.OnVendors, Action: manage, Handle: serveEnding("license.waive")},
 		{Method: "GET", Path: "/packages/{id}", Name: "package", On: edge.OnVendors, Action: view, Handle: s.servePackage},
 	}
 }
@@ -89,6 +88,14 @@ func (s *Service) serveGenerate(c *edge.Call) {
 	} else {
 		keepContact(c, l, contact.Email)
 	}
+	var quote *core.Quote
+	if l.IsOffer() {
+		var err error
+		if quote, err = platform.QuoteLicense(c.Context(), c.Shard, l, true); err != nil {
+			c.Fail(err)
+			return
+		}
+	}
 	c.Send(status, struct {
 		LicenseID     core.LicenseID     `json:"license_id"`
 		OpportunityID string             `json:"crm_opportunity_id"`
@@ -97,9 +104,10 @@ func (s *Service) serveGenerate(c *edge.Call) {
 		Tenant        string             `json:"customer_tenant"`
 		ProvisionedAt *string            `json:"provisioned_at"`
 		Reason        waitReason         `json:"reason,omitempty"`
+		Quote         *core.Quote        `json:"quote,omitempty"`
 	}{
 		l.ID, l.OpportunityID, packageURL(c, l.ID), l.Status, c.URLs.TenantURL(l.TenantID), wire.TimeText(l.ProvisionedMillis),
-		waitsFor(&r),
+		waitsFor(&r), quote,
 	})
 }
 
@@ -128,7 +136,7 @@ const (
 // waitsFor returns what a license waits for, or "".
 func waitsFor(r *directory.LicenseResult) waitReason {
 	switch {
-	case r.License.Status != core.LicenseWaitingForTenant:
+	case r.License.Status != core.LicenseWaitingForTenant, r.License.IsOffer():
 		return ""
 	case r.Asked:
 		return waitsForAcceptance
@@ -215,91 +223,6 @@ func (s *Service) serveProvision(c *edge.Call) {
 		Notified      bool               `json:"customer_notified"`
 		Reason        waitReason         `json:"reason,omitempty"`
 	}{l.Status, c.URLs.TenantURL(l.TenantID), wire.TimeText(l.ProvisionedMillis), l.Notified, waitsFor(&r)})
-}
-
-// serveAmend handles PATCH /api/v1/licenses/{id}. The amendment is in force when the reply is
-// sent.
-func serveAmend(c *edge.Call) {
-	id := core.LicenseID(c.PathID)
-	before, ok := ownLicense(c, id, edge.ListOptions{})
-	if !ok {
-		return
-	}
-	var n changedLicense
-	if !c.Decode(&n) {
-		return
-	}
-	a, w := n.check(before)
-	w.Check(n.AddOn != nil && *n.AddOn != before.Terms.AddOn, "add_on", "can't change: it is %s", strconv.FormatBool(before.Terms.AddOn))
-	if sent := n.Contract.CycleStart; sent != nil && readCycleStart(&w, sent) != before.Terms.CycleFromDay {
-		w.Check(true, "contract/cycle_start", "can't change: it is %s", cmp.Or(showLicense(c, before).Contract.CycleStart, wire.CycleFromMonth))
-	}
-	if !c.Valid(w) {
-		return
-	}
-	a.VendorID, a.ID = c.Vendor, id
-	action := license.ExternalAction{Action: "license.amend", LicenseID: id, ProductID: before.ProductID, Subject: before.Account()}
-	r, ok := edge.Audited(c, action, func() (directory.LicenseResult, shard.Written, error) {
-		return platform.AmendLicense(c.Context(), c.Shard, a)
-	})
-	if ok && a.FromMillis != 0 && a.Fields&license.AmendOverageFee != 0 {
-		if err := platform.RepriceOverage(c.Context(), c.Shard, &r.License, a.FromMillis); err != nil {
-			c.Fail(err)
-			return
-		}
-	}
-	if ok {
-		c.Send(fasthttp.StatusOK, showLicense(c, &r.License))
-	}
-}
-
-func serveSuspend(c *edge.Call) {
-	changeStatus(c, directory.SetLicenseStatus{Status: core.LicenseSuspended}, "license.suspend")
-}
-
-func serveResume(c *edge.Call) {
-	changeStatus(c, directory.SetLicenseStatus{Status: core.LicenseProvisioned}, "license.resume")
-}
-
-func serveRevoke(c *edge.Call) {
-	changeStatus(c, directory.SetLicenseStatus{Status: core.LicenseRevoked}, "license.revoke")
-}
-
-func serveAnnul(c *edge.Call) {
-	changeStatus(c, directory.SetLicenseStatus{Status: core.LicenseRevoked, Annul: true}, "license.annul")
-}
-
-// serveWaive handles POST /api/v1/licenses/{id}/waive.
-func serveWaive(c *edge.Call) {
-	var in struct {
-		OwedUntil *string `json:"owed_until"`
-	}
-	if !c.DecodeOptional(&in) {
-		return
-	}
-	var w problem.Fields
-	last, sent := w.Day(in.OwedUntil, "owed_until")
-	if now := c.Shard.Now().UnixMilli(); !sent {
-		last = now - now%wire.MillisPerDay
-	}
-	if c.Valid(w) {
-		changeStatus(c, directory.SetLicenseStatus{Status: core.LicenseRevoked, WaiveMillis: last + wire.MillisPerDay}, "license.waive")
-	}
-}
-
-// changeStatus applies set to the license in the path.
-func changeStatus(c *edge.Call, set directory.SetLicenseStatus, action string) {
-	if core.ValidateID(string(c.PathID)) != nil { // it would go into the audit log
-		c.Refuse(&problem.Problem{Code: core.NotFound, Detail: "the vendor has no such license"})
-		return
-	}
-	set.VendorID, set.ID = c.Vendor, core.LicenseID(c.PathID)
-	r, ok := edge.Audited(c, license.ExternalAction{Action: action, LicenseID: set.ID}, func() (directory.LicenseResult, shard.Written, error) {
-		return platform.SetLicenseStatus(c.Context(), c.Shard, set)
-	})
-	if ok {
-		c.Send(fasthttp.StatusOK, showLicense(c, &r.License))
-	}
 }
 
 // ownLicense reads one of the vendor's licenses. If it returns false, the refusal has been

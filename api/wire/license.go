@@ -27,6 +27,31 @@ type ShownLicense struct {
 	RevokedAt     *string            `json:"revoked_at"`
 	OwedUntil     *string            `json:"owed_until,omitempty"`
 	Annulled      bool               `json:"annulled,omitempty"`
+	InForce       *ShownInForce      `json:"in_force,omitempty"`
+	OfferUntil    *string            `json:"offer_until,omitempty"`
+	Refusals      []ShownRefusal     `json:"refusals,omitempty"`
+	Quote         *core.Quote        `json:"quote,omitempty"`
+}
+
+// ShownInForce is what still applies while a change waits.
+type ShownInForce struct {
+	Until       *string          `json:"until"`
+	Product     LicensedProduct  `json:"product"`
+	Entitlement shownEntitlement `json:"entitlement"`
+}
+
+// ShowInForce shows what applies at a time at which a change waits.
+func ShowInForce(l *directory.License, now int64) *ShownInForce {
+	kept := *l
+	kept.Terms = l.InForce(now)
+	shown := ShowOffer(&kept, now)
+	return &ShownInForce{LastDayText(l.Terms.Former.UntilMillis), shown.Product, shown.Entitlement}
+}
+
+// ShownRefusal is an item that the customer has refused.
+type ShownRefusal struct {
+	Kind core.ItemKind `json:"kind"`
+	At   *string       `json:"refused_at"`
 }
 
 // ShownLicensee is the customer of a license.
@@ -82,9 +107,9 @@ func ShowPricing(t *license.Terms, f *license.FormerFees, nowMillis int64) *Show
 	return shown
 }
 
-// With adds what a raise that waits changes besides the fees.
+// With adds what a change that waits has besides the fees.
 func (p *ShownPricing) With(r license.Raise) *ShownPricing {
-	if p.Former != nil && r.FormerQty != 0 {
+	if p.Former != nil && r.FormerQty != r.NextQty {
 		p.Former.CommitQty, p.Former.NextQty = &r.FormerQty, &r.NextQty
 	}
 	if p.Former != nil && r.FromMillis != 0 {

@@ -917,8 +917,8 @@ func (z *AmendLicense) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Amended) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendUint64(o, z.Revision)
 	o, err = z.Terms.MarshalMsg(o)
 	if err != nil {
@@ -939,6 +939,15 @@ func (z *Amended) MarshalMsg(b []byte) (o []byte, err error) {
 	if err != nil {
 		err = msgp.WrapError(err, "Agreed")
 		return
+	}
+	if z.Deal == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		o, err = z.Deal.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Deal")
+			return
+		}
 	}
 	return
 }
@@ -1017,6 +1026,25 @@ func (z *Amended) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Deal = nil
+		} else {
+			if z.Deal == nil {
+				z.Deal = new(Deal)
+			}
+			bts, err = z.Deal.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Deal")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1036,6 +1064,11 @@ func (z *Amended) Msgsize() (s int) {
 		s += z.Prices[za0001].Msgsize()
 	}
 	s += msgp.Int64Size + msgp.Int64Size + z.Agreed.Msgsize()
+	if z.Deal == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Deal.Msgsize()
+	}
 	return
 }
 
@@ -1305,6 +1338,236 @@ func (z *CertFilePage) Msgsize() (s int) {
 		s += z.Items[za0001].Msgsize()
 	}
 	s += msgp.StringPrefixSize + len(z.Next)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Change) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o, err = z.License.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "License")
+		return
+	}
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Events)))
+	for za0001 := range z.Events {
+		o = msgp.AppendString(o, string(z.Events[za0001]))
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Change) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		bts, err = z.License.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "License")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Events")
+			return
+		}
+		if zb0002 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Events) >= int(zb0002) {
+			z.Events = (z.Events)[:zb0002]
+		} else {
+			z.Events = make([]core.EventKind, zb0002)
+		}
+		for za0001 := range z.Events {
+			{
+				var zb0003 string
+				zb0003, bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Events", za0001)
+					return
+				}
+				z.Events[za0001] = core.EventKind(zb0003)
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Change) Msgsize() (s int) {
+	s = 1 + z.License.Msgsize() + msgp.ArrayHeaderSize
+	for za0001 := range z.Events {
+		s += msgp.StringPrefixSize + len(string(z.Events[za0001]))
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *ChangeLicenses) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendBytes(o, (z.Revision)[:])
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Changes)))
+	for za0002 := range z.Changes {
+		// array header, size 2
+		o = append(o, 0x92)
+		o, err = z.Changes[za0002].License.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Changes", za0002, "License")
+			return
+		}
+		o = msgp.AppendArrayHeader(o, uint32(len(z.Changes[za0002].Events)))
+		for za0003 := range z.Changes[za0002].Events {
+			o = msgp.AppendString(o, string(z.Changes[za0002].Events[za0003]))
+		}
+	}
+	o = msgp.AppendBool(o, z.Amends)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ChangeLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		bts, err = msgp.ReadExactBytes(bts, (z.Revision)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "Revision")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Changes")
+			return
+		}
+		if zb0002 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Changes) >= int(zb0002) {
+			z.Changes = (z.Changes)[:zb0002]
+		} else {
+			z.Changes = make([]Change, zb0002)
+		}
+		for za0002 := range z.Changes {
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Changes", za0002)
+				return
+			}
+			for zb0003 > 0 {
+				bts, err = z.Changes[za0002].License.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Changes", za0002, "License")
+					return
+				}
+				if zb0003--; zb0003 == 0 {
+					break
+				}
+				var zb0004 uint32
+				zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Changes", za0002, "Events")
+					return
+				}
+				if zb0004 > zf95c3605limitArrays {
+					err = msgp.ErrLimitExceeded
+					return
+				}
+				if cap(z.Changes[za0002].Events) >= int(zb0004) {
+					z.Changes[za0002].Events = (z.Changes[za0002].Events)[:zb0004]
+				} else {
+					z.Changes[za0002].Events = make([]core.EventKind, zb0004)
+				}
+				for za0003 := range z.Changes[za0002].Events {
+					{
+						var zb0005 string
+						zb0005, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Changes", za0002, "Events", za0003)
+							return
+						}
+						z.Changes[za0002].Events[za0003] = core.EventKind(zb0005)
+					}
+				}
+				if zb0003--; zb0003 == 0 {
+					break
+				}
+				for ; zb0003 > 0; zb0003-- {
+					bts, err = msgp.Skip(bts)
+					if err != nil {
+						err = msgp.WrapError(err)
+						return
+					}
+				}
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Amends, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Amends")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *ChangeLicenses) Msgsize() (s int) {
+	s = 1 + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.ArrayHeaderSize
+	for za0002 := range z.Changes {
+		s += 1 + z.Changes[za0002].License.Msgsize() + msgp.ArrayHeaderSize
+		for za0003 := range z.Changes[za0002].Events {
+			s += msgp.StringPrefixSize + len(string(z.Changes[za0002].Events[za0003]))
+		}
+	}
+	s += msgp.BoolSize
 	return
 }
 
@@ -1993,8 +2256,8 @@ func (z *CustomerResult) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Deal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 10
-	o = append(o, 0x9a)
+	// array header, size 21
+	o = append(o, 0xdc, 0x0, 0x15)
 	o, err = z.Agreed.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Agreed")
@@ -2009,6 +2272,40 @@ func (z *Deal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.Annulled)
 	o = msgp.AppendInt64(o, z.RaisedMillis)
 	o = msgp.AppendInt64(o, z.BoundFeeMinor)
+	o = msgp.AppendInt64(o, z.BoundQty)
+	o = msgp.AppendBool(o, z.OwnPrice)
+	if z.Kept == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		o, err = z.Kept.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Kept")
+			return
+		}
+	}
+	if z.Morning == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		o, err = z.Morning.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Morning")
+			return
+		}
+	}
+	o = msgp.AppendInt64(o, z.MorningMillis)
+	o = msgp.AppendInt64(o, z.OfferMillis)
+	o = msgp.AppendBool(o, z.OfferTold)
+	o = msgp.AppendUint32(o, uint32(z.Inherited))
+	o = msgp.AppendString(o, string(z.Succeeds))
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Items)))
+	for za0001 := range z.Items {
+		o, err = z.Items[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Items", za0001)
+			return
+		}
+	}
+	o = msgp.AppendInt64(o, z.CutMillis)
 	return
 }
 
@@ -2101,6 +2398,141 @@ func (z *Deal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.BoundQty, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "BoundQty")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OwnPrice, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OwnPrice")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Kept = nil
+		} else {
+			if z.Kept == nil {
+				z.Kept = new(license.Contract)
+			}
+			bts, err = z.Kept.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Kept")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Morning = nil
+		} else {
+			if z.Morning == nil {
+				z.Morning = new(license.Contract)
+			}
+			bts, err = z.Morning.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Morning")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.MorningMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "MorningMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OfferMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OfferMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OfferTold, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OfferTold")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Inherited")
+				return
+			}
+			z.Inherited = license.AmendFields(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Succeeds")
+				return
+			}
+			z.Succeeds = core.LicenseID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Items")
+			return
+		}
+		if zb0004 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Items) >= int(zb0004) {
+			z.Items = (z.Items)[:zb0004]
+		} else {
+			z.Items = make([]Item, zb0004)
+		}
+		for za0001 := range z.Items {
+			bts, err = z.Items[za0001].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Items", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CutMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CutMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2115,7 +2547,79 @@ func (z *Deal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Deal) Msgsize() (s int) {
-	s = 1 + z.Agreed.Msgsize() + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size
+	s = 3 + z.Agreed.Msgsize() + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize
+	if z.Kept == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Kept.Msgsize()
+	}
+	if z.Morning == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Morning.Msgsize()
+	}
+	s += msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Uint32Size + msgp.StringPrefixSize + len(string(z.Succeeds)) + msgp.ArrayHeaderSize
+	for za0001 := range z.Items {
+		s += z.Items[za0001].Msgsize()
+	}
+	s += msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Decision) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendBytes(o, (z.Revision)[:])
+	o, err = z.Deal.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Deal")
+		return
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Decision) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		bts, err = msgp.ReadExactBytes(bts, (z.Revision)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "Revision")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Deal.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Deal")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Decision) Msgsize() (s int) {
+	s = 1 + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + z.Deal.Msgsize()
 	return
 }
 
@@ -2442,8 +2946,8 @@ func (z *FoundCustomer) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *GenerateLicense) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 13
-	o = append(o, 0x9d)
+	// array header, size 14
+	o = append(o, 0x9e)
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, z.OpportunityID)
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -2461,6 +2965,18 @@ func (z *GenerateLicense) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBytes(o, (z.NoticeKey)[:])
 	o = msgp.AppendUint8(o, uint8(z.Notice))
 	o = msgp.AppendUint32(o, uint32(z.Without))
+	if z.Decision == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		// array header, size 2
+		o = append(o, 0x92)
+		o = msgp.AppendBytes(o, (z.Decision.Revision)[:])
+		o, err = z.Decision.Deal.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Decision", "Deal")
+			return
+		}
+	}
 	return
 }
 
@@ -2597,6 +3113,51 @@ func (z *GenerateLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Decision = nil
+		} else {
+			if z.Decision == nil {
+				z.Decision = new(Decision)
+			}
+			var zb0007 uint32
+			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Decision")
+				return
+			}
+			for zb0007 > 0 {
+				bts, err = msgp.ReadExactBytes(bts, (z.Decision.Revision)[:])
+				if err != nil {
+					err = msgp.WrapError(err, "Decision", "Revision")
+					return
+				}
+				if zb0007--; zb0007 == 0 {
+					break
+				}
+				bts, err = z.Decision.Deal.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Decision", "Deal")
+					return
+				}
+				if zb0007--; zb0007 == 0 {
+					break
+				}
+				for ; zb0007 > 0; zb0007-- {
+					bts, err = msgp.Skip(bts)
+					if err != nil {
+						err = msgp.WrapError(err)
+						return
+					}
+				}
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2612,6 +3173,11 @@ func (z *GenerateLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *GenerateLicense) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.OpportunityID) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.CRMAccount) + msgp.StringPrefixSize + len(z.Company) + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + z.Terms.Msgsize() + msgp.BoolSize + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Uint8Size + msgp.Uint32Size
+	if z.Decision == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + z.Decision.Deal.Msgsize()
+	}
 	return
 }
 
@@ -2704,6 +3270,102 @@ func (z *GetLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z GetLicense) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ID))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *GetProduct) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o = msgp.AppendString(o, string(z.VendorID))
+	o = msgp.AppendString(o, string(z.ID))
+	o = msgp.AppendString(o, string(z.TenantID))
+	o = msgp.AppendString(o, z.CRMAccount)
+	o = msgp.AppendString(o, string(z.ProductID))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *GetProduct) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "VendorID")
+				return
+			}
+			z.VendorID = core.VendorID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ID")
+				return
+			}
+			z.ID = core.LicenseID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "TenantID")
+				return
+			}
+			z.TenantID = core.TenantID(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CRMAccount")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0005 string
+			zb0005, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = core.ProductID(zb0005)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *GetProduct) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(z.CRMAccount) + msgp.StringPrefixSize + len(string(z.ProductID))
 	return
 }
 
@@ -3382,6 +4044,121 @@ func (z *Init) Msgsize() (s int) {
 	for za0006 := range z.Renames {
 		s += z.Renames[za0006].Msgsize()
 	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Item) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 8
+	o = append(o, 0x98)
+	o = msgp.AppendString(o, string(z.Kind))
+	o = msgp.AppendInt64(o, z.NotedMillis)
+	o = msgp.AppendInt64(o, z.FromMillis)
+	o = msgp.AppendInt64(o, z.RefusedMillis)
+	o, err = z.Before.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Before")
+		return
+	}
+	o = msgp.AppendInt64(o, z.BoundMillis)
+	o = msgp.AppendInt64(o, z.TermMonths)
+	o = msgp.AppendInt64(o, z.TermDays)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Item) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Kind")
+				return
+			}
+			z.Kind = core.ItemKind(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.NotedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "NotedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "FromMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.RefusedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "RefusedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = z.Before.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Before")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.BoundMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "BoundMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.TermMonths, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "TermMonths")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.TermDays, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "TermDays")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Item) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Kind)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Before.Msgsize() + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -5030,8 +5807,8 @@ func (z *ListCustomers) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *ListLicenses) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 8
-	o = append(o, 0x98)
+	// array header, size 10
+	o = append(o, 0x9a)
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.TenantID))
 	o = msgp.AppendString(o, string(z.Status))
@@ -5040,6 +5817,8 @@ func (z *ListLicenses) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendString(o, z.Cursor)
 	o = msgp.AppendInt64(o, z.Limit)
 	o = msgp.AppendString(o, z.Search)
+	o = msgp.AppendInt64(o, z.OpenMillis)
+	o = msgp.AppendInt64(o, z.RefusedMillis)
 	return
 }
 
@@ -5132,6 +5911,22 @@ func (z *ListLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.OpenMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OpenMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.RefusedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "RefusedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5146,7 +5941,7 @@ func (z *ListLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *ListLicenses) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.CRMAccount) + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Search)
+	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.CRMAccount) + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Search) + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -6540,6 +7335,118 @@ func (z *Price) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Price) Msgsize() (s int) {
 	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *ProductResult) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 5
+	o = append(o, 0x95)
+	o = msgp.AppendString(o, string(z.Code))
+	o = msgp.AppendString(o, z.Detail)
+	o = msgp.AppendBytes(o, (z.Revision)[:])
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Licenses)))
+	for za0002 := range z.Licenses {
+		o, err = z.Licenses[za0002].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Licenses", za0002)
+			return
+		}
+	}
+	o = msgp.AppendString(o, z.Closed)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ProductResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Code")
+				return
+			}
+			z.Code = core.Code(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Detail, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Detail")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = msgp.ReadExactBytes(bts, (z.Revision)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "Revision")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Licenses")
+			return
+		}
+		if zb0003 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Licenses) >= int(zb0003) {
+			z.Licenses = (z.Licenses)[:zb0003]
+		} else {
+			z.Licenses = make([]License, zb0003)
+		}
+		for za0002 := range z.Licenses {
+			bts, err = z.Licenses[za0002].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Licenses", za0002)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Closed, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Closed")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *ProductResult) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(z.Detail) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.ArrayHeaderSize
+	for za0002 := range z.Licenses {
+		s += z.Licenses[za0002].Msgsize()
+	}
+	s += msgp.StringPrefixSize + len(z.Closed)
 	return
 }
 

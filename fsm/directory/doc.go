@@ -8,7 +8,7 @@ package directory
 
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file=. -o=codecs_gen.go -io=false -tests=false
 //msgp:limit arrays:1048576 maps:0
-//msgp:ignore Command Query Config Machine
+//msgp:ignore Command Query Config Machine Product
 //msgp:shim MoveStage as:uint8 using:uint8/MoveStage mode:cast
 //msgp:shim NoticePlace as:uint8 using:uint8/NoticePlace mode:cast
 //msgp:shim RegistrationStatus as:string using:string/RegistrationStatus mode:cast
@@ -16,6 +16,7 @@ package directory
 //msgp:shim VendorMember as:uint8 using:uint8/VendorMember mode:cast
 //msgp:shim core.Code as:string using:string/core.Code mode:cast
 //msgp:shim core.EventKind as:string using:string/core.EventKind mode:cast
+//msgp:shim core.ItemKind as:string using:string/core.ItemKind mode:cast
 //msgp:shim core.LicenseID as:string using:string/core.LicenseID mode:cast
 //msgp:shim core.LicenseStatus as:string using:string/core.LicenseStatus mode:cast
 //msgp:shim core.Plan as:string using:string/core.Plan mode:cast

@@ -40,7 +40,12 @@ func (s *state) checkGeneration(c *GenerateLicense) (settled *LicenseResult, pro
 		c.CRMAccount = customer.CRMAccount
 		c.TenantID = cmp.Or(c.TenantID, customer.TenantID)
 	}
-	s.inherit(c)
+	switch {
+	case c.Decision == nil:
+		s.inherit(c)
+	case c.Decision.Revision != s.licenses.ofProduct(c.TenantID, c.VendorID, c.ProductID).revision(s.out.Format()):
+		return refuseStale(), false
+	}
 	if refusal := s.refuseGeneration(c, customer); refusal != nil {
 		return refusal, false
 	}
@@ -110,7 +115,11 @@ func (s *state) refuseGeneration(c *GenerateLicense, customer *Customer) *Licens
 	if other := s.licenses.inTheWay(c.TenantID, c.VendorID, c.ProductID, &c.Terms); other != nil {
 		return refuseOverlap(other)
 	}
-	return s.refuseBeside(s.licenses.ofProduct(c.TenantID, c.VendorID, c.ProductID), nil, &c.Terms)
+	others := s.licenses.ofProduct(c.TenantID, c.VendorID, c.ProductID)
+	if c.Decision == nil {
+		return s.refuseBeside(others, nil, &c.Terms)
+	}
+	return others.Mismatch(nil, &c.Terms, s.meta.ClockMillis)
 }
 
 func refuseOverlap(other *License) *LicenseResult {
@@ -142,16 +151,23 @@ func (s *state) refuseTenantOf(id core.TenantID, vendor core.VendorID) *LicenseR
 func (s *state) newLicense(v *Vendor, c *GenerateLicense) *License {
 	year := int64(time.UnixMilli(c.Terms.StartMillis).UTC().Year())
 	prefix, number := s.draw(v, c.TenantID, year, 1)
+	l := c.License(s.meta.ClockMillis)
+	l.ID = core.LicenseID(fmt.Sprintf("%s%03d", prefix, number))
+	return l
+}
+
+// License returns the license that the command makes at a time, without an id.
+func (c *GenerateLicense) License(now int64) *License {
 	l := &License{
-		ID:       core.LicenseID(fmt.Sprintf("%s%03d", prefix, number)),
-		VendorID: v.ID, TenantID: c.TenantID, OpportunityID: c.OpportunityID, ProductID: c.ProductID, ProductName: c.ProductName,
+		VendorID: c.VendorID, TenantID: c.TenantID, OpportunityID: c.OpportunityID, ProductID: c.ProductID, ProductName: c.ProductName,
 		CRMAccount: c.CRMAccount, Company: c.Company, RequestHash: c.RequestHash, Terms: c.Terms,
-		Prices: []Price{{
-			FromMillis: c.Terms.StartMillis, CommitFeeMinor: c.Terms.CommitFeeMinor, OverageFeeMinor: c.Terms.OverageFeeMinor, CommitQty: c.Terms.CommitQty,
-		}},
-		Status: core.LicenseGenerated, Fresh: true, Notice: c.Notice, NoticeKey: c.NoticeKey, CreatedMillis: s.meta.ClockMillis,
+		Status: core.LicenseGenerated, Fresh: true, Notice: c.Notice, NoticeKey: c.NoticeKey, CreatedMillis: now,
 	}
-	l.TermMonths, l.TermDays = term(c.Terms.StartMillis, c.Terms.EndMillis)
+	l.SetPrice(c.Terms.StartMillis, PriceOf(&c.Terms.Terms))
+	l.SetLength()
+	if c.Decision != nil {
+		l.Deal = c.Decision.Deal
+	}
 	return l
 }
 
@@ -208,9 +224,13 @@ func (l *License) revise() {
 func (s *state) want(l *License) {
 	l.Unfit = false
 	s.supersede(l, &l.Terms)
-	if s.takesLicenses(l.TenantID, l.VendorID) {
-		if l.Revision == 0 && s.hasDeals() {
+	if s.takesLicenses(l.TenantID, l.VendorID) && l.Deal.OfferMillis == 0 {
+		switch link := s.customers.link(l.TenantID, l.VendorID); {
+		case l.Revision > 0 || !s.hasDeals():
+		case !l.Deal.OwnPrice:
 			s.beginDeal(l)
+		case link != nil:
+			l.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, link.AcceptedMillis)
 		}
 		l.Status, l.Revision = core.LicenseGenerated, max(l.Revision, l.Refused+1)
 		return
@@ -231,7 +251,7 @@ func (s *state) tryUnfit(id core.TenantID) {
 	for _, l := range s.licenses.byTenant[id] {
 		switch {
 		case l.over():
-		case l.Unfit && s.refuseTenantOf(id, l.VendorID) == nil && s.licenses.holder(l, &l.Terms) == nil:
+		case l.Unfit && s.refuseTenantOf(id, l.VendorID) == nil && s.licenses.beside(l).Holder(l, &l.Terms) == nil:
 			s.changeLicense(l, func() { s.want(l) })
 		case l.lags() && !l.Fresh: // in progress; may have been refused for good
 			s.changeLicense(l, l.revise)
@@ -280,7 +300,7 @@ func (s *state) provisionLicense(c *ProvisionLicense) *LicenseResult {
 		return refusal
 	}
 	// It was refused, and another has been renewed since.
-	if other := s.licenses.holder(l, &l.Terms); other != nil {
+	if other := s.licenses.beside(l).Holder(l, &l.Terms); other != nil {
 		return refuseOverlap(other)
 	}
 	s.changeLicense(l, func() {
@@ -298,6 +318,9 @@ func (s *state) licenseSynced(c *LicenseSynced) *LicenseResult {
 	l := s.licenses.byID[c.ID]
 	if l == nil || c.Revision > l.Revision {
 		return refuseLicense(core.NotFound, core.WhyLicenseMissing.Text())
+	}
+	if c.Revision == 0 && l.IsOffer() {
+		s.changeLicense(l, func() { l.Deal.OfferTold = true })
 	}
 	if c.Revision <= l.Synced {
 		return s.licensed(l, false)
@@ -362,6 +385,9 @@ func (s *state) takeBack(l *License, refused uint64) {
 	s.changeLicense(l, func() {
 		l.Terms, l.Prices, l.TermMonths, l.TermDays, l.Before = b.Terms, b.Prices, b.TermMonths, b.TermDays, nil
 		l.Deal.Agreed = b.Agreed
+		if b.Deal != nil {
+			l.Deal = *b.Deal
+		}
 		// Another license may follow by now.
 		l.Terms.AutoRenew = l.Terms.AutoRenew && !s.superseded(l, &l.Terms)
 		l.Ended = nil

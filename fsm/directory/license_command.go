@@ -12,7 +12,7 @@ var (
 	OpLicenseProvision = Command[ProvisionLicense, LicenseResult]{Op: 31} // the same, later
 	OpLicenseSynced    = Command[LicenseSynced, LicenseResult]{Op: 32}    // the saga succeeded
 	OpLicenseFailed    = Command[LicenseFailed, Ack]{Op: 33}              // the saga failed
-	OpLicenseAmend     = Command[AmendLicense, LicenseResult]{Op: 34}
+	OpLicenseAmend     = Command[AmendLicense, LicenseResult]{Op: 34}     // up to format 3
 	OpLicenseStatus    = Command[SetLicenseStatus, LicenseResult]{Op: 35}
 	OpLicensesEnd      = Command[EndLicenses, Ack]{Op: 36} // by the leader, when contracts end
 	OpCustomer         = Command[SetCustomer, CustomerResult]{Op: 37}
@@ -104,31 +104,6 @@ type License struct {
 	Deal  Deal `since:"3"`
 }
 
-// Deal is what keeps either side from changing a contract alone. Times are Unix milliseconds; 0: none.
-//
-//msgp:vartuple Deal
-type Deal struct {
-	// Agreed is the price that the tenant had agreed to on the day of its FromMillis, whatever the vendor
-	// has changed on that day.
-	Agreed Price
-	// HeldMillis ends the days that keep their price, also under a license that replaces this one.
-	HeldMillis int64
-	// BoundMillis ends the term that the tenant had agreed to when the vendor changed dates or cycle.
-	BoundMillis int64
-	// Unagreed means that the vendor has turned renewal on, or changed its length, since the last renewal.
-	Unagreed      bool
-	RenewedMillis int64 // when the last renewal began
-	// AcceptedMillis is when the tenant accepted the vendor. Earlier days are not charged.
-	AcceptedMillis int64
-	// OwedMillis ends the days for which a tenant that has ended the license still owes its commit fee.
-	OwedMillis int64
-	Annulled   bool // revoked from its start: no commit fee is owed
-	// RaisedMillis is when the vendor last raised the commit fee without the tenant's consent. The tenant's term
-	// binds it to no more than BoundFeeMinor then.
-	RaisedMillis  int64
-	BoundFeeMinor int64
-}
-
 // Paid is what a vendor's books say about the commit fees of a license.
 //
 //msgp:vartuple Paid
@@ -149,6 +124,7 @@ type Amended struct {
 	TermMonths int64
 	TermDays   int64
 	Agreed     Price `since:"3"`
+	Deal       *Deal `since:"4"` // nil: only Agreed is restored
 }
 
 // EnterLicenses enters licenses that a tenant's group already has: those that were made with the
@@ -185,8 +161,10 @@ type GenerateLicense struct {
 	AutoProvision bool
 	NoticeKey     [16]byte
 	Notice        NoticePlace // where the contact's notice has been stored
-	// Without says which of weights, attributes and sharing Terms lack on purpose. A successor or an add-on inherits the others.
+	// Without says which seat terms Terms lack on purpose. A successor or an add-on inherits the others.
 	Without license.AmendFields `since:"3"`
+	// Decision comes with Terms that have what they inherit; nil: the rules of format 3 apply.
+	Decision *Decision `since:"4"`
 }
 
 // ProvisionLicense provisions a license that was only generated. Repeating it changes nothing.
@@ -202,7 +180,7 @@ type ProvisionLicense struct {
 }
 
 // LicenseSynced reports that the license's group knows a revision, and whether it has mailed
-// the notice: a notice that waited for too long no longer exists.
+// the notice: a notice that waited for too long no longer exists. Revision 0 says that it has mailed an offer.
 //
 //msgp:tuple LicenseSynced
 type LicenseSynced struct {
@@ -222,7 +200,7 @@ type LicenseFailed struct {
 	Code     core.Code // of the refusal
 }
 
-// AmendLicense changes terms, effective immediately unless that is a raise. The currency can't be changed.
+// AmendLicense asks for other terms. The currency can't be changed.
 //
 //msgp:vartuple AmendLicense
 type AmendLicense struct {
@@ -393,6 +371,10 @@ type ListLicenses struct {
 	Cursor     string
 	Limit      int64
 	Search     string `since:"2"` // words in the ids of license and opportunity, the customer or the product
+	// OpenMillis keeps to offers, and to licenses with a change or an item that is of this time or later.
+	OpenMillis int64 `since:"4"`
+	// RefusedMillis keeps to licenses of which the tenant has refused something since this time.
+	RefusedMillis int64 `since:"4"`
 }
 
 // LicensePage is a page of licenses; Next is empty on the last page.

@@ -60,6 +60,7 @@ func (s *state) licensePage(q *ListLicenses) *LicensePage {
 		}
 		if (q.VendorID == "" || l.VendorID == q.VendorID) && (q.Status == "" || l.Status == q.Status) &&
 			(q.ProductID == "" || l.ProductID == q.ProductID) && (q.CRMAccount == "" || core.SameCRMID(l.Account(), q.CRMAccount)) &&
+			(q.OpenMillis == 0 || l.openSince(q.OpenMillis)) && (q.RefusedMillis == 0 || l.refusedSince(q.RefusedMillis)) &&
 			search.Finds(string(l.ID), l.OpportunityID, l.Company, l.Account(), string(l.TenantID), string(l.ProductID), l.ProductName) {
 			page.Items = append(page.Items, *l)
 		}

@@ -19,7 +19,7 @@ type licenseTable struct {
 	byTenant      map[core.TenantID][]*License // each ordered by id
 	order         []*License                   // ordered by id
 	products      []*License                   // ordered by tenant, vendor, product and id
-	ending        []*License                   // those that will end or lose seats, by dueMillis, then id
+	ending        []*License                   // those that will end or change, by dueMillis, then id
 	unfinished    []*License                   // those whose group lags behind, by id
 	waiting       map[core.VendorID]int        // licenses that wait, see waits
 	held          map[linkKey]int64            // licenses that the tenant's group knows
@@ -69,11 +69,14 @@ func (l *License) compareEnd(other *License) int {
 	return cmp.Or(cmp.Compare(l.dueMillis(), other.dueMillis()), cmp.Compare(l.ID, other.ID))
 }
 
-// dueMillis returns when the contract ends or, before that, a raise takes committed seats away; 0: neither.
+// dueMillis returns when the contract ends or, before that, an offer begins or a change of seats or terms applies; 0: never.
 func (l *License) dueMillis() int64 {
-	t := &l.Terms
-	if t.Raise.FormerQty != 0 && (t.EndMillis == 0 || t.Former.UntilMillis < t.EndMillis) {
-		return t.Former.UntilMillis
+	t, until := &l.Terms, l.Deal.OfferMillis
+	if t.Raise.FormerQty != 0 || l.Deal.Kept != nil {
+		until = t.Former.UntilMillis
+	}
+	if until != 0 && (t.EndMillis == 0 || until < t.EndMillis) {
+		return until
 	}
 	return t.EndMillis
 }
@@ -91,6 +94,9 @@ func (l *License) refused() bool {
 
 // lags reports whether the license's group has yet to learn of a revision.
 func (l *License) lags() bool { return l.Revision > l.Synced }
+
+// unfinished reports whether the license's saga has a step left.
+func (l *License) unfinished() bool { return l.lags() || l.IsOffer() && !l.Deal.OfferTold }
 
 // waits reports whether no group has been told of the license, because its tenant does not
 // exist yet or its vendor has not provisioned it.
@@ -137,7 +143,7 @@ func (t *licenseTable) add(fresh ...*License) {
 }
 
 // ofProduct returns a tenant's licenses of a vendor's product, ordered by id.
-func (t *licenseTable) ofProduct(tenant core.TenantID, vendor core.VendorID, product core.ProductID) []*License {
+func (t *licenseTable) ofProduct(tenant core.TenantID, vendor core.VendorID, product core.ProductID) Product {
 	first := &License{TenantID: tenant, VendorID: vendor, ProductID: product}
 	from, _ := slices.BinarySearchFunc(t.products, first, (*License).compareProduct)
 	to := from
@@ -159,7 +165,7 @@ func (t *licenseTable) of(tenant core.TenantID, vendor core.VendorID) []*License
 }
 
 // beside returns l and the other licenses of its product and tenant, ordered by id.
-func (t *licenseTable) beside(l *License) []*License {
+func (t *licenseTable) beside(l *License) Product {
 	return t.ofProduct(l.TenantID, l.VendorID, l.ProductID)
 }
 
@@ -181,7 +187,7 @@ func (t *licenseTable) list(l *License) {
 	if l.ends() {
 		t.ending = insertBy(t.ending, l, (*License).compareEnd)
 	}
-	if l.lags() {
+	if l.unfinished() {
 		t.unfinished = insertBy(t.unfinished, l, (*License).compare)
 	}
 	if l.waits() {
@@ -197,7 +203,7 @@ func (t *licenseTable) unlist(l *License) {
 	if l.ends() {
 		t.ending = removeBy(t.ending, l, (*License).compareEnd)
 	}
-	if l.lags() {
+	if l.unfinished() {
 		t.unfinished = removeBy(t.unfinished, l, (*License).compare)
 	}
 	if l.waits() {
@@ -219,33 +225,11 @@ func (s *state) changeLicense(l *License, change func()) {
 	s.put(keyLicense(l.ID), l)
 }
 
-// overlap reports whether two contracts exclude each other: neither is an add-on, and their intervals
-// [start, end) overlap; end 0: open-ended.
-func overlap(a, b *license.Contract) bool {
-	return !a.AddOn && !b.AddOn && (a.EndMillis == 0 || b.StartMillis < a.EndMillis) && (b.EndMillis == 0 || a.StartMillis < b.EndMillis)
-}
-
-// follows reports whether a contract takes the place of an earlier one. An add-on takes no place, and keeps its own.
-func follows(later, earlier *license.Contract) bool {
-	return !later.AddOn && !earlier.AddOn && earlier.EndMillis <= later.StartMillis
-}
-
 // inTheWay returns a license of the same tenant, vendor and product whose contract overlaps
 // these terms, or nil. A refused license also counts, since it may still be provisioned.
 func (t *licenseTable) inTheWay(tenant core.TenantID, vendor core.VendorID, product core.ProductID, terms *license.Contract) *License {
 	for _, o := range t.ofProduct(tenant, vendor, product) {
 		if o.Status != core.LicenseRevoked && overlap(terms, &o.Terms) {
-			return o
-		}
-	}
-	return nil
-}
-
-// holder returns another license of l's product that covers part of the time of these terms,
-// or nil. Refused licenses don't count.
-func (t *licenseTable) holder(l *License, terms *license.Contract) *License {
-	for _, o := range t.beside(l) {
-		if o != l && o.Status != core.LicenseRevoked && !o.refused() && overlap(terms, &o.Terms) {
 			return o
 		}
 	}

@@ -49,6 +49,7 @@ func licenseSamples() []licenseSample {
 		{OpVendorAccept.Op, &AcceptVendor{TenantID: "mercedes", VendorID: "vector-de"}},
 		{OpLinkTold.Op, &LinkTold{TenantID: "mercedes", VendorID: "vector-de"}},
 		{OpVendorTold.Op, &VendorTold{VendorID: "vector-de", UpTo: 2}},
+		{OpLicensesChange.Op, &ChangeLicenses{Changes: []Change{{License: *sampleGenerate().License(1), Events: []core.EventKind{core.EventLicenseRefused}}}}},
 	}
 }
 
@@ -120,7 +121,7 @@ func TestLicenseInvariants(t *testing.T) {
 				require.Positive(t, l.Synced, "%+v", l)
 			}
 			if l.Status != core.LicenseRevoked && !l.refused() {
-				require.Nil(t, s.licenses.holder(l, &l.Terms), "%+v", l)
+				require.Nil(t, s.licenses.beside(l).Holder(l, &l.Terms), "%+v", l)
 			}
 		}
 		require.LessOrEqual(t, len(s.licenses.unfinished), len(s.licenses.order))

@@ -75,7 +75,7 @@ func (s *state) reviseAll() {
 			l.Revision = next(l.Revision)
 			s.put(keyLicense(l.ID), l)
 		}
-		if l.lags() {
+		if l.unfinished() {
 			t.unfinished = append(t.unfinished, l)
 		}
 	}

@@ -5831,11 +5831,11 @@ func (z *Contract) MarshalMsg(b []byte) (o []byte, err error) {
 		return
 	}
 	o = msgp.AppendBool(o, z.AddOn)
-	// array header, size 3
-	o = append(o, 0x93)
-	o = msgp.AppendInt64(o, z.Raise.FormerQty)
-	o = msgp.AppendInt64(o, z.Raise.NextQty)
-	o = msgp.AppendInt64(o, z.Raise.FromMillis)
+	o, err = z.Raise.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Raise")
+		return
+	}
 	o = msgp.AppendInt64(o, z.BilledMillis)
 	o = msgp.AppendBool(o, z.CycleFromDay)
 	return
@@ -5990,44 +5990,10 @@ func (z *Contract) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		var zb0005 uint32
-		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		bts, err = z.Raise.UnmarshalMsg(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Raise")
 			return
-		}
-		for zb0005 > 0 {
-			z.Raise.FormerQty, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Raise", "FormerQty")
-				return
-			}
-			if zb0005--; zb0005 == 0 {
-				break
-			}
-			z.Raise.NextQty, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Raise", "NextQty")
-				return
-			}
-			if zb0005--; zb0005 == 0 {
-				break
-			}
-			z.Raise.FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Raise", "FromMillis")
-				return
-			}
-			if zb0005--; zb0005 == 0 {
-				break
-			}
-			for ; zb0005 > 0; zb0005-- {
-				bts, err = msgp.Skip(bts)
-				if err != nil {
-					err = msgp.WrapError(err)
-					return
-				}
-			}
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -6062,7 +6028,7 @@ func (z *Contract) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Contract) Msgsize() (s int) {
-	s = 3 + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Cycle)) + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize() + msgp.BoolSize + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize
+	s = 3 + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Cycle)) + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize() + msgp.BoolSize + z.Raise.Msgsize() + msgp.Int64Size + msgp.BoolSize
 	return
 }
 
@@ -15901,8 +15867,8 @@ func (z *LedgerMonth) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *License) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 23
-	o = append(o, 0xdc, 0x0, 0x17)
+	// array header, size 24
+	o = append(o, 0xdc, 0x0, 0x18)
 	o = msgp.AppendString(o, string(z.ID))
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -15933,11 +15899,12 @@ func (z *License) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.AddOn)
 	o = msgp.AppendInt64(o, z.EndedMillis)
 	o = msgp.AppendUint32(o, z.Follows)
-	// array header, size 3
-	o = append(o, 0x93)
-	o = msgp.AppendInt64(o, z.Raise.FormerQty)
-	o = msgp.AppendInt64(o, z.Raise.NextQty)
-	o = msgp.AppendInt64(o, z.Raise.FromMillis)
+	o, err = z.Raise.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Raise")
+		return
+	}
+	o = msgp.AppendUint32(o, uint32(z.Inherited))
 	return
 }
 
@@ -16166,44 +16133,22 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		var zb0008 uint32
-		zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		bts, err = z.Raise.UnmarshalMsg(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Raise")
 			return
 		}
-		for zb0008 > 0 {
-			z.Raise.FormerQty, bts, err = msgp.ReadInt64Bytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0008 uint32
+			zb0008, bts, err = msgp.ReadUint32Bytes(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Raise", "FormerQty")
+				err = msgp.WrapError(err, "Inherited")
 				return
 			}
-			if zb0008--; zb0008 == 0 {
-				break
-			}
-			z.Raise.NextQty, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Raise", "NextQty")
-				return
-			}
-			if zb0008--; zb0008 == 0 {
-				break
-			}
-			z.Raise.FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Raise", "FromMillis")
-				return
-			}
-			if zb0008--; zb0008 == 0 {
-				break
-			}
-			for ; zb0008 > 0; zb0008-- {
-				bts, err = msgp.Skip(bts)
-				if err != nil {
-					err = msgp.WrapError(err)
-					return
-				}
-			}
+			z.Inherited = AmendFields(zb0008)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -16222,7 +16167,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *License) Msgsize() (s int) {
-	s = 3 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Uint64Size + msgp.BoolSize + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize() + msgp.BoolSize + msgp.Int64Size + msgp.Uint32Size + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 3 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Uint64Size + msgp.BoolSize + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize() + msgp.BoolSize + msgp.Int64Size + msgp.Uint32Size + z.Raise.Msgsize() + msgp.Uint32Size
 	return
 }
 
@@ -25984,8 +25929,8 @@ func (z *ProvidedUsers) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Provision) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 8
+	o = append(o, 0x98)
 	o, err = z.License.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "License")
@@ -25999,6 +25944,8 @@ func (z *Provision) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendString(o, z.Notice.Message)
 	o = msgp.AppendString(o, z.TenantDomain)
 	o = msgp.AppendBool(o, z.Waits)
+	o = msgp.AppendBool(o, z.Quoted)
+	o = msgp.AppendString(o, z.Quote)
 	return
 }
 
@@ -26074,6 +26021,22 @@ func (z *Provision) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Quoted, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Quoted")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Quote, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Quote")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -26088,7 +26051,7 @@ func (z *Provision) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Provision) Msgsize() (s int) {
-	s = 1 + z.License.Msgsize() + msgp.StringPrefixSize + len(z.VendorName) + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + 1 + msgp.StringPrefixSize + len(z.Notice.Email) + msgp.StringPrefixSize + len(z.Notice.Message) + msgp.StringPrefixSize + len(z.TenantDomain) + msgp.BoolSize
+	s = 1 + z.License.Msgsize() + msgp.StringPrefixSize + len(z.VendorName) + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + 1 + msgp.StringPrefixSize + len(z.Notice.Email) + msgp.StringPrefixSize + len(z.Notice.Message) + msgp.StringPrefixSize + len(z.TenantDomain) + msgp.BoolSize + msgp.BoolSize + msgp.StringPrefixSize + len(z.Quote)
 	return
 }
 
@@ -27650,13 +27613,14 @@ func (z *PutUser) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z Raise) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *Raise) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 4
+	o = append(o, 0x94)
 	o = msgp.AppendInt64(o, z.FormerQty)
 	o = msgp.AppendInt64(o, z.NextQty)
 	o = msgp.AppendInt64(o, z.FromMillis)
+	o = msgp.AppendInt64(o, z.NextTotal)
 	return
 }
 
@@ -27693,6 +27657,14 @@ func (z *Raise) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.NextTotal, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "NextTotal")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -27706,8 +27678,8 @@ func (z *Raise) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z Raise) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+func (z *Raise) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -34808,6 +34780,81 @@ func (z *Tax) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z Tax) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(z.Category) + msgp.Int64Size + msgp.StringPrefixSize + len(z.Note)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *TellOffer) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 4
+	o = append(o, 0x94)
+	o = msgp.AppendString(o, string(z.LicenseID))
+	o = msgp.AppendString(o, z.ProductName)
+	o = msgp.AppendString(o, z.VendorName)
+	o = msgp.AppendString(o, z.Quote)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *TellOffer) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = core.LicenseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ProductName, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ProductName")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.VendorName, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "VendorName")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Quote, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Quote")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *TellOffer) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.VendorName) + msgp.StringPrefixSize + len(z.Quote)
 	return
 }
 

@@ -175,6 +175,8 @@ type License struct {
 	// Follows is the machine's number for the license whose place this one has taken as its heir; 0: none.
 	Follows uint32 `since:"3"`
 	Raise   Raise  `since:"3"`
+	// Inherited are the terms that an add-on has from the license beside it.
+	Inherited AmendFields `since:"4"`
 }
 
 // PutLicenses provisions licenses, all or none. Idempotent by license id: existing licenses

@@ -11,6 +11,7 @@ var (
 	OpLinkVendor = Command[LinkVendor, Ack]{Op: 61}
 	OpPutNotice  = Command[PutNotice, Ack]{Op: 62}
 	OpDropNotice = Command[DropNotice, Ack]{Op: 63}
+	OpTellOffer  = Command[TellOffer, Ack]{Op: 67, Since: 4}
 )
 
 // The queries about provisioning; numbers 60–69 are reserved for them.
@@ -38,6 +39,19 @@ type Provision struct {
 	TenantDomain string `since:"2"`
 	// Waits means that the license stays sold if it does not fit the plan, so the tenant is told.
 	Waits bool `since:"3"`
+	// Quoted means that a change is mailed only if it comes with a Quote, which is a core.Quote as JSON.
+	Quoted bool   `since:"4"`
+	Quote  string `since:"4"`
+}
+
+// TellOffer mails an offer, which the group doesn't keep, to those who pay.
+//
+//msgp:vartuple TellOffer
+type TellOffer struct {
+	LicenseID   core.LicenseID
+	ProductName string
+	VendorName  string
+	Quote       string // a core.Quote as JSON
 }
 
 // Notice is a mail to a license's contact. If Email is empty, there is no notice.

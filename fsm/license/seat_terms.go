@@ -91,6 +91,16 @@ func (s SeatTerms) amended(fields AmendFields, to *SeatTerms) SeatTerms {
 	return s
 }
 
+// Defaults returns the terms that have their default.
+func (s SeatTerms) Defaults() (fields AmendFields) {
+	for field := AmendFields(1); field != 0; field <<= 1 {
+		if field&AmendSeatTerms != 0 && s.amended(field, &SeatTerms{}) == s {
+			fields |= field
+		}
+	}
+	return fields
+}
+
 // Check returns the Reason why the terms are not valid in a format, or "".
 func (s *SeatTerms) Check(f fsm.Format) string {
 	names := int32(core.MaxLicensedNames)

@@ -53,15 +53,17 @@ func (f *FormerFees) At(clock int64, t Terms) Terms {
 	return t
 }
 
-// Raise is what a raise changes besides the fees. Like them it waits for the end of the FormerFees, or for the
+// Raise is what a change that waits has besides the fees. It waits for the end of the FormerFees, or for the
 // tenant to accept it.
 //
 //msgp:vartuple Raise
 type Raise struct {
-	// FormerQty committed seats count until then, and the fewer of NextQty afterwards; both 0: none are taken away.
+	// FormerQty committed seats count until then, and NextQty afterwards; both 0: they stay.
 	FormerQty, NextQty int64
 	// FromMillis is a past day from which the new commit fee counts if the tenant accepts that; 0: none.
 	FromMillis int64
+	// NextTotal are the seats in all afterwards, for which the tenant's plan keeps room; 0: those of today.
+	NextTotal int64 `since:"4"`
 }
 
 // Contract is what a vendor and its customer agreed on: the terms, and how they are billed.
@@ -116,6 +118,10 @@ const (
 	AmendWeights
 	AmendAttributes
 )
+
+// AmendSeatTerms are the fields of SeatTerms.
+const AmendSeatTerms = AmendShare | AmendLinger | AmendBorrow | AmendNamedUsers | AmendNamedChange | AmendMetering | AmendExpiryGrace |
+	AmendRevocationGrace | AmendWeights | AmendAttributes
 
 // Amended returns c with these fields taken from to.
 func (c Contract) Amended(fields AmendFields, to *Contract) Contract {

@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"encoding/json"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -65,7 +66,7 @@ func (m *Machine) statusEvent(t *tenant, before core.LicenseStatus, l *license.L
 // announceProvisioned announces the licenses created by one command: with one event per
 // license to the endpoints, and a single mail to owners and administrators. vendor may be
 // empty. So may the notice to the first license's contact, which is part of that mail if the contact gets it.
-func (m *Machine) announceProvisioned(t *tenant, licenses []*license.License, vendor string, notice license.Notice) error {
+func (m *Machine) announceProvisioned(t *tenant, licenses []*license.License, vendor string, notice license.Notice, quote string) error {
 	for _, l := range licenses {
 		m.licenseEvent(t, core.EventLicenseProvisioned, l, m.firstPrice(l))
 	}
@@ -78,6 +79,9 @@ func (m *Machine) announceProvisioned(t *tenant, licenses []*license.License, ve
 					letter.Licenses[i].Currency = p.Currency
 					letter.Licenses[i].CommitFee, letter.Licenses[i].UseFee = txn.Amount(p.CommitFeeMinor, p.Currency), txn.Amount(p.OverageFeeMinor, p.Currency)
 				}
+			}
+			if json.Valid([]byte(quote)) {
+				letter.Licenses[0].Quote = json.RawMessage(quote)
 			}
 		}
 		letter.UserID, letter.Email, letter.Name, letter.Message = u.ID, u.Email, u.Name, ""

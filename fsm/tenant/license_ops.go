@@ -60,7 +60,7 @@ func (m *Machine) applyLicenses(t *tenant, p *license.PutLicenses) (*license.Ack
 	t.order(provisioned)
 	if len(fresh) > 0 {
 		m.state.touchTenant(t)
-		if err := m.announceProvisioned(t, fresh, "", license.Notice{}); err != nil {
+		if err := m.announceProvisioned(t, fresh, "", license.Notice{}, ""); err != nil {
 			return nil, err
 		}
 	}
@@ -204,9 +204,14 @@ func (l *supply) statusAt(clock int64) core.LicenseStatus {
 	return l.Status
 }
 
-// attributes returns those of a license. An add-on without any has those of the license that it adds to.
+// defers reports whether an add-on has inherited a term, and so leaves it to whichever license it adds to now.
+func (l *supply) defers(term license.AmendFields) bool {
+	return l.Inherited&term != 0 && l.pool.lead.serving && !l.pool.lead.AddOn
+}
+
+// attributes returns those of a license. An add-on without any of its own has those of the license that it adds to.
 func (l *supply) attributes() string {
-	if l.AddOn && l.Seats.Attributes == "" && !l.pool.lead.AddOn {
+	if l.AddOn && l.Seats.Attributes == "" && !l.pool.lead.AddOn || l.defers(license.AmendAttributes) {
 		return l.pool.lead.Seats.Attributes
 	}
 	return l.Seats.Attributes

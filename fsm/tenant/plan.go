@@ -49,9 +49,10 @@ func (c *planCount) add(l *license.License, clock int64) {
 		c.vendors = make(map[core.VendorID]bool)
 	}
 	c.vendors[l.VendorID] = true
-	c.changes = append(c.changes, seatChange{max(clock, l.StartMillis), l.Total})
+	seats := max(l.Total, l.Raise.NextTotal)
+	c.changes = append(c.changes, seatChange{max(clock, l.StartMillis), seats})
 	if end != 0 {
-		c.changes = append(c.changes, seatChange{end, -l.Total})
+		c.changes = append(c.changes, seatChange{end, -seats})
 	}
 }
 

@@ -1,12 +1,11 @@
 package tenant
 
 import (
-	"cmp"
+	"encoding/json"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
@@ -43,40 +42,18 @@ func (m *Machine) priceChange(before, now *license.License) *license.PriceChange
 	}
 }
 
-// mailRaise tells those who pay of a raise.
-func (m *Machine) mailRaise(t *tenant, l *license.License, vendor string, p *license.PriceChange) {
-	var corrected string
-	if l.Raise.FromMillis != 0 {
-		corrected = calendar.FormatDay(l.Raise.FromMillis)
+// mailChange sends a letter to those who pay, if it has a quote.
+func mailChange(m *Machine, t *tenant, letter mails.Quoted) {
+	if !json.Valid(letter.Quote) {
+		return
 	}
 	for _, u := range t.users.Recipients((*license.User).Pays) {
-		m.on(t).Mail(mails.KindPriceRaise, &mails.PriceRaise{
-			TenantID: t.name, TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name,
-			VendorID: l.VendorID, VendorName: vendor, LicenseID: l.ID, Product: l.ProductName, Currency: p.Currency,
-			CommitFee: txn.Amount(p.CommitFeeMinor, p.Currency), CommitFeeBefore: txn.Amount(p.Former.CommitFeeMinor, p.Currency),
-			UseFee: txn.Amount(p.OverageFeeMinor, p.Currency), UseFeeBefore: txn.Amount(p.Former.OverageFeeMinor, p.Currency),
-			From: calendar.FormatDay(p.Former.UntilMillis), CommitQty: l.Raise.NextQty, CommitQtyBefore: l.Raise.FormerQty, CorrectFrom: corrected,
-		}, 0)
+		letter.TenantURL, letter.UserID, letter.Email, letter.Name = t.url, u.ID, u.Email, u.Name
+		m.on(t).Mail(mails.KindChange, &letter, 0)
 	}
 }
 
-// mailMovedEnd tells those who pay that the vendor has moved a contract's end, or turned its renewal on.
-func (m *Machine) mailMovedEnd(t *tenant, before, l *license.License, vendor string) {
-	const skewMillis = 60_000 // between the directory's clock and this one
-	renewed := before.AutoRenew && before.EndMillis <= m.state.clock+skewMillis
-	if m.store.Format() < 3 || (l.EndMillis == before.EndMillis || renewed) && (before.AutoRenew || !l.AutoRenew) {
-		return
-	}
-	lastDay := func(end int64) string {
-		if end == 0 {
-			return ""
-		}
-		return calendar.FormatDay(end - 1)
-	}
-	for _, u := range t.users.Recipients((*license.User).Pays) {
-		m.on(t).Mail(mails.KindEndMoved, &mails.EndMoved{
-			TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, VendorName: cmp.Or(vendor, string(l.VendorID)), LicenseID: l.ID,
-			Product: l.ProductName, LastDay: lastDay(l.EndMillis), LastDayBefore: lastDay(before.EndMillis), Renews: l.AutoRenew,
-		}, 0)
-	}
+func tellOffer(m *Machine, t *tenant, p *license.TellOffer) (*license.Ack, error) {
+	mailChange(m, t, mails.Quoted{VendorName: p.VendorName, LicenseID: p.LicenseID, Product: p.ProductName, Offer: true, Quote: json.RawMessage(p.Quote)})
+	return m.acked(core.OK, ""), nil
 }

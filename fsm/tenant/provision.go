@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"encoding/json"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
@@ -12,6 +13,7 @@ import (
 
 func init() {
 	handle(license.OpProvision, (*Machine).applyProvision)
+	handle(license.OpTellOffer, tellOffer)
 	handle(license.OpLinkVendor, (*Machine).applyLinkVendor)
 }
 
@@ -40,7 +42,8 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 		notice := m.noticeFor(t, p, license.Notice{})
 		told := notice.Email != "" && l.Status != core.LicenseRevoked
 		known.Notified = known.Notified || told
-		m.revise(t, known, l, p.VendorName)
+		m.revise(t, known, l, p.VendorName, p.Quoted)
+		mailChange(m, t, mails.Quoted{VendorName: p.VendorName, LicenseID: l.ID, Product: known.ProductName, Quote: json.RawMessage(p.Quote)})
 		if told {
 			if err := m.mailNotice(t, &known.License, p.VendorName, notice); err != nil {
 				return nil, err
@@ -53,7 +56,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 	t.order([]*supply{m.provision(t, l)})
 	m.state.touchTenant(t)
 	if l.Status != core.LicenseRevoked {
-		if err := m.announceProvisioned(t, []*license.License{l}, p.VendorName, notice); err != nil {
+		if err := m.announceProvisioned(t, []*license.License{l}, p.VendorName, notice, p.Quote); err != nil {
 			return nil, err
 		}
 		if l.Former.UntilMillis > m.state.clock && m.store.Format() >= 3 { // it replaces a cheaper one
@@ -104,7 +107,7 @@ func (t *tenant) foreign(l *license.License) core.LicenseID {
 }
 
 // revise replaces the changeable fields of a license, effective from now on.
-func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor string) {
+func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor string, quoted bool) {
 	m.catchUp(l)
 	m.state.accrue(m.store, l)
 	p, before, was := l.pool, l.License, l.pool.outline()
@@ -138,8 +141,8 @@ func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor str
 	}
 	price := m.priceChange(&before, &l.License)
 	m.licenseEvent(t, core.EventLicenseAmended, &l.License, price)
-	m.answerRequest(l, vendor)
-	if l.Status == core.LicenseRevoked {
+	m.answerRequest(l, &before, vendor)
+	if l.Status == core.LicenseRevoked || quoted {
 		return
 	}
 	raised := l.CommitFeeMinor > before.CommitFeeMinor || l.OverageFeeMinor > before.OverageFeeMinor

@@ -137,18 +137,24 @@ func (m *Machine) applyDeclineRequest(t *tenant, p *license.DeclineRequest) (*li
 
 // answerRequest ends a license's open request if a revision has changed the committed seats, whether or
 // not the vendor had the request in mind. So a request can't outlive the number that it was about.
-func (m *Machine) answerRequest(l *supply, vendor string) {
-	r := m.state.shownRequest(l)
-	if r.Status != license.RequestOpen || l.CommitQty == r.BeforeQty {
+func (m *Machine) answerRequest(l *supply, before *license.License, vendor string) {
+	r, seats := m.state.shownRequest(l), l.CommitQty
+	if next := l.Raise; next.NextTotal != 0 && next.FormerQty != next.NextQty && next.NextQty != before.Raise.NextQty { // they wait
+		seats = next.NextQty
+	}
+	if r.Status != license.RequestOpen || seats == r.BeforeQty {
 		return
 	}
-	r.Status, r.GrantedQty, r.AnsweredMillis = license.RequestGranted, l.CommitQty, m.state.clock
-	if (l.CommitQty > r.BeforeQty) != (r.CommitQty > r.BeforeQty) {
+	r.Status, r.GrantedQty, r.AnsweredMillis = license.RequestGranted, seats, m.state.clock
+	if (seats > r.BeforeQty) != (r.CommitQty > r.BeforeQty) {
 		r.Status = license.RequestClosed
 	}
 	letter := mails.SeatRequest{Party: cmp.Or(vendor, string(l.VendorID)), Currency: l.Currency, CommitFee: txn.Amount(l.CommitFeeMinor, l.Currency)}
 	if l.Former.UntilMillis > m.state.clock && l.Former.CommitFeeMinor < l.CommitFeeMinor {
 		letter.From = calendar.FormatDay(l.Former.UntilMillis)
+	}
+	if seats != l.CommitQty {
+		letter.SeatsFrom = calendar.FormatDay(l.Former.UntilMillis)
 	}
 	m.mailRequest(l.tenant, mails.KindSeatAnswer, &r, letter)
 	m.storeRequest(l, r)

@@ -65,7 +65,7 @@ func (w *weight) accepts(version string) (core.Code, string) {
 func (p *pool) weightOf(product core.ProductID, version string) (best *weight, code core.Code, detail string) {
 	code = core.LicenseNotActive
 	for _, l := range p.force {
-		if w := l.weightOf(product); w != nil && (code != core.OK || w.Units < best.Units) {
+		if w := l.weightOf(product); w != nil && (code != core.OK || w.Units < best.Units) && !l.defers(license.AmendWeights) {
 			if its, why := w.accepts(version); code != core.OK || its == core.OK {
 				best, code, detail = w, its, why
 			}

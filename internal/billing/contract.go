@@ -64,6 +64,8 @@ type ContractLine struct {
 	// cover the days after it, except up to OwedUntil. Zero: not revoked.
 	RevokedOn, OwedUntil Day
 	Annulled             bool // it covers no day
+	// Outbids means that from the day on which it was made, it bills the days of a revoked license that has a lower fee.
+	Outbids bool
 	// Renews means that it goes on after End. Those days count as costs, but are invoiced only once it has.
 	Renews    bool
 	RenewedOn Day // the first day of its latest renewal; zero: there was none
@@ -177,7 +179,7 @@ func (c *ContractLine) after(d Day) *ContractLine {
 
 // MarkPaid sets Paid in the contracts of a vendor or a tenant, which are in the order in which
 // they were made. A license that replaces a revoked one may begin on the day of the revocation, or
-// before. What the revoked one bills is not billed again. An add-on replaces only add-ons that were
+// before. Such a day is billed once: by the revoked one, unless the other Outbids it. An add-on replaces only add-ons that were
 // revoked before it was made; otherwise licenses that run side by side each bill their own days.
 func MarkPaid(contracts []*ContractLine) {
 	type product struct {
@@ -191,7 +193,7 @@ func MarkPaid(contracts []*ContractLine) {
 		of, days := product{c.Tenant, c.Vendor, c.Product, c.AddOn}, c.covered()
 		for _, old := range revoked[of] {
 			if paid := old.covered(); paid.intersect(days).Count() > 0 && (!c.AddOn || old.RevokedMillis <= c.MadeMillis) {
-				c.Paid = append(c.Paid, paid)
+				c.share(old)
 			}
 		}
 		free := !slices.ContainsFunc(c.Prices, func(p Price) bool { return p.CommitFeeMonthly != 0 && p.From <= days.End })
@@ -199,6 +201,30 @@ func MarkPaid(contracts []*ContractLine) {
 			revoked[of] = append(revoked[of], c)
 		}
 	}
+}
+
+// share divides the days that c has in common with a revoked license between the two.
+func (c *ContractLine) share(old *ContractLine) {
+	var won []Range
+	for _, days := range c.unpaid(c.covered().intersect(old.covered()).intersect(Range{DayAt(c.MadeMillis), lastDay}), nil) {
+		for i, p := range c.Prices {
+			for j, o := range old.Prices {
+				if both := days.intersect(c.priceDays(i)).intersect(old.priceDays(j)); c.Outbids && p.CommitFeeMonthly > o.CommitFeeMonthly && both.Count() > 0 {
+					won = append(won, both)
+				}
+			}
+		}
+	}
+	lost := ContractLine{Paid: won}
+	c.Paid, old.Paid = append(c.Paid, lost.unpaid(old.covered(), nil)...), append(old.Paid, won...)
+}
+
+// priceDays returns the days for which one of the prices is in force.
+func (c *ContractLine) priceDays(i int) Range {
+	if i+1 == len(c.Prices) {
+		return Range{c.Prices[i].From, lastDay}
+	}
+	return Range{c.Prices[i].From, c.Prices[i+1].From - 1}
 }
 
 // unpaid returns the days of a range that are not in c.Paid, in order. It may use the room given.

@@ -223,6 +223,9 @@ const (
 
 // The queue, borrowing and seat rules.
 const (
+	WhyProductChanged   Why = "product_changed"
+	WhyNotRefusable     Why = "not_refusable"
+	WhyTakesPaidDays    Why = "takes_paid_days"
 	WhyMeteringFixed    Why = "metering_fixed"
 	WhyWeightsFixed     Why = "weights_fixed" // the product
 	WhyHeavier          Why = "heavier"       // the product, and the license that has it lighter

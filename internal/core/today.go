@@ -29,7 +29,8 @@ const (
 	TodayBudgetNear    TodayKind = "budget_near"    // the month's Budget is Percent spent
 	TodaySeatsWanted   TodayKind = "seats_wanted"   // Count users ask for seats that others hold
 	TodayVendorWaits   TodayKind = "vendor_waits"   // a vendor waits to be accepted
-	TodayPriceRaised   TodayKind = "price_raised"   // the prices of Count licenses rise on Date
+	TodayPriceRaised   TodayKind = "price_raised"   // Count licenses get dearer or smaller on Date
+	TodayRefusable     TodayKind = "refusable"      // Count licenses have an item with a price, the first of which can be refused up to Date
 	TodaySeatsGranted  TodayKind = "seats_granted"  // the vendor has answered a request for Wanted committed seats with Seats
 	TodaySeatsDeclined TodayKind = "seats_declined" // the vendor has declined a request for Wanted committed seats
 	TodayDetailsWanted TodayKind = "details_wanted" // a seller holds invoices for want of addresses, and the tenant has entered none
@@ -53,6 +54,7 @@ const (
 	TodaySeatsRequested TodayKind = "seats_requested" // a customer asks for Wanted committed seats in place of Seats
 	TodayNotSignedUp    TodayKind = "not_signed_up"   // Count licenses wait for their customer to sign up
 	TodayNotAccepted    TodayKind = "not_accepted"    // Count licenses wait for their customer to accept the vendor
+	TodayRefused        TodayKind = "refused"         // the customer has refused something of Count licenses, of the first one an item of the kind What
 	TodayDraftsOpen     TodayKind = "drafts_open"     // the invoices of the month that begins on Date wait as drafts
 	TodayInvoicesFailed TodayKind = "invoices_failed" // Count invoices could not be delivered
 
@@ -73,6 +75,8 @@ const (
 	TodayContractRenews TodayKind = "contract_renews"
 	// TodayLicenseUnusable: Count licenses with so many Seats are sold, and give none, for a Cause.
 	TodayLicenseUnusable TodayKind = "license_unusable"
+	// TodayOfferWaits: Count licenses are offers, which begin on Date unless the customer accepts or refuses them.
+	TodayOfferWaits TodayKind = "offer_waits"
 	// TodayRestored: the cluster was restored at Since, and has lost what came after AsOf.
 	TodayRestored TodayKind = "restored"
 )
@@ -117,6 +121,7 @@ const (
 	ExpiresDays      = 30 // before something expires
 	ExpiredDays      = 7  // and after
 	AnswerDays       = 7  // after a vendor has answered a request
+	RefusedDays      = 14 // after a customer has refused an item
 	RestoredDays     = 14 // after a restore
 	NearlyUsed       = 80 // percent of a cap or budget
 	MaxTodayOfAKind  = 20 // items; more are only counted

@@ -31,6 +31,7 @@ const (
 	EventInvoiceVoided      EventKind = "invoice.voided"
 	EventLicenseExpired     EventKind = "license.expired" // vendor accounts only, like the rest
 	EventLicenseRenewed     EventKind = "license.renewed"
+	EventLicenseRefused     EventKind = "license.refused" // the tenant has refused an item or a renewal
 	EventCustomerLinked     EventKind = "customer.linked"
 	EventCustomerBlocked    EventKind = "customer.blocked" // the tenant has blocked the vendor
 )
@@ -39,7 +40,7 @@ const (
 var EventKinds = []EventKind{
 	EventLicenseProvisioned, EventLicenseAmended, EventLicenseSuspended, EventLicenseResumed, EventLicenseRevoked,
 	EventUserCreated, EventUserRemoved, EventOverageWarning, EventInvoiceIssued, EventInvoiceVoided,
-	EventLicenseExpired, EventLicenseRenewed, EventCustomerLinked, EventCustomerBlocked,
+	EventLicenseExpired, EventLicenseRenewed, EventLicenseRefused, EventCustomerLinked, EventCustomerBlocked,
 	EventAlertRaised, EventAlertAcknowledged, EventAlertResolved, EventAuditHead, EventTest,
 }
 

@@ -74,10 +74,12 @@ type AnyLicense struct {
 	EndDate          *string                  `json:"end_date,omitzero"`
 	Entitlement      VendorLicenseEntitlement `json:"entitlement,omitzero"`
 	Held             int64                    `json:"held,omitzero"`
+	InForce          TermsInForce             `json:"in_force,omitzero"`
 	InUse            int64                    `json:"in_use,omitzero"`
 	LicenseID        ID                       `json:"license_id"`
 	MaxOverage       int64                    `json:"max_overage,omitzero"`
 	Metering         Metering                 `json:"metering,omitzero"`
+	OfferUntil       string                   `json:"offer_until,omitzero"`
 	OverageInUse     int64                    `json:"overage_in_use,omitzero"`
 	OwedUntil        string                   `json:"owed_until,omitzero"`
 	PackageURL       string                   `json:"package_url,omitzero"`
@@ -87,6 +89,8 @@ type AnyLicense struct {
 	ProductID        ID                       `json:"product_id,omitzero"`
 	ProductName      string                   `json:"product_name,omitzero"`
 	ProvisionedAt    *string                  `json:"provisioned_at,omitzero"`
+	Quote            ChangeQuote              `json:"quote,omitzero"`
+	Refusals         []RefusedItem            `json:"refusals,omitzero"`
 	Reserved         int64                    `json:"reserved,omitzero"`
 	RevokedAt        *string                  `json:"revoked_at,omitzero"`
 	SeatTerms        SeatTerms                `json:"seat_terms,omitzero"`
@@ -200,6 +204,20 @@ type BudgetSet struct {
 type Budgets struct {
 	Items  []Budget `json:"items"`
 	Period string   `json:"period"`
+}
+
+// ChangeQuote defines model for ChangeQuote.
+type ChangeQuote struct {
+	CommitFeeMonthly Amount       `json:"commit_fee_monthly"`
+	Currency         string       `json:"currency"`
+	From             string       `json:"from"`
+	RefusableUntil   string       `json:"refusable_until,omitzero"`
+	Terms            []QuotedTerm `json:"terms"`
+	ThisMonth        *json.Number `json:"this_month"`
+	ThisMonthBefore  *json.Number `json:"this_month_before"`
+	Total            *json.Number `json:"total"`
+	TotalBefore      *json.Number `json:"total_before"`
+	Waits            bool         `json:"waits"`
 }
 
 // ChangingKind defines model for ChangingKind.
@@ -360,6 +378,7 @@ type GeneratedLicense struct {
 	LicenseID        ID            `json:"license_id"`
 	PackageURL       string        `json:"package_url"`
 	ProvisionedAt    *string       `json:"provisioned_at"`
+	Quote            ChangeQuote   `json:"quote,omitzero"`
 	Reason           WaitReason    `json:"reason,omitzero"`
 	Status           LicenseStatus `json:"status"`
 }
@@ -457,6 +476,9 @@ type Invitation struct {
 	Name  PersonName `json:"name"`
 	Role  Role       `json:"role"`
 }
+
+// ItemKind defines model for ItemKind.
+type ItemKind = string
 
 // Join defines model for Join.
 type Join struct {
@@ -1326,6 +1348,14 @@ type Provisioning struct {
 	TenantURL        string        `json:"tenant_url"`
 }
 
+// QuotedTerm defines model for QuotedTerm.
+type QuotedTerm struct {
+	Before string `json:"before,omitzero"`
+	Term   string `json:"term"`
+	Value  string `json:"value"`
+	Waits  bool   `json:"waits,omitzero"`
+}
+
 // ReadConsistency defines model for ReadConsistency.
 type ReadConsistency = string
 
@@ -1343,6 +1373,12 @@ type Rebuild struct {
 // RebuildState defines model for RebuildState.
 type RebuildState struct {
 	WaitsFor string `json:"waits_for,omitzero"`
+}
+
+// RefusedItem defines model for RefusedItem.
+type RefusedItem struct {
+	Kind      ItemKind `json:"kind"`
+	RefusedAt string   `json:"refused_at"`
 }
 
 // RegionRename defines model for RegionRename.
@@ -1776,6 +1812,13 @@ type TenantTraffic struct {
 	TenantID         string           `json:"tenant_id,omitzero"`
 }
 
+// TermsInForce defines model for TermsInForce.
+type TermsInForce struct {
+	Entitlement VendorLicenseEntitlement `json:"entitlement"`
+	Product     VendorLicenseProduct     `json:"product"`
+	Until       string                   `json:"until"`
+}
+
 // Token defines model for Token.
 type Token = string
 
@@ -1906,12 +1949,16 @@ type VendorLicense struct {
 	CRMOpportunityID OpportunityID            `json:"crm_opportunity_id"`
 	Customer         VendorLicenseCustomer    `json:"customer"`
 	Entitlement      VendorLicenseEntitlement `json:"entitlement"`
+	InForce          TermsInForce             `json:"in_force,omitzero"`
 	LicenseID        ID                       `json:"license_id"`
+	OfferUntil       string                   `json:"offer_until,omitzero"`
 	OwedUntil        string                   `json:"owed_until,omitzero"`
 	PackageURL       string                   `json:"package_url"`
 	Pool             VendorLicensePool        `json:"pool,omitzero"`
 	Product          VendorLicenseProduct     `json:"product"`
 	ProvisionedAt    *string                  `json:"provisioned_at"`
+	Quote            ChangeQuote              `json:"quote,omitzero"`
+	Refusals         []RefusedItem            `json:"refusals,omitzero"`
 	RevokedAt        *string                  `json:"revoked_at"`
 	Status           LicenseStatus            `json:"status"`
 	SuspendedAt      *string                  `json:"suspended_at"`

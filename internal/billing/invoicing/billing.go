@@ -47,7 +47,10 @@ func contractOf(l *directory.License, vendorName string) billing.ContractLine {
 		OwedUntil: dayBefore(l.Deal.OwedMillis), BilledUntil: dayBefore(t.BilledMillis),
 		Renews: t.AutoRenew && l.Status != core.LicenseRevoked && l.Status != core.LicenseExpired,
 	}
-	c.End = cmp.Or(dayBefore(t.EndMillis), c.End)
+	c.End, c.Outbids = cmp.Or(dayBefore(t.EndMillis), c.End), l.Deal.OwnPrice
+	if l.Deal.CutMillis != 0 && !c.Annulled {
+		c.End = min(c.End, dayBefore(l.Deal.CutMillis))
+	}
 	if unaccepted := (billing.Range{Start: max(c.Start, c.BilledUntil+1), End: billing.DayAt(l.Deal.AcceptedMillis) - 1}); unaccepted.Count() > 0 {
 		c.Paid = []billing.Range{unaccepted}
 	}

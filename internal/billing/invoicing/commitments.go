@@ -22,25 +22,33 @@ type Commitment struct {
 // ReadCommitments returns a tenant's commitments to a vendor, or to all, in the order in which they were made.
 func ReadCommitments(ctx context.Context, s *shard.Shard, tenant core.TenantID, vendor core.VendorID, opt shard.ReadOptions) ([]Commitment, shard.Freshness, error) {
 	r, now := newReader(s, opt), s.Now().UnixMilli()
-	var contracts []*billing.ContractLine
+	var licenses []directory.License
 	list := directory.ListLicenses{TenantID: tenant, VendorID: vendor, Limit: core.MaxListLimit}
 	for more := true; more; {
 		page, err := shard.FromDirectory(ctx, r.Reader, directory.QueryLicenses, &list)
 		if err != nil {
 			return nil, shard.Freshness{}, err
 		}
-		for i := range page.Items {
-			l := &page.Items[i]
-			if hasDeals(s) {
-				l.Leave(now, now)
-			}
-			if c := contractOf(l, ""); l.Revision > 0 {
-				contracts = append(contracts, &c)
-			}
-		}
+		licenses = append(licenses, page.Items...)
 		list.Cursor, more = page.Next, page.Next != ""
 	}
-	slices.SortStableFunc(contracts, func(a, b *billing.ContractLine) int { return cmp.Compare(a.MadeMillis, b.MadeMillis) })
+	licenses, err := withoutUnneeded(ctx, r.Reader, licenses, now)
+	if err != nil {
+		return nil, shard.Freshness{}, err
+	}
+	var contracts []*billing.ContractLine
+	for i := range licenses {
+		l := &licenses[i]
+		if hasDeals(s) {
+			l.Leave(now, now)
+		}
+		if l.Revision > 0 {
+			contracts = append(contracts, new(contractOf(l, "")))
+		}
+	}
+	slices.SortStableFunc(contracts, func(a, b *billing.ContractLine) int {
+		return cmp.Or(cmp.Compare(a.MadeMillis, b.MadeMillis), cmp.Compare(a.License, b.License))
+	})
 	billing.MarkPaid(contracts)
 	var all []Commitment
 	for _, c := range contracts {

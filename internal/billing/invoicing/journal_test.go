@@ -313,6 +313,8 @@ func TestRemovedTenantKeepsItsTax(t *testing.T) {
 	y := newYear(t)
 	y.enter(t, "mercedes", party("Mercedes", "EE"))
 	y.generate(t, "cad", nil)
+	used, _ := y.c.Checkout(0, y.key, "cad", 1) // or the deletion would refuse the license
+	require.Equal(t, core.OK, used.Code)
 	_, _, err := platform.ChangeTenant(t.Context(), y.s, "mercedes", platform.TenantChange{Status: core.TenantDeleting, Actor: "operator"})
 	require.NoError(t, err)
 	for _, door := range y.c.Shards {

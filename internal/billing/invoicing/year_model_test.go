@@ -25,6 +25,7 @@ type deal struct {
 	first, last billing.Day
 	fees        map[billing.Day]int64 // from a day on, that of a whole month
 	uses        map[billing.Day]int64 // from a day on, the price of an overage use
+	fee, use    int64                 // as last written
 	overage     map[billing.Month]int64
 }
 
@@ -36,13 +37,18 @@ func on(prices map[billing.Day]int64, day billing.Day) int64 {
 	return prices[day]
 }
 
-// change notes a new price: a lower one counts at once, a higher one from the next month on.
-func change(prices map[billing.Day]int64, day billing.Day, price int64) {
-	maps.DeleteFunc(prices, func(from billing.Day, _ int64) bool { return from > day })
-	if price > on(prices, day) {
-		day = day.Month().Last() + 1
+// change notes that a fee or the price of a use is written anew. Both count at once, unless one is higher than it was that
+// morning. Then both count from the next month on.
+func (d *deal) change(day billing.Day, fee, use int64) {
+	from := day
+	d.fee, d.use = fee, use
+	if fee > on(d.fees, day) || use > on(d.uses, day) {
+		from = day.Month().Last() + 1
 	}
-	prices[day] = price
+	for _, prices := range []map[billing.Day]int64{d.fees, d.uses} {
+		maps.DeleteFunc(prices, func(from billing.Day, _ int64) bool { return from > day })
+	}
+	d.fees[from], d.uses[from] = fee, use
 }
 
 // commitFee is what a month costs: days ÷ days of the month of each fee, rounded half up.
@@ -83,7 +89,8 @@ func yearFollowsTheRules(t *testing.T, seed uint64) {
 			first: ofYear(time.January).First() + billing.Day(r.IntN(60)), last: ofYear(time.December).Last() - billing.Day(r.IntN(90)),
 			fees: map[billing.Day]int64{}, uses: map[billing.Day]int64{}, overage: map[billing.Month]int64{},
 		}
-		d.fees[d.first], d.uses[d.first] = 1+r.Int64N(1_000_000), 1+r.Int64N(100_000)
+		d.fee, d.use = 1+r.Int64N(1_000_000), 1+r.Int64N(100_000)
+		d.fees[d.first], d.uses[d.first] = d.fee, d.use
 		d.License = y.generate(t, product, func(g *directory.GenerateLicense) {
 			g.Terms.CommitQty, g.Terms.MaxOverage, g.Terms.CommitFeeMinor, g.Terms.OverageFeeMinor = 0, 20, d.fees[d.first], d.uses[d.first]
 			g.Terms.StartMillis, g.Terms.EndMillis, g.Terms.AutoRenew = d.first.UnixMillis(), (d.last + 1).UnixMillis(), false
@@ -123,11 +130,11 @@ func (y *year) happens(t *testing.T, r *rand.Rand, d *deal, day billing.Day) {
 		d.last = day
 	case 1, 2, 3:
 		fee := 1 + r.Int64N(1_000_000)
-		change(d.fees, day, fee)
+		d.change(day, fee, d.use)
 		y.amend(t, &d.License, license.AmendCommitFee, license.Contract{Terms: license.Terms{CommitFeeMinor: fee}})
 	case 4:
 		fee := 1 + r.Int64N(100_000)
-		change(d.uses, day, fee)
+		d.change(day, d.fee, fee)
 		y.amend(t, &d.License, license.AmendOverageFee, license.Contract{Terms: license.Terms{OverageFeeMinor: fee}})
 	case 5, 6:
 		y.takeBack(t, d, day.Month())

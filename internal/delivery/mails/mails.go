@@ -23,6 +23,7 @@ const (
 	KindVendorLinked     = KindPrefix + "vendor_linked"
 	KindVendorAsks       = KindPrefix + "vendor_asks"
 	KindProvisioned      = KindPrefix + "provisioned"
+	KindChange           = KindPrefix + "change"
 	KindPriceRaise       = KindPrefix + "price_raise"
 	KindPlanFee          = KindPrefix + "plan_fee"
 	KindEndMoved         = KindPrefix + "end_moved"

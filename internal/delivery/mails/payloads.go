@@ -77,14 +77,28 @@ type Provisioned struct {
 
 // ProvisionedLicense is a line of Provisioned. A contact is not told the fees.
 type ProvisionedLicense struct {
-	ID         core.LicenseID `json:"license_id"`
-	Product    string         `json:"product_name"`
-	Seats      int64          `json:"total_licenses"`
-	CommitQty  int64          `json:"commit_qty"`
-	MaxOverage int64          `json:"max_overage"`
-	Currency   core.Currency  `json:"currency,omitempty"`
-	CommitFee  json.Number    `json:"commit_fee_monthly,omitempty"`
-	UseFee     json.Number    `json:"overage_per_use,omitempty"`
+	ID         core.LicenseID  `json:"license_id"`
+	Product    string          `json:"product_name"`
+	Seats      int64           `json:"total_licenses"`
+	CommitQty  int64           `json:"commit_qty"`
+	MaxOverage int64           `json:"max_overage"`
+	Currency   core.Currency   `json:"currency,omitempty"`
+	CommitFee  json.Number     `json:"commit_fee_monthly,omitempty"`
+	UseFee     json.Number     `json:"overage_per_use,omitempty"`
+	Quote      json.RawMessage `json:"quote,omitempty"` // a core.Quote
+}
+
+// Quoted is the JSON payload of mail.change: a vendor has changed a license, or offers one.
+type Quoted struct {
+	TenantURL  string          `json:"tenant_url"`
+	UserID     core.UserID     `json:"user_id"`
+	Email      string          `json:"email"`
+	Name       string          `json:"name"`
+	VendorName string          `json:"vendor_name"`
+	LicenseID  core.LicenseID  `json:"license_id"`
+	Product    string          `json:"product_name"`
+	Offer      bool            `json:"offer,omitempty"`
+	Quote      json.RawMessage `json:"quote"` // a core.Quote
 }
 
 // Restored is the JSON payload of mail.restored.
@@ -209,7 +223,8 @@ type SeatRequest struct {
 	Message    string         `json:"message,omitempty"`
 	Currency   core.Currency  `json:"currency,omitempty"`
 	CommitFee  json.Number    `json:"commit_fee_monthly,omitempty"`
-	From       string         `json:"from,omitempty"` // the day from which a raised fee counts
+	From       string         `json:"from,omitempty"`       // the day from which a raised fee counts
+	SeatsFrom  string         `json:"seats_from,omitempty"` // likewise for seats that wait
 }
 
 // SeatFree is the JSON payload of mail.seat_free.

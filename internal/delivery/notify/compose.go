@@ -29,7 +29,7 @@ func Compose(kind string, payload []byte, vendor core.VendorID, lang core.Langua
 		mails.KindWelcome: new(tenantWelcome), mails.KindInvite: new(userInvitation), mails.KindReset: new(passwordReset),
 		mails.KindAccount: new(accountNotice), mails.KindSignUpInvitation: new(signUpInvitation),
 		mails.KindVendorLinked: new(vendorLinked), mails.KindVendorAsks: new(vendorAsks),
-		mails.KindProvisioned: new(provisioned), mails.KindPriceRaise: new(priceRaise),
+		mails.KindProvisioned: new(provisioned), mails.KindPriceRaise: new(priceRaise), mails.KindChange: new(change),
 		mails.KindPlanFee:  new(planFee),
 		mails.KindEndMoved: new(endMoved),
 		mails.KindOverage:  new(overageWarning), mails.KindBudget: new(budgetWarning), mails.KindAlert: new(Alert),

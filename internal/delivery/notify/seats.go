@@ -18,7 +18,7 @@ func (s seatRequest) Letter(lang core.Language) (Letter, error) {
 	f := fields{
 		"Party": s.Party, "License": id, "Product": s.Product, "Declined": s.Status == "declined", "Granted": s.Status == "granted",
 		"Before": s.BeforeQty, "Wanted": s.CommitQty, "Now": s.GrantedQty, "AskedBy": s.AskedBy, "Message": words(s.Message),
-		"Fee": priced(s.Currency, s.CommitFee), "From": day(s.From),
+		"Fee": priced(s.Currency, s.CommitFee), "From": day(s.From), "SeatsFrom": day(s.SeatsFrom),
 	}
 	if s.Status == "open" {
 		return seatRequestLetter.render(lang, s.TenantURL, "/requests", url.Values{"license": {id}}, f, nil)
@@ -53,7 +53,7 @@ var seatAnswerLetter = parse(text{
 	subject: "{{.Party}} has {{if .Declined}}declined your request for{{else if .Granted}}granted your request for{{else}}changed your{{end}} seats of {{.Product}}",
 	before: []string{
 		"{{.AskedBy}} asked to change the committed seats of {{.Product}} ({{.License}}) from {{.Before}} to {{.Wanted}}.",
-		"{{if .Declined}}The license stays as it is.{{else}}Committed seats from now on: {{.Now}}. Commit fee per month{{with .From}} from {{.}}{{end}}: {{.Fee}}.{{end}}",
+		"{{if .Declined}}The license stays as it is.{{else}}Committed seats from {{or .SeatsFrom \"now on\"}}: {{.Now}}. Commit fee per month{{with .From}} from {{.}}{{end}}: {{.Fee}}.{{end}}",
 		"{{with .Message.String}}{{$.Party}} writes: {{.}}{{end}}",
 	},
 	link: "Show the license",
@@ -61,7 +61,7 @@ var seatAnswerLetter = parse(text{
 	subject: "{{.Party}} hat {{if .Declined}}Ihre Anfrage zu {{.Product}} abgelehnt{{else if .Granted}}Ihrer Anfrage zu {{.Product}} zugestimmt{{else}}Ihre Plätze für {{.Product}} geändert{{end}}",
 	before: []string{
 		"{{.AskedBy}} hatte gebeten, die Zahl der festen Plätze für {{.Product}} ({{.License}}) von {{.Before}} auf {{.Wanted}} zu ändern.",
-		"{{if .Declined}}Die Lizenz bleibt unverändert.{{else}}Feste Plätze ab sofort: {{.Now}}. Grundgebühr pro Monat{{with .From}} ab {{.}}{{end}}: {{.Fee}}.{{end}}",
+		"{{if .Declined}}Die Lizenz bleibt unverändert.{{else}}Feste Plätze ab {{or .SeatsFrom \"sofort\"}}: {{.Now}}. Grundgebühr pro Monat{{with .From}} ab {{.}}{{end}}: {{.Fee}}.{{end}}",
 		"{{with .Message.String}}{{$.Party}} schreibt: {{.}}{{end}}",
 	},
 	link: "Lizenz anzeigen",

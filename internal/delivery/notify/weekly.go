@@ -108,6 +108,9 @@ func toLicenses(it *core.TodayItem) string {
 	return "/licenses?crm_account_id=" + url.QueryEscape(it.CRMAccount)
 }
 
+// toOffers leads to all licenses, since an offer has no page.
+func toOffers(*core.TodayItem) string { return "/licenses" }
+
 // exceeds reports whether an item's seats alone are more than its limit.
 func exceeds(it *core.TodayItem) bool {
 	limit, err := it.Limit.Int64()

@@ -129,8 +129,16 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 		`{{.Vendor}}{{with .Domain}} ({{.}}){{end}} möchte Ihnen Lizenzen bereitstellen`,
 	), review, to("/settings?tab=vendors")},
 	core.TodayPriceRaised: {inBoth(
-		`{{.Vendor}} is raising the price of {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} on {{.Date}}`,
-		`{{.Vendor}} erhöht zum {{.Date}} den Preis von {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}}`,
+		`{{.Vendor}} is raising the price or narrowing the terms of {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} on {{.Date}}`,
+		`{{.Vendor}} ändert zum {{.Date}} Preis oder Umfang von {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}}`,
+	), viewLicense, toLicenses},
+	core.TodayOfferWaits: {inBoth(
+		`{{.Vendor}} offers you {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} on other terms, from {{.Date}} unless you answer earlier`,
+		`{{.Vendor}} bietet Ihnen {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} zu anderen Bedingungen an, ohne Antwort ab dem {{.Date}}`,
+	), review, toOffers},
+	core.TodayRefusable: {inBoth(
+		`{{.Vendor}} has added or extended {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}}. If you didn't order that, refuse it by {{.Date}}`,
+		`{{.Vendor}} hat {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} hinzugefügt oder erweitert. Wenn Sie das nicht bestellt haben, lehnen Sie es bis zum {{.Date}} ab`,
 	), viewLicense, toLicenses},
 	core.TodayContractEnds: {inBoth(
 		`{{if eq .Count 1}}{{.Product}} ends{{else}}{{.Count}} licenses from {{.Vendor}} end{{end}} on {{.Date}}, `+
@@ -184,6 +192,14 @@ var vendorLines = map[core.TodayKind]weeklyLine{
 	core.TodayNotAccepted: {inBoth(
 		`{{.Customer}} has not accepted you as a vendor yet: {{some .Count "license is" "licenses are"}} waiting`,
 		`{{.Customer}} hat Sie noch nicht als Hersteller angenommen: {{some .Count "Lizenz wartet" "Lizenzen warten"}}`,
+	), viewLicense, toLicenses},
+	core.TodayOfferWaits: {inBoth(
+		`{{.Customer}} has not accepted your offer of {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}}, which begins on {{.Date}}`,
+		`{{.Customer}} hat Ihr Angebot für {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} noch nicht angenommen. Es beginnt am {{.Date}}`,
+	), viewLicense, toLicenses},
+	core.TodayRefused: {inBoth(
+		`{{.Customer}} has refused a sale or renewal of {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}}`,
+		`{{.Customer}} hat bei {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} einen Verkauf oder eine Verlängerung abgelehnt`,
 	), viewLicense, toLicenses},
 	core.TodayInvoicingPaused: {inBoth(
 		`Invoicing is paused until you confirm your next invoice number`,

@@ -222,7 +222,7 @@ func TestAcceptedVendorsLicensesFollow(t *testing.T) {
 		}
 		return answer
 	})
-	provision := shardtest.To("mercedes", &license.Provision{License: granted(&r.License), VendorName: r.Vendor(), TenantDomain: r.TenantDomain})
+	provision := shardtest.To("mercedes", &license.Provision{License: granted(&r.License), VendorName: r.Vendor(), TenantDomain: r.TenantDomain, Quoted: true})
 	synced, byRule := &directory.LicenseSynced{ID: "lic-1", Revision: 2, Notified: true}, &directory.AcceptVendor{TenantID: "mercedes", VendorID: "vector", ByRule: true}
 	block := func(blocked, end bool) any {
 		return &directory.BlockVendor{TenantID: "mercedes", VendorID: "vector", Blocked: blocked, EndLicenses: end}

@@ -17,7 +17,8 @@ import (
 )
 
 // TestDeletionEndsThePlanButNotTheDebt checks that a tenant that leaves owes plan fees up to the day on which its
-// deletion becomes final, although its overage keeps it until the month is invoiced, and commit fees until they are waived.
+// deletion becomes final, although its overage keeps it until the month is invoiced, and commit fees until they are waived. It refuses a new
+// license that nobody has used.
 func TestDeletionEndsThePlanButNotTheDebt(t *testing.T) {
 	t.Parallel()
 	c := shardtest.New(t)
@@ -31,7 +32,7 @@ func TestDeletionEndsThePlanButNotTheDebt(t *testing.T) {
 	s, ctx := c.Shards[c.Leader(shard.DirectoryGroup)], t.Context()
 	_, _, err := CreateVendor(ctx, s, CreateVendorRequest{ID: "vector-de", Name: "Vector GmbH", LicensePrefix: "vector"})
 	require.NoError(t, err)
-	for id, seats := range map[core.TenantID]byte{"idle": 0, "busy": 2} {
+	for id, seats := range map[core.TenantID]byte{"unused": 0, "idle": 1, "busy": 2} {
 		made, err := CreateTenant(ctx, s, CreateTenantRequest{ID: id, Plan: string(core.PlanProfessional)})
 		require.NoError(t, err)
 		g, contact := shardtest.Wish(id, "cad")
@@ -70,7 +71,7 @@ func TestDeletionEndsThePlanButNotTheDebt(t *testing.T) {
 		}
 		return totals
 	}
-	require.Equal(t, map[string]int64{"ACC-idle": 3100_00, "ACC-busy": 3101_00, "idle": 6_42, "busy": 6_42}, owed(month))
+	require.Equal(t, map[string]int64{"ACC-idle": 3100_00, "ACC-busy": 3101_00, "unused": 6_42, "idle": 6_42, "busy": 6_42}, owed(month))
 	require.NoError(t, resuming.resume(ctx))
 	_, _, err = Life(ctx, s, "busy")
 	require.True(t, shard.RefusedWith(err, core.TenantNotFound))

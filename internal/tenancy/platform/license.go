@@ -10,7 +10,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
-	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -37,7 +36,7 @@ func GenerateLicense(ctx context.Context, s *shard.Shard, g directory.GenerateLi
 			return directory.LicenseResult{}, shard.Written{}, err
 		}
 	}
-	result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseGenerate, &g)
+	result, written, err := generate(ctx, s, g)
 	return finishLicense(ctx, s, result, written, err, &n, g.Notice)
 }
 
@@ -64,39 +63,6 @@ func ProvisionLicense(ctx context.Context, s *shard.Shard, p directory.Provision
 		dropNotice(ctx, s, &pendingNotice{vendor: old.VendorID, tenant: old.TenantID, key: old.NoticeKey}, old.Notice)
 	}
 	return finishLicense(ctx, s, result, written, err, &n, p.Notice)
-}
-
-// AmendLicense changes a license's terms, which are in force once it returns.
-func AmendLicense(ctx context.Context, s *shard.Shard, a directory.AmendLicense) (directory.LicenseResult, shard.Written, error) {
-	ctx, cancel := shard.WithDeadline(ctx)
-	defer cancel()
-	if a.Fields&license.AmendFormer == 0 {
-		if err := addPaidAndAsked(ctx, s, &a); err != nil {
-			return directory.LicenseResult{}, shard.Written{}, err
-		}
-	}
-	result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseAmend, &a)
-	return finishLicense(ctx, s, result, written, err, nil, directory.NoticeNowhere)
-}
-
-// addPaidAndAsked completes a vendor's amendment with what the directory doesn't know: what is paid, and how
-// many seats the tenant has asked for.
-func addPaidAndAsked(ctx context.Context, s *shard.Shard, a *directory.AmendLicense) (err error) {
-	corrects := int64(0)
-	if a.Fields&(license.AmendCommitFee|license.AmendCommitQty) != 0 {
-		corrects = a.FromMillis
-	}
-	if a.Paid, err = invoicing.ReadPaid(ctx, s, a.VendorID, a.ID, corrects); err != nil || a.Fields&license.AmendCommitQty == 0 || s.Format() < 3 {
-		return err
-	}
-	r, _, err := ReadSeatRequest(ctx, s, a.VendorID, a.ID)
-	if err == nil && r.Status == license.RequestOpen {
-		a.Asked, a.AskedQty = true, r.CommitQty
-	}
-	if shard.IsRefusal(err) { // there is none
-		return nil
-	}
-	return err
 }
 
 // RepriceOverage gives what a license was charged since a time the overage price that it has now, where that is lower.
@@ -128,27 +94,6 @@ func RepriceOverage(ctx context.Context, s *shard.Shard, l *directory.License, f
 		}
 	}
 	return nil
-}
-
-// SetLicenseStatus suspends, resumes or revokes a license, effective once it returns.
-func SetLicenseStatus(ctx context.Context, s *shard.Shard, c directory.SetLicenseStatus) (directory.LicenseResult, shard.Written, error) {
-	ctx, cancel := shard.WithDeadline(ctx)
-	defer cancel()
-	if c.Status == core.LicenseRevoked {
-		var err error
-		corrects := int64(0)
-		if c.Annul {
-			corrects = 1 // from its start
-		}
-		if c.Paid, err = invoicing.ReadPaid(ctx, s, c.VendorID, c.ID, corrects); err != nil {
-			return directory.LicenseResult{}, shard.Written{}, err
-		}
-	}
-	result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseStatus, &c)
-	if l := &result.License; err == nil && l.Status == core.LicenseRevoked && l.Revision == 0 {
-		dropNotice(ctx, s, &pendingNotice{vendor: l.VendorID, tenant: l.TenantID, key: l.NoticeKey}, l.Notice)
-	}
-	return finishLicense(ctx, s, result, written, err, nil, directory.NoticeNowhere)
 }
 
 // finishLicense runs the saga that an accepted command started. A notice that turns out not to

@@ -2,6 +2,7 @@ package platform
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -20,6 +21,7 @@ import (
 //	and of its product's minimum    SetMinClientVersion, if it has one
 //	bring the license up to date    Provision → DropNotice, where one waits
 //	                                with the vendor → LicenseSynced
+//	or mail an offer                TellOffer → LicenseSynced
 
 // syncLicense brings the license in the tenant's group up to the revision in r, and
 // returns the license as it is afterwards.
@@ -38,6 +40,9 @@ func syncLicense(ctx context.Context, s *shard.Shard, r *directory.LicenseResult
 			l = &r.License
 		}
 	}
+	if l.IsOffer() && !l.Deal.OfferTold {
+		return tellOffer(ctx, s, r)
+	}
 	if l.Revision <= l.Synced {
 		return *l, shard.Written{}, nil
 	}
@@ -49,6 +54,9 @@ func syncLicense(ctx context.Context, s *shard.Shard, r *directory.LicenseResult
 		if provision.Notice, err = noticeOf(ctx, s, &n); err != nil {
 			return *l, shard.Written{}, err
 		}
+	}
+	if err := addQuote(ctx, s, l, provision); err != nil {
+		return *l, shard.Written{}, err
 	}
 	if err := pushMinClientVersionBefore(ctx, s, l); err != nil {
 		return *l, shard.Written{}, err
@@ -73,6 +81,40 @@ func syncLicense(ctx context.Context, s *shard.Shard, r *directory.LicenseResult
 	return result.License, written, nil
 }
 
+// addQuote has a new license or a vendor's amendment mailed with its quote. Attributes are the vendor's own business.
+func addQuote(ctx context.Context, s *shard.Shard, l *directory.License, p *license.Provision) error {
+	b := l.Before
+	p.Quoted = decides(s) && (b == nil || b.Deal != nil)
+	news := l.Synced == 0 || b != nil && (b.Terms.Amended(license.AmendAttributes, &l.Terms) != l.Terms || !slices.Equal(b.Prices, l.Prices))
+	if !p.Quoted || !news {
+		return nil
+	}
+	q, err := QuoteLicense(ctx, s, l, l.Synced == 0)
+	if err != nil {
+		return fmt.Errorf("quote %s: %w", l.ID, err)
+	}
+	text, err := json.Marshal(q)
+	p.Quote = string(text)
+	return err
+}
+
+// tellOffer mails an offer to its tenant.
+func tellOffer(ctx context.Context, s *shard.Shard, r *directory.LicenseResult) (directory.License, shard.Written, error) {
+	l, quoted := &r.License, license.Provision{}
+	if err := addQuote(ctx, s, l, &quoted); err != nil {
+		return *l, shard.Written{}, err
+	}
+	tell := &license.TellOffer{LicenseID: l.ID, ProductName: l.ProductName, VendorName: r.Vendor(), Quote: quoted.Quote}
+	if _, _, err := shard.Do(ctx, s, l.TenantID, license.OpTellOffer, tell); err != nil {
+		return *l, shard.Written{}, fmt.Errorf("tell of the offer %s: %w", l.ID, err)
+	}
+	told, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseSynced, &directory.LicenseSynced{ID: l.ID})
+	if err != nil {
+		return *l, shard.Written{}, fmt.Errorf("note that the offer %s is told: %w", l.ID, err)
+	}
+	return told.License, written, nil
+}
+
 // granted converts a license to the form that the tenant's group stores.
 func granted(l *directory.License) license.License {
 	status := core.LicenseProvisioned
@@ -82,10 +124,15 @@ func granted(l *directory.License) license.License {
 	case l.SuspendedMillis != 0:
 		status = core.LicenseSuspended
 	}
-	return license.License{
+	t := l.Granted()
+	g := license.License{
 		ID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: l.ProductName,
-		Terms: l.Terms.Granted(), Status: status, Revision: l.Revision, Former: l.Terms.Former, Raise: l.Terms.Raise, Seats: l.Terms.Seats, AddOn: l.Terms.AddOn,
+		Terms: t.Terms, Status: status, Revision: l.Revision, Former: t.Former, Raise: t.Raise, Seats: t.Seats, AddOn: t.AddOn,
 	}
+	if t.AddOn {
+		g.Inherited = l.Deal.Inherited
+	}
+	return g
 }
 
 // failLicense reverts a change that the group refused, and returns the refusal.

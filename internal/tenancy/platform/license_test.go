@@ -41,6 +41,7 @@ func TestCustomersLearnOfTheLeastLibrary(t *testing.T) {
 
 // scriptSaga lets every step of a license's saga succeed.
 func scriptSaga(s *shardtest.Script) {
+	shardtest.DirectoryQuery(s, directory.QueryProduct, nil)
 	shardtest.Query(s, license.QueryProducts, func(core.TenantID, *license.ListProducts) license.ProductPage {
 		return license.ProductPage{Code: core.ProductNotFound}
 	})
@@ -58,6 +59,7 @@ func scriptSaga(s *shardtest.Script) {
 
 func TestStepsOfALicensesSaga(t *testing.T) {
 	s, notice, key := shardtest.NewScript(t), license.Notice{Email: "ann@mercedes.com"}, [16]byte{1}
+	s.Uses = 3 // the directory decides, so its command is the only step before the saga
 	scriptSaga(s)
 	r := scriptLicense(s)
 	r.Untold, r.License.Synced, r.License.Notice, r.License.NoticeKey = true, 1, directory.NoticeAtVendor, key
@@ -67,10 +69,10 @@ func TestStepsOfALicensesSaga(t *testing.T) {
 	})
 	shardtest.DirectoryCommand(s, directory.OpLicenseAmend, func(*directory.AmendLicense) directory.LicenseResult { return *r })
 	fees := license.Terms{CommitFeeMinor: 5}
-	var result directory.LicenseResult
+	var result Changed
 	var written shard.Written
 	accept := func() (err error) {
-		result, written, err = AmendLicense(t.Context(), s.Shard, directory.AmendLicense{VendorID: "vector", ID: "lic-1", Fields: license.AmendFormer, Terms: license.Contract{Terms: fees}})
+		result, written, err = AcceptChange(t.Context(), s.Shard, directory.AmendLicense{VendorID: "vector", ID: "lic-1", Fields: license.AmendFormer, Terms: license.Contract{Terms: fees}}, "")
 		return err
 	}
 	steps := []any{
@@ -116,7 +118,7 @@ func TestTenantIsToldWhoAsks(t *testing.T) {
 		return shardtest.To("mercedes", &license.LinkVendor{VendorID: "vector", Domain: "vector.com", Asks: asks})
 	}
 	accepted, told := &directory.AcceptVendor{TenantID: "mercedes", VendorID: "vector", ByRule: true}, &directory.LinkTold{TenantID: "mercedes", VendorID: "vector"}
-	provision := shardtest.To("mercedes", &license.Provision{License: granted(&now.License), VendorName: "Vector (vector.com)", TenantDomain: "mercedes.com"})
+	provision := shardtest.To("mercedes", &license.Provision{License: granted(&now.License), VendorName: "Vector (vector.com)", TenantDomain: "mercedes.com", Quoted: true})
 	synced := &directory.LicenseSynced{ID: "lic-1", Revision: 2, Notified: true}
 	for _, c := range []struct {
 		rule   string
@@ -280,6 +282,7 @@ func TestRevocationDropsANoticeThatWaits(t *testing.T) {
 // TestFailedSagaBlocksItsTenantAlone checks the order of a pass over several pages.
 func TestFailedSagaBlocksItsTenantAlone(t *testing.T) {
 	s := shardtest.NewScript(t)
+	s.Uses = 3 // without quotes
 	scriptSaga(s)
 	shardtest.Command(s, license.OpLinkVendor, func(core.TenantID, *license.LinkVendor) license.Ack {
 		return license.Ack{Code: core.NotFound}
@@ -303,6 +306,7 @@ func TestFailedSagaBlocksItsTenantAlone(t *testing.T) {
 // TestSagasOfATenantGoInOrder: its links, then its licenses.
 func TestSagasOfATenantGoInOrder(t *testing.T) {
 	s := shardtest.NewScript(t)
+	s.Uses = 3 // without quotes
 	scriptSaga(s)
 	var page directory.Unprovisioned
 	var links, licenses []any

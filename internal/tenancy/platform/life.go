@@ -212,6 +212,11 @@ func (l *lives) resumeLife(ctx context.Context, r *directory.LifeResult) error {
 		return nil // further steps follow in the next pass
 	}
 	if !r.Life.Removing && l.shard.Format() >= 2 { // ends the contracts, which the invoice has to know
+		if r.Life.LeftMillis != 0 {
+			if err := refuseUnneeded(ctx, l.shard, r.Tenant.ID, "", r.Life.LeftMillis); err != nil && !shard.IsRefusal(err) {
+				return err
+			}
+		}
 		if _, err := beginRemoval(ctx, l.shard, &r.Tenant); err != nil {
 			return err
 		}

@@ -214,6 +214,8 @@ func TestNoChargeGoesWithItsTenant(t *testing.T) {
 		lease, _ := c.Checkout(0, made["mercedes"].APIKey, "cad", intent+1)
 		require.Equal(t, core.OK, lease.Code, lease.Detail)
 	}
+	used, _ := c.Checkout(0, made["bmw"].APIKey, "cad", 1) // or its deletion would refuse the license
+	require.Equal(t, core.OK, used.Code)
 	month := billing.DayAt(c.Now().UnixMilli()).Month()
 	for id := range made {
 		r := beginChange(t, s, directory.ChangeTenant{ID: id, Status: core.TenantDeleting, Actor: "operator"})

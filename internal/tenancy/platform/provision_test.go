@@ -493,6 +493,7 @@ func TestDemoFindsItsLicense(t *testing.T) {
 	shardtest.DirectoryCommand(s, directory.OpLicenseGenerate, func(g *directory.GenerateLicense) directory.LicenseResult {
 		return directory.LicenseResult{License: directory.License{ID: core.LicenseID(g.OpportunityID)}}
 	})
+	shardtest.DirectoryQuery(s, directory.QueryProduct, nil)
 	over := []directory.License{{Status: core.LicenseRevoked}, {Status: core.LicenseExpired}}
 	for want, there := range map[core.LicenseID][]directory.License{
 		"demo-0": nil, "demo-1": {{Status: core.LicenseSuspended, Synced: 1}}, "demo-2": over, "begun": {{OpportunityID: "begun", Status: core.LicenseProvisioned}},
@@ -524,6 +525,7 @@ func TestDemoHidesNoFailure(t *testing.T) {
 	shardtest.Command(s, license.OpKey, nil)
 	shardtest.DirectoryQuery(s, directory.QueryLicenses, nil)
 	shardtest.DirectoryQuery(s, directory.QueryCustomers, nil)
+	shardtest.DirectoryQuery(s, directory.QueryProduct, nil)
 	shardtest.DirectoryCommand(s, directory.OpLicenseGenerate, nil)
 	require.Len(t, s.EachFailure(func() error {
 		return errorOf(Demo(t.Context(), s.Shard, secrets.NewAPIKey(DemoTenant), secrets.NewAPIKey(DemoVendor.Account())))

@@ -24,10 +24,18 @@ func AcceptVendor(ctx context.Context, s *shard.Shard, tenant core.TenantID, ven
 }
 
 // BlockVendor blocks a vendor, so that it can't provide more licenses to a tenant. With end, the
-// licenses that it has provided are revoked, too.
+// licenses that it has provided are revoked, too, and its unused items refused.
 func BlockVendor(ctx context.Context, s *shard.Shard, tenant core.TenantID, vendor core.VendorID, end bool) (result *directory.LinkResult, written shard.Written, err error) {
 	ctx, cancel := shard.WithDeadline(ctx)
 	defer cancel()
+	if end && decides(s) { // first the block, so that nothing new comes
+		if result, written, err = shard.DoDirectory(ctx, s, directory.OpVendorBlock, &directory.BlockVendor{TenantID: tenant, VendorID: vendor, Blocked: true}); err != nil {
+			return result, written, err
+		}
+		if err := refuseUnneeded(ctx, s, tenant, vendor, s.Now().UnixMilli()); err != nil {
+			return result, written, err
+		}
+	}
 	for more := true; more; more = shard.RefusedWith(err, core.Overloaded) && ctx.Err() == nil { // until all licenses are over
 		result, written, err = shard.DoDirectory(ctx, s, directory.OpVendorBlock, &directory.BlockVendor{TenantID: tenant, VendorID: vendor, Blocked: true, EndLicenses: end})
 	}

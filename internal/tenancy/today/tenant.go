@@ -23,7 +23,7 @@ import (
 func OfTenant(ctx context.Context, s *shard.Shard, id core.TenantID, may May, opt shard.ReadOptions, refused ...license.RefusalRun) (core.Today, shard.Freshness, error) {
 	t := &tenantList{list: list{now: s.Now()}, shard: s, reader: s.NewReader(opt), id: id, may: may, refused: refused}
 	for _, add := range []func(context.Context) error{
-		t.addVendors, t.addConcerns, t.addSold, t.addLimited, t.addDetails, t.addPeople, t.addBudgets, t.addExpiring, t.addLostAlerts, t.addRestored,
+		t.addVendors, t.addConcerns, t.addSold, t.addChanges, t.addLimited, t.addDetails, t.addPeople, t.addBudgets, t.addExpiring, t.addLostAlerts, t.addRestored,
 	} {
 		if err := add(ctx); err != nil {
 			return core.Today{}, shard.Freshness{}, fmt.Errorf("what needs %s: %w", id, err)
@@ -46,12 +46,14 @@ type tenantList struct {
 	may      May
 	vendors  map[core.VendorID]string // names
 	accepted map[core.VendorID]bool
+	linked   map[core.VendorID]int64 // since when, in Unix milliseconds
 	refused  []license.RefusalRun
 }
 
 // addVendors reads the vendors' names, and adds those that wait.
 func (t *tenantList) addVendors(ctx context.Context) error {
 	t.vendors, t.accepted = make(map[core.VendorID]string), make(map[core.VendorID]bool)
+	t.linked = make(map[core.VendorID]int64)
 	ask := directory.ListLinks{TenantID: t.id, Limit: core.MaxListLimit}
 	for more := true; more; more = ask.Cursor != "" {
 		page, err := shard.FromDirectory(ctx, t.reader, directory.QueryLinks, &ask)
@@ -60,6 +62,7 @@ func (t *tenantList) addVendors(ctx context.Context) error {
 		}
 		for i := range page.Items {
 			v := &page.Items[i]
+			t.linked[v.Link.VendorID] = v.Link.LinkedMillis
 			t.vendors[v.Link.VendorID], t.accepted[v.Link.VendorID] = v.Name, v.Link.AskedMillis == 0 && v.Link.BlockedMillis == 0
 			if v.Link.AskedMillis != 0 && v.Link.BlockedMillis == 0 && t.may(core.ActManageSettings) {
 				t.add(item{

@@ -152,8 +152,9 @@ func Filled(v any) (any, bool) {
 	case map[string]any:
 		for name, member := range v {
 			_, object := member.(map[string]any)
-			fee := name == "plan" && object // it depends on the day
-			if kept, ok := Filled(member); ok && !unsteady[name] && !fee {
+			text, _ := member.(string)
+			daily := (name == "plan" || name == "quote") && object || name == "until" && len(text) == len("2006-01-02") // it depends on the day
+			if kept, ok := Filled(member); ok && !unsteady[name] && !daily {
 				v[name] = kept
 			} else {
 				delete(v, name)

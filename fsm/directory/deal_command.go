@@ -1,0 +1,120 @@
+package directory
+
+import (
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// A node reads a Product, decides a change of contract, and proposes the result with the revision that it has read.
+// So the rules, which package deal has, can change without a new format.
+var (
+	QueryProduct     = Query[GetProduct, ProductResult]{Op: 42, Since: 4}
+	OpLicensesChange = Command[ChangeLicenses, LicenseResult]{Op: 42, Since: 4}
+)
+
+// GetProduct queries the product of a license, or else the one that a generation is for.
+//
+//msgp:vartuple GetProduct
+type GetProduct struct {
+	VendorID   core.VendorID // empty with an ID: any
+	ID         core.LicenseID
+	TenantID   core.TenantID // empty: that of the CRM account
+	CRMAccount string
+	ProductID  core.ProductID
+}
+
+// ProductResult has the licenses of a Product.
+//
+//msgp:vartuple ProductResult
+type ProductResult struct {
+	Code     core.Code
+	Detail   string
+	Revision [32]byte
+	Licenses []License
+	// Closed is the Reason why the tenant takes no amendments from the vendor; empty: it does.
+	Closed string
+}
+
+// Refusal implements fsm.Result.
+func (r *ProductResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
+
+// Decision is what has been decided about a new license, and the revision of its product that this was made from.
+//
+//msgp:vartuple Decision
+type Decision struct {
+	Revision [32]byte
+	Deal     Deal
+}
+
+// ChangeLicenses replaces licenses of a product that is still at Revision. The result has the first of them.
+//
+//msgp:vartuple ChangeLicenses
+type ChangeLicenses struct {
+	Revision [32]byte
+	Changes  []Change
+	Amends   bool // it is the vendor's amendment, which the tenant must take
+}
+
+// Change is a license as it is to be, and the events that its vendor gets.
+//
+//msgp:vartuple Change
+type Change struct {
+	License License
+	Events  []core.EventKind
+}
+
+// Deal is what keeps either side from changing a contract alone. Times are Unix milliseconds; 0: none.
+//
+//msgp:vartuple Deal
+type Deal struct {
+	// Agreed is the price that the tenant had when the day of its FromMillis began. Only format 3 has it.
+	Agreed Price
+	// HeldMillis ends the paid days, as of the latest change.
+	HeldMillis int64
+	// BoundMillis ends the term that the tenant had agreed to when the vendor changed dates or cycle.
+	BoundMillis int64
+	// Unagreed means that the vendor has turned renewal on, or changed its length, since the last renewal.
+	Unagreed      bool
+	RenewedMillis int64 // when the last renewal began
+	// AcceptedMillis is when the tenant accepted the vendor or the offer, or the offer begins. Earlier days are not charged.
+	AcceptedMillis int64
+	// OwedMillis ends the days for which a tenant that has ended the license still owes its commit fee.
+	OwedMillis int64
+	Annulled   bool // revoked from its start: no commit fee is owed
+	// RaisedMillis is when the vendor last raised the commit fee without the tenant's consent. The tenant's term
+	// binds it to no more than BoundFeeMinor then.
+	RaisedMillis  int64
+	BoundFeeMinor int64
+	BoundQty      int64 `since:"4"` // the seats that BoundFeeMinor is for; 0: any number
+
+	// OwnPrice marks a license that never takes the price of one that it replaces.
+	OwnPrice bool `since:"4"`
+	// Kept has the seats and terms that apply until Former ends, while a change waits whole; nil: none does.
+	Kept *license.Contract `since:"4"`
+	// Morning is what the tenant had when the day began that has MorningMillis as its midnight; nil: what is in force.
+	Morning       *license.Contract `since:"4"`
+	MorningMillis int64             `since:"4"`
+	// OfferMillis is when the license is delivered although the tenant has not accepted it.
+	OfferMillis int64 `since:"4"`
+	OfferTold   bool  `since:"4"`
+	// Inherited are the terms that follow those of the license before or beside it.
+	Inherited license.AmendFields `since:"4"`
+	// Succeeds is the license whose automatic renewal this one has turned off; empty: none.
+	Succeeds core.LicenseID `since:"4"`
+	Items    []Item         `since:"4"` // oldest first
+	// CutMillis ends the days that are owed of a license that the tenant has refused.
+	CutMillis int64 `since:"4"`
+}
+
+// Item is something that the tenant did not ask for, and can refuse for a time.
+//
+//msgp:vartuple Item
+type Item struct {
+	Kind          core.ItemKind
+	NotedMillis   int64
+	FromMillis    int64 // its first day
+	RefusedMillis int64 // 0: it stands
+	// What returns if it is refused.
+	Before                            license.Contract
+	BoundMillis, TermMonths, TermDays int64
+}

@@ -1,0 +1,172 @@
+package deal
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// What a customer answers: it accepts what waits, or refuses an item.
+
+// Acceptable reports whether a license is an offer, or has a change that waits.
+func Acceptable(l *directory.License, at int64) bool { return l.IsOffer() || Waits(l, at) }
+
+// ChangeID stands for all terms of a license as they are written.
+func ChangeID(l *directory.License) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%#v", l.Terms))
+	return hex.EncodeToString(sum[:12])
+}
+
+// Accept decides a customer's acceptance of the prices in c, and of the terms that changeID stands for unless it is
+// empty. If nothing waits, nothing changes.
+func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
+	l := d.License(c.ID)
+	if !Acceptable(l, d.Now) {
+		return nil
+	}
+	switch t := &l.Terms; {
+	case c.Terms.CommitFeeMinor != t.CommitFeeMinor:
+		return invalid(core.WhyPriceChanged.In("commit_fee_monthly"))
+	case c.Terms.OverageFeeMinor != t.OverageFeeMinor:
+		return invalid(core.WhyPriceChanged.In("overage_per_use"))
+	case c.Asked && c.AskedQty != t.CommitQty:
+		return invalid(core.WhyPriceChanged.In("commit_qty"))
+	case c.FromMillis != 0 && c.FromMillis != t.Raise.FromMillis:
+		return invalid(core.WhyPriceChanged.In("correct_from"))
+	case changeID != "" && changeID != ChangeID(l):
+		return invalid(core.WhyPriceChanged.In("change_id"))
+	}
+	if refusal := refuseBusy(l); refusal != nil {
+		return refusal
+	}
+	next, offer := *l, l.IsOffer()
+	if c.FromMillis != 0 {
+		correct(&next, c.FromMillis, license.AmendCommitFee)
+	}
+	d.apply(&next)
+	next.Deal.Morning, next.Deal.RaisedMillis, next.Deal.BoundFeeMinor, next.Deal.BoundQty = nil, 0, 0, 0
+	dropItems(&next, func(item *directory.Item) bool { return ofGrant(item) || offer })
+	if offer {
+		next.Deal.AcceptedMillis = d.Now
+		d.store(l, &next)
+	} else {
+		d.revise(l, &next, core.EventLicenseAmended)
+	}
+	return nil
+}
+
+// Refuse decides a customer's refusal of an item that was open at a time. needed says that a checkout has needed it.
+// Repeating it changes nothing.
+func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *Refusal {
+	l := d.License(id)
+	item, open := OpenItem(l, name, at)
+	if !open {
+		if slices.ContainsFunc(l.Deal.Items, func(item directory.Item) bool { return item.RefusedMillis != 0 && Name(&item) == name }) {
+			return nil
+		}
+		return invalid(core.WhyNotRefusable.In("item"))
+	}
+	if l.Before != nil {
+		return refuseBusy(l)
+	}
+	// Only days of which the customer was told can be owed.
+	owedFrom, owedUntil := item.FromMillis, item.FromMillis
+	if needed {
+		owedFrom, owedUntil = max(item.FromMillis, midnight(item.NotedMillis)), midnight(d.Now)+millisPerDay
+	}
+	next := d.copyOf(l)
+	dropItems(next, func(o *directory.Item) bool { // and what builds on it
+		return (o.Kind == item.Kind || ofGrant(o) && ofGrant(&item)) && o.FromMillis >= item.FromMillis
+	})
+	item.RefusedMillis, next.Deal.Morning = d.Now, nil
+	next.Deal.Items = append(next.Deal.Items, item)
+	event := core.EventLicenseAmended
+	switch item.Kind {
+	case core.ItemLicense:
+		d.cancel(next, max(owedUntil, l.Terms.StartMillis))
+		event = core.EventLicenseRevoked
+	case core.ItemSeats, core.ItemPrice:
+		d.takeBack(next, &item, owedFrom, owedUntil)
+	case core.ItemEnd:
+		shorten(next, &item, owedUntil)
+	case core.ItemRenewal:
+		next.Terms.AutoRenew = false
+	}
+	if over(l) {
+		d.store(l, next, core.EventLicenseRefused)
+		return nil
+	}
+	next.Terms.AutoRenew = next.Terms.AutoRenew && !d.all.Superseded(l, &next.Terms)
+	d.revise(l, next, core.EventLicenseRefused, event)
+	if over(l) {
+		d.renewAgain(l.Deal.Succeeds)
+		return nil
+	}
+	return d.refuseConflict(l)
+}
+
+// cancel ends a license whose fees are owed up to a time, or as far as they are billed by other means.
+func (d *Draft) cancel(l *directory.License, until int64) {
+	if delivered(l) {
+		until = max(until, l.Terms.BilledMillis)
+	}
+	if l.Status == core.LicenseRevoked { // no more than is owed anyway
+		until = min(until, max(l.Deal.OwedMillis, midnight(l.RevokedMillis)+millisPerDay))
+	}
+	d.revoke(l)
+	until = min(until, cmp.Or(l.Terms.EndMillis, until))
+	l.Deal.CutMillis, l.Deal.OwedMillis, l.Deal.Annulled = max(1, until), owed(l, until), until <= l.Terms.StartMillis
+}
+
+// renewAgain turns a license's renewal back on, now that the one that was to follow it is gone.
+func (d *Draft) renewAgain(id core.LicenseID) {
+	l := d.License(id)
+	if l == nil || over(l) || l.Terms.AutoRenew || l.Terms.EndMillis == 0 || l.Before != nil || d.all.Superseded(l, &l.Terms) {
+		return
+	}
+	next := *l
+	next.Terms.AutoRenew = true
+	d.revise(l, &next, core.EventLicenseAmended)
+}
+
+// takeBack restores the seats and prices from before an item. The days between two times keep theirs.
+func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedFrom, owedUntil int64) {
+	const fields = license.AmendTotal | license.AmendCommitQty | license.AmendMaxOverage | license.AmendCommitFee | license.AmendOverageFee
+	was, before := *l, directory.PriceOf(&item.Before.Terms)
+	l.SetPrice(item.FromMillis, before)
+	if owedFrom < owedUntil {
+		for i, p := range was.Prices {
+			if p.FromMillis < owedUntil && (i+1 == len(was.Prices) || was.Prices[i+1].FromMillis > owedFrom) {
+				l.SetPrice(max(p.FromMillis, owedFrom), p)
+			}
+		}
+		l.SetPrice(owedUntil, before)
+	}
+	kept := was.InForce(d.Now).Amended(fields, &item.Before)
+	l.Terms = l.Terms.Amended(fields, &item.Before)
+	l.StopWaiting()
+	if grant(&kept) != grant(&l.Terms) { // other terms go on waiting
+		keep(l, &kept, was.Terms.Former.UntilMillis, 0)
+	}
+}
+
+// shorten restores the end from before an item. Days that are owed, or billed by other means, stay.
+func shorten(l *directory.License, item *directory.Item, owedUntil int64) {
+	t, end := &l.Terms, item.Before.EndMillis
+	t.AutoRenew = t.AutoRenew && item.Before.AutoRenew
+	if end != 0 && !t.AutoRenew {
+		end = max(end, owedUntil, t.BilledMillis)
+		end = min(end, cmp.Or(t.EndMillis, end))
+	}
+	if l.Deal.OwedMillis != 0 {
+		l.Deal.OwedMillis = owed(l, min(l.Deal.OwedMillis, max(item.FromMillis, end)))
+	}
+	t.EndMillis = end
+	l.Deal.BoundMillis, l.TermMonths, l.TermDays = item.BoundMillis, item.TermMonths, item.TermDays
+}

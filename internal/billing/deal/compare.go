@@ -1,0 +1,103 @@
+package deal
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// worse reports whether anything that a customer had gets dearer or smaller. A first price makes nothing dearer.
+func worse(had, gets *license.Contract, firstPrice bool) bool {
+	return gets.CommitQty < had.CommitQty || gets.Total < had.Total || narrower(had, gets) || !firstPrice && dearer(had, gets)
+}
+
+// dearer reports whether a committed seat or the same overage costs more.
+func dearer(had, gets *license.Contract) bool {
+	most := max(had.CommitFeeMinor, directory.PriceOf(&had.Terms).FeeFor(gets.CommitQty))
+	firstSeats := had.CommitQty == 0 && had.CommitFeeMinor == 0 && gets.CommitQty > 0
+	if gets.CommitFeeMinor > most && !firstSeats {
+		return true
+	}
+	if had.Total == had.CommitQty || gets.Total == gets.CommitQty || gets.OverageFeeMinor == 0 {
+		return false
+	}
+	was, meter := had.Seats.Metering, gets.Seats.Metering
+	return gets.OverageFeeMinor > had.OverageFeeMinor || meter.Unit != was.Unit || meter.FreeMinutes < was.FreeMinutes || meter.IncludedUses < was.IncludedUses
+}
+
+// narrower reports whether a seat can do less. Grace periods belong to the end of a license, and attributes to its vendor.
+func narrower(had, gets *license.Contract) bool {
+	was, s := &had.Seats, &gets.Seats
+	fewerNames := s.NamedUsers != 0 && (was.NamedUsers == 0 || s.NamedUsers < was.NamedUsers || s.NamedChangeDays > was.NamedChangeDays)
+	return fewerNames || !s.Share.Covers(was.Share) || s.LingerSeconds > was.LingerSeconds || s.BorrowDays < was.BorrowDays ||
+		!covers(gets.Constraint, had.Constraint) || heavier(had, gets)
+}
+
+// heavier reports whether a product loses its weight, takes more units, or has fewer versions.
+func heavier(had, gets *license.Contract) bool {
+	weights := map[core.ProductID]license.Weight{}
+	for _, w := range gets.Seats.Weights.List() {
+		weights[w.ProductID] = w
+	}
+	return slices.ContainsFunc(had.Seats.Weights.List(), func(was license.Weight) bool {
+		w, has := weights[was.ProductID]
+		return !has || w.Units > was.Units || !covers(cmp.Or(w.Versions, gets.Constraint), cmp.Or(was.Versions, had.Constraint))
+	})
+}
+
+// priced reports whether terms cost anything.
+func priced(t *license.Terms) bool { return t.CommitFeeMinor > 0 || t.OverageFeeMinor > 0 }
+
+// more reports whether terms have more seats of either kind.
+func more(had, gets *license.Contract) bool {
+	return gets.CommitQty > had.CommitQty || gets.Total > had.Total
+}
+
+// covers reports whether a range has all versions of another. Ranges can differ only at the versions that they name,
+// so it tries those and their neighbors.
+func covers(wide, narrow string) bool {
+	if wide == "" || wide == narrow {
+		return true
+	}
+	in, err := license.ParseVersionRange(wide, fsm.LatestFormat)
+	if err != nil {
+		return false
+	}
+	had, err := license.ParseVersionRange(narrow, fsm.LatestFormat)
+	if err != nil { // also the empty one, which has any version
+		return false
+	}
+	return !slices.ContainsFunc(neighbors(wide+" "+narrow), func(version string) bool {
+		return had.Check(version, fsm.LatestFormat) == core.OK && in.Check(version, fsm.LatestFormat) != core.OK
+	})
+}
+
+var versionForm = regexp.MustCompile(`(R?)(\d+(?:\.\d+)*)[\w+-]*`)
+
+// neighbors returns the versions in a text, and those next to them in each of their numbers.
+func neighbors(text string) (all []string) {
+	for _, found := range versionForm.FindAllStringSubmatch(text, -1) {
+		all = append(all, found[0])
+		numbers := append(strings.Split(found[2], "."), "0")
+		for i, digits := range numbers {
+			n, _ := strconv.Atoi(digits) // too many digits are no version
+			before := strings.Join(append(numbers[:i:i], ""), ".")
+			for _, near := range []int{max(0, n-1), n, n + 1} {
+				version := found[1] + before + strconv.Itoa(near)
+				if found[1] != "" { // a release of MATLAB
+					all = append(all, version+"a", version+"b")
+					continue
+				}
+				all = append(all, version, version+".999999")
+			}
+		}
+	}
+	return all
+}

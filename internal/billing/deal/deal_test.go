@@ -1,0 +1,345 @@
+package deal
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+type stories map[string]struct {
+	play func(*story)
+	want string
+}
+
+func (all stories) check(t *testing.T, terms ...func(*license.Contract)) {
+	for name, c := range all {
+		t.Run(name, func(t *testing.T) {
+			y := tell(t, terms...)
+			c.play(y)
+			require.Equal(t, c.want, y.shown())
+		})
+	}
+}
+
+func asked(seats int64) func(*directory.AmendLicense) {
+	return func(c *directory.AmendLicense) { c.Asked, c.AskedQty = true, seats }
+}
+
+func fromJanuary(c *directory.AmendLicense) { c.FromMillis = at("01-01") }
+func addOn(c *license.Contract)             { c.AddOn = true }
+func dollars(c *license.Contract)           { c.Currency = "USD" }
+func renews(c *license.Contract)            { c.AutoRenew = true }
+func free(c *license.Contract)              { c.CommitFeeMinor, c.OverageFeeMinor = 0, 0 }
+func nextYear(c *license.Contract)          { c.EndMillis = at("2029-01-01") }
+
+const sold = "01-01 5 for 1000"
+
+func TestChangeAppliesWholeOrWaitsWhole(t *testing.T) {
+	stories{
+		"more seats":               {func(y *story) { y.prepaid().price(50, 10000) }, sold + ", 02-10 50 for 10000, seats-2027-02-10?"},
+		"at a higher price":        {func(y *story) { y.prepaid().price(50, 10001) }, sold + ", 2028-01-01 50 for 10001, seats-2028-01-01?"},
+		"and accepted":             {func(y *story) { y.prepaid().price(50, 12000); y.on("02-12"); y.accept(0) }, sold + ", 02-12 50 for 12000"},
+		"a raise":                  {func(y *story) { y.price(5, 2000) }, sold + ", 03-01 5 for 2000"},
+		"once it applies":          {func(y *story) { y.price(9, 9000); y.on("03-01") }, sold + ", 03-01 9 for 9000, seats-2027-03-01?"},
+		"invoiced days":            {func(y *story) { y.paid.BilledMillis = at("07-01"); y.price(5, 2000) }, sold + ", 07-01 5 for 2000"},
+		"days billed elsewhere":    {func(y *story) { y.license().Terms.BilledMillis = at("09-10"); y.price(5, 2000) }, sold + ", 09-10 5 for 2000"},
+		"days that were paid":      {func(y *story) { y.prepaid().price(5, 900); y.paid.InAdvance = false; y.price(5, 2000) }, sold + ", 02-10 5 for 900, 2028-01-01 5 for 2000"},
+		"fewer seats":              {func(y *story) { y.price(2, 400) }, sold + ", 03-01 2 for 400"},
+		"no seats and no fee":      {func(y *story) { y.prepaid().price(0, 0) }, sold + ", 2028-01-01 0 for 0"},
+		"a cut":                    {func(y *story) { y.price(5, 500) }, sold + ", 02-10 5 for 500"},
+		"a slip put right":         {func(y *story) { y.price(5, 50); y.price(5, 1000) }, sold},
+		"seats taken back at once": {func(y *story) { y.price(50, 10000); y.price(5, 1000) }, sold},
+		"and on the next day":      {func(y *story) { y.price(5, 50); y.on("02-11"); y.price(5, 1000) }, sold + ", 02-10 5 for 50, 03-01 5 for 1000"},
+		"a later change joins":     {func(y *story) { y.price(5, 2000); y.on("02-12"); y.price(10, 4000) }, sold + ", 03-01 10 for 4000, seats-2027-03-01?"},
+		"or withdraws it":          {func(y *story) { y.price(9, 9000); y.on("02-12"); y.price(5, 1000) }, sold},
+		"seats, and then a raise":  {func(y *story) { y.price(10, 2000); y.price(10, 3000) }, sold + ", 02-10 10 for 2000, 03-01 10 for 3000, seats-2027-02-10?"},
+		"seats asked for":          {func(y *story) { y.prepaid().price(10, 2000, asked(10)) }, sold + ", 02-10 10 for 2000"},
+		"fewer asked for":          {func(y *story) { y.prepaid().price(2, 600, asked(2)) }, sold + ", 02-10 2 for 600"},
+		"more than asked for":      {func(y *story) { y.price(20, 4000, asked(10)) }, sold + ", 02-10 20 for 4000, seats-2027-02-10?"},
+		"dearer than asked for":    {func(y *story) { y.price(10, 9000, asked(10)) }, sold + ", 03-01 10 for 9000, seats-2027-03-01?"},
+		"corrected downwards":      {func(y *story) { y.price(5, 500, fromJanuary) }, "01-01 5 for 500"},
+		"corrected upwards":        {func(y *story) { y.price(5, 9000, fromJanuary) }, sold + ", 03-01 5 for 9000"},
+		"and accepted so":          {func(y *story) { y.price(5, 9000, fromJanuary); y.accept(at("01-01")) }, "01-01 5 for 9000"},
+		"past seats are not sold":  {func(y *story) { y.price(50, 10000, fromJanuary) }, sold + ", 03-01 50 for 10000, seats-2027-03-01?"},
+		"free only for a while": {func(y *story) {
+			y.amend(license.AmendCommitFee|license.AmendOverageFee, free)
+			y.on("02-11")
+			y.price(5, 9000)
+		}, sold + ", 02-10 5 for 0, 03-01 5 for 9000"},
+		"before it begins": {func(y *story) { y.sell("2028-01-01", 5, 1000, nextYear); y.price(4, 9000) }, "2028-01-01 4 for 9000, license?"},
+	}.check(t)
+	stories{
+		"a first price":        {func(y *story) { y.price(5, 1000) }, "01-01 5 for 0, 02-10 5 for 1000, price-2027-02-10?"},
+		"from the first day":   {func(y *story) { y.price(5, 1000, fromJanuary) }, sold + ", price-2027-01-01?"},
+		"put right":            {func(y *story) { y.price(5, 100); y.price(5, 1000) }, "01-01 5 for 0, 02-10 5 for 1000, price-2027-02-10?"},
+		"refused":              {func(y *story) { y.price(9, 1000); y.refuse("price-2027-02-10", false) }, "01-01 5 for 0"},
+		"refused after use":    {func(y *story) { y.price(5, 1000, fromJanuary); y.on("02-12"); y.refuse("price-2027-01-01", true) }, "01-01 5 for 0, 02-10 5 for 1000, 02-13 5 for 0"},
+		"a trial that is sold": {func(y *story) { y.revoke(false); y.sell("02-10", 5, 1000) }, "02-10 5 for 1000, license?"},
+	}.check(t, free)
+}
+
+func TestWhichTermsWait(t *testing.T) {
+	base := func(c *license.Contract) {
+		c.Constraint = ">=8.0.0, <=2027"
+		c.Seats = license.SeatTerms{Share: core.ShareUser, LingerSeconds: 60, BorrowDays: 7, NamedUsers: 9, NamedChangeDays: 30, Weights: "fem 10 \n"}
+	}
+	type terms = license.Contract
+	for name, c := range map[string]struct{ better, worse func(*terms) }{
+		"sharing":        {func(*terms) {}, func(c *terms) { c.Seats.Share = core.ShareUserHost }},
+		"linger":         {func(c *terms) { c.Seats.LingerSeconds = 0 }, func(c *terms) { c.Seats.LingerSeconds = 61 }},
+		"borrowing":      {func(c *terms) { c.Seats.BorrowDays = 8 }, func(c *terms) { c.Seats.BorrowDays = 0 }},
+		"names":          {func(c *terms) { c.Seats.NamedUsers = 0 }, func(c *terms) { c.Seats.NamedUsers = 1 }},
+		"changing names": {func(c *terms) { c.Seats.NamedChangeDays = 0 }, func(c *terms) { c.Seats.NamedChangeDays = 90 }},
+		"grace":          {func(c *terms) { c.Seats.ExpiryGrace = license.NoGrace }, func(c *terms) { c.Seats.Share = core.ShareNone }},
+		"versions":       {func(c *terms) { c.Constraint = ">=7.5.0, <=2028" }, func(c *terms) { c.Constraint = ">=8.0.1, <=2028" }},
+		"weights":        {func(c *terms) { c.Seats.Weights = "cam 99 \nfem 9 \n" }, func(c *terms) { c.Seats.Weights = "fem 11 \n" }},
+		"products":       {func(c *terms) { c.Seats.Attributes = `{"a":"b"}` }, func(c *terms) { c.Seats.Weights = "" }},
+		"overage":        {func(c *terms) { c.OverageFeeMinor-- }, func(c *terms) { c.OverageFeeMinor++ }},
+		"overage seats":  {func(c *terms) { c.Total++; c.MaxOverage++ }, func(c *terms) { c.Total-- }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const all = license.AmendSeatTerms | license.AmendConstraint | license.AmendTotal | license.AmendMaxOverage | license.AmendCommitFee | license.AmendOverageFee
+			y := tell(t, base)
+			y.amend(all, c.better)
+			require.Equal(t, y.license().Terms, y.license().InForce(y.now))
+
+			y = tell(t, base)
+			had := y.license().Terms
+			y.amend(all|license.AmendEnd, func(t *terms) { c.worse(t); t.CommitFeeMinor, t.EndMillis = 1, at("12-01") })
+			had.EndMillis = at("12-01")
+			require.Equal(t, had, y.license().InForce(y.now), "the lower fee waits too, and the date does not")
+			require.EqualValues(t, 1, y.license().InForce(at("03-01")).CommitFeeMinor)
+		})
+	}
+}
+
+func TestCovers(t *testing.T) {
+	for narrow, wide := range map[string]string{
+		">=8.0.0": "", "<=2027": "<=2028", "8.1": "8.x", "~8.1.2": "^8.1.0", ">8.0.0": ">=8.0.0", "<=R2026a": "<=R2026b", "<9.0.0": "<=9.0.0",
+		"decimal <=11.10": "decimal <=11.9", "1.x || 3.x": ">=1.0.0, <4.0.0", "<=8.1.0.2153": "<=8.1.0.2154", ">=17.0.0, <19.0.0": ">=17.0.0",
+	} {
+		require.True(t, covers(wide, narrow), "%q has %q", wide, narrow)
+		require.False(t, covers(narrow, wide), "%q lacks some of %q", narrow, wide)
+	}
+}
+
+func TestLicenseHasItsOwnPrice(t *testing.T) {
+	replace := func(y *story, seats, fee int64, terms ...func(*license.Contract)) {
+		y.revoke(false)
+		y.sell("02-10", seats, fee, terms...)
+	}
+	stories{
+		"as good":              {func(y *story) { replace(y.prepaid(), 50, 10000) }, "02-10 50 for 10000, license?"},
+		"dearer":               {func(y *story) { replace(y, 5, 2000) }, "02-10 5 for 2000, offer until 03-01, license?"},
+		"smaller":              {func(y *story) { replace(y.prepaid(), 4, 800) }, "02-10 4 for 800, offer until 2028-01-01, license?"},
+		"accepted":             {func(y *story) { replace(y, 5, 2000); y.accept(0) }, "02-10 5 for 2000"},
+		"not accepted":         {func(y *story) { replace(y, 5, 2000); y.on("03-31") }, "02-10 5 for 2000, license?"},
+		"made better":          {func(y *story) { replace(y, 5, 2000); y.price(5, 1000) }, "02-10 5 for 1000, license?"},
+		"another currency":     {func(y *story) { replace(y, 5, 1, dollars) }, "02-10 5 for 1, offer until 03-01, license?"},
+		"an add-on, alone":     {func(y *story) { replace(y, 5, 2000, addOn) }, "02-10 5 for 2000, offer until 03-01, license?"},
+		"an add-on beside it":  {func(y *story) { y.sell("02-10", 1, 2000, addOn) }, "02-10 1 for 2000, license?"},
+		"after an earlier end": {func(y *story) { y.end("02-11"); y.sell("02-11", 5, 10000) }, "02-11 5 for 10000, offer until 03-01, license?"},
+		"after the paid days":  {func(y *story) { y.prepaid().price(6, 1200); y.sell("2028-01-01", 5, 9000, nextYear) }, "2028-01-01 5 for 9000, license?"},
+		"in two steps":         {func(y *story) { replace(y.prepaid(), 5, 1000); y.price(5, 9000) }, "02-10 5 for 1000, 2028-01-01 5 for 9000, license?"},
+		"annulled later":       {func(y *story) { y.revoke(true); y.sell("01-01", 5, 1000, dollars) }, sold + ", offer until 03-01, license?"},
+		"annulled at once": {func(y *story) {
+			y.revoke(false)
+			y.on("03-01")
+			y.sell("03-01", 5, 1000, dollars)
+			y.prepaid().revoke(true)
+			y.sell("03-01", 5, 1000)
+		}, "03-01 5 for 1000, license?"},
+	}.check(t)
+}
+
+func TestSuccessorCannotMoveIntoPaidDays(t *testing.T) {
+	y := tell(t).prepaid()
+	y.revoke(false)
+	y.sell("2028-01-01", 5, 9000, nextYear)
+	_, refusal := y.try(y.amendment(license.AmendStart, func(c *directory.AmendLicense) { c.Terms.StartMillis = at("02-11") }))
+	require.Equal(t, invalid(core.WhyTakesPaidDays.In("contract/start_date")), refusal)
+}
+
+func TestCustomerRefusesSeats(t *testing.T) {
+	stories{
+		"unused":    {func(y *story) { y.price(50, 10000); y.on("03-12"); y.refuse("seats-2027-02-10", false) }, sold},
+		"used":      {func(y *story) { y.price(50, 10000); y.on("02-20"); y.refuse("seats-2027-02-10", true) }, sold + ", 02-10 50 for 10000, 02-21 5 for 1000"},
+		"too late":  {func(y *story) { y.price(50, 10000); y.on("03-13") }, sold + ", 02-10 50 for 10000"},
+		"that wait": {func(y *story) { y.price(50, 90000); y.refuse("seats-2027-03-01", false) }, sold},
+		"the later": {func(y *story) {
+			y.price(10, 2000)
+			y.on("02-20")
+			y.price(50, 10000)
+			y.refuse("seats-2027-02-20", false)
+		}, sold + ", 02-10 10 for 2000, seats-2027-02-10?"},
+		"the former": {func(y *story) {
+			y.price(10, 2000)
+			y.on("02-20")
+			y.price(50, 10000)
+			y.refuse("seats-2027-02-10", false)
+		}, sold},
+	}.check(t)
+
+	y := tell(t, func(c *license.Contract) { c.Seats.Share = core.ShareUser })
+	y.price(50, 10000)
+	y.amend(license.AmendShare, func(c *license.Contract) { c.Seats.Share = core.ShareNone })
+	y.refuse("seats-2027-02-10", false)
+	require.Equal(t, sold, y.shown())
+	require.Equal(t, core.ShareUser, y.license().InForce(y.now).Seats.Share)
+	require.Equal(t, core.ShareNone, y.license().InForce(at("03-01")).Seats.Share, "other terms go on waiting")
+
+	_, refusal := y.try(func(d *Draft) *Refusal { return d.Refuse(y.id, "license", d.Now, false) })
+	require.Equal(t, invalid(core.WhyNotRefusable.In("item")), refusal)
+}
+
+func TestCustomerRefusesALicense(t *testing.T) {
+	billed := func(c *license.Contract) { c.BilledMillis = at("06-01") }
+	for name, c := range map[string]struct {
+		terms  func(*license.Contract)
+		needed bool
+		want   string // the first day that is not owed
+	}{
+		"unused": {addOn, false, "02-01"}, "used": {addOn, true, "02-16"}, "billed elsewhere": {func(c *license.Contract) { addOn(c); billed(c) }, false, "06-01"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			y := tell(t)
+			y.sell("02-01", 1, 1_000_000, c.terms)
+			y.on("02-15")
+			y.refuse("license", c.needed)
+			require.Equal(t, core.LicenseRevoked, y.license().Status)
+			require.Equal(t, "2027-"+c.want, day(y.license().Deal.CutMillis))
+			require.Equal(t, c.want == "02-01", y.license().Deal.Annulled)
+			require.Equal(t, core.LicenseProvisioned, y.of("lic-1").Status)
+		})
+	}
+}
+
+func TestCustomerRefusesMoreTime(t *testing.T) {
+	const item = "end-2028-01-01"
+	for name, c := range map[string]struct {
+		play func(*story)
+		want string // the first day after the contract
+	}{
+		"a later end":   {func(y *story) { y.end("2100-01-01"); y.on("2028-01-31"); y.refuse(item, false) }, "2028-01-01"},
+		"that was used": {func(y *story) { y.end("2100-01-01"); y.on("2028-01-10"); y.refuse(item, true) }, "2028-01-11"},
+		"moved twice":   {func(y *story) { y.end("2029-01-01"); y.end("2030-01-01"); y.refuse("end-2029-01-01", false) }, "2029-01-01"},
+		"no end": {func(y *story) {
+			y.amend(license.AmendEnd, func(c *license.Contract) { c.EndMillis = 0 })
+			y.refuse(item, false)
+		}, "2028-01-01"},
+		"a renewal": {func(y *story) { y.amend(license.AmendAutoRenew, renews); y.refuse("renewal", false) }, "2028-01-01"},
+		"a last-minute one": {func(y *story) {
+			y.on("12-31")
+			y.amend(license.AmendAutoRenew, renews)
+			y.license().Terms.EndMillis = at("2029-01-01")
+			y.on("2028-01-05")
+			y.refuse(item, false)
+		}, "2028-01-01"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			y := tell(t)
+			c.play(y)
+			require.Equal(t, c.want, day(y.license().Terms.EndMillis))
+			require.False(t, y.license().Terms.AutoRenew)
+		})
+	}
+}
+
+func TestRefusedSuccessorRestoresTheRenewal(t *testing.T) {
+	for _, ended := range []bool{false, true} {
+		y := tell(t, renews)
+		y.sell("2028-01-01", 5, 9000, nextYear)
+		if ended { // the vendor wants no renewal either way
+			y.do(func(d *Draft) *Refusal {
+				return d.Amend(&directory.AmendLicense{ID: "lic-1", Fields: license.AmendAutoRenew})
+			})
+		}
+		y.refuse("license", false)
+		require.Equal(t, !ended, y.of("lic-1").Terms.AutoRenew)
+	}
+}
+
+func TestWhatALeaverOwes(t *testing.T) {
+	for name, c := range map[string]struct {
+		play        func(*story)
+		want, until string
+	}{
+		"a raise that waits":    {func(y *story) { y.price(50, 90000) }, sold, "2028-01-01"},
+		"one that counts":       {func(y *story) { y.price(10, 9000); y.on("04-10") }, sold + ", 03-01 10 for 9000, 04-11 10 for 2000", "2028-01-01"},
+		"one that was accepted": {func(y *story) { y.price(5, 9000); y.accept(0) }, sold + ", 02-10 5 for 9000", "2028-01-01"},
+		"silence accepts":       {func(y *story) { y.end("2029-01-01"); y.on("2028-03-01") }, sold, "2029-01-01"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			y := tell(t)
+			c.play(y)
+			l := y.license()
+			l.Leave(y.now, y.now)
+			l.Status, l.RevokedMillis, l.Deal.Items = core.LicenseRevoked, y.now, nil
+			require.Equal(t, c.want, y.shown())
+			require.Equal(t, c.until, day(l.Deal.OwedMillis))
+		})
+	}
+}
+
+func TestOmittedTermsAreInherited(t *testing.T) {
+	terms := license.SeatTerms{
+		Share: core.ShareUserHost, LingerSeconds: 60, BorrowDays: 7, NamedUsers: 9, NamedChangeDays: 30, ExpiryGrace: 5, RevocationGrace: 6,
+		Metering: license.Metering{Unit: core.UnitPersonHour, FreeMinutes: 5}, Weights: "fem 10 \n", Attributes: `{"a":"b"}`,
+	}
+	y := tell(t, func(c *license.Contract) { c.Seats = terms })
+	y.sell("02-10", 3, 600, addOn)
+	y.sell("2028-01-01", 5, 1000, nextYear, func(c *license.Contract) { c.Seats.BorrowDays = 1 })
+	stated := terms
+	stated.BorrowDays = 1
+	require.Equal(t, terms, y.of("lic-2").Terms.Seats)
+	require.Equal(t, stated, y.of("lic-3").Terms.Seats)
+
+	y.id = "lic-1"
+	y.amend(license.AmendWeights|license.AmendBorrow, func(c *license.Contract) { c.Seats.Weights, c.Seats.BorrowDays = "cam 1 \nfem 10 \n", 9 })
+	stated.Weights = "cam 1 \nfem 10 \n"
+	require.Equal(t, y.license().Terms.Seats, y.of("lic-2").InForce(y.now).Seats)
+	require.Equal(t, stated, y.of("lic-3").Terms.Seats)
+
+	y.amend(license.AmendShare, func(c *license.Contract) { c.Seats.Share = core.ShareNone })
+	require.Equal(t, core.ShareUserHost, y.of("lic-2").InForce(y.now).Seats.Share, "it waits for the add-on's paid days")
+	require.Equal(t, core.ShareNone, y.of("lic-2").InForce(at("03-01")).Seats.Share)
+	require.Equal(t, core.ShareNone, y.of("lic-3").InForce(y.now).Seats.Share)
+}
+
+func TestNeeded(t *testing.T) {
+	y := tell(t)
+	y.price(8, 1600)
+	y.sell("02-10", 3, 600, addOn)
+	d, hour := New(y.licenses, y.now), license.PeriodAt(license.ByHour, y.now)
+	needed := func(id core.LicenseID, name string, own, overage, added int64) bool {
+		item, open := OpenItem(d.License(id), name, y.now)
+		require.True(t, open)
+		return d.Needed(d.License(id), &item, Use{
+			"lic-1": {{Period: hour, PeakInUse: own, OveragePeak: overage}}, "lic-2": {{Period: hour, PeakInUse: added}},
+		})
+	}
+	require.False(t, needed("lic-2", "license", 6, 0, 2), "the other license had two free seats")
+	require.True(t, needed("lic-2", "license", 6, 0, 3))
+	require.False(t, needed("lic-1", "seats-2027-02-10", 8, 0, 0), "the add-on had three free seats")
+	require.True(t, needed("lic-1", "seats-2027-02-10", 6, 0, 3))
+	require.False(t, needed("lic-1", "seats-2027-02-10", 9, 4, 3), "that was overage from before the change")
+}
+
+// TestPendingRaiseOfFormat3: its seats apply already and its fee waits, and so it stays.
+func TestPendingRaiseOfFormat3(t *testing.T) {
+	y := tell(t).prepaid()
+	l := y.license()
+	l.Deal, l.Terms.CommitQty, l.Terms.Total, l.Terms.CommitFeeMinor = directory.Deal{}, 50, 65, 10000_00
+	l.Terms.Former = license.FormerFees{UntilMillis: at("2028-01-01"), CommitFeeMinor: 1000_00, OverageFeeMinor: 500_00}
+	l.SetPrice(at("02-01"), directory.Price{CommitFeeMinor: 1000_00, OverageFeeMinor: 500_00, CommitQty: 50})
+	l.SetPrice(at("2028-01-01"), directory.PriceOf(&l.Terms.Terms))
+	const pending = sold + ", 02-01 50 for 1000, 2028-01-01 50 for 10000"
+	y.price(50, 10000)
+	require.Equal(t, pending, y.shown())
+	y.amend(license.AmendBorrow, func(c *license.Contract) { c.Seats.BorrowDays = 3 })
+	require.Equal(t, pending, y.shown())
+}

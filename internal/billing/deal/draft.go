@@ -1,0 +1,123 @@
+// Package deal decides changes of contract: what applies at once, what waits, which license is an offer, and what a
+// customer can refuse. docs/reference/fees.md has the rules in words.
+//
+// All of it is a function of licenses, a change and a time. It reads no clock and asks nobody, and the directory only
+// stores the result. So a quote is a decision that is not stored, and the rules can change without a new format.
+package deal
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+const millisPerDay = 24 * 60 * 60 * 1000
+
+func midnight(millis int64) int64 { return millis - millis%millisPerDay }
+
+func nextMonth(millis int64) int64 { return (billing.DayAt(millis).Month() + 1).First().UnixMillis() }
+
+// Refusal says why a change can't be made, as the directory would.
+type Refusal = directory.LicenseResult
+
+func invalid(reason string) *Refusal { return &Refusal{Code: core.InvalidField, Detail: reason} }
+
+// Draft is a tenant's licenses of one product while a change is decided. After a refusal it is of no further use.
+type Draft struct {
+	Now    int64               // Unix milliseconds
+	Before []directory.License // as they were read
+
+	all     directory.Product // copies, whose slices are replaced and never written to
+	changed []*directory.License
+	events  map[*directory.License][]core.EventKind
+}
+
+// New begins a draft at a time.
+func New(licenses []directory.License, now int64) *Draft {
+	d := &Draft{Now: now, Before: licenses, events: map[*directory.License][]core.EventKind{}}
+	for _, l := range licenses {
+		d.all = append(d.all, &l)
+	}
+	return d
+}
+
+// License returns one of the licenses as it is in the draft, or nil.
+func (d *Draft) License(id core.LicenseID) *directory.License {
+	if at := slices.IndexFunc(d.all, func(l *directory.License) bool { return l.ID == id }); at >= 0 {
+		return d.all[at]
+	}
+	return nil
+}
+
+// After returns all licenses as they are in the draft.
+func (d *Draft) After() (all []directory.License) {
+	for _, l := range d.all {
+		all = append(all, *l)
+	}
+	return all
+}
+
+// Changes returns what the directory has to store, in the order in which it was first changed.
+func (d *Draft) Changes() (all []directory.Change) {
+	for _, l := range d.changed {
+		all = append(all, directory.Change{License: *l, Events: d.events[l]})
+	}
+	return all
+}
+
+// copyOf returns a license to change, on which a wait that is over has ended.
+func (d *Draft) copyOf(l *directory.License) *directory.License {
+	next := *l
+	if until := l.Terms.Former.UntilMillis; until != 0 && until <= d.Now && !over(l) {
+		next.StopWaiting()
+	}
+	return &next
+}
+
+// store replaces a license without a word to its tenant's group.
+func (d *Draft) store(l, next *directory.License, events ...core.EventKind) {
+	*l = *next
+	if !slices.Contains(d.changed, l) {
+		d.changed = append(d.changed, l)
+	}
+	d.events[l] = append(d.events[l], events...)
+}
+
+// revise replaces a license, in a new revision if its tenant's group knows it.
+func (d *Draft) revise(l, next *directory.License, events ...core.EventKind) {
+	if delivered(next) {
+		next.Revision++
+	}
+	d.store(l, next, events...)
+}
+
+// refuseBusy refuses to change a license whose last amendment its tenant's group may still refuse, or that is full.
+func refuseBusy(l *directory.License) *Refusal {
+	switch {
+	case l.Before != nil:
+		return &Refusal{Code: core.Overloaded, Detail: core.WhyAmendmentUnderWay.Text()}
+	case len(l.Prices) >= core.MaxPrices:
+		return &Refusal{Code: core.Overloaded, Detail: core.WhyAmendedTooOften.Text()}
+	}
+	return nil
+}
+
+// same reports whether two states of a license grant and cost the same.
+func same(a, b *directory.License) bool {
+	return a.Terms == b.Terms && slices.Equal(a.Prices, b.Prices) && a.Deal.Inherited == b.Deal.Inherited && reflect.DeepEqual(a.Deal.Kept, b.Deal.Kept)
+}
+
+func over(l *directory.License) bool {
+	return l.Status == core.LicenseRevoked || l.Status == core.LicenseExpired
+}
+
+// delivered reports whether a license has reached its tenant, or is about to.
+func delivered(l *directory.License) bool { return l.Revision > 0 }
+
+// Waits reports whether a license has a change that waits at a time.
+func Waits(l *directory.License, at int64) bool {
+	return !over(l) && l.Terms.Former.UntilMillis > max(at, l.Terms.StartMillis)
+}

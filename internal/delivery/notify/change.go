@@ -1,0 +1,150 @@
+package notify
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
+)
+
+// change is a vendor's change of a license, or its offer of one.
+type change mails.Quoted
+
+// Letter returns the mail's content, or an error if the URL or the quote is invalid.
+func (c change) Letter(lang core.Language) (Letter, error) {
+	var q core.Quote
+	if json.Unmarshal(c.Quote, &q) != nil {
+		return Letter{}, ErrPayload
+	}
+	var items []fields
+	for _, t := range q.Terms {
+		items = append(items, fields{"Term": words(termText(lang, &q, t)), "Waits": t.Waits})
+	}
+	path := "/licenses/" + url.PathEscape(string(c.LicenseID))
+	if c.Offer {
+		path = "/licenses"
+	}
+	return changeLetter.render(lang, c.TenantURL, path, nil, fields{
+		"Vendor": c.VendorName, "License": string(c.LicenseID), "Product": cmp.Or(c.Product, string(c.LicenseID)), "Offer": c.Offer,
+		"Waits": q.Waits, "From": day(q.From), "Sums": words(sumsText(lang, &q)),
+	}, items)
+}
+
+var changeLetter = parse(text{
+	subject: "{{.Vendor}} {{if .Offer}}offers you a license for{{else}}has changed the terms of{{end}} {{.Product}}",
+	before: []string{
+		"{{if .Offer}}{{.Vendor}} offers {{.Site}} a license for {{.Product}} ({{.License}}) in place of one that you had, on other terms. " +
+			"It gives no seats and costs nothing until you accept it, or until {{.From}}." +
+			"{{else}}{{.Vendor}} has changed {{.Product}} ({{.License}}) for {{.Site}}. " +
+			"{{if .Waits}}The terms that wait apply from {{.From}}, or earlier if you accept them.{{else}}The change applies from {{.From}}.{{end}}{{end}}",
+		"{{.Sums}}",
+	},
+	item: "{{.Term}}{{if .Waits}} (waits){{end}}",
+	link: "Review it",
+}, text{
+	subject: "{{.Vendor}} {{if .Offer}}bietet Ihnen eine Lizenz für {{.Product}} an{{else}}hat die Bedingungen für {{.Product}} geändert{{end}}",
+	before: []string{
+		"{{if .Offer}}{{.Vendor}} bietet {{.Site}} anstelle einer bisherigen Lizenz eine für {{.Product}} ({{.License}}) zu anderen Bedingungen an. " +
+			"Sie gibt keine Plätze und kostet nichts, bis Sie sie annehmen, längstens aber bis zum {{.From}}." +
+			"{{else}}{{.Vendor}} hat {{.Product}} ({{.License}}) für {{.Site}} geändert. " +
+			"{{if .Waits}}Die ausstehenden Bedingungen gelten ab dem {{.From}} oder früher, wenn Sie sie annehmen.{{else}}Die Änderung gilt ab dem {{.From}}.{{end}}{{end}}",
+		"{{.Sums}}",
+	},
+	item: "{{.Term}}{{if .Waits}} (steht aus){{end}}",
+	link: "Prüfen",
+}, needsNone)
+
+// termNames has each term's name in English and German.
+var termNames = map[string][2]string{
+	"commit_qty":               {"Committed seats", "Feste Plätze"},
+	"total_licenses":           {"Seats in all", "Plätze insgesamt"},
+	"commit_fee_monthly":       {"Commit fee per month", "Grundgebühr pro Monat"},
+	"overage_per_use":          {"Each overage use", "Je Mehrnutzung"},
+	"start_date":               {"First day", "Erster Tag"},
+	"end_date":                 {"Last day", "Letzter Tag"},
+	"auto_renew":               {"Renews automatically", "Verlängert sich automatisch"},
+	"billing_cycle":            {"Billing", "Abrechnung"},
+	"billed_until":             {"Already billed until", "Bereits abgerechnet bis"},
+	"correct_from":             {"If you accept it, the fee counts from", "Wenn Sie annehmen, gilt die Gebühr ab"},
+	"version":                  {"Versions", "Versionen"},
+	"share":                    {"Programs share a seat by", "Programme teilen einen Platz je"},
+	"linger_seconds":           {"Seconds that a seat lingers", "Nachlauf in Sekunden"},
+	"max_borrow_days":          {"Days of borrowing", "Ausleihe in Tagen"},
+	"named_users":              {"Named users", "Benannte Benutzer"},
+	"named_user_change_days":   {"Days before a named user can change", "Tage bis zum Wechsel eines benannten Benutzers"},
+	"expiry_grace_seconds":     {"Seconds of grace after the end", "Nachfrist nach dem Ende in Sekunden"},
+	"revocation_grace_seconds": {"Seconds of grace after a revocation", "Nachfrist nach einem Widerruf in Sekunden"},
+	"metering":                 {"Overage counts by", "Mehrnutzung zählt nach"},
+	"free_minutes":             {"Free minutes", "Freiminuten"},
+	"included_uses":            {"Included uses a month", "Enthaltene Nutzungen im Monat"},
+	"weights":                  {"Weights", "Gewichte"},
+	"attributes":               {"Attributes", "Attribute"},
+}
+
+// valueNames has the words for values that are not numbers or the vendor's own text.
+var valueNames = map[string][2]string{
+	"": {"none", "keine Angabe"}, "true": {"yes", "ja"}, "false": {"no", "nein"},
+	"monthly": {"monthly", "monatlich"}, "quarterly": {"quarterly", "vierteljährlich"}, "yearly": {"yearly", "jährlich"},
+	"none": {"nobody", "niemand"}, "user": {"user", "Benutzer"}, "host": {"host", "Rechner"}, "user_host": {"user and host", "Benutzer und Rechner"},
+}
+
+// termText writes a term, with its value before if that differs.
+func termText(lang core.Language, q *core.Quote, t core.QuotedTerm) string {
+	value := func(text string) string {
+		switch names, known := valueNames[text]; {
+		case known:
+			return core.In(lang, names[0], names[1])
+		case t.Term == "commit_fee_monthly" || t.Term == "overage_per_use":
+			return priced(q.Currency, json.Number(text)).in(lang)
+		}
+		return day(text).in(lang) // what is no day stays as it is
+	}
+	names := termNames[t.Term]
+	line := cmp.Or(core.In(lang, names[0], names[1]), Line(t.Term)) + ": " + value(t.Value)
+	if t.Before != nil && t.Term != "correct_from" {
+		line += core.In(lang, " instead of ", " statt ") + value(*t.Before)
+	}
+	return line
+}
+
+// sumsText writes what a quote comes to, and until when it can be refused.
+func sumsText(lang core.Language, q *core.Quote) string {
+	var all []string
+	sum := func(english, german string, now, before *json.Number) {
+		if now == nil {
+			return
+		}
+		text := priced(q.Currency, *now).in(lang)
+		if before != nil && *before != *now && strings.Trim(before.String(), "0.") != "" {
+			text += core.In(lang, " instead of ", " statt ") + priced(q.Currency, *before).in(lang)
+		}
+		all = append(all, fmt.Sprintf(core.In(lang, english, german), text))
+	}
+	sum("This month's commit fee is %s.", "Die Grundgebühr dieses Monats beträgt %s.", q.ThisMonth, q.ThisMonthBefore)
+	sum("The whole term comes to %s.", "Die ganze Laufzeit kostet %s.", q.Total, q.TotalBefore)
+	if q.RefusableUntil != "" {
+		all = append(all, fmt.Sprintf(core.In(lang, "If you didn't order this, refuse it in the portal by %s.",
+			"Wenn Sie das nicht bestellt haben, lehnen Sie es bis zum %s im Portal ab."), day(q.RefusableUntil).in(lang)))
+	}
+	return strings.Join(all, " ")
+}
+
+// restOf writes what a new license's quote says beyond its seats and prices; nothing, if there is none.
+func restOf(lang core.Language, quote json.RawMessage) words {
+	var q core.Quote
+	if json.Unmarshal(quote, &q) != nil {
+		return ""
+	}
+	var all []string
+	for _, t := range q.Terms {
+		if !slices.Contains([]string{"commit_qty", "total_licenses", "commit_fee_monthly", "overage_per_use"}, t.Term) {
+			all = append(all, termText(lang, &q, t)+".")
+		}
+	}
+	return words(strings.Join(append(all, sumsText(lang, &q)), " "))
+}

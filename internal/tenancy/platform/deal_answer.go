@@ -1,0 +1,211 @@
+package platform
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// The customer's side of a change of contract. The caller has made sure that a license is the customer's.
+
+// AcceptChange accepts an offer or a change that waits, see deal.Accept.
+func AcceptChange(ctx context.Context, s *shard.Shard, a directory.AmendLicense, changeID string) (Changed, shard.Written, error) {
+	ctx, cancel := shard.WithDeadline(ctx)
+	defer cancel()
+	if !decides(s) {
+		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseAmend, &a)
+		return undecided(ctx, s, result, written, err)
+	}
+	return change(ctx, s, &directory.GetProduct{ID: a.ID}, true, func(d *deal.Draft) error { return refusalOf(d.Accept(&a, changeID)) })
+}
+
+// RefuseItem refuses an item of a tenant's license. The result is Replayed if that had been done.
+func RefuseItem(ctx context.Context, s *shard.Shard, id core.LicenseID, name string) (Changed, shard.Written, error) {
+	ctx, cancel := shard.WithDeadline(ctx)
+	defer cancel()
+	open := false
+	changed, written, err := change(ctx, s, &directory.GetProduct{ID: id}, false, func(d *deal.Draft) error {
+		_, still := deal.OpenItem(d.License(id), name, d.Now)
+		open = open || still
+		_, err := refuse(ctx, s.NewReader(fromLeaders), d, id, name)
+		return err
+	})
+	changed.Replayed = !open
+	return changed, written, err
+}
+
+// refuse has a draft refuse an item, and reports whether a checkout has needed it.
+func refuse(ctx context.Context, r *shard.Reader, d *deal.Draft, id core.LicenseID, name string) (needed bool, err error) {
+	l := d.License(id)
+	if item, open := deal.OpenItem(l, name, d.Now); open {
+		if needed, err = invoicing.ReadNeeded(ctx, r, d, l, &item); err != nil {
+			return false, err
+		}
+	}
+	return needed, refusalOf(d.Refuse(id, name, d.Now, needed))
+}
+
+// refuseUnneeded refuses what no checkout has needed of the items that a tenant could refuse at a time, as it ends the
+// licenses of a vendor, or of all. The sagas tell its group.
+func refuseUnneeded(ctx context.Context, s *shard.Shard, tenant core.TenantID, vendor core.VendorID, at int64) error {
+	list := directory.ListLicenses{TenantID: tenant, VendorID: vendor, OpenMillis: at - deal.Window, Limit: core.MaxListLimit}
+	done := map[core.LicenseID]bool{}
+	for more := decides(s); more; more = list.Cursor != "" {
+		page, _, err := shard.ReadDirectory(ctx, s, directory.QueryLicenses, &list, fromLeaders)
+		if err != nil {
+			return err
+		}
+		for i := range page.Items {
+			if id := page.Items[i].ID; !done[id] {
+				d, _, err := store(ctx, s, &directory.GetProduct{ID: id}, false, func(d *deal.Draft) error {
+					return invoicing.RefuseUnneeded(ctx, s.NewReader(fromLeaders), d, at)
+				})
+				if err != nil {
+					return err
+				}
+				for j := range d.Before {
+					done[d.Before[j].ID] = true
+				}
+			}
+		}
+		list.Cursor = page.Next
+	}
+	return nil
+}
+
+// QuoteSeats returns the quote for a tenant's request for so many committed seats, if its vendor grants it today at a
+// fee in proportion.
+func QuoteSeats(ctx context.Context, s *shard.Shard, id core.LicenseID, seats int64) (*core.Quote, error) {
+	return quote(ctx, s, &directory.GetProduct{ID: id}, true, func(d *deal.Draft) (err error) {
+		r := SeatRequest{License: *d.License(id)}
+		fee, proportional := r.FeeFor(seats)
+		if !proportional {
+			fee = r.License.Terms.CommitFeeMinor
+		}
+		a := r.Amendment(seats, fee)
+		a.Asked, a.AskedQty = true, seats
+		if a.Paid, err = invoicing.ReadPaid(ctx, s, a.VendorID, id, 0); err != nil {
+			return err
+		}
+		return refusalOf(d.Amend(&a))
+	})
+}
+
+// FeeFor returns the license's monthly fee in proportion to a number of seats, or false if there is none.
+func (r *SeatRequest) FeeFor(seats int64) (int64, bool) {
+	return billing.Price{CommitFeeMonthly: r.License.Terms.CommitFeeMinor, CommitQty: r.License.Terms.CommitQty}.FeeFor(seats)
+}
+
+// OpenChange is a license with what its tenant can accept or refuse, as the API shows it.
+type OpenChange struct {
+	LicenseID  core.LicenseID `json:"license_id"`
+	VendorID   core.VendorID  `json:"vendor_id"`
+	VendorName string         `json:"vendor_name"`
+	Product    string         `json:"product_name"`
+	AddOn      bool           `json:"add_on"`
+	Offer      bool           `json:"offer"`
+	Quote      *core.Quote    `json:"quote"`
+	Acceptable *Acceptable    `json:"acceptable,omitempty"`
+	Refusable  []Refusable    `json:"refusable"`
+}
+
+// Acceptable is what accepting a change or an offer comes to.
+type Acceptable struct {
+	ChangeID string      `json:"change_id"`
+	Quote    *core.Quote `json:"quote"`
+}
+
+// Refusable is an item, and what refusing it comes to.
+type Refusable struct {
+	Item   string        `json:"item"`
+	Kind   core.ItemKind `json:"kind"`
+	Until  string        `json:"until"`
+	Needed bool          `json:"needed"`
+	Quote  *core.Quote   `json:"quote"`
+}
+
+// OpenChanges returns a page of what a tenant can accept or refuse, or with an id all of that for one license.
+func OpenChanges(ctx context.Context, s *shard.Shard, r *shard.Reader, list directory.ListLicenses, id core.LicenseID) (all []OpenChange, next string, err error) {
+	if !decides(s) {
+		return nil, "", nil
+	}
+	now, ids := s.Now().UnixMilli(), []core.LicenseID{id}
+	if id == "" {
+		list.OpenMillis, ids = now-deal.Window, nil
+		page, err := shard.FromDirectory(ctx, r, directory.QueryLicenses, &list)
+		if err != nil {
+			return nil, "", err
+		}
+		for i := range page.Items {
+			ids = append(ids, page.Items[i].ID)
+		}
+		next = page.Next
+	}
+	for _, one := range ids {
+		open, err := openChange(ctx, r, list.TenantID, one, now)
+		if err != nil {
+			return nil, "", err
+		}
+		if open != nil && (id != "" || open.Acceptable != nil || open.Refusable[0].Kind != core.ItemRenewal) {
+			all = append(all, *open)
+		}
+	}
+	return all, next, nil
+}
+
+// openChange returns what a tenant can accept or refuse of a license, or nil.
+func openChange(ctx context.Context, r *shard.Reader, tenant core.TenantID, id core.LicenseID, now int64) (*OpenChange, error) {
+	product, err := shard.FromDirectory(ctx, r, directory.QueryProduct, &directory.GetProduct{ID: id})
+	if shard.IsRefusal(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	licenses := product.Licenses
+	for i := range licenses {
+		licenses[i].Before = nil // an amendment under way changes no figure
+	}
+	l := deal.New(licenses, now).License(id)
+	items := deal.OpenItems(l, now)
+	if l.TenantID != tenant || len(items) == 0 && !(deal.Acceptable(l, now) && l.Synced > 0) {
+		return nil, nil
+	}
+	named, err := shard.FromDirectory(ctx, r, directory.QueryLicense, &directory.GetLicense{ID: id})
+	if err != nil {
+		return nil, err
+	}
+	open := &OpenChange{
+		LicenseID: id, VendorID: l.VendorID, VendorName: named.Vendor(), Product: cmp.Or(l.ProductName, string(l.ProductID)), AddOn: l.Terms.AddOn,
+		Offer: l.IsOffer(), Quote: invoicing.QuoteChange(licenses, licenses, id, now), Refusable: []Refusable{},
+	}
+	if deal.Acceptable(l, now) {
+		d := deal.New(licenses, now)
+		if d.Accept(&directory.AmendLicense{ID: id, Terms: license.Contract{Terms: l.Terms.Terms}, FromMillis: l.Terms.Raise.FromMillis}, "") == nil {
+			open.Acceptable = &Acceptable{deal.ChangeID(l), invoicing.QuoteChange(licenses, d.After(), id, now)}
+		}
+	}
+	for _, item := range items {
+		d, name := deal.New(licenses, now), deal.Name(&item)
+		needed, err := refuse(ctx, r, d, id, name)
+		if shard.IsRefusal(err) { // another license is in the way of the earlier terms
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		until := billing.DayAt(deal.Deadline(l, &item, now) - 1).String()
+		open.Refusable = append(open.Refusable, Refusable{name, item.Kind, until, needed, invoicing.QuoteChange(licenses, d.After(), id, now)})
+	}
+	if open.Acceptable == nil && len(open.Refusable) == 0 {
+		return nil, nil
+	}
+	return open, nil
+}
