@@ -60,9 +60,8 @@ func TestPlanStory(t *testing.T) {
 	require.Len(t, apitest.AdminDo(t, "GET", "/v1/plans", "").Wants(t, 200, "").Body["items"], 4)
 }
 
-// TestVendorsLicensesFitThePlan: what a vendor generates, provisions or amends
-// past the tenant's plan is refused without a word on the plan, leaves no
-// license behind, and goes through by the same request once the plan has grown.
+// TestVendorsLicensesFitThePlan: what a vendor generates past the tenant's plan waits. What it provisions or amends
+// is refused. It learns nothing of other vendors' seats, and each goes through by the same request once the plan has grown.
 func TestVendorsLicensesFitThePlan(t *testing.T) {
 	vendor, _ := apitest.NewVendor(t)
 	p := apitest.NewPool(t, 1, 0)
@@ -76,8 +75,9 @@ func TestVendorsLicensesFitThePlan(t *testing.T) {
 	}
 	large := []string{"/entitlement/total_licenses", "100", "/entitlement/commit_qty", "100", "/entitlement/max_overage", "0"}
 	generate := apitest.Generation(p.Tenant, "davinci", large...)
-	over(vendor.NewLicense(generate))
-	require.Empty(t, apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses", "").Wants(t, 200, "").Body["items"])
+	for _, status := range []int{201, 200} {
+		apitest.Members(t, vendor.NewLicense(generate).Wants(t, status, "").Body, `{"status":"generated","waits_for_plan":{"seats_needed":100,"max_seats":100,"max_vendors":3}}`)
+	}
 
 	manual := vendor.NewLicense(apitest.Generation(p.Tenant, "canoe", append(large, "/auto_provision", "false")...)).Wants(t, 201, "").Text("license_id")
 	provision := fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}}`, manual, p.Tenant)
@@ -90,7 +90,7 @@ func TestVendorsLicensesFitThePlan(t *testing.T) {
 	require.Equal(t, json.Number("20"), number(t, apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses/"+small, "").Wants(t, 200, "").Body, "entitlement", "total_licenses"))
 
 	apitest.AdminDo(t, "PATCH", at, `{"plan":"professional"}`).Wants(t, 200, "")
-	vendor.NewLicense(generate).Wants(t, 201, "")
+	require.Equal(t, "provisioned", vendor.NewLicense(generate).Wants(t, 200, "").Text("status"))
 	require.Equal(t, "provisioned", apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/provision", provision).Wants(t, 200, "").Text("status"))
 	apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+small, amend).Wants(t, 200, "")
 	owner := p.NewSession(p.NewUser("ann", core.RoleOwner))

@@ -240,7 +240,7 @@ func TestTodayOfUnusableLicenses(t *testing.T) {
 	both()
 	p.As(owner, "POST", "/api/v1/vendors/"+string(apitest.VendorOf(vendor))+"/accept", "").Wants(t, 200, "")
 	both("plan10")
-	require.Equal(t, []string{"Product davinci can’t be used: 20 seats are needed, and the plan has 10"}, subjects())
+	require.Equal(t, []string{"Product davinci can’t be used: 21 seats are needed, and the plan has 10"}, subjects())
 
 	p.As(owner, "PATCH", "/api/v1/plan", `{"plan":"startup"}`).Wants(t, 200, "")
 	// This node runs no jobs, so the vendor finishes the delivery.

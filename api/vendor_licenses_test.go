@@ -89,6 +89,8 @@ func linkedVendorRows(p *apitest.Pool) map[string]userRow {
 		"GET /api/v1/licenses/{id}/quote":         {path(kept + "/quote?commit_qty=5"), path(""), 200},
 		"GET /api/v1/changes":                     {path("/api/v1/changes"), path(""), 200},
 		"POST /api/v1/vendors/{id}/accept":        {path("/api/v1/vendors/" + string(id) + "/accept"), path(""), 200},
+		"POST /api/v1/invitations/preview":        {path("/api/v1/invitations/preview"), path(`{"token":"unknown"}`), 404},
+		"POST /api/v1/invitations/accept":         {path("/api/v1/invitations/accept"), path(`{"token":"unknown"}`), 404},
 	}
 }
 

@@ -69,6 +69,7 @@ const (
 	//	   an incomplete invoice that goes to a billing system is a statement to its buyer; accounts keep which numbers a restore has lost;
 	//	   crediting an included use makes a priced one free
 	//	   changes of contract are decided before the log, and wait whole; licenses can be offers; tenants refuse items
+	//	   invitations can be accepted by any tenant; plans count units as what can run at once, and a sale that doesn't fit waits; invoices name units
 	LatestFormat Format = 4
 )
 

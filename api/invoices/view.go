@@ -71,6 +71,7 @@ type shownInvoiceLine struct {
 	ProductID     core.ProductID `json:"product_id,omitempty"`
 	ProductName   string         `json:"product_name,omitempty"`
 	Seats         *int64         `json:"seats,omitempty"`
+	Units         bool           `json:"units,omitempty"`
 	Start         string         `json:"period_start"`
 	End           string         `json:"period_end"`
 	PurchaseOrder string         `json:"purchase_order,omitempty"`
@@ -203,7 +204,7 @@ func showInvoiceLine(v *license.Invoice, l *license.InvoiceLine, printed *billin
 		shown.PurchaseOrder = cmp.Or(f.PurchaseOrder, v.Details.PurchaseOrder)
 	}
 	if f.ProductID != "" {
-		shown.Seats = &f.Seats
+		shown.Seats, shown.Units = &f.Seats, f.Units
 	}
 	if f.Before != 0 {
 		shown.Before = wire.MoneyText(f.Before, v.Currency)
@@ -212,7 +213,7 @@ func showInvoiceLine(v *license.Invoice, l *license.InvoiceLine, printed *billin
 		shown.Kind = license.LineCorrection
 	}
 	if f.Unit != core.UnitUse {
-		shown.Unit = f.Unit.Noun()
+		shown.Unit = f.Unit.NounOf(f.Units)
 	}
 	if printed.Kind == billing.LineShare {
 		shown.Revenue, shown.Rate = wire.MoneyText(f.Revenue, v.Currency), json.Number(printed.Rate.Percent())

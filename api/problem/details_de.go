@@ -137,8 +137,9 @@ var germanDetails = map[string]string{
 
 	// Sign-up.
 	"%s is reserved": "der Name %s ist reserviert",
-	"must be a country's code of ISO 3166-1 alpha-2, such as DE":                                                "muss ein Ländercode wie DE sein",
-	"must be a region, such as eu-central":                                                                      "muss eine Region wie eu-central sein",
+	"must be a country's code of ISO 3166-1 alpha-2, such as DE": "muss ein Ländercode wie DE sein",
+	"is reserved for invitations":                                "ist für Einladungen reserviert",
+	"must be a region, such as eu-central":                       "muss eine Region wie eu-central sein",
 	"must be a domain of your own, such as mercedes.com, without https:// and www., and no public suffix alone": "muss Ihre eigene Domain sein, z. B. mercedes.com, ohne https:// und www.",
 	"must be what follows cloudlicenses-verify= in the record's value":                                          "muss der Teil des Eintrags nach cloudlicenses-verify= sein",
 	"too many registrations from this address; wait":                                                            "zu viele Registrierungen von dieser Adresse",

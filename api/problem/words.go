@@ -61,6 +61,7 @@ var Words = map[core.Why]string{
 	core.WhyAlertsOnly:          "Slack and PagerDuty can be tested once all nodes are upgraded",
 	core.WhyEventSuperseded:     "the alert has had a later event: replay that one",
 	core.WhyTokenMissing:        "there is no admin token with this name",
+	core.WhyInvitationMissing:   "the invitation has been used, has expired or has been replaced: ask the vendor for a new one",
 	core.WhyPasskeyMissing:      "you have no such passkey",
 
 	core.WhyIDTaken:            "the id is taken",

@@ -59,6 +59,7 @@ var germanWords = map[core.Why]string{
 	core.WhyAlertsOnly:          "Slack und PagerDuty lassen sich testen, sobald alle Knoten aktualisiert sind",
 	core.WhyEventSuperseded:     "zu der Warnung gibt es ein späteres Ereignis: Wiederholen Sie dieses",
 	core.WhyTokenMissing:        "es gibt kein Betreiber-Token mit diesem Namen",
+	core.WhyInvitationMissing:   "die Einladung wurde schon verwendet, ist abgelaufen oder wurde ersetzt: Bitten Sie den Hersteller um eine neue",
 	core.WhyPasskeyMissing:      "Sie haben keinen solchen Passkey",
 
 	core.WhyIDTaken:            "die ID ist schon vergeben",

@@ -86,6 +86,7 @@ func (n *newRegistration) check() (in platform.SignUp, w problem.Fields) {
 	if err := in.ID.ValidateSignUp(); err != nil {
 		w.Check(true, "tenant/id", "%s", err)
 	}
+	w.Check(in.ID.IsPlaceholder(), "tenant/id", "is reserved for invitations")
 	w.Check(core.ValidateID(in.Region) != nil, "tenant/region", "must be a region, such as eu-central")
 	w.Check(!slices.Contains(core.PlanNames(), in.Plan), "tenant/plan", "must be one of %s", strings.Join(core.PlanNames(), ", "))
 	return in, w

@@ -24,6 +24,8 @@ func linkedVendorRoutes() []edge.Route {
 		{Method: "POST", Path: "/api/v1/vendors/{id}/unblock", Name: "vendor_unblock", On: edge.ForUsers, Action: core.ActManageSettings, Handle: serveUnblockVendor},
 		{Method: "POST", Path: "/api/v1/vendors/{id}/accept", Name: "vendor_accept", On: edge.ForUsers, Action: core.ActManageSettings, Handle: serveAcceptVendor},
 		{Method: "POST", Path: "/api/v1/vendors/{id}/refuse", Name: "vendor_refuse", On: edge.ForUsers, Action: core.ActManageSettings, Handle: serveRefuseVendor},
+		{Method: "POST", Path: "/api/v1/invitations/preview", Name: "invitation_preview", On: edge.ForUsers, Action: core.ActManageOwners, Handle: servePreviewInvitation},
+		{Method: "POST", Path: "/api/v1/invitations/accept", Name: "invitation_accept", On: edge.ForUsers, Action: core.ActManageOwners, Handle: serveAcceptInvitation},
 		{Method: "GET", Path: "/api/v1/commitments", Name: "commitments", On: edge.ForUsers, Action: core.ActViewCosts, Handle: serveCommitments},
 	}
 }
@@ -40,6 +42,7 @@ type shownLink struct {
 	Blocked   bool              `json:"blocked"`
 	BlockedAt *string           `json:"blocked_at"`
 	Waiting   []wire.ShownOffer `json:"waiting_licenses"`
+	Seats     int64             `json:"waiting_seats,omitempty"` // of those, as a plan counts them
 }
 
 // linkStatus is a vendor's standing with a tenant.
@@ -85,9 +88,12 @@ func showLink(c *edge.Call, l *directory.LinkedVendor, o edge.ListOptions) (show
 	if !ok {
 		return shown, false
 	}
+	now, waiting := c.Shard.Now().UnixMilli(), make([]*directory.License, len(page.Items))
 	for i := range page.Items {
-		shown.Waiting = append(shown.Waiting, wire.ShowOffer(&page.Items[i], c.Shard.Now().UnixMilli()))
+		waiting[i] = &page.Items[i]
+		shown.Waiting = append(shown.Waiting, wire.ShowOffer(waiting[i], now))
 	}
+	shown.Seats = platform.SeatsOf(waiting, now)
 	return shown, true
 }
 
@@ -181,6 +187,6 @@ func changeLink(c *edge.Call, action string, change func(core.VendorID) (*direct
 	}
 	r, ok := edge.Audited(c, license.ExternalAction{Action: action, Subject: string(vendor)}, func() (*directory.LinkResult, shard.Written, error) { return change(vendor) })
 	if ok {
-		sendLink(c, &r.Link, edge.ListOptions{Read: shard.ReadOptions{Linearizable: true}})
+		sendLink(c, &r.Link, atLeader)
 	}
 }

@@ -37,7 +37,7 @@ func TestVendorsOfATenant(t *testing.T) {
 		"contract":{"start_date":null,"end_date":null,"auto_renew":false,"billing_cycle":"yearly"}}`
 	require.JSONEq(t, `{"next_cursor":"n","items":[
 		{"vendor_id":"asks","name":"Asks","domain":"asks.example","status":"waiting","licenses":0,"linked_at":null,"asked_at":"1970-01-01T00:00:01Z",
-			"blocked":false,"blocked_at":null,"waiting_licenses":[`+offered+","+offered+`]},
+			"blocked":false,"blocked_at":null,"waiting_seats":10,"waiting_licenses":[`+offered+","+offered+`]},
 		{"vendor_id":"blocked","name":"","domain":null,"status":"blocked","licenses":0,"linked_at":null,"asked_at":"1970-01-01T00:00:02Z",
 			"blocked":true,"blocked_at":"1970-01-01T00:00:03Z","waiting_licenses":[]},
 		{"vendor_id":"known","name":"","domain":null,"status":"accepted","licenses":2,"linked_at":"1970-01-01T00:00:04Z","asked_at":null,

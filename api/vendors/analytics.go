@@ -134,6 +134,7 @@ type shownUsage struct {
 	TenantID    core.TenantID  `json:"tenant_id"`
 	CRMAccount  string         `json:"crm_account_id"`
 	Customer    string         `json:"customer_name"`
+	Units       bool           `json:"units,omitempty"`
 	Totals      shownTotals    `json:"totals"`
 	Series      []shownPoint   `json:"series"`
 }
@@ -195,7 +196,7 @@ func serveUsageAnalytics(c *edge.Call) {
 	shown := wire.NewPage(found, next, func(u *invoicing.LicenseUsage) shownUsage {
 		item := shownUsage{
 			LicenseID: u.Contract.License, ProductID: u.Contract.Product, ProductName: u.Contract.ProductName,
-			TenantID: u.Contract.Tenant, CRMAccount: u.Contract.CRMAccount, Customer: u.Contract.CustomerName,
+			TenantID: u.Contract.Tenant, CRMAccount: u.Contract.CRMAccount, Customer: u.Contract.CustomerName, Units: u.Contract.Weighted,
 		}
 		item.Totals, item.Series = showSeries(q.grain, u)
 		return item

@@ -3,7 +3,6 @@ package vendors
 import (
 	"errors"
 	"maps"
-	"math"
 	"regexp"
 	"slices"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -112,7 +112,7 @@ type waitingCustomer struct {
 	Products   []string         `json:"product_names"`
 
 	vendorName string
-	seats      int64
+	licenses   []*directory.License
 }
 
 // waitingCustomers reads a page of the customers that licenses wait for, in order of tenant, or only
@@ -142,19 +142,9 @@ func waitingCustomers(c *edge.Call, only core.TenantID, o edge.ListOptions) (all
 		if !ok {
 			return nil, "", false
 		}
-		one, since := waitingCustomer{TenantID: tenant, CRMAccount: first.Account(), Name: first.Company, Reason: waitsFor(r), vendorName: r.Vendor()}, first.CreatedMillis
-		// A renewal takes no more seats than the license that it follows.
-		begins := int64(math.MaxInt64)
-		for _, l := range waiting[tenant] {
-			if l.Terms.EndMillis != 0 {
-				begins = min(begins, l.Terms.EndMillis-1)
-			}
-		}
+		one, since := waitingCustomer{TenantID: tenant, CRMAccount: first.Account(), Name: first.Company, Reason: waitsFor(r), vendorName: r.Vendor(), licenses: waiting[tenant]}, first.CreatedMillis
 		for _, l := range waiting[tenant] {
 			one.Licenses, one.Products, since = append(one.Licenses, l.ID), append(one.Products, l.ProductName), min(since, l.CreatedMillis)
-			if l.Terms.StartMillis <= begins {
-				one.seats += l.Terms.Total
-			}
 		}
 		if one.Since = wire.TimeText(since); one.Reason != "" { // or it has come meanwhile
 			all = append(all, one)
@@ -203,8 +193,16 @@ func (s *Service) serveInviteContact(c *edge.Call) {
 	invite := &license.InviteContact{
 		By: c.By(), TenantID: to.TenantID, VendorName: to.vendorName, Company: to.Name, BaseURL: c.URLs.BaseURL(), Language: in.Language, Licenses: int64(len(to.Licenses)),
 	}
-	if plan := core.PlanFor(to.seats); plan != core.PlanFree && c.Shard.Format() >= 3 {
+	if plan := core.PlanFor(platform.SeatsOf(to.licenses, c.Shard.Now().UnixMilli())); plan != core.PlanFree && c.Shard.Format() >= 3 {
 		invite.Plan = plan
+	}
+	if c.Shard.Format() >= directory.OpInvitationAccept.Since || to.TenantID.IsPlaceholder() { // which has no other way, and has to wait for the upgrade
+		offers, err := offersOf(to.licenses)
+		if err != nil {
+			c.Fail(err)
+			return
+		}
+		invite.Token, invite.Offers = platform.NewInvitationToken(to.Licenses[0]), string(offers)
 	}
 	if r, ok := edge.Do(c, license.OpInviteContact, invite); ok {
 		c.Send(fasthttp.StatusOK, showContact(&r.Contact))

@@ -105,6 +105,7 @@ func TestOnlyWhoHasNotSignedUpIsInvited(t *testing.T) {
 		New(Config{}).serveInviteContact(c)
 		require.Regexp(t, `^404 .*no license of the vendor waits for this tenant to sign up`, edgetest.RefusalOf(c))
 	}
+	s.Uses = 3 // whose invitations have no token
 	c := s.OfVendor("c", "", "{}")
 	edgetest.AnswerOf[shownContact](t, New(Config{}).serveInviteContact, c)
 	require.Equal(t, []any{shardtest.To("@vector", &license.InviteContact{

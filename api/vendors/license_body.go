@@ -116,6 +116,9 @@ func (n *newLicense) complete(c *edge.Call, g *directory.GenerateLicense, contac
 	if c.Shard.Format() >= 3 { // until then there is nothing to inherit
 		g.Without = stated & g.Terms.Seats.Defaults()
 	}
+	if n.Customer.NewTenant && g.TenantID == "" {
+		g.TenantID = core.Placeholder(c.Vendor, g.CRMAccount)
+	}
 	g.VendorID = c.Vendor
 	g.RequestHash = hashGeneration(g, contact)
 }

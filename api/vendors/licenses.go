@@ -66,10 +66,10 @@ func (s *Service) serveGenerate(c *edge.Call) {
 		return
 	}
 	g, contact, w := n.check()
+	n.complete(c, &g, contact)
 	if !c.Valid(w) || n.Customer.NewTenant && !isVacant(c, &g) || !s.mayMail(c, contact) {
 		return
 	}
-	n.complete(c, &g, contact)
 	action := license.ExternalAction{Action: "license.generate", ProductID: g.ProductID, Subject: g.CRMAccount}
 	r, ok := edge.Audited(c, action, func() (directory.LicenseResult, shard.Written, error) {
 		r, written, err := platform.GenerateLicense(c.Context(), c.Shard, g, contact)
@@ -104,10 +104,11 @@ func (s *Service) serveGenerate(c *edge.Call) {
 		Tenant        string             `json:"customer_tenant"`
 		ProvisionedAt *string            `json:"provisioned_at"`
 		Reason        waitReason         `json:"reason,omitempty"`
+		Plan          *platform.PlanRoom `json:"waits_for_plan,omitempty"`
 		Quote         *core.Quote        `json:"quote,omitempty"`
 	}{
 		l.ID, l.OpportunityID, packageURL(c, l.ID), l.Status, c.URLs.TenantURL(l.TenantID), wire.TimeText(l.ProvisionedMillis),
-		waitsFor(&r), quote,
+		waitsFor(&r), planRoom(c, l), quote,
 	})
 }
 
@@ -123,6 +124,19 @@ func isVacant(c *edge.Call, g *directory.GenerateLicense) bool {
 	var w problem.Fields
 	w.Check(err != nil, "customer/tenant_id", "is taken: enter it if it is this customer's, or else choose another one")
 	return c.Valid(w)
+}
+
+// planRoom returns the numbers of a license that waits for room in its tenant's plan, or nil.
+func planRoom(c *edge.Call, l *directory.License) *platform.PlanRoom {
+	if !l.Unfit || l.Status != core.LicenseGenerated {
+		return nil
+	}
+	room, err := platform.ReadPlanRoom(c.Context(), c.Shard.NewReader(shard.ReadOptions{Linearizable: true}), l.TenantID, c.Vendor, c.Shard.Now().UnixMilli())
+	if err != nil { // the license stands
+		c.Logger().Warn("a reply lacks the numbers of a plan", "error", err)
+		return nil
+	}
+	return &room
 }
 
 // waitReason says what a license waits for.

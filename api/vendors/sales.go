@@ -123,6 +123,7 @@ type shownDemand struct {
 	Days        int64          `json:"days_turned_away"`
 	Peak        int64          `json:"peak_in_use"`
 	Needed      int64          `json:"seats_needed"`
+	Units       bool           `json:"units,omitempty"`
 	Currency    core.Currency  `json:"currency"`
 	CommitFee   json.Number    `json:"commit_fee,omitempty"` // both only for who may see costs
 	Overage     json.Number    `json:"overage_cost,omitempty"`
@@ -151,7 +152,7 @@ func serveDemand(c *edge.Call) {
 		d, l := &all[i], all[i].Contract
 		shown[i] = shownDemand{
 			LicenseID: l.License, ProductName: l.ProductName, TenantID: l.Tenant, CRMAccount: cmp.Or(l.CRMAccount, string(l.Tenant)), Customer: l.CustomerName,
-			TurnedAway: d.TurnedAway, Days: d.Days, Peak: d.Peak, Needed: d.Needed, Currency: l.Currency,
+			TurnedAway: d.TurnedAway, Days: d.Days, Peak: d.Peak, Needed: d.Needed, Units: l.Weighted, Currency: l.Currency,
 		}
 		if c.May(core.ActViewCosts) {
 			shown[i].CommitFee, shown[i].Overage = wire.MoneyText(d.CommitFee, l.Currency), wire.MoneyText(d.OverageCost, l.Currency)

@@ -23,7 +23,7 @@ func TestInvitationsAreLimited(t *testing.T) {
 	invite := apitest.Proposed[license.InviteContact](node, "OpInviteContact")
 	require.Equal(t, &license.InviteContact{
 		By: invite.By, TenantID: core.TenantID("absent-" + apitest.VendorName(id)), VendorName: apitest.VendorName(id), Company: "Customer AG",
-		BaseURL: apitest.Live.Server.BaseURL(), Language: "de", Licenses: 1, Plan: "startup",
+		BaseURL: apitest.Live.Server.BaseURL(), Language: "de", Licenses: 1, Plan: "startup", Token: invite.Token, Offers: invite.Offers,
 	}, invite)
 	node.Ask(apitest.VendorsHost, v.Key, "POST", path, "{}").WaitsAbout(t, 24*time.Hour)
 }

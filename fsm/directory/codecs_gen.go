@@ -15,6 +15,56 @@ const (
 )
 
 // MarshalMsg implements msgp.Marshaler
+func (z AcceptInvitation) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendString(o, string(z.LicenseID))
+	o = msgp.AppendString(o, string(z.TenantID))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *AcceptInvitation) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "LicenseID")
+			return
+		}
+		z.LicenseID = core.LicenseID(zb0002)
+	}
+	{
+		var zb0003 string
+		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "TenantID")
+			return
+		}
+		z.TenantID = core.TenantID(zb0003)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z AcceptInvitation) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.TenantID))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z AcceptVendor) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
@@ -1986,14 +2036,15 @@ func (z *CreateToken) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Customer) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, z.CRMAccount)
 	o = msgp.AppendString(o, string(z.TenantID))
 	o = msgp.AppendString(o, z.Company)
 	o = msgp.AppendInt64(o, z.LinkedMillis)
 	o = msgp.AppendUint8(o, uint8(z.AutoProvision))
+	o = msgp.AppendString(o, string(z.InvitedAs))
 	return
 }
 
@@ -2005,51 +2056,86 @@ func (z *Customer) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 6 {
-		err = msgp.ArrayError{Wanted: 6, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "VendorID")
+				return
+			}
+			z.VendorID = core.VendorID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "VendorID")
+			err = msgp.WrapError(err, "CRMAccount")
 			return
 		}
-		z.VendorID = core.VendorID(zb0002)
-	}
-	z.CRMAccount, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CRMAccount")
-		return
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "TenantID")
+				return
+			}
+			z.TenantID = core.TenantID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Company, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "TenantID")
+			err = msgp.WrapError(err, "Company")
 			return
 		}
-		z.TenantID = core.TenantID(zb0003)
-	}
-	z.Company, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Company")
-		return
-	}
-	z.LinkedMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "LinkedMillis")
-		return
-	}
-	{
-		var zb0004 uint8
-		zb0004, bts, err = msgp.ReadUint8Bytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.LinkedMillis, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "AutoProvision")
+			err = msgp.WrapError(err, "LinkedMillis")
 			return
 		}
-		z.AutoProvision = Switch(zb0004)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0004 uint8
+			zb0004, bts, err = msgp.ReadUint8Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "AutoProvision")
+				return
+			}
+			z.AutoProvision = Switch(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0005 string
+			zb0005, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "InvitedAs")
+				return
+			}
+			z.InvitedAs = core.TenantID(zb0005)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -2057,7 +2143,7 @@ func (z *Customer) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Customer) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.CRMAccount) + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(z.Company) + msgp.Int64Size + msgp.Uint8Size
+	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.CRMAccount) + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(z.Company) + msgp.Int64Size + msgp.Uint8Size + msgp.StringPrefixSize + len(string(z.InvitedAs))
 	return
 }
 

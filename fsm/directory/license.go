@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,7 +37,7 @@ func (s *state) checkGeneration(c *GenerateLicense) (settled *LicenseResult, pro
 	customer := s.customer(c.VendorID, c.CRMAccount)
 	if customer != nil {
 		c.CRMAccount = customer.CRMAccount
-		c.TenantID = cmp.Or(c.TenantID, customer.TenantID)
+		c.TenantID = customer.tenantFor(c.TenantID)
 	}
 	switch {
 	case c.Decision == nil:
@@ -253,7 +252,7 @@ func (s *state) tryUnfit(id core.TenantID) {
 		case l.over():
 		case l.Unfit && s.refuseTenantOf(id, l.VendorID) == nil && s.licenses.beside(l).Holder(l, &l.Terms) == nil:
 			s.changeLicense(l, func() { s.want(l) })
-		case l.lags() && !l.Fresh: // in progress; may have been refused for good
+		case l.lags() && (!l.Fresh || s.out.Format() >= 4): // in progress; may have been refused for good
 			s.changeLicense(l, l.revise)
 		}
 	}
@@ -358,7 +357,7 @@ func (s *state) licenseFailed(c *LicenseFailed) *Ack {
 	case l.Synced > 0:
 		s.takeBack(l, c.Revision)
 	case c.Revision != l.Revision: // revised since
-	case l.Fresh:
+	case l.Fresh && (c.Code != core.PlanLimitExceeded || s.out.Format() < 4):
 		s.licenses.remove(l)
 		s.out.Delete(keyLicense(l.ID))
 		s.restoreRenewal(l)
@@ -367,7 +366,7 @@ func (s *state) licenseFailed(c *LicenseFailed) *Ack {
 		ended := *l
 		s.changeLicense(l, func() {
 			l.Refused, l.Revision, l.Before, l.Ended = l.Revision, 0, nil, nil
-			l.Unfit = c.Code == core.PlanLimitExceeded
+			l.Unfit, l.Fresh = c.Code == core.PlanLimitExceeded, false
 		})
 		s.restoreRenewal(&ended)
 	}

@@ -28,7 +28,7 @@ func readProduct(s *state, q *GetProduct) *ProductResult {
 		}
 		q.VendorID, q.TenantID, q.ProductID = l.VendorID, l.TenantID, l.ProductID
 	} else if c := s.customer(q.VendorID, q.CRMAccount); c != nil {
-		q.TenantID = cmp.Or(q.TenantID, c.TenantID)
+		q.TenantID = c.tenantFor(q.TenantID)
 	}
 	product := s.licenses.ofProduct(q.TenantID, q.VendorID, q.ProductID)
 	r := &ProductResult{Revision: product.revision(s.out.Format())}

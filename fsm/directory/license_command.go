@@ -80,7 +80,7 @@ type License struct {
 	Revision   uint64
 	Synced     uint64
 	// Fresh marks a license whose generation is not complete: if its group refuses it, the
-	// license is deleted.
+	// license is deleted, unless it is only Unfit.
 	Fresh             bool
 	Notice            NoticePlace
 	NoticeKey         [16]byte
@@ -252,7 +252,7 @@ const (
 
 // Customer is a vendor's customer, identified by its account in the vendor's CRM.
 //
-//msgp:tuple Customer
+//msgp:vartuple Customer
 type Customer struct {
 	VendorID      core.VendorID
 	CRMAccount    string
@@ -260,6 +260,8 @@ type Customer struct {
 	Company       string // the name given by the vendor
 	LinkedMillis  int64  // 0: the tenant does not exist yet
 	AutoProvision Switch // unset: the vendor's own setting applies
+	// InvitedAs is the tenant ID that the vendor gave before another tenant accepted its invitation. Its CRM may go on sending it.
+	InvitedAs core.TenantID `since:"4"`
 }
 
 // SetCustomer sets a customer's auto-provisioning.

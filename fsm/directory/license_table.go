@@ -217,7 +217,7 @@ func (t *licenseTable) unlist(l *License) {
 func keyLicense(id core.LicenseID) []byte { return append([]byte{kindLicense}, id...) }
 
 // changeLicense calls change to modify l, and updates the table and the record on disk. A
-// license's identity (ids, vendor, tenant, opportunity, product) never changes.
+// license's identity (ids, vendor, tenant, opportunity, product) stays, but see handOver.
 func (s *state) changeLicense(l *License, change func()) {
 	s.licenses.unlist(l)
 	change()

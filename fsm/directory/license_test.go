@@ -47,6 +47,7 @@ func licenseSamples() []licenseSample {
 		{OpCustomer.Op, &SetCustomer{VendorID: "vector-de", CRMAccount: "ACC-98765", AutoProvision: SwitchOff}},
 		{OpVendorBlock.Op, &BlockVendor{TenantID: "mercedes", VendorID: "vector-de", Blocked: true}},
 		{OpVendorAccept.Op, &AcceptVendor{TenantID: "mercedes", VendorID: "vector-de"}},
+		{OpInvitationAccept.Op, &AcceptInvitation{LicenseID: "lic-vector-mercedes-2026-001", TenantID: "mercedes"}},
 		{OpLinkTold.Op, &LinkTold{TenantID: "mercedes", VendorID: "vector-de"}},
 		{OpVendorTold.Op, &VendorTold{VendorID: "vector-de", UpTo: 2}},
 		{OpLicensesChange.Op, &ChangeLicenses{Changes: []Change{{License: *sampleGenerate().License(1), Events: []core.EventKind{core.EventLicenseRefused}}}}},

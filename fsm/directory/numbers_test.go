@@ -18,6 +18,7 @@ func TestNumbersAndFormatsStay(t *testing.T) {
 		{"{62 0} {63 0} {76 0} {80 2} {81 2} {82 2} {83 2}", OpBeginRemoval, OpTenantRemoved, OpVendorTold, OpTokenCreate, OpTokenRevoke, OpTokenUse, OpTokenLogIn},
 		{"{84 2} {85 2} {90 2} {91 2} {110 2} {111 2} {120 2}", OpTokenLogOut, OpTokenOpenID, OpSigningKey, OpRewrap, OpCertFilePut, OpCertFileDelete, OpSucceed},
 		{"{121 2} {122 2} {123 2} {124 2} {125 2} {126 2} {127 4}", OpPlaceGroups, OpAdmitNode, OpDismissNode, OpAddGroup, OpMoveTenant, OpAdvanceMove, OpRenameRegion},
+		{"{46 4}", OpInvitationAccept},
 		{"{1 0} {2 0} {3 0} {4 0} {5 0} {6 0} {7 0}", QueryCluster, QueryTenant, QueryTenants, QueryVendor, QueryVendors, QueryRegistration, QueryRegistrations},
 		{"{8 2} {9 0} {20 0} {30 0} {31 0} {32 0} {33 0}", QueryPending, QueryHash, QueryVendorHosts, QueryLicense, QueryLicenses, QueryCustomers, QueryLinks},
 		{"{34 0} {60 0} {61 0} {62 0} {76 0} {80 2} {81 2}", QueryUnprovisioned, QueryLife, QueryUnsettled, QueryPlans, QueryVendorEvents, QueryToken, QueryTokens},

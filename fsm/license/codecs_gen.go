@@ -5607,13 +5607,14 @@ func (z *ConfirmSession) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Contact) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 6
+	o = append(o, 0x96)
 	o = msgp.AppendString(o, string(z.TenantID))
 	o = msgp.AppendString(o, z.Name)
 	o = msgp.AppendString(o, z.Email)
 	o = msgp.AppendString(o, z.Phone)
 	o = msgp.AppendInt64(o, z.InvitedMillis)
+	o = msgp.AppendBytes(o, (z.Invitation)[:])
 	return
 }
 
@@ -5625,38 +5626,66 @@ func (z *Contact) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 5 {
-		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "TenantID")
+				return
+			}
+			z.TenantID = core.TenantID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Name, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "TenantID")
+			err = msgp.WrapError(err, "Name")
 			return
 		}
-		z.TenantID = core.TenantID(zb0002)
-	}
-	z.Name, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Name")
-		return
-	}
-	z.Email, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Email")
-		return
-	}
-	z.Phone, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Phone")
-		return
-	}
-	z.InvitedMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "InvitedMillis")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Email, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Email")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Phone, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Phone")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.InvitedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "InvitedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		bts, err = msgp.ReadExactBytes(bts, (z.Invitation)[:])
+		if err != nil {
+			err = msgp.WrapError(err, "Invitation")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -5664,7 +5693,7 @@ func (z *Contact) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Contact) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(z.Phone) + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(z.Email) + msgp.StringPrefixSize + len(z.Phone) + msgp.Int64Size + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize))
 	return
 }
 
@@ -11531,8 +11560,8 @@ func (z *HeatmapCell) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *InviteContact) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 8
-	o = append(o, 0x98)
+	// array header, size 10
+	o = append(o, 0x9a)
 	o, err = z.By.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "By")
@@ -11545,6 +11574,8 @@ func (z *InviteContact) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendString(o, z.Language)
 	o = msgp.AppendInt64(o, z.Licenses)
 	o = msgp.AppendString(o, string(z.Plan))
+	o = msgp.AppendString(o, z.Token)
+	o = msgp.AppendString(o, z.Offers)
 	return
 }
 
@@ -11629,6 +11660,22 @@ func (z *InviteContact) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Token, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Token")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Offers, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Offers")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -11643,7 +11690,7 @@ func (z *InviteContact) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *InviteContact) Msgsize() (s int) {
-	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(z.VendorName) + msgp.StringPrefixSize + len(z.Company) + msgp.StringPrefixSize + len(z.BaseURL) + msgp.StringPrefixSize + len(z.Language) + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Plan))
+	s = 1 + z.By.Msgsize() + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(z.VendorName) + msgp.StringPrefixSize + len(z.Company) + msgp.StringPrefixSize + len(z.BaseURL) + msgp.StringPrefixSize + len(z.Language) + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Plan)) + msgp.StringPrefixSize + len(z.Token) + msgp.StringPrefixSize + len(z.Offers)
 	return
 }
 
@@ -16818,8 +16865,8 @@ func (z *Limits) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *LineFacts) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 11
-	o = append(o, 0x9b)
+	// array header, size 12
+	o = append(o, 0x9c)
 	o = msgp.AppendString(o, z.Kind)
 	o = msgp.AppendString(o, string(z.ProductID))
 	o = msgp.AppendString(o, z.Name)
@@ -16831,6 +16878,7 @@ func (z *LineFacts) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Rate)
 	o = msgp.AppendString(o, z.PurchaseOrder)
 	o = msgp.AppendInt64(o, z.Before)
+	o = msgp.AppendBool(o, z.Units)
 	return
 }
 
@@ -16939,6 +16987,14 @@ func (z *LineFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Units, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Units")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -16953,7 +17009,7 @@ func (z *LineFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *LineFacts) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.Kind) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size + msgp.Uint32Size + msgp.Uint32Size + msgp.Uint8Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.PurchaseOrder) + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(z.Kind) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size + msgp.Uint32Size + msgp.Uint32Size + msgp.Uint8Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.PurchaseOrder) + msgp.Int64Size + msgp.BoolSize
 	return
 }
 
@@ -17749,10 +17805,11 @@ func (z ListConcerns) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z ListContacts) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 2
-	o = append(o, 0x92)
+	// array header, size 3
+	o = append(o, 0x93)
 	o = msgp.AppendString(o, z.Cursor)
 	o = msgp.AppendInt64(o, z.Limit)
+	o = msgp.AppendString(o, string(z.From))
 	return
 }
 
@@ -17764,19 +17821,42 @@ func (z *ListContacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
-		return
-	}
-	z.Cursor, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Cursor")
-		return
-	}
-	z.Limit, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Limit")
-		return
+	for zb0001 > 0 {
+		z.Cursor, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Cursor")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Limit, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Limit")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "From")
+				return
+			}
+			z.From = core.TenantID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -17784,7 +17864,7 @@ func (z *ListContacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z ListContacts) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.From))
 	return
 }
 

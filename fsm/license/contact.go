@@ -14,13 +14,14 @@ var (
 
 // Contact is whom a vendor talks to at a customer. The tenant need not exist.
 //
-//msgp:tuple Contact
+//msgp:vartuple Contact
 type Contact struct {
 	TenantID      core.TenantID
 	Name          string
 	Email         string
 	Phone         string
-	InvitedMillis int64 // when Email was last invited to sign up; 0: never
+	InvitedMillis int64    // when Email was last invited to sign up; 0: never
+	Invitation    [32]byte `since:"4"` // SHA-256 of the token in that mail
 }
 
 // PutContact replaces a customer's contact, or removes it if name, email and phone are empty. The
@@ -49,6 +50,9 @@ type InviteContact struct {
 	Language   string
 	Licenses   int64     // how many wait
 	Plan       core.Plan `since:"3"` // that they fit; empty: the smallest
+	// Token lets its holder accept the licenses, and replaces any earlier one. Offers has their terms, as a JSON list of mails.Offer.
+	Token  string `since:"4"`
+	Offers string `since:"4"`
 }
 
 // ContactResult is the result of the commands about contacts.
@@ -65,10 +69,11 @@ func (r *ContactResult) Refusal() (core.Code, string) { return r.Code, r.Detail 
 
 // ListContacts lists a vendor's contacts in order of tenant, after Cursor.
 //
-//msgp:tuple ListContacts
+//msgp:vartuple ListContacts
 type ListContacts struct {
 	Cursor string
 	Limit  int64
+	From   core.TenantID `since:"4"` // if set, the page begins with this one instead
 }
 
 // ContactPage is a page of contacts.

@@ -298,6 +298,7 @@ type LineFacts struct {
 	Rate          int64
 	PurchaseOrder string
 	Before        int64 `since:"3"` // of a commit fee: what earlier documents have billed for its month
+	Units         bool  `since:"4"` // Seats, and the seats of Unit, are units of a pool with weights
 }
 
 // FindInvoices asks for all parts and revisions of some invoices, and the credit notes that cancel them.

@@ -45,6 +45,14 @@ func (w Weights) List() (list []Weight) {
 	return list
 }
 
+// lightest returns the fewest units that a product takes; 0: there are no weights.
+func (w Weights) lightest() (units int64) {
+	for _, one := range w.List() {
+		units = min(one.Units, cmp.Or(units, one.Units))
+	}
+	return units
+}
+
 // findWeight returns the index of a product in the List of some weights, and whether it is there.
 func findWeight(list []Weight, product core.ProductID) (int, bool) {
 	return slices.BinarySearchFunc(list, product, func(w Weight, id core.ProductID) int { return cmp.Compare(w.ProductID, id) })

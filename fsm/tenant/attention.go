@@ -84,7 +84,7 @@ func mailAttention[T any](m *Machine, t *tenant, today T) {
 
 // mailUnusable completes an item about a license, and mails it.
 func (m *Machine) mailUnusable(t *tenant, l *license.License, it core.TodayItem) {
-	it.Kind, it.Severity, it.Count, it.Seats = core.TodayLicenseUnusable, core.SeverityUrgent, 1, l.Total
+	it.Kind, it.Severity, it.Count, it.Seats = core.TodayLicenseUnusable, core.SeverityUrgent, 1, cmp.Or(it.Seats, l.Total)
 	it.LicenseID, it.Product, it.Vendor = l.ID, cmp.Or(l.ProductName, string(l.ProductID)), cmp.Or(it.Vendor, string(l.VendorID))
 	mailAttention(m, t, core.Today{Items: []core.TodayItem{it}})
 }
@@ -98,6 +98,9 @@ func (m *Machine) mailUnfit(t *tenant, l *license.License, vendor string) {
 	it := core.TodayItem{Cause: core.CausePlan, Vendor: vendor}
 	if most := m.ack.Use.MaxSeats; most > 0 {
 		it.Limit = count(most)
+	}
+	if f := m.store.Format(); f >= 4 {
+		it.Seats, it.Vendors = m.state.planUse(f, t, t.plan, nil, l).Seats, m.ack.Use.MaxVendors
 	}
 	m.mailUnusable(t, l, it)
 }

@@ -322,7 +322,7 @@ func (v view) spentUnder(c *license.Cap, month uint32, now int64) (string, []spe
 	return "", nil
 }
 
-// lastDay answers QueryLastDay.
+// lastDay answers QueryLastDay. Units are no seats, so it leaves out pools with weights.
 func (q *question) lastDay(ask *license.SumLastDay) (*license.Series, error) {
 	const hours = 24
 	sum := &license.Series{Points: make([]license.SeriesPoint, hours)}
@@ -333,7 +333,7 @@ func (q *question) lastDay(ask *license.SumLastDay) (*license.Series, error) {
 		counted = v.state.now[grainHour].number + 1
 		var held core.Pool
 		for _, l := range v.tenant.licenseByNumber {
-			if l.recent != nil && (l.recent.hour.Period >= first || l.seats.InUse() > 0) {
+			if l.recent != nil && !l.pool.hasWeights() && (l.recent.hour.Period >= first || l.seats.InUse() > 0) {
 				used = append(used, l.ID)
 				held.Commit, held.Overage = held.Commit+l.seats.Commit, held.Overage+l.seats.Overage
 			}

@@ -73,7 +73,7 @@ func (m *Machine) announceProvisioned(t *tenant, licenses []*license.License, ve
 	letter := mails.Provisioned{TenantID: t.name, TenantURL: t.url, VendorID: licenses[0].VendorID, VendorName: vendor, Count: len(licenses)}
 	for _, u := range t.users.Recipients((*license.User).Leads) {
 		if letter.Licenses == nil {
-			listLicenses(&letter, licenses)
+			m.listLicenses(t, &letter, licenses)
 			for i := range letter.Licenses {
 				if p := m.firstPrice(licenses[i]); p != nil { // the license's contact may not see prices
 					letter.Licenses[i].Currency = p.Currency
@@ -96,13 +96,22 @@ func (m *Machine) announceProvisioned(t *tenant, licenses []*license.License, ve
 }
 
 // listLicenses fills in the first licenses of a mail.
-func listLicenses(p *mails.Provisioned, licenses []*license.License) {
+func (m *Machine) listLicenses(t *tenant, p *mails.Provisioned, licenses []*license.License) {
 	for i, l := range licenses {
 		if l.VendorID != p.VendorID {
 			p.VendorID = ""
 		}
-		if i < announcedLicenses {
-			p.Licenses = append(p.Licenses, mails.ProvisionedLicense{ID: l.ID, Product: l.ProductName, Seats: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage})
+		if i >= announcedLicenses {
+			continue
 		}
+		line := mails.ProvisionedLicense{ID: l.ID, Product: l.ProductName, Seats: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
+		if m.store.Format() >= 4 {
+			line.Units = l.Seats.Weights != "" || l.AddOn && t.licenses[l.ID].pool.hasWeights()
+			line.From = calendar.FormatDay(l.StartMillis)
+		}
+		if l.StartMillis <= m.state.clock {
+			line.From = ""
+		}
+		p.Licenses = append(p.Licenses, line)
 	}
 }

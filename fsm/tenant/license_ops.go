@@ -50,7 +50,7 @@ func (m *Machine) applyLicenses(t *tenant, p *license.PutLicenses) (*license.Ack
 		lines[at] = append(lines[at], l)
 		fresh = append(fresh, l)
 	}
-	if before, after, over := m.state.overPlan(t, nil, fresh...); over {
+	if before, after, over := m.state.overPlan(m.store.Format(), t, nil, fresh...); over {
 		return m.refuseOverPlan(t, before, after), nil
 	}
 	provisioned := make([]*supply, 0, len(fresh))

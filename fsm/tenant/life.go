@@ -3,6 +3,7 @@ package tenant
 import (
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
@@ -39,16 +40,16 @@ func (m *Machine) applyTerms(t *tenant, p *license.SetTerms) (*license.TermsResu
 	}
 	s := m.state
 	if p.Revision < t.revision {
-		result := s.terms(t)
+		result := s.terms(m.store.Format(), t)
 		result.Code, result.Detail = core.AlreadyExists, core.WhyLaterChange.Text()
 		return result, nil
 	}
 	if p.Revision > t.revision {
 		m.takeTerms(t, p)
 	}
-	result := s.terms(t)
+	result := s.terms(m.store.Format(), t)
 	if t.plan != p.Plan {
-		result.Use = s.planUse(t, p.Plan, nil)
+		result.Use = s.planUse(m.store.Format(), t, p.Plan, nil)
 		result.Code, result.Detail = core.PlanLimitExceeded, core.WhyPlanTooSmall.Text()
 	}
 	return result, nil
@@ -65,7 +66,7 @@ func (m *Machine) takeTerms(t *tenant, p *license.SetTerms) {
 	t.revision = p.Revision
 	if p.Plan != t.plan {
 		result := audit.Success
-		if use := s.planUse(t, p.Plan, nil); exceedsPlan(&use) {
+		if use := s.planUse(m.store.Format(), t, p.Plan, nil); exceedsPlan(&use) {
 			result = string(core.PlanLimitExceeded)
 		} else {
 			t.plan = p.Plan
@@ -95,9 +96,9 @@ func (m *Machine) announceFee(t *tenant, p *license.SetTerms) {
 	}
 }
 
-func (s *state) terms(t *tenant) *license.TermsResult {
+func (s *state) terms(f fsm.Format, t *tenant) *license.TermsResult {
 	return &license.TermsResult{
-		Revision: t.revision, Status: t.status, Use: s.planUse(t, t.plan, nil), Country: t.country, TaxID: t.taxID, AuditDays: t.audit.State().Days,
+		Revision: t.revision, Status: t.status, Use: s.planUse(f, t, t.plan, nil), Country: t.country, TaxID: t.taxID, AuditDays: t.audit.State().Days,
 	}
 }
 
@@ -105,7 +106,7 @@ func (s *state) terms(t *tenant) *license.TermsResult {
 func (q *question) terms(*license.GetTerms) (*license.TermsResult, error) {
 	var result *license.TermsResult
 	code, err := q.read(func(v view) error {
-		result = v.state.terms(v.tenant)
+		result = v.state.terms(v.store.Format(), v.tenant)
 		return nil
 	})
 	if result == nil {

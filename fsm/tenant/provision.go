@@ -79,7 +79,8 @@ func (m *Machine) refuseProvision(t *tenant, known *supply, l *license.License) 
 			return true
 		}
 	}
-	before, after, over := m.state.overPlan(t, known, l)
+	before, after, over := m.state.overPlan(m.store.Format(), t, known, l)
+	over = over && l.Status != core.LicenseRevoked // without its weights, the units of an add-on count as seats
 	if over {
 		m.refuseOverPlan(t, before, after)
 	}
@@ -188,7 +189,7 @@ func (m *Machine) mailNotice(t *tenant, l *license.License, vendor string, n lic
 	letter := mails.Provisioned{
 		TenantID: t.name, TenantURL: t.url, Email: n.Email, Message: n.Message, VendorID: l.VendorID, VendorName: vendor, Count: 1,
 	}
-	listLicenses(&letter, []*license.License{l})
+	m.listLicenses(t, &letter, []*license.License{l})
 	return m.mailProvisioned(t, &letter)
 }
 

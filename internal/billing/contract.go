@@ -56,7 +56,7 @@ type ContractLine struct {
 	Start, End   Day     // both inclusive
 	Cycle        Cycle
 	Unit         core.OverageUnit // what one overage use is
-	Weighted     bool             // other products take its seats by their weights
+	Weighted     bool             // its seats are units, which other products take by their weights; see MarkWeighted
 	AddOn        bool             // it may run beside other licenses of the product
 	// MadeMillis and RevokedMillis are when the license was generated and revoked, in Unix ms.
 	MadeMillis, RevokedMillis int64
@@ -123,12 +123,15 @@ func (c *ContractLine) billedUnit() core.OverageUnit {
 	return c.Unit
 }
 
+// useNoun is the same in words.
+func (c *ContractLine) useNoun() string { return c.Unit.NounOf(c.Weighted) }
+
 // appendUnit appends the member that says what the license's overage uses are, unless they are checkouts.
 func (c *ContractLine) appendUnit(b []byte) []byte {
 	if c.billedUnit() == core.UnitUse {
 		return b
 	}
-	return appendTextField(b, "overage_unit", c.billedUnit().Noun())
+	return appendTextField(b, "overage_unit", c.useNoun())
 }
 
 // covered returns the days for which the commit fee is owed.

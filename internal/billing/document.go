@@ -107,6 +107,7 @@ type DocumentLine struct {
 	License   core.LicenseID
 	Period    Range
 	Seats     int64            // committed seats, or 0
+	Units     bool             // these, and the seats of Unit, are units of a pool with weights
 	Unit      core.OverageUnit // of LineOverage
 	Revenue   int64            // of LineShare: Amount is Rate of it
 	Rate      BasisPoints

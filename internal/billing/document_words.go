@@ -31,6 +31,7 @@ type documentWords struct {
 	commit, overage, adjustment, plan, share, shareOf               string
 	license, seat, seats                                            string
 	units                                                           map[core.OverageUnit]string
+	asUnits                                                         *strings.Replacer // for seat, seats and units of a pool with weights
 }
 
 var english = documentWords{
@@ -57,7 +58,7 @@ var english = documentWords{
 	exempt:        "Exempt from VAT.",
 	commit:        "%s: commit fee", overage: "%s: overage", adjustment: "%s: overage adjustment", plan: "%s plan",
 	share: "Share of overage revenue", shareOf: "%s of %s",
-	license: "License %s", seat: "1 committed seat", seats: "%s committed seats",
+	license: "License %s", seat: "1 committed seat", seats: "%s committed seats", asUnits: strings.NewReplacer("seat", "unit"),
 	units: map[core.OverageUnit]string{
 		core.UnitUse: "per checkout", core.UnitPersonHour: "per person and hour",
 		core.UnitPersonDay: "per person and day", core.UnitPersonMonth: "per person and month",
@@ -92,6 +93,7 @@ var german = documentWords{
 	commit:        "%s: Grundgebühr", overage: "%s: Mehrnutzung", adjustment: "%s: Korrektur der Mehrnutzung", plan: "Tarif %s",
 	share: "Anteil am Umsatz aus Mehrnutzung", shareOf: "%s von %s",
 	license: "Lizenz %s", seat: "1 fester Platz", seats: "%s feste Plätze",
+	asUnits: strings.NewReplacer("fester Platz", "feste Einheit", "Plätze", "Einheiten", "Platz", "Einheit"),
 	units: map[core.OverageUnit]string{
 		core.UnitUse: "je Belegung", core.UnitWeighed: "je Einheit", core.UnitPersonHour: "je Person und Stunde",
 		core.UnitPersonDay: "je Person und Tag", core.UnitPersonMonth: "je Person und Monat",
@@ -203,6 +205,10 @@ func (w *worded) item(l *DocumentLine) (name, details string) {
 	} else if l.Seats > 1 {
 		seats = fmt.Sprintf(w.words.seats, w.digits(l.Seats, 0))
 	}
+	per := w.words.units[l.Unit]
+	if l.Units {
+		seats, per = w.words.asUnits.Replace(seats), w.words.asUnits.Replace(per)
+	}
 	switch l.Kind {
 	case LineCommit:
 		format := w.words.commit
@@ -213,7 +219,7 @@ func (w *worded) item(l *DocumentLine) (name, details string) {
 	case LineOffset:
 		name = w.words.offset
 	case LineOverage:
-		name = fmt.Sprintf(w.words.overage, name) + " " + w.words.units[l.Unit]
+		name = fmt.Sprintf(w.words.overage, name) + " " + per
 	case LineAdjustment:
 		name = fmt.Sprintf(w.words.adjustment, name)
 	case LinePlan:

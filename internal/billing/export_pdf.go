@@ -90,7 +90,7 @@ func (e *Export) writePDF(w io.Writer, charges iter.Seq2[Charge, error], compres
 func (e *Export) pdfLines(s *statement, charges iter.Seq2[Charge, error]) ([]pdfLine, error) {
 	var lines []pdfLine
 	var totals tally
-	uses := int64(0)
+	uses, inUnits := int64(0), false
 	for row, err := range e.rows(charges) {
 		if err != nil {
 			return nil, err
@@ -110,9 +110,10 @@ func (e *Export) pdfLines(s *statement, charges iter.Seq2[Charge, error]) ([]pdf
 		}
 		c := row.contract
 		product := c.ProductName
-		if unit := c.billedUnit(); unit != core.UnitUse {
-			product += " (" + unit.Noun() + "s)"
+		if c.billedUnit() != core.UnitUse {
+			product += " (" + c.useNoun() + "s)"
 		}
+		inUnits = inUnits || c.Weighted
 		lines = append(lines, pdfLine{texts: [...]string{
 			s.fit(c.CustomerName, pdfColumns[0].width), s.fit(c.CRMAccount, pdfColumns[1].width),
 			s.fit(product, pdfColumns[2].width), row.month.String(),
@@ -131,6 +132,9 @@ func (e *Export) pdfLines(s *statement, charges iter.Seq2[Charge, error]) ([]pdf
 		total.texts[5], total.texts[6] = string(appendMoney(nil, t.Minor, count)), string(t.Currency)
 		if i == 0 {
 			total.texts[0], total.texts[4] = "Total", strconv.FormatInt(uses, 10)
+		}
+		if inUnits { // which don't add up with checkouts, or with another pool's
+			total.texts[4] = ""
 		}
 		lines = append(lines, total)
 	}

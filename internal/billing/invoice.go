@@ -55,6 +55,7 @@ type LineItem struct {
 	Product core.ProductID
 	Name    string
 	Seats   int64
+	Units   bool
 	Days    Range
 	Unit    core.OverageUnit
 	Revenue int64
@@ -63,7 +64,7 @@ type LineItem struct {
 
 // line returns a line of the license, with the seats that are committed at the end of its days.
 func (c *ContractLine) line(kind LineKind, days Range) LineItem {
-	item := LineItem{License: c.License, Kind: kind, Product: c.Product, Name: c.ProductName, Days: days}
+	item := LineItem{License: c.License, Kind: kind, Product: c.Product, Name: c.ProductName, Days: days, Units: c.Weighted}
 	for i, p := range c.Prices {
 		if i == 0 || p.From <= days.End {
 			item.Seats = p.CommitQty
@@ -192,7 +193,7 @@ func (ds *drafts) addFees(period Month, c *ContractLine, m Month, books *Books) 
 	for _, f := range fees {
 		if f.Minor != 0 {
 			item := c.line(LineCommit, f.Days)
-			item.Description, item.Amount, item.Quantity, item.Fee = commitText(c.ProductName, f, period), f.Minor, 1, m
+			item.Description, item.Amount, item.Quantity, item.Fee = commitText(c, f, period), f.Minor, 1, m
 			item.Replaces = books.Sources[Supply{License: c.License, Month: m}].Void
 			*ds = append(*ds, draft{contract: c, currency: c.Currency, rank: rankCommit, from: int64(f.Days.Start), item: item})
 		}
@@ -202,8 +203,12 @@ func (ds *drafts) addFees(period Month, c *ContractLine, m Month, books *Books) 
 
 // commitText describes a commit fee, including its days or month if it is not for the
 // whole month of the invoice.
-func commitText(product string, f CommitFee, period Month) string {
-	text := fmt.Sprintf("%s - Commit (%s)", product, counted(f.CommitQty, "license"))
+func commitText(c *ContractLine, f CommitFee, period Month) string {
+	noun := "license"
+	if c.Weighted {
+		noun = "unit"
+	}
+	text := fmt.Sprintf("%s - Commit (%s)", c.ProductName, counted(f.CommitQty, noun))
 	switch {
 	case !f.Whole():
 		return text + ", " + f.Days.String()
@@ -226,7 +231,7 @@ func (ds *drafts) addOverage(c *ContractLine, s OverageSum, books *Books) {
 	if source.Mark == MarkBilled || s.Uses == 0 && s.Minor == 0 {
 		return
 	}
-	d := draft{contract: c, currency: s.Currency, rank: rankOverage, from: s.UnitPrice, uses: s.Uses, item: c.line(LineOverage, of.Days())}
+	d := draft{contract: c, currency: s.Currency, rank: rankOverage, from: s.UnitPrice, uses: s.Uses, item: c.line(LineOverage, c.overageDays(of))}
 	d.item.Amount, d.item.Quantity, d.item.UnitPrice, d.item.PerUnit, d.item.Unit = s.Minor, s.Uses, s.UnitPrice, true, c.billedUnit()
 	d.item.Of, d.item.Replaces = of, source.Void
 	if s.Adjustment { // all adjustments of a license's month share a line, whatever their price
@@ -246,11 +251,11 @@ func (ds *drafts) addOverage(c *ContractLine, s OverageSum, books *Books) {
 func (d *draft) describe() {
 	switch d.rank {
 	case rankOverage:
-		d.item.Description = fmt.Sprintf("%s - Overage (%s)", d.contract.ProductName, counted(d.uses, d.contract.billedUnit().Noun()))
+		d.item.Description = fmt.Sprintf("%s - Overage (%s)", d.contract.ProductName, counted(d.uses, d.contract.useNoun()))
 	case rankAdjustment:
 		d.item.Description = d.contract.ProductName + " - Overage adjustment"
 		if d.uses != 0 {
-			d.item.Description += fmt.Sprintf(" (%s)", counted(d.uses, d.contract.billedUnit().Noun()))
+			d.item.Description += fmt.Sprintf(" (%s)", counted(d.uses, d.contract.useNoun()))
 		}
 	}
 }

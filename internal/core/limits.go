@@ -305,6 +305,8 @@ const (
 	SignUpInvitationWindow = 24 * time.Hour
 	// SignUpInvitationPause is how long the same invitation is not sent again.
 	SignUpInvitationPause = time.Minute
+	// SignUpInvitationLife is how long its link works (404).
+	SignUpInvitationLife = 30 * 24 * time.Hour
 	// NoticeLife is how long such a notice is kept waiting, as it contains personal data.
 	NoticeLife = 365 * 24 * time.Hour
 	// MaxNoticeMessage bounds a notification's message, in characters (422).

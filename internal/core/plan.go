@@ -27,8 +27,8 @@ const Unlimited int64 = -1
 type PlanTerms struct {
 	Plan Plan
 	// MaxVendors and MaxSeats bound a tenant's licenses that are neither revoked nor expired:
-	// the number of their vendors, and the largest number of seats (T) licensed at any one
-	// time, now or in the future (402 plan_limit_exceeded).
+	// the number of their vendors, and the most seats that can be in use at any one
+	// time, now or in the future (see license.PlanCount).
 	MaxVendors int64
 	MaxSeats   int64
 	// FeeMinor is the fee per calendar month in minor units of PlanCurrency. For a Custom plan

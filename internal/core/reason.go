@@ -142,6 +142,7 @@ const (
 	WhyAlertsOnly          Why = "alerts_only"
 	WhyEventSuperseded     Why = "event_superseded"
 	WhyTokenMissing        Why = "token_missing"
+	WhyInvitationMissing   Why = "invitation_missing"
 	WhyPasskeyMissing      Why = "passkey_missing"
 )
 

@@ -1,6 +1,9 @@
 package core
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Limits of the queue, of seat rules and of a license's seat terms.
 const (
@@ -131,6 +134,14 @@ func (u OverageUnit) Metering() (by, period string) {
 
 // Noun returns what invoices call one use of a valid unit.
 func (u OverageUnit) Noun() string { return overageUnits[u].noun }
+
+// NounOf is Noun for a pool of seats, or else of units.
+func (u OverageUnit) NounOf(units bool) string {
+	if !units {
+		return u.Noun()
+	}
+	return strings.NewReplacer("seat", "unit", "checkout", "unit").Replace(u.Noun())
+}
 
 // ByPerson reports whether each person is counted alone.
 func (u OverageUnit) ByPerson() bool { return u >= UnitPersonHour && u <= UnitPersonMonth }

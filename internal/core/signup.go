@@ -1,7 +1,10 @@
 package core
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
+	"regexp"
 	"strings"
 )
 
@@ -77,6 +80,18 @@ func (id TenantID) ValidateSignUp() error {
 	}
 	return nil
 }
+
+// A placeholder is the tenant ID of a vendor's customer whose own is not known. Nobody can sign up with one.
+var placeholder = regexp.MustCompile(`^new-[0-9a-f]{12}$`)
+
+// Placeholder returns the ID under which licenses wait until a customer accepts the vendor's invitation.
+func Placeholder(vendor VendorID, crmAccount string) TenantID {
+	sum := sha256.Sum256([]byte(string(vendor) + "\x00" + crmAccount))
+	return TenantID("new-" + hex.EncodeToString(sum[:6]))
+}
+
+// IsPlaceholder reports whether Placeholder may have made the ID.
+func (id TenantID) IsPlaceholder() bool { return placeholder.MatchString(string(id)) }
 
 // countries are the officially assigned codes of ISO 3166-1 alpha-2.
 const countries = " AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE BF BG BH BI BJ BL BM BN BO BQ BR BS BT BV BW BY BZ" +

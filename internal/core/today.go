@@ -83,7 +83,7 @@ const (
 
 // Why a license is unusable.
 const (
-	CausePlan              = "plan"               // it does not fit the tenant's plan, whose Limit of seats the item has
+	CausePlan              = "plan"               // it does not fit the tenant's plan, which takes Limit seats from so many Vendors; Seats are needed
 	CauseSuspended         = "suspended"          // by its vendor
 	CauseNotDelivered      = "not_delivered"      // its vendor has generated it, and not provisioned it
 	CauseCustomerSuspended = "customer_suspended" // by the operator
@@ -163,7 +163,8 @@ type TodayItem struct {
 	Count   int64  `json:"count,omitempty"`
 	Seats   int64  `json:"seats,omitempty"`
 	Wanted  int64  `json:"wanted,omitempty"` // committed seats, by the license's request
-	Full    bool   `json:"full,omitempty"`   // no seat is free now
+	Vendors int64  `json:"vendors,omitempty"`
+	Full    bool   `json:"full,omitempty"` // no seat is free now
 	People  int64  `json:"people,omitempty"`
 	Waiting int64  `json:"waiting,omitempty"`
 	Days    int64  `json:"days,omitempty"`

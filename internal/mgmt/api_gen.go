@@ -381,6 +381,7 @@ type GeneratedLicense struct {
 	Quote            ChangeQuote   `json:"quote,omitzero"`
 	Reason           WaitReason    `json:"reason,omitzero"`
 	Status           LicenseStatus `json:"status"`
+	WaitsForPlan     PlanRoom      `json:"waits_for_plan,omitzero"`
 }
 
 // GraceEndsAt defines model for GraceEndsAt.
@@ -673,6 +674,7 @@ type LinkedVendor struct {
 	Status          LinkStatus       `json:"status"`
 	VendorID        ID               `json:"vendor_id"`
 	WaitingLicenses []WaitingLicense `json:"waiting_licenses"`
+	WaitingSeats    int64            `json:"waiting_seats,omitzero"`
 }
 
 // LinkedVendorPage defines model for LinkedVendorPage.
@@ -1276,6 +1278,13 @@ type PlanPage struct {
 	Items                   []PlanOffer `json:"items"`
 	NextCursor              NextCursor  `json:"next_cursor"`
 	RevenueShareBasisPoints int64       `json:"revenue_share_basis_points,omitzero"`
+}
+
+// PlanRoom defines model for PlanRoom.
+type PlanRoom struct {
+	MaxSeats    int64 `json:"max_seats"`
+	MaxVendors  int64 `json:"max_vendors"`
+	SeatsNeeded int64 `json:"seats_needed"`
 }
 
 // PlanUse defines model for PlanUse.

@@ -210,7 +210,7 @@ func (k *kept) operate() {
 
 	k.send("admin POST /v1/tenants", `{"id":"small","plan":"free","licenses":{"product":"cad","commit":1}}`)
 	refused := agentAt(t, demo.VendorURL, demo.VendorKey).ask("POST", "/api/v1/licenses/generate", keptContract("small", "canoe", time.Now(), 5000, 0, ""))
-	require.Equal(t, "plan_limit_exceeded", refused.text("code"), refused.body)
+	require.Contains(t, refused.body, "waits_for_plan")
 
 	other := *k
 	other.ready.Demo.VendorKey = k.send("admin POST /v1/vendors", `{"id":"dormant","with_key":true}`).text("api_key")

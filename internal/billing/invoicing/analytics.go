@@ -3,6 +3,7 @@ package invoicing
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
@@ -142,6 +143,7 @@ func VendorHeatmap(ctx context.Context, s *shard.Shard, vendor core.VendorID, fi
 	if err != nil {
 		return cells, shard.Freshness{}, err
 	}
+	anySeats := slices.ContainsFunc(contracts, func(c billing.ContractLine) bool { return !c.Weighted })
 	for i := range contracts {
 		c := &contracts[i]
 		sum, err := shard.FromAccount(ctx, r.Reader, c.Tenant, license.QueryHeatmap, &license.SumHeatmap{VendorID: vendor, LicenseID: c.License, From: from, To: to})
@@ -156,7 +158,9 @@ func VendorHeatmap(ctx context.Context, s *shard.Shard, vendor core.VendorID, fi
 			cell.Checkouts += add.Checkouts
 			cell.OverageUses += add.OverageUses
 			cell.Refused += add.Refused
-			cell.SeatMillis += add.SeatMillis
+			if !c.Weighted || !anySeats { // units are not added to seats
+				cell.SeatMillis += add.SeatMillis
+			}
 		}
 	}
 	return cells, r.Freshness(), nil

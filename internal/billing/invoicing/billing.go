@@ -30,10 +30,11 @@ type reader struct {
 	month     billing.Month // the running one
 	formatOne bool          // invoices have no details yet
 	ledger    bool          // the cluster's format has corrections, held drafts and all else of format 3
+	units     bool          // it has lines that say whether their seats are units
 }
 
 func newReader(s *shard.Shard, opt shard.ReadOptions) *reader {
-	return &reader{Reader: s.NewReader(opt), month: today(s).Month(), formatOne: !hasDetails(s), ledger: s.Format() >= license.OpResumeInvoicing.Since}
+	return &reader{Reader: s.NewReader(opt), month: today(s).Month(), formatOne: !hasDetails(s), ledger: s.Format() >= license.OpResumeInvoicing.Since, units: s.Format() >= 4}
 }
 
 // contractOf returns the billing contract of a license in the directory.
@@ -138,6 +139,7 @@ func (r *reader) contracts(ctx context.Context, list directory.ListLicenses) (al
 	}
 	slices.SortStableFunc(inOrder, func(a, b *billing.ContractLine) int { return cmp.Compare(a.MadeMillis, b.MadeMillis) })
 	billing.MarkPaid(inOrder)
+	billing.MarkWeighted(inOrder)
 	return all, nil
 }
 

@@ -60,6 +60,7 @@ func (p *plan) finish(ctx context.Context, due *document) (kept license.Invoice,
 		kept.Details = p.correcting(of, due.buyer)
 	}
 	for i := range kept.Lines {
+		kept.Lines[i].Facts.Units = kept.Lines[i].Facts.Units && p.r.units
 		switch l := &kept.Lines[i]; {
 		case !p.r.ledger:
 			l.Facts.PurchaseOrder, l.Facts.Before = due.buyer.orders[l.LicenseID], 0

@@ -46,6 +46,39 @@ type SignUpInvitation struct {
 	Language   string        `json:"language,omitempty"`
 	Count      int64         `json:"count"`
 	Plan       core.Plan     `json:"plan,omitempty"`
+	// Without a token, the licenses wait for a sign-up as Customer.
+	Token     string          `json:"token,omitempty"`
+	ExpiresAt Time            `json:"expires_at,omitempty"`
+	Offers    json.RawMessage `json:"offers,omitempty"` // a list of Offer, of the first licenses
+}
+
+// Offer has the whole terms of a license. Days are YYYY-MM-DD.
+type Offer struct {
+	Product      string            `json:"product_name"`
+	Versions     string            `json:"version"`
+	AddOn        bool              `json:"add_on"`
+	Units        bool              `json:"units"` // the seats are units of a pool with weights
+	CommitQty    int64             `json:"commit_qty"`
+	OverageQty   int64             `json:"overage_qty"`
+	Currency     core.Currency     `json:"currency"`
+	CommitFee    json.Number       `json:"commit_fee_monthly"`
+	UseFee       json.Number       `json:"overage_per_use"`
+	TermFee      json.Number       `json:"term_fee"` // the commit fees up to LastDay
+	FirstDay     string            `json:"start_date"`
+	LastDay      string            `json:"end_date"` // empty: it has no end
+	Renews       bool              `json:"auto_renew"`
+	Cycle        core.BillingCycle `json:"billing_cycle"`
+	BilledUntil  string            `json:"billed_until"`
+	Meter        core.OverageUnit  `json:"meter"`
+	FreeMinutes  int32             `json:"free_minutes"`
+	IncludedUses int32             `json:"included_uses"`
+	Share        core.Share        `json:"share"`
+	Linger       int32             `json:"linger_seconds"`
+	BorrowDays   int32             `json:"max_borrow_days"`
+	NamedUsers   int32             `json:"named_users"`
+	NamedDays    int32             `json:"named_user_change_days"`
+	Weights      string            `json:"weights"` // such as "mesher 10, solver 25 <=2027"
+	Attributes   string            `json:"attributes"`
 }
 
 // VendorLink is the JSON payload of mail.vendor_linked and mail.vendor_asks.
@@ -86,6 +119,8 @@ type ProvisionedLicense struct {
 	CommitFee  json.Number     `json:"commit_fee_monthly,omitempty"`
 	UseFee     json.Number     `json:"overage_per_use,omitempty"`
 	Quote      json.RawMessage `json:"quote,omitempty"` // a core.Quote
+	Units      bool            `json:"units,omitempty"` // its seats are units of a pool with weights
+	From       string          `json:"from,omitempty"`  // its first day, if that is yet to come
 }
 
 // Quoted is the JSON payload of mail.change: a vendor has changed a license, or offers one.

@@ -70,7 +70,7 @@ func (p passwordReset) Letter(lang core.Language) (Letter, error) {
 func (p provisioned) Letter(lang core.Language) (Letter, error) {
 	var items []fields
 	for _, l := range p.Licenses {
-		items = append(items, fields{"ID": string(l.ID), "Product": l.Product, "Seats": l.Seats, "Commit": l.CommitQty, "MaxOverage": l.MaxOverage, "CommitFee": priced(l.Currency, l.CommitFee), "UseFee": priced(l.Currency, l.UseFee), "Rest": restOf(lang, l.Quote)})
+		items = append(items, fields{"ID": string(l.ID), "Product": l.Product, "Seats": l.Seats, "Units": l.Units, "From": day(l.From), "Commit": l.CommitQty, "MaxOverage": l.MaxOverage, "CommitFee": priced(l.Currency, l.CommitFee), "UseFee": priced(l.Currency, l.UseFee), "Rest": restOf(lang, l.Quote)})
 	}
 	count, product := max(p.Count, len(p.Licenses)), ""
 	if count == 1 && len(p.Licenses) == 1 {

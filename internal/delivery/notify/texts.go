@@ -75,10 +75,10 @@ var provisionedText = text{
 		"{{with .Vendor}}{{.}} has provisioned{{else}}There {{if eq .Count 1}}is{{else}}are{{end}}{{end}} {{if eq .Count 1}}a new license{{else}}{{.Count}} new licenses{{end}} for {{.Site}}.",
 		`{{with .Message.String}}{{or $.Vendor "The vendor"}} writes: {{.}}{{end}}`,
 	},
-	item:  "{{or .Product .ID}}{{with .Seats}}: {{.}} seats, {{$.Commit}} committed and up to {{$.MaxOverage}} as overage{{end}}{{with .CommitFee}}, for {{.}} a month and {{$.UseFee}} per overage use{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
+	item:  "{{or .Product .ID}}{{with .From}} from {{.}}{{end}}{{with .Seats}}: {{.}} {{if $.Units}}units{{else}}seats{{end}}, {{$.Commit}} committed and up to {{$.MaxOverage}} as overage{{end}}{{with .CommitFee}}, for {{.}} a month and {{$.UseFee}} per overage use{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
 	more:  "{{with .More}}and {{.}} more{{end}}",
 	link:  "Show the licenses",
-	after: []string{"Applications can check them out with an API key of your tenant."},
+	after: []string{"From their first day, applications can check them out with an API key of your tenant."},
 }
 
 var overageText = text{

@@ -60,10 +60,10 @@ var germanProvisionedText = text{
 		`{{or .Vendor "Ein Hersteller"}} hat {{if eq .Count 1}}eine neue Lizenz{{else}}{{.Count}} neue Lizenzen{{end}} für {{.Site}} bereitgestellt.`,
 		`{{with .Message.String}}{{or $.Vendor "Der Hersteller"}} schreibt: {{.}}{{end}}`,
 	},
-	item:  "{{or .Product .ID}}{{with .Seats}}: {{.}} {{if eq . 1}}Platz{{else}}Plätze{{end}}, {{$.Commit}} fest und bis zu {{$.MaxOverage}} als Mehrnutzung{{end}}{{with .CommitFee}}, für {{.}} im Monat und {{$.UseFee}} je Mehrnutzung{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
+	item:  "{{or .Product .ID}}{{with .From}} ab {{.}}{{end}}{{with .Seats}}: {{.}} {{if $.Units}}Einheit{{if ne . 1}}en{{end}}{{else if eq . 1}}Platz{{else}}Plätze{{end}}, {{$.Commit}} fest und bis zu {{$.MaxOverage}} als Mehrnutzung{{end}}{{with .CommitFee}}, für {{.}} im Monat und {{$.UseFee}} je Mehrnutzung{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
 	more:  "{{with .More}}und {{.}} weitere{{end}}",
 	link:  "Lizenzen anzeigen",
-	after: []string{"Ihre Anwendungen können die Plätze mit einem Ihrer API-Schlüssel belegen."},
+	after: []string{"Ab dem ersten Tag können Ihre Anwendungen die Plätze mit einem Ihrer API-Schlüssel belegen."},
 }
 
 var germanOverageText = text{

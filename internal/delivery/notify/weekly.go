@@ -59,7 +59,7 @@ func fieldsOf(it *core.TodayItem) fields {
 	return fields{
 		"Product": it.Product, "Vendor": it.Vendor, "Domain": it.Domain, "Customer": it.Customer, "App": it.AppName, "Budget": it.Budget, "AsOf": it.AsOf,
 		"Size": it.Size, "Group": it.Group, "Code": string(cmp.Or(it.Subcode, it.Code)), "Cause": it.Cause, "What": it.What, "Name": it.Name, "Units": it.Units,
-		"Exceeds": exceeds(it),
+		"Exceeds": exceeds(it), "Vendors": it.Vendors,
 		"Service": it.Service, "Reason": it.Reason,
 		"Count": it.Count, "Seats": it.Seats, "Wanted": it.Wanted, "People": it.People, "Waiting": it.Waiting, "Days": it.Days, "Date": day(it.Date),
 		"Percent": it.Percent, "Used": priced(it.Currency, it.Used), "Limit": priced(it.Currency, it.Limit), "Amount": priced(it.Currency, it.Amount),

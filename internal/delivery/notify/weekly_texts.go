@@ -41,11 +41,11 @@ const (
 	germanOthersText = `{{if gt .Count 1}} (insgesamt {{.Count}} an diesem Tag){{end}}`
 
 	unusableText = `{{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} can’t be used: ` +
-		`{{if eq .Cause "plan"}}{{if .Exceeds}}{{.Seats}} seats are needed, and the plan has {{.Limit}}{{else}}the plan has no room beside the other licenses{{end}}` +
+		`{{if eq .Cause "plan"}}{{if .Exceeds}}{{.Seats}} seats are needed, and the plan has {{.Limit}}{{else if .Vendors}}the plan takes {{.Limit}} seats from {{some .Vendors "vendor" "vendors"}}, and has no room for {{.Seats}} with this one{{else}}the plan has no room beside the other licenses{{end}}` +
 		`{{else if eq .Cause "suspended"}}suspended by {{or .Vendor "you"}}{{else if eq .Cause "customer_suspended"}}the operator has suspended the account` +
 		`{{else if eq .Cause "revoked"}}revoked, so running programs lose their seats after the grace period{{else if eq .Cause "expired"}}expired without renewal{{else}}not delivered yet{{end}}`
 	germanUnusableText = `{{if eq .Count 1}}{{.Product}} ist{{else}}{{.Count}} Lizenzen sind{{end}} nicht nutzbar: ` +
-		`{{if eq .Cause "plan"}}{{if .Exceeds}}Nötig sind {{.Seats}} Plätze, der Tarif hat {{.Limit}}{{else}}Der Tarif reicht neben den anderen Lizenzen nicht aus{{end}}` +
+		`{{if eq .Cause "plan"}}{{if .Exceeds}}Nötig sind {{.Seats}} Plätze, der Tarif hat {{.Limit}}{{else if .Vendors}}Der Tarif erlaubt {{.Limit}} Plätze von {{some .Vendors "Hersteller" "Herstellern"}} und reicht mit diesem nicht für {{.Seats}}{{else}}Der Tarif reicht neben den anderen Lizenzen nicht aus{{end}}` +
 		`{{else if eq .Cause "suspended"}}von {{or .Vendor "Ihnen"}} gesperrt{{else if eq .Cause "customer_suspended"}}Der Betreiber hat das Konto gesperrt` +
 		`{{else if eq .Cause "revoked"}}widerrufen, laufende Anwendungen verlieren ihre Plätze nach der Nachfrist{{else if eq .Cause "expired"}}ohne Verlängerung abgelaufen{{else}}noch nicht zugestellt{{end}}`
 )

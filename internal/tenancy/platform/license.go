@@ -37,7 +37,8 @@ func GenerateLicense(ctx context.Context, s *shard.Shard, g directory.GenerateLi
 		}
 	}
 	result, written, err := generate(ctx, s, g)
-	return finishLicense(ctx, s, result, written, err, &n, g.Notice)
+	r, written, err := finishLicense(ctx, s, result, written, err, &n, g.Notice)
+	return awaitRoom(ctx, s, r, written, err)
 }
 
 // ProvisionLicense provisions a license that has only been generated so far. A repeated

@@ -296,7 +296,7 @@ func TestContractsEndByThemselves(t *testing.T) {
 
 // TestLateRefusal covers two nodes that provision the first revision of a license while
 // the plan grows in between. Both must be refused, so that the group has no seats that
-// the directory does not know of.
+// the directory does not know of. The next revision is delivered.
 func TestLateRefusal(t *testing.T) {
 	t.Parallel()
 	c := shardtest.New(t)
@@ -328,14 +328,13 @@ func TestLateRefusal(t *testing.T) {
 		require.Equal(t, first.Use, refusal.Use)
 		require.NotZero(t, refusal.Use)
 	}
-	require.Empty(t, c.Licenses("cad"))
+	require.Equal(t, []any{uint64(2), false}, []any{c.Licenses("cad")[0].Revision, c.Licenses("cad")[0].Unfit})
 	lease, _ := c.Checkout(0, tenant.APIKey, "cad", 1)
 	require.Equal(t, core.ProductNotFound, lease.Code)
 
 	again, _, err := GenerateLicense(ctx, s, g, contact)
 	require.NoError(t, err)
-	require.False(t, again.Replayed)
-	provisionedOnce(c, &again.License)
+	require.Equal(t, []any{true, core.LicenseProvisioned}, []any{again.Replayed, again.License.Status})
 }
 
 // TestLicenseThatIsProvisionedLater checks that a license which was only generated is provisioned on

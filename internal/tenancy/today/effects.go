@@ -3,13 +3,13 @@ package today
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -47,10 +47,12 @@ func (t *tenantList) addRefused(runs []license.RefusalRun) {
 	}
 }
 
-// unusable counts a license that gives no seat in the item of its party and cause.
+// unusable counts a license that gives no seat in the item of its party and cause. Units are not added to its seats.
 func (l *list) unusable(it item, party, cause string, seats int64, severity core.Severity) {
 	it.Kind, it.Severity, it.Cause = core.TodayLicenseUnusable, severity, cause
-	l.count(it, party+" "+cause+" "+string(severity), 0).Seats += seats
+	if e := l.count(it, party+" "+cause+" "+string(severity), 0); !it.Units {
+		e.Units, e.Seats = false, e.Seats+seats
+	}
 }
 
 // addEnded adds a license that was revoked or has expired, which is urgent while programs still run on it.
@@ -69,7 +71,7 @@ const underWay = 5 * time.Minute
 // one and the party to count it for; none: the reader is not to know of it.
 func (l *list) addUndelivered(ctx context.Context, r *shard.Reader, ask directory.ListLicenses, about func(*directory.License) (item, string)) error {
 	ask.Status, ask.Limit = core.LicenseGenerated, core.MaxListLimit
-	seatsOf := make(map[core.TenantID]int64) // of the plans
+	rooms := make(map[core.TenantID]platform.PlanRoom)
 	for more := true; more; more = ask.Cursor != "" {
 		page, err := shard.FromDirectory(ctx, r, directory.QueryLicenses, &ask)
 		if err != nil {
@@ -82,37 +84,30 @@ func (l *list) addUndelivered(ctx context.Context, r *shard.Reader, ask director
 				continue
 			}
 			it.LicenseID, it.Product = lic.ID, cmp.Or(lic.ProductName, string(lic.ProductID))
-			cause, severity := core.CauseNotDelivered, core.SeverityWarning
+			it.Units = lic.Terms.Seats.Weights != ""
+			cause, severity, seats := core.CauseNotDelivered, core.SeverityWarning, lic.Terms.Total
 			if lic.Unfit {
-				if err := planSeats(ctx, r, lic.TenantID, seatsOf); err != nil {
-					return err
+				room, known := rooms[lic.TenantID]
+				if !known {
+					if room, err = platform.ReadPlanRoom(ctx, r, lic.TenantID, ask.VendorID, l.now.UnixMilli()); err != nil {
+						return err
+					}
+					rooms[lic.TenantID] = room
 				}
-				if cause, severity = core.CausePlan, core.SeverityUrgent; seatsOf[lic.TenantID] > 0 {
-					it.Limit = number(seatsOf[lic.TenantID], "")
+				cause, severity, seats = core.CausePlan, core.SeverityUrgent, 0
+				it.Units, it.Seats, it.Vendors = false, room.Needed, room.MaxVendors
+				if room.MaxSeats > 0 {
+					it.Limit = number(room.MaxSeats, "")
 				}
 			}
 			if lic.Terms.StartMillis > l.now.UnixMilli() { // nobody misses it yet
 				severity = severities[slices.Index(severities, severity)+1]
 			}
-			l.unusable(it, party, cause, lic.Terms.Total, severity)
+			l.unusable(it, party, cause, seats, severity)
 		}
 		ask.Cursor = page.Next
 	}
 	return nil
-}
-
-// planSeats notes how many seats a tenant's plan has.
-func planSeats(ctx context.Context, r *shard.Reader, id core.TenantID, known map[core.TenantID]int64) error {
-	if _, ok := known[id]; ok {
-		return nil
-	}
-	tenant, err := r.Tenant(ctx, id)
-	if errors.Is(err, shard.ErrTenantNotFound) { // it is deleted
-		err = nil
-	}
-	terms, _ := core.Plan(tenant.Plan).Terms()
-	known[id] = terms.MaxSeats
-	return err
 }
 
 // addSold adds what the vendors that the tenant has accepted have sold to it and not delivered.

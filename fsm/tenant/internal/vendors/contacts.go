@@ -1,6 +1,8 @@
 package vendors
 
 import (
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -66,7 +68,7 @@ func (t *Txn) applyPutContact(p *license.PutContact) (*license.ContactResult, er
 	nobody := license.Contact{TenantID: p.TenantID}
 	next := license.Contact{TenantID: p.TenantID, Name: p.Name, Email: p.Email, Phone: p.Phone}
 	if next.Email == r.Contact.Email {
-		next.InvitedMillis = r.Contact.InvitedMillis
+		next.InvitedMillis, next.Invitation = r.Contact.InvitedMillis, r.Contact.Invitation
 	}
 	if next == r.Contact || p.IfMissing && r.Contact != nobody {
 		return r, nil
@@ -91,16 +93,23 @@ func (t *Txn) applyInviteContact(p *license.InviteContact) (*license.ContactResu
 	switch {
 	case c.Email == "":
 		return &license.ContactResult{Code: core.InvalidField, Detail: core.WhyMissing.In("email")}, nil
+	case p.Offers != "" && !json.Valid([]byte(p.Offers)):
+		return &license.ContactResult{Code: core.InvalidField, Detail: core.WhyUnknown.In("offers")}, nil
 	case t.Now < c.InvitedMillis+core.SignUpInvitationPause.Milliseconds():
 		return r, nil
 	}
+	letter := &mails.SignUpInvitation{
+		BaseURL: p.BaseURL, Customer: p.TenantID, Company: p.Company, Email: c.Email, Name: c.Name, VendorName: p.VendorName, Language: p.Language, Count: p.Licenses,
+		Plan: p.Plan, Offers: json.RawMessage(p.Offers),
+	}
 	c.InvitedMillis = t.Now
+	if p.Token != "" {
+		c.Invitation = sha256.Sum256([]byte(p.Token))
+		letter.Token, letter.ExpiresAt = p.Token, mails.Time(t.Now+core.SignUpInvitationLife.Milliseconds())
+	}
 	t.Put(contactKey(t.Number, p.TenantID), c)
 	t.auditContact(actionContactInvite, actor, &p.By, p.TenantID)
-	t.Mail(mails.KindSignUpInvitation, &mails.SignUpInvitation{
-		BaseURL: p.BaseURL, Customer: p.TenantID, Company: p.Company, Email: c.Email, Name: c.Name, VendorName: p.VendorName, Language: p.Language, Count: p.Licenses,
-		Plan: p.Plan,
-	}, 0)
+	t.Mail(mails.KindSignUpInvitation, letter, 0)
 	return r, nil
 }
 
@@ -109,6 +118,9 @@ func queryContacts(read txn.Reader[View], ask *license.ListContacts) (*license.C
 	var scan *fsm.Scan
 	code, err := read(func(v View) (err error) {
 		after := append(contactKey(v.Number, core.TenantID(ask.Cursor)), 0)
+		if ask.From != "" {
+			after = contactKey(v.Number, ask.From)
+		}
 		scan, err = v.Store.Scan(after, layout.Successor(contactKey(v.Number, "")))
 		return err
 	})

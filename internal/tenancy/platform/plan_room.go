@@ -1,0 +1,73 @@
+package platform
+
+import (
+	"context"
+	"errors"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/shard"
+)
+
+// SeatsOf returns what a plan counts for some licenses.
+func SeatsOf(licenses []*directory.License, nowMillis int64) int64 {
+	var count license.PlanCount
+	for _, l := range licenses {
+		count.Add(l.VendorID, l.ProductID, &l.Terms.Terms, l.Terms.Seats.Weights, nowMillis)
+	}
+	_, seats := count.Count()
+	return seats
+}
+
+// PlanRoom compares a tenant's plan with what it has and what waits for room.
+type PlanRoom struct {
+	Needed     int64 `json:"seats_needed"`
+	MaxSeats   int64 `json:"max_seats"` // both 0: the plan has no limits
+	MaxVendors int64 `json:"max_vendors"`
+}
+
+// ReadPlanRoom counts the licenses of one vendor, which is not to learn of others, or of all if vendor is empty.
+func ReadPlanRoom(ctx context.Context, r *shard.Reader, id core.TenantID, vendor core.VendorID, nowMillis int64) (PlanRoom, error) {
+	var counted []*directory.License
+	ask := directory.ListLicenses{TenantID: id, VendorID: vendor, Limit: core.MaxListLimit}
+	for more := true; more; more = ask.Cursor != "" {
+		page, err := shard.FromDirectory(ctx, r, directory.QueryLicenses, &ask)
+		if err != nil {
+			return PlanRoom{}, err
+		}
+		for i := range page.Items {
+			if l := &page.Items[i]; l.Status != core.LicenseRevoked && (l.Revision > 0 || l.Unfit) {
+				counted = append(counted, l)
+			}
+		}
+		ask.Cursor = page.Next
+	}
+	tenant, err := r.Tenant(ctx, id)
+	if errors.Is(err, shard.ErrTenantNotFound) { // it is deleted
+		err = nil
+	}
+	terms, _ := core.Plan(tenant.Plan).Terms()
+	return PlanRoom{SeatsOf(counted, nowMillis), max(0, terms.MaxSeats), max(0, terms.MaxVendors)}, err
+}
+
+// awaitRoom ends a generation whose license doesn't fit its tenant's plan: the license waits, which is no refusal, and a
+// repeated request tries it again.
+func awaitRoom(ctx context.Context, s *shard.Shard, r directory.LicenseResult, written shard.Written, err error) (directory.LicenseResult, shard.Written, error) {
+	l := r.License
+	if err == nil && r.Replayed && l.Unfit && l.Status == core.LicenseGenerated {
+		r, written, err = ProvisionLicense(ctx, s, directory.ProvisionLicense{VendorID: l.VendorID, ID: l.ID, CRMAccount: l.Account()}, license.Notice{})
+		r.Replayed = true
+	}
+	if l.ID == "" || l.Synced > 0 || !shard.RefusedWith(err, core.PlanLimitExceeded) {
+		return r, written, err
+	}
+	kept, _, failed := shard.ReadDirectory(ctx, s, directory.QueryLicense, &directory.GetLicense{ID: l.ID}, shard.ReadOptions{Linearizable: true})
+	if shard.IsRefusal(failed) { // before format 4 it is deleted
+		return r, written, err
+	}
+	if failed == nil {
+		r.License = kept.License
+	}
+	return r, written, failed
+}
