@@ -204,7 +204,7 @@ async function addOn(vendor: Page, tenant: Page): Promise<void> {
   await vendor.goto(new URL(`/licenses/new?crm=ACC-98765&name=Mercedes-Benz+AG&tenant=${cluster.ready.demo.tenant_id}`, vendor.url()).href);
   await vendor.getByRole('combobox', { name: 'Product ID' }).fill(product.id);
   await unfold(vendor);
-  const typed = { 'Product name': product.name, 'Committed seats': '5', 'Overage seats': '0', 'Grace after revocation': '2', 'Opportunity ID': 'five-more' };
+  const typed = { 'Product name': product.name, 'Committed seats': '5', 'Commit fee per month': '0', 'Grace after revocation': '2', 'Opportunity ID': 'five-more' };
   for (const [name, value] of Object.entries(typed)) await vendor.getByRole('textbox', { name }).fill(value);
   await vendor.getByRole('button', { name: 'Generate license' }).click();
   await vendor.getByRole('button', { name: 'Make it an add-on' }).click();

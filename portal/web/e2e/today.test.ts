@@ -46,8 +46,7 @@ test('a customer’s home says what to do, the most pressing first, and nothing 
   const lines = page.getByRole('region', { name: 'Today' }).getByRole('listitem');
   await lines.first().getByText('DaVinci IDE is full: 2 people were refused today').waitFor();
   await lines.getByText('PREEvision ends in 10 days, without renewal').waitFor();
-  const chart = page.getByRole('region', { name: 'Peak seats, last 24 hours' });
-  await chart.locator('.recharts-surface').first().waitFor();
+  await page.getByText(/^of [\d,]+ seats/).waitFor();
   const shift = await shifted(page);
   console.log(`layout shift of Home: ${shift.toFixed(4)}`);
   expect(shift).toBeLessThan(0.05);
@@ -56,9 +55,6 @@ test('a customer’s home says what to do, the most pressing first, and nothing 
   await page.getByText(/^plus ¥[\d,]+$/).waitFor();
   await axe(page);
   await fits(page, phone);
-  await chart.getByRole('button', { name: /table/i }).click();
-  expect(await chart.getByRole('row').count()).toBe(25);
-  expect(await chart.getByRole('row').last().getByRole('cell').nth(1).textContent()).toBe('18');
 
   await checkout(cluster, 'zoe@mercedes.com', undefined, 'davinci-ide');
   await lines.first().getByText('3 people were refused today').waitFor();

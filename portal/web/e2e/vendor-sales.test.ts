@@ -86,7 +86,7 @@ test('a contract is renewed from its row, by a form that adds up and survives a 
   await page.getByText('Fill in or correct: Overage seats').waitFor();
   await page.getByLabel('Overage seats').fill('4');
   await page.keyboard.press('Enter');
-  await page.getByRole('heading', { name: 'Active' }).waitFor();
+  await page.getByText(`BMW AG can check it out from Jan 1, ${year + 1}.`).waitFor();
   expect((await licenses('tenant_id=bmw'))[1]).toMatchObject({ contract: { start_date: `${year + 1}-01-01`, end_date: `${year + 1}-12-31` }, entitlement: { commit_qty: 8 } });
   await go(page, 'Licenses', 'Renewals');
   await row('BMW AG').filter({ hasText: 'Renewed' }).getByRole('link', { name: 'Next license' }).waitFor();
@@ -142,7 +142,7 @@ test('a file of a German Excel is previewed, imported, and imported again withou
   expect(made[0]).toMatchObject({ customer: { name: 'Müller & Söhne' }, entitlement: { pricing: { commit_fee_monthly: 1_250.5 } }, contract: { end_date: `${year + 1}-12-31` } });
 });
 
-test('a customer that has not signed up is invited, and the link fills in the sign-up', async () => {
+test('a customer that has not signed up is invited, and the link leads to the sign-up or to an account that it has', async () => {
   await go(page, 'Customers', 'Waiting');
   await row('Müller').getByRole('link', { name: 'it@mueller.example' }).waitFor();
   await look();
@@ -151,9 +151,26 @@ test('a customer that has not signed up is invited, and the link fills in the si
   await page.getByRole('button', { name: 'Send invitation' }).click();
   await row('Polestar').getByRole('button', { name: 'Invite again' }).waitFor();
   const mail = (await mailTo(cluster.ready.mail_dir, 'it@polestar.example')).replaceAll(/=\r?\n/g, '').replaceAll('=3D', '=');
-  await page.goto(/https?:\/\/\S+\/signup\?\S+/.exec(mail)?.[0] ?? '');
+  await page.goto(/https?:\/\/\S+\/invitation\?\S+/.exec(mail)?.[0] ?? '');
+  await look();
+  await page.getByRole('link', { name: 'Sign up' }).click();
   expect(await page.getByLabel('Name', { exact: true }).first().inputValue()).toBe('Polestar AB');
   expect(await page.getByLabel('Customer ID').inputValue()).toBe('polestar');
+
+  const { demo } = cluster.ready;
+  await page.goBack();
+  await page.getByText('Forgot your customer ID?').waitFor();
+  await page.getByLabel('Customer ID').fill(demo.tenant_id);
+  await page.getByRole('button', { name: 'Log in' }).click();
+  await page.waitForURL('**/login?next=*');
+  await page.getByLabel('Email address').fill(demo.admin_email);
+  await page.getByLabel('Password', { exact: true }).fill(demo.admin_password);
+  await page.keyboard.press('Enter');
+  await page.getByText(/included for .* a month/).waitFor();
+  await look();
+  await page.getByRole('button', { name: 'Accept' }).click();
+  await page.waitForURL('**/home');
+  expect(await licenses('tenant_id=polestar')).toEqual([]);
 });
 
 test('a webhook gets a test event', async () => {

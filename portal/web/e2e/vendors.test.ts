@@ -87,6 +87,7 @@ test('a license whose contract is over is generated after a warning', async () =
   await page.getByRole('combobox', { name: 'Customer' }).click();
   await page.getByRole('option', { name: /Mercedes-Benz AG/ }).click();
   await page.getByRole('combobox', { name: 'Product ID' }).fill('imported');
+  await page.getByLabel('Commit fee per month').fill('0');
   await page.getByLabel('First day').fill('2023-01-01');
   await page.getByLabel('Last day').fill('2023-12-31');
   const warning = page.getByText('This contract ended on Dec 31, 2023');
@@ -194,7 +195,7 @@ test('amounts are what the reader’s language makes of them, or are refused as 
   await submit.click();
   await page.getByRole('heading', { name: 'Active' }).waitFor();
   const { items } = (await asVendor(cluster, 'GET', '/api/v1/licenses?consistency=linearizable')).json<{ items: { crm_opportunity_id: string; entitlement: object }[] }>();
-  expect(items.find((l) => l.crm_opportunity_id === 'SF-numbers')?.entitlement).toMatchObject({ total_licenses: 20, pricing: { commit_fee_monthly: 5_000, overage_per_use: 12.5 } });
+  expect(items.find((l) => l.crm_opportunity_id === 'SF-numbers')?.entitlement).toMatchObject({ total_licenses: 5, pricing: { commit_fee_monthly: 5_000, overage_per_use: 12.5 } });
   noErrors();
   await context.close();
 });

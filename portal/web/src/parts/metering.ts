@@ -1,5 +1,6 @@
 import type { Schemas } from '../api/client';
 import { seatsText as text, unitsText } from '../text/seats';
+import { weightsText } from '../text/weights';
 import { counted } from './duration';
 
 /** How a license's overage counts. Replies leave it out where that is by use, with nothing free. */
@@ -30,15 +31,24 @@ const apiNames: Readonly<Record<Unit, string>> = {
 
 /** The unit that costs and exports name in `overage_unit`. */
 export function unitNamed(name: string | undefined): Unit {
-  return allUnits.find((u) => apiNames[u] === name) ?? 'use';
+  return allUnits.find((u) => apiNames[u] === name?.replace('unit', 'seat')) ?? 'use';
 }
 
-/** "44 uses", "12 seat-hours". */
-export function formatUses(n: number, unit: Unit): string {
-  return counted(n, unitsText[unit]);
+/** Whether `overage_unit` is that of a pool with weights. */
+export function isInUnits(name: string | undefined): boolean {
+  return name?.includes('unit') === true;
+}
+
+function nounOf(unit: Unit, inUnits: boolean): { one: string; many: string } {
+  return (inUnits ? weightsText.uses[unit] : undefined) ?? unitsText[unit];
+}
+
+/** "44 uses", "12 seat-hours", or of a pool with weights "50 units". */
+export function formatUses(n: number, unit: Unit, inUnits = false): string {
+  return counted(n, nounOf(unit, inUnits));
 }
 
 /** What the price of overage is for: "overage use", "seat-hour". */
-export function pricedUnit(unit: Unit): string {
-  return text.priced(unitsText[unit].one);
+export function pricedUnit(unit: Unit, inUnits = false): string {
+  return text.priced(nounOf(unit, inUnits).one);
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { formatDuration, formatRoughly } from './duration';
-import { allUnits, formatUses, unitNamed, unitOf, units } from './metering';
+import { allUnits, formatUses, isInUnits, unitNamed, unitOf, units } from './metering';
 import { meteringSentences, seatSentences } from './seat-terms';
 
 const [server = ''] = Object.values<string>(import.meta.glob('../../../../internal/core/seats.go', { query: '?raw', import: 'default', eager: true }));
@@ -17,6 +17,7 @@ test('every metering has a unit of its own, and none is by use', () => {
   expect(allUnits.map((unit) => unitOf({ ...units[unit], free_minutes: 0, included_uses: 0 }))).toEqual(allUnits);
   expect(unitOf(undefined)).toBe('use');
   expect([formatUses(1, 'use'), formatUses(-1, 'personDay'), formatUses(1_200, 'seatHour')]).toEqual(['1 use', '-1 person-day', '1,200 seat-hours']);
+  expect(['unit', 'unit-hour', 'seat-hour'].map((name) => formatUses(30, unitNamed(name), isInUnits(name)))).toEqual(['30 units', '30 unit-hours', '30 seat-hours']);
 });
 
 test('terms are exact, estimates are round', () => {

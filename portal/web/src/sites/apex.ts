@@ -6,6 +6,7 @@ export const definition: SiteDefinition = {
   open: [
     { path: '', load: () => import('../pages/apex/Landing') },
     { path: 'signup', load: () => import('../pages/apex/SignUp') },
+    { path: 'invitation', load: () => import('../pages/apex/Invitation') },
     { path: 'find', load: () => import('../pages/shared/FindLogin') },
   ],
   pages: [],

@@ -32,6 +32,7 @@ export const definition: SiteDefinition = {
     { path: 'request/:id', permission: 'view_audit', load: () => import('../pages/shared/Request') },
     { path: 'settings', permission: 'view_settings', nav: { label: nav.settings, icon: IconSettings }, load: () => import('../pages/tenant/Settings') },
     { path: 'webhooks', permission: 'view_settings', tab: { of: 'settings', label: nav.webhooks }, load: () => import('../pages/shared/Webhooks') },
+    { path: 'invitation', permission: 'manage_owners', load: () => import('../pages/tenant/Invitation') },
     { path: 'account', load: () => import('../pages/shared/Account') },
   ],
   actions: [

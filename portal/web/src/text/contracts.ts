@@ -28,7 +28,8 @@ const en = {
   fewerSeats: (now: string, next: string) => `Committed seats: ${now} now, ${next} after that`,
   backdated: (day: string) => `The vendor corrects a mistake: if you accept, the new commit fee applies from ${day}.`,
   offer: {
-    fee: (product: string, seats: string, fee: string) => `${product}: ${seats === '1' ? '1 seat' : `${seats} seats`} included for ${fee} a month`,
+    seats: (n: string): string => (n === '1' ? '1 seat' : `${n} seats`),
+    fee: (product: string, seats: string, fee: string) => `${product}: ${seats} included for ${fee} a month`,
     overage: (seats: string, price: string, unit: string) => `, up to ${seats} more at ${price} per ${unit}`,
     term: (start: string, end: string) => `From ${start} to ${end}.`,
     open: (start: string) => `From ${start}, without an end.`,
@@ -66,7 +67,8 @@ const de: typeof en = {
   fewerSeats: (now, next) => `Feste Plätze: jetzt ${now}, danach ${next}`,
   backdated: (day) => `Der Hersteller korrigiert einen Fehler: Wenn Sie annehmen, gilt die neue Grundgebühr ab ${day}.`,
   offer: {
-    fee: (product, seats, fee) => `${product}: ${seats === '1' ? '1 Platz' : `${seats} Plätze`} für ${fee} pro Monat`,
+    seats: (n) => (n === '1' ? '1 Platz' : `${n} Plätze`),
+    fee: (product, seats, fee) => `${product}: ${seats} für ${fee} pro Monat`,
     overage: (seats, price, unit) => `, bis zu ${seats} weitere für ${price} je ${unit}`,
     term: (start, end) => `Vom ${start} bis ${end}.`,
     open: (start) => `Ab ${start}, unbefristet.`,

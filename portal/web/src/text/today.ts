@@ -18,6 +18,7 @@ interface Unusable {
   count: number;
   seats: number;
   limit: number;
+  vendors: number;
   product_name: string;
   vendor_name: string;
 }
@@ -40,10 +41,11 @@ const en = {
   refused: (n: number, product: string, key: string) => `${some(n, 'checkout', 'checkouts')}${product && ` of ${product}`}${key && ` by “${key}”`} ${n === 1 ? 'was' : 'were'} refused`,
   expiry: (what: string, name: string, others: number, day: string, over: boolean) =>
     `${{ key: 'The API key', client_ca: 'The client CA', revocation_list: 'The revocation list of', allotment: 'The allotment of the air-gapped site' }[what] ?? 'The service account'} “${name}”${others > 0 ? ` and ${formatCount(others)} more` : ''} ${over ? 'expired' : others > 0 ? 'expire' : 'expires'} on ${formatDay(day)}`,
-  needsPlan: (seats: number, limit: number): string =>
-    (limit > 0 && seats > limit ? `${formatCount(seats)} seats are needed, and the plan has ${formatCount(limit)}` : 'the plan has no room beside the other licenses'),
+  needsPlan: (seats: number, limit: number, vendors: number): string => (seats > limit
+    ? `${formatCount(seats)} seats are needed, and the plan has ${formatCount(limit)}`
+    : `the plan takes ${formatCount(limit)} seats from ${some(vendors, 'vendor', 'vendors')}, and has no room for ${formatCount(seats)} with this one`),
   unusable: (u: Unusable): string => `${u.count === 1 ? u.product_name : `${formatCount(u.count)} licenses`} can’t be used: ${{
-    plan: en.needsPlan(u.seats, u.limit), suspended: `suspended by ${u.vendor_name || 'you'}`, customer_suspended: 'the operator has suspended the account', revoked: 'revoked', expired: 'expired without renewal',
+    plan: en.needsPlan(u.seats, u.limit, u.vendors), suspended: `suspended by ${u.vendor_name || 'you'}`, customer_suspended: 'the operator has suspended the account', revoked: 'revoked', expired: 'expired without renewal',
   }[u.cause] ?? 'not delivered yet'}`,
   askAbout: (cause: string, vendor: string): string =>
     ({ plan: 'Delivery follows by itself once your plan is large enough.', suspended: `Ask ${vendor} to lift the suspension.`, customer_suspended: 'Ask your operator to resume it.', revoked: `If you still need it, ask ${vendor} for a new license.`, expired: `If you still need it, ask ${vendor} to renew it.` })[cause] ?? `Ask ${vendor} to deliver.`,
@@ -143,9 +145,11 @@ const de: typeof en = {
   refused: (n, product, key) => `${some(n, 'Belegung', 'Belegungen')}${product && ` von ${product}`}${key && ` durch „${key}“`} ${n === 1 ? 'wurde' : 'wurden'} abgewiesen`,
   expiry: (what, name, others, day, over) =>
     `${{ key: 'Der API-Schlüssel', client_ca: 'Die Client-CA', revocation_list: 'Die Sperrliste von', allotment: 'Das Kontingent des Standorts' }[what] ?? 'Das Dienstkonto'} „${name}“ ${others > 0 ? `und ${formatCount(others)} weitere ${over ? 'sind' : 'laufen'}` : over ? 'ist' : 'läuft'} am ${formatDay(day)} ${over ? 'abgelaufen' : 'ab'}`,
-  needsPlan: (seats, limit) => (limit > 0 && seats > limit ? `Nötig sind ${formatCount(seats)} Plätze, der Tarif hat ${formatCount(limit)}` : 'Der Tarif reicht neben den anderen Lizenzen nicht aus'),
+  needsPlan: (seats, limit, vendors) => (seats > limit
+    ? `Nötig sind ${formatCount(seats)} Plätze, der Tarif hat ${formatCount(limit)}`
+    : `Der Tarif erlaubt ${formatCount(limit)} Plätze von ${some(vendors, 'Hersteller', 'Herstellern')} und reicht mit diesem nicht für ${formatCount(seats)}`),
   unusable: (u) => `${u.count === 1 ? `${u.product_name} ist` : `${formatCount(u.count)} Lizenzen sind`} nicht nutzbar: ${{
-    plan: de.needsPlan(u.seats, u.limit), suspended: `von ${u.vendor_name || 'Ihnen'} gesperrt`, customer_suspended: 'Der Betreiber hat das Konto gesperrt', revoked: 'widerrufen', expired: 'ohne Verlängerung abgelaufen',
+    plan: de.needsPlan(u.seats, u.limit, u.vendors), suspended: `von ${u.vendor_name || 'Ihnen'} gesperrt`, customer_suspended: 'Der Betreiber hat das Konto gesperrt', revoked: 'widerrufen', expired: 'ohne Verlängerung abgelaufen',
   }[u.cause] ?? 'noch nicht zugestellt'}`,
   askAbout: (cause, vendor) =>
     ({ plan: 'Die Zustellung folgt von selbst, sobald Ihr Tarif reicht.', suspended: `Bitten Sie ${vendor}, die Sperre aufzuheben.`, customer_suspended: 'Wenden Sie sich an Ihren Betreiber.', revoked: `Bitten Sie ${vendor} bei Bedarf um eine neue Lizenz.`, expired: `Bitten Sie ${vendor} bei Bedarf um eine Verlängerung.` })[cause] ?? `Bitten Sie ${vendor} um die Zustellung.`,

@@ -17,6 +17,13 @@ const en = {
   notAnAttribute: (line: string) => `“${line}” is not like “edition=pro”.`,
   twice: (name: string) => `“${name}” is there twice.`,
   units,
+  committed: (count: number) => (count === 1 ? '1 committed unit' : `${n(count)} committed units`),
+  /** In place of the words for overage that speak of seats. */
+  uses: {
+    use: { one: 'unit', many: 'units' }, seatHour: { one: 'unit-hour', many: 'unit-hours' },
+    peakDay: { one: 'daily peak unit', many: 'daily peak units' }, peakMonth: { one: 'monthly peak unit', many: 'monthly peak units' },
+  } as Partial<Record<string, { one: string; many: string }>>,
+  inUnits: (product: string) => `${product} (in units)`,
   unitsHeading: 'Units',
   version: 'Version',
   versions: (range: string) => `versions ${range}`,
@@ -46,6 +53,12 @@ const de: typeof en = {
   notAnAttribute: (line) => `„${line}“ hat nicht die Form „edition=pro“.`,
   twice: (name) => `„${name}“ kommt zweimal vor.`,
   units: einheiten,
+  committed: (count) => (count === 1 ? '1 feste Einheit' : `${n(count)} feste Einheiten`),
+  uses: {
+    use: { one: 'Einheit', many: 'Einheiten' }, seatHour: { one: 'Einheitenstunde', many: 'Einheitenstunden' },
+    peakDay: { one: 'Einheit der Tagesspitze', many: 'Einheiten der Tagesspitze' }, peakMonth: { one: 'Einheit der Monatsspitze', many: 'Einheiten der Monatsspitze' },
+  },
+  inUnits: (product) => `${product} (in Einheiten)`,
   unitsHeading: 'Einheiten',
   version: 'Version',
   versions: (range) => `Versionen ${range}`,

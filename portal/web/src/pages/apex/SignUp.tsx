@@ -46,7 +46,7 @@ function Register({ onRegistered }: { onRegistered: (pending: Pending) => void }
   const wanted = (Object.keys(text.plans.names) as PlanName[]).find((name) => name === params.get('plan')) ?? 'free';
   const [draft, keep, forget] = useDraft<Values>(`sign-up ${params}`, () => ({
     ...emptyCompany,
-    company: { ...emptyCompany.company, name: params.get('company') ?? '' }, // a vendor's invitation names both
+    company: { ...emptyCompany.company, name: params.get('company') ?? '' }, // from a vendor's invitation
     tenant: { id: params.get('tenant') ?? '', region: 'eu-central', plan: wanted },
   }));
   const form = useForm<Values>({ transformValues: tidied, initialValues: draft, onValuesChange: keep });

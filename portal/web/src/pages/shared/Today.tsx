@@ -6,7 +6,7 @@ import { useLive } from '../../live/live';
 import { Inbox, type InboxLine } from '../../parts/Inbox';
 import { text } from '../../text/common';
 
-const zeros = { count: 0, seats: 0, wanted: 0, people: 0, waiting: 0, days: 0, percent: 0, used: 0, limit: 0, amount: 0, full: false, units: false };
+const zeros = { count: 0, seats: 0, wanted: 0, vendors: 0, people: 0, waiting: 0, days: 0, percent: 0, used: 0, limit: 0, amount: 0, full: false, units: false };
 const blanks = { license_id: '', product_name: '', vendor_id: '', vendor_name: '', crm_account_id: '', customer_name: '', key_id: '', app_name: '', budget_name: '', date: '', as_of: '', cause: '', what: '', name: '' };
 
 /** An item with what the API leaves out when it is 0 or empty. */

@@ -48,7 +48,7 @@ export function VendorOffer({ id, title, onClose }: { id: string; title: string;
   );
 }
 
-function titleOf(vendor: Vendor): string {
+export function titleOf(vendor: Vendor): string {
   return text.title(vendor.name || vendor.vendor_id, vendor.domain ?? vendor.vendor_id);
 }
 
@@ -61,11 +61,7 @@ function Offer({ vendor, onDecided }: { vendor: Vendor; onDecided?: () => void }
   return (
     <Stack gap="xs" align="flex-start">
       <Text size="sm">{text.text}</Text>
-      <List size="sm">
-        {vendor.waiting_licenses.map((offer) => <Offered key={offer.license_id} offer={offer} />)}
-      </List>
-      <Unfit vendor={vendor} />
-      <Text size="sm">{contractText.offer.binds}</Text>
+      <OfferTerms vendor={vendor} />
       <Group gap="xs">
         <Button size="xs" loading={accept.isPending} disabled={refuse.isPending} onClick={() => accept.mutate(undefined)}>{text.accept}</Button>
         <Button size="xs" variant="default" loading={refuse.isPending} disabled={accept.isPending} onClick={() => refuse.mutate(undefined)}>{text.refuse}</Button>
@@ -74,22 +70,36 @@ function Offer({ vendor, onDecided }: { vendor: Vendor; onDecided?: () => void }
   );
 }
 
-/** Says so if the licenses that begin first don't fit the plan. */
+/** What accepting a vendor's waiting licenses means. */
+export function OfferTerms({ vendor }: { vendor: Vendor }) {
+  const tokens = new Set(vendor.waiting_licenses.filter((l) => l.entitlement.weights).map((l) => l.product.id));
+  return (
+    <>
+      <List size="sm">
+        {vendor.waiting_licenses.map((l) => <Offered key={l.license_id} offer={l} units={l.add_on ? tokens.has(l.product.id) : l.entitlement.weights !== undefined} />)}
+      </List>
+      <Unfit vendor={vendor} />
+      <Text size="sm">{contractText.offer.binds}</Text>
+    </>
+  );
+}
+
+/** Says so if the licenses don't fit the plan. */
 function Unfit({ vendor }: { vendor: Vendor }) {
   const plan = useApi(['plan'], (signal) => api.GET('/api/v1/plan', { signal })).data;
-  if (plan === undefined) return null;
-  const firstEnd = vendor.waiting_licenses.map((l) => l.contract.end_date ?? '9999').toSorted()[0] ?? '';
-  const seats = vendor.waiting_licenses.filter((l) => (l.contract.start_date ?? '') <= firstEnd).reduce((sum, l) => sum + l.entitlement.total_licenses, 0);
-  if (plan.seats.in_use + seats <= (plan.seats.limit ?? Infinity) && plan.vendors.in_use < (plan.vendors.limit ?? Infinity)) return null;
+  const known = useAsking().data?.items.some((v) => v.vendor_id === vendor.vendor_id && v.licenses > 0);
+  if (plan === undefined || known === undefined) return null;
+  const [seats, limit, vendors] = [plan.seats.in_use + (vendor.waiting_seats ?? 0), plan.seats.limit ?? Infinity, plan.vendors.limit ?? Infinity];
+  if (seats <= limit && (known || plan.vendors.in_use < vendors)) return null;
   return (
     <Text size="sm" c="var(--portal-bad)">
-      {todayText.offerUnfit(todayText.needsPlan(seats, plan.seats.limit ?? 0))} <Anchor component={Link} to="/settings" inherit>{todayText.actions.upgrade}</Anchor>
+      {todayText.offerUnfit(todayText.needsPlan(seats, limit, vendors))} <Anchor component={Link} to="/settings" inherit>{todayText.actions.upgrade}</Anchor>
     </Text>
   );
 }
 
 /** The whole terms of a license that waits. */
-function Offered({ offer: { product, entitlement: e, contract: c } }: { offer: Vendor['waiting_licenses'][number] }) {
+function Offered({ offer: { product, entitlement: e, contract: c }, units }: { offer: Vendor['waiting_licenses'][number]; units: boolean }) {
   const words = contractText.offer;
   const money = (amount: number): string => formatMoney(amount, e.pricing.currency);
   const more = Math.min(e.max_overage, e.total_licenses - e.commit_qty);
@@ -103,8 +113,8 @@ function Offered({ offer: { product, entitlement: e, contract: c } }: { offer: V
   ];
   return (
     <List.Item>
-      {words.fee(product.name, formatCount(e.commit_qty), money(e.pricing.commit_fee_monthly))}
-      {more > 0 && words.overage(formatCount(more), money(e.pricing.overage_per_use), pricedUnit(unitOf(e.metering)))}
+      {words.fee(product.name, units ? weightsText.units(e.commit_qty) : words.seats(formatCount(e.commit_qty)), money(e.pricing.commit_fee_monthly))}
+      {more > 0 && words.overage(formatCount(more), money(e.pricing.overage_per_use), pricedUnit(unitOf(e.metering), units))}
       <Text span display="block" size="sm">{contract.filter(Boolean).join(' ')}</Text>
       {e.weights && <Text span display="block" size="sm" mah={160} tabIndex={0} style={{ overflowY: 'auto' }}>{weightsText.weightsText} {e.weights.map((w) => `${w.product_id}: ${weightInWords(w)}`).join('; ')}</Text>}
       {e.attributes && <Text span display="block" size="sm" style={{ overflowWrap: 'anywhere' }}>{weightsText.attributes}: {Object.entries(e.attributes).map((pair) => pair.join('=')).join('; ')}</Text>}

@@ -1,15 +1,12 @@
-import { Anchor, Grid, Group, SimpleGrid, Skeleton, Stack, Title } from '@mantine/core';
+import { Anchor, Grid, Group, SimpleGrid, Stack, Title } from '@mantine/core';
 import { useQueryClient } from '@tanstack/react-query';
 import { useEffect, useRef } from 'react';
 import { Link, useNavigate } from 'react-router';
 
-import { api } from '../../api/client';
-import { listOf, useApi } from '../../api/hooks';
+import { listOf } from '../../api/hooks';
 import { useMay } from '../../api/session';
-import { formatCount, formatMoney } from '../../format';
-import { locale } from '../../language';
+import { formatMoney } from '../../format';
 import { RecentActivity } from '../../live/RecentActivity';
-import { AreaCommitOverage, chartHeight } from '../../parts/charts';
 import { DataTable } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { Waiting } from '../../parts/PoolBar';
@@ -19,7 +16,6 @@ import { Stat } from '../../parts/Stat';
 import { Count, Money } from '../../parts/numbers';
 import { month } from '../../parts/period';
 import { homeText as text } from '../../text/home';
-import { weightsText } from '../../text/weights';
 import { HomeSteps, useCheckedOut } from './HomeSteps';
 import { Today } from './Today';
 import { useCosts, useLicenses, type License } from './data';
@@ -36,7 +32,7 @@ export default function Home() {
   const licenses = useLicenses();
   const checkedOut = useCheckedOut();
   const free = useFreeSeats();
-  const waiting = [licenses, checkedOut, useCosts(month()), useLastDay()].some((query) => query.isLoading) || free.pending;
+  const waiting = [licenses, checkedOut, useCosts(month())].some((query) => query.isLoading) || free.pending;
   const none = licenses.data?.items.length === 0;
   useFollowLicenses(licenses.data?.items.length);
   return (
@@ -72,24 +68,21 @@ function Overview() {
       <Figures />
       <Grid gap="md">
         <Grid.Col span={{ base: 12, lg: 8 }}>
-          <Stack gap="md">
-            <LastDay />
-            <Stack gap="xs" component="section" aria-label={text.products}>
-              <Group justify="space-between">
-                <Title order={2}>{text.products}</Title>
-                <Anchor component={Link} to="/licenses" size="sm">{text.allLicenses}</Anchor>
-              </Group>
-              <DataTable<License>
-                label={text.products}
-                list={list}
-                pageSize={10}
-                bare
-                columns={columns}
-                id={(l) => l.license_id}
-                empty={noLicenses}
-                onRowClick={(l) => void navigate(licensePath(l.license_id))}
-              />
-            </Stack>
+          <Stack gap="xs" component="section" aria-label={text.products}>
+            <Group justify="space-between">
+              <Title order={2}>{text.products}</Title>
+              <Anchor component={Link} to="/licenses" size="sm">{text.allLicenses}</Anchor>
+            </Group>
+            <DataTable<License>
+              label={text.products}
+              list={list}
+              pageSize={10}
+              bare
+              columns={columns}
+              id={(l) => l.license_id}
+              empty={noLicenses}
+              onRowClick={(l) => void navigate(licensePath(l.license_id))}
+            />
           </Stack>
         </Grid.Col>
         <Grid.Col span={{ base: 12, lg: 4 }}>
@@ -100,56 +93,24 @@ function Overview() {
   );
 }
 
-const chartCardHeight = chartHeight + 68;
-const lastDayMillis = 60_000;
-const hours = new Intl.DateTimeFormat(locale, { weekday: 'short', hour: 'numeric', minute: '2-digit' });
-
-function useLastDay() {
-  return useApi(['last-day'], (signal) => api.GET('/api/v1/today/seats', { signal }), { refetchInterval: lastDayMillis });
-}
-
-function LastDay() {
-  const { data, error, refetch } = useLastDay();
-  if (data === undefined) return error === null ? <Skeleton h={chartCardHeight} /> : <ProblemAlert error={error} onRetry={() => void refetch()} />;
-  const points = data.items.map((p) => ({ at: p.start, commit: p.peak_in_use - p.overage_peak, overage: p.overage_peak, turnedAway: p.turned_away }));
-  return <AreaCommitOverage title={text.lastDay} points={points} formatAt={(at) => hours.format(new Date(at))} />;
-}
-
-function overage(licenses: readonly License[]): number {
-  return sumOf(licenses, (l) => l.overage_in_use);
-}
-
 function Figures() {
   const licenses = useLicenses();
   const seesCosts = useMay('view_costs');
   const costs = useCosts(month());
-  const waiting = useWaiting(licenses.data?.items ?? []);
   const free = useFreeSeats();
-  const usage = (inUnits: boolean) => usageOf(licenses.data?.items ?? [], isWhole(free) ? free.items : [], inUnits);
-  const [seats, units] = [usage(false), usage(true)];
-  const main = seats.licenses.length === 0 && units.licenses.length > 0 ? units : seats;
+  const seats = usageOf(licenses.data?.items ?? [], isWhole(free) ? free.items : []);
+  const waiting = useWaiting(licenses.data?.items ?? []);
   const pending = licenses.data === undefined; // an error is told by the table
   return (
     <>
       {costs.error !== null && <ProblemAlert error={costs.error} onRetry={() => void costs.refetch()} />}
       <SimpleGrid cols={{ base: 1, xs: seesCosts ? 3 : 2 }} spacing="md" mb="lg">
-        <Stat
-          label={main === units ? text.unitsInUse : text.inUse}
-          pending={pending}
-          value={<Count value={main.inUse} />}
-          hint={(
-            <>
-              <div>{main.rest}{waiting > 0 && <> · <Waiting count={waiting} /></>}</div>
-              {main === seats && units.licenses.length > 0 && <div>{formatCount(units.inUse)} {units.rest}</div>}
-            </>
-          )}
-        />
-        <Stat
-          label={text.overageSeats}
-          pending={pending}
-          value={<Count value={overage(main.licenses)} />}
-          hint={main === seats && overage(units.licenses) > 0 ? `${text.overageSeatsHint}, ${text.costAlso(weightsText.units(overage(units.licenses)))}` : text.overageSeatsHint}
-        />
+        {(pending || seats.licenses.length > 0) && (
+          <>
+            <Stat label={text.inUse} pending={pending} value={<Count value={seats.inUse} />} hint={<div>{seats.rest}{waiting > 0 && <> · <Waiting count={waiting} /></>}</div>} />
+            <Stat label={text.overageSeats} pending={pending} value={<Count value={sumOf(seats.licenses, (l) => l.overage_in_use)} />} hint={text.overageSeatsHint} />
+          </>
+        )}
         {seesCosts && <MonthCost />}
       </SimpleGrid>
     </>

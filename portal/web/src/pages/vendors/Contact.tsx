@@ -81,7 +81,7 @@ export function ContactCard({ tenant, company }: { tenant: string; company: stri
 interface DialogProps {
   /** Closed without one. */
   to: Addressee | undefined;
-  /** The contact is also invited to sign up. */
+  /** The contact is also invited. */
   invite?: boolean;
   onClose: () => void;
 }
@@ -108,7 +108,7 @@ function ContactForm({ to, invite, onClose }: { to: Addressee; invite: boolean; 
   return (
     <form onSubmit={form.onSubmit((values) => save.mutate(values))}>
       <Stack gap="md">
-        {invite && <Text size="sm" c="dimmed">{salesText.waiting.inviteText(to.tenant)}</Text>}
+        {invite && <Text size="sm" c="dimmed">{salesText.waiting.inviteText}</Text>}
         <TextInput data-autofocus label={text.name} maxLength={100} autoComplete="off" {...bind('name')} />
         <TextInput label={text.email} type="email" required={invite} maxLength={254} autoComplete="off" {...bind('email')} />
         <TextInput label={text.phone} type="tel" maxLength={40} autoComplete="off" {...bind('phone')} />

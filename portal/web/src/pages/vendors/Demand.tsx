@@ -13,6 +13,7 @@ import { lastMonths, month } from '../../parts/period';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { salesText } from '../../text/sales';
 import { salesNav } from '../../text/sales-nav';
+import { weightsText } from '../../text/weights';
 import { contactColumn, ContactDialog, ContactLines, type Addressee } from './Contact';
 import { useLicenses, type License } from './data';
 import { licensePath } from './license-columns';
@@ -88,7 +89,7 @@ function facts(onEdit: ((to: Addressee) => void) | undefined): Column<Row>[] {
     },
     {
       accessor: 'seats_needed', title: text.needed, number: true, wide: true,
-      render: ({ seats_needed: needed, license: l }) => <TwoLines below={l && text.has(l.entitlement.total_licenses, l.entitlement.commit_qty)}>{formatCount(needed)}</TwoLines>,
+      render: ({ seats_needed: needed, units, license: l }) => <TwoLines below={l && text.has(l.entitlement.total_licenses, l.entitlement.commit_qty)}>{units ? weightsText.units(needed) : formatCount(needed)}</TwoLines>,
     },
   ];
 }

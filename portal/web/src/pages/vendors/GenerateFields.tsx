@@ -6,7 +6,7 @@ import { vendorText as text } from '../../text/vendors';
 import { AddOnField } from './AddOnField';
 import { CustomerSelect } from './CustomerSelect';
 import { useProducts, type Product } from './data';
-import { newForm, tenantOf, type Form } from './license-form';
+import { accountOf, newForm, type Form } from './license-form';
 import { MeteringFields, SeatFields } from './seat-terms';
 import { BillingFields } from './terms';
 import { WeightFields } from './WeightFields';
@@ -47,7 +47,7 @@ export function CustomerFields({ form, onChange, wrong }: Props) {
         <SimpleGrid cols={{ base: 1, xs: 3 }} spacing="sm">
           <TextInput label={text.generate.name} required maxLength={300} autoComplete="off" value={form.name} error={wrong('customer/name')} onChange={(e) => onChange({ name: e.currentTarget.value })} />
           {email}
-          <TextInput label={text.generate.tenant} description={text.generate.tenantHint} placeholder={tenantOf(form)} inputWrapperOrder={below} maxLength={50} autoComplete="off" spellCheck={false} value={form.tenant} error={wrong('customer/tenant_id')} onChange={(e) => onChange({ tenant: e.currentTarget.value })} />
+          <TextInput label={text.generate.tenant} description={text.generate.tenantHint} inputWrapperOrder={below} maxLength={50} autoComplete="off" spellCheck={false} value={form.tenant} error={wrong('customer/tenant_id')} onChange={(e) => onChange({ tenant: e.currentTarget.value })} />
         </SimpleGrid>
       )}
     </>
@@ -95,7 +95,7 @@ export function Options({ form, onChange, wrong, error }: Props & { error: Probl
       <Fold title={t.folds.billing} filled={differs('cycle', 'billed', 'fromDay')} wrong={refused(/^contract\/(bill|cycle)/)}><BillingFields {...terms} /></Fold>
       <Fold title={t.folds.crm} filled={differs('opportunity', 'provision') || (fresh && differs('crm'))} wrong={refused(fresh ? /crm_/ : /^crm_/)}>
         <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="sm">
-          {fresh && <TextInput label={t.crm} description={t.crmHint} placeholder={tenantOf(form)} inputWrapperOrder={below} maxLength={100} autoComplete="off" value={form.crm} error={wrong('customer/crm_account_id')} onChange={(e) => onChange({ crm: e.currentTarget.value })} />}
+          {fresh && <TextInput label={t.crm} description={t.crmHint} placeholder={accountOf(form)} inputWrapperOrder={below} maxLength={100} autoComplete="off" value={form.crm} error={wrong('customer/crm_account_id')} onChange={(e) => onChange({ crm: e.currentTarget.value })} />}
           <TextInput label={t.opportunity} description={t.opportunityHint} inputWrapperOrder={below} maxLength={100} autoComplete="off" value={form.opportunity} error={wrong('crm_opportunity_id')} onChange={(e) => onChange({ opportunity: e.currentTarget.value })} />
         </SimpleGrid>
         <Checkbox label={t.provision} checked={form.provision} onChange={(e) => onChange({ provision: e.currentTarget.checked })} />

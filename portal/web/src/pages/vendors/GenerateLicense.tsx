@@ -18,7 +18,7 @@ import { useCustomerChoices, useLicense, useProducts, type License } from './dat
 import { GeneratedCard } from './GeneratedCard';
 import { CustomerFields, fromCatalog, Options, ProductField } from './GenerateFields';
 import classes from './GenerateLicense.module.css';
-import { copyOf, lacking, newForm, renewalOf, requestOf, tenantOf, type Body, type Form } from './license-form';
+import { copyOf, lacking, newForm, renewalOf, requestOf, type Body, type Form } from './license-form';
 import { Quote } from './Quote';
 import { staleByLicenses } from './sales';
 import { PriceFields, SeatCountFields, TermFields } from './terms';
@@ -64,7 +64,7 @@ function Generate({ link, given }: { link: string; given: Partial<Form> }) {
     generate.reset();
     setForm(newForm(given));
   };
-  if (generate.data !== undefined) return <GeneratedCard generated={generate.data} customer={form.name} tenant={tenantOf(form)} email={form.email.trim()} onAnother={another} />;
+  if (generate.data !== undefined) return <GeneratedCard generated={generate.data} customer={form.name} start={form.start} email={form.email.trim()} onAnother={another} />;
   return (
     <GenerateForm
       form={form}

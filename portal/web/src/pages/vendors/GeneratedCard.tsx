@@ -4,17 +4,21 @@ import { useState } from 'react';
 import { Link } from 'react-router';
 
 import type { Schemas } from '../../api/client';
+import { formatDay } from '../../format';
+import { today } from '../../parts/period';
 import { salesText } from '../../text/sales';
+import { todayText } from '../../text/today';
 import { vendorText as text } from '../../text/vendors';
 import { ContactDialog } from './Contact';
 import { licensePath } from './license-columns';
 import { PackageLink } from './PackageLink';
 import { useContacts } from './sales';
 
-function saysOf({ status, reason }: Schemas['GeneratedLicense'], customer: string): readonly [string, string] {
+function saysOf({ status, reason, waits_for_plan: plan }: Schemas['GeneratedLicense'], customer: string, start: string): readonly [string, string] {
+  if (plan !== undefined) return [text.generate.unfit, text.generate.unfitText(customer, todayText.needsPlan(plan.seats_needed, plan.max_seats, plan.max_vendors))];
   switch (status) {
     case 'provisioned':
-      return [text.generate.provisioned, text.generate.provisionedText(customer)];
+      return start > today() ? [text.generate.ahead, text.generate.aheadText(customer, formatDay(start))] : [text.generate.provisioned, text.generate.provisionedText(customer)];
     case 'waiting_for_tenant':
       return reason === 'vendor_not_accepted' ? [text.generate.notAccepted, text.generate.notAcceptedText(customer)] : [text.generate.waiting, text.generate.waitingText(customer)];
     case 'expired':
@@ -25,15 +29,16 @@ function saysOf({ status, reason }: Schemas['GeneratedLicense'], customer: strin
 }
 
 /** What became of a license that was just generated. */
-export function GeneratedCard({ generated, customer, tenant, email, onAnother }: {
+export function GeneratedCard({ generated, customer, start, email, onAnother }: {
   generated: Schemas['GeneratedLicense'];
   customer: string;
-  tenant: string;
+  start: string;
   email: string;
   onAnother: () => void;
 }) {
   const there = generated.status === 'provisioned';
-  const [title, says] = saysOf(generated, customer);
+  const [title, says] = saysOf(generated, customer, start);
+  const [tenant = ''] = new URL(generated.customer_tenant).hostname.split('.');
   return (
     <Stack className="card" p="xl" align="center" ta="center" gap="sm" role="status" data-status={generated.status}>
       <ThemeIcon size={48} radius="xl" variant="default" c={there ? 'var(--portal-good)' : 'var(--portal-warn)'}>{there ? <IconCheck aria-hidden /> : <IconClock aria-hidden />}</ThemeIcon>

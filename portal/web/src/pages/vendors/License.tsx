@@ -22,6 +22,7 @@ import { AnswerButton } from './AnswerRequest';
 import { useLicense, type License } from './data';
 import { Overage, Seats } from './license-columns';
 import { LicenseActions } from './LicenseActions';
+import { isPlaceholder } from './license-form';
 import { PackageLink } from './PackageLink';
 import { factsOf } from './terms';
 import { askUsage, type Usage } from './usage';
@@ -79,7 +80,7 @@ function Contract({ license }: { license: License }) {
       facts={[
         [text.licenses.customer, <Anchor component={Link} key="customer" size="sm" to={`/customers/${encodeURIComponent(customer.crm_account_id)}`}>{customer.name}</Anchor>],
         [text.license.crm, customer.crm_account_id],
-        [text.license.tenant, <Anchor key="tenant" size="sm" href={customer.tenant_url}>{customer.tenant_id}</Anchor>],
+        [text.license.tenant, isPlaceholder(customer.tenant_id) ? undefined : <Anchor key="tenant" size="sm" href={customer.tenant_url}>{customer.tenant_id}</Anchor>],
         [text.license.opportunity, license.crm_opportunity_id],
         ...factsOf(license).contract,
       ]}

@@ -58,7 +58,7 @@ function Total({ charge: c }: { charge: Charge }) {
 const currency = currencyFact((c: Charge) => c.currency);
 
 const numbers: readonly Column<Charge>[] = [
-  { accessor: 'uses', title: seatsText.usage, also: [{ title: listsText.unit, value: (c) => unitsText[c.unit].heading }], number: true, wide: true, render: (c) => <Uses value={c.uses} unit={c.unit} /> },
+  { accessor: 'uses', title: seatsText.usage, also: [{ title: listsText.unit, value: (c) => unitsText[c.unit].heading }], number: true, wide: true, render: (c) => <Uses value={c.uses} unit={c.unit} inUnits={c.inUnits} /> },
   { accessor: 'cost', title: text.cost, also: [currency], number: true, wide: true, render: (c) => <Money amount={c.cost} currency={c.currency} /> },
   { accessor: 'fee', title: text.fee, also: [currency], number: true, wide: true, render: (c) => <Money amount={c.fee} currency={c.currency} /> },
   { accessor: 'total', title: text.total, also: [currency], number: true, render: (c) => <Total charge={c} /> },

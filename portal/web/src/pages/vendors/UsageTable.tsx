@@ -6,6 +6,7 @@ import { locale } from '../../language';
 import { DataTable, type Column } from '../../parts/DataTable';
 import { Count } from '../../parts/numbers';
 import { vendorText as text } from '../../text/vendors';
+import { weightsText } from '../../text/weights';
 import { licensePath } from './license-columns';
 import type { Usage } from './usage';
 
@@ -29,7 +30,7 @@ export function UsageTable({ used, error, onRetry }: { used: readonly Usage[]; e
 
 export const usageColumns: readonly Column<Usage>[] = [
   { accessor: 'customer_name', title: text.analytics.customer, render: (u) => <><Anchor component={Link} to={licensePath(u.license_id)} size="sm" fw={500} c="var(--mantine-color-text)">{u.customer_name}</Anchor><Text size="xs" c="dimmed" hiddenFrom="sm">{u.product_name}</Text></> },
-  { accessor: 'product_name', title: text.analytics.product, wide: true, render: (u) => <Text size="sm">{u.product_name}</Text> },
+  { accessor: 'product_name', title: text.analytics.product, wide: true, render: (u) => <Text size="sm">{u.units ? weightsText.inUnits(u.product_name) : u.product_name}</Text> },
   { accessor: 'seat_hours', value: (u) => u.totals.seat_hours, title: text.analytics.seatHours, number: true, wide: true, render: (u) => hours.format(u.totals.seat_hours) },
   { accessor: 'checkouts', value: (u) => u.totals.checkouts, title: text.analytics.checkouts, number: true, render: (u) => <Count value={u.totals.checkouts} /> },
   { accessor: 'overage_checkouts', value: (u) => u.totals.overage_checkouts, title: text.analytics.overage, number: true, wide: true, render: (u) => <Count value={u.totals.overage_checkouts} dimZero /> },

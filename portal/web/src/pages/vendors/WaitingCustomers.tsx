@@ -10,6 +10,7 @@ import { When } from '../../parts/When';
 import { salesText } from '../../text/sales';
 import { vendorText } from '../../text/vendors';
 import { contactColumn, ContactDialog, type Addressee } from './Contact';
+import { isPlaceholder } from './license-form';
 import { actionColumn } from './row-actions';
 import { joined, useContacts, useWaiting, type Waiting } from './sales';
 import { NameLink, TwoLines } from './TwoLines';
@@ -57,7 +58,7 @@ const customer: Column<Row> = {
 };
 
 const progress: readonly Column<Row>[] = [
-  { accessor: 'reason', title: text.status, wide: true, value: (r) => text.reasons[r.reason], render: (r) => <TwoLines below={<Clip maw={160}>{r.tenant_id}</Clip>}>{text.reasons[r.reason]}</TwoLines> },
+  { accessor: 'reason', title: text.status, wide: true, value: (r) => text.reasons[r.reason], render: (r) => <TwoLines below={!isPlaceholder(r.tenant_id) && <Clip maw={160}>{r.tenant_id}</Clip>}>{text.reasons[r.reason]}</TwoLines> },
   { accessor: 'waiting_since', title: text.since, date: true, wide: true, render: (r) => <When at={r.waiting_since} /> },
   { accessor: 'invited', title: text.invited, date: true, wide: true, value: (r) => r.to.contact?.invited_at, render: (r) => <When at={r.to.contact?.invited_at} never="–" /> },
 ];

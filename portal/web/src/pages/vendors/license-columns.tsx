@@ -97,7 +97,7 @@ export function Overage({ license }: { license: License }) {
   if (charged.overage_checkouts === 0 && charged.overage_cost === 0) return <Text span inherit c="dimmed">0</Text>;
   return (
     <Text span inherit>
-      <span style={{ whiteSpace: 'nowrap' }}>{formatUses(charged.overage_checkouts, unitOf(license.entitlement.metering))}</span> <span style={{ whiteSpace: 'nowrap' }}>(<Money amount={charged.overage_cost} currency={license.entitlement.pricing.currency} />)</span>
+      <span style={{ whiteSpace: 'nowrap' }}>{formatUses(charged.overage_checkouts, unitOf(license.entitlement.metering), license.entitlement.weights !== undefined)}</span> <span style={{ whiteSpace: 'nowrap' }}>(<Money amount={charged.overage_cost} currency={license.entitlement.pricing.currency} />)</span>
     </Text>
   );
 }

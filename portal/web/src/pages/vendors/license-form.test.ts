@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { License } from './data';
-import { besideOf, lacking, newForm, poolTermsOf, renewalOf, requestOf, tenantOf } from './license-form';
+import { besideOf, lacking, newForm, poolTermsOf, renewalOf, requestOf } from './license-form';
 
 function license(start: string, end: string, more: Partial<License> = {}): License {
   return {
@@ -29,18 +29,19 @@ test('an add-on takes metering and currency from a license of its own time', () 
   expect(poolTermsOf(current)).toEqual({ currency: 'CHF', unit: 'seatHour', freeMinutes: 5, included: 2 });
 });
 
-test('a new customer needs only a name', () => {
-  const form = newForm({ kind: 'new', name: 'AUDI AG', productId: 'cad' });
+test('a new customer needs only a name, of which no ID is guessed', () => {
+  const form = newForm({ kind: 'new', name: ' Lego A/S ', productId: 'cad', fee: 100 });
   expect(lacking(form)).toEqual([]);
-  expect(requestOf(form)).toMatchObject({ crm_opportunity_id: form.reference, customer: { crm_account_id: 'audi', tenant_id: 'audi', new_tenant: true }, entitlement: { total_licenses: 20 } });
-  expect(requestOf({ ...form, tenant: ' Audi-DE ', crm: 'ACC-7' }).customer).toEqual({ crm_account_id: 'ACC-7', name: 'AUDI AG', tenant_id: 'audi-de' });
-  expect(lacking({ ...form, name: 'トヨタ自動車' })).toHaveLength(1);
+  expect(requestOf(form).crm_opportunity_id).toBe(form.reference);
+  expect(requestOf(form).customer).toEqual({ crm_account_id: 'Lego A S', name: 'Lego A/S', new_tenant: true });
+  expect(requestOf({ ...form, tenant: ' Lego-DK ', crm: 'ACC-7' }).customer).toEqual({ crm_account_id: 'ACC-7', name: 'Lego A/S', tenant_id: 'lego-dk' });
 });
 
-test.each([
-  ['Müller & Söhne GmbH & Co. KG', 'mueller-soehne'], ['Société Générale S.A.', 'societe-generale'], ['3M', ''], [`${'a'.repeat(49)} b`, 'a'.repeat(49)],
-])('%s is proposed the ID “%s”', (name, id) => {
-  expect(tenantOf(newForm({ kind: 'new', name }))).toBe(id);
+test('the form gives nothing away unless it is told to', () => {
+  const form = newForm({ crm: 'ACC-1', productId: 'cad' });
+  expect(requestOf(form).entitlement).toMatchObject({ total_licenses: 5, max_overage: 0 });
+  expect(lacking(form)).toEqual(['Commit fee per month']);
+  expect(lacking({ ...form, fee: 0, overage: 1 })).toEqual(['Price per overage use']);
 });
 
 test('a renewal has no more seats than its license, whose overage could not all be reached', () => {

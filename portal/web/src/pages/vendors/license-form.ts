@@ -46,21 +46,21 @@ export function newForm(given: Partial<Form> = {}): Form {
   };
 }
 
-const legalForms = /(-(ab|ag|as|bv|co|corp|gmbh|inc|kg|llc|ltd|nv|oy|plc|sa|sarl|se|spa|ug))+$/;
-const spelled: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ß: 'ss' };
-const longestTenantId = 50;
-
-/** The customer's tenant ID: as it is given, or else made of its name, "Müller & Söhne GmbH" → mueller-soehne. */
-export function tenantOf({ kind, tenant, name }: WhatFor): string {
-  if (kind === 'linked' || tenant.trim() !== '') return tenant.trim().toLowerCase();
-  const latin = name.normalize('NFC').toLowerCase().replaceAll(/[äöüß]/g, (letter) => spelled[letter] ?? '').normalize('NFKD').replaceAll(/[\p{M}.]/gu, '');
-  const words = (latin.match(/[a-z0-9]+/g) ?? []).join('-').replace(legalForms, '');
-  return /^[a-z]/.test(words) ? words.slice(0, longestTenantId).replace(/-$/, '') : '';
+/** The customer's tenant ID, if it is known. */
+function tenantOf(f: WhatFor): string {
+  return f.tenant.trim().toLowerCase();
 }
 
-/** A vendor without a CRM knows a new customer by its tenant ID. */
+/** A vendor without a CRM knows a new customer by its tenant ID, or else by its name. */
 export function accountOf(f: WhatFor): string {
-  return f.crm.trim() || (f.kind === 'new' ? tenantOf(f) : '');
+  return f.crm.trim() || (f.kind === 'new' ? tenantOf(f) || f.name.replaceAll('/', ' ').trim().slice(0, longestAccount).trim() : '');
+}
+
+const longestAccount = 100;
+
+/** Whether licenses wait under this ID until their customer accepts an invitation. */
+export function isPlaceholder(tenant: string): boolean {
+  return /^new-[0-9a-f]{12}$/.test(tenant);
 }
 
 function unless<T>(standard: T, value: T): T | undefined {
@@ -121,7 +121,7 @@ export function copyOf(l: License): Partial<Form> {
 export function renewalOf(l: License): Partial<Form> {
   const { start, end } = termsOf(l);
   const { crm_account_id: crm, name, tenant_id: tenant } = l.customer;
-  return { ...copyOf(l), ...(start !== '' && end !== '' && termAfter(start, end)), kind: l.provisioned_at === null ? 'new' : 'linked', crm, name, tenant, renews: true };
+  return { ...copyOf(l), ...(start !== '' && end !== '' && termAfter(start, end)), kind: l.provisioned_at === null ? 'new' : 'linked', crm, name, tenant: isPlaceholder(tenant) ? '' : tenant, renews: true };
 }
 
 /** The labels of the fields that keep the form from being sent, in its order. */
@@ -131,12 +131,11 @@ export function lacking(f: Form): string[] {
   const checks: [string, boolean][] = [
     [t.customer, fresh || f.crm !== ''],
     [t.name, !fresh || f.name.trim() !== ''],
-    [t.tenant, !fresh || f.name.trim() === '' || tenantOf(f) !== ''],
     [t.productId, f.productId.trim() !== ''],
     [t.commit, isNumber(f.commit)],
     [t.overage, isNumber(f.overage)],
     [t.fee, fitsCurrency(f.fee, f.currency)],
-    [t.usePer(pricedUnit(f.unit)), fitsCurrency(f.use, f.currency)],
+    [t.usePer(pricedUnit(f.unit)), fitsCurrency(f.use, f.currency) || (f.use === '' && f.overage === 0)],
     [t.currency, /^[A-Z]{3}$/.test(f.currency)],
     [t.seatTerms, areSeatTerms(f)],
     [t.weights, readWeights(f.weights).error === undefined],

@@ -3,7 +3,7 @@ import type { UseQueryResult } from '@tanstack/react-query';
 import { api, type Schemas } from '../../api/client';
 import { useApi } from '../../api/hooks';
 import type { Answer, Problem } from '../../api/problem';
-import { unitNamed, type Unit } from '../../parts/metering';
+import { isInUnits, unitNamed, type Unit } from '../../parts/metering';
 
 export type Export = Schemas['OverageExport'];
 
@@ -31,6 +31,7 @@ export interface Charge {
   license: string;
   uses: number;
   unit: Unit;
+  inUnits: boolean;
   cost: number;
   fee: number;
   total: number;
@@ -42,7 +43,7 @@ export function chargesOf(e: Export): Charge[] {
   return e.customers.flatMap((c) =>
     c.products.map((p) => ({
       crm: c.crm_account_id, tenant: c.tenant_id, customer: c.customer_name, product: p.product_name, license: p.license_id,
-      uses: p.overage_checkouts, unit: unitNamed(p.overage_unit), cost: p.overage_cost, fee: p.commit_fee, total: p.total_billable, currency: p.currency ?? e.currency,
+      uses: p.overage_checkouts, unit: unitNamed(p.overage_unit), inUnits: isInUnits(p.overage_unit), cost: p.overage_cost, fee: p.commit_fee, total: p.total_billable, currency: p.currency ?? e.currency,
     })),
   );
 }

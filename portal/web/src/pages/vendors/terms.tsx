@@ -38,7 +38,7 @@ const yearDays = 364; // the last day is included
 
 export function newTerms(): Terms {
   return {
-    commit: 5, overage: 15, fee: 0, use: 0, currency: 'EUR',
+    commit: 5, overage: 0, fee: '', use: '', currency: 'EUR',
     version: '', start: today(), end: addDays(today(), yearDays), renew: false, cycle: 'monthly', billed: '', fromDay: false,
     ...seatTermsOf({}), ...typedWeightsOf({}),
   };
@@ -135,7 +135,7 @@ export function PriceFields({ value, onChange, wrong, amending = false }: Props)
   return (
     <SimpleGrid cols={{ base: 1, xs: 3 }} spacing="sm">
       <NumberField {...price} label={text.generate.fee} below description={isNumber(value.commit) && value.commit > 0 ? salesText.form.covers(value.commit) : undefined} value={value.fee} error={wrong('entitlement/pricing/commit_fee_monthly')} onChange={(fee) => onChange({ fee })} />
-      <NumberField {...price} label={text.generate.usePer(pricedUnit(value.unit))} value={value.use} error={wrong('entitlement/pricing/overage_per_use')} onChange={(use) => onChange({ use })} />
+      <NumberField {...price} required={value.overage !== 0} label={text.generate.usePer(pricedUnit(value.unit))} value={value.use} error={wrong('entitlement/pricing/overage_per_use')} onChange={(use) => onChange({ use })} />
       <TextInput label={text.generate.currency} required maxLength={3} disabled={amending} value={value.currency} error={wrong('entitlement/pricing/currency')} onChange={(e) => onChange({ currency: e.currentTarget.value.toUpperCase() })} />
     </SimpleGrid>
   );

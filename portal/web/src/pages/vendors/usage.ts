@@ -13,6 +13,7 @@ export interface Usage {
   tenant_id: string;
   crm_account_id: string;
   customer_name: string;
+  units?: boolean;
   totals: Schemas['UsageTotals'];
   series: Schemas['UsagePoint'][];
 }

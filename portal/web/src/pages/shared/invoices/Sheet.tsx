@@ -5,11 +5,12 @@ import { Link } from 'react-router';
 import { formatCount, formatDay, formatMoney, formatMonth } from '../../../format';
 import { locale } from '../../../language';
 import { Facts } from '../../../parts/Facts';
-import { formatUses, unitNamed } from '../../../parts/metering';
+import { formatUses, isInUnits, unitNamed } from '../../../parts/metering';
 import { Money } from '../../../parts/numbers';
 import { detailsText } from '../../../text/invoice-details';
 import { invoicesText as text } from '../../../text/invoices';
 import { billingText } from '../../../text/vendors-billing';
+import { weightsText } from '../../../text/weights';
 import { dateOf, dueOf, isDueOnReceipt, InvoiceStatus } from './columns';
 import { formatRate, isEInvoice, pathTo, titleOf, useInvoice, type Invoice, type Party } from './data';
 
@@ -99,8 +100,8 @@ function nameOf({ kind, product_name: product, description }: Line): string {
 function factsOf(l: Line, { currency, purchase_order: order }: Invoice): string {
   return [
     l.period_start !== undefined && l.period_end !== undefined && `${formatDay(l.period_start)} – ${formatDay(l.period_end)}`,
-    l.kind === 'commit' && l.seats !== undefined && text.lines.seats(l.seats),
-    l.kind === 'overage' && formatUses(Math.abs(l.quantity), unitNamed(l.overage_unit)),
+    l.kind === 'commit' && l.seats !== undefined && (l.units ? weightsText.committed : text.lines.seats)(l.seats),
+    l.kind === 'overage' && formatUses(Math.abs(l.quantity), unitNamed(l.overage_unit), isInUnits(l.overage_unit)),
     l.rate !== undefined && l.revenue !== undefined && text.lines.shareOf(formatRate(l.rate), formatMoney(l.revenue, currency)),
     l.billed_before !== undefined && text.lines.before(formatMoney(Math.abs(l.billed_before), currency)),
     l.license_id,

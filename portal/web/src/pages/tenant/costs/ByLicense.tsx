@@ -9,7 +9,7 @@ import { formatDay, formatMoney } from '../../../format';
 import { currencyFact, DataTable, type Column } from '../../../parts/DataTable';
 import { Differences } from '../../../parts/Differences';
 import { excelAndCSV, ExportMenu } from '../../../parts/ExportMenu';
-import { formatUses, unitNamed } from '../../../parts/metering';
+import { formatUses, isInUnits, unitNamed } from '../../../parts/metering';
 import { Count, Money } from '../../../parts/numbers';
 import { month as thisMonth } from '../../../parts/period';
 import { Uses } from '../../../parts/Uses';
@@ -127,7 +127,7 @@ const columns: Column<Row>[] = [
   { accessor: 'product_name', title: text.product, value: (r) => r.product_name || r.product_id, also: [{ title: text.vendor, value: (r) => r.vendor }], render: (r) => <Product row={r} /> },
   { accessor: 'commit_qty', title: text.commitSeats, number: true, wide: true, render: (r) => <Count value={r.commit_qty} dimZero /> },
   { accessor: 'commit_fee', title: text.commitFee, number: true, wide: true, render: (r) => <Money amount={r.commit_fee} currency={r.currency} /> },
-  { accessor: 'overage_checkouts', title: seatsText.usage, number: true, wide: true, render: (r) => <Uses value={r.overage_checkouts} unit={unitNamed(r.overage_unit)} /> },
+  { accessor: 'overage_checkouts', title: seatsText.usage, number: true, wide: true, render: (r) => <Uses value={r.overage_checkouts} unit={unitNamed(r.overage_unit)} inUnits={isInUnits(r.overage_unit)} /> },
   { accessor: 'overage_cost', title: text.overageCost, number: true, wide: true, render: (r) => <Money amount={r.overage_cost} currency={r.currency} /> },
   { accessor: 'total', title: text.total, number: true, also: [currencyFact((r) => r.currency)], render: (r) => <Text span inherit fw={600}><Money amount={r.total} currency={r.currency} /></Text> },
 ];
@@ -148,7 +148,7 @@ function Product({ row }: { row: Row }) {
       <AddOnById id={row.license_id} />
       {row.suspended_on !== undefined && <Text size="xs" c="var(--portal-warn)">{text.suspended(formatDay(row.suspended_on))}</Text>}
       <Text size="xs" c="dimmed" hiddenFrom="sm" className="num">
-        {formatMoney(row.commit_fee, row.currency)} + {formatMoney(row.overage_cost, row.currency)} ({formatUses(row.overage_checkouts, unitNamed(row.overage_unit))})
+        {formatMoney(row.commit_fee, row.currency)} + {formatMoney(row.overage_cost, row.currency)} ({formatUses(row.overage_checkouts, unitNamed(row.overage_unit), isInUnits(row.overage_unit))})
         {row.next !== undefined && <><br />{spendingText.next.title}: {nextUseInWords(row.next).value}</>}
       </Text>
     </>

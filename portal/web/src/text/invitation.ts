@@ -1,0 +1,29 @@
+// A vendor's invitation, on the platform's host and in a customer's portal.
+
+import { inLanguage } from '../language';
+
+const en = {
+  title: 'Accept an invitation',
+  description: 'Log in as an owner of your company’s account to see the licenses and accept them.',
+  tenant: 'Customer ID',
+  tenantHint: 'The first part of the address where your company logs in.',
+  logIn: 'Log in',
+  find: 'Forgot your customer ID?',
+  noAccount: 'If your company has no account yet, sign up. Then open the link in the invitation again.',
+  signUp: 'Sign up',
+  forTenant: (tenant: string) => `If you accept, these licenses go to the account “${tenant}”, and this vendor can provide more.`,
+};
+
+const de: typeof en = {
+  title: 'Einladung annehmen',
+  description: 'Melden Sie sich als Inhaber des Kontos Ihres Unternehmens an, um die Lizenzen zu sehen und anzunehmen.',
+  tenant: 'Kunden-ID',
+  tenantHint: 'Der erste Teil der Adresse, unter der sich Ihr Unternehmen anmeldet.',
+  logIn: 'Anmelden',
+  find: 'Kunden-ID vergessen?',
+  noAccount: 'Hat Ihr Unternehmen noch kein Konto, registrieren Sie es. Öffnen Sie danach den Link in der Einladung erneut.',
+  signUp: 'Registrieren',
+  forTenant: (tenant) => `Wenn Sie annehmen, gehen diese Lizenzen an das Konto „${tenant}“, und dieser Hersteller kann weitere bereitstellen.`,
+};
+
+export const invitationText = inLanguage({ en, de });
