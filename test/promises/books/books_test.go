@@ -46,8 +46,30 @@ func TestRestoreCountsOnlyWhatWasIssued(t *testing.T) {
 	})
 }
 
+// TestRefusedLicenses: seeds seldom have a license that is still new. The last of these lies within billed_until.
+func TestRefusedLicenses(t *testing.T) {
+	t.Parallel()
+	steps := []step{does("the customer has a license that is billed in advance", func(w *world) {
+		w.inAdvance = true
+		w.putSettings()
+		w.sell(offer{months: 3, cycle: "monthly", fee: 1000})
+		w.enter(0, address("acme", "First Street", "DE", ""), false)
+	})}
+	for i, begins := range []day{0, 0, -200} {
+		steps = append(steps, does("it refuses another", func(w *world) {
+			w.sell(offer{months: 12, cycle: "yearly", fee: 1000, begins: begins, prepaid: true})
+			w.refuse(&w.deals[i+1], &w.customers[0], "license", i == 1, refusalDays-1)
+		}))
+	}
+	judge(t, steps)
+}
+
+func closed(steps []step) []step {
+	return append(slices.Clip(steps), does("all contracts run out, and the vendor closes its books", (*world).closeBooks))
+}
+
 func judge(t *testing.T, steps []step) {
-	if w := run(t, steps); len(w.breaches) > 0 {
+	if w := run(t, closed(steps)); len(w.breaches) > 0 {
 		for _, b := range w.breaches {
 			t.Errorf("%s: %s", b.what, b.detail)
 		}
@@ -84,6 +106,13 @@ func (w *world) giveUp(what, format string, args ...any) {
 	panic(stuck{})
 }
 
+// goOn is deferred where a history may get stuck.
+func goOn() {
+	if r := recover(); r != nil && r != (stuck{}) {
+		panic(r)
+	}
+}
+
 func (w *world) say(format string, args ...any) {
 	w.story = append(w.story, "       "+fmt.Sprintf(format, args...))
 }
@@ -92,13 +121,9 @@ func (w *world) say(format string, args ...any) {
 func run(t *testing.T, steps []step) (w *world) {
 	w = newWorld(t)
 	defer w.close()
-	defer func() {
-		if r := recover(); r != nil && r != (stuck{}) {
-			panic(r)
-		}
-	}()
+	defer goOn()
 	w.begin()
-	for _, s := range append(slices.Clip(steps), does("all contracts run out, and the vendor closes its books", (*world).closeBooks)) {
+	for _, s := range steps {
 		w.step++
 		w.story = append(w.story, fmt.Sprintf("%3d. %s: %s", w.step, w.today, s.text))
 		w.changed = w.changed || !s.idle
@@ -115,7 +140,7 @@ func explain(t *testing.T, steps []step, w *world) string {
 		steps = steps[:min(len(steps), w.breach(what).step)]
 		for at := len(steps) - size; at >= 0 && time.Now().Before(deadline); at -= size {
 			fewer := slices.Delete(slices.Clone(steps), at, at+size)
-			if still := run(t, fewer); still.breach(what) != nil {
+			if still := run(t, closed(fewer)); still.breach(what) != nil {
 				steps, w = fewer, still
 			}
 		}

@@ -32,12 +32,38 @@ func (d *day) UnmarshalText(text []byte) error {
 	return err
 }
 
-const usePrice = 10
+const (
+	usePrice     = 10
+	overageSeats = 10
+	refusalDays  = 30
+)
 
-// terms are what a customer may rely on for one day.
+// terms are what a vendor has stated together.
 type terms struct {
-	least, most float64 // the monthly fee. They differ where the promises leave a choice
-	seats       int     // committed, at least
+	fee    float64 // of a month
+	seats  int     // committed
+	shared bool    // by one user's programs
+}
+
+func (t terms) worseThan(had terms) bool {
+	return t.seats < had.seats || had.shared && !t.shared || t.fee*float64(had.seats) > had.fee*float64(t.seats)+0.001
+}
+
+func (t terms) twice() terms { return terms{2 * t.fee, 2 * t.seats, t.shared} }
+
+// dayTerms are the terms of a day, and the monthly fee that is owed for it. Its bounds differ where the promises leave a choice.
+type dayTerms struct {
+	terms
+	least, most float64
+}
+
+// item is something that a customer didn't ask for.
+type item struct {
+	kind        string
+	first, last day // of the item; to refuse it
+	above       int // a checkout of more seats needs it
+	needed      bool
+	seen        bool // the customer accepted the vendor with this license on offer, which may count as asking for it
 }
 
 // deal is what a vendor and a customer have agreed about a product, under whichever licenses.
@@ -48,53 +74,68 @@ type deal struct {
 	fromDay          bool // its months begin on the day on which it did
 	start, end       day
 	since            day // the start of its latest license
-	bound            day // the last day that the customer has agreed to
 	billedUntil      day // by the vendor's earlier system
 	months           int // of a renewal
 	renews, over     bool
-	unsure           bool    // a restore has lost invoices, and changes that went into them
-	fee              float64 // as last offered
-	seats            int
-	days, morning    [horizon]terms // morning is from before the vendor's changes on the day changed
+	unsure           bool // a restore has lost invoices, and changes that went into them
+	written          terms
+	days             [horizon]dayTerms
+	waits            day      // the last day on which a change waits
+	claims           bool     // that change asks more for past days
+	had              [2]terms // when the day changed began. They differ after an acceptance or a correction on that day
 	changed          day
+	agreed           [2]day // the customer has agreed to the terms of this day: surely, perhaps
+	items            []item
 	overage          float64
 }
 
-// agree sets the terms from today on. Today either may count.
-func (d *deal) agree(today day, fee float64, seats int) {
-	d.fee, d.seats, d.changed = fee, seats, 0
-	t := &d.days[today]
-	*t = terms{min(t.least, fee), max(t.most, fee), min(t.seats, seats)}
-	for at := today + 1; at < horizon; at++ {
-		d.days[at] = terms{fee, fee, seats}
+// set lets terms apply from a day on.
+func (d *deal) set(from day, t terms) {
+	for at := from; at < horizon; at++ {
+		d.days[at] = dayTerms{t, t.fee, t.fee}
 	}
 }
 
-// impose is a change by the vendor alone; the last one of a day holds. Safe days get no dearer. For others a raise may count, or wait.
-func (d *deal) impose(today day, fee float64, seats int, safe func(day) bool) {
-	if d.changed != today {
-		d.morning = d.days
+// touch notes what the customer had before the first change of a day.
+func (d *deal) touch(today day) {
+	if t := d.days[today].terms; d.changed != today {
+		d.had, d.changed = [2]terms{t, t}, today
 	}
-	d.fee, d.seats, d.changed = fee, seats, today
-	for at := today; at < horizon; at++ {
-		was := d.morning[at]
-		t := terms{min(was.least, fee), fee, min(was.seats, seats)}
-		if dearer := fee > was.most || fee*float64(was.seats) > was.most*float64(seats); dearer && safe(at) {
-			t.most, t.seats = min(fee, was.most), was.seats
+}
+
+// agree lets terms apply that the customer wants.
+func (d *deal) agree(today day, t terms) {
+	d.touch(today)
+	d.set(today, t)
+	d.written, d.had[0], d.waits, d.agreed = t, t, 0, [2]day{today, max(today, d.agreed[1])}
+}
+
+func (d *deal) add(kind string, mailed, first day, above int) {
+	d.items = append(d.items, item{kind: kind, first: first, last: max(mailed, first) + refusalDays, above: above})
+}
+
+// dropRaises takes what the customer hasn't agreed to out of the days from one on. More seats may cost more in proportion.
+func (d *deal) dropRaises(from day) {
+	var agreed [2]terms
+	for at := range horizon {
+		t := &d.days[at]
+		for i := range agreed {
+			if at <= d.agreed[i] || !t.worseThan(agreed[i]) {
+				agreed[i] = t.terms
+			}
 		}
-		if at == today {
-			t.least, t.most = min(t.least, d.days[at].least), max(t.most, was.most)
+		if at >= from {
+			t.least = min(t.least, agreed[0].fee)
+			t.most = min(t.most, agreed[1].fee*max(1, float64(t.seats)/float64(agreed[1].seats)))
 		}
-		d.days[at] = t
 	}
 }
 
 // lower lowers the bounds of the fees of some days.
 func (d *deal) lower(from, to day, least, most float64) {
 	for at := from; at <= to; at++ {
-		for _, t := range []*terms{&d.days[at], &d.morning[at]} {
-			t.least, t.most = min(t.least, least), min(t.most, most)
-		}
+		t := &d.days[at]
+		t.least, t.most = min(t.least, least), min(t.most, most)
 	}
 }
 
@@ -107,6 +148,15 @@ func (d *deal) shift() day {
 }
 
 func (d *deal) monthOf(at day) day { return (at - d.shift()).month() }
+
+// cycleEnd returns the last day of the billing cycle that has a month of the deal.
+func (d *deal) cycleEnd(month day) day {
+	next := d.monthOf(d.since)
+	for next <= month {
+		next = next.plus(map[string]int{"monthly": 1, "quarterly": 3, "yearly": 12}[d.cycle])
+	}
+	return next + d.shift() - 1
+}
 
 // costs returns the bounds of the commit fee of those days of a month that are between two.
 func (d *deal) costs(month, from, to day) (least, most float64) {
@@ -121,11 +171,10 @@ func (d *deal) costs(month, from, to day) (least, most float64) {
 // renew lets the deal run until a day, if it renews itself.
 func (d *deal) renew(until day) {
 	for d.renews && d.end < until {
-		next := (d.end + 1).plus(d.months) - 1
-		if d.bound <= d.end {
-			d.bound = next
+		if d.agreed[1] = max(d.end, d.waits) + 1; max(d.changed+refusalDays, d.waits) <= d.end {
+			d.agreed[0] = d.end + 1
 		}
-		d.end = next
+		d.end = (d.end + 1).plus(d.months) - 1
 	}
 }
 

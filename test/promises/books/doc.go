@@ -1,13 +1,22 @@
 // Package books tests what a vendor and its customers may rely on over years of invoices.
 //
-//	M3  Neither side changes the deal alone. A customer can end access, not the debt. A vendor can't raise the price of what is paid or running.
+//	M3  Seats and their price go together, and a customer can refuse:
+//	    1. A change applies whole, or waits whole for the paid days or an acceptance if anything gets dearer or smaller.
+//	    2. A license that takes the place of paid days on worse terms, or in another currency, is an offer.
+//	    3. A customer can refuse what it didn't ask for within 30 days, and owes it only as far as a checkout has needed it.
+//	    4. A successor and an add-on inherit the terms that they omit.
 //	M4  A correction names its invoice, and has its tax and parties. Documents add up to what was earned, or the difference is shown.
 //	M5  A number or an id is given once, also across restores.
 //
-// A seed gives a history of sales, amendments, voids, changes of tax and address, departures, backups and restores. A real node
-// lives through it, with a clock that jumps. The judges know what was sent, the replies of the public API, and what the vendor's
-// billing system has received. For each day of a deal they keep the least and the most that it may cost. A history that breaks
-// a promise is shrunk to the steps that matter, and printed with its documents.
+// In TestBooks a seed gives a history of sales, amendments, refusals, voids, changes of tax and address, departures, backups and
+// restores. A real node lives through it, with a clock that jumps. The judges know what was sent, the replies of the public API, and
+// what the vendor's billing system has received. For each day of a deal they keep one set of terms that the vendor has stated:
+// checkouts must get its seats, and invoices must bill its fee. Where the promises leave a choice, they keep the least and the most
+// that the day may cost. A quote must be what the month's costs show afterwards. A history that breaks a promise is shrunk to the
+// steps that matter, and printed with its documents.
+//
+// A seed's deals have one license at a time, one currency and a price. TestDeal has fixed histories with exact amounts, also for
+// add-ons, other currencies, first prices, successors and customers who return.
 //
 // The judges allow for what a restore can't know. If it loses invoices and also changes that went into them, the sums that are billed
 // for the deals of that time are not judged. A correction of a lost invoice need not name it.

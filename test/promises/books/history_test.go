@@ -34,7 +34,7 @@ func history(seed uint64) []step {
 		write  func() step
 	}{
 		{12, true, a.wait}, {3, true, a.sell}, {4, true, a.use}, {4, true, a.details}, {1, true, a.audit},
-		{7, false, a.amend}, {2, false, a.end}, {2, false, a.leave}, {3, false, a.settings}, {7, false, a.correct}, {4, false, a.disaster},
+		{9, true, a.amend}, {3, false, a.refuse}, {2, false, a.end}, {2, false, a.leave}, {3, false, a.settings}, {7, false, a.correct}, {4, false, a.disaster},
 	} {
 		if k.always || !a.oneIn(4) {
 			kinds = append(kinds, slices.Repeat([]func() step{k.write}, k.weight)...)
@@ -59,7 +59,7 @@ func (a author) sell() step {
 	o := offer{
 		buyer: a.IntN(3), months: pick(a, 3, 12, 12), begins: pick[day](a, 0, 0, 0, 20, -20, -200), fromFirst: a.oneIn(2),
 		cycle: pick(a, "monthly", "quarterly", "yearly"), renews: a.oneIn(2), waits: a.oneIn(5), fee: pick(a, 1000, 1000, 1234.55),
-		fromDay: a.oneIn(4), prepaid: a.oneIn(2),
+		fromDay: a.oneIn(4), prepaid: a.oneIn(2), shared: a.oneIn(2),
 	}
 	return does(fmt.Sprintf("the vendor sells %+v", o), func(w *world) { w.sell(o) })
 }
@@ -79,23 +79,49 @@ func (a author) use() step {
 }
 
 func (a author) amend() step {
-	fee := pick(a, 400, 900, 2000, 5000.5)
-	amends := a.dealStep(fmt.Sprint("the vendor sets the fee to ", fee), func(w *world, d *deal, _ *customer) { w.amend(d, fee, d.seats) })
-	return pick(a, amends, amends,
+	fee, accepts, uses := pick(a, 400, 900, 2000, 5000.5), a.oneIn(2), !a.oneIn(3)
+	amends := func(text string, change func(terms) terms) step {
+		return a.dealStep(fmt.Sprint("the vendor ", text, "; all seats are used: ", uses), func(w *world, d *deal, c *customer) {
+			if w.amend(d, change(d.written), 0); uses {
+				w.use(d, c, d.written.seats+2)
+			}
+		})
+	}
+	more := func(fee float64) func(terms) terms {
+		return func(t terms) terms {
+			if t.seats > 4 {
+				return t
+			}
+			return terms{fee * t.fee, 2 * t.seats, t.shared}
+		}
+	}
+	return pick(a,
+		amends(fmt.Sprint("sets the fee to ", fee), func(t terms) terms { return terms{fee, t.seats, t.shared} }),
+		amends("doubles the seats and the fee", more(2)),
+		amends("doubles the seats for four times the fee", more(4)),
+		amends(fmt.Sprint("halves the seats, for ", fee), func(t terms) terms { return terms{fee, max(1, t.seats/2), t.shared} }),
+		amends("turns sharing off or on", func(t terms) terms { return terms{t.fee, t.seats, !t.shared} }),
 		a.dealStep(fmt.Sprint("the vendor corrects the fee to ", fee, " from the start"), func(w *world, d *deal, _ *customer) { w.correctFee(d, fee) }),
-		a.dealStep("the customer accepts the price", (*world).acceptPrice),
+		does("the customers accept the changes that wait", (*world).acceptChanges),
 		a.dealStep("the customer asks for twice the seats, and gets them", (*world).askForSeats),
 		a.dealStep("the vendor mistypes the fee, and corrects it at once", func(w *world, d *deal, _ *customer) {
-			if w.patch(d, 50, d.seats) {
-				w.patch(d, d.fee, d.seats)
-			}
+			meant := d.written
+			w.amend(d, terms{50, meant.seats, meant.shared}, 0)
+			w.amend(d, meant, 0)
 		}),
-		a.dealStep("the vendor halves the committed seats, which are then used", func(w *world, d *deal, c *customer) {
-			seats := d.seats
-			w.amend(d, d.fee, max(1, seats/2))
-			w.use(d, c, seats)
-		}),
-		a.dealStep(fmt.Sprint("the vendor revokes, and generates anew at ", fee), func(w *world, d *deal, _ *customer) { w.replace(d, fee) }))
+		a.dealStep(fmt.Sprint("the vendor revokes, and generates anew at ", fee, "; the customer accepts: ", accepts), func(w *world, d *deal, c *customer) {
+			w.replace(d, c, fee, accepts)
+		}))
+}
+
+func (a author) refuse() step {
+	kind, uses, days := pick(a, "license", "seats", "end"), a.oneIn(2), pick[day](a, 0, 12, refusalDays, refusalDays+1)
+	if a.oneIn(4) {
+		return a.dealStep("the customer refuses the renewal", (*world).refuseRenewal)
+	}
+	return a.dealStep(fmt.Sprintf("the customer refuses a new %q after %d days; it has used it: %v", kind, days, uses), func(w *world, d *deal, c *customer) {
+		w.refuse(d, c, kind, uses, days)
+	})
 }
 
 func (a author) end() step {

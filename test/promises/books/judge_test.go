@@ -16,6 +16,7 @@ import (
 type document struct {
 	ID            string `json:"invoice_id"`
 	Number, State string
+	Currency      string
 	Voids         string `json:"voids_number"`
 	Corrects      string `json:"corrects_number"`
 	Period        day

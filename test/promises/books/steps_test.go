@@ -14,6 +14,7 @@ type offer struct {
 	cycle              string
 	prepaid            bool
 	renews, waits      bool
+	shared             bool
 	fee                float64
 }
 
@@ -34,23 +35,29 @@ func (w *world) sell(o offer) {
 		d.months = 12
 	}
 	d.end = d.start.plus(d.months) - 1
-	if d.since, d.bound = d.start, d.end; o.begins < -31 {
+	if d.since = d.start; o.begins < -31 {
 		if d.billedUntil = d.monthOf(w.today) + d.shift() - 1; o.prepaid {
 			d.billedUntil = d.end
 		}
 	}
-	d.agree(0, o.fee, 2)
+	d.agree(0, terms{o.fee, 2, o.shared})
 	d.lower(d.billedUntil+1, c.accepted-1, 0, 0)
-	if !w.generate(&d, o.fee) {
-		w.giveUp("C4, a request is refused", "%s", w.refusal)
-	}
+	w.generate(&d)
 	w.say("%s from %s to %s", d.product, d.start, d.end)
 	if w.deals = append(w.deals, d); !o.waits {
 		w.accept(o.buyer)
 	}
 }
 
-func (w *world) generate(d *deal, fee float64) bool {
+func (t terms) entitlement() object {
+	return object{
+		"commit_qty": t.seats, "max_overage": overageSeats, "total_licenses": t.seats + overageSeats,
+		"pricing":    object{"commit_fee_monthly": t.fee, "overage_per_use": usePrice, "currency": "EUR"},
+		"seat_terms": object{"share": map[bool]string{false: "none", true: "user"}[t.shared]},
+	}
+}
+
+func (w *world) generate(d *deal) (l license) {
 	c, opportunity := &w.customers[d.buyer], fmt.Sprint("SF-", w.step)
 	contract := object{"start_date": d.since, "end_date": d.end, "auto_renew": d.renews, "billing_cycle": d.cycle}
 	if d.fromDay {
@@ -59,20 +66,14 @@ func (w *world) generate(d *deal, fee float64) bool {
 	if d.billedUntil >= d.since {
 		contract["billed_until"] = d.billedUntil
 	}
-	var l license
-	if !w.try(w.vendor, "POST /licenses/generate", object{
+	w.must(w.vendor, "POST /licenses/generate", object{
 		"crm_opportunity_id": opportunity, "customer": object{"crm_account_id": c.account(), "name": c.id, "tenant_id": c.id},
-		"product": object{"id": d.product, "name": d.product}, "contract": contract,
-		"entitlement": object{
-			"total_licenses": 10, "commit_qty": d.seats, "max_overage": 10,
-			"pricing": object{"commit_fee_monthly": fee, "overage_per_use": usePrice, "currency": "EUR"},
-		},
-	}, &l) {
-		return false
-	}
+		"product": object{"id": d.product, "name": d.product}, "contract": contract, "entitlement": d.written.entitlement(),
+	}, &l)
 	w.give("a license id", l.ID, opportunity)
-	d.license = l.ID
-	return true
+	d.license, d.items = l.ID, nil
+	d.add("license", w.today, d.since, 0)
+	return l
 }
 
 // accept has a customer accept the vendor. It owes nothing for the days before.
@@ -86,6 +87,7 @@ func (w *world) accept(buyer int) {
 	for i := range w.deals {
 		if d := &w.deals[i]; d.buyer == buyer {
 			w.await("a license is provisioned", func() bool { return w.license(d).Status != "waiting_for_tenant" })
+			d.items[0].seen, d.items[0].last = true, max(w.today, d.since)+refusalDays
 			if d.lower(d.billedUntil+1, w.today-1, 0, 0); d.over { // the offer has lapsed
 				d.end = 0
 			}
@@ -105,36 +107,6 @@ func (w *world) with(n int, act func(*deal, *customer)) {
 	}
 }
 
-// safe returns which days are of the running month, or paid.
-func (w *world) safe(d *deal) func(day) bool {
-	running, end, paid := w.today.month(), d.end, map[day]bool{}
-	for month := d.monthOf(w.today); month <= end; month = month.nextMonth() {
-		paid[month] = w.billed(d, month) > 0.001
-	}
-	return func(at day) bool {
-		return at.month() == running && d.start <= w.today || at <= end && (at <= d.billedUntil || paid[d.monthOf(at)])
-	}
-}
-
-func (w *world) patch(d *deal, fee float64, seats int) bool {
-	return w.try(w.vendor, "PATCH /licenses/"+d.license, object{"entitlement": object{"commit_qty": seats, "pricing": object{"commit_fee_monthly": fee}}}, nil)
-}
-
-func (w *world) amend(d *deal, fee float64, seats int) {
-	if w.patch(d, fee, seats) {
-		d.impose(w.today, fee, seats, w.safe(d))
-	}
-}
-
-// correctFee has the vendor correct the fee of a license from its start. Past days can only get cheaper.
-func (w *world) correctFee(d *deal, fee float64) {
-	if d.since <= w.today && w.try(w.vendor, "PATCH /licenses/"+d.license, object{"correct_from": d.since, "entitlement": object{"pricing": object{"commit_fee_monthly": fee}}}, nil) {
-		d.impose(w.today, fee, d.seats, w.safe(d))
-		d.lower(d.since, w.today-1, fee, math.Inf(1))
-		d.lower(d.own(), w.today-1, fee, fee)
-	}
-}
-
 // own returns the first day that only the latest license can bill.
 func (d *deal) own() day {
 	if d.since > d.start {
@@ -143,27 +115,12 @@ func (d *deal) own() day {
 	return d.start
 }
 
-func (w *world) acceptPrice(d *deal, c *customer) {
-	if w.try(w.owner(c), "POST /licenses/"+d.license+"/accept-price", object{"commit_fee_monthly": d.fee, "overage_per_use": usePrice}, nil) {
-		d.agree(w.today, d.fee, d.seats)
-	}
-}
-
-// askForSeats has a customer who knows its price ask for twice the seats, and the vendor grant them at twice the fee.
-func (w *world) askForSeats(d *deal, c *customer) {
-	var asked struct {
-		ID string `json:"request_id"`
-	}
-	path := "/licenses/" + d.license + "/seat-request"
-	if d.seats <= 4 && d.days[w.today] == (terms{d.fee, d.fee, d.seats}) &&
-		w.try(w.owner(c), "PUT "+path, object{"commit_qty": 2 * d.seats}, &asked) && w.try(w.vendor, "POST "+path+"/grant", asked, nil) {
-		d.agree(w.today, 2*d.fee, 2*d.seats)
-	}
-}
-
 func (w *world) moveEnd(d *deal, months int) {
 	end := max((d.end+1).month().plus(months), w.today.nextMonth(), d.start.nextMonth()) - 1
 	if w.try(w.vendor, "PATCH /licenses/"+d.license, object{"contract": object{"end_date": end}}, nil) {
+		if end > d.end {
+			d.add("end", w.today, d.end+1, 0)
+		}
 		d.end = end
 	}
 }
@@ -178,35 +135,44 @@ func (w *world) annul(d *deal) {
 	d.end, d.renews, d.over = d.own()-1, false, true
 }
 
-// replace revokes a license and generates another for the rest of its term.
-func (w *world) replace(d *deal, fee float64) {
-	if d.fromDay || d.since >= w.today {
+// use has one user start two programs, the second with one seat, and end them.
+func (w *world) use(d *deal, c *customer, count int) {
+	if d.since > w.today {
 		return
 	}
-	next, safe := *d, w.safe(d)
-	next.since, next.renews = w.today, false
-	if w.revoke(d); w.generate(&next, fee) {
-		next.impose(w.today, fee, d.seats, safe)
-		*d = next
+	t, inUse := d.days[w.today].terms, count
+	if t.shared {
+		inUse--
 	}
+	overage, shared, granted := w.work(c, d.product, 1, count-1, 1)
+	if !granted || overage != max(0, inUse-t.seats) || shared != count-inUse {
+		w.broken("M3, the seats are not those that go with the fee", "granted: %v; of %d seats %d are overage and %d shared, under %+v", granted, count, overage, shared, t)
+	}
+	for i := range d.items {
+		it := &d.items[i]
+		it.needed = it.needed || it.first <= w.today && min(inUse, t.seats) > it.above
+	}
+	d.overage += float64(overage * usePrice)
 }
 
-// use takes seats and returns them.
-func (w *world) use(d *deal, c *customer, count int) {
-	var lease struct {
-		ID      string `json:"lease_id"`
-		Overage int    `json:"overage_count"`
-	}
+// work has each of some users start programs with so many seats. It ends them all, and returns what they got.
+func (w *world) work(c *customer, product string, users int, counts ...int) (overage, shared int, granted bool) {
 	program := caller{c.id + ".localhost", c.key}
-	if !w.try(program, "POST /licenses/checkout", object{"product_id": d.product, "user": "ann", "count": count}, &lease) {
-		return
+	for i, count := range slices.Repeat(counts, users) {
+		var lease struct {
+			ID      string `json:"lease_id"`
+			Overage int    `json:"overage_count"`
+			Shared  int    `json:"shared_count"`
+		}
+		if !w.try(program, "POST /licenses/checkout", object{"product_id": product, "user": fmt.Sprint("user", i/len(counts)), "count": count}, &lease) {
+			return overage, shared, false
+		}
+		defer w.must(program, "POST /licenses/return", object{"lease_id": lease.ID}, nil)
+		w.leases++
+		w.give("a lease id", c.id+" "+lease.ID, fmt.Sprint("checkout ", w.leases))
+		overage, shared, c.used = overage+lease.Overage, shared+lease.Shared, true
 	}
-	w.must(program, "POST /licenses/return", object{"lease_id": lease.ID}, nil)
-	w.give("a lease id", c.id+" "+lease.ID, fmt.Sprint("step ", w.step))
-	if seats := d.days[w.today].seats; lease.Overage > max(0, count-seats) {
-		w.broken("M3, committed seats are taken away", "%d of %d seats are overage, though %d are paid", lease.Overage, count, seats)
-	}
-	d.overage, c.used = d.overage+float64(lease.Overage*usePrice), true
+	return overage, shared, true
 }
 
 // takeBack takes back one use of a month.
@@ -223,7 +189,7 @@ func (w *world) takeBack(d *deal, month day) {
 	}
 }
 
-// leave has a customer end its licenses or delete its tenant. It owes the terms that have begun, as far as it has agreed to them.
+// leave has a customer end its licenses or delete its tenant. It owes their terms, without raises and unused items that it can refuse.
 func (w *world) leave(buyer int, deletes bool) {
 	c := &w.customers[buyer]
 	if c.accepted == 0 || c.left {
@@ -240,11 +206,17 @@ func (w *world) leave(buyer int, deletes bool) {
 	}
 	for i := range w.deals {
 		if d := &w.deals[i]; d.buyer == buyer && !d.over {
-			owed := min(d.bound, d.end)
-			if d.start > w.today {
-				owed = w.today
+			d.dropRaises(max(w.today+1, c.deleted+1))
+			d.lower(d.end+1, horizon-1, 0, math.Inf(1))
+			for _, it := range d.items {
+				switch {
+				case it.needed || it.last < w.today:
+				case it.kind == "license" && !it.seen && !deletes:
+					d.lower(max(d.own(), d.billedUntil+1), horizon-1, 0, 0)
+				default: // what remains of the other terms is left to TestDeal
+					d.lower(it.first, horizon-1, 0, math.Inf(1))
+				}
 			}
-			d.lower(max(owed, w.today)+1, horizon-1, 0, math.Inf(1))
 			d.renews, d.over = d.renews && deletes, true
 		}
 	}
@@ -254,9 +226,9 @@ func (w *world) leave(buyer int, deletes bool) {
 func (w *world) waive() {
 	for i := range w.deals {
 		d := &w.deals[i]
-		if c := &w.customers[d.buyer]; c.left && c.deleted <= w.today && d.end > w.today {
+		if c := &w.customers[d.buyer]; c.left && c.deleted <= w.today && w.license(d).OwedUntil > w.today {
 			w.must(w.vendor, "POST /licenses/"+d.license+"/waive", nil, nil)
-			d.end = w.today
+			d.end = min(d.end, w.today)
 		}
 	}
 }

@@ -25,6 +25,7 @@ type world struct {
 	vendor   caller
 	sessions map[string]caller // of today
 	sales    int
+	leases   int
 
 	documents []document          // those that the node has, and the lost ones that count
 	issued    map[string]document // all that there ever were, by number
@@ -53,6 +54,9 @@ type state struct {
 
 func (s state) clone() *state {
 	s.deals, s.withdrawn = slices.Clone(s.deals), slices.Clone(s.withdrawn)
+	for i := range s.deals {
+		s.deals[i].items = slices.Clone(s.deals[i].items)
+	}
 	return &s
 }
 
@@ -105,6 +109,10 @@ func (w *world) jump(to day) {
 				d.end = l.Contract.End
 			}
 		}
+		if !d.over && d.waits != 0 && d.waits < to {
+			w.awaitTerms(&w.customers[d.buyer], d.license, d.written)
+			d.waits = 0
+		}
 	}
 	w.look()
 	for _, c := range w.customers {
@@ -134,6 +142,14 @@ type license struct {
 	Contract struct {
 		End day `json:"end_date"`
 	}
+	OwedUntil   day `json:"owed_until"`
+	OfferUntil  day `json:"offer_until"`
+	Entitlement entitlement
+	InForce     struct {
+		Until       day
+		Entitlement entitlement
+	} `json:"in_force"`
+	Quote quote
 }
 
 func (w *world) license(d *deal) (l license) {
