@@ -98,7 +98,10 @@ func TestQuoteIsWhatHappens(t *testing.T) {
 }
 
 func TestChangeWaitsWhole(t *testing.T) {
-	d := newDeal(t, "/entitlement/seat_terms", `{"share":"user"}`)
+	d := newDeal(t)
+	completed := d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"share":"user","named_users":9}}}`).Wants(t, 200, "").Body
+	require.Nil(t, completed["in_force"], "it is new and unused")
+	d.tenant.GiveBack(d.checkOut(1))
 	const worse = `{"entitlement":{"commit_qty":10,"total_licenses":25,"seat_terms":{"share":"none"}}}`
 	written := d.sell("PATCH", d.at, worse).Wants(t, 200, "").Body
 	require.Equal(t, json.Number("10"), number(t, written, "entitlement", "commit_qty"))
@@ -109,10 +112,10 @@ func TestChangeWaitsWhole(t *testing.T) {
 	accept := fmt.Sprintf(`{"commit_fee_monthly":5000,"overage_per_use":500,"change_id":%q}`, number(t, d.open(d.at), "acceptable", "change_id"))
 	d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"named_users":1}}}`).Wants(t, 200, "")
 	d.tenant.As(d.session, "POST", d.at+"/accept-price", accept).Wants(t, 422, "invalid_field")
-	d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"named_users":0}}}`).Wants(t, 200, "")
+	d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"named_users":9}}}`).Wants(t, 200, "")
 	accepted := d.tenant.As(d.session, "POST", d.at+"/accept-price", accept).Wants(t, 200, "").Body
 	require.Equal(t, json.Number("10"), accepted["commit_qty"])
-	require.Nil(t, accepted["seat_terms"])
+	apitest.Members(t, accepted["seat_terms"], `{"share":"none"}`)
 }
 
 func TestDearerReplacementIsAnOffer(t *testing.T) {

@@ -54,6 +54,7 @@ func TestHigherWeightWaits(t *testing.T) {
 	for _, list := range []string{weights(0), `[{"product_id":"solver"},{"product_id":"solver"}]`, `[{"product_id":"solver"},{"product_id":"davinci"}]`} {
 		amend(list, 422, "invalid_field")
 	}
+	p.GiveBack(p.Post(apitest.PathCheckout, `{"product_id":"solver","user":"anna"}`).Wants(t, 201, ""))
 	for _, list := range []string{weights(6), `[]`} {
 		require.JSONEq(t, weights(5), amend(list, 200, "").Member(t, "in_force", "entitlement", "weights"))
 	}

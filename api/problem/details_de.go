@@ -119,6 +119,7 @@ var germanDetails = map[string]string{
 	"must be one of the scopes which exist for such a key: %s": "muss eine dieser Berechtigungen sein: %s",
 	"needs a price, commit_qty or end_date to correct":         "braucht einen Preis, commit_qty oder end_date zum Korrigieren",
 	"must be month or start_date":                              "muss month oder start_date sein",
+	"must be revoke, annul or waive":                           "muss revoke, annul oder waive sein",
 	"must be monthly, quarterly or yearly":                     "muss monthly, quarterly oder yearly sein",
 	"must be none, user, host or user_host":                    "muss none, user, host oder user_host sein",
 	"must be open, acknowledged or resolved":                   "muss open, acknowledged oder resolved sein",

@@ -99,7 +99,7 @@ func TestOnlyFieldsAreLeftOutOfDetails(t *testing.T) {
 }
 
 // refusing are the sources that refuse for a Reason.
-var refusing = []string{"fsm/*/*.go", "fsm/tenant/internal/*/*.go", "shard/*.go", "internal/tenancy/*/*.go", "internal/billing/invoicing/*.go"}
+var refusing = []string{"fsm/*/*.go", "fsm/tenant/internal/*/*.go", "shard/*.go", "internal/tenancy/*/*.go", "internal/billing/*/*.go"}
 
 // inspect calls f for every node of the sources, without tests, that match one of the patterns, which begin at the repository's root.
 func inspect(t *testing.T, f func(ast.Node) bool, patterns ...string) {

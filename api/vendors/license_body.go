@@ -292,7 +292,7 @@ func showLicense(c *edge.Call, l *directory.License) wire.ShownLicense {
 		PackageURL: packageURL(c, l.ID),
 		CreatedAt:  wire.TimeText(l.CreatedMillis), ProvisionedAt: wire.TimeText(l.ProvisionedMillis),
 		SuspendedAt: wire.TimeText(l.SuspendedMillis), RevokedAt: wire.TimeText(l.RevokedMillis),
-		OwedUntil: wire.LastDayText(l.Deal.OwedMillis), Annulled: l.Deal.Annulled,
+		OwedUntil: wire.LastDayText(l.Deal.OwedMillis), Annulled: l.Deal.Annulled, Inherited: deal.Inherited(l),
 	}
 	if deal.Waits(l, now) {
 		shown.InForce = wire.ShowInForce(l, now)

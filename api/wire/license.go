@@ -28,6 +28,7 @@ type ShownLicense struct {
 	OwedUntil     *string            `json:"owed_until,omitempty"`
 	Annulled      bool               `json:"annulled,omitempty"`
 	InForce       *ShownInForce      `json:"in_force,omitempty"`
+	Inherited     []string           `json:"inherited,omitempty"`
 	OfferUntil    *string            `json:"offer_until,omitempty"`
 	Refusals      []ShownRefusal     `json:"refusals,omitempty"`
 	Quote         *core.Quote        `json:"quote,omitempty"`

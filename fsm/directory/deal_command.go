@@ -96,7 +96,7 @@ type Deal struct {
 	MorningMillis int64             `since:"4"`
 	// OfferMillis is when the license is delivered although the tenant has not accepted it.
 	OfferMillis int64 `since:"4"`
-	OfferTold   bool  `since:"4"`
+	OfferTold   bool  `since:"4"` // it is or was an offer, and the tenant has been mailed
 	// Inherited are the terms that follow those of the license before or beside it.
 	Inherited license.AmendFields `since:"4"`
 	// Succeeds is the license whose automatic renewal this one has turned off; empty: none.

@@ -96,3 +96,14 @@ func TestDebtIsBilledOnce(t *testing.T) {
 	require.Empty(t, invoiced(t, ended, false, func(Month) {}))
 	require.Equal(t, map[string]int64{"2028-06": 12_000_00}, invoiced(t, next, false, func(Month) {}))
 }
+
+// TestDayIsBilledAtTheHigherFee: a customer that owes 1,000 a month returns on 1 March, with a license that is dated back.
+func TestDayIsBilledAtTheHigherFee(t *testing.T) {
+	for fee, want := range map[int64][]int64{10_000_00: {1000_00, 0, 0, 10_000_00}, 1000_00: {1000_00, 0, 1000_00, 0}, 0: {1000_00, 0, 1000_00, 0}} {
+		ended, next := yearly(t, "2027-01-01", "2027-12-31"), yearly(t, "2027-02-01", "2027-12-31")
+		ended.RevokedOn, ended.OwedUntil = day(t, "2027-02-14"), ended.End
+		next.Prices[0].CommitFeeMonthly, next.Outbids, next.MadeMillis = fee, true, day(t, "2027-03-01").UnixMillis()
+		MarkPaid([]*ContractLine{ended, next})
+		require.Equal(t, want, []int64{costOf(t, ended, "2027-02"), costOf(t, next, "2027-02"), costOf(t, ended, "2027-03"), costOf(t, next, "2027-03")})
+	}
+}

@@ -23,7 +23,7 @@ func TestDeliveryIDs(t *testing.T) {
 
 func TestEventKinds(t *testing.T) {
 	require.ElementsMatch(t, []EventKind{
-		"license.provisioned", "license.amended", "license.suspended", "license.resumed", "license.revoked", "license.expired", "license.renewed",
+		"license.provisioned", "license.amended", "license.suspended", "license.resumed", "license.revoked", "license.expired", "license.renewed", "license.refused",
 		"user.created", "user.removed", "overage.warning", "invoice.issued", "invoice.voided", "customer.linked", "customer.blocked",
 		"alert.raised", "alert.acknowledged", "alert.resolved", "audit.head", "webhook.test",
 	}, EventKinds)

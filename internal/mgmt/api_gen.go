@@ -76,6 +76,7 @@ type AnyLicense struct {
 	Held             int64                    `json:"held,omitzero"`
 	InForce          TermsInForce             `json:"in_force,omitzero"`
 	InUse            int64                    `json:"in_use,omitzero"`
+	Inherited        []string                 `json:"inherited,omitzero"`
 	LicenseID        ID                       `json:"license_id"`
 	MaxOverage       int64                    `json:"max_overage,omitzero"`
 	Metering         Metering                 `json:"metering,omitzero"`
@@ -1959,6 +1960,7 @@ type VendorLicense struct {
 	Customer         VendorLicenseCustomer    `json:"customer"`
 	Entitlement      VendorLicenseEntitlement `json:"entitlement"`
 	InForce          TermsInForce             `json:"in_force,omitzero"`
+	Inherited        []string                 `json:"inherited,omitzero"`
 	LicenseID        ID                       `json:"license_id"`
 	OfferUntil       string                   `json:"offer_until,omitzero"`
 	OwedUntil        string                   `json:"owed_until,omitzero"`

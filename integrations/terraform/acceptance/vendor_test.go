@@ -86,7 +86,8 @@ func TestLicense(t *testing.T) {
 	delete(l, "version")
 	w.write("%s", l)
 	w.apply(actions{"license.l": "update"})
-	tenant.get(license).has(t, "status", "suspended", "commit_qty", "5", "end_date", "null", "version", "null", "pricing/overage_per_use", "19.99")
+	tenant.get(license).has(t, "status", "suspended", "end_date", "null", "commit_qty", "1", "version", ">=8.0.0", "pricing/former/next_commit_qty", "5")
+	w.settled() // although the dearer overage makes the other terms wait
 
 	l["suspended"] = false
 	w.write("%s", l)

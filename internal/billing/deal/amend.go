@@ -123,6 +123,13 @@ func (d *Draft) morning(l *directory.License) license.Contract {
 	return l.InForce(cmp.Or(l.RevokedMillis, d.Now))
 }
 
+// IsNew reports whether a license has reached its customer today, and without the customer's consent. Until a seat of it is
+// taken, its vendor can narrow its seat terms and versions: Terraform and CRMs send those after the license.
+func IsNew(l *directory.License, now int64) bool {
+	_, refusable := OpenItem(l, string(core.ItemLicense), now)
+	return refusable && midnight(l.ProvisionedMillis) == midnight(now)
+}
+
 // neverPriced reports whether a license had cost nothing when the day began, given its terms of then.
 func (d *Draft) neverPriced(l *directory.License, morning *license.Contract) bool {
 	today := midnight(d.Now)
@@ -202,7 +209,10 @@ func (d *Draft) changeTerms(was, next *directory.License, c *directory.AmendLice
 		next.Prices = nil
 	}
 	morning := d.morning(was)
-	next.Deal.Morning, next.Deal.MorningMillis = &morning, midnight(d.Now)
+	next.Deal.Morning, next.Deal.MorningMillis = new(morning), midnight(d.Now)
+	if _, offer := d.replaces(next); d.Unused == was.ID && !offer { // the vendor completes the sale
+		morning.Seats, morning.Constraint = t.Seats, t.Constraint
+	}
 	had, requested := request(morning, t, c)
 	first := d.neverPriced(was, &morning)
 	backdates := corrects && !first && d.dearerInThePast(was, c)
@@ -219,6 +229,7 @@ func (d *Draft) changeTerms(was, next *directory.License, c *directory.AmendLice
 		correct(next, c.FromMillis, c.Fields)
 	}
 	d.apply(next)
+	next.Deal.Morning = new(morning)
 	if loses || t.StartMillis < was.Terms.StartMillis { // it has not begun, and is another license than the customer knows
 		d.note(next, directory.Item{Kind: core.ItemLicense, FromMillis: t.StartMillis})
 	}
@@ -276,6 +287,14 @@ func (d *Draft) wait(was, next *directory.License, c *directory.AmendLicense, un
 	kept, t := was.InForce(d.Now), &next.Terms
 	if t.Seats.Metering != kept.Seats.Metering { // by then the pool's meters run
 		return invalid(core.WhyMeteringFixed.In("entitlement/metering"))
+	}
+	if had := next.Deal.Morning; had.CommitQty == kept.CommitQty { // a price that was mistyped on the way to a raise never counted
+		if t.CommitFeeMinor > had.CommitFeeMinor {
+			kept.CommitFeeMinor = max(kept.CommitFeeMinor, had.CommitFeeMinor)
+		}
+		if t.OverageFeeMinor > had.OverageFeeMinor {
+			kept.OverageFeeMinor = max(kept.OverageFeeMinor, had.OverageFeeMinor)
+		}
 	}
 	past := was.Terms.Raise.FromMillis
 	switch {

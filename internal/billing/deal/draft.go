@@ -29,6 +29,7 @@ func invalid(reason string) *Refusal { return &Refusal{Code: core.InvalidField, 
 type Draft struct {
 	Now    int64               // Unix milliseconds
 	Before []directory.License // as they were read
+	Unused core.LicenseID      // a license that IsNew, and on which no seat has been taken; empty: none
 
 	all     directory.Product // copies, whose slices are replaced and never written to
 	changed []*directory.License

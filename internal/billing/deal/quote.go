@@ -79,6 +79,17 @@ func quoteTerms(was, l *directory.License, now int64) (all []core.QuotedTerm) {
 	return all
 }
 
+// Inherited returns the names of the seat terms that a license has from another, other than defaults.
+func Inherited(l *directory.License) (names []string) {
+	own := l.Terms.Amended(l.Deal.Inherited, &license.Contract{})
+	for _, term := range terms {
+		if term.text(&own) != term.text(&l.Terms) {
+			names = append(names, term.name)
+		}
+	}
+	return names
+}
+
 var terms = []struct {
 	name   string
 	always bool

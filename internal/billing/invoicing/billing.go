@@ -52,7 +52,11 @@ func contractOf(l *directory.License, vendorName string) billing.ContractLine {
 	if l.Deal.CutMillis != 0 && !c.Annulled {
 		c.End = min(c.End, dayBefore(l.Deal.CutMillis))
 	}
-	if unaccepted := (billing.Range{Start: max(c.Start, c.BilledUntil+1), End: billing.DayAt(l.Deal.AcceptedMillis) - 1}); unaccepted.Count() > 0 {
+	unaccepted := billing.Range{Start: c.Start, End: billing.DayAt(l.Deal.AcceptedMillis) - 1}
+	if l.Deal.OfferMillis == 0 && !l.Deal.OfferTold { // what was billed before the vendor came is a cost all the same
+		unaccepted.Start = max(c.Start, c.BilledUntil+1)
+	}
+	if unaccepted.Count() > 0 {
 		c.Paid = []billing.Range{unaccepted}
 	}
 	if l.RevokedMillis != 0 {

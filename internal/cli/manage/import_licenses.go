@@ -268,8 +268,8 @@ func (m *poolMatch) amend(ctx context.Context, a *publicAPI) error {
 		if err != nil {
 			return err
 		}
-		if want.Seats < p.have.Seats && amended.Entitlement.Pricing.Former.Until != "" {
-			m.remarks = append(m.remarks, fmt.Sprintf("fewer seats at the same fee are a raise, which waits for the paid days of %s", p.have.ID))
+		if until := amended.Entitlement.Pricing.Former.Until; until != "" {
+			m.remarks = append(m.remarks, fmt.Sprintf("%s keeps its terms until %s, unless the tenant accepts the change", p.have.ID, until))
 		}
 	}
 	return nil
@@ -348,6 +348,7 @@ func (j *importJob) generate(ctx context.Context, a *publicAPI, p *importer.Prod
 		request.AddOn = &l.AddOn
 	}
 	// A successor has what its line says, and inherits nothing.
+	request.Entitlement.SeatTerms.Share = cmp.Or(l.Terms.Share, "none")
 	if e := &request.Entitlement; slices.ContainsFunc(issued, func(l issuedLicense) bool { return len(l.Weights)+len(l.Attributes) > 0 }) {
 		if e.Weights = append(mgmt.NewWeights{}, e.Weights...); e.Attributes == nil {
 			e.Attributes = mgmt.NewAttributes{}

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/url"
 	"os"
 	"regexp"
@@ -89,6 +90,14 @@ var letters = map[string]letterer{
 		TenantURL: tenantURL, VendorName: "Vector Informatik GmbH", LicenseID: "lic-vector-mercedes-2025-001", Product: "CANoe", From: "2026-01-01",
 		Currency: "EUR", CommitFee: "5000.00", CommitFeeBefore: "5000.00", UseFee: "600.00", UseFeeBefore: "500.00",
 	},
+	"change": change{TenantURL: tenantURL, VendorName: "Vector", LicenseID: "lic-1", Product: "CANoe", Quote: json.RawMessage(`{"currency":"EUR","waits":true,
+		"from":"2027-03-01","this_month":1000.00,"this_month_before":1000.00,"total":122000.00,"total_before":12000.00,"refusable_until":"2027-03-31","terms":[
+		{"term":"commit_qty","value":"50","before":"5","waits":true},{"term":"commit_fee_monthly","value":"12000.00","before":"1000.00","waits":true},
+		{"term":"end_date","value":"2027-12-31","before":""},{"term":"share","value":"none","before":"user_host","waits":true}]}`)},
+	"offer": change{TenantURL: tenantURL, VendorName: "Vector", LicenseID: "lic-2", Product: "CANoe", Offer: true, Quote: newQuote},
+	"provisioned-quoted": provisioned{TenantURL: tenantURL, VendorName: "Vector", Licenses: []mails.ProvisionedLicense{
+		{ID: "lic-2", Product: "CANoe", Seats: 1, CommitQty: 1, Currency: "EUR", CommitFee: "900.00", UseFee: "0.00", Quote: newQuote},
+	}},
 	"asking":                    vendorAsks{TenantURL: tenantURL, VendorName: "Vector Informatik GmbH", Domain: "vector.com"},
 	"vendor":                    vendorLinked{TenantURL: tenantURL, VendorName: "Vector Informatik GmbH", VendorID: "vector-de"},
 	"account-locked":            accountNotice{TenantURL: tenantURL, Event: "login_locked", Address: "192.0.2.7", At: expires},
@@ -190,6 +199,7 @@ func TestLettersOfHostileNames(t *testing.T) {
 		accountNotice{TenantURL: tenantURL, Event: "login_locked", Address: evil},
 		vendorAsks{TenantURL: tenantURL, VendorName: evil, Domain: "evil.example"},
 		budgetWarning{TenantURL: tenantURL, Count: 1, Budgets: []mails.ReachedBudget{{Name: evil, Spent: json.Number(evil)}}},
+		change{TenantURL: tenantURL, VendorName: evil, LicenseID: core.LicenseID(evil), Quote: json.RawMessage(fmt.Sprintf(`{"terms":[{"term":%q,"value":%[1]q}]}`, evil))},
 		priceRaise{TenantURL: tenantURL, VendorName: evil, LicenseID: core.LicenseID(evil), Product: evil, From: evil, CommitFee: json.Number(evil), UseFee: json.Number(evil)},
 	} {
 		for _, lang := range languages {
@@ -246,3 +256,7 @@ func TestLettersNeedWhatTheySay(t *testing.T) {
 		require.Error(t, err)
 	}
 }
+
+var newQuote = json.RawMessage(`{"currency":"EUR","from":"2027-03-01","this_month":0.00,"this_month_before":0.00,"total":9000.00,"total_before":0.00,
+	"refusable_until":"2027-03-31","terms":[{"term":"commit_qty","value":"1"},{"term":"start_date","value":"2027-03-01"},
+	{"term":"end_date","value":"2027-12-31"},{"term":"auto_renew","value":"false"},{"term":"billing_cycle","value":"yearly"}]}`)

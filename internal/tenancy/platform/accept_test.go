@@ -208,6 +208,9 @@ func TestAcceptedVendorsLicensesFollow(t *testing.T) {
 		return page
 	})
 	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) directory.LicensePage {
+		if q.OpenMillis != 0 { // nothing can be refused
+			return directory.LicensePage{}
+		}
 		require.Equal(t, &directory.ListLicenses{VendorID: "vector", TenantID: "mercedes", Limit: 100}, q)
 		return directory.LicensePage{Items: slices.Repeat([]directory.License{r.License}, licenses)}
 	})
@@ -216,8 +219,9 @@ func TestAcceptedVendorsLicensesFollow(t *testing.T) {
 		return license.RulesResult{Rules: rules}
 	})
 	shardtest.DirectoryCommand(s, directory.OpVendorAccept, func(*directory.AcceptVendor) directory.LinkResult { return answer })
-	shardtest.DirectoryCommand(s, directory.OpVendorBlock, func(*directory.BlockVendor) directory.LinkResult {
-		if overloaded--; overloaded >= 0 {
+	shardtest.DirectoryCommand(s, directory.OpVendorBlock, func(c *directory.BlockVendor) directory.LinkResult {
+		if c.EndLicenses && overloaded > 0 {
+			overloaded--
 			return directory.LinkResult{Code: core.Overloaded}
 		}
 		return answer
@@ -236,7 +240,7 @@ func TestAcceptedVendorsLicensesFollow(t *testing.T) {
 	require.Equal(t, []any{byRule, provision, synced}, s.EachFailure(func() error { return AcceptByRules(ctx, s.Shard, "mercedes", &rules) }))
 	require.Equal(t, []any{block(false, false), byRule, provision, synced}, s.EachFailure(unblock))
 	require.Equal(t, []any{block(true, false)}, s.EachFailure(func() error { return errorOf(BlockVendor(ctx, s.Shard, "mercedes", "vector", false)) }))
-	require.Equal(t, []any{block(true, true), block(true, true), provision, synced}, s.EachFailure(func() error {
+	require.Equal(t, []any{block(true, false), block(true, true), block(true, true), provision, synced}, s.EachFailure(func() error {
 		overloaded = 1
 		return errorOf(BlockVendor(ctx, s.Shard, "mercedes", "vector", true))
 	}))

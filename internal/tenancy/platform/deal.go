@@ -203,7 +203,7 @@ func AmendLicense(ctx context.Context, s *shard.Shard, a directory.AmendLicense)
 		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseAmend, &a)
 		return undecided(ctx, s, result, written, err)
 	}
-	return change(ctx, s, &directory.GetProduct{VendorID: a.VendorID, ID: a.ID}, true, func(d *deal.Draft) error { return refusalOf(d.Amend(&a)) })
+	return change(ctx, s, &directory.GetProduct{VendorID: a.VendorID, ID: a.ID}, true, amendment(ctx, s, &a))
 }
 
 // QuoteAmendment returns the quote or the refusal that AmendLicense would give.
@@ -211,7 +211,25 @@ func QuoteAmendment(ctx context.Context, s *shard.Shard, a directory.AmendLicens
 	if err := addPaidAndAsked(ctx, s, &a); err != nil {
 		return nil, err
 	}
-	return quote(ctx, s, &directory.GetProduct{VendorID: a.VendorID, ID: a.ID}, true, func(d *deal.Draft) error { return refusalOf(d.Amend(&a)) })
+	return quote(ctx, s, &directory.GetProduct{VendorID: a.VendorID, ID: a.ID}, true, amendment(ctx, s, &a))
+}
+
+// amendment returns the decision of a vendor's amendment.
+func amendment(ctx context.Context, s *shard.Shard, a *directory.AmendLicense) decision {
+	return func(d *deal.Draft) error {
+		if l := d.License(a.ID); a.Fields&(license.AmendSeatTerms|license.AmendConstraint) != 0 && deal.IsNew(l, d.Now) {
+			today := license.PeriodAt(license.ByDay, d.Now)
+			ask := &license.GetSeries{LicenseID: l.ID, Grain: license.ByDay, From: today, To: today + 1}
+			use, err := shard.FromAccount(ctx, s.NewReader(fromLeaders), l.TenantID, license.QuerySeries, ask)
+			if err != nil {
+				return err
+			}
+			if len(use.Points) == 0 || use.Points[0].PeakInUse == 0 {
+				d.Unused = l.ID
+			}
+		}
+		return refusalOf(d.Amend(a))
+	}
 }
 
 // addPaidAndAsked completes a vendor's amendment with what the directory doesn't know: what is paid, and how

@@ -74,7 +74,7 @@ func newLicense() resource.Resource {
 			"max_overage":        seats("The seats beyond those, which are paid by use."),
 			"weights":            weightsAttribute(),
 			"attributes":         attributesAttribute(),
-			"commit_fee_monthly": schema.NumberAttribute{Required: true, MarkdownDescription: "The monthly fee. A raise counts after the running month and the days that are paid, or once the tenant accepts it."},
+			"commit_fee_monthly": schema.NumberAttribute{Required: true, MarkdownDescription: "The monthly fee. A change that makes a seat dearer waits, with the other terms, until the paid days are over or the tenant accepts it."},
 			"overage_per_use":    schema.NumberAttribute{Required: true, MarkdownDescription: "The price of one use of an overage seat. A raise counts as that of the monthly fee does."},
 			"currency":           required("The currency of both prices, such as `EUR`."+fixed, isCurrency),
 			"start_date":         required("The contract's first day (UTC), such as `2027-01-01`. It can't change once it has come."),

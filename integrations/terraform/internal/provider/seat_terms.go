@@ -3,6 +3,7 @@ package provider
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -78,11 +79,7 @@ func putSeatTerms(ctx context.Context, api *client.Client, c change[seatTermsMod
 		return err
 	}
 	if terms := m.amendment(new(seatTermsModel).take(l.Entitlement.SeatTerms)); terms != (mgmt.NewSeatTerms{}) {
-		others := l.Entitlement.SeatTerms
-		if terms.Share == "" { // it stays, as when it is inherited from a suite
-			others.Share = ""
-		}
-		if c.state == nil && others != (mgmt.SeatTerms{}) {
+		if c.state == nil && hasOwnTerms(l.Entitlement.SeatTerms, l.Inherited, terms) {
 			return errExists("this license has other seat terms", id)
 		}
 		if _, err := api.AmendLicense(ctx, id, mgmt.LicenseChange{Entitlement: mgmt.LicenseChangeEntitlement{SeatTerms: terms}}); err != nil {
@@ -91,6 +88,20 @@ func putSeatTerms(ctx context.Context, api *client.Client, c change[seatTermsMod
 	}
 	m.ID = m.LicenseID
 	return nil
+}
+
+// hasOwnTerms reports whether somebody has stated seat terms for a license. A share that an amendment leaves doesn't count.
+func hasOwnTerms(t mgmt.SeatTerms, inherited []string, amendment mgmt.NewSeatTerms) bool {
+	for name, set := range map[string]bool{
+		"share": cmp.Or(t.Share, "none") != "none" && amendment.Share != "", "linger_seconds": t.LingerSeconds != 0, "max_borrow_days": t.MaxBorrowDays != 0,
+		"named_users": t.NamedUsers != 0, "named_user_change_days": t.NamedUserChangeDays != 0,
+		"expiry_grace_seconds": t.ExpiryGraceSeconds != nil, "revocation_grace_seconds": t.RevocationGraceSeconds != nil,
+	} {
+		if set && !slices.Contains(inherited, name) {
+			return true
+		}
+	}
+	return false
 }
 
 func readSeatTerms(ctx context.Context, api *client.Client, m *seatTermsModel) error {
