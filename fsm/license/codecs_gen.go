@@ -34883,50 +34883,33 @@ func (z *TellOffer) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	for zb0001 > 0 {
-		{
-			var zb0002 string
-			zb0002, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "LicenseID")
-				return
-			}
-			z.LicenseID = core.LicenseID(zb0002)
-		}
-		if zb0001--; zb0001 == 0 {
-			break
-		}
-		z.ProductName, bts, err = msgp.ReadStringBytes(bts)
+	if zb0001 != 4 {
+		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "ProductName")
+			err = msgp.WrapError(err, "LicenseID")
 			return
 		}
-		if zb0001--; zb0001 == 0 {
-			break
-		}
-		z.VendorName, bts, err = msgp.ReadStringBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "VendorName")
-			return
-		}
-		if zb0001--; zb0001 == 0 {
-			break
-		}
-		z.Quote, bts, err = msgp.ReadStringBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Quote")
-			return
-		}
-		if zb0001--; zb0001 == 0 {
-			break
-		}
-		for ; zb0001 > 0; zb0001-- {
-			bts, err = msgp.Skip(bts)
-			if err != nil {
-				err = msgp.WrapError(err)
-				return
-			}
-		}
+		z.LicenseID = core.LicenseID(zb0002)
+	}
+	z.ProductName, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "ProductName")
+		return
+	}
+	z.VendorName, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "VendorName")
+		return
+	}
+	z.Quote, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Quote")
+		return
 	}
 	o = bts
 	return

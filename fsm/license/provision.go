@@ -46,7 +46,7 @@ type Provision struct {
 
 // TellOffer mails an offer, which the group doesn't keep, to those who pay.
 //
-//msgp:vartuple TellOffer
+//msgp:tuple TellOffer
 type TellOffer struct {
 	LicenseID   core.LicenseID
 	ProductName string

@@ -348,7 +348,9 @@ func (j *importJob) generate(ctx context.Context, a *publicAPI, p *importer.Prod
 		request.AddOn = &l.AddOn
 	}
 	// A successor has what its line says, and inherits nothing.
-	request.Entitlement.SeatTerms.Share = cmp.Or(l.Terms.Share, "none")
+	if len(issued) > 0 {
+		request.Entitlement.SeatTerms.Share = cmp.Or(l.Terms.Share, "none")
+	}
 	if e := &request.Entitlement; slices.ContainsFunc(issued, func(l issuedLicense) bool { return len(l.Weights)+len(l.Attributes) > 0 }) {
 		if e.Weights = append(mgmt.NewWeights{}, e.Weights...); e.Attributes == nil {
 			e.Attributes = mgmt.NewAttributes{}
