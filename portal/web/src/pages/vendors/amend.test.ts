@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { changeOf, mergeInto } from './amend';
 import { areTerms, newTerms, shown, type Terms } from './terms';
 
-const was: Terms = { ...newTerms(), fee: 5_000, use: 500, version: '>=8.0.0', start: '2026-01-01', end: '2026-12-31', renew: true };
+const was: Terms = { ...newTerms(), overage: 15, fee: 5_000, use: 500, version: '>=8.0.0', start: '2026-01-01', end: '2026-12-31', renew: true };
 
 test('an amendment has what was changed, and nothing else', () => {
   expect(changeOf(was, was)).toEqual({});
