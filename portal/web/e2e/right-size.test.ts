@@ -90,6 +90,7 @@ test('one click asks for the seats that would have cost less, and one click gran
   await dialog.getByLabel('Committed seats').fill('9');
   await dialog.getByText('Now €18,500.00 a month; with 9 seats about €16,000.00.').waitFor();
   await dialog.getByLabel('Committed seats').fill('13');
+  await dialog.getByText('a full month costs €13,000.00.').waitFor();
   await dialog.getByLabel('Note to the vendor').fill('Two <b>new</b> teams');
   await dialog.getByRole('button', { name: 'Send request' }).click();
   await page.getByRole('button', { name: /^Withdraw/ }).waitFor();
@@ -100,7 +101,9 @@ test('one click asks for the seats that would have cost less, and one click gran
   expect(await dialog.getByLabel('Commit fee per month').inputValue()).toBe('13,000.00');
   await axe(page);
   await dialog.getByLabel('Commit fee per month').fill('12000');
-  await dialog.getByRole('button', { name: 'Amend license' }).click();
+  await dialog.getByText('a full month costs €12,000.00.').waitFor();
+  expect(await dialog.getByText('can refuse').count()).toBe(0);
+  await dialog.getByRole('button', { name: 'Change seats' }).click();
   await page.getByRole('cell', { name: 'Granted', exact: true }).waitFor();
   expect(await mailTo(mails, demo.admin_email, 'granted')).toContain('EUR 12000.00');
   expect(await read(cluster, token, `/api/v1/licenses/${demo.license_id}`)).toMatchObject({ commit_qty: 13, total_licenses: 28, pricing: { commit_fee_monthly: 12000 } });

@@ -68,6 +68,7 @@ async function amend(page: Page): Promise<void> {
   await page.getByText('2 monthly peak seats (€300.00)').waitFor();
   await page.getByRole('button', { name: 'Actions' }).click();
   await page.getByRole('menuitem', { name: 'Amend' }).click();
+  await unfold(page);
   await page.getByText('This can’t be changed once the license is in force.').waitFor();
   expect(await page.getByLabel('Charge overage').count()).toBe(0);
   await page.getByRole('textbox', { name: 'Hold a returned seat for' }).fill('2');
@@ -209,8 +210,11 @@ async function addOn(vendor: Page, tenant: Page): Promise<void> {
   await vendor.getByRole('button', { name: 'Generate license' }).click();
   await vendor.getByRole('button', { name: 'Make it an add-on' }).click();
   await vendor.getByText('Each month includes 1 monthly peak seat at no charge.').waitFor();
+  await vendor.getByRole('textbox', { name: 'Names can change after' }).fill('0');
+  await vendor.getByRole('textbox', { name: 'Named users' }).fill('0');
   await vendor.getByRole('button', { name: 'Generate license' }).click();
   await vendor.getByRole('link', { name: 'Open the license' }).click();
+  await vendor.getByText('All checkouts of one user share their seats.').waitFor();
   await vendor.getByText('or 2 days after it is revoked').waitFor();
   await vendor.getByText('Add-on', { exact: true }).waitFor();
 
@@ -245,6 +249,8 @@ test('a vendor sets seat terms, and its customer sets rules and sees who holds a
 
   await amend(vendor.page);
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, license));
+  await page.getByRole('button', { name: 'Accept now' }).click(); // a longer linger waits
+  await submit(page, 'Accept now');
   await until('the names to be locked', () => page.getByRole('button', { name: 'Remove jonas' }).isDisabled());
   await page.locator('[data-live="live"]').waitFor();
   expect((await asApplication('return', { lease_id: dario }, 'dario')).status).toBe(200);

@@ -66,9 +66,9 @@ test('Home leads to whom to call, and the license is amended from that row', asy
   expect((await row('BMW AG').getByRole('cell').allInnerTexts()).slice(2, 5)).toEqual(['2\non 1 day', '€1,800.00\non a fee of €3,000.00', '12\nhas 10, 6 committed']);
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await look();
-  await row('BMW AG').getByRole('button', { name: 'Amend' }).click();
+  await row('BMW AG').getByRole('button', { name: 'Change seats' }).click();
   await page.getByLabel('Committed seats').fill('8');
-  await page.getByRole('dialog').getByRole('button', { name: 'Amend' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Change seats' }).click();
   await row('BMW AG').getByText('has 12, 8 committed').waitFor();
 });
 

@@ -14,6 +14,7 @@ const moods: Readonly<Record<string, Mood>> = {
   invited: 'warn',
   pending: 'warn',
   waiting_for_tenant: 'warn',
+  offered: 'warn',
   pending_verification: 'warn',
   suspended: 'warn',
   deleting: 'bad',

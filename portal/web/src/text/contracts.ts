@@ -9,7 +9,6 @@ const en = {
   onFirstDay: 'On the contract’s day',
   correctFrom: 'Correct a mistake from',
   correctFromHint: 'Lower prices then count from this day, and what was invoiced too much is credited. A higher fee needs the customer’s consent.',
-  seatsUntil: (seats: string) => `${seats} committed seats`,
   owedUntil: 'Fee owed until',
   annulled: 'Annulled',
   annulledText: 'No commit fee is owed',
@@ -25,8 +24,6 @@ const en = {
   owed: 'These commit fees stay owed, unless the vendor waives them:',
   owedFee: (product: string, vendor: string, amount: string, day: string) => `${product} (${vendor}): ${amount} net for the days until ${day}`,
   nothingOwed: 'No commit fee stays owed for the days after today.',
-  fewerSeats: (now: string, next: string) => `Committed seats: ${now} now, ${next} after that`,
-  backdated: (day: string) => `The vendor corrects a mistake: if you accept, the new commit fee applies from ${day}.`,
   offer: {
     seats: (n: string): string => (n === '1' ? '1 seat' : `${n} seats`),
     fee: (product: string, seats: string, fee: string) => `${product}: ${seats} included for ${fee} a month`,
@@ -48,7 +45,6 @@ const de: typeof en = {
   onFirstDay: 'Am Tag des Vertragsbeginns',
   correctFrom: 'Fehler korrigieren ab',
   correctFromHint: 'Niedrigere Preise gelten dann ab diesem Tag, und zu viel Berechnetes wird gutgeschrieben. Einer höheren Gebühr muss der Kunde zustimmen.',
-  seatsUntil: (seats) => `${seats} feste Plätze`,
   owedUntil: 'Gebühr geschuldet bis',
   annulled: 'Annulliert',
   annulledText: 'Es fällt keine Grundgebühr an',
@@ -64,8 +60,6 @@ const de: typeof en = {
   owed: 'Diese Grundgebühren schulden Sie weiter, sofern der Hersteller sie nicht erlässt:',
   owedFee: (product, vendor, amount, day) => `${product} (${vendor}): ${amount} netto für die Tage bis ${day}`,
   nothingOwed: 'Für die Tage nach heute schulden Sie keine Grundgebühr mehr.',
-  fewerSeats: (now, next) => `Feste Plätze: jetzt ${now}, danach ${next}`,
-  backdated: (day) => `Der Hersteller korrigiert einen Fehler: Wenn Sie annehmen, gilt die neue Grundgebühr ab ${day}.`,
   offer: {
     seats: (n) => (n === '1' ? '1 Platz' : `${n} Plätze`),
     fee: (product, seats, fee) => `${product}: ${seats} für ${fee} pro Monat`,

@@ -13,7 +13,7 @@ const retired: [word: RegExp, instead: string, except?: RegExp][] = [
   [/[Ee]-mail/, 'email'],
   [/run a month/i, 'Create invoices'],
   [/ask(ed)? back/i, 'Request seat'],
-  [/change seats/i, 'Request a change'],
+  [/request a change/i, 'Change seats'],
   [/download (CSV|Excel)|(CSV|Excel) herunterladen/i, 'Export'],
   [/\bsign(s|ed)?[ -]in\b|\blog-in/i, 'log in, login'],
   [/entitlement/i, 'seats'],
@@ -21,7 +21,7 @@ const retired: [word: RegExp, instead: string, except?: RegExp][] = [
   [/\btenants?\b(?![ -]ID)|mandant/i, 'customer, company; Kunde, Unternehmen', /admin/],
   [/ohne Platz|abgelehnte Belegung/i, 'abgewiesen'],
   [/Mehrnutzung jetzt/i, 'zusätzliche Plätze'],
-  [/^Plätze ändern$/, 'Änderung anfragen'],
+  [/Änderung anfragen/, 'Plätze ändern'],
 ];
 
 /** The strings of a file, without keys, types and imports. */

@@ -19,7 +19,7 @@ type Kind = Schemas['EventKind'];
 const ofBoth: readonly Kind[] = ['license.provisioned', 'license.amended', 'license.suspended', 'license.resumed', 'license.revoked', 'user.created', 'user.removed', 'audit.head'];
 const kinds: readonly Kind[] = site.name === 'tenant'
   ? [...ofBoth, 'overage.warning', 'alert.raised', 'alert.acknowledged', 'alert.resolved']
-  : [...ofBoth, 'license.expired', 'license.renewed', 'customer.linked', 'customer.blocked', 'invoice.issued', 'invoice.voided'];
+  : [...ofBoth, 'license.expired', 'license.renewed', 'license.refused', 'customer.linked', 'customer.blocked', 'invoice.issued', 'invoice.voided'];
 const stale = ['webhooks', 'deliveries'] as const;
 
 export function EndpointForm({ opened, onClose, onSecret }: { opened: boolean; onClose: () => void; onSecret: (secret: string) => void }) {

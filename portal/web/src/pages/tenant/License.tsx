@@ -3,17 +3,14 @@ import { IconArrowLeft } from '@tabler/icons-react';
 import { useState } from 'react';
 import { Link, useParams, useSearchParams } from 'react-router';
 
-import { api, type Schemas } from '../../api/client';
-import { useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
-import { formatCount, formatDay, formatMoney } from '../../format';
+import { formatCount, formatDay } from '../../format';
 import { RecentActivity } from '../../live/RecentActivity';
 import { AddOn } from '../../parts/AddOn';
 import { ExportMenu, offeredFiles } from '../../parts/ExportMenu';
 import { Facts } from '../../parts/Facts';
 import { Loading } from '../../parts/Loading';
 import { pricedUnit, unitOf } from '../../parts/metering';
-import { Notice } from '../../parts/Notice';
 import { PageHeader } from '../../parts/PageHeader';
 import { PoolBar, PoolLegend, PoolUse, Waiting } from '../../parts/PoolBar';
 import { ProblemAlert } from '../../parts/ProblemAlert';
@@ -24,15 +21,15 @@ import { useSetFilters } from '../../parts/UrlFilters';
 import { Count, Money } from '../../parts/numbers';
 import { TableOffers, type OfferedTable } from '../../parts/table/exports';
 import { Runs, WeightCards } from '../../parts/weights';
-import { contractText } from '../../text/contracts';
+import { changesText } from '../../text/changes';
 import { spendingText } from '../../text/costs';
-import { sizeText } from '../../text/right-size';
 import { poolText, unitsText } from '../../text/seats';
 import { tenantText as text } from '../../text/tenant';
 import { LicenseHolders } from './LeaseTable';
 import { LicenseUsage, useUsage } from './LicenseUsage';
 import { LingeringTable } from './LingeringTable';
 import { NamedUsers } from './NamedUsers';
+import { OpenChanges, useChanges } from './OpenChanges';
 import { QueueTable } from './QueueTable';
 import { useNextUses } from './costs/data';
 import { NextPrice } from './costs/NextPrice';
@@ -52,16 +49,18 @@ export default function LicensePage() {
   const requests = useSeatRequests();
   const usage = useUsage(id);
   const licenses = useLicenses();
+  const changes = useChanges(id);
   const [tables, setTables] = useState<OfferedTable[]>([]);
   // These decide how high the top of the page is, so it waits for them, once.
   const [shown, setShown] = useState<string>();
-  if (shown !== id && [requests, usage, licenses].every((query) => !query.isLoading || query.failureCount > 0)) setShown(id);
+  if (shown !== id && !changes.pending && [requests, usage, licenses].every((query) => !query.isLoading || query.failureCount > 0)) setShown(id);
   return (
     <>
       <Anchor component={Link} to="/licenses" size="sm" mb="xs" display="inline-flex" style={{ alignItems: 'center', gap: 4 }}><IconArrowLeft size={14} aria-hidden />{text.license.back}</Anchor>
       {license !== undefined && shown === id ? (
         <>
           <PageHeader title={license.product_name || license.product_id} description={<><span className="mono">{license.license_id}</span> <AddOn of={license} /></>} actions={<><ExportMenu files={offeredFiles(tables)} /><ChangeSeats license={license} /></>} />
+          <OpenChanges list={changes} />
           <TableOffers value={setTables}><Body license={license} request={requests.data?.items.find((r) => r.license_id === id)} /></TableOffers>
         </>
       ) : (
@@ -81,7 +80,7 @@ function ChangeSeats({ license }: { license: License }) {
   if (!useMay('manage_settings') || !['provisioned', 'suspended'].includes(license.status)) return null;
   return (
     <>
-      <Button variant="default" onClick={() => set({ ask: 'seats' })}>{sizeText.ask.open}</Button>
+      <Button variant="default" onClick={() => set({ ask: 'seats' })}>{changesText.changeSeats}</Button>
       {ask !== null && <AskVendor id={license.license_id} product={license.product_name || license.product_id} seats={/^\d{1,9}$/.test(ask) ? Number(ask) : undefined} onClose={() => set({ ask: null })} />}
     </>
   );
@@ -95,7 +94,6 @@ function Body({ license, request }: { license: License; request: SeatRequest | u
     <Grid gap="md">
       <Grid.Col span={{ base: 12, lg: 8 }}>
         <Stack gap="md">
-          <RaisedPrice license={license} />
           {request !== undefined && <RequestState request={request} />}
           <PoolCard license={license} others={others} free={sums(seats.items.filter((s) => s.license_id === license.license_id))} />
           {others.length > 0 && <WholePool license={license} others={others} free={sums(seats.items)} />}
@@ -120,26 +118,6 @@ function Body({ license, request }: { license: License; request: SeatRequest | u
         </SimpleGrid>
       </Grid.Col>
     </Grid>
-  );
-}
-
-/** A raise that does not count yet. */
-function RaisedPrice({ license: { license_id: id, commit_qty: committed, pricing, metering } }: { license: License }) {
-  const manages = useMay('manage_settings');
-  const accept = useWrite((body: Schemas['PriceAcceptance']) => api.POST('/api/v1/licenses/{id}/accept-price', { params: { path: { id } }, body }), { stale: ['license', 'licenses', 'costs'], done: text.license.raise.accepted });
-  if (pricing?.former === undefined) return null;
-  const { former, currency } = pricing;
-  const seats = former.next_commit_qty ?? committed;
-  return (
-    <Notice mood="warn" title={text.license.raise.title(formatDay(former.until))}>
-      <Stack gap="xs" align="flex-start">
-        <Text size="sm">{text.license.raise.fee(formatMoney(former.commit_fee_monthly, currency), formatMoney(pricing.commit_fee_monthly, currency))}</Text>
-        <Text size="sm">{text.license.raise.use(formatMoney(former.overage_per_use, currency), formatMoney(pricing.overage_per_use, currency), unitsText[unitOf(metering)].one)}</Text>
-        {former.commit_qty !== undefined && <Text size="sm">{contractText.fewerSeats(formatCount(former.commit_qty), formatCount(seats))}</Text>}
-        {former.correct_from !== undefined && <Text size="sm" fw={600}>{contractText.backdated(formatDay(former.correct_from))}</Text>}
-        {manages && <Button size="xs" variant="default" loading={accept.isPending} onClick={() => accept.mutate({ commit_fee_monthly: pricing.commit_fee_monthly, overage_per_use: pricing.overage_per_use, commit_qty: seats, correct_from: former.correct_from })}>{text.license.raise.accept}</Button>}
-      </Stack>
-    </Notice>
   );
 }
 

@@ -2,6 +2,7 @@ import { useState, type ReactNode } from 'react';
 
 import { may, useSession, type Permission } from '../../api/session';
 import { InboxAction as Action } from '../../parts/Inbox';
+import { changesText } from '../../text/changes';
 import { todayText as text } from '../../text/today';
 import { refusalsText } from '../../text/today-refusals';
 import { TodayInbox, type TodayItem, type Wording } from '../shared/Today';
@@ -154,7 +155,11 @@ function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnTy
     case 'contract_ends':
       return { text: text.licenseEnds(vendor, product, count, item.days, item.cause === 'smaller'), actions: view };
     case 'price_raised':
-      return { text: text.priceRaised(vendor, product, count, item.date), actions: view };
+      return { text: changesText.today.worse(vendor, product, count, item.date), actions: view };
+    case 'offer_waits':
+      return { text: changesText.today.offers(vendor, product, count), detail: changesText.today.begins(count, item.date), actions: <Action to="/licenses">{text.actions.review}</Action> };
+    case 'refusable':
+      return { text: changesText.today.refusable(vendor, product, count), detail: changesText.today.refusableUntil(item.date), actions: view };
     case 'vendor_waits':
       return { text: text.vendorWaits(`${vendor} (${item.vendor_domain ?? item.vendor_id})`), actions: <Action onClick={open}>{text.actions.review}</Action> };
     case 'restored':

@@ -1,4 +1,4 @@
-import { Alert, Button, Divider, Group, Stack, Text, TextInput } from '@mantine/core';
+import { Alert, Button, Group, Stack, Text, TextInput } from '@mantine/core';
 import { IconUsers } from '@tabler/icons-react';
 import { useState, type FormEvent } from 'react';
 
@@ -6,12 +6,14 @@ import { api, type Schemas } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import type { Answer } from '../../api/problem';
 import { ConfirmByName } from '../../parts/ConfirmByName';
+import { Fold } from '../../parts/Fold';
 import { today } from '../../parts/period';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { text as shared } from '../../text/common';
 import { contractText } from '../../text/contracts';
 import { vendorText as text } from '../../text/vendors';
 import { changedIn, changeOf, consequenceOf, mergeInto } from './amend';
+import { QuoteOf } from './ChangeSeats';
 import type { License } from './data';
 import { isMeteringFixed, MeteringFields, SeatFields } from './seat-terms';
 import { areTerms, BillingFields, PriceFields, SeatCountFields, shown, TermFields, termsOf, totalOf, type Terms } from './terms';
@@ -61,6 +63,8 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
   const ready = areTerms(form) && (changedIn(form, was).length > 0 || from !== '');
   const error = amend.error ?? look.error;
   const wrong = (pointer: string): string | undefined => amend.error?.field(pointer);
+  const refused = (pointers: RegExp): boolean => [...(amend.error?.fields.keys() ?? [])].some((pointer) => pointers.test(pointer));
+  const fields = { value: form, onChange: set, wrong };
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     if (!ready) return;
@@ -73,18 +77,21 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
         <Stack gap="md">
           <Text size="sm" c="dimmed">{text.license.amendText}</Text>
           {meanwhile !== undefined && <Changed meanwhile={meanwhile} form={form} onTake={() => setForm(was)} />}
-          <SeatCountFields value={form} onChange={set} wrong={wrong} />
-          <PriceFields value={form} onChange={set} wrong={wrong} amending />
-          <MeteringFields value={form} onChange={set} wrong={wrong} fixed={isMeteringFixed(license)} />
-          <Divider />
-          <SeatFields value={form} onChange={set} wrong={wrong} />
-          <WeightFields value={form} onChange={set} error={amend.error} />
-          <Divider />
-          <TermFields value={form} onChange={set} wrong={wrong} amending />
-          <BillingFields value={form} onChange={set} wrong={wrong} amending>
-            <TextInput label={text.generate.version} value={form.version} error={wrong('product/version')} onChange={(e) => set({ version: e.currentTarget.value })} />
-            <TextInput type="date" label={contractText.correctFrom} description={contractText.correctFromHint} inputWrapperOrder={['label', 'input', 'description', 'error']} max={today()} value={from} error={wrong('correct_from')} onChange={(e) => setFrom(e.currentTarget.value)} />
-          </BillingFields>
+          <SeatCountFields {...fields} />
+          <PriceFields {...fields} amending />
+          <TermFields {...fields} amending />
+          <div>
+            <Fold title={text.generate.folds.metering} filled={false} wrong={refused(/^entitlement\/metering/)}><MeteringFields {...fields} fixed={isMeteringFixed(license)} /></Fold>
+            <Fold title={text.generate.folds.seats} filled={false} wrong={refused(/^entitlement\/seat_terms/)}><SeatFields {...fields} /></Fold>
+            <WeightFields value={form} onChange={set} error={amend.error} />
+            <Fold title={text.license.amendMore} filled={false} wrong={refused(/^(contract\/bill|product|correct_from)/)}>
+              <BillingFields {...fields} amending>
+                <TextInput label={text.generate.version} value={form.version} error={wrong('product/version')} onChange={(e) => set({ version: e.currentTarget.value })} />
+                <TextInput type="date" label={contractText.correctFrom} description={contractText.correctFromHint} inputWrapperOrder={['label', 'input', 'description', 'error']} max={today()} value={from} error={wrong('correct_from')} onChange={(e) => setFrom(e.currentTarget.value)} />
+              </BillingFields>
+            </Fold>
+          </div>
+          {ready && <QuoteOf id={id} change={changeOf(form, was, from)} />}
           {error !== null && <ProblemAlert error={error} />}
           <Group justify="flex-end" gap="xs">
             <Button variant="default" onClick={onClose}>{shared.actions.cancel}</Button>

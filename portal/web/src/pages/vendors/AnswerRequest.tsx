@@ -6,11 +6,9 @@ import { api, type Schemas } from '../../api/client';
 import { useApi, useWrite } from '../../api/hooks';
 import type { Problem } from '../../api/problem';
 import { useMay } from '../../api/session';
-import { formatMoney } from '../../format';
-import { decimalsOf, isNumber, type Typed } from '../../numbers';
-import { NumberField } from '../../parts/NumberField';
 import { FormProblem } from '../../parts/form';
 import { requestsText as text } from '../../text/seat-requests';
+import { SeatsForm } from './ChangeSeats';
 
 export type SeatRequest = Schemas['SeatRequest'];
 
@@ -44,6 +42,7 @@ export function AnswerButton({ license }: { license: string }) {
 export function AnswerRequest({ request, onClose }: { request: SeatRequest; onClose: () => void }) {
   const [declining, setDeclining] = useState(false);
   const path = { id: request.license_id };
+  const { license } = request;
   const customer = customerOf(request);
   const grant = useWrite((body: Schemas['SeatGrant']) => api.POST('/api/v1/licenses/{id}/seat-request/grant', { params: { path }, body }), { stale, done: text.granted(customer), failed: 'self', onSuccess: onClose });
   const decline = useWrite((answer: string) => api.POST('/api/v1/licenses/{id}/seat-request/decline', { params: { path }, body: { request_id: request.request_id, answer } }), { stale, done: text.declined(customer), failed: 'self', onSuccess: onClose });
@@ -60,50 +59,21 @@ export function AnswerRequest({ request, onClose }: { request: SeatRequest; onCl
         {request.note !== '' && <Blockquote p="sm" fz="sm" color="gray" style={{ whiteSpace: 'pre-line' }}>{request.note}<Text size="xs">{request.asked_by}</Text></Blockquote>}
         {open ? <FormProblem error={error} shown={['commit_qty', 'commit_fee_monthly', 'answer']} /> : <Text size="sm" fw={500} role="status">{text.over} ({text.statuses[request.status]})</Text>}
         {open && declining && <Decline busy={decline.isPending} error={error} onSend={decline.mutate} onBack={() => setDeclining(false)} />}
-        {open && !declining && request.license !== undefined && (
+        {open && !declining && license !== undefined && (
           // What was prefilled for another request or other terms must not be sent.
-          <Grant key={`${request.request_id} ${request.license.revision}`} request={request} license={request.license} busy={grant.isPending} error={error} onSend={grant.mutate} onDecline={() => setDeclining(true)} />
+          <SeatsForm
+            key={`${request.request_id} ${license.revision}`} id={request.license_id} now={license} first={request.commit_qty} busy={grant.isPending} error={error}
+            onSend={(seats, fee) => grant.mutate({ request_id: request.request_id, license_revision: license.revision, commit_qty: seats, commit_fee_monthly: fee })}
+          >
+            <Button variant="default" onClick={() => setDeclining(true)}>{text.decline}</Button>
+          </SeatsForm>
         )}
       </Stack>
     </Modal>
   );
 }
 
-interface Sending<T> {
-  busy: boolean;
-  error: Problem | null;
-  onSend: (what: T) => void;
-}
-
-function Grant({ request, license, busy, error, onSend, onDecline }: Sending<Schemas['SeatGrant']> & { request: SeatRequest; license: Schemas['RequestedLicense']; onDecline: () => void }) {
-  const { currency, proposed_commit_fee_monthly: proposed } = license;
-  const [seats, setSeats] = useState<Typed>(request.commit_qty);
-  const [typed, setTyped] = useState<Typed>();
-  // For another number of seats the server works out the proportion.
-  const fee = typed ?? (seats === request.commit_qty ? proposed : null) ?? '';
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    if (isNumber(seats) && !Number.isNaN(fee)) onSend({ request_id: request.request_id, license_revision: license.revision, commit_qty: seats, commit_fee_monthly: fee === '' ? undefined : fee });
-  };
-  return (
-    <form onSubmit={submit}>
-      <Stack gap="sm">
-        <NumberField required label={text.seats} decimals={0} most={100_000_000} value={seats} onChange={setSeats} error={error?.field('commit_qty')} />
-        <NumberField
-          data-autofocus required={proposed === null} label={text.fee} decimals={decimalsOf(currency)} unit={currency} value={fee} onChange={setTyped} error={error?.field('commit_fee_monthly')}
-          description={`${text.feeNow(formatMoney(license.commit_fee_monthly, currency))} ${proposed === null ? '' : text.feeEmpty}`}
-        />
-        <Text size="xs" c="dimmed">{text.terms}</Text>
-        <Group justify="flex-end" gap="xs">
-          <Button variant="default" onClick={onDecline}>{text.decline}</Button>
-          <Button type="submit" loading={busy}>{text.grant}</Button>
-        </Group>
-      </Stack>
-    </form>
-  );
-}
-
-function Decline({ busy, error, onSend, onBack }: Sending<string> & { onBack: () => void }) {
+function Decline({ busy, error, onSend, onBack }: { busy: boolean; error: Problem | null; onSend: (answer: string) => void; onBack: () => void }) {
   const [answer, setAnswer] = useState('');
   const submit = (event: FormEvent): void => {
     event.preventDefault();

@@ -16,16 +16,18 @@ import { LicenseBadge } from '../../parts/license-status';
 import { TermsCard } from '../../parts/TermsCard';
 import { When } from '../../parts/When';
 import { Runs, WeightCards } from '../../parts/weights';
+import { changesText } from '../../text/changes';
 import { poolText } from '../../text/seats';
 import { vendorText as text } from '../../text/vendors';
 import { AnswerButton } from './AnswerRequest';
 import { useLicense, type License } from './data';
-import { Overage, Seats } from './license-columns';
+import { Overage, Seats, statusOf } from './license-columns';
 import { LicenseActions } from './LicenseActions';
 import { isPlaceholder } from './license-form';
 import { PackageLink } from './PackageLink';
 import { factsOf } from './terms';
 import { askUsage, type Usage } from './usage';
+import { Waits } from './Waits';
 
 /** One license: what was agreed, what is in use, what happened. */
 export default function LicensePage() {
@@ -40,9 +42,10 @@ export default function LicensePage() {
     <>
       <PageHeader
         title={license.license_id}
-        description={<Group gap="sm" component="span"><span>{license.product.name} · {license.customer.name}</span><AddOn of={license} /><LicenseBadge status={license.status} start={license.contract.start_date} /></Group>}
+        description={<Group gap="sm" component="span"><span>{license.product.name} · {license.customer.name}</span><AddOn of={license} /><LicenseBadge status={statusOf(license)} start={license.contract.start_date} /></Group>}
         actions={<><AnswerButton license={id} /><LicenseActions license={license} /></>}
       />
+      <Waits license={license} />
       <Stack gap="md">
         <SimpleGrid cols={{ base: 1, md: 2 }} spacing="md">
           <Entitlement license={license} />
@@ -114,17 +117,19 @@ function InUse({ license }: { license: License }) {
 }
 
 function History({ license }: { license: License }) {
-  const steps = ([
+  const own = ([
     ['created', license.created_at],
     ['provisioned', license.provisioned_at],
     ['suspended', license.suspended_at],
     ['revoked', license.revoked_at],
-  ] as const).filter(([, at]) => at !== null);
+  ] as const).flatMap(([name, at]) => (at === null ? [] : [{ name: text.license.at[name], at }]));
+  const refusals = (license.refusals ?? []).map((r) => ({ name: changesText.vendor.refusedItem[r.kind] ?? changesText.vendor.refused, at: r.refused_at }));
+  const steps = [...own, ...refusals].toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at));
   return (
     <Facts title={text.license.timeline} facts={[]}>
       <Timeline bulletSize={12} lineWidth={2} active={steps.length - 1}>
-        {steps.map(([name, at]) => (
-          <Timeline.Item key={name} title={<Text size="sm">{text.license.at[name]}</Text>}>
+        {steps.map(({ name, at }, i) => (
+          <Timeline.Item key={i} title={<Text size="sm">{name}</Text>}>
             <Text size="xs" c="dimmed" component="div"><When at={at} /></Text>
           </Timeline.Item>
         ))}

@@ -1,4 +1,4 @@
-import { Button, Menu, Modal, TextInput } from '@mantine/core';
+import { Box, Button, Menu, Modal, TextInput } from '@mantine/core';
 import { IconBan, IconChevronDown, IconCopy, IconEdit, IconEraser, IconHistory, IconPlayerPause, IconPlayerPlay, IconRepeat, IconSend } from '@tabler/icons-react';
 import { useState } from 'react';
 import { Link } from 'react-router';
@@ -11,16 +11,18 @@ import { ConfirmByName } from '../../parts/ConfirmByName';
 import { formatDuration } from '../../parts/duration';
 import { today } from '../../parts/period';
 import { gracesOf } from '../../parts/seat-terms';
+import { changesText } from '../../text/changes';
 import { text as shared } from '../../text/common';
 import { contractText } from '../../text/contracts';
 import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
 import { vendorAuditText } from '../../text/vendors-audit';
 import { AmendLicense } from './AmendLicense';
+import { ChangeSeats, QuoteOf } from './ChangeSeats';
 import type { License } from './data';
 
 const stale = ['licenses', 'overview'] as const;
-type Question = 'amend' | 'suspend' | 'revoke' | 'annul';
+type Question = 'seats' | 'amend' | 'suspend' | 'revoke' | 'annul';
 
 /** What may be done to a license in its state. */
 export function LicenseActions({ license }: { license: License }) {
@@ -46,6 +48,7 @@ export function LicenseActions({ license }: { license: License }) {
       {status === 'generated' && <Button leftSection={<IconSend size={16} />} loading={provision.isPending} onClick={() => provision.mutate(undefined)}>{text.license.provision}</Button>}
       {status === 'suspended' && <Button leftSection={<IconPlayerPlay size={16} />} loading={resume.isPending} onClick={() => resume.mutate(undefined)}>{text.license.resume}</Button>}
       {license.owed_until !== undefined && <Waive id={id} owedUntil={license.owed_until} />}
+      {status !== 'revoked' && status !== 'expired' && <Button variant="default" onClick={() => setAsked('seats')}>{changesText.changeSeats}</Button>}
       <Menu position="bottom-end">
         <Menu.Target><Button variant="default" rightSection={<IconChevronDown size={14} />}>{shared.table.actions}</Button></Menu.Target>
         <Menu.Dropdown>
@@ -59,15 +62,18 @@ export function LicenseActions({ license }: { license: License }) {
           {!license.annulled && <Menu.Item c="var(--portal-bad)" leftSection={<IconEraser size={16} />} onClick={() => setAsked('annul')}>{contractText.annul}</Menu.Item>}
         </Menu.Dropdown>
       </Menu>
+      <ChangeSeats license={asked === 'seats' ? license : undefined} onClose={close} />
       <Modal opened={asked === 'amend'} onClose={close} title={text.license.amendTitle(id)} size="xl"><AmendLicense license={license} onClose={close} /></Modal>
       <ConfirmByName opened={asked === 'suspend'} onClose={close} title={text.license.suspendTitle(id)} name={id} action={text.license.suspend} busy={suspend.isPending} error={suspend.error} onConfirm={() => suspend.mutate(undefined)}>
         {text.license.suspendText}
       </ConfirmByName>
       <ConfirmByName opened={asked === 'revoke'} onClose={close} title={text.license.revokeTitle(id)} name={id} action={text.license.revoke} busy={revoke.isPending} error={revoke.error} onConfirm={() => revoke.mutate(undefined)}>
         {revocationGrace === 0 ? text.license.revokeAtOnceText : text.license.revokeText(formatDuration(revocationGrace))}
+        <Box mt="sm"><QuoteOf id={id} instead="revoke" /></Box>
       </ConfirmByName>
       <ConfirmByName opened={asked === 'annul'} onClose={close} title={contractText.annulTitle(id)} name={id} action={contractText.annul} busy={annul.isPending} error={annul.error} onConfirm={() => annul.mutate(undefined)}>
         {contractText.annulText}
+        <Box mt="sm"><QuoteOf id={id} instead="annul" /></Box>
       </ConfirmByName>
     </>
   );
@@ -84,6 +90,7 @@ function Waive({ id, owedUntil }: { id: string; owedUntil: string }) {
       <ConfirmByName opened={last !== undefined} onClose={close} title={contractText.waiveTitle(id)} action={contractText.waive} busy={waive.isPending} error={waive.error} onConfirm={() => waive.mutate(undefined)}>
         {contractText.waiveText(formatDay(owedUntil))}
         <TextInput type="date" mt="sm" required label={contractText.lastOwed} max={owedUntil} value={last ?? ''} onChange={(e) => setLast(e.currentTarget.value)} />
+        {last === today() && <Box mt="sm"><QuoteOf id={id} instead="waive" /></Box>}
       </ConfirmByName>
     </>
   );

@@ -2,6 +2,7 @@ import type { ReactNode } from 'react';
 
 import { may, useSession, type Session } from '../../api/session';
 import { InboxAction as Action } from '../../parts/Inbox';
+import { changesText } from '../../text/changes';
 import { todayText as text } from '../../text/today';
 import { TodayInbox, type TodayItem, type Wording } from '../shared/Today';
 
@@ -40,6 +41,10 @@ function word(item: TodayItem, session: Session | null | undefined): ReturnType<
         text: text.contractEnds(customer, product, count, item.days),
         actions: <>{manages && count === 1 && <Action to={`/licenses/new?renew=${id}`}>{text.actions.renew}</Action>}{view}</>,
       };
+    case 'offer_waits':
+      return { text: changesText.today.offered(customer, product, count), detail: changesText.today.begins(count, item.date), actions: view };
+    case 'refused':
+      return { text: changesText.today.refused(customer, product, count), detail: changesText.vendor.refusedItem[item.what], actions: view };
     case 'contract_renews':
       return { text: text.contractRenews(customer, product, count, item.days), actions: view };
     case 'not_signed_up':

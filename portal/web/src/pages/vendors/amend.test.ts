@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { changeOf, mergeInto } from './amend';
+import { changeOf, mergeInto, proposedFee } from './amend';
 import { areTerms, newTerms, shown, type Terms } from './terms';
 
 const was: Terms = { ...newTerms(), overage: 15, fee: 5_000, use: 500, version: '>=8.0.0', start: '2026-01-01', end: '2026-12-31', renew: true };
@@ -42,6 +42,13 @@ test('what somebody else changed meanwhile goes into the form, and is not sent b
   const merged = mergeInto({ ...was, overage: 14, cycle: 'yearly' }, was, now);
   expect(merged).toEqual({ ...was, commit: 4, overage: 14, fee: 6_000, cycle: 'yearly' });
   expect(changeOf(merged, now)).toEqual({ entitlement: { total_licenses: 18, max_overage: 14 }, contract: { billing_cycle: 'yearly' } });
+});
+
+test('the fee that is proposed for other seats makes no seat dearer', () => {
+  const now = { commit_qty: 3, total_licenses: 5, commit_fee_monthly: 100, currency: 'EUR' };
+  expect([5, 2, 0, '' as const].map((seats) => proposedFee(now, seats))).toEqual([166.66, 66.66, 0, '']);
+  expect(proposedFee({ ...now, currency: 'JPY' }, 5)).toBe(166);
+  expect(proposedFee({ ...now, commit_qty: 0 }, 5)).toBe('');
 });
 
 test('changes are said as they are read elsewhere', () => {

@@ -1,5 +1,6 @@
 import type { Schemas } from '../../api/client';
 import { formatCount } from '../../format';
+import { decimalsOf, isNumber, type Typed } from '../../numbers';
 import { vendorText as text } from '../../text/vendors';
 import { bodyOf, totalOf, type Terms } from './terms';
 import { readAttributes, readWeights } from './weights';
@@ -33,6 +34,21 @@ function differing<T>(now: T, was: T): Partial<T> | undefined {
 export function mergeInto(form: Terms, was: Terms, now: Terms): Terms {
   const mine = changedIn(form, was);
   return { ...now, ...Object.fromEntries(mine.map((name) => [name, form[name]])) };
+}
+
+export type SeatsAndFee = Pick<Schemas['RequestedLicense'], 'commit_qty' | 'total_licenses' | 'commit_fee_monthly' | 'currency'>;
+
+/** The body that changes the committed seats and their fee. The overage seats stay. */
+export function seatChangeOf(now: SeatsAndFee, seats: number, fee: number): Schemas['LicenseChange'] {
+  return { entitlement: { commit_qty: seats, total_licenses: seats + now.total_licenses - now.commit_qty, pricing: { commit_fee_monthly: fee } } };
+}
+
+/** What the fee's field is filled with: in proportion, and rounded down, so that no seat gets dearer. */
+export function proposedFee(now: SeatsAndFee, seats: Typed): Typed {
+  if (seats === now.commit_qty) return now.commit_fee_monthly;
+  if (!isNumber(seats) || now.commit_qty === 0) return '';
+  const minor = 10 ** decimalsOf(now.currency);
+  return Number((BigInt(Math.round(now.commit_fee_monthly * minor)) * BigInt(seats)) / BigInt(now.commit_qty)) / minor;
 }
 
 /** What a person should know before so few seats are left, or undefined. */

@@ -19,6 +19,11 @@ export function licensePath(id: string): string {
   return `/licenses/${encodeURIComponent(id)}`;
 }
 
+/** The API has one status for an offer and for a license whose customer is missing. */
+export function statusOf({ status, offer_until: offer }: License): string {
+  return offer === undefined ? status : 'offered';
+}
+
 /** A name may be one long word. */
 const breaks = { overflowWrap: 'anywhere' } as const;
 
@@ -44,7 +49,7 @@ const use: Column<License> = { accessor: 'pool', title: text.licenses.use, numbe
 const overage: Column<License> = {
   accessor: 'this_month', title: text.licenses.overage, number: true, wide: true, value: (l) => l.this_month?.overage_cost, also: [currency], render: (l) => <Overage license={l} />,
 };
-const status: Column<License> = { accessor: 'status', title: text.licenses.status, wide: true, value: (l) => statusName(l.status, l.contract.start_date), render: (l) => <LicenseBadge status={l.status} start={l.contract.start_date} /> };
+const status: Column<License> = { accessor: 'status', title: text.licenses.status, wide: true, value: (l) => statusName(statusOf(l), l.contract.start_date), render: (l) => <LicenseBadge status={statusOf(l)} start={l.contract.start_date} /> };
 const until: Column<License> = {
   accessor: 'until',
   title: text.licenses.until,
@@ -85,7 +90,7 @@ function Named({ license: l, own = false }: { license: License; own?: boolean })
       <Anchor component={Link} to={licensePath(l.license_id)} className="mono" display="inline-block" w={{ sm: 'max-content' }} style={breaks}>{l.license_id}</Anchor>
       <Text size="xs" c="dimmed" style={breaks}>{l.product.name} <AddOn of={l} /></Text>
       {!own && <Text size="xs" c="dimmed" component="div" hiddenFrom="sm" style={breaks}>{l.customer.name}</Text>}
-      <Text size="xs" component="div" hiddenFrom="sm"><LicenseBadge status={l.status} start={l.contract.start_date} /></Text>
+      <Text size="xs" component="div" hiddenFrom="sm"><LicenseBadge status={statusOf(l)} start={l.contract.start_date} /></Text>
     </>
   );
 }

@@ -88,11 +88,6 @@ export function factsOf(license: License) {
   const t = termsOf(license);
   const fact = (name: keyof Terms, label = text.generate[name]) => [label, shown(name, t)] as const;
   const end = t.end === '' ? text.licenses.openEnd : shown('end', t);
-  const { former, currency } = license.entitlement.pricing;
-  const raised = former === undefined ? [] : [
-    [text.license.former(formatDay(former.until)), text.license.formerPrice(formatMoney(former.commit_fee_monthly, currency), formatMoney(former.overage_per_use, currency), pricedUnit(t.unit))
-      + (former.commit_qty === undefined ? '' : `, ${contractText.seatsUntil(formatCount(former.commit_qty))}`)] as const,
-  ];
   const billing = ([
     [contractText.cycleStart, t.fromDay ? contractText.onFirstDay : undefined],
     [text.generate.billed, t.billed === '' ? undefined : shown('billed', t)],
@@ -100,7 +95,7 @@ export function factsOf(license: License) {
     [contractText.annulled, license.annulled ? contractText.annulledText : undefined],
   ] as const).filter(([, value]) => value !== undefined);
   return {
-    entitlement: [fact('version'), [text.generate.total, formatCount(totalOf(t))] as const, fact('commit'), fact('overage'), fact('fee'), fact('use', text.license.use(pricedUnit(t.unit))), ...raised],
+    entitlement: [fact('version'), [text.generate.total, formatCount(totalOf(t))] as const, fact('commit'), fact('overage'), fact('fee'), fact('use', text.license.use(pricedUnit(t.unit)))],
     contract: [[text.license.period, `${shown('start', t)} – ${end}`] as const, fact('renew', text.license.renew), fact('cycle', text.license.cycle), ...billing],
   };
 }

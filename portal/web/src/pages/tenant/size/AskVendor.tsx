@@ -4,11 +4,12 @@ import { useState, type FormEvent } from 'react';
 
 import { api, type Schemas } from '../../../api/client';
 import { useApi, useWrite } from '../../../api/hooks';
-import { formatMoney } from '../../../format';
 import { isNumber, type Typed } from '../../../numbers';
+import { LiveQuote } from '../../../parts/ChangeQuote';
 import { NumberField } from '../../../parts/NumberField';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { FormProblem } from '../../../parts/form';
+import { changesText } from '../../../text/changes';
 import { text as shared } from '../../../text/common';
 import { sizeText as text } from '../../../text/right-size';
 import { comparison, type Size } from './data';
@@ -25,7 +26,7 @@ export function AskVendor({ id, product, seats, known, onClose }: { id: string; 
   const query = useSize(id, undefined, known === undefined);
   const size = known ?? query.data;
   return (
-    <Modal opened onClose={onClose} title={text.ask.title(product)}>
+    <Modal opened onClose={onClose} title={changesText.changeSeatsOf(product)}>
       {size !== undefined && <Form size={size} first={seats ?? size.alternative?.commit_qty ?? size.current.commit_qty + 1} onClose={onClose} />}
       {size === undefined && (query.error === null ? <Skeleton h={340} /> : <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />)}
     </Modal>
@@ -33,7 +34,7 @@ export function AskVendor({ id, product, seats, known, onClose }: { id: string; 
 }
 
 function Form({ size, first, onClose }: { size: Size; first: number; onClose: () => void }) {
-  const { license_id: id, current, currency } = size;
+  const { license_id: id, current } = size;
   const [seats, setSeats] = useState<Typed>(first);
   const [note, setNote] = useState('');
   const [settled] = useDebouncedValue(seats, typingMillis);
@@ -52,11 +53,9 @@ function Form({ size, first, onClose }: { size: Size; first: number; onClose: ()
     <form ref={focusSeats} onSubmit={submit}>
       <Stack gap="sm">
         <NumberField data-autofocus required label={text.committed} description={text.ask.now(current.commit_qty, size.peak)} decimals={0} most={mostSeats} value={seats} onChange={setSeats} error={same ? text.ask.same : ask.error?.field('commit_qty')} />
-        <Text size="sm" mih={size.advice === 'no_price' ? 0 : 82} aria-live="polite">
-          {other && `${comparison(size, other)} ${text.ask.fee(formatMoney(other.commit_fee_monthly, currency), formatMoney(current.commit_fee_monthly, currency))}`}
-        </Text>
+        {isNumber(seats) && !same && <LiveQuote of={[id, seats]} ask={(signal) => api.GET('/api/v1/licenses/{id}/quote', { params: { path: { id }, query: { commit_qty: seats } }, signal })} />}
+        <Text size="xs" c="dimmed">{text.ask.terms} {other && text.ask.past(comparison(size, other))}</Text>
         <Textarea label={text.ask.note} rows={2} maxLength={2000} value={note} onChange={(e) => setNote(e.currentTarget.value)} error={ask.error?.field('note')} />
-        <Text size="xs" c="dimmed">{text.ask.terms}</Text>
         <FormProblem error={ask.error} shown={['commit_qty', 'note']} />
         <Group justify="flex-end" gap="xs">
           <Button variant="default" onClick={onClose}>{shared.actions.cancel}</Button>

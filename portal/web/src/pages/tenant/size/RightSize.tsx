@@ -14,6 +14,7 @@ import { useFilters } from '../../../parts/UrlFilters';
 import { formatUses } from '../../../parts/metering';
 import { Count, Money } from '../../../parts/numbers';
 import { text as shared } from '../../../text/common';
+import { changesText } from '../../../text/changes';
 import { sizeText as text } from '../../../text/right-size';
 import { AddOnById } from '../license-columns';
 import { AskVendor } from './AskVendor';
@@ -146,6 +147,6 @@ function Action({ size, request, onAsk }: { size: Size; request: SeatRequest | u
       </Stack>
     );
   }
-  const label = size.alternative === null ? text.ask.open : (size.alternative.commit_qty > size.current.commit_qty ? text.ask.raise : text.ask.reduce)(size.alternative.commit_qty);
+  const label = size.alternative === null ? changesText.changeSeats : (size.alternative.commit_qty > size.current.commit_qty ? text.ask.raise : text.ask.reduce)(size.alternative.commit_qty);
   return onAsk && <Button size="compact-xs" variant={size.alternative === null ? 'subtle' : 'default'} aria-label={text.ask.of(label, size.product_name)} onClick={() => onAsk(size)}>{label}</Button>;
 }

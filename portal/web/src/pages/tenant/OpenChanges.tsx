@@ -1,0 +1,90 @@
+import { Button, Group, Stack, Text, Title } from '@mantine/core';
+import { useState, type ReactNode } from 'react';
+
+import { api, type Schemas } from '../../api/client';
+import { useList, useWrite, type List } from '../../api/hooks';
+import { useMay } from '../../api/session';
+import { AddOn } from '../../parts/AddOn';
+import { ChangeQuote, termOf } from '../../parts/ChangeQuote';
+import { ConfirmByName } from '../../parts/ConfirmByName';
+import { ProblemAlert } from '../../parts/ProblemAlert';
+import { changesText } from '../../text/changes';
+
+type Change = Schemas['OpenChange'];
+
+const text = changesText.open;
+const stale = ['changes', 'license', 'licenses', 'costs', 'today', 'right-size', 'named-users', 'leases'];
+// A vendor's change is no event.
+const changesMillis = 30_000;
+const firstShown = 3;
+
+/** What can be accepted or refused, of one license or of all; nothing for those who may not see costs. */
+export function useChanges(license?: string): List<Change> {
+  const enabled = useMay('view_costs');
+  const list = useList<Change>(['changes', license ?? ''], (page, signal) => api.GET('/api/v1/changes', { params: { query: { ...page, license_id: license } }, signal }), { enabled, refetchInterval: changesMillis, staleTime: 0 });
+  return { ...list, pending: enabled && list.pending };
+}
+
+/** Offers and changes that wait, and then what can only be refused. */
+export function OpenChanges({ list: { items, error, retry } }: { list: List<Change> }) {
+  const [all, setAll] = useState(false);
+  if (items.length === 0 && error === null) return null;
+  const ordered = items.toSorted((a, b) => Number(b.acceptable !== undefined) - Number(a.acceptable !== undefined));
+  return (
+    <Stack className="card no-print" p="md" mb="md" gap="md" component="section" aria-label={text.title}>
+      <Title order={2} size="h3">{text.title}</Title>
+      {error !== null && <ProblemAlert error={error} onRetry={retry} />}
+      {ordered.slice(0, all ? undefined : firstShown).map((change) => <OpenChange key={change.license_id} change={change} />)}
+      {!all && items.length > firstShown && <Group><Button size="xs" variant="default" onClick={() => setAll(true)}>{text.all(items.length)}</Button></Group>}
+    </Stack>
+  );
+}
+
+function Line({ says, children }: { says: ReactNode; children: ReactNode }) {
+  return <Group gap={6} justify="space-between"><Text size="sm" component="div" flex={1} miw={240}>{says}</Text>{children}</Group>;
+}
+
+function OpenChange({ change }: { change: Change }) {
+  const { acceptable, refusable, product_name: product } = change;
+  const manages = useMay('manage_settings');
+  const [unfolded, setUnfolded] = useState(false);
+  // What is confirmed is what was shown, also if the list is read anew meanwhile.
+  const [accepting, setAccepting] = useState<Schemas['Acceptable']>();
+  const [refusing, setRefusing] = useState<Schemas['RefusableItem']>();
+  const params = { path: { id: change.license_id } };
+  const close = (): void => {
+    setAccepting(undefined);
+    setRefusing(undefined);
+  };
+  const accept = useWrite(({ change_id, quote }: Schemas['Acceptable']) => api.POST('/api/v1/licenses/{id}/accept-price', {
+    params,
+    body: { change_id, commit_fee_monthly: Number(termOf(quote, 'commit_fee_monthly') ?? 0), overage_per_use: Number(termOf(quote, 'overage_per_use') ?? 0), correct_from: termOf(quote, 'correct_from') },
+  }), { stale, done: text.accepted, failed: 'self', onSuccess: close });
+  const refuse = useWrite((item: string) => api.POST('/api/v1/licenses/{id}/refuse', { params, body: { item } }), { stale, done: text.refused, failed: 'self', onSuccess: close });
+  const refusal = (item: Schemas['RefusableItem']): string => text.refuseItem[item.kind] ?? text.refuse;
+  return (
+    <Stack gap={6} role="group" aria-label={product} style={{ overflowWrap: 'anywhere' }}>
+      <Line says={<><b>{product} · {change.vendor_name}</b> <AddOn of={change} /> {acceptable !== undefined && <div>{change.offer ? text.offer : text.waits}</div>}</>}>
+        {acceptable === undefined && <Button size="xs" variant="default" aria-expanded={unfolded} onClick={() => setUnfolded(!unfolded)}>{text.details}</Button>}
+        {manages && acceptable !== undefined && <Button size="xs" onClick={() => setAccepting(acceptable)}>{text.accept}</Button>}
+      </Line>
+      {(unfolded || acceptable !== undefined) && <ChangeQuote quote={change.quote} whole={change.offer || acceptable === undefined} />}
+      {refusable.map((item) => (
+        <Line key={item.item} says={<>{!change.offer && text.items[item.kind]} {changesText.quote.refusable(item.until, true)}</>}>
+          {manages && <Button size="xs" variant="default" onClick={() => setRefusing(item)}>{refusal(item)}</Button>}
+        </Line>
+      ))}
+      {accepting !== undefined && (
+        <ConfirmByName opened onClose={close} title={`${text.accept}: ${product}`} action={text.accept} danger={false} busy={accept.isPending} error={accept.error} onConfirm={() => accept.mutate(accepting)}>
+          <ChangeQuote quote={accepting.quote} whole={change.offer} />
+        </ConfirmByName>
+      )}
+      {refusing !== undefined && (
+        <ConfirmByName opened onClose={close} title={`${refusal(refusing)}: ${product}`} action={refusal(refusing)} busy={refuse.isPending} error={refuse.error} onConfirm={() => refuse.mutate(refusing.item)}>
+          <Text size="sm" mb="sm">{refusing.needed && text.needed} {text.final}</Text>
+          <ChangeQuote quote={refusing.quote} />
+        </ConfirmByName>
+      )}
+    </Stack>
+  );
+}

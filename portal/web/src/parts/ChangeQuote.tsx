@@ -1,0 +1,77 @@
+import { Paper, Skeleton, Stack, Text } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
+
+import type { Schemas } from '../api/client';
+import { useApi } from '../api/hooks';
+import type { Answer } from '../api/problem';
+import { formatCount, formatDay, formatMoney } from '../format';
+import { site } from '../site';
+import { changesText } from '../text/changes';
+import { unitsText } from '../text/seats';
+import { formatDuration, timeUnits } from './duration';
+import { allUnits, units } from './metering';
+import { today } from './period';
+import { ProblemAlert } from './ProblemAlert';
+
+export type Quote = Schemas['ChangeQuote'];
+
+const text = changesText.quote;
+const typingMillis = 250;
+
+export function termOf(quote: Quote, name: string): string | undefined {
+  return quote.terms.find(({ term }) => term === name)?.value;
+}
+
+/** A term's value as it is read. That of a later release's term stays as it is. */
+function shown(term: string, value: string, currency: string): string {
+  const unlimited = changesText.unlimited[term];
+  if (value === '' || (term === 'named_users' && value === '0')) return unlimited ?? '–';
+  if (term === 'commit_fee_monthly' || term === 'overage_per_use') return formatMoney(Number(value), currency);
+  if (/_(date|until|from)$/.test(term)) return formatDay(value);
+  if (/_(seconds|days)$/.test(term)) return formatDuration(Number(value) * (term.endsWith('days') ? timeUnits.day : 1));
+  if (/_(qty|licenses|users|minutes|uses)$/.test(term)) return formatCount(Number(value));
+  if (['auto_renew', 'billing_cycle', 'share'].includes(term)) return changesText.values[value] ?? value;
+  const unit = allUnits.find((u) => term === 'metering' && value === `${units[u].by} ${units[u].period ?? ''}`.trim());
+  return unit === undefined ? value : unitsText[unit].choice;
+}
+
+/** What a change of contract comes to, in the server's figures. It lists the terms that change, or the `whole` terms. */
+export function ChangeQuote({ quote, whole = false }: { quote: Quote; whole?: boolean }) {
+  const { currency, from, waits } = quote;
+  const yours = site.name === 'tenant';
+  const billed = termOf(quote, 'billed_until') ?? '';
+  const cost = (say: typeof text.total, now: number | null, before: number | null) =>
+    now !== null && say(formatMoney(now, currency), before === null || before === now ? undefined : formatMoney(before, currency));
+  const sentences = [
+    cost(text.thisMonth, quote.this_month, quote.this_month_before),
+    text.monthly(formatMoney(quote.commit_fee_monthly, currency), from),
+    cost(text.total, quote.total, quote.total_before),
+    billed >= today() && text.billed(billed),
+    quote.refusable_until !== undefined && text.refusable(quote.refusable_until, yours),
+  ].filter((sentence) => sentence !== false);
+  return (
+    <Paper withBorder p="sm" role="group" aria-label={text.title} className="num" style={{ overflowWrap: 'anywhere' }}>
+      <Text size="sm" fw={600}>{waits ? text.waits(from, yours) : text.applies(from)}</Text>
+      {quote.terms.filter((t) => whole || t.before !== undefined || t.term === 'correct_from').map(({ term, value, before, waits: later }) => (
+        <Text size="sm" key={term}>
+          {changesText.terms[term] ?? term}: {before !== undefined && `${shown(term, before, currency)} → `}{shown(term, value, currency)}
+          {waits && before !== undefined && later !== true && ` ${text.atOnce}`}
+        </Text>
+      ))}
+      <Stack gap={0} my={6}>{sentences.map((sentence) => <Text size="sm" key={sentence}>{sentence}</Text>)}</Stack>
+      <Text size="xs" c="dimmed">{text.net}</Text>
+    </Paper>
+  );
+}
+
+/** The quote of what is being typed, which `of` names. That of earlier input is never shown. */
+export function LiveQuote({ of, ask }: { of: readonly unknown[]; ask: (signal: AbortSignal) => Promise<Answer<Quote>> }) {
+  const key = JSON.stringify(of);
+  const [settled] = useDebouncedValue(key, typingMillis);
+  const { data, error, isFetchedAfterMount, refetch } = useApi(['quote', key], ask, { enabled: key === settled, staleTime: 0 });
+  return (
+    <div aria-live="polite">
+      {error !== null ? <ProblemAlert error={error} onRetry={() => void refetch()} /> : data !== undefined && isFetchedAfterMount ? <ChangeQuote quote={data} /> : <Skeleton h={210} />}
+    </div>
+  );
+}
