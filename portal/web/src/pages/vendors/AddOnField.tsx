@@ -4,17 +4,24 @@ import { useEffect, useEffectEvent } from 'react';
 
 import { vendorText as text } from '../../text/vendors';
 import { useLicensesOf } from './data';
+import { adopted, sourceOf } from './inherited';
 import { accountOf, besideOf, poolTermsOf, type Form } from './license-form';
 
 const typingMillis = 300;
 
-/** Makes a new license an add-on, and gives it the metering and currency of the license that it adds to. */
+/** Makes a new license an add-on, with the metering and currency of the license that it adds to. Any new license gets the terms that it would inherit. */
 export function AddOnField({ form, onChange }: { form: Form; onChange: (change: Partial<Form>) => void }) {
   const [crm] = useDebouncedValue(accountOf(form), typingMillis);
   const [product] = useDebouncedValue(form.productId.trim(), typingMillis);
-  const { data } = useLicensesOf(crm, product, form.addOn && crm !== '' && product !== '');
+  const { data } = useLicensesOf(crm, product, crm !== '' && product !== '');
   const beside = form.addOn ? besideOf(form, data?.items ?? []) : undefined;
   const id = beside?.license_id;
+  const source = sourceOf(data?.items ?? [], form.start);
+  const known = data !== undefined;
+  const inherit = useEffectEvent((from: typeof source) => onChange(adopted(form, from)));
+  useEffect(() => {
+    if (known) inherit(source);
+  }, [known, source]);
   const adopt = useEffectEvent(() => beside && onChange(poolTermsOf(beside)));
   useEffect(() => {
     if (id !== undefined) adopt();

@@ -68,7 +68,8 @@ function Generate({ link, given }: { link: string; given: Partial<Form> }) {
   return (
     <GenerateForm
       form={form}
-      onChange={(change) => setForm((old) => ({ ...old, ...change }))}
+      // A form that is being sent would inherit from its own license, and become a draft again.
+      onChange={(change) => { if (!generate.isPending) setForm((old) => ({ ...old, ...change })); }}
       busy={generate.isPending}
       error={generate.error}
       onSubmit={() => generate.mutate(requestOf(form))}

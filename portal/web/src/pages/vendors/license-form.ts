@@ -4,9 +4,9 @@ import type { Schemas } from '../../api/client';
 import { fitsCurrency, isNumber } from '../../numbers';
 import { pricedUnit } from '../../parts/metering';
 import { today } from '../../parts/period';
-import { defaultGraces } from '../../parts/seat-terms';
 import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
+import { statedTerms, type Inherited } from './inherited';
 import { termAfter } from './renewals';
 import { areSeatTerms } from './seat-terms';
 import { bodyOf, newTerms, termsOf, type Terms } from './terms';
@@ -32,7 +32,8 @@ export interface Form extends WhatFor, Terms {
   reference: string;
   provision: boolean;
   addOn: boolean;
-  /** The form began with a license's weights and attributes. If they are emptied, the new one doesn't inherit them. */
+  inherited?: Inherited;
+  /** The form began with the terms of the license that it renews. */
   renews?: boolean;
 }
 
@@ -67,14 +68,9 @@ function unless<T>(standard: T, value: T): T | undefined {
   return value === standard ? undefined : value;
 }
 
-/** Defaults of graces, add-on and billing are left out: a cluster that is being upgraded doesn't take them yet. */
+/** Defaults of add-on and billing are left out: a cluster that is being upgraded doesn't take them yet. */
 export function requestOf(f: Form): Body {
   const terms = bodyOf(f);
-  const seats = terms.entitlement.seat_terms;
-  const graces = {
-    expiry_grace_seconds: unless(defaultGraces.expiryGrace, seats.expiry_grace_seconds),
-    revocation_grace_seconds: unless(defaultGraces.revocationGrace, seats.revocation_grace_seconds),
-  };
   return {
     crm_opportunity_id: f.opportunity.trim() || f.reference,
     customer: {
@@ -86,12 +82,7 @@ export function requestOf(f: Form): Body {
     },
     ...terms,
     product: { id: f.productId.trim(), name: f.productName.trim() || undefined, ...terms.product, version: f.version.trim() || undefined },
-    entitlement: {
-      ...terms.entitlement,
-      seat_terms: { ...seats, ...graces },
-      weights: readWeights(f.weights).value ?? (f.renews === true ? [] : undefined),
-      attributes: readAttributes(f.attributes).value ?? (f.renews === true ? {} : undefined),
-    },
+    entitlement: { ...terms.entitlement, ...statedTerms(f, accountOf(f)) },
     contract: { ...terms.contract, billed_until: f.billed || undefined },
     auto_provision: f.provision,
     add_on: unless(false, f.addOn),

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 
 import { changeOf } from './amend';
 import type { License } from './data';
+import { adopted } from './inherited';
 import { newForm, renewalOf, requestOf } from './license-form';
 import { areTerms, newTerms } from './terms';
 import { readAttributes, readWeights } from './weights';
@@ -11,7 +12,7 @@ test('a renewal has the weights and attributes of its license, to the letter', (
   const attributes = { empty: '', quoted: '"a\\"', size: '5"', spaced: ' a  b ', vendor: 'a=1;b="2;3"' };
   const license = { customer: { crm_account_id: 'A', name: 'A', tenant_id: 'a' }, product: { id: 'tokens', name: '' }, entitlement: { pricing: {}, weights, attributes }, contract: {} } as unknown as License;
   expect(requestOf(newForm(renewalOf(license))).entitlement).toMatchObject({ weights, attributes });
-  expect(JSON.stringify(requestOf(newForm({ ...renewalOf(license), weights: '', attributes: '' })))).toContain('"weights":[],"attributes":{}');
+  expect(JSON.stringify(requestOf(newForm({ ...renewalOf(license), ...adopted(newForm(), license), weights: '', attributes: '' })))).toContain('"weights":[],"attributes":{}');
   expect(JSON.stringify(requestOf(newForm()))).not.toMatch(/weights|attributes/);
 });
 

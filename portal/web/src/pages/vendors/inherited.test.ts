@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+
+import type { License } from './data';
+import { adopted, sourceOf } from './inherited';
+import { newForm, renewalOf, requestOf, type Form } from './license-form';
+
+const base = {
+  customer: { crm_account_id: 'ACC-1', name: 'Acme', tenant_id: 'acme' }, product: { id: 'cad', name: 'CAD' }, contract: { start_date: '2027-01-01', end_date: '2027-12-31' },
+  entitlement: { pricing: { currency: 'EUR' }, seat_terms: { share: 'user', max_borrow_days: 7 }, metering: { by: 'hours' }, weights: [{ product_id: 'solver', units: 10 }] },
+  revoked_at: null,
+} as License;
+
+const renewal = newForm(renewalOf(base));
+const heir = { ...renewal, ...adopted(renewal, base) };
+
+function stated(form: Partial<Form>): object {
+  const { seat_terms, metering, weights, attributes } = requestOf(newForm(form)).entitlement;
+  return { seat_terms, metering, weights, attributes };
+}
+
+test('a request states only the terms that were chosen, also where they are the defaults', () => {
+  expect([stated({ addOn: true }), stated(heir)]).toEqual([{}, {}]);
+  expect(stated({ ...heir, share: 'none', weights: '' })).toEqual({ seat_terms: { share: 'none' }, weights: [] });
+});
+
+test('a renewal that goes to another product states what it shows', () => {
+  expect(stated({ ...heir, productId: 'cam' })).toMatchObject({ seat_terms: { share: 'user', max_borrow_days: 7 }, metering: { by: 'hours' }, weights: [{ product_id: 'solver' }] });
+});
+
+test('an add-on shows the terms of its license, except those that were chosen', () => {
+  const form = newForm({ borrowDays: 3 });
+  expect({ ...form, ...adopted(form, base) }).toMatchObject({ share: 'user', borrowDays: 3, weights: 'solver 10' });
+  expect(sourceOf([base, { ...base, add_on: true }, { ...base, annulled: true }], '2027-06-01')).toBe(base);
+  expect(sourceOf([base], '2026-06-01')).toBeUndefined();
+});
