@@ -18,7 +18,10 @@ export function AddOnField({ form, onChange }: { form: Form; onChange: (change: 
   const id = beside?.license_id;
   const source = sourceOf(data?.items ?? [], form.start);
   const known = data !== undefined;
-  const inherit = useEffectEvent((from: typeof source) => onChange(adopted(form, from)));
+  const inherit = useEffectEvent((from: typeof source) => {
+    const change = adopted(form, from);
+    if (JSON.stringify(change.inherited) !== JSON.stringify(form.inherited)) onChange(change); // any change makes the form a draft
+  });
   useEffect(() => {
     if (known) inherit(source);
   }, [known, source]);

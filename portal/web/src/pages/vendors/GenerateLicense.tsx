@@ -18,6 +18,7 @@ import { useCustomerChoices, useLicense, useProducts, type License } from './dat
 import { GeneratedCard } from './GeneratedCard';
 import { CustomerFields, fromCatalog, Options, ProductField } from './GenerateFields';
 import classes from './GenerateLicense.module.css';
+import { inheritedFrom } from './inherited';
 import { copyOf, lacking, newForm, renewalOf, requestOf, type Body, type Form } from './license-form';
 import { Quote } from './Quote';
 import { staleByLicenses } from './sales';
@@ -27,7 +28,7 @@ import { PriceFields, SeatCountFields, TermFields } from './terms';
 export default function GenerateLicense() {
   const [params] = useSearchParams();
   const [copy, renew, link] = [params.get('copy'), params.get('renew'), params.toString()];
-  if (renew !== null) return <><PageHeader title={salesText.form.renewTitle} description={salesText.form.renewalOf(renew)} /><From key={link} link={link} id={renew} take={renewalOf} /></>;
+  if (renew !== null) return <><PageHeader title={salesText.form.renewTitle} description={salesText.form.renewalOf(renew)} /><From key={link} link={link} id={renew} take={(l) => ({ ...renewalOf(l), inherited: l.add_on === true ? undefined : inheritedFrom(l) })} /></>;
   if (copy !== null) return <><PageHeader title={text.generate.title} description={salesText.form.copyOf(copy)} /><From key={link} link={link} id={copy} take={copyOf} /></>;
   return (
     <>

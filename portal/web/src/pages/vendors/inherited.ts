@@ -19,7 +19,7 @@ type Heir = Inheritable & { productId: string; inherited?: Inherited; renews?: b
 
 const defaults: Inheritable = { ...seatTermsOf({}), ...typedWeightsOf({}) };
 
-function inheritedFrom({ customer, product, entitlement }: License): Inherited {
+export function inheritedFrom({ customer, product, entitlement }: License): Inherited {
   return { crm: customer.crm_account_id, productId: product.id, terms: { ...seatTermsOf(entitlement), ...typedWeightsOf(entitlement) } };
 }
 
