@@ -197,7 +197,7 @@ func (s *Service) serveInviteContact(c *edge.Call) {
 		invite.Plan = plan
 	}
 	if c.Shard.Format() >= directory.OpInvitationAccept.Since || to.TenantID.IsPlaceholder() { // which has no other way, and has to wait for the upgrade
-		offers, err := offersOf(to.licenses)
+		offers, err := offersOf(to.licenses, c.Shard.Now().UnixMilli())
 		if err != nil {
 			c.Fail(err)
 			return

@@ -1,6 +1,7 @@
 package vendors
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -16,7 +17,7 @@ import (
 const mailedOffers = 20
 
 // offersOf returns the terms of the first of a customer's licenses, as license.InviteContact has them.
-func offersOf(licenses []*directory.License) ([]byte, error) {
+func offersOf(licenses []*directory.License, now int64) ([]byte, error) {
 	text := func(day *string) string {
 		if day == nil {
 			return ""
@@ -25,10 +26,7 @@ func offersOf(licenses []*directory.License) ([]byte, error) {
 	}
 	var offers []mails.Offer
 	for _, l := range licenses[:min(len(licenses), mailedOffers)] {
-		termFee, err := invoicing.TermFee(l)
-		if err != nil {
-			return nil, err
-		}
+		termFee := cmp.Or(invoicing.QuoteChange(nil, []directory.License{*l}, l.ID, now).Total, new(json.Number("0")))
 		t, s := &l.Terms, &l.Terms.Seats
 		weighs := func(o *directory.License) bool {
 			return o.Terms.Seats.Weights != "" && (o == l || t.AddOn && o.ProductID == l.ProductID)
@@ -36,7 +34,7 @@ func offersOf(licenses []*directory.License) ([]byte, error) {
 		offers = append(offers, mails.Offer{
 			Product: l.ProductName, Versions: t.Constraint, AddOn: t.AddOn, Units: slices.ContainsFunc(licenses, weighs),
 			CommitQty: t.CommitQty, OverageQty: core.Entitlement{Total: t.Total, CommitQty: t.CommitQty, MaxOverage: t.MaxOverage}.OverageCapacity(),
-			Currency: t.Currency, CommitFee: wire.MoneyText(t.CommitFeeMinor, t.Currency), UseFee: wire.MoneyText(t.OverageFeeMinor, t.Currency), TermFee: wire.MoneyText(termFee, t.Currency),
+			Currency: t.Currency, CommitFee: wire.MoneyText(t.CommitFeeMinor, t.Currency), UseFee: wire.MoneyText(t.OverageFeeMinor, t.Currency), TermFee: *termFee,
 			FirstDay: text(wire.DateText(t.StartMillis)), LastDay: text(wire.LastDayText(t.EndMillis)), Renews: t.AutoRenew, Cycle: t.Cycle, BilledUntil: text(wire.LastDayText(t.BilledMillis)),
 			Meter: s.Metering.Unit, FreeMinutes: s.Metering.FreeMinutes, IncludedUses: s.Metering.IncludedUses,
 			Share: s.Share, Linger: s.LingerSeconds, BorrowDays: s.BorrowDays, NamedUsers: s.NamedUsers, NamedDays: s.NamedChangeDays,

@@ -384,7 +384,7 @@ func (s *state) takeBack(l *License, refused uint64) {
 	s.changeLicense(l, func() {
 		l.Terms, l.Prices, l.TermMonths, l.TermDays, l.Before = b.Terms, b.Prices, b.TermMonths, b.TermDays, nil
 		l.Deal.Agreed = b.Agreed
-		if b.Deal != nil {
+		if b.Deal != nil && !l.over() {
 			l.Deal = *b.Deal
 		}
 		// Another license may follow by now.

@@ -29,7 +29,8 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 	if l.Status == "" {
 		l.Status = core.LicenseProvisioned
 	}
-	if m.refuseProvision(t, known, l) {
+	// The plan has a say in what the vendor sends, but not in what time or the customer make of it.
+	if m.refuseProvision(t, known, l, known != nil && p.Quoted && p.Quote == "") {
 		told := p.Waits && m.ack.Code == core.PlanLimitExceeded
 		if told {
 			m.mailUnfit(t, l, p.VendorName)
@@ -68,7 +69,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 
 // refuseProvision checks a revision against the current state. If it is refused, m.ack has the
 // reason.
-func (m *Machine) refuseProvision(t *tenant, known *supply, l *license.License) bool {
+func (m *Machine) refuseProvision(t *tenant, known *supply, l *license.License, agreed bool) bool {
 	if code, detail := m.checkLicense(l); code != core.OK {
 		m.acked(code, detail)
 		return true
@@ -80,7 +81,7 @@ func (m *Machine) refuseProvision(t *tenant, known *supply, l *license.License) 
 		}
 	}
 	before, after, over := m.state.overPlan(m.store.Format(), t, known, l)
-	over = over && l.Status != core.LicenseRevoked // without its weights, the units of an add-on count as seats
+	over = over && !agreed && l.Status != core.LicenseRevoked // without its weights, the units of an add-on count as seats
 	if over {
 		m.refuseOverPlan(t, before, after)
 	}

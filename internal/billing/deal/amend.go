@@ -2,6 +2,7 @@ package deal
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
@@ -153,24 +154,35 @@ func (d *Draft) changeDates(was, next *directory.License, c *directory.AmendLice
 	if !delivered(was) {
 		return
 	}
-	if moved || to.Cycle != from.Cycle {
-		next.Deal.BoundMillis = was.BoundUntil(d.Now)
-	}
 	next.Deal.Unagreed = next.Deal.Unagreed || next.TermMonths != was.TermMonths || next.TermDays != was.TermDays
-	later := endsLater(from, to) && (from.EndMillis != 0 || to.EndMillis > was.BoundUntil(d.Now))
-	if later && to.EndMillis != 0 { // silence accepts it
-		next.Deal.BoundMillis = 0
+	if !moved && to.Cycle == from.Cycle && to.AutoRenew == from.AutoRenew {
+		return
 	}
+	// All that the vendor has added since the end that the customer has agreed to is one item.
+	item := directory.Item{Kind: core.ItemEnd, Before: *from, BoundMillis: was.Deal.BoundMillis, TermMonths: was.TermMonths, TermDays: was.TermDays}
+	open := OpenItems(was, d.Now)
+	at := slices.IndexFunc(open, func(o directory.Item) bool { return o.Kind == core.ItemEnd })
+	if at >= 0 {
+		item = open[at]
+	}
+	agreed := *was
+	agreed.Terms.EndMillis, agreed.Deal.BoundMillis = item.Before.EndMillis, item.BoundMillis
+	bound := agreed.BoundUntil(d.Now)
+	item.FromMillis = cmp.Or(item.FromMillis, item.Before.EndMillis, bound)
+	later := endsLater(&item.Before, to) && (item.Before.EndMillis != 0 || to.EndMillis > bound)
 	// A renewal that is turned on shortly before it begins leaves no time to refuse it.
-	sudden := to.AutoRenew && !from.AutoRenew && from.EndMillis-d.Now < core.RefusalDays*millisPerDay
-	dropItems(next, func(item *directory.Item) bool {
-		return item.Kind == core.ItemEnd && !endsLater(&item.Before, to) && (item.Before.AutoRenew || !to.AutoRenew)
-	})
-	if later || sudden {
-		d.note(next, directory.Item{
-			Kind: core.ItemEnd, FromMillis: cmp.Or(from.EndMillis, was.BoundUntil(d.Now)), Before: *from,
-			BoundMillis: was.Deal.BoundMillis, TermMonths: was.TermMonths, TermDays: was.TermDays,
-		})
+	sudden := to.AutoRenew && !item.Before.AutoRenew && item.FromMillis-d.Now < core.RefusalDays*millisPerDay
+	switch {
+	case later && to.EndMillis != 0: // silence accepts it
+		next.Deal.BoundMillis = 0
+	case moved || to.Cycle != from.Cycle:
+		next.Deal.BoundMillis = bound
+	}
+	switch {
+	case !later && !sudden:
+		dropItems(next, func(o *directory.Item) bool { return o.Kind == core.ItemEnd })
+	case endsLater(from, to) || to.AutoRenew && !from.AutoRenew:
+		d.note(next, item)
 	}
 }
 
@@ -215,7 +227,7 @@ func (d *Draft) changeTerms(was, next *directory.License, c *directory.AmendLice
 	}
 	had, requested := request(morning, t, c)
 	first := d.neverPriced(was, &morning)
-	backdates := corrects && !first && d.dearerInThePast(was, c)
+	backdates := corrects && !first && raises(was, c, midnight(d.Now))
 	loses := worse(&had, t, first) || backdates
 	until := max(next.Deal.HeldMillis, was.Terms.Former.UntilMillis)
 	dropItems(next, func(item *directory.Item) bool {
@@ -237,12 +249,8 @@ func (d *Draft) changeTerms(was, next *directory.License, c *directory.AmendLice
 		at := slices.IndexFunc(next.Prices, func(p directory.Price) bool { return p.CommitFeeMinor > 0 || p.OverageFeeMinor > 0 })
 		from, requested = next.Prices[at].FromMillis, false
 	}
-	dropItems(next, func(item *directory.Item) bool {
-		return ofGrant(item) && (requested || item.NotedMillis >= midnight(d.Now))
-	})
 	if requested {
-		next.Deal.Morning = nil
-		return nil
+		next.Deal.Morning, morning = nil, *t
 	}
 	d.noteGrant(next, &morning, from, first)
 	return nil
@@ -271,7 +279,7 @@ func request(had license.Contract, gets *license.Contract, c *directory.AmendLic
 	if !c.Asked || had.CommitQty == 0 || seats == had.CommitQty || seats < min(had.CommitQty, c.AskedQty) || seats > max(had.CommitQty, c.AskedQty) {
 		return had, false
 	}
-	had.CommitFeeMinor = max(had.CommitFeeMinor, directory.PriceOf(&had.Terms).FeeFor(seats))
+	had.CommitFeeMinor = directory.PriceOf(&had.Terms).FeeFor(seats)
 	had.Total, had.CommitQty = min(had.Total, had.Total+seats-had.CommitQty), seats
 	return had, true
 }
@@ -331,16 +339,11 @@ func keep(l *directory.License, kept *license.Contract, until, past int64) {
 	}
 }
 
-// dearerInThePast reports whether an amendment raises the fee of a day before today.
-func (d *Draft) dearerInThePast(l *directory.License, c *directory.AmendLicense) bool {
-	today := midnight(d.Now)
-	for i, p := range l.Prices {
-		replaced := i+1 < len(l.Prices) && midnight(l.Prices[i+1].FromMillis) <= max(c.FromMillis, midnight(p.FromMillis))
-		if !replaced && max(p.FromMillis, c.FromMillis) < today && c.Fields&license.AmendCommitFee != 0 && p.CommitFeeMinor < c.Terms.CommitFeeMinor {
-			return true
-		}
-	}
-	return false
+// raises reports whether a correction raises the fee of a day before a time.
+func raises(l *directory.License, c *directory.AmendLicense, until int64) bool {
+	return c.Fields&license.AmendCommitFee != 0 && c.FromMillis < until && slices.ContainsFunc(pricesIn(l, c.FromMillis, until), func(p directory.Price) bool {
+		return p.CommitFeeMinor < c.Terms.CommitFeeMinor
+	})
 }
 
 // correct gives the days from a time on the license's commit fee, committed seats, or both.
@@ -362,14 +365,8 @@ func (d *Draft) lower(l *directory.License, c *directory.AmendLicense) *Refusal 
 	next := *l
 	next.Terms = l.Terms.Amended(c.Fields, &c.Terms)
 	correct(&next, c.FromMillis, c.Fields&fees)
-	raises := next.Terms.OverageFeeMinor > l.Terms.OverageFeeMinor
-	probe := *l
-	probe.ChangePrices(c.FromMillis, func(p directory.Price) directory.Price {
-		raises = raises || c.Fields&license.AmendCommitFee != 0 && p.CommitFeeMinor < c.Terms.CommitFeeMinor
-		return p
-	})
 	switch {
-	case c.FromMillis == 0 || c.Fields&^fees != 0 || raises:
+	case c.FromMillis == 0 || c.Fields&^fees != 0 || raises(l, c, math.MaxInt64) || next.Terms.OverageFeeMinor > l.Terms.OverageFeeMinor:
 		return &Refusal{Code: core.LicenseNotActive, Detail: core.WhyLicenseOver.Text(l.Status)}
 	case len(next.Prices) > core.MaxPrices:
 		return &Refusal{Code: core.Overloaded, Detail: core.WhyAmendedTooOften.Text()}

@@ -78,7 +78,7 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 	// Only days of which the customer was told can be owed.
 	owedFrom, owedUntil := item.FromMillis, item.FromMillis
 	if needed {
-		owedFrom, owedUntil = max(item.FromMillis, midnight(item.NotedMillis)), midnight(d.Now)+millisPerDay
+		owedFrom, owedUntil = max(item.FromMillis, midnight(max(item.NotedMillis, l.ProvisionedMillis))), midnight(d.Now)+millisPerDay
 	}
 	next := d.copyOf(l)
 	dropItems(next, func(o *directory.Item) bool { // and what builds on it
@@ -89,12 +89,16 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 	event := core.EventLicenseAmended
 	switch item.Kind {
 	case core.ItemLicense:
+		next.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, owedFrom)
 		d.cancel(next, max(owedUntil, l.Terms.StartMillis))
 		event = core.EventLicenseRevoked
 	case core.ItemSeats, core.ItemPrice:
 		d.takeBack(next, &item, owedFrom, owedUntil)
 	case core.ItemEnd:
 		shorten(next, &item, owedUntil)
+		if d.all.Holder(l, &next.Terms) != nil { // it had no end, and another license follows by now
+			next.Terms.EndMillis, next.Deal.BoundMillis = l.Terms.EndMillis, item.FromMillis
+		}
 	case core.ItemRenewal:
 		next.Terms.AutoRenew = false
 	}
@@ -106,9 +110,8 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 	d.revise(l, next, core.EventLicenseRefused, event)
 	if over(l) {
 		d.renewAgain(l.Deal.Succeeds)
-		return nil
 	}
-	return d.refuseConflict(l)
+	return nil
 }
 
 // cancel ends a license whose fees are owed up to a time, or as far as they are billed by other means.
@@ -141,12 +144,13 @@ func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedFrom, o
 	was, before := *l, directory.PriceOf(&item.Before.Terms)
 	l.SetPrice(item.FromMillis, before)
 	if owedFrom < owedUntil {
-		for i, p := range was.Prices {
-			if p.FromMillis < owedUntil && (i+1 == len(was.Prices) || was.Prices[i+1].FromMillis > owedFrom) {
-				l.SetPrice(max(p.FromMillis, owedFrom), p)
-			}
+		for _, p := range pricesIn(&was, owedFrom, owedUntil) {
+			l.SetPrice(max(p.FromMillis, owedFrom), p)
 		}
 		l.SetPrice(owedUntil, before)
+	}
+	if l.Deal.BoundFeeMinor > before.CommitFeeMinor {
+		l.Deal.BoundFeeMinor, l.Deal.BoundQty = before.CommitFeeMinor, before.CommitQty
 	}
 	kept := was.InForce(d.Now).Amended(fields, &item.Before)
 	l.Terms = l.Terms.Amended(fields, &item.Before)

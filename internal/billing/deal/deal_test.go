@@ -36,6 +36,8 @@ func renews(c *license.Contract)            { c.AutoRenew = true }
 func free(c *license.Contract)              { c.CommitFeeMinor, c.OverageFeeMinor = 0, 0 }
 func nextYear(c *license.Contract)          { c.EndMillis = at("2029-01-01") }
 
+func endless(c *license.Contract) { c.EndMillis = 0 }
+
 const sold = "01-01 5 for 1000"
 
 func TestChangeAppliesWholeOrWaitsWhole(t *testing.T) {
@@ -59,7 +61,8 @@ func TestChangeAppliesWholeOrWaitsWhole(t *testing.T) {
 		"or withdraws it":          {func(y *story) { y.price(9, 9000); y.on("02-12"); y.price(5, 1000) }, sold},
 		"seats, and then a raise":  {func(y *story) { y.price(10, 2000); y.price(10, 3000) }, sold + ", 02-10 10 for 2000, 03-01 10 for 3000, seats-2027-02-10?"},
 		"seats asked for":          {func(y *story) { y.prepaid().price(10, 2000, asked(10)) }, sold + ", 02-10 10 for 2000"},
-		"fewer asked for":          {func(y *story) { y.prepaid().price(2, 600, asked(2)) }, sold + ", 02-10 2 for 600"},
+		"fewer asked for":          {func(y *story) { y.prepaid().price(2, 400, asked(2)) }, sold + ", 02-10 2 for 400"},
+		"fewer, and each dearer":   {func(y *story) { y.price(2, 1000, asked(2)) }, sold + ", 03-01 2 for 1000"},
 		"more than asked for":      {func(y *story) { y.price(20, 4000, asked(10)) }, sold + ", 02-10 20 for 4000, seats-2027-02-10?"},
 		"dearer than asked for":    {func(y *story) { y.price(10, 9000, asked(10)) }, sold + ", 03-01 10 for 9000, seats-2027-03-01?"},
 		"corrected downwards":      {func(y *story) { y.price(5, 500, fromJanuary) }, "01-01 5 for 500"},
@@ -74,12 +77,13 @@ func TestChangeAppliesWholeOrWaitsWhole(t *testing.T) {
 		"before it begins": {func(y *story) { y.sell("2028-01-01", 5, 1000, nextYear); y.price(4, 9000) }, "2028-01-01 4 for 9000, license?"},
 	}.check(t)
 	stories{
-		"a first price":        {func(y *story) { y.price(5, 1000) }, "01-01 5 for 0, 02-10 5 for 1000, price-2027-02-10?"},
-		"from the first day":   {func(y *story) { y.price(5, 1000, fromJanuary) }, sold + ", price-2027-01-01?"},
-		"put right":            {func(y *story) { y.price(5, 100); y.price(5, 1000) }, "01-01 5 for 0, 02-10 5 for 1000, price-2027-02-10?"},
-		"refused":              {func(y *story) { y.price(9, 1000); y.refuse("price-2027-02-10", false) }, "01-01 5 for 0"},
-		"refused after use":    {func(y *story) { y.price(5, 1000, fromJanuary); y.on("02-12"); y.refuse("price-2027-01-01", true) }, "01-01 5 for 0, 02-10 5 for 1000, 02-13 5 for 0"},
-		"a trial that is sold": {func(y *story) { y.revoke(false); y.sell("02-10", 5, 1000) }, "02-10 5 for 1000, license?"},
+		"a first price":                   {func(y *story) { y.price(5, 1000) }, "01-01 5 for 0, 02-10 5 for 1000, price-2027-02-10?"},
+		"from the first day":              {func(y *story) { y.price(5, 1000, fromJanuary) }, sold + ", price-2027-01-01?"},
+		"put right":                       {func(y *story) { y.price(5, 100); y.price(5, 1000) }, "01-01 5 for 0, 02-10 5 for 1000, price-2027-02-10?"},
+		"refused":                         {func(y *story) { y.price(9, 1000); y.refuse("price-2027-02-10", false) }, "01-01 5 for 0"},
+		"refused after use":               {func(y *story) { y.price(5, 1000, fromJanuary); y.on("02-12"); y.refuse("price-2027-01-01", true) }, "01-01 5 for 0, 02-10 5 for 1000, 02-13 5 for 0"},
+		"withdrawn, but not for the past": {func(y *story) { y.price(5, 1000, fromJanuary); y.on("02-11"); y.price(5, 0) }, sold + ", 02-11 5 for 0, price-2027-01-01?"},
+		"a trial that is sold":            {func(y *story) { y.revoke(false); y.sell("02-10", 5, 1000) }, "02-10 5 for 1000, license?"},
 	}.check(t, free)
 }
 
@@ -167,9 +171,23 @@ func TestSuccessorCannotMoveIntoPaidDays(t *testing.T) {
 
 func TestCustomerRefusesSeats(t *testing.T) {
 	stories{
-		"unused":    {func(y *story) { y.price(50, 10000); y.on("03-12"); y.refuse("seats-2027-02-10", false) }, sold},
-		"used":      {func(y *story) { y.price(50, 10000); y.on("02-20"); y.refuse("seats-2027-02-10", true) }, sold + ", 02-10 50 for 10000, 02-21 5 for 1000"},
-		"too late":  {func(y *story) { y.price(50, 10000); y.on("03-13") }, sold + ", 02-10 50 for 10000"},
+		"unused":   {func(y *story) { y.price(50, 10000); y.on("03-12"); y.refuse("seats-2027-02-10", false) }, sold},
+		"used":     {func(y *story) { y.price(50, 10000); y.on("02-20"); y.refuse("seats-2027-02-10", true) }, sold + ", 02-10 50 for 10000, 02-21 5 for 1000"},
+		"too late": {func(y *story) { y.price(50, 10000); y.on("03-13") }, sold + ", 02-10 50 for 10000"},
+		"asked back in part": {func(y *story) {
+			y.price(50, 10000)
+			y.on("02-11")
+			y.price(49, 9800, asked(5))
+			y.refuse("seats-2027-02-10", false)
+		}, sold},
+		"gone, but not their fee": {func(y *story) {
+			y.price(50, 10000)
+			y.on("02-28")
+			y.price(5, 10000)
+			y.on("03-01")
+			y.price(5, 9999)
+			y.refuse("seats-2027-02-10", false)
+		}, sold},
 		"that wait": {func(y *story) { y.price(50, 90000); y.refuse("seats-2027-03-01", false) }, sold},
 		"the later": {func(y *story) {
 			y.price(10, 2000)
@@ -214,6 +232,7 @@ func TestCustomerRefusesALicense(t *testing.T) {
 			require.Equal(t, core.LicenseRevoked, y.license().Status)
 			require.Equal(t, "2027-"+c.want, day(y.license().Deal.CutMillis))
 			require.Equal(t, c.want == "02-01", y.license().Deal.Annulled)
+			require.Equal(t, c.needed, y.license().Deal.AcceptedMillis == at("02-10"), "days before its mail are free")
 			require.Equal(t, core.LicenseProvisioned, y.of("lic-1").Status)
 		})
 	}
@@ -227,7 +246,7 @@ func TestCustomerRefusesMoreTime(t *testing.T) {
 	}{
 		"a later end":   {func(y *story) { y.end("2100-01-01"); y.on("2028-01-31"); y.refuse(item, false) }, "2028-01-01"},
 		"that was used": {func(y *story) { y.end("2100-01-01"); y.on("2028-01-10"); y.refuse(item, true) }, "2028-01-11"},
-		"moved twice":   {func(y *story) { y.end("2029-01-01"); y.end("2030-01-01"); y.refuse("end-2029-01-01", false) }, "2029-01-01"},
+		"moved twice":   {func(y *story) { y.end("2029-01-01"); y.end("2030-01-01"); y.refuse(item, false) }, "2028-01-01"},
 		"no end": {func(y *story) {
 			y.amend(license.AmendEnd, func(c *license.Contract) { c.EndMillis = 0 })
 			y.refuse(item, false)
@@ -272,7 +291,28 @@ func TestWhatALeaverOwes(t *testing.T) {
 		"a raise that waits":    {func(y *story) { y.price(50, 90000) }, sold, "2028-01-01"},
 		"one that counts":       {func(y *story) { y.price(10, 9000); y.on("04-10") }, sold + ", 03-01 10 for 9000, 04-11 10 for 2000", "2028-01-01"},
 		"one that was accepted": {func(y *story) { y.price(5, 9000); y.accept(0) }, sold + ", 02-10 5 for 9000", "2028-01-01"},
-		"silence accepts":       {func(y *story) { y.end("2029-01-01"); y.on("2028-03-01") }, sold, "2029-01-01"},
+		"after a refusal": {func(y *story) {
+			y.price(500, 100000)
+			y.price(500, 200000)
+			y.refuse("seats-2027-02-10", false)
+			y.price(5, 100000)
+			y.on("03-01")
+		}, sold + ", 03-01 5 for 100000, 03-02 5 for 1000", "2028-01-01"},
+		"an end that was withdrawn": {func(y *story) {
+			y.end("2100-01-01")
+			y.end("2028-01-01")
+			y.amend(license.AmendEnd, endless)
+			y.on("06-01")
+		}, sold, "2028-01-01"},
+		"no end, and none again": {func(y *story) { endless(&y.license().Terms); y.end("2100-01-01"); y.amend(license.AmendEnd, endless) }, sold, "2027-03-01"},
+		"a refused end before another license": {func(y *story) {
+			endless(&y.license().Terms)
+			y.end("2100-01-01")
+			y.sell("2100-01-01", 5, 1000, endless)
+			y.id = "lic-1"
+			y.refuse("end-2027-03-01", false)
+		}, sold, "2027-03-01"},
+		"silence accepts": {func(y *story) { y.end("2029-01-01"); y.on("2028-03-01") }, sold, "2029-01-01"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			y := tell(t)
@@ -313,21 +353,30 @@ func TestOmittedTermsAreInherited(t *testing.T) {
 
 func TestNeeded(t *testing.T) {
 	y := tell(t)
+	y.sell("01-01", 2, 400, addOn)
+	y.on("03-20")
+	y.sell("03-20", 3, 600, addOn)
+	y.sell("03-20", 3, 600, addOn)
+	hour := license.PeriodAt(license.ByHour, y.now)
+	y.on("03-21")
+	y.id = "lic-1"
 	y.price(8, 1600)
-	y.sell("02-10", 3, 600, addOn)
-	d, hour := New(y.licenses, y.now), license.PeriodAt(license.ByHour, y.now)
-	needed := func(id core.LicenseID, name string, own, overage, added int64) bool {
+	needed := func(id core.LicenseID, name string, overage int64, peaks ...int64) bool {
+		d, use := New(y.licenses, y.now), Use{}
+		for i, peak := range peaks {
+			use[y.licenses[i].ID] = []license.SeriesPoint{{Period: hour, PeakInUse: peak, OveragePeak: overage}}
+		}
 		item, open := OpenItem(d.License(id), name, y.now)
 		require.True(t, open)
-		return d.Needed(d.License(id), &item, Use{
-			"lic-1": {{Period: hour, PeakInUse: own, OveragePeak: overage}}, "lic-2": {{Period: hour, PeakInUse: added}},
-		})
+		return d.Needed(d.License(id), &item, use)
 	}
-	require.False(t, needed("lic-2", "license", 6, 0, 2), "the other license had two free seats")
-	require.True(t, needed("lic-2", "license", 6, 0, 3))
-	require.False(t, needed("lic-1", "seats-2027-02-10", 8, 0, 0), "the add-on had three free seats")
-	require.True(t, needed("lic-1", "seats-2027-02-10", 6, 0, 3))
-	require.False(t, needed("lic-1", "seats-2027-02-10", 9, 4, 3), "that was overage from before the change")
+	require.False(t, needed("lic-3", "license", 0, 4, 1, 2), "two older seats were free")
+	require.True(t, needed("lic-3", "license", 0, 4, 1, 3), "seats that can be refused too don't count")
+	require.False(t, needed("lic-1", "seats-2027-03-21", 0, 7, 0), "the first add-on was free")
+	require.True(t, needed("lic-1", "seats-2027-03-21", 0, 6, 2))
+	require.False(t, needed("lic-1", "seats-2027-03-21", 4, 9, 2), "that was overage from before the change")
+	y.of("lic-2").Status = core.LicenseSuspended
+	require.True(t, needed("lic-3", "license", 0, 5, 0, 1))
 }
 
 // TestPendingRaiseOfFormat3: its seats apply already and its fee waits, and so it stays.

@@ -94,11 +94,17 @@ func (d *Draft) note(l *directory.License, item directory.Item) {
 	l.Deal.Items = append(l.Deal.Items, item)
 }
 
-// noteGrant notes the first price or the seats that a license gets from a day on, and forgets those that it has lost.
+// noteGrant notes the first price or the seats that a license gets from a day on, and forgets items of which nothing is left.
 func (d *Draft) noteGrant(l *directory.License, had *license.Contract, from int64, first bool) {
-	now := l.InForce(d.Now)
+	total := l.InForce(d.Now).Total
 	dropItems(l, func(item *directory.Item) bool {
-		return item.Kind == core.ItemSeats && !more(&item.Before, &now) || item.Kind == core.ItemPrice && !priced(&now.Terms)
+		if !ofGrant(item) || total > item.Before.Total {
+			return false
+		}
+		was := &item.Before
+		return !slices.ContainsFunc(pricesIn(l, item.FromMillis, max(item.FromMillis, d.Now)+1), func(p directory.Price) bool {
+			return p.CommitQty > was.CommitQty || p.CommitFeeMinor > was.CommitFeeMinor || p.OverageFeeMinor > was.OverageFeeMinor
+		})
 	})
 	switch {
 	case first && priced(&l.Terms.Terms):
@@ -108,14 +114,26 @@ func (d *Draft) noteGrant(l *directory.License, had *license.Contract, from int6
 	}
 }
 
+// pricesIn returns the prices that count between two times.
+func pricesIn(l *directory.License, from, until int64) (all []directory.Price) {
+	for i, p := range l.Prices {
+		if (i == 0 || p.FromMillis < until) && (i+1 == len(l.Prices) || l.Prices[i+1].FromMillis > from) {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
 // Use has the hours in which some licenses were used, in order.
 type Use map[core.LicenseID][]license.SeriesPoint
 
-// Alternatives returns the other licenses whose committed seats can do what those of one can.
+// Alternatives returns the other licenses whose committed seats can do what those of one can. Add-ons that can be refused
+// don't count, or two of them would excuse each other.
 func (d *Draft) Alternatives(l *directory.License) (all []*directory.License) {
 	own := l.InForce(d.Now)
 	for _, o := range d.all {
-		if its := o.InForce(d.Now); o != l && !over(o) && o.Synced > 0 && !narrower(&own, &its) {
+		_, refusable := OpenItem(o, string(core.ItemLicense), d.Now)
+		if its := o.InForce(d.Now); o != l && o.Status == core.LicenseProvisioned && !(refusable && o.Terms.AddOn) && !narrower(&own, &its) {
 			all = append(all, o)
 		}
 	}
@@ -131,7 +149,7 @@ func (d *Draft) Needed(l *directory.License, item *directory.Item, use Use) bool
 		free := int64(0)
 		for _, o := range others {
 			if o.Terms.StartMillis <= start {
-				free += max(0, o.InForce(d.Now).CommitQty-peak(use[o.ID], hour.Period))
+				free += max(0, d.agreedSeats(o, start)-peak(use[o.ID], hour.Period))
 			}
 		}
 		switch item.Kind {
@@ -143,6 +161,17 @@ func (d *Draft) Needed(l *directory.License, item *directory.Item, use Use) bool
 			return hour.PeakInUse > 0
 		}
 	})
+}
+
+// agreedSeats returns the committed seats that a license had at a time, without those that can be refused.
+func (d *Draft) agreedSeats(l *directory.License, at int64) int64 {
+	seats := pricesIn(l, at, at+1)[0].CommitQty
+	for _, item := range OpenItems(l, d.Now) {
+		if ofGrant(&item) {
+			seats = min(seats, item.Before.CommitQty)
+		}
+	}
+	return seats
 }
 
 func peak(hours []license.SeriesPoint, hour uint32) int64 {

@@ -38,6 +38,7 @@ func ReadNeeded(ctx context.Context, r *shard.Reader, d *deal.Draft, l *director
 func RefuseUnneeded(ctx context.Context, r *shard.Reader, d *deal.Draft, at int64) error {
 	for i := range d.Before {
 		l := d.License(d.Before[i].ID)
+		l.Before = nil // it is about to end, whatever becomes of an amendment
 		for _, item := range deal.OpenItems(l, at) {
 			if _, open := deal.OpenItem(l, deal.Name(&item), at); !open || item.Kind == core.ItemRenewal || l.Synced == 0 {
 				continue
@@ -74,10 +75,7 @@ func withoutUnneeded(ctx context.Context, r *shard.Reader, licenses []directory.
 	}
 	for _, p := range order {
 		d := deal.New(of[p], now)
-		switch err := RefuseUnneeded(ctx, r, d, now); {
-		case shard.IsRefusal(err): // an amendment is under way
-			d = deal.New(of[p], now)
-		case err != nil:
+		if err := RefuseUnneeded(ctx, r, d, now); err != nil {
 			return nil, err
 		}
 		all = append(all, d.After()...)

@@ -86,6 +86,9 @@ var termNames = map[string][2]string{
 	"attributes":               {"Attributes", "Attribute"},
 }
 
+// unitNames replace those for a license with weights.
+var unitNames = map[string][2]string{"commit_qty": {"Committed units", "Feste Einheiten"}, "total_licenses": {"Units in all", "Einheiten insgesamt"}}
+
 // valueNames has the words for values that are not numbers or the vendor's own text.
 var valueNames = map[string][2]string{
 	"": {"none", "keine Angabe"}, "true": {"yes", "ja"}, "false": {"no", "nein"},
@@ -105,6 +108,9 @@ func termText(lang core.Language, q *core.Quote, t core.QuotedTerm) string {
 		return day(text).in(lang) // what is no day stays as it is
 	}
 	names := termNames[t.Term]
+	if units, counts := unitNames[t.Term]; counts && slices.ContainsFunc(q.Terms, func(t core.QuotedTerm) bool { return t.Term == "weights" }) {
+		names = units
+	}
 	line := cmp.Or(core.In(lang, names[0], names[1]), Line(t.Term)) + ": " + value(t.Value)
 	if t.Before != nil && t.Term != "correct_from" {
 		line += core.In(lang, " instead of ", " statt ") + value(*t.Before)

@@ -90,11 +90,26 @@ func change(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amend
 		if id == of.ID {
 			changed.LicenseResult = synced
 		}
+		if shard.IsRefusal(err) && id == of.ID {
+			err = cmp.Or(takeBackHeirs(ctx, s, d, id), err)
+		}
 		if err != nil {
 			return changed, written, err
 		}
 	}
 	return changed, written, nil
+}
+
+// takeBackHeirs undoes what other licenses have inherited of an amendment that the tenant's group has refused.
+func takeBackHeirs(ctx context.Context, s *shard.Shard, d *deal.Draft, amended core.LicenseID) error {
+	for _, c := range d.Changes() {
+		if l := &c.License; l.ID != amended && l.Before != nil {
+			if _, _, err := shard.DoDirectory(ctx, s, directory.OpLicenseFailed, &directory.LicenseFailed{ID: l.ID, Revision: l.Revision}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // quote returns the quote or the refusal that a change would get.

@@ -153,7 +153,7 @@ func OpenChanges(ctx context.Context, s *shard.Shard, r *shard.Reader, list dire
 		if err != nil {
 			return nil, "", err
 		}
-		if open != nil && (id != "" || open.Acceptable != nil || open.Refusable[0].Kind != core.ItemRenewal) {
+		if open != nil && (id != "" || open.Acceptable != nil || len(open.Refusable) > 0 && open.Refusable[0].Kind != core.ItemRenewal) {
 			all = append(all, *open)
 		}
 	}
@@ -195,17 +195,11 @@ func openChange(ctx context.Context, r *shard.Reader, tenant core.TenantID, id c
 	for _, item := range items {
 		d, name := deal.New(licenses, now), deal.Name(&item)
 		needed, err := refuse(ctx, r, d, id, name)
-		if shard.IsRefusal(err) { // another license is in the way of the earlier terms
-			continue
-		}
 		if err != nil {
 			return nil, err
 		}
 		until := billing.DayAt(deal.Deadline(l, &item, now) - 1).String()
 		open.Refusable = append(open.Refusable, Refusable{name, item.Kind, until, needed, invoicing.QuoteChange(licenses, d.After(), id, now)})
-	}
-	if open.Acceptable == nil && len(open.Refusable) == 0 {
-		return nil, nil
 	}
 	return open, nil
 }

@@ -213,7 +213,7 @@ func (l *lives) resumeLife(ctx context.Context, r *directory.LifeResult) error {
 	}
 	if !r.Life.Removing && l.shard.Format() >= 2 { // ends the contracts, which the invoice has to know
 		if r.Life.LeftMillis != 0 {
-			if err := refuseUnneeded(ctx, l.shard, r.Tenant.ID, "", r.Life.LeftMillis); err != nil && !shard.IsRefusal(err) {
+			if err := refuseUnneeded(ctx, l.shard, r.Tenant.ID, "", r.Life.LeftMillis); err != nil {
 				return err
 			}
 		}
