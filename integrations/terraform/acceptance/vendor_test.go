@@ -155,7 +155,12 @@ func TestLicenseIsNotRevokedInVain(t *testing.T) {
 	w.write("%s", second)
 	w.apply(actions{"license.l": "replace"})
 	vendor.get(first).has(t, "status", "revoked")
-	vendor.get("/licenses/"+w.state("license.l").text("id")).has(t, "add_on", "true")
+	offer := "/licenses/" + w.state("license.l").text("id") // since it replaces paid days in another currency
+	vendor.get(offer).has(t, "add_on", "true", "status", "waiting_for_tenant")
+	prices := vendor.get(offer).at("entitlement/pricing")
+	tenant.call("POST", offer+"/accept-price",
+		fmt.Sprintf(`{"commit_fee_monthly": %s, "overage_per_use": %s}`, prices.text("commit_fee_monthly"), prices.text("overage_per_use")))
+	w.settled()
 
 	w.write("%s", newTerms(tenant, nil))
 	w.fails("apply -auto-approve", "was revoked, which is for good")

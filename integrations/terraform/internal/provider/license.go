@@ -155,8 +155,8 @@ func planReplacement(ctx context.Context, api *client.Client, m *licenseModel, i
 	if _, err := checkOpportunity(ctx, api, m, ""); err != nil {
 		return err
 	}
-	return warning{fmt.Errorf("this revokes %s at once and for good, even if the new license starts later or is refused. "+
-		"For a contract that follows it, add another resource instead", id)}
+	return warning{fmt.Errorf("this revokes %s at once and for good, even if the new license starts later, is refused, "+
+		"or has worse terms and so waits for the customer. For a contract that follows it, add another resource instead", id)}
 }
 
 // checkOpportunity fails if the opportunity has a license of the product among those of a CRM account (empty:
