@@ -19,15 +19,17 @@ const (
 	changeEvery = 700 * time.Millisecond
 	// longestChange outlasts every fault.
 	longestChange = 5 * time.Minute
+	// The prices of every license, in euros.
+	commitFee, overageFee = 100, 1
 )
 
 // contractWork is the clients of a product whose vendor keeps changing its licenses.
 type contractWork struct {
-	rig            *rig
-	work           *workload
-	tenant, vendor *tenant
-	sold           int       // licenses so far
-	changed        time.Time // when the tenant last saw a change
+	rig                   *rig
+	work                  *workload
+	tenant, owner, vendor *tenant
+	sold                  int       // licenses so far
+	changed               time.Time // when the tenant last saw a change
 
 	mu       sync.Mutex
 	licensed []licensed // in order of time
@@ -40,6 +42,7 @@ type contractTally struct {
 	Amendments int `json:"amendments"`
 	AddOns     int `json:"add_ons_revoked"`
 	Successors int `json:"successors"`
+	Accepted   int `json:"accepted"`
 	Granted    int `json:"granted"`
 	Refused    int `json:"refused"`
 }
@@ -55,8 +58,12 @@ type holding struct {
 }
 
 func newContractWork(ctx context.Context, r *rig, work *workload) (c *contractWork, err error) {
+	const email = "owner@contracts.example"
 	c = &contractWork{rig: r, work: work}
-	if c.tenant, err = r.createTenant(ctx, tenantSpec{"tenant-contracts", entitlement{Commit: 1}, 1}); err != nil {
+	if c.tenant, err = r.createTenant(ctx, tenantSpec{"tenant-contracts", entitlement{Commit: 1}, 1}, "--owner-email", email); err != nil {
+		return nil, err
+	}
+	if c.owner, err = r.logIn(ctx, c.tenant, email); err != nil {
 		return nil, err
 	}
 	c.vendor, err = r.createVendor("seller", "Seller")
@@ -103,13 +110,13 @@ func (c *contractWork) atMost(seats int64) {
 	c.locked(func() { c.licensed = append(c.licensed, licensed{c.work.clock.now(), seats}) })
 }
 
-// seatsOf is the entitlement of so many seats, of which two are committed. After midnight, a smaller commitment would wait for the month's end.
+// seatsOf is the entitlement of so many seats, of which two are committed.
 func seatsOf(total int64) map[string]any {
 	return map[string]any{"total_licenses": total, "commit_qty": 2, "max_overage": total - 2}
 }
 
-// sell goes round: a license is amended, gets an add-on, loses it, and is revoked for a successor. Each license is
-// amended only once, so a request that arrives late undoes nothing.
+// sell goes round: a license is amended, gets an add-on, loses it, and is revoked for a successor. The owner
+// accepts what waits. Each license is amended only once, so a request that arrives late undoes nothing.
 func (c *contractWork) sell(ctx context.Context) {
 	const addOnSeats = 3
 	defer func() {
@@ -130,12 +137,28 @@ func (c *contractWork) sell(ctx context.Context) {
 	}
 }
 
-// send sends a request of the vendor, which must not be refused, unless the run is over.
+// send sends a request of the vendor, and accepts what then waits for the customer.
 func (c *contractWork) send(ctx context.Context, a attempt) (ans answer, done bool) {
+	a.tenant = c.vendor
+	if ans, done = c.demand(ctx, a); !done {
+		return ans, false
+	}
+	var reply struct {
+		Quote struct{ Waits bool }
+	}
+	if json.Unmarshal(ans.body, &reply) == nil && reply.Quote.Waits {
+		prices := map[string]any{"commit_fee_monthly": commitFee, "overage_per_use": overageFee}
+		_, done = c.demand(ctx, attempt{tenant: c.owner, method: "POST", path: "/api/v1/licenses/" + soldID(ans) + "/accept-price", body: prices})
+		c.locked(func() { c.tally.Accepted++ })
+	}
+	return ans, done
+}
+
+// demand sends a request that must not be refused, unless the run is over.
+func (c *contractWork) demand(ctx context.Context, a attempt) (ans answer, done bool) {
 	if ctx.Err() != nil {
 		return ans, false
 	}
-	a.tenant = c.vendor
 	if ans = c.settle(ctx, a); ans.fate == definite && ans.status >= http.StatusMultipleChoices {
 		c.work.found.add(flawReply, "%s %s: %d %.300s", a.method, a.path, ans.status, ans.body)
 		<-ctx.Done()
@@ -152,7 +175,7 @@ func (c *contractWork) generate(ctx context.Context, seats int64, addOn bool) (i
 
 // sale is the request that generates a license with a price.
 func sale(vendor, to *tenant, deal, product string, terms map[string]any, addOn bool) attempt {
-	terms["pricing"] = map[string]any{"commit_fee_monthly": 100, "overage_per_use": 1, "currency": "EUR"}
+	terms["pricing"] = map[string]any{"commit_fee_monthly": commitFee, "overage_per_use": overageFee, "currency": "EUR"}
 	return attempt{tenant: vendor, method: "POST", path: "/api/v1/licenses/generate", body: map[string]any{
 		"crm_opportunity_id": deal, "add_on": addOn, "entitlement": terms,
 		"customer": map[string]any{"crm_account_id": "account-" + to.id, "name": "Customer", "tenant_id": to.id},

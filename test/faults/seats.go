@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -199,7 +200,7 @@ func (r *rig) logIn(ctx context.Context, t *tenant, email string) (*tenant, erro
 		mails, _ := filepath.Glob(filepath.Join(r.mailDir(), "*.eml")) // the pattern is well-formed
 		for _, path := range mails {
 			text, err := os.ReadFile(path)
-			if link := invitation.FindSubmatch(text); err == nil && link != nil {
+			if link := invitation.FindSubmatch(text); err == nil && link != nil && bytes.Contains(text, []byte(email)) {
 				token = string(link[1])
 				return nil
 			}
