@@ -1,6 +1,7 @@
 package deal
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -392,4 +393,22 @@ func TestPendingRaiseOfFormat3(t *testing.T) {
 	require.Equal(t, pending, y.shown())
 	y.amend(license.AmendBorrow, func(c *license.Contract) { c.Seats.BorrowDays = 3 })
 	require.Equal(t, pending, y.shown())
+}
+
+func TestQuoteLeavesOutWhatWasWaitingAlready(t *testing.T) {
+	y := tell(t)
+	quote := func(change func()) string {
+		was := *y.license()
+		change()
+		q := Describe(&was, y.license(), at("02-10"))
+		return fmt.Sprint(q.Waits, " ", q.From, " ", q.Monthly)
+	}
+	require.Equal(t, "true 2027-03-01 2000.00", quote(func() { y.price(5, 2000) }))
+	require.Equal(t, "true 2027-03-01 2000.00", quote(func() { y.price(5, 2000) }), "a repeated request")
+	require.Equal(t, "false 2027-02-10 1000.00", quote(func() { y.amend(license.AmendEnd, nextYear) }))
+	require.Equal(t, "false 2027-02-10 1000.00", quote(func() { y.refuse("end-2028-01-01", false) }))
+	require.Equal(t, "true 2027-03-01 3000.00", quote(func() {
+		y.amend(license.AmendEnd, nextYear)
+		y.price(5, 3000)
+	}))
 }

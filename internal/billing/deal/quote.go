@@ -16,7 +16,10 @@ import (
 
 // Describe returns the quote for a change of a license, without the sums. was is nil for a new license.
 func Describe(was, l *directory.License, now int64) core.Quote {
-	t := &l.Terms
+	t, waits := &l.Terms, waitsWith(was, l, now)
+	if !waits {
+		t = new(l.InForce(now))
+	}
 	q := core.Quote{Currency: t.Currency, Monthly: json.Number(money(t.CommitFeeMinor, t.Currency))}
 	from := max(midnight(now), t.StartMillis)
 	switch {
@@ -24,20 +27,37 @@ func Describe(was, l *directory.License, now int64) core.Quote {
 		q.Monthly, from = json.Number(money(0, t.Currency)), midnight(now)
 	case l.Deal.OfferMillis != 0:
 		q.Waits, from = true, l.Deal.OfferMillis
-	case Waits(l, now):
+	case waits:
 		q.Waits, from = true, t.Former.UntilMillis
 	case was == nil:
 		from = max(t.StartMillis, midnight(l.Deal.AcceptedMillis))
 	default:
 		from = min(from, firstDifference(was.Prices, l.Prices, from))
 	}
-	q.From, q.Terms = day(from), quoteTerms(was, l, now)
+	q.From, q.Terms = day(from), quoteTerms(cmp.Or(was, l).InForce(now), l.InForce(now), *t)
 	for _, item := range l.Deal.Items {
 		if item.RefusedMillis == 0 && !over(l) && (was == nil || !slices.Contains(was.Deal.Items, item)) {
 			q.RefusableUntil = max(q.RefusableUntil, lastDay(Deadline(l, &item, now)))
 		}
 	}
 	return q
+}
+
+// waitsWith reports whether the quote for a change tells of what waits. That for a change which applies at once
+// leaves out what was waiting already.
+func waitsWith(was, l *directory.License, now int64) bool {
+	if was == nil || !Waits(was, now) || !Waits(l, now) {
+		return Waits(l, now)
+	}
+	before, kept, applies := was.InForce(now), l.InForce(now), false
+	for _, term := range terms {
+		written := term.text(&l.Terms)
+		if written != term.text(&kept) && written != term.text(&was.Terms) {
+			return true
+		}
+		applies = applies || term.text(&kept) != term.text(&before)
+	}
+	return !applies
 }
 
 // firstDifference returns the first day that two lists of prices differ on, or else another.
@@ -58,12 +78,9 @@ func firstDifference(a, b []directory.Price, otherwise int64) int64 {
 	return otherwise
 }
 
-// quoteTerms lists a license's terms as they are written, except those that have their default and keep it.
-func quoteTerms(was, l *directory.License, now int64) (all []core.QuotedTerm) {
-	written, kept, before := l.Terms, l.InForce(now), cmp.Or(was, l).InForce(now)
-	if !Waits(l, now) {
-		written = kept
-	}
+// quoteTerms lists the terms as they are written, except those that have their default and keep it. before and kept are
+// what is in force without the change, and with it.
+func quoteTerms(before, kept, written license.Contract) (all []core.QuotedTerm) {
 	for _, term := range terms {
 		one, had := core.QuotedTerm{Term: term.name, Value: term.text(&written)}, term.text(&before)
 		if still := term.text(&kept); still != one.Value {
