@@ -18,7 +18,7 @@ import type { License } from './data';
 import { staleByLicenses } from './sales';
 
 /** What an amendment would come to, or `instead` the license's end. */
-export function QuoteOf({ id, change, instead }: { id: string; change?: Schemas['LicenseChange']; instead?: 'revoke' | 'annul' | 'waive' }) {
+export function QuoteOf({ id, change, instead }: { id: string; change?: Schemas['LicenseChange' | 'Waiver']; instead?: 'revoke' | 'annul' | 'waive' }) {
   return <LiveQuote of={[id, change, instead]} ask={(signal) => api.POST('/api/v1/licenses/{id}/quote', { params: { path: { id }, query: { instead } }, body: change, signal })} />;
 }
 

@@ -90,7 +90,7 @@ function Waive({ id, owedUntil }: { id: string; owedUntil: string }) {
       <ConfirmByName opened={last !== undefined} onClose={close} title={contractText.waiveTitle(id)} action={contractText.waive} busy={waive.isPending} error={waive.error} onConfirm={() => waive.mutate(undefined)}>
         {contractText.waiveText(formatDay(owedUntil))}
         <TextInput type="date" mt="sm" required label={contractText.lastOwed} max={owedUntil} value={last ?? ''} onChange={(e) => setLast(e.currentTarget.value)} />
-        {last === today() && <Box mt="sm"><QuoteOf id={id} instead="waive" /></Box>}
+        {last && <Box mt="sm"><QuoteOf id={id} instead="waive" change={{ owed_until: last }} /></Box>}
       </ConfirmByName>
     </>
   );
