@@ -67,6 +67,9 @@ type Source struct {
 	Invoice InvoiceID // the valid one, which later ones correct; empty if it was not stored
 	Void    InvoiceID // the void one, if it is to be replaced
 	Voided  bool      // of overage: no valid one has taken the void one's place
+	// Of a fee: the latest valid invoice that has added to it, and what that still bills. A credit up to that corrects it.
+	AddedBy InvoiceID
+	Added   int64
 }
 
 // overage returns how far the overage is billed that was booked in a month for the charges of another, or of the same.
@@ -128,6 +131,9 @@ func (ds *drafts) addDifferences(period Month, c *ContractLine, books *Books) er
 			item.Description = c.ProductName + " - Commit adjustment, " + m.String()
 			item.Quantity, item.Fee, item.Before, item.Corrects, item.Replaces = 1, m, billed.Minor, source.Invoice, source.Void
 			item.Amount, err = add(owed, -billed.Minor)
+			if billed.Mark == 0 && item.Amount < 0 && -item.Amount <= source.Added {
+				item.Corrects = source.AddedBy
+			}
 			*ds = append(*ds, draft{contract: c, currency: c.Currency, rank: rankCommit, from: int64(m.First()), item: item})
 		}
 		if err != nil {

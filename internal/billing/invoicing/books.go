@@ -125,8 +125,13 @@ func (b *books) markMonth(id core.LicenseID, m billing.Month, span *license.Span
 			billed.Mark, known.Void = source.Mark, source.Void
 		}
 		if !span.Void {
-			if billed.Minor <= 0 {
-				known.Invoice = source.Invoice
+			switch {
+			case billed.Minor <= 0:
+				known.Invoice, known.Added = source.Invoice, 0
+			case span.Minor > 0:
+				known.AddedBy, known.Added = source.Invoice, span.Minor
+			default:
+				known.Added = max(0, known.Added+span.Minor)
 			}
 			if billed.Minor += span.Minor; billed.Minor <= 0 {
 				known.Invoice = ""

@@ -53,6 +53,38 @@ func TestInvoicesFollowTheDeal(t *testing.T) {
 	require.Len(t, y.kept(t), documents, "nothing is credited, and nothing renews")
 }
 
+// TestCreditNamesTheInvoiceThatBilledIt has seats that are invoiced later than their license and refused. Then the license is annulled.
+func TestCreditNamesTheInvoiceThatBilledIt(t *testing.T) {
+	t.Parallel()
+	y := newYear(t)
+	y.settings(t, "vector-de", "INV-", license.InvoiceSettings{InAdvance: true})
+	l := y.generate(t, "cad", func(g *directory.GenerateLicense) { g.Terms.Cycle, g.Terms.AutoRenew = core.BillingYearly, false })
+	y.runs(t, time.January, time.January)
+	more := l.Terms
+	more.CommitQty, more.Total, more.CommitFeeMinor = 2*more.CommitQty, more.Total+more.CommitQty, 2*more.CommitFeeMinor
+	y.amend(t, &l, license.AmendCommitQty|license.AmendTotal|license.AmendCommitFee, more)
+	y.runs(t, time.February, time.February)
+	_, _, err := platform.RefuseItem(t.Context(), y.s, l.ID, "seats-"+ofYear(time.February).First().String())
+	require.NoError(t, err)
+	y.runs(t, time.March, time.March)
+	_, _, err = platform.SetLicenseStatus(t.Context(), y.s, directory.SetLicenseStatus{VendorID: "vector-de", ID: l.ID, Status: core.LicenseRevoked, Annul: true})
+	require.NoError(t, err)
+	y.runs(t, time.April, time.April)
+
+	billed, credited := map[string]int64{}, map[string]int64{}
+	for _, v := range y.kept(t) {
+		for _, line := range v.Lines {
+			if v.CreditNote {
+				credited[v.Details.Corrects.ID] -= line.Amount
+			} else {
+				billed[v.ID] += line.Amount
+			}
+		}
+	}
+	require.Len(t, billed, 2)
+	require.Equal(t, billed, credited)
+}
+
 // TestCommitmentsAreWhatAnEndingLeavesOwed has a license and two add-ons at 5,000.00 a month each, ended after June.
 func TestCommitmentsAreWhatAnEndingLeavesOwed(t *testing.T) {
 	t.Parallel()
