@@ -171,6 +171,12 @@ test('the operator invoices plans and shares, and the vendor finds its invoice',
   await page.getByRole('heading', { level: 1, name: /^PF-/ }).waitFor();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await look(page);
+  await go(page, 'Billing', 'Invoices');
+  const drafts = page.getByRole('region', { name: 'Drafts' });
+  await drafts.getByRole('link', { name: /^Mercedes/ }).click();
+  await page.getByRole('button', { name: 'Issue anyway' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Issue' }).click();
+  await page.getByRole('heading', { level: 1, name: /^PF-/ }).waitFor();
 
   await enter(page, cluster, 'vendor', '/billing/received');
   await page.getByRole('link', { name: /^PF-/ }).click();

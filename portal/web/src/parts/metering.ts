@@ -39,7 +39,7 @@ export function isInUnits(name: string | undefined): boolean {
   return name?.includes('unit') === true;
 }
 
-function nounOf(unit: Unit, inUnits: boolean): { one: string; many: string } {
+export function nounOf(unit: Unit, inUnits: boolean): { one: string; many: string } {
   return (inUnits ? weightsText.uses[unit] : undefined) ?? unitsText[unit];
 }
 

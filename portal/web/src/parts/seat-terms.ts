@@ -1,11 +1,12 @@
 import type { Schemas } from '../api/client';
 import { formatCount } from '../format';
 import { seatsText as text, unitsText } from '../text/seats';
+import { weightsText } from '../text/weights';
 import { formatDuration, timeUnits } from './duration';
 import { formatUses, unitOf } from './metering';
 
 /** What a vendor says of a license's seats and overage: a tenant's license has it, and a vendor's entitlement. */
-export type TermsOfUse = Pick<Schemas['License'], 'seat_terms' | 'metering' | 'max_overage'>;
+export type TermsOfUse = Pick<Schemas['License'], 'seat_terms' | 'metering' | 'max_overage' | 'weights'>;
 
 /** For how many seconds live leases outlast a license that sets no graces. */
 export const defaultGraces = { expiryGrace: 7 * timeUnits.day, revocationGrace: timeUnits.day } as const;
@@ -30,12 +31,13 @@ export function seatSentences({ seat_terms: terms }: TermsOfUse): string[] {
 }
 
 /** How overage is charged, in sentences; none for a license without overage. */
-export function meteringSentences({ seat_terms: terms, metering, max_overage: overage }: TermsOfUse): string[] {
+export function meteringSentences({ seat_terms: terms, metering, max_overage: overage, weights = [] }: TermsOfUse): string[] {
   if (overage === 0) return [];
   const { by, free_minutes: free = 0, included_uses: included = 0 } = metering ?? {};
   const unit = unitOf(metering);
   return [
     unitsText[unit].means,
+    ...(weights.length > 0 ? [weightsText.charged] : []),
     ...(by === 'person' ? [text.person[terms?.share ?? 'none']] : []),
     ...(free > 0 ? [text.free(formatDuration(free * timeUnits.minute))] : []),
     ...(included > 0 ? [text.included(formatUses(included, unit))] : []),

@@ -25,6 +25,7 @@ import { changesText } from '../../text/changes';
 import { spendingText } from '../../text/costs';
 import { poolText, unitsText } from '../../text/seats';
 import { tenantText as text } from '../../text/tenant';
+import { weightsText } from '../../text/weights';
 import { LicenseHolders } from './LeaseTable';
 import { LicenseUsage, useUsage } from './LicenseUsage';
 import { LingeringTable } from './LingeringTable';
@@ -148,13 +149,15 @@ function WholePool({ license, others, free }: PoolProps) {
   );
 }
 
+const inUnits = (license: License): boolean => license.weights !== undefined;
+
 function PoolCard({ license, others, free }: PoolProps) {
   const excess = sumOf([license, ...others], (l) => l.in_use) - sumOf([license, ...others.filter(inForce)], (l) => l.total_licenses);
   const { waiting = 0, held = 0, borrowed = 0 } = license;
   return (
     <Stack className="card" p="md" gap="sm" component="section" aria-label={text.license.pool}>
       <Group justify="space-between" gap="xs">
-        <Title order={2} size="h3" className="num">{text.license.inUseOf(formatCount(license.in_use), formatCount(license.total_licenses))}</Title>
+        <Title order={2} size="h3" className="num">{(inUnits(license) ? weightsText : text.license).inUseOf(formatCount(license.in_use), formatCount(license.total_licenses))}</Title>
         {waiting > 0 && <Text size="sm"><Waiting count={waiting} /></Text>}
       </Group>
       <PoolBar pool={license} height={12} />
@@ -172,13 +175,13 @@ function Terms({ license }: { license: License }) {
       <Facts
         title={text.license.entitlement}
         facts={[
-          [text.license.total, <Count key="t" value={license.total_licenses} />],
+          [(inUnits(license) ? weightsText : text.license).total, <Count key="t" value={license.total_licenses} />],
           [text.license.commit, <Count key="c" value={license.commit_qty} />],
           [text.license.maxOverage, <Count key="m" value={license.max_overage} />],
           [text.license.version, license.version ?? text.license.anyVersion],
           ...(license.pricing === undefined ? [] : [
             [text.license.commitPrice, <Money key="f" amount={(license.pricing.former ?? license.pricing).commit_fee_monthly} currency={license.pricing.currency} />],
-            [text.license.overagePrice(pricedUnit(unitOf(license.metering))), <Money key="u" amount={(license.pricing.former ?? license.pricing).overage_per_use} currency={license.pricing.currency} />],
+            [text.license.overagePrice(pricedUnit(unitOf(license.metering), inUnits(license))), <Money key="u" amount={(license.pricing.former ?? license.pricing).overage_per_use} currency={license.pricing.currency} />],
           ] as const),
         ]}
       />
@@ -210,7 +213,7 @@ function MonthCosts({ license }: { license: License }) {
         [text.license.included, included === 0 ? undefined : text.license.includedUsed(formatCount(Math.min(included, Math.max(0, cost.overage_checkouts))), formatCount(included))],
         [text.license.overageCost, <Money key="o" amount={cost.overage_cost} currency={cost.currency} />],
         [text.license.costTotal, <Money key="t" amount={cost.total} currency={cost.currency} />],
-        [spendingText.next.title, next && <NextPrice key="p" next={next} />],
+        [spendingText.next.title, next && <NextPrice key="p" next={next} inUnits={inUnits(license)} />],
       ]}
     />
   );

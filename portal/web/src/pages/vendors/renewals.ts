@@ -53,7 +53,7 @@ function monthsOf(day: string): number {
 }
 
 /** The same day some months later, or the last of a shorter month. */
-function addMonths(day: string, months: number): string {
+export function addMonths(day: string, months: number): string {
   const month = monthsOf(day) + months;
   const [year, index] = [Math.floor(month / 12), month % 12];
   return new Date(Math.min(Date.UTC(year, index, Number(day.slice(8))), Date.UTC(year, index + 1, 0))).toISOString().slice(0, 10);

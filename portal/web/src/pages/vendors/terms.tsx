@@ -11,6 +11,7 @@ import { contractText } from '../../text/contracts';
 import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
+import { addMonths } from './renewals';
 import { areSeatTerms, seatBodyOf, seatTermsOf, shownSeatTerms, type SeatTerms } from './seat-terms';
 import { areWeights, typedWeightsOf, type TypedWeights } from './weights';
 
@@ -34,12 +35,11 @@ export interface Terms extends SeatTerms, TypedWeights {
   fromDay: boolean;
 }
 
-const yearDays = 364; // the last day is included
 
 export function newTerms(): Terms {
   return {
     commit: 5, overage: 0, fee: '', use: '', currency: 'EUR',
-    version: '', start: today(), end: addDays(today(), yearDays), renew: false, cycle: 'monthly', billed: '', fromDay: false,
+    version: '', start: today(), end: addDays(addMonths(today(), 12), -1), renew: false, cycle: 'monthly', billed: '', fromDay: false,
     ...seatTermsOf({}), ...typedWeightsOf({}),
   };
 }

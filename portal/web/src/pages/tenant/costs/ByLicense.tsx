@@ -135,7 +135,7 @@ const columns: Column<Row>[] = [
 const runningColumns: Column<Row>[] = [
   ...columns,
   {
-    accessor: 'next', title: spendingText.next.title, number: true, wide: true, render: (r) => r.next && <NextPrice next={r.next} />,
+    accessor: 'next', title: spendingText.next.title, number: true, wide: true, render: (r) => r.next && <NextPrice next={r.next} inUnits={isInUnits(r.overage_unit)} />,
     value: ({ next }) => (next === undefined || next.outcome === 'refused' ? null : next.outcome === 'charged' ? next.overage_per_use : 0),
   },
 ];

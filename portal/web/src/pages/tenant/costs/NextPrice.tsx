@@ -1,15 +1,14 @@
 import { Text } from '@mantine/core';
 
 import { formatCount, formatMoney } from '../../../format';
-import { unitOf } from '../../../parts/metering';
+import { nounOf, unitOf } from '../../../parts/metering';
 import { spendingText } from '../../../text/costs';
-import { unitsText } from '../../../text/seats';
 import type { NextUse } from './data';
 
 const text = spendingText.next;
 
 /** What one more seat costs, as a figure and its explanation: "€500.00", "per use". */
-export function nextUseInWords(next: NextUse): { value: string; hint: string } {
+export function nextUseInWords(next: NextUse, inUnits = false): { value: string; hint: string } {
   const price = formatMoney(next.overage_per_use, next.currency);
   const minutes = next.metering?.free_minutes ?? 0;
   switch (next.outcome) {
@@ -19,13 +18,13 @@ export function nextUseInWords(next: NextUse): { value: string; hint: string } {
     case 'included':
       return { value: text.included, hint: text.includedLeft(formatCount(next.included_uses_left), price) };
     case 'charged':
-      return { value: price, hint: text.per(unitsText[unitOf(next.metering)].one) + (minutes > 0 ? `, ${text.afterMinutes(formatCount(minutes))}` : '') };
+      return { value: price, hint: text.per(nounOf(unitOf(next.metering), inUnits).one) + (minutes > 0 ? `, ${text.afterMinutes(formatCount(minutes))}` : '') };
     default:
       return { value: text.refused, hint: text.refusedWhy };
   }
 }
 
-export function NextPrice({ next }: { next: NextUse }) {
-  const { value, hint } = nextUseInWords(next);
+export function NextPrice({ next, inUnits }: { next: NextUse; inUnits: boolean }) {
+  const { value, hint } = nextUseInWords(next, inUnits);
   return <>{value}<Text size="xs" c="dimmed">{hint}</Text></>;
 }
