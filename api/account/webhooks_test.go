@@ -16,7 +16,7 @@ func TestBodiesOfAlertEndpoints(t *testing.T) {
 	const hook = `"url":"https://acme.example/hook",`
 	for text, want := range map[string]string{
 		hook + `"format":"standard","enabled":true`: "", hook + `"format":"slack","events":[]`: "", hook + `"format":""`: "format", hook + `"enabled":false`: "enabled",
-		hook + `"events":[{"audit.head",*18}"audit.head"]`: "", hook + `"events":[{"audit.head",*19}"audit.head"]`: "events",
+		hook + `"events":[{"audit.head",*19}"audit.head"]`: "", hook + `"events":[{"audit.head",*20}"audit.head"]`: "events",
 		`"format":"pagerduty","routing_key":"09azAZ{a*26}"`: "", `"format":"pagerduty","routing_key":"{a*33}"`: "routing_key",
 	} {
 		var w problem.Fields

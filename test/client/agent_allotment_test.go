@@ -115,7 +115,8 @@ func (o *office) hasNoNames(now time.Time) {
 	require.Contains(t, o.submits(77, "named", "5", "7"), license+" "+refusal)
 	require.Zero(t, o.inUse("named"))
 
-	o.generate(strings.Replace(keptContract("mercedes", "named", now, 3, 0, lendsForAMonth), `"SF-mercedes-named"`, `"SF-more","add_on":true`, 1))
+	o.generate(strings.Replace(keptContract("mercedes", "named", now, 3, 0, `,"seat_terms":{"max_borrow_days":30,"named_users":0}`),
+		`"SF-mercedes-named"`, `"SF-more","add_on":true`, 1))
 	require.Contains(t, o.submits(77, "named", "4", "7"), refusal)
 	o.checkOut("named", "anna", "")
 	require.Contains(t, o.submits(75, "named", "3", "7"), "the other licenses of named have too few free seats")
