@@ -86,6 +86,37 @@ func TestInvitationOfAGuessedID(t *testing.T) {
 	require.Contains(t, next.Text("customer_tenant"), buyer.Host())
 }
 
+func TestLicenseThatWaitsForThePlan(t *testing.T) {
+	vendor, _ := apitest.NewVendor(t)
+	p := apitest.NewPool(t, 1, 0)
+	owner, at := p.Admin(), "/v1/tenants/"+string(p.Tenant)
+	apitest.AdminDo(t, "PATCH", at, `{"plan":"startup"}`).Wants(t, 200, "")
+	now := time.Now().UTC()
+	sell := func(product, seats string) string {
+		return vendor.NewLicense(apitest.Generation(p.Tenant, product, "/contract/start_date", now.AddDate(0, -2, 0).Format(`"2006-01-02"`),
+			"/entitlement/total_licenses", seats, "/entitlement/commit_qty", seats, "/entitlement/max_overage", "0")).Wants(t, 201, "").Text("license_id")
+	}
+	small := sell("cad", "5")
+	apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+small, `{"entitlement":{"total_licenses":150,"commit_qty":150}}`).Wants(t, 402, "plan_limit_exceeded")
+	told, err := notify.Compose(mails.KindAttention, []byte(p.MailsOf(t, mails.KindAttention)[0]), "", core.English)
+	require.NoError(t, err)
+	require.Contains(t, told.Subject, "can’t add seats to Product cad: 151 seats are needed, and the plan has 100")
+	require.Contains(t, p.As(owner, "GET", "/api/v1/licenses/"+small+"/quote?commit_qty=150", "").Wants(t, 402, "plan_limit_exceeded").Text("detail"), "would be 151")
+
+	wanted, unwanted := sell("fem", "150"), sell("cfd", "150")
+	open := p.As(owner, "GET", "/api/v1/changes?consistency=linearizable&license_id="+unwanted, "").Wants(t, 200, "")
+	require.Equal(t, `"license"`, open.Member(t, "items", 0, "refusable", 0, "item"))
+	p.As(owner, "POST", "/api/v1/licenses/"+unwanted+"/refuse", `{"item":"license"}`).Wants(t, 200, "")
+	apitest.AdminDo(t, "PATCH", at, `{"plan":"professional"}`).Wants(t, 200, "")
+	provision := fmt.Sprintf(`{"license_id":%q,"customer":{"crm_account_id":"ACC-%s"}}`, wanted, p.Tenant)
+	apitest.VendorDo(t, vendor.Key, "POST", "/api/v1/licenses/provision", provision).Wants(t, 200, "")
+	require.Equal(t, "revoked", apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses/"+unwanted+"?consistency=linearizable", "").Text("status"))
+	open = p.As(owner, "GET", "/api/v1/changes?consistency=linearizable&license_id="+wanted, "").Wants(t, 200, "")
+	before := p.As(owner, "GET", "/api/v1/costs?consistency=linearizable&period="+now.AddDate(0, 0, -now.Day()).Format("2006-01"), "").Wants(t, 200, "")
+	require.Equal(t, "5000.00", before.Member(t, "totals", 0, "commit_fee"), "only the small one: days without room cost nothing")
+	require.Equal(t, `"license"`, open.Member(t, "items", 0, "refusable", 0, "item"))
+}
+
 func TestPlansCountWhatCanRunAtOnce(t *testing.T) {
 	vendor, _ := apitest.NewVendor(t)
 	p := apitest.NewPool(t, 1, 0)

@@ -86,7 +86,10 @@ func TestVendorsLicensesFitThePlan(t *testing.T) {
 
 	small := vendor.NewLicense(apitest.Generation(p.Tenant, "canape")).Wants(t, 201, "").Text("license_id")
 	amend := `{"entitlement":{"total_licenses":100,"commit_qty":100,"max_overage":0}}`
-	over(apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+small, amend))
+	for method, path := range map[string]string{"PATCH": small, "POST": small + "/quote"} {
+		r := apitest.VendorDo(t, vendor.Key, method, "/api/v1/licenses/"+path, amend).Wants(t, 402, "plan_limit_exceeded")
+		require.Equal(t, "your licenses would need 300 seats, and the customer's plan has 100 for all its vendors: the customer needs a larger one", r.Text("detail"))
+	}
 	require.Equal(t, json.Number("20"), number(t, apitest.VendorDo(t, vendor.Key, "GET", "/api/v1/licenses/"+small, "").Wants(t, 200, "").Body, "entitlement", "total_licenses"))
 
 	apitest.AdminDo(t, "PATCH", at, `{"plan":"professional"}`).Wants(t, 200, "")

@@ -140,6 +140,7 @@ func TestDearerReplacementIsAnOffer(t *testing.T) {
 		d.tenant.As(d.session, "POST", at+"/accept-price", `{"commit_fee_monthly":9000,"overage_per_use":500}`).Wants(t, 200, "")
 		d.checkOut(1)
 		require.Equal(t, promised, number(t, d.open(at), "quote", "total"))
+		require.Equal(t, promised, number(t, made.Body, "quote", "total_if_accepted"))
 		require.Equal(t, []string{"5000.00", "9000.00"}, []string{d.cost(0), d.cost(3)})
 	}
 }

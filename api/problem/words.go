@@ -113,6 +113,7 @@ var Words = map[core.Why]string{
 	core.WhyRegionWithoutGroup:  "no license group is entirely in region %s",
 	core.WhyPlanVendorsExceeded: "the plan %s of %s allows licenses of %s vendors, and these would be of %s: a larger plan is needed",
 	core.WhyLicensesEnd:         "the tenant's licenses are being ended",
+	core.WhyPlanHasNoRoom:       "your licenses would need %s seats, and the customer's plan has %s for all its vendors: the customer needs a larger one",
 	core.WhyPlanSeatsExceeded:   "the plan %s of %s allows %s seats in all, and these would be %s: a larger plan is needed",
 	core.WhyPasskeysFull:        "the maximum number of passkeys is reached: remove one first",
 	core.WhyPlanTooSmall:        "current usage exceeds the plan: revoke licenses, or wait until they end",

@@ -110,6 +110,7 @@ var germanWords = map[core.Why]string{
 	core.WhyRegionWithoutGroup:  "die Region %s ist nicht verfügbar",
 	core.WhyPlanVendorsExceeded: "der Tarif %s von %s erlaubt Lizenzen von %s Herstellern, hiermit wären es %s: Ein größerer Tarif ist nötig",
 	core.WhyLicensesEnd:         "die Lizenzen des Mandanten werden gerade beendet",
+	core.WhyPlanHasNoRoom:       "Ihre Lizenzen bräuchten %s Plätze, der Tarif des Kunden hat %s für alle Hersteller: Ein größerer Tarif ist nötig",
 	core.WhyPlanSeatsExceeded:   "der Tarif %s von %s erlaubt insgesamt %s Plätze, hiermit wären es %s: Ein größerer Tarif ist nötig",
 	core.WhyPasskeysFull:        "die Höchstzahl an Passkeys ist erreicht: Entfernen Sie zuerst einen",
 	core.WhyPlanTooSmall:        "die aktuelle Nutzung übersteigt den Tarif: Lassen Sie Lizenzen widerrufen oder warten Sie, bis sie enden",

@@ -28,7 +28,7 @@ func (c *call) ownLicense() (*directory.License, bool) {
 		c.Fail(err)
 		return nil, false
 	}
-	if l := &r.License; err == nil && l.TenantID == c.Tenant && (l.Revision > 0 || l.IsOffer() || l.Deal.CutMillis != 0) {
+	if l := &r.License; err == nil && l.TenantID == c.Tenant && (l.Revision > 0 || l.IsOffer() || l.Unfit || l.Deal.CutMillis != 0) {
 		return l, true
 	}
 	c.Refuse(&problem.Problem{Code: core.NotFound})

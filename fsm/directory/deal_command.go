@@ -76,7 +76,8 @@ type Deal struct {
 	// Unagreed means that the vendor has turned renewal on, or changed its length, since the last renewal.
 	Unagreed      bool
 	RenewedMillis int64 // when the last renewal began
-	// AcceptedMillis is when the tenant accepted the vendor or the offer, or the offer begins. Earlier days are not charged.
+	// AcceptedMillis is when the tenant accepted the vendor or the offer, the offer begins, or the plan had room. Earlier days
+	// are not charged.
 	AcceptedMillis int64
 	// OwedMillis ends the days for which a tenant that has ended the license still owes its commit fee.
 	OwedMillis int64

@@ -221,6 +221,9 @@ func (l *License) revise() {
 // want starts provisioning a license, or makes it wait for its tenant. A license that had been
 // refused takes its predecessors' place again.
 func (s *state) want(l *License) {
+	if l.Unfit && l.Revision == 0 && s.hasDeals() { // the days on which it waited for room cost nothing
+		l.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, s.meta.ClockMillis)
+	}
 	l.Unfit = false
 	s.supersede(l, &l.Terms)
 	if s.takesLicenses(l.TenantID, l.VendorID) && l.Deal.OfferMillis == 0 {

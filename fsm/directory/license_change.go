@@ -86,7 +86,7 @@ func changeLicenses(s *state, c *ChangeLicenses) *LicenseResult {
 
 // openSince reports whether the license is an offer, or has a change or an item that is of a time or later.
 func (l *License) openSince(at int64) bool {
-	return l.IsOffer() || l.Terms.Former.UntilMillis >= at || slices.ContainsFunc(l.Deal.Items, func(item Item) bool {
+	return l.IsOffer() || l.Unfit && !l.over() || l.Terms.Former.UntilMillis >= at || slices.ContainsFunc(l.Deal.Items, func(item Item) bool {
 		return item.RefusedMillis == 0 && max(item.NotedMillis, item.FromMillis, l.ProvisionedMillis) >= at
 	})
 }

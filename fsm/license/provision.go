@@ -37,7 +37,7 @@ type Provision struct {
 	Notice     Notice
 	// TenantDomain is the one that the tenant has proved; empty: none.
 	TenantDomain string `since:"2"`
-	// Waits means that the license stays sold if it does not fit the plan, so the tenant is told.
+	// Waits means that the tenant is told if the license does not fit the plan.
 	Waits bool `since:"3"`
 	// Quoted means that a change is mailed only if it comes with a Quote, which is a core.Quote as JSON.
 	Quoted bool   `since:"4"`

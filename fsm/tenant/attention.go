@@ -89,8 +89,8 @@ func (m *Machine) mailUnusable(t *tenant, l *license.License, it core.TodayItem)
 	mailAttention(m, t, core.Today{Items: []core.TodayItem{it}})
 }
 
-// mailUnfit mails that a license does not fit the plan. Of those that come together, the first one does.
-func (m *Machine) mailUnfit(t *tenant, l *license.License, vendor string) {
+// mailUnfit mails that a license, or an amendment of a known one, does not fit the plan. Of those that come together, the first one does.
+func (m *Machine) mailUnfit(t *tenant, known *supply, l *license.License, vendor string) {
 	const togetherMillis = 10 * 60_000
 	if slices.ContainsFunc(t.rejected, func(r *rejectedRevision) bool { return r.Told && m.state.clock-r.AtMillis < togetherMillis }) {
 		return
@@ -100,7 +100,10 @@ func (m *Machine) mailUnfit(t *tenant, l *license.License, vendor string) {
 		it.Limit = count(most)
 	}
 	if f := m.store.Format(); f >= 4 {
-		it.Seats, it.Vendors = m.state.planUse(f, t, t.plan, nil, l).Seats, m.ack.Use.MaxVendors
+		it.Seats, it.Vendors = m.state.planUse(f, t, t.plan, known, l).Seats, m.ack.Use.MaxVendors
+		if known != nil {
+			it.Cause = core.CausePlanGrowth
+		}
 	}
 	m.mailUnusable(t, l, it)
 }

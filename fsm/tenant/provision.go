@@ -33,7 +33,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 	if m.refuseProvision(t, known, l, known != nil && p.Quoted && p.Quote == "") {
 		told := p.Waits && m.ack.Code == core.PlanLimitExceeded
 		if told {
-			m.mailUnfit(t, l, p.VendorName)
+			m.mailUnfit(t, known, l, p.VendorName)
 		}
 		m.keepRejection(t, l, told)
 		return &m.ack, nil

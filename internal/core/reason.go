@@ -195,6 +195,7 @@ const (
 	WhyPlanVendorsExceeded Why = "plan_vendors_exceeded" // plan, tenant, how many it allows, and how many there would be
 	WhyLicensesEnd         Why = "licenses_end"
 	WhyPlanSeatsExceeded   Why = "plan_seats_exceeded" // likewise
+	WhyPlanHasNoRoom       Why = "plan_has_no_room"    // the seats that a vendor's licenses need, and those of the plan
 	WhyPlanTooSmall        Why = "plan_too_small"
 	WhyPasskeysFull        Why = "passkeys_full"
 )

@@ -84,6 +84,7 @@ const (
 // Why a license is unusable.
 const (
 	CausePlan              = "plan"               // it does not fit the tenant's plan, which takes Limit seats from so many Vendors; Seats are needed
+	CausePlanGrowth        = "plan_growth"        // only in mails: the license works, but more seats do not fit the plan
 	CauseSuspended         = "suspended"          // by its vendor
 	CauseNotDelivered      = "not_delivered"      // its vendor has generated it, and not provisioned it
 	CauseCustomerSuspended = "customer_suspended" // by the operator

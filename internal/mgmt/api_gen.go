@@ -218,6 +218,7 @@ type ChangeQuote struct {
 	ThisMonthBefore  *json.Number `json:"this_month_before"`
 	Total            *json.Number `json:"total"`
 	TotalBefore      *json.Number `json:"total_before"`
+	TotalIfAccepted  Amount       `json:"total_if_accepted,omitzero"`
 	Waits            bool         `json:"waits"`
 }
 

@@ -170,8 +170,11 @@ func (d *Draft) changeDates(was, next *directory.License, c *directory.AmendLice
 	bound := agreed.BoundUntil(d.Now)
 	item.FromMillis = cmp.Or(item.FromMillis, item.Before.EndMillis, bound)
 	later := endsLater(&item.Before, to) && (item.Before.EndMillis != 0 || to.EndMillis > bound)
-	// A renewal that is turned on shortly before it begins leaves no time to refuse it.
-	sudden := to.AutoRenew && !item.Before.AutoRenew && item.FromMillis-d.Now < core.RefusalDays*millisPerDay
+	// A renewal that is turned on shortly before it begins, or after it was refused, counts as a later end.
+	refused := slices.ContainsFunc(was.Deal.Items, func(o directory.Item) bool {
+		return o.RefusedMillis != 0 && !ofGrant(&o) && o.FromMillis == item.FromMillis
+	})
+	sudden := to.AutoRenew && !item.Before.AutoRenew && (refused || item.FromMillis-d.Now < core.RefusalDays*millisPerDay)
 	switch {
 	case later && to.EndMillis != 0: // silence accepts it
 		next.Deal.BoundMillis = 0

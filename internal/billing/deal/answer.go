@@ -49,16 +49,52 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 	if c.FromMillis != 0 {
 		correct(&next, c.FromMillis, license.AmendCommitFee)
 	}
+	if offer {
+		d.acceptOffer(&next)
+	}
 	d.apply(&next)
 	next.Deal.Morning, next.Deal.RaisedMillis, next.Deal.BoundFeeMinor, next.Deal.BoundQty = nil, 0, 0, 0
 	dropItems(&next, func(item *directory.Item) bool { return ofGrant(item) || offer })
 	if offer {
-		next.Deal.AcceptedMillis = d.Now
 		d.store(l, &next)
 	} else {
 		d.revise(l, &next, core.EventLicenseAmended)
 	}
 	return nil
+}
+
+// acceptOffer charges an offer from today, and for those of its days on which an annulled license gave the seats.
+func (d *Draft) acceptOffer(l *directory.License) {
+	today := midnight(d.Now)
+	first, end := today, int64(0)
+	for _, o := range d.all {
+		from := max(l.Terms.StartMillis, o.Terms.StartMillis, midnight(o.Deal.AcceptedMillis))
+		until := min(midnight(o.RevokedMillis)+millisPerDay, cmp.Or(o.Terms.EndMillis, today), today)
+		if o.Deal.Annulled && o.Synced > 0 && o.Deal.CutMillis == 0 && o.Terms.AddOn == l.Terms.AddOn && from < until {
+			first, end = min(first, from), max(end, until)
+		}
+	}
+	l.Deal.AcceptedMillis = d.Now
+	if first < today {
+		l.Deal.AcceptedMillis = first
+	}
+	if first < today && end < today {
+		l.SetPrice(end, directory.Price{})
+	}
+}
+
+// Accepted returns a product's licenses as they are once what waits of one is accepted, or nil if nothing does.
+func Accepted(licenses []directory.License, id core.LicenseID, now int64) []directory.License {
+	d := New(licenses, now)
+	l := d.License(id)
+	if !Acceptable(l, now) {
+		return nil
+	}
+	l.Before = nil // an amendment under way changes no figure
+	if d.Accept(&directory.AmendLicense{ID: id, Terms: license.Contract{Terms: l.Terms.Terms}, FromMillis: l.Terms.Raise.FromMillis}, "") != nil {
+		return nil
+	}
+	return d.After()
 }
 
 // Refuse decides a customer's refusal of an item that was open at a time. needed says that a checkout has needed it.

@@ -151,7 +151,14 @@ func TestLicenseHasItsOwnPrice(t *testing.T) {
 		"after an earlier end": {func(y *story) { y.end("02-11"); y.sell("02-11", 5, 10000) }, "02-11 5 for 10000, offer until 03-01, license?"},
 		"after the paid days":  {func(y *story) { y.prepaid().price(6, 1200); y.sell("2028-01-01", 5, 9000, nextYear) }, "2028-01-01 5 for 9000, license?"},
 		"in two steps":         {func(y *story) { replace(y.prepaid(), 5, 1000); y.price(5, 9000) }, "02-10 5 for 1000, 2028-01-01 5 for 9000, license?"},
-		"annulled later":       {func(y *story) { y.revoke(true); y.sell("01-01", 5, 1000, dollars) }, sold + ", offer until 03-01, license?"},
+		"and accepted": {func(y *story) {
+			y.revoke(true)
+			y.sell("01-01", 5, 1000, dollars)
+			y.on("02-15")
+			y.accept(0)
+			require.Equal(y, at("01-01"), y.license().Deal.AcceptedMillis)
+		}, sold + ", 02-11 0 for 0, 02-15 5 for 1000"},
+		"annulled later": {func(y *story) { y.revoke(true); y.sell("01-01", 5, 1000, dollars) }, sold + ", offer until 03-01, license?"},
 		"annulled at once": {func(y *story) {
 			y.revoke(false)
 			y.on("03-01")
@@ -411,4 +418,14 @@ func TestQuoteLeavesOutWhatWasWaitingAlready(t *testing.T) {
 		y.amend(license.AmendEnd, nextYear)
 		y.price(5, 3000)
 	}))
+}
+
+func TestRefusedRenewalThatIsTurnedOnAgainIsAnItem(t *testing.T) {
+	y := tell(t, renews)
+	y.refuse("renewal", false)
+	y.amend(license.AmendAutoRenew, renews)
+	_, open := OpenItem(y.license(), "end-2028-01-01", at("2028-01-31"))
+	require.True(t, open)
+	y.refuse("end-2028-01-01", false)
+	require.False(t, y.license().Terms.AutoRenew)
 }

@@ -35,7 +35,7 @@ func Deadline(l *directory.License, item *directory.Item, now int64) int64 {
 
 // OpenItems returns what the customer can refuse at a time, the license itself first.
 func OpenItems(l *directory.License, at int64) (open []directory.Item) {
-	if l.Deal.Annulled || l.Deal.CutMillis != 0 || l.Synced == 0 && !l.IsOffer() {
+	if l.Deal.Annulled || l.Deal.CutMillis != 0 || l.Synced == 0 && !l.IsOffer() && !l.Unfit {
 		return nil
 	}
 	for _, item := range l.Deal.Items {
@@ -45,7 +45,7 @@ func OpenItems(l *directory.License, at int64) (open []directory.Item) {
 		}
 	}
 	slices.SortStableFunc(open, func(a, b directory.Item) int { return cmp.Compare(a.FromMillis, b.FromMillis) })
-	if t := &l.Terms; t.AutoRenew && at < t.EndMillis && !over(l) && !l.IsOffer() {
+	if t := &l.Terms; t.AutoRenew && at < t.EndMillis && !over(l) && l.Synced > 0 {
 		open = append(open, directory.Item{Kind: core.ItemRenewal, FromMillis: t.EndMillis})
 	}
 	return open

@@ -35,6 +35,9 @@ func QuoteChange(before, after []directory.License, id core.LicenseID, now int64
 	if was != nil {
 		q.ThisMonthBefore, q.TotalBefore = feesOf(before, was, now)
 	}
+	if accepted := deal.Accepted(after, id, now); q.Waits && accepted != nil {
+		_, q.TotalIfAccepted = feesOf(accepted, find(accepted, id), now)
+	}
 	return &q
 }
 

@@ -72,7 +72,7 @@ var termNames = map[string][2]string{
 	"billed_until":             {"Already billed until", "Bereits abgerechnet bis"},
 	"correct_from":             {"If you accept it, the fee counts from", "Wenn Sie annehmen, gilt die Gebühr ab"},
 	"version":                  {"Versions", "Versionen"},
-	"share":                    {"Programs share a seat by", "Programme teilen einen Platz je"},
+	"share":                    {"Programs share a seat by", "Anwendungen teilen einen Platz je"},
 	"linger_seconds":           {"Seconds that a seat lingers", "Nachlauf in Sekunden"},
 	"max_borrow_days":          {"Days of borrowing", "Ausleihe in Tagen"},
 	"named_users":              {"Named users", "Benannte Benutzer"},
@@ -133,6 +133,7 @@ func sumsText(lang core.Language, q *core.Quote) string {
 	}
 	sum("This month's commit fee is %s.", "Die Grundgebühr dieses Monats beträgt %s.", q.ThisMonth, q.ThisMonthBefore)
 	sum("The whole term comes to %s.", "Die ganze Laufzeit kostet %s.", q.Total, q.TotalBefore)
+	sum("If you accept today, it comes to %s.", "Wenn Sie heute zustimmen, kostet sie %s.", q.TotalIfAccepted, nil)
 	if q.RefusableUntil != "" {
 		all = append(all, fmt.Sprintf(core.In(lang, "If you didn't order this, refuse it in the portal by %s.",
 			"Wenn Sie das nicht bestellt haben, lehnen Sie es bis zum %s im Portal ab."), day(q.RefusableUntil).in(lang)))

@@ -119,7 +119,7 @@ func exceeds(it *core.TodayItem) bool {
 
 // toCure leads a customer to where a license can be made usable, or to the licenses.
 func toCure(it *core.TodayItem) string {
-	if it.Cause == core.CausePlan {
+	if it.Cause == core.CausePlan || it.Cause == core.CausePlanGrowth {
 		return "/settings"
 	}
 	return "/licenses"

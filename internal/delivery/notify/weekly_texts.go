@@ -40,14 +40,16 @@ const (
 	othersText       = `{{if gt .Count 1}} (one of {{.Count}} on that day){{end}}`
 	germanOthersText = `{{if gt .Count 1}} (insgesamt {{.Count}} an diesem Tag){{end}}`
 
-	unusableText = `{{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} can’t be used: ` +
+	unusableText = `{{if eq .Cause "plan_growth"}}{{.Vendor}} can’t add seats to {{.Product}}: {{.Seats}} seats are needed, and the plan has {{.Limit}}{{else}}` +
+		`{{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} can’t be used: ` +
 		`{{if eq .Cause "plan"}}{{if .Exceeds}}{{.Seats}} seats are needed, and the plan has {{.Limit}}{{else if .Vendors}}the plan takes {{.Limit}} seats from {{some .Vendors "vendor" "vendors"}}, and has no room for {{.Seats}} with this one{{else}}the plan has no room beside the other licenses{{end}}` +
 		`{{else if eq .Cause "suspended"}}suspended by {{or .Vendor "you"}}{{else if eq .Cause "customer_suspended"}}the operator has suspended the account` +
-		`{{else if eq .Cause "revoked"}}revoked, so running programs lose their seats after the grace period{{else if eq .Cause "expired"}}expired without renewal{{else}}not delivered yet{{end}}`
-	germanUnusableText = `{{if eq .Count 1}}{{.Product}} ist{{else}}{{.Count}} Lizenzen sind{{end}} nicht nutzbar: ` +
+		`{{else if eq .Cause "revoked"}}revoked, so running programs lose their seats after the grace period{{else if eq .Cause "expired"}}expired without renewal{{else}}not delivered yet{{end}}{{end}}`
+	germanUnusableText = `{{if eq .Cause "plan_growth"}}{{.Vendor}} kann {{.Product}} keine Plätze hinzufügen: Nötig sind {{.Seats}} Plätze, der Tarif hat {{.Limit}}{{else}}` +
+		`{{if eq .Count 1}}{{.Product}} ist{{else}}{{.Count}} Lizenzen sind{{end}} nicht nutzbar: ` +
 		`{{if eq .Cause "plan"}}{{if .Exceeds}}Nötig sind {{.Seats}} Plätze, der Tarif hat {{.Limit}}{{else if .Vendors}}Der Tarif erlaubt {{.Limit}} Plätze von {{some .Vendors "Hersteller" "Herstellern"}} und reicht mit diesem nicht für {{.Seats}}{{else}}Der Tarif reicht neben den anderen Lizenzen nicht aus{{end}}` +
 		`{{else if eq .Cause "suspended"}}von {{or .Vendor "Ihnen"}} gesperrt{{else if eq .Cause "customer_suspended"}}Der Betreiber hat das Konto gesperrt` +
-		`{{else if eq .Cause "revoked"}}widerrufen, laufende Anwendungen verlieren ihre Plätze nach der Nachfrist{{else if eq .Cause "expired"}}ohne Verlängerung abgelaufen{{else}}noch nicht zugestellt{{end}}`
+		`{{else if eq .Cause "revoked"}}widerrufen, laufende Anwendungen verlieren ihre Plätze nach der Nachfrist{{else if eq .Cause "expired"}}ohne Verlängerung abgelaufen{{else}}noch nicht zugestellt{{end}}{{end}}`
 )
 
 var restoredLine = weeklyLine{inBoth(

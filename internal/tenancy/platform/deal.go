@@ -93,6 +93,9 @@ func change(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amend
 		if shard.IsRefusal(err) && id == of.ID {
 			err = cmp.Or(takeBackHeirs(ctx, s, d, id), err)
 		}
+		if shard.RefusedWith(err, core.PlanLimitExceeded) {
+			err = cmp.Or(refuseOverPlan(ctx, s, d, of, true), err)
+		}
 		if err != nil {
 			return changed, written, err
 		}
@@ -120,6 +123,11 @@ func quote(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amends
 	}
 	if amends && product.Closed != "" && len(d.Changes()) > 0 {
 		return nil, &shard.Refusal{Code: core.LicenseNotActive, Detail: product.Closed}
+	}
+	if amends {
+		if err := refuseOverPlan(ctx, s, d, of, false); err != nil {
+			return nil, err
+		}
 	}
 	return invoicing.QuoteChange(d.Before, d.After(), of.ID, d.Now), nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
@@ -186,11 +185,8 @@ func openChange(ctx context.Context, r *shard.Reader, tenant core.TenantID, id c
 		LicenseID: id, VendorID: l.VendorID, VendorName: named.Vendor(), Product: cmp.Or(l.ProductName, string(l.ProductID)), AddOn: l.Terms.AddOn,
 		Offer: l.IsOffer(), Quote: invoicing.QuoteChange(licenses, licenses, id, now), Refusable: []Refusable{},
 	}
-	if deal.Acceptable(l, now) {
-		d := deal.New(licenses, now)
-		if d.Accept(&directory.AmendLicense{ID: id, Terms: license.Contract{Terms: l.Terms.Terms}, FromMillis: l.Terms.Raise.FromMillis}, "") == nil {
-			open.Acceptable = &Acceptable{deal.ChangeID(l), invoicing.QuoteChange(licenses, d.After(), id, now)}
-		}
+	if accepted := deal.Accepted(licenses, id, now); accepted != nil {
+		open.Acceptable = &Acceptable{deal.ChangeID(l), invoicing.QuoteChange(licenses, accepted, id, now)}
 	}
 	for _, item := range items {
 		d, name := deal.New(licenses, now), deal.Name(&item)

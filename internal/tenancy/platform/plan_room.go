@@ -3,9 +3,11 @@ package platform
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -25,10 +27,12 @@ type PlanRoom struct {
 	Needed     int64 `json:"seats_needed"`
 	MaxSeats   int64 `json:"max_seats"` // both 0: the plan has no limits
 	MaxVendors int64 `json:"max_vendors"`
+	plan       core.Plan
 }
 
 // ReadPlanRoom counts the licenses of one vendor, which is not to learn of others, or of all if vendor is empty.
-func ReadPlanRoom(ctx context.Context, r *shard.Reader, id core.TenantID, vendor core.VendorID, nowMillis int64) (PlanRoom, error) {
+// Those in changed count in place of the stored ones.
+func ReadPlanRoom(ctx context.Context, r *shard.Reader, id core.TenantID, vendor core.VendorID, nowMillis int64, changed ...directory.License) (PlanRoom, error) {
 	var counted []*directory.License
 	ask := directory.ListLicenses{TenantID: id, VendorID: vendor, Limit: core.MaxListLimit}
 	for more := true; more; more = ask.Cursor != "" {
@@ -37,7 +41,11 @@ func ReadPlanRoom(ctx context.Context, r *shard.Reader, id core.TenantID, vendor
 			return PlanRoom{}, err
 		}
 		for i := range page.Items {
-			if l := &page.Items[i]; l.Status != core.LicenseRevoked && (l.Revision > 0 || l.Unfit) {
+			l := &page.Items[i]
+			if at := slices.IndexFunc(changed, func(o directory.License) bool { return o.ID == l.ID }); at >= 0 {
+				l = &changed[at]
+			}
+			if l.Status != core.LicenseRevoked && (l.Revision > 0 || l.Unfit) {
 				counted = append(counted, l)
 			}
 		}
@@ -48,7 +56,7 @@ func ReadPlanRoom(ctx context.Context, r *shard.Reader, id core.TenantID, vendor
 		err = nil
 	}
 	terms, _ := core.Plan(tenant.Plan).Terms()
-	return PlanRoom{SeatsOf(counted, nowMillis), max(0, terms.MaxSeats), max(0, terms.MaxVendors)}, err
+	return PlanRoom{SeatsOf(counted, nowMillis), max(0, terms.MaxSeats), max(0, terms.MaxVendors), core.Plan(tenant.Plan)}, err
 }
 
 // awaitRoom ends a generation whose license doesn't fit its tenant's plan: the license waits, which is no refusal, and a
@@ -70,4 +78,25 @@ func awaitRoom(ctx context.Context, s *shard.Shard, r directory.LicenseResult, w
 		r.License = kept.License
 	}
 	return r, written, failed
+}
+
+// refuseOverPlan returns the refusal, with numbers, of an amendment whose seats don't fit the plan, or nil. refused says
+// that the tenant's group has found that; otherwise the licenses that the asker may know of must show it.
+func refuseOverPlan(ctx context.Context, s *shard.Shard, d *deal.Draft, of *directory.GetProduct, refused bool) error {
+	l, r := d.License(of.ID), s.NewReader(fromLeaders)
+	if l.Synced == 0 {
+		return nil
+	}
+	had, err := ReadPlanRoom(ctx, r, l.TenantID, of.VendorID, d.Now)
+	if err != nil || had.MaxSeats == 0 {
+		return err
+	}
+	room, err := ReadPlanRoom(ctx, r, l.TenantID, of.VendorID, d.Now, d.After()...)
+	switch {
+	case err != nil || !refused && room.Needed <= max(room.MaxSeats, had.Needed):
+		return err
+	case of.VendorID == "":
+		return &shard.Refusal{Code: core.PlanLimitExceeded, Detail: core.WhyPlanSeatsExceeded.Text(room.plan, l.TenantID, room.MaxSeats, room.Needed)}
+	}
+	return &shard.Refusal{Code: core.PlanLimitExceeded, Detail: core.WhyPlanHasNoRoom.Text(room.Needed, room.MaxSeats)}
 }
