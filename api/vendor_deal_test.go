@@ -97,6 +97,17 @@ func TestQuoteIsWhatHappens(t *testing.T) {
 	require.Contains(t, string(d.sell("GET", "/api/v1/today?consistency=linearizable", "").Raw), `"kind":"refused"`)
 }
 
+func TestQuoteSaysWhatTheVendorBillsItself(t *testing.T) {
+	d := newDeal(t)
+	const more = `{"entitlement":{"commit_qty":50,"total_licenses":65,"pricing":{"commit_fee_monthly":50000}}}`
+	require.Nil(t, d.sell("POST", d.at+"/quote", more).Wants(t, 200, "").Body["vendor_bills"])
+	d.sell("PATCH", d.at, `{"contract":{"billed_until":%q}}`, (d.first+11).Last()).Wants(t, 200, "")
+	quote := d.sell("PATCH", d.at, more).Wants(t, 200, "").Body["quote"].(map[string]any)
+	total, err := quote["total"].(json.Number).Float64()
+	require.NoError(t, err)
+	require.Equal(t, json.Number(fmt.Sprintf("%.2f", total-60_000)), quote["vendor_bills"])
+}
+
 func TestChangeWaitsWhole(t *testing.T) {
 	d := newDeal(t)
 	completed := d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"share":"user","named_users":9}}}`).Wants(t, 200, "").Body

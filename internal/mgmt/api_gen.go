@@ -219,6 +219,7 @@ type ChangeQuote struct {
 	Total            *json.Number `json:"total"`
 	TotalBefore      *json.Number `json:"total_before"`
 	TotalIfAccepted  Amount       `json:"total_if_accepted,omitzero"`
+	VendorBills      json.Number  `json:"vendor_bills,omitzero"`
 	Waits            bool         `json:"waits"`
 }
 

@@ -30,13 +30,18 @@ func ReadQuote(ctx context.Context, s *shard.Shard, c *billing.ContractLine, opt
 func QuoteChange(before, after []directory.License, id core.LicenseID, now int64) *core.Quote {
 	was, l := find(before, id), find(after, id)
 	q := deal.Describe(was, l, now)
-	q.ThisMonth, q.Total = feesOf(after, l, now)
-	q.ThisMonthBefore, q.TotalBefore = new(number(0, q.Currency)), new(number(0, q.Currency))
+	gets := feesOf(after, l, now)
+	had := fees{month: new(int64(0)), total: new(int64(0))}
 	if was != nil {
-		q.ThisMonthBefore, q.TotalBefore = feesOf(before, was, now)
+		had = feesOf(before, was, now)
+	}
+	q.ThisMonth, q.Total = number(gets.month, q.Currency), number(gets.total, q.Currency)
+	q.ThisMonthBefore, q.TotalBefore = number(had.month, q.Currency), number(had.total, q.Currency)
+	if was != nil && was.Terms.BilledMillis == l.Terms.BilledMillis && gets.elsewhere != nil && had.elsewhere != nil && *gets.elsewhere != *had.elsewhere {
+		q.VendorBills = number(new(*gets.elsewhere-*had.elsewhere), q.Currency)
 	}
 	if accepted := deal.Accepted(after, id, now); q.Waits && accepted != nil {
-		_, q.TotalIfAccepted = feesOf(accepted, find(accepted, id), now)
+		q.TotalIfAccepted = number(feesOf(accepted, find(accepted, id), now).total, q.Currency)
 	}
 	return &q
 }
@@ -48,39 +53,47 @@ func find(licenses []directory.License, id core.LicenseID) *directory.License {
 	return nil
 }
 
-func number(minor int64, in core.Currency) json.Number {
-	return json.Number(core.Money{Minor: minor, Currency: in}.String())
+func number(minor *int64, in core.Currency) *json.Number {
+	if minor == nil {
+		return nil
+	}
+	return new(json.Number(core.Money{Minor: *minor, Currency: in}.String()))
 }
 
-// feesOf returns the commit fees of one of a product's licenses, as if it were delivered: those of the running month,
-// and those of all its days. Each is nil if there is no sum.
-func feesOf(product []directory.License, l *directory.License, now int64) (month, total *json.Number) {
+// fees are the commit fees of the running month, of all days, and of the days up to billed_until. Each is nil if there is no sum.
+type fees struct{ month, total, elsewhere *int64 }
+
+// feesOf returns the fees of one of a product's licenses, as if it were delivered.
+func feesOf(product []directory.License, l *directory.License, now int64) (all fees) {
 	var own billing.ContractLine
-	var all []*billing.ContractLine
+	var lines []*billing.ContractLine
 	for i := range product {
 		switch o := &product[i]; {
 		case o == l:
 			own = contractOf(l, "")
 			own.License = cmp.Or(own.License, "new")
 			own.Annulled = own.Annulled || l.Revision == 0 && l.Status == core.LicenseRevoked
-			all = append(all, &own)
+			lines = append(lines, &own)
 		case o.Revision > 0:
-			all = append(all, new(contractOf(o, "")))
+			lines = append(lines, new(contractOf(o, "")))
 		}
 	}
-	slices.SortStableFunc(all, func(a, b *billing.ContractLine) int { return cmp.Compare(a.MadeMillis, b.MadeMillis) })
-	billing.MarkPaid(all)
-	sum := func(within billing.Range) *json.Number {
+	slices.SortStableFunc(lines, func(a, b *billing.ContractLine) int { return cmp.Compare(a.MadeMillis, b.MadeMillis) })
+	billing.MarkPaid(lines)
+	sum := func(within billing.Range) *int64 {
 		minor, err := billing.CommitFeeTotal(&own, within)
 		if err != nil {
 			return nil
 		}
-		return new(number(minor, own.Currency))
+		return &minor
 	}
-	month = sum(billing.DayAt(now).Month().Days())
+	all.month = sum(billing.DayAt(now).Month().Days())
+	if own.BilledUntil >= own.Start {
+		all.elsewhere = sum(billing.Range{Start: own.Start, End: own.BilledUntil})
+	}
 	own.Renews = false
 	if own.End != billing.LastDay || own.RevokedOn != 0 {
-		total = sum(billing.Range{Start: own.Start, End: billing.LastDay})
+		all.total = sum(billing.Range{Start: own.Start, End: billing.LastDay})
 	}
-	return month, total
+	return all
 }

@@ -10,7 +10,6 @@ import { changesText } from '../text/changes';
 import { unitsText } from '../text/seats';
 import { formatDuration, timeUnits } from './duration';
 import { allUnits, units } from './metering';
-import { today } from './period';
 import { ProblemAlert } from './ProblemAlert';
 
 export type Quote = Schemas['ChangeQuote'];
@@ -46,7 +45,7 @@ export function ChangeQuote({ quote, whole = false }: { quote: Quote; whole?: bo
     cost(text.thisMonth, quote.this_month, quote.this_month_before),
     text.monthly(formatMoney(quote.commit_fee_monthly, currency), from),
     cost(text.total, quote.total, quote.total_before),
-    billed >= today() && text.billed(billed),
+    quote.vendor_bills !== undefined && text.billed(billed, formatMoney(quote.vendor_bills, quote.currency)),
     quote.refusable_until !== undefined && text.refusable(quote.refusable_until, yours),
   ].filter((sentence) => sentence !== false);
   return (
