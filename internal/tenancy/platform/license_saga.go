@@ -48,7 +48,7 @@ func syncLicense(ctx context.Context, s *shard.Shard, r *directory.LicenseResult
 	}
 	n := pendingNotice{vendor: l.VendorID, tenant: l.TenantID, key: l.NoticeKey}
 	provision := &license.Provision{License: granted(l), VendorName: r.Vendor(), NoticeKey: l.NoticeKey, TenantDomain: r.TenantDomain}
-	provision.Waits = s.Format() >= 4 || l.Synced == 0 && !l.Fresh && s.Format() >= 3
+	provision.Waits = l.Synced == 0 && !l.Fresh && s.Format() >= 3 || (l.Synced == 0 || l.Before != nil) && s.Format() >= 4
 	if l.Notice == directory.NoticeAtVendor {
 		var err error
 		if provision.Notice, err = noticeOf(ctx, s, &n); err != nil {
