@@ -19,8 +19,7 @@ const (
 	changeEvery = 700 * time.Millisecond
 	// longestChange outlasts every fault.
 	longestChange = 5 * time.Minute
-	// The prices of every license, in euros.
-	commitFee, overageFee = 100, 1
+	contractOwner = "owner@contracts.example"
 )
 
 // contractWork is the clients of a product whose vendor keeps changing its licenses.
@@ -58,14 +57,21 @@ type holding struct {
 }
 
 func newContractWork(ctx context.Context, r *rig, work *workload) (c *contractWork, err error) {
-	const email = "owner@contracts.example"
 	c = &contractWork{rig: r, work: work}
-	if c.tenant, err = r.createTenant(ctx, tenantSpec{"tenant-contracts", entitlement{Commit: 1}, 1}, "--owner-email", email); err != nil {
+	if c.tenant, err = r.createTenant(ctx, tenantSpec{"tenant-contracts", entitlement{Commit: 1}, 1}, "--owner-email", contractOwner); err != nil {
 		return nil, err
 	}
-	if c.owner, err = r.logIn(ctx, c.tenant, email); err != nil {
+	owner, err := r.logIn(ctx, c.tenant, contractOwner)
+	if err != nil {
 		return nil, err
 	}
+	// A session would end when the clocks jump. Not by ask, which repeats.
+	ans := r.gate.do(0, attempt{tenant: owner, method: "POST", path: "/api/v1/service-accounts", body: map[string]any{"name": "buyer", "role": "admin"}}, readyWithin)
+	var account struct{ Token string }
+	if json.Unmarshal(ans.body, &account) != nil || account.Token == "" {
+		return nil, fmt.Errorf("create a service account: %d %s (%w)", ans.status, ans.code, errRefused)
+	}
+	c.owner = &tenant{id: c.tenant.id, apiKey: account.Token}
 	c.vendor, err = r.createVendor("seller", "Seller")
 	return c, err
 }
@@ -143,15 +149,32 @@ func (c *contractWork) send(ctx context.Context, a attempt) (ans answer, done bo
 	if ans, done = c.demand(ctx, a); !done {
 		return ans, false
 	}
-	var reply struct {
-		Quote struct{ Waits bool }
-	}
-	if json.Unmarshal(ans.body, &reply) == nil && reply.Quote.Waits {
-		prices := map[string]any{"commit_fee_monthly": commitFee, "overage_per_use": overageFee}
-		_, done = c.demand(ctx, attempt{tenant: c.owner, method: "POST", path: "/api/v1/licenses/" + soldID(ans) + "/accept-price", body: prices})
+	if accept, waits := acceptance(ans); waits {
+		accept.tenant = c.owner
+		_, done = c.demand(ctx, accept)
 		c.locked(func() { c.tally.Accepted++ })
 	}
 	return ans, done
+}
+
+// acceptance returns the request that accepts what waits after a vendor's request, if anything does.
+func acceptance(ans answer) (_ attempt, waits bool) {
+	var reply struct {
+		Quote struct {
+			Waits bool
+			Terms []struct{ Term, Value string }
+		}
+	}
+	if json.Unmarshal(ans.body, &reply) != nil || !reply.Quote.Waits {
+		return attempt{}, false
+	}
+	prices := map[string]any{}
+	for _, t := range reply.Quote.Terms {
+		if t.Term == "commit_fee_monthly" || t.Term == "overage_per_use" {
+			prices[t.Term] = json.Number(t.Value)
+		}
+	}
+	return attempt{method: "POST", path: "/api/v1/licenses/" + soldID(ans) + "/accept-price", body: prices}, true
 }
 
 // demand sends a request that must not be refused, unless the run is over.
@@ -175,7 +198,7 @@ func (c *contractWork) generate(ctx context.Context, seats int64, addOn bool) (i
 
 // sale is the request that generates a license with a price.
 func sale(vendor, to *tenant, deal, product string, terms map[string]any, addOn bool) attempt {
-	terms["pricing"] = map[string]any{"commit_fee_monthly": commitFee, "overage_per_use": overageFee, "currency": "EUR"}
+	terms["pricing"] = map[string]any{"commit_fee_monthly": 100, "overage_per_use": 1, "currency": "EUR"}
 	return attempt{tenant: vendor, method: "POST", path: "/api/v1/licenses/generate", body: map[string]any{
 		"crm_opportunity_id": deal, "add_on": addOn, "entitlement": terms,
 		"customer": map[string]any{"crm_account_id": "account-" + to.id, "name": "Customer", "tenant_id": to.id},

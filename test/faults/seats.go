@@ -168,7 +168,12 @@ func newSeatWork(ctx context.Context, r *rig, work *workload) (*seatWork, error)
 		}
 	}
 	for _, a := range steps {
-		if _, err := r.ask(ctx, a); err != nil {
+		ans, err := r.ask(ctx, a)
+		if accept, waits := acceptance(ans); err == nil && waits { // as a longer linger does
+			accept.tenant = owner
+			_, err = r.ask(ctx, accept)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
