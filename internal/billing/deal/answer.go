@@ -63,13 +63,13 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 	return nil
 }
 
-// acceptOffer charges an offer from today, and for those of its days on which an annulled license gave the seats.
+// acceptOffer charges an offer from today, and for those of its days on which an annulled license gave the seats all day.
 func (d *Draft) acceptOffer(l *directory.License) {
 	today := midnight(d.Now)
 	first, end := today, int64(0)
 	for _, o := range d.all {
 		from := max(l.Terms.StartMillis, o.Terms.StartMillis, midnight(o.Deal.AcceptedMillis))
-		until := min(midnight(o.RevokedMillis)+millisPerDay, cmp.Or(o.Terms.EndMillis, today), today)
+		until := min(midnight(o.RevokedMillis), cmp.Or(o.Terms.EndMillis, today))
 		if o.Deal.Annulled && o.Synced > 0 && o.Deal.CutMillis == 0 && o.Terms.AddOn == l.Terms.AddOn && from < until {
 			first, end = min(first, from), max(end, until)
 		}

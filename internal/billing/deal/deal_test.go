@@ -157,7 +157,7 @@ func TestLicenseHasItsOwnPrice(t *testing.T) {
 			y.on("02-15")
 			y.accept(0)
 			require.Equal(y, at("01-01"), y.license().Deal.AcceptedMillis)
-		}, sold + ", 02-11 0 for 0, 02-15 5 for 1000"},
+		}, sold + ", 02-10 0 for 0, 02-15 5 for 1000"},
 		"annulled later": {func(y *story) { y.revoke(true); y.sell("01-01", 5, 1000, dollars) }, sold + ", offer until 03-01, license?"},
 		"annulled at once": {func(y *story) {
 			y.revoke(false)
