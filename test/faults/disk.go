@@ -126,10 +126,14 @@ func (n *nemesis) dieForming(ctx context.Context) (s strike, err error) {
 		}
 	}
 	victim.expectExit()
-	if s.Effective = victim.awaitExit(tamperedFor) == nil; s.Effective {
-		if err := victim.start(); err != nil {
+	s.Effective = victim.awaitExit(tamperedFor) == nil
+	if victim.running() { // or it would die later, with nobody to start it
+		if err := victim.kill(); err != nil {
 			return s, err
 		}
+	}
+	if err := victim.start(); err != nil {
+		return s, err
 	}
 	err = await(ctx, "ready files", readyWithin, young.readToken)
 	if err == nil {
