@@ -19,7 +19,7 @@ import { staleByLicenses } from './sales';
 
 /** What an amendment would come to, or `instead` the license's end. */
 export function QuoteOf({ id, change, instead }: { id: string; change?: Schemas['LicenseChange' | 'Waiver']; instead?: 'revoke' | 'annul' | 'waive' }) {
-  return <LiveQuote of={[id, change, instead]} ask={(signal) => api.POST('/api/v1/licenses/{id}/quote', { params: { path: { id }, query: { instead } }, body: change, signal })} />;
+  return <LiveQuote of={[id, change, instead]} ask={(signal) => api.POST('/api/v1/licenses/{id}/quote', { params: { path: { id }, query: { instead } }, body: change as Schemas['LicenseChange'], signal })} />;
 }
 
 /** Changes a license's committed seats and their fee. It is closed without a license. */
