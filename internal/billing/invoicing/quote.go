@@ -40,7 +40,10 @@ func QuoteChange(before, after []directory.License, id core.LicenseID, now int64
 	if was != nil && was.Terms.BilledMillis == l.Terms.BilledMillis && gets.elsewhere != nil && had.elsewhere != nil && *gets.elsewhere != *had.elsewhere {
 		q.VendorBills = number(new(*gets.elsewhere-*had.elsewhere), q.Currency)
 	}
-	if accepted := deal.Accepted(after, id, now); q.Waits && accepted != nil {
+	if !q.Waits {
+		return &q
+	}
+	if accepted := deal.Accepted(after, id, now); accepted != nil {
 		q.TotalIfAccepted = number(feesOf(accepted, find(accepted, id), now).total, q.Currency)
 	}
 	return &q
