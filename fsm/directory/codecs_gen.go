@@ -2342,8 +2342,8 @@ func (z *CustomerResult) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Deal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 21
-	o = append(o, 0xdc, 0x0, 0x15)
+	// array header, size 22
+	o = append(o, 0xdc, 0x0, 0x16)
 	o, err = z.Agreed.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Agreed")
@@ -2392,6 +2392,14 @@ func (z *Deal) MarshalMsg(b []byte) (o []byte, err error) {
 		}
 	}
 	o = msgp.AppendInt64(o, z.CutMillis)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Billed)))
+	for za0002 := range z.Billed {
+		o, err = z.Billed[za0002].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Billed", za0002)
+			return
+		}
+	}
 	return
 }
 
@@ -2619,6 +2627,31 @@ func (z *Deal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Billed")
+			return
+		}
+		if zb0005 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Billed) >= int(zb0005) {
+			z.Billed = (z.Billed)[:zb0005]
+		} else {
+			z.Billed = make([]Price, zb0005)
+		}
+		for za0002 := range z.Billed {
+			bts, err = z.Billed[za0002].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Billed", za0002)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2648,7 +2681,10 @@ func (z *Deal) Msgsize() (s int) {
 	for za0001 := range z.Items {
 		s += z.Items[za0001].Msgsize()
 	}
-	s += msgp.Int64Size
+	s += msgp.Int64Size + msgp.ArrayHeaderSize
+	for za0002 := range z.Billed {
+		s += z.Billed[za0002].Msgsize()
+	}
 	return
 }
 

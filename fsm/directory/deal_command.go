@@ -105,6 +105,8 @@ type Deal struct {
 	Items    []Item         `since:"4"` // oldest first
 	// CutMillis ends the days that are owed of a license that the tenant has refused.
 	CutMillis int64 `since:"4"`
+	// Billed has the prices at which the vendor has billed the days up to BilledMillis by other means; nil: the license's.
+	Billed []Price `since:"4"`
 }
 
 // Item is something that the tenant did not ask for, and can refuse for a time.

@@ -112,14 +112,14 @@ func (b *Books) feeMonths(c *ContractLine, period Month) []Month {
 
 // addDifferences adds a line for each month that has been billed and costs something else now.
 func (ds *drafts) addDifferences(period Month, c *ContractLine, books *Books) error {
-	amounts := books.Amounts[c.License]
+	amounts, invoiced := books.Amounts[c.License], c.invoiced()
 	for _, m := range slices.Sorted(maps.Keys(amounts)) {
 		billed := amounts[m]
 		// An invoice reaches a year ahead. What a later month's has billed beyond that waits for its run.
 		if billed.Mark == MarkBilled || billed.Mark == 0 && (books.OnlyHeld || !books.current(period)) || m > period+CycleYearly.months() {
 			continue
 		}
-		owed, err := commitFeeTotal(c.after(c.BilledUntil), m.Days())
+		owed, err := commitFeeTotal(invoiced, m.Days())
 		if err != nil {
 			return err
 		}
@@ -127,7 +127,7 @@ func (ds *drafts) addDifferences(period Month, c *ContractLine, books *Books) er
 		case billed.Minor == 0 && owed != 0:
 			err = ds.addFees(period, c, m, books)
 		case billed.Minor != owed || billed.Mark == MarkAgain: // a line of 0 settles what is void
-			item, source := c.line(LineCommit, c.feeDays(m)), books.Sources[Supply{License: c.License, Month: m}]
+			item, source := invoiced.line(LineCommit, c.feeDays(m)), books.Sources[Supply{License: c.License, Month: m}]
 			item.Description = c.ProductName + " - Commit adjustment, " + m.String()
 			item.Quantity, item.Fee, item.Before, item.Corrects, item.Replaces = 1, m, billed.Minor, source.Invoice, source.Void
 			item.Amount, err = add(owed, -billed.Minor)
@@ -170,7 +170,7 @@ func (b *Books) NotInvoiced(month Month, contracts []ContractLine, sums []Overag
 		}
 		u := Unbilled{Contract: c, Currency: c.Currency, Overage: overage[c.License]}
 		if billed, known := b.Amounts[c.License][month]; known || b.Fees[c.License][month] != MarkBilled {
-			rest := c.after(c.BilledUntil)
+			rest := c.invoiced()
 			rest.Renews = c.Renews // as in costs
 			if u.Fee, err = commitFeeTotal(rest, month.Days()); err != nil {
 				return nil, err

@@ -62,7 +62,7 @@ func appendCommitFees(fees []CommitFee, c *ContractLine, m Month) ([]CommitFee, 
 
 // billable returns the commit fees of a month that invoices bill.
 func (c *ContractLine) billable(m Month) ([]CommitFee, error) {
-	return appendCommitFees(nil, c.after(c.BilledUntil), m)
+	return appendCommitFees(nil, c.invoiced(), m)
 }
 
 // CommitFeeTotal returns the commit fees of the months whose last day is in a range, in

@@ -73,6 +73,7 @@ type ContractLine struct {
 	CycleFromDay bool
 	// BilledUntil is the last day that the vendor has billed by other means; zero: none.
 	BilledUntil Day
+	Billed      []Price // the prices at which it has; nil: Prices
 	// Paid lists days without a commit fee: those that other licenses of the product bill, see MarkPaid, and
 	// those before the tenant accepted the vendor.
 	Paid []Range

@@ -64,13 +64,8 @@ type LineItem struct {
 
 // line returns a line of the license, with the seats that are committed at the end of its days.
 func (c *ContractLine) line(kind LineKind, days Range) LineItem {
-	item := LineItem{License: c.License, Kind: kind, Product: c.Product, Name: c.ProductName, Days: days, Units: c.Weighted}
-	for i, p := range c.Prices {
-		if i == 0 || p.From <= days.End {
-			item.Seats = p.CommitQty
-		}
-	}
-	return item
+	seats := priceOn(c.Prices, days.End).CommitQty
+	return LineItem{License: c.License, Kind: kind, Product: c.Product, Name: c.ProductName, Days: days, Seats: seats, Units: c.Weighted}
 }
 
 // Invoice is what a vendor bills a customer for a month in one currency. Its amounts
@@ -193,7 +188,7 @@ func (ds *drafts) addFees(period Month, c *ContractLine, m Month, books *Books) 
 	for _, f := range fees {
 		if f.Minor != 0 {
 			item := c.line(LineCommit, f.Days)
-			item.Description, item.Amount, item.Quantity, item.Fee = commitText(c, f, period), f.Minor, 1, m
+			item.Description, item.Amount, item.Quantity, item.Fee, item.Seats = commitText(c, f, period), f.Minor, 1, m, f.CommitQty
 			item.Replaces = books.Sources[Supply{License: c.License, Month: m}].Void
 			*ds = append(*ds, draft{contract: c, currency: c.Currency, rank: rankCommit, from: int64(f.Days.Start), item: item})
 		}

@@ -34,7 +34,7 @@ func QuoteOf(c *ContractLine, today, draftDays Day, inAdvance bool) (q Quote, er
 		due = slices.DeleteFunc(due, func(m Month) bool { return min(c.feeDays(m).End, c.End) <= c.BilledUntil })
 		if len(due) > 0 {
 			q.FirstInvoice = period.Last() + 1 + draftDays
-			q.FirstFee, err = commitFeeTotal(c.after(c.BilledUntil), Range{slices.Min(due).First(), slices.Max(due).Last()})
+			q.FirstFee, err = commitFeeTotal(c.invoiced(), Range{slices.Min(due).First(), slices.Max(due).Last()})
 			break
 		}
 	}

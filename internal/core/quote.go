@@ -28,7 +28,7 @@ type Quote struct {
 	ThisMonthBefore *json.Number `json:"this_month_before"`
 	Total           *json.Number `json:"total"`
 	TotalBefore     *json.Number `json:"total_before"`
-	// VendorBills is the part of the difference that falls on days up to billed_until, and so on no invoice of ours.
+	// VendorBills is the part of the difference that changes what the vendor has billed by other means. No invoice has it.
 	VendorBills *json.Number `json:"vendor_bills,omitempty"`
 	// TotalIfAccepted is Total if the customer accepts today what waits.
 	TotalIfAccepted *json.Number `json:"total_if_accepted,omitempty"`

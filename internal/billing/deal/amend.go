@@ -233,6 +233,9 @@ func (d *Draft) changeTerms(was, next *directory.License, c *directory.AmendLice
 	backdates := corrects && !first && raises(was, c, midnight(d.Now))
 	loses := worse(&had, t, first) || backdates
 	until := max(next.Deal.HeldMillis, was.Terms.Former.UntilMillis)
+	if was.Terms.AutoRenew { // the running month goes on after a renewal
+		until = max(until, nextMonth(d.Now))
+	}
 	dropItems(next, func(item *directory.Item) bool {
 		return item.FromMillis == was.Terms.Former.UntilMillis && ofGrant(item)
 	}) // they join
@@ -350,7 +353,11 @@ func raises(l *directory.License, c *directory.AmendLicense, until int64) bool {
 }
 
 // correct gives the days from a time on the license's commit fee, committed seats, or both.
+// A correction from the first day also says what the vendor has billed by other means, unless something was added since.
 func correct(l *directory.License, from int64, fields license.AmendFields) {
+	if from <= l.Terms.StartMillis && slices.Equal(l.Deal.Billed, l.Prices) {
+		l.Deal.Billed = nil
+	}
 	l.ChangePrices(from, func(p directory.Price) directory.Price {
 		if fields&license.AmendCommitFee != 0 {
 			p.CommitFeeMinor = l.Terms.CommitFeeMinor

@@ -45,7 +45,7 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 	if refusal := refuseBusy(l); refusal != nil {
 		return refusal
 	}
-	next, offer := *l, l.IsOffer()
+	next, offer := *d.copyOf(l), l.IsOffer()
 	if c.FromMillis != 0 {
 		correct(&next, c.FromMillis, license.AmendCommitFee)
 	}
@@ -63,23 +63,26 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 	return nil
 }
 
-// acceptOffer charges an offer from today, and for those of its days on which an annulled license gave the seats all day.
-func (d *Draft) acceptOffer(l *directory.License) {
-	today := midnight(d.Now)
-	first, end := today, int64(0)
-	for _, o := range d.all {
+// annulledBefore returns the prices of those of a license's days, up to a midnight, on which annulled licenses gave the seats all day.
+// It ends with a price of nothing, and is nil if there are no such days.
+func (d *Draft) annulledBefore(l *directory.License, limit int64) (prices []directory.Price) {
+	byEnd := func(a, b *directory.License) int { return cmp.Compare(a.RevokedMillis, b.RevokedMillis) }
+	for _, o := range slices.SortedFunc(slices.Values(d.all), byEnd) {
 		from := max(l.Terms.StartMillis, o.Terms.StartMillis, midnight(o.Deal.AcceptedMillis))
-		until := min(midnight(o.RevokedMillis), cmp.Or(o.Terms.EndMillis, today))
+		until := min(midnight(o.RevokedMillis), cmp.Or(o.Terms.EndMillis, limit), limit)
 		if o.Deal.Annulled && o.Synced > 0 && o.Deal.CutMillis == 0 && o.Terms.AddOn == l.Terms.AddOn && from < until {
-			first, end = min(first, from), max(end, until)
+			prices = spliced(spliced(prices, from, o.Prices), until, []directory.Price{{}})
 		}
 	}
+	return prices
+}
+
+// acceptOffer charges an offer from today, and for the days on which an annulled license gave the seats.
+func (d *Draft) acceptOffer(l *directory.License) {
 	l.Deal.AcceptedMillis = d.Now
-	if first < today {
-		l.Deal.AcceptedMillis = first
-	}
-	if first < today && end < today {
-		l.SetPrice(end, directory.Price{})
+	if past := d.annulledBefore(l, midnight(d.Now)); past != nil {
+		l.Deal.AcceptedMillis = past[0].FromMillis
+		l.SetPrice(past[len(past)-1].FromMillis, directory.Price{})
 	}
 }
 
@@ -125,6 +128,10 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 	event := core.EventLicenseAmended
 	switch item.Kind {
 	case core.ItemLicense:
+		if past := d.annulledBefore(l, owedFrom); past != nil { // it knew of those days, at that price
+			next.Prices = spliced(cheaper(l.Prices, past), owedFrom, l.Prices)
+			owedFrom = past[0].FromMillis
+		}
 		next.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, owedFrom)
 		d.cancel(next, max(owedUntil, l.Terms.StartMillis))
 		event = core.EventLicenseRevoked
@@ -152,6 +159,9 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 
 // cancel ends a license whose fees are owed up to a time, or as far as they are billed by other means.
 func (d *Draft) cancel(l *directory.License, until int64) {
+	if len(l.Deal.Billed) > 0 {
+		l.Prices = spliced(l.Prices, until, cheaper(l.Prices, l.Deal.Billed))
+	}
 	if delivered(l) {
 		until = max(until, l.Terms.BilledMillis)
 	}
@@ -180,9 +190,7 @@ func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedFrom, o
 	was, before := *l, directory.PriceOf(&item.Before.Terms)
 	l.SetPrice(item.FromMillis, before)
 	if owedFrom < owedUntil {
-		for _, p := range pricesIn(&was, owedFrom, owedUntil) {
-			l.SetPrice(max(p.FromMillis, owedFrom), p)
-		}
+		l.Prices = spliced(l.Prices, owedFrom, was.Prices)
 		l.SetPrice(owedUntil, before)
 	}
 	if l.Deal.BoundFeeMinor > before.CommitFeeMinor {

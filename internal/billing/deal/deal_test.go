@@ -75,6 +75,11 @@ func TestChangeAppliesWholeOrWaitsWhole(t *testing.T) {
 			y.on("02-11")
 			y.price(5, 9000)
 		}, sold + ", 02-10 5 for 0, 03-01 5 for 9000"},
+		"a renewal in this month": {func(y *story) {
+			y.license().Terms.EndMillis = at("02-15")
+			renews(&y.license().Terms)
+			y.price(5, 2000)
+		}, sold + ", 03-01 5 for 2000, renewal?"},
 		"before it begins": {func(y *story) { y.sell("2028-01-01", 5, 1000, nextYear); y.price(4, 9000) }, "2028-01-01 4 for 9000, license?"},
 	}.check(t)
 	stories{

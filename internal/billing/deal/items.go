@@ -114,16 +114,6 @@ func (d *Draft) noteGrant(l *directory.License, had *license.Contract, from int6
 	}
 }
 
-// pricesIn returns the prices that count between two times.
-func pricesIn(l *directory.License, from, until int64) (all []directory.Price) {
-	for i, p := range l.Prices {
-		if (i == 0 || p.FromMillis < until) && (i+1 == len(l.Prices) || l.Prices[i+1].FromMillis > from) {
-			all = append(all, p)
-		}
-	}
-	return all
-}
-
 // Use has the hours in which some licenses were used, in order.
 type Use map[core.LicenseID][]license.SeriesPoint
 

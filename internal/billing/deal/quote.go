@@ -47,7 +47,7 @@ func Describe(was, l *directory.License, now int64) core.Quote {
 // leaves out what was waiting already.
 func waitsWith(was, l *directory.License, now int64) bool {
 	if was == nil || !Waits(was, now) || !Waits(l, now) {
-		return Waits(l, now)
+		return was != nil && Waits(l, now)
 	}
 	before, kept, applies := was.InForce(now), l.InForce(now), false
 	for _, term := range terms {

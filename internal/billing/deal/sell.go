@@ -14,8 +14,13 @@ func (d *Draft) Generate(c *directory.GenerateLicense) directory.Deal {
 	l.Deal = directory.Deal{}
 	if from := d.source(l, l.Terms.StartMillis); from != nil {
 		l.Deal.Inherited = c.Terms.Seats.Defaults() &^ c.Without
-		c.Terms = c.Terms.Amended(l.Deal.Inherited, &from.Terms)
-		if l.Terms = c.Terms; from.Terms.AutoRenew && !over(from) && !c.Terms.AddOn {
+		l.Terms = c.Terms.Amended(l.Deal.Inherited, &from.Terms)
+		at := max(d.Now, l.Terms.StartMillis)
+		if kept := c.Terms.Amended(l.Deal.Inherited, new(from.InForce(at))); c.Terms.AddOn && Waits(from, at) && narrower(&kept, &l.Terms) {
+			keep(l, &kept, from.Terms.Former.UntilMillis, 0) // it inherits the wait too
+		}
+		c.Terms = l.Terms
+		if from.Terms.AutoRenew && !over(from) && !c.Terms.AddOn {
 			l.Deal.Succeeds = from.ID
 		}
 	}

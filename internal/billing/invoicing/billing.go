@@ -68,20 +68,26 @@ func contractOf(l *directory.License, vendorName string) billing.ContractLine {
 	if l.SuspendedMillis != 0 {
 		c.SuspendedOn = billing.DayAt(l.SuspendedMillis)
 	}
-	for i := range l.Prices {
-		p := &l.Prices[i]
+	c.Prices, c.Billed = pricesByDay(l.Prices, c.Start), pricesByDay(l.Deal.Billed, c.Start)
+	return c
+}
+
+// pricesByDay converts the prices of a license that begins on a day.
+func pricesByDay(prices []directory.Price, start billing.Day) (all []billing.Price) {
+	for i := range prices {
+		p := &prices[i]
 		price := billing.Price{From: billing.DayAt(p.FromMillis), CommitFeeMonthly: p.CommitFeeMinor, OveragePerUse: p.OverageFeeMinor, CommitQty: p.CommitQty}
 		if i == 0 {
-			price.From = min(price.From, c.Start)
+			price.From = min(price.From, start)
 		}
 		// the last price of a day counts
-		if n := len(c.Prices); n > 0 && c.Prices[n-1].From >= price.From {
-			price.From = c.Prices[n-1].From
-			c.Prices = c.Prices[:n-1]
+		if n := len(all); n > 0 && all[n-1].From >= price.From {
+			price.From = all[n-1].From
+			all = all[:n-1]
 		}
-		c.Prices = append(c.Prices, price)
+		all = append(all, price)
 	}
-	return c
+	return all
 }
 
 // dayBefore returns the day that ends at a midnight, or zero for 0.

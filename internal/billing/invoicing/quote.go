@@ -63,7 +63,7 @@ func number(minor *int64, in core.Currency) *json.Number {
 	return new(json.Number(core.Money{Minor: *minor, Currency: in}.String()))
 }
 
-// fees are the commit fees of the running month, of all days, and of the days up to billed_until. Each is nil if there is no sum.
+// fees are the commit fees of the running month, of all days, and those that the vendor has billed by other means. Each is nil if there is no sum.
 type fees struct{ month, total, elsewhere *int64 }
 
 // feesOf returns the fees of one of a product's licenses, as if it were delivered.
@@ -91,8 +91,8 @@ func feesOf(product []directory.License, l *directory.License, now int64) (all f
 		return &minor
 	}
 	all.month = sum(billing.DayAt(now).Month().Days())
-	if own.BilledUntil >= own.Start {
-		all.elsewhere = sum(billing.Range{Start: own.Start, End: own.BilledUntil})
+	if minor, err := billing.BilledElsewhere(&own); err == nil {
+		all.elsewhere = &minor
 	}
 	own.Renews = false
 	if own.End != billing.LastDay || own.RevokedOn != 0 {

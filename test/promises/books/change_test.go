@@ -189,6 +189,7 @@ func (w *world) correctFee(d *deal, fee float64) {
 		return
 	}
 	w.amend(d, terms{fee, d.written.seats, d.written.shared}, d.since)
+	d.mayHaveBilled(d.since, horizon, fee)
 	if d.lower(d.since, w.today-1, fee, math.Inf(1)); d.waits < w.today {
 		d.lower(d.own(), w.today-1, fee, fee)
 		d.had[1] = d.written
@@ -311,14 +312,11 @@ func (d *deal) takeOut(it *item, before terms, today day) {
 	switch it.last = 0; it.kind {
 	case "license":
 		d.end, d.renews, d.over = min(d.end, max(from-1, d.own()-1, d.billedUntil)), false, true
+		d.keepBilled(max(from, d.own()))
 	case "end":
 		d.end = from - 1
 	case "seats":
-		stay := d.written.fee
 		d.set(from, before)
 		d.written, d.changed = before, today
-		for at := from; at <= d.billedUntil; at++ {
-			d.days[at].most = stay
-		}
 	}
 }

@@ -73,9 +73,10 @@ type deal struct {
 	cycle            string
 	fromDay          bool // its months begin on the day on which it did
 	start, end       day
-	since            day // the start of its latest license
-	billedUntil      day // by the vendor's earlier system
-	months           int // of a renewal
+	since            day                 // the start of its latest license
+	billedUntil      day                 // by the vendor's earlier system
+	billed           [horizon][2]float64 // the monthly fee at which that has billed each day: at least, at most
+	months           int                 // of a renewal
 	renews, over     bool
 	unsure           bool // a restore has lost invoices, and changes that went into them
 	written          terms
@@ -158,14 +159,41 @@ func (d *deal) cycleEnd(month day) day {
 	return next + d.shift() - 1
 }
 
-// costs returns the bounds of the commit fee of those days of a month that are between two.
-func (d *deal) costs(month, from, to day) (least, most float64) {
+// costs returns the bounds of the commit fee of a month.
+func (d *deal) costs(month day) (least, most float64) {
 	first, next := month+d.shift(), month.nextMonth()+d.shift()
-	for at := max(first, d.start, from); at < next && at <= min(d.end, to); at++ {
+	for at := max(first, d.start); at < next && at <= d.end; at++ {
 		least += d.days[at].least / float64(next-first)
 		most += d.days[at].most / float64(next-first)
 	}
 	return least, most
+}
+
+// split divides the bounds of a month's commit fee into what the vendor's earlier system has billed, and the rest.
+func (d *deal) split(month day) (elsewhere, rest [2]float64) {
+	first, next := month+d.shift(), month.nextMonth()+d.shift()
+	for at := max(first, d.start); at < next && at <= d.end; at++ {
+		t, share := d.days[at], 1/float64(next-first)
+		for i, fee := range []float64{t.least, t.most} {
+			elsewhere[i] += min(fee, d.billed[at][i]) * share
+			rest[i] += max(0, fee-d.billed[at][1-i]) * share
+		}
+	}
+	return elsewhere, rest
+}
+
+// mayHaveBilled widens the bounds of what the vendor's earlier system has billed for some days.
+func (d *deal) mayHaveBilled(from, to day, fee float64) {
+	for at := from; at <= min(to, d.billedUntil); at++ {
+		d.billed[at] = [2]float64{min(d.billed[at][0], fee), max(d.billed[at][1], fee)}
+	}
+}
+
+// keepBilled lets the days from one on cost no more than the vendor's earlier system has billed.
+func (d *deal) keepBilled(from day) {
+	for at := from; at < horizon; at++ {
+		d.lower(at, at, d.billed[at][0], d.billed[at][1])
+	}
 }
 
 // renew lets the deal run until a day, if it renews itself.

@@ -223,13 +223,13 @@ func (w *world) judgeMonth(view string, month day, currencies []figures, only *c
 	for _, d := range w.deals {
 		if c := &w.customers[d.buyer]; c.accepted != 0 && (only == nil || only == c) {
 			d.renew(month.nextMonth() + d.shift() - 1)
-			least, most := d.costs(month, 0, horizon)
+			least, most := d.costs(month)
 			add(&earned, least, most)
-			least, most = d.costs(month, 0, d.billedUntil)
+			elsewhere, _ := d.split(month)
 			invoiced := w.billed(&d, month) + sum(w.documents, func(v *document, l line) bool {
 				return v.Period == month && l.Product == d.product && l.Kind != "commit"
 			})
-			add(&billed, least+invoiced, most+invoiced)
+			add(&billed, elsewhere[0]+invoiced, elsewhere[1]+invoiced)
 			sure = sure && !d.unsure
 		}
 	}
@@ -284,7 +284,8 @@ func (w *world) judgeEnd() {
 			continue
 		}
 		for month := day(0); month < w.today+400; month = month.nextMonth() {
-			least, most := d.costs(month, d.billedUntil+1, horizon)
+			_, rest := d.split(month)
+			least, most := rest[0], rest[1]
 			if w.customers[d.buyer].accepted == 0 {
 				least, most = 0, 0
 			}

@@ -66,6 +66,14 @@ func (w *world) generate(d *deal) (l license) {
 	if d.billedUntil >= d.since {
 		contract["billed_until"] = d.billedUntil
 	}
+	first := d.billed[d.since]
+	for at := d.since; at <= d.billedUntil; at++ {
+		d.billed[at] = [2]float64{d.written.fee, d.written.fee}
+	}
+	if d.license != "" { // either license may bill the day of a replacement
+		d.billed[d.since] = first
+		d.mayHaveBilled(d.since, d.since, d.written.fee)
+	}
 	w.must(w.vendor, "POST /licenses/generate", object{
 		"crm_opportunity_id": opportunity, "customer": object{"crm_account_id": c.account(), "name": c.id, "tenant_id": c.id},
 		"product": object{"id": d.product, "name": d.product}, "contract": contract, "entitlement": d.written.entitlement(),
@@ -212,7 +220,7 @@ func (w *world) leave(buyer int, deletes bool) {
 				switch {
 				case it.needed || it.last < w.today:
 				case it.kind == "license" && !it.seen && !deletes:
-					d.lower(max(d.own(), d.billedUntil+1), horizon-1, 0, 0)
+					d.keepBilled(d.own())
 				default: // what remains of the other terms is left to TestDeal
 					d.lower(it.first, horizon-1, 0, math.Inf(1))
 				}

@@ -25,9 +25,43 @@ var tales = []tale{
 		id := s.sell(5, 1000)
 		s.on("04-16").amend(id, seats(50, 10000)).has(50)
 	}},
-	{"more seats within billed_until", 0, 6 * 2000, func(s *teller) {
+	{"more seats within billed_until", 0, 3*1000 + 6*2000, func(s *teller) {
 		id := s.sell(5, 1000, contract("billed_until", "2028-06-30"))
 		s.on("04-01").amend(id, seats(10, 2000)).has(10)
+	}},
+	{"billed_until moves on after more seats", 0, 2.5 * 1000, func(s *teller) {
+		id := s.sell(5, 1000, contract("billed_until", "2028-06-30"))
+		s.on("04-16").amend(id, seats(10, 2000)).on("06-10").patch(s.buyer, id, object{"contract": object{"billed_until": "2028-12-31"}})
+	}},
+	{"an accepted raise within billed_until", 0, 6 * 500, func(s *teller) {
+		id := s.sell(5, 1000, contract("billed_until", "2028-12-31"))
+		s.on("04-16").amend(id, seats(5, 1500)).on("07-01").accept(id, 1500)
+	}},
+	{"seats within billed_until are refused after use", 0, 1550 + 1000, func(s *teller) {
+		id := s.sell(5, 1000, contract("billed_until", "2028-12-31"))
+		s.on("04-16").amend(id, seats(36, 4100)).has(36).on("05-10").refuses(id, s.item(id, "seats"), true)
+	}},
+	{"a license within billed_until is refused with its added seats", 0, 0, func(s *teller) {
+		id := s.sell(5, 1000, contract("billed_until", "2028-12-31"))
+		s.on("01-10").amend(id, seats(50, 10000)).refuses(id, "license", true)
+	}},
+	{"a corrected import, and then more seats", 0, 9 * 1000, func(s *teller) {
+		id := s.sell(5, 10000, contract("billed_until", "2028-12-31"))
+		s.on("01-10").patch(s.buyer, id, object{"entitlement": seats(5, 1000), "correct_from": "2028-01-01"})
+		s.on("04-01").amend(id, seats(10, 2000))
+	}},
+	{"an annulled license's replacement is refused after use", 0, 3*1000 + 5000, func(s *teller) {
+		id := s.sell(5, 1000)
+		id = s.on("04-01").post(id, "annul").sell(50, 10000, contract("start_date", "2028-01-01"))
+		s.on("04-15").has(50).refuses(id, "license", true)
+	}},
+	{"an add-on while narrower sharing waits", 0, 12000 + 8.5*200 + 12*500, func(s *teller) {
+		monthly := contract("billing_cycle", "monthly")
+		id := s.sell(5, 1000, monthly, term("seat_terms", object{"share": "user"}))
+		added := s.on("04-16").amend(id, object{"seat_terms": object{"share": "none"}}).sell(1, 200, monthly, addOn)
+		s.works(6, 3, 0).on("05-01").awaitTerms(s.buyer, id, terms{seats: 5})
+		s.awaitTerms(s.buyer, added, terms{seats: 1})
+		s.works(6, 3, 12)
 	}},
 	{"more seats at a higher price", 0, 6*1000 + 6*4000, func(s *teller) {
 		id := s.sell(5, 1000)
