@@ -70,6 +70,7 @@ const (
 	//	   crediting an included use makes a priced one free
 	//	   changes of contract are decided before the log, and wait whole; licenses can be offers; tenants refuse items
 	//	   invitations can be accepted by any tenant; plans count units as what can run at once, and a sale that doesn't fit waits; invoices name units
+	//	   so do warnings and requests for seats; the marks of overage seats are those of the pool
 	LatestFormat Format = 4
 )
 

@@ -39,6 +39,7 @@ type shownSeatRequest struct {
 	Status      license.RequestStatus  `json:"status"`
 	BeforeQty   int64                  `json:"commit_qty_before"`
 	CommitQty   int64                  `json:"commit_qty"`
+	Units       bool                   `json:"units,omitempty"`
 	Note        string                 `json:"note"`
 	AskedBy     string                 `json:"asked_by"`
 	AskedAt     *string                `json:"asked_at"`
@@ -65,7 +66,7 @@ type shownRequestedLicense struct {
 func showSeatRequest(r *license.SeatRequest) shownSeatRequest {
 	shown := shownSeatRequest{
 		ID: r.ID, LicenseID: r.LicenseID, VendorID: r.VendorID, ProductName: r.ProductName, Status: r.Status, BeforeQty: r.BeforeQty, CommitQty: r.CommitQty,
-		Note: r.Note, AskedBy: r.AskedBy, AskedAt: wire.TimeText(r.AskedMillis), AnsweredAt: wire.TimeText(r.AnsweredMillis), Answer: r.Answer,
+		Note: r.Note, AskedBy: r.AskedBy, AskedAt: wire.TimeText(r.AskedMillis), AnsweredAt: wire.TimeText(r.AnsweredMillis), Answer: r.Answer, Units: r.Units,
 	}
 	if r.Status == license.RequestGranted {
 		shown.GrantedQty = &r.GrantedQty

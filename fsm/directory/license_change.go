@@ -91,6 +91,11 @@ func (l *License) openSince(at int64) bool {
 	})
 }
 
+// LeftSince reports whether the tenant has ended the license at a time or later, and owes the rest of its term.
+func (l *License) LeftSince(at int64) bool {
+	return l.RevokedMillis >= at && l.Deal.OwedMillis != 0 && l.Deal.CutMillis == 0
+}
+
 func (l *License) refusedSince(at int64) bool {
-	return slices.ContainsFunc(l.Deal.Items, func(item Item) bool { return item.RefusedMillis >= at })
+	return l.LeftSince(at) || slices.ContainsFunc(l.Deal.Items, func(item Item) bool { return item.RefusedMillis >= at })
 }

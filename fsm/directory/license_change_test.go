@@ -86,3 +86,10 @@ func TestOfferIsToldAndThenDelivered(t *testing.T) {
 	require.EqualValues(t, 1, l.Revision)
 	require.Equal(t, july, l.Deal.AcceptedMillis)
 }
+
+func TestEndingByTheTenantIsListedWithRefusals(t *testing.T) {
+	for want, end := range []func(*story){func(y *story) { y.revoke(SetLicenseStatus{}) }, (*story).leave} {
+		y := tell(t, end)
+		require.Len(t, y.licensePage(&ListLicenses{VendorID: y.l.VendorID, RefusedMillis: y.l.RevokedMillis}).Items, want)
+	}
+}

@@ -31061,8 +31061,8 @@ func (z *SSOResult) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *SeatRequest) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 14
-	o = append(o, 0x9e)
+	// array header, size 15
+	o = append(o, 0x9f)
 	o = msgp.AppendString(o, z.ID)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.VendorID))
@@ -31077,6 +31077,7 @@ func (z *SeatRequest) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.AnsweredMillis)
 	o = msgp.AppendInt64(o, z.GrantedQty)
 	o = msgp.AppendString(o, z.Answer)
+	o = msgp.AppendBool(o, z.Units)
 	return
 }
 
@@ -31213,6 +31214,14 @@ func (z *SeatRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Units, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Units")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -31227,7 +31236,7 @@ func (z *SeatRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *SeatRequest) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.ID) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Note) + msgp.StringPrefixSize + len(z.AskedBy) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Answer)
+	s = 1 + msgp.StringPrefixSize + len(z.ID) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Note) + msgp.StringPrefixSize + len(z.AskedBy) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Answer) + msgp.BoolSize
 	return
 }
 

@@ -48,7 +48,7 @@ func (c *PlanCount) Add(vendor core.VendorID, product core.ProductID, t *Terms, 
 		c.pools[vendor][product] = &countedPool{}
 	}
 	if _, known := c.lightest[weights]; !known {
-		c.lightest[weights] = weights.lightest()
+		c.lightest[weights] = weights.Lightest()
 	}
 	pool, weight := c.pools[vendor][product], c.lightest[weights]
 	c.changes = append(c.changes, poolChange{pool, max(nowMillis, t.StartMillis), 1, t.Total, weight})

@@ -47,6 +47,8 @@ type SeatRequest struct {
 	AnsweredMillis int64
 	GrantedQty     int64  // committed seats after the amendment that answered it
 	Answer         string // why the vendor declined
+
+	Units bool `since:"4"` // the seats are units of a pool with weights
 }
 
 // RequestSeats asks a license's vendor for a number of committed seats. It replaces an open request,

@@ -69,7 +69,7 @@ type Concern struct {
 	LicenseID core.LicenseID
 	VendorID  core.VendorID
 	Product   string // its name, or else its id
-	Total     int64
+	Total     int64  // of its pool, while it is in force and usable
 
 	// These are for the tenant alone.
 	Full        bool
@@ -82,7 +82,7 @@ type Concern struct {
 	// Of the last core.LostDemandDays:
 	LostDays   int64 // those on which users found no seat
 	LostPeople int64 // the most users on one of them
-	Missing    int64 // by how much the peak and those users of a day exceed Total
+	Missing    int64 // by how much the peak and those users of a day exceed the license's seats
 
 	EndMillis int64 // 0: the contract doesn't end soon, or another follows it
 	Renews    bool

@@ -45,8 +45,8 @@ func (w Weights) List() (list []Weight) {
 	return list
 }
 
-// lightest returns the fewest units that a product takes; 0: there are no weights.
-func (w Weights) lightest() (units int64) {
+// Lightest returns the fewest units that a product takes; 0: there are no weights.
+func (w Weights) Lightest() (units int64) {
 	for _, one := range w.List() {
 		units = min(one.Units, cmp.Or(units, one.Units))
 	}

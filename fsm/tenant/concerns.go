@@ -138,6 +138,9 @@ func (c *concernScan) look(v view, l *supply, now int64) error {
 	if found != (license.Concern{}) {
 		found.Units = l.pool.hasWeights()
 		found.TenantID, found.LicenseID, found.VendorID, found.Total = v.tenant.name, l.ID, l.VendorID, l.Total
+		if found.Unusable == "" && l.serving {
+			found.Total = l.pool.limit.Total
+		}
 		found.Product = cmp.Or(l.ProductName, string(l.ProductID))
 		c.found.Licenses = append(c.found.Licenses, found)
 	}
@@ -236,7 +239,8 @@ func (v view) lostUnder(was, l *supply, from, until int64, c *license.Concern) e
 		}
 		if people := u.turnedAway(); people > 0 {
 			c.LostDays++
-			c.LostPeople, c.Missing = max(c.LostPeople, people), max(c.Missing, u.PeakInUse+people-l.Total-l.addedSince(int64(day)*millisPerDay))
+			wanted := people * max(1, l.Seats.Weights.Lightest())
+			c.LostPeople, c.Missing = max(c.LostPeople, people), max(c.Missing, u.PeakInUse+wanted-l.Total-l.addedSince(int64(day)*millisPerDay))
 		}
 	}
 	return nil

@@ -354,6 +354,15 @@ func TestConcernsOfAPoolOfManyLicenses(t *testing.T) {
 	found := d.concerns("acme", "", d.now)
 	require.Len(t, found, 1)
 	require.True(t, found[0].Full)
+	require.EqualValues(t, 1000, found[0].Total)
+}
+
+func TestLostDemandIsInUnits(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 12, 0, weighing(solver5))
+	d.seatOf("solver", "ann", 2)
+	require.True(t, d.try(d.wishFor("solver", "bob", 1)).Code.NoSeat())
+	require.EqualValues(t, 3, d.concerns("acme", "", d.now)[0].Missing)
 }
 
 func TestExpiryIsShownUntilItIsReplacedOrOld(t *testing.T) {

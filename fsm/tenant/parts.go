@@ -164,5 +164,5 @@ func (c change) alerts() *alerts.Txn {
 
 func (v view) alerts() alerts.View {
 	t := v.tenant
-	return alerts.View{View: v.base(), Tenant: alerts.Tenant{Inventory: inventory{v.state, t}, State: &t.alerts, Log: &t.audit}}
+	return alerts.View{View: v.base(), Tenant: alerts.Tenant{Inventory: inventory{v.state, t, v.store}, State: &t.alerts, Log: &t.audit}}
 }

@@ -3,6 +3,7 @@ package tenant
 import (
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/alerts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
@@ -133,8 +134,9 @@ func (m *Machine) applyReview(r *license.Review) (*license.Ack, error) {
 
 // inventory implements alerts.Inventory.
 type inventory struct {
-	s *state
-	t *tenant
+	s     *state
+	t     *tenant
+	store *fsm.Store
 }
 
 func (i inventory) Rules() *license.Rules { return &i.t.rules }
@@ -169,10 +171,18 @@ func (i inventory) OverageMarks(id core.LicenseID) (marks []*mails.Warning) {
 	if of == nil {
 		return nil
 	}
+	mark := func(l *supply, used, limit int64) {
+		if percent := reached(0, used, limit); percent > 0 {
+			marks = append(marks, i.s.warning(i.store.Format(), l, &mails.Warning{Meter: mails.MeterSeats, Percent: percent, Used: count(used), Limit: count(limit)}))
+		}
+	}
+	if p := of.pool; p.addsUp(i.store.Format()) {
+		mark(p.lead, p.seats.Overage, p.limit.MaxOverage)
+		return marks
+	}
 	for _, l := range i.t.products[of.ProductID] {
-		peak, limit := l.usage.OveragePeak, l.entitlement().OverageCapacity()
-		if percent := reached(0, peak, limit); percent > 0 && l.pool == of.pool && l.usage.Period == i.s.now[grainMonth].number {
-			marks = append(marks, i.s.warning(l, &mails.Warning{Meter: mails.MeterSeats, Percent: percent, Used: count(peak), Limit: count(limit)}))
+		if l.pool == of.pool && l.usage.Period == i.s.now[grainMonth].number {
+			mark(l, l.usage.OveragePeak, l.entitlement().OverageCapacity())
 		}
 	}
 	return marks
@@ -186,7 +196,11 @@ func (i inventory) Short(id core.LicenseID) bool {
 	full, its := len(of.pool.force) > 0, of.pool.unavailable()
 	for _, l := range of.pool.force {
 		shown := i.s.shownWith(l, its[l])
-		if shown.Waiting > 0 || reached(0, l.seats.Overage, l.entitlement().OverageCapacity()) > 0 {
+		used, limit := l.seats.Overage, l.entitlement().OverageCapacity()
+		if p := l.pool; p.addsUp(i.store.Format()) {
+			used, limit = p.seats.Overage, p.limit.MaxOverage
+		}
+		if shown.Waiting > 0 || reached(0, used, limit) > 0 {
 			return true
 		}
 		full = full && shown.Available() <= 0

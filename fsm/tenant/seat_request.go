@@ -94,6 +94,7 @@ func (m *Machine) applyRequestSeats(t *tenant, p *license.RequestSeats) (*licens
 	return m.storeRequest(l, license.SeatRequest{
 		ID: p.ID, LicenseID: l.ID, VendorID: l.VendorID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), Status: license.RequestOpen,
 		BeforeQty: l.CommitQty, CommitQty: p.CommitQty, Note: p.Note, AskedBy: actor, AskedMillis: now, OfDay: today + 1,
+		Units: m.store.Format() >= 4 && l.pool.hasWeights(),
 	}), nil
 }
 
@@ -171,7 +172,7 @@ func (m *Machine) applyAnnounceRequest(t *tenant, p *license.AnnounceRequest) (*
 // mailRequest completes a letter about a request, and sends it to an account's owners and administrators.
 func (m *Machine) mailRequest(t *tenant, kind string, r *license.SeatRequest, letter mails.SeatRequest) {
 	letter.TenantURL, letter.LicenseID, letter.Product, letter.Status, letter.AskedBy = t.url, r.LicenseID, r.ProductName, string(r.Status), r.AskedBy
-	letter.BeforeQty, letter.CommitQty, letter.GrantedQty = r.BeforeQty, r.CommitQty, r.GrantedQty
+	letter.BeforeQty, letter.CommitQty, letter.GrantedQty, letter.Units = r.BeforeQty, r.CommitQty, r.GrantedQty, r.Units
 	for _, u := range t.users.Recipients(active((*license.User).Leads)) {
 		letter.UserID, letter.Email, letter.Name = u.ID, u.Email, u.Name
 		m.on(t).Mail(kind, &letter, 0)

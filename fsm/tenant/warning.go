@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
@@ -34,12 +35,19 @@ func reached(before, after, limit int64) int64 {
 	return 0
 }
 
+// addsUp reports whether the marks of overage seats are those of several licenses together. A pool has no peak of its own, so
+// its seats in use count, whenever one of its licenses has a new peak.
+func (p *pool) addsUp(f fsm.Format) bool { return f >= 4 && len(p.force) > 1 }
+
 // warnSeats updates the month's peak of overage seats after a grant, and warns if a mark was
 // reached.
 func (m *Machine) warnSeats(t *tenant, l *supply) {
 	u, now, limit := &l.usage, l.seats.Overage, l.entitlement().OverageCapacity()
 	before := u.OveragePeak
 	u.OveragePeak = max(before, now)
+	if p := l.pool; p.addsUp(m.store.Format()) {
+		l, before, now, limit = p.lead, p.seats.Overage-(now-before), p.seats.Overage, p.limit.MaxOverage
+	}
 	if percent := reached(before, now, limit); percent > 0 {
 		m.warn(t, l, &mails.Warning{Meter: mails.MeterSeats, Percent: percent, Used: count(now), Limit: count(limit)})
 	}
@@ -68,15 +76,16 @@ func (m *Machine) warnCaps(t *tenant, k *key, l *supply, charged, cost int64) {
 func count(n int64) json.Number { return json.Number(strconv.FormatInt(n, 10)) }
 
 // warning completes a warning about a license.
-func (s *state) warning(l *supply, w *mails.Warning) *mails.Warning {
+func (s *state) warning(f fsm.Format, l *supply, w *mails.Warning) *mails.Warning {
 	w.TenantID, w.LicenseID, w.VendorID, w.ProductID, w.Product = l.tenant.name, l.ID, l.VendorID, l.ProductID, l.ProductName
 	w.Period = calendar.FormatMonth(s.now[grainMonth].number)
+	w.Units = f >= 4 && w.Meter == mails.MeterSeats && l.pool.hasWeights()
 	return w
 }
 
 // warn adds a warning to the outbox: for endpoints, owners and billing users.
 func (m *Machine) warn(t *tenant, l *supply, w *mails.Warning) {
-	m.on(t).Emit(core.EventOverageWarning, m.state.warning(l, w), 0)
+	m.on(t).Emit(core.EventOverageWarning, m.state.warning(m.store.Format(), l, w), 0)
 	if w.Meter == mails.MeterSeats && m.store.Format() >= 3 && t.rules.Alerts.Wants(core.AlertOverage) {
 		return // the alert mails it, and only the highest mark of a burst
 	}

@@ -3,6 +3,8 @@ package tenant_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -23,4 +25,38 @@ func TestEachCapWarnsByItself(t *testing.T) {
 		"overage.warning", about+`"meter":"uses", "percent":80, "used":4, "limit":5}`,
 		"overage.warning", about+`"meter":"cost", "percent":50, "used":2000, "limit":4000, "currency":"EUR"}`,
 		"overage.warning", about+`"key_id":"k1", "meter":"uses", "percent":50, "used":4, "limit":8}`)
+}
+
+func TestOverageMarksCountAddOns(t *testing.T) {
+	o := newOffice(t, "acme")
+	more := floating("cad", 8, 0)
+	more.ID, more.AddOn, more.OverageFeeMinor = "lic-more", true, 2*more.OverageFeeMinor
+	o.provide(floating("cad", 2, 0), more)
+	o.hire("bill", core.RoleBilling)
+	o.subscribe(core.EventOverageWarning, core.EventAlertResolved)
+	o.catchUp()
+	step := func(want ...string) {
+		t.Helper()
+		o.reviewed()
+		require.Equal(t, want, o.told())
+	}
+	o.seat("cad", "alice", 2)
+	step()
+	half := o.seat("cad", "bob", 3)
+	step("overage.warning 50", "mail.overage_warning 50 bill")
+	o.giveBack(half)
+	step("alert.resolved alert-1 overage")
+}
+
+func TestMailsAreToldOfUnits(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("lic-1", 0, 10)
+	d.user("ann", core.RoleOwner)
+	d.setRules(license.Rules{Alerts: license.AlertRules{Off: []core.AlertRule{core.AlertOverage}}})
+	d.skip()
+	d.seatOf("solver", "bob", 1)
+	require.Contains(t, d.mails()[0], `"used":5,"limit":10,"units":true`)
+	carryOut(d, license.OpRequestSeats, &license.RequestSeats{By: platform, ID: "r1", LicenseID: "lic-1", CommitQty: 8})
+	carryOut(d, license.OpDeclineRequest, &license.DeclineRequest{VendorID: "vector", ID: "r1", LicenseID: "lic-1"})
+	require.Contains(t, d.mails()[0], `"units":true`)
 }

@@ -69,12 +69,21 @@ func compareRows(a, b cell) int {
 		strings.Compare(string(a.contract.Product), string(b.contract.Product)),
 		cmp.Compare(a.month, b.month),
 		strings.Compare(string(a.currency), string(b.currency)),
+		compareMeters(a, b),
 		strings.Compare(string(a.contract.License), string(b.contract.License)),
 	)
 }
 
+// compareMeters keeps units apart from seats and checkouts.
+func compareMeters(a, b cell) int {
+	if x, y := a.contract, b.contract; x.Weighted != y.Weighted || x.Unit != y.Unit {
+		return strings.Compare(x.useNoun(), y.useNoun())
+	}
+	return 0
+}
+
 func sameRow(a, b cell) bool {
-	return a.contract.Product == b.contract.Product && a.month == b.month && a.currency == b.currency
+	return a.contract.Product == b.contract.Product && a.month == b.month && a.currency == b.currency && compareMeters(a, b) == 0
 }
 
 func sameEntry(a, b cell) bool {
@@ -225,7 +234,7 @@ func (e *Export) customers(charges iter.Seq2[Charge, error]) iter.Seq2[[]cell, e
 	}
 }
 
-// rows yields the rows of CSV and PDF: one for each customer, month, product and
+// rows yields the rows of CSV and PDF: one for each customer, month, product, meter and
 // currency, so that a license and its renewal share a row. The contract is that of the
 // first license.
 func (e *Export) rows(charges iter.Seq2[Charge, error]) iter.Seq2[cell, error] {

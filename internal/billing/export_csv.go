@@ -25,12 +25,21 @@ const flushAt = 32 << 10
 // marks it as text: see guardFormula. Numbers are generated here and not guarded, so a
 // negative cost stays a number.
 //
+// An export with units has a last column that says what each row counts, so charges is iterated twice.
+//
 // Errors: see Export.
 func (e *Export) WriteCSV(w io.Writer, charges iter.Seq2[Charge, error]) error {
 	if err := e.Period.Validate(); err != nil {
 		return err
 	}
 	b := append(make([]byte, 0, flushAt+4096), csvHeader...)
+	inUnits := false
+	for c, err := range charges { // rows reports what is wrong with one
+		if inUnits = err == nil && c.Contract != nil && c.Contract.Weighted; inUnits {
+			b = append(b[:len(b)-1], ",Overage_Unit\n"...)
+			break
+		}
+	}
 	var known decimals
 	for row, err := range e.rows(charges) {
 		if err != nil {
@@ -46,7 +55,10 @@ func (e *Export) WriteCSV(w io.Writer, charges iter.Seq2[Charge, error]) error {
 		b = append(strconv.AppendInt(b, row.uses, 10), ',')
 		b = append(appendMoney(b, row.minor, count), ',')
 		b = append(append(b, row.currency...), ',')
-		b = append(row.month.append(b), '\n')
+		if b = row.month.append(b); inUnits {
+			b = append(append(b, ','), row.contract.useNoun()...)
+		}
+		b = append(b, '\n')
 		if b, err = flush(w, b, flushAt); err != nil {
 			return err
 		}

@@ -33,6 +33,7 @@ type DayUse struct {
 
 // History is what the right size of a license is worked out from.
 type History struct {
+	Lightest     int64 // the fewest units that a person needs; 0: the pool has no weights
 	Unit         core.OverageUnit
 	IncludedUses int64   // of each month
 	Today        Price   // as agreed, even if a raise does not count yet
@@ -306,10 +307,10 @@ func (r *replay) cheapest(least, most int64, current *Commitment) (best *Commitm
 	return best
 }
 
-// lacking returns the most people who were turned away on a day, less the seats that were added since.
+// lacking returns the seats for the most people who were turned away on a day, less those that were added since.
 func (h *History) lacking() (seats int64) {
 	for _, d := range h.Days {
-		seats = max(seats, d.TurnedAway-max(0, h.Today.CommitQty-h.commitOn(d.Day)))
+		seats = max(seats, d.TurnedAway*max(1, h.Lightest)-max(0, h.Today.CommitQty-h.commitOn(d.Day)))
 	}
 	return seats
 }

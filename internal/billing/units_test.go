@@ -34,3 +34,15 @@ func TestAddOnIsBilledInThePoolsUnits(t *testing.T) {
 		}
 	}
 }
+
+func TestCSVKeepsUnitsApartFromCheckouts(t *testing.T) {
+	seats, tokens := mercedes(t), mercedes(t)
+	tokens.License, tokens.Weighted = "lic-tokens", true
+	table := csvOf(t, november(t), each(Charge{Contract: seats, Sum: uses(t, seats, "2025-11", 2)}, Charge{Contract: tokens, Sum: uses(t, tokens, "2025-11", 30)}))
+	require.Regexp(t, `^.*,Billing_Period,Overage_Unit\n.*,2,1000.00,EUR,2025-11,checkout\n.*,30,15000.00,EUR,2025-11,unit\n$`, table)
+}
+
+func TestRefusedPeopleLackTheirUnits(t *testing.T) {
+	h := History{Lightest: 25, Today: Price{CommitQty: 100}, Prices: []Price{{CommitQty: 100}}, Days: []DayUse{{TurnedAway: 2}}}
+	require.EqualValues(t, 50, h.lacking())
+}

@@ -54,7 +54,7 @@ const (
 	TodaySeatsRequested TodayKind = "seats_requested" // a customer asks for Wanted committed seats in place of Seats
 	TodayNotSignedUp    TodayKind = "not_signed_up"   // Count licenses wait for their customer to sign up
 	TodayNotAccepted    TodayKind = "not_accepted"    // Count licenses wait for their customer to accept the vendor
-	TodayRefused        TodayKind = "refused"         // the customer has refused something of Count licenses, of the first one an item of the kind What
+	TodayRefused        TodayKind = "refused"         // on Date the customer has refused an item of the kind What of Count licenses, or has "ended" them
 	TodayDraftsOpen     TodayKind = "drafts_open"     // the invoices of the month that begins on Date wait as drafts
 	TodayInvoicesFailed TodayKind = "invoices_failed" // Count invoices could not be delivered
 

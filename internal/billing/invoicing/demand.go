@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -18,7 +19,7 @@ type Demand struct {
 	Days       int64 // on which somebody found none
 	Peak       int64 // seats in use at the most
 	// Needed is how many seats would have served everybody: of all days, the most seats in use plus
-	// people turned away. They need not have come at the same moment, so fewer may have done.
+	// people turned away, at the lightest weight. They need not have come at the same moment, so fewer may have done.
 	Needed int64
 }
 
@@ -71,12 +72,20 @@ func (r *reader) demand(ctx context.Context, l billing.LicenseRevenue, month bil
 	if err != nil || d.TurnedAway == 0 {
 		return d, err
 	}
+	each := int64(1)
+	if c := l.Contract; c.Weighted {
+		found, err := shard.FromDirectory(ctx, r.Reader, directory.QueryLicense, &directory.GetLicense{VendorID: c.Vendor, ID: c.License})
+		if err != nil {
+			return d, err
+		}
+		each = max(1, found.License.Terms.Seats.Weights.Lightest())
+	}
 	days, err := by(license.ByDay)
 	d.TurnedAway = max(d.TurnedAway, turnedAway(days))
 	for i := range days {
 		if day := &days[i]; day.TurnedAway > 0 {
 			d.Days++
-			d.Needed = max(d.Needed, day.PeakInUse+day.TurnedAway)
+			d.Needed = max(d.Needed, day.PeakInUse+day.TurnedAway*each)
 		}
 	}
 	return d, err

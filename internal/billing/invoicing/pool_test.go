@@ -70,3 +70,18 @@ func TestHistoryBeginsWithAnAddOn(t *testing.T) {
 	m.licenses[5].Status, m.licenses[5].RevokedMillis = core.LicenseRevoked, march.Last().UnixMillis()
 	require.Equal(t, "2026-04-01 32 0", history("lic-1"))
 }
+
+func TestDemandOfAPoolWithWeightsIsInUnits(t *testing.T) {
+	m := newMarket(t)
+	m.licenses = m.licenses[:1]
+	m.licenses[0].Terms.Seats.Weights = license.WeightsOf([]license.Weight{{ProductID: "solver", Units: 25}})
+	shardtest.Query(m.Script, license.QuerySeries, func(core.TenantID, *license.GetSeries) license.Series {
+		return license.Series{Points: []license.SeriesPoint{{PeakInUse: 100, TurnedAway: 2}}}
+	})
+	shardtest.DirectoryQuery(m.Script, directory.QueryLicense, func(*directory.GetLicense) directory.LicenseResult {
+		return directory.LicenseResult{License: m.licenses[0]}
+	})
+	demand, _, err := VendorDemand(t.Context(), m.Shard, "vector", march, anyReplica)
+	require.NoError(t, err)
+	require.EqualValues(t, 150, demand[0].Needed)
+}

@@ -305,7 +305,7 @@ func TestHistoriesOfRunningLicenses(t *testing.T) {
 		l := &m.licenses[at]
 		units := map[core.ProductID]int64{l.ProductID: 1}
 		if at == 0 {
-			units["solver"] = 5
+			units["solver"], h.Lightest = 5, 5
 		}
 		return SizingHistory{h, contractOf(l, vendor), h.NetUses * 10_00, []core.LicenseID{l.ID}, units, false}
 	}

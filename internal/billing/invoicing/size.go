@@ -122,6 +122,7 @@ func historyOf(l *directory.License, pool []*directory.License, vendor string, t
 		if runs(o) {
 			for _, w := range o.Terms.Seats.Weights.List() {
 				h.units[w.ProductID] = min(w.Units, cmp.Or(h.units[w.ProductID], w.Units))
+				h.Lightest = min(w.Units, cmp.Or(h.Lightest, w.Units))
 			}
 		}
 	}

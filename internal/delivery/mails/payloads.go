@@ -209,6 +209,7 @@ type Warning struct {
 	Used      json.Number    `json:"used"`
 	Limit     json.Number    `json:"limit"`
 	Currency  core.Currency  `json:"currency,omitempty"` // if Meter is cost
+	Units     bool           `json:"units,omitempty"`    // Used and Limit are units of a pool with weights
 }
 
 // Overage is the JSON payload of mail.overage_warning.
@@ -260,6 +261,7 @@ type SeatRequest struct {
 	CommitFee  json.Number    `json:"commit_fee_monthly,omitempty"`
 	From       string         `json:"from,omitempty"`       // the day from which a raised fee counts
 	SeatsFrom  string         `json:"seats_from,omitempty"` // likewise for seats that wait
+	Units      bool           `json:"units,omitempty"`      // the seats are units of a pool with weights
 }
 
 // SeatFree is the JSON payload of mail.seat_free.

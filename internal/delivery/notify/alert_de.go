@@ -36,7 +36,7 @@ func (a *Alert) germanCause() string {
 	case core.AlertNewLogin:
 		return fmt.Sprintf("%s hat sich von einer neuen IP-Adresse angemeldet", Line(a.User))
 	case core.AlertOverage:
-		return fmt.Sprintf("%d %% der Plätze für Mehrnutzung von %s sind belegt", a.Value, product)
+		return fmt.Sprintf("%d %% der Mehrnutzung von %s sind ausgeschöpft", a.Value, product)
 	case core.AlertLicenseEnds:
 		when := fmt.Sprintf("in %d Tagen", a.Value)
 		if a.Value == 1 {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
 // TestAlerts compares what alerts say, by mail and in other services, with the expected text. The
@@ -80,4 +81,21 @@ func TestNamesInAnAlertAreOneLine(t *testing.T) {
 func TestRolloutIsNotCritical(t *testing.T) {
 	require.Equal(t, "info", (&Alert{Rule: core.AlertUnusualRate, Fleet: true}).severity())
 	require.Equal(t, "critical", (&Alert{Rule: core.AlertNewSource, Fleet: true}).severity())
+}
+
+func TestUnitsAreNotCalledSeats(t *testing.T) {
+	for _, mail := range []interface {
+		Letter(core.Language) (Letter, error)
+	}{
+		seatRequest{TenantURL: tenantURL, Status: "open", Units: true},
+		seatRequest{TenantURL: tenantURL, Status: "granted", Units: true},
+		overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Meter: mails.MeterSeats, Percent: 50, Units: true}},
+	} {
+		for lang, units := range map[core.Language]string{core.English: "units", core.German: "Einheiten"} {
+			letter, err := mail.Letter(lang)
+			require.NoError(t, err)
+			require.Contains(t, letter.Text, units)
+			require.NotRegexp(t, "seat|Pl[aä]tz", letter.Subject+letter.Text)
+		}
+	}
 }

@@ -87,7 +87,7 @@ func (o overageWarning) Letter(lang core.Language) (Letter, error) {
 		return Letter{}, fmt.Errorf("overage warning: meter %q at %d %%", o.Meter, o.Percent)
 	}
 	return overageLetter.render(lang, o.TenantURL, "/licenses", nil, fields{
-		"Percent": o.Percent, "License": string(o.LicenseID), "Product": o.Product,
+		"Percent": o.Percent, "License": string(o.LicenseID), "Product": o.Product, "Units": o.Units,
 		"Meter": core.In(lang, meterTexts, germanMeterTexts)[o.Meter], "Used": priced(o.Currency, o.Used), "Limit": priced(o.Currency, o.Limit),
 	}, nil)
 }

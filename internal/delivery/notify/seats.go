@@ -18,7 +18,10 @@ func (s seatRequest) Letter(lang core.Language) (Letter, error) {
 	f := fields{
 		"Party": s.Party, "License": id, "Product": s.Product, "Declined": s.Status == "declined", "Granted": s.Status == "granted",
 		"Before": s.BeforeQty, "Wanted": s.CommitQty, "Now": s.GrantedQty, "AskedBy": s.AskedBy, "Message": words(s.Message),
-		"Fee": priced(s.Currency, s.CommitFee), "From": day(s.From), "SeatsFrom": day(s.SeatsFrom),
+		"Fee": priced(s.Currency, s.CommitFee), "From": day(s.From), "SeatsFrom": day(s.SeatsFrom), "Seats": core.In(lang, "seats", "Plätze"),
+	}
+	if s.Units {
+		f["Seats"] = core.In(lang, "units", "Einheiten")
 	}
 	if s.Status == "open" {
 		return seatRequestLetter.render(lang, s.TenantURL, "/requests", url.Values{"license": {id}}, f, nil)
@@ -32,17 +35,17 @@ func (s seatFree) Letter(lang core.Language) (Letter, error) {
 }
 
 var seatRequestLetter = parse(text{
-	subject: "{{.Party}} asks for {{if gt .Wanted .Before}}more{{else}}fewer{{end}} seats of {{.Product}}",
+	subject: "{{.Party}} asks for {{if gt .Wanted .Before}}more{{else}}fewer{{end}} {{.Seats}} of {{.Product}}",
 	before: []string{
-		"{{.Party}} would like to change the committed seats of {{.Product}} ({{.License}}) from {{.Before}} to {{.Wanted}}.",
+		"{{.Party}} would like to change the committed {{.Seats}} of {{.Product}} ({{.License}}) from {{.Before}} to {{.Wanted}}.",
 		"{{with .Message.String}}{{$.AskedBy}} writes: {{.}}{{else}}{{.AskedBy}} sent the request.{{end}}",
 	},
 	link:  "Answer the request",
 	after: []string{"Nothing changes until you grant it. You set the fee there."},
 }, text{
-	subject: "{{.Party}} bittet um {{if gt .Wanted .Before}}mehr{{else}}weniger{{end}} Plätze für {{.Product}}",
+	subject: "{{.Party}} bittet um {{if gt .Wanted .Before}}mehr{{else}}weniger{{end}} {{.Seats}} für {{.Product}}",
 	before: []string{
-		"{{.Party}} möchte die Zahl der festen Plätze für {{.Product}} ({{.License}}) von {{.Before}} auf {{.Wanted}} ändern.",
+		"{{.Party}} möchte die Zahl der festen {{.Seats}} für {{.Product}} ({{.License}}) von {{.Before}} auf {{.Wanted}} ändern.",
 		"{{with .Message.String}}{{$.AskedBy}} schreibt: {{.}}{{else}}Die Anfrage stammt von {{.AskedBy}}.{{end}}",
 	},
 	link:  "Anfrage beantworten",
@@ -50,18 +53,18 @@ var seatRequestLetter = parse(text{
 }, needsNone)
 
 var seatAnswerLetter = parse(text{
-	subject: "{{.Party}} has {{if .Declined}}declined your request for{{else if .Granted}}granted your request for{{else}}changed your{{end}} seats of {{.Product}}",
+	subject: "{{.Party}} has {{if .Declined}}declined your request for{{else if .Granted}}granted your request for{{else}}changed your{{end}} {{.Seats}} of {{.Product}}",
 	before: []string{
-		"{{.AskedBy}} asked to change the committed seats of {{.Product}} ({{.License}}) from {{.Before}} to {{.Wanted}}.",
-		"{{if .Declined}}The license stays as it is.{{else}}Committed seats from {{or .SeatsFrom \"now on\"}}: {{.Now}}. Commit fee per month{{with .From}} from {{.}}{{end}}: {{.Fee}}.{{end}}",
+		"{{.AskedBy}} asked to change the committed {{.Seats}} of {{.Product}} ({{.License}}) from {{.Before}} to {{.Wanted}}.",
+		"{{if .Declined}}The license stays as it is.{{else}}Committed {{.Seats}} from {{or .SeatsFrom \"now on\"}}: {{.Now}}. Commit fee per month{{with .From}} from {{.}}{{end}}: {{.Fee}}.{{end}}",
 		"{{with .Message.String}}{{$.Party}} writes: {{.}}{{end}}",
 	},
 	link: "Show the license",
 }, text{
-	subject: "{{.Party}} hat {{if .Declined}}Ihre Anfrage zu {{.Product}} abgelehnt{{else if .Granted}}Ihrer Anfrage zu {{.Product}} zugestimmt{{else}}Ihre Plätze für {{.Product}} geändert{{end}}",
+	subject: "{{.Party}} hat {{if .Declined}}Ihre Anfrage zu {{.Product}} abgelehnt{{else if .Granted}}Ihrer Anfrage zu {{.Product}} zugestimmt{{else}}Ihre {{.Seats}} für {{.Product}} geändert{{end}}",
 	before: []string{
-		"{{.AskedBy}} hatte gebeten, die Zahl der festen Plätze für {{.Product}} ({{.License}}) von {{.Before}} auf {{.Wanted}} zu ändern.",
-		"{{if .Declined}}Die Lizenz bleibt unverändert.{{else}}Feste Plätze ab {{or .SeatsFrom \"sofort\"}}: {{.Now}}. Grundgebühr pro Monat{{with .From}} ab {{.}}{{end}}: {{.Fee}}.{{end}}",
+		"{{.AskedBy}} hatte gebeten, die Zahl der festen {{.Seats}} für {{.Product}} ({{.License}}) von {{.Before}} auf {{.Wanted}} zu ändern.",
+		"{{if .Declined}}Die Lizenz bleibt unverändert.{{else}}Feste {{.Seats}} ab {{or .SeatsFrom \"sofort\"}}: {{.Now}}. Grundgebühr pro Monat{{with .From}} ab {{.}}{{end}}: {{.Fee}}.{{end}}",
 		"{{with .Message.String}}{{$.Party}} schreibt: {{.}}{{end}}",
 	},
 	link: "Lizenz anzeigen",

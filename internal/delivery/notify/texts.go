@@ -75,7 +75,7 @@ var provisionedText = text{
 		"{{with .Vendor}}{{.}} has provisioned{{else}}There {{if eq .Count 1}}is{{else}}are{{end}}{{end}} {{if eq .Count 1}}a new license{{else}}{{.Count}} new licenses{{end}} for {{.Site}}.",
 		`{{with .Message.String}}{{or $.Vendor "The vendor"}} writes: {{.}}{{end}}`,
 	},
-	item:  "{{or .Product .ID}}{{with .From}} from {{.}}{{end}}{{with .Seats}}: {{.}} {{if $.Units}}units{{else}}seats{{end}}, {{$.Commit}} committed and up to {{$.MaxOverage}} as overage{{end}}{{with .CommitFee}}, for {{.}} a month and {{$.UseFee}} per overage use{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
+	item:  "{{or .Product .ID}}{{with .From}} from {{.}}{{end}}{{with .Seats}}: {{.}} {{if $.Units}}units{{else}}seats{{end}}, {{$.Commit}} committed and up to {{$.MaxOverage}} as overage{{end}}{{with .CommitFee}}, for {{.}} a month and {{$.UseFee}} per overage {{if $.Units}}unit{{else}}use{{end}}{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
 	more:  "{{with .More}}and {{.}} more{{end}}",
 	link:  "Show the licenses",
 	after: []string{"From their first day, applications can check them out with an API key of your tenant."},
@@ -84,8 +84,8 @@ var provisionedText = text{
 var overageText = text{
 	subject: "{{if ge .Percent 100}}No overage is left{{else}}{{.Percent}} % of the overage is used{{end}}: {{.Product}}",
 	before: []string{
-		"{{.Product}} ({{.License}}): {{.Used}} of {{.Limit}} {{.Meter}}, which is {{.Percent}} % or more.",
-		"{{if ge .Percent 100}}Checkouts past the commitment are refused until there is room again.{{else}}Checkouts past the commitment are charged per use, and refused once the limit is reached.{{end}}",
+		"{{.Product}} ({{.License}}): {{.Used}} of {{.Limit}} {{if .Units}}overage units are in use{{else}}{{.Meter}}{{end}}, which is {{.Percent}} % or more.",
+		"{{if ge .Percent 100}}Checkouts past the commitment are refused until there is room again.{{else}}Checkouts past the commitment are charged{{if not .Units}} per use{{end}}, and refused once the limit is reached.{{end}}",
 	},
 	link:  "Show the usage",
 	after: []string{"You can change who may use overage, and how much, in the settings of the tenant."},

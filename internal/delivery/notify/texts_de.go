@@ -60,7 +60,7 @@ var germanProvisionedText = text{
 		`{{or .Vendor "Ein Hersteller"}} hat {{if eq .Count 1}}eine neue Lizenz{{else}}{{.Count}} neue Lizenzen{{end}} für {{.Site}} bereitgestellt.`,
 		`{{with .Message.String}}{{or $.Vendor "Der Hersteller"}} schreibt: {{.}}{{end}}`,
 	},
-	item:  "{{or .Product .ID}}{{with .From}} ab {{.}}{{end}}{{with .Seats}}: {{.}} {{if $.Units}}Einheit{{if ne . 1}}en{{end}}{{else if eq . 1}}Platz{{else}}Plätze{{end}}, {{$.Commit}} fest und bis zu {{$.MaxOverage}} als Mehrnutzung{{end}}{{with .CommitFee}}, für {{.}} im Monat und {{$.UseFee}} je Mehrnutzung{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
+	item:  "{{or .Product .ID}}{{with .From}} ab {{.}}{{end}}{{with .Seats}}: {{.}} {{if $.Units}}Einheit{{if ne . 1}}en{{end}}{{else if eq . 1}}Platz{{else}}Plätze{{end}}, {{$.Commit}} fest und bis zu {{$.MaxOverage}} als Mehrnutzung{{end}}{{with .CommitFee}}, für {{.}} im Monat und {{$.UseFee}} je {{if $.Units}}Einheit {{end}}Mehrnutzung{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
 	more:  "{{with .More}}und {{.}} weitere{{end}}",
 	link:  "Lizenzen anzeigen",
 	after: []string{"Ab dem ersten Tag können Ihre Anwendungen die Plätze mit einem Ihrer API-Schlüssel belegen."},
@@ -69,8 +69,8 @@ var germanProvisionedText = text{
 var germanOverageText = text{
 	subject: "{{if ge .Percent 100}}Mehrnutzung ausgeschöpft{{else}}Mehrnutzung zu {{.Percent}} % ausgeschöpft{{end}}: {{.Product}}",
 	before: []string{
-		"{{.Product}} ({{.License}}): {{.Used}} von {{.Limit}} {{.Meter}}, also mindestens {{.Percent}} %.",
-		"{{if ge .Percent 100}}Belegungen über die festen Plätze hinaus werden abgewiesen, bis wieder Spielraum besteht.{{else}}Belegungen über die festen Plätze hinaus werden einzeln berechnet und ab der Obergrenze abgewiesen.{{end}}",
+		"{{.Product}} ({{.License}}): {{.Used}} von {{.Limit}} {{if .Units}}Einheiten für Mehrnutzung sind belegt{{else}}{{.Meter}}{{end}}, also mindestens {{.Percent}} %.",
+		"{{if ge .Percent 100}}Belegungen über die festen {{if .Units}}Einheiten{{else}}Plätze{{end}} hinaus werden abgewiesen, bis wieder Spielraum besteht.{{else}}Belegungen über die festen {{if .Units}}Einheiten{{else}}Plätze{{end}} hinaus werden {{if not .Units}}einzeln {{end}}berechnet und ab der Obergrenze abgewiesen.{{end}}",
 	},
 	link:  "Nutzung anzeigen",
 	after: []string{"In den Einstellungen legen Sie fest, wer wie viel Mehrnutzung in Anspruch nehmen darf."},

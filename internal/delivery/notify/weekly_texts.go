@@ -200,8 +200,10 @@ var vendorLines = map[core.TodayKind]weeklyLine{
 		`{{.Customer}} hat Ihr Angebot für {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} noch nicht angenommen. Es beginnt am {{.Date}}`,
 	), viewLicense, toLicenses},
 	core.TodayRefused: {inBoth(
-		`{{.Customer}} has refused a sale or renewal of {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}}`,
-		`{{.Customer}} hat bei {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} einen Verkauf oder eine Verlängerung abgelehnt`,
+		`{{.Customer}} has {{if eq .What "ended"}}ended{{else}}refused{{end}} {{if eq .What "seats"}}an increase of {{else if eq .What "price"}}the price of `+
+			`{{else if eq .What "end"}}an extension of {{else if eq .What "renewal"}}the renewal of {{end}}{{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}}`,
+		`{{.Customer}} hat {{if eq .What "seats"}}eine Aufstockung von {{else if eq .What "price"}}den Preis von {{else if eq .What "end"}}eine längere Laufzeit von `+
+			`{{else if eq .What "renewal"}}die Verlängerung von {{end}}{{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} {{if eq .What "ended"}}beendet{{else}}abgelehnt{{end}}`,
 	), viewLicense, toLicenses},
 	core.TodayInvoicingPaused: {inBoth(
 		`Invoicing is paused until you confirm your next invoice number`,

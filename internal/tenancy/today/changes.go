@@ -63,19 +63,26 @@ func (t *tenantList) addChanges(ctx context.Context) error {
 	})
 }
 
-// addRefusals adds what customers have refused lately.
+// addRefusals adds what customers have refused or ended lately: one item for each customer, kind and day.
 func (v *vendorList) addRefusals(ctx context.Context) error {
 	since := v.now.Add(-core.RefusedDays * day).UnixMilli()
 	return eachLicense(ctx, v.shard, v.reader, directory.ListLicenses{VendorID: v.id, RefusedMillis: since}, func(l *directory.License) {
-		var last directory.Item
-		for _, one := range l.Deal.Items {
-			if one.RefusedMillis > last.RefusedMillis {
-				last = one
+		seen := make(map[[2]string]bool)
+		add := func(what string, at int64) {
+			it := item{
+				Kind: core.TodayRefused, Severity: core.SeverityWarning, Since: timeAt(at), Date: timeAt(at).Format(time.DateOnly), What: what,
+				LicenseID: l.ID, Product: productName(l), Customer: string(l.TenantID),
+			}
+			if key := [2]string{what, it.Date}; at >= since && !seen[key] {
+				seen[key] = true
+				v.count(it, it.Customer+" "+what, at)
 			}
 		}
-		v.count(item{
-			Kind: core.TodayRefused, Severity: core.SeverityWarning, Since: timeAt(last.RefusedMillis), What: string(last.Kind),
-			LicenseID: l.ID, Product: productName(l), Customer: string(l.TenantID),
-		}, string(l.TenantID), last.RefusedMillis)
+		for _, one := range l.Deal.Items {
+			add(string(one.Kind), one.RefusedMillis)
+		}
+		if l.LeftSince(since) {
+			add("ended", l.RevokedMillis)
+		}
 	})
 }

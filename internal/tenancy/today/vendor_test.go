@@ -1,6 +1,7 @@
 package today
 
 import (
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -160,4 +161,27 @@ func TestWhatNeedsAVendor(t *testing.T) {
 		{Kind: "contract_renews", Severity: "info", LicenseID: "c", Customer: "bmw", Count: 1, Days: 10, Date: "2026-04-20"},
 		{Kind: "contract_renews", Severity: "info", LicenseID: "d", Customer: "audi", Count: 1, Days: 10, Date: "2026-04-20"},
 	}, all.Items)
+}
+
+func TestEachRefusalAndEndingIsShown(t *testing.T) {
+	t.Parallel()
+	s := shardtest.NewScript(t).Join()
+	ago := func(days int) int64 { return s.Now.AddDate(0, 0, -days).UnixMilli() }
+	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(*directory.ListLicenses) directory.LicensePage {
+		return directory.LicensePage{Items: []directory.License{
+			{ID: "a", RevokedMillis: ago(1), Deal: directory.Deal{OwedMillis: ago(-90), Items: []directory.Item{
+				{Kind: core.ItemPrice, RefusedMillis: ago(15)}, {Kind: core.ItemSeats, RefusedMillis: ago(4)}, {Kind: core.ItemSeats, RefusedMillis: ago(4)},
+				{Kind: core.ItemSeats, RefusedMillis: ago(3)}, {Kind: core.ItemRenewal, RefusedMillis: ago(2)}, {Kind: core.ItemEnd},
+			}}},
+			{ID: "b", RevokedMillis: ago(1), Deal: directory.Deal{OwedMillis: ago(-90)}},
+			{ID: "revoked by the vendor", RevokedMillis: ago(1)},
+		}}
+	})
+	v := &vendorList{list: list{now: s.Now}, shard: s.Shard, reader: s.Shard.NewReader(shard.ReadOptions{}), id: "vector"}
+	require.NoError(t, v.addRefusals(t.Context()))
+	var shown []string
+	for _, it := range v.ordered().Items {
+		shown = append(shown, fmt.Sprint(it.Date, " ", it.What, " ", it.Count))
+	}
+	require.Equal(t, []string{"2026-04-09 ended 2", "2026-04-08 renewal 1", "2026-04-07 seats 1", "2026-04-06 seats 1"}, shown)
 }

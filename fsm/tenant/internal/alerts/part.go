@@ -39,7 +39,7 @@ type Inventory interface {
 	// Followed reports whether the vendor has another license for the product that begins when this one ends.
 	Followed(core.LicenseID) bool
 	// OverageMarks returns the highest mark that the overage seats have reached this month, for each license in
-	// this one's pool that has reached any.
+	// this one's pool that has reached any. From format 4 on, licenses that are in force together have one mark.
 	OverageMarks(core.LicenseID) []*mails.Warning
 	// Short reports whether a license's pool has no seat for somebody, or overage seats at a mark.
 	Short(core.LicenseID) bool
