@@ -8,6 +8,7 @@ import { formatCount, formatDay, formatMoney } from '../format';
 import { site } from '../site';
 import { changesText } from '../text/changes';
 import { unitsText } from '../text/seats';
+import { asUnits } from '../text/weights';
 import { formatDuration, timeUnits } from './duration';
 import { allUnits, units } from './metering';
 import { ProblemAlert } from './ProblemAlert';
@@ -45,7 +46,7 @@ export function ChangeQuote({ quote, whole = false }: { quote: Quote; whole?: bo
     cost(text.thisMonth, quote.this_month, quote.this_month_before),
     text.monthly(formatMoney(quote.commit_fee_monthly, currency), from),
     cost(text.total, quote.total, quote.total_before),
-    quote.vendor_bills !== undefined && text.billed(billed, formatMoney(quote.vendor_bills, quote.currency)),
+    quote.vendor_bills !== undefined && text.billed(billed, formatMoney(Math.abs(quote.vendor_bills), currency), quote.vendor_bills < 0),
     quote.refusable_until !== undefined && text.refusable(quote.refusable_until, yours),
   ].filter((sentence) => sentence !== false);
   return (
@@ -53,7 +54,7 @@ export function ChangeQuote({ quote, whole = false }: { quote: Quote; whole?: bo
       <Text size="sm" fw={600}>{waits ? text.waits(from, yours) : text.applies(from)}</Text>
       {quote.terms.filter((t) => whole || t.before !== undefined || t.term === 'correct_from').map(({ term, value, before, waits: later }) => (
         <Text size="sm" key={term}>
-          {changesText.terms[term] ?? term}: {before !== undefined && `${shown(term, before, currency)} → `}{shown(term, value, currency)}
+          {asUnits(changesText.terms[term] ?? term, Boolean(termOf(quote, 'weights')))}: {before !== undefined && `${shown(term, before, currency)} → `}{shown(term, value, currency)}
           {waits && before !== undefined && later !== true && ` ${text.atOnce}`}
         </Text>
       ))}

@@ -52,3 +52,7 @@ export function formatUses(n: number, unit: Unit, inUnits = false): string {
 export function pricedUnit(unit: Unit, inUnits = false): string {
   return text.priced(nounOf(unit, inUnits).one);
 }
+
+export function usesHeading(unit: Unit, inUnits: boolean): string {
+  return inUnits ? weightsText.overageIn(nounOf(unit, true).many) : unitsText[unit].heading;
+}

@@ -40,6 +40,6 @@ export function meteringSentences({ seat_terms: terms, metering, max_overage: ov
     ...(weights.length > 0 ? [weightsText.charged] : []),
     ...(by === 'person' ? [text.person[terms?.share ?? 'none']] : []),
     ...(free > 0 ? [text.free(formatDuration(free * timeUnits.minute))] : []),
-    ...(included > 0 ? [text.included(formatUses(included, unit))] : []),
+    ...(included > 0 ? [text.included(formatUses(included, unit, weights.length > 0))] : []),
   ];
 }

@@ -9,7 +9,6 @@ const instead = (word: string, before: string | undefined): string => (before ==
 
 const en = {
   changeSeats: 'Change seats',
-  changeSeatsOf: (product: string) => `Change seats: ${product}`,
   seatsNow: (seats: number) => `Now ${formatCount(seats)}. The overage seats stay as they are.`,
   quote: {
     title: 'Quote',
@@ -19,7 +18,7 @@ const en = {
     thisMonth: (fee: string, before?: string) => `This month costs ${fee}${instead('instead of', before)}.`,
     monthly: (fee: string, day: string) => `From ${formatDay(day)}, a full month costs ${fee}.`,
     total: (fee: string, before?: string) => `The whole term costs ${fee}${instead('instead of', before)}.`,
-    billed: (day: string, amount: string) => `The days until ${formatDay(day)} are billed already. The vendor bills the difference of ${amount} for them itself.`,
+    billed: (day: string, amount: string, credit: boolean) => `The vendor has billed the days until ${formatDay(day)} itself, and ${credit ? 'credits' : 'bills another'} ${amount} for them directly.`,
     refusable: (day: string, yours: boolean) => `${yours ? 'You' : 'The customer'} can refuse this until ${formatDay(day)}.`,
     net: 'Commit fees, without overage and tax.',
   },
@@ -65,13 +64,13 @@ const en = {
     begins: (n: number, day: string) => `${n === 1 ? 'It' : 'The first'} begins by itself on ${formatDay(day)}.`,
     refusable: (vendor: string, product: string, n: number) => `${vendor} has added something with a price: ${n === 1 ? product : `${formatCount(n)} licenses`}`,
     refusableUntil: (day: string) => `If you didn’t order it, refuse it by ${formatDay(day)}.`,
+    ended: (customer: string, product: string, n: number) => `${customer} has ended ${n === 1 ? `its license of ${product}` : `${formatCount(n)} licenses`}`,
     refused: (customer: string, product: string, n: number) => `${customer} has refused something of ${n === 1 ? product : `${formatCount(n)} licenses`}`,
   },
 };
 
 const de: typeof en = {
   changeSeats: 'Plätze ändern',
-  changeSeatsOf: (product) => `Plätze ändern: ${product}`,
   seatsNow: (seats) => `Derzeit ${formatCount(seats)}. Die zusätzlichen Plätze bleiben.`,
   quote: {
     title: 'Kostenübersicht',
@@ -81,7 +80,7 @@ const de: typeof en = {
     thisMonth: (fee, before) => `Dieser Monat kostet ${fee}${instead('statt', before)}.`,
     monthly: (fee, day) => `Ab ${formatDay(day)} kostet ein voller Monat ${fee}.`,
     total: (fee, before) => `Die ganze Laufzeit kostet ${fee}${instead('statt', before)}.`,
-    billed: (day, amount) => `Die Tage bis ${formatDay(day)} sind schon abgerechnet. Den Unterschied von ${amount} dafür rechnet der Hersteller selbst ab.`,
+    billed: (day, amount, credit) => `Der Hersteller hat die Tage bis ${formatDay(day)} selbst abgerechnet und ${credit ? `schreibt dafür ${amount} direkt gut` : `berechnet dafür ${amount} direkt nach`}.`,
     refusable: (day, yours) => `${yours ? 'Sie können' : 'Der Kunde kann'} das bis ${formatDay(day)} ablehnen.`,
     net: 'Grundgebühren, ohne Mehrnutzung und Steuern.',
   },
@@ -126,6 +125,7 @@ const de: typeof en = {
     begins: (n, day) => `${n === 1 ? 'Es' : 'Das erste'} gilt ab ${formatDay(day)} von selbst.`,
     refusable: (vendor, product, n) => `${vendor} hat etwas Kostenpflichtiges hinzugefügt: ${n === 1 ? product : `${formatCount(n)} Lizenzen`}`,
     refusableUntil: (day) => `Wenn Sie es nicht bestellt haben, lehnen Sie es bis ${formatDay(day)} ab.`,
+    ended: (customer, product, n) => `${customer} hat ${n === 1 ? `die Lizenz für ${product}` : `${formatCount(n)} Lizenzen`} beendet`,
     refused: (customer, product, n) => `${customer} hat bei ${n === 1 ? product : `${formatCount(n)} Lizenzen`} etwas abgelehnt`,
   },
 };

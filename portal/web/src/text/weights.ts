@@ -23,6 +23,7 @@ const en = {
     use: { one: 'unit', many: 'units' }, seatHour: { one: 'unit-hour', many: 'unit-hours' },
     peakDay: { one: 'daily peak unit', many: 'daily peak units' }, peakMonth: { one: 'monthly peak unit', many: 'monthly peak units' },
   } as Partial<Record<string, { one: string; many: string }>>,
+  overageIn: (many: string) => `Overage ${many}`,
   inUnits: (product: string) => `${product} (in units)`,
   unitsHeading: 'Units',
   inUseOf: (inUse: string, total: string) => `${inUse} of ${total} units in use`,
@@ -61,6 +62,7 @@ const de: typeof en = {
     use: { one: 'Einheit', many: 'Einheiten' }, seatHour: { one: 'Einheitenstunde', many: 'Einheitenstunden' },
     peakDay: { one: 'Einheit der Tagesspitze', many: 'Einheiten der Tagesspitze' }, peakMonth: { one: 'Einheit der Monatsspitze', many: 'Einheiten der Monatsspitze' },
   },
+  overageIn: (many) => `Mehrnutzung in ${many}`,
   inUnits: (product) => `${product} (in Einheiten)`,
   unitsHeading: 'Einheiten',
   inUseOf: (inUse, total) => `${inUse} von ${total} ${total === '1' ? 'Einheit' : 'Einheiten'} belegt`,
@@ -84,3 +86,8 @@ const de: typeof en = {
 };
 
 export const weightsText = inLanguage({ en, de });
+
+/** Words about seats, as a pool with weights has them. They must hold no names. */
+export function asUnits(words: string, inUnits: boolean | undefined): string {
+  return inUnits === true ? words.replaceAll('seat', 'unit').replace(/Plätzen?/g, 'Einheiten').replace(/Platz\b/g, 'Einheit') : words;
+}

@@ -10,7 +10,7 @@ import { AddOn } from '../../parts/AddOn';
 import { ExportMenu, offeredFiles } from '../../parts/ExportMenu';
 import { Facts } from '../../parts/Facts';
 import { Loading } from '../../parts/Loading';
-import { pricedUnit, unitOf } from '../../parts/metering';
+import { pricedUnit, unitOf, usesHeading } from '../../parts/metering';
 import { PageHeader } from '../../parts/PageHeader';
 import { PoolBar, PoolLegend, PoolUse, Waiting } from '../../parts/PoolBar';
 import { ProblemAlert } from '../../parts/ProblemAlert';
@@ -23,9 +23,9 @@ import { TableOffers, type OfferedTable } from '../../parts/table/exports';
 import { Runs, WeightCards } from '../../parts/weights';
 import { changesText } from '../../text/changes';
 import { spendingText } from '../../text/costs';
-import { poolText, unitsText } from '../../text/seats';
+import { poolText } from '../../text/seats';
 import { tenantText as text } from '../../text/tenant';
-import { weightsText } from '../../text/weights';
+import { asUnits, weightsText } from '../../text/weights';
 import { LicenseHolders } from './LeaseTable';
 import { LicenseUsage, useUsage } from './LicenseUsage';
 import { LingeringTable } from './LingeringTable';
@@ -81,7 +81,7 @@ function ChangeSeats({ license }: { license: License }) {
   if (!useMay('manage_settings') || !['provisioned', 'suspended'].includes(license.status)) return null;
   return (
     <>
-      <Button variant="default" onClick={() => set({ ask: 'seats' })}>{changesText.changeSeats}</Button>
+      <Button variant="default" onClick={() => set({ ask: 'seats' })}>{asUnits(changesText.changeSeats, inUnits(license))}</Button>
       {ask !== null && <AskVendor id={license.license_id} product={license.product_name || license.product_id} seats={/^\d{1,9}$/.test(ask) ? Number(ask) : undefined} onClose={() => set({ ask: null })} />}
     </>
   );
@@ -176,8 +176,8 @@ function Terms({ license }: { license: License }) {
         title={text.license.entitlement}
         facts={[
           [(inUnits(license) ? weightsText : text.license).total, <Count key="t" value={license.total_licenses} />],
-          [text.license.commit, <Count key="c" value={license.commit_qty} />],
-          [text.license.maxOverage, <Count key="m" value={license.max_overage} />],
+          [asUnits(text.license.commit, inUnits(license)), <Count key="c" value={license.commit_qty} />],
+          [asUnits(text.license.maxOverage, inUnits(license)), <Count key="m" value={license.max_overage} />],
           [text.license.version, license.version ?? text.license.anyVersion],
           ...(license.pricing === undefined ? [] : [
             [text.license.commitPrice, <Money key="f" amount={(license.pricing.former ?? license.pricing).commit_fee_monthly} currency={license.pricing.currency} />],
@@ -209,7 +209,7 @@ function MonthCosts({ license }: { license: License }) {
       title={text.license.monthCosts}
       facts={[
         [text.license.commitFee, <Money key="c" amount={cost.commit_fee} currency={cost.currency} />],
-        [unitsText[unitOf(license.metering)].heading, <Count key="n" value={cost.overage_checkouts} />],
+        [usesHeading(unitOf(license.metering), inUnits(license)), <Count key="n" value={cost.overage_checkouts} />],
         [text.license.included, included === 0 ? undefined : text.license.includedUsed(formatCount(Math.min(included, Math.max(0, cost.overage_checkouts))), formatCount(included))],
         [text.license.overageCost, <Money key="o" amount={cost.overage_cost} currency={cost.currency} />],
         [text.license.costTotal, <Money key="t" amount={cost.total} currency={cost.currency} />],

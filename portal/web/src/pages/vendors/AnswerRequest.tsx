@@ -23,7 +23,7 @@ export function customerOf({ license }: SeatRequest): string {
   return license?.company_name || (license?.tenant_id ?? '');
 }
 
-const asks = (r: SeatRequest): string => text.asks(customerOf(r), r.product_name, r.commit_qty_before, r.commit_qty);
+const asks = (r: SeatRequest): string => text.asks(customerOf(r), r.product_name, r.commit_qty_before, r.commit_qty, r.units);
 
 /** The button of a license's page, while its customer waits for an answer. */
 export function AnswerButton({ license }: { license: string }) {
@@ -62,7 +62,7 @@ export function AnswerRequest({ request, onClose }: { request: SeatRequest; onCl
         {open && !declining && license !== undefined && (
           // What was prefilled for another request or other terms must not be sent.
           <SeatsForm
-            key={`${request.request_id} ${license.revision}`} id={request.license_id} now={license} first={request.commit_qty} busy={grant.isPending} error={error}
+            key={`${request.request_id} ${license.revision}`} id={request.license_id} now={license} units={request.units} first={request.commit_qty} busy={grant.isPending} error={error}
             onSend={(seats, fee) => grant.mutate({ request_id: request.request_id, license_revision: license.revision, commit_qty: seats, commit_fee_monthly: fee })}
           >
             <Button variant="default" onClick={() => setDeclining(true)}>{text.decline}</Button>

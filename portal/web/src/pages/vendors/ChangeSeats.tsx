@@ -13,6 +13,7 @@ import { changesText } from '../../text/changes';
 import { text as shared } from '../../text/common';
 import { requestsText as text } from '../../text/seat-requests';
 import { vendorText } from '../../text/vendors';
+import { asUnits } from '../../text/weights';
 import { proposedFee, seatChangeOf, type SeatsAndFee } from './amend';
 import type { License } from './data';
 import { staleByLicenses } from './sales';
@@ -22,9 +23,11 @@ export function QuoteOf({ id, change, instead }: { id: string; change?: Schemas[
   return <LiveQuote of={[id, change, instead]} ask={(signal) => api.POST('/api/v1/licenses/{id}/quote', { params: { path: { id }, query: { instead } }, body: change as Schemas['LicenseChange'], signal })} />;
 }
 
+export const changeLabel = (license: License): string => asUnits(changesText.changeSeats, license.entitlement.weights !== undefined);
+
 /** Changes a license's committed seats and their fee. It is closed without a license. */
 export function ChangeSeats({ license, onClose }: { license: License | undefined; onClose: () => void }) {
-  return license !== undefined && <Modal opened onClose={onClose} title={changesText.changeSeatsOf(license.product.name)}><Change license={license} onClose={onClose} /></Modal>;
+  return license !== undefined && <Modal opened onClose={onClose} title={`${changeLabel(license)}: ${license.product.name}`}><Change license={license} onClose={onClose} /></Modal>;
 }
 
 function Change({ license: { license_id: id, entitlement }, onClose }: { license: License; onClose: () => void }) {
@@ -35,7 +38,7 @@ function Change({ license: { license_id: id, entitlement }, onClose }: { license
   return (
     <Stack gap="sm">
       <FormProblem error={amend.error} shown={[]} />
-      <SeatsForm id={id} now={now} first={now.commit_qty} busy={amend.isPending} error={null} onSend={(seats, fee) => amend.mutate(seatChangeOf(now, seats, fee))}>
+      <SeatsForm id={id} now={now} units={entitlement.weights !== undefined} first={now.commit_qty} busy={amend.isPending} error={null} onSend={(seats, fee) => amend.mutate(seatChangeOf(now, seats, fee))}>
         <Button variant="default" onClick={onClose}>{shared.actions.cancel}</Button>
       </SeatsForm>
     </Stack>
@@ -45,6 +48,7 @@ function Change({ license: { license_id: id, entitlement }, onClose }: { license
 interface Props {
   id: string;
   now: SeatsAndFee;
+  units: boolean | undefined;
   /** The seats that the form begins with. */
   first: number;
   busy: boolean;
@@ -55,7 +59,7 @@ interface Props {
 }
 
 /** Committed seats and their fee, which follows them until it is typed, above their quote. */
-export function SeatsForm({ id, now, first, busy, error, onSend, children }: Props) {
+export function SeatsForm({ id, now, units, first, busy, error, onSend, children }: Props) {
   const [seats, setSeats] = useState<Typed>(first);
   const [typed, setTyped] = useState<Typed>();
   const fee = typed ?? proposedFee(now, seats);
@@ -67,12 +71,12 @@ export function SeatsForm({ id, now, first, busy, error, onSend, children }: Pro
   return (
     <form onSubmit={submit}>
       <Stack gap="sm">
-        <NumberField data-autofocus required label={text.seats} description={changesText.seatsNow(now.commit_qty)} decimals={0} most={100_000_000} value={seats} onChange={setSeats} error={error?.field('commit_qty')} />
-        <NumberField required label={text.fee} description={text.feeNow(formatMoney(now.commit_fee_monthly, now.currency))} decimals={decimalsOf(now.currency)} unit={now.currency} value={fee} onChange={setTyped} error={error?.field('commit_fee_monthly')} />
+        <NumberField data-autofocus required label={asUnits(text.seats, units)} description={asUnits(changesText.seatsNow(now.commit_qty), units)} decimals={0} most={100_000_000} value={seats} onChange={setSeats} error={error?.field('commit_qty')} />
+        <NumberField required label={text.fee} description={asUnits(text.feeNow(formatMoney(now.commit_fee_monthly, now.currency)), units)} decimals={decimalsOf(now.currency)} unit={now.currency} value={fee} onChange={setTyped} error={error?.field('commit_fee_monthly')} />
         {ready && <QuoteOf id={id} change={seatChangeOf(now, seats, fee)} />}
         <Group justify="flex-end" gap="xs">
           {children}
-          <Button type="submit" loading={busy} disabled={!ready}>{changesText.changeSeats}</Button>
+          <Button type="submit" loading={busy} disabled={!ready}>{asUnits(changesText.changeSeats, units)}</Button>
         </Group>
       </Stack>
     </form>

@@ -11,11 +11,10 @@ import { useMonth } from '../../parts/month';
 import { PageHeader } from '../../parts/PageHeader';
 import { lastMonths, month } from '../../parts/period';
 import { useSetFilters } from '../../parts/UrlFilters';
-import { changesText } from '../../text/changes';
 import { salesText } from '../../text/sales';
 import { salesNav } from '../../text/sales-nav';
 import { weightsText } from '../../text/weights';
-import { ChangeSeats } from './ChangeSeats';
+import { changeLabel, ChangeSeats } from './ChangeSeats';
 import { contactColumn, ContactDialog, ContactLines, type Addressee } from './Contact';
 import { useLicenses, type License } from './data';
 import { licensePath } from './license-columns';
@@ -41,7 +40,7 @@ export default function Demand() {
   const [edited, setEdited] = useState<Addressee>();
   const rows = query.data?.licenses.map((d): Row => Object.assign({ license: licenses.get(d.license_id), to: { tenant: d.tenant_id, company: d.customer_name, contact: contacts?.get(d.tenant_id) } }, d));
   const list = joined(listOf(query), rows ?? [], coming || isComing(active));
-  const amend = actionColumn<Row>(({ license }) => license && <InboxAction onClick={() => setAmended(license)}>{changesText.changeSeats}</InboxAction>);
+  const amend = actionColumn<Row>(({ license }) => license && <InboxAction onClick={() => setAmended(license)}>{changeLabel(license)}</InboxAction>);
   const months = [...new Set([...lastMonths(12), period])].map((value) => ({ value, label: formatMonth(value) }));
   return (
     <>

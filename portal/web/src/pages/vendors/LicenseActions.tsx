@@ -11,14 +11,13 @@ import { ConfirmByName } from '../../parts/ConfirmByName';
 import { formatDuration } from '../../parts/duration';
 import { today } from '../../parts/period';
 import { gracesOf } from '../../parts/seat-terms';
-import { changesText } from '../../text/changes';
 import { text as shared } from '../../text/common';
 import { contractText } from '../../text/contracts';
 import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
 import { vendorAuditText } from '../../text/vendors-audit';
 import { AmendLicense } from './AmendLicense';
-import { ChangeSeats, QuoteOf } from './ChangeSeats';
+import { changeLabel, ChangeSeats, QuoteOf } from './ChangeSeats';
 import type { License } from './data';
 
 const stale = ['licenses', 'overview'] as const;
@@ -48,7 +47,7 @@ export function LicenseActions({ license }: { license: License }) {
       {status === 'generated' && <Button leftSection={<IconSend size={16} />} loading={provision.isPending} onClick={() => provision.mutate(undefined)}>{text.license.provision}</Button>}
       {status === 'suspended' && <Button leftSection={<IconPlayerPlay size={16} />} loading={resume.isPending} onClick={() => resume.mutate(undefined)}>{text.license.resume}</Button>}
       {license.owed_until !== undefined && <Waive id={id} owedUntil={license.owed_until} />}
-      {status !== 'revoked' && status !== 'expired' && <Button variant="default" onClick={() => setAsked('seats')}>{changesText.changeSeats}</Button>}
+      {status !== 'revoked' && status !== 'expired' && <Button variant="default" onClick={() => setAsked('seats')}>{changeLabel(license)}</Button>}
       <Menu position="bottom-end">
         <Menu.Target><Button variant="default" rightSection={<IconChevronDown size={14} />}>{shared.table.actions}</Button></Menu.Target>
         <Menu.Dropdown>

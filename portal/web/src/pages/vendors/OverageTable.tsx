@@ -5,9 +5,10 @@ import { listOf } from '../../api/hooks';
 import { DataTable, currencyFact, type Column } from '../../parts/DataTable';
 import { Money } from '../../parts/numbers';
 import { Stat } from '../../parts/Stat';
+import { usesHeading } from '../../parts/metering';
 import { Uses } from '../../parts/Uses';
 import { listsText } from '../../text/lists';
-import { seatsText, unitsText } from '../../text/seats';
+import { seatsText } from '../../text/seats';
 import { billingText as text } from '../../text/vendors-billing';
 import { customerPath } from './sales';
 import { licensePath } from './license-columns';
@@ -58,7 +59,7 @@ function Total({ charge: c }: { charge: Charge }) {
 const currency = currencyFact((c: Charge) => c.currency);
 
 const numbers: readonly Column<Charge>[] = [
-  { accessor: 'uses', title: seatsText.usage, also: [{ title: listsText.unit, value: (c) => unitsText[c.unit].heading }], number: true, wide: true, render: (c) => <Uses value={c.uses} unit={c.unit} inUnits={c.inUnits} /> },
+  { accessor: 'uses', title: seatsText.usage, also: [{ title: listsText.unit, value: (c) => usesHeading(c.unit, c.inUnits) }], number: true, wide: true, render: (c) => <Uses value={c.uses} unit={c.unit} inUnits={c.inUnits} /> },
   { accessor: 'cost', title: text.cost, also: [currency], number: true, wide: true, render: (c) => <Money amount={c.cost} currency={c.currency} /> },
   { accessor: 'fee', title: text.fee, also: [currency], number: true, wide: true, render: (c) => <Money amount={c.fee} currency={c.currency} /> },
   { accessor: 'total', title: text.total, also: [currency], number: true, render: (c) => <Total charge={c} /> },

@@ -9,7 +9,7 @@ import { formatMoney, formatMonth, formatSentence } from '../../format';
 import { DataTable, currencyFact, type Column } from '../../parts/DataTable';
 import { isNumber, type Typed } from '../../numbers';
 import { FormProblem } from '../../parts/form';
-import { formatUses, unitOf, type Unit } from '../../parts/metering';
+import { formatUses, nounOf, unitOf, usesHeading, type Unit } from '../../parts/metering';
 import { Count, Money } from '../../parts/numbers';
 import { NumberField } from '../../parts/NumberField';
 import { useMonth } from '../../parts/month';
@@ -18,7 +18,6 @@ import { lastMonths, month } from '../../parts/period';
 import { useSetFilters } from '../../parts/UrlFilters';
 import { When } from '../../parts/When';
 import { text as shared } from '../../text/common';
-import { unitsText } from '../../text/seats';
 import { billingText as text } from '../../text/vendors-billing';
 import { weightsText } from '../../text/weights';
 import { useLicense } from './data';
@@ -35,8 +34,10 @@ export default function Records() {
   const [adjusted, setAdjusted] = useState<Charged>();
   const query = { license_id: id, ...(period === undefined ? {} : { period }) };
   const list = useList<Charged>(['records', query], (page, signal) => api.GET('/api/v1/billing/overage/records', { params: { query: { ...query, ...page } }, signal }), { most: logRows });
-  const unit = unitOf(useLicense(id).data?.entitlement.metering);
-  const columns = useMemo(() => [...factsIn(unit), ...(manages ? [takeBack(setAdjusted)] : [])], [manages, unit]);
+  const entitlement = useLicense(id).data?.entitlement;
+  const unit = unitOf(entitlement?.metering);
+  const inUnits = entitlement?.weights !== undefined;
+  const columns = useMemo(() => [...factsIn(unit, inUnits), ...(manages ? [takeBack(setAdjusted)] : [])], [manages, unit, inUnits]);
   return (
     <>
       <PageHeader title={text.recordsOf(id)} description={text.recordsText} />
@@ -52,13 +53,13 @@ export default function Records() {
       />
       <DataTable<Charged> label={text.records} list={list} columns={columns} id={(r) => r.record_id} empty={{ title: text.noRecords, text: text.noRecordsText }} />
       <Modal opened={adjusted !== undefined} onClose={() => setAdjusted(undefined)} title={text.adjustTitle}>
-        {adjusted !== undefined && <Adjust record={adjusted} unit={unit} onClose={() => setAdjusted(undefined)} />}
+        {adjusted !== undefined && <Adjust record={adjusted} unit={unit} inUnits={inUnits} onClose={() => setAdjusted(undefined)} />}
       </Modal>
     </>
   );
 }
 
-const factsIn = (unit: Unit): Column<Charged>[] => [
+const factsIn = (unit: Unit, inUnits: boolean): Column<Charged>[] => [
   {
     accessor: 'record_id',
     title: text.record,
@@ -68,14 +69,14 @@ const factsIn = (unit: Unit): Column<Charged>[] => [
         <Text span className="mono" style={{ overflowWrap: 'anywhere' }}>{r.record_id}</Text>
         {r.product_id !== undefined && <Text size="xs" style={{ overflowWrap: 'anywhere' }}>{r.product_id} {r.version}</Text>}
         {r.adjusts !== null && <Text size="xs" c="dimmed" style={{ overflowWrap: 'anywhere' }}>{text.adjusts(r.adjusts)}</Text>}
-        {r.kept_uses !== undefined && <Text size="xs" c="dimmed">{text.kept(formatUses(r.kept_uses, unit))}</Text>}
+        {r.kept_uses !== undefined && <Text size="xs" c="dimmed">{text.kept(formatUses(r.kept_uses, unit, inUnits))}</Text>}
         <Text size="xs" c="dimmed" component="div" hiddenFrom="sm"><When at={r.charged_at} /></Text>
       </>
     ),
   },
   { accessor: 'charged_at', title: text.charged, date: true, wide: true, render: (r) => <When at={r.charged_at} /> },
   { accessor: 'lease_id', title: text.lease, wide: true, render: (r) => <Text span className="mono" style={{ overflowWrap: 'anywhere' }}>{r.lease_id}</Text> },
-  { accessor: 'uses', title: unitsText[unit].heading, number: true, wide: true, render: (r) => <Count value={r.uses} /> },
+  { accessor: 'uses', title: usesHeading(unit, inUnits), number: true, wide: true, render: (r) => <Count value={r.uses} /> },
   { accessor: 'unit_price', title: text.unitPrice, number: true, wide: true, render: (r) => <Money amount={r.unit_price} currency={r.currency} /> },
   { accessor: 'amount', title: text.amount, number: true, also: [currencyFact((r) => r.currency)], render: (r) => <Money amount={r.amount} currency={r.currency} /> },
 ];
@@ -89,7 +90,7 @@ function takeBack(onAsk: (r: Charged) => void): Column<Charged> {
   };
 }
 
-function Adjust({ record, unit, onClose }: { record: Charged; unit: Unit; onClose: () => void }) {
+function Adjust({ record, unit, inUnits, onClose }: { record: Charged; unit: Unit; inUnits: boolean; onClose: () => void }) {
   const [uses, setUses] = useState<Typed>(record.uses);
   const [reason, setReason] = useState('');
   const [intent] = useState(() => crypto.randomUUID());
@@ -99,7 +100,7 @@ function Adjust({ record, unit, onClose }: { record: Charged; unit: Unit; onClos
         params: { path: { id: record.record_id }, header: { 'Idempotency-Key': intent } },
         body: { license_id: record.license_id, uses: Number(uses), reason: reason.trim() },
       }),
-    { stale: ['records', 'overage', 'overview', 'licenses'], done: text.adjusted(unitsText[unit].many), failed: 'self', onSuccess: onClose },
+    { stale: ['records', 'overage', 'overview', 'licenses'], done: text.adjusted(nounOf(unit, inUnits).many), failed: 'self', onSuccess: onClose },
   );
   const ready = reason.trim() !== '' && isNumber(uses);
   const submit = (event: FormEvent): void => {
@@ -109,8 +110,8 @@ function Adjust({ record, unit, onClose }: { record: Charged; unit: Unit; onClos
   return (
     <form onSubmit={submit}>
       <Stack gap="md">
-        <Text size="sm" c="dimmed">{text.adjustText(formatUses(record.uses, unit), formatMoney(record.amount, record.currency))}</Text>
-        <NumberField label={text.adjustUses(formatSentence(unitsText[unit].many))} decimals={0} least={1} most={record.uses} value={uses} onChange={setUses} error={adjust.error?.field('uses')} />
+        <Text size="sm" c="dimmed">{text.adjustText(formatUses(record.uses, unit, inUnits), formatMoney(record.amount, record.currency))}</Text>
+        <NumberField label={text.adjustUses(formatSentence(nounOf(unit, inUnits).many))} decimals={0} least={1} most={record.uses} value={uses} onChange={setUses} error={adjust.error?.field('uses')} />
         <TextInput data-autofocus label={text.reason} description={text.reasonHint} maxLength={200} value={reason} onChange={(e) => setReason(e.currentTarget.value)} error={adjust.error?.field('reason')} />
         <FormProblem error={adjust.error} shown={['uses', 'reason']} />
         <Group justify="flex-end" gap="xs">

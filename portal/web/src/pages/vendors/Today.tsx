@@ -44,7 +44,7 @@ function word(item: TodayItem, session: Session | null | undefined): ReturnType<
     case 'offer_waits':
       return { text: changesText.today.offered(customer, product, count), detail: changesText.today.begins(count, item.date), actions: view };
     case 'refused':
-      return { text: changesText.today.refused(customer, product, count), detail: changesText.vendor.refusedItem[item.what], actions: view };
+      return { text: changesText.today[item.what === 'ended' ? 'ended' : 'refused'](customer, product, count), detail: changesText.vendor.refusedItem[item.what], actions: view };
     case 'contract_renews':
       return { text: text.contractRenews(customer, product, count, item.days), actions: view };
     case 'not_signed_up':

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 
 import type { License } from './data';
 import { besideOf, lacking, newForm, poolTermsOf, renewalOf, requestOf } from './license-form';
@@ -48,4 +48,10 @@ test('a renewal has no more seats than its license, whose overage could not all 
   const old = license('2027-01-01', '2027-12-31');
   Object.assign(old.entitlement, { total_licenses: 10, commit_qty: 6, max_overage: 15 });
   expect(requestOf(newForm(renewalOf(old))).entitlement).toMatchObject({ total_licenses: 10, commit_qty: 6, max_overage: 4 });
+});
+
+test.each([['2027-01-01', '2027-12-31'], ['2027-03-15', '2028-03-14'], ['2028-01-01', '2028-12-31']])('a license from %s runs for a year, until %s', (start, end) => {
+  vi.setSystemTime(`${start}T12:00:00Z`);
+  onTestFinished(() => void vi.useRealTimers());
+  expect(requestOf(newForm()).contract).toMatchObject({ start_date: start, end_date: end });
 });

@@ -12,6 +12,7 @@ import { FormProblem } from '../../../parts/form';
 import { changesText } from '../../../text/changes';
 import { text as shared } from '../../../text/common';
 import { sizeText as text } from '../../../text/right-size';
+import { asUnits } from '../../../text/weights';
 import { comparison, type Size } from './data';
 
 const typingMillis = 250;
@@ -26,7 +27,7 @@ export function AskVendor({ id, product, seats, known, onClose }: { id: string; 
   const query = useSize(id, undefined, known === undefined);
   const size = known ?? query.data;
   return (
-    <Modal opened onClose={onClose} title={changesText.changeSeatsOf(product)}>
+    <Modal opened onClose={onClose} title={`${asUnits(changesText.changeSeats, size?.units)}: ${product}`}>
       {size !== undefined && <Form size={size} first={seats ?? size.alternative?.commit_qty ?? size.current.commit_qty + 1} onClose={onClose} />}
       {size === undefined && (query.error === null ? <Skeleton h={340} /> : <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />)}
     </Modal>
@@ -52,9 +53,9 @@ function Form({ size, first, onClose }: { size: Size; first: number; onClose: ()
   return (
     <form ref={focusSeats} onSubmit={submit}>
       <Stack gap="sm">
-        <NumberField data-autofocus required label={text.committed} description={text.ask.now(current.commit_qty, size.peak)} decimals={0} most={mostSeats} value={seats} onChange={setSeats} error={same ? text.ask.same : ask.error?.field('commit_qty')} />
+        <NumberField data-autofocus required label={asUnits(text.committed, size.units)} description={text.ask.now(current.commit_qty, size.peak)} decimals={0} most={mostSeats} value={seats} onChange={setSeats} error={same ? text.ask.same : ask.error?.field('commit_qty')} />
         {isNumber(seats) && !same && <LiveQuote of={[id, seats]} ask={(signal) => api.GET('/api/v1/licenses/{id}/quote', { params: { path: { id }, query: { commit_qty: seats } }, signal })} />}
-        <Text size="xs" c="dimmed">{text.ask.terms} {other && text.ask.past(comparison(size, other))}</Text>
+        <Text size="xs" c="dimmed">{asUnits(text.ask.terms, size.units)} {other && text.ask.past(comparison(size, other))}</Text>
         <Textarea label={text.ask.note} rows={2} maxLength={2000} value={note} onChange={(e) => setNote(e.currentTarget.value)} error={ask.error?.field('note')} />
         <FormProblem error={ask.error} shown={['commit_qty', 'note']} />
         <Group justify="flex-end" gap="xs">

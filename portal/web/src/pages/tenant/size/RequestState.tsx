@@ -5,6 +5,7 @@ import { useWrite } from '../../../api/hooks';
 import { useMay } from '../../../api/session';
 import { When, useNow } from '../../../parts/When';
 import { sizeText } from '../../../text/right-size';
+import { asUnits } from '../../../text/weights';
 import type { SeatRequest } from './data';
 
 const text = sizeText.request;
@@ -37,7 +38,7 @@ export function RequestState({ request }: { request: SeatRequest }) {
   return (
     <Group className="card" p="md" gap="xs" justify="space-between" role="status">
       <Stack gap={2} flex={1} miw={200} style={{ overflowWrap: 'anywhere' }}>
-        <Text size="sm" fw={500}>{words}</Text>
+        <Text size="sm" fw={500}>{asUnits(words, request.units)}</Text>
         {request.answer !== '' && <Text size="sm" style={{ whiteSpace: 'pre-line' }}>{request.answer}</Text>}
         <Text size="xs" c="dimmed">{open && `${request.asked_by} · `}<When at={request.answered_at ?? request.asked_at} /></Text>
       </Stack>

@@ -16,6 +16,7 @@ import { Count, Money } from '../../../parts/numbers';
 import { text as shared } from '../../../text/common';
 import { changesText } from '../../../text/changes';
 import { sizeText as text } from '../../../text/right-size';
+import { asUnits } from '../../../text/weights';
 import { AddOnById } from '../license-columns';
 import { AskVendor } from './AskVendor';
 import { Withdraw } from './RequestState';
@@ -78,12 +79,12 @@ function sizeColumns(action: (size: Size) => ReactNode): Column<Size>[] {
       accessor: 'overage_cost', title: text.overage, number: true, wide: true,
       also: [currencyFact((s) => s.currency), { title: text.overageUses, value: (s) => s.overage_uses }],
       render: (s) => (s.overage_uses === 0 ? <Count value={0} dimZero /> : (
-        <><Money amount={s.overage_cost} currency={s.currency} /><Text size="xs" c="dimmed">{formatUses(s.overage_uses, unitOfSize(s))}</Text></>
+        <><Money amount={s.overage_cost} currency={s.currency} /><Text size="xs" c="dimmed">{formatUses(s.overage_uses, unitOfSize(s), s.units)}</Text></>
       )),
     },
     { accessor: 'turned_away', title: text.turnedAway, number: true, optional: true, render: (s) => <Count value={s.turned_away} dimZero /> },
     {
-      accessor: 'advice', title: text.advice, wide: true, value: (s) => text.advices[s.advice], render: (s) => <Advice size={s} />,
+      accessor: 'advice', title: text.advice, wide: true, value: (s) => asUnits(text.advices[s.advice], s.units), render: (s) => <Advice size={s} />,
       also: [{ title: text.suggested, value: (s) => s.alternative?.commit_qty }, { title: text.accuracy, value: (s) => s.alternative && text.accuracies[s.alternative.accuracy] }],
     },
     { accessor: 'saving', title: text.saving, number: true, wide: true, value: savingOf, render: (s) => <Saving size={s} /> },
@@ -104,7 +105,7 @@ function Saving({ size }: { size: Size }) {
 function Advice({ size }: { size: Size }) {
   return (
     <Box miw={{ lg: 240 }} maw={340}>
-      <StatusBadge status={size.advice} mood={moods[size.advice]} label={text.advices[size.advice]} />
+      <StatusBadge status={size.advice} mood={moods[size.advice]} label={asUnits(text.advices[size.advice], size.units)} />
       {size.turned_away > 0 && <Text size="xs">{text.peopleTurnedAway(size.turned_away)}</Text>}
       {size.alternative !== null && <Text size="xs" c="dimmed">{comparison(size, size.alternative)}</Text>}
     </Box>
@@ -147,6 +148,6 @@ function Action({ size, request, onAsk }: { size: Size; request: SeatRequest | u
       </Stack>
     );
   }
-  const label = size.alternative === null ? changesText.changeSeats : (size.alternative.commit_qty > size.current.commit_qty ? text.ask.raise : text.ask.reduce)(size.alternative.commit_qty);
+  const label = size.alternative === null ? asUnits(changesText.changeSeats, size.units) : (size.alternative.commit_qty > size.current.commit_qty ? text.ask.raise : text.ask.reduce)(size.alternative.commit_qty);
   return onAsk && <Button size="compact-xs" variant={size.alternative === null ? 'subtle' : 'default'} aria-label={text.ask.of(label, size.product_name)} onClick={() => onAsk(size)}>{label}</Button>;
 }

@@ -7,6 +7,7 @@ import { useMay } from '../../../api/session';
 import { formatMoney } from '../../../format';
 import { unitOf, type Unit } from '../../../parts/metering';
 import { sizeText as text } from '../../../text/right-size';
+import { asUnits } from '../../../text/weights';
 
 export type Size = Schemas['RightSize'];
 export type Commitment = Schemas['Commitment'];
@@ -41,5 +42,5 @@ export function monthlyCost({ current }: Size, c: Commitment): number {
 export function comparison(size: Size, other: Commitment): string {
   const cost = (c: Commitment): string => formatResting(monthlyCost(size, c), size.currency, c);
   const totals = text.compared(cost(size.current), other.commit_qty, cost(other));
-  return [totals, other.accuracy === 'at_least' && text.atLeast, other.turns_away && text.turnsAway].filter(Boolean).join(' ');
+  return asUnits([totals, other.accuracy === 'at_least' && text.atLeast, other.turns_away && text.turnsAway].filter(Boolean).join(' '), size.units);
 }
