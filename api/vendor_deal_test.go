@@ -98,14 +98,26 @@ func TestQuoteIsWhatHappens(t *testing.T) {
 }
 
 func TestQuoteSaysWhatTheVendorBillsItself(t *testing.T) {
-	d := newDeal(t)
+	d := newDeal(t, "/contract/billed_until", fmt.Sprintf("%q", (apitest.ThisMonth()+9).Last()))
 	const more = `{"entitlement":{"commit_qty":50,"total_licenses":65,"pricing":{"commit_fee_monthly":50000}}}`
-	require.Nil(t, d.sell("POST", d.at+"/quote", more).Wants(t, 200, "").Body["vendor_bills"])
-	d.sell("PATCH", d.at, `{"contract":{"billed_until":%q}}`, (d.first+11).Last()).Wants(t, 200, "")
-	quote := d.sell("PATCH", d.at, more).Wants(t, 200, "").Body["quote"].(map[string]any)
-	total, err := quote["total"].(json.Number).Float64()
-	require.NoError(t, err)
-	require.Equal(t, json.Number(fmt.Sprintf("%.2f", total-60_000)), quote["vendor_bills"])
+	require.NotContains(t, d.sell("PATCH", d.at, more).Wants(t, 200, "").Body["quote"], "vendor_bills")
+	shorter := d.sell("POST", d.at+"/quote", `{"contract":{"end_date":%q}}`, (d.first+9).Last()).Wants(t, 200, "").Body
+	require.Equal(t, json.Number("-10000.00"), shorter["vendor_bills"])
+}
+
+func TestEndingsAreMailedWithTheirQuotes(t *testing.T) {
+	d := newDeal(t)
+	for i, step := range []string{"/revoke", "/annul"} {
+		quote, err := json.Marshal(d.sell("POST", d.at+step, "").Wants(t, 200, "").Body["quote"])
+		require.NoError(t, err)
+		d.sell("POST", d.at+step, "").Wants(t, 200, "")
+		sent := d.tenant.MailsOf(t, mails.KindChange)
+		require.Len(t, sent, i+1, "a repeated request sends none")
+		var mail mails.Quoted
+		require.NoError(t, json.Unmarshal([]byte(sent[i]), &mail))
+		require.True(t, mail.Ended)
+		require.JSONEq(t, string(quote), string(mail.Quote))
+	}
 }
 
 func TestChangeWaitsWhole(t *testing.T) {
@@ -139,7 +151,7 @@ func TestDearerReplacementIsAnOffer(t *testing.T) {
 		at := "/api/v1/licenses/" + made.Text("license_id")
 		require.Equal(t, "waiting_for_tenant", made.Text("status"))
 		apitest.Members(t, made.Body["quote"], fmt.Sprintf(`{"waits":true,"from":%q,"this_month":0.00,"total":81000.00}`, (d.first+3).First()))
-		require.Contains(t, d.tenant.MailsOf(t, mails.KindChange)[0], `"offer":true`)
+		require.Contains(t, d.tenant.MailsOf(t, mails.KindChange)[1], `"offer":true`)
 		require.Contains(t, string(d.get("/api/v1/today?").Raw), `"kind":"offer_waits"`)
 		require.Equal(t, "0.00", d.cost(3))
 		if !accepts {

@@ -34873,27 +34873,28 @@ func (z Tax) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *TellOffer) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *TellQuote) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 4
-	o = append(o, 0x94)
+	// array header, size 5
+	o = append(o, 0x95)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, z.ProductName)
 	o = msgp.AppendString(o, z.VendorName)
 	o = msgp.AppendString(o, z.Quote)
+	o = msgp.AppendBool(o, z.Ended)
 	return
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *TellOffer) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *TellQuote) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var zb0001 uint32
 	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
 	if err != nil {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 4 {
-		err = msgp.ArrayError{Wanted: 4, Got: zb0001}
+	if zb0001 != 5 {
+		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
 		return
 	}
 	{
@@ -34920,13 +34921,18 @@ func (z *TellOffer) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Quote")
 		return
 	}
+	z.Ended, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Ended")
+		return
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *TellOffer) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.VendorName) + msgp.StringPrefixSize + len(z.Quote)
+func (z *TellQuote) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.VendorName) + msgp.StringPrefixSize + len(z.Quote) + msgp.BoolSize
 	return
 }
 

@@ -11,7 +11,7 @@ var (
 	OpLinkVendor = Command[LinkVendor, Ack]{Op: 61}
 	OpPutNotice  = Command[PutNotice, Ack]{Op: 62}
 	OpDropNotice = Command[DropNotice, Ack]{Op: 63}
-	OpTellOffer  = Command[TellOffer, Ack]{Op: 67, Since: 4}
+	OpTellQuote  = Command[TellQuote, Ack]{Op: 67, Since: 4}
 )
 
 // The queries about provisioning; numbers 60–69 are reserved for them.
@@ -44,14 +44,15 @@ type Provision struct {
 	Quote  string `since:"4"`
 }
 
-// TellOffer mails an offer, which the group doesn't keep, to those who pay.
+// TellQuote mails a quote that comes with no revision to those who pay: that of an offer, or of an ending.
 //
-//msgp:tuple TellOffer
-type TellOffer struct {
+//msgp:tuple TellQuote
+type TellQuote struct {
 	LicenseID   core.LicenseID
 	ProductName string
 	VendorName  string
 	Quote       string // a core.Quote as JSON
+	Ended       bool   // the license is over; otherwise it is an offer
 }
 
 // Notice is a mail to a license's contact. If Email is empty, there is no notice.

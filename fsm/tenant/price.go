@@ -53,7 +53,7 @@ func mailChange(m *Machine, t *tenant, letter mails.Quoted) {
 	}
 }
 
-func tellOffer(m *Machine, t *tenant, p *license.TellOffer) (*license.Ack, error) {
-	mailChange(m, t, mails.Quoted{VendorName: p.VendorName, LicenseID: p.LicenseID, Product: p.ProductName, Offer: true, Quote: json.RawMessage(p.Quote)})
+func tellQuote(m *Machine, t *tenant, p *license.TellQuote) (*license.Ack, error) {
+	mailChange(m, t, mails.Quoted{VendorName: p.VendorName, LicenseID: p.LicenseID, Product: p.ProductName, Offer: !p.Ended, Ended: p.Ended, Quote: json.RawMessage(p.Quote)})
 	return m.acked(core.OK, ""), nil
 }

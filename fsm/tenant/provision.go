@@ -13,7 +13,7 @@ import (
 
 func init() {
 	handle(license.OpProvision, (*Machine).applyProvision)
-	handle(license.OpTellOffer, tellOffer)
+	handle(license.OpTellQuote, tellQuote)
 	handle(license.OpLinkVendor, (*Machine).applyLinkVendor)
 }
 
@@ -60,7 +60,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 		if err := m.announceProvisioned(t, []*license.License{l}, p.VendorName, notice, p.Quote); err != nil {
 			return nil, err
 		}
-		if l.Former.UntilMillis > m.state.clock && m.store.Format() >= 3 { // it replaces a cheaper one
+		if l.Former.UntilMillis > m.state.clock && m.store.Format() >= 3 && !p.Quoted { // it replaces a cheaper one
 			m.mailRaise(t, l, p.VendorName, &license.PriceChange{Currency: l.Currency, CommitFeeMinor: l.CommitFeeMinor, OverageFeeMinor: l.OverageFeeMinor, Former: l.Former})
 		}
 	}

@@ -26,7 +26,7 @@ func provisionSamples() []sample {
 		{"OpProvision", license.OpProvision.Op, true, &license.Provision{License: l, VendorName: "Vector", NoticeKey: serial(7), Notice: notice}},
 		{"OpLinkVendor", license.OpLinkVendor.Op, true, &license.LinkVendor{VendorID: "vector", Name: "Vector"}},
 		{"OpPutNotice", license.OpPutNotice.Op, true, &license.PutNotice{Key: serial(8), VendorID: "vector", Notice: notice, ExpiresMillis: epochStart + hour}},
-		{"OpTellOffer", license.OpTellOffer.Op, true, &license.TellOffer{LicenseID: "lic-1", ProductName: "CANoe", VendorName: "Vector", Quote: `{"waits":true}`}},
+		{"OpTellQuote", license.OpTellQuote.Op, true, &license.TellQuote{LicenseID: "lic-1", ProductName: "CANoe", VendorName: "Vector", Quote: `{"waits":true}`}},
 		{"OpDropNotice", license.OpDropNotice.Op, true, &license.DropNotice{Key: noticeKey(9)}},
 	}
 }

@@ -133,7 +133,8 @@ type Quoted struct {
 	LicenseID  core.LicenseID  `json:"license_id"`
 	Product    string          `json:"product_name"`
 	Offer      bool            `json:"offer,omitempty"`
-	Quote      json.RawMessage `json:"quote"` // a core.Quote
+	Ended      bool            `json:"ended,omitempty"` // it has ended the license, or lowered the fees of one that is over
+	Quote      json.RawMessage `json:"quote"`           // a core.Quote
 }
 
 // Restored is the JSON payload of mail.restored.

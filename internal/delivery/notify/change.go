@@ -29,7 +29,11 @@ func (c change) Letter(lang core.Language) (Letter, error) {
 	if c.Offer {
 		path = "/licenses"
 	}
-	return changeLetter.render(lang, c.TenantURL, path, nil, fields{
+	letter := changeLetter
+	if c.Ended {
+		letter, path, items = endedLetter, "/costs", nil
+	}
+	return letter.render(lang, c.TenantURL, path, nil, fields{
 		"Vendor": c.VendorName, "License": string(c.LicenseID), "Product": cmp.Or(c.Product, string(c.LicenseID)), "Offer": c.Offer,
 		"Waits": q.Waits, "From": day(q.From), "Sums": words(sumsText(lang, &q)),
 	}, items)
@@ -57,6 +61,16 @@ var changeLetter = parse(text{
 	},
 	item: "{{.Term}}{{if .Waits}} (steht aus){{end}}",
 	link: "Prüfen",
+}, needsNone)
+
+var endedLetter = parse(text{
+	subject: "Your license for {{.Product}} has ended: final fees from {{.Vendor}}",
+	before:  []string{"The license for {{.Product}} ({{.License}}) of {{.Site}} has ended, and {{.Vendor}} has set its final commit fees. Overage stays charged.", "{{.Sums}}"},
+	link:    "See your costs",
+}, text{
+	subject: "Ihre Lizenz für {{.Product}} ist beendet: endgültige Gebühren von {{.Vendor}}",
+	before:  []string{"Die Lizenz für {{.Product}} ({{.License}}) von {{.Site}} ist beendet, und {{.Vendor}} hat die endgültige Grundgebühr festgelegt. Mehrnutzung bleibt berechnet.", "{{.Sums}}"},
+	link:    "Kosten ansehen",
 }, needsNone)
 
 // termNames has each term's name in English and German.
@@ -134,6 +148,8 @@ func sumsText(lang core.Language, q *core.Quote) string {
 	sum("This month's commit fee is %s.", "Die Grundgebühr dieses Monats beträgt %s.", q.ThisMonth, q.ThisMonthBefore)
 	sum("The whole term comes to %s.", "Die ganze Laufzeit kostet %s.", q.Total, q.TotalBefore)
 	sum("If you accept today, it comes to %s.", "Wenn Sie heute zustimmen, kostet sie %s.", q.TotalIfAccepted, nil)
+	sum("Of the difference, %s is for days that the vendor has billed itself, and is settled with it directly.",
+		"Von der Differenz entfallen %s auf Tage, die der Hersteller selbst abgerechnet hat, und werden direkt mit ihm verrechnet.", q.VendorBills, nil)
 	if q.RefusableUntil != "" {
 		all = append(all, fmt.Sprintf(core.In(lang, "If you didn't order this, refuse it in the portal by %s.",
 			"Wenn Sie das nicht bestellt haben, lehnen Sie es bis zum %s im Portal ab."), day(q.RefusableUntil).in(lang)))

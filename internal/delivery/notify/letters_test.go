@@ -95,6 +95,8 @@ var letters = map[string]letterer{
 		{"term":"commit_qty","value":"50","before":"5","waits":true},{"term":"commit_fee_monthly","value":"12000.00","before":"1000.00","waits":true},
 		{"term":"end_date","value":"2027-12-31","before":""},{"term":"share","value":"none","before":"user_host","waits":true}]}`)},
 	"offer": change{TenantURL: tenantURL, VendorName: "Vector", LicenseID: "lic-2", Product: "CANoe", Offer: true, Quote: newQuote},
+	"ended": change{TenantURL: tenantURL, VendorName: "Vector", LicenseID: "lic-1", Product: "CANoe", Ended: true, Quote: json.RawMessage(`{"currency":"EUR",
+		"this_month":500.00,"this_month_before":1000.00,"total":3500.00,"total_before":12000.00,"vendor_bills":-2500.00}`)},
 	"provisioned-quoted": provisioned{TenantURL: tenantURL, VendorName: "Vector", Licenses: []mails.ProvisionedLicense{
 		{ID: "lic-2", Product: "CANoe", Seats: 1, CommitQty: 1, Currency: "EUR", CommitFee: "900.00", UseFee: "0.00", Quote: newQuote},
 	}},

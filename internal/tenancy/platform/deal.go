@@ -3,6 +3,8 @@ package platform
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
@@ -100,7 +102,27 @@ func change(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amend
 			return changed, written, err
 		}
 	}
+	if of.VendorID != "" && len(d.Changes()) > 0 {
+		tellEnding(ctx, s, &changed)
+	}
 	return changed, written, nil
+}
+
+// tellEnding mails the quote of a vendor's change that leaves a license ended, if its tenant knows of the license. No right
+// depends on this mail, so a failure is only logged.
+func tellEnding(ctx context.Context, s *shard.Shard, c *Changed) {
+	l := &c.License
+	if l.Status != core.LicenseRevoked && l.Status != core.LicenseExpired || l.Synced == 0 && !l.Deal.OfferTold {
+		return
+	}
+	text, err := json.Marshal(c.Quote)
+	if err == nil {
+		tell := &license.TellQuote{LicenseID: l.ID, ProductName: l.ProductName, VendorName: c.Vendor(), Quote: string(text), Ended: true}
+		_, _, err = shard.Do(ctx, s, l.TenantID, license.OpTellQuote, tell)
+	}
+	if err != nil && !errors.Is(err, shard.ErrTenantNotFound) {
+		s.Logger().Warn("the end of a license was not mailed", "license", l.ID, "error", err)
+	}
 }
 
 // takeBackHeirs undoes what other licenses have inherited of an amendment that the tenant's group has refused.

@@ -21,7 +21,7 @@ import (
 //	and of its product's minimum    SetMinClientVersion, if it has one
 //	bring the license up to date    Provision → DropNotice, where one waits
 //	                                with the vendor → LicenseSynced
-//	or mail an offer                TellOffer → LicenseSynced
+//	or mail an offer                TellQuote → LicenseSynced
 
 // syncLicense brings the license in the tenant's group up to the revision in r, and
 // returns the license as it is afterwards.
@@ -104,8 +104,8 @@ func tellOffer(ctx context.Context, s *shard.Shard, r *directory.LicenseResult) 
 	if err := addQuote(ctx, s, l, &quoted); err != nil {
 		return *l, shard.Written{}, err
 	}
-	tell := &license.TellOffer{LicenseID: l.ID, ProductName: l.ProductName, VendorName: r.Vendor(), Quote: quoted.Quote}
-	if _, _, err := shard.Do(ctx, s, l.TenantID, license.OpTellOffer, tell); err != nil {
+	tell := &license.TellQuote{LicenseID: l.ID, ProductName: l.ProductName, VendorName: r.Vendor(), Quote: quoted.Quote}
+	if _, _, err := shard.Do(ctx, s, l.TenantID, license.OpTellQuote, tell); err != nil {
 		return *l, shard.Written{}, fmt.Errorf("tell of the offer %s: %w", l.ID, err)
 	}
 	told, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseSynced, &directory.LicenseSynced{ID: l.ID})
