@@ -156,9 +156,9 @@ func VendorHeatmap(ctx context.Context, s *shard.Shard, vendor core.VendorID, fi
 		for j := range sum.Cells {
 			cell, add := &cells[j], &sum.Cells[j]
 			cell.Checkouts += add.Checkouts
-			cell.OverageUses += add.OverageUses
 			cell.Refused += add.Refused
 			if !c.Weighted || !anySeats { // units are not added to seats
+				cell.OverageUses += add.OverageUses
 				cell.SeatMillis += add.SeatMillis
 			}
 		}

@@ -136,6 +136,16 @@ func TestUsageIsListedByLicense(t *testing.T) {
 	cells, _, err := VendorHeatmap(t.Context(), m.Shard, "vector", UsageFilter{Product: "cad"}, 5, 9, anyReplica)
 	require.NoError(t, err)
 	require.Zero(t, cells[1])
+
+	m.licenses[2].Terms.Seats.Weights = "fem 10 \n"
+	for filter, want := range map[UsageFilter]license.HeatmapCell{
+		{}:                 {Checkouts: 1, Refused: 3},
+		{License: "lic-3"}: {Checkouts: 1, OverageUses: 2, Refused: 3, SeatMillis: 4},
+	} {
+		cells, _, err = VendorHeatmap(t.Context(), m.Shard, "vector", filter, 5, 9, anyReplica)
+		require.NoError(t, err)
+		require.Equal(t, want, cells[1], "units count only where there are no seats")
+	}
 }
 
 func TestVendorsMonthAndDemand(t *testing.T) {
