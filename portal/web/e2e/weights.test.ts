@@ -22,11 +22,12 @@ test('tokens, from the vendor’s form to the customer’s holders, rules and co
   await enter(page, cluster, 'vendor', `/licenses/new?crm=ACC-98765&name=Mercedes-Benz+AG&tenant=${tenant}`);
   await page.getByRole('combobox', { name: 'Product ID' }).fill('sim-tokens');
   await page.getByText('Weights and attributes').click();
-  const typed = { 'Overage seats': '15', 'Commit fee per month': '0', 'Price per overage use': '4', Weights: 'solver 10\nhpc', Attributes: 'edition=pro' };
+  const typed = { Weights: 'solver 10\nhpc', 'Overage units': '15', 'Commit fee per month': '0', 'Price per overage unit': '4', Attributes: 'edition=pro' };
   for (const [name, value] of Object.entries(typed)) await page.getByRole('textbox', { name }).fill(value);
   await page.getByRole('button', { name: 'Generate license' }).click();
   await page.getByRole('link', { name: 'Open the license' }).click();
   await page.getByRole('region', { name: 'Weights' }).getByText('10 units').waitFor();
+  await page.getByRole('region', { name: 'Units and price' }).getByText('Committed units').waitFor();
   const path = new URL(page.url()).pathname;
 
   const job = { product_id: 'solver', version: '2027.1', user: 'anna', ttl_seconds: 3_600, with: [{ product_id: 'hpc', count: 2 }] };

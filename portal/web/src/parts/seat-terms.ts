@@ -1,7 +1,7 @@
 import type { Schemas } from '../api/client';
 import { formatCount } from '../format';
 import { seatsText as text, unitsText } from '../text/seats';
-import { weightsText } from '../text/weights';
+import { asUnits, weightsText } from '../text/weights';
 import { formatDuration, timeUnits } from './duration';
 import { formatUses, unitOf } from './metering';
 
@@ -31,15 +31,15 @@ export function seatSentences({ seat_terms: terms }: TermsOfUse): string[] {
 }
 
 /** How overage is charged, in sentences; none for a license without overage. */
-export function meteringSentences({ seat_terms: terms, metering, max_overage: overage, weights = [] }: TermsOfUse): string[] {
+export function meteringSentences({ seat_terms: terms, metering, max_overage: overage, weights = [] }: TermsOfUse, inUnits = weights.length > 0): string[] {
   if (overage === 0) return [];
   const { by, free_minutes: free = 0, included_uses: included = 0 } = metering ?? {};
   const unit = unitOf(metering);
   return [
-    unitsText[unit].means,
-    ...(weights.length > 0 ? [weightsText.charged] : []),
+    asUnits(unitsText[unit].means, inUnits),
+    ...(inUnits ? [weightsText.charged] : []),
     ...(by === 'person' ? [text.person[terms?.share ?? 'none']] : []),
     ...(free > 0 ? [text.free(formatDuration(free * timeUnits.minute))] : []),
-    ...(included > 0 ? [text.included(formatUses(included, unit, weights.length > 0))] : []),
+    ...(included > 0 ? [text.included(formatUses(included, unit, inUnits))] : []),
   ];
 }

@@ -3,7 +3,7 @@
 import { inLanguage } from '../language';
 
 const en = {
-  billedUntilHint: 'For a running contract. Commit fees up to this day are not invoiced here; seats added later are.',
+  billedUntilHint: 'For a running contract. Commit fees up to this day are not invoiced here; later additions are.',
   fromDayHint: 'Otherwise they begin on the 1st, and the first month is prorated. This can’t be changed later.',
   cycleStart: 'Cycles begin',
   onFirstDay: 'On the contract’s day',
@@ -39,7 +39,7 @@ const en = {
 };
 
 const de: typeof en = {
-  billedUntilHint: 'Für einen laufenden Vertrag. Grundgebühren bis zu diesem Tag werden hier nicht in Rechnung gestellt, später hinzugefügte Plätze schon.',
+  billedUntilHint: 'Für einen laufenden Vertrag. Grundgebühren bis zu diesem Tag werden hier nicht in Rechnung gestellt, spätere Aufstockungen schon.',
   fromDayHint: 'Sonst beginnen sie am Ersten, und der erste Monat wird anteilig berechnet. Das lässt sich später nicht ändern.',
   cycleStart: 'Zeiträume beginnen',
   onFirstDay: 'Am Tag des Vertragsbeginns',

@@ -222,7 +222,7 @@ const de: typeof en = {
     copyOf: (id) => `Eine Kopie von ${id}. Wählen Sie den Kunden und prüfen Sie die Laufzeit.`,
     renewTitle: 'Lizenz verlängern',
     renewalOf: (id) => `Folgt auf ${id}, zu denselben Konditionen, sofern Sie sie nicht ändern.`,
-    covers: (seats) => `Für ${seats === 1 ? 'den festen Platz' : `alle ${n(seats)} festen Plätze`}.`,
+    covers: (seats) => `Für ${seats === 1 ? '1 Platz' : `alle ${n(seats)} festen Plätze`}.`,
     quote: 'Das ergibt',
     year: (amount) => `${amount} im Jahr`,
     term: (amount) => `${amount} für die gesamte Laufzeit`,

@@ -94,7 +94,7 @@ const seatsEn = {
   free: (time: string) => `Overage is free until a seat has been in use for ${time}.`,
   included: (amount: string) => `Each month includes ${amount} at no charge.`,
   /** What a price is for. */
-  priced: (one: string) => (one === 'use' ? 'overage use' : one),
+  priced: (one: string) => (one === 'use' || one === 'unit' ? `overage ${one}` : one),
   usage: 'Overage counted',
   times: {
     second: { one: 'second', many: 'seconds' },

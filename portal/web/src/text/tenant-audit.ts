@@ -55,7 +55,7 @@ const en = {
     'provider_group.set': 'Provisioned group changed', 'provider_group.delete': 'Provisioned group deleted',
     'tenant.plan': 'Plan changed', 'tenant.enterprise_fee': 'Enterprise fee set', 'tenant.status': 'Status changed', 'tenant.limit': 'Limit changed',
     'alert.new_source': 'Alert: key used from a new place', 'alert.unusual_rate': 'Alert: unusually many checkouts', 'alert.off_hours': 'Alert: used outside of business hours', 'alert.lock_out': 'Alert: user locked out',
-    'alert.new_login': 'Alert: login from a new address', 'alert.overage': 'Alert: overage seats running out', 'alert.license_ends': 'Alert: license ends soon', 'alert.seats_refused': 'Alert: no seat was free',
+    'alert.new_login': 'Alert: login from a new address', 'alert.overage': 'Alert: overage running out', 'alert.license_ends': 'Alert: license ends soon', 'alert.seats_refused': 'Alert: no seat was free',
     'alert.seat_wanted': 'Alert: somebody asks for a seat', 'alert.vendor_waits': 'Alert: a vendor asks to be accepted', 'lease.ask_back': 'Seat requested', 'vendor.ask': 'Vendor asks to be accepted',
     'user.lock': 'User locked out',
     'fingerprint.allow': 'Fingerprint allowed', 'fingerprint.block': 'Fingerprint blocked',

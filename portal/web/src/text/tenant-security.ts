@@ -95,7 +95,7 @@ const alertsEn = {
     off_hours: 'Used outside of business hours',
     lock_out: 'User locked out',
     new_login: 'Login from a new address',
-    overage: 'Overage seats running out',
+    overage: 'Overage running out',
     license_ends: 'License ends soon',
     seats_refused: 'No seat was free',
     seat_wanted: 'Somebody asks for a seat',

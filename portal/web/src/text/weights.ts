@@ -9,7 +9,7 @@ const einheiten = (count: number): string => (count === 1 ? '1 Einheit' : `${n(c
 const en = {
   both: 'Weights and attributes',
   weights: 'Weights',
-  weightsText: 'Each seat of these products takes so many seats of this license, called units.',
+  weightsText: 'Each seat of these products takes so many units of this license.',
   weightsHint: 'For tokens and suites: other products that draw on this license. On each line a product ID, its units and optionally its versions. Once a paid contract has begun, you can only add products and lower their units.',
   attributes: 'Attributes',
   attributesHint: 'Your own data, which applications get with each checkout. On each line a name=value. Put a value with a semicolon in double quotes.',
@@ -28,7 +28,7 @@ const en = {
   unitsHeading: 'Units',
   inUseOf: (inUse: string, total: string) => `${inUse} of ${total} units in use`,
   total: 'Licensed units',
-  charged: 'Each unit counts as a seat, so a product costs its weight times the price.',
+  charged: 'A product costs its weight times the price.',
   version: 'Version',
   versions: (range: string) => `versions ${range}`,
   ran: 'What ran this month',
@@ -49,7 +49,7 @@ const en = {
 const de: typeof en = {
   both: 'Gewichte und Attribute',
   weights: 'Gewichte',
-  weightsText: 'Jeder Platz dieser Produkte belegt so viele Plätze dieser Lizenz, Einheiten genannt.',
+  weightsText: 'Jeder Platz dieser Produkte belegt so viele Einheiten dieser Lizenz.',
   weightsHint: 'Für Tokens und Suiten: weitere Produkte, die diese Lizenz nutzen. Je Zeile eine Produkt-ID, ihre Einheiten und wahlweise ihre Versionen. Hat ein bezahlter Vertrag begonnen, können Sie nur Produkte hinzufügen und Einheiten senken.',
   attributes: 'Attribute',
   attributesHint: 'Ihre eigenen Daten, die Anwendungen bei jeder Belegung erhalten. Je Zeile ein Name=Wert. Setzen Sie einen Wert mit Semikolon in doppelte Anführungszeichen.',
@@ -67,7 +67,7 @@ const de: typeof en = {
   unitsHeading: 'Einheiten',
   inUseOf: (inUse, total) => `${inUse} von ${total} ${total === '1' ? 'Einheit' : 'Einheiten'} belegt`,
   total: 'Lizenzierte Einheiten',
-  charged: 'Jede Einheit zählt als Platz, ein Produkt kostet also sein Gewicht mal den Preis.',
+  charged: 'Ein Produkt kostet sein Gewicht mal den Preis.',
   version: 'Version',
   versions: (range) => `Versionen ${range}`,
   ran: 'In diesem Monat genutzt',
@@ -89,5 +89,5 @@ export const weightsText = inLanguage({ en, de });
 
 /** Words about seats, as a pool with weights has them. They must hold no names. */
 export function asUnits(words: string, inUnits: boolean | undefined): string {
-  return inUnits === true ? words.replaceAll('seat', 'unit').replace(/Plätzen?/g, 'Einheiten').replace(/Platz\b/g, 'Einheit') : words;
+  return inUnits === true ? words.replaceAll('seat', 'unit').replaceAll('Seat', 'Unit').replaceAll('belegtem Platz', 'belegter Einheit').replace(/Plätzen?/g, 'Einheiten').replace(/Platz\b/g, 'Einheit') : words;
 }

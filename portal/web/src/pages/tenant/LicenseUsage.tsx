@@ -6,12 +6,11 @@ import { ProblemAlert } from '../../parts/ProblemAlert';
 import { RangeBar } from '../../parts/RangeBar';
 import { Stat } from '../../parts/Stat';
 import { AreaCommitOverage } from '../../parts/charts';
-import { unitOf } from '../../parts/metering';
+import { unitOf, usesHeading } from '../../parts/metering';
 import { Count } from '../../parts/numbers';
 import { useRange } from '../../parts/range';
 import { formatPeriod, seatsOver } from '../../parts/series';
 import { text as shared } from '../../text/common';
-import { unitsText } from '../../text/seats';
 import { tenantText as text } from '../../text/tenant';
 import type { License } from './data';
 
@@ -46,7 +45,7 @@ export function LicenseUsage({ license }: { license: License }) {
           />
           <SimpleGrid cols={{ base: 2, sm: 4 }} spacing="sm">
             <Stat label={text.license.checkouts} pending={pending} value={<Count value={totals?.checkouts ?? 0} />} />
-            <Stat label={unitsText[unitOf(license.metering)].heading} pending={pending} value={<Count value={totals?.overage_uses ?? 0} />} />
+            <Stat label={usesHeading(unitOf(license.metering), license.weights !== undefined)} pending={pending} value={<Count value={totals?.overage_uses ?? 0} />} />
             <Stat label={text.license.turnedAway} pending={pending} value={<Count value={totals?.turned_away ?? 0} />} hint={shared.chart.onceADay} />
             <Stat label={text.license.seatHours} pending={pending} value={<Count value={Math.round((totals?.seat_hours ?? 0) * 10) / 10} />} />
           </SimpleGrid>

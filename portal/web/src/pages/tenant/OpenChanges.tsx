@@ -9,6 +9,7 @@ import { ChangeQuote, termOf } from '../../parts/ChangeQuote';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { changesText } from '../../text/changes';
+import { asUnits } from '../../text/weights';
 
 type Change = Schemas['OpenChange'];
 
@@ -61,16 +62,18 @@ function OpenChange({ change }: { change: Change }) {
     body: { change_id, commit_fee_monthly: Number(termOf(quote, 'commit_fee_monthly') ?? 0), overage_per_use: Number(termOf(quote, 'overage_per_use') ?? 0), correct_from: termOf(quote, 'correct_from') },
   }), { stale, done: text.accepted, failed: 'self', onSuccess: close });
   const refuse = useWrite((item: string) => api.POST('/api/v1/licenses/{id}/refuse', { params, body: { item } }), { stale, done: text.refused, failed: 'self', onSuccess: close });
-  const refusal = (item: Schemas['RefusableItem']): string => text.refuseItem[item.kind] ?? text.refuse;
+  const inUnits = Boolean(termOf(change.quote, 'weights'));
+  const shrinks = refusing?.kind === 'seats' || (refusing?.kind === 'license' && change.add_on === true);
+  const refusal = (item: Schemas['RefusableItem']): string => asUnits(text.refuseItem[item.kind] ?? text.refuse, inUnits);
   return (
     <Stack gap={6} role="group" aria-label={product} style={{ overflowWrap: 'anywhere' }}>
-      <Line says={<><b>{product} · {change.vendor_name}</b> <AddOn of={change} /> {acceptable !== undefined && <div>{change.offer ? text.offer : text.waits}</div>}</>}>
+      <Line says={<><b>{product} · {change.vendor_name}</b> <AddOn of={change} /> {acceptable !== undefined && <div>{change.offer ? asUnits(text.offer, inUnits) : text.waits}</div>}</>}>
         {acceptable === undefined && <Button size="xs" variant="default" aria-expanded={unfolded} onClick={() => setUnfolded(!unfolded)}>{text.details}</Button>}
         {manages && acceptable !== undefined && <Button size="xs" onClick={() => setAccepting(acceptable)}>{text.accept}</Button>}
       </Line>
       {(unfolded || acceptable !== undefined) && <ChangeQuote quote={change.quote} whole={change.offer || acceptable === undefined} />}
       {refusable.map((item) => (
-        <Line key={item.item} says={<>{!change.offer && text.items[item.kind]} {changesText.quote.refusable(item.until, true)}</>}>
+        <Line key={item.item} says={<>{!change.offer && asUnits(text.items[item.kind] ?? '', inUnits)} {changesText.quote.refusable(item.until, true)}</>}>
           {manages && <Button size="xs" variant="default" onClick={() => setRefusing(item)}>{refusal(item)}</Button>}
         </Line>
       ))}
@@ -81,7 +84,7 @@ function OpenChange({ change }: { change: Change }) {
       )}
       {refusing !== undefined && (
         <ConfirmByName opened onClose={close} title={`${refusal(refusing)}: ${product}`} action={refusal(refusing)} busy={refuse.isPending} error={refuse.error} onConfirm={() => refuse.mutate(refusing.item)}>
-          <Text size="sm" mb="sm">{refusing.needed && text.needed} {text.final}</Text>
+          <Text size="sm" mb="sm">{refusing.needed && text.needed} {refusing.needed && shrinks && text.returns} {text.final}</Text>
           <ChangeQuote quote={refusing.quote} />
         </ConfirmByName>
       )}

@@ -12,12 +12,14 @@ import { ProblemAlert } from '../../parts/ProblemAlert';
 import { text as shared } from '../../text/common';
 import { contractText } from '../../text/contracts';
 import { vendorText as text } from '../../text/vendors';
+import { asUnits } from '../../text/weights';
 import { changedIn, changeOf, consequenceOf, mergeInto } from './amend';
 import { QuoteOf } from './ChangeSeats';
 import type { License } from './data';
 import { isMeteringFixed, MeteringFields, SeatFields } from './seat-terms';
-import { areTerms, BillingFields, PriceFields, SeatCountFields, shown, TermFields, termsOf, totalOf, type Terms } from './terms';
+import { areTerms, BillingFields, labelOf, PriceFields, SeatCountFields, shown, TermFields, termsOf, totalOf, type Terms } from './terms';
 import { WeightFields } from './WeightFields';
+import { sellsUnits } from './weights';
 
 /** A license was changed by somebody else while its form was open. */
 interface Meanwhile {
@@ -57,7 +59,7 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
       }
       const what = totalOf(form) !== totalOf(was) ? consequenceOf(form, fresh.pool?.in_use ?? 0) : undefined;
       if (what === undefined) send();
-      else setAsked(what);
+      else setAsked(asUnits(what, sellsUnits(form)));
     },
   });
   const ready = areTerms(form) && (changedIn(form, was).length > 0 || from !== '');
@@ -75,7 +77,7 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
     <>
       <form onSubmit={submit}>
         <Stack gap="md">
-          <Text size="sm" c="dimmed">{text.license.amendText}</Text>
+          <Text size="sm" c="dimmed">{asUnits(text.license.amendText, sellsUnits(form))}</Text>
           {meanwhile !== undefined && <Changed meanwhile={meanwhile} form={form} onTake={() => setForm(was)} />}
           <SeatCountFields {...fields} />
           <PriceFields {...fields} amending />
@@ -113,7 +115,7 @@ function Changed({ meanwhile: { before, now }, form, onTake }: { meanwhile: Mean
       <Stack gap="xs" align="flex-start">
         {changedIn(now, before).map((name) => {
           const kept = mine.includes(name) ? ` ${text.license.yours(shown(name, form))}` : '';
-          return <Text size="sm" key={name}>{text.license.changed(text.generate[name], shown(name, before), shown(name, now))}{kept}</Text>;
+          return <Text size="sm" key={name}>{text.license.changed(labelOf(name, now), shown(name, before), shown(name, now))}{kept}</Text>;
         })}
         <Text size="sm">{text.license.meanwhileText}</Text>
         {mine.length > 0 && <Button size="xs" variant="default" onClick={onTake}>{text.license.takeTheirs}</Button>}

@@ -22,7 +22,7 @@ import { inheritedFrom } from './inherited';
 import { copyOf, lacking, newForm, renewalOf, requestOf, type Body, type Form } from './license-form';
 import { Quote } from './Quote';
 import { staleByLicenses } from './sales';
-import { PriceFields, SeatCountFields, TermFields } from './terms';
+import { labelOf, PriceFields, SeatCountFields, TermFields } from './terms';
 
 /** A license by hand, as a CRM generates it by the API. The URL may name a customer, or a license to copy or renew. */
 export default function GenerateLicense() {
@@ -114,7 +114,7 @@ function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: Gener
         <div className="card">
           <Section title={text.generate.customer}><CustomerFields form={form} onChange={onChange} wrong={wrong} /></Section>
           <Section title={text.generate.product}><ProductField form={form} onChange={onChange} wrong={wrong} /></Section>
-          <Section title={text.generate.seats}><SeatCountFields value={form} onChange={onChange} wrong={wrong} /></Section>
+          <Section title={labelOf('seats', form)}><SeatCountFields value={form} onChange={onChange} wrong={wrong} /></Section>
           <Section title={text.generate.price}><PriceFields value={form} onChange={onChange} wrong={wrong} /></Section>
           <Section title={text.generate.term}><TermFields value={form} onChange={onChange} wrong={wrong} /></Section>
           <Section title={text.generate.options}><Options form={form} onChange={onChange} wrong={wrong} error={error} /></Section>

@@ -19,6 +19,7 @@ import { Runs, WeightCards } from '../../parts/weights';
 import { changesText } from '../../text/changes';
 import { poolText } from '../../text/seats';
 import { vendorText as text } from '../../text/vendors';
+import { asUnits } from '../../text/weights';
 import { AnswerButton } from './AnswerRequest';
 import { useLicense, type License } from './data';
 import { Overage, Seats, statusOf } from './license-columns';
@@ -28,6 +29,8 @@ import { PackageLink } from './PackageLink';
 import { factsOf } from './terms';
 import { askUsage, type Usage } from './usage';
 import { Waits } from './Waits';
+
+const worded = (words: string, license: License): string => asUnits(words, license.entitlement.weights !== undefined);
 
 /** One license: what was agreed, what is in use, what happened. */
 export default function LicensePage() {
@@ -66,7 +69,7 @@ function Entitlement({ license }: { license: License }) {
   const { product } = license;
   return (
     <Facts
-      title={text.license.entitlement}
+      title={worded(text.license.entitlement, license)}
       facts={[
         [text.licenses.product, <>{product.name}<Text size="xs" c="dimmed" className="mono">{product.id}</Text></>],
         ...factsOf(license).entitlement,
@@ -102,7 +105,7 @@ function InUse({ license }: { license: License }) {
   const records = `/billing/records/${encodeURIComponent(license.license_id)}`;
   return (
     <Facts
-      title={text.license.pool}
+      title={worded(text.license.pool, license)}
       facts={[
         [text.licenses.use, license.pool === undefined ? text.licenses.notThere : <Group key="seats" justify="flex-start"><Seats license={license} /></Group>],
         [text.license.borrowed, some(license.pool?.borrowed)],
@@ -123,7 +126,7 @@ function History({ license }: { license: License }) {
     ['suspended', license.suspended_at],
     ['revoked', license.revoked_at],
   ] as const).flatMap(([name, at]) => (at === null ? [] : [{ name: text.license.at[name], at }]));
-  const refusals = (license.refusals ?? []).map((r) => ({ name: changesText.vendor.refusedItem[r.kind] ?? changesText.vendor.refused, at: r.refused_at }));
+  const refusals = (license.refusals ?? []).map((r) => ({ name: worded(changesText.vendor.refusedItem[r.kind] ?? changesText.vendor.refused, license), at: r.refused_at }));
   const steps = [...own, ...refusals].toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at));
   return (
     <Facts title={text.license.timeline} facts={[]}>
@@ -151,7 +154,7 @@ function UsageChart({ license }: { license: License }) {
       {query.isPending && <Skeleton h={300} />}
       {query.data !== undefined && (
         <AreaCommitOverage
-          title={text.license.usage}
+          title={worded(text.license.usage, license)}
           points={seatsOver(query.data.items[0]?.series ?? [], from, to, by)}
           capacity={license.entitlement.total_licenses}
           formatAt={formatPeriod(by)}

@@ -9,8 +9,8 @@ import type { License } from './data';
 import { statedTerms, type Inherited } from './inherited';
 import { termAfter } from './renewals';
 import { areSeatTerms } from './seat-terms';
-import { bodyOf, newTerms, termsOf, type Terms } from './terms';
-import { readAttributes, readWeights } from './weights';
+import { bodyOf, labelOf, newTerms, termsOf, type Terms } from './terms';
+import { readAttributes, readWeights, sellsUnits } from './weights';
 
 export type Body = Schemas['NewLicense'];
 
@@ -123,10 +123,10 @@ export function lacking(f: Form): string[] {
     [t.customer, fresh || f.crm !== ''],
     [t.name, !fresh || f.name.trim() !== ''],
     [t.productId, f.productId.trim() !== ''],
-    [t.commit, isNumber(f.commit)],
-    [t.overage, isNumber(f.overage)],
+    [labelOf('commit', f), isNumber(f.commit)],
+    [labelOf('overage', f), isNumber(f.overage)],
     [t.fee, fitsCurrency(f.fee, f.currency)],
-    [t.usePer(pricedUnit(f.unit)), fitsCurrency(f.use, f.currency) || (f.use === '' && f.overage === 0)],
+    [t.usePer(pricedUnit(f.unit, sellsUnits(f))), fitsCurrency(f.use, f.currency) || (f.use === '' && f.overage === 0)],
     [t.currency, /^[A-Z]{3}$/.test(f.currency)],
     [t.seatTerms, areSeatTerms(f)],
     [t.weights, readWeights(f.weights).error === undefined],

@@ -11,6 +11,7 @@ import { defaultGraces, gracesOf, meteringSentences } from '../../parts/seat-ter
 import { unitsText } from '../../text/seats';
 import { vendorText as text } from '../../text/vendors';
 import type { License } from './data';
+import { sellsUnits, type TypedWeights } from './weights';
 
 // The terms of docs/vendors/set-seat-terms.md: how a license's seats are used, and how its overage counts.
 
@@ -108,7 +109,7 @@ export function SeatFields(props: Props) {
 }
 
 /** How overage counts, with what that means while it is chosen. */
-export function MeteringFields({ fixed, ...props }: Props & { fixed: boolean }) {
+export function MeteringFields({ fixed, ...props }: Props & { value: TypedWeights; fixed: boolean }) {
   const { value, onChange, wrong } = props;
   const choices = allUnits.map((unit) => ({ value: unit, label: unitsText[unit].choice }));
   return (
@@ -120,7 +121,7 @@ export function MeteringFields({ fixed, ...props }: Props & { fixed: boolean }) 
           <NumberField {...numberProps(props, 'included', 'metering/included_uses')} decimals={0} />
         </SimpleGrid>
       )}
-      <Text size="sm" c="dimmed">{[...meteringSentences({ ...seatBodyOf(value), max_overage: 1 }), text.generate.meteringFixed].join(' ')}</Text>
+      <Text size="sm" c="dimmed">{[...meteringSentences({ ...seatBodyOf(value), max_overage: 1 }, sellsUnits(value)), text.generate.meteringFixed].join(' ')}</Text>
     </Stack>
   );
 }

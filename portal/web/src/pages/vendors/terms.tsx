@@ -10,10 +10,11 @@ import { addDays, today } from '../../parts/period';
 import { contractText } from '../../text/contracts';
 import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
+import { asUnits } from '../../text/weights';
 import type { License } from './data';
 import { addMonths } from './renewals';
 import { areSeatTerms, seatBodyOf, seatTermsOf, shownSeatTerms, type SeatTerms } from './seat-terms';
-import { areWeights, typedWeightsOf, type TypedWeights } from './weights';
+import { areWeights, sellsUnits, typedWeightsOf, type TypedWeights } from './weights';
 
 // The terms of a license: how each is read from it, sent, shown and typed.
 // Seat terms and metering are in seat-terms.tsx.
@@ -73,6 +74,10 @@ export function bodyOf(t: Terms) {
   } satisfies Schemas['LicenseChange'];
 }
 
+export function labelOf(name: keyof Terms | 'total' | 'seats', t: Terms): string {
+  return asUnits(text.generate[name], sellsUnits(t) && ['commit', 'overage', 'total', 'seats'].includes(name));
+}
+
 /** A term as it is read. */
 export function shown(name: keyof Terms, t: Terms): string {
   const value = shownSeatTerms(t)[name] ?? t[name];
@@ -86,7 +91,7 @@ export function shown(name: keyof Terms, t: Terms): string {
 /** The terms on a license's page, where some have a label of their own. */
 export function factsOf(license: License) {
   const t = termsOf(license);
-  const fact = (name: keyof Terms, label = text.generate[name]) => [label, shown(name, t)] as const;
+  const fact = (name: keyof Terms, label = labelOf(name, t)) => [label, shown(name, t)] as const;
   const end = t.end === '' ? text.licenses.openEnd : shown('end', t);
   const billing = ([
     [contractText.cycleStart, t.fromDay ? contractText.onFirstDay : undefined],
@@ -95,7 +100,7 @@ export function factsOf(license: License) {
     [contractText.annulled, license.annulled ? contractText.annulledText : undefined],
   ] as const).filter(([, value]) => value !== undefined);
   return {
-    entitlement: [fact('version'), [text.generate.total, formatCount(totalOf(t))] as const, fact('commit'), fact('overage'), fact('fee'), fact('use', text.license.use(pricedUnit(t.unit)))],
+    entitlement: [fact('version'), [labelOf('total', t), formatCount(totalOf(t))] as const, fact('commit'), fact('overage'), fact('fee'), fact('use', text.license.use(pricedUnit(t.unit, sellsUnits(t))))],
     contract: [[text.license.period, `${shown('start', t)} – ${end}`] as const, fact('renew', text.license.renew), fact('cycle', text.license.cycle), ...billing],
   };
 }
@@ -119,8 +124,8 @@ export function SeatCountFields({ value, onChange, wrong }: Props) {
   const total = isNumber(value.commit) && isNumber(value.overage) ? ` ${text.generate.inAll(formatCount(totalOf(value)))}` : '';
   return (
     <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="sm">
-      <NumberField {...seats} label={text.generate.commit} description={text.generate.commitHint} value={value.commit} error={wrong('entitlement/commit_qty')} onChange={(commit) => onChange({ commit })} />
-      <NumberField {...seats} label={text.generate.overage} description={text.generate.overageHint + total} value={value.overage} error={wrong('entitlement/max_overage') ?? wrong('entitlement/total_licenses')} onChange={(overage) => onChange({ overage })} />
+      <NumberField {...seats} label={labelOf('commit', value)} description={text.generate.commitHint} value={value.commit} error={wrong('entitlement/commit_qty')} onChange={(commit) => onChange({ commit })} />
+      <NumberField {...seats} label={labelOf('overage', value)} description={asUnits(text.generate.overageHint + total, sellsUnits(value))} value={value.overage} error={wrong('entitlement/max_overage') ?? wrong('entitlement/total_licenses')} onChange={(overage) => onChange({ overage })} />
     </SimpleGrid>
   );
 }
@@ -129,8 +134,8 @@ export function PriceFields({ value, onChange, wrong, amending = false }: Props)
   const price = { required: true, decimals: decimalsOf(value.currency), unit: value.currency } as const;
   return (
     <SimpleGrid cols={{ base: 1, xs: 3 }} spacing="sm">
-      <NumberField {...price} label={text.generate.fee} below description={isNumber(value.commit) && value.commit > 0 ? salesText.form.covers(value.commit) : undefined} value={value.fee} error={wrong('entitlement/pricing/commit_fee_monthly')} onChange={(fee) => onChange({ fee })} />
-      <NumberField {...price} required={value.overage !== 0} label={text.generate.usePer(pricedUnit(value.unit))} value={value.use} error={wrong('entitlement/pricing/overage_per_use')} onChange={(use) => onChange({ use })} />
+      <NumberField {...price} label={text.generate.fee} below description={isNumber(value.commit) && value.commit > 0 ? asUnits(salesText.form.covers(value.commit), sellsUnits(value)) : undefined} value={value.fee} error={wrong('entitlement/pricing/commit_fee_monthly')} onChange={(fee) => onChange({ fee })} />
+      <NumberField {...price} required={value.overage !== 0} label={text.generate.usePer(pricedUnit(value.unit, sellsUnits(value)))} value={value.use} error={wrong('entitlement/pricing/overage_per_use')} onChange={(use) => onChange({ use })} />
       <TextInput label={text.generate.currency} required maxLength={3} disabled={amending} value={value.currency} error={wrong('entitlement/pricing/currency')} onChange={(e) => onChange({ currency: e.currentTarget.value.toUpperCase() })} />
     </SimpleGrid>
   );

@@ -62,3 +62,7 @@ export function typedWeightsOf({ weights = [], attributes = {} }: Pick<Schemas['
     attributes: Object.entries(attributes).map(([name, value]) => `${name}=${/^\s|\s$|[;"\r\n]/.test(value) ? JSON.stringify(value) : value}`).join('\n'),
   };
 }
+
+export function sellsUnits(t: TypedWeights): boolean {
+  return t.weights.trim() !== '';
+}
