@@ -177,7 +177,7 @@ func (i inventory) OverageMarks(id core.LicenseID) (marks []*mails.Warning) {
 		}
 	}
 	if p := of.pool; p.addsUp(i.store.Format()) {
-		mark(p.lead, p.seats.Overage, p.limit.MaxOverage)
+		mark(p.lead, p.overagePeak(i.s.now[grainMonth].number), p.limit.MaxOverage)
 		return marks
 	}
 	for _, l := range i.t.products[of.ProductID] {

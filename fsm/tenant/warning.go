@@ -35,9 +35,18 @@ func reached(before, after, limit int64) int64 {
 	return 0
 }
 
-// addsUp reports whether the marks of overage seats are those of several licenses together. A pool has no peak of its own, so
-// its seats in use count, whenever one of its licenses has a new peak.
+// addsUp reports whether the marks of overage seats are those of several licenses together.
 func (p *pool) addsUp(f fsm.Format) bool { return f >= 4 && len(p.force) > 1 }
+
+// overagePeak adds up a month's peaks of the licenses in force. They fill one after the other, so that is close to the pool's.
+func (p *pool) overagePeak(month uint32) (seats int64) {
+	for _, l := range p.force {
+		if l.usage.Period == month {
+			seats += l.usage.OveragePeak
+		}
+	}
+	return seats
+}
 
 // warnSeats updates the month's peak of overage seats after a grant, and warns if a mark was
 // reached.
@@ -46,7 +55,8 @@ func (m *Machine) warnSeats(t *tenant, l *supply) {
 	before := u.OveragePeak
 	u.OveragePeak = max(before, now)
 	if p := l.pool; p.addsUp(m.store.Format()) {
-		l, before, now, limit = p.lead, p.seats.Overage-(now-before), p.seats.Overage, p.limit.MaxOverage
+		peak := p.overagePeak(u.Period)
+		l, before, now, limit = p.lead, peak-(u.OveragePeak-before), peak, p.limit.MaxOverage
 	}
 	if percent := reached(before, now, limit); percent > 0 {
 		m.warn(t, l, &mails.Warning{Meter: mails.MeterSeats, Percent: percent, Used: count(now), Limit: count(limit)})

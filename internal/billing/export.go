@@ -76,10 +76,13 @@ func compareRows(a, b cell) int {
 
 // compareMeters keeps units apart from seats and checkouts.
 func compareMeters(a, b cell) int {
-	if x, y := a.contract, b.contract; x.Weighted != y.Weighted || x.Unit != y.Unit {
-		return strings.Compare(x.useNoun(), y.useNoun())
+	units := func(c *ContractLine) string {
+		if !c.Weighted {
+			return ""
+		}
+		return c.useNoun()
 	}
-	return 0
+	return strings.Compare(units(a.contract), units(b.contract))
 }
 
 func sameRow(a, b cell) bool {
@@ -234,7 +237,7 @@ func (e *Export) customers(charges iter.Seq2[Charge, error]) iter.Seq2[[]cell, e
 	}
 }
 
-// rows yields the rows of CSV and PDF: one for each customer, month, product, meter and
+// rows yields the rows of CSV and PDF: one for each customer, month, product, kind of unit and
 // currency, so that a license and its renewal share a row. The contract is that of the
 // first license.
 func (e *Export) rows(charges iter.Seq2[Charge, error]) iter.Seq2[cell, error] {
