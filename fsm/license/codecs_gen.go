@@ -15914,8 +15914,8 @@ func (z *LedgerMonth) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *License) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 24
-	o = append(o, 0xdc, 0x0, 0x18)
+	// array header, size 25
+	o = append(o, 0xdc, 0x0, 0x19)
 	o = msgp.AppendString(o, string(z.ID))
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -15952,6 +15952,7 @@ func (z *License) MarshalMsg(b []byte) (o []byte, err error) {
 		return
 	}
 	o = msgp.AppendUint32(o, uint32(z.Inherited))
+	o = msgp.AppendInt64(o, z.PaidMillis)
 	return
 }
 
@@ -16200,6 +16201,14 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.PaidMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "PaidMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -16214,7 +16223,7 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *License) Msgsize() (s int) {
-	s = 3 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Uint64Size + msgp.BoolSize + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize() + msgp.BoolSize + msgp.Int64Size + msgp.Uint32Size + z.Raise.Msgsize() + msgp.Uint32Size
+	s = 3 + msgp.StringPrefixSize + len(string(z.ID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.Constraint) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Uint64Size + msgp.BoolSize + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Seats.Msgsize() + msgp.BoolSize + msgp.Int64Size + msgp.Uint32Size + z.Raise.Msgsize() + msgp.Uint32Size + msgp.Int64Size
 	return
 }
 

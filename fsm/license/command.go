@@ -177,6 +177,9 @@ type License struct {
 	Raise   Raise  `since:"3"`
 	// Inherited are the terms that an add-on has from the license beside it.
 	Inherited AmendFields `since:"4"`
+	// PaidMillis ends the day on which the tenant last refused seats of it; 0: never. It owes them for that day, so until then no
+	// committed seat in use becomes overage.
+	PaidMillis int64 `since:"4"`
 }
 
 // PutLicenses provisions licenses, all or none. Idempotent by license id: existing licenses

@@ -333,3 +333,14 @@ func TestRestartBeyondAShrunkCommitmentIsStored(t *testing.T) {
 	carryOut(d, license.OpReturn, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: dead, Crashed: true})
 	require.EqualValues(t, 1, d.state("lic").OverageInUse)
 }
+
+func TestRefusedSeatsBecomeOverageAfterTheirPaidDay(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic-1", 10, 10, metered(core.UnitPeakDay))
+	ids := d.seats("u", 8)
+	d.provide("lic-1", 5, 10, metered(core.UnitPeakDay), func(l *license.License) { l.PaidMillis = midnight })
+	d.work(midnight-1-d.now, ids...)
+	require.Zero(t, d.cost())
+	d.work(hour, ids...)
+	require.EqualValues(t, 3*10, d.cost())
+}

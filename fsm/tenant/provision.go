@@ -138,6 +138,7 @@ func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor str
 		m.mailUnusable(t, &l.License, core.TodayItem{Cause: core.CauseRevoked, Vendor: vendor})
 	}
 	before.Status, before.Revision, before.EndedMillis, before.Follows = l.Status, l.Revision, l.EndedMillis, l.Follows
+	before.PaidMillis = l.PaidMillis
 	if before == l.License {
 		return
 	}

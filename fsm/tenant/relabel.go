@@ -92,7 +92,8 @@ func (l *lease) declinesOverage() bool {
 // mayPay reports whether so many committed seats of a lease may become overage of a license, which a meter of time then counts.
 func (m *Machine) mayPay(l *lease, lic *supply, seats int64) bool {
 	p := l.pool
-	if !p.timed() || l.declinesOverage() {
+	paid := func(lic *supply) bool { return lic.PaidMillis > m.state.clock }
+	if !p.timed() || l.declinesOverage() || slices.ContainsFunc(p.supplies, paid) {
 		return false
 	}
 	q := quote{overage: seats}

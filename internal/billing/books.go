@@ -127,7 +127,7 @@ func (ds *drafts) addDifferences(period Month, c *ContractLine, books *Books) er
 		case billed.Minor == 0 && owed != 0:
 			err = ds.addFees(period, c, m, books)
 		case billed.Minor != owed || billed.Mark == MarkAgain: // a line of 0 settles what is void
-			item, source := invoiced.line(LineCommit, c.feeDays(m)), books.Sources[Supply{License: c.License, Month: m}]
+			item, source := c.line(LineCommit, c.feeDays(m)), books.Sources[Supply{License: c.License, Month: m}]
 			item.Description = c.ProductName + " - Commit adjustment, " + m.String()
 			item.Quantity, item.Fee, item.Before, item.Corrects, item.Replaces = 1, m, billed.Minor, source.Invoice, source.Void
 			item.Amount, err = add(owed, -billed.Minor)

@@ -353,11 +353,7 @@ func raises(l *directory.License, c *directory.AmendLicense, until int64) bool {
 }
 
 // correct gives the days from a time on the license's commit fee, committed seats, or both.
-// A correction from the first day also says what the vendor has billed by other means, unless something was added since.
 func correct(l *directory.License, from int64, fields license.AmendFields) {
-	if from <= l.Terms.StartMillis && slices.Equal(l.Deal.Billed, l.Prices) {
-		l.Deal.Billed = nil
-	}
 	l.ChangePrices(from, func(p directory.Price) directory.Price {
 		if fields&license.AmendCommitFee != 0 {
 			p.CommitFeeMinor = l.Terms.CommitFeeMinor

@@ -45,7 +45,7 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 	if refusal := refuseBusy(l); refusal != nil {
 		return refusal
 	}
-	next, offer := *d.copyOf(l), l.IsOffer()
+	next, offer := *l, l.IsOffer()
 	if c.FromMillis != 0 {
 		correct(&next, c.FromMillis, license.AmendCommitFee)
 	}
@@ -59,8 +59,22 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 		d.store(l, &next)
 	} else {
 		d.revise(l, &next, core.EventLicenseAmended)
+		d.acceptInherited(l)
 	}
 	return nil
+}
+
+// acceptInherited ends the waits of add-ons that are only for what they inherit from a license whose change is accepted.
+func (d *Draft) acceptInherited(l *directory.License) {
+	for _, o := range d.all {
+		accepted := o.InForce(d.Now).Amended(o.Deal.Inherited, &l.Terms)
+		if o.Terms.AddOn && Waits(o, d.Now) && o.Before == nil && o.Terms.Raise.FromMillis == 0 && d.source(o, d.Now) == l && grant(&accepted) == grant(&o.Terms) {
+			next := *o
+			d.apply(&next)
+			next.Deal.Morning = nil
+			d.revise(o, &next, core.EventLicenseAmended)
+		}
+	}
 }
 
 // annulledBefore returns the prices of those of a license's days, up to a midnight, on which annulled licenses gave the seats all day.

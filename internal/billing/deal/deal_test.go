@@ -163,7 +163,8 @@ func TestLicenseHasItsOwnPrice(t *testing.T) {
 			y.accept(0)
 			require.Equal(y, at("01-01"), y.license().Deal.AcceptedMillis)
 		}, sold + ", 02-10 0 for 0, 02-15 5 for 1000"},
-		"annulled later": {func(y *story) { y.revoke(true); y.sell("01-01", 5, 1000, dollars) }, sold + ", offer until 03-01, license?"},
+		"more seats for past days": {func(y *story) { y.revoke(true); y.sell("01-01", 50, 10000) }, "01-01 50 for 10000, offer until 03-01, license?"},
+		"annulled later":           {func(y *story) { y.revoke(true); y.sell("01-01", 5, 1000, dollars) }, sold + ", offer until 03-01, license?"},
 		"annulled at once": {func(y *story) {
 			y.revoke(false)
 			y.on("03-01")
@@ -362,6 +363,8 @@ func TestOmittedTermsAreInherited(t *testing.T) {
 	require.Equal(t, core.ShareUserHost, y.of("lic-2").InForce(y.now).Seats.Share, "it waits for the add-on's paid days")
 	require.Equal(t, core.ShareNone, y.of("lic-2").InForce(at("03-01")).Seats.Share)
 	require.Equal(t, core.ShareNone, y.of("lic-3").InForce(y.now).Seats.Share)
+	y.accept(0)
+	require.Equal(t, core.ShareNone, y.of("lic-2").InForce(y.now).Seats.Share, "one acceptance is enough")
 }
 
 func TestNeeded(t *testing.T) {

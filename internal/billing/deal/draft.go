@@ -69,21 +69,18 @@ func (d *Draft) Changes() (all []directory.Change) {
 	return all
 }
 
-// copyOf returns a license to change, on which a wait that is over has ended. It remembers its prices for billedPrices.
+// copyOf returns a license to change, on which a wait that is over has ended.
 func (d *Draft) copyOf(l *directory.License) *directory.License {
 	next := *l
 	if until := l.Terms.Former.UntilMillis; until != 0 && until <= d.Now && !over(l) {
 		next.StopWaiting()
-	}
-	if len(l.Deal.Billed) == 0 && l.Terms.BilledMillis != 0 && delivered(l) && priced(&l.Terms.Terms) {
-		next.Deal.Billed = l.Prices
 	}
 	return &next
 }
 
 // store replaces a license without a word to its tenant's group.
 func (d *Draft) store(l, next *directory.License, events ...core.EventKind) {
-	next.Deal.Billed = billedPrices(l, next)
+	next.Deal.Billed = d.billedPrices(l, next)
 	*l = *next
 	if !slices.Contains(d.changed, l) {
 		d.changed = append(d.changed, l)

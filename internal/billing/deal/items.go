@@ -61,6 +61,16 @@ func OpenItem(l *directory.License, name string, at int64) (directory.Item, bool
 	return directory.Item{}, false
 }
 
+// RefusedUntil returns the end of the last day on which a license or seats of it were refused, or 0.
+func RefusedUntil(l *directory.License) (until int64) {
+	for _, item := range l.Deal.Items {
+		if item.RefusedMillis >= max(1, item.FromMillis) && (item.Kind == core.ItemLicense || ofGrant(&item)) {
+			until = max(until, midnight(item.RefusedMillis)+millisPerDay)
+		}
+	}
+	return until
+}
+
 // ofGrant reports whether an item is about seats and prices.
 func ofGrant(item *directory.Item) bool {
 	return item.Kind == core.ItemSeats || item.Kind == core.ItemPrice

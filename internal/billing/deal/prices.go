@@ -44,12 +44,20 @@ func cheaper(a, b []directory.Price) []directory.Price {
 	return all
 }
 
-// billedPrices returns Deal.Billed after a change: a day counts as billed at the price that it had when billed_until reached it.
-func billedPrices(was, next *directory.License) []directory.Price {
-	if len(next.Deal.Billed) == 0 {
+// billedPrices returns Deal.Billed after a change. A day counts as billed at the price that it had when billed_until reached it, less
+// the cuts of earlier days, which the vendor has refunded. A first price and a correction of the first day say what was billed.
+func (d *Draft) billedPrices(was, next *directory.License) []directory.Price {
+	billed, from, to := was.Deal.Billed, was.Prices[0], next.Prices[0]
+	corrected := to.CommitFeeMinor != from.CommitFeeMinor && (to.CommitQty == from.CommitQty || was.Terms.StartMillis < midnight(d.Now))
+	switch {
+	case was.Terms.BilledMillis == 0 || !delivered(was), len(billed) == 0 && (corrected || d.neverPriced(was, new(d.morning(was)))):
 		return nil
+	case len(billed) == 0:
+		billed = was.Prices
+	case was.Deal.MorningMillis != midnight(d.Now):
+		billed = cheaper(billed, was.Prices)
 	}
-	billed := spliced(next.Deal.Billed, min(was.Terms.BilledMillis, next.Terms.BilledMillis), next.Prices)
+	billed = spliced(billed, min(was.Terms.BilledMillis, next.Terms.BilledMillis), next.Prices)
 	if slices.Equal(billed, next.Prices) {
 		return nil
 	}

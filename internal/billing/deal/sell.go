@@ -88,7 +88,9 @@ func (d *Draft) replaces(l *directory.License) (held int64, worseThanAll bool) {
 		default:
 			had := d.morning(o)
 			held = max(held, o.Deal.HeldMillis)
-			matched = matched || o.Terms.Currency == t.Currency && !worse(&had, t, d.neverPriced(o, &had))
+			first := d.neverPriced(o, &had)
+			backdates := o.Deal.Annulled && !first && max(t.StartMillis, o.Terms.StartMillis) < midnight(d.Now) && t.CommitFeeMinor > had.CommitFeeMinor
+			matched = matched || o.Terms.Currency == t.Currency && !worse(&had, t, first) && !backdates
 		}
 	}
 	return held, held != 0 && !matched

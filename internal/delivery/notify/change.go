@@ -101,7 +101,10 @@ var termNames = map[string][2]string{
 }
 
 // unitNames replace those for a license with weights.
-var unitNames = map[string][2]string{"commit_qty": {"Committed units", "Feste Einheiten"}, "total_licenses": {"Units in all", "Einheiten insgesamt"}}
+var unitNames = map[string][2]string{
+	"commit_qty": {"Committed units", "Feste Einheiten"}, "total_licenses": {"Units in all", "Einheiten insgesamt"},
+	"overage_per_use": {"Overage per unit", "Mehrnutzung je Einheit"},
+}
 
 // valueNames has the words for values that are not numbers or the vendor's own text.
 var valueNames = map[string][2]string{

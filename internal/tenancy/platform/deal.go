@@ -108,11 +108,11 @@ func change(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amend
 	return changed, written, nil
 }
 
-// tellEnding mails the quote of a vendor's change that leaves a license ended, if its tenant knows of the license. No right
+// tellEnding mails the quote of a vendor's change that leaves a license ended, if its tenant has had the license. No right
 // depends on this mail, so a failure is only logged.
 func tellEnding(ctx context.Context, s *shard.Shard, c *Changed) {
 	l := &c.License
-	if l.Status != core.LicenseRevoked && l.Status != core.LicenseExpired || l.Synced == 0 && !l.Deal.OfferTold {
+	if l.Status != core.LicenseRevoked && l.Status != core.LicenseExpired || l.Synced == 0 {
 		return
 	}
 	text, err := json.Marshal(c.Quote)

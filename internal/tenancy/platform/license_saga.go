@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -128,6 +129,7 @@ func granted(l *directory.License) license.License {
 	g := license.License{
 		ID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: l.ProductName,
 		Terms: t.Terms, Status: status, Revision: l.Revision, Former: t.Former, Raise: t.Raise, Seats: t.Seats, AddOn: t.AddOn,
+		PaidMillis: deal.RefusedUntil(l),
 	}
 	if t.AddOn {
 		g.Inherited = l.Deal.Inherited

@@ -175,6 +175,9 @@ func (w *world) amend(d *deal, t terms, correctFrom day) {
 	if l.Entitlement.terms() != t || until >= w.today && shown != applies || l.Entitlement.Pricing.Former.Until != l.InForce.Until {
 		w.broken("M3, the vendor is shown other terms than it wrote, or than apply", "%+v, not %+v after %+v", l, t, applies)
 	}
+	if t.fee < d.billed[w.today][1] { // the vendor may refund a cut
+		d.mayHaveBilled(w.today, horizon, t.fee)
+	}
 	d.set(w.today, applies)
 	d.set(until+1, t)
 	d.written, d.waits, d.agreed[1] = t, until, max(d.agreed[1], d.since)

@@ -141,7 +141,8 @@ func (w *world) judgeCorrection(v *document, earlier []document) {
 	if v.Voids != "" && (differ(v.Total, -of.Total) || differ(v.Gross, -of.Gross)) {
 		w.broken("M4, a void is not canceled in full", "%s voids %s", v, of)
 	}
-	if left := sum(w.documents[len(w.lost):], func(o *document, _ line) bool { return o == of || o.Corrects == of.Number }); left < min(0, of.Total)-0.001 {
+	credits := sum([]document{*of}, func(_ *document, l line) bool { return l.Kind == "commit" && l.Amount < 0 }) // of other licenses, beside its additions
+	if left := sum(w.documents[len(w.lost):], func(o *document, _ line) bool { return o == of || o.Corrects == of.Number }); left < min(credits, of.Total)-0.001 {
 		w.broken("M4, more is credited than was billed", "%.2f are left of %s", left, of)
 	}
 }

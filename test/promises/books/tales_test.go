@@ -50,10 +50,26 @@ var tales = []tale{
 		s.on("01-10").patch(s.buyer, id, object{"entitlement": seats(5, 1000), "correct_from": "2028-01-01"})
 		s.on("04-01").amend(id, seats(10, 2000))
 	}},
-	{"an annulled license's replacement is refused after use", 0, 3*1000 + 5000, func(s *teller) {
+	{"a cut within billed_until, and then more seats", 0, 6 * 800, func(s *teller) {
+		id := s.sell(5, 1000, contract("billed_until", "2028-12-31"))
+		s.on("04-16").amend(id, seats(5, 800)).on("07-01").amend(id, seats(10, 1600))
+	}},
+	{"a billed fee is corrected before its start", 0, 0, func(s *teller) {
+		s.amend(s.sell(5, 100, contract("start_date", "2028-03-01"), contract("billed_until", "2028-12-31")), seats(5, 1000))
+	}},
+	{"an annulled license's replacement is refused after use", 0, 3*1000 + 500, func(s *teller) {
 		id := s.sell(5, 1000)
-		id = s.on("04-01").post(id, "annul").sell(50, 10000, contract("start_date", "2028-01-01"))
-		s.on("04-15").has(50).refuses(id, "license", true)
+		id = s.on("04-01").post(id, "annul").sell(5, 1000, contract("start_date", "2028-01-01"))
+		s.on("04-15").has(5).refuses(id, "license", true)
+	}},
+	{"seats are refused while they are in use", 0, 12000 + 500, func(s *teller) {
+		id := s.sell(5, 1000, dailyPeak)
+		s.on("04-01").amend(id, seats(10, 2000)).on("04-15").while(10, func() { s.refuses(id, s.item(id, "seats"), true) })
+	}},
+	{"an add-on is refused while it is in use", 0, 12000 + 500, func(s *teller) {
+		s.sell(5, 1000, dailyPeak)
+		id := s.on("04-01").sell(5, 1000, addOn)
+		s.on("04-15").while(10, func() { s.refuses(id, "license", true) })
 	}},
 	{"an add-on while narrower sharing waits", 0, 12000 + 8.5*200 + 12*500, func(s *teller) {
 		monthly := contract("billing_cycle", "monthly")
@@ -297,7 +313,10 @@ func term(name string, value any) option {
 func addOn(r object)   { r["add_on"] = true }
 func dollars(r object) { r["entitlement"].(object)["pricing"].(object)["currency"] = "USD" }
 
-var firstQuarter = contract("end_date", "2028-03-31")
+var (
+	firstQuarter = contract("end_date", "2028-03-31")
+	dailyPeak    = term("metering", object{"by": "peak", "period": "day"})
+)
 
 // sell generates a license for the rest of the year, billed yearly, with overage at 500 a use.
 func (s *teller) sell(count int, fee float64, options ...option) string {
@@ -378,4 +397,16 @@ func (s *teller) has(count int) *teller {
 func (s *teller) works(users, copies, overage int) *teller {
 	got, _, granted := s.work(s.buyer, s.product, users, slices.Repeat([]int{1}, copies)...)
 	return s.expect(granted && got == overage, "%d users with %d copies each are served: %v, with %d seats of overage", users, copies, granted, got)
+}
+
+// while holds so many seats during an act, and a heartbeat longer.
+func (s *teller) while(count int, act func()) {
+	var lease struct {
+		ID string `json:"lease_id"`
+	}
+	program := caller{s.buyer.id + ".localhost", s.buyer.key}
+	s.must(program, "POST /licenses/checkout", object{"product_id": s.product, "user": "user0", "count": count}, &lease)
+	act()
+	s.must(program, "POST /licenses/heartbeat", lease, nil)
+	s.must(program, "POST /licenses/return", lease, nil)
 }
