@@ -12,9 +12,6 @@ import (
 
 // A license lists its charges in order, so that a crash finds those of any time and price without reading the others.
 
-// searchEffort is what one dead lease may spend in an entry on finding charges and taking them back.
-const searchEffort = fullEffort
-
 // standing is an overage record, and what crashes have made of it.
 type standing struct {
 	*license.Overage
@@ -42,7 +39,7 @@ func (m *Machine) listCharge(l *supply, place uint64, r *chargeRecord) {
 type chargeSearch struct {
 	m     *Machine
 	p     *pool
-	floor int // the effort at which it gives up
+	floor int // the effort at which it gives up: each search has that of a command
 	err   error
 
 	// What next has not passed yet.
@@ -51,7 +48,7 @@ type chargeSearch struct {
 }
 
 func (m *Machine) searchCharges(p *pool, open []*openCharge) *chargeSearch {
-	s := &chargeSearch{m: m, p: p, floor: m.effort - searchEffort, open: open}
+	s := &chargeSearch{m: m, p: p, floor: m.effort - m.cfg.WorkBudget, open: open}
 	s.lists = s.byLicense()
 	return s
 }

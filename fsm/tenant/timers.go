@@ -156,7 +156,7 @@ func (m *Machine) advance(stampMillis int64) {
 		m.runTimersLate()
 		return
 	}
-	m.effort = fullEffort
+	m.effort = m.cfg.WorkBudget
 	for s.timers.next() <= max(stampMillis, s.clock) && m.effort > 0 {
 		m.moveClock(s.timers.next())
 		for s.timers.next() <= s.clock && m.effort > 0 {

@@ -24,6 +24,7 @@ type group struct {
 	fs     vfs.FS
 	dir    string
 	number uint32
+	budget int
 }
 
 func must[T any](value T, err error) T {
@@ -39,18 +40,23 @@ func check(err error) {
 
 func (g *group) open() *group {
 	store := fsm.Options{WriteEvery: -1, FlushEvery: -1, MemTableBytes: 256 << 10, CacheBytes: 1 << 20}
-	g.Machine = must(tenant.Open(tenant.Config{Dir: g.dir, FS: g.fs, Store: store, Group: g.number}))
+	g.Machine = must(tenant.Open(tenant.Config{Dir: g.dir, FS: g.fs, Store: store, Group: g.number, WorkBudget: g.budget}))
 	return g
 }
 
-func newGroup(number uint32) *group {
-	return (&group{fs: vfs.NewMem(), dir: "data", number: number}).open()
+func newGroup(number uint32, budget int) *group {
+	return (&group{fs: vfs.NewMem(), dir: "data", number: number, budget: budget}).open()
 }
 
 // apply applies one entry at the world's time.
 func (w *world) apply(g *group, commands ...[]byte) [][]byte {
 	w.log = append(w.log, frozen.Entry{StampMillis: w.now, Commands: commands})
-	return must(g.Apply(g.AppliedIndex()+1, w.now, commands, true))
+	results := must(g.Apply(g.AppliedIndex()+1, w.now, commands, true))
+	if w.trace != nil {
+		state := w.hash().Hash
+		must(w.trace.Write(append(slices.Concat(results...), state[:]...)))
+	}
+	return results
 }
 
 // encode builds a command or query of the customer, or without a name one of the whole group.
@@ -80,7 +86,11 @@ func do[P, R any, PM fsm.Message[P], RM fsm.Result[R]](w *world, c license.Comma
 }
 
 func ask[P, R any, PM fsm.Message[P], RM fsm.Message[R]](w *world, q license.Query[P, R], payload PM) (reply R) {
-	must(RM(&reply).UnmarshalMsg(must(w.home.Query(w.encode(q.Op, customer, payload)))))
+	encoded := must(w.home.Query(w.encode(q.Op, customer, payload)))
+	if w.trace != nil {
+		must(w.trace.Write(encoded))
+	}
+	must(RM(&reply).UnmarshalMsg(encoded))
 	return reply
 }
 
@@ -101,6 +111,9 @@ func (w *world) catchUp() {
 			return
 		}
 		w.apply(w.home, slices.Clone(due))
+		if w.budget != 0 && len(w.log)%3 == 0 { // the next request meets what is left
+			return
+		}
 	}
 	w.broken("C3", "something is due forever", "")
 }
@@ -136,7 +149,7 @@ func (w *world) restart(fromSnapshot bool) {
 // move takes the customer to a new group. Its leader is a new one also for a calm twin, which stays.
 func (w *world) move() {
 	if !w.calm {
-		from, to := w.home, newGroup(w.home.number+1)
+		from, to := w.home, newGroup(w.home.number+1, w.budget)
 		defer from.Close()
 		w.home = to
 		attempt := license.Attempt{TenantID: customer, Epoch: w.epoch + 1}

@@ -335,7 +335,7 @@ func (w *world) countRuns(now *view) {
 func (w *world) judgeRuns() {
 	for at := firstDay; at <= w.now && w.weighed; at = nextMonth(at) {
 		month := license.PeriodOf(license.ByMonth, time.UnixMilli(at))
-		for id := range w.licenses {
+		for _, id := range slices.Sorted(maps.Keys(w.licenses)) {
 			for _, r := range ask(w, license.QueryRuns, &license.ListRuns{LicenseID: id, Month: month}).Items {
 				w.addToRun(runKey{month, r.ProductID, r.Version}, -r.Checkouts, -r.SeatMillis, -r.UnitMillis)
 			}

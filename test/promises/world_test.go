@@ -2,6 +2,7 @@ package promises
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -30,9 +31,11 @@ var (
 // variant is one way to live through a history.
 type variant struct {
 	format, finalFormat fsm.Format
-	only                string // the promise to judge; empty: all
-	whole               bool   // contracts are not cut
-	calm                bool   // the machine is never restarted or moved
+	only                string    // the promise to judge; empty: all
+	whole               bool      // contracts are not cut
+	calm                bool      // the machine is never restarted or moved
+	budget              int       // of work for a command; 0: the real one
+	trace               io.Writer // gets all replies, and the state after each entry; may be nil
 	verbose             bool
 }
 
@@ -101,7 +104,7 @@ func (w *world) say(format string, args ...any) {
 
 func newWorld(v variant) *world {
 	return &world{
-		variant: v, home: newGroup(1), epoch: 1, now: firstDay, seen: &view{},
+		variant: v, home: newGroup(1, v.budget), epoch: 1, now: firstDay, seen: &view{},
 		licenses: map[core.LicenseID]*sold{}, pools: map[core.ProductID][]*sold{}, rules: map[core.ProductID]license.SeatRules{},
 		byName: map[string]*program{}, byIntent: map[[16]byte]*program{}, byLease: map[core.LeaseID]*program{},
 		samples: map[core.ProductID][]sample{}, heaviest: map[[2]core.ProductID]int64{}, runs: map[runKey][3]int64{},
