@@ -209,14 +209,15 @@ func (m *Machine) noteBorrowing(l *lease, c *license.Caller) {
 
 // borrowAgain answers a checkout with the lease that its key, user and machine have borrowed already, and reports whether it
 // did. So a machine that has lost its token needs no second seat. The lease is extended if it may be.
-func (m *Machine) borrowAgain(k *key, c *license.Checkout) bool {
+func (m *Machine) borrowAgain(r request) bool {
+	k, c := r.key, r.Checkout
 	s, o := m.state, c.Options
 	l := k.borrowedOn(c, s.known(k.tenant, c.ProductID), s.clock)
 	if l == nil || m.catchUp(l.supply) && l.ended {
 		return false
 	}
 	if c.Count > l.count() {
-		m.refuseCheckout(k.tenant, k, l.supply, core.BorrowNotAllowed, core.LayerNone, core.WhyBorrowedFewer.Text(l.count()))
+		m.refuseCheckout(r, l.supply, core.BorrowNotAllowed, core.LayerNone, core.WhyBorrowedFewer.Text(l.count()))
 		return true
 	}
 	if !m.mayExtend(audit.ActionCheckout, l, &c.Caller) {

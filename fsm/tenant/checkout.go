@@ -1,7 +1,6 @@
 package tenant
 
 import (
-	"slices"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
@@ -11,91 +10,10 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
-func init() {
-	handleByKey(license.OpCheckout, func(m *Machine) (*license.Checkout, *license.Caller) { return &m.checkout, &m.checkout.Caller }, (*Machine).applyCheckout)
-}
-
-// applyCheckout checks, in this order: access, a repeated intent, a ticket, the rate limits, the
-// license, the versions, the seats. Seats are taken only after every check has passed.
-func (m *Machine) applyCheckout(t *tenant, c *license.Checkout) (*license.LeaseResult, error) {
-	s := m.state
-	m.result = license.LeaseResult{}
-	k, layer, code := t.admitted(&c.Caller, core.ScopeCheckout, s.clock, m.store.Format())
-	if k == nil {
-		m.result.Code, m.result.Layer = code, layer
-		return &m.result, nil
-	}
-	if code != core.OK {
-		return m.refuseCheckout(t, k, s.licenseOf(t, c), code, layer, k.refusal(code, &c.Caller, s.clock)), nil
-	}
-	if t.guardsFingerprints() && s.refusesFingerprint(t, k, c) {
-		return m.refuseCheckout(t, k, s.licenseOf(t, c), core.FingerprintBlocked, core.LayerFingerprint, ""), nil
-	}
-	if detail := checkNumbers(c); detail != "" {
-		return m.refuseCheckout(t, k, nil, core.InvalidField, core.LayerNone, detail), nil
-	}
-	if done, err := m.replay(t, k, c); done || err != nil {
-		return &m.result, err
-	}
-	if s.staleAttempts.isStale(k.scoped(c.Request), c.Try) {
-		m.result = license.LeaseResult{Code: core.OutcomeUnknown, Detail: core.WhyLaterTryRefused.Text()}
-		return &m.result, nil
-	}
-	m.use(k)
-	if t.users.Bars() && t.users.Barred(core.LowerName(c.User)) {
-		return m.refuseCheckout(t, k, s.licenseOf(t, c), core.SeatNotAllowed, core.LayerNone, core.WhyPersonLeft.Text()), nil
-	}
-	if (c.Options != nil || len(t.seats.tickets) > 0) && m.continueTicket(t, k, c) {
-		return &m.result, nil
-	}
-	rate, refused := m.takeRate(t, k)
-	if refused {
-		return m.refuseRate(k, rate), nil
-	}
-	if c.Options != nil && m.borrowAgain(k, c) {
-		m.result.Rate = rate
-		return &m.result, nil
-	}
-	var err error
-	switch lic, code, detail := m.licenseFor(t, c, c.ProductID); {
-	case isJob(c):
-		err = m.checkOutJob(k, c)
-	case c.Options != nil, code == core.OK && lic.pool.seating != nil, !s.isPlain(t, c.ProductID, code):
-		err = m.seatCheckout(t, k, c)
-	case code != core.OK:
-		m.refuseCheckout(t, k, lic, code, core.LayerNone, detail)
-	default:
-		err = m.takeSeats(t, k, lic, c)
-	}
-	m.result.Rate = rate
-	return &m.result, err
-}
-
-// checkNumbers rejects values that no sender may send, so that they never end up in a lease.
-func checkNumbers(c *license.Checkout) (detail string) {
-	switch {
-	case c.Count < 1 || c.Count > core.MaxSeatsPerCheckout:
-		return core.WhyOutOfRange.In("count", 1, core.MaxSeatsPerCheckout)
-	case c.TTLMillis < 1 || c.TTLMillis > int64(core.MaxTTL/time.Millisecond):
-		return core.WhyOutOfRange.In("ttl_seconds", 1, int64(core.MaxTTL/time.Second))
-	case c.Options == nil:
-	case len(c.Options.Fallbacks) > core.MaxFallbacks:
-		return core.WhyTooMany.In("fallbacks", core.MaxFallbacks)
-	case c.Options.BorrowMillis > 0 && c.Options.Waits:
-		return core.WhyContradictory.In("wait_seconds")
-	case len(c.Options.With) > core.MaxWith:
-		return core.WhyTooMany.In("with", core.MaxWith)
-	case c.Options.BorrowMillis > 0 && isJob(c):
-		return core.WhyContradictory.In("with")
-	case slices.ContainsFunc(c.Options.With, func(i license.Item) bool { return i.Count < 1 || i.Count > core.MaxSeatsPerCheckout }):
-		return core.WhyOutOfRange.In("with", 1, core.MaxSeatsPerCheckout)
-	}
-	return ""
-}
-
 // takeSeats grants the seats of a pool without a seating, or refuses the checkout.
-func (m *Machine) takeSeats(t *tenant, k *key, lic *supply, c *license.Checkout) error {
+func (m *Machine) takeSeats(r request, lic *supply) error {
 	s := m.state
+	t, k, c := r.tenant, r.key, r.Checkout
 	s.accrue(m.store, lic)
 	if plant.On(plant.LocalExpiry) {
 		if _, err := m.collect(lic.pool, time.Now().UnixMilli()); err != nil { //nolint:forbidigo // the planted bug: a replica's own clock
@@ -103,7 +21,7 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *supply, c *license.Checkout)
 		}
 	}
 	commit, overage, credited, code := m.seats(t, k, lic, c)
-	if code != core.OK {
+	if code != core.OK && !r.preview {
 		ended, err := m.collect(lic.pool, s.clock)
 		if err != nil {
 			return err
@@ -114,10 +32,14 @@ func (m *Machine) takeSeats(t *tenant, k *key, lic *supply, c *license.Checkout)
 	}
 	if code != core.OK {
 		detail := ""
-		if code.NoSeat() && lic.pool.tooSmallFor(c.Count) {
+		if code.NoSeat() && lic.pool.tooSmallFor(c.Count) && !m.isRoughPreview(r.preview) {
 			detail = core.WhyNeverEnough.Text()
 		}
-		m.refuseCheckout(t, k, lic, code, core.LayerNone, detail)
+		m.refuseCheckout(r, lic, code, core.LayerNone, detail)
+		return nil
+	}
+	if r.preview {
+		m.result = wouldGrant(lic.ProductID, overage)
 		return nil
 	}
 	l := m.grant(t, k, lic, c, commit, overage, nil)
@@ -220,9 +142,13 @@ func (p *pool) byReservation(code core.Code, detail string) bool {
 	return p.pooled && code.NoSeat() && detail == seatsReserved && p.seating != nil && p.seating.unusedInAll() > p.seats.InUse()
 }
 
-// refuseCheckout records the refusal of a known key and returns the reply. lic may be nil.
-func (m *Machine) refuseCheckout(t *tenant, k *key, lic *supply, code core.Code, layer core.Layer, detail string) *license.LeaseResult {
-	c := &m.checkout
+// refuseCheckout records the refusal of a known key and sets the reply. lic may be nil.
+func (m *Machine) refuseCheckout(r request, lic *supply, code core.Code, layer core.Layer, detail string) {
+	m.result = license.LeaseResult{Code: code, Layer: layer, Detail: detail}
+	if r.preview {
+		return
+	}
+	t, k, c := r.tenant, r.key, r.Checkout
 	m.refuseEarlierAttempts(k, c)
 	counted := code
 	if lic != nil && lic.pool.byReservation(code, detail) {
@@ -239,8 +165,6 @@ func (m *Machine) refuseCheckout(t *tenant, k *key, lic *supply, code core.Code,
 		m.entry.LicenseID = lic.ID
 	}
 	m.recordAudit(t)
-	m.result = license.LeaseResult{Code: code, Layer: layer, Detail: detail}
-	return &m.result
 }
 
 // findLicense finds the license in force for a checkout of the product. If there is none, it

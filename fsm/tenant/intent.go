@@ -138,7 +138,8 @@ func (r *leaseRecord) storedIntent() storedIntent {
 
 // replay answers a repeated intent with its original reply, or refuses an intent reused with a
 // different body. It reports whether m.result holds the reply.
-func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
+func (m *Machine) replay(req request) (bool, error) {
+	t, k, c := req.tenant, req.key, req.Checkout
 	id, ok := m.state.intents.lease(k.slot(c.Intent), m.state.clock)
 	if !ok || plant.On(plant.NoDedup) {
 		return false, nil
@@ -153,7 +154,7 @@ func (m *Machine) replay(t *tenant, k *key, c *license.Checkout) (bool, error) {
 	}
 	if r.IntentByClient && r.BodyHash != c.BodyHash {
 		lic := t.licenseByNumber[r.License-1]
-		m.refuseCheckout(t, k, lic, core.IdempotencyKeyReused, core.LayerNone, "")
+		m.refuseCheckout(req, lic, core.IdempotencyKeyReused, core.LayerNone, "")
 		return true, nil
 	}
 	job := r.Extra.job()

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A job is a checkout of several products, which gets all of them or none. Each part is an attempt, a ticket and a
@@ -34,10 +33,10 @@ func partsOf(c *license.Checkout) []*license.Checkout {
 }
 
 // newJob returns the attempts of a job, which may have a ticket.
-func (m *Machine) newJob(k *key, c *license.Checkout, ticket *hold) (job []*attempt) {
-	for i, part := range partsOf(c) {
-		a := m.newAttempt(k.tenant, k, part, nil)
-		a.part = membership{uint8(i), uint8(len(c.Options.With) + 1)}
+func (m *Machine) newJob(r request, ticket *hold) (job []*attempt) {
+	for i, part := range partsOf(r.Checkout) {
+		a := m.newAttempt(request{part, r.tenant, r.key, r.preview}, nil)
+		a.part = membership{uint8(i), uint8(len(r.Options.With) + 1)}
 		job = append(job, a)
 	}
 	// One priority for all parts orders jobs alike in every queue.
@@ -49,20 +48,21 @@ func (m *Machine) newJob(k *key, c *license.Checkout, ticket *hold) (job []*atte
 	}
 	for i, a := range job {
 		if a.priority = priority; ticket != nil {
-			a.ticket = k.tenant.seats.holds[ticket.number+uint64(i)]
+			a.ticket = r.tenant.seats.holds[ticket.number+uint64(i)]
 		}
 	}
 	return job
 }
 
 // checkOutJob grants a job, queues it or refuses it.
-func (m *Machine) checkOutJob(k *key, c *license.Checkout) error {
-	job := m.newJob(k, c, nil)
-	if slices.ContainsFunc(job, m.refuseRecounting) {
+func (m *Machine) checkOutJob(r request) error {
+	job := m.newJob(r, nil)
+	if slices.ContainsFunc(job, (*attempt).recounting) {
+		m.refuseRecounting(r)
 		return nil
 	}
 	plan, lacking := m.plan(job)
-	if lacking != nil {
+	if lacking != nil && !r.preview {
 		for _, a := range job {
 			if _, err := m.collectFor(a); err != nil {
 				return err
@@ -72,9 +72,14 @@ func (m *Machine) checkOutJob(k *key, c *license.Checkout) error {
 		plan, lacking = m.plan(job)
 	}
 	switch {
+	case lacking == nil && r.preview:
+		m.result = wouldGrant(plan[0].product(plan[0].pool), 0)
+		for _, one := range plan {
+			m.result.Lease.OverageCount += one.overage
+		}
 	case lacking == nil:
 		m.seatJob(job, plan)
-	case c.Options.Waits:
+	case r.Options.Waits && !r.preview:
 		m.waitAsJob(job)
 	default:
 		m.refuseAttempt(lacking)
@@ -219,23 +224,4 @@ func jobResult(leases []license.Lease) license.LeaseResult {
 		}
 	}
 	return license.LeaseResult{Lease: leases[0], With: leases[1:]}
-}
-
-// previewJob says what a job would get.
-func (m *Machine) previewJob(k *key, c *license.Checkout) *license.LeaseResult {
-	job := m.newJob(k, c, nil)
-	for _, a := range job {
-		if a.preview = true; a.recounting() {
-			return &license.LeaseResult{Code: core.Overloaded, Detail: core.WhyRecounting.Text()}
-		}
-	}
-	plan, lacking := m.plan(job)
-	if lacking != nil {
-		return &license.LeaseResult{Code: lacking.quote.code, Detail: lacking.quote.detail, Lease: license.Lease{ProductID: lacking.checkout.ProductID}}
-	}
-	var overage int64
-	for _, one := range plan {
-		overage += one.overage
-	}
-	return wouldGrant(plan[0].product(plan[0].pool), overage)
 }

@@ -40,8 +40,14 @@ func (h *hold) parts() []*hold {
 }
 
 // continueJob answers the checkout of a job that has a ticket.
-func (m *Machine) continueJob(c *license.Checkout, ticket *hold) {
-	if job := m.newJob(ticket.asker.key, c, ticket); !slices.ContainsFunc(job, m.refuseRecounting) && !m.claimAsJob(job) {
+func (m *Machine) continueJob(r request, ticket *hold) {
+	job := m.newJob(r, ticket)
+	if slices.ContainsFunc(job, (*attempt).recounting) {
+		m.refuseRecounting(r)
+		return
+	}
+	granted := m.claimAsJob(job)
+	if !granted {
 		m.waitAsJob(job)
 	}
 }
@@ -88,7 +94,7 @@ func (m *Machine) waitAsJob(job []*attempt) {
 // fitTogether reports whether the only pool of the last of some parts can ever serve all of them that have no other.
 func (m *Machine) fitTogether(parts []*attempt, queues [][]uint32) bool {
 	last, only := parts[len(parts)-1], queues[len(parts)-1]
-	p := last.key.tenant.supply(only[0]).pool
+	p := last.checkout.tenant.supply(only[0]).pool
 	if len(only) > 1 {
 		return true
 	}

@@ -52,25 +52,27 @@ func (a *attempt) position(p *pool) position {
 	return behindAll
 }
 
-// continueTicket answers the checkout of a ticket. It reports whether there is one, or should have been.
-func (m *Machine) continueTicket(t *tenant, k *key, c *license.Checkout) bool {
-	h := t.seats.tickets[ticketKey{k, c.Intent}]
+// continueTicket answers the checkout of a ticket. With nil, that has ended.
+func (m *Machine) continueTicket(r request, h *hold) {
 	switch {
-	case h == nil && (c.Options == nil || !c.Options.Continues):
-		return false
 	case h == nil:
-		m.refuseEarlierAttempts(k, c)
+		m.refuseEarlierAttempts(r.key, r.Checkout)
 		m.result = license.LeaseResult{Code: core.TicketExpired}
-	case h.BodyHash != c.BodyHash, h.inJob() != isJob(c), h.inJob() && int(h.Job.Parts) != len(c.Options.With)+1:
-		m.refuseCheckout(t, k, nil, core.IdempotencyKeyReused, core.LayerNone, "")
+	case h.BodyHash != r.BodyHash, h.inJob() != isJob(r.Checkout), h.inJob() && int(h.Job.Parts) != len(r.Options.With)+1:
+		m.refuseCheckout(r, nil, core.IdempotencyKeyReused, core.LayerNone, "")
 	case h.inJob():
-		m.continueJob(c, h)
+		m.continueJob(r, h)
 	default:
-		if a := m.newAttempt(t, k, c, h); !m.refuseRecounting(a) && !m.claim(a) {
+		a := m.newAttempt(r, h)
+		if a.recounting() {
+			m.refuseRecounting(r)
+			return
+		}
+		granted := m.claim(a)
+		if !granted {
 			m.wait(a)
 		}
 	}
-	return true
 }
 
 // claim grants the seats that are offered to a ticket, unless something has changed since that forbids it.
@@ -129,7 +131,7 @@ func (m *Machine) renewTicket(a *attempt, licenses []uint32) {
 }
 
 func (m *Machine) answerWithTicket(a *attempt) {
-	m.refuseEarlierAttempts(a.key, a.checkout)
+	m.refuseEarlierAttempts(a.key, a.checkout.Checkout)
 	ticket := m.state.publicTicket(a.ticket)
 	m.result = license.LeaseResult{Ticket: &ticket}
 }

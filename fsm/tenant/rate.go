@@ -96,13 +96,9 @@ func (s *state) usedUp(limits []rateLimit) (license.Rate, bool) {
 	return license.Rate{}, false
 }
 
-// takeRate counts a checkout, or refuses it without counting it. It returns the rate for the
-// limit that is closest, or for the one that refused.
-func (m *Machine) takeRate(t *tenant, k *key) (nearest license.Rate, refused bool) {
-	s, limits := m.state, m.rateLimits(t, k)
-	if r, used := s.usedUp(limits[:]); used {
-		return r, true
-	}
+// takeRate counts a checkout, and returns the rate for the limit that is closest.
+func (m *Machine) takeRate(t *tenant, k *key, limits []rateLimit) (nearest license.Rate) {
+	s := m.state
 	for i := range limits {
 		l := &limits[i]
 		if l.limit <= 0 {
@@ -121,17 +117,18 @@ func (m *Machine) takeRate(t *tenant, k *key) (nearest license.Rate, refused boo
 		s.touchKey(k)
 		s.touchTenant(t)
 	}
-	return nearest, false
+	return nearest
 }
 
 // refuseRate answers a checkout that exceeded a rate limit. It is not recorded in the audit
 // log, which could otherwise be flooded with refused requests; the node that took the request
 // counts it, and so does every replica.
-func (m *Machine) refuseRate(k *key, r license.Rate) *license.LeaseResult {
-	m.refuseEarlierAttempts(k, &m.checkout)
-	k.countLimited(r, m.state.clock)
-	m.result = license.LeaseResult{Code: core.RateLimited, Layer: core.LayerRate, Rate: r}
-	return &m.result
+func (m *Machine) refuseRate(r request, rate license.Rate) {
+	m.result = license.LeaseResult{Code: core.RateLimited, Layer: core.LayerRate, Rate: rate}
+	if !r.preview {
+		m.refuseEarlierAttempts(r.key, r.Checkout)
+		r.key.countLimited(rate, m.state.clock)
+	}
 }
 
 // countRead counts a key's read at this replica, or refuses it.

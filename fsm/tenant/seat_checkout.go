@@ -63,7 +63,7 @@ func (m *Machine) accepts(lic *supply, c *license.Checkout) (code core.Code, det
 // attempt is a checkout on the long way: one with options, or of a pool with a seating.
 type attempt struct {
 	want
-	checkout *license.Checkout
+	checkout request
 	options  license.CheckoutOptions
 	pools    []*pool // that may serve it, in order
 	part     membership
@@ -74,12 +74,13 @@ type attempt struct {
 	quote quote
 }
 
-func (m *Machine) newAttempt(t *tenant, k *key, c *license.Checkout, ticket *hold) *attempt {
-	a := &attempt{checkout: c}
+func (m *Machine) newAttempt(r request, ticket *hold) *attempt {
+	t, k, c := r.tenant, r.key, r.Checkout
+	a := &attempt{checkout: r}
 	if c.Options != nil {
 		a.options = *c.Options
 	}
-	a.want = want{asker: newAsker(k, c.User, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket}
+	a.want = want{asker: newAsker(k, c.User, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket, preview: r.preview}
 	a.version, a.overage = m.versionOf(c), c.AllowOverage && !a.borrows() && !(a.options.Waits && t.rules.DenyWaiting)
 	a.by, a.quote.code, a.quote.detail = m.addProduct(a, c.ProductID)
 	if a.quote.code == core.InvalidField { // the caller's mistake, which a fallback would hide
@@ -140,21 +141,31 @@ func (m *Machine) versionOf(c *license.Checkout) string {
 }
 
 // seatCheckout grants a checkout, queues it or refuses it.
-func (m *Machine) seatCheckout(t *tenant, k *key, c *license.Checkout) error {
-	a := m.newAttempt(t, k, c, nil)
-	if m.refuseRecounting(a) || m.try(a) {
+func (m *Machine) seatCheckout(r request) error {
+	a := m.newAttempt(r, nil)
+	if a.recounting() {
+		m.refuseRecounting(r)
 		return nil
 	}
-	ended, err := m.collectFor(a)
-	if err != nil {
-		return err
+	granted := m.try(a)
+	if !granted && !r.preview {
+		ended, err := m.collectFor(a)
+		if err != nil {
+			return err
+		}
+		m.settleStirred()
+		if ended > 0 {
+			granted = m.try(a)
+		}
 	}
-	if m.settleStirred(); ended > 0 && m.try(a) || m.tryFallbacks(a) {
-		return nil
+	if !granted && !m.isRoughPreview(r.preview) {
+		granted = m.tryFallbacks(a)
 	}
-	if a.options.Waits {
+	switch {
+	case granted:
+	case a.options.Waits && !r.preview:
 		m.wait(a)
-	} else {
+	default:
 		m.refuseAttempt(a)
 	}
 	return nil
@@ -185,14 +196,12 @@ func (m *Machine) collectFor(a *attempt) (ended int, err error) {
 	return ended, nil
 }
 
-// refuseRecounting has a checkout try again if one of its pools doesn't know yet what new rules leave, and reports whether it did.
-func (m *Machine) refuseRecounting(a *attempt) bool {
-	busy := a.recounting()
-	if busy {
-		m.refuseEarlierAttempts(a.key, a.checkout)
-		m.result = license.LeaseResult{Code: core.Overloaded, Detail: core.WhyRecounting.Text()}
+// refuseRecounting has a checkout try again, since one of its pools doesn't know yet what new rules leave.
+func (m *Machine) refuseRecounting(r request) {
+	m.result = license.LeaseResult{Code: core.Overloaded, Detail: core.WhyRecounting.Text()}
+	if !r.preview {
+		m.refuseEarlierAttempts(r.key, r.Checkout)
 	}
-	return busy
 }
 
 func (a *attempt) recounting() bool {
@@ -200,13 +209,13 @@ func (a *attempt) recounting() bool {
 }
 
 func (m *Machine) refuseAttempt(a *attempt) {
-	c := &m.checkout // the record is of the part that is refused
-	c.ProductID, c.Count, c.AppVersion = a.checkout.ProductID, a.checkout.Count, a.checkout.AppVersion
-	if a.quote.code.NoSeat() && a.quote.detail == "" && !slices.ContainsFunc(a.pools, func(p *pool) bool { return !p.tooSmallFor(a.seatsIn(p)) }) {
+	tooSmall := !slices.ContainsFunc(a.pools, func(p *pool) bool { return !p.tooSmallFor(a.seatsIn(p)) })
+	if a.quote.code.NoSeat() && a.quote.detail == "" && tooSmall && !m.isRoughPreview(a.preview) {
 		a.quote.detail = core.WhyNeverEnough.Text()
 	}
-	if m.refuseCheckout(a.key.tenant, a.key, a.by, a.quote.code, core.LayerNone, a.quote.detail); a.part.Parts > 0 {
-		m.result.Lease.ProductID = c.ProductID
+	m.refuseCheckout(a.checkout, a.by, a.quote.code, core.LayerNone, a.quote.detail)
+	if a.part.Parts > 0 {
+		m.result.Lease.ProductID = a.checkout.ProductID
 	}
 }
 
@@ -238,6 +247,10 @@ func (m *Machine) try(a *attempt) bool {
 	if served == nil {
 		return false
 	}
+	if a.preview {
+		m.result = wouldGrant(best.product(served), best.overage)
+		return true
+	}
 	if a.options.Waits && best.overage > 0 && served.pooled {
 		m.requoteFromIdle(served, &a.want, &best, m.aheadOf(served, a.rank(served)))
 		if best.code != core.OK { // the idle seats have gone to an offer that shared them
@@ -266,7 +279,7 @@ func (m *Machine) seat(p *pool, a *attempt, q *quote) {
 		x.Kept = q.kept
 	}
 	lic := p.tenant.supply(q.stakes[0].License)
-	l := m.grant(p.tenant, a.key, lic, a.checkout, q.commit, q.overage, x)
+	l := m.grant(p.tenant, a.key, lic, a.checkout.Checkout, q.commit, q.overage, x)
 	m.nameFor(l)
 	if q.credited > 0 {
 		m.spendCredit(l, q.credited)

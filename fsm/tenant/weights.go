@@ -211,7 +211,7 @@ func (s *state) vendorFor(t *tenant, product core.ProductID) (vendor core.Vendor
 // addProduct adds the pools that can serve a product to an attempt: its own, and then those that have a weight for it.
 // It returns the license of the first, or the refusal that comes closest.
 func (m *Machine) addProduct(a *attempt, product core.ProductID) (by *supply, code core.Code, detail string) {
-	t, c := a.key.tenant, a.checkout
+	t, c := a.checkout.tenant, a.checkout.Checkout
 	product = m.state.known(t, product)
 	weighing, from := t.weighing[product], len(a.pools)
 	if weighing != nil && c.VendorID == "" {

@@ -60,7 +60,8 @@ func TestRateCostsNoAllocation(t *testing.T) {
 	take := func() {
 		now += 700
 		m.state.setClock(now)
-		if _, refused := m.takeRate(of, k); refused {
+		limits := m.rateLimits(of, k)
+		if m.takeRate(of, k, limits[:]).Remaining == 0 {
 			t.Fatal("refused below the limit")
 		}
 	}
