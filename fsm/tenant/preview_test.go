@@ -44,3 +44,15 @@ func TestPreviewAgreesWithTheCheckout(t *testing.T) {
 	}
 	require.GreaterOrEqual(t, len(seen), 5, seen)
 }
+
+func TestPreviewOfALeaverAFallbackAndTooManySeats(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("lic-1", 4, 2)
+	d.tokens("lic-2", 4, 0)
+	carryOut(d, license.OpOffboard, &license.Offboard{By: platform, Names: []string{"sam@acme.example"}})
+	require.Equal(t, core.SeatNotAllowed, submit(d, license.OpPreview, d.wish("sam@acme.example", 1)).Code)
+	require.Equal(t, core.WhyNeverEnough.Text(), submit(d, license.OpPreview, d.wish("ann", 7)).Detail)
+	c := d.wishFor("solver", "ann", 1)
+	c.Options = &license.CheckoutOptions{Fallbacks: []string{"mesher"}}
+	require.EqualValues(t, "mesher", carryOut(d, license.OpPreview, c).Lease.ProductID)
+}
