@@ -38,21 +38,6 @@ func (l *supply) lends(millis int64) (core.Code, string) {
 // borrowable returns how many seats can be borrowed at a time.
 func (p *pool) borrowable() int64 { return max(0, p.limit.CommitQty-p.rules().BorrowLowWater) }
 
-// lend lets a borrowed lease last for so long from now, as far as its pool's licenses will have its seats: those that
-// follow, and those that renew themselves. It never shortens a lease, as the earlier token stays valid.
-func (m *Machine) lend(l *lease, millis int64) {
-	p, now := l.pool, m.state.clock
-	until := now + millis
-	if !p.pooled && l.supply.EndMillis > now {
-		until = min(until, l.supply.EndMillis)
-	}
-	for at := p.boundary; at < until; at = p.boundaryAfter(at) {
-		until = min(until, at+m.daysLentAt(l, at)*millisPerDay)
-	}
-	l.expires = max(l.expires, until)
-	l.extra.Shortened = p.pooled && l.expires < now+millis
-}
-
 // daysLentAt returns for how long the licenses in force at a later time lend their seats, if they have room for a borrowed
 // lease beside the others that last until then; else 0. Past the end of its own license it needs new seats: who will have the
 // others is unknown.
@@ -187,7 +172,7 @@ func (p *pool) refuseKeeping(borrowed *lease) (core.Code, string) {
 
 // extendBorrowing answers a heartbeat that asks to borrow for longer.
 func (m *Machine) extendBorrowing(l *lease, h *license.Heartbeat) {
-	s, t := m.state, l.pool.tenant
+	t := l.pool.tenant
 	if code, detail := m.refuseExtension(l, h); code != core.OK {
 		m.refuseLease(t, actionBorrow, l.key, &h.Caller, h.LeaseID, l.supply, l.extra, code, core.LayerNone)
 		m.result.Detail = detail
@@ -195,7 +180,6 @@ func (m *Machine) extendBorrowing(l *lease, h *license.Heartbeat) {
 	}
 	m.nameFor(l)
 	m.lend(l, h.BorrowMillis)
-	s.touchLease(l)
 	m.noteBorrowing(l, &h.Caller)
 }
 

@@ -43,9 +43,7 @@ func (m *Machine) takeSeats(r request, lic *supply) error {
 		return nil
 	}
 	l := m.grant(t, k, lic, c, commit, overage, nil)
-	if credited > 0 {
-		m.spendCredit(l, credited)
-	}
+	m.granted(l, credited)
 	if charged := overage - credited; charged > 0 {
 		m.charge(lic, l, l.cause(), charged)
 	}
@@ -80,59 +78,6 @@ func (m *Machine) seats(t *tenant, k *key, lic *supply, c *license.Checkout) (co
 
 // firstExpiry is the expiry promised in a checkout's reply.
 func firstExpiry(issued, ttl int64) int64 { return issued + ttl }
-
-// grant creates the lease. x may be nil.
-func (m *Machine) grant(t *tenant, k *key, lic *supply, c *license.Checkout, commit, overage int64, x *leaseExtra) *lease {
-	s := m.state
-	t.leaseSequence++
-	t.use(k, lic)
-	if k.inRuns {
-		k.endRuns(c, m.state.clock)
-	}
-	l := &lease{
-		id: t.leaseSequence, pool: lic.pool, supply: lic, key: k,
-		user: c.User, hostname: c.Caller.Hostname, fingerprint: c.Caller.Fingerprint, notes: notesOf(string(c.Metadata), m.versionOf(c)),
-		issued: s.clock, expires: firstExpiry(s.clock, c.TTLMillis), ttl: int32(c.TTLMillis),
-		intent: c.Intent, byClient: c.IntentByClient, bodyHash: c.BodyHash,
-		commit: int32(commit), overage: int32(overage), extra: x,
-	}
-	if l.borrowed() {
-		l.expires = 0
-		m.lend(l, c.Options.BorrowMillis)
-	}
-	if p := l.pool; l.ttl > p.LongestTTL && p.pooled && !l.borrowed() {
-		p.LongestTTL = l.ttl
-		m.keepPool(p)
-	}
-	s.admitLease(t, l)
-	s.intents.granted(l)
-	s.touchLease(l)
-	s.touchTenant(t)
-
-	m.occupy(l, 1)
-	if s.countGrant(lic, c.User, overage > 0); l.weighed() != nil {
-		l.run().Checkouts++
-	}
-	if overage > 0 || x != nil && x.Stakes != nil {
-		m.countPeaks(l, true)
-	}
-
-	m.describeLease(audit.ActionCheckout, audit.Success, l)
-	m.entry.Address, m.entry.LibVersion, m.entry.Binary = c.Caller.Address, c.Caller.LibVersion, c.Caller.Binary
-	m.recordAudit(t)
-	if plant.On(plant.MachinePanic) && c.User == plant.MachinePanic {
-		panic("planted")
-	}
-	return l
-}
-
-// admitLease adds a live lease to the tables. The caller updates its pool.
-func (s *state) admitLease(t *tenant, l *lease) {
-	t.leases.add(l)
-	t.hold(l)
-	l.track()
-	s.schedule(l)
-}
 
 var seatsReserved = core.WhySeatsReserved.Text()
 

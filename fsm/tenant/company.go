@@ -10,7 +10,8 @@ import (
 // joinCompany notes that a new lease shares seats, also on the lease that has had them alone until now.
 func (m *Machine) joinCompany(l *lease) {
 	set, now := l.pool.seating.shares[l.extra.ShareKey], m.read(l.pool)
-	if l.extra.Company = (&company{From: now}); len(set.leases) > 2 {
+	m.annotate(l, func(x *leaseExtra) { x.Company = &company{From: now} })
+	if len(set.leases) > 2 {
 		return
 	}
 	first, c := l, company{Seats: l.extra.Shared, From: now}
@@ -22,8 +23,7 @@ func (m *Machine) joinCompany(l *lease) {
 	if was := first.extra.Company; was != nil && first.restartedBefore(was.To.AtMillis) {
 		c.Seats, c.From = max(c.Seats, was.Seats), was.From
 	}
-	first.extra.Company = &c
-	m.state.touchLease(first)
+	m.annotate(first, func(x *leaseExtra) { x.Company = &c })
 }
 
 // restartedBefore reports whether the holder of a lease may have started it again before a time.
@@ -43,8 +43,7 @@ func (m *Machine) leaveCompany(l *lease) {
 	last := set.oldest()
 	c := *cmp.Or(last.extra.Company, &company{})
 	c.Seats, c.To = max(c.Seats, min(l.seats(), last.seats())), m.read(l.pool)
-	last.extra.Company = &c
-	m.state.touchLease(last)
+	m.annotate(last, func(x *leaseExtra) { x.Company = &c })
 }
 
 // company returns since when others have shared how many seats of an unseated lease that had so many, and until when.

@@ -22,30 +22,28 @@ func (m *Machine) beginUse(l *lease, uses int64) {
 	if uses == 0 {
 		return
 	}
-	l.untrack()
-	if l.extra.Uncounted = uses; terms.FreeMinutes > 0 {
-		l.extra.FreeUntilMillis = m.state.clock + int64(terms.FreeMinutes)*60_000
-		m.noteOverage(l)
-	}
-	l.track()
+	m.changeLease(l, func(x *leaseExtra) {
+		if x.Uncounted = uses; terms.FreeMinutes > 0 {
+			x.FreeUntilMillis = m.state.clock + int64(terms.FreeMinutes)*60_000
+		}
+	})
 	m.meterLease(l, m.state.clock)
 }
 
 // meterLease brings a lease up to a time: it begins to count, or goes on, unless it is still free or
 // overdue.
 func (m *Machine) meterLease(l *lease, at int64) {
-	x := l.extras()
-	l.track()
+	if !l.tracked { // it has been a plain one
+		m.changeLease(l, func(*leaseExtra) {})
+	}
+	x := l.extra
 	switch {
 	case at >= l.expires:
 		m.stopCounting(l, at)
 	case at < x.FreeUntilMillis || x.Counting:
 	default:
 		uses := x.Uncounted
-		l.untrack()
-		x.FreeUntilMillis, x.Uncounted = 0, 0
-		l.track()
-		m.state.touchLease(l)
+		m.changeLease(l, func(x *leaseExtra) { x.FreeUntilMillis, x.Uncounted = 0, 0 })
 		if l.pool.Metering.Unit != core.UnitUse {
 			m.startCounting(l, at)
 		} else if uses > 0 {
@@ -83,9 +81,7 @@ func (m *Machine) startCounting(l *lease, at int64) {
 		mt.admit()
 	}
 	mt.run(at)
-	l.untrack()
-	x.Counting, x.Person, x.Spared = true, person, 0
-	l.track()
+	m.changeLease(l, func(x *leaseExtra) { x.Counting, x.Person, x.Spared = true, person, 0 })
 	switch {
 	case !p.pooled:
 		m.topUp(mt, l, at, true)
@@ -95,9 +91,7 @@ func (m *Machine) startCounting(l *lease, at int64) {
 		m.stir(p)
 	default:
 		unpaid := min(int64(l.overage), mt.needs(l, true)-mt.Paid)
-		l.untrack()
-		x.Spared = max(0, min(unpaid, p.unusedCommitted()-st.spared))
-		l.track()
+		m.changeLease(l, func(x *leaseExtra) { x.Spared = max(0, min(unpaid, p.unusedCommitted()-st.spared)) })
 		m.topUpPerson(mt, l, at)
 	}
 }
@@ -117,12 +111,11 @@ func (m *Machine) stopCounting(l *lease, at int64) {
 	}
 	mt := l.pool.seating.meters[x.Person]
 	mt.run(at)
-	l.untrack()
-	if x.Counting, x.Person = false, ""; at < l.expires { // else asMetered needs to know
-		x.Spared = 0
-	}
-	l.track()
-	m.state.touchLease(l)
+	m.changeLease(l, func(x *leaseExtra) {
+		if x.Counting, x.Person = false, ""; at < l.expires { // else asMetered needs to know
+			x.Spared = 0
+		}
+	})
 	if m.topUp(mt, l, at, false); l.pool.pooled {
 		m.stir(l.pool)
 	}

@@ -339,8 +339,7 @@ func (l *loader) admitLease(t *tenant, r *leaseRecord) {
 		intent: r.Intent, byClient: r.IntentByClient, bodyHash: r.BodyHash,
 		commit: int32(r.CommitSeats), overage: int32(r.OverageSeats), takenOver: int32(r.TakenOver), stored: true, extra: r.Extra,
 	}
-	l.s.admitLease(t, live)
-	lic.pool.add(live.stakes(), 1)
+	l.s.restoreLease(live)
 	l.intent(t, r.storedIntent())
 }
 

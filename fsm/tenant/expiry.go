@@ -125,12 +125,8 @@ func (m *Machine) collect(p *pool, now int64) (ended int, err error) {
 // expire ends a lease that was not extended in time, or whose program is said to have crashed.
 func (m *Machine) expire(l *lease, by *license.Caller) error {
 	continued := m.continuedSeats(l)
-	overage, err := m.endDead(l, core.EndExpired)
-	if err != nil {
+	if err := m.died(l, core.EndExpired); err != nil {
 		return err
-	}
-	if overage > 0 {
-		m.addCredit(l, overage)
 	}
 	m.linger(l, core.Pool{Commit: max(0, int64(l.commit)-continued)})
 	m.describeLease(audit.ActionExpire, audit.Success, l)

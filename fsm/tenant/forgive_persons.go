@@ -78,7 +78,7 @@ func (f *forgiveness) unpay(o *license.Overage, s span) {
 	} else if l == nil {
 		return
 	}
-	mt := p.seating.meters[p.personOf(l.asker(), l.extras().ShareKey)]
+	mt := p.seating.meters[p.personOf(l.asker(), l.orPlain().ShareKey)]
 	if mt == nil || s.to < mt.UntilMillis {
 		return
 	}

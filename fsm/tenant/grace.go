@@ -103,13 +103,11 @@ func (m *Machine) noteSurplus(l *lease) {
 		return p.timed() && (lic.serving || was && lic.Status == core.LicenseSuspended) && s.Commit > 0 && staying > lic.CommitQty
 	})
 	if beyond != was {
-		l.untrack()
-		x := l.extras()
-		if x.Surplus, x.SurplusEnd = 0, 0; beyond {
-			x.Surplus, x.SurplusEnd = m.state.clock, m.state.clock+l.supply.Seats.ExpiryGrace.Or(core.ExpiryGrace).Milliseconds()
-		}
-		l.track()
-		m.state.touchLease(l)
+		m.changeLease(l, func(x *leaseExtra) {
+			if x.Surplus, x.SurplusEnd = 0, 0; beyond {
+				x.Surplus, x.SurplusEnd = m.state.clock, m.state.clock+l.supply.Seats.ExpiryGrace.Or(core.ExpiryGrace).Milliseconds()
+			}
+		})
 	}
 }
 

@@ -128,26 +128,13 @@ func (t *tenant) inherited(stakes []stake) ([]stake, bool) {
 	return stakes, true
 }
 
-// passToHeirs lets the seats of a live lease pass to the heirs of their licenses.
-func (m *Machine) passToHeirs(l *lease) {
-	stakes, changed := l.pool.tenant.inherited(l.stakes())
-	if !changed {
-		return
-	}
-	l.untrack()
-	m.move(l, stakes)
-	l.track()
-}
-
 // passHoldToHeirs does the same for seats that are set aside.
 func (m *Machine) passHoldToHeirs(h *hold) {
 	if h.waits() {
 		return
 	}
 	if stakes, changed := h.tenant().inherited(h.stakes()); changed {
-		h.untrack()
-		h.assign(stakes)
-		m.keepHold(h)
+		m.changeHold(h, func() { h.assign(stakes) })
 	}
 }
 

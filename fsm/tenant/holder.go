@@ -185,45 +185,11 @@ func (c *openCharge) record() *openChargeRecord {
 	}
 }
 
-// hold lists a live lease as its user's newest.
-func (t *tenant) hold(l *lease) {
-	if l.older = t.held[l.user]; l.older != nil {
-		l.older.newer = l
-	}
-	setIn(&t.held, l.user, l)
-}
-
 // alone reports whether a live lease is its user's only one.
 func (l *lease) alone() bool { return l.older == nil && l.newer == nil }
 
 // lastSign returns when a lease was granted or last extended.
 func (l *lease) lastSign() int64 { return l.expires - int64(l.ttl) }
-
-// letGo is the reverse of hold. The charges of a user without a live lease are settled.
-func (m *Machine) letGo(l *lease) {
-	t := l.pool.tenant
-	if !l.alone() {
-		if l.older != nil {
-			l.older.newer = l.newer
-		}
-		if l.newer != nil {
-			l.newer.older = l.older
-		} else {
-			t.held[l.user] = l.older
-		}
-		l.older, l.newer = nil, nil
-		return
-	}
-	delete(t.held, l.user)
-	for _, c := range t.openCharges[l.user] {
-		m.closeCharge(c)
-	}
-	delete(t.openCharges, l.user)
-	if len(t.restarts) > 0 {
-		m.effort -= readCost * len(t.restarts[l.user])
-		m.dropRestarts(t, l.user, len(t.restarts[l.user]))
-	}
-}
 
 // inherit gives the open charges of a lease to the one that goes on with its use.
 func (m *Machine) inherit(t *tenant, user string, from, to uint64) {

@@ -14,13 +14,13 @@ func (m *Machine) setIdle(l *lease, idle bool) {
 	if idle == (l.extra != nil && l.extra.IdleMillis != 0) {
 		return
 	}
-	l.untrack()
-	if l.extras().IdleMillis = 0; idle {
-		l.extra.IdleMillis = m.state.clock
-		m.free(l.pool, l.extra.Tallies, l.extra.Generation)
-		m.stir(l.pool)
-	}
-	l.track()
+	m.changeLease(l, func(x *leaseExtra) {
+		if x.IdleMillis = 0; idle {
+			x.IdleMillis = m.state.clock
+			m.free(l.pool, x.Tallies, x.Generation)
+			m.stir(l.pool)
+		}
+	})
 }
 
 // requoteFromIdle serves a want that waits from idle leases, if its quote has no seats or has overage that would be charged.
@@ -57,10 +57,11 @@ func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
 		}
 		return max(0, p.shortfall(&now))
 	}
+	var scope trial
 	var taken [][]*lease
 	least := p.shortfall(q)
 	for _, leases := range m.shedReservations(m.reclaimable(p, w, q)) {
-		leaveOut(leases, -1)
+		scope.addLeases(leases, -1)
 		taken = append(taken, leases)
 		if least = min(least, shortfall()); least == 0 {
 			break
@@ -69,12 +70,12 @@ func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
 	var needed []*lease
 	helps := least < p.shortfall(q)
 	for _, leases := range slices.Backward(taken) {
-		if leaveOut(leases, 1); helps && shortfall() > least {
-			leaveOut(leases, -1)
+		if scope.addLeases(leases, 1); helps && shortfall() > least {
+			scope.addLeases(leases, -1)
 			needed = append(leases, needed...)
 		}
 	}
-	leaveOut(needed, 1)
+	scope.rollback()
 	for _, l := range needed {
 		m.reclaimLease(l)
 	}
@@ -84,7 +85,7 @@ func (m *Machine) reclaim(p *pool, w *want, q *quote, kept *ahead) bool {
 // reclaimLease ends a lease because it is idle.
 func (m *Machine) reclaimLease(l *lease) {
 	m.unseat(l)
-	l.extra.Reclaimed = true
+	m.annotate(l, func(x *leaseExtra) { x.Reclaimed = true })
 	m.endLease(l, core.EndReleased)
 	m.describeLease(audit.ActionReclaim, audit.Success, l)
 	m.recordAudit(l.pool.tenant)
@@ -105,23 +106,12 @@ func (m *Machine) shedReservations(idle [][]*lease) [][]*lease {
 		for _, l := range leases {
 			for _, t := range l.extra.Tallies {
 				if busy := firstBusy(l.pool.seating.standby[t.Rule]); t.Reserved && busy != nil {
-					l.untrack()
-					busy.untrack()
-					m.retrack(busy)
-					m.retrack(l)
+					m.recountLeases(busy, l)
 				}
 			}
 		}
 	}
 	return idle
-}
-
-// leaveOut takes leases out of their pool's counts on trial with the sign −1, and puts them back with 1.
-func leaveOut(leases []*lease, sign int64) {
-	for _, l := range leases {
-		l.pool.seating.count(l, sign)
-		l.pool.add(l.stakes(), sign)
-	}
 }
 
 func longestIdleFirst(a, b *lease) int {

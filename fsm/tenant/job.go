@@ -132,10 +132,8 @@ func (m *Machine) planPools(job []*attempt) (plan []placing, lacking *attempt) {
 
 // planInOrder decides each part as if those before it had their seats, and no longer what was set aside for them.
 func (m *Machine) planInOrder(job []*attempt) (plan []placing, lacking *attempt) {
-	k := job[0].key
-	spent := spendRecord{k.spent.Month, slices.Clone(k.spent.Sums)}
-	var trial []*lease
-	aside := map[*hold]holdRecord{}
+	var scope trial
+	defer scope.rollback()
 	for _, a := range job {
 		pools := a.pools
 		if a.earlier = plan; len(pools) > 1 { // a suite's seat that an earlier part has serves this one too
@@ -143,50 +141,13 @@ func (m *Machine) planInOrder(job []*attempt) (plan []placing, lacking *attempt)
 		}
 		p, q := m.choose(a)
 		if a.pools = pools; p == nil {
-			lacking = a
-			break
+			return plan, a
 		}
-		p.takeOnTrial(&a.want, &q, aside)
-		l := &lease{pool: p, key: k, extra: &leaseExtra{ShareKey: q.shareKey}}
-		l.assign(q.stakes)
-		l.extra.Tallies, l.extra.Generation = p.seating.talliesFor(&q.fit, q.commit, q.overage), p.Generation
-		leaveOut([]*lease{l}, 1)
-		p.seating.uncounted += q.uses
-		k.spend(m.state.now[grainMonth].number, p.lead.Currency, q.uses, m.state.dearest(k.tenant, q.stakes, q.uses))
-		plan, trial = append(plan, placing{p, q}), append(trial, l)
+		scope.grant(p, &a.want, &q)
+		scope.charge(p, a.key, m.state.now[grainMonth].number, q.uses, m.state.dearest(p.tenant, q.stakes, q.uses))
+		plan = append(plan, placing{p, q})
 	}
-	leaveOut(trial, -1)
-	for _, one := range plan {
-		one.pool.seating.uncounted -= one.uses
-	}
-	for h, was := range aside { // in any order: the result is the same
-		h.untrack()
-		h.holdRecord = was
-		h.track()
-	}
-	k.spent = spent
-	return plan, lacking
-}
-
-// takeOnTrial takes the seats of a quote from a want's offer, or from what lingers for it. It notes what the holds were.
-func (p *pool) takeOnTrial(w *want, q *quote, were map[*hold]holdRecord) {
-	own := p.ownHolds(w, &q.fit)
-	for _, h := range own {
-		if _, noted := were[h]; !noted {
-			were[h] = h.holdRecord
-		}
-	}
-	if len(own) == 1 && own[0].isTicket() {
-		own[0].untrack()
-		return
-	}
-	takeLingering(own, q)
-	for _, h := range own {
-		if !h.tracked && h.seats() > 0 {
-			h.lingerOn(p)
-			h.track()
-		}
-	}
+	return plan, nil
 }
 
 // sharesEarlier reports whether an earlier part of an attempt's job has seats of a pool that it can share, unless that is for a fallback.

@@ -191,9 +191,7 @@ func (m *Machine) parkPart(h *hold) (changed bool) {
 	for _, part := range h.parts() {
 		for i := range part.Places {
 			if at := &part.Places[i]; !at.Parked {
-				part.untrack()
-				at.Parked, at.Rule, changed = true, stalled.rule, true
-				m.keepHold(part)
+				m.changeHold(part, func() { at.Parked, at.Rule, changed = true, stalled.rule, true })
 				m.effort -= changeCost
 				m.stir(part.pool(part.Licenses[i]))
 			}
@@ -220,9 +218,7 @@ func (m *Machine) wakeJob(h *hold) {
 	for _, part := range h.parts() {
 		for i := range part.Places {
 			if at := &part.Places[i]; at.Parked && at.Rule == stalled.rule {
-				part.untrack()
-				at.Parked, at.Rule = false, 0
-				m.keepHold(part)
+				m.changeHold(part, func() { at.Parked, at.Rule = false, 0 })
 				m.effort -= changeCost
 				m.stir(part.pool(part.Licenses[i]))
 			}

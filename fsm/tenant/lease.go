@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"errors"
 	"iter"
 	"time"
@@ -59,8 +60,7 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 
 // extend gives a lease that is not borrowed its TTL from now.
 func (m *Machine) extend(l *lease, idle bool) {
-	l.expires = max(l.expires, m.state.clock+int64(l.ttl))
-	m.state.touchLease(l)
+	m.extendTo(l, m.state.clock+int64(l.ttl))
 	m.setIdle(l, idle)
 	if l.tracked || l.overage > 0 && l.pool.seating != nil {
 		m.meterLease(l, m.state.clock)
@@ -80,13 +80,11 @@ func (m *Machine) mayExtend(action string, l *lease, c *license.Caller) bool {
 func (m *Machine) refusePastGrace(action string, l *lease, c *license.Caller) bool {
 	detail := l.pastGrace(m.state.clock)
 	if refused := detail != ""; refused != (l.extra != nil && l.extra.LastMillis != 0) {
-		last := m.state.expiry(l)
-		l.untrack()
-		if l.extras().LastMillis = 0; refused {
-			l.extra.LastMillis = last
+		last := int64(0)
+		if refused {
+			last = m.state.expiry(l)
 		}
-		l.track()
-		m.state.touchLease(l)
+		m.changeLease(l, func(x *leaseExtra) { x.LastMillis = last })
 	}
 	if detail != "" {
 		m.refuseLease(l.pool.tenant, action, l.key, c, core.LeaseID(l.id), l.supply, l.extra, core.LicenseNotActive, core.LayerNone)
@@ -132,7 +130,7 @@ func (m *Machine) giveBackLease(l *lease, r *license.Return) error {
 	}
 	m.endLease(l, core.EndReturned)
 	if l.lingers() {
-		m.linger(l, core.Pool{Commit: int64(l.commit), Overage: int64(l.overage) - l.extras().Uncounted})
+		m.linger(l, core.Pool{Commit: int64(l.commit), Overage: int64(l.overage) - l.orPlain().Uncounted})
 	}
 	m.describeLease(audit.ActionReturn, audit.Success, l)
 	m.entry.Address, m.entry.LibVersion = r.Caller.Address, r.Caller.LibVersion
@@ -219,7 +217,7 @@ func (m *Machine) applyRelease(t *tenant, r *license.Release) (*license.LeaseRes
 		}
 		others, _ := t.others(l.id, l.extra.job())
 		for _, one := range append(others, l) {
-			if _, err := m.endDead(one, core.EndReleased); err != nil { // it may be what a dead program left
+			if err := m.died(one, core.EndReleased); err != nil { // it may be what a dead program left
 				return nil, err
 			}
 			m.auditRelease(one, r.Actor)
@@ -253,45 +251,19 @@ func (m *Machine) auditRelease(l *lease, actor string) {
 
 // giveSeatsUp frees a live lease's seats.
 func (m *Machine) giveSeatsUp(l *lease) {
-	p := l.pool
 	m.stirSiblings(l)
 	m.unseat(l)
-	m.occupy(l, -1)
-	m.stir(p)
-	if p.pooled && l.extra != nil && l.extra.ShareKey != "" {
-		m.leaveCompany(l)
+	m.vacateSeats(l)
+	if l.shares() {
 		m.completeOffers(l)
 	}
 }
 
 // endLease frees a live lease's seats and moves its record to the ended leases.
 func (m *Machine) endLease(l *lease, reason core.EndReason) {
-	s, p := m.state, l.pool
-	t := p.tenant
 	m.giveSeatsUp(l)
-	if l.leavesItsSeatsSilent() {
-		m.addRestart(l, restartRecord{Seats: l.seats(), From: m.read(p), To: m.read(p), LastLease: t.leaseSequence})
-	} else if l.mayContinueAUse() && (p.limit.MaxOverage > 0 || p.LastOverage > l.id) {
-		m.noteEndedUse(l)
-	} else if len(t.restarts) > 0 {
-		m.endRestart(l)
-	}
-
-	t.leases.remove(l)
-	m.letGo(l)
-	s.unschedule(l)
-	s.intents.ended(l, s.clock)
-	l.ended = true
-	if l.stored {
-		m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixLease, t.number, l.id)
-		m.store.Delete(m.keyBytes)
-	}
-	r := &m.record
-	l.record(r)
-	r.EndedMillis, r.End = s.clock, reason
-	m.keyBytes = endedKey(m.keyBytes, s.clock/millisPerHour, t.number, l.id)
-	m.bytes = r.encode(m.bytes, m.store.Format())
-	m.store.Add(m.keyBytes, m.bytes)
+	m.ended(l)
+	m.closeLease(l, reason)
 }
 
 // endedTogether is how many consecutive lease ids share a list of ended leases: leases granted
@@ -419,3 +391,9 @@ func (t *tenant) publicRecord(r *leaseRecord) license.Lease {
 	r.Extra.show(lic, &shown)
 	return shown
 }
+
+// plainExtra is what a plain lease has beyond a plain one. It is only read.
+var plainExtra leaseExtra
+
+// orPlain returns a lease's extras for reading, whether or not it has any.
+func (l *lease) orPlain() *leaseExtra { return cmp.Or(l.extra, &plainExtra) }

@@ -31,14 +31,15 @@ func (m *Machine) linger(l *lease, most core.Pool) {
 		most = plus(most, seats, -1)
 		if stakes := m.lingerable(p, w, seats, []stake{s}); len(stakes) > 0 {
 			h := m.newHold(w.asker)
-			h.assign(stakes)
-			if p.pooled {
-				h.IssuedMillis = l.issued
-			}
-			h.UntilMillis, h.Paid, lingered = h.lingersUntil(), h.Overage, true
-			f := w.fitIn(p)
-			h.tally(p, &f)
-			m.keepHold(h)
+			m.changeHold(h, func() {
+				h.assign(stakes)
+				if p.pooled {
+					h.IssuedMillis = l.issued
+				}
+				h.UntilMillis, h.Paid, lingered = h.lingersUntil(), h.Overage, true
+				f := w.fitIn(p)
+				h.tally(p, &f)
+			})
 		}
 	}
 	if lingered {
@@ -109,24 +110,27 @@ func (m *Machine) lingerable(p *pool, w *want, seats core.Pool, were []stake) []
 // trimLingering ends what lingers beyond a pool's licenses and rules as they are now. Without a license in force nobody
 // else could have the seats, and the license may only be suspended.
 func (m *Machine) trimLingering(p *pool, h *hold) {
-	h.untrack()
 	w, stakes := &want{asker: h.asker}, h.stakes()
 	if len(p.force) > 0 {
+		var scope trial
+		scope.dropHold(h)
 		stakes = m.lingerable(p, w, core.Pool{Commit: h.Commit, Overage: h.Overage}, stakes)
+		scope.rollback()
 	}
 	if len(stakes) == 0 {
 		m.endLingering(h)
 		return
 	}
-	h.assign(stakes)
-	m.free(p, h.Tallies, h.Generation)
-	f := w.fitIn(p)
-	h.tally(p, &f)
-	if h.Paid, h.UntilMillis = h.Overage, min(h.UntilMillis, h.lingersUntil()); h.UntilMillis <= m.state.clock {
+	m.changeHold(h, func() {
+		h.assign(stakes)
+		m.free(p, h.Tallies, h.Generation)
+		f := w.fitIn(p)
+		h.tally(p, &f)
+		h.Paid, h.UntilMillis = h.Overage, min(h.UntilMillis, h.lingersUntil())
+	})
+	if h.UntilMillis <= m.state.clock {
 		m.endLingering(h)
-		return
 	}
-	m.keepHold(h)
 }
 
 // lingeringFor returns the lingering seats that a user can come back to. Reserved ones are there only for a checkout
@@ -137,73 +141,6 @@ func (st *seating) lingeringFor(user string, f *fit) []*hold {
 			return t.Reserved && !slices.Contains(f.reserves, t.Rule)
 		})
 	})
-}
-
-// stopLingering takes as many lingering seats from a user as are granted or offered to them.
-func (m *Machine) stopLingering(p *pool, user string, q *quote) {
-	holds := p.seating.lingeringFor(user, &q.fit)
-	takeLingering(holds, q)
-	for _, h := range holds {
-		if h.tracked {
-			continue
-		}
-		if h.Commit+h.Overage == 0 {
-			m.dropHold(h)
-			continue
-		}
-		m.free(p, h.Tallies, h.Generation)
-		h.lingerOn(p)
-		m.keepHold(h)
-	}
-}
-
-// takeLingering takes the seats of a quote from holds: first those of the same license and type, then of the same
-// license, and the oldest first. It leaves those that it changes untracked.
-func takeLingering(holds []*hold, q *quote) {
-	wanted := slices.Clone(q.stakes)
-	for pass := range 4 {
-		crossed, anywhere := pass%2 == 1, pass >= 2
-		for _, h := range holds {
-			if stakes, changed := without(h.stakes(), wanted, crossed, anywhere); changed {
-				h.untrack()
-				h.assign(stakes)
-			}
-		}
-	}
-}
-
-// lingerOn says what the remaining seats of an untracked hold count for.
-func (h *hold) lingerOn(p *pool) {
-	f := p.rules().fit(p, h.asker)
-	h.Paid = h.Overage
-	h.tally(p, &f)
-}
-
-// without takes seats off both lists, of which it changes wanted in place: seats of the same license or of any, and of
-// the same type or, if crossed, of the other.
-func without(stakes, wanted []stake, crossed, anywhere bool) (rest []stake, changed bool) {
-	if sumOfStakes(wanted).InUse() == 0 {
-		return nil, false
-	}
-	rest = slices.Clone(stakes)
-	take := func(from, wanted *int64) {
-		seats := min(*from, *wanted)
-		*from, *wanted, changed = *from-seats, *wanted-seats, changed || seats > 0
-	}
-	for i := range rest {
-		for j := range wanted {
-			switch s, w := &rest[i], &wanted[j]; {
-			case s.License != w.License && !anywhere:
-			case crossed:
-				take(&s.Commit, &w.Overage)
-				take(&s.Overage, &w.Commit)
-			default:
-				take(&s.Commit, &w.Commit)
-				take(&s.Overage, &w.Overage)
-			}
-		}
-	}
-	return joined(rest), changed
 }
 
 // endLingering ends a hold of lingering seats.

@@ -100,33 +100,10 @@ func (m *Machine) absorb(p *pool, l *supply) {
 			m.storeMeter(mt)
 		}
 	}
-	st := from.seated()
-	holds, leases := st.holds.copied(), slices.SortedFunc(slices.Values(from.leases), oldestFirst)
-	for _, h := range holds {
-		h.untrack()
-	}
-	if len(holds)+len(leases) > 0 {
-		p.dropTallies()
-	}
-	for _, one := range leases {
-		one.untrack()
-		s.unschedule(one)
-		one.pool = p
-		one.track()
-		s.schedule(one)
-	}
-	if from.heapPos >= 0 {
-		s.dropIdle(from)
-	}
-	p.seats.Commit, p.seats.Overage, p.watched = p.seats.Commit+from.seats.Commit, p.seats.Overage+from.seats.Overage, p.watched+from.watched
-	l.pool = p
-	for _, h := range holds {
-		h.leaveRepeated()
-		m.keepHold(h)
-	}
+	m.absorbHolders(p, l)
 	m.absorbNames(p, from, l.over(s.clock))
 	l.tenant.rekeyHolders(from, p)
-	m.effort -= (len(holds)+len(leases))*changeCost + len(l.tenant.credits) + len(l.tenant.openCharges)
+	m.effort -= len(l.tenant.credits) + len(l.tenant.openCharges)
 }
 
 // leaveRepeated takes an untracked ticket out of all but one of its places in the same pool.

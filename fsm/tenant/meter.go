@@ -326,10 +326,7 @@ func (m *Machine) balanceMeters(p *pool) {
 	for st.spared > 0 && st.spared > p.unusedCommitted() {
 		l := st.sparing.at(st.sparing.size - 1)
 		seats := min(l.extra.Spared, st.spared-p.unusedCommitted())
-		l.untrack()
-		l.extra.Spared -= seats
-		l.track()
-		m.state.touchLease(l)
+		m.changeLease(l, func(x *leaseExtra) { x.Spared -= seats })
 		m.topUpPerson(st.meters[l.extra.Person], l, now)
 	}
 	raiser := st.raiser

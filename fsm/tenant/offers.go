@@ -187,11 +187,12 @@ func (m *Machine) serveTicket(p *pool, h *hold, kept *ahead) (left bool) {
 
 // offer sets seats aside for a ticket, which leaves its queues.
 func (m *Machine) offer(p *pool, h *hold, q *quote) {
-	h.untrack()
-	m.makeWay(h)
-	m.stopLingering(p, h.asker.user, q)
-	h.Places, h.UntilMillis = nil, m.state.clock+offerLife
-	m.setAside(p, h, q)
+	m.changeHold(h, func() {
+		m.makeWay(h)
+		m.stopLingering(p, h.asker.user, q)
+		h.Places, h.UntilMillis = nil, m.state.clock+offerLife
+		h.setAside(p, q)
+	})
 	m.auditHold(actionOffer, h)
 	for _, number := range h.Licenses {
 		m.stir(h.pool(number))
@@ -199,22 +200,22 @@ func (m *Machine) offer(p *pool, h *hold, q *quote) {
 }
 
 // setAside gives an untracked ticket the seats of a quote.
-func (m *Machine) setAside(p *pool, h *hold, q *quote) {
+func (h *hold) setAside(p *pool, q *quote) {
 	h.assign(q.stakes)
 	if h.Paid, h.Uses, h.Units = q.paid, q.uses, 0; q.weight != nil {
 		h.Units = h.Count * q.weight.Units
 	}
 	h.tally(p, &q.fit)
-	m.keepHold(h)
 }
 
 // reoffer decides an offer again, and reports whether the ticket can still have its seats.
 func (m *Machine) reoffer(p *pool, h *hold) bool {
 	q := m.quote(p, h.want(), &ahead{})
 	if q.code == core.OK {
-		h.untrack()
-		m.free(p, h.Tallies, h.Generation)
-		m.setAside(p, h, &q)
+		m.changeHold(h, func() {
+			m.free(p, h.Tallies, h.Generation)
+			h.setAside(p, &q)
+		})
 	}
 	return q.code == core.OK
 }

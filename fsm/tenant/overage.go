@@ -87,11 +87,10 @@ func (m *Machine) book(l *supply, lease *lease, cause license.Cause, uses, fee i
 	if p.pooled {
 		m.listCharge(l, l.charges, &chargeRecord{AtMillis: s.clock, Sequence: t.overageSequence})
 		l.charges++
-		m.noteOverage(lease)
 	}
 	m.keyBytes = layout.Key448(m.keyBytes, layout.PrefixOverage, t.number, s.now[grainMonth].number, t.overageSequence)
 	m.put(m.keyBytes, &m.overage)
-	m.openCharge(lease, uses)
+	m.changed(lease, leaseChange{charged, uses})
 	m.warnCaps(t, k, l, uses, minor)
 }
 
@@ -99,12 +98,11 @@ func (m *Machine) book(l *supply, lease *lease, cause license.Cause, uses, fee i
 func (m *Machine) noteAvoidable(l *supply, lease *lease) {
 	o, x, month := &m.overage, lease.extra, l.takenIn(m.state.now[grainMonth].number)
 	o.Kept = min(o.Uses, x.Kept)
-	x.Kept -= o.Kept
+	m.annotate(lease, func(x *leaseExtra) { x.Kept -= o.Kept })
 	month.KeptMinor = addUp(month.KeptMinor, license.Price(o.PriceMinor, o.Kept))
 	if x.Waited {
 		month.WaitingMinor = addUp(month.WaitingMinor, o.Cost())
 	}
-	m.state.touchLease(lease)
 }
 
 // forget drops whatever has become too old. It runs at the start of every entry.

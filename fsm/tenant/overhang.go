@@ -44,22 +44,6 @@ type instance struct {
 	count    int64
 }
 
-// countWeighed adds a lease with a weight, or with the sign −1 removes it.
-func (st *seating) countWeighed(l *lease, sign int64) {
-	if st.running == nil {
-		st.running, st.instances = map[core.ProductID]int64{}, map[instance]int64{}
-	}
-	st.weighed += sign * l.ownSeats()
-	same := instance{l.extra.ShareKey, l.product(), l.count()}
-	if same.shareKey != "" {
-		before := st.instances[same]
-		if addTo(st.instances, same, sign); before > 0 && before+sign > 0 {
-			return
-		}
-	}
-	addTo(st.running, same.product, sign*same.count)
-}
-
 // running returns how many seats of a product are in use in a pool.
 func (p *pool) running(product core.ProductID) int64 {
 	var running, weighed int64

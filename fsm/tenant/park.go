@@ -93,14 +93,14 @@ func (m *Machine) park(p *pool, h *hold, q *quote) bool {
 	case !q.limited() || h.needUnder(p, under) > p.rules().rule(under.rule).Number:
 		under = barred
 	}
-	h.untrack()
-	at.Parked, at.Rule, at.Name = true, under.rule, under.name
-	if limit := (tally{Rule: under.rule, Name: under.name}); under == barred {
-		at.Awaited = nil
-	} else if h.inJob() && !slices.Contains(at.Awaited, limit) {
-		at.Awaited = append(at.Awaited, limit)
-	}
-	m.keepHold(h)
+	m.changeHold(h, func() {
+		at.Parked, at.Rule, at.Name = true, under.rule, under.name
+		if limit := (tally{Rule: under.rule, Name: under.name}); under == barred {
+			at.Awaited = nil
+		} else if h.inJob() && !slices.Contains(at.Awaited, limit) {
+			at.Awaited = append(at.Awaited, limit)
+		}
+	})
 	for _, limit := range q.fit.limits { // it may have been woken in place of a later one
 		first := p.seating.parked[limit]
 		if limit != under && first.size > 0 && p.inQueue(h, first.at(0)) < 0 && first.at(0).needUnder(p, limit) <= p.seating.roomUnder(limit) {
@@ -111,10 +111,10 @@ func (m *Machine) park(p *pool, h *hold, q *quote) bool {
 }
 
 func (m *Machine) unpark(p *pool, h *hold) {
-	h.untrack()
-	at := h.placeIn(p)
-	at.Parked, at.Rule, at.Name = false, 0, ""
-	m.keepHold(h)
+	m.changeHold(h, func() {
+		at := h.placeIn(p)
+		at.Parked, at.Rule, at.Name = false, 0, ""
+	})
 	m.wakeJob(h)
 }
 
@@ -158,18 +158,6 @@ func (m *Machine) wakeLike(p *pool, a *asker, byHost bool) {
 		m.unpark(p, h)
 	}
 	m.stir(p)
-}
-
-// makeWay wakes those who are parked under the limits of a ticket that leaves its queues.
-func (m *Machine) makeWay(h *hold) {
-	for _, number := range h.Licenses {
-		if p := h.pool(number); len(p.seated().parked) > 0 {
-			m.effort -= p.rules().cost(p.tenant)
-			for _, limit := range p.rules().fit(p, h.asker).limits {
-				m.free(p, []tally{{Rule: limit.rule, Name: limit.name}}, p.Generation)
-			}
-		}
-	}
 }
 
 // parkedBefore returns how many seats under a limit are kept for the tickets that are parked before a position. It stops

@@ -27,9 +27,10 @@ func (m *Machine) findPayers(l *lease) {
 	for _, lic := range homes {
 		lacks -= lic.room(nil).Commit
 	}
-	p.add(losing, -1) // a payer may take their place
+	var scope trial
+	scope.addSeats(p, losing, -1) // a payer may take their place
 	shifts, found := m.shiftsToOverage(p, homes, lacks)
-	if p.add(losing, 1); found == 0 || found < lacks {
+	if scope.rollback(); found == 0 || found < lacks {
 		return
 	}
 	for _, s := range shifts {
@@ -65,12 +66,13 @@ func (m *Machine) shiftsToOverage(p *pool, of []*supply, seats int64) (shifts []
 	if len(p.leases) <= mostShifted {
 		from = 0
 	}
+	var scope trial
 	p.LastPayer = 0
 	for l := range m.leasesAfter(p, from) {
 		if l.pool == p && l.commit > 0 && !l.declinesOverage() && len(l.stakes()) == 1 && slices.Contains(of, l.supply) {
 			if to, n := m.asOverage(l, seats-found); n > 0 {
 				shifts, found = append(shifts, shift{l, to}), found+n
-				shifts[len(shifts)-1].try(1)
+				scope.shift(shifts[len(shifts)-1])
 			} else {
 				missed++
 			}
@@ -81,9 +83,7 @@ func (m *Machine) shiftsToOverage(p *pool, of []*supply, seats int64) (shifts []
 			break
 		}
 	}
-	for _, s := range shifts {
-		s.try(-1)
-	}
+	scope.rollback()
 	m.effort -= looked / scanShare
 	m.stir(p)
 	return shifts, found

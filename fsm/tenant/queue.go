@@ -121,13 +121,14 @@ func (m *Machine) renewTicket(a *attempt, licenses []uint32) {
 		h.Count, h.AllowOverage, h.Priority, h.Licenses, h.Job = a.count, a.checkout.AllowOverage, a.rank(a.pools[0]), licenses, a.part
 		h.Intent, h.BodyHash, a.ticket = a.checkout.Intent, a.checkout.BodyHash, h
 		m.auditHold(actionJoin, h)
-	} else if h.inJob() && h.Priority != a.priority {
-		h.untrack()
-		h.Priority = a.priority
+	}
+	priority := h.Priority
+	if h.inJob() {
+		priority = a.priority
 	}
 	h.asker, h.User, h.Hostname, h.Project, h.Version, h.Products = a.asker, a.sent, a.sentHost, a.sentProject, a.version, a.products
 	h.UntilMillis = m.state.clock + ticketLife
-	m.requeue(h, licenses)
+	m.requeue(h, licenses, priority)
 }
 
 func (m *Machine) answerWithTicket(a *attempt) {
@@ -137,18 +138,19 @@ func (m *Machine) answerWithTicket(a *attempt) {
 }
 
 // requeue lets a ticket wait in the queues of some licenses' pools, without an offer.
-func (m *Machine) requeue(h *hold, licenses []uint32) {
+func (m *Machine) requeue(h *hold, licenses []uint32, priority int64) {
 	before, places := h.Licenses, h.Places
-	same := h.tracked && h.waits() && slices.Equal(before, licenses) && !slices.ContainsFunc(h.Places, func(at queuePlace) bool { return at.Parked })
-	if h.untrack(); !h.waits() {
-		m.free(h.pool(h.License), h.Tallies, h.Generation)
-	}
-	h.Licenses, h.License, h.Commit, h.Overage, h.Paid, h.Tallies, h.Stakes, h.Generation, h.Places = licenses, 0, 0, 0, 0, nil, nil, 0, nil
-	if h.Units = 0; m.state.pooling {
-		h.leaveRepeated()
-		h.takePlaces(before, places)
-	}
-	m.keepHold(h)
+	same := h.tracked && h.waits() && priority == h.Priority && slices.Equal(before, licenses) && !slices.ContainsFunc(h.Places, func(at queuePlace) bool { return at.Parked })
+	m.changeHold(h, func() {
+		if !h.waits() {
+			m.free(h.pool(h.License), h.Tallies, h.Generation)
+		}
+		h.Licenses, h.License, h.Commit, h.Overage, h.Paid, h.Tallies, h.Stakes, h.Generation, h.Places = licenses, 0, 0, 0, 0, nil, nil, 0, nil
+		if h.Priority, h.Units = priority, 0; m.state.pooling {
+			h.leaveRepeated()
+			h.takePlaces(before, places)
+		}
+	})
 	for _, number := range slices.Concat(h.Licenses, before) {
 		if p := h.pool(number); !same || p.seating.ready.at(0) == h { // the first looks whether time has made a difference
 			m.stir(p)

@@ -10,43 +10,15 @@ import (
 // A live lease passes to another license when its own ends. Under a meter of time its seats also change their type,
 // so that those beyond the commitment are overage. By use they keep it: the use has been paid for.
 
-// move gives an untracked lease other seats, in the counters of its licenses too.
-func (m *Machine) move(l *lease, stakes []stake) {
-	before := l.stakes()
-	m.occupy(l, -1)
-	l.assign(stakes)
-	m.occupy(l, 1)
-	if m.state.touchLease(l); l.pool.pooled {
-		m.countPeaks(l, false)
-		for _, s := range before {
-			m.state.uncountHandedOver(l.pool.tenant.supply(s.License))
-		}
-	}
-}
-
 // restake gives a live lease other seats, as many as it had.
 func (m *Machine) restake(l *lease, stakes []stake) {
-	s, commit := m.state, l.commit
-	if retyped := sumOfStakes(stakes).Commit != int64(commit); l.tracked && (retyped || !l.pool.pooled) {
-		m.stopCounting(l, s.clock)
+	if retyped := sumOfStakes(stakes).Commit != int64(l.commit); l.tracked && (retyped || !l.pool.pooled) {
+		m.stopCounting(l, m.state.clock)
 	}
-	l.untrack()
-	m.move(l, stakes)
-	l.takenOver = max(0, l.takenOver+l.commit-commit)
-	if l.pool.pooled {
-		m.stir(l.pool)
-	}
-	if l.pool.timed() && l.commit < commit {
-		x := l.extras()
-		x.Demoted, x.DemotedMillis = l.demoted()+int64(commit-l.commit), s.clock
-	}
-	if x := l.extra; x != nil && l.pool.timed() {
-		x.Uncounted = min(x.Uncounted, int64(l.overage))
-	}
-	if l.extra != nil || l.pool.seating != nil {
-		m.retrack(l)
-		m.meterLease(l, s.clock)
-		m.notePromotion(l)
+	m.reallocate(l, stakes)
+	if l.pool.seating != nil {
+		m.meterLease(l, m.state.clock)
+		m.changed(l, leaseChange{kind: reallocated})
 	}
 }
 
@@ -110,27 +82,29 @@ func (m *Machine) rehome(l *lease) {
 	p := l.pool
 	if !l.supply.serving || l.extra != nil && (l.extra.Stakes != nil || l.extra.Stranded) {
 		m.passToHeirs(l)
-		stranded := l.stranded() && !m.passOn(l)
-		if stranded != (l.extra != nil && l.extra.Stranded) {
-			l.untrack()
-			x := l.extras()
-			if x.Stranded, x.StrandedMillis = stranded, 0; stranded {
-				x.StrandedMillis = m.state.clock
-			}
-			l.track()
-			m.state.touchLease(l)
+		stranded := l.stranded()
+		if stranded {
+			stranded = !m.passOn(l)
+		}
+		if stranded != l.orPlain().Stranded {
+			m.changeLease(l, func(x *leaseExtra) {
+				if x.Stranded, x.StrandedMillis = stranded, 0; stranded {
+					x.StrandedMillis = m.state.clock
+				}
+			})
 		}
 	}
 	if p.timed() {
-		if m.retype(l); len(p.force) > 1 && m.spill(l) {
-			m.retype(l)
+		m.retype(l)
+		if len(p.force) > 1 {
+			m.spill(l)
 		}
 	}
 }
 
 // spill moves the seats that a lease has beyond a license's commitment, and that could not become its overage, to other
-// licenses that have room. It reports whether it did.
-func (m *Machine) spill(l *lease) bool {
+// licenses that have room.
+func (m *Machine) spill(l *lease) {
 	for i, s := range l.stakes() {
 		from := l.pool.tenant.supply(s.License)
 		beyond := min(s.Commit, from.seats.Commit-from.CommitQty)
@@ -149,10 +123,10 @@ func (m *Machine) spill(l *lease) bool {
 			stakes := slices.Clone(l.stakes())
 			stakes[i].Commit -= beyond - left.Commit
 			m.restake(l, joined(stakes, moved...))
-			return true
+			m.retype(l)
+			return
 		}
 	}
-	return false
 }
 
 // passOn gives a stranded lease seats of licenses in force, and reports whether they had room. Committed
@@ -241,8 +215,7 @@ func (m *Machine) retype(l *lease) {
 // retypeAs is restake for a lease that may get its first overage, which is free until it is as old as the free minutes.
 func (m *Machine) retypeAs(l *lease, stakes []stake) {
 	if until := l.issued + int64(l.pool.Metering.FreeMinutes)*60_000; l.overage == 0 && until > m.state.clock {
-		l.untrack()
-		l.extras().FreeUntilMillis = until
+		m.changeLease(l, func(x *leaseExtra) { x.FreeUntilMillis = until })
 	}
 	m.restake(l, stakes)
 }
@@ -298,12 +271,13 @@ func (m *Machine) improve(l *lease, kept *ahead, most int64) bool {
 	}
 	f := p.rules().fit(p, l.asker())
 	committed, overage := divided(l.stakes(), 0, int64(l.overage))
-	p.add(overage, -1)
+	var scope trial
+	scope.addSeats(p, overage, -1)
 	taken, e := p.open(homes, &f, nil, kept)
 	seats := core.Pool{Commit: min(most, int64(l.overage), max(0, e.CommitQty-taken.Commit))}
 	seats.Overage = int64(l.overage) - seats.Commit
 	better, left := s.spread(homes, seats, func(lic *supply) core.Pool { return kept.leaves(lic, nil) })
-	p.add(overage, 1)
+	scope.rollback()
 	if seats.Commit == 0 && (left.InUse() > 0 || s.price(s.tiersOf(p.tenant, better)) >= s.price(s.tiersOf(p.tenant, overage))) {
 		return false
 	}

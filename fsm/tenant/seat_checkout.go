@@ -281,14 +281,9 @@ func (m *Machine) seat(p *pool, a *attempt, q *quote) {
 	lic := p.tenant.supply(q.stakes[0].License)
 	l := m.grant(p.tenant, a.key, lic, a.checkout.Checkout, q.commit, q.overage, x)
 	m.nameFor(l)
-	if q.credited > 0 {
-		m.spendCredit(l, q.credited)
-	}
-	if p.pooled && q.shared > 0 {
-		m.joinCompany(l)
-	}
+	m.granted(l, q.credited)
 	m.beginUse(l, q.overage-q.paid-q.credited)
-	m.noteRestart(l)
+	m.changed(l, leaseChange{kind: metered})
 	m.result = license.LeaseResult{Lease: m.state.public(l)}
 	m.result.Lease.ExpiresMillis = l.expires
 	m.wakeSharers(p, &a.want, q)

@@ -121,6 +121,8 @@ func (m *Machine) recount(t *tenant, product core.ProductID) {
 		before := p.rules()
 		if p.adoptTerms(); !m.state.pooling {
 			m.recountAtOnce(p)
+			m.limitLingering(p)
+			m.stir(p)
 		} else if p.pooled { // the others are reviewed when they are merged
 			if !p.rules().countsLike(before) {
 				p.dropTallies()
@@ -128,17 +130,6 @@ func (m *Machine) recount(t *tenant, product core.ProductID) {
 			m.unsettle(p)
 		}
 	}
-}
-
-// dropTallies begins a generation in which none of a pool's leases and holds count for a rule yet.
-func (p *pool) dropTallies() {
-	st := p.seated()
-	p.Generation, p.Recounting = p.Generation+1, st.rules.counts
-	clear(st.tallies)
-	clear(st.standby)
-	clear(st.borrowedFor)
-	clear(st.sharedFor)
-	st.reserved, st.borrowedReserved, st.freed = 0, 0, nil
 }
 
 // regroup has the pools reviewed whose rules name a group, or with "" any, from the number of a license on. It returns the number at

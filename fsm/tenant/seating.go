@@ -120,15 +120,6 @@ func setIn[K comparable, V any](to *map[K]V, key K, value V) {
 	(*to)[key] = value
 }
 
-// extras returns what a lease has beyond a plain one, to be added to. Between such a change and track, the
-// lease must not be tracked.
-func (l *lease) extras() *leaseExtra {
-	if l.extra == nil {
-		l.extra = &leaseExtra{}
-	}
-	return l.extra
-}
-
 func (x *leaseExtra) empty() bool {
 	return x.Project == "" && !x.Borrowed && x.IdleMillis == 0 && !x.Reclaimed && x.ShareKey == "" && len(x.Tallies) == 0 &&
 		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Stakes == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited && !x.Stranded && !x.Declines &&
@@ -166,109 +157,6 @@ func (x *leaseExtra) show(lic *supply, to *license.Lease) {
 	}
 }
 
-// track adds a lease to its pool's seating.
-func (l *lease) track() {
-	if l.extra != nil && !l.tracked {
-		l.tracked = true
-		l.pool.seated().count(l, 1)
-	}
-}
-
-// untrack is the reverse of track. It comes before any change of the lease's seats or extras.
-func (l *lease) untrack() {
-	if l.tracked {
-		l.tracked = false
-		l.pool.seating.count(l, -1)
-	}
-}
-
-// count adds a lease, or with the sign −1 removes it.
-func (st *seating) count(l *lease, sign int64) {
-	x := l.extra
-	if x.Generation == l.pool.Generation {
-		st.countForRules(l, sign)
-	}
-	st.countUses(l.key, sign*x.Uncounted)
-	if x.Weighed != nil {
-		st.countWeighed(l, sign)
-	}
-	if x.Borrowed {
-		st.borrowed += sign * int64(l.commit)
-		for _, s := range l.stakes() {
-			l.pool.tenant.supply(s.License).borrowed += sign * s.Commit
-		}
-	}
-	if x.Declines && !x.Borrowed {
-		for _, s := range l.stakes() {
-			l.pool.tenant.supply(s.License).declining += sign * s.Commit
-		}
-	}
-	if x.Surplus != 0 {
-		for _, s := range l.stakes() {
-			l.pool.tenant.supply(s.License).surplus += sign * s.Commit
-		}
-	}
-	if x.IdleMillis != 0 {
-		st.idle.place(l, sign, longestIdleFirst)
-	}
-	if x.Counting || x.FreeUntilMillis != 0 {
-		if st.metered[l.holder()] == nil {
-			st.metered[l.holder()] = make(map[*lease]struct{})
-		}
-		if mark(st.metered[l.holder()], l, sign); len(st.metered[l.holder()]) == 0 {
-			delete(st.metered, l.holder())
-		}
-		if l.overage > 0 && (x.Person == "" || x.Spared > 0) { // a person who is charged stays so until the period ends
-			_, last := divided(l.stakes(), 0, 1)
-			placeUnder(st.overage, last[0].License, l, sign, oldestFirst)
-		}
-	}
-	if x.ShareKey != "" {
-		addToSet(st.shares, x.ShareKey, l, l.ownSeats(), sign)
-	}
-	if x.Counting {
-		addToSet(st.counting, x.Person, l, l.countedSeats(), sign)
-		for _, s := range l.stakes() {
-			l.pool.tenant.supply(s.License).counting += sign * s.Overage
-		}
-	}
-	if x.Stranded {
-		if st.stranded.place(l, sign, oldestFirst); x.ShareKey != "" && l.ownSeats() > 0 {
-			addToSet(st.lapsing, x.ShareKey, l, l.ownSeats(), sign)
-		}
-	}
-	if x.Counting && x.Spared > 0 {
-		st.spared += sign * x.Spared
-		st.sparing.place(l, sign, oldestFirst)
-	}
-}
-
-func (st *seating) countUses(k *key, uses int64) {
-	st.uncounted += uses
-	addTo(st.uncountedOf, k, uses)
-}
-
-func (st *seating) countForRules(l *lease, sign int64) {
-	x := l.extra
-	st.addTallies(x.Tallies, sign)
-	for _, t := range x.Tallies {
-		if limit := (tallyKey{t.Rule, t.Name}); x.ShareKey != "" && limit.ofComponent() {
-			addTo(st.sharedFor, sharedLimit{x.ShareKey, limit}, sign*t.Seats)
-		}
-		if !x.Borrowed {
-			continue
-		}
-		if addTo(st.borrowedFor, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
-			st.borrowedReserved += sign * t.Seats
-		}
-	}
-	if int64(l.commit) > reservedIn(x.Tallies) {
-		for _, rule := range x.Standby {
-			placeUnder(st.standby, rule, l, sign, oldestFirst)
-		}
-	}
-}
-
 func reservedIn(tallies []tally) (seats int64) {
 	for _, t := range tallies {
 		if t.Reserved {
@@ -280,38 +168,9 @@ func reservedIn(tallies []tally) (seats int64) {
 
 func oldestFirst(a, b *lease) int { return cmp.Compare(a.id, b.id) }
 
-func mark(set map[*lease]struct{}, l *lease, sign int64) {
-	if sign > 0 {
-		set[l] = struct{}{}
-	} else {
-		delete(set, l)
-	}
-}
-
-func addToSet(sets map[string]*leaseSet, key string, l *lease, seats, sign int64) {
-	set := sets[key]
-	if set == nil {
-		set = &leaseSet{leases: make(map[*lease]struct{}), sizes: make(map[int64]int64)}
-		sets[key] = set
-	}
-	mark(set.leases, l, sign)
-	addTo(set.sizes, seats, sign)
-	if set.seats += sign * seats; len(set.leases) == 0 {
-		delete(sets, key)
-	}
-}
-
 // byID returns a set's leases in the order in which they were granted.
 func byID(set map[*lease]struct{}) []*lease {
 	return slices.SortedFunc(maps.Keys(set), oldestFirst)
-}
-
-func (st *seating) addTallies(tallies []tally, sign int64) {
-	for _, t := range tallies {
-		if addTo(st.tallies, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
-			st.reserved += sign * t.Seats
-		}
-	}
 }
 
 // addTo changes a count, and removes one that becomes 0.
@@ -352,33 +211,6 @@ func (st *seating) talliesFor(f *fit, commit, overage int64) (tallies []tally) {
 	return tallies
 }
 
-// tally makes x say what a lease's own seats count for, while it is untracked.
-func (x *leaseExtra) tally(p *pool, f *fit, commit, overage int64) {
-	x.Tallies, x.Standby, x.Generation = p.seating.talliesFor(f, commit, overage), nil, 0
-	if p.pooled && commit+overage > reservedIn(x.Tallies) {
-		x.Standby = f.reserves
-	}
-	if len(x.Tallies)+len(x.Standby) > 0 {
-		x.Generation = p.Generation
-	}
-}
-
-// retrack tallies an untracked lease anew, and tracks it.
-func (m *Machine) retrack(l *lease) {
-	p := l.pool
-	f := p.seated().rules.fit(p, l.asker())
-	if l.extra != nil || len(f.limits)+len(f.reserves) > 0 {
-		x := l.extras()
-		before, generation := x.Tallies, x.Generation
-		f.count, f.shareKey = l.count(), x.ShareKey
-		if x.tally(p, &f, int64(l.commit), int64(l.overage)); !slices.Equal(before, x.Tallies) {
-			m.free(p, before, generation)
-		}
-	}
-	l.track()
-	m.state.touchLease(l)
-}
-
 // unseat begins the end of a lease: it passes on the seats that others share, and stops its meter. Calling
 // it again does nothing.
 func (m *Machine) unseat(l *lease) {
@@ -388,9 +220,7 @@ func (m *Machine) unseat(l *lease) {
 	m.state.accrue(m.store, l.supply)
 	counted := l.extra.FreeUntilMillis == 0
 	m.stopCounting(l, m.state.clock)
-	l.untrack()
-	m.state.timers.set(l.timerID(), never)
-	m.free(l.pool, l.extra.Tallies, l.extra.Generation)
+	m.withdrawLease(l)
 	m.passSeats(l, counted)
 	m.passLimits(l)
 }

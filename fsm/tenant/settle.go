@@ -296,8 +296,7 @@ func (m *Machine) reviewLease(l *lease) {
 		m.rekeyShare(l)
 	}
 	if p.rules().counts || l.extra != nil && len(l.extra.Tallies)+len(l.extra.Standby) > 0 {
-		l.untrack()
-		m.retrack(l)
+		m.recountLeases(l)
 	}
 	if p.timed() && l.overage > 0 {
 		m.meterLease(l, m.state.clock)
@@ -310,19 +309,21 @@ func (m *Machine) reviewLease(l *lease) {
 func (m *Machine) reviewHold(p *pool, h *hold) {
 	switch {
 	case h.waits():
-		h.untrack()
-		h.takePlace(p)
-		m.keepHold(h)
+		m.changeHold(h, func() { h.takePlace(p) })
 		m.wakeJob(h)
 		m.stirJob(h)
 	case h.inJob(): // it has kept its place, and gets a new offer if it can
 		for _, part := range h.parts() {
-			m.requeue(part, part.Licenses)
+			m.requeue(part, part.Licenses, part.Priority)
 			m.effort -= changeCost
 		}
 	case h.isTicket():
-		if len(p.force) > 0 && !m.reoffer(p, h) {
-			m.requeue(h, h.Licenses)
+		stands := len(p.force) == 0
+		if !stands {
+			stands = m.reoffer(p, h)
+		}
+		if !stands {
+			m.requeue(h, h.Licenses, h.Priority)
 		}
 	default:
 		m.trimLingering(p, h)
@@ -351,8 +352,7 @@ func (m *Machine) passFreed(p *pool) {
 		}
 		for t.Reserved && st.standby[t.Rule].size > 0 && st.unused(t.Rule) > 0 {
 			l := st.standby[t.Rule].at(0)
-			l.untrack()
-			m.retrack(l)
+			m.recountLeases(l)
 		}
 	}
 	st.freed = nil

@@ -97,10 +97,7 @@ func (m *Machine) rekeyShare(l *lease) {
 			return
 		}
 		for _, one := range leases {
-			one.untrack()
-			one.extra.ShareKey = key
-			one.track()
-			m.state.touchLease(one)
+			m.changeLease(one, func(x *leaseExtra) { x.ShareKey = key })
 		}
 	}
 }
@@ -124,7 +121,7 @@ func (l *supply) sharers(w *want) string {
 	return "b" + w.user + "\x00" + w.host
 }
 
-// passSeats gives the seats of an untracked lease that is about to end to the largest of those that shared them,
+// passSeats gives the seats of a withdrawn lease to the largest of those that shared them,
 // as far as that needs them, committed ones first. counted says whether the overage's free minutes are over.
 func (m *Machine) passSeats(l *lease, counted bool) {
 	x := l.extra
@@ -144,31 +141,18 @@ func (m *Machine) passSeats(l *lease, counted bool) {
 	if commit+overage == 0 {
 		return
 	}
-	uncounted := max(0, overage-(int64(l.overage)-x.Uncounted)) // seats that are paid for pass first
-	rest, passed := divided(l.stakes(), commit, overage)
-	m.reassign(l, rest)
-	x.Uncounted -= uncounted
-	l.takenOver = min(l.takenOver, l.commit)
+	passed, uncounted := m.giveAway(l, commit, overage)
 
 	m.stopCounting(heir, m.state.clock)
-	heir.untrack()
-	to := heir.extra
-	if overage > 0 && !counted && (heir.overage == 0 || to.FreeUntilMillis != 0) {
-		to.FreeUntilMillis = x.FreeUntilMillis
+	freeUntil := heir.extra.FreeUntilMillis
+	if overage > 0 && !counted && (heir.overage == 0 || freeUntil != 0) {
+		freeUntil = x.FreeUntilMillis
 	} else if overage > 0 && l.pool.Metering.Unit != core.UnitUse {
-		to.FreeUntilMillis = 0
+		freeUntil = 0
 	}
-	m.reassign(heir, joined(heir.stakes(), passed...))
-	to.Uncounted += uncounted
-	m.retrack(heir)
+	m.receiveSeats(heir, passed, uncounted, freeUntil)
 	m.meterLease(heir, m.state.clock)
 }
 
-// reassign gives an untracked lease other seats of its set as its own. It shares the rest of what it counts.
-func (m *Machine) reassign(l *lease, stakes []stake) {
-	seats := l.seats()
-	m.state.countRun(m.store, l, -1)
-	l.assign(stakes)
-	l.extra.Shared = seats - l.ownSeats()
-	m.state.countRun(m.store, l, 1)
-}
+// shares reports whether a lease is in a set of sharers, by the rules since format 3.
+func (l *lease) shares() bool { return l.extra != nil && l.extra.ShareKey != "" && l.pool.pooled }

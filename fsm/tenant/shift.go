@@ -22,12 +22,6 @@ type shift struct {
 	to    []stake
 }
 
-// try counts the seats as moved, or with the sign −1 as moved back.
-func (s shift) try(sign int64) {
-	s.lease.pool.add(s.lease.stakes(), -sign)
-	s.lease.pool.add(s.to, sign)
-}
-
 // requoteAfterShifting moves leases out of the way of a want, the oldest first, if that serves it or serves it with less overage.
 func (m *Machine) requoteAfterShifting(p *pool, w *want, q *quote, kept *ahead) {
 	lacks := q.code == core.OK && q.overage > 0 || noSeat(q.code) && !q.limited()
@@ -37,6 +31,7 @@ func (m *Machine) requoteAfterShifting(p *pool, w *want, q *quote, kept *ahead) 
 	if slices.ContainsFunc(w.earlier, func(one placing) bool { return one.pool == p }) { // some of its seats are taken on trial
 		return
 	}
+	var scope trial
 	var shifts []shift
 	best, needed := *q, 0
 	for _, to := range p.force {
@@ -51,7 +46,7 @@ func (m *Machine) requoteAfterShifting(p *pool, w *want, q *quote, kept *ahead) 
 			moved := slices.ContainsFunc(shifts, func(s shift) bool { return s.lease == l })
 			if seats := int64(l.commit); !moved && seats <= kept.leaves(to, nil).Commit {
 				shifts = append(shifts, shift{l, []stake{{License: to.number, Commit: seats}}})
-				shifts[len(shifts)-1].try(1)
+				scope.shift(shifts[len(shifts)-1])
 				m.effort -= quoteCost
 				if now := m.quote(p, w, kept); p.shortfall(&now) < p.shortfall(&best) {
 					best, needed = now, len(shifts)
@@ -59,9 +54,7 @@ func (m *Machine) requoteAfterShifting(p *pool, w *want, q *quote, kept *ahead) 
 			}
 		}
 	}
-	for _, s := range shifts {
-		s.try(-1)
-	}
+	scope.rollback()
 	if w.preview {
 		*q = best
 		return

@@ -25,18 +25,6 @@ func (h *hold) stakes() []stake {
 	return []stake{{h.License, h.Commit, h.Overage}}
 }
 
-// assign replaces the seats of an untracked lease. One without any keeps its license.
-func (l *lease) assign(stakes []stake) {
-	sum := sumOfStakes(stakes)
-	l.commit, l.overage = int32(sum.Commit), int32(sum.Overage)
-	if len(stakes) > 0 {
-		l.supply = l.pool.tenant.supply(stakes[0].License)
-	}
-	if len(stakes) > 1 || l.extra != nil {
-		l.extras().Stakes = several(stakes)
-	}
-}
-
 // assign replaces the seats of an untracked hold likewise.
 func (h *hold) assign(stakes []stake) {
 	sum := sumOfStakes(stakes)
@@ -83,27 +71,6 @@ func divided(stakes []stake, commit, overage int64) (rest, taken []stake) {
 		taken = append(taken, part)
 	}
 	return joined(rest), joined(taken)
-}
-
-// add counts seats as in use, or with the sign −1 as no longer.
-func (p *pool) add(stakes []stake, sign int64) {
-	for _, s := range stakes {
-		l := p.tenant.supply(s.License)
-		l.seats.Commit, l.seats.Overage = l.seats.Commit+sign*s.Commit, l.seats.Overage+sign*s.Overage
-		p.seats.Commit, p.seats.Overage = p.seats.Commit+sign*s.Commit, p.seats.Overage+sign*s.Overage
-	}
-}
-
-// occupy is add for the seats of a lease, and keeps the usage counters of its licenses.
-func (m *Machine) occupy(l *lease, sign int64) {
-	stakes := l.stakes()
-	for _, s := range stakes {
-		lic := l.pool.tenant.supply(s.License)
-		m.state.accrue(m.store, lic)
-		m.state.touchLicense(lic)
-	}
-	l.pool.add(stakes, sign)
-	m.state.countRun(m.store, l, sign)
 }
 
 func plus(a, b core.Pool, sign int64) core.Pool {

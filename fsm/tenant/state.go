@@ -3,7 +3,6 @@ package tenant
 import (
 	"math"
 	"net/netip"
-	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -327,19 +326,6 @@ func (s *state) touchLicense(l *supply) {
 		l.dirty = true
 		s.dirtyLicenses = append(s.dirtyLicenses, l)
 	}
-}
-
-func (s *state) touchLease(l *lease) {
-	if l.dirty {
-		return
-	}
-	const fewest = 1024
-	if len(s.dirtyLeases) >= max(fewest, 2*s.liveAndDirty) { // most leases end before they are written
-		s.dirtyLeases = slices.DeleteFunc(s.dirtyLeases, func(l *lease) bool { return l.ended })
-		s.liveAndDirty = len(s.dirtyLeases)
-	}
-	l.dirty = true
-	s.dirtyLeases = append(s.dirtyLeases, l)
 }
 
 func (s *state) touchKey(k *key) {

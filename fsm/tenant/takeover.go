@@ -9,23 +9,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// endDead ends a lease whose program may have died, so that later leases of its holder go on with its use. It returns
-// the overage seats that nobody has continued yet.
-func (m *Machine) endDead(l *lease, reason core.EndReason) (overage int64, err error) {
-	metered := l.asMetered()
-	restarts := m.takeRestarts(l, l.extra == nil || l.extra.FreeUntilMillis == 0)
-	if overage, err = m.handOver(l, restarts); err != nil {
-		return 0, err
-	}
-	shared := l.company(metered.ownSeats())
-	if restarts, err = m.withOutage(l, shared.cutOut(restarts, metered.ownSeats())); err != nil {
-		return 0, err
-	}
-	open := l.pool.tenant.openCharges[l.user] // they are closed with the user's last lease
-	m.endLease(l, reason)
-	return overage, m.forgive(metered, restarts, open)
-}
-
 // asMetered returns a dead lease with the seats that it has before it passes them on. Those count as committed that it has kept
 // from others: the ones that are spared, or were committed at its last sign of life.
 func (l *lease) asMetered() *lease {
@@ -76,10 +59,7 @@ func (m *Machine) continueMetered(l *lease, restarts []restart, commit, overage 
 // continueUncounted lets a lease go on with committed seats and with paid overage of a dead one, in place of seats that are yet to be charged.
 func (m *Machine) continueUncounted(l, dead *lease, commit, paid int64) {
 	m.effort -= changeCost
-	l.untrack()
-	l.extra.Uncounted = max(0, l.extra.Uncounted-commit-paid)
-	l.track()
-	m.state.touchLease(l)
+	m.changeLease(l, func(x *leaseExtra) { x.Uncounted = max(0, x.Uncounted-commit-paid) })
 	m.commitSeats(l, dead, commit)
 }
 

@@ -39,7 +39,8 @@ func (m *Machine) transfer(l *lease) bool {
 		}
 	}
 	if to != nil {
-		m.leavePool(l)
+		m.giveSeatsUp(l)
+		m.changed(l, leaseChange{kind: leftPool})
 		m.enterPool(l, to, w, &best)
 		m.effort -= 2 * changeCost
 	}
@@ -92,19 +93,9 @@ func (m *Machine) quoteTransfer(l *lease, p *pool, w *want) quote {
 	return m.quote(p, w, &ahead{stakes: bequests})
 }
 
-// leavePool frees the seats of a lease that lives on.
-func (m *Machine) leavePool(l *lease) {
-	m.giveSeatsUp(l)
-	m.dropRestartOf(l)
-	m.state.unschedule(l)
-	for _, s := range l.stakes() {
-		m.state.uncountHandedOver(l.pool.tenant.supply(s.License))
-	}
-}
-
 // enterPool gives a lease that has left its pool the seats that another has quoted.
 func (m *Machine) enterPool(l *lease, p *pool, w *want, q *quote) {
-	s, was := m.state, l.extras()
+	s, was := m.state, l.orPlain()
 	m.stopLingering(p, w.user, q)
 	x := q.extra(p)
 	x.Project, x.IdleMillis, x.Spelled, x.Job, x.LastMillis = was.Project, was.IdleMillis, was.Spelled, was.Job, was.LastMillis
@@ -117,20 +108,10 @@ func (m *Machine) enterPool(l *lease, p *pool, w *want, q *quote) {
 		owed := (was.Uncounted*w.seatsIn(p) + l.seats() - 1) / l.seats() // in this pool's units
 		x.FreeUntilMillis, x.Uncounted = was.FreeUntilMillis, min(owed, q.overage)
 	}
-	l.pool, l.extra, l.takenOver = p, x, 0
-	l.assign(q.stakes)
-	l.track()
-	s.schedule(l)
-	s.touchLease(l)
-	m.occupy(l, 1)
-	if m.countPeaks(l, false); q.shared > 0 {
-		m.joinCompany(l)
-	}
-	if x.FreeUntilMillis != 0 {
-		m.noteOverage(l)
-	}
+	m.changePool(l, p, x, q.stakes)
+	m.granted(l, 0)
 	m.meterLease(l, s.clock)
-	m.noteRestart(l)
+	m.changed(l, leaseChange{kind: metered})
 	m.wakeSharers(p, w, q)
 	p.LongestTTL = max(p.LongestTTL, l.ttl)
 	m.stirOrKeep(p)
@@ -195,7 +176,7 @@ func (m *Machine) transferTicket(p *pool, h *hold) {
 	}
 	at := slices.IndexFunc(h.Licenses, func(number uint32) bool { return h.pool(number) == p })
 	h.asker, h.Products = &who, who.products
-	m.requeue(h, slices.Concat(h.Licenses[:max(at, 0)], licenses, h.Licenses[at+1:]))
+	m.requeue(h, slices.Concat(h.Licenses[:max(at, 0)], licenses, h.Licenses[at+1:]), h.Priority)
 	m.wakeJob(h)
 	m.effort -= changeCost
 }

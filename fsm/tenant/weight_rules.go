@@ -155,8 +155,7 @@ func (m *Machine) passLimits(l *lease) {
 		}
 	}
 	if heir != nil {
-		heir.untrack()
-		m.retrack(heir)
+		m.recountLeases(heir)
 	}
 }
 

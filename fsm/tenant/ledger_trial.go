@@ -1,0 +1,87 @@
+package tenant
+
+import "slices"
+
+// trial is a scope in which seats are counted as if something had happened, so that a quote can tell what would follow. Nothing of it
+// is stored or audited. It must be rolled back before the ledger changes any lease or hold that it has touched.
+type trial struct{ undo []func() }
+
+// rollback undoes all that was tried.
+func (t *trial) rollback() {
+	for _, undo := range slices.Backward(t.undo) {
+		undo()
+	}
+	t.undo = nil
+}
+
+// addSeats counts seats as in use, or with the sign −1 as free.
+func (t *trial) addSeats(p *pool, stakes []stake, sign int64) {
+	p.add(stakes, sign)
+	t.undo = append(t.undo, func() { p.add(stakes, -sign) })
+}
+
+// shift counts a lease's seats as moved.
+func (t *trial) shift(s shift) {
+	t.addSeats(s.lease.pool, s.lease.stakes(), -1)
+	t.addSeats(s.lease.pool, s.to, 1)
+}
+
+// addLeases counts leases for their seats, rules and sharers, or with the sign −1 as ended.
+func (t *trial) addLeases(leases []*lease, sign int64) {
+	for _, l := range leases {
+		l.pool.seating.count(l, sign)
+		t.undo = append(t.undo, func() { l.pool.seating.count(l, -sign) })
+		t.addSeats(l.pool, l.stakes(), sign)
+	}
+}
+
+// save has a hold restored as it is now.
+func (t *trial) save(h *hold) {
+	was := h.holdRecord
+	t.undo = append(t.undo, func() {
+		h.untrack()
+		h.holdRecord = was
+		h.track()
+	})
+}
+
+// dropHold counts a hold as ended.
+func (t *trial) dropHold(h *hold) {
+	t.save(h)
+	h.untrack()
+}
+
+// grant counts a quote as granted, in place of the want's offer or of what lingers for it.
+func (t *trial) grant(p *pool, w *want, q *quote) {
+	if own := p.ownHolds(w, &q.fit); len(own) == 1 && own[0].isTicket() {
+		t.dropHold(own[0])
+	} else {
+		t.takeLingering(p, own, q)
+	}
+	l := &lease{pool: p, key: w.key, extra: &leaseExtra{ShareKey: q.shareKey}}
+	l.assign(q.stakes)
+	l.extra.Tallies, l.extra.Generation = p.seating.talliesFor(&q.fit, q.commit, q.overage), p.Generation
+	t.addLeases([]*lease{l}, 1)
+}
+
+func (t *trial) takeLingering(p *pool, holds []*hold, q *quote) {
+	for _, h := range holds {
+		t.save(h)
+	}
+	takeLingering(holds, q)
+	for _, h := range holds {
+		if !h.tracked && h.seats() > 0 {
+			h.lingerOn(p)
+			h.track()
+		}
+	}
+}
+
+// charge counts uses and their cost against the caps of a pool and a key.
+func (t *trial) charge(p *pool, k *key, month uint32, uses, minor int64) {
+	was := k.spent
+	k.spent.Sums = slices.Clone(was.Sums)
+	k.spend(month, p.lead.Currency, uses, minor)
+	p.seating.uncounted += uses
+	t.undo = append(t.undo, func() { k.spent, p.seating.uncounted = was, p.seating.uncounted-uses })
+}
