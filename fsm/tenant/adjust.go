@@ -185,7 +185,7 @@ func (m *Machine) uncount(t *tenant, l *supply, o *license.Overage, current bool
 		m.freeCaps(t, l, o, uses, minor)
 	case m.store.Format() >= 2:
 		sum := l.takenIn(m.state.now[grainMonth].number)
-		sum.EarlierMinor = addUp(sum.EarlierMinor, minor)
+		sum.EarlierMinor = txn.AddUp(sum.EarlierMinor, minor)
 		m.state.touchLicense(l)
 	}
 }
@@ -196,7 +196,7 @@ func (m *Machine) uncount(t *tenant, l *supply, o *license.Overage, current bool
 func (m *Machine) freeCaps(t *tenant, l *supply, o *license.Overage, uses, minor int64) {
 	month := m.state.now[grainMonth].number
 	taken := l.takenIn(month)
-	taken.Uses, taken.Minor = taken.Uses+uses, addUp(taken.Minor, minor)
+	taken.Uses, taken.Minor = taken.Uses+uses, txn.AddUp(taken.Minor, minor)
 	if o.PriceMinor == 0 {
 		m.freeIncluded(l, o, uses)
 	}

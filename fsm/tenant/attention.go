@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
@@ -24,12 +25,12 @@ func (q *question) expiring(ask *license.ListExpiring) (*license.Expiring, error
 	code, err := q.read(func(v view) error {
 		t, now := v.tenant, max(v.state.clock, ask.NowMillis)
 		found.MailedMillis = t.alerts.MailedExpiring()
-		for k := range t.unrevoked.all() {
+		for k := range t.unrevoked.All() {
 			found.Add(core.ExpiryKey, cmp.Or(k.AppName, string(k.ID)), k.CreatedMillis, k.ExpiresMillis, now)
 		}
 		for _, l := range t.allotmentsEnding(now + allotmentNotice) {
 			// A refill doesn't make a lease younger, and must not count as having come within 30 days of its end.
-			found.Add(core.ExpiryAllotment, l.user, max(l.issued, l.expires-allotmentNotice-millisPerDay), l.expires, now)
+			found.Add(core.ExpiryAllotment, l.user, max(l.issued, l.expires-allotmentNotice-calendar.Day), l.expires, now)
 		}
 		return nil
 	})
@@ -38,7 +39,7 @@ func (q *question) expiring(ask *license.ListExpiring) (*license.Expiring, error
 }
 
 // allotmentNotice is how long before its end an allotment is announced, in ms. None lasts longer than core.ExpiresDays.
-const allotmentNotice = 7 * millisPerDay
+const allotmentNotice = 7 * calendar.Day
 
 // allotmentsEnding returns, for each air-gapped site with allotments that end by a time, the one that ends first.
 func (t *tenant) allotmentsEnding(by int64) []*lease {

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -27,7 +28,7 @@ type auditHeadData struct {
 // headDue reports whether the account is to get the head of its log on a day. An endpoint gets its
 // first one the day after it was added.
 func (t *tenant) headDue(day int64) bool {
-	return t.alerts.HeadDay() < day && t.place == placeHere && t.endpoints.Subscribed(core.EventAuditHead, day*millisPerDay)
+	return t.alerts.HeadDay() < day && t.place == placeHere && t.endpoints.Subscribed(core.EventAuditHead, day*calendar.Day)
 }
 
 // dueHeads answers QueryDueHeads.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -60,7 +61,7 @@ func TestTamperingShows(t *testing.T) {
 					command := fsm.Header{Op: op, Format: format, Epoch: 1, Tenant: tenant}.Append(nil)
 					command, err := fsm.Append(command, body, format)
 					require.NoError(t, err)
-					_, err = m.Apply(index, 1_800_000_000_000+int64(index)*(millisPerDay+256), [][]byte{command}, false)
+					_, err = m.Apply(index, 1_800_000_000_000+int64(index)*(calendar.Day+256), [][]byte{command}, false)
 					require.NoError(t, err)
 				}
 				index := uint64(0)

@@ -6,7 +6,10 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 )
 
 // One dead lease may have caused more charges than an entry can take back. The rest is a backlog, which a timer works off
@@ -18,9 +21,9 @@ func (m *Machine) leaveBacklog(dead *lease, b *backlogRecord) {
 	b.Commit, b.Overage, b.DueMillis = dead.commit, dead.overage, m.state.clock
 	t := dead.pool.tenant
 	number := m.nextNumber(t)
-	setIn(&t.seats.backlogs, number, b)
+	container.Set(&t.seats.backlogs, number, b)
 	m.put(layout.Key48(nil, layout.PrefixBacklog, t.number, number), b)
-	m.state.timers.set(timerID{timerBacklog, t.number, number}, b.DueMillis)
+	m.state.timers.Set(timers.ID{Kind: timers.Backlog, Tenant: t.number, Number: number}, b.DueMillis)
 }
 
 // backlog returns what is left of a forgiveness whose effort is spent.
@@ -84,7 +87,7 @@ func (m *Machine) workOff(t *tenant, number uint64) error {
 	b := t.seats.backlogs[number]
 	delete(t.seats.backlogs, number)
 	m.store.Delete(layout.Key48(nil, layout.PrefixBacklog, t.number, number))
-	m.state.timers.set(timerID{timerBacklog, t.number, number}, never)
+	m.state.timers.Set(timers.ID{Kind: timers.Backlog, Tenant: t.number, Number: number}, calendar.Never)
 
 	lic := t.supply(b.License)
 	dead := &lease{pool: lic.pool, supply: lic, key: t.keyByNumber[b.Key-1], user: b.User, hostname: b.Hostname, commit: b.Commit, overage: b.Overage}
@@ -108,7 +111,7 @@ func (l *loader) backlog(key, value []byte) error {
 	if err != nil || len(b.Restarts) == 0 {
 		return cmp.Or(err, errSeatRecord)
 	}
-	setIn(&t.seats.backlogs, number, b)
+	container.Set(&t.seats.backlogs, number, b)
 	return nil
 }
 

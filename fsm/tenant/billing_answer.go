@@ -160,7 +160,7 @@ func (s *summing) add(scan *fsm.Scan) error {
 			of.earlier = o.AdjustsMonth
 		}
 		if s.daily {
-			of.day = uint32(o.AtMillis / millisPerDay)
+			of.day = uint32(o.AtMillis / calendar.Day)
 		}
 		at, known := s.places[of]
 		if !known {
@@ -171,7 +171,7 @@ func (s *summing) add(scan *fsm.Scan) error {
 		}
 		sum := &s.sums[at]
 		sum.uses += o.Uses
-		sum.minor = addUp(sum.minor, o.Cost())
+		sum.minor = txn.AddUp(sum.minor, o.Cost())
 	}
 	return nil
 }

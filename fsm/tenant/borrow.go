@@ -6,6 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -29,7 +30,7 @@ func (l *supply) lends(millis int64) (core.Code, string) {
 	switch days := int64(l.Seats.BorrowDays); {
 	case days == 0:
 		return core.BorrowNotAllowed, core.WhyNoBorrowing.Text()
-	case millis > days*millisPerDay:
+	case millis > days*calendar.Day:
 		return core.BorrowNotAllowed, core.WhyBorrowTooLong.Text(days)
 	}
 	return core.OK, ""

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -156,7 +158,7 @@ func (m *Machine) nextToContinue(d *displacement, free []int64, overage int64) *
 		since := d.lendsFrom()
 		if overage == 0 {
 			if since = max(since, free[0]); d.room(since) == 0 {
-				since = never
+				since = calendar.Never
 			}
 		}
 		own, o := d.search.next(since)
@@ -184,10 +186,10 @@ func (m *Machine) nextToContinue(d *displacement, free []int64, overage int64) *
 
 // lendsFrom returns the first time after the latest bystander's checkout at which a restart has a seat that is not lent.
 func (d *displacement) lendsFrom() int64 {
-	first := never
+	first := calendar.Never
 	for _, r := range d.restarts {
-		lent, returned := int64(0), never
-		setList(d.lent, r, slices.DeleteFunc(d.lent[r], func(one loan) bool { return one.until <= d.last.issued }))
+		lent, returned := int64(0), calendar.Never
+		container.SetList(d.lent, r, slices.DeleteFunc(d.lent[r], func(one loan) bool { return one.until <= d.last.issued }))
 		d.search.m.effort -= len(d.lent[r]) / scanShare
 		for _, one := range d.lent[r] {
 			lent, returned = lent+one.seats, min(returned, one.until)
@@ -282,8 +284,8 @@ func (m *Machine) keepAsRestart(d *displacement, id uint64, most, until int64) {
 func (d *displacement) lend(offer []loan, seats, until int64) {
 	for _, one := range offer {
 		if one.seats, one.until = min(one.seats, seats), until; one.seats > 0 {
-			setIn(&d.lent, one.of, append(d.lent[one.of], one))
-			setIn(&d.spent, one.of, max(d.spent[one.of], one.beside+one.seats))
+			container.Set(&d.lent, one.of, append(d.lent[one.of], one))
+			container.Set(&d.spent, one.of, max(d.spent[one.of], one.beside+one.seats))
 			seats -= one.seats
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -30,10 +31,10 @@ func (p *pool) spent(month uint32, currency core.Currency) (uses, minor int64) {
 			u, m = l.usage.OverageUses, l.usage.OverageMinor
 		}
 		if l.taken.Month == month {
-			u, m = u-l.taken.Uses, addUp(m, -l.taken.Minor)
+			u, m = u-l.taken.Uses, txn.AddUp(m, -l.taken.Minor)
 		}
 		if uses += u; l.Currency == currency {
-			minor = addUp(minor, m)
+			minor = txn.AddUp(minor, m)
 		}
 	}
 	return uses, minor
@@ -83,7 +84,7 @@ func (s *state) capPassed(k *key, p *pool, stakes []stake, charged int64) bool {
 			return true
 		}
 		priced := max(0, charged-p.includedLeft(s.now[grainMonth].number))
-		if countsMoney(c, p.lead.Currency) && addUp(minor, s.dearest(t, stakes, priced)) > c.MaxMinor {
+		if countsMoney(c, p.lead.Currency) && txn.AddUp(minor, s.dearest(t, stakes, priced)) > c.MaxMinor {
 			return true
 		}
 	}

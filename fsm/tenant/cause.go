@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -60,7 +61,7 @@ func (t *tenant) knowCause(c license.Cause, number uint64) {
 	if len(t.causes) >= knownCauses {
 		clear(t.causes)
 	}
-	setIn(&t.causes, c, number)
+	container.Set(&t.causes, c, number)
 }
 
 // cause loads causes in the order in which they came, and so forgets the same ones.
@@ -126,7 +127,7 @@ func sumByCause(page *license.CausedSums, scan *fsm.Scan, limit int) error {
 			at = len(page.Items)
 			places[of], page.Items = at, append(page.Items, of)
 		}
-		page.Items[at].Minor = addUp(page.Items[at].Minor, o.Cost())
+		page.Items[at].Minor = txn.AddUp(page.Items[at].Minor, o.Cost())
 	}
 	return nil
 }

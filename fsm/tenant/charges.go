@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 )
@@ -149,7 +150,7 @@ func (l *chargeList) listed(place uint64) (r chargeRecord) {
 // seek goes on to the first charge that is not earlier than a time.
 func (l *chargeList) seek(at int64) {
 	to := l.of.charges
-	if l.place < to && (at == never || l.place == 0 && l.listed(to-1).AtMillis < at) {
+	if l.place < to && (at == calendar.Never || l.place == 0 && l.listed(to-1).AtMillis < at) {
 		l.place = to
 	}
 	for step := uint64(1); l.place < to; { // what is sought is often near

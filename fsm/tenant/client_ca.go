@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -198,7 +199,7 @@ func (m *Machine) applyPutClientCRL(t *tenant, p *license.PutClientCRL) (*licens
 	case p.CRL == ca.CA.CRL && bytes.Equal(p.Serials, ca.Serials): // a repeated command
 		return t.clientCAs(), nil
 	case older(&p.CRL, &ca.CA.CRL):
-		return refusedClientCAs(core.InvalidField, core.WhyOlderCRL.In("crl", rfc3339(ca.CA.CRL.ThisMillis))), nil
+		return refusedClientCAs(core.InvalidField, core.WhyOlderCRL.In("crl", calendar.FormatTime(ca.CA.CRL.ThisMillis))), nil
 	}
 	ca.CA.CRL, ca.Serials = p.CRL, bytes.Clone(p.Serials)
 	m.storeClientCA(t, ca)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -107,7 +108,7 @@ func (c *concernScan) avoidable(l *supply, month uint32) {
 		if at < 0 {
 			at, *costs = len(*costs), append(*costs, license.Cost{Currency: l.Currency})
 		}
-		(*costs)[at].Minor = addUp((*costs)[at].Minor, minor)
+		(*costs)[at].Minor = txn.AddUp((*costs)[at].Minor, minor)
 	}
 	add(&c.found.WaitingCosts, l.taken.WaitingMinor, l.tenant.rules.DenyWaiting)
 	add(&c.found.KeptCosts, l.taken.KeptMinor, l.tenant.rules.DenyKept)
@@ -150,14 +151,14 @@ func (c *concernScan) look(v view, l *supply, now int64) error {
 // request fills in a request for seats that is open, or was answered lately.
 func (c *concernScan) request(r license.SeatRequest, l *supply, now int64, found *license.Concern) {
 	answered := r.Status == license.RequestGranted || r.Status == license.RequestDeclined
-	if r.Status == license.RequestOpen || answered && c.only != nil && now-r.AnsweredMillis < core.AnswerDays*millisPerDay {
+	if r.Status == license.RequestOpen || answered && c.only != nil && now-r.AnsweredMillis < core.AnswerDays*calendar.Day {
 		found.Request, found.RequestMillis, found.WantedQty, found.CommitQty = r.Status, max(r.AskedMillis, r.AnsweredMillis), r.CommitQty, l.CommitQty
 	}
 }
 
 // inForce fills in what can be the matter with a license in force.
 func (c *concernScan) inForce(v view, l *supply, now int64, found *license.Concern) error {
-	if l.EndMillis != 0 && l.EndMillis-now <= core.ContractEndsDays*millisPerDay {
+	if l.EndMillis != 0 && l.EndMillis-now <= core.ContractEndsDays*calendar.Day {
 		if next := l.successor(); next == nil {
 			found.EndMillis, found.Renews = l.EndMillis, l.AutoRenew
 		} else if c.only != nil && !l.AutoRenew && next.givesLess(l) {
@@ -194,7 +195,7 @@ func (l *supply) givesLess(than *supply) bool {
 
 // revokedLately reports whether a license was revoked within its term in the last days, and no later one has taken its place.
 func (l *supply) revokedLately(now int64) bool {
-	return l.Status == core.LicenseRevoked && now-l.EndedMillis < core.ExpiredDays*millisPerDay && l.EndedMillis >= l.StartMillis && !l.ended(l.EndedMillis) &&
+	return l.Status == core.LicenseRevoked && now-l.EndedMillis < core.ExpiredDays*calendar.Day && l.EndedMillis >= l.StartMillis && !l.ended(l.EndedMillis) &&
 		!slices.ContainsFunc(l.pool.force, func(other *supply) bool { return other.AddOn == l.AddOn && other.number > l.number })
 }
 
@@ -206,14 +207,14 @@ func (l *supply) lapsed(now int64) bool {
 	missing := func(product core.ProductID) bool {
 		return !slices.ContainsFunc(l.tenant.products[product], serves) && !slices.ContainsFunc(l.tenant.weighing[product], serves)
 	}
-	return l.pool.pooled && l.over(now) && l.endMillis() >= l.StartMillis && now-l.endMillis() < core.ExpiredDays*millisPerDay &&
+	return l.pool.pooled && l.over(now) && l.endMillis() >= l.StartMillis && now-l.endMillis() < core.ExpiredDays*calendar.Day &&
 		missing(l.ProductID) && (l.weights == nil || slices.ContainsFunc(l.weights, func(w weight) bool { return missing(w.ProductID) }))
 }
 
 // lostDemand fills in who found no seat lately, also under the licenses that this one has followed. Most are ruled
 // out by their month's counters.
 func (v view) lostDemand(l *supply, now int64, c *license.Concern) error {
-	from := max(0, now-(core.LostDemandDays-1)*millisPerDay)
+	from := max(0, now-(core.LostDemandDays-1)*calendar.Day)
 	for was, until := l, now; was != nil && until >= from; was, until = was.forebear, was.StartMillis-1 {
 		if err := v.lostUnder(was, l, max(from, was.StartMillis), until, c); err != nil {
 			return err
@@ -240,7 +241,7 @@ func (v view) lostUnder(was, l *supply, from, until int64, c *license.Concern) e
 		if people := u.turnedAway(); people > 0 {
 			c.LostDays++
 			wanted := people * max(1, l.Seats.Weights.Lightest())
-			c.LostPeople, c.Missing = max(c.LostPeople, people), max(c.Missing, u.PeakInUse+wanted-l.Total-l.addedSince(int64(day)*millisPerDay))
+			c.LostPeople, c.Missing = max(c.LostPeople, people), max(c.Missing, u.PeakInUse+wanted-l.Total-l.addedSince(int64(day)*calendar.Day))
 		}
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -55,7 +56,7 @@ func (m *Machine) meterLease(l *lease, at int64) {
 			}
 		}
 	}
-	m.state.timers.set(l.timerID(), l.meterDue())
+	m.state.timers.Set(l.timerID(), l.meterDue())
 }
 
 // meterDue returns when a lease begins or ceases to count unless something else happens.
@@ -66,7 +67,7 @@ func (l *lease) meterDue() int64 {
 	case x.FreeUntilMillis != 0 && x.FreeUntilMillis < l.expires:
 		return x.FreeUntilMillis
 	}
-	return never
+	return calendar.Never
 }
 
 func (m *Machine) startCounting(l *lease, at int64) {

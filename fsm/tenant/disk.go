@@ -9,6 +9,8 @@ import (
 	"github.com/tinylib/msgp/msgp"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
@@ -59,19 +61,10 @@ func (m *Machine) writeDirty(w *fsm.Writer) {
 		value = r.encode(value, m.store.Format())
 		w.Set(key, value)
 	}
-	s.dirtyTenants = reuse(s.dirtyTenants)
-	s.dirtyLicenses = reuse(s.dirtyLicenses)
-	s.dirtyKeys = reuse(s.dirtyKeys)
-	s.dirtyLeases, s.liveAndDirty = reuse(s.dirtyLeases), 0
-}
-
-// reuse empties a list but keeps its memory, unless it is large.
-func reuse[T any](list []*T) []*T {
-	if cap(list) > 1<<16 {
-		return nil
-	}
-	clear(list)
-	return list[:0]
+	s.dirtyTenants = container.Reuse(s.dirtyTenants)
+	s.dirtyLicenses = container.Reuse(s.dirtyLicenses)
+	s.dirtyKeys = container.Reuse(s.dirtyKeys)
+	s.dirtyLeases, s.liveAndDirty = container.Reuse(s.dirtyLeases), 0
 }
 
 func (s *state) meta() *metaRecord {
@@ -353,7 +346,7 @@ func (l *loader) intent(t *tenant, i storedIntent) {
 		l.s.intents.server.add(f)
 		return
 	}
-	if i.until != never {
+	if i.until != calendar.Never {
 		l.expiring = append(l.expiring, f)
 	}
 	l.s.intents.leases.set(f.slot.key, i.lease)
@@ -441,7 +434,7 @@ func (l *loader) finish() error {
 			s.noteUnreviewed(t)
 		}
 	}
-	for hour := max(0, s.clock-clientMemory) / millisPerHour; hour <= s.clock/millisPerHour; hour++ { // intents outlive their leases
+	for hour := max(0, s.clock-clientMemory) / calendar.Hour; hour <= s.clock/calendar.Hour; hour++ { // intents outlive their leases
 		if err := txn.Each(l.store, endedKey(nil, hour, 0, 0)[:5], l.take); err != nil {
 			return fmt.Errorf("ended leases: %w", err)
 		}
@@ -470,11 +463,11 @@ func (l *loader) queue() {
 	s := l.s
 	byTime := func(a, b forgetting) int { return cmp.Compare(a.at, b.at) }
 	slices.SortFunc(l.expiring, byTime)
-	s.intents.client.merge(l.expiring, byTime)
+	s.intents.client.Merge(l.expiring, byTime)
 	byEnd := func(a, b *credit) int { return cmp.Compare(a.ended, b.ended) }
 	slices.SortStableFunc(l.credits, byEnd)
 	for _, c := range l.credits {
 		admitCredit(c)
 	}
-	s.credits.merge(l.credits, byEnd)
+	s.credits.Merge(l.credits, byEnd)
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 )
 
 // requireDue checks that every pool with live leases is in the heap, and that no bound exceeds
@@ -129,7 +131,7 @@ func TestEmptyPoolsLeave(t *testing.T) {
 	require.Len(t, s.due, 60)
 	s.keepUp(1000)
 	require.Empty(t, s.due)
-	require.Equal(t, never, s.bound())
+	require.Equal(t, calendar.Never, s.bound())
 	require.Zero(t, s.idle)
 	for i := range 2 * mostIdle {
 		l := &lease{id: uint64(i + 1), pool: &pool{number: uint32(i + 1), tenant: owner, heapPos: -1}, ttl: 10, expires: 1020}

@@ -9,8 +9,10 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/alerts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -37,7 +39,7 @@ const (
 	reviewPause   = 500
 	borrowedPause = 60_000
 	// leftoverMillis is when the last of what an erasure leaves to end by itself is gone.
-	leftoverMillis = (endedBuckets + 2) * millisPerHour
+	leftoverMillis = (endedBuckets + 2) * calendar.Hour
 )
 
 // erasureStage is a stage of erasures.
@@ -180,19 +182,19 @@ func (t *tenant) nextErasure() *license.Erasure {
 
 func (s *state) timeErasures(t *tenant) {
 	if e := t.nextErasure(); e != nil {
-		s.erasures.set(timerID{tenant: t.number}, e.DueMillis)
+		s.erasures.Set(timers.ID{Tenant: t.number}, e.DueMillis)
 	} else {
-		s.erasures.set(timerID{tenant: t.number}, never)
+		s.erasures.Set(timers.ID{Tenant: t.number}, calendar.Never)
 	}
 }
 
 // eraseSome takes a step of the erasure that is due first, if one is.
 func (m *Machine) eraseSome() error {
 	s := m.state
-	if s.erasures.next() > s.clock {
+	if s.erasures.Next() > s.clock {
 		return nil
 	}
-	t := s.byNumber[s.erasures.heap[0].tenant-1]
+	t := s.byNumber[s.erasures.First().Tenant-1]
 	e := t.nextErasure()
 	m.effort, e.DueMillis = erasureEffort, s.clock+1
 	switch {
@@ -200,7 +202,7 @@ func (m *Machine) eraseSome() error {
 		m.ageErasure(t, e)
 		return nil
 	case e.Number == 0 && t.audit.State().OwnDays == 0:
-		e.Stage, e.At, e.AtMillis, e.Days, e.DueMillis = 0, 0, 0, 0, never
+		e.Stage, e.At, e.AtMillis, e.Days, e.DueMillis = 0, 0, 0, 0, calendar.Never
 	case int(e.Stage) < len(erasureStages):
 		if err := m.runStages(t, e); err != nil {
 			return err
@@ -220,7 +222,7 @@ func (m *Machine) runStages(t *tenant, e *license.Erasure) error {
 	}
 	if e.Epoch = t.epoch; e.Number == 0 && e.Stage == 0 {
 		days := max(e.Days, t.audit.State().OwnDays) // a shorter retention has its day of grace
-		e.BeforeMillis = max(e.BeforeMillis, (m.state.clock/millisPerDay-days)*millisPerDay)
+		e.BeforeMillis = max(e.BeforeMillis, (m.state.clock/calendar.Day-days)*calendar.Day)
 	}
 	for ; int(e.Stage) < len(erasureStages); e.Stage, e.At, e.AtMillis = e.Stage+1, 0, 0 {
 		stage := &erasureStages[e.Stage]
@@ -239,7 +241,7 @@ func (m *Machine) runStages(t *tenant, e *license.Erasure) error {
 	}
 	m.store.Scrub()
 	if now := m.state.clock; e.Number == 0 {
-		e.Stage, e.DueMillis = 0, (now/millisPerDay+1)*millisPerDay
+		e.Stage, e.DueMillis = 0, (now/calendar.Day+1)*calendar.Day
 	} else {
 		m.endErasure(t, e)
 	}
@@ -293,7 +295,7 @@ func (t *tenant) retention() *license.Erasure {
 // beginRetention is retention, and makes one that rests if there is none. The caller stores it.
 func (m *Machine) beginRetention(t *tenant) *license.Erasure {
 	if t.retention() == nil {
-		t.erasures = slices.Insert(t.erasures, 0, &license.Erasure{StartedMillis: m.state.clock, DueMillis: never})
+		t.erasures = slices.Insert(t.erasures, 0, &license.Erasure{StartedMillis: m.state.clock, DueMillis: calendar.Never})
 	}
 	return t.retention()
 }

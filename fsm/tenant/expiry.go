@@ -3,6 +3,7 @@ package tenant
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -30,8 +31,8 @@ func (m *Machine) Lead(node string) []byte {
 // be extended while there was no leader.
 func (m *Machine) applyLead(*license.Lead) (*license.Ack, error) {
 	m.state.leadSince = m.state.clock
-	for s := m.state; plant.On(plant.TicketsLost) && len(s.tickets.heap) > 0; {
-		m.dropHold(s.byNumber[s.tickets.heap[0].tenant-1].seats.holds[s.tickets.heap[0].number])
+	for s := m.state; plant.On(plant.TicketsLost) && s.tickets.Len() > 0; {
+		m.dropHold(s.byNumber[s.tickets.First().Tenant-1].seats.holds[s.tickets.First().Number])
 	}
 	return m.acked(core.OK, ""), nil
 }
@@ -46,11 +47,11 @@ func (s *state) expiry(l *lease) int64 {
 }
 
 // bound returns a lower bound of the time when anything is next due.
-func (s *state) bound() int64 { return min(s.due.bound(), s.othersDue(), s.erasures.next()) }
+func (s *state) bound() int64 { return min(s.due.bound(), s.othersDue(), s.erasures.Next()) }
 
 // othersDue returns when something other than a lease or an erasure is next due.
 func (s *state) othersDue() int64 {
-	return min(s.intentsDue(), s.timers.next(), s.ticketsDue())
+	return min(s.intentsDue(), s.timers.Next(), s.ticketsDue())
 }
 
 // Due returns an Expire command to propose if anything is due, or nil. (Every entry starts by
@@ -61,7 +62,7 @@ func (m *Machine) Due(nowMillis int64) []byte {
 		return nil
 	}
 	var erasing bool
-	m.reading(func() { erasing = m.state.erasures.next() <= at })
+	m.reading(func() { erasing = m.state.erasures.Next() <= at })
 	wait := erasing && (m.cfg.MayErase != nil && !m.cfg.MayErase() || m.current().Backlogged())
 	if (wait || !erasing) && !m.someDue(at) {
 		return nil
@@ -270,7 +271,7 @@ type poolHeap []*pool
 // bound returns a lower bound of the next expiry, or never if the heap is empty.
 func (h poolHeap) bound() int64 {
 	if len(h) == 0 {
-		return never
+		return calendar.Never
 	}
 	return h[0].bound
 }

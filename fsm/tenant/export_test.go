@@ -55,7 +55,7 @@ func BelongingsOf(m *Machine, name core.TenantID) (*Belongings, error) {
 		return nil, err
 	}
 	counted := map[forgetting]bool{}
-	for f := range s.intents.client.all() {
+	for f := range s.intents.client.All() {
 		if _, known := s.intents.lease(f.slot, s.clock); known && f.tenant == t.number && !counted[f] {
 			counted[f] = true
 			b.Intents++

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -147,21 +149,21 @@ func (f *forgiveness) twiceFrom(at int64) int64 {
 	running := mt != nil && end == mt.UntilMillis
 	switch {
 	case unit.ByPerson() && f.dead.commit == 0, running && mt.byHours() && f.hours == 0, running && !mt.byHours() && mt.Paid <= p.chargeableSeats(f.m.state.clock):
-		return never
+		return calendar.Never
 	case unit == core.UnitSeatHour:
 		return at
 	}
-	given, freed := int64(0), never
+	given, freed := int64(0), calendar.Never
 	for _, g := range f.given {
 		if g.to > at && (f.byLease() || g.to == end) {
 			given, freed = given+g.uses, min(freed, g.to)
 		}
 	}
-	first := never
+	first := calendar.Never
 	for _, r := range f.restarts {
 		from := max(at, r.From.AtMillis)
 		if unit.ByPerson() && r.Seats <= r.Overage {
-			from = max(from, cmp.Or(r.Promoted, never))
+			from = max(from, cmp.Or(r.Promoted, calendar.Never))
 		}
 		if given >= f.seats {
 			from = max(from, freed)
@@ -241,7 +243,7 @@ func (f *forgiveness) spanOf(o *license.Overage) (span, error) {
 	} else if o.AtMillis < end { // more seats within a period
 		s.to = end
 	}
-	setIn(&f.periods, who, s.to)
+	container.Set(&f.periods, who, s.to)
 	s.to, s.person = min(s.to, until), who
 	return s, err
 }

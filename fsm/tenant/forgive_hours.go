@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -87,12 +88,12 @@ func (f *forgiveness) pastHours(o *license.Overage) int64 {
 	if !slices.ContainsFunc(f.restarts, func(r restart) bool { return r.From.AtMillis <= o.AtMillis && o.AtMillis <= r.To.AtMillis }) {
 		return 0
 	}
-	return (f.owed + millisPerHour - 1) / millisPerHour
+	return (f.owed + calendar.Hour - 1) / calendar.Hour
 }
 
 // settlePast notes that so many hours of that month are taken back.
 func (f *forgiveness) settlePast(hours int64) {
-	f.owed -= hours * millisPerHour
+	f.owed -= hours * calendar.Hour
 	f.dead.pool.Rounded = max(0, -f.owed)
 	f.m.keepPool(f.dead.pool)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 )
 
 // ownOf returns those of a user's open charges that are to the dead lease or its restarts.
@@ -32,13 +33,13 @@ func (f *forgiveness) nextInLine(open []*openCharge) []*lease {
 	var line []*lease
 	clear(f.m.charged)
 	for _, c := range open {
-		setIn(&f.m.charged, c.lease, true)
+		container.Set(&f.m.charged, c.lease, true)
 	}
 	all := f.dead.pool.seating.metered[f.dead.holder()]
 	f.m.effort -= len(all) + len(open)
 	for l := range all {
 		if l.overage > 0 && l.extra.Counting && l.issued > f.dead.lastSign() && !f.m.charged[l.id] && (int64(len(line)) < seats || l.id < line[len(line)-1].id) {
-			line = placed(line, l, 1, oldestFirst)
+			line = container.Placed(line, l, 1, oldestFirst)
 			line = line[:min(int64(len(line)), seats)]
 		}
 	}
@@ -84,9 +85,9 @@ func (f *forgiveness) unpay(o *license.Overage, s span) {
 	}
 	mt.Paid = max(0, mt.Paid-s.uses)
 	if f.m.storeMeter(mt); l != f.dead {
-		setIn(&f.others, l, f.others[l]+s.uses)
+		container.Set(&f.others, l, f.others[l]+s.uses)
 	} else if set := p.seating.counting[mt.Person]; set != nil {
-		setIn(&f.others, set.oldest(), f.others[set.oldest()]+s.uses)
+		container.Set(&f.others, set.oldest(), f.others[set.oldest()]+s.uses)
 	}
 }
 

@@ -9,7 +9,7 @@ func (m *Machine) limitLingering(p *pool) {
 	if p.seating == nil {
 		return
 	}
-	for _, h := range p.seating.holds.copied() {
+	for _, h := range p.seating.holds.Copied() {
 		switch {
 		case h.isTicket():
 		case h.lingersUntil() <= m.state.clock || p.rules().fit(p, h.asker).refusal != "":
@@ -22,7 +22,7 @@ func (m *Machine) limitLingering(p *pool) {
 
 // runTimersLate does all that has fallen due at the entry's time, however long ago that was.
 func (m *Machine) runTimersLate() {
-	for m.state.timers.next() <= m.state.clock {
+	for m.state.timers.Next() <= m.state.clock {
 		m.runTimer()
 	}
 	m.settleStirred()

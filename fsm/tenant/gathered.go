@@ -102,7 +102,7 @@ func (s *state) admitGathered(g *gathered) {
 		g.tenant.gathered = make(map[recipient]*gathered)
 	}
 	g.tenant.gathered[g.To] = g
-	s.gathered.push(g)
+	s.gathered.Push(g)
 }
 
 func (m *Machine) forgetGathered(g *gathered) {
@@ -114,14 +114,14 @@ func (m *Machine) forgetGathered(g *gathered) {
 // is due later than they were are forgotten up to a quarter of an hour late.
 func (m *Machine) expireGathered() {
 	s := m.state
-	for g, ok := s.gathered.front(); ok; g, ok = s.gathered.front() {
+	for g, ok := s.gathered.Front(); ok; g, ok = s.gathered.Front() {
 		if g.tenant.gathered[g.To] == g { // not forgotten before
 			if s.clock < g.DueMillis+gatherMillis {
 				return
 			}
 			m.forgetGathered(g)
 		}
-		s.gathered.pop()
+		s.gathered.Pop()
 	}
 }
 

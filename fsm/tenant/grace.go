@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -32,7 +33,7 @@ func (l *supply) graceEnd() int64 {
 
 // graceEndAfter returns when the grace of one of the pool's ended licenses is next over, if the pool counts hours.
 func (p *pool) graceEndAfter(at int64) int64 {
-	next := never
+	next := calendar.Never
 	for _, l := range p.supplies {
 		if p.pooled && p.Metering.Unit == core.UnitSeatHour && l.over(at) && l.graceEnd() > at {
 			next = min(next, l.graceEnd())
@@ -114,7 +115,7 @@ func (m *Machine) noteSurplus(l *lease) {
 // surplusEnd returns when the grace is over that noteSurplus has given.
 func (l *lease) surplusEnd() int64 {
 	if l.extra == nil || l.extra.Surplus == 0 {
-		return never
+		return calendar.Never
 	}
 	return l.extra.SurplusEnd
 }
@@ -181,7 +182,7 @@ func (s *state) warnOfEnd(l *lease, to *license.Lease) {
 	switch {
 	case lic != nil && lic.graceEnd() <= grace:
 		ends, grace = lic.endMillis(), lic.graceEnd()
-	case grace != never:
+	case grace != calendar.Never:
 		ends = l.extra.Surplus
 	default:
 		return

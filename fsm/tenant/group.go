@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -32,7 +33,7 @@ const (
 type group struct {
 	stored  license.Group // its record
 	number  uint64
-	entries ordered[groupEntry]
+	entries container.Sorted[groupEntry]
 	counts  license.GroupCounts
 
 	users, hosts, domains nameSet
@@ -57,42 +58,42 @@ func newGroup(r *license.Group, number uint64) *group {
 	return g
 }
 
-func (g *group) size() int { return g.entries.size }
+func (g *group) size() int { return g.entries.Size }
 
 func (g *group) patterns() int {
 	return len(g.users.patterns) + len(g.hosts.patterns) + len(g.SSOGroups)
 }
 
 func (g *group) find(e license.GroupEntry) (groupEntry, bool) {
-	return g.entries.find(groupEntry{GroupEntry: e}, byEntry)
+	return g.entries.Find(groupEntry{GroupEntry: e}, byEntry)
 }
 
 // place adds an entry, or with the sign −1 removes it.
 func (g *group) place(e groupEntry, sign int64) {
-	g.entries.place(e, sign, byEntry)
+	g.entries.Place(e, sign, byEntry)
 	g.counts[e.Kind()] += sign
 	switch e.Kind() {
 	case license.EntryUser:
 		g.users.place(e.Name(), sign)
-		addTo(g.digests, digest(e.Name()), sign)
+		container.Count(g.digests, digest(e.Name()), sign)
 	case license.EntryHost:
 		g.hosts.place(e.Name(), sign)
 	case license.EntryDomain:
 		g.domains.place(e.Name(), sign)
-		addTo(g.digests, digest("@"+e.Name()), sign)
+		container.Count(g.digests, digest("@"+e.Name()), sign)
 	case license.EntrySSOGroup:
-		g.SSOGroups = placed(g.SSOGroups, e.Name(), sign, strings.Compare)
+		g.SSOGroups = container.Placed(g.SSOGroups, e.Name(), sign, strings.Compare)
 	}
 }
 
 func (s *nameSet) place(name string, sign int64) {
 	switch {
 	case strings.Contains(name, "*"):
-		s.patterns = placed(s.patterns, name, sign, strings.Compare)
+		s.patterns = container.Placed(s.patterns, name, sign, strings.Compare)
 	case sign < 0:
 		delete(s.plain, name)
 	default:
-		setIn(&s.plain, name, true)
+		container.Set(&s.plain, name, true)
 	}
 }
 
@@ -169,7 +170,7 @@ func (s *state) refuseGroup(t *tenant, name string, after license.GroupExtent, f
 
 func (m *Machine) keepGroup(t *tenant, g *group) {
 	g.number = m.nextNumber(t)
-	setIn(&t.seats.groups, g.stored.Name, g)
+	container.Set(&t.seats.groups, g.stored.Name, g)
 	m.put(layout.Key48(nil, layout.PrefixGroup, t.number, g.number), &g.stored)
 }
 
@@ -182,7 +183,7 @@ func (m *Machine) dropGroup(t *tenant, g *group) {
 }
 
 // whole reports whether the group's record has its entries.
-func (g *group) whole() bool { return g.size() > 0 && g.entries.at(0).number == 0 }
+func (g *group) whole() bool { return g.size() > 0 && g.entries.At(0).number == 0 }
 
 // followGroup has the pools reviewed whose rules name a group.
 func (m *Machine) followGroup(t *tenant, name string) {
@@ -207,7 +208,7 @@ func (m *Machine) applyChangeGroup(t *tenant, p *license.ChangeGroup) (*license.
 	case g == nil:
 		g = newGroup(&license.Group{Name: p.Name}, 0)
 	}
-	add, remove := changesTo(p.Add, p.Remove, func(e license.GroupEntry) bool {
+	add, remove := container.Changes(p.Add, p.Remove, func(e license.GroupEntry) bool {
 		_, has := g.find(e)
 		return has
 	})
@@ -238,21 +239,11 @@ func (m *Machine) applyChangeGroup(t *tenant, p *license.ChangeGroup) (*license.
 	return m.acked(core.OK, ""), nil
 }
 
-// changesTo returns what a list really gains and loses, each sorted. A name that is in both is added.
-func changesTo[T cmp.Ordered](add, remove []T, has func(T) bool) (added, removed []T) {
-	added, removed = slices.Compact(slices.Sorted(slices.Values(add))), slices.Compact(slices.Sorted(slices.Values(remove)))
-	removed = slices.DeleteFunc(removed, func(name T) bool {
-		_, stays := slices.BinarySearch(added, name)
-		return stays || !has(name)
-	})
-	return slices.DeleteFunc(added, has), removed
-}
-
 // splitGroup gives each entry of a group that was written whole a record of its own.
 func (m *Machine) splitGroup(t *tenant, g *group) {
 	g.stored = license.Group{Name: g.stored.Name}
 	m.put(layout.Key48(nil, layout.PrefixGroup, t.number, g.number), &g.stored)
-	for _, run := range g.entries.runs {
+	for _, run := range g.entries.Runs {
 		for i := range run {
 			run[i].number = m.storeEntry(t, g, run[i].GroupEntry)
 		}
@@ -293,7 +284,7 @@ func (q *question) groupEntries(ask *license.ListByName) (page *license.EntryPag
 		finds: func(e groupEntry) bool { return search.Finds(e.Name()) },
 		take:  func(e groupEntry) { page.Items = append(page.Items, e.GroupEntry) },
 	}
-	page.Next, page.Code, err = list.page(q, ask.Cursor, ask.Limit, func(v view) (entries ordered[groupEntry]) {
+	page.Next, page.Code, err = list.page(q, ask.Cursor, ask.Limit, func(v view) (entries container.Sorted[groupEntry]) {
 		g := v.tenant.seats.groups[ask.Name]
 		if missing = g == nil; missing {
 			return entries

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -54,7 +55,7 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 	}
 	overage = m.relieveUncharged(&h.displacement, h.freeAt(stillHeld-1), h.overage)
 	m.spendRestarts(&h.displacement)
-	setList(t.openCharges, l.user, slices.DeleteFunc(t.openCharges[l.user], func(c *openCharge) bool { return c.uses == 0 }))
+	container.SetList(t.openCharges, l.user, slices.DeleteFunc(t.openCharges[l.user], func(c *openCharge) bool { return c.uses == 0 }))
 	if h.heir != 0 && overage == 0 {
 		m.inherit(t, l.user, l.id, h.heir)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -67,7 +68,7 @@ func (l *supply) lastHeir() *supply {
 // placeEnds returns when a license's seats end, under whichever heir.
 func (l *supply) placeEnds() int64 {
 	if l = l.lastHeir(); l.EndMillis == 0 || l.AutoRenew || l.Status == core.LicenseRevoked {
-		return never
+		return calendar.Never
 	}
 	return l.EndMillis
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -46,7 +47,7 @@ func (m *Machine) addCredit(l *lease, seats int64) {
 	s.touchTenant(t)
 	c := &credit{sequence: t.creditSequence, holder: l.holder(), hostname: l.hostname, lease: l.id, tenant: t, seats: seats, ended: s.clock}
 	admitCredit(c)
-	s.credits.push(c)
+	s.credits.Push(c)
 	m.storeCredit(c)
 }
 
@@ -113,16 +114,7 @@ func (m *Machine) takeCredit(c *credit, seats int64) int64 {
 }
 
 func (t *tenant) dropSpent(h holder) {
-	setList(t.credits, h, slices.DeleteFunc(t.credits[h], func(c *credit) bool { return c.seats == 0 }))
-}
-
-// setList replaces a list, and removes an empty one.
-func setList[K comparable, T any](all map[K][]T, of K, list []T) {
-	if len(list) == 0 {
-		delete(all, of)
-		return
-	}
-	all[of] = list
+	container.SetList(t.credits, h, slices.DeleteFunc(t.credits[h], func(c *credit) bool { return c.seats == 0 }))
 }
 
 // openCharge is a charge to a holder who may have had another live lease of the license. It is taken

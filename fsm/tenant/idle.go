@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -25,7 +26,7 @@ func (m *Machine) setIdle(l *lease, idle bool) {
 
 // requoteFromIdle serves a want that waits from idle leases, if its quote has no seats or has overage that would be charged.
 func (m *Machine) requoteFromIdle(p *pool, w *want, q *quote, kept *ahead) {
-	if kept.commit || p.seating.idle.size == 0 || q.overhung != "" && kept.overhung != nil {
+	if kept.commit || p.seating.idle.Size == 0 || q.overhung != "" && kept.overhung != nil {
 		return
 	}
 	lacks := noSeat(q.code) && (p.pooled || !q.limited())
@@ -91,8 +92,8 @@ func (m *Machine) reclaimLease(l *lease) {
 	m.recordAudit(l.pool.tenant)
 }
 
-func firstBusy(leases ordered[*lease]) *lease {
-	for l := range leases.all() {
+func firstBusy(leases container.Sorted[*lease]) *lease {
+	for l := range leases.All() {
 		if l.extra.IdleMillis == 0 {
 			return l
 		}
@@ -132,7 +133,7 @@ func (m *Machine) reclaimable(p *pool, w *want, q *quote) (all [][]*lease) {
 	for _, l := range q.licenses {
 		seen[l.shareKey(w)] = true
 	}
-	for l := range st.idle.all() {
+	for l := range st.idle.All() {
 		if m.state.clock-l.extra.IdleMillis < st.rules.IdleMillis || p.pooled && len(all) == mostReclaimed {
 			break
 		}

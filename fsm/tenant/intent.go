@@ -6,6 +6,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -21,7 +23,7 @@ type intents struct {
 	// leases has those that clients have supplied. client holds those to be forgotten, in
 	// order of time. An intent is queued once its lease has ended.
 	leases clientIntents
-	client fifo[forgetting]
+	client container.Queue[forgetting]
 }
 
 type forgetting struct {
@@ -84,16 +86,16 @@ func (i *intents) granted(l *lease) {
 // ended starts the remaining 15 minutes of a client-supplied intent.
 func (i *intents) ended(l *lease, now int64) {
 	if l.byClient {
-		i.client.push(forgetting{now + clientMemory, l.key.slot(l.intent), l.key.tenant.number, l.id})
+		i.client.Push(forgetting{now + clientMemory, l.key.slot(l.intent), l.key.tenant.number, l.id})
 	}
 }
 
 // forget drops intents that are too old at the machine's clock.
 func (i *intents) forget(now int64) {
 	i.server.forget(now)
-	for f, ok := i.client.front(); ok && f.at <= now; f, ok = i.client.front() {
+	for f, ok := i.client.Front(); ok && f.at <= now; f, ok = i.client.Front() {
 		i.leases.drop(f.slot.key, f.lease)
-		i.client.pop()
+		i.client.Pop()
 	}
 }
 
@@ -104,7 +106,7 @@ func (i *intents) forgetTenant(t *tenant) {
 			id.tenant = 0
 		}
 	}
-	for f := range i.client.all() {
+	for f := range i.client.All() {
 		if f.tenant == t.number {
 			i.leases.drop(f.slot.key, f.lease)
 		}
@@ -126,7 +128,7 @@ type storedIntent struct {
 }
 
 func (r *leaseRecord) storedIntent() storedIntent {
-	i := storedIntent{intent: r.Intent, lease: r.ID, until: never, key: r.Key, byClient: r.IntentByClient}
+	i := storedIntent{intent: r.Intent, lease: r.ID, until: calendar.Never, key: r.Key, byClient: r.IntentByClient}
 	switch {
 	case !r.IntentByClient:
 		i.until = r.IssuedMillis + serverMemory

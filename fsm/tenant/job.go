@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 )
 
 // A job is a checkout of several products, which gets all of them or none. Each part is an attempt, a ticket and a
@@ -96,14 +97,14 @@ func (m *Machine) plan(job []*attempt) (plan []placing, lacking *attempt) {
 			continue
 		}
 		p, q := plan[i].pool, plan[i].quote
-		idle, kept := p.seating.idle.size, m.aheadOfPosition(p, a.position(p))
+		idle, kept := p.seating.idle.Size, m.aheadOfPosition(p, a.position(p))
 		for _, one := range plan[:i] {
 			if one.pool == p {
 				kept.keep(p, &one.quote)
 			}
 		}
 		a.earlier = nil
-		if m.requoteFromIdle(p, &a.want, &q, kept); p.seating.idle.size < idle {
+		if m.requoteFromIdle(p, &a.want, &q, kept); p.seating.idle.Size < idle {
 			plan, lacking = m.planPools(job)
 		}
 	}
@@ -137,7 +138,7 @@ func (m *Machine) planInOrder(job []*attempt) (plan []placing, lacking *attempt)
 	for _, a := range job {
 		pools := a.pools
 		if a.earlier = plan; len(pools) > 1 { // a suite's seat that an earlier part has serves this one too
-			a.pools = slices.SortedStableFunc(slices.Values(pools), func(p, q *pool) int { return first(a.sharesEarlier(p), a.sharesEarlier(q)) })
+			a.pools = slices.SortedStableFunc(slices.Values(pools), func(p, q *pool) int { return container.TrueFirst(a.sharesEarlier(p), a.sharesEarlier(q)) })
 		}
 		p, q := m.choose(a)
 		if a.pools = pools; p == nil {

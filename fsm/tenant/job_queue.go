@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -128,7 +129,7 @@ func (m *Machine) offerToJob(parts []*hold) bool {
 	for i, h := range parts {
 		job[i] = h.asTicket()
 		for _, p := range job[i].pools {
-			m.effort -= 4*quoteCost + p.seating.alone.size
+			m.effort -= 4*quoteCost + p.seating.alone.Size
 		}
 	}
 	plan, lacking := m.plan(job)
@@ -151,7 +152,7 @@ func (m *Machine) serveJob(p *pool, h *hold, kept *ahead) (changed bool) {
 			return !its.Recounting && m.hasChance(its, part, &ahead{})
 		})
 	})
-	if hopeless && p.seating.ready.at(0) != h { // as most are in a long queue
+	if hopeless && p.seating.ready.At(0) != h { // as most are in a long queue
 		return false
 	} else if !hopeless && m.offerToJob(parts) {
 		return true
@@ -163,8 +164,8 @@ func (m *Machine) serveJob(p *pool, h *hold, kept *ahead) (changed bool) {
 		return changed
 	}
 	for _, part := range fewestPoolsFirst(parts) {
-		idle := p.seating.idle.size
-		if m.keepForPart(p, part, kept, true); p.seating.idle.size < idle && m.offerToJob(parts) { // it may need no more
+		idle := p.seating.idle.Size
+		if m.keepForPart(p, part, kept, true); p.seating.idle.Size < idle && m.offerToJob(parts) { // it may need no more
 			*kept = ahead{behind: kept.behind}
 			return true
 		}
@@ -204,8 +205,8 @@ func (m *Machine) parkPart(h *hold) (changed bool) {
 // position. Two limits might otherwise never have room at once.
 func (p *pool) keptForJob(limit tallyKey, behind *position) (seats int64) {
 	parts := p.seating.awaited[limit]
-	for h := range parts.all() {
-		if behind == nil || h.head() != parts.at(0).head() || h.positionIn(p).compare(*behind) >= 0 {
+	for h := range parts.All() {
+		if behind == nil || h.head() != parts.At(0).head() || h.positionIn(p).compare(*behind) >= 0 {
 			break
 		}
 		seats += h.needUnder(p, limit)
@@ -242,7 +243,7 @@ func (m *Machine) stirJob(h *hold) {
 }
 
 func (h *hold) isFirstIn(p *pool) bool {
-	return p.seating.ready.size > 0 && p.seating.ready.at(0).head() == h.head()
+	return p.seating.ready.Size > 0 && p.seating.ready.At(0).head() == h.head()
 }
 
 // leads reports whether a job is first in a pool's queue, and each of its parts in one of its own.
@@ -259,8 +260,8 @@ func fewestPoolsFirst(parts []*hold) []*hold {
 
 // leadingParts returns the parts of the job that leads in a pool, if one does.
 func (p *pool) leadingParts() []*hold {
-	if ready := &p.seating.ready; ready.size > 0 && ready.at(0).inJob() && ready.at(0).leads(p) {
-		return fewestPoolsFirst(ready.at(0).parts())
+	if ready := &p.seating.ready; ready.Size > 0 && ready.At(0).inJob() && ready.At(0).leads(p) {
+		return fewestPoolsFirst(ready.At(0).parts())
 	}
 	return nil
 }
@@ -299,7 +300,7 @@ func (a *ahead) keep(p *pool, q *quote) {
 		if t.Reserved {
 			a.reserves, a.seats.Commit = append(a.reserves, t.Rule), a.seats.Commit-t.Seats
 		} else {
-			setIn(&a.room, tallyKey{t.Rule, t.Name}, a.room[tallyKey{t.Rule, t.Name}]+t.Seats)
+			container.Set(&a.room, tallyKey{t.Rule, t.Name}, a.room[tallyKey{t.Rule, t.Name}]+t.Seats)
 		}
 	}
 }

@@ -6,10 +6,11 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -126,16 +127,16 @@ func checkRestrictions(r *license.Restrictions) (networks []netip.Prefix, detail
 
 // keysInForce counts the keys that are neither revoked nor expired.
 func (t *tenant) keysInForce(now int64) int {
-	return t.unrevoked.size - t.unrevoked.search(func(k *key) int { return first(k.ended(now), false) })
+	return t.unrevoked.Size - t.unrevoked.Search(func(k *key) int { return container.TrueFirst(k.ended(now), false) })
 }
 
 func byExpiry(a, b *key) int {
-	return cmp.Or(cmp.Compare(cmp.Or(a.ExpiresMillis, never), cmp.Or(b.ExpiresMillis, never)), cmp.Compare(a.number, b.number))
+	return cmp.Or(cmp.Compare(cmp.Or(a.ExpiresMillis, calendar.Never), cmp.Or(b.ExpiresMillis, calendar.Never)), cmp.Compare(a.number, b.number))
 }
 
 // revoke revokes a key that isn't yet.
 func (m *Machine) revoke(k *key) {
-	k.tenant.unrevoked.place(k, -1, byExpiry)
+	k.tenant.unrevoked.Place(k, -1, byExpiry)
 	k.RevokedMillis = m.state.clock
 	m.storeKey(k)
 }
@@ -143,9 +144,9 @@ func (m *Machine) revoke(k *key) {
 // admitKey adds a key to the tables.
 func (t *tenant) admitKey(k *key) {
 	t.keyByNumber = append(t.keyByNumber, k)
-	t.keyOrder.place(k, 1, func(a, b *key) int { return cmp.Compare(a.ID, b.ID) })
+	t.keyOrder.Place(k, 1, func(a, b *key) int { return cmp.Compare(a.ID, b.ID) })
 	if k.RevokedMillis == 0 {
-		t.unrevoked.place(k, 1, byExpiry)
+		t.unrevoked.Place(k, 1, byExpiry)
 	}
 	t.keyByID[k.ID] = k
 	t.keyByHash[k.Hash] = k
@@ -309,11 +310,11 @@ func (m *Machine) releaseSome(k *key) {
 }
 
 func (s *state) timeKey(k *key) {
-	at := never
+	at := calendar.Never
 	if k.releasing != 0 {
 		at = k.RevokedMillis
 	}
-	s.timers.set(k.timerID(), at)
+	s.timers.Set(k.timerID(), at)
 }
 
 // use records the use of a key, with a resolution of one minute, so that a busy key is not
@@ -338,13 +339,11 @@ func (k *key) refusal(code core.Code, c *license.Caller, now int64) string {
 	}
 	for i := range k.Earlier {
 		if s := &k.Earlier[i]; s.Hash == c.KeyHash {
-			return core.WhySecretRotated.Text(k.ID, rfc3339(s.RotatedMillis), rfc3339(s.UntilMillis))
+			return core.WhySecretRotated.Text(k.ID, calendar.FormatTime(s.RotatedMillis), calendar.FormatTime(s.UntilMillis))
 		}
 	}
 	return ""
 }
-
-func rfc3339(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.RFC3339) }
 
 // key answers QueryKey.
 func (q *question) key(ask *license.FindKey) (*license.KeyFacts, error) {

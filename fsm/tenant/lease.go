@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -289,7 +290,7 @@ func (m *Machine) findEnded(t *tenant, id uint64) (bool, error) {
 		return false, err
 	}
 	found := false
-	hour := s.clock / millisPerHour
+	hour := s.clock / calendar.Hour
 	for back := int64(0); back < endedBuckets && !found && err == nil; back++ {
 		m.keyBytes = endedKey(m.keyBytes, hour-back, t.number, id)
 		found, err = m.endedAmong(lists, m.keyBytes, id)

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -86,7 +88,7 @@ func (s *search) seats() {
 		}
 		user := core.LowerName(l.user)
 		if !s.holder(user) {
-			setIn(&s.others, l.key, s.others[l.key]+1)
+			container.Set(&s.others, l.key, s.others[l.key]+1)
 			continue
 		}
 		b := license.Belonging{Kind: license.BelongsLease, Person: user, ID: core.LeaseID(id).String(), Number: id, Name: productName(l.supply), Count: l.count()}
@@ -173,7 +175,7 @@ func (p *pool) namedUntil(u *namedUser) (l *supply, until int64) {
 		}
 	}
 	if most, days := l.mostNamed(); days > 0 && len(p.seating.named) <= most {
-		until = u.SinceMillis + days*millisPerDay
+		until = u.SinceMillis + days*calendar.Day
 	}
 	return l, until
 }
@@ -182,7 +184,7 @@ func (p *pool) namedUntil(u *namedUser) (l *supply, until int64) {
 func (t *tenant) restrictedGroups() (groups map[string]bool) {
 	for _, rules := range t.seats.rules {
 		for _, name := range rules.restricted {
-			setIn(&groups, name, true)
+			container.Set(&groups, name, true)
 		}
 	}
 	return groups
@@ -285,7 +287,7 @@ func (q *question) belongings(ask *license.ListBelongings) (list *license.Belong
 	})
 	list.NoMaker = s.noMaker
 	slices.SortFunc(list.Items, func(a, b license.Belonging) int {
-		return cmp.Or(first(b.Kind.Made(), a.Kind.Made()), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Number, b.Number), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Person, b.Person))
+		return cmp.Or(container.TrueFirst(b.Kind.Made(), a.Kind.Made()), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Number, b.Number), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Person, b.Person))
 	})
 	return list, err
 }

@@ -5,6 +5,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
@@ -84,7 +86,7 @@ func (m *Machine) recountLeases(leases ...*lease) {
 // withdrawLease is the first of a lease's three last steps: it counts for no rule, meter or set of sharers any more.
 func (m *Machine) withdrawLease(l *lease) {
 	l.untrack()
-	m.state.timers.set(l.timerID(), never)
+	m.state.timers.Set(l.timerID(), calendar.Never)
 	m.free(l.pool, l.extra.Tallies, l.extra.Generation)
 }
 
@@ -109,7 +111,7 @@ func (m *Machine) closeLease(l *lease, reason core.EndReason) {
 	r := &m.record
 	l.record(r)
 	r.EndedMillis, r.End = now, reason
-	m.keyBytes = endedKey(m.keyBytes, now/millisPerHour, t.number, l.id)
+	m.keyBytes = endedKey(m.keyBytes, now/calendar.Hour, t.number, l.id)
 	m.bytes = r.encode(m.bytes, m.store.Format())
 	m.store.Add(m.keyBytes, m.bytes)
 }
@@ -153,7 +155,7 @@ func (t *tenant) hold(l *lease) {
 	if l.older = t.held[l.user]; l.older != nil {
 		l.older.newer = l
 	}
-	setIn(&t.held, l.user, l)
+	container.Set(&t.held, l.user, l)
 }
 
 // grant creates the lease. x may be nil.
@@ -209,7 +211,7 @@ func (m *Machine) lend(l *lease, millis int64) {
 		until = min(until, l.supply.EndMillis)
 	}
 	for at := p.boundary; at < until; at = p.boundaryAfter(at) {
-		until = min(until, at+m.daysLentAt(l, at)*millisPerDay)
+		until = min(until, at+m.daysLentAt(l, at)*calendar.Day)
 	}
 	m.extendTo(l, until)
 	l.extra.Shortened = p.pooled && l.expires < now+millis

@@ -1,6 +1,9 @@
 package tenant
 
-import "github.com/cloudlicenses/cloudlicenses/internal/core"
+import (
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
 
 // extras returns what a lease has beyond a plain one, to be added to. Between such a change and track, the
 // lease must not be tracked.
@@ -75,7 +78,7 @@ func (st *seating) count(l *lease, sign int64) {
 		}
 	}
 	if x.IdleMillis != 0 {
-		st.idle.place(l, sign, longestIdleFirst)
+		st.idle.Place(l, sign, longestIdleFirst)
 	}
 	if x.Counting || x.FreeUntilMillis != 0 {
 		if st.metered[l.holder()] == nil {
@@ -86,7 +89,7 @@ func (st *seating) count(l *lease, sign int64) {
 		}
 		if l.overage > 0 && (x.Person == "" || x.Spared > 0) { // a person who is charged stays so until the period ends
 			_, last := divided(l.stakes(), 0, 1)
-			placeUnder(st.overage, last[0].License, l, sign, oldestFirst)
+			container.PlaceUnder(st.overage, last[0].License, l, sign, oldestFirst)
 		}
 	}
 	if x.ShareKey != "" {
@@ -99,19 +102,19 @@ func (st *seating) count(l *lease, sign int64) {
 		}
 	}
 	if x.Stranded {
-		if st.stranded.place(l, sign, oldestFirst); x.ShareKey != "" && l.ownSeats() > 0 {
+		if st.stranded.Place(l, sign, oldestFirst); x.ShareKey != "" && l.ownSeats() > 0 {
 			addToSet(st.lapsing, x.ShareKey, l, l.ownSeats(), sign)
 		}
 	}
 	if x.Counting && x.Spared > 0 {
 		st.spared += sign * x.Spared
-		st.sparing.place(l, sign, oldestFirst)
+		st.sparing.Place(l, sign, oldestFirst)
 	}
 }
 
 func (st *seating) countUses(k *key, uses int64) {
 	st.uncounted += uses
-	addTo(st.uncountedOf, k, uses)
+	container.Count(st.uncountedOf, k, uses)
 }
 
 func (st *seating) countForRules(l *lease, sign int64) {
@@ -119,18 +122,18 @@ func (st *seating) countForRules(l *lease, sign int64) {
 	st.addTallies(x.Tallies, sign)
 	for _, t := range x.Tallies {
 		if limit := (tallyKey{t.Rule, t.Name}); x.ShareKey != "" && limit.ofComponent() {
-			addTo(st.sharedFor, sharedLimit{x.ShareKey, limit}, sign*t.Seats)
+			container.Count(st.sharedFor, sharedLimit{x.ShareKey, limit}, sign*t.Seats)
 		}
 		if !x.Borrowed {
 			continue
 		}
-		if addTo(st.borrowedFor, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
+		if container.Count(st.borrowedFor, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
 			st.borrowedReserved += sign * t.Seats
 		}
 	}
 	if int64(l.commit) > reservedIn(x.Tallies) {
 		for _, rule := range x.Standby {
-			placeUnder(st.standby, rule, l, sign, oldestFirst)
+			container.PlaceUnder(st.standby, rule, l, sign, oldestFirst)
 		}
 	}
 }
@@ -144,16 +147,16 @@ func (st *seating) countWeighed(l *lease, sign int64) {
 	same := instance{l.extra.ShareKey, l.product(), l.count()}
 	if same.shareKey != "" {
 		before := st.instances[same]
-		if addTo(st.instances, same, sign); before > 0 && before+sign > 0 {
+		if container.Count(st.instances, same, sign); before > 0 && before+sign > 0 {
 			return
 		}
 	}
-	addTo(st.running, same.product, sign*same.count)
+	container.Count(st.running, same.product, sign*same.count)
 }
 
 func (st *seating) addTallies(tallies []tally, sign int64) {
 	for _, t := range tallies {
-		if addTo(st.tallies, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
+		if container.Count(st.tallies, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
 			st.reserved += sign * t.Seats
 		}
 	}
@@ -174,7 +177,7 @@ func addToSet(sets map[string]*leaseSet, key string, l *lease, seats, sign int64
 		sets[key] = set
 	}
 	mark(set.leases, l, sign)
-	addTo(set.sizes, seats, sign)
+	container.Count(set.sizes, seats, sign)
 	if set.seats += sign * seats; len(set.leases) == 0 {
 		delete(sets, key)
 	}

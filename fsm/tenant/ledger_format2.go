@@ -9,7 +9,7 @@ func (m *Machine) recountAtOnce(p *pool) {
 	for _, l := range leases {
 		l.untrack()
 	}
-	own := slices.DeleteFunc(st.holds.copied(), func(h *hold) bool { return h.waits() && h.Licenses[0] != p.number })
+	own := slices.DeleteFunc(st.holds.Copied(), func(h *hold) bool { return h.waits() && h.Licenses[0] != p.number })
 	for _, h := range own {
 		h.untrack()
 	}
@@ -56,7 +56,7 @@ func rekeyShares(leases []*lease) {
 func (m *Machine) absorbHolders(p *pool, l *supply) {
 	s, from := m.state, l.pool
 	st := from.seated()
-	holds, leases := st.holds.copied(), slices.SortedFunc(slices.Values(from.leases), oldestFirst)
+	holds, leases := st.holds.Copied(), slices.SortedFunc(slices.Values(from.leases), oldestFirst)
 	for _, h := range holds {
 		h.untrack()
 	}

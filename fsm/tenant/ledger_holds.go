@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 )
 
@@ -40,7 +42,7 @@ func (m *Machine) dropHold(h *hold) {
 
 func (m *Machine) dropPart(h *hold) {
 	h.untrack()
-	m.state.timersOf(h).set(h.timerID(), never)
+	m.state.timersOf(h).Set(h.timerID(), calendar.Never)
 	m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixHold, h.tenant().number, h.number)
 	m.store.Delete(m.keyBytes)
 	if h.waits() {
@@ -142,9 +144,9 @@ func (h *hold) track() {
 	}
 	h.tracked = true
 	tables := &h.tenant().seats
-	setIn(&tables.holds, h.number, h)
+	container.Set(&tables.holds, h.number, h)
 	if h.isTicket() && h.Job.Part == 0 {
-		setIn(&tables.tickets, ticketKey{h.asker.key, h.Intent}, h)
+		container.Set(&tables.tickets, ticketKey{h.asker.key, h.Intent}, h)
 	}
 	h.count(1)
 }
@@ -173,7 +175,7 @@ func (h *hold) count(sign int64) {
 	}
 	p := h.pool(h.License)
 	st := p.seated()
-	st.holds.place(h, sign, byNumber)
+	st.holds.Place(h, sign, byNumber)
 	st.aside.Commit += sign * h.Commit
 	st.aside.Overage += sign * h.Overage
 	for _, s := range h.stakes() {
@@ -190,30 +192,30 @@ func (h *hold) count(sign int64) {
 	switch {
 	case !h.isTicket():
 		st.lingered += sign * h.Commit
-		setList(st.lingering, h.asker.user, placed(st.lingering[h.asker.user], h, sign, byNumber))
+		container.SetList(st.lingering, h.asker.user, container.Placed(st.lingering[h.asker.user], h, sign, byNumber))
 	case h.Commit+h.Overage < cmp.Or(h.Units, h.Count):
-		st.leaning = placed(st.leaning, h, sign, byNumber)
+		st.leaning = container.Placed(st.leaning, h, sign, byNumber)
 	}
 }
 
 func (h *hold) countInQueue(p *pool, sign int64) {
 	st := p.seated()
-	st.holds.place(h, sign, byNumber)
-	st.waiting.place(h, sign, p.inQueue)
-	addTo(st.waiters, h.head(), sign)
+	st.holds.Place(h, sign, byNumber)
+	st.waiting.Place(h, sign, p.inQueue)
+	container.Count(st.waiters, h.head(), sign)
 	if at := h.placeIn(p); at != nil {
 		for _, limit := range at.Awaited {
-			placeUnder(st.awaited, tallyKey{limit.Rule, limit.Name}, h, sign, p.inQueue)
+			container.PlaceUnder(st.awaited, tallyKey{limit.Rule, limit.Name}, h, sign, p.inQueue)
 		}
 		if at.Parked {
-			placeUnder(st.parked, tallyKey{at.Rule, at.Name}, h, sign, p.inQueue)
+			container.PlaceUnder(st.parked, tallyKey{at.Rule, at.Name}, h, sign, p.inQueue)
 			return
 		}
 	}
 	if !h.inJob() {
-		st.alone.place(h, sign, p.inQueue)
+		st.alone.Place(h, sign, p.inQueue)
 	}
-	if st.ready.place(h, sign, p.inQueue); h.AllowOverage {
+	if st.ready.Place(h, sign, p.inQueue); h.AllowOverage {
 		st.willing += sign
 	}
 }

@@ -3,6 +3,10 @@ package tenant
 import (
 	"cmp"
 	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 )
 
 // Once the format has a pool for each product, the licenses' own pools are merged: when a command needs one, and the
@@ -19,11 +23,11 @@ func (s *state) beginPooling() {
 }
 
 func (s *state) timeMerging(t *tenant) {
-	at := never
+	at := calendar.Never
 	if s.pooling && t.unpooled > 0 {
 		at = 0
 	}
-	s.timers.set(timerID{timerMerge, t.number, 0}, at)
+	s.timers.Set(timers.ID{Kind: timers.Merge, Tenant: t.number, Number: 0}, at)
 }
 
 // mergeSome merges pools of a tenant while there is effort left.
@@ -47,8 +51,8 @@ func (l *supply) line() []*supply {
 func (m *Machine) merge(l *supply) {
 	s, line := m.state, l.line()
 	main := slices.MinFunc(line, func(a, b *supply) int {
-		return cmp.Or(first(a.pool.pooled, b.pool.pooled), first(a.inForce(s.clock), b.inForce(s.clock)),
-			first(a.StartMillis <= s.clock, b.StartMillis <= s.clock), first(!a.over(s.clock), !b.over(s.clock)), cmp.Compare(b.StartMillis, a.StartMillis))
+		return cmp.Or(container.TrueFirst(a.pool.pooled, b.pool.pooled), container.TrueFirst(a.inForce(s.clock), b.inForce(s.clock)),
+			container.TrueFirst(a.StartMillis <= s.clock, b.StartMillis <= s.clock), container.TrueFirst(!a.over(s.clock), !b.over(s.clock)), cmp.Compare(b.StartMillis, a.StartMillis))
 	})
 	p := main.pool
 	var was []footing
@@ -89,7 +93,7 @@ func (p *pool) unite(line []*supply, loose int) {
 // absorb moves what a license that is not in force has in its own pool into another.
 func (m *Machine) absorb(p *pool, l *supply) {
 	s, from := m.state, l.pool
-	if st := from.seating; l.recent == nil && (st == nil || st.holds.size+len(st.named) == 0) { // it has never been used
+	if st := from.seating; l.recent == nil && (st == nil || st.holds.Size+len(st.named) == 0) { // it has never been used
 		p.watched += from.watched
 		return
 	}
@@ -120,7 +124,7 @@ func (h *hold) leaveRepeated() {
 // absorbNames puts a list of named users behind a pool's own. That of a license that is over counts only if the pool has none.
 func (m *Machine) absorbNames(p, from *pool, over bool) {
 	passes := !over || p.seating == nil || len(p.seating.named) == 0
-	for _, u := range from.seating.namedOrder.copied() {
+	for _, u := range from.seating.namedOrder.Copied() {
 		if m.unname(from, u); passes {
 			m.name(p, u.User, u.SinceMillis)
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -117,7 +119,7 @@ func (p *pool) usesFor(a *asker, q *quote, at int64) int64 {
 
 func (mt *meter) admit() {
 	mt.pool.seated().meters[mt.Person] = mt
-	setIn(&mt.pool.tenant.seats.meters, mt.number, mt)
+	container.Set(&mt.pool.tenant.seats.meters, mt.number, mt)
 }
 
 func (mt *meter) byHours() bool { return mt.pool.Metering.Unit == core.UnitSeatHour }
@@ -127,9 +129,9 @@ func (p *pool) periodEnd(at int64) int64 {
 	g := grainMonth
 	switch p.Metering.Unit {
 	case core.UnitPersonHour:
-		return at + millisPerHour
+		return at + calendar.Hour
 	case core.UnitPersonDay:
-		return at + millisPerDay
+		return at + calendar.Day
 	case core.UnitPeakDay:
 		g = grainDay
 	default:
@@ -161,9 +163,9 @@ func (mt *meter) run(at int64) {
 func (mt *meter) needs(l *lease, goesOn bool) int64 {
 	switch {
 	case mt.byHours() && goesOn:
-		return mt.SeatMillis/millisPerHour + 1
+		return mt.SeatMillis/calendar.Hour + 1
 	case mt.byHours():
-		return (mt.SeatMillis + millisPerHour - 1) / millisPerHour
+		return (mt.SeatMillis + calendar.Hour - 1) / calendar.Hour
 	case !goesOn:
 		return 0
 	case l != nil && strings.HasPrefix(mt.Person, alone): // the person's other leases are paid for
@@ -234,7 +236,7 @@ func (m *Machine) chargeHoursBegun(p *pool) {
 
 func (m *Machine) storeMeter(mt *meter) {
 	m.put(layout.Key48(nil, layout.PrefixMeter, mt.pool.tenant.number, mt.number), &mt.meterRecord)
-	m.state.timers.set(mt.timerID(), mt.due())
+	m.state.timers.Set(mt.timerID(), mt.due())
 }
 
 // isShared reports whether what topUp charges is for several leases at once. Who raises a peak causes that charge alone.
@@ -261,7 +263,7 @@ func (mt *meter) due() int64 {
 	if !mt.byHours() || mt.running() == 0 {
 		return mt.UntilMillis
 	}
-	left := (mt.Paid*millisPerHour - mt.SeatMillis + mt.running() - 1) / mt.running()
+	left := (mt.Paid*calendar.Hour - mt.SeatMillis + mt.running() - 1) / mt.running()
 	due := min(mt.UntilMillis, mt.ChangedMillis+max(left, meterPause))
 	for _, end := range [...]int64{mt.UntilMillis, mt.pool.boundary} {
 		if mt.pool.pooled && mt.ChangedMillis+max(0, left) < end && mt.ChangedMillis < end-1 {
@@ -298,7 +300,7 @@ func (m *Machine) dropMeter(mt *meter) {
 	p := mt.pool
 	delete(p.seating.meters, mt.Person)
 	delete(p.tenant.seats.meters, mt.number)
-	m.state.timers.set(mt.timerID(), never)
+	m.state.timers.Set(mt.timerID(), calendar.Never)
 	m.store.Delete(layout.Key48(nil, layout.PrefixMeter, p.tenant.number, mt.number))
 }
 
@@ -312,7 +314,7 @@ func (m *Machine) closeMeters(p *pool) []*meter {
 		if set := p.seating.counting[mt.Person]; set != nil {
 			for _, l := range byID(set.leases) {
 				m.stopCounting(l, m.state.clock)
-				m.state.timers.set(l.timerID(), never)
+				m.state.timers.Set(l.timerID(), calendar.Never)
 			}
 		}
 		m.dropMeter(mt)
@@ -324,7 +326,7 @@ func (m *Machine) closeMeters(p *pool) []*meter {
 func (m *Machine) balanceMeters(p *pool) {
 	st, now := p.seating, m.state.clock
 	for st.spared > 0 && st.spared > p.unusedCommitted() {
-		l := st.sparing.at(st.sparing.size - 1)
+		l := st.sparing.At(st.sparing.Size - 1)
 		seats := min(l.extra.Spared, st.spared-p.unusedCommitted())
 		m.changeLease(l, func(x *leaseExtra) { x.Spared -= seats })
 		m.topUpPerson(st.meters[l.extra.Person], l, now)

@@ -12,6 +12,8 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -60,7 +62,7 @@ func (a *arrival) keep(key, value []byte, now int64) error {
 				intents = append(intents, i)
 			}
 		}
-		setList(a.ended, string(key), intents)
+		container.SetList(a.ended, string(key), intents)
 	case len(value) > 0 && (key[0] == layout.PrefixDelivery || key[0] == layout.PrefixArriving && !bytes.HasSuffix(key, make([]byte, 8))):
 		return txn.Decode(&license.Outgoing{}, value) // only checked: they are few
 	}
@@ -156,7 +158,7 @@ func (m *Machine) refuseCopy(t *tenant, err error) (*license.Ack, error) {
 
 // endsLater reports whether a record has leases that ended in an hour that the clock has not reached.
 func (s *state) endsLater(r license.Record) bool {
-	return len(r.Key) >= 5 && r.Key[0] == layout.PrefixEnded && int64(binary.BigEndian.Uint32(r.Key[1:])) > s.clock/millisPerHour
+	return len(r.Key) >= 5 && r.Key[0] == layout.PrefixEnded && int64(binary.BigEndian.Uint32(r.Key[1:])) > s.clock/calendar.Hour
 }
 
 // renumbered returns a copy of a tenant's key with another tenant's number; nil: it is not of a kind that

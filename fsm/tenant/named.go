@@ -7,6 +7,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -37,7 +39,7 @@ func (l *supply) admits(user string) bool {
 		free := p.places() - len(st.named)
 		return free > 0 && (!p.pooled || st.offers < free || p.promisedNames(user) < free)
 	}
-	return len(st.named) <= p.named || !p.pooled || p.named > 0 && u.number <= st.namedNumbers.at(p.named-1)
+	return len(st.named) <= p.named || !p.pooled || p.named > 0 && u.number <= st.namedNumbers.At(p.named-1)
 }
 
 // places returns up to how many named users new ones are taken.
@@ -49,7 +51,7 @@ func (p *pool) namedLicense() *supply { return p.force[0] }
 // promisedNames returns how many others will be named when they take the seats that are offered to them.
 func (p *pool) promisedNames(user string) int {
 	others := map[string]bool{}
-	for h := range p.seating.holds.all() {
+	for h := range p.seating.holds.All() {
 		if h.isTicket() && !h.waits() && h.asker.user != user &&
 			slices.ContainsFunc(h.stakes(), func(s stake) bool { return p.tenant.supply(s.License).wouldName(h.asker.user) }) {
 			others[h.asker.user] = true
@@ -71,7 +73,7 @@ func (l *supply) namesPassTo(next *supply) bool {
 // sparingNames puts the licenses for named users last, unless a user is named already.
 func (p *pool) sparingNames(licenses []*supply, user string) []*supply {
 	if len(licenses) > 1 && p.named > 0 && p.seating.named[user] == nil {
-		slices.SortStableFunc(licenses, func(a, b *supply) int { return first(a.Seats.NamedUsers == 0, b.Seats.NamedUsers == 0) })
+		slices.SortStableFunc(licenses, func(a, b *supply) int { return container.TrueFirst(a.Seats.NamedUsers == 0, b.Seats.NamedUsers == 0) })
 	}
 	return licenses
 }
@@ -118,17 +120,17 @@ func (st *seating) placeName(u *namedUser, sign int64) {
 	if st.named[u.User] = u; sign < 0 {
 		delete(st.named, u.User)
 	}
-	st.namedOrder.place(u, sign, func(a, b *namedUser) int { return cmp.Compare(a.User, b.User) })
-	st.namedNumbers.place(u.number, sign, cmp.Compare)
+	st.namedOrder.Place(u, sign, func(a, b *namedUser) int { return cmp.Compare(a.User, b.User) })
+	st.namedNumbers.Place(u.number, sign, cmp.Compare)
 }
 
 // namedUsers returns a license's list without its users, and those.
-func (l *supply) namedUsers() (shown *license.NamedUsers, users ordered[*namedUser]) {
+func (l *supply) namedUsers() (shown *license.NamedUsers, users container.Sorted[*namedUser]) {
 	most, days := l.mostNamed()
 	if most > 0 && l.pool.seating != nil {
 		users = l.pool.seating.namedOrder
 	}
-	return &license.NamedUsers{Max: int64(most), ChangeDays: days, Total: int64(users.size)}, users
+	return &license.NamedUsers{Max: int64(most), ChangeDays: days, Total: int64(users.Size)}, users
 }
 
 func (u *namedUser) shown() license.NamedUser {
@@ -145,7 +147,7 @@ func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license
 	if detail := l.refuseNames(len(users)); detail != "" {
 		return &license.NamedUsers{Code: core.InvalidField, Detail: detail}, nil
 	}
-	leaving := slices.DeleteFunc(l.pool.seated().namedOrder.copied(), func(u *namedUser) bool {
+	leaving := slices.DeleteFunc(l.pool.seated().namedOrder.Copied(), func(u *namedUser) bool {
 		_, stays := slices.BinarySearch(users, u.User)
 		return stays
 	})
@@ -154,7 +156,7 @@ func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license
 	}
 	m.rename(l, users, leaving, actor, &p.By)
 	shown, named := l.namedUsers()
-	for u := range named.all() {
+	for u := range named.All() {
 		shown.Users = append(shown.Users, u.shown())
 	}
 	return shown, nil
@@ -170,7 +172,7 @@ func (m *Machine) applyChangeNamedUsers(t *tenant, p *license.ChangeNamedUsers) 
 		return m.acked(core.InvalidField, core.WhyTooMany.In("add", core.MaxListChange)), nil
 	}
 	named := l.pool.seated().named
-	add, remove := changesTo(p.Add, p.Remove, func(user string) bool { return named[user] != nil })
+	add, remove := container.Changes(p.Add, p.Remove, func(user string) bool { return named[user] != nil })
 	leaving := make([]*namedUser, len(remove))
 	for i, user := range remove {
 		leaving[i] = named[user]
@@ -222,9 +224,9 @@ func (l *supply) refuseLeaving(leaving []*namedUser, now int64) string {
 		beyond = len(l.pool.seating.named) - most
 	}
 	for _, u := range leaving {
-		if until := u.SinceMillis + days*millisPerDay; until > now {
+		if until := u.SinceMillis + days*calendar.Day; until > now {
 			if beyond--; beyond < 0 {
-				return core.WhyNamedLately.In("users", u.User, rfc3339(until))
+				return core.WhyNamedLately.In("users", u.User, calendar.FormatTime(until))
 			}
 		}
 	}
@@ -258,7 +260,7 @@ func (q *question) namedUsers(ask *license.ListByName) (*license.NamedUsers, err
 		finds: func(u *namedUser) bool { return search.Finds(u.User) },
 		take:  func(u *namedUser) { users = append(users, u.shown()) },
 	}
-	next, code, err := list.page(q, ask.Cursor, cmp.Or(ask.Limit, core.MaxNamedUsers), func(v view) (named ordered[*namedUser]) {
+	next, code, err := list.page(q, ask.Cursor, cmp.Or(ask.Limit, core.MaxNamedUsers), func(v view) (named container.Sorted[*namedUser]) {
 		if l := v.tenant.licenses[core.LicenseID(ask.Name)]; l != nil {
 			shown, named = l.namedUsers()
 		}

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -21,7 +22,7 @@ func (m *Machine) aheadOfPosition(p *pool, own position) *ahead {
 			m.keepForPart(p, h, kept, false)
 		}
 	}
-	for h := range p.seating.alone.all() {
+	for h := range p.seating.alone.All() {
 		if at = h.positionIn(p); at.compare(own) >= 0 || p.exhausted(kept) {
 			break
 		}
@@ -46,7 +47,7 @@ func (p *pool) exhausted(kept *ahead) bool {
 
 // full reports whether a pool has neither free seats nor idle ones.
 func (p *pool) full() bool {
-	return p.pooled && p.seating.idle.size == 0 && p.taken().Available(p.limit) == 0
+	return p.pooled && p.seating.idle.Size == 0 && p.taken().Available(p.limit) == 0
 }
 
 func (p *pool) hasReservedFree() bool {
@@ -102,12 +103,12 @@ func (m *Machine) keepFor(p *pool, w *want, q *quote, kept *ahead) {
 		return
 	}
 	if q.overhung != "" {
-		setIn(&kept.overhung, q.overhung, true)
+		container.Set(&kept.overhung, q.overhung, true)
 		return
 	}
 	if q.limited() {
 		if !kept.commit {
-			setIn(&kept.room, q.over, kept.room[q.over]+p.seating.need(&q.fit, q.over, w.seatsIn(p)))
+			container.Set(&kept.room, q.over, kept.room[q.over]+p.seating.need(&q.fit, q.over, w.seatsIn(p)))
 		}
 		return
 	}
@@ -141,12 +142,12 @@ func (m *Machine) serve(p *pool) (done bool) {
 	if !p.pooled {
 		m.state.accrue(m.store, p.lead)
 	} else if m.effort <= 0 {
-		return st.ready.size == 0
+		return st.ready.Size == 0
 	}
 	var at position
 	kept, queue, cost, jobs := &ahead{behind: &at}, &st.ready, 0, 0
-	for i := 0; i < queue.size && !p.exhausted(kept); {
-		h := queue.at(i)
+	for i := 0; i < queue.Size && !p.exhausted(kept); {
+		h := queue.At(i)
 		if at = h.positionIn(p); h.inJob() {
 			changed, next := m.serveJob(p, h, kept), position{at.priority, h.head() + uint64(h.Job.Parts)}
 			if !changed {
@@ -154,7 +155,7 @@ func (m *Machine) serve(p *pool) (done bool) {
 					queue = &st.alone
 				}
 			}
-			if i = queue.search(func(other *hold) int { return other.positionIn(p).compare(next) }); !changed {
+			if i = queue.Search(func(other *hold) int { return other.positionIn(p).compare(next) }); !changed {
 				continue
 			}
 		} else if !m.hasChance(p, h, kept) || !m.serveTicket(p, h, kept) {

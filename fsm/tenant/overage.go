@@ -1,22 +1,13 @@
 package tenant
 
 import (
-	"math"
-
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
-
-func addUp(a, b int64) int64 {
-	switch {
-	case b > 0 && a > math.MaxInt64-b:
-		return math.MaxInt64
-	case b < 0 && a < -math.MaxInt64-b:
-		return -math.MaxInt64
-	}
-	return a + b
-}
 
 // spentIn returns the key's overage in a month: the uses in all currencies, and the amount
 // charged in one currency.
@@ -41,7 +32,7 @@ func (k *key) spend(month uint32, currency core.Currency, uses, minor int64) {
 	for i := range k.spent.Sums {
 		if sum := &k.spent.Sums[i]; sum.Currency == currency {
 			sum.Uses += uses
-			sum.Minor = addUp(sum.Minor, minor)
+			sum.Minor = txn.AddUp(sum.Minor, minor)
 			return
 		}
 	}
@@ -99,9 +90,9 @@ func (m *Machine) noteAvoidable(l *supply, lease *lease) {
 	o, x, month := &m.overage, lease.extra, l.takenIn(m.state.now[grainMonth].number)
 	o.Kept = min(o.Uses, x.Kept)
 	m.annotate(lease, func(x *leaseExtra) { x.Kept -= o.Kept })
-	month.KeptMinor = addUp(month.KeptMinor, license.Price(o.PriceMinor, o.Kept))
+	month.KeptMinor = txn.AddUp(month.KeptMinor, license.Price(o.PriceMinor, o.Kept))
 	if x.Waited {
-		month.WaitingMinor = addUp(month.WaitingMinor, o.Cost())
+		month.WaitingMinor = txn.AddUp(month.WaitingMinor, o.Cost())
 	}
 }
 
@@ -113,15 +104,15 @@ func (m *Machine) forget() {
 	m.expireSignUps()
 	m.expireGathered()
 	m.forgetIntended()
-	for c, ok := s.credits.front(); ok && (c.seats == 0 || s.clock-c.ended >= creditMemory); c, ok = s.credits.front() {
+	for c, ok := s.credits.Front(); ok && (c.seats == 0 || s.clock-c.ended >= creditMemory); c, ok = s.credits.Front() {
 		if c.seats > 0 { // it is its holder's oldest credit
-			setList(c.tenant.credits, c.holder, c.tenant.credits[c.holder][1:])
+			container.SetList(c.tenant.credits, c.holder, c.tenant.credits[c.holder][1:])
 			c.seats = 0
 			m.storeCredit(c)
 		}
-		s.credits.pop()
+		s.credits.Pop()
 	}
-	floor := s.clock/millisPerHour - endedBuckets
+	floor := s.clock/calendar.Hour - endedBuckets
 	if floor > s.endedFloor {
 		m.store.DeleteRange(endedKey(nil, 0, 0, 0), endedKey(nil, floor, 0, 0))
 		s.endedFloor = floor

@@ -103,7 +103,7 @@ func (m *Machine) park(p *pool, h *hold, q *quote) bool {
 	})
 	for _, limit := range q.fit.limits { // it may have been woken in place of a later one
 		first := p.seating.parked[limit]
-		if limit != under && first.size > 0 && p.inQueue(h, first.at(0)) < 0 && first.at(0).needUnder(p, limit) <= p.seating.roomUnder(limit) {
+		if limit != under && first.Size > 0 && p.inQueue(h, first.At(0)) < 0 && first.At(0).needUnder(p, limit) <= p.seating.roomUnder(limit) {
 			m.free(p, []tally{{Rule: limit.rule, Name: limit.name}}, p.Generation)
 		}
 	}
@@ -125,11 +125,11 @@ func (st *seating) roomUnder(limit tallyKey) int64 {
 // wakeUnder unparks the first ticket under a limit, which may be served from idle leases, and as many more as there is room for.
 func (m *Machine) wakeUnder(p *pool, limit tallyKey) {
 	st := p.seating
-	if st.parked[limit].size == 0 {
+	if st.parked[limit].Size == 0 {
 		return
 	}
-	for room, woken := st.roomUnder(limit), 0; st.parked[limit].size > 0 && woken < mostWoken; woken++ {
-		h := st.parked[limit].at(0)
+	for room, woken := st.roomUnder(limit), 0; st.parked[limit].Size > 0 && woken < mostWoken; woken++ {
+		h := st.parked[limit].At(0)
 		if room -= h.needUnder(p, limit); room < 0 && woken > 0 {
 			return
 		}
@@ -143,11 +143,11 @@ const mostWoken = 64
 // wakeLike unparks the tickets of somebody's user or host, whose seats they may have now.
 func (m *Machine) wakeLike(p *pool, a *asker, byHost bool) {
 	st := p.seating
-	if st.ready.size == st.waiting.size {
+	if st.ready.Size == st.waiting.Size {
 		return
 	}
 	var woken []*hold
-	for h := range st.waiting.all() {
+	for h := range st.waiting.All() {
 		if (byHost && h.asker.host == a.host || !byHost && h.asker.user == a.user) && h.placeIn(p) != nil && h.placeIn(p).Parked {
 			if woken = append(woken, h); len(woken) == mostWoken {
 				break
@@ -163,7 +163,7 @@ func (m *Machine) wakeLike(p *pool, a *asker, byHost bool) {
 // parkedBefore returns how many seats under a limit are kept for the tickets that are parked before a position. It stops
 // counting once that is more than most.
 func (p *pool) parkedBefore(limit tallyKey, behind *position, most int64) (seats int64) {
-	for h := range p.seating.parked[limit].all() {
+	for h := range p.seating.parked[limit].All() {
 		if behind == nil || seats > most || h.positionIn(p).compare(*behind) >= 0 {
 			break
 		}

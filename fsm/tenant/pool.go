@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -57,7 +59,7 @@ func (t *tenant) pools() iter.Seq[*pool] { return poolsOf(t.licenseByNumber) }
 func (p *pool) survey() {
 	at := p.SettledMillis
 	p.findHeirs()
-	p.force, p.lead, p.limit, p.named, p.boundary = p.force[:0], nil, core.Entitlement{}, 0, never
+	p.force, p.lead, p.limit, p.named, p.boundary = p.force[:0], nil, core.Entitlement{}, 0, calendar.Never
 	for _, l := range p.supplies {
 		if l.serving = !p.pooled || l.inForce(at) && !l.superseded(at); l.serving {
 			p.force = append(p.force, l)
@@ -72,8 +74,8 @@ func (p *pool) survey() {
 	}
 	// Seats that fewer can use go first.
 	slices.SortStableFunc(p.force, func(a, b *supply) int {
-		return cmp.Or(first(a.Seats.NamedUsers > 0, b.Seats.NamedUsers > 0), first(a.constraint != nil, b.constraint != nil),
-			first(a.Seats.BorrowDays == 0, b.Seats.BorrowDays == 0), cmp.Compare(a.origin(), b.origin()))
+		return cmp.Or(container.TrueFirst(a.Seats.NamedUsers > 0, b.Seats.NamedUsers > 0), container.TrueFirst(a.constraint != nil, b.constraint != nil),
+			container.TrueFirst(a.Seats.BorrowDays == 0, b.Seats.BorrowDays == 0), cmp.Compare(a.origin(), b.origin()))
 	})
 	if p.graceEnd = p.graceEndAfter(at); p.pooled {
 		p.boundary, p.last = p.boundaryAfter(at), p.lastAfter(at)
@@ -91,22 +93,11 @@ func (l *supply) superseded(at int64) bool {
 	})
 }
 
-// first orders what is true before what is not.
-func first(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
-}
-
 // leads reports whether l stands for its pool rather than an older license.
 func (l *supply) leads(older *supply, at int64) bool {
 	begun := func(l *supply) bool { return l.StartMillis <= at && l.Status != core.LicenseRevoked }
-	return cmp.Or(first(l.serving, older.serving), first(begun(l), begun(older)),
-		first(!l.over(at), !older.over(at)), first(!l.AddOn, !older.AddOn), cmp.Compare(older.StartMillis, l.StartMillis)) < 0
+	return cmp.Or(container.TrueFirst(l.serving, older.serving), container.TrueFirst(begun(l), begun(older)),
+		container.TrueFirst(!l.over(at), !older.over(at)), container.TrueFirst(!l.AddOn, !older.AddOn), cmp.Compare(older.StartMillis, l.StartMillis)) < 0
 }
 
 // leadFor returns the license that stands for the pool towards somebody who asks for a version.
@@ -124,7 +115,7 @@ func (l *supply) covers(version string) bool {
 
 // boundaryAfter returns when one of the pool's licenses next begins or ends.
 func (p *pool) boundaryAfter(at int64) int64 {
-	next := never
+	next := calendar.Never
 	for _, l := range p.supplies {
 		switch {
 		case l.Status == core.LicenseRevoked:
@@ -216,7 +207,7 @@ func (p *pool) unavailable() (all map[*supply]unavailable) {
 	for _, l := range p.force {
 		its := unavailable{min(carried, free(l)), min(reserved, max(0, l.CommitQty-l.seats.Commit-l.aside.Commit))}
 		if carried, reserved = carried-its.carried, reserved-its.reserved; its != (unavailable{}) {
-			setIn(&all, l, its)
+			container.Set(&all, l, its)
 		}
 	}
 	return all

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
@@ -36,7 +37,7 @@ func (m *Machine) priceChange(before, now *license.License) *license.PriceChange
 	return &license.PriceChange{
 		Currency: now.Currency, CommitFeeMinor: now.CommitFeeMinor, OverageFeeMinor: now.OverageFeeMinor,
 		Former: license.FormerFees{
-			UntilMillis:    max(now.Former.UntilMillis, now.StartMillis, clock/millisPerDay*millisPerDay),
+			UntilMillis:    max(now.Former.UntilMillis, now.StartMillis, clock/calendar.Day*calendar.Day),
 			CommitFeeMinor: was.CommitFeeMinor, OverageFeeMinor: was.OverageFeeMinor,
 		},
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -87,7 +88,7 @@ func (s *state) shownWith(l *supply, its unavailable) license.LicenseState {
 	}
 	if t := &l.taken; t.Month == month {
 		shown.OverageUses -= t.Uses
-		shown.OverageMinor = addUp(shown.OverageMinor, -addUp(t.Minor, t.EarlierMinor))
+		shown.OverageMinor = txn.AddUp(shown.OverageMinor, -txn.AddUp(t.Minor, t.EarlierMinor))
 	}
 	return shown
 }
@@ -175,7 +176,7 @@ func (q *question) keys(ask *license.ListKeys) (page *license.KeyPage, err error
 	case ask.Newest:
 		page.Next, page.Code, err = list.walk(q, ask.Cursor, ask.Limit, func(v view, after string) iter.Seq[*key] { return v.tenant.keysBefore(core.KeyID(after)) })
 	default:
-		page.Next, page.Code, err = list.page(q, ask.Cursor, ask.Limit, func(v view) ordered[*key] { return v.tenant.keyOrder })
+		page.Next, page.Code, err = list.page(q, ask.Cursor, ask.Limit, func(v view) container.Sorted[*key] { return v.tenant.keyOrder })
 	}
 	return page, err
 }
@@ -203,10 +204,10 @@ type sortedList[T any] struct {
 }
 
 // page is walk for a list in the order of the names.
-func (l sortedList[T]) page(q *question, after string, limit int64, of func(view) ordered[T]) (next string, code core.Code, err error) {
+func (l sortedList[T]) page(q *question, after string, limit int64, of func(view) container.Sorted[T]) (next string, code core.Code, err error) {
 	return l.walk(q, after, limit, func(v view, after string) iter.Seq[T] {
 		list := of(v)
-		return list.from(list.search(func(item T) int { return first(after != "" && l.name(item) <= after, false) }))
+		return list.From(list.Search(func(item T) int { return container.TrueFirst(after != "" && l.name(item) <= after, false) }))
 	})
 }
 

@@ -128,5 +128,5 @@ func (s *state) addUse(sum *license.ProductUse, l *supply, now int64) {
 		}
 	}
 	sum.OverageUses += shown.OverageUses
-	sum.OverageCosts[at].Minor = addUp(sum.OverageCosts[at].Minor, shown.OverageMinor)
+	sum.OverageCosts[at].Minor = txn.AddUp(sum.OverageCosts[at].Minor, shown.OverageMinor)
 }

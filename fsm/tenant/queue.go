@@ -152,7 +152,7 @@ func (m *Machine) requeue(h *hold, licenses []uint32, priority int64) {
 		}
 	})
 	for _, number := range slices.Concat(h.Licenses, before) {
-		if p := h.pool(number); !same || p.seating.ready.at(0) == h { // the first looks whether time has made a difference
+		if p := h.pool(number); !same || p.seating.ready.At(0) == h { // the first looks whether time has made a difference
 			m.stir(p)
 		}
 	}
@@ -171,7 +171,7 @@ func (m *Machine) worthWaitingFor(a *attempt) (licenses []uint32) {
 			} else if !q.limited() {
 				q.code = core.LicenseUnavailable
 			}
-		case a.ticket == nil && p.seating.waiting.size >= core.MaxWaiting:
+		case a.ticket == nil && p.seating.waiting.Size >= core.MaxWaiting:
 			q = q.refused(core.LicenseUnavailable, core.WhyQueueFull.Text())
 		default:
 			licenses = append(licenses, p.number)

@@ -61,7 +61,7 @@ func (t *tenant) findTickets(k *key, ask *license.ListQueue, after uint64) (foun
 	case lic == nil || lic.pool.seating == nil:
 		return nil
 	default:
-		holds = lic.pool.seating.holds.all()
+		holds = lic.pool.seating.holds.All()
 	}
 	for h := range holds {
 		if h.isTicket() != ask.Lingering && h.head() > after && (k == nil || h.asker.key == k) && (lic == nil || h.isOf(lic)) {
@@ -98,7 +98,7 @@ func (s *state) publicPart(h *hold) license.Ticket {
 		for _, number := range h.Licenses {
 			p := h.pool(number)
 			own := position{h.positionIn(p).priority, h.head()}
-			if at := p.seating.waiting.search(func(other *hold) int { return other.positionIn(p).compare(own) }); place == 0 || at+1 < place {
+			if at := p.seating.waiting.Search(func(other *hold) int { return other.positionIn(p).compare(own) }); place == 0 || at+1 < place {
 				lic, place, priority = p.leadFor(p.versionFor(h.asker)), at+1, h.positionIn(p).priority
 			}
 		}

@@ -16,7 +16,7 @@ func TestFullQueueTakesNoNewTicket(t *testing.T) {
 	m.state.admitLicense(lic.tenant, lic)
 	lic.pool.add([]stake{{License: 1, Commit: 1}}, 1)
 	waitsIn := func(waiting int, ticket *hold) ([]uint32, quote) {
-		lic.pool.seated().waiting.size = waiting
+		lic.pool.seated().waiting.Size = waiting
 		a := &attempt{want: want{asker: newAsker(&key{}, "ann", "", ""), count: 1, ticket: ticket}, pools: []*pool{lic.pool}, by: lic}
 		licenses := m.worthWaitingFor(a)
 		return licenses, a.quote

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -142,7 +143,7 @@ func (m *Machine) serving(p *pool, w *want) (licenses []*supply, code core.Code,
 		return nil, code, detail
 	}
 	if until := m.state.clock + w.borrowMillis; w.borrows() { // those that last first
-		slices.SortStableFunc(licenses, func(a, b *supply) int { return first(a.placeEnds() >= until, b.placeEnds() >= until) })
+		slices.SortStableFunc(licenses, func(a, b *supply) int { return container.TrueFirst(a.placeEnds() >= until, b.placeEnds() >= until) })
 	}
 	return p.sparingNames(licenses, w.user), core.OK, ""
 }

@@ -174,11 +174,11 @@ func (l *supply) overbooked() bool {
 func (m *Machine) rehomeStranded(p *pool) (done bool) {
 	st := p.seating
 	room := func(l *supply) bool { return l.seats.InUse() < l.Total }
-	for missed := 0; missed < min(mostMisses, st.stranded.size) && slices.ContainsFunc(p.force, room); {
+	for missed := 0; missed < min(mostMisses, st.stranded.Size) && slices.ContainsFunc(p.force, room); {
 		if m.effort <= 0 {
 			return false
 		}
-		l := st.stranded.at(missed)
+		l := st.stranded.At(missed)
 		if m.rehome(l); l.extra.Stranded {
 			missed++
 			continue
@@ -233,8 +233,8 @@ func (m *Machine) promote(p *pool) (done bool) {
 	}
 	var kept *ahead
 	for _, lic := range slices.Backward(m.state.cheapestFirst(p.force)) {
-		for missed := 0; missed < min(mostMisses, st.overage[lic.number].size); {
-			l := st.overage[lic.number].at(missed)
+		for missed := 0; missed < min(mostMisses, st.overage[lic.number].Size); {
+			l := st.overage[lic.number].At(missed)
 			if !m.mayImprove(l, lic) {
 				missed++
 				continue

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -39,9 +40,9 @@ func (s *state) suspend(t *tenant) {
 			s.due.remove(int(pool.heapPos))
 		}
 	}
-	s.timers.dropTenant(t.number)
-	s.tickets.dropTenant(t.number)
-	s.erasures.dropTenant(t.number)
+	s.timers.DropTenant(t.number)
+	s.tickets.DropTenant(t.number)
+	s.erasures.DropTenant(t.number)
 	s.noting = slices.DeleteFunc(s.noting, func(other *tenant) bool { return other == t })
 	s.unreviewed = slices.DeleteFunc(s.unreviewed, func(other *tenant) bool { return other == t })
 	t.unreviewed = false
@@ -76,7 +77,7 @@ func (m *Machine) erase(t, tombstone *tenant) error {
 // prefixesOf returns what the keys of a tenant's records begin with, except for its tenantRecord and its
 // data key.
 func (s *state) prefixesOf(t *tenant) (prefixes [][]byte) {
-	hour := s.clock / millisPerHour
+	hour := s.clock / calendar.Hour
 	for i := range recordKinds {
 		switch k := &recordKinds[i]; {
 		case k.prefix == layout.PrefixTenant || k.prefix == layout.PrefixDataKey || k.tenantAt == 0:

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -84,7 +86,7 @@ func (m *Machine) addRestart(l *lease, record restartRecord) {
 	r := &restart{record, l.id, l.holder()}
 	at, _ := t.amongRestarts(l.user, l.id)
 	m.effort -= changeCost + (len(t.restarts[l.user])-at)/scanShare
-	setIn(&t.restarts, l.user, slices.Insert(t.restarts[l.user], at, r))
+	container.Set(&t.restarts, l.user, slices.Insert(t.restarts[l.user], at, r))
 	m.storeRestart(r)
 	for range 2 { // so that a long list shrinks again
 		if all := t.restarts[l.user]; m.outlived(len(all), all[0].holder.pool, all[0].IssuedMillis) {
@@ -102,7 +104,7 @@ func (m *Machine) dropRestarts(t *tenant, user string, n int) {
 	for _, r := range t.restarts[user][:n] {
 		m.store.Delete(layout.Key48(nil, layout.PrefixRestart, t.number, r.lease))
 	}
-	setList(t.restarts, user, t.restarts[user][n:])
+	container.SetList(t.restarts, user, t.restarts[user][n:])
 }
 
 // dropRestartOf forgets that a lease is a restart.
@@ -111,7 +113,7 @@ func (m *Machine) dropRestartOf(l *lease) {
 	if at, found := t.amongRestarts(l.user, l.id); found {
 		m.effort -= len(t.restarts[l.user]) / scanShare
 		m.store.Delete(layout.Key48(nil, layout.PrefixRestart, t.number, l.id))
-		setList(t.restarts, l.user, slices.Delete(t.restarts[l.user], at, at+1))
+		container.SetList(t.restarts, l.user, slices.Delete(t.restarts[l.user], at, at+1))
 	}
 }
 
@@ -215,7 +217,7 @@ func (m *Machine) withOutage(dead *lease, restarts []restart) ([]restart, error)
 		search := m.searchCharges(p, nil)
 		for _, o := search.next(from.AtMillis); o != nil && o.AtMillis <= to.AtMillis; _, o = search.next(from.AtMillis) {
 			if p.periodEnd(o.AtMillis) == to.UntilMillis {
-				from.SeatMillis -= o.left() * millisPerHour
+				from.SeatMillis -= o.left() * calendar.Hour
 			}
 		}
 		if search.err != nil {
@@ -241,7 +243,7 @@ func (l *loader) restart(key, value []byte) error {
 		return err
 	}
 	r.holder = holder{lic.pool, k, r.User}
-	setIn(&t.restarts, r.User, append(t.restarts[r.User], r))
+	container.Set(&t.restarts, r.User, append(t.restarts[r.User], r))
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -48,7 +49,7 @@ func (l *lease) run() *runRecord {
 
 func (r *runRecord) runTo(millis int64) {
 	passed := millis - r.ChangedMillis
-	r.SeatMillis, r.UnitMillis = addUp(r.SeatMillis, license.Price(r.Seats, passed)), addUp(r.UnitMillis, license.Price(r.Units, passed))
+	r.SeatMillis, r.UnitMillis = txn.AddUp(r.SeatMillis, license.Price(r.Seats, passed)), txn.AddUp(r.UnitMillis, license.Price(r.Units, passed))
 	r.ChangedMillis = millis
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -106,7 +107,7 @@ func newProductRules(r *license.SeatRules, number uint64) *productRules {
 		}
 		if s.by == license.TraitUser && restricts(&p.Rules[i]) {
 			entry := digest(s.name)
-			if setIn(&p.restricting, entry, append(p.restricting[entry], uint32(i))); strings.Contains(s.name, "*") {
+			if container.Set(&p.restricting, entry, append(p.restricting[entry], uint32(i))); strings.Contains(s.name, "*") {
 				p.userPatterns = append(p.userPatterns, s.name)
 			}
 		}
@@ -325,7 +326,7 @@ func (t *tenant) usesSSOGroups() bool {
 func (t *tenant) namedGroups() (named map[string]bool) {
 	for _, g := range t.seats.groups {
 		for _, name := range g.SSOGroups {
-			setIn(&named, name, true)
+			container.Set(&named, name, true)
 		}
 	}
 	return named

@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -51,7 +52,7 @@ func (s *state) shownRequest(l *supply) (r license.SeatRequest) {
 }
 
 func (m *Machine) storeRequest(l *supply, r license.SeatRequest) *license.SeatRequestResult {
-	setIn(&l.tenant.seatRequests, l, &r)
+	container.Set(&l.tenant.seatRequests, l, &r)
 	m.put(layout.Key44(nil, layout.PrefixSeatRequest, l.tenant.number, l.number), &r)
 	return &license.SeatRequestResult{Request: r}
 }
@@ -77,7 +78,7 @@ func (m *Machine) applyRequestSeats(t *tenant, p *license.RequestSeats) (*licens
 		return refusedRequest(core.InvalidField, core.WhyTooLong.In("note")), nil
 	}
 	last, today := m.state.shownRequest(l), int64(0)
-	if last.AskedMillis/millisPerDay == now/millisPerDay {
+	if last.AskedMillis/calendar.Day == now/calendar.Day {
 		today = last.OfDay
 	}
 	switch {
@@ -212,6 +213,6 @@ func (l *loader) seatRequest(key, value []byte) error {
 		return err
 	}
 	r := &license.SeatRequest{}
-	setIn(&lic.tenant.seatRequests, lic, r)
+	container.Set(&lic.tenant.seatRequests, lic, r)
 	return txn.Decode(r, value)
 }

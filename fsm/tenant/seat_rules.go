@@ -9,7 +9,10 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -48,7 +51,7 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 	}
 	if !p.Rules.Empty() {
 		rules := newProductRules(&p.Rules, m.nextNumber(t))
-		setIn(&t.seats.rules, product, rules)
+		container.Set(&t.seats.rules, product, rules)
 		m.put(layout.Key48(nil, layout.PrefixSeatRules, t.number, rules.number), &p.Rules)
 		action = actionSetRules
 	}
@@ -158,11 +161,11 @@ func (s *state) regroupLater(t *tenant, next uint32) {
 }
 
 func (s *state) timeRegrouping(t *tenant) {
-	at := never
+	at := calendar.Never
 	if t.seats.regrouping.License != 0 {
 		at = t.seats.regrouping.DueMillis
 	}
-	s.timers.set(timerID{timerRegroup, t.number, 0}, at)
+	s.timers.Set(timers.ID{Kind: timers.Regroup, Tenant: t.number, Number: 0}, at)
 }
 
 // naming returns the products whose rules name a group, in order.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -17,8 +18,8 @@ import (
 type seating struct {
 	rules            *productRules
 	tallies          map[tallyKey]int64
-	standby          map[uint32]ordered[*lease] // by reservation: those that it names, with committed seats that none counts
-	aside            core.Pool                  // seats of holds
+	standby          map[uint32]container.Sorted[*lease] // by reservation: those that it names, with committed seats that none counts
+	aside            core.Pool                           // seats of holds
 	borrowed         int64
 	borrowedFor      map[tallyKey]int64    // of the tallies
 	sharedFor        map[sharedLimit]int64 // likewise
@@ -31,31 +32,31 @@ type seating struct {
 	running   map[core.ProductID]int64 // seats as they were asked for, of each instance once
 	instances map[instance]int64
 
-	holds     ordered[*hold]              // all, by number
-	waiting   ordered[*hold]              // tickets without an offer, in their order
-	waiters   map[uint64]int64            // how many of those each job or single ticket has, by its head
-	ready     ordered[*hold]              // of those, the ones that are not parked
-	alone     ordered[*hold]              // of the ready ones, those that are in no job
-	willing   int64                       // of the ready ones, how many would take overage
-	parked    map[tallyKey]ordered[*hold] // the others
-	awaited   map[tallyKey]ordered[*hold] // parts of jobs, by the limits that they have waited for
+	holds     container.Sorted[*hold]              // all, by number
+	waiting   container.Sorted[*hold]              // tickets without an offer, in their order
+	waiters   map[uint64]int64                     // how many of those each job or single ticket has, by its head
+	ready     container.Sorted[*hold]              // of those, the ones that are not parked
+	alone     container.Sorted[*hold]              // of the ready ones, those that are in no job
+	willing   int64                                // of the ready ones, how many would take overage
+	parked    map[tallyKey]container.Sorted[*hold] // the others
+	awaited   map[tallyKey]container.Sorted[*hold] // parts of jobs, by the limits that they have waited for
 	offers    int
 	leaning   []*hold            // offers that count on shared seats, by number
 	lingering map[string][]*hold // by user in lower case, oldest first
 	shares    map[string]*leaseSet
-	stranded  ordered[*lease]
-	lapsing   map[string]*leaseSet // of shares: the stranded leases with seats of their own
-	idle      ordered[*lease]      // the longest first
+	stranded  container.Sorted[*lease]
+	lapsing   map[string]*leaseSet     // of shares: the stranded leases with seats of their own
+	idle      container.Sorted[*lease] // the longest first
 
 	named        map[string]*namedUser
-	namedOrder   ordered[*namedUser] // by name
-	namedNumbers ordered[uint64]
+	namedOrder   container.Sorted[*namedUser] // by name
+	namedNumbers container.Sorted[uint64]
 
-	meters      map[string]*meter              // by person
-	counting    map[string]*leaseSet           // by person
-	metered     map[holder]map[*lease]struct{} // those that count, or will
-	overage     map[uint32]ordered[*lease]     // by license: of those, the ones that may be promoted
-	sparing     ordered[*lease]                // with seats that a person's meter leaves out
+	meters      map[string]*meter                   // by person
+	counting    map[string]*leaseSet                // by person
+	metered     map[holder]map[*lease]struct{}      // those that count, or will
+	overage     map[uint32]container.Sorted[*lease] // by license: of those, the ones that may be promoted
+	sparing     container.Sorted[*lease]            // with seats that a person's meter leaves out
 	spared      int64
 	uncounted   int64 // overage seats in their free minutes, or offered
 	uncountedOf map[*key]int64
@@ -83,11 +84,11 @@ var noRules = &productRules{}
 func (p *pool) seated() *seating {
 	if p.seating == nil {
 		p.seating = &seating{
-			rules: noRules, tallies: map[tallyKey]int64{}, standby: map[uint32]ordered[*lease]{}, borrowedFor: map[tallyKey]int64{},
-			parked: map[tallyKey]ordered[*hold]{}, awaited: map[tallyKey]ordered[*hold]{}, waiters: map[uint64]int64{},
+			rules: noRules, tallies: map[tallyKey]int64{}, standby: map[uint32]container.Sorted[*lease]{}, borrowedFor: map[tallyKey]int64{},
+			parked: map[tallyKey]container.Sorted[*hold]{}, awaited: map[tallyKey]container.Sorted[*hold]{}, waiters: map[uint64]int64{},
 			lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, lapsing: map[string]*leaseSet{}, named: map[string]*namedUser{},
 			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*lease]struct{}{},
-			overage: map[uint32]ordered[*lease]{}, uncountedOf: map[*key]int64{}, sharedFor: map[sharedLimit]int64{},
+			overage: map[uint32]container.Sorted[*lease]{}, uncountedOf: map[*key]int64{}, sharedFor: map[sharedLimit]int64{},
 		}
 	}
 	return p.seating
@@ -110,14 +111,6 @@ func (m *Machine) nextNumber(t *tenant) uint64 {
 	t.seats.sequence++
 	m.state.touchTenant(t)
 	return t.seats.sequence
-}
-
-// setIn adds to a map that may be nil.
-func setIn[K comparable, V any](to *map[K]V, key K, value V) {
-	if *to == nil {
-		*to = make(map[K]V)
-	}
-	(*to)[key] = value
 }
 
 func (x *leaseExtra) empty() bool {
@@ -171,13 +164,6 @@ func oldestFirst(a, b *lease) int { return cmp.Compare(a.id, b.id) }
 // byID returns a set's leases in the order in which they were granted.
 func byID(set map[*lease]struct{}) []*lease {
 	return slices.SortedFunc(maps.Keys(set), oldestFirst)
-}
-
-// addTo changes a count, and removes one that becomes 0.
-func addTo[K comparable](counts map[K]int64, key K, n int64) {
-	if counts[key] += n; counts[key] == 0 {
-		delete(counts, key)
-	}
 }
 
 // unusedInAll returns how many reserved seats nobody has.

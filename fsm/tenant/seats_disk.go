@@ -10,6 +10,7 @@ import (
 	"github.com/tinylib/msgp/msgp"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 )
 
@@ -40,7 +41,7 @@ func (l *loader) group(key, value []byte) error {
 	if err != nil || t.seats.groups[r.Name] != nil {
 		return cmp.Or(err, errSeatRecord)
 	}
-	setIn(&t.seats.groups, r.Name, newGroup(&r, number))
+	container.Set(&t.seats.groups, r.Name, newGroup(&r, number))
 	return nil
 }
 
@@ -70,7 +71,7 @@ func (l *loader) seatRules(key, value []byte) error {
 	if err != nil || t.seats.rules[r.ProductID] != nil {
 		return cmp.Or(err, errSeatRecord)
 	}
-	setIn(&t.seats.rules, r.ProductID, newProductRules(&r, number))
+	container.Set(&t.seats.rules, r.ProductID, newProductRules(&r, number))
 	for _, p := range t.poolsFor(r.ProductID) {
 		p.adoptTerms()
 	}
@@ -127,7 +128,7 @@ func (h *stateHasher) seats(t *tenant) {
 	for _, name := range slices.Sorted(maps.Keys(t.seats.groups)) {
 		g := t.seats.groups[name]
 		h.Add(&g.stored)
-		for e := range g.entries.all() {
+		for e := range g.entries.All() {
 			if e.number != 0 {
 				h.Number(e.number)
 				h.Add(&entryRecord{Entry: string(e.GroupEntry)})
@@ -151,14 +152,14 @@ func (h *stateHasher) seats(t *tenant) {
 
 // seating adds nothing for an empty one, which only some replicas may have.
 func (h *stateHasher) seating(st *seating) {
-	for u := range st.namedOrder.all() {
+	for u := range st.namedOrder.All() {
 		h.Add(&u.namedRecord)
 	}
 	tallied := int64(0)
 	for key, seats := range st.tallies {
 		tallied += seats * int64(key.rule+1)
 	}
-	for i, n := range []int64{tallied, st.aside.Commit, st.aside.Overage, st.borrowed, st.uncounted, int64(st.waiting.size)} {
+	for i, n := range []int64{tallied, st.aside.Commit, st.aside.Overage, st.borrowed, st.uncounted, int64(st.waiting.Size)} {
 		if n != 0 {
 			h.Number(uint64(i))
 			h.Number(uint64(n))

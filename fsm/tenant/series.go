@@ -27,8 +27,6 @@ const (
 	grains     = grainMonth + 1
 )
 
-const millisPerDay = calendar.Day
-
 // hoursKept is the minimum number of hours for which the hourly series is kept.
 const hoursKept = int64(core.HourSeriesKept / time.Hour)
 
@@ -261,7 +259,7 @@ func seriesKey(g grain, l *supply, number uint32) []byte {
 // on from hour from to hour to. It deletes them one by one, as each hour comes up only once,
 // and range deletions get more expensive the more of them are pending.
 func forgetHours(store *fsm.Store, l *supply, from, to uint32) {
-	for old := max(int64(from)-hoursKept, l.StartMillis/millisPerHour); old < int64(to)-hoursKept; old++ {
+	for old := max(int64(from)-hoursKept, l.StartMillis/calendar.Hour); old < int64(to)-hoursKept; old++ {
 		store.Delete(seriesKey(grainHour, l, uint32(old)))
 	}
 }

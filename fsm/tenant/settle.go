@@ -5,6 +5,8 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 )
 
@@ -46,7 +48,7 @@ func (m *Machine) stir(p *pool) {
 		m.watched = append(m.watched, p)
 	}
 	st := p.seating
-	if !p.stirred && (p.Work != workNone || p.timed() || st != nil && st.waiting.size+len(st.freed)+st.stranded.size > 0) {
+	if !p.stirred && (p.Work != workNone || p.timed() || st != nil && st.waiting.Size+len(st.freed)+st.stranded.Size > 0) {
 		p.stirred = true
 		m.stirred = append(m.stirred, p)
 	}
@@ -62,7 +64,7 @@ func (m *Machine) settleStirred() {
 			p.stirred = false
 		}
 	}
-	m.stirred = reuse(m.stirred)
+	m.stirred = container.Reuse(m.stirred)
 }
 
 // settle decides which license serves each lease, what lingers, what reservations still lack, who gets an offer,
@@ -76,7 +78,7 @@ func (m *Machine) settle(p *pool) {
 	if p.seating != nil {
 		done := p.Work != workNone || m.rehomeStranded(p)
 		m.passFreed(p)
-		later := crossed && len(p.tenant.weighing) > 0 && p.seating.waiting.size > 0
+		later := crossed && len(p.tenant.weighing) > 0 && p.seating.waiting.Size > 0
 		if later { // leases of other pools that end at this time come before tickets
 			m.stir(p)
 		}
@@ -88,7 +90,7 @@ func (m *Machine) settle(p *pool) {
 	if p.Work != workNone {
 		p.SettledMillis = m.state.clock
 	}
-	if p.CapsRenew = 0; p.seating != nil && p.seating.waiting.size > 0 && len(p.tenant.rules.Caps) > 0 {
+	if p.CapsRenew = 0; p.seating != nil && p.seating.waiting.Size > 0 && len(p.tenant.rules.Caps) > 0 {
 		p.CapsRenew = m.state.now[grainMonth].end
 	}
 	m.keepPool(p)
@@ -122,7 +124,7 @@ func (p *pool) due() int64 {
 	if p.Work != workNone {
 		return p.SettledMillis
 	}
-	return min(p.boundary, p.graceEnd, cmp.Or(p.CapsRenew, never))
+	return min(p.boundary, p.graceEnd, cmp.Or(p.CapsRenew, calendar.Never))
 }
 
 // keepPool stores a pool's record if it has changed, and sets its timer.
@@ -131,7 +133,7 @@ func (m *Machine) keepPool(p *pool) {
 		p.stored = p.poolRecord
 		m.put(layout.Key44(nil, layout.PrefixPool, p.tenant.number, p.number), &p.poolRecord)
 	}
-	m.state.timers.set(p.timerID(), p.due())
+	m.state.timers.Set(p.timerID(), p.due())
 }
 
 // resupply makes a pool serve from the licenses that are in force now. Its holders are reviewed if its outline is not what it was.
@@ -154,7 +156,7 @@ func (m *Machine) resupply(p *pool, was []footing) {
 	}
 	m.noteSuccessions(p)
 	if mt := p.meter(); mt != nil {
-		m.state.timers.set(mt.timerID(), mt.due())
+		m.state.timers.Set(mt.timerID(), mt.due())
 	}
 	switch {
 	case was == nil || !slices.Equal(was, p.outline()):
@@ -175,7 +177,7 @@ func (m *Machine) unsettle(p *pool) {
 	if p.Work, p.Cursor, p.HeirsOnly = workLeases, 0, false; p.hasStranded() {
 		p.Work = workHeirs
 	}
-	if len(p.leases) == 0 && (p.seating == nil || p.seating.holds.size == 0) {
+	if len(p.leases) == 0 && (p.seating == nil || p.seating.holds.Size == 0) {
 		p.Work, p.Recounting = workNone, false
 	}
 	m.stirOrKeep(p)
@@ -232,11 +234,11 @@ func (m *Machine) reviewHolds(p *pool) (done bool) {
 	cost, awaited := changeCost+p.rules().cost(p.tenant), false
 	for st := p.seating; p.Work < workOffers && st != nil; p.Work, p.Cursor = p.Work+1, 0 {
 		for !p.skips() {
-			at := st.holds.search(func(h *hold) int { return cmp.Compare(h.number, p.Cursor+1) })
-			if at == st.holds.size {
+			at := st.holds.Search(func(h *hold) int { return cmp.Compare(h.number, p.Cursor+1) })
+			if at == st.holds.Size {
 				break
 			}
-			h := st.holds.at(at)
+			h := st.holds.At(at)
 			if !awaited && p.leavesBehind(h) {
 				if awaited = m.reviewOtherPools(p); !awaited {
 					return false
@@ -350,8 +352,8 @@ func (m *Machine) passFreed(p *pool) {
 		if !t.Reserved {
 			m.wakeUnder(p, tallyKey{t.Rule, t.Name})
 		}
-		for t.Reserved && st.standby[t.Rule].size > 0 && st.unused(t.Rule) > 0 {
-			l := st.standby[t.Rule].at(0)
+		for t.Reserved && st.standby[t.Rule].Size > 0 && st.unused(t.Rule) > 0 {
+			l := st.standby[t.Rule].At(0)
 			m.recountLeases(l)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -95,7 +96,7 @@ func (m *Machine) applyTrySignUp(name core.TenantID, p *license.TrySignUp) (*lic
 	if u == nil || u.Put.ExpiresMillis <= s.clock {
 		return m.acked(core.VerificationFailed, core.WhyRegistrationToken.Text()), nil
 	}
-	if s.clock-u.HourMillis >= millisPerHour {
+	if s.clock-u.HourMillis >= calendar.Hour {
 		u.HourMillis, u.Wrong, u.Right = s.clock, 0, 0
 	}
 	right := subtle.ConstantTimeCompare(p.TokenHash, u.Put.TokenHash[:]) == 1

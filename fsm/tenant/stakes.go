@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -168,7 +169,7 @@ func (s *state) tiersOf(t *tenant, stakes []stake) (tiers []tier) {
 // price returns what one use of each seat costs.
 func (s *state) price(tiers []tier) (minor int64) {
 	for _, t := range tiers {
-		minor = addUp(minor, license.Price(t.license.overageFee(s.clock), t.seats))
+		minor = txn.AddUp(minor, license.Price(t.license.overageFee(s.clock), t.seats))
 	}
 	return minor
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 )
@@ -15,7 +16,7 @@ import (
 // has learned of the refusal, it would take a seat that nobody knows about.
 type staleAttempts struct {
 	tries map[intentKey]staleAttemptRecord // by request id, scoped to the API key
-	order fifo[staleEntry]                 // in order of time; superseded entries are skipped
+	order container.Queue[staleEntry]      // in order of time; superseded entries are skipped
 }
 
 type staleEntry struct {
@@ -33,7 +34,7 @@ func (v *staleAttempts) admit(request intentKey, r staleAttemptRecord) {
 		v.tries = make(map[intentKey]staleAttemptRecord)
 	}
 	v.tries[request] = r
-	v.order.push(staleEntry{r.AtMillis, request})
+	v.order.Push(staleEntry{r.AtMillis, request})
 }
 
 // refuseEarlierAttempts makes all tries before the one being refused ineffective for
@@ -51,12 +52,12 @@ func (m *Machine) refuseEarlierAttempts(k *key, c *license.Checkout) {
 // forgetStaleAttempts drops records that are too old at the machine's clock.
 func (m *Machine) forgetStaleAttempts() {
 	v := &m.state.staleAttempts
-	for e, ok := v.order.front(); ok && e.at <= m.state.clock; e, ok = v.order.front() {
+	for e, ok := v.order.Front(); ok && e.at <= m.state.clock; e, ok = v.order.Front() {
 		if v.tries[e.key].AtMillis == e.at {
 			delete(v.tries, e.key)
 			m.store.Delete(staleAttemptKey(e.key))
 		}
-		v.order.pop()
+		v.order.Pop()
 	}
 }
 

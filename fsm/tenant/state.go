@@ -1,16 +1,16 @@
 package tenant
 
 import (
-	"math"
 	"net/netip"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/alerts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/vendors"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -36,18 +36,18 @@ type state struct {
 	outbox     delivery.Outbox
 	endedFloor int64 // Unix hours; ended leases of earlier hours are deleted
 
-	due           poolHeap // by lower bound of their next expiry; includes idle pools
-	idle          int      // number of pools in due without leases
-	timers        timers   // of all else but tickets
-	tickets       timers
-	erasures      timers // one for each tenant that has any
+	due           poolHeap    // by lower bound of their next expiry; includes idle pools
+	idle          int         // number of pools in due without leases
+	timers        timers.Heap // of all else but tickets
+	tickets       timers.Heap
+	erasures      timers.Heap // one for each tenant that has any
 	intents       intents
 	staleAttempts staleAttempts
-	credits       fifo[*credit] // ordered by expiry
+	credits       container.Queue[*credit] // ordered by expiry
 	signUps       signUps
-	gathered      fifo[*gathered] // by sequence, including forgotten ones
-	noting        []*tenant       // tenants whose audit logs have intents, in any order
-	unreviewed    []*tenant       // tenants with records to be reviewed; not part of the state
+	gathered      container.Queue[*gathered] // by sequence, including forgotten ones
+	noting        []*tenant                  // tenants whose audit logs have intents, in any order
+	unreviewed    []*tenant                  // tenants with records to be reviewed; not part of the state
 
 	auditor audit.Writer // not part of the state
 
@@ -107,9 +107,9 @@ type tenant struct {
 
 	keyByHash   map[[32]byte]*key // also guarded by admission
 	keyByID     map[core.KeyID]*key
-	keyByNumber []*key        // [number − 1]
-	keyOrder    ordered[*key] // by id
-	unrevoked   ordered[*key] // by expiry
+	keyByNumber []*key                 // [number − 1]
+	keyOrder    container.Sorted[*key] // by id
+	unrevoked   container.Sorted[*key] // by expiry
 
 	leases leaseTable
 	seats  seatTables
@@ -299,11 +299,6 @@ func (s *state) setClock(now int64) {
 		s.turn()
 	}
 }
-
-const (
-	millisPerHour = calendar.Hour
-	never         = int64(math.MaxInt64)
-)
 
 // share returns the interned copy of a string that many licenses have in common.
 func (s *state) share(text string) string {

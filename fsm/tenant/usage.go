@@ -91,7 +91,7 @@ func (u *usageRecord) granted(overage bool, inUse int64) {
 // charged counts overage uses and their cost.
 func (u *usageRecord) charged(uses, minor int64) {
 	u.OverageUses += uses
-	u.OverageMinor = addUp(u.OverageMinor, minor)
+	u.OverageMinor = txn.AddUp(u.OverageMinor, minor)
 }
 
 // refused counts a refusal with the given code.

@@ -47,7 +47,7 @@ func (m *Machine) warm(commands [][]byte) {
 
 // warmIntents looks up the intents that clients have chosen, which are scattered over all that are remembered.
 func (m *Machine) warmIntents(commands [][]byte) {
-	if m.state.intents.client.length < fewIntents {
+	if m.state.intents.client.Length < fewIntents {
 		return
 	}
 	cells := m.warmCells[:0]

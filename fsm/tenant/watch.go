@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -32,7 +33,7 @@ func (s *state) freeBy(l *supply, id core.UserID, f *fit, own []*hold) license.F
 	}
 	p, kept := l.pool, &ahead{}
 	if st := p.seating; st != nil {
-		if kept.commit, kept.overage = st.alone.size > 0 || p.leadingParts() != nil, st.willing > 0; l == p.lead {
+		if kept.commit, kept.overage = st.alone.Size > 0 || p.leadingParts() != nil, st.willing > 0; l == p.lead {
 			free.Waiting = int64(len(st.waiters))
 		}
 	}
@@ -120,7 +121,7 @@ func (m *Machine) tellWatchers() {
 			}
 		}
 	}
-	m.watched = reuse(m.watched)
+	m.watched = container.Reuse(m.watched)
 }
 
 // freeAround returns the free seats of a license and of the others of its pool that are for anybody: of the first that has any, and of all.
@@ -173,7 +174,7 @@ func (m *Machine) stirWatched(t *tenant) {
 	for p := range t.pools() {
 		if p.timed() && p.seats.Commit > p.limit.CommitQty {
 			m.unsettle(p)
-		} else if p.pooled && p.seating != nil && p.seating.ready.size > 0 {
+		} else if p.pooled && p.seating != nil && p.seating.ready.Size > 0 {
 			m.stir(p)
 		} else if p.watched > 0 {
 			m.watched = append(m.watched, p)

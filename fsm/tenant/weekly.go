@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -19,7 +20,7 @@ func init() {
 // is weeklyLate late is left out.
 const (
 	weeklyHour = 6
-	weeklyLate = millisPerDay
+	weeklyLate = calendar.Day
 )
 
 // readsWeekly returns whether a user gets the weekly mail that was due at a time.
@@ -33,7 +34,7 @@ func readsWeekly(dueMillis int64) func(*license.User) bool {
 func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error) {
 	m, due := q.m, &license.DueWeeks{}
 	// The epoch was a Thursday. Sunday counts to the next week: in the east it is Monday already.
-	monday := (ask.NowMillis/millisPerDay+4)/7*7 - 3
+	monday := (ask.NowMillis/calendar.Day+4)/7*7 - 3
 	mornings := make(map[string]int64) // by time zone
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -57,7 +58,7 @@ func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error
 		}
 		zone := t.rules.Alerts.TimeZone
 		if mornings[zone] == 0 {
-			mornings[zone] = t.rules.Alerts.HourOn(time.UnixMilli(monday*millisPerDay).UTC(), weeklyHour)
+			mornings[zone] = t.rules.Alerts.HourOn(time.UnixMilli(monday*calendar.Day).UTC(), weeklyHour)
 		}
 		at := mornings[zone]
 		if at <= ask.NowMillis && ask.NowMillis < at+weeklyLate && len(t.users.Recipients(readsWeekly(at))) > 0 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -56,7 +57,7 @@ func (p *pool) withComponents(own *productRules) *productRules {
 	all := *own
 	all.components, all.costliest = components, noRules
 	for _, c := range components {
-		all.counts, all.reservedSeats = all.counts || c.counts, addUp(all.reservedSeats, c.reservedSeats*c.units)
+		all.counts, all.reservedSeats = all.counts || c.counts, txn.AddUp(all.reservedSeats, c.reservedSeats*c.units)
 		if len(c.tried) > len(all.costliest.tried) {
 			all.costliest = c.productRules
 		}

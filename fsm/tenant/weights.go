@@ -6,6 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -29,7 +30,7 @@ func (s *state) weightsOf(text license.Weights) []weight {
 		constraint, _ := s.constraint(w.Versions, fsm.LatestFormat)
 		all = append(all, weight{w, constraint})
 	}
-	setIn(&s.weights, text, all)
+	container.Set(&s.weights, text, all)
 	return all
 }
 
@@ -37,11 +38,11 @@ func (s *state) weightsOf(text license.Weights) []weight {
 func (s *state) listWeights(l *supply) {
 	t, older := l.tenant, func(a, b *supply) int { return cmp.Compare(a.number, b.number) }
 	for _, w := range l.weights {
-		setList(t.weighing, w.ProductID, placed(t.weighing[w.ProductID], l, -1, older))
+		container.SetList(t.weighing, w.ProductID, container.Placed(t.weighing[w.ProductID], l, -1, older))
 	}
 	l.weights = s.weightsOf(l.Seats.Weights)
 	for _, w := range l.weights {
-		setIn(&t.weighing, w.ProductID, placed(t.weighing[w.ProductID], l, 1, older))
+		container.Set(&t.weighing, w.ProductID, container.Placed(t.weighing[w.ProductID], l, 1, older))
 	}
 }
 
@@ -239,7 +240,7 @@ func (m *Machine) addProduct(a *attempt, product core.ProductID) (by *supply, co
 	}
 	if weighing != nil { // a holder who has a suite's seat takes no other, and a renewal doesn't make a pool younger
 		slices.SortFunc(a.pools[from:], func(p, q *pool) int {
-			return cmp.Or(first(p.mayShare(&a.want), q.mayShare(&a.want)), first(p.lead.ProductID == product, q.lead.ProductID == product),
+			return cmp.Or(container.TrueFirst(p.mayShare(&a.want), q.mayShare(&a.want)), container.TrueFirst(p.lead.ProductID == product, q.lead.ProductID == product),
 				cmp.Compare(p.supplies[0].number, q.supplies[0].number))
 		})
 	}

@@ -3,6 +3,7 @@
 package calendar
 
 import (
+	"math"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -36,3 +37,9 @@ func ParseMonth(text string) (uint32, bool) {
 
 // FormatDay formats the day of a time, such as "2025-11-30".
 func FormatDay(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.DateOnly) }
+
+// Never is later than any time.
+const Never = int64(math.MaxInt64)
+
+// FormatTime writes a time as RFC 3339 does.
+func FormatTime(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.RFC3339) }

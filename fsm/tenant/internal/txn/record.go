@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/tinylib/msgp/msgp"
 
@@ -78,4 +79,15 @@ func JSON(v any) []byte {
 		panic("encode a record of the outbox: " + err.Error())
 	}
 	return b
+}
+
+// AddUp adds two amounts, and stops at the largest or the smallest instead of overflowing.
+func AddUp(a, b int64) int64 {
+	switch {
+	case b > 0 && a > math.MaxInt64-b:
+		return math.MaxInt64
+	case b < 0 && a < -math.MaxInt64-b:
+		return -math.MaxInt64
+	}
+	return a + b
 }

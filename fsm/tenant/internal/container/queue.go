@@ -1,18 +1,18 @@
-package tenant
+package container
 
 import "iter"
 
-// fifo is a queue made of chunks, so that it grows without copying its entries, of which there
+// Queue is a queue made of chunks, so that it grows without copying its entries, of which there
 // may be millions.
-type fifo[T any] struct {
+type Queue[T any] struct {
 	chunks [][]T
 	head   int // in chunks[0]
-	length int
+	Length int
 }
 
 const fifoChunk = 1024
 
-func (f *fifo[T]) push(v T) {
+func (f *Queue[T]) Push(v T) {
 	last := len(f.chunks) - 1
 	if last < 0 || len(f.chunks[last]) == fifoChunk {
 		capacity := fifoChunk
@@ -23,22 +23,22 @@ func (f *fifo[T]) push(v T) {
 		last++
 	}
 	f.chunks[last] = append(f.chunks[last], v)
-	f.length++
+	f.Length++
 }
 
-// front returns the oldest entry; ok is false if the queue is empty.
-func (f *fifo[T]) front() (v T, ok bool) {
-	if f.length == 0 {
+// Front returns the oldest entry; ok is false if the queue is empty.
+func (f *Queue[T]) Front() (v T, ok bool) {
+	if f.Length == 0 {
 		return v, false
 	}
 	return f.chunks[0][f.head], true
 }
 
-func (f *fifo[T]) pop() {
+func (f *Queue[T]) Pop() {
 	var zero T
 	f.chunks[0][f.head] = zero
 	f.head++
-	f.length--
+	f.Length--
 	if f.head == len(f.chunks[0]) {
 		f.head = 0
 		if len(f.chunks) == 1 {
@@ -50,8 +50,8 @@ func (f *fifo[T]) pop() {
 	}
 }
 
-// all iterates over the entries, oldest first.
-func (f *fifo[T]) all() iter.Seq[T] {
+// All iterates over the entries, oldest first.
+func (f *Queue[T]) All() iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for i, chunk := range f.chunks {
 			if i == 0 {
@@ -66,20 +66,20 @@ func (f *fifo[T]) all() iter.Seq[T] {
 	}
 }
 
-// merge adds sorted entries to a sorted queue.
-func (f *fifo[T]) merge(sorted []T, compare func(a, b T) int) {
+// Merge adds sorted entries to a sorted queue.
+func (f *Queue[T]) Merge(sorted []T, compare func(a, b T) int) {
 	if len(sorted) == 0 {
 		return
 	}
-	var merged fifo[T]
-	for v := range f.all() {
+	var merged Queue[T]
+	for v := range f.All() {
 		for ; len(sorted) > 0 && compare(sorted[0], v) < 0; sorted = sorted[1:] {
-			merged.push(sorted[0])
+			merged.Push(sorted[0])
 		}
-		merged.push(v)
+		merged.Push(v)
 	}
 	for _, v := range sorted {
-		merged.push(v)
+		merged.Push(v)
 	}
 	*f = merged
 }

@@ -1,4 +1,4 @@
-package tenant
+package txn
 
 import (
 	"math"
@@ -11,7 +11,7 @@ import (
 func TestSumsSaturate(t *testing.T) {
 	const most = math.MaxInt64
 	for _, c := range [][3]int64{{2, 3, 5}, {2, -3, -1}, {most - 2, 1, most - 1}, {most - 1, 2, most}, {most, -1, most - 1}, {most, most, most}, {most, 0, most}} {
-		require.Equal(t, c[2], addUp(c[0], c[1]))
-		require.Equal(t, -c[2], addUp(-c[0], -c[1]))
+		require.Equal(t, c[2], AddUp(c[0], c[1]))
+		require.Equal(t, -c[2], AddUp(-c[0], -c[1]))
 	}
 }
