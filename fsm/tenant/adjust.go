@@ -201,8 +201,8 @@ func (m *Machine) freeCaps(t *tenant, l *supply, o *license.Overage, uses, minor
 		m.freeIncluded(l, o, uses)
 	}
 	m.state.touchLicense(l)
-	if k := t.keyByID[o.KeyID]; k != nil && k.spent.Month == month {
-		k.spend(month, o.Currency, -uses, -minor)
+	if k := t.keys.ByID[o.KeyID]; k != nil && k.Spent.Month == month {
+		k.Spend(month, o.Currency, -uses, -minor)
 		m.state.touchKey(k)
 	}
 }

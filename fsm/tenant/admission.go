@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -17,7 +18,7 @@ func init() {
 type request struct {
 	*license.Checkout
 	tenant  *tenant
-	key     *key
+	key     *keys.Key
 	preview bool
 }
 
@@ -36,12 +37,12 @@ func (m *Machine) applyPreview(t *tenant, c *license.Checkout) (*license.LeaseRe
 // seats. Seats are taken only after every check has passed.
 func (m *Machine) admit(r request) error {
 	t, c := r.tenant, r.Checkout
-	k, layer, code := t.admitted(&c.Caller, core.ScopeCheckout, m.state.clock, m.store.Format())
+	k, layer, code := t.keys.Admit(&c.Caller, core.ScopeCheckout, m.state.clock, m.store.Format())
 	r.key, m.result = k, license.LeaseResult{Code: code, Layer: layer}
 	switch invalid := checkNumbers(c); {
 	case k == nil:
 	case code != core.OK:
-		m.refuseCheckout(r, m.state.licenseOf(t, c), code, layer, k.refusal(code, &c.Caller, m.state.clock))
+		m.refuseCheckout(r, m.state.licenseOf(t, c), code, layer, k.Refusal(code, &c.Caller, m.state.clock))
 	case t.guardsFingerprints() && m.state.refusesFingerprint(t, k, c):
 		m.refuseCheckout(r, m.state.licenseOf(t, c), core.FingerprintBlocked, core.LayerFingerprint, "")
 	case invalid != "":
@@ -60,7 +61,7 @@ func (m *Machine) admitCaller(r request) error {
 		if done || err != nil {
 			return err
 		}
-		if m.state.staleAttempts.isStale(k.scoped(r.Request), r.Try) {
+		if m.state.staleAttempts.isStale(scopedIntent(k, r.Request), r.Try) {
 			m.result = license.LeaseResult{Code: core.OutcomeUnknown, Detail: core.WhyLaterTryRefused.Text()}
 			return nil
 		}
@@ -74,14 +75,18 @@ func (m *Machine) admitCaller(r request) error {
 		m.continueTicket(r, h)
 		return nil
 	}
-	limits := m.rateLimits(t, k)
-	rate, used := m.state.usedUp(limits[:])
+	limit := m.state.checkoutLimit(t)
+	rate, used := k.UsedUp(limit, m.state.clock)
 	if used {
 		m.refuseRate(r, rate)
 		return nil
 	}
 	if !r.preview {
-		rate = m.takeRate(t, k, limits[:])
+		rate = k.TakeRate(limit, m.state.clock)
+	}
+	if rate.Policy != license.RateNone {
+		m.state.touchKey(k)
+		m.state.touchTenant(t)
 	}
 	err := m.findSeats(r)
 	m.result.Rate = rate

@@ -25,7 +25,7 @@ func (q *question) expiring(ask *license.ListExpiring) (*license.Expiring, error
 	code, err := q.read(func(v view) error {
 		t, now := v.tenant, max(v.state.clock, ask.NowMillis)
 		found.MailedMillis = t.alerts.MailedExpiring()
-		for k := range t.unrevoked.All() {
+		for k := range t.keys.Unrevoked.All() {
 			found.Add(core.ExpiryKey, cmp.Or(k.AppName, string(k.ID)), k.CreatedMillis, k.ExpiresMillis, now)
 		}
 		for _, l := range t.allotmentsEnding(now + allotmentNotice) {

@@ -3,6 +3,7 @@ package tenant
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -32,17 +33,14 @@ func (m *Machine) asker(t *tenant, by *license.By, action core.Action) (u *licen
 
 // vendorKey returns the account's key with this hash if it is currently valid and allows the
 // action. A key without scopes may do anything on behalf of its vendor except manage users.
-func (m *Machine) vendorKey(t *tenant, hash [32]byte, action core.Action) (*key, core.Code) {
+func (m *Machine) vendorKey(t *tenant, hash [32]byte, action core.Action) (*keys.Key, core.Code) {
 	_, isVendor := t.name.Vendor()
-	k := t.keyByHash[hash]
+	k := t.keys.ByHash[hash]
 	if !isVendor || k == nil {
 		return nil, core.Unauthenticated
 	}
-	a := asking{key: k, caller: &license.Caller{KeyHash: hash}, now: m.state.clock}
-	for _, refuse := range []func(asking) core.Code{refuseExpiredKey, refuseRevokedKey} {
-		if code := refuse(a); code != core.OK {
-			return nil, code
-		}
+	if code := k.RefuseSecret(hash, m.state.clock); code != core.OK {
+		return nil, code
 	}
 	if k.Scopes.Withholds(action) {
 		return nil, core.MissingScope
@@ -51,4 +49,12 @@ func (m *Machine) vendorKey(t *tenant, hash [32]byte, action core.Action) (*key,
 		return nil, core.ForbiddenRole
 	}
 	return k, core.OK
+}
+
+// KeyOf returns the key that made the request, or nil if a user or the platform did.
+func (m *Machine) keyOf(t *tenant, by *license.By) *keys.Key {
+	if by.Platform || t.users.BySession(by.Session, m.state.clock) != nil {
+		return nil
+	}
+	return t.keys.ByHash[by.Session]
 }

@@ -17,7 +17,7 @@ import (
 
 // leaveBacklog has later entries go on taking charges back, from the time of a record.
 func (m *Machine) leaveBacklog(dead *lease, b *backlogRecord) {
-	b.License, b.Key, b.User, b.Hostname = dead.supply.number, dead.key.number, dead.user, dead.hostname
+	b.License, b.Key, b.User, b.Hostname = dead.supply.number, dead.key.Number, dead.user, dead.hostname
 	b.Commit, b.Overage, b.DueMillis = dead.commit, dead.overage, m.state.clock
 	t := dead.pool.tenant
 	number := m.nextNumber(t)
@@ -90,7 +90,7 @@ func (m *Machine) workOff(t *tenant, number uint64) error {
 	m.state.timers.Set(timers.ID{Kind: timers.Backlog, Tenant: t.number, Number: number}, calendar.Never)
 
 	lic := t.supply(b.License)
-	dead := &lease{pool: lic.pool, supply: lic, key: t.keyByNumber[b.Key-1], user: b.User, hostname: b.Hostname, commit: b.Commit, overage: b.Overage}
+	dead := &lease{pool: lic.pool, supply: lic, key: t.keys.ByNumber[b.Key-1], user: b.User, hostname: b.Hostname, commit: b.Commit, overage: b.Overage}
 	f := forgiveness{m: m, dead: dead, from: b.FromMillis, owed: b.Owed}
 	for _, r := range b.Restarts {
 		f.restarts = append(f.restarts, restart{restartRecord: r})

@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -197,7 +198,7 @@ func (m *Machine) noteBorrowing(l *lease, c *license.Caller) {
 func (m *Machine) borrowAgain(r request) bool {
 	k, c := r.key, r.Checkout
 	s, o := m.state, c.Options
-	l := k.borrowedOn(c, s.known(k.tenant, c.ProductID), s.clock)
+	l := r.tenant.borrowedOn(k, c, s.known(r.tenant, c.ProductID), s.clock)
 	if l == nil || m.catchUp(l.supply) && l.ended {
 		return false
 	}
@@ -223,9 +224,9 @@ const borrowedAmong = 1000
 
 // borrowedOn returns the lease that a checkout's user and machine have borrowed of a product with this key, or nil. It has the
 // checkout's spelling: a library would return a seat whose token has another, while that one's file still proves it.
-func (k *key) borrowedOn(c *license.Checkout, product core.ProductID, clock int64) *lease {
+func (t *tenant) borrowedOn(k *keys.Key, c *license.Checkout, product core.ProductID, clock int64) *lease {
 	machine := c.Options.Machine
-	for l, n := k.tenant.held[c.User], 0; machine != "" && l != nil && n < borrowedAmong; l, n = l.older, n+1 {
+	for l, n := t.held[c.User], 0; machine != "" && l != nil && n < borrowedAmong; l, n = l.older, n+1 {
 		if l.borrowed() && l.key == k && l.expires > clock && l.borrowedFor(machine, c.Caller.Fingerprint) &&
 			l.product() == product && cmp.Or(core.ProductID(l.extra.Spelled), product) == c.ProductID &&
 			(c.VendorID == "" || c.VendorID == l.supply.VendorID) {

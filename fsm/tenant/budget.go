@@ -42,7 +42,7 @@ func (m *Machine) applyBudget(t *tenant, p *license.PutBudget) (*license.BudgetR
 		return b.Axis == want.Axis && b.Currency == want.Currency && core.LowerName(b.Name) == name
 	})
 	switch {
-	case want.Axis == core.CostByKey && t.keyByID[core.KeyID(want.Name)] == nil:
+	case want.Axis == core.CostByKey && t.keys.ByID[core.KeyID(want.Name)] == nil:
 		return &license.BudgetResult{Code: core.InvalidField, Detail: core.WhyKeyMissing.In("id")}, nil
 	case at >= 0 && t.budgets[at].Minor == want.Minor:
 		return &license.BudgetResult{Number: t.budgets[at].Number}, nil
@@ -84,7 +84,7 @@ func (t *tenant) findBudget(number uint64) (at int, found bool) {
 }
 
 func (t *tenant) budgetLabel(b *license.Budget) string {
-	if k := t.keyByID[core.KeyID(b.Name)]; k != nil && b.Axis == core.CostByKey {
+	if k := t.keys.ByID[core.KeyID(b.Name)]; k != nil && b.Axis == core.CostByKey {
 		return cmp.Or(k.AppName, b.Name)
 	}
 	return b.Name

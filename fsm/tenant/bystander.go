@@ -227,7 +227,7 @@ func (m *Machine) liveOrEnded(p *pool, id core.LeaseID) (*lease, error) {
 	}
 	r := &m.record
 	return &lease{
-		id: r.ID, pool: p, supply: t.supply(r.License).succeeded(), key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, notes: notesOf("", r.Version),
+		id: r.ID, pool: p, supply: t.supply(r.License).succeeded(), key: t.keys.ByNumber[r.Key-1], user: r.User, hostname: r.Hostname, notes: notesOf("", r.Version),
 		issued: r.IssuedMillis, expires: r.EndedMillis, extra: r.Extra,
 	}, nil
 }

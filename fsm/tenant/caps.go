@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -42,20 +43,20 @@ func (p *pool) spent(month uint32, currency core.Currency) (uses, minor int64) {
 
 // under returns the usage that counts against a cap in the current month. concerned is false if the cap doesn't apply to
 // charges of this key and license.
-func (s *state) under(c *license.Cap, k *key, l *supply) (uses, minor int64, concerned bool) {
+func (s *state) under(c *license.Cap, k *keys.Key, l *supply) (uses, minor int64, concerned bool) {
 	switch {
 	case c.KeyID == "" && l.pool.heeds(c.LicenseID):
 		uses, minor = l.pool.spent(s.now[grainMonth].number, l.Currency)
 		return uses, minor, true
 	case c.KeyID == k.ID && c.LicenseID == "":
-		uses, minor = k.spentIn(s.now[grainMonth].number, l.Currency)
+		uses, minor = k.SpentIn(s.now[grainMonth].number, l.Currency)
 		return uses, minor, true
 	}
 	return 0, 0, false
 }
 
 // uncountedUnder returns the uses that will count against a cap once their free minutes are over, or their offers are taken.
-func (p *pool) uncountedUnder(c *license.Cap, k *key) int64 {
+func (p *pool) uncountedUnder(c *license.Cap, k *keys.Key) int64 {
 	switch {
 	case p.seating == nil:
 		return 0
@@ -71,7 +72,7 @@ func countsMoney(c *license.Cap, in core.Currency) bool {
 }
 
 // capPassed reports whether charging so many uses for the overage of some stakes would exceed one of the tenant's monthly caps.
-func (s *state) capPassed(k *key, p *pool, stakes []stake, charged int64) bool {
+func (s *state) capPassed(k *keys.Key, p *pool, stakes []stake, charged int64) bool {
 	t := p.tenant
 	for i := range t.rules.Caps {
 		c := &t.rules.Caps[i]

@@ -140,7 +140,7 @@ func (q *question) causes(ask *license.GetCauses) (found *license.Causes, err er
 	found = &license.Causes{Causes: make([]license.Cause, len(ask.Causes)), Keys: make([]license.KeyName, len(ask.Keys))}
 	found.Code, err = q.read(func(v view) error {
 		for i, id := range ask.Keys {
-			if k := v.tenant.keyByID[id]; k != nil {
+			if k := v.tenant.keys.ByID[id]; k != nil {
 				found.Keys[i] = license.KeyName{AppName: k.AppName, Metadata: k.Metadata}
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -63,7 +64,7 @@ func (p *pool) tooSmallFor(seats int64) bool {
 // seats decides by the license's entitlement and the tenant's rules and caps, without changing
 // anything. Of the overage seats, credited ones continue an earlier use and are not charged
 // again.
-func (m *Machine) seats(t *tenant, k *key, lic *supply, c *license.Checkout) (commit, overage, credited int64, code core.Code) {
+func (m *Machine) seats(t *tenant, k *keys.Key, lic *supply, c *license.Checkout) (commit, overage, credited int64, code core.Code) {
 	allow := c.AllowOverage && !t.rules.DenyOverage
 	commit, overage, code = lic.pool.taken().Grant(lic.pool.limit, c.Count, allow)
 	if code != core.OK || overage == 0 {
@@ -100,7 +101,7 @@ func (m *Machine) refuseCheckout(r request, lic *supply, code core.Code, layer c
 		counted = core.SeatLimitReached
 	}
 	m.countRefusal(lic, counted)
-	k.noteRefusal(c, lic, code, layer, detail, m.state.clock)
+	t.noteRefusal(k, c, lic, code, layer, detail, m.state.clock)
 	if lic != nil && counted.NoSeat() && m.store.Format() >= 2 {
 		lic.recent.of(turnedAway).count(c.User)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -316,13 +317,13 @@ func (v view) capsNearlyUsed(now int64) (near []license.CapUse) {
 }
 
 // spentUnder returns the name of what a cap is about, and its charges in a month by currency.
-func (v view) spentUnder(c *license.Cap, month uint32, now int64) (string, []spend) {
-	if k := v.tenant.keyByID[c.KeyID]; k != nil && k.spent.Month == month && !k.ended(now) {
-		return cmp.Or(k.AppName, string(k.ID)), k.spent.Sums
+func (v view) spentUnder(c *license.Cap, month uint32, now int64) (string, []keys.Sum) {
+	if k := v.tenant.keys.ByID[c.KeyID]; k != nil && k.Spent.Month == month && !k.Ended(now) {
+		return cmp.Or(k.AppName, string(k.ID)), k.Spent.Sums
 	}
 	if l := v.tenant.licenses[c.LicenseID]; l != nil && l.pool.lead.inForce(now) && l.pool.heeds(l.ID) {
 		uses, minor := l.pool.spent(month, l.pool.lead.Currency)
-		return cmp.Or(l.ProductName, string(l.ProductID)), []spend{{Currency: l.pool.lead.Currency, Uses: uses, Minor: minor}}
+		return cmp.Or(l.ProductName, string(l.ProductID)), []keys.Sum{{Currency: l.pool.lead.Currency, Uses: uses, Minor: minor}}
 	}
 	return "", nil
 }

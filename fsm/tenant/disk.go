@@ -12,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -41,13 +42,13 @@ func (m *Machine) writeDirty(w *fsm.Writer) {
 		}
 	}
 	for _, k := range s.dirtyKeys {
-		k.dirty = false
-		if k.spent.Month != 0 {
-			key = layout.Key44(key, layout.PrefixSpend, k.tenant.number, k.number)
-			set(key, &k.spent)
+		k.Dirty = false
+		if k.Spent.Month != 0 {
+			key = layout.Key44(key, layout.PrefixSpend, k.TenantNumber(), k.Number)
+			set(key, &k.Spent)
 		}
-		key = layout.Key44(key, layout.PrefixKeyUse, k.tenant.number, k.number)
-		set(key, k.useRecord())
+		key = layout.Key44(key, layout.PrefixKeyUse, k.TenantNumber(), k.Number)
+		set(key, k.UseRecord())
 	}
 	var r leaseRecord
 	for _, l := range s.dirtyLeases {
@@ -158,7 +159,7 @@ func (l *loader) tenant(key, value []byte) error {
 	}
 	number := uint32(len(l.s.byNumber)) + 1
 	known := l.s.tenants[r.Name] != nil || l.s.removed[r.Name] || l.s.away[r.Name] != nil
-	if len(key) != 5 || binary.BigEndian.Uint32(key[1:]) != number || known || len(r.Minute.Counts) > windowSlots || presence(r.Place) > placeLeft {
+	if len(key) != 5 || binary.BigEndian.Uint32(key[1:]) != number || known || len(r.Minute.Counts) > keys.WindowSlots || presence(r.Place) > placeLeft {
 		return fmt.Errorf("want tenant %d", number)
 	}
 	t := tenantOf(&r, number)
@@ -280,11 +281,11 @@ func (l *loader) users(key, value []byte) error {
 }
 
 // parts finds the license and the key that a record refers to.
-func (t *tenant) parts(lic, k uint32) (*supply, *key, error) {
-	if lic == 0 || int(lic) > len(t.licenseByNumber) || k == 0 || int(k) > len(t.keyByNumber) {
+func (t *tenant) parts(lic, k uint32) (*supply, *keys.Key, error) {
+	if lic == 0 || int(lic) > len(t.licenseByNumber) || k == 0 || int(k) > len(t.keys.ByNumber) {
 		return nil, nil, fmt.Errorf("names license %d and key %d, which are missing", lic, k)
 	}
-	return t.licenseByNumber[lic-1], t.keyByNumber[k-1], nil
+	return t.licenseByNumber[lic-1], t.keys.ByNumber[k-1], nil
 }
 
 func (l *loader) lease(key, value []byte) error {
@@ -327,7 +328,7 @@ func (t *tenant) checkLease(r *leaseRecord) error {
 func (l *loader) admitLease(t *tenant, r *leaseRecord) {
 	lic := t.licenseByNumber[r.License-1]
 	live := &lease{
-		id: r.ID, pool: lic.pool, supply: lic, key: t.keyByNumber[r.Key-1], user: r.User, hostname: r.Hostname, fingerprint: r.Fingerprint, notes: notesOf(r.Metadata, r.Version),
+		id: r.ID, pool: lic.pool, supply: lic, key: t.keys.ByNumber[r.Key-1], user: r.User, hostname: r.Hostname, fingerprint: r.Fingerprint, notes: notesOf(r.Metadata, r.Version),
 		issued: r.IssuedMillis, expires: r.ExpiresMillis, ttl: int32(r.TTLMillis),
 		intent: r.Intent, byClient: r.IntentByClient, bodyHash: r.BodyHash,
 		commit: int32(r.CommitSeats), overage: int32(r.OverageSeats), takenOver: int32(r.TakenOver), stored: true, extra: r.Extra,
@@ -341,7 +342,7 @@ func (l *loader) intent(t *tenant, i storedIntent) {
 	if i.until <= l.s.clock {
 		return
 	}
-	f := forgetting{i.until, t.keyByNumber[i.key-1].slot(i.intent), t.number, i.lease}
+	f := forgetting{i.until, slotOf(t.keys.ByNumber[i.key-1], i.intent), t.number, i.lease}
 	if !i.byClient {
 		l.s.intents.server.add(f)
 		return
@@ -450,9 +451,9 @@ func (l *loader) finish() error {
 
 // loaded completes a tenant whose licenses and keys have been loaded, and checks their counts.
 func (t *tenant) loaded(r *tenantRecord) error {
-	if int(r.Licenses) != len(t.licenseByNumber) || int(r.Keys) != len(t.keyByNumber) {
+	if int(r.Licenses) != len(t.licenseByNumber) || int(r.Keys) != len(t.keys.ByNumber) {
 		return fmt.Errorf("tenant %s: it counts %d licenses and %d keys and holds %d and %d",
-			t.name, r.Licenses, r.Keys, len(t.licenseByNumber), len(t.keyByNumber))
+			t.name, r.Licenses, r.Keys, len(t.licenseByNumber), len(t.keys.ByNumber))
 	}
 	t.order(slices.Clone(t.licenseByNumber))
 	return nil

@@ -136,7 +136,7 @@ func (t *tenant) borrowedBy(e *license.Erasure) bool {
 
 // eraseFromKeys takes a person out of the texts of keys. A restriction keeps a name, so that the key is allowed nothing more.
 func (m *Machine) eraseFromKeys(t *tenant, e *license.Erasure) (done bool, err error) {
-	for _, k := range t.keyByNumber[min(e.At, uint64(len(t.keyByNumber))):] {
+	for _, k := range t.keys.ByNumber[min(e.At, uint64(len(t.keys.ByNumber))):] {
 		changed, r := false, &k.Restrictions
 		set := func(text *string, next string) { *text, changed = next, changed || next != *text }
 		set(&k.AppName, e.Person.Redact(k.AppName, license.Erased))
@@ -150,7 +150,7 @@ func (m *Machine) eraseFromKeys(t *tenant, e *license.Erasure) (done bool, err e
 		}
 		if next := e.Person.RedactJSON(k.Metadata, license.Erased); changed || string(next) != string(k.Metadata) {
 			k.Metadata, m.effort = next, m.effort-changeCost
-			m.storeKey(k)
+			m.on(t).keys().StoreKey(k)
 		}
 		texts := len(k.AppName) + len(k.Metadata) + len(r.CertName) + len(r.CertSAN) + len(r.Hostnames)
 		if e.At, m.effort = e.At+1, m.effort-5-texts; m.effort <= 0 {

@@ -11,24 +11,6 @@ import (
 
 // This file has what only entries of format 1 need, which apply bit for bit as the first release applied them.
 
-// equalLower reports whether text equals lower, ignoring the case of ASCII letters. There is
-// no Unicode case folding: the Kelvin sign does not match "k".
-func equalLower(text, lower string) bool {
-	if len(text) != len(lower) {
-		return false
-	}
-	for i := range len(text) {
-		c := text[i]
-		if c >= 'A' && c <= 'Z' {
-			c += 'a' - 'A'
-		}
-		if c != lower[i] {
-			return false
-		}
-	}
-	return true
-}
-
 // firstWords returns the sentence that is stored in place of a Reason in the first format, so that
 // replicas of the first release have the same records.
 func firstWords(l *license.License, detail string) string {

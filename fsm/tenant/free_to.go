@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -20,7 +21,7 @@ var behindAll = position{math.MinInt64, math.MaxUint64}
 // freeTo returns what a user could check out of a license under their address, and by which rules. It knows
 // no host, project or key, so rules about those neither give nor take.
 func (s *state) freeTo(l *supply, id core.UserID, effort *int) license.FreeSeats {
-	p, rules, a := l.pool, noRules, newAsker(&key{}, "", "", "")
+	p, rules, a := l.pool, noRules, newAsker(&keys.Key{}, "", "", "")
 	if u := l.tenant.users.ByID(id); u != nil { // no rule names a service account
 		rules, a = p.rules(), newAsker(a.key, u.Email, "", "")
 	}

@@ -73,10 +73,10 @@ func (s *state) hashTenant(h *stateHasher, t *tenant) {
 			h.Add(l.watchers)
 		}
 	}
-	for _, k := range t.keyByNumber {
+	for _, k := range t.keys.ByNumber {
 		h.Add(&k.Key)
-		h.Add(&k.spent)
-		h.Add(k.useRecord())
+		h.Add(&k.Spent)
+		h.Add(k.UseRecord())
 	}
 	var r leaseRecord
 	for _, slot := range t.leases.order {
@@ -107,7 +107,7 @@ func (s *state) hashTenant(h *stateHasher, t *tenant) {
 	t.endpoints.HashVendor(h.Hasher)
 	t.catalog.Hash(h.Hasher)
 	t.alerts.Hash(h.Hasher)
-	h.clientCAs(t.cas)
+	t.keys.HashCAs(h.Hasher)
 }
 
 func (h *stateHasher) openCharges(t *tenant) {

@@ -134,7 +134,7 @@ func (m *Machine) passHoldToHeirs(h *hold) {
 	if h.waits() {
 		return
 	}
-	if stakes, changed := h.tenant().inherited(h.stakes()); changed {
+	if stakes, changed := h.tenant.inherited(h.stakes()); changed {
 		m.changeHold(h, func() { h.assign(stakes) })
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 )
 
 // hold is a claim on seats that is no lease yet:
@@ -19,19 +20,19 @@ import (
 type hold struct {
 	holdRecord
 	number  uint64
+	tenant  *tenant
 	asker   *asker
 	tracked bool
 }
 
 // ticketKey identifies a ticket.
 type ticketKey struct {
-	key    *key
+	key    *keys.Key
 	intent intentKey
 }
 
-func (h *hold) isTicket() bool  { return h.Count > 0 }
-func (h *hold) waits() bool     { return h.License == 0 }
-func (h *hold) tenant() *tenant { return h.asker.key.tenant }
+func (h *hold) isTicket() bool { return h.Count > 0 }
+func (h *hold) waits() bool    { return h.License == 0 }
 
 // seats returns those that a ticket wants, or that linger.
 func (h *hold) seats() int64 { return max(h.Count, h.Commit+h.Overage) }
@@ -40,10 +41,10 @@ func (h *hold) seats() int64 { return max(h.Count, h.Commit+h.Overage) }
 func (h *hold) seatsIn(p *pool) int64 { return p.seatsOf(h.asker, h.Count) }
 
 // pool returns that of one of the tenant's licenses.
-func (h *hold) pool(number uint32) *pool { return h.tenant().supply(number).pool }
+func (h *hold) pool(number uint32) *pool { return h.tenant.supply(number).pool }
 
 func (h *hold) want() *want {
-	return &want{asker: h.asker, count: h.Count, overage: h.AllowOverage && !h.tenant().rules.DenyWaiting, ticket: h}
+	return &want{asker: h.asker, count: h.Count, overage: h.AllowOverage && !h.tenant.rules.DenyWaiting, ticket: h}
 }
 
 func (s *seatTables) sortedHolds() []*hold {
@@ -60,7 +61,7 @@ func (h *hold) tally(p *pool, f *fit) {
 // auditHold records what has happened to a hold.
 func (m *Machine) auditHold(action string, h *hold) {
 	m.describeHold(action, h)
-	m.recordAudit(h.tenant())
+	m.recordAudit(h.tenant)
 }
 
 // describeHold initializes m.entry from a hold.
@@ -70,7 +71,7 @@ func (m *Machine) describeHold(action string, h *hold) {
 		p := h.pool(h.Licenses[0])
 		lic = p.leadFor(p.versionFor(h.asker))
 	} else {
-		lic = h.tenant().supply(h.License)
+		lic = h.tenant.supply(h.License)
 	}
 	m.entry = license.Audit{
 		Action: action, Result: audit.Success, KeyID: h.asker.key.ID, LicenseID: lic.ID, ProductID: lic.ProductID,

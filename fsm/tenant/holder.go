@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -19,7 +20,7 @@ import (
 // holder is who uses a pool: a person or a service, with a key.
 type holder struct {
 	pool *pool
-	key  *key
+	key  *keys.Key
 	user string
 }
 
@@ -70,7 +71,7 @@ func (m *Machine) storeCredit(c *credit) {
 
 func (c *credit) record() *creditRecord {
 	return &creditRecord{
-		Sequence: c.sequence, License: c.holder.pool.number, Key: c.holder.key.number,
+		Sequence: c.sequence, License: c.holder.pool.number, Key: c.holder.key.Number,
 		User: c.holder.user, Hostname: c.hostname, Seats: c.seats, EndedMillis: c.ended, Lease: c.lease,
 	}
 }
@@ -172,7 +173,7 @@ func (m *Machine) closeCharge(c *openCharge) {
 
 func (c *openCharge) record() *openChargeRecord {
 	return &openChargeRecord{
-		License: c.holder.pool.number, Key: c.holder.key.number, User: c.holder.user,
+		License: c.holder.pool.number, Key: c.holder.key.Number, User: c.holder.user,
 		Lease: c.lease, AtMillis: c.at, Uses: c.uses, IssuedMillis: c.issued,
 	}
 }

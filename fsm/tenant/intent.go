@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -43,10 +44,10 @@ type intentSlot struct {
 // intents are remembered.
 const intentMoments = 512
 
-// slot returns where an intent of this key is stored. A server-generated intent is a version 7
+// slotOf returns where an intent of this key is stored. A server-generated intent is a version 7
 // UUID, which begins with 48 bits of Unix ms (RFC 9562).
-func (k *key) slot(intent intentKey) intentSlot {
-	return intentSlot{k.scoped(intent), binary.BigEndian.Uint16(intent[4:]) >> 7}
+func slotOf(k *keys.Key, intent intentKey) intentSlot {
+	return intentSlot{scopedIntent(k, intent), binary.BigEndian.Uint16(intent[4:]) >> 7}
 }
 
 // lease returns the lease granted to the intent in a slot.
@@ -62,31 +63,31 @@ const (
 	clientMemory = int64(core.IdempotencyAfterEnd / time.Millisecond)
 )
 
-// scoped mixes the API key into the intent. The key's first hash is a secret HMAC that
+// scopedIntent mixes the API key into the intent. The key's first hash is a secret HMAC that
 // rotation doesn't change, so nobody can target another key's intents. A match is also checked
 // against the lease.
-func (k *key) scoped(intent intentKey) intentKey {
+func scopedIntent(k *keys.Key, intent intentKey) intentKey {
 	for i := range intent {
 		intent[i] ^= k.Origin[i]
 	}
-	binary.BigEndian.PutUint32(intent[0:], binary.BigEndian.Uint32(intent[0:])^k.tenant.number)
-	binary.BigEndian.PutUint32(intent[4:], binary.BigEndian.Uint32(intent[4:])^k.number)
+	binary.BigEndian.PutUint32(intent[0:], binary.BigEndian.Uint32(intent[0:])^k.TenantNumber())
+	binary.BigEndian.PutUint32(intent[4:], binary.BigEndian.Uint32(intent[4:])^k.Number)
 	return intent
 }
 
 // granted records the intent of a new lease.
 func (i *intents) granted(l *lease) {
-	if slot := l.key.slot(l.intent); l.byClient {
+	if slot := slotOf(l.key, l.intent); l.byClient {
 		i.leases.set(slot.key, l.id)
 	} else {
-		i.server.add(forgetting{l.issued + serverMemory, slot, l.key.tenant.number, l.id})
+		i.server.add(forgetting{l.issued + serverMemory, slot, l.key.TenantNumber(), l.id})
 	}
 }
 
 // ended starts the remaining 15 minutes of a client-supplied intent.
 func (i *intents) ended(l *lease, now int64) {
 	if l.byClient {
-		i.client.Push(forgetting{now + clientMemory, l.key.slot(l.intent), l.key.tenant.number, l.id})
+		i.client.Push(forgetting{now + clientMemory, slotOf(l.key, l.intent), l.key.TenantNumber(), l.id})
 	}
 }
 
@@ -113,7 +114,7 @@ func (i *intents) forgetTenant(t *tenant) {
 	}
 	for _, slot := range t.leases.order {
 		if l := slot.lease; l != nil {
-			i.leases.drop(l.key.scoped(l.intent), l.id)
+			i.leases.drop(scopedIntent(l.key, l.intent), l.id)
 		}
 	}
 }
@@ -142,7 +143,7 @@ func (r *leaseRecord) storedIntent() storedIntent {
 // different body. It reports whether m.result holds the reply.
 func (m *Machine) replay(req request) (bool, error) {
 	t, k, c := req.tenant, req.key, req.Checkout
-	id, ok := m.state.intents.lease(k.slot(c.Intent), m.state.clock)
+	id, ok := m.state.intents.lease(slotOf(k, c.Intent), m.state.clock)
 	if !ok || plant.On(plant.NoDedup) {
 		return false, nil
 	}
@@ -151,7 +152,7 @@ func (m *Machine) replay(req request) (bool, error) {
 		return false, err
 	}
 	r := &m.record
-	if r.Key != k.number || r.Intent != c.Intent || r.Extra.job().Part > 0 {
+	if r.Key != k.Number || r.Intent != c.Intent || r.Extra.job().Part > 0 {
 		return false, nil
 	}
 	if r.IntentByClient && r.BodyHash != c.BodyHash {

@@ -31,7 +31,7 @@ func (h *hold) parts() []*hold {
 	if !h.inJob() {
 		return []*hold{h}
 	}
-	holds, parts := h.tenant().seats.holds, make([]*hold, 0, h.Job.Parts)
+	holds, parts := h.tenant.seats.holds, make([]*hold, 0, h.Job.Parts)
 	for i := range uint64(h.Job.Parts) {
 		if part := holds[h.head()+i]; part != nil {
 			parts = append(parts, part)

@@ -3,45 +3,28 @@ package tenant
 import (
 	"fmt"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 )
-
-// useRecord returns the key's use, which is stored apart from the key itself.
-func (k *key) useRecord() *keyUseRecord {
-	return &keyUseRecord{LastUsedMillis: k.lastUsed, Minute: k.minute.record(), Hour: k.hour.record(), Releasing: k.releasing}
-}
 
 func (l *loader) key(k, value []byte) error {
 	t, number, err := l.keyNumbers(k, 9)
 	if err != nil {
 		return err
 	}
-	loaded := &key{tenant: t, number: number}
-	if err := txn.Decode(&loaded.Key, value); err != nil {
-		return err
-	}
-	if int(number) != len(t.keyByNumber)+1 {
-		return fmt.Errorf("want key %d of the tenant", len(t.keyByNumber)+1)
-	}
-	networks, detail := checkRestrictions(&loaded.Restrictions)
-	if detail != "" {
-		return fmt.Errorf("key %d: %s", number, detail)
-	}
-	loaded.networks = networks
-	t.admitKey(loaded)
-	return nil
+	return t.keys.LoadKey(number, value)
 }
 
 // keyNumbered returns the key that a record belongs to.
-func (l *loader) keyNumbered(k []byte) (*key, error) {
+func (l *loader) keyNumbered(k []byte) (*keys.Key, error) {
 	t, number, err := l.keyNumbers(k, 9)
 	if err != nil {
 		return nil, err
 	}
-	if number == 0 || int(number) > len(t.keyByNumber) {
+	if number == 0 || int(number) > len(t.keys.ByNumber) {
 		return nil, fmt.Errorf("no key %d", number)
 	}
-	return t.keyByNumber[number-1], nil
+	return t.keys.ByNumber[number-1], nil
 }
 
 func (l *loader) spend(k, value []byte) error {
@@ -49,7 +32,7 @@ func (l *loader) spend(k, value []byte) error {
 	if err != nil {
 		return err
 	}
-	return txn.Decode(&of.spent, value)
+	return txn.Decode(&of.Spent, value)
 }
 
 func (l *loader) use(k, value []byte) error {
@@ -57,14 +40,13 @@ func (l *loader) use(k, value []byte) error {
 	if err != nil {
 		return err
 	}
-	var r keyUseRecord
-	if err := txn.Decode(&r, value); err != nil {
+	return of.LoadUse(value)
+}
+
+func (l *loader) clientCA(key, value []byte) error {
+	t, number, err := l.keyNumbers(key, 9)
+	if err != nil {
 		return err
 	}
-	if len(r.Minute.Counts) > windowSlots || len(r.Hour.Counts) > windowSlots {
-		return fmt.Errorf("its windows are too long")
-	}
-	of.releasing = r.Releasing
-	of.lastUsed, of.minute, of.hour = r.LastUsedMillis, newWindow(r.Minute), newWindow(r.Hour)
-	return nil
+	return t.keys.LoadCA(number, value)
 }

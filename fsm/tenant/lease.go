@@ -12,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -142,7 +143,7 @@ func (m *Machine) giveBackLease(l *lease, r *license.Return) error {
 // ownLease finds a live lease held by the caller's key, or a borrowed one that back may return with any key. If there is none, done is
 // true and the reply is in m.result: for a lease that has ended in the way that the request repeats, the first one.
 func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.LeaseID, scope core.Scope, repeats core.EndReason, back *license.Return) (l *lease, done bool, err error) {
-	k, layer, code := t.admitted(c, scope, m.state.clock, m.store.Format())
+	k, layer, code := t.keys.Admit(c, scope, m.state.clock, m.store.Format())
 	if k == nil {
 		m.result = license.LeaseResult{Code: code, Layer: layer}
 		return nil, true, nil
@@ -164,9 +165,9 @@ func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.
 	} else if found, err = m.findEnded(t, uint64(id)); err != nil {
 		return nil, true, err
 	}
-	own := (l != nil || found) && (r.Key == k.number || back != nil && !expired && r.returnsWithAnyKey(back))
+	own := (l != nil || found) && (r.Key == k.Number || back != nil && !expired && r.returnsWithAnyKey(back))
 	if own && expired { // a secret can return what it could have taken
-		_, _, then := t.admitted(c, scope, r.IssuedMillis, m.store.Format())
+		_, _, then := t.keys.Admit(c, scope, r.IssuedMillis, m.store.Format())
 		own = then == core.OK
 	}
 	switch {
@@ -187,7 +188,7 @@ func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.
 }
 
 // refuseLease records the refusal of a known key and sets the reply.
-func (m *Machine) refuseLease(t *tenant, action string, k *key, c *license.Caller, id core.LeaseID, lic *supply, x *leaseExtra, code core.Code, layer core.Layer) {
+func (m *Machine) refuseLease(t *tenant, action string, k *keys.Key, c *license.Caller, id core.LeaseID, lic *supply, x *leaseExtra, code core.Code, layer core.Layer) {
 	m.countRefusal(lic, code)
 	m.describeCaller(action, code, k, c)
 	m.entry.LeaseID = id
@@ -198,7 +199,7 @@ func (m *Machine) refuseLease(t *tenant, action string, k *key, c *license.Calle
 		m.entry.ProductID = core.ProductID(x.Weighed.Product)
 	}
 	m.recordAudit(t)
-	m.result = license.LeaseResult{Code: code, Layer: layer, Detail: k.refusal(code, c, m.state.clock)}
+	m.result = license.LeaseResult{Code: code, Layer: layer, Detail: k.Refusal(code, c, m.state.clock)}
 }
 
 // endCode returns the code for a request that names an ended lease.
@@ -338,7 +339,7 @@ func (m *Machine) put(key []byte, r msgp.Marshaler) {
 // record fills r from a live lease.
 func (l *lease) record(r *leaseRecord) {
 	*r = leaseRecord{
-		ID: l.id, License: l.supply.number, Key: l.key.number,
+		ID: l.id, License: l.supply.number, Key: l.key.Number,
 		User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint, Metadata: l.metadata(),
 		CommitSeats: int64(l.commit), OverageSeats: int64(l.overage),
 		TTLMillis: int64(l.ttl), IssuedMillis: l.issued, ExpiresMillis: l.expires,
@@ -382,7 +383,7 @@ func (m *Machine) endedPublic(l *lease, reason core.EndReason) license.Lease {
 
 // publicRecord returns the public view of a lease record.
 func (t *tenant) publicRecord(r *leaseRecord) license.Lease {
-	lic, k := t.licenseByNumber[r.License-1], t.keyByNumber[r.Key-1]
+	lic, k := t.licenseByNumber[r.License-1], t.keys.ByNumber[r.Key-1]
 	shown := license.Lease{
 		ID: core.LeaseID(r.ID), LicenseID: lic.ID, VendorID: lic.VendorID, ProductID: lic.ProductID,
 		KeyID: k.ID, User: r.User, Hostname: r.Hostname, Fingerprint: r.Fingerprint,

@@ -12,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -33,7 +34,7 @@ type search struct {
 	looked  int
 	release func() bool // lets commands be applied; false: the search is given up
 	stopped bool
-	others  map[*key]int64
+	others  map[*keys.Key]int64
 	noMaker int64 // live keys and webhooks
 }
 
@@ -221,18 +222,16 @@ func (s *search) made() {
 			return
 		}
 	}
-	for i := 0; s.goesOn() && i < len(t.keyByNumber); i++ {
-		switch k := t.keyByNumber[i]; {
-		case k.ended(s.now):
-		case k.keeper() == "":
+	for i := 0; s.goesOn() && i < len(t.keys.ByNumber); i++ {
+		switch k := t.keys.ByNumber[i]; {
+		case k.Ended(s.now):
+		case k.KeptBy() == "":
 			s.noMaker++
-		case s.maker(k.keeper()):
-			s.found(license.Belonging{Kind: license.BelongsKey, Person: k.keeper(), ID: string(k.ID), Name: k.AppName, Others: s.others[k], UsedMillis: k.lastUsed})
+		case s.maker(k.KeptBy()):
+			s.found(license.Belonging{Kind: license.BelongsKey, Person: k.KeptBy(), ID: string(k.ID), Name: k.AppName, Others: s.others[k], UsedMillis: k.LastUsed})
 		}
 	}
 }
-
-func (k *key) keeper() string { return cmp.Or(k.Keeper, k.CreatedBy) }
 
 // check sorts out the ids of things that the tenant doesn't have, or that are somebody else's.
 func (s *search) check(ids []string) (missing, foreign []string) {
@@ -245,9 +244,9 @@ func (s *search) check(ids []string) (missing, foreign []string) {
 	}
 	for _, id := range ids {
 		keeper, live := keepers[id]
-		k := s.t.keyByID[core.KeyID(id)]
+		k := s.t.keys.ByID[core.KeyID(id)]
 		if k != nil {
-			keeper, live = k.keeper(), !k.ended(s.now)
+			keeper, live = k.KeptBy(), !k.Ended(s.now)
 		}
 		if live && !s.maker(keeper) {
 			foreign = append(foreign, id)

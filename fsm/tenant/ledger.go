@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
@@ -159,12 +160,12 @@ func (t *tenant) hold(l *lease) {
 }
 
 // grant creates the lease. x may be nil.
-func (m *Machine) grant(t *tenant, k *key, lic *supply, c *license.Checkout, commit, overage int64, x *leaseExtra) *lease {
+func (m *Machine) grant(t *tenant, k *keys.Key, lic *supply, c *license.Checkout, commit, overage int64, x *leaseExtra) *lease {
 	s := m.state
 	t.leaseSequence++
 	t.use(k, lic)
-	if k.inRuns {
-		k.endRuns(c, m.state.clock)
+	if k.InRuns {
+		t.endRuns(k, c, m.state.clock)
 	}
 	l := &lease{
 		id: t.leaseSequence, pool: lic.pool, supply: lic, key: k,

@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -112,7 +113,7 @@ func (st *seating) count(l *lease, sign int64) {
 	}
 }
 
-func (st *seating) countUses(k *key, uses int64) {
+func (st *seating) countUses(k *keys.Key, uses int64) {
 	st.uncounted += uses
 	container.Count(st.uncountedOf, k, uses)
 }

@@ -16,10 +16,10 @@ func (m *Machine) changeHold(h *hold, change func()) {
 	m.keepHold(h)
 }
 
-func (m *Machine) newHold(a *asker) *hold {
+func (m *Machine) newHold(t *tenant, a *asker) *hold {
 	return &hold{
-		holdRecord{Key: a.key.number, User: a.sent, Hostname: a.sentHost, Project: a.sentProject, SinceMillis: m.state.clock, Version: a.version, Products: a.products},
-		m.nextNumber(a.key.tenant), a, false,
+		holdRecord{Key: a.key.Number, User: a.sent, Hostname: a.sentHost, Project: a.sentProject, SinceMillis: m.state.clock, Version: a.version, Products: a.products},
+		m.nextNumber(t), t, a, false,
 	}
 }
 
@@ -27,7 +27,7 @@ func (m *Machine) newHold(a *asker) *hold {
 func (m *Machine) keepHold(h *hold) {
 	h.track()
 	m.state.time(h)
-	m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixHold, h.tenant().number, h.number)
+	m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixHold, h.tenant.number, h.number)
 	m.put(m.keyBytes, &h.holdRecord)
 }
 
@@ -43,7 +43,7 @@ func (m *Machine) dropHold(h *hold) {
 func (m *Machine) dropPart(h *hold) {
 	h.untrack()
 	m.state.timersOf(h).Set(h.timerID(), calendar.Never)
-	m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixHold, h.tenant().number, h.number)
+	m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixHold, h.tenant.number, h.number)
 	m.store.Delete(m.keyBytes)
 	if h.waits() {
 		m.makeWay(h)
@@ -143,7 +143,7 @@ func (h *hold) track() {
 		return
 	}
 	h.tracked = true
-	tables := &h.tenant().seats
+	tables := &h.tenant.seats
 	container.Set(&tables.holds, h.number, h)
 	if h.isTicket() && h.Job.Part == 0 {
 		container.Set(&tables.tickets, ticketKey{h.asker.key, h.Intent}, h)
@@ -157,7 +157,7 @@ func (h *hold) untrack() {
 		return
 	}
 	h.tracked = false
-	tables := &h.tenant().seats
+	tables := &h.tenant.seats
 	delete(tables.holds, h.number)
 	if h.isTicket() && h.Job.Part == 0 {
 		delete(tables.tickets, ticketKey{h.asker.key, h.Intent})

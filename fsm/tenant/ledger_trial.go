@@ -1,6 +1,10 @@
 package tenant
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+)
 
 // trial is a scope in which seats are counted as if something had happened, so that a quote can tell what would follow. Nothing of it
 // is stored or audited. It must be rolled back before the ledger changes any lease or hold that it has touched.
@@ -78,10 +82,10 @@ func (t *trial) takeLingering(p *pool, holds []*hold, q *quote) {
 }
 
 // charge counts uses and their cost against the caps of a pool and a key.
-func (t *trial) charge(p *pool, k *key, month uint32, uses, minor int64) {
-	was := k.spent
-	k.spent.Sums = slices.Clone(was.Sums)
-	k.spend(month, p.lead.Currency, uses, minor)
+func (t *trial) charge(p *pool, k *keys.Key, month uint32, uses, minor int64) {
+	was := k.Spent
+	k.Spent.Sums = slices.Clone(was.Sums)
+	k.Spend(month, p.lead.Currency, uses, minor)
 	p.seating.uncounted += uses
-	t.undo = append(t.undo, func() { k.spent, p.seating.uncounted = was, p.seating.uncounted-uses })
+	t.undo = append(t.undo, func() { k.Spent, p.seating.uncounted = was, p.seating.uncounted-uses })
 }

@@ -133,12 +133,12 @@ func (m *Machine) applyEndTenant(t *tenant, p *license.EndTenant) (*license.Ende
 	if t.status != core.TenantDeleting {
 		return &license.EndedTenant{Code: core.InvalidField, Detail: core.WhyNotDeleting.In("status")}, nil
 	}
-	keys := t.unrevoked.Copied()
+	keys := t.keys.Unrevoked.Copied()
 	if m.state.pooling {
 		keys = keys[:min(len(keys), txn.Stretch)]
 	}
 	for _, k := range keys {
-		m.revoke(k)
+		m.on(t).keys().Revoke(k)
 	}
 	left := p.Limit
 	for _, slot := range slices.Clone(t.leases.order) {
@@ -148,7 +148,7 @@ func (m *Machine) applyEndTenant(t *tenant, p *license.EndTenant) (*license.Ende
 		m.release(slot.lease, actorDeletion)
 		left--
 	}
-	return &license.EndedTenant{Left: int64(t.leases.len() + t.unrevoked.Size), Charged: t.overageSequence}, nil
+	return &license.EndedTenant{Left: int64(t.leases.len() + t.keys.Unrevoked.Size), Charged: t.overageSequence}, nil
 }
 
 // applyRemoveTenant removes all that is left of a tenant.

@@ -30,7 +30,7 @@ func (m *Machine) linger(l *lease, most core.Pool) {
 		seats := core.Pool{Commit: min(most.Commit, s.Commit), Overage: min(most.Overage, s.Overage)}
 		most = plus(most, seats, -1)
 		if stakes := m.lingerable(p, w, seats, []stake{s}); len(stakes) > 0 {
-			h := m.newHold(w.asker)
+			h := m.newHold(p.tenant, w.asker)
 			m.changeHold(h, func() {
 				h.assign(stakes)
 				if p.pooled {
@@ -68,7 +68,7 @@ func (m *Machine) continuedSeats(dead *lease) (seats int64) {
 }
 
 func (h *hold) lingersUntil() int64 {
-	return h.SinceMillis + int64(h.tenant().supply(h.License).Seats.LingerSeconds)*1000
+	return h.SinceMillis + int64(h.tenant.supply(h.License).Seats.LingerSeconds)*1000
 }
 
 // lingerable returns how many of some seats can linger for somebody: no more than they could check out. The seats stay

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -30,7 +31,7 @@ func loading(t *testing.T) *loader {
 		{layout.Key44(nil, layout.PrefixKey, 1, 1), &license.Key{ID: "k1"}},
 		{layout.Key48(nil, layout.PrefixAlert, 1, 5), &license.Alert{ID: 5}},
 		{layout.Key48(nil, layout.PrefixFingerprint, 1, 5), &license.Fingerprint{ID: 5, Uses: make([]license.FingerprintUse, 1)}},
-		{layout.Key44(nil, layout.PrefixClientCA, 1, 5), &clientCARecord{CA: license.ClientCA{ID: "ca"}}},
+		{layout.Key44(nil, layout.PrefixClientCA, 1, 5), &keys.ClientCARecord{CA: license.ClientCA{ID: "ca"}}},
 		{layout.Key48(nil, layout.PrefixCause, 1, 5), &license.Cause{User: "alice"}},
 	} {
 		require.NoError(t, r.into(l))
@@ -56,7 +57,7 @@ func requireOnlyFirstLoads(t *testing.T, records ...storedRecord) {
 	}
 }
 
-var overlongWindow = windowRecord{Counts: make([]uint32, windowSlots+1)}
+var overlongWindow = keys.WindowRecord{Counts: make([]uint32, keys.WindowSlots+1)}
 
 func TestTenantsAndTheirPartsAreLoadedInOrder(t *testing.T) {
 	fourth := func(r tenantRecord) storedRecord { return storedRecord{layout.Key4(layout.PrefixTenant, 4), &r} }
@@ -71,7 +72,7 @@ func TestTenantsAndTheirPartsAreLoadedInOrder(t *testing.T) {
 	}{
 		{layout.PrefixLicense, &license.License{}, 3}, {layout.PrefixLatest, &latestRecord{}, 2}, {layout.PrefixMinClient, &license.MinClientVersion{}, 1},
 		{layout.PrefixLink, &linkRecord{}, 1}, {layout.PrefixProduct, &license.Product{}, 1}, {layout.PrefixWatchers, &license.Watchers{}, 2}, {layout.PrefixSeatRequest, &license.SeatRequest{}, 2},
-		{layout.PrefixKey, &license.Key{}, 2}, {layout.PrefixSpend, &spendRecord{}, 1}, {layout.PrefixKeyUse, &keyUseRecord{}, 1}, {layout.PrefixHabit, &license.Habit{}, 1},
+		{layout.PrefixKey, &license.Key{}, 2}, {layout.PrefixSpend, &keys.SpendRecord{}, 1}, {layout.PrefixKeyUse, &keys.UseRecord{}, 1}, {layout.PrefixHabit, &license.Habit{}, 1},
 	} {
 		under := func(tenant, number uint32) storedRecord {
 			return storedRecord{layout.Key44(nil, c.prefix, tenant, number), c.value}
@@ -84,10 +85,10 @@ func TestTenantsAndTheirPartsAreLoadedInOrder(t *testing.T) {
 		storedRecord{layout.Key44(nil, layout.PrefixMinClient, 1, 1), &license.MinClientVersion{MinLibVersion: "new"}})
 	requireOnlyFirstLoads(t, storedRecord{layout.Key48(nil, layout.PrefixCredit, 1, 1), &creditRecord{License: 1, Key: 1}}, storedRecord{layout.Key48(nil, layout.PrefixCredit, 1, 1), &creditRecord{}},
 		storedRecord{layout.Key48(nil, layout.PrefixOpenCharge, 1, 1), &openChargeRecord{}}, storedRecord{endedKey(nil, 0, 1, 9), &leaseRecord{ID: 9}})
-	use := func(r keyUseRecord) storedRecord {
+	use := func(r keys.UseRecord) storedRecord {
 		return storedRecord{layout.Key44(nil, layout.PrefixKeyUse, 1, 1), &r}
 	}
-	requireOnlyFirstLoads(t, use(keyUseRecord{}), use(keyUseRecord{Minute: overlongWindow}), use(keyUseRecord{Hour: overlongWindow}),
+	requireOnlyFirstLoads(t, use(keys.UseRecord{}), use(keys.UseRecord{Minute: overlongWindow}), use(keys.UseRecord{Hour: overlongWindow}),
 		storedRecord{layout.Key44(nil, layout.PrefixKey, 1, 2), &license.Key{Restrictions: license.Restrictions{Networks: []string{"anywhere"}}}})
 }
 
@@ -101,7 +102,7 @@ func TestNumberedRecordsAreLoadedOnce(t *testing.T) {
 		under(layout.PrefixFingerprint, 5, &license.Fingerprint{ID: 5, Uses: uses}), under(layout.PrefixFingerprint, 6, &license.Fingerprint{ID: 6, Text: "fp"}))
 	requireOnlyFirstLoads(t, under(layout.PrefixCause, 6, &license.Cause{User: "bob"}), under(layout.PrefixCause, 6, &license.Cause{User: "alice"}))
 	ca := func(number uint32, id core.ClientCAID) storedRecord {
-		return storedRecord{layout.Key44(nil, layout.PrefixClientCA, 1, number), &clientCARecord{CA: license.ClientCA{ID: id}}}
+		return storedRecord{layout.Key44(nil, layout.PrefixClientCA, 1, number), &keys.ClientCARecord{CA: license.ClientCA{ID: id}}}
 	}
 	requireOnlyFirstLoads(t, ca(6, "other"), ca(5, "other"), ca(6, "ca"))
 }

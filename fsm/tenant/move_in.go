@@ -14,6 +14,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -228,7 +229,7 @@ func (m *Machine) checkArrived(slot *tenant, p *license.Page) error {
 	}
 	for _, intents := range slot.arrival.ended {
 		for _, i := range intents {
-			if i.until > m.state.clock && (i.key == 0 || int(i.key) > len(t.keyByNumber)) {
+			if i.until > m.state.clock && (i.key == 0 || int(i.key) > len(t.keys.ByNumber)) {
 				return fmt.Errorf("%w: lease %d has no key", errCopy, i.lease)
 			}
 		}
@@ -243,7 +244,7 @@ func (m *Machine) arrivedRecord(slot *tenant) (*tenantRecord, error) {
 		return nil, err
 	}
 	r := &tenantRecord{}
-	if err := txn.Decode(r, value); err != nil || r.Name != slot.name || r.Removed || len(r.Minute.Counts) > windowSlots {
+	if err := txn.Decode(r, value); err != nil || r.Name != slot.name || r.Removed || len(r.Minute.Counts) > keys.WindowSlots {
 		return nil, fmt.Errorf("%w: the tenant's own record", errCopy)
 	}
 	r.Epoch, r.Place = slot.epoch, uint8(placeHere)

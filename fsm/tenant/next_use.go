@@ -6,6 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -61,7 +62,7 @@ func (s *state) nextOutcome(l *supply, now int64) (outcome string, by *supply) {
 		return license.NextRefused, by
 	case p.belowPaidPeak(now):
 		return license.NextPaid, by
-	case month == s.now[grainMonth].number && s.capPassed(&key{}, p, stakes, 1):
+	case month == s.now[grainMonth].number && s.capPassed(&keys.Key{}, p, stakes, 1):
 		return license.NextRefused, by
 	case p.includedLeft(month) > 0:
 		return license.NextIncluded, by

@@ -81,12 +81,12 @@ func (m *Machine) endNamed(l *supply, user string, by *license.By, actor string)
 func (m *Machine) endMade(t *tenant, b *license.Belonging, by *license.By, actor string) (err error) {
 	switch b.Kind {
 	case license.BelongsKey:
-		switch k := t.keyByID[core.KeyID(b.ID)]; {
-		case k == nil || k.keeper() != b.Person:
+		switch k := t.keys.ByID[core.KeyID(b.ID)]; {
+		case k == nil || k.KeptBy() != b.Person:
 		case b.Keep:
 			k.Keeper = actor
-			m.storeKey(k)
-			m.auditKey(actionKeyKeep, k, actor, by)
+			m.on(t).keys().StoreKey(k)
+			m.on(t).keys().AuditKey(actionKeyKeep, k, actor, by)
 		default:
 			_, err = m.applyRevokeKey(t, &license.RevokeKey{By: *by, ID: k.ID, ReleaseLeases: b.Others > 0})
 		}

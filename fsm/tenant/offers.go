@@ -59,7 +59,7 @@ func (p *pool) hasReservedFree() bool {
 func (m *Machine) hasChance(p *pool, h *hold, kept *ahead) bool {
 	st, w := p.seating, h.want()
 	switch {
-	case h.asker.key.ended(m.state.clock):
+	case h.asker.key.Ended(m.state.clock):
 		return false
 	case len(st.lingering) > 0 && st.lingering[h.asker.user] != nil, len(st.shares) > 0 && p.mayShare(w):
 		return true

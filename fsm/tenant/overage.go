@@ -9,36 +9,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// spentIn returns the key's overage in a month: the uses in all currencies, and the amount
-// charged in one currency.
-func (k *key) spentIn(month uint32, currency core.Currency) (uses, minor int64) {
-	if k.spent.Month != month {
-		return 0, 0
-	}
-	for _, sum := range k.spent.Sums {
-		uses += sum.Uses
-		if sum.Currency == currency {
-			minor = sum.Minor
-		}
-	}
-	return uses, minor
-}
-
-// spend adds to the key's charges. Reversed charges are negative.
-func (k *key) spend(month uint32, currency core.Currency, uses, minor int64) {
-	if k.spent.Month != month {
-		k.spent = spendRecord{Month: month}
-	}
-	for i := range k.spent.Sums {
-		if sum := &k.spent.Sums[i]; sum.Currency == currency {
-			sum.Uses += uses
-			sum.Minor = txn.AddUp(sum.Minor, minor)
-			return
-		}
-	}
-	k.spent.Sums = append(k.spent.Sums, spend{currency, uses, minor})
-}
-
 // charge charges uses of a license to a lease. Those that the pool includes have the price 0.
 func (m *Machine) charge(l *supply, lease *lease, cause license.Cause, uses int64) {
 	s := m.state
@@ -62,7 +32,7 @@ func (m *Machine) book(l *supply, lease *lease, cause license.Cause, uses, fee i
 	r.day.charged(uses, minor)
 	r.hour.charged(uses, minor)
 	s.touchLicense(l)
-	k.spend(s.now[grainMonth].number, l.Currency, uses, minor)
+	k.Spend(s.now[grainMonth].number, l.Currency, uses, minor)
 	s.touchKey(k)
 	t.overageSequence++
 	s.touchTenant(t)

@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/vendors"
@@ -18,6 +19,7 @@ import (
 
 func init() {
 	mount(&users.Part, change.users, view.users)
+	mount(&keys.Part, change.keys, view.base)
 	mount(&audit.Part, change.audit, view.audit)
 	mount(&delivery.Part, change.delivery, view.delivery)
 	mount(&invoices.Part, change.invoices, view.invoices)
@@ -165,4 +167,9 @@ func (c change) alerts() *alerts.Txn {
 func (v view) alerts() alerts.View {
 	t := v.tenant
 	return alerts.View{View: v.base(), Tenant: alerts.Tenant{Inventory: inventory{v.state, t, v.store}, State: &t.alerts, Log: &t.audit}}
+}
+
+func (c change) keys() *keys.Txn {
+	return &keys.Txn{Txn: c.txn(), Keys: &c.t.keys, Most: c.m.state.limit(c.t, core.SizeKeys), Admission: &c.m.admission, Behind: c.t.users.Behind,
+		KeyOf: func(by *license.By) *keys.Key { return c.m.keyOf(c.t, by) }}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -56,7 +57,7 @@ type sight struct {
 }
 
 // sightOf returns the sight of a key, or with nil of a user or the platform.
-func (t *tenant) sightOf(k *key, user *license.Onlooker) sight {
+func (t *tenant) sightOf(k *keys.Key, user *license.Onlooker) sight {
 	if k == nil && user.Role == "" {
 		return sight{names: true, idle: true}
 	}

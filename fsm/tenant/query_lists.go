@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -23,7 +24,7 @@ func init() {
 func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, error) {
 	page := &license.LicensePage{}
 	code, err := q.read(func(v view) error {
-		var k *key
+		var k *keys.Key
 		k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, core.ScopeCheckout)
 		if page.Code != core.OK {
 			page.Detail = v.refusal(k, page.Code, &ask.Access)
@@ -104,7 +105,7 @@ func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 	limit, search := txn.PageSize(ask.Limit), fsm.ParseSearch(ask.Search)
 	for scanned, more := 0, true; more; {
 		code, err := q.read(func(v view) error {
-			var k *key
+			var k *keys.Key
 			if scanned == 0 {
 				k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, core.ScopeCheckout)
 			} else {
@@ -156,41 +157,41 @@ func wantsLease(ask *license.ListLeases, l *lease) bool {
 // keys answers QueryKeys.
 func (q *question) keys(ask *license.ListKeys) (page *license.KeyPage, err error) {
 	page, search := &license.KeyPage{}, fsm.ParseSearch(ask.Search)
-	list := sortedList[*key]{
-		name: func(k *key) string { return string(k.ID) },
-		finds: func(k *key) bool {
+	list := sortedList[*keys.Key]{
+		name: func(k *keys.Key) string { return string(k.ID) },
+		finds: func(k *keys.Key) bool {
 			return (ask.Status == "" || k.Status(ask.NowMillis) == ask.Status) && search.Finds(string(k.ID), k.AppName)
 		},
-		take: func(k *key) { page.Items = append(page.Items, k.state()) },
+		take: func(k *keys.Key) { page.Items = append(page.Items, k.State()) },
 	}
 	switch {
 	case len(ask.IDs) > 0:
 		page.Code, err = q.read(func(v view) error {
 			for _, id := range slices.Compact(slices.Sorted(slices.Values(ask.IDs))) {
-				if k := v.tenant.keyByID[id]; k != nil && list.finds(k) {
+				if k := v.tenant.keys.ByID[id]; k != nil && list.finds(k) {
 					list.take(k)
 				}
 			}
 			return nil
 		})
 	case ask.Newest:
-		page.Next, page.Code, err = list.walk(q, ask.Cursor, ask.Limit, func(v view, after string) iter.Seq[*key] { return v.tenant.keysBefore(core.KeyID(after)) })
+		page.Next, page.Code, err = list.walk(q, ask.Cursor, ask.Limit, func(v view, after string) iter.Seq[*keys.Key] { return v.tenant.keysBefore(core.KeyID(after)) })
 	default:
-		page.Next, page.Code, err = list.page(q, ask.Cursor, ask.Limit, func(v view) container.Sorted[*key] { return v.tenant.keyOrder })
+		page.Next, page.Code, err = list.page(q, ask.Cursor, ask.Limit, func(v view) container.Sorted[*keys.Key] { return v.tenant.keys.Order })
 	}
 	return page, err
 }
 
 // keysBefore yields the keys that were made before one, the newest first. Without an id, that is all.
-func (t *tenant) keysBefore(id core.KeyID) iter.Seq[*key] {
-	return func(yield func(*key) bool) {
+func (t *tenant) keysBefore(id core.KeyID) iter.Seq[*keys.Key] {
+	return func(yield func(*keys.Key) bool) {
 		at := 0
 		if id == "" {
-			at = len(t.keyByNumber)
-		} else if k := t.keyByID[id]; k != nil {
-			at = int(k.number) - 1
+			at = len(t.keys.ByNumber)
+		} else if k := t.keys.ByID[id]; k != nil {
+			at = int(k.Number) - 1
 		}
-		for at > 0 && yield(t.keyByNumber[at-1]) {
+		for at > 0 && yield(t.keys.ByNumber[at-1]) {
 			at--
 		}
 	}

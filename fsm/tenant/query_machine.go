@@ -5,6 +5,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -81,25 +82,25 @@ func (q *question) gone() bool {
 }
 
 // asker runs the access chain for a query. The key is nil if the platform itself is asking.
-func (v view) asker(a *license.Access, scope core.Scope) (*key, core.Layer, core.Code) {
+func (v view) asker(a *license.Access, scope core.Scope) (*keys.Key, core.Layer, core.Code) {
 	if !a.ByKey {
 		return nil, core.LayerNone, core.OK
 	}
-	return v.tenant.admitted(&a.Caller, scope, max(v.state.clock, a.NowMillis), v.store.Format())
+	return v.tenant.keys.Admit(&a.Caller, scope, max(v.state.clock, a.NowMillis), v.store.Format())
 }
 
 // refusal returns further details of a refusal by asker.
-func (v view) refusal(k *key, code core.Code, a *license.Access) string {
-	return k.refusal(code, &a.Caller, max(v.state.clock, a.NowMillis))
+func (v view) refusal(k *keys.Key, code core.Code, a *license.Access) string {
+	return k.Refusal(code, &a.Caller, max(v.state.clock, a.NowMillis))
 }
 
 // counted is like asker, but counts the query against the key's rate limit.
-func (v view) counted(a *license.Access, scope core.Scope) (*key, license.Rate, core.Layer, core.Code) {
+func (v view) counted(a *license.Access, scope core.Scope) (*keys.Key, license.Rate, core.Layer, core.Code) {
 	k, layer, code := v.asker(a, scope)
 	if k == nil || code != core.OK || a.Uncounted {
 		return k, license.Rate{}, layer, code
 	}
-	if rate, refused := v.countRead(k, max(v.state.clock, a.NowMillis)); refused {
+	if rate, refused := k.CountRead(max(v.state.clock, a.NowMillis)); refused {
 		return k, rate, core.LayerRate, core.RateLimited
 	}
 	return k, license.Rate{}, layer, code

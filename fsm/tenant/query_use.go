@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -26,7 +27,7 @@ func (q *question) use(ask *license.SumUse) (*license.UsePage, error) {
 	page := &scan.page
 	if q.name != "" {
 		code, err := q.read(func(v view) error {
-			var k *key
+			var k *keys.Key
 			if k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, core.ScopeMetrics); page.Code != core.OK {
 				page.Detail = v.refusal(k, page.Code, &ask.Access)
 			}

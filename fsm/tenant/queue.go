@@ -117,7 +117,7 @@ func (m *Machine) refuseWaiting(a *attempt) {
 func (m *Machine) renewTicket(a *attempt, licenses []uint32) {
 	h := a.ticket
 	if h == nil {
-		h = m.newHold(a.asker)
+		h = m.newHold(a.checkout.tenant, a.asker)
 		h.Count, h.AllowOverage, h.Priority, h.Licenses, h.Job = a.count, a.checkout.AllowOverage, a.rank(a.pools[0]), licenses, a.part
 		h.Intent, h.BodyHash, a.ticket = a.checkout.Intent, a.checkout.BodyHash, h
 		m.auditHold(actionJoin, h)
@@ -186,13 +186,13 @@ func (m *Machine) worthWaitingFor(a *attempt) (licenses []uint32) {
 
 // applyLeaveQueue ends a ticket at its caller's request.
 func (m *Machine) applyLeaveQueue(t *tenant, p *license.LeaveQueue) (*license.LeaseResult, error) {
-	k, layer, code := t.admitted(&p.Caller, core.ScopeCheckout, m.state.clock, m.store.Format())
+	k, layer, code := t.keys.Admit(&p.Caller, core.ScopeCheckout, m.state.clock, m.store.Format())
 	ticket := ticketKey{key: k}
 	copy(ticket.intent[:], p.Intent)
 	if h := t.seats.tickets[ticket]; h != nil && code == core.OK {
 		m.giveUp(actionLeave, h)
 	}
-	return &license.LeaseResult{Code: code, Layer: layer, Detail: k.refusal(code, &p.Caller, m.state.clock)}, nil
+	return &license.LeaseResult{Code: code, Layer: layer, Detail: k.Refusal(code, &p.Caller, m.state.clock)}, nil
 }
 
 // applyEndHold ends a ticket or lingering seats at an administrator's request.
@@ -205,7 +205,7 @@ func (m *Machine) applyEndHold(t *tenant, p *license.EndHold) (*license.Ack, err
 	if h := t.seats.holds[p.Number]; h != nil && !h.isTicket() {
 		found = append(found, h)
 	}
-	for _, k := range t.keyByNumber { // two keys can choose the same intent
+	for _, k := range t.keys.ByNumber { // two keys can choose the same intent
 		if h := t.seats.tickets[ticketKey{k, p.Intent}]; h != nil && p.Number == 0 {
 			found = append(found, h)
 		}
@@ -225,7 +225,7 @@ func (m *Machine) removeHold(h *hold, actor string, by *license.By) {
 	for _, part := range h.parts() {
 		m.describeHold(action, part)
 		m.entry.Actor, m.entry.Address = actor, by.Address
-		m.recordAudit(h.tenant())
+		m.recordAudit(h.tenant)
 	}
 	m.dropHold(h)
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -21,7 +22,7 @@ func (q *question) queue(ask *license.ListQueue) (*license.TicketPage, error) {
 		return page, nil
 	}
 	code, err := q.read(func(v view) error {
-		var k *key
+		var k *keys.Key
 		if k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, core.ScopeCheckout); page.Code != core.OK {
 			page.Detail = v.refusal(k, page.Code, &ask.Access)
 			return nil
@@ -48,7 +49,7 @@ func (q *question) queue(ask *license.ListQueue) (*license.TicketPage, error) {
 }
 
 // findTickets returns the tickets or lingering seats that a key, or with nil a user, asks for, in order of arrival.
-func (t *tenant) findTickets(k *key, ask *license.ListQueue, after uint64) (found []*hold) {
+func (t *tenant) findTickets(k *keys.Key, ask *license.ListQueue, after uint64) (found []*hold) {
 	if ask.Intent != [16]byte{} {
 		if h := t.seats.tickets[ticketKey{k, ask.Intent}]; h != nil {
 			found = append(found, h)
@@ -103,7 +104,7 @@ func (s *state) publicPart(h *hold) license.Ticket {
 			}
 		}
 	} else {
-		lic = h.tenant().supply(h.License)
+		lic = h.tenant.supply(h.License)
 	}
 	ticket := license.Ticket{
 		Intent: h.Intent, LicenseID: lic.ID, ProductID: lic.ProductID, KeyID: h.asker.key.ID, User: h.User, Hostname: h.Hostname, Project: h.Project,

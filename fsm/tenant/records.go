@@ -4,6 +4,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -50,7 +51,7 @@ type tenantRecord struct {
 	AuditHead       [32]byte
 	// CheckoutsPerMinute limits all keys together; 0: no limit.
 	CheckoutsPerMinute int64
-	Minute             windowRecord
+	Minute             keys.WindowRecord
 	Plan               core.Plan
 	Status             core.TenantStatus
 	Revision           uint64 // of Plan and Status, assigned by the directory
@@ -87,26 +88,6 @@ type entryRecord struct {
 type regrouping struct {
 	License   uint32 // the number of the next to look at; 0: nothing is left
 	DueMillis int64
-}
-
-// keyUseRecord is the recent use of a key.
-//
-//msgp:vartuple keyUseRecord
-type keyUseRecord struct {
-	LastUsedMillis int64
-	Minute         windowRecord // checkouts by second
-	Hour           windowRecord // checkouts by minute
-	// Releasing is the id of the next lease to look at, while those of a revoked key are released; 0: none are.
-	Releasing uint64 `since:"3"`
-}
-
-// windowRecord counts events per slot, beginning with slot First, see window.go. The first and
-// the last count are never 0.
-//
-//msgp:tuple windowRecord
-type windowRecord struct {
-	First  int64
-	Counts []uint32
 }
 
 // latestRecord holds a license's usage in the month, day and hour of its latest use. Day and
@@ -176,23 +157,6 @@ type runRecord struct {
 	SeatMillis, UnitMillis int64 // up to ChangedMillis
 	Seats, Units           int64 // in use since then
 	ChangedMillis          int64
-}
-
-// spendRecord holds what a key was charged in a month, by currency.
-//
-//msgp:tuple spendRecord
-type spendRecord struct {
-	Month uint32
-	Sums  []spend // in order of first use
-}
-
-// spend is the sum for one currency.
-//
-//msgp:tuple spend
-type spend struct {
-	Currency core.Currency
-	Uses     int64
-	Minor    int64
 }
 
 // leaseRecord is a lease, live or ended.
@@ -580,12 +544,4 @@ type signUpRecord struct {
 	HourMillis int64
 	Wrong      int64
 	Right      int64
-}
-
-// clientCARecord is a CA of client certificates with its revocation list.
-//
-//msgp:tuple clientCARecord
-type clientCARecord struct {
-	CA      license.ClientCA
-	Serials []byte `msg:"Serials,limit=1048576"` // as in license.PutClientCRL
 }

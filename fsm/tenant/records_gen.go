@@ -499,68 +499,6 @@ func (z claim) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *clientCARecord) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// array header, size 2
-	o = append(o, 0x92)
-	o, err = z.CA.MarshalMsg(o)
-	if err != nil {
-		err = msgp.WrapError(err, "CA")
-		return
-	}
-	o = msgp.AppendBytes(o, z.Serials)
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *clientCARecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	if zb0001 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
-		return
-	}
-	bts, err = z.CA.UnmarshalMsg(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CA")
-		return
-	}
-	var zb0002 uint32
-	zb0002, bts, err = msgp.ReadBytesHeader(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Serials")
-		return
-	}
-	if zb0002 > 1048576 {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if z.Serials == nil || uint32(cap(z.Serials)) < zb0002 {
-		z.Serials = make([]byte, zb0002)
-	} else {
-		z.Serials = z.Serials[:zb0002]
-	}
-	if uint32(len(bts)) < zb0002 {
-		err = msgp.ErrShortBytes
-		return
-	}
-	copy(z.Serials, bts[:zb0002])
-	bts = bts[zb0002:]
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *clientCARecord) Msgsize() (s int) {
-	s = 1 + z.CA.Msgsize() + msgp.BytesPrefixSize + len(z.Serials)
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
 func (z *company) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
@@ -1263,153 +1201,6 @@ func (z *holdRecord) Msgsize() (s int) {
 		s += msgp.StringPrefixSize + len(z.Products[za0006])
 	}
 	s += msgp.Int64Size + 1 + msgp.Uint8Size + msgp.Uint8Size
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
-func (z *keyUseRecord) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// array header, size 4
-	o = append(o, 0x94)
-	o = msgp.AppendInt64(o, z.LastUsedMillis)
-	// array header, size 2
-	o = append(o, 0x92)
-	o = msgp.AppendInt64(o, z.Minute.First)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Minute.Counts)))
-	for za0001 := range z.Minute.Counts {
-		o = msgp.AppendUint32(o, z.Minute.Counts[za0001])
-	}
-	// array header, size 2
-	o = append(o, 0x92)
-	o = msgp.AppendInt64(o, z.Hour.First)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Hour.Counts)))
-	for za0002 := range z.Hour.Counts {
-		o = msgp.AppendUint32(o, z.Hour.Counts[za0002])
-	}
-	o = msgp.AppendUint64(o, z.Releasing)
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *keyUseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	for zb0001 > 0 {
-		z.LastUsedMillis, bts, err = msgp.ReadInt64Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "LastUsedMillis")
-			return
-		}
-		if zb0001--; zb0001 == 0 {
-			break
-		}
-		var zb0002 uint32
-		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Minute")
-			return
-		}
-		if zb0002 != 2 {
-			err = msgp.ArrayError{Wanted: 2, Got: zb0002}
-			return
-		}
-		z.Minute.First, bts, err = msgp.ReadInt64Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Minute", "First")
-			return
-		}
-		var zb0003 uint32
-		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Minute", "Counts")
-			return
-		}
-		if zb0003 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
-			return
-		}
-		if cap(z.Minute.Counts) >= int(zb0003) {
-			z.Minute.Counts = (z.Minute.Counts)[:zb0003]
-		} else {
-			z.Minute.Counts = make([]uint32, zb0003)
-		}
-		for za0001 := range z.Minute.Counts {
-			z.Minute.Counts[za0001], bts, err = msgp.ReadUint32Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Minute", "Counts", za0001)
-				return
-			}
-		}
-		if zb0001--; zb0001 == 0 {
-			break
-		}
-		var zb0004 uint32
-		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Hour")
-			return
-		}
-		if zb0004 != 2 {
-			err = msgp.ArrayError{Wanted: 2, Got: zb0004}
-			return
-		}
-		z.Hour.First, bts, err = msgp.ReadInt64Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Hour", "First")
-			return
-		}
-		var zb0005 uint32
-		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Hour", "Counts")
-			return
-		}
-		if zb0005 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
-			return
-		}
-		if cap(z.Hour.Counts) >= int(zb0005) {
-			z.Hour.Counts = (z.Hour.Counts)[:zb0005]
-		} else {
-			z.Hour.Counts = make([]uint32, zb0005)
-		}
-		for za0002 := range z.Hour.Counts {
-			z.Hour.Counts[za0002], bts, err = msgp.ReadUint32Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Hour", "Counts", za0002)
-				return
-			}
-		}
-		if zb0001--; zb0001 == 0 {
-			break
-		}
-		z.Releasing, bts, err = msgp.ReadUint64Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Releasing")
-			return
-		}
-		if zb0001--; zb0001 == 0 {
-			break
-		}
-		for ; zb0001 > 0; zb0001-- {
-			bts, err = msgp.Skip(bts)
-			if err != nil {
-				err = msgp.WrapError(err)
-				return
-			}
-		}
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *keyUseRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Minute.Counts) * (msgp.Uint32Size)) + 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Hour.Counts) * (msgp.Uint32Size)) + msgp.Uint64Size
 	return
 }
 
@@ -3495,151 +3286,6 @@ func (z *signUpRecord) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z spend) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
-	o = msgp.AppendString(o, string(z.Currency))
-	o = msgp.AppendInt64(o, z.Uses)
-	o = msgp.AppendInt64(o, z.Minor)
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *spend) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Currency")
-			return
-		}
-		z.Currency = core.Currency(zb0002)
-	}
-	z.Uses, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Uses")
-		return
-	}
-	z.Minor, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Minor")
-		return
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z spend) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Int64Size
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
-func (z *spendRecord) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// array header, size 2
-	o = append(o, 0x92)
-	o = msgp.AppendUint32(o, z.Month)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Sums)))
-	for za0001 := range z.Sums {
-		// array header, size 3
-		o = append(o, 0x93)
-		o = msgp.AppendString(o, string(z.Sums[za0001].Currency))
-		o = msgp.AppendInt64(o, z.Sums[za0001].Uses)
-		o = msgp.AppendInt64(o, z.Sums[za0001].Minor)
-	}
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *spendRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	if zb0001 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
-		return
-	}
-	z.Month, bts, err = msgp.ReadUint32Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Month")
-		return
-	}
-	var zb0002 uint32
-	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Sums")
-		return
-	}
-	if zb0002 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if cap(z.Sums) >= int(zb0002) {
-		z.Sums = (z.Sums)[:zb0002]
-	} else {
-		z.Sums = make([]spend, zb0002)
-	}
-	for za0001 := range z.Sums {
-		var zb0003 uint32
-		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Sums", za0001)
-			return
-		}
-		if zb0003 != 3 {
-			err = msgp.ArrayError{Wanted: 3, Got: zb0003}
-			return
-		}
-		{
-			var zb0004 string
-			zb0004, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Sums", za0001, "Currency")
-				return
-			}
-			z.Sums[za0001].Currency = core.Currency(zb0004)
-		}
-		z.Sums[za0001].Uses, bts, err = msgp.ReadInt64Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Sums", za0001, "Uses")
-			return
-		}
-		z.Sums[za0001].Minor, bts, err = msgp.ReadInt64Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Sums", za0001, "Minor")
-			return
-		}
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *spendRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.ArrayHeaderSize
-	for za0001 := range z.Sums {
-		s += 1 + msgp.StringPrefixSize + len(string(z.Sums[za0001].Currency)) + msgp.Int64Size + msgp.Int64Size
-	}
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
 func (z stake) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
@@ -3944,12 +3590,10 @@ func (z *tenantRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint64(o, z.AuditSequence)
 	o = msgp.AppendBytes(o, (z.AuditHead)[:])
 	o = msgp.AppendInt64(o, z.CheckoutsPerMinute)
-	// array header, size 2
-	o = append(o, 0x92)
-	o = msgp.AppendInt64(o, z.Minute.First)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Minute.Counts)))
-	for za0002 := range z.Minute.Counts {
-		o = msgp.AppendUint32(o, z.Minute.Counts[za0002])
+	o, err = z.Minute.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Minute")
+		return
 	}
 	o = msgp.AppendString(o, string(z.Plan))
 	o = msgp.AppendString(o, string(z.Status))
@@ -3958,10 +3602,10 @@ func (z *tenantRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendString(o, z.TaxID)
 	o = msgp.AppendBool(o, z.Removed)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Notes)))
-	for za0003 := range z.Notes {
-		o, err = z.Notes[za0003].MarshalMsg(o)
+	for za0002 := range z.Notes {
+		o, err = z.Notes[za0002].MarshalMsg(o)
 		if err != nil {
-			err = msgp.WrapError(err, "Notes", za0003)
+			err = msgp.WrapError(err, "Notes", za0002)
 			return
 		}
 	}
@@ -3972,10 +3616,10 @@ func (z *tenantRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		return
 	}
 	o = msgp.AppendArrayHeader(o, uint32(len(z.AuditMarks)))
-	for za0004 := range z.AuditMarks {
-		o, err = z.AuditMarks[za0004].MarshalMsg(o)
+	for za0003 := range z.AuditMarks {
+		o, err = z.AuditMarks[za0003].MarshalMsg(o)
 		if err != nil {
-			err = msgp.WrapError(err, "AuditMarks", za0004)
+			err = msgp.WrapError(err, "AuditMarks", za0003)
 			return
 		}
 	}
@@ -3999,10 +3643,10 @@ func (z *tenantRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.RestoredMillis)
 	o = msgp.AppendBool(o, z.Untold)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Sizes)))
-	for za0005 := range z.Sizes {
-		o, err = z.Sizes[za0005].MarshalMsg(o)
+	for za0004 := range z.Sizes {
+		o, err = z.Sizes[za0004].MarshalMsg(o)
 		if err != nil {
-			err = msgp.WrapError(err, "Sizes", za0005)
+			err = msgp.WrapError(err, "Sizes", za0004)
 			return
 		}
 	}
@@ -4119,66 +3763,34 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		var zb0003 uint32
-		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		bts, err = z.Minute.UnmarshalMsg(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Minute")
 			return
 		}
-		if zb0003 != 2 {
-			err = msgp.ArrayError{Wanted: 2, Got: zb0003}
-			return
-		}
-		z.Minute.First, bts, err = msgp.ReadInt64Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Minute", "First")
-			return
-		}
-		var zb0004 uint32
-		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Minute", "Counts")
-			return
-		}
-		if zb0004 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
-			return
-		}
-		if cap(z.Minute.Counts) >= int(zb0004) {
-			z.Minute.Counts = (z.Minute.Counts)[:zb0004]
-		} else {
-			z.Minute.Counts = make([]uint32, zb0004)
-		}
-		for za0002 := range z.Minute.Counts {
-			z.Minute.Counts[za0002], bts, err = msgp.ReadUint32Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Minute", "Counts", za0002)
-				return
-			}
-		}
 		if zb0001--; zb0001 == 0 {
 			break
 		}
 		{
-			var zb0005 string
-			zb0005, bts, err = msgp.ReadStringBytes(bts)
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Plan")
 				return
 			}
-			z.Plan = core.Plan(zb0005)
+			z.Plan = core.Plan(zb0003)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
 		}
 		{
-			var zb0006 string
-			zb0006, bts, err = msgp.ReadStringBytes(bts)
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Status")
 				return
 			}
-			z.Status = core.TenantStatus(zb0006)
+			z.Status = core.TenantStatus(zb0004)
 		}
 		if zb0001--; zb0001 == 0 {
 			break
@@ -4215,25 +3827,25 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		var zb0007 uint32
-		zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Notes")
 			return
 		}
-		if zb0007 > z0b4f9ce8limitArrays {
+		if zb0005 > z0b4f9ce8limitArrays {
 			err = msgp.ErrLimitExceeded
 			return
 		}
-		if cap(z.Notes) >= int(zb0007) {
-			z.Notes = (z.Notes)[:zb0007]
+		if cap(z.Notes) >= int(zb0005) {
+			z.Notes = (z.Notes)[:zb0005]
 		} else {
-			z.Notes = make([]audit.Intent, zb0007)
+			z.Notes = make([]audit.Intent, zb0005)
 		}
-		for za0003 := range z.Notes {
-			bts, err = z.Notes[za0003].UnmarshalMsg(bts)
+		for za0002 := range z.Notes {
+			bts, err = z.Notes[za0002].UnmarshalMsg(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Notes", za0003)
+				err = msgp.WrapError(err, "Notes", za0002)
 				return
 			}
 		}
@@ -4256,25 +3868,25 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		var zb0008 uint32
-		zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		var zb0006 uint32
+		zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "AuditMarks")
 			return
 		}
-		if zb0008 > z0b4f9ce8limitArrays {
+		if zb0006 > z0b4f9ce8limitArrays {
 			err = msgp.ErrLimitExceeded
 			return
 		}
-		if cap(z.AuditMarks) >= int(zb0008) {
-			z.AuditMarks = (z.AuditMarks)[:zb0008]
+		if cap(z.AuditMarks) >= int(zb0006) {
+			z.AuditMarks = (z.AuditMarks)[:zb0006]
 		} else {
-			z.AuditMarks = make([]audit.Mark, zb0008)
+			z.AuditMarks = make([]audit.Mark, zb0006)
 		}
-		for za0004 := range z.AuditMarks {
-			bts, err = z.AuditMarks[za0004].UnmarshalMsg(bts)
+		for za0003 := range z.AuditMarks {
+			bts, err = z.AuditMarks[za0003].UnmarshalMsg(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "AuditMarks", za0004)
+				err = msgp.WrapError(err, "AuditMarks", za0003)
 				return
 			}
 		}
@@ -4321,14 +3933,14 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		var zb0009 uint32
-		zb0009, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		var zb0007 uint32
+		zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Regrouping")
 			return
 		}
-		if zb0009 != 2 {
-			err = msgp.ArrayError{Wanted: 2, Got: zb0009}
+		if zb0007 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0007}
 			return
 		}
 		z.Regrouping.License, bts, err = msgp.ReadUint32Bytes(bts)
@@ -4360,25 +3972,25 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		var zb0010 uint32
-		zb0010, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		var zb0008 uint32
+		zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Sizes")
 			return
 		}
-		if zb0010 > z0b4f9ce8limitArrays {
+		if zb0008 > z0b4f9ce8limitArrays {
 			err = msgp.ErrLimitExceeded
 			return
 		}
-		if cap(z.Sizes) >= int(zb0010) {
-			z.Sizes = (z.Sizes)[:zb0010]
+		if cap(z.Sizes) >= int(zb0008) {
+			z.Sizes = (z.Sizes)[:zb0008]
 		} else {
-			z.Sizes = make([]license.SetSize, zb0010)
+			z.Sizes = make([]license.SetSize, zb0008)
 		}
-		for za0005 := range z.Sizes {
-			bts, err = z.Sizes[za0005].UnmarshalMsg(bts)
+		for za0004 := range z.Sizes {
+			bts, err = z.Sizes[za0004].UnmarshalMsg(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Sizes", za0005)
+				err = msgp.WrapError(err, "Sizes", za0004)
 				return
 			}
 		}
@@ -4407,17 +4019,17 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *tenantRecord) Msgsize() (s int) {
-	s = 3 + msgp.StringPrefixSize + len(string(z.Name)) + msgp.Uint32Size + msgp.StringPrefixSize + len(z.URL) + z.Rules.Msgsize() + msgp.Uint32Size + msgp.Uint32Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Uint64Size + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.Int64Size + 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Minute.Counts) * (msgp.Uint32Size)) + msgp.StringPrefixSize + len(string(z.Plan)) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Uint64Size + msgp.StringPrefixSize + len(z.Country) + msgp.StringPrefixSize + len(z.TaxID) + msgp.BoolSize + msgp.ArrayHeaderSize
-	for za0003 := range z.Notes {
-		s += z.Notes[za0003].Msgsize()
+	s = 3 + msgp.StringPrefixSize + len(string(z.Name)) + msgp.Uint32Size + msgp.StringPrefixSize + len(z.URL) + z.Rules.Msgsize() + msgp.Uint32Size + msgp.Uint32Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Uint64Size + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + msgp.Int64Size + z.Minute.Msgsize() + msgp.StringPrefixSize + len(string(z.Plan)) + msgp.StringPrefixSize + len(string(z.Status)) + msgp.Uint64Size + msgp.StringPrefixSize + len(z.Country) + msgp.StringPrefixSize + len(z.TaxID) + msgp.BoolSize + msgp.ArrayHeaderSize
+	for za0002 := range z.Notes {
+		s += z.Notes[za0002].Msgsize()
 	}
 	s += msgp.Int64Size + z.AuditFrom.Msgsize() + msgp.ArrayHeaderSize
-	for za0004 := range z.AuditMarks {
-		s += z.AuditMarks[za0004].Msgsize()
+	for za0003 := range z.AuditMarks {
+		s += z.AuditMarks[za0003].Msgsize()
 	}
 	s += z.Logins.Msgsize() + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint64Size + z.AuditRuns.Msgsize() + 1 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.ArrayHeaderSize
-	for za0005 := range z.Sizes {
-		s += z.Sizes[za0005].Msgsize()
+	for za0004 := range z.Sizes {
+		s += z.Sizes[za0004].Msgsize()
 	}
 	s += msgp.BoolSize
 	return
@@ -4762,68 +4374,6 @@ func (z *weighed) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z weighed) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.BoolSize
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
-func (z *windowRecord) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// array header, size 2
-	o = append(o, 0x92)
-	o = msgp.AppendInt64(o, z.First)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Counts)))
-	for za0001 := range z.Counts {
-		o = msgp.AppendUint32(o, z.Counts[za0001])
-	}
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *windowRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	if zb0001 != 2 {
-		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
-		return
-	}
-	z.First, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "First")
-		return
-	}
-	var zb0002 uint32
-	zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Counts")
-		return
-	}
-	if zb0002 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if cap(z.Counts) >= int(zb0002) {
-		z.Counts = (z.Counts)[:zb0002]
-	} else {
-		z.Counts = make([]uint32, zb0002)
-	}
-	for za0001 := range z.Counts {
-		z.Counts[za0001], bts, err = msgp.ReadUint32Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Counts", za0001)
-			return
-		}
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *windowRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Counts) * (msgp.Uint32Size))
 	return
 }
 

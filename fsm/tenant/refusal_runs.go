@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -25,7 +26,7 @@ type refusalRun struct {
 }
 
 type refusalKind struct {
-	key     *key
+	key     *keys.Key
 	code    core.Code
 	why     core.Why
 	product core.ProductID // empty: the key is at fault
@@ -43,8 +44,7 @@ func hashOfNames(names ...string) uint32 {
 }
 
 // noteRefusal counts a refusal, unless the counters of its license tell Today of it.
-func (k *key) noteRefusal(c *license.Checkout, lic *supply, code core.Code, layer core.Layer, detail string, now int64) {
-	t := k.tenant
+func (t *tenant) noteRefusal(k *keys.Key, c *license.Checkout, lic *supply, code core.Code, layer core.Layer, detail string, now int64) {
 	if lic != nil && (code.NoSeat() && !lic.pool.byReservation(code, detail) || code == core.OverageDeclined && t.rules.DenyOverage) {
 		return
 	}
@@ -59,7 +59,7 @@ func (k *key) noteRefusal(c *license.Checkout, lic *supply, code core.Code, laye
 		at, t.refusalRuns = len(t.refusalRuns), append(t.refusalRuns, &refusalRun{refusalKind: kind, first: now})
 	}
 	r := t.refusalRuns[at]
-	r.license, r.user, r.last, k.inRuns = lic, hashOfNames(c.User), now, true
+	r.license, r.user, r.last, k.InRuns = lic, hashOfNames(c.User), now, true
 	r.machine = hashOfNames(c.Caller.Hostname, c.Caller.Address)
 	r.count++
 }
@@ -81,13 +81,13 @@ func (t *tenant) makeRoomForRun(now int64) {
 
 // endRuns forgets the runs whose latest checkout is now granted. Build agents share a user, so a grant to another
 // machine counts only once the refusals have stopped: the refused one may be a pod that never returns.
-func (k *key) endRuns(c *license.Checkout, now int64) {
+func (t *tenant) endRuns(k *keys.Key, c *license.Checkout, now int64) {
 	const quietMillis = 15 * 60_000
 	user, machine := hashOfNames(c.User), hashOfNames(c.Caller.Hostname, c.Caller.Address)
-	k.inRuns = false
-	k.tenant.refusalRuns = slices.DeleteFunc(k.tenant.refusalRuns, func(r *refusalRun) bool {
+	k.InRuns = false
+	t.refusalRuns = slices.DeleteFunc(t.refusalRuns, func(r *refusalRun) bool {
 		ends := r.key == k && r.user == user && (r.product == "" || r.product == c.ProductID) && (r.machine == machine || now-r.last >= quietMillis)
-		k.inRuns = k.inRuns || r.key == k && !ends
+		k.InRuns = k.InRuns || r.key == k && !ends
 		return ends
 	})
 }
@@ -95,7 +95,7 @@ func (k *key) endRuns(c *license.Checkout, now int64) {
 // refusedLately returns the runs of the last day, also those that are still too short: several keys may make one.
 func (t *tenant) refusedLately(now int64) (runs []license.RefusalRun) {
 	for _, r := range t.refusalRuns {
-		if r.over(now) || r.cured(now) {
+		if r.over(now) || r.cured(t, now) {
 			continue
 		}
 		run := license.RefusalRun{
@@ -112,8 +112,7 @@ func (t *tenant) refusedLately(now int64) (runs []license.RefusalRun) {
 }
 
 // cured reports whether the license that a run has lacked is in force now.
-func (r *refusalRun) cured(now int64) bool {
-	t := r.key.tenant
+func (r *refusalRun) cured(t *tenant, now int64) bool {
 	return r.code == core.LicenseNotActive && t.status == core.TenantActive &&
 		slices.ContainsFunc(t.products[r.product], func(l *supply) bool { return l.inForce(now) && r.license != nil && l.VendorID == r.license.VendorID })
 }

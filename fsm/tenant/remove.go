@@ -5,6 +5,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -96,7 +97,7 @@ func (s *state) prefixesOf(t *tenant) (prefixes [][]byte) {
 func (s *state) forgetDirty(t *tenant) {
 	s.dirtyTenants = slices.DeleteFunc(s.dirtyTenants, func(other *tenant) bool { return other == t })
 	s.dirtyLicenses = slices.DeleteFunc(s.dirtyLicenses, func(l *supply) bool { return l.tenant == t })
-	s.dirtyKeys = slices.DeleteFunc(s.dirtyKeys, func(k *key) bool { return k.tenant == t })
+	s.dirtyKeys = slices.DeleteFunc(s.dirtyKeys, func(k *keys.Key) bool { return k.TenantNumber() == t.number })
 	s.dirtyLeases = slices.DeleteFunc(s.dirtyLeases, func(l *lease) bool { return l.pool.tenant == t })
 }
 

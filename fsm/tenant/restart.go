@@ -82,7 +82,7 @@ func (l *lease) mayBeNeeded() bool {
 
 func (m *Machine) addRestart(l *lease, record restartRecord) {
 	t := l.pool.tenant
-	record.License, record.Key, record.User, record.IssuedMillis = l.supply.number, l.key.number, l.user, l.issued
+	record.License, record.Key, record.User, record.IssuedMillis = l.supply.number, l.key.Number, l.user, l.issued
 	r := &restart{record, l.id, l.holder()}
 	at, _ := t.amongRestarts(l.user, l.id)
 	m.effort -= changeCost + (len(t.restarts[l.user])-at)/scanShare

@@ -141,11 +141,11 @@ type inventory struct {
 
 func (i inventory) Rules() *license.Rules { return &i.t.rules }
 
-func (i inventory) Keys() int { return len(i.t.keyByNumber) }
+func (i inventory) Keys() int { return len(i.t.keys.ByNumber) }
 
 func (i inventory) Key(id core.KeyID) (*license.Key, uint32) {
-	if k := i.t.keyByID[id]; k != nil {
-		return &k.Key, k.number
+	if k := i.t.keys.ByID[id]; k != nil {
+		return &k.Key, k.Number
 	}
 	return nil, 0
 }

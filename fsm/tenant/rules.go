@@ -75,7 +75,7 @@ func (t *tenant) refuseCap(c *license.Cap, at string) (detail string) {
 		return core.WhyCapSubject.In(at)
 	case c.LicenseID != "" && t.licenses[c.LicenseID] == nil:
 		return core.WhyLicenseMissing.In(at + "/license_id")
-	case c.KeyID != "" && t.keyByID[c.KeyID] == nil:
+	case c.KeyID != "" && t.keys.ByID[c.KeyID] == nil:
 		return core.WhyKeyMissing.In(at + "/key_id")
 	case c.MaxUses < -1:
 		return core.WhyNegative.In(at + "/max_uses")

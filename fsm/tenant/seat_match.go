@@ -8,13 +8,14 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // asker is who wants seats, or has them.
 type asker struct {
-	key                 *key
+	key                 *keys.Key
 	user, host, project string // in lower case
 
 	version string // of the application; empty: any
@@ -24,7 +25,7 @@ type asker struct {
 	sent, sentHost, sentProject string // the same, as they were sent
 }
 
-func newAsker(k *key, user, host, project string) *asker {
+func newAsker(k *keys.Key, user, host, project string) *asker {
 	a := &asker{key: k, sent: user, sentHost: host, sentProject: project}
 	a.lower()
 	return a

@@ -83,7 +83,7 @@ func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 		switch {
 		case rule.By == license.TraitGroup && t.seats.groups[rule.Name] == nil:
 			return core.WhyGroupMissing.In(at+"group", rule.Name)
-		case rule.By == license.TraitKey && t.keyByID[core.KeyID(rule.Name)] == nil:
+		case rule.By == license.TraitKey && t.keys.ByID[core.KeyID(rule.Name)] == nil:
 			return core.WhyKeyMissing.In(at + "key_id")
 		case rule.Kind != license.RulePriority && (rule.Number < 0 || rule.Number > core.MaxSeats):
 			return core.WhyOutOfRange.In(at+"seats", 0, core.MaxSeats)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -59,7 +60,7 @@ type seating struct {
 	sparing     container.Sorted[*lease]            // with seats that a person's meter leaves out
 	spared      int64
 	uncounted   int64 // overage seats in their free minutes, or offered
-	uncountedOf map[*key]int64
+	uncountedOf map[*keys.Key]int64
 
 	// What the running command leaves to settle.
 	freed  []tally
@@ -88,7 +89,7 @@ func (p *pool) seated() *seating {
 			parked: map[tallyKey]container.Sorted[*hold]{}, awaited: map[tallyKey]container.Sorted[*hold]{}, waiters: map[uint64]int64{},
 			lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, lapsing: map[string]*leaseSet{}, named: map[string]*namedUser{},
 			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*lease]struct{}{},
-			overage: map[uint32]container.Sorted[*lease]{}, uncountedOf: map[*key]int64{}, sharedFor: map[sharedLimit]int64{},
+			overage: map[uint32]container.Sorted[*lease]{}, uncountedOf: map[*keys.Key]int64{}, sharedFor: map[sharedLimit]int64{},
 		}
 	}
 	return p.seating

@@ -104,12 +104,12 @@ func (l *loader) hold(key, value []byte) error {
 	switch {
 	case err != nil:
 		return err
-	case h.Key == 0 || int(h.Key) > len(t.keyByNumber), slices.ContainsFunc(h.Licenses, t.lacksLicense),
+	case h.Key == 0 || int(h.Key) > len(t.keys.ByNumber), slices.ContainsFunc(h.Licenses, t.lacksLicense),
 		t.lacksStakes(h.Stakes), len(h.Places) > 0 && len(h.Places) != len(h.Licenses),
 		h.isTicket() && len(h.Licenses) == 0, (!h.isTicket() || !h.waits()) && t.lacksLicense(h.License):
 		return errSeatRecord
 	}
-	h.number, h.asker = number, newAsker(t.keyByNumber[h.Key-1], h.User, h.Hostname, h.Project)
+	h.number, h.tenant, h.asker = number, t, newAsker(t.keys.ByNumber[h.Key-1], h.User, h.Hostname, h.Project)
 	h.asker.version, h.asker.products = h.Version, h.Products
 	h.track()
 	return nil

@@ -40,7 +40,8 @@ func TestRecordsMustFitTheirTenant(t *testing.T) {
 		{layout.PrefixBudget, records{&license.Budget{Number: 1}, &license.Budget{Number: 1}}},
 	} {
 		acme := newTenant("acme", 1)
-		acme.seats.sequence, acme.keyByNumber = 2, []*key{{number: 1, tenant: acme}}
+		acme.seats.sequence = 2
+		require.NoError(t, acme.keys.LoadKey(1, txn.Append(nil, &license.Key{}, fsm.LatestFormat)))
 		l := &loader{s: newState()}
 		l.s.admitLicense(acme, &supply{number: 1, tenant: acme})
 		l.s.byNumber = []*tenant{acme}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 )
@@ -39,11 +40,11 @@ func (v *staleAttempts) admit(request intentKey, r staleAttemptRecord) {
 
 // refuseEarlierAttempts makes all tries before the one being refused ineffective for
 // RequestIDMemory.
-func (m *Machine) refuseEarlierAttempts(k *key, c *license.Checkout) {
+func (m *Machine) refuseEarlierAttempts(k *keys.Key, c *license.Checkout) {
 	if c.Try == 0 {
 		return
 	}
-	request := k.scoped(c.Request)
+	request := scopedIntent(k, c.Request)
 	r := staleAttemptRecord{Try: c.Try, AtMillis: m.state.clock + serverMemory}
 	m.state.staleAttempts.admit(request, r)
 	m.put(staleAttemptKey(request), &r)

@@ -1,8 +1,6 @@
 package tenant
 
 import (
-	"net/netip"
-
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/alerts"
@@ -10,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/vendors"
@@ -57,7 +56,7 @@ type state struct {
 	dirtyTenants  []*tenant
 	dirtyLicenses []*supply
 	dirtyLeases   []*lease
-	dirtyKeys     []*key
+	dirtyKeys     []*keys.Key
 	liveAndDirty  int // leases, when the ended ones were last dropped from the list
 
 	// Interned values that many licenses share.
@@ -105,15 +104,9 @@ type tenant struct {
 
 	unpooled int // licenses that still have a pool of their own
 
-	keyByHash   map[[32]byte]*key // also guarded by admission
-	keyByID     map[core.KeyID]*key
-	keyByNumber []*key                 // [number − 1]
-	keyOrder    container.Sorted[*key] // by id
-	unrevoked   container.Sorted[*key] // by expiry
-
+	keys   keys.Table
 	leases leaseTable
 	seats  seatTables
-	cas    []*clientCA // of client certificates; ordered by number, which is creation order
 
 	minClients []*minClientVersion // ordered by number, which is creation order
 
@@ -140,9 +133,8 @@ type tenant struct {
 
 	sizes []license.SetSize // the limits that an operator has set
 
-	checkoutsPerMinute int64   // across all keys; 0: no limit
-	rateSet            bool    // by an operator: see checkoutLimit
-	minute             *window // nil: no checkouts counted
+	checkoutsPerMinute int64 // across all keys; 0: no limit
+	rateSet            bool  // by an operator: see checkoutLimit
 
 	dirty bool
 
@@ -199,33 +191,12 @@ func (l *supply) entitlement() core.Entitlement {
 	return core.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
 }
 
-// key is an API key with its charges and its use.
-type key struct {
-	license.Key
-	number   uint32
-	tenant   *tenant
-	networks []netip.Prefix // Restrictions.Networks
-	spent    spendRecord
-	lastUsed int64 // Unix ms, to the minute
-
-	releasing uint64 // see keyUseRecord
-
-	minute, hour *window // checkouts, counted while there is a limit; nil: none counted
-
-	// local to this replica, not part of the state
-	reads   readCount
-	refused limitRefusals
-	inRuns  bool // it may have some of its tenant's refusalRuns
-
-	dirty bool
-}
-
 // lease is a live lease. There are often a million of them, so it has no maps or slices.
 type lease struct {
 	id     uint64
 	pool   *pool
 	supply *supply // the license that serves it, or the first of several
-	key    *key
+	key    *keys.Key
 	extra  *leaseExtra // nil: a plain lease
 
 	older, newer *lease // the next live leases of its user, of whatever pool
@@ -323,9 +294,9 @@ func (s *state) touchLicense(l *supply) {
 	}
 }
 
-func (s *state) touchKey(k *key) {
-	if !k.dirty {
-		k.dirty = true
+func (s *state) touchKey(k *keys.Key) {
+	if !k.Dirty {
+		k.Dirty = true
 		s.dirtyKeys = append(s.dirtyKeys, k)
 	}
 }

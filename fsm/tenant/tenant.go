@@ -3,6 +3,7 @@ package tenant
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -49,10 +50,9 @@ func (m *Machine) applyTenant(name core.TenantID, p *license.PutTenant) (*licens
 func newTenant(name core.TenantID, number uint32) *tenant {
 	return &tenant{
 		number: number, name: name, status: core.TenantActive,
-		licenses:  make(map[core.LicenseID]*supply),
-		products:  make(map[core.ProductID][]*supply),
-		keyByHash: make(map[[32]byte]*key),
-		keyByID:   make(map[core.KeyID]*key),
+		licenses: make(map[core.LicenseID]*supply),
+		products: make(map[core.ProductID][]*supply),
+		keys:     keys.NewTable(number),
 	}
 }
 
@@ -60,10 +60,10 @@ func (t *tenant) record() *tenantRecord {
 	log := t.audit.State()
 	r := &tenantRecord{
 		Name: t.name, Epoch: t.epoch, URL: t.url, Rules: t.rules,
-		Licenses: uint32(len(t.licenseByNumber)), Keys: uint32(len(t.keyByNumber)),
+		Licenses: uint32(len(t.licenseByNumber)), Keys: uint32(len(t.keys.ByNumber)),
 		LeaseSequence: t.leaseSequence, OverageSequence: t.overageSequence, CreditSequence: t.creditSequence,
 		AuditSequence: log.Sequence, AuditHead: log.Head,
-		CheckoutsPerMinute: t.checkoutsPerMinute, RateSet: t.rateSet, Minute: t.minute.record(),
+		CheckoutsPerMinute: t.checkoutsPerMinute, RateSet: t.rateSet, Minute: t.keys.Minute.Record(),
 		Plan: t.plan, Status: t.status, Revision: t.revision, Country: t.country, TaxID: t.taxID, Removed: t.removed,
 		Notes: log.Intents, AuditDays: log.Days, AuditFrom: log.From, AuditMarks: log.Marks, Logins: t.users.Rules(),
 		Place: uint8(t.place), SeatSequence: t.seats.sequence, AuditRuns: log.Runs, Regrouping: t.seats.regrouping,
@@ -83,7 +83,7 @@ func tenantOf(r *tenantRecord, number uint32) *tenant {
 	t.seats.sequence, t.seats.regrouping = r.SeatSequence, r.Regrouping
 	t.restored, t.untold = r.RestoredMillis, r.Untold
 	t.audit = audit.Open(audit.State{Sequence: r.AuditSequence, Head: r.AuditHead, Days: r.AuditDays, From: r.AuditFrom, Marks: r.AuditMarks, Intents: r.Notes, Runs: r.AuditRuns})
-	t.checkoutsPerMinute, t.minute, t.sizes = r.CheckoutsPerMinute, newWindow(r.Minute), r.Sizes
+	t.checkoutsPerMinute, t.keys.Minute, t.sizes = r.CheckoutsPerMinute, keys.NewWindow(r.Minute), r.Sizes
 	t.rateSet = r.RateSet
 	t.plan, t.status, t.revision, t.country, t.taxID, t.removed = r.Plan, r.Status, r.Revision, r.Country, r.TaxID, r.Removed
 	if t.place = presence(r.Place); t.place == placeArriving || t.place == placeArrived {

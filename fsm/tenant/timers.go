@@ -8,14 +8,11 @@ func (l *lease) timerID() timers.ID {
 func (p *pool) timerID() timers.ID {
 	return timers.ID{Kind: timers.Pool, Tenant: p.tenant.number, Number: uint64(p.number)}
 }
-func (k *key) timerID() timers.ID {
-	return timers.ID{Kind: timers.Key, Tenant: k.tenant.number, Number: uint64(k.number)}
-}
 func (mt *meter) timerID() timers.ID {
 	return timers.ID{Kind: timers.Meter, Tenant: mt.pool.tenant.number, Number: mt.number}
 }
 func (h *hold) timerID() timers.ID {
-	return timers.ID{Kind: timers.Hold, Tenant: h.tenant().number, Number: h.number}
+	return timers.ID{Kind: timers.Hold, Tenant: h.tenant.number, Number: h.number}
 }
 
 // timersOf returns where a hold's end is timed.
@@ -39,8 +36,8 @@ func (s *state) timeTenant(t *tenant) {
 	for number, b := range t.seats.backlogs {
 		s.timers.Set(timers.ID{Kind: timers.Backlog, Tenant: t.number, Number: number}, b.DueMillis)
 	}
-	for _, k := range t.keyByNumber {
-		if k.releasing != 0 {
+	for _, k := range t.keys.ByNumber {
+		if k.Releasing != 0 {
 			s.timeKey(k)
 		}
 	}
@@ -108,7 +105,7 @@ func (m *Machine) runTimer() {
 	case timers.Hold:
 		m.endLingering(t.seats.holds[due.Number])
 	case timers.Key:
-		m.releaseSome(t.keyByNumber[due.Number-1])
+		m.releaseSome(t, t.keys.ByNumber[due.Number-1])
 	case timers.Merge:
 		m.mergeSome(t)
 	case timers.Retention:

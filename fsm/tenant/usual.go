@@ -3,28 +3,21 @@ package tenant
 import (
 	"hash/maphash"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // usual is what a tenant's last checkout has used, which spares the next one some look-ups. It is not part of the state.
 type usual struct {
-	key      *key
 	license  *supply
 	licenses []*supply // of its product
 }
 
 // use notes what a checkout has used.
-func (t *tenant) use(k *key, l *supply) {
-	if t.usual.key = k; t.usual.license != l {
+func (t *tenant) use(k *keys.Key, l *supply) {
+	if t.keys.Usual = k; t.usual.license != l {
 		t.usual.license, t.usual.licenses = l, t.products[l.ProductID]
 	}
-}
-
-func (t *tenant) keyWith(hash *[32]byte) *key {
-	if k := t.usual.key; k != nil && k.Hash == *hash {
-		return k
-	}
-	return t.keyByHash[*hash]
 }
 
 func (t *tenant) productLicenses(product core.ProductID) []*supply {

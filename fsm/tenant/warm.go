@@ -57,8 +57,8 @@ func (m *Machine) warmIntents(commands [][]byte) {
 		}
 		_, name, payload, _ := fsm.SplitHeader(command)
 		if intent, ok := m.callers.intentIn(payload); ok {
-			if t := m.state.tenantNamed(name); t != nil && t.usual.key != nil {
-				cells = append(cells, m.state.intents.leases.home(t.usual.key.scoped(intent)))
+			if t := m.state.tenantNamed(name); t != nil && t.keys.Usual != nil {
+				cells = append(cells, m.state.intents.leases.home(scopedIntent(t.keys.Usual, intent)))
 			}
 		}
 	}
@@ -109,7 +109,7 @@ func (m *Machine) warmTenants(commands [][]byte) {
 		}
 	}
 	for _, t := range all {
-		sum += touch(unsafe.StringData(string(t.name))) + touch(t.usual.key) + touch(t.usual.license) + touch(unsafe.SliceData(t.usual.licenses)) + byte(len(t.held))
+		sum += touch(unsafe.StringData(string(t.name))) + touch(t.keys.Usual) + touch(t.usual.license) + touch(unsafe.SliceData(t.usual.licenses)) + byte(len(t.held))
 		if n := len(t.leases.order); n > 0 {
 			sum += byte(t.leases.order[0].id + t.leases.order[n-1].id)
 		}
@@ -117,7 +117,7 @@ func (m *Machine) warmTenants(commands [][]byte) {
 	for _, t := range all {
 		if l := t.usual.license; l != nil {
 			sum += touch(l.pool) + touch(l.recent) + touch(unsafe.StringData(string(l.ID))) + touch(unsafe.StringData(string(l.ProductID))) +
-				touch(unsafe.StringData(string(t.usual.key.ID))) + touch(&t.licenseByNumber[0])
+				touch(unsafe.StringData(string(t.keys.Usual.ID))) + touch(&t.licenseByNumber[0])
 		}
 	}
 	for _, t := range all {

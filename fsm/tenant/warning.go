@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -65,7 +66,7 @@ func (m *Machine) warnSeats(t *tenant, l *supply) {
 
 // warnCaps warns if a charge has reached a mark of a monthly cap. The counters already include
 // the charge.
-func (m *Machine) warnCaps(t *tenant, k *key, l *supply, charged, cost int64) {
+func (m *Machine) warnCaps(t *tenant, k *keys.Key, l *supply, charged, cost int64) {
 	for i := range t.rules.Caps {
 		c := &t.rules.Caps[i]
 		uses, minor, concerned := m.state.under(c, k, l)

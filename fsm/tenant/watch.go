@@ -6,6 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -44,7 +45,7 @@ func (s *state) freeBy(l *supply, id core.UserID, f *fit, own []*hold) license.F
 	seats := plus(upTo(at+1), upTo(max(0, at)), -1) // its share of the pool's
 	free.Commit = seats.Commit
 	declined := l.tenant.rules.DenyOverage || l.tenant.rules.DenyKept && p.notInUse(p.force).Commit > upTo(len(p.force)).Commit
-	if !declined && !s.capPassed(&key{}, p, []stake{{License: l.number, Overage: 1}}, 1) {
+	if !declined && !s.capPassed(&keys.Key{}, p, []stake{{License: l.number, Overage: 1}}, 1) {
 		free.Overage = max(0, seats.Overage)
 	}
 	if l.watchers != nil {

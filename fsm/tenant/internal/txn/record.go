@@ -36,12 +36,12 @@ func Append(b []byte, r msgp.Marshaler, f fsm.Format) []byte {
 }
 
 // Put stores a record.
-func Put(store *fsm.Store, key []byte, r msgp.Marshaler) {
+func Put(store Records, key []byte, r msgp.Marshaler) {
 	store.Set(key, Append(nil, r, store.Format()))
 }
 
 // Get reads a record, and leaves into as it is if there is none.
-func Get(store *fsm.Store, key []byte, into msgp.Unmarshaler) error {
+func Get(store Records, key []byte, into msgp.Unmarshaler) error {
 	value, err := store.Get(key)
 	if err != nil || value == nil {
 		return err
@@ -90,4 +90,16 @@ func AddUp(a, b int64) int64 {
 		return -math.MaxInt64
 	}
 	return a + b
+}
+
+// Records is what changes need of the store: records by their keys, in the format of the entry that is applied.
+type Records interface {
+	Format() fsm.Format
+	Get(key []byte) ([]byte, error)
+	Set(key, value []byte)
+	Delete(key []byte)
+	DeleteRange(from, to []byte)
+	// Add appends to a list, and Lists reads such lists.
+	Add(key, value []byte) []byte
+	Lists() (*fsm.ListReader, error)
 }

@@ -1,4 +1,4 @@
-package tenant
+package keys
 
 import (
 	"testing"
@@ -18,7 +18,7 @@ func TestWindow(t *testing.T) {
 		slot := rapid.SampledFrom([]int64{slotOfMinute, slotOfHour}).Draw(t, "slot")
 		span := 60 * slot
 		now := int64(1_700_000_000_000)
-		var w *window
+		var w *Window
 		var events []int64
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			now += int64(rapid.IntRange(0, 40).Draw(t, "pause")) * slot * int64(rapid.IntRange(0, 100).Draw(t, "part")) / 100
@@ -37,13 +37,13 @@ func TestWindow(t *testing.T) {
 				require.LessOrEqual(t, now+r.AfterMillis, events[len(events)-int(limit)]+span+slot)
 			} else {
 				if w == nil {
-					w = new(window)
+					w = new(Window)
 				}
 				w.add(now / slot)
 				events = append(events, now)
 			}
 			if w != nil {
-				require.Equal(t, *w, *newWindow(w.record()))
+				require.Equal(t, *w, *NewWindow(w.Record()))
 			}
 		}
 	})
@@ -52,16 +52,11 @@ func TestWindow(t *testing.T) {
 // TestRateCostsNoAllocation checks that counting checkouts allocates nothing but the windows
 // themselves, once.
 func TestRateCostsNoAllocation(t *testing.T) {
-	m := &Machine{state: newState()}
-	of := newTenant("acme", 1)
-	of.checkoutsPerMinute = 1 << 20
-	k := &key{Key: license.Key{Restrictions: license.Restrictions{CheckoutsPerMinute: 1 << 20, RequestsPerHour: 1 << 20}}, tenant: of}
+	k := &Key{Key: license.Key{Restrictions: license.Restrictions{CheckoutsPerMinute: 1 << 20, RequestsPerHour: 1 << 20}}, table: &Table{}}
 	now := int64(1_800_000_000_000)
 	take := func() {
 		now += 700
-		m.state.setClock(now)
-		limits := m.rateLimits(of, k)
-		if m.takeRate(of, k, limits[:]).Remaining == 0 {
+		if k.TakeRate(1<<20, now).Remaining == 0 {
 			t.Fatal("refused below the limit")
 		}
 	}

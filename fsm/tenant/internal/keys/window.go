@@ -1,19 +1,19 @@
-package tenant
+package keys
 
 import "github.com/cloudlicenses/cloudlicenses/fsm/license"
 
-// window counts events in a sliding window of windowSlots − 1 slots: a minute in seconds, or
+// Window counts events in a sliding window of WindowSlots − 1 slots: a minute in seconds, or
 // an hour in minutes. An event counts until a full window has passed since the end of its
 // slot. So no period of that length ever contains more events than the limit, and capacity is
 // freed at most one slot late.
-type window struct {
+type Window struct {
 	newest int64 // slot of the latest event
 	sum    int64 // of all counts
-	counts [windowSlots]uint32
+	counts [WindowSlots]uint32
 }
 
-// windowSlots is the sixty slots of a full window plus the current one.
-const windowSlots = 61
+// WindowSlots is the sixty slots of a full window plus the current one.
+const WindowSlots = 61
 
 // Slot lengths in milliseconds.
 const (
@@ -23,16 +23,16 @@ const (
 
 // at returns how many events count at a slot, and the slot of the oldest of them. It doesn't
 // change the window.
-func (w *window) at(slot int64) (sum, oldest int64) {
-	if w == nil || w.sum == 0 || slot >= w.newest+windowSlots {
+func (w *Window) at(slot int64) (sum, oldest int64) {
+	if w == nil || w.sum == 0 || slot >= w.newest+WindowSlots {
 		return 0, 0
 	}
 	slot = max(slot, w.newest)
 	sum = w.sum
-	for s := w.newest - windowSlots + 1; s <= w.newest; s++ {
+	for s := w.newest - WindowSlots + 1; s <= w.newest; s++ {
 		count := w.counts[place(s)]
 		switch {
-		case s <= slot-windowSlots:
+		case s <= slot-WindowSlots:
 			sum -= int64(count)
 		case count > 0:
 			return sum, s
@@ -42,9 +42,9 @@ func (w *window) at(slot int64) (sum, oldest int64) {
 }
 
 // add counts an event in a slot. Slots must not decrease.
-func (w *window) add(slot int64) {
-	if slot >= w.newest+windowSlots {
-		*w = window{newest: slot}
+func (w *Window) add(slot int64) {
+	if slot >= w.newest+WindowSlots {
+		*w = Window{newest: slot}
 	}
 	for w.newest < slot {
 		w.newest++
@@ -55,21 +55,21 @@ func (w *window) add(slot int64) {
 	w.sum++
 }
 
-func place(slot int64) int64 { return ((slot % windowSlots) + windowSlots) % windowSlots }
+func place(slot int64) int64 { return ((slot % WindowSlots) + WindowSlots) % WindowSlots }
 
 // rate compares the window at a point in time with a limit.
-func (w *window) rate(policy license.RatePolicy, limit, now, slotMillis int64) license.Rate {
+func (w *Window) rate(policy license.RatePolicy, limit, now, slotMillis int64) license.Rate {
 	slot := now / slotMillis
 	sum, oldest := w.at(slot)
 	r := license.Rate{Policy: policy, Limit: limit, Remaining: max(0, limit-sum)}
 	if sum > 0 {
-		r.AfterMillis = (oldest+windowSlots)*slotMillis - now
+		r.AfterMillis = (oldest+WindowSlots)*slotMillis - now
 	}
 	return r
 }
 
-// record returns the window as it is stored.
-func (w *window) record() (r windowRecord) {
+// Record returns the window as it is stored.
+func (w *Window) Record() (r WindowRecord) {
 	if w == nil || w.sum == 0 {
 		return r
 	}
@@ -80,12 +80,12 @@ func (w *window) record() (r windowRecord) {
 	return r
 }
 
-// newWindow restores a window from its record.
-func newWindow(r windowRecord) *window {
+// NewWindow restores a window from its record.
+func NewWindow(r WindowRecord) *Window {
 	if len(r.Counts) == 0 {
 		return nil
 	}
-	w := &window{newest: r.First + int64(len(r.Counts)) - 1}
+	w := &Window{newest: r.First + int64(len(r.Counts)) - 1}
 	for i, count := range r.Counts {
 		w.counts[place(r.First+int64(i))] = count
 		w.sum += int64(count)

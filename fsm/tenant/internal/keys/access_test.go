@@ -1,4 +1,4 @@
-package tenant
+package keys
 
 import (
 	"testing"
@@ -13,7 +13,7 @@ import (
 // TestHostnamesByFormat: replicas of the first release must decide alike while the cluster uses
 // its format.
 func TestHostnamesByFormat(t *testing.T) {
-	k := &key{}
+	k := &Key{}
 	k.Restrictions.Hostnames = []string{"ws-1.falke.example", "müller-pc", "az`{"}
 	for name, want := range map[string][2]core.Code{
 		"WS-1.falke.example":  {core.OK, core.OK},

@@ -1,9 +1,8 @@
-package tenant
+package keys
 
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"slices"
 	"sort"
 
@@ -19,13 +18,6 @@ import (
 // its release. Whether the tenant trusts an issuer, and whether a certificate is revoked, is
 // decided here, so it counts for every request after the change.
 
-func init() {
-	handle(license.OpPutClientCAs, (*Machine).applyPutClientCAs)
-	handle(license.OpRemoveClientCA, (*Machine).applyRemoveClientCA)
-	handle(license.OpPutClientCRL, (*Machine).applyPutClientCRL)
-	answer(license.QueryClientCAs, (*question).clientCAs)
-}
-
 // Actions in audit records about CAs of client certificates. User is the CA's subject.
 const (
 	actionClientCAAdd    = "client_ca.add"
@@ -35,7 +27,7 @@ const (
 
 // clientCA is a CA whose client certificates count for the tenant's keys.
 type clientCA struct {
-	clientCARecord
+	ClientCARecord
 	number uint32 // its key
 }
 
@@ -47,7 +39,7 @@ func (ca *clientCA) revokes(serial *[license.SerialLength]byte) bool {
 	return i < n && bytes.Equal(at(i), serial[:])
 }
 
-func (t *tenant) clientCA(id core.ClientCAID) *clientCA {
+func (t *Table) clientCA(id core.ClientCAID) *clientCA {
 	for _, ca := range t.cas {
 		if ca.CA.ID == id {
 			return ca
@@ -58,7 +50,7 @@ func (t *tenant) clientCA(id core.ClientCAID) *clientCA {
 
 // checkCertificate decides whether a client certificate satisfies the key. The Reason says why not,
 // if the code leaves it open.
-func (k *key) checkCertificate(c *license.Caller) (core.Code, string) {
+func (k *Key) checkCertificate(c *license.Caller) (core.Code, string) {
 	const no = core.ClientCertificateMismatch
 	r, cert := &k.Restrictions, c.Certificate
 	switch {
@@ -70,7 +62,7 @@ func (k *key) checkCertificate(c *license.Caller) (core.Code, string) {
 	if cert == nil { // the command is of the first format
 		cert = &license.Certificate{Name: c.CertName, ByCluster: true}
 	}
-	if why := k.tenant.distrusts(cert); why != "" {
+	if why := k.table.distrusts(cert); why != "" {
 		return no, why
 	}
 	switch {
@@ -84,7 +76,7 @@ func (k *key) checkCertificate(c *license.Caller) (core.Code, string) {
 
 // distrusts returns the Reason why a certificate doesn't count at the tenant, or "". The cluster's
 // CA counts only where the tenant has none of its own.
-func (t *tenant) distrusts(cert *license.Certificate) string {
+func (t *Table) distrusts(cert *license.Certificate) string {
 	switch {
 	case len(t.cas) == 0 && cert.ByCluster:
 		return ""
@@ -115,7 +107,7 @@ func refusedClientCAs(code core.Code, detail string) *license.ClientCAs {
 	return &license.ClientCAs{Code: code, Detail: detail}
 }
 
-func (t *tenant) clientCAs() *license.ClientCAs {
+func (t *Table) ClientCAs() *license.ClientCAs {
 	r := &license.ClientCAs{}
 	for _, ca := range t.cas {
 		r.Items = append(r.Items, ca.CA)
@@ -123,18 +115,16 @@ func (t *tenant) clientCAs() *license.ClientCAs {
 	return r
 }
 
-func (m *Machine) storeClientCA(t *tenant, ca *clientCA) {
-	m.keyBytes = layout.Key44(m.keyBytes, layout.PrefixClientCA, t.number, ca.number)
-	m.put(m.keyBytes, &ca.clientCARecord)
+func (t *Txn) storeClientCA(ca *clientCA) {
+	t.Put(layout.Key44(nil, layout.PrefixClientCA, t.Number, ca.number), &ca.ClientCARecord)
 }
 
-func (m *Machine) auditClientCA(t *tenant, action string, ca *license.ClientCA, actor string, by *license.By) {
-	m.entry = license.Audit{Action: action, Result: audit.Success, User: ca.Subject, Actor: actor, Address: by.Address}
-	m.recordAudit(t)
+func (t *Txn) auditClientCA(action string, ca *license.ClientCA, actor string, by *license.By) {
+	t.Audit(&license.Audit{Action: action, Result: audit.Success, User: ca.Subject, Actor: actor, Address: by.Address})
 }
 
-func (m *Machine) applyPutClientCAs(t *tenant, p *license.PutClientCAs) (*license.ClientCAs, error) {
-	_, actor, code := m.asker(t, &p.By, core.ActManageKeys)
+func (t *Txn) applyPutClientCAs(p *license.PutClientCAs) (*license.ClientCAs, error) {
+	actor, code := t.Authorize(&p.By, core.ActManageKeys)
 	if code != core.OK {
 		return refusedClientCAs(code, ""), nil
 	}
@@ -144,51 +134,51 @@ func (m *Machine) applyPutClientCAs(t *tenant, p *license.PutClientCAs) (*licens
 		if ca.ID == "" || len(ca.Certificate) == 0 {
 			return refusedClientCAs(core.InvalidField, core.WhyMissing.In("certificates")), nil
 		}
-		if t.clientCA(ca.ID) == nil {
+		if t.Keys.clientCA(ca.ID) == nil {
 			added[ca.ID] = true
 		}
 	}
-	if len(t.cas)+len(added) > core.MaxClientCAs {
+	if len(t.Keys.cas)+len(added) > core.MaxClientCAs {
 		return refusedClientCAs(core.PlanLimitExceeded, core.WhyClientCAsFull.Text(core.MaxClientCAs)), nil
 	}
 	for i := range p.CAs {
 		put := &p.CAs[i]
-		ca := t.clientCA(put.ID)
+		ca := t.Keys.clientCA(put.ID)
 		switch {
 		case ca == nil:
 			ca = &clientCA{number: 1}
-			if n := len(t.cas); n > 0 {
-				ca.number = t.cas[n-1].number + 1
+			if n := len(t.Keys.cas); n > 0 {
+				ca.number = t.Keys.cas[n-1].number + 1
 			}
-			t.cas = append(t.cas, ca)
+			t.Keys.cas = append(t.Keys.cas, ca)
 		case bytes.Equal(ca.CA.Certificate, put.Certificate): // a repeated command
 			continue
 		}
-		ca.CA = license.ClientCA{ID: put.ID, Subject: put.Subject, Certificate: bytes.Clone(put.Certificate), AddedMillis: m.state.clock, CRL: ca.CA.CRL}
-		m.storeClientCA(t, ca)
-		m.auditClientCA(t, actionClientCAAdd, &ca.CA, actor, &p.By)
+		ca.CA = license.ClientCA{ID: put.ID, Subject: put.Subject, Certificate: bytes.Clone(put.Certificate), AddedMillis: t.Now, CRL: ca.CA.CRL}
+		t.storeClientCA(ca)
+		t.auditClientCA(actionClientCAAdd, &ca.CA, actor, &p.By)
 	}
-	return t.clientCAs(), nil
+	return t.Keys.ClientCAs(), nil
 }
 
-func (m *Machine) applyRemoveClientCA(t *tenant, p *license.RemoveClientCA) (*license.ClientCAs, error) {
-	_, actor, code := m.asker(t, &p.By, core.ActManageKeys)
-	ca := t.clientCA(p.ID)
+func (t *Txn) applyRemoveClientCA(p *license.RemoveClientCA) (*license.ClientCAs, error) {
+	actor, code := t.Authorize(&p.By, core.ActManageKeys)
+	ca := t.Keys.clientCA(p.ID)
 	switch {
 	case code != core.OK:
 		return refusedClientCAs(code, ""), nil
 	case ca == nil:
 		return refusedClientCAs(core.NotFound, core.WhyClientCAMissing.Text()), nil
 	}
-	t.cas = slices.DeleteFunc(t.cas, func(other *clientCA) bool { return other == ca })
-	m.store.Delete(layout.Key44(nil, layout.PrefixClientCA, t.number, ca.number))
-	m.auditClientCA(t, actionClientCARemove, &ca.CA, actor, &p.By)
-	return t.clientCAs(), nil
+	t.Keys.cas = slices.DeleteFunc(t.Keys.cas, func(other *clientCA) bool { return other == ca })
+	t.Store.Delete(layout.Key44(nil, layout.PrefixClientCA, t.Number, ca.number))
+	t.auditClientCA(actionClientCARemove, &ca.CA, actor, &p.By)
+	return t.Keys.ClientCAs(), nil
 }
 
-func (m *Machine) applyPutClientCRL(t *tenant, p *license.PutClientCRL) (*license.ClientCAs, error) {
-	_, actor, code := m.asker(t, &p.By, core.ActManageKeys)
-	ca := t.clientCA(p.ID)
+func (t *Txn) applyPutClientCRL(p *license.PutClientCRL) (*license.ClientCAs, error) {
+	actor, code := t.Authorize(&p.By, core.ActManageKeys)
+	ca := t.Keys.clientCA(p.ID)
 	switch {
 	case code != core.OK:
 		return refusedClientCAs(code, ""), nil
@@ -197,14 +187,14 @@ func (m *Machine) applyPutClientCRL(t *tenant, p *license.PutClientCRL) (*licens
 	case len(p.Serials)/license.SerialLength > core.MaxRevoked:
 		return refusedClientCAs(core.InvalidField, core.WhyTooMany.In("crl", core.MaxRevoked)), nil
 	case p.CRL == ca.CA.CRL && bytes.Equal(p.Serials, ca.Serials): // a repeated command
-		return t.clientCAs(), nil
+		return t.Keys.ClientCAs(), nil
 	case older(&p.CRL, &ca.CA.CRL):
 		return refusedClientCAs(core.InvalidField, core.WhyOlderCRL.In("crl", calendar.FormatTime(ca.CA.CRL.ThisMillis))), nil
 	}
 	ca.CA.CRL, ca.Serials = p.CRL, bytes.Clone(p.Serials)
-	m.storeClientCA(t, ca)
-	m.auditClientCA(t, actionClientCARevoke, &ca.CA, actor, &p.By)
-	return t.clientCAs(), nil
+	t.storeClientCA(ca)
+	t.auditClientCA(actionClientCARevoke, &ca.CA, actor, &p.By)
+	return t.Keys.ClientCAs(), nil
 }
 
 // older compares the numbers of two lists, and the times where one has no number.
@@ -215,36 +205,10 @@ func older(l, than *license.CRL) bool {
 	return cmp.Or(cmp.Compare(len(l.Number), len(than.Number)), cmp.Compare(l.Number, than.Number)) < 0
 }
 
-// clientCAs answers QueryClientCAs.
-func (q *question) clientCAs(*license.ListClientCAs) (*license.ClientCAs, error) {
-	r := &license.ClientCAs{}
-	code, err := q.read(func(v view) error {
-		r = v.tenant.clientCAs()
-		return nil
-	})
-	r.Code = code
-	return r, err
-}
-
-func (l *loader) clientCA(key, value []byte) error {
-	t, number, err := l.keyNumbers(key, 9)
-	if err != nil {
-		return err
-	}
-	ca := &clientCA{number: number}
-	if err := txn.Decode(&ca.clientCARecord, value); err != nil {
-		return err
-	}
-	if n := len(t.cas); n > 0 && number <= t.cas[n-1].number || t.clientCA(ca.CA.ID) != nil {
-		return fmt.Errorf("CA %d makes no sense", number)
-	}
-	t.cas = append(t.cas, ca)
-	return nil
-}
-
-func (h *stateHasher) clientCAs(list []*clientCA) {
-	for _, ca := range list {
+// HashCAs adds the CAs to the hash of the state.
+func (t *Table) HashCAs(h *txn.Hasher) {
+	for _, ca := range t.cas {
 		h.Number(uint64(ca.number))
-		h.Add(&ca.clientCARecord)
+		h.Add(&ca.ClientCARecord)
 	}
 }

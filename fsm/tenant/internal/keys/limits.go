@@ -1,4 +1,4 @@
-package tenant
+package keys
 
 import (
 	"net/netip"
@@ -11,16 +11,8 @@ import (
 // A vendor's key may create, change and revoke other keys, but none with wider permissions than its
 // own: otherwise its limits could be evaded. A key with scopes may do none of that.
 
-// keyOf returns the key that made the request, or nil if a user or the platform did.
-func (m *Machine) keyOf(t *tenant, by *license.By) *key {
-	if by.Platform || t.users.BySession(by.Session, m.state.clock) != nil {
-		return nil
-	}
-	return t.keyByHash[by.Session]
-}
-
 // inherit copies k's limits to a new key wherever it sets none itself.
-func (k *key) inherit(made *license.Key) {
+func (k *Key) inherit(made *license.Key) {
 	r, mine := &made.Restrictions, &k.Restrictions
 	if made.ExpiresMillis == 0 {
 		made.ExpiresMillis = k.ExpiresMillis
@@ -42,7 +34,7 @@ func (k *key) inherit(made *license.Key) {
 
 // exceeded returns the Reason that says which limit of k another key would exceed, or "". A nil k
 // has no limits.
-func (k *key) exceeded(expiresMillis int64, r *license.Restrictions, networks []netip.Prefix) string {
+func (k *Key) exceeded(expiresMillis int64, r *license.Restrictions, networks []netip.Prefix) string {
 	if k == nil {
 		return ""
 	}
@@ -67,8 +59,8 @@ func (k *key) exceeded(expiresMillis int64, r *license.Restrictions, networks []
 	return ""
 }
 
-// wider reports whether the request was made by a key whose limits k exceeds.
-func (m *Machine) wider(t *tenant, by *license.By, k *key) bool {
-	asks := m.keyOf(t, by)
+// Wider reports whether the request was made by a key whose limits k exceeds.
+func (t *Txn) Wider(by *license.By, k *Key) bool {
+	asks := t.KeyOf(by)
 	return asks != nil && asks != k && asks.exceeded(k.ExpiresMillis, &k.Restrictions, k.networks) != ""
 }

@@ -1,4 +1,4 @@
-package tenant
+package keys
 
 import (
 	"testing"
@@ -12,23 +12,23 @@ import (
 // again.
 func TestLimitedKey(t *testing.T) {
 	const minute, start = slotOfHour, 1000 * slotOfHour
-	k := &key{Key: license.Key{Restrictions: license.Restrictions{CheckoutsPerMinute: 3, RequestsPerHour: 1}}}
-	require.False(t, k.isLimited(start))
+	k := &Key{Key: license.Key{Restrictions: license.Restrictions{CheckoutsPerMinute: 3, RequestsPerHour: 1}}}
+	require.False(t, k.IsLimited(start))
 
 	perMinute := license.Rate{Policy: license.RateKeyMinute, Limit: 3}
-	k.countLimited(perMinute, start)
-	k.countLimited(perMinute, start+10*minute)
+	k.CountLimited(perMinute, start)
+	k.CountLimited(perMinute, start+10*minute)
 	require.Equal(t, limitRefusals{count: 2, first: start, last: start + 10*minute, rate: perMinute}, k.refused)
-	require.True(t, k.isLimited(start+24*minute))
-	require.False(t, k.isLimited(start+25*minute))
+	require.True(t, k.IsLimited(start+24*minute))
+	require.False(t, k.IsLimited(start+25*minute))
 
 	later := start + 100*minute
-	k.hour = &window{}
+	k.hour = &Window{}
 	k.hour.add(later / slotOfHour)
-	k.countLimited(license.Rate{Policy: license.RateKeyHour, Limit: 1}, later)
+	k.CountLimited(license.Rate{Policy: license.RateKeyHour, Limit: 1}, later)
 	require.EqualValues(t, 1, k.refused.count)
-	require.True(t, k.isLimited(later+59*minute), "nothing is granted until the hour is over")
-	require.False(t, k.isLimited(later+61*minute))
+	require.True(t, k.IsLimited(later+59*minute), "nothing is granted until the hour is over")
+	require.False(t, k.IsLimited(later+61*minute))
 	k.RevokedMillis = later
-	require.False(t, k.isLimited(later))
+	require.False(t, k.IsLimited(later))
 }

@@ -1,0 +1,136 @@
+package keys
+
+import (
+	"sync"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Rate limits are the last layer of the access chain. They are part of the machine's state, so
+// they are exact across the cluster and survive changes of leader. The limits are on checkouts
+// per minute, by key and by tenant, and on requests per hour, by key. Heartbeats, returns and
+// repeated intents don't count.
+//
+// Reads can be answered by any replica. Each replica counts only the reads that it answers
+// itself, and adds the key's checkouts, which the machine knows.
+
+// readCount counts a key's reads answered by this replica.
+type readCount struct {
+	mu   sync.Mutex
+	hour *Window // mu
+}
+
+// rateLimit is one of the limits on a key's checkouts.
+type rateLimit struct {
+	policy license.RatePolicy
+	limit  int64
+	slot   int64
+	window **Window
+}
+
+func (k *Key) rateLimits(ofTenant int64) [3]rateLimit {
+	return [...]rateLimit{
+		{license.RateKeyMinute, k.Restrictions.CheckoutsPerMinute, slotOfMinute, &k.minute},
+		{license.RateTenantMinute, ofTenant, slotOfMinute, &k.table.Minute},
+		{license.RateKeyHour, k.Restrictions.RequestsPerHour, slotOfHour, &k.hour},
+	}
+}
+
+// UsedUp returns the rate for the first limit that leaves no checkout, if there is one. ofTenant is the limit of all keys in a minute.
+func (k *Key) UsedUp(ofTenant, now int64) (license.Rate, bool) {
+	limits := k.rateLimits(ofTenant)
+	for i := range limits {
+		if l := &limits[i]; l.limit > 0 {
+			if r := (*l.window).rate(l.policy, l.limit, now, l.slot); r.Remaining == 0 {
+				return r, true
+			}
+		}
+	}
+	return license.Rate{}, false
+}
+
+// TakeRate counts a checkout, and returns the rate for the limit that is closest.
+func (k *Key) TakeRate(ofTenant, now int64) (nearest license.Rate) {
+	limits := k.rateLimits(ofTenant)
+	for i := range limits {
+		l := &limits[i]
+		if l.limit <= 0 {
+			continue
+		}
+		if *l.window == nil {
+			*l.window = new(Window)
+		}
+		(*l.window).add(now / l.slot)
+		r := (*l.window).rate(l.policy, l.limit, now, l.slot)
+		if nearest.Policy == license.RateNone || r.Remaining < nearest.Remaining {
+			nearest = r
+		}
+	}
+	return nearest
+}
+
+// CountRead counts a key's read at this replica, or refuses it.
+func (k *Key) CountRead(now int64) (license.Rate, bool) {
+	limit := k.Restrictions.RequestsPerHour
+	if limit <= 0 {
+		return license.Rate{}, false
+	}
+	checkouts := k.hour.rate(license.RateKeyHour, limit, now, slotOfHour)
+	c := &k.reads
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	reads := c.hour.rate(license.RateKeyHour, limit, now, slotOfHour)
+	if used := (limit - checkouts.Remaining) + (limit - reads.Remaining); used >= limit {
+		r := checkouts
+		if r.AfterMillis == 0 || reads.AfterMillis > 0 && reads.AfterMillis < r.AfterMillis {
+			r = reads
+		}
+		r.Remaining = 0
+		return r, true
+	}
+	if c.hour == nil {
+		c.hour = new(Window)
+	}
+	c.hour.add(max(now/slotOfHour, c.hour.newest))
+	return license.Rate{}, false
+}
+
+var limitedMemory = core.LimitedMemory.Milliseconds()
+
+// limitRefusals counts a key's refused checkouts from the first one since its limit last left it
+// alone.
+type limitRefusals struct {
+	count       int64
+	first, last int64 // Unix ms
+	rate        license.Rate
+}
+
+// CountLimited counts a checkout refused by a limit.
+func (k *Key) CountLimited(r license.Rate, now int64) {
+	if !k.IsLimited(now) {
+		k.refused = limitRefusals{first: now}
+	}
+	k.refused.count++
+	k.refused.last, k.refused.rate = now, r
+}
+
+// IsLimited reports whether a limit has refused checkouts lately, or still would: a client that
+// waits for the end of its hour sends nothing meanwhile.
+func (k *Key) IsLimited(now int64) bool {
+	if k.refused.count == 0 || k.Ended(now) {
+		return false
+	}
+	limit := k.Restrictions.RequestsPerHour
+	return now-k.refused.last < limitedMemory ||
+		k.refused.rate.Policy == license.RateKeyHour && limit > 0 && k.hour.rate(license.RateKeyHour, limit, now, slotOfHour).Remaining == 0
+}
+
+// Limited returns what limits have refused lately.
+func (k *Key) Limited() license.LimitedKey {
+	r := &k.refused
+	return license.LimitedKey{ID: k.ID, AppName: k.AppName, Policy: r.rate.Policy, Limit: r.rate.Limit, Refused: r.count, FirstMillis: r.first, LastMillis: r.last}
+}
+
+// ForgetRefusals forgets that, after a limit has changed.
+func (k *Key) ForgetRefusals() { k.refused = limitRefusals{} }

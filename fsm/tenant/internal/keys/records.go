@@ -1,0 +1,55 @@
+package keys
+
+import (
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
+//msgp:limit arrays:65536 maps:0
+//msgp:shim core.Currency as:string using:string/core.Currency mode:cast
+
+// UseRecord is the recent use of a key.
+//
+//msgp:vartuple UseRecord
+type UseRecord struct {
+	LastUsedMillis int64
+	Minute         WindowRecord // checkouts by second
+	Hour           WindowRecord // checkouts by minute
+	// Releasing is the id of the next lease to look at, while those of a revoked key are released; 0: none are.
+	Releasing uint64 `since:"3"`
+}
+
+// WindowRecord counts events per slot, beginning with slot First, see window.go. The first and
+// the last count are never 0.
+//
+//msgp:tuple WindowRecord
+type WindowRecord struct {
+	First  int64
+	Counts []uint32
+}
+
+// SpendRecord holds what a key was charged in a month, by currency.
+//
+//msgp:tuple SpendRecord
+type SpendRecord struct {
+	Month uint32
+	Sums  []Sum // in order of first use
+}
+
+// Sum is the sum for one currency.
+//
+//msgp:tuple Sum
+type Sum struct {
+	Currency core.Currency
+	Uses     int64
+	Minor    int64
+}
+
+// ClientCARecord is a CA of client certificates with its revocation list.
+//
+//msgp:tuple ClientCARecord
+type ClientCARecord struct {
+	CA      license.ClientCA
+	Serials []byte `msg:"Serials,limit=1048576"` // as in license.PutClientCRL
+}
