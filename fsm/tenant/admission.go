@@ -61,7 +61,7 @@ func (m *Machine) admitCaller(r request) error {
 		if done || err != nil {
 			return err
 		}
-		if m.state.staleAttempts.isStale(scopedIntent(k, r.Request), r.Try) {
+		if m.state.staleAttempts.IsStale(k, r.Checkout) {
 			m.result = license.LeaseResult{Code: core.OutcomeUnknown, Detail: core.WhyLaterTryRefused.Text()}
 			return nil
 		}

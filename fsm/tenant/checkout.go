@@ -95,7 +95,7 @@ func (m *Machine) refuseCheckout(r request, lic *supply, code core.Code, layer c
 		return
 	}
 	t, k, c := r.tenant, r.key, r.Checkout
-	m.refuseEarlierAttempts(k, c)
+	m.refuseEarlierAttempts(r)
 	counted := code
 	if lic != nil && lic.pool.byReservation(code, detail) {
 		counted = core.SeatLimitReached

@@ -12,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
@@ -112,15 +113,13 @@ func (l *loader) take(key, value []byte) error {
 
 // loader loads records into a new state, one kind after the other.
 type loader struct {
-	s             *state
-	store         *fsm.Store
-	hasMeta       bool
-	tenants       uint32 // according to the meta record
-	counts        []tenantRecord
-	expiring      []forgetting // client-supplied intents of ended leases
-	credits       []*credit
-	staleAttempts []loadedStaleAttempt
-	gathered      []*gathered
+	s        *state
+	store    *fsm.Store
+	hasMeta  bool
+	tenants  uint32 // according to the meta record
+	counts   []tenantRecord
+	credits  []*credit
+	gathered []*gathered
 }
 
 func (l *loader) meta(_, value []byte) error {
@@ -338,19 +337,10 @@ func (l *loader) admitLease(t *tenant, r *leaseRecord) {
 }
 
 // intent remembers a lease's intent for as long as the request may be repeated.
-func (l *loader) intent(t *tenant, i storedIntent) {
-	if i.until <= l.s.clock {
-		return
+func (l *loader) intent(t *tenant, i intents.Stored) {
+	if i.Until > l.s.clock {
+		l.s.intents.Load(t.keys.ByNumber[i.Key-1], i)
 	}
-	f := forgetting{i.until, slotOf(t.keys.ByNumber[i.key-1], i.intent), t.number, i.lease}
-	if !i.byClient {
-		l.s.intents.server.add(f)
-		return
-	}
-	if i.until != calendar.Never {
-		l.expiring = append(l.expiring, f)
-	}
-	l.s.intents.leases.set(f.slot.key, i.lease)
 }
 
 func (l *loader) ended(key, value []byte) error {
@@ -435,12 +425,12 @@ func (l *loader) finish() error {
 			s.noteUnreviewed(t)
 		}
 	}
-	for hour := max(0, s.clock-clientMemory) / calendar.Hour; hour <= s.clock/calendar.Hour; hour++ { // intents outlive their leases
+	for hour := max(0, s.clock-intents.ClientMemory) / calendar.Hour; hour <= s.clock/calendar.Hour; hour++ { // intents outlive their leases
 		if err := txn.Each(l.store, endedKey(nil, hour, 0, 0)[:5], l.take); err != nil {
 			return fmt.Errorf("ended leases: %w", err)
 		}
 	}
-	l.finishStaleAttempts()
+	s.staleAttempts.Loaded()
 	slices.SortFunc(l.gathered, bySequence)
 	for _, g := range l.gathered {
 		s.admitGathered(g)
@@ -462,9 +452,7 @@ func (t *tenant) loaded(r *tenantRecord) error {
 // queue adds the loaded intents and credits to the queues, in order of time.
 func (l *loader) queue() {
 	s := l.s
-	byTime := func(a, b forgetting) int { return cmp.Compare(a.at, b.at) }
-	slices.SortFunc(l.expiring, byTime)
-	s.intents.client.Merge(l.expiring, byTime)
+	s.intents.Loaded()
 	byEnd := func(a, b *credit) int { return cmp.Compare(a.ended, b.ended) }
 	slices.SortStableFunc(l.credits, byEnd)
 	for _, c := range l.credits {
@@ -472,3 +460,5 @@ func (l *loader) queue() {
 	}
 	s.credits.Merge(l.credits, byEnd)
 }
+
+func (l *loader) staleAttempt(key, value []byte) error { return l.s.staleAttempts.Load(key, value) }

@@ -54,18 +54,7 @@ func BelongingsOf(m *Machine, name core.TenantID) (*Belongings, error) {
 	if left == 0 && t.place == placeLeft {
 		return nil, err
 	}
-	counted := map[forgetting]bool{}
-	for f := range s.intents.client.All() {
-		if _, known := s.intents.lease(f.slot, s.clock); known && f.tenant == t.number && !counted[f] {
-			counted[f] = true
-			b.Intents++
-		}
-	}
-	for id := range s.intents.server.all(s.clock) {
-		if id.tenant == t.number {
-			b.Intents++
-		}
-	}
+	b.Intents = s.intents.CountOf(t.number, s.clock)
 	plain := *t
 	plain.number, plain.epoch, plain.place, plain.gathered = 0, 0, placeHere, nil
 	h := &stateHasher{txn.NewHasher(m.store.Format())}

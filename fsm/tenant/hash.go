@@ -2,8 +2,6 @@ package tenant
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/binary"
 	"maps"
 	"slices"
 
@@ -35,8 +33,8 @@ func (s *state) hash(f fsm.Format) [32]byte {
 		}
 	}
 	h.signUps(&s.signUps)
-	s.hashIntents(h)
-	s.hashStaleAttempts(h)
+	s.intents.Hash(h.Hasher, s.clock)
+	s.staleAttempts.Hash(h.Hasher)
 	return h.Sum()
 }
 
@@ -120,33 +118,6 @@ func (h *stateHasher) openCharges(t *tenant) {
 	for _, sequence := range slices.Sorted(maps.Keys(open)) {
 		h.Number(sequence)
 		h.Add(open[sequence])
-	}
-}
-
-// hashIntents adds all intents that can still be repeated. Instead of sorting millions of
-// them, it sums up their hashes, which doesn't depend on the order.
-func (s *state) hashIntents(h *stateHasher) {
-	var sum [4]uint64
-	var b [24]byte
-	count := 0
-	add := func(key intentKey, lease uint64) {
-		count++
-		copy(b[:], key[:])
-		binary.BigEndian.PutUint64(b[16:], lease)
-		one := sha256.Sum256(b[:])
-		for i := range sum {
-			sum[i] += binary.BigEndian.Uint64(one[8*i:])
-		}
-	}
-	for key, lease := range s.intents.leases.all() {
-		add(key, lease)
-	}
-	for id := range s.intents.server.all(s.clock) {
-		add(id.key, id.lease)
-	}
-	h.Number(uint64(count))
-	for _, n := range sum {
-		h.Number(n)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 )
 
 // TestHashCoversWhatNoAuditRecordTells changes one thing at a time. Replicas that differ in it have to notice.
@@ -16,6 +18,10 @@ func TestHashCoversWhatNoAuditRecordTells(t *testing.T) {
 	s, l := m.state, &supply{tenant: acme}
 	l.number = 1
 	s.admitLicense(acme, l)
+	refused := func(request, try uint8) {
+		s.staleAttempts = intents.Attempts{}
+		require.NoError(t, s.staleAttempts.Load([]byte{0: layout.PrefixVoid, 16: request}, []byte{0x92, try, 0}))
+	}
 	before := s.hash(fsm.LatestFormat)
 	for i, change := range []func(){
 		func() { acme.budgets = []license.Budget{{Minor: 1}} },
@@ -29,9 +35,9 @@ func TestHashCoversWhatNoAuditRecordTells(t *testing.T) {
 		},
 		func() { applyTo(t, m, acme, license.OpInvoiced.Op, &license.Invoiced{Month: 1}) },
 		func() { require.NoError(t, m.on(acme).view().delivery().LoadTold(nil, []byte{0x91, 1})) },
-		func() { s.staleAttempts.admit(intentKey{1}, staleAttemptRecord{}) },
-		func() { s.staleAttempts.tries = map[intentKey]staleAttemptRecord{{2}: {}} },
-		func() { s.staleAttempts.admit(intentKey{2}, staleAttemptRecord{Try: 1}) },
+		func() { refused(1, 0) },
+		func() { refused(2, 0) },
+		func() { refused(2, 1) },
 		func() { acme.knowCause(license.Cause{User: "alice"}, 1) },
 		func() { acme.knowCause(license.Cause{User: "alice"}, 2) },
 		func() { acme.causes = map[license.Cause]uint64{{User: "bob"}: 2} },

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 )
 
@@ -28,7 +29,7 @@ type hold struct {
 // ticketKey identifies a ticket.
 type ticketKey struct {
 	key    *keys.Key
-	intent intentKey
+	intent intents.Key
 }
 
 func (h *hold) isTicket() bool { return h.Count > 0 }

@@ -103,7 +103,9 @@ func (m *Machine) closeLease(l *lease, reason core.EndReason) {
 	t.leases.remove(l)
 	t.letGo(l)
 	m.state.unschedule(l)
-	m.state.intents.ended(l, now)
+	if l.byClient {
+		m.state.intents.Ended(l.key, l.intent, l.id, now)
+	}
 	l.ended = true
 	if l.stored {
 		m.keyBytes = layout.Key48(m.keyBytes, layout.PrefixLease, t.number, l.id)
@@ -185,7 +187,7 @@ func (m *Machine) grant(t *tenant, k *keys.Key, lic *supply, c *license.Checkout
 	t.leases.add(l)
 	t.hold(l)
 	m.placeLease(l)
-	s.intents.granted(l)
+	s.intents.Granted(k, l.intent, l.byClient, l.id, l.issued)
 	s.touchTenant(t)
 	if s.countGrant(lic, c.User, overage > 0); l.weighed() != nil {
 		l.run().Checkouts++

@@ -14,6 +14,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
@@ -30,13 +31,13 @@ func init() {
 type arrival struct {
 	pages  uint64
 	leases map[uint64]*leaseRecord
-	ended  map[string][]storedIntent // by the key of a list of ended leases; some may be over
+	ended  map[string][]intents.Stored // by the key of a list of ended leases; some may be over
 	// loading is how far this replica has loaded the copy; nil: not at all. It is no part of the state.
 	loading *loadedCopy
 }
 
 func newArrival(pages uint64) *arrival {
-	return &arrival{pages: pages, leases: make(map[uint64]*leaseRecord), ended: make(map[string][]storedIntent)}
+	return &arrival{pages: pages, leases: make(map[uint64]*leaseRecord), ended: make(map[string][]intents.Stored)}
 }
 
 // keep decodes a record, if it is of those kinds. An empty value deletes it.
@@ -54,12 +55,12 @@ func (a *arrival) keep(key, value []byte, now int64) error {
 		a.leases[id] = r
 	case key[0] == layout.PrefixEnded:
 		var r leaseRecord
-		var intents []storedIntent
+		var intents []intents.Stored
 		for err := range endedLeases(value, &r) {
 			if err != nil {
 				return err
 			}
-			if i := r.storedIntent(); i.until > now {
+			if i := r.storedIntent(); i.Until > now {
 				intents = append(intents, i)
 			}
 		}
@@ -79,7 +80,7 @@ func (a *arrival) drop(tenant uint32, from, to []byte) {
 			return within(string(layout.Key48(nil, layout.PrefixLease, tenant, id)))
 		})
 	case layout.PrefixEnded:
-		maps.DeleteFunc(a.ended, func(key string, _ []storedIntent) bool { return within(key) })
+		maps.DeleteFunc(a.ended, func(key string, _ []intents.Stored) bool { return within(key) })
 	}
 }
 
@@ -229,8 +230,8 @@ func (m *Machine) checkArrived(slot *tenant, p *license.Page) error {
 	}
 	for _, intents := range slot.arrival.ended {
 		for _, i := range intents {
-			if i.until > m.state.clock && (i.key == 0 || int(i.key) > len(t.keys.ByNumber)) {
-				return fmt.Errorf("%w: lease %d has no key", errCopy, i.lease)
+			if i.Until > m.state.clock && (i.Key == 0 || int(i.Key) > len(t.keys.ByNumber)) {
+				return fmt.Errorf("%w: lease %d has no key", errCopy, i.Lease)
 			}
 		}
 	}

@@ -69,8 +69,8 @@ func (m *Machine) noteAvoidable(l *supply, lease *lease) {
 // forget drops whatever has become too old. It runs at the start of every entry.
 func (m *Machine) forget() {
 	s := m.state
-	s.intents.forget(s.clock)
-	m.forgetStaleAttempts()
+	s.intents.Forget(s.clock)
+	s.staleAttempts.Forget(m.store, s.clock)
 	m.expireSignUps()
 	m.expireGathered()
 	m.forgetIntended()

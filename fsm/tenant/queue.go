@@ -56,7 +56,7 @@ func (a *attempt) position(p *pool) position {
 func (m *Machine) continueTicket(r request, h *hold) {
 	switch {
 	case h == nil:
-		m.refuseEarlierAttempts(r.key, r.Checkout)
+		m.refuseEarlierAttempts(r)
 		m.result = license.LeaseResult{Code: core.TicketExpired}
 	case h.BodyHash != r.BodyHash, h.inJob() != isJob(r.Checkout), h.inJob() && int(h.Job.Parts) != len(r.Options.With)+1:
 		m.refuseCheckout(r, nil, core.IdempotencyKeyReused, core.LayerNone, "")
@@ -132,7 +132,7 @@ func (m *Machine) renewTicket(a *attempt, licenses []uint32) {
 }
 
 func (m *Machine) answerWithTicket(a *attempt) {
-	m.refuseEarlierAttempts(a.key, a.checkout.Checkout)
+	m.refuseEarlierAttempts(a.checkout)
 	ticket := m.state.publicTicket(a.ticket)
 	m.result = license.LeaseResult{Ticket: &ticket}
 }

@@ -58,7 +58,7 @@ func (s *state) checkoutLimit(t *tenant) int64 {
 func (m *Machine) refuseRate(r request, rate license.Rate) {
 	m.result = license.LeaseResult{Code: core.RateLimited, Layer: core.LayerRate, Rate: rate}
 	if !r.preview {
-		m.refuseEarlierAttempts(r.key, r.Checkout)
+		m.refuseEarlierAttempts(r)
 		r.key.CountLimited(rate, m.state.clock)
 	}
 }

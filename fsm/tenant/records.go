@@ -486,14 +486,6 @@ type adjustment struct {
 	Record license.Overage
 }
 
-// staleAttemptRecord is the latest refused try of a request. AtMillis is when it is forgotten.
-//
-//msgp:tuple staleAttemptRecord
-type staleAttemptRecord struct {
-	Try      uint8
-	AtMillis int64
-}
-
 // linkRecord is a vendor that was announced to the tenant. Its key is its number, in order of
 // creation.
 //

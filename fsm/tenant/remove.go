@@ -54,7 +54,12 @@ func (s *state) suspend(t *tenant) {
 // Its records are deleted by range. Copies in backups can't be read without its data key.
 func (m *Machine) erase(t, tombstone *tenant) error {
 	s := m.state
-	s.intents.forgetTenant(t)
+	s.intents.ForgetTenant(t.number)
+	for _, slot := range t.leases.order {
+		if l := slot.lease; l != nil {
+			s.intents.Drop(l.key, l.intent, l.id)
+		}
+	}
 	if err := m.on(t).delivery().Erase(t.arrival == nil); err != nil {
 		return err
 	}

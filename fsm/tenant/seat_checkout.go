@@ -200,7 +200,7 @@ func (m *Machine) collectFor(a *attempt) (ended int, err error) {
 func (m *Machine) refuseRecounting(r request) {
 	m.result = license.LeaseResult{Code: core.Overloaded, Detail: core.WhyRecounting.Text()}
 	if !r.preview {
-		m.refuseEarlierAttempts(r.key, r.Checkout)
+		m.refuseEarlierAttempts(r)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
@@ -40,8 +41,8 @@ type state struct {
 	timers        timers.Heap // of all else but tickets
 	tickets       timers.Heap
 	erasures      timers.Heap // one for each tenant that has any
-	intents       intents
-	staleAttempts staleAttempts
+	intents       intents.Table
+	staleAttempts intents.Attempts
 	credits       container.Queue[*credit] // ordered by expiry
 	signUps       signUps
 	gathered      container.Queue[*gathered] // by sequence, including forgotten ones
@@ -210,7 +211,7 @@ type lease struct {
 	expires int64 // Unix ms, without the grace period after a time without a leader
 	bound   int64 // lower bound of its expiry, the heap key
 
-	intent   intentKey // as sent, not scoped to the key
+	intent   intents.Key // as sent, not scoped to the key
 	bodyHash uint64
 
 	commit  int32 // seats, ≤ MaxSeatsPerCheckout

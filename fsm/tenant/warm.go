@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
 )
 
 // With thousands of tenants, little of a command's tenant is in the processor's caches, and the command spends most of its
@@ -47,7 +48,7 @@ func (m *Machine) warm(commands [][]byte) {
 
 // warmIntents looks up the intents that clients have chosen, which are scattered over all that are remembered.
 func (m *Machine) warmIntents(commands [][]byte) {
-	if m.state.intents.client.Length < fewIntents {
+	if m.state.intents.Queued() < fewIntents {
 		return
 	}
 	cells := m.warmCells[:0]
@@ -58,7 +59,7 @@ func (m *Machine) warmIntents(commands [][]byte) {
 		_, name, payload, _ := fsm.SplitHeader(command)
 		if intent, ok := m.callers.intentIn(payload); ok {
 			if t := m.state.tenantNamed(name); t != nil && t.keys.Usual != nil {
-				cells = append(cells, m.state.intents.leases.home(scopedIntent(t.keys.Usual, intent)))
+				cells = append(cells, m.state.intents.CellOf(t.keys.Usual, intent))
 			}
 		}
 	}
@@ -70,7 +71,7 @@ func (m *Machine) warmIntents(commands [][]byte) {
 }
 
 // intentIn returns the intent of a checkout's payload, and whether its client has chosen it.
-func (c *callers) intentIn(payload []byte) (intent intentKey, ok bool) {
+func (c *callers) intentIn(payload []byte) (intent intents.Key, ok bool) {
 	_, rest, err := msgp.ReadArrayHeaderBytes(payload)
 	if len(c.encoded) > 0 && bytes.HasPrefix(rest, c.encoded) {
 		rest = rest[len(c.encoded):]

@@ -1,4 +1,4 @@
-package tenant
+package intents
 
 import (
 	"hash/maphash"
@@ -14,16 +14,16 @@ const intentTableBits = 10
 
 // intentTable is a hash table with linear probing.
 type intentTable struct {
-	cells []intentCell // none, or a power of two
+	cells []Cell // none, or a power of two
 	used  int
 }
 
-type intentCell struct {
-	key   intentKey
+type Cell struct {
+	key   Key
 	lease uint64 // 0: the cell is free
 }
 
-func (c *clientIntents) tableOf(key intentKey) (t *intentTable, hash uint64) {
+func (c *clientIntents) tableOf(key Key) (t *intentTable, hash uint64) {
 	hash = maphash.Comparable(requestSeed, key)
 	return &c[hash>>(64-intentTableBits)], hash
 }
@@ -31,7 +31,7 @@ func (c *clientIntents) tableOf(key intentKey) (t *intentTable, hash uint64) {
 func (t *intentTable) wrap(at uint64) uint64 { return at & uint64(len(t.cells)-1) }
 
 // probe returns the place of a key, or else the free one that it would get.
-func (t *intentTable) probe(key intentKey, hash uint64) uint64 {
+func (t *intentTable) probe(key Key, hash uint64) uint64 {
 	at := t.wrap(hash)
 	for t.cells[at].lease != 0 && t.cells[at].key != key {
 		at = t.wrap(at + 1)
@@ -41,7 +41,7 @@ func (t *intentTable) probe(key intentKey, hash uint64) uint64 {
 
 func (t *intentTable) resize(size int) {
 	old := t.cells
-	t.cells = make([]intentCell, size)
+	t.cells = make([]Cell, size)
 	for _, cell := range old {
 		if cell.lease != 0 {
 			t.cells[t.probe(cell.key, maphash.Comparable(requestSeed, cell.key))] = cell
@@ -50,7 +50,7 @@ func (t *intentTable) resize(size int) {
 }
 
 // home returns the cell at which the search for a key begins, or nil.
-func (c *clientIntents) home(key intentKey) *intentCell {
+func (c *clientIntents) home(key Key) *Cell {
 	if t, hash := c.tableOf(key); t.used > 0 {
 		return &t.cells[t.wrap(hash)]
 	}
@@ -58,14 +58,14 @@ func (c *clientIntents) home(key intentKey) *intentCell {
 }
 
 // get returns 0 for an unknown intent.
-func (c *clientIntents) get(key intentKey) (lease uint64) {
+func (c *clientIntents) get(key Key) (lease uint64) {
 	if t, hash := c.tableOf(key); t.used > 0 {
 		return t.cells[t.probe(key, hash)].lease
 	}
 	return 0
 }
 
-func (c *clientIntents) set(key intentKey, lease uint64) {
+func (c *clientIntents) set(key Key, lease uint64) {
 	t, hash := c.tableOf(key)
 	if 4*t.used >= 3*len(t.cells) {
 		t.resize(max(4, 2*len(t.cells)))
@@ -74,11 +74,11 @@ func (c *clientIntents) set(key intentKey, lease uint64) {
 	if cell.lease == 0 {
 		t.used++
 	}
-	*cell = intentCell{key, lease}
+	*cell = Cell{key, lease}
 }
 
 // drop forgets an intent, unless another lease has been granted to it since.
-func (c *clientIntents) drop(key intentKey, lease uint64) {
+func (c *clientIntents) drop(key Key, lease uint64) {
 	t, hash := c.tableOf(key)
 	if t.used == 0 {
 		return
@@ -92,15 +92,15 @@ func (c *clientIntents) drop(key intentKey, lease uint64) {
 			t.cells[gap], gap = t.cells[at], at
 		}
 	}
-	t.cells[gap] = intentCell{}
+	t.cells[gap] = Cell{}
 	if t.used--; t.used < len(t.cells)/8 {
 		t.resize(len(t.cells) / 2)
 	}
 }
 
 // all returns the intents and their leases, in any order.
-func (c *clientIntents) all() iter.Seq2[intentKey, uint64] {
-	return func(yield func(intentKey, uint64) bool) {
+func (c *clientIntents) all() iter.Seq2[Key, uint64] {
+	return func(yield func(Key, uint64) bool) {
 		for i := range c {
 			for _, cell := range c[i].cells {
 				if cell.lease != 0 && !yield(cell.key, cell.lease) {

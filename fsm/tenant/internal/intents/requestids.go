@@ -1,4 +1,4 @@
-package tenant
+package intents
 
 import (
 	"hash/maphash"
@@ -23,7 +23,7 @@ type requestTable struct {
 }
 
 type requestID struct {
-	key    intentKey
+	key    Key
 	lease  uint64
 	tenant uint32 // 0: it is dropped
 	millis uint16 // of its table's second, at which it is forgotten
@@ -38,7 +38,7 @@ const (
 var requestSeed = maphash.MakeSeed()
 
 // probe returns the entry of a key, or else nil and where the index has room for it.
-func (t *requestTable) probe(key intentKey) (found *requestID, free *uint32, tag uint32) {
+func (t *requestTable) probe(key Key) (found *requestID, free *uint32, tag uint32) {
 	hash, mask := maphash.Comparable(requestSeed, key), uint64(len(t.index)-1)
 	tag = uint32(hash>>56) << placeBits
 	for at := hash & mask; ; at = (at + 1) & mask {

@@ -1,4 +1,4 @@
-package tenant
+package intents
 
 import (
 	"encoding/binary"
@@ -16,7 +16,7 @@ func TestRequestIDsAreRememberedForAMinute(t *testing.T) {
 	for i := range uint64(20_000) {
 		now += r.Int64N(2) * r.Int64N(2) * r.Int64N(2) * r.Int64N(2) * r.Int64N(400)
 		ids.forget(now)
-		f := forgetting{at: now + serverMemory, tenant: 1, lease: i + 1, slot: intentSlot{moment: uint16((now/128 + r.Int64N(2)*100) % intentMoments)}}
+		f := forgetting{at: now + ServerMemory, tenant: 1, lease: i + 1, slot: intentSlot{moment: uint16((now/128 + r.Int64N(2)*100) % intentMoments)}}
 		binary.BigEndian.PutUint64(f.slot.key[:], i)
 		_, known := ids.lease(f.slot, now)
 		require.False(t, known)
@@ -38,7 +38,7 @@ func TestRequestIDsAreRememberedForAMinute(t *testing.T) {
 	}
 	require.Equal(t, want, have)
 
-	ids.forget(now + serverMemory + 1000)
+	ids.forget(now + ServerMemory + 1000)
 	for _, tables := range &ids.tables {
 		require.Empty(t, tables)
 	}

@@ -1,4 +1,4 @@
-package tenant
+package intents
 
 import (
 	"maps"
@@ -10,9 +10,9 @@ import (
 
 func TestClientIntentsAreAMapThatShrinks(t *testing.T) {
 	var table clientIntents
-	model, r := map[intentKey]uint64{}, rand.New(rand.NewPCG(1, 2))
+	model, r := map[Key]uint64{}, rand.New(rand.NewPCG(1, 2))
 	for range 400_000 {
-		key, lease := intentKey{byte(r.Int()), 15: byte(r.Int())}, 1+r.Uint64N(2)
+		key, lease := Key{byte(r.Int()), 15: byte(r.Int())}, 1+r.Uint64N(2)
 		if got := table.get(key); got != model[key] {
 			t.Fatalf("%x has lease %d, want %d", key, got, model[key])
 		}
@@ -28,6 +28,6 @@ func TestClientIntentsAreAMapThatShrinks(t *testing.T) {
 		table.drop(key, lease)
 	}
 	for i := range table {
-		require.Equal(t, intentTable{cells: make([]intentCell, 4)}, table[i])
+		require.Equal(t, intentTable{cells: make([]Cell, 4)}, table[i])
 	}
 }
