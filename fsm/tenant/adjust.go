@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -71,7 +72,7 @@ func (m *Machine) pricedUses(l *supply, o *standing, uses int64) int64 {
 		return uses * min(1, o.PriceMinor)
 	}
 	uses = min(uses, max(0, o.Uses-o.taken.Uses-o.taken.Freed))
-	if month := m.state.now[grainMonth].number; l.pool.Metering.IncludedUses > 0 && grainMonth.number(o.AtMillis) == month {
+	if month := m.state.Month(); l.pool.Metering.IncludedUses > 0 && usage.Month.Number(o.AtMillis) == month {
 		_, minor := l.pool.spent(month, o.Currency) // takeBack may have refunded them with an included charge
 		uses = min(uses, max(0, minor)/o.PriceMinor)
 	}
@@ -84,7 +85,7 @@ func (m *Machine) passOnIncluded(l *supply, credited *license.Overage, uses int6
 	if uses == 0 || m.store.Format() < 4 || l.pool.Metering.IncludedUses == 0 || l.overageFee(credited.AtMillis) == 0 {
 		return nil
 	}
-	t, month, search := l.tenant, grainMonth.number(credited.AtMillis), m.searchCharges(l.pool, nil)
+	t, month, search := l.tenant, usage.Month.Number(credited.AtMillis), m.searchCharges(l.pool, nil)
 	var later []*standing
 	for o := range search.before(license.PeriodStart(license.ByMonth, month+1).UnixMilli()) {
 		if o.Sequence <= credited.Sequence {
@@ -93,7 +94,7 @@ func (m *Machine) passOnIncluded(l *supply, credited *license.Overage, uses int6
 		later = append(later, o)
 	}
 	for _, o := range slices.Backward(later) {
-		of, current := t.licenses[o.LicenseID], month == m.state.now[grainMonth].number
+		of, current := t.licenses[o.LicenseID], month == m.state.Month()
 		freed := m.pricedUses(of, o, uses)
 		if freed == 0 {
 			continue
@@ -102,7 +103,7 @@ func (m *Machine) passOnIncluded(l *supply, credited *license.Overage, uses int6
 		m.putAdjustment(t, o.Overage, month, freed, 0)
 		m.uncount(t, of, o.Overage, current, 0, license.Price(o.PriceMinor, freed))
 		if current {
-			of.takenIn(month).Included += freed
+			of.usage.TakenIn(month).Included += freed
 		}
 		o.taken.Freed, uses = o.taken.Freed+freed, uses-freed
 		m.put(layout.Key48(nil, layout.PrefixAdjusted, t.number, o.Sequence), o.taken)
@@ -116,7 +117,7 @@ func (m *Machine) applyReprice(t *tenant, p *license.Reprice) (*license.Ack, err
 	if l == nil || l.VendorID != p.VendorID || p.PriceMinor < 0 || len(p.Sequences) > core.MaxListLimit {
 		return m.acked(core.NotFound, core.WhyOverageMissing.Text()), nil
 	}
-	month, all := m.state.now[grainMonth].number, int64(0)
+	month, all := m.state.Month(), int64(0)
 	for _, sequence := range p.Sequences {
 		o, taken, err := m.chargeOf(t, p.Month, sequence)
 		if err != nil {
@@ -161,7 +162,7 @@ func (m *Machine) chargeOf(t *tenant, month uint32, sequence uint64) (*license.O
 // adjust reverses uses of a charge.
 func (m *Machine) adjust(t *tenant, l *supply, o *license.Overage, p *license.Adjust) license.Overage {
 	record := m.putAdjustment(t, o, p.Month, -p.Uses, o.PriceMinor)
-	m.uncount(t, l, o, p.Month == m.state.now[grainMonth].number, p.Uses, license.Price(o.PriceMinor, p.Uses))
+	m.uncount(t, l, o, p.Month == m.state.Month(), p.Uses, license.Price(o.PriceMinor, p.Uses))
 	return record
 }
 
@@ -171,10 +172,10 @@ func (m *Machine) putAdjustment(t *tenant, o *license.Overage, charged uint32, u
 	m.state.touchTenant(t)
 	record := license.Overage{
 		Sequence: t.overageSequence, LicenseID: o.LicenseID, LeaseID: o.LeaseID, KeyID: o.KeyID,
-		Uses: uses, PriceMinor: priceMinor, Currency: o.Currency, AtMillis: m.state.clock, Adjusts: o.Sequence, AdjustsMonth: charged,
+		Uses: uses, PriceMinor: priceMinor, Currency: o.Currency, AtMillis: m.state.Now, Adjusts: o.Sequence, AdjustsMonth: charged,
 		Cause: o.Cause, Masked: m.store.Format() >= 3, ChargeMasked: o.Masked,
 	}
-	m.put(layout.Key448(nil, layout.PrefixOverage, t.number, m.state.now[grainMonth].number, t.overageSequence), &record)
+	m.put(layout.Key448(nil, layout.PrefixOverage, t.number, m.state.Month(), t.overageSequence), &record)
 	return record
 }
 
@@ -184,7 +185,7 @@ func (m *Machine) uncount(t *tenant, l *supply, o *license.Overage, current bool
 	case current:
 		m.freeCaps(t, l, o, uses, minor)
 	case m.store.Format() >= 2:
-		sum := l.takenIn(m.state.now[grainMonth].number)
+		sum := l.usage.TakenIn(m.state.Month())
 		sum.EarlierMinor = txn.AddUp(sum.EarlierMinor, minor)
 		m.state.touchLicense(l)
 	}
@@ -194,8 +195,8 @@ func (m *Machine) uncount(t *tenant, l *supply, o *license.Overage, current bool
 // Adjustments to earlier months free nothing: those uses counted against the caps of their own
 // month.
 func (m *Machine) freeCaps(t *tenant, l *supply, o *license.Overage, uses, minor int64) {
-	month := m.state.now[grainMonth].number
-	taken := l.takenIn(month)
+	month := m.state.Month()
+	taken := l.usage.TakenIn(month)
 	taken.Uses, taken.Minor = taken.Uses+uses, txn.AddUp(taken.Minor, minor)
 	if o.PriceMinor == 0 {
 		m.freeIncluded(l, o, uses)
@@ -209,23 +210,15 @@ func (m *Machine) freeCaps(t *tenant, l *supply, o *license.Overage, uses, minor
 
 // freeIncluded makes included uses of the current month available again: a license's own first, then those of its pool's others.
 func (m *Machine) freeIncluded(l *supply, o *license.Overage, uses int64) {
-	month := m.state.now[grainMonth].number
+	month := m.state.Month()
 	licenses := []*supply{l}
 	if l.overageFee(o.AtMillis) > 0 { // else the use was free anyway
 		licenses = append(licenses, l.pool.supplies...)
 	}
 	for _, lic := range licenses {
-		if freed := min(uses, lic.taken.Included); freed > 0 && lic.taken.Month == month {
-			lic.taken.Included, uses = lic.taken.Included-freed, uses-freed
+		if freed := min(uses, lic.usage.Taken.Included); freed > 0 && lic.usage.Taken.Month == month {
+			lic.usage.Taken.Included, uses = lic.usage.Taken.Included-freed, uses-freed
 			m.state.touchLicense(lic)
 		}
 	}
-}
-
-// takenIn returns what was reversed in the current month, to be added to.
-func (l *supply) takenIn(month uint32) *takenRecord {
-	if l.taken.Month != month {
-		l.taken = takenRecord{Month: month}
-	}
-	return &l.taken
 }

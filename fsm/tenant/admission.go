@@ -37,12 +37,12 @@ func (m *Machine) applyPreview(t *tenant, c *license.Checkout) (*license.LeaseRe
 // seats. Seats are taken only after every check has passed.
 func (m *Machine) admit(r request) error {
 	t, c := r.tenant, r.Checkout
-	k, layer, code := t.keys.Admit(&c.Caller, core.ScopeCheckout, m.state.clock, m.store.Format())
+	k, layer, code := t.keys.Admit(&c.Caller, core.ScopeCheckout, m.state.Now, m.store.Format())
 	r.key, m.result = k, license.LeaseResult{Code: code, Layer: layer}
 	switch invalid := checkNumbers(c); {
 	case k == nil:
 	case code != core.OK:
-		m.refuseCheckout(r, m.state.licenseOf(t, c), code, layer, k.Refusal(code, &c.Caller, m.state.clock))
+		m.refuseCheckout(r, m.state.licenseOf(t, c), code, layer, k.Refusal(code, &c.Caller, m.state.Now))
 	case t.guardsFingerprints() && m.state.refusesFingerprint(t, k, c):
 		m.refuseCheckout(r, m.state.licenseOf(t, c), core.FingerprintBlocked, core.LayerFingerprint, "")
 	case invalid != "":
@@ -76,13 +76,13 @@ func (m *Machine) admitCaller(r request) error {
 		return nil
 	}
 	limit := m.state.checkoutLimit(t)
-	rate, used := k.UsedUp(limit, m.state.clock)
+	rate, used := k.UsedUp(limit, m.state.Now)
 	if used {
 		m.refuseRate(r, rate)
 		return nil
 	}
 	if !r.preview {
-		rate = k.TakeRate(limit, m.state.clock)
+		rate = k.TakeRate(limit, m.state.Now)
 	}
 	if rate.Policy != license.RateNone {
 		m.state.touchKey(k)

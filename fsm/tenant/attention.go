@@ -23,7 +23,7 @@ func init() {
 func (q *question) expiring(ask *license.ListExpiring) (*license.Expiring, error) {
 	found := &license.Expiring{}
 	code, err := q.read(func(v view) error {
-		t, now := v.tenant, max(v.state.clock, ask.NowMillis)
+		t, now := v.tenant, max(v.state.Now, ask.NowMillis)
 		found.MailedMillis = t.alerts.MailedExpiring()
 		for k := range t.keys.Unrevoked.All() {
 			found.Add(core.ExpiryKey, cmp.Or(k.AppName, string(k.ID)), k.CreatedMillis, k.ExpiresMillis, now)
@@ -93,7 +93,7 @@ func (m *Machine) mailUnusable(t *tenant, l *license.License, it core.TodayItem)
 // mailUnfit mails that a license, or an amendment of a known one, does not fit the plan. Of those that come together, the first one does.
 func (m *Machine) mailUnfit(t *tenant, known *supply, l *license.License, vendor string) {
 	const togetherMillis = 10 * 60_000
-	if slices.ContainsFunc(t.rejected, func(r *rejectedRevision) bool { return r.Told && m.state.clock-r.AtMillis < togetherMillis }) {
+	if slices.ContainsFunc(t.rejected, func(r *rejectedRevision) bool { return r.Told && m.state.Now-r.AtMillis < togetherMillis }) {
 		return
 	}
 	it := core.TodayItem{Cause: core.CausePlan, Vendor: vendor}

@@ -13,8 +13,8 @@ func (m *Machine) asker(t *tenant, by *license.By, action core.Action) (u *licen
 	if by.Platform {
 		return nil, audit.ActorPlatform, core.OK
 	}
-	u = t.users.BySession(by.Session, m.state.clock)
-	switch service := t.users.Service(by.Session, m.state.clock); {
+	u = t.users.BySession(by.Session, m.state.Now)
+	switch service := t.users.Service(by.Session, m.state.Now); {
 	case service != nil && !service.Role.May(action):
 		return nil, "", core.ForbiddenRole
 	case service != nil:
@@ -39,7 +39,7 @@ func (m *Machine) vendorKey(t *tenant, hash [32]byte, action core.Action) (*keys
 	if !isVendor || k == nil {
 		return nil, core.Unauthenticated
 	}
-	if code := k.RefuseSecret(hash, m.state.clock); code != core.OK {
+	if code := k.RefuseSecret(hash, m.state.Now); code != core.OK {
 		return nil, code
 	}
 	if k.Scopes.Withholds(action) {
@@ -53,7 +53,7 @@ func (m *Machine) vendorKey(t *tenant, hash [32]byte, action core.Action) (*keys
 
 // KeyOf returns the key that made the request, or nil if a user or the platform did.
 func (m *Machine) keyOf(t *tenant, by *license.By) *keys.Key {
-	if by.Platform || t.users.BySession(by.Session, m.state.clock) != nil {
+	if by.Platform || t.users.BySession(by.Session, m.state.Now) != nil {
 		return nil
 	}
 	return t.keys.ByHash[by.Session]

@@ -18,7 +18,7 @@ import (
 // leaveBacklog has later entries go on taking charges back, from the time of a record.
 func (m *Machine) leaveBacklog(dead *lease, b *backlogRecord) {
 	b.License, b.Key, b.User, b.Hostname = dead.supply.number, dead.key.Number, dead.user, dead.hostname
-	b.Commit, b.Overage, b.DueMillis = dead.commit, dead.overage, m.state.clock
+	b.Commit, b.Overage, b.DueMillis = dead.commit, dead.overage, m.state.Now
 	t := dead.pool.tenant
 	number := m.nextNumber(t)
 	container.Set(&t.seats.backlogs, number, b)

@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -65,7 +66,7 @@ func (q *question) sumOverage(ask *license.SumOverage, daily bool) (*summing, er
 		sums.code = core.InvalidField
 		return sums, nil
 	}
-	first, last := grainMonth.number(ask.FromMillis), grainMonth.number(ask.ToMillis-1)
+	first, last := usage.Month.Number(ask.FromMillis), usage.Month.Number(ask.ToMillis-1)
 	var scan *fsm.Scan
 	code, err := q.read(func(v view) (err error) {
 		number := v.tenant.number
@@ -73,7 +74,7 @@ func (q *question) sumOverage(ask *license.SumOverage, daily bool) (*summing, er
 		if ask.Cursor != "" {
 			lo = layout.Key448(nil, layout.PrefixOverage, number, month, after+1)
 		}
-		sums.clock, sums.byOrigin = v.state.clock, v.store.Format() >= 3
+		sums.clock, sums.byOrigin = v.state.Now, v.store.Format() >= 3
 		if ask.VendorID != "" {
 			sums.licenses = v.tenant.licensesOf(ask.VendorID)
 		}
@@ -149,8 +150,8 @@ func (s *summing) add(scan *fsm.Scan) error {
 			return err
 		}
 		if o.AtMillis >= monthEnd { // records are in order of time
-			month = grainMonth.number(o.AtMillis)
-			_, monthEnd = grainMonth.bounds(month)
+			month = usage.Month.Number(o.AtMillis)
+			_, monthEnd = usage.Month.Bounds(month)
 		}
 		if !s.counts(&o) {
 			continue
@@ -182,7 +183,7 @@ func (s *summing) counts(o *license.Overage) bool {
 	case o.AtMillis < s.ask.FromMillis:
 		s.before = o.Sequence
 		return false
-	case s.ask.OwnOnly && o.Adjusts != 0 && (o.Adjusts <= s.before || o.AdjustsMonth < grainMonth.number(s.ask.FromMillis)):
+	case s.ask.OwnOnly && o.Adjusts != 0 && (o.Adjusts <= s.before || o.AdjustsMonth < usage.Month.Number(s.ask.FromMillis)):
 		return false
 	}
 	return o.AtMillis < s.ask.ToMillis && (s.licenses == nil || s.licenses[o.LicenseID])

@@ -123,7 +123,7 @@ func (m *Machine) endBorrowings(p *pool) {
 
 // refuseExtension returns why a lease can't be borrowed for longer, or OK.
 func (m *Machine) refuseExtension(l *lease, h *license.Heartbeat) (core.Code, string) {
-	p, clock, a := l.pool, m.state.clock, l.asker()
+	p, clock, a := l.pool, m.state.Now, l.asker()
 	switch {
 	case !l.borrowed():
 		return core.BorrowNotAllowed, core.WhyNotBorrowed.Text()
@@ -198,7 +198,7 @@ func (m *Machine) noteBorrowing(l *lease, c *license.Caller) {
 func (m *Machine) borrowAgain(r request) bool {
 	k, c := r.key, r.Checkout
 	s, o := m.state, c.Options
-	l := r.tenant.borrowedOn(k, c, s.known(r.tenant, c.ProductID), s.clock)
+	l := r.tenant.borrowedOn(k, c, s.known(r.tenant, c.ProductID), s.Now)
 	if l == nil || m.catchUp(l.supply) && l.ended {
 		return false
 	}
@@ -215,7 +215,7 @@ func (m *Machine) borrowAgain(r request) bool {
 		return true
 	}
 	m.noteBorrowing(l, &c.Caller)
-	m.result.Lease.Extra.Shortened = l.expires < s.clock+o.BorrowMillis
+	m.result.Lease.Extra.Shortened = l.expires < s.Now+o.BorrowMillis
 	return true
 }
 

@@ -95,7 +95,7 @@ func (m *Machine) applyBudgetsSpent(t *tenant, p *license.BudgetsSpent) (*licens
 	letter := mails.Budget{TenantID: t.name, TenantURL: t.url}
 	for _, spent := range p.Items {
 		at, found := t.findBudget(spent.Number)
-		if !found || p.Month != m.state.now[grainMonth].number {
+		if !found || p.Month != m.state.Month() {
 			continue
 		}
 		b := &t.budgets[at]
@@ -155,7 +155,7 @@ func (q *question) budgeted(*license.ListBudgets) (*license.Budgeted, error) {
 	q.m.mu.RLock()
 	defer q.m.mu.RUnlock()
 	s := q.m.state
-	found := &license.Budgeted{Month: s.now[grainMonth].number}
+	found := &license.Budgeted{Month: s.Month()}
 	open := func(b license.Budget) bool { return b.Mailed(found.Month) < 100 }
 	for _, t := range s.byNumber {
 		if slices.ContainsFunc(t.budgets, open) && s.tenants[t.name] == t && len(found.Items) < maxBudgeted {

@@ -109,7 +109,7 @@ type loan struct {
 // displacementBy finds the restarts of a dead lease in a pool that counts by use.
 func (m *Machine) displacementBy(dead *lease) (displacement, error) {
 	d, p := displacement{dead: dead}, dead.pool
-	if p.LastOverage <= dead.id || p.timed() || dead.ending(m.state.clock) != nil {
+	if p.LastOverage <= dead.id || p.timed() || dead.ending(m.state.Now) != nil {
 		return d, nil
 	}
 	for l, found := dead.newer, 0; l != nil && found < mostDisplacing; l = l.newer {

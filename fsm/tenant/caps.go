@@ -28,11 +28,11 @@ func (p *pool) heeds(id core.LicenseID) bool {
 func (p *pool) spent(month uint32, currency core.Currency) (uses, minor int64) {
 	for _, l := range p.supplies {
 		var u, m int64
-		if l.usage.Period == month {
-			u, m = l.usage.OverageUses, l.usage.OverageMinor
+		if l.usage.Month.Period == month {
+			u, m = l.usage.Month.OverageUses, l.usage.Month.OverageMinor
 		}
-		if l.taken.Month == month {
-			u, m = u-l.taken.Uses, txn.AddUp(m, -l.taken.Minor)
+		if l.usage.Taken.Month == month {
+			u, m = u-l.usage.Taken.Uses, txn.AddUp(m, -l.usage.Taken.Minor)
 		}
 		if uses += u; l.Currency == currency {
 			minor = txn.AddUp(minor, m)
@@ -46,10 +46,10 @@ func (p *pool) spent(month uint32, currency core.Currency) (uses, minor int64) {
 func (s *state) under(c *license.Cap, k *keys.Key, l *supply) (uses, minor int64, concerned bool) {
 	switch {
 	case c.KeyID == "" && l.pool.heeds(c.LicenseID):
-		uses, minor = l.pool.spent(s.now[grainMonth].number, l.Currency)
+		uses, minor = l.pool.spent(s.Month(), l.Currency)
 		return uses, minor, true
 	case c.KeyID == k.ID && c.LicenseID == "":
-		uses, minor = k.SpentIn(s.now[grainMonth].number, l.Currency)
+		uses, minor = k.SpentIn(s.Month(), l.Currency)
 		return uses, minor, true
 	}
 	return 0, 0, false
@@ -84,7 +84,7 @@ func (s *state) capPassed(k *keys.Key, p *pool, stakes []stake, charged int64) b
 		if c.MaxUses >= 0 && uses+charged > c.MaxUses {
 			return true
 		}
-		priced := max(0, charged-p.includedLeft(s.now[grainMonth].number))
+		priced := max(0, charged-p.includedLeft(s.Month()))
 		if countsMoney(c, p.lead.Currency) && txn.AddUp(minor, s.dearest(t, stakes, priced)) > c.MaxMinor {
 			return true
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -46,7 +47,7 @@ func (m *Machine) causeNumber(t *tenant, c license.Cause) uint64 {
 		return 0
 	}
 	if m.state.pooling {
-		c.Month = m.state.now[grainMonth].number
+		c.Month = m.state.Month()
 	}
 	if number := t.causes[c]; number != 0 {
 		return number
@@ -153,7 +154,7 @@ func (q *question) causes(ask *license.GetCauses) (found *license.Causes, err er
 				return err
 			}
 			c := &found.Causes[i]
-			if c.Month = 0; strings.HasPrefix(c.User, erasedCause) || ask.Month != 0 && ask.Month < grainMonth.number(v.tenant.namesFrom()) && v.tenant.namesFrom() > 0 {
+			if c.Month = 0; strings.HasPrefix(c.User, erasedCause) || ask.Month != 0 && ask.Month < usage.Month.Number(v.tenant.namesFrom()) && v.tenant.namesFrom() > 0 {
 				c.User = ""
 			}
 		}

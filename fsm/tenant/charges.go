@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 )
 
 // A license lists its charges in order, so that a crash finds those of any time and price without reading the others.
@@ -59,7 +60,7 @@ func (s *chargeSearch) over() bool { return s.err != nil || s.p.pooled && s.m.ef
 // byLicense returns the list of each license from its start.
 func (s *chargeSearch) byLicense() (lists []chargeList) {
 	for _, l := range s.p.supplies {
-		if l.charges > 0 {
+		if l.usage.Charges > 0 {
 			lists = append(lists, chargeList{s: s, of: l})
 		}
 	}
@@ -76,7 +77,7 @@ func (s *chargeSearch) dearestFirst(at int64) []chargeList {
 // read returns the charge of a time with a sequence number.
 func (s *chargeSearch) read(at int64, sequence uint64) *standing {
 	s.m.effort -= 2 * readCost
-	o, taken, err := s.m.chargeOf(s.p.tenant, grainMonth.number(at), sequence)
+	o, taken, err := s.m.chargeOf(s.p.tenant, usage.Month.Number(at), sequence)
 	if err != nil {
 		s.err = err
 		return &standing{&license.Overage{}, &adjustedRecord{}}
@@ -149,7 +150,7 @@ func (l *chargeList) listed(place uint64) (r chargeRecord) {
 
 // seek goes on to the first charge that is not earlier than a time.
 func (l *chargeList) seek(at int64) {
-	to := l.of.charges
+	to := l.of.usage.Charges
 	if l.place < to && (at == calendar.Never || l.place == 0 && l.listed(to-1).AtMillis < at) {
 		l.place = to
 	}
@@ -173,7 +174,7 @@ func (l *chargeList) peek(since int64) *standing {
 	l.seek(since)
 	var places []uint64
 	var skipped []chargeRecord
-	for l.head = nil; l.place < l.of.charges && !l.s.over(); {
+	for l.head = nil; l.place < l.of.usage.Charges && !l.s.over(); {
 		r := l.listed(l.place)
 		if r.Spent == 0 {
 			if o := l.s.read(r.AtMillis, r.Sequence); o.left() > 0 {

@@ -23,7 +23,7 @@ func (m *Machine) takeSeats(r request, lic *supply) error {
 	}
 	commit, overage, credited, code := m.seats(t, k, lic, c)
 	if code != core.OK && !r.preview {
-		ended, err := m.collect(lic.pool, s.clock)
+		ended, err := m.collect(lic.pool, s.Now)
 		if err != nil {
 			return err
 		}
@@ -101,9 +101,9 @@ func (m *Machine) refuseCheckout(r request, lic *supply, code core.Code, layer c
 		counted = core.SeatLimitReached
 	}
 	m.countRefusal(lic, counted)
-	t.noteRefusal(k, c, lic, code, layer, detail, m.state.clock)
+	t.noteRefusal(k, c, lic, code, layer, detail, m.state.Now)
 	if lic != nil && counted.NoSeat() && m.store.Format() >= 2 {
-		lic.recent.of(turnedAway).count(c.User)
+		lic.usage.CountTurnedAway(c.User)
 	}
 	m.describeCaller(audit.ActionCheckout, code, k, &c.Caller)
 	m.entry.ProductID, m.entry.User, m.entry.Count, m.entry.Version = m.state.known(t, c.ProductID), c.User, c.Count, m.versionOf(c)
@@ -125,7 +125,7 @@ func (s *state) findLicense(t *tenant, vendor core.VendorID, product core.Produc
 		if latest == nil || l.StartMillis >= latest.StartMillis {
 			latest = l
 		}
-		if !l.inForce(s.clock) {
+		if !l.inForce(s.Now) {
 			continue
 		}
 		if current != nil && current.VendorID != l.VendorID {

@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -27,12 +28,12 @@ func (q *question) concerns(ask *license.ListConcerns) (*license.Concerns, error
 	if q.name != "" {
 		code, err := q.read(func(v view) error {
 			scan.only, scan.tenant = v.tenant, int(v.tenant.number)-1
-			scan.found.Caps = v.capsNearlyUsed(max(v.state.clock, ask.NowMillis))
-			scan.found.Sizes = slices.DeleteFunc(v.sizes(max(v.state.clock, ask.NowMillis)), func(s license.SizeUse) bool {
+			scan.found.Caps = v.capsNearlyUsed(max(v.state.Now, ask.NowMillis))
+			scan.found.Sizes = slices.DeleteFunc(v.sizes(max(v.state.Now, ask.NowMillis)), func(s license.SizeUse) bool {
 				return reached(0, s.Used, s.Max) < core.NearlyUsed
 			})
 			scan.found.Wanted, scan.found.Alerts = v.tenant.alerts.CountOpen()
-			scan.found.Refused = v.tenant.refusedLately(max(v.state.clock, ask.NowMillis))
+			scan.found.Refused = v.tenant.refusedLately(max(v.state.Now, ask.NowMillis))
 			return nil
 		})
 		if err != nil || code != core.OK {
@@ -76,9 +77,9 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 			c.tenant, c.license = c.tenant+1, 0
 			continue
 		}
-		l, now := t.licenseByNumber[c.license], max(s.clock, c.NowMillis)
+		l, now := t.licenseByNumber[c.license], max(s.Now, c.NowMillis)
 		if c.only != nil {
-			c.avoidable(l, grainMonth.number(now))
+			c.avoidable(l, usage.Month.Number(now))
 		}
 		if c.license++; c.only == nil && l.VendorID != c.VendorID || l.over(now) && !c.misses(l, now) {
 			continue
@@ -102,7 +103,7 @@ func (c *concernScan) misses(l *supply, now int64) bool {
 // avoidable adds what a license has charged in a month that a rule of the tenant would have declined.
 func (c *concernScan) avoidable(l *supply, month uint32) {
 	add := func(costs *[]license.Cost, minor int64, declined bool) {
-		if minor == 0 || declined || l.taken.Month != month || l.tenant.rules.DenyOverage {
+		if minor == 0 || declined || l.usage.Taken.Month != month || l.tenant.rules.DenyOverage {
 			return
 		}
 		at := slices.IndexFunc(*costs, func(c license.Cost) bool { return c.Currency == l.Currency })
@@ -111,8 +112,8 @@ func (c *concernScan) avoidable(l *supply, month uint32) {
 		}
 		(*costs)[at].Minor = txn.AddUp((*costs)[at].Minor, minor)
 	}
-	add(&c.found.WaitingCosts, l.taken.WaitingMinor, l.tenant.rules.DenyWaiting)
-	add(&c.found.KeptCosts, l.taken.KeptMinor, l.tenant.rules.DenyKept)
+	add(&c.found.WaitingCosts, l.usage.Taken.WaitingMinor, l.tenant.rules.DenyWaiting)
+	add(&c.found.KeptCosts, l.usage.Taken.KeptMinor, l.tenant.rules.DenyKept)
 }
 
 // look adds a license if anything is the matter with it.
@@ -227,19 +228,19 @@ func (v view) lostDemand(l *supply, now int64, c *license.Concern) error {
 // lostUnder adds who found no seat of a license within a time, measured by the seats of the one that has its place now.
 func (v view) lostUnder(was, l *supply, from, until int64, c *license.Concern) error {
 	refused := false
-	for month := grainMonth.number(from); was.recent != nil && !refused && month <= grainMonth.number(until); month++ {
-		u, err := v.usageOf(was, grainMonth, month)
+	for month := usage.Month.Number(from); was.usage.Recent != nil && !refused && month <= usage.Month.Number(until); month++ {
+		u, err := v.usageOf(was, usage.Month, month)
 		if err != nil {
 			return err
 		}
-		refused = u.turnedAway() > 0
+		refused = u.PeopleTurnedAway() > 0
 	}
-	for day := grainDay.number(from); refused && day <= grainDay.number(until); day++ {
-		u, err := v.usageOf(was, grainDay, day)
+	for day := usage.Day.Number(from); refused && day <= usage.Day.Number(until); day++ {
+		u, err := v.usageOf(was, usage.Day, day)
 		if err != nil {
 			return err
 		}
-		if people := u.turnedAway(); people > 0 {
+		if people := u.PeopleTurnedAway(); people > 0 {
 			c.LostDays++
 			wanted := people * max(1, l.Seats.Weights.Lightest())
 			c.LostPeople, c.Missing = max(c.LostPeople, people), max(c.Missing, u.PeakInUse+wanted-l.Total-l.addedSince(int64(day)*calendar.Day))
@@ -268,25 +269,25 @@ func (v view) shortage(l *supply, now int64, c *license.Concern) error {
 			return shown.Available() > 0 && (one == l || one.Seats.NamedUsers == 0)
 		})
 	}
-	today := grainDay.number(now)
-	u, err := v.usageOf(l, grainDay, today)
+	today := usage.Day.Number(now)
+	u, err := v.usageOf(l, usage.Day, today)
 	if err != nil {
 		return err
 	}
-	c.TurnedAway, c.Denied = u.turnedAway(), v.denied(&u)
-	for hour := today * 24; c.TurnedAway+c.Denied > 0 && c.SinceMillis == 0 && hour <= grainHour.number(now); hour++ {
-		if u, err = v.usageOf(l, grainHour, hour); err != nil {
+	c.TurnedAway, c.Denied = u.PeopleTurnedAway(), v.denied(&u)
+	for hour := today * 24; c.TurnedAway+c.Denied > 0 && c.SinceMillis == 0 && hour <= usage.Hour.Number(now); hour++ {
+		if u, err = v.usageOf(l, usage.Hour, hour); err != nil {
 			return err
 		}
-		if u.turnedAway()+v.denied(&u) > 0 {
-			c.SinceMillis, _ = grainHour.bounds(hour)
+		if u.PeopleTurnedAway()+v.denied(&u) > 0 {
+			c.SinceMillis, _ = usage.Hour.Bounds(hour)
 		}
 	}
 	return nil
 }
 
 // denied returns the checkouts that were refused overage, if the tenant's rules still deny it.
-func (v view) denied(u *usageRecord) int64 {
+func (v view) denied(u *usage.Record) int64 {
 	at := slices.IndexFunc(u.Refusals, func(r license.Refusals) bool { return r.Code == core.OverageDeclined })
 	if at < 0 || !v.tenant.rules.DenyOverage {
 		return 0
@@ -296,7 +297,7 @@ func (v view) denied(u *usageRecord) int64 {
 
 // capsNearlyUsed returns the caps of which the month has used most.
 func (v view) capsNearlyUsed(now int64) (near []license.CapUse) {
-	month := grainMonth.number(now)
+	month := usage.Month.Number(now)
 	for i := range v.tenant.rules.Caps {
 		c := &v.tenant.rules.Caps[i]
 		name, sums := v.spentUnder(c, month, now)
@@ -335,11 +336,11 @@ func (q *question) lastDay(ask *license.SumLastDay) (*license.Series, error) {
 	var used []core.LicenseID
 	var first, counted uint32 // the first hour, and the first that the machine's clock has not reached
 	code, err := q.read(func(v view) error {
-		first = max(hours, grainHour.number(max(v.state.clock, ask.NowMillis))+1) - hours
-		counted = v.state.now[grainHour].number + 1
+		first = max(hours, usage.Hour.Number(max(v.state.Now, ask.NowMillis))+1) - hours
+		counted = v.state.Periods[usage.Hour].Number + 1
 		var held core.Pool
 		for _, l := range v.tenant.licenseByNumber {
-			if l.recent != nil && !l.pool.hasWeights() && (l.recent.hour.Period >= first || l.seats.InUse() > 0) {
+			if l.usage.Recent != nil && !l.pool.hasWeights() && (l.usage.Recent.Hour.Period >= first || l.seats.InUse() > 0) {
 				used = append(used, l.ID)
 				held.Commit, held.Overage = held.Commit+l.seats.Commit, held.Overage+l.seats.Overage
 			}
@@ -354,8 +355,8 @@ func (q *question) lastDay(ask *license.SumLastDay) (*license.Series, error) {
 	})
 	sum.Code = code
 	for i := 0; i < len(used) && first < counted && err == nil && sum.Code == core.OK; i++ {
-		err = q.periods(&license.GetSeries{LicenseID: used[i], Grain: license.ByHour, From: first, To: counted}, &sum.Code, func(u *usageRecord) {
-			p, one := &sum.Points[u.Period-first], u.point()
+		err = q.periods(&license.GetSeries{LicenseID: used[i], Grain: license.ByHour, From: first, To: counted}, &sum.Code, func(u *usage.Record) {
+			p, one := &sum.Points[u.Period-first], u.Point()
 			p.PeakInUse, p.OveragePeak, p.TurnedAway = p.PeakInUse+one.PeakInUse, p.OveragePeak+one.OveragePeak, p.TurnedAway+one.TurnedAway
 		})
 	}

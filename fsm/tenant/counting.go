@@ -25,10 +25,10 @@ func (m *Machine) beginUse(l *lease, uses int64) {
 	}
 	m.changeLease(l, func(x *leaseExtra) {
 		if x.Uncounted = uses; terms.FreeMinutes > 0 {
-			x.FreeUntilMillis = m.state.clock + int64(terms.FreeMinutes)*60_000
+			x.FreeUntilMillis = m.state.Now + int64(terms.FreeMinutes)*60_000
 		}
 	})
-	m.meterLease(l, m.state.clock)
+	m.meterLease(l, m.state.Now)
 }
 
 // meterLease brings a lease up to a time: it begins to count, or goes on, unless it is still free or

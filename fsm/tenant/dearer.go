@@ -93,7 +93,7 @@ func (m *Machine) dearerThan(d *displacement, c *openCharge, until int64, cheape
 		return nil
 	}
 	if d.dearer == nil {
-		d.dearer = d.search.dearestFirst(m.state.clock)
+		d.dearer = d.search.dearestFirst(m.state.Now)
 	}
 	for i := range d.dearer {
 		list := &d.dearer[i]

@@ -16,6 +16,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -33,13 +34,13 @@ func (m *Machine) writeDirty(w *fsm.Writer) {
 		t.dirty = false
 		set(layout.Key4(layout.PrefixTenant, t.number), t.record())
 	}
-	var latest latestRecord // reused for all licenses, as this runs many times a second
+	var latest usage.LatestRecord // reused for all licenses, as this runs many times a second
 	for _, l := range s.dirtyLicenses {
 		l.dirty = false
 		key = layout.Key44(key, layout.PrefixLatest, l.tenant.number, l.number)
-		set(key, l.latest(&latest))
-		if l.recent != nil {
-			l.writeUsers(set)
+		set(key, l.usage.Latest(&latest))
+		if l.usage.Recent != nil {
+			s.seriesOf(l).WriteUsers(set)
 		}
 	}
 	for _, k := range s.dirtyKeys {
@@ -71,7 +72,7 @@ func (m *Machine) writeDirty(w *fsm.Writer) {
 
 func (s *state) meta() *metaRecord {
 	return &metaRecord{
-		ClockMillis: s.clock, LeadSinceMillis: s.leadSince, Tenants: uint32(len(s.byNumber)),
+		ClockMillis: s.Now, LeadSinceMillis: s.leadSince, Tenants: uint32(len(s.byNumber)),
 		OutboxSequence: s.outbox.Sequence, Outbox: s.outbox.Counts, EndedFloor: s.endedFloor, Restore: s.restore,
 	}
 }
@@ -104,7 +105,7 @@ func (l *loader) take(key, value []byte) error {
 	case err != nil:
 		return err
 	case kind.prefix != layout.PrefixTenant && number > 0 && int(number) <= len(l.s.byNumber) && l.s.byNumber[number-1].arrival != nil:
-		return l.s.byNumber[number-1].arrival.keep(key, value, l.s.clock)
+		return l.s.byNumber[number-1].arrival.keep(key, value, l.s.Now)
 	case kind.prefix == layout.PrefixEnded:
 		return l.ended(key, value)
 	}
@@ -128,7 +129,7 @@ func (l *loader) meta(_, value []byte) error {
 		return err
 	}
 	s := l.s
-	s.setClock(r.ClockMillis)
+	s.Advance(r.ClockMillis)
 	s.leadSince, s.endedFloor, s.restore = r.LeadSinceMillis, r.EndedFloor, r.Restore
 	s.outbox = delivery.Outbox{Sequence: r.OutboxSequence, Counts: r.Outbox}
 	l.hasMeta, l.tenants = true, r.Tenants
@@ -223,60 +224,16 @@ func (l *loader) latest(key, value []byte) error {
 	if number == 0 || int(number) > len(t.licenseByNumber) {
 		return fmt.Errorf("no license %d", number)
 	}
-	var r latestRecord
-	if err := txn.Decode(&r, value); err != nil {
-		return err
-	}
-	lic := t.licenseByNumber[number-1]
-	lic.usage, lic.taken, lic.charges = r.Month, r.Taken, r.Charges
-	if r.Hour.Period != 0 {
-		lic.recent = &recent{hour: r.Hour, day: r.Day}
-	}
-	return nil
+	return t.supply(number).usage.Load(value)
 }
 
 // users loads the users of a license in a current period.
 func (l *loader) users(key, value []byte) error {
-	if len(key) < 10 {
-		return fmt.Errorf("no grain")
-	}
-	c, g := crowd(key[9]/byte(grains+1)), grain(key[9]%byte(grains+1))
-	addition := len(key) == 18 && g == grains
-	if c >= crowds || !addition && (len(key) != 10 || g == grains || g == grainHour) {
-		return fmt.Errorf("no grain")
-	}
-	t, number, err := l.keyNumbers(key[:9], 9)
+	lic, err := l.licenseOf(key[:min(len(key), 9)])
 	if err != nil {
 		return err
 	}
-	if number == 0 || int(number) > len(t.licenseByNumber) || t.licenseByNumber[number-1].recent == nil {
-		return fmt.Errorf("no license %d in use", number)
-	}
-	var r usersRecord
-	if err := txn.Decode(&r, value); err != nil {
-		return err
-	}
-	recent := t.licenseByNumber[number-1].recent
-	p := recent.of(c)
-	if addition { // additions sort after the sets
-		if n := binary.BigEndian.Uint32(key[14:]); binary.BigEndian.Uint32(key[10:]) != recent.hour.Period || n != p.additions {
-			return fmt.Errorf("want addition %d of the running hour", p.additions)
-		}
-		p.additions++
-		for _, h := range r.Sparse {
-			p.see(h)
-		}
-		return nil
-	}
-	set := userSet{sparse: r.Sparse}
-	switch {
-	case len(r.Dense) == registers && len(r.Sparse) == 0:
-		set = userSet{dense: r.Dense}
-	case len(r.Dense) > 0 || len(r.Sparse) > sparseUsers:
-		return fmt.Errorf("no set of users")
-	}
-	p.sets[g] = set
-	return nil
+	return lic.usage.LoadUsers(key, value)
 }
 
 // parts finds the license and the key that a record refers to.
@@ -338,7 +295,7 @@ func (l *loader) admitLease(t *tenant, r *leaseRecord) {
 
 // intent remembers a lease's intent for as long as the request may be repeated.
 func (l *loader) intent(t *tenant, i intents.Stored) {
-	if i.Until > l.s.clock {
+	if i.Until > l.s.Now {
 		l.s.intents.Load(t.keys.ByNumber[i.Key-1], i)
 	}
 }
@@ -425,7 +382,7 @@ func (l *loader) finish() error {
 			s.noteUnreviewed(t)
 		}
 	}
-	for hour := max(0, s.clock-intents.ClientMemory) / calendar.Hour; hour <= s.clock/calendar.Hour; hour++ { // intents outlive their leases
+	for hour := max(0, s.Now-intents.ClientMemory) / calendar.Hour; hour <= s.Now/calendar.Hour; hour++ { // intents outlive their leases
 		if err := txn.Each(l.store, endedKey(nil, hour, 0, 0)[:5], l.take); err != nil {
 			return fmt.Errorf("ended leases: %w", err)
 		}

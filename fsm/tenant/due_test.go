@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 )
 
 // requireDue checks that every pool with live leases is in the heap, and that no bound exceeds
@@ -42,7 +43,7 @@ func requireDue(t require.TestingT, s *state, pools []*pool) {
 // regardless of when bounds were corrected.
 func TestLeasesExpireInOrder(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		s, owner := &state{clock: 1000}, &tenant{number: 1}
+		s, owner := &state{Clock: usage.Clock{Now: 1000}}, &tenant{number: 1}
 		pools := make([]*pool, rapid.IntRange(1, 5).Draw(rt, "pools"))
 		for i := range pools {
 			pools[i] = &pool{number: uint32(i + 1), tenant: owner, heapPos: -1}
@@ -62,7 +63,7 @@ func TestLeasesExpireInOrder(t *testing.T) {
 			"grant": func(rt *rapid.T) {
 				next++
 				l := &lease{id: next, pool: rapid.SampledFrom(pools).Draw(rt, "pool"), ttl: int32(rapid.IntRange(1, 30).Draw(rt, "ttl"))}
-				l.expires = s.clock + int64(l.ttl)
+				l.expires = s.Now + int64(l.ttl)
 				s.schedule(l)
 				live[l.id] = l
 			},
@@ -79,15 +80,15 @@ func TestLeasesExpireInOrder(t *testing.T) {
 					rt.Skip()
 				}
 				l := pick()
-				l.expires = max(l.expires, s.clock+int64(l.ttl))
+				l.expires = max(l.expires, s.Now+int64(l.ttl))
 			},
-			"lead":   func(*rapid.T) { s.leadSince = s.clock },
+			"lead":   func(*rapid.T) { s.leadSince = s.Now },
 			"keepUp": func(rt *rapid.T) { s.keepUp(rapid.IntRange(1, 4).Draw(rt, "most")) },
 			"pass": func(rt *rapid.T) {
-				s.clock += int64(rapid.IntRange(0, 20).Draw(rt, "ms"))
+				s.Now += int64(rapid.IntRange(0, 20).Draw(rt, "ms"))
 				var want, got []uint64
 				for id, l := range live {
-					if s.expiry(l) <= s.clock {
+					if s.expiry(l) <= s.Now {
 						want = append(want, id)
 					}
 				}
@@ -101,7 +102,7 @@ func TestLeasesExpireInOrder(t *testing.T) {
 					}
 					return int(a) - int(b)
 				})
-				for s.due.bound() <= s.clock {
+				for s.due.bound() <= s.Now {
 					if pool := s.due[0]; !s.raise(pool) {
 						l := pool.leases[0]
 						s.unschedule(l)
@@ -118,7 +119,7 @@ func TestLeasesExpireInOrder(t *testing.T) {
 // TestEmptyPoolsLeave checks that a pool without leases leaves the heap when the clock reaches
 // its bound, or earlier if there are too many such pools.
 func TestEmptyPoolsLeave(t *testing.T) {
-	s, owner := &state{clock: 1000}, &tenant{number: 1}
+	s, owner := &state{Clock: usage.Clock{Now: 1000}}, &tenant{number: 1}
 	for i := range 100 {
 		l := &lease{id: uint64(i + 1), pool: &pool{number: uint32(i + 1), tenant: owner, heapPos: -1}, ttl: 10, expires: 1010}
 		s.schedule(l)
@@ -126,7 +127,7 @@ func TestEmptyPoolsLeave(t *testing.T) {
 	}
 	s.keepUp(1000)
 	require.Len(t, s.due, 100, "none is due")
-	s.clock = 1010
+	s.Now = 1010
 	s.keepUp(40)
 	require.Len(t, s.due, 60)
 	s.keepUp(1000)

@@ -160,7 +160,7 @@ func (m *Machine) applyErase(t *tenant, p *license.Erase) (*license.ErasureResul
 	if product := t.restricting(&who); product != "" && !p.LiftRules {
 		return refusedErasure(core.InvalidField, core.WhyErasureLifts.In("lift_rules", product)), nil
 	}
-	e := &license.Erasure{Number: m.nextNumber(t), Person: who, Salt: p.Salt, StartedMillis: m.state.clock, DueMillis: m.state.clock}
+	e := &license.Erasure{Number: m.nextNumber(t), Person: who, Salt: p.Salt, StartedMillis: m.state.Now, DueMillis: m.state.Now}
 	t.erasures = append(t.erasures, e)
 	m.on(t).Audit(&license.Audit{Action: actionErase, Result: audit.Success, Actor: actor, Address: p.By.Address})
 	m.keepErasure(t, e)
@@ -191,12 +191,12 @@ func (s *state) timeErasures(t *tenant) {
 // eraseSome takes a step of the erasure that is due first, if one is.
 func (m *Machine) eraseSome() error {
 	s := m.state
-	if s.erasures.Next() > s.clock {
+	if s.erasures.Next() > s.Now {
 		return nil
 	}
 	t := s.byNumber[s.erasures.First().Tenant-1]
 	e := t.nextErasure()
-	m.effort, e.DueMillis = erasureEffort, s.clock+1
+	m.effort, e.DueMillis = erasureEffort, s.Now+1
 	switch {
 	case e.DoneMillis != 0:
 		m.ageErasure(t, e)
@@ -208,7 +208,7 @@ func (m *Machine) eraseSome() error {
 			return err
 		}
 	case t.borrowedBy(e):
-		e.DueMillis = s.clock + borrowedPause
+		e.DueMillis = s.Now + borrowedPause
 	default:
 		e.Stage, e.Borrowed, e.Reached = stageReview, nil, t.audit.Len()
 	}
@@ -222,7 +222,7 @@ func (m *Machine) runStages(t *tenant, e *license.Erasure) error {
 	}
 	if e.Epoch = t.epoch; e.Number == 0 && e.Stage == 0 {
 		days := max(e.Days, t.audit.State().OwnDays) // a shorter retention has its day of grace
-		e.BeforeMillis = max(e.BeforeMillis, (m.state.clock/calendar.Day-days)*calendar.Day)
+		e.BeforeMillis = max(e.BeforeMillis, (m.state.Now/calendar.Day-days)*calendar.Day)
 	}
 	for ; int(e.Stage) < len(erasureStages); e.Stage, e.At, e.AtMillis = e.Stage+1, 0, 0 {
 		stage := &erasureStages[e.Stage]
@@ -240,7 +240,7 @@ func (m *Machine) runStages(t *tenant, e *license.Erasure) error {
 		}
 	}
 	m.store.Scrub()
-	if now := m.state.clock; e.Number == 0 {
+	if now := m.state.Now; e.Number == 0 {
 		e.Stage, e.DueMillis = 0, (now/calendar.Day+1)*calendar.Day
 	} else {
 		m.endErasure(t, e)
@@ -250,7 +250,7 @@ func (m *Machine) runStages(t *tenant, e *license.Erasure) error {
 
 // endErasure follows an erasure's last stage.
 func (m *Machine) endErasure(t *tenant, e *license.Erasure) {
-	now := m.state.clock
+	now := m.state.Now
 	m.on(t).Audit(&license.Audit{Action: actionErased, Result: audit.Success, Actor: audit.ActorPlatform, Count: e.Records})
 	e.Digests, e.Through, e.ErasedMillis = e.Person.Digests(e.Salt), t.audit.Len(), now
 	if len(e.Borrowed) == 0 {
@@ -261,7 +261,7 @@ func (m *Machine) endErasure(t *tenant, e *license.Erasure) {
 // ageErasure has the disks scrubbed of what has ended since an erasure, and later forgets it.
 func (m *Machine) ageErasure(t *tenant, e *license.Erasure) {
 	m.store.Scrub()
-	if e.DueMillis = e.DoneMillis + core.ErasureMemory.Milliseconds(); e.DueMillis > m.state.clock {
+	if e.DueMillis = e.DoneMillis + core.ErasureMemory.Milliseconds(); e.DueMillis > m.state.Now {
 		m.keepErasure(t, e)
 		return
 	}
@@ -279,7 +279,7 @@ func (m *Machine) awaitReview(t *tenant, e *license.Erasure) (bool, error) {
 		waits = waits || e.Person.Is(b.User, b.Hostname, "")
 	}
 	if waits {
-		e.DueMillis = m.state.clock + reviewPause
+		e.DueMillis = m.state.Now + reviewPause
 	}
 	return !waits, nil
 }
@@ -295,7 +295,7 @@ func (t *tenant) retention() *license.Erasure {
 // beginRetention is retention, and makes one that rests if there is none. The caller stores it.
 func (m *Machine) beginRetention(t *tenant) *license.Erasure {
 	if t.retention() == nil {
-		t.erasures = slices.Insert(t.erasures, 0, &license.Erasure{StartedMillis: m.state.clock, DueMillis: calendar.Never})
+		t.erasures = slices.Insert(t.erasures, 0, &license.Erasure{StartedMillis: m.state.Now, DueMillis: calendar.Never})
 	}
 	return t.retention()
 }
@@ -303,7 +303,7 @@ func (m *Machine) beginRetention(t *tenant) *license.Erasure {
 // retainNames has the names in a tenant's other records follow the retention that its audit log has now.
 func (m *Machine) retainNames(t *tenant) {
 	if e, days := m.beginRetention(t), t.audit.State().OwnDays; e.Days != days {
-		e.Days, e.DueMillis, e.Stage, e.At, e.AtMillis = days, m.state.clock, 0, 0, 0
+		e.Days, e.DueMillis, e.Stage, e.At, e.AtMillis = days, m.state.Now, 0, 0, 0
 		m.keepErasure(t, e)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -221,7 +222,7 @@ func (m *Machine) eraseCauses(t *tenant, e *license.Erasure) (done bool, err err
 			break
 		}
 		if e.Number == 0 {
-			if cmp.Or(c.Month, grainMonth.number(e.StartedMillis)) >= grainMonth.number(e.BeforeMillis) {
+			if cmp.Or(c.Month, usage.Month.Number(e.StartedMillis)) >= usage.Month.Number(e.BeforeMillis) {
 				break
 			}
 			e.Causes = number + 1

@@ -109,7 +109,7 @@ func (m *Machine) listLicenses(t *tenant, p *mails.Provisioned, licenses []*lice
 			line.Units = l.Seats.Weights != "" || l.AddOn && t.licenses[l.ID].pool.hasWeights()
 			line.From = calendar.FormatDay(l.StartMillis)
 		}
-		if l.StartMillis <= m.state.clock {
+		if l.StartMillis <= m.state.Now {
 			line.From = ""
 		}
 		p.Licenses = append(p.Licenses, line)

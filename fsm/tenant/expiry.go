@@ -30,7 +30,7 @@ func (m *Machine) Lead(node string) []byte {
 // applyLead gives every live lease at least one more heartbeat interval, as leases could not
 // be extended while there was no leader.
 func (m *Machine) applyLead(*license.Lead) (*license.Ack, error) {
-	m.state.leadSince = m.state.clock
+	m.state.leadSince = m.state.Now
 	for s := m.state; plant.On(plant.TicketsLost) && s.tickets.Len() > 0; {
 		m.dropHold(s.byNumber[s.tickets.First().Tenant-1].seats.holds[s.tickets.First().Number])
 	}
@@ -94,7 +94,7 @@ func (m *Machine) someDue(at int64) bool {
 
 func (m *Machine) applyExpire(e *license.Expire) (*license.Ack, error) {
 	s := m.state
-	for left := e.Limit; left > 0 && s.due.bound() <= s.clock && (m.effort > 0 || !s.pooling); {
+	for left := e.Limit; left > 0 && s.due.bound() <= s.Now && (m.effort > 0 || !s.pooling); {
 		if pool := s.due[0]; !s.raise(pool) {
 			if err := m.expire(pool.leases[0], nil); err != nil {
 				return nil, err
@@ -218,7 +218,7 @@ func (s *state) raise(pool *pool) bool {
 // may have left stale. This changes no outcome; it only spreads the work over the entries.
 func (s *state) keepUp(most int) {
 	for range most {
-		if s.due.bound() > s.clock || !s.raise(s.due[0]) {
+		if s.due.bound() > s.Now || !s.raise(s.due[0]) {
 			return
 		}
 	}

@@ -54,7 +54,7 @@ func BelongingsOf(m *Machine, name core.TenantID) (*Belongings, error) {
 	if left == 0 && t.place == placeLeft {
 		return nil, err
 	}
-	b.Intents = s.intents.CountOf(t.number, s.clock)
+	b.Intents = s.intents.CountOf(t.number, s.Now)
 	plain := *t
 	plain.number, plain.epoch, plain.place, plain.gathered = 0, 0, placeHere, nil
 	h := &stateHasher{txn.NewHasher(m.store.Format())}

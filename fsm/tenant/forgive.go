@@ -148,7 +148,7 @@ func (f *forgiveness) twiceFrom(at int64) int64 {
 	unit, mt, end := p.Metering.Unit, p.meter(), p.periodEnd(at)
 	running := mt != nil && end == mt.UntilMillis
 	switch {
-	case unit.ByPerson() && f.dead.commit == 0, running && mt.byHours() && f.hours == 0, running && !mt.byHours() && mt.Paid <= p.chargeableSeats(f.m.state.clock):
+	case unit.ByPerson() && f.dead.commit == 0, running && mt.byHours() && f.hours == 0, running && !mt.byHours() && mt.Paid <= p.chargeableSeats(f.m.state.Now):
 		return calendar.Never
 	case unit == core.UnitSeatHour:
 		return at
@@ -216,7 +216,7 @@ func (f *forgiveness) share(o *license.Overage, s span) (uses int64) {
 		uses, twice = uses+max(0, seats), twice+r.Seats
 	}
 	if uses = min(uses, min(twice, f.seats, f.dead.ownSeats())-given); running {
-		uses = min(uses, mt.Paid-p.chargeableSeats(f.m.state.clock))
+		uses = min(uses, mt.Paid-p.chargeableSeats(f.m.state.Now))
 	}
 	return uses
 }

@@ -11,7 +11,7 @@ import (
 
 // recount takes the time that counted twice off a meter of hours.
 func (f *forgiveness) recount(mt *meter) {
-	if mt.run(f.m.state.clock); !mt.byHours() {
+	if mt.run(f.m.state.Now); !mt.byHours() {
 		return
 	}
 	for _, r := range f.restarts {
@@ -27,7 +27,7 @@ func (f *forgiveness) recount(mt *meter) {
 		}
 		twice := r.Seats * min(r.To.BusyMillis-r.From.BusyMillis, r.To.AtMillis-r.From.AtMillis)
 		if twice = min(twice, min(r.To.SeatMillis, mt.SeatMillis)-max(0, floor)); twice > 0 {
-			mt.SeatMillis, mt.TakenOffMillis, mt.Floor = mt.SeatMillis-twice, f.m.state.clock, floor
+			mt.SeatMillis, mt.TakenOffMillis, mt.Floor = mt.SeatMillis-twice, f.m.state.Now, floor
 		}
 	}
 	f.hours = max(0, mt.Paid-mt.needs(nil, mt.pool.countedSeats("") > 0))
@@ -41,7 +41,7 @@ func (f *forgiveness) ofHours(search *chargeSearch) iter.Seq[*standing] {
 	return func(yield func(*standing) bool) {
 		since := f.from
 		var included []*standing
-		for _, list := range search.dearestFirst(f.m.state.clock) {
+		for _, list := range search.dearestFirst(f.m.state.Now) {
 			for o := list.peek(f.twiceFrom(since)); o != nil; o = list.peek(f.twiceFrom(o.AtMillis)) {
 				if list.pass(); o.PriceMinor == 0 && len(included) < mostPutOff {
 					included = append(included, o)
@@ -70,7 +70,7 @@ func (f *forgiveness) ofHours(search *chargeSearch) iter.Seq[*standing] {
 func (f *forgiveness) recountPast() {
 	p := f.dead.pool
 	end := p.periodEnd(f.restarts[0].From.AtMillis)
-	if p.Metering.Unit != core.UnitSeatHour || end > f.m.state.clock {
+	if p.Metering.Unit != core.UnitSeatHour || end > f.m.state.Now {
 		return
 	}
 	if p.RoundedUntil == end {

@@ -100,10 +100,10 @@ type cheaperSeats struct {
 
 // reseat gives the seats that have come free to the persons whose charges were taken back, and then to the holder.
 func (f *forgiveness) reseat() {
-	f.m.reconsider(slices.SortedFunc(maps.Keys(f.others), oldestFirst), f.m.state.clock, f.others)
+	f.m.reconsider(slices.SortedFunc(maps.Keys(f.others), oldestFirst), f.m.state.Now, f.others)
 	for _, l := range f.ahead {
 		had := l.overage
-		f.m.reconsider([]*lease{l}, f.m.state.clock, nil)
+		f.m.reconsider([]*lease{l}, f.m.state.Now, nil)
 		f.m.relieve(l.asRestart(), int64(had-l.overage))
 	}
 	for _, c := range f.cheaper {

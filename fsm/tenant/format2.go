@@ -12,7 +12,7 @@ func (m *Machine) limitLingering(p *pool) {
 	for _, h := range p.seating.holds.Copied() {
 		switch {
 		case h.isTicket():
-		case h.lingersUntil() <= m.state.clock || p.rules().fit(p, h.asker).refusal != "":
+		case h.lingersUntil() <= m.state.Now || p.rules().fit(p, h.asker).refusal != "":
 			m.endLingering(h)
 		case h.lingersUntil() < h.UntilMillis:
 			m.changeHold(h, func() { h.UntilMillis = h.lingersUntil() })
@@ -22,7 +22,7 @@ func (m *Machine) limitLingering(p *pool) {
 
 // runTimersLate does all that has fallen due at the entry's time, however long ago that was.
 func (m *Machine) runTimersLate() {
-	for m.state.timers.Next() <= m.state.clock {
+	for m.state.timers.Next() <= m.state.Now {
 		m.runTimer()
 	}
 	m.settleStirred()

@@ -31,7 +31,7 @@ func (m *Machine) mailRaise(t *tenant, l *license.License, vendor string, p *lic
 // mailMovedEnd tells those who pay that the vendor has moved a contract's end, or turned its renewal on.
 func (m *Machine) mailMovedEnd(t *tenant, before, l *license.License, vendor string) {
 	const skewMillis = 60_000 // between the directory's clock and this one
-	renewed := before.AutoRenew && before.EndMillis <= m.state.clock+skewMillis
+	renewed := before.AutoRenew && before.EndMillis <= m.state.Now+skewMillis
 	if m.store.Format() < 3 || (l.EndMillis == before.EndMillis || renewed) && (before.AutoRenew || !l.AutoRenew) {
 		return
 	}

@@ -66,8 +66,8 @@ func (s *state) freeTo(l *supply, id core.UserID, effort *int) license.FreeSeats
 // closedTo returns the refusal that an asker gets of a license, whatever is free.
 func (s *state) closedTo(l *supply, a *asker, f *fit, own []*hold) (core.Code, string) {
 	p := l.pool
-	if !l.inForce(s.clock) {
-		return core.LicenseNotActive, l.whyInactive(s.clock)
+	if !l.inForce(s.Now) {
+		return core.LicenseNotActive, l.whyInactive(s.Now)
 	}
 	if code, detail := l.tenant.refuseStanding(); code != core.OK {
 		return code, detail

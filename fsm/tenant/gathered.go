@@ -41,7 +41,7 @@ func (m *Machine) mailProvisioned(t *tenant, letter *mails.Provisioned) error {
 		m.on(t).Mail(mails.KindProvisioned, letter, 0)
 		return nil
 	}
-	now := m.state.clock
+	now := m.state.Now
 	due := now
 	to := recipient{letter.Email, letter.UserID, letter.Message}
 	if latest := t.gathered[to]; latest != nil {
@@ -116,7 +116,7 @@ func (m *Machine) expireGathered() {
 	s := m.state
 	for g, ok := s.gathered.Front(); ok; g, ok = s.gathered.Front() {
 		if g.tenant.gathered[g.To] == g { // not forgotten before
-			if s.clock < g.DueMillis+gatherMillis {
+			if s.Now < g.DueMillis+gatherMillis {
 				return
 			}
 			m.forgetGathered(g)

@@ -91,7 +91,7 @@ func (l *lease) sharedEnding(clock int64) *supply {
 // smaller successor: it has declined overage, or there is none for it. So it does when its pool has no weight for its product any more.
 func (m *Machine) noteSurplus(l *lease) {
 	p, was := l.pool, l.extra != nil && l.extra.Surplus != 0
-	dropped := l.dropped(m.state.clock)
+	dropped := l.dropped(m.state.Now)
 	if !p.timed() && !was && !dropped || p.Work != workNone || l.borrowed() {
 		return
 	}
@@ -106,7 +106,7 @@ func (m *Machine) noteSurplus(l *lease) {
 	if beyond != was {
 		m.changeLease(l, func(x *leaseExtra) {
 			if x.Surplus, x.SurplusEnd = 0, 0; beyond {
-				x.Surplus, x.SurplusEnd = m.state.clock, m.state.clock+l.supply.Seats.ExpiryGrace.Or(core.ExpiryGrace).Milliseconds()
+				x.Surplus, x.SurplusEnd = m.state.Now, m.state.Now+l.supply.Seats.ExpiryGrace.Or(core.ExpiryGrace).Milliseconds()
 			}
 		})
 	}
@@ -170,11 +170,11 @@ func (l *lease) roomAfter(lic *supply) bool {
 
 // warnOfEnd adds to the public view of a live lease when its licenses end, if that is near or past.
 func (s *state) warnOfEnd(l *lease, to *license.Lease) {
-	lic := cmp.Or(l.ending(s.clock), l.sharedEnding(s.clock))
+	lic := cmp.Or(l.ending(s.Now), l.sharedEnding(s.Now))
 	if lic == nil {
-		lic = l.leftBehindBy(s.clock + core.EndWarning.Milliseconds())
+		lic = l.leftBehindBy(s.Now + core.EndWarning.Milliseconds())
 	}
-	if last := l.pool.last; lic == nil && last != nil && last.EndMillis-s.clock <= core.EndWarning.Milliseconds() {
+	if last := l.pool.last; lic == nil && last != nil && last.EndMillis-s.Now <= core.EndWarning.Milliseconds() {
 		lic = last
 	}
 	var ends int64

@@ -51,7 +51,7 @@ func (m *Machine) handOver(l *lease, restarts []restart) (overage int64, err err
 	}
 	h.free, h.passed = h.free[h.passed:], 0 // sharers have those now
 	if h.search.over() && h.latest != 0 {
-		m.leaveBacklog(l, h.backlog(m.state.clock))
+		m.leaveBacklog(l, h.backlog(m.state.Now))
 	}
 	overage = m.relieveUncharged(&h.displacement, h.freeAt(stillHeld-1), h.overage)
 	m.spendRestarts(&h.displacement)
@@ -133,7 +133,7 @@ func (m *Machine) heldUntil(t *tenant, id uint64) (until int64, who person, err 
 	if found, err := m.findEnded(t, id); err != nil || found {
 		return m.record.EndedMillis, person{m.record.User, m.record.Hostname}, err
 	}
-	return m.state.clock - endedMemory, person{}, nil
+	return m.state.Now - endedMemory, person{}, nil
 }
 
 // chargedUntil is heldUntil for the lease of a charge. That of a bystander has been looked up already.

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -33,24 +34,9 @@ func (s *state) hash(f fsm.Format) [32]byte {
 		}
 	}
 	h.signUps(&s.signUps)
-	s.intents.Hash(h.Hasher, s.clock)
+	s.intents.Hash(h.Hasher, s.Now)
 	s.staleAttempts.Hash(h.Hasher)
 	return h.Sum()
-}
-
-// people adds a license's users. Those turned away count only where there are any, as earlier
-// formats don't know them.
-func (h *stateHasher) people(r *recent) {
-	for c, p := range r.people {
-		if p == nil {
-			p = &people{}
-		}
-		for g := range p.sets {
-			if crowd(c) == served || p.sets[g].count() > 0 {
-				h.Add(p.sets[g].record())
-			}
-		}
-	}
 }
 
 func (s *state) hashTenant(h *stateHasher, t *tenant) {
@@ -60,9 +46,9 @@ func (s *state) hashTenant(h *stateHasher, t *tenant) {
 		h.Add(&l.License)
 		h.Number(uint64(l.seats.Commit))
 		h.Number(uint64(l.seats.Overage))
-		h.Add(l.latest(&latestRecord{}))
-		if l.recent != nil {
-			h.people(l.recent)
+		h.Add(l.usage.Latest(&usage.LatestRecord{}))
+		if l.usage.Recent != nil {
+			l.usage.Recent.Hash(h.Hasher)
 		}
 		if r := t.seatRequests[l]; r != nil {
 			h.Add(r)

@@ -46,7 +46,7 @@ func (m *Machine) addCredit(l *lease, seats int64) {
 	s, t := m.state, l.pool.tenant
 	t.creditSequence++
 	s.touchTenant(t)
-	c := &credit{sequence: t.creditSequence, holder: l.holder(), hostname: l.hostname, lease: l.id, tenant: t, seats: seats, ended: s.clock}
+	c := &credit{sequence: t.creditSequence, holder: l.holder(), hostname: l.hostname, lease: l.id, tenant: t, seats: seats, ended: s.Now}
 	admitCredit(c)
 	s.credits.Push(c)
 	m.storeCredit(c)
@@ -138,7 +138,7 @@ func (m *Machine) openCharge(l *lease, uses int64) {
 	if m.store.Format() < 2 || l.alone() && len(t.restarts[l.user]) == 0 || unit != core.UnitUse && !(l.pool.pooled && unit.ByPerson()) {
 		return
 	}
-	c := &openCharge{sequence: t.overageSequence, holder: l.holder(), lease: l.id, at: m.state.clock, issued: l.issued, uses: uses}
+	c := &openCharge{sequence: t.overageSequence, holder: l.holder(), lease: l.id, at: m.state.Now, issued: l.issued, uses: uses}
 	t.admitOpenCharge(c)
 	m.storeOpenCharge(c)
 	for range 2 { // so that a long list shrinks again

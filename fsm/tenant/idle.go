@@ -17,7 +17,7 @@ func (m *Machine) setIdle(l *lease, idle bool) {
 	}
 	m.changeLease(l, func(x *leaseExtra) {
 		if x.IdleMillis = 0; idle {
-			x.IdleMillis = m.state.clock
+			x.IdleMillis = m.state.Now
 			m.free(l.pool, x.Tallies, x.Generation)
 			m.stir(l.pool)
 		}
@@ -127,14 +127,14 @@ const mostReclaimed = 1024
 func (m *Machine) reclaimable(p *pool, w *want, q *quote) (all [][]*lease) {
 	st := p.seating
 	busy := func(l *lease) bool {
-		return l.extra.IdleMillis == 0 || m.state.clock-l.extra.IdleMillis < st.rules.idleMillis(l)
+		return l.extra.IdleMillis == 0 || m.state.Now-l.extra.IdleMillis < st.rules.idleMillis(l)
 	}
 	seen := map[string]bool{}
 	for _, l := range q.licenses {
 		seen[l.shareKey(w)] = true
 	}
 	for l := range st.idle.All() {
-		if m.state.clock-l.extra.IdleMillis < st.rules.IdleMillis || p.pooled && len(all) == mostReclaimed {
+		if m.state.Now-l.extra.IdleMillis < st.rules.IdleMillis || p.pooled && len(all) == mostReclaimed {
 			break
 		}
 		switch key := l.extra.ShareKey; {

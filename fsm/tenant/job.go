@@ -145,7 +145,7 @@ func (m *Machine) planInOrder(job []*attempt) (plan []placing, lacking *attempt)
 			return plan, a
 		}
 		scope.grant(p, &a.want, &q)
-		scope.charge(p, a.key, m.state.now[grainMonth].number, q.uses, m.state.dearest(p.tenant, q.stakes, q.uses))
+		scope.charge(p, a.key, m.state.Month(), q.uses, m.state.dearest(p.tenant, q.stakes, q.uses))
 		plan = append(plan, placing{p, q})
 	}
 	return plan, nil

@@ -87,7 +87,7 @@ func (s *state) timeKey(k *keys.Key) {
 
 // use records the use of a key.
 func (m *Machine) use(k *keys.Key) {
-	changed := k.Use(m.state.clock)
+	changed := k.Use(m.state.Now)
 	if changed {
 		m.state.touchKey(k)
 	}
@@ -98,7 +98,7 @@ func (q *question) key(ask *license.FindKey) (*license.KeyFacts, error) {
 	facts := &license.KeyFacts{}
 	code, err := q.read(func(v view) error {
 		var k *keys.Key
-		now := max(v.state.clock, ask.NowMillis)
+		now := max(v.state.Now, ask.NowMillis)
 		if k, facts.Layer, facts.Code = v.tenant.keys.Admit(&ask.Caller, 0, now, v.store.Format()); facts.Code == core.OK {
 			facts.Key = k.State()
 		}

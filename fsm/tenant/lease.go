@@ -62,10 +62,10 @@ func (m *Machine) applyHeartbeat(t *tenant, h *license.Heartbeat) (*license.Leas
 
 // extend gives a lease that is not borrowed its TTL from now.
 func (m *Machine) extend(l *lease, idle bool) {
-	m.extendTo(l, m.state.clock+int64(l.ttl))
+	m.extendTo(l, m.state.Now+int64(l.ttl))
 	m.setIdle(l, idle)
 	if l.tracked || l.overage > 0 && l.pool.seating != nil {
-		m.meterLease(l, m.state.clock)
+		m.meterLease(l, m.state.Now)
 	}
 }
 
@@ -80,7 +80,7 @@ func (m *Machine) mayExtend(action string, l *lease, c *license.Caller) bool {
 
 // refusePastGrace refuses a request that would extend a lease or sign its token after its grace, and reports whether it did.
 func (m *Machine) refusePastGrace(action string, l *lease, c *license.Caller) bool {
-	detail := l.pastGrace(m.state.clock)
+	detail := l.pastGrace(m.state.Now)
 	if refused := detail != ""; refused != (l.extra != nil && l.extra.LastMillis != 0) {
 		last := int64(0)
 		if refused {
@@ -143,7 +143,7 @@ func (m *Machine) giveBackLease(l *lease, r *license.Return) error {
 // ownLease finds a live lease held by the caller's key, or a borrowed one that back may return with any key. If there is none, done is
 // true and the reply is in m.result: for a lease that has ended in the way that the request repeats, the first one.
 func (m *Machine) ownLease(t *tenant, action string, c *license.Caller, id core.LeaseID, scope core.Scope, repeats core.EndReason, back *license.Return) (l *lease, done bool, err error) {
-	k, layer, code := t.keys.Admit(c, scope, m.state.clock, m.store.Format())
+	k, layer, code := t.keys.Admit(c, scope, m.state.Now, m.store.Format())
 	if k == nil {
 		m.result = license.LeaseResult{Code: code, Layer: layer}
 		return nil, true, nil
@@ -199,7 +199,7 @@ func (m *Machine) refuseLease(t *tenant, action string, k *keys.Key, c *license.
 		m.entry.ProductID = core.ProductID(x.Weighed.Product)
 	}
 	m.recordAudit(t)
-	m.result = license.LeaseResult{Code: code, Layer: layer, Detail: k.Refusal(code, c, m.state.clock)}
+	m.result = license.LeaseResult{Code: code, Layer: layer, Detail: k.Refusal(code, c, m.state.Now)}
 }
 
 // endCode returns the code for a request that names an ended lease.
@@ -291,7 +291,7 @@ func (m *Machine) findEnded(t *tenant, id uint64) (bool, error) {
 		return false, err
 	}
 	found := false
-	hour := s.clock / calendar.Hour
+	hour := s.Now / calendar.Hour
 	for back := int64(0); back < endedBuckets && !found && err == nil; back++ {
 		m.keyBytes = endedKey(m.keyBytes, hour-back, t.number, id)
 		found, err = m.endedAmong(lists, m.keyBytes, id)
@@ -299,7 +299,7 @@ func (m *Machine) findEnded(t *tenant, id uint64) (bool, error) {
 	if err = errors.Join(err, lists.Close()); err != nil {
 		return false, err
 	}
-	return found && s.clock-m.record.EndedMillis < endedMemory, nil
+	return found && s.Now-m.record.EndedMillis < endedMemory, nil
 }
 
 // endedAmong looks for a lease in the list under key and reads it into m.record.
@@ -377,7 +377,7 @@ func (s *state) public(l *lease) license.Lease {
 func (m *Machine) endedPublic(l *lease, reason core.EndReason) license.Lease {
 	p := m.state.public(l)
 	p.ExpiresMillis = l.expires
-	p.EndedMillis, p.End = m.state.clock, reason
+	p.EndedMillis, p.End = m.state.Now, reason
 	return p
 }
 

@@ -56,7 +56,7 @@ func (s *search) run(q *question, nowMillis int64, begin func()) (code core.Code
 				stale = core.StalePlacement
 				return nil
 			}
-			s.t, s.now = v.tenant, max(v.state.clock, nowMillis)
+			s.t, s.now = v.tenant, max(v.state.Now, nowMillis)
 			_, more = next()
 			return nil
 		})

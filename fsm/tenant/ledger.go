@@ -64,7 +64,7 @@ func (m *Machine) reallocate(l *lease, stakes []stake) {
 	}
 	if l.pool.timed() && l.commit < commit {
 		x := l.extras()
-		x.Demoted, x.DemotedMillis = l.demoted()+int64(commit-l.commit), m.state.clock
+		x.Demoted, x.DemotedMillis = l.demoted()+int64(commit-l.commit), m.state.Now
 	}
 	if x := l.extra; x != nil && l.pool.timed() {
 		x.Uncounted = min(x.Uncounted, int64(l.overage))
@@ -99,7 +99,7 @@ func (m *Machine) vacateSeats(l *lease) {
 
 // closeLease is the third: its record goes to the ended leases.
 func (m *Machine) closeLease(l *lease, reason core.EndReason) {
-	t, now := l.pool.tenant, m.state.clock
+	t, now := l.pool.tenant, m.state.Now
 	t.leases.remove(l)
 	t.letGo(l)
 	m.state.unschedule(l)
@@ -167,12 +167,12 @@ func (m *Machine) grant(t *tenant, k *keys.Key, lic *supply, c *license.Checkout
 	t.leaseSequence++
 	t.use(k, lic)
 	if k.InRuns {
-		t.endRuns(k, c, m.state.clock)
+		t.endRuns(k, c, m.state.Now)
 	}
 	l := &lease{
 		id: t.leaseSequence, pool: lic.pool, supply: lic, key: k,
 		user: c.User, hostname: c.Caller.Hostname, fingerprint: c.Caller.Fingerprint, notes: notesOf(string(c.Metadata), m.versionOf(c)),
-		issued: s.clock, expires: firstExpiry(s.clock, c.TTLMillis), ttl: int32(c.TTLMillis),
+		issued: s.Now, expires: firstExpiry(s.Now, c.TTLMillis), ttl: int32(c.TTLMillis),
 		intent: c.Intent, byClient: c.IntentByClient, bodyHash: c.BodyHash,
 		commit: int32(commit), overage: int32(overage), extra: x,
 	}
@@ -189,7 +189,7 @@ func (m *Machine) grant(t *tenant, k *keys.Key, lic *supply, c *license.Checkout
 	m.placeLease(l)
 	s.intents.Granted(k, l.intent, l.byClient, l.id, l.issued)
 	s.touchTenant(t)
-	if s.countGrant(lic, c.User, overage > 0); l.weighed() != nil {
+	if s.seriesOf(lic).CountGrant(c.User, overage > 0); l.weighed() != nil {
 		l.run().Checkouts++
 	}
 	if overage > 0 || x != nil && x.Stakes != nil {
@@ -208,7 +208,7 @@ func (m *Machine) grant(t *tenant, k *keys.Key, lic *supply, c *license.Checkout
 // lend lets a borrowed lease last for so long from now, as far as its pool's licenses will have its seats: those that
 // follow, and those that renew themselves. It never shortens a lease, as the earlier token stays valid.
 func (m *Machine) lend(l *lease, millis int64) {
-	p, now := l.pool, m.state.clock
+	p, now := l.pool, m.state.Now
 	until := now + millis
 	if !p.pooled && l.supply.EndMillis > now {
 		until = min(until, l.supply.EndMillis)

@@ -18,7 +18,7 @@ func (m *Machine) changeHold(h *hold, change func()) {
 
 func (m *Machine) newHold(t *tenant, a *asker) *hold {
 	return &hold{
-		holdRecord{Key: a.key.Number, User: a.sent, Hostname: a.sentHost, Project: a.sentProject, SinceMillis: m.state.clock, Version: a.version, Products: a.products},
+		holdRecord{Key: a.key.Number, User: a.sent, Hostname: a.sentHost, Project: a.sentProject, SinceMillis: m.state.Now, Version: a.version, Products: a.products},
 		m.nextNumber(t), t, a, false,
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -129,7 +130,7 @@ func (m *Machine) provision(t *tenant, p *license.License) *supply {
 	s := m.state
 	l := &supply{
 		License: *p, number: uint32(len(t.licenseByNumber)) + 1, tenant: t,
-		usage: usageRecord{Period: s.now[grainMonth].number, ChangedMillis: s.clock},
+		usage: usage.Counters{Month: usage.Record{Period: s.Month(), ChangedMillis: s.Now}},
 	}
 	l.EndedMillis, l.Follows = 0, 0
 	s.admitLicense(t, l)

@@ -128,7 +128,7 @@ func (m *Machine) trimLingering(p *pool, h *hold) {
 		h.tally(p, &f)
 		h.Paid, h.UntilMillis = h.Overage, min(h.UntilMillis, h.lingersUntil())
 	})
-	if h.UntilMillis <= m.state.clock {
+	if h.UntilMillis <= m.state.Now {
 		m.endLingering(h)
 	}
 }

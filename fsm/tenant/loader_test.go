@@ -13,6 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -27,7 +28,7 @@ func loading(t *testing.T) *loader {
 		{layout.Key4(layout.PrefixTenant, 3), &tenantRecord{Name: "left", Place: uint8(placeLeft)}},
 		{layout.Key44(nil, layout.PrefixLicense, 1, 1), &license.License{ID: "lic-1"}},
 		{layout.Key44(nil, layout.PrefixLicense, 1, 2), &license.License{ID: "lic-2"}},
-		{layout.Key44(nil, layout.PrefixLatest, 1, 1), &latestRecord{Hour: usageRecord{Period: 7}}},
+		{layout.Key44(nil, layout.PrefixLatest, 1, 1), &usage.LatestRecord{Hour: usage.Record{Period: 7}}},
 		{layout.Key44(nil, layout.PrefixKey, 1, 1), &license.Key{ID: "k1"}},
 		{layout.Key48(nil, layout.PrefixAlert, 1, 5), &license.Alert{ID: 5}},
 		{layout.Key48(nil, layout.PrefixFingerprint, 1, 5), &license.Fingerprint{ID: 5, Uses: make([]license.FingerprintUse, 1)}},
@@ -70,7 +71,7 @@ func TestTenantsAndTheirPartsAreLoadedInOrder(t *testing.T) {
 		value  msgp.Marshaler
 		fits   uint32
 	}{
-		{layout.PrefixLicense, &license.License{}, 3}, {layout.PrefixLatest, &latestRecord{}, 2}, {layout.PrefixMinClient, &license.MinClientVersion{}, 1},
+		{layout.PrefixLicense, &license.License{}, 3}, {layout.PrefixLatest, &usage.LatestRecord{}, 2}, {layout.PrefixMinClient, &license.MinClientVersion{}, 1},
 		{layout.PrefixLink, &linkRecord{}, 1}, {layout.PrefixProduct, &license.Product{}, 1}, {layout.PrefixWatchers, &license.Watchers{}, 2}, {layout.PrefixSeatRequest, &license.SeatRequest{}, 2},
 		{layout.PrefixKey, &license.Key{}, 2}, {layout.PrefixSpend, &keys.SpendRecord{}, 1}, {layout.PrefixKeyUse, &keys.UseRecord{}, 1}, {layout.PrefixHabit, &license.Habit{}, 1},
 	} {
@@ -125,19 +126,6 @@ func TestImpossibleLeasesAreNotLoaded(t *testing.T) {
 		storedRecord{endedKey(nil, 0, 0, 9), ended}, storedRecord{endedKey(nil, 0, 4, 9), ended}, storedRecord{append(endedKey(nil, 0, 1, 9), 0), ended})
 }
 
-func TestImpossibleUsersAreNotLoaded(t *testing.T) {
-	numbered := func(number uint32) *supply { return &supply{tenant: &tenant{number: 1}, number: number} }
-	used, dense := numbered(1), make([]byte, registers)
-	under := func(key []byte) storedRecord { return storedRecord{key, &usersRecord{}} }
-	set := func(r usersRecord) storedRecord { return storedRecord{usersKey(used, served, grainDay), &r} }
-	requireOnlyFirstLoads(t, set(usersRecord{Dense: dense}),
-		set(usersRecord{Dense: dense, Sparse: []uint32{1}}), set(usersRecord{Dense: dense[1:]}), set(usersRecord{Sparse: make([]uint32, sparseUsers+1)}),
-		under(layout.Key44(nil, layout.PrefixUsers, 1, 1)), under(usersKey(used, crowds, grainDay)), under(usersKey(used, served, grainHour)), under(usersKey(used, served, grains)),
-		under(usersKey(numbered(0), served, grainDay)), under(usersKey(numbered(2), served, grainDay)), under(usersKey(numbered(3), served, grainDay)))
-	requireOnlyFirstLoads(t, under(additionKey(used, turnedAway, 7, 0)), under(additionKey(used, turnedAway, 6, 0)), under(additionKey(used, turnedAway, 7, 1)),
-		under(append(usersKey(used, served, grainDay), 0, 0, 0, 7, 0, 0, 0, 0)))
-}
-
 // TestMissingRecordsShow: the counts of tenants, licenses and keys have to fit what was found.
 func TestMissingRecordsShow(t *testing.T) {
 	for name, lose := range map[string]func(*loader){
@@ -167,4 +155,11 @@ func TestArrivalForgetsWhatARangeDeletes(t *testing.T) {
 	a.drop(1, ended(0), ended(2))
 	require.Equal(t, []uint64{0, 3}, slices.Sorted(maps.Keys(a.leases)))
 	require.Equal(t, []string{string(ended(2)), string(ended(3))}, slices.Sorted(maps.Keys(a.ended)))
+}
+
+func TestUsersAreLoadedOnlyForALicenseInUse(t *testing.T) {
+	of := func(number uint32) storedRecord {
+		return storedRecord{append(layout.Key44(nil, layout.PrefixUsers, 1, number), license.ByDay), &usage.UsersRecord{}}
+	}
+	requireOnlyFirstLoads(t, of(1), of(0), of(2), of(3))
 }

@@ -51,15 +51,15 @@ func (l *supply) line() []*supply {
 func (m *Machine) merge(l *supply) {
 	s, line := m.state, l.line()
 	main := slices.MinFunc(line, func(a, b *supply) int {
-		return cmp.Or(container.TrueFirst(a.pool.pooled, b.pool.pooled), container.TrueFirst(a.inForce(s.clock), b.inForce(s.clock)),
-			container.TrueFirst(a.StartMillis <= s.clock, b.StartMillis <= s.clock), container.TrueFirst(!a.over(s.clock), !b.over(s.clock)), cmp.Compare(b.StartMillis, a.StartMillis))
+		return cmp.Or(container.TrueFirst(a.pool.pooled, b.pool.pooled), container.TrueFirst(a.inForce(s.Now), b.inForce(s.Now)),
+			container.TrueFirst(a.StartMillis <= s.Now, b.StartMillis <= s.Now), container.TrueFirst(!a.over(s.Now), !b.over(s.Now)), cmp.Compare(b.StartMillis, a.StartMillis))
 	})
 	p := main.pool
 	var was []footing
 	if p.pooled {
 		was = p.outline()
 	} else if mt := p.meter(); mt != nil {
-		mt.run(s.clock)
+		mt.run(s.Now)
 		mt.Seats = p.countedSeats("")
 	}
 	loose := slices.DeleteFunc(slices.Clone(line), func(one *supply) bool { return one.pool.pooled })
@@ -67,8 +67,8 @@ func (m *Machine) merge(l *supply) {
 		if one.pool != p {
 			m.absorb(p, one)
 		}
-		if one.over(s.clock) { // its grace begins now
-			one.EndedMillis = s.clock
+		if one.over(s.Now) { // its grace begins now
+			one.EndedMillis = s.Now
 			m.storeLicense(one)
 		}
 	}
@@ -93,7 +93,7 @@ func (p *pool) unite(line []*supply, loose int) {
 // absorb moves what a license that is not in force has in its own pool into another.
 func (m *Machine) absorb(p *pool, l *supply) {
 	s, from := m.state, l.pool
-	if st := from.seating; l.recent == nil && (st == nil || st.holds.Size+len(st.named) == 0) { // it has never been used
+	if st := from.seating; l.usage.Recent == nil && (st == nil || st.holds.Size+len(st.named) == 0) { // it has never been used
 		p.watched += from.watched
 		return
 	}
@@ -105,7 +105,7 @@ func (m *Machine) absorb(p *pool, l *supply) {
 		}
 	}
 	m.absorbHolders(p, l)
-	m.absorbNames(p, from, l.over(s.clock))
+	m.absorbNames(p, from, l.over(s.Now))
 	l.tenant.rekeyHolders(from, p)
 	m.effort -= len(l.tenant.credits) + len(l.tenant.openCharges)
 }

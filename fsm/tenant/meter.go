@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -126,17 +127,17 @@ func (mt *meter) byHours() bool { return mt.pool.Metering.Unit == core.UnitSeatH
 
 // periodEnd returns when a meter's period ends that begins at a time.
 func (p *pool) periodEnd(at int64) int64 {
-	g := grainMonth
+	g := usage.Month
 	switch p.Metering.Unit {
 	case core.UnitPersonHour:
 		return at + calendar.Hour
 	case core.UnitPersonDay:
 		return at + calendar.Day
 	case core.UnitPeakDay:
-		g = grainDay
+		g = usage.Day
 	default:
 	}
-	_, end := g.bounds(g.number(at))
+	_, end := g.Bounds(g.Number(at))
 	return end
 }
 
@@ -228,7 +229,7 @@ func (m *Machine) chargeMeter(mt *meter, l *lease, at int64, goesOn bool, seats,
 
 // chargeHoursBegun charges what meterPause has put off, before the terms change under which it was used.
 func (m *Machine) chargeHoursBegun(p *pool) {
-	if mt, now := p.meter(), m.state.clock; mt != nil && mt.byHours() && mt.Seats > 0 && now < mt.UntilMillis {
+	if mt, now := p.meter(), m.state.Now; mt != nil && mt.byHours() && mt.Seats > 0 && now < mt.UntilMillis {
 		mt.run(now)
 		m.topUp(mt, nil, now, false)
 	}
@@ -313,7 +314,7 @@ func (m *Machine) closeMeters(p *pool) []*meter {
 	for _, mt := range meters {
 		if set := p.seating.counting[mt.Person]; set != nil {
 			for _, l := range byID(set.leases) {
-				m.stopCounting(l, m.state.clock)
+				m.stopCounting(l, m.state.Now)
 				m.state.timers.Set(l.timerID(), calendar.Never)
 			}
 		}
@@ -324,7 +325,7 @@ func (m *Machine) closeMeters(p *pool) []*meter {
 
 // balanceMeters has a pool's meters count what is in use above the commitment.
 func (m *Machine) balanceMeters(p *pool) {
-	st, now := p.seating, m.state.clock
+	st, now := p.seating, m.state.Now
 	for st.spared > 0 && st.spared > p.unusedCommitted() {
 		l := st.sparing.At(st.sparing.Size - 1)
 		seats := min(l.extra.Spared, st.spared-p.unusedCommitted())
@@ -347,8 +348,8 @@ func (m *Machine) balanceMeters(p *pool) {
 func (p *pool) includedLeft(month uint32) int64 {
 	left := int64(p.Metering.IncludedUses)
 	for _, l := range p.supplies {
-		if left > 0 && l.taken.Month == month {
-			left -= l.taken.Included
+		if left > 0 && l.usage.Taken.Month == month {
+			left -= l.usage.Taken.Included
 		}
 	}
 	return max(0, left)

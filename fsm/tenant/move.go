@@ -122,7 +122,7 @@ func (m *Machine) resume(t *tenant) {
 	if t.alerts.Unreviewed(&t.audit) {
 		s.noteUnreviewed(t)
 	}
-	s.leadSince = s.clock // as after a time without a leader: its leases could not be extended
+	s.leadSince = s.Now // as after a time without a leader: its leases could not be extended
 	s.touchTenant(t)
 	m.outboxHead.Add(1)
 }

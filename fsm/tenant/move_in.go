@@ -122,7 +122,7 @@ func (m *Machine) applyReceive(p *license.Page) (*license.Ack, error) {
 		return m.acked(core.OK, ""), nil
 	case p.Number > t.arrival.pages+1 || t.place == placeArrived:
 		return m.acked(core.NotFound, ""), nil
-	case p.Last && p.ClockMillis > s.clock, slices.ContainsFunc(p.Records, s.endsLater):
+	case p.Last && p.ClockMillis > s.Now, slices.ContainsFunc(p.Records, s.endsLater):
 		return m.acked(core.NotCaughtUp, ""), nil // a tenant's time never goes back
 	}
 	var err error
@@ -160,7 +160,7 @@ func (m *Machine) refuseCopy(t *tenant, err error) (*license.Ack, error) {
 
 // endsLater reports whether a record has leases that ended in an hour that the clock has not reached.
 func (s *state) endsLater(r license.Record) bool {
-	return len(r.Key) >= 5 && r.Key[0] == layout.PrefixEnded && int64(binary.BigEndian.Uint32(r.Key[1:])) > s.clock/calendar.Hour
+	return len(r.Key) >= 5 && r.Key[0] == layout.PrefixEnded && int64(binary.BigEndian.Uint32(r.Key[1:])) > s.Now/calendar.Hour
 }
 
 // renumbered returns a copy of a tenant's key with another tenant's number; nil: it is not of a kind that
@@ -198,7 +198,7 @@ func (m *Machine) storePage(t *tenant, p *license.Page) error {
 		if key == nil {
 			return fmt.Errorf("%w: key %x", errCopy, r.Key)
 		}
-		if err := t.arrival.keep(key, r.Value, m.state.clock); err != nil {
+		if err := t.arrival.keep(key, r.Value, m.state.Now); err != nil {
 			return fmt.Errorf("%w: key %x: %w", errCopy, r.Key, err)
 		}
 		switch {
@@ -230,7 +230,7 @@ func (m *Machine) checkArrived(slot *tenant, p *license.Page) error {
 	}
 	for _, intents := range slot.arrival.ended {
 		for _, i := range intents {
-			if i.Until > m.state.clock && (i.Key == 0 || int(i.Key) > len(t.keys.ByNumber)) {
+			if i.Until > m.state.Now && (i.Key == 0 || int(i.Key) > len(t.keys.ByNumber)) {
 				return fmt.Errorf("%w: lease %d has no key", errCopy, i.Lease)
 			}
 		}

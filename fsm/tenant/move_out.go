@@ -213,7 +213,7 @@ func (e *export) beginRound(m *Machine) error {
 		t, applied = m.state.leaving(&e.attempt), m.state.applied
 		if t != nil && t.place == placeFenced {
 			own := license.Record{Key: arrivingKey(0, 0), Value: txn.Append(nil, t.record(), m.store.Format())}
-			end = &license.Page{Records: []license.Record{own}, ClockMillis: m.state.clock, Leases: int64(t.leases.len())}
+			end = &license.Page{Records: []license.Record{own}, ClockMillis: m.state.Now, Leases: int64(t.leases.len())}
 			for pool := range t.pools() {
 				end.Seats += pool.seats.InUse()
 			}

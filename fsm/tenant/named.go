@@ -83,7 +83,7 @@ func (m *Machine) nameFor(l *lease) {
 	p := l.pool
 	if p.named > 0 && len(p.seating.named) < p.places() &&
 		slices.ContainsFunc(l.stakes(), func(s stake) bool { return p.tenant.supply(s.License).Seats.NamedUsers > 0 }) {
-		m.name(p, l.asker().user, m.state.clock)
+		m.name(p, l.asker().user, m.state.Now)
 	}
 }
 
@@ -151,7 +151,7 @@ func (m *Machine) applyNamedUsers(t *tenant, p *license.PutNamedUsers) (*license
 		_, stays := slices.BinarySearch(users, u.User)
 		return stays
 	})
-	if detail := l.refuseLeaving(leaving, m.state.clock); detail != "" {
+	if detail := l.refuseLeaving(leaving, m.state.Now); detail != "" {
 		return &license.NamedUsers{Code: core.InvalidField, Detail: detail}, nil
 	}
 	m.rename(l, users, leaving, actor, &p.By)
@@ -183,7 +183,7 @@ func (m *Machine) applyChangeNamedUsers(t *tenant, p *license.ChangeNamedUsers) 
 	if len(add) > len(remove) || len(add) > 0 && p.Final == 0 { // a list that is too long can only be shortened
 		detail = cmp.Or(detail, l.refuseNames(len(named)+len(add)-len(remove)))
 	}
-	if detail = cmp.Or(detail, l.refuseLeaving(leaving, m.state.clock)); detail != "" {
+	if detail = cmp.Or(detail, l.refuseLeaving(leaving, m.state.Now)); detail != "" {
 		return m.acked(core.InvalidField, detail), nil
 	}
 	if len(add)+len(remove) > 0 {
@@ -240,7 +240,7 @@ func (m *Machine) rename(l *supply, add []string, leaving []*namedUser, actor st
 		m.unname(p, u)
 	}
 	for _, user := range add {
-		m.name(p, user, m.state.clock)
+		m.name(p, user, m.state.Now)
 	}
 	m.entry = license.Audit{
 		Action: actionNamedUsers, Result: audit.Success, LicenseID: l.ID, ProductID: l.ProductID, Count: int64(len(p.seating.named)), Actor: actor, Address: by.Address,

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -17,7 +18,7 @@ func init() { answer(license.QueryNextUses, (*question).nextUses) }
 func (q *question) nextUses(ask *license.ListNextUses) (page *license.NextUses, err error) {
 	page = &license.NextUses{}
 	page.Code, err = q.read(func(v view) error {
-		now, all := max(v.state.clock, min(ask.NowMillis, calendar.End)), v.tenant.licenseOrder
+		now, all := max(v.state.Now, min(ask.NowMillis, calendar.End)), v.tenant.licenseOrder
 		from, found := slices.BinarySearchFunc(all, ask.Cursor, func(l *supply, id string) int { return strings.Compare(string(l.ID), id) })
 		if found {
 			from++
@@ -33,7 +34,7 @@ func (q *question) nextUses(ask *license.ListNextUses) (page *license.NextUses, 
 			outcome, by := v.state.nextOutcome(l, now)
 			page.Items = append(page.Items, license.NextUse{
 				LicenseID: l.ID, Outcome: outcome, PriceMinor: by.overageFee(now), Currency: l.Currency,
-				Metering: l.Seats.Metering, IncludedLeft: l.pool.includedLeft(grainMonth.number(now)),
+				Metering: l.Seats.Metering, IncludedLeft: l.pool.includedLeft(usage.Month.Number(now)),
 			})
 		}
 		return nil
@@ -44,7 +45,7 @@ func (q *question) nextUses(ask *license.ListNextUses) (page *license.NextUses, 
 // nextOutcome decides a checkout of one seat by somebody who has none, whom no rule names and whom a license would serve,
 // without changing anything. It also returns whose overage that would be.
 func (s *state) nextOutcome(l *supply, now int64) (outcome string, by *supply) {
-	p, month := l.pool, grainMonth.number(now)
+	p, month := l.pool, usage.Month.Number(now)
 	licenses := slices.DeleteFunc(slices.Clone(p.force), func(o *supply) bool {
 		return o != l && (o.Seats.NamedUsers > 0 && l.Seats.NamedUsers == 0 || o.constraint != nil && o.Constraint != l.Constraint)
 	})
@@ -62,7 +63,7 @@ func (s *state) nextOutcome(l *supply, now int64) (outcome string, by *supply) {
 		return license.NextRefused, by
 	case p.belowPaidPeak(now):
 		return license.NextPaid, by
-	case month == s.now[grainMonth].number && s.capPassed(&keys.Key{}, p, stakes, 1):
+	case month == s.Month() && s.capPassed(&keys.Key{}, p, stakes, 1):
 		return license.NextRefused, by
 	case p.includedLeft(month) > 0:
 		return license.NextIncluded, by

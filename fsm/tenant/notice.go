@@ -43,7 +43,7 @@ func (m *Machine) applyPutNotice(t *tenant, p *license.PutNotice) (*license.Ack,
 		m.removeNotice(t, at)
 	}
 	for i := len(t.notices) - 1; i >= 0; i-- {
-		if t.notices[i].ExpiresMillis <= m.state.clock {
+		if t.notices[i].ExpiresMillis <= m.state.Now {
 			m.removeNotice(t, i)
 		}
 	}
@@ -91,7 +91,7 @@ func (m *Machine) takeNotice(t *tenant, key [16]byte, along license.Notice) lice
 	if at < 0 {
 		return along
 	}
-	kept, over := t.notices[at].Notice, t.notices[at].ExpiresMillis <= m.state.clock
+	kept, over := t.notices[at].Notice, t.notices[at].ExpiresMillis <= m.state.Now
 	m.removeNotice(t, at)
 	if along.Email != "" || over {
 		return along
@@ -103,7 +103,7 @@ func (m *Machine) takeNotice(t *tenant, key [16]byte, along license.Notice) lice
 func (q *question) notice(ask *license.FindNotice) (*license.NoticeResult, error) {
 	result := &license.NoticeResult{Code: core.NotFound}
 	code, err := q.read(func(v view) error {
-		if at := v.tenant.findNotice(ask.Key); at >= 0 && v.tenant.notices[at].ExpiresMillis > v.state.clock {
+		if at := v.tenant.findNotice(ask.Key); at >= 0 && v.tenant.notices[at].ExpiresMillis > v.state.Now {
 			result.Code, result.Notice = core.OK, v.tenant.notices[at].Notice
 		}
 		return nil

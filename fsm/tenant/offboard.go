@@ -71,7 +71,7 @@ func (m *Machine) endNamed(l *supply, user string, by *license.By, actor string)
 	if p.seating == nil || p.seating.named[user] == nil {
 		return
 	}
-	if _, until := p.namedUntil(p.seating.named[user]); until > m.state.clock {
+	if _, until := p.namedUntil(p.seating.named[user]); until > m.state.Now {
 		return
 	}
 	m.rename(l, nil, []*namedUser{p.seating.named[user]}, actor, by)

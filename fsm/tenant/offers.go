@@ -59,7 +59,7 @@ func (p *pool) hasReservedFree() bool {
 func (m *Machine) hasChance(p *pool, h *hold, kept *ahead) bool {
 	st, w := p.seating, h.want()
 	switch {
-	case h.asker.key.Ended(m.state.clock):
+	case h.asker.key.Ended(m.state.Now):
 		return false
 	case len(st.lingering) > 0 && st.lingering[h.asker.user] != nil, len(st.shares) > 0 && p.mayShare(w):
 		return true
@@ -136,7 +136,7 @@ func (m *Machine) keepFor(p *pool, w *want, q *quote, kept *ahead) {
 // it is done.
 func (m *Machine) serve(p *pool) (done bool) {
 	st := p.seating
-	if code, _ := p.tenant.refuseStanding(); code != core.OK || !p.lead.inForce(m.state.clock) {
+	if code, _ := p.tenant.refuseStanding(); code != core.OK || !p.lead.inForce(m.state.Now) {
 		return true
 	}
 	if !p.pooled {
@@ -191,7 +191,7 @@ func (m *Machine) offer(p *pool, h *hold, q *quote) {
 	m.changeHold(h, func() {
 		m.makeWay(h)
 		m.stopLingering(p, h.asker.user, q)
-		h.Places, h.UntilMillis = nil, m.state.clock+offerLife
+		h.Places, h.UntilMillis = nil, m.state.Now+offerLife
 		h.setAside(p, q)
 	})
 	m.auditHold(actionOffer, h)

@@ -41,7 +41,7 @@ func (c change) view() view { return view{c.m.state, c.t, c.m.store} }
 func (c change) txn() txn.Txn { return txn.Txn{View: c.view().base(), Machine: c} }
 
 func (v view) base() txn.View {
-	return txn.View{Number: v.tenant.number, Name: v.tenant.name, URL: v.tenant.url, Now: v.state.clock, Era: license.Era(v.tenant.restored), Store: v.store}
+	return txn.View{Number: v.tenant.number, Name: v.tenant.name, URL: v.tenant.url, Now: v.state.Now, Era: license.Era(v.tenant.restored), Store: v.store}
 }
 
 func (c change) Authorize(by *license.By, action core.Action) (actor string, code core.Code) {
@@ -54,7 +54,7 @@ func (c change) Narrow(by *license.By) bool {
 	return k != nil && k.Scopes.Narrow()
 }
 
-func (c change) Stale(by *license.By) bool { return c.t.users.Stale(by.Session, c.m.state.clock) }
+func (c change) Stale(by *license.By) bool { return c.t.users.Stale(by.Session, c.m.state.Now) }
 
 func (c change) Audit(record *license.Audit) {
 	c.m.entry = *record
@@ -112,7 +112,7 @@ func (c change) InvoiceMailFailed(o *license.Outgoing) { c.invoices().MailFailed
 
 func (m *Machine) outbox() *delivery.Group {
 	s := m.state
-	return &delivery.Group{Outbox: &s.outbox, Store: m.store, Now: s.clock, Head: &m.outboxHead, Tenant: func(name core.TenantID) (*delivery.Txn, bool) {
+	return &delivery.Group{Outbox: &s.outbox, Store: m.store, Now: s.Now, Head: &m.outboxHead, Tenant: func(name core.TenantID) (*delivery.Txn, bool) {
 		if t := s.tenants[name]; t != nil {
 			return m.on(t).delivery(), false
 		}
@@ -128,7 +128,7 @@ func (q *question) outbox(look func(delivery.GroupView) error) (core.Code, error
 		return "", fsm.ErrClosed
 	}
 	s := m.state
-	return core.OK, look(delivery.GroupView{Outbox: &s.outbox, Store: m.store, Now: s.clock, Dir: m.cfg.Dir, Tenant: func(name core.TenantID) (*delivery.Receiver, bool) {
+	return core.OK, look(delivery.GroupView{Outbox: &s.outbox, Store: m.store, Now: s.Now, Dir: m.cfg.Dir, Tenant: func(name core.TenantID) (*delivery.Receiver, bool) {
 		if t := s.tenants[name]; t != nil {
 			return &delivery.Receiver{Number: t.number, Endpoints: &t.endpoints, InvoiceHook: t.book.Hook(), Language: t.users.Language}, false
 		}

@@ -16,7 +16,7 @@ func (m *Machine) findPayers(l *lease) {
 	if !p.timed() || len(p.supplies) == 1 || p.Work != workNone || l.extra == nil || !l.extra.Declines || l.borrowed() || p.tenant.rules.DenyOverage {
 		return
 	}
-	losing := l.losing(m.state.clock)
+	losing := l.losing(m.state.Now)
 	if len(losing) == 0 {
 		return
 	}

@@ -21,7 +21,7 @@ func (s *state) planUse(f fsm.Format, t *tenant, plan core.Plan, without *supply
 			weights = ""
 		}
 		if l.Status != core.LicenseRevoked {
-			c.Add(l.VendorID, l.ProductID, &terms, weights, s.clock)
+			c.Add(l.VendorID, l.ProductID, &terms, weights, s.Now)
 		}
 	}
 	for _, l := range t.licenseByNumber {

@@ -28,7 +28,7 @@ func (m *Machine) firstPrice(l *license.License) *license.PriceChange {
 
 // priceChange returns what an amendment has made of the fees of a license, or nil.
 func (m *Machine) priceChange(before, now *license.License) *license.PriceChange {
-	clock := m.state.clock
+	clock := m.state.Now
 	same := before.CommitFeeMinor == now.CommitFeeMinor && before.OverageFeeMinor == now.OverageFeeMinor && (before.Raise == now.Raise || now.Raise == license.Raise{})
 	if same && (before.Former == now.Former || before.Former.UntilMillis <= clock) || m.store.Format() == fsm.FirstFormat {
 		return nil

@@ -60,7 +60,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 		if err := m.announceProvisioned(t, []*license.License{l}, p.VendorName, notice, p.Quote); err != nil {
 			return nil, err
 		}
-		if l.Former.UntilMillis > m.state.clock && m.store.Format() >= 3 && !p.Quoted { // it replaces a cheaper one
+		if l.Former.UntilMillis > m.state.Now && m.store.Format() >= 3 && !p.Quoted { // it replaces a cheaper one
 			m.mailRaise(t, l, p.VendorName, &license.PriceChange{Currency: l.Currency, CommitFeeMinor: l.CommitFeeMinor, OverageFeeMinor: l.OverageFeeMinor, Former: l.Former})
 		}
 	}
@@ -121,7 +121,7 @@ func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor str
 	l.License = *next
 	m.state.shareTexts(l)
 	if p.pooled {
-		l.noteEnd(m.state.clock, &before)
+		l.noteEnd(m.state.Now, &before)
 		m.resupply(p, was)
 	} else {
 		p.survey()
@@ -134,7 +134,7 @@ func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor str
 	case before.Status == l.Status || m.store.Format() < 3:
 	case l.Status == core.LicenseSuspended:
 		m.mailUnusable(t, &l.License, core.TodayItem{Cause: core.CauseSuspended, Vendor: vendor})
-	case l.seats.InUse() > 0 && l.revokedLately(m.state.clock):
+	case l.seats.InUse() > 0 && l.revokedLately(m.state.Now):
 		m.mailUnusable(t, &l.License, core.TodayItem{Cause: core.CauseRevoked, Vendor: vendor})
 	}
 	before.Status, before.Revision, before.EndedMillis, before.Follows = l.Status, l.Revision, l.EndedMillis, l.Follows
@@ -202,7 +202,7 @@ func (m *Machine) applyLinkVendor(t *tenant, p *license.LinkVendor) (*license.Ac
 			return m.acked(core.OK, ""), nil
 		}
 	}
-	t.links = append(t.links, linkRecord{VendorID: p.VendorID, Name: p.Name, AtMillis: m.state.clock})
+	t.links = append(t.links, linkRecord{VendorID: p.VendorID, Name: p.Name, AtMillis: m.state.Now})
 	m.keyBytes = layout.Key44(m.keyBytes, layout.PrefixLink, t.number, uint32(len(t.links)))
 	m.put(m.keyBytes, &t.links[len(t.links)-1])
 	kind := mails.KindVendorLinked

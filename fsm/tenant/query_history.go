@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -31,16 +32,16 @@ func (q *question) usage(ask *license.ListUsage) (*license.UsagePage, error) {
 			order := v.tenant.licenseOrder[v.tenant.licensesAfter(after):]
 			more = len(order) > few
 			for _, l := range order[:min(len(order), few)] {
-				u, err := v.usageOf(l, grainMonth, month)
+				u, err := v.usageOf(l, usage.Month, month)
 				if err != nil {
 					return err
 				}
-				if u.used() {
+				if u.Used() {
 					if len(page.Items) == limit {
 						page.Next, more = after, false
 						return nil
 					}
-					page.Items = append(page.Items, u.public(l.ID))
+					page.Items = append(page.Items, u.Public(l.ID))
 				}
 				after = string(l.ID)
 			}
@@ -57,14 +58,14 @@ func (q *question) usage(ask *license.ListUsage) (*license.UsagePage, error) {
 }
 
 // usageOf reads a license's record for a period from memory or from disk.
-func (v view) usageOf(l *supply, g grain, number uint32) (usageRecord, error) {
-	u, inMemory := v.state.usageIn(l, g, number)
+func (v view) usageOf(l *supply, g usage.Grain, number uint32) (usage.Record, error) {
+	u, inMemory := v.state.seriesOf(l).In(g, number)
 	if inMemory {
 		return u, nil
 	}
-	value, err := v.store.Get(seriesKey(g, l, number))
+	value, err := v.store.Get(usage.SeriesKey(g, v.state.seriesOf(l), number))
 	if err != nil || value == nil {
-		return usageRecord{Period: number}, err
+		return usage.Record{Period: number}, err
 	}
 	return u, txn.Decode(&u, value)
 }

@@ -23,7 +23,7 @@ func (q *question) logLengths(ask *license.ListLogLengths) (*license.LogLengths,
 		return nil, fsm.ErrClosed
 	}
 	s := q.m.state
-	page := &license.LogLengths{ClockMillis: s.clock}
+	page := &license.LogLengths{ClockMillis: s.Now}
 	for _, t := range s.byNumber[min(after, uint64(len(s.byNumber))):] {
 		if s.tenants[t.name] != t || !t.isCustomer() {
 			continue

@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -82,12 +83,12 @@ func (s *state) shownWith(l *supply, its unavailable) license.LicenseState {
 	if st := l.pool.seating; st != nil && l == l.pool.lead {
 		shown.Waiting = int64(len(st.waiters))
 	}
-	shown.License.Status = l.statusAt(s.clock)
-	month := s.now[grainMonth].number
-	if u, running := s.usageIn(l, grainMonth, month); running {
+	shown.License.Status = l.statusAt(s.Now)
+	month := s.Month()
+	if u, running := s.seriesOf(l).In(usage.Month, month); running {
 		shown.OverageUses, shown.OverageMinor = u.OverageUses, u.OverageMinor
 	}
-	if t := &l.taken; t.Month == month {
+	if t := &l.usage.Taken; t.Month == month {
 		shown.OverageUses -= t.Uses
 		shown.OverageMinor = txn.AddUp(shown.OverageMinor, -txn.AddUp(t.Minor, t.EarlierMinor))
 	}

@@ -86,12 +86,12 @@ func (v view) asker(a *license.Access, scope core.Scope) (*keys.Key, core.Layer,
 	if !a.ByKey {
 		return nil, core.LayerNone, core.OK
 	}
-	return v.tenant.keys.Admit(&a.Caller, scope, max(v.state.clock, a.NowMillis), v.store.Format())
+	return v.tenant.keys.Admit(&a.Caller, scope, max(v.state.Now, a.NowMillis), v.store.Format())
 }
 
 // refusal returns further details of a refusal by asker.
 func (v view) refusal(k *keys.Key, code core.Code, a *license.Access) string {
-	return k.Refusal(code, &a.Caller, max(v.state.clock, a.NowMillis))
+	return k.Refusal(code, &a.Caller, max(v.state.Now, a.NowMillis))
 }
 
 // counted is like asker, but counts the query against the key's rate limit.
@@ -100,7 +100,7 @@ func (v view) counted(a *license.Access, scope core.Scope) (*keys.Key, license.R
 	if k == nil || code != core.OK || a.Uncounted {
 		return k, license.Rate{}, layer, code
 	}
-	if rate, refused := k.CountRead(max(v.state.clock, a.NowMillis)); refused {
+	if rate, refused := k.CountRead(max(v.state.Now, a.NowMillis)); refused {
 		return k, rate, core.LayerRate, core.RateLimited
 	}
 	return k, license.Rate{}, layer, code

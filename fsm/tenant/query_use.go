@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -77,11 +78,11 @@ func (u *useScan) advance(m *Machine) error {
 
 // look sums the licenses for a product when it comes to the first of them.
 func (u *useScan) look(s *state, first *supply) {
-	now := max(s.clock, u.Access.NowMillis)
-	month := grainMonth.number(now)
+	now := max(s.Now, u.Access.NowMillis)
+	month := usage.Month.Number(now)
 	counts := func(l *supply) bool {
 		return l.VendorID == first.VendorID &&
-			(l.seats.InUse() > 0 || l.usage.Period == month && l.usage.used() || !u.UsedOnly && l.inForce(now))
+			(l.seats.InUse() > 0 || l.usage.Month.Period == month && l.usage.Month.Used() || !u.UsedOnly && l.inForce(now))
 	}
 	if u.VendorID != "" && first.VendorID != u.VendorID || !counts(first) {
 		return
@@ -114,11 +115,11 @@ func (s *state) addUse(sum *license.ProductUse, l *supply, now int64) {
 	if at < 0 {
 		at, sum.OverageCosts = len(sum.OverageCosts), append(sum.OverageCosts, license.Cost{Currency: l.Currency})
 	}
-	month := grainMonth.number(now)
-	if month != s.now[grainMonth].number {
+	month := usage.Month.Number(now)
+	if month != s.Month() {
 		return
 	}
-	usage, _ := s.usageIn(l, grainMonth, month)
+	usage, _ := s.seriesOf(l).In(usage.Month, month)
 	sum.CommitCheckouts += usage.CommitCheckouts
 	sum.OverageCheckouts += usage.OverageCheckouts
 	for _, r := range usage.Refusals {
@@ -131,3 +132,28 @@ func (s *state) addUse(sum *license.ProductUse, l *supply, now int64) {
 	sum.OverageUses += shown.OverageUses
 	sum.OverageCosts[at].Minor = txn.AddUp(sum.OverageCosts[at].Minor, shown.OverageMinor)
 }
+
+// runs answers QueryRuns.
+func (q *question) runs(ask *license.ListRuns) (*license.RunsPage, error) {
+	page := &license.RunsPage{}
+	code, err := q.read(func(v view) error {
+		l := v.tenant.licenses[ask.LicenseID]
+		if l == nil {
+			page.Code = core.NotFound
+			return nil
+		}
+		u, err := v.usageOf(l, usage.Month, ask.Month) // its runs are the license's own while the month lasts
+		for _, r := range usage.RunsUpTo(u.Runs, u.ChangedMillis) {
+			page.Items = append(page.Items, license.Run{
+				ProductID: core.ProductID(r.Product), Version: r.Version, Checkouts: r.Checkouts, SeatMillis: r.SeatMillis, UnitMillis: r.UnitMillis,
+			})
+		}
+		return err
+	})
+	if code != core.OK {
+		page.Code = code
+	}
+	return page, err
+}
+
+func init() { answer(license.QueryRuns, (*question).runs) }

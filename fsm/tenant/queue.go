@@ -127,7 +127,7 @@ func (m *Machine) renewTicket(a *attempt, licenses []uint32) {
 		priority = a.priority
 	}
 	h.asker, h.User, h.Hostname, h.Project, h.Version, h.Products = a.asker, a.sent, a.sentHost, a.sentProject, a.version, a.products
-	h.UntilMillis = m.state.clock + ticketLife
+	h.UntilMillis = m.state.Now + ticketLife
 	m.requeue(h, licenses, priority)
 }
 
@@ -186,13 +186,13 @@ func (m *Machine) worthWaitingFor(a *attempt) (licenses []uint32) {
 
 // applyLeaveQueue ends a ticket at its caller's request.
 func (m *Machine) applyLeaveQueue(t *tenant, p *license.LeaveQueue) (*license.LeaseResult, error) {
-	k, layer, code := t.keys.Admit(&p.Caller, core.ScopeCheckout, m.state.clock, m.store.Format())
+	k, layer, code := t.keys.Admit(&p.Caller, core.ScopeCheckout, m.state.Now, m.store.Format())
 	ticket := ticketKey{key: k}
 	copy(ticket.intent[:], p.Intent)
 	if h := t.seats.tickets[ticket]; h != nil && code == core.OK {
 		m.giveUp(actionLeave, h)
 	}
-	return &license.LeaseResult{Code: code, Layer: layer, Detail: k.Refusal(code, &p.Caller, m.state.clock)}, nil
+	return &license.LeaseResult{Code: code, Layer: layer, Detail: k.Refusal(code, &p.Caller, m.state.Now)}, nil
 }
 
 // applyEndHold ends a ticket or lingering seats at an administrator's request.
@@ -235,7 +235,7 @@ func (m *Machine) giveUp(action string, h *hold) {
 	for _, part := range h.parts() {
 		if lic := part.pool(part.Licenses[0]).lead; !h.inJob() || part.lacks() {
 			m.countRefusal(lic, core.LicenseUnavailable)
-			lic.recent.of(turnedAway).count(h.User)
+			lic.usage.CountTurnedAway(h.User)
 		}
 		m.auditHold(action, part)
 	}

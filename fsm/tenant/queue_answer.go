@@ -127,7 +127,7 @@ func (s *state) publicPart(h *hold) license.Ticket {
 func (p *pool) estimate(place, count int64) int64 {
 	ended, seatMillis := -int64(len(p.leases)), int64(0)
 	for _, l := range p.supplies {
-		if u := &l.usage; u.Period >= p.lead.usage.Period {
+		if u := &l.usage.Month; u.Period >= p.lead.usage.Month.Period {
 			ended, seatMillis = ended+u.CommitCheckouts+u.OverageCheckouts, seatMillis+u.SeatMillis
 		}
 	}

@@ -142,7 +142,7 @@ func (m *Machine) serving(p *pool, w *want) (licenses []*supply, code core.Code,
 	if len(licenses) == 0 {
 		return nil, code, detail
 	}
-	if until := m.state.clock + w.borrowMillis; w.borrows() { // those that last first
+	if until := m.state.Now + w.borrowMillis; w.borrows() { // those that last first
 		slices.SortStableFunc(licenses, func(a, b *supply) int { return container.TrueFirst(a.placeEnds() >= until, b.placeEnds() >= until) })
 	}
 	return p.sparingNames(licenses, w.user), core.OK, ""
@@ -216,7 +216,7 @@ func (m *Machine) priced(p *pool, w *want, own []*hold, q quote) quote {
 	if q.kept > 0 && p.tenant.rules.DenyKept {
 		return q.refused(core.OverageDeclined, core.WhyOverageWhileKept.Text())
 	}
-	uses := p.usesFor(w.asker, &q, m.state.clock)
+	uses := p.usesFor(w.asker, &q, m.state.Now)
 	if uses > 0 && m.state.capPassed(w.key, p, q.stakes, uses-offered) {
 		return q.refused(core.OverageCapReached, "")
 	}

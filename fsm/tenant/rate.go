@@ -59,6 +59,6 @@ func (m *Machine) refuseRate(r request, rate license.Rate) {
 	m.result = license.LeaseResult{Code: core.RateLimited, Layer: core.LayerRate, Rate: rate}
 	if !r.preview {
 		m.refuseEarlierAttempts(r)
-		r.key.CountLimited(rate, m.state.clock)
+		r.key.CountLimited(rate, m.state.Now)
 	}
 }

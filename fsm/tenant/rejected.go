@@ -36,7 +36,7 @@ func (m *Machine) rejection(t *tenant, l *license.License, known *supply) *rejec
 		return nil
 	}
 	r := t.rejected[at]
-	if m.state.clock-r.AtMillis >= rejectionMemory {
+	if m.state.Now-r.AtMillis >= rejectionMemory {
 		return nil
 	}
 	if l.Revision == r.Revision || known == nil && l.Revision < r.Revision {
@@ -58,10 +58,10 @@ func (m *Machine) keepRejection(t *tenant, l *license.License, told bool) {
 	if at := t.findRejected(l.ID); at >= 0 {
 		m.removeRejected(t, at)
 	}
-	for len(t.rejected) >= core.MaxRefusedRevisions || len(t.rejected) > 0 && m.state.clock-t.rejected[0].AtMillis >= rejectionMemory {
+	for len(t.rejected) >= core.MaxRefusedRevisions || len(t.rejected) > 0 && m.state.Now-t.rejected[0].AtMillis >= rejectionMemory {
 		m.removeRejected(t, 0)
 	}
-	r := &rejectedRevision{rejectedRecord{LicenseID: l.ID, Revision: l.Revision, AtMillis: m.state.clock, Ack: m.ack, Told: told}, t.nextRejected()}
+	r := &rejectedRevision{rejectedRecord{LicenseID: l.ID, Revision: l.Revision, AtMillis: m.state.Now, Ack: m.ack, Told: told}, t.nextRejected()}
 	t.rejected = append(t.rejected, r)
 	m.put(layout.Key48(nil, layout.PrefixRejected, t.number, r.number), &r.rejectedRecord)
 }

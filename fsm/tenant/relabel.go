@@ -13,11 +13,11 @@ import (
 // restake gives a live lease other seats, as many as it had.
 func (m *Machine) restake(l *lease, stakes []stake) {
 	if retyped := sumOfStakes(stakes).Commit != int64(l.commit); l.tracked && (retyped || !l.pool.pooled) {
-		m.stopCounting(l, m.state.clock)
+		m.stopCounting(l, m.state.Now)
 	}
 	m.reallocate(l, stakes)
 	if l.pool.seating != nil {
-		m.meterLease(l, m.state.clock)
+		m.meterLease(l, m.state.Now)
 		m.changed(l, leaseChange{kind: reallocated})
 	}
 }
@@ -64,7 +64,7 @@ func (l *lease) declinesOverage() bool {
 // mayPay reports whether so many committed seats of a lease may become overage of a license, which a meter of time then counts.
 func (m *Machine) mayPay(l *lease, lic *supply, seats int64) bool {
 	p := l.pool
-	paid := func(lic *supply) bool { return lic.PaidMillis > m.state.clock }
+	paid := func(lic *supply) bool { return lic.PaidMillis > m.state.Now }
 	if !p.timed() || l.declinesOverage() || slices.ContainsFunc(p.supplies, paid) {
 		return false
 	}
@@ -72,7 +72,7 @@ func (m *Machine) mayPay(l *lease, lic *supply, seats int64) bool {
 	if l.extra != nil {
 		q.shareKey = l.extra.ShareKey
 	}
-	uses := p.usesFor(l.asker(), &q, m.state.clock)
+	uses := p.usesFor(l.asker(), &q, m.state.Now)
 	return uses <= 0 || !m.state.capPassed(l.key, p, []stake{{License: lic.number, Overage: seats}}, uses)
 }
 
@@ -89,7 +89,7 @@ func (m *Machine) rehome(l *lease) {
 		if stranded != l.orPlain().Stranded {
 			m.changeLease(l, func(x *leaseExtra) {
 				if x.Stranded, x.StrandedMillis = stranded, 0; stranded {
-					x.StrandedMillis = m.state.clock
+					x.StrandedMillis = m.state.Now
 				}
 			})
 		}
@@ -142,7 +142,7 @@ func (m *Machine) passOn(l *lease) bool {
 	stakes, left := m.state.spread(homes, moving, func(lic *supply) core.Pool {
 		room := lic.roomBeside(lic.seats)
 		succeeds := !lic.AddOn && !l.supply.AddOn && !l.borrowed() && !l.pool.timed()
-		if !succeeds && (!l.supply.over(m.state.clock) || !m.mayPay(l, lic, max(1, moving.Commit-room.Commit))) {
+		if !succeeds && (!l.supply.over(m.state.Now) || !m.mayPay(l, lic, max(1, moving.Commit-room.Commit))) {
 			room.Overage = min(room.Overage, moving.Overage)
 		}
 		return room
@@ -214,7 +214,7 @@ func (m *Machine) retype(l *lease) {
 
 // retypeAs is restake for a lease that may get its first overage, which is free until it is as old as the free minutes.
 func (m *Machine) retypeAs(l *lease, stakes []stake) {
-	if until := l.issued + int64(l.pool.Metering.FreeMinutes)*60_000; l.overage == 0 && until > m.state.clock {
+	if until := l.issued + int64(l.pool.Metering.FreeMinutes)*60_000; l.overage == 0 && until > m.state.Now {
 		m.changeLease(l, func(x *leaseExtra) { x.FreeUntilMillis = until })
 	}
 	m.restake(l, stakes)
@@ -257,7 +257,7 @@ func (m *Machine) promote(p *pool) (done bool) {
 
 // mayImprove reports whether there is a seat that may be better than the overage that a lease has of a license.
 func (m *Machine) mayImprove(l *lease, of *supply) bool {
-	p, st, now := l.pool, l.pool.seating, m.state.clock
+	p, st, now := l.pool, l.pool.seating, m.state.Now
 	free := p.limit.CommitQty - p.seats.Commit - st.aside.Commit
 	return free > st.unusedInAll() || free > 0 && len(l.extra.Standby) > 0 ||
 		slices.ContainsFunc(p.force, func(lic *supply) bool { return lic.overageFee(now) < of.overageFee(now) && lic.room(nil).Overage > 0 })

@@ -83,7 +83,7 @@ func (m *Machine) erase(t, tombstone *tenant) error {
 // prefixesOf returns what the keys of a tenant's records begin with, except for its tenantRecord and its
 // data key.
 func (s *state) prefixesOf(t *tenant) (prefixes [][]byte) {
-	hour := s.clock / calendar.Hour
+	hour := s.Now / calendar.Hour
 	for i := range recordKinds {
 		switch k := &recordKinds[i]; {
 		case k.prefix == layout.PrefixTenant || k.prefix == layout.PrefixDataKey || k.tenantAt == 0:

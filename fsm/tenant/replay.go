@@ -13,7 +13,7 @@ import (
 // different body. It reports whether m.result holds the reply.
 func (m *Machine) replay(req request) (bool, error) {
 	t, k, c := req.tenant, req.key, req.Checkout
-	id, ok := m.state.intents.Find(k, c.Intent, m.state.clock)
+	id, ok := m.state.intents.Find(k, c.Intent, m.state.Now)
 	if !ok || plant.On(plant.NoDedup) {
 		return false, nil
 	}
@@ -85,5 +85,5 @@ func (r *leaseRecord) storedIntent() intents.Stored {
 
 // refuseEarlierAttempts keeps the earlier tries of a request that gets no seat from getting one later.
 func (m *Machine) refuseEarlierAttempts(r request) {
-	m.state.staleAttempts.RefuseEarlier(m.store, r.key, r.Checkout, m.state.clock)
+	m.state.staleAttempts.RefuseEarlier(m.store, r.key, r.Checkout, m.state.Now)
 }

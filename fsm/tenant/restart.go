@@ -37,12 +37,12 @@ const fewLooks = 16
 // outlived reports whether the oldest of so many restarts or open charges of a user, which is of a pool and a time, is to be dropped.
 func (m *Machine) outlived(count int, p *pool, at int64) bool {
 	const slack = 2 // for late expiries
-	return count > mostKept || count > fewKept && (!p.pooled || max(at, m.state.leadSince)+slack*int64(p.LongestTTL) < m.state.clock)
+	return count > mostKept || count > fewKept && (!p.pooled || max(at, m.state.leadSince)+slack*int64(p.LongestTTL) < m.state.Now)
 }
 
 // read returns the reading of a pool's meter now.
 func (m *Machine) read(p *pool) reading {
-	r := reading{AtMillis: m.state.clock}
+	r := reading{AtMillis: m.state.Now}
 	if mt := p.meter(); mt != nil {
 		now := *mt
 		now.run(r.AtMillis)
@@ -147,7 +147,7 @@ func (l *lease) leavesItsSeatsSilent() bool {
 
 // endRestart notes that a lease ends, if it is a restart. The use has ended with it, so its dead lease counts for nobody.
 func (m *Machine) endRestart(l *lease) {
-	r, now := l.asRestart(), m.state.clock
+	r, now := l.asRestart(), m.state.Now
 	if r == nil || r.From.AtMillis <= now && (r.Overage == 0 || r.Promoted != 0) {
 		return
 	}
@@ -160,7 +160,7 @@ func (m *Machine) endRestart(l *lease) {
 // notePromotion notes when a restart has no overage left. From then on, others pay for the seats that its holder has twice.
 func (m *Machine) notePromotion(l *lease) {
 	if r := l.asRestart(); r != nil && r.Overage > 0 && r.Promoted == 0 && l.overage == 0 {
-		r.Promoted = m.state.clock
+		r.Promoted = m.state.Now
 		m.storeRestart(r)
 	}
 }
@@ -197,7 +197,7 @@ func (m *Machine) takeRestarts(dead *lease, counted bool) (taken []restart) {
 // a restart went on with them. They were free then, as if another lease's restart had had them twice.
 func (m *Machine) withOutage(dead *lease, restarts []restart) ([]restart, error) {
 	s, p := m.state, dead.pool
-	if !p.timed() || dead.expires >= s.clock || s.expiry(dead) == dead.expires {
+	if !p.timed() || dead.expires >= s.Now || s.expiry(dead) == dead.expires {
 		return restarts, nil
 	}
 	seats, to := int64(dead.commit), m.read(p)

@@ -177,12 +177,12 @@ func (i inventory) OverageMarks(id core.LicenseID) (marks []*mails.Warning) {
 		}
 	}
 	if p := of.pool; p.addsUp(i.store.Format()) {
-		mark(p.lead, p.overagePeak(i.s.now[grainMonth].number), p.limit.MaxOverage)
+		mark(p.lead, p.overagePeak(i.s.Month()), p.limit.MaxOverage)
 		return marks
 	}
 	for _, l := range i.t.products[of.ProductID] {
-		if l.pool == of.pool && l.usage.Period == i.s.now[grainMonth].number {
-			mark(l, l.usage.OveragePeak, l.entitlement().OverageCapacity())
+		if l.pool == of.pool && l.usage.Month.Period == i.s.Month() {
+			mark(l, l.usage.Month.OveragePeak, l.entitlement().OverageCapacity())
 		}
 	}
 	return marks

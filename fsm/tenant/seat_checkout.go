@@ -39,9 +39,9 @@ func (m *Machine) inPoolOf(lic *supply, c *license.Checkout) (*supply, core.Code
 // accepts checks a license and its tenant, and the versions of a checkout.
 func (m *Machine) accepts(lic *supply, c *license.Checkout) (code core.Code, detail string) {
 	format := m.store.Format()
-	if !lic.inForce(m.state.clock) {
+	if !lic.inForce(m.state.Now) {
 		if format >= 2 {
-			detail = lic.whyInactive(m.state.clock)
+			detail = lic.whyInactive(m.state.Now)
 		}
 		return core.LicenseNotActive, detail
 	}
@@ -188,7 +188,7 @@ func (m *Machine) tryFallbacks(a *attempt) bool {
 // collectFor ends the overdue leases of an attempt's pools, and returns how many.
 func (m *Machine) collectFor(a *attempt) (ended int, err error) {
 	for _, p := range a.pools {
-		n, err := m.collect(p, m.state.clock)
+		n, err := m.collect(p, m.state.Now)
 		if ended += n; err != nil {
 			return ended, err
 		}

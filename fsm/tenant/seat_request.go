@@ -45,7 +45,7 @@ func (s *state) shownRequest(l *supply) (r license.SeatRequest) {
 	if kept := l.tenant.seatRequests[l]; kept != nil {
 		r = *kept
 	}
-	if r.Status == license.RequestOpen && l.over(s.clock) {
+	if r.Status == license.RequestOpen && l.over(s.Now) {
 		r.Status = license.RequestClosed
 	}
 	return r
@@ -64,7 +64,7 @@ func (m *Machine) auditRequest(action string, l *supply, actor, address string) 
 
 func (m *Machine) applyRequestSeats(t *tenant, p *license.RequestSeats) (*license.SeatRequestResult, error) {
 	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
-	l, now := t.licenses[p.LicenseID], m.state.clock
+	l, now := t.licenses[p.LicenseID], m.state.Now
 	switch {
 	case code != core.OK:
 		return refusedRequest(code, ""), nil
@@ -112,7 +112,7 @@ func (m *Machine) applyWithdrawRequest(t *tenant, p *license.WithdrawRequest) (*
 	if r.Status != license.RequestOpen || p.ID != "" && p.ID != r.ID {
 		return &license.SeatRequestResult{Request: r}, nil
 	}
-	r.Status, r.AnsweredMillis = license.RequestWithdrawn, m.state.clock
+	r.Status, r.AnsweredMillis = license.RequestWithdrawn, m.state.Now
 	m.auditRequest(actionWithdrawRequest, l, actor, p.By.Address)
 	return m.storeRequest(l, r), nil
 }
@@ -131,7 +131,7 @@ func (m *Machine) applyDeclineRequest(t *tenant, p *license.DeclineRequest) (*li
 	case utf8.RuneCountInString(p.Answer) > core.MaxNoticeMessage:
 		return refusedRequest(core.InvalidField, core.WhyTooLong.In("answer")), nil
 	}
-	r.Status, r.Answer, r.AnsweredMillis = license.RequestDeclined, p.Answer, m.state.clock
+	r.Status, r.Answer, r.AnsweredMillis = license.RequestDeclined, p.Answer, m.state.Now
 	m.auditRequest(actionDeclineRequest, l, string(l.VendorID), "")
 	m.mailRequest(t, mails.KindSeatAnswer, &r, mails.SeatRequest{Party: cmp.Or(p.VendorName, string(l.VendorID)), Message: r.Answer})
 	return m.storeRequest(l, r), nil
@@ -147,12 +147,12 @@ func (m *Machine) answerRequest(l *supply, before *license.License, vendor strin
 	if r.Status != license.RequestOpen || seats == r.BeforeQty {
 		return
 	}
-	r.Status, r.GrantedQty, r.AnsweredMillis = license.RequestGranted, seats, m.state.clock
+	r.Status, r.GrantedQty, r.AnsweredMillis = license.RequestGranted, seats, m.state.Now
 	if (seats > r.BeforeQty) != (r.CommitQty > r.BeforeQty) {
 		r.Status = license.RequestClosed
 	}
 	letter := mails.SeatRequest{Party: cmp.Or(vendor, string(l.VendorID)), Currency: l.Currency, CommitFee: txn.Amount(l.CommitFeeMinor, l.Currency)}
-	if l.Former.UntilMillis > m.state.clock && l.Former.CommitFeeMinor < l.CommitFeeMinor {
+	if l.Former.UntilMillis > m.state.Now && l.Former.CommitFeeMinor < l.CommitFeeMinor {
 		letter.From = calendar.FormatDay(l.Former.UntilMillis)
 	}
 	if seats != l.CommitQty {

@@ -154,7 +154,7 @@ func (m *Machine) regroup(t *tenant, from uint32, group string) (next uint32) {
 // regroupLater has a timer go on from the number of a license, for any group; 0: not at all.
 func (s *state) regroupLater(t *tenant, next uint32) {
 	if t.seats.regrouping = (regrouping{}); next != 0 {
-		t.seats.regrouping = regrouping{next, s.clock}
+		t.seats.regrouping = regrouping{next, s.Now}
 	}
 	s.touchTenant(t)
 	s.timeRegrouping(t)

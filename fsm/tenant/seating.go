@@ -206,7 +206,7 @@ func (m *Machine) unseat(l *lease) {
 	}
 	m.state.accrue(m.store, l.supply)
 	counted := l.extra.FreeUntilMillis == 0
-	m.stopCounting(l, m.state.clock)
+	m.stopCounting(l, m.state.Now)
 	m.withdrawLease(l)
 	m.passSeats(l, counted)
 	m.passLimits(l)

@@ -6,6 +6,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -14,22 +15,10 @@ func init() {
 	answer(license.QueryHeatmap, (*question).heatmap)
 }
 
-// most is how many periods a single query may cover.
-func (g grain) most() uint32 {
-	switch g {
-	case grainHour:
-		return max(core.MaxAnalyticsHours, core.MaxHeatmapDays*24)
-	case grainDay:
-		return core.MaxAnalyticsDays
-	default:
-		return core.MaxAnalyticsMonths
-	}
-}
-
 // series answers QuerySeries.
 func (q *question) series(ask *license.GetSeries) (*license.Series, error) {
 	series := &license.Series{}
-	err := q.periods(ask, &series.Code, func(u *usageRecord) { series.Points = append(series.Points, u.point()) })
+	err := q.periods(ask, &series.Code, func(u *usage.Record) { series.Points = append(series.Points, u.Point()) })
 	return series, err
 }
 
@@ -37,7 +26,7 @@ func (q *question) series(ask *license.GetSeries) (*license.Series, error) {
 func (q *question) heatmap(ask *license.SumHeatmap) (*license.Heatmap, error) {
 	sum := &license.Heatmap{}
 	hours := &license.GetSeries{VendorID: ask.VendorID, LicenseID: ask.LicenseID, Grain: license.ByHour, From: ask.From, To: ask.To}
-	err := q.periods(hours, &sum.Code, func(u *usageRecord) {
+	err := q.periods(hours, &sum.Code, func(u *usage.Record) {
 		if sum.Cells == nil {
 			sum.Cells = make([]license.HeatmapCell, license.HoursPerWeek)
 		}
@@ -54,13 +43,13 @@ func (q *question) heatmap(ask *license.SumHeatmap) (*license.Heatmap, error) {
 
 // periods calls take, in order, for each period in which the license was used. It holds the
 // lock only while reading from memory.
-func (q *question) periods(ask *license.GetSeries, refusal *core.Code, take func(*usageRecord)) error {
-	g, from, to := grain(ask.Grain), ask.From, ask.To
-	if g >= grains || to <= from || to-from > g.most() {
+func (q *question) periods(ask *license.GetSeries, refusal *core.Code, take func(*usage.Record)) error {
+	g, from, to := usage.Grain(ask.Grain), ask.From, ask.To
+	if g >= usage.Grains || to <= from || to-from > g.Most() {
 		*refusal = core.InvalidField
 		return nil
 	}
-	var open []usageRecord
+	var open []usage.Record
 	var scan *fsm.Scan
 	code, err := q.read(func(v view) (err error) {
 		l := v.tenant.licenses[ask.LicenseID]
@@ -69,31 +58,31 @@ func (q *question) periods(ask *license.GetSeries, refusal *core.Code, take func
 			return nil
 		}
 		first := to // the first period in memory
-		if running := l.counters(g); running != nil {
+		if running := l.usage.Current(g); running != nil {
 			first = min(to, max(from, running.Period))
 		}
-		for n := first; n < min(to, v.state.now[g].number+1); n++ {
-			if u, _ := v.state.usageIn(l, g, n); u.used() {
+		for n := first; n < min(to, v.state.Periods[g].Number+1); n++ {
+			if u, _ := v.state.seriesOf(l).In(g, n); u.Used() {
 				u.Refusals = slices.Clone(u.Refusals)
 				open = append(open, u)
 			}
 		}
 		switch {
 		case first == from:
-		case g == grainMonth: // these records are sorted by month, not by license
-			var months []usageRecord
+		case g == usage.Month: // these records are sorted by month, not by license
+			var months []usage.Record
 			for n := from; n < first; n++ {
 				u, err := v.usageOf(l, g, n)
 				if err != nil {
 					return err
 				}
-				if u.used() {
+				if u.Used() {
 					months = append(months, u)
 				}
 			}
 			open = append(months, open...)
 		default:
-			scan, err = v.store.Scan(seriesKey(g, l, from), seriesKey(g, l, first))
+			scan, err = v.store.Scan(usage.SeriesKey(g, v.state.seriesOf(l), from), usage.SeriesKey(g, v.state.seriesOf(l), first))
 		}
 		return err
 	})
@@ -109,9 +98,9 @@ func (q *question) periods(ask *license.GetSeries, refusal *core.Code, take func
 	return err
 }
 
-func takeAll(scan *fsm.Scan, take func(*usageRecord)) (err error) {
+func takeAll(scan *fsm.Scan, take func(*usage.Record)) (err error) {
 	for scan.Next() {
-		var u usageRecord
+		var u usage.Record
 		if err = txn.Decode(&u, scan.Value()); err != nil {
 			break
 		}
@@ -121,21 +110,4 @@ func takeAll(scan *fsm.Scan, take func(*usageRecord)) (err error) {
 		err = closeErr
 	}
 	return err
-}
-
-func (u *usageRecord) point() license.SeriesPoint {
-	return license.SeriesPoint{
-		Period: u.Period, CommitCheckouts: u.CommitCheckouts, OverageCheckouts: u.OverageCheckouts, OverageUses: u.OverageUses,
-		Refusals: u.Refusals, PeakInUse: u.PeakInUse, OveragePeak: max(u.OveragePeak, u.OverageHeld), SeatMillis: u.SeatMillis, Users: u.Users,
-		TurnedAway: u.turnedAway(),
-	}
-}
-
-// turnedAway returns how many users found no seat. Format 1 counted only their requests, which
-// somebody must have sent.
-func (u *usageRecord) turnedAway() int64 {
-	if u.TurnedAway == 0 && slices.ContainsFunc(u.Refusals, func(r license.Refusals) bool { return r.Code.NoSeat() }) {
-		return 1
-	}
-	return u.TurnedAway
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 )
 
 // Whatever changes a pool's licenses, rules or holders stirs it, and the command ends by settling it.
@@ -71,8 +72,8 @@ func (m *Machine) settleStirred() {
 // who is committed, and what the meters count.
 func (m *Machine) settle(p *pool) {
 	crossed := m.crossBoundary(p)
-	if !crossed && p.graceEnd <= m.state.clock {
-		p.SettledMillis, p.graceEnd = m.state.clock, p.graceEndAfter(m.state.clock)
+	if !crossed && p.graceEnd <= m.state.Now {
+		p.SettledMillis, p.graceEnd = m.state.Now, p.graceEndAfter(m.state.Now)
 	}
 	m.reviewHolders(p)
 	if p.seating != nil {
@@ -88,17 +89,17 @@ func (m *Machine) settle(p *pool) {
 		m.balanceMeters(p)
 	}
 	if p.Work != workNone {
-		p.SettledMillis = m.state.clock
+		p.SettledMillis = m.state.Now
 	}
 	if p.CapsRenew = 0; p.seating != nil && p.seating.waiting.Size > 0 && len(p.tenant.rules.Caps) > 0 {
-		p.CapsRenew = m.state.now[grainMonth].end
+		p.CapsRenew = m.state.Periods[usage.Month].End
 	}
 	m.keepPool(p)
 }
 
 // crossBoundary resupplies a pool if one of its licenses has begun or ended, and reports whether it did.
 func (m *Machine) crossBoundary(p *pool) bool {
-	if p.boundary > m.state.clock {
+	if p.boundary > m.state.Now {
 		return false
 	}
 	m.endBorrowings(p)
@@ -109,7 +110,7 @@ func (m *Machine) crossBoundary(p *pool) bool {
 // catchUp settles a license's pool before a command uses it, if its timer has not got to that. It reports whether it did.
 func (m *Machine) catchUp(l *supply) bool {
 	switch p := l.pool; {
-	case !m.state.pooling, p.pooled && p.due() > m.state.clock:
+	case !m.state.pooling, p.pooled && p.due() > m.state.Now:
 		return false
 	case !p.pooled:
 		m.merge(l)
@@ -139,9 +140,9 @@ func (m *Machine) keepPool(p *pool) {
 // resupply makes a pool serve from the licenses that are in force now. Its holders are reviewed if its outline is not what it was.
 func (m *Machine) resupply(p *pool, was []footing) {
 	committed, rules := p.limit.CommitQty, p.rules()
-	p.SettledMillis = m.state.clock
+	p.SettledMillis = m.state.Now
 	if p.survey(); p.limit.CommitQty < committed {
-		p.ShrunkMillis = m.state.clock
+		p.ShrunkMillis = m.state.Now
 	}
 	if rules != p.rules() && !p.rules().countsLike(rules) { // products with rules have got or lost their weights
 		p.dropTallies()
@@ -208,7 +209,7 @@ func (m *Machine) reviewLeases(p *pool) (done bool) {
 		for l := range m.leasesAfter(p, p.Cursor) {
 			switch p.Cursor = l.id; {
 			case l.pool != p:
-			case !p.HeirsOnly && l.dropped(m.state.clock) && m.transfer(l): // before it takes the room of those that stay
+			case !p.HeirsOnly && l.dropped(m.state.Now) && m.transfer(l): // before it takes the room of those that stay
 			case p.Work == workHeirs:
 				m.passToHeirs(l)
 				m.effort -= changeCost
@@ -301,9 +302,9 @@ func (m *Machine) reviewLease(l *lease) {
 		m.recountLeases(l)
 	}
 	if p.timed() && l.overage > 0 {
-		m.meterLease(l, m.state.clock)
+		m.meterLease(l, m.state.Now)
 		if mt := p.seating.meters[l.extra.Person]; l.extra.Person != "" && mt.needs(l, true) > mt.Paid { // its license was not in force
-			m.reconsider([]*lease{l}, m.state.clock, nil)
+			m.reconsider([]*lease{l}, m.state.Now, nil)
 		}
 	}
 }

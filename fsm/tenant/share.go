@@ -143,7 +143,7 @@ func (m *Machine) passSeats(l *lease, counted bool) {
 	}
 	passed, uncounted := m.giveAway(l, commit, overage)
 
-	m.stopCounting(heir, m.state.clock)
+	m.stopCounting(heir, m.state.Now)
 	freeUntil := heir.extra.FreeUntilMillis
 	if overage > 0 && !counted && (heir.overage == 0 || freeUntil != 0) {
 		freeUntil = x.FreeUntilMillis
@@ -151,7 +151,7 @@ func (m *Machine) passSeats(l *lease, counted bool) {
 		freeUntil = 0
 	}
 	m.receiveSeats(heir, passed, uncounted, freeUntil)
-	m.meterLease(heir, m.state.clock)
+	m.meterLease(heir, m.state.Now)
 }
 
 // shares reports whether a lease is in a set of sharers, by the rules since format 3.

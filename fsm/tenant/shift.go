@@ -35,7 +35,7 @@ func (m *Machine) requoteAfterShifting(p *pool, w *want, q *quote, kept *ahead) 
 	var shifts []shift
 	best, needed := *q, 0
 	for _, to := range p.force {
-		if slices.Contains(q.licenses, to) || kept.leaves(to, nil).Commit == 0 || to.placeEnds() <= m.state.clock+core.EndWarning.Milliseconds() {
+		if slices.Contains(q.licenses, to) || kept.leaves(to, nil).Commit == 0 || to.placeEnds() <= m.state.Now+core.EndWarning.Milliseconds() {
 			continue
 		}
 		kept.searches++

@@ -68,7 +68,7 @@ func (m *Machine) removeSignUp(u *signUp) {
 // expireSignUps deletes the sign-ups whose tokens have expired.
 func (m *Machine) expireSignUps() {
 	s := m.state
-	for len(s.signUps.order) > 0 && s.signUps.order[0].Put.ExpiresMillis <= s.clock {
+	for len(s.signUps.order) > 0 && s.signUps.order[0].Put.ExpiresMillis <= s.Now {
 		m.removeSignUp(s.signUps.order[0])
 	}
 }
@@ -79,7 +79,7 @@ func (m *Machine) applyPutSignUp(name core.TenantID, p *license.PutSignUp) (*lic
 	switch {
 	case known != nil && known.Put.TokenHash == p.TokenHash:
 		return m.acked(core.OK, ""), nil
-	case p.ExpiresMillis <= s.clock:
+	case p.ExpiresMillis <= s.Now:
 		return m.acked(core.VerificationFailed, core.WhyRegistrationExpired.Text()), nil
 	case known != nil:
 		m.removeSignUp(known)
@@ -93,11 +93,11 @@ func (m *Machine) applyPutSignUp(name core.TenantID, p *license.PutSignUp) (*lic
 func (m *Machine) applyTrySignUp(name core.TenantID, p *license.TrySignUp) (*license.Ack, error) {
 	s := m.state
 	u := s.signUps.byTenant[name]
-	if u == nil || u.Put.ExpiresMillis <= s.clock {
+	if u == nil || u.Put.ExpiresMillis <= s.Now {
 		return m.acked(core.VerificationFailed, core.WhyRegistrationToken.Text()), nil
 	}
-	if s.clock-u.HourMillis >= calendar.Hour {
-		u.HourMillis, u.Wrong, u.Right = s.clock, 0, 0
+	if s.Now-u.HourMillis >= calendar.Hour {
+		u.HourMillis, u.Wrong, u.Right = s.Now, 0, 0
 	}
 	right := subtle.ConstantTimeCompare(p.TokenHash, u.Put.TokenHash[:]) == 1
 	tries, limit := &u.Wrong, int64(core.MaxWrongTries)

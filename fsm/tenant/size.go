@@ -84,7 +84,7 @@ func (v view) sizes(now int64) []license.SizeUse {
 func (q *question) limits(ask *license.GetLimits) (limits *license.Limits, err error) {
 	limits = &license.Limits{}
 	limits.Code, err = q.read(func(v view) error {
-		limits.CheckoutsPerMinute, limits.Sizes = v.state.checkoutLimit(v.tenant), v.sizes(max(v.state.clock, ask.NowMillis))
+		limits.CheckoutsPerMinute, limits.Sizes = v.state.checkoutLimit(v.tenant), v.sizes(max(v.state.Now, ask.NowMillis))
 		return nil
 	})
 	return limits, err

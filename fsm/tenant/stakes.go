@@ -109,7 +109,7 @@ func (s *state) cheapestFirst(licenses []*supply) []*supply {
 	if len(licenses) < 2 {
 		return licenses
 	}
-	return slices.SortedStableFunc(slices.Values(licenses), func(a, b *supply) int { return cmp.Compare(a.overageFee(s.clock), b.overageFee(s.clock)) })
+	return slices.SortedStableFunc(slices.Values(licenses), func(a, b *supply) int { return cmp.Compare(a.overageFee(s.Now), b.overageFee(s.Now)) })
 }
 
 // spread distributes seats over licenses: committed ones in their order, or all to the first that has enough, and
@@ -162,14 +162,14 @@ func (s *state) tiersOf(t *tenant, stakes []stake) (tiers []tier) {
 			tiers = append(tiers, tier{t.supply(one.License), one.Overage})
 		}
 	}
-	slices.SortStableFunc(tiers, func(a, b tier) int { return cmp.Compare(a.license.overageFee(s.clock), b.license.overageFee(s.clock)) })
+	slices.SortStableFunc(tiers, func(a, b tier) int { return cmp.Compare(a.license.overageFee(s.Now), b.license.overageFee(s.Now)) })
 	return tiers
 }
 
 // price returns what one use of each seat costs.
 func (s *state) price(tiers []tier) (minor int64) {
 	for _, t := range tiers {
-		minor = txn.AddUp(minor, license.Price(t.license.overageFee(s.clock), t.seats))
+		minor = txn.AddUp(minor, license.Price(t.license.overageFee(s.Now), t.seats))
 	}
 	return minor
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/vendors"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -19,9 +20,9 @@ import (
 // state is the machine's working copy in memory, guarded by Machine.mu. Whatever Admit reads
 // is also guarded by Machine.admission.
 type state struct {
+	usage.Clock
 	cache tenantCache // only for applying; not part of the state
 
-	clock     int64 // Unix ms, never goes back
 	leadSince int64 // clock at the latest Lead
 	applied   uint64
 	pooling   bool // the format has a pool for each product, see format2.go
@@ -51,8 +52,6 @@ type state struct {
 
 	auditor audit.Writer // not part of the state
 
-	now [grains]period // the periods that the clock is in
-
 	// Changes in memory that the store doesn't have yet.
 	dirtyTenants  []*tenant
 	dirtyLicenses []*supply
@@ -74,7 +73,7 @@ func newState() *state {
 		texts:       make(map[string]string),
 		constraints: make(map[string]*license.VersionRange),
 	}
-	s.setClock(0)
+	s.Advance(0)
 	return s
 }
 
@@ -171,10 +170,7 @@ type supply struct {
 	surplus   int64 // committed seats of leases that have a grace since the commitment has shrunk
 	counting  int64 // overage seats past their free minutes, under a meter of time
 
-	usage   usageRecord // for the current month
-	taken   takenRecord // charges reversed in a month
-	charges uint64      // how many are listed, see charges.go
-	recent  *recent     // nil: never used
+	usage usage.Counters
 
 	watchers *license.Watchers // nil: nobody waits for a mail about a free seat
 
@@ -262,14 +258,6 @@ func (l *lease) seats() int64 {
 		return l.ownSeats() + l.extra.Shared
 	}
 	return l.ownSeats()
-}
-
-// setClock advances the clock to now. It never moves it back.
-func (s *state) setClock(now int64) {
-	s.clock = max(s.clock, now)
-	if s.clock >= s.now[grainHour].end { // days and months end on an hour boundary
-		s.turn()
-	}
 }
 
 // share returns the interned copy of a string that many licenses have in common.

@@ -6,6 +6,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -119,7 +120,7 @@ func (m *Machine) commitSeats(l, dead *lease, seats int64) {
 // takeBack reverses uses of a charge that continued l, unless the vendor has taken them back already. It
 // returns how many it reversed.
 func (m *Machine) takeBack(l *lease, at int64, sequence uint64, uses int64) (int64, error) {
-	t, charged := l.pool.tenant, grainMonth.number(at)
+	t, charged := l.pool.tenant, usage.Month.Number(at)
 	m.effort -= 2*readCost + changeCost
 	o, taken, err := m.chargeOf(t, charged, sequence)
 	if err != nil {
@@ -129,11 +130,11 @@ func (m *Machine) takeBack(l *lease, at int64, sequence uint64, uses int64) (int
 		return 0, nil
 	}
 	lic, priced := t.licenses[o.LicenseID], uses
-	if month := m.state.now[grainMonth].number; l.pool.pooled && l.pool.Metering.IncludedUses > 0 && charged == month {
+	if month := m.state.Month(); l.pool.pooled && l.pool.Metering.IncludedUses > 0 && charged == month {
 		// One use fewer is one priced use fewer, whichever of them were included.
-		if _, minor := l.pool.spent(month, o.Currency); o.PriceMinor > 0 || lic.overageFee(m.state.clock) > 0 {
+		if _, minor := l.pool.spent(month, o.Currency); o.PriceMinor > 0 || lic.overageFee(m.state.Now) > 0 {
 			if o.PriceMinor == 0 {
-				o.PriceMinor = lic.overageFee(m.state.clock)
+				o.PriceMinor = lic.overageFee(m.state.Now)
 			}
 			priced = min(uses, max(0, minor)/o.PriceMinor)
 		}

@@ -65,15 +65,15 @@ func (s *state) ticketsDue() int64 { return max(s.tickets.Next(), s.leadSince+of
 func (m *Machine) advance(stampMillis int64) {
 	s := m.state
 	if !s.pooling {
-		s.setClock(stampMillis)
+		s.Advance(stampMillis)
 		m.forget()
 		m.runTimersLate()
 		return
 	}
 	m.effort = m.cfg.WorkBudget
-	for s.timers.Next() <= max(stampMillis, s.clock) && m.effort > 0 {
+	for s.timers.Next() <= max(stampMillis, s.Now) && m.effort > 0 {
 		m.moveClock(s.timers.Next())
-		for s.timers.Next() <= s.clock && m.effort > 0 {
+		for s.timers.Next() <= s.Now && m.effort > 0 {
 			m.runTimer()
 			m.effort -= changeCost
 		}
@@ -85,9 +85,9 @@ func (m *Machine) advance(stampMillis int64) {
 
 // moveClock advances the clock within an entry. A block of an audit log has one time.
 func (m *Machine) moveClock(to int64) {
-	if to > m.state.clock {
+	if to > m.state.Now {
 		m.sealAudit()
-		m.state.setClock(to)
+		m.state.Advance(to)
 	}
 }
 
@@ -123,7 +123,7 @@ func (m *Machine) runTimer() {
 // after a new leader's first command.
 func (m *Machine) expireTickets(most int64) {
 	s := m.state
-	for ; most > 0 && s.ticketsDue() <= s.clock; most-- {
+	for ; most > 0 && s.ticketsDue() <= s.Now; most-- {
 		due := s.tickets.First()
 		m.giveUp(actionTicketEnded, s.byNumber[due.Tenant-1].seats.holds[due.Number])
 		if m.effort -= 2 * changeCost; m.effort <= 0 && s.pooling {

@@ -13,7 +13,7 @@ import (
 // transfer moves a lease that would be in its grace to a pool that has room for it, and reports whether it did. Only a lease
 // that was granted overage gets any: its own license may be about to be replaced, and it would not come back.
 func (m *Machine) transfer(l *lease) bool {
-	now := m.state.clock
+	now := m.state.Now
 	if len(l.pool.tenant.weighing) == 0 && l.weighed() == nil || !l.pool.pooled || l.borrowed() || l.ending(now) == nil && !l.dropped(now) {
 		return false
 	}
@@ -101,7 +101,7 @@ func (m *Machine) enterPool(l *lease, p *pool, w *want, q *quote) {
 	x.Project, x.IdleMillis, x.Spelled, x.Job, x.LastMillis = was.Project, was.IdleMillis, was.Spelled, was.Job, was.LastMillis
 	if p.timed() {
 		x.Declines = was.Declines || !l.pool.timed() && !w.overage // its checkout may have
-		if until := l.issued + int64(p.Metering.FreeMinutes)*60_000; q.overage > 0 && until > s.clock {
+		if until := l.issued + int64(p.Metering.FreeMinutes)*60_000; q.overage > 0 && until > s.Now {
 			x.FreeUntilMillis = until
 		}
 	} else if was.Uncounted > 0 && q.overage > 0 { // its use is yet to be charged
@@ -110,7 +110,7 @@ func (m *Machine) enterPool(l *lease, p *pool, w *want, q *quote) {
 	}
 	m.changePool(l, p, x, q.stakes)
 	m.granted(l, 0)
-	m.meterLease(l, s.clock)
+	m.meterLease(l, s.Now)
 	m.changed(l, leaseChange{kind: metered})
 	m.wakeSharers(p, w, q)
 	p.LongestTTL = max(p.LongestTTL, l.ttl)
@@ -136,7 +136,7 @@ func (m *Machine) reviewOtherPools(p *pool) (done bool) {
 	defer func() { m.effort -= len(all) / scanShare }() // afterwards, so that each step makes progress
 	underReview := func(p *pool) bool { return p.Work != workNone && p.Work <= workLeases }
 	for other := range poolsOf(all) {
-		if !other.pooled || len(other.leases) == 0 || other.lead.VendorID != p.lead.VendorID || other.boundary > m.state.clock && !underReview(other) {
+		if !other.pooled || len(other.leases) == 0 || other.lead.VendorID != p.lead.VendorID || other.boundary > m.state.Now && !underReview(other) {
 			continue
 		}
 		if m.crossBoundary(other); underReview(other) {

@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 )
 
 // With thousands of tenants, little of a command's tenant is in the processor's caches, and the command spends most of its
@@ -117,13 +118,13 @@ func (m *Machine) warmTenants(commands [][]byte) {
 	}
 	for _, t := range all {
 		if l := t.usual.license; l != nil {
-			sum += touch(l.pool) + touch(l.recent) + touch(unsafe.StringData(string(l.ID))) + touch(unsafe.StringData(string(l.ProductID))) +
+			sum += touch(l.pool) + touch(l.usage.Recent) + touch(unsafe.StringData(string(l.ID))) + touch(unsafe.StringData(string(l.ProductID))) +
 				touch(unsafe.StringData(string(t.keys.Usual.ID))) + touch(&t.licenseByNumber[0])
 		}
 	}
 	for _, t := range all {
-		if l := t.usual.license; l != nil && l.recent != nil {
-			sum += touch(l.recent.people[served]) + touch(unsafe.SliceData(l.pool.leases)) + touch(unsafe.SliceData(l.pool.force))
+		if l := t.usual.license; l != nil && l.usage.Recent != nil {
+			sum += touch(l.usage.Recent.People[usage.Served]) + touch(unsafe.SliceData(l.pool.leases)) + touch(unsafe.SliceData(l.pool.force))
 		}
 	}
 	for _, t := range all {

@@ -42,8 +42,8 @@ func (p *pool) addsUp(f fsm.Format) bool { return f >= 4 && len(p.force) > 1 }
 // overagePeak adds up a month's peaks of the licenses in force. They fill one after the other, so that is close to the pool's.
 func (p *pool) overagePeak(month uint32) (seats int64) {
 	for _, l := range p.force {
-		if l.usage.Period == month {
-			seats += l.usage.OveragePeak
+		if l.usage.Month.Period == month {
+			seats += l.usage.Month.OveragePeak
 		}
 	}
 	return seats
@@ -52,7 +52,7 @@ func (p *pool) overagePeak(month uint32) (seats int64) {
 // warnSeats updates the month's peak of overage seats after a grant, and warns if a mark was
 // reached.
 func (m *Machine) warnSeats(t *tenant, l *supply) {
-	u, now, limit := &l.usage, l.seats.Overage, l.entitlement().OverageCapacity()
+	u, now, limit := &l.usage.Month, l.seats.Overage, l.entitlement().OverageCapacity()
 	before := u.OveragePeak
 	u.OveragePeak = max(before, now)
 	if p := l.pool; p.addsUp(m.store.Format()) {
@@ -89,7 +89,7 @@ func count(n int64) json.Number { return json.Number(strconv.FormatInt(n, 10)) }
 // warning completes a warning about a license.
 func (s *state) warning(f fsm.Format, l *supply, w *mails.Warning) *mails.Warning {
 	w.TenantID, w.LicenseID, w.VendorID, w.ProductID, w.Product = l.tenant.name, l.ID, l.VendorID, l.ProductID, l.ProductName
-	w.Period = calendar.FormatMonth(s.now[grainMonth].number)
+	w.Period = calendar.FormatMonth(s.Month())
 	w.Units = f >= 4 && w.Meter == mails.MeterSeats && l.pool.hasWeights()
 	return w
 }

@@ -50,7 +50,7 @@ func (s *state) freeBy(l *supply, id core.UserID, f *fit, own []*hold) license.F
 	}
 	if l.watchers != nil {
 		for _, w := range l.watchers.Users {
-			if w.UserID == id && w.UntilMillis > s.clock {
+			if w.UserID == id && w.UntilMillis > s.Now {
 				free.WatchedMillis = w.UntilMillis
 			}
 		}
@@ -60,7 +60,7 @@ func (s *state) freeBy(l *supply, id core.UserID, f *fit, own []*hold) license.F
 
 func (m *Machine) applyWatchSeats(t *tenant, p *license.WatchSeats) (*license.WatchResult, error) {
 	u, _, code := m.asker(t, &p.By, core.ActViewLeases)
-	l, now := t.licenses[p.LicenseID], m.state.clock
+	l, now := t.licenses[p.LicenseID], m.state.Now
 	switch {
 	case code != core.OK:
 		return &license.WatchResult{Code: code}, nil
@@ -129,7 +129,7 @@ func (m *Machine) tellWatchers() {
 func (s *state) freeAround(watched *supply) (first license.FreeSeats, all core.Pool) {
 	for _, l := range watched.pool.force {
 		free := s.freeSeats(l, "")
-		if free.Commit+free.Overage == 0 || !l.inForce(s.clock) || l != watched && watched.serving && l.Seats.NamedUsers > 0 {
+		if free.Commit+free.Overage == 0 || !l.inForce(s.Now) || l != watched && watched.serving && l.Seats.NamedUsers > 0 {
 			continue
 		}
 		if first.LicenseID == "" {
@@ -159,7 +159,7 @@ func (m *Machine) tellWatchersOf(watched *supply) {
 			}
 			product, overage = string(w.ProductID), all.Commit < its.Units
 		}
-		if u := t.users.ByID(w.UserID); u != nil && u.Status == core.UserActive && w.UntilMillis > s.clock {
+		if u := t.users.ByID(w.UserID); u != nil && u.Status == core.UserActive && w.UntilMillis > s.Now {
 			m.on(t).Mail(mails.KindSeatFree, &mails.SeatFree{
 				TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name, LicenseID: free.LicenseID, Product: product, Overage: overage,
 			}, 0)
@@ -192,7 +192,7 @@ func (q *question) freeSeats(ask *license.ListFreeSeats) (*license.FreeSeatsPage
 				page.Next = string(page.Items[limit-1].LicenseID)
 				break
 			}
-			if now := v.state.clock; (ask.ID == "" || ask.ID == l.ID) && l.StartMillis <= now && (!l.over(now) || l.lapsed(now)) {
+			if now := v.state.Now; (ask.ID == "" || ask.ID == l.ID) && l.StartMillis <= now && (!l.over(now) || l.lapsed(now)) {
 				page.Items = append(page.Items, v.state.freeTo(l, ask.UserID, &effort))
 			}
 		}

@@ -197,7 +197,7 @@ func (s *state) vendorFor(t *tenant, product core.ProductID) (vendor core.Vendor
 	ok = true
 	for _, l := range slices.Concat(t.products[product], t.weighing[product]) {
 		switch {
-		case !l.inForce(s.clock):
+		case !l.inForce(s.Now):
 		case l.VendorID == t.rules.VendorOf(product):
 			return l.VendorID, true
 		case vendor == "":
@@ -250,7 +250,7 @@ func (m *Machine) addProduct(a *attempt, product core.ProductID) (by *supply, co
 // byWeight is inPoolOf for a checkout of a product that a license has a weight for.
 func (m *Machine) byWeight(l *supply, c *license.Checkout, product core.ProductID) (*supply, core.Code, string) {
 	if m.catchUp(l); !l.serving {
-		return l, core.LicenseNotActive, l.whyInactive(m.state.clock)
+		return l, core.LicenseNotActive, l.whyInactive(m.state.Now)
 	}
 	w, code, detail := l.pool.weightOf(product, c.AppVersion)
 	if code != core.OK {

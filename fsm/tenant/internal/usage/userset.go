@@ -1,4 +1,4 @@
-package tenant
+package usage
 
 import (
 	"math"
