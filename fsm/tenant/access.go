@@ -75,7 +75,7 @@ func callerHash(payload []byte) (hash [32]byte, err error) {
 
 // guardsFingerprints reports whether the fingerprint of a checkout matters at all.
 func (t *tenant) guardsFingerprints() bool {
-	return t.alerts.BlocksAny() || t.rules.Fingerprints == core.FingerprintsEnforce
+	return t.alerts.BlocksAny() || t.settings.Fingerprints == core.FingerprintsEnforce
 }
 
 // refusesFingerprint reports whether the fingerprint of a checkout is refused: a blocked one always,
@@ -90,7 +90,7 @@ func (s *state) refusesFingerprint(t *tenant, k *keys.Key, c *license.Checkout) 
 	switch status := t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, s.known(t, c.ProductID)); {
 	case status == core.StatusBlocked:
 		return true
-	case t.rules.Fingerprints != core.FingerprintsEnforce, status == core.StatusAllowed:
+	case t.settings.Fingerprints != core.FingerprintsEnforce, status == core.StatusAllowed:
 		return false
 	}
 	lic := s.licenseOf(t, c)

@@ -206,7 +206,7 @@ func parseSumCursor(text string) (month uint32, sequence uint64, ok bool) {
 func (q *question) rules(*license.GetRules) (*license.RulesResult, error) {
 	result := &license.RulesResult{}
 	code, err := q.read(func(v view) error {
-		result.Rules = v.tenant.rules
+		result.Rules = v.tenant.settings
 		result.Rules.Caps = slices.Clone(result.Rules.Caps)
 		for i := range result.Rules.Caps {
 			c := &result.Rules.Caps[i]

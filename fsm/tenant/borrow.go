@@ -144,11 +144,11 @@ func (m *Machine) refuseExtension(l *lease, h *license.Heartbeat) (core.Code, st
 		if code, detail := lic.lends(h.BorrowMillis); code != core.OK {
 			return code, detail
 		}
-		named = named && lic.admits(a.user)
+		named = named && lic.admits(a.User)
 	}
-	switch f := p.rules().fit(p, a); {
-	case f.refusal != "":
-		return core.SeatNotAllowed, f.refusal
+	switch f := p.fit(a); {
+	case f.Refusal != "":
+		return core.SeatNotAllowed, f.Refusal
 	case !named:
 		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
 	case p.seating.borrowed > p.borrowable():
@@ -162,7 +162,7 @@ func (m *Machine) refuseExtension(l *lease, h *license.Heartbeat) (core.Code, st
 // refuseKeeping refuses more time to a borrowed lease that is over a limit, or has seats that a reservation lacks.
 func (p *pool) refuseKeeping(borrowed *lease) (core.Code, string) {
 	st := p.seating
-	f := st.rules.fit(p, borrowed.asker())
+	f := p.fit(borrowed.asker())
 	if _, detail := p.overLimit(&f, nil, 0, &ahead{}); detail != "" {
 		return core.SeatLimitReached, detail
 	}

@@ -137,7 +137,7 @@ func (m *Machine) displacementBy(dead *lease) (displacement, error) {
 		}
 	}
 	if len(d.restarts) > 0 {
-		d.reserves = p.rules().fit(p, dead.asker()).reserves
+		d.reserves = p.fit(dead.asker()).Reserves
 	}
 	return d, nil
 }
@@ -238,8 +238,8 @@ func (m *Machine) keptFrom(d *displacement, l *lease, most int64) (loans []loan,
 	m.effort -= quoteCost + len(d.restarts)
 	stranger := false // to the reservations that name the dead lease
 	if len(d.reserves) > 0 {
-		m.effort -= p.rules().cost(p.tenant)
-		stranger = !slices.ContainsFunc(p.rules().fit(p, l.asker()).reserves, func(rule uint32) bool { return slices.Contains(d.reserves, rule) })
+		m.effort -= p.ruleCost()
+		stranger = !slices.ContainsFunc(p.fit(l.asker()).Reserves, func(rule uint32) bool { return slices.Contains(d.reserves, rule) })
 	}
 	d.strangers = d.strangers || stranger
 	for _, r := range d.restarts {
@@ -293,7 +293,7 @@ func (d *displacement) lend(offer []loan, seats, until int64) {
 
 // suits reports whether a license is for the version and the user of a lease.
 func (l *supply) suits(other *lease) bool {
-	user := other.asker().user
+	user := other.asker().User
 	return l.covers(other.licensedVersion()) && (l.Seats.NamedUsers == 0 || !l.wouldName(user) && l.admits(user))
 }
 

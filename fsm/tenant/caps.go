@@ -20,7 +20,7 @@ func (p *pool) heeds(id core.LicenseID) bool {
 	capped := p.supplies[at]
 	return capped.serving || capped.StartMillis <= p.SettledMillis && !slices.ContainsFunc(p.supplies, func(l *supply) bool {
 		return (l.serving || l.StartMillis > capped.StartMillis && l.StartMillis <= p.SettledMillis) &&
-			slices.ContainsFunc(p.tenant.rules.Caps, func(c license.Cap) bool { return c.LicenseID == l.ID })
+			slices.ContainsFunc(p.tenant.settings.Caps, func(c license.Cap) bool { return c.LicenseID == l.ID })
 	})
 }
 
@@ -74,8 +74,8 @@ func countsMoney(c *license.Cap, in core.Currency) bool {
 // capPassed reports whether charging so many uses for the overage of some stakes would exceed one of the tenant's monthly caps.
 func (s *state) capPassed(k *keys.Key, p *pool, stakes []stake, charged int64) bool {
 	t := p.tenant
-	for i := range t.rules.Caps {
-		c := &t.rules.Caps[i]
+	for i := range t.settings.Caps {
+		c := &t.settings.Caps[i]
 		uses, minor, concerned := s.under(c, k, p.lead)
 		if !concerned {
 			continue

@@ -65,7 +65,7 @@ func (p *pool) tooSmallFor(seats int64) bool {
 // anything. Of the overage seats, credited ones continue an earlier use and are not charged
 // again.
 func (m *Machine) seats(t *tenant, k *keys.Key, lic *supply, c *license.Checkout) (commit, overage, credited int64, code core.Code) {
-	allow := c.AllowOverage && !t.rules.DenyOverage
+	allow := c.AllowOverage && !t.settings.DenyOverage
 	commit, overage, code = lic.pool.taken().Grant(lic.pool.limit, c.Count, allow)
 	if code != core.OK || overage == 0 {
 		return commit, overage, 0, code
@@ -130,7 +130,7 @@ func (s *state) findLicense(t *tenant, vendor core.VendorID, product core.Produc
 		}
 		if current != nil && current.VendorID != l.VendorID {
 			several = true
-			if current.VendorID == t.rules.VendorOf(product) {
+			if current.VendorID == t.settings.VendorOf(product) {
 				continue
 			}
 		}
@@ -140,7 +140,7 @@ func (s *state) findLicense(t *tenant, vendor core.VendorID, product core.Produc
 		current = l
 	}
 	switch {
-	case several && current.VendorID != t.rules.VendorOf(product):
+	case several && current.VendorID != t.settings.VendorOf(product):
 		return nil, core.InvalidField, core.WhySeveralVendors.In("vendor_id")
 	case current != nil:
 		return current, core.OK, ""

@@ -103,7 +103,7 @@ func (c *concernScan) misses(l *supply, now int64) bool {
 // avoidable adds what a license has charged in a month that a rule of the tenant would have declined.
 func (c *concernScan) avoidable(l *supply, month uint32) {
 	add := func(costs *[]license.Cost, minor int64, declined bool) {
-		if minor == 0 || declined || l.usage.Taken.Month != month || l.tenant.rules.DenyOverage {
+		if minor == 0 || declined || l.usage.Taken.Month != month || l.tenant.settings.DenyOverage {
 			return
 		}
 		at := slices.IndexFunc(*costs, func(c license.Cost) bool { return c.Currency == l.Currency })
@@ -112,8 +112,8 @@ func (c *concernScan) avoidable(l *supply, month uint32) {
 		}
 		(*costs)[at].Minor = txn.AddUp((*costs)[at].Minor, minor)
 	}
-	add(&c.found.WaitingCosts, l.usage.Taken.WaitingMinor, l.tenant.rules.DenyWaiting)
-	add(&c.found.KeptCosts, l.usage.Taken.KeptMinor, l.tenant.rules.DenyKept)
+	add(&c.found.WaitingCosts, l.usage.Taken.WaitingMinor, l.tenant.settings.DenyWaiting)
+	add(&c.found.KeptCosts, l.usage.Taken.KeptMinor, l.tenant.settings.DenyKept)
 }
 
 // look adds a license if anything is the matter with it.
@@ -289,7 +289,7 @@ func (v view) shortage(l *supply, now int64, c *license.Concern) error {
 // denied returns the checkouts that were refused overage, if the tenant's rules still deny it.
 func (v view) denied(u *usage.Record) int64 {
 	at := slices.IndexFunc(u.Refusals, func(r license.Refusals) bool { return r.Code == core.OverageDeclined })
-	if at < 0 || !v.tenant.rules.DenyOverage {
+	if at < 0 || !v.tenant.settings.DenyOverage {
 		return 0
 	}
 	return u.Refusals[at].Count
@@ -298,8 +298,8 @@ func (v view) denied(u *usage.Record) int64 {
 // capsNearlyUsed returns the caps of which the month has used most.
 func (v view) capsNearlyUsed(now int64) (near []license.CapUse) {
 	month := usage.Month.Number(now)
-	for i := range v.tenant.rules.Caps {
-		c := &v.tenant.rules.Caps[i]
+	for i := range v.tenant.settings.Caps {
+		c := &v.tenant.settings.Caps[i]
 		name, sums := v.spentUnder(c, month, now)
 		add := func(used, limit int64, currency core.Currency) {
 			if reached(0, used, limit) >= core.NearlyUsed {

@@ -157,7 +157,7 @@ func (m *Machine) applyErase(t *tenant, p *license.Erase) (*license.ErasureResul
 	case len(t.erasures) >= core.MaxErasures:
 		return refusedErasure(core.InvalidField, core.WhyTooMany.In("erasures", core.MaxErasures)), nil
 	}
-	if product := t.restricting(&who); product != "" && !p.LiftRules {
+	if product := t.rules.Restricting(&who); product != "" && !p.LiftRules {
 		return refusedErasure(core.InvalidField, core.WhyErasureLifts.In("lift_rules", product)), nil
 	}
 	e := &license.Erasure{Number: m.nextNumber(t), Person: who, Salt: p.Salt, StartedMillis: m.state.Now, DueMillis: m.state.Now}

@@ -12,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -19,60 +20,14 @@ import (
 
 var byPlatform = license.By{Platform: true}
 
-// subjectsOf returns the subjects by which a rule can name a person.
-func subjectsOf(p *license.Person) (subjects []ruleSubject) {
-	for _, name := range p.Names {
-		subjects = append(subjects, ruleSubject{license.TraitUser, name})
-	}
-	for _, name := range p.Hostnames {
-		subjects = append(subjects, ruleSubject{license.TraitHost, name})
-	}
-	return subjects
-}
-
-// groupsOf returns the groups that list a person, by name.
-func (t *tenant) groupsOf(p *license.Person) (names []string) {
-	for name, g := range t.seats.groups {
-		if slices.ContainsFunc(p.Names, func(n string) bool { return g.users.plain[n] }) || slices.ContainsFunc(p.Hostnames, func(n string) bool { return g.hosts.plain[n] }) {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
-}
-
-// ruling returns the products that have a wanted rule about one of some subjects, in order.
-func (t *tenant) ruling(subjects []ruleSubject, wanted func(*license.SeatRule) bool) (products []core.ProductID) {
-	for product, rules := range t.seats.rules {
-		if slices.ContainsFunc(subjects, func(s ruleSubject) bool {
-			return slices.ContainsFunc(rules.naming[s], func(i uint32) bool { return wanted(&rules.Rules[i]) })
-		}) {
-			products = append(products, product)
-		}
-	}
-	slices.Sort(products)
-	return products
-}
-
-// restricting returns a product whose rules would no longer exclude or limit a person who is erased, or "".
-func (t *tenant) restricting(p *license.Person) core.ProductID {
-	subjects := subjectsOf(p)
-	for _, name := range t.groupsOf(p) {
-		subjects = append(subjects, ruleSubject{license.TraitGroup, name})
-	}
-	return cmp.Or(t.ruling(subjects, func(r *license.SeatRule) bool {
-		return r.Kind == license.RuleExclude || r.Kind == license.RuleMax && !r.Overrides
-	})...)
-}
-
 // eraseFromRules takes a person out of seat rules and groups. It needs no position: what is done is not found again.
 func (m *Machine) eraseFromRules(t *tenant, e *license.Erasure) (done bool, err error) {
-	subjects := subjectsOf(&e.Person)
-	for _, product := range t.ruling(subjects, func(*license.SeatRule) bool { return true }) {
-		old := t.seats.rules[product]
+	subjects := rules.SubjectsOf(&e.Person)
+	for _, product := range t.rules.Ruling(subjects, func(*license.SeatRule) bool { return true }) {
+		old := t.rules.ByProduct[product]
 		next := old.SeatRules
-		next.Rules = slices.DeleteFunc(slices.Clone(next.Rules), func(r license.SeatRule) bool { return slices.Contains(subjects, ruleSubject{r.By, r.Name}) })
-		if old.closed && !slices.ContainsFunc(next.Rules, func(r license.SeatRule) bool { return r.Kind == license.RuleInclude }) { // it stays closed
+		next.Rules = slices.DeleteFunc(slices.Clone(next.Rules), func(r license.SeatRule) bool { return slices.Contains(subjects, rules.Subject{By: r.By, Name: r.Name}) })
+		if old.Closed && !slices.ContainsFunc(next.Rules, func(r license.SeatRule) bool { return r.Kind == license.RuleInclude }) { // it stays closed
 			next.Rules = append(next.Rules, license.SeatRule{Kind: license.RuleInclude, By: license.TraitUser, Name: e.Pseudonym()})
 		}
 		if _, err := m.applySeatRules(t, &license.PutSeatRules{By: byPlatform, Rules: next}); err != nil {
@@ -83,11 +38,11 @@ func (m *Machine) eraseFromRules(t *tenant, e *license.Erasure) (done bool, err 
 		}
 	}
 	entries := (&license.Group{Users: e.Person.Names, Hosts: e.Person.Hostnames}).Entries()
-	for _, name := range t.groupsOf(&e.Person) {
-		if _, err := m.applyChangeGroup(t, &license.ChangeGroup{By: byPlatform, Name: name, Remove: entries}); err != nil {
+	for _, name := range t.rules.GroupsOf(&e.Person) {
+		if _, err := m.on(t).rules().ApplyChangeGroup(&license.ChangeGroup{By: byPlatform, Name: name, Remove: entries}); err != nil {
 			return false, err
 		}
-		if m.effort -= changeCost + len(t.seats.groups); m.effort <= 0 {
+		if m.effort -= changeCost + len(t.rules.Groups); m.effort <= 0 {
 			return false, nil
 		}
 	}

@@ -12,7 +12,7 @@ func (m *Machine) limitLingering(p *pool) {
 	for _, h := range p.seating.holds.Copied() {
 		switch {
 		case h.isTicket():
-		case h.lingersUntil() <= m.state.Now || p.rules().fit(p, h.asker).refusal != "":
+		case h.lingersUntil() <= m.state.Now || p.fit(h.asker).Refusal != "":
 			m.endLingering(h)
 		case h.lingersUntil() < h.UntilMillis:
 			m.changeHold(h, func() { h.UntilMillis = h.lingersUntil() })

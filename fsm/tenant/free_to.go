@@ -6,6 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -21,35 +22,35 @@ var behindAll = position{math.MinInt64, math.MaxUint64}
 // freeTo returns what a user could check out of a license under their address, and by which rules. It knows
 // no host, project or key, so rules about those neither give nor take.
 func (s *state) freeTo(l *supply, id core.UserID, effort *int) license.FreeSeats {
-	p, rules, a := l.pool, noRules, newAsker(&keys.Key{}, "", "", "")
+	p, set, a := l.pool, rules.None, rules.NewRequester(&keys.Key{}, "", "", "")
 	if u := l.tenant.users.ByID(id); u != nil { // no rule names a service account
-		rules, a = p.rules(), newAsker(a.key, u.Email, "", "")
+		set, a = p.rules(), rules.NewRequester(a.Key, u.Email, "", "")
 	}
-	f := rules.fit(p, a)
-	f.limits = slices.DeleteFunc(f.limits, func(limit tallyKey) bool {
-		per := rules.rule(limit.rule).Per
+	f := set.Match(p.scope(), a)
+	f.Limits = slices.DeleteFunc(f.Limits, func(limit rules.Limit) bool {
+		per := set.Rule(limit.Rule).Per
 		return per != "" && per != license.TraitUser
 	})
 	var own []*hold
 	if p.seating != nil {
-		own = p.seating.lingeringFor(a.user, &f)
+		own = p.seating.lingeringFor(a.User, &f)
 	}
 	free := s.freeBy(l, id, &f, own)
 	free.Units = p.hasWeights()
-	naming, doubtful := rules.about(p, a)
+	naming, doubtful := set.About(p.scope(), a)
 	naming = slices.DeleteFunc(naming, func(i uint32) bool {
 		_, doubt := slices.BinarySearch(doubtful, i)
-		return doubt && !restricts(&rules.Rules[i])
+		return doubt && !rules.Restricts(&set.Rules[i])
 	})
 	for _, i := range naming[:min(len(naming), maxRulesShown)] {
-		free.Rules = append(free.Rules, rules.Rules[i])
+		free.Rules = append(free.Rules, set.Rules[i])
 	}
 	if free.Refusal, free.Detail = s.closedTo(l, a, &f, own); free.Refusal != core.OK {
 		free.Commit, free.Overage = 0, 0
 		return free
 	}
-	free.Closed = p.closedProducts(rules, a, effort)
-	for _, limit := range f.limits {
+	free.Closed = p.closedProducts(set, a, effort)
+	for _, limit := range f.Limits {
 		room := p.seating.roomUnder(limit) - p.keptForJob(limit, &behindAll)
 		for _, h := range own {
 			room += h.Commit + h.Overage
@@ -64,7 +65,7 @@ func (s *state) freeTo(l *supply, id core.UserID, effort *int) license.FreeSeats
 }
 
 // closedTo returns the refusal that an asker gets of a license, whatever is free.
-func (s *state) closedTo(l *supply, a *asker, f *fit, own []*hold) (core.Code, string) {
+func (s *state) closedTo(l *supply, a *rules.Requester, f *rules.Match, own []*hold) (core.Code, string) {
 	p := l.pool
 	if !l.inForce(s.Now) {
 		return core.LicenseNotActive, l.whyInactive(s.Now)
@@ -73,11 +74,11 @@ func (s *state) closedTo(l *supply, a *asker, f *fit, own []*hold) (core.Code, s
 		return code, detail
 	}
 	switch {
-	case f.refusal != "" && (f.refusal != core.WhyNotIncluded.Text() || !p.rules().includesMachines(p.tenant)):
-		return core.SeatNotAllowed, f.refusal
-	case p.seating == nil || a.user == "":
+	case f.Refusal != "" && (f.Refusal != core.WhyNotIncluded.Text() || !p.rules().IncludesMachines(&p.tenant.rules)):
+		return core.SeatNotAllowed, f.Refusal
+	case p.seating == nil || a.User == "":
 		return core.OK, ""
-	case !l.admits(a.user):
+	case !l.admits(a.User):
 		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
 	}
 	if _, detail := p.overLimit(f, own, 1, &ahead{behind: &behindAll}); detail != "" {
@@ -88,27 +89,16 @@ func (s *state) closedTo(l *supply, a *asker, f *fit, own []*hold) (core.Code, s
 
 // closedProducts returns the products with a weight whose rules refuse an asker, who may still check out the pool's own.
 // Once the effort is spent, the rest count as open.
-func (p *pool) closedProducts(rules *productRules, a *asker, effort *int) (closed []core.ProductID) {
-	for _, c := range rules.components {
+func (p *pool) closedProducts(rules *rules.Set, a *rules.Requester, effort *int) (closed []core.ProductID) {
+	for _, c := range rules.Components {
 		if *effort -= 1 + len(c.Rules); *effort < 0 {
 			break
 		}
-		if its := c.fit(p, a).refusal; its != "" && (its != core.WhyNotIncluded.Text() || !c.includesMachines(p.tenant)) {
+		if its := c.Match(p.scope(), a).Refusal; its != "" && (its != core.WhyNotIncluded.Text() || !c.IncludesMachines(&p.tenant.rules)) {
 			closed = append(closed, c.ProductID)
 		}
 	}
 	return closed
-}
-
-// includesMachines reports whether a rule may include a checkout for something else than its user.
-func (p *productRules) includesMachines(t *tenant) bool {
-	return slices.ContainsFunc(p.Rules, func(r license.SeatRule) bool {
-		if r.Kind != license.RuleInclude || r.By != license.TraitGroup {
-			return r.Kind == license.RuleInclude && r.By != license.TraitUser
-		}
-		g := t.seats.groups[r.Name]
-		return g != nil && len(g.hosts.plain)+len(g.hosts.patterns) > 0
-	})
 }
 
 // hasWeights reports whether the seats of a pool are units.

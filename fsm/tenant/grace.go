@@ -149,14 +149,14 @@ func (l *lease) leftBehindBy(at int64) (first *supply) {
 func (l *lease) roomAfter(lic *supply) bool {
 	var room, overageRoom, overage int64 // for any seat; for overage alone, and how much of that passes on
 	p, forDecliners := l.pool, int64(0)
-	declines, capped := p.timed() && l.declinesOverage(), len(p.tenant.rules.Caps) > 0
+	declines, capped := p.timed() && l.declinesOverage(), len(p.tenant.settings.Caps) > 0
 	for _, next := range p.supplies {
 		switch forDecliners -= next.declining + next.borrowed; {
 		case !next.inForce(lic.EndMillis):
 			room, overage = room-next.seats.InUse(), overage+next.seats.Overage
 		case !next.covers(l.licensedVersion()):
-		case next.Seats.NamedUsers > 0 && !lic.namesPassTo(next) && next.wouldName(l.asker().user):
-		case declines && (capped || p.tenant.rules.DenyOverage):
+		case next.Seats.NamedUsers > 0 && !lic.namesPassTo(next) && next.wouldName(l.asker().User):
+		case declines && (capped || p.tenant.settings.DenyOverage):
 			room, forDecliners = room+max(0, next.CommitQty-next.seats.InUse()), forDecliners+next.CommitQty
 		case (lic.AddOn || next.AddOn) && (!p.timed() || capped):
 			committed := max(0, next.CommitQty-next.seats.InUse())

@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 )
 
 // hold is a claim on seats that is no lease yet:
@@ -22,7 +23,7 @@ type hold struct {
 	holdRecord
 	number  uint64
 	tenant  *tenant
-	asker   *asker
+	asker   *rules.Requester
 	tracked bool
 }
 
@@ -45,7 +46,7 @@ func (h *hold) seatsIn(p *pool) int64 { return p.seatsOf(h.asker, h.Count) }
 func (h *hold) pool(number uint32) *pool { return h.tenant.supply(number).pool }
 
 func (h *hold) want() *want {
-	return &want{asker: h.asker, count: h.Count, overage: h.AllowOverage && !h.tenant.rules.DenyWaiting, ticket: h}
+	return &want{Requester: h.asker, count: h.Count, overage: h.AllowOverage && !h.tenant.settings.DenyWaiting, ticket: h}
 }
 
 func (s *seatTables) sortedHolds() []*hold {
@@ -55,7 +56,7 @@ func (s *seatTables) sortedHolds() []*hold {
 func byNumber(a, b *hold) int { return cmp.Compare(a.number, b.number) }
 
 // tally says what the seats of an untracked hold count for.
-func (h *hold) tally(p *pool, f *fit) {
+func (h *hold) tally(p *pool, f *rules.Match) {
 	h.Tallies, h.Generation = p.seating.talliesFor(f, h.Commit, h.Overage), p.Generation
 }
 
@@ -75,7 +76,7 @@ func (m *Machine) describeHold(action string, h *hold) {
 		lic = h.tenant.supply(h.License)
 	}
 	m.entry = license.Audit{
-		Action: action, Result: audit.Success, KeyID: h.asker.key.ID, LicenseID: lic.ID, ProductID: lic.ProductID,
+		Action: action, Result: audit.Success, KeyID: h.asker.Key.ID, LicenseID: lic.ID, ProductID: lic.ProductID,
 		User: h.User, Hostname: h.Hostname, Count: h.seats(), OverageCount: h.Overage, Version: h.Version,
 	}
 	if w, _, _ := lic.pool.weigh(h.asker); w != nil && h.isTicket() {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -127,7 +128,7 @@ const mostReclaimed = 1024
 func (m *Machine) reclaimable(p *pool, w *want, q *quote) (all [][]*lease) {
 	st := p.seating
 	busy := func(l *lease) bool {
-		return l.extra.IdleMillis == 0 || m.state.Now-l.extra.IdleMillis < st.rules.idleMillis(l)
+		return l.extra.IdleMillis == 0 || m.state.Now-l.extra.IdleMillis < st.rules.IdleMillisOf(l.product())
 	}
 	seen := map[string]bool{}
 	for _, l := range q.licenses {
@@ -138,7 +139,7 @@ func (m *Machine) reclaimable(p *pool, w *want, q *quote) (all [][]*lease) {
 			break
 		}
 		switch key := l.extra.ShareKey; {
-		case busy(l), q.limited() && !slices.ContainsFunc(l.extra.Tallies, func(t tally) bool { return tallyKey{t.Rule, t.Name} == q.over }):
+		case busy(l), q.limited() && !slices.ContainsFunc(l.extra.Tallies, func(t tally) bool { return rules.Limit{Rule: t.Rule, Name: t.Name} == q.over }):
 		case key == "":
 			all = append(all, []*lease{l})
 		case !seen[key]:

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 )
 
 // A job is a checkout of several products, which gets all of them or none. Each part is an attempt, a ticket and a
@@ -44,7 +45,7 @@ func (m *Machine) newJob(r request, ticket *hold) (job []*attempt) {
 	var priority int64
 	for _, a := range job {
 		if len(a.pools) > 0 {
-			priority = lowestSet(priority, a.fitIn(a.pools[0]).priority)
+			priority = rules.LowestSet(priority, a.fitIn(a.pools[0]).Priority)
 		}
 	}
 	for i, a := range job {
@@ -145,7 +146,7 @@ func (m *Machine) planInOrder(job []*attempt) (plan []placing, lacking *attempt)
 			return plan, a
 		}
 		scope.grant(p, &a.want, &q)
-		scope.charge(p, a.key, m.state.Month(), q.uses, m.state.dearest(p.tenant, q.stakes, q.uses))
+		scope.charge(p, a.Key, m.state.Month(), q.uses, m.state.dearest(p.tenant, q.stakes, q.uses))
 		plan = append(plan, placing{p, q})
 	}
 	return plan, nil
@@ -153,7 +154,7 @@ func (m *Machine) planInOrder(job []*attempt) (plan []placing, lacking *attempt)
 
 // sharesEarlier reports whether an earlier part of an attempt's job has seats of a pool that it can share, unless that is for a fallback.
 func (a *attempt) sharesEarlier(p *pool) bool {
-	return a.products != nil && p.servesAs(a.asker, a.products[0]) &&
+	return a.Products != nil && p.servesAs(a.Requester, a.Products[0]) &&
 		slices.ContainsFunc(a.earlier, func(one placing) bool { return one.pool == p && one.shareKey != "" })
 }
 

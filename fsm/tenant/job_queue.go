@@ -6,6 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -19,7 +20,7 @@ import (
 const mostJobsTried = 16
 
 // stalled is where the parts of a job are parked while another part is in none of its queues.
-var stalled = tallyKey{rule: math.MaxUint32 - 1}
+var stalled = rules.Limit{Rule: math.MaxUint32 - 1}
 
 func (h *hold) inJob() bool { return h.Job.Parts > 0 }
 
@@ -99,16 +100,16 @@ func (m *Machine) fitTogether(parts []*attempt, queues [][]uint32) bool {
 	if len(only) > 1 {
 		return true
 	}
-	all, q := want{asker: newAsker(last.key, "", "", ""), overage: last.overage}, quote{licenses: p.force}
+	all, q := want{Requester: rules.NewRequester(last.Key, "", "", ""), overage: last.overage}, quote{licenses: p.force}
 	shares := slices.ContainsFunc(p.force, func(l *supply) bool { return l.sharers(&last.want) != "" })
 	for i, a := range parts {
 		if slices.Equal(queues[i], only) && !shares {
 			all.count += a.seatsIn(p)
-			q.fit.reserves = append(q.fit.reserves, a.fitIn(p).reserves...)
+			q.fit.Reserves = append(q.fit.Reserves, a.fitIn(p).Reserves...)
 		}
 	}
-	slices.Sort(q.fit.reserves)
-	q.fit.reserves, q.fit.limits = slices.Compact(q.fit.reserves), slices.DeleteFunc(slices.Clone(last.fitIn(p).limits), tallyKey.ofComponent)
+	slices.Sort(q.fit.Reserves)
+	q.fit.Reserves, q.fit.Limits = slices.Compact(q.fit.Reserves), slices.DeleteFunc(slices.Clone(last.fitIn(p).Limits), rules.Limit.OfComponent)
 	return all.count <= last.seatsIn(p) || m.withinReach(p, &all, &q, 0)
 }
 
@@ -177,7 +178,7 @@ func (m *Machine) serveJob(p *pool, h *hold, kept *ahead) (changed bool) {
 func (m *Machine) parkPart(h *hold) (changed bool) {
 	for _, p := range h.asTicket().pools {
 		if at := (position{h.Priority, h.head()}); !h.placeIn(p).Parked { // nothing is kept from it for its own job
-			m.effort -= 2*quoteCost + p.rules().cost(p.tenant)
+			m.effort -= 2*quoteCost + p.ruleCost()
 			w, kept := h.want(), &ahead{behind: &at}
 			q := m.quote(p, w, kept)
 			if q.limited() && h.leads(p) {
@@ -192,7 +193,7 @@ func (m *Machine) parkPart(h *hold) (changed bool) {
 	for _, part := range h.parts() {
 		for i := range part.Places {
 			if at := &part.Places[i]; !at.Parked {
-				m.changeHold(part, func() { at.Parked, at.Rule, changed = true, stalled.rule, true })
+				m.changeHold(part, func() { at.Parked, at.Rule, changed = true, stalled.Rule, true })
 				m.effort -= changeCost
 				m.stir(part.pool(part.Licenses[i]))
 			}
@@ -203,7 +204,7 @@ func (m *Machine) parkPart(h *hold) (changed bool) {
 
 // keptForJob returns the room under a limit that is kept for the first job that has waited for it, if that job is before a
 // position. Two limits might otherwise never have room at once.
-func (p *pool) keptForJob(limit tallyKey, behind *position) (seats int64) {
+func (p *pool) keptForJob(limit rules.Limit, behind *position) (seats int64) {
 	parts := p.seating.awaited[limit]
 	for h := range parts.All() {
 		if behind == nil || h.head() != parts.At(0).head() || h.positionIn(p).compare(*behind) >= 0 {
@@ -218,7 +219,7 @@ func (p *pool) keptForJob(limit tallyKey, behind *position) (seats int64) {
 func (m *Machine) wakeJob(h *hold) {
 	for _, part := range h.parts() {
 		for i := range part.Places {
-			if at := &part.Places[i]; at.Parked && at.Rule == stalled.rule {
+			if at := &part.Places[i]; at.Parked && at.Rule == stalled.Rule {
 				m.changeHold(part, func() { at.Parked, at.Rule = false, 0 })
 				m.effort -= changeCost
 				m.stir(part.pool(part.Licenses[i]))
@@ -300,7 +301,7 @@ func (a *ahead) keep(p *pool, q *quote) {
 		if t.Reserved {
 			a.reserves, a.seats.Commit = append(a.reserves, t.Rule), a.seats.Commit-t.Seats
 		} else {
-			container.Set(&a.room, tallyKey{t.Rule, t.Name}, a.room[tallyKey{t.Rule, t.Name}]+t.Seats)
+			container.Set(&a.room, rules.Limit{Rule: t.Rule, Name: t.Name}, a.room[rules.Limit{Rule: t.Rule, Name: t.Name}]+t.Seats)
 		}
 	}
 }

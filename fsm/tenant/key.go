@@ -67,7 +67,7 @@ func (m *Machine) releaseSome(t *tenant, k *keys.Key) {
 			return
 		}
 	}
-	holds := slices.DeleteFunc(slices.Collect(maps.Values(t.seats.holds)), func(h *hold) bool { return h.asker.key != k || h.isTicket() })
+	holds := slices.DeleteFunc(slices.Collect(maps.Values(t.seats.holds)), func(h *hold) bool { return h.asker.Key != k || h.isTicket() })
 	slices.SortFunc(holds, byNumber)
 	for _, h := range holds {
 		if m.endLingering(h); spent(changeCost) {

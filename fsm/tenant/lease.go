@@ -14,6 +14,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -399,3 +400,16 @@ var plainExtra leaseExtra
 
 // orPlain returns a lease's extras for reading, whether or not it has any.
 func (l *lease) orPlain() *leaseExtra { return cmp.Or(l.extra, &plainExtra) }
+
+// asker is small enough to be inlined, so that what is not kept needs no allocation.
+func (l *lease) asker() *rules.Requester { return l.describe(new(rules.Requester)) }
+
+func (l *lease) describe(a *rules.Requester) *rules.Requester {
+	if *a = (rules.Requester{Key: l.key, Version: l.version(), Sent: l.user, SentHost: l.hostname}); l.extra != nil {
+		if a.SentProject = l.extra.Project; l.extra.Weighed != nil {
+			a.Products = []string{l.extra.Weighed.Product}
+		}
+	}
+	a.Lower()
+	return a
+}

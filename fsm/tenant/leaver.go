@@ -105,8 +105,8 @@ func (s *search) seats() {
 		return
 	}
 	for _, h := range t.seats.holds { // in any order, as all maps here: replies are sorted
-		if s.holder(h.asker.user) {
-			b := license.Belonging{Kind: license.BelongsLingering, Person: h.asker.user, ID: strconv.FormatUint(h.number, 10), Number: h.number, Count: h.seats()}
+		if s.holder(h.asker.User) {
+			b := license.Belonging{Kind: license.BelongsLingering, Person: h.asker.User, ID: strconv.FormatUint(h.number, 10), Number: h.number, Count: h.seats()}
 			if h.isTicket() {
 				b.Kind, b.Name = license.BelongsTicket, productName(t.supply(h.Licenses[0]))
 				if w, _, _ := h.pool(h.Licenses[0]).weigh(h.asker); w != nil {
@@ -144,9 +144,9 @@ func (s *search) places() {
 	if s.stopped {
 		return
 	}
-	restricted := t.restrictedGroups()
-	for name, g := range t.seats.groups {
-		for user := range g.users.plain {
+	restricted := t.rules.RestrictedGroups()
+	for name, g := range t.rules.Groups {
+		for user := range g.Users.Plain {
 			if s.holder(user) {
 				s.found(license.Belonging{Kind: license.BelongsEntry, Person: user, ID: name, Name: name, Stays: restricted[name]})
 			}
@@ -155,8 +155,8 @@ func (s *search) places() {
 			}
 		}
 	}
-	for product, rules := range t.seats.rules {
-		for _, i := range rules.reserves {
+	for product, rules := range t.rules.ByProduct {
+		for _, i := range rules.Reserves {
 			if r := &rules.Rules[i]; r.By == license.TraitUser && s.holder(r.Name) {
 				s.found(license.Belonging{Kind: license.BelongsReservation, Person: r.Name, ID: string(product), Name: string(product), Count: r.Number, Stays: true})
 			}
@@ -179,16 +179,6 @@ func (p *pool) namedUntil(u *namedUser) (l *supply, until int64) {
 		until = u.SinceMillis + days*calendar.Day
 	}
 	return l, until
-}
-
-// restrictedGroups returns the groups that rules take something from. Nobody leaves them by leaving the company.
-func (t *tenant) restrictedGroups() (groups map[string]bool) {
-	for _, rules := range t.seats.rules {
-		for _, name := range rules.restricted {
-			container.Set(&groups, name, true)
-		}
-	}
-	return groups
 }
 
 // made finds webhooks, service accounts, invitations and keys.
@@ -322,14 +312,14 @@ func (q *question) leavers(ask *license.ListLeavers) (list *license.Leavers, err
 			u := users.ByID(core.UserID(name))
 			return u == nil || u.Status == core.UserDisabled
 		}
-		needsClaim := users.NeedClaim(s.t.namedGroups())
+		needsClaim := users.NeedClaim(s.t.rules.NamedGroups())
 		s.user = func(u *license.User) {
 			if u.GroupsUnstated && u.Status != core.UserDisabled && needsClaim(u) {
 				list.Unstated++
 			}
 		}
-		for name := range s.t.restrictedGroups() {
-			list.Undecided = list.Undecided || users.Undecided() && len(s.t.seats.groups[name].SSOGroups) > 0
+		for name := range s.t.rules.RestrictedGroups() {
+			list.Undecided = list.Undecided || users.Undecided() && len(s.t.rules.Groups[name].SSOGroups) > 0
 		}
 	})
 	list.Total = int64(len(all))

@@ -257,11 +257,12 @@ func (m *Machine) reassign(l *lease, stakes []stake) {
 // retrack tallies an untracked lease anew, and tracks it.
 func (m *Machine) retrack(l *lease) {
 	p := l.pool
-	f := p.seated().rules.fit(p, l.asker())
-	if l.extra != nil || len(f.limits)+len(f.reserves) > 0 {
+	p.seated()
+	f := p.fit(l.asker())
+	if l.extra != nil || len(f.Limits)+len(f.Reserves) > 0 {
 		x := l.extras()
 		before, generation := x.Tallies, x.Generation
-		f.count, f.shareKey = l.count(), x.ShareKey
+		f.Count, f.ShareKey = l.count(), x.ShareKey
 		if x.tally(p, &f, int64(l.commit), int64(l.overage)); !slices.Equal(before, x.Tallies) {
 			m.free(p, before, generation)
 		}

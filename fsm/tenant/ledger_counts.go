@@ -3,6 +3,7 @@ package tenant
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -122,13 +123,13 @@ func (st *seating) countForRules(l *lease, sign int64) {
 	x := l.extra
 	st.addTallies(x.Tallies, sign)
 	for _, t := range x.Tallies {
-		if limit := (tallyKey{t.Rule, t.Name}); x.ShareKey != "" && limit.ofComponent() {
+		if limit := (rules.Limit{Rule: t.Rule, Name: t.Name}); x.ShareKey != "" && limit.OfComponent() {
 			container.Count(st.sharedFor, sharedLimit{x.ShareKey, limit}, sign*t.Seats)
 		}
 		if !x.Borrowed {
 			continue
 		}
-		if container.Count(st.borrowedFor, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
+		if container.Count(st.borrowedFor, rules.Limit{Rule: t.Rule, Name: t.Name}, sign*t.Seats); t.Reserved {
 			st.borrowedReserved += sign * t.Seats
 		}
 	}
@@ -157,7 +158,7 @@ func (st *seating) countWeighed(l *lease, sign int64) {
 
 func (st *seating) addTallies(tallies []tally, sign int64) {
 	for _, t := range tallies {
-		if container.Count(st.tallies, tallyKey{t.Rule, t.Name}, sign*t.Seats); t.Reserved {
+		if container.Count(st.tallies, rules.Limit{Rule: t.Rule, Name: t.Name}, sign*t.Seats); t.Reserved {
 			st.reserved += sign * t.Seats
 		}
 	}
@@ -185,10 +186,10 @@ func addToSet(sets map[string]*leaseSet, key string, l *lease, seats, sign int64
 }
 
 // tally makes x say what a lease's own seats count for, while it is untracked.
-func (x *leaseExtra) tally(p *pool, f *fit, commit, overage int64) {
+func (x *leaseExtra) tally(p *pool, f *rules.Match, commit, overage int64) {
 	x.Tallies, x.Standby, x.Generation = p.seating.talliesFor(f, commit, overage), nil, 0
 	if p.pooled && commit+overage > reservedIn(x.Tallies) {
-		x.Standby = f.reserves
+		x.Standby = f.Reserves
 	}
 	if len(x.Tallies)+len(x.Standby) > 0 {
 		x.Generation = p.Generation
@@ -198,7 +199,7 @@ func (x *leaseExtra) tally(p *pool, f *fit, commit, overage int64) {
 // dropTallies begins a generation in which none of a pool's leases and holds count for a rule yet.
 func (p *pool) dropTallies() {
 	st := p.seated()
-	p.Generation, p.Recounting = p.Generation+1, st.rules.counts
+	p.Generation, p.Recounting = p.Generation+1, st.rules.Counts
 	clear(st.tallies)
 	clear(st.standby)
 	clear(st.borrowedFor)

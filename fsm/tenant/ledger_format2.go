@@ -18,8 +18,8 @@ func (m *Machine) recountAtOnce(p *pool) {
 		m.retrack(l)
 	}
 	for _, h := range own {
-		if f := st.rules.fit(p, h.asker); h.waits() {
-			h.Priority = f.priority
+		if f := p.fit(h.asker); h.waits() {
+			h.Priority = f.Priority
 		} else {
 			h.tally(p, &f)
 		}

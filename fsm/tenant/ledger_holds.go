@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 )
 
 // changeHold changes a hold, or adds a new one, and stores it. The hold is not counted meanwhile.
@@ -16,9 +17,9 @@ func (m *Machine) changeHold(h *hold, change func()) {
 	m.keepHold(h)
 }
 
-func (m *Machine) newHold(t *tenant, a *asker) *hold {
+func (m *Machine) newHold(t *tenant, a *rules.Requester) *hold {
 	return &hold{
-		holdRecord{Key: a.key.Number, User: a.sent, Hostname: a.sentHost, Project: a.sentProject, SinceMillis: m.state.Now, Version: a.version, Products: a.products},
+		holdRecord{Key: a.Key.Number, User: a.Sent, Hostname: a.SentHost, Project: a.SentProject, SinceMillis: m.state.Now, Version: a.Version, Products: a.Products},
 		m.nextNumber(t), t, a, false,
 	}
 }
@@ -62,9 +63,9 @@ func (m *Machine) dropPart(h *hold) {
 func (m *Machine) makeWay(h *hold) {
 	for _, number := range h.Licenses {
 		if p := h.pool(number); len(p.seated().parked) > 0 {
-			m.effort -= p.rules().cost(p.tenant)
-			for _, limit := range p.rules().fit(p, h.asker).limits {
-				m.free(p, []tally{{Rule: limit.rule, Name: limit.name}}, p.Generation)
+			m.effort -= p.ruleCost()
+			for _, limit := range p.fit(h.asker).Limits {
+				m.free(p, []tally{{Rule: limit.Rule, Name: limit.Name}}, p.Generation)
 			}
 		}
 	}
@@ -105,7 +106,7 @@ func takeLingering(holds []*hold, q *quote) {
 
 // lingerOn says what the remaining seats of an untracked hold count for.
 func (h *hold) lingerOn(p *pool) {
-	f := p.rules().fit(p, h.asker)
+	f := p.fit(h.asker)
 	h.Paid = h.Overage
 	h.tally(p, &f)
 }
@@ -146,7 +147,7 @@ func (h *hold) track() {
 	tables := &h.tenant.seats
 	container.Set(&tables.holds, h.number, h)
 	if h.isTicket() && h.Job.Part == 0 {
-		container.Set(&tables.tickets, ticketKey{h.asker.key, h.Intent}, h)
+		container.Set(&tables.tickets, ticketKey{h.asker.Key, h.Intent}, h)
 	}
 	h.count(1)
 }
@@ -160,7 +161,7 @@ func (h *hold) untrack() {
 	tables := &h.tenant.seats
 	delete(tables.holds, h.number)
 	if h.isTicket() && h.Job.Part == 0 {
-		delete(tables.tickets, ticketKey{h.asker.key, h.Intent})
+		delete(tables.tickets, ticketKey{h.asker.Key, h.Intent})
 	}
 	h.count(-1)
 }
@@ -187,12 +188,12 @@ func (h *hold) count(sign int64) {
 	}
 	if h.isTicket() {
 		st.offers += int(sign)
-		st.countUses(h.asker.key, sign*h.Uses)
+		st.countUses(h.asker.Key, sign*h.Uses)
 	}
 	switch {
 	case !h.isTicket():
 		st.lingered += sign * h.Commit
-		container.SetList(st.lingering, h.asker.user, container.Placed(st.lingering[h.asker.user], h, sign, byNumber))
+		container.SetList(st.lingering, h.asker.User, container.Placed(st.lingering[h.asker.User], h, sign, byNumber))
 	case h.Commit+h.Overage < cmp.Or(h.Units, h.Count):
 		st.leaning = container.Placed(st.leaning, h, sign, byNumber)
 	}
@@ -205,10 +206,10 @@ func (h *hold) countInQueue(p *pool, sign int64) {
 	container.Count(st.waiters, h.head(), sign)
 	if at := h.placeIn(p); at != nil {
 		for _, limit := range at.Awaited {
-			container.PlaceUnder(st.awaited, tallyKey{limit.Rule, limit.Name}, h, sign, p.inQueue)
+			container.PlaceUnder(st.awaited, rules.Limit{Rule: limit.Rule, Name: limit.Name}, h, sign, p.inQueue)
 		}
 		if at.Parked {
-			container.PlaceUnder(st.parked, tallyKey{at.Rule, at.Name}, h, sign, p.inQueue)
+			container.PlaceUnder(st.parked, rules.Limit{Rule: at.Rule, Name: at.Name}, h, sign, p.inQueue)
 			return
 		}
 	}

@@ -62,7 +62,7 @@ func (t *trial) grant(p *pool, w *want, q *quote) {
 	} else {
 		t.takeLingering(p, own, q)
 	}
-	l := &lease{pool: p, key: w.key, extra: &leaseExtra{ShareKey: q.shareKey}}
+	l := &lease{pool: p, key: w.Key, extra: &leaseExtra{ShareKey: q.shareKey}}
 	l.assign(q.stakes)
 	l.extra.Tallies, l.extra.Generation = p.seating.talliesFor(&q.fit, q.commit, q.overage), p.Generation
 	t.addLeases([]*lease{l}, 1)

@@ -3,6 +3,7 @@ package tenant
 import (
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -25,12 +26,12 @@ func (m *Machine) linger(l *lease, most core.Pool) {
 		return
 	}
 	p.seated()
-	w, lingered := &want{asker: l.asker()}, false
+	w, lingered := &want{Requester: l.asker()}, false
 	for _, s := range l.stakes() {
 		seats := core.Pool{Commit: min(most.Commit, s.Commit), Overage: min(most.Overage, s.Overage)}
 		most = plus(most, seats, -1)
 		if stakes := m.lingerable(p, w, seats, []stake{s}); len(stakes) > 0 {
-			h := m.newHold(p.tenant, w.asker)
+			h := m.newHold(p.tenant, w.Requester)
 			m.changeHold(h, func() {
 				h.assign(stakes)
 				if p.pooled {
@@ -43,7 +44,7 @@ func (m *Machine) linger(l *lease, most core.Pool) {
 		}
 	}
 	if lingered {
-		m.wakeLike(p, w.asker, false)
+		m.wakeLike(p, w.Requester, false)
 	}
 }
 
@@ -57,10 +58,10 @@ func (m *Machine) continuedSeats(dead *lease) (seats int64) {
 			seats += l.ownSeats()
 		}
 	}
-	for _, h := range slices.Backward(dead.pool.seated().lingering[dead.asker().user]) {
+	for _, h := range slices.Backward(dead.pool.seated().lingering[dead.asker().User]) {
 		if h.SinceMillis <= dead.lastSign() || seats >= int64(dead.commit) {
 			break
-		} else if m.effort--; h.asker.key == dead.key && h.IssuedMillis > dead.lastSign() {
+		} else if m.effort--; h.asker.Key == dead.key && h.IssuedMillis > dead.lastSign() {
 			seats += h.seats()
 		}
 	}
@@ -79,10 +80,10 @@ func (m *Machine) lingerable(p *pool, w *want, seats core.Pool, were []stake) []
 		licenses, _, _ = m.serving(p, w)
 		stays := !slices.ContainsFunc(were, func(s stake) bool { return !p.tenant.supply(s.License).serving })
 		licenses = slices.DeleteFunc(slices.Clone(licenses), func(l *supply) bool {
-			return l.Seats.LingerSeconds == 0 || l.wouldName(w.user) ||
+			return l.Seats.LingerSeconds == 0 || l.wouldName(w.User) ||
 				stays && !slices.ContainsFunc(were, func(s stake) bool { return s.License == l.number })
 		})
-		if len(licenses) == 0 || f.refusal != "" {
+		if len(licenses) == 0 || f.Refusal != "" {
 			return nil
 		}
 	}
@@ -91,10 +92,10 @@ func (m *Machine) lingerable(p *pool, w *want, seats core.Pool, were []stake) []
 	seats.Overage = min(seats.Overage, max(0, e.OverageCapacity()-taken.Overage))
 	if p.pooled {
 		most := taken.Available(e)
-		for _, limit := range f.limits {
+		for _, limit := range f.Limits {
 			room := max(0, p.seating.roomUnder(limit))
-			if limit.ofComponent() {
-				room *= f.units
+			if limit.OfComponent() {
+				room *= f.Units
 			}
 			most = min(most, room)
 		}
@@ -110,7 +111,7 @@ func (m *Machine) lingerable(p *pool, w *want, seats core.Pool, were []stake) []
 // trimLingering ends what lingers beyond a pool's licenses and rules as they are now. Without a license in force nobody
 // else could have the seats, and the license may only be suspended.
 func (m *Machine) trimLingering(p *pool, h *hold) {
-	w, stakes := &want{asker: h.asker}, h.stakes()
+	w, stakes := &want{Requester: h.asker}, h.stakes()
 	if len(p.force) > 0 {
 		var scope trial
 		scope.dropHold(h)
@@ -135,10 +136,10 @@ func (m *Machine) trimLingering(p *pool, h *hold) {
 
 // lingeringFor returns the lingering seats that a user can come back to. Reserved ones are there only for a checkout
 // that the reservation names: it may be for a host, a project or a key.
-func (st *seating) lingeringFor(user string, f *fit) []*hold {
+func (st *seating) lingeringFor(user string, f *rules.Match) []*hold {
 	return slices.DeleteFunc(slices.Clone(st.lingering[user]), func(h *hold) bool {
 		return slices.ContainsFunc(h.Tallies, func(t tally) bool {
-			return t.Reserved && !slices.Contains(f.reserves, t.Rule)
+			return t.Reserved && !slices.Contains(f.Reserves, t.Rule)
 		})
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -40,14 +41,14 @@ func (p *pool) meter() *meter {
 }
 
 // personOf returns whose meter a lease counts in; empty: the pool's.
-func (p *pool) personOf(a *asker, shareKey string) string {
+func (p *pool) personOf(a *rules.Requester, shareKey string) string {
 	switch {
 	case !p.Metering.Unit.ByPerson():
 		return ""
 	case shareKey != "":
 		return sharersOf(shareKey)
 	}
-	return alone + a.user + "\x00" + a.host
+	return alone + a.User + "\x00" + a.Host
 }
 
 // alone begins the name of a person who doesn't share. Their leases count as the largest of them, so that a
@@ -99,7 +100,7 @@ func (l *supply) stopsTheClock() bool {
 }
 
 // usesFor returns how many uses the caps take a quote's overage for.
-func (p *pool) usesFor(a *asker, q *quote, at int64) int64 {
+func (p *pool) usesFor(a *rules.Requester, q *quote, at int64) int64 {
 	unit := p.Metering.Unit
 	if unit == core.UnitUse || q.overage == 0 {
 		return q.overage - q.paid - q.credited

@@ -52,9 +52,9 @@ func (p *pool) namedLicense() *supply { return p.force[0] }
 func (p *pool) promisedNames(user string) int {
 	others := map[string]bool{}
 	for h := range p.seating.holds.All() {
-		if h.isTicket() && !h.waits() && h.asker.user != user &&
-			slices.ContainsFunc(h.stakes(), func(s stake) bool { return p.tenant.supply(s.License).wouldName(h.asker.user) }) {
-			others[h.asker.user] = true
+		if h.isTicket() && !h.waits() && h.asker.User != user &&
+			slices.ContainsFunc(h.stakes(), func(s stake) bool { return p.tenant.supply(s.License).wouldName(h.asker.User) }) {
+			others[h.asker.User] = true
 		}
 	}
 	return len(others)
@@ -83,7 +83,7 @@ func (m *Machine) nameFor(l *lease) {
 	p := l.pool
 	if p.named > 0 && len(p.seating.named) < p.places() &&
 		slices.ContainsFunc(l.stakes(), func(s stake) bool { return p.tenant.supply(s.License).Seats.NamedUsers > 0 }) {
-		m.name(p, l.asker().user, m.state.Now)
+		m.name(p, l.asker().User, m.state.Now)
 	}
 }
 

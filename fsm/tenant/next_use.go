@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -49,8 +50,8 @@ func (s *state) nextOutcome(l *supply, now int64) (outcome string, by *supply) {
 	licenses := slices.DeleteFunc(slices.Clone(p.force), func(o *supply) bool {
 		return o != l && (o.Seats.NamedUsers > 0 && l.Seats.NamedUsers == 0 || o.constraint != nil && o.Constraint != l.Constraint)
 	})
-	taken, e := p.open(licenses, &fit{}, nil, &ahead{})
-	_, overage, code := taken.Grant(e, 1, !l.tenant.rules.DenyOverage)
+	taken, e := p.open(licenses, &rules.Match{}, nil, &ahead{})
+	_, overage, code := taken.Grant(e, 1, !l.tenant.settings.DenyOverage)
 	if code != core.OK || len(licenses) == 0 {
 		return license.NextRefused, l
 	}
@@ -59,7 +60,7 @@ func (s *state) nextOutcome(l *supply, now int64) (outcome string, by *supply) {
 	}
 	stakes := s.stakesFor(licenses, core.Pool{Overage: 1}, nil, &ahead{})
 	switch by = p.tenant.supply(stakes[0].License); {
-	case p.tenant.rules.DenyKept && p.notInUse(licenses).Commit > 0:
+	case p.tenant.settings.DenyKept && p.notInUse(licenses).Commit > 0:
 		return license.NextRefused, by
 	case p.belowPaidPeak(now):
 		return license.NextPaid, by

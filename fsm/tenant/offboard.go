@@ -47,7 +47,7 @@ func (m *Machine) endHeld(t *tenant, b *license.Belonging, by *license.By, actor
 			m.release(l, actor)
 		}
 	case license.BelongsTicket, license.BelongsLingering:
-		if h := t.seats.holds[b.Number]; h != nil && h.asker.user == b.Person {
+		if h := t.seats.holds[b.Number]; h != nil && h.asker.User == b.Person {
 			m.removeHold(h, actor, by)
 		}
 	case license.BelongsNamed:
@@ -55,9 +55,9 @@ func (m *Machine) endHeld(t *tenant, b *license.Belonging, by *license.By, actor
 			m.endNamed(l, b.Person, by, actor)
 		}
 	case license.BelongsEntry:
-		m.effort -= len(t.seats.rules)
-		if g := t.seats.groups[b.ID]; g != nil && g.users.plain[b.Person] && !t.restrictedGroups()[b.ID] {
-			_, err = m.applyChangeGroup(t, &license.ChangeGroup{By: *by, Name: b.ID, Remove: (&license.Group{Users: []string{b.Person}}).Entries()})
+		m.effort -= len(t.rules.ByProduct)
+		if g := t.rules.Groups[b.ID]; g != nil && g.Users.Plain[b.Person] && !t.rules.RestrictedGroups()[b.ID] {
+			_, err = m.on(t).rules().ApplyChangeGroup(&license.ChangeGroup{By: *by, Name: b.ID, Remove: (&license.Group{Users: []string{b.Person}}).Entries()})
 		}
 	default:
 	}

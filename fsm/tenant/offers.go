@@ -59,9 +59,9 @@ func (p *pool) hasReservedFree() bool {
 func (m *Machine) hasChance(p *pool, h *hold, kept *ahead) bool {
 	st, w := p.seating, h.want()
 	switch {
-	case h.asker.key.Ended(m.state.Now):
+	case h.asker.Key.Ended(m.state.Now):
 		return false
-	case len(st.lingering) > 0 && st.lingering[h.asker.user] != nil, len(st.shares) > 0 && p.mayShare(w):
+	case len(st.lingering) > 0 && st.lingering[h.asker.User] != nil, len(st.shares) > 0 && p.mayShare(w):
 		return true
 	case p.full(), kept.behindOverhang(p, w):
 		return false
@@ -75,7 +75,7 @@ func (m *Machine) hasChance(p *pool, h *hold, kept *ahead) bool {
 	if at := h.placeIn(p); at != nil {
 		reserves = at.Reserves
 	} else {
-		reserves = w.fitIn(p).reserves
+		reserves = w.fitIn(p).Reserves
 	}
 	return slices.ContainsFunc(reserves, func(rule uint32) bool { return st.unused(rule) > 0 && !slices.Contains(kept.reserves, rule) })
 }
@@ -95,7 +95,7 @@ func (m *Machine) keepFor(p *pool, w *want, q *quote, kept *ahead) {
 	gone := int64(0)
 	if int64(p.lingerSeconds()) > int64(core.MaxWait.Seconds()) {
 		gone = p.seating.lingered
-		for _, own := range p.seating.lingering[w.user] {
+		for _, own := range p.seating.lingering[w.User] {
 			gone -= own.Commit
 		}
 	}
@@ -125,7 +125,7 @@ func (m *Machine) keepFor(p *pool, w *want, q *quote, kept *ahead) {
 	if keep(&kept.commit, &kept.commitOf); m.mayHaveOverage(p, q.licenses, w, 1) {
 		keep(&kept.overage, &kept.overageOf)
 	}
-	for _, rule := range q.fit.reserves {
+	for _, rule := range q.fit.Reserves {
 		if !slices.Contains(kept.reserves, rule) {
 			kept.reserves = append(kept.reserves, rule)
 		}
@@ -163,7 +163,7 @@ func (m *Machine) serve(p *pool) (done bool) {
 			continue
 		}
 		if cost == 0 {
-			cost = 2*changeCost + st.rules.cost(p.tenant)
+			cost = 2*changeCost + p.ruleCost()
 		}
 		if m.effort -= cost; m.effort <= 0 && p.pooled {
 			return false
@@ -190,7 +190,7 @@ func (m *Machine) serveTicket(p *pool, h *hold, kept *ahead) (left bool) {
 func (m *Machine) offer(p *pool, h *hold, q *quote) {
 	m.changeHold(h, func() {
 		m.makeWay(h)
-		m.stopLingering(p, h.asker.user, q)
+		m.stopLingering(p, h.asker.User, q)
 		h.Places, h.UntilMillis = nil, m.state.Now+offerLife
 		h.setAside(p, q)
 	})

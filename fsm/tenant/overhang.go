@@ -121,7 +121,7 @@ func (a *ahead) behindOverhang(p *pool, w *want) bool {
 	if a.overhung == nil {
 		return false
 	}
-	weight, _, _ := p.weigh(w.asker)
+	weight, _, _ := p.weigh(w.Requester)
 	return a.overhung[(&quote{weight: weight}).product(p)]
 }
 

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 )
 
 // A ticket that waits for room under a limit is parked there, and costs other checkouts nothing. It is looked at again
@@ -11,7 +13,7 @@ import (
 // of rules or licenses.
 
 // barred is where tickets are parked that the pool can't serve at all.
-var barred = tallyKey{rule: math.MaxUint32}
+var barred = rules.Limit{Rule: math.MaxUint32}
 
 // position is where somebody stands in a queue, or would.
 type position struct {
@@ -74,10 +76,10 @@ func (h *hold) takePlaces(licenses []uint32, had []queuePlace) {
 }
 
 func (h *hold) newPlace(p *pool, awaited []tally) queuePlace {
-	f := p.rules().fit(p, h.asker)
-	at := queuePlace{Priority: f.priority, Reserves: f.reserves}
+	f := p.fit(h.asker)
+	at := queuePlace{Priority: f.Priority, Reserves: f.Reserves}
 	for _, limit := range awaited {
-		if slices.Contains(f.limits, tallyKey{limit.Rule, limit.Name}) {
+		if slices.Contains(f.Limits, rules.Limit{Rule: limit.Rule, Name: limit.Name}) {
 			at.Awaited = append(at.Awaited, limit)
 		}
 	}
@@ -90,21 +92,21 @@ func (m *Machine) park(p *pool, h *hold, q *quote) bool {
 	switch {
 	case !p.pooled || at == nil || noSeat(q.code) && !q.limited():
 		return false
-	case !q.limited() || h.needUnder(p, under) > p.rules().rule(under.rule).Number:
+	case !q.limited() || h.needUnder(p, under) > p.rules().Rule(under.Rule).Number:
 		under = barred
 	}
 	m.changeHold(h, func() {
-		at.Parked, at.Rule, at.Name = true, under.rule, under.name
-		if limit := (tally{Rule: under.rule, Name: under.name}); under == barred {
+		at.Parked, at.Rule, at.Name = true, under.Rule, under.Name
+		if limit := (tally{Rule: under.Rule, Name: under.Name}); under == barred {
 			at.Awaited = nil
 		} else if h.inJob() && !slices.Contains(at.Awaited, limit) {
 			at.Awaited = append(at.Awaited, limit)
 		}
 	})
-	for _, limit := range q.fit.limits { // it may have been woken in place of a later one
+	for _, limit := range q.fit.Limits { // it may have been woken in place of a later one
 		first := p.seating.parked[limit]
 		if limit != under && first.Size > 0 && p.inQueue(h, first.At(0)) < 0 && first.At(0).needUnder(p, limit) <= p.seating.roomUnder(limit) {
-			m.free(p, []tally{{Rule: limit.rule, Name: limit.name}}, p.Generation)
+			m.free(p, []tally{{Rule: limit.Rule, Name: limit.Name}}, p.Generation)
 		}
 	}
 	return true
@@ -118,12 +120,12 @@ func (m *Machine) unpark(p *pool, h *hold) {
 	m.wakeJob(h)
 }
 
-func (st *seating) roomUnder(limit tallyKey) int64 {
-	return st.rules.rule(limit.rule).Number - st.tallies[limit]
+func (st *seating) roomUnder(limit rules.Limit) int64 {
+	return st.rules.Rule(limit.Rule).Number - st.tallies[limit]
 }
 
 // wakeUnder unparks the first ticket under a limit, which may be served from idle leases, and as many more as there is room for.
-func (m *Machine) wakeUnder(p *pool, limit tallyKey) {
+func (m *Machine) wakeUnder(p *pool, limit rules.Limit) {
 	st := p.seating
 	if st.parked[limit].Size == 0 {
 		return
@@ -141,14 +143,14 @@ func (m *Machine) wakeUnder(p *pool, limit tallyKey) {
 const mostWoken = 64
 
 // wakeLike unparks the tickets of somebody's user or host, whose seats they may have now.
-func (m *Machine) wakeLike(p *pool, a *asker, byHost bool) {
+func (m *Machine) wakeLike(p *pool, a *rules.Requester, byHost bool) {
 	st := p.seating
 	if st.ready.Size == st.waiting.Size {
 		return
 	}
 	var woken []*hold
 	for h := range st.waiting.All() {
-		if (byHost && h.asker.host == a.host || !byHost && h.asker.user == a.user) && h.placeIn(p) != nil && h.placeIn(p).Parked {
+		if (byHost && h.asker.Host == a.Host || !byHost && h.asker.User == a.User) && h.placeIn(p) != nil && h.placeIn(p).Parked {
 			if woken = append(woken, h); len(woken) == mostWoken {
 				break
 			}
@@ -162,7 +164,7 @@ func (m *Machine) wakeLike(p *pool, a *asker, byHost bool) {
 
 // parkedBefore returns how many seats under a limit are kept for the tickets that are parked before a position. It stops
 // counting once that is more than most.
-func (p *pool) parkedBefore(limit tallyKey, behind *position, most int64) (seats int64) {
+func (p *pool) parkedBefore(limit rules.Limit, behind *position, most int64) (seats int64) {
 	for h := range p.seating.parked[limit].All() {
 		if behind == nil || seats > most || h.positionIn(p).compare(*behind) >= 0 {
 			break

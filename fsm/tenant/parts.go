@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/vendors"
@@ -20,6 +21,7 @@ import (
 func init() {
 	mount(&users.Part, change.users, view.users)
 	mount(&keys.Part, change.keys, view.base)
+	mount(&rules.Part, change.rules, view.base)
 	mount(&audit.Part, change.audit, view.audit)
 	mount(&delivery.Part, change.delivery, view.delivery)
 	mount(&invoices.Part, change.invoices, view.invoices)
@@ -76,12 +78,12 @@ func (c change) Emit(kind core.EventKind, data any, peopleNotBefore int64) {
 func (c change) Touch() { c.m.state.touchTenant(c.t) }
 
 func (c change) users() *users.Txn {
-	return &users.Txn{Txn: c.txn(), Users: &c.t.users, MaxUsers: c.m.state.limit(c.t, core.SizeUsers), NamedGroups: c.t.namedGroups,
-		Entries: c.t.entriesFor, Demoted: func(u *license.User) error { return c.m.withdrawProvisioned(c.t, u) }}
+	return &users.Txn{Txn: c.txn(), Users: &c.t.users, MaxUsers: c.m.state.limit(c.t, core.SizeUsers), NamedGroups: c.t.rules.NamedGroups,
+		Entries: c.t.rules.EntriesFor, Demoted: func(u *license.User) error { return c.m.withdrawProvisioned(c.t, u) }}
 }
 
 func (v view) users() users.View {
-	return users.View{View: v.base(), Users: &v.tenant.users, UsesGroups: v.tenant.usesSSOGroups}
+	return users.View{View: v.base(), Users: &v.tenant.users, UsesGroups: v.tenant.rules.UsesSSOGroups}
 }
 
 func (c change) audit() *audit.Txn {
@@ -173,3 +175,12 @@ func (c change) keys() *keys.Txn {
 	return &keys.Txn{Txn: c.txn(), Keys: &c.t.keys, Most: c.m.state.limit(c.t, core.SizeKeys), Admission: &c.m.admission, Behind: c.t.users.Behind,
 		KeyOf: func(by *license.By) *keys.Key { return c.m.keyOf(c.t, by) }}
 }
+
+func (c change) rules() *rules.Txn {
+	return &rules.Txn{Txn: c.txn(), Pools: c, Book: &c.t.rules, MostEntries: c.t.limit(core.SizeGroupEntries)}
+}
+
+func (c change) NextNumber() uint64                 { return c.m.nextNumber(c.t) }
+func (c change) FollowRules(product core.ProductID) { c.m.recount(c.t, product) }
+func (c change) FollowGroup(name string)            { c.m.followGroup(c.t, name) }
+func (c change) Spend(work int)                     { c.m.effort -= work }

@@ -13,7 +13,7 @@ import (
 // unless it finds enough.
 func (m *Machine) findPayers(l *lease) {
 	p := l.pool
-	if !p.timed() || len(p.supplies) == 1 || p.Work != workNone || l.extra == nil || !l.extra.Declines || l.borrowed() || p.tenant.rules.DenyOverage {
+	if !p.timed() || len(p.supplies) == 1 || p.Work != workNone || l.extra == nil || !l.extra.Declines || l.borrowed() || p.tenant.settings.DenyOverage {
 		return
 	}
 	losing := l.losing(m.state.Now)

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -153,16 +154,16 @@ func (p *pool) adoptTerms() {
 		terms.ExpiryGrace, terms.RevocationGrace, terms.Attributes = 0, 0, ""
 		return terms == license.SeatTerms{}
 	}
-	rules := p.withComponents(cmp.Or(p.tenant.seats.rules[p.lead.ProductID], noRules))
-	if rules != noRules || p.seating != nil || len(p.force) > 1 || !plain(p.lead) || p.Metering != (license.Metering{}) {
-		p.seated().rules = rules
+	set := p.withComponents(cmp.Or(p.tenant.rules.ByProduct[p.lead.ProductID], rules.None))
+	if set != rules.None || p.seating != nil || len(p.force) > 1 || !plain(p.lead) || p.Metering != (license.Metering{}) {
+		p.seated().rules = set
 	}
 }
 
 // rules returns those of the pool's product.
-func (p *pool) rules() *productRules {
+func (p *pool) rules() *rules.Set {
 	if p.seating == nil {
-		return noRules
+		return rules.None
 	}
 	return p.seating.rules
 }

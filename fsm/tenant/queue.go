@@ -38,7 +38,7 @@ func (a *attempt) rank(p *pool) int64 {
 	case !p.pooled:
 		p = a.pools[0]
 	}
-	return a.fitIn(p).priority
+	return a.fitIn(p).Priority
 }
 
 // position returns where an attempt stands in a pool's queue. Seats that are offered to it are its own, and all others kept.
@@ -117,7 +117,7 @@ func (m *Machine) refuseWaiting(a *attempt) {
 func (m *Machine) renewTicket(a *attempt, licenses []uint32) {
 	h := a.ticket
 	if h == nil {
-		h = m.newHold(a.checkout.tenant, a.asker)
+		h = m.newHold(a.checkout.tenant, a.Requester)
 		h.Count, h.AllowOverage, h.Priority, h.Licenses, h.Job = a.count, a.checkout.AllowOverage, a.rank(a.pools[0]), licenses, a.part
 		h.Intent, h.BodyHash, a.ticket = a.checkout.Intent, a.checkout.BodyHash, h
 		m.auditHold(actionJoin, h)
@@ -126,7 +126,7 @@ func (m *Machine) renewTicket(a *attempt, licenses []uint32) {
 	if h.inJob() {
 		priority = a.priority
 	}
-	h.asker, h.User, h.Hostname, h.Project, h.Version, h.Products = a.asker, a.sent, a.sentHost, a.sentProject, a.version, a.products
+	h.asker, h.User, h.Hostname, h.Project, h.Version, h.Products = a.Requester, a.Sent, a.SentHost, a.SentProject, a.Version, a.Products
 	h.UntilMillis = m.state.Now + ticketLife
 	m.requeue(h, licenses, priority)
 }

@@ -65,7 +65,7 @@ func (t *tenant) findTickets(k *keys.Key, ask *license.ListQueue, after uint64) 
 		holds = lic.pool.seating.holds.All()
 	}
 	for h := range holds {
-		if h.isTicket() != ask.Lingering && h.head() > after && (k == nil || h.asker.key == k) && (lic == nil || h.isOf(lic)) {
+		if h.isTicket() != ask.Lingering && h.head() > after && (k == nil || h.asker.Key == k) && (lic == nil || h.isOf(lic)) {
 			found = append(found, t.seats.holds[h.head()])
 		}
 	}
@@ -107,7 +107,7 @@ func (s *state) publicPart(h *hold) license.Ticket {
 		lic = h.tenant.supply(h.License)
 	}
 	ticket := license.Ticket{
-		Intent: h.Intent, LicenseID: lic.ID, ProductID: lic.ProductID, KeyID: h.asker.key.ID, User: h.User, Hostname: h.Hostname, Project: h.Project,
+		Intent: h.Intent, LicenseID: lic.ID, ProductID: lic.ProductID, KeyID: h.asker.Key.ID, User: h.User, Hostname: h.Hostname, Project: h.Project,
 		Count: h.seats(), Priority: priority, Place: int64(place), EstimateMillis: lic.pool.estimate(int64(place), h.seatsIn(lic.pool)),
 		QueuedMillis: h.SinceMillis, ExpiresMillis: h.UntilMillis, Version: h.Version,
 	}

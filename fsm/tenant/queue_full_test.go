@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -18,7 +19,7 @@ func TestFullQueueTakesNoNewTicket(t *testing.T) {
 	lic.pool.add([]stake{{License: 1, Commit: 1}}, 1)
 	waitsIn := func(waiting int, ticket *hold) ([]uint32, quote) {
 		lic.pool.seated().waiting.Size = waiting
-		a := &attempt{want: want{asker: newAsker(&keys.Key{}, "ann", "", ""), count: 1, ticket: ticket}, pools: []*pool{lic.pool}, by: lic}
+		a := &attempt{want: want{Requester: rules.NewRequester(&keys.Key{}, "ann", "", ""), count: 1, ticket: ticket}, pools: []*pool{lic.pool}, by: lic}
 		licenses := m.worthWaitingFor(a)
 		return licenses, a.quote
 	}

@@ -5,12 +5,13 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // want is a checkout or a ticket, as far as seats are concerned. It lasts no longer than a command.
 type want struct {
-	*asker
+	*rules.Requester
 	count        int64
 	overage      bool  // it may have overage seats
 	borrowMillis int64 // 0: it doesn't borrow
@@ -21,17 +22,17 @@ type want struct {
 	earlier []placing // the parts of its job that have their seats on trial
 
 	fitted *pool // whose rules fit is by
-	fit    fit
+	fit    rules.Match
 }
 
 func (w *want) borrows() bool { return w.borrowMillis > 0 }
 
 // seatsIn returns how many seats of a pool a want takes.
-func (w *want) seatsIn(p *pool) int64 { return p.seatsOf(w.asker, w.count) }
+func (w *want) seatsIn(p *pool) int64 { return p.seatsOf(w.Requester, w.count) }
 
-func (w *want) fitIn(p *pool) fit {
+func (w *want) fitIn(p *pool) rules.Match {
 	if w.fitted != p {
-		w.fitted, w.fit = p, p.rules().fit(p, w.asker)
+		w.fitted, w.fit = p, p.fit(w.Requester)
 	}
 	return w.fit
 }
@@ -43,7 +44,7 @@ type ahead struct {
 	stakes              []stake   // those that a job could have already
 	seats               core.Pool // their sum, without reserved ones
 	reserves            []uint32
-	room                map[tallyKey]int64      // under limits
+	room                map[rules.Limit]int64   // under limits
 	overhung            map[core.ProductID]bool // all that these products could have beside their overhang
 	behind              *position               // of whom they are ahead; nil: parked tickets don't count
 	searches            int                     // for leases that could move over, in this pass through the queue
@@ -78,9 +79,9 @@ type quote struct {
 	kept            int64 // of overage: for lack of committed seats that are kept for others
 
 	weight   *weight // nil: it is of the pool's own product
-	fit      fit
+	fit      rules.Match
 	licenses []*supply      // that may serve it
-	over     tallyKey       // the limit that refuses it
+	over     rules.Limit    // the limit that refuses it
 	overhung core.ProductID // whose overhang refuses it
 	code     core.Code
 	detail   string
@@ -106,20 +107,20 @@ func noSeat(code core.Code) bool {
 }
 
 // ownHolds returns the holds in a pool whose seats are a want's.
-func (p *pool) ownHolds(w *want, f *fit) []*hold {
+func (p *pool) ownHolds(w *want, f *rules.Match) []*hold {
 	if h := w.ticket; h != nil && !h.waits() && h.pool(h.License) == p { // its offer has taken what lingered
 		return []*hold{h}
 	}
-	return p.seating.lingeringFor(w.user, f)
+	return p.seating.lingeringFor(w.User, f)
 }
 
 // serving returns the licenses of a pool whose terms allow a want, or else the refusal of the one that comes closest.
 func (m *Machine) serving(p *pool, w *want) (licenses []*supply, code core.Code, detail string) {
-	if _, code, detail = p.weigh(w.asker); code != core.OK {
+	if _, code, detail = p.weigh(w.Requester); code != core.OK {
 		return nil, code, detail
 	}
 	code = core.LicenseNotActive
-	version := p.versionFor(w.asker)
+	version := p.versionFor(w.Requester)
 	for i, l := range p.force {
 		c, d := core.OK, ""
 		if p.pooled {
@@ -127,7 +128,7 @@ func (m *Machine) serving(p *pool, w *want) (licenses []*supply, code core.Code,
 				c, d = l.lends(w.borrowMillis)
 			}
 		}
-		if c == core.OK && !l.admits(w.user) {
+		if c == core.OK && !l.admits(w.User) {
 			c, d = core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
 		}
 		switch {
@@ -145,7 +146,7 @@ func (m *Machine) serving(p *pool, w *want) (licenses []*supply, code core.Code,
 	if until := m.state.Now + w.borrowMillis; w.borrows() { // those that last first
 		slices.SortStableFunc(licenses, func(a, b *supply) int { return container.TrueFirst(a.placeEnds() >= until, b.placeEnds() >= until) })
 	}
-	return p.sparingNames(licenses, w.user), core.OK, ""
+	return p.sparingNames(licenses, w.User), core.OK, ""
 }
 
 // quote decides a want without changing anything. The pool has a seating.
@@ -153,9 +154,9 @@ func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 	st := p.seating
 	q := quote{fit: w.fitIn(p)}
 	own, seats := p.ownHolds(w, &q.fit), w.seatsIn(p)
-	q.weight, _, _ = p.weigh(w.asker)
-	if q.fit.refusal != "" {
-		return q.refused(core.SeatNotAllowed, q.fit.refusal)
+	q.weight, _, _ = p.weigh(w.Requester)
+	if q.fit.Refusal != "" {
+		return q.refused(core.SeatNotAllowed, q.fit.Refusal)
 	}
 	switch q.licenses, q.code, q.detail = m.serving(p, w); {
 	case q.code != core.OK:
@@ -167,9 +168,9 @@ func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 	}
 	n := seats - p.joinShare(w, &q)
 	if q.weight != nil {
-		q.fit.count, q.fit.shareKey = w.count, q.shareKey
+		q.fit.Count, q.fit.ShareKey = w.count, q.shareKey
 		if n == 0 && len(own) == 1 && own[0] == w.ticket { // an offer of shared seats has left what lingers
-			own = append(own, st.lingeringFor(w.user, &q.fit)...)
+			own = append(own, st.lingeringFor(w.User, &q.fit)...)
 		}
 	}
 	counted := st.counted(q.fit, n)
@@ -178,12 +179,12 @@ func (m *Machine) quote(p *pool, w *want, before *ahead) quote {
 	} else if n == 0 {
 		return p.besideOverhang(w, q, own, before)
 	}
-	if len(before.commitOf) > 0 && slices.ContainsFunc(q.fit.reserves, func(rule uint32) bool { return st.unused(rule) > 0 && !slices.Contains(before.reserves, rule) }) {
+	if len(before.commitOf) > 0 && slices.ContainsFunc(q.fit.Reserves, func(rule uint32) bool { return st.unused(rule) > 0 && !slices.Contains(before.reserves, rule) }) {
 		reserved := *before // its reserved seats may be of those licenses
 		reserved.commitOf = nil
 		before = &reserved
 	}
-	allow := w.overage && !p.tenant.rules.DenyOverage
+	allow := w.overage && !p.tenant.settings.DenyOverage
 	taken, e := p.open(q.licenses, &q.fit, own, before)
 	if q.commit, q.overage, q.code = taken.Grant(e, n, allow); q.code != core.OK {
 		if q.detail = p.whoHas(&q, own, n, allow); w.borrows() {
@@ -209,15 +210,15 @@ func (m *Machine) priced(p *pool, w *want, own []*hold, q quote) quote {
 		paid, offered = paid+h.Paid, offered+h.Uses
 	}
 	q.paid = min(q.overage, paid)
-	q.credited = min(q.overage-q.paid, m.credit(holder{p, w.key, w.sent}, w.sentHost)-w.creditedBefore(p))
+	q.credited = min(q.overage-q.paid, m.credit(holder{p, w.Key, w.Sent}, w.SentHost)-w.creditedBefore(p))
 	if p.pooled {
 		q.kept = min(q.overage-q.paid-q.credited, max(0, p.notInUse(q.licenses).Commit-q.commit))
 	}
-	if q.kept > 0 && p.tenant.rules.DenyKept {
+	if q.kept > 0 && p.tenant.settings.DenyKept {
 		return q.refused(core.OverageDeclined, core.WhyOverageWhileKept.Text())
 	}
-	uses := p.usesFor(w.asker, &q, m.state.Now)
-	if uses > 0 && m.state.capPassed(w.key, p, q.stakes, uses-offered) {
+	uses := p.usesFor(w.Requester, &q, m.state.Now)
+	if uses > 0 && m.state.capPassed(w.Key, p, q.stakes, uses-offered) {
 		return q.refused(core.OverageCapReached, "")
 	}
 	if p.pooled {
@@ -247,73 +248,73 @@ func (p *pool) whoHas(q *quote, own []*hold, n int64, allowOverage bool) string 
 
 // overLimit returns a limit that so many more seats would pass, and the Reason; "": none. The seats of one's own
 // holds don't count, as the new ones replace them, and who has enough of those needs no room from earlier tickets.
-func (p *pool) overLimit(f *fit, own []*hold, n int64, before *ahead) (tallyKey, string) {
+func (p *pool) overLimit(f *rules.Match, own []*hold, n int64, before *ahead) (rules.Limit, string) {
 	st, owned := p.seating, int64(0)
 	for _, h := range own {
 		owned += h.Commit + h.Overage
 	}
-	for _, limit := range f.limits {
+	for _, limit := range f.Limits {
 		need, ownRoom := st.need(f, limit, n), int64(0)
 		for _, h := range own {
 			for _, t := range h.Tallies {
-				if (tallyKey{t.Rule, t.Name}) == limit && h.Generation == p.Generation {
+				if (rules.Limit{Rule: t.Rule, Name: t.Name}) == limit && h.Generation == p.Generation {
 					ownRoom += t.Seats
 				}
 			}
 		}
 		room := st.roomUnder(limit) + ownRoom
 		forJob := int64(0) // beyond what is kept anyway
-		if owned < n || n == 0 && f.shareKey != "" && ownRoom < need {
+		if owned < n || n == 0 && f.ShareKey != "" && ownRoom < need {
 			kept := before.room[limit] + p.parkedBefore(limit, before.behind, room)
 			room, forJob = room-kept, max(0, p.keptForJob(limit, before.behind)-kept)
 		}
 		if need <= room && need > room-forJob {
 			return limit, core.WhySeatsKept.Text()
 		}
-		if r := st.rules.rule(limit.rule); need > room {
+		if r := st.rules.Rule(limit.Rule); need > room {
 			whom := string(r.By) + " " + r.Name
 			if r.Per != "" {
-				whom = string(r.Per) + " " + cmp.Or(limit.name, "unknown")
+				whom = string(r.Per) + " " + cmp.Or(limit.Name, "unknown")
 			}
 			return limit, core.WhyOverLimit.Text(r.Number, whom)
 		}
 	}
-	return tallyKey{}, ""
+	return rules.Limit{}, ""
 }
 
 // mayHaveOverage reports whether a want could have so many overage seats of some licenses, if they were free.
 func (m *Machine) mayHaveOverage(p *pool, licenses []*supply, w *want, seats int64) bool {
-	if !w.overage || p.tenant.rules.DenyOverage || seats > entitlementOf(licenses).MaxOverage {
+	if !w.overage || p.tenant.settings.DenyOverage || seats > entitlementOf(licenses).MaxOverage {
 		return false
 	}
-	if len(p.tenant.rules.Caps) == 0 {
+	if len(p.tenant.settings.Caps) == 0 {
 		return true
 	}
 	stakes, _ := m.state.spread(licenses, core.Pool{Overage: seats}, func(l *supply) core.Pool { return core.Pool{Overage: l.entitlement().OverageCapacity()} })
-	return !m.state.capPassed(w.key, p, stakes, seats)
+	return !m.state.capPassed(w.Key, p, stakes, seats)
 }
 
 // withinReach reports whether a want could be served if everybody who is online returned their seats, apart
 // from so many committed ones.
 func (m *Machine) withinReach(p *pool, w *want, q *quote, gone int64) bool {
 	st, f, seats := p.seating, &q.fit, w.seatsIn(p)
-	for _, limit := range f.limits {
+	for _, limit := range f.Limits {
 		wanted := seats
-		if limit.ofComponent() {
+		if limit.OfComponent() {
 			wanted = w.count
 		}
-		if wanted > st.rules.rule(limit.rule).Number-st.borrowedFor[limit] {
+		if wanted > st.rules.Rule(limit.Rule).Number-st.borrowedFor[limit] {
 			return false
 		}
 	}
-	others := st.rules.reservedSeats - st.borrowedReserved // reserved, and not borrowed
-	for _, rule := range f.reserves {
-		others -= st.rules.rule(rule).Number - st.borrowedFor[tallyKey{rule: rule}]
+	others := st.rules.ReservedSeats - st.borrowedReserved // reserved, and not borrowed
+	for _, rule := range f.Reserves {
+		others -= st.rules.Rule(rule).Number - st.borrowedFor[rules.Limit{Rule: rule}]
 	}
 	online, fitting := max(0, p.limit.CommitQty-st.borrowed-gone), int64(0)
 	for _, l := range q.licenses {
 		fitting += max(0, l.CommitQty-l.borrowed)
 	}
-	lacks := seats - min(fitting, max(online-others, min(online, st.unusedOf(f.reserves))))
+	lacks := seats - min(fitting, max(online-others, min(online, st.unusedOf(f.Reserves))))
 	return lacks <= 0 || m.mayHaveOverage(p, q.licenses, w, lacks)
 }

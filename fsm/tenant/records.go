@@ -74,14 +74,6 @@ type tenantRecord struct {
 	RateSet            bool               `since:"3"` // CheckoutsPerMinute is an operator's
 }
 
-// entryRecord is an entry of a group.
-//
-//msgp:tuple entryRecord
-type entryRecord struct {
-	Group string
-	Entry string // a license.GroupEntry
-}
-
 // regrouping is what is left to do after a change of groups.
 //
 //msgp:tuple regrouping

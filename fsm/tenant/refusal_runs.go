@@ -45,7 +45,7 @@ func hashOfNames(names ...string) uint32 {
 
 // noteRefusal counts a refusal, unless the counters of its license tell Today of it.
 func (t *tenant) noteRefusal(k *keys.Key, c *license.Checkout, lic *supply, code core.Code, layer core.Layer, detail string, now int64) {
-	if lic != nil && (code.NoSeat() && !lic.pool.byReservation(code, detail) || code == core.OverageDeclined && t.rules.DenyOverage) {
+	if lic != nil && (code.NoSeat() && !lic.pool.byReservation(code, detail) || code == core.OverageDeclined && t.settings.DenyOverage) {
 		return
 	}
 	reason, _ := core.ParseReason(detail)

@@ -43,7 +43,7 @@ func (p *pool) hasStranded() bool {
 // homes returns the licenses in force that can serve a lease. One with the terms of its own always can. Nobody becomes a
 // named user by this, since a name may have to stay for months.
 func (m *Machine) homes(l *lease) (homes []*supply) {
-	user := l.asker().user
+	user := l.asker().User
 	for _, lic := range l.pool.force {
 		code, _ := lic.acceptsVersion(l.licensedVersion(), m.store.Format())
 		named := l.supply.namesPassTo(lic) || !lic.wouldName(user) && lic.admits(user)
@@ -58,7 +58,7 @@ func (m *Machine) homes(l *lease) (homes []*supply) {
 
 // declinesOverage reports whether a lease's checkout or its tenant rules out that its seats become overage.
 func (l *lease) declinesOverage() bool {
-	return l.borrowed() || l.extra != nil && l.extra.Declines || l.pool.tenant.rules.DenyOverage
+	return l.borrowed() || l.extra != nil && l.extra.Declines || l.pool.tenant.settings.DenyOverage
 }
 
 // mayPay reports whether so many committed seats of a lease may become overage of a license, which a meter of time then counts.
@@ -183,7 +183,7 @@ func (m *Machine) rehomeStranded(p *pool) (done bool) {
 			missed++
 			continue
 		}
-		m.effort -= changeCost + st.rules.cost(p.tenant)
+		m.effort -= changeCost + p.ruleCost()
 		if p.timed() && l.supply.seats.Commit > l.supply.CommitQty { // another may pay for it
 			m.unsettle(p)
 		}
@@ -248,7 +248,7 @@ func (m *Machine) promote(p *pool) (done bool) {
 			if !m.improve(l, kept, int64(l.overage)) {
 				missed++
 			} else {
-				m.effort -= 2*changeCost + st.rules.cost(p.tenant)
+				m.effort -= 2*changeCost + p.ruleCost()
 			}
 		}
 	}
@@ -269,7 +269,7 @@ func (m *Machine) improve(l *lease, kept *ahead, most int64) bool {
 	if len(homes) == 0 || p.Recounting || l.stranded() {
 		return false
 	}
-	f := p.rules().fit(p, l.asker())
+	f := p.fit(l.asker())
 	committed, overage := divided(l.stakes(), 0, int64(l.overage))
 	var scope trial
 	scope.addSeats(p, overage, -1)

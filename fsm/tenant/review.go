@@ -139,7 +139,7 @@ type inventory struct {
 	store *fsm.Store
 }
 
-func (i inventory) Rules() *license.Rules { return &i.t.rules }
+func (i inventory) Rules() *license.Rules { return &i.t.settings }
 
 func (i inventory) Keys() int { return len(i.t.keys.ByNumber) }
 

@@ -3,6 +3,7 @@ package tenant
 import (
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -45,7 +46,7 @@ func (p *pool) occupied(seats core.Pool, of func(*supply) core.Pool) core.Pool {
 
 // takenFrom returns the seats that somebody can't have: those in use, and those that are set aside, reserved
 // or kept for others.
-func (p *pool) takenFrom(f *fit, own []*hold, before *ahead) core.Pool {
+func (p *pool) takenFrom(f *rules.Match, own []*hold, before *ahead) core.Pool {
 	st, taken := p.seating, p.taken()
 	if st == nil {
 		return taken
@@ -58,7 +59,7 @@ func (p *pool) takenFrom(f *fit, own []*hold, before *ahead) core.Pool {
 	if !before.commit {
 		open = max(0, free-st.unusedInAll()-before.seats.Commit)
 	}
-	for _, rule := range f.reserves {
+	for _, rule := range f.Reserves {
 		if !slices.Contains(before.reserves, rule) {
 			open += st.unused(rule)
 		}
@@ -89,7 +90,7 @@ func (p *pool) within(taken core.Pool, licenses []*supply, roomOf func(*supply) 
 }
 
 // open returns the seats of some licenses that somebody can have, in the form that core.Pool.Grant decides by.
-func (p *pool) open(licenses []*supply, f *fit, own []*hold, before *ahead) (core.Pool, core.Entitlement) {
+func (p *pool) open(licenses []*supply, f *rules.Match, own []*hold, before *ahead) (core.Pool, core.Entitlement) {
 	return p.narrowed(p.takenFrom(f, own, before), licenses, func(l *supply) core.Pool { return before.leaves(l, own) })
 }
 

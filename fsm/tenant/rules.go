@@ -43,7 +43,7 @@ func (m *Machine) applyRules(t *tenant, r *license.SetRules) (*license.Ack, erro
 		}
 		seen[subject] = true
 	}
-	t.rules = r.Over(&t.rules)
+	t.settings = r.Over(&t.settings)
 	m.stirWatched(t)
 	m.state.touchTenant(t)
 	m.entry = license.Audit{Action: audit.ActionSettings, Result: audit.Success, Actor: actor, Address: r.By.Address}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -80,8 +81,8 @@ func (m *Machine) newAttempt(r request, ticket *hold) *attempt {
 	if c.Options != nil {
 		a.options = *c.Options
 	}
-	a.want = want{asker: newAsker(k, c.User, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket, preview: r.preview}
-	a.version, a.overage = m.versionOf(c), c.AllowOverage && !a.borrows() && !(a.options.Waits && t.rules.DenyWaiting)
+	a.want = want{Requester: rules.NewRequester(k, c.User, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket, preview: r.preview}
+	a.Version, a.overage = m.versionOf(c), c.AllowOverage && !a.borrows() && !(a.options.Waits && t.settings.DenyWaiting)
 	a.by, a.quote.code, a.quote.detail = m.addProduct(a, c.ProductID)
 	if a.quote.code == core.InvalidField { // the caller's mistake, which a fallback would hide
 		return a
@@ -103,13 +104,13 @@ func (m *Machine) newAttempt(r request, ticket *hold) *attempt {
 
 // add lets a pool serve an attempt with a product.
 func (a *attempt) add(p *pool, product core.ProductID) {
-	if a.products == nil && product != p.lead.ProductID {
+	if a.Products == nil && product != p.lead.ProductID {
 		for _, earlier := range a.pools {
-			a.products = append(a.products, string(earlier.lead.ProductID))
+			a.Products = append(a.Products, string(earlier.lead.ProductID))
 		}
 	}
-	if (a.products != nil || product != p.lead.ProductID) && !slices.Contains(a.products, string(product)) {
-		a.products = append(a.products, string(product))
+	if (a.Products != nil || product != p.lead.ProductID) && !slices.Contains(a.Products, string(product)) {
+		a.Products = append(a.Products, string(product))
 	}
 	if p.seated(); !slices.Contains(a.pools, p) {
 		a.pools = append(a.pools, p)
@@ -173,11 +174,13 @@ func (m *Machine) seatCheckout(r request) error {
 
 // tryFallbacks is try for the fallbacks that draw on the same pool as a product before them, which has stood for it so far.
 func (m *Machine) tryFallbacks(a *attempt) bool {
-	for i := 1; i < len(a.products); i++ {
-		rest, who := *a, *a.asker
-		who.products = a.products[i:]
-		rest.asker, rest.fitted = &who, nil
-		rest.pools = slices.DeleteFunc(slices.Clone(a.pools), func(p *pool) bool { return !p.servesAs(&who, who.products[0]) || p.servesAs(a.asker, who.products[0]) })
+	for i := 1; i < len(a.Products); i++ {
+		rest, who := *a, *a.Requester
+		who.Products = a.Products[i:]
+		rest.Requester, rest.fitted = &who, nil
+		rest.pools = slices.DeleteFunc(slices.Clone(a.pools), func(p *pool) bool {
+			return !p.servesAs(&who, who.Products[0]) || p.servesAs(a.Requester, who.Products[0])
+		})
 		if m.try(&rest) {
 			return true
 		}
@@ -267,7 +270,7 @@ func (m *Machine) seat(p *pool, a *attempt, q *quote) {
 		m.dropHold(a.ticket)
 	}
 	if a.ticket == nil || a.ticket.waits() { // an offer has taken what lingered
-		m.stopLingering(p, a.user, q)
+		m.stopLingering(p, a.User, q)
 	}
 	x := q.extra(p)
 	if x.Project, x.Borrowed, x.Machine = a.options.Project, a.borrows(), a.options.Machine; p.pooled {
@@ -279,7 +282,7 @@ func (m *Machine) seat(p *pool, a *attempt, q *quote) {
 		x.Kept = q.kept
 	}
 	lic := p.tenant.supply(q.stakes[0].License)
-	l := m.grant(p.tenant, a.key, lic, a.checkout.Checkout, q.commit, q.overage, x)
+	l := m.grant(p.tenant, a.Key, lic, a.checkout.Checkout, q.commit, q.overage, x)
 	m.nameFor(l)
 	m.granted(l, q.credited)
 	m.beginUse(l, q.overage-q.paid-q.credited)
@@ -302,6 +305,6 @@ func (q *quote) extra(p *pool) *leaseExtra {
 // wakeSharers wakes the tickets that could share the seats that a want has just got.
 func (m *Machine) wakeSharers(p *pool, w *want, q *quote) {
 	if q.shareKey != "" && q.shared < w.seatsIn(p) {
-		m.wakeLike(p, w.asker, p.tenant.supply(q.stakes[0].License).Seats.Share == core.ShareHost)
+		m.wakeLike(p, w.Requester, p.tenant.supply(q.stakes[0].License).Seats.Share == core.ShareHost)
 	}
 }

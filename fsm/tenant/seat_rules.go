@@ -12,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -19,6 +20,8 @@ import (
 
 func init() {
 	handle(license.OpSeatRules, (*Machine).applySeatRules)
+	answer(license.QueryGroups, (*question).groups)
+	answer(license.QueryGroupEntries, (*question).groupEntries)
 	answer(license.QuerySeatRules, (*question).seatRules)
 }
 
@@ -43,16 +46,16 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 			m.merge(l)
 		}
 	}
-	if old := t.seats.rules[product]; old != nil {
-		m.store.Delete(layout.Key48(nil, layout.PrefixSeatRules, t.number, old.number))
-		delete(t.seats.rules, product)
+	if old := t.rules.ByProduct[product]; old != nil {
+		m.store.Delete(layout.Key48(nil, layout.PrefixSeatRules, t.number, old.Number))
+		delete(t.rules.ByProduct, product)
 	} else if p.Rules.Empty() {
 		return m.acked(core.OK, ""), nil
 	}
 	if !p.Rules.Empty() {
-		rules := newProductRules(&p.Rules, m.nextNumber(t))
-		container.Set(&t.seats.rules, product, rules)
-		m.put(layout.Key48(nil, layout.PrefixSeatRules, t.number, rules.number), &p.Rules)
+		rules := rules.NewSet(&p.Rules, m.nextNumber(t))
+		container.Set(&t.rules.ByProduct, product, rules)
+		m.put(layout.Key48(nil, layout.PrefixSeatRules, t.number, rules.Number), &p.Rules)
 		action = actionSetRules
 	}
 	m.entry = license.Audit{Action: action, Result: audit.Success, ProductID: product, Actor: actor, Address: p.By.Address}
@@ -66,13 +69,13 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 
 // refuseSeatRules returns the Reason why rules don't fit the tenant, or "".
 func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
-	old := t.seats.rules[r.ProductID]
+	old := t.rules.ByProduct[r.ProductID]
 	switch known := s.known(t, r.ProductID); {
 	case old == nil && !r.Empty() && known != r.ProductID: // they would hold for no checkout
 		return core.WhySpelled.In("product_id", known)
 	case len(r.Rules) > core.MaxSeatRules:
 		return core.WhyTooMany.In("rules", core.MaxSeatRules)
-	case old == nil && !r.Empty() && len(t.seats.rules) >= core.MaxRuledProducts:
+	case old == nil && !r.Empty() && len(t.rules.ByProduct) >= core.MaxRuledProducts:
 		return core.WhyTooMany.In("products", core.MaxRuledProducts)
 	}
 	seen := make(map[license.RuleKind]int)
@@ -81,7 +84,7 @@ func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 		at := string(rule.Kind) + "/" + strconv.Itoa(seen[rule.Kind]) + "/"
 		seen[rule.Kind]++
 		switch {
-		case rule.By == license.TraitGroup && t.seats.groups[rule.Name] == nil:
+		case rule.By == license.TraitGroup && t.rules.Groups[rule.Name] == nil:
 			return core.WhyGroupMissing.In(at+"group", rule.Name)
 		case rule.By == license.TraitKey && t.keys.ByID[core.KeyID(rule.Name)] == nil:
 			return core.WhyKeyMissing.In(at + "key_id")
@@ -90,8 +93,8 @@ func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 		}
 	}
 	// A license may shrink below what is reserved; other changes of its rules must still be possible.
-	if most, licensed := s.reservable(t, r.ProductID); licensed && reservedBy(r) > max(most, cmp.Or(old, noRules).reservedSeats) {
-		return core.WhyReservesTooMany.In("reserve", reservedBy(r), most)
+	if most, licensed := s.reservable(t, r.ProductID); licensed && rules.ReservedBy(r) > max(most, cmp.Or(old, rules.None).ReservedSeats) {
+		return core.WhyReservesTooMany.In("reserve", rules.ReservedBy(r), most)
 	}
 	return ""
 }
@@ -109,15 +112,6 @@ func (s *state) reservable(t *tenant, product core.ProductID) (seats int64, lice
 	return seats, licensed
 }
 
-func reservedBy(r *license.SeatRules) (seats int64) {
-	for i := range r.Rules {
-		if r.Rules[i].Kind == license.RuleReserve {
-			seats += r.Rules[i].Number
-		}
-	}
-	return seats
-}
-
 // recount has the pools of a product follow its rules. Unless tallies mean the same as before, they are dropped.
 func (m *Machine) recount(t *tenant, product core.ProductID) {
 	for _, p := range t.poolsFor(product) {
@@ -127,7 +121,7 @@ func (m *Machine) recount(t *tenant, product core.ProductID) {
 			m.limitLingering(p)
 			m.stir(p)
 		} else if p.pooled { // the others are reviewed when they are merged
-			if !p.rules().countsLike(before) {
+			if !p.rules().CountsLike(before) {
 				p.dropTallies()
 			}
 			m.unsettle(p)
@@ -143,7 +137,7 @@ func (m *Machine) regroup(t *tenant, from uint32, group string) (next uint32) {
 			return l.number
 		}
 		p := l.pool
-		if m.effort -= 1 + len(p.rules().components) + len(p.rules().tried)/scanShare; p.number == l.number && p.pooled && p.rules().namesGroup(group) {
+		if m.effort -= 1 + len(p.rules().Components) + len(p.rules().Tried)/scanShare; p.number == l.number && p.pooled && p.rules().NamesGroup(group) {
 			m.unsettle(p)
 			m.effort -= changeCost
 		}
@@ -166,17 +160,6 @@ func (s *state) timeRegrouping(t *tenant) {
 		at = t.seats.regrouping.DueMillis
 	}
 	s.timers.Set(timers.ID{Kind: timers.Regroup, Tenant: t.number, Number: 0}, at)
-}
-
-// naming returns the products whose rules name a group, in order.
-func (s *seatTables) naming(group string) (products []core.ProductID) {
-	for product, rules := range s.rules {
-		if rules.naming[ruleSubject{license.TraitGroup, group}] != nil {
-			products = append(products, product)
-		}
-	}
-	slices.Sort(products)
-	return products
 }
 
 // maxPageEntries ends a page of rules or groups early, so that it stays small.
@@ -202,10 +185,56 @@ func pageByName[K ~string, V, T any](all map[K]V, ask *license.ListByName, show 
 func (q *question) seatRules(ask *license.ListByName) (page *license.SeatRulesPage, err error) {
 	page = &license.SeatRulesPage{}
 	page.Code, err = q.read(func(v view) error {
-		page.Items, page.Next = pageByName(v.tenant.seats.rules, ask, func(r *productRules) (license.SeatRules, int) {
+		page.Items, page.Next = pageByName(v.tenant.rules.ByProduct, ask, func(r *rules.Set) (license.SeatRules, int) {
 			return r.SeatRules, len(r.Rules)
 		})
 		return nil
 	})
+	return page, err
+}
+
+// followGroup has the pools reviewed whose rules name a group.
+func (m *Machine) followGroup(t *tenant, name string) {
+	if next := m.regroup(t, 1, name); next != 0 {
+		m.state.regroupLater(t, min(next, cmp.Or(t.seats.regrouping.License, next)))
+	}
+}
+
+// groups answers QueryGroups. A group's record is only ever replaced, so replies can refer to it.
+func (q *question) groups(ask *license.ListByName) (page *license.GroupPage, err error) {
+	page = &license.GroupPage{}
+	page.Code, err = q.read(func(v view) error {
+		page.Items, page.Next = pageByName(v.tenant.rules.Groups, ask, func(g *rules.Group) (license.Group, int) {
+			if page.Counts = append(page.Counts, g.Counts); ask.Brief {
+				return license.Group{Name: g.Stored.Name}, 0
+			}
+			return g.Stored, g.Size()
+		})
+		return nil
+	})
+	if page.Code == core.OK && ask.Name != "" && len(page.Items) == 0 {
+		page.Code = core.NotFound
+	}
+	return page, err
+}
+
+// groupEntries answers QueryGroupEntries.
+func (q *question) groupEntries(ask *license.ListByName) (page *license.EntryPage, err error) {
+	page, search, missing := &license.EntryPage{}, fsm.ParseSearch(ask.Search), false
+	list := sortedList[rules.GroupEntry]{
+		name:  func(e rules.GroupEntry) string { return string(e.GroupEntry) },
+		finds: func(e rules.GroupEntry) bool { return search.Finds(e.Name()) },
+		take:  func(e rules.GroupEntry) { page.Items = append(page.Items, e.GroupEntry) },
+	}
+	page.Next, page.Code, err = list.page(q, ask.Cursor, ask.Limit, func(v view) (entries container.Sorted[rules.GroupEntry]) {
+		g := v.tenant.rules.Groups[ask.Name]
+		if missing = g == nil; missing {
+			return entries
+		}
+		return g.Entries
+	})
+	if page.Code == core.OK && missing {
+		page.Code = core.NotFound
+	}
 	return page, err
 }

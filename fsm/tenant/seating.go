@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -17,12 +18,12 @@ import (
 // Only meters and named users have records. The rest follows from the pool's leases and holds. Lists of leases have the
 // oldest first.
 type seating struct {
-	rules            *productRules
-	tallies          map[tallyKey]int64
+	rules            *rules.Set
+	tallies          map[rules.Limit]int64
 	standby          map[uint32]container.Sorted[*lease] // by reservation: those that it names, with committed seats that none counts
 	aside            core.Pool                           // seats of holds
 	borrowed         int64
-	borrowedFor      map[tallyKey]int64    // of the tallies
+	borrowedFor      map[rules.Limit]int64 // of the tallies
 	sharedFor        map[sharedLimit]int64 // likewise
 	borrowedReserved int64
 	reserved         int64 // reserved seats that are taken
@@ -33,14 +34,14 @@ type seating struct {
 	running   map[core.ProductID]int64 // seats as they were asked for, of each instance once
 	instances map[instance]int64
 
-	holds     container.Sorted[*hold]              // all, by number
-	waiting   container.Sorted[*hold]              // tickets without an offer, in their order
-	waiters   map[uint64]int64                     // how many of those each job or single ticket has, by its head
-	ready     container.Sorted[*hold]              // of those, the ones that are not parked
-	alone     container.Sorted[*hold]              // of the ready ones, those that are in no job
-	willing   int64                                // of the ready ones, how many would take overage
-	parked    map[tallyKey]container.Sorted[*hold] // the others
-	awaited   map[tallyKey]container.Sorted[*hold] // parts of jobs, by the limits that they have waited for
+	holds     container.Sorted[*hold]                 // all, by number
+	waiting   container.Sorted[*hold]                 // tickets without an offer, in their order
+	waiters   map[uint64]int64                        // how many of those each job or single ticket has, by its head
+	ready     container.Sorted[*hold]                 // of those, the ones that are not parked
+	alone     container.Sorted[*hold]                 // of the ready ones, those that are in no job
+	willing   int64                                   // of the ready ones, how many would take overage
+	parked    map[rules.Limit]container.Sorted[*hold] // the others
+	awaited   map[rules.Limit]container.Sorted[*hold] // parts of jobs, by the limits that they have waited for
 	offers    int
 	leaning   []*hold            // offers that count on shared seats, by number
 	lingering map[string][]*hold // by user in lower case, oldest first
@@ -67,11 +68,6 @@ type seating struct {
 	raiser *lease // the last that began to count
 }
 
-type tallyKey struct {
-	rule uint32
-	name string
-}
-
 // leaseSet is some leases, and a sum of their seats. Nothing may depend on their order.
 type leaseSet struct {
 	leases map[*lease]struct{}
@@ -79,14 +75,12 @@ type leaseSet struct {
 	sizes  map[int64]int64 // how many of them have each number of seats
 }
 
-var noRules = &productRules{}
-
 // seated returns a pool's seating, to be added to.
 func (p *pool) seated() *seating {
 	if p.seating == nil {
 		p.seating = &seating{
-			rules: noRules, tallies: map[tallyKey]int64{}, standby: map[uint32]container.Sorted[*lease]{}, borrowedFor: map[tallyKey]int64{},
-			parked: map[tallyKey]container.Sorted[*hold]{}, awaited: map[tallyKey]container.Sorted[*hold]{}, waiters: map[uint64]int64{},
+			rules: rules.None, tallies: map[rules.Limit]int64{}, standby: map[uint32]container.Sorted[*lease]{}, borrowedFor: map[rules.Limit]int64{},
+			parked: map[rules.Limit]container.Sorted[*hold]{}, awaited: map[rules.Limit]container.Sorted[*hold]{}, waiters: map[uint64]int64{},
 			lingering: map[string][]*hold{}, shares: map[string]*leaseSet{}, lapsing: map[string]*leaseSet{}, named: map[string]*namedUser{},
 			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*lease]struct{}{},
 			overage: map[uint32]container.Sorted[*lease]{}, uncountedOf: map[*keys.Key]int64{}, sharedFor: map[sharedLimit]int64{},
@@ -95,15 +89,13 @@ func (p *pool) seated() *seating {
 	return p.seating
 }
 
-// seatTables are a tenant's holds, meters, rules and groups. Each has a number of the same sequence.
+// seatTables are a tenant's holds, meters and backlogs. Each has a number of one sequence, as rules and groups do.
 type seatTables struct {
 	sequence uint64
 	holds    map[uint64]*hold
 	tickets  map[ticketKey]*hold
 	meters   map[uint64]*meter
 	backlogs map[uint64]*backlogRecord
-	rules    map[core.ProductID]*productRules
-	groups   map[string]*group
 
 	regrouping regrouping
 }
@@ -168,11 +160,11 @@ func byID(set map[*lease]struct{}) []*lease {
 }
 
 // unusedInAll returns how many reserved seats nobody has.
-func (st *seating) unusedInAll() int64 { return st.rules.reservedSeats - st.reserved }
+func (st *seating) unusedInAll() int64 { return st.rules.ReservedSeats - st.reserved }
 
 // unused returns how many seats of a reservation nobody has.
 func (st *seating) unused(rule uint32) int64 {
-	return max(0, st.rules.rule(rule).Number-st.tallies[tallyKey{rule: rule}])
+	return max(0, st.rules.Rule(rule).Number-st.tallies[rules.Limit{Rule: rule}])
 }
 
 // unusedOf adds that up for some reservations.
@@ -184,13 +176,13 @@ func (st *seating) unusedOf(rules []uint32) (seats int64) {
 }
 
 // talliesFor returns what seats that are not tallied yet count for. Reserved seats are used first.
-func (st *seating) talliesFor(f *fit, commit, overage int64) (tallies []tally) {
-	for _, limit := range f.limits {
+func (st *seating) talliesFor(f *rules.Match, commit, overage int64) (tallies []tally) {
+	for _, limit := range f.Limits {
 		if seats := st.need(f, limit, commit+overage); seats > 0 {
-			tallies = append(tallies, tally{Rule: limit.rule, Name: limit.name, Seats: seats})
+			tallies = append(tallies, tally{Rule: limit.Rule, Name: limit.Name, Seats: seats})
 		}
 	}
-	for _, rule := range f.reserves {
+	for _, rule := range f.Reserves {
 		if seats := min(commit, st.unused(rule)); seats > 0 {
 			tallies, commit = append(tallies, tally{Rule: rule, Seats: seats, Reserved: true}), commit-seats
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 )
 
@@ -38,15 +39,15 @@ func (t *tenant) lacksStakes(stakes []stake) bool {
 func (l *loader) group(key, value []byte) error {
 	var r license.Group
 	t, number, err := l.numbered(key, value, &r)
-	if err != nil || t.seats.groups[r.Name] != nil {
+	if err != nil || t.rules.Groups[r.Name] != nil {
 		return cmp.Or(err, errSeatRecord)
 	}
-	container.Set(&t.seats.groups, r.Name, newGroup(&r, number))
+	container.Set(&t.rules.Groups, r.Name, rules.NewGroup(&r, number))
 	return nil
 }
 
 func (l *loader) groupEntry(key, value []byte) error {
-	var r entryRecord
+	var r rules.EntryRecord
 	t, _, err := l.keyNumbers(key, 21)
 	if err == nil {
 		err = txn.Decode(&r, value)
@@ -54,24 +55,16 @@ func (l *loader) groupEntry(key, value []byte) error {
 	if err != nil {
 		return err
 	}
-	g, e := t.seats.groups[r.Group], groupEntry{license.GroupEntry(r.Entry), binary.BigEndian.Uint64(key[13:])}
-	if g == nil || g.number != binary.BigEndian.Uint64(key[5:]) || g.whole() || !e.Valid() || e.number == 0 {
-		return errSeatRecord
-	}
-	if _, has := g.find(e.GroupEntry); has {
-		return errSeatRecord
-	}
-	g.place(e, 1)
-	return nil
+	return t.rules.LoadEntry(key, &r)
 }
 
 func (l *loader) seatRules(key, value []byte) error {
 	var r license.SeatRules
 	t, number, err := l.numbered(key, value, &r)
-	if err != nil || t.seats.rules[r.ProductID] != nil {
+	if err != nil || t.rules.ByProduct[r.ProductID] != nil {
 		return cmp.Or(err, errSeatRecord)
 	}
-	container.Set(&t.seats.rules, r.ProductID, newProductRules(&r, number))
+	container.Set(&t.rules.ByProduct, r.ProductID, rules.NewSet(&r, number))
 	for _, p := range t.poolsFor(r.ProductID) {
 		p.adoptTerms()
 	}
@@ -109,8 +102,8 @@ func (l *loader) hold(key, value []byte) error {
 		h.isTicket() && len(h.Licenses) == 0, (!h.isTicket() || !h.waits()) && t.lacksLicense(h.License):
 		return errSeatRecord
 	}
-	h.number, h.tenant, h.asker = number, t, newAsker(t.keys.ByNumber[h.Key-1], h.User, h.Hostname, h.Project)
-	h.asker.version, h.asker.products = h.Version, h.Products
+	h.number, h.tenant, h.asker = number, t, rules.NewRequester(t.keys.ByNumber[h.Key-1], h.User, h.Hostname, h.Project)
+	h.asker.Version, h.asker.Products = h.Version, h.Products
 	h.track()
 	return nil
 }
@@ -125,19 +118,7 @@ func (h *stateHasher) seats(t *tenant) {
 		h.Number(number)
 		h.Add(&t.seats.meters[number].meterRecord)
 	}
-	for _, name := range slices.Sorted(maps.Keys(t.seats.groups)) {
-		g := t.seats.groups[name]
-		h.Add(&g.stored)
-		for e := range g.entries.All() {
-			if e.number != 0 {
-				h.Number(e.number)
-				h.Add(&entryRecord{Entry: string(e.GroupEntry)})
-			}
-		}
-	}
-	for _, product := range slices.Sorted(maps.Keys(t.seats.rules)) {
-		h.Add(&t.seats.rules[product].SeatRules)
-	}
+	t.rules.Hash(h.Hasher)
 	for p := range t.pools() {
 		if p.pooled {
 			h.Add(&p.poolRecord)
@@ -157,7 +138,7 @@ func (h *stateHasher) seating(st *seating) {
 	}
 	tallied := int64(0)
 	for key, seats := range st.tallies {
-		tallied += seats * int64(key.rule+1)
+		tallied += seats * int64(key.Rule+1)
 	}
 	for i, n := range []int64{tallied, st.aside.Commit, st.aside.Overage, st.borrowed, st.uncounted, int64(st.waiting.Size)} {
 		if n != 0 {

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 )
 
@@ -18,14 +19,13 @@ import (
 
 // Effort is in units of roughly 100 ns.
 const (
-	fullEffort  = 60_000 // of a command, and of the timers before an entry
-	changeCost  = 50     // of changing a lease or a hold
-	scanCost    = 20_000 // of opening and reading scans
-	readCost    = 20     // of reading a record
-	endedCost   = 200    // of looking an ended lease up
-	quoteCost   = 15     // of deciding a want whose fit is known
-	scanShare   = 10     // so many items of a list in memory are looked at for one unit
-	patternCost = 1      // of trying a rule or a group's pattern on somebody
+	fullEffort = 60_000 // of a command, and of the timers before an entry
+	changeCost = 50     // of changing a lease or a hold
+	scanCost   = 20_000 // of opening and reading scans
+	readCost   = 20     // of reading a record
+	endedCost  = 200    // of looking an ended lease up
+	quoteCost  = 15     // of deciding a want whose fit is known
+	scanShare  = 10     // so many items of a list in memory are looked at for one unit
 )
 
 // work is a step of settling a pool. Values are stored.
@@ -91,7 +91,7 @@ func (m *Machine) settle(p *pool) {
 	if p.Work != workNone {
 		p.SettledMillis = m.state.Now
 	}
-	if p.CapsRenew = 0; p.seating != nil && p.seating.waiting.Size > 0 && len(p.tenant.rules.Caps) > 0 {
+	if p.CapsRenew = 0; p.seating != nil && p.seating.waiting.Size > 0 && len(p.tenant.settings.Caps) > 0 {
 		p.CapsRenew = m.state.Periods[usage.Month].End
 	}
 	m.keepPool(p)
@@ -144,7 +144,7 @@ func (m *Machine) resupply(p *pool, was []footing) {
 	if p.survey(); p.limit.CommitQty < committed {
 		p.ShrunkMillis = m.state.Now
 	}
-	if rules != p.rules() && !p.rules().countsLike(rules) { // products with rules have got or lost their weights
+	if rules != p.rules() && !p.rules().CountsLike(rules) { // products with rules have got or lost their weights
 		p.dropTallies()
 		was = nil
 	}
@@ -201,7 +201,7 @@ func (m *Machine) reviewHolders(p *pool) {
 // reviewLeases passes leases to heirs before others take the room there, borrowed ones before those that can be ended, and
 // those before the ones that can become overage. All have passed on before any changes the type of its seats for them.
 func (m *Machine) reviewLeases(p *pool) (done bool) {
-	cost := changeCost + p.rules().cost(p.tenant)
+	cost := changeCost + p.ruleCost()
 	for ; p.Work < workHoldHeirs; p.Work, p.Cursor = p.Work+1, 0 {
 		if p.skips() {
 			continue
@@ -232,7 +232,7 @@ func (m *Machine) reviewLeases(p *pool) (done bool) {
 }
 
 func (m *Machine) reviewHolds(p *pool) (done bool) {
-	cost, awaited := changeCost+p.rules().cost(p.tenant), false
+	cost, awaited := changeCost+p.ruleCost(), false
 	for st := p.seating; p.Work < workOffers && st != nil; p.Work, p.Cursor = p.Work+1, 0 {
 		for !p.skips() {
 			at := st.holds.Search(func(h *hold) int { return cmp.Compare(h.number, p.Cursor+1) })
@@ -298,7 +298,7 @@ func (m *Machine) reviewLease(l *lease) {
 	if x := l.extra; x != nil && x.ShareKey != "" {
 		m.rekeyShare(l)
 	}
-	if p.rules().counts || l.extra != nil && len(l.extra.Tallies)+len(l.extra.Standby) > 0 {
+	if p.rules().Counts || l.extra != nil && len(l.extra.Tallies)+len(l.extra.Standby) > 0 {
 		m.recountLeases(l)
 	}
 	if p.timed() && l.overage > 0 {
@@ -351,7 +351,7 @@ func (m *Machine) passFreed(p *pool) {
 	for i := 0; i < len(st.freed) && !p.Recounting; i++ {
 		t := st.freed[i]
 		if !t.Reserved {
-			m.wakeUnder(p, tallyKey{t.Rule, t.Name})
+			m.wakeUnder(p, rules.Limit{Rule: t.Rule, Name: t.Name})
 		}
 		for t.Reserved && st.standby[t.Rule].Size > 0 && st.unused(t.Rule) > 0 {
 			l := st.standby[t.Rule].At(0)

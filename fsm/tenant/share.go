@@ -4,13 +4,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // The leases of a set that shares own, between them, as many seats as the largest of them counts. What a lease
 // counts beyond its own seats is Shared.
 
-// shareKey returns what the leases of a license have in common whose seats a want can share; empty: none. That includes
+// ShareKey returns what the leases of a license have in common whose seats a want can share; empty: none. That includes
 // the reservations that name them, or a reserved seat could pass to somebody whom it is not for.
 func (l *supply) shareKey(w *want) string {
 	sharers := l.sharers(w)
@@ -27,7 +28,7 @@ func (l *supply) shareKey(w *want) string {
 // mayShare reports whether a pool may have leases whose seats a want can share.
 func (p *pool) mayShare(w *want) bool {
 	if w.ticket != nil && w.ticket.placeIn(p) != nil && !p.Recounting { // it knows its reservations
-		w = &want{asker: w.asker, fitted: p, fit: fit{reserves: w.ticket.placeIn(p).Reserves}}
+		w = &want{Requester: w.Requester, fitted: p, fit: rules.Match{Reserves: w.ticket.placeIn(p).Reserves}}
 	}
 	return slices.ContainsFunc(p.force, func(l *supply) bool { return p.seating.shares[l.shareKey(w)] != nil })
 }
@@ -70,11 +71,11 @@ func (p *pool) beginShare(w *want, q *quote) {
 const beforeReservations = "\x01"
 
 func (p *pool) withReservations(sharers string, w *want) string {
-	key, rules := sharers, p.rules()
-	if len(rules.reserves) > 0 {
-		for _, i := range w.fitIn(p).reserves {
-			if i < componentRules { // the products of a suite share, whichever of them has a reservation
-				key += beforeReservations + string(rules.Rules[i].By) + " " + rules.Rules[i].Name
+	key, set := sharers, p.rules()
+	if len(set.Reserves) > 0 {
+		for _, i := range w.fitIn(p).Reserves {
+			if i < rules.PerComponent { // the products of a suite share, whichever of them has a reservation
+				key += beforeReservations + string(set.Rules[i].By) + " " + set.Rules[i].Name
 			}
 		}
 	}
@@ -83,7 +84,7 @@ func (p *pool) withReservations(sharers string, w *want) string {
 
 // shareKeyNow returns the key that a lease that shares would have under its pool's present rules.
 func (l *lease) shareKeyNow() string {
-	return l.pool.withReservations(sharersOf(l.extra.ShareKey), &want{asker: l.asker()})
+	return l.pool.withReservations(sharersOf(l.extra.ShareKey), &want{Requester: l.asker()})
 }
 
 // rekeyShare lets the set of a lease go on sharing with later ones under new rules. It keeps its key if the rules
@@ -92,7 +93,7 @@ func (m *Machine) rekeyShare(l *lease) {
 	st, key := l.pool.seating, l.shareKeyNow()
 	if set := st.shares[l.extra.ShareKey]; st.shares[key] == nil && set.oldest() == l {
 		leases := byID(set.leases)
-		m.effort -= len(leases) * (changeCost + st.rules.cost(l.pool.tenant))
+		m.effort -= len(leases) * (changeCost + l.pool.ruleCost())
 		if slices.ContainsFunc(leases, func(one *lease) bool { return one.shareKeyNow() != key }) {
 			return
 		}
@@ -111,14 +112,14 @@ func sharersOf(shareKey string) string {
 func (l *supply) sharers(w *want) string {
 	share := l.Seats.Share
 	switch {
-	case share == core.ShareNone, w.borrows(), share&core.ShareHost != 0 && w.host == "":
+	case share == core.ShareNone, w.borrows(), share&core.ShareHost != 0 && w.Host == "":
 		return ""
 	case share == core.ShareUser:
-		return "u" + w.user
+		return "u" + w.User
 	case share == core.ShareHost:
-		return "h" + w.host
+		return "h" + w.Host
 	}
-	return "b" + w.user + "\x00" + w.host
+	return "b" + w.User + "\x00" + w.Host
 }
 
 // passSeats gives the seats of a withdrawn lease to the largest of those that shared them,

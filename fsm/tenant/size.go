@@ -67,8 +67,8 @@ func (v view) sizes(now int64) []license.SizeUse {
 		all[i] = license.SizeUse{Size: size, Max: int64(v.state.limit(t, size)), Set: t.operatorsLimit(size) != 0}
 	}
 	all[core.SizeUsers].Used, all[core.SizeKeys].Used = int64(t.users.Len()), int64(t.keys.InForce(now))
-	for name, g := range t.seats.groups { // in any order: of equals, the first name counts
-		if most, used := &all[core.SizeGroupEntries], int64(g.size()); used > most.Used || used == most.Used && name < most.Name {
+	for name, g := range t.rules.Groups { // in any order: of equals, the first name counts
+		if most, used := &all[core.SizeGroupEntries], int64(g.Size()); used > most.Used || used == most.Used && name < most.Name {
 			most.Used, most.Name = used, name
 		}
 	}

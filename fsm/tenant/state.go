@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
@@ -79,11 +80,11 @@ func newState() *state {
 
 // tenant is a tenant with all its live data.
 type tenant struct {
-	number uint32
-	name   core.TenantID
-	epoch  uint32 // also guarded by admission
-	url    string
-	rules  license.Rules
+	number   uint32
+	name     core.TenantID
+	epoch    uint32 // also guarded by admission
+	url      string
+	settings license.Rules
 
 	plan     core.Plan
 	status   core.TenantStatus
@@ -107,6 +108,7 @@ type tenant struct {
 	keys   keys.Table
 	leases leaseTable
 	seats  seatTables
+	rules  rules.Book
 
 	minClients []*minClientVersion // ordered by number, which is creation order
 

@@ -21,7 +21,7 @@ func (q *question) tail(ask *license.TailAudit) (*license.Tail, error) {
 	seen := ask.After
 	code, err := q.read(func(v view) (err error) {
 		tail.Head, tail.HeadMillis = v.tenant.audit.Len(), v.state.Now
-		tail.Privacy = v.tenant.rules.Privacy
+		tail.Privacy = v.tenant.settings.Privacy
 		if ask.Limit == 0 || tail.Head <= ask.After {
 			return nil
 		}

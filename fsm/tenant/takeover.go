@@ -76,7 +76,7 @@ func (l *lease) leavesTo(later *lease) bool {
 		return true
 	}
 	a, b := l.asker(), later.asker()
-	return a.host == b.host && a.project == b.project
+	return a.Host == b.Host && a.Project == b.Project
 }
 
 // suspendedAfter reports whether a lease is stranded only by a suspension, which came after a time.

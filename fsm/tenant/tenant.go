@@ -48,18 +48,20 @@ func (m *Machine) applyTenant(name core.TenantID, p *license.PutTenant) (*licens
 }
 
 func newTenant(name core.TenantID, number uint32) *tenant {
-	return &tenant{
+	t := &tenant{
 		number: number, name: name, status: core.TenantActive,
 		licenses: make(map[core.LicenseID]*supply),
 		products: make(map[core.ProductID][]*supply),
 		keys:     keys.NewTable(number),
 	}
+	t.rules.People = &t.users
+	return t
 }
 
 func (t *tenant) record() *tenantRecord {
 	log := t.audit.State()
 	r := &tenantRecord{
-		Name: t.name, Epoch: t.epoch, URL: t.url, Rules: t.rules,
+		Name: t.name, Epoch: t.epoch, URL: t.url, Rules: t.settings,
 		Licenses: uint32(len(t.licenseByNumber)), Keys: uint32(len(t.keys.ByNumber)),
 		LeaseSequence: t.leaseSequence, OverageSequence: t.overageSequence, CreditSequence: t.creditSequence,
 		AuditSequence: log.Sequence, AuditHead: log.Head,
@@ -78,7 +80,7 @@ func (t *tenant) record() *tenantRecord {
 // tenantOf is the reverse of record. The tenant has none of its other records yet.
 func tenantOf(r *tenantRecord, number uint32) *tenant {
 	t := newTenant(r.Name, number)
-	t.epoch, t.url, t.rules, t.users = r.Epoch, r.URL, r.Rules, users.NewTable(r.Logins)
+	t.epoch, t.url, t.settings, t.users = r.Epoch, r.URL, r.Rules, users.NewTable(r.Logins)
 	t.leaseSequence, t.overageSequence, t.creditSequence = r.LeaseSequence, r.OverageSequence, r.CreditSequence
 	t.seats.sequence, t.seats.regrouping = r.SeatSequence, r.Regrouping
 	t.restored, t.untold = r.RestoredMillis, r.Untold

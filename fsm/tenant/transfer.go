@@ -3,6 +3,7 @@ package tenant
 import (
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -21,8 +22,8 @@ func (m *Machine) transfer(l *lease) bool {
 	if siblings == nil || l.mayBeTwice() && l.pastGrace(now) == "" {
 		return false
 	}
-	w := &want{asker: l.asker(), count: l.count(), overage: l.overage > 0 && (l.extra == nil || l.extra.Demoted == 0), moves: true}
-	w.products = []string{string(l.product())}
+	w := &want{Requester: l.asker(), count: l.count(), overage: l.overage > 0 && (l.extra == nil || l.extra.Demoted == 0), moves: true}
+	w.Products = []string{string(l.product())}
 	var to *pool
 	var best quote
 	for _, p := range siblings {
@@ -31,7 +32,7 @@ func (m *Machine) transfer(l *lease) bool {
 		}
 		q := m.quoteTransfer(l, p, w)
 		// Nobody becomes a named user by this, since a name may have to stay for months.
-		if q.code != core.OK || slices.ContainsFunc(q.stakes, func(s stake) bool { return p.tenant.supply(s.License).wouldName(w.user) }) {
+		if q.code != core.OK || slices.ContainsFunc(q.stakes, func(s stake) bool { return p.tenant.supply(s.License).wouldName(w.User) }) {
 			continue
 		}
 		if to == nil || q.overage == 0 && (best.overage > 0 || q.shared > best.shared) {
@@ -69,7 +70,7 @@ func (l *lease) mayBeTwice() bool {
 // quoteTransfer decides the want of a lease in another pool.
 func (m *Machine) quoteTransfer(l *lease, p *pool, w *want) quote {
 	st := p.seated()
-	m.effort -= quoteCost + len(p.supplies) + st.rules.cost(p.tenant)
+	m.effort -= quoteCost + len(p.supplies) + p.ruleCost()
 	for _, lic := range p.force { // seats can be shared only under a license in force
 		if set := st.shares[lic.shareKey(w)]; set != nil && p.Work == workHeirs {
 			m.effort -= len(set.leases)
@@ -96,7 +97,7 @@ func (m *Machine) quoteTransfer(l *lease, p *pool, w *want) quote {
 // enterPool gives a lease that has left its pool the seats that another has quoted.
 func (m *Machine) enterPool(l *lease, p *pool, w *want, q *quote) {
 	s, was := m.state, l.orPlain()
-	m.stopLingering(p, w.user, q)
+	m.stopLingering(p, w.User, q)
 	x := q.extra(p)
 	x.Project, x.IdleMillis, x.Spelled, x.Job, x.LastMillis = was.Project, was.IdleMillis, was.Spelled, was.Job, was.LastMillis
 	if p.timed() {
@@ -154,16 +155,16 @@ func (m *Machine) reviewOtherPools(p *pool) (done bool) {
 // do that too, but others could take its seats before.
 func (m *Machine) transferTicket(p *pool, h *hold) {
 	who := *h.asker
-	if who.products == nil {
+	if who.Products == nil {
 		for _, number := range h.Licenses {
-			who.products = append(who.products, string(h.pool(number).lead.ProductID))
+			who.Products = append(who.Products, string(h.pool(number).lead.ProductID))
 		}
 	}
 	a := &attempt{want: *h.want()}
-	a.asker = &who
-	for _, product := range who.products {
+	a.Requester = &who
+	for _, product := range who.Products {
 		for _, other := range p.siblings(core.ProductID(product)) {
-			m.effort -= 2*quoteCost + len(other.supplies) + other.rules().cost(p.tenant)
+			m.effort -= 2*quoteCost + len(other.supplies) + other.ruleCost()
 			if m.crossBoundary(other); other.pooled && other.mayServe(&who) && !slices.Contains(a.pools, other) {
 				other.seated()
 				a.pools = append(a.pools, other)
@@ -175,14 +176,14 @@ func (m *Machine) transferTicket(p *pool, h *hold) {
 		return
 	}
 	at := slices.IndexFunc(h.Licenses, func(number uint32) bool { return h.pool(number) == p })
-	h.asker, h.Products = &who, who.products
+	h.asker, h.Products = &who, who.Products
 	m.requeue(h, slices.Concat(h.Licenses[:max(at, 0)], licenses, h.Licenses[at+1:]), h.Priority)
 	m.wakeJob(h)
 	m.effort -= changeCost
 }
 
 // mayServe reports whether a pool has a license in force for one of an asker's products.
-func (p *pool) mayServe(a *asker) bool {
+func (p *pool) mayServe(a *rules.Requester) bool {
 	_, code, _ := p.weigh(a)
 	return len(p.force) > 0 && code == core.OK
 }

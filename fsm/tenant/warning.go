@@ -67,8 +67,8 @@ func (m *Machine) warnSeats(t *tenant, l *supply) {
 // warnCaps warns if a charge has reached a mark of a monthly cap. The counters already include
 // the charge.
 func (m *Machine) warnCaps(t *tenant, k *keys.Key, l *supply, charged, cost int64) {
-	for i := range t.rules.Caps {
-		c := &t.rules.Caps[i]
+	for i := range t.settings.Caps {
+		c := &t.settings.Caps[i]
 		uses, minor, concerned := m.state.under(c, k, l)
 		if !concerned {
 			continue
@@ -97,7 +97,7 @@ func (s *state) warning(f fsm.Format, l *supply, w *mails.Warning) *mails.Warnin
 // warn adds a warning to the outbox: for endpoints, owners and billing users.
 func (m *Machine) warn(t *tenant, l *supply, w *mails.Warning) {
 	m.on(t).Emit(core.EventOverageWarning, m.state.warning(m.store.Format(), l, w), 0)
-	if w.Meter == mails.MeterSeats && m.store.Format() >= 3 && t.rules.Alerts.Wants(core.AlertOverage) {
+	if w.Meter == mails.MeterSeats && m.store.Format() >= 3 && t.settings.Alerts.Wants(core.AlertOverage) {
 		return // the alert mails it, and only the highest mark of a burst
 	}
 	for _, u := range t.users.Recipients((*license.User).Pays) {

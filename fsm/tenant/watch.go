@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -24,11 +25,11 @@ func init() {
 // freeSeats returns what somebody whom no rule names could check out of a license in force, and until when a
 // user watches it.
 func (s *state) freeSeats(l *supply, id core.UserID) license.FreeSeats {
-	return s.freeBy(l, id, &fit{}, nil)
+	return s.freeBy(l, id, &rules.Match{}, nil)
 }
 
 // freeBy is freeSeats for somebody with reservations, and seats that linger.
-func (s *state) freeBy(l *supply, id core.UserID, f *fit, own []*hold) license.FreeSeats {
+func (s *state) freeBy(l *supply, id core.UserID, f *rules.Match, own []*hold) license.FreeSeats {
 	free := license.FreeSeats{
 		LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), InUse: l.seats.InUse(),
 	}
@@ -44,7 +45,7 @@ func (s *state) freeBy(l *supply, id core.UserID, f *fit, own []*hold) license.F
 	}
 	seats := plus(upTo(at+1), upTo(max(0, at)), -1) // its share of the pool's
 	free.Commit = seats.Commit
-	declined := l.tenant.rules.DenyOverage || l.tenant.rules.DenyKept && p.notInUse(p.force).Commit > upTo(len(p.force)).Commit
+	declined := l.tenant.settings.DenyOverage || l.tenant.settings.DenyKept && p.notInUse(p.force).Commit > upTo(len(p.force)).Commit
 	if !declined && !s.capPassed(&keys.Key{}, p, []stake{{License: l.number, Overage: 1}}, 1) {
 		free.Overage = max(0, seats.Overage)
 	}

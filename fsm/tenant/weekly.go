@@ -56,9 +56,9 @@ func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error
 		if ask.Everybody || t.alerts.MailedMonday() >= monday {
 			continue
 		}
-		zone := t.rules.Alerts.TimeZone
+		zone := t.settings.Alerts.TimeZone
 		if mornings[zone] == 0 {
-			mornings[zone] = t.rules.Alerts.HourOn(time.UnixMilli(monday*calendar.Day).UTC(), weeklyHour)
+			mornings[zone] = t.settings.Alerts.HourOn(time.UnixMilli(monday*calendar.Day).UTC(), weeklyHour)
 		}
 		at := mornings[zone]
 		if at <= ask.NowMillis && ask.NowMillis < at+weeklyLate && len(t.users.Recipients(readsWeekly(at))) > 0 {

@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -79,12 +80,12 @@ func (p *pool) weightOf(product core.ProductID, version string) (best *weight, c
 }
 
 // weigh returns the weight of the first of an asker's products that a pool can serve; nil: that is the pool's own.
-func (p *pool) weigh(a *asker) (w *weight, code core.Code, detail string) {
-	for _, product := range a.products {
+func (p *pool) weigh(a *rules.Requester) (w *weight, code core.Code, detail string) {
+	for _, product := range a.Products {
 		if core.ProductID(product) == p.lead.ProductID {
 			return nil, core.OK, ""
 		}
-		if w, code, detail = p.weightOf(core.ProductID(product), a.version); code == core.OK {
+		if w, code, detail = p.weightOf(core.ProductID(product), a.Version); code == core.OK {
 			break
 		}
 	}
@@ -92,17 +93,17 @@ func (p *pool) weigh(a *asker) (w *weight, code core.Code, detail string) {
 }
 
 // servesAs reports whether a pool would serve an asker with a product.
-func (p *pool) servesAs(a *asker, product string) bool {
+func (p *pool) servesAs(a *rules.Requester, product string) bool {
 	w, code, _ := p.weigh(a)
 	return code == core.OK && string((&quote{weight: w}).product(p)) == product
 }
 
 // versionFor returns the version of an asker that a pool's licenses have to accept. A weight's own range replaces theirs.
-func (p *pool) versionFor(a *asker) string {
+func (p *pool) versionFor(a *rules.Requester) string {
 	if w, _, _ := p.weigh(a); w != nil && w.constraint != nil {
 		return ""
 	}
-	return a.version
+	return a.Version
 }
 
 // licensedVersion is versionFor of a lease.
@@ -114,7 +115,7 @@ func (l *lease) licensedVersion() string {
 }
 
 // seatsOf returns the seats of a pool that so many of an asker's product take.
-func (p *pool) seatsOf(a *asker, count int64) int64 {
+func (p *pool) seatsOf(a *rules.Requester, count int64) int64 {
 	if w, _, _ := p.weigh(a); w != nil {
 		return count * w.Units
 	}
@@ -198,7 +199,7 @@ func (s *state) vendorFor(t *tenant, product core.ProductID) (vendor core.Vendor
 	for _, l := range slices.Concat(t.products[product], t.weighing[product]) {
 		switch {
 		case !l.inForce(s.Now):
-		case l.VendorID == t.rules.VendorOf(product):
+		case l.VendorID == t.settings.VendorOf(product):
 			return l.VendorID, true
 		case vendor == "":
 			vendor = l.VendorID

@@ -1,4 +1,4 @@
-package tenant
+package rules
 
 import (
 	"hash/fnv"
@@ -13,16 +13,16 @@ import (
 // apply to earlier names: a contractor who is hired leaves the contractors' domain.
 
 // byAlias returns the indexes of the rules that name an asker by another name, in any order and maybe repeatedly.
-func (p *productRules) byAlias(in *pool, a *asker) (rules []uint32) {
-	bare := a.user
-	if in.pooled {
+func (p *Set) byAlias(in Scope, a *Requester) (rules []uint32) {
+	bare := a.User
+	if in.Pooled {
 		bare = strings.TrimSpace(bare)
 	}
-	other := in.tenant.users.Aliases(bare)
+	other := in.People.Aliases(bare)
 	if len(other.Entries) > 0 {
-		rules = p.byDigest(in.tenant, other.Entries)
+		rules = p.byDigest(in.Book, other.Entries)
 	}
-	if bare != a.user {
+	if bare != a.User {
 		other.Current = append(other.Current, bare)
 	}
 	if other.Current == nil && other.Earlier == nil {
@@ -30,12 +30,12 @@ func (p *productRules) byAlias(in *pool, a *asker) (rules []uint32) {
 	}
 	for _, name := range slices.Concat(other.Current, other.Earlier) {
 		if !strings.Contains(name, "*") {
-			rules = append(rules, p.naming[ruleSubject{license.TraitUser, name}]...)
+			rules = append(rules, p.naming[Subject{license.TraitUser, name}]...)
 		}
 	}
-	for _, s := range p.tried {
-		if s.by == license.TraitGroup && in.tenant.seats.groups[s.name].hasEntry(other.Earlier) ||
-			slices.ContainsFunc(other.Current, func(name string) bool { return in.names(s, &asker{key: a.key, user: name}) != users.Outside }) {
+	for _, s := range p.Tried {
+		if s.By == license.TraitGroup && in.Groups[s.Name].hasEntry(other.Earlier) ||
+			slices.ContainsFunc(other.Current, func(name string) bool { return in.names(s, &Requester{Key: a.Key, User: name}) != users.Outside }) {
 			rules = append(rules, p.naming[s]...)
 		}
 	}
@@ -43,8 +43,8 @@ func (p *productRules) byAlias(in *pool, a *asker) (rules []uint32) {
 }
 
 // hasEntry reports whether a group, which may be nil, lists one of some users by name.
-func (g *group) hasEntry(names []string) bool {
-	return g != nil && slices.ContainsFunc(names, func(name string) bool { return g.users.plain[name] })
+func (g *Group) hasEntry(names []string) bool {
+	return g != nil && slices.ContainsFunc(names, func(name string) bool { return g.Users.Plain[name] })
 }
 
 // A removed user's names are not kept. Each has the digests of the entries by which rules and groups can refer to the others.
@@ -57,12 +57,12 @@ func digest(entry string) uint64 {
 }
 
 // byDigest returns the indexes of the rules that restrict one of some entries, or name a group that has one.
-func (p *productRules) byDigest(t *tenant, entries []uint64) (rules []uint32) {
+func (p *Set) byDigest(t *Book, entries []uint64) (rules []uint32) {
 	for _, entry := range entries {
 		rules = append(rules, p.restricting[entry]...)
 	}
-	for _, s := range p.tried {
-		if g := t.seats.groups[s.name]; s.by == license.TraitGroup && g != nil && slices.ContainsFunc(entries, func(e uint64) bool { return g.digests[e] > 0 }) {
+	for _, s := range p.Tried {
+		if g := t.Groups[s.Name]; s.By == license.TraitGroup && g != nil && slices.ContainsFunc(entries, func(e uint64) bool { return g.digests[e] > 0 }) {
 			rules = append(rules, p.naming[s]...)
 		}
 	}
@@ -76,8 +76,8 @@ const (
 	mostMatches      = 32
 )
 
-// entriesFor returns the digests of some names, of their domains, and of the tenant's patterns that match them.
-func (t *tenant) entriesFor(names users.Aliases) (digests []uint64) {
+// EntriesFor returns the digests of some names, of their domains, and of the tenant's patterns that match them.
+func (t *Book) EntriesFor(names users.Aliases) (digests []uint64) {
 	entries := slices.Concat(names.Current, names.Earlier)
 	for _, name := range names.Current {
 		if at := strings.LastIndexByte(name, '@'); at >= 0 {
@@ -99,15 +99,15 @@ func (t *tenant) entriesFor(names users.Aliases) (digests []uint64) {
 }
 
 // userPatterns returns those of groups and, unless they are too many, of restricting rules, in any order.
-func (t *tenant) userPatterns() (patterns []string) {
-	for _, rules := range t.seats.rules {
+func (t *Book) userPatterns() (patterns []string) {
+	for _, rules := range t.ByProduct {
 		if patterns = append(patterns, rules.userPatterns...); len(patterns) > mostRulePatterns {
 			patterns = nil
 			break
 		}
 	}
-	for _, g := range t.seats.groups {
-		patterns = append(patterns, g.users.patterns...)
+	for _, g := range t.Groups {
+		patterns = append(patterns, g.Users.patterns...)
 	}
 	return patterns
 }

@@ -1,0 +1,112 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+)
+
+// Group is a license.Group in memory.
+type Group struct {
+	Stored  license.Group // its record
+	number  uint64
+	Entries container.Sorted[GroupEntry]
+	Counts  license.GroupCounts
+
+	Users, hosts, domains NameSet
+	SSOGroups             []string
+	digests               map[uint64]int64 // how many users and domains have each
+}
+
+type GroupEntry struct {
+	license.GroupEntry
+	number uint64 // of its record; 0: it is in the group's
+}
+
+func byEntry(a, b GroupEntry) int { return cmp.Compare(a.GroupEntry, b.GroupEntry) }
+
+func NewGroup(r *license.Group, number uint64) *Group {
+	g := &Group{Stored: *r, number: number, digests: map[uint64]int64{}}
+	for _, e := range r.Entries() {
+		if _, has := g.find(e); !has {
+			g.place(GroupEntry{GroupEntry: e}, 1)
+		}
+	}
+	return g
+}
+
+func (g *Group) Size() int { return g.Entries.Size }
+
+func (g *Group) patterns() int {
+	return len(g.Users.patterns) + len(g.hosts.patterns) + len(g.SSOGroups)
+}
+
+func (g *Group) find(e license.GroupEntry) (GroupEntry, bool) {
+	return g.Entries.Find(GroupEntry{GroupEntry: e}, byEntry)
+}
+
+// place adds an entry, or with the sign −1 removes it.
+func (g *Group) place(e GroupEntry, sign int64) {
+	g.Entries.Place(e, sign, byEntry)
+	g.Counts[e.Kind()] += sign
+	switch e.Kind() {
+	case license.EntryUser:
+		g.Users.place(e.Name(), sign)
+		container.Count(g.digests, digest(e.Name()), sign)
+	case license.EntryHost:
+		g.hosts.place(e.Name(), sign)
+	case license.EntryDomain:
+		g.domains.place(e.Name(), sign)
+		container.Count(g.digests, digest("@"+e.Name()), sign)
+	case license.EntrySSOGroup:
+		g.SSOGroups = container.Placed(g.SSOGroups, e.Name(), sign, strings.Compare)
+	}
+}
+
+// NameSet looks up plain names, and tries patterns one by one.
+type NameSet struct {
+	Plain    map[string]bool
+	patterns []string
+}
+
+func (s *NameSet) has(name string) bool {
+	return s.Plain[name] || slices.ContainsFunc(s.patterns, func(pattern string) bool { return matches(pattern, name) })
+}
+
+func (s *NameSet) place(name string, sign int64) {
+	switch {
+	case strings.Contains(name, "*"):
+		s.patterns = container.Placed(s.patterns, name, sign, strings.Compare)
+	case sign < 0:
+		delete(s.Plain, name)
+	default:
+		container.Set(&s.Plain, name, true)
+	}
+}
+
+// lists reports whether the group has an asker without the word of the provider.
+func (g *Group) lists(a *Requester) bool {
+	if g.Users.has(a.User) || g.hosts.has(a.Host) {
+		return true
+	}
+	at := strings.LastIndexByte(a.User, '@')
+	if at < 0 {
+		return false
+	}
+	for domain, more := a.User[at+1:], true; more; _, domain, more = strings.Cut(domain, ".") {
+		if g.domains.Plain[domain] {
+			return true
+		}
+	}
+	return false
+}
+
+func (g *Group) extent() license.GroupExtent {
+	return license.GroupExtent{Entries: int64(g.Size()), Patterns: int64(g.patterns())}
+}
+
+// whole reports whether the group's record has its entries.
+func (g *Group) whole() bool { return g.Size() > 0 && g.Entries.At(0).number == 0 }
