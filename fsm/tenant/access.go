@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -39,7 +40,7 @@ func (m *Machine) Admit(_ int64, command []byte) []byte {
 	m.admission.RLock()
 	t := m.state.tenants[core.TenantID(name)]
 	here := t != nil && t.epoch == h.Epoch
-	known := here && t.keys.ByHash[hash] != nil
+	known := here && t.Keys.ByHash[hash] != nil
 	m.admission.RUnlock()
 	switch {
 	case !here:
@@ -75,24 +76,24 @@ func callerHash(payload []byte) (hash [32]byte, err error) {
 
 // guardsFingerprints reports whether the fingerprint of a checkout matters at all.
 func (t *tenant) guardsFingerprints() bool {
-	return t.alerts.BlocksAny() || t.settings.Fingerprints == core.FingerprintsEnforce
+	return t.alerts.BlocksAny() || t.Settings.Fingerprints == core.FingerprintsEnforce
 }
 
 // refusesFingerprint reports whether the fingerprint of a checkout is refused: a blocked one always,
 // and one that isn't allowed if the tenant enforces that. The program of a registered release counts
 // as allowed.
 func (s *state) refusesFingerprint(t *tenant, k *keys.Key, c *license.Checkout) bool {
-	if isJob(c) && slices.ContainsFunc(partsOf(c)[1:], func(part *license.Checkout) bool {
-		return t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, s.known(t, part.ProductID)) == core.StatusBlocked
+	if seats.IsJob(c) && slices.ContainsFunc(seats.PartsOf(c)[1:], func(part *license.Checkout) bool {
+		return t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, s.engine.Decider.Known(&t.Tenant, part.ProductID)) == core.StatusBlocked
 	}) {
 		return true
 	}
-	switch status := t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, s.known(t, c.ProductID)); {
+	switch status := t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, s.engine.Decider.Known(&t.Tenant, c.ProductID)); {
 	case status == core.StatusBlocked:
 		return true
-	case t.settings.Fingerprints != core.FingerprintsEnforce, status == core.StatusAllowed:
+	case t.Settings.Fingerprints != core.FingerprintsEnforce, status == core.StatusAllowed:
 		return false
 	}
-	lic := s.licenseOf(t, c)
-	return c.Caller.Fingerprint == "" || lic == nil || lic.minClient.releaseOf(c.Caller.Binary) == ""
+	lic := s.engine.Decider.LicenseOf(&t.Tenant, c)
+	return c.Caller.Fingerprint == "" || lic == nil || lic.MinClient().ReleaseOf(c.Caller.Binary) == ""
 }

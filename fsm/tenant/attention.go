@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
-	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
@@ -25,12 +25,12 @@ func (q *question) expiring(ask *license.ListExpiring) (*license.Expiring, error
 	code, err := q.read(func(v view) error {
 		t, now := v.tenant, max(v.state.Now, ask.NowMillis)
 		found.MailedMillis = t.alerts.MailedExpiring()
-		for k := range t.keys.Unrevoked.All() {
+		for k := range t.Keys.Unrevoked.All() {
 			found.Add(core.ExpiryKey, cmp.Or(k.AppName, string(k.ID)), k.CreatedMillis, k.ExpiresMillis, now)
 		}
-		for _, l := range t.allotmentsEnding(now + allotmentNotice) {
+		for _, l := range t.AllotmentsEnding(now + allotmentNotice) {
 			// A refill doesn't make a lease younger, and must not count as having come within 30 days of its end.
-			found.Add(core.ExpiryAllotment, l.user, max(l.issued, l.expires-allotmentNotice-calendar.Day), l.expires, now)
+			found.Add(core.ExpiryAllotment, l.User(), max(l.IssuedMillis(), l.ExpiresMillis()-allotmentNotice-calendar.Day), l.ExpiresMillis(), now)
 		}
 		return nil
 	})
@@ -40,30 +40,6 @@ func (q *question) expiring(ask *license.ListExpiring) (*license.Expiring, error
 
 // allotmentNotice is how long before its end an allotment is announced, in ms. None lasts longer than core.ExpiresDays.
 const allotmentNotice = 7 * calendar.Day
-
-// allotmentsEnding returns, for each air-gapped site with allotments that end by a time, the one that ends first.
-func (t *tenant) allotmentsEnding(by int64) []*lease {
-	var ending []*lease
-	for p := range t.pools() {
-		if p.seating == nil {
-			continue
-		}
-		// Borrowed leases last the longest, so most are at the end of the heap.
-		for i, left := len(p.leases)-1, p.seating.borrowed; i >= 0 && left > 0; i-- {
-			l := p.leases[i]
-			if !l.borrowed() {
-				continue
-			}
-			if left -= int64(l.commit); l.expires <= by && strings.HasPrefix(l.fingerprint, core.SiteFingerprintPrefix) {
-				ending = append(ending, l)
-			}
-		}
-	}
-	slices.SortFunc(ending, func(a, b *lease) int {
-		return cmp.Or(cmp.Compare(a.fingerprint, b.fingerprint), cmp.Compare(a.expires, b.expires), oldestFirst(a, b))
-	})
-	return slices.CompactFunc(ending, func(a, b *lease) bool { return a.fingerprint == b.fingerprint })
-}
 
 func (m *Machine) applyMailExpiring(t *tenant, p *license.MailExpiring) (*license.Ack, error) {
 	if !json.Valid(p.Today) {
@@ -91,7 +67,7 @@ func (m *Machine) mailUnusable(t *tenant, l *license.License, it core.TodayItem)
 }
 
 // mailUnfit mails that a license, or an amendment of a known one, does not fit the plan. Of those that come together, the first one does.
-func (m *Machine) mailUnfit(t *tenant, known *supply, l *license.License, vendor string) {
+func (m *Machine) mailUnfit(t *tenant, known *seats.License, l *license.License, vendor string) {
 	const togetherMillis = 10 * 60_000
 	if slices.ContainsFunc(t.rejected, func(r *rejectedRevision) bool { return r.Told && m.state.Now-r.AtMillis < togetherMillis }) {
 		return

@@ -35,7 +35,7 @@ func (m *Machine) asker(t *tenant, by *license.By, action core.Action) (u *licen
 // action. A key without scopes may do anything on behalf of its vendor except manage users.
 func (m *Machine) vendorKey(t *tenant, hash [32]byte, action core.Action) (*keys.Key, core.Code) {
 	_, isVendor := t.name.Vendor()
-	k := t.keys.ByHash[hash]
+	k := t.Keys.ByHash[hash]
 	if !isVendor || k == nil {
 		return nil, core.Unauthenticated
 	}
@@ -56,5 +56,5 @@ func (m *Machine) keyOf(t *tenant, by *license.By) *keys.Key {
 	if by.Platform || t.users.BySession(by.Session, m.state.Now) != nil {
 		return nil
 	}
-	return t.keys.ByHash[by.Session]
+	return t.Keys.ByHash[by.Session]
 }

@@ -69,7 +69,7 @@ func (q *question) sumOverage(ask *license.SumOverage, daily bool) (*summing, er
 	first, last := usage.Month.Number(ask.FromMillis), usage.Month.Number(ask.ToMillis-1)
 	var scan *fsm.Scan
 	code, err := q.read(func(v view) (err error) {
-		number := v.tenant.number
+		number := v.tenant.Number
 		lo := layout.Key44(nil, layout.PrefixOverage, number, first)
 		if ask.Cursor != "" {
 			lo = layout.Key448(nil, layout.PrefixOverage, number, month, after+1)
@@ -95,7 +95,7 @@ func (q *question) sumOverage(ask *license.SumOverage, daily bool) (*summing, er
 // licensesOf returns the ids of the tenant's licenses from a vendor.
 func (t *tenant) licensesOf(vendor core.VendorID) map[core.LicenseID]bool {
 	ids := make(map[core.LicenseID]bool)
-	for _, l := range t.licenseByNumber {
+	for _, l := range t.LicenseByNumber {
 		if l.VendorID == vendor {
 			ids[l.ID] = true
 		}
@@ -206,11 +206,11 @@ func parseSumCursor(text string) (month uint32, sequence uint64, ok bool) {
 func (q *question) rules(*license.GetRules) (*license.RulesResult, error) {
 	result := &license.RulesResult{}
 	code, err := q.read(func(v view) error {
-		result.Rules = v.tenant.settings
+		result.Rules = v.tenant.Settings
 		result.Rules.Caps = slices.Clone(result.Rules.Caps)
 		for i := range result.Rules.Caps {
 			c := &result.Rules.Caps[i]
-			if l := v.tenant.licenses[c.LicenseID]; l != nil && c.Currency == "" {
+			if l := v.tenant.Licenses[c.LicenseID]; l != nil && c.Currency == "" {
 				c.Currency = l.Currency
 			}
 		}

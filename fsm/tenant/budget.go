@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -42,7 +43,7 @@ func (m *Machine) applyBudget(t *tenant, p *license.PutBudget) (*license.BudgetR
 		return b.Axis == want.Axis && b.Currency == want.Currency && core.LowerName(b.Name) == name
 	})
 	switch {
-	case want.Axis == core.CostByKey && t.keys.ByID[core.KeyID(want.Name)] == nil:
+	case want.Axis == core.CostByKey && t.Keys.ByID[core.KeyID(want.Name)] == nil:
 		return &license.BudgetResult{Code: core.InvalidField, Detail: core.WhyKeyMissing.In("id")}, nil
 	case at >= 0 && t.budgets[at].Minor == want.Minor:
 		return &license.BudgetResult{Number: t.budgets[at].Number}, nil
@@ -50,13 +51,13 @@ func (m *Machine) applyBudget(t *tenant, p *license.PutBudget) (*license.BudgetR
 		return &license.BudgetResult{Code: core.InvalidField, Detail: core.WhyTooMany.In("budgets", core.MaxBudgets)}, nil
 	}
 	// A change takes a number too, by which the leader notices it.
-	number := m.nextNumber(t)
+	number := m.state.NextNumber(&t.Tenant)
 	if at < 0 {
 		at, t.budgets = len(t.budgets), append(t.budgets, license.Budget{Number: number, Axis: want.Axis, Name: want.Name, Currency: want.Currency})
 	}
 	b := &t.budgets[at]
 	b.Minor, b.MailedMonth, b.MailedPercent = want.Minor, 0, 0 // another amount has other marks
-	m.put(layout.Key48(nil, layout.PrefixBudget, t.number, b.Number), b)
+	m.put(layout.Key48(nil, layout.PrefixBudget, t.Number, b.Number), b)
 	m.auditBudget(t, actionSetBudget, b, actor, &p.By)
 	return &license.BudgetResult{Number: b.Number}, nil
 }
@@ -64,7 +65,7 @@ func (m *Machine) applyBudget(t *tenant, p *license.PutBudget) (*license.BudgetR
 func (m *Machine) applyDeleteBudget(t *tenant, p *license.DeleteBudget) (*license.Ack, error) {
 	_, actor, code := m.asker(t, &p.By, core.ActManageBilling)
 	if at, found := t.findBudget(p.Number); found && code == core.OK {
-		m.store.Delete(layout.Key48(nil, layout.PrefixBudget, t.number, p.Number))
+		m.store.Delete(layout.Key48(nil, layout.PrefixBudget, t.Number, p.Number))
 		m.auditBudget(t, actionDeleteBudget, &t.budgets[at], actor, &p.By)
 		t.budgets = slices.Delete(t.budgets, at, at+1)
 	}
@@ -84,7 +85,7 @@ func (t *tenant) findBudget(number uint64) (at int, found bool) {
 }
 
 func (t *tenant) budgetLabel(b *license.Budget) string {
-	if k := t.keys.ByID[core.KeyID(b.Name)]; k != nil && b.Axis == core.CostByKey {
+	if k := t.Keys.ByID[core.KeyID(b.Name)]; k != nil && b.Axis == core.CostByKey {
 		return cmp.Or(k.AppName, b.Name)
 	}
 	return b.Name
@@ -104,7 +105,7 @@ func (m *Machine) applyBudgetsSpent(t *tenant, p *license.BudgetsSpent) (*licens
 			continue
 		}
 		b.MailedMonth, b.MailedPercent = p.Month, mark
-		m.put(layout.Key48(nil, layout.PrefixBudget, t.number, b.Number), b)
+		m.put(layout.Key48(nil, layout.PrefixBudget, t.Number, b.Number), b)
 		if letter.Count++; letter.Count <= mailedBudgets {
 			letter.Budgets = append(letter.Budgets, mails.ReachedBudget{Axis: b.Axis, Name: t.budgetLabel(b), Percent: mark, Spent: txn.Amount(spent.Minor, b.Currency), Amount: txn.Amount(b.Minor, b.Currency), Currency: b.Currency})
 		}
@@ -122,7 +123,7 @@ func (l *loader) budget(key, value []byte) error {
 	var b license.Budget
 	t, number, err := l.numbered(key, value, &b)
 	if err != nil || b.Number != number {
-		return cmp.Or(err, errSeatRecord)
+		return cmp.Or(err, seats.ErrRecord)
 	}
 	t.budgets = append(t.budgets, b)
 	return nil
@@ -159,7 +160,7 @@ func (q *question) budgeted(*license.ListBudgets) (*license.Budgeted, error) {
 	open := func(b license.Budget) bool { return b.Mailed(found.Month) < 100 }
 	for _, t := range s.byNumber {
 		if slices.ContainsFunc(t.budgets, open) && s.tenants[t.name] == t && len(found.Items) < maxBudgeted {
-			found.Items = append(found.Items, license.BudgetedTenant{TenantID: t.name, Revision: t.overageSequence + t.seats.sequence})
+			found.Items = append(found.Items, license.BudgetedTenant{TenantID: t.name, Revision: t.OverageSequence + t.Sequence})
 		}
 	}
 	return found, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -30,32 +31,21 @@ const knownCauses = 20_000
 // erasedCause, followed by its number, is the user of a cause that was erased. So causes stay distinct, and as many.
 const erasedCause = "\x00"
 
-func (l *lease) cause() license.Cause {
-	if l.extra == nil {
-		return license.Cause{User: l.user}
-	}
-	c := license.Cause{User: l.user, Project: l.extra.Project}
-	if l.weighed() != nil {
-		c.ProductID, c.Version = l.product(), l.version()
-	}
-	return c
-}
-
 // causeNumber returns the number of a cause for the tenant's newest overage record.
 func (m *Machine) causeNumber(t *tenant, c license.Cause) uint64 {
 	if m.store.Format() < 2 {
 		return 0
 	}
-	if m.state.pooling {
+	if m.state.Pooling {
 		c.Month = m.state.Month()
 	}
 	if number := t.causes[c]; number != 0 {
 		return number
 	}
-	t.knowCause(c, t.overageSequence)
+	t.knowCause(c, t.OverageSequence)
 	stored := c // so that only a new one goes to the heap
-	m.put(layout.Key48(nil, layout.PrefixCause, t.number, t.overageSequence), &stored)
-	return t.overageSequence
+	m.put(layout.Key48(nil, layout.PrefixCause, t.Number, t.OverageSequence), &stored)
+	return t.OverageSequence
 }
 
 func (t *tenant) knowCause(c license.Cause, number uint64) {
@@ -73,7 +63,7 @@ func (l *loader) cause(key, value []byte) error {
 		return err
 	}
 	if err := txn.Decode(&c, value); err != nil || t.causes[c] != 0 {
-		return cmp.Or(err, errSeatRecord)
+		return cmp.Or(err, seats.ErrRecord)
 	}
 	t.knowCause(c, binary.BigEndian.Uint64(key[5:]))
 	return nil
@@ -96,8 +86,8 @@ func (q *question) causedSums(ask *license.SumCaused) (page *license.CausedSums,
 	page = &license.CausedSums{}
 	var scan *fsm.Scan
 	page.Code, err = q.read(func(v view) (err error) {
-		month := layout.Key44(nil, layout.PrefixOverage, v.tenant.number, ask.Month)
-		scan, err = v.store.Scan(layout.Key448(nil, layout.PrefixOverage, v.tenant.number, ask.Month, ask.After+1), layout.Successor(month))
+		month := layout.Key44(nil, layout.PrefixOverage, v.tenant.Number, ask.Month)
+		scan, err = v.store.Scan(layout.Key448(nil, layout.PrefixOverage, v.tenant.Number, ask.Month, ask.After+1), layout.Successor(month))
 		return err
 	})
 	if err != nil || page.Code != core.OK {
@@ -141,12 +131,12 @@ func (q *question) causes(ask *license.GetCauses) (found *license.Causes, err er
 	found = &license.Causes{Causes: make([]license.Cause, len(ask.Causes)), Keys: make([]license.KeyName, len(ask.Keys))}
 	found.Code, err = q.read(func(v view) error {
 		for i, id := range ask.Keys {
-			if k := v.tenant.keys.ByID[id]; k != nil {
+			if k := v.tenant.Keys.ByID[id]; k != nil {
 				found.Keys[i] = license.KeyName{AppName: k.AppName, Metadata: k.Metadata}
 			}
 		}
 		for i, number := range ask.Causes {
-			value, err := v.store.Get(layout.Key48(nil, layout.PrefixCause, v.tenant.number, number))
+			value, err := v.store.Get(layout.Key48(nil, layout.PrefixCause, v.tenant.Number, number))
 			if value != nil {
 				err = txn.Decode(&found.Causes[i], value)
 			}

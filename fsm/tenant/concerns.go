@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -27,7 +28,7 @@ func (q *question) concerns(ask *license.ListConcerns) (*license.Concerns, error
 	scan := &concernScan{ListConcerns: ask}
 	if q.name != "" {
 		code, err := q.read(func(v view) error {
-			scan.only, scan.tenant = v.tenant, int(v.tenant.number)-1
+			scan.only, scan.tenant = v.tenant, int(v.tenant.Number)-1
 			scan.found.Caps = v.capsNearlyUsed(max(v.state.Now, ask.NowMillis))
 			scan.found.Sizes = slices.DeleteFunc(v.sizes(max(v.state.Now, ask.NowMillis)), func(s license.SizeUse) bool {
 				return reached(0, s.Used, s.Max) < core.NearlyUsed
@@ -73,37 +74,37 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 			return false, nil
 		}
 		t := s.byNumber[c.tenant]
-		if c.license >= len(t.licenseByNumber) || s.tenants[t.name] != t {
+		if c.license >= len(t.LicenseByNumber) || s.tenants[t.name] != t {
 			c.tenant, c.license = c.tenant+1, 0
 			continue
 		}
-		l, now := t.licenseByNumber[c.license], max(s.Now, c.NowMillis)
+		l, now := t.LicenseByNumber[c.license], max(s.Now, c.NowMillis)
 		if c.only != nil {
 			c.avoidable(l, usage.Month.Number(now))
 		}
-		if c.license++; c.only == nil && l.VendorID != c.VendorID || l.over(now) && !c.misses(l, now) {
+		if c.license++; c.only == nil && l.VendorID != c.VendorID || l.Over(now) && !c.misses(l, now) {
 			continue
 		}
 		if err := c.look(view{s, t, m.store}, l, now); err != nil {
 			return false, err
 		}
-		n += concernWeight + len(l.pool.supplies)/scanShare
+		n += concernWeight + len(l.Pool().Licenses())/seats.ScanShare
 	}
 	return true, nil
 }
 
 // misses reports whether a license that is over still concerns the reader. A vendor knows what it has revoked.
-func (c *concernScan) misses(l *supply, now int64) bool {
+func (c *concernScan) misses(l *seats.License, now int64) bool {
 	if l.Status == core.LicenseRevoked {
-		return c.only != nil && l.revokedLately(now)
+		return c.only != nil && revokedLately(l, now)
 	}
-	return l.lapsed(now)
+	return lapsed(l, now)
 }
 
 // avoidable adds what a license has charged in a month that a rule of the tenant would have declined.
-func (c *concernScan) avoidable(l *supply, month uint32) {
+func (c *concernScan) avoidable(l *seats.License, month uint32) {
 	add := func(costs *[]license.Cost, minor int64, declined bool) {
-		if minor == 0 || declined || l.usage.Taken.Month != month || l.tenant.settings.DenyOverage {
+		if minor == 0 || declined || l.Usage.Taken.Month != month || l.Tenant().Settings.DenyOverage {
 			return
 		}
 		at := slices.IndexFunc(*costs, func(c license.Cost) bool { return c.Currency == l.Currency })
@@ -112,37 +113,37 @@ func (c *concernScan) avoidable(l *supply, month uint32) {
 		}
 		(*costs)[at].Minor = txn.AddUp((*costs)[at].Minor, minor)
 	}
-	add(&c.found.WaitingCosts, l.usage.Taken.WaitingMinor, l.tenant.settings.DenyWaiting)
-	add(&c.found.KeptCosts, l.usage.Taken.KeptMinor, l.tenant.settings.DenyKept)
+	add(&c.found.WaitingCosts, l.Usage.Taken.WaitingMinor, l.Tenant().Settings.DenyWaiting)
+	add(&c.found.KeptCosts, l.Usage.Taken.KeptMinor, l.Tenant().Settings.DenyKept)
 }
 
 // look adds a license if anything is the matter with it.
-func (c *concernScan) look(v view, l *supply, now int64) error {
+func (c *concernScan) look(v view, l *seats.License, now int64) error {
 	var found license.Concern
 	c.request(v.state.shownRequest(l), l, now, &found)
-	if l.inForce(now) {
+	if l.InForce(now) {
 		if err := c.inForce(v, l, now, &found); err != nil {
 			return err
 		}
 	}
 	switch {
-	case l.over(now):
+	case l.Over(now):
 		if found = (license.Concern{Unusable: core.CauseExpired}); l.Status == core.LicenseRevoked {
 			found.Unusable = core.CauseRevoked
 		}
-		if l.seats.InUse() > 0 && l.graceEnd() > now {
-			found.GraceMillis = l.graceEnd()
+		if l.Occupied().InUse() > 0 && l.GraceEnd() > now {
+			found.GraceMillis = l.GraceEnd()
 		}
 	case l.Status == core.LicenseSuspended:
 		found.Unusable = core.CauseSuspended
-	case v.tenant.status == core.TenantSuspended && l.inForce(now):
+	case v.tenant.Status == core.TenantSuspended && l.InForce(now):
 		found.Unusable = core.CauseCustomerSuspended
 	}
 	if found != (license.Concern{}) {
-		found.Units = l.pool.hasWeights()
+		found.Units = l.Pool().HasWeights()
 		found.TenantID, found.LicenseID, found.VendorID, found.Total = v.tenant.name, l.ID, l.VendorID, l.Total
-		if found.Unusable == "" && l.serving {
-			found.Total = l.pool.limit.Total
+		if found.Unusable == "" && l.Serving() {
+			found.Total = l.Pool().Limit().Total
 		}
 		found.Product = cmp.Or(l.ProductName, string(l.ProductID))
 		c.found.Licenses = append(c.found.Licenses, found)
@@ -151,19 +152,19 @@ func (c *concernScan) look(v view, l *supply, now int64) error {
 }
 
 // request fills in a request for seats that is open, or was answered lately.
-func (c *concernScan) request(r license.SeatRequest, l *supply, now int64, found *license.Concern) {
+func (c *concernScan) request(r license.SeatRequest, l *seats.License, now int64, found *license.Concern) {
 	answered := r.Status == license.RequestGranted || r.Status == license.RequestDeclined
 	if r.Status == license.RequestOpen || answered && c.only != nil && now-r.AnsweredMillis < core.AnswerDays*calendar.Day {
 		found.Request, found.RequestMillis, found.WantedQty, found.CommitQty = r.Status, max(r.AskedMillis, r.AnsweredMillis), r.CommitQty, l.CommitQty
 	}
 }
 
-// inForce fills in what can be the matter with a license in force.
-func (c *concernScan) inForce(v view, l *supply, now int64, found *license.Concern) error {
+// InForce fills in what can be the matter with a license in force.
+func (c *concernScan) inForce(v view, l *seats.License, now int64, found *license.Concern) error {
 	if l.EndMillis != 0 && l.EndMillis-now <= core.ContractEndsDays*calendar.Day {
-		if next := l.successor(); next == nil {
+		if next := nextLicense(l); next == nil {
 			found.EndMillis, found.Renews = l.EndMillis, l.AutoRenew
-		} else if c.only != nil && !l.AutoRenew && next.givesLess(l) {
+		} else if c.only != nil && !l.AutoRenew && givesLess(next, l) {
 			found.EndMillis, found.Shrinks = l.EndMillis, true
 		}
 	}
@@ -176,12 +177,12 @@ func (c *concernScan) inForce(v view, l *supply, now int64, found *license.Conce
 	return v.shortage(l, now, found)
 }
 
-// successor returns the license that follows one without a gap, or nil.
-func (l *supply) successor() *supply {
+// nextLicense returns the license that follows one without a gap, or nil.
+func nextLicense(l *seats.License) *seats.License {
 	if l.AddOn {
-		return l.heir
+		return l.Successor()
 	}
-	for _, next := range l.tenant.products[l.ProductID] {
+	for _, next := range l.Tenant().Products[l.ProductID] {
 		if next.VendorID == l.VendorID && !next.AddOn && next.StartMillis == l.EndMillis && next.Status != core.LicenseRevoked {
 			return next
 		}
@@ -190,34 +191,34 @@ func (l *supply) successor() *supply {
 }
 
 // givesLess reports whether a license has fewer seats than another, or lacks one of its products.
-func (l *supply) givesLess(than *supply) bool {
+func givesLess(l *seats.License, than *seats.License) bool {
 	return l.CommitQty < than.CommitQty || l.Total < than.Total ||
-		slices.ContainsFunc(than.weights, func(w weight) bool { return l.weightOf(w.ProductID) == nil })
+		slices.ContainsFunc(than.Weights(), func(w seats.Weight) bool { return l.WeightOf(w.ProductID) == nil })
 }
 
 // revokedLately reports whether a license was revoked within its term in the last days, and no later one has taken its place.
-func (l *supply) revokedLately(now int64) bool {
-	return l.Status == core.LicenseRevoked && now-l.EndedMillis < core.ExpiredDays*calendar.Day && l.EndedMillis >= l.StartMillis && !l.ended(l.EndedMillis) &&
-		!slices.ContainsFunc(l.pool.force, func(other *supply) bool { return other.AddOn == l.AddOn && other.number > l.number })
+func revokedLately(l *seats.License, now int64) bool {
+	return l.Status == core.LicenseRevoked && now-l.EndedMillis < core.ExpiredDays*calendar.Day && l.EndedMillis >= l.StartMillis && !l.Ended(l.EndedMillis) &&
+		!slices.ContainsFunc(l.Pool().InForce(), func(other *seats.License) bool { return other.AddOn == l.AddOn && other.Number() > l.Number() })
 }
 
 // lapsed reports whether a license has ended in the last days, and no other has run since for its product, or for each that it has a weight for.
-func (l *supply) lapsed(now int64) bool {
-	serves := func(other *supply) bool {
-		return other.VendorID == l.VendorID && other.StartMillis <= now && (!other.over(now) || other.endMillis() > l.endMillis())
+func lapsed(l *seats.License, now int64) bool {
+	serves := func(other *seats.License) bool {
+		return other.VendorID == l.VendorID && other.StartMillis <= now && (!other.Over(now) || other.EndedAt() > l.EndedAt())
 	}
 	missing := func(product core.ProductID) bool {
-		return !slices.ContainsFunc(l.tenant.products[product], serves) && !slices.ContainsFunc(l.tenant.weighing[product], serves)
+		return !slices.ContainsFunc(l.Tenant().Products[product], serves) && !slices.ContainsFunc(l.Tenant().Weighing[product], serves)
 	}
-	return l.pool.pooled && l.over(now) && l.endMillis() >= l.StartMillis && now-l.endMillis() < core.ExpiredDays*calendar.Day &&
-		missing(l.ProductID) && (l.weights == nil || slices.ContainsFunc(l.weights, func(w weight) bool { return missing(w.ProductID) }))
+	return l.Pool().Merged() && l.Over(now) && l.EndedAt() >= l.StartMillis && now-l.EndedAt() < core.ExpiredDays*calendar.Day &&
+		missing(l.ProductID) && (l.Weights() == nil || slices.ContainsFunc(l.Weights(), func(w seats.Weight) bool { return missing(w.ProductID) }))
 }
 
 // lostDemand fills in who found no seat lately, also under the licenses that this one has followed. Most are ruled
 // out by their month's counters.
-func (v view) lostDemand(l *supply, now int64, c *license.Concern) error {
+func (v view) lostDemand(l *seats.License, now int64, c *license.Concern) error {
 	from := max(0, now-(core.LostDemandDays-1)*calendar.Day)
-	for was, until := l, now; was != nil && until >= from; was, until = was.forebear, was.StartMillis-1 {
+	for was, until := l, now; was != nil && until >= from; was, until = was.Predecessor(), was.StartMillis-1 {
 		if err := v.lostUnder(was, l, max(from, was.StartMillis), until, c); err != nil {
 			return err
 		}
@@ -226,9 +227,9 @@ func (v view) lostDemand(l *supply, now int64, c *license.Concern) error {
 }
 
 // lostUnder adds who found no seat of a license within a time, measured by the seats of the one that has its place now.
-func (v view) lostUnder(was, l *supply, from, until int64, c *license.Concern) error {
+func (v view) lostUnder(was, l *seats.License, from, until int64, c *license.Concern) error {
 	refused := false
-	for month := usage.Month.Number(from); was.usage.Recent != nil && !refused && month <= usage.Month.Number(until); month++ {
+	for month := usage.Month.Number(from); was.Usage.Recent != nil && !refused && month <= usage.Month.Number(until); month++ {
 		u, err := v.usageOf(was, usage.Month, month)
 		if err != nil {
 			return err
@@ -243,15 +244,15 @@ func (v view) lostUnder(was, l *supply, from, until int64, c *license.Concern) e
 		if people := u.PeopleTurnedAway(); people > 0 {
 			c.LostDays++
 			wanted := people * max(1, l.Seats.Weights.Lightest())
-			c.LostPeople, c.Missing = max(c.LostPeople, people), max(c.Missing, u.PeakInUse+wanted-l.Total-l.addedSince(int64(day)*calendar.Day))
+			c.LostPeople, c.Missing = max(c.LostPeople, people), max(c.Missing, u.PeakInUse+wanted-l.Total-addedSince(l, int64(day)*calendar.Day))
 		}
 	}
 	return nil
 }
 
 // addedSince returns the seats that the other licenses in force have brought to a license's pool since a day began.
-func (l *supply) addedSince(day int64) (seats int64) {
-	for _, other := range l.pool.force {
+func addedSince(l *seats.License, day int64) (seats int64) {
+	for _, other := range l.Pool().InForce() {
 		if other != l && other.StartMillis >= day {
 			seats += other.Total
 		}
@@ -260,12 +261,12 @@ func (l *supply) addedSince(day int64) (seats int64) {
 }
 
 // shortage fills in whether seats are short now, or were today.
-func (v view) shortage(l *supply, now int64, c *license.Concern) error {
-	if p := l.pool; l == p.lead {
-		its := p.unavailable()
-		c.Waiting = v.state.shownWith(l, its[l]).Waiting
-		c.Full = p.seats.InUse() > 0 && !slices.ContainsFunc(p.force, func(one *supply) bool {
-			shown := v.state.shownWith(one, its[one])
+func (v view) shortage(l *seats.License, now int64, c *license.Concern) error {
+	if p := l.Pool(); l == p.Lead() {
+		its := p.Unavailable()
+		c.Waiting = v.state.engine.Decider.ShownWith(l, its[l]).Waiting
+		c.Full = p.Occupied().InUse() > 0 && !slices.ContainsFunc(p.InForce(), func(one *seats.License) bool {
+			shown := v.state.engine.Decider.ShownWith(one, its[one])
 			return shown.Available() > 0 && (one == l || one.Seats.NamedUsers == 0)
 		})
 	}
@@ -289,7 +290,7 @@ func (v view) shortage(l *supply, now int64, c *license.Concern) error {
 // denied returns the checkouts that were refused overage, if the tenant's rules still deny it.
 func (v view) denied(u *usage.Record) int64 {
 	at := slices.IndexFunc(u.Refusals, func(r license.Refusals) bool { return r.Code == core.OverageDeclined })
-	if at < 0 || !v.tenant.settings.DenyOverage {
+	if at < 0 || !v.tenant.Settings.DenyOverage {
 		return 0
 	}
 	return u.Refusals[at].Count
@@ -298,8 +299,8 @@ func (v view) denied(u *usage.Record) int64 {
 // capsNearlyUsed returns the caps of which the month has used most.
 func (v view) capsNearlyUsed(now int64) (near []license.CapUse) {
 	month := usage.Month.Number(now)
-	for i := range v.tenant.settings.Caps {
-		c := &v.tenant.settings.Caps[i]
+	for i := range v.tenant.Settings.Caps {
+		c := &v.tenant.Settings.Caps[i]
 		name, sums := v.spentUnder(c, month, now)
 		add := func(used, limit int64, currency core.Currency) {
 			if reached(0, used, limit) >= core.NearlyUsed {
@@ -308,7 +309,7 @@ func (v view) capsNearlyUsed(now int64) (near []license.CapUse) {
 		}
 		var uses int64
 		for _, sum := range sums {
-			if uses += sum.Uses; countsMoney(c, sum.Currency) {
+			if uses += sum.Uses; seats.CountsMoney(c, sum.Currency) {
 				add(sum.Minor, c.MaxMinor, sum.Currency)
 			}
 		}
@@ -319,12 +320,12 @@ func (v view) capsNearlyUsed(now int64) (near []license.CapUse) {
 
 // spentUnder returns the name of what a cap is about, and its charges in a month by currency.
 func (v view) spentUnder(c *license.Cap, month uint32, now int64) (string, []keys.Sum) {
-	if k := v.tenant.keys.ByID[c.KeyID]; k != nil && k.Spent.Month == month && !k.Ended(now) {
+	if k := v.tenant.Keys.ByID[c.KeyID]; k != nil && k.Spent.Month == month && !k.Ended(now) {
 		return cmp.Or(k.AppName, string(k.ID)), k.Spent.Sums
 	}
-	if l := v.tenant.licenses[c.LicenseID]; l != nil && l.pool.lead.inForce(now) && l.pool.heeds(l.ID) {
-		uses, minor := l.pool.spent(month, l.pool.lead.Currency)
-		return cmp.Or(l.ProductName, string(l.ProductID)), []keys.Sum{{Currency: l.pool.lead.Currency, Uses: uses, Minor: minor}}
+	if l := v.tenant.Licenses[c.LicenseID]; l != nil && l.Pool().Lead().InForce(now) && l.Pool().Heeds(l.ID) {
+		uses, minor := l.Pool().Spent(month, l.Pool().Lead().Currency)
+		return cmp.Or(l.ProductName, string(l.ProductID)), []keys.Sum{{Currency: l.Pool().Lead().Currency, Uses: uses, Minor: minor}}
 	}
 	return "", nil
 }
@@ -339,10 +340,10 @@ func (q *question) lastDay(ask *license.SumLastDay) (*license.Series, error) {
 		first = max(hours, usage.Hour.Number(max(v.state.Now, ask.NowMillis))+1) - hours
 		counted = v.state.Periods[usage.Hour].Number + 1
 		var held core.Pool
-		for _, l := range v.tenant.licenseByNumber {
-			if l.usage.Recent != nil && !l.pool.hasWeights() && (l.usage.Recent.Hour.Period >= first || l.seats.InUse() > 0) {
+		for _, l := range v.tenant.LicenseByNumber {
+			if l.Usage.Recent != nil && !l.Pool().HasWeights() && (l.Usage.Recent.Hour.Period >= first || l.Occupied().InUse() > 0) {
 				used = append(used, l.ID)
-				held.Commit, held.Overage = held.Commit+l.seats.Commit, held.Overage+l.seats.Overage
+				held.Commit, held.Overage = held.Commit+l.Occupied().Commit, held.Overage+l.Occupied().Overage
 			}
 		}
 		for i := range sum.Points {

@@ -19,7 +19,7 @@ func (m *Machine) applyReplaceDataKey(t *tenant, p *license.ReplaceDataKey) (*li
 	if len(p.DataKey) == 0 {
 		return m.acked(core.InvalidField, core.WhyMissing.In("data_key")), nil
 	}
-	m.store.Set(layout.Key4(layout.PrefixDataKey, t.number), p.DataKey)
+	m.store.Set(layout.Key4(layout.PrefixDataKey, t.Number), p.DataKey)
 	return m.acked(core.OK, ""), nil
 }
 

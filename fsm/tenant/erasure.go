@@ -12,6 +12,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -34,12 +36,12 @@ const (
 )
 
 const (
-	erasureEffort = 2 * fullEffort
+	erasureEffort = 2 * seats.DefaultBudget
 	// How long an erasure waits before it looks again for a review, and for borrowed seats.
 	reviewPause   = 500
 	borrowedPause = 60_000
 	// leftoverMillis is when the last of what an erasure leaves to end by itself is gone.
-	leftoverMillis = (endedBuckets + 2) * calendar.Hour
+	leftoverMillis = (stored.EndedBuckets + 2) * calendar.Hour
 )
 
 // erasureStage is a stage of erasures.
@@ -59,7 +61,7 @@ const stageReview = 3
 func init() {
 	log := func(m *Machine, t *tenant, e *license.Erasure) (bool, error) {
 		m.sealAudit()
-		return m.on(t).audit().Erase(e, &m.effort)
+		return m.on(t).audit().Erase(e, &m.state.Budget)
 	}
 	erasureStages = []erasureStage{
 		{step: (*Machine).eraseFromRules},
@@ -83,7 +85,7 @@ const stageDeliveries = 10
 
 func ofPart[T any](begin func(change) T, step func(T, *license.Erasure, *int) (bool, error)) func(*Machine, *tenant, *license.Erasure) (bool, error) {
 	return func(m *Machine, t *tenant, e *license.Erasure) (bool, error) {
-		return step(begin(m.on(t)), e, &m.effort)
+		return step(begin(m.on(t)), e, &m.state.Budget)
 	}
 }
 
@@ -157,10 +159,10 @@ func (m *Machine) applyErase(t *tenant, p *license.Erase) (*license.ErasureResul
 	case len(t.erasures) >= core.MaxErasures:
 		return refusedErasure(core.InvalidField, core.WhyTooMany.In("erasures", core.MaxErasures)), nil
 	}
-	if product := t.rules.Restricting(&who); product != "" && !p.LiftRules {
+	if product := t.Rules.Restricting(&who); product != "" && !p.LiftRules {
 		return refusedErasure(core.InvalidField, core.WhyErasureLifts.In("lift_rules", product)), nil
 	}
-	e := &license.Erasure{Number: m.nextNumber(t), Person: who, Salt: p.Salt, StartedMillis: m.state.Now, DueMillis: m.state.Now}
+	e := &license.Erasure{Number: m.state.NextNumber(&t.Tenant), Person: who, Salt: p.Salt, StartedMillis: m.state.Now, DueMillis: m.state.Now}
 	t.erasures = append(t.erasures, e)
 	m.on(t).Audit(&license.Audit{Action: actionErase, Result: audit.Success, Actor: actor, Address: p.By.Address})
 	m.keepErasure(t, e)
@@ -168,7 +170,7 @@ func (m *Machine) applyErase(t *tenant, p *license.Erase) (*license.ErasureResul
 }
 
 func (m *Machine) keepErasure(t *tenant, e *license.Erasure) {
-	m.put(layout.Key48(nil, layout.PrefixErasure, t.number, e.Number), e)
+	m.put(layout.Key48(nil, layout.PrefixErasure, t.Number, e.Number), e)
 	m.state.timeErasures(t)
 }
 
@@ -182,9 +184,9 @@ func (t *tenant) nextErasure() *license.Erasure {
 
 func (s *state) timeErasures(t *tenant) {
 	if e := t.nextErasure(); e != nil {
-		s.erasures.Set(timers.ID{Tenant: t.number}, e.DueMillis)
+		s.erasures.Set(timers.ID{Tenant: t.Number}, e.DueMillis)
 	} else {
-		s.erasures.Set(timers.ID{Tenant: t.number}, calendar.Never)
+		s.erasures.Set(timers.ID{Tenant: t.Number}, calendar.Never)
 	}
 }
 
@@ -196,7 +198,7 @@ func (m *Machine) eraseSome() error {
 	}
 	t := s.byNumber[s.erasures.First().Tenant-1]
 	e := t.nextErasure()
-	m.effort, e.DueMillis = erasureEffort, s.Now+1
+	m.state.Budget, e.DueMillis = erasureEffort, s.Now+1
 	switch {
 	case e.DoneMillis != 0:
 		m.ageErasure(t, e)
@@ -229,11 +231,11 @@ func (m *Machine) runStages(t *tenant, e *license.Erasure) error {
 		if e.Number == 0 && !stage.aged {
 			continue
 		}
-		if m.effort <= scanCost {
+		if m.state.Budget <= seats.ScanCost {
 			return nil
 		}
 		if stage.scans {
-			m.effort -= scanCost
+			m.state.Budget -= seats.ScanCost
 		}
 		if done, err := stage.step(m, t, e); !done || err != nil {
 			return err
@@ -265,7 +267,7 @@ func (m *Machine) ageErasure(t *tenant, e *license.Erasure) {
 		m.keepErasure(t, e)
 		return
 	}
-	m.store.Delete(layout.Key48(nil, layout.PrefixErasure, t.number, e.Number))
+	m.store.Delete(layout.Key48(nil, layout.PrefixErasure, t.Number, e.Number))
 	t.erasures = slices.DeleteFunc(t.erasures, func(other *license.Erasure) bool { return other == e })
 	kept := m.beginRetention(t)
 	kept.Through = max(kept.Through, e.Through)
@@ -275,7 +277,7 @@ func (m *Machine) ageErasure(t *tenant, e *license.Erasure) {
 // awaitReview waits until nothing that the person has done is still to become an alert, a fingerprint or a credit.
 func (m *Machine) awaitReview(t *tenant, e *license.Erasure) (bool, error) {
 	waits := t.isCustomer() && t.alerts.Reviewed() < e.Reached
-	for _, b := range t.seats.backlogs {
+	for b := range t.Backlogs() {
 		waits = waits || e.Person.Is(b.User, b.Hostname, "")
 	}
 	if waits {
@@ -328,7 +330,7 @@ func (l *loader) erasure(key, value []byte) error {
 	e := &license.Erasure{}
 	t, _, err := l.numbered(key, value, e)
 	if err != nil || e.Number != binary.BigEndian.Uint64(key[5:]) || int(e.Stage) > len(erasureStages) {
-		return cmp.Or(err, errSeatRecord)
+		return cmp.Or(err, seats.ErrRecord)
 	}
 	t.erasures = append(t.erasures, e)
 	return nil

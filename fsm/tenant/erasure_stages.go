@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -23,8 +23,8 @@ var byPlatform = license.By{Platform: true}
 // eraseFromRules takes a person out of seat rules and groups. It needs no position: what is done is not found again.
 func (m *Machine) eraseFromRules(t *tenant, e *license.Erasure) (done bool, err error) {
 	subjects := rules.SubjectsOf(&e.Person)
-	for _, product := range t.rules.Ruling(subjects, func(*license.SeatRule) bool { return true }) {
-		old := t.rules.ByProduct[product]
+	for _, product := range t.Rules.Ruling(subjects, func(*license.SeatRule) bool { return true }) {
+		old := t.Rules.ByProduct[product]
 		next := old.SeatRules
 		next.Rules = slices.DeleteFunc(slices.Clone(next.Rules), func(r license.SeatRule) bool { return slices.Contains(subjects, rules.Subject{By: r.By, Name: r.Name}) })
 		if old.Closed && !slices.ContainsFunc(next.Rules, func(r license.SeatRule) bool { return r.Kind == license.RuleInclude }) { // it stays closed
@@ -33,16 +33,16 @@ func (m *Machine) eraseFromRules(t *tenant, e *license.Erasure) (done bool, err 
 		if _, err := m.applySeatRules(t, &license.PutSeatRules{By: byPlatform, Rules: next}); err != nil {
 			return false, err
 		}
-		if m.effort -= changeCost + 4*len(old.Rules); m.effort <= 0 {
+		if m.state.Budget -= seats.ChangeCost + 4*len(old.Rules); m.state.Budget <= 0 {
 			return false, nil
 		}
 	}
 	entries := (&license.Group{Users: e.Person.Names, Hosts: e.Person.Hostnames}).Entries()
-	for _, name := range t.rules.GroupsOf(&e.Person) {
+	for _, name := range t.Rules.GroupsOf(&e.Person) {
 		if _, err := m.on(t).rules().ApplyChangeGroup(&license.ChangeGroup{By: byPlatform, Name: name, Remove: entries}); err != nil {
 			return false, err
 		}
-		if m.effort -= changeCost + len(t.rules.Groups); m.effort <= 0 {
+		if m.state.Budget -= seats.ChangeCost + len(t.Rules.Groups); m.state.Budget <= 0 {
 			return false, nil
 		}
 	}
@@ -54,27 +54,24 @@ const mostBorrowed = 1000
 
 // endHoldings ends a person's leases but the borrowed ones, and their tickets and lingering seats, and removes their user.
 func (m *Machine) endHoldings(t *tenant, e *license.Erasure) (done bool, err error) {
-	for at := t.leases.after(e.At); at < len(t.leases.order); at = t.leases.after(e.At) {
-		l := t.leases.order[at].lease
-		switch e.At = t.leases.order[at].id; {
-		case l == nil || !e.Person.Is(l.user, l.hostname, ""):
-		case l.borrowed() && len(e.Borrowed) == mostBorrowed:
-			e.Borrowed = append(e.Borrowed[1:], l.id)
-		case l.borrowed():
-			e.Borrowed = append(e.Borrowed, l.id)
+	for l := range t.LeasesAfter(e.At) {
+		switch e.At = l.ID(); {
+		case !e.Person.Is(l.User(), l.Hostname(), ""):
+		case l.Borrowed() && len(e.Borrowed) == mostBorrowed:
+			e.Borrowed = append(e.Borrowed[1:], l.ID())
+		case l.Borrowed():
+			e.Borrowed = append(e.Borrowed, l.ID())
 		default:
-			m.release(l, audit.ActorPlatform)
-			m.effort -= changeCost
+			m.state.engine.Leases.Release(l, audit.ActorPlatform)
+			m.state.Budget -= seats.ChangeCost
 		}
-		if m.effort -= 3; m.effort <= 0 {
+		if m.state.Budget -= 3; m.state.Budget <= 0 {
 			return false, nil
 		}
 	}
-	holds := slices.DeleteFunc(slices.Collect(maps.Values(t.seats.holds)), func(h *hold) bool { return h.Job.Part > 0 || !e.Person.Is(h.User, h.Hostname, "") })
-	slices.SortFunc(holds, byNumber)
-	for _, h := range holds {
-		m.removeHold(h, audit.ActorPlatform, &byPlatform)
-		if m.effort -= changeCost; m.effort <= 0 {
+	for _, h := range t.HoldsWhere(func(h *seats.Hold) bool { return h.Job.Part == 0 && e.Person.Is(h.User, h.Hostname, "") }) {
+		m.state.engine.Ledger.RemoveHold(h, audit.ActorPlatform, &byPlatform)
+		if m.state.Budget -= seats.ChangeCost; m.state.Budget <= 0 {
 			return false, nil
 		}
 	}
@@ -87,12 +84,12 @@ func (m *Machine) endHoldings(t *tenant, e *license.Erasure) (done bool, err err
 
 // borrowedBy reports whether a seat is still away that an erasure waits for.
 func (t *tenant) borrowedBy(e *license.Erasure) bool {
-	return slices.ContainsFunc(e.Borrowed, func(id uint64) bool { return t.leases.get(id) != nil })
+	return slices.ContainsFunc(e.Borrowed, func(id uint64) bool { return t.Lease(id) != nil })
 }
 
 // eraseFromKeys takes a person out of the texts of keys. A restriction keeps a name, so that the key is allowed nothing more.
 func (m *Machine) eraseFromKeys(t *tenant, e *license.Erasure) (done bool, err error) {
-	for _, k := range t.keys.ByNumber[min(e.At, uint64(len(t.keys.ByNumber))):] {
+	for _, k := range t.Keys.ByNumber[min(e.At, uint64(len(t.Keys.ByNumber))):] {
 		changed, r := false, &k.Restrictions
 		set := func(text *string, next string) { *text, changed = next, changed || next != *text }
 		set(&k.AppName, e.Person.Redact(k.AppName, license.Erased))
@@ -105,11 +102,11 @@ func (m *Machine) eraseFromKeys(t *tenant, e *license.Erasure) (done bool, err e
 			r.Hostnames, changed = append(slices.DeleteFunc(slices.Clone(r.Hostnames), e.Person.Owns), e.Pseudonym()), true
 		}
 		if next := e.Person.RedactJSON(k.Metadata, license.Erased); changed || string(next) != string(k.Metadata) {
-			k.Metadata, m.effort = next, m.effort-changeCost
+			k.Metadata, m.state.Budget = next, m.state.Budget-seats.ChangeCost
 			m.on(t).keys().StoreKey(k)
 		}
 		texts := len(k.AppName) + len(k.Metadata) + len(r.CertName) + len(r.CertSAN) + len(r.Hostnames)
-		if e.At, m.effort = e.At+1, m.effort-5-texts; m.effort <= 0 {
+		if e.At, m.state.Budget = e.At+1, m.state.Budget-5-texts; m.state.Budget <= 0 {
 			return false, nil
 		}
 	}
@@ -118,9 +115,9 @@ func (m *Machine) eraseFromKeys(t *tenant, e *license.Erasure) (done bool, err e
 
 // eraseFromLists takes an erasure's people out of named users, requests for seats and budgets.
 func (m *Machine) eraseFromLists(t *tenant, e *license.Erasure) (done bool, err error) {
-	for _, l := range t.licenseByNumber[min(e.At, uint64(len(t.licenseByNumber))):] {
+	for _, l := range t.LicenseByNumber[min(e.At, uint64(len(t.LicenseByNumber))):] {
 		for _, name := range e.Person.Names {
-			m.eraseNamed(l, name, e.Pseudonym())
+			m.state.engine.Pools.EraseNamed(l, name, e.Pseudonym())
 		}
 		if r := t.seatRequests[l]; r != nil {
 			next := *r
@@ -131,46 +128,28 @@ func (m *Machine) eraseFromLists(t *tenant, e *license.Erasure) (done bool, err 
 				m.storeRequest(l, next)
 			}
 		}
-		if e.At, m.effort = e.At+1, m.effort-10; m.effort <= 0 {
+		if e.At, m.state.Budget = e.At+1, m.state.Budget-10; m.state.Budget <= 0 {
 			return false, nil
 		}
 	}
 	t.budgets = slices.DeleteFunc(t.budgets, func(b license.Budget) bool {
 		theirs := b.Axis == core.CostByPerson && e.Person.Named(b.Name)
 		if theirs {
-			m.store.Delete(layout.Key48(nil, layout.PrefixBudget, t.number, b.Number))
+			m.store.Delete(layout.Key48(nil, layout.PrefixBudget, t.Number, b.Number))
 		}
 		return theirs
 	})
 	return true, nil
 }
 
-// eraseNamed frees a named place. One that the terms keep stays taken, under another name.
-func (m *Machine) eraseNamed(l *supply, name, pseudonym string) {
-	st := l.pool.seating
-	if st == nil || st.named[name] == nil {
-		return
-	}
-	m.effort -= changeCost
-	if m.endNamed(l, name, &byPlatform, audit.ActorPlatform); l.pool.seating.named[name] == nil {
-		return
-	}
-	st = l.pool.seating
-	u := st.named[name]
-	m.unname(l.pool, u)
-	u.User = pseudonym + "-" + strconv.FormatUint(u.number, 10)
-	st.placeName(u, 1)
-	m.put(layout.Key48(nil, layout.PrefixNamed, l.tenant.number, u.number), &u.namedRecord)
-}
-
 // eraseCauses takes an erasure's people out of the causes of overage. For retention it ends with the first of a month that is kept.
 func (m *Machine) eraseCauses(t *tenant, e *license.Erasure) (done bool, err error) {
-	prefix := layout.Key4(layout.PrefixCause, t.number)
-	scan, err := m.store.Scan(layout.Key48(nil, layout.PrefixCause, t.number, max(e.At, e.Causes)), layout.Successor(prefix))
+	prefix := layout.Key4(layout.PrefixCause, t.Number)
+	scan, err := m.store.Scan(layout.Key48(nil, layout.PrefixCause, t.Number, max(e.At, e.Causes)), layout.Successor(prefix))
 	if err != nil {
 		return false, err
 	}
-	for done = true; done && scan.Next(); done = m.effort > 0 {
+	for done = true; done && scan.Next(); done = m.state.Budget > 0 {
 		var c license.Cause
 		number := binary.BigEndian.Uint64(scan.Key()[5:])
 		if err = txn.Decode(&c, scan.Value()); err != nil {
@@ -182,7 +161,7 @@ func (m *Machine) eraseCauses(t *tenant, e *license.Erasure) (done bool, err err
 			}
 			e.Causes = number + 1
 		}
-		if e.At, m.effort = number+1, m.effort-readCost; c.User == "" || strings.HasPrefix(c.User, erasedCause) || e.Number > 0 && !e.Person.Named(c.User) {
+		if e.At, m.state.Budget = number+1, m.state.Budget-seats.ReadCost; c.User == "" || strings.HasPrefix(c.User, erasedCause) || e.Number > 0 && !e.Person.Named(c.User) {
 			continue
 		}
 		erased := c

@@ -44,7 +44,7 @@ func BelongingsOf(m *Machine, name core.TenantID) (*Belongings, error) {
 	}
 	left := 0
 	err := txn.Each(m.store, nil, func(key, value []byte) error {
-		if number, _, _ := scopeOf(key); number == t.number && key[0] != layout.PrefixTenant {
+		if number, _, _ := scopeOf(key); number == t.Number && key[0] != layout.PrefixTenant {
 			if left++; key[0] != layout.PrefixDataKey && key[0] != layout.PrefixDelivery && key[0] != layout.PrefixGathered {
 				b.Records[string(renumbered(key, 0))] = slices.Clone(value)
 			}
@@ -54,9 +54,9 @@ func BelongingsOf(m *Machine, name core.TenantID) (*Belongings, error) {
 	if left == 0 && t.place == placeLeft {
 		return nil, err
 	}
-	b.Intents = s.intents.CountOf(t.number, s.Now)
+	b.Intents = s.engine.Ledger.Intents.CountOf(t.Number, s.Now)
 	plain := *t
-	plain.number, plain.epoch, plain.place, plain.gathered = 0, 0, placeHere, nil
+	plain.Number, plain.epoch, plain.place, plain.gathered = 0, 0, placeHere, nil
 	h := &stateHasher{txn.NewHasher(m.store.Format())}
 	s.hashTenant(h, &plain)
 	b.Memory = h.Sum()

@@ -55,7 +55,7 @@ func (m *Machine) mailProvisioned(t *tenant, letter *mails.Provisioned) error {
 	}
 	g := &gathered{gatheredRecord{to, due}, t, m.on(t).delivery().Send(mails.KindProvisioned, letter, due)}
 	m.state.admitGathered(g)
-	m.put(layout.Key48(nil, layout.PrefixGathered, t.number, g.sequence), &g.gatheredRecord)
+	m.put(layout.Key48(nil, layout.PrefixGathered, t.Number, g.sequence), &g.gatheredRecord)
 	return nil
 }
 
@@ -107,7 +107,7 @@ func (s *state) admitGathered(g *gathered) {
 
 func (m *Machine) forgetGathered(g *gathered) {
 	delete(g.tenant.gathered, g.To)
-	m.store.Delete(layout.Key48(nil, layout.PrefixGathered, g.tenant.number, g.sequence))
+	m.store.Delete(layout.Key48(nil, layout.PrefixGathered, g.tenant.Number, g.sequence))
 }
 
 // expireGathered forgets the mails that no longer delay the next one. Those queued behind a mail that

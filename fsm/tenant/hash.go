@@ -1,7 +1,6 @@
 package tenant
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -34,56 +33,41 @@ func (s *state) hash(f fsm.Format) [32]byte {
 		}
 	}
 	h.signUps(&s.signUps)
-	s.intents.Hash(h.Hasher, s.Now)
-	s.staleAttempts.Hash(h.Hasher)
+	s.engine.Ledger.Intents.Hash(h.Hasher, s.Now)
+	s.engine.StaleAttempts.Hash(h.Hasher)
 	return h.Sum()
 }
 
 func (s *state) hashTenant(h *stateHasher, t *tenant) {
-	h.Number(uint64(t.number))
+	h.Number(uint64(t.Number))
 	h.Add(t.record())
-	for _, l := range t.licenseByNumber {
+	for _, l := range t.LicenseByNumber {
 		h.Add(&l.License)
-		h.Number(uint64(l.seats.Commit))
-		h.Number(uint64(l.seats.Overage))
-		h.Add(l.usage.Latest(&usage.LatestRecord{}))
-		if l.usage.Recent != nil {
-			l.usage.Recent.Hash(h.Hasher)
+		h.Number(uint64(l.Occupied().Commit))
+		h.Number(uint64(l.Occupied().Overage))
+		h.Add(l.Usage.Latest(&usage.LatestRecord{}))
+		if l.Usage.Recent != nil {
+			l.Usage.Recent.Hash(h.Hasher)
 		}
 		if r := t.seatRequests[l]; r != nil {
 			h.Add(r)
 		}
-		if l.watchers != nil {
-			h.Add(l.watchers)
+		if l.Watchers() != nil {
+			h.Add(l.Watchers())
 		}
 	}
-	for _, k := range t.keys.ByNumber {
+	for _, k := range t.Keys.ByNumber {
 		h.Add(&k.Key)
 		h.Add(&k.Spent)
 		h.Add(k.UseRecord())
 	}
-	var r leaseRecord
-	for _, slot := range t.leases.order {
-		if slot.lease != nil {
-			slot.lease.record(&r)
-			h.Add(&r)
-		}
-	}
-	var credits []*credit
-	for _, list := range t.credits {
-		credits = append(credits, list...)
-	}
-	slices.SortFunc(credits, func(a, b *credit) int { return cmp.Compare(a.sequence, b.sequence) })
-	for _, c := range credits {
-		h.Add(c.record())
-	}
-	h.openCharges(t)
+	t.HashLeases(h.Hasher)
 	h.causes(t)
 	h.budgets(t)
 	for _, e := range t.erasures {
 		h.Add(e)
 	}
-	h.seats(t)
+	t.HashSeats(h.Hasher)
 	t.users.Hash(h.Hasher)
 	t.endpoints.Hash(h.Hasher)
 	h.provisioning(t)
@@ -91,20 +75,7 @@ func (s *state) hashTenant(h *stateHasher, t *tenant) {
 	t.endpoints.HashVendor(h.Hasher)
 	t.catalog.Hash(h.Hasher)
 	t.alerts.Hash(h.Hasher)
-	t.keys.HashCAs(h.Hasher)
-}
-
-func (h *stateHasher) openCharges(t *tenant) {
-	open := make(map[uint64]*openChargeRecord)
-	for _, list := range t.openCharges {
-		for _, c := range list {
-			open[c.sequence] = c.record()
-		}
-	}
-	for _, sequence := range slices.Sorted(maps.Keys(open)) {
-		h.Number(sequence)
-		h.Add(open[sequence])
-	}
+	t.Keys.HashCAs(h.Hasher)
 }
 
 func (q *question) hash(*fsm.Nothing) (*license.StateHash, error) {

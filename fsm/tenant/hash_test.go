@@ -4,32 +4,39 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tinylib/msgp/msgp"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 )
 
 // TestHashCoversWhatNoAuditRecordTells changes one thing at a time. Replicas that differ in it have to notice.
 func TestHashCoversWhatNoAuditRecordTells(t *testing.T) {
 	m, acme := bareTenant(t)
-	s, l := m.state, &supply{tenant: acme}
-	l.number = 1
-	s.admitLicense(acme, l)
+	s, encoded := m.state, func(r msgp.Marshaler) []byte { return txn.Append(nil, r, fsm.LatestFormat) }
+	require.NoError(t, s.engine.Pools.LoadLicense(&acme.Tenant, 1, encoded(&license.License{})))
+	require.NoError(t, acme.Keys.LoadKey(1, encoded(&license.Key{})))
+	l := acme.License(1)
 	refused := func(request, try uint8) {
-		s.staleAttempts = intents.Attempts{}
-		require.NoError(t, s.staleAttempts.Load([]byte{0: layout.PrefixVoid, 16: request}, []byte{0x92, try, 0}))
+		s.engine.StaleAttempts = intents.Attempts{}
+		require.NoError(t, s.engine.StaleAttempts.Load([]byte{0: layout.PrefixVoid, 16: request}, []byte{0x92, try, 0}))
 	}
 	before := s.hash(fsm.LatestFormat)
 	for i, change := range []func(){
 		func() { acme.budgets = []license.Budget{{Minor: 1}} },
-		func() { acme.seatRequests = map[*supply]*license.SeatRequest{l: {ID: "request-1"}} },
-		func() { l.pool.pooled = true },
-		func() { l.pool.Cursor++ },
-		func() { acme.restarts = map[string][]*restart{"ann": {{lease: 1}}} },
-		func() { l.watchers = &license.Watchers{} },
+		func() { acme.seatRequests = map[*seats.License]*license.SeatRequest{l: {ID: "request-1"}} },
+		func() { require.NoError(t, l.LoadPool(encoded(&stored.Pool{}))) },
+		func() { l.Pool().Cursor++ },
+		func() {
+			require.NoError(t, acme.Load(layout.Key48(nil, layout.PrefixRestart, 1, 1), encoded(&stored.Restart{License: 1, Key: 1})))
+		},
+		func() { l.Watch(&license.Watchers{}) },
 		func() {
 			acme.endpoints.LoadInvoiceEndpoint(&delivery.EndpointRecord{Endpoint: license.Endpoint{ID: license.InvoiceEndpoint}})
 		},

@@ -1,12 +1,10 @@
 package tenant
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -22,7 +20,7 @@ func init() {
 // in which they were granted, except for borrowed ones.
 func (m *Machine) applyRevokeKey(t *tenant, r *license.RevokeKey) (*license.KeyResult, error) {
 	_, actor, code := m.asker(t, &r.By, core.ActManageKeys)
-	k := t.keys.ByID[r.ID]
+	k := t.Keys.ByID[r.ID]
 	switch {
 	case code != core.OK:
 		return keys.Refused(code, ""), nil
@@ -45,32 +43,27 @@ func (m *Machine) applyRevokeKey(t *tenant, r *license.RevokeKey) (*license.KeyR
 
 // releaseSome goes on releasing a revoked key's leases, and then its lingering seats, while there is effort left.
 func (m *Machine) releaseSome(t *tenant, k *keys.Key) {
-	spent := func(effort int) bool {
-		m.effort -= effort
-		return m.effort <= 0 && m.state.pooling
-	}
+	spent := func() bool { return m.state.Budget <= 0 && m.state.Pooling }
 	defer func() {
-		if m.state.timeKey(k); m.state.pooling {
+		if m.state.timeKey(k); m.state.Pooling {
 			m.state.touchKey(k)
 		}
 	}()
-	for at := t.leases.after(k.Releasing - 1); at < len(t.leases.order); at++ {
-		l, effort := t.leases.order[at].lease, 1
-		if l == nil {
-			continue
+	for l := range t.LeasesAfter(k.Releasing - 1) {
+		cost := 1
+		if k.Releasing = l.ID() + 1; l.Key() == k && !l.Borrowed() {
+			m.state.engine.Leases.Release(l, keys.ActorRevocation)
+			cost = seats.ChangeCost
 		}
-		if k.Releasing = l.id + 1; l.key == k && !l.borrowed() {
-			m.release(l, keys.ActorRevocation)
-			at, effort = t.leases.after(l.id)-1, changeCost // the table may have been compacted
-		}
-		if spent(effort) {
+		m.state.Budget -= cost
+		if spent() {
 			return
 		}
 	}
-	holds := slices.DeleteFunc(slices.Collect(maps.Values(t.seats.holds)), func(h *hold) bool { return h.asker.Key != k || h.isTicket() })
-	slices.SortFunc(holds, byNumber)
-	for _, h := range holds {
-		if m.endLingering(h); spent(changeCost) {
+	for _, h := range t.HoldsWhere(func(h *seats.Hold) bool { return h.Requester().Key == k && !h.IsTicket() }) {
+		m.state.engine.Ledger.EndLingering(h)
+		m.state.Budget -= seats.ChangeCost
+		if spent() {
 			return
 		}
 	}
@@ -82,15 +75,7 @@ func (s *state) timeKey(k *keys.Key) {
 	if k.Releasing != 0 {
 		at = k.RevokedMillis
 	}
-	s.timers.Set(timers.ID{Kind: timers.Key, Tenant: k.TenantNumber(), Number: uint64(k.Number)}, at)
-}
-
-// use records the use of a key.
-func (m *Machine) use(k *keys.Key) {
-	changed := k.Use(m.state.Now)
-	if changed {
-		m.state.touchKey(k)
-	}
+	s.Timers.Set(timers.ID{Kind: timers.Key, Tenant: k.TenantNumber(), Number: uint64(k.Number)}, at)
 }
 
 // key answers QueryKey.
@@ -99,7 +84,7 @@ func (q *question) key(ask *license.FindKey) (*license.KeyFacts, error) {
 	code, err := q.read(func(v view) error {
 		var k *keys.Key
 		now := max(v.state.Now, ask.NowMillis)
-		if k, facts.Layer, facts.Code = v.tenant.keys.Admit(&ask.Caller, 0, now, v.store.Format()); facts.Code == core.OK {
+		if k, facts.Layer, facts.Code = v.tenant.Keys.Admit(&ask.Caller, 0, now, v.store.Format()); facts.Code == core.OK {
 			facts.Key = k.State()
 		}
 		facts.Detail = k.Refusal(facts.Code, &ask.Caller, now)
@@ -113,11 +98,11 @@ func (q *question) key(ask *license.FindKey) (*license.KeyFacts, error) {
 
 // applyTouchKey records the use of a key.
 func (m *Machine) applyTouchKey(t *tenant, p *license.TouchKey) (*license.Ack, error) {
-	k := t.keys.ByHash[p.Hash]
+	k := t.Keys.ByHash[p.Hash]
 	if k == nil {
 		return m.acked(core.NotFound, core.WhyKeyMissing.Text()), nil
 	}
-	m.use(k)
+	m.state.engine.UseKey(k)
 	return m.acked(core.OK, ""), nil
 }
 
@@ -125,7 +110,7 @@ func (m *Machine) applyTouchKey(t *tenant, p *license.TouchKey) (*license.Ack, e
 func (q *question) clientCAs(*license.ListClientCAs) (*license.ClientCAs, error) {
 	r := &license.ClientCAs{}
 	code, err := q.read(func(v view) error {
-		r = v.tenant.keys.ClientCAs()
+		r = v.tenant.Keys.ClientCAs()
 		return nil
 	})
 	r.Code = code

@@ -12,7 +12,7 @@ func (l *loader) key(k, value []byte) error {
 	if err != nil {
 		return err
 	}
-	return t.keys.LoadKey(number, value)
+	return t.Keys.LoadKey(number, value)
 }
 
 // keyNumbered returns the key that a record belongs to.
@@ -21,10 +21,10 @@ func (l *loader) keyNumbered(k []byte) (*keys.Key, error) {
 	if err != nil {
 		return nil, err
 	}
-	if number == 0 || int(number) > len(t.keys.ByNumber) {
+	if number == 0 || int(number) > len(t.Keys.ByNumber) {
 		return nil, fmt.Errorf("no key %d", number)
 	}
-	return t.keys.ByNumber[number-1], nil
+	return t.Keys.ByNumber[number-1], nil
 }
 
 func (l *loader) spend(k, value []byte) error {
@@ -48,5 +48,5 @@ func (l *loader) clientCA(key, value []byte) error {
 	if err != nil {
 		return err
 	}
-	return t.keys.LoadCA(number, value)
+	return t.Keys.LoadCA(number, value)
 }

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -73,47 +73,39 @@ func (s *search) goesOn() bool {
 	return !s.stopped
 }
 
-func productName(l *supply) string { return cmp.Or(l.ProductName, string(l.ProductID)) }
+func productName(l *seats.License) string { return cmp.Or(l.ProductName, string(l.ProductID)) }
 
 // seats finds leases, tickets and lingering seats.
 func (s *search) seats() {
 	t := s.t
-	for id := uint64(0); s.goesOn(); {
-		at := t.leases.after(id)
-		if at == len(t.leases.order) {
-			break
-		}
-		l := t.leases.order[at].lease
-		if id = t.leases.order[at].id; l == nil {
-			continue
-		}
-		user := core.LowerName(l.user)
+	for l := range t.LeasesAfter(0) {
+		user := core.LowerName(l.User())
 		if !s.holder(user) {
-			container.Set(&s.others, l.key, s.others[l.key]+1)
-			continue
+			container.Set(&s.others, l.Key(), s.others[l.Key()]+1)
+		} else {
+			b := license.Belonging{Kind: license.BelongsLease, Person: user, ID: core.LeaseID(l.ID()).String(), Number: l.ID(), Name: productName(l.License()), Count: l.Count()}
+			if l.Product() != l.License().ProductID {
+				b.Name = string(l.Product())
+			}
+			if l.Borrowed() {
+				b.Kind, b.Stays, b.UntilMillis = license.BelongsBorrowed, true, l.ExpiresMillis()
+			}
+			s.found(b)
 		}
-		b := license.Belonging{Kind: license.BelongsLease, Person: user, ID: core.LeaseID(id).String(), Number: id, Name: productName(l.supply), Count: l.count()}
-		if w := l.weighed(); w != nil {
-			b.Name = w.Product
+		if !s.goesOn() {
+			return
 		}
-		if l.borrowed() {
-			b.Kind, b.Stays, b.UntilMillis = license.BelongsBorrowed, true, l.expires
-		}
-		s.found(b)
 	}
-	if s.stopped {
-		return
-	}
-	for _, h := range t.seats.holds { // in any order, as all maps here: replies are sorted
-		if s.holder(h.asker.User) {
-			b := license.Belonging{Kind: license.BelongsLingering, Person: h.asker.User, ID: strconv.FormatUint(h.number, 10), Number: h.number, Count: h.seats()}
-			if h.isTicket() {
-				b.Kind, b.Name = license.BelongsTicket, productName(t.supply(h.Licenses[0]))
-				if w, _, _ := h.pool(h.Licenses[0]).weigh(h.asker); w != nil {
-					b.Name, b.Count = string(w.ProductID), h.Count
-				}
-			} else {
-				b.Name = productName(t.supply(h.License))
+	for h := range t.Holds() { // in any order, as all maps here: replies are sorted
+		if s.holder(h.Requester().User) {
+			b := license.Belonging{Kind: license.BelongsLingering, Person: h.Requester().User, ID: strconv.FormatUint(h.Number(), 10), Number: h.Number(), Count: h.Seats()}
+			l, w := h.Wanted()
+			b.Name = productName(l)
+			if h.IsTicket() {
+				b.Kind = license.BelongsTicket
+			}
+			if w != nil {
+				b.Name, b.Count = string(w.ProductID), h.Count
 			}
 			s.found(b)
 		}
@@ -126,14 +118,14 @@ func (s *search) seats() {
 // places finds named places, groups' entries and reservations.
 func (s *search) places() {
 	t := s.t
-	for i := 0; s.goesOn() && i < len(t.licenseByNumber); i++ {
-		p := t.licenseByNumber[i].pool
-		if p.number != uint32(i+1) || p.seating == nil {
+	for i := 0; s.goesOn() && i < len(t.LicenseByNumber); i++ {
+		p := t.LicenseByNumber[i].Pool()
+		if p.Number() != uint32(i+1) {
 			continue
 		}
-		for user, u := range p.seating.named {
-			if p.seating != nil && s.holder(user) {
-				l, until := p.namedUntil(u)
+		for user, u := range p.Names() {
+			if s.holder(user) {
+				l, until := p.NamedUntil(u)
 				s.found(license.Belonging{Kind: license.BelongsNamed, Person: user, ID: string(l.ID), Name: productName(l), Stays: until > s.now, UntilMillis: until})
 			}
 			if !s.goesOn() {
@@ -144,8 +136,8 @@ func (s *search) places() {
 	if s.stopped {
 		return
 	}
-	restricted := t.rules.RestrictedGroups()
-	for name, g := range t.rules.Groups {
+	restricted := t.Rules.RestrictedGroups()
+	for name, g := range t.Rules.Groups {
 		for user := range g.Users.Plain {
 			if s.holder(user) {
 				s.found(license.Belonging{Kind: license.BelongsEntry, Person: user, ID: name, Name: name, Stays: restricted[name]})
@@ -155,7 +147,7 @@ func (s *search) places() {
 			}
 		}
 	}
-	for product, rules := range t.rules.ByProduct {
+	for product, rules := range t.Rules.ByProduct {
 		for _, i := range rules.Reserves {
 			if r := &rules.Rules[i]; r.By == license.TraitUser && s.holder(r.Name) {
 				s.found(license.Belonging{Kind: license.BelongsReservation, Person: r.Name, ID: string(product), Name: string(product), Count: r.Number, Stays: true})
@@ -165,20 +157,6 @@ func (s *search) places() {
 			}
 		}
 	}
-}
-
-// namedUntil returns a license with named users of the pool, and until when its terms keep a user's place; 0: they don't.
-func (p *pool) namedUntil(u *namedUser) (l *supply, until int64) {
-	l = p.tenant.supply(p.number)
-	for _, one := range slices.Concat(p.supplies, p.force) {
-		if one.Seats.NamedUsers > 0 {
-			l = one
-		}
-	}
-	if most, days := l.mostNamed(); days > 0 && len(p.seating.named) <= most {
-		until = u.SinceMillis + days*calendar.Day
-	}
-	return l, until
 }
 
 // made finds webhooks, service accounts, invitations and keys.
@@ -212,8 +190,8 @@ func (s *search) made() {
 			return
 		}
 	}
-	for i := 0; s.goesOn() && i < len(t.keys.ByNumber); i++ {
-		switch k := t.keys.ByNumber[i]; {
+	for i := 0; s.goesOn() && i < len(t.Keys.ByNumber); i++ {
+		switch k := t.Keys.ByNumber[i]; {
 		case k.Ended(s.now):
 		case k.KeptBy() == "":
 			s.noMaker++
@@ -234,7 +212,7 @@ func (s *search) check(ids []string) (missing, foreign []string) {
 	}
 	for _, id := range ids {
 		keeper, live := keepers[id]
-		k := s.t.keys.ByID[core.KeyID(id)]
+		k := s.t.Keys.ByID[core.KeyID(id)]
 		if k != nil {
 			keeper, live = k.KeptBy(), !k.Ended(s.now)
 		}
@@ -312,14 +290,14 @@ func (q *question) leavers(ask *license.ListLeavers) (list *license.Leavers, err
 			u := users.ByID(core.UserID(name))
 			return u == nil || u.Status == core.UserDisabled
 		}
-		needsClaim := users.NeedClaim(s.t.rules.NamedGroups())
+		needsClaim := users.NeedClaim(s.t.Rules.NamedGroups())
 		s.user = func(u *license.User) {
 			if u.GroupsUnstated && u.Status != core.UserDisabled && needsClaim(u) {
 				list.Unstated++
 			}
 		}
-		for name := range s.t.rules.RestrictedGroups() {
-			list.Undecided = list.Undecided || users.Undecided() && len(s.t.rules.Groups[name].SSOGroups) > 0
+		for name := range s.t.Rules.RestrictedGroups() {
+			list.Undecided = list.Undecided || users.Undecided() && len(s.t.Rules.Groups[name].SSOGroups) > 0
 		}
 	})
 	list.Total = int64(len(all))

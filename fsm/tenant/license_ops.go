@@ -1,14 +1,8 @@
 package tenant
 
 import (
-	"slices"
-	"strings"
-
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -28,7 +22,7 @@ func (m *Machine) applyLicenses(t *tenant, p *license.PutLicenses) (*license.Ack
 	lines := make(map[line][]*license.License, len(p.Licenses))
 	for i := range p.Licenses {
 		l := &p.Licenses[i]
-		if t.licenses[l.ID] != nil || ids[l.ID] {
+		if t.Licenses[l.ID] != nil || ids[l.ID] {
 			continue
 		}
 		if l.Status == "" {
@@ -54,11 +48,11 @@ func (m *Machine) applyLicenses(t *tenant, p *license.PutLicenses) (*license.Ack
 	if before, after, over := m.state.overPlan(m.store.Format(), t, nil, fresh...); over {
 		return m.refuseOverPlan(t, before, after), nil
 	}
-	provisioned := make([]*supply, 0, len(fresh))
+	provisioned := make([]*seats.License, 0, len(fresh))
 	for _, l := range fresh {
-		provisioned = append(provisioned, m.provision(t, l))
+		provisioned = append(provisioned, m.state.engine.Pools.Provision(&t.Tenant, l))
 	}
-	t.order(provisioned)
+	t.Order(provisioned)
 	if len(fresh) > 0 {
 		m.state.touchTenant(t)
 		if err := m.announceProvisioned(t, fresh, "", license.Notice{}, ""); err != nil {
@@ -87,31 +81,15 @@ func (m *Machine) checkLicense(l *license.License) (core.Code, string) {
 	if detail := l.Seats.Check(m.store.Format()); detail != "" {
 		return core.InvalidField, detail
 	}
-	if _, err := m.state.constraint(l.Constraint, m.store.Format()); err != nil {
+	if _, err := m.state.engine.Pools.Constraint(l.Constraint, m.store.Format()); err != nil {
 		return core.InvalidField, core.WhyNotAVersionRange.In("version")
 	}
 	return core.OK, ""
 }
 
-// constraint parses a version range once for all licenses that use it.
-func (s *state) constraint(text string, f fsm.Format) (*license.VersionRange, error) {
-	if text == "" {
-		return nil, nil
-	}
-	if c := s.constraints[text]; c != nil {
-		return c, nil
-	}
-	c, err := license.ParseVersionRange(text, f)
-	if err != nil {
-		return nil, err
-	}
-	s.constraints[text] = c
-	return c, nil
-}
-
 // overlapping returns a license that conflicts with l, or "".
 func (t *tenant) overlapping(l *license.License) core.LicenseID {
-	for _, o := range t.products[l.ProductID] {
+	for _, o := range t.Products[l.ProductID] {
 		if o.ID != l.ID && o.VendorID == l.VendorID && o.Status != core.LicenseRevoked && overlap(l, &o.License) {
 			return o.ID
 		}
@@ -123,97 +101,4 @@ func (t *tenant) overlapping(l *license.License) core.LicenseID {
 // overlap. An end of 0 means open-ended.
 func overlap(a, b *license.License) bool {
 	return !a.AddOn && !b.AddOn && (a.EndMillis == 0 || b.StartMillis < a.EndMillis) && (b.EndMillis == 0 || a.StartMillis < b.EndMillis)
-}
-
-// provision creates a license that has passed every check.
-func (m *Machine) provision(t *tenant, p *license.License) *supply {
-	s := m.state
-	l := &supply{
-		License: *p, number: uint32(len(t.licenseByNumber)) + 1, tenant: t,
-		usage: usage.Counters{Month: usage.Record{Period: s.Month(), ChangedMillis: s.Now}},
-	}
-	l.EndedMillis, l.Follows = 0, 0
-	s.admitLicense(t, l)
-	m.storeLicense(l)
-	if s.pooling {
-		m.merge(l)
-	}
-	s.touchLicense(l)
-	return l
-}
-
-// admitLicense adds a license to all tables except the order by id, with a pool of its own. Its constraint must be
-// valid.
-func (s *state) admitLicense(t *tenant, l *supply) {
-	l.pool = &pool{tenant: t, number: l.number, supplies: []*supply{l}, heapPos: -1}
-	t.unpooled++
-	s.shareTexts(l)
-	t.licenseByNumber = append(t.licenseByNumber, l)
-	t.licenses[l.ID] = l
-	l.minClient = t.minClientOf(l.VendorID, l.ProductID)
-	t.products[l.ProductID], t.usual = append(t.products[l.ProductID], l), usual{}
-	l.pool.survey()
-}
-
-// order merges new licenses into the order by id.
-func (t *tenant) order(fresh []*supply) {
-	byID := func(a, b *supply) int { return strings.Compare(string(a.ID), string(b.ID)) }
-	slices.SortFunc(fresh, byID)
-	t.licenseOrder = fsm.Merge(t.licenseOrder, fresh, byID)
-}
-
-// shareTexts interns the license's strings, since many licenses share those of a few vendors.
-func (s *state) shareTexts(l *supply) {
-	l.VendorID = core.VendorID(s.share(string(l.VendorID)))
-	l.Currency = core.Currency(s.share(string(l.Currency)))
-	l.Status = core.LicenseStatus(s.share(string(l.Status)))
-	l.Constraint = s.share(l.Constraint)
-	l.constraint, _ = s.constraint(l.Constraint, fsm.LatestFormat)
-	l.lastVersion, l.lastVerdict = "", core.OK
-	l.Seats.Weights, l.Seats.Attributes = license.Weights(s.share(string(l.Seats.Weights))), s.share(l.Seats.Attributes)
-	s.listWeights(l)
-}
-
-func (m *Machine) storeLicense(l *supply) {
-	m.keyBytes = layout.Key44(m.keyBytes, layout.PrefixLicense, l.tenant.number, l.number)
-	m.put(m.keyBytes, &l.License)
-}
-
-// ended reports whether a license's contract has ended.
-func (l *supply) ended(clock int64) bool {
-	return l.EndMillis != 0 && clock >= l.EndMillis && !l.AutoRenew
-}
-
-// whyInactive says why a license is not in force.
-func (l *supply) whyInactive(clock int64) string {
-	switch {
-	case l.Status == core.LicenseRevoked:
-		return core.WhyLicenseRevoked.Text()
-	case l.ended(clock):
-		return core.WhyLicenseEnded.Text(calendar.FormatDay(l.EndMillis - 1))
-	case clock < l.StartMillis:
-		return core.WhyLicenseBegins.Text(calendar.FormatDay(l.StartMillis))
-	}
-	return core.WhyLicenseSuspended.Text()
-}
-
-// statusAt returns the public status of a license.
-func (l *supply) statusAt(clock int64) core.LicenseStatus {
-	if l.Status != core.LicenseRevoked && l.ended(clock) {
-		return core.LicenseExpired
-	}
-	return l.Status
-}
-
-// defers reports whether an add-on has inherited a term, and so leaves it to whichever license it adds to now.
-func (l *supply) defers(term license.AmendFields) bool {
-	return l.Inherited&term != 0 && l.pool.lead.serving && !l.pool.lead.AddOn
-}
-
-// attributes returns those of a license. An add-on without any of its own has those of the license that it adds to.
-func (l *supply) attributes() string {
-	if l.AddOn && l.Seats.Attributes == "" && !l.pool.lead.AddOn || l.defers(license.AmendAttributes) {
-		return l.pool.lead.Seats.Attributes
-	}
-	return l.Seats.Attributes
 }

@@ -1,8 +1,6 @@
 package tenant
 
 import (
-	"slices"
-
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
@@ -75,8 +73,8 @@ func (m *Machine) takeTerms(t *tenant, p *license.SetTerms) {
 		m.entry = license.Audit{Action: actionPlan + " " + string(p.Plan), Result: result, Actor: actor}
 		m.recordAudit(t)
 	}
-	if p.Status != t.status {
-		t.status = p.Status
+	if p.Status != t.Status {
+		t.Status = p.Status
 		m.entry = license.Audit{Action: actionStanding + " " + string(p.Status), Result: audit.Success, Actor: actor}
 		m.recordAudit(t)
 	}
@@ -98,7 +96,7 @@ func (m *Machine) announceFee(t *tenant, p *license.SetTerms) {
 
 func (s *state) terms(f fsm.Format, t *tenant) *license.TermsResult {
 	return &license.TermsResult{
-		Revision: t.revision, Status: t.status, Use: s.planUse(f, t, t.plan, nil), Country: t.country, TaxID: t.taxID, AuditDays: t.audit.State().Days,
+		Revision: t.revision, Status: t.Status, Use: s.planUse(f, t, t.plan, nil), Country: t.country, TaxID: t.taxID, AuditDays: t.audit.State().Days,
 	}
 }
 
@@ -115,40 +113,27 @@ func (q *question) terms(*license.GetTerms) (*license.TermsResult, error) {
 	return result, err
 }
 
-// refuseStanding refuses checkouts unless the tenant is active. Existing leases can still be
-// extended and returned.
-func (t *tenant) refuseStanding() (core.Code, string) {
-	switch t.status {
-	case core.TenantSuspended:
-		return core.LicenseNotActive, core.WhyTenantSuspended.Text()
-	case core.TenantDeleting:
-		return core.LicenseNotActive, core.WhyTenantDeleting.Text()
-	default:
-		return core.OK, ""
-	}
-}
-
 // applyEndTenant revokes the tenant's keys and ends its leases, oldest first. From format 3 on, it revokes a stretch of keys at most.
 func (m *Machine) applyEndTenant(t *tenant, p *license.EndTenant) (*license.EndedTenant, error) {
-	if t.status != core.TenantDeleting {
+	if t.Status != core.TenantDeleting {
 		return &license.EndedTenant{Code: core.InvalidField, Detail: core.WhyNotDeleting.In("status")}, nil
 	}
-	keys := t.keys.Unrevoked.Copied()
-	if m.state.pooling {
+	keys := t.Keys.Unrevoked.Copied()
+	if m.state.Pooling {
 		keys = keys[:min(len(keys), txn.Stretch)]
 	}
 	for _, k := range keys {
 		m.on(t).keys().Revoke(k)
 	}
 	left := p.Limit
-	for _, slot := range slices.Clone(t.leases.order) {
-		if slot.lease == nil || left <= 0 {
-			continue
+	for l := range t.LeasesAfter(0) {
+		if left <= 0 {
+			break
 		}
-		m.release(slot.lease, actorDeletion)
+		m.state.engine.Leases.Release(l, actorDeletion)
 		left--
 	}
-	return &license.EndedTenant{Left: int64(t.leases.len() + t.keys.Unrevoked.Size), Charged: t.overageSequence}, nil
+	return &license.EndedTenant{Left: int64(t.LeaseCount() + t.Keys.Unrevoked.Size), Charged: t.OverageSequence}, nil
 }
 
 // applyRemoveTenant removes all that is left of a tenant.
@@ -160,11 +145,11 @@ func (m *Machine) applyRemoveTenant(name core.TenantID, p *license.RemoveTenant)
 		return m.acked(core.OK, ""), nil
 	case t == nil || t.epoch != p.Epoch:
 		return m.acked(core.StalePlacement, ""), nil
-	case t.status != core.TenantDeleting:
+	case t.Status != core.TenantDeleting:
 		return m.acked(core.InvalidField, core.WhyNotDeleting.In("status")), nil
-	case t.leases.len() > 0:
+	case t.LeaseCount() > 0:
 		return m.acked(core.InvalidField, core.WhyLeasesLive.In("leases")), nil
-	case t.overageSequence != p.Charged:
+	case t.OverageSequence != p.Charged:
 		return m.acked(core.InvalidField, core.WhyOverageNotKept.In("charged")), nil
 	}
 	return m.acked(core.OK, ""), m.removeTenant(t)

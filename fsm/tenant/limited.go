@@ -19,7 +19,7 @@ func (q *question) limited(ask *license.ListLimited) (page *license.LimitedPage,
 	page = &license.LimitedPage{}
 	for from, more := 0, true; more && page.Code == core.OK && err == nil; from += txn.Stretch {
 		page.Code, err = q.read(func(v view) error {
-			now, rest := max(v.state.Now, ask.NowMillis), v.tenant.keys.ByNumber[min(from, len(v.tenant.keys.ByNumber)):]
+			now, rest := max(v.state.Now, ask.NowMillis), v.tenant.Keys.ByNumber[min(from, len(v.tenant.Keys.ByNumber)):]
 			more = len(rest) > txn.Stretch
 			for _, k := range rest[:min(len(rest), txn.Stretch)] {
 				if k.IsLimited(now) {

@@ -12,6 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -84,8 +85,8 @@ func TestTenantsAndTheirPartsAreLoadedInOrder(t *testing.T) {
 		storedRecord{layout.Key44(nil, layout.PrefixLicense, 1, 3), &license.License{Terms: license.Terms{Constraint: "new"}}})
 	requireOnlyFirstLoads(t, storedRecord{layout.Key44(nil, layout.PrefixMinClient, 1, 1), &license.MinClientVersion{}},
 		storedRecord{layout.Key44(nil, layout.PrefixMinClient, 1, 1), &license.MinClientVersion{MinLibVersion: "new"}})
-	requireOnlyFirstLoads(t, storedRecord{layout.Key48(nil, layout.PrefixCredit, 1, 1), &creditRecord{License: 1, Key: 1}}, storedRecord{layout.Key48(nil, layout.PrefixCredit, 1, 1), &creditRecord{}},
-		storedRecord{layout.Key48(nil, layout.PrefixOpenCharge, 1, 1), &openChargeRecord{}}, storedRecord{endedKey(nil, 0, 1, 9), &leaseRecord{ID: 9}})
+	requireOnlyFirstLoads(t, storedRecord{layout.Key48(nil, layout.PrefixCredit, 1, 1), &stored.Credit{License: 1, Key: 1}}, storedRecord{layout.Key48(nil, layout.PrefixCredit, 1, 1), &stored.Credit{}},
+		storedRecord{layout.Key48(nil, layout.PrefixOpenCharge, 1, 1), &stored.OpenCharge{}}, storedRecord{stored.EndedKey(nil, 0, 1, 9), &stored.Lease{ID: 9}})
 	use := func(r keys.UseRecord) storedRecord {
 		return storedRecord{layout.Key44(nil, layout.PrefixKeyUse, 1, 1), &r}
 	}
@@ -109,21 +110,21 @@ func TestNumberedRecordsAreLoadedOnce(t *testing.T) {
 }
 
 func TestImpossibleLeasesAreNotLoaded(t *testing.T) {
-	live := func(change func(*leaseRecord)) storedRecord {
-		r := &leaseRecord{ID: 9, License: 2, Key: 1, CommitSeats: 2, OverageSeats: 2}
+	live := func(change func(*stored.Lease)) storedRecord {
+		r := &stored.Lease{ID: 9, License: 2, Key: 1, CommitSeats: 2, OverageSeats: 2}
 		change(r)
 		return storedRecord{layout.Key48(nil, layout.PrefixLease, 1, max(9, r.ID)), r}
 	}
-	requireOnlyFirstLoads(t, live(func(*leaseRecord) {}),
-		live(func(r *leaseRecord) { r.ID = 8 }), live(func(r *leaseRecord) { r.ID = 10 }), live(func(r *leaseRecord) { r.End = core.EndReturned }),
-		live(func(r *leaseRecord) { r.CommitSeats = -1 }), live(func(r *leaseRecord) { r.OverageSeats = -1 }),
-		live(func(r *leaseRecord) { r.OverageSeats = core.MaxSeatsPerCheckout - 1 }),
-		live(func(r *leaseRecord) { r.License = 0 }), live(func(r *leaseRecord) { r.License = 3 }),
-		live(func(r *leaseRecord) { r.Key = 0 }), live(func(r *leaseRecord) { r.Key = 2 }),
-		live(func(r *leaseRecord) { r.Extra = &leaseExtra{Counting: true} }))
-	ended := &leaseRecord{ID: 9, License: 1, Key: 1, End: core.EndReturned}
-	requireOnlyFirstLoads(t, storedRecord{endedKey(nil, 0, 1, 9), ended}, storedRecord{endedKey(nil, 0, 1, 9+endedTogether), ended},
-		storedRecord{endedKey(nil, 0, 0, 9), ended}, storedRecord{endedKey(nil, 0, 4, 9), ended}, storedRecord{append(endedKey(nil, 0, 1, 9), 0), ended})
+	requireOnlyFirstLoads(t, live(func(*stored.Lease) {}),
+		live(func(r *stored.Lease) { r.ID = 8 }), live(func(r *stored.Lease) { r.ID = 10 }), live(func(r *stored.Lease) { r.End = core.EndReturned }),
+		live(func(r *stored.Lease) { r.CommitSeats = -1 }), live(func(r *stored.Lease) { r.OverageSeats = -1 }),
+		live(func(r *stored.Lease) { r.OverageSeats = core.MaxSeatsPerCheckout - 1 }),
+		live(func(r *stored.Lease) { r.License = 0 }), live(func(r *stored.Lease) { r.License = 3 }),
+		live(func(r *stored.Lease) { r.Key = 0 }), live(func(r *stored.Lease) { r.Key = 2 }),
+		live(func(r *stored.Lease) { r.Extra = &stored.Extra{Counting: true} }))
+	ended := &stored.Lease{ID: 9, License: 1, Key: 1, End: core.EndReturned}
+	requireOnlyFirstLoads(t, storedRecord{stored.EndedKey(nil, 0, 1, 9), ended}, storedRecord{stored.EndedKey(nil, 0, 1, 9+stored.EndedTogether), ended},
+		storedRecord{stored.EndedKey(nil, 0, 0, 9), ended}, storedRecord{stored.EndedKey(nil, 0, 4, 9), ended}, storedRecord{append(stored.EndedKey(nil, 0, 1, 9), 0), ended})
 }
 
 // TestMissingRecordsShow: the counts of tenants, licenses and keys have to fit what was found.
@@ -144,9 +145,9 @@ func TestMissingRecordsShow(t *testing.T) {
 func TestArrivalForgetsWhatARangeDeletes(t *testing.T) {
 	a := newArrival(0)
 	live := func(n int64) []byte { return layout.Key48(nil, layout.PrefixLease, 1, uint64(n)) }
-	ended := func(n int64) []byte { return endedKey(nil, n, 1, 0) }
+	ended := func(n int64) []byte { return stored.EndedKey(nil, n, 1, 0) }
 	for n := range int64(4) {
-		value := txn.Append(nil, &leaseRecord{ID: uint64(n)}, fsm.LatestFormat)
+		value := txn.Append(nil, &stored.Lease{ID: uint64(n)}, fsm.LatestFormat)
 		require.NoError(t, a.keep(live(n), value, 0))
 		require.NoError(t, a.keep(ended(n), value, 0))
 		require.Error(t, a.keep(live(n+1), value, 0), "under another's key")

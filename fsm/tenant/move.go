@@ -97,7 +97,7 @@ func (m *Machine) vacate(name core.TenantID, epoch uint32) (*tenant, error) {
 		s.touchTenant(left)
 		return left, nil
 	}
-	left.number = before.number
+	left.Number = before.Number
 	return left, m.erase(before, left)
 }
 
@@ -109,20 +109,14 @@ func (m *Machine) resume(t *tenant) {
 	m.admission.Lock()
 	s.tenants[t.name] = t
 	m.admission.Unlock()
-	for pool := range t.pools() {
-		if pool.heapPos < 0 && len(pool.leases) > 0 {
-			pool.bound, pool.heapPos = pool.leases[0].bound, int32(len(s.due))
-			s.due = append(s.due, pool)
-			s.due.rise(int(pool.heapPos))
-		}
-	}
+
 	m.catchUpRestore(t)
 	s.timeTenant(t)
 	s.noteIntents(t)
 	if t.alerts.Unreviewed(&t.audit) {
 		s.noteUnreviewed(t)
 	}
-	s.leadSince = s.Now // as after a time without a leader: its leases could not be extended
+	s.LeadSince = s.Now // as after a time without a leader: its leases could not be extended
 	s.touchTenant(t)
 	m.outboxHead.Add(1)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -30,21 +31,21 @@ func init() {
 // so that little is left to do while its requests wait.
 type arrival struct {
 	pages  uint64
-	leases map[uint64]*leaseRecord
+	leases map[uint64]*stored.Lease
 	ended  map[string][]intents.Stored // by the key of a list of ended leases; some may be over
 	// loading is how far this replica has loaded the copy; nil: not at all. It is no part of the state.
 	loading *loadedCopy
 }
 
 func newArrival(pages uint64) *arrival {
-	return &arrival{pages: pages, leases: make(map[uint64]*leaseRecord), ended: make(map[string][]intents.Stored)}
+	return &arrival{pages: pages, leases: make(map[uint64]*stored.Lease), ended: make(map[string][]intents.Stored)}
 }
 
 // keep decodes a record, if it is of those kinds. An empty value deletes it.
 func (a *arrival) keep(key, value []byte, now int64) error {
 	switch {
 	case key[0] == layout.PrefixLease && len(key) == 13:
-		id, r := binary.BigEndian.Uint64(key[5:]), &leaseRecord{}
+		id, r := binary.BigEndian.Uint64(key[5:]), &stored.Lease{}
 		if len(value) == 0 {
 			delete(a.leases, id)
 			return nil
@@ -54,13 +55,13 @@ func (a *arrival) keep(key, value []byte, now int64) error {
 		}
 		a.leases[id] = r
 	case key[0] == layout.PrefixEnded:
-		var r leaseRecord
+		var r stored.Lease
 		var intents []intents.Stored
-		for err := range endedLeases(value, &r) {
+		for err := range stored.EndedLeases(value, &r) {
 			if err != nil {
 				return err
 			}
-			if i := r.storedIntent(); i.Until > now {
+			if i := r.Remembered(); i.Until > now {
 				intents = append(intents, i)
 			}
 		}
@@ -76,7 +77,7 @@ func (a *arrival) drop(tenant uint32, from, to []byte) {
 	within := func(key string) bool { return key >= string(from) && key < string(to) }
 	switch from[0] {
 	case layout.PrefixLease:
-		maps.DeleteFunc(a.leases, func(id uint64, _ *leaseRecord) bool {
+		maps.DeleteFunc(a.leases, func(id uint64, _ *stored.Lease) bool {
 			return within(string(layout.Key48(nil, layout.PrefixLease, tenant, id)))
 		})
 	case layout.PrefixEnded:
@@ -105,7 +106,7 @@ func (m *Machine) applyExpect(p *license.Expect) (*license.Ack, error) {
 	}
 	t.place, t.arrival = placeArriving, newArrival(0)
 	if len(p.DataKey) > 0 {
-		m.store.Set(layout.Key4(layout.PrefixDataKey, t.number), p.DataKey)
+		m.store.Set(layout.Key4(layout.PrefixDataKey, t.Number), p.DataKey)
 	}
 	return m.acked(core.OK, ""), nil
 }
@@ -116,7 +117,7 @@ func (m *Machine) applyReceive(p *license.Page) (*license.Ack, error) {
 	s := m.state
 	t := s.away[p.Attempt.TenantID]
 	switch {
-	case t == nil || t.arrival == nil || t.epoch != p.Attempt.Epoch || m.state.pooling && sender(p.Number) != sender(t.arrival.pages):
+	case t == nil || t.arrival == nil || t.epoch != p.Attempt.Epoch || m.state.Pooling && sender(p.Number) != sender(t.arrival.pages):
 		return m.acked(core.NotFound, ""), nil
 	case p.Number <= t.arrival.pages:
 		return m.acked(core.OK, ""), nil
@@ -129,7 +130,7 @@ func (m *Machine) applyReceive(p *license.Page) (*license.Ack, error) {
 	if len(p.Records)+len(p.Ranges) > 0 {
 		t.arrival.loading = nil
 		err = m.storePage(t, p)
-	} else if !p.Last && s.pooling {
+	} else if !p.Last && s.Pooling {
 		m.loadAhead(t)
 	}
 	if err == nil && p.Last {
@@ -183,18 +184,18 @@ func tenantPrefix(key []byte) []byte { return key[:kindByPrefix[key[0]].tenantAt
 
 func (m *Machine) storePage(t *tenant, p *license.Page) error {
 	for _, r := range p.Ranges {
-		from, to := renumbered(r.From, t.number), renumbered(r.To, t.number)
+		from, to := renumbered(r.From, t.Number), renumbered(r.To, t.Number)
 		if from == nil || len(r.To) > 0 && (!bytes.HasPrefix(to, tenantPrefix(from)) || slices.Compare(from, to) > 0) {
 			return fmt.Errorf("%w: range from %x", errCopy, r.From)
 		}
 		if to == nil {
 			to = layout.Successor(tenantPrefix(from))
 		}
-		t.arrival.drop(t.number, from, to)
+		t.arrival.drop(t.Number, from, to)
 		m.store.DeleteRange(from, to)
 	}
 	for _, r := range p.Records {
-		key := renumbered(r.Key, t.number)
+		key := renumbered(r.Key, t.Number)
 		if key == nil {
 			return fmt.Errorf("%w: key %x", errCopy, r.Key)
 		}
@@ -202,7 +203,7 @@ func (m *Machine) storePage(t *tenant, p *license.Page) error {
 			return fmt.Errorf("%w: key %x: %w", errCopy, r.Key, err)
 		}
 		switch {
-		case key[0] == layout.PrefixEnded && int64(binary.BigEndian.Uint32(key[1:])) < m.state.endedFloor:
+		case key[0] == layout.PrefixEnded && int64(binary.BigEndian.Uint32(key[1:])) < m.state.engine.Ledger.EndedFloor:
 		case len(r.Value) == 0:
 			m.store.Delete(key)
 		default:
@@ -220,7 +221,7 @@ func (m *Machine) checkArrived(slot *tenant, p *license.Page) error {
 	}
 	seats := int64(0)
 	for _, r := range slot.arrival.leases { // in any order: only whether there is an error counts
-		if err := t.checkLease(r); err != nil {
+		if err := t.CheckLease(r); err != nil {
 			return fmt.Errorf("%w: %w", errCopy, err)
 		}
 		seats += r.CommitSeats + r.OverageSeats
@@ -230,7 +231,7 @@ func (m *Machine) checkArrived(slot *tenant, p *license.Page) error {
 	}
 	for _, intents := range slot.arrival.ended {
 		for _, i := range intents {
-			if i.Until > m.state.Now && (i.Key == 0 || int(i.Key) > len(t.keys.ByNumber)) {
+			if i.Until > m.state.Now && (i.Key == 0 || int(i.Key) > len(t.Keys.ByNumber)) {
 				return fmt.Errorf("%w: lease %d has no key", errCopy, i.Lease)
 			}
 		}
@@ -240,7 +241,7 @@ func (m *Machine) checkArrived(slot *tenant, p *license.Page) error {
 
 // arrivedRecord returns the record that the source had of a tenant.
 func (m *Machine) arrivedRecord(slot *tenant) (*tenantRecord, error) {
-	value, err := m.store.Get(arrivingKey(slot.number, 0))
+	value, err := m.store.Get(arrivingKey(slot.Number, 0))
 	if err != nil {
 		return nil, err
 	}
@@ -299,9 +300,9 @@ func (m *Machine) loadSome(slot *tenant, budget int) error {
 		if err != nil {
 			return err
 		}
-		t, s := tenantOf(r, slot.number), m.state
-		l := &loader{s: &state{byNumber: make([]*tenant, t.number), texts: s.texts, constraints: s.constraints}}
-		l.s.byNumber[t.number-1] = t
+		t, s := tenantOf(r, slot.Number), m.state
+		l := &loader{s: &state{byNumber: make([]*tenant, t.Number), engine: s.engine}}
+		l.s.byNumber[t.Number-1] = t
 		m.store.CutSoon() // each step would look through what is not written yet
 		slot.arrival.loading = &loadedCopy{loader: l, tenant: t, record: r, kinds: recordKinds}
 	}
@@ -323,7 +324,7 @@ func (m *Machine) loadSome(slot *tenant, budget int) error {
 
 // loadKind goes on with the first of the kinds while there is budget left.
 func (l *loadedCopy) loadKind(store *fsm.Store, budget *int) error {
-	prefix := layout.Key4(l.kinds[0].prefix, l.tenant.number)
+	prefix := layout.Key4(l.kinds[0].prefix, l.tenant.Number)
 	from := l.next
 	if l.next = nil; from == nil {
 		from = prefix
@@ -352,31 +353,29 @@ func (m *Machine) moveIn(slot *tenant) error {
 	if err != nil {
 		return err
 	}
-	l.s = s
 	s.forgetDirty(slot)
-	s.byNumber[t.number-1] = t
-	t.leases.order = make([]leaseSlot, 0, len(a.leases))
-	t.held = make(map[string]*lease, len(a.leases))
+	s.byNumber[t.Number-1] = t
+	t.ExpectLeases(len(a.leases))
 	for _, id := range slices.Sorted(maps.Keys(a.leases)) {
-		l.admitLease(t, a.leases[id])
+		s.engine.Ledger.LoadLease(&t.Tenant, a.leases[id])
 	}
 	for _, key := range slices.Sorted(maps.Keys(a.ended)) {
 		for _, i := range a.ended[key] {
-			l.intent(t, i)
+			s.engine.Ledger.LoadIntent(&t.Tenant, i)
 		}
 	}
-	l.queue()
+	s.engine.Loaded(&t.Tenant)
 	m.resume(t)
 	return m.adoptOutgoing(t, l.gathered)
 }
 
 // adoptOutgoing moves a tenant's pending deliveries into this group's outbox, and renumbers its gathered mails.
 func (m *Machine) adoptOutgoing(t *tenant, latest []*gathered) error {
-	m.store.Delete(arrivingKey(t.number, 0))
+	m.store.Delete(arrivingKey(t.Number, 0))
 	slices.SortFunc(latest, bySequence)
 	var sequences []uint64
 	for _, g := range latest {
-		m.store.Delete(layout.Key48(nil, layout.PrefixGathered, t.number, g.sequence))
+		m.store.Delete(layout.Key48(nil, layout.PrefixGathered, t.Number, g.sequence))
 		sequences = append(sequences, g.sequence)
 	}
 	numbers, err := m.on(t).delivery().Adopt(sequences)
@@ -386,7 +385,7 @@ func (m *Machine) adoptOutgoing(t *tenant, latest []*gathered) error {
 	for _, g := range latest {
 		g.sequence = numbers[g.sequence]
 		m.state.admitGathered(g)
-		m.put(layout.Key48(nil, layout.PrefixGathered, t.number, g.sequence), &g.gatheredRecord)
+		m.put(layout.Key48(nil, layout.PrefixGathered, t.Number, g.sequence), &g.gatheredRecord)
 	}
 	return nil
 }

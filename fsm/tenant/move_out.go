@@ -115,7 +115,7 @@ func (m *Machine) exportOf(ask *license.GetPage) *export {
 	}
 	m.reading(func() {
 		if t := leaving(); t != nil && ask.Number%license.PagesOfASender == 1 {
-			e.number, store = t.number, m.store
+			e.number, store = t.Number, m.store
 		}
 	})
 	if store == nil {
@@ -130,9 +130,9 @@ func (m *Machine) exportOf(ask *license.GetPage) *export {
 		return nil
 	}
 	if log := t.audit.State(); e.sender > 0 {
-		e.deleted = log.Deleted(t.number, store.Format())
+		e.deleted = log.Deleted(t.Number, store.Format())
 	}
-	e.steps = m.state.pooling
+	e.steps = m.state.Pooling
 	e.unread = append(m.state.rangesOf(t, ask.From), [2][]byte{{layout.PrefixOutbox}, {layout.PrefixOutbox + 1}})
 	m.export.Store(e)
 	return e
@@ -213,9 +213,9 @@ func (e *export) beginRound(m *Machine) error {
 		t, applied = m.state.leaving(&e.attempt), m.state.applied
 		if t != nil && t.place == placeFenced {
 			own := license.Record{Key: arrivingKey(0, 0), Value: txn.Append(nil, t.record(), m.store.Format())}
-			end = &license.Page{Records: []license.Record{own}, ClockMillis: m.state.Now, Leases: int64(t.leases.len())}
-			for pool := range t.pools() {
-				end.Seats += pool.seats.InUse()
+			end = &license.Page{Records: []license.Record{own}, ClockMillis: m.state.Now, Leases: int64(t.LeaseCount())}
+			for pool := range t.Pools() {
+				end.Seats += pool.Occupied().InUse()
 			}
 		}
 	})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -43,10 +44,10 @@ func (m *Machine) applyResume(a *license.Attempt) (*license.Resumed, error) {
 		}
 	}
 	if lastHour > 0 { // the hour before may have been read before its last leases were on the source's disk
-		from = append(from, endedKey(nil, lastHour-1, t.number, 0)[:9])
+		from = append(from, stored.EndedKey(nil, lastHour-1, t.Number, 0)[:9])
 	}
 	for _, r := range s.rangesOf(t, from) {
-		t.arrival.drop(t.number, r[0], r[1])
+		t.arrival.drop(t.Number, r[0], r[1])
 		m.store.DeleteRange(r[0], r[1])
 	}
 	t.arrival.loading = nil
@@ -63,7 +64,7 @@ func (s *state) rangesOf(t *tenant, from [][]byte) (ranges [][2][]byte) {
 	for _, lo := range s.prefixesOf(t) {
 		hi := layout.Successor(lo)
 		for _, key := range from {
-			if key = renumbered(key, t.number); key != nil && key[0] == lo[0] && bytes.Compare(key, lo) > 0 {
+			if key = renumbered(key, t.Number); key != nil && key[0] == lo[0] && bytes.Compare(key, lo) > 0 {
 				lo = key
 			}
 		}

@@ -31,7 +31,7 @@ func (t *tenant) findNotice(key []byte) int {
 }
 
 func (m *Machine) removeNotice(t *tenant, at int) {
-	m.store.Delete(layout.Key48(nil, layout.PrefixNotice, t.number, t.notices[at].number))
+	m.store.Delete(layout.Key48(nil, layout.PrefixNotice, t.Number, t.notices[at].number))
 	t.notices = slices.Delete(t.notices, at, at+1)
 }
 
@@ -52,7 +52,7 @@ func (m *Machine) applyPutNotice(t *tenant, p *license.PutNotice) (*license.Ack,
 	}
 	n := &notice{PutNotice: *p, number: t.nextNotice()}
 	t.notices = append(t.notices, n)
-	m.put(layout.Key48(nil, layout.PrefixNotice, t.number, n.number), &n.PutNotice)
+	m.put(layout.Key48(nil, layout.PrefixNotice, t.Number, n.number), &n.PutNotice)
 	return m.acked(core.OK, ""), nil
 }
 
@@ -149,7 +149,7 @@ func (l *loader) link(key, value []byte) error {
 // provisioning adds a tenant's minimum client versions, vendor links, notices, refused
 // revisions and the latest mails about new licenses.
 func (h *stateHasher) provisioning(t *tenant) {
-	for _, f := range t.minClients {
+	for _, f := range t.MinClients {
 		h.Add(&f.MinClientVersion)
 	}
 	for i := range t.links {

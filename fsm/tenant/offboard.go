@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -25,7 +26,7 @@ func (m *Machine) applyOffboard(t *tenant, p *license.Offboard) (*license.Offboa
 	if r.Code, r.Detail, err = m.on(t).users().Offboard(&p.By, actor, names); err != nil || r.Code != core.OK {
 		return r, err
 	}
-	for i := 0; i < len(p.Items) && (i == 0 || m.effort > 0) && err == nil; i++ {
+	for i := 0; i < len(p.Items) && (i == 0 || m.state.Budget > 0) && err == nil; i++ {
 		switch b := &p.Items[i]; {
 		case b.Person == "" || !slices.Contains(names, b.Person):
 		case b.Kind.Made():
@@ -33,7 +34,7 @@ func (m *Machine) applyOffboard(t *tenant, p *license.Offboard) (*license.Offboa
 		default:
 			err = m.endHeld(t, b, &p.By, actor)
 		}
-		m.effort -= 4 * changeCost
+		m.state.Budget -= 4 * seats.ChangeCost
 		r.Done++
 	}
 	return r, err
@@ -43,20 +44,20 @@ func (m *Machine) applyOffboard(t *tenant, p *license.Offboard) (*license.Offboa
 func (m *Machine) endHeld(t *tenant, b *license.Belonging, by *license.By, actor string) (err error) {
 	switch b.Kind {
 	case license.BelongsLease:
-		if l := t.leases.get(b.Number); l != nil && !l.borrowed() && core.LowerName(l.user) == b.Person {
-			m.release(l, actor)
+		if l := t.Lease(b.Number); l != nil && !l.Borrowed() && core.LowerName(l.User()) == b.Person {
+			m.state.engine.Leases.Release(l, actor)
 		}
 	case license.BelongsTicket, license.BelongsLingering:
-		if h := t.seats.holds[b.Number]; h != nil && h.asker.User == b.Person {
-			m.removeHold(h, actor, by)
+		if h := t.Hold(b.Number); h != nil && h.Requester().User == b.Person {
+			m.state.engine.Ledger.RemoveHold(h, actor, by)
 		}
 	case license.BelongsNamed:
-		if l := t.licenses[core.LicenseID(b.ID)]; l != nil {
-			m.endNamed(l, b.Person, by, actor)
+		if l := t.Licenses[core.LicenseID(b.ID)]; l != nil {
+			m.state.engine.Pools.EndNamed(l, b.Person, by, actor)
 		}
 	case license.BelongsEntry:
-		m.effort -= len(t.rules.ByProduct)
-		if g := t.rules.Groups[b.ID]; g != nil && g.Users.Plain[b.Person] && !t.rules.RestrictedGroups()[b.ID] {
+		m.state.Budget -= len(t.Rules.ByProduct)
+		if g := t.Rules.Groups[b.ID]; g != nil && g.Users.Plain[b.Person] && !t.Rules.RestrictedGroups()[b.ID] {
 			_, err = m.on(t).rules().ApplyChangeGroup(&license.ChangeGroup{By: *by, Name: b.ID, Remove: (&license.Group{Users: []string{b.Person}}).Entries()})
 		}
 	default:
@@ -64,24 +65,11 @@ func (m *Machine) endHeld(t *tenant, b *license.Belonging, by *license.By, actor
 	return err
 }
 
-// endNamed frees a user's named place, if the terms allow that.
-func (m *Machine) endNamed(l *supply, user string, by *license.By, actor string) {
-	m.catchUp(l)
-	p := l.pool
-	if p.seating == nil || p.seating.named[user] == nil {
-		return
-	}
-	if _, until := p.namedUntil(p.seating.named[user]); until > m.state.Now {
-		return
-	}
-	m.rename(l, nil, []*namedUser{p.seating.named[user]}, actor, by)
-}
-
 // endMade ends a key, a webhook, a service account or an invitation, or keeps it.
 func (m *Machine) endMade(t *tenant, b *license.Belonging, by *license.By, actor string) (err error) {
 	switch b.Kind {
 	case license.BelongsKey:
-		switch k := t.keys.ByID[core.KeyID(b.ID)]; {
+		switch k := t.Keys.ByID[core.KeyID(b.ID)]; {
 		case k == nil || k.KeptBy() != b.Person:
 		case b.Keep:
 			k.Keeper = actor
@@ -91,7 +79,7 @@ func (m *Machine) endMade(t *tenant, b *license.Belonging, by *license.By, actor
 			_, err = m.applyRevokeKey(t, &license.RevokeKey{By: *by, ID: k.ID, ReleaseLeases: b.Others > 0})
 		}
 	case license.BelongsWebhook:
-		m.effort -= fullEffort / 4 // its log is removed with it
+		m.state.Budget -= seats.DefaultBudget / 4 // its log is removed with it
 		err = m.on(t).delivery().EndEndpoint(by, actor, b)
 	case license.BelongsService:
 		for keeper, a := range t.users.Services {
@@ -101,7 +89,7 @@ func (m *Machine) endMade(t *tenant, b *license.Belonging, by *license.By, actor
 			}
 		}
 	case license.BelongsInvitation:
-		m.effort -= t.users.Len() / scanShare
+		m.state.Budget -= t.users.Len() / seats.ScanShare
 		err = m.on(t).users().EndInvitation(by, b)
 	default:
 	}

@@ -43,7 +43,7 @@ func (c change) view() view { return view{c.m.state, c.t, c.m.store} }
 func (c change) txn() txn.Txn { return txn.Txn{View: c.view().base(), Machine: c} }
 
 func (v view) base() txn.View {
-	return txn.View{Number: v.tenant.number, Name: v.tenant.name, URL: v.tenant.url, Now: v.state.Now, Era: license.Era(v.tenant.restored), Store: v.store}
+	return txn.View{Number: v.tenant.Number, Name: v.tenant.name, URL: v.tenant.url, Now: v.state.Now, Era: license.Era(v.tenant.restored), Store: v.store}
 }
 
 func (c change) Authorize(by *license.By, action core.Action) (actor string, code core.Code) {
@@ -58,10 +58,7 @@ func (c change) Narrow(by *license.By) bool {
 
 func (c change) Stale(by *license.By) bool { return c.t.users.Stale(by.Session, c.m.state.Now) }
 
-func (c change) Audit(record *license.Audit) {
-	c.m.entry = *record
-	c.m.recordAudit(c.t)
-}
+func (c change) Audit(record *license.Audit) { c.m.audit(c.t, record) }
 
 func (c change) Recipients(wanted func(*license.User) bool, viewers ...string) []*license.User {
 	return c.t.users.Recipients(wanted, viewers...)
@@ -78,12 +75,12 @@ func (c change) Emit(kind core.EventKind, data any, peopleNotBefore int64) {
 func (c change) Touch() { c.m.state.touchTenant(c.t) }
 
 func (c change) users() *users.Txn {
-	return &users.Txn{Txn: c.txn(), Users: &c.t.users, MaxUsers: c.m.state.limit(c.t, core.SizeUsers), NamedGroups: c.t.rules.NamedGroups,
-		Entries: c.t.rules.EntriesFor, Demoted: func(u *license.User) error { return c.m.withdrawProvisioned(c.t, u) }}
+	return &users.Txn{Txn: c.txn(), Users: &c.t.users, MaxUsers: c.m.state.limit(c.t, core.SizeUsers), NamedGroups: c.t.Rules.NamedGroups,
+		Entries: c.t.Rules.EntriesFor, Demoted: func(u *license.User) error { return c.m.withdrawProvisioned(c.t, u) }}
 }
 
 func (v view) users() users.View {
-	return users.View{View: v.base(), Users: &v.tenant.users, UsesGroups: v.tenant.rules.UsesSSOGroups}
+	return users.View{View: v.base(), Users: &v.tenant.users, UsesGroups: v.tenant.Rules.UsesSSOGroups}
 }
 
 func (c change) audit() *audit.Txn {
@@ -132,7 +129,7 @@ func (q *question) outbox(look func(delivery.GroupView) error) (core.Code, error
 	s := m.state
 	return core.OK, look(delivery.GroupView{Outbox: &s.outbox, Store: m.store, Now: s.Now, Dir: m.cfg.Dir, Tenant: func(name core.TenantID) (*delivery.Receiver, bool) {
 		if t := s.tenants[name]; t != nil {
-			return &delivery.Receiver{Number: t.number, Endpoints: &t.endpoints, InvoiceHook: t.book.Hook(), Language: t.users.Language}, false
+			return &delivery.Receiver{Number: t.Number, Endpoints: &t.endpoints, InvoiceHook: t.book.Hook(), Language: t.users.Language}, false
 		}
 		return nil, s.away[name] != nil
 	}})
@@ -172,15 +169,17 @@ func (v view) alerts() alerts.View {
 }
 
 func (c change) keys() *keys.Txn {
-	return &keys.Txn{Txn: c.txn(), Keys: &c.t.keys, Most: c.m.state.limit(c.t, core.SizeKeys), Admission: &c.m.admission, Behind: c.t.users.Behind,
+	return &keys.Txn{Txn: c.txn(), Keys: &c.t.Keys, Most: c.m.state.limit(c.t, core.SizeKeys), Admission: &c.m.admission, Behind: c.t.users.Behind,
 		KeyOf: func(by *license.By) *keys.Key { return c.m.keyOf(c.t, by) }}
 }
 
 func (c change) rules() *rules.Txn {
-	return &rules.Txn{Txn: c.txn(), Pools: c, Book: &c.t.rules, MostEntries: c.t.limit(core.SizeGroupEntries)}
+	return &rules.Txn{Txn: c.txn(), Pools: c, Book: &c.t.Rules, MostEntries: c.t.Limit(core.SizeGroupEntries)}
 }
 
-func (c change) NextNumber() uint64                 { return c.m.nextNumber(c.t) }
-func (c change) FollowRules(product core.ProductID) { c.m.recount(c.t, product) }
-func (c change) FollowGroup(name string)            { c.m.followGroup(c.t, name) }
-func (c change) Spend(work int)                     { c.m.effort -= work }
+func (c change) NextNumber() uint64 { return c.m.state.NextNumber(&c.t.Tenant) }
+func (c change) FollowRules(product core.ProductID) {
+	c.m.state.engine.Pools.FollowRules(&c.t.Tenant, product)
+}
+func (c change) FollowGroup(name string) { c.m.state.engine.Pools.FollowGroup(&c.t.Tenant, name) }
+func (c change) Spend(work int)          { c.m.state.Budget -= work }

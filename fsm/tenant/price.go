@@ -10,14 +10,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
-// overageFee returns what an overage use costs at a time.
-func (l *supply) overageFee(clock int64) int64 {
-	if clock < l.Former.UntilMillis {
-		return l.Former.OverageFeeMinor
-	}
-	return l.OverageFeeMinor
-}
-
 // firstPrice returns the fees of a new license, or nil in the first format.
 func (m *Machine) firstPrice(l *license.License) *license.PriceChange {
 	if m.store.Format() == fsm.FirstFormat {

@@ -21,7 +21,7 @@ func init() {
 const actionPrivacy = "privacy.set"
 
 func (t *tenant) privacy() license.Privacy {
-	p := t.settings.Privacy
+	p := t.Settings.Privacy
 	return license.Privacy{Names: cmp.Or(p.Names, core.CircleEveryone), Idle: cmp.Or(p.Idle, core.CircleEveryone)}
 }
 
@@ -37,7 +37,7 @@ func (m *Machine) applyPrivacy(t *tenant, p *license.SetPrivacy) (*license.Priva
 	case !slices.Contains(core.Circles, next.Idle):
 		return &license.PrivacyResult{Code: core.InvalidField, Detail: core.WhyUnknown.In("idle_times")}, nil
 	case next != old:
-		t.settings.Privacy = next
+		t.Settings.Privacy = next
 		m.state.touchTenant(t)
 		m.on(t).Audit(&license.Audit{Action: actionPrivacy + " " + string(next.Names) + "/" + string(next.Idle), Result: audit.Success, Actor: actor, Address: p.By.Address})
 	}
@@ -61,7 +61,7 @@ func (t *tenant) sightOf(k *keys.Key, user *license.Onlooker) sight {
 	if k == nil && user.Role == "" {
 		return sight{names: true, idle: true}
 	}
-	p := &t.settings.Privacy
+	p := &t.Settings.Privacy
 	// A service, such as the Kubernetes operator, tells its own leases apart by their names.
 	return sight{p.Names.Has(user.Role) || k != nil && k.AppType == "cloud_service", p.Idle.Has(user.Role), user.Email}
 }

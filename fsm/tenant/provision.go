@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
@@ -18,7 +19,7 @@ func init() {
 }
 
 func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack, error) {
-	l, known := &p.License, t.licenses[p.License.ID]
+	l, known := &p.License, t.Licenses[p.License.ID]
 	if r := m.rejection(t, l, known); r != nil {
 		m.ack = r.Ack
 		return &m.ack, nil
@@ -54,7 +55,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 	}
 	notice := m.noticeFor(t, p, p.Notice)
 	l.Notified = notice.Email != "" && l.Status != core.LicenseRevoked
-	t.order([]*supply{m.provision(t, l)})
+	t.Order([]*seats.License{m.state.engine.Pools.Provision(&t.Tenant, l)})
 	m.state.touchTenant(t)
 	if l.Status != core.LicenseRevoked {
 		if err := m.announceProvisioned(t, []*license.License{l}, p.VendorName, notice, p.Quote); err != nil {
@@ -69,7 +70,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 
 // refuseProvision checks a revision against the current state. If it is refused, m.ack has the
 // reason.
-func (m *Machine) refuseProvision(t *tenant, known *supply, l *license.License, agreed bool) bool {
+func (m *Machine) refuseProvision(t *tenant, known *seats.License, l *license.License, agreed bool) bool {
 	if code, detail := m.checkLicense(l); code != core.OK {
 		m.acked(code, detail)
 		return true
@@ -100,7 +101,7 @@ func (t *tenant) foreign(l *license.License) core.LicenseID {
 	if l.Status == core.LicenseRevoked {
 		return ""
 	}
-	for _, o := range t.products[l.ProductID] {
+	for _, o := range t.Products[l.ProductID] {
 		if o.Revision == 0 && o.VendorID == l.VendorID && o.Status != core.LicenseRevoked && overlap(l, &o.License) {
 			return o.ID
 		}
@@ -108,33 +109,15 @@ func (t *tenant) foreign(l *license.License) core.LicenseID {
 	return ""
 }
 
-// revise replaces the changeable fields of a license, effective from now on.
-func (m *Machine) revise(t *tenant, l *supply, next *license.License, vendor string, quoted bool) {
-	m.catchUp(l)
-	m.state.accrue(m.store, l)
-	p, before, was := l.pool, l.License, l.pool.outline()
-	m.chargeHoursBegun(p)
-	next.VendorID, next.ProductID, next.Notified, next.AddOn, next.Follows = l.VendorID, l.ProductID, l.Notified, l.AddOn, l.Follows
-	if l.serving && (len(p.leases) > 0 || p.seating != nil && len(p.seating.meters) > 0) { // the contract began while the amendment was on its way
-		next.Seats.Metering = l.Seats.Metering
-	}
-	l.License = *next
-	m.state.shareTexts(l)
-	if p.pooled {
-		l.noteEnd(m.state.Now, &before)
-		m.resupply(p, was)
-	} else {
-		p.survey()
-		m.limitLingering(p)
-		m.stir(p)
-	}
-	m.storeLicense(l)
+// revise revises a license, and tells the tenant what has changed.
+func (m *Machine) revise(t *tenant, l *seats.License, next *license.License, vendor string, quoted bool) {
+	before := m.state.engine.Pools.Revise(l, next)
 	m.statusEvent(t, before.Status, &l.License)
 	switch {
 	case before.Status == l.Status || m.store.Format() < 3:
 	case l.Status == core.LicenseSuspended:
 		m.mailUnusable(t, &l.License, core.TodayItem{Cause: core.CauseSuspended, Vendor: vendor})
-	case l.seats.InUse() > 0 && l.revokedLately(m.state.Now):
+	case l.Occupied().InUse() > 0 && revokedLately(l, m.state.Now):
 		m.mailUnusable(t, &l.License, core.TodayItem{Cause: core.CauseRevoked, Vendor: vendor})
 	}
 	before.Status, before.Revision, before.EndedMillis, before.Follows = l.Status, l.Revision, l.EndedMillis, l.Follows
@@ -203,7 +186,7 @@ func (m *Machine) applyLinkVendor(t *tenant, p *license.LinkVendor) (*license.Ac
 		}
 	}
 	t.links = append(t.links, linkRecord{VendorID: p.VendorID, Name: p.Name, AtMillis: m.state.Now})
-	m.keyBytes = layout.Key44(m.keyBytes, layout.PrefixLink, t.number, uint32(len(t.links)))
+	m.keyBytes = layout.Key44(m.keyBytes, layout.PrefixLink, t.Number, uint32(len(t.links)))
 	m.put(m.keyBytes, &t.links[len(t.links)-1])
 	kind := mails.KindVendorLinked
 	if p.Asks {

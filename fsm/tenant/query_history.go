@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -29,7 +30,7 @@ func (q *question) usage(ask *license.ListUsage) (*license.UsagePage, error) {
 	const few = 128 // per lock, as each may need a read from disk
 	for more := true; more; {
 		code, err := q.read(func(v view) error {
-			order := v.tenant.licenseOrder[v.tenant.licensesAfter(after):]
+			order := v.tenant.LicenseOrder[v.tenant.licensesAfter(after):]
 			more = len(order) > few
 			for _, l := range order[:min(len(order), few)] {
 				u, err := v.usageOf(l, usage.Month, month)
@@ -58,12 +59,12 @@ func (q *question) usage(ask *license.ListUsage) (*license.UsagePage, error) {
 }
 
 // usageOf reads a license's record for a period from memory or from disk.
-func (v view) usageOf(l *supply, g usage.Grain, number uint32) (usage.Record, error) {
-	u, inMemory := v.state.seriesOf(l).In(g, number)
+func (v view) usageOf(l *seats.License, g usage.Grain, number uint32) (usage.Record, error) {
+	u, inMemory := v.state.engine.Decider.SeriesOf(l).In(g, number)
 	if inMemory {
 		return u, nil
 	}
-	value, err := v.store.Get(usage.SeriesKey(g, v.state.seriesOf(l), number))
+	value, err := v.store.Get(usage.SeriesKey(g, v.state.engine.Decider.SeriesOf(l), number))
 	if err != nil || value == nil {
 		return usage.Record{Period: number}, err
 	}
@@ -81,7 +82,7 @@ func (q *question) overage(ask *license.ListOverage) (*license.OveragePage, erro
 	}
 	var scan *fsm.Scan
 	code, err := q.read(func(v view) (err error) {
-		number := v.tenant.number
+		number := v.tenant.Number
 		scan, err = v.store.Scan(layout.Key448(nil, layout.PrefixOverage, number, month, after+1), layout.Key444(nil, layout.PrefixOverage, number, month+1, 0))
 		return err
 	})

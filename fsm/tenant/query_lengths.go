@@ -29,10 +29,10 @@ func (q *question) logLengths(ask *license.ListLogLengths) (*license.LogLengths,
 			continue
 		}
 		if len(page.Items) == txn.PageSize(ask.Limit) {
-			page.Next = strconv.FormatUint(uint64(t.number-1), 10)
+			page.Next = strconv.FormatUint(uint64(t.Number-1), 10)
 			break
 		}
-		page.Items = append(page.Items, license.LogLength{TenantID: t.name, Records: t.audit.Len(), Charges: t.overageSequence, Erased: t.erasedThrough(), NamesFromMillis: t.namesFrom()})
+		page.Items = append(page.Items, license.LogLength{TenantID: t.name, Records: t.audit.Len(), Charges: t.OverageSequence, Erased: t.erasedThrough(), NamesFromMillis: t.namesFrom()})
 	}
 	return page, nil
 }

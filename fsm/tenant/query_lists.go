@@ -10,8 +10,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -32,29 +32,29 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 			return nil
 		}
 		if ask.ID != "" {
-			l := v.tenant.licenses[ask.ID]
+			l := v.tenant.Licenses[ask.ID]
 			if l == nil {
 				page.Code = core.NotFound
 				return nil
 			}
-			page.Items = []license.LicenseState{v.state.shown(l)}
+			page.Items = []license.LicenseState{v.state.engine.Decider.Shown(l)}
 			return nil
 		}
-		var last *pool
-		var its map[*supply]unavailable
-		limit, product := txn.PageSize(ask.Limit), v.state.known(v.tenant, ask.ProductID)
-		for _, l := range v.tenant.licenseOrder[v.tenant.licensesAfter(ask.Cursor):] {
-			if product != "" && l.ProductID != product && l.weightOf(product) == nil {
+		var last *seats.Pool
+		var its map[*seats.License]seats.Unavailable
+		limit, product := txn.PageSize(ask.Limit), v.state.engine.Decider.Known(&v.tenant.Tenant, ask.ProductID)
+		for _, l := range v.tenant.LicenseOrder[v.tenant.licensesAfter(ask.Cursor):] {
+			if product != "" && l.ProductID != product && l.WeightOf(product) == nil {
 				continue
 			}
 			if len(page.Items) == limit {
 				page.Next = string(page.Items[limit-1].License.ID)
 				break
 			}
-			if last != l.pool {
-				last, its = l.pool, l.pool.unavailable()
+			if last != l.Pool() {
+				last, its = l.Pool(), l.Pool().Unavailable()
 			}
-			page.Items = append(page.Items, v.state.shownWith(l, its[l]))
+			page.Items = append(page.Items, v.state.engine.Decider.ShownWith(l, its[l]))
 		}
 		return nil
 	})
@@ -66,33 +66,11 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 
 // licensesAfter returns the index of the first license with a larger id.
 func (t *tenant) licensesAfter(cursor string) int {
-	i, found := slices.BinarySearchFunc(t.licenseOrder, cursor, func(l *supply, id string) int { return strings.Compare(string(l.ID), id) })
+	i, found := slices.BinarySearchFunc(t.LicenseOrder, cursor, func(l *seats.License, id string) int { return strings.Compare(string(l.ID), id) })
 	if found {
 		i++
 	}
 	return i
-}
-
-func (s *state) shown(l *supply) license.LicenseState { return s.shownWith(l, l.pool.unavailable()[l]) }
-
-func (s *state) shownWith(l *supply, its unavailable) license.LicenseState {
-	shown := license.LicenseState{
-		License: l.License, CommitInUse: l.seats.Commit, OverageInUse: l.seats.Overage,
-		Held: l.aside.InUse(), Borrowed: l.borrowed, Carried: its.carried, Reserved: its.reserved,
-	}
-	if st := l.pool.seating; st != nil && l == l.pool.lead {
-		shown.Waiting = int64(len(st.waiters))
-	}
-	shown.License.Status = l.statusAt(s.Now)
-	month := s.Month()
-	if u, running := s.seriesOf(l).In(usage.Month, month); running {
-		shown.OverageUses, shown.OverageMinor = u.OverageUses, u.OverageMinor
-	}
-	if t := &l.usage.Taken; t.Month == month {
-		shown.OverageUses -= t.Uses
-		shown.OverageMinor = txn.AddUp(shown.OverageMinor, -txn.AddUp(t.Minor, t.EarlierMinor))
-	}
-	return shown
 }
 
 // leases answers QueryLeases.
@@ -117,23 +95,25 @@ func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 				more = false
 				return nil
 			}
-			table, sight := &v.tenant.leases, v.tenant.sightOf(k, &ask.Onlooker)
+			left, sight := txn.Stretch, v.tenant.sightOf(k, &ask.Onlooker)
 			byName := ask.User != "" || len(search) > 0
-			order := table.order[table.after(after):]
-			for _, slot := range order[:min(len(order), txn.Stretch)] {
-				l := slot.lease
-				if l != nil && (k == nil || l.key == k) && wantsLease(ask, l) && search.Finds(l.user, l.hostname) && (!byName || sight.knows(l.user)) {
+			more = false
+			for l := range v.tenant.LeasesAfter(after) {
+				if left == 0 {
+					more = true
+					break
+				}
+				left--
+				if (k == nil || l.Key() == k) && seats.WantsLease(ask, l) && search.Finds(l.User(), l.Hostname()) && (!byName || sight.knows(l.User())) {
 					if len(page.Items) == limit {
 						page.Next = strconv.FormatUint(after, 10)
-						more = false
 						return nil
 					}
-					page.Items = append(page.Items, sight.lease(v.state.public(l)))
+					page.Items = append(page.Items, sight.lease(v.state.engine.Decider.Public(l)))
 				}
-				after = slot.id
+				after = l.ID()
 			}
 			scanned += txn.Stretch
-			more = len(order) > txn.Stretch
 			if more && scanned >= txn.MaxScanned {
 				page.Next = strconv.FormatUint(after, 10)
 				more = false
@@ -150,11 +130,6 @@ func (q *question) leases(ask *license.ListLeases) (*license.LeasePage, error) {
 	return page, nil
 }
 
-func wantsLease(ask *license.ListLeases, l *lease) bool {
-	return (ask.User == "" || l.user == ask.User) &&
-		(ask.LicenseID == "" || slices.ContainsFunc(l.stakes(), func(s stake) bool { return l.pool.tenant.supply(s.License).ID == ask.LicenseID }))
-}
-
 // keys answers QueryKeys.
 func (q *question) keys(ask *license.ListKeys) (page *license.KeyPage, err error) {
 	page, search := &license.KeyPage{}, fsm.ParseSearch(ask.Search)
@@ -169,7 +144,7 @@ func (q *question) keys(ask *license.ListKeys) (page *license.KeyPage, err error
 	case len(ask.IDs) > 0:
 		page.Code, err = q.read(func(v view) error {
 			for _, id := range slices.Compact(slices.Sorted(slices.Values(ask.IDs))) {
-				if k := v.tenant.keys.ByID[id]; k != nil && list.finds(k) {
+				if k := v.tenant.Keys.ByID[id]; k != nil && list.finds(k) {
 					list.take(k)
 				}
 			}
@@ -178,7 +153,7 @@ func (q *question) keys(ask *license.ListKeys) (page *license.KeyPage, err error
 	case ask.Newest:
 		page.Next, page.Code, err = list.walk(q, ask.Cursor, ask.Limit, func(v view, after string) iter.Seq[*keys.Key] { return v.tenant.keysBefore(core.KeyID(after)) })
 	default:
-		page.Next, page.Code, err = list.page(q, ask.Cursor, ask.Limit, func(v view) container.Sorted[*keys.Key] { return v.tenant.keys.Order })
+		page.Next, page.Code, err = list.page(q, ask.Cursor, ask.Limit, func(v view) container.Sorted[*keys.Key] { return v.tenant.Keys.Order })
 	}
 	return page, err
 }
@@ -188,11 +163,11 @@ func (t *tenant) keysBefore(id core.KeyID) iter.Seq[*keys.Key] {
 	return func(yield func(*keys.Key) bool) {
 		at := 0
 		if id == "" {
-			at = len(t.keys.ByNumber)
-		} else if k := t.keys.ByID[id]; k != nil {
+			at = len(t.Keys.ByNumber)
+		} else if k := t.Keys.ByID[id]; k != nil {
 			at = int(k.Number) - 1
 		}
-		for at > 0 && yield(t.keys.ByNumber[at-1]) {
+		for at > 0 && yield(t.Keys.ByNumber[at-1]) {
 			at--
 		}
 	}

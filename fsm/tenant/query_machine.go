@@ -86,7 +86,7 @@ func (v view) asker(a *license.Access, scope core.Scope) (*keys.Key, core.Layer,
 	if !a.ByKey {
 		return nil, core.LayerNone, core.OK
 	}
-	return v.tenant.keys.Admit(&a.Caller, scope, max(v.state.Now, a.NowMillis), v.store.Format())
+	return v.tenant.Keys.Admit(&a.Caller, scope, max(v.state.Now, a.NowMillis), v.store.Format())
 }
 
 // refusal returns further details of a refusal by asker.

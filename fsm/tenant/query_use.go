@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -32,7 +33,7 @@ func (q *question) use(ask *license.SumUse) (*license.UsePage, error) {
 			if k, page.Rate, page.Layer, page.Code = v.counted(&ask.Access, core.ScopeMetrics); page.Code != core.OK {
 				page.Detail = v.refusal(k, page.Code, &ask.Access)
 			}
-			scan.tenant, scan.end = int(v.tenant.number)-1, int(v.tenant.number)
+			scan.tenant, scan.end = int(v.tenant.Number)-1, int(v.tenant.Number)
 			return nil
 		})
 		if page.Code = cmp.Or(code, page.Code); err != nil || page.Code != core.OK {
@@ -66,32 +67,32 @@ func (u *useScan) advance(m *Machine) error {
 	u.end = min(u.end, len(s.byNumber))
 	for n := 0; n < txn.Stretch && u.tenant < u.end; n++ {
 		t := s.byNumber[u.tenant]
-		if u.license >= len(t.licenseByNumber) || u.license == 0 && s.tenants[t.name] != t {
+		if u.license >= len(t.LicenseByNumber) || u.license == 0 && s.tenants[t.name] != t {
 			u.tenant, u.license = u.tenant+1, 0
 			continue
 		}
-		u.look(s, t.licenseByNumber[u.license])
+		u.look(s, t.LicenseByNumber[u.license])
 		u.license++
 	}
 	return nil
 }
 
 // look sums the licenses for a product when it comes to the first of them.
-func (u *useScan) look(s *state, first *supply) {
+func (u *useScan) look(s *state, first *seats.License) {
 	now := max(s.Now, u.Access.NowMillis)
 	month := usage.Month.Number(now)
-	counts := func(l *supply) bool {
+	counts := func(l *seats.License) bool {
 		return l.VendorID == first.VendorID &&
-			(l.seats.InUse() > 0 || l.usage.Month.Period == month && l.usage.Month.Used() || !u.UsedOnly && l.inForce(now))
+			(l.Occupied().InUse() > 0 || l.Usage.Month.Period == month && l.Usage.Month.Used() || !u.UsedOnly && l.InForce(now))
 	}
 	if u.VendorID != "" && first.VendorID != u.VendorID || !counts(first) {
 		return
 	}
-	all := first.tenant.products[first.ProductID]
+	all := first.Tenant().Products[first.ProductID]
 	if all[slices.IndexFunc(all, counts)] != first {
 		return
 	}
-	sum := license.ProductUse{TenantID: first.tenant.name, VendorID: first.VendorID, ProductID: first.ProductID}
+	sum := license.ProductUse{TenantID: whole(first.Tenant()).name, VendorID: first.VendorID, ProductID: first.ProductID}
 	for _, l := range all {
 		if counts(l) {
 			s.addUse(&sum, l, now)
@@ -102,14 +103,14 @@ func (u *useScan) look(s *state, first *supply) {
 
 // addUse adds a license to the sum of its product. The machine's clock stands still without writes,
 // so now may be in a later month.
-func (s *state) addUse(sum *license.ProductUse, l *supply, now int64) {
-	if l.inForce(now) {
+func (s *state) addUse(sum *license.ProductUse, l *seats.License, now int64) {
+	if l.InForce(now) {
 		sum.Total += l.Total
 		sum.CommitQty += l.CommitQty
 	}
-	sum.CommitInUse += l.seats.Commit
-	sum.OverageInUse += l.seats.Overage
-	shown := s.shownWith(l, unavailable{}) // the sum has no free seats
+	sum.CommitInUse += l.Occupied().Commit
+	sum.OverageInUse += l.Occupied().Overage
+	shown := s.engine.Decider.ShownWith(l, seats.Unavailable{}) // the sum has no free seats
 	sum.Waiting += shown.Waiting
 	at := slices.IndexFunc(sum.OverageCosts, func(c license.Cost) bool { return c.Currency == l.Currency })
 	if at < 0 {
@@ -119,7 +120,7 @@ func (s *state) addUse(sum *license.ProductUse, l *supply, now int64) {
 	if month != s.Month() {
 		return
 	}
-	usage, _ := s.seriesOf(l).In(usage.Month, month)
+	usage, _ := s.engine.Decider.SeriesOf(l).In(usage.Month, month)
 	sum.CommitCheckouts += usage.CommitCheckouts
 	sum.OverageCheckouts += usage.OverageCheckouts
 	for _, r := range usage.Refusals {
@@ -137,7 +138,7 @@ func (s *state) addUse(sum *license.ProductUse, l *supply, now int64) {
 func (q *question) runs(ask *license.ListRuns) (*license.RunsPage, error) {
 	page := &license.RunsPage{}
 	code, err := q.read(func(v view) error {
-		l := v.tenant.licenses[ask.LicenseID]
+		l := v.tenant.Licenses[ask.LicenseID]
 		if l == nil {
 			page.Code = core.NotFound
 			return nil

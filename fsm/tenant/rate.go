@@ -28,7 +28,7 @@ func (m *Machine) applyLimitTenant(t *tenant, p *license.LimitTenant) (*license.
 	}
 	if rated {
 		t.checkoutsPerMinute, t.rateSet = p.CheckoutsPerMinute, m.store.Format() >= 3
-		for _, k := range t.keys.ByNumber {
+		for _, k := range t.Keys.ByNumber {
 			k.ForgetRefusals()
 		}
 	}
@@ -41,7 +41,7 @@ func (m *Machine) applyLimitTenant(t *tenant, p *license.LimitTenant) (*license.
 // followsPlan reports whether a tenant's limit of checkouts is its plan's. That of a sign-up is, until an
 // operator sets one. Earlier formats did not note that, so the number tells; and only sign-ups have a country.
 func (s *state) followsPlan(t *tenant) bool {
-	return t.checkoutsPerMinute == core.TenantCheckoutsPerMinute && !t.rateSet && t.country != "" && s.pooling
+	return t.checkoutsPerMinute == core.TenantCheckoutsPerMinute && !t.rateSet && t.country != "" && s.Pooling
 }
 
 // checkoutLimit returns the limit of all the tenant's keys together.
@@ -50,15 +50,4 @@ func (s *state) checkoutLimit(t *tenant) int64 {
 		return core.EnterpriseCheckoutsPerMinute
 	}
 	return t.checkoutsPerMinute
-}
-
-// refuseRate answers a checkout that exceeded a rate limit. It is not recorded in the audit
-// log, which could otherwise be flooded with refused requests; the node that took the request
-// counts it, and so does every replica.
-func (m *Machine) refuseRate(r request, rate license.Rate) {
-	m.result = license.LeaseResult{Code: core.RateLimited, Layer: core.LayerRate, Rate: rate}
-	if !r.preview {
-		m.refuseEarlierAttempts(r)
-		r.key.CountLimited(rate, m.state.Now)
-	}
 }

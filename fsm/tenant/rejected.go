@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -30,7 +31,7 @@ type rejectedRevision struct {
 // rejection returns the earlier refusal of a revision, or nil. If the license doesn't exist
 // here, earlier revisions are refused as well: the directory may already have dropped the
 // license.
-func (m *Machine) rejection(t *tenant, l *license.License, known *supply) *rejectedRevision {
+func (m *Machine) rejection(t *tenant, l *license.License, known *seats.License) *rejectedRevision {
 	at := t.findRejected(l.ID)
 	if at < 0 {
 		return nil
@@ -63,7 +64,7 @@ func (m *Machine) keepRejection(t *tenant, l *license.License, told bool) {
 	}
 	r := &rejectedRevision{rejectedRecord{LicenseID: l.ID, Revision: l.Revision, AtMillis: m.state.Now, Ack: m.ack, Told: told}, t.nextRejected()}
 	t.rejected = append(t.rejected, r)
-	m.put(layout.Key48(nil, layout.PrefixRejected, t.number, r.number), &r.rejectedRecord)
+	m.put(layout.Key48(nil, layout.PrefixRejected, t.Number, r.number), &r.rejectedRecord)
 }
 
 func (t *tenant) nextRejected() uint64 {
@@ -74,7 +75,7 @@ func (t *tenant) nextRejected() uint64 {
 }
 
 func (m *Machine) removeRejected(t *tenant, at int) {
-	m.store.Delete(layout.Key48(nil, layout.PrefixRejected, t.number, t.rejected[at].number))
+	m.store.Delete(layout.Key48(nil, layout.PrefixRejected, t.Number, t.rejected[at].number))
 	t.rejected = slices.Delete(t.rejected, at, at+1)
 }
 

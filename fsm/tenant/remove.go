@@ -7,6 +7,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -18,7 +20,7 @@ func (m *Machine) removeTenant(t *tenant) error {
 	}
 	m.withdraw(t)
 	s.removed[t.name] = true
-	return m.erase(t, &tenant{number: t.number, name: t.name, epoch: t.epoch, removed: true})
+	return m.erase(t, &tenant{Tenant: seats.Tenant{Number: t.Number}, name: t.name, epoch: t.epoch, removed: true})
 }
 
 // withdraw takes a tenant out of service: no command or query finds it, and nothing of it falls due.
@@ -32,18 +34,10 @@ func (m *Machine) withdraw(t *tenant) {
 
 // suspend takes a tenant off the lists of what is to be done.
 func (s *state) suspend(t *tenant) {
-	for pool := range t.pools() {
-		switch {
-		case pool.heapPos < 0:
-		case len(pool.leases) == 0:
-			s.dropIdle(pool)
-		default:
-			s.due.remove(int(pool.heapPos))
-		}
-	}
-	s.timers.DropTenant(t.number)
-	s.tickets.DropTenant(t.number)
-	s.erasures.DropTenant(t.number)
+	s.engine.Ledger.UnschedulePools(&t.Tenant)
+	s.Timers.DropTenant(t.Number)
+	s.Tickets.DropTenant(t.Number)
+	s.erasures.DropTenant(t.Number)
 	s.noting = slices.DeleteFunc(s.noting, func(other *tenant) bool { return other == t })
 	s.unreviewed = slices.DeleteFunc(s.unreviewed, func(other *tenant) bool { return other == t })
 	t.unreviewed = false
@@ -54,27 +48,17 @@ func (s *state) suspend(t *tenant) {
 // Its records are deleted by range. Copies in backups can't be read without its data key.
 func (m *Machine) erase(t, tombstone *tenant) error {
 	s := m.state
-	s.intents.ForgetTenant(t.number)
-	for _, slot := range t.leases.order {
-		if l := slot.lease; l != nil {
-			s.intents.Drop(l.key, l.intent, l.id)
-		}
-	}
+	s.engine.Forget(&t.Tenant)
 	if err := m.on(t).delivery().Erase(t.arrival == nil); err != nil {
 		return err
 	}
-	for _, list := range t.credits { // in any order: the queue skips credits without seats
-		for _, c := range list {
-			c.seats = 0
-		}
-	}
 	clear(t.gathered) // the queue skips them
-	m.store.Delete(layout.Key4(layout.PrefixDataKey, t.number))
+	m.store.Delete(layout.Key4(layout.PrefixDataKey, t.Number))
 	for _, prefix := range s.prefixesOf(t) {
 		m.store.DeleteRange(prefix, layout.Successor(prefix))
 	}
 	s.forgetDirty(t)
-	s.byNumber[t.number-1] = tombstone
+	s.byNumber[t.Number-1] = tombstone
 	s.touchTenant(tombstone)
 	m.audited = slices.DeleteFunc(m.audited, func(other *tenant) bool { return other == t })
 	return nil
@@ -88,11 +72,11 @@ func (s *state) prefixesOf(t *tenant) (prefixes [][]byte) {
 		switch k := &recordKinds[i]; {
 		case k.prefix == layout.PrefixTenant || k.prefix == layout.PrefixDataKey || k.tenantAt == 0:
 		case k.prefix == layout.PrefixEnded:
-			for h := max(0, hour-endedBuckets); h <= hour; h++ {
-				prefixes = append(prefixes, endedKey(nil, h, t.number, 0)[:9])
+			for h := max(0, hour-stored.EndedBuckets); h <= hour; h++ {
+				prefixes = append(prefixes, stored.EndedKey(nil, h, t.Number, 0)[:9])
 			}
 		default:
-			prefixes = append(prefixes, layout.Key4(k.prefix, t.number))
+			prefixes = append(prefixes, layout.Key4(k.prefix, t.Number))
 		}
 	}
 	return prefixes
@@ -101,9 +85,7 @@ func (s *state) prefixesOf(t *tenant) (prefixes [][]byte) {
 // forgetDirty drops a tenant's changes that haven't been written yet.
 func (s *state) forgetDirty(t *tenant) {
 	s.dirtyTenants = slices.DeleteFunc(s.dirtyTenants, func(other *tenant) bool { return other == t })
-	s.dirtyLicenses = slices.DeleteFunc(s.dirtyLicenses, func(l *supply) bool { return l.tenant == t })
-	s.dirtyKeys = slices.DeleteFunc(s.dirtyKeys, func(k *keys.Key) bool { return k.TenantNumber() == t.number })
-	s.dirtyLeases = slices.DeleteFunc(s.dirtyLeases, func(l *lease) bool { return l.pool.tenant == t })
+	s.dirtyKeys = slices.DeleteFunc(s.dirtyKeys, func(k *keys.Key) bool { return k.TenantNumber() == t.Number })
 }
 
 // refuseRemoved refuses a name that this group never accepts again.

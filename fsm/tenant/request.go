@@ -13,14 +13,14 @@ func init() { handle(license.OpAskBack, (*Machine).applyAskBack) }
 // applyAskBack records that a user asks for the seats of a lease.
 func (m *Machine) applyAskBack(t *tenant, p *license.AskBack) (*license.Ack, error) {
 	_, actor, code := m.asker(t, &p.By, core.ActViewLeases)
-	l := t.leases.get(uint64(p.LeaseID))
+	l := t.Lease(uint64(p.LeaseID))
 	switch {
 	case code != core.OK:
 		return m.acked(code, ""), nil
 	case l == nil:
 		return m.acked(core.LeaseNotFound, ""), nil
 	}
-	m.describeLease(audit.ActionAskBack, audit.Success, l)
+	l.Audit(audit.ActionAskBack, audit.Success, &m.entry)
 	m.entry.Actor, m.entry.Address = actor, p.By.Address
 	m.recordAudit(t)
 	return m.acked(core.OK, ""), nil

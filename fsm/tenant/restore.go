@@ -47,7 +47,7 @@ func (m *Machine) noteRestore(commands [][]byte) {
 func (s *state) enterEra(t *tenant) {
 	t.restored = s.restore.AtMillis
 	era := license.Era(t.restored)
-	t.leaseSequence, t.overageSequence, t.seats.sequence = max(t.leaseSequence, era), max(t.overageSequence, era), max(t.seats.sequence, era)
+	t.LeaseSequence, t.OverageSequence, t.Sequence = max(t.LeaseSequence, era), max(t.OverageSequence, era), max(t.Sequence, era)
 	s.touchTenant(t)
 }
 

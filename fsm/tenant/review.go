@@ -6,6 +6,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/alerts"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -139,66 +140,66 @@ type inventory struct {
 	store *fsm.Store
 }
 
-func (i inventory) Rules() *license.Rules { return &i.t.settings }
+func (i inventory) Rules() *license.Rules { return &i.t.Settings }
 
-func (i inventory) Keys() int { return len(i.t.keys.ByNumber) }
+func (i inventory) Keys() int { return len(i.t.Keys.ByNumber) }
 
 func (i inventory) Key(id core.KeyID) (*license.Key, uint32) {
-	if k := i.t.keys.ByID[id]; k != nil {
+	if k := i.t.Keys.ByID[id]; k != nil {
 		return &k.Key, k.Number
 	}
 	return nil, 0
 }
 
 func (i inventory) License(id core.LicenseID) *license.License {
-	if l := i.t.licenses[id]; l != nil {
+	if l := i.t.Licenses[id]; l != nil {
 		return &l.License
 	}
 	return nil
 }
 
 func (i inventory) LicenseAt(index int) *license.License {
-	if index >= len(i.t.licenseByNumber) {
+	if index >= len(i.t.LicenseByNumber) {
 		return nil
 	}
-	return &i.t.licenseByNumber[index].License
+	return &i.t.LicenseByNumber[index].License
 }
 
-func (i inventory) Followed(id core.LicenseID) bool { return i.t.licenses[id].successor() != nil }
+func (i inventory) Followed(id core.LicenseID) bool { return nextLicense(i.t.Licenses[id]) != nil }
 
 func (i inventory) OverageMarks(id core.LicenseID) (marks []*mails.Warning) {
-	of := i.t.licenses[id]
+	of := i.t.Licenses[id]
 	if of == nil {
 		return nil
 	}
-	mark := func(l *supply, used, limit int64) {
+	mark := func(l *seats.License, used, limit int64) {
 		if percent := reached(0, used, limit); percent > 0 {
 			marks = append(marks, i.s.warning(i.store.Format(), l, &mails.Warning{Meter: mails.MeterSeats, Percent: percent, Used: count(used), Limit: count(limit)}))
 		}
 	}
-	if p := of.pool; p.addsUp(i.store.Format()) {
-		mark(p.lead, p.overagePeak(i.s.Month()), p.limit.MaxOverage)
+	if p := of.Pool(); marksAddUp(p, i.store.Format()) {
+		mark(p.Lead(), overagePeak(p, i.s.Month()), p.Limit().MaxOverage)
 		return marks
 	}
-	for _, l := range i.t.products[of.ProductID] {
-		if l.pool == of.pool && l.usage.Month.Period == i.s.Month() {
-			mark(l, l.usage.Month.OveragePeak, l.entitlement().OverageCapacity())
+	for _, l := range i.t.Products[of.ProductID] {
+		if l.Pool() == of.Pool() && l.Usage.Month.Period == i.s.Month() {
+			mark(l, l.Usage.Month.OveragePeak, l.Entitlement().OverageCapacity())
 		}
 	}
 	return marks
 }
 
 func (i inventory) Short(id core.LicenseID) bool {
-	of := i.t.licenses[id]
+	of := i.t.Licenses[id]
 	if of == nil {
 		return false
 	}
-	full, its := len(of.pool.force) > 0, of.pool.unavailable()
-	for _, l := range of.pool.force {
-		shown := i.s.shownWith(l, its[l])
-		used, limit := l.seats.Overage, l.entitlement().OverageCapacity()
-		if p := l.pool; p.addsUp(i.store.Format()) {
-			used, limit = p.seats.Overage, p.limit.MaxOverage
+	full, its := len(of.Pool().InForce()) > 0, of.Pool().Unavailable()
+	for _, l := range of.Pool().InForce() {
+		shown := i.s.engine.Decider.ShownWith(l, its[l])
+		used, limit := l.Occupied().Overage, l.Entitlement().OverageCapacity()
+		if p := l.Pool(); marksAddUp(p, i.store.Format()) {
+			used, limit = p.Occupied().Overage, p.Limit().MaxOverage
 		}
 		if shown.Waiting > 0 || reached(0, used, limit) > 0 {
 			return true

@@ -43,8 +43,8 @@ func (m *Machine) applyRules(t *tenant, r *license.SetRules) (*license.Ack, erro
 		}
 		seen[subject] = true
 	}
-	t.settings = r.Over(&t.settings)
-	m.stirWatched(t)
+	t.Settings = r.Over(&t.Settings)
+	m.state.engine.Pools.FollowSettings(&t.Tenant)
 	m.state.touchTenant(t)
 	m.entry = license.Audit{Action: audit.ActionSettings, Result: audit.Success, Actor: actor, Address: r.By.Address}
 	m.recordAudit(t)
@@ -73,16 +73,16 @@ func (t *tenant) refuseCap(c *license.Cap, at string) (detail string) {
 	switch {
 	case (c.LicenseID == "") == (c.KeyID == ""):
 		return core.WhyCapSubject.In(at)
-	case c.LicenseID != "" && t.licenses[c.LicenseID] == nil:
+	case c.LicenseID != "" && t.Licenses[c.LicenseID] == nil:
 		return core.WhyLicenseMissing.In(at + "/license_id")
-	case c.KeyID != "" && t.keys.ByID[c.KeyID] == nil:
+	case c.KeyID != "" && t.Keys.ByID[c.KeyID] == nil:
 		return core.WhyKeyMissing.In(at + "/key_id")
 	case c.MaxUses < -1:
 		return core.WhyNegative.In(at + "/max_uses")
 	case c.MaxMinor < -1:
 		return core.WhyNegative.In(at + "/max_cost")
-	case c.LicenseID != "" && c.Currency != "" && c.Currency != t.licenses[c.LicenseID].Currency:
-		return core.WhyLicenseCurrency.In(at+"/currency", t.licenses[c.LicenseID].Currency)
+	case c.LicenseID != "" && c.Currency != "" && c.Currency != t.Licenses[c.LicenseID].Currency:
+		return core.WhyLicenseCurrency.In(at+"/currency", t.Licenses[c.LicenseID].Currency)
 	}
 	return ""
 }

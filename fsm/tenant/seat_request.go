@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -35,36 +36,31 @@ func refusedRequest(code core.Code, detail string) *license.SeatRequestResult {
 	return &license.SeatRequestResult{Code: code, Detail: detail}
 }
 
-// over reports whether a license has ended for good.
-func (l *supply) over(clock int64) bool {
-	return l.Status == core.LicenseRevoked || l.ended(clock)
-}
-
 // shownRequest returns a license's request, which ends with the license; without one its ID is empty.
-func (s *state) shownRequest(l *supply) (r license.SeatRequest) {
-	if kept := l.tenant.seatRequests[l]; kept != nil {
+func (s *state) shownRequest(l *seats.License) (r license.SeatRequest) {
+	if kept := whole(l.Tenant()).seatRequests[l]; kept != nil {
 		r = *kept
 	}
-	if r.Status == license.RequestOpen && l.over(s.Now) {
+	if r.Status == license.RequestOpen && l.Over(s.Now) {
 		r.Status = license.RequestClosed
 	}
 	return r
 }
 
-func (m *Machine) storeRequest(l *supply, r license.SeatRequest) *license.SeatRequestResult {
-	container.Set(&l.tenant.seatRequests, l, &r)
-	m.put(layout.Key44(nil, layout.PrefixSeatRequest, l.tenant.number, l.number), &r)
+func (m *Machine) storeRequest(l *seats.License, r license.SeatRequest) *license.SeatRequestResult {
+	container.Set(&whole(l.Tenant()).seatRequests, l, &r)
+	m.put(layout.Key44(nil, layout.PrefixSeatRequest, l.Tenant().Number, l.Number()), &r)
 	return &license.SeatRequestResult{Request: r}
 }
 
-func (m *Machine) auditRequest(action string, l *supply, actor, address string) {
+func (m *Machine) auditRequest(action string, l *seats.License, actor, address string) {
 	m.entry = license.Audit{Action: action, Result: audit.Success, LicenseID: l.ID, ProductID: l.ProductID, Actor: actor, Address: address}
-	m.recordAudit(l.tenant)
+	m.recordAudit(whole(l.Tenant()))
 }
 
 func (m *Machine) applyRequestSeats(t *tenant, p *license.RequestSeats) (*license.SeatRequestResult, error) {
 	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
-	l, now := t.licenses[p.LicenseID], m.state.Now
+	l, now := t.Licenses[p.LicenseID], m.state.Now
 	switch {
 	case code != core.OK:
 		return refusedRequest(code, ""), nil
@@ -84,8 +80,8 @@ func (m *Machine) applyRequestSeats(t *tenant, p *license.RequestSeats) (*licens
 	switch {
 	case last.ID == p.ID, last.Status == license.RequestOpen && last.CommitQty == p.CommitQty && last.Note == p.Note:
 		return &license.SeatRequestResult{Request: last}, nil
-	case l.over(now):
-		return refusedRequest(core.LicenseNotActive, l.whyInactive(now)), nil
+	case l.Over(now):
+		return refusedRequest(core.LicenseNotActive, l.WhyInactive(now)), nil
 	case p.CommitQty == l.CommitQty:
 		return refusedRequest(core.InvalidField, core.WhySeatsUnchanged.In("commit_qty")), nil
 	case today >= core.MaxSeatRequestsADay:
@@ -95,13 +91,13 @@ func (m *Machine) applyRequestSeats(t *tenant, p *license.RequestSeats) (*licens
 	return m.storeRequest(l, license.SeatRequest{
 		ID: p.ID, LicenseID: l.ID, VendorID: l.VendorID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), Status: license.RequestOpen,
 		BeforeQty: l.CommitQty, CommitQty: p.CommitQty, Note: p.Note, AskedBy: actor, AskedMillis: now, OfDay: today + 1,
-		Units: m.store.Format() >= 4 && l.pool.hasWeights(),
+		Units: m.store.Format() >= 4 && l.Pool().HasWeights(),
 	}), nil
 }
 
 func (m *Machine) applyWithdrawRequest(t *tenant, p *license.WithdrawRequest) (*license.SeatRequestResult, error) {
 	_, actor, code := m.asker(t, &p.By, core.ActManageSettings)
-	l := t.licenses[p.LicenseID]
+	l := t.Licenses[p.LicenseID]
 	switch {
 	case code != core.OK:
 		return refusedRequest(code, ""), nil
@@ -118,7 +114,7 @@ func (m *Machine) applyWithdrawRequest(t *tenant, p *license.WithdrawRequest) (*
 }
 
 func (m *Machine) applyDeclineRequest(t *tenant, p *license.DeclineRequest) (*license.SeatRequestResult, error) {
-	l := t.licenses[p.LicenseID]
+	l := t.Licenses[p.LicenseID]
 	if t.seatRequests[l] == nil || l.VendorID != p.VendorID {
 		return refusedRequest(core.NotFound, core.WhyRequestMissing.Text()), nil
 	}
@@ -139,7 +135,7 @@ func (m *Machine) applyDeclineRequest(t *tenant, p *license.DeclineRequest) (*li
 
 // answerRequest ends a license's open request if a revision has changed the committed seats, whether or
 // not the vendor had the request in mind. So a request can't outlive the number that it was about.
-func (m *Machine) answerRequest(l *supply, before *license.License, vendor string) {
+func (m *Machine) answerRequest(l *seats.License, before *license.License, vendor string) {
 	r, seats := m.state.shownRequest(l), l.CommitQty
 	if next := l.Raise; next.NextTotal != 0 && next.FormerQty != next.NextQty && next.NextQty != before.Raise.NextQty { // they wait
 		seats = next.NextQty
@@ -158,7 +154,7 @@ func (m *Machine) answerRequest(l *supply, before *license.License, vendor strin
 	if seats != l.CommitQty {
 		letter.SeatsFrom = calendar.FormatDay(l.Former.UntilMillis)
 	}
-	m.mailRequest(l.tenant, mails.KindSeatAnswer, &r, letter)
+	m.mailRequest(whole(l.Tenant()), mails.KindSeatAnswer, &r, letter)
 	m.storeRequest(l, r)
 }
 
@@ -195,16 +191,16 @@ func (q *question) seatRequests(ask *license.ListSeatRequests) (*license.SeatReq
 	return &license.SeatRequests{Code: code, Items: all[:min(len(all), core.MaxSeatRequestsListed)]}, err
 }
 
-// licenseOf returns the license that a record's key names after its tenant.
-func (l *loader) licenseOf(key []byte) (*supply, error) {
+// LicenseOf returns the license that a record's key names after its tenant.
+func (l *loader) licenseOf(key []byte) (*seats.License, error) {
 	t, number, err := l.keyNumbers(key, 9)
 	if err != nil {
 		return nil, err
 	}
-	if number == 0 || int(number) > len(t.licenseByNumber) {
+	if number == 0 || int(number) > len(t.LicenseByNumber) {
 		return nil, fmt.Errorf("no license %d", number)
 	}
-	return t.licenseByNumber[number-1], nil
+	return t.LicenseByNumber[number-1], nil
 }
 
 func (l *loader) seatRequest(key, value []byte) error {
@@ -213,6 +209,6 @@ func (l *loader) seatRequest(key, value []byte) error {
 		return err
 	}
 	r := &license.SeatRequest{}
-	container.Set(&lic.tenant.seatRequests, lic, r)
+	container.Set(&whole(lic.Tenant()).seatRequests, lic, r)
 	return txn.Decode(r, value)
 }

@@ -52,17 +52,17 @@ func (q *question) periods(ask *license.GetSeries, refusal *core.Code, take func
 	var open []usage.Record
 	var scan *fsm.Scan
 	code, err := q.read(func(v view) (err error) {
-		l := v.tenant.licenses[ask.LicenseID]
+		l := v.tenant.Licenses[ask.LicenseID]
 		if l == nil || ask.VendorID != "" && l.VendorID != ask.VendorID {
 			*refusal = core.NotFound
 			return nil
 		}
 		first := to // the first period in memory
-		if running := l.usage.Current(g); running != nil {
+		if running := l.Usage.Current(g); running != nil {
 			first = min(to, max(from, running.Period))
 		}
 		for n := first; n < min(to, v.state.Periods[g].Number+1); n++ {
-			if u, _ := v.state.seriesOf(l).In(g, n); u.Used() {
+			if u, _ := v.state.engine.Decider.SeriesOf(l).In(g, n); u.Used() {
 				u.Refusals = slices.Clone(u.Refusals)
 				open = append(open, u)
 			}
@@ -82,7 +82,7 @@ func (q *question) periods(ask *license.GetSeries, refusal *core.Code, take func
 			}
 			open = append(months, open...)
 		default:
-			scan, err = v.store.Scan(usage.SeriesKey(g, v.state.seriesOf(l), from), usage.SeriesKey(g, v.state.seriesOf(l), first))
+			scan, err = v.store.Scan(usage.SeriesKey(g, v.state.engine.Decider.SeriesOf(l), from), usage.SeriesKey(g, v.state.engine.Decider.SeriesOf(l), first))
 		}
 		return err
 	})

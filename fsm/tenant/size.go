@@ -14,13 +14,14 @@ func init() { answer(license.QueryLimits, (*question).limits) }
 
 // limit returns the tenant's limit of a size. Before format 3, all plans had the same.
 func (s *state) limit(t *tenant, size core.Size) int {
-	if !s.pooling {
+	if !s.Pooling {
 		return int(core.PlanFree.Limit(size))
 	}
-	return t.limit(size)
+	return t.Limit(size)
 }
 
-func (t *tenant) limit(size core.Size) int {
+// Limit implements seats.Owner.
+func (t *tenant) Limit(size core.Size) int {
 	return int(cmp.Or(t.operatorsLimit(size), t.plan.Limit(size)))
 }
 
@@ -66,15 +67,15 @@ func (v view) sizes(now int64) []license.SizeUse {
 		size := core.Size(i)
 		all[i] = license.SizeUse{Size: size, Max: int64(v.state.limit(t, size)), Set: t.operatorsLimit(size) != 0}
 	}
-	all[core.SizeUsers].Used, all[core.SizeKeys].Used = int64(t.users.Len()), int64(t.keys.InForce(now))
-	for name, g := range t.rules.Groups { // in any order: of equals, the first name counts
+	all[core.SizeUsers].Used, all[core.SizeKeys].Used = int64(t.users.Len()), int64(t.Keys.InForce(now))
+	for name, g := range t.Rules.Groups { // in any order: of equals, the first name counts
 		if most, used := &all[core.SizeGroupEntries], int64(g.Size()); used > most.Used || used == most.Used && name < most.Name {
 			most.Used, most.Name = used, name
 		}
 	}
-	for p := range t.pools() {
-		if most := &all[core.SizeNamedUsers]; p.named > 0 && int64(len(p.seating.named)) > most.Used {
-			most.Used, most.Name, most.LicenseID = int64(len(p.seating.named)), cmp.Or(p.lead.ProductName, string(p.lead.ProductID)), p.namedLicense().ID
+	for p := range t.Pools() {
+		if most := &all[core.SizeNamedUsers]; p.MaxNamed() > 0 && int64(len(p.Names())) > most.Used {
+			most.Used, most.Name, most.LicenseID = int64(len(p.Names())), cmp.Or(p.Lead().ProductName, string(p.Lead().ProductID)), p.NamedLicense().ID
 		}
 	}
 	return all

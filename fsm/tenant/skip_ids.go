@@ -27,9 +27,9 @@ func (m *Machine) applySkipIDs(*license.SkipIDs) (*license.Ack, error) {
 				return nil, err
 			}
 			r.LeaseSequence, r.OverageSequence = afterGap(r.LeaseSequence), afterGap(r.OverageSequence)
-			m.put(arrivingKey(t.number, 0), r)
+			m.put(arrivingKey(t.Number, 0), r)
 		case t.place == placeFenced, t.place == placeHere && !t.removed:
-			t.leaseSequence, t.overageSequence = afterGap(t.leaseSequence), afterGap(t.overageSequence)
+			t.LeaseSequence, t.OverageSequence = afterGap(t.LeaseSequence), afterGap(t.OverageSequence)
 			s.touchTenant(t)
 		}
 	}

@@ -21,7 +21,7 @@ func (q *question) tail(ask *license.TailAudit) (*license.Tail, error) {
 	seen := ask.After
 	code, err := q.read(func(v view) (err error) {
 		tail.Head, tail.HeadMillis = v.tenant.audit.Len(), v.state.Now
-		tail.Privacy = v.tenant.settings.Privacy
+		tail.Privacy = v.tenant.Settings.Privacy
 		if ask.Limit == 0 || tail.Head <= ask.After {
 			return nil
 		}
@@ -60,9 +60,9 @@ func (q *question) pools(tail *license.Tail) (core.Code, error) {
 		seen := make(map[core.LicenseID]bool)
 		for i := range tail.Items {
 			id := tail.Items[i].LicenseID
-			if l := v.tenant.licenses[id]; l != nil && !seen[id] {
+			if l := v.tenant.Licenses[id]; l != nil && !seen[id] {
 				seen[id] = true
-				tail.Pools = append(tail.Pools, v.state.shown(l))
+				tail.Pools = append(tail.Pools, v.state.engine.Decider.Shown(l))
 			}
 		}
 		return nil

@@ -5,6 +5,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -30,7 +31,7 @@ func (m *Machine) applyTenant(name core.TenantID, p *license.PutTenant) (*licens
 		t.audit.Retain(t.plan, m.store.Format())
 		t.users = users.NewTable(users.DefaultRules(m.store.Format()))
 		if len(p.DataKey) > 0 {
-			m.store.Set(layout.Key4(layout.PrefixDataKey, t.number), p.DataKey)
+			m.store.Set(layout.Key4(layout.PrefixDataKey, t.Number), p.DataKey)
 		}
 		m.admission.Lock()
 		s.tenants[name] = t
@@ -48,27 +49,22 @@ func (m *Machine) applyTenant(name core.TenantID, p *license.PutTenant) (*licens
 }
 
 func newTenant(name core.TenantID, number uint32) *tenant {
-	t := &tenant{
-		number: number, name: name, status: core.TenantActive,
-		licenses: make(map[core.LicenseID]*supply),
-		products: make(map[core.ProductID][]*supply),
-		keys:     keys.NewTable(number),
-	}
-	t.rules.People = &t.users
+	t := &tenant{name: name}
+	t.Tenant = seats.NewTenant(t, number, &t.users)
 	return t
 }
 
 func (t *tenant) record() *tenantRecord {
 	log := t.audit.State()
 	r := &tenantRecord{
-		Name: t.name, Epoch: t.epoch, URL: t.url, Rules: t.settings,
-		Licenses: uint32(len(t.licenseByNumber)), Keys: uint32(len(t.keys.ByNumber)),
-		LeaseSequence: t.leaseSequence, OverageSequence: t.overageSequence, CreditSequence: t.creditSequence,
+		Name: t.name, Epoch: t.epoch, URL: t.url, Rules: t.Settings,
+		Licenses: uint32(len(t.LicenseByNumber)), Keys: uint32(len(t.Keys.ByNumber)),
+		LeaseSequence: t.LeaseSequence, OverageSequence: t.OverageSequence, CreditSequence: t.CreditSequence,
 		AuditSequence: log.Sequence, AuditHead: log.Head,
-		CheckoutsPerMinute: t.checkoutsPerMinute, RateSet: t.rateSet, Minute: t.keys.Minute.Record(),
-		Plan: t.plan, Status: t.status, Revision: t.revision, Country: t.country, TaxID: t.taxID, Removed: t.removed,
+		CheckoutsPerMinute: t.checkoutsPerMinute, RateSet: t.rateSet, Minute: t.Keys.Minute.Record(),
+		Plan: t.plan, Status: t.Status, Revision: t.revision, Country: t.country, TaxID: t.taxID, Removed: t.removed,
 		Notes: log.Intents, AuditDays: log.Days, AuditFrom: log.From, AuditMarks: log.Marks, Logins: t.users.Rules(),
-		Place: uint8(t.place), SeatSequence: t.seats.sequence, AuditRuns: log.Runs, Regrouping: t.seats.regrouping,
+		Place: uint8(t.place), SeatSequence: t.Sequence, AuditRuns: log.Runs, Regrouping: t.Regrouping,
 		RestoredMillis: t.restored, Untold: t.untold, Sizes: t.sizes,
 	}
 	if t.arrival != nil {
@@ -80,14 +76,14 @@ func (t *tenant) record() *tenantRecord {
 // tenantOf is the reverse of record. The tenant has none of its other records yet.
 func tenantOf(r *tenantRecord, number uint32) *tenant {
 	t := newTenant(r.Name, number)
-	t.epoch, t.url, t.settings, t.users = r.Epoch, r.URL, r.Rules, users.NewTable(r.Logins)
-	t.leaseSequence, t.overageSequence, t.creditSequence = r.LeaseSequence, r.OverageSequence, r.CreditSequence
-	t.seats.sequence, t.seats.regrouping = r.SeatSequence, r.Regrouping
+	t.epoch, t.url, t.Settings, t.users = r.Epoch, r.URL, r.Rules, users.NewTable(r.Logins)
+	t.LeaseSequence, t.OverageSequence, t.CreditSequence = r.LeaseSequence, r.OverageSequence, r.CreditSequence
+	t.Sequence, t.Regrouping = r.SeatSequence, r.Regrouping
 	t.restored, t.untold = r.RestoredMillis, r.Untold
 	t.audit = audit.Open(audit.State{Sequence: r.AuditSequence, Head: r.AuditHead, Days: r.AuditDays, From: r.AuditFrom, Marks: r.AuditMarks, Intents: r.Notes, Runs: r.AuditRuns})
-	t.checkoutsPerMinute, t.keys.Minute, t.sizes = r.CheckoutsPerMinute, keys.NewWindow(r.Minute), r.Sizes
+	t.checkoutsPerMinute, t.Keys.Minute, t.sizes = r.CheckoutsPerMinute, keys.NewWindow(r.Minute), r.Sizes
 	t.rateSet = r.RateSet
-	t.plan, t.status, t.revision, t.country, t.taxID, t.removed = r.Plan, r.Status, r.Revision, r.Country, r.TaxID, r.Removed
+	t.plan, t.Status, t.revision, t.country, t.taxID, t.removed = r.Plan, r.Status, r.Revision, r.Country, r.TaxID, r.Removed
 	if t.place = presence(r.Place); t.place == placeArriving || t.place == placeArrived {
 		t.arrival = newArrival(r.Pages)
 	}

@@ -3,29 +3,8 @@ package tenant
 import (
 	"hash/maphash"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
-
-// usual is what a tenant's last checkout has used, which spares the next one some look-ups. It is not part of the state.
-type usual struct {
-	license  *supply
-	licenses []*supply // of its product
-}
-
-// use notes what a checkout has used.
-func (t *tenant) use(k *keys.Key, l *supply) {
-	if t.keys.Usual = k; t.usual.license != l {
-		t.usual.license, t.usual.licenses = l, t.products[l.ProductID]
-	}
-}
-
-func (t *tenant) productLicenses(product core.ProductID) []*supply {
-	if l := t.usual.license; l != nil && l.ProductID == product {
-		return t.usual.licenses
-	}
-	return t.products[product]
-}
 
 const cachedTenants = 1 << 15
 

@@ -10,7 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 )
 
 // With thousands of tenants, little of a command's tenant is in the processor's caches, and the command spends most of its
@@ -22,20 +22,7 @@ const (
 	warmMost    = 128    // commands, whose data the caches can hold
 	fewIntents  = 10_000 // that the caches hold
 	mostIntents = 1024
-	cacheLine   = 64
 )
-
-// touch reads a byte of each of a value's cache lines.
-func touch[T any](p *T) (sum byte) {
-	if p == nil {
-		return 0
-	}
-	all := unsafe.Slice((*byte)(unsafe.Pointer(p)), unsafe.Sizeof(*p))
-	for i := 0; i < len(all); i += cacheLine {
-		sum += all[i]
-	}
-	return sum
-}
 
 func (m *Machine) warm(commands [][]byte) {
 	if len(commands) < 2 {
@@ -49,7 +36,7 @@ func (m *Machine) warm(commands [][]byte) {
 
 // warmIntents looks up the intents that clients have chosen, which are scattered over all that are remembered.
 func (m *Machine) warmIntents(commands [][]byte) {
-	if m.state.intents.Queued() < fewIntents {
+	if m.state.engine.Ledger.Intents.Queued() < fewIntents {
 		return
 	}
 	cells := m.warmCells[:0]
@@ -59,13 +46,13 @@ func (m *Machine) warmIntents(commands [][]byte) {
 		}
 		_, name, payload, _ := fsm.SplitHeader(command)
 		if intent, ok := m.callers.intentIn(payload); ok {
-			if t := m.state.tenantNamed(name); t != nil && t.keys.Usual != nil {
-				cells = append(cells, m.state.intents.CellOf(t.keys.Usual, intent))
+			if t := m.state.tenantNamed(name); t != nil && t.Keys.Usual != nil {
+				cells = append(cells, m.state.engine.Ledger.Intents.CellOf(t.Keys.Usual, intent))
 			}
 		}
 	}
 	for _, cell := range cells {
-		m.warmed += touch(cell)
+		m.warmed += seats.Touch(cell)
 	}
 	clear(cells)
 	m.warmCells = cells
@@ -105,31 +92,19 @@ func (m *Machine) warmTenants(commands [][]byte) {
 		}
 	}
 	for _, t := range all {
-		sum += touch((*[unsafe.Offsetof(t.users)]byte)(unsafe.Pointer(t)))
+		sum += seats.Touch((*[unsafe.Offsetof(t.users)]byte)(unsafe.Pointer(t)))
 		if t.alerts.BlocksAny() {
 			sum++
 		}
 	}
+	hot := m.warmingSeats[:0]
 	for _, t := range all {
-		sum += touch(unsafe.StringData(string(t.name))) + touch(t.keys.Usual) + touch(t.usual.license) + touch(unsafe.SliceData(t.usual.licenses)) + byte(len(t.held))
-		if n := len(t.leases.order); n > 0 {
-			sum += byte(t.leases.order[0].id + t.leases.order[n-1].id)
-		}
+		sum += seats.Touch(unsafe.StringData(string(t.name)))
+		hot = append(hot, &t.Tenant)
 	}
-	for _, t := range all {
-		if l := t.usual.license; l != nil {
-			sum += touch(l.pool) + touch(l.usage.Recent) + touch(unsafe.StringData(string(l.ID))) + touch(unsafe.StringData(string(l.ProductID))) +
-				touch(unsafe.StringData(string(t.keys.Usual.ID))) + touch(&t.licenseByNumber[0])
-		}
-	}
-	for _, t := range all {
-		if l := t.usual.license; l != nil && l.usage.Recent != nil {
-			sum += touch(l.usage.Recent.People[usage.Served]) + touch(unsafe.SliceData(l.pool.leases)) + touch(unsafe.SliceData(l.pool.force))
-		}
-	}
-	for _, t := range all {
-		sum += touch(t.leases.get(t.leaseSequence))
-	}
+	sum += seats.Warm(hot)
+	clear(hot)
+	m.warmingSeats = hot
 	clear(all)
 	m.warming, m.warmed = all, sum // or the reads would be left out
 }

@@ -44,7 +44,7 @@ func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error
 		all, due.Next = all[:from+txn.Stretch], int64(from+txn.Stretch)
 	}
 	for _, t := range all[from:] {
-		if m.state.tenants[t.name] != t || t.status != core.TenantActive {
+		if m.state.tenants[t.name] != t || t.Status != core.TenantActive {
 			continue
 		}
 		if _, vendor := t.name.Vendor(); !vendor && !t.isCustomer() {
@@ -56,9 +56,9 @@ func (q *question) dueWeeks(ask *license.ListDueWeeks) (*license.DueWeeks, error
 		if ask.Everybody || t.alerts.MailedMonday() >= monday {
 			continue
 		}
-		zone := t.settings.Alerts.TimeZone
+		zone := t.Settings.Alerts.TimeZone
 		if mornings[zone] == 0 {
-			mornings[zone] = t.settings.Alerts.HourOn(time.UnixMilli(monday*calendar.Day).UTC(), weeklyHour)
+			mornings[zone] = t.Settings.Alerts.HourOn(time.UnixMilli(monday*calendar.Day).UTC(), weeklyHour)
 		}
 		at := mornings[zone]
 		if at <= ask.NowMillis && ask.NowMillis < at+weeklyLate && len(t.users.Recipients(readsWeekly(at))) > 0 {

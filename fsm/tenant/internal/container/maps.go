@@ -15,7 +15,8 @@ func Set[K comparable, V any](to *map[K]V, key K, value V) {
 
 // Count changes a count, and removes one that becomes 0.
 func Count[K comparable](counts map[K]int64, key K, n int64) {
-	if counts[key] += n; counts[key] == 0 {
+	counts[key] += n
+	if counts[key] == 0 {
 		delete(counts, key)
 	}
 }

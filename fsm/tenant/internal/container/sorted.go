@@ -22,7 +22,8 @@ func (o *Sorted[T]) Place(item T, sign int64, order func(a, b T) int) {
 	}
 	at, _ := slices.BinarySearchFunc(o.Runs[:len(o.Runs)-1], item, func(run []T, item T) int { return order(run[len(run)-1], item) })
 	run := Placed(o.Runs[at], item, sign, order)
-	switch o.Runs[at], o.Size = run, o.Size+int(sign); {
+	o.Runs[at], o.Size = run, o.Size+int(sign)
+	switch {
 	case len(run) == 0:
 		o.Runs = slices.Delete(o.Runs, at, at+1)
 	case at > 0 && len(o.Runs[at-1])+len(run) <= longestRun/2:
@@ -48,7 +49,8 @@ func (o Sorted[T]) Find(item T, order func(a, b T) int) (found T, ok bool) {
 // PlaceUnder is place for one of several lists. It keeps no empty one.
 func PlaceUnder[K comparable, T any](lists map[K]Sorted[T], key K, item T, sign int64, order func(a, b T) int) {
 	list := lists[key]
-	if list.Place(item, sign, order); list.Size == 0 {
+	list.Place(item, sign, order)
+	if list.Size == 0 {
 		delete(lists, key)
 	} else {
 		lists[key] = list

@@ -93,7 +93,8 @@ func (c *clientIntents) drop(key Key, lease uint64) {
 		}
 	}
 	t.cells[gap] = Cell{}
-	if t.used--; t.used < len(t.cells)/8 {
+	t.used--
+	if t.used < len(t.cells)/8 {
 		t.resize(len(t.cells) / 2)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // What takes from a person does so under each of their names, also with spaces around it. Patterns and domains don't
 // apply to earlier names: a contractor who is hired leaves the contractors' domain.
 
-// byAlias returns the indexes of the rules that name an asker by another name, in any order and maybe repeatedly.
+// byAlias returns the indexes of the rules that name a requester by another name, in any order and maybe repeatedly.
 func (p *Set) byAlias(in Scope, a *Requester) (rules []uint32) {
 	bare := a.User
 	if in.Pooled {
@@ -101,7 +101,8 @@ func (t *Book) EntriesFor(names users.Aliases) (digests []uint64) {
 // userPatterns returns those of groups and, unless they are too many, of restricting rules, in any order.
 func (t *Book) userPatterns() (patterns []string) {
 	for _, rules := range t.ByProduct {
-		if patterns = append(patterns, rules.userPatterns...); len(patterns) > mostRulePatterns {
+		patterns = append(patterns, rules.userPatterns...)
+		if len(patterns) > mostRulePatterns {
 			patterns = nil
 			break
 		}

@@ -114,7 +114,7 @@ func (t *Book) Restricting(p *license.Person) core.ProductID {
 	})...)
 }
 
-// RestrictedGroups returns the groups that rules take something from. Nobody leaves them by leaving the company.
+// RestrictedGroups returns the groups that rules take something from. Nobody leaves them by leaving the shared interval.
 func (t *Book) RestrictedGroups() (groups map[string]bool) {
 	for _, rules := range t.ByProduct {
 		for _, name := range rules.restricted {

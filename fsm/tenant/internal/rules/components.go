@@ -68,7 +68,7 @@ func (p *Set) componentsCountLike(other *Set) bool {
 	return true
 }
 
-// MatchComponent adds what the rules of an asker's own product say.
+// MatchComponent adds what the rules of a requester's own product say.
 func (p *Set) MatchComponent(in Scope, a *Requester, w *license.Weight, f *Match) {
 	at, found := p.findComponent(w.ProductID)
 	if !found {

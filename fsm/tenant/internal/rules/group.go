@@ -87,7 +87,7 @@ func (s *NameSet) place(name string, sign int64) {
 	}
 }
 
-// lists reports whether the group has an asker without the word of the provider.
+// lists reports whether the group has a requester without the word of the provider.
 func (g *Group) lists(a *Requester) bool {
 	if g.Users.has(a.User) || g.hosts.has(a.Host) {
 		return true

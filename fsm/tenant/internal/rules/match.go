@@ -95,7 +95,8 @@ func NewSet(r *license.SeatRules, number uint64) *Set {
 		}
 		if s.By == license.TraitUser && Restricts(&p.Rules[i]) {
 			entry := digest(s.Name)
-			if container.Set(&p.restricting, entry, append(p.restricting[entry], uint32(i))); strings.Contains(s.Name, "*") {
+			container.Set(&p.restricting, entry, append(p.restricting[entry], uint32(i)))
+			if strings.Contains(s.Name, "*") {
 				p.userPatterns = append(p.userPatterns, s.Name)
 			}
 		}
@@ -113,7 +114,7 @@ func countsSeats(r *license.SeatRule) bool {
 	return r.Kind == license.RuleReserve || r.Kind == license.RuleMax
 }
 
-// CountsLike reports whether tallies by other rules mean the same by these, whatever their numbers of seats.
+// CountsLike reports whether rule uses by other rules mean the same by these, whatever their numbers of seats.
 func (p *Set) CountsLike(other *Set) bool {
 	at := func(p *Set, i int) (r license.SeatRule) {
 		if i < len(p.Rules) && countsSeats(&p.Rules[i]) {
@@ -144,7 +145,7 @@ func (p *Set) Cost(t *Book) int {
 	return tried
 }
 
-// Match is what a product's rules say about an asker.
+// Match is what a product's rules say about a requester.
 type Match struct {
 	Refusal  string // the Reason why the product is closed to it; empty: it is not
 	Reserves []uint32
@@ -157,7 +158,7 @@ type Match struct {
 	ShareKey string // of the leases that it shares with
 }
 
-// About returns the indexes of the rules that name an asker, in order, and those of them that only may.
+// About returns the indexes of the rules that name a requester, in order, and those of them that only may.
 func (p *Set) About(in Scope, a *Requester) (rules, doubtful []uint32) {
 	if len(p.Rules) == 0 {
 		return nil, nil
@@ -187,7 +188,7 @@ func (p *Set) About(in Scope, a *Requester) (rules, doubtful []uint32) {
 	return rules, doubtful
 }
 
-// Match applies the rules to an asker of a pool. A rule that only may name it takes all that it would, and gives nothing.
+// Match applies the rules to a requester of a pool. A rule that only may name it takes all that it would, and gives nothing.
 func (p *Set) Match(in Scope, a *Requester) (f Match) {
 	if in.People.Barred(a.User) {
 		f.Refusal = core.WhyPersonLeft.Text()
@@ -215,7 +216,8 @@ func (p *Set) Match(in Scope, a *Requester) (f Match) {
 			included = true
 		}
 	}
-	if f.Priority = lowest; !ranked {
+	f.Priority = lowest
+	if !ranked {
 		f.Priority = min(lowest, 0)
 	}
 	if overridden {
@@ -227,7 +229,7 @@ func (p *Set) Match(in Scope, a *Requester) (f Match) {
 	return f
 }
 
-// names returns whether an asker is, or belongs to, a rule's subject.
+// names returns whether a requester is, or belongs to, a rule's subject.
 func (t Scope) names(s Subject, a *Requester) users.Membership {
 	var inside bool
 	switch s.By {
@@ -235,7 +237,8 @@ func (t Scope) names(s Subject, a *Requester) users.Membership {
 		inside = true
 	case license.TraitGroup:
 		g := t.Groups[s.Name]
-		if inside = g != nil && g.lists(a); g == nil || inside {
+		inside = g != nil && g.lists(a)
+		if g == nil || inside {
 			break
 		}
 		if t.Pooled {
@@ -261,10 +264,12 @@ func matches(pattern, name string) bool {
 	}
 	for {
 		var part string
-		if part, pattern, more = strings.Cut(pattern, "*"); !more {
+		part, pattern, more = strings.Cut(pattern, "*")
+		if !more {
 			return strings.HasSuffix(rest, part)
 		}
-		if _, rest, fits = strings.Cut(rest, part); !fits {
+		_, rest, fits = strings.Cut(rest, part)
+		if !fits {
 			return false
 		}
 	}

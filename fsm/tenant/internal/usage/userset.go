@@ -42,7 +42,8 @@ func (u *userSet) add(h uint32) bool {
 	if h == u.last && h != 0 {
 		return false
 	}
-	if u.last = h; u.dense != nil {
+	u.last = h
+	if u.dense != nil {
 		return u.register(h)
 	}
 	// Hashes are spread evenly, so h is near this place. A binary search would miss the processor's

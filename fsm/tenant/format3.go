@@ -1,5 +1,0 @@
-package tenant
-
-// isRoughPreview reports whether a request is a preview of format 3. That overlooks people who have left and fallbacks within
-// one pool, and doesn't say when a pool is too small.
-func (m *Machine) isRoughPreview(preview bool) bool { return preview && m.store.Format() < 4 }

@@ -1,0 +1,48 @@
+package tenant
+
+import (
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+)
+
+// host implements seats.Host.
+type host struct{ m *Machine }
+
+// connect gives the engine of a state that has been loaded its host.
+func (m *Machine) connect() {
+	m.state.Host, m.state.Store, m.state.FullBudget = host{m}, m.store, m.cfg.WorkBudget
+}
+
+// whole returns the tenant of which the engine has a part.
+func whole(t *seats.Tenant) *tenant {
+	owner, _ := t.Owner.(*tenant) // see newTenant
+	return owner
+}
+
+func (h host) Tenant(number uint32) *seats.Tenant      { return &h.m.state.byNumber[number-1].Tenant }
+func (h host) Audit(t *seats.Tenant, r *license.Audit) { h.m.audit(whole(t), r) }
+func (h host) TouchTenant(t *seats.Tenant)             { h.m.state.touchTenant(whole(t)) }
+func (h host) TouchKey(k *keys.Key)                    { h.m.state.touchKey(k) }
+func (h host) CheckoutLimit(t *seats.Tenant) int64     { return h.m.state.checkoutLimit(whole(t)) }
+func (h host) OverageGranted(l *seats.License)         { h.m.warnSeats(whole(l.Tenant()), l) }
+
+func (h host) RefusesFingerprint(t *seats.Tenant, k *keys.Key, c *license.Checkout) bool {
+	return whole(t).guardsFingerprints() && h.m.state.refusesFingerprint(whole(t), k, c)
+}
+
+func (h host) CauseNumber(t *seats.Tenant, c license.Cause) uint64 {
+	return h.m.causeNumber(whole(t), c)
+}
+
+func (h host) Refused(t *seats.Tenant, k *keys.Key, c *license.Checkout, l *seats.License, r *license.LeaseResult) {
+	whole(t).noteRefusal(k, c, l, r.Code, r.Layer, r.Detail, h.m.state.Now)
+}
+
+func (h host) Granted(t *seats.Tenant, k *keys.Key, c *license.Checkout) {
+	whole(t).endRuns(k, c, h.m.state.Now)
+}
+
+func (h host) Charged(k *keys.Key, l *seats.License, uses, minor int64) {
+	h.m.warnCaps(whole(l.Tenant()), k, l, uses, minor)
+}

@@ -1,0 +1,321 @@
+package seats
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// licenseFor finds the license of a product that can serve a checkout. It may return one with a refusal.
+func (e *Engine) licenseFor(t *Tenant, c *license.Checkout, product core.ProductID) (*License, core.Code, string) {
+	lic, code, detail := e.Decider.FindLicense(t, c.VendorID, product)
+	if lic == nil {
+		return nil, code, detail
+	}
+	return e.inPoolOf(lic, c)
+}
+
+// inPoolOf returns a license that accepts a checkout: lic, or else another of its pool. If none does, it returns a refusal.
+func (e *Engine) inPoolOf(lic *License, c *license.Checkout) (*License, core.Code, string) {
+	e.Pools.catchUp(lic)
+	if !lic.serving && lic.pool.lead.serving {
+		lic = lic.pool.lead
+	}
+	code, detail := e.Decider.accepts(lic, c)
+	for _, other := range lic.pool.force {
+		if code == core.OK {
+			break
+		}
+		if other != lic {
+			if its, _ := e.Decider.accepts(other, c); its == core.OK {
+				lic, code, detail = other, its, ""
+			}
+		}
+	}
+	return lic, code, detail
+}
+
+// accepts checks a license and its tenant, and the versions of a checkout.
+func (d Decider) accepts(lic *License, c *license.Checkout) (code core.Code, detail string) {
+	format := d.Format
+	if !lic.InForce(d.Now) {
+		if format >= 2 {
+			detail = lic.WhyInactive(d.Now)
+		}
+		return core.LicenseNotActive, detail
+	}
+	code, detail = lic.tenant.RefuseStanding()
+	if code != core.OK {
+		return code, detail
+	}
+	code, detail = lic.acceptsVersion(c.AppVersion, format)
+	if code != core.OK {
+		return code, detail
+	}
+	detail = lic.minClient.Refuses(c.Caller.LibVersion, format)
+	if detail != "" {
+		return core.VersionNotAllowed, detail
+	}
+	if c.Options != nil && c.Options.BorrowMillis > 0 {
+		return lic.lends(c.Options.BorrowMillis)
+	}
+	return core.OK, ""
+}
+
+// attempt is a checkout on the long way: one with options, or of a pool with an index.
+type attempt struct {
+	want
+	checkout request
+	options  license.CheckoutOptions
+	pools    []*Pool // that may serve it, in order
+	part     stored.Membership
+	priority int64 // of its job
+
+	// The refusal that it gets unless it is served.
+	by    *License // may be nil
+	quote quote
+}
+
+func (e *Engine) newAttempt(r request, ticket *Hold) *attempt {
+	t, k, c := r.tenant, r.key, r.Checkout
+	a := &attempt{checkout: r}
+	if c.Options != nil {
+		a.options = *c.Options
+	}
+	a.want = want{Requester: rules.NewRequester(k, c.User, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket, preview: r.preview}
+	a.Version, a.overage = e.Decider.versionOf(c), c.AllowOverage && !a.borrows() && !(a.options.Waits && t.Settings.DenyWaiting)
+	a.by, a.quote.code, a.quote.detail = e.addProduct(a, c.ProductID)
+	if a.quote.code == core.InvalidField { // the caller's mistake, which a fallback would hide
+		return a
+	}
+	for _, name := range a.options.Fallbacks {
+		if lic := t.Licenses[core.LicenseID(name)]; lic == nil || c.VendorID != "" && c.VendorID != lic.VendorID {
+			e.addProduct(a, core.ProductID(name))
+		} else if lic, code, _ := e.inPoolOf(lic, c); code == core.OK {
+			a.add(lic.pool, lic.ProductID)
+		}
+	}
+	for _, p := range a.pools {
+		if !p.pooled {
+			e.Ledger.accrue(p.lead)
+		}
+	}
+	return a
+}
+
+// add lets a pool serve an attempt with a product.
+func (a *attempt) add(p *Pool, product core.ProductID) {
+	if a.Products == nil && product != p.lead.ProductID {
+		for _, earlier := range a.pools {
+			a.Products = append(a.Products, string(earlier.lead.ProductID))
+		}
+	}
+	if (a.Products != nil || product != p.lead.ProductID) && !slices.Contains(a.Products, string(product)) {
+		a.Products = append(a.Products, string(product))
+	}
+	p.indexed()
+	if !slices.Contains(a.pools, p) {
+		a.pools = append(a.pools, p)
+	}
+}
+
+// spelling returns how an attempt has written a product, if that is not as its id.
+func (a *attempt) spelling(product core.ProductID) (spelled string) {
+	for i := len(a.options.Fallbacks); i >= 0; i-- {
+		name := string(a.checkout.ProductID)
+		if i > 0 {
+			name = a.options.Fallbacks[i-1]
+		}
+		if name == string(product) {
+			spelled = ""
+		} else if strings.EqualFold(name, string(product)) {
+			spelled = name
+		}
+	}
+	return spelled
+}
+
+// versionOf returns the application's version, as leases and tickets keep it.
+func (d Decider) versionOf(c *license.Checkout) string {
+	if !d.Pooling {
+		return ""
+	}
+	return c.AppVersion
+}
+
+// seatCheckout grants a checkout, queues it or refuses it.
+func (e *Engine) seatCheckout(r request) error {
+	a := e.newAttempt(r, nil)
+	if a.recounting() {
+		e.refuseRecounting(r)
+		return nil
+	}
+	granted := e.try(a)
+	if !granted && !r.preview {
+		ended, err := e.collectFor(a)
+		if err != nil {
+			return err
+		}
+		e.Pools.SettleDirty()
+		if ended > 0 {
+			granted = e.try(a)
+		}
+	}
+	if !granted && !e.Decider.isRoughPreview(r.preview) {
+		granted = e.tryFallbacks(a)
+	}
+	switch {
+	case granted:
+	case a.options.Waits && !r.preview:
+		e.wait(a)
+	default:
+		e.refuseAttempt(a)
+	}
+	return nil
+}
+
+// tryFallbacks is try for the fallbacks that draw on the same pool as a product before them, which has stood for it so far.
+func (e *Engine) tryFallbacks(a *attempt) bool {
+	for i := 1; i < len(a.Products); i++ {
+		rest, who := *a, *a.Requester
+		who.Products = a.Products[i:]
+		rest.Requester, rest.matched = &who, nil
+		rest.pools = slices.DeleteFunc(slices.Clone(a.pools), func(p *Pool) bool {
+			return !p.servesAs(&who, who.Products[0]) || p.servesAs(a.Requester, who.Products[0])
+		})
+		granted := e.try(&rest)
+		if granted {
+			return true
+		}
+	}
+	return false
+}
+
+// collectFor ends the overdue leases of an attempt's pools, and returns how many.
+func (e *Engine) collectFor(a *attempt) (ended int, err error) {
+	for _, p := range a.pools {
+		n, err := e.Leases.collect(p, e.Now)
+		ended += n
+		if err != nil {
+			return ended, err
+		}
+	}
+	return ended, nil
+}
+
+// refuseRecounting has a checkout try again, since one of its pools doesn't know yet what new rules leave.
+func (e *Engine) refuseRecounting(r request) {
+	e.result = license.LeaseResult{Code: core.Overloaded, Detail: core.WhyRecounting.Text()}
+	if !r.preview {
+		e.refuseEarlierAttempts(r)
+	}
+}
+
+func (a *attempt) recounting() bool {
+	return slices.ContainsFunc(a.pools, func(p *Pool) bool { return p.Recounting })
+}
+
+func (e *Engine) refuseAttempt(a *attempt) {
+	tooSmall := !slices.ContainsFunc(a.pools, func(p *Pool) bool { return !p.tooSmallFor(a.seatsIn(p)) })
+	if a.quote.code.NoSeat() && a.quote.detail == "" && tooSmall && !e.Decider.isRoughPreview(a.preview) {
+		a.quote.detail = core.WhyNeverEnough.Text()
+	}
+	e.refuseCheckout(a.checkout, a.by, a.quote.code, core.LayerNone, a.quote.detail)
+	if a.part.Parts > 0 {
+		e.result.Lease.ProductID = a.checkout.ProductID
+	}
+}
+
+// choose returns the pool that would serve a checkout without a ticket, with committed seats of any pool before overage.
+// If that is nil, the attempt has its refusal.
+func (qu *queue) choose(a *attempt) (served *Pool, best quote) {
+	for _, p := range a.pools {
+		kept := qu.aheadOfPosition(p, a.position(p))
+		q := qu.decider.quote(p, &a.want, kept)
+		qu.requoteAfterShifting(p, &a.want, &q, kept)
+		switch own := a.by != nil && p == a.by.pool; {
+		case q.code == core.OK && (served == nil || q.overage == 0):
+			served, best = p, q
+		case q.code != core.OK && own:
+			a.quote = q
+		case noSeat(q.code) && !noSeat(a.quote.code):
+			a.by, a.quote = p.lead, q
+		}
+		if served != nil && best.overage == 0 {
+			break
+		}
+	}
+	return served, best
+}
+
+// try grants a checkout without a ticket if it can. One that would wait takes idle seats before overage.
+func (e *Engine) try(a *attempt) bool {
+	served, best := e.queue.choose(a)
+	if served == nil {
+		return false
+	}
+	if a.preview {
+		e.result = wouldGrant(best.product(served), best.overage)
+		return true
+	}
+	if a.options.Waits && best.overage > 0 && served.pooled {
+		e.queue.requoteFromIdle(served, &a.want, &best, e.queue.aheadOf(served, a.rank(served)))
+		if best.code != core.OK { // the idle seats have gone to an offer that shared them
+			return e.try(a)
+		}
+	}
+	e.seat(served, a, &best)
+	return true
+}
+
+// seat grants what a pool has quoted.
+func (e *Engine) seat(p *Pool, a *attempt, q *quote) {
+	if a.ticket != nil {
+		e.Ledger.dropHold(a.ticket)
+	}
+	if a.ticket == nil || a.ticket.waits() { // an offer has taken what lingered
+		e.Ledger.stopLingering(p, a.User, q)
+	}
+	x := q.extra(p)
+	x.Project, x.Borrowed, x.Machine = a.options.Project, a.borrows(), a.options.Machine
+	if p.pooled {
+		x.Spelled, x.Job = a.spelling(q.product(p)), a.part
+	}
+	x.Waited = p.pooled && a.options.Waits && q.overage > 0
+	if p.timed() {
+		x.Declines = !a.overage
+	} else {
+		x.Kept = q.kept
+	}
+	lic := p.tenant.License(q.allocations[0].License)
+	l := e.Ledger.grant(p.tenant, a.Key, lic, a.checkout.Checkout, q.commit, q.overage, x)
+	e.Ledger.nameFor(l)
+	e.refunds.granted(l, q.credited)
+	e.meters.beginUse(l, q.overage-q.paid-q.credited)
+	e.refunds.changed(l, leaseChange{kind: metered})
+	e.result = license.LeaseResult{Lease: e.Decider.Public(l)}
+	e.result.Lease.ExpiresMillis = l.expires
+	e.queue.wakeSharers(p, &a.want, q)
+	e.Ledger.markDirty(p) // a ticket may share its seats
+}
+
+// extra returns what a quote of a pool says about its lease.
+func (q *quote) extra(p *Pool) *stored.Extra {
+	x := &stored.Extra{ShareKey: q.shareKey, Shared: q.shared, Allocations: stored.Several(q.allocations)}
+	countRules(x, p, &q.match, q.commit, q.overage)
+	if q.weight != nil {
+		x.Weighed = &stored.Weighed{Product: string(q.weight.ProductID), Units: q.weight.Units}
+	}
+	return x
+}
+
+// wakeSharers wakes the tickets that could share the seats that a want has just got.
+func (qu *queue) wakeSharers(p *Pool, w *want, q *quote) {
+	if q.shareKey != "" && q.shared < w.seatsIn(p) {
+		qu.wakeLike(p, w.Requester, p.tenant.License(q.allocations[0].License).Seats.Share == core.ShareHost)
+	}
+}

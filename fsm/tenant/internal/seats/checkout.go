@@ -1,0 +1,150 @@
+package seats
+
+import (
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
+)
+
+// takeSeats grants the seats of a pool without an index, or refuses the checkout.
+func (e *Engine) takeSeats(r request, lic *License) error {
+	t, k, c := r.tenant, r.key, r.Checkout
+	e.Ledger.accrue(lic)
+	if plant.On(plant.LocalExpiry) {
+		if _, err := e.Leases.collect(lic.pool, time.Now().UnixMilli()); err != nil { //nolint:forbidigo // the planted bug: a replica's own clock
+			return err
+		}
+	}
+	commit, overage, credited, code := e.Decider.seats(t, k, lic, c)
+	if code != core.OK && !r.preview {
+		ended, err := e.Leases.collect(lic.pool, e.Now)
+		if err != nil {
+			return err
+		}
+		if ended > 0 {
+			commit, overage, credited, code = e.Decider.seats(t, k, lic, c)
+		}
+	}
+	if code != core.OK {
+		detail := ""
+		if code.NoSeat() && lic.pool.tooSmallFor(c.Count) && !e.Decider.isRoughPreview(r.preview) {
+			detail = core.WhyNeverEnough.Text()
+		}
+		e.refuseCheckout(r, lic, code, core.LayerNone, detail)
+		return nil
+	}
+	if r.preview {
+		e.result = wouldGrant(lic.ProductID, overage)
+		return nil
+	}
+	l := e.Ledger.grant(t, k, lic, c, commit, overage, nil)
+	e.refunds.granted(l, credited)
+	if charged := overage - credited; charged > 0 {
+		e.Charges.charge(lic, l, l.cause(), charged)
+	}
+	if e.Leads {
+		e.result.Lease = e.Decider.Public(l)
+		// excludes the grace period after a time without a leader
+		e.result.Lease.ExpiresMillis = firstExpiry(l.issued, int64(l.ttl))
+	}
+	return nil
+}
+
+// tooSmallFor reports whether a pool could not give so many seats if all were free. Formats 1 and 2 don't say.
+func (p *Pool) tooSmallFor(seats int64) bool {
+	return p.pooled && seats-p.limit.CommitQty > p.limit.OverageCapacity()
+}
+
+// seats decides by the license's entitlement and the tenant's rules and caps, without changing
+// anything. Of the overage seats, credited ones continue an earlier use and are not charged
+// again.
+func (d Decider) seats(t *Tenant, k *keys.Key, lic *License, c *license.Checkout) (commit, overage, credited int64, code core.Code) {
+	allow := c.AllowOverage && !t.Settings.DenyOverage
+	commit, overage, code = lic.pool.taken().Grant(lic.pool.limit, c.Count, allow)
+	if code != core.OK || overage == 0 {
+		return commit, overage, 0, code
+	}
+	credited = min(overage, d.credit(holder{lic.pool, k, c.User}, c.Caller.Hostname))
+	if charged := overage - credited; charged > 0 && d.capPassed(k, lic.pool, []stored.Allocation{{License: lic.number, Commit: commit, Overage: overage}}, charged) {
+		return 0, 0, 0, core.OverageCapReached
+	}
+	return commit, overage, credited, core.OK
+}
+
+// firstExpiry is the expiry promised in a checkout's reply.
+func firstExpiry(issued, ttl int64) int64 { return issued + ttl }
+
+var seatsReserved = core.WhySeatsReserved.Text()
+
+// ByReservation reports whether a refusal for want of seats is a seat rule's doing, and no shortage: reservations keep more
+// seats unused than are in use. A busy pool with a few reserved seats is still short. Formats 1 and 2 count all as shortages.
+func (p *Pool) ByReservation(code core.Code, detail string) bool {
+	return p.pooled && code.NoSeat() && detail == seatsReserved && p.index != nil && p.index.unusedInAll() > p.seats.InUse()
+}
+
+// refuseCheckout records the refusal of a known key and sets the reply. lic may be nil.
+func (e *Engine) refuseCheckout(r request, lic *License, code core.Code, layer core.Layer, detail string) {
+	e.result = license.LeaseResult{Code: code, Layer: layer, Detail: detail}
+	if r.preview {
+		return
+	}
+	t, k, c := r.tenant, r.key, r.Checkout
+	e.refuseEarlierAttempts(r)
+	counted := code
+	if lic != nil && lic.pool.ByReservation(code, detail) {
+		counted = core.SeatLimitReached
+	}
+	e.Ledger.countRefusal(lic, counted)
+	e.Host.Refused(t, k, c, lic, &e.result)
+	if lic != nil && counted.NoSeat() && e.Format >= 2 {
+		lic.Usage.CountTurnedAway(c.User)
+	}
+	e.describeCaller(audit.ActionCheckout, code, k, &c.Caller)
+	e.entry.ProductID, e.entry.User, e.entry.Count, e.entry.Version = e.Decider.Known(t, c.ProductID), c.User, c.Count, e.Decider.versionOf(c)
+	if lic != nil {
+		e.entry.LicenseID = lic.ID
+	}
+	e.recordAudit(t)
+}
+
+// FindLicense finds the license in force for a checkout of the product. If there is none, it
+// returns the latest license along with the refusal.
+func (d Decider) FindLicense(t *Tenant, vendor core.VendorID, product core.ProductID) (*License, core.Code, string) {
+	var latest, current *License
+	several := false
+	for _, l := range t.productLicenses(product) {
+		if vendor != "" && l.VendorID != vendor {
+			continue
+		}
+		if latest == nil || l.StartMillis >= latest.StartMillis {
+			latest = l
+		}
+		if !l.InForce(d.Now) {
+			continue
+		}
+		if current != nil && current.VendorID != l.VendorID {
+			several = true
+			if current.VendorID == t.Settings.VendorOf(product) {
+				continue
+			}
+		}
+		if current != nil && current.pool == l.pool && l.AddOn {
+			continue
+		}
+		current = l
+	}
+	switch {
+	case several && current.VendorID != t.Settings.VendorOf(product):
+		return nil, core.InvalidField, core.WhySeveralVendors.In("vendor_id")
+	case current != nil:
+		return current, core.OK, ""
+	case latest != nil:
+		return latest, core.LicenseNotActive, ""
+	}
+	return nil, core.ProductNotFound, ""
+}

@@ -1,0 +1,2 @@
+// Package seats is the seat engine.
+package seats

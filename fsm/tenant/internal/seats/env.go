@@ -1,0 +1,134 @@
+package seats
+
+import (
+	"github.com/tinylib/msgp/msgp"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Moment is the time and the format by which the engine decides.
+type Moment struct {
+	usage.Clock
+	LeadSince int64 // clock at the latest Lead
+	Pooling   bool  // the format has a pool for each product, see format2.go
+	Format    fsm.Format
+}
+
+// Env is what the engine gets from its host, which keeps it current.
+type Env struct {
+	Moment
+	Host       Host        // nil while records are loaded, as is store
+	Timers     timers.Heap // of all else but tickets
+	Tickets    timers.Heap
+	Store      txn.Records
+	Budget     int  // that this command has left, see settle.go
+	FullBudget int  // that a command begins with
+	Leads      bool // this replica has proposed the entry, so somebody waits for its replies
+
+	// Scratch space.
+	entry           license.Audit
+	bytes, keyBytes []byte
+}
+
+// Host is what the engine asks of the machine, and tells it.
+type Host interface {
+	// Tenant returns the one that a timer names.
+	Tenant(number uint32) *Tenant
+	// Audit appends a copy of a record to a tenant's audit log.
+	Audit(*Tenant, *license.Audit)
+	// TouchTenant and TouchKey have a changed record written.
+	TouchTenant(*Tenant)
+	TouchKey(*keys.Key)
+
+	// CheckoutLimit returns how many checkouts all keys of a tenant may make in a minute; 0: any number.
+	CheckoutLimit(*Tenant) int64
+	RefusesFingerprint(*Tenant, *keys.Key, *license.Checkout) bool
+	// CauseNumber returns the number under which the tenant's newest overage record names its cause.
+	CauseNumber(*Tenant, license.Cause) uint64
+
+	// Refused tells of a refused checkout, whose license may be nil. Granted tells of a grant to a key that is InRuns.
+	Refused(*Tenant, *keys.Key, *license.Checkout, *License, *license.LeaseResult)
+	Granted(*Tenant, *keys.Key, *license.Checkout)
+	// OverageGranted and Charged tell of what may deserve a warning.
+	OverageGranted(*License)
+	Charged(k *keys.Key, l *License, uses, minor int64)
+}
+
+func (e *Env) put(key []byte, r msgp.Marshaler) {
+	e.bytes = txn.Append(e.bytes[:0], r, e.Format)
+	e.Store.Set(key, e.bytes)
+}
+
+// recordAudit appends e.entry to a tenant's audit log.
+func (e *Env) recordAudit(t *Tenant) { e.Host.Audit(t, &e.entry) }
+
+// describeLease initializes e.entry from a lease.
+func (e *Env) describeLease(action, result string, l *Lease) { l.Audit(action, result, &e.entry) }
+
+// Audit fills in an audit record about a lease.
+func (l *Lease) Audit(action, result string, into *license.Audit) {
+	*into = license.Audit{
+		Action: action, Result: result, KeyID: l.key.ID, LicenseID: l.license.ID, ProductID: l.Product(),
+		LeaseID: core.LeaseID(l.id), User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint,
+		Count: l.Count(), OverageCount: int64(l.overage), Version: l.version(),
+	}
+	if l.weighed() != nil {
+		into.Units = l.seats()
+	}
+}
+
+// describeCaller initializes m.entry for the refusal of a caller.
+func (e *Env) describeCaller(action string, code core.Code, k *keys.Key, c *license.Caller) {
+	e.entry = license.Audit{
+		Action: action, Result: string(code), KeyID: k.ID,
+		Hostname: c.Hostname, Address: c.Address, Fingerprint: c.Fingerprint, LibVersion: c.LibVersion, Binary: c.Binary,
+	}
+}
+
+// auditHold records what has happened to a hold.
+func (e *Env) auditHold(action string, h *Hold) {
+	e.describeHold(action, h)
+	e.recordAudit(h.tenant)
+}
+
+// describeHold initializes m.entry from a hold.
+func (e *Env) describeHold(action string, h *Hold) {
+	var lic *License
+	if h.waits() {
+		p := h.pool(h.Licenses[0])
+		lic = p.leadFor(p.versionFor(h.requester))
+	} else {
+		lic = h.tenant.License(h.License)
+	}
+	e.entry = license.Audit{
+		Action: action, Result: audit.Success, KeyID: h.requester.Key.ID, LicenseID: lic.ID, ProductID: lic.ProductID,
+		User: h.User, Hostname: h.Hostname, Count: h.Seats(), OverageCount: h.Overage, Version: h.Version,
+	}
+	if w, _, _ := lic.pool.weigh(h.requester); w != nil && h.IsTicket() {
+		e.entry.ProductID, e.entry.Count, e.entry.Units = w.ProductID, h.Count, h.Count*w.Units
+	}
+}
+
+func (e *Env) NextNumber(t *Tenant) uint64 {
+	t.Sequence++
+	e.Host.TouchTenant(t)
+	return t.Sequence
+}
+
+// Effort is in units of roughly 100 ns.
+const (
+	DefaultBudget = 60_000 // of a command, and of the timers before an entry
+	ChangeCost    = 50     // of changing a lease or a hold
+	ScanCost      = 20_000 // of opening and reading scans
+	ReadCost      = 20     // of reading a record
+	endedCost     = 200    // of looking an ended lease up
+	quoteCost     = 15     // of deciding a want whose fit is known
+	ScanShare     = 10     // so many items of a list in memory are looked at for one unit
+)

@@ -1,0 +1,197 @@
+package seats
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+)
+
+// A job is a checkout of several products, which gets all of them or none. Each part is an attempt, a ticket and a
+// lease of its own, with consecutive numbers. This file decides it; job_queue.go has it wait, and job_lease.go keeps its
+// leases together. docs/adr/0050-weights-and-jobs.md says why.
+
+// placing is the seats that a part of a job would get.
+type placing struct {
+	pool *Pool
+	quote
+}
+
+func IsJob(c *license.Checkout) bool { return c.Options != nil && len(c.Options.With) > 0 }
+
+// PartsOf returns a checkout for each product of a job.
+func PartsOf(c *license.Checkout) []*license.Checkout {
+	parts := []*license.Checkout{c}
+	for i, item := range c.Options.With {
+		part := *c
+		part.ProductID, part.Count, part.AppVersion, part.Metadata = item.ProductID, item.Count, item.Version, nil
+		part.Options = &license.CheckoutOptions{Project: c.Options.Project, Waits: c.Options.Waits}
+		part.Intent[8] ^= 0xc0 | byte(i) // which no request's id has
+		parts = append(parts, &part)
+	}
+	return parts
+}
+
+// newJob returns the attempts of a job, which may have a ticket.
+func (e *Engine) newJob(r request, ticket *Hold) (job []*attempt) {
+	for i, part := range PartsOf(r.Checkout) {
+		a := e.newAttempt(request{part, r.tenant, r.key, r.preview}, nil)
+		a.part = stored.Membership{Part: uint8(i), Parts: uint8(len(r.Options.With) + 1)}
+		job = append(job, a)
+	}
+	// One priority for all parts orders jobs alike in every queue.
+	var priority int64
+	for _, a := range job {
+		if len(a.pools) > 0 {
+			priority = rules.LowestSet(priority, a.matchIn(a.pools[0]).Priority)
+		}
+	}
+	for i, a := range job {
+		a.priority = priority
+		if ticket != nil {
+			a.ticket = r.tenant.seats.holds[ticket.number+uint64(i)]
+		}
+	}
+	return job
+}
+
+// checkOutJob grants a job, queues it or refuses it.
+func (e *Engine) checkOutJob(r request) error {
+	job := e.newJob(r, nil)
+	if slices.ContainsFunc(job, (*attempt).recounting) {
+		e.refuseRecounting(r)
+		return nil
+	}
+	plan, lacking := e.queue.plan(job)
+	if lacking != nil && !r.preview {
+		for _, a := range job {
+			if _, err := e.collectFor(a); err != nil {
+				return err
+			}
+		}
+		e.Pools.SettleDirty()
+		plan, lacking = e.queue.plan(job)
+	}
+	switch {
+	case lacking == nil && r.preview:
+		e.result = wouldGrant(plan[0].product(plan[0].pool), 0)
+		for _, one := range plan {
+			e.result.Lease.OverageCount += one.overage
+		}
+	case lacking == nil:
+		e.seatJob(job, plan)
+	case r.Options.Waits && !r.preview:
+		e.waitAsJob(job)
+	default:
+		e.refuseAttempt(lacking)
+	}
+	return nil
+}
+
+// plan decides all parts of a job. It returns one that would get no seats, with its refusal. A job that would wait takes
+// idle seats before overage.
+func (qu *queue) plan(job []*attempt) (plan []placing, lacking *attempt) {
+	plan, lacking = qu.planPools(job)
+	for i, a := range job {
+		if lacking != nil || !a.options.Waits || a.preview || plan[i].overage == 0 || a.ticket != nil && !a.ticket.waits() {
+			continue
+		}
+		p, q := plan[i].pool, plan[i].quote
+		idle, kept := p.index.idle.Size, qu.aheadOfPosition(p, a.position(p))
+		for _, one := range plan[:i] {
+			if one.pool == p {
+				kept.keep(p, &one.quote)
+			}
+		}
+		a.earlier = nil
+		qu.requoteFromIdle(p, &a.want, &q, kept)
+		if p.index.idle.Size < idle {
+			plan, lacking = qu.planPools(job)
+		}
+	}
+	return plan, lacking
+}
+
+// planPools lets the parts with the fewest pools choose first, so that no other takes the only seats that they can have.
+func (qu *queue) planPools(job []*attempt) (plan []placing, lacking *attempt) {
+	fewest := func(a, b *attempt) int { return cmp.Compare(len(a.pools), len(b.pools)) }
+	if slices.IsSortedFunc(job, fewest) {
+		return qu.planInOrder(job)
+	}
+	sorted := slices.SortedStableFunc(slices.Values(job), fewest)
+	plan, lacking = qu.planInOrder(sorted)
+	if lacking == nil {
+		bound := make([]*attempt, len(job))
+		for i, a := range sorted {
+			one := *a
+			one.pools, bound[a.part.Part] = []*Pool{plan[i].pool}, &one
+		}
+		plan, lacking = qu.planInOrder(bound)
+		if lacking == nil {
+			return plan, nil
+		}
+	}
+	return qu.planInOrder(job)
+}
+
+// planInOrder decides each part as if those before it had their seats, and no longer what was set aside for them.
+func (qu *queue) planInOrder(job []*attempt) (plan []placing, lacking *attempt) {
+	var scope trial
+	defer scope.rollback()
+	for _, a := range job {
+		pools := a.pools
+		a.earlier = plan
+		if len(pools) > 1 { // a suite's seat that an earlier part has serves this one too
+			a.pools = slices.SortedStableFunc(slices.Values(pools), func(p, q *Pool) int { return container.TrueFirst(a.sharesEarlier(p), a.sharesEarlier(q)) })
+		}
+		p, q := qu.choose(a)
+		a.pools = pools
+		if p == nil {
+			return plan, a
+		}
+		scope.grant(p, &a.want, &q)
+		scope.charge(p, a.Key, qu.Month(), q.uses, qu.decider.priciest(p.tenant, q.allocations, q.uses))
+		plan = append(plan, placing{p, q})
+	}
+	return plan, nil
+}
+
+// sharesEarlier reports whether an earlier part of an attempt's job has seats of a pool that it can share, unless that is for a fallback.
+func (a *attempt) sharesEarlier(p *Pool) bool {
+	return a.Products != nil && p.servesAs(a.Requester, a.Products[0]) &&
+		slices.ContainsFunc(a.earlier, func(one placing) bool { return one.pool == p && one.shareKey != "" })
+}
+
+// creditedBefore returns the uses that the earlier parts of a want's job continue in a pool.
+func (w *want) creditedBefore(p *Pool) (credited int64) {
+	for _, one := range w.earlier {
+		if one.pool == p {
+			credited += one.credited
+		}
+	}
+	return credited
+}
+
+// seatJob grants what is planned.
+func (e *Engine) seatJob(job []*attempt, plan []placing) {
+	var leases []license.Lease
+	for i, a := range job {
+		e.seat(plan[i].pool, a, &plan[i].quote)
+		leases = append(leases, e.result.Lease)
+	}
+	e.result = jobResult(leases)
+}
+
+// jobResult returns the reply for the leases of a job. The first has the earliest end of any.
+func jobResult(leases []license.Lease) license.LeaseResult {
+	first := leases[0].Extra
+	for _, l := range leases[1:] {
+		if x := l.Extra; x.GraceMillis != 0 && (first.GraceMillis == 0 || x.GraceMillis < first.GraceMillis) {
+			first.EndsMillis, first.GraceMillis = x.EndsMillis, x.GraceMillis
+		}
+	}
+	return license.LeaseResult{Lease: leases[0], With: leases[1:]}
+}

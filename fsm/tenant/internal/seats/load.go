@@ -1,0 +1,239 @@
+package seats
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/tinylib/msgp/msgp"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+var ErrRecord = errors.New("names a number, license or key that is missing, or repeats a name")
+
+func (t *Tenant) lacksLicense(number uint32) bool {
+	return number == 0 || int(number) > len(t.LicenseByNumber)
+}
+
+func (t *Tenant) lacksAllocations(allocations []stored.Allocation) bool {
+	return slices.ContainsFunc(allocations, func(s stored.Allocation) bool { return t.lacksLicense(s.License) })
+}
+
+// Forget drops what the engine remembers of a tenant that is being erased.
+func (e *Engine) Forget(t *Tenant) {
+	e.Ledger.Intents.ForgetTenant(t.Number)
+	for _, slot := range t.leases.order {
+		if l := slot.lease; l != nil {
+			e.Ledger.Intents.Drop(l.key, l.intent, l.id)
+		}
+	}
+	for _, list := range t.credits { // in any order: the queue skips credits without seats
+		for _, c := range list {
+			c.seats = 0
+		}
+	}
+	e.Ledger.forgetChanges(t)
+}
+
+// Parts finds the license and the key that a record refers to.
+func (t *Tenant) Parts(lic, k uint32) (*License, *keys.Key, error) {
+	if lic == 0 || int(lic) > len(t.LicenseByNumber) || k == 0 || int(k) > len(t.Keys.ByNumber) {
+		return nil, nil, fmt.Errorf("names license %d and key %d, which are missing", lic, k)
+	}
+	return t.LicenseByNumber[lic-1], t.Keys.ByNumber[k-1], nil
+}
+
+// CheckLease checks the record of a live lease against its tenant.
+func (t *Tenant) CheckLease(r *stored.Lease) error {
+	if r.ID > t.LeaseSequence || r.End != core.EndNone ||
+		r.CommitSeats < 0 || r.OverageSeats < 0 || r.CommitSeats+r.OverageSeats > core.MaxSeatsPerCheckout {
+		return fmt.Errorf("lease %d makes no sense", r.ID)
+	}
+	lic, _, err := t.Parts(r.License, r.Key)
+	switch x := r.Extra; {
+	case err != nil || x == nil:
+	case x.Counting && lic.pool.indexed().meters[x.Person] == nil:
+		return fmt.Errorf("lease %d has no meter", r.ID)
+	case t.lacksAllocations(x.Allocations):
+		return fmt.Errorf("lease %d has seats of a license that is missing", r.ID)
+	}
+	return err
+}
+
+// Numbered decodes a record that has a number of the tenant's sequence.
+func (t *Tenant) Numbered(key, value []byte, into msgp.Unmarshaler) (uint64, error) {
+	number := binary.BigEndian.Uint64(key[5:])
+	if number > t.Sequence {
+		return 0, ErrRecord
+	}
+	return number, txn.Decode(into, value)
+}
+
+func (t *Tenant) loadGroup(key, value []byte) error {
+	var r license.Group
+	number, err := t.Numbered(key, value, &r)
+	if err != nil || t.Rules.Groups[r.Name] != nil {
+		return cmp.Or(err, ErrRecord)
+	}
+	container.Set(&t.Rules.Groups, r.Name, rules.NewGroup(&r, number))
+	return nil
+}
+
+func (t *Tenant) loadSeatRules(key, value []byte) error {
+	var r license.SeatRules
+	number, err := t.Numbered(key, value, &r)
+	if err != nil || t.Rules.ByProduct[r.ProductID] != nil {
+		return cmp.Or(err, ErrRecord)
+	}
+	container.Set(&t.Rules.ByProduct, r.ProductID, rules.NewSet(&r, number))
+	for _, p := range t.poolsFor(r.ProductID) {
+		p.adoptTerms()
+	}
+	return nil
+}
+
+func (t *Tenant) loadNamed(key, value []byte) error {
+	var r stored.Named
+	number, err := t.Numbered(key, value, &r)
+	if err != nil || t.lacksLicense(r.License) || t.License(r.License).pool.indexed().named[r.User] != nil {
+		return cmp.Or(err, ErrRecord)
+	}
+	t.License(r.License).pool.indexed().placeName(&NamedUser{r, number}, 1)
+	return nil
+}
+
+func (t *Tenant) loadMeter(key, value []byte) error {
+	var r stored.Meter
+	number, err := t.Numbered(key, value, &r)
+	if err != nil || t.lacksLicense(r.License) || t.License(r.License).pool.indexed().meters[r.Person] != nil {
+		return cmp.Or(err, ErrRecord)
+	}
+	(&meter{r, number, t.License(r.License).pool}).admit()
+	return nil
+}
+
+func (t *Tenant) loadCredit(value []byte) error {
+	var r stored.Credit
+	if err := txn.Decode(&r, value); err != nil {
+		return err
+	}
+	lic, k, err := t.Parts(r.License, r.Key)
+	if err != nil {
+		return err
+	}
+	admitCredit(&credit{
+		sequence: r.Sequence, tenant: t, seats: r.Seats, ended: r.EndedMillis,
+		holder: holder{lic.pool, k, r.User}, hostname: r.Hostname, lease: r.Lease,
+	})
+	return nil
+}
+
+func (t *Tenant) loadOpenCharge(key, value []byte) error {
+	var r stored.OpenCharge
+	if err := txn.Decode(&r, value); err != nil {
+		return err
+	}
+	lic, k, err := t.Parts(r.License, r.Key)
+	if err != nil {
+		return err
+	}
+	t.admitOpenCharge(&openCharge{
+		sequence: binary.BigEndian.Uint64(key[5:]), holder: holder{lic.pool, k, r.User}, lease: r.Lease, at: r.AtMillis, issued: r.IssuedMillis, uses: r.Uses,
+	})
+	return nil
+}
+
+func (t *Tenant) loadRestart(key, value []byte) error {
+	r := &restart{lease: binary.BigEndian.Uint64(key[5:])}
+	if err := txn.Decode(&r.Restart, value); err != nil {
+		return err
+	}
+	lic, k, err := t.Parts(r.License, r.Key)
+	if err != nil {
+		return err
+	}
+	r.holder = holder{lic.pool, k, r.User}
+	container.Set(&t.restarts, r.User, append(t.restarts[r.User], r))
+	return nil
+}
+
+func (t *Tenant) loadBacklog(key, value []byte) error {
+	b := &stored.Backlog{}
+	number, err := t.Numbered(key, value, b)
+	if err == nil {
+		_, _, err = t.Parts(b.License, b.Key)
+	}
+	if err != nil || len(b.Restarts) == 0 {
+		return cmp.Or(err, ErrRecord)
+	}
+	container.Set(&t.seats.backlogs, number, b)
+	return nil
+}
+
+// Load loads a record whose key is its prefix, the tenant and a number of 8 bytes.
+func (t *Tenant) Load(key, value []byte) error {
+	switch key[0] {
+	case layout.PrefixGroup:
+		return t.loadGroup(key, value)
+	case layout.PrefixSeatRules:
+		return t.loadSeatRules(key, value)
+	case layout.PrefixNamed:
+		return t.loadNamed(key, value)
+	case layout.PrefixMeter:
+		return t.loadMeter(key, value)
+	case layout.PrefixHold:
+		return t.loadHold(key, value)
+	case layout.PrefixCredit:
+		return t.loadCredit(value)
+	case layout.PrefixOpenCharge:
+		return t.loadOpenCharge(key, value)
+	case layout.PrefixRestart:
+		return t.loadRestart(key, value)
+	case layout.PrefixBacklog:
+		return t.loadBacklog(key, value)
+	}
+	return ErrRecord
+}
+
+// ExpectLeases makes room for the leases that are about to be loaded.
+func (t *Tenant) ExpectLeases(n int) {
+	t.leases.order, t.held = make([]leaseSlot, 0, n), make(map[string]*Lease, n)
+}
+
+// Loaded queues the intents and credits of tenants that have been loaded, in order of time.
+func (e *Engine) Loaded(tenants ...*Tenant) {
+	e.Ledger.Intents.Loaded()
+	var all []*credit
+	for _, t := range tenants {
+		all = append(all, t.sortedCredits()...)
+	}
+	byEnd := func(a, b *credit) int { return cmp.Compare(a.ended, b.ended) }
+	slices.SortStableFunc(all, byEnd)
+	e.refunds.credits.Merge(all, byEnd)
+}
+
+// LoadPool merges the pools of a product's licenses, which have nothing in them yet.
+func (l *License) LoadPool(value []byte) error {
+	p := l.pool
+	if p.pooled {
+		return fmt.Errorf("license %d has two pools", l.number)
+	}
+	if err := txn.Decode(&p.Pool, value); err != nil {
+		return err
+	}
+	line := l.line()
+	p.stored = p.Pool
+	p.unite(line, len(line))
+	p.survey()
+	return nil
+}

@@ -1,0 +1,361 @@
+package seats
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Unless overage is counted by use, a meter charges it. It knows until when its period runs and how many uses of
+// that are paid; whenever its leases need more, the difference is charged. A pool has one meter, or one for
+// each person.
+//
+// Meters count use above the commitment: overage seats, less the committed ones that are not in use. A pool's meter
+// subtracts those, and the meters of persons leave as many seats out as Exempt.
+
+// meter is a Meter in memory.
+type meter struct {
+	stored.Meter
+	number uint64
+	pool   *Pool
+}
+
+// meterPause is the least time between two charges that time alone causes in a meter of hours.
+const meterPause = 60_000
+
+// meter returns the one that is no person's, or nil.
+func (p *Pool) meter() *meter {
+	if p.index == nil {
+		return nil
+	}
+	return p.index.meters[""]
+}
+
+// personOf returns whose meter a lease counts in; empty: the pool's.
+func (p *Pool) personOf(a *rules.Requester, shareKey string) string {
+	switch {
+	case !p.Metering.Unit.ByPerson():
+		return ""
+	case shareKey != "":
+		return sharersOf(shareKey)
+	}
+	return alone + a.User + "\x00" + a.Host
+}
+
+// alone begins the name of a person who doesn't share. Their leases count as the largest of them, so that a
+// program that has died costs nothing; those that share own no more between them anyway.
+const alone = "p"
+
+// countingSeats returns how many overage seats a person's leases, or all of a pool, count for.
+func (ix *poolIndex) countingSeats(person string) (seats int64) {
+	set := ix.counting[person]
+	switch {
+	case set == nil:
+		return 0
+	case !strings.HasPrefix(person, alone):
+		return set.seats
+	}
+	for size := range set.sizes {
+		seats = max(seats, size)
+	}
+	return seats
+}
+
+// countedSeats returns how many of those a meter counts.
+func (p *Pool) countedSeats(person string) int64 {
+	if person != "" || !p.pooled {
+		return p.index.countingSeats(person)
+	}
+	seats := p.index.countingSeats("") - p.unusedCommitted()
+	for _, l := range p.licenses {
+		if l.stopsTheClock() {
+			seats -= l.counting
+		}
+	}
+	return max(0, seats)
+}
+
+// chargeableSeats returns how many seats a pool's meter counts under licenses that charge for them at a time.
+func (p *Pool) chargeableSeats(at int64) (seats int64) {
+	for _, l := range p.licenses {
+		if l.meters(at) {
+			seats += l.seats.Overage
+		}
+	}
+	return min(seats, p.countedSeats(""))
+}
+
+// stopsTheClock reports whether a meter of hours leaves a license's seats out, as it charges nothing for them.
+func (l *License) stopsTheClock() bool {
+	return l.pool.pooled && l.pool.Metering.Unit == core.UnitSeatHour && !l.meters(l.pool.SettledMillis)
+}
+
+// usesFor returns how many uses the caps take a quote's overage for.
+func (p *Pool) usesFor(a *rules.Requester, q *quote, at int64) int64 {
+	unit := p.Metering.Unit
+	if unit == core.UnitUse || q.overage == 0 {
+		return q.overage - q.paid - q.credited
+	}
+	person := p.personOf(a, q.shareKey)
+	mt, seats := p.index.meters[person], q.overage
+	if unit == core.UnitSeatHour { // an hour for each seat, of which one has been charged if any counts
+		return seats + max(0, p.index.countingSeats(person)-1)
+	}
+	if !strings.HasPrefix(person, alone) {
+		seats += p.index.countingSeats(person)
+	}
+	if mt == nil || p.pooled && mt.UntilMillis <= at { // the next period is about to be charged
+		return seats
+	}
+	return seats - mt.Paid
+}
+
+func (mt *meter) admit() {
+	mt.pool.indexed().meters[mt.Person] = mt
+	container.Set(&mt.pool.tenant.seats.meters, mt.number, mt)
+}
+
+func (mt *meter) byHours() bool { return mt.pool.Metering.Unit == core.UnitSeatHour }
+
+// periodEnd returns when a meter's period ends that begins at a time.
+func (p *Pool) periodEnd(at int64) int64 {
+	g := usage.Month
+	switch p.Metering.Unit {
+	case core.UnitPersonHour:
+		return at + calendar.Hour
+	case core.UnitPersonDay:
+		return at + calendar.Day
+	case core.UnitPeakDay:
+		g = usage.Day
+	default:
+	}
+	_, end := g.Bounds(g.Number(at))
+	return end
+}
+
+// running returns how many seats a pool's meter has counted since it last changed.
+func (mt *meter) running() int64 {
+	if mt.pool.pooled {
+		return mt.Seats
+	}
+	return mt.pool.countedSeats(mt.Person)
+}
+
+// run adds up seat time. It comes before any change of the leases that count.
+func (mt *meter) run(at int64) {
+	if mt.byHours() && at > mt.ChangedMillis {
+		mt.SeatMillis += mt.running() * (at - mt.ChangedMillis)
+		if mt.Seats > 0 {
+			mt.BusyMillis += at - mt.ChangedMillis
+		}
+		mt.ChangedMillis = at
+	}
+}
+
+// needs returns how many uses a meter's period has come to. If the seats go on, an hour that is just complete begins the
+// next. l is the lease that has begun to count, or nil.
+func (mt *meter) needs(l *Lease, goesOn bool) int64 {
+	switch {
+	case mt.byHours() && goesOn:
+		return mt.SeatMillis/calendar.Hour + 1
+	case mt.byHours():
+		return (mt.SeatMillis + calendar.Hour - 1) / calendar.Hour
+	case !goesOn:
+		return 0
+	case l != nil && strings.HasPrefix(mt.Person, alone): // the person's other leases are paid for
+		return l.countedSeats()
+	}
+	return mt.pool.countedSeats(mt.Person)
+}
+
+// topUp charges what a meter's period needs beyond what is paid, to a lease, or with nil to the oldest that counts.
+func (ms *meters) topUp(mt *meter, l *Lease, at int64, goesOn bool) {
+	p, seats := mt.pool, mt.Seats
+	if p.pooled && mt.Person == "" {
+		mt.Seats = p.countedSeats("")
+		if goesOn {
+			seats, goesOn = mt.Seats, mt.Seats > 0 && (p.Work == stored.WorkNone || p.Work >= stored.WorkHoldSuccessors) // until then their licenses are not settled
+		}
+	}
+	if needs := mt.needs(l, goesOn); needs > mt.Paid {
+		mt.Paid = ms.chargeMeter(mt, l, at, goesOn, max(1, seats), needs)
+	}
+	ms.storeMeter(mt)
+}
+
+// chargeMeter charges the uses that a meter needs beyond those paid. Each is of a seat, and has the price of that seat's license:
+// the seats of a peak in their order, and hours in turn. It returns how many are paid then. Nothing is charged while a license
+// is suspended: a period is charged once its seats are of a license in force.
+func (ms *meters) chargeMeter(mt *meter, l *Lease, at int64, goesOn bool, seats, needs int64) (paid int64) {
+	p, cause := mt.pool, license.Cause{Shared: true}
+	shared := mt.isShared(l, goesOn)
+	if l == nil {
+		l = p.index.counting[mt.Person].oldest()
+	}
+	if !shared {
+		cause = l.cause()
+	}
+	allocations, _ := p.tenant.inherited(l.allocations()) // in a large pool it may not have passed on yet
+	if mt.Person == "" {
+		allocations = nil
+		for _, lic := range p.licenses {
+			if !lic.stopsTheClock() {
+				allocations = append(allocations, stored.Allocation{License: lic.number, Overage: lic.seats.Overage})
+			}
+		}
+	}
+	if !mt.byHours() && p.pooled {
+		allocations = slices.DeleteFunc(slices.Clone(allocations), func(s stored.Allocation) bool { return !p.tenant.License(s.License).meters(at) })
+		if chargeable := stored.Sum(allocations).Overage; mt.Person == "" || chargeable == 0 {
+			needs = max(mt.Paid, min(needs, chargeable))
+		}
+	}
+	if !mt.byHours() || !p.pooled {
+		seats = needs
+	}
+	for _, part := range ms.decider.deal(l, allocations, seats, mt.Paid, needs) {
+		if part.license.meters(at) {
+			ms.charges.charge(part.license, l, cause, part.seats)
+		}
+	}
+	return needs
+}
+
+// chargeHoursBegun charges what meterPause has put off, before the terms change under which it was used.
+func (ms *meters) chargeHoursBegun(p *Pool) {
+	if mt, now := p.meter(), ms.Now; mt != nil && mt.byHours() && mt.Seats > 0 && now < mt.UntilMillis {
+		mt.run(now)
+		ms.topUp(mt, nil, now, false)
+	}
+}
+
+func (ms *meters) storeMeter(mt *meter) {
+	ms.put(layout.Key48(nil, layout.PrefixMeter, mt.pool.tenant.Number, mt.number), &mt.Meter)
+	ms.Timers.Set(mt.timerID(), mt.due())
+}
+
+// isShared reports whether what topUp charges is for several leases at once. Who raises a peak causes that charge alone.
+func (mt *meter) isShared(l *Lease, goesOn bool) bool {
+	set := mt.pool.index.counting[mt.Person]
+	if mt.Person != "" || set == nil || l != nil && !mt.byHours() {
+		return false
+	}
+	return len(set.leases) > 1 || l != nil && !goesOn // l has just left the others
+}
+
+func (s *leaseSet) oldest() (first *Lease) {
+	for l := range s.leases {
+		if first == nil || l.id < first.id {
+			first = l
+		}
+	}
+	return first
+}
+
+// due returns when a meter's period ends, or its paid hours are used up. Hours are charged within their period, and
+// before a license begins or ends.
+func (mt *meter) due() int64 {
+	if !mt.byHours() || mt.running() == 0 {
+		return mt.UntilMillis
+	}
+	left := (mt.Paid*calendar.Hour - mt.SeatMillis + mt.running() - 1) / mt.running()
+	due := min(mt.UntilMillis, mt.ChangedMillis+max(left, meterPause))
+	for _, end := range [...]int64{mt.UntilMillis, mt.pool.boundary} {
+		if mt.pool.pooled && mt.ChangedMillis+max(0, left) < end && mt.ChangedMillis < end-1 {
+			due = min(due, end-1)
+		}
+	}
+	return due
+}
+
+// turnMeter brings a meter up to the time at which it is due.
+func (ms *meters) turnMeter(mt *meter, at int64) {
+	p := mt.pool
+	mt.run(at)
+	set := p.index.counting[mt.Person]
+	switch {
+	case at < mt.UntilMillis:
+		ms.topUp(mt, nil, at, true)
+		return
+	case set == nil:
+		ms.dropMeter(mt)
+		return
+	}
+	ms.topUp(mt, nil, at, false)
+	mt.UntilMillis, mt.Paid, mt.SeatMillis, mt.BusyMillis, mt.Floor = p.periodEnd(at), 0, 0, 0, 0
+	if p.pooled && mt.Person != "" {
+		ms.reconsider(byID(set.leases), at, nil)
+		ms.storeMeter(mt)
+		return
+	}
+	ms.topUp(mt, nil, at, true)
+}
+
+func (ms *meters) dropMeter(mt *meter) {
+	p := mt.pool
+	delete(p.index.meters, mt.Person)
+	delete(p.tenant.seats.meters, mt.number)
+	ms.Timers.Set(mt.timerID(), calendar.Never)
+	ms.Store.Delete(layout.Key48(nil, layout.PrefixMeter, p.tenant.Number, mt.number))
+}
+
+// closeMeters ends the periods of a pool's meters, and returns them. Its leases begin to count anew when they are reviewed.
+func (ms *meters) closeMeters(p *Pool) []*meter {
+	if p.index == nil {
+		return nil
+	}
+	meters := slices.SortedFunc(maps.Values(p.index.meters), func(a, b *meter) int { return cmp.Compare(a.number, b.number) })
+	for _, mt := range meters {
+		if set := p.index.counting[mt.Person]; set != nil {
+			for _, l := range byID(set.leases) {
+				ms.stopCounting(l, ms.Now)
+				ms.Timers.Set(l.timerID(), calendar.Never)
+			}
+		}
+		ms.dropMeter(mt)
+	}
+	return meters
+}
+
+// balanceMeters has a pool's meters count what is in use above the commitment.
+func (ms *meters) balanceMeters(p *Pool) {
+	ix, now := p.index, ms.Now
+	for ix.exempt > 0 && ix.exempt > p.unusedCommitted() {
+		l := ix.exempted.At(ix.exempted.Size - 1)
+		seats := min(l.extra.Exempt, ix.exempt-p.unusedCommitted())
+		ms.ledger.changeLease(l, func(x *stored.Extra) { x.Exempt -= seats })
+		ms.topUpPerson(ix.meters[l.extra.Person], l, now)
+	}
+	raiser := ix.raiser
+	ix.raiser = nil
+	if raiser != nil && (raiser.pool != p || !raiser.extra.Counting) {
+		raiser = nil
+	}
+	if mt := p.meter(); mt != nil && now < mt.UntilMillis {
+		if seats := p.countedSeats(""); seats != mt.Seats || seats > 0 && mt.needs(nil, true) > mt.Paid && (raiser != nil || !mt.byHours() || mt.Paid == 0) {
+			mt.run(now)
+			ms.topUp(mt, raiser, now, true)
+		}
+	}
+}
+
+// IncludedLeft returns how many uses of a month are still free.
+func (p *Pool) IncludedLeft(month uint32) int64 {
+	left := int64(p.Metering.IncludedUses)
+	for _, l := range p.licenses {
+		if left > 0 && l.Usage.Taken.Month == month {
+			left -= l.Usage.Taken.Included
+		}
+	}
+	return max(0, left)
+}

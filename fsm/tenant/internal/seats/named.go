@@ -1,0 +1,297 @@
+package seats
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+const actionNamedUsers = "named_users.set"
+
+// NamedUser is somebody who may use a license with named users.
+type NamedUser struct {
+	stored.Named
+	number uint64
+}
+
+// admits reports whether a license is for anybody, or a user is among its pool's named users or can become one. Of a
+// list that is longer than the licenses allow, those count who were named first.
+func (l *License) admits(user string) bool {
+	if l.Seats.NamedUsers == 0 {
+		return true
+	}
+	p, ix := l.pool, l.pool.indexed()
+	u := ix.named[user]
+	if u == nil {
+		free := p.places() - len(ix.named)
+		return free > 0 && (!p.pooled || ix.offers < free || p.promisedNames(user) < free)
+	}
+	return len(ix.named) <= p.named || !p.pooled || p.named > 0 && u.number <= ix.namedNumbers.At(p.named-1)
+}
+
+// places returns up to how many named users new ones are taken.
+func (p *Pool) places() int { return min(p.named, p.tenant.Owner.Limit(core.SizeNamedUsers)) }
+
+// NamedLicense returns a license in force that has named users. The pool must have one.
+func (p *Pool) NamedLicense() *License { return p.force[0] }
+
+// promisedNames returns how many others will be named when they take the seats that are offered to them.
+func (p *Pool) promisedNames(user string) int {
+	others := map[string]bool{}
+	for h := range p.index.holds.All() {
+		if h.IsTicket() && !h.waits() && h.requester.User != user &&
+			slices.ContainsFunc(h.allocations(), func(s stored.Allocation) bool { return p.tenant.License(s.License).wouldName(h.requester.User) }) {
+			others[h.requester.User] = true
+		}
+	}
+	return len(others)
+}
+
+// wouldName reports whether a seat of a license would take a place among the named users for somebody.
+func (l *License) wouldName(user string) bool {
+	return l.Seats.NamedUsers > 0 && (l.pool.index == nil || l.pool.index.named[user] == nil)
+}
+
+// namesPassTo reports whether another license has places for all named users of l.
+func (l *License) namesPassTo(next *License) bool {
+	return l.Seats.NamedUsers > 0 && l.Seats.NamedUsers <= next.Seats.NamedUsers
+}
+
+// sparingNames puts the licenses for named users last, unless a user is named already.
+func (p *Pool) sparingNames(licenses []*License, user string) []*License {
+	if len(licenses) > 1 && p.named > 0 && p.index.named[user] == nil {
+		slices.SortStableFunc(licenses, func(a, b *License) int { return container.TrueFirst(a.Seats.NamedUsers == 0, b.Seats.NamedUsers == 0) })
+	}
+	return licenses
+}
+
+// nameFor names the user of a lease that has seats of a license for named users, if there is room.
+func (lg *Ledger) nameFor(l *Lease) {
+	p := l.pool
+	if p.named > 0 && len(p.index.named) < p.places() &&
+		slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool { return p.tenant.License(s.License).Seats.NamedUsers > 0 }) {
+		lg.name(p, l.requester().User, lg.Now)
+	}
+}
+
+// name adds a user to a pool's named users.
+func (lg *Ledger) name(p *Pool, user string, since int64) {
+	if ix := p.indexed(); ix.named[user] == nil {
+		u := &NamedUser{stored.Named{License: p.number, User: user, SinceMillis: since}, lg.NextNumber(p.tenant)}
+		ix.placeName(u, 1)
+		lg.put(layout.Key48(nil, layout.PrefixNamed, p.tenant.Number, u.number), &u.Named)
+	}
+}
+
+func (lg *Ledger) unname(p *Pool, u *NamedUser) {
+	p.index.placeName(u, -1)
+	lg.Store.Delete(layout.Key48(nil, layout.PrefixNamed, p.tenant.Number, u.number))
+}
+
+// mostNamed returns how many names the list of a license's pool can have, and for how many days each must stay. The licenses in
+// force say so, if any of them has named users.
+func (l *License) mostNamed() (names int, days int64) {
+	if l.pool.named == 0 || l.Seats.NamedUsers == 0 {
+		return int(l.Seats.NamedUsers), int64(l.Seats.NamedChangeDays)
+	}
+	for _, one := range l.pool.force {
+		if one.Seats.NamedUsers > 0 {
+			days = max(days, int64(one.Seats.NamedChangeDays))
+		}
+	}
+	return l.pool.named, days
+}
+
+// placeName adds a named user, or with the sign −1 removes one.
+func (ix *poolIndex) placeName(u *NamedUser, sign int64) {
+	ix.named[u.User] = u
+	if sign < 0 {
+		delete(ix.named, u.User)
+	}
+	ix.namedOrder.Place(u, sign, func(a, b *NamedUser) int { return cmp.Compare(a.User, b.User) })
+	ix.namedNumbers.Place(u.number, sign, cmp.Compare)
+}
+
+// NamedUsers returns a license's list without its users, and those.
+func (l *License) NamedUsers() (shown *license.NamedUsers, users container.Sorted[*NamedUser]) {
+	most, days := l.mostNamed()
+	if most > 0 && l.pool.index != nil {
+		users = l.pool.index.namedOrder
+	}
+	return &license.NamedUsers{Max: int64(most), ChangeDays: days, Total: int64(users.Size)}, users
+}
+
+func (u *NamedUser) Shown() license.NamedUser {
+	return license.NamedUser{User: u.User, SinceMillis: u.SinceMillis}
+}
+
+// SetNamedUsers replaces the named users of a license's pool. Those who stay keep the time since when they are named.
+func (ps *Pools) SetNamedUsers(t *Tenant, p *license.PutNamedUsers, actor string) *license.NamedUsers {
+	l, code, detail := ps.namedBy(t, p.LicenseID)
+	if code != core.OK {
+		return &license.NamedUsers{Code: code, Detail: detail}
+	}
+	users := slices.Compact(slices.Sorted(slices.Values(p.Users)))
+	if detail := l.refuseNames(len(users)); detail != "" {
+		return &license.NamedUsers{Code: core.InvalidField, Detail: detail}
+	}
+	leaving := slices.DeleteFunc(l.pool.indexed().namedOrder.Copied(), func(u *NamedUser) bool {
+		_, stays := slices.BinarySearch(users, u.User)
+		return stays
+	})
+	if detail := l.refuseLeaving(leaving, ps.Now); detail != "" {
+		return &license.NamedUsers{Code: core.InvalidField, Detail: detail}
+	}
+	ps.rename(l, users, leaving, actor, &p.By)
+	shown, named := l.NamedUsers()
+	for u := range named.All() {
+		shown.Users = append(shown.Users, u.Shown())
+	}
+	return shown
+}
+
+// ChangeNamedUsers adds named users to a license's pool and removes others.
+func (ps *Pools) ChangeNamedUsers(t *Tenant, p *license.ChangeNamedUsers, actor string) *license.Ack {
+	l, code, detail := ps.namedBy(t, p.LicenseID)
+	switch {
+	case code != core.OK:
+		return txn.Ack(code, detail)
+	case max(len(p.Add), len(p.Remove)) > core.MaxListChange:
+		return txn.Ack(core.InvalidField, core.WhyTooMany.In("add", core.MaxListChange))
+	}
+	named := l.pool.indexed().named
+	add, remove := container.Changes(p.Add, p.Remove, func(user string) bool { return named[user] != nil })
+	leaving := make([]*NamedUser, len(remove))
+	for i, user := range remove {
+		leaving[i] = named[user]
+	}
+	if p.Final > 0 {
+		detail = l.refuseNames(int(p.Final))
+	}
+	if len(add) > len(remove) || len(add) > 0 && p.Final == 0 { // a list that is too long can only be shortened
+		detail = cmp.Or(detail, l.refuseNames(len(named)+len(add)-len(remove)))
+	}
+	detail = cmp.Or(detail, l.refuseLeaving(leaving, ps.Now))
+	if detail != "" {
+		return txn.Ack(core.InvalidField, detail)
+	}
+	if len(add)+len(remove) > 0 {
+		ps.rename(l, add, leaving, actor, &p.By)
+	}
+	return txn.Ack(core.OK, "")
+}
+
+// namedBy returns the license whose named users somebody wants to change, up to date, or why they can't.
+func (ps *Pools) namedBy(t *Tenant, id core.LicenseID) (l *License, code core.Code, detail string) {
+	l = t.Licenses[id]
+	switch {
+	case l == nil:
+		return nil, core.NotFound, core.WhyLicenseMissing.Text()
+	case l.Seats.NamedUsers == 0:
+		return nil, core.InvalidField, core.WhyNoNamedUsers.Text()
+	}
+	ps.catchUp(l)
+	return l, core.OK, ""
+}
+
+// refuseNames returns the Reason why the list of a license's pool can't have so many names, or "".
+func (l *License) refuseNames(count int) string {
+	most, _ := l.mostNamed()
+	most = min(most, max(l.tenant.Owner.Limit(core.SizeNamedUsers), len(l.pool.indexed().named)))
+	if count > most {
+		return core.WhyTooMany.In("users", most)
+	}
+	return ""
+}
+
+// refuseLeaving returns the Reason why some users can't be taken off that list yet, or "".
+func (l *License) refuseLeaving(leaving []*NamedUser, now int64) string {
+	most, days := l.mostNamed()
+	beyond := 0 // so many can go at any time
+	if l.pool.pooled {
+		beyond = len(l.pool.index.named) - most
+	}
+	for _, u := range leaving {
+		if until := u.SinceMillis + days*calendar.Day; until > now {
+			beyond--
+			if beyond < 0 {
+				return core.WhyNamedLately.In("users", u.User, calendar.FormatTime(until))
+			}
+		}
+	}
+	return ""
+}
+
+// rename changes that list.
+func (ps *Pools) rename(l *License, add []string, leaving []*NamedUser, actor string, by *license.By) {
+	p := l.pool
+	for _, u := range leaving {
+		ps.ledger.unname(p, u)
+	}
+	for _, user := range add {
+		ps.ledger.name(p, user, ps.Now)
+	}
+	ps.entry = license.Audit{
+		Action: actionNamedUsers, Result: audit.Success, LicenseID: l.ID, ProductID: l.ProductID, Count: int64(len(p.index.named)), Actor: actor, Address: by.Address,
+	}
+	ps.recordAudit(p.tenant)
+	ps.ledger.markDirty(p)
+	if p.pooled {
+		ps.ledger.unsettle(p)
+	}
+}
+
+// NamedUntil returns a license with named users of the pool, and until when its terms keep a user's place; 0: they don't.
+func (p *Pool) NamedUntil(u *NamedUser) (l *License, until int64) {
+	l = p.tenant.License(p.number)
+	for _, one := range slices.Concat(p.licenses, p.force) {
+		if one.Seats.NamedUsers > 0 {
+			l = one
+		}
+	}
+	if most, days := l.mostNamed(); days > 0 && len(p.index.named) <= most {
+		until = u.SinceMillis + days*calendar.Day
+	}
+	return l, until
+}
+
+// EndNamed frees a user's named place, if the terms allow that.
+func (ps *Pools) EndNamed(l *License, user string, by *license.By, actor string) {
+	ps.catchUp(l)
+	p := l.pool
+	if p.index == nil || p.index.named[user] == nil {
+		return
+	}
+	if _, until := p.NamedUntil(p.index.named[user]); until > ps.Now {
+		return
+	}
+	ps.rename(l, nil, []*NamedUser{p.index.named[user]}, actor, by)
+}
+
+// EraseNamed frees a named place. One that the terms keep stays taken, under another name.
+func (ps *Pools) EraseNamed(l *License, name, pseudonym string) {
+	ix := l.pool.index
+	if ix == nil || ix.named[name] == nil {
+		return
+	}
+	ps.Budget -= ChangeCost
+	ps.EndNamed(l, name, &license.By{Platform: true}, audit.ActorPlatform)
+	if l.pool.index.named[name] == nil {
+		return
+	}
+	ix = l.pool.index
+	u := ix.named[name]
+	ps.ledger.unname(l.pool, u)
+	u.User = pseudonym + "-" + strconv.FormatUint(u.number, 10)
+	ix.placeName(u, 1)
+	ps.put(layout.Key48(nil, layout.PrefixNamed, l.tenant.Number, u.number), &u.Named)
+}

@@ -1,0 +1,246 @@
+package seats
+
+import (
+	"math"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// aheadOf returns which free seats are kept for the tickets of a priority or a higher one.
+func (qu *queue) aheadOf(p *Pool, priority int64) *ahead {
+	return qu.aheadOfPosition(p, position{priority, math.MaxUint64})
+}
+
+// aheadOfPosition returns which free seats are kept for the tickets before a position.
+func (qu *queue) aheadOfPosition(p *Pool, own position) *ahead {
+	var at position
+	kept := &ahead{behind: &at}
+	for _, h := range p.leadingParts() {
+		at = h.positionIn(p)
+		if at.compare(own) < 0 {
+			qu.keepForPart(p, h, kept, false)
+		}
+	}
+	for h := range p.index.alone.All() {
+		at = h.positionIn(p)
+		if at.compare(own) >= 0 || p.exhausted(kept) {
+			break
+		}
+		if qu.decider.hasChance(p, h, kept) {
+			w := h.want()
+			q := qu.decider.quote(p, w, kept)
+			qu.decider.keepFor(p, w, &q, kept)
+		}
+	}
+	at = own
+	return kept
+}
+
+// exhausted reports whether no seat of a pool is left that any further ticket could have.
+func (p *Pool) exhausted(kept *ahead) bool {
+	ix := p.index
+	if len(ix.lingering)+len(ix.shares) > 0 {
+		return false
+	}
+	return p.full() || kept.commit && !p.hasReservedFree() && (kept.overage || ix.willing == 0 || p.limit.MaxOverage == 0)
+}
+
+// full reports whether a pool has neither free seats nor idle ones.
+func (p *Pool) full() bool {
+	return p.pooled && p.index.idle.Size == 0 && p.taken().Available(p.limit) == 0
+}
+
+func (p *Pool) hasReservedFree() bool {
+	return p.index.unusedInAll() > 0 && p.taken().Commit < p.limit.CommitQty
+}
+
+// hasChance reports whether any free seat of a pool could be a ticket's. In a long queue, few have to be
+// looked at more closely.
+func (d Decider) hasChance(p *Pool, h *Hold, kept *ahead) bool {
+	ix, w := p.index, h.want()
+	switch {
+	case h.requester.Key.Ended(d.Now):
+		return false
+	case len(ix.lingering) > 0 && ix.lingering[h.requester.User] != nil, len(ix.shares) > 0 && p.mayShare(w):
+		return true
+	case p.full(), kept.waitsForExcess(p, w):
+		return false
+	case !kept.commit && !d.allKept(p, w, kept.commitOf),
+		w.overage && !kept.overage && d.mayHaveOverage(p, p.force, w, 1) && !d.allKept(p, w, kept.overageOf):
+		return true
+	case !p.hasReservedFree():
+		return false
+	}
+	var reserves []uint32
+	if at := h.placeIn(p); at != nil {
+		reserves = at.Reserves
+	} else {
+		reserves = w.matchIn(p).Reserves
+	}
+	return slices.ContainsFunc(reserves, func(rule uint32) bool { return ix.unused(rule) > 0 && !slices.Contains(kept.reserves, rule) })
+}
+
+// allKept reports whether a want can use no license but some whose seats are kept.
+func (d Decider) allKept(p *Pool, w *want, kept []*License) bool {
+	if len(kept) == 0 {
+		return false
+	}
+	licenses, _, _ := d.serving(p, w)
+	return !slices.ContainsFunc(licenses, func(l *License) bool { return !slices.Contains(kept, l) })
+}
+
+// keepFor keeps for a ticket what it waits for: room under a limit, or the free seats that it can use. Nothing is kept
+// while it depends on seats that linger for hours.
+func (d Decider) keepFor(p *Pool, w *want, q *quote, kept *ahead) {
+	gone := int64(0)
+	if int64(p.lingerSeconds()) > int64(core.MaxWait.Seconds()) {
+		gone = p.index.lingered
+		for _, own := range p.index.lingering[w.User] {
+			gone -= own.Commit
+		}
+	}
+	if len(q.licenses) == 0 || !d.withinReach(p, w, q, gone) {
+		return
+	}
+	if q.behindExcess != "" {
+		container.Set(&kept.behindExcess, q.behindExcess, true)
+		return
+	}
+	if q.limited() {
+		if !kept.commit {
+			container.Set(&kept.room, q.over, kept.room[q.over]+p.index.need(&q.match, q.over, w.seatsIn(p)))
+		}
+		return
+	}
+	keep := func(all *bool, some *[]*License) {
+		for _, l := range q.licenses {
+			if !*all && !slices.Contains(*some, l) {
+				*some = append(*some, l)
+			}
+		}
+		if len(*some) == len(p.force) {
+			*all, *some = true, nil
+		}
+	}
+	keep(&kept.commit, &kept.commitOf)
+	if d.mayHaveOverage(p, q.licenses, w, 1) {
+		keep(&kept.overage, &kept.overageOf)
+	}
+	for _, rule := range q.match.Reserves {
+		if !slices.Contains(kept.reserves, rule) {
+			kept.reserves = append(kept.reserves, rule)
+		}
+	}
+}
+
+// serve goes through a queue, and offers seats to each ticket that can have all that it wants. It reports whether
+// it is done.
+func (qu *queue) serve(p *Pool) (done bool) {
+	ix := p.index
+	if code, _ := p.tenant.RefuseStanding(); code != core.OK || !p.lead.InForce(qu.Now) {
+		return true
+	}
+	if !p.pooled {
+		qu.ledger.accrue(p.lead)
+	} else if qu.Budget <= 0 {
+		return ix.ready.Size == 0
+	}
+	var at position
+	kept, queue, cost, jobs := &ahead{behind: &at}, &ix.ready, 0, 0
+	for i := 0; i < queue.Size && !p.exhausted(kept); {
+		h := queue.At(i)
+		at = h.positionIn(p)
+		if h.inJob() {
+			changed, next := qu.serveJob(p, h, kept), position{at.priority, h.head() + uint64(h.Job.Parts)}
+			if !changed {
+				jobs++
+				if jobs == mostJobsTried || qu.Budget <= 0 {
+					queue = &ix.alone
+				}
+			}
+			i = queue.Search(func(other *Hold) int { return other.positionIn(p).compare(next) })
+			if !changed {
+				continue
+			}
+		} else {
+			left := qu.decider.hasChance(p, h, kept) && qu.serveTicket(p, h, kept)
+			if !left {
+				i++
+				continue
+			}
+		}
+		if cost == 0 {
+			cost = 2*ChangeCost + p.ruleCost()
+		}
+		qu.Budget -= cost
+		if qu.Budget <= 0 && p.pooled {
+			return false
+		}
+	}
+	return true
+}
+
+// serveTicket offers a ticket its seats, parks it, or keeps seats for it. It reports whether the ticket has left the queue.
+func (qu *queue) serveTicket(p *Pool, h *Hold, kept *ahead) (left bool) {
+	w := h.want()
+	q := qu.decider.quote(p, w, kept)
+	qu.requoteAfterShifting(p, w, &q, kept)
+	qu.requoteFromIdle(p, w, &q, kept)
+	if q.code == core.OK {
+		qu.offer(p, h, &q)
+		return true
+	}
+	parked := qu.park(p, h, &q)
+	if !parked {
+		qu.decider.keepFor(p, w, &q, kept)
+	}
+	return parked
+}
+
+// offer sets seats aside for a ticket, which leaves its queues.
+func (qu *queue) offer(p *Pool, h *Hold, q *quote) {
+	qu.ledger.changeHold(h, func() {
+		qu.ledger.makeWay(h)
+		qu.ledger.stopLingering(p, h.requester.User, q)
+		h.Places, h.UntilMillis = nil, qu.Now+offerLife
+		h.setAside(p, q)
+	})
+	qu.auditHold(actionOffer, h)
+	for _, number := range h.Licenses {
+		qu.ledger.markDirty(h.pool(number))
+	}
+}
+
+// setAside gives an untracked ticket the seats of a quote.
+func (h *Hold) setAside(p *Pool, q *quote) {
+	h.assign(q.allocations)
+	h.Paid, h.Uses, h.Units = q.paid, q.uses, 0
+	if q.weight != nil {
+		h.Units = h.Count * q.weight.Units
+	}
+	h.countRules(p, &q.match)
+}
+
+// reoffer decides an offer again, and reports whether the ticket can still have its seats.
+func (qu *queue) reoffer(p *Pool, h *Hold) bool {
+	q := qu.decider.quote(p, h.want(), &ahead{})
+	if q.code == core.OK {
+		qu.ledger.changeHold(h, func() {
+			qu.ledger.free(p, h.RuleUses, h.Generation)
+			h.setAside(p, &q)
+		})
+	}
+	return q.code == core.OK
+}
+
+// completeOffers gives the seats of a lease that has ended to the offers that counted on sharing them.
+func (qu *queue) completeOffers(l *Lease) {
+	p := l.pool
+	for _, h := range slices.Clone(p.index.leaning) {
+		if !p.Recounting && !h.inJob() && l.license.sharers(h.want()) == sharersOf(l.extra.ShareKey) {
+			qu.reoffer(p, h)
+		}
+	}
+}

@@ -1,0 +1,219 @@
+package seats
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// requoteFromIdle serves a want that waits from idle leases, if its quote has no seats or has overage that would be charged.
+func (qu *queue) requoteFromIdle(p *Pool, w *want, q *quote, kept *ahead) {
+	if kept.commit || p.index.idle.Size == 0 || q.behindExcess != "" && kept.behindExcess != nil {
+		return
+	}
+	lacks := noSeat(q.code) && (p.pooled || !q.limited())
+	if !lacks && (!p.pooled || q.code != core.OK || p.shortfall(q) <= 0) {
+		return
+	}
+	reclaimed := qu.reclaim(p, w, q, kept)
+	if reclaimed {
+		*q = qu.decider.quote(p, w, kept)
+	}
+}
+
+// shortfall says how far a quote is from seats that cost nothing.
+func (p *Pool) shortfall(q *quote) int64 {
+	switch {
+	case q.code != core.OK:
+		return math.MaxInt64
+	case !p.pooled:
+		return 0
+	}
+	return q.overage - q.paid - q.credited
+}
+
+// reclaim releases idle leases if that serves a want, or serves it with less overage: the longest idle first, and no more
+// than it takes. It reports whether it did.
+func (qu *queue) reclaim(p *Pool, w *want, q *quote, kept *ahead) bool {
+	overage := p.seats.Overage
+	shortfall := func() int64 {
+		qu.Budget -= quoteCost
+		now := qu.decider.quote(p, w, kept)
+		if now.code == core.OK && p.timed() && !p.Metering.Unit.ByPerson() { // the meter counts no more if other overage ends
+			now.overage = max(0, now.overage-(overage-p.seats.Overage))
+		}
+		return max(0, p.shortfall(&now))
+	}
+	var scope trial
+	var taken [][]*Lease
+	least := p.shortfall(q)
+	for _, leases := range qu.shedReservations(qu.decider.reclaimable(p, w, q)) {
+		scope.addLeases(leases, -1)
+		taken = append(taken, leases)
+		least = min(least, shortfall())
+		if least == 0 {
+			break
+		}
+	}
+	var needed []*Lease
+	helps := least < p.shortfall(q)
+	for _, leases := range slices.Backward(taken) {
+		scope.addLeases(leases, 1)
+		if helps && shortfall() > least {
+			scope.addLeases(leases, -1)
+			needed = append(leases, needed...)
+		}
+	}
+	scope.rollback()
+	for _, l := range needed {
+		qu.leases.reclaimLease(l)
+	}
+	return helps
+}
+
+func firstBusy(leases container.Sorted[*Lease]) *Lease {
+	for l := range leases.All() {
+		if l.extra.IdleMillis == 0 {
+			return l
+		}
+	}
+	return nil
+}
+
+// shedReservations lets busy leases fill reservations in place of idle ones, whose seats can then go to anybody.
+func (qu *queue) shedReservations(idle [][]*Lease) [][]*Lease {
+	for _, leases := range idle {
+		for _, l := range leases {
+			for _, t := range l.extra.RuleUses {
+				if busy := firstBusy(l.pool.index.standby[t.Rule]); t.Reserved && busy != nil {
+					qu.ledger.recountLeases(busy, l)
+				}
+			}
+		}
+	}
+	return idle
+}
+
+func longestIdleFirst(a, b *Lease) int {
+	return cmp.Or(cmp.Compare(a.extra.IdleMillis, b.extra.IdleMillis), cmp.Compare(a.id, b.id))
+}
+
+// mostReclaimed bounds the idle leases that are considered for one ticket.
+const mostReclaimed = 1024
+
+// reclaimable returns the leases that have been idle for long enough, the longest first, and that count for the limit
+// that refuses a quote, if one does. Those that share their seats go together, if all of them have.
+func (d Decider) reclaimable(p *Pool, w *want, q *quote) (all [][]*Lease) {
+	ix := p.index
+	busy := func(l *Lease) bool {
+		return l.extra.IdleMillis == 0 || d.Now-l.extra.IdleMillis < ix.rules.IdleMillisOf(l.Product())
+	}
+	seen := map[string]bool{}
+	for _, l := range q.licenses {
+		seen[l.shareKey(w)] = true
+	}
+	for l := range ix.idle.All() {
+		if d.Now-l.extra.IdleMillis < ix.rules.IdleMillis || p.pooled && len(all) == mostReclaimed {
+			break
+		}
+		switch key := l.extra.ShareKey; {
+		case busy(l), q.limited() && !slices.ContainsFunc(l.extra.RuleUses, func(t stored.RuleUse) bool { return rules.Limit{Rule: t.Rule, Name: t.Name} == q.over }):
+		case key == "":
+			all = append(all, []*Lease{l})
+		case !seen[key]:
+			seen[key] = true
+			if set := byID(ix.shares[key].leases); !slices.ContainsFunc(set, busy) {
+				all = append(all, set)
+			}
+		}
+	}
+	return all
+}
+
+// A free seat may be of a license that a caller can't use, for its versions or its named users, while a lease that
+// could have it is on a license that the caller can use. That lease then moves over.
+
+const (
+	// mostShifted is up to how many leases a pool has for one to be looked for.
+	mostShifted = 2048
+	// mostSearches is for how many tickets of a queue that is done at a time.
+	mostSearches = 4
+)
+
+// shift is a lease's move to another license.
+type shift struct {
+	lease *Lease
+	to    []stored.Allocation
+}
+
+// requoteAfterShifting moves leases out of the way of a want, the oldest first, if that serves it or serves it with less overage.
+func (qu *queue) requoteAfterShifting(p *Pool, w *want, q *quote, kept *ahead) {
+	lacks := q.code == core.OK && q.overage > 0 || noSeat(q.code) && !q.limited()
+	if !lacks || kept.commit || len(q.licenses) == len(p.force) || len(p.leases) > mostShifted || kept.searches >= mostSearches {
+		return
+	}
+	if slices.ContainsFunc(w.earlier, func(one placing) bool { return one.pool == p }) { // some of its seats are taken on trial
+		return
+	}
+	var scope trial
+	var shifts []shift
+	best, needed := *q, 0
+	for _, to := range p.force {
+		if slices.Contains(q.licenses, to) || kept.leaves(to, nil).Commit == 0 || to.placeEnds() <= qu.Now+core.EndWarning.Milliseconds() {
+			continue
+		}
+		kept.searches++
+		for _, l := range qu.movable(q.licenses, to) {
+			if p.shortfall(&best) == 0 || len(shifts) == int(w.seatsIn(p)) {
+				break
+			}
+			moved := slices.ContainsFunc(shifts, func(s shift) bool { return s.lease == l })
+			if seats := int64(l.commit); !moved && seats <= kept.leaves(to, nil).Commit {
+				shifts = append(shifts, shift{l, []stored.Allocation{{License: to.number, Commit: seats}}})
+				scope.shift(shifts[len(shifts)-1])
+				qu.Budget -= quoteCost
+				if now := qu.decider.quote(p, w, kept); p.shortfall(&now) < p.shortfall(&best) {
+					best, needed = now, len(shifts)
+				}
+			}
+		}
+	}
+	scope.rollback()
+	if w.preview {
+		*q = best
+		return
+	}
+	for _, s := range shifts[:needed] {
+		qu.leases.reallocate(s.lease, s.to)
+		qu.Budget -= ChangeCost
+	}
+	if needed > 0 {
+		*q = qu.decider.quote(p, w, kept)
+	}
+}
+
+// movable returns the leases with only committed seats of one of some licenses that another could serve, the oldest first.
+// Nobody becomes a named user by this, and a token that is out of reach keeps its license.
+func (qu *queue) movable(from []*License, to *License) (leases []*Lease) {
+	covered := map[string]bool{}
+	for _, l := range to.pool.leases {
+		if x := l.extra; l.overage > 0 || !slices.Contains(from, l.license) || x != nil && (x.Borrowed || x.ShareKey != "" || x.Allocations != nil) {
+			continue
+		}
+		version := l.licensedVersion()
+		if _, known := covered[version]; !known {
+			covered[version] = to.covers(version)
+		}
+		if user := core.LowerName(l.user); covered[version] && !to.wouldName(user) && to.admits(user) && to.attributes() == l.license.attributes() {
+			leases = append(leases, l)
+		}
+	}
+	qu.Budget -= len(to.pool.leases)
+	slices.SortFunc(leases, oldestFirst)
+	return leases
+}

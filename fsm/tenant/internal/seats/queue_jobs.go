@@ -1,0 +1,329 @@
+package seats
+
+import (
+	"math"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// A job that waits holds no seat, and is offered all of them at once. It stands in the queues of all its products with one
+// priority and number, so jobs come in the same order everywhere. Free seats are kept for it only while it is first in
+// all of them; until then others may use what it can't yet. The first job of all always is, unless a limit has parked it,
+// and no limit that it has waited for is filled again at its cost. So no job starves.
+
+// mostJobsTried is for how many jobs of a queue one pass looks whether all of their seats are free. Those further
+// back find out when they ask again.
+const mostJobsTried = 16
+
+// stalled is where the parts of a job are parked while another part is in none of its queues.
+var stalled = rules.Limit{Rule: math.MaxUint32 - 1}
+
+func (h *Hold) inJob() bool { return h.Job.Parts > 0 }
+
+// head returns the number of a job's first part, or else the hold's own.
+func (h *Hold) head() uint64 { return h.number - uint64(h.Job.Part) }
+
+// parts returns the tracked parts of a job, or else the hold itself.
+func (h *Hold) parts() []*Hold {
+	if !h.inJob() {
+		return []*Hold{h}
+	}
+	holds, parts := h.tenant.seats.holds, make([]*Hold, 0, h.Job.Parts)
+	for i := range uint64(h.Job.Parts) {
+		if part := holds[h.head()+i]; part != nil {
+			parts = append(parts, part)
+		}
+	}
+	return parts
+}
+
+// continueJob answers the checkout of a job that has a ticket.
+func (e *Engine) continueJob(r request, ticket *Hold) {
+	job := e.newJob(r, ticket)
+	if slices.ContainsFunc(job, (*attempt).recounting) {
+		e.refuseRecounting(r)
+		return
+	}
+	granted := e.claimAsJob(job)
+	if !granted {
+		e.waitAsJob(job)
+	}
+}
+
+// claimAsJob grants a job the seats that it is offered, or that are free at its place in the queues.
+func (e *Engine) claimAsJob(job []*attempt) bool {
+	claims := make([]*attempt, len(job))
+	for i, a := range job {
+		claim, h := *a, a.ticket
+		claims[i] = &claim
+		if !h.waits() {
+			claim.pools = slices.DeleteFunc(slices.Clone(a.pools), func(p *Pool) bool { return p != h.pool(h.License) })
+		}
+	}
+	plan, lacking := e.queue.plan(claims)
+	if lacking == nil {
+		e.seatJob(claims, plan)
+	}
+	return lacking == nil
+}
+
+// waitAsJob is wait for all parts of a job.
+func (e *Engine) waitAsJob(job []*attempt) {
+	queues := make([][]uint32, len(job))
+	for i, a := range job {
+		a.earlier = nil
+		queues[i] = e.Decider.worthWaitingFor(a)
+		if len(queues[i]) == 0 {
+			e.refuseWaiting(a)
+			return
+		}
+		if !e.Decider.fitTogether(job[:i+1], queues) {
+			a.quote = quote{code: core.LicenseUnavailable, detail: core.WhyNeverEnough.Text()}
+			e.refuseWaiting(a)
+			return
+		}
+	}
+	for i, a := range job {
+		e.queue.renewTicket(a, queues[i])
+	}
+	e.Pools.SettleDirty()
+	granted := e.claimAsJob(job)
+	if !granted {
+		e.answerWithTicket(job[0])
+	}
+}
+
+// fitTogether reports whether the only pool of the last of some parts can ever serve all of them that have no other.
+func (d Decider) fitTogether(parts []*attempt, queues [][]uint32) bool {
+	last, only := parts[len(parts)-1], queues[len(parts)-1]
+	p := last.checkout.tenant.License(only[0]).pool
+	if len(only) > 1 {
+		return true
+	}
+	all, q := want{Requester: rules.NewRequester(last.Key, "", "", ""), overage: last.overage}, quote{licenses: p.force}
+	shares := slices.ContainsFunc(p.force, func(l *License) bool { return l.sharers(&last.want) != "" })
+	for i, a := range parts {
+		if slices.Equal(queues[i], only) && !shares {
+			all.count += a.seatsIn(p)
+			q.match.Reserves = append(q.match.Reserves, a.matchIn(p).Reserves...)
+		}
+	}
+	slices.Sort(q.match.Reserves)
+	q.match.Reserves, q.match.Limits = slices.Compact(q.match.Reserves), slices.DeleteFunc(slices.Clone(last.matchIn(p).Limits), rules.Limit.OfComponent)
+	return all.count <= last.seatsIn(p) || d.withinReach(p, &all, &q, 0)
+}
+
+// asTicket returns the attempt of a job's part that waits, in the pools that can decide it now.
+func (h *Hold) asTicket() *attempt {
+	a := &attempt{want: *h.want(), options: license.CheckoutOptions{Waits: true}, part: h.Job}
+	for _, number := range h.Licenses {
+		if p := h.pool(number); !p.Recounting {
+			a.pools = append(a.pools, p)
+		}
+	}
+	return a
+}
+
+// offerToJob offers a job all of its seats if they are free, and reports whether it did.
+func (qu *queue) offerToJob(parts []*Hold) bool {
+	job := make([]*attempt, len(parts))
+	for i, h := range parts {
+		job[i] = h.asTicket()
+		for _, p := range job[i].pools {
+			qu.Budget -= 4*quoteCost + p.index.alone.Size
+		}
+	}
+	plan, lacking := qu.plan(job)
+	if lacking != nil {
+		return false
+	}
+	for i, h := range parts {
+		qu.offer(plan[i].pool, h, &plan[i].quote)
+		qu.Budget -= 2 * ChangeCost
+	}
+	return true
+}
+
+// serveJob is a step of serve. It reports whether the job has got an offer, or is parked.
+func (qu *queue) serveJob(p *Pool, h *Hold, kept *ahead) (changed bool) {
+	parts := h.parts()
+	hopeless := slices.ContainsFunc(parts, func(part *Hold) bool {
+		return !slices.ContainsFunc(part.Licenses, func(number uint32) bool {
+			its := part.pool(number)
+			return !its.Recounting && qu.decider.hasChance(its, part, &ahead{})
+		})
+	})
+	if hopeless && p.index.ready.At(0) != h { // as most are in a long queue
+		return false
+	}
+	offered := !hopeless && qu.offerToJob(parts)
+	if offered {
+		return true
+	}
+	for _, part := range parts {
+		changed = qu.parkPart(part) || changed
+	}
+	if !h.leads(p) {
+		return changed
+	}
+	for _, part := range fewestPoolsFirst(parts) {
+		idle := p.index.idle.Size
+		qu.keepForPart(p, part, kept, true)
+		if p.index.idle.Size < idle { // it may need no more
+			offered = qu.offerToJob(parts)
+		}
+		if offered {
+			*kept = ahead{behind: kept.behind}
+			return true
+		}
+	}
+	return changed
+}
+
+// parkPart parks a part where it waits for a limit, and stalls its job if that is everywhere. It reports whether it did either.
+func (qu *queue) parkPart(h *Hold) (changed bool) {
+	for _, p := range h.asTicket().pools {
+		if at := (position{h.Priority, h.head()}); !h.placeIn(p).Parked { // nothing is kept from it for its own job
+			qu.Budget -= 2*quoteCost + p.ruleCost()
+			w, kept := h.want(), &ahead{behind: &at}
+			q := qu.decider.quote(p, w, kept)
+			if q.limited() && h.leads(p) {
+				qu.requoteFromIdle(p, w, &q, kept)
+			}
+			changed = q.code != core.OK && qu.park(p, h, &q) || changed
+		}
+	}
+	if slices.ContainsFunc(h.Places, func(at stored.QueuePlace) bool { return !at.Parked }) {
+		return changed
+	}
+	for _, part := range h.parts() {
+		for i := range part.Places {
+			if at := &part.Places[i]; !at.Parked {
+				qu.ledger.changeHold(part, func() { at.Parked, at.Rule, changed = true, stalled.Rule, true })
+				qu.Budget -= ChangeCost
+				qu.ledger.markDirty(part.pool(part.Licenses[i]))
+			}
+		}
+	}
+	return changed
+}
+
+// keptForJob returns the room under a limit that is kept for the first job that has waited for it, if that job is before a
+// position. Two limits might otherwise never have room at once.
+func (p *Pool) keptForJob(limit rules.Limit, behind *position) (seats int64) {
+	parts := p.index.awaited[limit]
+	for h := range parts.All() {
+		if behind == nil || h.head() != parts.At(0).head() || h.positionIn(p).compare(*behind) >= 0 {
+			break
+		}
+		seats += h.needUnder(p, limit)
+	}
+	return seats
+}
+
+// wakeJob unparks the parts of a job that were stalled for one that is back in a queue.
+func (qu *queue) wakeJob(h *Hold) {
+	for _, part := range h.parts() {
+		for i := range part.Places {
+			if at := &part.Places[i]; at.Parked && at.Rule == stalled.Rule {
+				qu.ledger.changeHold(part, func() { at.Parked, at.Rule = false, 0 })
+				qu.Budget -= ChangeCost
+				qu.ledger.markDirty(part.pool(part.Licenses[i]))
+			}
+		}
+	}
+}
+
+// markPoolsOfJob has the pools settled in which a job may keep seats: one of its parts may no longer be worth waiting for.
+func (qu *queue) markPoolsOfJob(h *Hold) {
+	if !h.inJob() {
+		return
+	}
+	for _, part := range h.parts() {
+		for _, number := range part.Licenses {
+			if p := part.pool(number); h.isFirstIn(p) {
+				qu.ledger.markDirty(p)
+			}
+		}
+	}
+	qu.Budget -= int(h.Job.Parts)
+}
+
+func (h *Hold) isFirstIn(p *Pool) bool {
+	return p.index.ready.Size > 0 && p.index.ready.At(0).head() == h.head()
+}
+
+// leads reports whether a job is first in a pool's queue, and each of its parts in one of its own.
+func (h *Hold) leads(p *Pool) bool {
+	return h.isFirstIn(p) && !slices.ContainsFunc(h.parts(), func(part *Hold) bool {
+		return !slices.ContainsFunc(part.Licenses, func(number uint32) bool { return h.isFirstIn(part.pool(number)) })
+	})
+}
+
+// fewestPoolsFirst returns parts in the order in which planPools gives them seats.
+func fewestPoolsFirst(parts []*Hold) []*Hold {
+	return slices.SortedStableFunc(slices.Values(parts), func(a, b *Hold) int { return len(a.Licenses) - len(b.Licenses) })
+}
+
+// leadingParts returns the parts of the job that leads in a pool, if one does.
+func (p *Pool) leadingParts() []*Hold {
+	if ready := &p.index.ready; ready.Size > 0 && ready.At(0).inJob() && ready.At(0).leads(p) {
+		return fewestPoolsFirst(ready.At(0).parts())
+	}
+	return nil
+}
+
+// keepForPart is keepFor for a part of a job that leads. If its seats are free, no more than those are kept.
+func (qu *queue) keepForPart(p *Pool, h *Hold, kept *ahead, reclaims bool) {
+	if at := h.placeIn(p); at == nil || at.Parked || !qu.decider.hasChance(p, h, kept) || qu.decider.keptElsewhere(p, h) {
+		return
+	}
+	w := h.want()
+	q := qu.decider.quote(p, w, kept)
+	if reclaims {
+		qu.requoteFromIdle(p, w, &q, kept)
+	}
+	if q.code != core.OK {
+		qu.decider.keepFor(p, w, &q, kept)
+		return
+	}
+	kept.keep(p, &q)
+}
+
+// keptElsewhere reports whether a part leaves a pool to the other parts of its job, since one that it has to itself has seats for it.
+func (d Decider) keptElsewhere(p *Pool, h *Hold) bool {
+	alone := func(p *Pool) bool {
+		return !slices.ContainsFunc(h.parts(), func(part *Hold) bool { return part != h && part.placeIn(p) != nil })
+	}
+	return len(h.Licenses) > 1 && !alone(p) && slices.ContainsFunc(h.asTicket().pools, func(other *Pool) bool {
+		return h.leads(other) && alone(other) && d.quote(other, h.want(), &ahead{}).code == core.OK
+	})
+}
+
+// keep keeps the seats of a quote.
+func (a *ahead) keep(p *Pool, q *quote) {
+	a.allocations, a.seats = stored.Joined(a.allocations, q.allocations...), plus(a.seats, core.Pool{Commit: q.commit, Overage: q.overage}, 1)
+	for _, t := range p.index.ruleUsesFor(&q.match, q.commit, q.overage) {
+		if t.Reserved {
+			a.reserves, a.seats.Commit = append(a.reserves, t.Rule), a.seats.Commit-t.Seats
+		} else {
+			container.Set(&a.room, rules.Limit{Rule: t.Rule, Name: t.Name}, a.room[rules.Limit{Rule: t.Rule, Name: t.Name}]+t.Seats)
+		}
+	}
+}
+
+// lacks reports whether a part of a job that waits has fewer free seats than it wants, or that is true of no part.
+func (h *Hold) lacks() bool {
+	short := func(h *Hold) bool {
+		return !slices.ContainsFunc(h.Licenses, func(number uint32) bool {
+			p := h.pool(number)
+			return p.limit.CommitQty-p.taken().Commit >= h.seatsIn(p)
+		})
+	}
+	return short(h) || h.Job.Part == 0 && !slices.ContainsFunc(h.parts(), short)
+}

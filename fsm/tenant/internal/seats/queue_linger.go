@@ -1,0 +1,207 @@
+package seats
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Hold is a claim on seats that is no lease yet:
+//
+//   - a ticket that waits, in the queues of all its pools;
+//   - a ticket to which seats of one pool are offered;
+//   - seats that linger for the user who had them.
+//
+// The seats of the last two are set aside: they are not in use, and nobody else can have them.
+type Hold struct {
+	stored.Hold
+	number    uint64
+	tenant    *Tenant
+	requester *rules.Requester
+	tracked   bool
+}
+
+// ticketKey identifies a ticket.
+type ticketKey struct {
+	key    *keys.Key
+	intent intents.Key
+}
+
+func (h *Hold) IsTicket() bool { return h.Count > 0 }
+func (h *Hold) waits() bool    { return h.License == 0 }
+
+// Seats returns those that a ticket wants, or that linger.
+func (h *Hold) Seats() int64 { return max(h.Count, h.Commit+h.Overage) }
+
+// seatsIn returns how many seats of a pool a ticket wants.
+func (h *Hold) seatsIn(p *Pool) int64 { return p.seatsOf(h.requester, h.Count) }
+
+// pool returns that of one of the tenant's licenses.
+func (h *Hold) pool(number uint32) *Pool { return h.tenant.License(number).pool }
+
+func (h *Hold) want() *want {
+	return &want{Requester: h.requester, count: h.Count, overage: h.AllowOverage && !h.tenant.Settings.DenyWaiting, ticket: h}
+}
+
+func (s *seatTables) sortedHolds() []*Hold {
+	return slices.SortedFunc(maps.Values(s.holds), byNumber)
+}
+
+func byNumber(a, b *Hold) int { return cmp.Compare(a.number, b.number) }
+
+// countRules says what the seats of an untracked hold count for.
+func (h *Hold) countRules(p *Pool, f *rules.Match) {
+	h.RuleUses, h.Generation = p.index.ruleUsesFor(f, h.Commit, h.Overage), p.Generation
+}
+
+// Actions in audit records.
+const (
+	actionLingerEnd     = "linger.end"
+	actionLingerRelease = "linger.release"
+)
+
+// lingers reports whether any license of a lease lets seats linger.
+func (l *Lease) lingers() bool {
+	return slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool { return l.pool.tenant.License(s.License).Seats.LingerSeconds > 0 })
+}
+
+// linger sets the seats of a lease that has just ended aside for its user, as far as they are free and up to
+// so many. Those of each license linger for that license's time.
+func (qu *queue) linger(l *Lease, most core.Pool) {
+	p := l.pool
+	if !l.lingers() || l.Borrowed() {
+		return
+	}
+	p.indexed()
+	w, lingered := &want{Requester: l.requester()}, false
+	for _, s := range l.allocations() {
+		seats := core.Pool{Commit: min(most.Commit, s.Commit), Overage: min(most.Overage, s.Overage)}
+		most = plus(most, seats, -1)
+		if allocations := qu.decider.lingerable(p, w, seats, []stored.Allocation{s}); len(allocations) > 0 {
+			h := qu.ledger.newHold(p.tenant, w.Requester)
+			qu.ledger.changeHold(h, func() {
+				h.assign(allocations)
+				if p.pooled {
+					h.IssuedMillis = l.issued
+				}
+				h.UntilMillis, h.Paid, lingered = h.lingersUntil(), h.Overage, true
+				f := w.matchIn(p)
+				h.countRules(p, &f)
+			})
+		}
+	}
+	if lingered {
+		qu.wakeLike(p, w.Requester, false)
+	}
+}
+
+// continuedSeats returns how many seats the restarts of a dead lease have, or have left to linger. As many of its own don't linger.
+func (qu *queue) continuedSeats(dead *Lease) (seats int64) {
+	if !dead.pool.pooled || !dead.lingers() {
+		return 0
+	}
+	for n, l := 0, dead.newer; l != nil && n < fewKept && seats < int64(dead.commit); n, l = n+1, l.newer {
+		qu.Budget--
+		if l.holder() == dead.holder() && l.issued > dead.lastSign() {
+			seats += l.ownSeats()
+		}
+	}
+	for _, h := range slices.Backward(dead.pool.indexed().lingering[dead.requester().User]) {
+		if h.SinceMillis <= dead.lastSign() || seats >= int64(dead.commit) {
+			break
+		}
+		qu.Budget--
+		if h.requester.Key == dead.key && h.IssuedMillis > dead.lastSign() {
+			seats += h.Seats()
+		}
+	}
+	return seats
+}
+
+func (h *Hold) lingersUntil() int64 {
+	return h.SinceMillis + int64(h.tenant.License(h.License).Seats.LingerSeconds)*1000
+}
+
+// lingerable returns how many of some seats can linger for somebody: no more than they could check out. The seats stay
+// of the licenses that they were of, while those are in force.
+func (d Decider) lingerable(p *Pool, w *want, seats core.Pool, were []stored.Allocation) []stored.Allocation {
+	f, licenses := w.matchIn(p), p.force
+	if p.pooled {
+		licenses, _, _ = d.serving(p, w)
+		stays := !slices.ContainsFunc(were, func(s stored.Allocation) bool { return !p.tenant.License(s.License).serving })
+		licenses = slices.DeleteFunc(slices.Clone(licenses), func(l *License) bool {
+			return l.Seats.LingerSeconds == 0 || l.wouldName(w.User) ||
+				stays && !slices.ContainsFunc(were, func(s stored.Allocation) bool { return s.License == l.number })
+		})
+		if len(licenses) == 0 || f.Refusal != "" {
+			return nil
+		}
+	}
+	taken, e := p.open(licenses, &f, nil, &ahead{})
+	seats.Commit = min(seats.Commit, max(0, e.CommitQty-taken.Commit))
+	seats.Overage = min(seats.Overage, max(0, e.OverageCapacity()-taken.Overage))
+	if p.pooled {
+		most := taken.Available(e)
+		for _, limit := range f.Limits {
+			room := max(0, p.index.roomUnder(limit))
+			if limit.OfComponent() {
+				room *= f.Units
+			}
+			most = min(most, room)
+		}
+		seats.Commit = min(seats.Commit, most)
+		seats.Overage = min(seats.Overage, most-seats.Commit)
+	}
+	if seats.InUse() == 0 {
+		return nil
+	}
+	return d.allocationsFor(licenses, seats, nil, &ahead{})
+}
+
+// trimLingering ends what lingers beyond a pool's licenses and rules as they are now. Without a license in force nobody
+// else could have the seats, and the license may only be suspended.
+func (qu *queue) trimLingering(p *Pool, h *Hold) {
+	w, allocations := &want{Requester: h.requester}, h.allocations()
+	if len(p.force) > 0 {
+		var scope trial
+		scope.dropHold(h)
+		allocations = qu.decider.lingerable(p, w, core.Pool{Commit: h.Commit, Overage: h.Overage}, allocations)
+		scope.rollback()
+	}
+	if len(allocations) == 0 {
+		qu.ledger.EndLingering(h)
+		return
+	}
+	qu.ledger.changeHold(h, func() {
+		h.assign(allocations)
+		qu.ledger.free(p, h.RuleUses, h.Generation)
+		f := w.matchIn(p)
+		h.countRules(p, &f)
+		h.Paid, h.UntilMillis = h.Overage, min(h.UntilMillis, h.lingersUntil())
+	})
+	if h.UntilMillis <= qu.Now {
+		qu.ledger.EndLingering(h)
+	}
+}
+
+// lingeringFor returns the lingering seats that a user can come back to. Reserved ones are there only for a checkout
+// that the reservation names: it may be for a host, a project or a key.
+func (ix *poolIndex) lingeringFor(user string, f *rules.Match) []*Hold {
+	return slices.DeleteFunc(slices.Clone(ix.lingering[user]), func(h *Hold) bool {
+		return slices.ContainsFunc(h.RuleUses, func(t stored.RuleUse) bool {
+			return t.Reserved && !slices.Contains(f.Reserves, t.Rule)
+		})
+	})
+}
+
+// EndLingering ends a hold of lingering seats.
+func (lg *Ledger) EndLingering(h *Hold) {
+	lg.auditHold(actionLingerEnd, h)
+	lg.dropHold(h)
+}

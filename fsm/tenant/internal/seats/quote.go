@@ -1,0 +1,328 @@
+package seats
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// want is a checkout or a ticket, as far as seats are concerned. It lasts no longer than a command.
+type want struct {
+	*rules.Requester
+	count        int64
+	overage      bool  // it may have overage seats
+	borrowMillis int64 // 0: it doesn't borrow
+	ticket       *Hold // its own; nil: it has none
+	preview      bool  // no lease is moved for it
+	moves        bool  // it is a lease of another pool
+
+	earlier []placing // the parts of its job that have their seats on trial
+
+	matched *Pool // whose rules fit is by
+	match   rules.Match
+}
+
+func (w *want) borrows() bool { return w.borrowMillis > 0 }
+
+// seatsIn returns how many seats of a pool a want takes.
+func (w *want) seatsIn(p *Pool) int64 { return p.seatsOf(w.Requester, w.count) }
+
+func (w *want) matchIn(p *Pool) rules.Match {
+	if w.matched != p {
+		w.matched, w.match = p, p.match(w.Requester)
+	}
+	return w.match
+}
+
+// ahead says which free seats of a pool are kept for tickets that come earlier.
+type ahead struct {
+	commit, overage     bool                // all of that type
+	commitOf, overageOf []*License          // those of some licenses
+	allocations         []stored.Allocation // those that a job could have already
+	seats               core.Pool           // their sum, without reserved ones
+	reserves            []uint32
+	room                map[rules.Limit]int64   // under limits
+	behindExcess        map[core.ProductID]bool // all that these products could have beside their excess
+	behind              *position               // of whom they are ahead; nil: parked tickets don't count
+	searches            int                     // for leases that could move over, in this pass through the queue
+}
+
+// leaves returns the free seats of a license that are not kept, with those of one's own holds.
+func (a *ahead) leaves(l *License, own []*Hold) core.Pool {
+	room, mine := l.room(own), l.heldBy(own)
+	for _, s := range a.allocations {
+		if s.License == l.number {
+			room.Commit, room.Overage = max(room.Commit-s.Commit, min(room.Commit, mine.Commit)), max(room.Overage-s.Overage, min(room.Overage, mine.Overage))
+		}
+	}
+	if slices.Contains(a.commitOf, l) {
+		room.Commit = min(room.Commit, mine.Commit)
+	}
+	if slices.Contains(a.overageOf, l) {
+		room.Overage = min(room.Overage, mine.Overage)
+	}
+	return room
+}
+
+// quote is what a pool would give to a want, or why it would not.
+type quote struct {
+	commit, overage int64
+	allocations     []stored.Allocation // at least one
+	shared          int64               // seats of other leases
+	shareKey        string
+	paid            int64 // of overage: uses that have lingered
+	credited        int64 // of overage: uses whose leases have expired
+	uses            int64 // of overage: what caps count
+	kept            int64 // of overage: for lack of committed seats that are kept for others
+
+	weight       *Weight // nil: it is of the pool's own product
+	match        rules.Match
+	licenses     []*License     // that may serve it
+	over         rules.Limit    // the limit that refuses it
+	behindExcess core.ProductID // whose excess refuses it
+	code         core.Code
+	detail       string
+}
+
+func (q quote) refused(code core.Code, detail string) quote {
+	return quote{match: q.match, licenses: q.licenses, over: q.over, code: code, detail: detail}
+}
+
+// product returns what a quote of a pool is for.
+func (q *quote) product(p *Pool) core.ProductID {
+	if q.weight != nil {
+		return q.weight.ProductID
+	}
+	return p.lead.ProductID
+}
+
+func (q *quote) limited() bool { return q.code == core.SeatLimitReached }
+
+// noSeat reports whether a refusal may end when others return their seats.
+func noSeat(code core.Code) bool {
+	return code.NoSeat() || code == core.OverageDeclined || code == core.OverageCapReached || code == core.SeatLimitReached
+}
+
+// ownHolds returns the holds in a pool whose seats are a want's.
+func (p *Pool) ownHolds(w *want, f *rules.Match) []*Hold {
+	if h := w.ticket; h != nil && !h.waits() && h.pool(h.License) == p { // its offer has taken what lingered
+		return []*Hold{h}
+	}
+	return p.index.lingeringFor(w.User, f)
+}
+
+// serving returns the licenses of a pool whose terms allow a want, or else the refusal of the one that comes closest.
+func (d Decider) serving(p *Pool, w *want) (licenses []*License, code core.Code, detail string) {
+	_, code, detail = p.weigh(w.Requester)
+	if code != core.OK {
+		return nil, code, detail
+	}
+	code = core.LicenseNotActive
+	version := p.versionFor(w.Requester)
+	for i, l := range p.force {
+		c, why := core.OK, ""
+		if p.pooled {
+			c, why = l.acceptsVersion(version, d.Format)
+			if c == core.OK && w.borrows() {
+				c, why = l.lends(w.borrowMillis)
+			}
+		}
+		if c == core.OK && !l.admits(w.User) {
+			c, why = core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
+		}
+		switch {
+		case c == core.OK && len(p.force) == 1:
+			return p.force, core.OK, ""
+		case c == core.OK:
+			licenses = append(licenses, l)
+		case i == 0 || c == core.SeatNotAllowed:
+			code, detail = c, why
+		}
+	}
+	if len(licenses) == 0 {
+		return nil, code, detail
+	}
+	if until := d.Now + w.borrowMillis; w.borrows() { // those that last first
+		slices.SortStableFunc(licenses, func(a, b *License) int { return container.TrueFirst(a.placeEnds() >= until, b.placeEnds() >= until) })
+	}
+	return p.sparingNames(licenses, w.User), core.OK, ""
+}
+
+// quote decides a want without changing anything. The pool has an index.
+func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
+	ix := p.index
+	q := quote{match: w.matchIn(p)}
+	own, seats := p.ownHolds(w, &q.match), w.seatsIn(p)
+	q.weight, _, _ = p.weigh(w.Requester)
+	if q.match.Refusal != "" {
+		return q.refused(core.SeatNotAllowed, q.match.Refusal)
+	}
+	q.licenses, q.code, q.detail = d.serving(p, w)
+	switch {
+	case q.code != core.OK:
+		return q
+	case q.weight != nil && w.count*q.weight.Units > core.MaxSeatsPerCheckout:
+		return q.refused(core.InvalidField, core.WhyOutOfRange.In("count", 1, core.MaxSeatsPerCheckout/q.weight.Units))
+	case w.borrows() && ix.rules.BorrowLowWater > 0 && ix.borrowed+seats > p.borrowable():
+		return q.refused(core.BorrowNotAllowed, core.WhyBorrowFloor.Text(p.borrowable()))
+	}
+	n := seats - p.joinShare(w, &q)
+	if q.weight != nil {
+		q.match.Count, q.match.ShareKey = w.count, q.shareKey
+		if n == 0 && len(own) == 1 && own[0] == w.ticket { // an offer of shared seats has left what lingers
+			own = append(own, ix.lingeringFor(w.User, &q.match)...)
+		}
+	}
+	counted := ix.counted(q.match, n)
+	q.over, q.detail = p.overLimit(&counted, own, n, before)
+	if q.detail != "" {
+		return q.refused(core.SeatLimitReached, q.detail)
+	} else if n == 0 {
+		return p.besideExcess(w, q, own, before)
+	}
+	if len(before.commitOf) > 0 && slices.ContainsFunc(q.match.Reserves, func(rule uint32) bool { return ix.unused(rule) > 0 && !slices.Contains(before.reserves, rule) }) {
+		reserved := *before // its reserved seats may be of those licenses
+		reserved.commitOf = nil
+		before = &reserved
+	}
+	allow := w.overage && !p.tenant.Settings.DenyOverage
+	taken, e := p.open(q.licenses, &q.match, own, before)
+	q.commit, q.overage, q.code = taken.Grant(e, n, allow)
+	if q.code != core.OK {
+		q.detail = p.whoHas(&q, own, n, allow)
+		if w.borrows() {
+			q.code, q.detail = core.LicenseUnavailable, cmp.Or(q.detail, core.WhyNoneToBorrow.Text())
+		}
+		return q.refused(q.code, q.detail)
+	}
+	q = p.besideExcess(w, q, own, before)
+	if q.code != core.OK {
+		return q
+	}
+	q.allocations = d.allocationsFor(q.licenses, core.Pool{Commit: q.commit, Overage: q.overage}, own, before)
+	p.beginShare(w, &q)
+	return d.priced(p, w, own, q)
+}
+
+// priced works out which of a quote's overage is charged, and refuses it if the tenant's rules or caps do.
+func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
+	if q.overage == 0 || w.moves && !p.timed() { // that is no new use
+		return q
+	}
+	var paid, offered int64
+	for _, h := range own {
+		paid, offered = paid+h.Paid, offered+h.Uses
+	}
+	q.paid = min(q.overage, paid)
+	q.credited = min(q.overage-q.paid, d.credit(holder{p, w.Key, w.Sent}, w.SentHost)-w.creditedBefore(p))
+	if p.pooled {
+		q.kept = min(q.overage-q.paid-q.credited, max(0, p.notInUse(q.licenses).Commit-q.commit))
+	}
+	if q.kept > 0 && p.tenant.Settings.DenyKept {
+		return q.refused(core.OverageDeclined, core.WhyOverageWhileKept.Text())
+	}
+	uses := p.usesFor(w.Requester, &q, d.Now)
+	if uses > 0 && d.capPassed(w.Key, p, q.allocations, uses-offered) {
+		return q.refused(core.OverageCapReached, "")
+	}
+	if p.pooled {
+		q.uses = max(0, min(uses, q.overage))
+	}
+	return q
+}
+
+// whoHas returns the Reason why seats are refused although they are not in use; "": they are in use.
+func (p *Pool) whoHas(q *quote, own []*Hold, n int64, allowOverage bool) string {
+	enough := func(taken core.Pool, e core.Entitlement) bool {
+		_, _, code := taken.Grant(e, n, allowOverage)
+		return code == core.OK
+	}
+	switch ix := p.index; {
+	case !enough(p.narrowed(p.inUse(), q.licenses, func(l *License) core.Pool { return l.roomBeside(l.seats) })):
+		return ""
+	case enough(p.open(q.licenses, &q.match, own, &ahead{})):
+		return core.WhySeatsKept.Text()
+	case enough(p.narrowed(p.taken(), q.licenses, func(l *License) core.Pool { return l.room(nil) })):
+		return core.WhySeatsReserved.Text()
+	case len(ix.lingering) > 0:
+		return core.WhySeatsLinger.Text(p.lingerSeconds())
+	}
+	return core.WhySeatsKept.Text()
+}
+
+// overLimit returns a limit that so many more seats would pass, and the Reason; "": none. The seats of one's own
+// holds don't count, as the new ones replace them, and who has enough of those needs no room from earlier tickets.
+func (p *Pool) overLimit(f *rules.Match, own []*Hold, n int64, before *ahead) (rules.Limit, string) {
+	ix, owned := p.index, int64(0)
+	for _, h := range own {
+		owned += h.Commit + h.Overage
+	}
+	for _, limit := range f.Limits {
+		need, ownRoom := ix.need(f, limit, n), int64(0)
+		for _, h := range own {
+			for _, t := range h.RuleUses {
+				if (rules.Limit{Rule: t.Rule, Name: t.Name}) == limit && h.Generation == p.Generation {
+					ownRoom += t.Seats
+				}
+			}
+		}
+		room := ix.roomUnder(limit) + ownRoom
+		forJob := int64(0) // beyond what is kept anyway
+		if owned < n || n == 0 && f.ShareKey != "" && ownRoom < need {
+			kept := before.room[limit] + p.parkedBefore(limit, before.behind, room)
+			room, forJob = room-kept, max(0, p.keptForJob(limit, before.behind)-kept)
+		}
+		if need <= room && need > room-forJob {
+			return limit, core.WhySeatsKept.Text()
+		}
+		if r := ix.rules.Rule(limit.Rule); need > room {
+			whom := string(r.By) + " " + r.Name
+			if r.Per != "" {
+				whom = string(r.Per) + " " + cmp.Or(limit.Name, "unknown")
+			}
+			return limit, core.WhyOverLimit.Text(r.Number, whom)
+		}
+	}
+	return rules.Limit{}, ""
+}
+
+// mayHaveOverage reports whether a want could have so many overage seats of some licenses, if they were free.
+func (d Decider) mayHaveOverage(p *Pool, licenses []*License, w *want, seats int64) bool {
+	if !w.overage || p.tenant.Settings.DenyOverage || seats > entitlementOf(licenses).MaxOverage {
+		return false
+	}
+	if len(p.tenant.Settings.Caps) == 0 {
+		return true
+	}
+	allocations, _ := d.spread(licenses, core.Pool{Overage: seats}, func(l *License) core.Pool { return core.Pool{Overage: l.Entitlement().OverageCapacity()} })
+	return !d.capPassed(w.Key, p, allocations, seats)
+}
+
+// withinReach reports whether a want could be served if everybody who is online returned their seats, apart
+// from so many committed ones.
+func (d Decider) withinReach(p *Pool, w *want, q *quote, gone int64) bool {
+	ix, f, seats := p.index, &q.match, w.seatsIn(p)
+	for _, limit := range f.Limits {
+		wanted := seats
+		if limit.OfComponent() {
+			wanted = w.count
+		}
+		if wanted > ix.rules.Rule(limit.Rule).Number-ix.borrowedFor[limit] {
+			return false
+		}
+	}
+	others := ix.rules.ReservedSeats - ix.borrowedReserved // reserved, and not borrowed
+	for _, rule := range f.Reserves {
+		others -= ix.rules.Rule(rule).Number - ix.borrowedFor[rules.Limit{Rule: rule}]
+	}
+	online, fitting := max(0, p.limit.CommitQty-ix.borrowed-gone), int64(0)
+	for _, l := range q.licenses {
+		fitting += max(0, l.CommitQty-l.borrowed)
+	}
+	lacks := seats - min(fitting, max(online-others, min(online, ix.unusedOf(f.Reserves))))
+	return lacks <= 0 || d.mayHaveOverage(p, q.licenses, w, lacks)
+}

@@ -1,0 +1,352 @@
+package seats
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// By use, a program that starts again on committed seats pays nothing, but beside its dead lease it may send somebody
+// else to overage. When the lease turns out to have been dead, such a displaced lease goes on with its seats as the holder would.
+//
+// Once the restart has ended, so has the use, and all the dead lease's committed seats that it continued are free for others.
+//
+// A checkout spends nothing on this. A lease is noted as a restart when it ends, or when an earlier one of its holder does.
+
+// noteOverage notes that a lease is charged, or will be after its free minutes.
+func (rf *refunds) noteOverage(l *Lease) {
+	if p := l.pool; p.pooled && !p.timed() && l.id > p.LastOverage {
+		p.LastOverage = l.id
+		rf.ledger.keepPool(p)
+	}
+}
+
+// noteCommittedRestart notes a lease as a restart if its committed seats may have sent somebody to overage.
+func (rf *refunds) noteCommittedRestart(l *Lease) {
+	if l.pool.LastOverage > l.id && l.commit > l.takenOver && l.mayContinueAUse() && l.asRestart() == nil {
+		rf.addRestart(l, l.committedRestart())
+	}
+}
+
+// mayContinueAUse reports whether a lease that is counted by use may be the restart of a live one.
+func (l *Lease) mayContinueAUse() bool {
+	return l.older != nil && l.pool.pooled && !l.pool.timed() && !l.Borrowed()
+}
+
+// noteEndedUse notes that a lease ends which may be a restart.
+func (rf *refunds) noteEndedUse(l *Lease) {
+	p := l.pool
+	r, noted := l.committedRestart(), l.asRestart()
+	if noted != nil {
+		r = noted.Restart
+	} else if !l.mayBeNeeded() {
+		return
+	}
+	r.Seats, r.Overage = r.Seats+int64(l.overage), int64(l.overage)
+	r.To, r.LastLease = rf.read(p), p.tenant.LeaseSequence
+	if noted != nil {
+		noted.Restart = r
+		rf.storeRestart(noted)
+	} else if r.Seats > 0 {
+		rf.addRestart(l, r)
+	}
+}
+
+func (l *Lease) committedRestart() stored.Restart {
+	r := stored.Restart{Seats: int64(l.commit - l.takenOver), From: stored.Reading{AtMillis: l.issued}}
+	if l.extra != nil {
+		for _, t := range l.extra.RuleUses {
+			if t.Reserved {
+				r.Reserved += t.Seats
+			}
+		}
+	}
+	return r
+}
+
+// noteRelief notes that a displaced lease is about to take committed seats over. It may be a restart itself, and then had them twice.
+func (rf *refunds) noteRelief(l *Lease, seats int64) {
+	rf.noteCommittedRestart(l)
+	if l.older == nil {
+		return
+	}
+	if r := l.asRestart(); r != nil {
+		r.Seats += seats
+		rf.storeRestart(r)
+		return
+	}
+	rf.addRestart(l, stored.Restart{Seats: seats, From: stored.Reading{AtMillis: l.issued}})
+}
+
+const (
+	mostDisplacing = 32  // live restarts of one dead lease, and ended ones
+	mostRelieved   = 256 // bystanders of one dead lease that are within their free minutes
+)
+
+// displacement is what the committed restarts of a dead lease have cost others.
+type displacement struct {
+	dead      *Lease
+	shared    stored.SharedInterval
+	passed    int64    // committed seats that it has passed to those who share them
+	reserves  []uint32 // the reservations that name it
+	strangers bool     // to those were among the displaced leases
+	restarts  []*restart
+	lent      map[*restart][]loan // that had not ended at the latest displaced lease's checkout
+	spent     map[*restart]int64  // the most seats that were lent at once
+
+	search  *chargeSearch
+	last    Lease        // id and issue of the latest displaced lease that it has found
+	pricier []chargeList // for pricierThan
+}
+
+// loan is seats of a restart that a displaced lease would have had until a time, beside others that were lent then.
+type loan struct {
+	of                   *restart
+	seats, beside, until int64
+}
+
+// displacementBy finds the restarts of a dead lease in a pool that counts by use.
+func (rf *refunds) displacementBy(dead *Lease) (displacement, error) {
+	d, p := displacement{dead: dead}, dead.pool
+	if p.LastOverage <= dead.id || p.timed() || dead.ending(rf.Now) != nil {
+		return d, nil
+	}
+	for l, found := dead.newer, 0; l != nil && found < mostDisplacing; l = l.newer {
+		rf.Budget--
+		if l.issued > dead.lastSign() && l.commit > 0 && l.holder() == dead.holder() {
+			rf.noteCommittedRestart(l)
+			if r := l.asRestart(); r != nil && r.Seats > 0 {
+				found++
+			}
+			rf.Budget -= 2
+		}
+	}
+	rf.Budget -= len(p.tenant.restarts[dead.user]) / ScanShare
+	looked := map[bool]int{}
+	for _, r := range p.tenant.restarts[dead.user] {
+		ended := r.To != stored.Reading{}
+		if r.holder != dead.holder() || r.lease < dead.id || r.IssuedMillis <= dead.lastSign() || r.Seats == 0 || looked[ended] == mostDisplacing {
+			continue
+		}
+		l, err := rf.liveOrEnded(p, core.LeaseID(r.lease))
+		if err != nil {
+			return d, err
+		}
+		looked[ended]++
+		if l != nil && dead.leavesTo(l) {
+			d.restarts = append(d.restarts, r)
+		}
+	}
+	if len(d.restarts) > 0 {
+		d.reserves = p.match(dead.requester()).Reserves
+	}
+	return d, nil
+}
+
+// room returns how many of the dead lease's committed seats its pool has had for a checkout at a time; the commitment may have shrunk.
+func (d *displacement) room(at int64) int64 {
+	p, seats := d.dead.pool, int64(d.dead.commit)+d.passed
+	if at < p.ShrunkMillis {
+		return seats
+	}
+	return max(0, p.limit.CommitQty-p.seats.Commit+seats)
+}
+
+// nextToContinue returns the next open charge of a dead lease's user, or the next charge to a displaced lease who may have had one of
+// its seats; nil: there is none. free says since when each of its committed seats is free, ascending.
+func (rf *refunds) nextToContinue(d *displacement, free []int64, overage int64) *openCharge {
+	for {
+		since := d.lendsFrom()
+		if overage == 0 {
+			since = max(since, free[0])
+			if d.room(since) == 0 {
+				since = calendar.Never
+			}
+		}
+		own, o := d.search.next(since)
+		if o == nil {
+			if own == nil || own.holder == d.dead.holder() {
+				return own
+			}
+			if len(d.restarts) == 0 || own.holder.pool != d.dead.pool {
+				continue
+			}
+			o = d.search.read(own.at, own.sequence) // the same user with another key
+		}
+		if o.left() == 0 || uint64(o.LeaseID) < d.restarts[0].lease {
+			continue
+		}
+		l, err := rf.liveOrEnded(d.dead.pool, o.LeaseID)
+		if err != nil {
+			d.search.err = err
+		} else if l != nil && l.holder() != d.dead.holder() {
+			d.last.id, d.last.issued = l.id, l.issued
+			return &openCharge{sequence: o.Sequence, holder: l.holder(), lease: l.id, at: o.AtMillis, issued: l.issued, uses: o.left(), displaced: l}
+		}
+	}
+}
+
+// lendsFrom returns the first time after the latest displaced lease's checkout at which a restart has a seat that is not lent.
+func (d *displacement) lendsFrom() int64 {
+	first := calendar.Never
+	for _, r := range d.restarts {
+		lent, returned := int64(0), calendar.Never
+		container.SetList(d.lent, r, slices.DeleteFunc(d.lent[r], func(one loan) bool { return one.until <= d.last.issued }))
+		d.search.cs.Budget -= len(d.lent[r]) / ScanShare
+		for _, one := range d.lent[r] {
+			lent, returned = lent+one.seats, min(returned, one.until)
+		}
+		if ended := r.endedBefore(d.last.id); lent < d.seatsOf(r, ended) {
+			first = min(first, r.IssuedMillis)
+		} else if !ended && r.To != (stored.Reading{}) && lent < d.seatsOf(r, true) {
+			first = min(first, r.To.AtMillis)
+		}
+		first = min(first, returned)
+	}
+	return first
+}
+
+// endedBefore reports whether a restart had ended at the checkout of a lease.
+func (r *restart) endedBefore(lease uint64) bool {
+	return r.To != stored.Reading{} && lease > r.LastLease
+}
+
+// seatsOf returns how many seats a restart keeps from others: those that it has, or after its end those of the dead lease.
+func (d *displacement) seatsOf(r *restart, ended bool) int64 {
+	if ended {
+		return min(r.Seats, int64(d.dead.commit)+d.passed)
+	}
+	return r.Seats - r.Overage
+}
+
+// liveOrEnded returns a live lease, or one that says who had an ended one, which expires when it ended; nil: it is forgotten, or has left the pool.
+func (rf *refunds) liveOrEnded(p *Pool, id core.LeaseID) (*Lease, error) {
+	t := p.tenant
+	if l := p.lease(uint64(id)); l != nil {
+		return l, nil
+	}
+	rf.Budget -= endedCost
+	if found, err := rf.ledger.findEnded(t, uint64(id)); err != nil || !found || t.License(rf.ledger.record.License).ProductID != p.lead.ProductID {
+		return nil, err
+	}
+	r := &rf.ledger.record
+	return &Lease{
+		id: r.ID, pool: p, license: t.License(r.License).succeeded(), key: t.Keys.ByNumber[r.Key-1], user: r.User, hostname: r.Hostname, notes: notesOf("", r.Version),
+		issued: r.IssuedMillis, expires: r.EndedMillis, extra: r.Extra,
+	}, nil
+}
+
+// keptFrom returns how many of its committed seats each restart has kept from a displaced lease, up to so many in all.
+func (rf *refunds) keptFrom(d *displacement, l *Lease, most int64) (loans []loan, seats int64) {
+	p := d.dead.pool
+	rf.Budget -= quoteCost + len(d.restarts)
+	stranger := false // to the reservations that name the dead lease
+	if len(d.reserves) > 0 {
+		rf.Budget -= p.ruleCost()
+		stranger = !slices.ContainsFunc(p.match(l.requester()).Reserves, func(rule uint32) bool { return slices.Contains(d.reserves, rule) })
+	}
+	d.strangers = d.strangers || stranger
+	for _, r := range d.restarts {
+		one := loan{of: r}
+		if seats == most || r.lease >= l.id || r.To != (stored.Reading{}) && stranger { // no restart is left to fill the reservation
+			continue
+		}
+		for _, earlier := range d.lent[r] {
+			if earlier.until > l.issued {
+				one.beside += earlier.seats
+			}
+		}
+		one.seats = d.seatsOf(r, r.endedBefore(l.id)) - one.beside
+		if stranger {
+			one.seats -= r.Reserved
+		}
+		one.seats = min(one.seats, most-seats)
+		if one.seats > 0 && p.tenant.License(r.License).succeeded().suits(l) {
+			loans, seats = append(loans, one), seats+one.seats
+		}
+	}
+	return loans, seats
+}
+
+// keepAsRestart lets a lease of the holder that gets committed seats until a time be a restart still, if an earlier
+// restart has kept them from it: that one may have died too.
+func (rf *refunds) keepAsRestart(d *displacement, id uint64, most, until int64) {
+	if len(d.restarts) == 0 || d.restarts[0].lease >= id {
+		return
+	}
+	l, err := rf.liveOrEnded(d.dead.pool, core.LeaseID(id))
+	d.search.err = cmp.Or(d.search.err, err)
+	if l == nil {
+		return
+	}
+	kept, seats := rf.keptFrom(d, l, most)
+	d.lend(kept, seats, until)
+	if until != stillHeld {
+		rf.relieve(l.asRestart(), seats)
+	} else if seats > 0 {
+		rf.noteRelief(l, seats)
+	}
+}
+
+// lend notes that a displaced lease has taken so many seats of an offer until a time.
+func (d *displacement) lend(offer []loan, seats, until int64) {
+	for _, one := range offer {
+		one.seats, one.until = min(one.seats, seats), until
+		if one.seats > 0 {
+			container.Set(&d.lent, one.of, append(d.lent[one.of], one))
+			container.Set(&d.spent, one.of, max(d.spent[one.of], one.beside+one.seats))
+			seats -= one.seats
+		}
+	}
+}
+
+// suits reports whether a license is for the version and the user of a lease.
+func (l *License) suits(other *Lease) bool {
+	user := other.requester().User
+	return l.covers(other.licensedVersion()) && (l.Seats.NamedUsers == 0 || !l.wouldName(user) && l.admits(user))
+}
+
+// relieveUncharged lets displaced leases that are within their free minutes go on with what is left of a dead lease's seats.
+// It returns the overage seats that are left then.
+func (rf *refunds) relieveUncharged(d *displacement, commit, overage int64) int64 {
+	ix := d.dead.pool.index
+	if len(d.restarts) == 0 || ix == nil || ix.uncounted == 0 || commit+overage == 0 {
+		return overage
+	}
+	var others []*Lease
+	for h, leases := range ix.metered {
+		for l := range leases {
+			rf.Budget--
+			if h != d.dead.holder() && l.id > d.restarts[0].lease && l.extra.Uncounted > 0 {
+				others = append(others, l)
+			}
+		}
+	}
+	slices.SortFunc(others, oldestFirst)
+	for _, l := range others[:min(len(others), mostRelieved)] {
+		offer, seats := rf.keptFrom(d, l, l.extra.Uncounted)
+		taken := min(commit, seats, d.room(l.issued))
+		paid := min(overage, seats-taken)
+		if taken+paid > 0 {
+			rf.continueUncounted(l, d.dead, taken, paid)
+			d.lend(offer, taken+paid, stillHeld)
+			commit, overage = commit-taken, overage-paid
+		}
+	}
+	return overage
+}
+
+// spendRestarts lets the seats that displaced leases have taken continue no other dead lease.
+func (rf *refunds) spendRestarts(d *displacement) {
+	for _, r := range d.restarts {
+		if d.spent[r] > 0 {
+			r.Seats -= d.spent[r]
+			r.Overage = min(r.Overage, r.Seats)
+			rf.storeRestart(r)
+		}
+	}
+}

@@ -1,0 +1,127 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// A checkout that a crash has sent to cheap overage may send a later one to expensive overage. Then it is the expensive charge
+// that is taken back. That gets a claim on the cheap one, which is taken back if the later checkout turns out to be a crash's doing too.
+
+// refund takes back up to so many uses for a charge whose lease was held until a time, and lets up to so many of them go on with
+// committed seats. It returns how many uses it took back.
+func (rf *refunds) refund(d *displacement, c *openCharge, until, most, committed int64) (uses int64, err error) {
+	dead := d.dead
+	return rf.takePriciest(d, c, until, most, func(paid core.LeaseID, uses int64, cheaper *License) {
+		seats := min(uses, committed)
+		committed -= seats
+		rf.endCharge(dead, c, uses, seats)
+		l := dead.pool.lease(uint64(paid))
+		if l == nil || len(l.pool.licenses) == 1 {
+			return
+		}
+		rf.takeRoomOf(cheaper, l, seats)
+		if !dead.orphaned() && dead.license.suits(l) {
+			_, passed := stored.Divided(dead.allocations(), 0, min(uses-seats, int64(l.overage)))
+			rf.takeCheaper(l, passed)
+		}
+	})
+}
+
+// takePriciest takes back up to so many uses of a charge, or of pricier ones until a time. It tells whose they were, and for a
+// dearer one the license whose price that lease pays now.
+func (rf *refunds) takePriciest(d *displacement, c *openCharge, until, most int64, took func(of core.LeaseID, uses int64, cheaper *License)) (uses int64, err error) {
+	if len(d.dead.pool.licenses) == 1 {
+		uses, err = rf.takeBack(d.dead, c.at, c.sequence, most)
+		took(core.LeaseID(c.lease), uses, nil)
+		return uses, err
+	}
+	for uses < most && err == nil {
+		charged := d.search.read(c.at, c.sequence)
+		part, of := stored.Claim{AtMillis: c.at, Sequence: c.sequence, Uses: charged.own()}, charged
+		if part.Uses == 0 && len(charged.taken.Claims) > 0 {
+			part = charged.taken.Claims[0]
+			of = d.search.read(part.AtMillis, part.Sequence)
+		}
+		part.Uses = min(part.Uses, most-uses)
+		if part.Uses == 0 {
+			break
+		}
+		paid, lease, cheaper := of, core.LeaseID(c.lease), (*License)(nil)
+		if pricier := rf.pricierThan(d, c, until, of); pricier != nil {
+			paid, lease, cheaper = pricier, pricier.LeaseID, d.dead.pool.tenant.Licenses[of.LicenseID].succeeded()
+			part.Uses = min(part.Uses, pricier.own())
+			paid.taken.Claims, of.taken.Pledged = append(paid.taken.Claims, part), of.taken.Pledged+part.Uses
+		}
+		if of != charged {
+			of.taken.Pledged, charged.taken.Claims[0].Uses = of.taken.Pledged-part.Uses, charged.taken.Claims[0].Uses-part.Uses
+			charged.taken.Claims = slices.DeleteFunc(charged.taken.Claims, func(c stored.Claim) bool { return c.Uses == 0 })
+		}
+		if paid != charged {
+			for _, o := range []*standing{charged, of, paid} {
+				rf.put(layout.Key48(nil, layout.PrefixAdjusted, d.dead.pool.tenant.Number, o.Sequence), o.taken)
+			}
+		}
+		var taken int64
+		taken, err = rf.takeBack(d.dead, paid.AtMillis, paid.Sequence, part.Uses)
+		took(lease, taken, cheaper)
+		uses += taken
+	}
+	return uses, err
+}
+
+// takeRoomOf is takeCheaper for up to so many overage seats that a license has free. That may be nil.
+func (rf *refunds) takeRoomOf(lic *License, l *Lease, seats int64) {
+	if lic != nil {
+		rf.takeCheaper(l, []stored.Allocation{{License: lic.number, Overage: max(0, min(seats, int64(l.overage), lic.room(nil).Overage))}})
+	}
+}
+
+// takeCheaper gives a lease some overage seats for as many of its own, if those are pricier.
+func (rf *refunds) takeCheaper(l *Lease, seats []stored.Allocation) {
+	t := l.pool.tenant
+	if rest, own := stored.Divided(l.allocations(), 0, stored.Sum(seats).Overage); rf.decider.price(rf.decider.tiersOf(t, seats)) < rf.decider.price(rf.decider.tiersOf(t, own)) {
+		rf.leases.reallocate(l, stored.Joined(rest, seats...))
+	}
+}
+
+// pricierThan returns the priciest charge until a time that would have had the price of an earlier one, if that had not taken the seat.
+func (rf *refunds) pricierThan(d *displacement, c *openCharge, until int64, cheaper *standing) *standing {
+	dead, p := d.dead, d.dead.pool
+	lic, peak := p.tenant.Licenses[cheaper.LicenseID], p.timed() && !p.Metering.Unit.ByPerson() // whose charges are for nobody's seat
+	if lic == nil || !peak && (!lic.succeeded().serving || !lic.succeeded().sellsOverage() || dead.extra != nil && len(dead.extra.RuleUses) > 0) {
+		return nil
+	}
+	if d.pricier == nil {
+		d.pricier = d.search.priciestFirst(rf.Now)
+	}
+	for i := range d.pricier {
+		list := &d.pricier[i]
+		if list.of == lic || !peak && list.of.succeeded() == lic.succeeded() || list.of.OverageFee(c.at) <= cheaper.PriceMinor {
+			continue
+		}
+		for o := list.peek(c.at); o != nil && o.AtMillis < until; o = list.peek(c.at) {
+			if o.Sequence > c.sequence && o.PriceMinor > cheaper.PriceMinor && o.own() > 0 {
+				o = d.search.read(o.AtMillis, o.Sequence)
+				fits := o.own() > 0 && (peak || rf.couldHaveHad(d, o.LeaseID, lic))
+				if fits {
+					return o
+				}
+			}
+			list.pass()
+		}
+	}
+	return nil
+}
+
+// couldHaveHad reports whether a license and the dead lease's suit a lease.
+func (rf *refunds) couldHaveHad(d *displacement, id core.LeaseID, lic *License) bool {
+	l, err := rf.liveOrEnded(d.dead.pool, id)
+	if err != nil {
+		d.search.err = err
+	}
+	return l != nil && lic.suits(l) && d.dead.license.suits(l)
+}

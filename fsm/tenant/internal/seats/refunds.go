@@ -1,0 +1,299 @@
+package seats
+
+import (
+	"slices"
+	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// leaseEvents is all that the rest of the engine tells crash refunds.
+type leaseEvents interface {
+	// granted: a lease has got seats of a pool, of which so many continue a use that has been charged.
+	granted(l *Lease, credited int64)
+	changed(l *Lease, c leaseChange)
+	// ended: its seats are free, and it is about to be closed.
+	ended(l *Lease)
+	// died: its program may have crashed. Later leases go on with its use, and it is ended.
+	died(l *Lease, reason core.EndReason) error
+}
+
+// leaseChange is what has happened to a live lease.
+type leaseChange struct {
+	kind changeKind
+	uses int64 // that were charged
+}
+
+type changeKind uint8
+
+const (
+	metered     changeKind = iota // its meter or its free minutes have begun
+	charged                       // the tenant's newest overage record is for it
+	reallocated                   // it has other seats of its pool
+	leftPool                      // its seats are free, and it is about to get some of another pool
+)
+
+func (rf *refunds) granted(l *Lease, credited int64) {
+	if credited > 0 {
+		rf.spendCredit(l, credited)
+	}
+	if l.extra != nil && l.extra.FreeUntilMillis != 0 { // it comes from another pool
+		rf.noteOverage(l)
+	}
+	if l.shares() && l.extra.Shared > 0 {
+		rf.beginSharing(l)
+	}
+}
+
+func (rf *refunds) changed(l *Lease, c leaseChange) {
+	switch c.kind {
+	case metered:
+		if l.extra.FreeUntilMillis != 0 {
+			rf.noteOverage(l)
+		}
+		rf.noteRestart(l)
+	case charged:
+		rf.noteOverage(l)
+		rf.openCharge(l, c.uses)
+	case reallocated:
+		rf.notePromotion(l)
+	case leftPool:
+		if l.shares() {
+			rf.endSharing(l)
+		}
+		rf.dropRestartOf(l)
+	}
+}
+
+func (rf *refunds) ended(l *Lease) {
+	p, t := l.pool, l.pool.tenant
+	if l.shares() {
+		rf.endSharing(l)
+	}
+	switch {
+	case l.leavesItsSeatsSilent():
+		rf.addRestart(l, stored.Restart{Seats: l.seats(), From: rf.read(p), To: rf.read(p), LastLease: t.LeaseSequence})
+	case l.mayContinueAUse() && (p.limit.MaxOverage > 0 || p.LastOverage > l.id):
+		rf.noteEndedUse(l)
+	case len(t.restarts) > 0:
+		rf.endRestart(l)
+	}
+	if !l.alone() {
+		return
+	}
+	// No lease of the user is left that could turn out to be dead, so the charges stand.
+	for _, c := range t.openCharges[l.user] {
+		rf.closeCharge(c)
+	}
+	delete(t.openCharges, l.user)
+	if len(t.restarts) > 0 {
+		rf.Budget -= ReadCost * len(t.restarts[l.user])
+		rf.dropRestarts(t, l.user, len(t.restarts[l.user]))
+	}
+}
+
+func (rf *refunds) died(l *Lease, reason core.EndReason) error {
+	was := l.asMetered()
+	restarts := rf.takeRestarts(l, l.orPlain().FreeUntilMillis == 0)
+	uncontinued, err := rf.handOver(l, restarts)
+	if err != nil {
+		return err
+	}
+	shared := l.sharedInterval(was.ownSeats())
+	if restarts, err = rf.withOutage(l, withoutShared(&shared, restarts, was.ownSeats())); err != nil {
+		return err
+	}
+	open := l.pool.tenant.openCharges[l.user] // they are closed with the user's last lease
+	rf.leases.endLease(l, reason)
+	if err := rf.refundMetered(was, restarts, open); err != nil {
+		return err
+	}
+	if uncontinued > 0 && reason == core.EndExpired {
+		rf.addCredit(l, uncontinued)
+	}
+	return nil
+}
+
+// A program that crashes and starts again is one use. Its holder may come back
+//
+//   - after the dead lease has expired: its overage seats are credit, which the next checkout takes
+//     instead of new charges;
+//   - before that, and be charged because the dead lease still has its seats: the charge is open, and
+//     is taken back when the dead lease expires. The later lease then takes its committed seats over.
+
+// credit is a number of overage seats whose use ended by expiry. They have been charged, and their
+// holder can continue the use free of charge.
+type credit struct {
+	sequence uint64
+	holder   holder
+	hostname string // must be the same in the first format
+	lease    uint64 // that ended; 0: unknown
+	tenant   *Tenant
+	seats    int64
+	ended    int64 // Unix ms
+}
+
+// creditMemory is how long an expired overage use can be continued.
+const creditMemory = int64(core.ContinueUseWithin / time.Millisecond)
+
+// addCredit records overage seats of an expired lease as credit.
+func (rf *refunds) addCredit(l *Lease, seats int64) {
+	t := l.pool.tenant
+	t.CreditSequence++
+	rf.Host.TouchTenant(t)
+	c := &credit{sequence: t.CreditSequence, holder: l.holder(), hostname: l.hostname, lease: l.id, tenant: t, seats: seats, ended: rf.Now}
+	admitCredit(c)
+	rf.credits.Push(c)
+	rf.storeCredit(c)
+}
+
+// admitCredit adds a credit to its tenant's. The caller queues it.
+func admitCredit(c *credit) {
+	if c.tenant.credits == nil {
+		c.tenant.credits = make(map[holder][]*credit)
+	}
+	c.tenant.credits[c.holder] = append(c.tenant.credits[c.holder], c)
+}
+
+func (rf *refunds) storeCredit(c *credit) {
+	rf.keyBytes = layout.Key48(rf.keyBytes, layout.PrefixCredit, c.tenant.Number, c.sequence)
+	if c.seats == 0 {
+		rf.Store.Delete(rf.keyBytes)
+		return
+	}
+	rf.put(rf.keyBytes, c.record())
+}
+
+func (c *credit) record() *stored.Credit {
+	return &stored.Credit{
+		Sequence: c.sequence, License: c.holder.pool.number, Key: c.holder.key.Number,
+		User: c.holder.user, Hostname: c.hostname, Seats: c.seats, EndedMillis: c.ended, Lease: c.lease,
+	}
+}
+
+// continues reports whether a checkout on a host can take the credit.
+func (d Decider) continues(c *credit, hostname string) bool {
+	return d.Format >= 2 || c.hostname == hostname
+}
+
+// credit returns how many overage seats can be continued free of charge.
+func (d Decider) credit(h holder, hostname string) (seats int64) {
+	for _, c := range h.pool.tenant.credits[h] {
+		if d.continues(c, hostname) {
+			seats += c.seats
+		}
+	}
+	return seats
+}
+
+// spendCredit lets a new lease continue uses, oldest first. Their open charges are its own from then on.
+func (rf *refunds) spendCredit(l *Lease, seats int64) {
+	t, h := l.pool.tenant, l.holder()
+	for _, c := range t.credits[h] {
+		if seats == 0 || !rf.decider.continues(c, l.hostname) {
+			continue
+		}
+		seats -= rf.takeCredit(c, seats)
+		if c.seats == 0 {
+			rf.inherit(t, l.user, c.lease, l.id)
+		}
+	}
+	t.dropSpent(h)
+}
+
+// takeCredit takes up to so many seats of a credit, and returns how many there were.
+func (rf *refunds) takeCredit(c *credit, seats int64) int64 {
+	seats = min(seats, c.seats)
+	c.seats -= seats
+	rf.storeCredit(c)
+	return seats
+}
+
+func (t *Tenant) dropSpent(h holder) {
+	container.SetList(t.credits, h, slices.DeleteFunc(t.credits[h], func(c *credit) bool { return c.seats == 0 }))
+}
+
+// openCharge is a charge to a holder who may have had another live lease of the license. It is taken
+// back if that lease turns out to have been dead.
+type openCharge struct {
+	sequence uint64 // of the overage record
+	holder   holder
+	lease    uint64 // that has the use, or had it last
+	at       int64  // Unix ms
+	issued   int64  // Unix ms, of the lease that was charged
+	uses     int64  // not taken back
+
+	displaced *Lease // not nil: it is that lease's and not stored, see displaced lease.go
+}
+
+// openCharge keeps a charge open if its user has another live lease, of whatever license: leases are
+// listed by user alone, which is cheap.
+func (rf *refunds) openCharge(l *Lease, uses int64) {
+	t, unit := l.pool.tenant, l.pool.Metering.Unit
+	if rf.Format < 2 || l.alone() && len(t.restarts[l.user]) == 0 || unit != core.UnitUse && !(l.pool.pooled && unit.ByPerson()) {
+		return
+	}
+	c := &openCharge{sequence: t.OverageSequence, holder: l.holder(), lease: l.id, at: rf.Now, issued: l.issued, uses: uses}
+	t.admitOpenCharge(c)
+	rf.storeOpenCharge(c)
+	for range 2 { // so that a long list shrinks again
+		if list := t.openCharges[l.user]; rf.outlived(len(list), list[0].holder.pool, list[0].at) {
+			rf.closeCharge(list[0]) // it is settled as it stands
+			t.openCharges[l.user] = list[1:]
+		}
+	}
+}
+
+func (t *Tenant) admitOpenCharge(c *openCharge) {
+	if t.openCharges == nil {
+		t.openCharges = make(map[string][]*openCharge)
+	}
+	t.openCharges[c.holder.user] = append(t.openCharges[c.holder.user], c)
+}
+
+func (rf *refunds) storeOpenCharge(c *openCharge) {
+	rf.keyBytes = layout.Key48(rf.keyBytes, layout.PrefixOpenCharge, c.holder.pool.tenant.Number, c.sequence)
+	if c.uses == 0 {
+		rf.Store.Delete(rf.keyBytes)
+		return
+	}
+	rf.put(rf.keyBytes, c.record())
+}
+
+// closeCharge leaves a charge as it stands. The caller removes it from its list.
+func (rf *refunds) closeCharge(c *openCharge) {
+	c.uses, rf.Budget = 0, rf.Budget-ReadCost
+	rf.storeOpenCharge(c)
+}
+
+func (c *openCharge) record() *stored.OpenCharge {
+	return &stored.OpenCharge{
+		License: c.holder.pool.number, Key: c.holder.key.Number, User: c.holder.user,
+		Lease: c.lease, AtMillis: c.at, Uses: c.uses, IssuedMillis: c.issued,
+	}
+}
+
+// inherit gives the open charges of a lease to the one that goes on with its use.
+func (rf *refunds) inherit(t *Tenant, user string, from, to uint64) {
+	for _, c := range t.openCharges[user] {
+		if c.lease == from {
+			c.lease = to
+			rf.storeOpenCharge(c)
+		}
+	}
+}
+
+// forgetCredits drops the credits that are spent or too old.
+func (rf *refunds) forgetCredits() {
+	for c, ok := rf.credits.Front(); ok && (c.seats == 0 || rf.Now-c.ended >= creditMemory); c, ok = rf.credits.Front() {
+		if c.seats > 0 { // it is its holder's oldest credit
+			container.SetList(c.tenant.credits, c.holder, c.tenant.credits[c.holder][1:])
+			c.seats = 0
+			rf.storeCredit(c)
+		}
+		rf.credits.Pop()
+	}
+}

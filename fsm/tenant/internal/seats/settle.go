@@ -1,0 +1,412 @@
+package seats
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Whatever changes a pool's licenses, rules or holders marks dirty it, and the command ends by settling it.
+//
+// That may be much work, so it is counted in work budget, alike on every replica. Once a command has used its work budget up,
+// the pool's record says what is left, and its timer goes on with that in the next entries.
+
+// markDirty notes that a pool may have to be settled, or its watchers told. That happens at the end of the command.
+func (lg *Ledger) markDirty(p *Pool) {
+	if p.watched > 0 {
+		lg.watched = append(lg.watched, p)
+	}
+	ix := p.index
+	if !p.dirty && (p.Work != stored.WorkNone || p.timed() || ix != nil && ix.waiting.Size+len(ix.freed)+ix.orphaned.Size > 0) {
+		p.dirty = true
+		lg.dirtyPools = append(lg.dirtyPools, p)
+	}
+}
+
+func (ps *Pools) SettleDirty() {
+	for i := 0; i < len(ps.ledger.dirtyPools); i++ { // an offer marks dirty the other queues of its ticket
+		if p := ps.ledger.dirtyPools[i]; p.pooled {
+			p.dirty = false
+			ps.settle(p)
+		} else {
+			ps.queue.serve(p)
+			p.dirty = false
+		}
+	}
+	ps.ledger.dirtyPools = container.Reuse(ps.ledger.dirtyPools)
+}
+
+// settle decides which license serves each lease, what lingers, what reservations still lack, who gets an offer,
+// who is committed, and what the meters count.
+func (ps *Pools) settle(p *Pool) {
+	crossed := ps.crossBoundary(p)
+	if !crossed && p.graceEnd <= ps.Now {
+		p.SettledMillis, p.graceEnd = ps.Now, p.graceEndAfter(ps.Now)
+	}
+	ps.reviewHolders(p)
+	if p.index != nil {
+		done := p.Work != stored.WorkNone || ps.reassignOrphaned(p)
+		ps.queue.passFreed(p)
+		later := crossed && len(p.tenant.Weighing) > 0 && p.index.waiting.Size > 0
+		if later { // leases of other pools that end at this time come before tickets
+			ps.ledger.markDirty(p)
+		}
+		done = done && (later || p.Recounting || ps.queue.serve(p) && ps.promote(p))
+		if !done && p.Work == stored.WorkNone {
+			p.Work = stored.WorkOffers
+		}
+		ps.meters.balanceMeters(p)
+	}
+	if p.Work != stored.WorkNone {
+		p.SettledMillis = ps.Now
+	}
+	p.CapsRenew = 0
+	if p.index != nil && p.index.waiting.Size > 0 && len(p.tenant.Settings.Caps) > 0 {
+		p.CapsRenew = ps.Periods[usage.Month].End
+	}
+	ps.ledger.keepPool(p)
+}
+
+// crossBoundary resupplies a pool if one of its licenses has begun or ended, and reports whether it did.
+func (ps *Pools) crossBoundary(p *Pool) bool {
+	if p.boundary > ps.Now {
+		return false
+	}
+	ps.leases.endBorrowings(p)
+	ps.refresh(p, p.effectiveTerms())
+	return true
+}
+
+// catchUp settles a license's pool before a command uses it, if its timer has not got to that.
+func (ps *Pools) catchUp(l *License) {
+	switch p := l.pool; {
+	case !ps.Pooling, p.pooled && p.due() > ps.Now:
+		return
+	case !p.pooled:
+		ps.merge(l)
+	}
+	ps.settle(l.pool)
+	ps.SettleDirty()
+}
+
+// due returns when a pool has to be settled although nothing else happens.
+func (p *Pool) due() int64 {
+	if p.Work != stored.WorkNone {
+		return p.SettledMillis
+	}
+	return min(p.boundary, p.graceEnd, cmp.Or(p.CapsRenew, calendar.Never))
+}
+
+// refresh makes a pool serve from the licenses that are in force now. Its holders are reviewed if its effective terms is not what it was.
+func (ps *Pools) refresh(p *Pool, was []effectiveTerms) {
+	committed, rules := p.limit.CommitQty, p.rules()
+	p.SettledMillis = ps.Now
+	p.survey()
+	if p.limit.CommitQty < committed {
+		p.ShrunkMillis = ps.Now
+	}
+	if rules != p.rules() && !p.rules().CountsLike(rules) { // products with rules have got or lost their weights
+		p.dropRuleUses()
+		was = nil
+	}
+	if len(p.force) > 0 && p.lead.Seats.Metering != p.Metering {
+		if p.lead.Seats.Metering.Unit != p.Metering.Unit {
+			ps.meters.closeMeters(p)
+		}
+		p.Metering = p.lead.Seats.Metering
+		p.graceEnd = p.graceEndAfter(p.SettledMillis)
+	}
+	ps.noteSuccessions(p)
+	if mt := p.meter(); mt != nil {
+		ps.Timers.Set(mt.timerID(), mt.due())
+	}
+	switch {
+	case was == nil || !slices.Equal(was, p.effectiveTerms()):
+		ps.ledger.unsettle(p)
+		ps.ledger.markAllSiblings(p)
+	case !slices.ContainsFunc(p.licenses, (*License).hasSeatsToPass):
+		ps.ledger.markOrStore(p)
+	case p.Work == stored.WorkNone || p.SuccessorsOnly:
+		p.Work, p.Cursor, p.SuccessorsOnly = stored.WorkSuccessors, 0, true
+		ps.ledger.markOrStore(p)
+	default:
+		ps.ledger.unsettle(p)
+	}
+}
+
+// unsettle has all leases and holds of a pool reviewed.
+func (lg *Ledger) unsettle(p *Pool) {
+	p.Work, p.Cursor, p.SuccessorsOnly = stored.WorkLeases, 0, false
+	if p.hasOrphaned() {
+		p.Work = stored.WorkSuccessors
+	}
+	if len(p.leases) == 0 && (p.index == nil || p.index.holds.Size == 0) {
+		p.Work, p.Recounting = stored.WorkNone, false
+	}
+	lg.markOrStore(p)
+}
+
+// markOrStore has a pool settled, or else stored, after a change to its record.
+func (lg *Ledger) markOrStore(p *Pool) {
+	lg.markDirty(p)
+	if !p.dirty {
+		lg.keepPool(p)
+	}
+}
+
+// reviewHolders goes on with the review of a pool's leases, and then of its holds, oldest first.
+func (ps *Pools) reviewHolders(p *Pool) {
+	if p.Work == stored.WorkNone || ps.Budget <= 0 {
+		return
+	}
+	done := ps.reviewLeases(p) && ps.reviewHolds(p)
+	if done {
+		p.Work, p.Cursor, p.Recounting, p.SuccessorsOnly = stored.WorkNone, 0, false, false
+	}
+}
+
+// reviewLeases passes leases to successors before others take the room there, borrowed ones before those that can be ended, and
+// those before the ones that can become overage. All have passed on before any changes the type of its seats for them.
+func (ps *Pools) reviewLeases(p *Pool) (done bool) {
+	cost := ChangeCost + p.ruleCost()
+	for ; p.Work < stored.WorkHoldSuccessors; p.Work, p.Cursor = p.Work+1, 0 {
+		if p.skips() {
+			continue
+		}
+		for l := range ps.ledger.leasesAfter(p, p.Cursor) {
+			p.Cursor = l.id
+			if l.pool == p && !p.SuccessorsOnly && l.dropped(ps.Now) { // before it takes the room of those that stay
+				ps.transfer(l)
+			}
+			switch {
+			case l.pool != p:
+			case p.Work == stored.WorkSuccessors:
+				ps.ledger.passToSuccessors(l)
+				ps.Budget -= ChangeCost
+			case p.Work == stored.WorkBorrowed && !l.Borrowed(), p.Work == stored.WorkDeclining && !l.declinesOverage():
+			case p.Work < stored.WorkLeases:
+				ps.reassign(l)
+				if p.Work == stored.WorkOrphaned && l.overage == 0 { // before those that can do with overage
+					ps.transfer(l)
+				}
+				ps.Budget -= cost
+			default:
+				ps.reviewLease(l)
+				ps.Budget -= cost
+			}
+			ps.Budget--
+			if ps.Budget <= 0 {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func (ps *Pools) reviewHolds(p *Pool) (done bool) {
+	cost, awaited := ChangeCost+p.ruleCost(), false
+	for ix := p.index; p.Work < stored.WorkOffers && ix != nil; p.Work, p.Cursor = p.Work+1, 0 {
+		for !p.skips() {
+			at := ix.holds.Search(func(h *Hold) int { return cmp.Compare(h.number, p.Cursor+1) })
+			if at == ix.holds.Size {
+				break
+			}
+			h := ix.holds.At(at)
+			if !awaited && p.leavesBehind(h) {
+				awaited = ps.reviewOtherPools(p)
+				if !awaited {
+					return false
+				}
+				continue
+			}
+			p.Cursor = h.number
+			if p.Work == stored.WorkHoldSuccessors {
+				ps.ledger.passHoldToSuccessors(h)
+				ps.Budget -= ChangeCost
+			} else {
+				ps.reviewHold(p, h)
+				ps.Budget -= cost
+			}
+			if ps.Budget <= 0 {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// skips reports whether a pool's next step of reviewing its holders would change nothing.
+func (p *Pool) skips() bool {
+	if p.Work == stored.WorkHoldSuccessors {
+		return !slices.ContainsFunc(p.licenses, (*License).hasSeatsToPass)
+	}
+	return p.Work < stored.WorkLeases && !p.hasOrphaned() || p.Work > stored.WorkSuccessors && p.SuccessorsOnly ||
+		p.Work == stored.WorkBorrowed && (p.index == nil || p.index.borrowed == 0) ||
+		p.Work == stored.WorkDeclining && (!p.timed() || p.limit.MaxOverage == 0)
+}
+
+// sortedAtOnce is up to how many leases a pool has for sorting them to be cheaper than going through its tenant's.
+const sortedAtOnce = 2048
+
+// LeasesAfter returns a pool's leases with larger ids in order, and maybe other pools' between them.
+func (lg *Ledger) leasesAfter(p *Pool, id uint64) iter.Seq[*Lease] {
+	if len(p.leases) <= sortedAtOnce {
+		lg.Budget -= len(p.leases)
+		return slices.Values(slices.SortedFunc(slices.Values(slices.DeleteFunc(slices.Clone(p.leases), func(l *Lease) bool { return l.id <= id })), oldestFirst))
+	}
+	return p.tenant.LeasesAfter(id)
+}
+
+func (ps *Pools) reviewLease(l *Lease) {
+	p := l.pool
+	ps.reassign(l)
+	ps.transfer(l)
+	if l.pool != p {
+		return
+	}
+	if x := l.extra; x != nil && x.ShareKey != "" {
+		ps.ledger.rekeyShare(l)
+	}
+	if p.rules().Counts || l.extra != nil && len(l.extra.RuleUses)+len(l.extra.Standby) > 0 {
+		ps.ledger.recountLeases(l)
+	}
+	if p.timed() && l.overage > 0 {
+		ps.meters.meterLease(l, ps.Now)
+		if mt := p.index.meters[l.extra.Person]; l.extra.Person != "" && mt.needs(l, true) > mt.Paid { // its license was not in force
+			ps.meters.reconsider([]*Lease{l}, ps.Now, nil)
+		}
+	}
+}
+
+func (ps *Pools) reviewHold(p *Pool, h *Hold) {
+	switch {
+	case h.waits():
+		ps.ledger.changeHold(h, func() { h.takePlace(p) })
+		ps.queue.wakeJob(h)
+		ps.queue.markPoolsOfJob(h)
+	case h.inJob(): // it has kept its place, and gets a new offer if it can
+		for _, part := range h.parts() {
+			ps.queue.requeue(part, part.Licenses, part.Priority)
+			ps.Budget -= ChangeCost
+		}
+	case h.IsTicket():
+		stands := len(p.force) == 0
+		if !stands {
+			stands = ps.queue.reoffer(p, h)
+		}
+		if !stands {
+			ps.queue.requeue(h, h.Licenses, h.Priority)
+		}
+	default:
+		ps.queue.trimLingering(p, h)
+	}
+	if p.leavesBehind(h) {
+		ps.transferTicket(p, h)
+	}
+}
+
+// free notes that seats no longer count for some rules, so that others can have them.
+func (lg *Ledger) free(p *Pool, ruleUses []stored.RuleUse, generation uint32) {
+	if p.pooled && len(ruleUses) > 0 && generation == p.Generation {
+		p.index.freed = append(p.index.freed, ruleUses...)
+		lg.markDirty(p)
+	}
+}
+
+// passFreed lets a reservation count the other seats of those it names, and wakes the tickets that wait for a limit.
+// It leaves nothing for a later entry, since the list is not stored.
+func (qu *queue) passFreed(p *Pool) {
+	ix := p.index
+	for i := 0; i < len(ix.freed) && !p.Recounting; i++ {
+		t := ix.freed[i]
+		if !t.Reserved {
+			qu.wakeUnder(p, rules.Limit{Rule: t.Rule, Name: t.Name})
+		}
+		for t.Reserved && ix.standby[t.Rule].Size > 0 && ix.unused(t.Rule) > 0 {
+			l := ix.standby[t.Rule].At(0)
+			qu.ledger.recountLeases(l)
+		}
+	}
+	ix.freed = nil
+}
+
+// FollowRules has the pools of a product follow its rules. Unless rule uses mean the same as before, they are dropped.
+func (ps *Pools) FollowRules(t *Tenant, product core.ProductID) {
+	for _, p := range t.poolsFor(product) {
+		before := p.rules()
+		p.adoptTerms()
+		if !ps.Pooling {
+			ps.ledger.recountAtOnce(p)
+			ps.queue.limitLingering(p)
+			ps.ledger.markDirty(p)
+		} else if p.pooled { // the others are reviewed when they are merged
+			if !p.rules().CountsLike(before) {
+				p.dropRuleUses()
+			}
+			ps.ledger.unsettle(p)
+		}
+	}
+}
+
+// regroup has the pools reviewed whose rules name a group, or with "" any, from the number of a license on. It returns the number at
+// which its work budget ran out; 0: it is done.
+func (ps *Pools) regroup(t *Tenant, from uint32, group string) (next uint32) {
+	for _, l := range t.LicenseByNumber[from-1:] {
+		if ps.Budget <= 0 {
+			return l.number
+		}
+		p := l.pool
+		ps.Budget -= 1 + len(p.rules().Components) + len(p.rules().Tried)/ScanShare
+		if p.number == l.number && p.pooled && p.rules().NamesGroup(group) {
+			ps.ledger.unsettle(p)
+			ps.Budget -= ChangeCost
+		}
+	}
+	return 0
+}
+
+// regroupLater has a timer go on from the number of a license, for any group; 0: not at all.
+func (ps *Pools) regroupLater(t *Tenant, next uint32) {
+	t.Regrouping = (stored.Regrouping{})
+	if next != 0 {
+		t.Regrouping = stored.Regrouping{License: next, DueMillis: ps.Now}
+	}
+	ps.Host.TouchTenant(t)
+	ps.timeRegrouping(t)
+}
+
+func (ps *Pools) timeRegrouping(t *Tenant) {
+	at := calendar.Never
+	if t.Regrouping.License != 0 {
+		at = t.Regrouping.DueMillis
+	}
+	ps.Timers.Set(timers.ID{Kind: timers.Regroup, Tenant: t.Number, Number: 0}, at)
+}
+
+// FollowGroup has the pools reviewed whose rules name a group.
+func (ps *Pools) FollowGroup(t *Tenant, name string) {
+	if next := ps.regroup(t, 1, name); next != 0 {
+		ps.regroupLater(t, min(next, cmp.Or(t.Regrouping.License, next)))
+	}
+}
+
+// FollowSettings notes that a change of a tenant's rules may have freed seats, for watchers and for tickets, or allow overage.
+func (ps *Pools) FollowSettings(t *Tenant) {
+	for p := range t.Pools() {
+		if p.timed() && p.seats.Commit > p.limit.CommitQty {
+			ps.ledger.unsettle(p)
+		} else if p.pooled && p.index != nil && p.index.ready.Size > 0 {
+			ps.ledger.markDirty(p)
+		} else if p.watched > 0 {
+			ps.ledger.watched = append(ps.ledger.watched, p)
+		}
+	}
+}

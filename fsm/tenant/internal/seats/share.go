@@ -1,0 +1,160 @@
+package seats
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// The leases of a set that shares own, between them, as many seats as the largest of them counts. What a lease
+// counts beyond its own seats is Shared.
+
+// ShareKey returns what the leases of a license have in common whose seats a want can share; empty: none. That includes
+// the reservations that name them, or a reserved seat could pass to somebody whom it is not for.
+func (l *License) shareKey(w *want) string {
+	sharers := l.sharers(w)
+	if sharers == "" {
+		return ""
+	}
+	key := l.pool.withReservations(sharers, w)
+	if set := l.pool.index.shares[key]; set != nil && len(set.leases) >= core.MaxSharing {
+		return ""
+	}
+	return key
+}
+
+// mayShare reports whether a pool may have leases whose seats a want can share.
+func (p *Pool) mayShare(w *want) bool {
+	if w.ticket != nil && w.ticket.placeIn(p) != nil && !p.Recounting { // it knows its reservations
+		w = &want{Requester: w.Requester, matched: p, match: rules.Match{Reserves: w.ticket.placeIn(p).Reserves}}
+	}
+	return slices.ContainsFunc(p.force, func(l *License) bool { return p.index.shares[l.shareKey(w)] != nil })
+}
+
+// joinShare adds to a quote the seats that it shares with other leases, and returns how many. Those must be of
+// licenses that could serve it.
+func (p *Pool) joinShare(w *want, q *quote) int64 {
+	for _, l := range q.licenses {
+		key := l.shareKey(w)
+		if set := p.index.shares[key]; set != nil && (len(p.licenses) == 1 || set.allOf(q.licenses)) {
+			q.shareKey, q.shared, q.allocations = key, min(w.seatsIn(p), set.seats), []stored.Allocation{{License: l.number}}
+			break
+		}
+	}
+	return q.shared
+}
+
+func (s *leaseSet) allOf(licenses []*License) bool {
+	for l := range s.leases { // in any order: the result is the same
+		for _, one := range l.allocations() {
+			if !slices.Contains(licenses, l.pool.tenant.License(one.License)) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// beginShare lets later leases share the seats of a quote that shares none, if all of their licenses say so.
+func (p *Pool) beginShare(w *want, q *quote) {
+	first := p.tenant.License(q.allocations[0].License)
+	if q.shareKey == "" && !slices.ContainsFunc(q.allocations, func(s stored.Allocation) bool { return p.tenant.License(s.License).Seats.Share != first.Seats.Share }) {
+		if key := first.shareKey(w); p.index.shares[key] == nil {
+			q.shareKey = key
+		}
+	}
+}
+
+// beforeReservations divides a share key. No name has a control character.
+const beforeReservations = "\x01"
+
+func (p *Pool) withReservations(sharers string, w *want) string {
+	key, set := sharers, p.rules()
+	if len(set.Reserves) > 0 {
+		for _, i := range w.matchIn(p).Reserves {
+			if i < rules.PerComponent { // the products of a suite share, whichever of them has a reservation
+				key += beforeReservations + string(set.Rules[i].By) + " " + set.Rules[i].Name
+			}
+		}
+	}
+	return key
+}
+
+// shareKeyNow returns the key that a lease that shares would have under its pool's present rules.
+func (l *Lease) shareKeyNow() string {
+	return l.pool.withReservations(sharersOf(l.extra.ShareKey), &want{Requester: l.requester()})
+}
+
+// rekeyShare lets the set of a lease go on sharing with later ones under new rules. It keeps its key if the rules
+// divide it, or another has the new one.
+func (lg *Ledger) rekeyShare(l *Lease) {
+	ix, key := l.pool.index, l.shareKeyNow()
+	if set := ix.shares[l.extra.ShareKey]; ix.shares[key] == nil && set.oldest() == l {
+		leases := byID(set.leases)
+		lg.Budget -= len(leases) * (ChangeCost + l.pool.ruleCost())
+		if slices.ContainsFunc(leases, func(one *Lease) bool { return one.shareKeyNow() != key }) {
+			return
+		}
+		for _, one := range leases {
+			lg.changeLease(one, func(x *stored.Extra) { x.ShareKey = key })
+		}
+	}
+}
+
+func sharersOf(shareKey string) string {
+	sharers, _, _ := strings.Cut(shareKey, beforeReservations)
+	return sharers
+}
+
+// sharers names those who share with a want by the license's terms.
+func (l *License) sharers(w *want) string {
+	share := l.Seats.Share
+	switch {
+	case share == core.ShareNone, w.borrows(), share&core.ShareHost != 0 && w.Host == "":
+		return ""
+	case share == core.ShareUser:
+		return "u" + w.User
+	case share == core.ShareHost:
+		return "h" + w.Host
+	}
+	return "b" + w.User + "\x00" + w.Host
+}
+
+// passSeats gives the seats of a withdrawn lease to the largest of those that shared them,
+// as far as that needs them, committed ones first. counted says whether the overage's free minutes are over.
+func (ls *Leases) passSeats(l *Lease, counted bool) {
+	x := l.extra
+	set := l.pool.index.shares[x.ShareKey]
+	if set == nil || l.ownSeats() == 0 {
+		return
+	}
+	var successor *Lease
+	for other := range set.leases { // in any order: the result is the same
+		if successor == nil || other.seats() > successor.seats() || other.seats() == successor.seats() && other.id < successor.id {
+			successor = other
+		}
+	}
+	lacks := max(0, successor.seats()-set.seats)
+	commit := min(lacks, int64(l.commit))
+	overage := min(lacks-commit, int64(l.overage))
+	if commit+overage == 0 {
+		return
+	}
+	passed, uncounted := ls.ledger.giveAway(l, commit, overage)
+
+	ls.meters.stopCounting(successor, ls.Now)
+	freeUntil := successor.extra.FreeUntilMillis
+	if overage > 0 && !counted && (successor.overage == 0 || freeUntil != 0) {
+		freeUntil = x.FreeUntilMillis
+	} else if overage > 0 && l.pool.Metering.Unit != core.UnitUse {
+		freeUntil = 0
+	}
+	ls.ledger.receiveSeats(successor, passed, uncounted, freeUntil)
+	ls.meters.meterLease(successor, ls.Now)
+}
+
+// shares reports whether a lease is in a set of sharers, by the rules since format 3.
+func (l *Lease) shares() bool { return l.extra != nil && l.extra.ShareKey != "" && l.pool.pooled }

@@ -1,0 +1,138 @@
+package seats
+
+import (
+	"unsafe"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Tenant is what the engine has of a tenant. The host sets its status and settings, stores its sequences, and only reads its licenses.
+type Tenant struct {
+	Owner    Owner
+	Number   uint32
+	Status   core.TenantStatus
+	Settings license.Rules
+	Keys     keys.Table
+	Rules    rules.Book
+
+	Licenses        map[core.LicenseID]*License
+	Products        map[core.ProductID][]*License // in order of creation
+	Weighing        map[core.ProductID][]*License // those with a weight for a product, likewise
+	LicenseByNumber []*License                    // [number − 1]
+	LicenseOrder    []*License                    // by id
+	MinClients      []*keys.MinClient             // ordered by number, which is creation order
+	unpooled        int                           // licenses that still have a pool of their own
+
+	LeaseSequence   uint64
+	OverageSequence uint64
+	CreditSequence  uint64
+	Sequence        uint64 // of holds, meters, rules and other numbered records
+	Regrouping      stored.Regrouping
+
+	leases leaseTable
+	held   map[string]*Lease // the newest live lease of each user
+	seats  seatTables
+	usual  usual
+
+	credits     map[holder][]*credit     // oldest first
+	openCharges map[string][]*openCharge // by user, oldest first
+	restarts    map[string][]*restart    // by user, oldest first
+}
+
+// Owner is the host's own tenant.
+type Owner interface{ Limit(core.Size) int }
+
+// NewTenant returns an active tenant that has nothing yet.
+func NewTenant(owner Owner, number uint32, people *users.Table) Tenant {
+	return Tenant{
+		Owner: owner, Number: number, Status: core.TenantActive, Keys: keys.NewTable(number), Rules: rules.Book{People: people},
+		Licenses: make(map[core.LicenseID]*License), Products: make(map[core.ProductID][]*License),
+	}
+}
+
+// seatTables are a tenant's holds, meters and backlogs.
+type seatTables struct {
+	holds    map[uint64]*Hold
+	tickets  map[ticketKey]*Hold
+	meters   map[uint64]*meter
+	backlogs map[uint64]*stored.Backlog
+}
+
+// RefuseStanding refuses checkouts unless the tenant is active. Existing leases can still be
+// extended and returned.
+func (t *Tenant) RefuseStanding() (core.Code, string) {
+	switch t.Status {
+	case core.TenantSuspended:
+		return core.LicenseNotActive, core.WhyTenantSuspended.Text()
+	case core.TenantDeleting:
+		return core.LicenseNotActive, core.WhyTenantDeleting.Text()
+	default:
+		return core.OK, ""
+	}
+}
+
+// usual is what a tenant's last checkout has used, which spares the next one some look-ups. It is not part of the state.
+type usual struct {
+	license  *License
+	licenses []*License // of its product
+}
+
+// use notes what a checkout has used.
+func (t *Tenant) use(k *keys.Key, l *License) {
+	t.Keys.Usual = k
+	if t.usual.license != l {
+		t.usual.license, t.usual.licenses = l, t.Products[l.ProductID]
+	}
+}
+
+func (t *Tenant) productLicenses(product core.ProductID) []*License {
+	if l := t.usual.license; l != nil && l.ProductID == product {
+		return t.usual.licenses
+	}
+	return t.Products[product]
+}
+
+// Warm reads what the next checkouts of some tenants will probably need, one step for all of them at a time, so that the
+// reads overlap. It returns a sum of no meaning.
+func Warm(all []*Tenant) (sum byte) {
+	for _, t := range all {
+		sum += Touch(t.Keys.Usual) + Touch(t.usual.license) + Touch(unsafe.SliceData(t.usual.licenses)) + byte(len(t.held))
+		if n := len(t.leases.order); n > 0 {
+			sum += byte(t.leases.order[0].id + t.leases.order[n-1].id)
+		}
+	}
+	for _, t := range all {
+		if l := t.usual.license; l != nil {
+			sum += Touch(l.pool) + Touch(l.Usage.Recent) + Touch(unsafe.StringData(string(l.ID))) + Touch(unsafe.StringData(string(l.ProductID))) +
+				Touch(unsafe.StringData(string(t.Keys.Usual.ID))) + Touch(&t.LicenseByNumber[0])
+		}
+	}
+	for _, t := range all {
+		if l := t.usual.license; l != nil && l.Usage.Recent != nil {
+			sum += Touch(l.Usage.Recent.People[usage.Served]) + Touch(unsafe.SliceData(l.pool.leases)) + Touch(unsafe.SliceData(l.pool.force))
+		}
+	}
+	for _, t := range all {
+		sum += Touch(t.leases.get(t.LeaseSequence))
+	}
+	return sum
+}
+
+// Touch reads a byte of each of a value's cache lines.
+func Touch[T any](p *T) (sum byte) {
+	const cacheLine = 64
+	if p == nil {
+		return 0
+	}
+	all := unsafe.Slice((*byte)(unsafe.Pointer(p)), unsafe.Sizeof(*p))
+	for i := 0; i < len(all); i += cacheLine {
+		sum += all[i]
+	}
+	return sum
+}

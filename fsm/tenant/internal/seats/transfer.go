@@ -1,0 +1,193 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// A renewal can move a product from its own license into tokens or a suite, or out of them. A lease that its pool leaves
+// behind then passes to another pool of its product, with its id. It is decided like a checkout that comes before all
+// tickets, and is no new use.
+
+// transfer moves a lease that would be in its grace to a pool that has room for it. Only a lease
+// that was granted overage gets any: its own license may be about to be replaced, and it would not come back.
+func (ps *Pools) transfer(l *Lease) {
+	now := ps.Now
+	if len(l.pool.tenant.Weighing) == 0 && l.weighed() == nil || !l.pool.pooled || l.Borrowed() || l.ending(now) == nil && !l.dropped(now) {
+		return
+	}
+	siblings := l.pool.siblings(l.Product())
+	if siblings == nil || l.mayBeTwice() && l.pastGrace(now) == "" {
+		return
+	}
+	w := &want{Requester: l.requester(), count: l.Count(), overage: l.overage > 0 && (l.extra == nil || l.extra.Demoted == 0), moves: true}
+	w.Products = []string{string(l.Product())}
+	var to *Pool
+	var best quote
+	for _, p := range siblings {
+		ps.crossBoundary(p)
+		if !p.pooled || p.Recounting {
+			continue
+		}
+		q := ps.quoteTransfer(l, p, w)
+		// Nobody becomes a named user by this, since a name may have to stay for months.
+		if q.code != core.OK || slices.ContainsFunc(q.allocations, func(s stored.Allocation) bool { return p.tenant.License(s.License).wouldName(w.User) }) {
+			continue
+		}
+		if to == nil || q.overage == 0 && (best.overage > 0 || q.shared > best.shared) {
+			to, best = p, q
+		}
+	}
+	if to != nil {
+		ps.leases.giveSeatsUp(l)
+		ps.refunds.changed(l, leaseChange{kind: leftPool})
+		ps.enterPool(l, to, w, &best)
+		ps.Budget -= 2 * ChangeCost
+	}
+}
+
+// mayBeTwice reports whether a lease may be that of a crashed program, or of its restart. They stay until that is known, since only
+// their own pool can take back what it has charged.
+func (l *Lease) mayBeTwice() bool {
+	restarts := func(dead, later *Lease) bool {
+		return dead.holder() == later.holder() && dead.Product() == later.Product() && dead.lastSign() < later.issued && !dead.Borrowed() && later.overage > 0
+	}
+	for n, o := 0, l.older; o != nil && n < fewLooks; n, o = n+1, o.older {
+		if restarts(o, l) {
+			return true
+		}
+	}
+	for n, o := 0, l.newer; o != nil && n < fewLooks; n, o = n+1, o.newer {
+		if restarts(l, o) {
+			return true
+		}
+	}
+	return false
+}
+
+// quoteTransfer decides the want of a lease in another pool.
+func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
+	ix := p.indexed()
+	ps.Budget -= quoteCost + len(p.licenses) + p.ruleCost()
+	for _, lic := range p.force { // seats can be shared only under a license in force
+		if set := ix.shares[lic.shareKey(w)]; set != nil && p.Work == stored.WorkSuccessors {
+			ps.Budget -= len(set.leases)
+			for _, other := range byID(set.leases) {
+				ps.ledger.passToSuccessors(other)
+			}
+		}
+	}
+	var passing []stored.Allocation
+	for _, lic := range p.licenses {
+		if lic.hasSeatsToPass() {
+			taken := lic.takenBut(nil)
+			passing = append(passing, stored.Allocation{License: lic.succeeded().number, Commit: taken.Commit, Overage: taken.Overage})
+		}
+	}
+	if w.overage && l.commit == 0 && !l.pool.timed() && !p.timed() { // the use has been paid for, and keeps its type
+		if q := ps.decider.quote(p, w, &ahead{commit: true, allocations: passing}); q.code == core.OK {
+			return q
+		}
+	}
+	return ps.decider.quote(p, w, &ahead{allocations: passing})
+}
+
+// enterPool gives a lease that has left its pool the seats that another has quoted.
+func (ps *Pools) enterPool(l *Lease, p *Pool, w *want, q *quote) {
+	was := l.orPlain()
+	ps.ledger.stopLingering(p, w.User, q)
+	x := q.extra(p)
+	x.Project, x.IdleMillis, x.Spelled, x.Job, x.LastMillis = was.Project, was.IdleMillis, was.Spelled, was.Job, was.LastMillis
+	if p.timed() {
+		x.Declines = was.Declines || !l.pool.timed() && !w.overage // its checkout may have
+		if until := l.issued + int64(p.Metering.FreeMinutes)*60_000; q.overage > 0 && until > ps.Now {
+			x.FreeUntilMillis = until
+		}
+	} else if was.Uncounted > 0 && q.overage > 0 { // its use is yet to be charged
+		owed := (was.Uncounted*w.seatsIn(p) + l.seats() - 1) / l.seats() // in this pool's units
+		x.FreeUntilMillis, x.Uncounted = was.FreeUntilMillis, min(owed, q.overage)
+	}
+	ps.ledger.changePool(l, p, x, q.allocations)
+	ps.refunds.granted(l, 0)
+	ps.meters.meterLease(l, ps.Now)
+	ps.refunds.changed(l, leaseChange{kind: metered})
+	ps.queue.wakeSharers(p, w, q)
+	p.LongestTTL = max(p.LongestTTL, l.ttl)
+	ps.ledger.markOrStore(p)
+}
+
+// lease returns a live lease that has been of a pool; nil: it has ended, or passed to another.
+func (p *Pool) lease(id uint64) *Lease {
+	if l := p.tenant.leases.get(id); l != nil && l.license.ProductID == p.lead.ProductID {
+		return l
+	}
+	return nil
+}
+
+// leavesBehind reports whether a hold is a ticket that a pool can no longer serve, while another might.
+func (p *Pool) leavesBehind(h *Hold) bool {
+	return h.IsTicket() && (len(p.tenant.Weighing) > 0 || h.Products != nil) && !p.mayServe(h.requester)
+}
+
+// reviewOtherPools lets the leases of a vendor's other pools move, before the tickets of one can take their room.
+func (ps *Pools) reviewOtherPools(p *Pool) (done bool) {
+	all := p.tenant.LicenseByNumber
+	defer func() { ps.Budget -= len(all) / ScanShare }() // afterwards, so that each step makes progress
+	underReview := func(p *Pool) bool { return p.Work != stored.WorkNone && p.Work <= stored.WorkLeases }
+	for other := range poolsOf(all) {
+		if !other.pooled || len(other.leases) == 0 || other.lead.VendorID != p.lead.VendorID || other.boundary > ps.Now && !underReview(other) {
+			continue
+		}
+		ps.crossBoundary(other)
+		if underReview(other) {
+			ps.reviewLeases(other)
+			ps.ledger.markDirty(other)
+		}
+		ps.Budget -= 4*ChangeCost + len(other.licenses)
+		if ps.Budget <= 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// transferTicket moves a ticket that a pool leaves behind to the other pools of its products. Its next request would
+// do that too, but others could take its seats before.
+func (ps *Pools) transferTicket(p *Pool, h *Hold) {
+	who := *h.requester
+	if who.Products == nil {
+		for _, number := range h.Licenses {
+			who.Products = append(who.Products, string(h.pool(number).lead.ProductID))
+		}
+	}
+	a := &attempt{want: *h.want()}
+	a.Requester = &who
+	for _, product := range who.Products {
+		for _, other := range p.siblings(core.ProductID(product)) {
+			ps.Budget -= 2*quoteCost + len(other.licenses) + other.ruleCost()
+			ps.crossBoundary(other)
+			if other.pooled && other.mayServe(&who) && !slices.Contains(a.pools, other) {
+				other.indexed()
+				a.pools = append(a.pools, other)
+			}
+		}
+	}
+	licenses := ps.decider.worthWaitingFor(a)
+	if licenses == nil {
+		return
+	}
+	at := slices.IndexFunc(h.Licenses, func(number uint32) bool { return h.pool(number) == p })
+	h.requester, h.Products = &who, who.Products
+	ps.queue.requeue(h, slices.Concat(h.Licenses[:max(at, 0)], licenses, h.Licenses[at+1:]), h.Priority)
+	ps.queue.wakeJob(h)
+	ps.Budget -= ChangeCost
+}
+
+// mayServe reports whether a pool has a license in force for one of a requester's products.
+func (p *Pool) mayServe(a *rules.Requester) bool {
+	_, code, _ := p.weigh(a)
+	return len(p.force) > 0 && code == core.OK
+}

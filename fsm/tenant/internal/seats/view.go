@@ -1,0 +1,184 @@
+package seats
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+func WantsLease(ask *license.ListLeases, l *Lease) bool {
+	return (ask.User == "" || l.user == ask.User) &&
+		(ask.LicenseID == "" || slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool { return l.pool.tenant.License(s.License).ID == ask.LicenseID }))
+}
+
+// AllotmentsEnding returns, for each air-gapped site with allotments that end by a time, the one that ends first.
+func (t *Tenant) AllotmentsEnding(by int64) []*Lease {
+	var ending []*Lease
+	for p := range t.Pools() {
+		if p.index == nil {
+			continue
+		}
+		// Borrowed leases last the longest, so most are at the end of the heap.
+		for i, left := len(p.leases)-1, p.index.borrowed; i >= 0 && left > 0; i-- {
+			l := p.leases[i]
+			if !l.Borrowed() {
+				continue
+			}
+			left -= int64(l.commit)
+			if l.expires <= by && strings.HasPrefix(l.fingerprint, core.SiteFingerprintPrefix) {
+				ending = append(ending, l)
+			}
+		}
+	}
+	slices.SortFunc(ending, func(a, b *Lease) int {
+		return cmp.Or(cmp.Compare(a.fingerprint, b.fingerprint), cmp.Compare(a.expires, b.expires), oldestFirst(a, b))
+	})
+	return slices.CompactFunc(ending, func(a, b *Lease) bool { return a.fingerprint == b.fingerprint })
+}
+
+// LeasesAfter returns the live leases with larger ids, in order. Leases may end meanwhile.
+func (t *Tenant) LeasesAfter(id uint64) iter.Seq[*Lease] {
+	return func(yield func(*Lease) bool) {
+		for at := t.leases.after(id); at < len(t.leases.order); {
+			slot := t.leases.order[at]
+			if slot.lease != nil && !yield(slot.lease) {
+				return
+			}
+			at++
+			if at > len(t.leases.order) || t.leases.order[at-1].id != slot.id { // the table has been compacted
+				at = t.leases.after(slot.id)
+			}
+		}
+	}
+}
+
+// Lease returns a live lease, or nil.
+func (t *Tenant) Lease(id uint64) *Lease { return t.leases.get(id) }
+
+// LeaseCount returns how many leases are live.
+func (t *Tenant) LeaseCount() int { return t.leases.len() }
+
+// Hold returns a ticket or lingering seats, or nil.
+func (t *Tenant) Hold(number uint64) *Hold { return t.seats.holds[number] }
+
+// Holds returns all tickets and lingering seats, in any order.
+func (t *Tenant) Holds() iter.Seq[*Hold] { return maps.Values(t.seats.holds) }
+
+// HoldsWhere returns some of them, oldest first.
+func (t *Tenant) HoldsWhere(wanted func(*Hold) bool) []*Hold {
+	holds := slices.DeleteFunc(slices.Collect(t.Holds()), func(h *Hold) bool { return !wanted(h) })
+	slices.SortFunc(holds, byNumber)
+	return holds
+}
+
+// Backlogs returns the refunds that are not complete, in any order.
+func (t *Tenant) Backlogs() iter.Seq[*stored.Backlog] { return maps.Values(t.seats.backlogs) }
+
+// Names returns a pool's named users, for reading.
+func (p *Pool) Names() map[string]*NamedUser {
+	if p.index == nil {
+		return nil
+	}
+	return p.index.named
+}
+
+// Wanted returns a hold's first license, and the weight by which a ticket would draw on it, or nil.
+func (h *Hold) Wanted() (*License, *Weight) {
+	if !h.IsTicket() {
+		return h.tenant.License(h.License), nil
+	}
+	w, _, _ := h.pool(h.Licenses[0]).weigh(h.requester)
+	return h.tenant.License(h.Licenses[0]), w
+}
+
+// ID returns its id.
+func (l *Lease) ID() uint64 { return l.id }
+
+// Key returns the key that took it.
+func (l *Lease) Key() *keys.Key { return l.key }
+
+// License returns its first license.
+func (l *Lease) License() *License { return l.license }
+
+// User returns its user, as sent.
+func (l *Lease) User() string { return l.user }
+
+// Hostname returns its host, as sent.
+func (l *Lease) Hostname() string { return l.hostname }
+
+// IssuedMillis returns when it was granted.
+func (l *Lease) IssuedMillis() int64 { return l.issued }
+
+// ExpiresMillis returns until when it was last extended.
+func (l *Lease) ExpiresMillis() int64 { return l.expires }
+
+// Number returns its number.
+func (h *Hold) Number() uint64 { return h.number }
+
+// Requester returns whose it is.
+func (h *Hold) Requester() *rules.Requester { return h.requester }
+
+// Number returns its number within its tenant, from 1.
+func (l *License) Number() uint32 { return l.number }
+
+// Tenant returns whose it is.
+func (l *License) Tenant() *Tenant { return l.tenant }
+
+// Pool returns its pool.
+func (l *License) Pool() *Pool { return l.pool }
+
+// Occupied returns its seats in use.
+func (l *License) Occupied() core.Pool { return l.seats }
+
+// Serving reports whether its pool serves from it.
+func (l *License) Serving() bool { return l.serving }
+
+// Successor returns the license that takes over all its seats, or nil.
+func (l *License) Successor() *License { return l.successor }
+
+// Predecessor returns the license that it follows, or nil.
+func (l *License) Predecessor() *License { return l.predecessor }
+
+// Weights returns its weights, in order of product.
+func (l *License) Weights() []Weight { return l.weights }
+
+// Watchers returns who waits for a free seat, or nil.
+func (l *License) Watchers() *license.Watchers { return l.watchers }
+
+// MinClient returns what its vendor says of client libraries, or nil.
+func (l *License) MinClient() *keys.MinClient { return l.minClient }
+
+// Number returns that of one of its licenses.
+func (p *Pool) Number() uint32 { return p.number }
+
+// Tenant returns whose it is.
+func (p *Pool) Tenant() *Tenant { return p.tenant }
+
+// Licenses returns all its licenses.
+func (p *Pool) Licenses() []*License { return p.licenses }
+
+// InForce returns those that it serves from.
+func (p *Pool) InForce() []*License { return p.force }
+
+// Lead returns the license that stands for it.
+func (p *Pool) Lead() *License { return p.lead }
+
+// Limit returns the sum of the licenses in force.
+func (p *Pool) Limit() core.Entitlement { return p.limit }
+
+// Occupied returns its seats in use.
+func (p *Pool) Occupied() core.Pool { return p.seats }
+
+// MaxNamed returns how many named users it may have.
+func (p *Pool) MaxNamed() int { return p.named }
+
+// Merged reports whether it has all licenses of its product, as since format 3.
+func (p *Pool) Merged() bool { return p.pooled }

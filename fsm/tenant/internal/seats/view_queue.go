@@ -1,0 +1,104 @@
+package seats
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+)
+
+// FindTickets returns the tickets or lingering seats that a key, or with nil a user, asks for, in order of arrival.
+func (t *Tenant) FindTickets(k *keys.Key, ask *license.ListQueue, after uint64) (found []*Hold) {
+	if ask.Intent != [16]byte{} {
+		if h := t.seats.tickets[ticketKey{k, ask.Intent}]; h != nil {
+			found = append(found, h)
+		}
+		return found
+	}
+	lic, holds := t.Licenses[ask.LicenseID], maps.Values(t.seats.tickets)
+	switch {
+	case ask.LicenseID == "" && !ask.Lingering:
+	case lic == nil || lic.pool.index == nil:
+		return nil
+	default:
+		holds = lic.pool.index.holds.All()
+	}
+	for h := range holds {
+		if h.IsTicket() != ask.Lingering && h.head() > after && (k == nil || h.requester.Key == k) && (lic == nil || h.isOf(lic)) {
+			found = append(found, t.seats.holds[h.head()])
+		}
+	}
+	slices.SortFunc(found, byNumber)
+	return slices.Compact(found)
+}
+
+// isOf reports whether a hold has seats of a license, or waits for some.
+func (h *Hold) isOf(l *License) bool {
+	if !h.waits() {
+		return slices.ContainsFunc(h.allocations(), func(s stored.Allocation) bool { return s.License == l.number })
+	}
+	return (l.serving || l == l.pool.lead) && slices.ContainsFunc(h.Licenses, func(number uint32) bool { return h.pool(number) == l.pool })
+}
+
+// PublicTicket returns the public view of a hold. A job is as far ahead as its last part.
+func (d Decider) PublicTicket(h *Hold) license.Ticket {
+	ticket := d.publicPart(h)
+	for _, part := range h.parts()[1:] {
+		its := d.publicPart(part)
+		ticket.With = append(ticket.With, license.Item{ProductID: its.ProductID, Count: its.Count, Version: part.Version})
+		ticket.Place, ticket.EstimateMillis = max(ticket.Place, its.Place), max(ticket.EstimateMillis, its.EstimateMillis)
+	}
+	return ticket
+}
+
+func (d Decider) publicPart(h *Hold) license.Ticket {
+	var lic *License
+	place, priority := 0, h.Priority
+	if h.waits() {
+		for _, number := range h.Licenses {
+			p := h.pool(number)
+			own := position{h.positionIn(p).priority, h.head()}
+			if at := p.index.waiting.Search(func(other *Hold) int { return other.positionIn(p).compare(own) }); place == 0 || at+1 < place {
+				lic, place, priority = p.leadFor(p.versionFor(h.requester)), at+1, h.positionIn(p).priority
+			}
+		}
+	} else {
+		lic = h.tenant.License(h.License)
+	}
+	ticket := license.Ticket{
+		Intent: h.Intent, LicenseID: lic.ID, ProductID: lic.ProductID, KeyID: h.requester.Key.ID, User: h.User, Hostname: h.Hostname, Project: h.Project,
+		Count: h.Seats(), Priority: priority, Place: int64(place), EstimateMillis: lic.pool.estimate(int64(place), h.seatsIn(lic.pool)),
+		QueuedMillis: h.SinceMillis, ExpiresMillis: h.UntilMillis, Version: h.Version,
+	}
+	if w, _, _ := lic.pool.weigh(h.requester); w != nil && h.IsTicket() {
+		ticket.ProductID, ticket.Count, ticket.Pool, ticket.Units = w.ProductID, h.Count, lic.ProductID, h.Count*w.Units
+	}
+	if h.IsTicket() {
+		ticket.ExpiresMillis = max(h.UntilMillis, d.LeadSince+offerLife)
+	} else {
+		ticket.Number = h.number
+	}
+	return ticket
+}
+
+// estimate returns how long it takes until the tickets up to a place have their seats, if each of the others
+// wants one and seats are held as long as they were this month; −1: no lease has ended yet.
+func (p *Pool) estimate(place, count int64) int64 {
+	ended, seatMillis := -int64(len(p.leases)), int64(0)
+	for _, l := range p.licenses {
+		if u := &l.Usage.Month; u.Period >= p.lead.Usage.Month.Period {
+			ended, seatMillis = ended+u.CommitCheckouts+u.OverageCheckouts, seatMillis+u.SeatMillis
+		}
+	}
+	switch {
+	case place == 0:
+		return 0
+	case ended <= 0:
+		return -1
+	}
+	taken := p.taken().InUse()
+	held, wanted := seatMillis/ended+int64(p.lingerSeconds())*1000, max(1, place-1+count-max(0, p.limit.CommitQty-taken))
+	return license.Price(held/max(1, taken), wanted) // which can't overflow
+}

@@ -1,0 +1,226 @@
+package seats
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+func (d Decider) Shown(l *License) license.LicenseState {
+	return d.ShownWith(l, l.pool.Unavailable()[l])
+}
+
+func (d Decider) ShownWith(l *License, its Unavailable) license.LicenseState {
+	shown := license.LicenseState{
+		License: l.License, CommitInUse: l.seats.Commit, OverageInUse: l.seats.Overage,
+		Held: l.aside.InUse(), Borrowed: l.borrowed, Carried: its.carried, Reserved: its.reserved,
+	}
+	if ix := l.pool.index; ix != nil && l == l.pool.lead {
+		shown.Waiting = int64(len(ix.waiters))
+	}
+	shown.License.Status = l.statusAt(d.Now)
+	month := d.Month()
+	if u, running := d.SeriesOf(l).In(usage.Month, month); running {
+		shown.OverageUses, shown.OverageMinor = u.OverageUses, u.OverageMinor
+	}
+	if t := &l.Usage.Taken; t.Month == month {
+		shown.OverageUses -= t.Uses
+		shown.OverageMinor = txn.AddUp(shown.OverageMinor, -txn.AddUp(t.Minor, t.EarlierMinor))
+	}
+	return shown
+}
+
+// FreeSeats returns what somebody whom no rule names could check out of a license in force, and until when a
+// user watches it.
+func (d Decider) FreeSeats(l *License, id core.UserID) license.FreeSeats {
+	return d.freeBy(l, id, &rules.Match{}, nil)
+}
+
+// freeBy is FreeSeats for somebody with reservations, and seats that linger.
+func (d Decider) freeBy(l *License, id core.UserID, f *rules.Match, own []*Hold) license.FreeSeats {
+	free := license.FreeSeats{
+		LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), InUse: l.seats.InUse(),
+	}
+	p, kept := l.pool, &ahead{}
+	if ix := p.index; ix != nil {
+		kept.commit, kept.overage = ix.alone.Size > 0 || p.leadingParts() != nil, ix.willing > 0
+		if l == p.lead {
+			free.Waiting = int64(len(ix.waiters))
+		}
+	}
+	taken, at := p.takenFrom(f, own, kept), slices.Index(p.force, l)
+	upTo := func(n int) core.Pool {
+		return p.within(taken, p.force[:n], func(l *License) core.Pool { return l.room(own) })
+	}
+	seats := plus(upTo(at+1), upTo(max(0, at)), -1) // its share of the pool's
+	free.Commit = seats.Commit
+	declined := l.tenant.Settings.DenyOverage || l.tenant.Settings.DenyKept && p.notInUse(p.force).Commit > upTo(len(p.force)).Commit
+	if !declined && !d.capPassed(&keys.Key{}, p, []stored.Allocation{{License: l.number, Overage: 1}}, 1) {
+		free.Overage = max(0, seats.Overage)
+	}
+	if l.watchers != nil {
+		for _, w := range l.watchers.Users {
+			if w.UserID == id && w.UntilMillis > d.Now {
+				free.WatchedMillis = w.UntilMillis
+			}
+		}
+	}
+	return free
+}
+
+// FreeAround returns the free seats of a license and of the others of its pool that are for anybody: of the first that has any, and of all.
+func (d Decider) FreeAround(watched *License) (first license.FreeSeats, all core.Pool) {
+	for _, l := range watched.pool.force {
+		free := d.FreeSeats(l, "")
+		if free.Commit+free.Overage == 0 || !l.InForce(d.Now) || l != watched && watched.serving && l.Seats.NamedUsers > 0 {
+			continue
+		}
+		if first.LicenseID == "" {
+			first = free
+		}
+		all.Commit, all.Overage = all.Commit+free.Commit, all.Overage+free.Overage
+	}
+	return first, all
+}
+
+// NextOutcome decides a checkout of one seat by somebody who has none, whom no rule names and whom a license would serve,
+// without changing anything. It also returns whose overage that would be.
+func (d Decider) NextOutcome(l *License, now int64) (outcome string, by *License) {
+	p, month := l.pool, usage.Month.Number(now)
+	licenses := slices.DeleteFunc(slices.Clone(p.force), func(o *License) bool {
+		return o != l && (o.Seats.NamedUsers > 0 && l.Seats.NamedUsers == 0 || o.constraint != nil && o.Constraint != l.Constraint)
+	})
+	taken, e := p.open(licenses, &rules.Match{}, nil, &ahead{})
+	_, overage, code := taken.Grant(e, 1, !l.tenant.Settings.DenyOverage)
+	if code != core.OK || len(licenses) == 0 {
+		return license.NextRefused, l
+	}
+	if overage == 0 {
+		return license.NextCommitted, l
+	}
+	allocations := d.allocationsFor(licenses, core.Pool{Overage: 1}, nil, &ahead{})
+	by = p.tenant.License(allocations[0].License)
+	switch {
+	case p.tenant.Settings.DenyKept && p.notInUse(licenses).Commit > 0:
+		return license.NextRefused, by
+	case p.belowPaidPeak(now):
+		return license.NextPaid, by
+	case month == d.Month() && d.capPassed(&keys.Key{}, p, allocations, 1):
+		return license.NextRefused, by
+	case p.IncludedLeft(month) > 0:
+		return license.NextIncluded, by
+	}
+	return license.NextCharged, by
+}
+
+// belowPaidPeak reports whether a pool that is charged by its peak has been charged for one more seat than count now.
+func (p *Pool) belowPaidPeak(now int64) bool {
+	mt := p.meter()
+	return mt != nil && !mt.byHours() && now < mt.UntilMillis && p.countedSeats("") < mt.Paid
+}
+
+// maxRulesShown bounds the rules that a user is shown of a license.
+const maxRulesShown = 20
+
+// MaxRulesTried bounds the rules of products with a weight that one read tries.
+const MaxRulesTried = 10_000
+
+// behindAll is the position of a checkout that does not wait.
+var behindAll = position{math.MinInt64, math.MaxUint64}
+
+// FreeTo returns what a user could check out of a license under their address, and by which rules. It knows
+// no host, project or key, so rules about those neither give nor take.
+func (d Decider) FreeTo(l *License, id core.UserID, budget *int) license.FreeSeats {
+	p, set, a := l.pool, rules.None, rules.NewRequester(&keys.Key{}, "", "", "")
+	if u := l.tenant.Rules.People.ByID(id); u != nil { // no rule names a service account
+		set, a = p.rules(), rules.NewRequester(a.Key, u.Email, "", "")
+	}
+	f := set.Match(p.scope(), a)
+	f.Limits = slices.DeleteFunc(f.Limits, func(limit rules.Limit) bool {
+		per := set.Rule(limit.Rule).Per
+		return per != "" && per != license.TraitUser
+	})
+	var own []*Hold
+	if p.index != nil {
+		own = p.index.lingeringFor(a.User, &f)
+	}
+	free := d.freeBy(l, id, &f, own)
+	free.Units = p.HasWeights()
+	naming, doubtful := set.About(p.scope(), a)
+	naming = slices.DeleteFunc(naming, func(i uint32) bool {
+		_, doubt := slices.BinarySearch(doubtful, i)
+		return doubt && !rules.Restricts(&set.Rules[i])
+	})
+	for _, i := range naming[:min(len(naming), maxRulesShown)] {
+		free.Rules = append(free.Rules, set.Rules[i])
+	}
+	free.Refusal, free.Detail = d.closedTo(l, a, &f, own)
+	if free.Refusal != core.OK {
+		free.Commit, free.Overage = 0, 0
+		return free
+	}
+	free.Closed = p.closedProducts(set, a, budget)
+	for _, limit := range f.Limits {
+		room := p.index.roomUnder(limit) - p.keptForJob(limit, &behindAll)
+		for _, h := range own {
+			room += h.Commit + h.Overage
+		}
+		if free.Room == 0 || room < free.Room {
+			free.Room = max(0, room)
+		}
+		free.Commit = max(0, min(free.Commit, room))
+		free.Overage = max(0, min(free.Overage, room-free.Commit))
+	}
+	return free
+}
+
+// closedTo returns the refusal that a requester gets of a license, whatever is free.
+func (d Decider) closedTo(l *License, a *rules.Requester, f *rules.Match, own []*Hold) (core.Code, string) {
+	p := l.pool
+	if !l.InForce(d.Now) {
+		return core.LicenseNotActive, l.WhyInactive(d.Now)
+	}
+	if code, detail := l.tenant.RefuseStanding(); code != core.OK {
+		return code, detail
+	}
+	switch {
+	case f.Refusal != "" && (f.Refusal != core.WhyNotIncluded.Text() || !p.rules().IncludesMachines(&p.tenant.Rules)):
+		return core.SeatNotAllowed, f.Refusal
+	case p.index == nil || a.User == "":
+		return core.OK, ""
+	case !l.admits(a.User):
+		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
+	}
+	if _, detail := p.overLimit(f, own, 1, &ahead{behind: &behindAll}); detail != "" {
+		return core.SeatLimitReached, detail
+	}
+	return core.OK, ""
+}
+
+// closedProducts returns the products with a weight whose rules refuse a requester, who may still check out the pool's own.
+// Once the work budget is spent, the rest count as open.
+func (p *Pool) closedProducts(rules *rules.Set, a *rules.Requester, budget *int) (closed []core.ProductID) {
+	for _, c := range rules.Components {
+		*budget -= 1 + len(c.Rules)
+		if *budget < 0 {
+			break
+		}
+		if its := c.Match(p.scope(), a).Refusal; its != "" && (its != core.WhyNotIncluded.Text() || !c.IncludesMachines(&p.tenant.Rules)) {
+			closed = append(closed, c.ProductID)
+		}
+	}
+	return closed
+}
+
+// HasWeights reports whether the seats of a pool are units.
+func (p *Pool) HasWeights() bool {
+	return len(p.lead.weights) > 0 || slices.ContainsFunc(p.force, func(l *License) bool { return len(l.weights) > 0 })
+}

@@ -1,0 +1,360 @@
+package stored
+
+import (
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
+//msgp:limit arrays:65536 maps:0
+//msgp:shim core.EndReason as:uint8 using:uint8/core.EndReason mode:cast
+
+// Regrouping is what is left to do after a change of groups.
+//
+//msgp:tuple Regrouping
+type Regrouping struct {
+	License   uint32 // the number of the next to look at; 0: nothing is left
+	DueMillis int64
+}
+
+// Lease is a lease, live or ended.
+//
+//msgp:vartuple Lease
+type Lease struct {
+	ID             uint64
+	License        uint32
+	Key            uint32
+	User           string
+	Hostname       string
+	Fingerprint    string
+	Metadata       string
+	CommitSeats    int64
+	OverageSeats   int64
+	TTLMillis      int64
+	IssuedMillis   int64
+	ExpiresMillis  int64
+	EndedMillis    int64
+	End            core.EndReason
+	Intent         [16]byte
+	IntentByClient bool
+	BodyHash       uint64
+	TakenOver      int64  `since:"2"` // of CommitSeats: granted as overage
+	Extra          *Extra `since:"2"` // nil: a plain lease
+	Version        string `since:"3"` // of the application
+}
+
+// Extra is what a plain lease doesn't have.
+//
+//msgp:vartuple Extra
+type Extra struct {
+	Project    string
+	Borrowed   bool
+	IdleMillis int64  // since when; 0: it is in use
+	Reclaimed  bool   // it ended because it was idle
+	ShareKey   string // leases with the same one share their seats; empty: it doesn't share
+	Shared     int64  // seats that it has from them, beside its own
+	RuleUses   []RuleUse
+	// The lease's overage is free before FreeUntilMillis (0: no longer), and Uncounted seats of it are yet
+	// to be charged then. From then on it may be Counting in a meter.
+	FreeUntilMillis int64
+	Uncounted       int64
+	Counting        bool
+	Person          string // whose meter that is; empty: the pool's
+
+	Allocations    []Allocation    `since:"3"` // nil: all seats are of the lease's license
+	Standby        []uint32        `since:"3"` // reservations that name the lease, if it has seats that none counts
+	Generation     uint32          `since:"3"` // of the pool's rules that Rule uses and Standby refer to
+	Exempt         int64           `since:"3"` // overage seats that a person's meter leaves out, since committed ones are not in use
+	Kept           int64           `since:"3"` // overage seats to be charged that were granted while committed ones were kept
+	Waited         bool            `since:"3"` // it took overage with a checkout that would have waited
+	Declines       bool            `since:"3"` // its checkout declined overage; noted only under a meter of time
+	Orphaned       bool            `since:"3"` // it waits for room in a license in force
+	OrphanedMillis int64           `since:"3"` // since when
+	Shortened      bool            `since:"3"` // it is borrowed for less time than was asked for
+	Surplus        int64           `since:"3"` // since when it is beyond its license's commitment and can't be overage, in Unix ms; 0: it is not
+	SurplusEnd     int64           `since:"3"` // when its grace is over then
+	LastMillis     int64           `since:"3"` // when it expires, as of a heartbeat that came after its grace; 0: none did
+	Demoted        int64           `since:"3"` // committed seats that have become overage under a meter of time, the last at DemotedMillis
+	DemotedMillis  int64           `since:"3"`
+	SharedInterval *SharedInterval `since:"3"` // nil: no other lease has shared its seats
+	Machine        string          `since:"3"` // that it is borrowed for; empty: it is bound to its fingerprint
+
+	Weighed *Weighed   `since:"3"` // nil: it is of its pool's own product
+	Spelled string     `since:"3"` // its product as the checkout wrote it, if that is not the id
+	Job     Membership `since:"3"`
+}
+
+// Weighed is the weight by which a lease has its seats.
+//
+//msgp:tuple Weighed
+type Weighed struct {
+	Product     string
+	Units       int64 // for each seat that was asked for
+	Unversioned bool  // its run doesn't tell its version
+}
+
+// Membership is the place of a lease or a ticket among the parts of a job, from 0. Without Parts it is in none.
+//
+//msgp:tuple Membership
+type Membership struct{ Part, Parts uint8 }
+
+// SharedInterval is a time in which other leases shared the seats of one, see shared interval.go.
+//
+//msgp:tuple SharedInterval
+type SharedInterval struct {
+	Seats    int64
+	From, To Reading // the latter is empty while it lasts
+}
+
+// Allocation is the seats that a lease or a hold has of one license.
+//
+//msgp:tuple Allocation
+type Allocation struct {
+	License uint32
+	Commit  int64
+	Overage int64
+}
+
+// Pool is what a pool has of its own, see pool.go.
+//
+//msgp:vartuple Pool
+type Pool struct {
+	SettledMillis int64            // it serves from the licenses that were in force then
+	Metering      license.Metering // theirs, or that of the last ones
+	LongestTTL    int32            // of any of its leases so far, in ms
+	LastOverage   uint64           // by use: the newest lease that was charged, or will be after its free minutes
+	LastDemoted   uint64           // the last lease that was looked at for one that declines overage, see payer.go
+	ShrunkMillis  int64            // when the commitment in force last became smaller
+	CapsRenew     int64            // when the next month begins, while tickets may wait for a cap; else 0
+
+	// What is left to do after a change, see settle.go.
+	Work           Work
+	Cursor         uint64 // the last lease or hold that was reviewed
+	Generation     uint32 // rises when the indexes of the rules that count seats change their meaning
+	Recounting     bool   // some leases or holds are not counted for this generation yet
+	SuccessorsOnly bool   // nothing has changed but that successors have taken the places of licenses
+
+	// Hours are taken back whole. For a month that has ended, this is the seat time by which that went beyond what counted twice.
+	Rounded, RoundedUntil int64
+}
+
+// Charge lists an overage record among its license's.
+//
+//msgp:tuple Charge
+type Charge struct {
+	AtMillis int64
+	Sequence uint64
+	Spent    uint64 // so many charges from this one on are known to be taken back in full
+}
+
+// Restart is a lease that may turn out to have continued a dead one of its holder, see restart.go.
+//
+//msgp:tuple Restart
+type Restart struct {
+	License      uint32
+	Key          uint32
+	User         string
+	Seats        int64 // that have continued none yet
+	Overage      int64 // as granted, less what was exempt; by use, what it had at its end
+	Promoted     int64 // when those seats became committed ones or it ended, in Unix ms; 0: neither
+	IssuedMillis int64
+	From         Reading // when it began to count
+	To           Reading // until when it counts twice; stored by use alone: its end, or zero
+	LastLease    uint64  // the tenant's newest lease then
+	Reserved     int64   // by use: its seats that a reservation counted
+	Cut          bool    // of a dead lease: at To, others began to share its seats
+}
+
+// Backlog is the charges that are yet to be taken back for a dead lease, see backlog.go.
+//
+//msgp:tuple Backlog
+type Backlog struct {
+	License    uint32
+	Key        uint32
+	User       string
+	Hostname   string
+	Commit     int32
+	Overage    int32
+	Restarts   []Restart
+	FromMillis int64        // of the charges that are left
+	DueMillis  int64        // when it was left
+	Taken      []TakenSeats // by those whose charges are taken back
+	Owed       int64        // by hours: seat time of the month before
+}
+
+//msgp:tuple TakenSeats
+type TakenSeats struct {
+	Seats       int64
+	UntilMillis int64
+}
+
+// Reading is the state of a pool's meter at a time.
+//
+//msgp:tuple Reading
+type Reading struct {
+	AtMillis    int64
+	UntilMillis int64
+	SeatMillis  int64
+	BusyMillis  int64
+}
+
+// RuleUse is what a lease or a hold counts for in a rule that reserves or limits seats.
+//
+//msgp:tuple RuleUse
+type RuleUse struct {
+	Rule     uint32 // index in the product's rules
+	Name     string // of a rule that counts each user, host or project alone
+	Seats    int64
+	Reserved bool // the rule is a reservation
+}
+
+// Hold is a ticket, or seats that linger; see hold.go.
+//
+//msgp:vartuple Hold
+type Hold struct {
+	Key         uint32
+	User        string
+	Hostname    string
+	Project     string
+	SinceMillis int64
+	UntilMillis int64
+
+	// Only a ticket has these.
+	Count        int64
+	AllowOverage bool
+	Priority     int64
+	Intent       [16]byte
+	BodyHash     uint64
+	Licenses     []uint32 // one of each pool that can serve it
+
+	License  uint32 // whose seats are set aside; 0: none yet
+	Commit   int64
+	Overage  int64
+	Paid     int64 // of Overage: uses that go on
+	RuleUses []RuleUse
+
+	Version      string       `since:"3"` // of the application
+	Places       []QueuePlace `since:"3"` // of a ticket that waits, one for each of Licenses
+	Allocations  []Allocation `since:"3"` // nil: all seats are of License
+	Generation   uint32       `since:"3"` // of the pool's rules that Rule uses refer to
+	IssuedMillis int64        `since:"3"` // of the lease whose seats linger
+	Uses         int64        `since:"3"` // that an offer would be charged, and which caps count
+	Products     []string     `since:"3"` // see requester
+	Units        int64        `since:"3"` // that an offer is for, shared ones included; 0: Count
+	Job          Membership   `since:"3"`
+}
+
+// QueuePlace is what a pool's rules say about a ticket in its queue.
+//
+//msgp:tuple QueuePlace
+type QueuePlace struct {
+	Priority int64
+	Reserves []uint32
+	// A Parked ticket waits for room under the limit that Rule and Name identify, see park.go.
+	Parked bool
+	Rule   uint32
+	Name   string
+	// Awaited are the limits under which a part of a job has been parked, without seats; see keptForJob.
+	Awaited []RuleUse
+}
+
+// Meter is the running period of a person's or a pool's overage, see meter.go.
+//
+//msgp:vartuple Meter
+type Meter struct {
+	License       uint32
+	Person        string
+	UntilMillis   int64
+	Paid          int64 // uses charged for the period
+	SeatMillis    int64 // in the period, up to ChangedMillis; only if hours are counted
+	ChangedMillis int64
+	Seats         int64 `since:"3"` // that have counted since ChangedMillis; not in a person's meter
+	BusyMillis    int64 `since:"3"` // like SeatMillis: the time in which any seat counted
+	// TakenOffMillis is when time that counted twice was last taken off SeatMillis, and Floor what that was when the
+	// first of those crashes began which overlap the last.
+	TakenOffMillis int64 `since:"3"`
+	Floor          int64 `since:"3"`
+}
+
+// Named is a named user of a pool.
+//
+//msgp:tuple Named
+type Named struct {
+	License     uint32
+	User        string // in lower case
+	SinceMillis int64
+}
+
+// Credit is a number of overage seats whose expired use can be continued.
+//
+//msgp:vartuple Credit
+type Credit struct {
+	Sequence    uint64
+	License     uint32
+	Key         uint32
+	User        string
+	Hostname    string
+	Seats       int64
+	EndedMillis int64
+	Lease       uint64 `since:"2"` // that ended
+}
+
+// OpenCharge is a charge that is taken back if an earlier lease of its holder turns out to have
+// been dead. Its key has the number of the overage record.
+//
+//msgp:tuple OpenCharge
+type OpenCharge struct {
+	License  uint32
+	Key      uint32
+	User     string
+	Lease    uint64
+	AtMillis int64
+	Uses     int64 // not taken back
+	// IssuedMillis is when the lease began that was charged: before AtMillis, if it had free minutes.
+	IssuedMillis int64
+}
+
+// Adjusted holds the adjustments to an overage record.
+//
+//msgp:vartuple Adjusted
+type Adjusted struct {
+	Uses int64
+	Made []Adjustment
+	// A crash may take back uses of a pricier charge in the place of this one's, see pricier.go.
+	Pledged int64   `since:"3"` // its uses that are claimed by such charges
+	Claims  []Claim `since:"3"` // uses of cheaper charges, in whose place its own were taken back
+	Lowered int64   `since:"3"` // by how much its price was corrected
+	Freed   int64   `since:"4"` // its uses that are left, and have become included ones
+}
+
+// Claim is some uses of an overage record.
+//
+//msgp:tuple Claim
+type Claim struct {
+	AtMillis int64
+	Sequence uint64
+	Uses     int64
+}
+
+// Adjustment is stored so that a repeated command gets the same reply.
+//
+//msgp:tuple Adjustment
+type Adjustment struct {
+	ID     [16]byte
+	Record license.Overage
+}
+
+// Work is a step of settling a pool. Values are stored.
+type Work uint8
+
+const (
+	WorkNone Work = iota
+	WorkSuccessors
+	WorkBorrowed
+	WorkDeclining
+	WorkOrphaned
+	WorkLeases
+	WorkHoldSuccessors
+	WorkHolds
+	WorkOffers
+)
