@@ -120,7 +120,7 @@ func (c *concernScan) avoidable(l *seats.License, month uint32) {
 // look adds a license if anything is the matter with it.
 func (c *concernScan) look(v view, l *seats.License, now int64) error {
 	var found license.Concern
-	c.request(v.state.shownRequest(l), l, now, &found)
+	c.request(v.notices().ShownRequest(l), l, now, &found)
 	if l.InForce(now) {
 		if err := c.inForce(v, l, now, &found); err != nil {
 			return err

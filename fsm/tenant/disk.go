@@ -317,3 +317,31 @@ func (l *loader) seatRecord(key, value []byte) error {
 	}
 	return t.Load(key, value)
 }
+
+// LicenseOf returns the license that a record's key names after its tenant.
+func (l *loader) licenseOf(key []byte) (*seats.License, error) {
+	t, number, err := l.keyNumbers(key, 9)
+	if err != nil {
+		return nil, err
+	}
+	if number == 0 || int(number) > len(t.LicenseByNumber) {
+		return nil, fmt.Errorf("no license %d", number)
+	}
+	return t.LicenseByNumber[number-1], nil
+}
+
+func (l *loader) link(key, value []byte) error {
+	t, number, err := l.keyNumbers(key, 9)
+	if err != nil {
+		return err
+	}
+	var r linkRecord
+	if err := txn.Decode(&r, value); err != nil {
+		return err
+	}
+	if int(number) != len(t.links)+1 {
+		return fmt.Errorf("want link %d of the tenant", len(t.links)+1)
+	}
+	t.links = append(t.links, r)
+	return nil
+}

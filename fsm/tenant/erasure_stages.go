@@ -119,20 +119,20 @@ func (m *Machine) eraseFromLists(t *tenant, e *license.Erasure) (done bool, err 
 		for _, name := range e.Person.Names {
 			m.state.engine.Pools.EraseNamed(l, name, e.Pseudonym())
 		}
-		if r := t.seatRequests[l]; r != nil {
+		if r := t.notices.SeatRequests[l]; r != nil {
 			next := *r
 			if e.CoversActor(r.AskedMillis, r.AskedBy) {
 				next.AskedBy = license.Erased
 			}
 			if next.Note, next.Answer = e.Person.Redact(r.Note, license.Erased), e.Person.Redact(r.Answer, license.Erased); next != *r {
-				m.storeRequest(l, next)
+				m.on(t).notices().StoreRequest(l, next)
 			}
 		}
 		if e.At, m.state.Budget = e.At+1, m.state.Budget-10; m.state.Budget <= 0 {
 			return false, nil
 		}
 	}
-	t.budgets = slices.DeleteFunc(t.budgets, func(b license.Budget) bool {
+	t.notices.Budgets = slices.DeleteFunc(t.notices.Budgets, func(b license.Budget) bool {
 		theirs := b.Axis == core.CostByPerson && e.Person.Named(b.Name)
 		if theirs {
 			m.store.Delete(layout.Key48(nil, layout.PrefixBudget, t.Number, b.Number))

@@ -49,7 +49,7 @@ func (s *state) hashTenant(h *stateHasher, t *tenant) {
 		if l.Usage.Recent != nil {
 			l.Usage.Recent.Hash(h.Hasher)
 		}
-		if r := t.seatRequests[l]; r != nil {
+		if r := t.notices.SeatRequests[l]; r != nil {
 			h.Add(r)
 		}
 		if l.Watchers() != nil {
@@ -63,7 +63,9 @@ func (s *state) hashTenant(h *stateHasher, t *tenant) {
 	}
 	t.HashLeases(h.Hasher)
 	h.causes(t)
-	h.budgets(t)
+	for i := range t.notices.Budgets {
+		h.Add(&t.notices.Budgets[i])
+	}
 	for _, e := range t.erasures {
 		h.Add(e)
 	}
@@ -83,4 +85,21 @@ func (q *question) hash(*fsm.Nothing) (*license.StateHash, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return &license.StateHash{Code: core.OK, AppliedIndex: m.state.applied, Hash: m.state.hash(m.store.Format())}, nil
+}
+
+// provisioning adds a tenant's minimum client versions, vendor links, notices, refused
+// revisions and the latest mails about new licenses.
+func (h *stateHasher) provisioning(t *tenant) {
+	for _, f := range t.MinClients {
+		h.Add(&f.MinClientVersion)
+	}
+	for i := range t.links {
+		h.Add(&t.links[i])
+	}
+	t.notices.HashNotices(h.Hasher)
+	for _, r := range t.rejected {
+		h.Number(r.number)
+		h.Add(&r.rejectedRecord)
+	}
+	h.gathered(t)
 }

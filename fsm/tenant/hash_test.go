@@ -29,8 +29,8 @@ func TestHashCoversWhatNoAuditRecordTells(t *testing.T) {
 	}
 	before := s.hash(fsm.LatestFormat)
 	for i, change := range []func(){
-		func() { acme.budgets = []license.Budget{{Minor: 1}} },
-		func() { acme.seatRequests = map[*seats.License]*license.SeatRequest{l: {ID: "request-1"}} },
+		func() { acme.notices.Budgets = []license.Budget{{Minor: 1}} },
+		func() { acme.notices.SeatRequests = map[*seats.License]*license.SeatRequest{l: {ID: "request-1"}} },
 		func() { require.NoError(t, l.LoadPool(encoded(&stored.Pool{}))) },
 		func() { l.Pool().Cursor++ },
 		func() {
@@ -49,7 +49,7 @@ func TestHashCoversWhatNoAuditRecordTells(t *testing.T) {
 		func() { acme.knowCause(license.Cause{User: "alice"}, 2) },
 		func() { acme.causes = map[license.Cause]uint64{{User: "bob"}: 2} },
 		func() { acme.place = placeFenced; delete(s.tenants, acme.name) },
-		func() { acme.budgets[0].Minor++ },
+		func() { acme.notices.Budgets[0].Minor++ },
 		func() { acme.place = placeLeft },
 		func() { acme.epoch++ },
 		func() { acme.place, acme.removed = placeHere, true },

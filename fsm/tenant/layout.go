@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/vendors"
 )
@@ -87,7 +88,7 @@ var recordKinds = []recordKind{
 	{prefix: layout.PrefixDelivery, tenantAt: 1, sealed: true},
 	{prefix: layout.PrefixEndpoint, tenantAt: 1, sealed: true, load: byPart(9, view.delivery, delivery.View.LoadEndpoint)},
 	{prefix: layout.PrefixLink, tenantAt: 1, sealed: true, load: (*loader).link},
-	{prefix: layout.PrefixNotice, tenantAt: 1, sealed: true, load: (*loader).notice},
+	{prefix: layout.PrefixNotice, tenantAt: 1, sealed: true, load: byPart(13, view.notices, notices.View.LoadNotice)},
 	{prefix: layout.PrefixRejected, tenantAt: 1, sealed: true, load: (*loader).rejected},
 	{prefix: layout.PrefixGathered, tenantAt: 1, sealed: true, load: (*loader).loadGathered},
 	{prefix: layout.PrefixInvoiceHook, tenantAt: 1, sealed: true, load: byPart(5, view.invoices, invoices.View.LoadInvoiceHook)},

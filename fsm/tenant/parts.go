@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
@@ -22,6 +23,7 @@ func init() {
 	mount(&users.Part, change.users, view.users)
 	mount(&keys.Part, change.keys, view.base)
 	mount(&rules.Part, change.rules, view.base)
+	mount(&notices.Part, change.notices, view.notices)
 	mount(&audit.Part, change.audit, view.audit)
 	mount(&delivery.Part, change.delivery, view.delivery)
 	mount(&invoices.Part, change.invoices, view.invoices)
@@ -183,3 +185,11 @@ func (c change) FollowRules(product core.ProductID) {
 }
 func (c change) FollowGroup(name string) { c.m.state.engine.Pools.FollowGroup(&c.t.Tenant, name) }
 func (c change) Spend(work int)          { c.m.state.Budget -= work }
+
+func (c change) notices() *notices.Txn {
+	return &notices.Txn{Txn: c.txn(), State: &c.t.notices, Seats: &c.t.Tenant, Decider: c.m.state.engine.Decider, Users: &c.t.users, NextNumber: c.NextNumber}
+}
+
+func (v view) notices() notices.View {
+	return notices.View{View: v.base(), State: &v.tenant.notices, Seats: &v.tenant.Tenant}
+}

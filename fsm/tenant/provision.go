@@ -127,7 +127,7 @@ func (m *Machine) revise(t *tenant, l *seats.License, next *license.License, ven
 	}
 	price := m.priceChange(&before, &l.License)
 	m.licenseEvent(t, core.EventLicenseAmended, &l.License, price)
-	m.answerRequest(l, &before, vendor)
+	m.on(t).notices().AnswerRequest(l, &before, vendor)
 	if l.Status == core.LicenseRevoked || quoted {
 		return
 	}
@@ -140,7 +140,7 @@ func (m *Machine) revise(t *tenant, l *seats.License, next *license.License, ven
 
 // noticeFor takes the notice to a license's contact, or returns none if the contact is a stranger.
 func (m *Machine) noticeFor(t *tenant, p *license.Provision, along license.Notice) license.Notice {
-	n := m.takeNotice(t, p.NoticeKey, along)
+	n := m.on(t).notices().TakeNotice(p.NoticeKey, along)
 	if m.store.Format() > fsm.FirstFormat && !t.owns(n.Email, p.TenantDomain) {
 		return license.Notice{}
 	}

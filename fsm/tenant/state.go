@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/invoices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
@@ -76,17 +77,13 @@ type tenant struct {
 	arrival  *arrival // nil unless it moves here
 	untold   bool     // of the latest restore
 
-	seatRequests map[*seats.License]*license.SeatRequest // the latest of each license
-
-	links   []linkRecord // vendors known to the tenant, in order of creation
-	notices []*notice    // mails for the contacts of licenses yet to be provisioned, by number
+	links []linkRecord // vendors known to the tenant, in order of creation
 
 	rejected []*rejectedRevision     // refused license revisions by number, which is order of time
 	gathered map[recipient]*gathered // latest mails about new licenses; nil: none yet
 
 	restored int64                    // the time of the restore in whose era its ids are
 	causes   map[license.Cause]uint64 // their numbers, see cause.go
-	budgets  []license.Budget         // by number
 	erasures []*license.Erasure       // by number
 
 	unreviewed bool // in state.unreviewed
@@ -105,6 +102,7 @@ type tenant struct {
 	book      invoices.Book
 	catalog   vendors.Catalog
 	alerts    alerts.State
+	notices   notices.State
 
 	refusalRuns []*refusalRun // local to this replica, not part of the state
 }

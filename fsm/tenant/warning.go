@@ -105,9 +105,3 @@ func (m *Machine) warn(t *tenant, l *seats.License, w *mails.Warning) {
 		m.on(t).Mail(mails.KindOverage, &mails.Overage{Warning: *w, TenantURL: t.url, UserID: u.ID, Email: u.Email, Name: u.Name}, 0)
 	}
 }
-
-// active narrows the recipients of a mail to those who have accepted their invitation. Anybody can be invited, so
-// a mail that a user words and can cause again and again must not go to the others.
-func active(wanted func(*license.User) bool) func(*license.User) bool {
-	return func(u *license.User) bool { return u.Status == core.UserActive && wanted(u) }
-}
