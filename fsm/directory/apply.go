@@ -59,6 +59,11 @@ func answer[P, R any, PM fsm.Message[P], RM fsm.Message[R]](q Query[P, R], look 
 	}
 }
 
+// inPart makes a handler of a method that sees only one part of the state.
+func inPart[T, P, R any](part func(*state) *T, method func(*T, P) R) func(*state, P) R {
+	return func(s *state, payload P) R { return method(part(s), payload) }
+}
+
 // decodeCommand decodes a command's header and payload.
 func decodeCommand(command []byte) (change, fsm.Format, error) {
 	h, _, payload, err := fsm.SplitHeader(command)

@@ -66,25 +66,30 @@ type CertFilePage struct {
 }
 
 func init() {
-	handle(OpCertFilePut, (*state).putCertFile)
-	handle(OpCertFileDelete, (*state).deleteCertFiles)
-	answer(QueryCertFiles, (*state).certFilePage)
+	part := func(s *state) *certFiles { return &s.certFiles }
+	handle(OpCertFilePut, inPart(part, (*certFiles).put))
+	handle(OpCertFileDelete, inPart(part, (*certFiles).delete))
+	answer(QueryCertFiles, inPart(part, (*certFiles).page))
 }
 
-// certFiles is ordered by name.
-type certFiles []*CertFile
-
-func (f *certFiles) find(name string) (at int, found bool) {
-	return slices.BinarySearchFunc(*f, name, func(file *CertFile, name string) int { return strings.Compare(file.Name, name) })
+// certFiles holds the files of public certificates, and their locks.
+type certFiles struct {
+	out       sink
+	nowMillis func() int64 // the machine's clock
+	files     []*CertFile  // ordered by name
 }
 
-func (f *certFiles) add(file *CertFile) {
-	at, found := f.find(file.Name)
+func (t *certFiles) find(name string) (at int, found bool) {
+	return slices.BinarySearchFunc(t.files, name, func(file *CertFile, name string) int { return strings.Compare(file.Name, name) })
+}
+
+func (t *certFiles) add(file *CertFile) {
+	at, found := t.find(file.Name)
 	if found {
-		(*f)[at] = file
+		t.files[at] = file
 		return
 	}
-	*f = slices.Insert(*f, at, file)
+	t.files = slices.Insert(t.files, at, file)
 }
 
 // within reports whether a file has this name, or is below it as a folder.
@@ -93,29 +98,29 @@ func (f *CertFile) within(name string) bool {
 	return ok && (rest == "" || rest[0] == '/')
 }
 
-func (s *state) putCertFile(c *PutCertFile) *Ack {
+func (t *certFiles) put(c *PutCertFile) *Ack {
 	if c.Name == "" || len(c.Name) > core.MaxCertFileName || len(c.Content) > core.MaxCertFileBytes || c.ForMillis < 0 {
 		return &Ack{Code: core.InvalidField}
 	}
-	s.removeCertFiles(func(f *CertFile) bool { return f.ExpiresMillis != 0 && f.ExpiresMillis <= s.meta.ClockMillis })
-	at, known := s.certFiles.find(c.Name)
+	t.remove(func(f *CertFile) bool { return f.ExpiresMillis != 0 && f.ExpiresMillis <= t.nowMillis() })
+	at, known := t.find(c.Name)
 	switch {
-	case known && s.certFiles[at].ExpiresMillis != 0 && !bytes.Equal(s.certFiles[at].Content, c.Content):
+	case known && t.files[at].ExpiresMillis != 0 && !bytes.Equal(t.files[at].Content, c.Content):
 		return &Ack{Code: core.AlreadyExists}
-	case !known && len(s.certFiles) >= core.MaxCertFiles:
+	case !known && len(t.files) >= core.MaxCertFiles:
 		return &Ack{Code: core.PlanLimitExceeded}
 	}
-	file := &CertFile{Name: c.Name, Content: c.Content, ModifiedMillis: s.meta.ClockMillis}
+	file := &CertFile{Name: c.Name, Content: c.Content, ModifiedMillis: t.nowMillis()}
 	if c.ForMillis != 0 {
-		file.ExpiresMillis = s.meta.ClockMillis + c.ForMillis
+		file.ExpiresMillis = t.nowMillis() + c.ForMillis
 	}
-	s.certFiles.add(file)
-	s.put(keyCertFile(file.Name), file)
+	t.add(file)
+	putRecord(t.out, keyCertFile(file.Name), file)
 	return &Ack{}
 }
 
-func (s *state) deleteCertFiles(c *DeleteCertFiles) *Ack {
-	s.removeCertFiles(func(f *CertFile) bool {
+func (t *certFiles) delete(c *DeleteCertFiles) *Ack {
+	t.remove(func(f *CertFile) bool {
 		if len(c.Holder) > 0 {
 			return f.Name == c.Name && f.ExpiresMillis != 0 && bytes.Equal(f.Content, c.Holder)
 		}
@@ -124,24 +129,36 @@ func (s *state) deleteCertFiles(c *DeleteCertFiles) *Ack {
 	return &Ack{}
 }
 
-func (s *state) removeCertFiles(which func(*CertFile) bool) {
-	s.certFiles = slices.DeleteFunc(s.certFiles, func(f *CertFile) bool {
+func (t *certFiles) remove(which func(*CertFile) bool) {
+	t.files = slices.DeleteFunc(t.files, func(f *CertFile) bool {
 		if !which(f) {
 			return false
 		}
-		s.out.Delete(keyCertFile(f.Name))
+		t.out.Delete(keyCertFile(f.Name))
 		return true
 	})
 }
 
-func (s *state) certFilePage(q *ListCertFiles) *CertFilePage {
+// rewrap replaces the content of the files that have the old one. Locks aren't wrapped.
+func (t *certFiles) rewrap(c *Rewrap) {
+	for at, f := range t.files {
+		if f.ExpiresMillis == 0 && bytes.Equal(f.Content, c.Old) {
+			next := *f
+			next.Content = c.New
+			t.files[at] = &next
+			putRecord(t.out, keyCertFile(f.Name), &next)
+		}
+	}
+}
+
+func (t *certFiles) page(q *ListCertFiles) *CertFilePage {
 	page := &CertFilePage{}
 	limit := pageLimit(&List{Limit: q.Limit})
-	from, found := s.certFiles.find(max(q.Name, q.Cursor))
+	from, found := t.find(max(q.Name, q.Cursor))
 	if found && q.Cursor != "" {
 		from++
 	}
-	for _, f := range s.certFiles[from:] {
+	for _, f := range t.files[from:] {
 		switch {
 		case !strings.HasPrefix(f.Name, q.Name):
 			return page.orNothing(q)

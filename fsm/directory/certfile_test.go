@@ -45,7 +45,7 @@ func (s *session) files(d *datadriven.TestData) string {
 func TestCertFilesAreBounded(t *testing.T) {
 	s := newState(discard{})
 	put := func(name string, size int) core.Code {
-		return s.putCertFile(&PutCertFile{Name: name, Content: make([]byte, size)}).Code
+		return s.certFiles.put(&PutCertFile{Name: name, Content: make([]byte, size)}).Code
 	}
 	require.Equal(t, core.InvalidField, put("", 1))
 	require.Equal(t, core.InvalidField, put(strings.Repeat("a", core.MaxCertFileName+1), 1))
@@ -60,8 +60,8 @@ func TestCertFilesAreBounded(t *testing.T) {
 
 func TestUnlockingDeletesNoFile(t *testing.T) {
 	s := newState(discard{})
-	s.putCertFile(&PutCertFile{Name: "a", Content: []byte("n1")})
-	s.deleteCertFiles(&DeleteCertFiles{Name: "a", Holder: []byte("n1")})
-	require.Len(t, s.certFilePage(&ListCertFiles{Name: "a"}).Items, 1)
-	require.Equal(t, &CertFilePage{}, s.certFilePage(&ListCertFiles{Name: "a", Cursor: "a"}), "an empty last page is no missing file")
+	s.certFiles.put(&PutCertFile{Name: "a", Content: []byte("n1")})
+	s.certFiles.delete(&DeleteCertFiles{Name: "a", Holder: []byte("n1")})
+	require.Len(t, s.certFiles.page(&ListCertFiles{Name: "a"}).Items, 1)
+	require.Equal(t, &CertFilePage{}, s.certFiles.page(&ListCertFiles{Name: "a", Cursor: "a"}), "an empty last page is no missing file")
 }

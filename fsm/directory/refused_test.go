@@ -150,14 +150,14 @@ func TestPricesAndTokensAreBounded(t *testing.T) {
 	}
 
 	create := func(n int) core.Code {
-		return s.createToken(&CreateToken{Name: fmt.Sprint("t", n), TokenHash: [32]byte{1, byte(n), byte(n >> 8)}, AtMillis: 1}).Code
+		return s.tokens.create(&CreateToken{Name: fmt.Sprint("t", n), TokenHash: [32]byte{1, byte(n), byte(n >> 8)}, AtMillis: 1}).Code
 	}
 	for n := range core.MaxAdminTokens {
 		require.Equal(t, core.OK, create(n))
 	}
 	require.Equal(t, core.PlanLimitExceeded, create(core.MaxAdminTokens))
-	s.revokeToken(&RevokeToken{Name: "t0"})
-	require.Empty(t, outcome(s.createToken(&CreateToken{Name: "t0", TokenHash: [32]byte{2}})), "it takes the place of a revoked one")
+	s.tokens.revoke(&RevokeToken{Name: "t0"})
+	require.Empty(t, outcome(s.tokens.create(&CreateToken{Name: "t0", TokenHash: [32]byte{2}})), "it takes the place of a revoked one")
 }
 
 // TestEndingsInParts checks that a vendor's many licenses are ended some at a time.
@@ -251,7 +251,7 @@ func TestValuesAtTheirLimits(t *testing.T) {
 		return s.reserveLicenses(&ReserveLicenses{Intent: fmt.Sprintf("%0*d", length, intents), VendorID: "vector-de", TenantID: "mercedes", Year: year, Count: count}).Code
 	}
 	file := func(name, content int, millis int64) core.Code {
-		return s.putCertFile(&PutCertFile{Name: text(name), Content: make([]byte, content), ForMillis: millis}).Code
+		return s.certFiles.put(&PutCertFile{Name: text(name), Content: make([]byte, content), ForMillis: millis}).Code
 	}
 	host := func(length int) core.Code {
 		return s.setVendor(&SetVendor{ID: "vector-de", Set: VendorName | VendorHost, Name: "V", Settings: VendorSettings{Host: text(length)}}).Code

@@ -34,14 +34,7 @@ func (s *state) rewrap(c *Rewrap) *Ack {
 		s.cluster.SigningKeys[at].Seed = c.New
 		s.put([]byte{kindCluster}, s.cluster)
 	}
-	for at, f := range s.certFiles {
-		if f.ExpiresMillis == 0 && bytes.Equal(f.Content, c.Old) {
-			next := *f
-			next.Content = c.New
-			s.certFiles[at] = &next
-			s.put(keyCertFile(f.Name), &next)
-		}
-	}
+	s.certFiles.rewrap(c)
 	return &Ack{}
 }
 

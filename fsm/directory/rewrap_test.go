@@ -30,7 +30,7 @@ func TestRewrapReplacesOneSecret(t *testing.T) {
 		s.apply(OpRewrap.Op, &Rewrap{Old: []byte(c.old), New: []byte(c.next)}, &r)
 		require.Equal(t, c.code, outcome(&r))
 		s.disturb(&datadriven.TestData{Cmd: "restart"})
-		birth, files := s.m.state.cluster, s.m.state.certFiles
+		birth, files := s.m.state.cluster, s.m.state.certFiles.files
 		require.Equal(t, c.want, fmt.Sprintf("%s %s %s %s %s %s",
 			birth.Secrets, birth.SigningKeys[0].Seed, birth.SigningKeys[1].Seed, files[0].Content, files[1].Content, files[2].Content))
 	}

@@ -64,7 +64,7 @@ type state struct {
 }
 
 func newState(out sink) *state {
-	return &state{
+	s := &state{
 		out:       out,
 		vendors:   map[core.VendorID]*Vendor{},
 		prefixes:  map[string]core.VendorID{},
@@ -81,13 +81,17 @@ func newState(out sink) *state {
 		customers:     newCustomerTable(),
 		lives:         newLives(),
 		events:        newVendorEvents(),
-		tokens:        newAdminTokens(),
 	}
+	s.tokens = newAdminTokens(out, func() *Init { return s.cluster })
+	s.certFiles = certFiles{out: out, nowMillis: func() int64 { return s.meta.ClockMillis }}
+	return s
 }
 
-// put passes a changed record to the write-behind.
-func (s *state) put(key []byte, record msgp.Marshaler) {
-	s.out.Set(key, s.encoded(record))
+func (s *state) put(key []byte, record msgp.Marshaler) { putRecord(s.out, key, record) }
+
+// putRecord passes a changed record to the write-behind.
+func putRecord(out sink, key []byte, record msgp.Marshaler) {
+	out.Set(key, encode(record, out.Format()))
 }
 
 // encoded returns a record's encoding in the format of the machine.
@@ -276,7 +280,7 @@ func (s *state) records(visit func(key []byte, record msgp.Marshaler)) {
 	for _, id := range s.vendorIDs {
 		visit(keyVendor(id), s.vendors[id])
 	}
-	for _, f := range s.certFiles {
+	for _, f := range s.certFiles.files {
 		visit(keyCertFile(f.Name), f)
 	}
 }

@@ -51,13 +51,7 @@ func (s *state) succeed(c *SucceedCluster) *Ack {
 func (s *state) enterEra() {
 	at := s.cluster.RestoredMillis
 	s.meta.Customers, s.meta.VendorEvents = max(s.meta.Customers, uint64(at)), max(s.meta.VendorEvents, license.Era(at))
-	for _, name := range s.tokens.names {
-		t := s.tokens.byName[name]
-		for i := range t.Sessions {
-			t.Sessions[i].ExpiresMillis = 0 // it stays, so that its log-in can't be repeated
-		}
-		s.putToken(t)
-	}
+	s.tokens.endSessions()
 }
 
 // revisionGap is more than a license or a tenant is revised between a backup and a disaster.

@@ -7,24 +7,30 @@ import (
 )
 
 func init() {
-	handle(OpTokenCreate, (*state).createToken)
-	handle(OpTokenRevoke, (*state).revokeToken)
-	handle(OpTokenUse, (*state).useToken)
-	handle(OpTokenLogIn, (*state).logInToken)
-	handle(OpTokenLogOut, (*state).logOutToken)
-	handle(OpTokenOpenID, (*state).logInByOpenID)
-	answer(QueryToken, (*state).findToken)
-	answer(QueryTokens, (*state).tokenPage)
+	part := func(s *state) *adminTokens { return &s.tokens }
+	handle(OpTokenCreate, inPart(part, (*adminTokens).create))
+	handle(OpTokenRevoke, inPart(part, (*adminTokens).revoke))
+	handle(OpTokenUse, inPart(part, (*adminTokens).use))
+	handle(OpTokenLogIn, inPart(part, (*adminTokens).logIn))
+	handle(OpTokenLogOut, inPart(part, (*adminTokens).logOut))
+	handle(OpTokenOpenID, inPart(part, (*adminTokens).logInByOpenID))
+	answer(QueryToken, inPart(part, (*adminTokens).find))
+	answer(QueryTokens, inPart(part, (*adminTokens).page))
 }
 
 // adminTokens holds the admin tokens that have a record. The first one gets its own when it changes,
 // so a cluster has none until somebody uses tokens.
 type adminTokens struct {
+	out     sink
+	cluster func() *Init // nil before Init; the first token is as old as the cluster
+
 	byName map[string]*AdminToken
 	names  []string // sorted
 }
 
-func newAdminTokens() adminTokens { return adminTokens{byName: map[string]*AdminToken{}} }
+func newAdminTokens(out sink, cluster func() *Init) adminTokens {
+	return adminTokens{out: out, cluster: cluster, byName: map[string]*AdminToken{}}
+}
 
 func (a *adminTokens) add(t *AdminToken) {
 	if a.byName[t.Name] == nil {
@@ -33,26 +39,26 @@ func (a *adminTokens) add(t *AdminToken) {
 	a.byName[t.Name] = t
 }
 
-// token returns a token, or nil.
-func (s *state) token(name string) *AdminToken {
-	t := s.tokens.byName[name]
-	if t == nil && name == FirstToken && s.cluster != nil {
-		return &AdminToken{Name: FirstToken, CreatedMillis: s.cluster.AtMillis}
+// get returns a token, or nil.
+func (a *adminTokens) get(name string) *AdminToken {
+	t := a.byName[name]
+	if t == nil && name == FirstToken && a.cluster() != nil {
+		return &AdminToken{Name: FirstToken, CreatedMillis: a.cluster().AtMillis}
 	}
 	return t
 }
 
-// tokenNames lists all tokens, the first one included.
-func (s *state) tokenNames() []string {
-	if s.tokens.byName[FirstToken] != nil || s.cluster == nil {
-		return s.tokens.names
+// allNames lists all tokens, the first one included.
+func (a *adminTokens) allNames() []string {
+	if a.byName[FirstToken] != nil || a.cluster() == nil {
+		return a.names
 	}
-	return insertSorted(slices.Clone(s.tokens.names), FirstToken)
+	return insertSorted(slices.Clone(a.names), FirstToken)
 }
 
-func (s *state) putToken(t *AdminToken) *TokenResult {
-	s.tokens.add(t)
-	s.put(keyToken(t.Name), t)
+func (a *adminTokens) put(t *AdminToken) *TokenResult {
+	a.add(t)
+	putRecord(a.out, keyToken(t.Name), t)
 	return &TokenResult{Token: *t}
 }
 
@@ -60,8 +66,8 @@ func refuseToken(code core.Code, detail string) *TokenResult {
 	return &TokenResult{Code: code, Detail: detail}
 }
 
-func (s *state) createToken(c *CreateToken) *TokenResult {
-	known := s.token(c.Name)
+func (a *adminTokens) create(c *CreateToken) *TokenResult {
+	known := a.get(c.Name)
 	switch {
 	case known != nil && known.TokenHash == c.TokenHash: // repeated
 		return &TokenResult{Token: *known}
@@ -73,27 +79,27 @@ func (s *state) createToken(c *CreateToken) *TokenResult {
 		return refuseToken(core.InvalidField, core.WhyEndPassed.In("expires_in_days"))
 	case known != nil && known.RevokedMillis == 0:
 		return refuseToken(core.AlreadyExists, core.WhyTokenExists.Text())
-	case len(s.tokens.names) >= core.MaxAdminTokens && known == nil:
+	case len(a.names) >= core.MaxAdminTokens && known == nil:
 		return refuseToken(core.PlanLimitExceeded, core.WhyTokensFull.Text())
 	}
-	return s.putToken(&AdminToken{
+	return a.put(&AdminToken{
 		Name: c.Name, TokenHash: c.TokenHash, ReadOnly: c.ReadOnly, CreatedMillis: c.AtMillis, ExpiresMillis: c.ExpiresMillis, Factor: c.Factor,
 		People: c.People, Only: c.Only,
 	})
 }
 
-func (s *state) revokeToken(c *RevokeToken) *TokenResult {
-	t := s.token(c.Name)
+func (a *adminTokens) revoke(c *RevokeToken) *TokenResult {
+	t := a.get(c.Name)
 	switch {
 	case t == nil:
 		return refuseToken(core.NotFound, core.WhyTokenMissing.Text())
 	case t.RevokedMillis != 0:
 		return &TokenResult{Token: *t}
-	case t.keepsOpen() && !slices.ContainsFunc(s.tokenNames(), func(name string) bool { return name != t.Name && s.token(name).keepsOpen() }):
+	case t.keepsOpen() && !slices.ContainsFunc(a.allNames(), func(name string) bool { return name != t.Name && a.get(name).keepsOpen() }):
 		return refuseToken(core.ForbiddenRole, core.WhyLastToken.Text())
 	}
 	t.RevokedMillis, t.Sessions = max(c.AtMillis, 1), nil
-	return s.putToken(t)
+	return a.put(t)
 }
 
 // keepsOpen reports whether the token will always open everything. One that has never been used may
@@ -103,8 +109,8 @@ func (t *AdminToken) keepsOpen() bool {
 	return !t.ReadOnly && t.ExpiresMillis == 0 && t.RevokedMillis == 0 && t.UsedMillis != 0 && len(t.Factor) == 0 && len(t.People) == 0
 }
 
-func (s *state) logInToken(c *LogInToken) *TokenResult {
-	t := s.token(c.Name)
+func (a *adminTokens) logIn(c *LogInToken) *TokenResult {
+	t := a.get(c.Name)
 	switch {
 	case t == nil || t.TokenHash != c.TokenHash || t.RevokedMillis != 0 || len(t.Factor) == 0:
 		return refuseToken(core.NotFound, core.WhyTokenMissing.Text())
@@ -115,7 +121,7 @@ func (s *state) logInToken(c *LogInToken) *TokenResult {
 	}
 	t.openSession(&c.Session, c.AtMillis)
 	t.FactorStep = c.Step
-	return s.putToken(t)
+	return a.put(t)
 }
 
 // openSession makes room for a session and adds it. Those opened by OpenID are kept for as long as
@@ -135,8 +141,8 @@ func (t *AdminToken) openSession(session *AdminSession, now int64) {
 	t.UsedMillis, t.Sessions = max(t.UsedMillis, now), append(t.Sessions, *session)
 }
 
-func (s *state) logInByOpenID(c *OpenIDLogIn) *TokenResult {
-	t, now := s.token(c.Name), c.Session.OpenedMillis
+func (a *adminTokens) logInByOpenID(c *OpenIDLogIn) *TokenResult {
+	t, now := a.get(c.Name), c.Session.OpenedMillis
 	switch {
 	case t == nil || t.TokenHash != c.TokenHash || t.RevokedMillis != 0 || len(t.People) == 0:
 		return refuseToken(core.NotFound, core.WhyTokenMissing.Text())
@@ -146,11 +152,11 @@ func (s *state) logInByOpenID(c *OpenIDLogIn) *TokenResult {
 		return refuseToken(core.Unauthenticated, core.WhyLoginRepeated.Text())
 	}
 	t.openSession(&c.Session, now)
-	return s.putToken(t)
+	return a.put(t)
 }
 
-func (s *state) logOutToken(c *LogOutToken) *TokenResult {
-	t := s.token(c.Name)
+func (a *adminTokens) logOut(c *LogOutToken) *TokenResult {
+	t := a.get(c.Name)
 	if t == nil {
 		return refuseToken(core.NotFound, core.WhyTokenMissing.Text())
 	}
@@ -163,7 +169,18 @@ func (s *state) logOutToken(c *LogOutToken) *TokenResult {
 	} else {
 		t.Sessions = slices.Delete(t.Sessions, at, at+1)
 	}
-	return s.putToken(t)
+	return a.put(t)
+}
+
+// endSessions ends all sessions. They are kept, so that their log-ins can't be repeated.
+func (a *adminTokens) endSessions() {
+	for _, name := range a.names {
+		t := a.byName[name]
+		for i := range t.Sessions {
+			t.Sessions[i].ExpiresMillis = 0
+		}
+		a.put(t)
+	}
 }
 
 // Session returns the session whose own token has this hash, or nil.
@@ -179,8 +196,8 @@ func (t *AdminToken) session(hash [32]byte) int {
 	return slices.IndexFunc(t.Sessions, func(s AdminSession) bool { return s.TokenHash == hash })
 }
 
-func (s *state) useToken(c *UseToken) *TokenResult {
-	t := s.token(c.Name)
+func (a *adminTokens) use(c *UseToken) *TokenResult {
+	t := a.get(c.Name)
 	if t == nil || t.TokenHash != c.TokenHash {
 		return refuseToken(core.NotFound, core.WhyTokenMissing.Text())
 	}
@@ -193,29 +210,29 @@ func (s *state) useToken(c *UseToken) *TokenResult {
 		session.SeenMillis = c.AtMillis
 	}
 	t.UsedMillis = max(t.UsedMillis, c.AtMillis)
-	return s.putToken(t)
+	return a.put(t)
 }
 
-func (s *state) findToken(q *FindToken) *TokenResult {
+func (a *adminTokens) find(q *FindToken) *TokenResult {
 	if q.First {
-		if t := s.token(FirstToken); t != nil && t.TokenHash == [32]byte{} {
+		if t := a.get(FirstToken); t != nil && t.TokenHash == [32]byte{} {
 			return &TokenResult{Token: *t}
 		}
 		return &TokenResult{}
 	}
-	for _, name := range s.tokens.names {
-		if t := s.tokens.byName[name]; q.TokenHash != [32]byte{} && (t.TokenHash == q.TokenHash || t.session(q.TokenHash) >= 0) {
+	for _, name := range a.names {
+		if t := a.byName[name]; q.TokenHash != [32]byte{} && (t.TokenHash == q.TokenHash || t.session(q.TokenHash) >= 0) {
 			return &TokenResult{Token: *t}
 		}
 	}
 	return &TokenResult{}
 }
 
-func (s *state) tokenPage(q *List) *TokenPage {
+func (a *adminTokens) page(q *List) *TokenPage {
 	page := &TokenPage{}
-	names, more := after(s.tokenNames(), q)
+	names, more := after(a.allNames(), q)
 	for _, name := range names {
-		page.Items = append(page.Items, *s.token(name))
+		page.Items = append(page.Items, *a.get(name))
 	}
 	if more {
 		page.Next = names[len(names)-1]

@@ -95,13 +95,13 @@ func TestTokensAreNewInFormat2(t *testing.T) {
 	s := newState(discard{})
 	s.cluster = twoRegions()
 	before := s.hash()
-	require.Equal(t, FirstToken, s.findToken(&FindToken{First: true}).Token.Name)
-	require.Len(t, s.tokenPage(&List{}).Items, 1)
+	require.Equal(t, FirstToken, s.tokens.find(&FindToken{First: true}).Token.Name)
+	require.Len(t, s.tokens.page(&List{}).Items, 1)
 	require.Equal(t, before, s.hash())
-	s.createToken(&CreateToken{Name: "ann", TokenHash: [32]byte{1}})
-	require.Equal(t, []string{FirstToken, "ann"}, s.tokenNames())
-	s.useToken(&UseToken{Name: FirstToken, AtMillis: 1})
-	require.Empty(t, s.findToken(&FindToken{}).Token.Name, "the first one has no hash to be found by")
+	s.tokens.create(&CreateToken{Name: "ann", TokenHash: [32]byte{1}})
+	require.Equal(t, []string{FirstToken, "ann"}, s.tokens.allNames())
+	s.tokens.use(&UseToken{Name: FirstToken, AtMillis: 1})
+	require.Empty(t, s.tokens.find(&FindToken{}).Token.Name, "the first one has no hash to be found by")
 }
 
 // TestSessionInUseStays: those that ended without use make room first.
@@ -136,13 +136,13 @@ func TestTokenKeepsOpen(t *testing.T) {
 func TestUseKeepsASessionOpen(t *testing.T) {
 	const opened, idle = int64(1000), int64(30 * 60_000)
 	s := newState(discard{})
-	s.createToken(&CreateToken{Name: "ops", TokenHash: [32]byte{1}, People: []byte("p")})
+	s.tokens.create(&CreateToken{Name: "ops", TokenHash: [32]byte{1}, People: []byte("p")})
 	for _, n := range []byte{2, 3} {
 		session := AdminSession{TokenHash: [32]byte{n}, State: [32]byte{n}, Person: []byte("ann"), OpenedMillis: opened, SeenMillis: opened, ExpiresMillis: 100 * idle}
-		require.Empty(t, outcome(s.logInByOpenID(&OpenIDLogIn{Name: "ops", TokenHash: [32]byte{1}, Session: session})))
+		require.Empty(t, outcome(s.tokens.logInByOpenID(&OpenIDLogIn{Name: "ops", TokenHash: [32]byte{1}, Session: session})))
 	}
 	use := func(session byte, at int64) AdminToken {
-		return s.useToken(&UseToken{Name: "ops", TokenHash: [32]byte{1}, Session: [32]byte{session}, AtMillis: at}).Token
+		return s.tokens.use(&UseToken{Name: "ops", TokenHash: [32]byte{1}, Session: [32]byte{session}, AtMillis: at}).Token
 	}
 	for i, c := range []struct {
 		session byte
@@ -156,7 +156,7 @@ func TestUseKeepsASessionOpen(t *testing.T) {
 		token := use(c.session, c.at)
 		require.Equal(t, c.want, [3]int64{token.UsedMillis, token.Sessions[0].SeenMillis, token.Sessions[1].SeenMillis}, i)
 	}
-	require.Empty(t, outcome(s.revokeToken(&RevokeToken{Name: "ops", AtMillis: 2 * idle})))
+	require.Empty(t, outcome(s.tokens.revoke(&RevokeToken{Name: "ops", AtMillis: 2 * idle})))
 	require.Equal(t, opened+idle, use(2, 3*idle).UsedMillis)
 }
 

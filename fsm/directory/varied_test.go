@@ -133,7 +133,7 @@ func (g *lively) operatorsStep() (fsm.Op, msgp.Marshaler) {
 
 func (g *lively) tokenStep() (fsm.Op, msgp.Marshaler) {
 	name, hash := oneOf(g, "ann", "ann", "bob", FirstToken, "nobody"), [32]byte{1}
-	token := cmp.Or(g.m.state.token(name), &AdminToken{})
+	token := cmp.Or(g.m.state.tokens.get(name), &AdminToken{})
 	at := g.now - oneOf(g, 0, 0, 5*minute)
 	session := AdminSession{TokenHash: [32]byte{2, byte(g.r.IntN(8))}, ExpiresMillis: at + 90*minute, State: [32]byte{byte(g.r.IntN(8))}, OpenedMillis: at, SeenMillis: at}
 	if len(token.People) > 0 {
@@ -172,7 +172,7 @@ func TestMemoryFollowsTheRecords(t *testing.T) {
 	overview := func(s *state) []any {
 		all := []any{
 			s.hash(), s.placement(nil), s.unprovisioned(&List{}), s.pendingRegistrations(nil), s.unfinished(nil), s.plans(&List{}),
-			s.vendorEventPage(&ListVendorEvents{}), s.tokenPage(&List{}), s.linkPage(&ListLinks{TenantID: "t0"}), s.licensePage(&ListLicenses{VendorID: "s0"}),
+			s.vendorEventPage(&ListVendorEvents{}), s.tokens.page(&List{}), s.linkPage(&ListLinks{TenantID: "t0"}), s.licensePage(&ListLicenses{VendorID: "s0"}),
 		}
 		for i, answer := range all[1:] {
 			message, _ := answer.(msgp.Marshaler)
