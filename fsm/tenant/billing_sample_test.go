@@ -5,10 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
-
 	"github.com/stretchr/testify/require"
-	"pgregory.net/rapid"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -99,52 +96,6 @@ func (s *session) sums(a arguments) string {
 		return "none\n"
 	}
 	return out.String()
-}
-
-// requireSums compares sums of overage over various periods with the model's charges: over all
-// of them, up to some day, and for one vendor.
-func requireSums(t rapid.TB, machine *tenant.Machine, name core.TenantID, tenant *modelTenant, clock int64) {
-	t.Helper()
-	const day = 24 * hour
-	first, last := epochStart/day*day, clock/day*day+day
-	for _, ask := range []license.SumOverage{
-		{FromMillis: first, ToMillis: last, Limit: 3},
-		{FromMillis: first, ToMillis: last},
-		{FromMillis: first + day, ToMillis: max(first+2*day, last-day), Limit: 1},
-		{FromMillis: clock / day * day, ToMillis: last, Limit: 2},
-		{FromMillis: first, ToMillis: last, VendorID: "vector", Limit: 2},
-	} {
-		want := map[license.OverageSum]license.OverageSum{}
-		for _, o := range tenant.overage {
-			at := time.UnixMilli(o.AtMillis).UTC()
-			if o.AtMillis < ask.FromMillis || o.AtMillis >= ask.ToMillis || ask.VendorID != "" && tenant.license(o.LicenseID).VendorID != ask.VendorID {
-				continue
-			}
-			of := license.OverageSum{
-				LicenseID: o.LicenseID, Month: uint32(at.Year()*12 + int(at.Month()) - 1), Currency: o.Currency, PriceMinor: o.PriceMinor,
-				Adjustment: o.Adjusts != 0,
-			}
-			sum := want[of]
-			sum.Uses, sum.Minor = sum.Uses+o.Uses, sum.Minor+o.Uses*o.PriceMinor
-			want[of] = sum
-		}
-		got := map[license.OverageSum]license.OverageSum{}
-		for more := true; more; {
-			var page license.OverageSums
-			askAt(t, machine, name, 1, license.QueryOverageSums.Op, &ask, &page)
-			require.Equal(t, core.OK, page.Code)
-			require.LessOrEqual(t, page.ClockMillis, clock)
-			for _, s := range page.Items {
-				of := s
-				of.Uses, of.Minor = 0, 0
-				sum := got[of]
-				sum.Uses, sum.Minor = sum.Uses+s.Uses, sum.Minor+s.Minor
-				got[of] = sum
-			}
-			ask.Cursor, more = page.Next, page.Next != ""
-		}
-		require.Equal(t, want, got, "overage of %s in [%d, %d) of %q", name, ask.FromMillis, ask.ToMillis, ask.VendorID)
-	}
 }
 
 func (s *session) rulesNow(arguments) string {

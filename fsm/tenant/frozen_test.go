@@ -28,6 +28,7 @@ func TestFrozenEncodings(t *testing.T) {
 }
 
 // TestFrozenLogs: logs of a released format lead to the results, states and records that they did in its release.
+// Those in tenant-2-random.json.gz were chosen to cover the queues, rules, shares and meters of format 2.
 func TestFrozenLogs(t *testing.T) {
 	frozen.Each(t, "tenant", func() map[string]frozen.Log {
 		logs := map[string]frozen.Log{}

@@ -7,7 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// weighedSeed is the least seed whose log has weights, attributes and jobs, which the model doesn't know. So has every twelfth.
+// weighedSeed is the least seed whose log has weights, attributes and jobs. So has every twelfth.
 const weighedSeed = 7
 
 // weighedProducts has two with licenses, which may have weights as well, and two that only have weights.

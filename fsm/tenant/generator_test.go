@@ -13,6 +13,16 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+// step is a command not yet encoded.
+type step struct {
+	op     fsm.Op
+	tenant core.TenantID
+	epoch  uint32
+	body   msgp.Marshaler
+}
+
+func (s step) encode() []byte { return encode(s.op, s.tenant, s.epoch, s.body) }
+
 // generator generates entries for a world small enough for all its parts to interact: two
 // tenants, three licenses each, three keys, two users.
 type generator struct {
@@ -375,7 +385,7 @@ func generate(t rapid.TB, seed uint64, n int, look func(*rig)) *rig {
 		commands := make([][]byte, len(steps))
 		for j, s := range steps {
 			if commands[j] = s.encode(); seed%3 == 0 && i < n/2 { // so the format rises halfway
-				commands[j] = encodeIn(modelFormat, s.op, s.tenant, s.epoch, s.body)
+				commands[j] = encodeIn(2, s.op, s.tenant, s.epoch, s.body)
 			}
 		}
 		r.now = stamp

@@ -21,7 +21,7 @@ func TestPlantedBugsAreCaught(t *testing.T) {
 	for _, c := range []struct{ bug, check, says string }{
 		{plant.TornCut, "TestCrashAnywhere", "disk at|log below is gone"},
 		{plant.TornCut, "TestTornCutWouldChargeTwice", "charged"},
-		{plant.NoDedup, "TestModel", "Replayed"},
+		{plant.NoDedup, "TestFrozenLogs", "a released format must not change"},
 		{plant.NoDedup, "TestRepeatedRequestChangesNothing", "Replayed"},
 		{plant.NoDedup, "TestSessions", "replayed"},
 		{plant.LateRevocation, "TestSessions", "key_revoked"},

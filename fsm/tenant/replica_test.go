@@ -4,110 +4,16 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant"
-
 	"github.com/stretchr/testify/require"
-	"pgregory.net/rapid"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
-
-// TestModel compares the machine with the model: every reply, and after every
-// entry pools, live leases, usage and overage records. `-rapid.seed` repeats a
-// run.
-func TestModel(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
-		g := newGenerator(func(n int) int { return rapid.IntRange(0, n-1).Draw(rt, "pick") })
-		r, m := newRig(t, fastStore()), newModel()
-		r.t = rt
-		defer func() { require.NoError(rt, r.m.Close()) }()
-		founding := g.founding()
-		entries := len(founding) + rapid.IntRange(1, 60).Draw(rt, "entries")
-		for i := range entries {
-			stamp := r.now
-			var steps []step
-			if i < len(founding) {
-				steps = founding[i]
-			} else {
-				stamp, steps = g.entry()
-			}
-			applyLikeModel(rt, g, r, m, stamp, steps)
-			// Under the race detector Pebble keeps a stack trace of every table it reads.
-			if !raced || i%5 == 0 || i == entries-1 {
-				requireLikeModel(rt, r.m, m)
-			}
-		}
-	})
-}
-
-// requireLikeModel compares what can be seen.
-func requireLikeModel(t rapid.TB, machine *tenant.Machine, m *model) {
-	t.Helper()
-	requireSeats(t, machine, m)
-	for _, name := range worldTenants {
-		tenant := m.tenants[name]
-		if tenant == nil {
-			continue
-		}
-		var licenses license.LicensePage
-		ask(t, machine, name, license.QueryLicenses.Op, &license.ListLicenses{Limit: 100}, &licenses)
-		require.Len(t, licenses.Items, len(tenant.licenses))
-		months := map[string][]license.Usage{}
-		for _, got := range licenses.Items {
-			want := tenant.license(got.License.ID)
-			shown := want.License
-			if shown.Status != core.LicenseRevoked && shown.EndMillis != 0 && !shown.AutoRenew && m.clock >= shown.EndMillis {
-				shown.Status = core.LicenseExpired
-			}
-			require.Equal(t, shown, got.License)
-			for _, u := range want.usage() {
-				months[u.Month] = append(months[u.Month], u) // the page's order is that of the licenses
-			}
-		}
-		requireSums(t, machine, name, tenant, m.clock)
-		requireSeries(t, machine, name, tenant, m.clock)
-		for month, want := range months {
-			var usage license.UsagePage
-			ask(t, machine, name, license.QueryUsage.Op, &license.ListUsage{Month: month, Limit: 100}, &usage)
-			requireUsage(t, want, usage.Items, fmt.Sprint(name, " ", month))
-			requireCharges(t, machine, name, tenant, month)
-		}
-	}
-	pending := map[uint64]int64{}
-	for _, o := range outbox(t, machine) {
-		pending[o.Sequence] = o.Attempts
-	}
-	require.Equal(t, m.pending, pending)
-	var counts license.OutboxState
-	ask(t, machine, "", license.QueryOutboxState.Op, nil, &counts)
-	require.EqualValues(t, len(m.pending), counts.Webhooks)
-}
-
-// requireUsage compares usage, leaving out records that say nothing.
-func requireUsage(t rapid.TB, want, got []license.Usage, of string) {
-	t.Helper()
-	said := func(all []license.Usage) map[core.LicenseID]license.Usage {
-		kept := map[core.LicenseID]license.Usage{}
-		for _, u := range all {
-			if len(u.Refusals) == 0 {
-				u.Refusals = nil
-			}
-			if u.CommitCheckouts+u.OverageCheckouts+u.PeakInUse+u.SeatMillis > 0 || len(u.Refusals) > 0 {
-				kept[u.LicenseID] = u
-			}
-		}
-		return kept
-	}
-	require.Equal(t, said(want), said(got), "usage of %s", of)
-}
 
 // TestReplicasAgree checks that machines with entirely different storage behavior (write and
 // flush intervals, memtable size, restarts, snapshots) have the same hash after each entry,
 // and so does one restored from another.
 func TestReplicasAgree(t *testing.T) {
-	for _, seed := range []uint64{weighedSeed, 0, 1}[:atRace(2)+1] {
+	for _, seed := range []uint64{weighedSeed, 0, 1, 3}[:atRace(3)+1] { // 3 uses the seat features in format 2
 		log, hashes := stream(t, seed, atRace(500)/2+50)
 		for name, o := range map[string]fsm.Options{
 			"eager": fastStore(), "tiny memtable": {WriteEvery: 1, FlushBytes: 1 << 10, MemTableBytes: 32 << 10, DirtyBytes: 1}, "default": {},

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/tinylib/msgp/msgp"
@@ -145,5 +146,57 @@ func TestTail(t *testing.T) {
 		var tail license.Tail
 		ask(t, r.m, "acme", license.QueryTail.Op, &query, &tail)
 		require.Equal(t, license.Tail{Head: uint64(len(all)), HeadMillis: r.now}, tail)
+	}
+}
+
+func TestOverageSumsMatchRecords(t *testing.T) {
+	for _, seed := range []uint64{0, 2, 3} {
+		requireSums(t, &desk{rig: lived(t, seed), name: "acme"})
+	}
+}
+
+// requireSums compares sums of overage over various periods with the overage records: over all
+// of them, up to some day, and for one vendor.
+func requireSums(t *testing.T, d *desk) {
+	t.Helper()
+	charges, clock := d.charges(), d.now
+	require.NotEmpty(t, charges)
+	first, last := epochStart/day*day, clock/day*day+day
+	for _, ask := range []license.SumOverage{
+		{FromMillis: first, ToMillis: last, Limit: 3},
+		{FromMillis: first, ToMillis: last},
+		{FromMillis: first + day, ToMillis: max(first+2*day, last-day), Limit: 1},
+		{FromMillis: clock / day * day, ToMillis: last, Limit: 2},
+		{FromMillis: first, ToMillis: last, VendorID: "vector", Limit: 2},
+	} {
+		want := map[license.OverageSum]license.OverageSum{}
+		for _, o := range charges {
+			at := time.UnixMilli(o.AtMillis).UTC()
+			if o.AtMillis < ask.FromMillis || o.AtMillis >= ask.ToMillis || ask.VendorID != "" && d.state(o.LicenseID).License.VendorID != ask.VendorID {
+				continue
+			}
+			of := license.OverageSum{
+				LicenseID: o.LicenseID, Month: uint32(at.Year()*12 + int(at.Month()) - 1), Currency: o.Currency, PriceMinor: o.PriceMinor,
+				Adjustment: o.Adjusts != 0,
+			}
+			sum := want[of]
+			sum.Uses, sum.Minor = sum.Uses+o.Uses, sum.Minor+o.Uses*o.PriceMinor
+			want[of] = sum
+		}
+		got := map[license.OverageSum]license.OverageSum{}
+		for more := true; more; {
+			page := inquire(d, license.QueryOverageSums, &ask)
+			require.Equal(t, core.OK, page.Code)
+			require.LessOrEqual(t, page.ClockMillis, clock)
+			for _, s := range page.Items {
+				of := s
+				of.Uses, of.Minor, of.Of = 0, 0, 0 // whichever month an adjustment corrects
+				sum := got[of]
+				sum.Uses, sum.Minor = sum.Uses+s.Uses, sum.Minor+s.Minor
+				got[of] = sum
+			}
+			ask.Cursor, more = page.Next, page.Next != ""
+		}
+		require.Equal(t, want, got, "overage of %s in [%d, %d) of %q", d.name, ask.FromMillis, ask.ToMillis, ask.VendorID)
 	}
 }
