@@ -244,21 +244,21 @@ func TestAdjustmentsTakeBackWhatThereIs(t *testing.T) {
 
 // TestAdjustmentIsExplained checks what the vendor is told, and what the tenant finds in its log.
 func TestAdjustmentIsExplained(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 40, 0))
-	o.seat("cad", "alice", 40)
-	o.catchUp()
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 40, 0))
+	d.hourSeat("cad", "alice", 40)
+	d.skip()
 	adjust := func(sequence uint64, uses int64) license.AdjustResult {
-		return outcome(o, license.OpAdjust, &license.Adjust{
-			ID: serial(o.index), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: sequence, Uses: uses, Reason: "by mistake",
+		return submit(d, license.OpAdjust, &license.Adjust{
+			ID: serial(d.index), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: sequence, Uses: uses, Reason: "by mistake",
 		})
 	}
 	require.Equal(t, license.AdjustResult{Code: core.NotFound, Detail: core.WhyOverageMissing.Text()}, adjust(2, 1))
 	require.Equal(t, license.AdjustResult{Code: core.InvalidField, Detail: core.WhyMoreThanLeft.In("uses"), Left: 40}, adjust(1, 41))
-	o.reopen()
+	d.reopen()
 	require.EqualValues(t, 38, adjust(1, 2).Left)
-	o.reopen()
-	o.requireLogged(license.Audit{
+	d.reopen()
+	d.requireLogged(license.Audit{
 		Action: "overage.adjust", Result: succeeded, LicenseID: "lic-cad", ProductID: "cad", LeaseID: 1, KeyID: "k1", User: "by mistake", Count: 2, OverageCount: -2, Actor: "vector",
 	})
 	for range core.MaxAdjustments - 1 {
@@ -276,32 +276,32 @@ func TestCreditOfIncludedUses(t *testing.T) {
 		"before": {"1+", 300_00}, "after": {"+1", 300_00}, "next month": {"+m1", 300_00}, "and goes on": {"+1+", 2700_00},
 		"then a freed one": {"+12", 0}, "a priced one first": {"+21", 0}, "all": {"+m132", 0}, "a partly freed one": {"+13+", 1500_00},
 	} {
-		o, l := newOffice(t, "acme"), floating("cad", 50, 0)
+		d, l := memoryDesk(t, "acme"), floating("cad", 50, 0)
 		l.Seats.Metering.IncludedUses = 3
-		o.provide(l)
-		o.giveBack(o.seat("cad", "test", 3))
+		d.provideAll(l)
+		d.giveBack(d.hourSeat("cad", "test", 3).ID)
 		for _, step := range c.steps {
 			switch step {
 			case 'm':
-				o.now += 11 * oneDay
+				d.now += 11 * day
 			case '+':
 				for _, fee := range []int64{900_00, 300_00} {
 					l.OverageFeeMinor = fee
-					o.provide(l)
-					o.giveBack(o.seat("cad", "ann", 2))
+					d.provideAll(l)
+					d.giveBack(d.hourSeat("cad", "ann", 2).ID)
 				}
 			default:
 				adjust := &license.Adjust{ID: serial(uint64(step)), VendorID: "vector", LicenseID: l.ID, Month: november, Sequence: uint64(step - '0'), Uses: 2}
 				if step == '1' {
 					adjust.Uses = 3
 				}
-				first := passed(o, license.OpAdjust, adjust)
-				o.reopen()
-				require.Equal(t, license.AdjustResult{Record: first.Record, Replayed: true}, outcome(o, license.OpAdjust, adjust), name)
+				first := carryOut(d, license.OpAdjust, adjust)
+				d.reopen()
+				require.Equal(t, license.AdjustResult{Record: first.Record, Replayed: true}, submit(d, license.OpAdjust, adjust), name)
 			}
 		}
 		var cost int64
-		for _, r := range append(o.charges(), answerTo(o, o.name, license.QueryOverage, &license.ListOverage{Month: "2026-12", Limit: 100}).Items...) {
+		for _, r := range append(d.charges("2026-11"), inquire(d, license.QueryOverage, &license.ListOverage{Month: "2026-12", Limit: 100}).Items...) {
 			cost += r.Cost()
 		}
 		require.Equal(t, c.want, cost, name)
@@ -310,16 +310,16 @@ func TestCreditOfIncludedUses(t *testing.T) {
 
 // TestIncludedUseComesBack: up to format 3, an included use that is taken back is included again, and a paid one is not.
 func TestIncludedUseComesBack(t *testing.T) {
-	o, l := newOfficeIn(t, 3, "acme"), floating("cad", 10, 0)
+	d, l := memoryDeskIn(t, 3, "acme"), floating("cad", 10, 0)
 	l.Seats.Metering.IncludedUses = 2
-	o.provide(l)
-	o.seat("cad", "alice", 3)
+	d.provideAll(l)
+	d.hourSeat("cad", "alice", 3)
 	for sequence := range uint64(2) {
-		passed(o, license.OpAdjust, &license.Adjust{ID: serial(sequence), VendorID: "vector", LicenseID: l.ID, Month: november, Sequence: sequence + 1, Uses: 1})
+		carryOut(d, license.OpAdjust, &license.Adjust{ID: serial(sequence), VendorID: "vector", LicenseID: l.ID, Month: november, Sequence: sequence + 1, Uses: 1})
 	}
-	o.seat("cad", "bob", 3)
+	d.hourSeat("cad", "bob", 3)
 	var got [][2]int64
-	for _, c := range o.charges() {
+	for _, c := range d.charges("2026-11") {
 		got = append(got, [2]int64{c.Uses, c.PriceMinor})
 	}
 	require.Equal(t, [][2]int64{{2, 0}, {1, 500_00}, {-1, 0}, {-1, 500_00}, {1, 0}, {2, 500_00}}, got)
@@ -328,31 +328,31 @@ func TestIncludedUseComesBack(t *testing.T) {
 // TestAdjustmentsOfEarlierMonthsAddUp in the running one, from the second format on.
 func TestAdjustmentsOfEarlierMonthsAddUp(t *testing.T) {
 	for format, want := range map[fsm.Format]int64{fsm.FirstFormat: 0, fsm.LatestFormat: -1500_00} {
-		o := newOfficeIn(t, format, "acme")
-		o.provide(floating("cad", 10, 0))
-		o.giveBack(o.seat("cad", "alice", 5))
-		o.now += 11 * oneDay
+		d := memoryDeskIn(t, format, "acme")
+		d.provideAll(floating("cad", 10, 0))
+		d.giveBack(d.hourSeat("cad", "alice", 5).ID)
+		d.now += 11 * day
 		for uses := range int64(2) {
-			o.reopen()
-			passed(o, license.OpAdjust, &license.Adjust{ID: serial(o.index), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: 1, Uses: uses + 1})
+			d.reopen()
+			carryOut(d, license.OpAdjust, &license.Adjust{ID: serial(d.index), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: 1, Uses: uses + 1})
 		}
-		o.reopen()
-		require.Equal(t, want, o.pool("lic-cad").OverageMinor)
+		d.reopen()
+		require.Equal(t, want, d.state("lic-cad").OverageMinor)
 	}
 }
 
 // TestRecordsAreMaskedFromTheUpgradeOn: an adjustment of an earlier one names it, and its lease, as the vendor knows them.
 func TestRecordsAreMaskedFromTheUpgradeOn(t *testing.T) {
-	o := newOfficeIn(t, 2, "acme")
-	o.provide(floating("cad", 5, 0))
-	o.seat("cad", "ann", 1)
-	o.format = 3
-	o.seat("cad", "bob", 1)
+	d := memoryDeskIn(t, 2, "acme")
+	d.provideAll(floating("cad", 5, 0))
+	d.hourSeat("cad", "ann", 1)
+	d.format = 3
+	d.hourSeat("cad", "bob", 1)
 	for sequence := range uint64(2) {
-		passed(o, license.OpAdjust, &license.Adjust{ID: serial(sequence), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: sequence + 1, Uses: 1})
+		carryOut(d, license.OpAdjust, &license.Adjust{ID: serial(sequence), VendorID: "vector", LicenseID: "lic-cad", Month: november, Sequence: sequence + 1, Uses: 1})
 	}
 	var masked [][2]bool
-	for _, r := range o.charges() {
+	for _, r := range d.charges("2026-11") {
 		masked = append(masked, [2]bool{r.Masked, r.ChargeMasked})
 	}
 	require.Equal(t, [][2]bool{{false, false}, {true, true}, {true, false}, {true, true}}, masked)

@@ -29,15 +29,15 @@ func TestLeastRoleOfCommands(t *testing.T) {
 			least[name] = role
 		}
 	}
-	o := newOffice(t, "@vector")
+	d := memoryDesk(t, "@vector")
 	for rank, role := range core.Roles {
-		by, tried := o.hire(string(role), role), 0
+		by, tried := d.user(string(role), role), 0
 		for _, s := range samples() {
 			if least[s.name] == "" {
 				continue
 			}
 			reflect.ValueOf(s.body).Elem().FieldByName("By").Set(reflect.ValueOf(by))
-			code := codeOf(t, o.apply(encode(s.op, o.name, 1, s.body))[0])
+			code := codeOf(t, d.apply(encode(s.op, d.name, 1, s.body))[0])
 			require.Equal(t, rank > slices.Index(core.Roles, least[s.name]), code == core.ForbiddenRole, "%s by %s: %s", s.name, role, code)
 			tried++
 		}
@@ -47,17 +47,17 @@ func TestLeastRoleOfCommands(t *testing.T) {
 
 // TestUnreadableCommandsAreNotAdmitted: in the log, each of them would stop every replica.
 func TestUnreadableCommandsAreNotAdmitted(t *testing.T) {
-	o := newOffice(t, "acme")
+	d := memoryDesk(t, "acme")
 	for name, command := range map[string][]byte{
 		"empty":          nil,
 		"unknown":        encode(255, "acme", 1, nil),
 		"a later format": encodeIn(fsm.LatestFormat+1, license.OpTick.Op, "", 0, nil),
 	} {
-		refusal := decodeAck(t, o.m.Admit(o.now, command))
+		refusal := decodeAck(t, d.m.Admit(d.now, command))
 		require.Equal(t, core.Internal, refusal.Code, name)
 		require.NotEmpty(t, refusal.Detail, name)
 	}
-	refusal := decodeLease(t, o.m.Admit(o.now, encode(license.OpCheckout.Op, "acme", 1, nil)))
+	refusal := decodeLease(t, d.m.Admit(d.now, encode(license.OpCheckout.Op, "acme", 1, nil)))
 	require.Equal(t, core.Internal, refusal.Code)
 	require.NotEmpty(t, refusal.Detail)
 }

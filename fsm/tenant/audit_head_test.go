@@ -12,41 +12,41 @@ import (
 
 // TestWhoGetsTheHead: an account that has subscribed before the day began, once a day.
 func TestWhoGetsTheHead(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.subscribe(core.EventAuditHead)
-	o.neighbor("deaf").subscribe(core.EventUserCreated)
-	moving := o.neighbor("moving")
+	d := memoryDesk(t, "acme")
+	d.subscribe(core.EventAuditHead)
+	d.open("deaf").subscribe(core.EventUserCreated)
+	moving := d.open("moving")
 	moving.subscribe()
 	moving.fence()
-	day := o.now/oneDay + 1
-	o.now = day * oneDay
-	o.neighbor("late").subscribe()
+	tomorrow := d.now/day + 1
+	d.now = tomorrow * day
+	d.open("late").subscribe()
 
-	proof := answerTo(o, "acme", license.QueryVerify, &license.VerifyAudit{})
-	due := answerTo(o, "", license.QueryDueHeads, &license.ListDueHeads{Day: day})
-	require.Equal(t, license.AuditHeads{Day: day, Heads: []license.AuditHead{{TenantID: "acme", Records: 2, Head: proof.Head}}}, due)
+	proof := inquire(d.of("acme"), license.QueryVerify, &license.VerifyAudit{})
+	due := inquire(d.of(""), license.QueryDueHeads, &license.ListDueHeads{Day: tomorrow})
+	require.Equal(t, license.AuditHeads{Day: tomorrow, Heads: []license.AuditHead{{TenantID: "acme", Records: 2, Head: proof.Head}}}, due)
 	due.Heads[0].Signed = "a.b.c"
 	due.Heads = append(due.Heads, license.AuditHead{TenantID: "moving"}, license.AuditHead{TenantID: "late"})
 	for range 2 {
-		o.groupwide(license.OpSendHeads.Op, &due)
-		o.reopen()
+		d.groupwide(license.OpSendHeads.Op, &due)
+		d.reopen()
 	}
-	o.requireSent("audit.head", fmt.Sprintf(`{"tenant_id":"acme", "records":2, "head":"%x", "signed":"a.b.c"}`, proof.Head))
+	d.requireSent("audit.head", fmt.Sprintf(`{"tenant_id":"acme", "records":2, "head":"%x", "signed":"a.b.c"}`, proof.Head))
 }
 
 func TestHeadsComeByTheThousand(t *testing.T) {
-	o := newOffice(t, "acme")
+	d := memoryDesk(t, "acme")
 	var commands [][]byte
 	for i := range 1001 {
 		name := core.TenantID(fmt.Sprint("t", i))
 		commands = append(commands, encode(license.OpTenant.Op, name, 1, &license.PutTenant{Epoch: 1}),
 			encode(license.OpPutEndpoint.Op, name, 1, &license.PutEndpoint{By: platform, ID: "wh-1", URL: "https://hooks.example", Secret: "s"}))
 	}
-	o.apply(commands...)
+	d.apply(commands...)
 	for _, want := range []int{1000, 1} {
-		due := answerTo(o, "", license.QueryDueHeads, &license.ListDueHeads{Day: o.now/oneDay + 1})
+		due := inquire(d.of(""), license.QueryDueHeads, &license.ListDueHeads{Day: d.now/day + 1})
 		require.Len(t, due.Heads, want)
 		require.Equal(t, want > 1, due.More)
-		o.groupwide(license.OpSendHeads.Op, &due)
+		d.groupwide(license.OpSendHeads.Op, &due)
 	}
 }

@@ -170,22 +170,22 @@ func TestRefusalsNameTheirCaller(t *testing.T) {
 
 // TestVoidInvoiceBillsNoneOfItsLicenses, whatever the order of its lines.
 func TestVoidInvoiceBillsNoneOfItsLicenses(t *testing.T) {
-	o, v := newOffice(t, "@vector"), sampleInvoice()
+	d, v := memoryDesk(t, "@vector"), sampleInvoice()
 	v.Lines = append(v.Lines, license.InvoiceLine{LicenseID: "lic-1"}, license.InvoiceLine{LicenseID: "unbilled"}, license.InvoiceLine{LicenseID: "lic-2"})
 	shares := []license.Share{{LicenseID: "lic-1", First: v.Month, Last: v.Month}, {LicenseID: "lic-2", First: v.Month, Last: v.Month, Prepaid: true, Minor: 7}}
-	issue := func(o *office, v license.Invoice, shares ...license.Share) license.InvoiceResult {
-		return outcome(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v, Shares: shares})
+	issue := func(d *desk, v license.Invoice, shares ...license.Share) license.InvoiceResult {
+		return submit(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v, Shares: shares})
 	}
-	require.True(t, issue(o, v, shares...).Fresh)
-	require.True(t, issue(o.neighbor("@other"), v, shares...).Fresh)
+	require.True(t, issue(d, v, shares...).Fresh)
+	require.True(t, issue(d.open("@other"), v, shares...).Fresh)
 	part := v
 	part.ID += "-p2"
-	require.Equal(t, license.InvoiceResult{Code: core.AlreadyExists, Detail: core.WhyAlreadyBilled.In("shares", "lic-2")}, issue(o, part, shares[1]))
-	require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: core.WhyMonthsInvalid.In("shares")}, issue(o, part, license.Share{}))
+	require.Equal(t, license.InvoiceResult{Code: core.AlreadyExists, Detail: core.WhyAlreadyBilled.In("shares", "lic-2")}, issue(d, part, shares[1]))
+	require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: core.WhyMonthsInvalid.In("shares")}, issue(d, part, license.Share{}))
 
-	passed(o, license.OpVoidInvoice, canceling(v))
+	carryOut(d, license.OpVoidInvoice, canceling(v))
 	require.Equal(t, []license.Billed{
 		{LicenseID: "lic-1", Spans: []license.Span{{First: v.Month, Last: v.Month, Invoice: v.ID, Void: true}}},
 		{LicenseID: "lic-2", Spans: []license.Span{{First: v.Month, Last: v.Month, Invoice: v.ID, Void: true, Prepaid: true, Minor: 7}}},
-	}, answerTo(o, o.name, license.QueryBilled, &license.ListBilled{}).Items)
+	}, inquire(d, license.QueryBilled, &license.ListBilled{}).Items)
 }

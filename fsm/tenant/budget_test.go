@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -84,46 +85,46 @@ func TestBudgetMarks(t *testing.T) {
 	require.Equal(t, sent, belongings(t, to, "acme"))
 }
 
-func (o *office) budget(axis core.CostAxis, name string, currency core.Currency, minor int64) license.BudgetResult {
-	o.t.Helper()
-	return outcome(o, license.OpBudget, &license.PutBudget{By: operator, Budget: license.Budget{Axis: axis, Name: name, Currency: currency, Minor: minor}})
+func (d *desk) budget(axis core.CostAxis, name string, currency core.Currency, minor int64) license.BudgetResult {
+	d.t.Helper()
+	return submit(d, license.OpBudget, &license.PutBudget{By: operator, Budget: license.Budget{Axis: axis, Name: name, Currency: currency, Minor: minor}})
 }
 
 // TestBudgetIsOfAnAxisANameAndACurrency sets, changes and deletes budgets.
 func TestBudgetIsOfAnAxisANameAndACurrency(t *testing.T) {
-	o := newOffice(t, "acme")
-	viewer := o.hire("vera", core.RoleViewer)
-	o.catchUp()
+	d := memoryDesk(t, "acme")
+	viewer := d.user("vera", core.RoleViewer)
+	d.skip()
 	require.Equal(t, []license.BudgetResult{{Number: 1}, {Number: 1}, {Number: 2}, {Code: core.InvalidField, Detail: core.WhyKeyMissing.In("id")}}, []license.BudgetResult{
-		o.budget(core.CostByPerson, "Alice", "EUR", 100), o.budget(core.CostByPerson, "alice", "EUR", 100), o.budget(core.CostByKey, "k1", "EUR", 200), o.budget(core.CostByKey, "k2", "EUR", 200),
+		d.budget(core.CostByPerson, "Alice", "EUR", 100), d.budget(core.CostByPerson, "alice", "EUR", 100), d.budget(core.CostByKey, "k1", "EUR", 200), d.budget(core.CostByKey, "k2", "EUR", 200),
 	})
-	o.requireLogged(
+	d.requireLogged(
 		license.Audit{Action: "budget.set", Result: succeeded, User: "Alice", Actor: "platform", Address: "10.0.0.9"},
 		license.Audit{Action: "budget.set", Result: succeeded, KeyID: "k1", Actor: "platform", Address: "10.0.0.9"})
-	o.budget(core.CostByProject, "k1", "EUR", 300)
-	o.budget(core.CostByPerson, "alice", "USD", 400)
-	o.budget(core.CostByPerson, "bob", "EUR", 500)
-	passed(o, license.OpBudgetsSpent, &license.BudgetsSpent{Month: november, Items: []license.BudgetSpent{{Number: 1, Minor: 100}}})
-	require.Equal(t, license.BudgetResult{Number: 1}, o.budget(core.CostByPerson, "ALICE", "EUR", 150))
-	o.catchUp()
+	d.budget(core.CostByProject, "k1", "EUR", 300)
+	d.budget(core.CostByPerson, "alice", "USD", 400)
+	d.budget(core.CostByPerson, "bob", "EUR", 500)
+	carryOut(d, license.OpBudgetsSpent, &license.BudgetsSpent{Month: november, Items: []license.BudgetSpent{{Number: 1, Minor: 100}}})
+	require.Equal(t, license.BudgetResult{Number: 1}, d.budget(core.CostByPerson, "ALICE", "EUR", 150))
+	d.skip()
 
-	require.Equal(t, core.ForbiddenRole, outcome(o, license.OpDeleteBudget, &license.DeleteBudget{By: viewer, Number: 1}).Code)
+	require.Equal(t, core.ForbiddenRole, submit(d, license.OpDeleteBudget, &license.DeleteBudget{By: viewer, Number: 1}).Code)
 	for range 2 {
-		passed(o, license.OpDeleteBudget, &license.DeleteBudget{By: operator, Number: 5})
+		carryOut(d, license.OpDeleteBudget, &license.DeleteBudget{By: operator, Number: 5})
 	}
-	o.requireLogged(license.Audit{Action: "budget.delete", Result: succeeded, User: "bob", Actor: "platform", Address: "10.0.0.9"})
-	o.reopen()
+	d.requireLogged(license.Audit{Action: "budget.delete", Result: succeeded, User: "bob", Actor: "platform", Address: "10.0.0.9"})
+	d.reopen()
 	require.Equal(t, []license.NamedBudget{
 		{Budget: license.Budget{Number: 1, Axis: core.CostByPerson, Name: "Alice", Currency: "EUR", Minor: 150}, Label: "Alice"},
-		{Budget: license.Budget{Number: 2, Axis: core.CostByKey, Name: "k1", Currency: "EUR", Minor: 200}, Label: "App k1"},
+		{Budget: license.Budget{Number: 2, Axis: core.CostByKey, Name: "k1", Currency: "EUR", Minor: 200}, Label: "App"},
 		{Budget: license.Budget{Number: 3, Axis: core.CostByProject, Name: "k1", Currency: "EUR", Minor: 300}, Label: "k1"},
 		{Budget: license.Budget{Number: 4, Axis: core.CostByPerson, Name: "alice", Currency: "USD", Minor: 400}, Label: "alice"},
-	}, answerTo(o, "acme", license.QueryBudgets, &license.ListBudgets{}).Items)
+	}, inquire(d.of("acme"), license.QueryBudgets, &license.ListBudgets{}).Items)
 }
 
 func TestBudgetsAreBounded(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.hire("bill", core.RoleBilling)
+	d := memoryDesk(t, "acme")
+	d.user("bill", core.RoleBilling)
 	spent := &license.BudgetsSpent{Month: november}
 	var commands [][]byte
 	for i := range core.MaxBudgets {
@@ -132,27 +133,27 @@ func TestBudgetsAreBounded(t *testing.T) {
 		}}))
 		spent.Items = append(spent.Items, license.BudgetSpent{Number: uint64(i + 1), Minor: 1})
 	}
-	o.apply(commands...)
-	require.Equal(t, license.BudgetResult{Code: core.InvalidField, Detail: core.WhyTooMany.In("budgets", 2000)}, o.budget(core.CostByPerson, "more", "EUR", 1))
-	require.Equal(t, license.BudgetResult{Number: 1}, o.budget(core.CostByPerson, "0", "EUR", 2), "one that is there can change")
+	d.apply(commands...)
+	require.Equal(t, license.BudgetResult{Code: core.InvalidField, Detail: core.WhyTooMany.In("budgets", 2000)}, d.budget(core.CostByPerson, "more", "EUR", 1))
+	require.Equal(t, license.BudgetResult{Number: 1}, d.budget(core.CostByPerson, "0", "EUR", 2), "one that is there can change")
 
-	passed(o, license.OpBudgetsSpent, spent)
+	carryOut(d, license.OpBudgetsSpent, spent)
 	var mail struct {
 		Budgets []any
 		Count   int
 	}
-	require.NoError(t, json.Unmarshal(o.sent()[0].Payload, &mail))
+	require.NoError(t, json.Unmarshal(d.sent()[0].Payload, &mail))
 	require.Equal(t, []int{20, core.MaxBudgets - 1}, []int{len(mail.Budgets), mail.Count})
 }
 
 // TestBudgetMail checks who is told of a mark, and which tenants the leader goes on adding up for.
 func TestBudgetMail(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 10, 0))
-	o.hire("ann", core.RoleAdmin)
-	o.hire("bill", core.RoleBilling)
-	o.neighbor("without")
-	moving := o.neighbor("moving")
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 10, 0))
+	d.user("ann", core.RoleAdmin)
+	d.user("bill", core.RoleBilling)
+	d.open("without")
+	moving := d.open("moving")
 	moving.budget(core.CostByPerson, "alice", "EUR", 1)
 	moving.fence()
 	watched := func(revisions ...uint64) {
@@ -161,46 +162,46 @@ func TestBudgetMail(t *testing.T) {
 		for _, r := range revisions {
 			want.Items = append(want.Items, license.BudgetedTenant{TenantID: "acme", Revision: r})
 		}
-		require.Equal(t, want, answerTo(o, "", license.QueryBudgeted, &license.ListBudgets{}))
+		require.Equal(t, want, inquire(d.of(""), license.QueryBudgeted, &license.ListBudgets{}))
 	}
 	spend := func(month uint32, minor int64) {
-		passed(o, license.OpBudgetsSpent, &license.BudgetsSpent{Month: month, Items: []license.BudgetSpent{{Number: 1, Minor: minor}}})
+		carryOut(d, license.OpBudgetsSpent, &license.BudgetsSpent{Month: month, Items: []license.BudgetSpent{{Number: 1, Minor: minor}}})
 	}
-	o.budget(core.CostByKey, "k1", "EUR", 1000_00)
+	d.budget(core.CostByKey, "k1", "EUR", 1000_00)
 	watched(1)
-	o.seat("cad", "alice", 1)
+	d.hourSeat("cad", "alice", 1)
 	watched(2)
-	o.catchUp()
+	d.skip()
 	spend(november-1, 1000_00)
 	spend(november, 799_99)
-	o.requireSent()
+	d.requireSent()
 	spend(november, 800_00)
 	spend(november, 999_99)
-	o.requireSent("mail.budget", `{"tenant_id":"acme", "tenant_url":"https://acme.example", "user_id":"user-bill", "email":"bill@acme.example", "name":"bill",
-		"count":1, "budgets":[{"by":"key", "name":"App k1", "percent":80, "spent":800, "amount":1000, "currency":"EUR"}]}`)
+	d.requireSent("mail.budget", `{"tenant_id":"acme", "tenant_url":"https://portal", "user_id":"bill", "email":"bill@acme.example", "name":"BILL",
+		"count":1, "budgets":[{"by":"key", "name":"App", "percent":80, "spent":800, "amount":1000, "currency":"EUR"}]}`)
 	watched(2)
 	spend(november, 1000_00)
-	require.Len(t, o.sent(), 1)
+	require.Len(t, d.sent(), 1)
 	watched()
 }
 
 // TestBudgetMailGoesToAllWhoPay and have accepted their invitation. It passes over budgets that are gone, or far from a mark.
 func TestBudgetMailGoesToAllWhoPay(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.hire("ann", core.RoleOwner)
-	o.hire("bill", core.RoleBilling)
-	passed(o, license.OpPutUser, &license.PutUser{By: platform, ID: "ivy", Email: "ivy@acme.example", Role: core.RoleBilling})
-	passed(o, license.OpKey, &license.PutKey{By: platform, Key: license.Key{ID: "nameless", Hash: keyHash("nameless")}})
-	o.budget(core.CostByPerson, "alice", "EUR", 100)
-	o.budget(core.CostByKey, "nameless", "JPY", 200)
-	o.budget(core.CostByProject, "eq", "EUR", 300)
-	passed(o, license.OpBudgetsSpent, &license.BudgetsSpent{Month: november, Items: []license.BudgetSpent{
+	d := memoryDesk(t, "acme")
+	d.user("ann", core.RoleOwner)
+	d.user("bill", core.RoleBilling)
+	carryOut(d, license.OpPutUser, &license.PutUser{By: platform, ID: "ivy", Email: "ivy@acme.example", Role: core.RoleBilling})
+	carryOut(d, license.OpKey, &license.PutKey{By: platform, Key: license.Key{ID: "nameless", Hash: keyHash("nameless")}})
+	d.budget(core.CostByPerson, "alice", "EUR", 100)
+	d.budget(core.CostByKey, "nameless", "JPY", 200)
+	d.budget(core.CostByProject, "eq", "EUR", 300)
+	carryOut(d, license.OpBudgetsSpent, &license.BudgetsSpent{Month: november, Items: []license.BudgetSpent{
 		{Number: 9, Minor: 999}, {Number: 1, Minor: 1}, {Number: 2, Minor: 250}, {Number: 3, Minor: 240},
 	}})
 	mail := func(name string) string {
-		return fmt.Sprintf(`{"tenant_id":"acme", "tenant_url":"https://acme.example", "user_id":"user-%s", "email":"%[1]s@acme.example", "name":"%[1]s", "count":2,
+		return fmt.Sprintf(`{"tenant_id":"acme", "tenant_url":"https://portal", "user_id":"%s", "email":"%[1]s@acme.example", "name":"%[2]s", "count":2,
 			"budgets":[{"by":"key", "name":"nameless", "percent":100, "spent":250, "amount":200, "currency":"JPY"},
-			{"by":"project", "name":"eq", "percent":80, "spent":2.4, "amount":3, "currency":"EUR"}]}`, name)
+			{"by":"project", "name":"eq", "percent":80, "spent":2.4, "amount":3, "currency":"EUR"}]}`, name, strings.ToUpper(name))
 	}
-	o.requireSent("mail.budget", mail("ann"), "mail.budget", mail("bill"))
+	d.requireSent("mail.budget", mail("ann"), "mail.budget", mail("bill"))
 }

@@ -136,9 +136,9 @@ func TestClosedMachine(t *testing.T) {
 
 // TestCheckoutsAtTheLimits also checks that the largest lease is loaded again.
 func TestCheckoutsAtTheLimits(t *testing.T) {
-	o, l := newOffice(t, "acme"), floating("cad", core.MaxSeats, core.MaxSeats)
+	d, l := memoryDesk(t, "acme"), floating("cad", core.MaxSeats, core.MaxSeats)
 	l.Seats.BorrowDays, l.Constraint = 1, ">=8.0.0"
-	o.provide(l)
+	d.provideAll(l)
 	fallbacks := slices.Repeat([]string{"cad"}, core.MaxFallbacks+1)
 	for i, c := range []struct {
 		change func(*license.Checkout)
@@ -146,53 +146,53 @@ func TestCheckoutsAtTheLimits(t *testing.T) {
 	}{
 		{func(c *license.Checkout) { c.Count = core.MaxSeatsPerCheckout }, ""},
 		{func(c *license.Checkout) { c.TTLMillis = 1 }, ""},
-		{func(c *license.Checkout) { c.TTLMillis = oneDay }, ""},
+		{func(c *license.Checkout) { c.TTLMillis = day }, ""},
 		{func(c *license.Checkout) { c.AppVersion = "V8.1.0" }, ""},
 		{func(c *license.Checkout) { c.AppVersion = "eight" }, core.WhyNotAVersion.In("version")},
 		{func(c *license.Checkout) { c.Options = &license.CheckoutOptions{Fallbacks: fallbacks[1:]} }, ""},
 		{func(c *license.Checkout) { c.Options = &license.CheckoutOptions{Fallbacks: fallbacks} }, core.WhyTooMany.In("fallbacks", 16)},
 		{func(c *license.Checkout) { c.Options = &license.CheckoutOptions{BorrowMillis: 1, Waits: true} }, core.WhyContradictory.In("wait_seconds")},
 	} {
-		checkout := o.wanted("cad", "alice", 1)
+		checkout := d.wanted("cad", "alice", 1)
 		c.change(checkout)
-		got := outcome(o, license.OpCheckout, checkout)
+		got := submit(d, license.OpCheckout, checkout)
 		require.Equal(t, c.why, got.Detail, i)
 		require.Equal(t, c.why == "", got.Code == core.OK, i)
 	}
-	o.reopen()
+	d.reopen()
 }
 
 // TestRefusalIsOfTheLatestLicense: of those that are not in force, the one that begins last says why.
 func TestRefusalIsOfTheLatestLicense(t *testing.T) {
-	o := newOffice(t, "acme")
+	d := memoryDesk(t, "acme")
 	for _, c := range []struct {
 		id, counted core.LicenseID
 		status      core.LicenseStatus
 		start, end  int64
 		why         string
 	}{
-		{"a", "a", core.LicenseProvisioned, o.now - oneDay, o.now, core.WhyLicenseEnded.Text("2026-11-20")},
-		{"b", "b", core.LicenseRevoked, o.now - oneDay, o.now, core.WhyLicenseRevoked.Text()},
-		{"c", "c", core.LicenseSuspended, o.now, 0, core.WhyLicenseSuspended.Text()},
-		{"d", "d", core.LicenseProvisioned, o.now + oneDay, 0, core.WhyLicenseBegins.Text("2026-11-21")},
-		{"e", "d", core.LicenseSuspended, o.now, 0, core.WhyLicenseBegins.Text("2026-11-21")},
+		{"a", "a", core.LicenseProvisioned, d.now - day, d.now, core.WhyLicenseEnded.Text("2026-11-20")},
+		{"b", "b", core.LicenseRevoked, d.now - day, d.now, core.WhyLicenseRevoked.Text()},
+		{"c", "c", core.LicenseSuspended, d.now, 0, core.WhyLicenseSuspended.Text()},
+		{"d", "d", core.LicenseProvisioned, d.now + day, 0, core.WhyLicenseBegins.Text("2026-11-21")},
+		{"e", "d", core.LicenseSuspended, d.now, 0, core.WhyLicenseBegins.Text("2026-11-21")},
 	} {
 		l := floating("cad", 1, 1)
 		l.ID, l.Status, l.StartMillis, l.EndMillis = c.id, c.status, c.start, c.end
-		o.provide(l)
-		o.catchUp()
-		require.Equal(t, license.LeaseResult{Code: core.LicenseNotActive, Detail: c.why}, outcome(o, license.OpCheckout, o.wanted("cad", "alice", 1)), c.id)
-		require.Equal(t, c.counted, o.logged()[0].LicenseID)
+		d.provideAll(l)
+		d.skip()
+		require.Equal(t, license.LeaseResult{Code: core.LicenseNotActive, Detail: c.why}, submit(d, license.OpCheckout, d.wanted("cad", "alice", 1)), c.id)
+		require.Equal(t, c.counted, d.logged()[0].LicenseID)
 	}
 }
 
 // TestSuccessorServesWhileBothAreInForce: two licenses of one vendor are no choice between vendors.
 func TestSuccessorServesWhileBothAreInForce(t *testing.T) {
-	o, old, next := newOffice(t, "acme"), floating("cad", 1, 1), floating("cad", 1, 1)
-	old.EndMillis, old.AutoRenew = o.now, true
-	next.ID, next.StartMillis = "lic-next", o.now
-	o.provide(old, next)
-	require.Equal(t, next.ID, o.seat("cad", "alice", 1).LicenseID)
+	d, old, next := memoryDesk(t, "acme"), floating("cad", 1, 1), floating("cad", 1, 1)
+	old.EndMillis, old.AutoRenew = d.now, true
+	next.ID, next.StartMillis = "lic-next", d.now
+	d.provideAll(old, next)
+	require.Equal(t, next.ID, d.hourSeat("cad", "alice", 1).LicenseID)
 }
 
 // TestAccessIsRefusedInOrder: a key that is wrong in several ways is told of the first.

@@ -11,7 +11,7 @@ import (
 )
 
 func TestRevocationListsOnlyGoForward(t *testing.T) {
-	o := newOffice(t, "acme")
+	d := memoryDesk(t, "acme")
 	for i, c := range []struct {
 		first, second string // their numbers
 		later         int64  // by how much the second was issued
@@ -22,38 +22,38 @@ func TestRevocationListsOnlyGoForward(t *testing.T) {
 		{"9", "", 1, true}, {"9", "", -1, false}, {"", "9", 1, true}, {"", "9", -1, false},
 	} {
 		id := core.ClientCAID(fmt.Sprint("ca-", i))
-		passed(o, license.OpPutClientCAs, &license.PutClientCAs{By: platform, CAs: []license.ClientCA{{ID: id, Certificate: []byte("der")}}})
-		passed(o, license.OpPutClientCRL, &license.PutClientCRL{By: platform, ID: id, CRL: license.CRL{Number: c.first, ThisMillis: o.now}})
-		second := license.CRL{Number: c.second, ThisMillis: o.now + c.later, NextMillis: 1}
-		got := outcome(o, license.OpPutClientCRL, &license.PutClientCRL{By: platform, ID: id, CRL: second})
+		carryOut(d, license.OpPutClientCAs, &license.PutClientCAs{By: platform, CAs: []license.ClientCA{{ID: id, Certificate: []byte("der")}}})
+		carryOut(d, license.OpPutClientCRL, &license.PutClientCRL{By: platform, ID: id, CRL: license.CRL{Number: c.first, ThisMillis: d.now}})
+		second := license.CRL{Number: c.second, ThisMillis: d.now + c.later, NextMillis: 1}
+		got := submit(d, license.OpPutClientCRL, &license.PutClientCRL{By: platform, ID: id, CRL: second})
 		if c.taken {
 			require.Equal(t, second, got.Items[i].CRL, c)
 		} else {
 			require.Equal(t, license.ClientCAs{Code: core.InvalidField, Detail: core.WhyOlderCRL.In("crl", "2026-11-20T10:00:00Z")}, got, c)
 		}
 	}
-	passed(o, license.OpRemoveClientCA, &license.RemoveClientCA{By: platform, ID: "ca-3"})
-	o.reopen()
+	carryOut(d, license.OpRemoveClientCA, &license.RemoveClientCA{By: platform, ID: "ca-3"})
+	d.reopen()
 }
 
 // TestRefusalSaysWhichCertificateIsRevoked also checks that a repeated command is logged once.
 func TestRefusalSaysWhichCertificateIsRevoked(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.key("k2", license.Restrictions{CertRequired: true})
-	o.catchUp()
+	d := memoryDesk(t, "acme")
+	d.restrictedKey("k2", license.Restrictions{CertRequired: true})
+	d.skip()
 	for range 2 {
-		passed(o, license.OpPutClientCAs, &license.PutClientCAs{By: operator, CAs: []license.ClientCA{{ID: "ca", Subject: "Acme CA", Certificate: []byte("der")}}})
+		carryOut(d, license.OpPutClientCAs, &license.PutClientCAs{By: operator, CAs: []license.ClientCA{{ID: "ca", Subject: "Acme CA", Certificate: []byte("der")}}})
 	}
-	o.requireLogged(license.Audit{Action: "client_ca.add", Result: succeeded, User: "Acme CA", Actor: "platform", Address: "10.0.0.9"})
+	d.requireLogged(license.Audit{Action: "client_ca.add", Result: succeeded, User: "Acme CA", Actor: "platform", Address: "10.0.0.9"})
 	caller := workstation("k2")
 	caller.Certificate = &license.Certificate{Chain: []license.Issued{{By: "ca", Serial: certSerial(t, "1")}, {By: "ca", Serial: certSerial(t, "2")}}}
 	for _, c := range [][2]string{{"1", core.WhyCertRevoked.Text()}, {"2", core.WhyCertCARevoked.Text()}, {"3", ""}} {
 		revoked := certSerial(t, c[0])
 		for range 2 {
-			passed(o, license.OpPutClientCRL, &license.PutClientCRL{By: operator, ID: "ca", Serials: revoked[:]})
+			carryOut(d, license.OpPutClientCRL, &license.PutClientCRL{By: operator, ID: "ca", Serials: revoked[:]})
 		}
-		o.requireLogged(license.Audit{Action: "client_ca.revocations", Result: succeeded, User: "Acme CA", Actor: "platform", Address: "10.0.0.9"})
-		facts := answerTo(o, "acme", license.QueryKey, &license.FindKey{Caller: caller})
+		d.requireLogged(license.Audit{Action: "client_ca.revocations", Result: succeeded, User: "Acme CA", Actor: "platform", Address: "10.0.0.9"})
+		facts := inquire(d.of("acme"), license.QueryKey, &license.FindKey{Caller: caller})
 		require.Equal(t, c[1], facts.Detail)
 		require.Equal(t, c[1] != "", facts.Code == core.ClientCertificateMismatch)
 	}

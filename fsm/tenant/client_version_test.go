@@ -81,40 +81,40 @@ func TestVersionsByFormat(t *testing.T) {
 // TestFloorSaysWhatIsWrong also checks that it is of one product, and that of two changes at the same
 // time the second counts.
 func TestFloorSaysWhatIsWrong(t *testing.T) {
-	o := newOffice(t, "acme")
+	d := memoryDesk(t, "acme")
 	for _, lowest := range []string{"1.0.0", "2.0.0"} {
-		passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cad", MinLibVersion: lowest, AtMillis: 5})
+		carryOut(d, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cad", MinLibVersion: lowest, AtMillis: 5})
 	}
-	o.provide(floating("cad", 5, 5), floating("cam", 5, 5))
+	d.provideAll(floating("cad", 5, 5), floating("cam", 5, 5))
 	for library, why := range map[string]string{"": core.WhyClientUnknown.Text("2.0.0"), "1.9.0": core.WhyClientTooOld.Text("2.0.0")} {
-		c := o.wanted("cad", "alice", 1)
+		c := d.wanted("cad", "alice", 1)
 		c.Caller.LibVersion = library
-		require.Equal(t, license.LeaseResult{Code: core.VersionNotAllowed, Detail: why}, outcome(o, license.OpCheckout, c))
+		require.Equal(t, license.LeaseResult{Code: core.VersionNotAllowed, Detail: why}, submit(d, license.OpCheckout, c))
 	}
-	o.seat("cam", "alice", 1)
-	passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cam"})
-	require.Equal(t, 1, countRecords(t, o.rig, "acme", 'w'), "an empty catalog takes no room")
+	d.hourSeat("cam", "alice", 1)
+	carryOut(d, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cam"})
+	require.Equal(t, 1, countRecords(t, d.rig, "acme", 'w'), "an empty catalog takes no room")
 }
 
 // TestEachProductHasItsOwnCatalog, with all of its releases and their files.
 func TestEachProductHasItsOwnCatalog(t *testing.T) {
-	o, ended := newOffice(t, "acme"), floating("cad", 9, 9)
+	d, ended := memoryDesk(t, "acme"), floating("cad", 9, 9)
 	ended.ID, ended.VendorID, ended.Status = "lic-ended", "rival", core.LicenseRevoked
-	o.provide(ended, floating("cad", 9, 9), floating("cam", 9, 9))
-	passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cam", MinLibVersion: "2.0.0"})
-	passed(o, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cad", Releases: []license.ProductRelease{
+	d.provideAll(ended, floating("cad", 9, 9), floating("cam", 9, 9))
+	carryOut(d, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cam", MinLibVersion: "2.0.0"})
+	carryOut(d, license.OpSetMinClientVersion, &license.MinClientVersion{VendorID: "vector", ProductID: "cad", Releases: []license.ProductRelease{
 		{Version: "8.1", Files: []string{binaryHash("a"), binaryHash("b")}}, {Version: "8.2", Files: []string{binaryHash("c")}},
 	}})
-	o.reopen()
-	require.Equal(t, core.VersionNotAllowed, outcome(o, license.OpCheckout, o.wanted("cam", "alice", 1)).Code)
+	d.reopen()
+	require.Equal(t, core.VersionNotAllowed, submit(d, license.OpCheckout, d.wanted("cam", "alice", 1)).Code)
 	for _, file := range []string{"a", "b", "c"} {
-		c := o.wanted("cad", "alice", 1)
+		c := d.wanted("cad", "alice", 1)
 		c.Caller.Fingerprint, c.Caller.Binary = file, binaryHash(file)
-		passed(o, license.OpCheckout, c)
+		carryOut(d, license.OpCheckout, c)
 	}
-	o.reviewed()
+	d.reviewed()
 	var releases []string
-	for _, f := range o.fingerprints("") {
+	for _, f := range d.fingerprints("") {
 		releases = append(releases, f.Release)
 	}
 	require.Equal(t, []string{"8.2", "8.1", "8.1"}, releases)

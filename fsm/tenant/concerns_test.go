@@ -32,7 +32,6 @@ func (r *rig) crowd(vendor core.VendorID, users int) {
 // TestLostDemandIsOfAWeek: it is counted across the turn of a month, and forgotten although the
 // machine's clock stands still.
 func TestLostDemandIsOfAWeek(t *testing.T) {
-	const day = 24 * hour
 	r := working(t, license.Restrictions{}, "a", "b")
 	r.now += 9 * day // November 29
 	r.crowd("a", 23)
@@ -80,7 +79,7 @@ func TestConcernsOfManyLicenses(t *testing.T) {
 	require.Equal(t, core.OK, codeOf(t, r.apply(encode(license.OpLicenses.Op, "acme", 1, put))[0]))
 	require.Len(t, r.concerns("acme", "", r.now), 500)
 	require.Len(t, r.concerns("", "vector", r.now), 500)
-	require.Empty(t, r.concerns("acme", "", r.now+hour+7*oneDay), "they are long over")
+	require.Empty(t, r.concerns("acme", "", r.now+hour+7*day), "they are long over")
 }
 
 // TestLastDay adds up the licenses' hours, and goes on where the machine's clock stands still.
@@ -102,36 +101,36 @@ func TestLastDay(t *testing.T) {
 }
 
 // endingLicenses provisions a license for each way to end. Its product says which.
-func endingLicenses(o *office) {
+func endingLicenses(d *desk) {
 	ends := func(product string, in int64) license.License {
 		l := floating(product, 1, 1)
-		l.EndMillis = o.now + in
+		l.EndMillis = d.now + in
 		return l
 	}
 	follows := func(product string, vendor core.VendorID, status core.LicenseStatus) license.License {
 		l := floating(product, 1, 1)
-		l.ID, l.VendorID, l.Status, l.StartMillis = l.ID+"-next", vendor, status, o.now+10*oneDay
+		l.ID, l.VendorID, l.Status, l.StartMillis = l.ID+"-next", vendor, status, d.now+10*day
 		return l
 	}
-	renews, suspended := ends("renews", 2*oneDay), ends("suspended", 3*oneDay)
+	renews, suspended := ends("renews", 2*day), ends("suspended", 3*day)
 	renews.AutoRenew, suspended.Status = true, core.LicenseSuspended
-	o.provide(
-		floating("endless", 1, 1), ends("over", 0), ends("last", 1), ends("week", 7*oneDay), ends("longer", 7*oneDay+1),
-		ends("month", 30*oneDay), ends("later", 30*oneDay+1), renews, suspended,
-		ends("followed", 10*oneDay), follows("followed", "vector", core.LicenseProvisioned),
-		ends("rival", 10*oneDay), follows("rival", "other", core.LicenseProvisioned),
-		ends("canceled", 10*oneDay), follows("canceled", "vector", core.LicenseRevoked))
+	d.provideAll(
+		floating("endless", 1, 1), ends("over", 0), ends("last", 1), ends("week", 7*day), ends("longer", 7*day+1),
+		ends("month", 30*day), ends("later", 30*day+1), renews, suspended,
+		ends("followed", 10*day), follows("followed", "vector", core.LicenseProvisioned),
+		ends("rival", 10*day), follows("rival", "other", core.LicenseProvisioned),
+		ends("canceled", 10*day), follows("canceled", "vector", core.LicenseRevoked))
 }
 
 func TestContractsThatEndAreConcerns(t *testing.T) {
-	o := newOffice(t, "acme")
-	endingLicenses(o)
-	moving := o.neighbor("moving")
+	d := memoryDesk(t, "acme")
+	endingLicenses(d)
+	moving := d.open("moving")
 	endingLicenses(moving)
 	moving.fence()
 	ends := func(product string, in int64) license.Concern {
 		return license.Concern{
-			TenantID: "acme", LicenseID: core.LicenseID("lic-" + product), VendorID: "vector", Product: strings.ToUpper(product), Total: 1, EndMillis: o.now + in, Renews: product == "renews",
+			TenantID: "acme", LicenseID: core.LicenseID("lic-" + product), VendorID: "vector", Product: strings.ToUpper(product), Total: 1, EndMillis: d.now + in, Renews: product == "renews",
 		}
 	}
 	suspended := ends("suspended", 0)
@@ -139,12 +138,12 @@ func TestContractsThatEndAreConcerns(t *testing.T) {
 	over := ends("over", 0)
 	over.EndMillis, over.Unusable = 0, core.CauseExpired
 	want := []license.Concern{
-		over, ends("last", 1), ends("week", 7*oneDay), ends("longer", 7*oneDay+1), ends("month", 30*oneDay), ends("renews", 2*oneDay), suspended,
-		ends("rival", 10*oneDay), ends("canceled", 10*oneDay),
+		over, ends("last", 1), ends("week", 7*day), ends("longer", 7*day+1), ends("month", 30*day), ends("renews", 2*day), suspended,
+		ends("rival", 10*day), ends("canceled", 10*day),
 	}
-	require.Equal(t, want, o.concerns("acme", "", o.now))
-	require.Equal(t, want, o.concerns("", "vector", o.now))
-	require.Equal(t, license.Concerns{Code: core.StalePlacement}, answerTo(o, "moving", license.QueryConcerns, &license.ListConcerns{}))
+	require.Equal(t, want, d.concerns("acme", "", d.now))
+	require.Equal(t, want, d.concerns("", "vector", d.now))
+	require.Equal(t, license.Concerns{Code: core.StalePlacement}, inquire(d.of("moving"), license.QueryConcerns, &license.ListConcerns{}))
 }
 
 func TestOnlyAWholeSuccessorSilencesAnEnd(t *testing.T) {
@@ -188,111 +187,111 @@ func TestRevocationIsAConcernUntilItIsReplacedOrOld(t *testing.T) {
 
 // TestRequestIsAConcernUntilAWeekAfterItsAnswer: the vendor's ends with the answer.
 func TestRequestIsAConcernUntilAWeekAfterItsAnswer(t *testing.T) {
-	o := newOffice(t, "acme")
+	d := memoryDesk(t, "acme")
 	var want []license.Concern
 	for _, product := range []string{"a", "b", "c", "d"} {
 		l := floating(product, 9, 2)
-		o.provide(l)
-		passed(o, license.OpRequestSeats, &license.RequestSeats{By: platform, ID: "request-1", LicenseID: l.ID, CommitQty: 5})
+		d.provideAll(l)
+		carryOut(d, license.OpRequestSeats, &license.RequestSeats{By: platform, ID: "request-1", LicenseID: l.ID, CommitQty: 5})
 		want = append(want, license.Concern{
-			TenantID: "acme", LicenseID: l.ID, VendorID: "vector", Product: l.ProductName, Total: 9, Request: license.RequestOpen, RequestMillis: o.now, WantedQty: 5, CommitQty: 2,
+			TenantID: "acme", LicenseID: l.ID, VendorID: "vector", Product: l.ProductName, Total: 9, Request: license.RequestOpen, RequestMillis: d.now, WantedQty: 5, CommitQty: 2,
 		})
 	}
-	require.Equal(t, want, o.concerns("acme", "", o.now))
-	require.Equal(t, want, o.concerns("", "vector", o.now))
-	o.now += hour
+	require.Equal(t, want, d.concerns("acme", "", d.now))
+	require.Equal(t, want, d.concerns("", "vector", d.now))
+	d.now += hour
 	ending := floating("d", 9, 2)
-	ending.EndMillis = o.now + 1
-	o.provide(floating("a", 9, 4), ending)
-	passed(o, license.OpDeclineRequest, &license.DeclineRequest{VendorID: "vector", LicenseID: "lic-b", ID: "request-1"})
-	passed(o, license.OpWithdrawRequest, &license.WithdrawRequest{By: platform, LicenseID: "lic-c"})
-	want[0].Request, want[0].RequestMillis, want[0].CommitQty = license.RequestGranted, o.now, 4
-	want[1].Request, want[1].RequestMillis = license.RequestDeclined, o.now
+	ending.EndMillis = d.now + 1
+	d.provideAll(floating("a", 9, 4), ending)
+	carryOut(d, license.OpDeclineRequest, &license.DeclineRequest{VendorID: "vector", LicenseID: "lic-b", ID: "request-1"})
+	carryOut(d, license.OpWithdrawRequest, &license.WithdrawRequest{By: platform, LicenseID: "lic-c"})
+	want[0].Request, want[0].RequestMillis, want[0].CommitQty = license.RequestGranted, d.now, 4
+	want[1].Request, want[1].RequestMillis = license.RequestDeclined, d.now
 	want[2] = license.Concern{TenantID: "acme", LicenseID: "lic-d", VendorID: "vector", Product: "D", Total: 9, Unusable: core.CauseExpired}
-	require.Equal(t, want[2:3], o.concerns("", "vector", o.now+1))
-	require.Equal(t, want[:3], o.concerns("acme", "", o.now+7*oneDay-1))
-	require.Equal(t, want[2:3], o.concerns("acme", "", o.now+7*oneDay))
+	require.Equal(t, want[2:3], d.concerns("", "vector", d.now+1))
+	require.Equal(t, want[:3], d.concerns("acme", "", d.now+7*day-1))
+	require.Equal(t, want[2:3], d.concerns("acme", "", d.now+7*day))
 }
 
 func TestRaiseIsAConcernUntilItCounts(t *testing.T) {
-	o, l := newOffice(t, "acme"), floating("cad", 1, 1)
-	l.Former.UntilMillis, l.ProductName = o.now+oneDay, ""
-	o.provide(l)
-	require.Equal(t, []license.Concern{{TenantID: "acme", LicenseID: l.ID, VendorID: "vector", Product: "cad", Total: 1, RaiseMillis: o.now + oneDay}}, o.concerns("acme", "", o.now+oneDay-1))
-	require.Empty(t, o.concerns("acme", "", o.now+oneDay))
-	require.Empty(t, o.concerns("", "vector", o.now))
+	d, l := memoryDesk(t, "acme"), floating("cad", 1, 1)
+	l.Former.UntilMillis, l.ProductName = d.now+day, ""
+	d.provideAll(l)
+	require.Equal(t, []license.Concern{{TenantID: "acme", LicenseID: l.ID, VendorID: "vector", Product: "cad", Total: 1, RaiseMillis: d.now + day}}, d.concerns("acme", "", d.now+day-1))
+	require.Empty(t, d.concerns("acme", "", d.now+day))
+	require.Empty(t, d.concerns("", "vector", d.now))
 }
 
 // TestDeniedOverageIsAConcern as long as the tenant's rule denies it. A license without seats is not full.
 func TestDeniedOverageIsAConcern(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 2, 1), floating("none", 0, 0))
-	o.rule(license.Rules{DenyOverage: true})
-	c := o.wanted("cad", "alice", 1)
-	c.TTLMillis = oneDay
-	passed(o, license.OpCheckout, c)
-	require.Empty(t, o.concerns("acme", "", o.now))
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 2, 1), floating("none", 0, 0))
+	d.setRules(license.Rules{DenyOverage: true})
+	c := d.wanted("cad", "alice", 1)
+	c.TTLMillis = day
+	carryOut(d, license.OpCheckout, c)
+	require.Empty(t, d.concerns("acme", "", d.now))
 	for range 2 {
-		o.now += hour
-		require.Equal(t, core.OverageDeclined, outcome(o, license.OpCheckout, o.wanted("cad", "bob", 1)).Code)
+		d.now += hour
+		require.Equal(t, core.OverageDeclined, submit(d, license.OpCheckout, d.wanted("cad", "bob", 1)).Code)
 	}
-	require.Equal(t, []license.Concern{{TenantID: "acme", LicenseID: "lic-cad", VendorID: "vector", Product: "CAD", Total: 2, Denied: 2, SinceMillis: epochStart + hour}}, o.concerns("acme", "", o.now))
-	o.rule(license.Rules{})
-	require.Empty(t, o.concerns("acme", "", o.now))
+	require.Equal(t, []license.Concern{{TenantID: "acme", LicenseID: "lic-cad", VendorID: "vector", Product: "CAD", Total: 2, Denied: 2, SinceMillis: epochStart + hour}}, d.concerns("acme", "", d.now))
+	d.setRules(license.Rules{})
+	require.Empty(t, d.concerns("acme", "", d.now))
 }
 
 func TestCapsNearlyUsed(t *testing.T) {
-	o, cad, cam := newOffice(t, "acme"), floating("cad", 10, 0), floating("cam", 10, 0)
+	d, cad, cam := memoryDesk(t, "acme"), floating("cad", 10, 0), floating("cam", 10, 0)
 	cam.Currency = "USD"
-	o.provide(cad, cam)
-	o.rule(license.Rules{Caps: []license.Cap{
+	d.provideAll(cad, cam)
+	d.setRules(license.Rules{Caps: []license.Cap{
 		{LicenseID: cad.ID, MaxUses: 5, MaxMinor: 2500_00},
 		{LicenseID: cam.ID, MaxUses: 6, MaxMinor: 2500_02},
 		{KeyID: "k1", MaxUses: 10, MaxMinor: 2000_00, Currency: "USD"},
 	}})
-	o.seat("cad", "alice", 4)
-	o.seat("cam", "alice", 4)
+	d.hourSeat("cad", "alice", 4)
+	d.hourSeat("cam", "alice", 4)
 	near := func(now int64) []license.CapUse {
-		return answerTo(o, "acme", license.QueryConcerns, &license.ListConcerns{NowMillis: now}).Caps
+		return inquire(d.of("acme"), license.QueryConcerns, &license.ListConcerns{NowMillis: now}).Caps
 	}
 	want := []license.CapUse{
 		{LicenseID: cad.ID, Name: "CAD", Used: 2000_00, Limit: 2500_00, Currency: "EUR"},
 		{LicenseID: cad.ID, Name: "CAD", Used: 4, Limit: 5},
-		{KeyID: "k1", Name: "App k1", Used: 2000_00, Limit: 2000_00, Currency: "USD"},
-		{KeyID: "k1", Name: "App k1", Used: 8, Limit: 10},
+		{KeyID: "k1", Name: "App", Used: 2000_00, Limit: 2000_00, Currency: "USD"},
+		{KeyID: "k1", Name: "App", Used: 8, Limit: 10},
 	}
 	require.Equal(t, want, near(0))
-	require.Empty(t, near(o.now+11*oneDay), "December")
+	require.Empty(t, near(d.now+11*day), "December")
 	cad.Status = core.LicenseSuspended
-	o.provide(cad)
+	d.provideAll(cad)
 	require.Equal(t, want[2:], near(0))
-	passed(o, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k1"})
+	carryOut(d, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k1"})
 	require.Empty(t, near(0))
 }
 
 // TestOpenAlertsAreCounted as the page lists them, unless each is a concern of its own.
 func TestOpenAlertsAreCounted(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.alarm(license.Alert{Rule: core.AlertSeatsRefused, Subject: "cad"})
-	require.Zero(t, answerTo(o, "acme", license.QueryConcerns, &license.ListConcerns{}).Alerts)
+	d := memoryDesk(t, "acme")
+	d.alarm(license.Alert{Rule: core.AlertSeatsRefused, Subject: "cad"})
+	require.Zero(t, inquire(d.of("acme"), license.QueryConcerns, &license.ListConcerns{}).Alerts)
 	for _, rule := range core.AlertRules {
-		o.alarm(license.Alert{Rule: rule, Subject: string(rule)})
+		d.alarm(license.Alert{Rule: rule, Subject: string(rule)})
 	}
-	passed(o, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: core.AlertAcknowledged})
-	o.alarm(license.Alert{Rule: core.AlertSeatWanted, Subject: "another"})
-	require.Equal(t, license.Concerns{Wanted: 2, Alerts: 11}, answerTo(o, "acme", license.QueryConcerns, &license.ListConcerns{}))
+	carryOut(d, license.OpHandleAlert, &license.HandleAlert{By: platform, ID: 1, Status: core.AlertAcknowledged})
+	d.alarm(license.Alert{Rule: core.AlertSeatWanted, Subject: "another"})
+	require.Equal(t, license.Concerns{Wanted: 2, Alerts: 11}, inquire(d.of("acme"), license.QueryConcerns, &license.ListConcerns{}))
 }
 
 // TestLastDayWhileNothingHappens: a use stays in it for 24 hours, and held seats as long as they are held.
 func TestLastDayWhileNothingHappens(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 5, 5), floating("cam", 5, 1))
-	o.giveBack(o.seat("cad", "alice", 1))
-	o.seat("cam", "bob", 3)
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 5, 5), floating("cam", 5, 1))
+	d.giveBack(d.hourSeat("cad", "alice", 1).ID)
+	d.hourSeat("cam", "bob", 3)
 	for later, first := range map[int64]int64{23 * hour: 4, 24 * hour: 3, 48 * hour: 3} {
-		day := answerTo(o, "acme", license.QueryLastDay, &license.SumLastDay{NowMillis: o.now + later})
+		day := inquire(d.of("acme"), license.QueryLastDay, &license.SumLastDay{NowMillis: d.now + later})
 		require.Equal(t, core.OK, day.Code)
-		last := uint32((o.now + later) / hour)
+		last := uint32((d.now + later) / hour)
 		require.Equal(t, license.SeriesPoint{Period: last - 23, PeakInUse: first, OveragePeak: 2}, day.Points[0])
 		require.Equal(t, license.SeriesPoint{Period: last, PeakInUse: 3, OveragePeak: 2}, day.Points[23])
 	}
@@ -302,7 +301,7 @@ func TestLastDayWhileNothingHappens(t *testing.T) {
 func TestShortageIsATenantsOwnConcern(t *testing.T) {
 	acme := newDesk(t, "acme")
 	desks := []*desk{acme, acme.open("bmw")}
-	acme.now = (epochStart/oneDay + 1) * oneDay
+	acme.now = (epochStart/day + 1) * day
 	var lost []license.Concern
 	for _, d := range desks {
 		d.provide("lic-1", 1, 0)
@@ -320,15 +319,15 @@ func TestShortageIsATenantsOwnConcern(t *testing.T) {
 
 // TestLastDayAddsUpItsLicenses, in the hours that are counted and in those to come.
 func TestLastDayAddsUpItsLicenses(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 3, 1), floating("cam", 7, 3))
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 3, 1), floating("cam", 7, 3))
 	for product, seats := range map[core.ProductID]int64{"cad": 3, "cam": 7} {
-		o.seat(product, "alice", seats)
-		require.Equal(t, core.OverageMaxExceeded, outcome(o, license.OpCheckout, o.wanted(product, "bob", 1)).Code)
+		d.hourSeat(product, "alice", seats)
+		require.Equal(t, core.OverageMaxExceeded, submit(d, license.OpCheckout, d.wanted(product, "bob", 1)).Code)
 	}
-	now := uint32(o.now / hour)
+	now := uint32(d.now / hour)
 	require.Equal(t, []license.SeriesPoint{{Period: now, PeakInUse: 10, OveragePeak: 6, TurnedAway: 2}, {Period: now + 1, PeakInUse: 10, OveragePeak: 6}},
-		answerTo(o, "acme", license.QueryLastDay, &license.SumLastDay{NowMillis: o.now + hour}).Points[22:])
+		inquire(d.of("acme"), license.QueryLastDay, &license.SumLastDay{NowMillis: d.now + hour}).Points[22:])
 }
 
 func TestCapWithoutANameGoesByAnID(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 
 // TestDataKeysAreListedAndReplaced: the group's comes first, also while it is not stored.
 func TestDataKeysAreListedAndReplaced(t *testing.T) {
-	o := newOffice(t, "plain")
+	d := memoryDesk(t, "plain")
 	listed := func(from uint32, limit int64) (keys []string) {
-		require.NoError(t, o.m.Flush())
-		page := answerTo(o, "", license.QueryDataKeys, &license.ListDataKeys{From: from, Limit: limit})
-		require.Equal(t, o.index, page.AppliedIndex)
+		require.NoError(t, d.m.Flush())
+		page := inquire(d.of(""), license.QueryDataKeys, &license.ListDataKeys{From: from, Limit: limit})
+		require.Equal(t, d.index, page.AppliedIndex)
 		for _, k := range page.Keys {
 			keys = append(keys, fmt.Sprintf("%d %s=%s", k.Number, k.Account, k.Wrapped))
 		}
@@ -24,14 +24,14 @@ func TestDataKeysAreListedAndReplaced(t *testing.T) {
 	}
 	require.Equal(t, []string{"0 =", "next 0"}, listed(0, 10))
 	for _, name := range []core.TenantID{"a", "b", "c"} {
-		o.apply(encode(license.OpTenant.Op, name, 1, &license.PutTenant{Epoch: 1, DataKey: []byte(name + "1")}))
+		d.apply(encode(license.OpTenant.Op, name, 1, &license.PutTenant{Epoch: 1, DataKey: []byte(name + "1")}))
 	}
 	require.Equal(t, []string{"0 =", "2 a=a1", "next 3"}, listed(0, 2))
 	require.Equal(t, []string{"3 b=b1", "4 c=c1", "next 0"}, listed(3, 2))
 
-	require.Equal(t, "invalid_field: data_key: missing", do(o.rig, "c", license.OpReplaceDataKey, &license.ReplaceDataKey{}))
-	require.Empty(t, do(o.rig, "c", license.OpReplaceDataKey, &license.ReplaceDataKey{DataKey: []byte("c2")}))
-	o.groupwide(license.OpDataKeys.Op, &license.PutDataKeys{Keys: []license.NewDataKey{
+	require.Equal(t, "invalid_field: data_key: missing", do(d.rig, "c", license.OpReplaceDataKey, &license.ReplaceDataKey{}))
+	require.Empty(t, do(d.rig, "c", license.OpReplaceDataKey, &license.ReplaceDataKey{DataKey: []byte("c2")}))
+	d.groupwide(license.OpDataKeys.Op, &license.PutDataKeys{Keys: []license.NewDataKey{
 		{Number: 0, New: []byte("group")},
 		{Number: 1, New: []byte("it has none")},
 		{Number: 2, Old: []byte("a1"), New: []byte("a2")},
@@ -39,5 +39,5 @@ func TestDataKeysAreListedAndReplaced(t *testing.T) {
 		{Number: 4, Old: []byte("c1"), New: []byte("too late")},
 	}})
 	require.Equal(t, []string{"0 =group", "2 a=a2", "3 b=b1", "4 c=c2", "next 0"}, listed(0, 10))
-	o.reopen()
+	d.reopen()
 }

@@ -15,53 +15,53 @@ import (
 // TestUsersAreCountedOnAfterARestart has as many as are known one by one, and more than that.
 func TestUsersAreCountedOnAfterARestart(t *testing.T) {
 	for _, users := range []int{256, 400} {
-		o := newOffice(t, "acme")
-		o.provide(floating("cad", 1000, 1000))
+		d := memoryDesk(t, "acme")
+		d.provideAll(floating("cad", 1000, 1000))
 		var checkouts [][]byte
 		for i := range users {
-			checkouts = append(checkouts, encode(license.OpCheckout.Op, "acme", 1, o.wanted("cad", fmt.Sprint("user-", i), 1)))
+			checkouts = append(checkouts, encode(license.OpCheckout.Op, "acme", 1, d.wanted("cad", fmt.Sprint("user-", i), 1)))
 		}
-		o.apply(checkouts...)
-		o.now += hour
-		o.seat("cad", "user-0", 1)
-		o.reopen()
-		series := answerTo(o, "acme", license.QuerySeries, &license.GetSeries{LicenseID: "lic-cad", Grain: license.ByMonth, From: november, To: november + 1})
+		d.apply(checkouts...)
+		d.now += hour
+		d.hourSeat("cad", "user-0", 1)
+		d.reopen()
+		series := inquire(d.of("acme"), license.QuerySeries, &license.GetSeries{LicenseID: "lic-cad", Grain: license.ByMonth, From: november, To: november + 1})
 		require.InEpsilon(t, users, series.Points[0].Users, 0.1)
 	}
 }
 
 // TestFullWindowsAreLoaded has a checkout in every slot of the windows of a key and of its tenant.
 func TestFullWindowsAreLoaded(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 1000, 1000))
-	passed(o, license.OpLimitTenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: 1000})
-	passed(o, license.OpRestrictKey, &license.RestrictKey{
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 1000, 1000))
+	carryOut(d, license.OpLimitTenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: 1000})
+	carryOut(d, license.OpRestrictKey, &license.RestrictKey{
 		By: platform, ID: "k1", Set: license.RestrictMinute | license.RestrictHour, Restrictions: license.Restrictions{CheckoutsPerMinute: 1000, RequestsPerHour: 1000},
 	})
 	for _, step := range []int64{minute, second} {
 		for range 62 {
-			o.now += step
-			o.seat("cad", "alice", 1)
+			d.now += step
+			d.hourSeat("cad", "alice", 1)
 		}
-		o.reopen()
+		d.reopen()
 	}
 }
 
 // TestMemoriesEndInOrderAfterARestart: intents, credits and the times of mails are stored by tenant, and
 // forgotten by time.
 func TestMemoriesEndInOrderAfterARestart(t *testing.T) {
-	first := newOffice(t, "acme")
-	offices := []*office{first, first.neighbor("bmw")}
-	for _, o := range offices {
-		o.hire("ann", core.RoleAdmin)
+	first := memoryDesk(t, "acme")
+	desks := []*desk{first, first.open("bmw")}
+	for _, d := range desks {
+		d.user("ann", core.RoleAdmin)
 	}
-	for _, o := range slices.Backward(offices) {
-		o.now += 20 * second
-		o.provide(floating("cad", 10, 0))
-		o.seat("cad", "alice", 1)
-		c := o.wanted("cad", "bob", 1)
+	for _, d := range slices.Backward(desks) {
+		d.now += 20 * second
+		d.provideAll(floating("cad", 10, 0))
+		d.hourSeat("cad", "alice", 1)
+		c := d.wanted("cad", "bob", 1)
 		c.IntentByClient = true
-		passed(o, license.OpReturn, &license.Return{Caller: c.Caller, LeaseID: passed(o, license.OpCheckout, c).Lease.ID, Crashed: true})
+		carryOut(d, license.OpReturn, &license.Return{Caller: c.Caller, LeaseID: carryOut(d, license.OpCheckout, c).Lease.ID, Crashed: true})
 	}
 	steady := newRig(t, first.opts)
 	for _, e := range first.log {
@@ -78,26 +78,26 @@ func TestMemoriesEndInOrderAfterARestart(t *testing.T) {
 
 // TestReviewGoesOnAfterARestart, with the tenants whose logs have something new.
 func TestReviewGoesOnAfterARestart(t *testing.T) {
-	o := newOffice(t, "done")
-	o.reviewed()
-	o.neighbor("behind")
-	o.reopen()
-	review := answerTo(o, "", license.QueryUnreviewed, &license.ListUnreviewed{Tenants: 1, Records: 10})
-	require.Equal(t, license.Review{Logs: []license.ReviewedLog{{TenantID: "behind", Through: 1, ThroughMillis: o.now}}}, review)
+	d := memoryDesk(t, "done")
+	d.reviewed()
+	d.open("behind")
+	d.reopen()
+	review := inquire(d.of(""), license.QueryUnreviewed, &license.ListUnreviewed{Tenants: 1, Records: 10})
+	require.Equal(t, license.Review{Logs: []license.ReviewedLog{{TenantID: "behind", Through: 1, ThroughMillis: d.now}}}, review)
 }
 
 // TestDumpShowsMessages: an audit block's head is left out, and nothing else.
 func TestDumpShowsMessages(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 1, 1))
-	c := o.wanted("cad", "alice", 1)
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 1, 1))
+	c := d.wanted("cad", "alice", 1)
 	c.Metadata = []byte(`{"build":"nightly"}`)
-	passed(o, license.OpCheckout, c)
-	o.reopen()
-	require.NoError(t, o.m.Close())
+	carryOut(d, license.OpCheckout, c)
+	d.reopen()
+	require.NoError(t, d.m.Close())
 	var actions []string
 	var lease []byte
-	require.NoError(t, tenant.Dump(tenant.Config{Dir: o.dir, FS: o.fs, Group: 1, Sealer: testSealer{}}, func(key, messages []byte) error {
+	require.NoError(t, tenant.Dump(tenant.Config{Dir: d.dir, FS: d.fs, Group: 1, Sealer: testSealer{}}, func(key, messages []byte) error {
 		switch key[0] {
 		case '8':
 			for len(messages) > 0 {

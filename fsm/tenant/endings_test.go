@@ -11,12 +11,12 @@ import (
 
 // TestEndsAreAnnounced: 30 and 7 days ahead, once each, unless something goes on.
 func TestEndsAreAnnounced(t *testing.T) {
-	o := newOffice(t, "acme")
-	endingLicenses(o)
-	endingLicenses(o.neighbor("@vector"))
+	d := memoryDesk(t, "acme")
+	endingLicenses(d)
+	endingLicenses(d.open("@vector"))
 	announced := func() (lines []string) {
-		review := answerTo(o, "", license.QueryUnreviewed, &license.ListUnreviewed{Ends: true, NowMillis: o.now})
-		o.groupwide(license.OpReview.Op, &review)
+		review := inquire(d.of(""), license.QueryUnreviewed, &license.ListUnreviewed{Ends: true, NowMillis: d.now})
+		d.groupwide(license.OpReview.Op, &review)
 		for _, log := range review.Logs {
 			for _, a := range log.Alerts {
 				if a.ID != 0 {
@@ -35,6 +35,6 @@ func TestEndsAreAnnounced(t *testing.T) {
 		"acme 2026-11-30: 2 up to lic-canceled of canceled, 10 days",
 	}, announced())
 	require.Empty(t, announced())
-	o.now++
+	d.now++
 	require.Equal(t, []string{"acme 2026-11-27: 1 up to lic-longer of longer, 7 days", "acme 2026-12-20: 1 up to lic-later of later, 30 days", "2026-11-20 is over"}, announced())
 }

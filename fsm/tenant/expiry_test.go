@@ -221,14 +221,14 @@ func TestReadersBesideApply(t *testing.T) {
 
 // TestEarlierTenantExpiresFirst: of leases that are due at the same time, all replicas end the same one.
 func TestEarlierTenantExpiresFirst(t *testing.T) {
-	first := newOffice(t, "first")
-	next := first.neighbor("next")
-	first.provide(floating("other", 1, 1))
-	for _, o := range []*office{next, first} {
-		o.provide(floating("cad", 1, 1))
-		o.seat("cad", "alice", 1)
+	first := memoryDesk(t, "first")
+	next := first.open("next")
+	first.provideAll(floating("other", 1, 1))
+	for _, d := range []*desk{next, first} {
+		d.provideAll(floating("cad", 1, 1))
+		d.hourSeat("cad", "alice", 1)
 	}
 	first.now += hour
 	first.groupwide(license.OpExpire.Op, &license.Expire{Limit: 1})
-	require.Equal(t, []int64{0, 1}, []int64{first.pool("lic-cad").CommitInUse, next.pool("lic-cad").CommitInUse})
+	require.Equal(t, []int64{0, 1}, []int64{first.state("lic-cad").CommitInUse, next.state("lic-cad").CommitInUse})
 }

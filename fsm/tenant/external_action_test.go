@@ -89,28 +89,28 @@ func TestIntendedNotes(t *testing.T) {
 
 // TestActionIsLoggedWithItsActor: only the platform can name somebody else.
 func TestActionIsLoggedWithItsActor(t *testing.T) {
-	o := newOffice(t, "@vector")
-	ann := o.hire("ann", core.RoleViewer)
-	o.catchUp()
+	d := memoryDesk(t, "@vector")
+	ann := d.user("ann", core.RoleViewer)
+	d.skip()
 	action := license.ExternalAction{By: ann, Action: "license.amend", LicenseID: "lic-1", ProductID: "cad", Subject: "ACC-1", Operator: "root"}
-	want := license.Audit{Action: "license.amend", Result: succeeded, LicenseID: "lic-1", ProductID: "cad", User: "ACC-1", Actor: "ann@acme.example", Address: "10.0.0.8"}
-	passed(o, license.OpLogAction, &action)
-	o.requireLogged(want)
-	require.Equal(t, core.Unauthenticated, outcome(o, license.OpLogAction, &license.ExternalAction{Action: "license.amend"}).Code)
-	o.requireLogged()
+	want := license.Audit{Action: "license.amend", Result: succeeded, LicenseID: "lic-1", ProductID: "cad", User: "ACC-1", Actor: "ann@acme.example", Address: "10.0.0.1"}
+	carryOut(d, license.OpLogAction, &action)
+	d.requireLogged(want)
+	require.Equal(t, core.Unauthenticated, submit(d, license.OpLogAction, &license.ExternalAction{Action: "license.amend"}).Code)
+	d.requireLogged()
 
 	action.ID = serial(1)
-	passed(o, license.OpLogIntent, &action)
-	o.now += second
-	passed(o, license.OpLogAction, &action)
-	o.requireLogged(want)
+	carryOut(d, license.OpLogIntent, &action)
+	d.now += second
+	carryOut(d, license.OpLogAction, &action)
+	d.requireLogged(want)
 
 	action.ID, action.By, action.Operator = serial(2), operator, ""
-	passed(o, license.OpLogIntent, &action)
-	want.AtMillis, want.Result, want.Actor, want.Address = o.now, "outcome_unknown", "platform", "10.0.0.9"
-	o.now += minute
-	require.Equal(t, 1, o.tick())
-	o.requireLogged(want)
+	carryOut(d, license.OpLogIntent, &action)
+	want.AtMillis, want.Result, want.Actor, want.Address = d.now, "outcome_unknown", "platform", "10.0.0.9"
+	d.now += minute
+	require.Equal(t, 1, d.tick())
+	d.requireLogged(want)
 }
 
 // TestIntentsOfSeveralTenantsFallDue each after its own minute, and the outcome of one says what it was about.

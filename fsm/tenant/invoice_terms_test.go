@@ -115,29 +115,29 @@ func TestOwnEntryGoesWithItsTenant(t *testing.T) {
 	require.ElementsMatch(t, []string{sellerName, buyerName, goodwill}, r.said())
 }
 
-func (o *office) numberBy(prefix string, first int64) license.InvoiceTerms {
-	o.t.Helper()
-	return outcome(o, license.OpInvoiceSettings, &license.SetInvoiceSettings{By: operator, Prefix: prefix, First: first})
+func (d *desk) numberBy(prefix string, first int64) license.InvoiceTerms {
+	d.t.Helper()
+	return submit(d, license.OpInvoiceSettings, &license.SetInvoiceSettings{By: operator, Prefix: prefix, First: first})
 }
 
 // nextNumber issues an invoice and returns its number.
-func (o *office) nextNumber() string {
-	o.t.Helper()
+func (d *desk) nextNumber() string {
+	d.t.Helper()
 	v := sampleInvoice()
-	v.ID, v.Details.Seller.Name = fmt.Sprint("inv-2026-10-", o.index), "Vector"
-	return passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}).Invoice.Details.Number
+	v.ID, v.Details.Seller.Name = fmt.Sprint("inv-2026-10-", d.index), "Vector"
+	return carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}).Invoice.Details.Number
 }
 
 // TestSeriesGoesOnWhereItWasLeft: no number is given twice, however the prefix changes.
 func TestSeriesGoesOnWhereItWasLeft(t *testing.T) {
-	o := newOffice(t, "@vector")
-	require.Equal(t, "INV-0001", o.nextNumber())
-	o.numberBy("UNUSED-", 7)
+	d := memoryDesk(t, "@vector")
+	require.Equal(t, "INV-0001", d.nextNumber())
+	d.numberBy("UNUSED-", 7)
 	for _, first := range []int64{core.MaxFirstNumber, 50, 0} {
-		require.Equal(t, core.OK, o.numberBy("RE-", first).Code, first)
+		require.Equal(t, core.OK, d.numberBy("RE-", first).Code, first)
 	}
-	require.Equal(t, "RE-0050", o.nextNumber())
-	require.Equal(t, []license.NumberSeries{{Prefix: "INV-", First: 1, Issued: 1}, {Prefix: "RE-", First: 50, Issued: 1}}, o.numberBy("INV-", 1).Settings.Series)
+	require.Equal(t, "RE-0050", d.nextNumber())
+	require.Equal(t, []license.NumberSeries{{Prefix: "INV-", First: 1, Issued: 1}, {Prefix: "RE-", First: 50, Issued: 1}}, d.numberBy("INV-", 1).Settings.Series)
 	outOfRange := core.WhyOutOfRange.In("first_number", 1, core.MaxFirstNumber)
 	for _, c := range []struct {
 		prefix string
@@ -147,24 +147,24 @@ func TestSeriesGoesOnWhereItWasLeft(t *testing.T) {
 		{"RE-", 51, core.WhySeriesBegun.In("first_number", 50)}, {"A1", 1, core.WhyNotANumberPrefix.In("number_prefix")},
 		{"A-", -1, outOfRange}, {"A-", core.MaxFirstNumber + 1, outOfRange},
 	} {
-		require.Equal(t, license.InvoiceTerms{Code: core.InvalidField, Detail: c.why}, o.numberBy(c.prefix, c.first))
+		require.Equal(t, license.InvoiceTerms{Code: core.InvalidField, Detail: c.why}, d.numberBy(c.prefix, c.first))
 	}
-	require.Equal(t, "INV-0002", o.nextNumber())
-	require.Equal(t, license.InvoiceTerms{Code: core.InvalidField, Detail: core.WhyVendorsOnly.Text()}, o.neighbor("acme").numberBy("A-", 1))
+	require.Equal(t, "INV-0002", d.nextNumber())
+	require.Equal(t, license.InvoiceTerms{Code: core.InvalidField, Detail: core.WhyVendorsOnly.Text()}, d.open("acme").numberBy("A-", 1))
 }
 
 // TestWhatIsEnteredForInvoices checks the replies, the log, and who enters a buyer for whom.
 func TestWhatIsEnteredForInvoices(t *testing.T) {
-	o, draft := newOffice(t, "@vector"), sampleInvoice().ID
-	acme, buyer := o.neighbor("acme"), license.Buyer{Reference: "04011000"}
+	d, draft := memoryDesk(t, "@vector"), sampleInvoice().ID
+	acme, buyer := d.open("acme"), license.Buyer{Reference: "04011000"}
 	missing := license.InvoiceTerms{Code: core.NotFound, Detail: core.WhyCustomerMissing.Text()}
-	require.Equal(t, missing, outcome(o, license.OpBuyer, &license.SetBuyer{By: operator, Buyer: buyer}))
-	require.Equal(t, missing, outcome(acme, license.OpBuyer, &license.SetBuyer{By: operator, Customer: "ACC-1", Buyer: buyer}))
-	require.Equal(t, license.InvoiceTerms{Buyer: buyer}, outcome(o, license.OpBuyer, &license.SetBuyer{By: operator, Customer: "ACC-1", Buyer: buyer}))
-	o.numberBy("RE-", 1)
+	require.Equal(t, missing, submit(d, license.OpBuyer, &license.SetBuyer{By: operator, Buyer: buyer}))
+	require.Equal(t, missing, submit(acme, license.OpBuyer, &license.SetBuyer{By: operator, Customer: "ACC-1", Buyer: buyer}))
+	require.Equal(t, license.InvoiceTerms{Buyer: buyer}, submit(d, license.OpBuyer, &license.SetBuyer{By: operator, Customer: "ACC-1", Buyer: buyer}))
+	d.numberBy("RE-", 1)
 
 	correct := func(id string, items []license.Correction) license.InvoiceTerms {
-		return outcome(o, license.OpCorrections, &license.SetCorrections{By: operator, ID: id, Items: items})
+		return submit(d, license.OpCorrections, &license.SetCorrections{By: operator, ID: id, Items: items})
 	}
 	items := slices.Repeat([]license.Correction{{Description: "Goodwill", Amount: -1}}, core.MaxCorrections+1)
 	require.Equal(t, license.InvoiceTerms{Code: core.InvalidField, Detail: core.WhyTooMany.In("items", 10)}, correct(draft, items))
@@ -172,28 +172,28 @@ func TestWhatIsEnteredForInvoices(t *testing.T) {
 	entered := func(action, about string) license.Audit {
 		return license.Audit{Action: action, Result: succeeded, User: about, Actor: "platform", Address: "10.0.0.9"}
 	}
-	o.requireLogged(entered("invoice.buyer", "ACC-1"), entered("invoice.settings", ""), entered("invoice.correct", draft))
+	d.requireLogged(entered("invoice.buyer", "ACC-1"), entered("invoice.settings", ""), entered("invoice.correct", draft))
 	issue := &license.IssueInvoice{By: platform, Invoice: sampleInvoice()}
-	require.Equal(t, license.InvoiceResult{Code: core.AlreadyExists, Detail: core.WhyDraftChanged.Text()}, outcome(o, license.OpIssueInvoice, issue))
+	require.Equal(t, license.InvoiceResult{Code: core.AlreadyExists, Detail: core.WhyDraftChanged.Text()}, submit(d, license.OpIssueInvoice, issue))
 	correct(draft, nil)
-	passed(o, license.OpIssueInvoice, issue)
+	carryOut(d, license.OpIssueInvoice, issue)
 	for _, id := range []string{draft, "x"} {
 		require.Equal(t, license.InvoiceTerms{Code: core.NotFound, Detail: core.WhyDraftMissing.Text()}, correct(id, items[:1]), id)
 	}
 }
 
 func TestSeriesOfNumbersAreBounded(t *testing.T) {
-	o, v := newOffice(t, "@vector"), sampleInvoice()
+	d, v := memoryDesk(t, "@vector"), sampleInvoice()
 	v.Details.Seller.Name = "Vector"
 	var commands [][]byte
 	for i := range core.MaxNumberSeries {
 		v.ID = fmt.Sprint("inv-2026-10-", i)
-		commands = append(commands, encode(license.OpInvoiceSettings.Op, o.name, 1, &license.SetInvoiceSettings{By: platform, Prefix: fmt.Sprint(i, "-")}),
-			encode(license.OpIssueInvoice.Op, o.name, 1, &license.IssueInvoice{By: platform, Invoice: v}))
+		commands = append(commands, encode(license.OpInvoiceSettings.Op, d.name, 1, &license.SetInvoiceSettings{By: platform, Prefix: fmt.Sprint(i, "-")}),
+			encode(license.OpIssueInvoice.Op, d.name, 1, &license.IssueInvoice{By: platform, Invoice: v}))
 	}
-	o.apply(commands...)
-	require.Equal(t, core.WhyTooMany.In("number_prefix", 1000), o.numberBy("RE-", 1).Detail)
-	require.Len(t, o.numberBy("0-", 1).Settings.Series, 1000)
+	d.apply(commands...)
+	require.Equal(t, core.WhyTooMany.In("number_prefix", 1000), d.numberBy("RE-", 1).Detail)
+	require.Len(t, d.numberBy("0-", 1).Settings.Series, 1000)
 }
 
 // TestInvoiceHasEachCorrectionOfItsDraft, as its sender has read them.

@@ -215,48 +215,48 @@ func canceling(v license.Invoice) *license.VoidInvoice {
 
 // TestInvoiceIsAnnounced follows an invoice and its credit note to the log and to an endpoint.
 func TestInvoiceIsAnnounced(t *testing.T) {
-	o, v := newOffice(t, "@vector"), sampleInvoice()
-	o.subscribe()
-	o.catchUp()
+	d, v := memoryDesk(t, "@vector"), sampleInvoice()
+	d.subscribe()
+	d.skip()
 	v.Details.Seller.Name, v.Sent.State = "Vector", core.DeliveryDelivered
-	issued := passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: operator, Invoice: v})
+	issued := carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: operator, Invoice: v})
 	want := v
-	want.CreatedMillis, want.Details.Number, want.Sent.State = o.now, "INV-0001", ""
+	want.CreatedMillis, want.Details.Number, want.Sent.State = d.now, "INV-0001", ""
 	require.Equal(t, license.InvoiceResult{Invoice: want, Fresh: true}, issued)
-	require.Equal(t, license.InvoiceResult{Invoice: want}, passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: operator, Invoice: v}))
-	o.requireLogged(license.Audit{Action: "invoice.issue", Result: succeeded, User: v.ID, Actor: "platform", Address: "10.0.0.9"})
+	require.Equal(t, license.InvoiceResult{Invoice: want}, carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: operator, Invoice: v}))
+	d.requireLogged(license.Audit{Action: "invoice.issue", Result: succeeded, User: v.ID, Actor: "platform", Address: "10.0.0.9"})
 	const customer = `"period":"2026-10", "crm_account_id":"ACC-98765", "tenant_id":"", "customer_name":"Mercedes-Benz AG", "currency":"EUR"}`
-	o.requireSent("invoice.issued", `{"invoice_id":"`+v.ID+`", "number":"INV-0001", "voids":null, "void_reason":null, "total":22000, `+customer)
+	d.requireSent("invoice.issued", `{"invoice_id":"`+v.ID+`", "number":"INV-0001", "voids":null, "void_reason":null, "total":22000, `+customer)
 
-	o.now += hour
-	want.Void, want.VoidedMillis, want.VoidReason = true, o.now, "by mistake"
-	require.Equal(t, license.InvoiceResult{Invoice: want, Fresh: true}, passed(o, license.OpVoidInvoice, canceling(v)))
-	o.requireLogged(license.Audit{Action: "invoice.void", Result: succeeded, User: "void-" + v.ID + ": by mistake", Actor: "platform", Address: "10.0.0.9"})
-	o.requireSent("invoice.voided", `{"invoice_id":"void-`+v.ID+`", "number":"INV-0002", "voids":"`+v.ID+`", "void_reason":"by mistake", "total":-22000, `+customer)
-	require.Empty(t, answerTo(o, o.name, license.QueryBilled, &license.ListBilled{}).Items, "it had no shares")
+	d.now += hour
+	want.Void, want.VoidedMillis, want.VoidReason = true, d.now, "by mistake"
+	require.Equal(t, license.InvoiceResult{Invoice: want, Fresh: true}, carryOut(d, license.OpVoidInvoice, canceling(v)))
+	d.requireLogged(license.Audit{Action: "invoice.void", Result: succeeded, User: "void-" + v.ID + ": by mistake", Actor: "platform", Address: "10.0.0.9"})
+	d.requireSent("invoice.voided", `{"invoice_id":"void-`+v.ID+`", "number":"INV-0002", "voids":"`+v.ID+`", "void_reason":"by mistake", "total":-22000, `+customer)
+	require.Empty(t, inquire(d, license.QueryBilled, &license.ListBilled{}).Items, "it had no shares")
 
 	v.ID, v.CRMAccount, v.TenantID = v.ID+"-p2", "", "acme"
-	passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: operator, Invoice: v})
-	require.Contains(t, string(o.sent()[0].Payload), `"tenant_id":"acme"`)
+	carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: operator, Invoice: v})
+	require.Contains(t, string(d.sent()[0].Payload), `"tenant_id":"acme"`)
 }
 
 // TestCorrectionKnowsTheOthers refuses one that was computed before another was issued.
 func TestCorrectionKnowsTheOthers(t *testing.T) {
-	o, v := newOffice(t, "@vector"), sampleInvoice()
-	passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v})
+	d, v := memoryDesk(t, "@vector"), sampleInvoice()
+	carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v})
 	first := v
 	first.ID, first.Details.Corrects.ID = v.ID+"-p2", v.ID
 	second := first
 	second.ID = v.ID + "-p3"
-	passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: first})
-	require.Equal(t, core.WhyInvoiceChanged.Text(), outcome(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: second}).Detail)
-	require.True(t, passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: second, Corrected: first.Total}).Fresh)
+	carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: first})
+	require.Equal(t, core.WhyInvoiceChanged.Text(), submit(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: second}).Detail)
+	require.True(t, carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: second, Corrected: first.Total}).Fresh)
 }
 
 func TestWhatIsWrongWithAnInvoice(t *testing.T) {
-	o, v := newOffice(t, "@vector"), sampleInvoice()
+	d, v := memoryDesk(t, "@vector"), sampleInvoice()
 	v.Details.TaxMinor = 418_000
-	passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v})
+	carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v})
 	id := core.WhyNotOfItsMonth.In("id")
 	for i, c := range []struct {
 		spoil func(*license.Invoice)
@@ -273,7 +273,7 @@ func TestWhatIsWrongWithAnInvoice(t *testing.T) {
 	} {
 		spoiled := v
 		c.spoil(&spoiled)
-		require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: c.why}, outcome(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: spoiled}), i)
+		require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: c.why}, submit(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: spoiled}), i)
 	}
 	for i, spoil := range []func(*license.Invoice){
 		func(v *license.Invoice) { v.Lines[0].Amount++ },
@@ -284,42 +284,42 @@ func TestWhatIsWrongWithAnInvoice(t *testing.T) {
 	} {
 		void := canceling(v)
 		spoil(&void.Mirror)
-		require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: core.WhyDoesNotCancel.In("mirror")}, outcome(o, license.OpVoidInvoice, void), i)
+		require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: core.WhyDoesNotCancel.In("mirror")}, submit(d, license.OpVoidInvoice, void), i)
 	}
 	void := canceling(v)
-	passed(o, license.OpVoidInvoice, void)
-	require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: core.WhyCreditNote.In("id")}, outcome(o, license.OpVoidInvoice, canceling(void.Mirror)))
+	carryOut(d, license.OpVoidInvoice, void)
+	require.Equal(t, license.InvoiceResult{Code: core.InvalidField, Detail: core.WhyCreditNote.In("id")}, submit(d, license.OpVoidInvoice, canceling(void.Mirror)))
 
 	v.Lines, v.Total, v.ID = []license.InvoiceLine{{LicenseID: v.Lines[0].LicenseID, Description: "Nothing"}}, 0, v.ID+"-p2"
-	require.Equal(t, license.InvoiceResult{Invoice: v}, passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}), "it is not stored")
+	require.Equal(t, license.InvoiceResult{Invoice: v}, carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}), "it is not stored")
 	v.Lines, v.ID = append(v.Lines, license.InvoiceLine{Description: "Discount"}), sampleInvoice().ID+"-p3"
-	require.True(t, passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}).Fresh, "one with a line of the vendor's is")
+	require.True(t, carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v}).Fresh, "one with a line of the vendor's is")
 }
 
 // TestInvoiceNeedsAnAddressATokenAndJSON to be sent. Each delivery has a number of its own.
 func TestInvoiceNeedsAnAddressATokenAndJSON(t *testing.T) {
-	o, v := newOffice(t, "@vector"), sampleInvoice()
+	d, v := memoryDesk(t, "@vector"), sampleInvoice()
 	var numbers []uint64
 	for i, c := range []struct{ url, token, body string }{{"", "", "{}"}, {"u", "", "{}"}, {"u", "t", "{"}, {"u", "t", "{}"}, {"u", "t", "{}"}} {
-		passed(o, license.OpVendorSettings, &license.VendorSettings{By: platform, Set: license.ChangedURL | license.ChangedToken, Invoice: license.InvoiceHook{URL: c.url, Token: c.token}})
+		carryOut(d, license.OpVendorSettings, &license.VendorSettings{By: platform, Set: license.ChangedURL | license.ChangedToken, Invoice: license.InvoiceHook{URL: c.url, Token: c.token}})
 		v.ID = fmt.Sprint("inv-2026-10-", i)
-		issued := passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v, Body: []byte(c.body)})
+		issued := carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v, Body: []byte(c.body)})
 		require.Equal(t, i < 3, issued.Invoice.Unsent(), c)
 		if i >= 3 {
-			numbers = append(numbers, o.requireSent("invoice.issued", `{"invoice_id":"`+v.ID+`", "body":{}}`)[0].Number)
+			numbers = append(numbers, d.requireSent("invoice.issued", `{"invoice_id":"`+v.ID+`", "body":{}}`)[0].Number)
 		}
 	}
 	require.Equal(t, []uint64{1, 2}, numbers)
 }
 
 func TestInvoicesAreFound(t *testing.T) {
-	o, v := newOffice(t, "@vector"), sampleInvoice()
+	d, v := memoryDesk(t, "@vector"), sampleInvoice()
 	const a, part, b, earlier, later = "inv-2026-09-a", "inv-2026-09-a-p2", "inv-2026-09-b", "inv-2026-08-a", "inv-2026-10-a"
 	for id, month := range map[string]uint32{a: november - 2, part: november - 2, b: november - 2, earlier: november - 3, later: november - 1} {
 		v.ID, v.Month = id, month
-		passed(o, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v})
+		carryOut(d, license.OpIssueInvoice, &license.IssueInvoice{By: platform, Invoice: v})
 		if id == a {
-			passed(o, license.OpVoidInvoice, canceling(v))
+			carryOut(d, license.OpVoidInvoice, canceling(v))
 		}
 	}
 	ids := func(page license.InvoicePage) (ids []string) {
@@ -336,10 +336,10 @@ func TestInvoicesAreFound(t *testing.T) {
 		{ID: b + "b"}:         {"not_found"},
 		{ID: "x"}:             {"not_found"},
 	} {
-		require.Equal(t, want, ids(answerTo(o, o.name, license.QueryInvoices, &list)), list)
+		require.Equal(t, want, ids(inquire(d, license.QueryInvoices, &list)), list)
 	}
 	like := func(of ...string) []string {
-		return ids(answerTo(o, o.name, license.QueryInvoicesLike, &license.FindInvoices{IDs: of}))
+		return ids(inquire(d, license.QueryInvoicesLike, &license.FindInvoices{IDs: of}))
 	}
 	require.Equal(t, []string{a, part, "void-" + a, earlier, ""}, like(a, earlier))
 	require.Equal(t, []string{"invalid_field"}, like(a, "x"))

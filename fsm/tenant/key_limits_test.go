@@ -99,17 +99,17 @@ func TestKeyMakesNoWiderKey(t *testing.T) {
 
 // TestKeyPassesOnOnlyTheLimitsThatItHas: one without any makes whatever keys it likes.
 func TestKeyPassesOnOnlyTheLimitsThatItHas(t *testing.T) {
-	o := newOffice(t, "@vector")
-	o.key("san", license.Restrictions{CertRequired: true, CertSAN: "ci.example"})
+	d := memoryDesk(t, "@vector")
+	d.restrictedKey("san", license.Restrictions{CertRequired: true, CertSAN: "ci.example"})
 	makes := func(maker string, expires int64, r license.Restrictions) license.KeyResult {
-		id := fmt.Sprint("key-", o.index)
-		return outcome(o, license.OpKey, &license.PutKey{
+		id := fmt.Sprint("key-", d.index)
+		return submit(d, license.OpKey, &license.PutKey{
 			By: license.By{Session: keyHash(maker)}, Key: license.Key{ID: core.KeyID(id), Hash: keyHash(id), ExpiresMillis: expires, Restrictions: r},
 		})
 	}
 	narrow := license.Restrictions{Hostnames: []string{"ci"}, Networks: []string{"10.0.0.0/8"}, CertRequired: true, CertName: "ci", CertSAN: "other.example"}
 	require.Equal(t, core.OK, makes("k1", 0, license.Restrictions{}).Code)
-	require.Equal(t, narrow, makes("k1", o.now+hour, narrow).Key.Key.Restrictions)
+	require.Equal(t, narrow, makes("k1", d.now+hour, narrow).Key.Key.Restrictions)
 	require.Equal(t, license.Restrictions{CertRequired: true, CertSAN: "ci.example"}, makes("san", 0, license.Restrictions{}).Key.Key.Restrictions)
 	require.Equal(t, core.WhyMoreThanOwnKey.In("client_cert_san"), makes("san", 0, narrow).Detail)
 }
@@ -117,13 +117,13 @@ func TestKeyPassesOnOnlyTheLimitsThatItHas(t *testing.T) {
 // TestKeyLocksNoWiderKeyOut: binding another key to its own network would end that key, or hand it over.
 func TestKeyLocksNoWiderKeyOut(t *testing.T) {
 	for format, want := range map[fsm.Format]core.Code{2: core.OK, 3: core.MissingScope} {
-		o := newOfficeIn(t, format, "@vector")
+		d := memoryDeskIn(t, format, "@vector")
 		office := license.Restrictions{Networks: []string{"10.0.0.0/8"}}
-		o.key("bound", office)
-		o.key("free", license.Restrictions{})
+		d.restrictedKey("bound", office)
+		d.restrictedKey("free", license.Restrictions{})
 		by := license.By{Session: keyHash("bound")}
-		require.Equal(t, want, outcome(o, license.OpRestrictKey, &license.RestrictKey{By: by, ID: "k1", Set: license.RestrictNetworks, Restrictions: office}).Code)
-		require.Equal(t, want, outcome(o, license.OpRevokeKey, &license.RevokeKey{By: by, ID: "free"}).Code)
-		passed(o, license.OpRevokeKey, &license.RevokeKey{By: by, ID: "bound"})
+		require.Equal(t, want, submit(d, license.OpRestrictKey, &license.RestrictKey{By: by, ID: "k1", Set: license.RestrictNetworks, Restrictions: office}).Code)
+		require.Equal(t, want, submit(d, license.OpRevokeKey, &license.RevokeKey{By: by, ID: "free"}).Code)
+		carryOut(d, license.OpRevokeKey, &license.RevokeKey{By: by, ID: "bound"})
 	}
 }

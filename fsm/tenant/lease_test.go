@@ -11,78 +11,78 @@ import (
 
 // TestLifeOfALease compares every reply and every audit record of a lease that is returned.
 func TestLifeOfALease(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 10, 2))
-	o.catchUp()
-	c := o.wanted("cad", "alice", 3)
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 10, 2))
+	d.skip()
+	c := d.wanted("cad", "alice", 3)
 	c.IntentByClient, c.Caller.Binary = true, binaryHash("a")
 	first := license.Lease{
 		ID: 1, LicenseID: "lic-cad", VendorID: "vector", ProductID: "cad", KeyID: "k1", User: "alice", Hostname: "ws-1", Fingerprint: "fp",
-		Count: 3, OverageCount: 1, TTLMillis: hour, IssuedMillis: o.now, ExpiresMillis: o.now + hour,
+		Count: 3, OverageCount: 1, TTLMillis: hour, IssuedMillis: d.now, ExpiresMillis: d.now + hour,
 	}
 	record := license.Audit{
 		Action: "checkout", Result: succeeded, KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", LeaseID: 1, User: "alice", Hostname: "ws-1",
 		Address: "10.0.0.1", Fingerprint: "fp", LibVersion: "1.2.3", Count: 3, OverageCount: 1, Binary: binaryHash("a"),
 	}
-	require.Equal(t, license.LeaseResult{Lease: first}, outcome(o, license.OpCheckout, c))
-	o.requireLogged(record)
+	require.Equal(t, license.LeaseResult{Lease: first}, submit(d, license.OpCheckout, c))
+	d.requireLogged(record)
 
-	o.now += minute
+	d.now += minute
 	lease, beat := first, &license.Heartbeat{Caller: workstation("k1"), LeaseID: 1}
-	lease.ExpiresMillis = o.now + hour
-	require.Equal(t, license.LeaseResult{Lease: lease}, outcome(o, license.OpHeartbeat, beat))
-	o.reopen()
-	require.Equal(t, license.LeaseResult{Lease: first, Replayed: true}, outcome(o, license.OpCheckout, c))
+	lease.ExpiresMillis = d.now + hour
+	require.Equal(t, license.LeaseResult{Lease: lease}, submit(d, license.OpHeartbeat, beat))
+	d.reopen()
+	require.Equal(t, license.LeaseResult{Lease: first, Replayed: true}, submit(d, license.OpCheckout, c))
 
-	o.now += 50 * minute
-	o.apply(o.m.Lead("n2")) // whose grace is no part of an ended lease
-	lease.EndedMillis, lease.End = o.now, core.EndReturned
+	d.now += 50 * minute
+	d.apply(d.m.Lead("n2")) // whose grace is no part of an ended lease
+	lease.EndedMillis, lease.End = d.now, core.EndReturned
 	for range 2 {
-		require.Equal(t, license.LeaseResult{Lease: lease}, outcome(o, license.OpReturn, &license.Return{Caller: workstation("k1"), LeaseID: 1}))
-		o.reopen()
+		require.Equal(t, license.LeaseResult{Lease: lease}, submit(d, license.OpReturn, &license.Return{Caller: workstation("k1"), LeaseID: 1}))
+		d.reopen()
 	}
 	record.Action, record.Binary = "return", ""
-	o.requireLogged(record)
-	require.Equal(t, license.LeaseResult{Code: core.LeaseReleased, Lease: lease}, outcome(o, license.OpRelease, &license.Release{LeaseID: 1}))
-	require.Equal(t, license.LeaseResult{Code: core.LeaseReleased}, outcome(o, license.OpHeartbeat, beat))
-	o.requireLogged(license.Audit{
+	d.requireLogged(record)
+	require.Equal(t, license.LeaseResult{Code: core.LeaseReleased, Lease: lease}, submit(d, license.OpRelease, &license.Release{LeaseID: 1}))
+	require.Equal(t, license.LeaseResult{Code: core.LeaseReleased}, submit(d, license.OpHeartbeat, beat))
+	d.requireLogged(license.Audit{
 		Action: "heartbeat", Result: "lease_released", KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", LeaseID: 1, Hostname: "ws-1", Address: "10.0.0.1", Fingerprint: "fp", LibVersion: "1.2.3",
 	})
 	beat.Caller = workstation("unknown")
-	require.Equal(t, license.LeaseResult{Code: core.Unauthenticated, Layer: core.LayerKey}, outcome(o, license.OpHeartbeat, beat))
-	o.requireLogged()
+	require.Equal(t, license.LeaseResult{Code: core.Unauthenticated, Layer: core.LayerKey}, submit(d, license.OpHeartbeat, beat))
+	d.requireLogged()
 }
 
 // TestWhoEndedALease checks the audit records of the other ways to end.
 func TestWhoEndedALease(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 10, 10))
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 10, 10))
 	ended := func(action string, id core.LeaseID) license.Audit {
 		return license.Audit{Action: action, Result: succeeded, KeyID: "k1", LicenseID: "lic-cad", ProductID: "cad", LeaseID: id, User: "alice", Hostname: "ws-1", Fingerprint: "fp", Count: 1}
 	}
 	for range 3 {
-		o.seat("cad", "alice", 1)
+		d.hourSeat("cad", "alice", 1)
 	}
-	o.catchUp()
-	o.now += hour
-	passed(o, license.OpRelease, &license.Release{Actor: "ann", LeaseID: 1})
-	passed(o, license.OpReturn, &license.Return{Caller: workstation("k1"), LeaseID: 2, Crashed: true})
-	o.tick()
+	d.skip()
+	d.now += hour
+	carryOut(d, license.OpRelease, &license.Release{Actor: "ann", LeaseID: 1})
+	carryOut(d, license.OpReturn, &license.Return{Caller: workstation("k1"), LeaseID: 2, Crashed: true})
+	d.tick()
 	released, reported := ended("release", 1), ended("expire", 2)
 	released.Actor, reported.Address, reported.LibVersion = "ann", "10.0.0.1", "1.2.3"
-	o.requireLogged(released, reported, ended("expire", 3))
+	d.requireLogged(released, reported, ended("expire", 3))
 }
 
 // TestServersRequestIDIsNoIdempotencyKey: only a client can use one again for something else.
 func TestServersRequestIDIsNoIdempotencyKey(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 10, 10))
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 10, 10))
 	for byClient, want := range map[bool]core.Code{false: core.OK, true: core.IdempotencyKeyReused} {
-		c := o.wanted("cad", "alice", 1)
+		c := d.wanted("cad", "alice", 1)
 		c.IntentByClient = byClient
-		passed(o, license.OpCheckout, c)
+		carryOut(d, license.OpCheckout, c)
 		c.BodyHash++
-		require.Equal(t, want, outcome(o, license.OpCheckout, c).Code)
+		require.Equal(t, want, submit(d, license.OpCheckout, c).Code)
 	}
-	require.EqualValues(t, 2, o.pool("lic-cad").CommitInUse)
+	require.EqualValues(t, 2, d.state("lic-cad").CommitInUse)
 }

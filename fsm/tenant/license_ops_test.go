@@ -12,14 +12,14 @@ import (
 
 // TestLicensesOfOneCommand are checked against each other as against those that are there.
 func TestLicensesOfOneCommand(t *testing.T) {
-	o := newOffice(t, "acme")
+	d := memoryDesk(t, "acme")
 	period := func(id core.LicenseID, start, end int64) license.License {
 		l := floating("cad", 1, 1)
 		l.ID, l.StartMillis, l.EndMillis = id, start, end
 		return l
 	}
 	put := func(licenses ...license.License) license.Ack {
-		return outcome(o, license.OpLicenses, &license.PutLicenses{Licenses: licenses})
+		return submit(d, license.OpLicenses, &license.PutLicenses{Licenses: licenses})
 	}
 	overlaps := func(id core.LicenseID) license.Ack {
 		return license.Ack{Code: core.AlreadyExists, Detail: core.WhyLicenseOverlaps.Text(), LicenseID: id}
@@ -36,7 +36,7 @@ func TestLicensesOfOneCommand(t *testing.T) {
 	require.Equal(t, license.Ack{Code: core.InvalidField, Detail: "lic-cam/entitlement/pricing: negative"}, put(free))
 	require.Equal(t, license.Ack{Code: core.InvalidField, Detail: "lic-cam/" + core.WhyOutOfRange.In("entitlement/seat_terms/max_borrow_days", 0, 30)}, put(lent))
 	var there []string
-	for _, l := range answerTo(o, "acme", license.QueryLicenses, &license.ListLicenses{}).Items {
+	for _, l := range inquire(d.of("acme"), license.QueryLicenses, &license.ListLicenses{}).Items {
 		there = append(there, fmt.Sprint(l.License.ID, " until ", l.License.EndMillis))
 	}
 	require.Equal(t, []string{"a until 20", "b until 30", "r until 0"}, there)

@@ -11,31 +11,31 @@ import (
 
 // TestTenantIsRemovedOnlyAtItsEnd checks each thing that keeps it.
 func TestTenantIsRemovedOnlyAtItsEnd(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 2, 2))
-	o.seat("cad", "alice", 1)
-	o.seat("cad", "bob", 1)
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 2, 2))
+	d.hourSeat("cad", "alice", 1)
+	d.hourSeat("cad", "bob", 1)
 	remove := func(name core.TenantID, epoch uint32) string {
-		return do(o.rig, name, license.OpRemoveTenant, &license.RemoveTenant{Epoch: epoch})
+		return do(d.rig, name, license.OpRemoveTenant, &license.RemoveTenant{Epoch: epoch})
 	}
 	terms := func(plan core.Plan, status core.TenantStatus) string {
-		return do(o.rig, "acme", license.OpTerms, &license.SetTerms{Revision: 1, Plan: plan, Status: status})
+		return do(d.rig, "acme", license.OpTerms, &license.SetTerms{Revision: 1, Plan: plan, Status: status})
 	}
 	notDeleting := "invalid_field: " + core.WhyNotDeleting.In("status")
 	require.Equal(t, notDeleting, remove("acme", 1))
-	require.Equal(t, notDeleting, do(o.rig, "acme", license.OpEndTenant, &license.EndTenant{Limit: 1}))
+	require.Equal(t, notDeleting, do(d.rig, "acme", license.OpEndTenant, &license.EndTenant{Limit: 1}))
 	require.Equal(t, "invalid_field: plan: unknown", terms("gold", core.TenantDeleting))
 	require.Equal(t, `invalid_field: status: not_one_of "active" "suspended" "deleting"`, terms(core.PlanFree, core.TenantPending))
 	require.Empty(t, terms(core.PlanFree, core.TenantDeleting))
-	require.Equal(t, license.EndedTenant{Left: 1}, outcome(o, license.OpEndTenant, &license.EndTenant{Limit: 1}))
-	o.reopen()
+	require.Equal(t, license.EndedTenant{Left: 1}, submit(d, license.OpEndTenant, &license.EndTenant{Limit: 1}))
+	d.reopen()
 	require.Equal(t, "invalid_field: "+core.WhyLeasesLive.In("leases"), remove("acme", 1))
-	passed(o, license.OpEndTenant, &license.EndTenant{Limit: 1})
+	carryOut(d, license.OpEndTenant, &license.EndTenant{Limit: 1})
 	require.Equal(t, "stale_placement", remove("acme", 2))
 	require.Equal(t, "stale_placement", remove("bmw", 1))
 	for range 2 {
 		require.Empty(t, remove("acme", 1))
-		o.reopen()
+		d.reopen()
 	}
 }
 

@@ -413,12 +413,12 @@ func TestNothingOfAFencedTenantFallsDue(t *testing.T) {
 func TestWhatIsCutFromTheLogDuringAMoveStaysBehind(t *testing.T) {
 	d, to := newDesk(t, "acme"), emptyGroup(t, fastStore())
 	carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanFree, Status: core.TenantActive})
-	d.now += 30 * oneDay
+	d.now += 30 * day
 	d.key("k2", 0)
 	require.NoError(t, d.m.WriteBehind())
 	m := beginTransfer(t, d.rig, to, "acme", 2)
 	m.page()
-	d.now += 90 * oneDay
+	d.now += 90 * day
 	d.key("k3", 0)
 	to.now = d.now
 	m.complete()

@@ -39,9 +39,9 @@ func TestNamedUsersAreReplaced(t *testing.T) {
 	require.Equal(t, []license.Audit{
 		{Action: "named_users.set", Result: succeeded, LicenseID: "lic-1", ProductID: "cad", Count: 2, Actor: "platform", Address: "10.0.0.9"},
 	}, d.records())
-	d.now += oneDay
+	d.now += day
 	d.seat("cem", 1)
-	d.now += 7*oneDay - 1
+	d.now += 7*day - 1
 	turnDown(d, license.OpNamedUsers, put("lic-1"), core.InvalidField, core.WhyNamedLately.In("users", "cem", "2026-11-28T10:00:00Z"))
 	d.now++
 	require.Equal(t, []license.NamedUser{{User: "dan", SinceMillis: d.now}}, carryOut(d, license.OpNamedUsers, put("lic-1", "dan")).Users)

@@ -91,7 +91,7 @@ func TestFeesAreMailedFromTheSecondFormatOn(t *testing.T) {
 func TestRaiseSaysWhatEachFeeWas(t *testing.T) {
 	d := newDesk(t, "acme")
 	d.user("bill", core.RoleBilling)
-	d.provide("lic-1", 1, 0, func(l *license.License) { l.StartMillis += 3 * oneDay })
+	d.provide("lic-1", 1, 0, func(l *license.License) { l.StartMillis += 3 * day })
 	d.provide("lic-1", 1, 0, func(l *license.License) { l.CommitFeeMinor, l.OverageFeeMinor = 6000_00, 400_00 })
 	require.Equal(t, []string{`mail.price_raise {"tenant_id":"acme","tenant_url":"https://portal","user_id":"bill","email":"bill@acme.example","name":"BILL",` +
 		`"vendor_id":"vector","vendor_name":"Vector","license_id":"lic-1","product_name":"CAD","currency":"EUR",` +
@@ -116,7 +116,7 @@ func TestRevisionKeepsWhatCannotChange(t *testing.T) {
 	require.Equal(t, core.UnitPeakDay, countedBy(core.UnitPeakDay))
 	d.giveBack(d.seat("ann", 2))
 	require.Equal(t, core.UnitPeakDay, countedBy(core.UnitUse))
-	d.pass(oneDay)
+	d.pass(day)
 	require.Equal(t, core.UnitUse, countedBy(core.UnitUse))
 }
 

@@ -174,7 +174,7 @@ func TestAuditLogIsCutAtTheLatestMarkThatIsOldEnough(t *testing.T) {
 	for later, want := range map[int64][]uint64{-1: {3, 4, 5}, 0: {4, 5}} {
 		d := newDesk(t, "acme")
 		carryOut(d, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanFree, Status: core.TenantActive})
-		for i, after := range []int64{30 * oneDay, 30 * oneDay, 90*oneDay + later} {
+		for i, after := range []int64{30 * day, 30 * day, 90*day + later} {
 			d.now += after
 			d.key(core.KeyID(fmt.Sprint("later-", i)), 0)
 		}

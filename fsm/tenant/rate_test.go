@@ -83,31 +83,31 @@ func TestEveryListCountsAsARead(t *testing.T) {
 
 // TestLimitOfASignUpFollowsItsPlan, from the upgrade on, until an operator sets one.
 func TestLimitOfASignUpFollowsItsPlan(t *testing.T) {
-	o := newOfficeIn(t, 2, "acme")
-	open := func(name core.TenantID, country string) *office {
-		n := &office{rig: o.rig, name: name, format: 2}
+	d := memoryDeskIn(t, 2, "acme")
+	open := func(name core.TenantID, country string) *desk {
+		n := &desk{rig: d.rig, name: name, format: 2}
 		if country != "" {
-			passed(n, license.OpPutSignUp, &license.PutSignUp{Country: country, Email: "ann@acme.example", Name: "Ann", ExpiresMillis: 1 << 50})
+			carryOut(n, license.OpPutSignUp, &license.PutSignUp{Country: country, Email: "ann@acme.example", Name: "Ann", ExpiresMillis: 1 << 50})
 		}
-		passed(n, license.OpTenant, &license.PutTenant{Epoch: 1, Plan: core.PlanEnterprise, CheckoutsPerMinute: core.TenantCheckoutsPerMinute})
-		passed(n, license.OpOwnSignUp, &license.OwnSignUp{UserID: "user-1"})
-		n.key("k1", license.Restrictions{})
-		n.provide(floating("cad", 100, 100))
+		carryOut(n, license.OpTenant, &license.PutTenant{Epoch: 1, Plan: core.PlanEnterprise, CheckoutsPerMinute: core.TenantCheckoutsPerMinute})
+		carryOut(n, license.OpOwnSignUp, &license.OwnSignUp{UserID: "user-1"})
+		n.restrictedKey("k1", license.Restrictions{})
+		n.provideAll(floating("cad", 100, 100))
 		return n
 	}
-	limit := func(n *office) int64 { return passed(n, license.OpCheckout, n.wanted("cad", "ann", 1)).Rate.Limit }
+	limit := func(n *desk) int64 { return carryOut(n, license.OpCheckout, n.wanted("cad", "ann", 1)).Rate.Limit }
 	signedUp, throttled := open("mercedes", "DE"), open("bmw", "")
 	require.EqualValues(t, 6000, limit(signedUp))
 	signedUp.format, throttled.format = 3, 3
 	require.EqualValues(t, 120_000, limit(signedUp))
 	require.EqualValues(t, 6000, limit(throttled), "only an operator can have given it a limit")
-	passed(signedUp, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanProfessional, Status: core.TenantActive})
+	carryOut(signedUp, license.OpTerms, &license.SetTerms{Revision: 1, Plan: core.PlanProfessional, Status: core.TenantActive})
 	require.EqualValues(t, 6000, limit(signedUp))
-	passed(signedUp, license.OpTerms, &license.SetTerms{Revision: 2, Plan: core.PlanEnterprise, Status: core.TenantActive})
+	carryOut(signedUp, license.OpTerms, &license.SetTerms{Revision: 2, Plan: core.PlanEnterprise, Status: core.TenantActive})
 	require.EqualValues(t, 120_000, limit(signedUp))
-	passed(signedUp, license.OpTerms, &license.SetTerms{Revision: 3, Plan: core.PlanProfessional, Status: core.TenantActive})
-	passed(signedUp, license.OpLimitTenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: 6000}) // as the plan's is now
-	passed(signedUp, license.OpTerms, &license.SetTerms{Revision: 4, Plan: core.PlanEnterprise, Status: core.TenantActive})
-	o.reopen()
+	carryOut(signedUp, license.OpTerms, &license.SetTerms{Revision: 3, Plan: core.PlanProfessional, Status: core.TenantActive})
+	carryOut(signedUp, license.OpLimitTenant, &license.LimitTenant{By: platform, CheckoutsPerMinute: 6000}) // as the plan's is now
+	carryOut(signedUp, license.OpTerms, &license.SetTerms{Revision: 4, Plan: core.PlanEnterprise, Status: core.TenantActive})
+	d.reopen()
 	require.EqualValues(t, 6000, limit(signedUp))
 }

@@ -1,7 +1,6 @@
 package tenant_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -14,13 +13,21 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+const (
+	november  = uint32(2026*12 + 10) // the month of epochStart
+	succeeded = "success"
+)
+
+// operator is the platform, asking from an address.
+var operator = license.By{Platform: true, Address: "10.0.0.9"}
+
 // desk is one account on a rig, for tests that compare whole replies, mails and audit records.
 type desk struct {
 	*rig
 	name     core.TenantID
 	format   fsm.Format // of its commands
 	licenses map[core.LicenseID]license.License
-	// The last mail and the last audit record that the test has seen.
+	// The last record of the outbox and the last audit record that the test has seen.
 	mailed, audited uint64
 }
 
@@ -31,6 +38,16 @@ func newDesk(t *testing.T, name core.TenantID) *desk {
 // firstFormatDesk is acme in a cluster that still has nodes of the first release.
 func firstFormatDesk(t *testing.T) *desk {
 	return (&desk{rig: newRig(t, fastStore()), format: fsm.FirstFormat}).open("acme")
+}
+
+// memoryDesk is a desk whose changes stay in memory: no timer writes or flushes them.
+func memoryDesk(t *testing.T, name core.TenantID) *desk {
+	return memoryDeskIn(t, fsm.LatestFormat, name)
+}
+
+func memoryDeskIn(t *testing.T, f fsm.Format, name core.TenantID) *desk {
+	r := newRig(t, fsm.Options{WriteEvery: -1, FlushEvery: -1, MemTableBytes: 256 << 10, CacheBytes: 1 << 20})
+	return (&desk{rig: r, format: f}).open(name)
 }
 
 // of returns the desk of another name in the same group; "" is the group itself.
@@ -98,50 +115,6 @@ func inquire[P, R any, PM fsm.Message[P], RM fsm.Message[R]](d *desk, q license.
 func (d *desk) pass(millis int64) {
 	d.now += millis
 	d.apply(encodeIn(d.format, license.OpTick.Op, "", 0, &license.Tick{}))
-}
-
-// mails returns the kind and the payload of the account's mails since the last call.
-func (d *desk) mails() (mails []string) {
-	d.t.Helper()
-	for _, o := range outbox(d.t, d.m) {
-		if o.Sequence > d.mailed && o.TenantID == d.name && o.EndpointID == "" {
-			mails, d.mailed = append(mails, o.Kind+" "+string(o.Payload)), o.Sequence
-		}
-	}
-	return mails
-}
-
-// recipients is like mails, but returns only the addresses that got one of a kind.
-func (d *desk) recipients(kind string) (addresses []string) {
-	d.t.Helper()
-	for _, mail := range d.mails() {
-		if payload, ok := strings.CutPrefix(mail, kind+" "); ok {
-			var to struct {
-				Email string `json:"email"`
-			}
-			require.NoError(d.t, json.Unmarshal([]byte(payload), &to))
-			addresses = append(addresses, to.Email)
-		}
-	}
-	return addresses
-}
-
-// records returns the audit records since the last call, without their numbers and times.
-func (d *desk) records() (records []license.Audit) {
-	d.t.Helper()
-	for _, a := range inquire(d, license.QueryAudit, &license.ListAudit{Limit: 10_000}).Items {
-		if a.Sequence > d.audited {
-			d.audited, a.Sequence, a.AtMillis = a.Sequence, 0, 0
-			records = append(records, a)
-		}
-	}
-	return records
-}
-
-// skip leaves the mails and records so far behind.
-func (d *desk) skip() {
-	d.mails()
-	d.records()
 }
 
 func (d *desk) key(id core.KeyID, scopes core.Scope) {
@@ -255,4 +228,29 @@ func (d *desk) enqueue(c *license.Checkout) license.Ticket {
 func (d *desk) giveBack(id core.LeaseID) {
 	d.t.Helper()
 	carryOut(d, license.OpReturn, &license.Return{Caller: license.Caller{KeyHash: keyHash("k1")}, LeaseID: id})
+}
+
+// groupwide applies a command that names no tenant.
+func (d *desk) groupwide(op fsm.Op, payload msgp.Marshaler) {
+	d.t.Helper()
+	require.Equal(d.t, core.OK, decodeAck(d.t, d.apply(encodeIn(d.format, op, "", 0, payload))[0]).Code)
+}
+
+// fence stops the tenant, as for the end of a move.
+func (d *desk) fence() {
+	d.t.Helper()
+	d.groupwide(license.OpFence.Op, &license.Attempt{TenantID: d.name, Epoch: 2})
+}
+
+func (d *desk) restrictedKey(id core.KeyID, r license.Restrictions) {
+	d.t.Helper()
+	carryOut(d, license.OpKey, &license.PutKey{By: platform, Key: license.Key{
+		ID: id, Hash: keyHash(string(id)), AppName: "App " + string(id), Scopes: core.ScopeCheckout | core.ScopeReturn, Restrictions: r,
+	}})
+}
+
+// subscribe adds a webhook endpoint.
+func (d *desk) subscribe(kinds ...core.EventKind) {
+	d.t.Helper()
+	carryOut(d, license.OpPutEndpoint, &license.PutEndpoint{By: platform, ID: "wh-1", URL: "https://hooks.example", Secret: "s", Kinds: kinds})
 }

@@ -2,6 +2,7 @@ package tenant_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -106,4 +107,39 @@ func (d *desk) cost(months ...string) (minor int64) {
 		minor += o.Cost()
 	}
 	return minor
+}
+
+// floating returns the endless license lic-<product> of the vendor vector. An overage use costs 500 euros.
+func floating(product string, total, commit int64) license.License {
+	return license.License{
+		ID: core.LicenseID("lic-" + product), VendorID: "vector", ProductID: core.ProductID(product), ProductName: strings.ToUpper(product), Status: core.LicenseProvisioned,
+		Terms: license.Terms{Total: total, CommitQty: commit, MaxOverage: total - commit, OverageFeeMinor: 500_00, Currency: "EUR"},
+	}
+}
+
+// provideAll provisions licenses, or amends them.
+func (d *desk) provideAll(licenses ...license.License) {
+	d.t.Helper()
+	for _, l := range licenses {
+		l.Revision = d.index
+		carryOut(d, license.OpProvision, &license.Provision{License: l})
+	}
+}
+
+// workstation is a program that calls with a key.
+func workstation(key string) license.Caller {
+	return license.Caller{KeyHash: keyHash(key), Hostname: "ws-1", Address: "10.0.0.1", Fingerprint: "fp", LibVersion: "1.2.3"}
+}
+
+// wanted returns a checkout by k1 for an hour, which may take overage. Each has an intent of its own.
+func (d *desk) wanted(product core.ProductID, user string, count int64) *license.Checkout {
+	return &license.Checkout{
+		Caller: workstation("k1"), ProductID: product, User: user, Count: count, TTLMillis: hour, AllowOverage: true, Intent: intentOf(fmt.Sprint(d.index, user)),
+	}
+}
+
+// hourSeat checks out what wanted asks for, which must be there.
+func (d *desk) hourSeat(product core.ProductID, user string, count int64) license.Lease {
+	d.t.Helper()
+	return carryOut(d, license.OpCheckout, d.wanted(product, user, count)).Lease
 }

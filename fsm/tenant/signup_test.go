@@ -51,7 +51,7 @@ func TestWhoSignsUpOwnsTheTenant(t *testing.T) {
 
 func TestRightTokenIsTriedSoOftenAnHour(t *testing.T) {
 	d := newDesk(t, "acme")
-	carryOut(d, license.OpPutSignUp, &license.PutSignUp{TokenHash: keyHash("t"), ExpiresMillis: d.now + oneDay})
+	carryOut(d, license.OpPutSignUp, &license.PutSignUp{TokenHash: keyHash("t"), ExpiresMillis: d.now + day})
 	try := &license.TrySignUp{TokenHash: tokenHash("t")}
 	for range 2 {
 		carryOutMany(d, license.OpTrySignUp, 120, func(int) *license.TrySignUp { return try })

@@ -11,40 +11,40 @@ import (
 
 // TestEachCapWarnsByItself: of uses and of money, of a license and of a key, and only of its own currency.
 func TestEachCapWarnsByItself(t *testing.T) {
-	o := newOffice(t, "acme")
-	o.provide(floating("cad", 100, 0), floating("cam", 100, 0))
-	o.subscribe(core.EventOverageWarning)
-	o.rule(license.Rules{Caps: []license.Cap{
+	d := memoryDesk(t, "acme")
+	d.provideAll(floating("cad", 100, 0), floating("cam", 100, 0))
+	d.subscribe(core.EventOverageWarning)
+	d.setRules(license.Rules{Caps: []license.Cap{
 		{LicenseID: "lic-cam", MaxUses: 4, MaxMinor: -1},
 		{LicenseID: "lic-cad", MaxUses: 5, MaxMinor: 4000_00},
 		{KeyID: "k1", MaxUses: 8, MaxMinor: 2000_00, Currency: "USD"},
 	}})
-	o.seat("cad", "alice", 4)
+	d.hourSeat("cad", "alice", 4)
 	const about = `{"tenant_id":"acme", "license_id":"lic-cad", "vendor_id":"vector", "product_id":"cad", "product_name":"CAD", "period":"2026-11", `
-	o.requireSent(
+	d.requireSent(
 		"overage.warning", about+`"meter":"uses", "percent":80, "used":4, "limit":5}`,
 		"overage.warning", about+`"meter":"cost", "percent":50, "used":2000, "limit":4000, "currency":"EUR"}`,
 		"overage.warning", about+`"key_id":"k1", "meter":"uses", "percent":50, "used":4, "limit":8}`)
 }
 
 func TestOverageMarksCountAddOns(t *testing.T) {
-	o := newOffice(t, "acme")
+	d := memoryDesk(t, "acme")
 	more := floating("cad", 8, 0)
 	more.ID, more.AddOn, more.OverageFeeMinor = "lic-more", true, 2*more.OverageFeeMinor
-	o.provide(floating("cad", 2, 0), more)
-	o.hire("bill", core.RoleBilling)
-	o.subscribe(core.EventOverageWarning, core.EventAlertResolved)
-	o.catchUp()
+	d.provideAll(floating("cad", 2, 0), more)
+	d.user("bill", core.RoleBilling)
+	d.subscribe(core.EventOverageWarning, core.EventAlertResolved)
+	d.skip()
 	step := func(want ...string) {
 		t.Helper()
-		o.reviewed()
-		require.Equal(t, want, o.told())
+		d.reviewed()
+		require.Equal(t, want, d.told())
 	}
-	o.seat("cad", "alice", 2)
+	d.hourSeat("cad", "alice", 2)
 	step()
-	half := o.seat("cad", "bob", 3)
-	step("overage.warning 50", "mail.overage_warning 50 bill")
-	o.giveBack(half)
+	half := d.hourSeat("cad", "bob", 3)
+	step("overage.warning 50", "mail.overage_warning 50 BILL")
+	d.giveBack(half.ID)
 	step("alert.resolved alert-1 overage")
 	o.giveBack(o.seat("cad", "bob", 6))
 	o.reviewed()
