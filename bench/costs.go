@@ -47,7 +47,7 @@ func (c *rig) costs(ctx context.Context) (sum costs, err error) {
 		if err != nil {
 			return sum, err
 		}
-		sum.cpuSeconds = append(sum.cpuSeconds, load.CPUSeconds([]int{s.pid()}))
+		sum.cpuSeconds = append(sum.cpuSeconds, load.CPUSeconds([]int{s.PID()}))
 		sum.allocations += metrics["go_memstats_mallocs_total"]
 		sum.allocatedBytes += metrics["go_memstats_alloc_bytes_total"]
 		sum.commands += metrics["cloudlicenses_commands_total"]

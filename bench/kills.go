@@ -175,7 +175,7 @@ func (k *killing) leader(ctx context.Context) (*server, error) {
 	for _, g := range groups {
 		if g.ID == group && g.Leader != nil {
 			for _, s := range k.rig.servers {
-				if s.id == *g.Leader && s.running() {
+				if s.id == *g.Leader && s.Running() {
 					return s, nil
 				}
 			}
@@ -286,7 +286,7 @@ func (k *killing) account(ctx context.Context) (lost, doubled int, err error) {
 func (c *rig) groupOf(ctx context.Context, tenant string) (int64, error) {
 	err := errors.New("no node runs")
 	for _, s := range c.servers {
-		if s.running() {
+		if s.Running() {
 			var info mgmt.Tenant
 			if info, err = c.admin(s).ShowTenant(ctx, tenant); err == nil {
 				return info.Group, nil
@@ -299,7 +299,7 @@ func (c *rig) groupOf(ctx context.Context, tenant string) (int64, error) {
 // awaitReady waits until a node is ready and every group has a leader.
 func (c *rig) awaitReady(ctx context.Context, s *server) error {
 	return await(ctx, "node that serves again", readyWithin, func() error {
-		if !s.running() {
+		if !s.Running() {
 			return fmt.Errorf("%s has ended: %s", s.id, s.lastLines(lastWords))
 		}
 		if _, err := c.admin(s).Fetch(ctx, "/readyz"); err != nil {

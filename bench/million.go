@@ -133,7 +133,7 @@ func hasLeases(ctx context.Context, s *subject, want int64) error {
 func memory(_ context.Context, s *subject, figures map[string]float64) error {
 	var sum, most float64
 	for _, n := range s.rig.servers {
-		kib, err := procField(n.pid(), "status", "VmRSS:")
+		kib, err := procField(n.PID(), "status", "VmRSS:")
 		if err != nil {
 			return err
 		}
@@ -282,7 +282,7 @@ func (r *runner) restart(ctx context.Context, s *subject, figures map[string]flo
 			return err
 		}
 		err := await(ctx, "node that serves again", readyWithin, func() error {
-			if !n.running() {
+			if !n.Running() {
 				return fmt.Errorf("%s has ended: %s", n.id, n.lastLines(lastWords))
 			}
 			_, err := s.rig.admin(n).Fetch(ctx, "/readyz")

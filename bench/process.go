@@ -7,14 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/child"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
 )
 
@@ -27,84 +26,24 @@ const (
 
 // process is a program started by the benchmark.
 type process struct {
+	child.Process
 	argv    []string
 	env     []string
 	logPath string
-
-	mu     sync.Mutex // guards cmd and exited
-	cmd    *exec.Cmd
-	exited chan struct{} // closed once cmd has exited
 }
 
 // start starts the program; it may be called again after the program has exited.
-func (p *process) start() error {
-	log, err := os.OpenFile(p.logPath, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = log.Close() }() // the child has its own descriptor
-	cmd := exec.Command(p.argv[0], p.argv[1:]...)
-	cmd.Env = append(os.Environ(), p.env...)
-	cmd.Stdout, cmd.Stderr = log, log
-	// Use a separate process group, so that Ctrl-C stops the benchmark but not the system
-	// under test, and kill the child when the benchmark ends for any reason.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("start %s: %w", strings.Join(p.argv, " "), err)
-	}
-	exited := make(chan struct{})
-	p.mu.Lock()
-	p.cmd, p.exited = cmd, exited
-	p.mu.Unlock()
-	go func() {
-		_ = cmd.Wait() // the log shows how it ended
-		close(exited)
-	}()
-	return nil
-}
-
-// pid returns the pid of the latest start; 0: never started.
-func (p *process) pid() int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.cmd == nil {
-		return 0
-	}
-	return p.cmd.Process.Pid
-}
-
-// running reports whether the program is running.
-func (p *process) running() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.cmd == nil {
-		return false
-	}
-	select {
-	case <-p.exited:
-		return false
-	default:
-		return true
-	}
-}
+func (p *process) start() error { return p.Start(p.argv, p.env, p.logPath, nil) }
 
 // stop sends sig and waits until the program has exited.
 func (p *process) stop(sig syscall.Signal) error {
-	if !p.running() {
+	switch err := p.Signal(sig); {
+	case errors.Is(err, child.ErrNotRunning):
 		return nil
-	}
-	p.mu.Lock()
-	pid, exited := p.cmd.Process.Pid, p.exited
-	p.mu.Unlock()
-	if err := syscall.Kill(-pid, sig); err != nil && !errors.Is(err, syscall.ESRCH) {
+	case err != nil && !errors.Is(err, syscall.ESRCH):
 		return err
 	}
-	select {
-	case <-exited:
-		return nil
-	case <-time.After(exitWithin):
-		return fmt.Errorf("%s has not ended within %s of %s", p.argv[0], exitWithin, sig)
-	}
+	return p.AwaitExit(exitWithin)
 }
 
 // lastLines returns the last n lines of the program's log.
@@ -117,24 +56,9 @@ func (p *process) lastLines(n int) string {
 	return strings.Join(lines[max(0, len(lines)-n):], "\n")
 }
 
-// await polls until a condition holds. The error says what was awaited and why the
-// condition does not hold.
+// await polls until a condition holds.
 func await(ctx context.Context, what string, within time.Duration, holds func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, within)
-	defer cancel()
-	tick := time.NewTicker(awaitTick)
-	defer tick.Stop()
-	for {
-		err := holds()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("no %s within %s: %w", what, within, err)
-		case <-tick.C:
-		}
-	}
+	return child.Await(ctx, "no "+what, awaitTick, within, holds)
 }
 
 // addresses returns n free loopback addresses.

@@ -160,7 +160,7 @@ func (c *rig) makeCertificates() error {
 // exist.
 func (c *rig) readToken() error {
 	for _, s := range c.servers {
-		if !s.running() {
+		if !s.Running() {
 			return fmt.Errorf("%s has ended", s.id)
 		}
 		b, err := os.ReadFile(s.ready)
@@ -191,7 +191,7 @@ func (c *rig) stop() {
 func (c *rig) deaths() error {
 	var errs []error
 	for _, s := range c.servers {
-		if !s.running() {
+		if !s.Running() {
 			errs = append(errs, fmt.Errorf("%s has ended: %s", s.id, s.lastLines(lastWords)))
 		}
 	}
@@ -202,8 +202,8 @@ func (c *rig) deaths() error {
 func (c *rig) pids() []int {
 	var pids []int
 	for _, s := range c.servers {
-		if s.running() {
-			pids = append(pids, s.pid())
+		if s.Running() {
+			pids = append(pids, s.PID())
 		}
 	}
 	return pids

@@ -266,7 +266,7 @@ func isSpread(groups []mgmt.Group, nodes int) bool {
 // state returns the state of the groups from the first node that answers.
 func (c *rig) state(ctx context.Context) (groups []mgmt.Group, err error) {
 	for _, s := range c.servers {
-		if !s.running() {
+		if !s.Running() {
 			continue
 		}
 		var view mgmt.Cluster

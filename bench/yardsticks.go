@@ -147,7 +147,7 @@ func (r *runner) measureYardstick(ctx context.Context, system string, start func
 	t.prepare()
 	s := &subject{target: t, system: system, plan: usual}
 	for _, p := range y.processes {
-		s.pids = append(s.pids, p.pid())
+		s.pids = append(s.pids, p.PID())
 	}
 	for _, n := range callers {
 		if _, err := r.measure(ctx, s, r.optionsOf(s, Hot, n)); err != nil {

@@ -83,7 +83,7 @@ func (n *nemesis) rehouse(ctx context.Context, change func(*nemesis, context.Con
 // restartAt ends node i, if it runs, and starts it at another address.
 func (n *nemesis) restartAt(i int, to peerAddress) error {
 	p := n.rig.nodes[i]
-	p.end()
+	p.End()
 	if err := n.rig.moveTo(i, to); err != nil {
 		return err
 	}
@@ -102,8 +102,8 @@ func (n *nemesis) moveNode(_ context.Context, a, _ int) error {
 // swapAddresses has two nodes come back at each other's address.
 func (n *nemesis) swapAddresses(_ context.Context, a, b int) error {
 	atA, atB := n.rig.address(a), n.rig.address(b)
-	n.rig.nodes[a].end()
-	n.rig.nodes[b].end()
+	n.rig.nodes[a].End()
+	n.rig.nodes[b].End()
 	return errors.Join(n.restartAt(a, atB), n.restartAt(b, atA))
 }
 
@@ -118,7 +118,7 @@ func (n *nemesis) takeEmpty(ctx context.Context, a, b int) error {
 	if err := n.rig.awaitHealthy(ctx); err != nil {
 		return err
 	}
-	n.rig.nodes[b].end()
+	n.rig.nodes[b].End()
 	if err := os.RemoveAll(n.rig.nodes[b].dir); err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (n *nemesis) takeEmpty(ctx context.Context, a, b int) error {
 // down, and a later where b was.
 func (n *nemesis) takeOfDead(ctx context.Context, a, b int) error {
 	atA, atB := n.rig.address(a), n.rig.address(b)
-	n.rig.nodes[a].end()
+	n.rig.nodes[a].End()
 	sleep(ctx, n.between(time.Second, 3*time.Second))
 	if err := n.restartAt(b, atA); err != nil {
 		return err

@@ -29,7 +29,7 @@ func (n *nemesis) skewClock(ctx context.Context) (strike, error) {
 		offset = -offset
 	}
 	s := strike{Target: p.id, Detail: "by " + offset.String()}
-	if err := p.kill(); err != nil {
+	if err := p.Kill(); err != nil {
 		return s, err
 	}
 	if err := p.startWith("--clock-offset", offset.String()); err != nil {
@@ -46,7 +46,7 @@ func (n *nemesis) skewClock(ctx context.Context) (strike, error) {
 			break
 		}
 	}
-	if err := p.kill(); err != nil {
+	if err := p.Kill(); err != nil {
 		return s, err
 	}
 	return s, p.start()

@@ -24,7 +24,7 @@ const noticedWithin = 150 * time.Second
 func (n *nemesis) flipBit(ctx context.Context, stopped bool) (strike, error) {
 	p, _, err := n.victim(ctx, n.rng.IntN(2) == 0)
 	if err == nil && stopped {
-		err = p.kill()
+		err = p.Kill()
 	}
 	if err != nil {
 		return strike{}, err

@@ -67,7 +67,7 @@ func (n *nemesis) tamper(ctx context.Context, calls, inject string, fatal bool) 
 		return strike{}, err
 	}
 	s := strike{Target: p.id, Detail: calls + " " + inject}
-	if err := p.kill(); err != nil {
+	if err := p.Kill(); err != nil {
 		return s, err
 	}
 	trace := p.logPath + ".strace"
@@ -75,9 +75,9 @@ func (n *nemesis) tamper(ctx context.Context, calls, inject string, fatal bool) 
 	if err = p.start(tracer(trace, calls, inject)...); err != nil {
 		return s, err
 	}
-	p.expectExit()
+	p.ExpectExit()
 	if fatal {
-		err = p.awaitExit(tamperedFor)
+		err = p.AwaitExit(tamperedFor)
 	} else {
 		sleep(ctx, 6*time.Second)
 	}
@@ -86,8 +86,8 @@ func (n *nemesis) tamper(ctx context.Context, calls, inject string, fatal bool) 
 	if err != nil && s.Effective && strings.HasPrefix(inject, "error") {
 		n.found.add(flawExit, "%s goes on after a failed fsync\n%s", p.id, p.logTail(8))
 	}
-	if p.running() {
-		if err := p.kill(); err != nil {
+	if p.Running() {
+		if err := p.Kill(); err != nil {
 			return s, err
 		}
 	}
@@ -125,10 +125,10 @@ func (n *nemesis) dieForming(ctx context.Context) (s strike, err error) {
 			return s, err
 		}
 	}
-	victim.expectExit()
-	s.Effective = victim.awaitExit(tamperedFor) == nil
-	if victim.running() { // or it would die later, with nobody to start it
-		if err := victim.kill(); err != nil {
+	victim.ExpectExit()
+	s.Effective = victim.AwaitExit(tamperedFor) == nil
+	if victim.Running() { // or it would die later, with nobody to start it
+		if err := victim.Kill(); err != nil {
 			return s, err
 		}
 	}

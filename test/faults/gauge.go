@@ -161,7 +161,7 @@ func (g *gauge) ask(ctx context.Context, op *operation, rng *rand.Rand) answer {
 	defer stop()
 	op.open = true
 	for turn := rng.IntN(len(g.rig.nodes)); ; turn++ {
-		if node := turn % len(g.rig.nodes); g.rig.nodes[node].serving() {
+		if node := turn % len(g.rig.nodes); g.rig.nodes[node].Serving() {
 			go func() {
 				ans := g.rig.gate.do(node, op.attempt(), attemptTimeout)
 				select {
@@ -188,7 +188,7 @@ func (g *gauge) ask(ctx context.Context, op *operation, rng *rand.Rand) answer {
 
 // read compares what one node says with what it must know.
 func (g *gauge) read(node int) {
-	if !g.rig.nodes[node].serving() {
+	if !g.rig.nodes[node].Serving() {
 		return
 	}
 	from := g.done.Load()

@@ -90,7 +90,7 @@ func (n *nemesis) skipEntry(ctx context.Context) error {
 
 // restart stops a node in good order, starts it, and waits until it is ready.
 func (n *nemesis) restart(ctx context.Context, p *process) error {
-	if err := errors.Join(p.terminate(drainWithin), p.start()); err != nil {
+	if err := errors.Join(p.Terminate(drainWithin), p.start()); err != nil {
 		return err
 	}
 	return await(ctx, p.id+" is ready", readyWithin, func() error { return n.rig.op.ready(ctx, p.admin) })

@@ -33,7 +33,7 @@ func turning(turn func(*rig, context.Context) error) func(*nemesis, context.Cont
 		err := turn(n.rig, ctx)
 		if err == nil {
 			s.Detail = p.id + " restarted"
-			err = errors.Join(p.terminate(drainWithin), p.start())
+			err = errors.Join(p.Terminate(drainWithin), p.start())
 		}
 		if err == nil {
 			err = n.rig.awaitHealthy(ctx)
@@ -74,7 +74,7 @@ func (r *rig) reload(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := await(ctx, "SIGHUP to "+p.id, readyWithin, func() error { return p.signal(syscall.SIGHUP) }); err != nil {
+		if err := await(ctx, "SIGHUP to "+p.id, readyWithin, func() error { return p.Signal(syscall.SIGHUP) }); err != nil {
 			return err
 		}
 		err = await(ctx, p.id+" reloads", readyWithin, func() error {

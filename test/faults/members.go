@@ -32,13 +32,13 @@ func (n *nemesis) removeNode(ctx context.Context) (strike, error) {
 		return strike{}, err
 	}
 	s := strike{Target: p.id}
-	p.expectExit()
+	p.ExpectExit()
 	began := time.Now()
 	if _, err := n.rig.operate(n.other(p), "cluster", "remove", p.id, "--wait", (3 * readyWithin).String()); err != nil {
 		return s, err
 	}
 	s.Detail = fmt.Sprintf("left after %d ms", time.Since(began).Milliseconds())
-	if err := p.awaitExit(drainWithin); err != nil {
+	if err := p.AwaitExit(drainWithin); err != nil {
 		return s, err
 	}
 	s.Effective = refuses(p.http)
@@ -62,7 +62,7 @@ func (n *nemesis) drainNode(ctx context.Context) (strike, error) {
 	_, refused := n.rig.operate(n.other(p), "cluster", "drain", p.id, "--wait", readyWithin.String())
 	s.Detail = fmt.Sprintf("answered after %d ms", time.Since(began).Milliseconds())
 	s.Effective = refused == nil && n.deposed(ctx, p)
-	err = p.kill() // also after a refusal: a node is drained until its next start
+	err = p.Kill() // also after a refusal: a node is drained until its next start
 	close(gone)
 	s.Outages = <-outages
 	return s, errors.Join(refused, err, p.start())

@@ -85,7 +85,7 @@ func (n *nemesis) killWhileCopying(ctx context.Context, asked, victim *process, 
 		}
 	}
 	sleep(ctx, wait)
-	if err := victim.kill(); err != nil {
+	if err := victim.Kill(); err != nil {
 		return err
 	}
 	sleep(ctx, time.Second)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/child"
 )
 
 // strike is one fault and what came of it.
@@ -223,12 +224,12 @@ func (n *nemesis) kill(ctx context.Context, leader bool) (strike, error) {
 	}
 	s := strike{Target: p.id}
 	dead := n.between(time.Second, 4*time.Second)
-	p.expectExit()
-	if err := p.signal(syscall.SIGKILL); err != nil {
+	p.ExpectExit()
+	if err := p.Signal(syscall.SIGKILL); err != nil {
 		return s, err
 	}
 	outages := n.prober.measure(ctx, "kill", led, p)
-	if err := p.awaitExit(10 * time.Second); err != nil {
+	if err := p.AwaitExit(10 * time.Second); err != nil {
 		return s, err
 	}
 	s.Effective = refuses(p.http)
@@ -247,7 +248,7 @@ func (n *nemesis) pause(ctx context.Context, leader bool) (strike, error) {
 	}
 	s := strike{Target: p.id}
 	asleep := time.After(n.between(time.Second, 5*time.Second))
-	if err := p.signal(syscall.SIGSTOP); err != nil {
+	if err := p.Signal(syscall.SIGSTOP); err != nil {
 		return s, err
 	}
 	outages := n.prober.measure(ctx, "pause", led, p)
@@ -256,9 +257,9 @@ func (n *nemesis) pause(ctx context.Context, leader bool) (strike, error) {
 	case s.Outages = <-outages:
 		s.Effective = s.Effective && n.deposed(ctx, p)
 		<-asleep
-		return s, p.signal(syscall.SIGCONT)
+		return s, p.Signal(syscall.SIGCONT)
 	case <-asleep: // too short a nap to be deposed
-		err := p.signal(syscall.SIGCONT)
+		err := p.Signal(syscall.SIGCONT)
 		s.Outages = <-outages
 		return s, err
 	}
@@ -270,7 +271,7 @@ func (n *nemesis) pauseQuorum(ctx context.Context) (strike, error) {
 	s := strike{Target: "all but " + n.rig.nodes[awake].id, Effective: true}
 	for i, p := range n.rig.nodes {
 		if i != awake {
-			if err := p.signal(syscall.SIGSTOP); err != nil {
+			if err := p.Signal(syscall.SIGSTOP); err != nil {
 				return s, err
 			}
 		}
@@ -282,7 +283,7 @@ func (n *nemesis) pauseQuorum(ctx context.Context) (strike, error) {
 	var failed error
 	for i, p := range n.rig.nodes {
 		if i != awake {
-			if err := p.signal(syscall.SIGCONT); err != nil {
+			if err := p.Signal(syscall.SIGCONT); err != nil {
 				failed = err
 			}
 		}
@@ -303,9 +304,9 @@ func (n *nemesis) drain(ctx context.Context) (strike, error) {
 	gone := make(chan struct{})
 	outages := n.prober.watch(ctx, "drain", led, gone, p)
 	began := time.Now()
-	if err := p.terminate(drainWithin); err != nil {
+	if err := p.Terminate(drainWithin); err != nil {
 		n.found.add(flawExit, "%s after SIGTERM: %v\n%s", p.id, err, p.logTail(8))
-		p.end()
+		p.End()
 	}
 	s.Detail = fmt.Sprintf("exited after %d ms", time.Since(began).Milliseconds())
 	close(gone)
@@ -319,15 +320,15 @@ func (n *nemesis) drain(ctx context.Context) (strike, error) {
 func (n *nemesis) restartAll(context.Context) (strike, error) {
 	s := strike{Target: "all", Effective: true}
 	for _, p := range n.rig.nodes {
-		p.expectExit()
+		p.ExpectExit()
 	}
 	for _, p := range n.rig.nodes {
-		if err := p.signal(syscall.SIGKILL); err != nil {
+		if err := p.Signal(syscall.SIGKILL); err != nil {
 			return s, err
 		}
 	}
 	for _, p := range n.rig.nodes {
-		if err := p.awaitExit(10 * time.Second); err != nil {
+		if err := p.AwaitExit(10 * time.Second); err != nil {
 			return s, err
 		}
 		s.Effective = s.Effective && refuses(p.http)
@@ -367,7 +368,7 @@ func (n *nemesis) silent(ctx context.Context, p *process) bool {
 func (n *nemesis) deposed(ctx context.Context, p *process) bool {
 	err := await(ctx, p.id+" deposed", 5*time.Second, func() error {
 		for _, q := range n.rig.nodes {
-			if q == p || !q.serving() {
+			if q == p || !q.Serving() {
 				continue
 			}
 			view, err := n.rig.op.at(q.admin).Cluster(ctx)
@@ -381,7 +382,7 @@ func (n *nemesis) deposed(ctx context.Context, p *process) bool {
 			}
 			return nil
 		}
-		return errNotRunning
+		return child.ErrNotRunning
 	})
 	return err == nil
 }

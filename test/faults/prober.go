@@ -149,7 +149,7 @@ func (p *prober) probe(ctx context.Context, t *tenant, shunned []*process, succe
 			defer wg.Done()
 			for turn := i; ctx.Err() == nil; turn++ {
 				node := p.rig.nodes[turn%len(p.rig.nodes)]
-				if !node.serving() || slices.Contains(shunned, node) {
+				if !node.Serving() || slices.Contains(shunned, node) {
 					sleep(ctx, time.Millisecond)
 					continue
 				}

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/child"
 )
 
 func sleeper(t *testing.T, surprise func(*process, error), argv ...string) *process {
 	n := &process{id: "n1", argv: argv, logPath: filepath.Join(t.TempDir(), "log"), surprise: surprise}
-	t.Cleanup(n.end)
+	t.Cleanup(n.End)
 	require.NoError(t, n.start())
 	return n
 }
@@ -20,16 +22,16 @@ func sleeper(t *testing.T, surprise func(*process, error), argv ...string) *proc
 // TestProcessLife kills, pauses and restarts a real process.
 func TestProcessLife(t *testing.T) {
 	n := sleeper(t, func(*process, error) { t.Error("our own kill is no surprise") }, "sleep", "60")
-	require.True(t, n.serving())
-	require.NoError(t, n.signal(syscall.SIGSTOP))
-	require.True(t, n.running())
-	require.False(t, n.serving())
-	require.NoError(t, n.kill())
-	require.False(t, n.running())
-	require.ErrorIs(t, n.signal(syscall.SIGCONT), errNotRunning)
+	require.True(t, n.Serving())
+	require.NoError(t, n.Signal(syscall.SIGSTOP))
+	require.True(t, n.Running())
+	require.False(t, n.Serving())
+	require.NoError(t, n.Kill())
+	require.False(t, n.Running())
+	require.ErrorIs(t, n.Signal(syscall.SIGCONT), child.ErrNotRunning)
 	require.NoError(t, n.start())
-	require.True(t, n.serving())
-	require.Error(t, n.terminate(5*time.Second), "sleep does not exit with 0 on SIGTERM")
+	require.True(t, n.Serving())
+	require.Error(t, n.Terminate(5*time.Second), "sleep does not exit with 0 on SIGTERM")
 }
 
 // TestProcessSurprise tells of a process that ends by itself.
@@ -49,11 +51,11 @@ func TestAwait(t *testing.T) {
 	n := 0
 	require.NoError(t, await(context.Background(), "third time", time.Second, func() error {
 		if n++; n < 3 {
-			return errNotRunning
+			return child.ErrNotRunning
 		}
 		return nil
 	}))
-	err := await(context.Background(), "never", 120*time.Millisecond, func() error { return errNotRunning })
-	require.ErrorIs(t, err, errNotRunning)
+	err := await(context.Background(), "never", 120*time.Millisecond, func() error { return child.ErrNotRunning })
+	require.ErrorIs(t, err, child.ErrNotRunning)
 	require.ErrorContains(t, err, "never within 120ms")
 }

@@ -21,7 +21,7 @@ func (n *nemesis) stopReplay(ctx context.Context) (strike, error) {
 		return strike{}, err
 	}
 	s := strike{Target: p.id}
-	if err := p.kill(); err != nil {
+	if err := p.Kill(); err != nil {
 		return s, err
 	}
 	stopped := 0
@@ -34,16 +34,16 @@ func (n *nemesis) stopReplay(ctx context.Context) (strike, error) {
 		if n.rng.IntN(3) == 0 {
 			sig = syscall.SIGKILL
 		}
-		p.expectExit()
-		if p.signal(sig) == nil {
+		p.ExpectExit()
+		if p.Signal(sig) == nil {
 			stopped++
 		}
-		if err := p.awaitExit(drainWithin); err != nil {
+		if err := p.AwaitExit(drainWithin); err != nil {
 			n.found.add(flawExit, "stopped while it starts: %v\n%s", err, p.logTail(8))
-			if p.signal(syscall.SIGQUIT) == nil { // so that its log says what it waits for
-				_ = p.awaitExit(drainWithin)
+			if p.Signal(syscall.SIGQUIT) == nil { // so that its log says what it waits for
+				_ = p.AwaitExit(drainWithin)
 			}
-			p.end()
+			p.End()
 		}
 	}
 	s.Effective, s.Detail = stopped > 0, fmt.Sprintf("%d times", stopped)
@@ -60,7 +60,7 @@ func (n *nemesis) restartOften(ctx context.Context) (strike, error) {
 	s := strike{Target: p.id}
 	lives := 9 + n.rng.IntN(4)
 	for range lives {
-		if err := p.kill(); err != nil {
+		if err := p.Kill(); err != nil {
 			return s, err
 		}
 		if err := p.start(); err != nil {
@@ -68,6 +68,6 @@ func (n *nemesis) restartOften(ctx context.Context) (strike, error) {
 		}
 		sleep(ctx, n.between(300*time.Millisecond, 1200*time.Millisecond))
 	}
-	s.Effective, s.Detail = p.running(), fmt.Sprintf("%d times", lives)
+	s.Effective, s.Detail = p.Running(), fmt.Sprintf("%d times", lives)
 	return s, nil
 }

@@ -171,7 +171,7 @@ func (r *rig) surprised(n *process, err error) {
 		return
 	}
 	time.Sleep(time.Second)
-	if !r.closed.Load() && !n.running() {
+	if !r.closed.Load() && !n.Running() {
 		_ = n.start() // a node that is missing is found by who waits for it
 	}
 }
@@ -232,7 +232,7 @@ func (r *rig) readToken() error {
 func (r *rig) awaitHealthy(ctx context.Context) error {
 	return await(ctx, "a healthy cluster", readyWithin, func() error {
 		for _, n := range r.nodes {
-			if !n.serving() {
+			if !n.Serving() {
 				return fmt.Errorf("%s does not run", n.id)
 			}
 			if err := r.op.ready(ctx, n.admin); err != nil {
@@ -294,7 +294,7 @@ func (r *rig) leaders(ctx context.Context) (map[string]*process, error) {
 func (r *rig) view(ctx context.Context) (mgmt.Cluster, error) {
 	err := errors.New("no node runs")
 	for _, n := range r.nodes {
-		if !n.serving() {
+		if !n.Serving() {
 			continue
 		}
 		var v mgmt.Cluster
@@ -334,7 +334,7 @@ func (r *rig) close() {
 		wg.Add(1)
 		go func() {
 			defer wg.Done()
-			n.end()
+			n.End()
 		}()
 	}
 	wg.Wait()

@@ -85,7 +85,7 @@ func (f *faultRun) sceneTornCut(ctx context.Context) error {
 			f.take(p, nem.index(leaders["1"]), attemptTimeout)
 		}
 		n := nem.other(leaders["1"])
-		if err := n.kill(); err != nil {
+		if err := n.Kill(); err != nil {
 			return err
 		}
 		if err := n.start(); err != nil {
@@ -107,7 +107,7 @@ func (f *faultRun) sceneHalfSnapshot(ctx context.Context) error {
 	}
 	n := (&nemesis{rig: f.rig, rng: rand.New(rand.NewPCG(f.opt.seed, 4))}).other(leaders["1"])
 	return f.busy(ctx, 20*time.Second, func(context.Context) error {
-		if err := n.kill(); err != nil {
+		if err := n.Kill(); err != nil {
 			return err
 		}
 		sleep(ctx, 15*time.Second)
@@ -157,7 +157,7 @@ func (f *faultRun) askLoneLeader(ctx context.Context) error {
 	f.take(f.work.pools[0], at, attemptTimeout) // the connection is there
 	for _, n := range f.rig.nodes {
 		if n != leader {
-			if err := n.signal(syscall.SIGSTOP); err != nil {
+			if err := n.Signal(syscall.SIGSTOP); err != nil {
 				return err
 			}
 		}
@@ -171,12 +171,12 @@ func (f *faultRun) askLoneLeader(ctx context.Context) error {
 		}()
 	}
 	asking.Wait()
-	if err := leader.kill(); err != nil {
+	if err := leader.Kill(); err != nil {
 		return err
 	}
 	for _, n := range f.rig.nodes {
 		if n != leader {
-			if err := n.signal(syscall.SIGCONT); err != nil {
+			if err := n.Signal(syscall.SIGCONT); err != nil {
 				return err
 			}
 		}
@@ -216,7 +216,7 @@ func (f *faultRun) sceneStaleRead(ctx context.Context) error {
 		for i := range f.rig.nodes { // connections to all nodes are open
 			f.work.readPool(-1, p, i, attemptTimeout)
 		}
-		if err := sleeper.signal(syscall.SIGSTOP); err != nil {
+		if err := sleeper.Signal(syscall.SIGSTOP); err != nil {
 			return err
 		}
 		deposed := nem.deposed(ctx, sleeper)
@@ -260,7 +260,7 @@ func (f *faultRun) wake(sleeper *process, p *pool) (bool, error) {
 	}
 	sent.Wait()
 	time.Sleep(100 * time.Millisecond) // let the requests reach its sockets
-	err := sleeper.signal(syscall.SIGCONT)
+	err := sleeper.Signal(syscall.SIGCONT)
 	reads.Wait()
 	return wrong.Load(), err
 }
@@ -285,7 +285,7 @@ func (f *faultRun) sceneLocalExpiry(ctx context.Context) error {
 		return fmt.Errorf("no seat in %s", s.pool.license)
 	}
 	sleep(ctx, time.Until(lease.ExpiresAt)-10*time.Second)
-	if err := sleeper.signal(syscall.SIGSTOP); err != nil {
+	if err := sleeper.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
 	if s.take(ctx) != nil {
@@ -293,7 +293,7 @@ func (f *faultRun) sceneLocalExpiry(ctx context.Context) error {
 	}
 	s.beat(ctx, lease.LeaseID, lease.ExpiresAt)
 	sleep(ctx, time.Until(lease.ExpiresAt)+2*time.Second)
-	if err := sleeper.signal(syscall.SIGCONT); err != nil {
+	if err := sleeper.Signal(syscall.SIGCONT); err != nil {
 		return err
 	}
 	if err := f.rig.awaitHealthy(ctx); err != nil {

@@ -41,7 +41,7 @@ func (f *faultRun) sceneTicketsLost(ctx context.Context) error {
 			return err
 		}
 		leader := leaders[f.seats.tenant.group]
-		if err := leader.kill(); err != nil {
+		if err := leader.Kill(); err != nil {
 			return err
 		}
 		(&nemesis{rig: f.rig}).deposed(ctx, leader)

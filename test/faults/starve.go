@@ -60,7 +60,7 @@ func (n *nemesis) starve(ctx context.Context, all bool) (strike, error) {
 	}
 	err = errors.Join(write(group, "cpu.cfs_period_us", starvedPeriod), write(group, "cpu.cfs_quota_us", starvedPeriod*percent/100))
 	for _, p := range starved {
-		err = errors.Join(err, write(group, "cgroup.procs", p.pid()))
+		err = errors.Join(err, write(group, "cgroup.procs", p.PID()))
 	}
 	sleep(ctx, n.between(3*time.Second, 8*time.Second))
 	stat, _ := os.ReadFile(filepath.Join(group, "cpu.stat"))

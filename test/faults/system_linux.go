@@ -9,11 +9,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// childAttributes gives a child its own process group, and kills it when the harness ends.
-func childAttributes() *syscall.SysProcAttr {
-	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-}
-
 // unshareNetwork moves the calling thread into a new network namespace.
 func unshareNetwork() error { return syscall.Unshare(syscall.CLONE_NEWNET) }
 

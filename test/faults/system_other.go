@@ -5,12 +5,9 @@ package main
 import (
 	"errors"
 	"os"
-	"syscall"
 )
 
 var errNeedsLinux = errors.New("network faults need Linux")
-
-func childAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
 func unshareNetwork() error { return errNeedsLinux }
 

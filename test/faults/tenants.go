@@ -91,7 +91,7 @@ func (r *rig) ask(ctx context.Context, a attempt) (answer, error) {
 	var ans answer
 	err := await(ctx, a.method+" "+a.path, 20*time.Second, func() error {
 		for i, n := range r.nodes {
-			if !n.serving() {
+			if !n.Serving() {
 				continue
 			}
 			ans = r.gate.do(i, a, attemptTimeout)

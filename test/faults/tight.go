@@ -114,7 +114,7 @@ func (c *tightCluster) fill(ctx context.Context) (err error) {
 		return err
 	}
 	for _, p := range c.nodes { // which writes what they have in memory
-		if err := errors.Join(p.terminate(drainWithin), p.start(), c.awaitHealthy(ctx)); err != nil {
+		if err := errors.Join(p.Terminate(drainWithin), p.start(), c.awaitHealthy(ctx)); err != nil {
 			return err
 		}
 	}
@@ -199,7 +199,7 @@ func (c *tightCluster) erase(ctx context.Context) error {
 	if _, err := c.ask(ctx, attempt{tenant: c.owner, method: "POST", path: path, body: map[string]any{"names": []string{erasedPerson}}}); err != nil {
 		return err
 	}
-	if err := c.nodes[2].kill(); err != nil {
+	if err := c.nodes[2].Kill(); err != nil {
 		return err
 	}
 	sleep(ctx, 20*time.Second)
@@ -258,7 +258,7 @@ func (c *tightCluster) moveTooMuch(ctx context.Context) error {
 const emptyFolder = `find "$FOLDER" -mindepth 1 -delete`
 
 func (c *tightCluster) replace(ctx context.Context) error {
-	if err := errors.Join(c.nodes[1].kill(), c.disks[1].run(emptyFolder), c.nodes[1].start()); err != nil {
+	if err := errors.Join(c.nodes[1].Kill(), c.disks[1].run(emptyFolder), c.nodes[1].start()); err != nil {
 		return err
 	}
 	// If the leader still has its whole log, the node replays the erasure, at the pace of a tight disk.
@@ -273,7 +273,7 @@ func (c *tightCluster) restore(ctx context.Context) error {
 	kek := c.backupDir() + ".key"
 	err := copyFile(strings.Replace(c.kekFile(), c.nodes[0].dir, c.disks[0].seen(), 1), kek)
 	for i, p := range c.nodes {
-		err = errors.Join(err, p.kill(), c.disks[i].run(emptyFolder))
+		err = errors.Join(err, p.Kill(), c.disks[i].run(emptyFolder))
 	}
 	if err != nil {
 		return err

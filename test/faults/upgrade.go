@@ -22,7 +22,7 @@ var upgradeSteps = []faultKind{
 func (n *nemesis) roll(ctx context.Context, older bool) (strike, error) {
 	s := strike{Target: "all", Effective: true}
 	for _, p := range n.rig.nodes {
-		if err := p.terminate(drainWithin); err != nil {
+		if err := p.Terminate(drainWithin); err != nil {
 			return s, fmt.Errorf("%s after SIGTERM: %w\n%s", p.id, err, p.logTail(8))
 		}
 		p.older = older
@@ -75,17 +75,17 @@ func (n *nemesis) finishUpgrade(ctx context.Context) (strike, error) {
 func (n *nemesis) goBackLate(context.Context) (strike, error) {
 	p := n.rig.nodes[0]
 	s := strike{Target: p.id}
-	if err := p.terminate(drainWithin); err != nil {
+	if err := p.Terminate(drainWithin); err != nil {
 		return s, err
 	}
 	p.older = true
 	if err := p.start(); err != nil {
 		return s, err
 	}
-	p.expectExit()
-	if err := p.awaitExit(readyWithin); err != nil {
+	p.ExpectExit()
+	if err := p.AwaitExit(readyWithin); err != nil {
 		n.found.add(flawExit, "the older release does not refuse the newer format: %v", err)
-		p.end()
+		p.End()
 	}
 	if s.Effective = p.complained("this release knows") || p.complained("is foreign"); !s.Effective {
 		n.found.add(flawExit, "the older release does not say what is wrong with the newer format:\n%s", p.logTail(5))

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/child"
 )
 
 // fickleDisk is a file system that loses write-backs while it is told to: ext4 in
@@ -38,7 +40,7 @@ func mountDisk(folder, script string) (*fickleDisk, error) {
 		return nil, err
 	}
 	d.holder = exec.Command("unshare", "--mount", "--propagation", "private", "sleep", "3600")
-	d.holder.SysProcAttr = childAttributes()
+	d.holder.SysProcAttr = child.Attributes()
 	if err := d.holder.Start(); err != nil {
 		return nil, err
 	}
@@ -119,7 +121,7 @@ func (n *nemesis) loseWriteBack(ctx context.Context) (s strike, err error) {
 		return s, err
 	}
 	s.Target = p.id
-	if err := p.kill(); err != nil {
+	if err := p.Kill(); err != nil {
 		return s, err
 	}
 	d, err := newFickleDisk(p.dir)
@@ -127,7 +129,7 @@ func (n *nemesis) loseWriteBack(ctx context.Context) (s strike, err error) {
 		return s, errors.Join(err, p.start())
 	}
 	defer func() {
-		p.end()
+		p.End()
 		err = errors.Join(err, d.keep(), d.close(), p.start())
 	}()
 	start := func() error { return p.start(d.within()...) }
@@ -138,11 +140,11 @@ func (n *nemesis) loseWriteBack(ctx context.Context) (s strike, err error) {
 		return s, err
 	}
 	sleep(ctx, n.between(200*time.Millisecond, 2*time.Second))
-	p.expectExit()
+	p.ExpectExit()
 	if err := d.lose(true); err != nil {
 		return s, err
 	}
-	ended := p.awaitExit(tamperedFor)
+	ended := p.AwaitExit(tamperedFor)
 	s.Effective = ended == nil
 	s.Detail = lastComplaint(p)
 	if err := d.lose(false); err != nil || ended != nil {
@@ -152,7 +154,7 @@ func (n *nemesis) loseWriteBack(ctx context.Context) (s strike, err error) {
 		return s, err
 	}
 	sleep(ctx, n.between(time.Second, 4*time.Second))
-	p.end()
+	p.End()
 	if err := d.forget(); err != nil {
 		return s, err
 	}
