@@ -119,7 +119,7 @@ func (s *state) admitCustomer(vendor core.VendorID, account, company string, ten
 // linkCustomer links a customer with its tenant, which must exist.
 func (s *state) linkCustomer(c *Customer) {
 	c.LinkedMillis = s.meta.ClockMillis
-	s.tellVendor(VendorEvent{VendorID: c.VendorID, Kind: core.EventCustomerLinked, TenantID: c.TenantID, CRMAccount: c.CRMAccount})
+	s.events.queue(VendorEvent{VendorID: c.VendorID, Kind: core.EventCustomerLinked, TenantID: c.TenantID, CRMAccount: c.CRMAccount})
 	if s.customers.link(c.TenantID, c.VendorID) == nil {
 		l := &Link{TenantID: c.TenantID, VendorID: c.VendorID, LinkedMillis: s.meta.ClockMillis}
 		s.customers.addLink(l)
@@ -230,10 +230,10 @@ func (s *state) tellBlocked(l *Link) {
 		return
 	}
 	l.NotifiedMillis = now
-	s.dropVendorEvent(l.VendorID, func(e *VendorEvent) bool {
+	s.events.dropFirst(l.VendorID, func(e *VendorEvent) bool {
 		return e.Kind == core.EventCustomerBlocked && e.TenantID == l.TenantID
 	})
-	s.tellVendor(VendorEvent{VendorID: l.VendorID, Kind: core.EventCustomerBlocked, TenantID: l.TenantID})
+	s.events.queue(VendorEvent{VendorID: l.VendorID, Kind: core.EventCustomerBlocked, TenantID: l.TenantID})
 }
 
 // linkTold ends a link's saga. Repeating it changes nothing.

@@ -77,20 +77,20 @@ func TestVendorEvents(t *testing.T) {
 	require.Equal(t, 1, blocked())
 
 	first := s.events.all()[0].Sequence
-	s.vendorTold(&VendorTold{VendorID: "other", UpTo: 100})
+	s.events.told(&VendorTold{VendorID: "other", UpTo: 100})
 	require.Equal(t, first, s.events.all()[0].Sequence)
-	s.vendorTold(&VendorTold{VendorID: "vector-de", UpTo: first})
+	s.events.told(&VendorTold{VendorID: "vector-de", UpTo: first})
 	require.Equal(t, first+1, s.events.all()[0].Sequence)
-	page := s.vendorEventPage(&ListVendorEvents{VendorID: "vector-de", After: first + 1, Limit: 1})
+	page := s.events.page(&ListVendorEvents{VendorID: "vector-de", After: first + 1, Limit: 1})
 	require.Len(t, page.Items, 1)
 	require.Equal(t, first+2, page.Items[0].Sequence)
 
 	for range core.MaxVendorEvents + 3 {
-		s.licenseEvent(core.EventLicenseAmended, l)
+		s.events.queueAbout(core.EventLicenseAmended, l)
 	}
 	require.Len(t, s.events.all(), core.MaxVendorEvents, "the oldest are lost")
 	require.Equal(t, s.meta.VendorEvents, s.events.all()[core.MaxVendorEvents-1].Sequence)
-	s.vendorTold(&VendorTold{VendorID: "vector-de", UpTo: s.meta.VendorEvents})
+	s.events.told(&VendorTold{VendorID: "vector-de", UpTo: s.meta.VendorEvents})
 	require.Empty(t, s.events.all())
 	require.Empty(t, s.events.ofVendor)
 	require.Empty(t, s.events.vendors)
@@ -108,14 +108,14 @@ func TestVendorEventPages(t *testing.T) {
 		s.vendors[id] = &Vendor{ID: id, Status: status}
 	}
 	for i := range 35 {
-		s.tellVendor(VendorEvent{VendorID: core.VendorID(fmt.Sprintf("v%d", i%5)), Kind: core.EventCustomerBlocked, TenantID: "mercedes"})
+		s.events.queue(VendorEvent{VendorID: core.VendorID(fmt.Sprintf("v%d", i%5)), Kind: core.EventCustomerBlocked, TenantID: "mercedes"})
 	}
 	for i, e := range s.events.all() {
 		require.EqualValues(t, i+1, e.Sequence, "by sequence, as on the disk")
 	}
 	walk := func(limit int64) (seen []string) {
 		for list := (&ListVendorEvents{Limit: limit}); ; {
-			page := s.vendorEventPage(list)
+			page := s.events.page(list)
 			if len(page.Items) == 0 {
 				return seen
 			}
@@ -132,7 +132,7 @@ func TestVendorEventPages(t *testing.T) {
 	for _, limit := range []int64{1, 3, 7, 8} {
 		require.Equal(t, all, walk(limit))
 	}
-	s.vendorTold(&VendorTold{VendorID: "v2", UpTo: 30})
+	s.events.told(&VendorTold{VendorID: "v2", UpTo: 30})
 	require.NotContains(t, walk(100), "v2 28")
 	require.Contains(t, walk(100), "v2 33")
 	require.Len(t, walk(100), 15)
@@ -143,7 +143,7 @@ func TestOneEventAboutBeingBlockedWaits(t *testing.T) {
 	const hour = 3_600_000
 	s, _ := provisioned()
 	s.setVendorStatus(&SetVendorStatus{ID: "vector-de", Status: core.TenantActive})
-	s.vendorTold(&VendorTold{VendorID: "vector-de", UpTo: 2})
+	s.events.told(&VendorTold{VendorID: "vector-de", UpTo: 2})
 	for _, c := range []struct {
 		at, told int64
 		sequence uint64
@@ -154,7 +154,7 @@ func TestOneEventAboutBeingBlockedWaits(t *testing.T) {
 		}
 		require.Equal(t, []VendorEvent{{
 			Sequence: c.sequence, AtMillis: midYear + c.told, VendorID: "vector-de", Kind: core.EventCustomerBlocked, TenantID: "mercedes",
-		}}, s.vendorEventPage(&ListVendorEvents{}).Items)
+		}}, s.events.page(&ListVendorEvents{}).Items)
 	}
 }
 

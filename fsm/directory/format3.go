@@ -65,7 +65,7 @@ func (s *state) amendLicense(c *AmendLicense) *LicenseResult {
 		if l.Revision > 0 { // else its group has no say
 			l.Before = &Amended{l.Revision + 1, l.Terms, l.Prices, l.TermMonths, l.TermDays, l.Deal.Agreed, nil}
 		} else {
-			s.licenseEvent(core.EventLicenseAmended, l)
+			s.events.queueAbout(core.EventLicenseAmended, l)
 		}
 		l.Terms, l.Prices, l.TermMonths, l.TermDays, l.Deal = next.Terms, next.Prices, next.TermMonths, next.TermDays, next.Deal
 		l.revise()
@@ -305,7 +305,7 @@ func (s *state) correctEnded(l *License, c *AmendLicense) *LicenseResult {
 	if terms != l.Terms || !slices.Equal(prices, l.Prices) {
 		s.changeLicense(l, func() {
 			l.Terms, l.Prices = terms, prices
-			s.licenseEvent(core.EventLicenseAmended, l)
+			s.events.queueAbout(core.EventLicenseAmended, l)
 		})
 	}
 	return s.licensed(l, false)
@@ -339,7 +339,7 @@ func (s *state) waive(l *License, c *SetLicenseStatus) *LicenseResult {
 		if l.Status != core.LicenseRevoked { // so that another license can cover its days
 			l.Status, l.RevokedMillis = core.LicenseRevoked, l.Terms.EndMillis
 		}
-		s.licenseEvent(core.EventLicenseAmended, l)
+		s.events.queueAbout(core.EventLicenseAmended, l)
 	})
 	return s.licensed(l, false)
 }

@@ -331,13 +331,13 @@ func (s *state) licenseSynced(c *LicenseSynced) *LicenseResult {
 		l.Synced, l.Fresh = c.Revision, false
 		if b := l.Before; b != nil && b.Revision <= c.Revision {
 			l.Before = nil
-			s.licenseEvent(core.EventLicenseAmended, l)
+			s.events.queueAbout(core.EventLicenseAmended, l)
 		}
 		if l.Before == nil {
 			l.Ended = nil
 		}
 		if l.ProvisionedMillis == 0 && l.Status != core.LicenseRevoked {
-			s.licenseEvent(core.EventLicenseProvisioned, l)
+			s.events.queueAbout(core.EventLicenseProvisioned, l)
 			l.ProvisionedMillis = s.meta.ClockMillis
 			l.Notified = c.Notified
 			l.Notice = NoticeNowhere

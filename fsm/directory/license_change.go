@@ -69,7 +69,7 @@ func changeLicenses(s *state, c *ChangeLicenses) *LicenseResult {
 			}
 		})
 		for _, kind := range change.Events {
-			s.licenseEvent(kind, l)
+			s.events.queueAbout(kind, l)
 		}
 		switch {
 		case l.over() && !was.over():

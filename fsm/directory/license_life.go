@@ -60,13 +60,13 @@ func (s *state) setLicenseStatus(c *SetLicenseStatus) *LicenseResult {
 		switch c.Status {
 		case core.LicenseSuspended:
 			l.SuspendedMillis = s.meta.ClockMillis
-			s.licenseEvent(core.EventLicenseSuspended, l)
+			s.events.queueAbout(core.EventLicenseSuspended, l)
 		case core.LicenseRevoked:
 			l.RevokedMillis, l.Deal.Annulled = s.meta.ClockMillis, c.Annul
 			s.hold(l, c.Paid)
-			s.licenseEvent(core.EventLicenseRevoked, l)
+			s.events.queueAbout(core.EventLicenseRevoked, l)
 		default:
-			s.licenseEvent(core.EventLicenseResumed, l)
+			s.events.queueAbout(core.EventLicenseResumed, l)
 		}
 		l.Fresh = false
 		l.revise()
@@ -96,7 +96,7 @@ func (s *state) endLicensesOf(id core.TenantID, atMillis int64) bool {
 			if !l.over() {
 				l.Leave(s.lives.byID[id].LeftMillis, atMillis)
 				l.Status, l.RevokedMillis = core.LicenseRevoked, atMillis
-				s.licenseEvent(core.EventLicenseRevoked, l)
+				s.events.queueAbout(core.EventLicenseRevoked, l)
 			}
 			l.SuspendedMillis, l.Before, l.Fresh = 0, nil, false
 			l.Notice, l.Synced = NoticeNowhere, l.Revision
@@ -152,10 +152,10 @@ func (s *state) endLicenses(c *EndLicenses) *Ack {
 		s.changeLicense(l, func() {
 			if end <= now {
 				l.Status = core.LicenseExpired
-				s.licenseEvent(core.EventLicenseExpired, l)
+				s.events.queueAbout(core.EventLicenseExpired, l)
 				return
 			}
-			s.licenseEvent(core.EventLicenseRenewed, l)
+			s.events.queueAbout(core.EventLicenseRenewed, l)
 			s.renewDeal(l)
 			l.Terms.EndMillis = end
 			l.revise()

@@ -80,8 +80,8 @@ func newState(out sink) *state {
 		licenses:      newLicenseTable(),
 		customers:     newCustomerTable(),
 		lives:         newLives(),
-		events:        newVendorEvents(),
 	}
+	s.events = newVendorEvents(out, &s.meta, func(id core.VendorID) *Vendor { return s.vendors[id] })
 	s.tokens = newAdminTokens(out, func() *Init { return s.cluster })
 	s.certFiles = certFiles{out: out, nowMillis: func() int64 { return s.meta.ClockMillis }}
 	return s

@@ -172,7 +172,7 @@ func TestMemoryFollowsTheRecords(t *testing.T) {
 	overview := func(s *state) []any {
 		all := []any{
 			s.hash(), s.placement(nil), s.unprovisioned(&List{}), s.pendingRegistrations(nil), s.unfinished(nil), s.plans(&List{}),
-			s.vendorEventPage(&ListVendorEvents{}), s.tokens.page(&List{}), s.linkPage(&ListLinks{TenantID: "t0"}), s.licensePage(&ListLicenses{VendorID: "s0"}),
+			s.events.page(&ListVendorEvents{}), s.tokens.page(&List{}), s.linkPage(&ListLinks{TenantID: "t0"}), s.licensePage(&ListLicenses{VendorID: "s0"}),
 		}
 		for i, answer := range all[1:] {
 			message, _ := answer.(msgp.Marshaler)
