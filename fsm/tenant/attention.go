@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -74,7 +75,7 @@ func (m *Machine) mailUnfit(t *tenant, known *seats.License, l *license.License,
 	}
 	it := core.TodayItem{Cause: core.CausePlan, Vendor: vendor}
 	if most := m.ack.Use.MaxSeats; most > 0 {
-		it.Limit = count(most)
+		it.Limit = notices.Count(most)
 	}
 	if f := m.store.Format(); f >= 4 {
 		it.Seats, it.Vendors = m.state.planUse(f, t, t.plan, known, l).Seats, m.ack.Use.MaxVendors

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
@@ -31,7 +32,7 @@ func (q *question) concerns(ask *license.ListConcerns) (*license.Concerns, error
 			scan.only, scan.tenant = v.tenant, int(v.tenant.Number)-1
 			scan.found.Caps = v.capsNearlyUsed(max(v.state.Now, ask.NowMillis))
 			scan.found.Sizes = slices.DeleteFunc(v.sizes(max(v.state.Now, ask.NowMillis)), func(s license.SizeUse) bool {
-				return reached(0, s.Used, s.Max) < core.NearlyUsed
+				return notices.Reached(0, s.Used, s.Max) < core.NearlyUsed
 			})
 			scan.found.Wanted, scan.found.Alerts = v.tenant.alerts.CountOpen()
 			scan.found.Refused = v.tenant.refusedLately(max(v.state.Now, ask.NowMillis))
@@ -303,7 +304,7 @@ func (v view) capsNearlyUsed(now int64) (near []license.CapUse) {
 		c := &v.tenant.Settings.Caps[i]
 		name, sums := v.spentUnder(c, month, now)
 		add := func(used, limit int64, currency core.Currency) {
-			if reached(0, used, limit) >= core.NearlyUsed {
+			if notices.Reached(0, used, limit) >= core.NearlyUsed {
 				near = append(near, license.CapUse{LicenseID: c.LicenseID, KeyID: c.KeyID, Name: name, Used: used, Limit: limit, Currency: currency})
 			}
 		}

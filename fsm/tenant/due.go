@@ -81,7 +81,7 @@ func (m *Machine) applyExpire(e *license.Expire) (*license.Ack, error) {
 
 // forget drops whatever has become too old. It runs at the start of every entry.
 func (m *Machine) forget() {
-	m.expireSignUps()
+	m.state.signUps.Expire(m.store, m.state.Now)
 	m.expireGathered()
 	m.forgetIntended()
 	m.state.engine.ForgetOld()

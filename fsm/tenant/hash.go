@@ -32,7 +32,7 @@ func (s *state) hash(f fsm.Format) [32]byte {
 			h.Add(t.record())
 		}
 	}
-	h.signUps(&s.signUps)
+	s.signUps.Hash(h.Hasher)
 	s.engine.Ledger.Intents.Hash(h.Hasher, s.Now)
 	s.engine.StaleAttempts.Hash(h.Hasher)
 	return h.Sum()

@@ -3,6 +3,7 @@ package tenant
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 )
 
@@ -25,7 +26,6 @@ func (h host) Audit(t *seats.Tenant, r *license.Audit) { h.m.audit(whole(t), r) 
 func (h host) TouchTenant(t *seats.Tenant)             { h.m.state.touchTenant(whole(t)) }
 func (h host) TouchKey(k *keys.Key)                    { h.m.state.touchKey(k) }
 func (h host) CheckoutLimit(t *seats.Tenant) int64     { return h.m.state.checkoutLimit(whole(t)) }
-func (h host) OverageGranted(l *seats.License)         { h.m.warnSeats(whole(l.Tenant()), l) }
 
 func (h host) RefusesFingerprint(t *seats.Tenant, k *keys.Key, c *license.Checkout) bool {
 	return whole(t).guardsFingerprints() && h.m.state.refusesFingerprint(whole(t), k, c)
@@ -44,5 +44,14 @@ func (h host) Granted(t *seats.Tenant, k *keys.Key, c *license.Checkout) {
 }
 
 func (h host) Charged(k *keys.Key, l *seats.License, uses, minor int64) {
-	h.m.warnCaps(whole(l.Tenant()), k, l, uses, minor)
+	for _, w := range notices.CapWarnings(h.m.state.engine.Decider, k, l, uses, minor) {
+		h.m.on(whole(l.Tenant())).notices().Warn(l, w)
+	}
+}
+
+func (h host) OverageGranted(l *seats.License) {
+	about, w := notices.RaisePeak(l, h.m.store.Format())
+	if w != nil {
+		h.m.on(whole(l.Tenant())).notices().Warn(about, w)
+	}
 }

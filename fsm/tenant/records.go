@@ -113,15 +113,3 @@ type recipient struct {
 	UserID  core.UserID // empty: a license's contact
 	Message string      // written by the vendor, for a contact
 }
-
-// signUpRecord is a sign-up. Its key is its number, in order of creation.
-//
-//msgp:tuple signUpRecord
-type signUpRecord struct {
-	Tenant core.TenantID
-	Put    license.PutSignUp
-	// Tries since HourMillis: Wrong with a wrong token, Right with the right one.
-	HourMillis int64
-	Wrong      int64
-	Right      int64
-}

@@ -15,9 +15,7 @@ import (
 // removeTenant removes a tenant that has no leases, and leaves a tombstone.
 func (m *Machine) removeTenant(t *tenant) error {
 	s := m.state
-	if u := s.signUps.byTenant[t.name]; u != nil {
-		m.removeSignUp(u)
-	}
+	s.signUps.Remove(m.store, t.name)
 	m.withdraw(t)
 	s.removed[t.name] = true
 	return m.erase(t, &tenant{Tenant: seats.Tenant{Number: t.Number}, name: t.name, epoch: t.epoch, removed: true})

@@ -6,6 +6,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/alerts"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -173,12 +174,12 @@ func (i inventory) OverageMarks(id core.LicenseID) (marks []*mails.Warning) {
 		return nil
 	}
 	mark := func(l *seats.License, used, limit int64) {
-		if percent := reached(0, used, limit); percent > 0 {
-			marks = append(marks, i.s.warning(i.store.Format(), l, &mails.Warning{Meter: mails.MeterSeats, Percent: percent, Used: count(used), Limit: count(limit)}))
+		if percent := notices.Reached(0, used, limit); percent > 0 {
+			marks = append(marks, view{i.s, i.t, i.store}.notices().Describe(l, i.s.Month(), &mails.Warning{Meter: mails.MeterSeats, Percent: percent, Used: notices.Count(used), Limit: notices.Count(limit)}))
 		}
 	}
-	if p := of.Pool(); marksAddUp(p, i.store.Format()) {
-		mark(p.Lead(), overagePeak(p, i.s.Month()), p.Limit().MaxOverage)
+	if p := of.Pool(); notices.MarksAddUp(p, i.store.Format()) {
+		mark(p.Lead(), notices.OveragePeak(p, i.s.Month()), p.Limit().MaxOverage)
 		return marks
 	}
 	for _, l := range i.t.Products[of.ProductID] {
@@ -198,10 +199,10 @@ func (i inventory) Short(id core.LicenseID) bool {
 	for _, l := range of.Pool().InForce() {
 		shown := i.s.engine.Decider.ShownWith(l, its[l])
 		used, limit := l.Occupied().Overage, l.Entitlement().OverageCapacity()
-		if p := l.Pool(); marksAddUp(p, i.store.Format()) {
+		if p := l.Pool(); notices.MarksAddUp(p, i.store.Format()) {
 			used, limit = p.Occupied().Overage, p.Limit().MaxOverage
 		}
-		if shown.Waiting > 0 || reached(0, used, limit) > 0 {
+		if shown.Waiting > 0 || notices.Reached(0, used, limit) > 0 {
 			return true
 		}
 		full = full && shown.Available() <= 0

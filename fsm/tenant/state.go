@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/signups"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/vendors"
@@ -35,7 +36,7 @@ type state struct {
 	outbox delivery.Outbox
 
 	erasures   timers.Heap // one for each tenant that has any
-	signUps    signUps
+	signUps    signups.Table
 	gathered   container.Queue[*gathered] // by sequence, including forgotten ones
 	noting     []*tenant                  // tenants whose audit logs have intents, in any order
 	unreviewed []*tenant                  // tenants with records to be reviewed; not part of the state

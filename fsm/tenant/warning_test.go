@@ -46,9 +46,9 @@ func TestOverageMarksCountAddOns(t *testing.T) {
 	step("overage.warning 50", "mail.overage_warning 50 BILL")
 	d.giveBack(half.ID)
 	step("alert.resolved alert-1 overage")
-	o.giveBack(o.seat("cad", "bob", 6))
-	o.reviewed()
-	require.Contains(t, o.told(), "mail.overage_warning 80 bill", "a burst that is over before the review")
+	d.giveBack(d.hourSeat("cad", "bob", 6).ID)
+	d.reviewed()
+	require.Contains(t, d.told(), "mail.overage_warning 80 bill", "a burst that is over before the review")
 }
 
 func TestMailsAreToldOfUnits(t *testing.T) {
