@@ -65,6 +65,14 @@ linters:
               desc: a machine never knows Raft; declare the method set in fsm and let node/engine adapt it
             - pkg: github.com/hashicorp/raft
               desc: a machine never knows Raft
+        "seats (the engine has no store or lock of its own)":
+          list-mode: lax
+          files: ["**/fsm/tenant/internal/seats/*.go", "!$test"]
+          deny:
+            - pkg: github.com/cockroachdb/pebble
+              desc: read and write through Env.Store
+            - pkg: sync
+              desc: the host holds the lock
         "cluster (bytes in, bytes out, no package of ours but core)":
           list-mode: lax
           files: ["**/cluster/*.go", "**/raftlog/*.go", "**/raftpipe/*.go", "!$test"]

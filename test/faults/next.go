@@ -22,9 +22,9 @@ var nextEdits = []struct{ file, old, new string }{
 	{"fsm/license/command.go", "// nil: a plain checkout\n}", "\n	Zone    string `since:\"NEXT\"`\n}"},
 	{"fsm/license/command.go", "	With []Lease `since:\"3\"`\n}", "	With []Lease `since:\"3\"`\n	Zone     string `since:\"NEXT\"`\n}"},
 	{"fsm/license/command.go", "	// 14 is retired", "	OpLeadNext = Command[Lead, Ack]{Op: 200, Since: NEXT}\n	// 14 is retired"},
-	{"fsm/tenant/checkout.go", "(*Machine).applyCheckout)", "(*Machine).applyNextCheckout)"},
-	{"fsm/tenant/expiry.go", "	return m.command(license.OpLead.Op,", "	if m.Format() >= NEXT {\n		return m.command(license.OpLeadNext.Op, &license.Lead{Node: node})\n	}\n	return m.command(license.OpLead.Op,"},
-	{"fsm/tenant/expiry.go", "\n// expiry returns when", `
+	{"fsm/tenant/seat_commands.go", "byEngine((*seats.Engine).Checkout))", "(*Machine).applyNextCheckout)"},
+	{"fsm/tenant/due.go", "	return m.command(license.OpLead.Op,", "	if m.Format() >= NEXT {\n		return m.command(license.OpLeadNext.Op, &license.Lead{Node: node})\n	}\n	return m.command(license.OpLead.Op,"},
+	{"fsm/tenant/due.go", "\nfunc init() {", `
 func init() { handleGroup(license.OpLeadNext, (*Machine).applyNextLead) }
 
 func (m *Machine) applyNextLead(c *license.Lead) (*license.Ack, error) {
@@ -36,18 +36,18 @@ func (m *Machine) applyNextCheckout(t *tenant, c *license.Checkout) (*license.Le
 	if c.Zone != "" {
 		m.state.zoned++
 	}
-	r, err := m.applyCheckout(t, c)
+	r, err := m.state.engine.Checkout(&t.Tenant, c)
 	if r != nil {
 		r.Zone = "next"
 	}
 	return r, err
 }
 
-// expiry returns when`},
-	{"fsm/tenant/state.go", "	applied   uint64\n", "	applied   uint64\n	zoned     uint64\n"},
+func init() {`},
+	{"fsm/tenant/state.go", "	applied uint64\n", "	applied uint64\n	zoned uint64\n"},
 	{"fsm/tenant/records.go", "	Restore license.Restore `since:\"3\"`\n", "	Restore license.Restore `since:\"3\"`\n	Zoned uint64 `since:\"NEXT\"`\n"},
-	{"fsm/tenant/disk.go", "EndedFloor: s.endedFloor,", "EndedFloor: s.endedFloor, Zoned: s.zoned,"},
-	{"fsm/tenant/disk.go", "	s.leadSince, s.endedFloor,", "	s.zoned = r.Zoned\n	s.leadSince, s.endedFloor,"},
+	{"fsm/tenant/disk.go", "Restore: s.restore,", "Restore: s.restore, Zoned: s.zoned,"},
+	{"fsm/tenant/disk.go", "	s.LeadSince, s.engine.", "	s.zoned = r.Zoned\n	s.LeadSince, s.engine."},
 	{"shard/propose.go", "	pooled, _ := buffers.Get().(*[]byte) // the pool holds nothing else\n	command, err", "	if c, ok := payload.(*license.Checkout); ok && header.Format >= NEXT {\n		c.Zone = \"eu\"\n	}\n	pooled, _ := buffers.Get().(*[]byte)\n	command, err"},
 }
 

@@ -2,6 +2,7 @@ package size
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -17,19 +18,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// limit is how many of a unit each may have. Those that were larger when the limit was set are listed with their
-// counts of that day, and can grow by growthPercent until they are split. Don't add to these lists or raise a count.
+// limit is how many of a unit each may have.
 type limit struct {
-	unit   string
-	most   int
-	larger map[string]int
+	unit  string
+	most  int
+	lower map[string]int
 }
 
-const growthPercent = 3
-
 var (
-	packageLimit = limit{"lines", 13_000, map[string]int{"fsm/tenant": 25_107}}
-	typeLimit    = limit{"methods", 160, map[string]int{"fsm/tenant.Machine": 485, "fsm/directory.state": 171}}
+	packageLimit = limit{"lines", 13_000, map[string]int{"fsm/tenant": 10_000}}
+	typeLimit    = limit{"methods", 160, nil}
 )
 
 func TestSizes(t *testing.T) {
@@ -41,13 +39,8 @@ func TestSizes(t *testing.T) {
 
 func (l limit) breaches(counts map[string]int) (all []string) {
 	for name, count := range counts {
-		if most := max(l.most, l.larger[name]*(100+growthPercent)/100); count > most {
+		if most := cmp.Or(l.lower[name], l.most); count > most {
 			all = append(all, fmt.Sprintf("%s has %d %s, and may have %d: split it", name, count, l.unit, most))
-		}
-	}
-	for name := range l.larger {
-		if counts[name] <= l.most {
-			all = append(all, name+" is within the limit now: remove it from the list")
 		}
 	}
 	slices.Sort(all)
@@ -108,10 +101,9 @@ func TestWhatCounts(t *testing.T) {
 }
 
 func TestBreaches(t *testing.T) {
-	l := limit{"lines", 10, map[string]int{"grown": 100, "overgrown": 100, "split": 100}}
+	l := limit{"lines", 10, map[string]int{"host": 5}}
 	require.Equal(t, []string{
+		"host has 6 lines, and may have 5: split it",
 		"large has 11 lines, and may have 10: split it",
-		"overgrown has 104 lines, and may have 103: split it",
-		"split is within the limit now: remove it from the list",
-	}, l.breaches(map[string]int{"full": 10, "large": 11, "grown": 103, "overgrown": 104, "split": 10}))
+	}, l.breaches(map[string]int{"full": 10, "large": 11, "host": 6}))
 }
