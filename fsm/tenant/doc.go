@@ -1,6 +1,6 @@
-// Package tenant implements the tenant machine, which holds the tenants of one Raft group. This package
-// has what a checkout touches: licenses and their pools, leases, queues, API keys, usage and overage. Users,
-// invoices, delivery, audit logs and alerts are parts in packages of their own, see parts.go.
+// Package tenant implements the tenant machine, which holds the tenants of one Raft group. It decodes and authorizes commands,
+// answers queries, and loads, moves and erases tenants. Seats are decided by package seats, which it hosts (host.go). Keys, users,
+// invoices and the rest are parts in packages of their own (parts.go).
 //
 // Its messages are defined in package license.
 //

@@ -16,7 +16,7 @@
 //
 // A seed gives a history: steps of programs, of a vendor, of a tenant's administrator and of the cluster. A tenant
 // machine lives through it. The judges know what was sent, the replies and the public lists. They share no code with
-// the machine or its reference model, and where a promise leaves the machine a choice, they accept every choice.
+// the machine, and where a promise leaves the machine a choice, they accept every choice.
 // A history that breaks a promise is shrunk to the steps that matter, and printed with its replies.
 //
 // Of the limits of M2 that docs/reference/overage.md lists, histories reach two, which the judges allow: an included use that is taken back
