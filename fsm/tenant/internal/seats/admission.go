@@ -24,8 +24,7 @@ func (e *Engine) Checkout(t *Tenant, c *license.Checkout) (*license.LeaseResult,
 	return &e.result, e.admit(request{Checkout: c, tenant: t})
 }
 
-// Preview says what a new checkout would get. Its pools catch up with the clock first. It takes no seat, ends no overdue
-// lease, and is neither counted nor recorded.
+// Preview returns what a new checkout would get. Its pools catch up with the clock, but it takes no seat, ends no overdue lease and is not counted or recorded.
 func (e *Engine) Preview(t *Tenant, c *license.Checkout) (*license.LeaseResult, error) {
 	return &e.result, e.admit(request{Checkout: c, tenant: t, preview: true})
 }
@@ -111,7 +110,7 @@ func (e *Engine) findSeats(r request) error {
 	return e.takeSeats(r, lic)
 }
 
-// ticket returns the one that a request has from an earlier try, or nil.
+// ticket returns the ticket from an earlier attempt of the request, or nil.
 func (r request) ticket() *Hold {
 	if len(r.tenant.seats.tickets) == 0 {
 		return nil
@@ -166,7 +165,7 @@ func (e *Engine) UseKey(k *keys.Key) {
 }
 
 // replay answers a repeated intent with its original reply, or refuses an intent reused with a
-// different body. It reports whether m.result holds the reply.
+// different body. It reports whether e.result holds the reply.
 func (e *Engine) replay(req request) (bool, error) {
 	t, k, c := req.tenant, req.key, req.Checkout
 	id, ok := e.Ledger.Intents.Find(k, c.Intent, e.Now)
@@ -203,7 +202,7 @@ func (e *Engine) replay(req request) (bool, error) {
 	return true, err
 }
 
-// asGranted returns the lease in m.record as its checkout's reply had it. l is nil if it has ended.
+// asGranted returns the lease in e.Ledger.record as its checkout's reply showed it. l is nil if the lease has ended.
 func (e *Engine) asGranted(t *Tenant, l *Lease) license.Lease {
 	r := &e.Ledger.record
 	if e.Format < 2 {
@@ -220,7 +219,7 @@ func (e *Engine) asGranted(t *Tenant, l *Lease) license.Lease {
 	return shown
 }
 
-// refuseEarlierAttempts keeps the earlier tries of a request that gets no seat from getting one later.
+// refuseEarlierAttempts prevents delayed earlier attempts of a refused request from getting a seat.
 func (e *Engine) refuseEarlierAttempts(r request) {
 	e.StaleAttempts.RefuseEarlier(e.Store, r.key, r.Checkout, e.Now)
 }

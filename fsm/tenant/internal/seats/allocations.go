@@ -12,7 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
-// Each seat of a lease or a hold is of one license, which has its price and its terms. Lists of allocations are never
+// Each seat of a lease or a hold is allocated from one license, which sets its price and terms. Lists of allocations are never
 // changed in place, since records refer to them.
 
 func (l *Lease) allocations() []stored.Allocation {
@@ -29,7 +29,7 @@ func (h *Hold) allocations() []stored.Allocation {
 	return []stored.Allocation{{License: h.License, Commit: h.Commit, Overage: h.Overage}}
 }
 
-// assign replaces the seats of an untracked hold likewise.
+// assign replaces the seats of an untracked hold. A hold without seats keeps its license.
 func (h *Hold) assign(allocations []stored.Allocation) {
 	sum := stored.Sum(allocations)
 	h.Commit, h.Overage, h.Allocations = sum.Commit, sum.Overage, stored.Several(allocations)
@@ -42,12 +42,12 @@ func plus(a, b core.Pool, sign int64) core.Pool {
 	return core.Pool{Commit: a.Commit + sign*b.Commit, Overage: a.Overage + sign*b.Overage}
 }
 
-// takenBut returns the seats of a license that are in use or set aside, but for some holds.
+// takenBut returns the license's seats that are in use or set aside, excluding those of the given holds.
 func (l *License) takenBut(own []*Hold) core.Pool {
 	return plus(plus(l.seats, l.aside, 1), l.heldBy(own), -1)
 }
 
-// room returns the free seats of a license, if those of some holds were free too.
+// room returns the license's free seats, counting those of the given holds as free.
 func (l *License) room(own []*Hold) core.Pool { return l.roomBeside(l.takenBut(own)) }
 
 func (l *License) roomBeside(taken core.Pool) core.Pool {
@@ -68,7 +68,7 @@ func (l *License) heldBy(holds []*Hold) (seats core.Pool) {
 	return seats
 }
 
-// cheapestFirst orders licenses by what their overage costs now.
+// cheapestFirst orders licenses by their current overage price.
 func (d Decider) cheapestFirst(licenses []*License) []*License {
 	if len(licenses) < 2 {
 		return licenses
@@ -76,8 +76,8 @@ func (d Decider) cheapestFirst(licenses []*License) []*License {
 	return slices.SortedStableFunc(slices.Values(licenses), func(a, b *License) int { return cmp.Compare(a.OverageFee(d.Now), b.OverageFee(d.Now)) })
 }
 
-// spread distributes seats over licenses: committed ones in their order, or all to the first that has enough, and
-// overage to the cheapest. Seats that find no room of their type take what there is. left has those that find none.
+// spread distributes seats over licenses. Committed seats go to the first license with room for all of them, or else fill the licenses in order.
+// Overage goes to the cheapest first. Seats without room of their own type use room of the other type. left holds the seats that do not fit.
 func (d Decider) spread(licenses []*License, seats core.Pool, roomOf func(*License) core.Pool) (allocations []stored.Allocation, left core.Pool) {
 	rooms := make(map[*License]*core.Pool, len(licenses))
 	for _, l := range licenses {
@@ -114,7 +114,7 @@ func (d Decider) allocationsFor(licenses []*License, seats core.Pool, own []*Hol
 	return stored.Joined(allocations, stored.Allocation{License: licenses[0].number, Commit: left.Commit, Overage: left.Overage})
 }
 
-// tier is the overage seats of one license. Lists of them have the cheapest first.
+// tier is the overage seats of one license. Lists of tiers are sorted cheapest first.
 type tier struct {
 	license *License
 	seats   int64
@@ -138,8 +138,8 @@ func (d Decider) price(tiers []tier) (minor int64) {
 	return minor
 }
 
-// deal returns to which licenses the uses numbered [from, to) go, if they are dealt in turn to the so many cheapest overage
-// seats of allocations. Those that there is no seat for go to the license of a lease.
+// deal assigns the uses numbered [from, to) round-robin to the cheapest overage seats of allocations, and returns the uses per license.
+// seats is the length of a round. Uses without a seat go to the license of l.
 func (d Decider) deal(l *Lease, allocations []stored.Allocation, seats, from, to int64) (uses []tier) {
 	left, begin := to-from, int64(0)
 	if len(l.pool.licenses) == 1 {
@@ -162,9 +162,9 @@ func (d Decider) deal(l *Lease, allocations []stored.Allocation, seats, from, to
 	return uses
 }
 
-// A seat is free if its license has it free, and so has the pool, in which the seats of ended licenses count too.
+// A seat is free only if both its license and its pool have room. The pool also counts the seats in use under ended licenses.
 
-// taken returns the seats that are in use or set aside, but for some holds.
+// taken returns the seats that are in use or set aside, excluding those of the given holds.
 func (p *Pool) taken(but ...*Hold) core.Pool {
 	seats := p.seats
 	if p.index != nil {
@@ -180,14 +180,14 @@ func (p *Pool) inUse() core.Pool {
 	return p.occupied(p.seats, func(l *License) core.Pool { return l.seats })
 }
 
-// occupied returns which of the pool's seats some take, given how many of them each license has. Those of a type beyond what their
-// license has of it, such as after an amendment, take seats of the other type.
+// occupied returns the committed and overage capacity that seats take up; of returns each license's part of them. Seats that exceed
+// their license's capacity of one type, for example after an amendment, take up capacity of the other type.
 func (p *Pool) occupied(seats core.Pool, of func(*License) core.Pool) core.Pool {
 	if !p.pooled {
 		return seats
 	}
 	fit := func(has core.Pool, e core.Entitlement) {
-		commit, overage := has.Commit-e.CommitQty, has.Overage-e.OverageCapacity() // beyond
+		commit, overage := has.Commit-e.CommitQty, has.Overage-e.OverageCapacity() // seats beyond the entitlement
 		n := max(0, min(commit, -overage)) - max(0, min(overage, -commit))
 		seats.Commit, seats.Overage = seats.Commit-n, seats.Overage+n
 	}
@@ -198,8 +198,7 @@ func (p *Pool) occupied(seats core.Pool, of func(*License) core.Pool) core.Pool 
 	return seats
 }
 
-// takenFrom returns the seats that somebody can't have: those in use, and those that are set aside, reserved
-// or kept for others.
+// takenFrom returns the seats that are unavailable to a requester: those in use, and those set aside, reserved or kept for others.
 func (p *Pool) takenFrom(f *rules.Match, own []*Hold, before *ahead) core.Pool {
 	ix, taken := p.index, p.taken()
 	if ix == nil {
@@ -226,12 +225,12 @@ func (p *Pool) takenFrom(f *rules.Match, own []*Hold, before *ahead) core.Pool {
 	return plus(taken, mine, -1)
 }
 
-// notInUse returns the seats of some licenses that no lease has.
+// notInUse returns the seats of the given licenses that no lease holds.
 func (p *Pool) notInUse(licenses []*License) core.Pool {
 	return p.within(p.inUse(), licenses, func(l *License) core.Pool { return l.roomBeside(l.seats) })
 }
 
-// within returns how many seats of some licenses are free, and free in the pool beside those that are taken.
+// within returns the free seats of the given licenses, limited to the room that taken leaves in the pool.
 func (p *Pool) within(taken core.Pool, licenses []*License, roomOf func(*License) core.Pool) (free core.Pool) {
 	for _, l := range licenses {
 		room := roomOf(l)
@@ -243,7 +242,7 @@ func (p *Pool) within(taken core.Pool, licenses []*License, roomOf func(*License
 	return free
 }
 
-// open returns the seats of some licenses that somebody can have, in the form that core.Pool.Grant decides by.
+// open returns the seats of the given licenses that are available to a requester, as inputs for core.Pool.Grant.
 func (p *Pool) open(licenses []*License, f *rules.Match, own []*Hold, before *ahead) (core.Pool, core.Entitlement) {
 	return p.narrowed(p.takenFrom(f, own, before), licenses, func(l *License) core.Pool { return before.leaves(l, own) })
 }

@@ -66,12 +66,12 @@ func (d Decider) accepts(lic *License, c *license.Checkout) (code core.Code, det
 	return core.OK, ""
 }
 
-// attempt is a checkout on the long way: one with options, or of a pool with an index.
+// attempt is a checkout on the slow path, such as one with options or for a pool with an index.
 type attempt struct {
 	want
 	checkout request
 	options  license.CheckoutOptions
-	pools    []*Pool // that may serve it, in order
+	pools    []*Pool // the pools that may serve it, in order
 	part     stored.Membership
 	priority int64 // of its job
 
@@ -107,7 +107,7 @@ func (e *Engine) newAttempt(r request, ticket *Hold) *attempt {
 	return a
 }
 
-// add lets a pool serve an attempt with a product.
+// add records that p may serve the attempt with the given product.
 func (a *attempt) add(p *Pool, product core.ProductID) {
 	if a.Products == nil && product != p.lead.ProductID {
 		for _, earlier := range a.pools {
@@ -123,7 +123,7 @@ func (a *attempt) add(p *Pool, product core.ProductID) {
 	}
 }
 
-// spelling returns how an attempt has written a product, if that is not as its id.
+// spelling returns the request's spelling of a product, or "" if it equals the product's id.
 func (a *attempt) spelling(product core.ProductID) (spelled string) {
 	for i := len(a.options.Fallbacks); i >= 0; i-- {
 		name := string(a.checkout.ProductID)
@@ -178,7 +178,7 @@ func (e *Engine) seatCheckout(r request) error {
 	return nil
 }
 
-// tryFallbacks is try for the fallbacks that draw on the same pool as a product before them, which has stood for it so far.
+// tryFallbacks tries the fallbacks that share a pool with an earlier product, since try quotes only one product per pool.
 func (e *Engine) tryFallbacks(a *attempt) bool {
 	for i := 1; i < len(a.Products); i++ {
 		rest, who := *a, *a.Requester
@@ -207,7 +207,7 @@ func (e *Engine) collectFor(a *attempt) (ended int, err error) {
 	return ended, nil
 }
 
-// refuseRecounting has a checkout try again, since one of its pools doesn't know yet what new rules leave.
+// refuseRecounting tells the caller to retry, because one of its pools is still recounting rule usage.
 func (e *Engine) refuseRecounting(r request) {
 	e.result = license.LeaseResult{Code: core.Overloaded, Detail: core.WhyRecounting.Text()}
 	if !r.preview {
@@ -230,8 +230,8 @@ func (e *Engine) refuseAttempt(a *attempt) {
 	}
 }
 
-// choose returns the pool that would serve a checkout without a ticket, with committed seats of any pool before overage.
-// If that is nil, the attempt has its refusal.
+// choose returns the pool that would serve a checkout without a ticket, preferring committed seats of any pool to overage.
+// If there is none, it returns nil and leaves the refusal in the attempt.
 func (qu *queue) choose(a *attempt) (served *Pool, best quote) {
 	for _, p := range a.pools {
 		kept := qu.aheadOfPosition(p, a.position(p))
@@ -252,7 +252,7 @@ func (qu *queue) choose(a *attempt) (served *Pool, best quote) {
 	return served, best
 }
 
-// try grants a checkout without a ticket if it can. One that would wait takes idle seats before overage.
+// try grants a checkout without a ticket if it can. A checkout that is willing to wait takes idle seats before overage.
 func (e *Engine) try(a *attempt) bool {
 	served, best := e.queue.choose(a)
 	if served == nil {
@@ -277,7 +277,7 @@ func (e *Engine) seat(p *Pool, a *attempt, q *quote) {
 	if a.ticket != nil {
 		e.Ledger.dropHold(a.ticket)
 	}
-	if a.ticket == nil || a.ticket.waits() { // an offer has taken what lingered
+	if a.ticket == nil || a.ticket.waits() { // an offer has already taken the lingering seats
 		e.Ledger.stopLingering(p, a.User, q)
 	}
 	x := q.extra(p)
@@ -303,7 +303,7 @@ func (e *Engine) seat(p *Pool, a *attempt, q *quote) {
 	e.Ledger.markDirty(p) // a ticket may share its seats
 }
 
-// extra returns what a quote of a pool says about its lease.
+// extra returns the stored.Extra for a lease granted from the quote.
 func (q *quote) extra(p *Pool) *stored.Extra {
 	x := &stored.Extra{ShareKey: q.shareKey, Shared: q.shared, Allocations: stored.Several(q.allocations)}
 	countRules(x, p, &q.match, q.commit, q.overage)
@@ -313,7 +313,7 @@ func (q *quote) extra(p *Pool) *stored.Extra {
 	return x
 }
 
-// wakeSharers wakes the tickets that could share the seats that a want has just got.
+// wakeSharers wakes the tickets that could share the seats just given to w.
 func (qu *queue) wakeSharers(p *Pool, w *want, q *quote) {
 	if q.shareKey != "" && q.shared < w.seatsIn(p) {
 		qu.wakeLike(p, w.Requester, p.tenant.License(q.allocations[0].License).Seats.Share == core.ShareHost)

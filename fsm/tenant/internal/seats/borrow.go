@@ -12,14 +12,15 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A borrowed lease is one that expires days later, whatever its TTL. Its token proves it on a machine that
-// nobody can reach, so nothing but its holder ends it before then.
+// A borrowed lease expires after days, regardless of its TTL. Its token stays valid on an offline machine,
+// so only its holder can end it early.
 
 const actionBorrow = "borrow" // an extension; the first borrowing is a checkout
 
+// Borrowed reports whether the lease is borrowed for offline use.
 func (l *Lease) Borrowed() bool { return l.extra != nil && l.extra.Borrowed }
 
-// borrowedFor reports whether a borrowed lease is the caller's. All programs of a machine share one that names it.
+// borrowedFor reports whether a borrowed lease belongs to the caller. A lease that names a machine is shared by all programs on that machine.
 func (l *Lease) borrowedFor(machine, fingerprint string) bool {
 	if machine != "" && l.extra.Machine != "" {
 		return machine == l.extra.Machine
@@ -27,7 +28,7 @@ func (l *Lease) borrowedFor(machine, fingerprint string) bool {
 	return fingerprint == l.fingerprint
 }
 
-// lends checks a license's terms for borrowing so long.
+// lends checks whether the license allows borrowing for the given duration.
 func (l *License) lends(millis int64) (core.Code, string) {
 	switch days := int64(l.Seats.BorrowDays); {
 	case days == 0:
@@ -41,9 +42,9 @@ func (l *License) lends(millis int64) (core.Code, string) {
 // borrowable returns how many seats can be borrowed at a time.
 func (p *Pool) borrowable() int64 { return max(0, p.limit.CommitQty-p.rules().BorrowLowWater) }
 
-// daysLentAt returns for how long the licenses in force at a later time lend their seats, if they have room for a borrowed
-// lease beside the others that last until then; else 0. Past the end of its own license it needs new seats: who will have the
-// others is unknown.
+// daysLentAt returns the longest borrowing, in days, that the licenses in force at a later time allow. It returns 0 if they have no room for l
+// beside the other borrowed leases that last until then. After its own license ends, l needs newly added seats, because it is
+// unknown who will hold the existing ones.
 func (d Decider) daysLentAt(l *Lease, at int64) (days int64) {
 	p := l.pool
 	if !l.includedIn(func(lic *License) bool { return lic.InForce(at) }) {
@@ -82,7 +83,7 @@ func (d Decider) daysLentAt(l *Lease, at int64) (days int64) {
 	return days
 }
 
-// seatsAt returns the seats of a lease that will be of some licenses at a later time.
+// seatsAt returns how many of the lease's committed seats will belong to the given licenses at a later time.
 func (l *Lease) seatsAt(at int64, licenses []*License) (seats int64) {
 	for _, s := range l.allocations() {
 		if slices.Contains(licenses, l.pool.tenant.License(s.License).successorAt(at)) {
@@ -102,8 +103,8 @@ func (l *Lease) unlicensedAt(at int64) (seats, since int64) {
 	return seats, since
 }
 
-// endBorrowings ends those of a pool that run out at its boundary, ahead of the next Expire: a shortened one ends with
-// its license, and must not stand in the way of the leases that pass on then.
+// endBorrowings ends the borrowed leases that expire with their license at the pool's boundary. It does not wait for the next Expire,
+// because they would block the leases that are reassigned at that boundary.
 func (ls *Leases) endBorrowings(p *Pool) {
 	if p.index == nil || p.index.borrowed == 0 {
 		return
@@ -161,7 +162,7 @@ func (d Decider) refuseExtension(l *Lease, h *license.Heartbeat) (core.Code, str
 	return p.refuseKeeping(l)
 }
 
-// refuseKeeping refuses more time to a borrowed lease that is over a limit, or has seats that a reservation lacks.
+// refuseKeeping refuses to extend a borrowed lease that exceeds a limit or holds seats that a reservation needs.
 func (p *Pool) refuseKeeping(borrowed *Lease) (core.Code, string) {
 	ix := p.index
 	f := p.match(borrowed.requester())
@@ -195,8 +196,8 @@ func (e *Engine) noteBorrowing(l *Lease, c *license.Caller) {
 	e.result = license.LeaseResult{Lease: e.Decider.Public(l)}
 }
 
-// borrowAgain answers a checkout with the lease that its key, user and machine have borrowed already, and reports whether it
-// did. So a machine that has lost its token needs no second seat. The lease is extended if it may be.
+// borrowAgain answers a checkout with the lease that its key, user and machine have already borrowed, and reports whether it replied.
+// A machine that has lost its token therefore needs no second seat. The lease is extended if that is allowed.
 func (e *Engine) borrowAgain(r request) bool {
 	k, c := r.key, r.Checkout
 	o := c.Options
@@ -229,8 +230,8 @@ func (e *Engine) borrowAgain(r request) bool {
 // borrowedAmong is how many of a user's latest leases are searched for a borrowed one. A service account may have very many.
 const borrowedAmong = 1000
 
-// borrowedOn returns the lease that a checkout's user and machine have borrowed of a product with this key, or nil. It has the
-// checkout's spelling: a library would return a seat whose token has another, while that one's file still proves it.
+// borrowedOn returns the lease of a product that the checkout's user and machine have borrowed with this key, or nil. The product's spelling must
+// match: a client library would return a seat whose token has another spelling, while the token file for that spelling remains valid.
 func (t *Tenant) borrowedOn(k *keys.Key, c *license.Checkout, product core.ProductID, clock int64) *Lease {
 	machine := c.Options.Machine
 	for l, n := t.held[c.User], 0; machine != "" && l != nil && n < borrowedAmong; l, n = l.older, n+1 {

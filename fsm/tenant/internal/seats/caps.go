@@ -10,9 +10,9 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A cap on a license is one on its pool. It goes on under the licenses that follow, until one of them has its own.
+// A cap on a license applies to its whole pool. It also applies under later licenses, until one of them has its own cap.
 
-// Heeds reports whether the cap on a license counts for a pool.
+// Heeds reports whether the cap on a license applies to the pool.
 func (p *Pool) Heeds(id core.LicenseID) bool {
 	at := slices.IndexFunc(p.licenses, func(l *License) bool { return l.ID == id })
 	if at < 0 {
@@ -43,8 +43,7 @@ func (p *Pool) Spent(month uint32, currency core.Currency) (uses, minor int64) {
 	return uses, minor
 }
 
-// Under returns the usage that counts against a cap in the current month. concerned is false if the cap doesn't apply to
-// charges of this key and license.
+// Under returns the current month's usage against a cap. concerned is false if the cap does not apply to this key and license.
 func (d Decider) Under(c *license.Cap, k *keys.Key, l *License) (uses, minor int64, concerned bool) {
 	switch {
 	case c.KeyID == "" && l.pool.Heeds(c.LicenseID):
@@ -73,7 +72,7 @@ func CountsMoney(c *license.Cap, in core.Currency) bool {
 	return c.MaxMinor >= 0 && (c.Currency == "" || c.Currency == in)
 }
 
-// capPassed reports whether charging so many uses for the overage of some allocations would exceed one of the tenant's monthly caps.
+// capPassed reports whether charging the given uses for the overage in allocations would exceed one of the tenant's monthly caps.
 func (d Decider) capPassed(k *keys.Key, p *Pool, allocations []stored.Allocation, charged int64) bool {
 	t := p.tenant
 	for i := range t.Settings.Caps {
@@ -94,7 +93,7 @@ func (d Decider) capPassed(k *keys.Key, p *Pool, allocations []stored.Allocation
 	return false
 }
 
-// priciest returns the most that so many uses of the overage of some allocations can cost.
+// priciest returns the highest possible cost of the given uses of the overage in allocations.
 func (d Decider) priciest(t *Tenant, allocations []stored.Allocation, uses int64) int64 {
 	tiers := d.tiersOf(t, allocations)
 	for i := len(tiers) - 1; i >= 0; i-- {

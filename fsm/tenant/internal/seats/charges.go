@@ -14,7 +14,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// charge charges uses of a license to a lease. Those that the pool includes have the price 0.
+// charge charges uses of a license to a lease. The pool's included uses are booked at price 0.
 func (cs *Charges) charge(l *License, lease *Lease, cause license.Cause, uses int64) {
 	cs.ledger.accrue(l)
 	included := min(uses, l.pool.IncludedLeft(cs.Month()))
@@ -56,7 +56,7 @@ func (cs *Charges) book(l *License, lease *Lease, cause license.Cause, uses, fee
 	cs.Host.Charged(k, l, uses, minor)
 }
 
-// noteAvoidable says in m.overage how much of it was for seats that were kept, and adds up what the tenant's rules could have declined.
+// noteAvoidable records in cs.overage how many uses were due to kept seats, and totals the cost that the tenant's rules could have avoided.
 func (cs *Charges) noteAvoidable(l *License, lease *Lease) {
 	o, x, month := &cs.overage, lease.extra, l.Usage.TakenIn(cs.Month())
 	o.Kept = min(o.Uses, x.Kept)
@@ -67,18 +67,18 @@ func (cs *Charges) noteAvoidable(l *License, lease *Lease) {
 	}
 }
 
-// A license lists its charges in order, so that a crash finds those of any time and price without reading the others.
+// Each license lists its charges in order, so that a refund can find those of a given time and price without reading the others.
 
-// standing is an overage record, and what crashes have made of it.
+// standing is an overage record with the adjustments and claims made against it.
 type standing struct {
 	*license.Overage
 	taken *stored.Adjusted
 }
 
-// own returns its uses that are neither taken back nor claimed.
+// own returns the uses that are neither refunded nor pledged.
 func (o *standing) own() int64 { return max(0, o.Uses-o.taken.Uses-o.taken.Pledged) }
 
-// left returns how many uses a crash can still take back for its lease.
+// left returns how many uses can still be refunded for the charge's lease.
 func (o *standing) left() int64 {
 	uses := o.own()
 	for _, c := range o.taken.Claims {
@@ -96,10 +96,10 @@ func (cs *Charges) listCharge(l *License, place uint64, r *stored.Charge) {
 type chargeSearch struct {
 	cs    *Charges
 	p     *Pool
-	floor int // the work budget at which it gives up: each search has that of a command
+	floor int // the search stops at this work budget; each search may spend a full command's budget
 	err   error
 
-	// What next has not passed yet.
+	// The charges that next has not returned yet.
 	open  []*openCharge
 	lists []chargeList
 }
@@ -112,7 +112,7 @@ func (cs *Charges) searchCharges(p *Pool, open []*openCharge) *chargeSearch {
 
 func (s *chargeSearch) over() bool { return s.err != nil || s.p.pooled && s.cs.Budget <= s.floor }
 
-// byLicense returns the list of each license from its start.
+// byLicense returns a list for each license that has charges, positioned at its start.
 func (s *chargeSearch) byLicense() (lists []chargeList) {
 	for _, l := range s.p.licenses {
 		if l.Usage.Charges > 0 {
@@ -122,14 +122,14 @@ func (s *chargeSearch) byLicense() (lists []chargeList) {
 	return lists
 }
 
-// priciestFirst is byLicense in the order of the prices at a time.
+// priciestFirst is byLicense sorted by descending overage price at the given time.
 func (s *chargeSearch) priciestFirst(at int64) []chargeList {
 	lists := s.byLicense()
 	slices.SortStableFunc(lists, func(a, b chargeList) int { return cmp.Compare(b.of.OverageFee(at), a.of.OverageFee(at)) })
 	return lists
 }
 
-// read returns the charge of a time with a sequence number.
+// read returns the charge with the given time and sequence number.
 func (s *chargeSearch) read(at int64, sequence uint64) *standing {
 	s.cs.Budget -= 2 * ReadCost
 	o, taken, err := s.cs.chargeOf(s.p.tenant, usage.Month.Number(at), sequence)
@@ -140,7 +140,7 @@ func (s *chargeSearch) read(at int64, sequence uint64) *standing {
 	return &standing{o, taken}
 }
 
-// next returns the next charge that is an open one, or else is not earlier than a time. Both are nil at the end.
+// next returns the next charge that is open or is not earlier than since. Both results are nil at the end.
 func (s *chargeSearch) next(since int64) (open *openCharge, other *standing) {
 	var first *chargeList
 	for i := range s.lists {
@@ -189,12 +189,12 @@ func (s *chargeSearch) before(at int64) iter.Seq[*standing] {
 	}
 }
 
-// chargeList goes through those charges of a license that have uses left, oldest first.
+// chargeList iterates over the charges of a license that have uses left, oldest first.
 type chargeList struct {
 	s     *chargeSearch
 	of    *License
 	place uint64
-	head  *standing // at that place; nil: it is not read yet
+	head  *standing // the charge at place; nil until it is read
 }
 
 func (l *chargeList) listed(place uint64) (r stored.Charge) {
@@ -205,14 +205,14 @@ func (l *chargeList) listed(place uint64) (r stored.Charge) {
 	return r
 }
 
-// seek goes on to the first charge that is not earlier than a time.
+// seek advances to the first charge at or after the given time.
 func (l *chargeList) seek(at int64) {
 	to := l.of.Usage.Charges
 	none := l.place < to && (at == calendar.Never || l.place == 0 && l.listed(to-1).AtMillis < at)
 	if none {
 		l.place = to
 	}
-	for step := uint64(1); l.place < to; { // what is sought is often near
+	for step := uint64(1); l.place < to; { // the target is often near
 		probe := l.place + min(step-1, (to-l.place)/2)
 		r := l.listed(probe)
 		if r.AtMillis < at {
@@ -223,8 +223,8 @@ func (l *chargeList) seek(at int64) {
 	}
 }
 
-// peek goes on to the first charge that is not earlier than a time, and returns it; nil: there is none. It notes how many
-// it has skipped that have no uses left, or else the crashes of a whole site would each read all that the others took back.
+// peek advances to the first charge at or after since that has uses left, and returns it or nil. It stores how many spent charges it skipped.
+// Otherwise, when a whole site crashes, each refund would read all charges that the others have refunded.
 func (l *chargeList) peek(since int64) *standing {
 	if l.s.over() {
 		return nil
@@ -254,5 +254,5 @@ func (l *chargeList) peek(since int64) *standing {
 	return l.head
 }
 
-// pass leaves the charge behind that peek has returned.
+// pass advances past the charge that peek returned.
 func (l *chargeList) pass() { l.place, l.head = l.place+1, nil }

@@ -12,8 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// Adjust reverses uses of an overage record by writing a record that refers to it. The
-// original record never changes.
+// Adjust reverses uses of an overage record by writing a record that refers to it. The original record never changes.
 func (cs *Charges) Adjust(t *Tenant, p *license.Adjust) (*license.AdjustResult, error) {
 	o, taken, err := cs.chargeOf(t, p.Month, p.Sequence)
 	if err != nil {
@@ -62,7 +61,7 @@ func (cs *Charges) Adjust(t *Tenant, p *license.Adjust) (*license.AdjustResult, 
 	return &license.AdjustResult{Record: taken.Made[first].Record, Left: left - p.Uses}, nil
 }
 
-// pricedUses returns how many of some uses of a charge are credited at its price. The others count as included ones.
+// pricedUses returns how many of the given uses are credited at the charge's price. The rest count as included uses.
 func (cs *Charges) pricedUses(l *License, o *standing, uses int64) int64 {
 	if cs.Format < 4 || o.PriceMinor == 0 {
 		return uses * min(1, o.PriceMinor)
@@ -75,8 +74,8 @@ func (cs *Charges) pricedUses(l *License, o *standing, uses int64) int64 {
 	return uses
 }
 
-// passOnIncluded gives the included uses that were credited of a charge to the priced uses that followed it in its pool and month.
-// So the month costs the same whenever they are credited. It looks at as many of the month's last charges as its work budget allows.
+// passOnIncluded applies the included uses freed by a credit to later priced uses of the same pool and month, so that the month's cost
+// does not depend on when the credit is made. It reads as many of the month's last charges as its work budget allows.
 func (cs *Charges) passOnIncluded(l *License, credited *license.Overage, uses int64) error {
 	if uses == 0 || cs.Format < 4 || l.pool.Metering.IncludedUses == 0 || l.OverageFee(credited.AtMillis) == 0 {
 		return nil
@@ -107,7 +106,7 @@ func (cs *Charges) passOnIncluded(l *License, credited *license.Overage, uses in
 	return search.err
 }
 
-// Reprice corrects the price of overage records. Their uses go on counting.
+// Reprice lowers the price of overage records. Their uses still count.
 func (cs *Charges) Reprice(t *Tenant, p *license.Reprice) (*license.Ack, error) {
 	l := t.Licenses[p.LicenseID]
 	if l == nil || l.VendorID != p.VendorID || p.PriceMinor < 0 || len(p.Sequences) > core.MaxListLimit {
@@ -136,8 +135,7 @@ func (cs *Charges) Reprice(t *Tenant, p *license.Reprice) (*license.Ack, error) 
 	return txn.Ack(core.OK, ""), nil
 }
 
-// chargeOf returns an overage record at the price that it has now, and what has been reversed of it so far. Both are
-// empty if there is no such record.
+// chargeOf returns an overage record at its current price, and its adjustments so far. Both are empty if there is no such record.
 func (cs *Charges) chargeOf(t *Tenant, month uint32, sequence uint64) (*license.Overage, *stored.Adjusted, error) {
 	o, taken := &license.Overage{}, &stored.Adjusted{}
 	value, err := cs.Store.Get(layout.Key448(nil, layout.PrefixOverage, t.Number, month, sequence))
@@ -162,7 +160,7 @@ func (cs *Charges) adjust(t *Tenant, l *License, o *license.Overage, p *license.
 	return record
 }
 
-// putAdjustment writes an adjustment to a charge of a month. It goes into the current one, as past months have been billed.
+// putAdjustment writes an adjustment to a charge. It is booked in the current month, because past months have been billed.
 func (cs *Charges) putAdjustment(t *Tenant, o *license.Overage, charged uint32, uses, priceMinor int64) license.Overage {
 	t.OverageSequence++
 	cs.Host.TouchTenant(t)
@@ -175,7 +173,7 @@ func (cs *Charges) putAdjustment(t *Tenant, o *license.Overage, charged uint32, 
 	return record
 }
 
-// uncount takes uses and money of a charge, which may be of the current month, off the counters.
+// uncount takes reversed uses and their cost off the counters. current is true for a charge of the current month.
 func (cs *Charges) uncount(t *Tenant, l *License, o *license.Overage, current bool, uses, minor int64) {
 	switch {
 	case current:
@@ -204,7 +202,7 @@ func (cs *Charges) freeCaps(t *Tenant, l *License, o *license.Overage, uses, min
 	}
 }
 
-// freeIncluded makes included uses of the current month available again: a license's own first, then those of its pool's others.
+// freeIncluded makes included uses of the current month available again: first those of l, then those of the pool's other licenses.
 func (cs *Charges) freeIncluded(l *License, o *license.Overage, uses int64) {
 	month := cs.Month()
 	licenses := []*License{l}

@@ -55,7 +55,7 @@ func (e *Engine) takeSeats(r request, lic *License) error {
 	return nil
 }
 
-// tooSmallFor reports whether a pool could not give so many seats if all were free. Formats 1 and 2 don't say.
+// tooSmallFor reports whether the pool could not grant the seats even if it were empty. It is always false in formats 1 and 2.
 func (p *Pool) tooSmallFor(seats int64) bool {
 	return p.pooled && seats-p.limit.CommitQty > p.limit.OverageCapacity()
 }
@@ -81,8 +81,8 @@ func firstExpiry(issued, ttl int64) int64 { return issued + ttl }
 
 var seatsReserved = core.WhySeatsReserved.Text()
 
-// ByReservation reports whether a refusal for want of seats is a seat rule's doing, and no shortage: reservations keep more
-// seats unused than are in use. A busy pool with a few reserved seats is still short. Formats 1 and 2 count all as shortages.
+// ByReservation reports whether a refusal is due to reservations rather than a shortage: more reserved seats are unused than seats are in use.
+// A busy pool with a few reserved seats still has a shortage. Formats 1 and 2 count every lack of seats as a shortage.
 func (p *Pool) ByReservation(code core.Code, detail string) bool {
 	return p.pooled && code.NoSeat() && detail == seatsReserved && p.index != nil && p.index.unusedInAll() > p.seats.InUse()
 }
@@ -112,8 +112,7 @@ func (e *Engine) refuseCheckout(r request, lic *License, code core.Code, layer c
 	e.recordAudit(t)
 }
 
-// FindLicense finds the license in force for a checkout of the product. If there is none, it
-// returns the latest license along with the refusal.
+// FindLicense finds the license in force for a product. If there is none, it returns the latest license along with the refusal.
 func (d Decider) FindLicense(t *Tenant, vendor core.VendorID, product core.ProductID) (*License, core.Code, string) {
 	var latest, current *License
 	several := false

@@ -23,10 +23,10 @@ type Engine struct {
 	result        license.LeaseResult
 }
 
-// Decider answers what a request would get, and what reports show. It has nothing with which to change a lease or a record.
+// Decider computes what a request would get and what reports show. It has no access to the ledger or the store.
 type Decider struct{ *Moment }
 
-// Ledger is the only writer of leases, holds and what counts them. It notes which pools are left to settle.
+// Ledger is the only writer of leases, holds and their counters. It tracks which pools need settling.
 type Ledger struct {
 	*Env
 	decider Decider
@@ -37,9 +37,9 @@ type Ledger struct {
 	Intents       intents.Table
 	dirtyLicenses []*License
 	dirtyLeases   []*Lease
-	liveAndDirty  int     // leases, when the ended ones were last dropped from the list
-	dirtyPools    []*Pool // that are settled at the end of this command
-	watched       []*Pool // stirred, and with watchers; may have repetitions
+	liveAndDirty  int     // length of dirtyLeases when ended leases were last removed from it
+	dirtyPools    []*Pool // pools to settle at the end of this command
+	watched       []*Pool // pools with watchers that were marked dirty; may contain duplicates
 	record        stored.Lease
 }
 
@@ -62,7 +62,7 @@ type meters struct {
 	pools   improver
 }
 
-// Leases extends, reallocates and ends leases, with all that follows for meters, sharers and refunds.
+// Leases extends, reallocates and ends leases, and updates the meters, shared seats and refunds that this affects.
 type Leases struct {
 	*Env
 	ledger  *Ledger
@@ -94,7 +94,7 @@ type Pools struct {
 	weights     map[license.Weights][]Weight
 }
 
-// refunds takes back what was charged only because a crashed program still had its lease.
+// refunds reverses charges that arose only because a crashed program still held its lease.
 type refunds struct {
 	*Env
 	decider Decider
@@ -108,7 +108,7 @@ type refunds struct {
 	charged map[uint64]bool          // leases, for nextInLine
 }
 
-// improver gives a lease better seats for its overage, up to so many committed ones.
+// improver replaces a lease's overage with committed or cheaper seats. most limits the committed seats that it takes.
 type improver interface{ improveAfterTickets(l *Lease, most int64) }
 
 // New returns an engine without tenants.

@@ -21,42 +21,42 @@ type Moment struct {
 	Format    fsm.Format
 }
 
-// Env is what the engine gets from its host, which keeps it current.
+// Env is the environment that the host provides to the engine and keeps up to date.
 type Env struct {
 	Moment
-	Host       Host        // nil while records are loaded, as is store
-	Timers     timers.Heap // of all else but tickets
+	Host       Host        // nil while records are loaded, as is Store
+	Timers     timers.Heap // all timers except those of tickets
 	Tickets    timers.Heap
 	Store      txn.Records
-	Budget     int  // that this command has left, see settle.go
-	FullBudget int  // that a command begins with
-	Leads      bool // this replica has proposed the entry, so somebody waits for its replies
+	Budget     int  // work budget left for this command, see settle.go
+	FullBudget int  // work budget at the start of a command
+	Leads      bool // this replica proposed the entry, so a caller waits for its replies
 
 	// Scratch space.
 	entry           license.Audit
 	bytes, keyBytes []byte
 }
 
-// Host is what the engine asks of the machine, and tells it.
+// Host is the engine's interface to the state machine that runs it.
 type Host interface {
-	// Tenant returns the one that a timer names.
+	// Tenant returns the tenant with the number that a timer names.
 	Tenant(number uint32) *Tenant
 	// Audit appends a copy of a record to a tenant's audit log.
 	Audit(*Tenant, *license.Audit)
-	// TouchTenant and TouchKey have a changed record written.
+	// TouchTenant and TouchKey mark a record as changed, so that it is written.
 	TouchTenant(*Tenant)
 	TouchKey(*keys.Key)
 
-	// CheckoutLimit returns how many checkouts all keys of a tenant may make in a minute; 0: any number.
+	// CheckoutLimit returns how many checkouts all keys of a tenant may make in a minute, or 0 for no limit.
 	CheckoutLimit(*Tenant) int64
 	RefusesFingerprint(*Tenant, *keys.Key, *license.Checkout) bool
 	// CauseNumber returns the number under which the tenant's newest overage record names its cause.
 	CauseNumber(*Tenant, license.Cause) uint64
 
-	// Refused tells of a refused checkout, whose license may be nil. Granted tells of a grant to a key that is InRuns.
+	// Refused reports a refused checkout, whose license may be nil. Granted reports a grant to a key that has InRuns set.
 	Refused(*Tenant, *keys.Key, *license.Checkout, *License, *license.LeaseResult)
 	Granted(*Tenant, *keys.Key, *license.Checkout)
-	// OverageGranted and Charged tell of what may deserve a warning.
+	// OverageGranted and Charged report events that may trigger a warning.
 	OverageGranted(*License)
 	Charged(k *keys.Key, l *License, uses, minor int64)
 }
@@ -84,7 +84,7 @@ func (l *Lease) Audit(action, result string, into *license.Audit) {
 	}
 }
 
-// describeCaller initializes m.entry for the refusal of a caller.
+// describeCaller initializes e.entry for the refusal of a caller.
 func (e *Env) describeCaller(action string, code core.Code, k *keys.Key, c *license.Caller) {
 	e.entry = license.Audit{
 		Action: action, Result: string(code), KeyID: k.ID,
@@ -98,7 +98,7 @@ func (e *Env) auditHold(action string, h *Hold) {
 	e.recordAudit(h.tenant)
 }
 
-// describeHold initializes m.entry from a hold.
+// describeHold initializes e.entry from a hold.
 func (e *Env) describeHold(action string, h *Hold) {
 	var lic *License
 	if h.waits() {
@@ -116,19 +116,20 @@ func (e *Env) describeHold(action string, h *Hold) {
 	}
 }
 
+// NextNumber advances the tenant's sequence and returns the new number.
 func (e *Env) NextNumber(t *Tenant) uint64 {
 	t.Sequence++
 	e.Host.TouchTenant(t)
 	return t.Sequence
 }
 
-// Effort is in units of roughly 100 ns.
+// The work budget and its costs are in units of roughly 100 ns.
 const (
 	DefaultBudget = 60_000 // of a command, and of the timers before an entry
 	ChangeCost    = 50     // of changing a lease or a hold
 	ScanCost      = 20_000 // of opening and reading scans
 	ReadCost      = 20     // of reading a record
 	endedCost     = 200    // of looking an ended lease up
-	quoteCost     = 15     // of deciding a want whose fit is known
-	ScanShare     = 10     // so many items of a list in memory are looked at for one unit
+	quoteCost     = 15     // of quoting a want whose rules are already matched
+	ScanShare     = 10     // items of an in-memory list that one unit pays to scan
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A product with a weight can run in several pools. What its leases have in one beyond the licenses in force, because they
-// could not be transferred, is its excess. Its other pools keep room for that.
+// A product with a weight can run in several pools. Its excess in a pool is the seats that its leases hold beyond the licenses in force,
+// because they could not be transferred. The product's other pools keep room for the excess.
 
 // siblings returns the other pools of the same vendor that have or had a product.
 func (p *Pool) siblings(product core.ProductID) (others []*Pool) {
@@ -26,7 +26,7 @@ func (p *Pool) siblings(product core.ProductID) (others []*Pool) {
 	return others
 }
 
-// unitsOf returns how many seats of a pool one of a product takes; 0: it has no weight in force.
+// unitsOf returns how many of the pool's seats one seat of a product takes, or 0 if the product has no weight in force.
 func (p *Pool) unitsOf(product core.ProductID) int64 {
 	if product == p.lead.ProductID {
 		return 1
@@ -37,7 +37,7 @@ func (p *Pool) unitsOf(product core.ProductID) int64 {
 	return 0
 }
 
-// instance is what the leases have in common that run a product on the same shared seats.
+// instance identifies the leases that run a product on the same shared seats.
 type instance struct {
 	shareKey string
 	product  core.ProductID
@@ -67,7 +67,7 @@ func (p *Pool) excess(product core.ProductID) int64 {
 	return 0
 }
 
-// roomFor returns how many more seats of a product a pool could hold if so many of its own were taken. In a suite, the seats of
+// roomFor returns how many more seats of a product fit in the pool, given the number of pool seats taken. In a suite, the seats of
 // other products may be shared.
 func (p *Pool) roomFor(product core.ProductID, taken int64) int64 {
 	units := p.unitsOf(product)
@@ -80,7 +80,7 @@ func (p *Pool) roomFor(product core.ProductID, taken int64) int64 {
 	return max(0, p.limit.Total-taken) / units
 }
 
-// besideExcess refuses a quote whose seats are needed for its product's excess, or for an earlier ticket that waits for that to end.
+// besideExcess refuses a quote whose seats are needed for its product's excess, or for an earlier ticket that waits for the excess to end.
 func (p *Pool) besideExcess(w *want, q quote, own []*Hold, before *ahead) quote {
 	if w.moves {
 		return q
@@ -101,7 +101,7 @@ func (p *Pool) besideExcess(w *want, q quote, own []*Hold, before *ahead) quote 
 		lacking -= other.roomFor(product, other.taken().InUse())
 	}
 	taken := p.taken(own...).InUse()
-	if p.taken().InUse()-taken >= seats { // they are its own, whatever is set aside for others
+	if p.taken().InUse()-taken >= seats { // its own holds cover the seats, whatever is set aside for others
 		taken = p.seats.InUse()
 	}
 	switch {
@@ -125,7 +125,7 @@ func (a *ahead) waitsForExcess(p *Pool, w *want) bool {
 	return a.behindExcess[(&quote{weight: weight}).product(p)]
 }
 
-// markSiblings serves the queues of the pools that may have kept room for a lease that is about to end.
+// markSiblings marks dirty the pools that may have kept room for a lease that is about to end.
 func (lg *Ledger) markSiblings(l *Lease) {
 	if p := l.pool; p.seats.InUse() > p.limit.Total || p.unitsOf(l.Product()) == 0 {
 		for _, other := range p.siblings(l.Product()) {
@@ -134,7 +134,7 @@ func (lg *Ledger) markSiblings(l *Lease) {
 	}
 }
 
-// markAllSiblings does so for all that runs in a pool whose licenses have changed.
+// markAllSiblings marks dirty the sibling pools for every product that runs in a pool whose licenses have changed.
 func (lg *Ledger) markAllSiblings(p *Pool) {
 	products := []core.ProductID{p.lead.ProductID}
 	if p.index != nil {

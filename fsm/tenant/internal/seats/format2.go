@@ -10,11 +10,10 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// This file has what only entries of formats 1 and 2 need, which apply bit for bit as their releases applied them.
-// In those each license has a pool of its own, whether or not it is in force, and no work is left for a later entry.
+// This file supports entries of formats 1 and 2, which must apply bit for bit as their releases applied them.
+// In those formats each license has its own pool, whether or not it is in force, and no work is left for a later entry.
 
-// limitLingering ends what lingers for users who may no longer come back to it, and what would for longer than
-// the license now says.
+// limitLingering ends the lingering holds of users whom the rules refuse, and shortens those that last longer than the license allows.
 func (qu *queue) limitLingering(p *Pool) {
 	if p.index == nil {
 		return
@@ -30,7 +29,7 @@ func (qu *queue) limitLingering(p *Pool) {
 	}
 }
 
-// recountAtOnce rule uses the leases and holds of a pool anew, oldest first, and puts its tickets in order.
+// recountAtOnce recomputes the rule usage of a pool's leases and holds, oldest first, and reorders its tickets.
 func (lg *Ledger) recountAtOnce(p *Pool) {
 	ix := p.indexed()
 	leases := slices.SortedFunc(slices.Values(p.leases), oldestFirst)
@@ -110,11 +109,10 @@ func (lg *Ledger) absorbHolders(p *Pool, l *License) {
 	lg.Budget -= (len(holds) + len(leases)) * ChangeCost
 }
 
-// Once the format has a pool for each product, the licenses' own pools are merged: when a command needs one, and the
-// others in steps, by their tenant's timer. A pool's record says that it is merged.
-
+// PooledFormat is the first format with one pool for each product.
 const PooledFormat = 3
 
+// TimeMerging sets the timer that merges a tenant's per-license pools in steps. A command that needs a pool merges it at once.
 func (ps *Pools) TimeMerging(t *Tenant) {
 	at := calendar.Never
 	if ps.Pooling && t.unpooled > 0 {
@@ -136,12 +134,13 @@ func (ps *Pools) mergeSome(t *Tenant) {
 	}
 }
 
-// line returns the licenses of the vendor and product of one.
+// line returns the licenses with the same vendor and product as l.
 func (l *License) line() []*License {
 	return slices.DeleteFunc(slices.Clone(l.tenant.Products[l.ProductID]), func(o *License) bool { return o.VendorID != l.VendorID })
 }
 
-// merge gives the licenses of a vendor's product one pool: the one that they have, or else that of the license in force.
+// merge puts the licenses of a vendor's product in one pool: their merged pool if there is one, or else that of the license in force.
+// A stored pool record marks the pool as merged.
 func (ps *Pools) merge(l *License) {
 	line := l.line()
 	main := slices.MinFunc(line, func(a, b *License) int {
@@ -161,7 +160,7 @@ func (ps *Pools) merge(l *License) {
 		if one.pool != p {
 			ps.absorb(p, one)
 		}
-		if one.Over(ps.Now) { // its grace begins now
+		if one.Over(ps.Now) { // its grace starts at the merge
 			one.EndedMillis = ps.Now
 			ps.ledger.storeLicense(one)
 		}
@@ -175,7 +174,7 @@ func (ps *Pools) merge(l *License) {
 	ps.TimeMerging(l.tenant)
 }
 
-// unite makes a pool that of all licenses of its product, of which so many had one of their own.
+// unite makes p the pool of all licenses in line. loose is how many of them had their own pool.
 func (p *Pool) unite(line []*License, loose int) {
 	for _, l := range line {
 		l.pool = p
@@ -184,7 +183,7 @@ func (p *Pool) unite(line []*License, loose int) {
 	p.tenant.unpooled -= loose
 }
 
-// absorb moves what a license that is not in force has in its own pool into another.
+// absorb moves the contents of the pool of l, which is not in force, into p.
 func (ps *Pools) absorb(p *Pool, l *License) {
 	from := l.pool
 	if ix := from.index; l.Usage.Recent == nil && (ix == nil || ix.holds.Size+len(ix.named) == 0) { // it has never been used
@@ -216,7 +215,7 @@ func (h *Hold) leaveRepeated() {
 	}
 }
 
-// absorbNames puts a list of named users behind a pool's own. That of a license that is over counts only if the pool has none.
+// absorbNames appends the named users of from to those of p. If their license is over, they are kept only if p has none.
 func (ps *Pools) absorbNames(p, from *Pool, over bool) {
 	passes := !over || p.index == nil || len(p.index.named) == 0
 	for _, u := range from.index.namedOrder.Copied() {

@@ -10,9 +10,9 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A lease that no license in force takes over is extended, and metered, until the grace of its own is over.
+// A lease that no license in force takes over is extended and metered until the grace of its own license is over.
 
-// noteEnd sets when a license has ended that has just been revised.
+// noteEnd updates EndedMillis after the license has been revised.
 func (l *License) noteEnd(clock int64, before *license.License) {
 	switch {
 	case !l.Over(clock):
@@ -43,7 +43,7 @@ func (p *Pool) graceEndAfter(at int64) int64 {
 	return next
 }
 
-// EndedAt returns when a license that is over has ended.
+// EndedAt returns the end time of a license that is over.
 func (l *License) EndedAt() int64 {
 	if l.Status == core.LicenseRevoked && !l.Ended(l.EndedMillis) {
 		return l.EndedMillis
@@ -51,7 +51,7 @@ func (l *License) EndedAt() int64 {
 	return l.EndMillis
 }
 
-// sellsOverage reports whether a license has overage, with a price for what its pool counts.
+// sellsOverage reports whether a license has overage that is priced in its pool's metering unit.
 func (l *License) sellsOverage() bool {
 	return l.Total > l.CommitQty && l.Seats.Metering.Unit == l.pool.Metering.Unit
 }
@@ -64,7 +64,7 @@ func (l *License) meters(at int64) bool {
 	return l.sellsOverage() && (l.InForce(at) || l.Status != core.LicenseSuspended && l.Over(at) && at < l.GraceEnd())
 }
 
-// ending returns the license that has ended under a lease, or of several the one whose grace is over first; nil: none has.
+// ending returns the lease's ended license whose grace is over first, or nil if none has ended.
 func (l *Lease) ending(clock int64) (first *License) {
 	for _, s := range l.allocations() {
 		if lic := l.pool.tenant.License(s.License); !lic.serving && lic.Over(clock) && (first == nil || lic.GraceEnd() < first.GraceEnd()) {
@@ -74,8 +74,8 @@ func (l *Lease) ending(clock int64) (first *License) {
 	return first
 }
 
-// sharedEnding is ending for the seats that a lease needs of others. They become its own when those end, and
-// go on if a license has room for them.
+// sharedEnding is like ending, for the seats that l shares from other leases. Those seats pass to l when the other leases end,
+// and stay usable if a license has room for them.
 func (l *Lease) sharedEnding(clock int64) *License {
 	if !l.tracked || l.extra.Shared == 0 {
 		return nil
@@ -88,8 +88,8 @@ func (l *Lease) sharedEnding(clock int64) *License {
 	return nil
 }
 
-// noteSurplus gives a lease a grace while a meter can't count its seats beyond a commitment that has shrunk, as under a
-// smaller successor: it has declined overage, or there is none for it. So it does when its pool has no weight for its product any more.
+// noteSurplus starts or clears a lease's grace. A lease gets one if its seats exceed a reduced commitment, as under a smaller successor, and cannot
+// be metered because it declined overage or none is available. It also gets one if its pool no longer has a weight for its product.
 func (lg *Ledger) noteSurplus(l *Lease) {
 	p, was := l.pool, l.extra != nil && l.extra.Surplus != 0
 	dropped := l.dropped(lg.Now)
@@ -114,7 +114,7 @@ func (lg *Ledger) noteSurplus(l *Lease) {
 	}
 }
 
-// surplusEnd returns when the grace is over that noteSurplus has given.
+// surplusEnd returns the end of the grace that noteSurplus started, or calendar.Never.
 func (l *Lease) surplusEnd() int64 {
 	if l.extra == nil || l.extra.Surplus == 0 {
 		return calendar.Never
@@ -122,7 +122,7 @@ func (l *Lease) surplusEnd() int64 {
 	return l.extra.SurplusEnd
 }
 
-// pastGrace returns the Reason why a lease is no longer extended, or "".
+// pastGrace returns the reason why a lease is no longer extended, or "".
 func (l *Lease) pastGrace(clock int64) string {
 	if lic := cmp.Or(l.ending(clock), l.sharedEnding(clock)); lic != nil && clock >= lic.GraceEnd() {
 		return lic.WhyInactive(clock)
@@ -134,7 +134,7 @@ func (l *Lease) pastGrace(clock int64) string {
 	return ""
 }
 
-// leftBehindBy returns the first of a lease's licenses, or of their last successors, that ends by a time and may leave it behind.
+// leftBehindBy returns the first of a lease's licenses, or of their last successors, that ends by the given time and may leave it orphaned.
 func (l *Lease) leftBehindBy(at int64) (first *License) {
 	if !l.pool.pooled || l.Borrowed() {
 		return nil
@@ -147,9 +147,9 @@ func (l *Lease) leftBehindBy(at int64) (first *License) {
 	return first
 }
 
-// roomAfter reports whether the licenses that fit a lease have room, when one ends, for all seats in use that pass on then.
+// roomAfter reports whether the licenses that fit the lease have room for all seats that must be reassigned when lic ends.
 func (l *Lease) roomAfter(lic *License) bool {
-	var room, overageRoom, overage int64 // for any seat; for overage alone, and how much of that passes on
+	var room, overageRoom, overage int64 // room for any seat; room for overage only; overage seats to reassign
 	p, forDecliners := l.pool, int64(0)
 	declines, capped := p.timed() && l.declinesOverage(), len(p.tenant.Settings.Caps) > 0
 	for _, next := range p.licenses {

@@ -34,7 +34,7 @@ func (t *Tenant) HashLeases(h *txn.Hasher) {
 	t.hashOpenCharges(h)
 }
 
-// HashSeats adds a tenant's seatTables, and what its pools have counted of its leases and holds.
+// HashSeats adds a tenant's seatTables and the counters of its pools to the hash of the state.
 func (t *Tenant) HashSeats(h *txn.Hasher) {
 	for _, one := range t.seats.sortedHolds() {
 		h.Number(one.number)
@@ -86,7 +86,7 @@ func (t *Tenant) hashOpenCharges(h *txn.Hasher) {
 	}
 }
 
-// hash adds nothing for an empty one, which only some replicas may have.
+// hash adds nothing for an empty index, because it may exist on only some replicas.
 func (ix *poolIndex) hash(h *txn.Hasher) {
 	for u := range ix.namedOrder.All() {
 		h.Add(&u.Named)

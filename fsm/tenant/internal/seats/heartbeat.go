@@ -8,8 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// Heartbeat extends a lease by its TTL. A lease lives until it is ended explicitly, so a
-// heartbeat still saves an overdue lease if it is applied before the Expire.
+// Heartbeat extends a lease by its TTL. A lease lives until it is ended explicitly, so a heartbeat applied before the Expire saves an overdue lease.
 func (e *Engine) Heartbeat(t *Tenant, h *license.Heartbeat) (*license.LeaseResult, error) {
 	l, done, err := e.ownLease(t, audit.ActionHeartbeat, &h.Caller, h.LeaseID, core.ScopeCheckout, core.EndNone, nil)
 	if done || err != nil {
@@ -65,9 +64,7 @@ func (e *Engine) refusePastGrace(action string, l *Lease, c *license.Caller) boo
 	return detail != ""
 }
 
-// Return ends a lease at its holder's request. If the lease was already returned, it
-// repeats the reply. The lease of a crashed program ends as if it had expired by now, so that its
-// use can be continued.
+// Return ends a lease for its holder, or repeats the reply if it was returned. A crashed program's lease ends as expired, so that its use can be continued.
 func (e *Engine) Return(t *Tenant, r *license.Return) (*license.LeaseResult, error) {
 	repeats := core.EndReturned
 	if r.Crashed {
@@ -97,7 +94,7 @@ func (e *Engine) Return(t *Tenant, r *license.Return) (*license.LeaseResult, err
 }
 
 // ownLease finds a live lease held by the caller's key, or a borrowed one that back may return with any key. If there is none, done is
-// true and the reply is in m.result: for a lease that has ended in the way that the request repeats, the first one.
+// true and the reply is in e.result. If the lease has already ended for the reason in repeats, that is the original reply.
 func (e *Engine) ownLease(t *Tenant, action string, c *license.Caller, id core.LeaseID, scope core.Scope, repeats core.EndReason, back *license.Return) (l *Lease, done bool, err error) {
 	k, layer, code := t.Keys.Admit(c, scope, e.Now, e.Format)
 	if k == nil {
@@ -123,7 +120,7 @@ func (e *Engine) ownLease(t *Tenant, action string, c *license.Caller, id core.L
 		return nil, true, err
 	}
 	own := (l != nil || found) && (r.Key == k.Number || back != nil && !expired && r.ReturnsWithAnyKey(back))
-	if own && expired { // a secret can return what it could have taken
+	if own && expired { // an expired secret may return a lease issued while it was valid
 		_, _, then := t.Keys.Admit(c, scope, r.IssuedMillis, e.Format)
 		own = then == core.OK
 	}
@@ -176,7 +173,7 @@ func (e *Engine) Release(t *Tenant, r *license.Release) (*license.LeaseResult, e
 		}
 		others, _ := t.others(l.id, l.extra.InJob())
 		for _, one := range append(others, l) {
-			if err := e.refunds.died(one, core.EndReleased); err != nil { // it may be what a dead program left
+			if err := e.refunds.died(one, core.EndReleased); err != nil { // its program may have crashed
 				return nil, err
 			}
 			e.Leases.auditRelease(one, r.Actor)
@@ -196,9 +193,9 @@ func (e *Engine) Release(t *Tenant, r *license.Release) (*license.LeaseResult, e
 	return &e.result, err
 }
 
-// A request about any lease of a job is about all of them. If one has ended by itself, the next request ends the others.
+// A request for any lease of a job applies to all of them. If one has ended on its own, the next request ends the others.
 
-// others returns the live leases of a job, other than the one with an id and a place, and the id of one that has ended; 0: none has.
+// others returns the other live leases in the job of lease id, and the id of one that has ended, or 0 if none has.
 func (t *Tenant) others(id uint64, in stored.Membership) (live []*Lease, ended uint64) {
 	for i := range uint64(in.Parts) {
 		if other := id - uint64(in.Part) + i; other == id {
@@ -212,7 +209,7 @@ func (t *Tenant) others(id uint64, in stored.Membership) (live []*Lease, ended u
 	return live, ended
 }
 
-// endIfBroken ends the live leases of a job of which one has ended, in the same way. The lease with the id may be either.
+// endIfBroken ends a job's live leases if one of its leases has ended, and in the same way. Lease id may be live or ended.
 func (ls *Leases) endIfBroken(t *Tenant, id uint64, in stored.Membership) error {
 	live, ended := t.others(id, in)
 	if l := t.leases.get(id); l == nil {
@@ -267,7 +264,7 @@ func (e *Engine) extendJob(l *Lease, h *license.Heartbeat) (*license.LeaseResult
 	return &e.result, nil
 }
 
-// replayJob completes the repeated reply in m.result with the other leases of its job.
+// replayJob completes the repeated reply in e.result with the other leases of its job.
 func (e *Engine) replayJob(t *Tenant, c *license.Caller, parts uint8) error {
 	leases := []license.Lease{e.result.Lease}
 	for i := uint64(1); i < uint64(parts); i++ {

@@ -12,43 +12,42 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// poolIndex is what a pool needs once it is more than a count of seats. A pool without one takes the short way
-// through a checkout, which must decide as the long one does with an empty index.
+// poolIndex holds the state of a pool that needs more than a count of seats. A pool without an index takes the fast checkout path,
+// which must decide as the slow path does with an empty index.
 //
-// Only meters and named users have records. The rest follows from the pool's leases and holds. Lists of leases have the
-// oldest first.
+// Only meters and named users have records. The rest is derived from the pool's leases and holds. Lists of leases are sorted oldest first.
 type poolIndex struct {
 	rules            *rules.Set
 	ruleUses         map[rules.Limit]int64
-	standby          map[uint32]container.Sorted[*Lease] // by reservation: those that it names, with committed seats that none counts
+	standby          map[uint32]container.Sorted[*Lease] // by reservation: matching leases with committed seats that no reservation counts
 	aside            core.Pool                           // seats of holds
 	borrowed         int64
-	borrowedFor      map[rules.Limit]int64 // of the rule uses
-	sharedFor        map[sharedLimit]int64 // likewise
+	borrowedFor      map[rules.Limit]int64 // rule usage of borrowed leases
+	sharedFor        map[sharedLimit]int64 // usage of component limits, by share key
 	borrowedReserved int64
 	reserved         int64 // reserved seats that are taken
 	lingered         int64 // committed seats that linger
 
-	// Of the leases with a weight.
+	// Counters for leases with a weight.
 	weighed   int64                    // their own seats
-	running   map[core.ProductID]int64 // seats as they were asked for, of each instance once
+	running   map[core.ProductID]int64 // requested seats, counting each instance once
 	instances map[instance]int64
 
 	holds     container.Sorted[*Hold]                 // all, by number
 	waiting   container.Sorted[*Hold]                 // tickets without an offer, in their order
-	waiters   map[uint64]int64                        // how many of those each job or single ticket has, by its head
-	ready     container.Sorted[*Hold]                 // of those, the ones that are not parked
-	alone     container.Sorted[*Hold]                 // of the ready ones, those that are in no job
-	willing   int64                                   // of the ready ones, how many would take overage
-	parked    map[rules.Limit]container.Sorted[*Hold] // the others
+	waiters   map[uint64]int64                        // number of waiting tickets per job or single ticket, by its head
+	ready     container.Sorted[*Hold]                 // waiting tickets that are not parked
+	alone     container.Sorted[*Hold]                 // ready tickets that are not in a job
+	willing   int64                                   // number of ready tickets that accept overage
+	parked    map[rules.Limit]container.Sorted[*Hold] // parked tickets, by limit
 	awaited   map[rules.Limit]container.Sorted[*Hold] // parts of jobs, by the limits that they have waited for
 	offers    int
-	leaning   []*Hold            // offers that count on shared seats, by number
+	leaning   []*Hold            // offers that depend on shared seats, by number
 	lingering map[string][]*Hold // by user in lower case, oldest first
 	shares    map[string]*leaseSet
 	orphaned  container.Sorted[*Lease]
-	lapsing   map[string]*leaseSet     // of shares: the orphaned leases with seats of their own
-	idle      container.Sorted[*Lease] // the longest first
+	lapsing   map[string]*leaseSet     // by share key: orphaned leases with seats of their own
+	idle      container.Sorted[*Lease] // longest idle first
 
 	named        map[string]*NamedUser
 	namedOrder   container.Sorted[*NamedUser] // by name
@@ -56,26 +55,26 @@ type poolIndex struct {
 
 	meters      map[string]*meter                   // by person
 	counting    map[string]*leaseSet                // by person
-	metered     map[holder]map[*Lease]struct{}      // those that count, or will
-	overage     map[uint32]container.Sorted[*Lease] // by license: of those, the ones that may be promoted
-	exempted    container.Sorted[*Lease]            // with seats that a person's meter leaves out
+	metered     map[holder]map[*Lease]struct{}      // leases that a meter counts or will count
+	overage     map[uint32]container.Sorted[*Lease] // by license: metered leases that may be promoted
+	exempted    container.Sorted[*Lease]            // leases with seats that are exempt from a person's meter
 	exempt      int64
 	uncounted   int64 // overage seats in their free minutes, or offered
 	uncountedOf map[*keys.Key]int64
 
 	// What the running command leaves to settle.
 	freed  []stored.RuleUse
-	raiser *Lease // the last that began to count
+	raiser *Lease // the last lease that the pool's meter began to count
 }
 
-// leaseSet is some leases, and a sum of their seats. Nothing may depend on their order.
+// leaseSet is a set of leases with the sum of their seats. Nothing may depend on its iteration order.
 type leaseSet struct {
 	leases map[*Lease]struct{}
 	seats  int64
 	sizes  map[int64]int64 // how many of them have each number of seats
 }
 
-// indexed returns a pool's index, to be added to.
+// indexed returns the pool's index, creating it if necessary.
 func (p *Pool) indexed() *poolIndex {
 	if p.index == nil {
 		p.index = &poolIndex{
@@ -96,15 +95,15 @@ func byID(set map[*Lease]struct{}) []*Lease {
 	return slices.SortedFunc(maps.Keys(set), oldestFirst)
 }
 
-// unusedInAll returns how many reserved seats nobody has.
+// unusedInAll returns the number of unused seats in all reservations.
 func (ix *poolIndex) unusedInAll() int64 { return ix.rules.ReservedSeats - ix.reserved }
 
-// unused returns how many seats of a reservation nobody has.
+// unused returns the number of unused seats in one reservation.
 func (ix *poolIndex) unused(rule uint32) int64 {
 	return max(0, ix.rules.Rule(rule).Number-ix.ruleUses[rules.Limit{Rule: rule}])
 }
 
-// unusedOf adds that up for some reservations.
+// unusedOf returns the number of unused seats in the given reservations.
 func (ix *poolIndex) unusedOf(rules []uint32) (seats int64) {
 	for _, rule := range rules {
 		seats += ix.unused(rule)
@@ -112,7 +111,7 @@ func (ix *poolIndex) unusedOf(rules []uint32) (seats int64) {
 	return seats
 }
 
-// ruleUsesFor returns what seats that are not counted yet count for. Reserved seats are used first.
+// ruleUsesFor returns the rule usage that the given seats, which are not counted yet, would add. Reserved seats are used first.
 func (ix *poolIndex) ruleUsesFor(f *rules.Match, commit, overage int64) (ruleUses []stored.RuleUse) {
 	for _, limit := range f.Limits {
 		if seats := ix.need(f, limit, commit+overage); seats > 0 {

@@ -11,8 +11,8 @@ import (
 )
 
 // A job is a checkout of several products, which gets all of them or none. Each part is an attempt, a ticket and a
-// lease of its own, with consecutive numbers. This file decides it; job_queue.go has it wait, and job_lease.go keeps its
-// leases together. docs/adr/0050-weights-and-jobs.md says why.
+// lease of its own, with consecutive numbers. This file decides jobs, queue_jobs.go queues them, and heartbeat.go keeps their
+// leases together. See docs/adr/0050-weights-and-jobs.md for the reasons.
 
 // placing is the seats that a part of a job would get.
 type placing struct {
@@ -20,6 +20,7 @@ type placing struct {
 	quote
 }
 
+// IsJob reports whether a checkout asks for several products at once.
 func IsJob(c *license.Checkout) bool { return c.Options != nil && len(c.Options.With) > 0 }
 
 // PartsOf returns a checkout for each product of a job.
@@ -29,7 +30,7 @@ func PartsOf(c *license.Checkout) []*license.Checkout {
 		part := *c
 		part.ProductID, part.Count, part.AppVersion, part.Metadata = item.ProductID, item.Count, item.Version, nil
 		part.Options = &license.CheckoutOptions{Project: c.Options.Project, Waits: c.Options.Waits}
-		part.Intent[8] ^= 0xc0 | byte(i) // which no request's id has
+		part.Intent[8] ^= 0xc0 | byte(i) // differs from the id of any request
 		parts = append(parts, &part)
 	}
 	return parts
@@ -42,7 +43,7 @@ func (e *Engine) newJob(r request, ticket *Hold) (job []*attempt) {
 		a.part = stored.Membership{Part: uint8(i), Parts: uint8(len(r.Options.With) + 1)}
 		job = append(job, a)
 	}
-	// One priority for all parts orders jobs alike in every queue.
+	// All parts share one priority, so that jobs have the same order in every queue.
 	var priority int64
 	for _, a := range job {
 		if len(a.pools) > 0 {
@@ -91,7 +92,7 @@ func (e *Engine) checkOutJob(r request) error {
 	return nil
 }
 
-// plan decides all parts of a job. It returns one that would get no seats, with its refusal. A job that would wait takes
+// plan decides all parts of a job. lacking is a part that would get no seats, with its refusal. A job that is willing to wait takes
 // idle seats before overage.
 func (qu *queue) plan(job []*attempt) (plan []placing, lacking *attempt) {
 	plan, lacking = qu.planPools(job)
@@ -115,7 +116,7 @@ func (qu *queue) plan(job []*attempt) (plan []placing, lacking *attempt) {
 	return plan, lacking
 }
 
-// planPools lets the parts with the fewest pools choose first, so that no other takes the only seats that they can have.
+// planPools lets the parts with the fewest pools choose first, so that other parts do not take the only seats available to them.
 func (qu *queue) planPools(job []*attempt) (plan []placing, lacking *attempt) {
 	fewest := func(a, b *attempt) int { return cmp.Compare(len(a.pools), len(b.pools)) }
 	if slices.IsSortedFunc(job, fewest) {
@@ -137,14 +138,14 @@ func (qu *queue) planPools(job []*attempt) (plan []placing, lacking *attempt) {
 	return qu.planInOrder(job)
 }
 
-// planInOrder decides each part as if those before it had their seats, and no longer what was set aside for them.
+// planInOrder decides each part as if the earlier parts had been granted their seats and had given up their holds.
 func (qu *queue) planInOrder(job []*attempt) (plan []placing, lacking *attempt) {
 	var scope trial
 	defer scope.rollback()
 	for _, a := range job {
 		pools := a.pools
 		a.earlier = plan
-		if len(pools) > 1 { // a suite's seat that an earlier part has serves this one too
+		if len(pools) > 1 { // an earlier part's suite seat can serve this part too
 			a.pools = slices.SortedStableFunc(slices.Values(pools), func(p, q *Pool) int { return container.TrueFirst(a.sharesEarlier(p), a.sharesEarlier(q)) })
 		}
 		p, q := qu.choose(a)
@@ -185,7 +186,7 @@ func (e *Engine) seatJob(job []*attempt, plan []placing) {
 	e.result = jobResult(leases)
 }
 
-// jobResult returns the reply for the leases of a job. The first has the earliest end of any.
+// jobResult returns the reply for the leases of a job. The first lease reports the earliest end of grace among them.
 func jobResult(leases []license.Lease) license.LeaseResult {
 	first := leases[0].Extra
 	for _, l := range leases[1:] {

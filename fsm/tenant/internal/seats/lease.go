@@ -25,7 +25,7 @@ type Lease struct {
 	user        string
 	hostname    string
 	fingerprint string
-	notes       *leaseNotes // nil: both are empty
+	notes       *leaseNotes // nil if metadata and version are empty
 
 	issued  int64 // Unix ms
 	expires int64 // Unix ms, without the grace period after a time without a leader
@@ -36,7 +36,7 @@ type Lease struct {
 
 	commit  int32 // seats, ≤ MaxSeatsPerCheckout
 	overage int32
-	// takenOver is how many committed seats were granted as overage, see holder.go.
+	// takenOver is how many of its committed seats were granted as overage.
 	takenOver int32
 	ttl       int32 // ms, ≤ MaxTTL
 	heapPos   int32 // in pool.leases
@@ -49,7 +49,7 @@ type Lease struct {
 	tracked  bool // its extra counts in its pool's index
 }
 
-// leaseNotes is what few checkouts say.
+// leaseNotes holds the fields that few checkouts set.
 type leaseNotes struct{ metadata, version string }
 
 func notesOf(metadata, version string) *leaseNotes {
@@ -76,7 +76,7 @@ func (l *Lease) version() string {
 // ownSeats returns the seats that a lease takes from its pool.
 func (l *Lease) ownSeats() int64 { return int64(l.commit) + int64(l.overage) }
 
-// seats returns those that it was granted, including shared ones.
+// seats returns the seats that the lease was granted, including shared ones.
 func (l *Lease) seats() int64 {
 	if l.extra != nil {
 		return l.ownSeats() + l.extra.Shared
@@ -84,7 +84,7 @@ func (l *Lease) seats() int64 {
 	return l.ownSeats()
 }
 
-// requester is small enough to be inlined, so that what is not kept needs no allocation.
+// requester is small enough to be inlined, so that a result that does not escape stays off the heap.
 func (l *Lease) requester() *rules.Requester { return l.describe(new(rules.Requester)) }
 
 func (l *Lease) describe(a *rules.Requester) *rules.Requester {
@@ -99,7 +99,7 @@ func (l *Lease) describe(a *rules.Requester) *rules.Requester {
 	return a
 }
 
-// plainExtra is what a plain lease has beyond a plain one. It is only read.
+// plainExtra is the empty Extra of a plain lease. It must not be modified.
 var plainExtra stored.Extra
 
 // orPlain returns a lease's extras for reading, whether or not it has any.
@@ -113,7 +113,7 @@ func (l *Lease) lastSign() int64 { return l.expires - int64(l.ttl) }
 
 func (l *Lease) holder() holder { return holder{l.pool, l.key, l.user} }
 
-// holder is who uses a pool: a person or a service, with a key.
+// holder identifies a user of a pool: a person or a service, with a key.
 type holder struct {
 	pool *Pool
 	key  *keys.Key
@@ -166,7 +166,7 @@ func (t *Tenant) publicRecord(r *stored.Lease) license.Lease {
 	return shown
 }
 
-// showExtra completes the public view of a lease of a license, which has its own seats as its count. x may be nil.
+// showExtra completes the public view of a lease. On entry, to.Count must be the lease's own seats. x may be nil.
 func showExtra(x *stored.Extra, lic *License, to *license.Lease) {
 	attributes := lic.attributes()
 	if x == nil {
@@ -197,7 +197,7 @@ func showExtra(x *stored.Extra, lic *License, to *license.Lease) {
 	}
 }
 
-// warnOfEnd adds to the public view of a live lease when its licenses end, if that is near or past.
+// warnOfEnd adds the end of a live lease's licenses to its public view, if that end is near or past.
 func (d Decider) warnOfEnd(l *Lease, to *license.Lease) {
 	lic := cmp.Or(l.ending(d.Now), l.sharedEnding(d.Now))
 	if lic == nil {

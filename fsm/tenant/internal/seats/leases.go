@@ -7,7 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// extend gives a lease that is not borrowed its TTL from now.
+// extend renews a lease that is not borrowed for one TTL.
 func (ls *Leases) extend(l *Lease, idle bool) {
 	ls.ledger.extendTo(l, ls.Now+int64(l.ttl))
 	ls.setIdle(l, idle)
@@ -16,7 +16,7 @@ func (ls *Leases) extend(l *Lease, idle bool) {
 	}
 }
 
-// setIdle notes whether anybody uses a lease's program.
+// setIdle records whether a lease's program is idle.
 func (ls *Leases) setIdle(l *Lease, idle bool) {
 	if idle == (l.extra != nil && l.extra.IdleMillis != 0) {
 		return
@@ -31,7 +31,7 @@ func (ls *Leases) setIdle(l *Lease, idle bool) {
 	})
 }
 
-// reallocate gives a live lease other seats, as many as it had.
+// reallocate replaces a live lease's allocations, keeping its number of seats.
 func (ls *Leases) reallocate(l *Lease, allocations []stored.Allocation) {
 	if retyped := stored.Sum(allocations).Commit != int64(l.commit); l.tracked && (retyped || !l.pool.pooled) {
 		ls.meters.stopCounting(l, ls.Now)
@@ -43,7 +43,7 @@ func (ls *Leases) reallocate(l *Lease, allocations []stored.Allocation) {
 	}
 }
 
-// retypeAs is reallocate for a lease that may get its first overage, which is free until it is as old as the free minutes.
+// retypeAs is reallocate for a lease that may get its first overage. The free minutes count from when the lease was issued.
 func (ls *Leases) retypeAs(l *Lease, allocations []stored.Allocation) {
 	if until := l.issued + int64(l.pool.Metering.FreeMinutes)*60_000; l.overage == 0 && until > ls.Now {
 		ls.ledger.changeLease(l, func(x *stored.Extra) { x.FreeUntilMillis = until })
@@ -65,7 +65,7 @@ func (ls *Leases) giveBackLease(l *Lease, r *license.Return) error {
 	return nil
 }
 
-// Release ends a live lease against its holder's will.
+// Release forcibly ends a live lease and records the actor.
 func (ls *Leases) Release(l *Lease, actor string) {
 	ls.endLease(l, core.EndReleased)
 	ls.auditRelease(l, actor)
@@ -86,7 +86,7 @@ func (ls *Leases) reclaimLease(l *Lease) {
 	ls.recordAudit(l.pool.tenant)
 }
 
-// collect ends the leases of a pool that are due at now, no more than an Expire, and returns how many.
+// collect ends a pool's overdue leases and returns how many. In a merged pool, ExpireBatch and the work budget limit their number.
 func (ls *Leases) collect(p *Pool, now int64) (ended int, err error) {
 	for len(p.leases) > 0 && p.leases[0].bound <= now && (ended < ExpireBatch && (ended == 0 || ls.Budget > 0) || !p.pooled) {
 		stale := ls.ledger.raise(p)

@@ -14,7 +14,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
-// changeLease changes what a live lease has beyond a plain one. The lease is not counted meanwhile.
+// changeLease changes a live lease's extras. The lease is untracked while change runs.
 func (lg *Ledger) changeLease(l *Lease, change func(x *stored.Extra)) {
 	l.untrack()
 	change(l.extras())
@@ -22,7 +22,7 @@ func (lg *Ledger) changeLease(l *Lease, change func(x *stored.Extra)) {
 	lg.touchLease(l)
 }
 
-// annotate is changeLease for fields that nothing counts. The lease may be about to end.
+// annotate is changeLease for fields that the pool index does not count. The lease may be about to end.
 func (lg *Ledger) annotate(l *Lease, change func(x *stored.Extra)) {
 	change(l.extra)
 	lg.touchLease(l)
@@ -34,7 +34,7 @@ func (lg *Ledger) extendTo(l *Lease, at int64) {
 	lg.touchLease(l)
 }
 
-// placeLease counts a lease in the pool that it has just got its seats from.
+// placeLease counts a lease in the pool that has just granted its seats.
 func (lg *Ledger) placeLease(l *Lease) {
 	l.track()
 	lg.schedule(l)
@@ -42,7 +42,7 @@ func (lg *Ledger) placeLease(l *Lease) {
 	lg.occupy(l, 1)
 }
 
-// changePool gives a lease whose seats have been freed some of another pool.
+// changePool moves a lease whose seats have been freed to another pool.
 func (lg *Ledger) changePool(l *Lease, p *Pool, x *stored.Extra, allocations []stored.Allocation) {
 	lg.unschedule(l)
 	for _, s := range l.allocations() {
@@ -54,7 +54,7 @@ func (lg *Ledger) changePool(l *Lease, p *Pool, x *stored.Extra, allocations []s
 	lg.countPeaks(l, false)
 }
 
-// reallocate gives a live lease other seats of its pool, as many as it had.
+// reallocate replaces a live lease's allocations within its pool, keeping its number of seats.
 func (lg *Ledger) reallocate(l *Lease, allocations []stored.Allocation) {
 	commit := l.commit
 	l.untrack()
@@ -75,7 +75,7 @@ func (lg *Ledger) reallocate(l *Lease, allocations []stored.Allocation) {
 	}
 }
 
-// recountLeases works out anew which rules the seats of some leases count for. The first has the first choice of reservations.
+// recountLeases recomputes the rule usage of leases. They take reserved seats in the order given.
 func (lg *Ledger) recountLeases(leases ...*Lease) {
 	for _, l := range leases {
 		l.untrack()
@@ -85,20 +85,20 @@ func (lg *Ledger) recountLeases(leases ...*Lease) {
 	}
 }
 
-// withdrawLease is the first of a lease's three last steps: it counts for no rule, meter or set of sharers any more.
+// withdrawLease is the first of three steps that end a lease. It removes the lease from rule usage, meters and its set of sharers.
 func (lg *Ledger) withdrawLease(l *Lease) {
 	l.untrack()
 	lg.Timers.Set(l.timerID(), calendar.Never)
 	lg.free(l.pool, l.extra.RuleUses, l.extra.Generation)
 }
 
-// vacateSeats is the second: its seats are free.
+// vacateSeats is the second step in ending a lease. It frees the seats.
 func (lg *Ledger) vacateSeats(l *Lease) {
 	lg.occupy(l, -1)
 	lg.markDirty(l.pool)
 }
 
-// closeLease is the third: its record goes to the ended leases.
+// closeLease is the last step in ending a lease. It moves the record to the ended leases.
 func (lg *Ledger) closeLease(l *Lease, reason core.EndReason) {
 	t, now := l.pool.tenant, lg.Now
 	t.leases.remove(l)
@@ -130,7 +130,7 @@ func (lg *Ledger) giveAway(l *Lease, commit, overage int64) (passed []stored.All
 	return passed, uncounted
 }
 
-// receiveSeats gives such seats to a live lease, whose overage is then free until a time.
+// receiveSeats adds seats from giveAway to a live lease, whose overage is then free until freeUntil.
 func (lg *Ledger) receiveSeats(l *Lease, passed []stored.Allocation, uncounted, freeUntil int64) {
 	l.untrack()
 	lg.resplit(l, stored.Joined(l.allocations(), passed...))
@@ -138,7 +138,7 @@ func (lg *Ledger) receiveSeats(l *Lease, passed []stored.Allocation, uncounted, 
 	lg.retrack(l)
 }
 
-// unlink is the reverse of hold.
+// unlink is the reverse of link.
 func (t *Tenant) unlink(l *Lease) {
 	if l.older != nil {
 		l.older.newer = l.newer
@@ -207,8 +207,8 @@ func (lg *Ledger) grant(t *Tenant, k *keys.Key, lic *License, c *license.Checkou
 	return l
 }
 
-// lend lets a borrowed lease last for so long from now, as far as its pool's licenses will have its seats: those that
-// follow, and those that renew themselves. It never shortens a lease, as the earlier token stays valid.
+// lend extends a borrowed lease to millis past the clock, as far as its pool's licenses will cover its seats, including later licenses and those
+// that renew automatically. It never shortens a lease, because the earlier token stays valid.
 func (lg *Ledger) lend(l *Lease, millis int64) {
 	p, now := l.pool, lg.Now
 	until := now + millis
@@ -222,7 +222,7 @@ func (lg *Ledger) lend(l *Lease, millis int64) {
 	l.extra.Shortened = p.pooled && l.expires < now+millis
 }
 
-// move gives an untracked lease other seats, in the counters of its licenses too.
+// move replaces an untracked lease's allocations and updates the counters of its licenses.
 func (lg *Ledger) move(l *Lease, allocations []stored.Allocation) {
 	before := l.allocations()
 	lg.occupy(l, -1)
@@ -248,7 +248,7 @@ func (lg *Ledger) passToSuccessors(l *Lease) {
 	l.track()
 }
 
-// resplit gives an untracked lease other seats of its set as its own. It shares the rest of what it counts.
+// resplit changes which seats of its sharing set an untracked lease owns. The rest of its seats count as shared.
 func (lg *Ledger) resplit(l *Lease, allocations []stored.Allocation) {
 	seats := l.seats()
 	lg.countRun(l, -1)
@@ -257,7 +257,7 @@ func (lg *Ledger) resplit(l *Lease, allocations []stored.Allocation) {
 	lg.countRun(l, 1)
 }
 
-// retrack rule uses an untracked lease anew, and tracks it.
+// retrack recomputes the rule usage of an untracked lease, and tracks it.
 func (lg *Ledger) retrack(l *Lease) {
 	p := l.pool
 	p.indexed()
@@ -275,7 +275,7 @@ func (lg *Ledger) retrack(l *Lease) {
 	lg.touchLease(l)
 }
 
-// occupy is add for the seats of a lease, and keeps the usage counters of its licenses.
+// occupy calls Pool.add for the seats of a lease, and updates the usage counters of its licenses.
 func (lg *Ledger) occupy(l *Lease, sign int64) {
 	allocations := l.allocations()
 	for _, s := range allocations {

@@ -12,8 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// extras returns what a lease has beyond a plain one, to be added to. Between such a change and track, the
-// lease must not be tracked.
+// extras returns the lease's Extra for writing, creating it if necessary. The lease must be untracked while it is changed.
 func (l *Lease) extras() *stored.Extra {
 	if l.extra == nil {
 		l.extra = &stored.Extra{}
@@ -49,7 +48,7 @@ func (l *Lease) untrack() {
 	}
 }
 
-// add counts seats as in use, or with the sign −1 as no longer.
+// add counts seats as in use, or as free if sign is −1.
 func (p *Pool) add(allocations []stored.Allocation, sign int64) {
 	for _, s := range allocations {
 		l := p.tenant.License(s.License)
@@ -95,7 +94,7 @@ func (ix *poolIndex) count(l *Lease, sign int64) {
 		if len(ix.metered[l.holder()]) == 0 {
 			delete(ix.metered, l.holder())
 		}
-		if l.overage > 0 && (x.Person == "" || x.Exempt > 0) { // a person who is charged stays so until the period ends
+		if l.overage > 0 && (x.Person == "" || x.Exempt > 0) { // a charged person stays charged until the period ends
 			_, last := stored.Divided(l.allocations(), 0, 1)
 			container.PlaceUnder(ix.overage, last[0].License, l, sign, oldestFirst)
 		}
@@ -196,7 +195,7 @@ func addToSet(sets map[string]*leaseSet, key string, l *Lease, seats, sign int64
 	}
 }
 
-// countRules makes x say what a lease's own seats count for, while it is untracked.
+// countRules sets the rule usage in x for the own seats of an untracked lease.
 func countRules(x *stored.Extra, p *Pool, f *rules.Match, commit, overage int64) {
 	x.RuleUses, x.Standby, x.Generation = p.index.ruleUsesFor(f, commit, overage), nil, 0
 	if p.pooled && commit+overage > stored.ReservedIn(x.RuleUses) {
@@ -229,7 +228,7 @@ func (lg *Ledger) accrue(l *License) {
 	lg.decider.SeriesOf(l).Accrue(lg.Store)
 }
 
-// CountPeaks counts the seats that a lease has just been given in the peaks of their licenses. Only a grant warns of them.
+// countPeaks adds a lease's new seats to the peaks of their licenses. Only a grant triggers an overage warning.
 func (lg *Ledger) countPeaks(l *Lease, granted bool) {
 	for _, s := range l.allocations() {
 		lic := l.pool.tenant.License(s.License)
@@ -242,7 +241,7 @@ func (lg *Ledger) countPeaks(l *Lease, granted bool) {
 	}
 }
 
-// handOverTime is how long after the end of a license its leases may take to pass on, without counting for its peaks.
+// handOverTime is how long, in ms, the leases of an ended license may await reassignment without counting toward its peaks.
 const handOverTime = 60_000
 
 // uncountHandedOver takes the seats that a license has just handed over off the peaks of the periods that began with its end.
@@ -253,7 +252,7 @@ func (lg *Ledger) uncountHandedOver(l *License) {
 	lg.decider.SeriesOf(l).ResetPeaks(l.EndMillis)
 }
 
-// CountRefusal counts a refusal of a known key. lic is nil if no license was involved.
+// countRefusal counts a refusal of a known key. lic is nil if no license was involved.
 func (lg *Ledger) countRefusal(lic *License, code core.Code) {
 	if lic == nil {
 		return
@@ -263,7 +262,7 @@ func (lg *Ledger) countRefusal(lic *License, code core.Code) {
 	lg.touchLicense(lic)
 }
 
-// countRun counts a lease as running under its license, or with the sign −1 as no longer.
+// countRun adds a lease with a weight to its license's run counters, or removes it if sign is −1.
 func (lg *Ledger) countRun(l *Lease, sign int64) {
 	if w := l.weighed(); w != nil {
 		lg.accrue(l.license)
@@ -296,7 +295,7 @@ func (l *Lease) run() *usage.RunRecord {
 	return &u.Runs[at]
 }
 
-// SeriesOf returns the usage of a license as of now.
+// SeriesOf returns the usage series of a license at the current clock.
 func (d Decider) SeriesOf(l *License) *usage.Series {
 	return &usage.Series{Counters: &l.Usage, At: &d.Clock, Tenant: l.tenant.Number, Number: l.number, StartMillis: l.StartMillis, Seats: l.seats}
 }

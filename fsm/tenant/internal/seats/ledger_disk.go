@@ -16,7 +16,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 )
 
-// forgetChanges drops those of a tenant that are not written yet.
+// forgetChanges drops a tenant's unwritten changes.
 func (lg *Ledger) forgetChanges(t *Tenant) {
 	lg.dirtyLicenses = slices.DeleteFunc(lg.dirtyLicenses, func(l *License) bool { return l.tenant == t })
 	lg.dirtyLeases = slices.DeleteFunc(lg.dirtyLeases, func(l *Lease) bool { return l.pool.tenant == t })
@@ -77,7 +77,7 @@ func (lg *Ledger) touchLicense(l *License) {
 	}
 }
 
-// findEnded looks up an ended lease and reads it into m.record. Ended leases are bucketed by
+// findEnded looks up an ended lease and reads it into lg.record. Ended leases are bucketed by
 // the hour in which they ended, so that whole hours can be dropped at once; Bloom filters keep
 // lookups in the other buckets cheap.
 func (lg *Ledger) findEnded(t *Tenant, id uint64) (bool, error) {
@@ -100,7 +100,7 @@ func (lg *Ledger) findEnded(t *Tenant, id uint64) (bool, error) {
 	return found && lg.Now-lg.record.EndedMillis < stored.EndedMemory, nil
 }
 
-// endedAmong looks for a lease in the list under key and reads it into m.record.
+// endedAmong looks for a lease in the list under key and reads it into lg.record.
 func (lg *Ledger) endedAmong(lists *fsm.ListReader, key []byte, id uint64) (bool, error) {
 	list, err := lists.Get(key)
 	if err != nil {
@@ -114,7 +114,7 @@ func (lg *Ledger) endedAmong(lists *fsm.ListReader, key []byte, id uint64) (bool
 	return false, nil
 }
 
-// findLease reads a lease into m.record, and returns it if it is live.
+// findLease reads a lease into lg.record, and returns it if it is live.
 func (lg *Ledger) findLease(t *Tenant, id uint64) (l *Lease, found bool, err error) {
 	l = t.leases.get(id)
 	if l != nil {
@@ -153,7 +153,7 @@ func (lg *Ledger) keepPool(p *Pool) {
 	lg.Timers.Set(p.timerID(), p.due())
 }
 
-// LoadLease adds a lease that has been checked, after those with lower ids.
+// LoadLease adds a lease that has passed CheckLease. Leases must be loaded in order of id.
 func (lg *Ledger) LoadLease(t *Tenant, r *stored.Lease) {
 	lic := t.LicenseByNumber[r.License-1]
 	live := &Lease{

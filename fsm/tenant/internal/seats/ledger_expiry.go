@@ -3,10 +3,9 @@ package seats
 import "github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 
 const (
-	// ExpireBatch limits how many leases one Expire ends, so that no single entry delays
-	// checkouts for long.
+	// ExpireBatch limits how many leases one Expire ends, so that no single entry delays checkouts for long.
 	ExpireBatch = 1024
-	// lookAhead limits how many stale bounds one call of Due corrects.
+	// lookAhead limits how many stale bounds one call of AnyOverdue corrects.
 	lookAhead = 8192
 )
 
@@ -96,8 +95,7 @@ func (lg *Ledger) raise(pool *Pool) bool {
 	return true
 }
 
-// KeepUp corrects bounds that the clock has reached, at most as many as the entry's commands
-// may have left stale. This changes no outcome; it only spreads the work over the entries.
+// KeepUp corrects up to most stale bounds that the clock has reached. This changes no outcome; it only spreads the work over the entries.
 func (lg *Ledger) KeepUp(most int) {
 	for stale := true; stale && most > 0 && lg.due.bound() <= lg.Now; most-- {
 		stale = lg.raise(lg.due[0])
@@ -148,7 +146,7 @@ func leaseDown(h []*Lease, i int) {
 // that have become empty.
 type poolHeap []*Pool
 
-// bound returns a lower bound of the next expiry, or never if the heap is empty.
+// bound returns a lower bound of the next expiry, or calendar.Never if the heap is empty.
 func (h poolHeap) bound() int64 {
 	if len(h) == 0 {
 		return calendar.Never
@@ -223,7 +221,7 @@ func (h *poolHeap) remove(i int) {
 // NextExpiry returns a lower bound of the time at which a lease next expires.
 func (lg *Ledger) NextExpiry() int64 { return lg.due.bound() }
 
-// AnyOverdue reports whether a lease is overdue at a time. It corrects only so many bounds, and the next call goes on.
+// AnyOverdue reports whether a lease is overdue at the given time. It corrects at most lookAhead bounds; the next call continues from there.
 func (lg *Ledger) AnyOverdue(at int64) bool {
 	for n := 0; n < lookAhead && lg.due.bound() <= at; n++ {
 		stale := lg.raise(lg.due[0])
@@ -303,8 +301,8 @@ func (t *leaseTable) get(id uint64) *Lease {
 	return nil
 }
 
-// after returns the index in order of the first lease with a larger id. Ids differ by at least one, so the first and the last bound
-// the place. Among recent leases, which have no gaps yet, that leaves nothing to search.
+// after returns the index in t.order of the first lease with a larger id. Ids differ by at least one, so the first and last ids narrow
+// the search range. Recent leases have no gaps yet and need no search.
 func (t *leaseTable) after(id uint64) int {
 	n := len(t.order)
 	switch {

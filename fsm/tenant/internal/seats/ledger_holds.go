@@ -11,7 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 )
 
-// changeHold changes a hold, or adds a new one, and stores it. The hold is not counted meanwhile.
+// changeHold changes a hold, or adds a new one, and stores it. The hold is untracked while change runs.
 func (lg *Ledger) changeHold(h *Hold, change func()) {
 	h.untrack()
 	change()
@@ -61,7 +61,7 @@ func (lg *Ledger) dropPart(h *Hold) {
 	}
 }
 
-// makeWay wakes those who are parked under the limits of a ticket that leaves its queues.
+// makeWay wakes the tickets that are parked under the limits of a ticket that leaves its queues.
 func (lg *Ledger) makeWay(h *Hold) {
 	for _, number := range h.Licenses {
 		if p := h.pool(number); len(p.indexed().parked) > 0 {
@@ -106,7 +106,7 @@ func takeLingering(holds []*Hold, q *quote) {
 	}
 }
 
-// lingerOn says what the remaining seats of an untracked hold count for.
+// lingerOn recomputes the paid seats and rule usage for the remaining seats of an untracked hold.
 func (h *Hold) lingerOn(p *Pool) {
 	f := p.match(h.requester)
 	h.Paid = h.Overage

@@ -7,11 +7,11 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 )
 
-// trial is a scope in which seats are counted as if something had happened, so that a quote can tell what would follow. Nothing of it
-// is stored or audited. It must be rolled back before the ledger changes any lease or hold that it has touched.
+// trial makes temporary changes to the seat counters, so that a quote can show their effect. Nothing is stored or audited.
+// A trial must be rolled back before the ledger changes any lease or hold that the trial has touched.
 type trial struct{ undo []func() }
 
-// rollback undoes all that was tried.
+// rollback undoes the trial's changes in reverse order.
 func (t *trial) rollback() {
 	for _, undo := range slices.Backward(t.undo) {
 		undo()
@@ -25,7 +25,7 @@ func (t *trial) addSeats(p *Pool, allocations []stored.Allocation, sign int64) {
 	t.undo = append(t.undo, func() { p.add(allocations, -sign) })
 }
 
-// shift counts a lease's seats as moved.
+// shift counts a lease's seats under the allocations in s.to.
 func (t *trial) shift(s shift) {
 	t.addSeats(s.lease.pool, s.lease.allocations(), -1)
 	t.addSeats(s.lease.pool, s.to, 1)
@@ -40,7 +40,7 @@ func (t *trial) addLeases(leases []*Lease, sign int64) {
 	}
 }
 
-// save has a hold restored as it is now.
+// save records a hold's state, so that rollback restores it.
 func (t *trial) save(h *Hold) {
 	was := h.Hold
 	t.undo = append(t.undo, func() {
@@ -56,7 +56,7 @@ func (t *trial) dropHold(h *Hold) {
 	h.untrack()
 }
 
-// grant counts a quote as granted, in place of the want's offer or of what lingers for it.
+// grant counts a quote as granted, in place of the want's offer or lingering seats.
 func (t *trial) grant(p *Pool, w *want, q *quote) {
 	if own := p.ownHolds(w, &q.match); len(own) == 1 && own[0].IsTicket() {
 		t.dropHold(own[0])

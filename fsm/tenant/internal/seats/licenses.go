@@ -30,7 +30,7 @@ func (ps *Pools) LoadLicense(t *Tenant, number uint32, value []byte) error {
 	return nil
 }
 
-// License is a license, which adds seats to its pool for a time, with its usage counters.
+// License adds seats to its pool for a time, and holds their usage counters.
 type License struct {
 	license.License
 	number uint32
@@ -44,7 +44,7 @@ type License struct {
 	aside     core.Pool // offered, or lingering
 	borrowed  int64
 	declining int64 // committed seats of leases that decline overage, except for borrowed ones
-	surplus   int64 // committed seats of leases that have a grace since the commitment has shrunk
+	surplus   int64 // committed seats of leases that are in the grace that noteSurplus starts
 	counting  int64 // overage seats past their free minutes, under a meter of time
 
 	Usage usage.Counters
@@ -61,6 +61,7 @@ type License struct {
 	dirty bool
 }
 
+// Entitlement returns the license's seat limits.
 func (l *License) Entitlement() core.Entitlement {
 	return core.Entitlement{Total: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
 }
@@ -101,12 +102,12 @@ func (l *License) statusAt(clock int64) core.LicenseStatus {
 	return l.Status
 }
 
-// defers reports whether an add-on has inherited a term, and so leaves it to whichever license it adds to now.
+// defers reports whether an add-on has inherited a term, and therefore follows its current base license for that term.
 func (l *License) defers(term license.AmendFields) bool {
 	return l.Inherited&term != 0 && l.pool.lead.serving && !l.pool.lead.AddOn
 }
 
-// attributes returns those of a license. An add-on without any of its own has those of the license that it adds to.
+// attributes returns the license's attributes. An add-on without its own uses those of its base license.
 func (l *License) attributes() string {
 	if l.AddOn && l.Seats.Attributes == "" && !l.pool.lead.AddOn || l.defers(license.AmendAttributes) {
 		return l.pool.lead.Seats.Attributes
@@ -134,7 +135,7 @@ func (l *License) acceptsVersion(version string, f fsm.Format) (core.Code, strin
 	return versionRefusal(l.lastVerdict, l.Constraint)
 }
 
-// versionRefusal returns the refusal for what a range of versions has said of one.
+// versionRefusal returns the code and detail for the verdict of a version range.
 func versionRefusal(verdict core.Code, versions string) (core.Code, string) {
 	switch verdict {
 	case core.InvalidField:
@@ -218,6 +219,7 @@ func (ps *Pools) Constraint(text string, f fsm.Format) (*license.VersionRange, e
 	return c, nil
 }
 
+// MinClientOf returns the minimum client version for a vendor's product, or nil.
 func (t *Tenant) MinClientOf(vendor core.VendorID, product core.ProductID) *keys.MinClient {
 	for _, f := range t.MinClients {
 		if f.ProductID == product && f.VendorID == vendor {
@@ -227,7 +229,7 @@ func (t *Tenant) MinClientOf(vendor core.VendorID, product core.ProductID) *keys
 	return nil
 }
 
-// AdmitMinClient applies a minimum to the licenses of its product.
+// AdmitMinClient applies a minimum client version to the licenses of its product.
 func (t *Tenant) AdmitMinClient(f *keys.MinClient) {
 	t.MinClients = append(t.MinClients, f)
 	for _, l := range t.Products[f.ProductID] {
@@ -237,14 +239,14 @@ func (t *Tenant) AdmitMinClient(f *keys.MinClient) {
 	}
 }
 
-// Revise replaces the changeable fields of a license, effective from now on, and returns what it was.
+// Revise replaces the changeable fields of a license with immediate effect, and returns the previous record.
 func (ps *Pools) Revise(l *License, next *license.License) license.License {
 	ps.catchUp(l)
 	ps.ledger.accrue(l)
 	p, before, was := l.pool, l.License, l.pool.effectiveTerms()
 	ps.meters.chargeHoursBegun(p)
 	next.VendorID, next.ProductID, next.Notified, next.AddOn, next.Follows = l.VendorID, l.ProductID, l.Notified, l.AddOn, l.Follows
-	if l.serving && (len(p.leases) > 0 || p.index != nil && len(p.index.meters) > 0) { // the contract began while the amendment was on its way
+	if l.serving && (len(p.leases) > 0 || p.index != nil && len(p.index.meters) > 0) { // the contract began while the amendment was in flight
 		next.Seats.Metering = l.Seats.Metering
 	}
 	l.License = *next
@@ -261,7 +263,7 @@ func (ps *Pools) Revise(l *License, next *license.License) license.License {
 	return before
 }
 
-// Watch replaces those who wait for a mail about a free seat of a license; nil: nobody does.
+// Watch sets who is mailed when the license has a free seat. A nil w removes all watchers.
 func (l *License) Watch(w *license.Watchers) {
 	if l.watchers != nil {
 		l.pool.watched--

@@ -19,6 +19,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+// ErrRecord is returned for a stored record that is inconsistent with its tenant.
 var ErrRecord = errors.New("names a number, license or key that is missing, or repeats a name")
 
 func (t *Tenant) lacksLicense(number uint32) bool {
@@ -70,7 +71,7 @@ func (t *Tenant) CheckLease(r *stored.Lease) error {
 	return err
 }
 
-// Numbered decodes a record that has a number of the tenant's sequence.
+// Numbered decodes a record whose key holds a number from the tenant's sequence, and returns that number.
 func (t *Tenant) Numbered(key, value []byte, into msgp.Unmarshaler) (uint64, error) {
 	number := binary.BigEndian.Uint64(key[5:])
 	if number > t.Sequence {
@@ -222,7 +223,7 @@ func (e *Engine) Loaded(tenants ...*Tenant) {
 	e.refunds.credits.Merge(all, byEnd)
 }
 
-// LoadPool merges the pools of a product's licenses, which have nothing in them yet.
+// LoadPool loads a pool record and merges the pools of the product's licenses, which must still be empty.
 func (l *License) LoadPool(value []byte) error {
 	p := l.pool
 	if p.pooled {

@@ -16,24 +16,23 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// Unless overage is counted by use, a meter charges it. It knows until when its period runs and how many uses of
-// that are paid; whenever its leases need more, the difference is charged. A pool has one meter, or one for
-// each person.
+// Unless overage is counted by use, a meter charges it. A meter records when its period ends and how many uses of the period are paid.
+// Whenever its leases need more, the difference is charged. A pool has one meter, or one for each person.
 //
 // Meters count use above the commitment: overage seats, less the committed ones that are not in use. A pool's meter
-// subtracts those, and the meters of persons leave as many seats out as Exempt.
+// subtracts the unused committed seats, and per-person meters mark the same number of seats as Exempt.
 
-// meter is a Meter in memory.
+// meter is a stored.Meter in memory.
 type meter struct {
 	stored.Meter
 	number uint64
 	pool   *Pool
 }
 
-// meterPause is the least time between two charges that time alone causes in a meter of hours.
+// meterPause is the minimum interval, in ms, between two charges that elapsed time alone causes in a meter of hours.
 const meterPause = 60_000
 
-// meter returns the one that is no person's, or nil.
+// meter returns the pool-wide meter, or nil.
 func (p *Pool) meter() *meter {
 	if p.index == nil {
 		return nil
@@ -41,7 +40,7 @@ func (p *Pool) meter() *meter {
 	return p.index.meters[""]
 }
 
-// personOf returns whose meter a lease counts in; empty: the pool's.
+// personOf returns the person whose meter counts a lease, or "" for the pool-wide meter.
 func (p *Pool) personOf(a *rules.Requester, shareKey string) string {
 	switch {
 	case !p.Metering.Unit.ByPerson():
@@ -52,8 +51,8 @@ func (p *Pool) personOf(a *rules.Requester, shareKey string) string {
 	return alone + a.User + "\x00" + a.Host
 }
 
-// alone begins the name of a person who doesn't share. Their leases count as the largest of them, so that a
-// program that has died costs nothing; those that share own no more between them anyway.
+// alone prefixes the name of a person who does not share seats. Only that person's largest lease counts, so that a crashed
+// program costs nothing. Leases that share seats together own no more than the largest anyway.
 const alone = "p"
 
 // countingSeats returns how many overage seats a person's leases, or all of a pool, count for.
@@ -71,7 +70,7 @@ func (ix *poolIndex) countingSeats(person string) (seats int64) {
 	return seats
 }
 
-// countedSeats returns how many of those a meter counts.
+// countedSeats returns how many of the seats from countingSeats a meter counts.
 func (p *Pool) countedSeats(person string) int64 {
 	if person != "" || !p.pooled {
 		return p.index.countingSeats(person)
@@ -100,7 +99,7 @@ func (l *License) stopsTheClock() bool {
 	return l.pool.pooled && l.pool.Metering.Unit == core.UnitSeatHour && !l.meters(l.pool.SettledMillis)
 }
 
-// usesFor returns how many uses the caps take a quote's overage for.
+// usesFor returns how many uses a quote's overage counts against the caps.
 func (p *Pool) usesFor(a *rules.Requester, q *quote, at int64) int64 {
 	unit := p.Metering.Unit
 	if unit == core.UnitUse || q.overage == 0 {
@@ -127,7 +126,7 @@ func (mt *meter) admit() {
 
 func (mt *meter) byHours() bool { return mt.pool.Metering.Unit == core.UnitSeatHour }
 
-// periodEnd returns when a meter's period ends that begins at a time.
+// periodEnd returns the end of a metering period that begins at the given time.
 func (p *Pool) periodEnd(at int64) int64 {
 	g := usage.Month
 	switch p.Metering.Unit {
@@ -151,7 +150,7 @@ func (mt *meter) running() int64 {
 	return mt.pool.countedSeats(mt.Person)
 }
 
-// run adds up seat time. It comes before any change of the leases that count.
+// run accumulates seat time. It must be called before any change to the counted leases.
 func (mt *meter) run(at int64) {
 	if mt.byHours() && at > mt.ChangedMillis {
 		mt.SeatMillis += mt.running() * (at - mt.ChangedMillis)
@@ -162,8 +161,8 @@ func (mt *meter) run(at int64) {
 	}
 }
 
-// needs returns how many uses a meter's period has come to. If the seats go on, an hour that is just complete begins the
-// next. l is the lease that has begun to count, or nil.
+// needs returns the total uses of the meter's period. If goesOn is set, the seats stay in use, so a completed hour starts
+// the next one. l is the lease that has begun to count, or nil.
 func (mt *meter) needs(l *Lease, goesOn bool) int64 {
 	switch {
 	case mt.byHours() && goesOn:
@@ -178,7 +177,7 @@ func (mt *meter) needs(l *Lease, goesOn bool) int64 {
 	return mt.pool.countedSeats(mt.Person)
 }
 
-// topUp charges what a meter's period needs beyond what is paid, to a lease, or with nil to the oldest that counts.
+// topUp charges the unpaid uses of a meter's period to l, or to the oldest counted lease if l is nil.
 func (ms *meters) topUp(mt *meter, l *Lease, at int64, goesOn bool) {
 	p, seats := mt.pool, mt.Seats
 	if p.pooled && mt.Person == "" {
@@ -193,9 +192,9 @@ func (ms *meters) topUp(mt *meter, l *Lease, at int64, goesOn bool) {
 	ms.storeMeter(mt)
 }
 
-// chargeMeter charges the uses that a meter needs beyond those paid. Each is of a seat, and has the price of that seat's license:
-// the seats of a peak in their order, and hours in turn. It returns how many are paid then. Nothing is charged while a license
-// is suspended: a period is charged once its seats are of a license in force.
+// chargeMeter charges a meter's unpaid uses and returns the new number of paid uses. Each use belongs to a seat and has the price of that seat's
+// license: a peak takes the seats in order, and hours take them round-robin. Nothing is charged while a license is suspended;
+// the period is charged once its seats belong to a license in force.
 func (ms *meters) chargeMeter(mt *meter, l *Lease, at int64, goesOn bool, seats, needs int64) (paid int64) {
 	p, cause := mt.pool, license.Cause{Shared: true}
 	shared := mt.isShared(l, goesOn)
@@ -205,7 +204,7 @@ func (ms *meters) chargeMeter(mt *meter, l *Lease, at int64, goesOn bool, seats,
 	if !shared {
 		cause = l.cause()
 	}
-	allocations, _ := p.tenant.inherited(l.allocations()) // in a large pool it may not have passed on yet
+	allocations, _ := p.tenant.inherited(l.allocations()) // in a large pool its seats may not have passed to the successors yet
 	if mt.Person == "" {
 		allocations = nil
 		for _, lic := range p.licenses {
@@ -231,7 +230,7 @@ func (ms *meters) chargeMeter(mt *meter, l *Lease, at int64, goesOn bool, seats,
 	return needs
 }
 
-// chargeHoursBegun charges what meterPause has put off, before the terms change under which it was used.
+// chargeHoursBegun charges the hours that meterPause has delayed, before their terms change.
 func (ms *meters) chargeHoursBegun(p *Pool) {
 	if mt, now := p.meter(), ms.Now; mt != nil && mt.byHours() && mt.Seats > 0 && now < mt.UntilMillis {
 		mt.run(now)
@@ -244,7 +243,7 @@ func (ms *meters) storeMeter(mt *meter) {
 	ms.Timers.Set(mt.timerID(), mt.due())
 }
 
-// isShared reports whether what topUp charges is for several leases at once. Who raises a peak causes that charge alone.
+// isShared reports whether a charge by topUp is for several leases at once. A lease that raises a peak is the sole cause of that charge.
 func (mt *meter) isShared(l *Lease, goesOn bool) bool {
 	set := mt.pool.index.counting[mt.Person]
 	if mt.Person != "" || set == nil || l != nil && !mt.byHours() {
@@ -327,7 +326,7 @@ func (ms *meters) closeMeters(p *Pool) []*meter {
 	return meters
 }
 
-// balanceMeters has a pool's meters count what is in use above the commitment.
+// balanceMeters updates a pool's meters to count the seats in use above the commitment.
 func (ms *meters) balanceMeters(p *Pool) {
 	ix, now := p.index, ms.Now
 	for ix.exempt > 0 && ix.exempt > p.unusedCommitted() {

@@ -8,13 +8,13 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A lease's overage counts from the end of its free minutes until it ends or is overdue. So nobody pays for a time in
-// which the group was away and could expire nothing.
+// A lease's overage counts from the end of its free minutes until the lease ends or is overdue. Nothing is therefore charged for time in
+// which the group was unavailable and could not expire the lease.
 
 // countedSeats returns the overage seats of a lease that counts, less those that are exempt.
 func (l *Lease) countedSeats() int64 { return int64(l.overage) - l.extra.Exempt }
 
-// beginUse charges a new lease, now or after its free minutes. By use, that is so many seats.
+// beginUse charges a new lease, at once or after its free minutes. uses applies only if the pool counts overage by use.
 func (ms *meters) beginUse(l *Lease, uses int64) {
 	terms := &l.pool.Metering
 	if terms.Unit != core.UnitUse {
@@ -32,10 +32,9 @@ func (ms *meters) beginUse(l *Lease, uses int64) {
 	ms.meterLease(l, ms.Now)
 }
 
-// meterLease brings a lease up to a time: it begins to count, or goes on, unless it is still free or
-// overdue.
+// meterLease starts or continues metering a lease at the given time, unless the lease is in its free minutes or overdue.
 func (ms *meters) meterLease(l *Lease, at int64) {
-	if !l.tracked { // it has been a plain one
+	if !l.tracked { // a plain lease has no extras yet
 		ms.ledger.changeLease(l, func(*stored.Extra) {})
 	}
 	x := l.extra
@@ -115,7 +114,7 @@ func (ms *meters) stopCounting(l *Lease, at int64) {
 	mt.run(at)
 	ms.ledger.changeLease(l, func(x *stored.Extra) {
 		x.Counting, x.Person = false, ""
-		if at < l.expires { // else asMetered needs to know
+		if at < l.expires { // an overdue lease keeps Exempt for asMetered
 			x.Exempt = 0
 		}
 	})
@@ -125,7 +124,7 @@ func (ms *meters) stopCounting(l *Lease, at int64) {
 	}
 }
 
-// reconsider lets the leases of a person take committed seats before the person is charged again: as many as most says, or all.
+// reconsider lets a person's leases take committed seats before the person is charged again. A nonzero entry in most limits how many a lease takes.
 func (ms *meters) reconsider(leases []*Lease, at int64, most map[*Lease]int64) {
 	for _, l := range leases {
 		ms.stopCounting(l, at)
