@@ -23,8 +23,8 @@ type NamedUser struct {
 	number uint64
 }
 
-// admits reports whether a license is for anybody, or a user is among its pool's named users or can become one. Of a
-// list that is longer than the licenses allow, those count who were named first.
+// admits reports whether a license is open to all users, or the user is named in its pool or can be. If the list is longer than the
+// licenses allow, only the users who were named first count.
 func (l *License) admits(user string) bool {
 	if l.Seats.NamedUsers == 0 {
 		return true
@@ -38,7 +38,7 @@ func (l *License) admits(user string) bool {
 	return len(ix.named) <= p.named || !p.pooled || p.named > 0 && u.number <= ix.namedNumbers.At(p.named-1)
 }
 
-// places returns up to how many named users new ones are taken.
+// places returns the size up to which the list of named users accepts new names.
 func (p *Pool) places() int { return min(p.named, p.tenant.Owner.Limit(core.SizeNamedUsers)) }
 
 // NamedLicense returns a license in force that has named users. The pool must have one.
@@ -97,8 +97,8 @@ func (lg *Ledger) unname(p *Pool, u *NamedUser) {
 	lg.Store.Delete(layout.Key48(nil, layout.PrefixNamed, p.tenant.Number, u.number))
 }
 
-// mostNamed returns how many names the list of a license's pool can have, and for how many days each must stay. The licenses in
-// force say so, if any of them has named users.
+// mostNamed returns the maximum number of named users of a license's pool, and the days for which each must stay. These come from
+// the licenses in force, if any of them has named users.
 func (l *License) mostNamed() (names int, days int64) {
 	if l.pool.named == 0 || l.Seats.NamedUsers == 0 {
 		return int(l.Seats.NamedUsers), int64(l.Seats.NamedChangeDays)
@@ -121,7 +121,7 @@ func (ix *poolIndex) placeName(u *NamedUser, sign int64) {
 	ix.namedNumbers.Place(u.number, sign, cmp.Compare)
 }
 
-// NamedUsers returns a license's list without its users, and those.
+// NamedUsers returns the summary of a license's list of named users, and the users on it.
 func (l *License) NamedUsers() (shown *license.NamedUsers, users container.Sorted[*NamedUser]) {
 	most, days := l.mostNamed()
 	if most > 0 && l.pool.index != nil {
@@ -130,6 +130,7 @@ func (l *License) NamedUsers() (shown *license.NamedUsers, users container.Sorte
 	return &license.NamedUsers{Max: int64(most), ChangeDays: days, Total: int64(users.Size)}, users
 }
 
+// Shown returns the public view of a named user.
 func (u *NamedUser) Shown() license.NamedUser {
 	return license.NamedUser{User: u.User, SinceMillis: u.SinceMillis}
 }
@@ -190,7 +191,7 @@ func (ps *Pools) ChangeNamedUsers(t *Tenant, p *license.ChangeNamedUsers, actor 
 	return txn.Ack(core.OK, "")
 }
 
-// namedBy returns the license whose named users somebody wants to change, up to date, or why they can't.
+// namedBy returns the license whose named users are to be changed, with its pool up to date, or a refusal.
 func (ps *Pools) namedBy(t *Tenant, id core.LicenseID) (l *License, code core.Code, detail string) {
 	l = t.Licenses[id]
 	switch {
@@ -203,7 +204,7 @@ func (ps *Pools) namedBy(t *Tenant, id core.LicenseID) (l *License, code core.Co
 	return l, core.OK, ""
 }
 
-// refuseNames returns the Reason why the list of a license's pool can't have so many names, or "".
+// refuseNames returns the Reason why the list of a license's pool can't have a given number of names, or "".
 func (l *License) refuseNames(count int) string {
 	most, _ := l.mostNamed()
 	most = min(most, max(l.tenant.Owner.Limit(core.SizeNamedUsers), len(l.pool.indexed().named)))
@@ -213,10 +214,10 @@ func (l *License) refuseNames(count int) string {
 	return ""
 }
 
-// refuseLeaving returns the Reason why some users can't be taken off that list yet, or "".
+// refuseLeaving returns the Reason why some named users can't be removed yet, or "".
 func (l *License) refuseLeaving(leaving []*NamedUser, now int64) string {
 	most, days := l.mostNamed()
-	beyond := 0 // so many can go at any time
+	beyond := 0 // names above the maximum can be removed at any time
 	if l.pool.pooled {
 		beyond = len(l.pool.index.named) - most
 	}
@@ -231,7 +232,7 @@ func (l *License) refuseLeaving(leaving []*NamedUser, now int64) string {
 	return ""
 }
 
-// rename changes that list.
+// rename adds and removes named users, and audits the change.
 func (ps *Pools) rename(l *License, add []string, leaving []*NamedUser, actor string, by *license.By) {
 	p := l.pool
 	for _, u := range leaving {
@@ -277,7 +278,7 @@ func (ps *Pools) EndNamed(l *License, user string, by *license.By, actor string)
 	ps.rename(l, nil, []*NamedUser{p.index.named[user]}, actor, by)
 }
 
-// EraseNamed frees a named place. One that the terms keep stays taken, under another name.
+// EraseNamed frees a user's named place. If the terms don't allow that yet, the place stays taken under a pseudonym.
 func (ps *Pools) EraseNamed(l *License, name, pseudonym string) {
 	ix := l.pool.index
 	if ix == nil || ix.named[name] == nil {

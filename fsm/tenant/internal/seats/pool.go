@@ -19,32 +19,33 @@ type Pool struct {
 	stored.Pool
 	stored   stored.Pool
 	tenant   *Tenant
-	number   uint32     // that of one of its licenses
+	number   uint32     // the number of one of its licenses
 	licenses []*License // in order of creation
 	pooled   bool       // false: it has one license and the rules of earlier formats, see format2.go
 
-	// What follows from the licenses at SettledMillis.
+	// These fields are derived from the licenses as of SettledMillis.
 	force    []*License       // those in force, in the order in which their committed seats are taken
 	lead     *License         // stands for the pool: one in force, or else the latest
 	limit    core.Entitlement // the sum of force
 	named    int              // how many named users there may be
 	boundary int64            // when the next license begins or ends
 	graceEnd int64            // when a meter of hours next stops for a license whose grace is over
-	last     *License         // after whose end none is in force; nil: no such end is ahead
+	last     *License         // the license after whose end none is in force; nil: no such end is ahead
 
 	seats   core.Pool  // in use, also of licenses that are not in force
 	index   *poolIndex // nil: it has only ever had plain leases
 	watched int        // licenses with watchers
-	dirty   bool       // in Machine.marked dirty
+	dirty   bool       // in Ledger.dirtyPools
 
-	leases  []*Lease // heap, ordered by lower bound of expiry; see expiry.go
-	bound   int64    // lower bound of the next expiry, the key in state.due
-	heapPos int32    // in state.due; −1: not in it
+	leases  []*Lease // heap, ordered by lower bound of expiry; see ledger_expiry.go
+	bound   int64    // lower bound of the next expiry, the key in Ledger.due
+	heapPos int32    // in Ledger.due; −1: not in it
 }
 
+// License returns the tenant's license with the given number, which must exist.
 func (t *Tenant) License(number uint32) *License { return t.LicenseByNumber[number-1] }
 
-// poolsOf returns the pools of some licenses, each once. They must include all licenses of each.
+// poolsOf returns the pools of some licenses, each once. The list must include all licenses of those pools.
 func poolsOf(licenses []*License) iter.Seq[*Pool] {
 	return func(yield func(*Pool) bool) {
 		for _, l := range licenses {
@@ -55,6 +56,7 @@ func poolsOf(licenses []*License) iter.Seq[*Pool] {
 	}
 }
 
+// Pools returns each of the tenant's pools once.
 func (t *Tenant) Pools() iter.Seq[*Pool] { return poolsOf(t.LicenseByNumber) }
 
 // survey works out what the pool's licenses add up to, and gives it an index if it needs one.
@@ -75,7 +77,7 @@ func (p *Pool) survey() {
 			p.lead = l
 		}
 	}
-	// Seats that fewer can use go first.
+	// The most restricted seats are taken first.
 	slices.SortStableFunc(p.force, func(a, b *License) int {
 		return cmp.Or(container.TrueFirst(a.Seats.NamedUsers > 0, b.Seats.NamedUsers > 0), container.TrueFirst(a.constraint != nil, b.constraint != nil),
 			container.TrueFirst(a.Seats.BorrowDays == 0, b.Seats.BorrowDays == 0), cmp.Compare(a.origin(), b.origin()))
@@ -104,7 +106,7 @@ func (l *License) leads(older *License, at int64) bool {
 		container.TrueFirst(!l.Over(at), !older.Over(at)), container.TrueFirst(!l.AddOn, !older.AddOn), cmp.Compare(older.StartMillis, l.StartMillis)) < 0
 }
 
-// leadFor returns the license that stands for the pool towards somebody who asks for a version.
+// leadFor returns the license that represents the pool to a requester of the given version.
 func (p *Pool) leadFor(version string) *License {
 	if at := slices.IndexFunc(p.force, func(l *License) bool { return l.covers(version) }); at >= 0 && !p.lead.covers(version) {
 		return p.force[at]
@@ -163,7 +165,6 @@ func (p *Pool) adoptTerms() {
 	}
 }
 
-// rules returns those of the pool's product.
 func (p *Pool) rules() *rules.Set {
 	if p.index == nil {
 		return rules.None
@@ -174,8 +175,8 @@ func (p *Pool) rules() *rules.Set {
 // timed reports whether a meter of time counts the pool's use above its commitment.
 func (p *Pool) timed() bool { return p.pooled && p.Metering.Unit != core.UnitUse }
 
-// unusedCommitted returns how many committed seats are not in use, for whomever they are kept. Once no license
-// is in force, those count that still have leases.
+// unusedCommitted returns how many committed seats are not in use, including those that are kept for somebody. If no license is in
+// force, it counts the licenses that still have leases.
 func (p *Pool) unusedCommitted() int64 {
 	committed := p.limit.CommitQty
 	for _, l := range p.licenses {
@@ -197,7 +198,7 @@ func (p *Pool) lingerSeconds() (seconds int32) {
 // Unavailable is the free seats of a license that nobody can have, see license.LicenseState.
 type Unavailable struct{ carried, reserved int64 }
 
-// Unavailable returns those of the licenses that have any. It goes through all of them, so callers that do too ask once.
+// Unavailable returns the unavailable seats by license. It visits every license in force, so call it once outside a loop over them.
 func (p *Pool) Unavailable() (all map[*License]Unavailable) {
 	free := func(l *License) int64 { return max(0, l.Total-l.seats.InUse()-l.aside.InUse()) }
 	taken, reserved := p.taken(), int64(0)

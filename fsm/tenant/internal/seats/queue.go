@@ -56,8 +56,7 @@ func (p *Pool) hasReservedFree() bool {
 	return p.index.unusedInAll() > 0 && p.taken().Commit < p.limit.CommitQty
 }
 
-// hasChance reports whether any free seat of a pool could be a ticket's. In a long queue, few have to be
-// looked at more closely.
+// hasChance reports whether a ticket could have any free seat of a pool. This cheap check avoids a quote for most tickets of a long queue.
 func (d Decider) hasChance(p *Pool, h *Hold, kept *ahead) bool {
 	ix, w := p.index, h.want()
 	switch {
@@ -82,7 +81,7 @@ func (d Decider) hasChance(p *Pool, h *Hold, kept *ahead) bool {
 	return slices.ContainsFunc(reserves, func(rule uint32) bool { return ix.unused(rule) > 0 && !slices.Contains(kept.reserves, rule) })
 }
 
-// allKept reports whether a want can use no license but some whose seats are kept.
+// allKept reports whether every license that can serve a want is in kept.
 func (d Decider) allKept(p *Pool, w *want, kept []*License) bool {
 	if len(kept) == 0 {
 		return false

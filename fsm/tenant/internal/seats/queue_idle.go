@@ -26,7 +26,7 @@ func (qu *queue) requoteFromIdle(p *Pool, w *want, q *quote, kept *ahead) {
 	}
 }
 
-// shortfall says how far a quote is from seats that cost nothing.
+// shortfall returns how many seats of a quote would be charged, or math.MaxInt64 for a refusal.
 func (p *Pool) shortfall(q *quote) int64 {
 	switch {
 	case q.code != core.OK:
@@ -106,8 +106,8 @@ func longestIdleFirst(a, b *Lease) int {
 // mostReclaimed bounds the idle leases that are considered for one ticket.
 const mostReclaimed = 1024
 
-// reclaimable returns the leases that have been idle for long enough, the longest first, and that count for the limit
-// that refuses a quote, if one does. Those that share their seats go together, if all of them have.
+// reclaimable returns the leases that have been idle for long enough, the longest idle first. If a limit refuses the quote, it returns only leases that
+// count against that limit. Leases that share seats form one group, which is returned only if all of them have been idle for long enough.
 func (d Decider) reclaimable(p *Pool, w *want, q *quote) (all [][]*Lease) {
 	ix := p.index
 	busy := func(l *Lease) bool {
@@ -135,13 +135,13 @@ func (d Decider) reclaimable(p *Pool, w *want, q *quote) (all [][]*Lease) {
 	return all
 }
 
-// A free seat may be of a license that a caller can't use, for its versions or its named users, while a lease that
-// could have it is on a license that the caller can use. That lease then moves over.
+// A license may have a free seat that a requester can't use, because of its versions or named users. A lease that can use that seat
+// is then shifted to it, if that frees a seat for the requester.
 
 const (
-	// mostShifted is up to how many leases a pool has for one to be looked for.
+	// mostShifted is the most leases that a pool may have to be searched for one to shift.
 	mostShifted = 2048
-	// mostSearches is for how many tickets of a queue that is done at a time.
+	// mostSearches bounds those searches in one pass through a queue.
 	mostSearches = 4
 )
 
@@ -197,8 +197,8 @@ func (qu *queue) requoteAfterShifting(p *Pool, w *want, q *quote, kept *ahead) {
 	}
 }
 
-// movable returns the leases with only committed seats of one of some licenses that another could serve, the oldest first.
-// Nobody becomes a named user by this, and a token that is out of reach keeps its license.
+// movable returns the leases that can be shifted between the given licenses, oldest first. Each has only committed seats of one
+// license. A shift never names a user, and a borrowed lease keeps its license because its token is offline.
 func (qu *queue) movable(from []*License, to *License) (leases []*Lease) {
 	covered := map[string]bool{}
 	for _, l := range to.pool.leases {

@@ -11,13 +11,11 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A job that waits holds no seat, and is offered all of them at once. It stands in the queues of all its products with one
-// priority and number, so jobs come in the same order everywhere. Free seats are kept for it only while it is first in
-// all of them; until then others may use what it can't yet. The first job of all always is, unless a limit has parked it,
-// and no limit that it has waited for is filled again at its cost. So no job starves.
+// A waiting job holds no seats, and is offered all of them at once. It has the same priority and number in the queues of all its products, so jobs are in
+// the same order everywhere. Free seats are kept for it only while it is first in all of those queues; until then others may use them. No job starves: the
+// foremost job is first everywhere unless a limit has parked it, and room is kept for it under every limit that it has waited for.
 
-// mostJobsTried is for how many jobs of a queue one pass looks whether all of their seats are free. Those further
-// back find out when they ask again.
+// mostJobsTried bounds the jobs that one pass through a queue tries in vain. Jobs further back are tried when they ask again.
 const mostJobsTried = 16
 
 // stalled is where the parts of a job are parked while another part is in none of its queues.
@@ -98,7 +96,7 @@ func (e *Engine) waitAsJob(job []*attempt) {
 	}
 }
 
-// fitTogether reports whether the only pool of the last of some parts can ever serve all of them that have no other.
+// fitTogether reports whether the last part's pool can ever serve all parts that have no other pool. It is true if the last part has several.
 func (d Decider) fitTogether(parts []*attempt, queues [][]uint32) bool {
 	last, only := parts[len(parts)-1], queues[len(parts)-1]
 	p := last.checkout.tenant.License(only[0]).pool
@@ -158,7 +156,7 @@ func (qu *queue) serveJob(p *Pool, h *Hold, kept *ahead) (changed bool) {
 			return !its.Recounting && qu.decider.hasChance(its, part, &ahead{})
 		})
 	})
-	if hopeless && p.index.ready.At(0) != h { // as most are in a long queue
+	if hopeless && p.index.ready.At(0) != h { // true of most jobs in a long queue
 		return false
 	}
 	offered := !hopeless && qu.offerToJob(parts)
@@ -174,7 +172,7 @@ func (qu *queue) serveJob(p *Pool, h *Hold, kept *ahead) (changed bool) {
 	for _, part := range fewestPoolsFirst(parts) {
 		idle := p.index.idle.Size
 		qu.keepForPart(p, part, kept, true)
-		if p.index.idle.Size < idle { // it may need no more
+		if p.index.idle.Size < idle { // the reclaimed seats may be all that the job lacked
 			offered = qu.offerToJob(parts)
 		}
 		if offered {
@@ -185,10 +183,10 @@ func (qu *queue) serveJob(p *Pool, h *Hold, kept *ahead) (changed bool) {
 	return changed
 }
 
-// parkPart parks a part where it waits for a limit, and stalls its job if that is everywhere. It reports whether it did either.
+// parkPart parks a part in each pool where it waits for a limit, and stalls its job if it is parked in all. It reports whether it did either.
 func (qu *queue) parkPart(h *Hold) (changed bool) {
 	for _, p := range h.asTicket().pools {
-		if at := (position{h.Priority, h.head()}); !h.placeIn(p).Parked { // nothing is kept from it for its own job
+		if at := (position{h.Priority, h.head()}); !h.placeIn(p).Parked { // at the job's position, its other parts are not ahead of it
 			qu.Budget -= 2*quoteCost + p.ruleCost()
 			w, kept := h.want(), &ahead{behind: &at}
 			q := qu.decider.quote(p, w, kept)
@@ -239,7 +237,7 @@ func (qu *queue) wakeJob(h *Hold) {
 	}
 }
 
-// markPoolsOfJob has the pools settled in which a job may keep seats: one of its parts may no longer be worth waiting for.
+// markPoolsOfJob marks dirty the pools that may keep seats for a job, since one of its parts may no longer be worth waiting for.
 func (qu *queue) markPoolsOfJob(h *Hold) {
 	if !h.inJob() {
 		return
@@ -258,7 +256,7 @@ func (h *Hold) isFirstIn(p *Pool) bool {
 	return p.index.ready.Size > 0 && p.index.ready.At(0).head() == h.head()
 }
 
-// leads reports whether a job is first in a pool's queue, and each of its parts in one of its own.
+// leads reports whether a job is first in a pool's queue, and each of its parts is first in at least one queue.
 func (h *Hold) leads(p *Pool) bool {
 	return h.isFirstIn(p) && !slices.ContainsFunc(h.parts(), func(part *Hold) bool {
 		return !slices.ContainsFunc(part.Licenses, func(number uint32) bool { return h.isFirstIn(part.pool(number)) })
@@ -295,7 +293,7 @@ func (qu *queue) keepForPart(p *Pool, h *Hold, kept *ahead, reclaims bool) {
 	kept.keep(p, &q)
 }
 
-// keptElsewhere reports whether a part leaves a pool to the other parts of its job, since one that it has to itself has seats for it.
+// keptElsewhere reports whether a part leaves p to the rest of its job, because a pool in which no other part waits has seats for it.
 func (d Decider) keptElsewhere(p *Pool, h *Hold) bool {
 	alone := func(p *Pool) bool {
 		return !slices.ContainsFunc(h.parts(), func(part *Hold) bool { return part != h && part.placeIn(p) != nil })
@@ -317,7 +315,7 @@ func (a *ahead) keep(p *Pool, q *quote) {
 	}
 }
 
-// lacks reports whether a part of a job that waits has fewer free seats than it wants, or that is true of no part.
+// lacks reports whether a part of a waiting job has too few free committed seats. If no part has too few, it is true for the first.
 func (h *Hold) lacks() bool {
 	short := func(h *Hold) bool {
 		return !slices.ContainsFunc(h.Licenses, func(number uint32) bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// Hold is a claim on seats that is no lease yet:
+// Hold is a claim on seats that is not a lease. It is one of these:
 //
 //   - a ticket that waits, in the queues of all its pools;
 //   - a ticket to which seats of one pool are offered;
@@ -33,16 +33,17 @@ type ticketKey struct {
 	intent intents.Key
 }
 
+// IsTicket reports whether the hold is a ticket rather than lingering seats.
 func (h *Hold) IsTicket() bool { return h.Count > 0 }
 func (h *Hold) waits() bool    { return h.License == 0 }
 
-// Seats returns those that a ticket wants, or that linger.
+// Seats returns how many seats a ticket wants, or how many linger.
 func (h *Hold) Seats() int64 { return max(h.Count, h.Commit+h.Overage) }
 
 // seatsIn returns how many seats of a pool a ticket wants.
 func (h *Hold) seatsIn(p *Pool) int64 { return p.seatsOf(h.requester, h.Count) }
 
-// pool returns that of one of the tenant's licenses.
+// pool returns the pool of the license with the given number.
 func (h *Hold) pool(number uint32) *Pool { return h.tenant.License(number).pool }
 
 func (h *Hold) want() *want {
@@ -55,7 +56,7 @@ func (s *seatTables) sortedHolds() []*Hold {
 
 func byNumber(a, b *Hold) int { return cmp.Compare(a.number, b.number) }
 
-// countRules says what the seats of an untracked hold count for.
+// countRules sets the rule usage of an untracked hold.
 func (h *Hold) countRules(p *Pool, f *rules.Match) {
 	h.RuleUses, h.Generation = p.index.ruleUsesFor(f, h.Commit, h.Overage), p.Generation
 }
@@ -71,8 +72,7 @@ func (l *Lease) lingers() bool {
 	return slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool { return l.pool.tenant.License(s.License).Seats.LingerSeconds > 0 })
 }
 
-// linger sets the seats of a lease that has just ended aside for its user, as far as they are free and up to
-// so many. Those of each license linger for that license's time.
+// linger sets aside the free seats of a lease that has just ended for its user, up to most. Each license's seats linger for that license's time.
 func (qu *queue) linger(l *Lease, most core.Pool) {
 	p := l.pool
 	if !l.lingers() || l.Borrowed() {
@@ -101,7 +101,7 @@ func (qu *queue) linger(l *Lease, most core.Pool) {
 	}
 }
 
-// continuedSeats returns how many seats the restarts of a dead lease have, or have left to linger. As many of its own don't linger.
+// continuedSeats returns how many seats a dead lease's restarts hold or have left lingering. That many of the dead lease's seats don't linger.
 func (qu *queue) continuedSeats(dead *Lease) (seats int64) {
 	if !dead.pool.pooled || !dead.lingers() {
 		return 0
@@ -128,8 +128,7 @@ func (h *Hold) lingersUntil() int64 {
 	return h.SinceMillis + int64(h.tenant.License(h.License).Seats.LingerSeconds)*1000
 }
 
-// lingerable returns how many of some seats can linger for somebody: no more than they could check out. The seats stay
-// of the licenses that they were of, while those are in force.
+// lingerable returns which of some seats can linger for a requester: no more than it could check out. Seats stay on their licenses while those are in force.
 func (d Decider) lingerable(p *Pool, w *want, seats core.Pool, were []stored.Allocation) []stored.Allocation {
 	f, licenses := w.matchIn(p), p.force
 	if p.pooled {
@@ -164,8 +163,8 @@ func (d Decider) lingerable(p *Pool, w *want, seats core.Pool, were []stored.All
 	return d.allocationsFor(licenses, seats, nil, &ahead{})
 }
 
-// trimLingering ends what lingers beyond a pool's licenses and rules as they are now. Without a license in force nobody
-// else could have the seats, and the license may only be suspended.
+// trimLingering ends the lingering seats that a pool's licenses and rules no longer allow. It keeps them if no license is in force,
+// since nobody else could have them and the license may only be suspended.
 func (qu *queue) trimLingering(p *Pool, h *Hold) {
 	w, allocations := &want{Requester: h.requester}, h.allocations()
 	if len(p.force) > 0 {

@@ -61,7 +61,7 @@ func (h *Hold) takePlace(p *Pool) {
 	}
 }
 
-// takePlaces gives an untracked ticket its places anew. Before, it had some in the pools of some licenses.
+// takePlaces gives an untracked ticket new places. It keeps the awaited limits of had, its earlier places in the pools of licenses.
 func (h *Hold) takePlaces(licenses []uint32, had []stored.QueuePlace) {
 	for _, number := range h.Licenses {
 		var awaited []stored.RuleUse
@@ -145,7 +145,7 @@ func (qu *queue) wakeUnder(p *Pool, limit rules.Limit) {
 // mostWoken bounds the tickets that are unparked at once. Each that leaves the queue wakes the next.
 const mostWoken = 64
 
-// wakeLike unparks the tickets of somebody's user or host, whose seats they may have now.
+// wakeLike unparks the tickets with a requester's user or host, since they may be able to use its seats.
 func (qu *queue) wakeLike(p *Pool, a *rules.Requester, byHost bool) {
 	ix := p.index
 	if ix.ready.Size == ix.waiting.Size {

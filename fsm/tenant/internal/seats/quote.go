@@ -18,11 +18,11 @@ type want struct {
 	borrowMillis int64 // 0: it doesn't borrow
 	ticket       *Hold // its own; nil: it has none
 	preview      bool  // no lease is moved for it
-	moves        bool  // it is a lease of another pool
+	moves        bool  // it is a lease in transfer from another pool
 
 	earlier []placing // the parts of its job that have their seats on trial
 
-	matched *Pool // whose rules fit is by
+	matched *Pool // the pool for which match is cached
 	match   rules.Match
 }
 
@@ -46,12 +46,12 @@ type ahead struct {
 	seats               core.Pool           // their sum, without reserved ones
 	reserves            []uint32
 	room                map[rules.Limit]int64   // under limits
-	behindExcess        map[core.ProductID]bool // all that these products could have beside their excess
-	behind              *position               // of whom they are ahead; nil: parked tickets don't count
-	searches            int                     // for leases that could move over, in this pass through the queue
+	behindExcess        map[core.ProductID]bool // products for which all seats beside their excess are kept
+	behind              *position               // the requester's position; nil: parked tickets don't count
+	searches            int                     // searches for leases to shift, in this pass through the queue
 }
 
-// leaves returns the free seats of a license that are not kept, with those of one's own holds.
+// leaves returns the free seats of a license that are not kept, including those of the requester's own holds.
 func (a *ahead) leaves(l *License, own []*Hold) core.Pool {
 	room, mine := l.room(own), l.heldBy(own)
 	for _, s := range a.allocations {
@@ -83,7 +83,7 @@ type quote struct {
 	match        rules.Match
 	licenses     []*License     // that may serve it
 	over         rules.Limit    // the limit that refuses it
-	behindExcess core.ProductID // whose excess refuses it
+	behindExcess core.ProductID // the product whose excess refuses it
 	code         core.Code
 	detail       string
 }
@@ -107,7 +107,7 @@ func noSeat(code core.Code) bool {
 	return code.NoSeat() || code == core.OverageDeclined || code == core.OverageCapReached || code == core.SeatLimitReached
 }
 
-// ownHolds returns the holds in a pool whose seats are a want's.
+// ownHolds returns the holds in a pool whose seats a want may take.
 func (p *Pool) ownHolds(w *want, f *rules.Match) []*Hold {
 	if h := w.ticket; h != nil && !h.waits() && h.pool(h.License) == p { // its offer has taken what lingered
 		return []*Hold{h}
@@ -146,7 +146,7 @@ func (d Decider) serving(p *Pool, w *want) (licenses []*License, code core.Code,
 	if len(licenses) == 0 {
 		return nil, code, detail
 	}
-	if until := d.Now + w.borrowMillis; w.borrows() { // those that last first
+	if until := d.Now + w.borrowMillis; w.borrows() { // prefer licenses that outlast the borrowing
 		slices.SortStableFunc(licenses, func(a, b *License) int { return container.TrueFirst(a.placeEnds() >= until, b.placeEnds() >= until) })
 	}
 	return p.sparingNames(licenses, w.User), core.OK, ""
@@ -173,7 +173,7 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 	n := seats - p.joinShare(w, &q)
 	if q.weight != nil {
 		q.match.Count, q.match.ShareKey = w.count, q.shareKey
-		if n == 0 && len(own) == 1 && own[0] == w.ticket { // an offer of shared seats has left what lingers
+		if n == 0 && len(own) == 1 && own[0] == w.ticket { // an offer of shared seats has not taken the lingering ones
 			own = append(own, ix.lingeringFor(w.User, &q.match)...)
 		}
 	}
@@ -210,7 +210,7 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 
 // priced works out which of a quote's overage is charged, and refuses it if the tenant's rules or caps do.
 func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
-	if q.overage == 0 || w.moves && !p.timed() { // that is no new use
+	if q.overage == 0 || w.moves && !p.timed() { // a transfer is not a new use
 		return q
 	}
 	var paid, offered int64
@@ -254,8 +254,8 @@ func (p *Pool) whoHas(q *quote, own []*Hold, n int64, allowOverage bool) string 
 	return core.WhySeatsKept.Text()
 }
 
-// overLimit returns a limit that so many more seats would pass, and the Reason; "": none. The seats of one's own
-// holds don't count, as the new ones replace them, and who has enough of those needs no room from earlier tickets.
+// overLimit returns a limit that n more seats would exceed and the Reason, which is "" if there is none. The requester's own holds don't count, since the
+// new seats replace them. If those holds cover the request, the room kept for earlier tickets is ignored.
 func (p *Pool) overLimit(f *rules.Match, own []*Hold, n int64, before *ahead) (rules.Limit, string) {
 	ix, owned := p.index, int64(0)
 	for _, h := range own {
@@ -271,7 +271,7 @@ func (p *Pool) overLimit(f *rules.Match, own []*Hold, n int64, before *ahead) (r
 			}
 		}
 		room := ix.roomUnder(limit) + ownRoom
-		forJob := int64(0) // beyond what is kept anyway
+		forJob := int64(0) // room kept for a job, in addition to that kept for earlier tickets
 		if owned < n || n == 0 && f.ShareKey != "" && ownRoom < need {
 			kept := before.room[limit] + p.parkedBefore(limit, before.behind, room)
 			room, forJob = room-kept, max(0, p.keptForJob(limit, before.behind)-kept)
@@ -290,7 +290,7 @@ func (p *Pool) overLimit(f *rules.Match, own []*Hold, n int64, before *ahead) (r
 	return rules.Limit{}, ""
 }
 
-// mayHaveOverage reports whether a want could have so many overage seats of some licenses, if they were free.
+// mayHaveOverage reports whether a want could have a given number of overage seats of some licenses, if they were free.
 func (d Decider) mayHaveOverage(p *Pool, licenses []*License, w *want, seats int64) bool {
 	if !w.overage || p.tenant.Settings.DenyOverage || seats > entitlementOf(licenses).MaxOverage {
 		return false
@@ -302,8 +302,7 @@ func (d Decider) mayHaveOverage(p *Pool, licenses []*License, w *want, seats int
 	return !d.capPassed(w.Key, p, allocations, seats)
 }
 
-// withinReach reports whether a want could be served if everybody who is online returned their seats, apart
-// from so many committed ones.
+// withinReach reports whether a want could be served if all seats were returned, except for borrowed seats and the committed seats counted in gone.
 func (d Decider) withinReach(p *Pool, w *want, q *quote, gone int64) bool {
 	ix, f, seats := p.index, &q.match, w.seatsIn(p)
 	for _, limit := range f.Limits {

@@ -8,8 +8,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A live lease passes to another license when its own ends. Under a meter of time its seats also change their type,
-// so that those beyond the commitment are overage. By use they keep it: the use has been paid for.
+// A live lease passes to another license when its own ends. Under a meter of time its seats also change type, so that those beyond
+// the commitment are overage. In a pool that charges by use they keep their type, because the use has been paid for.
 
 // demoted returns how many committed seats of a lease have become overage since its last sign of life.
 func (l *Lease) demoted() int64 {
@@ -29,15 +29,15 @@ func (p *Pool) hasOrphaned() bool {
 	return slices.ContainsFunc(p.licenses, func(l *License) bool { return !l.serving && l.seats.InUse() > 0 })
 }
 
-// candidates returns the licenses in force that can serve a lease. One with the terms of its own always can. Nobody becomes a
-// named user by this, since a name may have to stay for months.
+// candidates returns the licenses in force that can serve a lease. One with the same terms as the lease's license always can.
+// Reassignment never names a user, since a name may have to stay for months.
 func (d Decider) candidates(l *Lease) (candidates []*License) {
 	user := l.requester().User
 	for _, lic := range l.pool.force {
 		code, _ := lic.acceptsVersion(l.licensedVersion(), d.Format)
 		named := l.license.namesPassTo(lic) || !lic.wouldName(user) && lic.admits(user)
 		shares := l.extra == nil || l.extra.Shared == 0 || lic.Seats.Share == l.license.Seats.Share
-		alike := !l.license.serving || lic.attributes() == l.license.attributes() // a program runs as what it was told
+		alike := !l.license.serving || lic.attributes() == l.license.attributes() // a running program relies on the attributes it was granted
 		if (code == core.OK || lic.Constraint == l.license.Constraint) && named && shares && alike {
 			candidates = append(candidates, lic)
 		}
@@ -50,7 +50,7 @@ func (l *Lease) declinesOverage() bool {
 	return l.Borrowed() || l.extra != nil && l.extra.Declines || l.pool.tenant.Settings.DenyOverage
 }
 
-// mayPay reports whether so many committed seats of a lease may become overage of a license, which a meter of time then counts.
+// mayPay reports whether a given number of committed seats of a lease may become overage of a license, which a meter of time then counts.
 func (d Decider) mayPay(l *Lease, lic *License, seats int64) bool {
 	p := l.pool
 	paid := func(lic *License) bool { return lic.PaidMillis > d.Now }
@@ -119,8 +119,8 @@ func (ps *Pools) spill(l *Lease) {
 	}
 }
 
-// passOn gives an orphaned lease seats of licenses in force, and reports whether they had room. Committed
-// seats take overage ones only to be metered, or by use under a successor, which is like an amendment.
+// passOn gives an orphaned lease seats of licenses in force, and reports whether they had room. Committed seats take overage capacity only if they will be
+// metered, or if the pool charges by use and the license is a successor, which is treated like an amendment.
 func (ps *Pools) passOn(l *Lease) bool {
 	t := l.pool.tenant
 	if len(l.pool.force) == 0 {
@@ -145,7 +145,7 @@ func (ps *Pools) passOn(l *Lease) bool {
 		allocations = []stored.Allocation{{License: candidates[0].number}}
 	}
 	ps.leases.reallocate(l, allocations)
-	if p := l.pool; slices.ContainsFunc(candidates, (*License).overbooked) { // offers and lingering seats yield to those at work
+	if p := l.pool; slices.ContainsFunc(candidates, (*License).overbooked) { // offers and lingering seats yield to live leases
 		p.SuccessorsOnly = false
 		if p.Work == stored.WorkNone || p.Work >= stored.WorkHolds {
 			p.Work, p.Cursor = stored.WorkHolds, 0
@@ -177,15 +177,14 @@ func (ps *Pools) reassignOrphaned(p *Pool) (done bool) {
 			continue
 		}
 		ps.Budget -= ChangeCost + p.ruleCost()
-		if p.timed() && l.license.seats.Commit > l.license.CommitQty { // another may pay for it
+		if p.timed() && l.license.seats.Commit > l.license.CommitQty { // another lease may be demoted in its place
 			ps.ledger.unsettle(p)
 		}
 	}
 	return true
 }
 
-// retype changes the type of the seats that a lease has beyond what their license has of it, as far as the license has room
-// for the other.
+// retype switches a lease's seats between committed and overage where their license has too many of one type and room for the other.
 func (ps *Pools) retype(l *Lease) {
 	p, changed := l.pool, false
 	allocations := slices.Clone(l.allocations())
@@ -205,8 +204,7 @@ func (ps *Pools) retype(l *Lease) {
 	}
 }
 
-// mostMisses is after how many leases of a license that can't have better seats the others are left as they are. Meters
-// leave unused committed seats out in any case.
+// mostMisses bounds the leases that a search for better seats tries in vain. Meters deduct unused committed seats even if the search stops early.
 const mostMisses = 16
 
 // promote gives free committed seats, and cheaper overage, to leases that have overage: the priciest first, and of those
@@ -249,7 +247,7 @@ func (d Decider) mayImprove(l *Lease, of *License) bool {
 		slices.ContainsFunc(p.force, func(lic *License) bool { return lic.OverageFee(now) < of.OverageFee(now) && lic.room(nil).Overage > 0 })
 }
 
-// improve gives a lease better seats for its overage if it can have any, up to so many committed ones, and reports whether it did.
+// improve replaces a lease's overage with committed seats, up to most, or with cheaper overage. It reports whether it did.
 func (ps *Pools) improve(l *Lease, kept *ahead, most int64) bool {
 	p, candidates := l.pool, ps.decider.candidates(l)
 	if len(candidates) == 0 || p.Recounting || l.orphaned() {
@@ -276,8 +274,8 @@ func (ps *Pools) improveAfterTickets(l *Lease, most int64) {
 	ps.improve(l, ps.queue.aheadOf(l.pool, math.MinInt64), most)
 }
 
-// When a commitment shrinks under a meter of time, the leases that may pay become overage. If a license shrinks or ends whose
-// own leases decline that, those of the pool's other licenses do, and leave their committed seats to them.
+// When a commitment shrinks under a meter of time, leases that accept overage are demoted to it. If the leases of the license that shrinks or ends decline
+// overage, leases of the pool's other licenses are demoted instead, to free committed seats for them.
 
 // demoteOthers gives a lease that would lose its committed seats those of other leases, which become overage. It changes nothing
 // unless it finds enough.
@@ -298,7 +296,7 @@ func (ps *Pools) demoteOthers(l *Lease) {
 		lacks -= lic.room(nil).Commit
 	}
 	var scope trial
-	scope.addSeats(p, losing, -1) // a payer may take their place
+	scope.addSeats(p, losing, -1) // a lease to demote may take their place
 	shifts, found := ps.shiftsToOverage(p, candidates, lacks)
 	scope.rollback()
 	if found == 0 || found < lacks {
@@ -325,8 +323,8 @@ func (l *Lease) losing(clock int64) (allocations []stored.Allocation) {
 	return allocations
 }
 
-// shiftsToOverage looks for up to so many committed seats of some licenses whose leases may pay for overage in their place. In a large
-// pool it gives up early, and the next search goes on from there.
+// shiftsToOverage looks for leases to demote, to free up to the given number of committed seats of some licenses. In a large pool it
+// stops early, and the next search resumes from there.
 func (ps *Pools) shiftsToOverage(p *Pool, of []*License, seats int64) (shifts []shift, found int64) {
 	hasPayers := func(lic *License) bool { return lic.seats.Commit > lic.declining+lic.borrowed }
 	hasOverage := func(lic *License) bool { return lic.room(nil).Overage > 0 }
@@ -361,7 +359,7 @@ func (ps *Pools) shiftsToOverage(p *Pool, of []*License, seats int64) (shifts []
 	return shifts, found
 }
 
-// asOverage returns the allocations of a lease if as many of its committed seats as may, up to so many, were overage, and how many those are.
+// asOverage returns the allocations that a lease would have with up to most committed seats demoted, and how many can be demoted.
 func (d Decider) asOverage(l *Lease, most int64) (allocations []stored.Allocation, seats int64) {
 	seats = min(most, int64(l.commit))
 	overage, left := d.spread(d.candidates(l), core.Pool{Overage: seats}, func(lic *License) core.Pool {

@@ -13,7 +13,7 @@ import (
 // One dead lease may have caused more charges than an entry can take back. The rest is a backlog, which a timer works off
 // in the next entries. It gives the dead lease's seats to whoever was charged first.
 
-// leaveBacklog has later entries go on taking charges back, from the time of a record.
+// leaveBacklog stores a backlog and sets its timer, so that later entries continue the refund.
 func (rf *refunds) leaveBacklog(dead *Lease, b *stored.Backlog) {
 	b.License, b.Key, b.User, b.Hostname = dead.license.number, dead.key.Number, dead.user, dead.hostname
 	b.Commit, b.Overage, b.DueMillis = dead.commit, dead.overage, rf.Now
@@ -32,7 +32,7 @@ func (f *meterRefund) backlog() *stored.Backlog {
 		one.Overage, one.Promoted, one.Cut = r.Overage, r.Promoted, r.Cut
 		b.Restarts = append(b.Restarts, one)
 	}
-	if f.byHours() { // whichever are priciest
+	if f.byHours() { // hours are refunded by price, not in order of time
 		return b
 	}
 	b.FromMillis = f.latest
@@ -43,7 +43,7 @@ func (f *meterRefund) backlog() *stored.Backlog {
 	return b
 }
 
-// backlog is the same by use.
+// backlog returns what is left of a refund by use whose work budget is spent.
 func (h *handover) backlog(now int64) *stored.Backlog {
 	b, seats := &stored.Backlog{FromMillis: h.latest}, h.own
 	for _, c := range h.search.open {

@@ -13,7 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// handover is what is left of a dead lease's seats, by use, while charges are taken back.
+// handover tracks a dead lease's remaining seats during a refund in a pool that charges by use.
 type handover struct {
 	displacement
 	free      []int64 // since when each committed seat is free, ascending
@@ -27,8 +27,7 @@ type handover struct {
 // they were charged since its last sign of life is taken back, and they take its committed seats over. It
 // returns the overage seats that nobody has continued yet.
 //
-// An overage seat is one use, which is continued once. A committed seat costs nothing, so all who
-// followed each other could have had it.
+// An overage seat is one use, which is continued once. A committed seat costs nothing, so any number of leases could have had it in turn.
 func (rf *refunds) handOver(l *Lease, restarts []restart) (overage int64, err error) {
 	t, had := l.pool.tenant, core.Pool{Commit: int64(l.commit), Overage: int64(l.overage)}
 	rf.leases.unseat(l)
@@ -56,7 +55,7 @@ func (rf *refunds) handOver(l *Lease, restarts []restart) (overage int64, err er
 			return 0, err
 		}
 	}
-	h.free, h.passed = h.free[h.passed:], 0 // sharers have those now
+	h.free, h.passed = h.free[h.passed:], 0 // the leases that shared these seats have taken them over
 	if h.search.over() && h.latest != 0 {
 		rf.leaveBacklog(l, h.backlog(rf.Now))
 	}
@@ -130,7 +129,7 @@ func (rf *refunds) continueCharge(h *handover, c *openCharge) error {
 	return nil
 }
 
-// stillHeld is when the seats of a live lease become free, as far as anybody knows.
+// stillHeld stands for the unknown end of a live lease.
 const stillHeld = math.MaxInt64
 
 // person is a user on a host.
@@ -158,8 +157,7 @@ func (rf *refunds) chargedUntil(c *openCharge) (int64, error) {
 	return until, err
 }
 
-// endCharge settles with whoever has a use that is no longer charged: its lease takes over committed
-// seats, or, if it has ended, nobody can continue it any more.
+// endCharge updates the lease of a refunded charge. A live lease takes over committed seats. An ended lease loses its credit for those uses.
 func (rf *refunds) endCharge(dead *Lease, c *openCharge, uses, committed int64) {
 	t := dead.pool.tenant
 	if later := dead.pool.lease(c.lease); later != nil {
@@ -177,8 +175,8 @@ func (rf *refunds) endCharge(dead *Lease, c *openCharge, uses, committed int64) 
 	t.dropSpent(c.holder)
 }
 
-// asMetered returns a dead lease with the seats that it has before it passes them on. Those count as committed that it has kept
-// from others: the ones that are exempt, or were committed at its last sign of life.
+// asMetered returns a dead lease as it is before it passes its seats on. Exempt seats and those that were committed at its last sign
+// of life count as committed, since it kept them from others.
 func (l *Lease) asMetered() *Lease {
 	if l.extra == nil || !l.pool.timed() {
 		return l
@@ -188,8 +186,8 @@ func (l *Lease) asMetered() *Lease {
 	return &was
 }
 
-// continueMetered lets leases that count, or will, go on with a dead lease of their holder that was still there when
-// they began: they take over its committed seats, and by use its paid overage. It returns what is left of both.
+// continueMetered passes a dead lease's seats to its holder's metered leases that began while it was silent, including those in their free minutes. They
+// take its committed seats and, if the pool charges by use, its paid overage. It returns what is left of both.
 func (rf *refunds) continueMetered(l *Lease, restarts []restart, commit, overage int64) (commitLeft, overageLeft int64) {
 	p := l.pool
 	if p.index == nil || l.alone() {
@@ -251,7 +249,7 @@ func (l *Lease) suspendedAfter(at int64) bool {
 	return l.extra != nil && l.extra.Orphaned && l.extra.OrphanedMillis >= at && l.ending(l.pool.SettledMillis) == nil
 }
 
-// paidOverage returns the overage seats of a lease whose use has been charged, and can go on. A meter needs none.
+// paidOverage returns the overage seats of a lease whose use has been charged and can be continued. Under a meter of time there are none.
 func (l *Lease) paidOverage() int64 {
 	switch {
 	case l.pool.Metering.Unit != core.UnitUse:
@@ -299,7 +297,7 @@ func (rf *refunds) takeBack(l *Lease, at int64, sequence uint64, uses int64) (in
 	}
 	lic, priced := t.Licenses[o.LicenseID], uses
 	if month := rf.Month(); l.pool.pooled && l.pool.Metering.IncludedUses > 0 && charged == month {
-		// One use fewer is one priced use fewer, whichever of them were included.
+		// Priced uses are refunded first, even if this charge was for included uses.
 		if _, minor := l.pool.Spent(month, o.Currency); o.PriceMinor > 0 || lic.OverageFee(rf.Now) > 0 {
 			if o.PriceMinor == 0 {
 				o.PriceMinor = lic.OverageFee(rf.Now)

@@ -10,12 +10,12 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// By use, a program that starts again on committed seats pays nothing, but beside its dead lease it may send somebody
-// else to overage. When the lease turns out to have been dead, such a displaced lease goes on with its seats as the holder would.
+// In a pool that charges by use, a program that restarts on committed seats pays nothing, but together with its dead lease it may push another checkout
+// into overage. When the first lease turns out to be dead, that displaced lease continues its seats as the holder would.
 //
 // Once the restart has ended, so has the use, and all the dead lease's committed seats that it continued are free for others.
 //
-// A checkout spends nothing on this. A lease is noted as a restart when it ends, or when an earlier one of its holder does.
+// This adds no work to a checkout. A lease is noted as a restart when it ends, or when an earlier lease of its holder does.
 
 // noteOverage notes that a lease is charged, or will be after its free minutes.
 func (rf *refunds) noteOverage(l *Lease) {
@@ -68,7 +68,7 @@ func (l *Lease) committedRestart() stored.Restart {
 	return r
 }
 
-// noteRelief notes that a displaced lease is about to take committed seats over. It may be a restart itself, and then had them twice.
+// noteRelief notes that a displaced lease is about to take over committed seats. If it is itself a restart, its holder held them twice.
 func (rf *refunds) noteRelief(l *Lease, seats int64) {
 	rf.noteCommittedRestart(l)
 	if l.older == nil {
@@ -84,7 +84,7 @@ func (rf *refunds) noteRelief(l *Lease, seats int64) {
 
 const (
 	mostDisplacing = 32  // live restarts of one dead lease, and ended ones
-	mostRelieved   = 256 // bystanders of one dead lease that are within their free minutes
+	mostRelieved   = 256 // displaced leases of one dead lease that are within their free minutes
 )
 
 // displacement is what the committed restarts of a dead lease have cost others.
@@ -93,17 +93,17 @@ type displacement struct {
 	shared    stored.SharedInterval
 	passed    int64    // committed seats that it has passed to those who share them
 	reserves  []uint32 // the reservations that name it
-	strangers bool     // to those were among the displaced leases
+	strangers bool     // some displaced lease matches none of those reservations
 	restarts  []*restart
-	lent      map[*restart][]loan // that had not ended at the latest displaced lease's checkout
+	lent      map[*restart][]loan // loans that had not ended at the latest displaced lease's checkout
 	spent     map[*restart]int64  // the most seats that were lent at once
 
 	search  *chargeSearch
-	last    Lease        // id and issue of the latest displaced lease that it has found
+	last    Lease        // id and issue time of the latest displaced lease found
 	pricier []chargeList // for pricierThan
 }
 
-// loan is seats of a restart that a displaced lease would have had until a time, beside others that were lent then.
+// loan is the seats of a restart that a displaced lease would have had until a time. beside counts the seats that were already lent.
 type loan struct {
 	of                   *restart
 	seats, beside, until int64
@@ -223,7 +223,7 @@ func (d *displacement) seatsOf(r *restart, ended bool) int64 {
 	return r.Seats - r.Overage
 }
 
-// liveOrEnded returns a live lease, or one that says who had an ended one, which expires when it ended; nil: it is forgotten, or has left the pool.
+// liveOrEnded returns a live lease, or a stand-in for an ended one whose expiry is its end. It returns nil if the lease is forgotten or left the pool.
 func (rf *refunds) liveOrEnded(p *Pool, id core.LeaseID) (*Lease, error) {
 	t := p.tenant
 	if l := p.lease(uint64(id)); l != nil {
@@ -244,7 +244,7 @@ func (rf *refunds) liveOrEnded(p *Pool, id core.LeaseID) (*Lease, error) {
 func (rf *refunds) keptFrom(d *displacement, l *Lease, most int64) (loans []loan, seats int64) {
 	p := d.dead.pool
 	rf.Budget -= quoteCost + len(d.restarts)
-	stranger := false // to the reservations that name the dead lease
+	stranger := false // l matches none of the dead lease's reservations
 	if len(d.reserves) > 0 {
 		rf.Budget -= p.ruleCost()
 		stranger = !slices.ContainsFunc(p.match(l.requester()).Reserves, func(rule uint32) bool { return slices.Contains(d.reserves, rule) })
@@ -272,8 +272,8 @@ func (rf *refunds) keptFrom(d *displacement, l *Lease, most int64) (loans []loan
 	return loans, seats
 }
 
-// keepAsRestart lets a lease of the holder that gets committed seats until a time be a restart still, if an earlier
-// restart has kept them from it: that one may have died too.
+// keepAsRestart keeps a lease of the holder noted as a restart when it gets committed seats that an earlier restart kept from it.
+// The earlier restart may have died too.
 func (rf *refunds) keepAsRestart(d *displacement, id uint64, most, until int64) {
 	if len(d.restarts) == 0 || d.restarts[0].lease >= id {
 		return
@@ -292,7 +292,7 @@ func (rf *refunds) keepAsRestart(d *displacement, id uint64, most, until int64) 
 	}
 }
 
-// lend notes that a displaced lease has taken so many seats of an offer until a time.
+// lend notes that a displaced lease has taken a given number of seats of an offer until a time.
 func (d *displacement) lend(offer []loan, seats, until int64) {
 	for _, one := range offer {
 		one.seats, one.until = min(one.seats, seats), until
@@ -340,7 +340,7 @@ func (rf *refunds) relieveUncharged(d *displacement, commit, overage int64) int6
 	return overage
 }
 
-// spendRestarts lets the seats that displaced leases have taken continue no other dead lease.
+// spendRestarts deducts from each restart the seats that displaced leases took, so that they don't count for another dead lease.
 func (rf *refunds) spendRestarts(d *displacement) {
 	for _, r := range d.restarts {
 		if d.spent[r] > 0 {

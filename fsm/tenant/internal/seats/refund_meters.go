@@ -11,7 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// meterRefund is a forgive under way.
+// meterRefund is a refund of metered charges in progress.
 type meterRefund struct {
 	rf       *refunds
 	dead     *Lease
@@ -19,11 +19,11 @@ type meterRefund struct {
 	from     int64 // the time of the first charge to look at
 	seats    int64 // the most that counted twice at once
 
-	hours   int64            // of the running month, that are paid and were not used
+	hours   int64            // hours of the running month that are paid and were not used
 	owed    int64            // seat time of the month before that counted twice, and is not taken back
 	given   []span           // what has been taken back
 	latest  int64            // the time of the latest charge among them
-	periods map[person]int64 // the ends of those that were charged
+	periods map[person]int64 // the end of each person's charged period
 	ahead   []*Lease         // see nextInLine
 	others  map[*Lease]int64 // the uses that were taken back of their persons' running periods
 	pricier displacement     // for pricierThan
@@ -108,7 +108,7 @@ func mostTwice(restarts []restart) (most int64) {
 	return most
 }
 
-// takeBack takes back so many uses of a charge, or of pricier ones that came on top of it.
+// takeBack takes back a given number of uses of a charge, or of pricier ones that came on top of it.
 func (f *meterRefund) takeBack(o *standing, s span, uses int64) (int64, error) {
 	p := f.dead.pool
 	if f.byHours() {
@@ -122,8 +122,8 @@ func (f *meterRefund) takeBack(o *standing, s span, uses int64) (int64, error) {
 	})
 }
 
-// ofSeats yields the charges, except for hours, that may be for a seat that counted twice, oldest first: it is the first who would
-// have had a committed seat.
+// ofSeats yields the charges, except for hours, that may be for a seat that counted twice. The oldest comes first, since its lease
+// would have had the committed seat.
 func (f *meterRefund) ofSeats(search *chargeSearch) iter.Seq[*standing] {
 	return func(yield func(*standing) bool) {
 		for at := f.from; ; {
@@ -140,8 +140,8 @@ func (f *meterRefund) ofSeats(search *chargeSearch) iter.Seq[*standing] {
 	}
 }
 
-// twiceFrom returns the first time from one on whose charges may be for a seat that counted twice, and is not taken back
-// yet. By person, that is a committed seat; the holder's own charges are open ones.
+// twiceFrom returns the first time, not before at, whose charges may be for a seat that counted twice and is not refunded yet.
+// Meters by person consider only committed seats here, since the holder's own charges are found among the open charges.
 func (f *meterRefund) twiceFrom(at int64) int64 {
 	p := f.dead.pool
 	unit, mt, end := p.Metering.Unit, p.meter(), p.periodEnd(at)

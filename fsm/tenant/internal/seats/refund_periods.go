@@ -25,7 +25,7 @@ func (f *meterRefund) recount(mt *meter) {
 			continue
 		}
 		floor := r.From.SeatMillis
-		if r.From.AtMillis <= mt.TakenOffMillis { // its reading may have time in it that is taken off by now
+		if r.From.AtMillis <= mt.TakenOffMillis { // its reading may include time that has since been deducted
 			floor = min(floor, mt.Floor)
 		}
 		twice := r.Seats * min(r.To.BusyMillis-r.From.BusyMillis, r.To.AtMillis-r.From.AtMillis)
@@ -40,7 +40,7 @@ func (f *meterRefund) recount(mt *meter) {
 // mostPutOff limits how many included uses ofHours passes in search of priced ones.
 const mostPutOff = 500
 
-// ofHours yields those for hours, the priciest first. Of the same price the oldest comes first, as later ones may be of later crashes.
+// ofHours yields the charges for hours, the priciest first. At the same price the oldest comes first, as later ones may be due to later crashes.
 func (f *meterRefund) ofHours(search *chargeSearch) iter.Seq[*standing] {
 	return func(yield func(*standing) bool) {
 		since := f.from
@@ -71,7 +71,7 @@ func (f *meterRefund) ofHours(search *chargeSearch) iter.Seq[*standing] {
 	}
 }
 
-// recountPast finds the seat time that counted twice in a month that has ended, less what earlier crashes got beyond theirs.
+// recountPast finds the seat time that counted twice in a month that has ended, less the time by which earlier refunds were rounded up.
 func (f *meterRefund) recountPast() {
 	p := f.dead.pool
 	end := p.periodEnd(f.restarts[0].From.AtMillis)
@@ -96,7 +96,7 @@ func (f *meterRefund) pastHours(o *license.Overage) int64 {
 	return (f.owed + calendar.Hour - 1) / calendar.Hour
 }
 
-// settlePast notes that so many hours of that month are taken back.
+// settlePast notes that a given number of hours of that month are taken back.
 func (f *meterRefund) settlePast(hours int64) {
 	f.owed -= hours * calendar.Hour
 	f.dead.pool.Rounded = max(0, -f.owed)
@@ -118,8 +118,8 @@ func (f *meterRefund) ownOf(open []*openCharge) (own []*openCharge) {
 	return own
 }
 
-// nextInLine returns the holder's oldest leases that have overage for want of the committed seats that it had twice. Their person has
-// paid nothing more for them, but they come before whoever was charged later.
+// nextInLine returns the holder's oldest leases that have overage because it held committed seats twice. They caused no extra
+// charge, but they get the freed seats before leases that were charged later.
 func (f *meterRefund) nextInLine(open []*openCharge) []*Lease {
 	seats := min(int64(f.dead.commit), f.dead.pool.unusedCommitted())
 	if seats == 0 || f.dead.pool.index == nil || len(f.dead.pool.index.metered[f.dead.holder()]) == 0 {
@@ -145,7 +145,7 @@ func (f *meterRefund) isRestart(lease uint64) bool {
 	return slices.ContainsFunc(f.restarts, func(r restart) bool { return r.lease == lease })
 }
 
-// seatsAhead returns the overage seats of those leases that came before another one.
+// seatsAhead returns the overage seats of the leases in f.ahead that are older than the given lease and are not restarts.
 func (f *meterRefund) seatsAhead(lease uint64) (seats int64) {
 	f.rf.Budget -= len(f.ahead) * len(f.restarts) / ScanShare
 	for _, l := range f.ahead {
@@ -156,7 +156,7 @@ func (f *meterRefund) seatsAhead(lease uint64) (seats int64) {
 	return seats
 }
 
-// relieve notes that so many overage seats of a lease would have been committed ones. If it is the restart of another dead lease, its
+// relieve notes that a given number of overage seats of a lease would have been committed ones. If it is the restart of another dead lease, its
 // holder had those twice.
 func (rf *refunds) relieve(r *restart, seats int64) {
 	if r != nil && r.Seats > 0 && seats > 0 {
@@ -187,7 +187,7 @@ func (f *meterRefund) unpay(o *license.Overage, s span) {
 	}
 }
 
-// cheaperSeats is overage of a license that a person's lease now pays for, in the place of pricier.
+// cheaperSeats is the overage of a license that a person's lease pays for after its higher-priced charge is refunded.
 type cheaperSeats struct {
 	lease uint64
 	of    *License

@@ -8,11 +8,10 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A checkout that a crash has sent to cheap overage may send a later one to expensive overage. Then it is the expensive charge
-// that is taken back. That gets a claim on the cheap one, which is taken back if the later checkout turns out to be a crash's doing too.
+// A checkout that a crash pushed into cheap overage may push a later one into higher-priced overage. The higher-priced charge is then refunded. It gets a
+// claim on the cheap charge, which is refunded too if a crash also turns out to have caused the later checkout's overage.
 
-// refund takes back up to so many uses for a charge whose lease was held until a time, and lets up to so many of them go on with
-// committed seats. It returns how many uses it took back.
+// refund takes back up to most uses of a charge whose lease was held until a time, and returns how many. Up to committed of them get committed seats.
 func (rf *refunds) refund(d *displacement, c *openCharge, until, most, committed int64) (uses int64, err error) {
 	dead := d.dead
 	return rf.takePriciest(d, c, until, most, func(paid core.LeaseID, uses int64, cheaper *License) {
@@ -31,8 +30,8 @@ func (rf *refunds) refund(d *displacement, c *openCharge, until, most, committed
 	})
 }
 
-// takePriciest takes back up to so many uses of a charge, or of pricier ones until a time. It tells whose they were, and for a
-// dearer one the license whose price that lease pays now.
+// takePriciest refunds up to most uses of a charge, or of higher-priced charges made before until. It calls took with each refunded
+// lease and, for a higher-priced charge, the license whose price that lease pays instead.
 func (rf *refunds) takePriciest(d *displacement, c *openCharge, until, most int64, took func(of core.LeaseID, uses int64, cheaper *License)) (uses int64, err error) {
 	if len(d.dead.pool.licenses) == 1 {
 		uses, err = rf.takeBack(d.dead, c.at, c.sequence, most)
@@ -73,7 +72,7 @@ func (rf *refunds) takePriciest(d *displacement, c *openCharge, until, most int6
 	return uses, err
 }
 
-// takeRoomOf is takeCheaper for up to so many overage seats that a license has free. That may be nil.
+// takeRoomOf is takeCheaper for up to the given number of a license's free overage seats. It does nothing if lic is nil.
 func (rf *refunds) takeRoomOf(lic *License, l *Lease, seats int64) {
 	if lic != nil {
 		rf.takeCheaper(l, []stored.Allocation{{License: lic.number, Overage: max(0, min(seats, int64(l.overage), lic.room(nil).Overage))}})
@@ -88,10 +87,10 @@ func (rf *refunds) takeCheaper(l *Lease, seats []stored.Allocation) {
 	}
 }
 
-// pricierThan returns the priciest charge until a time that would have had the price of an earlier one, if that had not taken the seat.
+// pricierThan returns the highest-priced charge before until that would have had the price of cheaper, had c not taken that seat.
 func (rf *refunds) pricierThan(d *displacement, c *openCharge, until int64, cheaper *standing) *standing {
 	dead, p := d.dead, d.dead.pool
-	lic, peak := p.tenant.Licenses[cheaper.LicenseID], p.timed() && !p.Metering.Unit.ByPerson() // whose charges are for nobody's seat
+	lic, peak := p.tenant.Licenses[cheaper.LicenseID], p.timed() && !p.Metering.Unit.ByPerson() // a peak's charges belong to no particular lease
 	if lic == nil || !peak && (!lic.succeeded().serving || !lic.succeeded().sellsOverage() || dead.extra != nil && len(dead.extra.RuleUses) > 0) {
 		return nil
 	}
@@ -117,7 +116,7 @@ func (rf *refunds) pricierThan(d *displacement, c *openCharge, until int64, chea
 	return nil
 }
 
-// couldHaveHad reports whether a license and the dead lease's suit a lease.
+// couldHaveHad reports whether both lic and the dead lease's license suit a lease.
 func (rf *refunds) couldHaveHad(d *displacement, id core.LeaseID, lic *License) bool {
 	l, err := rf.liveOrEnded(d.dead.pool, id)
 	if err != nil {

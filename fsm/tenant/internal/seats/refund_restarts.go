@@ -15,7 +15,7 @@ import (
 // may be charged for that. So each lease whose holder may have another is noted as a restart, with the meter's readings.
 // When a lease turns out to have been dead, what the meters counted for it since its restart is taken back.
 
-// restart is a Restart in memory.
+// restart is a stored.Restart in memory.
 type restart struct {
 	stored.Restart
 	lease  uint64
@@ -32,7 +32,7 @@ const (
 // fewLooks is how many of a user's latest leases or restarts a checkout looks at.
 const fewLooks = 16
 
-// outlived reports whether the oldest of so many restarts or open charges of a user, which is of a pool and a time, is to be dropped.
+// outlived reports whether to drop the oldest of a user's count restarts or open charges. p and at are its pool and time.
 func (rf *refunds) outlived(count int, p *Pool, at int64) bool {
 	const slack = 2 // for late expiries
 	return count > mostKept || count > fewKept && (!p.pooled || max(at, rf.LeadSince)+slack*int64(p.LongestTTL) < rf.Now)
@@ -58,8 +58,8 @@ func (rf *refunds) noteRestart(l *Lease) {
 	rf.addRestart(l, r)
 }
 
-// mayBeNeeded reports whether older leases of the holder have been silent since a lease began, and the latest restarts
-// don't have as many seats; by use, those that have ended. It looks at few of either.
+// mayBeNeeded reports whether the holder's older leases that have been silent since l began have more seats than its latest restarts. If the pool charges
+// by use, only ended restarts count. It looks at up to fewLooks of each, and reports true if there are more leases.
 func (l *Lease) mayBeNeeded() bool {
 	var seats, since int64
 	for n, o := 0, l.older; o != nil; n, o = n+1, o.older {
@@ -164,8 +164,8 @@ func (rf *refunds) notePromotion(l *Lease) {
 	}
 }
 
-// takeRestarts returns the leases that have continued a dead one, each with the seats that it continued. They continue
-// no other with those. counted says whether the dead lease's overage was past its free minutes.
+// takeRestarts returns the restarts of a dead lease, each with the seats that it continued, and deducts those so that they continue
+// no other lease. counted says whether the dead lease's overage was past its free minutes.
 func (rf *refunds) takeRestarts(dead *Lease, counted bool) (taken []restart) {
 	seats := int64(dead.commit)
 	if counted {
@@ -192,8 +192,8 @@ func (rf *refunds) takeRestarts(dead *Lease, counted bool) (taken []restart) {
 	return taken
 }
 
-// withOutage adds to the restarts of a dead lease the time for which only an outage has kept its committed seats, until
-// a restart went on with them. They were free then, as if another lease's restart had had them twice.
+// withOutage adds a synthetic restart for the time in which a dead lease kept its committed seats only because an outage delayed its expiry. That time ends
+// when a real restart continues them. The seats should have been free, so they are refunded like seats that counted twice.
 func (rf *refunds) withOutage(dead *Lease, restarts []restart) ([]restart, error) {
 	p := dead.pool
 	if !p.timed() || dead.expires >= rf.Now || rf.decider.expiry(dead) == dead.expires {
@@ -210,7 +210,7 @@ func (rf *refunds) withOutage(dead *Lease, restarts []restart) ([]restart, error
 	if seats <= 0 {
 		return restarts, nil
 	}
-	// The meter was not read when the lease ran out. It has counted no more since than what is charged for that time.
+	// The meter was not read when the lease ran out. The charges since then are an upper bound of what it has counted.
 	from := stored.Reading{AtMillis: dead.expires, UntilMillis: to.UntilMillis, SeatMillis: to.SeatMillis}
 	if p.Metering.Unit == core.UnitSeatHour {
 		search := rf.charges.searchCharges(p, nil)
@@ -230,7 +230,7 @@ func (rf *refunds) withOutage(dead *Lease, restarts []restart) ([]restart, error
 
 // While other leases share the seats of a dead one, those are in use, and the crash has cost nobody anything.
 
-// beginSharing notes that a new lease shares seats, also on the lease that has had them alone until now.
+// beginSharing starts the shared interval of a new lease, and of the lease that had the seats alone.
 func (rf *refunds) beginSharing(l *Lease) {
 	set, now := l.pool.index.shares[l.extra.ShareKey], rf.read(l.pool)
 	rf.ledger.annotate(l, func(x *stored.Extra) { x.SharedInterval = &stored.SharedInterval{From: now} })
@@ -269,7 +269,7 @@ func (rf *refunds) endSharing(l *Lease) {
 	rf.ledger.annotate(last, func(x *stored.Extra) { x.SharedInterval = &c })
 }
 
-// SharedInterval returns since when others have shared how many seats of an unseated lease that had so many, and until when.
+// sharedInterval returns when others shared the seats of an unseated lease, and how many. had is its number of seats before it was unseated.
 func (l *Lease) sharedInterval(had int64) (c stored.SharedInterval) {
 	if l.extra != nil && l.extra.SharedInterval != nil {
 		c = *l.extra.SharedInterval
@@ -280,7 +280,7 @@ func (l *Lease) sharedInterval(had int64) (c stored.SharedInterval) {
 	return c
 }
 
-// withoutShared returns the restarts of a dead lease of so many seats, without the time in which those were shared.
+// withoutShared returns the restarts of a dead lease of a given number of seats, without the time in which those were shared.
 func withoutShared(c *stored.SharedInterval, restarts []restart, seats int64) (left []restart) {
 	if c.Seats == 0 {
 		return restarts

@@ -10,14 +10,14 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// leaseEvents is all that the rest of the engine tells crash refunds.
+// leaseEvents is the interface through which the rest of the engine reports to crash refunds.
 type leaseEvents interface {
-	// granted: a lease has got seats of a pool, of which so many continue a use that has been charged.
+	// granted is called when a lease gets seats of a pool. credited of them continue a use that has been charged.
 	granted(l *Lease, credited int64)
 	changed(l *Lease, c leaseChange)
-	// ended: its seats are free, and it is about to be closed.
+	// ended is called when a lease's seats are free and it is about to be closed.
 	ended(l *Lease)
-	// died: its program may have crashed. Later leases go on with its use, and it is ended.
+	// died ends a lease whose program may have crashed, and lets later leases continue its use.
 	died(l *Lease, reason core.EndReason) error
 }
 
@@ -189,7 +189,7 @@ func (d Decider) credit(h holder, hostname string) (seats int64) {
 	return seats
 }
 
-// spendCredit lets a new lease continue uses, oldest first. Their open charges are its own from then on.
+// spendCredit lets a new lease continue uses, oldest first. The lease takes over their open charges.
 func (rf *refunds) spendCredit(l *Lease, seats int64) {
 	t, h := l.pool.tenant, l.holder()
 	for _, c := range t.credits[h] {
@@ -204,7 +204,7 @@ func (rf *refunds) spendCredit(l *Lease, seats int64) {
 	t.dropSpent(h)
 }
 
-// takeCredit takes up to so many seats of a credit, and returns how many there were.
+// takeCredit takes up to a given number of seats of a credit, and returns how many there were.
 func (rf *refunds) takeCredit(c *credit, seats int64) int64 {
 	seats = min(seats, c.seats)
 	c.seats -= seats
@@ -226,7 +226,7 @@ type openCharge struct {
 	issued   int64  // Unix ms, of the lease that was charged
 	uses     int64  // not taken back
 
-	displaced *Lease // not nil: it is that lease's and not stored, see displaced lease.go
+	displaced *Lease // if set, the charge is this lease's and is not stored; see refund_displaced.go
 }
 
 // openCharge keeps a charge open if its user has another live lease, of whatever license: leases are

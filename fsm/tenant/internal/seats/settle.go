@@ -14,10 +14,10 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// Whatever changes a pool's licenses, rules or holders marks dirty it, and the command ends by settling it.
+// Any change to a pool's licenses, rules or holders marks the pool dirty, and the command ends by settling it.
 //
-// That may be much work, so it is counted in work budget, alike on every replica. Once a command has used its work budget up,
-// the pool's record says what is left, and its timer goes on with that in the next entries.
+// Settling can take long, so it counts against a work budget that is the same on every replica. When the budget is spent, the pool's
+// record stores what is left, and its timer continues the work in later entries.
 
 // markDirty notes that a pool may have to be settled, or its watchers told. That happens at the end of the command.
 func (lg *Ledger) markDirty(p *Pool) {
@@ -31,8 +31,9 @@ func (lg *Ledger) markDirty(p *Pool) {
 	}
 }
 
+// SettleDirty settles all pools that are marked dirty.
 func (ps *Pools) SettleDirty() {
-	for i := 0; i < len(ps.ledger.dirtyPools); i++ { // an offer marks dirty the other queues of its ticket
+	for i := 0; i < len(ps.ledger.dirtyPools); i++ { // an offer marks its ticket's other pools dirty
 		if p := ps.ledger.dirtyPools[i]; p.pooled {
 			p.dirty = false
 			ps.settle(p)
@@ -75,7 +76,7 @@ func (ps *Pools) settle(p *Pool) {
 	ps.ledger.keepPool(p)
 }
 
-// crossBoundary resupplies a pool if one of its licenses has begun or ended, and reports whether it did.
+// crossBoundary refreshes a pool if one of its licenses has begun or ended, and reports whether it did.
 func (ps *Pools) crossBoundary(p *Pool) bool {
 	if p.boundary > ps.Now {
 		return false
@@ -105,7 +106,7 @@ func (p *Pool) due() int64 {
 	return min(p.boundary, p.graceEnd, cmp.Or(p.CapsRenew, calendar.Never))
 }
 
-// refresh makes a pool serve from the licenses that are in force now. Its holders are reviewed if its effective terms is not what it was.
+// refresh makes a pool serve from the licenses in force. Its holders are reviewed if its effective terms differ from was.
 func (ps *Pools) refresh(p *Pool, was []effectiveTerms) {
 	committed, rules := p.limit.CommitQty, p.rules()
 	p.SettledMillis = ps.Now
@@ -142,7 +143,7 @@ func (ps *Pools) refresh(p *Pool, was []effectiveTerms) {
 	}
 }
 
-// unsettle has all leases and holds of a pool reviewed.
+// unsettle schedules a review of all leases and holds of a pool.
 func (lg *Ledger) unsettle(p *Pool) {
 	p.Work, p.Cursor, p.SuccessorsOnly = stored.WorkLeases, 0, false
 	if p.hasOrphaned() {
@@ -154,7 +155,7 @@ func (lg *Ledger) unsettle(p *Pool) {
 	lg.markOrStore(p)
 }
 
-// markOrStore has a pool settled, or else stored, after a change to its record.
+// markOrStore marks a pool dirty after a change to its record, or stores it if it needs no settling.
 func (lg *Ledger) markOrStore(p *Pool) {
 	lg.markDirty(p)
 	if !p.dirty {
@@ -173,8 +174,8 @@ func (ps *Pools) reviewHolders(p *Pool) {
 	}
 }
 
-// reviewLeases passes leases to successors before others take the room there, borrowed ones before those that can be ended, and
-// those before the ones that can become overage. All have passed on before any changes the type of its seats for them.
+// reviewLeases first passes leases to successors, before others take the room there. It then reassigns borrowed leases, which can't be ended, then those
+// that decline overage, and then the rest. All orphaned leases are reassigned before another lease is demoted for them.
 func (ps *Pools) reviewLeases(p *Pool) (done bool) {
 	cost := ChangeCost + p.ruleCost()
 	for ; p.Work < stored.WorkHoldSuccessors; p.Work, p.Cursor = p.Work+1, 0 {
@@ -194,7 +195,7 @@ func (ps *Pools) reviewLeases(p *Pool) (done bool) {
 			case p.Work == stored.WorkBorrowed && !l.Borrowed(), p.Work == stored.WorkDeclining && !l.declinesOverage():
 			case p.Work < stored.WorkLeases:
 				ps.reassign(l)
-				if p.Work == stored.WorkOrphaned && l.overage == 0 { // before those that can do with overage
+				if p.Work == stored.WorkOrphaned && l.overage == 0 { // before the leases that accept overage
 					ps.transfer(l)
 				}
 				ps.Budget -= cost
@@ -253,10 +254,10 @@ func (p *Pool) skips() bool {
 		p.Work == stored.WorkDeclining && (!p.timed() || p.limit.MaxOverage == 0)
 }
 
-// sortedAtOnce is up to how many leases a pool has for sorting them to be cheaper than going through its tenant's.
+// sortedAtOnce is the number of leases up to which sorting a pool's leases is cheaper than scanning its tenant's.
 const sortedAtOnce = 2048
 
-// LeasesAfter returns a pool's leases with larger ids in order, and maybe other pools' between them.
+// leasesAfter returns a pool's leases with larger ids, in order. It may include leases of other pools.
 func (lg *Ledger) leasesAfter(p *Pool, id uint64) iter.Seq[*Lease] {
 	if len(p.leases) <= sortedAtOnce {
 		lg.Budget -= len(p.leases)
@@ -338,7 +339,7 @@ func (qu *queue) passFreed(p *Pool) {
 	ix.freed = nil
 }
 
-// FollowRules has the pools of a product follow its rules. Unless rule uses mean the same as before, they are dropped.
+// FollowRules applies a product's rules to its pools. Rule usage is dropped unless the new rules count like the old.
 func (ps *Pools) FollowRules(t *Tenant, product core.ProductID) {
 	for _, p := range t.poolsFor(product) {
 		before := p.rules()
@@ -356,8 +357,8 @@ func (ps *Pools) FollowRules(t *Tenant, product core.ProductID) {
 	}
 }
 
-// regroup has the pools reviewed whose rules name a group, or with "" any, from the number of a license on. It returns the number at
-// which its work budget ran out; 0: it is done.
+// regroup schedules a review of the pools whose rules name a group, or any group for "". It starts at license number from, and
+// returns the number at which the work budget ran out, or 0 if it is done.
 func (ps *Pools) regroup(t *Tenant, from uint32, group string) (next uint32) {
 	for _, l := range t.LicenseByNumber[from-1:] {
 		if ps.Budget <= 0 {
@@ -373,7 +374,7 @@ func (ps *Pools) regroup(t *Tenant, from uint32, group string) (next uint32) {
 	return 0
 }
 
-// regroupLater has a timer go on from the number of a license, for any group; 0: not at all.
+// regroupLater sets a timer to continue regroup for all groups at license number next. 0 cancels the timer.
 func (ps *Pools) regroupLater(t *Tenant, next uint32) {
 	t.Regrouping = (stored.Regrouping{})
 	if next != 0 {
@@ -391,14 +392,14 @@ func (ps *Pools) timeRegrouping(t *Tenant) {
 	ps.Timers.Set(timers.ID{Kind: timers.Regroup, Tenant: t.Number, Number: 0}, at)
 }
 
-// FollowGroup has the pools reviewed whose rules name a group.
+// FollowGroup schedules a review of the pools whose rules name a group.
 func (ps *Pools) FollowGroup(t *Tenant, name string) {
 	if next := ps.regroup(t, 1, name); next != 0 {
 		ps.regroupLater(t, min(next, cmp.Or(t.Regrouping.License, next)))
 	}
 }
 
-// FollowSettings notes that a change of a tenant's rules may have freed seats, for watchers and for tickets, or allow overage.
+// FollowSettings revisits a tenant's pools after a change of its settings, which may allow overage or free seats for tickets and watchers.
 func (ps *Pools) FollowSettings(t *Tenant) {
 	for p := range t.Pools() {
 		if p.timed() && p.seats.Commit > p.limit.CommitQty {

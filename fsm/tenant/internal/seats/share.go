@@ -9,11 +9,10 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// The leases of a set that shares own, between them, as many seats as the largest of them counts. What a lease
-// counts beyond its own seats is Shared.
+// Leases that share seats together own as many as the largest of them counts. The seats that a lease counts but doesn't own are its Shared seats.
 
-// ShareKey returns what the leases of a license have in common whose seats a want can share; empty: none. That includes
-// the reservations that name them, or a reserved seat could pass to somebody whom it is not for.
+// shareKey returns the key of the leases whose seats a want can share under a license, or "" if it can't share. The key includes
+// their reservations, so that a reserved seat can't pass to somebody whom it is not for.
 func (l *License) shareKey(w *want) string {
 	sharers := l.sharers(w)
 	if sharers == "" {
@@ -28,7 +27,7 @@ func (l *License) shareKey(w *want) string {
 
 // mayShare reports whether a pool may have leases whose seats a want can share.
 func (p *Pool) mayShare(w *want) bool {
-	if w.ticket != nil && w.ticket.placeIn(p) != nil && !p.Recounting { // it knows its reservations
+	if w.ticket != nil && w.ticket.placeIn(p) != nil && !p.Recounting { // the ticket's place caches its reservations
 		w = &want{Requester: w.Requester, matched: p, match: rules.Match{Reserves: w.ticket.placeIn(p).Reserves}}
 	}
 	return slices.ContainsFunc(p.force, func(l *License) bool { return p.index.shares[l.shareKey(w)] != nil })
@@ -68,7 +67,7 @@ func (p *Pool) beginShare(w *want, q *quote) {
 	}
 }
 
-// beforeReservations divides a share key. No name has a control character.
+// beforeReservations separates the parts of a share key. No name contains a control character.
 const beforeReservations = "\x01"
 
 func (p *Pool) withReservations(sharers string, w *want) string {
@@ -88,8 +87,8 @@ func (l *Lease) shareKeyNow() string {
 	return l.pool.withReservations(sharersOf(l.extra.ShareKey), &want{Requester: l.requester()})
 }
 
-// rekeyShare lets the set of a lease go on sharing with later ones under new rules. It keeps its key if the rules
-// divide it, or another has the new one.
+// rekeyShare updates the key of a lease's set after a change of rules, so that later leases can join it. The set keeps its key if
+// the rules split it, or another set has the new key.
 func (lg *Ledger) rekeyShare(l *Lease) {
 	ix, key := l.pool.index, l.shareKeyNow()
 	if set := ix.shares[l.extra.ShareKey]; ix.shares[key] == nil && set.oldest() == l {

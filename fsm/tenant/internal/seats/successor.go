@@ -13,8 +13,7 @@ import (
 // A license that begins when another ends, and allows all that the other did, is its successor. It takes the other's place with
 // all of its seats as they are, so that a contract cut in two does what the whole one would.
 
-// findSuccessors pairs a pool's licenses with those that follow them, those that have already done so first and then those on equal terms, and
-// notes which of these are successors.
+// findSuccessors pairs a pool's licenses with those that follow them, and notes which are successors. It prefers recorded pairs, then equal terms.
 func (p *Pool) findSuccessors() {
 	beginning := map[int64][]*License{}
 	for _, l := range p.licenses {
@@ -60,7 +59,7 @@ func (l *License) endedUnnoticed() bool {
 	return l.Status != core.LicenseRevoked && l.EndedMillis > l.EndMillis
 }
 
-// lastSuccessor returns the license that will have the place of l in the end.
+// lastSuccessor returns the last license in the chain of successors that starts at l.
 func (l *License) lastSuccessor() *License {
 	for l.successor != nil {
 		l = l.successor
@@ -99,7 +98,7 @@ func (l *License) equals(next *License) bool {
 	return l.isWithin(next) && next.isWithin(l) && l.Seats == next.Seats && l.OverageFeeMinor == next.OverageFeeMinor
 }
 
-// origin returns the number of the first license whose place l has.
+// origin returns the number of the earliest predecessor of l, or its own if it has none.
 func (l *License) origin() uint32 {
 	for l.predecessor != nil {
 		l = l.predecessor
@@ -107,7 +106,7 @@ func (l *License) origin() uint32 {
 	return l.number
 }
 
-// succeeded returns the license that has the place of l by now.
+// succeeded returns the license that has the place of l as of the pool's SettledMillis.
 func (l *License) succeeded() *License { return l.successorAt(l.pool.SettledMillis) }
 
 // successorAt returns the license that has the place of l at a time.
@@ -133,7 +132,7 @@ func (t *Tenant) inherited(allocations []stored.Allocation) ([]stored.Allocation
 	return allocations, true
 }
 
-// passHoldToSuccessors does the same for seats that are set aside.
+// passHoldToSuccessors passes the seats that a hold has set aside to the successors of their licenses.
 func (lg *Ledger) passHoldToSuccessors(h *Hold) {
 	if h.waits() {
 		return
@@ -143,7 +142,7 @@ func (lg *Ledger) passHoldToSuccessors(h *Hold) {
 	}
 }
 
-// hasSeatsToPass reports whether a license still has seats in use or set aside that are its successor's by now.
+// hasSeatsToPass reports whether a license still has seats in use or set aside although its successor has begun.
 func (l *License) hasSeatsToPass() bool { return l.succeeded() != l && l.takenBut(nil).InUse() > 0 }
 
 // effectiveTerms is what a license means to the holders of its seats. It is the same under a successor on equal terms.
@@ -156,8 +155,8 @@ type effectiveTerms struct {
 	seats              license.SeatTerms
 }
 
-// effectiveTerms returns the effective terms of a pool's licenses that have begun and have no successor in their place. While it stays the
-// same, a change of licenses is none for those at work.
+// effectiveTerms returns the terms of a pool's licenses that have begun and are not replaced by a successor. A change of licenses
+// that leaves them the same does not affect holders.
 func (p *Pool) effectiveTerms() []effectiveTerms {
 	all := []effectiveTerms{}
 	for _, l := range p.licenses {

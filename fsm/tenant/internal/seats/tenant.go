@@ -12,7 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// Tenant is what the engine has of a tenant. The host sets its status and settings, stores its sequences, and only reads its licenses.
+// Tenant is the engine's state of a tenant. The host sets its status and settings, stores its sequences, and only reads its licenses.
 type Tenant struct {
 	Owner    Owner
 	Number   uint32
@@ -45,7 +45,7 @@ type Tenant struct {
 	restarts    map[string][]*restart    // by user, oldest first
 }
 
-// Owner is the host's own tenant.
+// Owner is the host's side of a tenant, which provides its size limits.
 type Owner interface{ Limit(core.Size) int }
 
 // NewTenant returns an active tenant that has nothing yet.
@@ -64,8 +64,7 @@ type seatTables struct {
 	backlogs map[uint64]*stored.Backlog
 }
 
-// RefuseStanding refuses checkouts unless the tenant is active. Existing leases can still be
-// extended and returned.
+// RefuseStanding refuses checkouts unless the tenant is active. Existing leases can still be extended and returned.
 func (t *Tenant) RefuseStanding() (core.Code, string) {
 	switch t.Status {
 	case core.TenantSuspended:
@@ -77,7 +76,7 @@ func (t *Tenant) RefuseStanding() (core.Code, string) {
 	}
 }
 
-// usual is what a tenant's last checkout has used, which spares the next one some look-ups. It is not part of the state.
+// usual caches what a tenant's last checkout used, to save the next one some look-ups. It is not part of the state.
 type usual struct {
 	license  *License
 	licenses []*License // of its product
@@ -98,8 +97,7 @@ func (t *Tenant) productLicenses(product core.ProductID) []*License {
 	return t.Products[product]
 }
 
-// Warm reads what the next checkouts of some tenants will probably need, one step for all of them at a time, so that the
-// reads overlap. It returns a sum of no meaning.
+// Warm prefetches what the tenants' next checkouts probably need, each step for all tenants so that reads overlap. The sum is meaningless.
 func Warm(all []*Tenant) (sum byte) {
 	for _, t := range all {
 		sum += Touch(t.Keys.Usual) + Touch(t.usual.license) + Touch(unsafe.SliceData(t.usual.licenses)) + byte(len(t.held))

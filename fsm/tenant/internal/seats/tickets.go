@@ -36,7 +36,7 @@ func (a *attempt) rank(p *Pool) int64 {
 	return a.matchIn(p).Priority
 }
 
-// position returns where an attempt stands in a pool's queue. Seats that are offered to it are its own, and all others kept.
+// position returns where an attempt stands in a pool's queue. With an offer it stands last, since only the offered seats are its own.
 func (a *attempt) position(p *Pool) position {
 	switch h := a.ticket; {
 	case h == nil:
@@ -47,7 +47,7 @@ func (a *attempt) position(p *Pool) position {
 	return behindAll
 }
 
-// continueTicket answers the checkout of a ticket. With nil, that has ended.
+// continueTicket answers the checkout of a ticket. h is nil if the ticket has ended.
 func (e *Engine) continueTicket(r request, h *Hold) {
 	switch {
 	case h == nil:
@@ -150,14 +150,13 @@ func (qu *queue) requeue(h *Hold, licenses []uint32, priority int64) {
 		}
 	})
 	for _, number := range slices.Concat(h.Licenses, before) {
-		if p := h.pool(number); !same || p.index.ready.At(0) == h { // the first looks whether time has made a difference
+		if p := h.pool(number); !same || p.index.ready.At(0) == h { // the first ticket triggers a pass, since time alone may have freed seats
 			qu.ledger.markDirty(p)
 		}
 	}
 }
 
-// worthWaitingFor returns the numbers of the pools that may serve a checkout later. If there are none, it
-// has its refusal.
+// worthWaitingFor returns the numbers of the pools that may serve a checkout later. If there are none, a.quote holds the refusal.
 func (d Decider) worthWaitingFor(a *attempt) (licenses []uint32) {
 	for _, p := range a.pools {
 		q := d.quote(p, &a.want, &ahead{commit: true, overage: true})
@@ -207,7 +206,7 @@ func (lg *Ledger) RemoveHold(h *Hold, actor string, by *license.By) {
 	lg.dropHold(h)
 }
 
-// giveUp ends a ticket that was not served. It is demand that found no seat, as a refusal is.
+// giveUp ends a ticket that was not served. Like a refusal, it counts as unmet demand.
 func (lg *Ledger) giveUp(action string, h *Hold) {
 	for _, part := range h.parts() {
 		if lic := part.pool(part.Licenses[0]).lead; !h.inJob() || part.lacks() {

@@ -23,7 +23,7 @@ func (h *Hold) timerID() timers.ID {
 	return timers.ID{Kind: timers.Hold, Tenant: h.tenant.Number, Number: h.number}
 }
 
-// timersOf returns where a hold's end is timed.
+// timersOf returns the heap that has a hold's timer.
 func (lg *Ledger) timersOf(h *Hold) *timers.Heap {
 	if h.IsTicket() {
 		return &lg.Tickets
@@ -36,7 +36,7 @@ func (lg *Ledger) time(h *Hold) { lg.timersOf(h).Set(h.timerID(), h.UntilMillis)
 // TicketsDue returns when the next ticket ends. Under a new leader none does before its caller had time to ask again.
 func (e *Engine) TicketsDue() int64 { return max(e.Tickets.Next(), e.LeadSince+offerLife) }
 
-// expireTickets ends up to so many tickets that are due. Unlike other timers, these wait for an Expire, which comes
+// expireTickets ends up to a given number of tickets that are due. Unlike other timers, these wait for an Expire, which comes
 // after a new leader's first command.
 func (e *Engine) expireTickets(most int64) {
 	for ; most > 0 && e.TicketsDue() <= e.Now; most-- {
@@ -53,7 +53,7 @@ func (e *Engine) firstTicket() *Hold {
 	return e.Host.Tenant(due.Tenant).seats.holds[due.Number]
 }
 
-// ExpireDue ends up to so many overdue leases, and as many tickets.
+// ExpireDue ends up to a given number of overdue leases, and as many tickets.
 func (e *Engine) ExpireDue(most int64) error {
 	for left := most; left > 0 && e.Ledger.NextExpiry() <= e.Now && (e.Budget > 0 || !e.Pooling); {
 		p := e.Ledger.due[0]
@@ -82,7 +82,7 @@ func (e *Engine) ForgetOld() {
 	}
 }
 
-// RunDue does what one of the engine's timers is for.
+// RunDue handles one of the engine's timers that is due.
 func (e *Engine) RunDue(t *Tenant, due timers.Timer) error {
 	switch due.Kind {
 	case timers.Lease:
@@ -99,14 +99,14 @@ func (e *Engine) RunDue(t *Tenant, due timers.Timer) error {
 		e.Pools.regroupLater(t, e.Pools.regroup(t, t.Regrouping.License, ""))
 	case timers.Backlog:
 		return e.refunds.workOff(t, due.Number)
-	case timers.Key, timers.Retention: // the host's
+	case timers.Key, timers.Retention: // the host handles these
 	}
 	return nil
 }
 
 // Resume sets the timers and expiries of a tenant that comes into service.
 func (e *Engine) Resume(t *Tenant) {
-	for _, h := range t.seats.holds { // in any order, as all of these: a heap's order is total
+	for _, h := range t.seats.holds { // map order doesn't matter here or below: a heap's order is total
 		e.Ledger.time(h)
 	}
 	for _, mt := range t.seats.meters {
@@ -131,7 +131,7 @@ func (e *Engine) Resume(t *Tenant) {
 	}
 }
 
-// SettleAll ends a command: it settles the pools that are marked dirty, and then tells of those that somebody watches.
+// SettleAll ends a command: it settles the dirty pools, and then calls tell for each changed pool that has watchers.
 func (e *Engine) SettleAll(tell func(*Pool)) {
 	if len(e.Ledger.dirtyPools)+len(e.Ledger.watched) == 0 {
 		return

@@ -12,8 +12,8 @@ import (
 // behind then passes to another pool of its product, with its id. It is decided like a checkout that comes before all
 // tickets, and is no new use.
 
-// transfer moves a lease that would be in its grace to a pool that has room for it. Only a lease
-// that was granted overage gets any: its own license may be about to be replaced, and it would not come back.
+// transfer moves a lease that would be in its grace period to a pool that has room. It gets overage there only if it was granted
+// overage, since its own license may be about to be replaced and the lease would not move back.
 func (ps *Pools) transfer(l *Lease) {
 	now := ps.Now
 	if len(l.pool.tenant.Weighing) == 0 && l.weighed() == nil || !l.pool.pooled || l.Borrowed() || l.ending(now) == nil && !l.dropped(now) {
@@ -33,7 +33,7 @@ func (ps *Pools) transfer(l *Lease) {
 			continue
 		}
 		q := ps.quoteTransfer(l, p, w)
-		// Nobody becomes a named user by this, since a name may have to stay for months.
+		// A transfer never names a user, since a name may have to stay for months.
 		if q.code != core.OK || slices.ContainsFunc(q.allocations, func(s stored.Allocation) bool { return p.tenant.License(s.License).wouldName(w.User) }) {
 			continue
 		}
@@ -102,7 +102,7 @@ func (ps *Pools) enterPool(l *Lease, p *Pool, w *want, q *quote) {
 	x := q.extra(p)
 	x.Project, x.IdleMillis, x.Spelled, x.Job, x.LastMillis = was.Project, was.IdleMillis, was.Spelled, was.Job, was.LastMillis
 	if p.timed() {
-		x.Declines = was.Declines || !l.pool.timed() && !w.overage // its checkout may have
+		x.Declines = was.Declines || !l.pool.timed() && !w.overage // its checkout may have declined overage
 		if until := l.issued + int64(p.Metering.FreeMinutes)*60_000; q.overage > 0 && until > ps.Now {
 			x.FreeUntilMillis = until
 		}

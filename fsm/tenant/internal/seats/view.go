@@ -14,6 +14,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+// WantsLease reports whether a lease matches the user and license filters of a request.
 func WantsLease(ask *license.ListLeases, l *Lease) bool {
 	return (ask.User == "" || l.user == ask.User) &&
 		(ask.LicenseID == "" || slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool { return l.pool.tenant.License(s.License).ID == ask.LicenseID }))
@@ -72,7 +73,7 @@ func (t *Tenant) Hold(number uint64) *Hold { return t.seats.holds[number] }
 // Holds returns all tickets and lingering seats, in any order.
 func (t *Tenant) Holds() iter.Seq[*Hold] { return maps.Values(t.seats.holds) }
 
-// HoldsWhere returns some of them, oldest first.
+// HoldsWhere returns the holds for which wanted is true, oldest first.
 func (t *Tenant) HoldsWhere(wanted func(*Hold) bool) []*Hold {
 	holds := slices.DeleteFunc(slices.Collect(t.Holds()), func(h *Hold) bool { return !wanted(h) })
 	slices.SortFunc(holds, byNumber)
@@ -82,7 +83,7 @@ func (t *Tenant) HoldsWhere(wanted func(*Hold) bool) []*Hold {
 // Backlogs returns the refunds that are not complete, in any order.
 func (t *Tenant) Backlogs() iter.Seq[*stored.Backlog] { return maps.Values(t.seats.backlogs) }
 
-// Names returns a pool's named users, for reading.
+// Names returns a pool's named users. The caller must not change the map.
 func (p *Pool) Names() map[string]*NamedUser {
 	if p.index == nil {
 		return nil
@@ -99,86 +100,86 @@ func (h *Hold) Wanted() (*License, *Weight) {
 	return h.tenant.License(h.Licenses[0]), w
 }
 
-// ID returns its id.
+// ID returns the lease's id.
 func (l *Lease) ID() uint64 { return l.id }
 
-// Key returns the key that took it.
+// Key returns the key that checked the lease out.
 func (l *Lease) Key() *keys.Key { return l.key }
 
-// License returns its first license.
+// License returns the lease's first license.
 func (l *Lease) License() *License { return l.license }
 
-// User returns its user, as sent.
+// User returns the lease's user, as sent.
 func (l *Lease) User() string { return l.user }
 
-// Hostname returns its host, as sent.
+// Hostname returns the lease's host, as sent.
 func (l *Lease) Hostname() string { return l.hostname }
 
-// IssuedMillis returns when it was granted.
+// IssuedMillis returns when the lease was granted.
 func (l *Lease) IssuedMillis() int64 { return l.issued }
 
-// ExpiresMillis returns until when it was last extended.
+// ExpiresMillis returns the time to which the lease was last extended.
 func (l *Lease) ExpiresMillis() int64 { return l.expires }
 
-// Number returns its number.
+// Number returns the hold's number within its tenant.
 func (h *Hold) Number() uint64 { return h.number }
 
-// Requester returns whose it is.
+// Requester returns whom the hold is for.
 func (h *Hold) Requester() *rules.Requester { return h.requester }
 
-// Number returns its number within its tenant, from 1.
+// Number returns the license's number within its tenant, from 1.
 func (l *License) Number() uint32 { return l.number }
 
-// Tenant returns whose it is.
+// Tenant returns the license's tenant.
 func (l *License) Tenant() *Tenant { return l.tenant }
 
-// Pool returns its pool.
+// Pool returns the license's pool.
 func (l *License) Pool() *Pool { return l.pool }
 
-// Occupied returns its seats in use.
+// Occupied returns the license's seats in use.
 func (l *License) Occupied() core.Pool { return l.seats }
 
-// Serving reports whether its pool serves from it.
+// Serving reports whether the pool grants seats from the license.
 func (l *License) Serving() bool { return l.serving }
 
-// Successor returns the license that takes over all its seats, or nil.
+// Successor returns the license that takes over all seats of l, or nil.
 func (l *License) Successor() *License { return l.successor }
 
-// Predecessor returns the license that it follows, or nil.
+// Predecessor returns the license that l follows, or nil.
 func (l *License) Predecessor() *License { return l.predecessor }
 
-// Weights returns its weights, in order of product.
+// Weights returns the license's weights, in order of product.
 func (l *License) Weights() []Weight { return l.weights }
 
 // Watchers returns who waits for a free seat, or nil.
 func (l *License) Watchers() *license.Watchers { return l.watchers }
 
-// MinClient returns what its vendor says of client libraries, or nil.
+// MinClient returns the vendor's minimum versions of client libraries, or nil.
 func (l *License) MinClient() *keys.MinClient { return l.minClient }
 
-// Number returns that of one of its licenses.
+// Number returns the pool's number, which is that of one of its licenses.
 func (p *Pool) Number() uint32 { return p.number }
 
-// Tenant returns whose it is.
+// Tenant returns the pool's tenant.
 func (p *Pool) Tenant() *Tenant { return p.tenant }
 
-// Licenses returns all its licenses.
+// Licenses returns all licenses of the pool, in order of creation.
 func (p *Pool) Licenses() []*License { return p.licenses }
 
-// InForce returns those that it serves from.
+// InForce returns the licenses from which the pool grants seats.
 func (p *Pool) InForce() []*License { return p.force }
 
-// Lead returns the license that stands for it.
+// Lead returns the license that represents the pool.
 func (p *Pool) Lead() *License { return p.lead }
 
 // Limit returns the sum of the licenses in force.
 func (p *Pool) Limit() core.Entitlement { return p.limit }
 
-// Occupied returns its seats in use.
+// Occupied returns the pool's seats in use.
 func (p *Pool) Occupied() core.Pool { return p.seats }
 
-// MaxNamed returns how many named users it may have.
+// MaxNamed returns how many named users the pool may have.
 func (p *Pool) MaxNamed() int { return p.named }
 
-// Merged reports whether it has all licenses of its product, as since format 3.
+// Merged reports whether the pool has all licenses of its product, as pools do from format 3 on.
 func (p *Pool) Merged() bool { return p.pooled }

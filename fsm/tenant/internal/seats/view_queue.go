@@ -9,7 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 )
 
-// FindTickets returns the tickets or lingering seats that a key, or with nil a user, asks for, in order of arrival.
+// FindTickets returns the tickets or lingering seats that match a request, in order of arrival. k is nil if a user asks.
 func (t *Tenant) FindTickets(k *keys.Key, ask *license.ListQueue, after uint64) (found []*Hold) {
 	if ask.Intent != [16]byte{} {
 		if h := t.seats.tickets[ticketKey{k, ask.Intent}]; h != nil {
@@ -42,7 +42,7 @@ func (h *Hold) isOf(l *License) bool {
 	return (l.serving || l == l.pool.lead) && slices.ContainsFunc(h.Licenses, func(number uint32) bool { return h.pool(number) == l.pool })
 }
 
-// PublicTicket returns the public view of a hold. A job is as far ahead as its last part.
+// PublicTicket returns the public view of a hold. A job has the place of the part that is furthest back.
 func (d Decider) PublicTicket(h *Hold) license.Ticket {
 	ticket := d.publicPart(h)
 	for _, part := range h.parts()[1:] {
@@ -100,5 +100,5 @@ func (p *Pool) estimate(place, count int64) int64 {
 	}
 	taken := p.taken().InUse()
 	held, wanted := seatMillis/ended+int64(p.lingerSeconds())*1000, max(1, place-1+count-max(0, p.limit.CommitQty-taken))
-	return license.Price(held/max(1, taken), wanted) // which can't overflow
+	return license.Price(held/max(1, taken), wanted) // Price multiplies without overflow
 }

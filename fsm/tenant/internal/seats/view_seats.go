@@ -14,10 +14,12 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+// Shown returns the public state of a license.
 func (d Decider) Shown(l *License) license.LicenseState {
 	return d.ShownWith(l, l.pool.Unavailable()[l])
 }
 
+// ShownWith is Shown for a caller that already has the license's unavailable seats.
 func (d Decider) ShownWith(l *License, its Unavailable) license.LicenseState {
 	shown := license.LicenseState{
 		License: l.License, CommitInUse: l.seats.Commit, OverageInUse: l.seats.Overage,
@@ -38,8 +40,7 @@ func (d Decider) ShownWith(l *License, its Unavailable) license.LicenseState {
 	return shown
 }
 
-// FreeSeats returns what somebody whom no rule names could check out of a license in force, and until when a
-// user watches it.
+// FreeSeats returns what a requester whom no rule names could check out of a license in force, and until when a user watches it.
 func (d Decider) FreeSeats(l *License, id core.UserID) license.FreeSeats {
 	return d.freeBy(l, id, &rules.Match{}, nil)
 }
@@ -76,7 +77,7 @@ func (d Decider) freeBy(l *License, id core.UserID, f *rules.Match, own []*Hold)
 	return free
 }
 
-// FreeAround returns the free seats of a license and of the others of its pool that are for anybody: of the first that has any, and of all.
+// FreeAround returns the free seats of a license and of its pool's licenses that are open to all users: the first that has any, and the total.
 func (d Decider) FreeAround(watched *License) (first license.FreeSeats, all core.Pool) {
 	for _, l := range watched.pool.force {
 		free := d.FreeSeats(l, "")
@@ -91,8 +92,7 @@ func (d Decider) FreeAround(watched *License) (first license.FreeSeats, all core
 	return first, all
 }
 
-// NextOutcome decides a checkout of one seat by somebody who has none, whom no rule names and whom a license would serve,
-// without changing anything. It also returns whose overage that would be.
+// NextOutcome predicts a one-seat checkout by a new holder whom l would serve and no rule names. by is the license of any overage.
 func (d Decider) NextOutcome(l *License, now int64) (outcome string, by *License) {
 	p, month := l.pool, usage.Month.Number(now)
 	licenses := slices.DeleteFunc(slices.Clone(p.force), func(o *License) bool {
@@ -121,7 +121,7 @@ func (d Decider) NextOutcome(l *License, now int64) (outcome string, by *License
 	return license.NextCharged, by
 }
 
-// belowPaidPeak reports whether a pool that is charged by its peak has been charged for one more seat than count now.
+// belowPaidPeak reports whether a pool that is charged by its peak counts fewer seats than it has paid for.
 func (p *Pool) belowPaidPeak(now int64) bool {
 	mt := p.meter()
 	return mt != nil && !mt.byHours() && now < mt.UntilMillis && p.countedSeats("") < mt.Paid
@@ -136,8 +136,7 @@ const MaxRulesTried = 10_000
 // behindAll is the position of a checkout that does not wait.
 var behindAll = position{math.MinInt64, math.MaxUint64}
 
-// FreeTo returns what a user could check out of a license under their address, and by which rules. It knows
-// no host, project or key, so rules about those neither give nor take.
+// FreeTo returns what a user could check out of a license under their address, and by which rules. It ignores host, project and key rules.
 func (d Decider) FreeTo(l *License, id core.UserID, budget *int) license.FreeSeats {
 	p, set, a := l.pool, rules.None, rules.NewRequester(&keys.Key{}, "", "", "")
 	if u := l.tenant.Rules.People.ByID(id); u != nil { // no rule names a service account

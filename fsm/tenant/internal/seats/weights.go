@@ -12,9 +12,9 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A license can give other products a weight. A checkout of one then takes so many seats of the license's pool, which are
-// called units. The weights of all licenses in force hold for the whole pool, so an add-on need not repeat them.
-// Below the checkout all is counted in units, and a lease keeps those that it was granted.
+// A license can give other products a weight. A checkout of such a product takes that many seats of the license's pool, which are called units. The weights
+// of all licenses in force apply to the whole pool, so an add-on need not repeat them. After admission everything is counted in units, and a lease keeps
+// the units that it was granted.
 
 // Weight is a license.Weight in memory.
 type Weight struct {
@@ -124,7 +124,7 @@ func (p *Pool) seatsOf(a *rules.Requester, count int64) int64 {
 	return count
 }
 
-// weighed returns by which weight a lease has its seats; nil: by none.
+// weighed returns the weight by which a lease has its seats, or nil.
 func (l *Lease) weighed() *stored.Weighed {
 	if l.extra == nil {
 		return nil
@@ -132,7 +132,7 @@ func (l *Lease) weighed() *stored.Weighed {
 	return l.extra.Weighed
 }
 
-// Product returns the one that a lease was granted for, and count how many of it.
+// Product returns the product that a lease was granted for.
 func (l *Lease) Product() core.ProductID {
 	if w := l.weighed(); w != nil {
 		return core.ProductID(w.Product)
@@ -140,6 +140,7 @@ func (l *Lease) Product() core.ProductID {
 	return l.license.ProductID
 }
 
+// Count returns how many seats of its product a lease has, as opposed to units.
 func (l *Lease) Count() int64 {
 	if w := l.weighed(); w != nil {
 		return l.seats() / w.Units
@@ -147,7 +148,7 @@ func (l *Lease) Count() int64 {
 	return l.seats()
 }
 
-// includedIn reports whether a lease's product is its pool's own, or has a weight for its version in one of the licenses that counts says.
+// includedIn reports whether a lease's product is its pool's own, or has a weight for its version in a license for which counts is true.
 func (l *Lease) includedIn(counts func(*License) bool) bool {
 	return l.weighed() == nil || slices.ContainsFunc(l.pool.licenses, func(lic *License) bool {
 		w := lic.WeightOf(l.Product())
@@ -164,8 +165,7 @@ func (l *Lease) dropped(clock int64) bool {
 	return !l.includedIn(func(lic *License) bool { return lic.serving || lic.Status == core.LicenseSuspended && !lic.Over(clock) }) && len(l.pool.force) > 0
 }
 
-// Known returns a product as the tenant's licenses spell it. Imports make ids in lower case, while applications go on
-// asking for their features as they always did.
+// Known returns a product as the tenant's licenses spell it. Imports make ids lower case, while applications keep their own spelling.
 func (d Decider) Known(t *Tenant, product core.ProductID) core.ProductID {
 	has := func(id core.ProductID) bool { return t.productLicenses(id) != nil || t.Weighing[id] != nil }
 	if !d.Pooling || has(product) {
@@ -177,7 +177,7 @@ func (d Decider) Known(t *Tenant, product core.ProductID) core.ProductID {
 	return product
 }
 
-// isPlain reports whether only a product's own licenses can serve it, given what looking for those has said.
+// isPlain reports whether only a product's own licenses can serve it. own is the result of looking those up.
 func (d Decider) isPlain(t *Tenant, product core.ProductID, own core.Code) bool {
 	return t.Weighing[product] == nil && (own != core.ProductNotFound || d.Known(t, product) == product)
 }
@@ -194,8 +194,7 @@ func (d Decider) LicenseOf(t *Tenant, c *license.Checkout) *License {
 	return own
 }
 
-// vendorFor returns the vendor whose licenses serve a product that has weights; "": there is one at most. It is
-// false if several could.
+// vendorFor returns the vendor whose licenses serve a product that has weights, or "" if none is in force. ok is false if several could.
 func (d Decider) vendorFor(t *Tenant, product core.ProductID) (vendor core.VendorID, ok bool) {
 	ok = true
 	for _, l := range slices.Concat(t.Products[product], t.Weighing[product]) {
@@ -242,7 +241,7 @@ func (e *Engine) addProduct(a *attempt, product core.ProductID) (by *License, co
 			by, code, detail = lic, its, why
 		}
 	}
-	if weighing != nil { // a holder who has a suite's seat takes no other, and a renewal doesn't make a pool younger
+	if weighing != nil { // shared seats of a suite come first, and a renewal doesn't change the order
 		slices.SortFunc(a.pools[from:], func(p, q *Pool) int {
 			return cmp.Or(container.TrueFirst(p.mayShare(&a.want), q.mayShare(&a.want)), container.TrueFirst(p.lead.ProductID == product, q.lead.ProductID == product),
 				cmp.Compare(p.licenses[0].number, q.licenses[0].number))
@@ -304,7 +303,7 @@ func (p *Pool) withComponents(own *rules.Set) *rules.Set {
 	return own.With(components)
 }
 
-// need returns how much room under a limit somebody needs who takes so many seats of the pool.
+// need returns how much room under a limit somebody needs who takes a given number of seats of the pool.
 func (ix *poolIndex) need(f *rules.Match, limit rules.Limit, seats int64) int64 {
 	if !limit.OfComponent() {
 		return seats
@@ -312,7 +311,7 @@ func (ix *poolIndex) need(f *rules.Match, limit rules.Limit, seats int64) int64 
 	return max(0, cmp.Or(f.Count, (seats+f.Units-1)/f.Units)-ix.sharedFor[sharedLimit{f.ShareKey, limit}])
 }
 
-// counted returns a fit without the limits that somebody needs no room under, because they share their seats.
+// counted returns a match without the limits under which a requester needs no room because it shares seats.
 func (ix *poolIndex) counted(f rules.Match, seats int64) rules.Match {
 	if f.ShareKey != "" || seats == 0 {
 		f.Limits = slices.DeleteFunc(slices.Clone(f.Limits), func(limit rules.Limit) bool { return ix.need(&f, limit, seats) == 0 })
@@ -358,7 +357,7 @@ func (t *Tenant) poolsFor(product core.ProductID) []*Pool {
 
 func (p *Pool) scope() rules.Scope { return rules.Scope{Book: &p.tenant.Rules, Pooled: p.pooled} }
 
-// ruleCost returns the work that one call of fit takes.
+// ruleCost returns the work that one call of match takes.
 func (p *Pool) ruleCost() int { return p.rules().Cost(&p.tenant.Rules) }
 
 // match returns what the rules of a pool, and of the product that it would serve a requester with, say about the requester.
