@@ -24,7 +24,7 @@ import (
 
 // A node verifies a client certificate against the tenant's CAs as it last read them, and remembers
 // the outcome. The tenant's leader has the last word on which CAs count and what is revoked
-// (fsm/tenant/client_ca.go), so only a CA that is new can be missed here: before a certificate is
+// (fsm/tenant/internal/keys/client_ca.go), so only a CA that is new can be missed here: before a certificate is
 // turned down, the CAs are read again.
 
 const (

@@ -172,7 +172,7 @@ type License struct {
 	// EndedMillis is when the machine learned that the license is revoked, or had expired before its pool had
 	// a grace. The machine sets it; 0: neither.
 	EndedMillis int64 `since:"3"`
-	// Follows is the machine's number for the license whose place this one has taken as its heir; 0: none.
+	// Follows is the machine's number for the license whose place this one has taken as its successor; 0: none.
 	Follows uint32 `since:"3"`
 	Raise   Raise  `since:"3"`
 	// Inherited are the terms that an add-on has from the license beside it.

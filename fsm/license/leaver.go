@@ -91,7 +91,7 @@ type Belongings struct {
 }
 
 // Offboard disables a person's user and bars checkouts under their addresses. Then it ends as many of the items as it can
-// within its effort, and passes over those that are gone, stay or are somebody else's. Idempotent.
+// within its work budget, and passes over those that are gone, stay or are somebody else's. Idempotent.
 //
 //msgp:tuple Offboard
 type Offboard struct {

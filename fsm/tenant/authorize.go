@@ -51,7 +51,7 @@ func (m *Machine) vendorKey(t *tenant, hash [32]byte, action core.Action) (*keys
 	return k, core.OK
 }
 
-// KeyOf returns the key that made the request, or nil if a user or the platform did.
+// keyOf returns the key that made the request, or nil if a user or the platform did.
 func (m *Machine) keyOf(t *tenant, by *license.By) *keys.Key {
 	if by.Platform || t.users.BySession(by.Session, m.state.Now) != nil {
 		return nil

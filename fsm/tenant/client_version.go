@@ -60,7 +60,7 @@ func (l *loader) minClient(key, value []byte) error {
 	return nil
 }
 
-// ReleaseOf returns the version under which the vendor of a product has registered a program's file,
+// releaseOf returns the version under which the vendor of a product has registered a program's file,
 // or "".
 func (t *tenant) releaseOf(product core.ProductID, binary string) string {
 	if binary == "" {

@@ -160,7 +160,7 @@ func (c *concernScan) request(r license.SeatRequest, l *seats.License, now int64
 	}
 }
 
-// InForce fills in what can be the matter with a license in force.
+// inForce fills in what can be the matter with a license in force.
 func (c *concernScan) inForce(v view, l *seats.License, now int64, found *license.Concern) error {
 	if l.EndMillis != 0 && l.EndMillis-now <= core.ContractEndsDays*calendar.Day {
 		if next := nextLicense(l); next == nil {

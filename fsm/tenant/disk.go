@@ -318,7 +318,7 @@ func (l *loader) seatRecord(key, value []byte) error {
 	return t.Load(key, value)
 }
 
-// LicenseOf returns the license that a record's key names after its tenant.
+// licenseOf returns the license that a record's key names after its tenant.
 func (l *loader) licenseOf(key []byte) (*seats.License, error) {
 	t, number, err := l.keyNumbers(key, 9)
 	if err != nil {

@@ -46,7 +46,7 @@ const (
 
 // erasureStage is a stage of erasures.
 type erasureStage struct {
-	// step goes on at the erasure's position while there is effort left, and reports whether the stage is done.
+	// step goes on at the erasure's position while the work budget lasts, and reports whether the stage is done.
 	step func(m *Machine, t *tenant, e *license.Erasure) (done bool, err error)
 	// scans marks those that open a scan, and aged those that retention takes too.
 	scans, aged bool

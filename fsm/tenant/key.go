@@ -41,7 +41,7 @@ func (m *Machine) applyRevokeKey(t *tenant, r *license.RevokeKey) (*license.KeyR
 	return k.Result(), nil
 }
 
-// releaseSome goes on releasing a revoked key's leases, and then its lingering seats, while there is effort left.
+// releaseSome goes on releasing a revoked key's leases, and then its lingering seats, while the work budget lasts.
 func (m *Machine) releaseSome(t *tenant, k *keys.Key) {
 	spent := func() bool { return m.state.Budget <= 0 && m.state.Pooling }
 	defer func() {
@@ -106,7 +106,7 @@ func (m *Machine) applyTouchKey(t *tenant, p *license.TouchKey) (*license.Ack, e
 	return m.acked(core.OK, ""), nil
 }
 
-// ClientCAs answers QueryClientCAs.
+// clientCAs answers QueryClientCAs.
 func (q *question) clientCAs(*license.ListClientCAs) (*license.ClientCAs, error) {
 	r := &license.ClientCAs{}
 	code, err := q.read(func(v view) error {

@@ -30,7 +30,7 @@ func (m *Machine) tellWatchers(p *seats.Pool) {
 
 }
 
-// FreeSeats answers QueryFreeSeats.
+// freeSeats answers QueryFreeSeats.
 func (q *question) freeSeats(ask *license.ListFreeSeats) (*license.FreeSeatsPage, error) {
 	page, limit, effort := &license.FreeSeatsPage{}, txn.PageSize(ask.Limit), seats.MaxRulesTried
 	code, err := q.read(func(v view) error {

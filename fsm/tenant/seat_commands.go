@@ -41,7 +41,7 @@ func (m *Machine) applyEndHold(t *tenant, p *license.EndHold) (*license.Ack, err
 	return m.acked(core.OK, ""), nil
 }
 
-// NamedUsers answers QueryNamedUsers; the name is a license's id.
+// namedUsers answers QueryNamedUsers; the name is a license's id.
 func (q *question) namedUsers(ask *license.ListByName) (*license.NamedUsers, error) {
 	var users []license.NamedUser
 	search, shown := fsm.ParseSearch(ask.Search), &license.NamedUsers{Code: core.NotFound, Detail: core.WhyLicenseMissing.Text()}

@@ -217,7 +217,7 @@ func TestWatchWaitsForTheUnitsOfItsProduct(t *testing.T) {
 	require.Zero(t, watch(vera, "solver"), "its units are free")
 }
 
-// Whether a grant stirs a pool that has become plain depends on when the replica started.
+// Whether a grant marks a pool that has become plain as dirty depends on when the replica started.
 func TestExpiredWatchIsAlikeAfterARestart(t *testing.T) {
 	hashAfter := func(restarts bool) any {
 		d := poolDesk(t)

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Set adds to a map that may be nil.
+// Set stores a value in a map, and allocates the map if it is nil.
 func Set[K comparable, V any](to *map[K]V, key K, value V) {
 	if *to == nil {
 		*to = make(map[K]V)
@@ -13,7 +13,7 @@ func Set[K comparable, V any](to *map[K]V, key K, value V) {
 	(*to)[key] = value
 }
 
-// Count changes a count, and removes one that becomes 0.
+// Count adds n to a count, and deletes a count that becomes 0.
 func Count[K comparable](counts map[K]int64, key K, n int64) {
 	counts[key] += n
 	if counts[key] == 0 {
@@ -39,7 +39,7 @@ func Reuse[T any](list []*T) []*T {
 	return list[:0]
 }
 
-// Changes returns what a list really gains and loses, each sorted. A name that is in both is added.
+// Changes returns the items that a list actually gains and loses, each sorted. An item in both add and remove counts as added.
 func Changes[T cmp.Ordered](add, remove []T, has func(T) bool) (added, removed []T) {
 	added, removed = slices.Compact(slices.Sorted(slices.Values(add))), slices.Compact(slices.Sorted(slices.Values(remove)))
 	removed = slices.DeleteFunc(removed, func(name T) bool {

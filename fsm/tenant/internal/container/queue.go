@@ -12,6 +12,7 @@ type Queue[T any] struct {
 
 const fifoChunk = 1024
 
+// Push appends an entry.
 func (f *Queue[T]) Push(v T) {
 	last := len(f.chunks) - 1
 	if last < 0 || len(f.chunks[last]) == fifoChunk {
@@ -34,6 +35,7 @@ func (f *Queue[T]) Front() (v T, ok bool) {
 	return f.chunks[0][f.head], true
 }
 
+// Pop removes the oldest entry. The queue must not be empty.
 func (f *Queue[T]) Pop() {
 	var zero T
 	f.chunks[0][f.head] = zero

@@ -5,17 +5,17 @@ import (
 	"slices"
 )
 
-// Sorted is a sorted list that may be as long as a pool is large. It is kept in runs, so that a change moves few items:
-// while the collector marks, moving a pointer costs many times what it usually does.
+// Sorted is a sorted list that may hold an item for every seat of a pool. It is split into runs so that a change moves few items:
+// moving a pointer is many times slower while the garbage collector is marking.
 type Sorted[T any] struct {
 	Runs [][]T // none is empty
 	Size int
 }
 
-// longestRun is the length beyond which a run is halved. One that changes joins the run before it if both make half of that.
+// longestRun is the length above which a run is split in two. A changed run is merged into the previous one if together they have at most half this length.
 const longestRun = 256
 
-// Place adds an item, or with the sign −1 removes it.
+// Place adds an item if sign is 1, and removes it if sign is −1. An item to be removed must be in the list.
 func (o *Sorted[T]) Place(item T, sign int64, order func(a, b T) int) {
 	if o.Size == 0 {
 		o.Runs = append(o.Runs, nil)
@@ -36,7 +36,7 @@ func (o *Sorted[T]) Place(item T, sign int64, order func(a, b T) int) {
 	}
 }
 
-// Find returns the item that is equal to one in the order.
+// Find returns the stored item that compares equal to item.
 func (o Sorted[T]) Find(item T, order func(a, b T) int) (found T, ok bool) {
 	run, _ := slices.BinarySearchFunc(o.Runs, item, func(run []T, item T) int { return order(run[len(run)-1], item) })
 	if run == len(o.Runs) {
@@ -46,7 +46,7 @@ func (o Sorted[T]) Find(item T, order func(a, b T) int) (found T, ok bool) {
 	return o.Runs[run][at], ok
 }
 
-// PlaceUnder is place for one of several lists. It keeps no empty one.
+// PlaceUnder calls Place on the list under a key, and deletes the list if it becomes empty.
 func PlaceUnder[K comparable, T any](lists map[K]Sorted[T], key K, item T, sign int64, order func(a, b T) int) {
 	list := lists[key]
 	list.Place(item, sign, order)
@@ -57,7 +57,7 @@ func PlaceUnder[K comparable, T any](lists map[K]Sorted[T], key K, item T, sign 
 	}
 }
 
-// At returns the item with so many before it.
+// At returns the item at an index.
 func (o Sorted[T]) At(before int) T {
 	run := 0
 	for ; before >= len(o.Runs[run]); run++ {
@@ -78,7 +78,7 @@ func (o Sorted[T]) Search(compare func(T) int) (before int) {
 	return before
 }
 
-// All yields the items, which must not change meanwhile.
+// All iterates over the items in order. The list must not change during the iteration.
 func (o Sorted[T]) All() iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for _, run := range o.Runs {
@@ -91,7 +91,7 @@ func (o Sorted[T]) All() iter.Seq[T] {
 	}
 }
 
-// From is all, without so many at the beginning.
+// From is like All, but skips the given number of items.
 func (o Sorted[T]) From(skipped int) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		skip := skipped
@@ -106,10 +106,10 @@ func (o Sorted[T]) From(skipped int) iter.Seq[T] {
 	}
 }
 
-// Copied returns the items for a caller that changes the list.
+// Copied returns a copy of the items, for a caller that changes the list while iterating.
 func (o Sorted[T]) Copied() []T { return slices.Concat(o.Runs...) }
 
-// Placed adds to a short sorted list, or with the sign −1 removes from it.
+// Placed is like Sorted.Place for a short sorted slice, and returns the updated slice.
 func Placed[T any](list []T, item T, sign int64, order func(a, b T) int) []T {
 	at, _ := slices.BinarySearchFunc(list, item, order)
 	if sign < 0 {
@@ -118,7 +118,7 @@ func Placed[T any](list []T, item T, sign int64, order func(a, b T) int) []T {
 	return slices.Insert(list, at, item)
 }
 
-// TrueFirst orders what is true before what is not.
+// TrueFirst compares two booleans so that true sorts before false.
 func TrueFirst(a, b bool) int {
 	switch {
 	case a == b:

@@ -40,8 +40,7 @@ func (v *Attempts) admit(request Key, r staleAttemptRecord) {
 	v.order.Push(staleEntry{r.AtMillis, request})
 }
 
-// RefuseEarlier makes all tries before the one being refused ineffective for
-// RequestIDMemory.
+// RefuseEarlier makes all tries before the refused one stale for core.RequestIDMemory.
 func (v *Attempts) RefuseEarlier(store txn.Records, k *keys.Key, c *license.Checkout, now int64) {
 	if c.Try == 0 {
 		return
@@ -67,7 +66,7 @@ func staleAttemptKey(request Key) []byte {
 	return append([]byte{layout.PrefixVoid}, request[:]...)
 }
 
-// Load loads a record. Call loaded after the last one.
+// Load loads a record. Call Loaded after the last one.
 func (v *Attempts) Load(key, value []byte) error {
 	if len(key) != 1+len(Key{}) {
 		return fmt.Errorf("a key of %d bytes", len(key))

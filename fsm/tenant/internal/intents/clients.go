@@ -5,9 +5,9 @@ import (
 	"iter"
 )
 
-// clientIntents maps the intents that clients have chosen, scoped to their API keys, to lease ids. There are millions, so
-// a look-up misses the processor's caches: here once, at a place that warm.go can read beforehand, and in a map three times
-// in a row. There are many tables so that none takes long to resize.
+// clientIntents maps client-supplied intents, scoped to their API keys, to lease ids. There are millions, so a lookup misses the
+// CPU caches. A Go map would miss three times in a row; this table misses once, at an address that fsm/tenant/warm.go can prefetch.
+// It is split into many tables so that no resize takes long.
 type clientIntents [1 << intentTableBits]intentTable
 
 const intentTableBits = 10
@@ -18,6 +18,7 @@ type intentTable struct {
 	used  int
 }
 
+// Cell is a slot in the hash table of client-supplied intents.
 type Cell struct {
 	key   Key
 	lease uint64 // 0: the cell is free
@@ -30,7 +31,7 @@ func (c *clientIntents) tableOf(key Key) (t *intentTable, hash uint64) {
 
 func (t *intentTable) wrap(at uint64) uint64 { return at & uint64(len(t.cells)-1) }
 
-// probe returns the place of a key, or else the free one that it would get.
+// probe returns the index of a key's cell, or of the free cell where the key would be inserted.
 func (t *intentTable) probe(key Key, hash uint64) uint64 {
 	at := t.wrap(hash)
 	for t.cells[at].lease != 0 && t.cells[at].key != key {

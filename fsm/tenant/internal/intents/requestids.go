@@ -6,27 +6,26 @@ import (
 	"slices"
 )
 
-// requestIDs remembers the intents that servers have generated. Nearly every checkout adds one, for a minute, and nearly none is
-// asked for again. So they are appended to small tables that the processor's caches hold while they are filled, and are
-// dropped whole.
+// requestIDs remembers server-generated intents. Nearly every checkout adds one for a minute, and few are ever looked up again.
+// They are therefore appended to small tables, which stay in the CPU caches while they fill and are dropped as a whole.
 type requestIDs struct {
-	tables [intentMoments][]*requestTable // by the moment of the intents
+	tables [intentMoments][]*requestTable // indexed by intentSlot.moment
 	swept  int64                          // the second in which tables were last dropped
 	spare  []*requestTable
 }
 
-// requestTable has the intents of a moment that are forgotten within one second.
+// requestTable holds the intents of one moment that expire in the same second.
 type requestTable struct {
 	second  int64
 	entries []requestID
-	index   []uint32 // by hash, with linear probing: its first byte, and 1 + the place in entries; 0: free
+	index   []uint32 // hash table with linear probing; a slot holds the top byte of the hash and 1 + the index in entries; 0: free
 }
 
 type requestID struct {
 	key    Key
 	lease  uint64
 	tenant uint32 // 0: it is dropped
-	millis uint16 // of its table's second, at which it is forgotten
+	millis uint16 // when it expires, as an offset into its table's second
 }
 
 const (
@@ -37,7 +36,7 @@ const (
 
 var requestSeed = maphash.MakeSeed()
 
-// probe returns the entry of a key, or else nil and where the index has room for it.
+// probe returns the entry of a key, or nil and the free index slot for the key.
 func (t *requestTable) probe(key Key) (found *requestID, free *uint32, tag uint32) {
 	hash, mask := maphash.Comparable(requestSeed, key), uint64(len(t.index)-1)
 	tag = uint32(hash>>56) << placeBits
@@ -72,7 +71,7 @@ func (t *requestTable) remembers(id *requestID, now int64) bool {
 	return id != nil && id.tenant != 0 && t.second*1000+int64(id.millis) > now
 }
 
-// add remembers an intent until a time.
+// add remembers an intent until f.at.
 func (r *requestIDs) add(f forgetting) {
 	tables, second := r.tables[f.slot.moment], f.at/1000
 	at := slices.IndexFunc(tables, func(t *requestTable) bool { return t.second == second })
@@ -89,7 +88,7 @@ func (r *requestIDs) add(f forgetting) {
 	tables[at].put(requestID{f.slot.key, f.lease, f.tenant, uint16(f.at % 1000)})
 }
 
-// reserve makes room for about so many entries in an empty table.
+// reserve sizes an empty table for about the given number of entries.
 func (t *requestTable) reserve(entries int) {
 	size := 16
 	for size <= 2*entries {
@@ -116,7 +115,7 @@ func (r *requestIDs) forget(now int64) {
 	r.swept, r.spare = now/1000, nil
 	for moment, tables := range &r.tables {
 		r.tables[moment] = slices.DeleteFunc(tables, func(t *requestTable) bool {
-			if t.second < r.swept && len(r.spare) < spareTables && 4*len(t.entries) >= cap(t.entries) { // or a peak's memory would stay
+			if t.second < r.swept && len(r.spare) < spareTables && 4*len(t.entries) >= cap(t.entries) { // reusing sparse tables would retain the memory of a peak
 				clear(t.index)
 				t.entries, r.spare = t.entries[:0], append(r.spare, t)
 			}

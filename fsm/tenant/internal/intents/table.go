@@ -22,11 +22,10 @@ type Key [16]byte
 // of their leases, live or ended.
 type Table struct {
 	server requestIDs
-	// leases has those that clients have supplied. client holds those to be forgotten, in
-	// order of time. An intent is queued once its lease has ended.
+	// leases holds the client-supplied intents. Once its lease has ended, an intent is also queued in client, in order of expiry.
 	leases  clientIntents
 	client  container.Queue[forgetting]
-	loading []forgetting // to be queued by loaded
+	loading []forgetting // to be queued by Loaded
 }
 
 type forgetting struct {
@@ -61,7 +60,9 @@ func (i *Table) lease(s intentSlot, now int64) (uint64, bool) {
 }
 
 const (
+	// ServerMemory is how long a server-generated intent is remembered after its grant, in ms.
 	ServerMemory = int64(core.RequestIDMemory / time.Millisecond)
+	// ClientMemory is how long a client-supplied intent is remembered after its lease has ended, in ms.
 	ClientMemory = int64(core.IdempotencyAfterEnd / time.Millisecond)
 )
 
@@ -77,7 +78,7 @@ func scopedIntent(k *keys.Key, intent Key) Key {
 	return intent
 }
 
-// Granted records the intent of a lease that is granted now.
+// Granted records the intent of a newly granted lease.
 func (i *Table) Granted(k *keys.Key, intent Key, byClient bool, lease uint64, now int64) {
 	if slot := slotOf(k, intent); byClient {
 		i.leases.set(slot.key, lease)
@@ -101,7 +102,7 @@ func (i *Table) CellOf(k *keys.Key, intent Key) *Cell {
 	return i.leases.home(scopedIntent(k, intent))
 }
 
-// Queued returns how many intents of clients wait to be forgotten.
+// Queued returns the number of client-supplied intents that are queued for expiry.
 func (i *Table) Queued() int { return i.client.Length }
 
 // Ended starts the remaining 15 minutes of a client-supplied intent.
@@ -118,7 +119,7 @@ func (i *Table) Forget(now int64) {
 	}
 }
 
-// ForgetTenant drops all intents of a tenant's keys, but for those that clients have chosen for live leases.
+// ForgetTenant drops all intents of a tenant's keys, except the client-supplied intents of live leases.
 func (i *Table) ForgetTenant(tenant uint32) {
 	for id := range i.server.all(0) {
 		if id.tenant == tenant {
@@ -136,12 +137,12 @@ func (i *Table) ForgetTenant(tenant uint32) {
 type Stored struct {
 	Intent   Key
 	Lease    uint64
-	Until    int64 // Unix ms, when it is forgotten; never: not before its lease has ended
+	Until    int64 // Unix ms, when it is forgotten; calendar.Never: not before its lease has ended
 	Key      uint32
 	ByClient bool
 }
 
-// Load remembers a stored intent of a key. Call loaded after the last one.
+// Load remembers a stored intent of a key. Call Loaded after the last one.
 func (i *Table) Load(k *keys.Key, stored Stored) {
 	f := forgetting{stored.Until, slotOf(k, stored.Intent), k.TenantNumber(), stored.Lease}
 	if !stored.ByClient {

@@ -15,7 +15,7 @@ type asking struct {
 	caller *license.Caller
 	scope  core.Scope // required by the request
 	now    int64
-	format fsm.Format // that the machine uses
+	format fsm.Format // the machine's current format
 }
 
 // link is one step of the access chain. Any code other than OK is a refusal.
@@ -66,8 +66,8 @@ func refuseScope(a asking) core.Code {
 	return core.OK
 }
 
-// refuseHostname requires one of the key's hostnames, ignoring case. The first format knows only
-// that of ASCII letters, and takes the dot at the end for a part of the name.
+// refuseHostname requires one of the key's hostnames, ignoring case. Format 1 ignores the case of
+// ASCII letters only, and treats a trailing dot as part of the name.
 func refuseHostname(a asking) core.Code {
 	allowed := a.key.Restrictions.Hostnames
 	same := core.SameHostname

@@ -25,10 +25,10 @@ const (
 	actionClientCARevoke = "client_ca.revocations"
 )
 
-// clientCA is a CA whose client certificates count for the tenant's keys.
+// clientCA is a CA whose client certificates are accepted for the tenant's keys.
 type clientCA struct {
 	ClientCARecord
-	number uint32 // its key
+	number uint32 // identifies its record
 }
 
 // revokes reports whether a certificate is on the CA's revocation list.
@@ -48,8 +48,8 @@ func (t *Table) clientCA(id core.ClientCAID) *clientCA {
 	return nil
 }
 
-// checkCertificate decides whether a client certificate satisfies the key. The Reason says why not,
-// if the code leaves it open.
+// checkCertificate decides whether a client certificate satisfies the key. It also returns a Reason
+// if the code alone does not explain the refusal.
 func (k *Key) checkCertificate(c *license.Caller) (core.Code, string) {
 	const no = core.ClientCertificateMismatch
 	r, cert := &k.Restrictions, c.Certificate
@@ -74,8 +74,8 @@ func (k *Key) checkCertificate(c *license.Caller) (core.Code, string) {
 	return core.OK, ""
 }
 
-// distrusts returns the Reason why a certificate doesn't count at the tenant, or "". The cluster's
-// CA counts only where the tenant has none of its own.
+// distrusts returns the Reason why the tenant does not trust a certificate, or "". The cluster's
+// CA is trusted only if the tenant has no CA of its own.
 func (t *Table) distrusts(cert *license.Certificate) string {
 	switch {
 	case len(t.cas) == 0 && cert.ByCluster:
@@ -107,6 +107,7 @@ func refusedClientCAs(code core.Code, detail string) *license.ClientCAs {
 	return &license.ClientCAs{Code: code, Detail: detail}
 }
 
+// ClientCAs returns the tenant's client CAs in order of creation.
 func (t *Table) ClientCAs() *license.ClientCAs {
 	r := &license.ClientCAs{}
 	for _, ca := range t.cas {
@@ -197,7 +198,7 @@ func (t *Txn) applyPutClientCRL(p *license.PutClientCRL) (*license.ClientCAs, er
 	return t.Keys.ClientCAs(), nil
 }
 
-// older compares the numbers of two lists, and the times where one has no number.
+// older reports whether a revocation list precedes another: by number, or by time if a number is missing or both are equal.
 func older(l, than *license.CRL) bool {
 	if l.Number == "" || than.Number == "" || l.Number == than.Number {
 		return l.ThisMillis < than.ThisMillis

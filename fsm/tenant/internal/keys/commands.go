@@ -15,7 +15,8 @@ const (
 	actionKeyGenerate = "key.generate"
 	actionKeyRestrict = "key.restrict"
 	actionKeyRotate   = "key.rotate"
-	ActionKeyRevoke   = "key.revoke"
+	// ActionKeyRevoke is the audit action for revoking a key.
+	ActionKeyRevoke = "key.revoke"
 
 	// ActorRevocation is the actor in the audit log for leases released along with their key.
 	ActorRevocation = "key revocation"
@@ -26,6 +27,7 @@ var (
 	keyUseTouch   = core.KeyUseTouch.Milliseconds()
 )
 
+// Refused returns the result of a refused key command.
 func Refused(code core.Code, detail string) *license.KeyResult {
 	return &license.KeyResult{Code: code, Detail: detail}
 }
@@ -73,7 +75,7 @@ func (t *Txn) applyKey(p *license.PutKey) (*license.KeyResult, error) {
 	return k.Result(), nil
 }
 
-// applyRestrictKey replaces some of a key's restrictions, effective from now on.
+// applyRestrictKey replaces some of a key's restrictions, with immediate effect.
 func (t *Txn) applyRestrictKey(p *license.RestrictKey) (*license.KeyResult, error) {
 	actor, code := t.Authorize(&p.By, core.ActManageKeys)
 	k := t.Keys.ByID[p.ID]
@@ -109,11 +111,11 @@ func (t *Txn) applyRestrictKey(p *license.RestrictKey) (*license.KeyResult, erro
 	if detail != "" {
 		return Refused(core.InvalidField, detail), nil
 	}
-	if t.Format() >= 3 && t.Wider(&p.By, k) { // it would lock the key's users out, and could then rotate it
+	if t.Format() >= 3 && t.Wider(&p.By, k) { // the caller could lock the key's users out, and then rotate it
 		return Refused(core.MissingScope, core.WhyLessThanOtherKey.Text()), nil
 	}
 	if p.Set&(license.RestrictMinute|license.RestrictHour) != 0 {
-		k.ForgetRefusals() // by the earlier limit
+		k.ForgetRefusals() // they were caused by the previous limit
 	}
 	k.Restrictions, k.networks = next, networks
 	t.StoreKey(k)
@@ -156,13 +158,14 @@ func (t *Txn) applyRotateKey(p *license.RotateKey) (*license.KeyResult, error) {
 	return k.Result(), nil
 }
 
-// Revoke revokes a key that isn't yet.
+// Revoke revokes a key, which must not be revoked already.
 func (t *Txn) Revoke(k *Key) {
 	k.table.Unrevoked.Place(k, -1, byExpiry)
 	k.RevokedMillis = t.Now
 	t.StoreKey(k)
 }
 
+// StoreKey writes the record of a key.
 func (t *Txn) StoreKey(k *Key) {
 	t.Put(layout.Key44(nil, layout.PrefixKey, t.Number, k.Number), &k.Key)
 }

@@ -27,13 +27,15 @@ type Key struct {
 	// local to this replica, not part of the state
 	reads   readCount
 	refused limitRefusals
-	InRuns  bool // it may have some of its tenant's refusalRuns
+	InRuns  bool // the tenant's refusalRuns may have entries for this key
 
 	Dirty bool
 }
 
+// Result returns the result of a successful command on the key.
 func (k *Key) Result() *license.KeyResult { return &license.KeyResult{Key: k.State()} }
 
+// State returns the key with the time of its last use.
 func (k *Key) State() license.KeyState {
 	return license.KeyState{Key: k.Key, LastUsedMillis: k.LastUsed}
 }
@@ -62,6 +64,7 @@ func (k *Key) Refusal(code core.Code, c *license.Caller, now int64) string {
 	return ""
 }
 
+// KeptBy returns who is responsible for the key: its keeper, or else its creator.
 func (k *Key) KeptBy() string { return cmp.Or(k.Keeper, k.CreatedBy) }
 
 // SpentIn returns the key's overage in a month: the uses in all currencies, and the amount
@@ -129,7 +132,7 @@ func checkRestrictions(r *license.Restrictions) (networks []netip.Prefix, detail
 // TenantNumber returns the number of the key's tenant.
 func (k *Key) TenantNumber() uint32 { return k.table.tenantNumber }
 
-// Use notes the use of a key to the minute, so that a busy key is not written every time. It reports whether the key has changed.
+// Use records the time of use to the minute, so that a busy key is not written every time. It reports whether the key has changed.
 func (k *Key) Use(now int64) bool {
 	if now-k.LastUsed < keyUseTouch && k.LastUsed != 0 {
 		return false
@@ -138,13 +141,13 @@ func (k *Key) Use(now int64) bool {
 	return true
 }
 
-// RefuseSecret refuses a key that has ended, or a secret of it that has.
+// RefuseSecret returns the refusal for a revoked or expired key or an expired secret, and core.OK otherwise.
 func (k *Key) RefuseSecret(hash [32]byte, now int64) core.Code {
 	a := asking{key: k, caller: &license.Caller{KeyHash: hash}, now: now}
 	return cmp.Or(refuseExpiredKey(a), refuseRevokedKey(a))
 }
 
-// LoadUse is the reverse of UseRecord.
+// LoadUse restores the key's use from an encoded UseRecord.
 func (k *Key) LoadUse(value []byte) error {
 	var r UseRecord
 	if err := txn.Decode(&r, value); err != nil {

@@ -23,10 +23,10 @@ func init() {
 type Txn struct {
 	txn.Txn
 	Keys      *Table
-	Most      int         // keys in force
+	Most      int         // the maximum number of keys in force
 	Admission sync.Locker // is held while the hashes of keys change
 	// KeyOf returns the key that sent a command, or nil if a user or the platform did.
 	KeyOf func(*license.By) *Key
-	// Behind returns the person who answers for an actor.
+	// Behind returns the person who is responsible for an actor.
 	Behind func(actor string) string
 }

@@ -37,7 +37,7 @@ func (k *Key) rateLimits(ofTenant int64) [3]rateLimit {
 	}
 }
 
-// UsedUp returns the rate for the first limit that leaves no checkout, if there is one. ofTenant is the limit of all keys in a minute.
+// UsedUp returns the rate of the first exhausted limit, if any. ofTenant is the tenant's limit on checkouts per minute.
 func (k *Key) UsedUp(ofTenant, now int64) (license.Rate, bool) {
 	limits := k.rateLimits(ofTenant)
 	for i := range limits {
@@ -50,7 +50,7 @@ func (k *Key) UsedUp(ofTenant, now int64) (license.Rate, bool) {
 	return license.Rate{}, false
 }
 
-// TakeRate counts a checkout, and returns the rate for the limit that is closest.
+// TakeRate counts a checkout, and returns the rate of the limit with the fewest checkouts remaining.
 func (k *Key) TakeRate(ofTenant, now int64) (nearest license.Rate) {
 	limits := k.rateLimits(ofTenant)
 	for i := range limits {
@@ -70,7 +70,7 @@ func (k *Key) TakeRate(ofTenant, now int64) (nearest license.Rate) {
 	return nearest
 }
 
-// CountRead counts a key's read at this replica, or refuses it.
+// CountRead counts a key's read at this replica. If the hourly limit is exhausted, it returns the rate and true instead.
 func (k *Key) CountRead(now int64) (license.Rate, bool) {
 	limit := k.Restrictions.RequestsPerHour
 	if limit <= 0 {
@@ -98,8 +98,7 @@ func (k *Key) CountRead(now int64) (license.Rate, bool) {
 
 var limitedMemory = core.LimitedMemory.Milliseconds()
 
-// limitRefusals counts a key's refused checkouts from the first one since its limit last left it
-// alone.
+// limitRefusals counts the checkouts that rate limits have refused since the key last became limited.
 type limitRefusals struct {
 	count       int64
 	first, last int64 // Unix ms
@@ -126,11 +125,11 @@ func (k *Key) IsLimited(now int64) bool {
 		k.refused.rate.Policy == license.RateKeyHour && limit > 0 && k.hour.rate(license.RateKeyHour, limit, now, slotOfHour).Remaining == 0
 }
 
-// Limited returns what limits have refused lately.
+// Limited returns a summary of the checkouts that rate limits have recently refused.
 func (k *Key) Limited() license.LimitedKey {
 	r := &k.refused
 	return license.LimitedKey{ID: k.ID, AppName: k.AppName, Policy: r.rate.Policy, Limit: r.rate.Limit, Refused: r.count, FirstMillis: r.first, LastMillis: r.last}
 }
 
-// ForgetRefusals forgets that, after a limit has changed.
+// ForgetRefusals resets the count of refused checkouts. Call it after a limit has changed.
 func (k *Key) ForgetRefusals() { k.refused = limitRefusals{} }

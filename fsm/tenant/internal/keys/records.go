@@ -16,7 +16,7 @@ type UseRecord struct {
 	LastUsedMillis int64
 	Minute         WindowRecord // checkouts by second
 	Hour           WindowRecord // checkouts by minute
-	// Releasing is the id of the next lease to look at, while those of a revoked key are released; 0: none are.
+	// Releasing is the id of the next lease to examine while a revoked key's leases are being released; 0: no release is in progress.
 	Releasing uint64 `since:"3"`
 }
 

@@ -13,17 +13,17 @@ import (
 // Table has a tenant's keys, and the CAs of their client certificates.
 type Table struct {
 	tenantNumber uint32
-	ByHash       map[[32]byte]*Key // also guarded by admission
+	ByHash       map[[32]byte]*Key // also guarded by Txn.Admission
 	ByID         map[core.KeyID]*Key
 	ByNumber     []*Key                 // [number − 1]
 	Order        container.Sorted[*Key] // by id
 	Unrevoked    container.Sorted[*Key] // by expiry
 	cas          []*clientCA            // of client certificates; ordered by number, which is creation order
 	Minute       *Window                // nil: no checkouts counted
-	Usual        *Key                   // of the last checkout, which spares the next one a look-up; not part of the state
+	Usual        *Key                   // the key of the last checkout, cached to save a lookup; not part of the state
 }
 
-// NewTable returns the empty table of the tenant with a number.
+// NewTable returns an empty table for the tenant with the given number.
 func NewTable(number uint32) Table {
 	return Table{tenantNumber: number, ByHash: make(map[[32]byte]*Key), ByID: make(map[core.KeyID]*Key)}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
-// No checkout looks at a budget. The group's leader adds up the overage records of tenants that have
-// any, and reports what it has found (internal/billing/invoicing/budgets.go).
+// Checkouts do not consult budgets. The group's leader adds up the overage records of tenants that have
+// budgets, and reports the sums (internal/billing/invoicing/budgets.go).
 
 // Actions in audit records. User is the budget's name, unless it is a key's.
 const (
@@ -41,13 +41,13 @@ func (t *Txn) applyBudget(p *license.PutBudget) (*license.BudgetResult, error) {
 	case at < 0 && len(t.State.Budgets) >= core.MaxBudgets:
 		return &license.BudgetResult{Code: core.InvalidField, Detail: core.WhyTooMany.In("budgets", core.MaxBudgets)}, nil
 	}
-	// A change takes a number too, by which the leader notices it.
+	// A change also consumes a number, which is how the leader detects it.
 	number := t.NextNumber()
 	if at < 0 {
 		at, t.State.Budgets = len(t.State.Budgets), append(t.State.Budgets, license.Budget{Number: number, Axis: want.Axis, Name: want.Name, Currency: want.Currency})
 	}
 	b := &t.State.Budgets[at]
-	b.Minor, b.MailedMonth, b.MailedPercent = want.Minor, 0, 0 // another amount has other marks
+	b.Minor, b.MailedMonth, b.MailedPercent = want.Minor, 0, 0 // a new amount has new thresholds
 	t.Put(layout.Key48(nil, layout.PrefixBudget, t.Number, b.Number), b)
 	t.auditBudget(actionSetBudget, b, actor, &p.By)
 	return &license.BudgetResult{Number: b.Number}, nil
@@ -82,7 +82,7 @@ func (v View) budgetLabel(b *license.Budget) string {
 	return b.Name
 }
 
-// applyBudgetsSpent sends those who pay one mail about the budgets that have reached a new mark.
+// applyBudgetsSpent sends each user in charge of billing one mail about the budgets that have reached a new threshold.
 func (t *Txn) applyBudgetsSpent(p *license.BudgetsSpent) (*license.Ack, error) {
 	letter := mails.Budget{TenantID: t.Name, TenantURL: t.URL}
 	for _, spent := range p.Items {

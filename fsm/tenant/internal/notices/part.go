@@ -27,7 +27,7 @@ func init() {
 	txn.Answer(&Part, license.QuerySeatRequests, querySeatRequests)
 }
 
-// notices is what the part has of a tenant. Watches are kept with their licenses.
+// State holds a tenant's budgets, notices and seat requests. Watches are kept with their licenses.
 type State struct {
 	Budgets      []license.Budget                        // by number
 	notices      []*notice                               // mails for the contacts of licenses yet to be provisioned, by number
@@ -54,7 +54,7 @@ type Txn struct {
 func (t *Txn) view() View { return View{t.View, t.State, t.Seats} }
 
 // active narrows the recipients of a mail to those who have accepted their invitation. Anybody can be invited, so
-// a mail that a user words and can cause again and again must not go to the others.
+// a mail that a user writes and can trigger repeatedly must not go to those who have not accepted.
 func active(wanted func(*license.User) bool) func(*license.User) bool {
 	return func(u *license.User) bool { return u.Status == core.UserActive && wanted(u) }
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
-// Actions in audit records. That a request is granted shows as the license's amendment.
+// Actions in audit records. A granted request is recorded as an amendment of the license.
 const (
 	actionRequestSeats    = "seats.request"
 	actionWithdrawRequest = "seats.withdraw"
@@ -27,7 +27,7 @@ func refusedRequest(code core.Code, detail string) *license.SeatRequestResult {
 	return &license.SeatRequestResult{Code: code, Detail: detail}
 }
 
-// ShownRequest returns a license's request, which ends with the license; without one its ID is empty.
+// ShownRequest returns a license's latest request, with an empty ID if there is none. An open request shows as closed once the license is over.
 func (v View) ShownRequest(l *seats.License) (r license.SeatRequest) {
 	if kept := v.State.SeatRequests[l]; kept != nil {
 		r = *kept
@@ -38,6 +38,7 @@ func (v View) ShownRequest(l *seats.License) (r license.SeatRequest) {
 	return r
 }
 
+// StoreRequest stores r as the latest request of a license, and returns it as a result.
 func (t *Txn) StoreRequest(l *seats.License, r license.SeatRequest) *license.SeatRequestResult {
 	container.Set(&t.State.SeatRequests, l, &r)
 	t.Put(layout.Key44(nil, layout.PrefixSeatRequest, t.Number, l.Number()), &r)
@@ -127,7 +128,7 @@ func (t *Txn) applyDeclineRequest(p *license.DeclineRequest) (*license.SeatReque
 // not the vendor had the request in mind. So a request can't outlive the number that it was about.
 func (t *Txn) AnswerRequest(l *seats.License, before *license.License, vendor string) {
 	r, seats := t.view().ShownRequest(l), l.CommitQty
-	if next := l.Raise; next.NextTotal != 0 && next.FormerQty != next.NextQty && next.NextQty != before.Raise.NextQty { // they wait
+	if next := l.Raise; next.NextTotal != 0 && next.FormerQty != next.NextQty && next.NextQty != before.Raise.NextQty { // the new seats take effect later
 		seats = next.NextQty
 	}
 	if r.Status != license.RequestOpen || seats == r.BeforeQty {

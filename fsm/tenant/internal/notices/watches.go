@@ -10,8 +10,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
-// A user who finds no seat can watch the license. The command that frees one mails everybody who does, and
-// ends their watches. No seat is kept for them: that is what the queue is for.
+// A user who finds no seat can watch the license. The command that frees a seat mails all watchers and
+// ends their watches. Unlike the queue, a watch does not hold a seat.
 
 func (t *Txn) applyWatchSeats(p *license.WatchSeats) (*license.WatchResult, error) {
 	_, code := t.Authorize(&p.By, core.ActViewLeases)
@@ -62,8 +62,8 @@ func (t *Txn) setWatchers(l *seats.License, users []license.Watcher) {
 	}
 }
 
-// TellWatchersOf mails those who watch a license and for whose product enough is free. Only that ends a watch here, and time
-// does not: replicas may differ in whether a grant stirs a pool.
+// TellWatchersOf mails the watchers of a license for whose product enough seats are free, and ends their watches.
+// Expiry alone must not end a watch here, because replicas may differ in whether a grant marks a pool dirty.
 func (t *Txn) TellWatchersOf(watched *seats.License) {
 	free, all := t.Decider.FreeAround(watched)
 	if free.LicenseID == "" {

@@ -9,10 +9,10 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 )
 
-// What takes from a person does so under each of their names, also with spaces around it. Patterns and domains don't
+// A rule that restricts a person applies under each of their names, even with surrounding spaces. Patterns and domains don't
 // apply to earlier names: a contractor who is hired leaves the contractors' domain.
 
-// byAlias returns the indexes of the rules that name a requester by another name, in any order and maybe repeatedly.
+// byAlias returns the indexes of the rules that name an alias of a requester, unordered and possibly with duplicates.
 func (p *Set) byAlias(in Scope, a *Requester) (rules []uint32) {
 	bare := a.User
 	if in.Pooled {
@@ -42,21 +42,21 @@ func (p *Set) byAlias(in Scope, a *Requester) (rules []uint32) {
 	return rules
 }
 
-// hasEntry reports whether a group, which may be nil, lists one of some users by name.
+// hasEntry reports whether a group, which may be nil, lists any of the given users by name.
 func (g *Group) hasEntry(names []string) bool {
 	return g != nil && slices.ContainsFunc(names, func(name string) bool { return g.Users.Plain[name] })
 }
 
-// A removed user's names are not kept. Each has the digests of the entries by which rules and groups can refer to the others.
+// A removed user's names are not stored. For each name, digests are kept of the entries by which rules and groups can refer to the user's other names.
 
-// digest returns that of a user's name or pattern, or of "@" and a domain.
+// digest hashes an entry: a user name, a user pattern, or "@" followed by a domain.
 func digest(entry string) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(entry)) // which never fails
 	return h.Sum64()
 }
 
-// byDigest returns the indexes of the rules that restrict one of some entries, or name a group that has one.
+// byDigest returns the indexes of the rules that restrict any of the given entries, or name a group that contains one.
 func (p *Set) byDigest(t *Book, entries []uint64) (rules []uint32) {
 	for _, entry := range entries {
 		rules = append(rules, p.restricting[entry]...)
@@ -69,8 +69,8 @@ func (p *Set) byDigest(t *Book, entries []uint64) (rules []uint32) {
 	return rules
 }
 
-// mostRulePatterns is how many patterns of all products' rules a removal tries, and mostMatches how many patterns it keeps for a name,
-// or entries of an earlier removal.
+// mostRulePatterns limits the rule patterns, across all products, that are tried when a user is removed. mostMatches limits
+// the patterns kept for each name, and the entries inherited from an earlier removal.
 const (
 	mostRulePatterns = 10_000
 	mostMatches      = 32
@@ -98,7 +98,7 @@ func (t *Book) EntriesFor(names users.Aliases) (digests []uint64) {
 	return append(digests, inherited[:min(len(inherited), mostMatches)]...)
 }
 
-// userPatterns returns those of groups and, unless they are too many, of restricting rules, in any order.
+// userPatterns returns the user patterns of groups and of restricting rules, unordered. It omits those of rules if they exceed mostRulePatterns.
 func (t *Book) userPatterns() (patterns []string) {
 	for _, rules := range t.ByProduct {
 		patterns = append(patterns, rules.userPatterns...)

@@ -14,17 +14,17 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// rules has a tenant's seat rules and groups.
+// Book holds a tenant's seat rules and groups.
 type Book struct {
 	ByProduct map[core.ProductID]*Set
 	Groups    map[string]*Group
 	People    *users.Table
 }
 
-// Scope is what rules are matched in.
+// Scope is the context in which rules are matched.
 type Scope struct {
 	*Book
-	Pooled bool // false: as formats 1 and 2 did, in which nobody is doubtful
+	Pooled bool // false: match as in formats 1 and 2, where group membership is never doubtful
 }
 
 // LoadEntry adds the stored entry of a group.
@@ -69,7 +69,7 @@ func (t *Book) UsesSSOGroups() bool {
 	return false
 }
 
-// NamedGroups returns the provider's groups that the tenant's own refer to.
+// NamedGroups returns the identity provider's groups that the tenant's groups refer to.
 func (t *Book) NamedGroups() (named map[string]bool) {
 	for _, g := range t.Groups {
 		for _, name := range g.SSOGroups {
@@ -90,7 +90,7 @@ func (t *Book) GroupsOf(p *license.Person) (names []string) {
 	return names
 }
 
-// Ruling returns the products that have a wanted rule about one of some subjects, in order.
+// Ruling returns the sorted products that have a rule which names one of the subjects and satisfies wanted.
 func (t *Book) Ruling(subjects []Subject, wanted func(*license.SeatRule) bool) (products []core.ProductID) {
 	for product, rules := range t.ByProduct {
 		if slices.ContainsFunc(subjects, func(s Subject) bool {
@@ -114,7 +114,7 @@ func (t *Book) Restricting(p *license.Person) core.ProductID {
 	})...)
 }
 
-// RestrictedGroups returns the groups that rules take something from. Nobody leaves them by leaving the shared interval.
+// RestrictedGroups returns the groups that some rule restricts. A person who leaves the company stays in these groups.
 func (t *Book) RestrictedGroups() (groups map[string]bool) {
 	for _, rules := range t.ByProduct {
 		for _, name := range rules.restricted {

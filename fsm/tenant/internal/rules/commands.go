@@ -12,9 +12,9 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A group that was written whole is one record. From its first change by entries on, each entry has a record of its own.
+// A group written as a whole is stored as one record. After its first ChangeGroup, each entry has its own record.
 
-// Actions in audit records. User is the name of the group, and Count of a change its entries afterwards.
+// Actions in audit records. User is the name of the group. For a change, Count is the resulting number of entries.
 const (
 	actionSetGroup    = "group.set"
 	actionChangeGroup = "group.change"
@@ -58,8 +58,8 @@ func (t *Txn) applyGroup(p *license.PutGroup) (*license.Ack, error) {
 	return txn.Ack(core.OK, ""), nil
 }
 
-// refuseGroup returns the Reason why a group can't come to an extent, or "". On its way to a final one it may pass its limits, up to
-// twice as far. What makes it no larger is allowed.
+// refuseGroup returns the Reason why a group may not grow to the size after, or "". In a series of changes toward a final size,
+// it may reach twice its limits. A change that does not enlarge it is allowed.
 func (t *Txn) refuseGroup(name string, after license.GroupExtent, final *license.GroupExtent) string {
 	var before, others license.GroupExtent
 	for other, g := range t.Book.Groups {

@@ -28,10 +28,10 @@ type Component struct {
 	Units int64 // its lowest weight
 }
 
-// The rules of a pool's nth component have the indexes from n times PerComponent on.
+// PerComponent is the number of rule indexes for each component. Those of a pool's nth component start at n × PerComponent.
 const PerComponent = 1 << 16
 
-// OfComponent reports whether a limit is one of a product with a weight.
+// OfComponent reports whether a limit belongs to a product with a weight.
 func (k Limit) OfComponent() bool { return k.Rule >= PerComponent }
 
 // findComponent returns the index of a product among the components, and whether it is one.
@@ -68,7 +68,7 @@ func (p *Set) componentsCountLike(other *Set) bool {
 	return true
 }
 
-// MatchComponent adds what the rules of a requester's own product say.
+// MatchComponent applies the rules of the requested product with a weight, and merges the result into f.
 func (p *Set) MatchComponent(in Scope, a *Requester, w *license.Weight, f *Match) {
 	at, found := p.findComponent(w.ProductID)
 	if !found {
@@ -84,10 +84,10 @@ func (p *Set) MatchComponent(in Scope, a *Requester, w *license.Weight, f *Match
 	}
 }
 
-// LowestSet returns the lower of two priorities, of which 0 is none.
+// LowestSet returns the lower of two priorities, treating 0 as unset.
 func LowestSet(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// NamesGroup reports whether a rule names a group, or with "" any.
+// NamesGroup reports whether a rule names the group, or any group if group is "".
 func (p *Set) NamesGroup(group string) bool {
 	for _, c := range p.Components {
 		if c.NamesGroup(group) {

@@ -1,3 +1,3 @@
-// Package rules is the part of the tenant machine that holds seat rules and groups, and says what they mean for somebody: a Match.
-// Matching is pure. What the rules' limits and reservations have left is counted in package seats.
+// Package rules is the part of the tenant machine that holds seat rules and groups, and matches them against requesters.
+// Matching changes no state. Package seats counts the usage of limits and reservations.
 package rules

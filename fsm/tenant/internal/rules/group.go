@@ -18,16 +18,18 @@ type Group struct {
 
 	Users, hosts, domains NameSet
 	SSOGroups             []string
-	digests               map[uint64]int64 // how many users and domains have each
+	digests               map[uint64]int64 // number of user and domain entries by digest
 }
 
+// GroupEntry is an entry of a group with the number of its record.
 type GroupEntry struct {
 	license.GroupEntry
-	number uint64 // of its record; 0: it is in the group's
+	number uint64 // 0: the entry is stored in the group's record
 }
 
 func byEntry(a, b GroupEntry) int { return cmp.Compare(a.GroupEntry, b.GroupEntry) }
 
+// NewGroup builds a group from its record.
 func NewGroup(r *license.Group, number uint64) *Group {
 	g := &Group{Stored: *r, number: number, digests: map[uint64]int64{}}
 	for _, e := range r.Entries() {
@@ -38,6 +40,7 @@ func NewGroup(r *license.Group, number uint64) *Group {
 	return g
 }
 
+// Size returns the number of entries.
 func (g *Group) Size() int { return g.Entries.Size }
 
 func (g *Group) patterns() int {
@@ -48,7 +51,7 @@ func (g *Group) find(e license.GroupEntry) (GroupEntry, bool) {
 	return g.Entries.Find(GroupEntry{GroupEntry: e}, byEntry)
 }
 
-// place adds an entry, or with the sign −1 removes it.
+// place adds an entry if sign is 1, and removes it if sign is −1.
 func (g *Group) place(e GroupEntry, sign int64) {
 	g.Entries.Place(e, sign, byEntry)
 	g.Counts[e.Kind()] += sign
@@ -87,7 +90,7 @@ func (s *NameSet) place(name string, sign int64) {
 	}
 }
 
-// lists reports whether the group has a requester without the word of the provider.
+// lists reports whether the group lists a requester by user, host or domain. It ignores the identity provider's groups.
 func (g *Group) lists(a *Requester) bool {
 	if g.Users.has(a.User) || g.hosts.has(a.Host) {
 		return true

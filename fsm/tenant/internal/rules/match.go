@@ -13,24 +13,26 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// Requester is who wants seats, or has them.
+// Requester identifies who requests or holds seats.
 type Requester struct {
 	Key                 *keys.Key
 	User, Host, Project string // in lower case
 
 	Version string // of the application; empty: any
-	// Products are those that it would take, in order, if one of them has a weight; nil: it takes a pool's own.
+	// Products lists the acceptable products in order, if one of them has a weight; nil: only the pool's own product.
 	Products []string
 
-	Sent, SentHost, SentProject string // the same, as they were sent
+	Sent, SentHost, SentProject string // User, Host and Project as they were sent
 }
 
+// NewRequester returns a requester with its names normalized for matching.
 func NewRequester(k *keys.Key, user, host, project string) *Requester {
 	a := &Requester{Key: k, Sent: user, SentHost: host, SentProject: project}
 	a.Lower()
 	return a
 }
 
+// Lower sets User, Host and Project to the sent names in lower case, without the host's trailing dot.
 func (a *Requester) Lower() {
 	a.User, a.Host, a.Project = core.LowerName(a.Sent), core.LowerName(strings.TrimSuffix(a.SentHost, ".")), core.LowerName(a.SentProject)
 }
@@ -50,27 +52,27 @@ func (a *Requester) trait(t license.Trait) string {
 	}
 }
 
-// Set are a product's seat rules in memory.
+// Set holds a product's seat rules, indexed for matching.
 type Set struct {
 	license.SeatRules
 	Number        uint64
 	Reserves      []uint32 // indexes of the reservations
-	Closed        bool     // it has a rule that includes
+	Closed        bool     // it has an include rule
 	Counts        bool     // it has a reservation or a limit
 	ReservedSeats int64
-	restricted    []string // the groups that a rule takes something from
+	restricted    []string // the groups that a rule restricts
 
-	// The indexes of the rules by whom they name, so that a checkout needn't read a thousand rules for others. Those in
-	// tried name groups, patterns or everybody.
+	// naming holds the indexes of the rules by subject, so that a checkout does not read the rules for others. Tried lists
+	// the subjects that must be tested one by one: groups, patterns and everybody.
 	naming map[Subject][]uint32
 	Tried  []Subject
-	// Of the rules that take from users: their indexes by the digest of whom they name, and their patterns.
+	// For the rules that restrict users: their indexes by the digest of their subject, and their patterns.
 	restricting  map[uint64][]uint32
 	userPatterns []string
 
-	// Only the rules of a pool with weights have these, see weight_rules.go.
+	// Only the rules of a pool with weights have these, see components.go.
 	Components []Component // in order of product
-	costliest  *Set        // of those
+	costliest  *Set        // the component with the most subjects in Tried
 }
 
 // Subject is whom a rule names.
@@ -79,6 +81,7 @@ type Subject struct {
 	Name string
 }
 
+// NewSet indexes a product's seat rules.
 func NewSet(r *license.SeatRules, number uint64) *Set {
 	p := &Set{SeatRules: *r, Number: number, ReservedSeats: ReservedBy(r), naming: make(map[Subject][]uint32)}
 	for i := range p.Rules {
@@ -106,6 +109,7 @@ func NewSet(r *license.SeatRules, number uint64) *Set {
 	return p
 }
 
+// Restricts reports whether a rule excludes its subject, limits its seats, or gives it a negative priority.
 func Restricts(r *license.SeatRule) bool {
 	return r.Kind == license.RuleExclude || r.Kind == license.RuleMax || r.Kind == license.RulePriority && r.Number < 0
 }
@@ -114,7 +118,7 @@ func countsSeats(r *license.SeatRule) bool {
 	return r.Kind == license.RuleReserve || r.Kind == license.RuleMax
 }
 
-// CountsLike reports whether rule uses by other rules mean the same by these, whatever their numbers of seats.
+// CountsLike reports whether rule usage counted under other is valid under p: their reservations and limits differ at most in their numbers of seats.
 func (p *Set) CountsLike(other *Set) bool {
 	at := func(p *Set, i int) (r license.SeatRule) {
 		if i < len(p.Rules) && countsSeats(&p.Rules[i]) {
@@ -131,7 +135,7 @@ func (p *Set) CountsLike(other *Set) bool {
 	return p.componentsCountLike(other)
 }
 
-// Cost returns how many rules and patterns have to be tried on somebody, each for one unit of the work budget.
+// Cost returns the number of subjects and patterns that a match has to test. Each costs one unit of the work budget.
 func (p *Set) Cost(t *Book) int {
 	tried := len(p.Tried)
 	for _, s := range p.Tried {
@@ -145,20 +149,20 @@ func (p *Set) Cost(t *Book) int {
 	return tried
 }
 
-// Match is what a product's rules say about a requester.
+// Match is the result of applying a product's rules to a requester.
 type Match struct {
-	Refusal  string // the Reason why the product is closed to it; empty: it is not
+	Refusal  string // the Reason why the requester may not use the product; empty: it may
 	Reserves []uint32
 	Limits   []Limit
 	Priority int64
 
 	// What the limits of a product with a weight count.
 	Units    int64  // its weight
-	Count    int64  // its seats; 0: as many as the units make
+	Count    int64  // its seats; 0: derived from the units
 	ShareKey string // of the leases that it shares with
 }
 
-// About returns the indexes of the rules that name a requester, in order, and those of them that only may.
+// About returns the sorted indexes of the rules that name or may name a requester. doubtful is the subset that is uncertain.
 func (p *Set) About(in Scope, a *Requester) (rules, doubtful []uint32) {
 	if len(p.Rules) == 0 {
 		return nil, nil
@@ -188,7 +192,7 @@ func (p *Set) About(in Scope, a *Requester) (rules, doubtful []uint32) {
 	return rules, doubtful
 }
 
-// Match applies the rules to a requester of a pool. A rule that only may name it takes all that it would, and gives nothing.
+// Match applies the rules to a requester. A doubtful rule imposes all of its restrictions, but grants nothing.
 func (p *Set) Match(in Scope, a *Requester) (f Match) {
 	if in.People.Barred(a.User) {
 		f.Refusal = core.WhyPersonLeft.Text()
@@ -201,7 +205,7 @@ func (p *Set) Match(in Scope, a *Requester) (f Match) {
 		switch {
 		case r.Kind == license.RuleMax:
 			overridden = overridden || r.Overrides && !doubt
-			if name := a.trait(r.Per); name != "" || r.Per != license.TraitProject { // without a project, it is in none
+			if name := a.trait(r.Per); name != "" || r.Per != license.TraitProject { // a limit per project ignores a checkout without a project
 				f.Limits = append(f.Limits, Limit{i, name})
 			}
 		case r.Kind == license.RuleExclude && doubt && r.By == license.TraitGroup && in.names(Subject{r.By, r.Name}, a) == users.Doubtful:
@@ -275,13 +279,16 @@ func matches(pattern, name string) bool {
 	}
 }
 
+// Limit identifies a counter of a max rule. Name is the user, host or project if the rule counts each separately.
 type Limit struct {
 	Rule uint32
 	Name string
 }
 
+// None is the empty rule set. It must not be modified.
 var None = &Set{}
 
+// ReservedBy returns the total number of seats that the rules reserve.
 func ReservedBy(r *license.SeatRules) (seats int64) {
 	for i := range r.Rules {
 		if r.Rules[i].Kind == license.RuleReserve {
@@ -291,7 +298,7 @@ func ReservedBy(r *license.SeatRules) (seats int64) {
 	return seats
 }
 
-// IncludesMachines reports whether a rule may include a checkout for something else than its user.
+// IncludesMachines reports whether an include rule may match a checkout by something other than its user.
 func (p *Set) IncludesMachines(t *Book) bool {
 	return slices.ContainsFunc(p.Rules, func(r license.SeatRule) bool {
 		if r.Kind != license.RuleInclude || r.By != license.TraitGroup {

@@ -19,19 +19,20 @@ type Txn struct {
 	txn.Txn
 	Pools
 	Book        *Book
-	MostEntries int // of a group
+	MostEntries int // the maximum number of entries in a group
 }
 
 // Pools is what a change of groups needs of the tenant's pools.
 type Pools interface {
 	// NextNumber returns a number for a new record.
 	NextNumber() uint64
-	// FollowRules has the pools of a product follow its rules, and FollowGroup those whose rules name a group.
+	// FollowRules applies a product's current rules to its pools.
 	FollowRules(product core.ProductID)
+	// FollowGroup does the same for the pools whose rules name a group.
 	FollowGroup(name string)
-	// Spend takes work off the command's budget.
+	// Spend deducts work from the command's work budget.
 	Spend(work int)
 }
 
-// entryCost is the work of storing an entry.
+// entryCost is the cost of storing an entry, in units of the work budget.
 const entryCost = 10

@@ -6,6 +6,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+// Several returns allocations if there are at least two, and nil otherwise. Records do not list a single allocation.
 func Several(allocations []Allocation) []Allocation {
 	if len(allocations) < 2 {
 		return nil
@@ -13,6 +14,7 @@ func Several(allocations []Allocation) []Allocation {
 	return allocations
 }
 
+// Sum returns the total committed and overage seats of allocations.
 func Sum(allocations []Allocation) (sum core.Pool) {
 	for _, s := range allocations {
 		sum.Commit, sum.Overage = sum.Commit+s.Commit, sum.Overage+s.Overage
@@ -33,7 +35,7 @@ func Joined(allocations []Allocation, more ...Allocation) (all []Allocation) {
 	return all
 }
 
-// Divided takes so many seats off the end of allocations.
+// Divided splits the given numbers of seats off the end of allocations, without modifying the slice.
 func Divided(allocations []Allocation, commit, overage int64) (rest, taken []Allocation) {
 	rest = slices.Clone(allocations)
 	for i := len(rest) - 1; i >= 0; i-- {
@@ -45,8 +47,8 @@ func Divided(allocations []Allocation, commit, overage int64) (rest, taken []All
 	return Joined(rest), Joined(taken)
 }
 
-// Without takes seats off both lists, of which it changes wanted in place: seats of the same license or of any, and of
-// the same type or, if crossed, of the other.
+// Without subtracts matching seats from a copy of allocations, and from wanted in place. Seats match if they have the same license
+// (any license if anywhere is set) and the same type (the opposite type if crossed is set). It returns nil if wanted has no seats.
 func Without(allocations, wanted []Allocation, crossed, anywhere bool) (rest []Allocation, changed bool) {
 	if Sum(wanted).InUse() == 0 {
 		return nil, false
@@ -72,6 +74,7 @@ func Without(allocations, wanted []Allocation, crossed, anywhere bool) (rest []A
 	return Joined(rest), changed
 }
 
+// ReservedIn returns the number of seats that count toward reservations.
 func ReservedIn(ruleUses []RuleUse) (seats int64) {
 	for _, t := range ruleUses {
 		if t.Reserved {

@@ -13,13 +13,14 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+// Empty reports whether x holds nothing that needs to be stored.
 func (x *Extra) Empty() bool {
 	return x.Project == "" && !x.Borrowed && x.IdleMillis == 0 && !x.Reclaimed && x.ShareKey == "" && len(x.RuleUses) == 0 &&
 		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Allocations == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited && !x.Orphaned && !x.Declines &&
 		x.Surplus == 0 && x.LastMillis == 0 && x.Demoted == 0 && x.Exempt == 0 && x.Weighed == nil && x.Spelled == "" && x.Job.Parts == 0
 }
 
-// InJob returns the place of a lease in its job; zero: it is in none.
+// InJob returns the position of a lease in its job, or the zero value if it is not part of a job.
 func (x *Extra) InJob() Membership {
 	if x == nil {
 		return Membership{}
@@ -37,6 +38,7 @@ func (r *Lease) Encode(b []byte, f fsm.Format) []byte {
 	return b[:len(b)-1]
 }
 
+// Remembered returns the lease's intent and the time until which it is remembered.
 func (r *Lease) Remembered() intents.Stored {
 	i := intents.Stored{Intent: r.Intent, Lease: r.ID, Until: calendar.Never, Key: r.Key, ByClient: r.IntentByClient}
 	switch {
@@ -48,15 +50,17 @@ func (r *Lease) Remembered() intents.Stored {
 	return i
 }
 
-// ReturnsWithAnyKey reports whether a return is that of the site or machine that has borrowed a lease. Its key may be revoked,
-// and nobody else can end the lease.
+// ReturnsWithAnyKey reports whether a return comes from the site or machine that borrowed the lease. Such a return may use any key,
+// because the original key may be revoked and nobody else can end the lease.
 func (r *Lease) ReturnsWithAnyKey(back *license.Return) bool {
 	return r.Extra != nil && r.Extra.Borrowed &&
 		(back.Settled && r.Fingerprint == back.Caller.Fingerprint || back.Machine != "" && r.Extra.Machine == back.Machine)
 }
 
 const (
-	EndedMemory  = int64(core.EndedLeaseMemory / time.Millisecond)
+	// EndedMemory is how long an ended lease is kept, in ms.
+	EndedMemory = int64(core.EndedLeaseMemory / time.Millisecond)
+	// EndedBuckets is the number of hourly buckets that can hold such leases.
 	EndedBuckets = 25 // 24 hours can span 25 hourly buckets
 )
 

@@ -9,11 +9,11 @@ import (
 //msgp:limit arrays:65536 maps:0
 //msgp:shim core.EndReason as:uint8 using:uint8/core.EndReason mode:cast
 
-// Regrouping is what is left to do after a change of groups.
+// Regrouping tracks the work that remains after a change of groups.
 //
 //msgp:tuple Regrouping
 type Regrouping struct {
-	License   uint32 // the number of the next to look at; 0: nothing is left
+	License   uint32 // the number of the next license to examine; 0: no work remains
 	DueMillis int64
 }
 
@@ -43,7 +43,7 @@ type Lease struct {
 	Version        string `since:"3"` // of the application
 }
 
-// Extra is what a plain lease doesn't have.
+// Extra holds the fields that a plain lease does not need.
 //
 //msgp:vartuple Extra
 type Extra struct {
@@ -52,7 +52,7 @@ type Extra struct {
 	IdleMillis int64  // since when; 0: it is in use
 	Reclaimed  bool   // it ended because it was idle
 	ShareKey   string // leases with the same one share their seats; empty: it doesn't share
-	Shared     int64  // seats that it has from them, beside its own
+	Shared     int64  // seats shared from those leases, in addition to its own
 	RuleUses   []RuleUse
 	// The lease's overage is free before FreeUntilMillis (0: no longer), and Uncounted seats of it are yet
 	// to be charged then. From then on it may be Counting in a meter.
@@ -63,7 +63,7 @@ type Extra struct {
 
 	Allocations    []Allocation    `since:"3"` // nil: all seats are of the lease's license
 	Standby        []uint32        `since:"3"` // reservations that name the lease, if it has seats that none counts
-	Generation     uint32          `since:"3"` // of the pool's rules that Rule uses and Standby refer to
+	Generation     uint32          `since:"3"` // of the pool's rules that RuleUses and Standby refer to
 	Exempt         int64           `since:"3"` // overage seats that a person's meter leaves out, since committed ones are not in use
 	Kept           int64           `since:"3"` // overage seats to be charged that were granted while committed ones were kept
 	Waited         bool            `since:"3"` // it took overage with a checkout that would have waited
@@ -71,39 +71,39 @@ type Extra struct {
 	Orphaned       bool            `since:"3"` // it waits for room in a license in force
 	OrphanedMillis int64           `since:"3"` // since when
 	Shortened      bool            `since:"3"` // it is borrowed for less time than was asked for
-	Surplus        int64           `since:"3"` // since when it is beyond its license's commitment and can't be overage, in Unix ms; 0: it is not
-	SurplusEnd     int64           `since:"3"` // when its grace is over then
+	Surplus        int64           `since:"3"` // since when it has exceeded its license's commitment and cannot be overage, in Unix ms; 0: it does not
+	SurplusEnd     int64           `since:"3"` // when the grace period for that surplus ends
 	LastMillis     int64           `since:"3"` // when it expires, as of a heartbeat that came after its grace; 0: none did
 	Demoted        int64           `since:"3"` // committed seats that have become overage under a meter of time, the last at DemotedMillis
 	DemotedMillis  int64           `since:"3"`
 	SharedInterval *SharedInterval `since:"3"` // nil: no other lease has shared its seats
-	Machine        string          `since:"3"` // that it is borrowed for; empty: it is bound to its fingerprint
+	Machine        string          `since:"3"` // the machine that borrowed it; empty: it is bound to its fingerprint
 
 	Weighed *Weighed   `since:"3"` // nil: it is of its pool's own product
 	Spelled string     `since:"3"` // its product as the checkout wrote it, if that is not the id
 	Job     Membership `since:"3"`
 }
 
-// Weighed is the weight by which a lease has its seats.
+// Weighed is the product and weight with which a lease was granted.
 //
 //msgp:tuple Weighed
 type Weighed struct {
 	Product     string
 	Units       int64 // for each seat that was asked for
-	Unversioned bool  // its run doesn't tell its version
+	Unversioned bool  // its usage is counted without its version
 }
 
-// Membership is the place of a lease or a ticket among the parts of a job, from 0. Without Parts it is in none.
+// Membership is the zero-based position of a lease or a ticket among the parts of a job. Parts is 0 outside a job.
 //
 //msgp:tuple Membership
 type Membership struct{ Part, Parts uint8 }
 
-// SharedInterval is a time in which other leases shared the seats of one, see shared interval.go.
+// SharedInterval is an interval in which other leases shared a lease's seats, see seats/refund_restarts.go.
 //
 //msgp:tuple SharedInterval
 type SharedInterval struct {
 	Seats    int64
-	From, To Reading // the latter is empty while it lasts
+	From, To Reading // To is zero until the interval ends
 }
 
 // Allocation is the seats that a lease or a hold has of one license.
@@ -115,57 +115,57 @@ type Allocation struct {
 	Overage int64
 }
 
-// Pool is what a pool has of its own, see pool.go.
+// Pool is the stored state of a pool, apart from its licenses, see seats/pool.go.
 //
 //msgp:vartuple Pool
 type Pool struct {
 	SettledMillis int64            // it serves from the licenses that were in force then
-	Metering      license.Metering // theirs, or that of the last ones
+	Metering      license.Metering // of those licenses, or of the last ones in force
 	LongestTTL    int32            // of any of its leases so far, in ms
 	LastOverage   uint64           // by use: the newest lease that was charged, or will be after its free minutes
-	LastDemoted   uint64           // the last lease that was looked at for one that declines overage, see payer.go
+	LastDemoted   uint64           // the last lease examined for demotion in favor of one that declines overage, see seats/reassign.go
 	ShrunkMillis  int64            // when the commitment in force last became smaller
 	CapsRenew     int64            // when the next month begins, while tickets may wait for a cap; else 0
 
-	// What is left to do after a change, see settle.go.
+	// The work that remains after a change, see seats/settle.go.
 	Work           Work
 	Cursor         uint64 // the last lease or hold that was reviewed
 	Generation     uint32 // rises when the indexes of the rules that count seats change their meaning
 	Recounting     bool   // some leases or holds are not counted for this generation yet
-	SuccessorsOnly bool   // nothing has changed but that successors have taken the places of licenses
+	SuccessorsOnly bool   // the only change is that successors have replaced licenses
 
-	// Hours are taken back whole. For a month that has ended, this is the seat time by which that went beyond what counted twice.
+	// Refunds are in whole hours. Rounded is the seat time refunded beyond what was counted twice, in the month that ended at RoundedUntil.
 	Rounded, RoundedUntil int64
 }
 
-// Charge lists an overage record among its license's.
+// Charge is an entry in a license's list of overage records.
 //
 //msgp:tuple Charge
 type Charge struct {
 	AtMillis int64
 	Sequence uint64
-	Spent    uint64 // so many charges from this one on are known to be taken back in full
+	Spent    uint64 // the number of charges, starting with this one, known to be fully refunded
 }
 
-// Restart is a lease that may turn out to have continued a dead one of its holder, see restart.go.
+// Restart is a lease that may turn out to continue a dead lease of the same holder, see seats/refund_restarts.go.
 //
 //msgp:tuple Restart
 type Restart struct {
 	License      uint32
 	Key          uint32
 	User         string
-	Seats        int64 // that have continued none yet
+	Seats        int64 // seats not yet matched with a dead lease
 	Overage      int64 // as granted, less what was exempt; by use, what it had at its end
 	Promoted     int64 // when those seats became committed ones or it ended, in Unix ms; 0: neither
 	IssuedMillis int64
 	From         Reading // when it began to count
-	To           Reading // until when it counts twice; stored by use alone: its end, or zero
+	To           Reading // until when it counts twice; stored only when metering by use: its end, or zero
 	LastLease    uint64  // the tenant's newest lease then
 	Reserved     int64   // by use: its seats that a reservation counted
 	Cut          bool    // of a dead lease: at To, others began to share its seats
 }
 
-// Backlog is the charges that are yet to be taken back for a dead lease, see backlog.go.
+// Backlog tracks the charges that remain to be refunded for a dead lease, see seats/refund_backlog.go.
 //
 //msgp:tuple Backlog
 type Backlog struct {
@@ -177,11 +177,13 @@ type Backlog struct {
 	Overage    int32
 	Restarts   []Restart
 	FromMillis int64        // of the charges that are left
-	DueMillis  int64        // when it was left
-	Taken      []TakenSeats // by those whose charges are taken back
+	DueMillis  int64        // when the work was deferred
+	Taken      []TakenSeats // seats taken by the leases whose charges are refunded
 	Owed       int64        // by hours: seat time of the month before
 }
 
+// TakenSeats is a number of seats that are occupied until a time.
+//
 //msgp:tuple TakenSeats
 type TakenSeats struct {
 	Seats       int64
@@ -198,17 +200,17 @@ type Reading struct {
 	BusyMillis  int64
 }
 
-// RuleUse is what a lease or a hold counts for in a rule that reserves or limits seats.
+// RuleUse is the number of seats that a lease or a hold counts toward a reservation or a limit.
 //
 //msgp:tuple RuleUse
 type RuleUse struct {
 	Rule     uint32 // index in the product's rules
-	Name     string // of a rule that counts each user, host or project alone
+	Name     string // the user, host or project, if the rule counts each separately
 	Seats    int64
 	Reserved bool // the rule is a reservation
 }
 
-// Hold is a ticket, or seats that linger; see hold.go.
+// Hold is a ticket, or seats that linger; see seats/tickets.go and seats/queue_linger.go.
 //
 //msgp:vartuple Hold
 type Hold struct {
@@ -230,35 +232,35 @@ type Hold struct {
 	License  uint32 // whose seats are set aside; 0: none yet
 	Commit   int64
 	Overage  int64
-	Paid     int64 // of Overage: uses that go on
+	Paid     int64 // of Overage: uses that are already charged and continue
 	RuleUses []RuleUse
 
 	Version      string       `since:"3"` // of the application
 	Places       []QueuePlace `since:"3"` // of a ticket that waits, one for each of Licenses
 	Allocations  []Allocation `since:"3"` // nil: all seats are of License
-	Generation   uint32       `since:"3"` // of the pool's rules that Rule uses refer to
+	Generation   uint32       `since:"3"` // of the pool's rules that RuleUses refers to
 	IssuedMillis int64        `since:"3"` // of the lease whose seats linger
 	Uses         int64        `since:"3"` // that an offer would be charged, and which caps count
-	Products     []string     `since:"3"` // see requester
+	Products     []string     `since:"3"` // see rules.Requester
 	Units        int64        `since:"3"` // that an offer is for, shared ones included; 0: Count
 	Job          Membership   `since:"3"`
 }
 
-// QueuePlace is what a pool's rules say about a ticket in its queue.
+// QueuePlace is the result of applying a pool's rules to a ticket in its queue.
 //
 //msgp:tuple QueuePlace
 type QueuePlace struct {
 	Priority int64
 	Reserves []uint32
-	// A Parked ticket waits for room under the limit that Rule and Name identify, see park.go.
+	// A Parked ticket waits for room under the limit that Rule and Name identify, see seats/queue_park.go.
 	Parked bool
 	Rule   uint32
 	Name   string
-	// Awaited are the limits under which a part of a job has been parked, without seats; see keptForJob.
+	// Awaited are the limits under which a part of a job has been parked, without seats; see keptForJob in package seats.
 	Awaited []RuleUse
 }
 
-// Meter is the running period of a person's or a pool's overage, see meter.go.
+// Meter is the running period of a person's or a pool's overage, see seats/meters.go.
 //
 //msgp:vartuple Meter
 type Meter struct {
@@ -270,8 +272,8 @@ type Meter struct {
 	ChangedMillis int64
 	Seats         int64 `since:"3"` // that have counted since ChangedMillis; not in a person's meter
 	BusyMillis    int64 `since:"3"` // like SeatMillis: the time in which any seat counted
-	// TakenOffMillis is when time that counted twice was last taken off SeatMillis, and Floor what that was when the
-	// first of those crashes began which overlap the last.
+	// TakenOffMillis is when double-counted time was last subtracted from SeatMillis. Floor is the value of SeatMillis at the
+	// start of the earliest crash that overlaps the latest one.
 	TakenOffMillis int64 `since:"3"`
 	Floor          int64 `since:"3"`
 }
@@ -299,7 +301,7 @@ type Credit struct {
 	Lease       uint64 `since:"2"` // that ended
 }
 
-// OpenCharge is a charge that is taken back if an earlier lease of its holder turns out to have
+// OpenCharge is a charge that is refunded if an earlier lease of its holder turns out to have
 // been dead. Its key has the number of the overage record.
 //
 //msgp:tuple OpenCharge
@@ -309,8 +311,8 @@ type OpenCharge struct {
 	User     string
 	Lease    uint64
 	AtMillis int64
-	Uses     int64 // not taken back
-	// IssuedMillis is when the lease began that was charged: before AtMillis, if it had free minutes.
+	Uses     int64 // not refunded
+	// IssuedMillis is when the charged lease began: before AtMillis, if it had free minutes.
 	IssuedMillis int64
 }
 
@@ -320,14 +322,14 @@ type OpenCharge struct {
 type Adjusted struct {
 	Uses int64
 	Made []Adjustment
-	// A crash may take back uses of a pricier charge in the place of this one's, see pricier.go.
+	// After a crash, uses of a higher-priced charge may be refunded instead of this one's, see seats/refund_prices.go.
 	Pledged int64   `since:"3"` // its uses that are claimed by such charges
-	Claims  []Claim `since:"3"` // uses of cheaper charges, in whose place its own were taken back
+	Claims  []Claim `since:"3"` // uses of cheaper charges, instead of which its own were refunded
 	Lowered int64   `since:"3"` // by how much its price was corrected
-	Freed   int64   `since:"4"` // its uses that are left, and have become included ones
+	Freed   int64   `since:"4"` // its remaining uses that have become included uses
 }
 
-// Claim is some uses of an overage record.
+// Claim refers to a number of uses of an overage record.
 //
 //msgp:tuple Claim
 type Claim struct {
@@ -347,6 +349,7 @@ type Adjustment struct {
 // Work is a step of settling a pool. Values are stored.
 type Work uint8
 
+// The steps of settling a pool, in the order in which they run.
 const (
 	WorkNone Work = iota
 	WorkSuccessors

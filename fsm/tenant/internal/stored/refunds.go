@@ -1,6 +1,6 @@
 package stored
 
-// During returns the seats that were shared at some time between two.
+// During returns the number of shared seats if the interval overlaps the given one, and 0 otherwise.
 func (c *SharedInterval) During(from, until int64) int64 {
 	if until <= c.From.AtMillis || c.To != (Reading{}) && from >= c.To.AtMillis {
 		return 0
@@ -8,7 +8,7 @@ func (c *SharedInterval) During(from, until int64) int64 {
 	return c.Seats
 }
 
-// Take notes that somebody has seats until a time.
+// Take records that seats are occupied until the given time.
 func (b *Backlog) Take(seats, until int64) {
 	if n := len(b.Taken); n > 0 && b.Taken[n-1].UntilMillis == until {
 		b.Taken[n-1].Seats += seats
@@ -17,7 +17,7 @@ func (b *Backlog) Take(seats, until int64) {
 	}
 }
 
-// PlainRestart is a restart without readings of a meter.
+// PlainRestart returns a restart whose meter readings hold only times.
 func PlainRestart(seats, from, to int64) Restart {
 	return Restart{Seats: seats, IssuedMillis: from, From: Reading{AtMillis: from}, To: Reading{AtMillis: to}}
 }

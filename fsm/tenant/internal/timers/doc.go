@@ -1,2 +1,2 @@
-// Package timers orders what falls due in a group, alike on every replica. Timers follow from the state, and are not stored.
+// Package timers orders a group's deadlines identically on every replica. Timers are derived from the state and are not stored.
 package timers

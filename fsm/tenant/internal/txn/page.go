@@ -34,5 +34,5 @@ func ParseCursor(text string) (uint64, bool) {
 	return n, err == nil
 }
 
-// ReadCost is the effort of reading or writing a record on disk, for parts that work in steps.
+// ReadCost is the work budget needed to read or write a record on disk, for parts that work in steps.
 const ReadCost = 50

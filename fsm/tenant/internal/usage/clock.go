@@ -40,6 +40,7 @@ type Period struct {
 // Grain is the length of a series' periods.
 type Grain uint8
 
+// The grains, from shortest to longest. Grains is their number.
 const (
 	Hour   = Grain(license.ByHour)
 	Day    = Grain(license.ByDay)

@@ -14,11 +14,11 @@ import (
 type Counters struct {
 	Month   Record      // for the current month
 	Taken   TakenRecord // charges reversed in a month
-	Charges uint64      // how many are listed
+	Charges uint64      // length of the license's list of charges
 	Recent  *Recent     // nil: never used
 }
 
-// Series is the counters of a license at a moment, with what they need to know of it.
+// Series combines a license's counters with the clock and the license fields needed to update them.
 type Series struct {
 	*Counters
 	At             *Clock
@@ -52,10 +52,10 @@ func (l *Series) CountRefusal(code core.Code) {
 	r.Hour.refused(code)
 }
 
-// CountTurnedAway counts the user of a refusal that has been counted.
+// CountTurnedAway counts a user who found no seat. Call CountRefusal first.
 func (l *Counters) CountTurnedAway(user string) { l.Recent.of(turnedAway).count(user) }
 
-// CountPeaks counts the seats in use in all peaks but the month's of overage.
+// CountPeaks raises all peaks to the seats in use, except the month's overage peak.
 func (l *Series) CountPeaks() {
 	r := l.recentOf()
 	l.Month.PeakInUse = max(l.Month.PeakInUse, l.Seats.InUse())
@@ -64,7 +64,7 @@ func (l *Series) CountPeaks() {
 	}
 }
 
-// ResetPeaks lowers the peaks of the periods that began at a time to the seats in use.
+// ResetPeaks resets the peaks to the seats in use, for the current periods that began at the given time.
 func (l *Series) ResetPeaks(began int64) {
 	for g := range Grains {
 		if u := l.Current(g); l.At.Periods[g].start == began {
@@ -74,7 +74,7 @@ func (l *Series) ResetPeaks(began int64) {
 	}
 }
 
-// Load is the reverse of latest.
+// Load restores the counters from an encoded LatestRecord.
 func (l *Counters) Load(value []byte) error {
 	var r LatestRecord
 	if err := txn.Decode(&r, value); err != nil {
@@ -118,7 +118,7 @@ func (l *Series) roll(store txn.Records, g Grain, u *Record) {
 // held returns a new record for a period that begins while seats of l are in use.
 func (l *Series) held(g Grain, number uint32, start int64) Record {
 	u := Record{Period: number, ChangedMillis: start, PeakInUse: l.Seats.InUse()}
-	if g == Month { // its peak is that after grants, see warning.go
+	if g == Month { // only grants raise a month's overage peak, see fsm/tenant/warning.go
 		u.OverageHeld, u.Runs = l.Seats.Overage, runsFrom(l.Month.Runs, start)
 	} else {
 		u.OveragePeak = l.Seats.Overage
@@ -196,7 +196,7 @@ func (l *Series) In(g Grain, number uint32) (u Record, inMemory bool) {
 	return open.upTo(l.Seats.InUse(), min(l.At.Now, end)), true
 }
 
-// TakenIn returns what was reversed in the current month, to be added to.
+// TakenIn returns the month's record of reversed charges for updating. It resets a record of another month.
 func (l *Counters) TakenIn(month uint32) *TakenRecord {
 	if l.Taken.Month != month {
 		l.Taken = TakenRecord{Month: month}
@@ -204,6 +204,7 @@ func (l *Counters) TakenIn(month uint32) *TakenRecord {
 	return &l.Taken
 }
 
+// Point returns the record as a point of a usage series.
 func (u *Record) Point() license.SeriesPoint {
 	return license.SeriesPoint{
 		Period: u.Period, CommitCheckouts: u.CommitCheckouts, OverageCheckouts: u.OverageCheckouts, OverageUses: u.OverageUses,
@@ -212,8 +213,8 @@ func (u *Record) Point() license.SeriesPoint {
 	}
 }
 
-// PeopleTurnedAway returns how many users found no seat. Format 1 counted only their requests, which
-// somebody must have sent.
+// PeopleTurnedAway returns how many users found no seat. Format 1 counted only refusals, so a period
+// with such refusals counts at least one user.
 func (u *Record) PeopleTurnedAway() int64 {
 	if u.TurnedAway == 0 && slices.ContainsFunc(u.Refusals, func(r license.Refusals) bool { return r.Code.NoSeat() }) {
 		return 1

@@ -14,7 +14,7 @@ type LatestRecord struct {
 	Day     Record
 	Hour    Record
 	Taken   TakenRecord
-	Charges uint64 `since:"3"` // how many are listed, see charges.go
+	Charges uint64 `since:"3"` // length of the license's list of charges, see seats/charges.go
 }
 
 // TakenRecord sums what was reversed in a month, and what was free.
@@ -40,7 +40,7 @@ type UsersRecord struct {
 	Dense  []byte
 }
 
-// Record holds a license's usage in one period, see grain.
+// Record holds a license's usage in one period, see Grain.
 //
 //msgp:vartuple Record
 type Record struct {

@@ -9,6 +9,7 @@ import (
 
 // A license's monthly usage says which products have drawn on it by their weights, and in which versions.
 
+// RunTo accrues seat time and unit time up to millis.
 func (r *RunRecord) RunTo(millis int64) {
 	passed := millis - r.ChangedMillis
 	r.SeatMillis, r.UnitMillis = txn.AddUp(r.SeatMillis, license.Price(r.Seats, passed)), txn.AddUp(r.UnitMillis, license.Price(r.Units, passed))
@@ -24,7 +25,7 @@ func RunsUpTo(runs []RunRecord, millis int64) []RunRecord {
 	return runs
 }
 
-// runsFrom returns the runs that go on in a period that begins at a time.
+// runsFrom returns new records for the runs that continue into a period that begins at millis.
 func runsFrom(runs []RunRecord, millis int64) (going []RunRecord) {
 	for _, r := range runs {
 		if r.Seats > 0 {

@@ -29,6 +29,7 @@ type Recent struct {
 // Crowd says which of a license's users are counted.
 type Crowd uint8
 
+// The sets of users that are counted separately.
 const (
 	Served     Crowd = iota // were granted a checkout
 	turnedAway              // found no seat
@@ -83,7 +84,7 @@ func (l *Series) CountGrant(user string, overage bool) {
 	r.of(Served).count(user)
 }
 
-// of returns a crowd's users, to be added to.
+// of returns a crowd's users, creating the set on first use.
 func (r *Recent) of(c Crowd) *People {
 	if r.People[c] == nil {
 		r.People[c] = &People{}
@@ -141,8 +142,8 @@ func usersKey(l *Series, c Crowd, g Grain) []byte {
 	return append(layout.Key44(nil, layout.PrefixUsers, l.Tenant, l.Number), uint8(c)*uint8(Grains+1)+uint8(g))
 }
 
-// additionKey is the key of an addition to a crowd's users in the current hour. It is that of
-// a set, with grains for the grain, followed by
+// additionKey is the key of an addition to a crowd's users in the current hour. It is usersKey
+// with Grains as the grain, followed by
 //
 //	hour(4) number(4)
 func additionKey(l *Series, c Crowd, hour, number uint32) []byte {
@@ -249,8 +250,8 @@ func (l *Counters) LoadUsers(key, value []byte) error {
 	return nil
 }
 
-// Hash adds a license's users. Those turned away count only where there are any, as earlier
-// formats don't know them.
+// Hash adds a license's users to the hash. Empty sets of users turned away are left out, because
+// earlier formats do not have them.
 func (r *Recent) Hash(h *txn.Hasher) {
 	for c, p := range r.People {
 		if p == nil {
