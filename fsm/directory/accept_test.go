@@ -175,7 +175,7 @@ func TestTrustOverridesNoBlock(t *testing.T) {
 func TestFirstReleaseAsksNoTenant(t *testing.T) {
 	s := visited(t).m.state
 	require.False(t, s.accepts("mercedes", stranger))
-	s.out = firstFormat{}
+	s.writeTo(firstFormat{})
 	require.True(t, s.accepts("mercedes", stranger))
 }
 
@@ -205,7 +205,7 @@ func TestRequestEndsWithItsLastLicense(t *testing.T) {
 func TestSuspensionEndsOffersInParts(t *testing.T) {
 	for offers, want := range map[int]string{1024: "", 1025: "overloaded " + core.WhyLicensesEnd.Text()} {
 		s := visited(t).m.state
-		s.out = discard{}
+		s.writeTo(discard{})
 		for n := range offers {
 			s.generated(func(c *GenerateLicense) {
 				c.VendorID, c.ProductID = stranger, core.ProductID(fmt.Sprint("p", n))

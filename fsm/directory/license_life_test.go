@@ -93,7 +93,7 @@ func TestBothFormsOfASalesforceIDAreOneCustomer(t *testing.T) {
 	const short, long = "001A0000006Vm9r", "001A0000006Vm9rIAC"
 	for out, want := range map[sink]core.Code{discard{}: core.OK, firstFormat{}: core.InvalidField} {
 		s, _ := provisioned()
-		s.out = out
+		s.writeTo(out)
 		l := s.generated(func(c *GenerateLicense) { c.ProductID, c.CRMAccount, c.AutoProvision = "cam", short, false }).License
 		require.Equal(t, want, s.provisionLicense(&ProvisionLicense{VendorID: "vector-de", ID: l.ID, CRMAccount: long}).Code)
 		require.Len(t, s.licensePage(&ListLicenses{VendorID: "vector-de", CRMAccount: long}).Items, 1)

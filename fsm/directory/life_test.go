@@ -184,12 +184,12 @@ func TestRemovalEndsLicensesInParts(t *testing.T) {
 func TestRemovalAcrossAnUpgrade(t *testing.T) {
 	for out, want := range map[sink][]string{firstFormat{}: {""}, discard{}: {"overloaded " + core.WhyLicensesEnd.Text(), ""}} {
 		s, l := provisioned()
-		s.out = firstFormat{}
+		s.writeTo(firstFormat{})
 		s.enterMany("mercedes", MaxEndings)
 		s.deleting("mercedes")
 		require.Empty(t, outcome(s.beginRemoval(&BeginRemoval{ID: "mercedes"})))
 		require.Equal(t, core.LicenseProvisioned, l.Status)
-		s.out = out
+		s.writeTo(out)
 		s.advance(midYear + 7)
 		for _, step := range want {
 			require.NotNil(t, s.tenants["mercedes"])

@@ -82,3 +82,8 @@ func stateAfter(log []entry) *state {
 	}
 	return s
 }
+
+// writeTo replaces the sink of a state and of its parts.
+func (s *state) writeTo(out sink) {
+	s.out, s.events.out, s.tokens.out, s.certFiles.out = out, out, out, out
+}
