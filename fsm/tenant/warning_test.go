@@ -48,7 +48,7 @@ func TestOverageMarksCountAddOns(t *testing.T) {
 	step("alert.resolved alert-1 overage")
 	d.giveBack(d.hourSeat("cad", "bob", 6).ID)
 	d.reviewed()
-	require.Contains(t, d.told(), "mail.overage_warning 80 bill", "a burst that is over before the review")
+	require.Contains(t, d.told(), "mail.overage_warning 80 BILL", "a burst that is over before the review")
 }
 
 func TestMailsAreToldOfUnits(t *testing.T) {

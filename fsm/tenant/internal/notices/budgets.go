@@ -97,7 +97,8 @@ func (t *Txn) applyBudgetsSpent(p *license.BudgetsSpent) (*license.Ack, error) {
 		}
 		b.MailedMonth, b.MailedPercent = p.Month, mark
 		t.Put(layout.Key48(nil, layout.PrefixBudget, t.Number, b.Number), b)
-		if letter.Count++; letter.Count <= mailedBudgets {
+		letter.Count++
+		if letter.Count <= mailedBudgets {
 			letter.Budgets = append(letter.Budgets, mails.ReachedBudget{Axis: b.Axis, Name: t.view().budgetLabel(b), Percent: mark, Spent: txn.Amount(spent.Minor, b.Currency), Amount: txn.Amount(b.Minor, b.Currency), Currency: b.Currency})
 		}
 	}

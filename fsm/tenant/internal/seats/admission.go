@@ -195,7 +195,7 @@ func (e *Engine) replay(req request) (bool, error) {
 	if err != nil || refused {
 		return true, err
 	}
-	e.result = (license.LeaseResult{Replayed: true, Lease: e.asGranted(t, l)})
+	e.result = license.LeaseResult{Replayed: true, Lease: e.asGranted(t, l)}
 	if job.Parts > 0 {
 		err = e.replayJob(t, &c.Caller, job.Parts)
 	}

@@ -93,9 +93,13 @@ func (e *Engine) newAttempt(r request, ticket *Hold) *attempt {
 		return a
 	}
 	for _, name := range a.options.Fallbacks {
-		if lic := t.Licenses[core.LicenseID(name)]; lic == nil || c.VendorID != "" && c.VendorID != lic.VendorID {
+		lic := t.Licenses[core.LicenseID(name)]
+		if lic == nil || c.VendorID != "" && c.VendorID != lic.VendorID {
 			e.addProduct(a, core.ProductID(name))
-		} else if lic, code, _ := e.inPoolOf(lic, c); code == core.OK {
+			continue
+		}
+		lic, code, _ := e.inPoolOf(lic, c)
+		if code == core.OK {
 			a.add(lic.pool, lic.ProductID)
 		}
 	}

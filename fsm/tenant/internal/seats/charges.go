@@ -144,7 +144,8 @@ func (s *chargeSearch) read(at int64, sequence uint64) *standing {
 func (s *chargeSearch) next(since int64) (open *openCharge, other *standing) {
 	var first *chargeList
 	for i := range s.lists {
-		if o := s.lists[i].peek(since); o != nil && (first == nil || o.Sequence < other.Sequence) {
+		o := s.lists[i].peek(since)
+		if o != nil && (first == nil || o.Sequence < other.Sequence) {
 			first, other = &s.lists[i], o
 		}
 	}
@@ -176,12 +177,17 @@ func (s *chargeSearch) before(at int64) iter.Seq[*standing] {
 			var latest stored.Charge
 			for i := range lists {
 				if l := &lists[i]; l.place > 0 {
-					if r := l.listed(l.place - 1); r.Sequence > latest.Sequence {
+					r := l.listed(l.place - 1)
+					if r.Sequence > latest.Sequence {
 						from, latest = l, r
 					}
 				}
 			}
-			if from == nil || !yield(s.read(latest.AtMillis, latest.Sequence)) {
+			if from == nil {
+				return
+			}
+			o := s.read(latest.AtMillis, latest.Sequence)
+			if !yield(o) {
 				return
 			}
 			from.place--
@@ -237,7 +243,8 @@ func (l *chargeList) peek(since int64) *standing {
 	for l.head = nil; l.place < l.of.Usage.Charges && !l.s.over(); {
 		r := l.listed(l.place)
 		if r.Spent == 0 {
-			if o := l.s.read(r.AtMillis, r.Sequence); o.left() > 0 {
+			o := l.s.read(r.AtMillis, r.Sequence)
+			if o.left() > 0 {
 				l.head = o
 				break
 			}

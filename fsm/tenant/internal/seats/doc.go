@@ -5,7 +5,7 @@
 // that it uses. A Hold is a ticket in the queue, an offer to one, or seats that linger after a return.
 //
 //	Engine   admits a request and answers it: admission.go, checkout.go, attempt.go, job.go, heartbeat.go
-//	Decider  says what a request would get, and changes nothing: quote.go, caps.go; for reports, view*.go
+//	Decider  says what a request would get, and takes nothing: quote.go, caps.go; for reports, view*.go
 //	Ledger   is the only writer of leases, holds and their counts, also in a trial that is rolled back: ledger*.go
 //	Leases   extends, reallocates and ends a lease, and tells meters and refunds: leases.go
 //	Pools    brings live leases in line with changed licenses and rules: settle.go, successor.go, grace.go, reassign.go
@@ -18,10 +18,11 @@
 //
 // A new rule goes into
 //
-//   - Engine.admit, if it refuses a caller whatever the product.
-//   - Decider.quote, if it says who gets which seats. Checkouts, previews, jobs and offers all ask it. Package rules matches and
-//     counts a tenant's seat rules. A pool without an index (index.go) skips the quote, so the rule must give its pools one.
-//   - Pools.reviewLease as well, if it affects leases that are already live.
+//   - rules.Match, if it says who may use a product or how much. Quotes, borrowing, lingering and reports all follow that.
+//   - Decider.quote, if it says which seats a request gets. A pool without an index (index.go) takes the fast path of
+//     checkout.go instead, so the rule must give its pools one.
+//   - Engine.admit, if it refuses a new checkout whatever the product.
+//   - Engine.mayExtend as well, if it ends live leases, or Pools.reviewLease, if it changes their seats. Pool.due says when time alone changes a pool.
 //
-// Entries of released formats must apply as they did, so test Moment.Format, and put the old behavior into format*.go.
+// Don't use the node's clock or time zones. Entries of released formats must apply as they did, so test Moment.Format (format*.go).
 package seats

@@ -88,7 +88,7 @@ func (lg *Ledger) absorbHolders(p *Pool, l *License) {
 		h.untrack()
 	}
 	if len(holds)+len(leases) > 0 {
-		p.dropRuleUses()
+		lg.dropRuleUses(p)
 	}
 	for _, one := range leases {
 		one.untrack()

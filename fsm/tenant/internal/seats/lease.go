@@ -88,7 +88,7 @@ func (l *Lease) seats() int64 {
 func (l *Lease) requester() *rules.Requester { return l.describe(new(rules.Requester)) }
 
 func (l *Lease) describe(a *rules.Requester) *rules.Requester {
-	*a = (rules.Requester{Key: l.key, Version: l.version(), Sent: l.user, SentHost: l.hostname})
+	*a = rules.Requester{Key: l.key, Version: l.version(), Sent: l.user, SentHost: l.hostname}
 	if l.extra != nil {
 		a.SentProject = l.extra.Project
 		if l.extra.Weighed != nil {

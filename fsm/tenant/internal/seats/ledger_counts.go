@@ -207,7 +207,7 @@ func countRules(x *stored.Extra, p *Pool, f *rules.Match, commit, overage int64)
 }
 
 // dropRuleUses begins a generation in which none of a pool's leases and holds count for a rule yet.
-func (p *Pool) dropRuleUses() {
+func (lg *Ledger) dropRuleUses(p *Pool) {
 	ix := p.indexed()
 	p.Generation, p.Recounting = p.Generation+1, ix.rules.Counts
 	clear(ix.ruleUses)

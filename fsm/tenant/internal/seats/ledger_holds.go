@@ -64,7 +64,9 @@ func (lg *Ledger) dropPart(h *Hold) {
 // makeWay wakes the tickets that are parked under the limits of a ticket that leaves its queues.
 func (lg *Ledger) makeWay(h *Hold) {
 	for _, number := range h.Licenses {
-		if p := h.pool(number); len(p.indexed().parked) > 0 {
+		p := h.pool(number)
+		ix := p.indexed()
+		if len(ix.parked) > 0 {
 			lg.Budget -= p.ruleCost()
 			for _, limit := range p.match(h.requester).Limits {
 				lg.free(p, []stored.RuleUse{{Rule: limit.Rule, Name: limit.Name}}, p.Generation)
@@ -98,7 +100,8 @@ func takeLingering(holds []*Hold, q *quote) {
 	for pass := range 4 {
 		crossed, anywhere := pass%2 == 1, pass >= 2
 		for _, h := range holds {
-			if allocations, changed := stored.Without(h.allocations(), wanted, crossed, anywhere); changed {
+			allocations, changed := stored.Without(h.allocations(), wanted, crossed, anywhere)
+			if changed {
 				h.untrack()
 				h.assign(allocations)
 			}

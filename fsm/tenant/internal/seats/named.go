@@ -85,7 +85,8 @@ func (lg *Ledger) nameFor(l *Lease) {
 
 // name adds a user to a pool's named users.
 func (lg *Ledger) name(p *Pool, user string, since int64) {
-	if ix := p.indexed(); ix.named[user] == nil {
+	ix := p.indexed()
+	if ix.named[user] == nil {
 		u := &NamedUser{stored.Named{License: p.number, User: user, SinceMillis: since}, lg.NextNumber(p.tenant)}
 		ix.placeName(u, 1)
 		lg.put(layout.Key48(nil, layout.PrefixNamed, p.tenant.Number, u.number), &u.Named)
@@ -286,13 +287,14 @@ func (ps *Pools) EraseNamed(l *License, name, pseudonym string) {
 	}
 	ps.Budget -= ChangeCost
 	ps.EndNamed(l, name, &license.By{Platform: true}, audit.ActorPlatform)
-	if l.pool.index.named[name] == nil {
-		return
+	if u := l.pool.index.named[name]; u != nil {
+		ps.ledger.replaceName(l.pool, u, pseudonym+"-"+strconv.FormatUint(u.number, 10))
 	}
-	ix = l.pool.index
-	u := ix.named[name]
-	ps.ledger.unname(l.pool, u)
-	u.User = pseudonym + "-" + strconv.FormatUint(u.number, 10)
-	ix.placeName(u, 1)
-	ps.put(layout.Key48(nil, layout.PrefixNamed, l.tenant.Number, u.number), &u.Named)
+}
+
+func (lg *Ledger) replaceName(p *Pool, u *NamedUser, name string) {
+	lg.unname(p, u)
+	u.User = name
+	p.index.placeName(u, 1)
+	lg.put(layout.Key48(nil, layout.PrefixNamed, p.tenant.Number, u.number), &u.Named)
 }

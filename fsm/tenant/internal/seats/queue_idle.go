@@ -64,7 +64,11 @@ func (qu *queue) reclaim(p *Pool, w *want, q *quote, kept *ahead) bool {
 	helps := least < p.shortfall(q)
 	for _, leases := range slices.Backward(taken) {
 		scope.addLeases(leases, 1)
-		if helps && shortfall() > least {
+		if !helps {
+			continue
+		}
+		without := shortfall()
+		if without > least {
 			scope.addLeases(leases, -1)
 			needed = append(leases, needed...)
 		}

@@ -326,9 +326,9 @@ func (l *Lease) losing(clock int64) (allocations []stored.Allocation) {
 // shiftsToOverage looks for leases to demote, to free up to the given number of committed seats of some licenses. In a large pool it
 // stops early, and the next search resumes from there.
 func (ps *Pools) shiftsToOverage(p *Pool, of []*License, seats int64) (shifts []shift, found int64) {
-	hasPayers := func(lic *License) bool { return lic.seats.Commit > lic.declining+lic.borrowed }
+	canDemote := func(lic *License) bool { return lic.seats.Commit > lic.declining+lic.borrowed }
 	hasOverage := func(lic *License) bool { return lic.room(nil).Overage > 0 }
-	if seats <= 0 || !slices.ContainsFunc(of, hasPayers) || !slices.ContainsFunc(p.force, hasOverage) {
+	if seats <= 0 || !slices.ContainsFunc(of, canDemote) || !slices.ContainsFunc(p.force, hasOverage) {
 		return nil, 0
 	}
 	from, looked, missed := p.LastDemoted, 0, 0

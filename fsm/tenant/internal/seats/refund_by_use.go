@@ -141,7 +141,8 @@ func (rf *refunds) heldUntil(t *Tenant, id uint64) (until int64, who person, err
 		return stillHeld, person{l.user, l.hostname}, nil
 	}
 	rf.Budget -= endedCost
-	if found, err := rf.ledger.findEnded(t, id); err != nil || found {
+	found, err := rf.ledger.findEnded(t, id)
+	if err != nil || found {
 		return rf.ledger.record.EndedMillis, person{rf.ledger.record.User, rf.ledger.record.Hostname}, err
 	}
 	return rf.Now - stored.EndedMemory, person{}, nil

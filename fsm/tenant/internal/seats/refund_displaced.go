@@ -230,7 +230,8 @@ func (rf *refunds) liveOrEnded(p *Pool, id core.LeaseID) (*Lease, error) {
 		return l, nil
 	}
 	rf.Budget -= endedCost
-	if found, err := rf.ledger.findEnded(t, uint64(id)); err != nil || !found || t.License(rf.ledger.record.License).ProductID != p.lead.ProductID {
+	found, err := rf.ledger.findEnded(t, uint64(id))
+	if err != nil || !found || t.License(rf.ledger.record.License).ProductID != p.lead.ProductID {
 		return nil, err
 	}
 	r := &rf.ledger.record

@@ -66,7 +66,8 @@ func (f *meterRefund) run(open []*openCharge) error {
 		if err != nil {
 			return err
 		}
-		if uses := f.share(o.Overage, span); uses > 0 {
+		uses := f.share(o.Overage, span)
+		if uses > 0 {
 			if span.uses, err = f.takeBack(o, span, uses); err != nil {
 				return err
 			}

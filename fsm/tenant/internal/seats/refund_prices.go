@@ -50,7 +50,8 @@ func (rf *refunds) takePriciest(d *displacement, c *openCharge, until, most int6
 			break
 		}
 		paid, lease, cheaper := of, core.LeaseID(c.lease), (*License)(nil)
-		if pricier := rf.pricierThan(d, c, until, of); pricier != nil {
+		pricier := rf.pricierThan(d, c, until, of)
+		if pricier != nil {
 			paid, lease, cheaper = pricier, pricier.LeaseID, d.dead.pool.tenant.Licenses[of.LicenseID].succeeded()
 			part.Uses = min(part.Uses, pricier.own())
 			paid.taken.Claims, of.taken.Pledged = append(paid.taken.Claims, part), of.taken.Pledged+part.Uses

@@ -115,7 +115,7 @@ func (ps *Pools) refresh(p *Pool, was []effectiveTerms) {
 		p.ShrunkMillis = ps.Now
 	}
 	if rules != p.rules() && !p.rules().CountsLike(rules) { // products with rules have got or lost their weights
-		p.dropRuleUses()
+		ps.ledger.dropRuleUses(p)
 		was = nil
 	}
 	if len(p.force) > 0 && p.lead.Seats.Metering != p.Metering {
@@ -350,7 +350,7 @@ func (ps *Pools) FollowRules(t *Tenant, product core.ProductID) {
 			ps.ledger.markDirty(p)
 		} else if p.pooled { // the others are reviewed when they are merged
 			if !p.rules().CountsLike(before) {
-				p.dropRuleUses()
+				ps.ledger.dropRuleUses(p)
 			}
 			ps.ledger.unsettle(p)
 		}
@@ -376,7 +376,7 @@ func (ps *Pools) regroup(t *Tenant, from uint32, group string) (next uint32) {
 
 // regroupLater sets a timer to continue regroup for all groups at license number next. 0 cancels the timer.
 func (ps *Pools) regroupLater(t *Tenant, next uint32) {
-	t.Regrouping = (stored.Regrouping{})
+	t.Regrouping = stored.Regrouping{}
 	if next != 0 {
 		t.Regrouping = stored.Regrouping{License: next, DueMillis: ps.Now}
 	}
@@ -394,7 +394,8 @@ func (ps *Pools) timeRegrouping(t *Tenant) {
 
 // FollowGroup schedules a review of the pools whose rules name a group.
 func (ps *Pools) FollowGroup(t *Tenant, name string) {
-	if next := ps.regroup(t, 1, name); next != 0 {
+	next := ps.regroup(t, 1, name)
+	if next != 0 {
 		ps.regroupLater(t, min(next, cmp.Or(t.Regrouping.License, next)))
 	}
 }

@@ -118,7 +118,7 @@ func (g *Table) Claim(v txn.View, welcome func(*license.PutSignUp)) {
 }
 
 func (u *signUp) save(store txn.Records) {
-	store.Set(layout.Key8(layout.PrefixSignUp, u.number), txn.Append(nil, &u.record, store.Format()))
+	txn.Put(store, layout.Key8(layout.PrefixSignUp, u.number), &u.record)
 }
 
 // Load adds the next stored sign-up.

@@ -29,8 +29,8 @@ type Txn struct {
 	Machine
 }
 
-// Put stores a record.
-func (t *Txn) Put(key []byte, r msgp.Marshaler) { Put(t.Store, key, r) }
+// Put stores a record. It calls the store directly, since through Records the key would escape to the heap.
+func (t *Txn) Put(key []byte, r msgp.Marshaler) { t.Store.Set(key, Append(nil, r, t.Store.Format())) }
 
 // Machine is what every part may have the rest of the machine do for the tenant.
 type Machine interface {

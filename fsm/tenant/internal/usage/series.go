@@ -94,7 +94,9 @@ func (r *Recent) of(c Crowd) *People {
 
 // count counts a user in every grain.
 func (p *People) count(user string) {
-	if h := hashUser(user); p.see(h) {
+	h := hashUser(user)
+	fresh := p.see(h)
+	if fresh {
 		p.fresh = append(p.fresh, h)
 	}
 }
@@ -103,7 +105,11 @@ func (p *People) count(user string) {
 // hour has also been seen in the day and the month.
 func (p *People) see(h uint32) bool {
 	fresh := p.sets[Hour].add(h)
-	if fresh && p.sets[Day].add(h) {
+	if !fresh {
+		return false
+	}
+	firstToday := p.sets[Day].add(h)
+	if firstToday {
 		p.sets[Month].add(h)
 	}
 	return fresh
