@@ -140,7 +140,7 @@ func (l *loader) tenant(key, value []byte) error {
 	if len(key) != 5 || binary.BigEndian.Uint32(key[1:]) != number || known || len(r.Minute.Counts) > keys.WindowSlots || presence(r.Place) > placeLeft {
 		return fmt.Errorf("want tenant %d", number)
 	}
-	t := tenantOf(&r, number)
+	t := l.s.tenantOf(&r, number)
 	l.s.noteIntents(t)
 	switch {
 	case t.removed:

@@ -88,7 +88,7 @@ func (m *Machine) applySettle(p *license.Settle) (*license.Ack, error) {
 // keeps its number, in case it comes back.
 func (m *Machine) vacate(name core.TenantID, epoch uint32) (*tenant, error) {
 	s := m.state
-	left := newTenant(name, uint32(len(s.byNumber))+1)
+	left := s.newTenant(name, uint32(len(s.byNumber))+1)
 	left.epoch, left.place = epoch, placeLeft
 	before := s.away[name]
 	s.away[name] = left

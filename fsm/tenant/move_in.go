@@ -300,7 +300,7 @@ func (m *Machine) loadSome(slot *tenant, budget int) error {
 		if err != nil {
 			return err
 		}
-		t, s := tenantOf(r, slot.Number), m.state
+		t, s := m.state.tenantOf(r, slot.Number), m.state
 		l := &loader{s: &state{byNumber: make([]*tenant, t.Number), engine: s.engine}}
 		l.s.byNumber[t.Number-1] = t
 		m.store.CutSoon() // each step would look through what is not written yet

@@ -40,7 +40,7 @@ func TestRecordsMustFitTheirTenant(t *testing.T) {
 		{layout.PrefixSeatRequest, records{&license.SeatRequest{}, &license.SeatRequest{}}},
 		{layout.PrefixBudget, records{&license.Budget{Number: 1}, &license.Budget{Number: 1}}},
 	} {
-		acme := newTenant("acme", 1)
+		acme := new(state).newTenant("acme", 1)
 		acme.Sequence = 2
 		require.NoError(t, acme.Keys.LoadKey(1, txn.Append(nil, &license.Key{}, fsm.LatestFormat)))
 		l := &loader{s: newState()}

@@ -24,7 +24,7 @@ func (m *Machine) applyTenant(name core.TenantID, p *license.PutTenant) (*licens
 	case s.away[name] != nil:
 		return m.acked(core.StalePlacement, ""), nil
 	case t == nil:
-		t = newTenant(name, uint32(len(s.byNumber))+1)
+		t = s.newTenant(name, uint32(len(s.byNumber))+1)
 		t.epoch, t.url, t.checkoutsPerMinute = p.Epoch, p.URL, p.CheckoutsPerMinute
 		t.plan = p.Plan
 		s.enterEra(t) // the lost period may have had one of that name
@@ -48,9 +48,10 @@ func (m *Machine) applyTenant(name core.TenantID, p *license.PutTenant) (*licens
 	return m.acked(core.OK, ""), nil
 }
 
-func newTenant(name core.TenantID, number uint32) *tenant {
+func (s *state) newTenant(name core.TenantID, number uint32) *tenant {
 	t := &tenant{name: name}
 	t.Tenant = seats.NewTenant(t, number, &t.users)
+	t.Rules.Format = &s.Format
 	return t
 }
 
@@ -74,8 +75,8 @@ func (t *tenant) record() *tenantRecord {
 }
 
 // tenantOf is the reverse of record. The tenant has none of its other records yet.
-func tenantOf(r *tenantRecord, number uint32) *tenant {
-	t := newTenant(r.Name, number)
+func (s *state) tenantOf(r *tenantRecord, number uint32) *tenant {
+	t := s.newTenant(r.Name, number)
 	t.epoch, t.url, t.Settings, t.users = r.Epoch, r.URL, r.Rules, users.NewTable(r.Logins)
 	t.LeaseSequence, t.OverageSequence, t.CreditSequence = r.LeaseSequence, r.OverageSequence, r.CreditSequence
 	t.Sequence, t.Regrouping = r.SeatSequence, r.Regrouping

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
@@ -19,6 +20,7 @@ type Book struct {
 	ByProduct map[core.ProductID]*Set
 	Groups    map[string]*Group
 	People    *users.Table
+	Format    *fsm.Format // the one in force
 }
 
 // Scope is the context in which rules are matched.
