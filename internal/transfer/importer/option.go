@@ -59,7 +59,7 @@ var otherOptions = func() map[string]string {
 		"a limit has no exceptions; limit a group instead":    "EXEMPT_MAX EXEMPTALL_MAX",
 		"the audit log has every checkout and return":         "DEBUGLOG REPORTLOG NOLOG ROTATE PURGE_REPORTLOG LOGFILE HIDE_REPORTLOG_USER",
 		"there is no trusted storage":                         "INCLUDE_ENTITLEMENT EXCLUDE_ENTITLEMENT INCLUDEALL_ENTITLEMENT EXCLUDEALL_ENTITLEMENT ACTIVATION_LOWWATER ACTIVATION_EXPIRY_DAYS",
-		"host names are compared whole; end a name with *":    "FQDN_MATCHING",
+		"a host rule covers the short and the full name":      "FQDN_MATCHING",
 		"nobody overtakes the first in the queue":             "EXPRESS",
 		"an administrator can release a lease at any time":    "MINREMOVE",
 		"a license is valid on any kind of machine, anywhere": "TIMEZONE",

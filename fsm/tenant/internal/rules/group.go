@@ -19,6 +19,7 @@ type Group struct {
 	Users, hosts, domains NameSet
 	SSOGroups             []string
 	digests               map[uint64]int64 // number of user and domain entries by digest
+	fullHosts             map[string]int64 // number of full hostnames by short name
 }
 
 // GroupEntry is an entry of a group with the number of its record.
@@ -31,7 +32,7 @@ func byEntry(a, b GroupEntry) int { return cmp.Compare(a.GroupEntry, b.GroupEntr
 
 // NewGroup builds a group from its record.
 func NewGroup(r *license.Group, number uint64) *Group {
-	g := &Group{Stored: *r, number: number, digests: map[uint64]int64{}}
+	g := &Group{Stored: *r, number: number, digests: map[uint64]int64{}, fullHosts: map[string]int64{}}
 	for _, e := range r.Entries() {
 		if _, has := g.find(e); !has {
 			g.place(GroupEntry{GroupEntry: e}, 1)
@@ -61,6 +62,9 @@ func (g *Group) place(e GroupEntry, sign int64) {
 		container.Count(g.digests, digest(e.Name()), sign)
 	case license.EntryHost:
 		g.hosts.place(e.Name(), sign)
+		if short := shortName(e.Name()); short != "" {
+			container.Count(g.fullHosts, short, sign)
+		}
 	case license.EntryDomain:
 		g.domains.place(e.Name(), sign)
 		container.Count(g.digests, digest("@"+e.Name()), sign)

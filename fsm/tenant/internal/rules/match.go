@@ -66,6 +66,8 @@ type Set struct {
 	// the subjects that must be tested one by one: groups, patterns and everybody.
 	naming map[Subject][]uint32
 	Tried  []Subject
+	// The indexes of the rules for full hostnames, by short name.
+	fullHosts map[string][]uint32
 	// For the rules that restrict users: their indexes by the digest of their subject, and their patterns.
 	restricting  map[uint64][]uint32
 	userPatterns []string
@@ -90,6 +92,9 @@ func NewSet(r *license.SeatRules, number uint64) *Set {
 			p.Tried = append(p.Tried, s)
 		}
 		p.naming[s] = append(p.naming[s], uint32(i))
+		if short := shortName(s.Name); s.By == license.TraitHost && short != "" {
+			container.Set(&p.fullHosts, short, append(p.fullHosts[short], uint32(i)))
+		}
 		if p.Rules[i].Kind == license.RuleReserve {
 			p.Reserves = append(p.Reserves, uint32(i))
 		}
@@ -172,6 +177,9 @@ func (p *Set) About(in Scope, a *Requester) (rules, doubtful []uint32) {
 			rules = append(rules, p.naming[Subject{by, name}]...)
 		}
 	}
+	if in.shortensHosts() {
+		rules = append(rules, p.byOtherHostname(a.Host)...)
+	}
 	for _, s := range p.Tried {
 		m := in.names(s, a)
 		if m != users.Outside {
@@ -241,7 +249,7 @@ func (t Scope) names(s Subject, a *Requester) users.Membership {
 		inside = true
 	case license.TraitGroup:
 		g := t.Groups[s.Name]
-		inside = g != nil && g.lists(a)
+		inside = g != nil && (g.lists(a) || t.shortensHosts() && g.listsOtherHostname(a.Host))
 		if g == nil || inside {
 			break
 		}
@@ -249,6 +257,8 @@ func (t Scope) names(s Subject, a *Requester) users.Membership {
 			return t.People.Membership(a.User, g.SSOGroups)
 		}
 		inside = strings.Contains(a.User, "@") && t.People.InSSOGroup(a.User, g.SSOGroups)
+	case license.TraitHost:
+		inside = matches(s.Name, a.Host) || t.shortensHosts() && matches(s.Name, shortName(a.Host))
 	default:
 		inside = matches(s.Name, a.trait(s.By))
 	}
