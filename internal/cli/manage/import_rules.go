@@ -213,10 +213,10 @@ func (j *importJob) compareGroups(ctx context.Context, a *publicAPI, existing ma
 func (j *importJob) favors(group string) (favored bool) {
 	names := func(r importer.Rule) bool { return r.Group == group }
 	for _, p := range j.plan.Products {
-		if slices.ContainsFunc(slices.Concat(p.Rules.Exclude, p.Rules.Max), names) {
+		if slices.ContainsFunc(slices.Concat(p.Rules.Exclude, p.Rules.Max), func(r importer.Rule) bool { return names(r) && !r.Exempts() }) {
 			return false
 		}
-		favored = favored || slices.ContainsFunc(slices.Concat(p.Rules.Include, p.Rules.Reserve, p.Rules.Priority), names)
+		favored = favored || slices.ContainsFunc(slices.Concat(p.Rules.Include, p.Rules.Reserve, p.Rules.Priority, p.Rules.Max), names)
 	}
 	return favored
 }

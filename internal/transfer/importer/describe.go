@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Describe returns a license's seats and terms, without its days. Licenses that are alike in these have
@@ -74,9 +76,12 @@ func (s *Rules) Lists() []*[]Rule {
 	return []*[]Rule{&s.Reserve, &s.Max, &s.Include, &s.Exclude, &s.Priority}
 }
 
+// Exempts reports whether a max rule only lifts other limits.
+func (r Rule) Exempts() bool { return r.Overrides && *r.Seats == core.MaxSeats }
+
 // Foreign reports whether no options file can have given a rule.
 func (r Rule) Foreign() bool {
-	return r.KeyID != "" || r.Overrides || r.Per != "" && r.Who != Who{Per: r.Per} || r.Level != nil && *r.Level < 1
+	return r.KeyID != "" || r.Overrides && (r.Group != "" || r.Per != "") && !r.Exempts() || r.Per != "" && r.Who != Who{Per: r.Per} || r.Level != nil && *r.Level < 1
 }
 
 // Describe returns a line for each rule, in order.
@@ -84,11 +89,14 @@ func (s *Rules) Describe() (lines []string) {
 	for i, list := range s.Lists() {
 		kind := []string{"reserve", "max", "include", "exclude", "priority"}[i]
 		for _, rule := range *list {
+			line := fmt.Sprintf("%s %s", kind, rule.Who)
 			if n := cmp.Or(rule.Seats, rule.Level); n != nil {
-				lines = append(lines, fmt.Sprintf("%s %d for %s", kind, *n, rule.Who))
-			} else {
-				lines = append(lines, fmt.Sprintf("%s %s", kind, rule.Who))
+				line = fmt.Sprintf("%s %d for %s", kind, *n, rule.Who)
 			}
+			if rule.Overrides {
+				line += ", overrides"
+			}
+			lines = append(lines, line)
 		}
 	}
 	if s.BorrowLowWater != 0 {

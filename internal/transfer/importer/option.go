@@ -35,6 +35,8 @@ type form struct {
 var ruleForms = map[string]form{
 	"RESERVE":          {kind: ruleReserve, number: true, who: true},
 	"MAX":              {kind: ruleMax, number: true, who: true},
+	"EXEMPT_MAX":       {kind: ruleMax, who: true},
+	"EXEMPTALL_MAX":    {kind: ruleMax, all: true, who: true},
 	"PRIORITY":         {kind: rulePriority, number: true, who: true},
 	"INCLUDE":          {kind: ruleInclude, who: true},
 	"INCLUDEALL":       {kind: ruleInclude, all: true, who: true},
@@ -56,7 +58,6 @@ var otherOptions = func() map[string]string {
 	for reason, keywords := range map[string]string{
 		imported: "GROUPCASEINSENSITIVE",
 		"whoever may use a product may borrow it":             "INCLUDE_BORROW EXCLUDE_BORROW INCLUDEALL_BORROW EXCLUDEALL_BORROW INCLUDE_ROAM EXCLUDE_ROAM INCLUDEALL_ROAM EXCLUDEALL_ROAM",
-		"a limit has no exceptions; limit a group instead":    "EXEMPT_MAX EXEMPTALL_MAX",
 		"the audit log has every checkout and return":         "DEBUGLOG REPORTLOG NOLOG ROTATE PURGE_REPORTLOG LOGFILE HIDE_REPORTLOG_USER",
 		"there is no trusted storage":                         "INCLUDE_ENTITLEMENT EXCLUDE_ENTITLEMENT INCLUDEALL_ENTITLEMENT EXCLUDEALL_ENTITLEMENT ACTIVATION_LOWWATER ACTIVATION_EXPIRY_DAYS",
 		"a host rule covers the short and the full name":      "FQDN_MATCHING",
@@ -162,6 +163,9 @@ func (o *option) parse(words []string, d Dialect) (err error) {
 	}
 	return o.parseFeature(strings.Join(words, " "))
 }
+
+// exempts reports whether a line lifts limits.
+func (f form) exempts() bool { return f.kind == ruleMax && !f.number }
 
 func isNumber(word string) bool { return strings.Trim(word, "0123456789") == "" }
 

@@ -126,7 +126,7 @@ func (r *reader) aimAtPools(o *option, f *feature, grants []*grant) {
 	case len(grants) < len(f.reach()) && len(packed) == len(pools):
 		to = packed
 	}
-	if len(pools) > 1 && slices.Contains([]optionKind{ruleReserve, ruleMax, setLowWater, setRoamCount, setOverdraft}, o.kind) {
+	if len(pools) > 1 && !o.exempts() && slices.Contains([]optionKind{ruleReserve, ruleMax, setLowWater, setRoamCount, setOverdraft}, o.kind) {
 		r.note(o.Place, Differs, "%s counts in each of the %d pools of %s", o.keyword, len(pools), f.name)
 	}
 	for _, p := range to {
@@ -207,6 +207,9 @@ func (r *reader) rulesOf(f *feature, p *Product) (rules Rules) {
 			r.note(a.Place, NoCounterpart, "%s for some of the seats of %s, whose pools become one, restricts nobody; a reservation keeps seats for somebody", a.keyword, f.name)
 			continue
 		}
+		if a.exempts() {
+			continue
+		}
 		if a.kind == ruleInclude && len(a.grants) < len(f.reach()) {
 			r.note(a.Place, Differs, "is for all seats of %s, whose pools become one", f.name)
 		}
@@ -219,7 +222,8 @@ func (r *reader) rulesOf(f *feature, p *Product) (rules Rules) {
 			}
 		}
 	}
-	r.noteOverlaps(f, &rules)
+	r.noteOverlaps(f)
+	r.addExceptions(f, &rules)
 	if o := f.settings[setIdle]; o != nil {
 		rules.IdleSeconds = r.bounded(o.Place, "idle_timeout_seconds", o.number, int64(core.MaxTTL/time.Second))
 	}
@@ -335,15 +339,50 @@ func (r *reader) addRule(rules *Rules, f *feature, o *option, who Who) {
 }
 
 // noteOverlaps explains rules that work together in another way here.
-func (r *reader) noteOverlaps(f *feature, rules *Rules) {
+func (r *reader) noteOverlaps(f *feature) {
 	includeAll := slices.ContainsFunc(f.rules, func(a aimed) bool { return a.kind == ruleInclude && a.all })
 	for _, a := range f.rules {
 		if a.kind == ruleInclude && !a.all && includeAll {
 			r.note(a.Place, Differs, "INCLUDE and INCLUDEALL become one list: whoever is on either may use the product")
 		}
-		if a.kind == ruleMax && slices.ContainsFunc(rules.Max, func(each Rule) bool { return each.Per == lower(a.whoType) && *each.Seats < a.number }) {
-			r.note(a.Place, Differs, "all limits hold, so the lower one for each %s wins", lower(a.whoType))
+	}
+}
+
+// addExceptions lets a higher MAX override a later one for each user, host or project, and adds the exemptions.
+func (r *reader) addExceptions(f *feature, rules *Rules) {
+	for _, a := range f.rules {
+		if a.kind != ruleMax || !r.coversAll(f, a) {
+			continue
 		}
+		for _, who := range r.whoOf(a.option) {
+			own := slices.IndexFunc(rules.Max, func(m Rule) bool { return m.Who == who })
+			each := slices.IndexFunc(rules.Max, func(m Rule) bool { return m.Per == lower(a.whoType) })
+			switch {
+			case a.exempts():
+				r.exempt(rules, a.option, who)
+			case own < 0 || each < 0 || *rules.Max[own].Seats <= *rules.Max[each].Seats || rules.Max[own].Overrides:
+			case own > each:
+				r.note(a.Place, LeftOut, "an earlier MAX of %s counts for %s: put exceptions before it", f.name, rules.Max[each].Who)
+			default:
+				rules.Max[own].Overrides = true
+				for _, m := range rules.Max {
+					if m.Per != "" && m.Per != lower(a.whoType) {
+						r.note(a.Place, Differs, "also exempts from the limit for %s", m.Who)
+					}
+				}
+			}
+		}
+	}
+}
+
+// exempt lifts somebody's own limit, and those for each user, host or project.
+func (r *reader) exempt(rules *Rules, o *option, who Who) {
+	rules.Max = slices.DeleteFunc(rules.Max, func(m Rule) bool { return m.Who == who })
+	if slices.ContainsFunc(rules.Max, func(m Rule) bool { return m.Per == "" && !m.Exempts() }) {
+		r.note(o.Place, Differs, "%s: a MAX that names them in another way, such as by a group, still applies", o.keyword)
+	}
+	if slices.ContainsFunc(rules.Max, func(m Rule) bool { return m.Per != "" }) {
+		rules.Max = append(rules.Max, Rule{Who: who, Seats: new(int64(core.MaxSeats)), Overrides: true})
 	}
 }
 
