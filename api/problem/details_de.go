@@ -358,6 +358,9 @@ var germanDetails = map[string]string{
 	"must be 0 to a year":                                                                             "muss zwischen 0 und einem Jahr liegen",
 	"revenue share: want 200 to 500 basis points for the vendor":                                      "der Umsatzanteil muss zwischen 2 und 5 Prozent liegen",
 	"product %s: %s": "Produkt %s: %s",
+
+	"%s (sent: user %s, no host)":                                 "%s (gesendet: Benutzer %s, kein Host)",
+	"%s (sent: user %s, host %s)":                                 "%s (gesendet: Benutzer %s, Host %s)",
 	"can't go with borrow_seconds: borrow each product by itself": "geht nicht zusammen mit borrow_seconds: Leihen Sie jedes Produkt einzeln aus",
 	"is in the checkout already: raise its count instead":         "ist schon im Checkout enthalten: Erhöhen Sie stattdessen die Anzahl",
 	"is the license's own product":                                "ist das Produkt der Lizenz selbst",

@@ -252,6 +252,19 @@ func OfLease(r *license.LeaseResult, where string) *Problem {
 	return p
 }
 
+// SentBy adds a checkout's user and host to a refusal by a rule. Both come from the request, so no hidden name is shown.
+// Other operations have no user.
+func (p *Problem) SentBy(user []byte, host string) *Problem {
+	switch {
+	case len(user) == 0, p.Code != core.SeatNotAllowed && p.Code != core.SeatLimitReached:
+	case host == "":
+		p.Detail, p.Args = "%s (sent: user %s, no host)", []any{p.Message(), string(user)}
+	default:
+		p.Detail, p.Args = "%s (sent: user %s, host %s)", []any{p.Message(), string(user), host}
+	}
+	return p
+}
+
 // After sets Retry-After and names the limit if the quota is exhausted.
 func (p *Problem) After(r *license.Rate) *Problem {
 	if r.Remaining == 0 && r.Policy != license.RateNone && p.Code == core.RateLimited {

@@ -296,3 +296,22 @@ INCREMENT set acmed 1.0 permanent 1 SIGN=A6
 	s.write(t, "renewal.lic", "INCREMENT set acmed 2.0 permanent 3 SIGN=D0\n")
 	require.Contains(t, s.imports(t, 1, s.both(), "flexnet renewal.lic --apply --on-conflict overwrite"), "revoke ", "or the further order would count twice")
 }
+
+func (s *importSite) testRefusals(t *testing.T) {
+	s.write(t, "x.lic", "INCREMENT plot acmed 1.0 permanent 9 SIGN=A0\n")
+	s.write(t, "x.opt", "MAX 5 plot USER jan\nMAX 2 plot USER ALL_USERS\n")
+	s.applies(t, s.both(), "flexnet x.lic x.opt")
+	s.settled(t, "flexnet x.lic x.opt")
+	require.Equal(t, "granted", s.checkout(t, "plot", "jan", `, "count": 4`))
+	refused := func(why string) {
+		const ask = `"product_id": "plot", "user": "Jan", "count": 2}`
+		for path, body := range map[string]string{"checkout": "{" + ask, "preview": "{" + ask, "batch": `{"operations": [{"op": "checkout", ` + ask + "]}"} {
+			_, reply := s.call(t, "POST", s.Demo.TenantURL+"/api/v1/licenses/"+path, s.Demo.APIKey, body)
+			require.Contains(t, fmt.Sprint(reply), why+" (sent: user Jan, host ws-1)", path)
+		}
+	}
+	refused("a maximum of 5 for user jan")
+	s.write(t, "x.opt", "EXCLUDE plot HOST ws-1.corp.example\n")
+	s.applies(t, s.both(), "flexnet x.lic x.opt --on-conflict overwrite")
+	refused("exclude the host ws-1.corp.example")
+}

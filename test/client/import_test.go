@@ -148,6 +148,7 @@ func TestImport(t *testing.T) {
 		{"in doubt an import stops", s.testDoubts},
 		{"packages, suites and tokens", s.testWeights},
 		{"named seats stay with their users", s.testNamedAndFloating},
+		{"a limit has exceptions, and a refusal says who was sent", s.testRefusals},
 		{"overwrite takes away what the options no longer have", s.testTakingAway},
 		{"what an earlier release has made is recognized", s.testEarlierRelease},
 	} {
