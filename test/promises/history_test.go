@@ -222,6 +222,9 @@ func (a *author) use() step {
 	return a.programStep("becomes idle, or busy again", false, func(w *world, p *program) {
 		p.idle = !p.idle
 		w.beat(p)
+		if p.dead { // a heartbeat that is refused changes nothing
+			p.idle = !p.idle
+		}
 	})
 }
 
@@ -235,6 +238,7 @@ func (a *author) wait() step {
 		a.running = nil
 		millis := pick(a, 3*day, 25*day, 150*day, 400*day)
 		return step{fmt.Sprintf("all programs stop, and %d days pass", millis/day), func(w *world) {
+			w.drain()
 			for _, p := range slices.Clone(w.programs) {
 				w.stop(p)
 			}

@@ -150,10 +150,15 @@ func (w *world) judgeUses(product core.ProductID, charges []charge) {
 		uses[w.byLease[c.LeaseID]] += c.Uses
 	}
 	for _, p := range w.granted {
-		l, dead := &p.lease, p.earlier
+		l, dead, most := &p.lease, p.earlier, p.lease.Count
+		for _, was := range w.left {
+			if was.lease.ID == l.ID {
+				most = max(most, was.lease.Count)
+			}
+		}
 		switch {
 		case l.ProductID != product || l.IssuedMillis <= w.upgraded:
-		case uses[p] > l.Count:
+		case uses[p] > most:
 			w.broken("M2", "a lease is charged more uses than it has seats", "%s: %d", p.name, uses[p])
 		case dead != nil && dead.lease.ProductID == product && dead.expired != 0 && uses[p] > l.Count-own(&dead.lease) && dead.lease.IssuedMillis > w.upgraded &&
 			len(w.pools[product]) == 1 && w.pools[product][0].Revision == 1 && w.metering(product).FreeMinutes == 0:

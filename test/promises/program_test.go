@@ -35,10 +35,11 @@ type program struct {
 
 // fate is what the parts of a job have in common.
 type fate struct {
-	idle  bool
-	dead  bool // it sends nothing any more
-	ended bool // its lease was returned or released
-	lost  bool // one of its leases has ended by itself
+	reweighed bool // the weight of one of its leases has changed while it was dead
+	idle      bool
+	dead      bool // it sends nothing any more
+	ended     bool // its lease was returned or released
+	lost      bool // one of its leases has ended by itself
 }
 
 func (p *program) granted() bool { return p.lease.Count > 0 }
@@ -123,8 +124,8 @@ func (w *world) checkOut(p *program, continues bool) {
 	case r.Ticket != nil:
 		if t := before.ticket(p); t == nil || t.Place == 0 {
 			w.say("%s waits in place %d", p.name, r.Ticket.Place)
-			// A cap may have been reached since the offer, and a ticket of format 2 tells its version with its next request.
-			capped, untold := len(w.settings.Caps) > 0 && p.wish.AllowOverage, polled <= w.upgraded && p.format != w.format
+			// Overage may have been capped or denied since the offer, and a ticket of format 2 tells its version with its next request.
+			capped, untold := p.wish.AllowOverage && !w.mayPay(p), polled <= w.upgraded && p.format != w.format
 			if t != nil && w.judged() && !capped && !w.yields(p) && w.licenses[t.LicenseID].inForce(w.now) && (!untold || w.hasVersion(w.licenses[t.LicenseID], p, true)) {
 				w.broken("S4", "an offer can't be taken", "by %s, of %s", p.name, t.LicenseID)
 			}
@@ -147,7 +148,10 @@ func (w *world) checkOut(p *program, continues bool) {
 	taken := map[core.ProductID]int64{}
 	for i, part := range p.job {
 		pool := part.lease.ProductID
-		w.judgeGrant(part)
+		w.judgeGrant(part, w.adds(part, before))
+		w.judgeChoice(part, free[i])
+		w.judgeCaps(part)
+		w.judgeSharing(part, before)
 		if r := free[i][pool]; r.product == part.product || !w.weighed {
 			r.committed, r.unused = r.committed-taken[pool], r.unused-taken[pool]
 			w.judgeOverage(part, r)

@@ -25,7 +25,7 @@ type again struct {
 func (s *sample) fair() int64 {
 	seats := s.most - s.overdue
 	for _, a := range s.twice {
-		if a.dead.expired != 0 {
+		if a.dead.expired != 0 && !a.dead.reweighed {
 			seats -= a.seats
 		}
 	}
@@ -60,7 +60,7 @@ func (w *world) measure(at int64, unsure bool) {
 				continue
 			}
 			p, overdue := w.byLease[l.ID], l.ExpiresMillis <= at
-			if all += l.Count; overdue || p.dead || at < l.IssuedMillis+int64(w.metering(product).FreeMinutes)*minute {
+			if all += l.Count; p.lease.ExpiresMillis <= at || p.dead || at < l.IssuedMillis+int64(w.metering(product).FreeMinutes)*minute {
 				s.least -= own(l)
 			}
 			switch next := p.again; {

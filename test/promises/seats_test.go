@@ -126,7 +126,7 @@ func (w *world) rooms(p *program) map[core.ProductID]room {
 	for _, pool := range products {
 		its := w.takes(p, pool)
 		if its.Units > 0 && !w.shutOut(pool, p.person()) && !w.shutOut(its.ProductID, p.person()) &&
-			(p.wish.Options.BorrowMillis == 0 || w.rules[pool].BorrowLowWater == 0) {
+			(p.wish.Options.BorrowMillis == 0 || w.rules[pool].BorrowLowWater+w.rules[its.ProductID].BorrowLowWater == 0) {
 			rooms[pool] = w.room(p, pool)
 		}
 	}
@@ -146,7 +146,7 @@ func (w *world) room(p *program, product core.ProductID) (r room) {
 	if first && p.wish.Options.Waits && (!p.inJob() || len(w.seen.tickets) == 0) {
 		leases = w.withoutIdle(product)
 	}
-	r.open, r.product = w.withinOwnLimits(p, product, holds), w.takes(p, product).ProductID
+	r.open, r.product = w.withinLimits(p, product), w.takes(p, product).ProductID
 	by := useByLicense(leases)
 	for _, l := range w.pools[product] {
 		u := by[l.ID]
@@ -275,9 +275,10 @@ func (w *world) judgeLists() {
 			w.broken("S4", "a license counts other seats than its leases have", "%s: %d+%d, and the leases %+v", l.License.ID, l.CommitInUse, l.OverageInUse, u)
 		}
 	}
-	if held < 0 {
+	if held < 0 && !slices.ContainsFunc(v.tickets, func(t license.Ticket) bool { return t.Place > 0 }) {
 		w.broken("S4", "seats are held that no list shows", "%d", -held)
 	}
+	w.judgeReservedOnce(reserved)
 	for _, product := range products {
 		if most := w.reserved(product, v.leases, person{}); reserved[product] > most {
 			w.broken("S4", "seats are reserved for those who have theirs", "%s: %d, not %d", product, reserved[product], most)
@@ -303,9 +304,9 @@ func (w *world) judgeLists() {
 }
 
 // judgeGrant judges the lists after a grant.
-func (w *world) judgeGrant(p *program) {
+func (w *world) judgeGrant(p *program, adds bool) {
 	lease, product, by := &p.lease, p.lease.ProductID, useByLicense(w.seen.leases)
-	w.judgeWeight(p)
+	w.judgeWeight(p, adds)
 	if w.shutOut(product, p.person()) || lease.OverageCount > 0 && (!p.wish.AllowOverage || lease.Borrowed()) {
 		w.broken("S1", "a grant is against a rule or the caller's wish", "%s", p.name)
 	}
@@ -314,7 +315,7 @@ func (w *world) judgeGrant(p *program) {
 		if is, _ := w.named(l, p.wish.User); !l.inForce(w.now) || !w.hasVersion(l, p, false) || !is {
 			w.broken("S1", "a grant is of a license that is closed to the caller", "%s gets %s", p.name, l)
 		}
-		if u := by[l.ID]; part.Count > 0 && u.all > l.Total || part.Count > part.OverageCount && u.committed() > l.CommitQty {
+		if u := by[l.ID]; adds && (part.Count > 0 && u.all > l.Total || part.Count > part.OverageCount && u.committed() > l.CommitQty) {
 			w.broken("S1", "a grant exceeds its license", "%+v of %s", u, l)
 		}
 	}
@@ -322,12 +323,14 @@ func (w *world) judgeGrant(p *program) {
 	for _, l := range w.pools[product] {
 		live += by[l.ID].all
 	}
-	if own(lease) > 0 && live > bought {
+	if adds && live > bought {
 		w.broken("S1", "a grant exceeds what was bought", "%d seats of %s are in use, and %d are licensed", live, product, bought)
 	}
-	w.judgeAllPools(p)
+	if adds {
+		w.judgeAllPools(p)
+	}
 	for _, rule := range w.rulesFor(product, license.RuleMax, p.person()) {
-		if u, _ := w.under(rule, p.person(), product, w.seen.leases, nil); own(lease) > 0 && u.all > rule.Number {
+		if u, _ := w.under(rule, p.person(), product, w.seen.leases, nil); adds && u.all > rule.Number {
 			w.broken("S1", "a grant exceeds a max", "%d seats under %+v", u.all, rule)
 		}
 	}
@@ -338,25 +341,29 @@ func (w *world) judgeGrant(p *program) {
 
 // judgeBorrowing judges the time from which on a program has newly borrowed its seats.
 func (w *world) judgeBorrowing(p *program, from int64) {
-	pool := w.pools[p.lease.ProductID]
-	for _, ending := range pool {
-		at := max(from, ending.end())
-		if at >= p.lease.ExpiresMillis || !w.judged() {
+	now := w.now
+	defer func() { w.now = now }()
+	for _, ending := range slices.Concat(w.pools["cad"], w.pools["sim"]) {
+		if w.now = max(from, ending.end()); w.now >= p.lease.ExpiresMillis || !w.judged() || ending.ProductID != p.lease.ProductID && w.poolOf(p) == p.lease.ProductID {
 			continue
 		}
-		var left int64
-		for _, l := range pool {
-			if l.runs(at) {
+		pool, left, largest := w.poolOf(p), int64(0), map[string]int64{}
+		for _, l := range w.pools[pool] {
+			if l.runs(w.now) {
 				left += l.CommitQty
 			}
 		}
 		for _, l := range w.seen.leases {
-			if l.ProductID == p.lease.ProductID && l.Borrowed() && l.ExpiresMillis > at {
-				left -= l.Count
+			if o := w.byLease[l.ID]; l.Borrowed() && l.ExpiresMillis > w.now && w.poolOf(o) == pool && (l.ProductID == pool || pool != p.lease.ProductID) {
+				holder := o.name
+				if w.shares(pool) {
+					holder = "" // by user or by host, any may share
+				}
+				largest[holder] = max(largest[holder], w.wants(o, pool))
 			}
 		}
-		if left < 0 {
-			w.broken("S1", "more is borrowed than was bought for that time", "%s: %d too many at %s", p.name, -left, clock(at))
+		if left -= total(largest); left < 0 || w.wants(p, pool) == 0 || w.bought(pool) == 0 {
+			w.broken("S1", "more is borrowed than was bought for that time", "%s: %d too many at %s", p.name, -left, clock(w.now))
 		}
 	}
 }

@@ -125,8 +125,16 @@ func (w *world) convert(v *view) {
 		if inUnits(l); l.ProductID != p.lease.ProductID {
 			w.follow(p, l)
 		}
-		if product != p.product || count != p.wish.Count || l.ProductID != p.lease.ProductID || l.Count != p.lease.Count {
-			w.broken("S2", "a lease changes its product or its units", "%s: %+v", p.name, l)
+		if product != p.product || count != p.wish.Count {
+			w.broken("S2", "a lease changes its product or its count", "%s: %+v", p.name, l)
+		}
+		if l.Count != p.lease.Count {
+			was := *p
+			p.reweighed = p.dead
+			w.left, p.lease.Count, p.lease.OverageCount = append(w.left, &was), l.Count, 0
+		}
+		if units := w.wants(p, l.ProductID); units > 0 && l.Count != units && p.format == w.format { // format 2 keeps no version
+			w.broken("S1", "a lease counts at another weight than the lowest in force", "%s has %d", p.name, l.Count)
 		}
 		if lic := w.licenses[l.LicenseID]; extra(l).Attributes != lic.Seats.Attributes && (!lic.AddOn || lic.Seats.Attributes != "") {
 			w.broken("S1", "a lease has other attributes than its license", "%s: %s", p.name, extra(l).Attributes)
@@ -147,9 +155,7 @@ func (w *world) follow(p *program, l *license.Lease) {
 	w.left = append(w.left, &was)
 	p.lease.ProductID, p.lease.Count, p.lease.OverageCount, p.dropped = l.ProductID, l.Count, 0, 0
 	p.declined = p.declined || w.metering(was.lease.ProductID).Unit == core.UnitUse || !w.oneMeter(was.lease.ProductID)
-	if l.Count != w.wants(p, l.ProductID) && p.format == w.format { // format 2 keeps no version
-		w.broken("S1", "a lease passes on by another weight than the lowest in force", "%s has %d", p.name, l.Count)
-	}
+
 }
 
 // reservedByWeights returns the most units of a pool that the rules of its components reserve.
@@ -185,13 +191,34 @@ func total(by map[string]int64) (n int64) {
 	return n
 }
 
-// withinOwnLimits reports whether the limits of a product with a weight surely leave room for a program.
-func (w *world) withinOwnLimits(p *program, pool core.ProductID, holds []license.Ticket) bool {
-	product := w.takes(p, pool).ProductID
-	return product == pool || !slices.ContainsFunc(w.rulesFor(product, license.RuleMax, p.person()), func(r license.SeatRule) bool {
-		most, _ := w.underOwnRule(r, p, product, pool)
-		return most+sum(holds)+p.wish.Count > r.Number
-	})
+// withinLimits reports whether the limits of a program's product and of a pool's, which count all pools, surely leave room for it.
+func (w *world) withinLimits(p *program, pool core.ProductID) bool {
+	held := sum(w.seen.lingering) + w.mayKeep(p, pool)
+	if p.inJob() {
+		held += w.mayKeep(p, otherPool(pool))
+	}
+	for _, t := range w.seen.tickets {
+		if w.byIntent[t.Intent].fate != p.fate {
+			held += t.Count
+		}
+	}
+	for _, product := range []core.ProductID{w.takes(p, pool).ProductID, pool} {
+		if product == pool && w.heaviest[[2]core.ProductID{otherPool(pool), product}] == 0 {
+			continue // see room
+		}
+		for _, r := range w.rulesFor(product, license.RuleMax, p.person()) {
+			u, _ := w.under(r, p.person(), product, w.seen.leases, nil)
+			for _, other := range products {
+				if most, _ := w.underOwnRule(r, p, product, other); other != product {
+					u.all += most
+				}
+			}
+			if u.all+held > r.Number {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // beyondOtherPools returns the most seats of a product that run in other pools than one, where those have too few for them.
@@ -228,27 +255,27 @@ func (w *world) bought(pool core.ProductID) (seats int64) {
 	return seats
 }
 
-// judgeAllPools judges a grant by what all pools together allow of its product. Leases may have been granted by lower weights, or share.
+// judgeAllPools judges a grant by what all pools together allow of its product. Leases that may share don't count.
 func (w *world) judgeAllPools(p *program) {
 	var live, allowed int64
 	for _, pool := range products {
 		units := w.weight(pool, p.product, "").Units
 		for _, l := range w.seen.leases {
 			if o := w.byLease[l.ID]; l.ProductID == pool && o.product == p.product && !w.shares(pool) {
-				live, units = live+o.wish.Count, min(units, l.Count/o.wish.Count)
+				live += o.wish.Count
 			}
 		}
 		if units > 0 {
 			allowed += w.bought(pool) / units
 		}
 	}
-	if live > allowed && own(&p.lease) > 0 {
+	if live > allowed {
 		w.broken("S1", "a grant exceeds what was bought in all pools", "%d seats of %s are in use, and %d are licensed", live, p.product, allowed)
 	}
 }
 
 // judgeWeight judges a grant by its product's weight and rules.
-func (w *world) judgeWeight(p *program) {
+func (w *world) judgeWeight(p *program, adds bool) {
 	pool := p.lease.ProductID
 	if !slices.Contains(p.products(), p.product) || p.lease.Count != w.wants(p, pool) {
 		w.broken("S1", "a grant is not by the lowest weight in force", "%s has %d for %s", p.name, p.lease.Count, p.product)
@@ -260,7 +287,11 @@ func (w *world) judgeWeight(p *program) {
 		joins := slices.ContainsFunc(w.seen.leases, func(l license.Lease) bool {
 			return l.ID != p.lease.ID && w.byLease[l.ID].product == p.product && (l.User == p.lease.User || l.Hostname == p.lease.Hostname)
 		})
-		if _, least := w.underOwnRule(r, p, p.product, pool); p.product != pool && least > r.Number && !(joins && w.shares(pool)) {
+		_, least := w.underOwnRule(r, p, p.product, pool)
+		if _, more := w.underOwnRule(r, p, p.product, otherPool(pool)); w.weight(otherPool(pool), p.product, "").Units > 0 {
+			least += more
+		}
+		if (p.product != pool || adds) && least > r.Number && !(joins && w.shares(pool)) {
 			w.broken("S1", "a grant exceeds a max of its product", "%d seats under %+v", least, r)
 		}
 	}
@@ -315,12 +346,11 @@ func (w *world) countRuns(now *view) {
 	for _, l := range w.seen.leases {
 		p := w.byLease[l.ID]
 		is := now.lease(l.ID)
-		if w.elected == w.now && (is == nil || is.ProductID != l.ProductID) {
+		unforeseen := w.elected == w.now || l.OverageCount > 0 && slices.ContainsFunc(w.pools[l.ProductID], func(l *sold) bool { return l.Seats.Metering.Unit.ByPerson() })
+		if unforeseen && (is == nil || is.ProductID != l.ProductID || is.Count != l.Count) {
 			w.unseen += l.Count * (w.now - w.looked)
 			for _, pool := range products {
-				if pool != l.ProductID {
-					w.passed += p.wish.Count * w.heaviest[[2]core.ProductID{pool, p.product}] * (w.now - w.looked)
-				}
+				w.passed += p.wish.Count * w.heaviest[[2]core.ProductID{pool, p.product}] * (w.now - w.looked)
 			}
 		}
 		for at := w.looked; at < w.now && p.product != l.ProductID; at = nextMonth(at) {

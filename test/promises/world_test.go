@@ -64,21 +64,22 @@ type world struct {
 
 	programs []*program // those with a ticket or a lease
 	granted  []*program
-	left     []*program // as they were in a pool that they have left
+	left     []*program // as they were in another pool, or by another weight
 	byName   map[string]*program
 	byIntent map[[16]byte]*program
 	byLease  map[core.LeaseID]*program
 
-	seen     *view
-	unseen   int64 // unit milliseconds of leases that have left their pool at some time within an outage
-	passed   int64 // what those may have had of another pool meanwhile
-	looked   int64
-	runs     map[runKey][3]int64 // checkouts, and milliseconds of seats and of units
-	lingered bool                // a seat has, at some time
-	samples  map[core.ProductID][]sample
-	earlier  []license.Overage // charged before the upgrade
-	outcomes []outcome
-	story    []string
+	seen      *view
+	unseen    int64 // unit milliseconds of leases that have changed their pool or weight within an outage, or with a person's period
+	passed    int64 // what those may have had meanwhile
+	looked    int64
+	runs      map[runKey][3]int64 // checkouts, and milliseconds of seats and of units
+	everRuled bool
+	lingered  bool // a seat has, at some time
+	samples   map[core.ProductID][]sample
+	earlier   []license.Overage // charged before the upgrade
+	outcomes  []outcome
+	story     []string
 }
 
 // breach is a broken promise.
@@ -236,6 +237,9 @@ func (w *world) pass(until int64) {
 		w.look()
 		if w.now%beatEvery == 0 {
 			w.beat(w.programs...)
+			if w.judged() {
+				w.judgeStaying()
+			}
 		}
 		for _, p := range slices.Clone(w.programs) {
 			if !p.granted() && !p.dead && p.polled+pollEvery <= w.now {
@@ -304,7 +308,7 @@ func (w *world) setRules(rules license.SeatRules) {
 		w.say("refused: %s", ack.Detail)
 		return
 	}
-	w.rules[rules.ProductID], w.sold = rules, w.now+1
+	w.rules[rules.ProductID], w.sold, w.everRuled = rules, w.now+1, true
 }
 
 func (w *world) setSettings(settings license.Rules) {
@@ -334,6 +338,7 @@ func (w *world) endHold(t license.Ticket, lingering bool) {
 
 // clear lets the dead leases expire and the programs stop, then ends all that an administrator can end. Only borrowed seats may be left.
 func (w *world) clear() {
+	w.drain()
 	if slices.ContainsFunc(w.programs, func(p *program) bool { return p.dead }) {
 		w.pass(w.now + ttl + minute)
 	}
