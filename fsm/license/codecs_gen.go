@@ -22546,8 +22546,8 @@ func (z *Outgoing) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Overage) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 14
-	o = append(o, 0x9e)
+	// array header, size 15
+	o = append(o, 0x9f)
 	o = msgp.AppendUint64(o, z.Sequence)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendUint64(o, uint64(z.LeaseID))
@@ -22562,6 +22562,7 @@ func (z *Overage) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Kept)
 	o = msgp.AppendBool(o, z.Masked)
 	o = msgp.AppendBool(o, z.ChargeMasked)
+	o = msgp.AppendString(o, string(z.Weighed))
 	return
 }
 
@@ -22702,6 +22703,18 @@ func (z *Overage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		{
+			var zb0006 string
+			zb0006, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Weighed")
+				return
+			}
+			z.Weighed = core.ProductID(zb0006)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -22716,7 +22729,7 @@ func (z *Overage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Overage) Msgsize() (s int) {
-	s = 1 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Uint64Size + msgp.Uint32Size + msgp.Uint64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize
+	s = 1 + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint64Size + msgp.StringPrefixSize + len(string(z.KeyID)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Currency)) + msgp.Int64Size + msgp.Uint64Size + msgp.Uint32Size + msgp.Uint64Size + msgp.Int64Size + msgp.BoolSize + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Weighed))
 	return
 }
 

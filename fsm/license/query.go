@@ -211,6 +211,8 @@ type Overage struct {
 	// other vendors too. ChargeMasked says so of the charge that it is or adjusts, and of that one's lease.
 	Masked       bool `since:"3"`
 	ChargeMasked bool `since:"3"`
+	// Weighed is the product with a weight whose lease was charged, or "".
+	Weighed core.ProductID `since:"4"`
 }
 
 // Price returns the price of a number of uses. It saturates at the largest amount instead of

@@ -265,7 +265,7 @@ func addedSince(l *seats.License, day int64) (seats int64) {
 func (v view) shortage(l *seats.License, now int64, c *license.Concern) error {
 	if p := l.Pool(); l == p.Lead() {
 		its := p.Unavailable()
-		c.Waiting = v.state.engine.Decider.ShownWith(l, its[l]).Waiting
+		c.Waiting = p.Lacking()
 		c.Full = p.Occupied().InUse() > 0 && !slices.ContainsFunc(p.InForce(), func(one *seats.License) bool {
 			shown := v.state.engine.Decider.ShownWith(one, its[one])
 			return shown.Available() > 0 && (one == l || one.Seats.NamedUsers == 0)
@@ -324,8 +324,11 @@ func (v view) spentUnder(c *license.Cap, month uint32, now int64) (string, []key
 	if k := v.tenant.Keys.ByID[c.KeyID]; k != nil && k.Spent.Month == month && !k.Ended(now) {
 		return cmp.Or(k.AppName, string(k.ID)), k.Spent.Sums
 	}
-	if l := v.tenant.Licenses[c.LicenseID]; l != nil && l.Pool().Lead().InForce(now) && l.Pool().Heeds(l.ID) {
-		uses, minor := l.Pool().Spent(month, l.Pool().Lead().Currency)
+	if l := v.tenant.Licenses[c.LicenseID]; l != nil && l.Pool().Heeds(l.ID) {
+		uses, minor, live := l.SpentUnderCap(month, l.Pool().Lead().Currency)
+		if !live && !l.Pool().Lead().InForce(now) {
+			return "", nil
+		}
 		return cmp.Or(l.ProductName, string(l.ProductID)), []keys.Sum{{Currency: l.Pool().Lead().Currency, Uses: uses, Minor: minor}}
 	}
 	return "", nil

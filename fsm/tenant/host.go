@@ -5,6 +5,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // host implements seats.Host.
@@ -43,8 +44,8 @@ func (h host) Granted(t *seats.Tenant, k *keys.Key, c *license.Checkout) {
 	whole(t).endRuns(k, c, h.m.state.Now)
 }
 
-func (h host) Charged(k *keys.Key, l *seats.License, uses, minor int64) {
-	for _, w := range notices.CapWarnings(h.m.state.engine.Decider, k, l, uses, minor) {
+func (h host) Charged(k *keys.Key, l *seats.License, product core.ProductID, uses, minor int64) {
+	for _, w := range notices.CapWarnings(h.m.state.engine.Decider, k, l, product, uses, minor) {
 		h.m.on(whole(l.Tenant())).notices().Warn(l, w)
 	}
 }

@@ -132,10 +132,10 @@ func TestJobsInOppositeOrderDontBlockEachOther(t *testing.T) {
 	d.enqueue(bob)
 	require.Len(t, inquire(d, license.QueryQueue, &license.ListQueue{LicenseID: "hpc"}).Items, 2)
 	d.giveBack(solver.ID)
-	require.Zero(t, d.state("solver").Held)
+	require.EqualValues(t, 1, d.state("solver").Held)
 	d.giveBack(cores.ID)
-	d.giveBack(d.claim(bob))
-	d.claim(ann)
+	d.giveBack(d.claim(ann)) // each has no priority for one of its products
+	d.claim(bob)
 }
 
 func TestSeatsAreKeptForTheFirstJobOnly(t *testing.T) {
@@ -148,9 +148,12 @@ func TestSeatsAreKeptForTheFirstJobOnly(t *testing.T) {
 		d.enqueue(jobs[i])
 	}
 	require.Nil(t, carryOut(d, license.OpCheckout, d.patientJob("ann", item("other", 1), item("hpc", 8))).Ticket)
-	d.seatOf("hpc", "bob", 4)
-	turnDown(d, license.OpCheckout, d.wishFor("hpc", "cem", 1), core.LicenseUnavailable, core.WhySeatsKept.Text())
+	bob := d.seatOf("hpc", "bob", 5)
 	d.giveBack(solver.ID)
+	d.provide("solver", 3, 0)
+	require.EqualValues(t, 1, d.state("solver").Held)
+	turnDown(d, license.OpCheckout, d.wishFor("hpc", "cem", 1), core.LicenseUnavailable, core.WhySeatsKept.Text())
+	d.giveBack(bob.ID)
 	for _, c := range jobs {
 		d.giveBack(d.claim(c))
 	}
@@ -317,11 +320,15 @@ func TestRoomUnderALimitIsKeptForOneJob(t *testing.T) {
 func TestTicketsBehindAJobDontWakeEachOtherForever(t *testing.T) {
 	d := jobDesk(t, 1, 50)
 	d.rulesOf("hpc", maxFor("a*", 3), license.SeatRule{Kind: license.RuleMax, By: license.TraitHost, Name: "farm", Number: 2})
+	d.provide("solver", 3, 0)
 	d.seatOf("solver", "x", 1)
-	for _, c := range []*license.Checkout{d.patientJob("a0", item("hpc", 2), item("solver", 1)), d.patientWish("a1", 1), d.patientWish("a2", 2)} {
+	cores := d.seatOf("hpc", "y", 50)
+	for _, c := range []*license.Checkout{d.patientJob("a0", item("hpc", 2), item("solver", 3)), d.patientWish("a1", 1), d.patientWish("a2", 2)} {
 		c.ProductID, c.Caller.Hostname = "hpc", "farm"
 		d.enqueue(c)
 	}
+	d.giveBack(cores.ID)
+	require.EqualValues(t, 2, d.state("hpc").Held)
 	require.Nil(t, d.m.Due(d.now))
 }
 

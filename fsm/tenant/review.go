@@ -202,7 +202,7 @@ func (i inventory) Short(id core.LicenseID) bool {
 		if p := l.Pool(); notices.MarksAddUp(p, i.store.Format()) {
 			used, limit = p.Occupied().Overage, p.Limit().MaxOverage
 		}
-		if shown.Waiting > 0 || notices.Reached(0, used, limit) > 0 {
+		if of.Pool().Lacking() > 0 || notices.Reached(0, used, limit) > 0 {
 			return true
 		}
 		full = full && shown.Available() <= 0

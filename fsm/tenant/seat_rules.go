@@ -93,8 +93,11 @@ func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 	return ""
 }
 
-// reservable returns the committed seats of a product: its own, or else the most that any pool has for it by a weight.
+// reservable returns the committed seats of a product in all of its pools. Before format 4, only one pool counts.
 func (s *state) reservable(t *tenant, product core.ProductID) (seats int64, licensed bool) {
+	if lic := s.engine.Decider.LicenseOf(&t.Tenant, &license.Checkout{ProductID: product}); s.Format >= 4 && lic != nil && lic.Pool().Committed(product) > 0 {
+		return lic.Pool().Committed(product), true
+	}
 	if lic, code, _ := s.engine.Decider.FindLicense(&t.Tenant, "", product); code == core.OK {
 		return lic.Pool().Limit().CommitQty, true
 	}

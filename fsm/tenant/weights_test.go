@@ -165,7 +165,7 @@ func TestRenewalWithOtherWeights(t *testing.T) {
 	require.EqualValues(t, "more", mesher.LicenseID, "an add-on has the pool's weights")
 
 	d.work(midnight-d.now+day, solver.ID, mesher.ID)
-	require.EqualValues(t, 20, d.beat(solver.ID).Lease.Extra.Units)
+	require.EqualValues(t, 32, d.beat(solver.ID).Lease.Extra.Units)
 	require.NotZero(t, d.beat(mesher.ID).Lease.Extra.GraceMillis)
 	require.Equal(t, core.LicenseNotActive, d.try(d.wishFor("mesher", "cem", 1)).Code)
 	d.work(5*day, solver.ID, mesher.ID)
@@ -272,7 +272,7 @@ func TestTicketHasItsReservationInEachPool(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("own", 1, 0, licensedProduct("solver"))
 	d.tokens("tokens", 6, 0)
-	d.rulesOf("solver", license.SeatRule{Kind: license.RuleReserve, By: license.TraitUser, Name: "ci*", Number: 1})
+	d.rulesOf("solver", license.SeatRule{Kind: license.RuleReserve, By: license.TraitUser, Name: "ci*", Number: 2})
 	d.seatOf("solver", "ci-1", 1)
 	second := d.seatOf("solver", "ci-2", 1)
 	d.seatOf("tokens", "ann", 1)

@@ -66,15 +66,15 @@ func RaisePeak(l *seats.License, f fsm.Format) (*seats.License, *mails.Warning) 
 }
 
 // CapWarnings returns a warning for each mark of a monthly cap that a charge has reached. The counters already include the charge.
-func CapWarnings(d seats.Decider, k *keys.Key, l *seats.License, charged, cost int64) (all []*mails.Warning) {
+func CapWarnings(d seats.Decider, k *keys.Key, l *seats.License, product core.ProductID, charged, cost int64) (all []*mails.Warning) {
 	caps := l.Tenant().Settings.Caps
 	for i := range caps {
 		c := &caps[i]
-		uses, minor, concerned := d.Under(c, k, l)
+		uses, minor, added, concerned := d.Under(c, k, l, product, charged)
 		if !concerned {
 			continue
 		}
-		if percent := Reached(uses-charged, uses, c.MaxUses); percent > 0 {
+		if percent := Reached(uses-added, uses, c.MaxUses); percent > 0 {
 			all = append(all, &mails.Warning{KeyID: c.KeyID, Meter: mails.MeterUses, Percent: percent, Used: Count(uses), Limit: Count(c.MaxUses)})
 		}
 		if percent := Reached(minor-cost, minor, c.MaxMinor); percent > 0 && seats.CountsMoney(c, l.Currency) {

@@ -104,3 +104,37 @@ func (p *Set) IdleMillisOf(product core.ProductID) int64 {
 	}
 	return p.IdleMillis
 }
+
+// Reserving returns a product's rules for a pool that keeps only some of its reserved seats: up to most, after the first skipped.
+func (p *Set) Reserving(skipped, most int64) *Set {
+	if skipped == 0 && most >= p.ReservedSeats {
+		return p
+	}
+	part := *p
+	part.Rules, part.ReservedSeats = slices.Clone(p.Rules), 0
+	for _, i := range p.Reserves {
+		r := &part.Rules[i]
+		before := min(skipped, r.Number)
+		r.Number, skipped = min(r.Number-before, most-part.ReservedSeats), skipped-before
+		part.ReservedSeats += r.Number
+	}
+	return &part
+}
+
+// ProductOf returns the product that one of a pool's limits was set for.
+func (p *Set) ProductOf(k Limit) core.ProductID {
+	if k.OfComponent() {
+		return p.Components[k.Rule/PerComponent-1].ProductID
+	}
+	return p.ProductID
+}
+
+// LimitLike returns the limit of this pool that is the same as another pool's limit of a product, if it has the product's rules.
+func (p *Set) LimitLike(k Limit, product core.ProductID) (Limit, bool) {
+	k.Rule %= PerComponent
+	at, found := p.findComponent(product)
+	if found {
+		k.Rule += uint32(at+1) * PerComponent
+	}
+	return k, found || p.ProductID == product
+}

@@ -87,6 +87,7 @@ func (e *Engine) newAttempt(r request, ticket *Hold) *attempt {
 		a.options = *c.Options
 	}
 	a.want = want{Requester: rules.NewRequester(k, c.User, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket, preview: r.preview}
+	a.site = isSite(c.Caller.Fingerprint)
 	a.Version, a.overage = e.Decider.versionOf(c), c.AllowOverage && !a.borrows() && !(a.options.Waits && t.Settings.DenyWaiting)
 	a.by, a.quote.code, a.quote.detail = e.addProduct(a, c.ProductID)
 	if a.quote.code == core.InvalidField { // the caller's mistake, which a fallback would hide
@@ -234,15 +235,15 @@ func (e *Engine) refuseAttempt(a *attempt) {
 	}
 }
 
-// choose returns the pool that would serve a checkout without a ticket, preferring committed seats of any pool to overage.
+// choose returns the pool that would serve a checkout without a ticket, preferring committed seats of any pool, and then the cheapest overage.
 // If there is none, it returns nil and leaves the refusal in the attempt.
 func (qu *queue) choose(a *attempt) (served *Pool, best quote) {
 	for _, p := range a.pools {
-		kept := qu.aheadOfPosition(p, a.position(p))
+		kept := qu.aheadOfPosition(p, a.position(p), &a.want)
 		q := qu.decider.quote(p, &a.want, kept)
 		qu.requoteAfterShifting(p, &a.want, &q, kept)
 		switch own := a.by != nil && p == a.by.pool; {
-		case q.code == core.OK && (served == nil || q.overage == 0):
+		case q.code == core.OK && (served == nil || q.overage == 0 || qu.decider.cheaper(placing{p, q}, placing{served, best})):
 			served, best = p, q
 		case q.code != core.OK && own:
 			a.quote = q
@@ -284,6 +285,7 @@ func (e *Engine) seat(p *Pool, a *attempt, q *quote) {
 	if a.ticket == nil || a.ticket.waits() { // an offer has already taken the lingering seats
 		e.Ledger.stopLingering(p, a.User, q)
 	}
+	e.Ledger.takeShared(p, &a.want, q)
 	x := q.extra(p)
 	x.Project, x.Borrowed, x.Machine = a.options.Project, a.borrows(), a.options.Machine
 	if p.pooled {

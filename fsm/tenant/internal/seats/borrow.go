@@ -2,12 +2,14 @@ package seats
 
 import (
 	"cmp"
-	"slices"
+	"iter"
+	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -39,89 +41,38 @@ func (l *License) lends(millis int64) (core.Code, string) {
 	return core.OK, ""
 }
 
-// borrowable returns how many seats can be borrowed at a time.
-func (p *Pool) borrowable() int64 { return max(0, p.limit.CommitQty-p.rules().BorrowLowWater) }
-
-// daysLentAt returns the longest borrowing, in days, that the licenses in force at a later time allow. It returns 0 if they have no room for l
-// beside the other borrowed leases that last until then. After its own license ends, l needs newly added seats, because it is
-// unknown who will hold the existing ones.
-func (d Decider) daysLentAt(l *Lease, at int64) (days int64) {
-	p := l.pool
-	if !l.includedIn(func(lic *License) bool { return lic.InForce(at) }) {
-		return 0
-	}
-	unlicensed, since := l.unlicensedAt(at)
-	usable := func(lic *License) bool {
-		code, _ := lic.acceptsVersion(l.licensedVersion(), d.Format)
-		return code == core.OK && lic.Seats.BorrowDays > 0 && (lic.Seats.NamedUsers == 0 || l.license.Seats.NamedUsers > 0)
-	}
-	all, lent, fresh := -p.rules().BorrowLowWater-l.ownSeats(), -l.ownSeats(), -unlicensed // seats that are left for others
-	var apart []*License                                                                   // in force, but not for this lease
-	for _, lic := range p.licenses {
-		if !lic.InForce(at) || lic.superseded(at) {
-			continue
-		}
-		all += lic.CommitQty
-		if usable(lic) {
-			lent, fresh, days = lent+lic.CommitQty, fresh+lic.newSeatsSince(since), max(days, int64(lic.Seats.BorrowDays))
-		} else {
-			apart = append(apart, lic)
-		}
-	}
-	if min(all, lent) >= p.index.borrowed && (unlicensed == 0 || fresh >= p.index.borrowed) {
-		return days
-	}
-	for _, other := range p.leases {
-		if other != l && other.Borrowed() && other.expires > at {
-			seats, _ := other.unlicensedAt(at)
-			all, lent, fresh = all-other.ownSeats(), lent-other.ownSeats()+other.seatsAt(at, apart), fresh-seats
-		}
-	}
-	if min(all, lent) < 0 || unlicensed > 0 && fresh < 0 {
-		return 0
-	}
-	return days
+func isSite(fingerprint string) bool {
+	return strings.HasPrefix(fingerprint, core.SiteFingerprintPrefix)
 }
 
-// seatsAt returns how many of the lease's committed seats will belong to the given licenses at a later time.
-func (l *Lease) seatsAt(at int64, licenses []*License) (seats int64) {
-	for _, s := range l.allocations() {
-		if slices.Contains(licenses, l.pool.tenant.License(s.License).successorAt(at)) {
-			seats += s.Commit
-		}
-	}
-	return seats
-}
+// borrowedLeases yields a pool's borrowed leases, oldest first.
+func (p *Pool) borrowedLeases() iter.Seq[*Lease] { return cmp.Or(p.index, &poolIndex{}).lent.All() }
 
-// unlicensedAt returns the seats of a lease whose licenses have ended without a successor by a time, and when the last of them did.
-func (l *Lease) unlicensedAt(at int64) (seats, since int64) {
-	for _, s := range l.allocations() {
-		if end := l.pool.tenant.License(s.License).placeEnds(); end <= at {
-			seats, since = seats+s.Commit, max(since, end)
+// belowFloor returns the Reason why more of a pool's seats can't be borrowed for a product: too few would stay online, of that
+// product or of the pool's. Otherwise it returns "".
+func (p *Pool) belowFloor(product core.ProductID, more int64) string {
+	for _, product := range []core.ProductID{p.lead.ProductID, product} {
+		pools, floor := []*Pool{p}, cmp.Or(p.tenant.Rules.ByProduct[product], rules.None).BorrowLowWater
+		if p.tenant.unified() {
+			pools = append(pools, p.siblings(product)...)
+		} else if product != p.lead.ProductID {
+			break
+		}
+		var all, online int64
+		for _, one := range pools {
+			left := one.limit.CommitQty - one.indexed().borrowed
+			if one == p {
+				left -= max(0, more)
+			}
+			if units := one.unitsOf(product); units > 0 {
+				all, online = all+one.limit.CommitQty/units, online+max(0, left)/units
+			}
+		}
+		if online < floor {
+			return core.WhyBorrowFloor.Text(max(0, all-floor))
 		}
 	}
-	return seats, since
-}
-
-// endBorrowings ends the borrowed leases that expire with their license at the pool's boundary. It does not wait for the next Expire,
-// because they would block the leases that are reassigned at that boundary.
-func (ls *Leases) endBorrowings(p *Pool) {
-	if p.index == nil || p.index.borrowed == 0 {
-		return
-	}
-	over := slices.DeleteFunc(slices.Clone(p.leases), func(l *Lease) bool {
-		if !l.Borrowed() || l.expires != p.boundary {
-			return true
-		}
-		unlicensed, _ := l.unlicensedAt(p.boundary)
-		return unlicensed == 0 && !l.extra.Shortened
-	})
-	slices.SortFunc(over, oldestFirst)
-	for _, l := range over[:min(len(over), ExpireBatch)] {
-		ls.endLease(l, core.EndExpired)
-		ls.describeLease(audit.ActionExpire, audit.Success, l)
-		ls.recordAudit(p.tenant)
-	}
+	return ""
 }
 
 // refuseExtension returns why a lease can't be borrowed for longer, or OK.
@@ -149,13 +100,15 @@ func (d Decider) refuseExtension(l *Lease, h *license.Heartbeat) (core.Code, str
 		}
 		named = named && lic.admits(a.User)
 	}
-	switch f := p.match(a); {
+	switch f, floor := p.match(a), p.belowFloor(l.Product(), 0); {
 	case f.Refusal != "":
 		return core.SeatNotAllowed, f.Refusal
 	case !named:
 		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
-	case p.index.borrowed > p.borrowable():
-		return core.BorrowNotAllowed, core.WhyBorrowFloor.Text(p.borrowable())
+	case p.index.borrowed > p.limit.CommitQty:
+		return core.BorrowNotAllowed, core.WhyBorrowFloor.Text(max(0, p.limit.CommitQty-p.rules().BorrowLowWater))
+	case floor != "":
+		return core.BorrowNotAllowed, floor
 	case p.Recounting:
 		return core.Overloaded, core.WhyRecounting.Text()
 	}

@@ -43,6 +43,9 @@ func (cs *Charges) book(l *License, lease *Lease, cause license.Cause, uses, fee
 		Uses: uses, PriceMinor: fee, Currency: l.Currency, AtMillis: cs.Now, Cause: cs.Host.CauseNumber(t, cause),
 		Masked: masked, ChargeMasked: masked,
 	}
+	if cs.Format >= 4 && p.index != nil {
+		cs.attribute(l, lease, cause.Shared)
+	}
 	if x := lease.extra; x != nil && (x.Kept > 0 || x.Waited) {
 		cs.noteAvoidable(l, lease)
 	}
@@ -53,7 +56,7 @@ func (cs *Charges) book(l *License, lease *Lease, cause license.Cause, uses, fee
 	cs.keyBytes = layout.Key448(cs.keyBytes, layout.PrefixOverage, t.Number, cs.Month(), t.OverageSequence)
 	cs.put(cs.keyBytes, &cs.overage)
 	cs.refunds.changed(lease, leaseChange{charged, uses})
-	cs.Host.Charged(k, l, uses, minor)
+	cs.Host.Charged(k, l, lease.Product(), uses, minor)
 }
 
 // noteAvoidable records in cs.overage how many uses were due to kept seats, and totals the cost that the tenant's rules could have avoided.

@@ -192,6 +192,9 @@ func (cs *Charges) freeCaps(t *Tenant, l *License, o *license.Overage, uses, min
 	month := cs.Month()
 	taken := l.Usage.TakenIn(month)
 	taken.Uses, taken.Minor = taken.Uses+uses, txn.AddUp(taken.Minor, minor)
+	if o.Weighed != "" {
+		l.Usage.ChargeFor(month, o.Weighed, -uses, -minor)
+	}
 	if o.PriceMinor == 0 {
 		cs.freeIncluded(l, o, uses)
 	}

@@ -70,7 +70,7 @@ func (d Decider) seats(t *Tenant, k *keys.Key, lic *License, c *license.Checkout
 		return commit, overage, 0, code
 	}
 	credited = min(overage, d.credit(holder{lic.pool, k, c.User}, c.Caller.Hostname))
-	if charged := overage - credited; charged > 0 && d.capPassed(k, lic.pool, []stored.Allocation{{License: lic.number, Commit: commit, Overage: overage}}, charged) {
+	if charged := overage - credited; charged > 0 && d.capPassed(k, lic.pool, lic.ProductID, []stored.Allocation{{License: lic.number, Commit: commit, Overage: overage}}, charged) {
 		return 0, 0, 0, core.OverageCapReached
 	}
 	return commit, overage, credited, core.OK

@@ -104,12 +104,17 @@ type refunds struct {
 	leases  *Leases
 	pools   improver
 
-	credits container.Queue[*credit] // ordered by expiry
-	charged map[uint64]bool          // leases, for nextInLine
+	credits   container.Queue[*credit] // ordered by expiry
+	continued bool                     // a lease of its own pool has continued the one that is dying
+	charged   map[uint64]bool          // leases, for nextInLine
 }
 
-// improver replaces a lease's overage with committed or cheaper seats. most limits the committed seats that it takes.
-type improver interface{ improveAfterTickets(l *Lease, most int64) }
+// improver gives a lease better seats than its overage.
+type improver interface {
+	improveAfterTickets(l *Lease, most int64)
+	relieve(l *Lease)
+	move(leases []*Lease, to *Pool, overage bool, kept *ahead) bool
+}
 
 // New returns an engine without tenants.
 func New(in *Env) *Engine {

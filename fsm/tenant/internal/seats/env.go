@@ -58,7 +58,7 @@ type Host interface {
 	Granted(*Tenant, *keys.Key, *license.Checkout)
 	// OverageGranted and Charged report events that may trigger a warning.
 	OverageGranted(*License)
-	Charged(k *keys.Key, l *License, uses, minor int64)
+	Charged(k *keys.Key, l *License, product core.ProductID, uses, minor int64)
 }
 
 func (e *Env) put(key []byte, r msgp.Marshaler) {

@@ -10,33 +10,6 @@ import (
 // A product with a weight can run in several pools. Its excess in a pool is the seats that its leases hold beyond the licenses in force,
 // because they could not be transferred. The product's other pools keep room for the excess.
 
-// siblings returns the other pools of the same vendor that have or had a product.
-func (p *Pool) siblings(product core.ProductID) (others []*Pool) {
-	t := p.tenant
-	if t.Weighing[product] == nil && product == p.lead.ProductID {
-		return nil
-	}
-	for _, licenses := range [...][]*License{t.Products[product], t.Weighing[product]} {
-		for _, l := range licenses {
-			if l.pool != p && l.VendorID == p.lead.VendorID && !slices.Contains(others, l.pool) {
-				others = append(others, l.pool)
-			}
-		}
-	}
-	return others
-}
-
-// unitsOf returns how many of the pool's seats one seat of a product takes, or 0 if the product has no weight in force.
-func (p *Pool) unitsOf(product core.ProductID) int64 {
-	if product == p.lead.ProductID {
-		return 1
-	}
-	if w, _, _ := p.WeightOf(product, ""); w != nil {
-		return w.Units
-	}
-	return 0
-}
-
 // instance identifies the leases that run a product on the same shared seats.
 type instance struct {
 	shareKey string
@@ -118,11 +91,7 @@ func (p *Pool) besideExcess(w *want, q quote, own []*Hold, before *ahead) quote 
 
 // waitsForExcess reports whether an earlier ticket waits for the excess of the product that a want would get.
 func (a *ahead) waitsForExcess(p *Pool, w *want) bool {
-	if a.behindExcess == nil {
-		return false
-	}
-	weight, _, _ := p.weigh(w.Requester)
-	return a.behindExcess[(&quote{weight: weight}).product(p)]
+	return a.behindExcess != nil && a.behindExcess[p.productFor(w.Requester)]
 }
 
 // markSiblings marks dirty the pools that may have kept room for a lease that is about to end.

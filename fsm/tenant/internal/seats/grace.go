@@ -170,3 +170,25 @@ func (l *Lease) roomAfter(lic *License) bool {
 	}
 	return room+min(overageRoom, overage) >= 0 && (!declines || forDecliners >= 0)
 }
+
+// goesOnAt reports whether a renewal that changes the weight or the pool of a lease's product has room for all of the product's leases.
+func (l *Lease) goesOnAt(at int64) bool {
+	p, product, room := l.pool, l.Product(), int64(0)
+	if p.unitsAt(l, at) == l.units() {
+		return false
+	}
+	for _, one := range append(p.siblings(product), p) {
+		var seats int64
+		for _, lic := range one.licenses {
+			if lic.InForce(at) && lic.covers(l.licensedVersion()) && (lic.Seats.NamedUsers == 0 || l.license.namesPassTo(lic)) {
+				seats += min(lic.Total, lic.CommitQty+p.seats.Overage*one.unitsAt(l, at)/l.units())
+			}
+		}
+		if units := one.unitsAt(l, at); units > 0 && one == p {
+			room += seats / units
+		} else if units > 0 {
+			room += max(0, seats-one.seats.InUse()) / units
+		}
+	}
+	return room >= p.running(product)
+}

@@ -43,6 +43,9 @@ func (e *Engine) mayExtend(action string, l *Lease, c *license.Caller) bool {
 	e.Pools.reassign(l)
 	e.Pools.demoteOthers(l)
 	e.Pools.transfer(l)
+	if p := l.pool; p.timed() && len(p.index.overage) > 0 && p.tenant.spansPools() && l.ownSeats() > 0 && (l.orPlain().Person == "" || l.extra.Exempt > 0) {
+		e.Pools.relieve(l)
+	}
 	e.Ledger.noteSurplus(l)
 	return !e.refusePastGrace(action, l, c)
 }

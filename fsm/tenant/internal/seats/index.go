@@ -22,22 +22,27 @@ type poolIndex struct {
 	standby          map[uint32]container.Sorted[*Lease] // by reservation: matching leases with committed seats that no reservation counts
 	aside            core.Pool                           // seats of holds
 	borrowed         int64
-	borrowedFor      map[rules.Limit]int64 // rule usage of borrowed leases
-	sharedFor        map[sharedLimit]int64 // usage of component limits, by share key
+	lent             container.Sorted[*Lease] // the borrowed leases
+	borrowedFor      map[rules.Limit]int64    // rule usage of borrowed leases
+	sharedFor        map[sharedLimit]int64    // usage of component limits, by share key
 	borrowedReserved int64
 	reserved         int64 // reserved seats that are taken
 	lingered         int64 // committed seats that linger
 
 	// Counters for leases with a weight.
-	weighed   int64                    // their own seats
-	running   map[core.ProductID]int64 // requested seats, counting each instance once
-	instances map[instance]int64
+	weighed          int64                    // their own seats
+	running          map[core.ProductID]int64 // requested seats, counting each instance once
+	overageOf        map[core.ProductID]int64 // units
+	uncountedFor     map[core.ProductID]int64 // units that are yet to be charged
+	uncountedWeighed int64                    // their sum
+	instances        map[instance]int64
 
 	holds     container.Sorted[*Hold]                 // all, by number
 	waiting   container.Sorted[*Hold]                 // tickets without an offer, in their order
 	waiters   map[uint64]int64                        // number of waiting tickets per job or single ticket, by its head
+	lacking   map[uint64]int64                        // likewise, without the jobs that wait for other pools
 	ready     container.Sorted[*Hold]                 // waiting tickets that are not parked
-	alone     container.Sorted[*Hold]                 // ready tickets that are not in a job
+	keeping   container.Sorted[*Hold]                 // ready tickets for which seats are kept: all that are not in a job
 	willing   int64                                   // number of ready tickets that accept overage
 	parked    map[rules.Limit]container.Sorted[*Hold] // parked tickets, by limit
 	awaited   map[rules.Limit]container.Sorted[*Hold] // parts of jobs, by the limits that they have waited for
@@ -51,7 +56,7 @@ type poolIndex struct {
 
 	named        map[string]*NamedUser
 	namedOrder   container.Sorted[*NamedUser] // by name
-	namedNumbers container.Sorted[uint64]
+	namedNumbers container.Sorted[*NamedUser]
 
 	meters      map[string]*meter                   // by person
 	counting    map[string]*leaseSet                // by person
@@ -69,9 +74,10 @@ type poolIndex struct {
 
 // leaseSet is a set of leases with the sum of their seats. Nothing may depend on its iteration order.
 type leaseSet struct {
-	leases map[*Lease]struct{}
-	seats  int64
-	sizes  map[int64]int64 // how many of them have each number of seats
+	leases       map[*Lease]struct{}
+	seats        int64
+	commit, lent int64           // their committed seats, and the borrowed ones among those
+	sizes        map[int64]int64 // how many of them have each number of seats
 }
 
 // indexed returns the pool's index, creating it if necessary.
@@ -79,7 +85,7 @@ func (p *Pool) indexed() *poolIndex {
 	if p.index == nil {
 		p.index = &poolIndex{
 			rules: rules.None, ruleUses: map[rules.Limit]int64{}, standby: map[uint32]container.Sorted[*Lease]{}, borrowedFor: map[rules.Limit]int64{},
-			parked: map[rules.Limit]container.Sorted[*Hold]{}, awaited: map[rules.Limit]container.Sorted[*Hold]{}, waiters: map[uint64]int64{},
+			parked: map[rules.Limit]container.Sorted[*Hold]{}, awaited: map[rules.Limit]container.Sorted[*Hold]{}, waiters: map[uint64]int64{}, lacking: map[uint64]int64{},
 			lingering: map[string][]*Hold{}, shares: map[string]*leaseSet{}, lapsing: map[string]*leaseSet{}, named: map[string]*NamedUser{},
 			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*Lease]struct{}{},
 			overage: map[uint32]container.Sorted[*Lease]{}, uncountedOf: map[*keys.Key]int64{}, sharedFor: map[sharedLimit]int64{},

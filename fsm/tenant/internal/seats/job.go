@@ -45,8 +45,12 @@ func (e *Engine) newJob(r request, ticket *Hold) (job []*attempt) {
 	}
 	// All parts share one priority, so that jobs have the same order in every queue.
 	var priority int64
-	for _, a := range job {
-		if len(a.pools) > 0 {
+	for i, a := range job {
+		switch {
+		case len(a.pools) == 0:
+		case i > 0 && e.Format >= 4:
+			priority = min(priority, a.matchIn(a.pools[0]).Priority)
+		default:
 			priority = rules.LowestSet(priority, a.matchIn(a.pools[0]).Priority)
 		}
 	}
@@ -101,7 +105,7 @@ func (qu *queue) plan(job []*attempt) (plan []placing, lacking *attempt) {
 			continue
 		}
 		p, q := plan[i].pool, plan[i].quote
-		idle, kept := p.index.idle.Size, qu.aheadOfPosition(p, a.position(p))
+		idle, kept := p.index.idle.Size, qu.aheadOfPosition(p, a.position(p), &a.want)
 		for _, one := range plan[:i] {
 			if one.pool == p {
 				kept.keep(p, &one.quote)

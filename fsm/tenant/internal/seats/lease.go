@@ -206,6 +206,9 @@ func (d Decider) warnOfEnd(l *Lease, to *license.Lease) {
 	if last := l.pool.last; lic == nil && last != nil && last.EndMillis-d.Now <= core.EndWarning.Milliseconds() {
 		lic = last
 	}
+	if lic != nil && !lic.Over(d.Now) && l.pool.tenant.spansPools() && l.goesOnAt(lic.EndMillis) {
+		lic = nil
+	}
 	var ends int64
 	grace := l.surplusEnd()
 	switch {

@@ -142,6 +142,9 @@ func (ls *Leases) unseat(l *Lease) {
 	counted := l.extra.FreeUntilMillis == 0
 	ls.meters.stopCounting(l, ls.Now)
 	ls.ledger.withdrawLease(l)
-	ls.passSeats(l, counted)
+	if l.Borrowed() {
+		ls.passSeats(l, counted, true)
+	}
+	ls.passSeats(l, counted, false)
 	ls.ledger.passLimits(l)
 }

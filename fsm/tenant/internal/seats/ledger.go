@@ -215,10 +215,7 @@ func (lg *Ledger) lend(l *Lease, millis int64) {
 	if !p.pooled && l.license.EndMillis > now {
 		until = min(until, l.license.EndMillis)
 	}
-	for at := p.boundary; at < until; at = p.boundaryAfter(at) {
-		until = min(until, at+lg.decider.daysLentAt(l, at)*calendar.Day)
-	}
-	lg.extendTo(l, until)
+	lg.extendTo(l, lg.decider.lendable(l, until))
 	l.extra.Shortened = p.pooled && l.expires < now+millis
 }
 

@@ -69,6 +69,7 @@ func (ix *poolIndex) count(l *Lease, sign int64) {
 	}
 	if x.Borrowed {
 		ix.borrowed += sign * int64(l.commit)
+		ix.lent.Place(l, sign, oldestFirst)
 		for _, s := range l.allocations() {
 			l.pool.tenant.License(s.License).borrowed += sign * s.Commit
 		}
@@ -96,7 +97,11 @@ func (ix *poolIndex) count(l *Lease, sign int64) {
 		}
 		if l.overage > 0 && (x.Person == "" || x.Exempt > 0) { // a charged person stays charged until the period ends
 			_, last := stored.Divided(l.allocations(), 0, 1)
+			paying := len(ix.overage) > 0
 			container.PlaceUnder(ix.overage, last[0].License, l, sign, oldestFirst)
+			if t := l.pool.tenant; paying != (len(ix.overage) > 0) {
+				t.paying = container.Placed(t.paying, l.pool, sign, func(a, b *Pool) int { return cmp.Compare(a.number, b.number) })
+			}
 		}
 	}
 	if x.ShareKey != "" {
@@ -151,8 +156,12 @@ func (ix *poolIndex) countForRules(l *Lease, sign int64) {
 func (ix *poolIndex) countWeighed(l *Lease, sign int64) {
 	if ix.running == nil {
 		ix.running, ix.instances = map[core.ProductID]int64{}, map[instance]int64{}
+		ix.overageOf, ix.uncountedFor = map[core.ProductID]int64{}, map[core.ProductID]int64{}
 	}
 	ix.weighed += sign * l.ownSeats()
+	container.Count(ix.overageOf, l.Product(), sign*int64(l.overage))
+	container.Count(ix.uncountedFor, l.Product(), sign*l.extra.Uncounted)
+	ix.uncountedWeighed += sign * l.extra.Uncounted
 	same := instance{l.extra.ShareKey, l.Product(), l.Count()}
 	if same.shareKey != "" {
 		before := ix.instances[same]
@@ -189,7 +198,10 @@ func addToSet(sets map[string]*leaseSet, key string, l *Lease, seats, sign int64
 	}
 	mark(set.leases, l, sign)
 	container.Count(set.sizes, seats, sign)
-	set.seats += sign * seats
+	set.seats, set.commit = set.seats+sign*seats, set.commit+sign*int64(l.commit)
+	if l.Borrowed() {
+		set.lent += sign * int64(l.commit)
+	}
 	if len(set.leases) == 0 {
 		delete(sets, key)
 	}

@@ -182,6 +182,9 @@ func (h *Hold) countInQueue(p *Pool, sign int64) {
 	ix.holds.Place(h, sign, byNumber)
 	ix.waiting.Place(h, sign, p.inQueue)
 	container.Count(ix.waiters, h.head(), sign)
+	if !h.inJob() || h.Progress.Lacks {
+		container.Count(ix.lacking, h.head(), sign)
+	}
 	if at := h.placeIn(p); at != nil {
 		for _, limit := range at.Awaited {
 			container.PlaceUnder(ix.awaited, rules.Limit{Rule: limit.Rule, Name: limit.Name}, h, sign, p.inQueue)
@@ -191,8 +194,8 @@ func (h *Hold) countInQueue(p *Pool, sign int64) {
 			return
 		}
 	}
-	if !h.inJob() {
-		ix.alone.Place(h, sign, p.inQueue)
+	if !h.inJob() || h.keeps() {
+		ix.keeping.Place(h, sign, p.inQueue)
 	}
 	ix.ready.Place(h, sign, p.inQueue)
 	if h.AllowOverage {

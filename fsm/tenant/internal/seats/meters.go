@@ -281,6 +281,13 @@ func (mt *meter) due() int64 {
 func (ms *meters) turnMeter(mt *meter, at int64) {
 	p := mt.pool
 	mt.run(at)
+	if set := p.index.counting[mt.Person]; set != nil && at >= mt.UntilMillis && mt.Person != "" && p.tenant.spansPools() {
+		for _, l := range byID(set.leases) {
+			if l.pool == p {
+				ms.pools.relieve(l)
+			}
+		}
+	}
 	set := p.index.counting[mt.Person]
 	switch {
 	case at < mt.UntilMillis:

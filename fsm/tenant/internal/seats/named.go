@@ -35,7 +35,7 @@ func (l *License) admits(user string) bool {
 		free := p.places() - len(ix.named)
 		return free > 0 && (!p.pooled || ix.offers < free || p.promisedNames(user) < free)
 	}
-	return len(ix.named) <= p.named || !p.pooled || p.named > 0 && u.number <= ix.namedNumbers.At(p.named-1)
+	return len(ix.named) <= p.named || !p.pooled || p.named > 0 && u.number <= ix.namedNumbers.At(p.named-1).number
 }
 
 // places returns the size up to which the list of named users accepts new names.
@@ -119,7 +119,7 @@ func (ix *poolIndex) placeName(u *NamedUser, sign int64) {
 		delete(ix.named, u.User)
 	}
 	ix.namedOrder.Place(u, sign, func(a, b *NamedUser) int { return cmp.Compare(a.User, b.User) })
-	ix.namedNumbers.Place(u.number, sign, cmp.Compare)
+	ix.namedNumbers.Place(u, sign, func(a, b *NamedUser) int { return cmp.Compare(a.number, b.number) })
 }
 
 // NamedUsers returns the summary of a license's list of named users, and the users on it.
@@ -297,4 +297,51 @@ func (lg *Ledger) replaceName(p *Pool, u *NamedUser, name string) {
 	u.User = name
 	p.index.placeName(u, 1)
 	lg.put(layout.Key48(nil, layout.PrefixNamed, p.tenant.Number, u.number), &u.Named)
+}
+
+// inheritNames fills a pool's free places with the named users of the pools that its products have left, and reports whether
+// there were any. They keep their dates. While a long list is being copied, the pool decides no checkouts.
+func (ps *Pools) inheritNames(p *Pool) (found bool) {
+	at := p.Naming
+	p.Naming.Pool, p.Naming.Cursor = 0, 0
+	if p.named == 0 || !p.tenant.spansPools() {
+		return false
+	}
+	for _, from := range slices.SortedFunc(slices.Values(p.related()), func(a, b *Pool) int { return cmp.Compare(a.number, b.number) }) {
+		if from.number < at.Pool || len(from.Names()) == 0 || !p.succeeds(from, at.UntilMillis, ps.Now) {
+			continue
+		} else if from.number > at.Pool {
+			at.Cursor = 0
+		}
+		found = true
+		list := from.index.namedNumbers
+		for u := range list.From(list.Search(func(u *NamedUser) int { return cmp.Compare(u.number, at.Cursor+1) })) {
+			if len(p.Names()) >= p.places() {
+				break
+			}
+			ps.ledger.name(p, u.User, u.SinceMillis)
+			ps.Budget -= ChangeCost
+			if ps.Budget <= 0 {
+				p.Naming.Pool, p.Naming.Cursor, p.Recounting = from.number, u.number, true
+				return true
+			}
+		}
+	}
+	if found {
+		p.Naming.UntilMillis = ps.Now
+	}
+	return found
+}
+
+// succeeds reports whether a pool has a product whose last license in another pool had named users, and has ended between two times.
+func (p *Pool) succeeds(from *Pool, after, now int64) bool {
+	left := func(product core.ProductID) bool {
+		return p.unitsOf(product) > 0 && !slices.ContainsFunc(from.licenses, func(l *License) bool {
+			return l.StartMillis <= now && !l.Over(now) && (l.ProductID == product || l.WeightOf(product) != nil)
+		})
+	}
+	return slices.ContainsFunc(from.licenses, func(l *License) bool {
+		return l.Seats.NamedUsers > 0 && l.Over(now) && l.EndedAt() > after &&
+			(left(l.ProductID) || slices.ContainsFunc(l.weights, func(w Weight) bool { return left(w.ProductID) }))
+	})
 }

@@ -159,7 +159,7 @@ func (p *Pool) adoptTerms() {
 		terms.ExpiryGrace, terms.RevocationGrace, terms.Attributes = 0, 0, ""
 		return terms == license.SeatTerms{}
 	}
-	set := p.withComponents(cmp.Or(p.tenant.Rules.ByProduct[p.lead.ProductID], rules.None))
+	set := p.withComponents(p.share(cmp.Or(p.tenant.Rules.ByProduct[p.lead.ProductID], rules.None)))
 	if set != rules.None || p.index != nil || len(p.force) > 1 || !plain(p.lead) || p.Metering != (license.Metering{}) {
 		p.indexed().rules = set
 	}
@@ -196,12 +196,12 @@ func (p *Pool) lingerSeconds() (seconds int32) {
 }
 
 // Unavailable is the free seats of a license that nobody can have, see license.LicenseState.
-type Unavailable struct{ carried, reserved int64 }
+type Unavailable struct{ carried, reserved, kept int64 }
 
 // Unavailable returns the unavailable seats by license. It visits every license in force, so call it once outside a loop over them.
 func (p *Pool) Unavailable() (all map[*License]Unavailable) {
 	free := func(l *License) int64 { return max(0, l.Total-l.seats.InUse()-l.aside.InUse()) }
-	taken, reserved := p.taken(), int64(0)
+	taken, reserved, kept := p.taken(), int64(0), p.Kept
 	if ix := p.index; ix != nil {
 		reserved = min(max(0, ix.unusedInAll()), max(0, p.limit.CommitQty-taken.Commit))
 	}
@@ -210,8 +210,9 @@ func (p *Pool) Unavailable() (all map[*License]Unavailable) {
 		carried += free(l)
 	}
 	for _, l := range p.force {
-		its := Unavailable{min(carried, free(l)), min(reserved, max(0, l.CommitQty-l.seats.Commit-l.aside.Commit))}
-		carried, reserved = carried-its.carried, reserved-its.reserved
+		committed := max(0, l.CommitQty-l.seats.Commit-l.aside.Commit)
+		its := Unavailable{min(carried, free(l)), min(reserved, committed), min(kept, max(0, committed-reserved))}
+		carried, reserved, kept = carried-its.carried, reserved-its.reserved, kept-its.kept
 		if its != (Unavailable{}) {
 			container.Set(&all, l, its)
 		}

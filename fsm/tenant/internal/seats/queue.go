@@ -10,29 +10,37 @@ import (
 
 // aheadOf returns which free seats are kept for the tickets of a priority or a higher one.
 func (qu *queue) aheadOf(p *Pool, priority int64) *ahead {
-	return qu.aheadOfPosition(p, position{priority, math.MaxUint64})
+	return qu.aheadOfPosition(p, position{priority, math.MaxUint64}, nil)
 }
 
-// aheadOfPosition returns which free seats are kept for the tickets before a position.
-func (qu *queue) aheadOfPosition(p *Pool, own position) *ahead {
+// aheadOfPosition returns which free seats are kept for the tickets before a position. If a job waits for the seats of w, which may be
+// nil, then w stands in front of that job.
+func (qu *queue) aheadOfPosition(p *Pool, own position, w *want) *ahead {
 	var at position
 	kept := &ahead{behind: &at}
+	for i := 0; w != nil && len(p.index.awaited) > 0 && i < len(w.matchIn(p).Limits); i++ {
+		if jobs := p.index.awaited[w.match.Limits[i]]; jobs.Size > 0 && jobs.At(0).positionIn(p).compare(own) < 0 && jobs.At(0).waitsFor(w.Requester) {
+			own = jobs.At(0).jobPosition()
+		}
+	}
 	for _, h := range p.leadingParts() {
 		at = h.positionIn(p)
 		if at.compare(own) < 0 {
 			qu.keepForPart(p, h, kept, false)
 		}
 	}
-	for h := range p.index.alone.All() {
+	for h := range p.index.keeping.All() {
 		at = h.positionIn(p)
 		if at.compare(own) >= 0 || p.exhausted(kept) {
 			break
 		}
-		if qu.decider.hasChance(p, h, kept) {
-			w := h.want()
-			q := qu.decider.quote(p, w, kept)
-			qu.decider.keepFor(p, w, &q, kept)
+		if !qu.decider.hasChance(p, h, kept) {
+			continue
 		}
+		if w != nil && h.waitsFor(w.Requester) {
+			return qu.aheadOfPosition(p, h.jobPosition(), nil)
+		}
+		qu.decider.keepForTicket(p, h, kept)
 	}
 	at = own
 	return kept
@@ -138,6 +146,7 @@ func (d Decider) keepFor(p *Pool, w *want, q *quote, kept *ahead) {
 // it is done.
 func (qu *queue) serve(p *Pool) (done bool) {
 	ix := p.index
+	p.Kept = 0
 	if code, _ := p.tenant.RefuseStanding(); code != core.OK || !p.lead.InForce(qu.Now) {
 		return true
 	}
@@ -148,6 +157,11 @@ func (qu *queue) serve(p *Pool) (done bool) {
 	}
 	var at position
 	kept, queue, cost, jobs := &ahead{behind: &at}, &ix.ready, 0, 0
+	if qu.Format >= 4 {
+		qu.serveFirstJobs(p)
+		queue = &ix.keeping
+		defer func() { p.Kept = kept.committed(p) }()
+	}
 	for i := 0; i < queue.Size && !p.exhausted(kept); {
 		h := queue.At(i)
 		at = h.positionIn(p)
@@ -156,7 +170,7 @@ func (qu *queue) serve(p *Pool) (done bool) {
 			if !changed {
 				jobs++
 				if jobs == mostJobsTried || qu.Budget <= 0 {
-					queue = &ix.alone
+					queue = &ix.keeping
 				}
 			}
 			i = queue.Search(func(other *Hold) int { return other.positionIn(p).compare(next) })
@@ -178,6 +192,9 @@ func (qu *queue) serve(p *Pool) (done bool) {
 			return false
 		}
 	}
+	if len(kept.jobs) > 0 {
+		qu.serveHolders(p, kept.jobs)
+	}
 	return true
 }
 
@@ -187,6 +204,12 @@ func (qu *queue) serveTicket(p *Pool, h *Hold, kept *ahead) (left bool) {
 	q := qu.decider.quote(p, w, kept)
 	qu.requoteAfterShifting(p, w, &q, kept)
 	qu.requoteFromIdle(p, w, &q, kept)
+	if q.code == core.OK && q.overage > 0 && len(h.Licenses) > 1 && qu.Format >= 4 { // another pool may have better seats
+		qu.Budget -= len(h.Licenses) * quoteCost
+		if better, its := qu.choose(h.asTicket()); better != nil {
+			p, q = better, its
+		}
+	}
 	if q.code == core.OK {
 		qu.offer(p, h, &q)
 		return true

@@ -49,10 +49,15 @@ func (qu *queue) reclaim(p *Pool, w *want, q *quote, kept *ahead) bool {
 		}
 		return max(0, p.shortfall(&now))
 	}
+	return qu.reclaimFrom(qu.shedReservations(qu.decider.reclaimable(p, w, q)), p.shortfall(q), shortfall)
+}
+
+// reclaimFrom releases those of some groups of idle leases that bring a shortfall furthest below what it was.
+func (qu *queue) reclaimFrom(idle [][]*Lease, was int64, shortfall func() int64) bool {
 	var scope trial
 	var taken [][]*Lease
-	least := p.shortfall(q)
-	for _, leases := range qu.shedReservations(qu.decider.reclaimable(p, w, q)) {
+	least := was
+	for _, leases := range idle {
 		scope.addLeases(leases, -1)
 		taken = append(taken, leases)
 		least = min(least, shortfall())
@@ -61,7 +66,7 @@ func (qu *queue) reclaim(p *Pool, w *want, q *quote, kept *ahead) bool {
 		}
 	}
 	var needed []*Lease
-	helps := least < p.shortfall(q)
+	helps := least < was
 	for _, leases := range slices.Backward(taken) {
 		scope.addLeases(leases, 1)
 		if !helps {
@@ -220,4 +225,30 @@ func (qu *queue) movable(from []*License, to *License) (leases []*Lease) {
 	qu.Budget -= len(to.pool.leases)
 	slices.SortFunc(leases, oldestFirst)
 	return leases
+}
+
+// reclaimForJob releases idle leases if that lets a job start, and reports whether it did.
+func (qu *queue) reclaimForJob(parts []*Hold) bool {
+	var idle [][]*Lease
+	job, seen := qu.attemptsOf(parts, true), map[*Pool]bool{}
+	for _, a := range job {
+		for _, p := range a.pools {
+			if !seen[p] && p.index.idle.Size > 0 {
+				seen[p], idle = true, append(idle, qu.shedReservations(qu.decider.reclaimable(p, &a.want, &quote{licenses: p.force}))...)
+			}
+		}
+	}
+	shortfall := func() int64 {
+		qu.Budget -= len(job) * quoteCost
+		if _, lacking := qu.planPools(job); lacking != nil {
+			return 1
+		}
+		return 0
+	}
+	var scope trial
+	scope.addLeases(slices.Concat(idle...), -1)
+	helps := len(idle) > 0 && shortfall() == 0
+	scope.rollback()
+	qu.Budget -= len(idle) * quoteCost
+	return helps && qu.reclaimFrom(idle, 1, shortfall)
 }

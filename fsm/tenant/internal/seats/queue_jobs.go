@@ -12,8 +12,7 @@ import (
 )
 
 // A waiting job holds no seats, and is offered all of them at once. It has the same priority and number in the queues of all its products, so jobs are in
-// the same order everywhere. Free seats are kept for it only while it is first in all of those queues; until then others may use them. No job starves: the
-// foremost job is first everywhere unless a limit has parked it, and room is kept for it under every limit that it has waited for.
+// the same order everywhere. Room is kept for it under every limit that it has waited for. For free seats, see queue_keep.go.
 
 // mostJobsTried bounds the jobs that one pass through a queue tries in vain. Jobs further back are tried when they ask again.
 const mostJobsTried = 16
@@ -60,6 +59,7 @@ func (e *Engine) claimAsJob(job []*attempt) bool {
 		claim, h := *a, a.ticket
 		claims[i] = &claim
 		if !h.waits() {
+			claim = *e.asOffered(a)
 			claim.pools = slices.DeleteFunc(slices.Clone(a.pools), func(p *Pool) bool { return p != h.pool(h.License) })
 		}
 	}
@@ -90,6 +90,10 @@ func (e *Engine) waitAsJob(job []*attempt) {
 		e.queue.renewTicket(a, queues[i])
 	}
 	e.Pools.SettleDirty()
+	if h := job[0].ticket; e.Format >= 4 && h.waits() {
+		e.queue.reviewJob(h)
+		e.Pools.SettleDirty()
+	}
 	granted := e.claimAsJob(job)
 	if !granted {
 		e.answerWithTicket(job[0])
@@ -129,14 +133,7 @@ func (h *Hold) asTicket() *attempt {
 
 // offerToJob offers a job all of its seats if they are free, and reports whether it did.
 func (qu *queue) offerToJob(parts []*Hold) bool {
-	job := make([]*attempt, len(parts))
-	for i, h := range parts {
-		job[i] = h.asTicket()
-		for _, p := range job[i].pools {
-			qu.Budget -= 4*quoteCost + p.index.alone.Size
-		}
-	}
-	plan, lacking := qu.plan(job)
+	plan, lacking := qu.plan(qu.attemptsOf(parts, false))
 	if lacking != nil {
 		return false
 	}
@@ -147,46 +144,10 @@ func (qu *queue) offerToJob(parts []*Hold) bool {
 	return true
 }
 
-// serveJob is a step of serve. It reports whether the job has got an offer, or is parked.
-func (qu *queue) serveJob(p *Pool, h *Hold, kept *ahead) (changed bool) {
-	parts := h.parts()
-	hopeless := slices.ContainsFunc(parts, func(part *Hold) bool {
-		return !slices.ContainsFunc(part.Licenses, func(number uint32) bool {
-			its := part.pool(number)
-			return !its.Recounting && qu.decider.hasChance(its, part, &ahead{})
-		})
-	})
-	if hopeless && p.index.ready.At(0) != h { // true of most jobs in a long queue
-		return false
-	}
-	offered := !hopeless && qu.offerToJob(parts)
-	if offered {
-		return true
-	}
-	for _, part := range parts {
-		changed = qu.parkPart(part) || changed
-	}
-	if !h.leads(p) {
-		return changed
-	}
-	for _, part := range fewestPoolsFirst(parts) {
-		idle := p.index.idle.Size
-		qu.keepForPart(p, part, kept, true)
-		if p.index.idle.Size < idle { // the reclaimed seats may be all that the job lacked
-			offered = qu.offerToJob(parts)
-		}
-		if offered {
-			*kept = ahead{behind: kept.behind}
-			return true
-		}
-	}
-	return changed
-}
-
 // parkPart parks a part in each pool where it waits for a limit, and stalls its job if it is parked in all. It reports whether it did either.
 func (qu *queue) parkPart(h *Hold) (changed bool) {
 	for _, p := range h.asTicket().pools {
-		if at := (position{h.Priority, h.head()}); !h.placeIn(p).Parked { // at the job's position, its other parts are not ahead of it
+		if at := h.jobPosition(); !h.placeIn(p).Parked { // at the job's position, its other parts are not ahead of it
 			qu.Budget -= 2*quoteCost + p.ruleCost()
 			w, kept := h.want(), &ahead{behind: &at}
 			q := qu.decider.quote(p, w, kept)
@@ -244,63 +205,12 @@ func (qu *queue) markPoolsOfJob(h *Hold) {
 	}
 	for _, part := range h.parts() {
 		for _, number := range part.Licenses {
-			if p := part.pool(number); h.isFirstIn(p) {
+			if p := part.pool(number); h.isFirstIn(p) || part.keeps() {
 				qu.ledger.markDirty(p)
 			}
 		}
 	}
 	qu.Budget -= int(h.Job.Parts)
-}
-
-func (h *Hold) isFirstIn(p *Pool) bool {
-	return p.index.ready.Size > 0 && p.index.ready.At(0).head() == h.head()
-}
-
-// leads reports whether a job is first in a pool's queue, and each of its parts is first in at least one queue.
-func (h *Hold) leads(p *Pool) bool {
-	return h.isFirstIn(p) && !slices.ContainsFunc(h.parts(), func(part *Hold) bool {
-		return !slices.ContainsFunc(part.Licenses, func(number uint32) bool { return h.isFirstIn(part.pool(number)) })
-	})
-}
-
-// fewestPoolsFirst returns parts in the order in which planPools gives them seats.
-func fewestPoolsFirst(parts []*Hold) []*Hold {
-	return slices.SortedStableFunc(slices.Values(parts), func(a, b *Hold) int { return len(a.Licenses) - len(b.Licenses) })
-}
-
-// leadingParts returns the parts of the job that leads in a pool, if one does.
-func (p *Pool) leadingParts() []*Hold {
-	if ready := &p.index.ready; ready.Size > 0 && ready.At(0).inJob() && ready.At(0).leads(p) {
-		return fewestPoolsFirst(ready.At(0).parts())
-	}
-	return nil
-}
-
-// keepForPart is keepFor for a part of a job that leads. If its seats are free, no more than those are kept.
-func (qu *queue) keepForPart(p *Pool, h *Hold, kept *ahead, reclaims bool) {
-	if at := h.placeIn(p); at == nil || at.Parked || !qu.decider.hasChance(p, h, kept) || qu.decider.keptElsewhere(p, h) {
-		return
-	}
-	w := h.want()
-	q := qu.decider.quote(p, w, kept)
-	if reclaims {
-		qu.requoteFromIdle(p, w, &q, kept)
-	}
-	if q.code != core.OK {
-		qu.decider.keepFor(p, w, &q, kept)
-		return
-	}
-	kept.keep(p, &q)
-}
-
-// keptElsewhere reports whether a part leaves p to the rest of its job, because a pool in which no other part waits has seats for it.
-func (d Decider) keptElsewhere(p *Pool, h *Hold) bool {
-	alone := func(p *Pool) bool {
-		return !slices.ContainsFunc(h.parts(), func(part *Hold) bool { return part != h && part.placeIn(p) != nil })
-	}
-	return len(h.Licenses) > 1 && !alone(p) && slices.ContainsFunc(h.asTicket().pools, func(other *Pool) bool {
-		return h.leads(other) && alone(other) && d.quote(other, h.want(), &ahead{}).code == core.OK
-	})
 }
 
 // keep keeps the seats of a quote.
@@ -317,6 +227,9 @@ func (a *ahead) keep(p *Pool, q *quote) {
 
 // lacks reports whether a part of a waiting job has too few free committed seats. If no part has too few, it is true for the first.
 func (h *Hold) lacks() bool {
+	if h.tenant.unified() {
+		return h.Progress.Lacks
+	}
 	short := func(h *Hold) bool {
 		return !slices.ContainsFunc(h.Licenses, func(number uint32) bool {
 			p := h.pool(number)
@@ -324,4 +237,24 @@ func (h *Hold) lacks() bool {
 		})
 	}
 	return short(h) || h.Job.Part == 0 && !slices.ContainsFunc(h.parts(), short)
+}
+
+// jobPosition returns the position of a ticket's first part, at which none of its parts is ahead of it.
+func (h *Hold) jobPosition() position { return position{h.Priority, h.head()} }
+
+// attemptsOf returns the attempts of a waiting job. With preview, deciding them changes nothing.
+func (qu *queue) attemptsOf(parts []*Hold, preview bool) []*attempt {
+	job := make([]*attempt, len(parts))
+	for i, h := range parts {
+		job[i] = h.asTicket()
+		job[i].preview = preview
+		for _, p := range job[i].pools {
+			ahead := p.index.keeping.Size
+			if qu.Format >= 4 {
+				ahead = min(ahead, mostWoken)
+			}
+			qu.Budget -= 4*quoteCost + ahead
+		}
+	}
+	return job
 }

@@ -148,7 +148,7 @@ func (d Decider) lingerable(p *Pool, w *want, seats core.Pool, were []stored.All
 	if p.pooled {
 		most := taken.Available(e)
 		for _, limit := range f.Limits {
-			room := max(0, p.index.roomUnder(limit))
+			room := max(0, p.roomUnder(limit))
 			if limit.OfComponent() {
 				room *= f.Units
 			}

@@ -107,7 +107,7 @@ func (qu *queue) park(p *Pool, h *Hold, q *quote) bool {
 	})
 	for _, limit := range q.match.Limits { // it may have been woken in place of a later one
 		first := p.index.parked[limit]
-		if limit != under && first.Size > 0 && p.inQueue(h, first.At(0)) < 0 && first.At(0).needUnder(p, limit) <= p.index.roomUnder(limit) {
+		if limit != under && first.Size > 0 && p.inQueue(h, first.At(0)) < 0 && first.At(0).needUnder(p, limit) <= p.roomUnder(limit) {
 			qu.ledger.free(p, []stored.RuleUse{{Rule: limit.Rule, Name: limit.Name}}, p.Generation)
 		}
 	}
@@ -122,17 +122,13 @@ func (qu *queue) unpark(p *Pool, h *Hold) {
 	qu.wakeJob(h)
 }
 
-func (ix *poolIndex) roomUnder(limit rules.Limit) int64 {
-	return ix.rules.Rule(limit.Rule).Number - ix.ruleUses[limit]
-}
-
 // wakeUnder unparks the first ticket under a limit, which may be served from idle leases, and as many more as there is room for.
 func (qu *queue) wakeUnder(p *Pool, limit rules.Limit) {
 	ix := p.index
 	if ix.parked[limit].Size == 0 {
 		return
 	}
-	for room, woken := ix.roomUnder(limit), 0; ix.parked[limit].Size > 0 && woken < mostWoken; woken++ {
+	for room, woken := p.roomUnder(limit), 0; ix.parked[limit].Size > 0 && woken < mostWoken; woken++ {
 		h := ix.parked[limit].At(0)
 		room -= h.needUnder(p, limit)
 		if room < 0 && woken > 0 {

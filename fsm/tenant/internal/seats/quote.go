@@ -18,6 +18,7 @@ type want struct {
 	borrowMillis int64 // 0: it doesn't borrow
 	ticket       *Hold // its own; nil: it has none
 	preview      bool  // no lease is moved for it
+	site         bool  // it is for an air-gapped site, whose seats serve many people
 	moves        bool  // it is a lease in transfer from another pool
 
 	earlier []placing // the parts of its job that have their seats on trial
@@ -48,6 +49,7 @@ type ahead struct {
 	room                map[rules.Limit]int64   // under limits
 	behindExcess        map[core.ProductID]bool // products for which all seats beside their excess are kept
 	behind              *position               // the requester's position; nil: parked tickets don't count
+	jobs                []*Hold                 // that this pass through the queue has tried in vain
 	searches            int                     // searches for leases to shift, in this pass through the queue
 }
 
@@ -167,10 +169,14 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 		return q
 	case q.weight != nil && w.count*q.weight.Units > core.MaxSeatsPerCheckout:
 		return q.refused(core.InvalidField, core.WhyOutOfRange.In("count", 1, core.MaxSeatsPerCheckout/q.weight.Units))
-	case w.borrows() && ix.rules.BorrowLowWater > 0 && ix.borrowed+seats > p.borrowable():
-		return q.refused(core.BorrowNotAllowed, core.WhyBorrowFloor.Text(p.borrowable()))
+
 	}
 	n := seats - p.joinShare(w, &q)
+	if w.borrows() && !w.moves {
+		if detail := p.belowFloor(q.product(p), seats-ix.shares[q.shareKey].borrowed()); detail != "" {
+			return q.refused(core.BorrowNotAllowed, detail)
+		}
+	}
 	if q.weight != nil {
 		q.match.Count, q.match.ShareKey = w.count, q.shareKey
 		if n == 0 && len(own) == 1 && own[0] == w.ticket { // an offer of shared seats has not taken the lingering ones
@@ -178,6 +184,9 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 		}
 	}
 	counted := ix.counted(q.match, n)
+	if w.moves && d.Format >= 4 { // its product's limits have counted it all along
+		counted.Limits = slices.DeleteFunc(slices.Clone(counted.Limits), func(limit rules.Limit) bool { return ix.rules.ProductOf(limit) == q.product(p) })
+	}
 	q.over, q.detail = p.overLimit(&counted, own, n, before)
 	if q.detail != "" {
 		return q.refused(core.SeatLimitReached, q.detail)
@@ -226,7 +235,7 @@ func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
 		return q.refused(core.OverageDeclined, core.WhyOverageWhileKept.Text())
 	}
 	uses := p.usesFor(w.Requester, &q, d.Now)
-	if uses > 0 && d.capPassed(w.Key, p, q.allocations, uses-offered) {
+	if uses > 0 && (!w.moves || d.Format < 4) && d.capPassed(w.Key, p, q.product(p), q.allocations, uses-offered) {
 		return q.refused(core.OverageCapReached, "")
 	}
 	if p.pooled {
@@ -270,7 +279,7 @@ func (p *Pool) overLimit(f *rules.Match, own []*Hold, n int64, before *ahead) (r
 				}
 			}
 		}
-		room := ix.roomUnder(limit) + ownRoom
+		room := p.roomUnder(limit) + ownRoom
 		forJob := int64(0) // room kept for a job, in addition to that kept for earlier tickets
 		if owned < n || n == 0 && f.ShareKey != "" && ownRoom < need {
 			kept := before.room[limit] + p.parkedBefore(limit, before.behind, room)
@@ -299,7 +308,7 @@ func (d Decider) mayHaveOverage(p *Pool, licenses []*License, w *want, seats int
 		return true
 	}
 	allocations, _ := d.spread(licenses, core.Pool{Overage: seats}, func(l *License) core.Pool { return core.Pool{Overage: l.Entitlement().OverageCapacity()} })
-	return !d.capPassed(w.Key, p, allocations, seats)
+	return !d.capPassed(w.Key, p, p.productFor(w.Requester), allocations, seats)
 }
 
 // withinReach reports whether a want could be served if all seats were returned, except for borrowed seats and the committed seats counted in gone.

@@ -62,13 +62,20 @@ func (d Decider) mayPay(l *Lease, lic *License, seats int64) bool {
 		q.shareKey = l.extra.ShareKey
 	}
 	uses := p.usesFor(l.requester(), &q, d.Now)
-	return uses <= 0 || !d.capPassed(l.key, p, []stored.Allocation{{License: lic.number, Overage: seats}}, uses)
+	return uses <= 0 || !d.capPassed(l.key, p, l.Product(), []stored.Allocation{{License: lic.number, Overage: seats}}, uses)
 }
 
 // reassign lets a lease pass from licenses that have ended to those in force, if these have room for it; its seats
 // count against the pool either way. Then its seats get the types that their licenses have.
 func (ps *Pools) reassign(l *Lease) {
 	p := l.pool
+	if p.Work == stored.WorkSuccessors && p.Recounting && p.mayReweigh() { // its pool's seats don't add up yet
+		ps.ledger.passToSuccessors(l)
+		ps.leases.reweigh(l)
+		if l.pastGrace(ps.Now) == "" {
+			return
+		}
+	}
 	if !l.license.serving || l.extra != nil && (l.extra.Allocations != nil || l.extra.Orphaned) {
 		ps.ledger.passToSuccessors(l)
 		orphaned := l.orphaned()

@@ -161,6 +161,7 @@ func (rf *refunds) chargedUntil(c *openCharge) (int64, error) {
 // endCharge updates the lease of a refunded charge. A live lease takes over committed seats. An ended lease loses its credit for those uses.
 func (rf *refunds) endCharge(dead *Lease, c *openCharge, uses, committed int64) {
 	t := dead.pool.tenant
+	rf.continued = true
 	if later := dead.pool.lease(c.lease); later != nil {
 		rf.commitSeats(later, dead, min(committed, later.paidOverage()))
 		return
@@ -225,7 +226,7 @@ func (rf *refunds) continueMetered(l *Lease, restarts []restart, commit, overage
 
 // continueUncounted lets a lease go on with committed seats and with paid overage of a dead one, in place of seats that are yet to be charged.
 func (rf *refunds) continueUncounted(l, dead *Lease, commit, paid int64) {
-	rf.Budget -= ChangeCost
+	rf.Budget, rf.continued = rf.Budget-ChangeCost, true
 	rf.ledger.changeLease(l, func(x *stored.Extra) { x.Uncounted = max(0, x.Uncounted-commit-paid) })
 	rf.commitSeats(l, dead, commit)
 }

@@ -63,7 +63,7 @@ func (rf *refunds) noteRestart(l *Lease) {
 func (l *Lease) mayBeNeeded() bool {
 	var seats, since int64
 	for n, o := 0, l.older; o != nil; n, o = n+1, o.older {
-		if n == fewLooks {
+		if n == fewLooks || o.pool != l.pool && l.overage > 0 && l.pool.timed() && l.pool.tenant.unified() && o.runsLike(l) && o.lastSign() < l.issued {
 			return true
 		} else if o.holder() == l.holder() && o.lastSign() < l.issued {
 			seats, since = seats+o.ownSeats(), max(since, o.lastSign())

@@ -97,10 +97,17 @@ func (rf *refunds) ended(l *Lease) {
 
 func (rf *refunds) died(l *Lease, reason core.EndReason) error {
 	was := l.asMetered()
+	rf.continued = false
 	restarts := rf.takeRestarts(l, l.orPlain().FreeUntilMillis == 0)
 	uncontinued, err := rf.handOver(l, restarts)
 	if err != nil {
 		return err
+	}
+	var away []restartElsewhere
+	if len(restarts) == 0 && !rf.continued && l.pool.tenant.spansPools() {
+		if away, err = rf.restartsElsewhere(l); err != nil {
+			return err
+		}
 	}
 	shared := l.sharedInterval(was.ownSeats())
 	if restarts, err = rf.withOutage(l, withoutShared(&shared, restarts, was.ownSeats())); err != nil {
@@ -111,10 +118,10 @@ func (rf *refunds) died(l *Lease, reason core.EndReason) error {
 	if err := rf.refundMetered(was, restarts, open); err != nil {
 		return err
 	}
-	if uncontinued > 0 && reason == core.EndExpired {
+	if uncontinued > 0 && reason == core.EndExpired && away == nil {
 		rf.addCredit(l, uncontinued)
 	}
-	return nil
+	return rf.continueElsewhere(l, away, open)
 }
 
 // A program that crashes and starts again is one use. Its holder may come back

@@ -25,7 +25,7 @@ func (lg *Ledger) markDirty(p *Pool) {
 		lg.watched = append(lg.watched, p)
 	}
 	ix := p.index
-	if !p.dirty && (p.Work != stored.WorkNone || p.timed() || ix != nil && ix.waiting.Size+len(ix.freed)+ix.orphaned.Size > 0) {
+	if !p.dirty && (p.Work != stored.WorkNone || p.timed() || p.Kept > 0 || p.mayAttract() || ix != nil && ix.waiting.Size+len(ix.freed)+ix.orphaned.Size > 0) {
 		p.dirty = true
 		lg.dirtyPools = append(lg.dirtyPools, p)
 	}
@@ -52,7 +52,18 @@ func (ps *Pools) settle(p *Pool) {
 	if !crossed && p.graceEnd <= ps.Now {
 		p.SettledMillis, p.graceEnd = ps.Now, p.graceEndAfter(ps.Now)
 	}
+	recounting, reviews := p.Recounting, !p.settled(ps.Now)
 	ps.reviewHolders(p)
+	if reviews && p.settled(ps.Now) && p.timed() && p.seats.Overage > 0 && p.tenant.spansPools() { // see attract
+		ps.ledger.markAllSiblings(p)
+	}
+	if recounting && !p.Recounting && p.tenant.spansPools() { // no lease could pass to it meanwhile
+		ps.followChange(p.related())
+		crossed = true
+	}
+	if p.mayAttract() {
+		p.indexed()
+	}
 	if p.index != nil {
 		done := p.Work != stored.WorkNone || ps.reassignOrphaned(p)
 		ps.queue.passFreed(p)
@@ -60,7 +71,7 @@ func (ps *Pools) settle(p *Pool) {
 		if later { // leases of other pools that end at this time come before tickets
 			ps.ledger.markDirty(p)
 		}
-		done = done && (later || p.Recounting || ps.queue.serve(p) && ps.promote(p))
+		done = done && (later || p.Recounting || ps.queue.serve(p) && ps.promote(p) && ps.attract(p))
 		if !done && p.Work == stored.WorkNone {
 			p.Work = stored.WorkOffers
 		}
@@ -89,6 +100,8 @@ func (ps *Pools) crossBoundary(p *Pool) bool {
 // catchUp settles a license's pool before a command uses it, if its timer has not got to that.
 func (ps *Pools) catchUp(l *License) {
 	switch p := l.pool; {
+	case !p.Unified && p.pooled && p.boundary > ps.Now && p.tenant.spansPools():
+		ps.refresh(p, nil)
 	case !ps.Pooling, p.pooled && p.due() > ps.Now:
 		return
 	case !p.pooled:
@@ -109,6 +122,13 @@ func (p *Pool) due() int64 {
 // refresh makes a pool serve from the licenses in force. Its holders are reviewed if its effective terms differ from was.
 func (ps *Pools) refresh(p *Pool, was []effectiveTerms) {
 	committed, rules := p.limit.CommitQty, p.rules()
+	var related []*Pool // an amendment may take a product away
+	if ps.Format >= 4 {
+		related = p.related()
+		if !p.Unified {
+			p.Unified, was = true, nil
+		}
+	}
 	p.SettledMillis = ps.Now
 	p.survey()
 	if p.limit.CommitQty < committed {
@@ -131,8 +151,11 @@ func (ps *Pools) refresh(p *Pool, was []effectiveTerms) {
 	}
 	switch {
 	case was == nil || !slices.Equal(was, p.effectiveTerms()):
+		p.Recounting = p.Recounting || p.mayReweigh() && !slices.Equal(weightsIn(was), weightsIn(p.effectiveTerms()))
+		ps.inheritNames(p)
 		ps.ledger.unsettle(p)
 		ps.ledger.markAllSiblings(p)
+		ps.followChange(related)
 	case !slices.ContainsFunc(p.licenses, (*License).hasSeatsToPass):
 		ps.ledger.markOrStore(p)
 	case p.Work == stored.WorkNone || p.SuccessorsOnly:
@@ -146,10 +169,10 @@ func (ps *Pools) refresh(p *Pool, was []effectiveTerms) {
 // unsettle schedules a review of all leases and holds of a pool.
 func (lg *Ledger) unsettle(p *Pool) {
 	p.Work, p.Cursor, p.SuccessorsOnly = stored.WorkLeases, 0, false
-	if p.hasOrphaned() {
+	if p.hasOrphaned() || p.Recounting && p.mayReweigh() {
 		p.Work = stored.WorkSuccessors
 	}
-	if len(p.leases) == 0 && (p.index == nil || p.index.holds.Size == 0) {
+	if len(p.leases) == 0 && p.Naming.Pool == 0 && (p.index == nil || p.index.holds.Size == 0) {
 		p.Work, p.Recounting = stored.WorkNone, false
 	}
 	lg.markOrStore(p)
@@ -168,13 +191,16 @@ func (ps *Pools) reviewHolders(p *Pool) {
 	if p.Work == stored.WorkNone || ps.Budget <= 0 {
 		return
 	}
-	done := ps.reviewLeases(p) && ps.reviewHolds(p)
+	if p.Naming.Pool != 0 {
+		ps.inheritNames(p)
+	}
+	done := p.Naming.Pool == 0 && ps.reviewLeases(p) && ps.reviewHolds(p)
 	if done {
 		p.Work, p.Cursor, p.Recounting, p.SuccessorsOnly = stored.WorkNone, 0, false, false
 	}
 }
 
-// reviewLeases first passes leases to successors, before others take the room there. It then reassigns borrowed leases, which can't be ended, then those
+// reviewLeases first passes leases to successors and gives them their weights, before others take the room there. It then reassigns borrowed leases, which can't be ended, then those
 // that decline overage, and then the rest. All orphaned leases are reassigned before another lease is demoted for them.
 func (ps *Pools) reviewLeases(p *Pool) (done bool) {
 	cost := ChangeCost + p.ruleCost()
@@ -191,11 +217,12 @@ func (ps *Pools) reviewLeases(p *Pool) (done bool) {
 			case l.pool != p:
 			case p.Work == stored.WorkSuccessors:
 				ps.ledger.passToSuccessors(l)
+				ps.leases.reweigh(l)
 				ps.Budget -= ChangeCost
 			case p.Work == stored.WorkBorrowed && !l.Borrowed(), p.Work == stored.WorkDeclining && !l.declinesOverage():
 			case p.Work < stored.WorkLeases:
 				ps.reassign(l)
-				if p.Work == stored.WorkOrphaned && l.overage == 0 { // before the leases that accept overage
+				if p.Work == stored.WorkOrphaned && l.overage == 0 || l.Borrowed() { // before the leases that accept overage
 					ps.transfer(l)
 				}
 				ps.Budget -= cost
@@ -248,6 +275,9 @@ func (ps *Pools) reviewHolds(p *Pool) (done bool) {
 func (p *Pool) skips() bool {
 	if p.Work == stored.WorkHoldSuccessors {
 		return !slices.ContainsFunc(p.licenses, (*License).hasSeatsToPass)
+	}
+	if p.Work == stored.WorkSuccessors && p.mayReweigh() {
+		return false
 	}
 	return p.Work < stored.WorkLeases && !p.hasOrphaned() || p.Work > stored.WorkSuccessors && p.SuccessorsOnly ||
 		p.Work == stored.WorkBorrowed && (p.index == nil || p.index.borrowed == 0) ||
@@ -329,7 +359,14 @@ func (qu *queue) passFreed(p *Pool) {
 	for i := 0; i < len(ix.freed) && !p.Recounting; i++ {
 		t := ix.freed[i]
 		if !t.Reserved {
-			qu.wakeUnder(p, rules.Limit{Rule: t.Rule, Name: t.Name})
+			limit := rules.Limit{Rule: t.Rule, Name: t.Name}
+			qu.wakeUnder(p, limit)
+			for other, its := range p.elsewhere(limit) {
+				if first := other.index.parked[its]; first.Size > 0 && !other.Recounting && first.At(0).needUnder(other, its) <= other.roomUnder(its) {
+					qu.wakeUnder(other, its)
+					qu.ledger.markDirty(other)
+				}
+			}
 		}
 		for t.Reserved && ix.standby[t.Rule].Size > 0 && ix.unused(t.Rule) > 0 {
 			l := ix.standby[t.Rule].At(0)

@@ -1,15 +1,19 @@
 package seats
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Leases that share seats together own as many as the largest of them counts. The seats that a lease counts but doesn't own are its Shared seats.
+// Borrowed leases own theirs first, so that what is offline always rests on committed seats that count as borrowed.
 
 // shareKey returns the key of the leases whose seats a want can share under a license, or "" if it can't share. The key includes
 // their reservations, so that a reserved seat can't pass to somebody whom it is not for.
@@ -40,6 +44,10 @@ func (p *Pool) joinShare(w *want, q *quote) int64 {
 		key := l.shareKey(w)
 		if set := p.index.shares[key]; set != nil && (len(p.licenses) == 1 || set.allOf(q.licenses)) {
 			q.shareKey, q.shared, q.allocations = key, min(w.seatsIn(p), set.seats), []stored.Allocation{{License: l.number}}
+			if w.borrows() {
+				q.shared = min(q.shared, set.committed())
+				q.allocations[0].License = set.oldest().license.succeeded().number
+			}
 			break
 		}
 	}
@@ -49,7 +57,11 @@ func (p *Pool) joinShare(w *want, q *quote) int64 {
 func (s *leaseSet) allOf(licenses []*License) bool {
 	for l := range s.leases { // in any order: the result is the same
 		for _, one := range l.allocations() {
-			if !slices.Contains(licenses, l.pool.tenant.License(one.License)) {
+			lic := l.pool.tenant.License(one.License)
+			if l.pool.Unified { // a lease without seats of its own may not have passed to the successor
+				lic = lic.succeeded()
+			}
+			if !slices.Contains(licenses, lic) {
 				return false
 			}
 		}
@@ -112,7 +124,7 @@ func sharersOf(shareKey string) string {
 func (l *License) sharers(w *want) string {
 	share := l.Seats.Share
 	switch {
-	case share == core.ShareNone, w.borrows(), share&core.ShareHost != 0 && w.Host == "":
+	case share == core.ShareNone, w.borrows() && (w.site || !l.tenant.unified()), share&core.ShareHost != 0 && w.Host == "":
 		return ""
 	case share == core.ShareUser:
 		return "u" + w.User
@@ -124,7 +136,8 @@ func (l *License) sharers(w *want) string {
 
 // passSeats gives the seats of a withdrawn lease to the largest of those that shared them,
 // as far as that needs them, committed ones first. counted says whether the overage's free minutes are over.
-func (ls *Leases) passSeats(l *Lease, counted bool) {
+// With borrowed, it considers only borrowed leases.
+func (ls *Leases) passSeats(l *Lease, counted, borrowed bool) {
 	x := l.extra
 	set := l.pool.index.shares[x.ShareKey]
 	if set == nil || l.ownSeats() == 0 {
@@ -132,11 +145,20 @@ func (ls *Leases) passSeats(l *Lease, counted bool) {
 	}
 	var successor *Lease
 	for other := range set.leases { // in any order: the result is the same
+		if borrowed && !other.Borrowed() {
+			continue
+		}
 		if successor == nil || other.seats() > successor.seats() || other.seats() == successor.seats() && other.id < successor.id {
 			successor = other
 		}
 	}
+	if successor == nil {
+		return
+	}
 	lacks := max(0, successor.seats()-set.seats)
+	if borrowed {
+		lacks = max(0, successor.seats()-set.borrowed())
+	}
 	commit := min(lacks, int64(l.commit))
 	overage := min(lacks-commit, int64(l.overage))
 	if commit+overage == 0 {
@@ -157,3 +179,37 @@ func (ls *Leases) passSeats(l *Lease, counted bool) {
 
 // shares reports whether a lease is in a set of sharers, by the rules since format 3.
 func (l *Lease) shares() bool { return l.extra != nil && l.extra.ShareKey != "" && l.pool.pooled }
+
+// sharers returns a lease and those that share with it: the borrowed ones first, and otherwise the oldest.
+func (l *Lease) sharers() []*Lease {
+	if !l.shares() {
+		return []*Lease{l}
+	}
+	return slices.SortedFunc(maps.Keys(l.pool.index.shares[l.extra.ShareKey].leases), func(a, b *Lease) int {
+		return cmp.Or(container.TrueFirst(a.Borrowed(), b.Borrowed()), oldestFirst(a, b))
+	})
+}
+
+// committed returns the committed seats of a set, which may be nil, and borrowed those that its borrowed leases own.
+func (s *leaseSet) committed() int64 { return cmp.Or(s, &leaseSet{}).commit }
+func (s *leaseSet) borrowed() int64  { return cmp.Or(s, &leaseSet{}).lent }
+
+// takeShared makes the seats that a borrowing would share with online leases its own. They then share them in turn.
+func (lg *Ledger) takeShared(p *Pool, w *want, q *quote) {
+	if !w.borrows() || q.shared == 0 {
+		return
+	}
+	set := p.index.shares[q.shareKey]
+	for _, l := range byID(set.leases) {
+		if seats := min(int64(l.commit), q.shared-set.borrowed()); seats > 0 && !l.Borrowed() {
+			l.untrack()
+			lg.occupy(l, -1)
+			rest, taken := stored.Divided(l.allocations(), seats, 0)
+			l.assign(rest)
+			l.extra.Shared, l.takenOver = l.extra.Shared+seats, min(l.takenOver, l.commit)
+			lg.occupy(l, 1)
+			lg.retrack(l)
+			q.allocations, q.commit, q.shared = stored.Joined(q.allocations, taken...), q.commit+seats, q.shared-seats
+		}
+	}
+}

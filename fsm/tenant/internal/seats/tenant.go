@@ -35,6 +35,7 @@ type Tenant struct {
 	Sequence        uint64 // of holds, meters, rules and other numbered records
 	Regrouping      stored.Regrouping
 
+	paying []*Pool // those with metered overage that could be committed, oldest first
 	leases leaseTable
 	held   map[string]*Lease // the newest live lease of each user
 	seats  seatTables

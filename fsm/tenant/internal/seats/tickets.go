@@ -41,8 +41,10 @@ func (a *attempt) position(p *Pool) position {
 	switch h := a.ticket; {
 	case h == nil:
 		return position{a.rank(p), math.MaxUint64}
+	case h.waits() && !h.inJob():
+		return h.positionIn(p)
 	case h.waits():
-		return position{h.Priority, h.head()}
+		return h.jobPosition()
 	}
 	return behindAll
 }
@@ -77,6 +79,7 @@ func (e *Engine) claim(a *attempt) bool {
 		return false
 	}
 	p := h.pool(h.License)
+	a = e.asOffered(a)
 	q := e.Decider.quote(p, &a.want, e.queue.aheadOf(p, math.MinInt64))
 	if q.code == core.OK {
 		e.seat(p, a, &q)
@@ -93,6 +96,9 @@ func (e *Engine) wait(a *attempt) {
 	}
 	e.queue.renewTicket(a, licenses)
 	e.Pools.SettleDirty()
+	if h := a.ticket; e.Format >= 4 && h.waits() && h.tenant.held[h.User] != nil { // see serveHolders
+		e.queue.offerToJob(h.parts())
+	}
 	granted := e.claim(a)
 	if !granted {
 		e.answerWithTicket(a)
@@ -232,4 +238,14 @@ func (lg *Ledger) EndHold(t *Tenant, p *license.EndHold, actor string) {
 	for _, h := range found {
 		lg.RemoveHold(h, actor, &p.By)
 	}
+}
+
+// asOffered returns an attempt for the products that its ticket had when it got its offer. A renewal may have added an earlier one since.
+func (e *Engine) asOffered(a *attempt) *attempt {
+	claim := *a
+	if e.Format >= 4 {
+		who := *a.Requester
+		who.Products, claim.Requester, claim.matched = a.ticket.Products, &who, nil
+	}
+	return &claim
 }

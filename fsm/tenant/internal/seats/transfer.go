@@ -16,15 +16,14 @@ import (
 // overage, since its own license may be about to be replaced and the lease would not move back.
 func (ps *Pools) transfer(l *Lease) {
 	now := ps.Now
-	if len(l.pool.tenant.Weighing) == 0 && l.weighed() == nil || !l.pool.pooled || l.Borrowed() || l.ending(now) == nil && !l.dropped(now) {
+	if len(l.pool.tenant.Weighing) == 0 && l.weighed() == nil || !l.pool.pooled || l.Borrowed() && ps.Format < 4 || l.ending(now) == nil && !l.dropped(now) {
 		return
 	}
 	siblings := l.pool.siblings(l.Product())
-	if siblings == nil || l.mayBeTwice() && l.pastGrace(now) == "" {
+	if siblings == nil || l.mayBeTwice(false) && l.pastGrace(now) == "" {
 		return
 	}
-	w := &want{Requester: l.requester(), count: l.Count(), overage: l.overage > 0 && (l.extra == nil || l.extra.Demoted == 0), moves: true}
-	w.Products = []string{string(l.Product())}
+	w := l.moving(l.overage > 0 && l.orPlain().Demoted == 0)
 	var to *Pool
 	var best quote
 	for _, p := range siblings {
@@ -33,27 +32,38 @@ func (ps *Pools) transfer(l *Lease) {
 			continue
 		}
 		q := ps.quoteTransfer(l, p, w)
-		// A transfer never names a user, since a name may have to stay for months.
-		if q.code != core.OK || slices.ContainsFunc(q.allocations, func(s stored.Allocation) bool { return p.tenant.License(s.License).wouldName(w.User) }) {
+		if !q.takesIn(p, w) {
 			continue
 		}
-		if to == nil || q.overage == 0 && (best.overage > 0 || q.shared > best.shared) {
+		if to == nil || q.overage == 0 && (best.overage > 0 || q.shared > best.shared) || ps.decider.cheaper(placing{p, q}, placing{to, best}) {
 			to, best = p, q
 		}
 	}
 	if to != nil {
-		ps.leases.giveSeatsUp(l)
-		ps.refunds.changed(l, leaseChange{kind: leftPool})
 		ps.enterPool(l, to, w, &best)
-		ps.Budget -= 2 * ChangeCost
 	}
+}
+
+// moving returns the want of a lease that looks for seats in another pool.
+func (l *Lease) moving(overage bool) *want {
+	w := &want{Requester: l.requester(), count: l.Count(), overage: overage, moves: true, site: isSite(l.fingerprint)}
+	w.Products = []string{string(l.Product())}
+	if l.Borrowed() {
+		w.borrowMillis = 1
+	}
+	return w
+}
+
+// takesIn reports whether a lease can move to a quote's seats. A move never names a user, since a name may have to stay for months.
+func (q *quote) takesIn(p *Pool, w *want) bool {
+	return q.code == core.OK && !slices.ContainsFunc(q.allocations, func(s stored.Allocation) bool { return p.tenant.License(s.License).wouldName(w.User) })
 }
 
 // mayBeTwice reports whether a lease may be that of a crashed program, or of its restart. They stay until that is known, since only
 // their own pool can take back what it has charged.
-func (l *Lease) mayBeTwice() bool {
+func (l *Lease) mayBeTwice(inAnyPool bool) bool {
 	restarts := func(dead, later *Lease) bool {
-		return dead.holder() == later.holder() && dead.Product() == later.Product() && dead.lastSign() < later.issued && !dead.Borrowed() && later.overage > 0
+		return (inAnyPool || dead.pool == later.pool) && dead.runsLike(later) && dead.lastSign() < later.issued && !dead.Borrowed() && later.overage > 0
 	}
 	for n, o := 0, l.older; o != nil && n < fewLooks; n, o = n+1, o.older {
 		if restarts(o, l) {
@@ -95,11 +105,15 @@ func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
 	return ps.decider.quote(p, w, &ahead{allocations: passing})
 }
 
-// enterPool gives a lease that has left its pool the seats that another has quoted.
+// enterPool moves a lease to the seats that another pool has quoted.
 func (ps *Pools) enterPool(l *Lease, p *Pool, w *want, q *quote) {
+	ps.leases.giveSeatsUp(l)
+	ps.refunds.changed(l, leaseChange{kind: leftPool})
 	was := l.orPlain()
 	ps.ledger.stopLingering(p, w.User, q)
+	ps.ledger.takeShared(p, w, q)
 	x := q.extra(p)
+	x.Borrowed, x.Machine, x.Shortened = was.Borrowed, was.Machine, was.Shortened
 	x.Project, x.IdleMillis, x.Spelled, x.Job, x.LastMillis = was.Project, was.IdleMillis, was.Spelled, was.Job, was.LastMillis
 	if p.timed() {
 		x.Declines = was.Declines || !l.pool.timed() && !w.overage // its checkout may have declined overage
@@ -117,6 +131,7 @@ func (ps *Pools) enterPool(l *Lease, p *Pool, w *want, q *quote) {
 	ps.queue.wakeSharers(p, w, q)
 	p.LongestTTL = max(p.LongestTTL, l.ttl)
 	ps.ledger.markOrStore(p)
+	ps.Budget -= 2 * ChangeCost
 }
 
 // lease returns a live lease that has been of a pool; nil: it has ended, or passed to another.

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
@@ -24,17 +23,8 @@ func WantsLease(ask *license.ListLeases, l *Lease) bool {
 func (t *Tenant) AllotmentsEnding(by int64) []*Lease {
 	var ending []*Lease
 	for p := range t.Pools() {
-		if p.index == nil {
-			continue
-		}
-		// Borrowed leases last the longest, so most are at the end of the heap.
-		for i, left := len(p.leases)-1, p.index.borrowed; i >= 0 && left > 0; i-- {
-			l := p.leases[i]
-			if !l.Borrowed() {
-				continue
-			}
-			left -= int64(l.commit)
-			if l.expires <= by && strings.HasPrefix(l.fingerprint, core.SiteFingerprintPrefix) {
+		for l := range p.borrowedLeases() {
+			if l.expires <= by && isSite(l.fingerprint) {
 				ending = append(ending, l)
 			}
 		}

@@ -102,3 +102,13 @@ func (p *Pool) estimate(place, count int64) int64 {
 	held, wanted := seatMillis/ended+int64(p.lingerSeconds())*1000, max(1, place-1+count-max(0, p.limit.CommitQty-taken))
 	return license.Price(held/max(1, taken), wanted) // Price multiplies without overflow
 }
+
+// Lacking returns how many checkouts wait because the pool has too few seats for them.
+func (p *Pool) Lacking() int64 {
+	if p.index == nil {
+		return 0
+	} else if !p.tenant.unified() {
+		return int64(len(p.index.waiters))
+	}
+	return int64(len(p.index.lacking))
+}

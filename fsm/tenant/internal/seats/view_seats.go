@@ -23,7 +23,7 @@ func (d Decider) Shown(l *License) license.LicenseState {
 func (d Decider) ShownWith(l *License, its Unavailable) license.LicenseState {
 	shown := license.LicenseState{
 		License: l.License, CommitInUse: l.seats.Commit, OverageInUse: l.seats.Overage,
-		Held: l.aside.InUse(), Borrowed: l.borrowed, Carried: its.carried, Reserved: its.reserved,
+		Held: l.aside.InUse() + its.kept, Borrowed: l.borrowed, Carried: its.carried, Reserved: its.reserved,
 	}
 	if ix := l.pool.index; ix != nil && l == l.pool.lead {
 		shown.Waiting = int64(len(ix.waiters))
@@ -52,7 +52,10 @@ func (d Decider) freeBy(l *License, id core.UserID, f *rules.Match, own []*Hold)
 	}
 	p, kept := l.pool, &ahead{}
 	if ix := p.index; ix != nil {
-		kept.commit, kept.overage = ix.alone.Size > 0 || p.leadingParts() != nil, ix.willing > 0
+		kept.commit, kept.overage = ix.keeping.Size > 0 || p.leadingParts() != nil, ix.willing > 0
+		if d.Format >= 4 {
+			kept = &ahead{seats: core.Pool{Commit: p.Kept}, overage: kept.overage && len(ix.lacking) > 0}
+		}
 		if l == p.lead {
 			free.Waiting = int64(len(ix.waiters))
 		}
@@ -64,7 +67,7 @@ func (d Decider) freeBy(l *License, id core.UserID, f *rules.Match, own []*Hold)
 	seats := plus(upTo(at+1), upTo(max(0, at)), -1) // its share of the pool's
 	free.Commit = seats.Commit
 	declined := l.tenant.Settings.DenyOverage || l.tenant.Settings.DenyKept && p.notInUse(p.force).Commit > upTo(len(p.force)).Commit
-	if !declined && !d.capPassed(&keys.Key{}, p, []stored.Allocation{{License: l.number, Overage: 1}}, 1) {
+	if !declined && !d.capPassed(&keys.Key{}, p, l.ProductID, []stored.Allocation{{License: l.number, Overage: 1}}, 1) {
 		free.Overage = max(0, seats.Overage)
 	}
 	if l.watchers != nil {
@@ -113,7 +116,7 @@ func (d Decider) NextOutcome(l *License, now int64) (outcome string, by *License
 		return license.NextRefused, by
 	case p.belowPaidPeak(now):
 		return license.NextPaid, by
-	case month == d.Month() && d.capPassed(&keys.Key{}, p, allocations, 1):
+	case month == d.Month() && d.capPassed(&keys.Key{}, p, l.ProductID, allocations, 1):
 		return license.NextRefused, by
 	case p.IncludedLeft(month) > 0:
 		return license.NextIncluded, by
@@ -168,7 +171,7 @@ func (d Decider) FreeTo(l *License, id core.UserID, budget *int) license.FreeSea
 	}
 	free.Closed = p.closedProducts(set, a, budget)
 	for _, limit := range f.Limits {
-		room := p.index.roomUnder(limit) - p.keptForJob(limit, &behindAll)
+		room := p.roomUnder(limit) - p.keptForJob(limit, &behindAll)
 		for _, h := range own {
 			room += h.Commit + h.Overage
 		}

@@ -13,8 +13,8 @@ import (
 )
 
 // A license can give other products a weight. A checkout of such a product takes that many seats of the license's pool, which are called units. The weights
-// of all licenses in force apply to the whole pool, so an add-on need not repeat them. After admission everything is counted in units, and a lease keeps
-// the units that it was granted.
+// of all licenses in force apply to the whole pool, so an add-on need not repeat them. After admission everything is counted in units, and a lease
+// counts at the weight in force.
 
 // Weight is a license.Weight in memory.
 type Weight struct {
@@ -148,6 +148,14 @@ func (l *Lease) Count() int64 {
 	return l.seats()
 }
 
+// units returns how many seats of its pool a lease has for each seat of its product.
+func (l *Lease) units() int64 {
+	if w := l.weighed(); w != nil {
+		return w.Units
+	}
+	return 1
+}
+
 // includedIn reports whether a lease's product is its pool's own, or has a weight for its version in a license for which counts is true.
 func (l *Lease) includedIn(counts func(*License) bool) bool {
 	return l.weighed() == nil || slices.ContainsFunc(l.pool.licenses, func(lic *License) bool {
@@ -241,10 +249,9 @@ func (e *Engine) addProduct(a *attempt, product core.ProductID) (by *License, co
 			by, code, detail = lic, its, why
 		}
 	}
-	if weighing != nil { // shared seats of a suite come first, and a renewal doesn't change the order
+	if weighing != nil { // shared seats of a suite come first
 		slices.SortFunc(a.pools[from:], func(p, q *Pool) int {
-			return cmp.Or(container.TrueFirst(p.mayShare(&a.want), q.mayShare(&a.want)), container.TrueFirst(p.lead.ProductID == product, q.lead.ProductID == product),
-				cmp.Compare(p.licenses[0].number, q.licenses[0].number))
+			return cmp.Or(container.TrueFirst(p.mayShare(&a.want), q.mayShare(&a.want)), servesFirst(product, p, q))
 		})
 	}
 	return by, code, detail
@@ -287,7 +294,7 @@ func (p *Pool) withComponents(own *rules.Set) *rules.Set {
 		seen = append(seen, l.Seats.Weights)
 		for _, w := range l.weights {
 			if set := p.tenant.Rules.ByProduct[w.ProductID]; set != nil && w.ProductID != l.ProductID {
-				components = append(components, rules.Component{Set: set, Units: w.Units})
+				components = append(components, rules.Component{Set: p.share(set), Units: w.Units})
 			}
 		}
 	}
@@ -298,7 +305,7 @@ func (p *Pool) withComponents(own *rules.Set) *rules.Set {
 		slices.SortFunc(components, func(a, b rules.Component) int {
 			return cmp.Or(cmp.Compare(a.ProductID, b.ProductID), cmp.Compare(a.Units, b.Units))
 		})
-		components = slices.CompactFunc(components, func(a, b rules.Component) bool { return a.Set == b.Set })
+		components = slices.CompactFunc(components, func(a, b rules.Component) bool { return a.ProductID == b.ProductID })
 	}
 	return own.With(components)
 }
@@ -344,17 +351,6 @@ func (lg *Ledger) passLimits(l *Lease) {
 	}
 }
 
-// poolsFor returns the pools that a product's rules are for.
-func (t *Tenant) poolsFor(product core.ProductID) []*Pool {
-	pools := slices.Collect(poolsOf(t.Products[product]))
-	for _, l := range t.Weighing[product] {
-		if !slices.Contains(pools, l.pool) {
-			pools = append(pools, l.pool)
-		}
-	}
-	return pools
-}
-
 func (p *Pool) scope() rules.Scope { return rules.Scope{Book: &p.tenant.Rules, Pooled: p.pooled} }
 
 // ruleCost returns the work that one call of match takes.
@@ -370,4 +366,10 @@ func (p *Pool) match(a *rules.Requester) rules.Match {
 		}
 	}
 	return f
+}
+
+// productFor returns the product that a pool would serve a requester with.
+func (p *Pool) productFor(a *rules.Requester) core.ProductID {
+	w, _, _ := p.weigh(a)
+	return (&quote{weight: w}).product(p)
 }

@@ -83,3 +83,20 @@ func ReservedIn(ruleUses []RuleUse) (seats int64) {
 	}
 	return seats
 }
+
+// Scaled returns allocations of a given number of seats, in the same proportions. Rounding favors committed seats.
+func Scaled(allocations []Allocation, seats int64) []Allocation {
+	allocations = slices.Clone(allocations)
+	left := Sum(allocations).InUse()
+	scale := func(n *int64) {
+		scaled := *n * seats / max(1, left)
+		*n, seats, left = scaled, seats-scaled, left-*n
+	}
+	for i := range allocations {
+		scale(&allocations[i].Overage)
+	}
+	for i := range allocations {
+		scale(&allocations[i].Commit)
+	}
+	return Joined(allocations)
+}

@@ -136,6 +136,19 @@ type Pool struct {
 
 	// Refunds are in whole hours. Rounded is the seat time refunded beyond what was counted twice, in the month that ended at RoundedUntil.
 	Rounded, RoundedUntil int64
+
+	Unified bool   `since:"4"` // it has been brought in line with the other pools of its products
+	Kept    int64  `since:"4"` // free committed seats that are kept for tickets
+	Naming  Naming `since:"4"`
+}
+
+// Naming tracks which named users a pool has inherited from other pools.
+//
+//msgp:tuple Naming
+type Naming struct {
+	UntilMillis int64  // it has those of the licenses that had ended by then
+	Pool        uint32 // whose list it is copying; 0: none
+	Cursor      uint64 // the last entry of that list that it has copied
 }
 
 // Charge is an entry in a license's list of overage records.
@@ -244,6 +257,16 @@ type Hold struct {
 	Products     []string     `since:"3"` // see rules.Requester
 	Units        int64        `since:"3"` // that an offer is for, shared ones included; 0: Count
 	Job          Membership   `since:"3"`
+	Progress     Progress     `since:"4"`
+}
+
+// Progress is how far a part of a waiting job has got, see seats/queue_keep.go. Nothing is kept for the zero value.
+//
+//msgp:tuple Progress
+type Progress struct {
+	Lacks     bool
+	LastLease uint64 // the tenant's newest lease when the part began to lack seats
+	Found     uint32 // the pool in which it has found the seats that it lacked; 0: none
 }
 
 // QueuePlace is the result of applying a pool's rules to a ticket in its queue.

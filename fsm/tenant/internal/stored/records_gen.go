@@ -1176,8 +1176,8 @@ func (z *Extra) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Hold) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 26
-	o = append(o, 0xdc, 0x0, 0x1a)
+	// array header, size 27
+	o = append(o, 0xdc, 0x0, 0x1b)
 	o = msgp.AppendUint32(o, z.Key)
 	o = msgp.AppendString(o, z.User)
 	o = msgp.AppendString(o, z.Hostname)
@@ -1234,6 +1234,11 @@ func (z *Hold) MarshalMsg(b []byte) (o []byte, err error) {
 	o = append(o, 0x92)
 	o = msgp.AppendUint8(o, z.Job.Part)
 	o = msgp.AppendUint8(o, z.Job.Parts)
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendBool(o, z.Progress.Lacks)
+	o = msgp.AppendUint64(o, z.Progress.LastLease)
+	o = msgp.AppendUint32(o, z.Progress.Found)
 	return
 }
 
@@ -1574,6 +1579,34 @@ func (z *Hold) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0009 uint32
+		zb0009, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Progress")
+			return
+		}
+		if zb0009 != 3 {
+			err = msgp.ArrayError{Wanted: 3, Got: zb0009}
+			return
+		}
+		z.Progress.Lacks, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Progress", "Lacks")
+			return
+		}
+		z.Progress.LastLease, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Progress", "LastLease")
+			return
+		}
+		z.Progress.Found, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Progress", "Found")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1600,7 +1633,7 @@ func (z *Hold) Msgsize() (s int) {
 	for za0006 := range z.Products {
 		s += msgp.StringPrefixSize + len(z.Products[za0006])
 	}
-	s += msgp.Int64Size + 1 + msgp.Uint8Size + msgp.Uint8Size
+	s += msgp.Int64Size + 1 + msgp.Uint8Size + msgp.Uint8Size + 1 + msgp.BoolSize + msgp.Uint64Size + msgp.Uint32Size
 	return
 }
 
@@ -2064,6 +2097,54 @@ func (z Named) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z Naming) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.UntilMillis)
+	o = msgp.AppendUint32(o, z.Pool)
+	o = msgp.AppendUint64(o, z.Cursor)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Naming) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "UntilMillis")
+		return
+	}
+	z.Pool, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Pool")
+		return
+	}
+	z.Cursor, bts, err = msgp.ReadUint64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Cursor")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Naming) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Uint32Size + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *OpenCharge) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 7
@@ -2138,8 +2219,8 @@ func (z *OpenCharge) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Pool) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 14
-	o = append(o, 0x9e)
+	// array header, size 17
+	o = append(o, 0xdc, 0x0, 0x11)
 	o = msgp.AppendInt64(o, z.SettledMillis)
 	o, err = z.Metering.MarshalMsg(o)
 	if err != nil {
@@ -2158,6 +2239,13 @@ func (z *Pool) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.SuccessorsOnly)
 	o = msgp.AppendInt64(o, z.Rounded)
 	o = msgp.AppendInt64(o, z.RoundedUntil)
+	o = msgp.AppendBool(o, z.Unified)
+	o = msgp.AppendInt64(o, z.Kept)
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.Naming.UntilMillis)
+	o = msgp.AppendUint32(o, z.Naming.Pool)
+	o = msgp.AppendUint64(o, z.Naming.Cursor)
 	return
 }
 
@@ -2286,6 +2374,50 @@ func (z *Pool) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Unified, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Unified")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Kept, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Kept")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0003 uint32
+		zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Naming")
+			return
+		}
+		if zb0003 != 3 {
+			err = msgp.ArrayError{Wanted: 3, Got: zb0003}
+			return
+		}
+		z.Naming.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Naming", "UntilMillis")
+			return
+		}
+		z.Naming.Pool, bts, err = msgp.ReadUint32Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Naming", "Pool")
+			return
+		}
+		z.Naming.Cursor, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Naming", "Cursor")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2300,7 +2432,55 @@ func (z *Pool) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Pool) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size
+	s = 3 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + 1 + msgp.Int64Size + msgp.Uint32Size + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z Progress) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendBool(o, z.Lacks)
+	o = msgp.AppendUint64(o, z.LastLease)
+	o = msgp.AppendUint32(o, z.Found)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Progress) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Lacks, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Lacks")
+		return
+	}
+	z.LastLease, bts, err = msgp.ReadUint64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "LastLease")
+		return
+	}
+	z.Found, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Found")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Progress) Msgsize() (s int) {
+	s = 1 + msgp.BoolSize + msgp.Uint64Size + msgp.Uint32Size
 	return
 }
 

@@ -221,3 +221,26 @@ func (u *Record) PeopleTurnedAway() int64 {
 	}
 	return u.TurnedAway
 }
+
+func (r *TakenRecord) find(product core.ProductID) (int, bool) {
+	return slices.BinarySearchFunc(r.Products, string(product), func(c ProductCharges, id string) int { return strings.Compare(c.Product, id) })
+}
+
+// ChargedFor returns a month's charges for a product with a weight.
+func (l *Counters) ChargedFor(month uint32, product core.ProductID) (sum ProductCharges) {
+	if at, found := l.Taken.find(product); found && l.Taken.Month == month {
+		return l.Taken.Products[at]
+	}
+	return sum
+}
+
+// ChargeFor adds to a month's charges for a product with a weight.
+func (l *Counters) ChargeFor(month uint32, product core.ProductID, uses, minor int64) {
+	r := l.TakenIn(month)
+	at, found := r.find(product)
+	if !found {
+		r.Products = slices.Insert(r.Products, at, ProductCharges{Product: string(product)})
+	}
+	sum := &r.Products[at]
+	sum.Uses, sum.Minor = max(0, sum.Uses+uses), max(0, txn.AddUp(sum.Minor, minor))
+}

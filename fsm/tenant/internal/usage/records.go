@@ -28,8 +28,17 @@ type TakenRecord struct {
 	EarlierMinor int64 `since:"2"`
 	Included     int64 `since:"2"` // how many of the license's included uses are spent
 	// What was charged to checkouts that waited, and while committed seats were kept for others.
-	WaitingMinor int64 `since:"3"`
-	KeptMinor    int64 `since:"3"`
+	WaitingMinor int64            `since:"3"`
+	KeptMinor    int64            `since:"3"`
+	Products     []ProductCharges `since:"4"` // in order of product
+}
+
+// ProductCharges sums a month's charges for a product with a weight, less what was reversed. Uses are in units.
+//
+//msgp:tuple ProductCharges
+type ProductCharges struct {
+	Product     string
+	Uses, Minor int64
 }
 
 // UsersRecord is a userSet as stored.

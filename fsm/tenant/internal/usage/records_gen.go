@@ -110,6 +110,54 @@ func (z *LatestRecord) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z ProductCharges) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendString(o, z.Product)
+	o = msgp.AppendInt64(o, z.Uses)
+	o = msgp.AppendInt64(o, z.Minor)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ProductCharges) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Product, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Product")
+		return
+	}
+	z.Uses, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Uses")
+		return
+	}
+	z.Minor, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Minor")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ProductCharges) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Record) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 14
@@ -406,8 +454,8 @@ func (z *RunRecord) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *TakenRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 7
-	o = append(o, 0x97)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendUint32(o, z.Month)
 	o = msgp.AppendInt64(o, z.Uses)
 	o = msgp.AppendInt64(o, z.Minor)
@@ -415,6 +463,14 @@ func (z *TakenRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Included)
 	o = msgp.AppendInt64(o, z.WaitingMinor)
 	o = msgp.AppendInt64(o, z.KeptMinor)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Products)))
+	for za0001 := range z.Products {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendString(o, z.Products[za0001].Product)
+		o = msgp.AppendInt64(o, z.Products[za0001].Uses)
+		o = msgp.AppendInt64(o, z.Products[za0001].Minor)
+	}
 	return
 }
 
@@ -483,6 +539,51 @@ func (z *TakenRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0002 uint32
+		zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Products")
+			return
+		}
+		if zb0002 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Products) >= int(zb0002) {
+			z.Products = (z.Products)[:zb0002]
+		} else {
+			z.Products = make([]ProductCharges, zb0002)
+		}
+		for za0001 := range z.Products {
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Products", za0001)
+				return
+			}
+			if zb0003 != 3 {
+				err = msgp.ArrayError{Wanted: 3, Got: zb0003}
+				return
+			}
+			z.Products[za0001].Product, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Products", za0001, "Product")
+				return
+			}
+			z.Products[za0001].Uses, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Products", za0001, "Uses")
+				return
+			}
+			z.Products[za0001].Minor, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Products", za0001, "Minor")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -497,7 +598,10 @@ func (z *TakenRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *TakenRecord) Msgsize() (s int) {
-	s = 1 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.Uint32Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.ArrayHeaderSize
+	for za0001 := range z.Products {
+		s += 1 + msgp.StringPrefixSize + len(z.Products[za0001].Product) + msgp.Int64Size + msgp.Int64Size
+	}
 	return
 }
 

@@ -1,0 +1,134 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// lendable returns until when a lease can be borrowed, up to a time: as long as the licenses of any of its product's pools will cover its seats.
+func (d Decider) lendable(l *Lease, until int64) int64 {
+	p, at := l.pool, l.pool.boundary
+	for ; at < until; at = p.boundaryAfter(at) {
+		days := d.daysLentAt(l, p, at)
+		for _, other := range p.siblings(l.Product()) {
+			if days == 0 && d.Format >= 4 && l.leavesBy(at) != 0 {
+				p, days = other, d.daysLentAt(l, other, at)
+			}
+		}
+		until = min(until, at+days*calendar.Day)
+	}
+	return until
+}
+
+// leavesBy returns when a lease's pool ceases to have its product, if it doesn't have it at a time. Otherwise it returns 0.
+func (l *Lease) leavesBy(at int64) (ends int64) {
+	if l.pool.unitsAt(l, at) > 0 {
+		return 0
+	}
+	for _, lic := range l.pool.licenses {
+		if lic.Over(at) && (lic.ProductID == l.Product() || lic.WeightOf(l.Product()) != nil) {
+			ends = max(ends, lic.EndedAt())
+		}
+	}
+	return ends
+}
+
+// daysLentAt returns the longest borrowing, in days, that a pool's licenses in force at a later time allow. It returns 0 if they have no room for l
+// beside the other borrowed leases that last until then. After its own license ends, l needs newly added seats, because it is
+// unknown who will hold the existing ones.
+func (d Decider) daysLentAt(l *Lease, p *Pool, at int64) (days int64) {
+	mine, since := l.lentAt(p, at, nil)
+	if mine.all == 0 || p == l.pool && !l.includedIn(func(lic *License) bool { return lic.InForce(at) }) {
+		return 0
+	}
+	left, shares := lending{all: -p.rules().BorrowLowWater}, true
+	var apart []*License // in force, but not for this lease
+	for _, lic := range p.licenses {
+		if !lic.InForce(at) || lic.superseded(at) {
+			continue
+		}
+		left.all, shares = left.all+lic.CommitQty, shares && lic.Seats.Share == l.license.Seats.Share
+		if code, _ := lic.acceptsVersion(l.licensedVersion(), d.Format); code == core.OK && lic.Seats.BorrowDays > 0 && (lic.Seats.NamedUsers == 0 || l.license.Seats.NamedUsers > 0) {
+			left.usable, left.fresh, days = left.usable+lic.CommitQty, left.fresh+lic.newSeatsSince(since), max(days, int64(lic.Seats.BorrowDays))
+		} else {
+			apart = append(apart, lic)
+		}
+	}
+	largest := map[string]lending{} // of those that will share
+	take := func(one *Lease, its lending) {
+		had := largest[one.extra.ShareKey]
+		its = lending{max(its.all, had.all), max(its.usable, had.usable), max(its.fresh, had.fresh)}
+		left = lending{left.all - its.all + had.all, left.usable - its.usable + had.usable, left.fresh - its.fresh + had.fresh}
+		if shares && one.shares() {
+			largest[one.extra.ShareKey] = its
+		}
+	}
+	take(l, mine)
+	pools := []*Pool{p}
+	if p.tenant.spansPools() {
+		pools = append(pools, p.related()...)
+	} else if others := p.index.borrowed; shares && min(left.all, left.usable) >= others && (mine.fresh == 0 || left.fresh >= others) {
+		return days
+	}
+	for _, one := range pools {
+		for other := range one.borrowedLeases() {
+			if other != l && other.expires > at {
+				its, _ := other.lentAt(p, at, apart)
+				take(other, its)
+			}
+		}
+	}
+	if min(left.all, left.usable) < 0 || mine.fresh > 0 && left.fresh < 0 {
+		return 0
+	}
+	return days
+}
+
+// lending counts committed seats of a pool: all, those of the licenses that a borrowing can use, and those of them that are newly added.
+type lending struct{ all, usable, fresh int64 }
+
+// lentAt returns the seats that a borrowed lease will need of a pool at a later time, and since when it will need new ones.
+func (l *Lease) lentAt(p *Pool, at int64, apart []*License) (seats lending, since int64) {
+	seats.all = l.seats()
+	if units := p.unitsAt(l, at); p != l.pool {
+		since = l.leavesBy(at)
+		n := l.Count() * units * min(1, since)
+		return lending{n, n, n}, since
+	} else if units > 0 && p.tenant.unified() {
+		seats.all = l.Count() * units
+	}
+	for _, s := range stored.Scaled(stored.Joined(l.allocations(), stored.Allocation{License: l.license.number, Commit: l.extra.Shared}), seats.all) {
+		lic := p.tenant.License(s.License)
+		if !slices.Contains(apart, lic.successorAt(at)) {
+			seats.usable += s.Commit
+		}
+		if lic.placeEnds() <= at {
+			seats.fresh, since = seats.fresh+s.Commit, max(since, lic.placeEnds())
+		}
+	}
+	return seats, since
+}
+
+// endBorrowings ends the borrowed leases that expire with their license at the pool's boundary. It does not wait for the next Expire,
+// because they would block the leases that are reassigned at that boundary.
+func (ls *Leases) endBorrowings(p *Pool) {
+	if p.index == nil || p.index.borrowed == 0 {
+		return
+	}
+	over := slices.DeleteFunc(p.index.lent.Copied(), func(l *Lease) bool {
+		if l.expires != p.boundary {
+			return true
+		}
+		seats, _ := l.lentAt(p, p.boundary, nil)
+		return seats.fresh == 0 && !l.extra.Shortened
+	})
+	for _, l := range over[:min(len(over), ExpireBatch)] {
+		ls.endLease(l, core.EndExpired)
+		ls.describeLease(audit.ActionExpire, audit.Success, l)
+		ls.recordAudit(p.tenant)
+	}
+}

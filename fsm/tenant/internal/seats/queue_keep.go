@@ -1,0 +1,203 @@
+package seats
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// A job waits for one product at a time: of those that it lacks, the one of which it wants the fewest seats. For that product it stands in line
+// like any ticket. Seats that it has waited for stay kept while it is first in line for the next product. Nothing else is kept for it.
+//
+// The foremost job is first in every line and never gives up what it has found, so it can't starve. Those whose seats it waits
+// for go first, so it can't block them.
+
+// keeps reports whether seats are kept for a part of a job.
+func (h *Hold) keeps() bool { return h.Progress != stored.Progress{} }
+
+// keepForTicket keeps seats for a ticket that has a chance. If those of a job's part are free, no more than those are kept.
+func (d Decider) keepForTicket(p *Pool, h *Hold, kept *ahead) {
+	if h.inJob() && !h.Progress.Lacks && h.Progress.Found != p.number {
+		return
+	}
+	w := h.want()
+	if q := d.quote(p, w, kept); h.inJob() && q.code == core.OK {
+		kept.keep(p, &q)
+	} else {
+		d.keepFor(p, w, &q, kept)
+	}
+}
+
+// committed returns how many free committed seats of a pool are kept, other than reserved ones.
+func (a *ahead) committed(p *Pool) int64 {
+	free := func(kept *ahead) int64 {
+		taken, e := p.open(p.force, &rules.Match{}, nil, kept)
+		return max(0, e.CommitQty-taken.Commit)
+	}
+	if p.index.keeping.Size == 0 {
+		return 0
+	}
+	return free(&ahead{}) - free(a)
+}
+
+// serveJob is a step of serve. It reports whether the job has got an offer, or is parked.
+func (qu *queue) serveJob(p *Pool, h *Hold, kept *ahead) (left bool) {
+	if qu.Format < 4 {
+		return qu.serveLeadingJob(p, h, kept)
+	}
+	here := func(part *Hold) bool {
+		return part.keeps() && part.placeIn(p) != nil && !part.placeIn(p).Parked && qu.decider.hasChance(p, part, kept)
+	}
+	if len(kept.jobs) < mostJobsTried && slices.ContainsFunc(h.parts(), here) {
+		left = qu.reviewJob(h)
+		if !left {
+			kept.jobs = append(kept.jobs, h)
+		}
+	}
+	for _, part := range h.parts() {
+		if here(part) {
+			qu.decider.keepForTicket(p, part, kept)
+		}
+	}
+	return left
+}
+
+// serveFirstJobs reviews the first jobs of a queue for which other pools have seats. This pool may have gained or lost what else they need.
+func (qu *queue) serveFirstJobs(p *Pool) {
+	hopeless := func(part *Hold) bool {
+		return part.Progress.Lacks && (part.placeIn(p) != nil || !slices.ContainsFunc(part.Licenses, func(number uint32) bool { return !part.pool(number).full() }))
+	}
+	for i := 0; i < min(mostJobsTried, p.index.ready.Size) && qu.Budget > 0; i++ {
+		if h := p.index.ready.At(i); h.inJob() && !slices.ContainsFunc(h.parts(), hopeless) {
+			qu.reviewJob(h)
+		}
+	}
+}
+
+// reviewJob offers a job its seats or parks a part of it, and reports whether it did. Otherwise it notes what the job lacks.
+func (qu *queue) reviewJob(h *Hold) (left bool) {
+	parts := h.parts()
+	if slices.ContainsFunc(parts, func(part *Hold) bool { return !part.waits() || len(part.asTicket().pools) < len(part.Licenses) }) {
+		return false // it is reviewed when its pools have recounted
+	}
+	offered := qu.offerToJob(parts) || qu.reclaimForJob(parts) && qu.offerToJob(parts)
+	if offered {
+		return true
+	}
+	for _, part := range parts {
+		left = qu.parkPart(part) || left
+	}
+	slices.SortStableFunc(parts, func(a, b *Hold) int { return cmp.Compare(a.Count, b.Count) })
+	for i, now := range qu.progressOf(qu.attemptsOf(parts, true)) {
+		part := parts[i]
+		if now.Lacks && part.Progress.Lacks {
+			now.LastLease = part.Progress.LastLease
+		} else if now.Lacks {
+			now.LastLease = h.tenant.LeaseSequence
+		}
+		if now != part.Progress {
+			qu.ledger.changeHold(part, func() { part.Progress = now })
+			qu.Budget -= ChangeCost
+			for _, number := range part.Licenses {
+				qu.ledger.markDirty(part.pool(number))
+			}
+		}
+	}
+	return left
+}
+
+// progressOf decides the parts of a job in order, up to the first that lacks seats and has never found them.
+func (qu *queue) progressOf(job []*attempt) []stored.Progress {
+	all, first := make([]stored.Progress, len(job)), true
+	var served []*attempt
+	for i, a := range job {
+		a.part.Part = uint8(len(served))
+		qu.Budget -= i * quoteCost
+		if plan, lacking := qu.planPools(append(served, a)); lacking == nil {
+			served = append(served, a)
+			if a.ticket.keeps() {
+				all[i].Found = plan[a.part.Part].pool.number
+			}
+			continue
+		}
+		a.earlier = nil
+		all[i], first = stored.Progress{Lacks: true, Found: a.ticket.Progress.Found}, qu.decider.firstInLine(a)
+		for j, earlier := range job[:i] { // if they compete for a pool, seats for either may help
+			if slices.Contains(served, earlier) && slices.ContainsFunc(earlier.pools, func(p *Pool) bool { return slices.Contains(a.pools, p) }) {
+				all[j] = stored.Progress{Lacks: true}
+			}
+		}
+		if all[i].Found == 0 || !first {
+			break
+		}
+	}
+	for i := 0; i < len(all) && !first; i++ {
+		all[i].Found = 0
+	}
+	return all
+}
+
+// firstInLine reports whether a part would get the next seats that come free in one of its pools, and they can be enough.
+func (d Decider) firstInLine(a *attempt) bool {
+	return slices.ContainsFunc(a.pools, func(p *Pool) bool {
+		for h := range p.index.keeping.All() {
+			if h.positionIn(p).compare(a.position(p)) >= 0 {
+				break
+			} else if !h.inJob() || h.Progress.Lacks {
+				return false
+			}
+		}
+		kept := &ahead{}
+		q := d.quote(p, &a.want, kept)
+		d.keepFor(p, &a.want, &q, kept)
+		return kept.commit || kept.commitOf != nil
+	})
+}
+
+// waitsFor reports whether a job waits for seats of a requester's user. Only leases from before the job lacked seats count, and only while
+// it can't start beside those. Otherwise a user who always has some lease could starve it.
+func (h *Hold) waitsFor(a *rules.Requester) bool {
+	newest := h.tenant.held[a.Sent]
+	return newest != nil && h.inJob() && slices.ContainsFunc(h.parts(), func(part *Hold) bool {
+		for n, l := 0, newest; part.Progress.Lacks && l != nil && n < fewKept; n, l = n+1, l.older {
+			if l.id <= part.Progress.LastLease && !l.Borrowed() && part.placeIn(l.pool) != nil {
+				return !part.fitsBesideEarlier(l.pool)
+			}
+		}
+		return false
+	})
+}
+
+// fitsBesideEarlier reports whether a pool has room for what a job lacks once the leases have ended that began while it waited.
+func (h *Hold) fitsBesideEarlier(p *Pool) bool {
+	room := p.limit.CommitQty - p.taken().InUse() - p.index.unusedInAll()
+	for _, part := range h.parts() {
+		if part.Progress.Lacks && part.placeIn(p) != nil {
+			room -= part.seatsIn(p)
+		}
+	}
+	looked := 0
+	for l := range p.tenant.LeasesAfter(h.Progress.LastLease) {
+		looked++
+		if room >= 0 || looked > mostShifted {
+			break
+		} else if l.pool == p {
+			room += l.ownSeats()
+		}
+	}
+	return room >= 0
+}
+
+// serveHolders serves the tickets of users whose seats some jobs wait for. Those far back in the queue are served when they ask again.
+func (qu *queue) serveHolders(p *Pool, jobs []*Hold) {
+	for i := 0; i < min(mostWoken, p.index.keeping.Size) && qu.Budget > 0; i++ {
+		h := p.index.keeping.At(i)
+		qu.Budget -= len(jobs) * quoteCost
+		if slices.ContainsFunc(jobs, func(job *Hold) bool { return job.head() != h.head() && job.waitsFor(h.requester) }) {
+			qu.offerToJob(h.parts())
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package tenant_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+func (d *desk) waitFor(product core.ProductID, user string, count int64) *license.Checkout {
+	c := d.patientWish(user, count)
+	c.ProductID = product
+	d.enqueue(c)
+	return c
+}
+
+func TestJobKeepsNothingWhileItLacksAnotherProduct(t *testing.T) {
+	d := jobDesk(t, 1, 64)
+	solver := d.seatOf("solver", "a", 1)
+	job := d.patientJob("job", item("hpc", 64), item("solver", 1))
+	d.enqueue(job)
+	require.Zero(t, d.state("hpc").Held)
+	idle, busy := d.seatOf("hpc", "b", 8), d.seatOf("hpc", "c", 8)
+	d.idle(idle.ID)
+	d.giveBack(solver.ID)
+	require.Equal(t, []int64{16, 48, 1}, []int64{d.inUse("hpc"), d.state("hpc").Held, d.state("solver").Held})
+	d.reopen()
+	d.giveBack(busy.ID)
+	d.claim(job)
+}
+
+func TestJobLetsCoresGoWhenTheLastSolverIsTaken(t *testing.T) {
+	d := jobDesk(t, 1, 64)
+	d.seatOf("hpc", "a", 8)
+	d.enqueue(d.patientJob("job", item("hpc", 64), item("solver", 1)))
+	require.EqualValues(t, 56, d.state("hpc").Held)
+	d.seatOf("solver", "b", 1)
+	require.Zero(t, d.state("hpc").Held)
+}
+
+func TestJobTakesAllItLacksFromAnIdleJob(t *testing.T) {
+	d := jobDesk(t, 1, 8)
+	running := carryOut(d, license.OpCheckout, d.job("a", item("solver", 1), item("hpc", 8))).Lease
+	job := d.patientJob("job", item("solver", 1), item("hpc", 8))
+	d.enqueue(job)
+	d.idle(running.ID)
+	d.claim(job)
+}
+
+func TestHolderGoesBeforeTheJobThatWaitsForIt(t *testing.T) {
+	d := jobDesk(t, 1, 64)
+	solver, cores := d.seatOf("solver", "x", 1), d.seatOf("hpc", "a", 8)
+	job := d.patientJob("job", item("solver", 1), item("hpc", 64))
+	d.enqueue(job)
+	d.waitFor("solver", "stranger", 1)
+	holder := d.waitFor("solver", "a", 1)
+	d.giveBack(solver.ID)
+	second, more := d.claim(holder), d.seatOf("hpc", "a", 8)
+	turnDown(d, license.OpCheckout, d.wishFor("hpc", "b", 1), core.LicenseUnavailable, core.WhySeatsKept.Text())
+	d.giveAllBack([]core.LeaseID{second, more.ID, cores.ID})
+	d.claim(job)
+}
+
+// Each lease that ends is replaced if that is possible, so no product is ever free by chance.
+func TestJobsDontStarve(t *testing.T) {
+	for seed := range uint64(40) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		d := jobDesk(t, 1+3*r.Int64N(2), 34)
+		d.provide("mesher", 1, 0, licensedProduct("mesher"))
+		if seed%4 == 0 {
+			d.tokens("tokens", 10, 0, weighing(solver5, license.Weight{ProductID: "hpc", Units: 1}))
+		}
+		d.seatOf("mesher", "forever", 1)
+		users := 1 + 50*r.IntN(2)
+		var running []core.LeaseID
+		fill := func() {
+			for range 20 {
+				one := []license.Item{item("solver", 1), item("hpc", 8)}[r.IntN(2)]
+				if got := d.try(d.wishFor(one.ProductID, fmt.Sprint("u", r.IntN(users)), one.Count)); got.Code == core.OK {
+					running = append(running, got.Lease.ID)
+				}
+			}
+		}
+		fill()
+		for i := range 1 + 20*r.IntN(2) {
+			d.enqueue(d.patientJob(fmt.Sprint("stuck", i), item("hpc", 2), item("mesher", 1)))
+		}
+		job := d.patientJob("job", item("solver", 1), item("hpc", 16+r.Int64N(19)))
+		d.enqueue(job)
+		for ended := 0; d.place(job) > 0; ended++ {
+			require.Less(t, ended, 40, "seed %d", seed)
+			d.giveBack(running[0])
+			running = running[1:]
+			fill()
+		}
+	}
+}
