@@ -72,7 +72,7 @@ const (
 	//	   invitations can be accepted by any tenant; plans count units as what can run at once, and a sale that doesn't fit waits; invoices name units
 	//	   so do warnings and requests for seats; the marks of overage seats are those of the pool
 	//	   a preview refuses people who have left, tries all fallbacks, and says when a pool is too small
-	//	   a host rule covers a machine's short and full name
+	//	   a host rule covers a machine's short and full name; an include can be for one license
 	LatestFormat Format = 4
 )
 

@@ -237,6 +237,7 @@ var germanDetails = map[string]string{
 	"must be the part of an address after the @, such as rd.mercedes.com": "muss der Teil einer Adresse nach dem @ sein, z. B. rd.mercedes.com",
 	"makes it more than %d rules: put users and hosts into groups":        "ergibt mehr als %s Regeln: Fassen Sie Benutzer und Hosts zu Gruppen zusammen",
 	"must name one user, host, project, key_id or group":                  "muss genau einen Benutzer, Host, API-Schlüssel, ein Projekt oder eine Gruppe nennen",
+	"is only for include":                                                 "gibt es nur für Limits",
 	"is only for max":                                                     "gibt es nur für Limits",
 	"that is not the id of lingering seats":                               "das ist keine ID freigehaltener Plätze",
 	"is only for reserve and max":                                         "gibt es nur für Reservierungen und Limits",

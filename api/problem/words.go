@@ -229,6 +229,7 @@ var Words = map[core.Why]string{
 	core.WhyNeverEnough:      "waiting would not help: the license has fewer seats than were asked for, apart from those that are borrowed or reserved for others. Overage counts only with allow_overage, and within the caps",
 	core.WhyQueueFull:        "no seat is free, and the license's queue is full",
 	core.WhyExcluded:         "the product's seat rules exclude the %s %s",
+	core.WhyNotOnLicense:     "the product's seat rules keep license %s for others",
 	core.WhyNotIncluded:      "the product's seat rules say who may use it, and include neither this user, host, project nor API key",
 	core.WhyOverLimit:        "the product's seat rules have a maximum of %s for %s",
 	core.WhyNotNamed:         "the license is for named users, and all %s places are taken by others",

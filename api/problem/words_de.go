@@ -226,6 +226,7 @@ var germanWords = map[core.Why]string{
 	core.WhyNeverEnough:      "Warten hilft nicht: Ohne ausgeliehene und für andere reservierte Plätze hat die Lizenz weniger als angefragt. Mehrnutzung zählt nur, wenn sie erlaubt ist, und bis zu den Obergrenzen",
 	core.WhyQueueFull:        "kein Platz ist frei, und die Warteschlange der Lizenz ist voll",
 	core.WhyExcluded:         "die Platzregeln des Produkts schließen aus: %s %s",
+	core.WhyNotOnLicense:     "die Platzregeln des Produkts behalten die Lizenz %s anderen vor",
 	core.WhyNotIncluded:      "die Platzregeln des Produkts lassen weder diesen Benutzer noch Host, Projekt oder API-Schlüssel zu",
 	core.WhyOverLimit:        "die Platzregeln des Produkts erlauben höchstens %s für %s",
 	core.WhyNotNamed:         "die Lizenz gilt für benannte Benutzer, und alle %s Namen sind an andere vergeben",

@@ -57,6 +57,8 @@ type shownSeatRule struct {
 	Seats     *int64        `json:"seats,omitempty"`
 	Level     *int64        `json:"level,omitempty"`
 	Overrides bool          `json:"overrides,omitempty"`
+
+	LicenseID core.LicenseID `json:"license_id,omitempty"`
 }
 
 var (
@@ -86,7 +88,7 @@ func showSeatRules(r *license.SeatRules) shownSeatRules {
 }
 
 func showSeatRule(rule *license.SeatRule) shownSeatRule {
-	one := shownSeatRule{Per: rule.Per, Overrides: rule.Overrides}
+	one := shownSeatRule{Per: rule.Per, Overrides: rule.Overrides, LicenseID: rule.LicenseID}
 	if rule.By != "" {
 		*one.name(rule.By) = rule.Name
 	}
@@ -119,7 +121,7 @@ func (s *shownSeatRules) check(product core.ProductID) (r license.SeatRules, w p
 }
 
 func (s *shownSeatRule) check(w *problem.Fields, kind license.RuleKind, at string) license.SeatRule {
-	r, names := license.SeatRule{Kind: kind, Per: s.Per, Overrides: s.Overrides}, 0
+	r, names := license.SeatRule{Kind: kind, Per: s.Per, Overrides: s.Overrides, LicenseID: s.LicenseID}, 0
 	for _, by := range traits {
 		if name := *s.name(by); name != "" {
 			w.Text(at+"/"+string(by), name, core.MaxUserLength)
@@ -133,6 +135,8 @@ func (s *shownSeatRule) check(w *problem.Fields, kind license.RuleKind, at strin
 		r.By, r.Name, r.Per = "", "", r.By
 	}
 	w.Check(s.Overrides && kind != license.RuleMax, at+"/overrides", "is only for max")
+	w.Check(s.LicenseID != "" && kind != license.RuleInclude, at+"/license_id", "is only for include")
+	w.Check(s.LicenseID != "" && core.ValidateID(string(s.LicenseID)) != nil, at+"/license_id", problem.Words[core.WhyNotAnID])
 	seats := kind == license.RuleReserve || kind == license.RuleMax
 	w.Check(!seats && s.Seats != nil, at+"/seats", "is only for reserve and max")
 	w.Check(kind != license.RulePriority && s.Level != nil, at+"/level", "is only for priority")

@@ -31394,14 +31394,15 @@ func (z *SeatRequests) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *SeatRule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendString(o, string(z.Kind))
 	o = msgp.AppendString(o, string(z.By))
 	o = msgp.AppendString(o, z.Name)
 	o = msgp.AppendString(o, string(z.Per))
 	o = msgp.AppendInt64(o, z.Number)
 	o = msgp.AppendBool(o, z.Overrides)
+	o = msgp.AppendString(o, string(z.LicenseID))
 	return
 }
 
@@ -31474,6 +31475,18 @@ func (z *SeatRule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		{
+			var zb0005 string
+			zb0005, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = core.LicenseID(zb0005)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -31488,7 +31501,7 @@ func (z *SeatRule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *SeatRule) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.Kind)) + msgp.StringPrefixSize + len(string(z.By)) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(string(z.Per)) + msgp.Int64Size + msgp.BoolSize
+	s = 1 + msgp.StringPrefixSize + len(string(z.Kind)) + msgp.StringPrefixSize + len(string(z.By)) + msgp.StringPrefixSize + len(z.Name) + msgp.StringPrefixSize + len(string(z.Per)) + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.LicenseID))
 	return
 }
 

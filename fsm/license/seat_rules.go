@@ -50,6 +50,8 @@ type SeatRule struct {
 	Number int64  // seats, or the level of a priority
 	// Overrides exempts those that a max names from the other limits that have a Per.
 	Overrides bool `since:"3"`
+	// LicenseID narrows an include to the seats of one license and its renewals.
+	LicenseID core.LicenseID `since:"4"`
 }
 
 // SeatRules are a tenant's rules for the licenses of a product.

@@ -26,10 +26,7 @@ func (m *Machine) eraseFromRules(t *tenant, e *license.Erasure) (done bool, err 
 	for _, product := range t.Rules.Ruling(subjects, func(*license.SeatRule) bool { return true }) {
 		old := t.Rules.ByProduct[product]
 		next := old.SeatRules
-		next.Rules = slices.DeleteFunc(slices.Clone(next.Rules), func(r license.SeatRule) bool { return slices.Contains(subjects, rules.Subject{By: r.By, Name: r.Name}) })
-		if old.Closed && !slices.ContainsFunc(next.Rules, func(r license.SeatRule) bool { return r.Kind == license.RuleInclude }) { // it stays closed
-			next.Rules = append(next.Rules, license.SeatRule{Kind: license.RuleInclude, By: license.TraitUser, Name: e.Pseudonym()})
-		}
+		next.Rules = old.Without(subjects, e.Pseudonym())
 		if _, err := m.applySeatRules(t, &license.PutSeatRules{By: byPlatform, Rules: next}); err != nil {
 			return false, err
 		}

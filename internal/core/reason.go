@@ -241,6 +241,7 @@ const (
 	WhyNeverEnough      Why = "never_enough"
 	WhyQueueFull        Why = "queue_full"
 	WhyExcluded         Why = "excluded" // the rule's trait and name
+	WhyNotOnLicense     Why = "not_on_license"
 	WhyNotIncluded      Why = "not_included"
 	WhyOverLimit        Why = "over_limit"   // the seats, and whose limit it is
 	WhyNotNamed         Why = "not_named"    // how many named users there may be

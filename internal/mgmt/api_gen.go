@@ -751,6 +751,28 @@ type Money = json.Number
 // MoveStage defines model for MoveStage.
 type MoveStage = string
 
+// NamedUser defines model for NamedUser.
+type NamedUser struct {
+	ChangeableAt string `json:"changeable_at"`
+	Since        string `json:"since"`
+	User         string `json:"user"`
+}
+
+// NamedUsers defines model for NamedUsers.
+type NamedUsers struct {
+	ChangeDays int64       `json:"change_days"`
+	Max        int64       `json:"max"`
+	NextCursor *string     `json:"next_cursor"`
+	Total      int64       `json:"total"`
+	Users      []NamedUser `json:"users"`
+}
+
+// NamedUsersChange defines model for NamedUsersChange.
+type NamedUsersChange struct {
+	Add    []string `json:"add,omitzero"`
+	Remove []string `json:"remove,omitzero"`
+}
+
 // NewAdminToken defines model for NewAdminToken.
 type NewAdminToken struct {
 	Email         *string    `json:"email,omitzero"`
@@ -926,6 +948,7 @@ type NewSeatRule struct {
 	Host      *string             `json:"host,omitzero"`
 	KeyID     *string             `json:"key_id,omitzero"`
 	Level     *int64              `json:"level,omitzero"`
+	LicenseID *string             `json:"license_id,omitzero"`
 	Overrides *bool               `json:"overrides,omitzero"`
 	Per       OptionalSeatRulePer `json:"per,omitzero"`
 	Project   *string             `json:"project,omitzero"`
@@ -1543,6 +1566,7 @@ type SeatRule struct {
 	Host      string      `json:"host,omitzero"`
 	KeyID     string      `json:"key_id,omitzero"`
 	Level     *int64      `json:"level,omitzero"`
+	LicenseID string      `json:"license_id,omitzero"`
 	Overrides bool        `json:"overrides,omitzero"`
 	Per       SeatRulePer `json:"per,omitzero"`
 	Project   string      `json:"project,omitzero"`
@@ -2149,6 +2173,9 @@ type Limit = int64
 // MinIndex defines model for MinIndex.
 type MinIndex = string
 
+// NameCursor defines model for NameCursor.
+type NameCursor = string
+
 // VendorIDParameter defines model for VendorID.
 type VendorIDParameter = string
 
@@ -2303,6 +2330,23 @@ func (c Client) GetLicense(ctx context.Context, id string) (AnyLicense, error) {
 func (c Client) AmendLicense(ctx context.Context, id string, body LicenseChange) (VendorLicense, error) {
 	r := Request{Method: "PATCH", Path: path("/api/v1/licenses/{id}", id), Body: body}
 	return Reply[VendorLicense](ctx, c, r)
+}
+
+// GetNamedUsersParams are the query parameters of GetNamedUsers. Empty ones are not sent.
+type GetNamedUsersParams struct {
+	Q string
+}
+
+// GetNamedUsers calls GET /api/v1/licenses/{id}/named-users.
+func (c Client) GetNamedUsers(ctx context.Context, id string, params GetNamedUsersParams) (NamedUsers, error) {
+	r := Request{Method: "GET", Path: path("/api/v1/licenses/{id}/named-users", id), Query: query("consistency", c.Consistency, "q", params.Q)}
+	return Reply[NamedUsers](ctx, c, r)
+}
+
+// ChangeNamedUsers calls PATCH /api/v1/licenses/{id}/named-users.
+func (c Client) ChangeNamedUsers(ctx context.Context, id string, body NamedUsersChange) error {
+	r := Request{Method: "PATCH", Path: path("/api/v1/licenses/{id}/named-users", id), Body: body}
+	return c.Do(ctx, r)
 }
 
 // ResumeLicense calls POST /api/v1/licenses/{id}/resume.

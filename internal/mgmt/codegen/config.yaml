@@ -26,6 +26,7 @@ output-options:
     acceptVendor, blockVendor, generateKey, listKeys, listLinkedVendors, listSeatGroups, listSeatRules, putSeatGroup,
     putSeatRules, restrictKey, revokeKey, rotateKey,
     deleteBudget, deleteSeatGroup, deleteSeatRules, getSeatGroup, getSeatRules, listBudgets, putBudget,
+    changeNamedUsers, getNamedUsers,
     # vendors
     amendLicense, changeProduct, createProduct, generateLicense, getLicense, listCustomers, listLicenses, product, products,
     provisionLicense, resumeLicense, revokeLicense, searchCustomers, suspendLicense, updateCustomer,

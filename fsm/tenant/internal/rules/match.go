@@ -57,10 +57,12 @@ type Set struct {
 	license.SeatRules
 	Number        uint64
 	Reserves      []uint32 // indexes of the reservations
-	Closed        bool     // it has an include rule
+	Closed        bool     // it has an include rule for the whole product
 	Counts        bool     // it has a reservation or a limit
 	ReservedSeats int64
 	restricted    []string // the groups that a rule restricts
+
+	Lists map[core.LicenseID]*List // of the licenses that have include rules of their own
 
 	// naming holds the indexes of the rules by subject, so that a checkout does not read the rules for others. Tried lists
 	// the subjects that must be tested one by one: groups, patterns and everybody.
@@ -85,7 +87,7 @@ type Subject struct {
 
 // NewSet indexes a product's seat rules.
 func NewSet(r *license.SeatRules, number uint64) *Set {
-	p := &Set{SeatRules: *r, Number: number, ReservedSeats: ReservedBy(r), naming: make(map[Subject][]uint32)}
+	p := &Set{SeatRules: *r, Number: number, ReservedSeats: ReservedBy(r), Lists: listsOf(r), naming: make(map[Subject][]uint32)}
 	for i := range p.Rules {
 		s := Subject{p.Rules[i].By, p.Rules[i].Name}
 		if p.naming[s] == nil && (s.By == "" || s.By == license.TraitGroup || strings.Contains(s.Name, "*")) {
@@ -109,7 +111,7 @@ func NewSet(r *license.SeatRules, number uint64) *Set {
 			}
 		}
 		p.Counts = p.Counts || countsSeats(&p.Rules[i])
-		p.Closed = p.Closed || p.Rules[i].Kind == license.RuleInclude
+		p.Closed = p.Closed || p.Rules[i].Kind == license.RuleInclude && p.Rules[i].LicenseID == ""
 	}
 	return p
 }
@@ -224,7 +226,7 @@ func (p *Set) Match(in Scope, a *Requester) (f Match) {
 			lowest, ranked = min(lowest, r.Number), !doubt
 		case r.Kind == license.RuleReserve && !doubt:
 			f.Reserves = append(f.Reserves, i)
-		case r.Kind == license.RuleInclude && !doubt:
+		case r.Kind == license.RuleInclude && !doubt && r.LicenseID == "":
 			included = true
 		}
 	}
@@ -311,6 +313,9 @@ func ReservedBy(r *license.SeatRules) (seats int64) {
 // IncludesMachines reports whether an include rule may match a checkout by something other than its user.
 func (p *Set) IncludesMachines(t *Book) bool {
 	return slices.ContainsFunc(p.Rules, func(r license.SeatRule) bool {
+		if r.LicenseID != "" {
+			return false
+		}
 		if r.Kind != license.RuleInclude || r.By != license.TraitGroup {
 			return r.Kind == license.RuleInclude && r.By != license.TraitUser
 		}

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 func TestPatternsFitNames(t *testing.T) {
@@ -21,4 +23,12 @@ func TestPatternsFitNames(t *testing.T) {
 			require.Equal(t, fits, matches(pattern, name), "%q for %q", pattern, name)
 		}
 	}
+}
+
+func TestErasureOpensNoLicense(t *testing.T) {
+	ann := license.SeatRule{Kind: license.RuleInclude, By: license.TraitUser, Name: "ann", LicenseID: "a"}
+	bob, nobody := ann, ann
+	bob.Name, bob.LicenseID, nobody.Name = "bob", "b", "nobody"
+	set := NewSet(&license.SeatRules{Rules: []license.SeatRule{ann, bob}}, 1)
+	require.Equal(t, []license.SeatRule{bob, nobody}, set.Without([]Subject{{license.TraitUser, "ann"}}, "nobody"))
 }

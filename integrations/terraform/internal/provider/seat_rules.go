@@ -57,7 +57,9 @@ func newSeatRules() resource.Resource {
 				"per":       optional("`user`, `host` or `project`: the limit is for each of them. The rule may then name nobody, and is for everybody.", stringvalidator.OneOf("user", "host", "project")),
 				"overrides": schema.BoolAttribute{Optional: true, MarkdownDescription: "Whether those it names are exempt from the other limits that have `per`."},
 			}),
-			"include": seatRuleList("If there are any, only those whom they name may use the product.", nil),
+			"include": seatRuleList("If there are any, only those whom they name may use the product.", map[string]schema.Attribute{
+				"license_id": optional("Narrows the rule to the seats of this license and its renewals.", isID),
+			}),
 			"exclude": seatRuleList("Those who may not use the product, even if they are included.", nil),
 			"priority": seatRuleList("Places in the queue. The first rule that fits counts.", map[string]schema.Attribute{
 				"level": number("From -100 to 100; higher comes first.", -core.MaxPriority, core.MaxPriority),
@@ -140,7 +142,7 @@ func ruleOf(element attr.Value) mgmt.SeatRule {
 	overrides, _ := a["overrides"].(types.Bool)
 	return mgmt.SeatRule{
 		User: text("user"), Host: text("host"), Project: text("project"), KeyID: text("key_id"), Group: text("group"),
-		Per: text("per"), Seats: number("seats"), Level: number("level"), Overrides: overrides.ValueBool(),
+		Per: text("per"), Seats: number("seats"), Level: number("level"), Overrides: overrides.ValueBool(), LicenseID: text("license_id"),
 	}
 }
 
@@ -149,7 +151,7 @@ func newRules(list types.List) (all []mgmt.NewSeatRule) {
 		r := ruleOf(element)
 		all = append(all, mgmt.NewSeatRule{
 			User: changed("", r.User), Host: changed("", r.Host), Project: changed("", r.Project), KeyID: changed("", r.KeyID), Group: changed("", r.Group),
-			Per: r.Per, Seats: r.Seats, Level: r.Level, Overrides: changed(false, r.Overrides),
+			Per: r.Per, Seats: r.Seats, Level: r.Level, Overrides: changed(false, r.Overrides), LicenseID: changed("", r.LicenseID),
 		})
 	}
 	return all
@@ -181,7 +183,7 @@ func spelledRules(ctx context.Context, prior types.List, remote []mgmt.SeatRule,
 		a := map[string]attr.Value{
 			"user": textOrNull(r.User), "host": textOrNull(r.Host), "project": textOrNull(r.Project), "key_id": textOrNull(r.KeyID), "group": textOrNull(r.Group),
 			"per": textOrNull(r.Per), "seats": types.Int64PointerValue(r.Seats), "level": types.Int64PointerValue(r.Level),
-			"overrides": types.BoolPointerValue(changed(false, r.Overrides)),
+			"overrides": types.BoolPointerValue(changed(false, r.Overrides)), "license_id": textOrNull(r.LicenseID),
 		}
 		maps.DeleteFunc(a, func(name string, _ attr.Value) bool { return kind.AttrTypes[name] == nil })
 		all = append(all, types.ObjectValueMust(kind.AttrTypes, a))

@@ -34,6 +34,7 @@ export function whoOf(rule: Rule, keyName: (id: string) => string): { what: stri
 /** What a rule does beyond naming somebody. */
 export function effectOf(kind: Kind, rule: Rule): string {
   const seats = formatCount(rule.seats ?? 0);
+  if (rule.license_id !== undefined) return text.ofLicense(rule.license_id);
   if (kind === 'reserve') return text.seats(seats);
   if (kind === 'max') {
     const limit = rule.per === undefined ? text.together(seats) : text.each(seats, rule.per);
@@ -63,7 +64,7 @@ export function summaryOf(rules: Rules | undefined): string[] {
 
 /** Whether two rules of a kind are about the same people, counted in the same way. */
 export function sameSubject(a: Rule, b: Rule): boolean {
-  return a.per === b.per && traits.every((t) => a[t]?.toLowerCase() === b[t]?.toLowerCase());
+  return a.per === b.per && a.license_id === b.license_id && traits.every((t) => a[t]?.toLowerCase() === b[t]?.toLowerCase());
 }
 
 function indexIn(list: readonly Rule[], rule: Rule): number {
@@ -100,6 +101,8 @@ export interface Draft {
   amount: Typed;
   behind: boolean;
   overrides: boolean;
+  /** The license of an include, which the form keeps. */
+  license?: string | undefined;
 }
 
 export function draftOf(kind: Kind, rule: Rule | undefined, hasGroups: boolean): Draft {
@@ -108,14 +111,14 @@ export function draftOf(kind: Kind, rule: Rule | undefined, hasGroups: boolean):
     return { ...whom, name: '', amount: kind === 'priority' ? 10 : 1, behind: false, overrides: false };
   }
   const { trait = 'everyone', name = '' } = subjectOf(rule) ?? {};
-  return { trait, name, per: rule.per ?? '', amount: rule.seats ?? Math.abs(rule.level ?? 0), behind: (rule.level ?? 0) < 0, overrides: rule.overrides === true };
+  return { trait, name, per: rule.per ?? '', amount: rule.seats ?? Math.abs(rule.level ?? 0), behind: (rule.level ?? 0) < 0, overrides: rule.overrides === true, license: rule.license_id };
 }
 
 /** The rule of a form; undefined while something is missing. */
-export function ruleOf(kind: Kind, { trait, name, per, amount, behind, overrides }: Draft): Rule | undefined {
+export function ruleOf(kind: Kind, { trait, name, per, amount, behind, overrides, license }: Draft): Rule | undefined {
   if (trait === 'everyone' ? per === '' : name.trim() === '') return undefined;
   const whom: Rule = trait === 'everyone' ? {} : { [trait]: name.trim() };
-  if (kind === 'include' || kind === 'exclude') return whom;
+  if (kind === 'include' || kind === 'exclude') return license === undefined ? whom : { ...whom, license_id: license };
   if (!isNumber(amount)) return undefined;
   if (kind === 'priority') return { ...whom, level: behind && amount > 0 ? -amount : amount };
   return { ...whom, ...(kind === 'max' && per !== '' ? { per } : {}), seats: amount, ...(overrides && { overrides }) };
