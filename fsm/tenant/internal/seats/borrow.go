@@ -98,6 +98,9 @@ func (d Decider) refuseExtension(l *Lease, h *license.Heartbeat) (core.Code, str
 		if code, detail := lic.lends(h.BorrowMillis); code != core.OK {
 			return code, detail
 		}
+		if !lic.includes(a) {
+			return core.SeatNotAllowed, core.WhyNotOnLicense.Text(lic.ID)
+		}
 		named = named && lic.admits(a.User)
 	}
 	switch f, floor := p.match(a), p.belowFloor(l.Product(), 0); {

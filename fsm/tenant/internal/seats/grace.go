@@ -157,7 +157,7 @@ func (l *Lease) roomAfter(lic *License) bool {
 		switch {
 		case !next.InForce(lic.EndMillis):
 			room, overage = room-next.seats.InUse(), overage+next.seats.Overage
-		case !next.covers(l.licensedVersion()):
+		case !next.covers(l.licensedVersion()), next.list() != lic.list() && !next.includes(l.requester()):
 		case next.Seats.NamedUsers > 0 && !lic.namesPassTo(next) && next.wouldName(l.requester().User):
 		case declines && (capped || p.tenant.Settings.DenyOverage):
 			room, forDecliners = room+max(0, next.CommitQty-next.seats.InUse()), forDecliners+next.CommitQty

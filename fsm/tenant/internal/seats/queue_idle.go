@@ -218,7 +218,7 @@ func (qu *queue) movable(from []*License, to *License) (leases []*Lease) {
 		if _, known := covered[version]; !known {
 			covered[version] = to.covers(version)
 		}
-		if user := core.LowerName(l.user); covered[version] && !to.wouldName(user) && to.admits(user) && to.attributes() == l.license.attributes() {
+		if user := core.LowerName(l.user); covered[version] && !to.wouldName(user) && to.admits(user) && to.includes(l.requester()) && to.attributes() == l.license.attributes() {
 			leases = append(leases, l)
 		}
 	}

@@ -136,6 +136,9 @@ func (d Decider) serving(p *Pool, w *want) (licenses []*License, code core.Code,
 		if c == core.OK && !l.admits(w.User) {
 			c, why = core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
 		}
+		if c == core.OK && !l.includes(w.Requester) {
+			c, why = core.SeatNotAllowed, core.WhyNotOnLicense.Text(l.ID)
+		}
 		switch {
 		case c == core.OK && len(p.force) == 1:
 			return p.force, core.OK, ""
@@ -151,7 +154,9 @@ func (d Decider) serving(p *Pool, w *want) (licenses []*License, code core.Code,
 	if until := d.Now + w.borrowMillis; w.borrows() { // prefer licenses that outlast the borrowing
 		slices.SortStableFunc(licenses, func(a, b *License) int { return container.TrueFirst(a.placeEnds() >= until, b.placeEnds() >= until) })
 	}
-	return p.sparingNames(licenses, w.User), core.OK, ""
+	licenses = p.sparingNames(licenses, w.User)
+	slices.SortStableFunc(licenses, func(a, b *License) int { return container.TrueFirst(a.list() != nil, b.list() != nil) }) // spare the seats that anybody can use
+	return licenses, core.OK, ""
 }
 
 // quote decides a want without changing anything. The pool has an index.

@@ -38,7 +38,7 @@ func (d Decider) candidates(l *Lease) (candidates []*License) {
 		named := l.license.namesPassTo(lic) || !lic.wouldName(user) && lic.admits(user)
 		shares := l.extra == nil || l.extra.Shared == 0 || lic.Seats.Share == l.license.Seats.Share
 		alike := !l.license.serving || lic.attributes() == l.license.attributes() // a running program relies on the attributes it was granted
-		if (code == core.OK || lic.Constraint == l.license.Constraint) && named && shares && alike {
+		if (code == core.OK || lic.Constraint == l.license.Constraint) && named && shares && alike && (lic.list() == l.license.list() || lic.includes(l.requester())) {
 			candidates = append(candidates, lic)
 		}
 	}

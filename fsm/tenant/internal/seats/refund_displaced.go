@@ -308,7 +308,7 @@ func (d *displacement) lend(offer []loan, seats, until int64) {
 // suits reports whether a license is for the version and the user of a lease.
 func (l *License) suits(other *Lease) bool {
 	user := other.requester().User
-	return l.covers(other.licensedVersion()) && (l.Seats.NamedUsers == 0 || !l.wouldName(user) && l.admits(user))
+	return l.covers(other.licensedVersion()) && l.includes(other.requester()) && (l.Seats.NamedUsers == 0 || !l.wouldName(user) && l.admits(user))
 }
 
 // relieveUncharged lets displaced leases that are within their free minutes go on with what is left of a dead lease's seats.

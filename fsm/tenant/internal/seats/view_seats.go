@@ -99,7 +99,7 @@ func (d Decider) FreeAround(watched *License) (first license.FreeSeats, all core
 func (d Decider) NextOutcome(l *License, now int64) (outcome string, by *License) {
 	p, month := l.pool, usage.Month.Number(now)
 	licenses := slices.DeleteFunc(slices.Clone(p.force), func(o *License) bool {
-		return o != l && (o.Seats.NamedUsers > 0 && l.Seats.NamedUsers == 0 || o.constraint != nil && o.Constraint != l.Constraint)
+		return o != l && (o.list() != nil || o.Seats.NamedUsers > 0 && l.Seats.NamedUsers == 0 || o.constraint != nil && o.Constraint != l.Constraint)
 	})
 	taken, e := p.open(licenses, &rules.Match{}, nil, &ahead{})
 	_, overage, code := taken.Grant(e, 1, !l.tenant.Settings.DenyOverage)
@@ -198,6 +198,8 @@ func (d Decider) closedTo(l *License, a *rules.Requester, f *rules.Match, own []
 		return core.SeatNotAllowed, f.Refusal
 	case p.index == nil || a.User == "":
 		return core.OK, ""
+	case l.list().ByUser(p.scope()) && !l.includes(a):
+		return core.SeatNotAllowed, core.WhyNotOnLicense.Text(l.ID)
 	case !l.admits(a.User):
 		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
 	}
