@@ -190,14 +190,47 @@ INCREMENT studio acmed 1.0 permanent 1 SUITE_DUP_GROUP=UH SIGN=4F
 }
 
 func (s *importSite) testNamedAndFloating(t *testing.T) {
-	s.write(t, "n.lic", "INCREMENT calc acmed 1.0 permanent 2 USER_BASED asset_info=7 SIGN=A0\nINCREMENT calc acmed 1.0 permanent 1 SIGN=A1\n")
-	s.write(t, "n.opt", "INCLUDE calc:asset_info=7 USER anna\nINCLUDE calc:asset_info=7 USER ben\n")
-	s.applies(t, s.both(), "flexnet n.lic n.opt")
-	s.settled(t, "flexnet n.lic n.opt")
-	s.grant(t, "calc", "stranger", "1.0")
-	require.Equal(t, "license_unavailable", s.checkout(t, "calc", "another", ""))
-	s.grant(t, "calc", "anna", "1.0")
-	s.grant(t, "calc", "ben", "1.0")
+	for product, terms := range map[string][2]string{"calc": {"USER_BASED", ""}, "draw": {"", ""}, "sketch": {"USER_BASED", "USER_BASED"}} {
+		write := func(name, text string) { s.write(t, name, strings.ReplaceAll(text, "@", product)) }
+		// together has some users work at once, while a stranger gets nothing.
+		together := func(users ...string) {
+			var leases []any
+			for _, user := range users {
+				leases = append(leases, s.grant(t, product, user, "1.0")["lease_id"])
+			}
+			require.NotEqual(t, "granted", s.checkout(t, product, "stranger", ""), product)
+			for _, id := range leases {
+				s.call(t, "POST", s.Demo.TenantURL+"/api/v1/licenses/return", s.Demo.APIKey, fmt.Sprintf(`{"lease_id": %q}`, id))
+			}
+		}
+		write("n.lic", "INCREMENT @ acmed 1.0 permanent 1 "+terms[1]+" SIGN=A1\nINCREMENT @ acmed 1.0 permanent 2 "+terms[0]+" asset_info=7 SIGN=A0\n")
+		write("n.opt", "GROUP @ anna ben\nINCLUDE @:asset_info=7 GROUP @\n")
+		if product == "calc" {
+			s.applies(t, s.vendor, "flexnet n.lic --tenant mercedes")
+			s.applies(t, s.service, "flexnet n.lic n.opt")
+		} else {
+			s.applies(t, s.both(), "flexnet n.lic n.opt")
+		}
+		s.settled(t, "flexnet n.lic n.opt")
+		together("anna", "guest")
+		if terms[1] != "" {
+			together() // the guest has the open line's only place
+		}
+		together("anna", "guest", "ben")
+
+		write("n.opt", "GROUP @ anna cem\nINCLUDE @:asset_info=7 GROUP @\n")
+		s.applies(t, s.service, "flexnet n.lic n.opt --on-conflict overwrite")
+		s.settled(t, "flexnet n.lic n.opt")
+		together("guest", "cem", "anna")
+	}
+
+	s.write(t, "n.lic", "INCREMENT paint acmed 1.0 permanent 1 USER_BASED SIGN=A0\n")
+	s.applies(t, s.both(), "flexnet n.lic")
+	for _, user := range []string{"ben", "cem"} {
+		s.write(t, "n.opt", "INCLUDE paint USER "+user+"\n")
+		s.applies(t, s.service, "flexnet n.opt --on-conflict overwrite")
+		s.call(t, "POST", s.Demo.TenantURL+"/api/v1/licenses/return", s.Demo.APIKey, fmt.Sprintf(`{"lease_id": %q}`, s.grant(t, "paint", user, "1.0")["lease_id"]))
+	}
 }
 
 func (s *importSite) testTakingAway(t *testing.T) {
@@ -266,7 +299,7 @@ INCREMENT set acmed 1.0 permanent 1 SIGN=A6
 	s.write(t, "e.lic", file)
 	s.write(t, "e.opt", "INCLUDE kit USER anna\n")
 	require.NotContains(t, s.applies(t, s.both(), "flexnet e.lic"), "created")
-	require.Contains(t, s.imports(t, 0, s.service, "flexnet e.lic e.opt --apply"), "e.opt:1: INCLUDE for some of the seats of bolt")
+	require.Contains(t, s.imports(t, 0, s.service, "flexnet e.lic e.opt --apply"), "e.opt:1: the tenant has no license of bolt for e.lic:4 alone")
 	require.Equal(t, []float64{3, 3, 0, 1}, seats())
 
 	s.write(t, "old.lic", "INCREMENT set acmed 1.0 NEXT_YEAR 1 SIGN=90\nINCREMENT bolt acmed 1.0 NEXT_YEAR 1 SIGN=91\n")

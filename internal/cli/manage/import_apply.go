@@ -30,6 +30,12 @@ type importJob struct {
 	unnamed []string
 	// edition says that the tenant has a license of one of the lines.
 	edition bool
+	// licenseIDs has the license of each line that has one of its own; "": it is still to be made.
+	licenseIDs map[lineKey]string
+	// putAgain sends the rules of a product, by its id, that wait for the ids of new licenses.
+	putAgain map[string]func(context.Context) error
+	// last are the changes that come after the licenses.
+	last []*importChange
 }
 
 // importChange is one thing that the files ask for.
@@ -108,7 +114,8 @@ func (j *importJob) run(ctx context.Context) error {
 
 // compare finds the changes of both halves; a client is nil without its credentials.
 func (j *importJob) compare(ctx context.Context, vendor, tenant *publicAPI) error {
-	j.knownIDs = map[string][]string{}
+	j.knownIDs, j.licenseIDs = map[string][]string{}, map[lineKey]string{}
+	j.putAgain = map[string]func(context.Context) error{}
 	if tenant != nil {
 		host, err := tenant.LoginWays(ctx)
 		if err != nil {
@@ -131,6 +138,9 @@ func (j *importJob) compare(ctx context.Context, vendor, tenant *publicAPI) erro
 	j.changes = nil
 	err := j.compareTenant(ctx, tenant, vendor != nil)
 	j.changes = append(j.changes, licenses...)
+	for _, c := range j.last {
+		j.add(c, false)
+	}
 	return err
 }
 

@@ -194,6 +194,12 @@ func (j *importJob) findCustomer(ctx context.Context, a *publicAPI, licenses []m
 // others differ, so that --on-conflict keep makes them.
 func (j *importJob) compareLicenses(a *publicAPI, p *importer.Product, issued []issuedLicense) {
 	m := j.matchPool(p.Licenses, issued)
+	for _, pair := range m.pairs {
+		j.licenseIDs[lineKey{p.ID, pair.want.Key}] = pair.have.ID
+	}
+	for _, line := range slices.Concat(m.instead, m.added) {
+		j.licenseIDs[lineKey{p.ID, line.Key}] = ""
+	}
 	change := func(m *poolMatch, difference []string, lines []importer.License) {
 		c := &importChange{Kind: "license", Name: p.ID, Difference: difference, Remark: cmp.Or(m.blocked, m.remark(nil)), doubtful: m.doubtful}
 		if m.blocked == "" {
@@ -364,5 +370,9 @@ func (j *importJob) generate(ctx context.Context, a *publicAPI, p *importer.Prod
 		return issued, err
 	}
 	l.ID, l.Status = made.LicenseID, core.LicenseStatus(made.Status)
-	return append(slices.Clip(issued), l), nil
+	j.licenseIDs[lineKey{p.ID, line.Key}] = l.ID
+	if put := j.putAgain[p.ID]; put != nil {
+		err = put(ctx)
+	}
+	return append(slices.Clip(issued), l), err
 }

@@ -43,7 +43,11 @@ func (j *importJob) compareTenant(ctx context.Context, a *publicAPI, withVendor 
 		err = j.mergePackages(j.looksMerged(licenses))
 	}
 	if err == nil {
-		err = j.compareGroups(ctx, a, existing)
+		err = j.matchLines(licenses, withVendor)
+	}
+	var groups map[string]importer.Group
+	if err == nil {
+		groups, err = j.compareGroups(ctx, a, existing)
 	}
 	if err != nil {
 		return err
@@ -51,9 +55,12 @@ func (j *importJob) compareTenant(ctx context.Context, a *publicAPI, withVendor 
 	for _, p := range j.plan.Products {
 		id, licensed := j.productID(p.ID)
 		// Rules go by the product's id alone, so those of an id that several vendors have may be another's.
-		c := j.compareRules(a, id, existing[id], p.Rules, j.plan.HasOptions && (len(vendors[id]) < 2 || len(p.Rules.Describe()) > 0))
+		c, next := j.compareRules(a, id, existing[id], p.Rules, j.otherLicenses(id, licenses), j.plan.HasOptions && (len(vendors[id]) < 2 || len(p.Rules.Describe()) > 0))
 		if c != nil && !licensed && (!withVendor || len(p.Licenses) == 0) {
 			c.Remark = "no license of this product yet; if it has another id, use --product"
+		}
+		if err := j.compareNamed(ctx, a, j.liveLicenses(id, licenses), existing[id].Include, next.Include, groups); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -119,13 +126,14 @@ func (j *importJob) planForPackages(licenses []mgmt.AnyLicense, existing map[str
 }
 
 // compareRules records the change of a product's rules, if it has or gets any. If the files are not whole, they say nothing
-// of the kinds of rules that they lack.
-func (j *importJob) compareRules(a *publicAPI, id string, have, want importer.Rules, whole bool) *importChange {
+// of the kinds of rules that they lack. They never do of the licenses in others. It also returns the rules as they will be.
+func (j *importJob) compareRules(a *publicAPI, id string, have, want importer.Rules, others []string, whole bool) (*importChange, importer.Rules) {
+	want.Include = j.withLicenseIDs(id, want.Include)
 	exists := len(have.Describe()) > 0
 	c := &importChange{Kind: "seat rules", Name: id}
 	switch none := len(want.Describe()) == 0; {
 	case none && !exists:
-		return nil
+		return nil, want
 	case none:
 		c.Remark = "the files have none for this product"
 	}
@@ -139,7 +147,7 @@ func (j *importJob) compareRules(a *publicAPI, id string, have, want importer.Ru
 			if rule.Foreign() {
 				c.Remark = "keeps the rules that no options file can have"
 			}
-			if rule.Foreign() || !whole && len(*want.Lists()[i]) == 0 {
+			if rule.Foreign() || slices.Contains(others, rule.LicenseID) || !whole && len(*want.Lists()[i]) == 0 {
 				stay = append(stay, rule)
 			} else {
 				own = append(own, rule)
@@ -151,24 +159,30 @@ func (j *importJob) compareRules(a *publicAPI, id string, have, want importer.Ru
 		c.Difference = importer.Difference(have.Describe(), want.Describe())
 	}
 	c.make = func(ctx context.Context) error {
-		rules, err := recode[mgmt.NewSeatRules](next)
+		known := next
+		known.Include = slices.DeleteFunc(j.withLicenseIDs(id, next.Include), func(r importer.Rule) bool { return r.Key != "" })
+		if j.putAgain[id] = nil; len(known.Include) < len(next.Include) {
+			j.putAgain[id] = c.make
+		}
+		rules, err := recode[mgmt.NewSeatRules](known)
 		if err == nil {
 			_, err = a.PutSeatRules(ctx, id, rules)
 		}
 		return err
 	}
 	j.add(c, exists)
-	return c
+	return c, next
 }
 
-func (j *importJob) compareGroups(ctx context.Context, a *publicAPI, existing map[string]importer.Rules) error {
+// compareGroups records the changes of groups, and returns those that exist.
+func (j *importJob) compareGroups(ctx context.Context, a *publicAPI, existing map[string]importer.Rules) (map[string]importer.Group, error) {
 	remote, err := mgmt.All(a.ListSeatGroups(ctx))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	list, err := recode[[]importer.Group](remote)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	groups := map[string]importer.Group{}
 	for _, g := range list {
@@ -206,7 +220,7 @@ func (j *importJob) compareGroups(ctx context.Context, a *publicAPI, existing ma
 		}
 		j.add(c, exists)
 	}
-	return nil
+	return groups, nil
 }
 
 // favors reports whether planned rules give a group's members what others don't get, and none restricts them.

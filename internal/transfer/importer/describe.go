@@ -96,6 +96,9 @@ func (s *Rules) Describe() (lines []string) {
 			if rule.Overrides {
 				line += ", overrides"
 			}
+			if rule.LicenseID != "" || rule.Key != "" {
+				line += " for the license " + cmp.Or(rule.LicenseID, "of "+rule.Source.String())
+			}
 			lines = append(lines, line)
 		}
 	}

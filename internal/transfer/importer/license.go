@@ -140,7 +140,7 @@ func (r *reader) licensesOf(f *feature, id func(name string) string) []License {
 		keys[g.identity]++
 		l := License{
 			Start: max(g.start, r.today), End: g.end, Version: versionRange(g.version), Terms: r.termsOf(g), Attributes: g.texts(), Source: g.Place,
-			Key: g.key(keys[g.identity]), Issued: g.issued, Replaces: g.replaces, Reported: g.origin != fromLicense, version: g.version,
+			Key: g.key(keys[g.identity]), Issued: g.issued, Replaces: g.replaces, Reported: g.origin != fromLicense, version: g.version, line: g,
 		}
 		if l.Seats = r.bounded(g.Place, "the number of seats", g.seats-g.beyond, core.MaxSeats); g.seats == 0 {
 			l.Seats = r.Uncounted

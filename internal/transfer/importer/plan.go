@@ -46,6 +46,8 @@ type Options struct {
 	Merged []string
 	// Packed stands in for PACKAGE lines if the files have no seats.
 	Packed []Packed
+	// Unmatched are the features whose lines have no license each, so that no rule can name one.
+	Unmatched []string
 }
 
 // Packed is a component of a package.
@@ -107,6 +109,7 @@ type License struct {
 	Reported bool `json:"-"`
 
 	version string // as the line has it
+	line    *grant
 }
 
 // Weight is one of the weights of the API.
@@ -153,6 +156,11 @@ type Rule struct {
 	Level *int64 `json:"level,omitempty"`
 
 	Overrides bool `json:"overrides,omitempty"`
+
+	// An include for one license has its LicenseID. Until that is known, it has the license's Source and Key.
+	LicenseID string `json:"license_id,omitempty"`
+	Source    Place  `json:"source,omitzero"`
+	Key       string `json:"-"`
 }
 
 // Group is a group as the API takes and returns it. A planned group is empty if the files don't

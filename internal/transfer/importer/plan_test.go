@@ -42,6 +42,7 @@ func TestPlans(t *testing.T) {
 			o := Options{Dialect: Dialect(d.Cmd), Now: now, ProductIDs: map[string]string{}}
 			d.MaybeScanArgs(t, "uncounted", &o.Uncounted)
 			d.MaybeScanArgs(t, "daemon", &o.Daemons)
+			d.MaybeScanArgs(t, "unmatched", &o.Unmatched)
 			if arg, ok := d.Arg("product"); ok {
 				o.ProductIDs[arg.Vals[0]] = arg.Vals[1]
 			}
@@ -152,10 +153,9 @@ func TestKnownWords(t *testing.T) {
 		{seats, "UNCOUNTED unlimited meter token token_locked token_unlocked token_bound", "uncounted: "},
 		{"%s x", "SERVER HOST VENDOR DAEMON ISV USE_SERVER CUSTOMER FEATURESET", "the cluster serves all licenses"},
 		{"%s x", "INCLUDE_BORROW EXCLUDE_BORROW INCLUDEALL_BORROW EXCLUDEALL_BORROW INCLUDE_ROAM EXCLUDE_ROAM INCLUDEALL_ROAM EXCLUDEALL_ROAM", "may borrow it"},
-		{"%s x", "EXEMPT_MAX EXEMPTALL_MAX", "no exceptions"},
 		{"%s x", "DEBUGLOG REPORTLOG NOLOG ROTATE PURGE_REPORTLOG LOGFILE HIDE_REPORTLOG_USER", "the audit log"},
 		{"%s x", "INCLUDE_ENTITLEMENT EXCLUDE_ENTITLEMENT INCLUDEALL_ENTITLEMENT EXCLUDEALL_ENTITLEMENT ACTIVATION_LOWWATER ACTIVATION_EXPIRY_DAYS", "no trusted storage"},
-		{"%s x", "FQDN_MATCHING", "compared whole"},
+		{"%s x", "FQDN_MATCHING", "the short and the full name"},
 		{"%s x", "EXPRESS", "nobody overtakes"},
 		{"%s x", "MINREMOVE", "at any time"},
 		{"%s x", "TIMEZONE", "anywhere"},

@@ -202,15 +202,23 @@ func (r *reader) rulesOf(f *feature, p *Product) (rules Rules) {
 		seats = SeatsOn(p.Licenses, p.Licenses[0].Start)
 	}
 	var reserved int64
-	for _, a := range r.withReservations(f, p) {
+	all, byLine := f.rules, !slices.Contains(r.Unmatched, f.name)
+	if !byLine {
+		all = r.withReservations(f, p)
+	}
+	for _, a := range all {
+		ofLines := byLine && a.kind == ruleInclude && !slices.ContainsFunc(a.grants, func(g *grant) bool { return g.pool != f })
 		if !r.coversAll(f, a) {
+			if ofLines {
+				continue
+			}
 			r.note(a.Place, NoCounterpart, "%s for some of the seats of %s, whose pools become one, restricts nobody; a reservation keeps seats for somebody", a.keyword, f.name)
 			continue
 		}
 		if a.exempts() {
 			continue
 		}
-		if a.kind == ruleInclude && len(a.grants) < len(f.reach()) {
+		if a.kind == ruleInclude && !ofLines && len(a.grants) < len(f.reach()) {
 			r.note(a.Place, Differs, "is for all seats of %s, whose pools become one", f.name)
 		}
 		for _, who := range r.whoOf(a.option) {
@@ -228,16 +236,55 @@ func (r *reader) rulesOf(f *feature, p *Product) (rules Rules) {
 		rules.IdleSeconds = r.bounded(o.Place, "idle_timeout_seconds", o.number, int64(core.MaxTTL/time.Second))
 	}
 	rules.BorrowLowWater = r.lowWater(f, seats)
-	if rules.count() > core.MaxSeatRules {
-		rules.Include, rules.Exclude = r.intoGroup(rules.Include, p.ID+"-include"), r.intoGroup(rules.Exclude, p.ID+"-exclude")
+	var lists [][]Rule
+	if byLine {
+		lists = r.includesByLine(f, p, len(rules.Include))
 	}
+	if rules.count()+len(slices.Concat(lists...)) > core.MaxSeatRules {
+		rules.Include, rules.Exclude = r.intoGroup(rules.Include, p.ID+"-include"), r.intoGroup(rules.Exclude, p.ID+"-exclude")
+		for i := range lists {
+			lists[i] = r.intoGroup(lists[i], fmt.Sprint(p.ID, "-include-", i+1))
+		}
+	}
+	rules.Include = append(rules.Include, slices.Concat(lists...)...)
 	if rules.count() > core.MaxSeatRules {
 		r.note(f.rules[0].Place, NotUnderstood, "%s has more than %d rules: put users and hosts into groups", f.name, core.MaxSeatRules)
 	}
 	return rules
 }
 
-// withReservations returns a feature's rules. If includes are for some of its lines and leave others open, a
+// includesByLine returns the include rules of each license, or nil if all are the same as the product's, which has so many.
+func (r *reader) includesByLine(f *feature, p *Product, ofProduct int) (lists [][]Rule) {
+	narrower := false
+	for _, l := range p.Licenses {
+		var own Rules
+		for _, a := range f.rules {
+			if a.kind == ruleInclude && slices.Contains(a.grants, l.line) && !l.OnlyWeights() {
+				for _, who := range r.whoOf(a.option) {
+					r.addRule(&own, f, a.option, who)
+				}
+			}
+		}
+		switch n := len(own.Include); {
+		case n > 0 && n != ofProduct:
+			narrower = true
+		case l.Start > r.today: // or it would have the rules of a license that ends before it
+			own.Include = []Rule{{Who: Who{User: "*"}}}
+		default:
+			continue
+		}
+		for i := range own.Include {
+			own.Include[i].Source, own.Include[i].Key = l.Source, l.Key
+		}
+		lists = append(lists, own.Include)
+	}
+	if !narrower {
+		return nil
+	}
+	return lists
+}
+
+// withReservations returns the rules of an Unmatched feature. If includes are for some of its lines and leave others open, a
 // reservation of those lines' seats takes their place.
 func (r *reader) withReservations(f *feature, p *Product) []aimed {
 	var made []aimed
@@ -254,7 +301,7 @@ func (r *reader) withReservations(f *feature, p *Product) []aimed {
 			}
 		}
 		for _, a := range includes {
-			r.note(a.Place, Differs, "INCLUDE for some of the seats of %s, whose pools become one, reserves the %d seats of %s", f.name, g.seats, g.Place)
+			r.note(a.Place, Differs, "the tenant has no license of %s for %s alone, so INCLUDE only reserves %d seats: import again once it has", f.name, g.Place, g.seats)
 			if replaced[a.option] = true; g.end != Forever {
 				r.note(a.Place, Differs, "the reservation outlasts its line: import again after %s", g.end)
 			}
@@ -417,7 +464,7 @@ func (r *reader) intoGroup(rules []Rule, name string) (rest []Rule) {
 		}
 		if g == nil {
 			g = r.groups.get(groupKey{name: name})
-			rest = append(rest, Rule{Who: Who{Group: g.Name}})
+			rest = append(rest, Rule{Who: Who{Group: g.Name}, Source: rule.Source, Key: rule.Key})
 		}
 		if rule.User != "" {
 			g.Users = append(g.Users, rule.User)
