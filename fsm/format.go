@@ -73,6 +73,7 @@ const (
 	//	   so do warnings and requests for seats; the marks of overage seats are those of the pool
 	//	   a preview refuses people who have left, tries all fallbacks, and says when a pool is too small
 	//	   a host rule covers a machine's short and full name; an include can be for one license
+	//	   a removed ticket stays removed; a checkout can regain the seats of an expired lease
 	LatestFormat Format = 4
 )
 

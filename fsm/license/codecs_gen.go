@@ -4593,8 +4593,8 @@ func (z *Checkout) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *CheckoutOptions) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 7
-	o = append(o, 0x97)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Fallbacks)))
 	for za0001 := range z.Fallbacks {
@@ -4612,6 +4612,7 @@ func (z *CheckoutOptions) MarshalMsg(b []byte) (o []byte, err error) {
 		o = msgp.AppendInt64(o, z.With[za0002].Count)
 		o = msgp.AppendString(o, z.With[za0002].Version)
 	}
+	o = msgp.AppendBool(o, z.Regains)
 	return
 }
 
@@ -4752,6 +4753,14 @@ func (z *CheckoutOptions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Regains, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Regains")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4774,6 +4783,7 @@ func (z *CheckoutOptions) Msgsize() (s int) {
 	for za0002 := range z.With {
 		s += 1 + msgp.StringPrefixSize + len(string(z.With[za0002].ProductID)) + msgp.Int64Size + msgp.StringPrefixSize + len(z.With[za0002].Version)
 	}
+	s += msgp.BoolSize
 	return
 }
 

@@ -25,6 +25,8 @@ type CheckoutOptions struct {
 	Machine string `since:"3"`
 	// With makes the checkout a job: it gets a lease of each of these products too, or none at all.
 	With []Item `since:"3"`
+	// Regains limits its overage to what continues the use of its holder's expired leases. It doesn't go with Waits.
+	Regains bool `since:"4"`
 }
 
 // Item is a further product of a job.

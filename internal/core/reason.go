@@ -240,6 +240,7 @@ const (
 	WhySeatsLinger      Why = "seats_linger" // for how many seconds
 	WhyNeverEnough      Why = "never_enough"
 	WhyQueueFull        Why = "queue_full"
+	WhyTicketRemoved    Why = "ticket_removed"
 	WhyExcluded         Why = "excluded" // the rule's trait and name
 	WhyNotOnLicense     Why = "not_on_license"
 	WhyNotIncluded      Why = "not_included"
@@ -257,6 +258,7 @@ const (
 	WhyBorrowedFewer    Why = "borrowed_fewer"
 	WhyOtherFingerprint Why = "other_fingerprint"
 	WhyOverageWhileKept Why = "overage_while_kept"
+	WhyNotContinued     Why = "not_continued"
 	WhyRecounting       Why = "recounting"
 	WhyReclaimed        Why = "reclaimed"
 	WhyCommitmentShrunk Why = "commitment_shrunk"

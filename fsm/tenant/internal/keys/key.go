@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
@@ -21,6 +22,7 @@ type Key struct {
 	LastUsed int64 // Unix ms, to the minute
 
 	Releasing uint64 // see UseRecord
+	removed   []RemovedTicket
 
 	minute, hour *Window // checkouts, counted while there is a limit; nil: none counted
 
@@ -99,7 +101,7 @@ func (k *Key) Spend(month uint32, currency core.Currency, uses, minor int64) {
 
 // UseRecord returns the key's use, which is stored apart from the key itself.
 func (k *Key) UseRecord() *UseRecord {
-	return &UseRecord{LastUsedMillis: k.LastUsed, Minute: k.minute.Record(), Hour: k.hour.Record(), Releasing: k.Releasing}
+	return &UseRecord{LastUsedMillis: k.LastUsed, Minute: k.minute.Record(), Hour: k.hour.Record(), Releasing: k.Releasing, Removed: k.removed}
 }
 
 // checkRestrictions parses the networks and returns the Reason why the restrictions are not valid,
@@ -138,7 +140,20 @@ func (k *Key) Use(now int64) bool {
 		return false
 	}
 	k.LastUsed = now
+	k.removed = slices.DeleteFunc(k.removed, func(r RemovedTicket) bool { return r.UntilMillis <= now })
 	return true
+}
+
+// NoteRemoval remembers a removed ticket for as long as the intent of an ended lease. A key remembers as many as one queue holds.
+func (k *Key) NoteRemoval(intent [16]byte, now int64) {
+	k.removed = append(k.removed, RemovedTicket{intent, now + core.IdempotencyAfterEnd.Milliseconds()})
+	k.removed = k.removed[max(0, len(k.removed)-core.MaxWaiting):]
+}
+
+// WasRemoved reports whether a checkout would bring a removed ticket back into the queue.
+func (k *Key) WasRemoved(c *license.Checkout, now int64) bool {
+	return c.Options != nil && c.Options.Waits &&
+		slices.ContainsFunc(k.removed, func(r RemovedTicket) bool { return r.Intent == c.Intent && now < r.UntilMillis })
 }
 
 // RefuseSecret returns the refusal for a revoked or expired key or an expired secret, and core.OK otherwise.
@@ -156,7 +171,7 @@ func (k *Key) LoadUse(value []byte) error {
 	if len(r.Minute.Counts) > WindowSlots || len(r.Hour.Counts) > WindowSlots {
 		return fmt.Errorf("its windows are too long")
 	}
-	k.Releasing = r.Releasing
+	k.Releasing, k.removed = r.Releasing, r.Removed
 	k.LastUsed, k.minute, k.hour = r.LastUsedMillis, NewWindow(r.Minute), NewWindow(r.Hour)
 	return nil
 }

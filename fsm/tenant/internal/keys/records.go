@@ -18,6 +18,16 @@ type UseRecord struct {
 	Hour           WindowRecord // checkouts by minute
 	// Releasing is the id of the next lease to examine while a revoked key's leases are being released; 0: no release is in progress.
 	Releasing uint64 `since:"3"`
+	// Removed lists the key's tickets that an administrator has removed, oldest first.
+	Removed []RemovedTicket `since:"4"`
+}
+
+// RemovedTicket is a ticket whose requests are refused until a time.
+//
+//msgp:tuple RemovedTicket
+type RemovedTicket struct {
+	Intent      [16]byte
+	UntilMillis int64
 }
 
 // WindowRecord counts events per slot, beginning with slot First, see window.go. The first and

@@ -76,6 +76,48 @@ func (z *ClientCARecord) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *RemovedTicket) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendBytes(o, (z.Intent)[:])
+	o = msgp.AppendInt64(o, z.UntilMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *RemovedTicket) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	bts, err = msgp.ReadExactBytes(bts, (z.Intent)[:])
+	if err != nil {
+		err = msgp.WrapError(err, "Intent")
+		return
+	}
+	z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "UntilMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *RemovedTicket) Msgsize() (s int) {
+	s = 1 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *SpendRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 2
@@ -223,8 +265,8 @@ func (z Sum) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *UseRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 4
-	o = append(o, 0x94)
+	// array header, size 5
+	o = append(o, 0x95)
 	o = msgp.AppendInt64(o, z.LastUsedMillis)
 	// array header, size 2
 	o = append(o, 0x92)
@@ -241,6 +283,13 @@ func (z *UseRecord) MarshalMsg(b []byte) (o []byte, err error) {
 		o = msgp.AppendUint32(o, z.Hour.Counts[za0002])
 	}
 	o = msgp.AppendUint64(o, z.Releasing)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Removed)))
+	for za0003 := range z.Removed {
+		// array header, size 2
+		o = append(o, 0x92)
+		o = msgp.AppendBytes(o, (z.Removed[za0003].Intent)[:])
+		o = msgp.AppendInt64(o, z.Removed[za0003].UntilMillis)
+	}
 	return
 }
 
@@ -349,6 +398,46 @@ func (z *UseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0006 uint32
+		zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Removed")
+			return
+		}
+		if zb0006 > z0b4f9ce8limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Removed) >= int(zb0006) {
+			z.Removed = (z.Removed)[:zb0006]
+		} else {
+			z.Removed = make([]RemovedTicket, zb0006)
+		}
+		for za0003 := range z.Removed {
+			var zb0007 uint32
+			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Removed", za0003)
+				return
+			}
+			if zb0007 != 2 {
+				err = msgp.ArrayError{Wanted: 2, Got: zb0007}
+				return
+			}
+			bts, err = msgp.ReadExactBytes(bts, (z.Removed[za0003].Intent)[:])
+			if err != nil {
+				err = msgp.WrapError(err, "Removed", za0003, "Intent")
+				return
+			}
+			z.Removed[za0003].UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Removed", za0003, "UntilMillis")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -363,7 +452,7 @@ func (z *UseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *UseRecord) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Minute.Counts) * (msgp.Uint32Size)) + 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Hour.Counts) * (msgp.Uint32Size)) + msgp.Uint64Size
+	s = 1 + msgp.Int64Size + 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Minute.Counts) * (msgp.Uint32Size)) + 1 + msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Hour.Counts) * (msgp.Uint32Size)) + msgp.Uint64Size + msgp.ArrayHeaderSize + (len(z.Removed) * (20 + (16 * (msgp.ByteSize)) + msgp.Int64Size))
 	return
 }
 
