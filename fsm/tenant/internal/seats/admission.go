@@ -67,6 +67,10 @@ func (e *Engine) admitCaller(r request) error {
 		e.refuseCheckout(r, e.Decider.LicenseOf(t, r.Checkout), core.SeatNotAllowed, core.LayerNone, core.WhyPersonLeft.Text())
 		return nil
 	}
+	if k.WasRemoved(r.Checkout, e.Now) {
+		e.result = license.LeaseResult{Code: core.SeatNotAllowed, Detail: core.WhyTicketRemoved.Text()}
+		return nil
+	}
 	if h := r.ticket(); !r.preview && (h != nil || r.Options != nil && r.Options.Continues) {
 		e.continueTicket(r, h)
 		return nil

@@ -203,6 +203,10 @@ func (lg *Ledger) RemoveHold(h *Hold, actor string, by *license.By) {
 	action := actionLingerRelease
 	if h.IsTicket() {
 		action = actionRemove
+		if lg.Format >= 4 {
+			h.requester.Key.NoteRemoval(h.parts()[0].Intent, lg.Now)
+			lg.Host.TouchKey(h.requester.Key)
+		}
 	}
 	for _, part := range h.parts() {
 		lg.describeHold(action, part)
