@@ -87,7 +87,7 @@ func (e *Engine) newAttempt(r request, ticket *Hold) *attempt {
 		a.options = *c.Options
 	}
 	a.want = want{Requester: rules.NewRequester(k, c.User, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket, preview: r.preview}
-	a.site = isSite(c.Caller.Fingerprint)
+	a.site, a.regains = isSite(c.Caller.Fingerprint), a.options.Regains
 	a.Version, a.overage = e.Decider.versionOf(c), c.AllowOverage && !a.borrows() && !(a.options.Waits && t.Settings.DenyWaiting)
 	a.by, a.quote.code, a.quote.detail = e.addProduct(a, c.ProductID)
 	if a.quote.code == core.InvalidField { // the caller's mistake, which a fallback would hide

@@ -29,7 +29,7 @@ func PartsOf(c *license.Checkout) []*license.Checkout {
 	for i, item := range c.Options.With {
 		part := *c
 		part.ProductID, part.Count, part.AppVersion, part.Metadata = item.ProductID, item.Count, item.Version, nil
-		part.Options = &license.CheckoutOptions{Project: c.Options.Project, Waits: c.Options.Waits}
+		part.Options = &license.CheckoutOptions{Project: c.Options.Project, Waits: c.Options.Waits, Regains: c.Options.Regains}
 		part.Intent[8] ^= 0xc0 | byte(i) // differs from the id of any request
 		parts = append(parts, &part)
 	}

@@ -15,6 +15,7 @@ type want struct {
 	*rules.Requester
 	count        int64
 	overage      bool  // it may have overage seats
+	regains      bool  // but only those that continue a use
 	borrowMillis int64 // 0: it doesn't borrow
 	ticket       *Hold // its own; nil: it has none
 	preview      bool  // no lease is moved for it
@@ -233,6 +234,11 @@ func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
 	}
 	q.paid = min(q.overage, paid)
 	q.credited = min(q.overage-q.paid, d.credit(holder{p, w.Key, w.Sent}, w.SentHost)-w.creditedBefore(p))
+	if w.regains && q.overage > q.paid+q.credited {
+		return q.refused(core.OverageDeclined, core.WhyNotContinued.Text())
+	} else if !w.regains && p.timed() && d.Format >= 4 {
+		q.credited = 0
+	}
 	if p.pooled {
 		q.kept = min(q.overage-q.paid-q.credited, max(0, p.notInUse(q.licenses).Commit-q.commit))
 	}

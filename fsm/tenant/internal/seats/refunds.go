@@ -109,6 +109,9 @@ func (rf *refunds) died(l *Lease, reason core.EndReason) error {
 			return err
 		}
 	}
+	if l.pool.timed() && rf.Format >= 4 { // this credit waives no charge, and only lets the holder regain the seats
+		uncontinued = int64(l.overage)
+	}
 	shared := l.sharedInterval(was.ownSeats())
 	if restarts, err = rf.withOutage(l, withoutShared(&shared, restarts, was.ownSeats())); err != nil {
 		return err
