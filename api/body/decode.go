@@ -44,17 +44,18 @@ const (
 	fieldSettlement
 	fieldNonce
 	fieldWith
+	fieldRegain
 )
 
 var fieldNames = [...]string{"op", "idempotency_key", "product_id", "user", "vendor_id", "count",
 	"version", "ttl_seconds", "allow_overage", "token", "metadata", "lease_id", "crashed",
-	"wait_seconds", "ticket_id", "fallbacks", "project", "borrow_seconds", "idle", "settlement", "nonce", "with"}
+	"wait_seconds", "ticket_id", "fallbacks", "project", "borrow_seconds", "idle", "settlement", "nonce", "with", "regain"}
 
 // fieldsOf are the members that an Operation may have, requiredOf those that it must have.
 var (
 	fieldsOf = [...]field{
 		None:      ^fieldSettlement, // too costly to verify for a batch
-		Checkout:  fieldProduct | fieldUser | fieldVendor | fieldCount | fieldVersion | fieldTTL | fieldOverage | fieldToken | fieldNonce | fieldMetadata | fieldsOfSeats,
+		Checkout:  fieldProduct | fieldUser | fieldVendor | fieldCount | fieldVersion | fieldTTL | fieldOverage | fieldRegain | fieldToken | fieldNonce | fieldMetadata | fieldsOfSeats,
 		Heartbeat: fieldLease | fieldToken | fieldNonce | fieldBorrow | fieldIdle,
 		Return:    fieldLease | fieldCrashed | fieldSettlement,
 	}
@@ -71,6 +72,7 @@ var (
 type Operation struct {
 	Kind         Kind
 	AllowOverage bool
+	Regain       bool
 	Token        bool
 	Crashed      bool
 	Count        int64
@@ -219,6 +221,8 @@ func (d *Decoder) member(f field, o *Operation) {
 		o.TTLSeconds = d.number64("/ttl_seconds", int64(core.MinTTL.Seconds()), int64(core.MaxTTL.Seconds()))
 	case fieldOverage:
 		o.AllowOverage = d.boolean("/allow_overage")
+	case fieldRegain:
+		o.Regain = d.boolean("/regain")
 	case fieldToken:
 		o.Token = d.boolean("/token")
 	case fieldNonce:

@@ -56,6 +56,9 @@ func (o *Operation) Hash() uint64 {
 			h = h.flag(true).bytes([]byte(item.ProductID)).number(uint64(item.Count)).bytes([]byte(item.Version))
 		}
 	}
+	if o.Regain {
+		h = h.bytes([]byte("regain"))
+	}
 	return uint64(h)
 }
 

@@ -103,6 +103,8 @@ func (d *Decoder) finishSeats(o *Operation) {
 		d.complain("/with", "can't go with borrow_seconds: borrow each product by itself")
 	case s.Waits() && s.BorrowSeconds > 0:
 		d.complain("/wait_seconds", "can't go with borrow_seconds: a checkout that borrows doesn't wait")
+	case s.Waits() && o.Regain:
+		d.complain("/regain", "can't go with wait_seconds or ticket_id")
 	case s.Waits() && o.seen&fieldOverage == 0:
 		o.AllowOverage = false
 	case !s.Waits() && !s.Idle && s.BorrowSeconds == 0 && s.Project == nil && len(s.Fallbacks)+len(s.With) == 0 && s.Settlement == nil:

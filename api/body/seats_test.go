@@ -55,6 +55,7 @@ func TestInvalidSeatOptions(t *testing.T) {
 		`"borrow_seconds":2592001`:                             "/borrow_seconds: must be an integer from 60 to 2592000",
 		`"borrow_seconds":60,"wait_seconds":1`:                 borrows,
 		`"borrow_seconds":60,"ticket_id":"` + someTicket + `"`: borrows,
+		`"regain":true,"wait_seconds":1`:                       "/regain: can't go with wait_seconds or ticket_id",
 		`"ticket_id":1`:                                        "/ticket_id: must be a string",
 		`"ticket_id":"` + someTicket[7:] + `"`:                 "/ticket_id: is not a ticket's id",
 		`"ticket_id":"` + someTicket + `00"`:                   "/ticket_id: is not a ticket's id",

@@ -362,6 +362,7 @@ var germanDetails = map[string]string{
 
 	"%s (sent: user %s, no host)":                                 "%s (gesendet: Benutzer %s, kein Host)",
 	"%s (sent: user %s, host %s)":                                 "%s (gesendet: Benutzer %s, Host %s)",
+	"can't go with wait_seconds or ticket_id":                     "geht nicht zusammen mit wait_seconds oder ticket_id",
 	"can't go with borrow_seconds: borrow each product by itself": "geht nicht zusammen mit borrow_seconds: Leihen Sie jedes Produkt einzeln aus",
 	"is in the checkout already: raise its count instead":         "ist schon im Checkout enthalten: Erhöhen Sie stattdessen die Anzahl",
 	"is the license's own product":                                "ist das Produkt der Lizenz selbst",

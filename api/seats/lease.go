@@ -1,6 +1,8 @@
 package seats
 
 import (
+	"cmp"
+
 	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses/api/body"
@@ -151,6 +153,9 @@ func (c *call) machine() string {
 // machineFormat is the first in which borrowed leases know their machine.
 const machineFormat = 3
 
+// regainFormat is the first that can limit a checkout to the overage that it continues.
+const regainFormat = 4
+
 // identify gives a checkout its intent. That of one that waits is also its ticket, which its caller gets to know.
 func identify(c *license.Checkout, o *body.Operation, intent [16]byte, byClient bool) {
 	if o.Seats.Continues() {
@@ -193,6 +198,12 @@ func (c *call) fillCheckout(to *license.Checkout, o *body.Operation) {
 			Project: string(s.Project), Fallbacks: s.Fallbacks, BorrowMillis: s.BorrowSeconds * 1000, Waits: s.Waits(), Continues: s.Continues(),
 			Machine: c.borrowsOn(s), With: s.With,
 		}
+	}
+	if o.Regain && c.Shard.Format() < regainFormat {
+		to.AllowOverage = false
+	} else if o.Regain {
+		to.Options = cmp.Or(to.Options, &license.CheckoutOptions{})
+		to.Options.Regains = true
 	}
 }
 

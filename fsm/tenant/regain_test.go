@@ -1,0 +1,60 @@
+package tenant_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// oversleep lets Ann's checkout expire, and returns the one that regains its seats.
+func (d *desk) oversleep(items ...license.Item) *license.Checkout {
+	c := d.job("ann", items...)
+	c.TTLMillis = 60_000
+	carryOut(d, license.OpCheckout, c)
+	d.pass(2 * c.TTLMillis)
+	d.tick()
+	d.reopen()
+	c = d.job("ann", items...)
+	c.Options.Regains = true
+	return c
+}
+
+func TestRegainingTakesNoMoreOverageThanTheLeaseHad(t *testing.T) {
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitSeatHour, core.UnitPersonDay, core.UnitPeakDay} {
+		d := poolDesk(t)
+		d.provide("tokens", 24, 100, licensedProduct("tokens"), metered(unit), weighing(license.Weight{ProductID: "solver", Units: 25}, license.Weight{ProductID: "mesher", Units: 1}), priced(400))
+		again := d.oversleep(item("solver", 1))
+		bob := d.seatOf("mesher", "bob", 1)
+		turnDown(d, license.OpCheckout, again, core.OverageDeclined, core.WhyNotContinued.Text())
+		d.giveBack(bob.ID)
+		regained := carryOut(d, license.OpCheckout, again).Lease
+		require.EqualValues(t, 1, regained.OverageCount, unit)
+		require.EqualValues(t, 400, d.cost("2026-11"), unit)
+
+		d.giveBack(regained.ID)
+		again.Intent = intentOf("twice")
+		turnDown(d, license.OpCheckout, again, core.OverageDeclined, core.WhyNotContinued.Text())
+	}
+}
+
+func TestJobRegainsItsPaidOverage(t *testing.T) {
+	d := jobDesk(t, 1, 4)
+	d.provide("hpc", 4, 16, priced(100))
+	again := d.oversleep(item("solver", 1), item("hpc", 8))
+	bob := d.seatOf("hpc", "bob", 1)
+	turnDown(d, license.OpCheckout, again, core.OverageDeclined, core.WhyNotContinued.Text())
+	d.giveBack(bob.ID)
+	require.EqualValues(t, 4, carryOut(d, license.OpCheckout, again).With[0].OverageCount)
+	require.EqualValues(t, 400, d.cost("2026-11"))
+}
+
+func TestOverageIsRegainedForTenMinutes(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 0, 1)
+	again := d.oversleep(item("cad", 1))
+	d.pass(core.ContinueUseWithin.Milliseconds())
+	turnDown(d, license.OpCheckout, again, core.OverageDeclined, core.WhyNotContinued.Text())
+}
