@@ -121,6 +121,9 @@ func (r *Relay) keep(who caller, op *operation, ttl time.Duration, process conte
 	if product != op.fields.text("product_id") && len(op.further()) == 0 { // a job's other products need their vendor
 		delete(l.checkout, "vendor_id")
 	}
+	if op.wait() > 0 || op.fields.has("ticket_id") { // a checkout that waits declines overage by default
+		l.checkout = l.checkout.with("allow_overage", op.fields.flag("allow_overage"))
+	}
 	if op.verified() { // it would refuse the tokens of another lease
 		l.checkout = nil
 	}
@@ -358,7 +361,7 @@ func (l *kept) beat() reply {
 }
 
 // takeAgain checks the seats of an expired lease out again for an application that still sends heartbeats.
-// Nobody has started anything, so it takes overage only where that continues a use: for a job, of each product.
+// Nobody has started anything, so it takes overage only as far as that continues a use.
 func (r *Relay) takeAgain(l *kept, expired string) reply {
 	retry := unanswered(false, "the seat is being taken again")
 	r.mu.Lock()
@@ -367,14 +370,16 @@ func (r *Relay) takeAgain(l *kept, expired string) reply {
 		return retry
 	}
 	if l.again == nil {
-		committed := func(one object) bool { return one.number("overage_count", 0) <= 0 }
-		continues := !slices.ContainsFunc(l.grant.leases(), committed) && elapsed(l.confirmed) < l.ttl+l.hold+core.ContinueUseWithin-time.Minute
-		fields := l.checkout.with("allow_overage", continues).with("token", l.token != "")
+		fields := l.checkout.with("regain", true).with("token", l.token != "")
 		l.again, l.againAt = &operation{kind: opCheckout, key: "again-" + rand.Text(), fields: fields}, time.Now()
 	}
 	again := l.again
 	sent := r.up.send(l.who, again)
 	got := unlocked(&r.mu, func() reply { return <-sent })
+	if got.code() == core.MalformedRequest { // a server of an earlier release
+		sent = r.up.send(l.who, &operation{kind: opCheckout, key: again.key, fields: again.fields.without("regain").with("allow_overage", false)})
+		got = unlocked(&r.mu, func() reply { return <-sent })
+	}
 	switch {
 	case got.outage() || got.body.flag("retryable"):
 		return got

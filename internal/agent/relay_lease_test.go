@@ -94,7 +94,7 @@ func TestRelayLeavesTheQueueForDeadProcesses(t *testing.T) {
 		after(sweepEvery)
 		require.Equal(t, []string{"heartbeat " + about(lease)}, way.seen())
 		relay.do(410, opHeartbeat, about(lease))
-		require.Equal(t, `checkout {"allow_overage":false,"product_id":"cad","token":false,"ttl_seconds":1200,"user":"anna","vendor_id":"acme"}`, way.seen()[2])
+		require.Equal(t, `checkout {"allow_overage":false,"product_id":"cad","regain":true,"token":false,"ttl_seconds":1200,"user":"anna","vendor_id":"acme"}`, way.seen()[2])
 	})
 }
 
@@ -282,18 +282,16 @@ func TestRelayTriesForASeatUntilThatIsDecided(t *testing.T) {
 	})
 }
 
+// A server of an earlier release can't limit the overage, and is asked for none.
 func TestRelayTakesOverageAgainOnlyToContinueAUse(t *testing.T) {
 	withRelay(t, func(t *testing.T, s *testSite, way *tap, relay *door) {
-		relay.stop() // so that the application may be silent
-		grant := func(id string) func(http.ResponseWriter) { return granting(id, 20*time.Minute, `,"overage_count":1`) }
-		way.set(0, grant("lease-2"))
 		lease := relay.do(201, opCheckout, oneSeat)
-		for i, continues := range []bool{true, false} {
-			after(29*time.Minute - time.Duration(1-i)*time.Second)
-			way.set(0, inTurn(forgotten, grant(fmt.Sprint("lease-", 3+i))))
-			relay.do(200, opHeartbeat, about(lease))
-			require.Contains(t, way.seen()[1], fmt.Sprint(`"allow_overage":`, continues))
-		}
+		way.set(0, inTurn(forgotten, saying(400, `{"code":"malformed_request"}`), granting("lease-2", 20*time.Minute, "")))
+		relay.do(200, opHeartbeat, about(lease))
+		require.Equal(t, []string{
+			`checkout {"product_id":"cad","regain":true,"token":false,"ttl_seconds":1200,"user":"anna"}`,
+			`checkout {"allow_overage":false,"product_id":"cad","token":false,"ttl_seconds":1200,"user":"anna"}`,
+		}, way.seen()[1:])
 	})
 }
 

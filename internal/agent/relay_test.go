@@ -334,7 +334,7 @@ func TestRelayTakesASeatAgain(t *testing.T) {
 			require.Equal(t, lease["lease_id"], relay.do(200, opHeartbeat, about(lease))["lease_id"])
 			require.Equal(t, []string{
 				`heartbeat {"lease_id":"` + ids[0] + `"}`,
-				`checkout {"allow_overage":false,"product_id":"cad","token":false,"ttl_seconds":1200,"user":"anna"}`,
+				`checkout {"allow_overage":false,"product_id":"cad","regain":true,"token":false,"ttl_seconds":1200,"user":"anna"}`,
 			}, way.seen())
 			require.NotEmpty(t, way.header.Get(headerIdempotency))
 			ids, _ = s.listed(pathLeases, "lease_id")

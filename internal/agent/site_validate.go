@@ -70,7 +70,7 @@ var (
 			"user": isText(core.MaxUserLength), "count": isCount, "with": isWith,
 			"ttl_seconds":  isNumber(seconds(core.MinTTL), seconds(core.MaxTTL)),
 			"wait_seconds": isNumber(0, seconds(core.MaxWait)), "borrow_seconds": isBorrow,
-			"allow_overage": isFlag, "token": isFlag, "nonce": isID, "metadata": isMetadata, "fallbacks": isFallbacks,
+			"allow_overage": isFlag, "regain": isFlag, "token": isFlag, "nonce": isID, "metadata": isMetadata, "fallbacks": isFallbacks,
 		},
 		opHeartbeat:    {"lease_id": isID, "token": isFlag, "nonce": isID, "idle": isFlag, "borrow_seconds": isBorrow},
 		opReturn:       {"lease_id": isID, "crashed": isFlag},

@@ -6,12 +6,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
-	"time"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // regain gets a seat for a program that has lost its own while it runs, as after an outage or the machine's
@@ -95,14 +92,12 @@ func (g *regaining) try(ctx context.Context) (*licenseclient.Lease, error) {
 	}
 	again := checkoutFlags{request: g.flags.request, wait: cmdutil.Day, timeout: g.flags.timeout}
 	again.request.ProductID, again.request.Fallbacks, again.request.NoOverage = g.product, nil, true
-	direct, asking := again.request, ctx
-	if g.overageIsFree() { // but not in the queue, which may take longer
-		var cancel context.CancelFunc
-		asking, cancel = context.WithTimeout(ctx, freeMargin/2)
-		defer cancel()
-		direct.NoOverage = g.flags.request.NoOverage
+	direct := again.request
+	direct.NoOverage, direct.Regain = g.flags.request.NoOverage, true
+	lease, err := g.client.Checkout(ctx, direct)
+	if errors.Is(err, licenseclient.ErrMalformedRequest) { // a server of an earlier release
+		lease, err = g.client.Checkout(ctx, again.request)
 	}
-	lease, err := g.client.Checkout(asking, direct)
 	if err == nil || exitCodeOf(err) != cmdutil.ExitNoSeat {
 		return lease, err
 	}
@@ -118,17 +113,6 @@ func (g *regaining) letGo(ctx context.Context) {
 		defer cancel()
 		_ = g.lost.Return(ctx) // or it expires
 	}
-}
-
-// freeMargin is the time that a checkout has to arrive, before an overage use can no longer be continued.
-const freeMargin = time.Minute
-
-// overageIsFree reports whether the lost lease's overage use would be continued without a charge. That takes the key that had the
-// lease: one that can't find it has replaced that key in its file.
-func (g *regaining) overageIsFree() bool {
-	committed := func(l licenseclient.JobLease) bool { return l.OverageCount == 0 }
-	return !slices.ContainsFunc(leasesOf(g.lost), committed) && !errors.Is(g.gone, licenseclient.ErrLeaseNotFound) &&
-		time.Since(g.lost.ExpiresAt()) <= core.ContinueUseWithin-freeMargin
 }
 
 // tell prints the first failure, and the last.

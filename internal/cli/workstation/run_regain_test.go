@@ -86,34 +86,18 @@ func TestRunOutlivesItsLeases(t *testing.T) {
 	}
 }
 
-// TestRegainingCostsNothing: overage is taken only to continue a use that the server still remembers.
+// TestRegainingCostsNothing: the server limits the overage. One of an earlier release can't, and is asked for none.
 func TestRegainingCostsNothing(t *testing.T) {
-	const free = `,"allow_overage":false`
-	for _, c := range []struct {
-		overage int
-		since   time.Duration
-		want    string
-	}{{0, 0, free}, {1, 9 * time.Minute, ""}, {1, 9*time.Minute + time.Second, free}} {
+	const asks = clitest.Checkouts + ` {"product_id":"cam","user":"ann",`
+	for declines, want := range map[bool]string{false: `"regain":true}`, true: `"allow_overage":false,"regain":true}`} {
 		synctest.Test(t, func(t *testing.T) {
-			first := fmt.Sprintf(`{"lease_id":"lease-1","overage_count":%d,"expires_at":%q,"heartbeat_seconds":100}`, c.overage, time.Now().Add(-c.since).Format(time.RFC3339))
-			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {first, granted(2)}})
+			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {granted(1), `400 {"code":"malformed_request"}`, granted(2)}})
 			r, lost := runOfCAM(t, s, io.Discard)
+			r.flags.request.NoOverage = declines
 			require.Equal(t, "lease-2", (<-r.regain(t.Context(), lost)).ID)
-			require.Equal(t, clitest.Checkouts+` {"product_id":"cam","user":"ann"`+c.want+"}", s.Changed()[1], c)
+			require.Equal(t, []string{asks + want, asks + `"allow_overage":false}`}, s.Changed()[1:])
 		})
 	}
-}
-
-// TestAnotherKeyContinuesNoUse: it would be charged anew.
-func TestAnotherKeyContinuesNoUse(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		first := fmt.Sprintf(`{"lease_id":"lease-1","overage_count":1,"expires_at":%q,"heartbeat_seconds":100}`, time.Now().Format(time.RFC3339))
-		s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {first, granted(2)}, clitest.Heartbeats: {`404 {"code":"lease_not_found"}`}})
-		r, lost := runOfCAM(t, s, io.Discard)
-		require.Error(t, lost.Heartbeat(t.Context()))
-		require.Equal(t, "lease-2", (<-r.regain(t.Context(), lost)).ID)
-		require.Contains(t, s.Changed()[2], `"allow_overage":false`)
-	})
 }
 
 // TestRunResumesItsLeaseAfterAnOutage that was longer than the TTL. A new checkout would be refused because of that lease.
@@ -149,7 +133,6 @@ func TestRegainingEndsAtARefusal(t *testing.T) {
 		r, lost := runOfCAM(t, s, &told)
 		require.Nil(t, <-r.regain(t.Context(), lost))
 		require.Contains(t, s.Changed()[2], `"allow_overage":false,"wait_seconds"`)
-		require.Contains(t, s.Changed()[1], `"allow_overage":false`, "the lost seat was a committed one")
 		require.Regexp(t, "^.*without a license: .*no seat.*\n.*without a license: .*revoked.*\n$", told.String())
 	})
 }
