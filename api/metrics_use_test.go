@@ -32,6 +32,7 @@ func TestMetricsOfProducts(t *testing.T) {
 		`cloudlicenses_checkouts_total{product="cam",$T,type="commit",$V} 2
 cloudlicenses_checkouts_total{product="cam",$T,type="overage",$V} 3
 cloudlicenses_checkouts_waiting{product="cam",$T,$V} 1
+cloudlicenses_licenses_end_timestamp_seconds{product="cam",$T,$V} +Inf
 cloudlicenses_month_overage_cost{currency="EUR",product="cam",$T,$V} 150.75
 cloudlicenses_month_overage_uses{product="cam",$T,$V} 3
 cloudlicenses_refusals_total{product="cam",reason="no_seat",$T,$V} 1
@@ -56,7 +57,7 @@ cloudlicenses_seats_in_use{product="cam",$T,type="overage",$V} 3`), "\n")
 	require.Empty(t, apitest.Samples(node, "overage_cost"), "no token is needed here")
 	require.Contains(t, string(node.Raw), `product="`)
 	if slices.Contains(apitest.Samples(node, ""), "cloudlicenses_products_omitted 0") { // else other tests' products may have been asked for more
-		require.Equal(t, append(want[:3:3], want[4:]...), apitest.Samples(node, `tenant="`+string(p.Tenant)+`"`))
+		require.Equal(t, append(want[:4:4], want[5:]...), apitest.Samples(node, `tenant="`+string(p.Tenant)+`"`))
 	}
 	require.Len(t, apitest.Samples(node, "cloudlicenses_replica_lag_seconds{"), 3)
 	require.Contains(t, apitest.Samples(node, "cloudlicenses_members{"), `cloudlicenses_members{state="alive"} 1`)

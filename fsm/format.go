@@ -67,7 +67,7 @@ const (
 	//	   tenants are mailed what expires, and licenses that are unusable; free seats are those of the reader; invitations name a plan
 	//	4: regions can be renamed; erasures wait for disk space; a move measures its tenant first; the salts of an audit block come from one stream
 	//	   an incomplete invoice that goes to a billing system is a statement to its buyer; accounts keep which numbers a restore has lost;
-	//	   crediting an included use makes a priced one free
+	//	   crediting an included use makes a priced one free; the use of a product says when its licenses end
 	//	   changes of contract are decided before the log, and wait whole; licenses can be offers; tenants refuse items
 	//	   invitations can be accepted by any tenant; plans count units as what can run at once, and a sale that doesn't fit waits; invoices name units
 	//	   so do warnings and requests for seats; the marks of overage seats are those of the pool

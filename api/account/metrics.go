@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,6 +48,13 @@ var productMetrics = []productMetric{
 		put("overage", float64(u.OverageCheckouts))
 	}},
 	{"checkouts_waiting", "Checkouts in the queue.", "", func(u *license.ProductUse, put putSample) { put("", float64(u.Waiting)) }},
+	{"licenses_end_timestamp_seconds", "When the licenses and their successors end; +Inf if they renew or are open-ended.", "", func(u *license.ProductUse, put putSample) {
+		if u.EndMillis == core.NoEnd {
+			put("", math.Inf(1))
+		} else if u.EndMillis != 0 {
+			put("", float64(u.EndMillis)/1000)
+		}
+	}},
 	{metricCost, "Cost of this month's overage, in units of the currency.", "currency", func(u *license.ProductUse, put putSample) {
 		for _, cost := range u.OverageCosts {
 			amount, _ := strconv.ParseFloat(core.Money{Minor: cost.Minor, Currency: cost.Currency}.String(), 64) // always a number

@@ -43,7 +43,7 @@ func TestUseIsSummedOverGroups(t *testing.T) {
 // TestProductOfAMovingTenant is counted once, although two groups report it.
 func TestProductOfAMovingTenant(t *testing.T) {
 	use := license.ProductUse{TenantID: "acme", VendorID: "v", ProductID: "cad", Total: 1, CommitQty: 2, CommitInUse: 3, OverageInUse: 4, Waiting: 5,
-		CommitCheckouts: 6, OverageCheckouts: 7, NoSeat: 8, OtherRefusals: 9, OverageUses: 10}
+		CommitCheckouts: 6, OverageCheckouts: 7, NoSeat: 8, OtherRefusals: 9, OverageUses: 10, EndMillis: 12_000}
 	c := edgetest.TenantsCall()
 	sendMetrics(c, &license.UsePage{Items: []license.ProductUse{use, use}, Omitted: 11})
 	var values []string
@@ -51,7 +51,8 @@ func TestProductOfAMovingTenant(t *testing.T) {
 		values = append(values, strings.NewReplacer("cloudlicenses_", "", `product="cad",`, "", `tenant="acme",`, "", `vendor="v"`, "").Replace(line))
 	}
 	require.Equal(t, []string{
-		`products_omitted 11`, `checkouts_total{type="commit",} 6`, `checkouts_total{type="overage",} 7`, `checkouts_waiting{} 5`, `month_overage_uses{} 10`,
+		`products_omitted 11`, `checkouts_total{type="commit",} 6`, `checkouts_total{type="overage",} 7`, `checkouts_waiting{} 5`,
+		`licenses_end_timestamp_seconds{} 12`, `month_overage_uses{} 10`,
 		`refusals_total{reason="no_seat",} 8`, `refusals_total{reason="other",} 9`, `seats{} 1`, `seats_committed{} 2`,
 		`seats_in_use{type="commit",} 3`, `seats_in_use{type="overage",} 4`,
 	}, values)
@@ -65,6 +66,7 @@ func TestEveryProductAndCurrencyIsScraped(t *testing.T) {
 	}})
 	page := &apitest.Reply{Raw: c.HTTP.Response.Body()}
 	require.Len(t, apitest.Samples(page, "seats_committed"), 4)
+	require.Empty(t, apitest.Samples(page, "licenses_end"), "an unknown end is not 1970")
 	require.Equal(t, []string{
 		`cloudlicenses_month_overage_cost{currency="EUR",product="p",tenant="",vendor=""} 1.5`, `cloudlicenses_month_overage_cost{currency="JPY",product="p",tenant="",vendor=""} 7`,
 	}, apitest.Samples(page, "overage_cost"))

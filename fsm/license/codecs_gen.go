@@ -25164,8 +25164,8 @@ func (z *ProductResult) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *ProductUse) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 14
-	o = append(o, 0x9e)
+	// array header, size 15
+	o = append(o, 0x9f)
 	o = msgp.AppendString(o, string(z.TenantID))
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.ProductID))
@@ -25186,6 +25186,7 @@ func (z *ProductUse) MarshalMsg(b []byte) (o []byte, err error) {
 		o = msgp.AppendString(o, string(z.OverageCosts[za0001].Currency))
 		o = msgp.AppendInt64(o, z.OverageCosts[za0001].Minor)
 	}
+	o = msgp.AppendInt64(o, z.EndMillis)
 	return
 }
 
@@ -25197,126 +25198,181 @@ func (z *ProductUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 14 {
-		err = msgp.ArrayError{Wanted: 14, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "TenantID")
-			return
-		}
-		z.TenantID = core.TenantID(zb0002)
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "VendorID")
-			return
-		}
-		z.VendorID = core.VendorID(zb0003)
-	}
-	{
-		var zb0004 string
-		zb0004, bts, err = msgp.ReadStringBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "ProductID")
-			return
-		}
-		z.ProductID = core.ProductID(zb0004)
-	}
-	z.Total, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Total")
-		return
-	}
-	z.CommitQty, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CommitQty")
-		return
-	}
-	z.CommitInUse, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CommitInUse")
-		return
-	}
-	z.OverageInUse, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "OverageInUse")
-		return
-	}
-	z.Waiting, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Waiting")
-		return
-	}
-	z.CommitCheckouts, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "CommitCheckouts")
-		return
-	}
-	z.OverageCheckouts, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "OverageCheckouts")
-		return
-	}
-	z.NoSeat, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "NoSeat")
-		return
-	}
-	z.OtherRefusals, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "OtherRefusals")
-		return
-	}
-	z.OverageUses, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "OverageUses")
-		return
-	}
-	var zb0005 uint32
-	zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "OverageCosts")
-		return
-	}
-	if zb0005 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	if cap(z.OverageCosts) >= int(zb0005) {
-		z.OverageCosts = (z.OverageCosts)[:zb0005]
-	} else {
-		z.OverageCosts = make([]Cost, zb0005)
-	}
-	for za0001 := range z.OverageCosts {
-		var zb0006 uint32
-		zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "OverageCosts", za0001)
-			return
-		}
-		if zb0006 != 2 {
-			err = msgp.ArrayError{Wanted: 2, Got: zb0006}
-			return
-		}
+	for zb0001 > 0 {
 		{
-			var zb0007 string
-			zb0007, bts, err = msgp.ReadStringBytes(bts)
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "OverageCosts", za0001, "Currency")
+				err = msgp.WrapError(err, "TenantID")
 				return
 			}
-			z.OverageCosts[za0001].Currency = core.Currency(zb0007)
+			z.TenantID = core.TenantID(zb0002)
 		}
-		z.OverageCosts[za0001].Minor, bts, err = msgp.ReadInt64Bytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "VendorID")
+				return
+			}
+			z.VendorID = core.VendorID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0004 string
+			zb0004, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ProductID")
+				return
+			}
+			z.ProductID = core.ProductID(zb0004)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Total, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "OverageCosts", za0001, "Minor")
+			err = msgp.WrapError(err, "Total")
 			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CommitQty, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CommitQty")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CommitInUse, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CommitInUse")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OverageInUse, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OverageInUse")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Waiting, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Waiting")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CommitCheckouts, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CommitCheckouts")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OverageCheckouts, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OverageCheckouts")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.NoSeat, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "NoSeat")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OtherRefusals, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OtherRefusals")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.OverageUses, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OverageUses")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "OverageCosts")
+			return
+		}
+		if zb0005 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.OverageCosts) >= int(zb0005) {
+			z.OverageCosts = (z.OverageCosts)[:zb0005]
+		} else {
+			z.OverageCosts = make([]Cost, zb0005)
+		}
+		for za0001 := range z.OverageCosts {
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "OverageCosts", za0001)
+				return
+			}
+			if zb0006 != 2 {
+				err = msgp.ArrayError{Wanted: 2, Got: zb0006}
+				return
+			}
+			{
+				var zb0007 string
+				zb0007, bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "OverageCosts", za0001, "Currency")
+					return
+				}
+				z.OverageCosts[za0001].Currency = core.Currency(zb0007)
+			}
+			z.OverageCosts[za0001].Minor, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "OverageCosts", za0001, "Minor")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.EndMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "EndMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
 		}
 	}
 	o = bts
@@ -25329,6 +25385,7 @@ func (z *ProductUse) Msgsize() (s int) {
 	for za0001 := range z.OverageCosts {
 		s += 1 + msgp.StringPrefixSize + len(string(z.OverageCosts[za0001].Currency)) + msgp.Int64Size
 	}
+	s += msgp.Int64Size
 	return
 }
 

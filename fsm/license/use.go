@@ -23,7 +23,7 @@ type SumUse struct {
 
 // ProductUse is the sum over a tenant's licenses for one product of a vendor.
 //
-//msgp:tuple ProductUse
+//msgp:vartuple ProductUse
 type ProductUse struct {
 	TenantID  core.TenantID
 	VendorID  core.VendorID
@@ -43,6 +43,8 @@ type ProductUse struct {
 
 	OverageUses  int64 // as in LicenseState
 	OverageCosts []Cost
+
+	EndMillis int64 `since:"4"` // see core.LicensedUntil; with weights, of the product that ends first; 0: no license is in force
 }
 
 // Asked returns the number of checkouts in the month, granted, refused or waiting.

@@ -89,7 +89,7 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 		if err := c.look(view{s, t, m.store}, l, now); err != nil {
 			return false, err
 		}
-		n += concernWeight + len(l.Pool().Licenses())/seats.ScanShare
+		n += concernWeight + len(l.Pool().Licenses())/seats.ScanShare + supplyCost(l)
 	}
 	return true, nil
 }
@@ -163,9 +163,9 @@ func (c *concernScan) request(r license.SeatRequest, l *seats.License, now int64
 // inForce fills in what can be the matter with a license in force.
 func (c *concernScan) inForce(v view, l *seats.License, now int64, found *license.Concern) error {
 	if l.EndMillis != 0 && l.EndMillis-now <= core.ContractEndsDays*calendar.Day {
-		if next := nextLicense(l); next == nil {
+		if !followed(l) {
 			found.EndMillis, found.Renews = l.EndMillis, l.AutoRenew
-		} else if c.only != nil && !l.AutoRenew && givesLess(next, l) {
+		} else if c.only != nil && !l.AutoRenew && shrinks(l) {
 			found.EndMillis, found.Shrinks = l.EndMillis, true
 		}
 	}
@@ -176,43 +176,6 @@ func (c *concernScan) inForce(v view, l *seats.License, now int64, found *licens
 		found.RaiseMillis = l.Former.UntilMillis
 	}
 	return v.shortage(l, now, found)
-}
-
-// nextLicense returns the license that follows one without a gap, or nil.
-func nextLicense(l *seats.License) *seats.License {
-	if l.AddOn {
-		return l.Successor()
-	}
-	for _, next := range l.Tenant().Products[l.ProductID] {
-		if next.VendorID == l.VendorID && !next.AddOn && next.StartMillis == l.EndMillis && next.Status != core.LicenseRevoked {
-			return next
-		}
-	}
-	return nil
-}
-
-// givesLess reports whether a license has fewer seats than another, or lacks one of its products.
-func givesLess(l *seats.License, than *seats.License) bool {
-	return l.CommitQty < than.CommitQty || l.Total < than.Total ||
-		slices.ContainsFunc(than.Weights(), func(w seats.Weight) bool { return l.WeightOf(w.ProductID) == nil })
-}
-
-// revokedLately reports whether a license was revoked within its term in the last days, and no later one has taken its place.
-func revokedLately(l *seats.License, now int64) bool {
-	return l.Status == core.LicenseRevoked && now-l.EndedMillis < core.ExpiredDays*calendar.Day && l.EndedMillis >= l.StartMillis && !l.Ended(l.EndedMillis) &&
-		!slices.ContainsFunc(l.Pool().InForce(), func(other *seats.License) bool { return other.AddOn == l.AddOn && other.Number() > l.Number() })
-}
-
-// lapsed reports whether a license has ended in the last days, and no other has run since for its product, or for each that it has a weight for.
-func lapsed(l *seats.License, now int64) bool {
-	serves := func(other *seats.License) bool {
-		return other.VendorID == l.VendorID && other.StartMillis <= now && (!other.Over(now) || other.EndedAt() > l.EndedAt())
-	}
-	missing := func(product core.ProductID) bool {
-		return !slices.ContainsFunc(l.Tenant().Products[product], serves) && !slices.ContainsFunc(l.Tenant().Weighing[product], serves)
-	}
-	return l.Pool().Merged() && l.Over(now) && l.EndedAt() >= l.StartMillis && now-l.EndedAt() < core.ExpiredDays*calendar.Day &&
-		missing(l.ProductID) && (l.Weights() == nil || slices.ContainsFunc(l.Weights(), func(w seats.Weight) bool { return missing(w.ProductID) }))
 }
 
 // lostDemand fills in who found no seat lately, also under the licenses that this one has followed. Most are ruled

@@ -72,6 +72,7 @@ func (u *useScan) advance(m *Machine) error {
 			continue
 		}
 		u.look(s, t.LicenseByNumber[u.license])
+		n += supplyCost(t.LicenseByNumber[u.license])
 		u.license++
 	}
 	return nil
@@ -92,7 +93,7 @@ func (u *useScan) look(s *state, first *seats.License) {
 	if all[slices.IndexFunc(all, counts)] != first {
 		return
 	}
-	sum := license.ProductUse{TenantID: whole(first.Tenant()).name, VendorID: first.VendorID, ProductID: first.ProductID}
+	sum := license.ProductUse{TenantID: whole(first.Tenant()).name, VendorID: first.VendorID, ProductID: first.ProductID, EndMillis: poolEnd(first, now)}
 	for _, l := range all {
 		if counts(l) {
 			s.addUse(&sum, l, now)

@@ -84,7 +84,7 @@ func TestUseSumsTheLicensesOfAProduct(t *testing.T) {
 		d.key("metrics", core.ScopeMetrics)
 		require.Equal(t, license.UsePage{Items: []license.ProductUse{{
 			TenantID: "acme", VendorID: "vector", ProductID: "cad", Total: 8, CommitQty: 5, CommitInUse: 5, OverageInUse: 3, Waiting: 1,
-			CommitCheckouts: 3, OverageCheckouts: 2, NoSeat: 1, OtherRefusals: 2, OverageUses: 3, OverageCosts: costs,
+			CommitCheckouts: 3, OverageCheckouts: 2, NoSeat: 1, OtherRefusals: 2, OverageUses: 3, OverageCosts: costs, EndMillis: core.NoEnd,
 		}}}, d.use("acme", license.SumUse{Access: d.asKey("metrics")}))
 		refused := d.use("acme", license.SumUse{Access: d.asKey("k1")})
 		require.Equal(t, core.MissingScope, refused.Code)
@@ -98,7 +98,7 @@ func TestUseIsOfTheMonth(t *testing.T) {
 	d.provide("lic-1", 0, 1)
 	lease, later := d.seat("ann", 1), license.SumUse{UsedOnly: true, Access: license.Access{NowMillis: d.now + 11*24*hour}}
 	require.Equal(t, []license.ProductUse{{
-		TenantID: "acme", VendorID: "vector", ProductID: "cad", Total: 1, OverageInUse: 1, OverageCosts: []license.Cost{{Currency: "EUR"}},
+		TenantID: "acme", VendorID: "vector", ProductID: "cad", Total: 1, OverageInUse: 1, OverageCosts: []license.Cost{{Currency: "EUR"}}, EndMillis: core.NoEnd,
 	}}, d.use("", later).Items)
 	d.giveBack(lease)
 	require.Empty(t, d.use("", later).Items)
@@ -127,9 +127,9 @@ func TestUseAddsUpLicensesThatAreInForceTogether(t *testing.T) {
 	costs := func(minor int64) []license.Cost { return []license.Cost{{Currency: "EUR", Minor: minor}} }
 	require.Equal(t, []license.ProductUse{{
 		TenantID: "acme", VendorID: "vector", ProductID: "cad", Total: 5, CommitQty: 3, CommitInUse: 3, OverageInUse: 2, Waiting: 2,
-		OverageCheckouts: 2, NoSeat: 2, OtherRefusals: 4, OverageUses: 2, OverageCosts: costs(1000_00),
+		OverageCheckouts: 2, NoSeat: 2, OtherRefusals: 4, OverageUses: 2, OverageCosts: costs(1000_00), EndMillis: core.NoEnd,
 	}, {
-		TenantID: "bmw", VendorID: "vector", ProductID: "cad", Total: 9, CommitQty: 9, OverageCosts: costs(0),
+		TenantID: "bmw", VendorID: "vector", ProductID: "cad", Total: 9, CommitQty: 9, OverageCosts: costs(0), EndMillis: core.NoEnd,
 	}}, d.use("", license.SumUse{}).Items)
 	require.Len(t, d.use("bmw", license.SumUse{}).Items, 1)
 }

@@ -166,7 +166,7 @@ func (i inventory) LicenseAt(index int) *license.License {
 	return &i.t.LicenseByNumber[index].License
 }
 
-func (i inventory) Followed(id core.LicenseID) bool { return nextLicense(i.t.Licenses[id]) != nil }
+func (i inventory) Followed(id core.LicenseID) bool { return followed(i.t.Licenses[id]) }
 
 func (i inventory) OverageMarks(id core.LicenseID) (marks []*mails.Warning) {
 	of := i.t.Licenses[id]

@@ -36,3 +36,11 @@ groups:
         annotations:
           summary: '{{ $labels.product }} at {{ $labels.tenant }} has been in overage for an hour, now by {{ $value }}.'
           runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesOverageInUse.md
+
+      - alert: CloudlicensesLicensesEnd
+        expr: max by (job, tenant, vendor, product) (cloudlicenses_licenses_end_timestamp_seconds{job=~"cloudlicenses-(vendor|customer).*"}) - time() < 30 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The licenses of {{ $labels.product }} at {{ $labels.tenant }} end in {{ $value | humanizeDuration }}.'
+          runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesLicensesEnd.md

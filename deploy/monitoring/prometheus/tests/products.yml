@@ -67,3 +67,19 @@ tests:
             exp_annotations:
               summary: 'cad at acme has been in overage for an hour, now by 2.'
               runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesOverageInUse.md
+
+  - name: cad comes within 30 days of its end after half an hour, and is then renewed; cam has no end
+    interval: 1m
+    input_series:
+      - {series: 'cloudlicenses_licenses_end_timestamp_seconds{job="cloudlicenses-customer", tenant="acme", vendor="v", product="cad"}', values: 2593800x60 34129800x10}
+      - {series: 'cloudlicenses_licenses_end_timestamp_seconds{job="cloudlicenses-customer", tenant="acme", vendor="v", product="cam"}', values: +Inf+0x70}
+    alert_rule_test:
+      - {alertname: CloudlicensesLicensesEnd, eval_time: 44m, exp_alerts: []}
+      - alertname: CloudlicensesLicensesEnd
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: cloudlicenses-customer, tenant: acme, vendor: v, product: cad}
+            exp_annotations:
+              summary: 'The licenses of cad at acme end in 29d 23h 30m 0s.'
+              runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesLicensesEnd.md
+      - {alertname: CloudlicensesLicensesEnd, eval_time: 62m, exp_alerts: []}

@@ -36,7 +36,7 @@ type Inventory interface {
 	License(core.LicenseID) *license.License
 	// LicenseAt returns a license by its place in the order of creation, or nil after the last.
 	LicenseAt(index int) *license.License
-	// Followed reports whether the vendor has another license for the product that begins when this one ends.
+	// Followed reports whether the vendor has licenses for its products, in any pool, that begin when this one ends.
 	Followed(core.LicenseID) bool
 	// OverageMarks returns the highest mark that the overage seats have reached this month, for each license in
 	// this one's pool that has reached any. From format 4 on, licenses that are in force together have one mark.
