@@ -122,7 +122,7 @@ type productStatus struct {
 	OverageInUse int    `json:"overage_in_use"`
 	Waiting      int    `json:"waiting"`
 	StartDate    string `json:"start_date"`
-	EndDate      string `json:"end_date,omitempty"` // of the last successor; empty: open-ended
+	EndDate      string `json:"end_date,omitempty"` // of the last successor, in any pool; empty: open-ended
 
 	Weights []weightStatus            `json:"weights,omitempty"` // with --product, only of those that are named
 	Holders []licenseclient.LeaseInfo `json:"holders,omitzero"`  // only with --product
@@ -173,7 +173,9 @@ func productsOf(ctx context.Context, client *licenseclient.Client, request *lice
 		return nil, err
 	}
 	products := []*productStatus{}
-	for _, own := range byProduct(licenses) {
+	pools := byProduct(licenses) // first, since it sorts them
+	serving := byServed(licenses)
+	for _, own := range pools {
 		p := sumUp(own, today(client))
 		if request.ProductID != "" {
 			p.Weights = slices.DeleteFunc(p.Weights, func(w weightStatus) bool { return !w.isNamed(request) })
@@ -181,6 +183,7 @@ func productsOf(ctx context.Context, client *licenseclient.Client, request *lice
 				return nil, err
 			}
 		}
+		p.followEnd(serving, today(client))
 		products = append(products, p)
 	}
 	return products, nil
@@ -296,7 +299,7 @@ func sumUp(licenses []licenseclient.LicenseInfo, today string) *productStatus {
 			p.Status, p.StartDate, p.EndDate = statusActive, l.StartDate, l.EndDate
 		case first:
 			p.Status, p.StartDate, p.EndDate = statusNotStarted, l.StartDate, l.EndDate
-		case p.EndDate != "" && l.StartDate <= dayAfter(p.EndDate) && (l.EndDate == "" || l.EndDate > p.EndDate):
+		case p.EndDate != "" && startOfDay(l.StartDate) <= endOfDay(p.EndDate) && (l.EndDate == "" || l.EndDate > p.EndDate):
 			p.EndDate = l.EndDate
 		}
 	}
@@ -305,11 +308,6 @@ func sumUp(licenses []licenseclient.LicenseInfo, today string) *productStatus {
 		p.Weights[i].Free = p.Free / w.Units
 	}
 	return p
-}
-
-func dayAfter(date string) string {
-	day, _ := time.Parse(time.DateOnly, date) // the server's form
-	return day.AddDate(0, 0, 1).Format(time.DateOnly)
 }
 
 // preview returns what a checkout would get, and an error with that checkout's exit code.

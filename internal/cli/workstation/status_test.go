@@ -110,3 +110,29 @@ func TestStatusGoesByTheServersDay(t *testing.T) {
 	t.Setenv(licenseclient.EnvAPIKey, "clsk_key")
 	require.Regexp(t, `cad +v +active +5 +0 +5 `, clitest.MustRun(t, "status"))
 }
+
+func TestStatusFollowsAProductIntoOtherPools(t *testing.T) {
+	sold := func(vendor, product string, year int, weighed ...string) licenseclient.LicenseInfo {
+		var weights []licenseclient.Weight
+		for _, id := range weighed {
+			weights = append(weights, licenseclient.Weight{ProductID: id, Units: 5})
+		}
+		return licenseclient.LicenseInfo{
+			VendorID: vendor, ProductID: product, Status: "provisioned", StartDate: fmt.Sprint(year, "-01-01"), EndDate: fmt.Sprint(year, "-12-31"), Weights: &weights,
+		}
+	}
+	cad, suite := sold("v", "cad", 2026), sold("v", "suite", 2026, "cad", "cam")
+	open, revoked := sold("v", "suite", 2027, "cad"), sold("v", "suite", 2027, "cad")
+	open.EndDate, revoked.Status = "", "revoked"
+	for want, cases := range map[string][][]licenseclient.LicenseInfo{
+		"2026-12-31": {{cad, sold("rival", "suite", 2027, "cad")}, {cad, sold("v", "suite", 2028, "cad")}, {cad, revoked}, {suite, sold("v", "cad", 2027)}},
+		"2027-12-31": {{cad, sold("v", "suite", 2027, "cad")}, {suite, sold("v", "cad", 2027), sold("v", "cam", 2027), sold("v", "cam", 2028)}},
+		"":           {{cad, open}},
+	} {
+		for i, licenses := range cases {
+			p := sumUp(licenses[:1], "2026-06-15")
+			p.followEnd(byServed(licenses), "2026-06-15")
+			require.Equal(t, want, p.EndDate, i)
+		}
+	}
+}
