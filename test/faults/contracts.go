@@ -13,13 +13,16 @@ import (
 
 const (
 	contractProduct = "plm"
+	contractTokens  = "plm-tokens"
 	// contractClients are more than the product ever has seats.
 	contractClients = 11
 	// changeEvery is shorter than most leases last, so that they meet changes.
 	changeEvery = 700 * time.Millisecond
 	// longestChange outlasts every fault.
 	longestChange = 5 * time.Minute
-	contractOwner = "owner@contracts.example"
+	// enoughSuccessors are so many that some lease must have lived through a change of pools.
+	enoughSuccessors = 20
+	contractOwner    = "owner@contracts.example"
 )
 
 // contractWork is the clients of a product whose vendor keeps changing its licenses.
@@ -28,10 +31,13 @@ type contractWork struct {
 	work                  *workload
 	tenant, owner, vendor *tenant
 	sold                  int       // licenses so far
+	weights               []int64   // of the product under each license in turn; 1: the license is its own
 	changed               time.Time // when the tenant last saw a change
 
 	mu       sync.Mutex
-	licensed []licensed // in order of time
+	licensed []licensed      // in order of time
+	inTokens map[string]bool // by license
+	passed   [][2]string     // the licenses of each lease at its grant and its return
 	holdings []holding
 	tally    contractTally
 }
@@ -41,6 +47,7 @@ type contractTally struct {
 	Amendments int `json:"amendments"`
 	AddOns     int `json:"add_ons_revoked"`
 	Successors int `json:"successors"`
+	Moved      int `json:"leases_moved"` // returned to another pool than had granted them
 	Accepted   int `json:"accepted"`
 	Granted    int `json:"granted"`
 	Refused    int `json:"refused"`
@@ -57,7 +64,7 @@ type holding struct {
 }
 
 func newContractWork(ctx context.Context, r *rig, work *workload) (c *contractWork, err error) {
-	c = &contractWork{rig: r, work: work}
+	c = &contractWork{rig: r, work: work, weights: []int64{1, 3, 1}, inTokens: map[string]bool{}}
 	if c.tenant, err = r.createTenant(ctx, tenantSpec{"tenant-contracts", entitlement{Commit: 1}, 1}, "--owner-email", contractOwner); err != nil {
 		return nil, err
 	}
@@ -117,12 +124,12 @@ func (c *contractWork) atMost(seats int64) {
 }
 
 // seatsOf is the entitlement of so many seats, of which two are committed.
-func seatsOf(total int64) map[string]any {
-	return map[string]any{"total_licenses": total, "commit_qty": 2, "max_overage": total - 2}
+func seatsOf(total, weight int64) map[string]any {
+	return map[string]any{"total_licenses": total * weight, "commit_qty": 2 * weight, "max_overage": (total - 2) * weight}
 }
 
-// sell goes round: a license is amended, gets an add-on, loses it, and is revoked for a successor. The owner
-// accepts what waits. Each license is amended only once, so a request that arrives late undoes nothing.
+// sell goes round: a license is amended, gets an add-on, loses it, and is revoked for a successor, which may be in another pool.
+// The owner accepts what waits. Each license is amended only once, so a request that arrives late undoes nothing.
 func (c *contractWork) sell(ctx context.Context) {
 	const addOnSeats = 3
 	defer func() {
@@ -131,13 +138,14 @@ func (c *contractWork) sell(ctx context.Context) {
 		}
 	}()
 	c.changed = time.Now()
-	for first, then := int64(3), int64(5); ctx.Err() == nil; first, then = then, first {
+	for round, first, then := 0, int64(3), int64(5); ctx.Err() == nil; round, first, then = round+1, then, first {
+		weight := c.weights[round%len(c.weights)]
 		c.atMost(first)
-		base := c.generate(ctx, first, false)
+		base := c.generate(ctx, first, weight, false)
 		c.atMost(max(first, then))
-		c.change(ctx, &c.tally.Amendments, base, attempt{method: "PATCH", body: map[string]any{"entitlement": seatsOf(then)}}, then, then)
+		c.change(ctx, &c.tally.Amendments, base, attempt{method: "PATCH", body: map[string]any{"entitlement": seatsOf(then, weight)}}, then*weight, then)
 		c.atMost(then + addOnSeats)
-		addOn := c.generate(ctx, addOnSeats, true)
+		addOn := c.generate(ctx, addOnSeats, weight, true)
 		c.change(ctx, &c.tally.AddOns, addOn, attempt{method: "POST", path: "/revoke"}, 0, then)
 		c.change(ctx, &c.tally.Successors, base, attempt{method: "POST", path: "/revoke"}, 0, 0)
 	}
@@ -189,9 +197,14 @@ func (c *contractWork) demand(ctx context.Context, a attempt) (ans answer, done 
 	return ans, ctx.Err() == nil
 }
 
-func (c *contractWork) generate(ctx context.Context, seats int64, addOn bool) (id string) {
+func (c *contractWork) generate(ctx context.Context, seats, weight int64, addOn bool) (id string) {
 	c.sold++
-	ans, _ := c.send(ctx, sale(c.vendor, c.tenant, fmt.Sprint("deal-", c.sold), contractProduct, seatsOf(seats), addOn))
+	pool, terms := contractProduct, seatsOf(seats, weight)
+	if weight > 1 {
+		pool, terms["weights"] = contractTokens, []map[string]any{{"product_id": contractProduct, "units": weight}}
+	}
+	ans, _ := c.send(ctx, sale(c.vendor, c.tenant, fmt.Sprint("deal-", c.sold), pool, terms, addOn))
+	c.locked(func() { c.inTokens[soldID(ans)] = weight > 1 })
 	sleep(ctx, changeEvery)
 	return soldID(ans)
 }
@@ -215,9 +228,9 @@ func soldID(ans answer) string {
 	return made.ID
 }
 
-// change changes a license, and waits until the tenant sees it with so many seats (0: revoked). From then on the
-// product has what is left.
-func (c *contractWork) change(ctx context.Context, count *int, id string, a attempt, seats, left int64) {
+// change changes a license, and waits until the tenant sees it with so many units (0: revoked). From then on the
+// product has the seats that are left.
+func (c *contractWork) change(ctx context.Context, count *int, id string, a attempt, units, left int64) {
 	a.path = "/api/v1/licenses/" + id + a.path
 	for _, done := c.send(ctx, a); done && ctx.Err() == nil; sleep(ctx, 50*time.Millisecond) {
 		var seen struct {
@@ -225,7 +238,7 @@ func (c *contractWork) change(ctx context.Context, count *int, id string, a atte
 			Total  int64  `json:"total_licenses"`
 		}
 		ans := c.settle(ctx, attempt{tenant: c.tenant, method: "GET", path: "/api/v1/licenses/" + id + "?consistency=linearizable"})
-		if ans.status == http.StatusOK && json.Unmarshal(ans.body, &seen) == nil && (seen.Status == "revoked" || seats > 0 && seen.Total == seats) {
+		if ans.status == http.StatusOK && json.Unmarshal(ans.body, &seen) == nil && (seen.Status == "revoked" || units > 0 && seen.Total == units) {
 			c.atMost(left)
 			c.changed = time.Now()
 			c.locked(func() { *count++ })
@@ -251,15 +264,22 @@ func (c *contractWork) visit(ctx context.Context, rng *rand.Rand) {
 		return
 	}
 	h.lease, h.granted = lease.ID, c.work.clock.now()
+	grantedBy := soldID(ans)
 	for _, verb := range []string{"heartbeat", "return"} {
 		sleep(ctx, time.Duration(rng.Int64N(int64(2*changeEvery))))
 		h.returning = c.work.clock.now()
-		ans := c.settle(ctx, attempt{tenant: c.tenant, method: "POST", path: "/api/v1/licenses/" + verb, body: map[string]any{"lease_id": h.lease}})
+		ans = c.settle(ctx, attempt{tenant: c.tenant, method: "POST", path: "/api/v1/licenses/" + verb, body: map[string]any{"lease_id": h.lease}})
 		if ans.fate == definite && ans.status != http.StatusOK {
 			c.work.found.add(flawLost, "%s of %s while its licenses change: %d %s", verb, h.lease, ans.status, ans.code)
 		}
 	}
-	c.locked(func() { c.holdings = append(c.holdings, h); c.tally.Granted++ })
+	c.locked(func() {
+		c.holdings = append(c.holdings, h)
+		c.tally.Granted++
+		if ans.status == http.StatusOK {
+			c.passed = append(c.passed, [2]string{grantedBy, soldID(ans)})
+		}
+	})
 }
 
 // judgeHoldings finds the grants that took the seats in use past what was licensed. It counts only the leases that
@@ -290,6 +310,15 @@ func judgeHoldings(found *findings, holdings []holding, history []licensed) {
 func (f *faultRun) judgeContracts() {
 	c := f.contracts
 	judgeHoldings(f.found, c.holdings, c.licensed)
+	for _, p := range c.passed {
+		from, known := c.inTokens[p[0]]
+		if to, alsoKnown := c.inTokens[p[1]]; known && alsoKnown && from != to {
+			c.tally.Moved++
+		}
+	}
+	if c.tally.Successors >= enoughSuccessors && c.tally.Moved == 0 {
+		f.found.add(flawNoFault, "no lease has followed its product to another pool: %+v", c.tally)
+	}
 	f.report.Contracts = &c.tally
 	if f.stormed >= time.Minute && (c.tally.Successors == 0 || c.tally.Granted == 0) {
 		f.found.add(flawNoFault, "the run tested no lease under a license that ends: %+v", c.tally)

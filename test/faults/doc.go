@@ -10,8 +10,9 @@
 // time, in each group, a reader at every node compares linearizable reads with a
 // counter whose value is known (gauge.go). Other clients wait in queues, borrow,
 // and use reserved, limited, shared and lingering seats (seats*.go), or work while
-// a vendor amends, adds to and revokes their licenses (contracts.go), or take several
-// products at once, some of them by weights (jobs.go).
+// a vendor amends, adds to and revokes their licenses and moves their product into
+// tokens and back (contracts.go), or take several products at once, some of them
+// by weights (jobs.go).
 //
 // It speaks only what the outside can speak: the command line, the HTTP API
 // and the admin address. The seat table is written anew here, so that a

@@ -149,8 +149,8 @@ func (r *report) print(w io.Writer) {
 		p("             %d borrowed, %d extended, %d returned early · %d reserved · %d over a limit · %d shared · %d lingering", s.Borrowed, s.Extended, s.ReturnedEarly, s.Reserved, s.Limited, s.Shared, s.Lingered)
 	}
 	if c := r.Contracts; c != nil {
-		p("contracts    %d granted, %d refused · %d amendments, %d add-ons revoked, %d licenses revoked for a successor, %d changes accepted",
-			c.Granted, c.Refused, c.Amendments, c.AddOns, c.Successors, c.Accepted)
+		p("contracts    %d granted, %d refused · %d amendments, %d add-ons revoked, %d licenses revoked for a successor, %d leases changed pools, %d changes accepted",
+			c.Granted, c.Refused, c.Amendments, c.AddOns, c.Successors, c.Moved, c.Accepted)
 	}
 	if j := r.Jobs; j != nil {
 		p("jobs         %d granted, %d of them after a wait, %d refused", j.Granted, j.Waited, j.Refused)
