@@ -120,6 +120,9 @@ func chaos(ctx context.Context, opt options, dir string) error {
 		if f.contracts, err = newContractWork(ctx, f.rig, f.work); err != nil {
 			return err
 		}
+		if view.Format > 3 { // in earlier ones a lease keeps the weight of its grant
+			f.contracts.weights = []int64{1, 2, 10, 1}
+		}
 		if f.jobs, err = newJobWork(ctx, f.rig, f.work, f.contracts.vendor); err != nil {
 			return err
 		}
