@@ -67,7 +67,7 @@ linters:
               desc: a machine never knows Raft
         "seats (the engine has no store or lock of its own)":
           list-mode: lax
-          files: ["**/fsm/tenant/internal/seats/*.go", "!$test"]
+          files: ["**/fsm/tenant/internal/seats/*.go", "**/fsm/tenant/internal/supply/*.go", "!$test"]
           deny:
             - pkg: github.com/cockroachdb/pebble
               desc: read and write through Env.Store

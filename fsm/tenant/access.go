@@ -84,16 +84,16 @@ func (t *tenant) guardsFingerprints() bool {
 // as allowed.
 func (s *state) refusesFingerprint(t *tenant, k *keys.Key, c *license.Checkout) bool {
 	if seats.IsJob(c) && slices.ContainsFunc(seats.PartsOf(c)[1:], func(part *license.Checkout) bool {
-		return t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, s.engine.Decider.Known(&t.Tenant, part.ProductID)) == core.StatusBlocked
+		return t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, s.engine.Decider.Known(&t.Table, part.ProductID)) == core.StatusBlocked
 	}) {
 		return true
 	}
-	switch status := t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, s.engine.Decider.Known(&t.Tenant, c.ProductID)); {
+	switch status := t.alerts.FingerprintStatus(c.Caller.Fingerprint, k.ID, s.engine.Decider.Known(&t.Table, c.ProductID)); {
 	case status == core.StatusBlocked:
 		return true
 	case t.Settings.Fingerprints != core.FingerprintsEnforce, status == core.StatusAllowed:
 		return false
 	}
-	lic := s.engine.Decider.LicenseOf(&t.Tenant, c)
+	lic := s.engine.Decider.LicenseOf(&t.Table, c)
 	return c.Caller.Fingerprint == "" || lic == nil || lic.MinClient().ReleaseOf(c.Caller.Binary) == ""
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
@@ -68,7 +68,7 @@ func (m *Machine) mailUnusable(t *tenant, l *license.License, it core.TodayItem)
 }
 
 // mailUnfit mails that a license, or an amendment of a known one, does not fit the plan. Of those that come together, the first one does.
-func (m *Machine) mailUnfit(t *tenant, known *seats.License, l *license.License, vendor string) {
+func (m *Machine) mailUnfit(t *tenant, known *supply.License, l *license.License, vendor string) {
 	const togetherMillis = 10 * 60_000
 	if slices.ContainsFunc(t.rejected, func(r *rejectedRevision) bool { return r.Told && m.state.Now-r.AtMillis < togetherMillis }) {
 		return

@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -89,13 +90,13 @@ func (c *concernScan) advance(m *Machine) (more bool, err error) {
 		if err := c.look(view{s, t, m.store}, l, now); err != nil {
 			return false, err
 		}
-		n += concernWeight + len(l.Pool().Licenses())/seats.ScanShare + supplyCost(l)
+		n += concernWeight + len(l.Line().Licenses())/seats.ScanShare + supplyCost(l)
 	}
 	return true, nil
 }
 
 // misses reports whether a license that is over still concerns the reader. A vendor knows what it has revoked.
-func (c *concernScan) misses(l *seats.License, now int64) bool {
+func (c *concernScan) misses(l *supply.License, now int64) bool {
 	if l.Status == core.LicenseRevoked {
 		return c.only != nil && revokedLately(l, now)
 	}
@@ -103,9 +104,9 @@ func (c *concernScan) misses(l *seats.License, now int64) bool {
 }
 
 // avoidable adds what a license has charged in a month that a rule of the tenant would have declined.
-func (c *concernScan) avoidable(l *seats.License, month uint32) {
+func (c *concernScan) avoidable(l *supply.License, month uint32) {
 	add := func(costs *[]license.Cost, minor int64, declined bool) {
-		if minor == 0 || declined || l.Usage.Taken.Month != month || l.Tenant().Settings.DenyOverage {
+		if minor == 0 || declined || l.Usage.Taken.Month != month || seats.TenantOf(l).Settings.DenyOverage {
 			return
 		}
 		at := slices.IndexFunc(*costs, func(c license.Cost) bool { return c.Currency == l.Currency })
@@ -114,12 +115,12 @@ func (c *concernScan) avoidable(l *seats.License, month uint32) {
 		}
 		(*costs)[at].Minor = txn.AddUp((*costs)[at].Minor, minor)
 	}
-	add(&c.found.WaitingCosts, l.Usage.Taken.WaitingMinor, l.Tenant().Settings.DenyWaiting)
-	add(&c.found.KeptCosts, l.Usage.Taken.KeptMinor, l.Tenant().Settings.DenyKept)
+	add(&c.found.WaitingCosts, l.Usage.Taken.WaitingMinor, seats.TenantOf(l).Settings.DenyWaiting)
+	add(&c.found.KeptCosts, l.Usage.Taken.KeptMinor, seats.TenantOf(l).Settings.DenyKept)
 }
 
 // look adds a license if anything is the matter with it.
-func (c *concernScan) look(v view, l *seats.License, now int64) error {
+func (c *concernScan) look(v view, l *supply.License, now int64) error {
 	var found license.Concern
 	c.request(v.notices().ShownRequest(l), l, now, &found)
 	if l.InForce(now) {
@@ -141,10 +142,10 @@ func (c *concernScan) look(v view, l *seats.License, now int64) error {
 		found.Unusable = core.CauseCustomerSuspended
 	}
 	if found != (license.Concern{}) {
-		found.Units = l.Pool().HasWeights()
+		found.Units = l.Line().HasWeights()
 		found.TenantID, found.LicenseID, found.VendorID, found.Total = v.tenant.name, l.ID, l.VendorID, l.Total
 		if found.Unusable == "" && l.Serving() {
-			found.Total = l.Pool().Limit().Total
+			found.Total = l.Line().Limit().Total
 		}
 		found.Product = cmp.Or(l.ProductName, string(l.ProductID))
 		c.found.Licenses = append(c.found.Licenses, found)
@@ -153,7 +154,7 @@ func (c *concernScan) look(v view, l *seats.License, now int64) error {
 }
 
 // request fills in a request for seats that is open, or was answered lately.
-func (c *concernScan) request(r license.SeatRequest, l *seats.License, now int64, found *license.Concern) {
+func (c *concernScan) request(r license.SeatRequest, l *supply.License, now int64, found *license.Concern) {
 	answered := r.Status == license.RequestGranted || r.Status == license.RequestDeclined
 	if r.Status == license.RequestOpen || answered && c.only != nil && now-r.AnsweredMillis < core.AnswerDays*calendar.Day {
 		found.Request, found.RequestMillis, found.WantedQty, found.CommitQty = r.Status, max(r.AskedMillis, r.AnsweredMillis), r.CommitQty, l.CommitQty
@@ -161,7 +162,7 @@ func (c *concernScan) request(r license.SeatRequest, l *seats.License, now int64
 }
 
 // inForce fills in what can be the matter with a license in force.
-func (c *concernScan) inForce(v view, l *seats.License, now int64, found *license.Concern) error {
+func (c *concernScan) inForce(v view, l *supply.License, now int64, found *license.Concern) error {
 	if l.EndMillis != 0 && l.EndMillis-now <= core.ContractEndsDays*calendar.Day {
 		if !followed(l) {
 			found.EndMillis, found.Renews = l.EndMillis, l.AutoRenew
@@ -180,7 +181,7 @@ func (c *concernScan) inForce(v view, l *seats.License, now int64, found *licens
 
 // lostDemand fills in who found no seat lately, also under the licenses that this one has followed. Most are ruled
 // out by their month's counters.
-func (v view) lostDemand(l *seats.License, now int64, c *license.Concern) error {
+func (v view) lostDemand(l *supply.License, now int64, c *license.Concern) error {
 	from := max(0, now-(core.LostDemandDays-1)*calendar.Day)
 	for was, until := l, now; was != nil && until >= from; was, until = was.Predecessor(), was.StartMillis-1 {
 		if err := v.lostUnder(was, l, max(from, was.StartMillis), until, c); err != nil {
@@ -191,7 +192,7 @@ func (v view) lostDemand(l *seats.License, now int64, c *license.Concern) error 
 }
 
 // lostUnder adds who found no seat of a license within a time, measured by the seats of the one that has its place now.
-func (v view) lostUnder(was, l *seats.License, from, until int64, c *license.Concern) error {
+func (v view) lostUnder(was, l *supply.License, from, until int64, c *license.Concern) error {
 	refused := false
 	for month := usage.Month.Number(from); was.Usage.Recent != nil && !refused && month <= usage.Month.Number(until); month++ {
 		u, err := v.usageOf(was, usage.Month, month)
@@ -215,8 +216,8 @@ func (v view) lostUnder(was, l *seats.License, from, until int64, c *license.Con
 }
 
 // addedSince returns the seats that the other licenses in force have brought to a license's pool since a day began.
-func addedSince(l *seats.License, day int64) (seats int64) {
-	for _, other := range l.Pool().InForce() {
+func addedSince(l *supply.License, day int64) (seats int64) {
+	for _, other := range l.Line().InForce() {
 		if other != l && other.StartMillis >= day {
 			seats += other.Total
 		}
@@ -225,11 +226,11 @@ func addedSince(l *seats.License, day int64) (seats int64) {
 }
 
 // shortage fills in whether seats are short now, or were today.
-func (v view) shortage(l *seats.License, now int64, c *license.Concern) error {
-	if p := l.Pool(); l == p.Lead() {
+func (v view) shortage(l *supply.License, now int64, c *license.Concern) error {
+	if p := seats.PoolOf(l); l == p.Lead() {
 		its := p.Unavailable()
 		c.Waiting = p.Lacking()
-		c.Full = p.Occupied().InUse() > 0 && !slices.ContainsFunc(p.InForce(), func(one *seats.License) bool {
+		c.Full = p.Occupied().InUse() > 0 && !slices.ContainsFunc(p.InForce(), func(one *supply.License) bool {
 			shown := v.state.engine.Decider.ShownWith(one, its[one])
 			return shown.Available() > 0 && (one == l || one.Seats.NamedUsers == 0)
 		})
@@ -273,7 +274,7 @@ func (v view) capsNearlyUsed(now int64) (near []license.CapUse) {
 		}
 		var uses int64
 		for _, sum := range sums {
-			if uses += sum.Uses; seats.CountsMoney(c, sum.Currency) {
+			if uses += sum.Uses; supply.CountsMoney(c, sum.Currency) {
 				add(sum.Minor, c.MaxMinor, sum.Currency)
 			}
 		}
@@ -287,12 +288,12 @@ func (v view) spentUnder(c *license.Cap, month uint32, now int64) (string, []key
 	if k := v.tenant.Keys.ByID[c.KeyID]; k != nil && k.Spent.Month == month && !k.Ended(now) {
 		return cmp.Or(k.AppName, string(k.ID)), k.Spent.Sums
 	}
-	if l := v.tenant.Licenses[c.LicenseID]; l != nil && l.Pool().Heeds(l.ID) {
-		uses, minor, live := l.SpentUnderCap(month, l.Pool().Lead().Currency)
-		if !live && !l.Pool().Lead().InForce(now) {
+	if l := v.tenant.Licenses[c.LicenseID]; l != nil && l.Line().Heeds(l.ID) {
+		uses, minor, live := l.SpentUnderCap(month, l.Line().Lead().Currency)
+		if !live && !l.Line().Lead().InForce(now) {
 			return "", nil
 		}
-		return cmp.Or(l.ProductName, string(l.ProductID)), []keys.Sum{{Currency: l.Pool().Lead().Currency, Uses: uses, Minor: minor}}
+		return cmp.Or(l.ProductName, string(l.ProductID)), []keys.Sum{{Currency: l.Line().Lead().Currency, Uses: uses, Minor: minor}}
 	}
 	return "", nil
 }
@@ -308,7 +309,7 @@ func (q *question) lastDay(ask *license.SumLastDay) (*license.Series, error) {
 		counted = v.state.Periods[usage.Hour].Number + 1
 		var held core.Pool
 		for _, l := range v.tenant.LicenseByNumber {
-			if l.Usage.Recent != nil && !l.Pool().HasWeights() && (l.Usage.Recent.Hour.Period >= first || l.Occupied().InUse() > 0) {
+			if l.Usage.Recent != nil && !l.Line().HasWeights() && (l.Usage.Recent.Hour.Period >= first || l.Occupied().InUse() > 0) {
 				used = append(used, l.ID)
 				held.Commit, held.Overage = held.Commit+l.Occupied().Commit, held.Overage+l.Occupied().Overage
 			}

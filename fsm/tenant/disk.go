@@ -17,6 +17,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 )
 
@@ -58,7 +59,7 @@ func (s *state) meta() *metaRecord {
 // load reads the whole live state from an opened store and checks that it is consistent.
 func load(store *fsm.Store) (*state, error) {
 	s := newState()
-	s.applied, s.Pooling = store.Applied(), store.Format() >= seats.PooledFormat
+	s.applied, s.Pooling = store.Applied(), store.Format() >= supply.PooledFormat
 	s.Format = store.Format()
 	if s.applied == 0 {
 		return s, nil
@@ -168,7 +169,7 @@ func (l *loader) pool(key, value []byte) error {
 	if err != nil {
 		return err
 	}
-	return lic.LoadPool(value)
+	return seats.LoadPool(lic, value)
 }
 
 func (l *loader) latest(key, value []byte) error {
@@ -319,7 +320,7 @@ func (l *loader) seatRecord(key, value []byte) error {
 }
 
 // licenseOf returns the license that a record's key names after its tenant.
-func (l *loader) licenseOf(key []byte) (*seats.License, error) {
+func (l *loader) licenseOf(key []byte) (*supply.License, error) {
 	t, number, err := l.keyNumbers(key, 9)
 	if err != nil {
 		return nil, err

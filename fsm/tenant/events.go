@@ -106,7 +106,7 @@ func (m *Machine) listLicenses(t *tenant, p *mails.Provisioned, licenses []*lice
 		}
 		line := mails.ProvisionedLicense{ID: l.ID, Product: l.ProductName, Seats: l.Total, CommitQty: l.CommitQty, MaxOverage: l.MaxOverage}
 		if m.store.Format() >= 4 {
-			line.Units = l.Seats.Weights != "" || l.AddOn && t.Licenses[l.ID].Pool().HasWeights()
+			line.Units = l.Seats.Weights != "" || l.AddOn && t.Licenses[l.ID].Line().HasWeights()
 			line.From = calendar.FormatDay(l.StartMillis)
 		}
 		if l.StartMillis <= m.state.Now {

@@ -52,8 +52,8 @@ func (s *state) hashTenant(h *stateHasher, t *tenant) {
 		if r := t.notices.SeatRequests[l]; r != nil {
 			h.Add(r)
 		}
-		if l.Watchers() != nil {
-			h.Add(l.Watchers())
+		if l.Watchers != nil {
+			h.Add(l.Watchers)
 		}
 	}
 	for _, k := range t.Keys.ByNumber {

@@ -13,6 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 )
 
@@ -30,13 +31,13 @@ func TestHashCoversWhatNoAuditRecordTells(t *testing.T) {
 	before := s.hash(fsm.LatestFormat)
 	for i, change := range []func(){
 		func() { acme.notices.Budgets = []license.Budget{{Minor: 1}} },
-		func() { acme.notices.SeatRequests = map[*seats.License]*license.SeatRequest{l: {ID: "request-1"}} },
-		func() { require.NoError(t, l.LoadPool(encoded(&stored.Pool{}))) },
-		func() { l.Pool().Cursor++ },
+		func() { acme.notices.SeatRequests = map[*supply.License]*license.SeatRequest{l: {ID: "request-1"}} },
+		func() { require.NoError(t, seats.LoadPool(l, encoded(&stored.Pool{}))) },
+		func() { seats.PoolOf(l).Cursor++ },
 		func() {
 			require.NoError(t, acme.Load(layout.Key48(nil, layout.PrefixRestart, 1, 1), encoded(&stored.Restart{License: 1, Key: 1})))
 		},
-		func() { l.Watch(&license.Watchers{}) },
+		func() { seats.Watch(l, &license.Watchers{}) },
 		func() {
 			acme.endpoints.LoadInvoiceEndpoint(&delivery.EndpointRecord{Endpoint: license.Endpoint{ID: license.InvoiceEndpoint}})
 		},

@@ -5,6 +5,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -36,7 +37,7 @@ func (h host) CauseNumber(t *seats.Tenant, c license.Cause) uint64 {
 	return h.m.causeNumber(whole(t), c)
 }
 
-func (h host) Refused(t *seats.Tenant, k *keys.Key, c *license.Checkout, l *seats.License, r *license.LeaseResult) {
+func (h host) Refused(t *seats.Tenant, k *keys.Key, c *license.Checkout, l *supply.License, r *license.LeaseResult) {
 	whole(t).noteRefusal(k, c, l, r.Code, r.Layer, r.Detail, h.m.state.Now)
 }
 
@@ -44,15 +45,15 @@ func (h host) Granted(t *seats.Tenant, k *keys.Key, c *license.Checkout) {
 	whole(t).endRuns(k, c, h.m.state.Now)
 }
 
-func (h host) Charged(k *keys.Key, l *seats.License, product core.ProductID, uses, minor int64) {
+func (h host) Charged(k *keys.Key, l *supply.License, product core.ProductID, uses, minor int64) {
 	for _, w := range notices.CapWarnings(h.m.state.engine.Decider, k, l, product, uses, minor) {
-		h.m.on(whole(l.Tenant())).notices().Warn(l, w)
+		h.m.on(whole(seats.TenantOf(l))).notices().Warn(l, w)
 	}
 }
 
-func (h host) OverageGranted(l *seats.License) {
+func (h host) OverageGranted(l *supply.License) {
 	about, w := notices.RaisePeak(l, h.m.store.Format())
 	if w != nil {
-		h.m.on(whole(l.Tenant())).notices().Warn(about, w)
+		h.m.on(whole(seats.TenantOf(l))).notices().Warn(about, w)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -73,7 +74,7 @@ func (s *search) goesOn() bool {
 	return !s.stopped
 }
 
-func productName(l *seats.License) string { return cmp.Or(l.ProductName, string(l.ProductID)) }
+func productName(l *supply.License) string { return cmp.Or(l.ProductName, string(l.ProductID)) }
 
 // seats finds leases, tickets and lingering seats.
 func (s *search) seats() {
@@ -119,7 +120,7 @@ func (s *search) seats() {
 func (s *search) places() {
 	t := s.t
 	for i := 0; s.goesOn() && i < len(t.LicenseByNumber); i++ {
-		p := t.LicenseByNumber[i].Pool()
+		p := seats.PoolOf(t.LicenseByNumber[i])
 		if p.Number() != uint32(i+1) {
 			continue
 		}

@@ -5,43 +5,44 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // weighedBy returns the license whose weights apply to l: an add-on need not repeat them.
-func weighedBy(l *seats.License) *seats.License {
+func weighedBy(l *supply.License) *supply.License {
 	if l.AddOn && l.Weights() == nil {
-		return l.Pool().Lead()
+		return l.Line().Lead()
 	}
 	return l
 }
 
 // everyProduct reports whether ok holds for all that a license is bought for: the products that have a weight in it, or else its own.
-func everyProduct(l *seats.License, ok func(core.ProductID) bool) bool {
+func everyProduct(l *supply.License, ok func(core.ProductID) bool) bool {
 	if weights := weighedBy(l).Weights(); weights != nil {
-		return !slices.ContainsFunc(weights, func(w seats.Weight) bool { return !ok(w.ProductID) })
+		return !slices.ContainsFunc(weights, func(w supply.Weight) bool { return !ok(w.ProductID) })
 	}
 	return ok(l.ProductID)
 }
 
 // suppliers returns the licenses of l's vendor that name a product, in any pool, unless they are revoked or suspended.
-func suppliers(l *seats.License, product core.ProductID) []*seats.License {
-	return slices.DeleteFunc(slices.Concat(l.Tenant().Products[product], l.Tenant().Weighing[product]), func(other *seats.License) bool {
+func suppliers(l *supply.License, product core.ProductID) []*supply.License {
+	return slices.DeleteFunc(slices.Concat(seats.TenantOf(l).Products[product], seats.TenantOf(l).Weighing[product]), func(other *supply.License) bool {
 		return other.VendorID != l.VendorID || other.Status == core.LicenseRevoked || other.Status == core.LicenseSuspended
 	})
 }
 
 // supplyCost estimates how many records of a stretch it takes to look at the suppliers of a license's weights.
-func supplyCost(l *seats.License) int {
+func supplyCost(l *supply.License) int {
 	weights := weighedBy(l).Weights()
 	if weights == nil {
 		return 0
 	}
-	return len(weights) * (1 + len(l.Tenant().Weighing[weights[0].ProductID])/seats.ScanShare)
+	return len(weights) * (1 + len(seats.TenantOf(l).Weighing[weights[0].ProductID])/seats.ScanShare)
 }
 
 // licensedUntil is core.LicensedUntil for the pool of l.
-func licensedUntil(l *seats.License, licenses []*seats.License, now int64) int64 {
+func licensedUntil(l *supply.License, licenses []*supply.License, now int64) int64 {
 	terms := make([]core.Term, len(licenses))
 	for i, other := range licenses {
 		terms[i] = core.Term{StartMillis: other.StartMillis, EndMillis: other.EndMillis, OtherPool: other.ProductID != l.ProductID}
@@ -53,9 +54,9 @@ func licensedUntil(l *seats.License, licenses []*seats.License, now int64) int64
 }
 
 // poolEnd returns when the first product of l's pool ends, or 0 if the pool has no license in force.
-func poolEnd(l *seats.License, now int64) int64 {
+func poolEnd(l *supply.License, now int64) int64 {
 	end, seen := core.NoEnd, map[core.ProductID]bool{}
-	for _, own := range l.Tenant().Products[l.ProductID] {
+	for _, own := range seats.TenantOf(l).Products[l.ProductID] {
 		if own.VendorID != l.VendorID || !own.InForce(now) {
 			continue
 		}
@@ -73,11 +74,11 @@ func poolEnd(l *seats.License, now int64) int64 {
 }
 
 // nextLicense returns the license that follows one without a gap, or nil.
-func nextLicense(l *seats.License) *seats.License {
+func nextLicense(l *supply.License) *supply.License {
 	if l.AddOn {
 		return l.Successor()
 	}
-	for _, next := range l.Tenant().Products[l.ProductID] {
+	for _, next := range seats.TenantOf(l).Products[l.ProductID] {
 		if next.VendorID == l.VendorID && !next.AddOn && next.StartMillis == l.EndMillis && next.Status != core.LicenseRevoked {
 			return next
 		}
@@ -86,15 +87,15 @@ func nextLicense(l *seats.License) *seats.License {
 }
 
 // followed reports whether a license has a successor in its own pool, or successors in others for each of its products.
-func followed(l *seats.License) bool {
+func followed(l *supply.License) bool {
 	return nextLicense(l) != nil || !l.AutoRenew && everyProduct(l, func(product core.ProductID) bool {
-		others := slices.DeleteFunc(suppliers(l, product), func(other *seats.License) bool { return other.ProductID == l.ProductID })
+		others := slices.DeleteFunc(suppliers(l, product), func(other *supply.License) bool { return other.ProductID == l.ProductID })
 		return licensedUntil(l, append(others, l), l.StartMillis) > l.EndMillis
 	})
 }
 
 // shrinks reports whether what follows a license has fewer seats, or lacks one of its products.
-func shrinks(l *seats.License) bool {
+func shrinks(l *supply.License) bool {
 	next := nextLicense(l)
 	if next != nil && (next.CommitQty < l.CommitQty || next.Total < l.Total) {
 		return true
@@ -120,23 +121,23 @@ func shrinks(l *seats.License) bool {
 }
 
 // revokedLately reports whether a license was revoked within its term in the last days, and no later one has taken its place.
-func revokedLately(l *seats.License, now int64) bool {
-	replaces := func(other *seats.License) bool {
+func revokedLately(l *supply.License, now int64) bool {
+	replaces := func(other *supply.License) bool {
 		return other.Serving() && other.Number() > l.Number() && (other.AddOn == l.AddOn || other.ProductID != l.ProductID)
 	}
 	return l.Status == core.LicenseRevoked && now-l.EndedMillis < core.ExpiredDays*calendar.Day && l.EndedMillis >= l.StartMillis && !l.Ended(l.EndedMillis) &&
-		!slices.ContainsFunc(l.Pool().InForce(), replaces) &&
+		!slices.ContainsFunc(l.Line().InForce(), replaces) &&
 		!everyProduct(l, func(product core.ProductID) bool { return slices.ContainsFunc(suppliers(l, product), replaces) })
 }
 
 // lapsed reports whether a license has ended in the last days, and no other has run since for its product, or for each that it has a weight for.
-func lapsed(l *seats.License, now int64) bool {
-	serves := func(other *seats.License) bool {
+func lapsed(l *supply.License, now int64) bool {
+	serves := func(other *supply.License) bool {
 		return other.VendorID == l.VendorID && other.StartMillis <= now && (!other.Over(now) || other.EndedAt() > l.EndedAt())
 	}
 	missing := func(product core.ProductID) bool {
-		return !slices.ContainsFunc(l.Tenant().Products[product], serves) && !slices.ContainsFunc(l.Tenant().Weighing[product], serves)
+		return !slices.ContainsFunc(seats.TenantOf(l).Products[product], serves) && !slices.ContainsFunc(seats.TenantOf(l).Weighing[product], serves)
 	}
-	return l.Pool().Merged() && l.Over(now) && l.EndedAt() >= l.StartMillis && now-l.EndedAt() < core.ExpiredDays*calendar.Day &&
-		missing(l.ProductID) && (l.Weights() == nil || slices.ContainsFunc(l.Weights(), func(w seats.Weight) bool { return missing(w.ProductID) }))
+	return l.Line().Merged() && l.Over(now) && l.EndedAt() >= l.StartMillis && now-l.EndedAt() < core.ExpiredDays*calendar.Day &&
+		missing(l.ProductID) && (l.Weights() == nil || slices.ContainsFunc(l.Weights(), func(w supply.Weight) bool { return missing(w.ProductID) }))
 }

@@ -2,7 +2,7 @@ package tenant
 
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -48,7 +48,7 @@ func (m *Machine) applyLicenses(t *tenant, p *license.PutLicenses) (*license.Ack
 	if before, after, over := m.state.overPlan(m.store.Format(), t, nil, fresh...); over {
 		return m.refuseOverPlan(t, before, after), nil
 	}
-	provisioned := make([]*seats.License, 0, len(fresh))
+	provisioned := make([]*supply.License, 0, len(fresh))
 	for _, l := range fresh {
 		provisioned = append(provisioned, m.state.engine.Pools.Provision(&t.Tenant, l))
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 )
@@ -18,7 +18,7 @@ func (q *question) nextUses(ask *license.ListNextUses) (page *license.NextUses, 
 	page = &license.NextUses{}
 	page.Code, err = q.read(func(v view) error {
 		now, all := max(v.state.Now, min(ask.NowMillis, calendar.End)), v.tenant.LicenseOrder
-		from, found := slices.BinarySearchFunc(all, ask.Cursor, func(l *seats.License, id string) int { return strings.Compare(string(l.ID), id) })
+		from, found := slices.BinarySearchFunc(all, ask.Cursor, func(l *supply.License, id string) int { return strings.Compare(string(l.ID), id) })
 		if found {
 			from++
 		}
@@ -33,7 +33,7 @@ func (q *question) nextUses(ask *license.ListNextUses) (page *license.NextUses, 
 			outcome, by := v.state.engine.Decider.NextOutcome(l, now)
 			page.Items = append(page.Items, license.NextUse{
 				LicenseID: l.ID, Outcome: outcome, PriceMinor: by.OverageFee(now), Currency: l.Currency,
-				Metering: l.Seats.Metering, IncludedLeft: l.Pool().IncludedLeft(usage.Month.Number(now)),
+				Metering: l.Seats.Metering, IncludedLeft: l.Line().IncludedLeft(usage.Month.Number(now)),
 			})
 		}
 		return nil

@@ -23,7 +23,7 @@ func (m *Machine) tellWatchers(p *seats.Pool) {
 		return
 	}
 	for _, l := range p.Licenses() {
-		if l.Watchers() != nil {
+		if l.Watchers != nil {
 			m.on(t).notices().TellWatchersOf(l)
 		}
 	}
@@ -82,8 +82,8 @@ func (l *loader) watchers(key, value []byte) error {
 	if err != nil {
 		return err
 	}
-	lic.Watch(&license.Watchers{})
-	return txn.Decode(lic.Watchers(), value)
+	seats.Watch(lic, &license.Watchers{})
+	return txn.Decode(lic.Watchers, value)
 }
 
 func (l *loader) seatRequest(key, value []byte) error {
@@ -92,6 +92,6 @@ func (l *loader) seatRequest(key, value []byte) error {
 		return err
 	}
 	r := &license.SeatRequest{}
-	container.Set(&whole(lic.Tenant()).notices.SeatRequests, lic, r)
+	container.Set(&whole(seats.TenantOf(lic)).notices.SeatRequests, lic, r)
 	return txn.Decode(r, value)
 }

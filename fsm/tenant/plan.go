@@ -3,13 +3,13 @@ package tenant
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // planUse compares a tenant's usage with a plan's limits, as if the licenses in with were
 // added and the one in without (nil: none) removed. A tenant without a plan has no limits.
-func (s *state) planUse(f fsm.Format, t *tenant, plan core.Plan, without *seats.License, with ...*license.License) license.PlanUse {
+func (s *state) planUse(f fsm.Format, t *tenant, plan core.Plan, without *supply.License, with ...*license.License) license.PlanUse {
 	u := license.PlanUse{Plan: plan, MaxVendors: core.Unlimited, MaxSeats: core.Unlimited}
 	if terms, known := plan.Terms(); known {
 		u.MaxVendors, u.MaxSeats = terms.MaxVendors, terms.MaxSeats
@@ -54,7 +54,7 @@ func planDetail(u *license.PlanUse, id core.TenantID) string {
 // overPlan checks whether adding licenses, or replacing the one in without, would exceed a
 // limit of the tenant's plan. A change that doesn't increase the usage is always allowed. It
 // returns the usage before and after the change.
-func (s *state) overPlan(f fsm.Format, t *tenant, without *seats.License, with ...*license.License) (before, after license.PlanUse, over bool) {
+func (s *state) overPlan(f fsm.Format, t *tenant, without *supply.License, with ...*license.License) (before, after license.PlanUse, over bool) {
 	if terms, known := t.plan.Terms(); !known || (terms.MaxVendors == core.Unlimited && terms.MaxSeats == core.Unlimited) {
 		return before, after, false
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
@@ -55,7 +55,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 	}
 	notice := m.noticeFor(t, p, p.Notice)
 	l.Notified = notice.Email != "" && l.Status != core.LicenseRevoked
-	t.Order([]*seats.License{m.state.engine.Pools.Provision(&t.Tenant, l)})
+	t.Order([]*supply.License{m.state.engine.Pools.Provision(&t.Tenant, l)})
 	m.state.touchTenant(t)
 	if l.Status != core.LicenseRevoked {
 		if err := m.announceProvisioned(t, []*license.License{l}, p.VendorName, notice, p.Quote); err != nil {
@@ -70,7 +70,7 @@ func (m *Machine) applyProvision(t *tenant, p *license.Provision) (*license.Ack,
 
 // refuseProvision checks a revision against the current state. If it is refused, m.ack has the
 // reason.
-func (m *Machine) refuseProvision(t *tenant, known *seats.License, l *license.License, agreed bool) bool {
+func (m *Machine) refuseProvision(t *tenant, known *supply.License, l *license.License, agreed bool) bool {
 	if code, detail := m.checkLicense(l); code != core.OK {
 		m.acked(code, detail)
 		return true
@@ -110,7 +110,7 @@ func (t *tenant) foreign(l *license.License) core.LicenseID {
 }
 
 // revise revises a license, and tells the tenant what has changed.
-func (m *Machine) revise(t *tenant, l *seats.License, next *license.License, vendor string, quoted bool) {
+func (m *Machine) revise(t *tenant, l *supply.License, next *license.License, vendor string, quoted bool) {
 	before := m.state.engine.Pools.Revise(l, next)
 	m.statusEvent(t, before.Status, &l.License)
 	switch {

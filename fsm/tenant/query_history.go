@@ -7,7 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -59,7 +59,7 @@ func (q *question) usage(ask *license.ListUsage) (*license.UsagePage, error) {
 }
 
 // usageOf reads a license's record for a period from memory or from disk.
-func (v view) usageOf(l *seats.License, g usage.Grain, number uint32) (usage.Record, error) {
+func (v view) usageOf(l *supply.License, g usage.Grain, number uint32) (usage.Record, error) {
 	u, inMemory := v.state.engine.Decider.SeriesOf(l).In(g, number)
 	if inMemory {
 		return u, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -41,8 +42,8 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 			return nil
 		}
 		var last *seats.Pool
-		var its map[*seats.License]seats.Unavailable
-		limit, product := txn.PageSize(ask.Limit), v.state.engine.Decider.Known(&v.tenant.Tenant, ask.ProductID)
+		var its map[*supply.License]seats.Unavailable
+		limit, product := txn.PageSize(ask.Limit), v.state.engine.Decider.Known(&v.tenant.Table, ask.ProductID)
 		for _, l := range v.tenant.LicenseOrder[v.tenant.licensesAfter(ask.Cursor):] {
 			if product != "" && l.ProductID != product && l.WeightOf(product) == nil {
 				continue
@@ -51,8 +52,8 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 				page.Next = string(page.Items[limit-1].License.ID)
 				break
 			}
-			if last != l.Pool() {
-				last, its = l.Pool(), l.Pool().Unavailable()
+			if last != seats.PoolOf(l) {
+				last, its = seats.PoolOf(l), seats.PoolOf(l).Unavailable()
 			}
 			page.Items = append(page.Items, v.state.engine.Decider.ShownWith(l, its[l]))
 		}
@@ -66,7 +67,7 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 
 // licensesAfter returns the index of the first license with a larger id.
 func (t *tenant) licensesAfter(cursor string) int {
-	i, found := slices.BinarySearchFunc(t.LicenseOrder, cursor, func(l *seats.License, id string) int { return strings.Compare(string(l.ID), id) })
+	i, found := slices.BinarySearchFunc(t.LicenseOrder, cursor, func(l *supply.License, id string) int { return strings.Compare(string(l.ID), id) })
 	if found {
 		i++
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -79,21 +80,21 @@ func (u *useScan) advance(m *Machine) error {
 }
 
 // look sums the licenses for a product when it comes to the first of them.
-func (u *useScan) look(s *state, first *seats.License) {
+func (u *useScan) look(s *state, first *supply.License) {
 	now := max(s.Now, u.Access.NowMillis)
 	month := usage.Month.Number(now)
-	counts := func(l *seats.License) bool {
+	counts := func(l *supply.License) bool {
 		return l.VendorID == first.VendorID &&
 			(l.Occupied().InUse() > 0 || l.Usage.Month.Period == month && l.Usage.Month.Used() || !u.UsedOnly && l.InForce(now))
 	}
 	if u.VendorID != "" && first.VendorID != u.VendorID || !counts(first) {
 		return
 	}
-	all := first.Tenant().Products[first.ProductID]
+	all := seats.TenantOf(first).Products[first.ProductID]
 	if all[slices.IndexFunc(all, counts)] != first {
 		return
 	}
-	sum := license.ProductUse{TenantID: whole(first.Tenant()).name, VendorID: first.VendorID, ProductID: first.ProductID, EndMillis: poolEnd(first, now)}
+	sum := license.ProductUse{TenantID: whole(seats.TenantOf(first)).name, VendorID: first.VendorID, ProductID: first.ProductID, EndMillis: poolEnd(first, now)}
 	for _, l := range all {
 		if counts(l) {
 			s.addUse(&sum, l, now)
@@ -104,7 +105,7 @@ func (u *useScan) look(s *state, first *seats.License) {
 
 // addUse adds a license to the sum of its product. The machine's clock stands still without writes,
 // so now may be in a later month.
-func (s *state) addUse(sum *license.ProductUse, l *seats.License, now int64) {
+func (s *state) addUse(sum *license.ProductUse, l *supply.License, now int64) {
 	if l.InForce(now) {
 		sum.Total += l.Total
 		sum.CommitQty += l.CommitQty

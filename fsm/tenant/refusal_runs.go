@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -19,9 +20,9 @@ const maxRefusalRuns = 64
 // refusalRun counts the checkouts of a key and product that were refused alike.
 type refusalRun struct {
 	refusalKind
-	license     *seats.License // may be nil
-	user        uint32         // the hash of the latest: names must be erasable
-	machine     uint32         // that of its hostname and address
+	license     *supply.License // may be nil
+	user        uint32          // the hash of the latest: names must be erasable
+	machine     uint32          // that of its hostname and address
 	count       int64
 	first, last int64 // Unix ms
 }
@@ -45,8 +46,8 @@ func hashOfNames(names ...string) uint32 {
 }
 
 // noteRefusal counts a refusal, unless the counters of its license tell Today of it.
-func (t *tenant) noteRefusal(k *keys.Key, c *license.Checkout, lic *seats.License, code core.Code, layer core.Layer, detail string, now int64) {
-	if lic != nil && (code.NoSeat() && !lic.Pool().ByReservation(code, detail) || code == core.OverageDeclined && t.Settings.DenyOverage) {
+func (t *tenant) noteRefusal(k *keys.Key, c *license.Checkout, lic *supply.License, code core.Code, layer core.Layer, detail string, now int64) {
+	if lic != nil && (code.NoSeat() && !seats.PoolOf(lic).ByReservation(code, detail) || code == core.OverageDeclined && t.Settings.DenyOverage) {
 		return
 	}
 	reason, _ := core.ParseReason(detail)
@@ -115,7 +116,7 @@ func (t *tenant) refusedLately(now int64) (runs []license.RefusalRun) {
 // cured reports whether the license that a run has lacked is in force now.
 func (r *refusalRun) cured(t *tenant, now int64) bool {
 	return r.code == core.LicenseNotActive && t.Status == core.TenantActive &&
-		slices.ContainsFunc(t.Products[r.product], func(l *seats.License) bool {
+		slices.ContainsFunc(t.Products[r.product], func(l *supply.License) bool {
 			return l.InForce(now) && r.license != nil && l.VendorID == r.license.VendorID
 		})
 }

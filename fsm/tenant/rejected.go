@@ -9,7 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -31,7 +31,7 @@ type rejectedRevision struct {
 // rejection returns the earlier refusal of a revision, or nil. If the license doesn't exist
 // here, earlier revisions are refused as well: the directory may already have dropped the
 // license.
-func (m *Machine) rejection(t *tenant, l *license.License, known *seats.License) *rejectedRevision {
+func (m *Machine) rejection(t *tenant, l *license.License, known *supply.License) *rejectedRevision {
 	at := t.findRejected(l.ID)
 	if at < 0 {
 		return nil

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/alerts"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/notices"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -173,17 +174,17 @@ func (i inventory) OverageMarks(id core.LicenseID) (marks []*mails.Warning) {
 	if of == nil {
 		return nil
 	}
-	mark := func(l *seats.License, used, limit int64) {
+	mark := func(l *supply.License, used, limit int64) {
 		if percent := notices.Reached(0, used, limit); percent > 0 {
 			marks = append(marks, view{i.s, i.t, i.store}.notices().Describe(l, i.s.Month(), &mails.Warning{Meter: mails.MeterSeats, Percent: percent, Used: notices.Count(used), Limit: notices.Count(limit)}))
 		}
 	}
-	if p := of.Pool(); notices.MarksAddUp(p, i.store.Format()) {
+	if p := seats.PoolOf(of); notices.MarksAddUp(p, i.store.Format()) {
 		mark(p.Lead(), notices.OveragePeak(p, i.s.Month()), p.Limit().MaxOverage)
 		return marks
 	}
 	for _, l := range i.t.Products[of.ProductID] {
-		if l.Pool() == of.Pool() && l.Usage.Month.Period == i.s.Month() {
+		if seats.PoolOf(l) == seats.PoolOf(of) && l.Usage.Month.Period == i.s.Month() {
 			mark(l, l.Usage.Month.OveragePeak, l.Entitlement().OverageCapacity())
 		}
 	}
@@ -195,14 +196,14 @@ func (i inventory) Short(id core.LicenseID) bool {
 	if of == nil {
 		return false
 	}
-	full, its := len(of.Pool().InForce()) > 0, of.Pool().Unavailable()
-	for _, l := range of.Pool().InForce() {
+	full, its := len(of.Line().InForce()) > 0, seats.PoolOf(of).Unavailable()
+	for _, l := range of.Line().InForce() {
 		shown := i.s.engine.Decider.ShownWith(l, its[l])
 		used, limit := l.Occupied().Overage, l.Entitlement().OverageCapacity()
-		if p := l.Pool(); notices.MarksAddUp(p, i.store.Format()) {
+		if p := seats.PoolOf(l); notices.MarksAddUp(p, i.store.Format()) {
 			used, limit = p.Occupied().Overage, p.Limit().MaxOverage
 		}
-		if of.Pool().Lacking() > 0 || notices.Reached(0, used, limit) > 0 {
+		if seats.PoolOf(of).Lacking() > 0 || notices.Reached(0, used, limit) > 0 {
 			return true
 		}
 		full = full && shown.Available() <= 0

@@ -52,7 +52,7 @@ func (q *question) namedUsers(ask *license.ListByName) (*license.NamedUsers, err
 	}
 	next, code, err := list.page(q, ask.Cursor, cmp.Or(ask.Limit, core.MaxNamedUsers), func(v view) (named container.Sorted[*seats.NamedUser]) {
 		if l := v.tenant.Licenses[core.LicenseID(ask.Name)]; l != nil {
-			shown, named = l.NamedUsers()
+			shown, named = seats.NamedUsersOf(l)
 		}
 		return named
 	})
@@ -84,9 +84,9 @@ func byEngine[P, R any](do func(*seats.Engine, *seats.Tenant, P) (R, error)) fun
 }
 
 func (m *Machine) applyAdjust(t *tenant, p *license.Adjust) (*license.AdjustResult, error) {
-	return m.state.engine.Charges.Adjust(&t.Tenant, p)
+	return m.state.engine.Charges.Of(&t.Tenant).Adjust(p)
 }
 
 func (m *Machine) applyReprice(t *tenant, p *license.Reprice) (*license.Ack, error) {
-	return m.state.engine.Charges.Reprice(&t.Tenant, p)
+	return m.state.engine.Charges.Of(&t.Tenant).Reprice(p)
 }

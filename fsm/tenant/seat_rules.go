@@ -53,7 +53,7 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 		action = actionSetRules
 	}
 	m.entry = license.Audit{Action: action, Result: audit.Success, ProductID: product, Actor: actor, Address: p.By.Address}
-	if lic := m.state.engine.Decider.LicenseOf(&t.Tenant, &license.Checkout{ProductID: product}); lic != nil {
+	if lic := m.state.engine.Decider.LicenseOf(&t.Table, &license.Checkout{ProductID: product}); lic != nil {
 		m.entry.LicenseID = lic.ID
 	}
 	m.recordAudit(t)
@@ -64,7 +64,7 @@ func (m *Machine) applySeatRules(t *tenant, p *license.PutSeatRules) (*license.A
 // refuseSeatRules returns the Reason why rules don't fit the tenant, or "".
 func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 	old := t.Rules.ByProduct[r.ProductID]
-	switch known := s.engine.Decider.Known(&t.Tenant, r.ProductID); {
+	switch known := s.engine.Decider.Known(&t.Table, r.ProductID); {
 	case old == nil && !r.Empty() && known != r.ProductID: // they would hold for no checkout
 		return core.WhySpelled.In("product_id", known)
 	case len(r.Rules) > core.MaxSeatRules:
@@ -95,15 +95,15 @@ func (s *state) refuseSeatRules(t *tenant, r *license.SeatRules) string {
 
 // reservable returns the committed seats of a product in all of its pools. Before format 4, only one pool counts.
 func (s *state) reservable(t *tenant, product core.ProductID) (seats int64, licensed bool) {
-	if lic := s.engine.Decider.LicenseOf(&t.Tenant, &license.Checkout{ProductID: product}); s.Format >= 4 && lic != nil && lic.Pool().Committed(product) > 0 {
-		return lic.Pool().Committed(product), true
+	if lic := s.engine.Decider.LicenseOf(&t.Table, &license.Checkout{ProductID: product}); s.Format >= 4 && lic != nil && lic.Line().Committed(product) > 0 {
+		return lic.Line().Committed(product), true
 	}
-	if lic, code, _ := s.engine.Decider.FindLicense(&t.Tenant, "", product); code == core.OK {
-		return lic.Pool().Limit().CommitQty, true
+	if lic, code, _ := s.engine.Decider.FindLicense(&t.Table, "", product); code == core.OK {
+		return lic.Line().Limit().CommitQty, true
 	}
 	for _, l := range t.Weighing[product] {
 		if l.Serving() {
-			seats, licensed = max(seats, l.Pool().Limit().CommitQty/l.WeightOf(product).Units), true
+			seats, licensed = max(seats, l.Line().Limit().CommitQty/l.WeightOf(product).Units), true
 		}
 	}
 	return seats, licensed

@@ -3,6 +3,7 @@ package notices
 import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -29,9 +30,9 @@ func init() {
 
 // State holds a tenant's budgets, notices and seat requests. Watches are kept with their licenses.
 type State struct {
-	Budgets      []license.Budget                        // by number
-	notices      []*notice                               // mails for the contacts of licenses yet to be provisioned, by number
-	SeatRequests map[*seats.License]*license.SeatRequest // the latest of each license
+	Budgets      []license.Budget                         // by number
+	notices      []*notice                                // mails for the contacts of licenses yet to be provisioned, by number
+	SeatRequests map[*supply.License]*license.SeatRequest // the latest of each license
 }
 
 // View is a tenant as a query reads it.

@@ -10,7 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -28,7 +28,7 @@ func refusedRequest(code core.Code, detail string) *license.SeatRequestResult {
 }
 
 // ShownRequest returns a license's latest request, with an empty ID if there is none. An open request shows as closed once the license is over.
-func (v View) ShownRequest(l *seats.License) (r license.SeatRequest) {
+func (v View) ShownRequest(l *supply.License) (r license.SeatRequest) {
 	if kept := v.State.SeatRequests[l]; kept != nil {
 		r = *kept
 	}
@@ -39,13 +39,13 @@ func (v View) ShownRequest(l *seats.License) (r license.SeatRequest) {
 }
 
 // StoreRequest stores r as the latest request of a license, and returns it as a result.
-func (t *Txn) StoreRequest(l *seats.License, r license.SeatRequest) *license.SeatRequestResult {
+func (t *Txn) StoreRequest(l *supply.License, r license.SeatRequest) *license.SeatRequestResult {
 	container.Set(&t.State.SeatRequests, l, &r)
 	t.Put(layout.Key44(nil, layout.PrefixSeatRequest, t.Number, l.Number()), &r)
 	return &license.SeatRequestResult{Request: r}
 }
 
-func (t *Txn) auditRequest(action string, l *seats.License, actor, address string) {
+func (t *Txn) auditRequest(action string, l *supply.License, actor, address string) {
 	t.Audit(&license.Audit{Action: action, Result: audit.Success, LicenseID: l.ID, ProductID: l.ProductID, Actor: actor, Address: address})
 }
 
@@ -82,7 +82,7 @@ func (t *Txn) applyRequestSeats(p *license.RequestSeats) (*license.SeatRequestRe
 	return t.StoreRequest(l, license.SeatRequest{
 		ID: p.ID, LicenseID: l.ID, VendorID: l.VendorID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), Status: license.RequestOpen,
 		BeforeQty: l.CommitQty, CommitQty: p.CommitQty, Note: p.Note, AskedBy: actor, AskedMillis: now, OfDay: today + 1,
-		Units: t.Format() >= 4 && l.Pool().HasWeights(),
+		Units: t.Format() >= 4 && l.Line().HasWeights(),
 	}), nil
 }
 
@@ -126,7 +126,7 @@ func (t *Txn) applyDeclineRequest(p *license.DeclineRequest) (*license.SeatReque
 
 // AnswerRequest ends a license's open request if a revision has changed the committed seats, whether or
 // not the vendor had the request in mind. So a request can't outlive the number that it was about.
-func (t *Txn) AnswerRequest(l *seats.License, before *license.License, vendor string) {
+func (t *Txn) AnswerRequest(l *supply.License, before *license.License, vendor string) {
 	r, seats := t.view().ShownRequest(l), l.CommitQty
 	if next := l.Raise; next.NextTotal != 0 && next.FormerQty != next.NextQty && next.NextQty != before.Raise.NextQty { // the new seats take effect later
 		seats = next.NextQty

@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -51,11 +52,11 @@ func OveragePeak(p *seats.Pool, month uint32) (seats int64) {
 }
 
 // RaisePeak updates the month's peak of overage seats after a grant. If that reaches a mark, it returns a warning and its license.
-func RaisePeak(l *seats.License, f fsm.Format) (*seats.License, *mails.Warning) {
+func RaisePeak(l *supply.License, f fsm.Format) (*supply.License, *mails.Warning) {
 	u, now, limit := &l.Usage.Month, l.Occupied().Overage, l.Entitlement().OverageCapacity()
 	before := u.OveragePeak
 	u.OveragePeak = max(before, now)
-	if p := l.Pool(); MarksAddUp(p, f) {
+	if p := seats.PoolOf(l); MarksAddUp(p, f) {
 		peak := OveragePeak(p, u.Period)
 		l, before, now, limit = p.Lead(), peak-(u.OveragePeak-before), peak, p.Limit().MaxOverage
 	}
@@ -66,8 +67,8 @@ func RaisePeak(l *seats.License, f fsm.Format) (*seats.License, *mails.Warning) 
 }
 
 // CapWarnings returns a warning for each mark of a monthly cap that a charge has reached. The counters already include the charge.
-func CapWarnings(d seats.Decider, k *keys.Key, l *seats.License, product core.ProductID, charged, cost int64) (all []*mails.Warning) {
-	caps := l.Tenant().Settings.Caps
+func CapWarnings(d seats.Decider, k *keys.Key, l *supply.License, product core.ProductID, charged, cost int64) (all []*mails.Warning) {
+	caps := seats.TenantOf(l).Settings.Caps
 	for i := range caps {
 		c := &caps[i]
 		uses, minor, added, concerned := d.Under(c, k, l, product, charged)
@@ -77,7 +78,7 @@ func CapWarnings(d seats.Decider, k *keys.Key, l *seats.License, product core.Pr
 		if percent := Reached(uses-added, uses, c.MaxUses); percent > 0 {
 			all = append(all, &mails.Warning{KeyID: c.KeyID, Meter: mails.MeterUses, Percent: percent, Used: Count(uses), Limit: Count(c.MaxUses)})
 		}
-		if percent := Reached(minor-cost, minor, c.MaxMinor); percent > 0 && seats.CountsMoney(c, l.Currency) {
+		if percent := Reached(minor-cost, minor, c.MaxMinor); percent > 0 && supply.CountsMoney(c, l.Currency) {
 			all = append(all, &mails.Warning{
 				KeyID: c.KeyID, Meter: mails.MeterCost, Percent: percent, Used: txn.Amount(minor, l.Currency), Limit: txn.Amount(c.MaxMinor, l.Currency), Currency: l.Currency,
 			})
@@ -90,15 +91,15 @@ func CapWarnings(d seats.Decider, k *keys.Key, l *seats.License, product core.Pr
 func Count(n int64) json.Number { return json.Number(strconv.FormatInt(n, 10)) }
 
 // Describe completes a warning about a license.
-func (v View) Describe(l *seats.License, month uint32, w *mails.Warning) *mails.Warning {
+func (v View) Describe(l *supply.License, month uint32, w *mails.Warning) *mails.Warning {
 	w.TenantID, w.LicenseID, w.VendorID, w.ProductID, w.Product = v.Name, l.ID, l.VendorID, l.ProductID, l.ProductName
 	w.Period = calendar.FormatMonth(month)
-	w.Units = v.Store.Format() >= 4 && w.Meter == mails.MeterSeats && l.Pool().HasWeights()
+	w.Units = v.Store.Format() >= 4 && w.Meter == mails.MeterSeats && l.Line().HasWeights()
 	return w
 }
 
 // Warn adds a warning to the outbox: for endpoints, owners and billing users.
-func (t *Txn) Warn(l *seats.License, w *mails.Warning) {
+func (t *Txn) Warn(l *supply.License, w *mails.Warning) {
 	t.Emit(core.EventOverageWarning, t.view().Describe(l, t.Decider.Month(), w), 0)
 	if w.Meter == mails.MeterSeats && t.Store.Format() >= 3 && t.Seats.Settings.Alerts.Wants(core.AlertOverage) {
 		return // the alert mails it, and only the highest mark of a burst

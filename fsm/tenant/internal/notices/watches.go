@@ -6,6 +6,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
@@ -28,15 +29,15 @@ func (t *Txn) applyWatchSeats(p *license.WatchSeats) (*license.WatchResult, erro
 		return &license.WatchResult{Code: core.LicenseNotActive, Detail: l.WhyInactive(now)}, nil
 	}
 	var users []license.Watcher
-	if l.Watchers() != nil {
-		users = slices.DeleteFunc(slices.Clone(l.Watchers().Users), func(w license.Watcher) bool {
+	if l.Watchers != nil {
+		users = slices.DeleteFunc(slices.Clone(l.Watchers.Users), func(w license.Watcher) bool {
 			return w.UserID == u.ID || w.UntilMillis <= now || t.Users.ByID(w.UserID) == nil
 		})
 	}
 	watcher, free := license.Watcher{UserID: u.ID, UntilMillis: now + core.WatchLife.Milliseconds()}, t.Decider.FreeSeats(l, "")
 	lacks := free.Commit+free.Overage == 0
 	if p.ProductID != "" && p.ProductID != l.ProductID {
-		w, code, detail := l.Pool().WeightOf(p.ProductID, "")
+		w, code, detail := l.Line().WeightOf(p.ProductID, "")
 		if code != core.OK {
 			return &license.WatchResult{Code: code, Detail: detail}, nil
 		}
@@ -50,30 +51,30 @@ func (t *Txn) applyWatchSeats(p *license.WatchSeats) (*license.WatchResult, erro
 	return &license.WatchResult{Seats: t.Decider.FreeSeats(l, u.ID)}, nil
 }
 
-func (t *Txn) setWatchers(l *seats.License, users []license.Watcher) {
+func (t *Txn) setWatchers(l *supply.License, users []license.Watcher) {
 	at := layout.Key44(nil, layout.PrefixWatchers, t.Number, l.Number())
 	switch {
 	case len(users) > 0:
-		l.Watch(&license.Watchers{Users: users})
-		t.Put(at, l.Watchers())
-	case l.Watchers() != nil:
-		l.Watch(nil)
+		seats.Watch(l, &license.Watchers{Users: users})
+		t.Put(at, l.Watchers)
+	case l.Watchers != nil:
+		seats.Watch(l, nil)
 		t.Store.Delete(at)
 	}
 }
 
 // TellWatchersOf mails the watchers of a license for whose product enough seats are free, and ends their watches.
 // Expiry alone must not end a watch here, because replicas may differ in whether a grant marks a pool dirty.
-func (t *Txn) TellWatchersOf(watched *seats.License) {
+func (t *Txn) TellWatchersOf(watched *supply.License) {
 	free, all := t.Decider.FreeAround(watched)
 	if free.LicenseID == "" {
 		return
 	}
 	var left []license.Watcher
-	for _, w := range watched.Watchers().Users {
+	for _, w := range watched.Watchers.Users {
 		product, overage := free.ProductName, free.Commit == 0
 		if w.ProductID != "" {
-			its, code, _ := watched.Pool().WeightOf(w.ProductID, "")
+			its, code, _ := watched.Line().WeightOf(w.ProductID, "")
 			if code != core.OK || all.Commit+all.Overage < its.Units {
 				left = append(left, w)
 				continue
@@ -86,7 +87,7 @@ func (t *Txn) TellWatchersOf(watched *seats.License) {
 			}, 0)
 		}
 	}
-	if len(left) < len(watched.Watchers().Users) {
+	if len(left) < len(watched.Watchers.Users) {
 		t.setWatchers(watched, left)
 	}
 }

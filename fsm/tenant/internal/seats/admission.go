@@ -38,9 +38,9 @@ func (e *Engine) admit(r request) error {
 	switch invalid := checkNumbers(c); {
 	case k == nil:
 	case code != core.OK:
-		e.refuseCheckout(r, e.Decider.LicenseOf(t, c), code, layer, k.Refusal(code, &c.Caller, e.Now))
+		e.refuseCheckout(r, e.Decider.LicenseOf(&t.Table, c), code, layer, k.Refusal(code, &c.Caller, e.Now))
 	case e.Host.RefusesFingerprint(t, k, c):
-		e.refuseCheckout(r, e.Decider.LicenseOf(t, c), core.FingerprintBlocked, core.LayerFingerprint, "")
+		e.refuseCheckout(r, e.Decider.LicenseOf(&t.Table, c), core.FingerprintBlocked, core.LayerFingerprint, "")
 	case invalid != "":
 		e.refuseCheckout(r, nil, core.InvalidField, core.LayerNone, invalid)
 	default:
@@ -64,7 +64,7 @@ func (e *Engine) admitCaller(r request) error {
 		e.UseKey(k)
 	}
 	if t.Rules.People.Bars() && t.Rules.People.Barred(core.LowerName(r.User)) && !e.Decider.isRoughPreview(r.preview) {
-		e.refuseCheckout(r, e.Decider.LicenseOf(t, r.Checkout), core.SeatNotAllowed, core.LayerNone, core.WhyPersonLeft.Text())
+		e.refuseCheckout(r, e.Decider.LicenseOf(&t.Table, r.Checkout), core.SeatNotAllowed, core.LayerNone, core.WhyPersonLeft.Text())
 		return nil
 	}
 	if k.WasRemoved(r.Checkout, e.Now) {
@@ -105,7 +105,7 @@ func (e *Engine) findSeats(r request) error {
 	switch {
 	case IsJob(r.Checkout):
 		return e.checkOutJob(r)
-	case r.Options != nil, code == core.OK && lic.pool.index != nil, !e.Decider.isPlain(r.tenant, r.ProductID, code):
+	case r.Options != nil, code == core.OK && PoolOf(lic).index != nil, !e.Decider.IsPlain(&r.tenant.Table, r.ProductID, code):
 		return e.seatCheckout(r)
 	case code != core.OK:
 		e.refuseCheckout(r, lic, code, core.LayerNone, detail)

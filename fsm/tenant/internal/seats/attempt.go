@@ -7,12 +7,13 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // licenseFor finds the license of a product that can serve a checkout. It may return one with a refusal.
-func (e *Engine) licenseFor(t *Tenant, c *license.Checkout, product core.ProductID) (*License, core.Code, string) {
-	lic, code, detail := e.Decider.FindLicense(t, c.VendorID, product)
+func (e *Engine) licenseFor(t *Tenant, c *license.Checkout, product core.ProductID) (*supply.License, core.Code, string) {
+	lic, code, detail := e.Decider.FindLicense(&t.Table, c.VendorID, product)
 	if lic == nil {
 		return nil, code, detail
 	}
@@ -20,13 +21,13 @@ func (e *Engine) licenseFor(t *Tenant, c *license.Checkout, product core.Product
 }
 
 // inPoolOf returns a license that accepts a checkout: lic, or else another of its pool. If none does, it returns a refusal.
-func (e *Engine) inPoolOf(lic *License, c *license.Checkout) (*License, core.Code, string) {
+func (e *Engine) inPoolOf(lic *supply.License, c *license.Checkout) (*supply.License, core.Code, string) {
 	e.Pools.catchUp(lic)
-	if !lic.serving && lic.pool.lead.serving {
-		lic = lic.pool.lead
+	if !lic.Serving() && PoolOf(lic).Lead().Serving() {
+		lic = PoolOf(lic).Lead()
 	}
 	code, detail := e.Decider.accepts(lic, c)
-	for _, other := range lic.pool.force {
+	for _, other := range PoolOf(lic).InForce() {
 		if code == core.OK {
 			break
 		}
@@ -40,7 +41,7 @@ func (e *Engine) inPoolOf(lic *License, c *license.Checkout) (*License, core.Cod
 }
 
 // accepts checks a license and its tenant, and the versions of a checkout.
-func (d Decider) accepts(lic *License, c *license.Checkout) (code core.Code, detail string) {
+func (d Decider) accepts(lic *supply.License, c *license.Checkout) (code core.Code, detail string) {
 	format := d.Format
 	if !lic.InForce(d.Now) {
 		if format >= 2 {
@@ -48,20 +49,20 @@ func (d Decider) accepts(lic *License, c *license.Checkout) (code core.Code, det
 		}
 		return core.LicenseNotActive, detail
 	}
-	code, detail = lic.tenant.RefuseStanding()
+	code, detail = TenantOf(lic).RefuseStanding()
 	if code != core.OK {
 		return code, detail
 	}
-	code, detail = lic.acceptsVersion(c.AppVersion, format)
+	code, detail = lic.AcceptsVersion(c.AppVersion, format)
 	if code != core.OK {
 		return code, detail
 	}
-	detail = lic.minClient.Refuses(c.Caller.LibVersion, format)
+	detail = lic.MinClient().Refuses(c.Caller.LibVersion, format)
 	if detail != "" {
 		return core.VersionNotAllowed, detail
 	}
 	if c.Options != nil && c.Options.BorrowMillis > 0 {
-		return lic.lends(c.Options.BorrowMillis)
+		return lic.Lends(c.Options.BorrowMillis)
 	}
 	return core.OK, ""
 }
@@ -76,7 +77,7 @@ type attempt struct {
 	priority int64 // of its job
 
 	// The refusal that it gets unless it is served.
-	by    *License // may be nil
+	by    *supply.License // may be nil
 	quote quote
 }
 
@@ -101,12 +102,12 @@ func (e *Engine) newAttempt(r request, ticket *Hold) *attempt {
 		}
 		lic, code, _ := e.inPoolOf(lic, c)
 		if code == core.OK {
-			a.add(lic.pool, lic.ProductID)
+			a.add(PoolOf(lic), lic.ProductID)
 		}
 	}
 	for _, p := range a.pools {
-		if !p.pooled {
-			e.Ledger.accrue(p.lead)
+		if !p.Merged() {
+			e.Ledger.accrue(p.Lead())
 		}
 	}
 	return a
@@ -114,12 +115,12 @@ func (e *Engine) newAttempt(r request, ticket *Hold) *attempt {
 
 // add records that p may serve the attempt with the given product.
 func (a *attempt) add(p *Pool, product core.ProductID) {
-	if a.Products == nil && product != p.lead.ProductID {
+	if a.Products == nil && product != p.Lead().ProductID {
 		for _, earlier := range a.pools {
-			a.Products = append(a.Products, string(earlier.lead.ProductID))
+			a.Products = append(a.Products, string(earlier.Lead().ProductID))
 		}
 	}
-	if (a.Products != nil || product != p.lead.ProductID) && !slices.Contains(a.Products, string(product)) {
+	if (a.Products != nil || product != p.Lead().ProductID) && !slices.Contains(a.Products, string(product)) {
 		a.Products = append(a.Products, string(product))
 	}
 	p.indexed()
@@ -190,7 +191,7 @@ func (e *Engine) tryFallbacks(a *attempt) bool {
 		who.Products = a.Products[i:]
 		rest.Requester, rest.matched = &who, nil
 		rest.pools = slices.DeleteFunc(slices.Clone(a.pools), func(p *Pool) bool {
-			return !p.servesAs(&who, who.Products[0]) || p.servesAs(a.Requester, who.Products[0])
+			return !p.ServesAs(&who, who.Products[0]) || p.ServesAs(a.Requester, who.Products[0])
 		})
 		granted := e.try(&rest)
 		if granted {
@@ -225,7 +226,7 @@ func (a *attempt) recounting() bool {
 }
 
 func (e *Engine) refuseAttempt(a *attempt) {
-	tooSmall := !slices.ContainsFunc(a.pools, func(p *Pool) bool { return !p.tooSmallFor(a.seatsIn(p)) })
+	tooSmall := !slices.ContainsFunc(a.pools, func(p *Pool) bool { return !p.TooSmallFor(a.seatsIn(p)) })
 	if a.quote.code.NoSeat() && a.quote.detail == "" && tooSmall && !e.Decider.isRoughPreview(a.preview) {
 		a.quote.detail = core.WhyNeverEnough.Text()
 	}
@@ -242,13 +243,13 @@ func (qu *queue) choose(a *attempt) (served *Pool, best quote) {
 		kept := qu.aheadOfPosition(p, a.position(p), &a.want)
 		q := qu.decider.quote(p, &a.want, kept)
 		qu.requoteAfterShifting(p, &a.want, &q, kept)
-		switch own := a.by != nil && p == a.by.pool; {
+		switch own := a.by != nil && p == PoolOf(a.by); {
 		case q.code == core.OK && (served == nil || q.overage == 0 || qu.decider.cheaper(placing{p, q}, placing{served, best})):
 			served, best = p, q
 		case q.code != core.OK && own:
 			a.quote = q
 		case noSeat(q.code) && !noSeat(a.quote.code):
-			a.by, a.quote = p.lead, q
+			a.by, a.quote = p.Lead(), q
 		}
 		if served != nil && best.overage == 0 {
 			break
@@ -267,7 +268,7 @@ func (e *Engine) try(a *attempt) bool {
 		e.result = wouldGrant(best.product(served), best.overage)
 		return true
 	}
-	if a.options.Waits && best.overage > 0 && served.pooled {
+	if a.options.Waits && best.overage > 0 && served.Merged() {
 		e.queue.requoteFromIdle(served, &a.want, &best, e.queue.aheadOf(served, a.rank(served)))
 		if best.code != core.OK { // the idle seats have gone to an offer that shared them
 			return e.try(a)
@@ -288,11 +289,11 @@ func (e *Engine) seat(p *Pool, a *attempt, q *quote) {
 	e.Ledger.takeShared(p, &a.want, q)
 	x := q.extra(p)
 	x.Project, x.Borrowed, x.Machine = a.options.Project, a.borrows(), a.options.Machine
-	if p.pooled {
+	if p.Merged() {
 		x.Spelled, x.Job = a.spelling(q.product(p)), a.part
 	}
-	x.Waited = p.pooled && a.options.Waits && q.overage > 0
-	if p.timed() {
+	x.Waited = p.Merged() && a.options.Waits && q.overage > 0
+	if p.Timed() {
 		x.Declines = !a.overage
 	} else {
 		x.Kept = q.kept

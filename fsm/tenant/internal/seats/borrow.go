@@ -7,7 +7,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
@@ -30,17 +29,6 @@ func (l *Lease) borrowedFor(machine, fingerprint string) bool {
 	return fingerprint == l.fingerprint
 }
 
-// lends checks whether the license allows borrowing for the given duration.
-func (l *License) lends(millis int64) (core.Code, string) {
-	switch days := int64(l.Seats.BorrowDays); {
-	case days == 0:
-		return core.BorrowNotAllowed, core.WhyNoBorrowing.Text()
-	case millis > days*calendar.Day:
-		return core.BorrowNotAllowed, core.WhyBorrowTooLong.Text(days)
-	}
-	return core.OK, ""
-}
-
 func isSite(fingerprint string) bool {
 	return strings.HasPrefix(fingerprint, core.SiteFingerprintPrefix)
 }
@@ -51,21 +39,21 @@ func (p *Pool) borrowedLeases() iter.Seq[*Lease] { return cmp.Or(p.index, &poolI
 // belowFloor returns the Reason why more of a pool's seats can't be borrowed for a product: too few would stay online, of that
 // product or of the pool's. Otherwise it returns "".
 func (p *Pool) belowFloor(product core.ProductID, more int64) string {
-	for _, product := range []core.ProductID{p.lead.ProductID, product} {
+	for _, product := range []core.ProductID{p.Lead().ProductID, product} {
 		pools, floor := []*Pool{p}, cmp.Or(p.tenant.Rules.ByProduct[product], rules.None).BorrowLowWater
 		if p.tenant.unified() {
 			pools = append(pools, p.siblings(product)...)
-		} else if product != p.lead.ProductID {
+		} else if product != p.Lead().ProductID {
 			break
 		}
 		var all, online int64
 		for _, one := range pools {
-			left := one.limit.CommitQty - one.indexed().borrowed
+			left := one.Limit().CommitQty - one.indexed().borrowed
 			if one == p {
 				left -= max(0, more)
 			}
-			if units := one.unitsOf(product); units > 0 {
-				all, online = all+one.limit.CommitQty/units, online+max(0, left)/units
+			if units := one.UnitsOf(product); units > 0 {
+				all, online = all+one.Limit().CommitQty/units, online+max(0, left)/units
 			}
 		}
 		if online < floor {
@@ -95,21 +83,21 @@ func (d Decider) refuseExtension(l *Lease, h *license.Heartbeat) (core.Code, str
 		if code, detail := p.tenant.RefuseStanding(); code != core.OK {
 			return code, detail
 		}
-		if code, detail := lic.lends(h.BorrowMillis); code != core.OK {
+		if code, detail := lic.Lends(h.BorrowMillis); code != core.OK {
 			return code, detail
 		}
-		if !lic.includes(a) {
+		if !includes(lic, a) {
 			return core.SeatNotAllowed, core.WhyNotOnLicense.Text(lic.ID)
 		}
-		named = named && lic.admits(a.User)
+		named = named && admits(lic, a.User)
 	}
 	switch f, floor := p.match(a), p.belowFloor(l.Product(), 0); {
 	case f.Refusal != "":
 		return core.SeatNotAllowed, f.Refusal
 	case !named:
 		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
-	case p.index.borrowed > p.limit.CommitQty:
-		return core.BorrowNotAllowed, core.WhyBorrowFloor.Text(max(0, p.limit.CommitQty-p.rules().BorrowLowWater))
+	case p.index.borrowed > p.Limit().CommitQty:
+		return core.BorrowNotAllowed, core.WhyBorrowFloor.Text(max(0, p.Limit().CommitQty-p.rules().BorrowLowWater))
 	case floor != "":
 		return core.BorrowNotAllowed, floor
 	case p.Recounting:
@@ -125,7 +113,7 @@ func (p *Pool) refuseKeeping(borrowed *Lease) (core.Code, string) {
 	if _, detail := p.overLimit(&f, nil, 0, &ahead{}); detail != "" {
 		return core.SeatLimitReached, detail
 	}
-	if int64(borrowed.commit) > stored.ReservedIn(borrowed.extra.RuleUses) && ix.unusedInAll() > max(0, p.limit.CommitQty-p.taken().Commit) {
+	if int64(borrowed.commit) > stored.ReservedIn(borrowed.extra.RuleUses) && ix.unusedInAll() > max(0, p.Limit().CommitQty-p.taken().Commit) {
 		return core.BorrowNotAllowed, core.WhyReservationLacks.Text()
 	}
 	return core.OK, ""
@@ -157,7 +145,7 @@ func (e *Engine) noteBorrowing(l *Lease, c *license.Caller) {
 func (e *Engine) borrowAgain(r request) bool {
 	k, c := r.key, r.Checkout
 	o := c.Options
-	l := r.tenant.borrowedOn(k, c, e.Decider.Known(r.tenant, c.ProductID), e.Now)
+	l := r.tenant.borrowedOn(k, c, e.Decider.Known(&r.tenant.Table, c.ProductID), e.Now)
 	if l == nil {
 		return false
 	}

@@ -6,13 +6,14 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // lendable returns until when a lease can be borrowed, up to a time: as long as the licenses of any of its product's pools will cover its seats.
 func (d Decider) lendable(l *Lease, until int64) int64 {
-	p, at := l.pool, l.pool.boundary
-	for ; at < until; at = p.boundaryAfter(at) {
+	p, at := l.pool, l.pool.Boundary
+	for ; at < until; at = p.BoundaryAfter(at) {
 		days := d.daysLentAt(l, p, at)
 		for _, other := range p.siblings(l.Product()) {
 			if days == 0 && d.Format >= 4 && l.leavesBy(at) != 0 {
@@ -26,10 +27,10 @@ func (d Decider) lendable(l *Lease, until int64) int64 {
 
 // leavesBy returns when a lease's pool ceases to have its product, if it doesn't have it at a time. Otherwise it returns 0.
 func (l *Lease) leavesBy(at int64) (ends int64) {
-	if l.pool.unitsAt(l, at) > 0 {
+	if l.pool.UnitsAt(l.Product(), l.version(), at) > 0 {
 		return 0
 	}
-	for _, lic := range l.pool.licenses {
+	for _, lic := range l.pool.Licenses() {
 		if lic.Over(at) && (lic.ProductID == l.Product() || lic.WeightOf(l.Product()) != nil) {
 			ends = max(ends, lic.EndedAt())
 		}
@@ -42,18 +43,18 @@ func (l *Lease) leavesBy(at int64) (ends int64) {
 // unknown who will hold the existing ones.
 func (d Decider) daysLentAt(l *Lease, p *Pool, at int64) (days int64) {
 	mine, since := l.lentAt(p, at, nil)
-	if mine.all == 0 || p == l.pool && !l.includedIn(func(lic *License) bool { return lic.InForce(at) }) {
+	if mine.all == 0 || p == l.pool && !l.includedIn(func(lic *supply.License) bool { return lic.InForce(at) }) {
 		return 0
 	}
 	left, shares := lending{all: -p.rules().BorrowLowWater}, true
-	var apart []*License // in force, but not for this lease
-	for _, lic := range p.licenses {
-		if !lic.InForce(at) || lic.superseded(at) {
+	var apart []*supply.License // in force, but not for this lease
+	for _, lic := range p.Licenses() {
+		if !lic.InForce(at) || lic.Superseded(at) {
 			continue
 		}
 		left.all, shares = left.all+lic.CommitQty, shares && lic.Seats.Share == l.license.Seats.Share
-		if code, _ := lic.acceptsVersion(l.licensedVersion(), d.Format); code == core.OK && lic.Seats.BorrowDays > 0 && (lic.Seats.NamedUsers == 0 || l.license.Seats.NamedUsers > 0) {
-			left.usable, left.fresh, days = left.usable+lic.CommitQty, left.fresh+lic.newSeatsSince(since), max(days, int64(lic.Seats.BorrowDays))
+		if code, _ := lic.AcceptsVersion(l.licensedVersion(), d.Format); code == core.OK && lic.Seats.BorrowDays > 0 && (lic.Seats.NamedUsers == 0 || l.license.Seats.NamedUsers > 0) {
+			left.usable, left.fresh, days = left.usable+lic.CommitQty, left.fresh+lic.NewSeatsSince(since), max(days, int64(lic.Seats.BorrowDays))
 		} else {
 			apart = append(apart, lic)
 		}
@@ -92,22 +93,22 @@ func (d Decider) daysLentAt(l *Lease, p *Pool, at int64) (days int64) {
 type lending struct{ all, usable, fresh int64 }
 
 // lentAt returns the seats that a borrowed lease will need of a pool at a later time, and since when it will need new ones.
-func (l *Lease) lentAt(p *Pool, at int64, apart []*License) (seats lending, since int64) {
+func (l *Lease) lentAt(p *Pool, at int64, apart []*supply.License) (seats lending, since int64) {
 	seats.all = l.seats()
-	if units := p.unitsAt(l, at); p != l.pool {
+	if units := p.UnitsAt(l.Product(), l.version(), at); p != l.pool {
 		since = l.leavesBy(at)
 		n := l.Count() * units * min(1, since)
 		return lending{n, n, n}, since
 	} else if units > 0 && p.tenant.unified() {
 		seats.all = l.Count() * units
 	}
-	for _, s := range stored.Scaled(stored.Joined(l.allocations(), stored.Allocation{License: l.license.number, Commit: l.extra.Shared}), seats.all) {
+	for _, s := range stored.Scaled(stored.Joined(l.allocations(), stored.Allocation{License: l.license.Number(), Commit: l.extra.Shared}), seats.all) {
 		lic := p.tenant.License(s.License)
-		if !slices.Contains(apart, lic.successorAt(at)) {
+		if !slices.Contains(apart, lic.SuccessorAt(at)) {
 			seats.usable += s.Commit
 		}
-		if lic.placeEnds() <= at {
-			seats.fresh, since = seats.fresh+s.Commit, max(since, lic.placeEnds())
+		if lic.PlaceEnds() <= at {
+			seats.fresh, since = seats.fresh+s.Commit, max(since, lic.PlaceEnds())
 		}
 	}
 	return seats, since
@@ -120,10 +121,10 @@ func (ls *Leases) endBorrowings(p *Pool) {
 		return
 	}
 	over := slices.DeleteFunc(p.index.lent.Copied(), func(l *Lease) bool {
-		if l.expires != p.boundary {
+		if l.expires != p.Boundary {
 			return true
 		}
-		seats, _ := l.lentAt(p, p.boundary, nil)
+		seats, _ := l.lentAt(p, p.Boundary, nil)
 		return seats.fresh == 0 && !l.extra.Shortened
 	})
 	for _, l := range over[:min(len(over), ExpireBatch)] {

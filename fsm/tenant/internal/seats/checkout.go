@@ -7,22 +7,23 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // takeSeats grants the seats of a pool without an index, or refuses the checkout.
-func (e *Engine) takeSeats(r request, lic *License) error {
+func (e *Engine) takeSeats(r request, lic *supply.License) error {
 	t, k, c := r.tenant, r.key, r.Checkout
 	e.Ledger.accrue(lic)
 	if plant.On(plant.LocalExpiry) {
-		if _, err := e.Leases.collect(lic.pool, time.Now().UnixMilli()); err != nil { //nolint:forbidigo // the planted bug: a replica's own clock
+		if _, err := e.Leases.collect(PoolOf(lic), time.Now().UnixMilli()); err != nil { //nolint:forbidigo // the planted bug: a replica's own clock
 			return err
 		}
 	}
 	commit, overage, credited, code := e.Decider.seats(t, k, lic, c)
 	if code != core.OK && !r.preview {
-		ended, err := e.Leases.collect(lic.pool, e.Now)
+		ended, err := e.Leases.collect(PoolOf(lic), e.Now)
 		if err != nil {
 			return err
 		}
@@ -32,7 +33,7 @@ func (e *Engine) takeSeats(r request, lic *License) error {
 	}
 	if code != core.OK {
 		detail := ""
-		if code.NoSeat() && lic.pool.tooSmallFor(c.Count) && !e.Decider.isRoughPreview(r.preview) {
+		if code.NoSeat() && PoolOf(lic).TooSmallFor(c.Count) && !e.Decider.isRoughPreview(r.preview) {
 			detail = core.WhyNeverEnough.Text()
 		}
 		e.refuseCheckout(r, lic, code, core.LayerNone, detail)
@@ -55,22 +56,17 @@ func (e *Engine) takeSeats(r request, lic *License) error {
 	return nil
 }
 
-// tooSmallFor reports whether the pool could not grant the seats even if it were empty. It is always false in formats 1 and 2.
-func (p *Pool) tooSmallFor(seats int64) bool {
-	return p.pooled && seats-p.limit.CommitQty > p.limit.OverageCapacity()
-}
-
 // seats decides by the license's entitlement and the tenant's rules and caps, without changing
 // anything. Of the overage seats, credited ones continue an earlier use and are not charged
 // again.
-func (d Decider) seats(t *Tenant, k *keys.Key, lic *License, c *license.Checkout) (commit, overage, credited int64, code core.Code) {
+func (d Decider) seats(t *Tenant, k *keys.Key, lic *supply.License, c *license.Checkout) (commit, overage, credited int64, code core.Code) {
 	allow := c.AllowOverage && !t.Settings.DenyOverage
-	commit, overage, code = lic.pool.taken().Grant(lic.pool.limit, c.Count, allow)
+	commit, overage, code = PoolOf(lic).taken().Grant(PoolOf(lic).Limit(), c.Count, allow)
 	if code != core.OK || overage == 0 {
 		return commit, overage, 0, code
 	}
-	credited = min(overage, d.credit(holder{lic.pool, k, c.User}, c.Caller.Hostname))
-	if charged := overage - credited; charged > 0 && d.capPassed(k, lic.pool, lic.ProductID, []stored.Allocation{{License: lic.number, Commit: commit, Overage: overage}}, charged) {
+	credited = min(overage, d.credit(holder{PoolOf(lic), k, c.User}, c.Caller.Hostname))
+	if charged := overage - credited; charged > 0 && d.capPassed(k, PoolOf(lic), lic.ProductID, []stored.Allocation{{License: lic.Number(), Commit: commit, Overage: overage}}, charged) {
 		return 0, 0, 0, core.OverageCapReached
 	}
 	return commit, overage, credited, core.OK
@@ -84,11 +80,11 @@ var seatsReserved = core.WhySeatsReserved.Text()
 // ByReservation reports whether a refusal is due to reservations rather than a shortage: more reserved seats are unused than seats are in use.
 // A busy pool with a few reserved seats still has a shortage. Formats 1 and 2 count every lack of seats as a shortage.
 func (p *Pool) ByReservation(code core.Code, detail string) bool {
-	return p.pooled && code.NoSeat() && detail == seatsReserved && p.index != nil && p.index.unusedInAll() > p.seats.InUse()
+	return p.Merged() && code.NoSeat() && detail == seatsReserved && p.index != nil && p.index.unusedInAll() > p.seats.InUse()
 }
 
 // refuseCheckout records the refusal of a known key and sets the reply. lic may be nil.
-func (e *Engine) refuseCheckout(r request, lic *License, code core.Code, layer core.Layer, detail string) {
+func (e *Engine) refuseCheckout(r request, lic *supply.License, code core.Code, layer core.Layer, detail string) {
 	e.result = license.LeaseResult{Code: code, Layer: layer, Detail: detail}
 	if r.preview {
 		return
@@ -96,7 +92,7 @@ func (e *Engine) refuseCheckout(r request, lic *License, code core.Code, layer c
 	t, k, c := r.tenant, r.key, r.Checkout
 	e.refuseEarlierAttempts(r)
 	counted := code
-	if lic != nil && lic.pool.ByReservation(code, detail) {
+	if lic != nil && PoolOf(lic).ByReservation(code, detail) {
 		counted = core.SeatLimitReached
 	}
 	e.Ledger.countRefusal(lic, counted)
@@ -105,45 +101,9 @@ func (e *Engine) refuseCheckout(r request, lic *License, code core.Code, layer c
 		lic.Usage.CountTurnedAway(c.User)
 	}
 	e.describeCaller(audit.ActionCheckout, code, k, &c.Caller)
-	e.entry.ProductID, e.entry.User, e.entry.Count, e.entry.Version = e.Decider.Known(t, c.ProductID), c.User, c.Count, e.Decider.versionOf(c)
+	e.entry.ProductID, e.entry.User, e.entry.Count, e.entry.Version = e.Decider.Known(&t.Table, c.ProductID), c.User, c.Count, e.Decider.versionOf(c)
 	if lic != nil {
 		e.entry.LicenseID = lic.ID
 	}
 	e.recordAudit(t)
-}
-
-// FindLicense finds the license in force for a product. If there is none, it returns the latest license along with the refusal.
-func (d Decider) FindLicense(t *Tenant, vendor core.VendorID, product core.ProductID) (*License, core.Code, string) {
-	var latest, current *License
-	several := false
-	for _, l := range t.productLicenses(product) {
-		if vendor != "" && l.VendorID != vendor {
-			continue
-		}
-		if latest == nil || l.StartMillis >= latest.StartMillis {
-			latest = l
-		}
-		if !l.InForce(d.Now) {
-			continue
-		}
-		if current != nil && current.VendorID != l.VendorID {
-			several = true
-			if current.VendorID == t.Settings.VendorOf(product) {
-				continue
-			}
-		}
-		if current != nil && current.pool == l.pool && l.AddOn {
-			continue
-		}
-		current = l
-	}
-	switch {
-	case several && current.VendorID != t.Settings.VendorOf(product):
-		return nil, core.InvalidField, core.WhySeveralVendors.In("vendor_id")
-	case current != nil:
-		return current, core.OK, ""
-	case latest != nil:
-		return latest, core.LicenseNotActive, ""
-	}
-	return nil, core.ProductNotFound, ""
 }

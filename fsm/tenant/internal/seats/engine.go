@@ -5,6 +5,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 )
 
 // Engine answers requests for seats, and runs timers. The result of a request is valid until the next one.
@@ -24,7 +25,7 @@ type Engine struct {
 }
 
 // Decider computes what a request would get and what reports show. It has no access to the ledger or the store.
-type Decider struct{ *Moment }
+type Decider struct{ *supply.Moment }
 
 // Ledger is the only writer of leases, holds and their counters. It tracks which pools need settling.
 type Ledger struct {
@@ -35,7 +36,7 @@ type Ledger struct {
 	due           poolHeap // by lower bound of their next expiry; includes idle pools
 	idle          int      // number of pools in due without leases
 	Intents       intents.Table
-	dirtyLicenses []*License
+	dirtyLicenses []*supply.License
 	dirtyLeases   []*Lease
 	liveAndDirty  int     // length of dirtyLeases when ended leases were last removed from it
 	dirtyPools    []*Pool // pools to settle at the end of this command
@@ -43,7 +44,7 @@ type Ledger struct {
 	record        stored.Lease
 }
 
-// Charges books overage records, finds them again, and adjusts them.
+// Charges books overage records.
 type Charges struct {
 	*Env
 	decider Decider
@@ -82,16 +83,13 @@ type queue struct {
 // Pools keeps each pool's leases and holds in line with its licenses and rules.
 type Pools struct {
 	*Env
+	supply.Catalog
 	decider Decider
 	ledger  *Ledger
 	meters  *meters
 	leases  *Leases
 	queue   *queue
 	refunds leaseEvents
-
-	texts       map[string]string
-	constraints map[string]*license.VersionRange
-	weights     map[license.Weights][]Weight
 }
 
 // refunds reverses charges that arose only because a crashed program still held its lease.
@@ -126,6 +124,6 @@ func New(in *Env) *Engine {
 	*e.queue = queue{Env: in, decider: e.Decider, ledger: e.Ledger, leases: e.Leases}
 	*e.Pools = Pools{Env: in, decider: e.Decider, ledger: e.Ledger, meters: e.meters, leases: e.Leases, queue: e.queue, refunds: e.refunds}
 	*e.refunds = refunds{Env: in, decider: e.Decider, ledger: e.Ledger, charges: e.Charges, meters: e.meters, leases: e.Leases, pools: e.Pools}
-	e.Pools.texts, e.Pools.constraints = map[string]string{}, map[string]*license.VersionRange{}
+
 	return e
 }

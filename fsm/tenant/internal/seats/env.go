@@ -3,27 +3,19 @@ package seats
 import (
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/charges"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// Moment is the time and the format by which the engine decides.
-type Moment struct {
-	usage.Clock
-	LeadSince int64 // clock at the latest Lead
-	Pooling   bool  // the format has a pool for each product, see format2.go
-	Format    fsm.Format
-}
-
 // Env is the environment that the host provides to the engine and keeps up to date.
 type Env struct {
-	Moment
+	supply.Moment
 	Host       Host        // nil while records are loaded, as is Store
 	Timers     timers.Heap // all timers except those of tickets
 	Tickets    timers.Heap
@@ -54,11 +46,11 @@ type Host interface {
 	CauseNumber(*Tenant, license.Cause) uint64
 
 	// Refused reports a refused checkout, whose license may be nil. Granted reports a grant to a key that has InRuns set.
-	Refused(*Tenant, *keys.Key, *license.Checkout, *License, *license.LeaseResult)
+	Refused(*Tenant, *keys.Key, *license.Checkout, *supply.License, *license.LeaseResult)
 	Granted(*Tenant, *keys.Key, *license.Checkout)
 	// OverageGranted and Charged report events that may trigger a warning.
-	OverageGranted(*License)
-	Charged(k *keys.Key, l *License, product core.ProductID, uses, minor int64)
+	OverageGranted(*supply.License)
+	Charged(k *keys.Key, l *supply.License, product core.ProductID, uses, minor int64)
 }
 
 func (e *Env) put(key []byte, r msgp.Marshaler) {
@@ -100,10 +92,10 @@ func (e *Env) auditHold(action string, h *Hold) {
 
 // describeHold initializes e.entry from a hold.
 func (e *Env) describeHold(action string, h *Hold) {
-	var lic *License
+	var lic *supply.License
 	if h.waits() {
 		p := h.pool(h.Licenses[0])
-		lic = p.leadFor(p.versionFor(h.requester))
+		lic = p.LeadFor(p.VersionFor(h.requester))
 	} else {
 		lic = h.tenant.License(h.License)
 	}
@@ -111,7 +103,7 @@ func (e *Env) describeHold(action string, h *Hold) {
 		Action: action, Result: audit.Success, KeyID: h.requester.Key.ID, LicenseID: lic.ID, ProductID: lic.ProductID,
 		User: h.User, Hostname: h.Hostname, Count: h.Seats(), OverageCount: h.Overage, Version: h.Version,
 	}
-	if w, _, _ := lic.pool.weigh(h.requester); w != nil && h.IsTicket() {
+	if w, _, _ := PoolOf(lic).Weigh(h.requester); w != nil && h.IsTicket() {
 		e.entry.ProductID, e.entry.Count, e.entry.Units = w.ProductID, h.Count, h.Count*w.Units
 	}
 }
@@ -125,11 +117,11 @@ func (e *Env) NextNumber(t *Tenant) uint64 {
 
 // The work budget and its costs are in units of roughly 100 ns.
 const (
-	DefaultBudget = 60_000 // of a command, and of the timers before an entry
-	ChangeCost    = 50     // of changing a lease or a hold
-	ScanCost      = 20_000 // of opening and reading scans
-	ReadCost      = 20     // of reading a record
-	endedCost     = 200    // of looking an ended lease up
-	quoteCost     = 15     // of quoting a want whose rules are already matched
-	ScanShare     = 10     // items of an in-memory list that one unit pays to scan
+	DefaultBudget = 60_000           // of a command, and of the timers before an entry
+	ChangeCost    = 50               // of changing a lease or a hold
+	ScanCost      = 20_000           // of opening and reading scans
+	ReadCost      = charges.ReadCost // of reading a record
+	endedCost     = 200              // of looking an ended lease up
+	quoteCost     = 15               // of quoting a want whose rules are already matched
+	ScanShare     = 10               // items of an in-memory list that one unit pays to scan
 )

@@ -23,7 +23,7 @@ func (p *Pool) running(product core.ProductID) int64 {
 	if ix := p.index; ix != nil {
 		running, weighed = ix.running[product], ix.weighed
 	}
-	if product == p.lead.ProductID {
+	if product == p.Lead().ProductID {
 		return p.seats.InUse() - weighed
 	}
 	return running
@@ -31,7 +31,7 @@ func (p *Pool) running(product core.ProductID) int64 {
 
 // excess returns how many seats of a product are in use in a pool beyond what its licenses in force allow.
 func (p *Pool) excess(product core.ProductID) int64 {
-	switch units, excess := p.unitsOf(product), p.seats.InUse()-p.limit.Total; {
+	switch units, excess := p.UnitsOf(product), p.seats.InUse()-p.Limit().Total; {
 	case units == 0:
 		return p.running(product)
 	case excess > 0:
@@ -43,14 +43,14 @@ func (p *Pool) excess(product core.ProductID) int64 {
 // roomFor returns how many more seats of a product fit in the pool, given the number of pool seats taken. In a suite, the seats of
 // other products may be shared.
 func (p *Pool) roomFor(product core.ProductID, taken int64) int64 {
-	units := p.unitsOf(product)
+	units := p.UnitsOf(product)
 	if units == 0 {
 		return 0
 	}
-	if p.lead.Seats.Share != core.ShareNone {
+	if p.Lead().Seats.Share != core.ShareNone {
 		taken -= max(0, p.seats.InUse()-p.running(product)*units)
 	}
-	return max(0, p.limit.Total-taken) / units
+	return max(0, p.Limit().Total-taken) / units
 }
 
 // besideExcess refuses a quote whose seats are needed for its product's excess, or for an earlier ticket that waits for the excess to end.
@@ -91,12 +91,12 @@ func (p *Pool) besideExcess(w *want, q quote, own []*Hold, before *ahead) quote 
 
 // waitsForExcess reports whether an earlier ticket waits for the excess of the product that a want would get.
 func (a *ahead) waitsForExcess(p *Pool, w *want) bool {
-	return a.behindExcess != nil && a.behindExcess[p.productFor(w.Requester)]
+	return a.behindExcess != nil && a.behindExcess[p.ProductFor(w.Requester)]
 }
 
 // markSiblings marks dirty the pools that may have kept room for a lease that is about to end.
 func (lg *Ledger) markSiblings(l *Lease) {
-	if p := l.pool; p.seats.InUse() > p.limit.Total || p.unitsOf(l.Product()) == 0 {
+	if p := l.pool; p.seats.InUse() > p.Limit().Total || p.UnitsOf(l.Product()) == 0 {
 		for _, other := range p.siblings(l.Product()) {
 			lg.markDirty(other)
 		}
@@ -105,7 +105,7 @@ func (lg *Ledger) markSiblings(l *Lease) {
 
 // markAllSiblings marks dirty the sibling pools for every product that runs in a pool whose licenses have changed.
 func (lg *Ledger) markAllSiblings(p *Pool) {
-	products := []core.ProductID{p.lead.ProductID}
+	products := []core.ProductID{p.Lead().ProductID}
 	if p.index != nil {
 		products = append(products, slices.Sorted(maps.Keys(p.index.running))...)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -36,7 +37,7 @@ func (lg *Ledger) recountAtOnce(p *Pool) {
 	for _, l := range leases {
 		l.untrack()
 	}
-	own := slices.DeleteFunc(ix.holds.Copied(), func(h *Hold) bool { return h.waits() && h.Licenses[0] != p.number })
+	own := slices.DeleteFunc(ix.holds.Copied(), func(h *Hold) bool { return h.waits() && h.Licenses[0] != p.Number() })
 	for _, h := range own {
 		h.untrack()
 	}
@@ -80,8 +81,8 @@ func rekeyShares(leases []*Lease) {
 }
 
 // absorbHolders moves the leases and holds of a license's own pool into another.
-func (lg *Ledger) absorbHolders(p *Pool, l *License) {
-	from := l.pool
+func (lg *Ledger) absorbHolders(p *Pool, l *supply.License) {
+	from := PoolOf(l)
 	ix := from.indexed()
 	holds, leases := ix.holds.Copied(), slices.SortedFunc(slices.Values(from.leases), oldestFirst)
 	for _, h := range holds {
@@ -101,16 +102,13 @@ func (lg *Ledger) absorbHolders(p *Pool, l *License) {
 		lg.dropIdle(from)
 	}
 	p.seats.Commit, p.seats.Overage, p.watched = p.seats.Commit+from.seats.Commit, p.seats.Overage+from.seats.Overage, p.watched+from.watched
-	l.pool = p
+	p.Take(l)
 	for _, h := range holds {
 		h.leaveRepeated()
 		lg.keepHold(h)
 	}
 	lg.Budget -= (len(holds) + len(leases)) * ChangeCost
 }
-
-// PooledFormat is the first format with one pool for each product.
-const PooledFormat = 3
 
 // TimeMerging sets the timer that merges a tenant's per-license pools in steps. A command that needs a pool merges it at once.
 func (ps *Pools) TimeMerging(t *Tenant) {
@@ -124,7 +122,7 @@ func (ps *Pools) TimeMerging(t *Tenant) {
 // mergeSome merges pools of a tenant while there is work budget left.
 func (ps *Pools) mergeSome(t *Tenant) {
 	for _, l := range t.LicenseByNumber {
-		if !l.pool.pooled {
+		if !PoolOf(l).Merged() {
 			ps.merge(l)
 			ps.Budget -= ChangeCost
 			if ps.Budget <= 0 {
@@ -134,30 +132,25 @@ func (ps *Pools) mergeSome(t *Tenant) {
 	}
 }
 
-// line returns the licenses with the same vendor and product as l.
-func (l *License) line() []*License {
-	return slices.DeleteFunc(slices.Clone(l.tenant.Products[l.ProductID]), func(o *License) bool { return o.VendorID != l.VendorID })
-}
-
 // merge puts the licenses of a vendor's product in one pool: their merged pool if there is one, or else that of the license in force.
 // A stored pool record marks the pool as merged.
-func (ps *Pools) merge(l *License) {
-	line := l.line()
-	main := slices.MinFunc(line, func(a, b *License) int {
-		return cmp.Or(container.TrueFirst(a.pool.pooled, b.pool.pooled), container.TrueFirst(a.InForce(ps.Now), b.InForce(ps.Now)),
+func (ps *Pools) merge(l *supply.License) {
+	line := l.SameProduct()
+	main := slices.MinFunc(line, func(a, b *supply.License) int {
+		return cmp.Or(container.TrueFirst(PoolOf(a).Merged(), PoolOf(b).Merged()), container.TrueFirst(a.InForce(ps.Now), b.InForce(ps.Now)),
 			container.TrueFirst(a.StartMillis <= ps.Now, b.StartMillis <= ps.Now), container.TrueFirst(!a.Over(ps.Now), !b.Over(ps.Now)), cmp.Compare(b.StartMillis, a.StartMillis))
 	})
-	p := main.pool
-	var was []effectiveTerms
-	if p.pooled {
-		was = p.effectiveTerms()
+	p := PoolOf(main)
+	var was []supply.EffectiveTerms
+	if p.Merged() {
+		was = p.EffectiveTerms()
 	} else if mt := p.meter(); mt != nil {
 		mt.run(ps.Now)
 		mt.Seats = p.countedSeats("")
 	}
-	loose := slices.DeleteFunc(slices.Clone(line), func(one *License) bool { return one.pool.pooled })
+	loose := slices.DeleteFunc(slices.Clone(line), func(one *supply.License) bool { return PoolOf(one).Merged() })
 	for _, one := range loose {
-		if one.pool != p {
+		if PoolOf(one) != p {
 			ps.absorb(p, one)
 		}
 		if one.Over(ps.Now) { // its grace starts at the merge
@@ -165,42 +158,34 @@ func (ps *Pools) merge(l *License) {
 			ps.ledger.storeLicense(one)
 		}
 	}
-	p.unite(line, len(loose))
+	p.Unite(line)
+	p.tenant.unpooled -= len(loose)
 	if mt := p.meter(); mt != nil {
 		ps.meters.storeMeter(mt)
 	}
 	ps.refresh(p, was)
 	ps.ledger.keepPool(p)
-	ps.TimeMerging(l.tenant)
-}
-
-// unite makes p the pool of all licenses in line. loose is how many of them had their own pool.
-func (p *Pool) unite(line []*License, loose int) {
-	for _, l := range line {
-		l.pool = p
-	}
-	p.licenses, p.pooled = line, true
-	p.tenant.unpooled -= loose
+	ps.TimeMerging(TenantOf(l))
 }
 
 // absorb moves the contents of the pool of l, which is not in force, into p.
-func (ps *Pools) absorb(p *Pool, l *License) {
-	from := l.pool
+func (ps *Pools) absorb(p *Pool, l *supply.License) {
+	from := PoolOf(l)
 	if ix := from.index; l.Usage.Recent == nil && (ix == nil || ix.holds.Size+len(ix.named) == 0) { // it has never been used
 		p.watched += from.watched
 		return
 	}
 	for _, mt := range ps.meters.closeMeters(from) {
 		if from.Metering.Unit == p.Metering.Unit && p.indexed().meters[mt.Person] == nil { // its period goes on
-			mt.pool, mt.License = p, p.number
+			mt.pool, mt.License = p, p.Number()
 			mt.admit()
 			ps.meters.storeMeter(mt)
 		}
 	}
 	ps.ledger.absorbHolders(p, l)
 	ps.absorbNames(p, from, l.Over(ps.Now))
-	l.tenant.rekeyHolders(from, p)
-	ps.Budget -= len(l.tenant.credits) + len(l.tenant.openCharges)
+	TenantOf(l).rekeyHolders(from, p)
+	ps.Budget -= len(TenantOf(l).credits) + len(TenantOf(l).openCharges)
 }
 
 // leaveRepeated takes an untracked ticket out of all but one of its places in the same pool.
@@ -251,7 +236,7 @@ func (t *Tenant) rekeyHolders(from, to *Pool) {
 // MergeProduct merges the pools of a product, before its rules change.
 func (ps *Pools) MergeProduct(t *Tenant, product core.ProductID) {
 	for _, l := range t.Products[product] {
-		if ps.Pooling && !l.pool.pooled {
+		if ps.Pooling && !PoolOf(l).Merged() {
 			ps.merge(l)
 		}
 	}

@@ -4,70 +4,18 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A lease that no license in force takes over is extended and metered until the grace of its own license is over.
 
-// noteEnd updates EndedMillis after the license has been revised.
-func (l *License) noteEnd(clock int64, before *license.License) {
-	switch {
-	case !l.Over(clock):
-		l.EndedMillis = 0
-	case l.Status == core.LicenseRevoked && before.Status != core.LicenseRevoked, before.AutoRenew && before.Status != core.LicenseRevoked:
-		l.EndedMillis = clock
-	default:
-		l.EndedMillis = before.EndedMillis
-	}
-}
-
-// GraceEnd returns when a license's grace is over, if it is revoked or runs to its end.
-func (l *License) GraceEnd() int64 {
-	if l.Status == core.LicenseRevoked {
-		return l.EndedMillis + l.Seats.RevocationGrace.Or(core.RevocationGrace).Milliseconds()
-	}
-	return max(l.EndMillis, l.EndedMillis) + l.Seats.ExpiryGrace.Or(core.ExpiryGrace).Milliseconds()
-}
-
-// graceEndAfter returns when the grace of one of the pool's ended licenses is next over, if the pool counts hours.
-func (p *Pool) graceEndAfter(at int64) int64 {
-	next := calendar.Never
-	for _, l := range p.licenses {
-		if p.pooled && p.Metering.Unit == core.UnitSeatHour && l.Over(at) && l.GraceEnd() > at {
-			next = min(next, l.GraceEnd())
-		}
-	}
-	return next
-}
-
-// EndedAt returns the end time of a license that is over.
-func (l *License) EndedAt() int64 {
-	if l.Status == core.LicenseRevoked && !l.Ended(l.EndedMillis) {
-		return l.EndedMillis
-	}
-	return l.EndMillis
-}
-
-// sellsOverage reports whether a license has overage that is priced in its pool's metering unit.
-func (l *License) sellsOverage() bool {
-	return l.Total > l.CommitQty && l.Seats.Metering.Unit == l.pool.Metering.Unit
-}
-
-// meters reports whether a meter of time charges a license's overage at a time.
-func (l *License) meters(at int64) bool {
-	if !l.pool.pooled {
-		return l.InForce(at)
-	}
-	return l.sellsOverage() && (l.InForce(at) || l.Status != core.LicenseSuspended && l.Over(at) && at < l.GraceEnd())
-}
-
 // ending returns the lease's ended license whose grace is over first, or nil if none has ended.
-func (l *Lease) ending(clock int64) (first *License) {
+func (l *Lease) ending(clock int64) (first *supply.License) {
 	for _, s := range l.allocations() {
-		if lic := l.pool.tenant.License(s.License); !lic.serving && lic.Over(clock) && (first == nil || lic.GraceEnd() < first.GraceEnd()) {
+		if lic := l.pool.tenant.License(s.License); !lic.Serving() && lic.Over(clock) && (first == nil || lic.GraceEnd() < first.GraceEnd()) {
 			first = lic
 		}
 	}
@@ -76,13 +24,13 @@ func (l *Lease) ending(clock int64) (first *License) {
 
 // sharedEnding is like ending, for the seats that l shares from other leases. Those seats pass to l when the other leases end,
 // and stay usable if a license has room for them.
-func (l *Lease) sharedEnding(clock int64) *License {
+func (l *Lease) sharedEnding(clock int64) *supply.License {
 	if !l.tracked || l.extra.Shared == 0 {
 		return nil
 	}
-	hasRoom := func(lic *License) bool { return lic.roomBeside(lic.seats).Commit >= l.extra.Shared }
+	hasRoom := func(lic *supply.License) bool { return lic.RoomBeside(lic.InUse).Commit >= l.extra.Shared }
 	ix, key := l.pool.index, l.extra.ShareKey
-	if owners := ix.lapsing[key]; owners != nil && ix.shares[key].seats-owners.seats < l.seats() && !slices.ContainsFunc(l.pool.force, hasRoom) {
+	if owners := ix.lapsing[key]; owners != nil && ix.shares[key].seats-owners.seats < l.seats() && !slices.ContainsFunc(l.pool.InForce(), hasRoom) {
 		return owners.oldest().ending(clock)
 	}
 	return nil
@@ -93,16 +41,16 @@ func (l *Lease) sharedEnding(clock int64) *License {
 func (lg *Ledger) noteSurplus(l *Lease) {
 	p, was := l.pool, l.extra != nil && l.extra.Surplus != 0
 	dropped := l.dropped(lg.Now)
-	if !p.timed() && !was && !dropped || p.Work != stored.WorkNone || l.Borrowed() {
+	if !p.Timed() && !was && !dropped || p.Work != stored.WorkNone || l.Borrowed() {
 		return
 	}
 	beyond := dropped || slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool {
 		lic := p.tenant.License(s.License)
-		staying := lic.seats.Commit - lic.surplus
+		staying := lic.InUse.Commit - lic.Surplus
 		if was {
 			staying += s.Commit
 		}
-		return p.timed() && (lic.serving || was && lic.Status == core.LicenseSuspended) && s.Commit > 0 && staying > lic.CommitQty
+		return p.Timed() && (lic.Serving() || was && lic.Status == core.LicenseSuspended) && s.Commit > 0 && staying > lic.CommitQty
 	})
 	if beyond != was {
 		lg.changeLease(l, func(x *stored.Extra) {
@@ -135,12 +83,12 @@ func (l *Lease) pastGrace(clock int64) string {
 }
 
 // leftBehindBy returns the first of a lease's licenses, or of their last successors, that ends by the given time and may leave it orphaned.
-func (l *Lease) leftBehindBy(at int64) (first *License) {
-	if !l.pool.pooled || l.Borrowed() {
+func (l *Lease) leftBehindBy(at int64) (first *supply.License) {
+	if !l.pool.Merged() || l.Borrowed() {
 		return nil
 	}
 	for _, s := range l.allocations() {
-		if lic := l.pool.tenant.License(s.License).lastSuccessor(); lic.placeEnds() <= at && !l.roomAfter(lic) {
+		if lic := l.pool.tenant.License(s.License).LastSuccessor(); lic.PlaceEnds() <= at && !l.roomAfter(lic) {
 			first, at = lic, lic.EndMillis
 		}
 	}
@@ -148,24 +96,24 @@ func (l *Lease) leftBehindBy(at int64) (first *License) {
 }
 
 // roomAfter reports whether the licenses that fit the lease have room for all seats that must be reassigned when lic ends.
-func (l *Lease) roomAfter(lic *License) bool {
+func (l *Lease) roomAfter(lic *supply.License) bool {
 	var room, overageRoom, overage int64 // room for any seat; room for overage only; overage seats to reassign
 	p, forDecliners := l.pool, int64(0)
-	declines, capped := p.timed() && l.declinesOverage(), len(p.tenant.Settings.Caps) > 0
-	for _, next := range p.licenses {
-		forDecliners -= next.declining + next.borrowed
+	declines, capped := p.Timed() && l.declinesOverage(), len(p.tenant.Settings.Caps) > 0
+	for _, next := range p.Licenses() {
+		forDecliners -= next.Declining + next.Borrowed
 		switch {
 		case !next.InForce(lic.EndMillis):
-			room, overage = room-next.seats.InUse(), overage+next.seats.Overage
-		case !next.covers(l.licensedVersion()), next.list() != lic.list() && !next.includes(l.requester()):
-		case next.Seats.NamedUsers > 0 && !lic.namesPassTo(next) && next.wouldName(l.requester().User):
+			room, overage = room-next.InUse.InUse(), overage+next.InUse.Overage
+		case !next.Covers(l.licensedVersion()), includeList(next) != includeList(lic) && !includes(next, l.requester()):
+		case next.Seats.NamedUsers > 0 && !lic.NamesPassTo(next) && wouldName(next, l.requester().User):
 		case declines && (capped || p.tenant.Settings.DenyOverage):
-			room, forDecliners = room+max(0, next.CommitQty-next.seats.InUse()), forDecliners+next.CommitQty
-		case (lic.AddOn || next.AddOn) && (!p.timed() || capped):
-			committed := max(0, next.CommitQty-next.seats.InUse())
-			room, overageRoom = room+committed, overageRoom+max(0, next.Total-next.seats.InUse()-committed)
+			room, forDecliners = room+max(0, next.CommitQty-next.InUse.InUse()), forDecliners+next.CommitQty
+		case (lic.AddOn || next.AddOn) && (!p.Timed() || capped):
+			committed := max(0, next.CommitQty-next.InUse.InUse())
+			room, overageRoom = room+committed, overageRoom+max(0, next.Total-next.InUse.InUse()-committed)
 		default:
-			room, forDecliners = room+max(0, next.Total-next.seats.InUse()), forDecliners+next.CommitQty
+			room, forDecliners = room+max(0, next.Total-next.InUse.InUse()), forDecliners+next.CommitQty
 		}
 	}
 	return room+min(overageRoom, overage) >= 0 && (!declines || forDecliners >= 0)
@@ -174,17 +122,17 @@ func (l *Lease) roomAfter(lic *License) bool {
 // goesOnAt reports whether a renewal that changes the weight or the pool of a lease's product has room for all of the product's leases.
 func (l *Lease) goesOnAt(at int64) bool {
 	p, product, room := l.pool, l.Product(), int64(0)
-	if p.unitsAt(l, at) == l.units() {
+	if p.UnitsAt(l.Product(), l.version(), at) == l.units() {
 		return false
 	}
 	for _, one := range append(p.siblings(product), p) {
 		var seats int64
-		for _, lic := range one.licenses {
-			if lic.InForce(at) && lic.covers(l.licensedVersion()) && (lic.Seats.NamedUsers == 0 || l.license.namesPassTo(lic)) {
-				seats += min(lic.Total, lic.CommitQty+p.seats.Overage*one.unitsAt(l, at)/l.units())
+		for _, lic := range one.Licenses() {
+			if lic.InForce(at) && lic.Covers(l.licensedVersion()) && (lic.Seats.NamedUsers == 0 || l.license.NamesPassTo(lic)) {
+				seats += min(lic.Total, lic.CommitQty+p.seats.Overage*one.UnitsAt(l.Product(), l.version(), at)/l.units())
 			}
 		}
-		if units := one.unitsAt(l, at); units > 0 && one == p {
+		if units := one.UnitsAt(l.Product(), l.version(), at); units > 0 && one == p {
 			room += seats / units
 		} else if units > 0 {
 			room += max(0, seats-one.seats.InUse()) / units

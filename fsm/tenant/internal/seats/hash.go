@@ -46,7 +46,7 @@ func (t *Tenant) HashSeats(h *txn.Hasher) {
 	}
 	t.Rules.Hash(h)
 	for p := range t.Pools() {
-		if p.pooled {
+		if p.Merged() {
 			h.Add(&p.Pool)
 		}
 		if p.index != nil {

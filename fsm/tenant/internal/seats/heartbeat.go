@@ -5,6 +5,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -43,7 +44,7 @@ func (e *Engine) mayExtend(action string, l *Lease, c *license.Caller) bool {
 	e.Pools.reassign(l)
 	e.Pools.demoteOthers(l)
 	e.Pools.transfer(l)
-	if p := l.pool; p.timed() && len(p.index.overage) > 0 && p.tenant.spansPools() && l.ownSeats() > 0 && (l.orPlain().Person == "" || l.extra.Exempt > 0) {
+	if p := l.pool; p.Timed() && len(p.index.overage) > 0 && p.tenant.spansPools() && l.ownSeats() > 0 && (l.orPlain().Person == "" || l.extra.Exempt > 0) {
 		e.Pools.relieve(l)
 	}
 	e.Ledger.noteSurplus(l)
@@ -145,7 +146,7 @@ func (e *Engine) ownLease(t *Tenant, action string, c *license.Caller, id core.L
 }
 
 // refuseLease records the refusal of a known key and sets the reply.
-func (e *Engine) refuseLease(t *Tenant, action string, k *keys.Key, c *license.Caller, id core.LeaseID, lic *License, x *stored.Extra, code core.Code, layer core.Layer) {
+func (e *Engine) refuseLease(t *Tenant, action string, k *keys.Key, c *license.Caller, id core.LeaseID, lic *supply.License, x *stored.Extra, code core.Code, layer core.Layer) {
 	e.Ledger.countRefusal(lic, code)
 	e.describeCaller(action, code, k, c)
 	e.entry.LeaseID = id

@@ -4,17 +4,18 @@ import (
 	"maps"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 )
 
-// list returns the include rules of a license, or else of the one that it renews. A main license also renews one after a gap.
-func (l *License) list() *rules.List {
-	lists, before := l.pool.rules().Lists, l.predecessor
+// includeList returns the include rules of a license, or else of the one that it renews. A main license also renews one after a gap.
+func includeList(l *supply.License) *rules.List {
+	lists, before := PoolOf(l).rules().Lists, l.Predecessor()
 	if list, own := lists[l.ID]; own || lists == nil {
 		return list
 	}
 	if before == nil && !l.AddOn {
-		for _, o := range l.pool.licenses {
-			if !o.AddOn && o.number < l.number && o.StartMillis <= l.StartMillis {
+		for _, o := range PoolOf(l).Licenses() {
+			if !o.AddOn && o.Number() < l.Number() && o.StartMillis <= l.StartMillis {
 				before = o
 			}
 		}
@@ -22,20 +23,20 @@ func (l *License) list() *rules.List {
 	if before == nil {
 		return nil
 	}
-	return before.list()
+	return includeList(before)
 }
 
 // includes reports whether a license's include rules admit a requester, who would take no named place that other licenses keep.
-func (l *License) includes(a *rules.Requester) bool {
-	p, in := l.pool, l.pool.scope()
+func includes(l *supply.License, a *rules.Requester) bool {
+	p, in := PoolOf(l), PoolOf(l).scope()
 	if p.rules().Lists == nil {
 		return true
 	}
 	var kept rules.Places
-	for _, o := range p.force {
-		if o != l && l.wouldName(a.User) {
-			kept.Add(in, a, o.list(), int(o.Seats.NamedUsers))
+	for _, o := range p.InForce() {
+		if o != l && wouldName(l, a.User) {
+			kept.Add(in, a, includeList(o), int(o.Seats.NamedUsers))
 		}
 	}
-	return l.list().Includes(in, a) && !kept.Need(in, p.places()-len(p.index.named), maps.Keys(p.index.named), len(p.index.named))
+	return includeList(l).Includes(in, a) && !kept.Need(in, p.places()-len(p.index.named), maps.Keys(p.index.named), len(p.index.named))
 }

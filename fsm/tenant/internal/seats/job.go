@@ -158,7 +158,7 @@ func (qu *queue) planInOrder(job []*attempt) (plan []placing, lacking *attempt) 
 			return plan, a
 		}
 		scope.grant(p, &a.want, &q)
-		scope.charge(p, a.Key, qu.Month(), q.uses, qu.decider.priciest(p.tenant, q.allocations, q.uses))
+		scope.charge(p, a.Key, qu.Month(), q.uses, qu.decider.Priciest(&p.tenant.Table, q.allocations, q.uses))
 		plan = append(plan, placing{p, q})
 	}
 	return plan, nil
@@ -166,7 +166,7 @@ func (qu *queue) planInOrder(job []*attempt) (plan []placing, lacking *attempt) 
 
 // sharesEarlier reports whether an earlier part of an attempt's job has seats of a pool that it can share, unless that is for a fallback.
 func (a *attempt) sharesEarlier(p *Pool) bool {
-	return a.Products != nil && p.servesAs(a.Requester, a.Products[0]) &&
+	return a.Products != nil && p.ServesAs(a.Requester, a.Products[0]) &&
 		slices.ContainsFunc(a.earlier, func(one placing) bool { return one.pool == p && one.shareKey != "" })
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -16,7 +17,7 @@ import (
 type Lease struct {
 	id      uint64
 	pool    *Pool
-	license *License // the license that serves it, or the first of several
+	license *supply.License // the license that serves it, or the first of several
 	key     *keys.Key
 	extra   *stored.Extra // nil: a plain lease
 
@@ -167,8 +168,8 @@ func (t *Tenant) publicRecord(r *stored.Lease) license.Lease {
 }
 
 // showExtra completes the public view of a lease. On entry, to.Count must be the lease's own seats. x may be nil.
-func showExtra(x *stored.Extra, lic *License, to *license.Lease) {
-	attributes := lic.attributes()
+func showExtra(x *stored.Extra, lic *supply.License, to *license.Lease) {
+	attributes := lic.Attributes()
 	if x == nil {
 		if attributes != "" {
 			to.Extra = &license.LeaseExtra{Attributes: attributes}
@@ -186,7 +187,7 @@ func showExtra(x *stored.Extra, lic *License, to *license.Lease) {
 		Project: x.Project, SharedCount: x.Shared, Borrowed: x.Borrowed, IdleMillis: x.IdleMillis, Shortened: x.Shortened, Machine: x.Machine, Attributes: attributes,
 	}
 	for _, s := range x.Allocations {
-		to.Extra.Parts = append(to.Extra.Parts, license.LeasePart{LicenseID: lic.tenant.License(s.License).ID, Count: s.Commit + s.Overage, OverageCount: s.Overage})
+		to.Extra.Parts = append(to.Extra.Parts, license.LeasePart{LicenseID: TenantOf(lic).License(s.License).ID, Count: s.Commit + s.Overage, OverageCount: s.Overage})
 	}
 	if w := x.Weighed; w != nil {
 		to.Extra.Pool, to.Extra.Units = lic.ProductID, to.Count
@@ -203,7 +204,7 @@ func (d Decider) warnOfEnd(l *Lease, to *license.Lease) {
 	if lic == nil {
 		lic = l.leftBehindBy(d.Now + core.EndWarning.Milliseconds())
 	}
-	if last := l.pool.last; lic == nil && last != nil && last.EndMillis-d.Now <= core.EndWarning.Milliseconds() {
+	if last := l.pool.Last; lic == nil && last != nil && last.EndMillis-d.Now <= core.EndWarning.Milliseconds() {
 		lic = last
 	}
 	if lic != nil && !lic.Over(d.Now) && l.pool.tenant.spansPools() && l.goesOnAt(lic.EndMillis) {

@@ -33,7 +33,7 @@ func (ls *Leases) setIdle(l *Lease, idle bool) {
 
 // reallocate replaces a live lease's allocations, keeping its number of seats.
 func (ls *Leases) reallocate(l *Lease, allocations []stored.Allocation) {
-	if retyped := stored.Sum(allocations).Commit != int64(l.commit); l.tracked && (retyped || !l.pool.pooled) {
+	if retyped := stored.Sum(allocations).Commit != int64(l.commit); l.tracked && (retyped || !l.pool.Merged()) {
 		ls.meters.stopCounting(l, ls.Now)
 	}
 	ls.ledger.reallocate(l, allocations)
@@ -88,7 +88,7 @@ func (ls *Leases) reclaimLease(l *Lease) {
 
 // collect ends a pool's overdue leases and returns how many. In a merged pool, ExpireBatch and the work budget limit their number.
 func (ls *Leases) collect(p *Pool, now int64) (ended int, err error) {
-	for len(p.leases) > 0 && p.leases[0].bound <= now && (ended < ExpireBatch && (ended == 0 || ls.Budget > 0) || !p.pooled) {
+	for len(p.leases) > 0 && p.leases[0].bound <= now && (ended < ExpireBatch && (ended == 0 || ls.Budget > 0) || !p.Merged()) {
 		stale := ls.ledger.raise(p)
 		if !stale {
 			if err := ls.expire(p.leases[0], nil); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -60,14 +61,14 @@ func (lg *Ledger) reallocate(l *Lease, allocations []stored.Allocation) {
 	l.untrack()
 	lg.move(l, allocations)
 	l.takenOver = max(0, l.takenOver+l.commit-commit)
-	if l.pool.pooled {
+	if l.pool.Merged() {
 		lg.markDirty(l.pool)
 	}
-	if l.pool.timed() && l.commit < commit {
+	if l.pool.Timed() && l.commit < commit {
 		x := l.extras()
 		x.Demoted, x.DemotedMillis = l.demoted()+int64(commit-l.commit), lg.Now
 	}
-	if x := l.extra; x != nil && l.pool.timed() {
+	if x := l.extra; x != nil && l.pool.Timed() {
 		x.Uncounted = min(x.Uncounted, int64(l.overage))
 	}
 	if l.extra != nil || l.pool.index != nil {
@@ -164,14 +165,15 @@ func (t *Tenant) link(l *Lease) {
 }
 
 // grant creates the lease. x may be nil.
-func (lg *Ledger) grant(t *Tenant, k *keys.Key, lic *License, c *license.Checkout, commit, overage int64, x *stored.Extra) *Lease {
+func (lg *Ledger) grant(t *Tenant, k *keys.Key, lic *supply.License, c *license.Checkout, commit, overage int64, x *stored.Extra) *Lease {
 	t.LeaseSequence++
-	t.use(k, lic)
+	t.Keys.Usual = k
+	t.Use(lic)
 	if k.InRuns {
 		lg.Host.Granted(t, k, c)
 	}
 	l := &Lease{
-		id: t.LeaseSequence, pool: lic.pool, license: lic, key: k,
+		id: t.LeaseSequence, pool: PoolOf(lic), license: lic, key: k,
 		user: c.User, hostname: c.Caller.Hostname, fingerprint: c.Caller.Fingerprint, notes: notesOf(string(c.Metadata), lg.decider.versionOf(c)),
 		issued: lg.Now, expires: firstExpiry(lg.Now, c.TTLMillis), ttl: int32(c.TTLMillis),
 		intent: c.Intent, byClient: c.IntentByClient, bodyHash: c.BodyHash,
@@ -181,7 +183,7 @@ func (lg *Ledger) grant(t *Tenant, k *keys.Key, lic *License, c *license.Checkou
 		l.expires = 0
 		lg.lend(l, c.Options.BorrowMillis)
 	}
-	if p := l.pool; l.ttl > p.LongestTTL && p.pooled && !l.Borrowed() {
+	if p := l.pool; l.ttl > p.LongestTTL && p.Merged() && !l.Borrowed() {
 		p.LongestTTL = l.ttl
 		lg.keepPool(p)
 	}
@@ -212,11 +214,11 @@ func (lg *Ledger) grant(t *Tenant, k *keys.Key, lic *License, c *license.Checkou
 func (lg *Ledger) lend(l *Lease, millis int64) {
 	p, now := l.pool, lg.Now
 	until := now + millis
-	if !p.pooled && l.license.EndMillis > now {
+	if !p.Merged() && l.license.EndMillis > now {
 		until = min(until, l.license.EndMillis)
 	}
 	lg.extendTo(l, lg.decider.lendable(l, until))
-	l.extra.Shortened = p.pooled && l.expires < now+millis
+	l.extra.Shortened = p.Merged() && l.expires < now+millis
 }
 
 // move replaces an untracked lease's allocations and updates the counters of its licenses.
@@ -226,7 +228,7 @@ func (lg *Ledger) move(l *Lease, allocations []stored.Allocation) {
 	l.assign(allocations)
 	lg.occupy(l, 1)
 	lg.touchLease(l)
-	if l.pool.pooled {
+	if l.pool.Merged() {
 		lg.countPeaks(l, false)
 		for _, s := range before {
 			lg.uncountHandedOver(l.pool.tenant.License(s.License))
@@ -236,7 +238,7 @@ func (lg *Ledger) move(l *Lease, allocations []stored.Allocation) {
 
 // passToSuccessors lets the seats of a live lease pass to the successors of their licenses.
 func (lg *Ledger) passToSuccessors(l *Lease) {
-	allocations, changed := l.pool.tenant.inherited(l.allocations())
+	allocations, changed := l.pool.tenant.Inherited(l.allocations())
 	if !changed {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -52,7 +53,7 @@ func (l *Lease) untrack() {
 func (p *Pool) add(allocations []stored.Allocation, sign int64) {
 	for _, s := range allocations {
 		l := p.tenant.License(s.License)
-		l.seats.Commit, l.seats.Overage = l.seats.Commit+sign*s.Commit, l.seats.Overage+sign*s.Overage
+		l.InUse.Commit, l.InUse.Overage = l.InUse.Commit+sign*s.Commit, l.InUse.Overage+sign*s.Overage
 		p.seats.Commit, p.seats.Overage = p.seats.Commit+sign*s.Commit, p.seats.Overage+sign*s.Overage
 	}
 }
@@ -71,17 +72,17 @@ func (ix *poolIndex) count(l *Lease, sign int64) {
 		ix.borrowed += sign * int64(l.commit)
 		ix.lent.Place(l, sign, oldestFirst)
 		for _, s := range l.allocations() {
-			l.pool.tenant.License(s.License).borrowed += sign * s.Commit
+			l.pool.tenant.License(s.License).Borrowed += sign * s.Commit
 		}
 	}
 	if x.Declines && !x.Borrowed {
 		for _, s := range l.allocations() {
-			l.pool.tenant.License(s.License).declining += sign * s.Commit
+			l.pool.tenant.License(s.License).Declining += sign * s.Commit
 		}
 	}
 	if x.Surplus != 0 {
 		for _, s := range l.allocations() {
-			l.pool.tenant.License(s.License).surplus += sign * s.Commit
+			l.pool.tenant.License(s.License).Surplus += sign * s.Commit
 		}
 	}
 	if x.IdleMillis != 0 {
@@ -100,7 +101,7 @@ func (ix *poolIndex) count(l *Lease, sign int64) {
 			paying := len(ix.overage) > 0
 			container.PlaceUnder(ix.overage, last[0].License, l, sign, oldestFirst)
 			if t := l.pool.tenant; paying != (len(ix.overage) > 0) {
-				t.paying = container.Placed(t.paying, l.pool, sign, func(a, b *Pool) int { return cmp.Compare(a.number, b.number) })
+				t.paying = container.Placed(t.paying, l.pool, sign, byPoolNumber)
 			}
 		}
 	}
@@ -110,7 +111,7 @@ func (ix *poolIndex) count(l *Lease, sign int64) {
 	if x.Counting {
 		addToSet(ix.counting, x.Person, l, l.countedSeats(), sign)
 		for _, s := range l.allocations() {
-			l.pool.tenant.License(s.License).counting += sign * s.Overage
+			l.pool.tenant.License(s.License).Counting += sign * s.Overage
 		}
 	}
 	if x.Orphaned {
@@ -210,7 +211,7 @@ func addToSet(sets map[string]*leaseSet, key string, l *Lease, seats, sign int64
 // countRules sets the rule usage in x for the own seats of an untracked lease.
 func countRules(x *stored.Extra, p *Pool, f *rules.Match, commit, overage int64) {
 	x.RuleUses, x.Standby, x.Generation = p.index.ruleUsesFor(f, commit, overage), nil, 0
-	if p.pooled && commit+overage > stored.ReservedIn(x.RuleUses) {
+	if p.Merged() && commit+overage > stored.ReservedIn(x.RuleUses) {
 		x.Standby = f.Reserves
 	}
 	if len(x.RuleUses)+len(x.Standby) > 0 {
@@ -232,7 +233,7 @@ func (lg *Ledger) dropRuleUses(p *Pool) {
 // accrue brings a license's counters up to the clock. It must run before the license changes:
 // it adds up seat time, and if a month, day or hour has ended, closes its record exactly at
 // the boundary.
-func (lg *Ledger) accrue(l *License) {
+func (lg *Ledger) accrue(l *supply.License) {
 	if u := &l.Usage.Month; u.Period == lg.Month() && u.ChangedMillis == lg.Now {
 		return
 	}
@@ -248,7 +249,7 @@ func (lg *Ledger) countPeaks(l *Lease, granted bool) {
 		if s.Overage > 0 && granted {
 			lg.Host.OverageGranted(lic)
 		} else if s.Overage > 0 {
-			lic.Usage.Month.OveragePeak = max(lic.Usage.Month.OveragePeak, lic.seats.Overage)
+			lic.Usage.Month.OveragePeak = max(lic.Usage.Month.OveragePeak, lic.InUse.Overage)
 		}
 	}
 }
@@ -257,15 +258,15 @@ func (lg *Ledger) countPeaks(l *Lease, granted bool) {
 const handOverTime = 60_000
 
 // uncountHandedOver takes the seats that a license has just handed over off the peaks of the periods that began with its end.
-func (lg *Ledger) uncountHandedOver(l *License) {
-	if l.serving || l.Usage.Recent == nil || lg.Now-l.EndMillis >= handOverTime {
+func (lg *Ledger) uncountHandedOver(l *supply.License) {
+	if l.Serving() || l.Usage.Recent == nil || lg.Now-l.EndMillis >= handOverTime {
 		return
 	}
 	lg.decider.SeriesOf(l).ResetPeaks(l.EndMillis)
 }
 
 // countRefusal counts a refusal of a known key. lic is nil if no license was involved.
-func (lg *Ledger) countRefusal(lic *License, code core.Code) {
+func (lg *Ledger) countRefusal(lic *supply.License, code core.Code) {
 	if lic == nil {
 		return
 	}
@@ -308,6 +309,6 @@ func (l *Lease) run() *usage.RunRecord {
 }
 
 // SeriesOf returns the usage series of a license at the current clock.
-func (d Decider) SeriesOf(l *License) *usage.Series {
-	return &usage.Series{Counters: &l.Usage, At: &d.Clock, Tenant: l.tenant.Number, Number: l.number, StartMillis: l.StartMillis, Seats: l.seats}
+func (d Decider) SeriesOf(l *supply.License) *usage.Series {
+	return &usage.Series{Counters: &l.Usage, At: &d.Clock, Tenant: TenantOf(l).Number, Number: l.Number(), StartMillis: l.StartMillis, Seats: l.InUse}
 }

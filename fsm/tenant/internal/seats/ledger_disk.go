@@ -12,13 +12,14 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/intents"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 )
 
 // forgetChanges drops a tenant's unwritten changes.
 func (lg *Ledger) forgetChanges(t *Tenant) {
-	lg.dirtyLicenses = slices.DeleteFunc(lg.dirtyLicenses, func(l *License) bool { return l.tenant == t })
+	lg.dirtyLicenses = slices.DeleteFunc(lg.dirtyLicenses, func(l *supply.License) bool { return TenantOf(l) == t })
 	lg.dirtyLeases = slices.DeleteFunc(lg.dirtyLeases, func(l *Lease) bool { return l.pool.tenant == t })
 }
 
@@ -34,8 +35,8 @@ func (lg *Ledger) WriteChanges(write func(key, value []byte), f fsm.Format) {
 	}
 	var latest usage.LatestRecord // reused for all licenses, as this runs many times a second
 	for _, l := range lg.dirtyLicenses {
-		l.dirty = false
-		key = layout.Key44(key, layout.PrefixLatest, l.tenant.Number, l.number)
+		l.Dirty = false
+		key = layout.Key44(key, layout.PrefixLatest, TenantOf(l).Number, l.Number())
 		set(key, l.Usage.Latest(&latest))
 		if l.Usage.Recent != nil {
 			lg.decider.SeriesOf(l).WriteUsers(set)
@@ -70,9 +71,9 @@ func (lg *Ledger) touchLease(l *Lease) {
 	lg.dirtyLeases = append(lg.dirtyLeases, l)
 }
 
-func (lg *Ledger) touchLicense(l *License) {
-	if !l.dirty {
-		l.dirty = true
+func (lg *Ledger) touchLicense(l *supply.License) {
+	if !l.Dirty {
+		l.Dirty = true
 		lg.dirtyLicenses = append(lg.dirtyLicenses, l)
 	}
 }
@@ -128,7 +129,7 @@ func (lg *Ledger) findLease(t *Tenant, id uint64) (l *Lease, found bool, err err
 // record fills r from a live lease.
 func (l *Lease) record(r *stored.Lease) {
 	*r = stored.Lease{
-		ID: l.id, License: l.license.number, Key: l.key.Number,
+		ID: l.id, License: l.license.Number(), Key: l.key.Number,
 		User: l.user, Hostname: l.hostname, Fingerprint: l.fingerprint, Metadata: l.metadata(),
 		CommitSeats: int64(l.commit), OverageSeats: int64(l.overage),
 		TTLMillis: int64(l.ttl), IssuedMillis: l.issued, ExpiresMillis: l.expires,
@@ -139,8 +140,8 @@ func (l *Lease) record(r *stored.Lease) {
 	}
 }
 
-func (lg *Ledger) storeLicense(l *License) {
-	lg.keyBytes = layout.Key44(lg.keyBytes, layout.PrefixLicense, l.tenant.Number, l.number)
+func (lg *Ledger) storeLicense(l *supply.License) {
+	lg.keyBytes = layout.Key44(lg.keyBytes, layout.PrefixLicense, TenantOf(l).Number, l.Number())
 	lg.put(lg.keyBytes, &l.License)
 }
 
@@ -148,7 +149,7 @@ func (lg *Ledger) storeLicense(l *License) {
 func (lg *Ledger) keepPool(p *Pool) {
 	if p.Pool != p.stored {
 		p.stored = p.Pool
-		lg.put(layout.Key44(nil, layout.PrefixPool, p.tenant.Number, p.number), &p.Pool)
+		lg.put(layout.Key44(nil, layout.PrefixPool, p.tenant.Number, p.Number()), &p.Pool)
 	}
 	lg.Timers.Set(p.timerID(), p.due())
 }
@@ -157,7 +158,7 @@ func (lg *Ledger) keepPool(p *Pool) {
 func (lg *Ledger) LoadLease(t *Tenant, r *stored.Lease) {
 	lic := t.LicenseByNumber[r.License-1]
 	live := &Lease{
-		id: r.ID, pool: lic.pool, license: lic, key: t.Keys.ByNumber[r.Key-1], user: r.User, hostname: r.Hostname, fingerprint: r.Fingerprint, notes: notesOf(r.Metadata, r.Version),
+		id: r.ID, pool: PoolOf(lic), license: lic, key: t.Keys.ByNumber[r.Key-1], user: r.User, hostname: r.Hostname, fingerprint: r.Fingerprint, notes: notesOf(r.Metadata, r.Version),
 		issued: r.IssuedMillis, expires: r.ExpiresMillis, ttl: int32(r.TTLMillis),
 		intent: r.Intent, byClient: r.IntentByClient, bodyHash: r.BodyHash,
 		commit: int32(r.CommitSeats), overage: int32(r.OverageSeats), takenOver: int32(r.TakenOver), stored: true, extra: r.Extra,
@@ -166,7 +167,7 @@ func (lg *Ledger) LoadLease(t *Tenant, r *stored.Lease) {
 	t.link(live)
 	live.track()
 	lg.schedule(live)
-	lic.pool.add(live.allocations(), 1)
+	PoolOf(lic).add(live.allocations(), 1)
 	lg.LoadIntent(t, r.Remembered())
 }
 

@@ -162,7 +162,7 @@ func poolBefore(a, b *Pool) bool {
 	case a.tenant.Number != b.tenant.Number:
 		return a.tenant.Number < b.tenant.Number
 	}
-	return a.number < b.number
+	return a.Number() < b.Number()
 }
 
 // rise restores the heap order after the bound of the pool at i was lowered.

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 )
 
@@ -46,7 +47,7 @@ func TestLeasesExpireInOrder(t *testing.T) {
 		s, owner := ledgerAt(1000), &Tenant{Number: 1}
 		pools := make([]*Pool, rapid.IntRange(1, 5).Draw(rt, "pools"))
 		for i := range pools {
-			pools[i] = &Pool{number: uint32(i + 1), tenant: owner, heapPos: -1}
+			pools[i] = emptyPool(owner)
 		}
 		live := map[uint64]*Lease{}
 		pick := func() *Lease {
@@ -97,7 +98,7 @@ func TestLeasesExpireInOrder(t *testing.T) {
 					if d := s.decider.expiry(x) - s.decider.expiry(y); d != 0 {
 						return int(d)
 					}
-					if d := int(x.pool.number) - int(y.pool.number); d != 0 {
+					if d := int(x.pool.Number()) - int(y.pool.Number()); d != 0 {
 						return d
 					}
 					return int(a) - int(b)
@@ -121,7 +122,7 @@ func TestLeasesExpireInOrder(t *testing.T) {
 func TestEmptyPoolsLeave(t *testing.T) {
 	s, owner := ledgerAt(1000), &Tenant{Number: 1}
 	for i := range 100 {
-		l := &Lease{id: uint64(i + 1), pool: &Pool{number: uint32(i + 1), tenant: owner, heapPos: -1}, ttl: 10, expires: 1010}
+		l := &Lease{id: uint64(i + 1), pool: emptyPool(owner), ttl: 10, expires: 1010}
 		s.schedule(l)
 		s.unschedule(l)
 	}
@@ -135,7 +136,7 @@ func TestEmptyPoolsLeave(t *testing.T) {
 	require.Equal(t, calendar.Never, s.NextExpiry())
 	require.Zero(t, s.idle)
 	for i := range 2 * mostIdle {
-		l := &Lease{id: uint64(i + 1), pool: &Pool{number: uint32(i + 1), tenant: owner, heapPos: -1}, ttl: 10, expires: 1020}
+		l := &Lease{id: uint64(i + 1), pool: emptyPool(owner), ttl: 10, expires: 1020}
 		s.schedule(l)
 		s.unschedule(l)
 	}
@@ -145,7 +146,7 @@ func TestEmptyPoolsLeave(t *testing.T) {
 // TestDueCorrectsOnlySoManyBoundsAtATime, so that it holds up no checkout for long.
 func TestDueCorrectsOnlySoManyBoundsAtATime(t *testing.T) {
 	s := ledgerAt(0)
-	p := &Pool{number: 1, tenant: &Tenant{Number: 1}, heapPos: -1}
+	p := emptyPool(&Tenant{Number: 1})
 	for id := range uint64(lookAhead + 1) {
 		l := &Lease{id: id, pool: p, expires: 10}
 		s.schedule(l)
@@ -158,5 +159,14 @@ func TestDueCorrectsOnlySoManyBoundsAtATime(t *testing.T) {
 }
 
 func ledgerAt(now int64) *Ledger {
-	return New(&Env{Moment: Moment{Clock: usage.Clock{Now: now}}}).Ledger
+	return New(&Env{Moment: supply.Moment{Clock: usage.Clock{Now: now}}}).Ledger
+}
+
+func emptyPool(t *Tenant) *Pool {
+	if t.Licenses == nil {
+		*t = NewTenant(nil, t.Number, nil)
+	}
+	l := &supply.License{}
+	new(Pools).admitLicense(t, l)
+	return PoolOf(l)
 }

@@ -159,7 +159,7 @@ func (h *Hold) count(sign int64) {
 	ix.aside.Overage += sign * h.Overage
 	for _, s := range h.allocations() {
 		l := p.tenant.License(s.License)
-		l.aside.Commit, l.aside.Overage = l.aside.Commit+sign*s.Commit, l.aside.Overage+sign*s.Overage
+		l.Aside.Commit, l.Aside.Overage = l.Aside.Commit+sign*s.Commit, l.Aside.Overage+sign*s.Overage
 	}
 	if h.Generation == p.Generation {
 		ix.addRuleUses(h.RuleUses, sign)
@@ -209,13 +209,23 @@ func (t *Tenant) loadHold(key, value []byte) error {
 	switch {
 	case err != nil:
 		return err
-	case h.Key == 0 || int(h.Key) > len(t.Keys.ByNumber), slices.ContainsFunc(h.Licenses, t.lacksLicense),
-		t.lacksAllocations(h.Allocations), len(h.Places) > 0 && len(h.Places) != len(h.Licenses),
-		h.IsTicket() && len(h.Licenses) == 0, (!h.IsTicket() || !h.waits()) && t.lacksLicense(h.License):
+	case h.Key == 0 || int(h.Key) > len(t.Keys.ByNumber), slices.ContainsFunc(h.Licenses, t.LacksLicense),
+		t.LacksAllocations(h.Allocations), len(h.Places) > 0 && len(h.Places) != len(h.Licenses),
+		h.IsTicket() && len(h.Licenses) == 0, (!h.IsTicket() || !h.waits()) && t.LacksLicense(h.License):
 		return ErrRecord
 	}
 	h.number, h.tenant, h.requester = number, t, rules.NewRequester(t.Keys.ByNumber[h.Key-1], h.User, h.Hostname, h.Project)
 	h.requester.Version, h.requester.Products = h.Version, h.Products
 	h.track()
 	return nil
+}
+
+// passHoldToSuccessors passes the seats that a hold has set aside to the successors of their licenses.
+func (lg *Ledger) passHoldToSuccessors(h *Hold) {
+	if h.waits() {
+		return
+	}
+	if allocations, changed := h.tenant.Inherited(h.allocations()); changed {
+		lg.changeHold(h, func() { h.assign(allocations) })
+	}
 }

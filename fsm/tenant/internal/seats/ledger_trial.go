@@ -86,7 +86,7 @@ func (t *trial) takeLingering(p *Pool, holds []*Hold, q *quote) {
 func (t *trial) charge(p *Pool, k *keys.Key, month uint32, uses, minor int64) {
 	was := k.Spent
 	k.Spent.Sums = slices.Clone(was.Sums)
-	k.Spend(month, p.lead.Currency, uses, minor)
+	k.Spend(month, p.Lead().Currency, uses, minor)
 	p.index.uncounted += uses
 	t.undo = append(t.undo, func() { k.Spent, p.index.uncounted = was, p.index.uncounted-uses })
 }

@@ -15,20 +15,13 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // ErrRecord is returned for a stored record that is inconsistent with its tenant.
 var ErrRecord = errors.New("names a number, license or key that is missing, or repeats a name")
-
-func (t *Tenant) lacksLicense(number uint32) bool {
-	return number == 0 || int(number) > len(t.LicenseByNumber)
-}
-
-func (t *Tenant) lacksAllocations(allocations []stored.Allocation) bool {
-	return slices.ContainsFunc(allocations, func(s stored.Allocation) bool { return t.lacksLicense(s.License) })
-}
 
 // Forget drops what the engine remembers of a tenant that is being erased.
 func (e *Engine) Forget(t *Tenant) {
@@ -47,7 +40,7 @@ func (e *Engine) Forget(t *Tenant) {
 }
 
 // Parts finds the license and the key that a record refers to.
-func (t *Tenant) Parts(lic, k uint32) (*License, *keys.Key, error) {
+func (t *Tenant) Parts(lic, k uint32) (*supply.License, *keys.Key, error) {
 	if lic == 0 || int(lic) > len(t.LicenseByNumber) || k == 0 || int(k) > len(t.Keys.ByNumber) {
 		return nil, nil, fmt.Errorf("names license %d and key %d, which are missing", lic, k)
 	}
@@ -63,9 +56,9 @@ func (t *Tenant) CheckLease(r *stored.Lease) error {
 	lic, _, err := t.Parts(r.License, r.Key)
 	switch x := r.Extra; {
 	case err != nil || x == nil:
-	case x.Counting && lic.pool.indexed().meters[x.Person] == nil:
+	case x.Counting && PoolOf(lic).indexed().meters[x.Person] == nil:
 		return fmt.Errorf("lease %d has no meter", r.ID)
-	case t.lacksAllocations(x.Allocations):
+	case t.LacksAllocations(x.Allocations):
 		return fmt.Errorf("lease %d has seats of a license that is missing", r.ID)
 	}
 	return err
@@ -106,20 +99,20 @@ func (t *Tenant) loadSeatRules(key, value []byte) error {
 func (t *Tenant) loadNamed(key, value []byte) error {
 	var r stored.Named
 	number, err := t.Numbered(key, value, &r)
-	if err != nil || t.lacksLicense(r.License) || t.License(r.License).pool.indexed().named[r.User] != nil {
+	if err != nil || t.LacksLicense(r.License) || PoolOf(t.License(r.License)).indexed().named[r.User] != nil {
 		return cmp.Or(err, ErrRecord)
 	}
-	t.License(r.License).pool.indexed().placeName(&NamedUser{r, number}, 1)
+	PoolOf(t.License(r.License)).indexed().placeName(&NamedUser{r, number}, 1)
 	return nil
 }
 
 func (t *Tenant) loadMeter(key, value []byte) error {
 	var r stored.Meter
 	number, err := t.Numbered(key, value, &r)
-	if err != nil || t.lacksLicense(r.License) || t.License(r.License).pool.indexed().meters[r.Person] != nil {
+	if err != nil || t.LacksLicense(r.License) || PoolOf(t.License(r.License)).indexed().meters[r.Person] != nil {
 		return cmp.Or(err, ErrRecord)
 	}
-	(&meter{r, number, t.License(r.License).pool}).admit()
+	(&meter{r, number, PoolOf(t.License(r.License))}).admit()
 	return nil
 }
 
@@ -134,7 +127,7 @@ func (t *Tenant) loadCredit(value []byte) error {
 	}
 	admitCredit(&credit{
 		sequence: r.Sequence, tenant: t, seats: r.Seats, ended: r.EndedMillis,
-		holder: holder{lic.pool, k, r.User}, hostname: r.Hostname, lease: r.Lease,
+		holder: holder{PoolOf(lic), k, r.User}, hostname: r.Hostname, lease: r.Lease,
 	})
 	return nil
 }
@@ -149,7 +142,7 @@ func (t *Tenant) loadOpenCharge(key, value []byte) error {
 		return err
 	}
 	t.admitOpenCharge(&openCharge{
-		sequence: binary.BigEndian.Uint64(key[5:]), holder: holder{lic.pool, k, r.User}, lease: r.Lease, at: r.AtMillis, issued: r.IssuedMillis, uses: r.Uses,
+		sequence: binary.BigEndian.Uint64(key[5:]), holder: holder{PoolOf(lic), k, r.User}, lease: r.Lease, at: r.AtMillis, issued: r.IssuedMillis, uses: r.Uses,
 	})
 	return nil
 }
@@ -163,7 +156,7 @@ func (t *Tenant) loadRestart(key, value []byte) error {
 	if err != nil {
 		return err
 	}
-	r.holder = holder{lic.pool, k, r.User}
+	r.holder = holder{PoolOf(lic), k, r.User}
 	container.Set(&t.restarts, r.User, append(t.restarts[r.User], r))
 	return nil
 }
@@ -224,17 +217,19 @@ func (e *Engine) Loaded(tenants ...*Tenant) {
 }
 
 // LoadPool loads a pool record and merges the pools of the product's licenses, which must still be empty.
-func (l *License) LoadPool(value []byte) error {
-	p := l.pool
-	if p.pooled {
-		return fmt.Errorf("license %d has two pools", l.number)
+func LoadPool(l *supply.License, value []byte) error {
+	p := PoolOf(l)
+	if p.Merged() {
+		return fmt.Errorf("license %d has two pools", l.Number())
 	}
 	if err := txn.Decode(&p.Pool, value); err != nil {
 		return err
 	}
-	line := l.line()
+	line := l.SameProduct()
 	p.stored = p.Pool
-	p.unite(line, len(line))
-	p.survey()
+	p.Unite(line)
+	p.tenant.unpooled -= len(line)
+	p.Survey()
+	p.adoptTerms()
 	return nil
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -72,13 +71,13 @@ func (ix *poolIndex) countingSeats(person string) (seats int64) {
 
 // countedSeats returns how many of the seats from countingSeats a meter counts.
 func (p *Pool) countedSeats(person string) int64 {
-	if person != "" || !p.pooled {
+	if person != "" || !p.Merged() {
 		return p.index.countingSeats(person)
 	}
 	seats := p.index.countingSeats("") - p.unusedCommitted()
-	for _, l := range p.licenses {
-		if l.stopsTheClock() {
-			seats -= l.counting
+	for _, l := range p.Licenses() {
+		if l.StopsTheClock() {
+			seats -= l.Counting
 		}
 	}
 	return max(0, seats)
@@ -86,17 +85,12 @@ func (p *Pool) countedSeats(person string) int64 {
 
 // chargeableSeats returns how many seats a pool's meter counts under licenses that charge for them at a time.
 func (p *Pool) chargeableSeats(at int64) (seats int64) {
-	for _, l := range p.licenses {
-		if l.meters(at) {
-			seats += l.seats.Overage
+	for _, l := range p.Licenses() {
+		if l.Meters(at) {
+			seats += l.InUse.Overage
 		}
 	}
 	return min(seats, p.countedSeats(""))
-}
-
-// stopsTheClock reports whether a meter of hours leaves a license's seats out, as it charges nothing for them.
-func (l *License) stopsTheClock() bool {
-	return l.pool.pooled && l.pool.Metering.Unit == core.UnitSeatHour && !l.meters(l.pool.SettledMillis)
 }
 
 // usesFor returns how many uses a quote's overage counts against the caps.
@@ -113,7 +107,7 @@ func (p *Pool) usesFor(a *rules.Requester, q *quote, at int64) int64 {
 	if !strings.HasPrefix(person, alone) {
 		seats += p.index.countingSeats(person)
 	}
-	if mt == nil || p.pooled && mt.UntilMillis <= at { // the next period is about to be charged
+	if mt == nil || p.Merged() && mt.UntilMillis <= at { // the next period is about to be charged
 		return seats
 	}
 	return seats - mt.Paid
@@ -126,25 +120,9 @@ func (mt *meter) admit() {
 
 func (mt *meter) byHours() bool { return mt.pool.Metering.Unit == core.UnitSeatHour }
 
-// periodEnd returns the end of a metering period that begins at the given time.
-func (p *Pool) periodEnd(at int64) int64 {
-	g := usage.Month
-	switch p.Metering.Unit {
-	case core.UnitPersonHour:
-		return at + calendar.Hour
-	case core.UnitPersonDay:
-		return at + calendar.Day
-	case core.UnitPeakDay:
-		g = usage.Day
-	default:
-	}
-	_, end := g.Bounds(g.Number(at))
-	return end
-}
-
 // running returns how many seats a pool's meter has counted since it last changed.
 func (mt *meter) running() int64 {
-	if mt.pool.pooled {
+	if mt.pool.Merged() {
 		return mt.Seats
 	}
 	return mt.pool.countedSeats(mt.Person)
@@ -180,7 +158,7 @@ func (mt *meter) needs(l *Lease, goesOn bool) int64 {
 // topUp charges the unpaid uses of a meter's period to l, or to the oldest counted lease if l is nil.
 func (ms *meters) topUp(mt *meter, l *Lease, at int64, goesOn bool) {
 	p, seats := mt.pool, mt.Seats
-	if p.pooled && mt.Person == "" {
+	if p.Merged() && mt.Person == "" {
 		mt.Seats = p.countedSeats("")
 		if goesOn {
 			seats, goesOn = mt.Seats, mt.Seats > 0 && (p.Work == stored.WorkNone || p.Work >= stored.WorkHoldSuccessors) // until then their licenses are not settled
@@ -204,27 +182,27 @@ func (ms *meters) chargeMeter(mt *meter, l *Lease, at int64, goesOn bool, seats,
 	if !shared {
 		cause = l.cause()
 	}
-	allocations, _ := p.tenant.inherited(l.allocations()) // in a large pool its seats may not have passed to the successors yet
+	allocations, _ := p.tenant.Inherited(l.allocations()) // in a large pool its seats may not have passed to the successors yet
 	if mt.Person == "" {
 		allocations = nil
-		for _, lic := range p.licenses {
-			if !lic.stopsTheClock() {
-				allocations = append(allocations, stored.Allocation{License: lic.number, Overage: lic.seats.Overage})
+		for _, lic := range p.Licenses() {
+			if !lic.StopsTheClock() {
+				allocations = append(allocations, stored.Allocation{License: lic.Number(), Overage: lic.InUse.Overage})
 			}
 		}
 	}
-	if !mt.byHours() && p.pooled {
-		allocations = slices.DeleteFunc(slices.Clone(allocations), func(s stored.Allocation) bool { return !p.tenant.License(s.License).meters(at) })
+	if !mt.byHours() && p.Merged() {
+		allocations = slices.DeleteFunc(slices.Clone(allocations), func(s stored.Allocation) bool { return !p.tenant.License(s.License).Meters(at) })
 		if chargeable := stored.Sum(allocations).Overage; mt.Person == "" || chargeable == 0 {
 			needs = max(mt.Paid, min(needs, chargeable))
 		}
 	}
-	if !mt.byHours() || !p.pooled {
+	if !mt.byHours() || !p.Merged() {
 		seats = needs
 	}
 	for _, part := range ms.decider.deal(l, allocations, seats, mt.Paid, needs) {
-		if part.license.meters(at) {
-			ms.charges.charge(part.license, l, cause, part.seats)
+		if part.License.Meters(at) {
+			ms.charges.charge(part.License, l, cause, part.Seats)
 		}
 	}
 	return needs
@@ -269,8 +247,8 @@ func (mt *meter) due() int64 {
 	}
 	left := (mt.Paid*calendar.Hour - mt.SeatMillis + mt.running() - 1) / mt.running()
 	due := min(mt.UntilMillis, mt.ChangedMillis+max(left, meterPause))
-	for _, end := range [...]int64{mt.UntilMillis, mt.pool.boundary} {
-		if mt.pool.pooled && mt.ChangedMillis+max(0, left) < end && mt.ChangedMillis < end-1 {
+	for _, end := range [...]int64{mt.UntilMillis, mt.pool.Boundary} {
+		if mt.pool.Merged() && mt.ChangedMillis+max(0, left) < end && mt.ChangedMillis < end-1 {
 			due = min(due, end-1)
 		}
 	}
@@ -298,8 +276,8 @@ func (ms *meters) turnMeter(mt *meter, at int64) {
 		return
 	}
 	ms.topUp(mt, nil, at, false)
-	mt.UntilMillis, mt.Paid, mt.SeatMillis, mt.BusyMillis, mt.Floor = p.periodEnd(at), 0, 0, 0, 0
-	if p.pooled && mt.Person != "" {
+	mt.UntilMillis, mt.Paid, mt.SeatMillis, mt.BusyMillis, mt.Floor = p.PeriodEnd(at), 0, 0, 0, 0
+	if p.Merged() && mt.Person != "" {
 		ms.reconsider(byID(set.leases), at, nil)
 		ms.storeMeter(mt)
 		return
@@ -353,15 +331,4 @@ func (ms *meters) balanceMeters(p *Pool) {
 			ms.topUp(mt, raiser, now, true)
 		}
 	}
-}
-
-// IncludedLeft returns how many uses of a month are still free.
-func (p *Pool) IncludedLeft(month uint32) int64 {
-	left := int64(p.Metering.IncludedUses)
-	for _, l := range p.licenses {
-		if left > 0 && l.Usage.Taken.Month == month {
-			left -= l.Usage.Taken.Included
-		}
-	}
-	return max(0, left)
 }

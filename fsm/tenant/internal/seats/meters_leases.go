@@ -50,8 +50,8 @@ func (ms *meters) meterLease(l *Lease, at int64) {
 		} else if uses > 0 {
 			seats := max(uses, int64(l.overage))
 			for _, part := range ms.decider.deal(l, l.allocations(), seats, seats-uses, seats) {
-				if part.license.sellsOverage() || !l.pool.pooled {
-					ms.charges.charge(part.license, l, l.cause(), part.seats)
+				if part.License.SellsOverage() || !l.pool.Merged() {
+					ms.charges.charge(part.License, l, l.cause(), part.Seats)
 				}
 			}
 		}
@@ -78,13 +78,13 @@ func (ms *meters) startCounting(l *Lease, at int64) {
 	ix, person := p.index, p.personOf(l.requester(), x.ShareKey)
 	mt := ix.meters[person]
 	if mt == nil {
-		mt = &meter{stored.Meter{License: p.number, Person: person, UntilMillis: p.periodEnd(at), ChangedMillis: at}, ms.NextNumber(p.tenant), p}
+		mt = &meter{stored.Meter{License: p.Number(), Person: person, UntilMillis: p.PeriodEnd(at), ChangedMillis: at}, ms.NextNumber(p.tenant), p}
 		mt.admit()
 	}
 	mt.run(at)
 	ms.ledger.changeLease(l, func(x *stored.Extra) { x.Counting, x.Person, x.Exempt = true, person, 0 })
 	switch {
-	case !p.pooled:
+	case !p.Merged():
 		ms.topUp(mt, l, at, true)
 	case person == "": // the command may not have made all of its changes yet
 		ix.raiser = l
@@ -100,7 +100,7 @@ func (ms *meters) startCounting(l *Lease, at int64) {
 // topUpPerson charges a person, whose period begins with its first charge.
 func (ms *meters) topUpPerson(mt *meter, l *Lease, at int64) {
 	if mt.Paid == 0 && l.countedSeats() > 0 {
-		mt.UntilMillis = mt.pool.periodEnd(at)
+		mt.UntilMillis = mt.pool.PeriodEnd(at)
 	}
 	ms.topUp(mt, l, at, at < mt.UntilMillis) // else its timer is about to begin the next period
 }
@@ -119,7 +119,7 @@ func (ms *meters) stopCounting(l *Lease, at int64) {
 		}
 	})
 	ms.topUp(mt, l, at, false)
-	if l.pool.pooled {
+	if l.pool.Merged() {
 		ms.ledger.markDirty(l.pool)
 	}
 }

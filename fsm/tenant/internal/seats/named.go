@@ -11,6 +11,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -25,31 +26,28 @@ type NamedUser struct {
 
 // admits reports whether a license is open to all users, or the user is named in its pool or can be. If the list is longer than the
 // licenses allow, only the users who were named first count.
-func (l *License) admits(user string) bool {
+func admits(l *supply.License, user string) bool {
 	if l.Seats.NamedUsers == 0 {
 		return true
 	}
-	p, ix := l.pool, l.pool.indexed()
+	p, ix := PoolOf(l), PoolOf(l).indexed()
 	u := ix.named[user]
 	if u == nil {
 		free := p.places() - len(ix.named)
-		return free > 0 && (!p.pooled || ix.offers < free || p.promisedNames(user) < free)
+		return free > 0 && (!p.Merged() || ix.offers < free || p.promisedNames(user) < free)
 	}
-	return len(ix.named) <= p.named || !p.pooled || p.named > 0 && u.number <= ix.namedNumbers.At(p.named-1).number
+	return len(ix.named) <= p.MaxNamed() || !p.Merged() || p.MaxNamed() > 0 && u.number <= ix.namedNumbers.At(p.MaxNamed()-1).number
 }
 
 // places returns the size up to which the list of named users accepts new names.
-func (p *Pool) places() int { return min(p.named, p.tenant.Owner.Limit(core.SizeNamedUsers)) }
-
-// NamedLicense returns a license in force that has named users. The pool must have one.
-func (p *Pool) NamedLicense() *License { return p.force[0] }
+func (p *Pool) places() int { return min(p.MaxNamed(), p.tenant.Owner.Limit(core.SizeNamedUsers)) }
 
 // promisedNames returns how many others will be named when they take the seats that are offered to them.
 func (p *Pool) promisedNames(user string) int {
 	others := map[string]bool{}
 	for h := range p.index.holds.All() {
 		if h.IsTicket() && !h.waits() && h.requester.User != user &&
-			slices.ContainsFunc(h.allocations(), func(s stored.Allocation) bool { return p.tenant.License(s.License).wouldName(h.requester.User) }) {
+			slices.ContainsFunc(h.allocations(), func(s stored.Allocation) bool { return wouldName(p.tenant.License(s.License), h.requester.User) }) {
 			others[h.requester.User] = true
 		}
 	}
@@ -57,19 +55,16 @@ func (p *Pool) promisedNames(user string) int {
 }
 
 // wouldName reports whether a seat of a license would take a place among the named users for somebody.
-func (l *License) wouldName(user string) bool {
-	return l.Seats.NamedUsers > 0 && (l.pool.index == nil || l.pool.index.named[user] == nil)
-}
-
-// namesPassTo reports whether another license has places for all named users of l.
-func (l *License) namesPassTo(next *License) bool {
-	return l.Seats.NamedUsers > 0 && l.Seats.NamedUsers <= next.Seats.NamedUsers
+func wouldName(l *supply.License, user string) bool {
+	return l.Seats.NamedUsers > 0 && (PoolOf(l).index == nil || PoolOf(l).index.named[user] == nil)
 }
 
 // sparingNames puts the licenses for named users last, unless a user is named already.
-func (p *Pool) sparingNames(licenses []*License, user string) []*License {
-	if len(licenses) > 1 && p.named > 0 && p.index.named[user] == nil {
-		slices.SortStableFunc(licenses, func(a, b *License) int { return container.TrueFirst(a.Seats.NamedUsers == 0, b.Seats.NamedUsers == 0) })
+func (p *Pool) sparingNames(licenses []*supply.License, user string) []*supply.License {
+	if len(licenses) > 1 && p.MaxNamed() > 0 && p.index.named[user] == nil {
+		slices.SortStableFunc(licenses, func(a, b *supply.License) int {
+			return container.TrueFirst(a.Seats.NamedUsers == 0, b.Seats.NamedUsers == 0)
+		})
 	}
 	return licenses
 }
@@ -77,7 +72,7 @@ func (p *Pool) sparingNames(licenses []*License, user string) []*License {
 // nameFor names the user of a lease that has seats of a license for named users, if there is room.
 func (lg *Ledger) nameFor(l *Lease) {
 	p := l.pool
-	if p.named > 0 && len(p.index.named) < p.places() &&
+	if p.MaxNamed() > 0 && len(p.index.named) < p.places() &&
 		slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool { return p.tenant.License(s.License).Seats.NamedUsers > 0 }) {
 		lg.name(p, l.requester().User, lg.Now)
 	}
@@ -87,7 +82,7 @@ func (lg *Ledger) nameFor(l *Lease) {
 func (lg *Ledger) name(p *Pool, user string, since int64) {
 	ix := p.indexed()
 	if ix.named[user] == nil {
-		u := &NamedUser{stored.Named{License: p.number, User: user, SinceMillis: since}, lg.NextNumber(p.tenant)}
+		u := &NamedUser{stored.Named{License: p.Number(), User: user, SinceMillis: since}, lg.NextNumber(p.tenant)}
 		ix.placeName(u, 1)
 		lg.put(layout.Key48(nil, layout.PrefixNamed, p.tenant.Number, u.number), &u.Named)
 	}
@@ -100,16 +95,16 @@ func (lg *Ledger) unname(p *Pool, u *NamedUser) {
 
 // mostNamed returns the maximum number of named users of a license's pool, and the days for which each must stay. These come from
 // the licenses in force, if any of them has named users.
-func (l *License) mostNamed() (names int, days int64) {
-	if l.pool.named == 0 || l.Seats.NamedUsers == 0 {
+func mostNamed(l *supply.License) (names int, days int64) {
+	if PoolOf(l).MaxNamed() == 0 || l.Seats.NamedUsers == 0 {
 		return int(l.Seats.NamedUsers), int64(l.Seats.NamedChangeDays)
 	}
-	for _, one := range l.pool.force {
+	for _, one := range PoolOf(l).InForce() {
 		if one.Seats.NamedUsers > 0 {
 			days = max(days, int64(one.Seats.NamedChangeDays))
 		}
 	}
-	return l.pool.named, days
+	return PoolOf(l).MaxNamed(), days
 }
 
 // placeName adds a named user, or with the sign −1 removes one.
@@ -122,11 +117,11 @@ func (ix *poolIndex) placeName(u *NamedUser, sign int64) {
 	ix.namedNumbers.Place(u, sign, func(a, b *NamedUser) int { return cmp.Compare(a.number, b.number) })
 }
 
-// NamedUsers returns the summary of a license's list of named users, and the users on it.
-func (l *License) NamedUsers() (shown *license.NamedUsers, users container.Sorted[*NamedUser]) {
-	most, days := l.mostNamed()
-	if most > 0 && l.pool.index != nil {
-		users = l.pool.index.namedOrder
+// NamedUsersOf returns the summary of a license's list of named users, and the users on it.
+func NamedUsersOf(l *supply.License) (shown *license.NamedUsers, users container.Sorted[*NamedUser]) {
+	most, days := mostNamed(l)
+	if most > 0 && PoolOf(l).index != nil {
+		users = PoolOf(l).index.namedOrder
 	}
 	return &license.NamedUsers{Max: int64(most), ChangeDays: days, Total: int64(users.Size)}, users
 }
@@ -143,18 +138,18 @@ func (ps *Pools) SetNamedUsers(t *Tenant, p *license.PutNamedUsers, actor string
 		return &license.NamedUsers{Code: code, Detail: detail}
 	}
 	users := slices.Compact(slices.Sorted(slices.Values(p.Users)))
-	if detail := l.refuseNames(len(users)); detail != "" {
+	if detail := refuseNames(l, len(users)); detail != "" {
 		return &license.NamedUsers{Code: core.InvalidField, Detail: detail}
 	}
-	leaving := slices.DeleteFunc(l.pool.indexed().namedOrder.Copied(), func(u *NamedUser) bool {
+	leaving := slices.DeleteFunc(PoolOf(l).indexed().namedOrder.Copied(), func(u *NamedUser) bool {
 		_, stays := slices.BinarySearch(users, u.User)
 		return stays
 	})
-	if detail := l.refuseLeaving(leaving, ps.Now); detail != "" {
+	if detail := refuseLeaving(l, leaving, ps.Now); detail != "" {
 		return &license.NamedUsers{Code: core.InvalidField, Detail: detail}
 	}
 	ps.rename(l, users, leaving, actor, &p.By)
-	shown, named := l.NamedUsers()
+	shown, named := NamedUsersOf(l)
 	for u := range named.All() {
 		shown.Users = append(shown.Users, u.Shown())
 	}
@@ -170,19 +165,19 @@ func (ps *Pools) ChangeNamedUsers(t *Tenant, p *license.ChangeNamedUsers, actor 
 	case max(len(p.Add), len(p.Remove)) > core.MaxListChange:
 		return txn.Ack(core.InvalidField, core.WhyTooMany.In("add", core.MaxListChange))
 	}
-	named := l.pool.indexed().named
+	named := PoolOf(l).indexed().named
 	add, remove := container.Changes(p.Add, p.Remove, func(user string) bool { return named[user] != nil })
 	leaving := make([]*NamedUser, len(remove))
 	for i, user := range remove {
 		leaving[i] = named[user]
 	}
 	if p.Final > 0 {
-		detail = l.refuseNames(int(p.Final))
+		detail = refuseNames(l, int(p.Final))
 	}
 	if len(add) > len(remove) || len(add) > 0 && p.Final == 0 { // a list that is too long can only be shortened
-		detail = cmp.Or(detail, l.refuseNames(len(named)+len(add)-len(remove)))
+		detail = cmp.Or(detail, refuseNames(l, len(named)+len(add)-len(remove)))
 	}
-	detail = cmp.Or(detail, l.refuseLeaving(leaving, ps.Now))
+	detail = cmp.Or(detail, refuseLeaving(l, leaving, ps.Now))
 	if detail != "" {
 		return txn.Ack(core.InvalidField, detail)
 	}
@@ -193,7 +188,7 @@ func (ps *Pools) ChangeNamedUsers(t *Tenant, p *license.ChangeNamedUsers, actor 
 }
 
 // namedBy returns the license whose named users are to be changed, with its pool up to date, or a refusal.
-func (ps *Pools) namedBy(t *Tenant, id core.LicenseID) (l *License, code core.Code, detail string) {
+func (ps *Pools) namedBy(t *Tenant, id core.LicenseID) (l *supply.License, code core.Code, detail string) {
 	l = t.Licenses[id]
 	switch {
 	case l == nil:
@@ -206,9 +201,9 @@ func (ps *Pools) namedBy(t *Tenant, id core.LicenseID) (l *License, code core.Co
 }
 
 // refuseNames returns the Reason why the list of a license's pool can't have a given number of names, or "".
-func (l *License) refuseNames(count int) string {
-	most, _ := l.mostNamed()
-	most = min(most, max(l.tenant.Owner.Limit(core.SizeNamedUsers), len(l.pool.indexed().named)))
+func refuseNames(l *supply.License, count int) string {
+	most, _ := mostNamed(l)
+	most = min(most, max(TenantOf(l).Owner.Limit(core.SizeNamedUsers), len(PoolOf(l).indexed().named)))
 	if count > most {
 		return core.WhyTooMany.In("users", most)
 	}
@@ -216,11 +211,11 @@ func (l *License) refuseNames(count int) string {
 }
 
 // refuseLeaving returns the Reason why some named users can't be removed yet, or "".
-func (l *License) refuseLeaving(leaving []*NamedUser, now int64) string {
-	most, days := l.mostNamed()
+func refuseLeaving(l *supply.License, leaving []*NamedUser, now int64) string {
+	most, days := mostNamed(l)
 	beyond := 0 // names above the maximum can be removed at any time
-	if l.pool.pooled {
-		beyond = len(l.pool.index.named) - most
+	if PoolOf(l).Merged() {
+		beyond = len(PoolOf(l).index.named) - most
 	}
 	for _, u := range leaving {
 		if until := u.SinceMillis + days*calendar.Day; until > now {
@@ -234,8 +229,8 @@ func (l *License) refuseLeaving(leaving []*NamedUser, now int64) string {
 }
 
 // rename adds and removes named users, and audits the change.
-func (ps *Pools) rename(l *License, add []string, leaving []*NamedUser, actor string, by *license.By) {
-	p := l.pool
+func (ps *Pools) rename(l *supply.License, add []string, leaving []*NamedUser, actor string, by *license.By) {
+	p := PoolOf(l)
 	for _, u := range leaving {
 		ps.ledger.unname(p, u)
 	}
@@ -247,29 +242,29 @@ func (ps *Pools) rename(l *License, add []string, leaving []*NamedUser, actor st
 	}
 	ps.recordAudit(p.tenant)
 	ps.ledger.markDirty(p)
-	if p.pooled {
+	if p.Merged() {
 		ps.ledger.unsettle(p)
 	}
 }
 
 // NamedUntil returns a license with named users of the pool, and until when its terms keep a user's place; 0: they don't.
-func (p *Pool) NamedUntil(u *NamedUser) (l *License, until int64) {
-	l = p.tenant.License(p.number)
-	for _, one := range slices.Concat(p.licenses, p.force) {
+func (p *Pool) NamedUntil(u *NamedUser) (l *supply.License, until int64) {
+	l = p.tenant.License(p.Number())
+	for _, one := range slices.Concat(p.Licenses(), p.InForce()) {
 		if one.Seats.NamedUsers > 0 {
 			l = one
 		}
 	}
-	if most, days := l.mostNamed(); days > 0 && len(p.index.named) <= most {
+	if most, days := mostNamed(l); days > 0 && len(p.index.named) <= most {
 		until = u.SinceMillis + days*calendar.Day
 	}
 	return l, until
 }
 
 // EndNamed frees a user's named place, if the terms allow that.
-func (ps *Pools) EndNamed(l *License, user string, by *license.By, actor string) {
+func (ps *Pools) EndNamed(l *supply.License, user string, by *license.By, actor string) {
 	ps.catchUp(l)
-	p := l.pool
+	p := PoolOf(l)
 	if p.index == nil || p.index.named[user] == nil {
 		return
 	}
@@ -280,15 +275,15 @@ func (ps *Pools) EndNamed(l *License, user string, by *license.By, actor string)
 }
 
 // EraseNamed frees a user's named place. If the terms don't allow that yet, the place stays taken under a pseudonym.
-func (ps *Pools) EraseNamed(l *License, name, pseudonym string) {
-	ix := l.pool.index
+func (ps *Pools) EraseNamed(l *supply.License, name, pseudonym string) {
+	ix := PoolOf(l).index
 	if ix == nil || ix.named[name] == nil {
 		return
 	}
 	ps.Budget -= ChangeCost
 	ps.EndNamed(l, name, &license.By{Platform: true}, audit.ActorPlatform)
-	if u := l.pool.index.named[name]; u != nil {
-		ps.ledger.replaceName(l.pool, u, pseudonym+"-"+strconv.FormatUint(u.number, 10))
+	if u := PoolOf(l).index.named[name]; u != nil {
+		ps.ledger.replaceName(PoolOf(l), u, pseudonym+"-"+strconv.FormatUint(u.number, 10))
 	}
 }
 
@@ -304,13 +299,13 @@ func (lg *Ledger) replaceName(p *Pool, u *NamedUser, name string) {
 func (ps *Pools) inheritNames(p *Pool) (found bool) {
 	at := p.Naming
 	p.Naming.Pool, p.Naming.Cursor = 0, 0
-	if p.named == 0 || !p.tenant.spansPools() {
+	if p.MaxNamed() == 0 || !p.tenant.spansPools() {
 		return false
 	}
-	for _, from := range slices.SortedFunc(slices.Values(p.related()), func(a, b *Pool) int { return cmp.Compare(a.number, b.number) }) {
-		if from.number < at.Pool || len(from.Names()) == 0 || !p.succeeds(from, at.UntilMillis, ps.Now) {
+	for _, from := range p.related() {
+		if from.Number() < at.Pool || len(from.Names()) == 0 || !p.Succeeds(&from.Line, at.UntilMillis, ps.Now) {
 			continue
-		} else if from.number > at.Pool {
+		} else if from.Number() > at.Pool {
 			at.Cursor = 0
 		}
 		found = true
@@ -322,7 +317,7 @@ func (ps *Pools) inheritNames(p *Pool) (found bool) {
 			ps.ledger.name(p, u.User, u.SinceMillis)
 			ps.Budget -= ChangeCost
 			if ps.Budget <= 0 {
-				p.Naming.Pool, p.Naming.Cursor, p.Recounting = from.number, u.number, true
+				p.Naming.Pool, p.Naming.Cursor, p.Recounting = from.Number(), u.number, true
 				return true
 			}
 		}
@@ -331,17 +326,4 @@ func (ps *Pools) inheritNames(p *Pool) (found bool) {
 		p.Naming.UntilMillis = ps.Now
 	}
 	return found
-}
-
-// succeeds reports whether a pool has a product whose last license in another pool had named users, and has ended between two times.
-func (p *Pool) succeeds(from *Pool, after, now int64) bool {
-	left := func(product core.ProductID) bool {
-		return p.unitsOf(product) > 0 && !slices.ContainsFunc(from.licenses, func(l *License) bool {
-			return l.StartMillis <= now && !l.Over(now) && (l.ProductID == product || l.WeightOf(product) != nil)
-		})
-	}
-	return slices.ContainsFunc(from.licenses, func(l *License) bool {
-		return l.Seats.NamedUsers > 0 && l.Over(now) && l.EndedAt() > after &&
-			(left(l.ProductID) || slices.ContainsFunc(l.weights, func(w Weight) bool { return left(w.ProductID) }))
-	})
 }

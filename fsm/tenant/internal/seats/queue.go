@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -52,16 +53,16 @@ func (p *Pool) exhausted(kept *ahead) bool {
 	if len(ix.lingering)+len(ix.shares) > 0 {
 		return false
 	}
-	return p.full() || kept.commit && !p.hasReservedFree() && (kept.overage || ix.willing == 0 || p.limit.MaxOverage == 0)
+	return p.full() || kept.commit && !p.hasReservedFree() && (kept.overage || ix.willing == 0 || p.Limit().MaxOverage == 0)
 }
 
 // full reports whether a pool has neither free seats nor idle ones.
 func (p *Pool) full() bool {
-	return p.pooled && p.index.idle.Size == 0 && p.taken().Available(p.limit) == 0
+	return p.Merged() && p.index.idle.Size == 0 && p.taken().Available(p.Limit()) == 0
 }
 
 func (p *Pool) hasReservedFree() bool {
-	return p.index.unusedInAll() > 0 && p.taken().Commit < p.limit.CommitQty
+	return p.index.unusedInAll() > 0 && p.taken().Commit < p.Limit().CommitQty
 }
 
 // hasChance reports whether a ticket could have any free seat of a pool. This cheap check avoids a quote for most tickets of a long queue.
@@ -75,7 +76,7 @@ func (d Decider) hasChance(p *Pool, h *Hold, kept *ahead) bool {
 	case p.full(), kept.waitsForExcess(p, w):
 		return false
 	case !kept.commit && !d.allKept(p, w, kept.commitOf),
-		w.overage && !kept.overage && d.mayHaveOverage(p, p.force, w, 1) && !d.allKept(p, w, kept.overageOf):
+		w.overage && !kept.overage && d.mayHaveOverage(p, p.InForce(), w, 1) && !d.allKept(p, w, kept.overageOf):
 		return true
 	case !p.hasReservedFree():
 		return false
@@ -90,19 +91,19 @@ func (d Decider) hasChance(p *Pool, h *Hold, kept *ahead) bool {
 }
 
 // allKept reports whether every license that can serve a want is in kept.
-func (d Decider) allKept(p *Pool, w *want, kept []*License) bool {
+func (d Decider) allKept(p *Pool, w *want, kept []*supply.License) bool {
 	if len(kept) == 0 {
 		return false
 	}
 	licenses, _, _ := d.serving(p, w)
-	return !slices.ContainsFunc(licenses, func(l *License) bool { return !slices.Contains(kept, l) })
+	return !slices.ContainsFunc(licenses, func(l *supply.License) bool { return !slices.Contains(kept, l) })
 }
 
 // keepFor keeps for a ticket what it waits for: room under a limit, or the free seats that it can use. Nothing is kept
 // while it depends on seats that linger for hours.
 func (d Decider) keepFor(p *Pool, w *want, q *quote, kept *ahead) {
 	gone := int64(0)
-	if int64(p.lingerSeconds()) > int64(core.MaxWait.Seconds()) {
+	if int64(p.LingerSeconds()) > int64(core.MaxWait.Seconds()) {
 		gone = p.index.lingered
 		for _, own := range p.index.lingering[w.User] {
 			gone -= own.Commit
@@ -121,13 +122,13 @@ func (d Decider) keepFor(p *Pool, w *want, q *quote, kept *ahead) {
 		}
 		return
 	}
-	keep := func(all *bool, some *[]*License) {
+	keep := func(all *bool, some *[]*supply.License) {
 		for _, l := range q.licenses {
 			if !*all && !slices.Contains(*some, l) {
 				*some = append(*some, l)
 			}
 		}
-		if len(*some) == len(p.force) {
+		if len(*some) == len(p.InForce()) {
 			*all, *some = true, nil
 		}
 	}
@@ -147,11 +148,11 @@ func (d Decider) keepFor(p *Pool, w *want, q *quote, kept *ahead) {
 func (qu *queue) serve(p *Pool) (done bool) {
 	ix := p.index
 	p.Kept = 0
-	if code, _ := p.tenant.RefuseStanding(); code != core.OK || !p.lead.InForce(qu.Now) {
+	if code, _ := p.tenant.RefuseStanding(); code != core.OK || !p.Lead().InForce(qu.Now) {
 		return true
 	}
-	if !p.pooled {
-		qu.ledger.accrue(p.lead)
+	if !p.Merged() {
+		qu.ledger.accrue(p.Lead())
 	} else if qu.Budget <= 0 {
 		return ix.ready.Size == 0
 	}
@@ -188,7 +189,7 @@ func (qu *queue) serve(p *Pool) (done bool) {
 			cost = 2*ChangeCost + p.ruleCost()
 		}
 		qu.Budget -= cost
-		if qu.Budget <= 0 && p.pooled {
+		if qu.Budget <= 0 && p.Merged() {
 			return false
 		}
 	}
@@ -261,7 +262,7 @@ func (qu *queue) reoffer(p *Pool, h *Hold) bool {
 func (qu *queue) completeOffers(l *Lease) {
 	p := l.pool
 	for _, h := range slices.Clone(p.index.leaning) {
-		if !p.Recounting && !h.inJob() && l.license.sharers(h.want()) == sharersOf(l.extra.ShareKey) {
+		if !p.Recounting && !h.inJob() && sharersUnder(l.license, h.want()) == sharersOf(l.extra.ShareKey) {
 			qu.reoffer(p, h)
 		}
 	}

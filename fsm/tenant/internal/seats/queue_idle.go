@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -16,8 +17,8 @@ func (qu *queue) requoteFromIdle(p *Pool, w *want, q *quote, kept *ahead) {
 	if kept.commit || p.index.idle.Size == 0 || q.behindExcess != "" && kept.behindExcess != nil {
 		return
 	}
-	lacks := noSeat(q.code) && (p.pooled || !q.limited())
-	if !lacks && (!p.pooled || q.code != core.OK || p.shortfall(q) <= 0) {
+	lacks := noSeat(q.code) && (p.Merged() || !q.limited())
+	if !lacks && (!p.Merged() || q.code != core.OK || p.shortfall(q) <= 0) {
 		return
 	}
 	reclaimed := qu.reclaim(p, w, q, kept)
@@ -31,7 +32,7 @@ func (p *Pool) shortfall(q *quote) int64 {
 	switch {
 	case q.code != core.OK:
 		return math.MaxInt64
-	case !p.pooled:
+	case !p.Merged():
 		return 0
 	}
 	return q.overage - q.paid - q.credited
@@ -44,7 +45,7 @@ func (qu *queue) reclaim(p *Pool, w *want, q *quote, kept *ahead) bool {
 	shortfall := func() int64 {
 		qu.Budget -= quoteCost
 		now := qu.decider.quote(p, w, kept)
-		if now.code == core.OK && p.timed() && !p.Metering.Unit.ByPerson() { // the meter counts no more if other overage ends
+		if now.code == core.OK && p.Timed() && !p.Metering.Unit.ByPerson() { // the meter counts no more if other overage ends
 			now.overage = max(0, now.overage-(overage-p.seats.Overage))
 		}
 		return max(0, p.shortfall(&now))
@@ -124,10 +125,10 @@ func (d Decider) reclaimable(p *Pool, w *want, q *quote) (all [][]*Lease) {
 	}
 	seen := map[string]bool{}
 	for _, l := range q.licenses {
-		seen[l.shareKey(w)] = true
+		seen[shareKey(l, w)] = true
 	}
 	for l := range ix.idle.All() {
-		if d.Now-l.extra.IdleMillis < ix.rules.IdleMillis || p.pooled && len(all) == mostReclaimed {
+		if d.Now-l.extra.IdleMillis < ix.rules.IdleMillis || p.Merged() && len(all) == mostReclaimed {
 			break
 		}
 		switch key := l.extra.ShareKey; {
@@ -163,7 +164,7 @@ type shift struct {
 // requoteAfterShifting moves leases out of the way of a want, the oldest first, if that serves it or serves it with less overage.
 func (qu *queue) requoteAfterShifting(p *Pool, w *want, q *quote, kept *ahead) {
 	lacks := q.code == core.OK && q.overage > 0 || noSeat(q.code) && !q.limited()
-	if !lacks || kept.commit || len(q.licenses) == len(p.force) || len(p.leases) > mostShifted || kept.searches >= mostSearches {
+	if !lacks || kept.commit || len(q.licenses) == len(p.InForce()) || len(p.leases) > mostShifted || kept.searches >= mostSearches {
 		return
 	}
 	if slices.ContainsFunc(w.earlier, func(one placing) bool { return one.pool == p }) { // some of its seats are taken on trial
@@ -172,8 +173,8 @@ func (qu *queue) requoteAfterShifting(p *Pool, w *want, q *quote, kept *ahead) {
 	var scope trial
 	var shifts []shift
 	best, needed := *q, 0
-	for _, to := range p.force {
-		if slices.Contains(q.licenses, to) || kept.leaves(to, nil).Commit == 0 || to.placeEnds() <= qu.Now+core.EndWarning.Milliseconds() {
+	for _, to := range p.InForce() {
+		if slices.Contains(q.licenses, to) || kept.leaves(to, nil).Commit == 0 || to.PlaceEnds() <= qu.Now+core.EndWarning.Milliseconds() {
 			continue
 		}
 		kept.searches++
@@ -183,7 +184,7 @@ func (qu *queue) requoteAfterShifting(p *Pool, w *want, q *quote, kept *ahead) {
 			}
 			moved := slices.ContainsFunc(shifts, func(s shift) bool { return s.lease == l })
 			if seats := int64(l.commit); !moved && seats <= kept.leaves(to, nil).Commit {
-				shifts = append(shifts, shift{l, []stored.Allocation{{License: to.number, Commit: seats}}})
+				shifts = append(shifts, shift{l, []stored.Allocation{{License: to.Number(), Commit: seats}}})
 				scope.shift(shifts[len(shifts)-1])
 				qu.Budget -= quoteCost
 				if now := qu.decider.quote(p, w, kept); p.shortfall(&now) < p.shortfall(&best) {
@@ -208,21 +209,21 @@ func (qu *queue) requoteAfterShifting(p *Pool, w *want, q *quote, kept *ahead) {
 
 // movable returns the leases that can be shifted between the given licenses, oldest first. Each has only committed seats of one
 // license. A shift never names a user, and a borrowed lease keeps its license because its token is offline.
-func (qu *queue) movable(from []*License, to *License) (leases []*Lease) {
+func (qu *queue) movable(from []*supply.License, to *supply.License) (leases []*Lease) {
 	covered := map[string]bool{}
-	for _, l := range to.pool.leases {
+	for _, l := range PoolOf(to).leases {
 		if x := l.extra; l.overage > 0 || !slices.Contains(from, l.license) || x != nil && (x.Borrowed || x.ShareKey != "" || x.Allocations != nil) {
 			continue
 		}
 		version := l.licensedVersion()
 		if _, known := covered[version]; !known {
-			covered[version] = to.covers(version)
+			covered[version] = to.Covers(version)
 		}
-		if user := core.LowerName(l.user); covered[version] && !to.wouldName(user) && to.admits(user) && to.includes(l.requester()) && to.attributes() == l.license.attributes() {
+		if user := core.LowerName(l.user); covered[version] && !wouldName(to, user) && admits(to, user) && includes(to, l.requester()) && to.Attributes() == l.license.Attributes() {
 			leases = append(leases, l)
 		}
 	}
-	qu.Budget -= len(to.pool.leases)
+	qu.Budget -= len(PoolOf(to).leases)
 	slices.SortFunc(leases, oldestFirst)
 	return leases
 }
@@ -234,7 +235,7 @@ func (qu *queue) reclaimForJob(parts []*Hold) bool {
 	for _, a := range job {
 		for _, p := range a.pools {
 			if !seen[p] && p.index.idle.Size > 0 {
-				seen[p], idle = true, append(idle, qu.shedReservations(qu.decider.reclaimable(p, &a.want, &quote{licenses: p.force}))...)
+				seen[p], idle = true, append(idle, qu.shedReservations(qu.decider.reclaimable(p, &a.want, &quote{licenses: p.InForce()}))...)
 			}
 		}
 	}

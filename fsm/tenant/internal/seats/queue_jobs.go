@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -103,12 +104,12 @@ func (e *Engine) waitAsJob(job []*attempt) {
 // fitTogether reports whether the last part's pool can ever serve all parts that have no other pool. It is true if the last part has several.
 func (d Decider) fitTogether(parts []*attempt, queues [][]uint32) bool {
 	last, only := parts[len(parts)-1], queues[len(parts)-1]
-	p := last.checkout.tenant.License(only[0]).pool
+	p := PoolOf(last.checkout.tenant.License(only[0]))
 	if len(only) > 1 {
 		return true
 	}
-	all, q := want{Requester: rules.NewRequester(last.Key, "", "", ""), overage: last.overage}, quote{licenses: p.force}
-	shares := slices.ContainsFunc(p.force, func(l *License) bool { return l.sharers(&last.want) != "" })
+	all, q := want{Requester: rules.NewRequester(last.Key, "", "", ""), overage: last.overage}, quote{licenses: p.InForce()}
+	shares := slices.ContainsFunc(p.InForce(), func(l *supply.License) bool { return sharersUnder(l, &last.want) != "" })
 	for i, a := range parts {
 		if slices.Equal(queues[i], only) && !shares {
 			all.count += a.seatsIn(p)
@@ -233,7 +234,7 @@ func (h *Hold) lacks() bool {
 	short := func(h *Hold) bool {
 		return !slices.ContainsFunc(h.Licenses, func(number uint32) bool {
 			p := h.pool(number)
-			return p.limit.CommitQty-p.taken().Commit >= h.seatsIn(p)
+			return p.Limit().CommitQty-p.taken().Commit >= h.seatsIn(p)
 		})
 	}
 	return short(h) || h.Job.Part == 0 && !slices.ContainsFunc(h.parts(), short)

@@ -20,7 +20,7 @@ func (h *Hold) keeps() bool { return h.Progress != stored.Progress{} }
 
 // keepForTicket keeps seats for a ticket that has a chance. If those of a job's part are free, no more than those are kept.
 func (d Decider) keepForTicket(p *Pool, h *Hold, kept *ahead) {
-	if h.inJob() && !h.Progress.Lacks && h.Progress.Found != p.number {
+	if h.inJob() && !h.Progress.Lacks && h.Progress.Found != p.Number() {
 		return
 	}
 	w := h.want()
@@ -34,7 +34,7 @@ func (d Decider) keepForTicket(p *Pool, h *Hold, kept *ahead) {
 // committed returns how many free committed seats of a pool are kept, other than reserved ones.
 func (a *ahead) committed(p *Pool) int64 {
 	free := func(kept *ahead) int64 {
-		taken, e := p.open(p.force, &rules.Match{}, nil, kept)
+		taken, e := p.open(p.InForce(), &rules.Match{}, nil, kept)
 		return max(0, e.CommitQty-taken.Commit)
 	}
 	if p.index.keeping.Size == 0 {
@@ -119,7 +119,7 @@ func (qu *queue) progressOf(job []*attempt) []stored.Progress {
 		if plan, lacking := qu.planPools(append(served, a)); lacking == nil {
 			served = append(served, a)
 			if a.ticket.keeps() {
-				all[i].Found = plan[a.part.Part].pool.number
+				all[i].Found = plan[a.part.Part].pool.Number()
 			}
 			continue
 		}
@@ -173,7 +173,7 @@ func (h *Hold) waitsFor(a *rules.Requester) bool {
 
 // fitsBesideEarlier reports whether a pool has room for what a job lacks once the leases have ended that began while it waited.
 func (h *Hold) fitsBesideEarlier(p *Pool) bool {
-	room := p.limit.CommitQty - p.taken().InUse() - p.index.unusedInAll()
+	room := p.Limit().CommitQty - p.taken().InUse() - p.index.unusedInAll()
 	for _, part := range h.parts() {
 		if part.Progress.Lacks && part.placeIn(p) != nil {
 			room -= part.seatsIn(p)

@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -41,10 +42,10 @@ func (h *Hold) waits() bool    { return h.License == 0 }
 func (h *Hold) Seats() int64 { return max(h.Count, h.Commit+h.Overage) }
 
 // seatsIn returns how many seats of a pool a ticket wants.
-func (h *Hold) seatsIn(p *Pool) int64 { return p.seatsOf(h.requester, h.Count) }
+func (h *Hold) seatsIn(p *Pool) int64 { return p.SeatsOf(h.requester, h.Count) }
 
 // pool returns the pool of the license with the given number.
-func (h *Hold) pool(number uint32) *Pool { return h.tenant.License(number).pool }
+func (h *Hold) pool(number uint32) *Pool { return PoolOf(h.tenant.License(number)) }
 
 func (h *Hold) want() *want {
 	return &want{Requester: h.requester, count: h.Count, overage: h.AllowOverage && !h.tenant.Settings.DenyWaiting, ticket: h}
@@ -87,7 +88,7 @@ func (qu *queue) linger(l *Lease, most core.Pool) {
 			h := qu.ledger.newHold(p.tenant, w.Requester)
 			qu.ledger.changeHold(h, func() {
 				h.assign(allocations)
-				if p.pooled {
+				if p.Merged() {
 					h.IssuedMillis = l.issued
 				}
 				h.UntilMillis, h.Paid, lingered = h.lingersUntil(), h.Overage, true
@@ -103,7 +104,7 @@ func (qu *queue) linger(l *Lease, most core.Pool) {
 
 // continuedSeats returns how many seats a dead lease's restarts hold or have left lingering. That many of the dead lease's seats don't linger.
 func (qu *queue) continuedSeats(dead *Lease) (seats int64) {
-	if !dead.pool.pooled || !dead.lingers() {
+	if !dead.pool.Merged() || !dead.lingers() {
 		return 0
 	}
 	for n, l := 0, dead.newer; l != nil && n < fewKept && seats < int64(dead.commit); n, l = n+1, l.newer {
@@ -130,13 +131,13 @@ func (h *Hold) lingersUntil() int64 {
 
 // lingerable returns which of some seats can linger for a requester: no more than it could check out. Seats stay on their licenses while those are in force.
 func (d Decider) lingerable(p *Pool, w *want, seats core.Pool, were []stored.Allocation) []stored.Allocation {
-	f, licenses := w.matchIn(p), p.force
-	if p.pooled {
+	f, licenses := w.matchIn(p), p.InForce()
+	if p.Merged() {
 		licenses, _, _ = d.serving(p, w)
-		stays := !slices.ContainsFunc(were, func(s stored.Allocation) bool { return !p.tenant.License(s.License).serving })
-		licenses = slices.DeleteFunc(slices.Clone(licenses), func(l *License) bool {
-			return l.Seats.LingerSeconds == 0 || l.wouldName(w.User) ||
-				stays && !slices.ContainsFunc(were, func(s stored.Allocation) bool { return s.License == l.number })
+		stays := !slices.ContainsFunc(were, func(s stored.Allocation) bool { return !p.tenant.License(s.License).Serving() })
+		licenses = slices.DeleteFunc(slices.Clone(licenses), func(l *supply.License) bool {
+			return l.Seats.LingerSeconds == 0 || wouldName(l, w.User) ||
+				stays && !slices.ContainsFunc(were, func(s stored.Allocation) bool { return s.License == l.Number() })
 		})
 		if len(licenses) == 0 || f.Refusal != "" {
 			return nil
@@ -145,7 +146,7 @@ func (d Decider) lingerable(p *Pool, w *want, seats core.Pool, were []stored.All
 	taken, e := p.open(licenses, &f, nil, &ahead{})
 	seats.Commit = min(seats.Commit, max(0, e.CommitQty-taken.Commit))
 	seats.Overage = min(seats.Overage, max(0, e.OverageCapacity()-taken.Overage))
-	if p.pooled {
+	if p.Merged() {
 		most := taken.Available(e)
 		for _, limit := range f.Limits {
 			room := max(0, p.roomUnder(limit))
@@ -167,7 +168,7 @@ func (d Decider) lingerable(p *Pool, w *want, seats core.Pool, were []stored.All
 // since nobody else could have them and the license may only be suspended.
 func (qu *queue) trimLingering(p *Pool, h *Hold) {
 	w, allocations := &want{Requester: h.requester}, h.allocations()
-	if len(p.force) > 0 {
+	if len(p.InForce()) > 0 {
 		var scope trial
 		scope.dropHold(h)
 		allocations = qu.decider.lingerable(p, w, core.Pool{Commit: h.Commit, Overage: h.Overage}, allocations)

@@ -92,7 +92,7 @@ func (h *Hold) newPlace(p *Pool, awaited []stored.RuleUse) stored.QueuePlace {
 func (qu *queue) park(p *Pool, h *Hold, q *quote) bool {
 	at, under := h.placeIn(p), q.over
 	switch {
-	case !p.pooled || at == nil || noSeat(q.code) && !q.limited():
+	case !p.Merged() || at == nil || noSeat(q.code) && !q.limited():
 		return false
 	case !q.limited() || h.needUnder(p, under) > p.rules().Rule(under.Rule).Number:
 		under = barred

@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -15,13 +16,13 @@ import (
 // TestFullQueueTakesNoNewTicket, but keeps those that it has. Filling one by checkouts would take long.
 func TestFullQueueTakesNoNewTicket(t *testing.T) {
 	e := New(&Env{})
-	lic := &License{number: 1, tenant: new(NewTenant(nil, 1, &users.Table{}))}
+	lic, owner := &supply.License{}, NewTenant(nil, 1, &users.Table{})
 	lic.Total, lic.CommitQty = 1, 1
-	e.Pools.admitLicense(lic.tenant, lic)
-	lic.pool.add([]stored.Allocation{{License: 1, Commit: 1}}, 1)
+	e.Pools.admitLicense(&owner, lic)
+	PoolOf(lic).add([]stored.Allocation{{License: 1, Commit: 1}}, 1)
 	waitsIn := func(waiting int, ticket *Hold) ([]uint32, quote) {
-		lic.pool.indexed().waiting.Size = waiting
-		a := &attempt{want: want{Requester: rules.NewRequester(&keys.Key{}, "ann", "", ""), count: 1, ticket: ticket}, pools: []*Pool{lic.pool}, by: lic}
+		PoolOf(lic).indexed().waiting.Size = waiting
+		a := &attempt{want: want{Requester: rules.NewRequester(&keys.Key{}, "ann", "", ""), count: 1, ticket: ticket}, pools: []*Pool{PoolOf(lic)}, by: lic}
 		licenses := e.Decider.worthWaitingFor(a)
 		return licenses, a.quote
 	}
@@ -31,5 +32,5 @@ func TestFullQueueTakesNoNewTicket(t *testing.T) {
 	require.Equal(t, []uint32{1}, licenses)
 	licenses, refusal := waitsIn(core.MaxWaiting, nil)
 	require.Empty(t, licenses)
-	require.Equal(t, quote{licenses: lic.pool.force, code: core.LicenseUnavailable, detail: core.WhyQueueFull.Text()}, refusal)
+	require.Equal(t, quote{licenses: lic.Line().InForce(), code: core.LicenseUnavailable, detail: core.WhyQueueFull.Text()}, refusal)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -31,7 +32,7 @@ type want struct {
 func (w *want) borrows() bool { return w.borrowMillis > 0 }
 
 // seatsIn returns how many seats of a pool a want takes.
-func (w *want) seatsIn(p *Pool) int64 { return p.seatsOf(w.Requester, w.count) }
+func (w *want) seatsIn(p *Pool) int64 { return p.SeatsOf(w.Requester, w.count) }
 
 func (w *want) matchIn(p *Pool) rules.Match {
 	if w.matched != p {
@@ -43,7 +44,7 @@ func (w *want) matchIn(p *Pool) rules.Match {
 // ahead says which free seats of a pool are kept for tickets that come earlier.
 type ahead struct {
 	commit, overage     bool                // all of that type
-	commitOf, overageOf []*License          // those of some licenses
+	commitOf, overageOf []*supply.License   // those of some licenses
 	allocations         []stored.Allocation // those that a job could have already
 	seats               core.Pool           // their sum, without reserved ones
 	reserves            []uint32
@@ -55,10 +56,10 @@ type ahead struct {
 }
 
 // leaves returns the free seats of a license that are not kept, including those of the requester's own holds.
-func (a *ahead) leaves(l *License, own []*Hold) core.Pool {
-	room, mine := l.room(own), l.heldBy(own)
+func (a *ahead) leaves(l *supply.License, own []*Hold) core.Pool {
+	room, mine := roomOf(l, own), heldBy(l, own)
 	for _, s := range a.allocations {
-		if s.License == l.number {
+		if s.License == l.Number() {
 			room.Commit, room.Overage = max(room.Commit-s.Commit, min(room.Commit, mine.Commit)), max(room.Overage-s.Overage, min(room.Overage, mine.Overage))
 		}
 	}
@@ -82,11 +83,11 @@ type quote struct {
 	uses            int64 // of overage: what caps count
 	kept            int64 // of overage: for lack of committed seats that are kept for others
 
-	weight       *Weight // nil: it is of the pool's own product
+	weight       *supply.Weight // nil: it is of the pool's own product
 	match        rules.Match
-	licenses     []*License     // that may serve it
-	over         rules.Limit    // the limit that refuses it
-	behindExcess core.ProductID // the product whose excess refuses it
+	licenses     []*supply.License // that may serve it
+	over         rules.Limit       // the limit that refuses it
+	behindExcess core.ProductID    // the product whose excess refuses it
 	code         core.Code
 	detail       string
 }
@@ -100,7 +101,7 @@ func (q *quote) product(p *Pool) core.ProductID {
 	if q.weight != nil {
 		return q.weight.ProductID
 	}
-	return p.lead.ProductID
+	return p.Lead().ProductID
 }
 
 func (q *quote) limited() bool { return q.code == core.SeatLimitReached }
@@ -119,30 +120,30 @@ func (p *Pool) ownHolds(w *want, f *rules.Match) []*Hold {
 }
 
 // serving returns the licenses of a pool whose terms allow a want, or else the refusal of the one that comes closest.
-func (d Decider) serving(p *Pool, w *want) (licenses []*License, code core.Code, detail string) {
-	_, code, detail = p.weigh(w.Requester)
+func (d Decider) serving(p *Pool, w *want) (licenses []*supply.License, code core.Code, detail string) {
+	_, code, detail = p.Weigh(w.Requester)
 	if code != core.OK {
 		return nil, code, detail
 	}
 	code = core.LicenseNotActive
-	version := p.versionFor(w.Requester)
-	for i, l := range p.force {
+	version := p.VersionFor(w.Requester)
+	for i, l := range p.InForce() {
 		c, why := core.OK, ""
-		if p.pooled {
-			c, why = l.acceptsVersion(version, d.Format)
+		if p.Merged() {
+			c, why = l.AcceptsVersion(version, d.Format)
 			if c == core.OK && w.borrows() {
-				c, why = l.lends(w.borrowMillis)
+				c, why = l.Lends(w.borrowMillis)
 			}
 		}
-		if c == core.OK && !l.admits(w.User) {
+		if c == core.OK && !admits(l, w.User) {
 			c, why = core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
 		}
-		if c == core.OK && !l.includes(w.Requester) {
+		if c == core.OK && !includes(l, w.Requester) {
 			c, why = core.SeatNotAllowed, core.WhyNotOnLicense.Text(l.ID)
 		}
 		switch {
-		case c == core.OK && len(p.force) == 1:
-			return p.force, core.OK, ""
+		case c == core.OK && len(p.InForce()) == 1:
+			return p.InForce(), core.OK, ""
 		case c == core.OK:
 			licenses = append(licenses, l)
 		case i == 0 || c == core.SeatNotAllowed:
@@ -153,10 +154,14 @@ func (d Decider) serving(p *Pool, w *want) (licenses []*License, code core.Code,
 		return nil, code, detail
 	}
 	if until := d.Now + w.borrowMillis; w.borrows() { // prefer licenses that outlast the borrowing
-		slices.SortStableFunc(licenses, func(a, b *License) int { return container.TrueFirst(a.placeEnds() >= until, b.placeEnds() >= until) })
+		slices.SortStableFunc(licenses, func(a, b *supply.License) int {
+			return container.TrueFirst(a.PlaceEnds() >= until, b.PlaceEnds() >= until)
+		})
 	}
 	licenses = p.sparingNames(licenses, w.User)
-	slices.SortStableFunc(licenses, func(a, b *License) int { return container.TrueFirst(a.list() != nil, b.list() != nil) }) // spare the seats that anybody can use
+	slices.SortStableFunc(licenses, func(a, b *supply.License) int {
+		return container.TrueFirst(includeList(a) != nil, includeList(b) != nil)
+	}) // spare the seats that anybody can use
 	return licenses, core.OK, ""
 }
 
@@ -165,7 +170,7 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 	ix := p.index
 	q := quote{match: w.matchIn(p)}
 	own, seats := p.ownHolds(w, &q.match), w.seatsIn(p)
-	q.weight, _, _ = p.weigh(w.Requester)
+	q.weight, _, _ = p.Weigh(w.Requester)
 	if q.match.Refusal != "" {
 		return q.refused(core.SeatNotAllowed, q.match.Refusal)
 	}
@@ -225,7 +230,7 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 
 // priced works out which of a quote's overage is charged, and refuses it if the tenant's rules or caps do.
 func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
-	if q.overage == 0 || w.moves && !p.timed() { // a transfer is not a new use
+	if q.overage == 0 || w.moves && !p.Timed() { // a transfer is not a new use
 		return q
 	}
 	var paid, offered int64
@@ -236,10 +241,10 @@ func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
 	q.credited = min(q.overage-q.paid, d.credit(holder{p, w.Key, w.Sent}, w.SentHost)-w.creditedBefore(p))
 	if w.regains && q.overage > q.paid+q.credited {
 		return q.refused(core.OverageDeclined, core.WhyNotContinued.Text())
-	} else if !w.regains && p.timed() && d.Format >= 4 {
+	} else if !w.regains && p.Timed() && d.Format >= 4 {
 		q.credited = 0
 	}
-	if p.pooled {
+	if p.Merged() {
 		q.kept = min(q.overage-q.paid-q.credited, max(0, p.notInUse(q.licenses).Commit-q.commit))
 	}
 	if q.kept > 0 && p.tenant.Settings.DenyKept {
@@ -249,7 +254,7 @@ func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
 	if uses > 0 && (!w.moves || d.Format < 4) && d.capPassed(w.Key, p, q.product(p), q.allocations, uses-offered) {
 		return q.refused(core.OverageCapReached, "")
 	}
-	if p.pooled {
+	if p.Merged() {
 		q.uses = max(0, min(uses, q.overage))
 	}
 	return q
@@ -262,14 +267,14 @@ func (p *Pool) whoHas(q *quote, own []*Hold, n int64, allowOverage bool) string 
 		return code == core.OK
 	}
 	switch ix := p.index; {
-	case !enough(p.narrowed(p.inUse(), q.licenses, func(l *License) core.Pool { return l.roomBeside(l.seats) })):
+	case !enough(p.Narrowed(p.inUse(), q.licenses, func(l *supply.License) core.Pool { return l.RoomBeside(l.InUse) })):
 		return ""
 	case enough(p.open(q.licenses, &q.match, own, &ahead{})):
 		return core.WhySeatsKept.Text()
-	case enough(p.narrowed(p.taken(), q.licenses, func(l *License) core.Pool { return l.room(nil) })):
+	case enough(p.Narrowed(p.taken(), q.licenses, func(l *supply.License) core.Pool { return roomOf(l, nil) })):
 		return core.WhySeatsReserved.Text()
 	case len(ix.lingering) > 0:
-		return core.WhySeatsLinger.Text(p.lingerSeconds())
+		return core.WhySeatsLinger.Text(p.LingerSeconds())
 	}
 	return core.WhySeatsKept.Text()
 }
@@ -311,15 +316,15 @@ func (p *Pool) overLimit(f *rules.Match, own []*Hold, n int64, before *ahead) (r
 }
 
 // mayHaveOverage reports whether a want could have a given number of overage seats of some licenses, if they were free.
-func (d Decider) mayHaveOverage(p *Pool, licenses []*License, w *want, seats int64) bool {
-	if !w.overage || p.tenant.Settings.DenyOverage || seats > entitlementOf(licenses).MaxOverage {
+func (d Decider) mayHaveOverage(p *Pool, licenses []*supply.License, w *want, seats int64) bool {
+	if !w.overage || p.tenant.Settings.DenyOverage || seats > supply.EntitlementOf(licenses).MaxOverage {
 		return false
 	}
 	if len(p.tenant.Settings.Caps) == 0 {
 		return true
 	}
-	allocations, _ := d.spread(licenses, core.Pool{Overage: seats}, func(l *License) core.Pool { return core.Pool{Overage: l.Entitlement().OverageCapacity()} })
-	return !d.capPassed(w.Key, p, p.productFor(w.Requester), allocations, seats)
+	allocations, _ := d.Spread(licenses, core.Pool{Overage: seats}, func(l *supply.License) core.Pool { return core.Pool{Overage: l.Entitlement().OverageCapacity()} })
+	return !d.capPassed(w.Key, p, p.ProductFor(w.Requester), allocations, seats)
 }
 
 // withinReach reports whether a want could be served if all seats were returned, except for borrowed seats and the committed seats counted in gone.
@@ -338,9 +343,9 @@ func (d Decider) withinReach(p *Pool, w *want, q *quote, gone int64) bool {
 	for _, rule := range f.Reserves {
 		others -= ix.rules.Rule(rule).Number - ix.borrowedFor[rules.Limit{Rule: rule}]
 	}
-	online, fitting := max(0, p.limit.CommitQty-ix.borrowed-gone), int64(0)
+	online, fitting := max(0, p.Limit().CommitQty-ix.borrowed-gone), int64(0)
 	for _, l := range q.licenses {
-		fitting += max(0, l.CommitQty-l.borrowed)
+		fitting += max(0, l.CommitQty-l.Borrowed)
 	}
 	lacks := seats - min(fitting, max(online-others, min(online, ix.unusedOf(f.Reserves))))
 	return lacks <= 0 || d.mayHaveOverage(p, q.licenses, w, lacks)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -21,24 +22,19 @@ func (l *Lease) demoted() int64 {
 
 // orphaned reports whether a lease has seats of a license that is not in force.
 func (l *Lease) orphaned() bool {
-	return slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool { return !l.pool.tenant.License(s.License).serving })
-}
-
-// hasOrphaned reports whether some of a pool's seats in use are of licenses that are not in force.
-func (p *Pool) hasOrphaned() bool {
-	return slices.ContainsFunc(p.licenses, func(l *License) bool { return !l.serving && l.seats.InUse() > 0 })
+	return slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool { return !l.pool.tenant.License(s.License).Serving() })
 }
 
 // candidates returns the licenses in force that can serve a lease. One with the same terms as the lease's license always can.
 // Reassignment never names a user, since a name may have to stay for months.
-func (d Decider) candidates(l *Lease) (candidates []*License) {
+func (d Decider) candidates(l *Lease) (candidates []*supply.License) {
 	user := l.requester().User
-	for _, lic := range l.pool.force {
-		code, _ := lic.acceptsVersion(l.licensedVersion(), d.Format)
-		named := l.license.namesPassTo(lic) || !lic.wouldName(user) && lic.admits(user)
+	for _, lic := range l.pool.InForce() {
+		code, _ := lic.AcceptsVersion(l.licensedVersion(), d.Format)
+		named := l.license.NamesPassTo(lic) || !wouldName(lic, user) && admits(lic, user)
 		shares := l.extra == nil || l.extra.Shared == 0 || lic.Seats.Share == l.license.Seats.Share
-		alike := !l.license.serving || lic.attributes() == l.license.attributes() // a running program relies on the attributes it was granted
-		if (code == core.OK || lic.Constraint == l.license.Constraint) && named && shares && alike && (lic.list() == l.license.list() || lic.includes(l.requester())) {
+		alike := !l.license.Serving() || lic.Attributes() == l.license.Attributes() // a running program relies on the attributes it was granted
+		if (code == core.OK || lic.Constraint == l.license.Constraint) && named && shares && alike && (includeList(lic) == includeList(l.license) || includes(lic, l.requester())) {
 			candidates = append(candidates, lic)
 		}
 	}
@@ -51,10 +47,10 @@ func (l *Lease) declinesOverage() bool {
 }
 
 // mayPay reports whether a given number of committed seats of a lease may become overage of a license, which a meter of time then counts.
-func (d Decider) mayPay(l *Lease, lic *License, seats int64) bool {
+func (d Decider) mayPay(l *Lease, lic *supply.License, seats int64) bool {
 	p := l.pool
-	paid := func(lic *License) bool { return lic.PaidMillis > d.Now }
-	if !p.timed() || l.declinesOverage() || slices.ContainsFunc(p.licenses, paid) {
+	paid := func(lic *supply.License) bool { return lic.PaidMillis > d.Now }
+	if !p.Timed() || l.declinesOverage() || slices.ContainsFunc(p.Licenses(), paid) {
 		return false
 	}
 	q := quote{overage: seats}
@@ -62,7 +58,7 @@ func (d Decider) mayPay(l *Lease, lic *License, seats int64) bool {
 		q.shareKey = l.extra.ShareKey
 	}
 	uses := p.usesFor(l.requester(), &q, d.Now)
-	return uses <= 0 || !d.capPassed(l.key, p, l.Product(), []stored.Allocation{{License: lic.number, Overage: seats}}, uses)
+	return uses <= 0 || !d.capPassed(l.key, p, l.Product(), []stored.Allocation{{License: lic.Number(), Overage: seats}}, uses)
 }
 
 // reassign lets a lease pass from licenses that have ended to those in force, if these have room for it; its seats
@@ -76,7 +72,7 @@ func (ps *Pools) reassign(l *Lease) {
 			return
 		}
 	}
-	if !l.license.serving || l.extra != nil && (l.extra.Allocations != nil || l.extra.Orphaned) {
+	if !l.license.Serving() || l.extra != nil && (l.extra.Allocations != nil || l.extra.Orphaned) {
 		ps.ledger.passToSuccessors(l)
 		orphaned := l.orphaned()
 		if orphaned {
@@ -91,9 +87,9 @@ func (ps *Pools) reassign(l *Lease) {
 			})
 		}
 	}
-	if p.timed() {
+	if p.Timed() {
 		ps.retype(l)
-		if len(p.force) > 1 {
+		if len(p.InForce()) > 1 {
 			ps.spill(l)
 		}
 	}
@@ -104,13 +100,13 @@ func (ps *Pools) reassign(l *Lease) {
 func (ps *Pools) spill(l *Lease) {
 	for i, s := range l.allocations() {
 		from := l.pool.tenant.License(s.License)
-		beyond := min(s.Commit, from.seats.Commit-from.CommitQty)
-		if beyond <= 0 || !from.serving || l.Borrowed() {
+		beyond := min(s.Commit, from.InUse.Commit-from.CommitQty)
+		if beyond <= 0 || !from.Serving() || l.Borrowed() {
 			continue
 		}
-		candidates := slices.DeleteFunc(ps.decider.candidates(l), func(lic *License) bool { return lic == from })
-		moved, left := ps.decider.spread(candidates, core.Pool{Commit: beyond}, func(lic *License) core.Pool {
-			room := lic.room(nil)
+		candidates := slices.DeleteFunc(ps.decider.candidates(l), func(lic *supply.License) bool { return lic == from })
+		moved, left := ps.decider.Spread(candidates, core.Pool{Commit: beyond}, func(lic *supply.License) core.Pool {
+			room := roomOf(lic, nil)
 			if !ps.decider.mayPay(l, lic, max(1, beyond-room.Commit)) {
 				room.Overage = 0
 			}
@@ -130,15 +126,15 @@ func (ps *Pools) spill(l *Lease) {
 // metered, or if the pool charges by use and the license is a successor, which is treated like an amendment.
 func (ps *Pools) passOn(l *Lease) bool {
 	t := l.pool.tenant
-	if len(l.pool.force) == 0 {
+	if len(l.pool.InForce()) == 0 {
 		return false
 	}
 	candidates := ps.decider.candidates(l)
-	kept := slices.DeleteFunc(slices.Clone(l.allocations()), func(s stored.Allocation) bool { return !t.License(s.License).serving })
+	kept := slices.DeleteFunc(slices.Clone(l.allocations()), func(s stored.Allocation) bool { return !t.License(s.License).Serving() })
 	moving := plus(stored.Sum(l.allocations()), stored.Sum(kept), -1)
-	allocations, left := ps.decider.spread(candidates, moving, func(lic *License) core.Pool {
-		room := lic.roomBeside(lic.seats)
-		succeeds := !lic.AddOn && !l.license.AddOn && !l.Borrowed() && !l.pool.timed()
+	allocations, left := ps.decider.Spread(candidates, moving, func(lic *supply.License) core.Pool {
+		room := lic.RoomBeside(lic.InUse)
+		succeeds := !lic.AddOn && !l.license.AddOn && !l.Borrowed() && !l.pool.Timed()
 		if !succeeds && (!l.license.Over(ps.Now) || !ps.decider.mayPay(l, lic, max(1, moving.Commit-room.Commit))) {
 			room.Overage = min(room.Overage, moving.Overage)
 		}
@@ -149,10 +145,10 @@ func (ps *Pools) passOn(l *Lease) bool {
 	}
 	allocations = stored.Joined(kept, allocations...)
 	if len(allocations) == 0 {
-		allocations = []stored.Allocation{{License: candidates[0].number}}
+		allocations = []stored.Allocation{{License: candidates[0].Number()}}
 	}
 	ps.leases.reallocate(l, allocations)
-	if p := l.pool; slices.ContainsFunc(candidates, (*License).overbooked) { // offers and lingering seats yield to live leases
+	if p := l.pool; slices.ContainsFunc(candidates, (*supply.License).Overbooked) { // offers and lingering seats yield to live leases
 		p.SuccessorsOnly = false
 		if p.Work == stored.WorkNone || p.Work >= stored.WorkHolds {
 			p.Work, p.Cursor = stored.WorkHolds, 0
@@ -162,18 +158,12 @@ func (ps *Pools) passOn(l *Lease) bool {
 	return true
 }
 
-// overbooked reports whether a license has more seats set aside than are left beside those in use.
-func (l *License) overbooked() bool {
-	room := l.roomBeside(l.seats)
-	return l.aside.Commit > room.Commit || l.aside.InUse() > room.InUse()
-}
-
 // reassignOrphaned gives seats that have come free to the oldest orphaned leases, and reports whether it is done. Those that
 // it leaves out try at their heartbeats.
 func (ps *Pools) reassignOrphaned(p *Pool) (done bool) {
 	ix := p.index
-	room := func(l *License) bool { return l.seats.InUse() < l.Total }
-	for missed := 0; missed < min(mostMisses, ix.orphaned.Size) && slices.ContainsFunc(p.force, room); {
+	room := func(l *supply.License) bool { return l.InUse.InUse() < l.Total }
+	for missed := 0; missed < min(mostMisses, ix.orphaned.Size) && slices.ContainsFunc(p.InForce(), room); {
 		if ps.Budget <= 0 {
 			return false
 		}
@@ -184,7 +174,7 @@ func (ps *Pools) reassignOrphaned(p *Pool) (done bool) {
 			continue
 		}
 		ps.Budget -= ChangeCost + p.ruleCost()
-		if p.timed() && l.license.seats.Commit > l.license.CommitQty { // another lease may be demoted in its place
+		if p.Timed() && l.license.InUse.Commit > l.license.CommitQty { // another lease may be demoted in its place
 			ps.ledger.unsettle(p)
 		}
 	}
@@ -197,12 +187,12 @@ func (ps *Pools) retype(l *Lease) {
 	allocations := slices.Clone(l.allocations())
 	for i := range allocations {
 		s, lic := &allocations[i], p.tenant.License(allocations[i].License)
-		commit, overage := lic.CommitQty-lic.seats.Commit, lic.Entitlement().OverageCapacity()-lic.seats.Overage // room
+		commit, overage := lic.CommitQty-lic.InUse.Commit, lic.Entitlement().OverageCapacity()-lic.InUse.Overage // room
 		n := -max(0, min(s.Overage, -overage, commit))
 		if beyond := min(s.Commit, -commit, overage); beyond > 0 && ps.decider.mayPay(l, lic, beyond) {
 			n = beyond
 		}
-		if n != 0 && lic.serving {
+		if n != 0 && lic.Serving() {
 			s.Commit, s.Overage, changed = s.Commit-n, s.Overage+n, true
 		}
 	}
@@ -218,13 +208,13 @@ const mostMisses = 16
 // the oldest. It reports whether it is done.
 func (ps *Pools) promote(p *Pool) (done bool) {
 	ix := p.index
-	if !p.timed() || len(ix.overage) == 0 {
+	if !p.Timed() || len(ix.overage) == 0 {
 		return true
 	}
 	var kept *ahead
-	for _, lic := range slices.Backward(ps.decider.cheapestFirst(p.force)) {
-		for missed := 0; missed < min(mostMisses, ix.overage[lic.number].Size); {
-			l := ix.overage[lic.number].At(missed)
+	for _, lic := range slices.Backward(ps.decider.CheapestFirst(p.InForce())) {
+		for missed := 0; missed < min(mostMisses, ix.overage[lic.Number()].Size); {
+			l := ix.overage[lic.Number()].At(missed)
 			if !ps.decider.mayImprove(l, lic) {
 				missed++
 				continue
@@ -247,11 +237,13 @@ func (ps *Pools) promote(p *Pool) (done bool) {
 }
 
 // mayImprove reports whether there is a seat that may be better than the overage that a lease has of a license.
-func (d Decider) mayImprove(l *Lease, of *License) bool {
+func (d Decider) mayImprove(l *Lease, of *supply.License) bool {
 	p, ix, now := l.pool, l.pool.index, d.Now
-	free := p.limit.CommitQty - p.seats.Commit - ix.aside.Commit
+	free := p.Limit().CommitQty - p.seats.Commit - ix.aside.Commit
 	return free > ix.unusedInAll() || free > 0 && len(l.extra.Standby) > 0 ||
-		slices.ContainsFunc(p.force, func(lic *License) bool { return lic.OverageFee(now) < of.OverageFee(now) && lic.room(nil).Overage > 0 })
+		slices.ContainsFunc(p.InForce(), func(lic *supply.License) bool {
+			return lic.OverageFee(now) < of.OverageFee(now) && roomOf(lic, nil).Overage > 0
+		})
 }
 
 // improve replaces a lease's overage with committed seats, up to most, or with cheaper overage. It reports whether it did.
@@ -267,9 +259,9 @@ func (ps *Pools) improve(l *Lease, kept *ahead, most int64) bool {
 	taken, e := p.open(candidates, &f, nil, kept)
 	seats := core.Pool{Commit: min(most, int64(l.overage), max(0, e.CommitQty-taken.Commit))}
 	seats.Overage = int64(l.overage) - seats.Commit
-	better, left := ps.decider.spread(candidates, seats, func(lic *License) core.Pool { return kept.leaves(lic, nil) })
+	better, left := ps.decider.Spread(candidates, seats, func(lic *supply.License) core.Pool { return kept.leaves(lic, nil) })
 	scope.rollback()
-	if seats.Commit == 0 && (left.InUse() > 0 || ps.decider.price(ps.decider.tiersOf(p.tenant, better)) >= ps.decider.price(ps.decider.tiersOf(p.tenant, overage))) {
+	if seats.Commit == 0 && (left.InUse() > 0 || ps.decider.Price(ps.decider.TiersOf(&p.tenant.Table, better)) >= ps.decider.Price(ps.decider.TiersOf(&p.tenant.Table, overage))) {
 		return false
 	}
 	ps.leases.reallocate(l, stored.Joined(committed, append(better, stored.Allocation{License: overage[0].License, Commit: left.Commit, Overage: left.Overage})...))
@@ -288,19 +280,19 @@ func (ps *Pools) improveAfterTickets(l *Lease, most int64) {
 // unless it finds enough.
 func (ps *Pools) demoteOthers(l *Lease) {
 	p := l.pool
-	if !p.timed() || len(p.licenses) == 1 || p.Work != stored.WorkNone || l.extra == nil || !l.extra.Declines || l.Borrowed() || p.tenant.Settings.DenyOverage {
+	if !p.Timed() || len(p.Licenses()) == 1 || p.Work != stored.WorkNone || l.extra == nil || !l.extra.Declines || l.Borrowed() || p.tenant.Settings.DenyOverage {
 		return
 	}
 	losing := l.losing(ps.Now)
 	if len(losing) == 0 {
 		return
 	}
-	candidates := slices.DeleteFunc(ps.decider.candidates(l), func(lic *License) bool {
-		return slices.ContainsFunc(losing, func(s stored.Allocation) bool { return s.License == lic.number })
+	candidates := slices.DeleteFunc(ps.decider.candidates(l), func(lic *supply.License) bool {
+		return slices.ContainsFunc(losing, func(s stored.Allocation) bool { return s.License == lic.Number() })
 	})
 	lacks := stored.Sum(losing).Commit
 	for _, lic := range candidates {
-		lacks -= lic.room(nil).Commit
+		lacks -= roomOf(lic, nil).Commit
 	}
 	var scope trial
 	scope.addSeats(p, losing, -1) // a lease to demote may take their place
@@ -320,10 +312,10 @@ func (ps *Pools) demoteOthers(l *Lease) {
 func (l *Lease) losing(clock int64) (allocations []stored.Allocation) {
 	for _, s := range l.allocations() {
 		lic, seats := l.pool.tenant.License(s.License), s.Commit
-		if lic.serving {
-			seats = min(seats, lic.seats.Commit-lic.CommitQty)
+		if lic.Serving() {
+			seats = min(seats, lic.InUse.Commit-lic.CommitQty)
 		}
-		if seats > 0 && (lic.serving || lic.Over(clock)) {
+		if seats > 0 && (lic.Serving() || lic.Over(clock)) {
 			allocations = append(allocations, stored.Allocation{License: s.License, Commit: seats})
 		}
 	}
@@ -332,10 +324,10 @@ func (l *Lease) losing(clock int64) (allocations []stored.Allocation) {
 
 // shiftsToOverage looks for leases to demote, to free up to the given number of committed seats of some licenses. In a large pool it
 // stops early, and the next search resumes from there.
-func (ps *Pools) shiftsToOverage(p *Pool, of []*License, seats int64) (shifts []shift, found int64) {
-	canDemote := func(lic *License) bool { return lic.seats.Commit > lic.declining+lic.borrowed }
-	hasOverage := func(lic *License) bool { return lic.room(nil).Overage > 0 }
-	if seats <= 0 || !slices.ContainsFunc(of, canDemote) || !slices.ContainsFunc(p.force, hasOverage) {
+func (ps *Pools) shiftsToOverage(p *Pool, of []*supply.License, seats int64) (shifts []shift, found int64) {
+	canDemote := func(lic *supply.License) bool { return lic.InUse.Commit > lic.Declining+lic.Borrowed }
+	hasOverage := func(lic *supply.License) bool { return roomOf(lic, nil).Overage > 0 }
+	if seats <= 0 || !slices.ContainsFunc(of, canDemote) || !slices.ContainsFunc(p.InForce(), hasOverage) {
 		return nil, 0
 	}
 	from, looked, missed := p.LastDemoted, 0, 0
@@ -369,11 +361,11 @@ func (ps *Pools) shiftsToOverage(p *Pool, of []*License, seats int64) (shifts []
 // asOverage returns the allocations that a lease would have with up to most committed seats demoted, and how many can be demoted.
 func (d Decider) asOverage(l *Lease, most int64) (allocations []stored.Allocation, seats int64) {
 	seats = min(most, int64(l.commit))
-	overage, left := d.spread(d.candidates(l), core.Pool{Overage: seats}, func(lic *License) core.Pool {
+	overage, left := d.Spread(d.candidates(l), core.Pool{Overage: seats}, func(lic *supply.License) core.Pool {
 		if !d.mayPay(l, lic, seats) {
 			return core.Pool{}
 		}
-		return core.Pool{Overage: lic.room(nil).Overage}
+		return core.Pool{Overage: roomOf(lic, nil).Overage}
 	})
 	seats -= left.InUse()
 	rest, _ := stored.Divided(l.allocations(), seats, 0)

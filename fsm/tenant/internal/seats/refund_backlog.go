@@ -15,7 +15,7 @@ import (
 
 // leaveBacklog stores a backlog and sets its timer, so that later entries continue the refund.
 func (rf *refunds) leaveBacklog(dead *Lease, b *stored.Backlog) {
-	b.License, b.Key, b.User, b.Hostname = dead.license.number, dead.key.Number, dead.user, dead.hostname
+	b.License, b.Key, b.User, b.Hostname = dead.license.Number(), dead.key.Number, dead.user, dead.hostname
 	b.Commit, b.Overage, b.DueMillis = dead.commit, dead.overage, rf.Now
 	t := dead.pool.tenant
 	number := rf.NextNumber(t)
@@ -74,7 +74,7 @@ func (rf *refunds) workOff(t *Tenant, number uint64) error {
 	rf.Timers.Set(timers.ID{Kind: timers.Backlog, Tenant: t.Number, Number: number}, calendar.Never)
 
 	lic := t.License(b.License)
-	dead := &Lease{pool: lic.pool, license: lic, key: t.Keys.ByNumber[b.Key-1], user: b.User, hostname: b.Hostname, commit: b.Commit, overage: b.Overage}
+	dead := &Lease{pool: PoolOf(lic), license: lic, key: t.Keys.ByNumber[b.Key-1], user: b.User, hostname: b.Hostname, commit: b.Commit, overage: b.Overage}
 	f := meterRefund{rf: rf, dead: dead, from: b.FromMillis, owed: b.Owed}
 	for _, r := range b.Restarts {
 		f.restarts = append(f.restarts, restart{Restart: r})
@@ -82,6 +82,6 @@ func (rf *refunds) workOff(t *Tenant, number uint64) error {
 	for _, taken := range b.Taken {
 		f.given = append(f.given, span{to: taken.UntilMillis, uses: taken.Seats})
 	}
-	rf.ledger.markDirty(lic.pool)
+	rf.ledger.markDirty(PoolOf(lic))
 	return f.run(nil)
 }

@@ -4,12 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -36,7 +33,7 @@ func (rf *refunds) handOver(l *Lease, restarts []restart) (overage int64, err er
 	}
 	committed, overage := rf.continueMetered(l, restarts, int64(l.commit), l.paidOverage())
 	d, err := rf.displacementBy(l)
-	if err != nil || l.pool.timed() || len(t.openCharges[l.user])+len(d.restarts) == 0 {
+	if err != nil || l.pool.Timed() || len(t.openCharges[l.user])+len(d.restarts) == 0 {
 		return overage, err
 	}
 	d.search = rf.charges.searchCharges(l.pool, t.openCharges[l.user])
@@ -56,7 +53,7 @@ func (rf *refunds) handOver(l *Lease, restarts []restart) (overage int64, err er
 		}
 	}
 	h.free, h.passed = h.free[h.passed:], 0 // the leases that shared these seats have taken them over
-	if h.search.over() && h.latest != 0 {
+	if h.search.Over() && h.latest != 0 {
 		rf.leaveBacklog(l, h.backlog(rf.Now))
 	}
 	overage = rf.relieveUncharged(&h.displacement, h.freeAt(stillHeld-1), h.overage)
@@ -65,7 +62,7 @@ func (rf *refunds) handOver(l *Lease, restarts []restart) (overage int64, err er
 	if h.successor != 0 && overage == 0 {
 		rf.inherit(t, l.user, l.id, h.successor)
 	}
-	return overage, h.search.err
+	return overage, h.search.Err
 }
 
 // freeAt returns how many of the committed seats were free at a time.
@@ -180,7 +177,7 @@ func (rf *refunds) endCharge(dead *Lease, c *openCharge, uses, committed int64) 
 // asMetered returns a dead lease as it is before it passes its seats on. Exempt seats and those that were committed at its last sign
 // of life count as committed, since it kept them from others.
 func (l *Lease) asMetered() *Lease {
-	if l.extra == nil || !l.pool.timed() {
+	if l.extra == nil || !l.pool.Timed() {
 		return l
 	}
 	was, kept := *l, min(l.overage, int32(l.extra.Exempt+l.demoted()))
@@ -195,7 +192,7 @@ func (rf *refunds) continueMetered(l *Lease, restarts []restart, commit, overage
 	if p.index == nil || l.alone() {
 		return commit, overage
 	}
-	if p.timed() {
+	if p.Timed() {
 		for _, r := range restarts {
 			if later := p.lease(r.lease); later != nil && later.tracked && later.overage > 0 && commit > 0 && l.leavesTo(later) {
 				taken := min(commit, r.Seats, int64(later.overage))
@@ -207,9 +204,9 @@ func (rf *refunds) continueMetered(l *Lease, restarts []restart, commit, overage
 	}
 	rf.Budget -= 2 * len(p.index.metered[l.holder()])
 	for _, later := range byID(p.index.metered[l.holder()]) {
-		if p.pooled && commit+overage == 0 {
+		if p.Merged() && commit+overage == 0 {
 			break
-		} else if later.issued <= l.lastSign() || !l.leavesTo(later) || p.pooled && later.extra.Uncounted == 0 {
+		} else if later.issued <= l.lastSign() || !l.leavesTo(later) || p.Merged() && later.extra.Uncounted == 0 {
 			continue
 		}
 		seats := int64(later.overage)
@@ -237,7 +234,7 @@ func (l *Lease) leavesTo(later *Lease) bool {
 	switch {
 	case later == nil:
 		return true
-	case l.orphaned() && !later.orphaned() && !l.suspendedAfter(later.issued), later.license != l.license && later.licensedVersion() != l.licensedVersion() && l.license.constraint != nil:
+	case l.orphaned() && !later.orphaned() && !l.suspendedAfter(later.issued), later.license != l.license && later.licensedVersion() != l.licensedVersion() && l.license.Versions != nil:
 		return false
 	case l.extra == nil || len(l.extra.RuleUses) == 0:
 		return true
@@ -265,7 +262,7 @@ func (l *Lease) paidOverage() int64 {
 // commitSeats turns overage seats of a live lease into committed ones, which a dead lease is about to leave.
 func (rf *refunds) commitSeats(l, dead *Lease, seats int64) {
 	if l.holder() != dead.holder() && seats > 0 {
-		if !dead.license.suits(l) || dead.orphaned() && !l.orphaned() {
+		if !suits(dead.license, l) || dead.orphaned() && !l.orphaned() {
 			return
 		}
 		rf.noteRelief(l, seats)
@@ -274,9 +271,9 @@ func (rf *refunds) commitSeats(l, dead *Lease, seats int64) {
 	left := dead.allocations()
 	at := slices.IndexFunc(left, func(s stored.Allocation) bool { // others may have taken some of them over already
 		lic := l.pool.tenant.License(s.License)
-		return s.Commit > 0 && lic.seats.Commit-s.Commit+seats <= lic.CommitQty
+		return s.Commit > 0 && lic.InUse.Commit-s.Commit+seats <= lic.CommitQty
 	})
-	if at < 0 && l.pool.timed() { // the commitment has shrunk
+	if at < 0 && l.pool.Timed() { // the commitment has shrunk
 		return
 	} else if at < 0 {
 		at = max(0, slices.IndexFunc(left, func(s stored.Allocation) bool { return s.Commit > 0 }))
@@ -284,40 +281,14 @@ func (rf *refunds) commitSeats(l, dead *Lease, seats int64) {
 	rf.leases.reallocate(l, stored.Joined(rest, stored.Allocation{License: left[at].License, Commit: seats}))
 }
 
-// takeBack reverses uses of a charge that continued l, unless the vendor has taken them back already. It
-// returns how many it reversed.
+// takeBack reverses uses of a charge that continued l, and returns how many it reversed.
 func (rf *refunds) takeBack(l *Lease, at int64, sequence uint64, uses int64) (int64, error) {
-	t, charged := l.pool.tenant, usage.Month.Number(at)
 	rf.Budget -= 2*ReadCost + ChangeCost
-	o, taken, err := rf.charges.chargeOf(t, charged, sequence)
-	if err != nil {
-		return 0, err
+	of, uses, err := rf.charges.Of(l.pool.tenant).TakeBack(&l.pool.Line, at, sequence, uses)
+	if uses > 0 {
+		rf.describeLease(audit.ActionContinue, audit.Success, l)
+		rf.entry.LeaseID, rf.entry.Count, rf.entry.OverageCount, rf.entry.Units = of, uses, -uses, 0
+		rf.recordAudit(l.pool.tenant)
 	}
-	uses = min(uses, o.Uses-taken.Uses)
-	if uses == 0 {
-		return 0, nil
-	}
-	lic, priced := t.Licenses[o.LicenseID], uses
-	if month := rf.Month(); l.pool.pooled && l.pool.Metering.IncludedUses > 0 && charged == month {
-		// Priced uses are refunded first, even if this charge was for included uses.
-		if _, minor := l.pool.Spent(month, o.Currency); o.PriceMinor > 0 || lic.OverageFee(rf.Now) > 0 {
-			if o.PriceMinor == 0 {
-				o.PriceMinor = lic.OverageFee(rf.Now)
-			}
-			priced = min(uses, max(0, minor)/o.PriceMinor)
-		}
-	}
-	if priced > 0 {
-		rf.charges.adjust(t, lic, o, &license.Adjust{Month: charged, Sequence: sequence, Uses: priced})
-	}
-	o.PriceMinor = 0
-	if uses > priced {
-		rf.charges.adjust(t, lic, o, &license.Adjust{Month: charged, Sequence: sequence, Uses: uses - priced})
-	}
-	taken.Uses += uses
-	rf.put(layout.Key48(nil, layout.PrefixAdjusted, t.Number, sequence), taken)
-	rf.describeLease(audit.ActionContinue, audit.Success, l)
-	rf.entry.LeaseID, rf.entry.Count, rf.entry.OverageCount, rf.entry.Units = o.LeaseID, uses, -uses, 0
-	rf.recordAudit(t)
-	return uses, nil
+	return uses, err
 }

@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/charges"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -19,7 +21,7 @@ import (
 
 // noteOverage notes that a lease is charged, or will be after its free minutes.
 func (rf *refunds) noteOverage(l *Lease) {
-	if p := l.pool; p.pooled && !p.timed() && l.id > p.LastOverage {
+	if p := l.pool; p.Merged() && !p.Timed() && l.id > p.LastOverage {
 		p.LastOverage = l.id
 		rf.ledger.keepPool(p)
 	}
@@ -34,7 +36,7 @@ func (rf *refunds) noteCommittedRestart(l *Lease) {
 
 // mayContinueAUse reports whether a lease that is counted by use may be the restart of a live one.
 func (l *Lease) mayContinueAUse() bool {
-	return l.older != nil && l.pool.pooled && !l.pool.timed() && !l.Borrowed()
+	return l.older != nil && l.pool.Merged() && !l.pool.Timed() && !l.Borrowed()
 }
 
 // noteEndedUse notes that a lease ends which may be a restart.
@@ -99,8 +101,8 @@ type displacement struct {
 	spent     map[*restart]int64  // the most seats that were lent at once
 
 	search  *chargeSearch
-	last    Lease        // id and issue time of the latest displaced lease found
-	pricier []chargeList // for pricierThan
+	last    Lease          // id and issue time of the latest displaced lease found
+	pricier []charges.List // for pricierThan
 }
 
 // loan is the seats of a restart that a displaced lease would have had until a time. beside counts the seats that were already lent.
@@ -112,7 +114,7 @@ type loan struct {
 // displacementBy finds the restarts of a dead lease in a pool that counts by use.
 func (rf *refunds) displacementBy(dead *Lease) (displacement, error) {
 	d, p := displacement{dead: dead}, dead.pool
-	if p.LastOverage <= dead.id || p.timed() || dead.ending(rf.Now) != nil {
+	if p.LastOverage <= dead.id || p.Timed() || dead.ending(rf.Now) != nil {
 		return d, nil
 	}
 	for l, found := dead.newer, 0; l != nil && found < mostDisplacing; l = l.newer {
@@ -153,7 +155,7 @@ func (d *displacement) room(at int64) int64 {
 	if at < p.ShrunkMillis {
 		return seats
 	}
-	return max(0, p.limit.CommitQty-p.seats.Commit+seats)
+	return max(0, p.Limit().CommitQty-p.seats.Commit+seats)
 }
 
 // nextToContinue returns the next open charge of a dead lease's user, or the next charge to a displaced lease who may have had one of
@@ -175,17 +177,17 @@ func (rf *refunds) nextToContinue(d *displacement, free []int64, overage int64) 
 			if len(d.restarts) == 0 || own.holder.pool != d.dead.pool {
 				continue
 			}
-			o = d.search.read(own.at, own.sequence) // the same user with another key
+			o = d.search.Read(own.at, own.sequence) // the same user with another key
 		}
-		if o.left() == 0 || uint64(o.LeaseID) < d.restarts[0].lease {
+		if o.Left() == 0 || uint64(o.LeaseID) < d.restarts[0].lease {
 			continue
 		}
 		l, err := rf.liveOrEnded(d.dead.pool, o.LeaseID)
 		if err != nil {
-			d.search.err = err
+			d.search.Err = err
 		} else if l != nil && l.holder() != d.dead.holder() {
 			d.last.id, d.last.issued = l.id, l.issued
-			return &openCharge{sequence: o.Sequence, holder: l.holder(), lease: l.id, at: o.AtMillis, issued: l.issued, uses: o.left(), displaced: l}
+			return &openCharge{sequence: o.Sequence, holder: l.holder(), lease: l.id, at: o.AtMillis, issued: l.issued, uses: o.Left(), displaced: l}
 		}
 	}
 }
@@ -215,7 +217,7 @@ func (r *restart) endedBefore(lease uint64) bool {
 	return r.To != stored.Reading{} && lease > r.LastLease
 }
 
-// seatsOf returns how many seats a restart keeps from others: those that it has, or after its end those of the dead lease.
+// SeatsOf returns how many seats a restart keeps from others: those that it has, or after its end those of the dead lease.
 func (d *displacement) seatsOf(r *restart, ended bool) int64 {
 	if ended {
 		return min(r.Seats, int64(d.dead.commit)+d.passed)
@@ -231,12 +233,12 @@ func (rf *refunds) liveOrEnded(p *Pool, id core.LeaseID) (*Lease, error) {
 	}
 	rf.Budget -= endedCost
 	found, err := rf.ledger.findEnded(t, uint64(id))
-	if err != nil || !found || t.License(rf.ledger.record.License).ProductID != p.lead.ProductID {
+	if err != nil || !found || t.License(rf.ledger.record.License).ProductID != p.Lead().ProductID {
 		return nil, err
 	}
 	r := &rf.ledger.record
 	return &Lease{
-		id: r.ID, pool: p, license: t.License(r.License).succeeded(), key: t.Keys.ByNumber[r.Key-1], user: r.User, hostname: r.Hostname, notes: notesOf("", r.Version),
+		id: r.ID, pool: p, license: t.License(r.License).Succeeded(), key: t.Keys.ByNumber[r.Key-1], user: r.User, hostname: r.Hostname, notes: notesOf("", r.Version),
 		issued: r.IssuedMillis, expires: r.EndedMillis, extra: r.Extra,
 	}, nil
 }
@@ -266,7 +268,7 @@ func (rf *refunds) keptFrom(d *displacement, l *Lease, most int64) (loans []loan
 			one.seats -= r.Reserved
 		}
 		one.seats = min(one.seats, most-seats)
-		if one.seats > 0 && p.tenant.License(r.License).succeeded().suits(l) {
+		if one.seats > 0 && suits(p.tenant.License(r.License).Succeeded(), l) {
 			loans, seats = append(loans, one), seats+one.seats
 		}
 	}
@@ -280,7 +282,7 @@ func (rf *refunds) keepAsRestart(d *displacement, id uint64, most, until int64) 
 		return
 	}
 	l, err := rf.liveOrEnded(d.dead.pool, core.LeaseID(id))
-	d.search.err = cmp.Or(d.search.err, err)
+	d.search.Err = cmp.Or(d.search.Err, err)
 	if l == nil {
 		return
 	}
@@ -306,9 +308,9 @@ func (d *displacement) lend(offer []loan, seats, until int64) {
 }
 
 // suits reports whether a license is for the version and the user of a lease.
-func (l *License) suits(other *Lease) bool {
+func suits(l *supply.License, other *Lease) bool {
 	user := other.requester().User
-	return l.covers(other.licensedVersion()) && l.includes(other.requester()) && (l.Seats.NamedUsers == 0 || !l.wouldName(user) && l.admits(user))
+	return l.Covers(other.licensedVersion()) && includes(l, other.requester()) && (l.Seats.NamedUsers == 0 || !wouldName(l, user) && admits(l, user))
 }
 
 // relieveUncharged lets displaced leases that are within their free minutes go on with what is left of a dead lease's seats.

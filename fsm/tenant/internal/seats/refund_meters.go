@@ -7,7 +7,9 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/charges"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -35,7 +37,7 @@ func (rf *refunds) refundMetered(dead *Lease, restarts []restart, open []*openCh
 	p := dead.pool
 	restarts = slices.DeleteFunc(restarts, func(r restart) bool { return r.From.AtMillis > r.To.AtMillis })
 	f := meterRefund{rf: rf, dead: dead, restarts: restarts}
-	if p.timed() && p.Metering.Unit.ByPerson() {
+	if p.Timed() && p.Metering.Unit.ByPerson() {
 		f.ahead = f.nextInLine(open)
 	}
 	if len(restarts) == 0 {
@@ -74,11 +76,11 @@ func (f *meterRefund) run(open []*openCharge) error {
 			f.gave(o.Overage, span)
 		}
 	}
-	if search.over() && f.latest != 0 {
+	if search.Over() && f.latest != 0 {
 		f.rf.leaveBacklog(f.dead, f.backlog())
 	}
 	f.finish()
-	return search.err
+	return search.Err
 }
 
 func (f *meterRefund) byHours() bool { return f.dead.pool.Metering.Unit == core.UnitSeatHour }
@@ -110,13 +112,13 @@ func mostTwice(restarts []restart) (most int64) {
 }
 
 // takeBack takes back a given number of uses of a charge, or of pricier ones that came on top of it.
-func (f *meterRefund) takeBack(o *standing, s span, uses int64) (int64, error) {
+func (f *meterRefund) takeBack(o *charges.Standing, s span, uses int64) (int64, error) {
 	p := f.dead.pool
 	if f.byHours() {
 		return f.rf.takeBack(f.dead, o.AtMillis, o.Sequence, uses)
 	}
 	c := &openCharge{sequence: o.Sequence, lease: uint64(o.LeaseID), at: o.AtMillis}
-	return f.rf.takePriciest(&f.pricier, c, s.to, uses, func(of core.LeaseID, uses int64, cheaper *License) {
+	return f.rf.takePriciest(&f.pricier, c, s.to, uses, func(of core.LeaseID, uses int64, cheaper *supply.License) {
 		if cheaper != nil && p.Metering.Unit.ByPerson() {
 			f.cheaper = append(f.cheaper, cheaperSeats{uint64(of), cheaper, uses})
 		}
@@ -125,15 +127,15 @@ func (f *meterRefund) takeBack(o *standing, s span, uses int64) (int64, error) {
 
 // ofSeats yields the charges, except for hours, that may be for a seat that counted twice. The oldest comes first, since its lease
 // would have had the committed seat.
-func (f *meterRefund) ofSeats(search *chargeSearch) iter.Seq[*standing] {
-	return func(yield func(*standing) bool) {
+func (f *meterRefund) ofSeats(search *chargeSearch) iter.Seq[*charges.Standing] {
+	return func(yield func(*charges.Standing) bool) {
 		for at := f.from; ; {
 			f.given = slices.DeleteFunc(f.given, func(g span) bool { return g.to <= at })
 			open, o := search.next(f.twiceFrom(at))
 			if open != nil {
-				o = search.read(open.at, open.sequence)
+				o = search.Read(open.at, open.sequence)
 			}
-			if o == nil || o.left() > 0 && !yield(o) {
+			if o == nil || o.Left() > 0 && !yield(o) {
 				return
 			}
 			at = max(at, o.AtMillis)
@@ -145,7 +147,7 @@ func (f *meterRefund) ofSeats(search *chargeSearch) iter.Seq[*standing] {
 // Meters by person consider only committed seats here, since the holder's own charges are found among the open charges.
 func (f *meterRefund) twiceFrom(at int64) int64 {
 	p := f.dead.pool
-	unit, mt, end := p.Metering.Unit, p.meter(), p.periodEnd(at)
+	unit, mt, end := p.Metering.Unit, p.meter(), p.PeriodEnd(at)
 	running := mt != nil && end == mt.UntilMillis
 	switch {
 	case unit.ByPerson() && f.dead.commit == 0, running && mt.byHours() && f.hours == 0, running && !mt.byHours() && mt.Paid <= p.chargeableSeats(f.rf.Now):
@@ -231,7 +233,7 @@ type span struct {
 
 func (f *meterRefund) spanOf(o *license.Overage) (span, error) {
 	p := f.dead.pool
-	s := span{from: o.AtMillis, to: p.periodEnd(o.AtMillis)}
+	s := span{from: o.AtMillis, to: p.PeriodEnd(o.AtMillis)}
 	if !f.byLease() && (f.byHours() || !slices.ContainsFunc(f.restarts, func(r restart) bool { return r.Cut })) {
 		return s, nil
 	}
@@ -240,7 +242,7 @@ func (f *meterRefund) spanOf(o *license.Overage) (span, error) {
 	if !f.byLease() {
 		return s, err
 	}
-	if end := f.periods[who]; !p.timed() {
+	if end := f.periods[who]; !p.Timed() {
 		s.to = until
 	} else if o.AtMillis < end { // more seats within a period
 		s.to = end
@@ -258,7 +260,7 @@ func (f *meterRefund) gave(o *license.Overage, s span) {
 		f.latest = max(f.latest, o.AtMillis)
 	}
 	switch mt := p.meter(); {
-	case !p.timed():
+	case !p.Timed():
 		if l := p.lease(uint64(o.LeaseID)); l != nil && l.overage > 0 {
 			p.indexed()
 			f.rf.Budget -= ChangeCost

@@ -7,7 +7,9 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/charges"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -41,13 +43,13 @@ func (f *meterRefund) recount(mt *meter) {
 const mostPutOff = 500
 
 // ofHours yields the charges for hours, the priciest first. At the same price the oldest comes first, as later ones may be due to later crashes.
-func (f *meterRefund) ofHours(search *chargeSearch) iter.Seq[*standing] {
-	return func(yield func(*standing) bool) {
+func (f *meterRefund) ofHours(search *chargeSearch) iter.Seq[*charges.Standing] {
+	return func(yield func(*charges.Standing) bool) {
 		since := f.from
-		var included []*standing
-		for _, list := range search.priciestFirst(f.rf.Now) {
-			for o := list.peek(f.twiceFrom(since)); o != nil; o = list.peek(f.twiceFrom(o.AtMillis)) {
-				list.pass()
+		var included []*charges.Standing
+		for _, list := range search.PriciestFirst(f.rf.Now) {
+			for o := list.Peek(f.twiceFrom(since)); o != nil; o = list.Peek(f.twiceFrom(o.AtMillis)) {
+				list.Pass()
 				if o.PriceMinor == 0 && len(included) < mostPutOff {
 					included = append(included, o)
 				} else if !yield(o) {
@@ -56,15 +58,15 @@ func (f *meterRefund) ofHours(search *chargeSearch) iter.Seq[*standing] {
 			}
 		}
 		for _, o := range included {
-			if search.over() || !yield(o) {
+			if search.Over() || !yield(o) {
 				return
 			}
 		}
 		if f.hours == 0 {
 			return
 		}
-		for o := range search.before(since) { // what counted twice may have fitted into hours that were paid before
-			if f.dead.pool.periodEnd(o.AtMillis) != f.dead.pool.meter().UntilMillis || !yield(o) || f.hours == 0 {
+		for o := range search.Before(since) { // what counted twice may have fitted into hours that were paid before
+			if f.dead.pool.PeriodEnd(o.AtMillis) != f.dead.pool.meter().UntilMillis || !yield(o) || f.hours == 0 {
 				return
 			}
 		}
@@ -74,7 +76,7 @@ func (f *meterRefund) ofHours(search *chargeSearch) iter.Seq[*standing] {
 // recountPast finds the seat time that counted twice in a month that has ended, less the time by which earlier refunds were rounded up.
 func (f *meterRefund) recountPast() {
 	p := f.dead.pool
-	end := p.periodEnd(f.restarts[0].From.AtMillis)
+	end := p.PeriodEnd(f.restarts[0].From.AtMillis)
 	if p.Metering.Unit != core.UnitSeatHour || end > f.rf.Now {
 		return
 	}
@@ -170,7 +172,7 @@ func (f *meterRefund) unpay(o *license.Overage, s span) {
 	p := f.dead.pool
 	l := p.lease(uint64(o.LeaseID))
 	if uint64(o.LeaseID) == f.dead.id {
-		l, s.to = f.dead, p.periodEnd(o.AtMillis)
+		l, s.to = f.dead, p.PeriodEnd(o.AtMillis)
 	} else if l == nil {
 		return
 	}
@@ -190,7 +192,7 @@ func (f *meterRefund) unpay(o *license.Overage, s span) {
 // cheaperSeats is the overage of a license that a person's lease pays for after its higher-priced charge is refunded.
 type cheaperSeats struct {
 	lease uint64
-	of    *License
+	of    *supply.License
 	seats int64
 }
 

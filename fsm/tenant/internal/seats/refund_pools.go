@@ -68,12 +68,12 @@ func (rf *refunds) chargedElsewhere(dead *Lease) (pools map[uint64]*Pool) {
 	}
 	rf.Budget -= (len(t.openCharges[dead.user]) + len(t.restarts[dead.user])) / ScanShare
 	for _, c := range t.openCharges[dead.user] {
-		if !c.holder.pool.timed() {
+		if !c.holder.pool.Timed() {
 			add(c.lease, c.holder, c.issued, c.uses)
 		}
 	}
 	for _, r := range t.restarts[dead.user] {
-		if r.holder.pool.timed() {
+		if r.holder.pool.Timed() {
 			add(r.lease, r.holder, r.IssuedMillis, min(r.Seats, r.Overage))
 		}
 	}
@@ -88,7 +88,7 @@ func (rf *refunds) chargedElsewhere(dead *Lease) (pools map[uint64]*Pool) {
 func (rf *refunds) takeOver(one *restartElsewhere) error {
 	l, t := one.lease, one.lease.pool.tenant
 	left := one.count * l.units()
-	if r := l.asRestart(); r != nil && l.pool.timed() {
+	if r := l.asRestart(); r != nil && l.pool.Timed() {
 		taken := *r
 		taken.Seats, taken.To = min(left, r.Seats), rf.read(l.pool)
 		r.Seats, left, one.metered = r.Seats-taken.Seats, left-taken.Seats, []restart{taken}
@@ -98,7 +98,7 @@ func (rf *refunds) takeOver(one *restartElsewhere) error {
 		left -= waived
 	}
 	for _, c := range t.openCharges[l.user] {
-		if uses := min(left, c.uses); uses > 0 && c.lease == l.id && !l.pool.timed() && c.holder.pool == l.pool {
+		if uses := min(left, c.uses); uses > 0 && c.lease == l.id && !l.pool.Timed() && c.holder.pool == l.pool {
 			if _, err := rf.takeBack(l, c.at, c.sequence, uses); err != nil {
 				return err
 			}

@@ -3,8 +3,10 @@ package seats
 import (
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/charges"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -14,16 +16,16 @@ import (
 // refund takes back up to most uses of a charge whose lease was held until a time, and returns how many. Up to committed of them get committed seats.
 func (rf *refunds) refund(d *displacement, c *openCharge, until, most, committed int64) (uses int64, err error) {
 	dead := d.dead
-	return rf.takePriciest(d, c, until, most, func(paid core.LeaseID, uses int64, cheaper *License) {
+	return rf.takePriciest(d, c, until, most, func(paid core.LeaseID, uses int64, cheaper *supply.License) {
 		seats := min(uses, committed)
 		committed -= seats
 		rf.endCharge(dead, c, uses, seats)
 		l := dead.pool.lease(uint64(paid))
-		if l == nil || len(l.pool.licenses) == 1 {
+		if l == nil || len(l.pool.Licenses()) == 1 {
 			return
 		}
 		rf.takeRoomOf(cheaper, l, seats)
-		if !dead.orphaned() && dead.license.suits(l) {
+		if !dead.orphaned() && suits(dead.license, l) {
 			_, passed := stored.Divided(dead.allocations(), 0, min(uses-seats, int64(l.overage)))
 			rf.takeCheaper(l, passed)
 		}
@@ -32,37 +34,37 @@ func (rf *refunds) refund(d *displacement, c *openCharge, until, most, committed
 
 // takePriciest refunds up to most uses of a charge, or of higher-priced charges made before until. It calls took with each refunded
 // lease and, for a higher-priced charge, the license whose price that lease pays instead.
-func (rf *refunds) takePriciest(d *displacement, c *openCharge, until, most int64, took func(of core.LeaseID, uses int64, cheaper *License)) (uses int64, err error) {
-	if len(d.dead.pool.licenses) == 1 {
+func (rf *refunds) takePriciest(d *displacement, c *openCharge, until, most int64, took func(of core.LeaseID, uses int64, cheaper *supply.License)) (uses int64, err error) {
+	if len(d.dead.pool.Licenses()) == 1 {
 		uses, err = rf.takeBack(d.dead, c.at, c.sequence, most)
 		took(core.LeaseID(c.lease), uses, nil)
 		return uses, err
 	}
 	for uses < most && err == nil {
-		charged := d.search.read(c.at, c.sequence)
-		part, of := stored.Claim{AtMillis: c.at, Sequence: c.sequence, Uses: charged.own()}, charged
-		if part.Uses == 0 && len(charged.taken.Claims) > 0 {
-			part = charged.taken.Claims[0]
-			of = d.search.read(part.AtMillis, part.Sequence)
+		charged := d.search.Read(c.at, c.sequence)
+		part, of := stored.Claim{AtMillis: c.at, Sequence: c.sequence, Uses: charged.Own()}, charged
+		if part.Uses == 0 && len(charged.Taken.Claims) > 0 {
+			part = charged.Taken.Claims[0]
+			of = d.search.Read(part.AtMillis, part.Sequence)
 		}
 		part.Uses = min(part.Uses, most-uses)
 		if part.Uses == 0 {
 			break
 		}
-		paid, lease, cheaper := of, core.LeaseID(c.lease), (*License)(nil)
+		paid, lease, cheaper := of, core.LeaseID(c.lease), (*supply.License)(nil)
 		pricier := rf.pricierThan(d, c, until, of)
 		if pricier != nil {
-			paid, lease, cheaper = pricier, pricier.LeaseID, d.dead.pool.tenant.Licenses[of.LicenseID].succeeded()
-			part.Uses = min(part.Uses, pricier.own())
-			paid.taken.Claims, of.taken.Pledged = append(paid.taken.Claims, part), of.taken.Pledged+part.Uses
+			paid, lease, cheaper = pricier, pricier.LeaseID, d.dead.pool.tenant.Licenses[of.LicenseID].Succeeded()
+			part.Uses = min(part.Uses, pricier.Own())
+			paid.Taken.Claims, of.Taken.Pledged = append(paid.Taken.Claims, part), of.Taken.Pledged+part.Uses
 		}
 		if of != charged {
-			of.taken.Pledged, charged.taken.Claims[0].Uses = of.taken.Pledged-part.Uses, charged.taken.Claims[0].Uses-part.Uses
-			charged.taken.Claims = slices.DeleteFunc(charged.taken.Claims, func(c stored.Claim) bool { return c.Uses == 0 })
+			of.Taken.Pledged, charged.Taken.Claims[0].Uses = of.Taken.Pledged-part.Uses, charged.Taken.Claims[0].Uses-part.Uses
+			charged.Taken.Claims = slices.DeleteFunc(charged.Taken.Claims, func(c stored.Claim) bool { return c.Uses == 0 })
 		}
 		if paid != charged {
-			for _, o := range []*standing{charged, of, paid} {
-				rf.put(layout.Key48(nil, layout.PrefixAdjusted, d.dead.pool.tenant.Number, o.Sequence), o.taken)
+			for _, o := range []*charges.Standing{charged, of, paid} {
+				rf.put(layout.Key48(nil, layout.PrefixAdjusted, d.dead.pool.tenant.Number, o.Sequence), o.Taken)
 			}
 		}
 		var taken int64
@@ -74,54 +76,54 @@ func (rf *refunds) takePriciest(d *displacement, c *openCharge, until, most int6
 }
 
 // takeRoomOf is takeCheaper for up to the given number of a license's free overage seats. It does nothing if lic is nil.
-func (rf *refunds) takeRoomOf(lic *License, l *Lease, seats int64) {
+func (rf *refunds) takeRoomOf(lic *supply.License, l *Lease, seats int64) {
 	if lic != nil {
-		rf.takeCheaper(l, []stored.Allocation{{License: lic.number, Overage: max(0, min(seats, int64(l.overage), lic.room(nil).Overage))}})
+		rf.takeCheaper(l, []stored.Allocation{{License: lic.Number(), Overage: max(0, min(seats, int64(l.overage), roomOf(lic, nil).Overage))}})
 	}
 }
 
 // takeCheaper gives a lease some overage seats for as many of its own, if those are pricier.
 func (rf *refunds) takeCheaper(l *Lease, seats []stored.Allocation) {
 	t := l.pool.tenant
-	if rest, own := stored.Divided(l.allocations(), 0, stored.Sum(seats).Overage); rf.decider.price(rf.decider.tiersOf(t, seats)) < rf.decider.price(rf.decider.tiersOf(t, own)) {
+	if rest, own := stored.Divided(l.allocations(), 0, stored.Sum(seats).Overage); rf.decider.Price(rf.decider.TiersOf(&t.Table, seats)) < rf.decider.Price(rf.decider.TiersOf(&t.Table, own)) {
 		rf.leases.reallocate(l, stored.Joined(rest, seats...))
 	}
 }
 
 // pricierThan returns the highest-priced charge before until that would have had the price of cheaper, had c not taken that seat.
-func (rf *refunds) pricierThan(d *displacement, c *openCharge, until int64, cheaper *standing) *standing {
+func (rf *refunds) pricierThan(d *displacement, c *openCharge, until int64, cheaper *charges.Standing) *charges.Standing {
 	dead, p := d.dead, d.dead.pool
-	lic, peak := p.tenant.Licenses[cheaper.LicenseID], p.timed() && !p.Metering.Unit.ByPerson() // a peak's charges belong to no particular lease
-	if lic == nil || !peak && (!lic.succeeded().serving || !lic.succeeded().sellsOverage() || dead.extra != nil && len(dead.extra.RuleUses) > 0) {
+	lic, peak := p.tenant.Licenses[cheaper.LicenseID], p.Timed() && !p.Metering.Unit.ByPerson() // a peak's charges belong to no particular lease
+	if lic == nil || !peak && (!lic.Succeeded().Serving() || !lic.Succeeded().SellsOverage() || dead.extra != nil && len(dead.extra.RuleUses) > 0) {
 		return nil
 	}
 	if d.pricier == nil {
-		d.pricier = d.search.priciestFirst(rf.Now)
+		d.pricier = d.search.PriciestFirst(rf.Now)
 	}
 	for i := range d.pricier {
 		list := &d.pricier[i]
-		if list.of == lic || !peak && list.of.succeeded() == lic.succeeded() || list.of.OverageFee(c.at) <= cheaper.PriceMinor {
+		if list.Of == lic || !peak && list.Of.Succeeded() == lic.Succeeded() || list.Of.OverageFee(c.at) <= cheaper.PriceMinor {
 			continue
 		}
-		for o := list.peek(c.at); o != nil && o.AtMillis < until; o = list.peek(c.at) {
-			if o.Sequence > c.sequence && o.PriceMinor > cheaper.PriceMinor && o.own() > 0 {
-				o = d.search.read(o.AtMillis, o.Sequence)
-				fits := o.own() > 0 && (peak || rf.couldHaveHad(d, o.LeaseID, lic))
+		for o := list.Peek(c.at); o != nil && o.AtMillis < until; o = list.Peek(c.at) {
+			if o.Sequence > c.sequence && o.PriceMinor > cheaper.PriceMinor && o.Own() > 0 {
+				o = d.search.Read(o.AtMillis, o.Sequence)
+				fits := o.Own() > 0 && (peak || rf.couldHaveHad(d, o.LeaseID, lic))
 				if fits {
 					return o
 				}
 			}
-			list.pass()
+			list.Pass()
 		}
 	}
 	return nil
 }
 
 // couldHaveHad reports whether both lic and the dead lease's license suit a lease.
-func (rf *refunds) couldHaveHad(d *displacement, id core.LeaseID, lic *License) bool {
+func (rf *refunds) couldHaveHad(d *displacement, id core.LeaseID, lic *supply.License) bool {
 	l, err := rf.liveOrEnded(d.dead.pool, id)
 	if err != nil {
-		d.search.err = err
+		d.search.Err = err
 	}
-	return l != nil && lic.suits(l) && d.dead.license.suits(l)
+	return l != nil && suits(lic, l) && suits(d.dead.license, l)
 }

@@ -35,7 +35,7 @@ const fewLooks = 16
 // outlived reports whether to drop the oldest of a user's count restarts or open charges. p and at are its pool and time.
 func (rf *refunds) outlived(count int, p *Pool, at int64) bool {
 	const slack = 2 // for late expiries
-	return count > mostKept || count > fewKept && (!p.pooled || max(at, rf.LeadSince)+slack*int64(p.LongestTTL) < rf.Now)
+	return count > mostKept || count > fewKept && (!p.Merged() || max(at, rf.LeadSince)+slack*int64(p.LongestTTL) < rf.Now)
 }
 
 // read returns the reading of a pool's meter now.
@@ -50,7 +50,7 @@ func (rf *refunds) read(p *Pool) stored.Reading {
 }
 
 func (rf *refunds) noteRestart(l *Lease) {
-	if !l.pool.timed() || l.alone() || l.ownSeats() == 0 || l.Borrowed() || !l.mayBeNeeded() {
+	if !l.pool.Timed() || l.alone() || l.ownSeats() == 0 || l.Borrowed() || !l.mayBeNeeded() {
 		return
 	}
 	r := stored.Restart{Seats: l.ownSeats(), Overage: l.countedSeats(), From: rf.read(l.pool)}
@@ -63,7 +63,7 @@ func (rf *refunds) noteRestart(l *Lease) {
 func (l *Lease) mayBeNeeded() bool {
 	var seats, since int64
 	for n, o := 0, l.older; o != nil; n, o = n+1, o.older {
-		if n == fewLooks || o.pool != l.pool && l.overage > 0 && l.pool.timed() && l.pool.tenant.unified() && o.runsLike(l) && o.lastSign() < l.issued {
+		if n == fewLooks || o.pool != l.pool && l.overage > 0 && l.pool.Timed() && l.pool.tenant.unified() && o.runsLike(l) && o.lastSign() < l.issued {
 			return true
 		} else if o.holder() == l.holder() && o.lastSign() < l.issued {
 			seats, since = seats+o.ownSeats(), max(since, o.lastSign())
@@ -71,7 +71,7 @@ func (l *Lease) mayBeNeeded() bool {
 	}
 	all := l.pool.tenant.restarts[l.user]
 	for _, r := range all[max(0, len(all)-fewLooks):] {
-		if r.holder == l.holder() && r.IssuedMillis > since && (l.pool.timed() || r.endedBefore(l.id)) {
+		if r.holder == l.holder() && r.IssuedMillis > since && (l.pool.Timed() || r.endedBefore(l.id)) {
 			seats -= r.Seats
 		}
 	}
@@ -80,7 +80,7 @@ func (l *Lease) mayBeNeeded() bool {
 
 func (rf *refunds) addRestart(l *Lease, record stored.Restart) {
 	t := l.pool.tenant
-	record.License, record.Key, record.User, record.IssuedMillis = l.license.number, l.key.Number, l.user, l.issued
+	record.License, record.Key, record.User, record.IssuedMillis = l.license.Number(), l.key.Number, l.user, l.issued
 	r := &restart{record, l.id, l.holder()}
 	at, _ := t.amongRestarts(l.user, l.id)
 	rf.Budget -= ChangeCost + (len(t.restarts[l.user])-at)/ScanShare
@@ -132,7 +132,7 @@ func (l *Lease) asRestart() *restart { return l.pool.tenant.restartOf(l.user, l.
 // leavesItsSeatsSilent reports whether an ending lease has shared all its seats, and leaves them to a lease of its holder that has
 // been silent since it began. Such a restart has added nothing, but the use ends with it.
 func (l *Lease) leavesItsSeatsSilent() bool {
-	if !l.pool.pooled || l.ownSeats() > 0 || l.extra == nil || l.extra.ShareKey == "" || l.asRestart() != nil {
+	if !l.pool.Merged() || l.ownSeats() > 0 || l.extra == nil || l.extra.ShareKey == "" || l.asRestart() != nil {
 		return false
 	}
 	set := l.pool.index.shares[l.extra.ShareKey]
@@ -171,7 +171,7 @@ func (rf *refunds) takeRestarts(dead *Lease, counted bool) (taken []restart) {
 	if counted {
 		seats = dead.ownSeats()
 	}
-	if !dead.pool.timed() || dead.Borrowed() {
+	if !dead.pool.Timed() || dead.Borrowed() {
 		return nil
 	}
 	all := dead.pool.tenant.restarts[dead.user]
@@ -196,7 +196,7 @@ func (rf *refunds) takeRestarts(dead *Lease, counted bool) (taken []restart) {
 // when a real restart continues them. The seats should have been free, so they are refunded like seats that counted twice.
 func (rf *refunds) withOutage(dead *Lease, restarts []restart) ([]restart, error) {
 	p := dead.pool
-	if !p.timed() || dead.expires >= rf.Now || rf.decider.expiry(dead) == dead.expires {
+	if !p.Timed() || dead.expires >= rf.Now || rf.decider.expiry(dead) == dead.expires {
 		return restarts, nil
 	}
 	seats, to := int64(dead.commit), rf.read(p)
@@ -215,12 +215,12 @@ func (rf *refunds) withOutage(dead *Lease, restarts []restart) ([]restart, error
 	if p.Metering.Unit == core.UnitSeatHour {
 		search := rf.charges.searchCharges(p, nil)
 		for _, o := search.next(from.AtMillis); o != nil && o.AtMillis <= to.AtMillis; _, o = search.next(from.AtMillis) {
-			if p.periodEnd(o.AtMillis) == to.UntilMillis {
-				from.SeatMillis -= o.left() * calendar.Hour
+			if p.PeriodEnd(o.AtMillis) == to.UntilMillis {
+				from.SeatMillis -= o.Left() * calendar.Hour
 			}
 		}
-		if search.err != nil {
-			return nil, search.err
+		if search.Err != nil {
+			return nil, search.Err
 		}
 	}
 	restarts = append(restarts, restart{Restart: stored.Restart{Seats: seats, IssuedMillis: from.AtMillis, From: from, To: to}})
@@ -274,7 +274,7 @@ func (l *Lease) sharedInterval(had int64) (c stored.SharedInterval) {
 	if l.extra != nil && l.extra.SharedInterval != nil {
 		c = *l.extra.SharedInterval
 	}
-	if l.pool.pooled {
+	if l.pool.Merged() {
 		c.Seats = max(c.Seats, had-l.ownSeats())
 	}
 	return c

@@ -76,7 +76,7 @@ func (rf *refunds) ended(l *Lease) {
 	switch {
 	case l.leavesItsSeatsSilent():
 		rf.addRestart(l, stored.Restart{Seats: l.seats(), From: rf.read(p), To: rf.read(p), LastLease: t.LeaseSequence})
-	case l.mayContinueAUse() && (p.limit.MaxOverage > 0 || p.LastOverage > l.id):
+	case l.mayContinueAUse() && (p.Limit().MaxOverage > 0 || p.LastOverage > l.id):
 		rf.noteEndedUse(l)
 	case len(t.restarts) > 0:
 		rf.endRestart(l)
@@ -109,7 +109,7 @@ func (rf *refunds) died(l *Lease, reason core.EndReason) error {
 			return err
 		}
 	}
-	if l.pool.timed() && rf.Format >= 4 { // this credit waives no charge, and only lets the holder regain the seats
+	if l.pool.Timed() && rf.Format >= 4 { // this credit waives no charge, and only lets the holder regain the seats
 		uncontinued = int64(l.overage)
 	}
 	shared := l.sharedInterval(was.ownSeats())
@@ -179,7 +179,7 @@ func (rf *refunds) storeCredit(c *credit) {
 
 func (c *credit) record() *stored.Credit {
 	return &stored.Credit{
-		Sequence: c.sequence, License: c.holder.pool.number, Key: c.holder.key.Number,
+		Sequence: c.sequence, License: c.holder.pool.Number(), Key: c.holder.key.Number,
 		User: c.holder.user, Hostname: c.hostname, Seats: c.seats, EndedMillis: c.ended, Lease: c.lease,
 	}
 }
@@ -243,7 +243,7 @@ type openCharge struct {
 // listed by user alone, which is cheap.
 func (rf *refunds) openCharge(l *Lease, uses int64) {
 	t, unit := l.pool.tenant, l.pool.Metering.Unit
-	if rf.Format < 2 || l.alone() && len(t.restarts[l.user]) == 0 || unit != core.UnitUse && !(l.pool.pooled && unit.ByPerson()) {
+	if rf.Format < 2 || l.alone() && len(t.restarts[l.user]) == 0 || unit != core.UnitUse && !(l.pool.Merged() && unit.ByPerson()) {
 		return
 	}
 	c := &openCharge{sequence: t.OverageSequence, holder: l.holder(), lease: l.id, at: rf.Now, issued: l.issued, uses: uses}
@@ -281,7 +281,7 @@ func (rf *refunds) closeCharge(c *openCharge) {
 
 func (c *openCharge) record() *stored.OpenCharge {
 	return &stored.OpenCharge{
-		License: c.holder.pool.number, Key: c.holder.key.Number, User: c.holder.user,
+		License: c.holder.pool.Number(), Key: c.holder.key.Number, User: c.holder.user,
 		Lease: c.lease, AtMillis: c.at, Uses: c.uses, IssuedMillis: c.issued,
 	}
 }

@@ -3,23 +3,12 @@ package seats
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // mayReweigh reports whether a pool has leases whose units follow a change of weights.
 func (p *Pool) mayReweigh() bool { return p.Unified && p.index != nil && len(p.index.running) > 0 }
-
-// weightsIn returns the weights of the licenses in force.
-func weightsIn(terms []effectiveTerms) (all []license.Weights) {
-	for _, one := range terms {
-		if one.serving {
-			all = append(all, one.seats.Weights)
-		}
-	}
-	return all
-}
 
 // unitsInForce returns the weight that a lease should have. It keeps its own if there is none, or if it would have too many units.
 func (l *Lease) unitsInForce() int64 {

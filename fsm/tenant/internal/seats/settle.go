@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/timers"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -25,7 +26,7 @@ func (lg *Ledger) markDirty(p *Pool) {
 		lg.watched = append(lg.watched, p)
 	}
 	ix := p.index
-	if !p.dirty && (p.Work != stored.WorkNone || p.timed() || p.Kept > 0 || p.mayAttract() || ix != nil && ix.waiting.Size+len(ix.freed)+ix.orphaned.Size > 0) {
+	if !p.dirty && (p.Work != stored.WorkNone || p.Timed() || p.Kept > 0 || p.mayAttract() || ix != nil && ix.waiting.Size+len(ix.freed)+ix.orphaned.Size > 0) {
 		p.dirty = true
 		lg.dirtyPools = append(lg.dirtyPools, p)
 	}
@@ -34,7 +35,7 @@ func (lg *Ledger) markDirty(p *Pool) {
 // SettleDirty settles all pools that are marked dirty.
 func (ps *Pools) SettleDirty() {
 	for i := 0; i < len(ps.ledger.dirtyPools); i++ { // an offer marks its ticket's other pools dirty
-		if p := ps.ledger.dirtyPools[i]; p.pooled {
+		if p := ps.ledger.dirtyPools[i]; p.Merged() {
 			p.dirty = false
 			ps.settle(p)
 		} else {
@@ -49,12 +50,12 @@ func (ps *Pools) SettleDirty() {
 // who is committed, and what the meters count.
 func (ps *Pools) settle(p *Pool) {
 	crossed := ps.crossBoundary(p)
-	if !crossed && p.graceEnd <= ps.Now {
-		p.SettledMillis, p.graceEnd = ps.Now, p.graceEndAfter(ps.Now)
+	if !crossed && p.GraceEnd <= ps.Now {
+		p.SettledMillis, p.GraceEnd = ps.Now, p.GraceEndAfter(ps.Now)
 	}
 	recounting, reviews := p.Recounting, !p.settled(ps.Now)
 	ps.reviewHolders(p)
-	if reviews && p.settled(ps.Now) && p.timed() && p.seats.Overage > 0 && p.tenant.spansPools() { // see attract
+	if reviews && p.settled(ps.Now) && p.Timed() && p.seats.Overage > 0 && p.tenant.spansPools() { // see attract
 		ps.ledger.markAllSiblings(p)
 	}
 	if recounting && !p.Recounting && p.tenant.spansPools() { // no lease could pass to it meanwhile
@@ -89,25 +90,25 @@ func (ps *Pools) settle(p *Pool) {
 
 // crossBoundary refreshes a pool if one of its licenses has begun or ended, and reports whether it did.
 func (ps *Pools) crossBoundary(p *Pool) bool {
-	if p.boundary > ps.Now {
+	if p.Boundary > ps.Now {
 		return false
 	}
 	ps.leases.endBorrowings(p)
-	ps.refresh(p, p.effectiveTerms())
+	ps.refresh(p, p.EffectiveTerms())
 	return true
 }
 
 // catchUp settles a license's pool before a command uses it, if its timer has not got to that.
-func (ps *Pools) catchUp(l *License) {
-	switch p := l.pool; {
-	case !p.Unified && p.pooled && p.boundary > ps.Now && p.tenant.spansPools():
+func (ps *Pools) catchUp(l *supply.License) {
+	switch p := PoolOf(l); {
+	case !p.Unified && p.Merged() && p.Boundary > ps.Now && p.tenant.spansPools():
 		ps.refresh(p, nil)
-	case !ps.Pooling, p.pooled && p.due() > ps.Now:
+	case !ps.Pooling, p.Merged() && p.due() > ps.Now:
 		return
-	case !p.pooled:
+	case !p.Merged():
 		ps.merge(l)
 	}
-	ps.settle(l.pool)
+	ps.settle(PoolOf(l))
 	ps.SettleDirty()
 }
 
@@ -116,12 +117,12 @@ func (p *Pool) due() int64 {
 	if p.Work != stored.WorkNone {
 		return p.SettledMillis
 	}
-	return min(p.boundary, p.graceEnd, cmp.Or(p.CapsRenew, calendar.Never))
+	return min(p.Boundary, p.GraceEnd, cmp.Or(p.CapsRenew, calendar.Never))
 }
 
 // refresh makes a pool serve from the licenses in force. Its holders are reviewed if its effective terms differ from was.
-func (ps *Pools) refresh(p *Pool, was []effectiveTerms) {
-	committed, rules := p.limit.CommitQty, p.rules()
+func (ps *Pools) refresh(p *Pool, was []supply.EffectiveTerms) {
+	committed, rules := p.Limit().CommitQty, p.rules()
 	var related []*Pool // an amendment may take a product away
 	if ps.Format >= 4 {
 		related = p.related()
@@ -130,33 +131,34 @@ func (ps *Pools) refresh(p *Pool, was []effectiveTerms) {
 		}
 	}
 	p.SettledMillis = ps.Now
-	p.survey()
-	if p.limit.CommitQty < committed {
+	p.Survey()
+	p.adoptTerms()
+	if p.Limit().CommitQty < committed {
 		p.ShrunkMillis = ps.Now
 	}
 	if rules != p.rules() && !p.rules().CountsLike(rules) { // products with rules have got or lost their weights
 		ps.ledger.dropRuleUses(p)
 		was = nil
 	}
-	if len(p.force) > 0 && p.lead.Seats.Metering != p.Metering {
-		if p.lead.Seats.Metering.Unit != p.Metering.Unit {
+	if len(p.InForce()) > 0 && p.Lead().Seats.Metering != p.Metering {
+		if p.Lead().Seats.Metering.Unit != p.Metering.Unit {
 			ps.meters.closeMeters(p)
 		}
-		p.Metering = p.lead.Seats.Metering
-		p.graceEnd = p.graceEndAfter(p.SettledMillis)
+		p.Metering = p.Lead().Seats.Metering
+		p.GraceEnd = p.GraceEndAfter(p.SettledMillis)
 	}
 	ps.noteSuccessions(p)
 	if mt := p.meter(); mt != nil {
 		ps.Timers.Set(mt.timerID(), mt.due())
 	}
 	switch {
-	case was == nil || !slices.Equal(was, p.effectiveTerms()):
-		p.Recounting = p.Recounting || p.mayReweigh() && !slices.Equal(weightsIn(was), weightsIn(p.effectiveTerms()))
+	case was == nil || !slices.Equal(was, p.EffectiveTerms()):
+		p.Recounting = p.Recounting || p.mayReweigh() && !slices.Equal(supply.WeightsIn(was), supply.WeightsIn(p.EffectiveTerms()))
 		ps.inheritNames(p)
 		ps.ledger.unsettle(p)
 		ps.ledger.markAllSiblings(p)
 		ps.followChange(related)
-	case !slices.ContainsFunc(p.licenses, (*License).hasSeatsToPass):
+	case !slices.ContainsFunc(p.Licenses(), (*supply.License).HasSeatsToPass):
 		ps.ledger.markOrStore(p)
 	case p.Work == stored.WorkNone || p.SuccessorsOnly:
 		p.Work, p.Cursor, p.SuccessorsOnly = stored.WorkSuccessors, 0, true
@@ -169,7 +171,7 @@ func (ps *Pools) refresh(p *Pool, was []effectiveTerms) {
 // unsettle schedules a review of all leases and holds of a pool.
 func (lg *Ledger) unsettle(p *Pool) {
 	p.Work, p.Cursor, p.SuccessorsOnly = stored.WorkLeases, 0, false
-	if p.hasOrphaned() || p.Recounting && p.mayReweigh() {
+	if p.HasOrphaned() || p.Recounting && p.mayReweigh() {
 		p.Work = stored.WorkSuccessors
 	}
 	if len(p.leases) == 0 && p.Naming.Pool == 0 && (p.index == nil || p.index.holds.Size == 0) {
@@ -274,14 +276,14 @@ func (ps *Pools) reviewHolds(p *Pool) (done bool) {
 // skips reports whether a pool's next step of reviewing its holders would change nothing.
 func (p *Pool) skips() bool {
 	if p.Work == stored.WorkHoldSuccessors {
-		return !slices.ContainsFunc(p.licenses, (*License).hasSeatsToPass)
+		return !slices.ContainsFunc(p.Licenses(), (*supply.License).HasSeatsToPass)
 	}
 	if p.Work == stored.WorkSuccessors && p.mayReweigh() {
 		return false
 	}
-	return p.Work < stored.WorkLeases && !p.hasOrphaned() || p.Work > stored.WorkSuccessors && p.SuccessorsOnly ||
+	return p.Work < stored.WorkLeases && !p.HasOrphaned() || p.Work > stored.WorkSuccessors && p.SuccessorsOnly ||
 		p.Work == stored.WorkBorrowed && (p.index == nil || p.index.borrowed == 0) ||
-		p.Work == stored.WorkDeclining && (!p.timed() || p.limit.MaxOverage == 0)
+		p.Work == stored.WorkDeclining && (!p.Timed() || p.Limit().MaxOverage == 0)
 }
 
 // sortedAtOnce is the number of leases up to which sorting a pool's leases is cheaper than scanning its tenant's.
@@ -309,7 +311,7 @@ func (ps *Pools) reviewLease(l *Lease) {
 	if p.rules().Counts || l.extra != nil && len(l.extra.RuleUses)+len(l.extra.Standby) > 0 {
 		ps.ledger.recountLeases(l)
 	}
-	if p.timed() && l.overage > 0 {
+	if p.Timed() && l.overage > 0 {
 		ps.meters.meterLease(l, ps.Now)
 		if mt := p.index.meters[l.extra.Person]; l.extra.Person != "" && mt.needs(l, true) > mt.Paid { // its license was not in force
 			ps.meters.reconsider([]*Lease{l}, ps.Now, nil)
@@ -329,7 +331,7 @@ func (ps *Pools) reviewHold(p *Pool, h *Hold) {
 			ps.Budget -= ChangeCost
 		}
 	case h.IsTicket():
-		stands := len(p.force) == 0
+		stands := len(p.InForce()) == 0
 		if !stands {
 			stands = ps.queue.reoffer(p, h)
 		}
@@ -346,7 +348,7 @@ func (ps *Pools) reviewHold(p *Pool, h *Hold) {
 
 // free notes that seats no longer count for some rules, so that others can have them.
 func (lg *Ledger) free(p *Pool, ruleUses []stored.RuleUse, generation uint32) {
-	if p.pooled && len(ruleUses) > 0 && generation == p.Generation {
+	if p.Merged() && len(ruleUses) > 0 && generation == p.Generation {
 		p.index.freed = append(p.index.freed, ruleUses...)
 		lg.markDirty(p)
 	}
@@ -385,7 +387,7 @@ func (ps *Pools) FollowRules(t *Tenant, product core.ProductID) {
 			ps.ledger.recountAtOnce(p)
 			ps.queue.limitLingering(p)
 			ps.ledger.markDirty(p)
-		} else if p.pooled { // the others are reviewed when they are merged
+		} else if p.Merged() { // the others are reviewed when they are merged
 			if !p.rules().CountsLike(before) {
 				ps.ledger.dropRuleUses(p)
 			}
@@ -399,11 +401,11 @@ func (ps *Pools) FollowRules(t *Tenant, product core.ProductID) {
 func (ps *Pools) regroup(t *Tenant, from uint32, group string) (next uint32) {
 	for _, l := range t.LicenseByNumber[from-1:] {
 		if ps.Budget <= 0 {
-			return l.number
+			return l.Number()
 		}
-		p := l.pool
+		p := PoolOf(l)
 		ps.Budget -= 1 + len(p.rules().Components) + len(p.rules().Tried)/ScanShare
-		if p.number == l.number && p.pooled && p.rules().NamesGroup(group) {
+		if p.Number() == l.Number() && p.Merged() && p.rules().NamesGroup(group) {
 			ps.ledger.unsettle(p)
 			ps.Budget -= ChangeCost
 		}
@@ -440,12 +442,22 @@ func (ps *Pools) FollowGroup(t *Tenant, name string) {
 // FollowSettings revisits a tenant's pools after a change of its settings, which may allow overage or free seats for tickets and watchers.
 func (ps *Pools) FollowSettings(t *Tenant) {
 	for p := range t.Pools() {
-		if p.timed() && p.seats.Commit > p.limit.CommitQty {
+		if p.Timed() && p.seats.Commit > p.Limit().CommitQty {
 			ps.ledger.unsettle(p)
-		} else if p.pooled && p.index != nil && p.index.ready.Size > 0 {
+		} else if p.Merged() && p.index != nil && p.index.ready.Size > 0 {
 			ps.ledger.markDirty(p)
 		} else if p.watched > 0 {
 			ps.ledger.watched = append(ps.ledger.watched, p)
+		}
+	}
+}
+
+// noteSuccessions keeps successors that have begun in their places, whatever is sold or amended later.
+func (ps *Pools) noteSuccessions(p *Pool) {
+	for _, l := range p.Licenses() {
+		if l.Succeeded() != l && l.Successor().Follows != l.Number() {
+			l.Successor().Follows = l.Number()
+			ps.ledger.storeLicense(l.Successor())
 		}
 	}
 }

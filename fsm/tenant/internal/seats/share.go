@@ -9,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -17,13 +18,13 @@ import (
 
 // shareKey returns the key of the leases whose seats a want can share under a license, or "" if it can't share. The key includes
 // their reservations, so that a reserved seat can't pass to somebody whom it is not for.
-func (l *License) shareKey(w *want) string {
-	sharers := l.sharers(w)
+func shareKey(l *supply.License, w *want) string {
+	sharers := sharersUnder(l, w)
 	if sharers == "" {
 		return ""
 	}
-	key := l.pool.withReservations(sharers, w)
-	if set := l.pool.index.shares[key]; set != nil && len(set.leases) >= core.MaxSharing {
+	key := PoolOf(l).withReservations(sharers, w)
+	if set := PoolOf(l).index.shares[key]; set != nil && len(set.leases) >= core.MaxSharing {
 		return ""
 	}
 	return key
@@ -34,19 +35,19 @@ func (p *Pool) mayShare(w *want) bool {
 	if w.ticket != nil && w.ticket.placeIn(p) != nil && !p.Recounting { // the ticket's place caches its reservations
 		w = &want{Requester: w.Requester, matched: p, match: rules.Match{Reserves: w.ticket.placeIn(p).Reserves}}
 	}
-	return slices.ContainsFunc(p.force, func(l *License) bool { return p.index.shares[l.shareKey(w)] != nil })
+	return slices.ContainsFunc(p.InForce(), func(l *supply.License) bool { return p.index.shares[shareKey(l, w)] != nil })
 }
 
 // joinShare adds to a quote the seats that it shares with other leases, and returns how many. Those must be of
 // licenses that could serve it.
 func (p *Pool) joinShare(w *want, q *quote) int64 {
 	for _, l := range q.licenses {
-		key := l.shareKey(w)
-		if set := p.index.shares[key]; set != nil && (len(p.licenses) == 1 || set.allOf(q.licenses)) {
-			q.shareKey, q.shared, q.allocations = key, min(w.seatsIn(p), set.seats), []stored.Allocation{{License: l.number}}
+		key := shareKey(l, w)
+		if set := p.index.shares[key]; set != nil && (len(p.Licenses()) == 1 || set.allOf(q.licenses)) {
+			q.shareKey, q.shared, q.allocations = key, min(w.seatsIn(p), set.seats), []stored.Allocation{{License: l.Number()}}
 			if w.borrows() {
 				q.shared = min(q.shared, set.committed())
-				q.allocations[0].License = set.oldest().license.succeeded().number
+				q.allocations[0].License = set.oldest().license.Succeeded().Number()
 			}
 			break
 		}
@@ -54,12 +55,12 @@ func (p *Pool) joinShare(w *want, q *quote) int64 {
 	return q.shared
 }
 
-func (s *leaseSet) allOf(licenses []*License) bool {
+func (s *leaseSet) allOf(licenses []*supply.License) bool {
 	for l := range s.leases { // in any order: the result is the same
 		for _, one := range l.allocations() {
 			lic := l.pool.tenant.License(one.License)
 			if l.pool.Unified { // a lease without seats of its own may not have passed to the successor
-				lic = lic.succeeded()
+				lic = lic.Succeeded()
 			}
 			if !slices.Contains(licenses, lic) {
 				return false
@@ -73,7 +74,7 @@ func (s *leaseSet) allOf(licenses []*License) bool {
 func (p *Pool) beginShare(w *want, q *quote) {
 	first := p.tenant.License(q.allocations[0].License)
 	if q.shareKey == "" && !slices.ContainsFunc(q.allocations, func(s stored.Allocation) bool { return p.tenant.License(s.License).Seats.Share != first.Seats.Share }) {
-		if key := first.shareKey(w); p.index.shares[key] == nil {
+		if key := shareKey(first, w); p.index.shares[key] == nil {
 			q.shareKey = key
 		}
 	}
@@ -120,11 +121,11 @@ func sharersOf(shareKey string) string {
 	return sharers
 }
 
-// sharers names those who share with a want by the license's terms.
-func (l *License) sharers(w *want) string {
+// sharersUnder names those who share with a want by the license's terms.
+func sharersUnder(l *supply.License, w *want) string {
 	share := l.Seats.Share
 	switch {
-	case share == core.ShareNone, w.borrows() && (w.site || !l.tenant.unified()), share&core.ShareHost != 0 && w.Host == "":
+	case share == core.ShareNone, w.borrows() && (w.site || !TenantOf(l).unified()), share&core.ShareHost != 0 && w.Host == "":
 		return ""
 	case share == core.ShareUser:
 		return "u" + w.User
@@ -178,7 +179,7 @@ func (ls *Leases) passSeats(l *Lease, counted, borrowed bool) {
 }
 
 // shares reports whether a lease is in a set of sharers, by the rules since format 3.
-func (l *Lease) shares() bool { return l.extra != nil && l.extra.ShareKey != "" && l.pool.pooled }
+func (l *Lease) shares() bool { return l.extra != nil && l.extra.ShareKey != "" && l.pool.Merged() }
 
 // sharers returns a lease and those that share with it: the borrowed ones first, and otherwise the oldest.
 func (l *Lease) sharers() []*Lease {

@@ -3,10 +3,10 @@ package seats
 import (
 	"unsafe"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -14,20 +14,14 @@ import (
 
 // Tenant is the engine's state of a tenant. The host sets its status and settings, stores its sequences, and only reads its licenses.
 type Tenant struct {
-	Owner    Owner
-	Number   uint32
-	Status   core.TenantStatus
-	Settings license.Rules
-	Keys     keys.Table
-	Rules    rules.Book
+	supply.Table
+	Owner  Owner
+	Number uint32
+	Status core.TenantStatus
+	Keys   keys.Table
+	Rules  rules.Book
 
-	Licenses        map[core.LicenseID]*License
-	Products        map[core.ProductID][]*License // in order of creation
-	Weighing        map[core.ProductID][]*License // those with a weight for a product, likewise
-	LicenseByNumber []*License                    // [number − 1]
-	LicenseOrder    []*License                    // by id
-	MinClients      []*keys.MinClient             // ordered by number, which is creation order
-	unpooled        int                           // licenses that still have a pool of their own
+	unpooled int // licenses that still have a pool of their own
 
 	LeaseSequence   uint64
 	OverageSequence uint64
@@ -39,7 +33,6 @@ type Tenant struct {
 	leases leaseTable
 	held   map[string]*Lease // the newest live lease of each user
 	seats  seatTables
-	usual  usual
 
 	credits     map[holder][]*credit     // oldest first
 	openCharges map[string][]*openCharge // by user, oldest first
@@ -53,7 +46,7 @@ type Owner interface{ Limit(core.Size) int }
 func NewTenant(owner Owner, number uint32, people *users.Table) Tenant {
 	return Tenant{
 		Owner: owner, Number: number, Status: core.TenantActive, Keys: keys.NewTable(number), Rules: rules.Book{People: people},
-		Licenses: make(map[core.LicenseID]*License), Products: make(map[core.ProductID][]*License),
+		Table: supply.Table{Licenses: make(map[core.LicenseID]*supply.License), Products: make(map[core.ProductID][]*supply.License)},
 	}
 }
 
@@ -77,44 +70,23 @@ func (t *Tenant) RefuseStanding() (core.Code, string) {
 	}
 }
 
-// usual caches what a tenant's last checkout used, to save the next one some look-ups. It is not part of the state.
-type usual struct {
-	license  *License
-	licenses []*License // of its product
-}
-
-// use notes what a checkout has used.
-func (t *Tenant) use(k *keys.Key, l *License) {
-	t.Keys.Usual = k
-	if t.usual.license != l {
-		t.usual.license, t.usual.licenses = l, t.Products[l.ProductID]
-	}
-}
-
-func (t *Tenant) productLicenses(product core.ProductID) []*License {
-	if l := t.usual.license; l != nil && l.ProductID == product {
-		return t.usual.licenses
-	}
-	return t.Products[product]
-}
-
 // Warm prefetches what the tenants' next checkouts probably need, each step for all tenants so that reads overlap. The sum is meaningless.
 func Warm(all []*Tenant) (sum byte) {
 	for _, t := range all {
-		sum += Touch(t.Keys.Usual) + Touch(t.usual.license) + Touch(unsafe.SliceData(t.usual.licenses)) + byte(len(t.held))
+		sum += Touch(t.Keys.Usual) + Touch(t.Usual.License) + Touch(unsafe.SliceData(t.Usual.Licenses)) + byte(len(t.held))
 		if n := len(t.leases.order); n > 0 {
 			sum += byte(t.leases.order[0].id + t.leases.order[n-1].id)
 		}
 	}
 	for _, t := range all {
-		if l := t.usual.license; l != nil {
-			sum += Touch(l.pool) + Touch(l.Usage.Recent) + Touch(unsafe.StringData(string(l.ID))) + Touch(unsafe.StringData(string(l.ProductID))) +
+		if l := t.Usual.License; l != nil {
+			sum += Touch(PoolOf(l)) + Touch(l.Usage.Recent) + Touch(unsafe.StringData(string(l.ID))) + Touch(unsafe.StringData(string(l.ProductID))) +
 				Touch(unsafe.StringData(string(t.Keys.Usual.ID))) + Touch(&t.LicenseByNumber[0])
 		}
 	}
 	for _, t := range all {
-		if l := t.usual.license; l != nil && l.Usage.Recent != nil {
-			sum += Touch(l.Usage.Recent.People[usage.Served]) + Touch(unsafe.SliceData(l.pool.leases)) + Touch(unsafe.SliceData(l.pool.force))
+		if l := t.Usual.License; l != nil && l.Usage.Recent != nil {
+			sum += Touch(l.Usage.Recent.People[usage.Served]) + Touch(unsafe.SliceData(PoolOf(l).leases)) + Touch(unsafe.SliceData(PoolOf(l).InForce()))
 		}
 	}
 	for _, t := range all {

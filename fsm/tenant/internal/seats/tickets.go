@@ -30,7 +30,7 @@ func (a *attempt) rank(p *Pool) int64 {
 		return math.MinInt64
 	case a.part.Parts > 0:
 		return a.priority
-	case !p.pooled:
+	case !p.Merged():
 		p = a.pools[0]
 	}
 	return a.matchIn(p).Priority
@@ -177,10 +177,10 @@ func (d Decider) worthWaitingFor(a *attempt) (licenses []uint32) {
 		case a.ticket == nil && p.index.waiting.Size >= core.MaxWaiting:
 			q = q.refused(core.LicenseUnavailable, core.WhyQueueFull.Text())
 		default:
-			licenses = append(licenses, p.number)
+			licenses = append(licenses, p.Number())
 			continue
 		}
-		if a.by != nil && p == a.by.pool {
+		if a.by != nil && p == PoolOf(a.by) {
 			a.quote = q
 		}
 	}
@@ -219,7 +219,7 @@ func (lg *Ledger) RemoveHold(h *Hold, actor string, by *license.By) {
 // giveUp ends a ticket that was not served. Like a refusal, it counts as unmet demand.
 func (lg *Ledger) giveUp(action string, h *Hold) {
 	for _, part := range h.parts() {
-		if lic := part.pool(part.Licenses[0]).lead; !h.inJob() || part.lacks() {
+		if lic := part.pool(part.Licenses[0]).Lead(); !h.inJob() || part.lacks() {
 			lg.countRefusal(lic, core.LicenseUnavailable)
 			lic.Usage.CountTurnedAway(h.User)
 		}

@@ -12,7 +12,7 @@ func (l *Lease) timerID() timers.ID {
 }
 
 func (p *Pool) timerID() timers.ID {
-	return timers.ID{Kind: timers.Pool, Tenant: p.tenant.Number, Number: uint64(p.number)}
+	return timers.ID{Kind: timers.Pool, Tenant: p.tenant.Number, Number: uint64(p.Number())}
 }
 
 func (mt *meter) timerID() timers.ID {
@@ -88,7 +88,7 @@ func (e *Engine) RunDue(t *Tenant, due timers.Timer) error {
 	case timers.Lease:
 		e.meters.meterLease(t.leases.get(due.Number), due.At)
 	case timers.Pool:
-		e.Pools.settle(t.License(uint32(due.Number)).pool)
+		e.Pools.settle(PoolOf(t.License(uint32(due.Number))))
 	case timers.Meter:
 		e.meters.turnMeter(t.seats.meters[due.Number], due.At)
 	case timers.Hold:

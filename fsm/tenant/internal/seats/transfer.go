@@ -3,7 +3,6 @@ package seats
 import (
 	"slices"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -16,7 +15,7 @@ import (
 // overage, since its own license may be about to be replaced and the lease would not move back.
 func (ps *Pools) transfer(l *Lease) {
 	now := ps.Now
-	if len(l.pool.tenant.Weighing) == 0 && l.weighed() == nil || !l.pool.pooled || l.Borrowed() && ps.Format < 4 || l.ending(now) == nil && !l.dropped(now) {
+	if len(l.pool.tenant.Weighing) == 0 && l.weighed() == nil || !l.pool.Merged() || l.Borrowed() && ps.Format < 4 || l.ending(now) == nil && !l.dropped(now) {
 		return
 	}
 	siblings := l.pool.siblings(l.Product())
@@ -28,7 +27,7 @@ func (ps *Pools) transfer(l *Lease) {
 	var best quote
 	for _, p := range siblings {
 		ps.crossBoundary(p)
-		if !p.pooled || p.Recounting {
+		if !p.Merged() || p.Recounting {
 			continue
 		}
 		q := ps.quoteTransfer(l, p, w)
@@ -56,7 +55,7 @@ func (l *Lease) moving(overage bool) *want {
 
 // takesIn reports whether a lease can move to a quote's seats. A move never names a user, since a name may have to stay for months.
 func (q *quote) takesIn(p *Pool, w *want) bool {
-	return q.code == core.OK && !slices.ContainsFunc(q.allocations, func(s stored.Allocation) bool { return p.tenant.License(s.License).wouldName(w.User) })
+	return q.code == core.OK && !slices.ContainsFunc(q.allocations, func(s stored.Allocation) bool { return wouldName(p.tenant.License(s.License), w.User) })
 }
 
 // mayBeTwice reports whether a lease may be that of a crashed program, or of its restart. They stay until that is known, since only
@@ -81,9 +80,9 @@ func (l *Lease) mayBeTwice(inAnyPool bool) bool {
 // quoteTransfer decides the want of a lease in another pool.
 func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
 	ix := p.indexed()
-	ps.Budget -= quoteCost + len(p.licenses) + p.ruleCost()
-	for _, lic := range p.force { // seats can be shared only under a license in force
-		if set := ix.shares[lic.shareKey(w)]; set != nil && p.Work == stored.WorkSuccessors {
+	ps.Budget -= quoteCost + len(p.Licenses()) + p.ruleCost()
+	for _, lic := range p.InForce() { // seats can be shared only under a license in force
+		if set := ix.shares[shareKey(lic, w)]; set != nil && p.Work == stored.WorkSuccessors {
 			ps.Budget -= len(set.leases)
 			for _, other := range byID(set.leases) {
 				ps.ledger.passToSuccessors(other)
@@ -91,13 +90,13 @@ func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
 		}
 	}
 	var passing []stored.Allocation
-	for _, lic := range p.licenses {
-		if lic.hasSeatsToPass() {
-			taken := lic.takenBut(nil)
-			passing = append(passing, stored.Allocation{License: lic.succeeded().number, Commit: taken.Commit, Overage: taken.Overage})
+	for _, lic := range p.Licenses() {
+		if lic.HasSeatsToPass() {
+			taken := takenBut(lic, nil)
+			passing = append(passing, stored.Allocation{License: lic.Succeeded().Number(), Commit: taken.Commit, Overage: taken.Overage})
 		}
 	}
-	if w.overage && l.commit == 0 && !l.pool.timed() && !p.timed() { // the use has been paid for, and keeps its type
+	if w.overage && l.commit == 0 && !l.pool.Timed() && !p.Timed() { // the use has been paid for, and keeps its type
 		if q := ps.decider.quote(p, w, &ahead{commit: true, allocations: passing}); q.code == core.OK {
 			return q
 		}
@@ -115,8 +114,8 @@ func (ps *Pools) enterPool(l *Lease, p *Pool, w *want, q *quote) {
 	x := q.extra(p)
 	x.Borrowed, x.Machine, x.Shortened = was.Borrowed, was.Machine, was.Shortened
 	x.Project, x.IdleMillis, x.Spelled, x.Job, x.LastMillis = was.Project, was.IdleMillis, was.Spelled, was.Job, was.LastMillis
-	if p.timed() {
-		x.Declines = was.Declines || !l.pool.timed() && !w.overage // its checkout may have declined overage
+	if p.Timed() {
+		x.Declines = was.Declines || !l.pool.Timed() && !w.overage // its checkout may have declined overage
 		if until := l.issued + int64(p.Metering.FreeMinutes)*60_000; q.overage > 0 && until > ps.Now {
 			x.FreeUntilMillis = until
 		}
@@ -136,7 +135,7 @@ func (ps *Pools) enterPool(l *Lease, p *Pool, w *want, q *quote) {
 
 // lease returns a live lease that has been of a pool; nil: it has ended, or passed to another.
 func (p *Pool) lease(id uint64) *Lease {
-	if l := p.tenant.leases.get(id); l != nil && l.license.ProductID == p.lead.ProductID {
+	if l := p.tenant.leases.get(id); l != nil && l.license.ProductID == p.Lead().ProductID {
 		return l
 	}
 	return nil
@@ -144,7 +143,7 @@ func (p *Pool) lease(id uint64) *Lease {
 
 // leavesBehind reports whether a hold is a ticket that a pool can no longer serve, while another might.
 func (p *Pool) leavesBehind(h *Hold) bool {
-	return h.IsTicket() && (len(p.tenant.Weighing) > 0 || h.Products != nil) && !p.mayServe(h.requester)
+	return h.IsTicket() && (len(p.tenant.Weighing) > 0 || h.Products != nil) && !p.MayServe(h.requester)
 }
 
 // reviewOtherPools lets the leases of a vendor's other pools move, before the tickets of one can take their room.
@@ -153,7 +152,7 @@ func (ps *Pools) reviewOtherPools(p *Pool) (done bool) {
 	defer func() { ps.Budget -= len(all) / ScanShare }() // afterwards, so that each step makes progress
 	underReview := func(p *Pool) bool { return p.Work != stored.WorkNone && p.Work <= stored.WorkLeases }
 	for other := range poolsOf(all) {
-		if !other.pooled || len(other.leases) == 0 || other.lead.VendorID != p.lead.VendorID || other.boundary > ps.Now && !underReview(other) {
+		if !other.Merged() || len(other.leases) == 0 || other.Lead().VendorID != p.Lead().VendorID || other.Boundary > ps.Now && !underReview(other) {
 			continue
 		}
 		ps.crossBoundary(other)
@@ -161,7 +160,7 @@ func (ps *Pools) reviewOtherPools(p *Pool) (done bool) {
 			ps.reviewLeases(other)
 			ps.ledger.markDirty(other)
 		}
-		ps.Budget -= 4*ChangeCost + len(other.licenses)
+		ps.Budget -= 4*ChangeCost + len(other.Licenses())
 		if ps.Budget <= 0 {
 			return false
 		}
@@ -175,16 +174,16 @@ func (ps *Pools) transferTicket(p *Pool, h *Hold) {
 	who := *h.requester
 	if who.Products == nil {
 		for _, number := range h.Licenses {
-			who.Products = append(who.Products, string(h.pool(number).lead.ProductID))
+			who.Products = append(who.Products, string(h.pool(number).Lead().ProductID))
 		}
 	}
 	a := &attempt{want: *h.want()}
 	a.Requester = &who
 	for _, product := range who.Products {
 		for _, other := range p.siblings(core.ProductID(product)) {
-			ps.Budget -= 2*quoteCost + len(other.licenses) + other.ruleCost()
+			ps.Budget -= 2*quoteCost + len(other.Licenses()) + other.ruleCost()
 			ps.crossBoundary(other)
-			if other.pooled && other.mayServe(&who) && !slices.Contains(a.pools, other) {
+			if other.Merged() && other.MayServe(&who) && !slices.Contains(a.pools, other) {
 				other.indexed()
 				a.pools = append(a.pools, other)
 			}
@@ -199,10 +198,4 @@ func (ps *Pools) transferTicket(p *Pool, h *Hold) {
 	ps.queue.requeue(h, slices.Concat(h.Licenses[:max(at, 0)], licenses, h.Licenses[at+1:]), h.Priority)
 	ps.queue.wakeJob(h)
 	ps.Budget -= ChangeCost
-}
-
-// mayServe reports whether a pool has a license in force for one of a requester's products.
-func (p *Pool) mayServe(a *rules.Requester) bool {
-	_, code, _ := p.weigh(a)
-	return len(p.force) > 0 && code == core.OK
 }

@@ -15,8 +15,8 @@ import (
 // mayAttract reports whether another pool may have overage that could use a pool's committed seats.
 func (p *Pool) mayAttract() bool {
 	t := p.tenant
-	return len(t.paying) > 0 && t.spansPools() && (len(t.paying) > 1 || t.paying[0] != p) && p.pooled && p.seats.Commit < p.limit.CommitQty &&
-		(p.HasWeights() || t.Weighing[p.lead.ProductID] != nil)
+	return len(t.paying) > 0 && t.spansPools() && (len(t.paying) > 1 || t.paying[0] != p) && p.Merged() && p.seats.Commit < p.Limit().CommitQty &&
+		(p.HasWeights() || t.Weighing[p.Lead().ProductID] != nil)
 }
 
 // attract moves the oldest overage of other pools to a pool's committed seats, and reports whether it is done.
@@ -25,9 +25,9 @@ func (ps *Pools) attract(p *Pool) (done bool) {
 		return true
 	}
 	for _, from := range slices.Clone(p.tenant.paying) {
-		for _, lic := range from.force {
-			for missed := 0; from != p && p.mayAttract() && missed < min(mostMisses, from.index.overage[lic.number].Size); {
-				moved := ps.moveToCommitted(from.index.overage[lic.number].At(missed), p)
+		for _, lic := range from.InForce() {
+			for missed := 0; from != p && p.mayAttract() && missed < min(mostMisses, from.index.overage[lic.Number()].Size); {
+				moved := ps.moveToCommitted(from.index.overage[lic.Number()].At(missed), p)
 				if !moved {
 					missed++
 				} else if ps.Budget <= 0 {
@@ -51,7 +51,7 @@ func (ps *Pools) relieve(l *Lease) {
 
 // moveToCommitted moves a lease, and those that share with it, to committed seats that no ticket waits for. It reports whether it did.
 func (ps *Pools) moveToCommitted(l *Lease, to *Pool) bool {
-	if !l.pool.timed() || to.unitsOf(l.Product()) == 0 || to.seats.Commit >= to.limit.CommitQty && to.lead.Seats.Share == core.ShareNone {
+	if !l.pool.Timed() || to.UnitsOf(l.Product()) == 0 || to.seats.Commit >= to.Limit().CommitQty && to.Lead().Seats.Share == core.ShareNone {
 		return false
 	}
 	leases := l.sharers()
@@ -65,7 +65,7 @@ func (ps *Pools) moveToCommitted(l *Lease, to *Pool) bool {
 
 // settled reports whether a pool's holders are in line with its licenses.
 func (p *Pool) settled(now int64) bool {
-	return p.pooled && p.boundary > now && (p.Work == stored.WorkNone || p.Work == stored.WorkOffers)
+	return p.Merged() && p.Boundary > now && (p.Work == stored.WorkNone || p.Work == stored.WorkOffers)
 }
 
 // move moves all of some leases to another pool with the same attributes, or none. It reports whether it did.
@@ -77,7 +77,7 @@ func (ps *Pools) move(leases []*Lease, to *Pool, overage bool, kept *ahead) bool
 		w := l.moving(overage)
 		q := ps.decider.quote(to, w, kept)
 		ps.Budget -= quoteCost + to.ruleCost()
-		if to.lead.VendorID != l.license.VendorID || !q.takesIn(to, w) || to.tenant.License(q.allocations[0].License).attributes() != l.license.attributes() ||
+		if to.Lead().VendorID != l.license.VendorID || !q.takesIn(to, w) || to.tenant.License(q.allocations[0].License).Attributes() != l.license.Attributes() ||
 			!overage && q.shared > to.index.shares[q.shareKey].committed() {
 			break
 		}

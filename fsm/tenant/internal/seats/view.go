@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -82,11 +83,11 @@ func (p *Pool) Names() map[string]*NamedUser {
 }
 
 // Wanted returns a hold's first license, and the weight by which a ticket would draw on it, or nil.
-func (h *Hold) Wanted() (*License, *Weight) {
+func (h *Hold) Wanted() (*supply.License, *supply.Weight) {
 	if !h.IsTicket() {
 		return h.tenant.License(h.License), nil
 	}
-	w, _, _ := h.pool(h.Licenses[0]).weigh(h.requester)
+	w, _, _ := h.pool(h.Licenses[0]).Weigh(h.requester)
 	return h.tenant.License(h.Licenses[0]), w
 }
 
@@ -97,7 +98,7 @@ func (l *Lease) ID() uint64 { return l.id }
 func (l *Lease) Key() *keys.Key { return l.key }
 
 // License returns the lease's first license.
-func (l *Lease) License() *License { return l.license }
+func (l *Lease) License() *supply.License { return l.license }
 
 // User returns the lease's user, as sent.
 func (l *Lease) User() string { return l.user }
@@ -117,59 +118,8 @@ func (h *Hold) Number() uint64 { return h.number }
 // Requester returns whom the hold is for.
 func (h *Hold) Requester() *rules.Requester { return h.requester }
 
-// Number returns the license's number within its tenant, from 1.
-func (l *License) Number() uint32 { return l.number }
-
-// Tenant returns the license's tenant.
-func (l *License) Tenant() *Tenant { return l.tenant }
-
-// Pool returns the license's pool.
-func (l *License) Pool() *Pool { return l.pool }
-
-// Occupied returns the license's seats in use.
-func (l *License) Occupied() core.Pool { return l.seats }
-
-// Serving reports whether the pool grants seats from the license.
-func (l *License) Serving() bool { return l.serving }
-
-// Successor returns the license that takes over all seats of l, or nil.
-func (l *License) Successor() *License { return l.successor }
-
-// Predecessor returns the license that l follows, or nil.
-func (l *License) Predecessor() *License { return l.predecessor }
-
-// Weights returns the license's weights, in order of product.
-func (l *License) Weights() []Weight { return l.weights }
-
-// Watchers returns who waits for a free seat, or nil.
-func (l *License) Watchers() *license.Watchers { return l.watchers }
-
-// MinClient returns the vendor's minimum versions of client libraries, or nil.
-func (l *License) MinClient() *keys.MinClient { return l.minClient }
-
-// Number returns the pool's number, which is that of one of its licenses.
-func (p *Pool) Number() uint32 { return p.number }
-
 // Tenant returns the pool's tenant.
 func (p *Pool) Tenant() *Tenant { return p.tenant }
 
-// Licenses returns all licenses of the pool, in order of creation.
-func (p *Pool) Licenses() []*License { return p.licenses }
-
-// InForce returns the licenses from which the pool grants seats.
-func (p *Pool) InForce() []*License { return p.force }
-
-// Lead returns the license that represents the pool.
-func (p *Pool) Lead() *License { return p.lead }
-
-// Limit returns the sum of the licenses in force.
-func (p *Pool) Limit() core.Entitlement { return p.limit }
-
 // Occupied returns the pool's seats in use.
 func (p *Pool) Occupied() core.Pool { return p.seats }
-
-// MaxNamed returns how many named users the pool may have.
-func (p *Pool) MaxNamed() int { return p.named }
-
-// Merged reports whether the pool has all licenses of its product, as pools do from format 3 on.
-func (p *Pool) Merged() bool { return p.pooled }

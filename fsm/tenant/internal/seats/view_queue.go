@@ -7,6 +7,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 )
 
 // FindTickets returns the tickets or lingering seats that match a request, in order of arrival. k is nil if a user asks.
@@ -20,10 +21,10 @@ func (t *Tenant) FindTickets(k *keys.Key, ask *license.ListQueue, after uint64) 
 	lic, holds := t.Licenses[ask.LicenseID], maps.Values(t.seats.tickets)
 	switch {
 	case ask.LicenseID == "" && !ask.Lingering:
-	case lic == nil || lic.pool.index == nil:
+	case lic == nil || PoolOf(lic).index == nil:
 		return nil
 	default:
-		holds = lic.pool.index.holds.All()
+		holds = PoolOf(lic).index.holds.All()
 	}
 	for h := range holds {
 		if h.IsTicket() != ask.Lingering && h.head() > after && (k == nil || h.requester.Key == k) && (lic == nil || h.isOf(lic)) {
@@ -35,11 +36,11 @@ func (t *Tenant) FindTickets(k *keys.Key, ask *license.ListQueue, after uint64) 
 }
 
 // isOf reports whether a hold has seats of a license, or waits for some.
-func (h *Hold) isOf(l *License) bool {
+func (h *Hold) isOf(l *supply.License) bool {
 	if !h.waits() {
-		return slices.ContainsFunc(h.allocations(), func(s stored.Allocation) bool { return s.License == l.number })
+		return slices.ContainsFunc(h.allocations(), func(s stored.Allocation) bool { return s.License == l.Number() })
 	}
-	return (l.serving || l == l.pool.lead) && slices.ContainsFunc(h.Licenses, func(number uint32) bool { return h.pool(number) == l.pool })
+	return (l.Serving() || l == PoolOf(l).Lead()) && slices.ContainsFunc(h.Licenses, func(number uint32) bool { return h.pool(number) == PoolOf(l) })
 }
 
 // PublicTicket returns the public view of a hold. A job has the place of the part that is furthest back.
@@ -54,14 +55,14 @@ func (d Decider) PublicTicket(h *Hold) license.Ticket {
 }
 
 func (d Decider) publicPart(h *Hold) license.Ticket {
-	var lic *License
+	var lic *supply.License
 	place, priority := 0, h.Priority
 	if h.waits() {
 		for _, number := range h.Licenses {
 			p := h.pool(number)
 			own := position{h.positionIn(p).priority, h.head()}
 			if at := p.index.waiting.Search(func(other *Hold) int { return other.positionIn(p).compare(own) }); place == 0 || at+1 < place {
-				lic, place, priority = p.leadFor(p.versionFor(h.requester)), at+1, h.positionIn(p).priority
+				lic, place, priority = p.LeadFor(p.VersionFor(h.requester)), at+1, h.positionIn(p).priority
 			}
 		}
 	} else {
@@ -69,10 +70,10 @@ func (d Decider) publicPart(h *Hold) license.Ticket {
 	}
 	ticket := license.Ticket{
 		Intent: h.Intent, LicenseID: lic.ID, ProductID: lic.ProductID, KeyID: h.requester.Key.ID, User: h.User, Hostname: h.Hostname, Project: h.Project,
-		Count: h.Seats(), Priority: priority, Place: int64(place), EstimateMillis: lic.pool.estimate(int64(place), h.seatsIn(lic.pool)),
+		Count: h.Seats(), Priority: priority, Place: int64(place), EstimateMillis: PoolOf(lic).estimate(int64(place), h.seatsIn(PoolOf(lic))),
 		QueuedMillis: h.SinceMillis, ExpiresMillis: h.UntilMillis, Version: h.Version,
 	}
-	if w, _, _ := lic.pool.weigh(h.requester); w != nil && h.IsTicket() {
+	if w, _, _ := PoolOf(lic).Weigh(h.requester); w != nil && h.IsTicket() {
 		ticket.ProductID, ticket.Count, ticket.Pool, ticket.Units = w.ProductID, h.Count, lic.ProductID, h.Count*w.Units
 	}
 	if h.IsTicket() {
@@ -87,8 +88,8 @@ func (d Decider) publicPart(h *Hold) license.Ticket {
 // wants one and seats are held as long as they were this month; −1: no lease has ended yet.
 func (p *Pool) estimate(place, count int64) int64 {
 	ended, seatMillis := -int64(len(p.leases)), int64(0)
-	for _, l := range p.licenses {
-		if u := &l.Usage.Month; u.Period >= p.lead.Usage.Month.Period {
+	for _, l := range p.Licenses() {
+		if u := &l.Usage.Month; u.Period >= p.Lead().Usage.Month.Period {
 			ended, seatMillis = ended+u.CommitCheckouts+u.OverageCheckouts, seatMillis+u.SeatMillis
 		}
 	}
@@ -99,7 +100,7 @@ func (p *Pool) estimate(place, count int64) int64 {
 		return -1
 	}
 	taken := p.taken().InUse()
-	held, wanted := seatMillis/ended+int64(p.lingerSeconds())*1000, max(1, place-1+count-max(0, p.limit.CommitQty-taken))
+	held, wanted := seatMillis/ended+int64(p.LingerSeconds())*1000, max(1, place-1+count-max(0, p.Limit().CommitQty-taken))
 	return license.Price(held/max(1, taken), wanted) // Price multiplies without overflow
 }
 

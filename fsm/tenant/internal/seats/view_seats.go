@@ -9,26 +9,27 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // Shown returns the public state of a license.
-func (d Decider) Shown(l *License) license.LicenseState {
-	return d.ShownWith(l, l.pool.Unavailable()[l])
+func (d Decider) Shown(l *supply.License) license.LicenseState {
+	return d.ShownWith(l, PoolOf(l).Unavailable()[l])
 }
 
 // ShownWith is Shown for a caller that already has the license's unavailable seats.
-func (d Decider) ShownWith(l *License, its Unavailable) license.LicenseState {
+func (d Decider) ShownWith(l *supply.License, its Unavailable) license.LicenseState {
 	shown := license.LicenseState{
-		License: l.License, CommitInUse: l.seats.Commit, OverageInUse: l.seats.Overage,
-		Held: l.aside.InUse() + its.kept, Borrowed: l.borrowed, Carried: its.carried, Reserved: its.reserved,
+		License: l.License, CommitInUse: l.InUse.Commit, OverageInUse: l.InUse.Overage,
+		Held: l.Aside.InUse() + its.kept, Borrowed: l.Borrowed, Carried: its.carried, Reserved: its.reserved,
 	}
-	if ix := l.pool.index; ix != nil && l == l.pool.lead {
+	if ix := PoolOf(l).index; ix != nil && l == PoolOf(l).Lead() {
 		shown.Waiting = int64(len(ix.waiters))
 	}
-	shown.License.Status = l.statusAt(d.Now)
+	shown.License.Status = l.StatusAt(d.Now)
 	month := d.Month()
 	if u, running := d.SeriesOf(l).In(usage.Month, month); running {
 		shown.OverageUses, shown.OverageMinor = u.OverageUses, u.OverageMinor
@@ -41,37 +42,37 @@ func (d Decider) ShownWith(l *License, its Unavailable) license.LicenseState {
 }
 
 // FreeSeats returns what a requester whom no rule names could check out of a license in force, and until when a user watches it.
-func (d Decider) FreeSeats(l *License, id core.UserID) license.FreeSeats {
+func (d Decider) FreeSeats(l *supply.License, id core.UserID) license.FreeSeats {
 	return d.freeBy(l, id, &rules.Match{}, nil)
 }
 
 // freeBy is FreeSeats for somebody with reservations, and seats that linger.
-func (d Decider) freeBy(l *License, id core.UserID, f *rules.Match, own []*Hold) license.FreeSeats {
+func (d Decider) freeBy(l *supply.License, id core.UserID, f *rules.Match, own []*Hold) license.FreeSeats {
 	free := license.FreeSeats{
-		LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), InUse: l.seats.InUse(),
+		LicenseID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), InUse: l.InUse.InUse(),
 	}
-	p, kept := l.pool, &ahead{}
+	p, kept := PoolOf(l), &ahead{}
 	if ix := p.index; ix != nil {
 		kept.commit, kept.overage = ix.keeping.Size > 0 || p.leadingParts() != nil, ix.willing > 0
 		if d.Format >= 4 {
 			kept = &ahead{seats: core.Pool{Commit: p.Kept}, overage: kept.overage && len(ix.lacking) > 0}
 		}
-		if l == p.lead {
+		if l == p.Lead() {
 			free.Waiting = int64(len(ix.waiters))
 		}
 	}
-	taken, at := p.takenFrom(f, own, kept), slices.Index(p.force, l)
+	taken, at := p.takenFrom(f, own, kept), slices.Index(p.InForce(), l)
 	upTo := func(n int) core.Pool {
-		return p.within(taken, p.force[:n], func(l *License) core.Pool { return l.room(own) })
+		return p.Within(taken, p.InForce()[:n], func(l *supply.License) core.Pool { return roomOf(l, own) })
 	}
 	seats := plus(upTo(at+1), upTo(max(0, at)), -1) // its share of the pool's
 	free.Commit = seats.Commit
-	declined := l.tenant.Settings.DenyOverage || l.tenant.Settings.DenyKept && p.notInUse(p.force).Commit > upTo(len(p.force)).Commit
-	if !declined && !d.capPassed(&keys.Key{}, p, l.ProductID, []stored.Allocation{{License: l.number, Overage: 1}}, 1) {
+	declined := TenantOf(l).Settings.DenyOverage || TenantOf(l).Settings.DenyKept && p.notInUse(p.InForce()).Commit > upTo(len(p.InForce())).Commit
+	if !declined && !d.capPassed(&keys.Key{}, p, l.ProductID, []stored.Allocation{{License: l.Number(), Overage: 1}}, 1) {
 		free.Overage = max(0, seats.Overage)
 	}
-	if l.watchers != nil {
-		for _, w := range l.watchers.Users {
+	if l.Watchers != nil {
+		for _, w := range l.Watchers.Users {
 			if w.UserID == id && w.UntilMillis > d.Now {
 				free.WatchedMillis = w.UntilMillis
 			}
@@ -81,10 +82,10 @@ func (d Decider) freeBy(l *License, id core.UserID, f *rules.Match, own []*Hold)
 }
 
 // FreeAround returns the free seats of a license and of its pool's licenses that are open to all users: the first that has any, and the total.
-func (d Decider) FreeAround(watched *License) (first license.FreeSeats, all core.Pool) {
-	for _, l := range watched.pool.force {
+func (d Decider) FreeAround(watched *supply.License) (first license.FreeSeats, all core.Pool) {
+	for _, l := range PoolOf(watched).InForce() {
 		free := d.FreeSeats(l, "")
-		if free.Commit+free.Overage == 0 || !l.InForce(d.Now) || l != watched && watched.serving && l.Seats.NamedUsers > 0 {
+		if free.Commit+free.Overage == 0 || !l.InForce(d.Now) || l != watched && watched.Serving() && l.Seats.NamedUsers > 0 {
 			continue
 		}
 		if first.LicenseID == "" {
@@ -96,13 +97,13 @@ func (d Decider) FreeAround(watched *License) (first license.FreeSeats, all core
 }
 
 // NextOutcome predicts a one-seat checkout by a new holder whom l would serve and no rule names. by is the license of any overage.
-func (d Decider) NextOutcome(l *License, now int64) (outcome string, by *License) {
-	p, month := l.pool, usage.Month.Number(now)
-	licenses := slices.DeleteFunc(slices.Clone(p.force), func(o *License) bool {
-		return o != l && (o.list() != nil || o.Seats.NamedUsers > 0 && l.Seats.NamedUsers == 0 || o.constraint != nil && o.Constraint != l.Constraint)
+func (d Decider) NextOutcome(l *supply.License, now int64) (outcome string, by *supply.License) {
+	p, month := PoolOf(l), usage.Month.Number(now)
+	licenses := slices.DeleteFunc(slices.Clone(p.InForce()), func(o *supply.License) bool {
+		return o != l && (includeList(o) != nil || o.Seats.NamedUsers > 0 && l.Seats.NamedUsers == 0 || o.Versions != nil && o.Constraint != l.Constraint)
 	})
 	taken, e := p.open(licenses, &rules.Match{}, nil, &ahead{})
-	_, overage, code := taken.Grant(e, 1, !l.tenant.Settings.DenyOverage)
+	_, overage, code := taken.Grant(e, 1, !TenantOf(l).Settings.DenyOverage)
 	if code != core.OK || len(licenses) == 0 {
 		return license.NextRefused, l
 	}
@@ -140,9 +141,9 @@ const MaxRulesTried = 10_000
 var behindAll = position{math.MinInt64, math.MaxUint64}
 
 // FreeTo returns what a user could check out of a license under their address, and by which rules. It ignores host, project and key rules.
-func (d Decider) FreeTo(l *License, id core.UserID, budget *int) license.FreeSeats {
-	p, set, a := l.pool, rules.None, rules.NewRequester(&keys.Key{}, "", "", "")
-	if u := l.tenant.Rules.People.ByID(id); u != nil { // no rule names a service account
+func (d Decider) FreeTo(l *supply.License, id core.UserID, budget *int) license.FreeSeats {
+	p, set, a := PoolOf(l), rules.None, rules.NewRequester(&keys.Key{}, "", "", "")
+	if u := TenantOf(l).Rules.People.ByID(id); u != nil { // no rule names a service account
 		set, a = p.rules(), rules.NewRequester(a.Key, u.Email, "", "")
 	}
 	f := set.Match(p.scope(), a)
@@ -185,12 +186,12 @@ func (d Decider) FreeTo(l *License, id core.UserID, budget *int) license.FreeSea
 }
 
 // closedTo returns the refusal that a requester gets of a license, whatever is free.
-func (d Decider) closedTo(l *License, a *rules.Requester, f *rules.Match, own []*Hold) (core.Code, string) {
-	p := l.pool
+func (d Decider) closedTo(l *supply.License, a *rules.Requester, f *rules.Match, own []*Hold) (core.Code, string) {
+	p := PoolOf(l)
 	if !l.InForce(d.Now) {
 		return core.LicenseNotActive, l.WhyInactive(d.Now)
 	}
-	if code, detail := l.tenant.RefuseStanding(); code != core.OK {
+	if code, detail := TenantOf(l).RefuseStanding(); code != core.OK {
 		return code, detail
 	}
 	switch {
@@ -198,9 +199,9 @@ func (d Decider) closedTo(l *License, a *rules.Requester, f *rules.Match, own []
 		return core.SeatNotAllowed, f.Refusal
 	case p.index == nil || a.User == "":
 		return core.OK, ""
-	case l.list().ByUser(p.scope()) && !l.includes(a):
+	case includeList(l).ByUser(p.scope()) && !includes(l, a):
 		return core.SeatNotAllowed, core.WhyNotOnLicense.Text(l.ID)
-	case !l.admits(a.User):
+	case !admits(l, a.User):
 		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
 	}
 	if _, detail := p.overLimit(f, own, 1, &ahead{behind: &behindAll}); detail != "" {
@@ -222,9 +223,4 @@ func (p *Pool) closedProducts(rules *rules.Set, a *rules.Requester, budget *int)
 		}
 	}
 	return closed
-}
-
-// HasWeights reports whether the seats of a pool are units.
-func (p *Pool) HasWeights() bool {
-	return len(p.lead.weights) > 0 || slices.ContainsFunc(p.force, func(l *License) bool { return len(l.weights) > 0 })
 }

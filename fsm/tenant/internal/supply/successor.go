@@ -1,4 +1,4 @@
-package seats
+package supply
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 // all of its seats as they are, so that a contract cut in two does what the whole one would.
 
 // findSuccessors pairs a pool's licenses with those that follow them, and notes which are successors. It prefers recorded pairs, then equal terms.
-func (p *Pool) findSuccessors() {
+func (p *Line) findSuccessors() {
 	beginning := map[int64][]*License{}
 	for _, l := range p.licenses {
 		l.successor, l.predecessor = nil, nil
@@ -38,16 +38,6 @@ func (p *Pool) findSuccessors() {
 	}
 }
 
-// noteSuccessions keeps successors that have begun in their places, whatever is sold or amended later.
-func (ps *Pools) noteSuccessions(p *Pool) {
-	for _, l := range p.licenses {
-		if l.succeeded() != l && l.successor.Follows != l.number {
-			l.successor.Follows = l.number
-			ps.ledger.storeLicense(l.successor)
-		}
-	}
-}
-
 func (l *License) wasFollowedBy(next *License) bool { return next.Follows == l.number }
 
 func (l *License) revokedBefore(at int64) bool {
@@ -59,25 +49,25 @@ func (l *License) endedUnnoticed() bool {
 	return l.Status != core.LicenseRevoked && l.EndedMillis > l.EndMillis
 }
 
-// lastSuccessor returns the last license in the chain of successors that starts at l.
-func (l *License) lastSuccessor() *License {
+// LastSuccessor returns the last license in the chain of successors that starts at l.
+func (l *License) LastSuccessor() *License {
 	for l.successor != nil {
 		l = l.successor
 	}
 	return l
 }
 
-// placeEnds returns when a license's seats end, under whichever successor.
-func (l *License) placeEnds() int64 {
-	l = l.lastSuccessor()
+// PlaceEnds returns when a license's seats end, under whichever successor.
+func (l *License) PlaceEnds() int64 {
+	l = l.LastSuccessor()
 	if l.EndMillis == 0 || l.AutoRenew || l.Status == core.LicenseRevoked {
 		return calendar.Never
 	}
 	return l.EndMillis
 }
 
-// newSeatsSince returns the committed seats of a license that no leases from before a time have a claim to.
-func (l *License) newSeatsSince(at int64) int64 {
+// NewSeatsSince returns the committed seats of a license that no leases from before a time have a claim to.
+func (l *License) NewSeatsSince(at int64) int64 {
 	for was := l; ; was = was.predecessor {
 		switch {
 		case was.StartMillis < at:
@@ -91,7 +81,12 @@ func (l *License) newSeatsSince(at int64) int64 {
 func (l *License) isWithin(next *License) bool {
 	return l.CommitQty <= next.CommitQty && l.Total-l.CommitQty <= next.Total-next.CommitQty &&
 		(next.Constraint == "" || next.Constraint == l.Constraint) && (l.Seats.Share == core.ShareNone || next.Seats.Share == l.Seats.Share) &&
-		(next.Seats.NamedUsers == 0 || l.namesPassTo(next))
+		(next.Seats.NamedUsers == 0 || l.NamesPassTo(next))
+}
+
+// NamesPassTo reports whether another license has places for all named users of l.
+func (l *License) NamesPassTo(next *License) bool {
+	return l.Seats.NamedUsers > 0 && l.Seats.NamedUsers <= next.Seats.NamedUsers
 }
 
 func (l *License) equals(next *License) bool {
@@ -106,25 +101,30 @@ func (l *License) origin() uint32 {
 	return l.number
 }
 
-// succeeded returns the license that has the place of l as of the pool's SettledMillis.
-func (l *License) succeeded() *License { return l.successorAt(l.pool.SettledMillis) }
+// Succeeded returns the license that has the place of l as of the pool's SettledMillis.
+func (l *License) Succeeded() *License { return l.SuccessorAt(l.line.SettledMillis) }
 
-// successorAt returns the license that has the place of l at a time.
-func (l *License) successorAt(at int64) *License {
+// SuccessorAt returns the license that has the place of l at a time.
+func (l *License) SuccessorAt(at int64) *License {
 	for l.successor != nil && l.successor.StartMillis <= at {
 		l = l.successor
 	}
 	return l
 }
 
-// inherited returns allocations with successors in the places of their licenses, and whether that is a change.
-func (t *Tenant) inherited(allocations []stored.Allocation) ([]stored.Allocation, bool) {
-	if !slices.ContainsFunc(allocations, func(s stored.Allocation) bool { return t.License(s.License).succeeded().number != s.License }) {
+// HasSeatsToPass reports whether a license still has seats in use or set aside although its successor has begun.
+func (l *License) HasSeatsToPass() bool {
+	return l.Succeeded() != l && l.InUse.InUse()+l.Aside.InUse() > 0
+}
+
+// Inherited returns allocations with successors in the places of their licenses, and whether that is a change.
+func (t *Table) Inherited(allocations []stored.Allocation) ([]stored.Allocation, bool) {
+	if !slices.ContainsFunc(allocations, func(s stored.Allocation) bool { return t.License(s.License).Succeeded().number != s.License }) {
 		return allocations, false
 	}
 	allocations = slices.Clone(allocations)
 	for i := range allocations {
-		allocations[i].License = t.License(allocations[i].License).succeeded().number
+		allocations[i].License = t.License(allocations[i].License).Succeeded().number
 	}
 	if len(allocations) > 1 {
 		allocations = stored.Joined(allocations)
@@ -132,21 +132,8 @@ func (t *Tenant) inherited(allocations []stored.Allocation) ([]stored.Allocation
 	return allocations, true
 }
 
-// passHoldToSuccessors passes the seats that a hold has set aside to the successors of their licenses.
-func (lg *Ledger) passHoldToSuccessors(h *Hold) {
-	if h.waits() {
-		return
-	}
-	if allocations, changed := h.tenant.inherited(h.allocations()); changed {
-		lg.changeHold(h, func() { h.assign(allocations) })
-	}
-}
-
-// hasSeatsToPass reports whether a license still has seats in use or set aside although its successor has begun.
-func (l *License) hasSeatsToPass() bool { return l.succeeded() != l && l.takenBut(nil).InUse() > 0 }
-
-// effectiveTerms is what a license means to the holders of its seats. It is the same under a successor on equal terms.
-type effectiveTerms struct {
+// EffectiveTerms is what a license means to the holders of its seats. It is the same under a successor on equal terms.
+type EffectiveTerms struct {
 	origin             uint32
 	serving, over      bool
 	status             core.LicenseStatus
@@ -155,15 +142,25 @@ type effectiveTerms struct {
 	seats              license.SeatTerms
 }
 
-// effectiveTerms returns the terms of a pool's licenses that have begun and are not replaced by a successor. A change of licenses
+// EffectiveTerms returns the terms of a pool's licenses that have begun and are not replaced by a successor. A change of licenses
 // that leaves them the same does not affect holders.
-func (p *Pool) effectiveTerms() []effectiveTerms {
-	all := []effectiveTerms{}
+func (p *Line) EffectiveTerms() []EffectiveTerms {
+	all := []EffectiveTerms{}
 	for _, l := range p.licenses {
-		if at := p.SettledMillis; l.StartMillis <= at && l.succeeded() == l {
-			all = append(all, effectiveTerms{l.origin(), l.serving, l.Over(at), l.Status, l.CommitQty, l.Total, l.OverageFeeMinor, l.Constraint, l.Seats})
+		if at := p.SettledMillis; l.StartMillis <= at && l.Succeeded() == l {
+			all = append(all, EffectiveTerms{l.origin(), l.serving, l.Over(at), l.Status, l.CommitQty, l.Total, l.OverageFeeMinor, l.Constraint, l.Seats})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b effectiveTerms) int { return cmp.Compare(a.origin, b.origin) })
+	slices.SortStableFunc(all, func(a, b EffectiveTerms) int { return cmp.Compare(a.origin, b.origin) })
+	return all
+}
+
+// WeightsIn returns the weights of the licenses in force.
+func WeightsIn(terms []EffectiveTerms) (all []license.Weights) {
+	for _, one := range terms {
+		if one.serving {
+			all = append(all, one.seats.Weights)
+		}
+	}
 	return all
 }
