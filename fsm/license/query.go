@@ -57,7 +57,7 @@ type LicenseState struct {
 	OverageUses  int64 // charged in the current month, less those of them that were taken back
 	OverageMinor int64 // their cost, less what was taken back in the month of earlier ones
 	Waiting      int64 `since:"2"` // tickets in its queue
-	Held         int64 `since:"2"` // seats that are offered or linger
+	Held         int64 `since:"2"` // seats that are kept for a ticket, are offered or linger
 	Reserved     int64 `since:"2"` // reserved seats that are free
 	Borrowed     int64 `since:"2"` // of CommitInUse
 	// Carried is how many of its free seats make up for seats that are in use beyond the pool's other licenses.

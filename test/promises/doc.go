@@ -12,15 +12,15 @@
 // Package books, below this one, tests M3 to M5: deals, corrections, and numbers across restores.
 //
 // With weights all of this holds in units, and the runs add up to the leases. A job has all of its products or none, ends as a
-// whole, and neither blocks another for good nor is passed while it is first.
+// whole, and is served once the holders have left. A product's limits, reservations, caps and overage span its pools.
 //
 // A seed gives a history: steps of programs, of a vendor, of a tenant's administrator and of the cluster. A tenant
 // machine lives through it. The judges know what was sent, the replies and the public lists. They share no code with
 // the machine, and where a promise leaves the machine a choice, they accept every choice.
 // A history that breaks a promise is shrunk to the steps that matter, and printed with its replies.
 //
-// Of the limits of M2 that docs/reference/overage.md lists, histories reach two, which the judges allow: an included use that is taken back
-// in a later month is not passed on to another charge, and a program that started again before the upgrade to format 3 counts twice.
+// Of the limits of M2 that docs/reference/overage.md lists, histories reach three, which the judges allow: an included use that is taken back
+// in a later month is not passed on to another charge, a dead lease counts at its last weight, and a program that started again before the upgrade to format 3 counts twice.
 //
 //	go test ./test/promises                                    # a few hundred seeds
 //	go test ./test/promises -run TestPromises -seeds 10000     # more

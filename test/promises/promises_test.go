@@ -52,15 +52,26 @@ func TestRareHistories(t *testing.T) {
 		seed   uint64
 		format fsm.Format
 	}{
-		"lingering seats pass to an heir while another license shrinks": {880, 2},
-		"a seat is borrowed past a renewal beside a license with names": {3279, fsm.LatestFormat},
-		"a product leaves a pool that shrinks":                          {1329, fsm.LatestFormat},
-		"an add-on ends an overhang":                                    {6123, fsm.LatestFormat},
-		"seats linger beside an overhang":                               {6357, fsm.LatestFormat},
-		"a lease passes to a suite that is being renewed":               {7977, fsm.LatestFormat},
-		"a shared seat is offered beside its user's lingering one":      {11018, fsm.LatestFormat},
-		"an amendment takes a product's last weight":                    {11782, fsm.LatestFormat},
-		"a lease without a weight becomes overage":                      {12474, fsm.LatestFormat},
+		"lingering seats pass to an heir while another license shrinks":      {880, 2},
+		"a seat is borrowed past a renewal beside a license with names":      {3279, fsm.LatestFormat},
+		"a product leaves a pool that shrinks":                               {1329, fsm.LatestFormat},
+		"an add-on ends an overhang":                                         {6123, fsm.LatestFormat},
+		"seats linger beside an overhang":                                    {6357, fsm.LatestFormat},
+		"a lease passes to a suite that is being renewed":                    {7977, fsm.LatestFormat},
+		"a shared seat is offered beside its user's lingering one":           {11018, fsm.LatestFormat},
+		"an amendment takes a product's last weight":                         {11782, fsm.LatestFormat},
+		"a lease without a weight becomes overage":                           {12474, fsm.LatestFormat},
+		"leases stay in a pool that an amendment takes their product from":   {5133, fsm.LatestFormat},
+		"a renewal adds a product before the fallback that is offered":       {6006, fsm.LatestFormat},
+		"a lease without a weight passes to a license that begins later":     {266, fsm.LatestFormat},
+		"a waiting job stands beside idle leases while a license is revoked": {10326, fsm.LatestFormat},
+		"an outage keeps a borrowed seat under a meter of hours":             {10479, fsm.LatestFormat},
+		"an outage keeps a borrowed seat under a meter of peaks":             {11753, fsm.LatestFormat},
+		"a lease without seats of its own shares across a renewal":           {10937, fsm.LatestFormat},
+		"overage is denied after it is offered":                              {12220, 2},
+		"an idle lease's heartbeat is refused":                               {12298, fsm.LatestFormat},
+		"a job's parts can never fit together":                               {1357, fsm.LatestFormat},
+		"a smaller commitment sends a lease to another pool":                 {1409, fsm.LatestFormat},
 	} {
 		v := variant{format: c.format, finalFormat: fsm.LatestFormat}
 		b, _ := judge(history(c.seed, v.format != v.finalFormat, true), v)

@@ -92,7 +92,7 @@ func (w *world) excess(product core.ProductID, at int64, by map[core.LicenseID]u
 		above, metered := u.all-l.CommitQty, l.Status != core.LicenseSuspended && at < w.graceEnd(l)
 		if above > 0 && metered {
 			s.most += above
-			if !w.settings.DenyOverage && len(w.settings.Caps) == 0 {
+			if !w.settings.DenyOverage && len(w.settings.Caps) == 0 && (inForce || above <= u.overage) { // a higher weight adds no overage in a grace period
 				s.least += min(above, l.MaxOverage, w.willing(l))
 			}
 		}

@@ -105,7 +105,7 @@ func (e *Engine) findSeats(r request) error {
 	switch {
 	case IsJob(r.Checkout):
 		return e.checkOutJob(r)
-	case r.Options != nil, code == core.OK && PoolOf(lic).index != nil, !e.Decider.IsPlain(&r.tenant.Table, r.ProductID, code):
+	case r.Options != nil, code == core.OK && PoolOf(lic).index != nil, !e.Decider.IsPlain(&r.tenant.Table, r.ProductID, code), e.Format >= 4 && len(r.tenant.running) > 0 && r.tenant.running[r.ProductID] != nil:
 		return e.seatCheckout(r)
 	case code != core.OK:
 		e.refuseCheckout(r, lic, code, core.LayerNone, detail)

@@ -48,15 +48,11 @@ func (p *Pool) belowFloor(product core.ProductID, more int64) string {
 		}
 		var all, online int64
 		for _, one := range pools {
-			left := one.Limit().CommitQty - one.indexed().borrowed
-			if one == p {
-				left -= max(0, more)
-			}
 			if units := one.UnitsOf(product); units > 0 {
-				all, online = all+one.Limit().CommitQty/units, online+max(0, left)/units
+				all, online = all+one.Limit().CommitQty/units, online+max(0, one.Limit().CommitQty-one.indexed().borrowed)/units
 			}
 		}
-		if online < floor {
+		if floor > 0 && online-max(0, more)/max(1, p.UnitsOf(product)) < floor {
 			return core.WhyBorrowFloor.Text(max(0, all-floor))
 		}
 	}

@@ -1,16 +1,17 @@
 // Package seats decides who gets a seat and what it costs. It is deterministic, and gets its clock, records, timers and
 // audit log from its host (Env).
 //
-// The Licenses of a product add seats to one Pool. A Lease has an allocation of committed or overage seats from each license
+// The licenses of a product (package supply) add seats to one Pool, and weights give it siblings (siblings.go).
+// A Lease has an allocation of committed or overage seats from each license
 // that it uses. A Hold is a ticket in the queue, an offer to one, or seats that linger after a return.
 //
 //	Engine   admits a request and answers it: admission.go, checkout.go, attempt.go, job.go, heartbeat.go
 //	Decider  says what a request would get, and takes nothing: quote.go, caps.go; for reports, view*.go
 //	Ledger   is the only writer of leases, holds and their counts, also in a trial that is rolled back: ledger*.go
 //	Leases   extends, reallocates and ends a lease, and tells meters and refunds: leases.go
-//	Pools    brings live leases in line with changed licenses and rules: settle.go, successor.go, grace.go, reassign.go
+//	Pools    brings live leases in line with changed licenses and rules: settle.go, grace.go, reassign.go, transfer*.go
 //	queue    offers freed seats to tickets: queue*.go
-//	meters   says when overage is charged, and Charges books it: meters*.go, charges*.go
+//	meters   says when overage is charged, and Charges books it: meters*.go, charges.go
 //	refunds  takes back what a crash has cost, and hears only of leaseEvents: refund*.go
 //
 // A checkout is admitted, quoted, granted and charged, in that order. A preview stops after the quote. A change marks its pool dirty,

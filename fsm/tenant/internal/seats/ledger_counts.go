@@ -155,6 +155,9 @@ func (ix *poolIndex) countForRules(l *Lease, sign int64) {
 
 // countWeighed adds a lease with a weight, or with the sign −1 removes it.
 func (ix *poolIndex) countWeighed(l *Lease, sign int64) {
+	if l.pool.tenant.running == nil {
+		l.pool.tenant.running = map[core.ProductID][]*Pool{}
+	}
 	if ix.running == nil {
 		ix.running, ix.instances = map[core.ProductID]int64{}, map[instance]int64{}
 		ix.overageOf, ix.uncountedFor = map[core.ProductID]int64{}, map[core.ProductID]int64{}
@@ -171,7 +174,11 @@ func (ix *poolIndex) countWeighed(l *Lease, sign int64) {
 			return
 		}
 	}
+	ran := ix.running[same.product] > 0
 	container.Count(ix.running, same.product, sign*same.count)
+	if t := l.pool.tenant; ran != (ix.running[same.product] > 0) {
+		container.SetList(t.running, same.product, container.Placed(t.running[same.product], l.pool, sign, byPoolNumber))
+	}
 }
 
 func (ix *poolIndex) addRuleUses(ruleUses []stored.RuleUse, sign int64) {

@@ -81,7 +81,7 @@ func (e *Engine) waitAsJob(job []*attempt) {
 			e.refuseWaiting(a)
 			return
 		}
-		if !e.Decider.fitTogether(job[:i+1], queues) {
+		if !e.Decider.fitTogether(job[:i+1], queues) || e.Format >= 4 && !e.Decider.fitSomehow(job[:i+1], queues, 0, new(mostChoices)) {
 			a.quote = quote{code: core.LicenseUnavailable, detail: core.WhyNeverEnough.Text()}
 			e.refuseWaiting(a)
 			return
@@ -101,6 +101,22 @@ func (e *Engine) waitAsJob(job []*attempt) {
 	}
 }
 
+// mostChoices bounds the choices of pools that fitSomehow tries. A job with more is assumed to fit.
+const mostChoices = 64
+
+// fitSomehow reports whether the parts from the given one on can choose pools so that all fit together.
+func (d Decider) fitSomehow(parts []*attempt, queues [][]uint32, from int, tries *int) bool {
+	if from == len(parts) || *tries <= 0 {
+		return true
+	}
+	choices := queues[from]
+	defer func() { queues[from] = choices }()
+	return slices.ContainsFunc(choices, func(number uint32) bool {
+		queues[from], *tries = []uint32{number}, *tries-1
+		return d.fitTogether(parts[:from+1], queues) && d.fitSomehow(parts, queues, from+1, tries)
+	})
+}
+
 // fitTogether reports whether the last part's pool can ever serve all parts that have no other pool. It is true if the last part has several.
 func (d Decider) fitTogether(parts []*attempt, queues [][]uint32) bool {
 	last, only := parts[len(parts)-1], queues[len(parts)-1]
@@ -110,11 +126,16 @@ func (d Decider) fitTogether(parts []*attempt, queues [][]uint32) bool {
 	}
 	all, q := want{Requester: rules.NewRequester(last.Key, "", "", ""), overage: last.overage}, quote{licenses: p.InForce()}
 	shares := slices.ContainsFunc(p.InForce(), func(l *supply.License) bool { return sharersUnder(l, &last.want) != "" })
+	var usable []*supply.License
 	for i, a := range parts {
 		if slices.Equal(queues[i], only) && !shares {
-			all.count += a.seatsIn(p)
+			its, _, _ := d.serving(p, &a.want)
+			all.count, usable = all.count+a.seatsIn(p), append(usable, its...)
 			q.match.Reserves = append(q.match.Reserves, a.matchIn(p).Reserves...)
 		}
+	}
+	if d.Format >= 4 {
+		q.licenses = slices.DeleteFunc(slices.Clone(q.licenses), func(l *supply.License) bool { return !slices.Contains(usable, l) })
 	}
 	slices.Sort(q.match.Reserves)
 	q.match.Reserves, q.match.Limits = slices.Compact(q.match.Reserves), slices.DeleteFunc(slices.Clone(last.matchIn(p).Limits), rules.Limit.OfComponent)

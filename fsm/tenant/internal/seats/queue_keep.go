@@ -18,13 +18,14 @@ import (
 // keeps reports whether seats are kept for a part of a job.
 func (h *Hold) keeps() bool { return h.Progress != stored.Progress{} }
 
-// keepForTicket keeps seats for a ticket that has a chance. If those of a job's part are free, no more than those are kept.
+// keepForTicket keeps seats for a ticket that has a chance. If its seats are free, no more than those are kept.
 func (d Decider) keepForTicket(p *Pool, h *Hold, kept *ahead) {
 	if h.inJob() && !h.Progress.Lacks && h.Progress.Found != p.Number() {
 		return
 	}
 	w := h.want()
-	if q := d.quote(p, w, kept); h.inJob() && q.code == core.OK {
+	if q := d.quote(p, w, kept); q.code == core.OK && (h.inJob() || d.Format >= 4 && kept.servable < mostJobsTried) {
+		kept.servable++
 		kept.keep(p, &q)
 	} else {
 		d.keepFor(p, w, &q, kept)

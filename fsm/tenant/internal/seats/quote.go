@@ -52,6 +52,7 @@ type ahead struct {
 	behindExcess        map[core.ProductID]bool // products for which all seats beside their excess are kept
 	behind              *position               // the requester's position; nil: parked tickets don't count
 	jobs                []*Hold                 // that this pass through the queue has tried in vain
+	servable            int                     // tickets that are about to get their seats
 	searches            int                     // searches for leases to shift, in this pass through the queue
 }
 

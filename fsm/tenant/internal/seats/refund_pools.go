@@ -88,13 +88,16 @@ func (rf *refunds) chargedElsewhere(dead *Lease) (pools map[uint64]*Pool) {
 func (rf *refunds) takeOver(one *restartElsewhere) error {
 	l, t := one.lease, one.lease.pool.tenant
 	left := one.count * l.units()
+	waived := min(left, l.orPlain().Uncounted)
+	if waived > 0 && l.tracked {
+		rf.ledger.changeLease(l, func(x *stored.Extra) { x.Uncounted -= waived })
+	}
 	if r := l.asRestart(); r != nil && l.pool.Timed() {
 		taken := *r
 		taken.Seats, taken.To = min(left, r.Seats), rf.read(l.pool)
 		r.Seats, left, one.metered = r.Seats-taken.Seats, left-taken.Seats, []restart{taken}
 		rf.storeRestart(r)
-	} else if waived := min(left, l.orPlain().Uncounted); waived > 0 && l.tracked {
-		rf.ledger.changeLease(l, func(x *stored.Extra) { x.Uncounted -= waived })
+	} else {
 		left -= waived
 	}
 	for _, c := range t.openCharges[l.user] {

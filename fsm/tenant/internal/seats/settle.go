@@ -214,6 +214,8 @@ func (ps *Pools) reviewLeases(p *Pool) (done bool) {
 			p.Cursor = l.id
 			if l.pool == p && !p.SuccessorsOnly && l.dropped(ps.Now) { // before it takes the room of those that stay
 				ps.transfer(l)
+			} else if l.pool == p && p.Work > stored.WorkBorrowed {
+				ps.transferSurplus(l)
 			}
 			switch {
 			case l.pool != p:

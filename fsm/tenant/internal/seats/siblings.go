@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -16,7 +17,24 @@ import (
 func (t *Tenant) unified() bool { return *t.Rules.Format >= 4 }
 
 // spansPools reports whether any of a tenant's products may have one supply in several pools.
-func (t *Tenant) spansPools() bool { return len(t.Weighing) > 0 && t.unified() }
+func (t *Tenant) spansPools() bool { return len(t.Weighing)+len(t.running) > 0 && t.unified() }
+
+// siblings returns the other pools of the same vendor that have or had a product.
+func (p *Pool) siblings(product core.ProductID) (others []*Pool) {
+	for _, line := range p.Siblings(product) {
+		others = append(others, whole(line))
+	}
+	if !p.tenant.spansPools() {
+		return others
+	}
+	for _, other := range p.tenant.running[product] { // an amendment may have taken its weight away
+		if other != p && other.Lead().VendorID == p.Lead().VendorID && !slices.Contains(others, other) {
+			others = append(others, other)
+		}
+	}
+	slices.SortFunc(others, func(a, b *Pool) int { return supply.ServesFirst(product, &a.Line, &b.Line) })
+	return others
+}
 
 // poolsFor returns the pools that a product's rules are for.
 func (t *Tenant) poolsFor(product core.ProductID) []*Pool {
@@ -98,12 +116,4 @@ func (p *Pool) strands() bool {
 		w, _, _ := p.WeightOf(product, "")
 		return w == nil || w.Range != nil
 	})
-}
-
-// siblings returns the other pools of the same vendor that have or had a product.
-func (p *Pool) siblings(product core.ProductID) (others []*Pool) {
-	for _, line := range p.Siblings(product) {
-		others = append(others, whole(line))
-	}
-	return others
 }

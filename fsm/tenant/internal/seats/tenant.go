@@ -29,10 +29,11 @@ type Tenant struct {
 	Sequence        uint64 // of holds, meters, rules and other numbered records
 	Regrouping      stored.Regrouping
 
-	paying []*Pool // those with metered overage that could be committed, oldest first
-	leases leaseTable
-	held   map[string]*Lease // the newest live lease of each user
-	seats  seatTables
+	running map[core.ProductID][]*Pool // those in which a product has leases by a weight
+	paying  []*Pool                    // those with metered overage that could be committed, oldest first
+	leases  leaseTable
+	held    map[string]*Lease // the newest live lease of each user
+	seats   seatTables
 
 	credits     map[holder][]*credit     // oldest first
 	openCharges map[string][]*openCharge // by user, oldest first

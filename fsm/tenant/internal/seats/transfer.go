@@ -18,20 +18,30 @@ func (ps *Pools) transfer(l *Lease) {
 	if len(l.pool.tenant.Weighing) == 0 && l.weighed() == nil || !l.pool.Merged() || l.Borrowed() && ps.Format < 4 || l.ending(now) == nil && !l.dropped(now) {
 		return
 	}
-	siblings := l.pool.siblings(l.Product())
-	if siblings == nil || l.mayBeTwice(false) && l.pastGrace(now) == "" {
-		return
+	if !l.mayBeTwice(false) || l.pastGrace(now) != "" {
+		ps.transferAs(l, l.moving(l.overage > 0 && l.orPlain().Demoted == 0))
 	}
-	w := l.moving(l.overage > 0 && l.orPlain().Demoted == 0)
+}
+
+// transferSurplus moves a lease to committed seats of another pool, if a smaller commitment would make it metered overage.
+func (ps *Pools) transferSurplus(l *Lease) {
+	if p := l.pool; p.Timed() && p.tenant.spansPools() && len(p.InForce()) > 0 && p.seats.Commit > p.Limit().CommitQty && len(l.losing(ps.Now)) > 0 && !l.Borrowed() && !l.mayBeTwice(true) {
+		ps.transferAs(l, l.moving(false))
+	}
+}
+
+// transferAs moves a lease to the best pool that has room for its want.
+func (ps *Pools) transferAs(l *Lease, w *want) {
+	ends := l.ending(ps.Now) != nil || l.dropped(ps.Now)
 	var to *Pool
 	var best quote
-	for _, p := range siblings {
+	for _, p := range l.pool.siblings(l.Product()) {
 		ps.crossBoundary(p)
 		if !p.Merged() || p.Recounting {
 			continue
 		}
 		q := ps.quoteTransfer(l, p, w)
-		if !q.takesIn(p, w) {
+		if !q.takesIn(p, w) || !ends && !q.keepsAttributes(l) {
 			continue
 		}
 		if to == nil || q.overage == 0 && (best.overage > 0 || q.shared > best.shared) || ps.decider.cheaper(placing{p, q}, placing{to, best}) {
@@ -58,11 +68,17 @@ func (q *quote) takesIn(p *Pool, w *want) bool {
 	return q.code == core.OK && !slices.ContainsFunc(q.allocations, func(s stored.Allocation) bool { return wouldName(p.tenant.License(s.License), w.User) })
 }
 
+// keepsAttributes reports whether a quote has the attributes that a lease's program relies on.
+func (q *quote) keepsAttributes(l *Lease) bool {
+	return l.pool.tenant.License(q.allocations[0].License).Attributes() == l.license.Attributes()
+}
+
 // mayBeTwice reports whether a lease may be that of a crashed program, or of its restart. They stay until that is known, since only
-// their own pool can take back what it has charged.
-func (l *Lease) mayBeTwice(inAnyPool bool) bool {
+// their own pool can take back what it has charged. For a lease that needn't move, a smaller suspicion is enough.
+func (l *Lease) mayBeTwice(byChoice bool) bool {
 	restarts := func(dead, later *Lease) bool {
-		return (inAnyPool || dead.pool == later.pool) && dead.runsLike(later) && dead.lastSign() < later.issued && !dead.Borrowed() && later.overage > 0
+		same, like := dead.holder() == later.holder(), dead.runsLike(later)
+		return (same && like && later.overage > 0 || byChoice && (same || like)) && dead.lastSign() < later.issued && !dead.Borrowed()
 	}
 	for n, o := 0, l.older; o != nil && n < fewLooks; n, o = n+1, o.older {
 		if restarts(o, l) {

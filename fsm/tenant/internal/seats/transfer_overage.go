@@ -77,7 +77,7 @@ func (ps *Pools) move(leases []*Lease, to *Pool, overage bool, kept *ahead) bool
 		w := l.moving(overage)
 		q := ps.decider.quote(to, w, kept)
 		ps.Budget -= quoteCost + to.ruleCost()
-		if to.Lead().VendorID != l.license.VendorID || !q.takesIn(to, w) || to.tenant.License(q.allocations[0].License).Attributes() != l.license.Attributes() ||
+		if to.Lead().VendorID != l.license.VendorID || !q.takesIn(to, w) || !q.keepsAttributes(l) ||
 			!overage && q.shared > to.index.shares[q.shareKey].committed() {
 			break
 		}

@@ -69,8 +69,16 @@ func (p *Line) Succeeds(from *Line, after, now int64) bool {
 			return l.StartMillis <= now && !l.Over(now) && (l.ProductID == product || l.WeightOf(product) != nil)
 		})
 	}
+	last := func(l *License) bool {
+		return !slices.ContainsFunc(from.licenses, func(o *License) bool { return o.predecessor == l && o.StartMillis <= now })
+	}
+	followed := func(l *License) bool {
+		return slices.ContainsFunc(p.force, func(o *License) bool {
+			return o.StartMillis == l.EndMillis && (o.predecessor == nil || o.Seats != o.predecessor.Seats)
+		})
+	}
 	return slices.ContainsFunc(from.licenses, func(l *License) bool {
-		return l.Seats.NamedUsers > 0 && l.Over(now) && l.EndedAt() > after &&
+		return l.Seats.NamedUsers > 0 && l.Over(now) && l.EndedAt() > after && (last(l) || followed(l)) &&
 			(left(l.ProductID) || slices.ContainsFunc(l.weights, func(w Weight) bool { return left(w.ProductID) }))
 	})
 }
