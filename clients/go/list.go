@@ -26,7 +26,7 @@ type LicenseInfo struct {
 	OverageInUse  int    `json:"overage_in_use"`
 	Available     int    `json:"available"`          // neither in use, held nor reserved
 	Waiting       int    `json:"waiting,omitempty"`  // tickets in the queue
-	Held          int    `json:"held,omitempty"`     // seats that are offered to a ticket, or linger
+	Held          int    `json:"held,omitempty"`     // seats that are kept for a ticket, or linger
 	Reserved      int    `json:"reserved,omitempty"` // and not in use
 	Borrowed      int    `json:"borrowed,omitempty"` // part of InUse
 	// StartDate and EndDate (inclusive) are whole UTC days in the form 2006-01-02. EndDate is

@@ -114,10 +114,11 @@ type productStatus struct {
 	ProductID    string `json:"product_id"`
 	VendorID     string `json:"vendor_id"`
 	ProductName  string `json:"product_name"`
-	Status       string `json:"status"` // active, not_started, or that of its latest license
-	Seats        int    `json:"seats"`  // committed
-	InUse        int    `json:"in_use"` // overage included
-	Free         int    `json:"free"`   // committed, and neither held nor reserved
+	Status       string `json:"status"`         // active, not_started, or that of its latest license
+	Seats        int    `json:"seats"`          // committed
+	InUse        int    `json:"in_use"`         // overage included
+	Free         int    `json:"free"`           // committed, and neither held nor reserved
+	Held         int    `json:"held,omitempty"` // for the queue, or lingering
 	MaxOverage   int    `json:"max_overage"`
 	OverageInUse int    `json:"overage_in_use"`
 	Waiting      int    `json:"waiting"`
@@ -285,6 +286,7 @@ func sumUp(licenses []licenseclient.LicenseInfo, today string) *productStatus {
 	}
 	for _, l := range licenses {
 		p.InUse, p.OverageInUse, p.Waiting = p.InUse+l.InUse, p.OverageInUse+l.OverageInUse, max(p.Waiting, l.Waiting)
+		p.Held += l.Held
 		p.Free -= l.CommitInUse + l.Held + l.Reserved // also of a license that has ended
 		if l.Status != "provisioned" || l.EndDate != "" && l.EndDate < today {
 			continue
@@ -332,13 +334,13 @@ func preview(ctx context.Context, client *licenseclient.Client, request *license
 }
 
 func (s *status) print(w io.Writer, request *licenseclient.CheckoutRequest) error {
-	products := cmdutil.Table{Header: []string{"PRODUCT", "VENDOR", "STATUS", "SEATS", "USED", "FREE", "OVERAGE", "WAITING", "ENDS"}}
+	products := cmdutil.Table{Header: []string{"PRODUCT", "VENDOR", "STATUS", "SEATS", "USED", "FREE", "OVERAGE", "WAITING", "ENDS", "HELD"}}
 	weights := cmdutil.Table{Header: []string{"PRODUCT", "POOL", "UNITS", "FREE"}}
 	holders := cmdutil.Table{Header: []string{"LEASE", "PRODUCT", "USER", "HOSTNAME", "SEATS", "SINCE", "UNITS"}}
 	others := 0
 	for _, p := range s.Products {
 		products.Add(p.ProductID, p.VendorID, p.Status, strconv.Itoa(p.Seats), strconv.Itoa(p.InUse), strconv.Itoa(p.Free),
-			fmt.Sprintf("%d/%d", p.OverageInUse, p.MaxOverage), strconv.Itoa(p.Waiting), p.EndDate)
+			fmt.Sprintf("%d/%d", p.OverageInUse, p.MaxOverage), strconv.Itoa(p.Waiting), p.EndDate, strings.TrimPrefix(strconv.Itoa(p.Held), "0"))
 		for _, weight := range p.Weights {
 			weights.Add(weight.ProductID, p.ProductID, strconv.Itoa(weight.Units), strconv.Itoa(weight.Free))
 		}
@@ -350,7 +352,7 @@ func (s *status) print(w io.Writer, request *licenseclient.CheckoutRequest) erro
 	}
 	var out strings.Builder // which never fails
 	if len(products.Rows) > 0 || request.ProductID == "" {
-		_ = products.Print(&out)
+		_ = withoutEmpty(&products, "HELD").Print(&out)
 	}
 	for _, t := range []*cmdutil.Table{&weights, withoutEmpty(&holders, "UNITS")} {
 		if len(t.Rows) > 0 {

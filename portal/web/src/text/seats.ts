@@ -153,7 +153,7 @@ const poolEn = {
   held: 'Held',
   reserved: 'Reserved',
   waiting: (n: string) => `${n} waiting`,
-  heldText: 'Held seats are offered to someone in the queue, or kept for their last user.',
+  heldText: 'Held seats are kept for someone in the queue, or for their last user.',
   borrowed: (n: string) => (n === '1' ? '1 of the seats in use is borrowed for offline use.' : `${n} of the seats in use are borrowed for offline use.`),
 };
 
@@ -164,7 +164,7 @@ const poolDe: typeof poolEn = {
   held: 'Freigehalten',
   reserved: 'Reserviert',
   waiting: (n) => (n === '1' ? '1 wartet' : `${n} warten`),
-  heldText: 'Freigehaltene Plätze sind jemandem in der Warteschlange angeboten oder bleiben ihrem letzten Benutzer vorbehalten.',
+  heldText: 'Freigehaltene Plätze bleiben jemandem in der Warteschlange oder ihrem letzten Benutzer vorbehalten.',
   borrowed: (n) => `${n} der belegten Plätze ${n === '1' ? 'ist' : 'sind'} zur Offline-Nutzung ausgeliehen.`,
 };
 
