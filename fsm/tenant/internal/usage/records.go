@@ -14,7 +14,7 @@ type LatestRecord struct {
 	Day     Record
 	Hour    Record
 	Taken   TakenRecord
-	Charges uint64 `since:"3"` // length of the license's list of charges, see seats/charges.go
+	Charges uint64 `since:"3"` // length of the license's list of charges, see charges/search.go
 }
 
 // TakenRecord sums what was reversed in a month, and what was free.
