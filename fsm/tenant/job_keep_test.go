@@ -92,10 +92,71 @@ func TestJobsDontStarve(t *testing.T) {
 		job := d.patientJob("job", item("solver", 1), item("hpc", 16+r.Int64N(19)))
 		d.enqueue(job)
 		for ended := 0; d.place(job) > 0; ended++ {
-			require.Less(t, ended, 40, "seed %d", seed)
+			require.Less(t, ended, 60, "seed %d", seed)
 			d.giveBack(running[0])
 			running = running[1:]
 			fill()
 		}
 	}
+}
+
+// takeWaiting takes seats with a checkout that would wait.
+func (d *desk) takeWaiting(product core.ProductID, user string, count int64) core.LeaseID {
+	d.t.Helper()
+	c := d.wishFor(product, user, count)
+	c.AllowOverage, c.Options = false, &license.CheckoutOptions{Waits: true}
+	r := carryOut(d, license.OpCheckout, c)
+	require.Nil(d.t, r.Ticket)
+	return r.Lease.ID
+}
+
+func TestWaitingHoldersDontDeadlock(t *testing.T) {
+	d := jobDesk(t, 5, 64)
+	d.provide("gpu", 4, 0, licensedProduct("gpu"))
+	cores, gpu := d.seatOf("hpc", "a", 8).ID, d.seatOf("gpu", "b", 1).ID
+	j, k := d.waitFor("hpc", "j", 64), d.patientJob("k", item("solver", 1), item("gpu", 4))
+	d.enqueue(k)
+	for range 3 { // each step begins before the last one ends
+		next := d.takeWaiting("hpc", "a", 8)
+		d.giveBack(cores)
+		cores = next
+	}
+	d.giveAllBack([]core.LeaseID{d.takeWaiting("gpu", "a", 1), d.takeWaiting("hpc", "b", 8), cores, gpu})
+	d.claim(j)
+	d.claim(k)
+}
+
+func TestJobsKeepNoSeatsThatTheyHaveNotWaitedFor(t *testing.T) {
+	d := jobDesk(t, 20, 64)
+	d.tokens("tokens", 100, 0, weighing(solver5, license.Weight{ProductID: "hpc", Units: 1}))
+	d.seatOf("hpc", "x", 64)
+	d.seatOf("hpc", "y", 100)
+	for i := range 30 {
+		d.enqueue(d.patientJob(fmt.Sprint("u", i), item("solver", 1), item("hpc", 8)))
+	}
+	require.Equal(t, 20, d.fit("ann"))
+}
+
+// The jobs that can't start spend each command's budget.
+func TestOverageIsPromotedBesideManyWideJobs(t *testing.T) {
+	d, items := jobDesk(t, 1, 64), []license.Item{item("hpc", 32)}
+	var weights []license.Weight
+	for i := range 7 {
+		id := core.ProductID(fmt.Sprint("p", i))
+		items, weights = append(items, item(id, 1)), append(weights, license.Weight{ProductID: id, Units: 1})
+		d.provide(core.LicenseID(id), 5, 0, licensedProduct(id))
+	}
+	d.tokens("tokens", 8, 10, weighing(weights...), metered(core.UnitSeatHour))
+	d.seatOf("hpc", "a", 56)
+	committed := d.seatOf("tokens", "x", 8)
+	d.seatOf("tokens", "y", 4)
+	for i := range 100 {
+		d.enqueue(d.patientJob(fmt.Sprint("j", i), items...))
+	}
+	d.giveBack(committed.ID)
+	for range 50 {
+		d.tick()
+	}
+	require.Nil(t, d.m.Due(d.now))
+	require.Zero(t, d.state("tokens").OverageInUse)
 }

@@ -260,3 +260,33 @@ func TestLeasesCountAtTheWeightInForce(t *testing.T) {
 		}
 	}
 }
+
+func TestBorrowedSeatsPassBeforeOtherProducts(t *testing.T) {
+	d, terms := poolDesk(t), licensedTerms(license.SeatTerms{BorrowDays: 30})
+	d.provide("own", 2, 0, ownSolver, until(midnight))
+	d.provide("mesher", 5, 0, licensedProduct("mesher"), terms, until(midnight))
+	d.tokens("tokens", 10, 0, terms, weighing(solver5, mesher2), from(midnight))
+	for i := range 5 {
+		d.borrowing("mesher", fmt.Sprint("u", i))
+	}
+	d.work(day, d.solvers(2)...)
+	require.EqualValues(t, 10, d.state("tokens").Borrowed)
+}
+
+func TestOverageLeavesCommittedSeatsToOtherProductsThatPass(t *testing.T) {
+	d, hours := poolDesk(t), metered(core.UnitSeatHour)
+	d.provide("own", 1, 1, ownSolver, hours, until(midnight))
+	d.provide("mesher", 1, 0, licensedProduct("mesher"), hours, until(midnight))
+	d.tokens("tokens", 7, 5, hours, from(midnight))
+	d.work(day, append(d.solvers(2), d.seatOf("mesher", "ann", 1).ID)...)
+	require.EqualValues(t, 12, d.inUse("tokens"))
+}
+
+func TestSplitSuiteNamesThoseWhoUseEachProduct(t *testing.T) {
+	d, one := poolDesk(t), licensedTerms(license.SeatTerms{NamedUsers: 1})
+	d.tokens("tokens", 7, 0, licensedTerms(license.SeatTerms{NamedUsers: 2}), weighing(solver5, mesher2), until(midnight))
+	d.provide("own", 1, 0, ownSolver, one, from(midnight))
+	d.provide("mesher", 1, 0, licensedProduct("mesher"), one, from(midnight))
+	d.work(day, d.seatOf("solver", "ann", 1).ID, d.seatOf("mesher", "ben", 1).ID)
+	require.Equal(t, []int64{1, 1}, []int64{d.inUse("own"), d.inUse("mesher")})
+}

@@ -132,7 +132,7 @@ func (w *world) judgeCharges() {
 // customer may then pay less than was used.
 func (w *world) forgiven(product core.ProductID, from, until int64) bool {
 	for _, p := range slices.Concat(w.granted, w.left) {
-		if p.lease.ProductID != product || !p.dead || p.lease.IssuedMillis > until+ttl || max(p.expired, p.lease.ExpiresMillis)+31*day < from {
+		if p.lease.ProductID != product && w.heaviest[[2]core.ProductID{product, p.product}] == 0 || !p.dead || p.lease.IssuedMillis > until+ttl || max(p.expired, p.lease.ExpiresMillis)+31*day < from {
 			continue
 		}
 		for _, o := range w.byLease {

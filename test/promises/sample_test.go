@@ -53,14 +53,15 @@ func (w *world) measure(at int64, unsure bool) {
 			l := &w.seen.leases[i]
 			even = even && (l.ProductID != product || own(l) == l.Count)
 		}
-		var all int64
+		var all int64 // that leases of any pool could have here
 		for i := range w.seen.leases {
 			l := &w.seen.leases[i]
+			all += w.byLease[l.ID].wish.Count * w.heaviest[[2]core.ProductID{product, w.byLease[l.ID].product}]
 			if l.ProductID != product {
 				continue
 			}
 			p, overdue := w.byLease[l.ID], l.ExpiresMillis <= at
-			if all += l.Count; p.lease.ExpiresMillis <= at || p.dead || at < l.IssuedMillis+int64(w.metering(product).FreeMinutes)*minute {
+			if p.lease.ExpiresMillis <= at || p.dead || at < l.IssuedMillis+int64(w.metering(product).FreeMinutes)*minute {
 				s.least -= own(l)
 			}
 			switch next := p.again; {

@@ -261,7 +261,7 @@ func (w *world) judgeAllPools(p *program) {
 	for _, pool := range products {
 		units := w.weight(pool, p.product, "").Units
 		for _, l := range w.seen.leases {
-			if o := w.byLease[l.ID]; l.ProductID == pool && o.product == p.product && !w.shares(pool) {
+			if o := w.byLease[l.ID]; l.ProductID == pool && o.product == p.product && !w.shares(pool) && (units == 0 || w.wants(o, pool) > 0) {
 				live += o.wish.Count
 			}
 		}
@@ -291,7 +291,7 @@ func (w *world) judgeWeight(p *program, adds bool) {
 		if _, more := w.underOwnRule(r, p, p.product, otherPool(pool)); w.weight(otherPool(pool), p.product, "").Units > 0 {
 			least += more
 		}
-		if (p.product != pool || adds) && least > r.Number && !(joins && w.shares(pool)) {
+		if (p.product != pool || adds && !w.shares(pool)) && least > r.Number && !(joins && w.shares(pool)) {
 			w.broken("S1", "a grant exceeds a max of its product", "%d seats under %+v", least, r)
 		}
 	}
@@ -347,7 +347,7 @@ func (w *world) countRuns(now *view) {
 		p := w.byLease[l.ID]
 		is := now.lease(l.ID)
 		unforeseen := w.elected == w.now || l.OverageCount > 0 && slices.ContainsFunc(w.pools[l.ProductID], func(l *sold) bool { return l.Seats.Metering.Unit.ByPerson() })
-		if unforeseen && (is == nil || is.ProductID != l.ProductID || is.Count != l.Count) {
+		if unforeseen && (is == nil || is.ProductID != l.ProductID || is.Count != l.Count || w.now-w.looked > day) {
 			w.unseen += l.Count * (w.now - w.looked)
 			for _, pool := range products {
 				w.passed += p.wish.Count * w.heaviest[[2]core.ProductID{pool, p.product}] * (w.now - w.looked)

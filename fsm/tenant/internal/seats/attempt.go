@@ -301,6 +301,7 @@ func (e *Engine) seat(p *Pool, a *attempt, q *quote) {
 	lic := p.tenant.License(q.allocations[0].License)
 	l := e.Ledger.grant(p.tenant, a.Key, lic, a.checkout.Checkout, q.commit, q.overage, x)
 	e.Ledger.nameFor(l)
+	p.notePassing(l)
 	e.refunds.granted(l, q.credited)
 	e.meters.beginUse(l, q.overage-q.paid-q.credited)
 	e.refunds.changed(l, leaseChange{kind: metered})

@@ -69,10 +69,15 @@ func (d Decider) daysLentAt(l *Lease, p *Pool, at int64) (days int64) {
 		}
 	}
 	take(l, mine)
-	pools := []*Pool{p}
-	if p.tenant.spansPools() {
-		pools = append(pools, p.related()...)
-	} else if others := p.index.borrowed; shares && min(left.all, left.usable) >= others && (mine.fresh == 0 || left.fresh >= others) {
+	pools, others := []*Pool{p}, p.indexed().borrowed
+	if d.Format >= 4 {
+		pools = slices.DeleteFunc(slices.Clone(p.tenant.lending), func(one *Pool) bool { return one != p && one.lentInto(p, at) == 0 })
+		for _, one := range pools {
+			others += one.lentInto(p, at)
+		}
+		others -= min(p.index.borrowed, p.lentInto(p, at))
+	}
+	if min(left.all, left.usable) >= others && (mine.fresh == 0 || left.fresh >= others) {
 		return days
 	}
 	for _, one := range pools {
@@ -132,4 +137,26 @@ func (ls *Leases) endBorrowings(p *Pool) {
 		ls.describeLease(audit.ActionExpire, audit.Success, l)
 		ls.recordAudit(p.tenant)
 	}
+}
+
+// lentInto returns the most seats that a pool's borrowed leases need of another pool, or of itself, at a time.
+func (p *Pool) lentInto(to *Pool, at int64) (seats int64) {
+	for product, count := range p.index.lentOf { // in any order
+		if p == to || p.Lead().VendorID == to.Lead().VendorID && p.UnitsAt(product, "", at) == 0 {
+			seats += count * to.UnitsAt(product, "", at)
+		}
+	}
+	return seats
+}
+
+// besideArriving adds the seats of the borrowed leases that are about to pass to a pool to those that are kept.
+func (d Decider) besideArriving(p *Pool, kept *ahead) *ahead {
+	for _, from := range p.tenant.lending {
+		if from != p && !from.settled(d.Now) {
+			more := *kept
+			more.seats.Commit += from.lentInto(p, d.Now)
+			kept = &more
+		}
+	}
+	return kept
 }

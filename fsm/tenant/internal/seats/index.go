@@ -23,6 +23,7 @@ type poolIndex struct {
 	aside            core.Pool                           // seats of holds
 	borrowed         int64
 	lent             container.Sorted[*Lease] // the borrowed leases
+	lentOf           map[core.ProductID]int64 // their seats of each product
 	borrowedFor      map[rules.Limit]int64    // rule usage of borrowed leases
 	sharedFor        map[sharedLimit]int64    // usage of component limits, by share key
 	borrowedReserved int64
@@ -88,7 +89,7 @@ func (p *Pool) indexed() *poolIndex {
 			parked: map[rules.Limit]container.Sorted[*Hold]{}, awaited: map[rules.Limit]container.Sorted[*Hold]{}, waiters: map[uint64]int64{}, lacking: map[uint64]int64{},
 			lingering: map[string][]*Hold{}, shares: map[string]*leaseSet{}, lapsing: map[string]*leaseSet{}, named: map[string]*NamedUser{},
 			meters: map[string]*meter{}, counting: map[string]*leaseSet{}, metered: map[holder]map[*Lease]struct{}{},
-			overage: map[uint32]container.Sorted[*Lease]{}, uncountedOf: map[*keys.Key]int64{}, sharedFor: map[sharedLimit]int64{},
+			overage: map[uint32]container.Sorted[*Lease]{}, uncountedOf: map[*keys.Key]int64{}, sharedFor: map[sharedLimit]int64{}, lentOf: map[core.ProductID]int64{},
 		}
 	}
 	return p.index

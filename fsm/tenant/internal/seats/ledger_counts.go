@@ -71,6 +71,10 @@ func (ix *poolIndex) count(l *Lease, sign int64) {
 	if x.Borrowed {
 		ix.borrowed += sign * int64(l.commit)
 		ix.lent.Place(l, sign, oldestFirst)
+		container.Count(ix.lentOf, l.Product(), sign*l.Count())
+		if t := l.pool.tenant; int64(ix.lent.Size) == max(0, sign) { // its first, or its last
+			t.lending = container.Placed(t.lending, l.pool, sign, byPoolNumber)
+		}
 		for _, s := range l.allocations() {
 			l.pool.tenant.License(s.License).Borrowed += sign * s.Commit
 		}

@@ -310,11 +310,14 @@ func (ps *Pools) inheritNames(p *Pool) (found bool) {
 		}
 		found = true
 		list := from.index.namedNumbers
+		split := list.Size > p.places() && len(from.Lead().Weights()) > max(1, len(p.Lead().Weights())) // most may use other products
 		for u := range list.From(list.Search(func(u *NamedUser) int { return cmp.Compare(u.number, at.Cursor+1) })) {
 			if len(p.Names()) >= p.places() {
 				break
 			}
-			ps.ledger.name(p, u.User, u.SinceMillis)
+			if !split || p.servesALeaseOf(u.User) {
+				ps.ledger.name(p, u.User, u.SinceMillis)
+			}
 			ps.Budget -= ChangeCost
 			if ps.Budget <= 0 {
 				p.Naming.Pool, p.Naming.Cursor, p.Recounting = from.Number(), u.number, true
@@ -326,4 +329,14 @@ func (ps *Pools) inheritNames(p *Pool) (found bool) {
 		p.Naming.UntilMillis = ps.Now
 	}
 	return found
+}
+
+// servesALeaseOf reports whether a pool has the product of one of a user's latest leases.
+func (p *Pool) servesALeaseOf(user string) bool {
+	for n, l := 0, p.tenant.held[user]; l != nil && n < fewLooks; n, l = n+1, l.older {
+		if p.UnitsOf(l.Product()) > 0 {
+			return true
+		}
+	}
+	return false
 }

@@ -14,13 +14,17 @@ func (qu *queue) aheadOf(p *Pool, priority int64) *ahead {
 	return qu.aheadOfPosition(p, position{priority, math.MaxUint64}, nil)
 }
 
-// aheadOfPosition returns which free seats are kept for the tickets before a position. If a job waits for the seats of w, which may be
-// nil, then w stands in front of that job.
+// aheadOfPosition returns which free seats are kept for the tickets before a position. If one of them yields to w, which may be
+// nil, then w stands in front of it.
 func (qu *queue) aheadOfPosition(p *Pool, own position, w *want) *ahead {
 	var at position
 	kept := &ahead{behind: &at}
-	for i := 0; w != nil && len(p.index.awaited) > 0 && i < len(w.matchIn(p).Limits); i++ {
-		if jobs := p.index.awaited[w.match.Limits[i]]; jobs.Size > 0 && jobs.At(0).positionIn(p).compare(own) < 0 && jobs.At(0).waitsFor(w.Requester) {
+	var blocked []*Pool
+	if w != nil && (p.index.keeping.Size > 0 && !p.full() || len(p.index.awaited) > 0) {
+		blocked = p.tenant.blocks(w.Sent)
+	}
+	for i := 0; blocked != nil && len(p.index.awaited) > 0 && i < len(w.matchIn(p).Limits); i++ {
+		if jobs := p.index.awaited[w.match.Limits[i]]; jobs.Size > 0 && jobs.At(0).positionIn(p).compare(own) < 0 && jobs.At(0).yieldsTo(w, p, blocked) {
 			own = jobs.At(0).jobPosition()
 		}
 	}
@@ -30,16 +34,18 @@ func (qu *queue) aheadOfPosition(p *Pool, own position, w *want) *ahead {
 			qu.keepForPart(p, h, kept, false)
 		}
 	}
+	looked := 0
 	for h := range p.index.keeping.All() {
+		looked++
 		at = h.positionIn(p)
-		if at.compare(own) >= 0 || p.exhausted(kept) {
+		if at.compare(own) >= 0 || p.exhausted(kept) || qu.Format >= 4 && looked > mostWoken && (kept.commit || p.full()) {
 			break
 		}
 		if !qu.decider.hasChance(p, h, kept) {
 			continue
 		}
-		if w != nil && h.waitsFor(w.Requester) {
-			return qu.aheadOfPosition(p, h.jobPosition(), nil)
+		if h.yieldsTo(w, p, blocked) && (h.inJob() || qu.decider.quote(p, h.want(), kept).code != core.OK) {
+			return qu.aheadOfPosition(p, position{at.priority, h.head()}, nil)
 		}
 		qu.decider.keepForTicket(p, h, kept)
 	}
@@ -147,14 +153,14 @@ func (d Decider) keepFor(p *Pool, w *want, q *quote, kept *ahead) {
 // it is done.
 func (qu *queue) serve(p *Pool) (done bool) {
 	ix := p.index
-	p.Kept = 0
 	if code, _ := p.tenant.RefuseStanding(); code != core.OK || !p.Lead().InForce(qu.Now) {
+		p.Kept = 0
 		return true
 	}
 	if !p.Merged() {
 		qu.ledger.accrue(p.Lead())
 	} else if qu.Budget <= 0 {
-		return ix.ready.Size == 0
+		return ix.ready.Size == 0 && p.Kept == 0
 	}
 	var at position
 	kept, queue, cost, jobs := &ahead{behind: &at}, &ix.ready, 0, 0
@@ -166,7 +172,10 @@ func (qu *queue) serve(p *Pool) (done bool) {
 	for i := 0; i < queue.Size && !p.exhausted(kept); {
 		h := queue.At(i)
 		at = h.positionIn(p)
-		if h.inJob() {
+		if h.inJob() && qu.Format >= 4 && jobs > mostWoken && (kept.commit || p.full()) { // it could only share, and is tried when it asks again
+			i++
+			continue
+		} else if h.inJob() {
 			changed, next := qu.serveJob(p, h, kept), position{at.priority, h.head() + uint64(h.Job.Parts)}
 			if !changed {
 				jobs++
@@ -193,8 +202,8 @@ func (qu *queue) serve(p *Pool) (done bool) {
 			return false
 		}
 	}
-	if len(kept.jobs) > 0 {
-		qu.serveHolders(p, kept.jobs)
+	if qu.Format >= 4 && !p.full() {
+		qu.serveHolders(p)
 	}
 	return true
 }
@@ -262,8 +271,20 @@ func (qu *queue) reoffer(p *Pool, h *Hold) bool {
 func (qu *queue) completeOffers(l *Lease) {
 	p := l.pool
 	for _, h := range slices.Clone(p.index.leaning) {
-		if !p.Recounting && !h.inJob() && sharersUnder(l.license, h.want()) == sharersOf(l.extra.ShareKey) {
-			qu.reoffer(p, h)
+		if p.Recounting || h.waits() || sharersUnder(l.license, h.want()) != sharersOf(l.extra.ShareKey) {
+			continue
 		}
+		stands := !h.inJob() && qu.reoffer(p, h)
+		if !stands && qu.Format >= 4 {
+			qu.withdrawOffer(h)
+		}
+	}
+}
+
+// withdrawOffer lets a ticket wait again. It has kept its place, and gets a new offer if it can.
+func (qu *queue) withdrawOffer(h *Hold) {
+	for _, part := range h.parts() {
+		qu.requeue(part, part.Licenses, part.Priority)
+		qu.Budget -= ChangeCost
 	}
 }

@@ -273,7 +273,7 @@ func (qu *queue) attemptsOf(parts []*Hold, preview bool) []*attempt {
 		for _, p := range job[i].pools {
 			ahead := p.index.keeping.Size
 			if qu.Format >= 4 {
-				ahead = min(ahead, mostWoken)
+				ahead = 4 * min(ahead, mostWoken)
 			}
 			qu.Budget -= 4*quoteCost + ahead
 		}

@@ -12,8 +12,7 @@ import (
 // A job waits for one product at a time: of those that it lacks, the one of which it wants the fewest seats. For that product it stands in line
 // like any ticket. Seats that it has waited for stay kept while it is first in line for the next product. Nothing else is kept for it.
 //
-// The foremost job is first in every line and never gives up what it has found, so it can't starve. Those whose seats it waits
-// for go first, so it can't block them.
+// The foremost job is first in every line and never gives up what it has found, so it can't starve. See queue_holders.go for deadlocks.
 
 // keeps reports whether seats are kept for a part of a job.
 func (h *Hold) keeps() bool { return h.Progress != stored.Progress{} }
@@ -52,10 +51,10 @@ func (qu *queue) serveJob(p *Pool, h *Hold, kept *ahead) (left bool) {
 	here := func(part *Hold) bool {
 		return part.keeps() && part.placeIn(p) != nil && !part.placeIn(p).Parked && qu.decider.hasChance(p, part, kept)
 	}
-	if len(kept.jobs) < mostJobsTried && slices.ContainsFunc(h.parts(), here) {
+	if kept.jobs < mostJobsTried && slices.ContainsFunc(h.parts(), here) {
 		left = qu.reviewJob(h)
 		if !left {
-			kept.jobs = append(kept.jobs, h)
+			kept.jobs++
 		}
 	}
 	for _, part := range h.parts() {
@@ -94,11 +93,6 @@ func (qu *queue) reviewJob(h *Hold) (left bool) {
 	slices.SortStableFunc(parts, func(a, b *Hold) int { return cmp.Compare(a.Count, b.Count) })
 	for i, now := range qu.progressOf(qu.attemptsOf(parts, true)) {
 		part := parts[i]
-		if now.Lacks && part.Progress.Lacks {
-			now.LastLease = part.Progress.LastLease
-		} else if now.Lacks {
-			now.LastLease = h.tenant.LeaseSequence
-		}
 		if now != part.Progress {
 			qu.ledger.changeHold(part, func() { part.Progress = now })
 			qu.Budget -= ChangeCost
@@ -114,11 +108,12 @@ func (qu *queue) reviewJob(h *Hold) (left bool) {
 func (qu *queue) progressOf(job []*attempt) []stored.Progress {
 	all, first := make([]stored.Progress, len(job)), true
 	var served []*attempt
+	var placed []placing
 	for i, a := range job {
 		a.part.Part = uint8(len(served))
 		qu.Budget -= i * quoteCost
 		if plan, lacking := qu.planPools(append(served, a)); lacking == nil {
-			served = append(served, a)
+			served, placed = append(served, a), plan
 			if a.ticket.keeps() {
 				all[i].Found = plan[a.part.Part].pool.Number()
 			}
@@ -127,7 +122,7 @@ func (qu *queue) progressOf(job []*attempt) []stored.Progress {
 		a.earlier = nil
 		all[i], first = stored.Progress{Lacks: true, Found: a.ticket.Progress.Found}, qu.decider.firstInLine(a)
 		for j, earlier := range job[:i] { // if they compete for a pool, seats for either may help
-			if slices.Contains(served, earlier) && slices.ContainsFunc(earlier.pools, func(p *Pool) bool { return slices.Contains(a.pools, p) }) {
+			if first && slices.Contains(served, earlier) && slices.Contains(a.pools, placed[earlier.part.Part].pool) {
 				all[j] = stored.Progress{Lacks: true}
 			}
 		}
@@ -144,61 +139,12 @@ func (qu *queue) progressOf(job []*attempt) []stored.Progress {
 // firstInLine reports whether a part would get the next seats that come free in one of its pools, and they can be enough.
 func (d Decider) firstInLine(a *attempt) bool {
 	return slices.ContainsFunc(a.pools, func(p *Pool) bool {
-		for h := range p.index.keeping.All() {
-			if h.positionIn(p).compare(a.position(p)) >= 0 {
-				break
-			} else if !h.inJob() || h.Progress.Lacks {
-				return false
-			}
+		if h := p.firstLacking(); h != nil && h.positionIn(p).compare(a.position(p)) < 0 {
+			return false
 		}
 		kept := &ahead{}
 		q := d.quote(p, &a.want, kept)
 		d.keepFor(p, &a.want, &q, kept)
 		return kept.commit || kept.commitOf != nil
 	})
-}
-
-// waitsFor reports whether a job waits for seats of a requester's user. Only leases from before the job lacked seats count, and only while
-// it can't start beside those. Otherwise a user who always has some lease could starve it.
-func (h *Hold) waitsFor(a *rules.Requester) bool {
-	newest := h.tenant.held[a.Sent]
-	return newest != nil && h.inJob() && slices.ContainsFunc(h.parts(), func(part *Hold) bool {
-		for n, l := 0, newest; part.Progress.Lacks && l != nil && n < fewKept; n, l = n+1, l.older {
-			if l.id <= part.Progress.LastLease && !l.Borrowed() && part.placeIn(l.pool) != nil {
-				return !part.fitsBesideEarlier(l.pool)
-			}
-		}
-		return false
-	})
-}
-
-// fitsBesideEarlier reports whether a pool has room for what a job lacks once the leases have ended that began while it waited.
-func (h *Hold) fitsBesideEarlier(p *Pool) bool {
-	room := p.Limit().CommitQty - p.taken().InUse() - p.index.unusedInAll()
-	for _, part := range h.parts() {
-		if part.Progress.Lacks && part.placeIn(p) != nil {
-			room -= part.seatsIn(p)
-		}
-	}
-	looked := 0
-	for l := range p.tenant.LeasesAfter(h.Progress.LastLease) {
-		looked++
-		if room >= 0 || looked > mostShifted {
-			break
-		} else if l.pool == p {
-			room += l.ownSeats()
-		}
-	}
-	return room >= 0
-}
-
-// serveHolders serves the tickets of users whose seats some jobs wait for. Those far back in the queue are served when they ask again.
-func (qu *queue) serveHolders(p *Pool, jobs []*Hold) {
-	for i := 0; i < min(mostWoken, p.index.keeping.Size) && qu.Budget > 0; i++ {
-		h := p.index.keeping.At(i)
-		qu.Budget -= len(jobs) * quoteCost
-		if slices.ContainsFunc(jobs, func(job *Hold) bool { return job.head() != h.head() && job.waitsFor(h.requester) }) {
-			qu.offerToJob(h.parts())
-		}
-	}
 }

@@ -51,7 +51,7 @@ type ahead struct {
 	room                map[rules.Limit]int64   // under limits
 	behindExcess        map[core.ProductID]bool // products for which all seats beside their excess are kept
 	behind              *position               // the requester's position; nil: parked tickets don't count
-	jobs                []*Hold                 // that this pass through the queue has tried in vain
+	jobs                int                     // that this pass through the queue has tried in vain
 	servable            int                     // tickets that are about to get their seats
 	searches            int                     // searches for leases to shift, in this pass through the queue
 }
@@ -209,6 +209,9 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 		reserved := *before // its reserved seats may be of those licenses
 		reserved.commitOf = nil
 		before = &reserved
+	}
+	if p.tenant.spansPools() && !(w.moves && w.borrows()) {
+		before = d.besideArriving(p, before)
 	}
 	allow := w.overage && !p.tenant.Settings.DenyOverage
 	taken, e := p.open(q.licenses, &q.match, own, before)

@@ -212,6 +212,7 @@ func (ps *Pools) promote(p *Pool) (done bool) {
 		return true
 	}
 	var kept *ahead
+	advanced := ps.Format < 4 // the queue may spend every command's budget in vain
 	for _, lic := range slices.Backward(ps.decider.CheapestFirst(p.InForce())) {
 		for missed := 0; missed < min(mostMisses, ix.overage[lic.Number()].Size); {
 			l := ix.overage[lic.Number()].At(missed)
@@ -219,7 +220,7 @@ func (ps *Pools) promote(p *Pool) (done bool) {
 				missed++
 				continue
 			}
-			if ps.Budget <= 0 {
+			if ps.Budget <= 0 && advanced {
 				return false
 			}
 			if kept == nil {
@@ -229,7 +230,7 @@ func (ps *Pools) promote(p *Pool) (done bool) {
 			if !improved {
 				missed++
 			} else {
-				ps.Budget -= 2*ChangeCost + p.ruleCost()
+				ps.Budget, advanced = ps.Budget-2*ChangeCost-p.ruleCost(), true
 			}
 		}
 	}

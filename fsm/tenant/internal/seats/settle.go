@@ -53,11 +53,8 @@ func (ps *Pools) settle(p *Pool) {
 	if !crossed && p.GraceEnd <= ps.Now {
 		p.SettledMillis, p.GraceEnd = ps.Now, p.GraceEndAfter(ps.Now)
 	}
-	recounting, reviews := p.Recounting, !p.settled(ps.Now)
+	recounting, reviews := p.Recounting, crossed || !p.settled(ps.Now)
 	ps.reviewHolders(p)
-	if reviews && p.settled(ps.Now) && p.Timed() && p.seats.Overage > 0 && p.tenant.spansPools() { // see attract
-		ps.ledger.markAllSiblings(p)
-	}
 	if recounting && !p.Recounting && p.tenant.spansPools() { // no lease could pass to it meanwhile
 		ps.followChange(p.related())
 		crossed = true
@@ -69,12 +66,18 @@ func (ps *Pools) settle(p *Pool) {
 		done := p.Work != stored.WorkNone || ps.reassignOrphaned(p)
 		ps.queue.passFreed(p)
 		later := crossed && len(p.tenant.Weighing) > 0 && p.index.waiting.Size > 0
+		if reviews && p.index.waiting.Size > 0 && p.tenant.spansPools() && ps.Budget > 0 {
+			ps.reviewOtherPools(p)
+		}
 		if later { // leases of other pools that end at this time come before tickets
 			ps.ledger.markDirty(p)
 		}
 		done = done && (later || p.Recounting || ps.queue.serve(p) && ps.promote(p) && ps.attract(p))
 		if !done && p.Work == stored.WorkNone {
 			p.Work = stored.WorkOffers
+		}
+		if reviews {
+			ps.offerOverage(p)
 		}
 		ps.meters.balanceMeters(p)
 	}
@@ -101,7 +104,7 @@ func (ps *Pools) crossBoundary(p *Pool) bool {
 // catchUp settles a license's pool before a command uses it, if its timer has not got to that.
 func (ps *Pools) catchUp(l *supply.License) {
 	switch p := PoolOf(l); {
-	case !p.Unified && p.Merged() && p.Boundary > ps.Now && p.tenant.spansPools():
+	case !p.Unified && p.Merged() && p.Boundary > ps.Now && (p.tenant.spansPools() || ps.Format >= 4 && p.index != nil && p.index.waiting.Size > 0):
 		ps.refresh(p, nil)
 	case !ps.Pooling, p.Merged() && p.due() > ps.Now:
 		return
@@ -127,7 +130,7 @@ func (ps *Pools) refresh(p *Pool, was []supply.EffectiveTerms) {
 	if ps.Format >= 4 {
 		related = p.related()
 		if !p.Unified {
-			p.Unified, was = true, nil
+			p.Unified, p.Naming.UntilMillis, was = true, p.SettledMillis, nil
 		}
 	}
 	p.SettledMillis = ps.Now
@@ -171,7 +174,7 @@ func (ps *Pools) refresh(p *Pool, was []supply.EffectiveTerms) {
 // unsettle schedules a review of all leases and holds of a pool.
 func (lg *Ledger) unsettle(p *Pool) {
 	p.Work, p.Cursor, p.SuccessorsOnly = stored.WorkLeases, 0, false
-	if p.HasOrphaned() || p.Recounting && p.mayReweigh() {
+	if p.HasOrphaned() || p.hasSurplus() || p.Recounting && p.mayReweigh() {
 		p.Work = stored.WorkSuccessors
 	}
 	if len(p.leases) == 0 && p.Naming.Pool == 0 && (p.index == nil || p.index.holds.Size == 0) {
@@ -214,7 +217,7 @@ func (ps *Pools) reviewLeases(p *Pool) (done bool) {
 			p.Cursor = l.id
 			if l.pool == p && !p.SuccessorsOnly && l.dropped(ps.Now) { // before it takes the room of those that stay
 				ps.transfer(l)
-			} else if l.pool == p && p.Work > stored.WorkBorrowed {
+			} else if l.pool == p && p.Work == stored.WorkBorrowed {
 				ps.transferSurplus(l)
 			}
 			switch {
@@ -280,7 +283,7 @@ func (p *Pool) skips() bool {
 	if p.Work == stored.WorkHoldSuccessors {
 		return !slices.ContainsFunc(p.Licenses(), (*supply.License).HasSeatsToPass)
 	}
-	if p.Work == stored.WorkSuccessors && p.mayReweigh() {
+	if p.Work == stored.WorkSuccessors && p.mayReweigh() || p.Work == stored.WorkBorrowed && p.hasSurplus() {
 		return false
 	}
 	return p.Work < stored.WorkLeases && !p.HasOrphaned() || p.Work > stored.WorkSuccessors && p.SuccessorsOnly ||
@@ -327,11 +330,8 @@ func (ps *Pools) reviewHold(p *Pool, h *Hold) {
 		ps.ledger.changeHold(h, func() { h.takePlace(p) })
 		ps.queue.wakeJob(h)
 		ps.queue.markPoolsOfJob(h)
-	case h.inJob(): // it has kept its place, and gets a new offer if it can
-		for _, part := range h.parts() {
-			ps.queue.requeue(part, part.Licenses, part.Priority)
-			ps.Budget -= ChangeCost
-		}
+	case h.inJob():
+		ps.queue.withdrawOffer(h)
 	case h.IsTicket():
 		stands := len(p.InForce()) == 0
 		if !stands {

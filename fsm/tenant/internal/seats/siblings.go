@@ -97,13 +97,10 @@ func (d Decider) cheaper(a, b placing) bool {
 // followChange brings pools in line with a change of the licenses of a related one.
 func (ps *Pools) followChange(related []*Pool) {
 	for _, p := range related {
-		ps.Budget -= ChangeCost + len(p.Lead().Weights())
-		if !p.Unified && p.Boundary > ps.Now {
-			ps.refresh(p, nil)
-		}
+		ps.Budget -= ChangeCost + ReadCost*len(p.Lead().Weights())
 		before := p.rules()
 		p.adoptTerms()
-		named := p.Boundary > ps.Now && ps.inheritNames(p)
+		named := p.Unified && p.Boundary > ps.Now && ps.inheritNames(p)
 		if named || before.ReservedSeats+p.rules().ReservedSeats > 0 || p.strands() {
 			ps.ledger.unsettle(p)
 		}

@@ -30,6 +30,7 @@ type Tenant struct {
 	Regrouping      stored.Regrouping
 
 	running map[core.ProductID][]*Pool // those in which a product has leases by a weight
+	lending []*Pool                    // those with borrowed leases, oldest first
 	paying  []*Pool                    // those with metered overage that could be committed, oldest first
 	leases  leaseTable
 	held    map[string]*Lease // the newest live lease of each user

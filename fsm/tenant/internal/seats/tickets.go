@@ -96,8 +96,8 @@ func (e *Engine) wait(a *attempt) {
 	}
 	e.queue.renewTicket(a, licenses)
 	e.Pools.SettleDirty()
-	if h := a.ticket; e.Format >= 4 && h.waits() && h.tenant.held[h.User] != nil { // see serveHolders
-		e.queue.offerToJob(h.parts())
+	if h := a.ticket; e.Format >= 4 && h.waits() {
+		e.queue.serveHolder(h)
 	}
 	granted := e.claim(a)
 	if !granted {

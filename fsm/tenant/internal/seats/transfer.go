@@ -25,9 +25,13 @@ func (ps *Pools) transfer(l *Lease) {
 
 // transferSurplus moves a lease to committed seats of another pool, if a smaller commitment would make it metered overage.
 func (ps *Pools) transferSurplus(l *Lease) {
-	if p := l.pool; p.Timed() && p.tenant.spansPools() && len(p.InForce()) > 0 && p.seats.Commit > p.Limit().CommitQty && len(l.losing(ps.Now)) > 0 && !l.Borrowed() && !l.mayBeTwice(true) {
+	if l.pool.hasSurplus() && l.commit > 0 && !l.Borrowed() && !l.mayBeTwice(true) {
 		ps.transferAs(l, l.moving(false))
 	}
+}
+
+func (p *Pool) hasSurplus() bool {
+	return p.Timed() && p.tenant.spansPools() && len(p.InForce()) > 0 && p.seats.Commit > p.Limit().CommitQty && !p.SuccessorsOnly
 }
 
 // transferAs moves a lease to the best pool that has room for its want.
@@ -112,7 +116,7 @@ func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
 			passing = append(passing, stored.Allocation{License: lic.Succeeded().Number(), Commit: taken.Commit, Overage: taken.Overage})
 		}
 	}
-	if w.overage && l.commit == 0 && !l.pool.Timed() && !p.Timed() { // the use has been paid for, and keeps its type
+	if w.overage && l.commit == 0 && (ps.Format >= 4 || !l.pool.Timed() && !p.Timed()) { // it keeps its type, and leaves committed seats to other leases that pass
 		if q := ps.decider.quote(p, w, &ahead{commit: true, allocations: passing}); q.code == core.OK {
 			return q
 		}

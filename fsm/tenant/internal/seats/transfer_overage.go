@@ -39,6 +39,19 @@ func (ps *Pools) attract(p *Pool) (done bool) {
 	return true
 }
 
+// offerOverage lets other pools attract the overage of one that has just been reviewed, before its meter charges that.
+func (ps *Pools) offerOverage(p *Pool) {
+	if len(p.index.overage) == 0 || !p.tenant.spansPools() || !p.settled(ps.Now) {
+		return
+	}
+	for _, other := range p.related() {
+		if ps.Budget > 0 {
+			ps.attract(other)
+		}
+		ps.ledger.markDirty(other)
+	}
+}
+
 // relieve moves a lease to committed seats of another pool, if it has overage or its seats could replace some.
 func (ps *Pools) relieve(l *Lease) {
 	for _, to := range l.pool.siblings(l.Product()) {

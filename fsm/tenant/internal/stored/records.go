@@ -137,9 +137,19 @@ type Pool struct {
 	// Refunds are in whole hours. Rounded is the seat time refunded beyond what was counted twice, in the month that ended at RoundedUntil.
 	Rounded, RoundedUntil int64
 
-	Unified bool   `since:"4"` // it has been brought in line with the other pools of its products
-	Kept    int64  `since:"4"` // free committed seats that are kept for tickets
-	Naming  Naming `since:"4"`
+	Unified bool    `since:"4"` // it has been brought in line with the other pools of its products
+	Kept    int64   `since:"4"` // free committed seats that are kept for tickets
+	Naming  Naming  `since:"4"`
+	Passing Passing `since:"4"`
+}
+
+// Passing counts a pool's grants while one ticket is first in line, see seats/queue_holders.go.
+//
+//msgp:tuple Passing
+type Passing struct {
+	Ticket    uint64
+	Grants    uint8
+	LastLease uint64 // of the grants that are counted
 }
 
 // Naming tracks which named users a pool has inherited from other pools.
@@ -264,9 +274,8 @@ type Hold struct {
 //
 //msgp:tuple Progress
 type Progress struct {
-	Lacks     bool
-	LastLease uint64 // the tenant's newest lease when the part began to lack seats
-	Found     uint32 // the pool in which it has found the seats that it lacked; 0: none
+	Lacks bool
+	Found uint32 // the pool in which it has found the seats that it lacked; 0: none
 }
 
 // QueuePlace is the result of applying a pool's rules to a ticket in its queue.

@@ -1234,10 +1234,9 @@ func (z *Hold) MarshalMsg(b []byte) (o []byte, err error) {
 	o = append(o, 0x92)
 	o = msgp.AppendUint8(o, z.Job.Part)
 	o = msgp.AppendUint8(o, z.Job.Parts)
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 2
+	o = append(o, 0x92)
 	o = msgp.AppendBool(o, z.Progress.Lacks)
-	o = msgp.AppendUint64(o, z.Progress.LastLease)
 	o = msgp.AppendUint32(o, z.Progress.Found)
 	return
 }
@@ -1585,18 +1584,13 @@ func (z *Hold) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Progress")
 			return
 		}
-		if zb0009 != 3 {
-			err = msgp.ArrayError{Wanted: 3, Got: zb0009}
+		if zb0009 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0009}
 			return
 		}
 		z.Progress.Lacks, bts, err = msgp.ReadBoolBytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Progress", "Lacks")
-			return
-		}
-		z.Progress.LastLease, bts, err = msgp.ReadUint64Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Progress", "LastLease")
 			return
 		}
 		z.Progress.Found, bts, err = msgp.ReadUint32Bytes(bts)
@@ -1633,7 +1627,7 @@ func (z *Hold) Msgsize() (s int) {
 	for za0006 := range z.Products {
 		s += msgp.StringPrefixSize + len(z.Products[za0006])
 	}
-	s += msgp.Int64Size + 1 + msgp.Uint8Size + msgp.Uint8Size + 1 + msgp.BoolSize + msgp.Uint64Size + msgp.Uint32Size
+	s += msgp.Int64Size + 1 + msgp.Uint8Size + msgp.Uint8Size + 1 + msgp.BoolSize + msgp.Uint32Size
 	return
 }
 
@@ -2217,10 +2211,58 @@ func (z *OpenCharge) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z Passing) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendUint64(o, z.Ticket)
+	o = msgp.AppendUint8(o, z.Grants)
+	o = msgp.AppendUint64(o, z.LastLease)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Passing) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Ticket, bts, err = msgp.ReadUint64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Ticket")
+		return
+	}
+	z.Grants, bts, err = msgp.ReadUint8Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Grants")
+		return
+	}
+	z.LastLease, bts, err = msgp.ReadUint64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "LastLease")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Passing) Msgsize() (s int) {
+	s = 1 + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Pool) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 17
-	o = append(o, 0xdc, 0x0, 0x11)
+	// array header, size 18
+	o = append(o, 0xdc, 0x0, 0x12)
 	o = msgp.AppendInt64(o, z.SettledMillis)
 	o, err = z.Metering.MarshalMsg(o)
 	if err != nil {
@@ -2246,6 +2288,11 @@ func (z *Pool) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Naming.UntilMillis)
 	o = msgp.AppendUint32(o, z.Naming.Pool)
 	o = msgp.AppendUint64(o, z.Naming.Cursor)
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendUint64(o, z.Passing.Ticket)
+	o = msgp.AppendUint8(o, z.Passing.Grants)
+	o = msgp.AppendUint64(o, z.Passing.LastLease)
 	return
 }
 
@@ -2418,6 +2465,34 @@ func (z *Pool) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Passing")
+			return
+		}
+		if zb0004 != 3 {
+			err = msgp.ArrayError{Wanted: 3, Got: zb0004}
+			return
+		}
+		z.Passing.Ticket, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Passing", "Ticket")
+			return
+		}
+		z.Passing.Grants, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Passing", "Grants")
+			return
+		}
+		z.Passing.LastLease, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Passing", "LastLease")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2432,17 +2507,16 @@ func (z *Pool) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Pool) Msgsize() (s int) {
-	s = 3 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + 1 + msgp.Int64Size + msgp.Uint32Size + msgp.Uint64Size
+	s = 3 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + 1 + msgp.Int64Size + msgp.Uint32Size + msgp.Uint64Size + 1 + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
 func (z Progress) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 2
+	o = append(o, 0x92)
 	o = msgp.AppendBool(o, z.Lacks)
-	o = msgp.AppendUint64(o, z.LastLease)
 	o = msgp.AppendUint32(o, z.Found)
 	return
 }
@@ -2455,18 +2529,13 @@ func (z *Progress) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
 		return
 	}
 	z.Lacks, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
 		err = msgp.WrapError(err, "Lacks")
-		return
-	}
-	z.LastLease, bts, err = msgp.ReadUint64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "LastLease")
 		return
 	}
 	z.Found, bts, err = msgp.ReadUint32Bytes(bts)
@@ -2480,7 +2549,7 @@ func (z *Progress) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z Progress) Msgsize() (s int) {
-	s = 1 + msgp.BoolSize + msgp.Uint64Size + msgp.Uint32Size
+	s = 1 + msgp.BoolSize + msgp.Uint32Size
 	return
 }
 

@@ -51,7 +51,7 @@ func CountsMoney(c *license.Cap, in core.Currency) bool {
 
 // capsElsewhere reports whether a cap on a license applies to a product in other pools.
 func (l *License) capsElsewhere(product core.ProductID) bool {
-	return l.line.Unified && (l.ProductID == product || l.WeightOf(product) != nil && l.line.UnitsOf(product) == 0)
+	return l.line.Unified && (l.ProductID == product || l.WeightOf(product) != nil && l.line.UnitsOf(product) == 0 && l.line.lead.Status != core.LicenseSuspended)
 }
 
 // Capped yields the products that a cap on a license applies to in other pools, with those pools.

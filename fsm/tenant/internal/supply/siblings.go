@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -63,22 +64,17 @@ func (p *Line) Committed(product core.ProductID) (seats int64) {
 }
 
 // Succeeds reports whether a pool has a product whose last license in another pool had named users, and has ended between two times.
+// If the other pool goes on, a license of this one must have just begun with that end.
 func (p *Line) Succeeds(from *Line, after, now int64) bool {
-	left := func(product core.ProductID) bool {
-		return p.UnitsOf(product) > 0 && !slices.ContainsFunc(from.licenses, func(l *License) bool {
-			return l.StartMillis <= now && !l.Over(now) && (l.ProductID == product || l.WeightOf(product) != nil)
-		})
-	}
-	last := func(l *License) bool {
-		return !slices.ContainsFunc(from.licenses, func(o *License) bool { return o.predecessor == l && o.StartMillis <= now })
-	}
-	followed := func(l *License) bool {
-		return slices.ContainsFunc(p.force, func(o *License) bool {
-			return o.StartMillis == l.EndMillis && (o.predecessor == nil || o.Seats != o.predecessor.Seats)
-		})
-	}
 	return slices.ContainsFunc(from.licenses, func(l *License) bool {
-		return l.Seats.NamedUsers > 0 && l.Over(now) && l.EndedAt() > after && (last(l) || followed(l)) &&
+		later := func(o *License) bool { return o.StartMillis <= now && (!o.Over(now) || o.EndedAt() > l.EndedAt()) }
+		begins := func(o *License) bool {
+			return o.StartMillis == l.EndMillis && now < l.EndMillis+calendar.Day && (o.predecessor == nil || o.Seats != o.predecessor.Seats)
+		}
+		left := func(product core.ProductID) bool {
+			return p.UnitsOf(product) > 0 && !slices.ContainsFunc(from.licenses, func(o *License) bool { return later(o) && (o.ProductID == product || o.WeightOf(product) != nil) })
+		}
+		return l.Seats.NamedUsers > 0 && l.Over(now) && l.EndedAt() > after && (!slices.ContainsFunc(from.licenses, later) || slices.ContainsFunc(p.force, begins)) &&
 			(left(l.ProductID) || slices.ContainsFunc(l.weights, func(w Weight) bool { return left(w.ProductID) }))
 	})
 }

@@ -1,0 +1,113 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
+)
+
+// A user may need more seats before it can return those that a ticket waits for. Such a holder can take the seats that are kept.
+// So that a user who always has some lease can't starve a ticket, only a pool's first few grants past that ticket make new holders.
+
+const mostPasses = 8
+
+// firstLacking returns the first ticket that waits because the pool has too few seats, or nil.
+func (p *Pool) firstLacking() *Hold {
+	if p.index != nil {
+		for h := range p.index.keeping.All() {
+			if !h.inJob() || h.Progress.Lacks {
+				return h
+			}
+		}
+	}
+	return nil
+}
+
+// notePassing counts a new lease against its pool's first ticket. The pool is about to be settled, and so stored.
+func (p *Pool) notePassing(l *Lease) {
+	if p.index.keeping.Size == 0 || !p.tenant.unified() {
+		return
+	}
+	if first := p.index.keeping.At(0).head(); first != p.Passing.Ticket {
+		p.Passing = stored.Passing{Ticket: first}
+	}
+	if p.Passing.Grants < mostPasses {
+		p.Passing.Grants, p.Passing.LastLease = p.Passing.Grants+1, l.id
+	}
+}
+
+func (p *Pool) mayBePassed() bool {
+	return p.Passing.Grants < mostPasses || p.Passing.Ticket != p.index.keeping.At(0).head()
+}
+
+// lastHolder returns the newest lease whose user counts as a holder of a pool that has tickets.
+func (p *Pool) lastHolder() uint64 {
+	if p.mayBePassed() {
+		return p.tenant.LeaseSequence
+	}
+	return p.Passing.LastLease
+}
+
+// blocks returns the pools whose first ticket waits for seats of a user.
+func (t *Tenant) blocks(user string) (pools []*Pool) {
+	var seen []*Pool
+	for n, l := 0, t.held[user]; l != nil && n < fewKept && t.unified(); n, l = n+1, l.older {
+		if slices.Contains(seen, l.pool) || l.Borrowed() {
+			continue
+		}
+		if first := l.pool.firstLacking(); first == nil || l.id <= l.pool.lastHolder() {
+			seen = append(seen, l.pool)
+			if first != nil && !first.fitsBesideHolders(l.pool) {
+				pools = append(pools, l.pool)
+			}
+		}
+	}
+	return pools
+}
+
+// fitsBesideHolders reports whether a pool has room for what a ticket lacks once the leases after lastHolder have ended.
+func (h *Hold) fitsBesideHolders(p *Pool) bool {
+	room := p.Limit().CommitQty - p.taken().InUse() - p.index.unusedInAll()
+	for _, part := range h.parts() {
+		if part == h || part.Progress.Lacks && part.placeIn(p) != nil {
+			room -= part.seatsIn(p)
+		}
+	}
+	looked := 0
+	for l := range p.tenant.LeasesAfter(p.lastHolder()) {
+		looked++
+		if room >= 0 || looked > mostShifted {
+			break
+		} else if l.pool == p {
+			room += l.ownSeats()
+		}
+	}
+	return room >= 0
+}
+
+// yieldsTo reports whether a want goes before a ticket in a pool, because its user blocks some pools. A job yields to the holders that
+// it waits for. Any ticket yields to those if they wait too, and a few times to other holders who wait, since it may depend on them through others.
+func (h *Hold) yieldsTo(w *want, p *Pool, blocked []*Pool) bool {
+	if len(blocked) == 0 || !h.inJob() && w.ticket == nil {
+		return false
+	}
+	return w.ticket != nil && p.index.keeping.Size > 0 && p.mayBePassed() || slices.ContainsFunc(h.parts(), func(part *Hold) bool {
+		return (!h.inJob() || part.Progress.Lacks) && slices.ContainsFunc(blocked, func(p *Pool) bool { return part.placeIn(p) != nil })
+	})
+}
+
+// serveHolders offers kept seats to holders who wait. Those far back in the queue are served when they ask again.
+func (qu *queue) serveHolders(p *Pool) {
+	for i := 1; i < min(mostWoken, p.index.keeping.Size) && qu.Budget > 0; i++ {
+		if h := p.index.keeping.At(i); h.seatsIn(p) <= p.taken().Available(p.Limit()) {
+			qu.serveHolder(h)
+		}
+	}
+}
+
+func (qu *queue) serveHolder(h *Hold) {
+	qu.Budget -= quoteCost
+	if h.tenant.blocks(h.User) != nil {
+		qu.offerToJob(h.parts())
+	}
+}
