@@ -30,6 +30,7 @@ type Draft struct {
 	Now    int64               // Unix milliseconds
 	Before []directory.License // as they were read
 	Unused core.LicenseID      // a license that IsNew, and on which no seat has been taken; empty: none
+	Others []directory.License // all that the tenant has from the vendor, for a generation that OpensPool
 
 	all     directory.Product // copies, whose slices are replaced and never written to
 	changed []*directory.License

@@ -23,18 +23,21 @@ func (d *Draft) Generate(c *directory.GenerateLicense) directory.Deal {
 		if from.Terms.AutoRenew && !over(from) && !c.Terms.AddOn {
 			l.Deal.Succeeds = from.ID
 		}
+	} else if !c.Terms.AddOn {
+		fields, agreed := d.fromOtherPools(l)
+		l.Deal.Inherited = fields & c.Terms.Seats.Defaults() &^ c.Without
+		l.Terms = c.Terms.Amended(l.Deal.Inherited, &agreed)
+		c.Terms = l.Terms
 	}
 	d.sell(l)
 	return l.Deal
 }
 
 // source returns the license that another inherits from at a time: the one with the latest start up to then, even if
-// it has ended. Add-ons and licenses that came to nothing don't count.
+// it has ended.
 func (d *Draft) source(heir *directory.License, at int64) (last *directory.License) {
 	for _, o := range d.all {
-		unfit := o.Refused > 0 && !delivered(o) && o.Status != core.LicenseWaitingForTenant
-		void := unfit || o.Deal.Annulled || o.Deal.CutMillis != 0 || o.Status == core.LicenseRevoked && (o.RevokedMillis < o.Terms.StartMillis || o.Synced == 0)
-		if o == heir || void || o.Terms.AddOn || o.Terms.StartMillis > at {
+		if o == heir || !bequeaths(o) || o.Terms.StartMillis > at {
 			continue
 		}
 		if last == nil || cmp.Or(cmp.Compare(o.Terms.StartMillis, last.Terms.StartMillis), cmp.Compare(o.CreatedMillis, last.CreatedMillis)) >= 0 {
@@ -42,6 +45,13 @@ func (d *Draft) source(heir *directory.License, at int64) (last *directory.Licen
 		}
 	}
 	return last
+}
+
+// bequeaths reports whether others can inherit from a license. Add-ons and licenses that came to nothing don't count.
+func bequeaths(o *directory.License) bool {
+	unfit := o.Refused > 0 && !delivered(o) && o.Status != core.LicenseWaitingForTenant
+	void := unfit || o.Deal.Annulled || o.Deal.CutMillis != 0 || o.Status == core.LicenseRevoked && (o.RevokedMillis < o.Terms.StartMillis || o.Synced == 0)
+	return !void && !o.Terms.AddOn
 }
 
 // bequeath passes an amendment on to the licenses that inherit those terms.

@@ -167,10 +167,30 @@ func undecided(ctx context.Context, s *shard.Shard, result *directory.LicenseRes
 func decideGeneration(ctx context.Context, s *shard.Shard, g *directory.GenerateLicense) (*deal.Draft, error) {
 	of := &directory.GetProduct{VendorID: g.VendorID, TenantID: g.TenantID, CRMAccount: g.CRMAccount, ProductID: g.ProductID}
 	d, product, err := draft(ctx, s, of, func(*deal.Draft) error { return nil })
+	if err == nil && d.OpensPool(g) {
+		d.Others, err = customersLicenses(ctx, s, g)
+	}
 	if err == nil {
 		g.Decision = &directory.Decision{Revision: product.Revision, Deal: d.Generate(g)}
 	}
 	return d, err
+}
+
+// customersLicenses returns the licenses that a generation's tenant has from its vendor.
+func customersLicenses(ctx context.Context, s *shard.Shard, g *directory.GenerateLicense) (all []directory.License, err error) {
+	c, err := customer(ctx, s, g.VendorID, g.CRMAccount)
+	if err != nil {
+		return nil, err
+	}
+	list := directory.ListLicenses{VendorID: g.VendorID, TenantID: cmp.Or(c.TenantID, g.TenantID), Limit: core.MaxListLimit}
+	for more := list.TenantID != ""; more; more = list.Cursor != "" {
+		page, _, err := shard.ReadDirectory(ctx, s, directory.QueryLicenses, &list, fromLeaders)
+		if err != nil {
+			return nil, err
+		}
+		all, list.Cursor = append(all, page.Items...), page.Next
+	}
+	return all, nil
 }
 
 // generate proposes a generation.

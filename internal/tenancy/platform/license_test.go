@@ -191,6 +191,7 @@ func TestNoticeIsKeptWhileItIsNeeded(t *testing.T) {
 		s := &state{Script: shardtest.NewScript(t), contact: license.Notice{Email: "ann@mercedes.com"}}
 		s.links = scriptLink(s.Script)
 		scriptSaga(s.Script)
+		shardtest.DirectoryQuery(s.Script, directory.QueryLicenses, nil)
 		shardtest.DirectoryQuery(s.Script, directory.QueryCustomers, func(q *directory.ListCustomers) directory.CustomerPage {
 			require.Equal(t, &directory.ListCustomers{VendorID: "vector", CRMAccount: "ACC-1", Limit: 1}, q)
 			return directory.CustomerPage{Items: []directory.FoundCustomer{{Customer: directory.Customer{TenantID: "mercedes"}}}}

@@ -494,12 +494,16 @@ func TestDemoFindsItsLicense(t *testing.T) {
 		return directory.LicenseResult{License: directory.License{ID: core.LicenseID(g.OpportunityID)}}
 	})
 	shardtest.DirectoryQuery(s, directory.QueryProduct, nil)
+	shardtest.DirectoryQuery(s, directory.QueryCustomers, nil)
 	over := []directory.License{{Status: core.LicenseRevoked}, {Status: core.LicenseExpired}}
 	for want, there := range map[core.LicenseID][]directory.License{
 		"demo-0": nil, "demo-1": {{Status: core.LicenseSuspended, Synced: 1}}, "demo-2": over, "begun": {{OpportunityID: "begun", Status: core.LicenseProvisioned}},
 		"lic-1": {over[0], {ID: "lic-1", Status: core.LicenseProvisioned, Synced: 1}},
 	} {
 		shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) directory.LicensePage {
+			if q.ProductID == "" { // for what a new license inherits
+				return directory.LicensePage{}
+			}
 			require.Equal(t, &directory.ListLicenses{VendorID: "vector", TenantID: "mercedes", ProductID: "cad", Limit: 100}, q)
 			return directory.LicensePage{Items: there}
 		})
