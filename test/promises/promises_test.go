@@ -72,6 +72,9 @@ func TestRareHistories(t *testing.T) {
 		"an idle lease's heartbeat is refused":                               {12298, fsm.LatestFormat},
 		"a job's parts can never fit together":                               {1357, fsm.LatestFormat},
 		"a smaller commitment sends a lease to another pool":                 {1409, fsm.LatestFormat},
+		"a holder's job passes another":                                      {6417, fsm.LatestFormat},
+		"a job is offered a shared seat that then ends":                      {6023, fsm.LatestFormat},
+		"names pass to a pool that is being renewed":                         {8318, fsm.LatestFormat},
 	} {
 		v := variant{format: c.format, finalFormat: fsm.LatestFormat}
 		b, _ := judge(history(c.seed, v.format != v.finalFormat, true), v)
@@ -97,6 +100,20 @@ func TestFormat2BreaksThem(t *testing.T) {
 		b, _ := judge(steps, v)
 		require.NotNil(t, b, "%+v", c)
 		require.Equal(t, c.promise+c.what, b.promise+b.what)
+	}
+}
+
+// TestFormat3CountsPoolsApart shows that the judges of one supply find what was wrong with format 3.
+func TestFormat3CountsPoolsApart(t *testing.T) {
+	for seed, what := range map[uint64]string{
+		2:   "a lease counts at another weight than the lowest in force",
+		14:  "a reservation is kept in each pool",
+		246: "overage is metered beside committed seats of another pool",
+		275: "a holder takes seats beside its borrowed ones",
+	} {
+		b, _ := judge(history(seed, false, true), variant{format: 3, finalFormat: 3})
+		require.NotNil(t, b, what)
+		require.Equal(t, what, b.what)
 	}
 }
 

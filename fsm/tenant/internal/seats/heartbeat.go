@@ -31,7 +31,7 @@ func (e *Engine) Heartbeat(t *Tenant, h *license.Heartbeat) (*license.LeaseResul
 		return &e.result, nil
 	}
 	if !l.Borrowed() {
-		e.Leases.extend(l, h.Idle)
+		e.extend(l, h.Idle)
 	}
 	if e.Leads {
 		e.result = license.LeaseResult{Lease: e.Decider.Public(l)}
@@ -39,14 +39,19 @@ func (e *Engine) Heartbeat(t *Tenant, h *license.Heartbeat) (*license.LeaseResul
 	return &e.result, nil
 }
 
+// extend renews a lease, which is now known to be alive, and so can move to spare its pool overage.
+func (e *Engine) extend(l *Lease, idle bool) {
+	e.Leases.extend(l, idle)
+	if p := l.pool; p.Timed() && len(p.index.overage) > 0 && p.tenant.spansPools() && l.ownSeats() > 0 && (l.orPlain().Person == "" || l.extra.Exempt > 0) {
+		e.Pools.relieve(l)
+	}
+}
+
 // mayExtend brings a lease up to date with its pool's licenses. If its grace is over, it sets the refusal and returns false.
 func (e *Engine) mayExtend(action string, l *Lease, c *license.Caller) bool {
 	e.Pools.reassign(l)
 	e.Pools.demoteOthers(l)
 	e.Pools.transfer(l)
-	if p := l.pool; p.Timed() && len(p.index.overage) > 0 && p.tenant.spansPools() && l.ownSeats() > 0 && (l.orPlain().Person == "" || l.extra.Exempt > 0) {
-		e.Pools.relieve(l)
-	}
 	e.Ledger.noteSurplus(l)
 	return !e.refusePastGrace(action, l, c)
 }
@@ -261,7 +266,7 @@ func (e *Engine) extendJob(l *Lease, h *license.Heartbeat) (*license.LeaseResult
 	}
 	shown := make([]license.Lease, len(job))
 	for i, one := range job {
-		e.Leases.extend(one, h.Idle)
+		e.extend(one, h.Idle)
 		shown[i] = e.Decider.Public(one)
 	}
 	e.result = jobResult(shown)

@@ -20,7 +20,7 @@ func (qu *queue) aheadOfPosition(p *Pool, own position, w *want) *ahead {
 	var at position
 	kept := &ahead{behind: &at}
 	var blocked []*Pool
-	if w != nil && (p.index.keeping.Size > 0 && !p.full() || len(p.index.awaited) > 0) {
+	if w != nil && !w.inTurn && (p.index.keeping.Size > 0 && !p.full() || len(p.index.awaited) > 0) {
 		blocked = p.tenant.blocks(w.Sent)
 	}
 	for i := 0; blocked != nil && len(p.index.awaited) > 0 && i < len(w.matchIn(p).Limits); i++ {

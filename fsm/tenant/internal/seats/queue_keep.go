@@ -105,12 +105,13 @@ func (qu *queue) reviewJob(h *Hold) (left bool) {
 }
 
 // progressOf decides the parts of a job in order, up to the first that lacks seats and has never found them.
+// The result depends on earlier tickets alone, so reviews come to an end.
 func (qu *queue) progressOf(job []*attempt) []stored.Progress {
 	all, first := make([]stored.Progress, len(job)), true
 	var served []*attempt
 	var placed []placing
 	for i, a := range job {
-		a.part.Part = uint8(len(served))
+		a.part.Part, a.inTurn = uint8(len(served)), true
 		qu.Budget -= i * quoteCost
 		if plan, lacking := qu.planPools(append(served, a)); lacking == nil {
 			served, placed = append(served, a), plan

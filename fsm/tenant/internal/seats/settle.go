@@ -154,10 +154,10 @@ func (ps *Pools) refresh(p *Pool, was []supply.EffectiveTerms) {
 	if mt := p.meter(); mt != nil {
 		ps.Timers.Set(mt.timerID(), mt.due())
 	}
+	named := ps.inheritNames(p)
 	switch {
-	case was == nil || !slices.Equal(was, p.EffectiveTerms()):
+	case named || was == nil || !slices.Equal(was, p.EffectiveTerms()):
 		p.Recounting = p.Recounting || p.mayReweigh() && !slices.Equal(supply.WeightsIn(was), supply.WeightsIn(p.EffectiveTerms()))
-		ps.inheritNames(p)
 		ps.ledger.unsettle(p)
 		ps.ledger.markAllSiblings(p)
 		ps.followChange(related)
