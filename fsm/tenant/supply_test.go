@@ -290,3 +290,27 @@ func TestSplitSuiteNamesThoseWhoUseEachProduct(t *testing.T) {
 	d.work(day, d.seatOf("solver", "ann", 1).ID, d.seatOf("mesher", "ben", 1).ID)
 	require.Equal(t, []int64{1, 1}, []int64{d.inUse("own"), d.inUse("mesher")})
 }
+
+func TestSuiteSeatTakesOverItsHoldersEarlierLease(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("own", 1, 1)
+	d.suite("suite", 1, "cad", "fem")
+	d.seat("ann", 1)
+	d.pass(1000)
+	d.seatOf("fem", "ann", 1)
+	d.seat("ben", 1)
+	require.Equal(t, []int64{1, 1, 0}, []int64{d.inUse("own"), d.inUse("suite"), d.cost()})
+}
+
+func TestExpiredUseGoesOnInAnotherPool(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("own", 0, 2, ownSolver, priced(500))
+	d.tokens("tokens", 0, 5)
+	d.crash(d.seatOf("solver", "ann", 1).ID)
+	d.seatOf("solver", "ben", 1)
+	d.reopen()
+	d.seatOf("solver", "ann", 1)
+	require.EqualValues(t, 100, d.cost())
+	d.seatOf("solver", "ann", 1)
+	require.EqualValues(t, 600, d.cost())
+}

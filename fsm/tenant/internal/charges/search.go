@@ -44,6 +44,7 @@ type Search struct {
 	lists []List // the charges that have not been passed
 }
 
+// Over reports whether the search has failed or spent its budget.
 func (s *Search) Over() bool { return s.Err != nil || s.p.Merged() && *s.b.Budget <= s.floor }
 
 // byLicense returns a list for each license that has charges, positioned at its start.

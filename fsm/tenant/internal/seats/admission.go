@@ -21,7 +21,12 @@ type request struct {
 
 // Checkout grants seats, queues the caller or refuses.
 func (e *Engine) Checkout(t *Tenant, c *license.Checkout) (*license.LeaseResult, error) {
-	return &e.result, e.admit(request{Checkout: c, tenant: t})
+	before := t.LeaseSequence
+	err := e.admit(request{Checkout: c, tenant: t})
+	for id := before + 1; id <= t.LeaseSequence && len(t.Weighing) > 0 && e.Format >= 4; id++ {
+		e.Pools.gather(t.leases.get(id), before)
+	}
+	return &e.result, err
 }
 
 // Preview returns what a new checkout would get. Its pools catch up with the clock, but it takes no seat, ends no overdue lease and is not counted or recorded.

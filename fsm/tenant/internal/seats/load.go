@@ -127,7 +127,7 @@ func (t *Tenant) loadCredit(value []byte) error {
 	}
 	admitCredit(&credit{
 		sequence: r.Sequence, tenant: t, seats: r.Seats, ended: r.EndedMillis,
-		holder: holder{PoolOf(lic), k, r.User}, hostname: r.Hostname, lease: r.Lease,
+		holder: holder{PoolOf(lic), k, r.User}, hostname: r.Hostname, lease: r.Lease, weighed: r.Weighed,
 	})
 	return nil
 }

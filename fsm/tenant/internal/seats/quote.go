@@ -243,7 +243,12 @@ func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
 		paid, offered = paid+h.Paid, offered+h.Uses
 	}
 	q.paid = min(q.overage, paid)
-	q.credited = min(q.overage-q.paid, d.credit(holder{p, w.Key, w.Sent}, w.SentHost)-w.creditedBefore(p))
+	h := holder{p, w.Key, w.Sent}
+	credit := max(0, d.credit(h, w.SentHost)-w.creditedBefore(p))
+	for _, c := range h.creditsElsewhere(q.product(p)) {
+		credit += c.seats * (w.seatsIn(p) / w.count) / c.weight().Units
+	}
+	q.credited = min(q.overage-q.paid, credit)
 	if w.regains && q.overage > q.paid+q.credited {
 		return q.refused(core.OverageDeclined, core.WhyNotContinued.Text())
 	} else if !w.regains && p.Timed() && d.Format >= 4 {

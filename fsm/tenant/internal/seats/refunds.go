@@ -141,6 +141,7 @@ type credit struct {
 	holder   holder
 	hostname string // must be the same in the first format
 	lease    uint64 // that ended; 0: unknown
+	weighed  *stored.Weighed
 	tenant   *Tenant
 	seats    int64
 	ended    int64 // Unix ms
@@ -155,6 +156,9 @@ func (rf *refunds) addCredit(l *Lease, seats int64) {
 	t.CreditSequence++
 	rf.Host.TouchTenant(t)
 	c := &credit{sequence: t.CreditSequence, holder: l.holder(), hostname: l.hostname, lease: l.id, tenant: t, seats: seats, ended: rf.Now}
+	if rf.Format >= 4 {
+		c.weighed = l.weighed()
+	}
 	admitCredit(c)
 	rf.credits.Push(c)
 	rf.storeCredit(c)
@@ -180,7 +184,7 @@ func (rf *refunds) storeCredit(c *credit) {
 func (c *credit) record() *stored.Credit {
 	return &stored.Credit{
 		Sequence: c.sequence, License: c.holder.pool.Number(), Key: c.holder.key.Number,
-		User: c.holder.user, Hostname: c.hostname, Seats: c.seats, EndedMillis: c.ended, Lease: c.lease,
+		User: c.holder.user, Hostname: c.hostname, Seats: c.seats, EndedMillis: c.ended, Lease: c.lease, Weighed: c.weighed,
 	}
 }
 
@@ -212,6 +216,13 @@ func (rf *refunds) spendCredit(l *Lease, seats int64) {
 		}
 	}
 	t.dropSpent(h)
+	for _, c := range h.creditsElsewhere(l.Product()) {
+		if seats > 0 {
+			units := c.weight().Units
+			seats -= rf.takeCredit(c, (seats*units+l.units()-1)/l.units()) * l.units() / units
+			t.dropSpent(c.holder)
+		}
+	}
 }
 
 // takeCredit takes up to a given number of seats of a credit, and returns how many there were.

@@ -214,3 +214,16 @@ func (lg *Ledger) takeShared(p *Pool, w *want, q *quote) {
 		}
 	}
 }
+
+// gather moves a user's leases up to an id from other pools to the committed seats of a new lease, if they can share those.
+func (ps *Pools) gather(l *Lease, upTo uint64) {
+	if !l.shares() || l.commit == 0 {
+		return
+	}
+	stays := func(one *Lease) bool { return one.id > upTo || one.Count()*l.pool.UnitsOf(one.Product()) > l.seats() }
+	for n, o := 0, l.older; o != nil && n < fewLooks; n, o = n+1, o.older {
+		if o.pool != l.pool && l.pool.UnitsOf(o.Product()) > 0 && l.pool.mayShare(o.moving(false)) && o.mayMoveTo(l.pool, ps.Now) && !slices.ContainsFunc(o.sharers(), stays) {
+			ps.move(o.sharers(), l.pool, false, &ahead{commit: true})
+		}
+	}
+}

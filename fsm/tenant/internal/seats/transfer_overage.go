@@ -67,13 +67,17 @@ func (ps *Pools) moveToCommitted(l *Lease, to *Pool) bool {
 	if !l.pool.Timed() || to.UnitsOf(l.Product()) == 0 || to.seats.Commit >= to.Limit().CommitQty && to.Lead().Seats.Share == core.ShareNone {
 		return false
 	}
-	leases := l.sharers()
-	stays := func(one *Lease) bool { return one.Borrowed() || one.orphaned() || one.mayBeTwice(true) }
-	if !l.pool.settled(ps.Now) || !to.settled(ps.Now) || slices.ContainsFunc(leases, stays) {
+	if !l.mayMoveTo(to, ps.Now) {
 		return false
 	}
 	to.indexed()
-	return ps.move(leases, to, false, ps.queue.aheadOf(to, math.MinInt64))
+	return ps.move(l.sharers(), to, false, ps.queue.aheadOf(to, math.MinInt64))
+}
+
+// mayMoveTo reports whether a lease and those that share with it are free to leave a pool that still serves them.
+func (l *Lease) mayMoveTo(to *Pool, now int64) bool {
+	stays := func(one *Lease) bool { return one.Borrowed() || one.orphaned() || one.mayBeTwice(true) }
+	return l.pool.settled(now) && to.settled(now) && !slices.ContainsFunc(l.sharers(), stays)
 }
 
 // settled reports whether a pool's holders are in line with its licenses.

@@ -330,7 +330,8 @@ type Credit struct {
 	Hostname    string
 	Seats       int64
 	EndedMillis int64
-	Lease       uint64 `since:"2"` // that ended
+	Lease       uint64   `since:"2"` // that ended
+	Weighed     *Weighed `since:"4"` // as that lease had it
 }
 
 // OpenCharge is a charge that is refunded if an earlier lease of its holder turns out to have

@@ -547,8 +547,8 @@ func (z Claim) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Credit) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 8
-	o = append(o, 0x98)
+	// array header, size 9
+	o = append(o, 0x99)
 	o = msgp.AppendUint64(o, z.Sequence)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendUint32(o, z.Key)
@@ -557,6 +557,15 @@ func (z *Credit) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Seats)
 	o = msgp.AppendInt64(o, z.EndedMillis)
 	o = msgp.AppendUint64(o, z.Lease)
+	if z.Weighed == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		// array header, size 3
+		o = append(o, 0x93)
+		o = msgp.AppendString(o, z.Weighed.Product)
+		o = msgp.AppendInt64(o, z.Weighed.Units)
+		o = msgp.AppendBool(o, z.Weighed.Unversioned)
+	}
 	return
 }
 
@@ -633,6 +642,45 @@ func (z *Credit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Weighed = nil
+		} else {
+			if z.Weighed == nil {
+				z.Weighed = new(Weighed)
+			}
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Weighed")
+				return
+			}
+			if zb0002 != 3 {
+				err = msgp.ArrayError{Wanted: 3, Got: zb0002}
+				return
+			}
+			z.Weighed.Product, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Weighed", "Product")
+				return
+			}
+			z.Weighed.Units, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Weighed", "Units")
+				return
+			}
+			z.Weighed.Unversioned, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Weighed", "Unversioned")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -648,6 +696,11 @@ func (z *Credit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Credit) Msgsize() (s int) {
 	s = 1 + msgp.Uint64Size + msgp.Uint32Size + msgp.Uint32Size + msgp.StringPrefixSize + len(z.User) + msgp.StringPrefixSize + len(z.Hostname) + msgp.Int64Size + msgp.Int64Size + msgp.Uint64Size
+	if z.Weighed == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + msgp.StringPrefixSize + len(z.Weighed.Product) + msgp.Int64Size + msgp.BoolSize
+	}
 	return
 }
 

@@ -131,6 +131,7 @@ func (l *License) Lends(millis int64) (core.Code, string) {
 	return core.OK, ""
 }
 
+// RoomBeside returns the license's seats that are free beside those taken.
 func (l *License) RoomBeside(taken core.Pool) core.Pool {
 	free := taken.Available(l.Entitlement())
 	commit := min(free, max(0, l.CommitQty-taken.Commit))

@@ -183,6 +183,7 @@ func (p *Line) Within(taken core.Pool, licenses []*License, roomOf func(*License
 	return free
 }
 
+// Narrowed returns the seats of some of the licenses in force, as inputs for core.Pool.Grant.
 func (p *Line) Narrowed(taken core.Pool, licenses []*License, roomOf func(*License) core.Pool) (core.Pool, core.Entitlement) {
 	if len(p.force) < 2 {
 		return taken, p.limit
@@ -233,6 +234,7 @@ func (p *Line) MaxNamed() int { return p.named }
 // Merged reports whether the pool has all licenses of its product, as pools do from format 3 on.
 func (p *Line) Merged() bool { return p.pooled }
 
+// EntitlementOf returns the sum of some licenses.
 func EntitlementOf(licenses []*License) (sum core.Entitlement) {
 	for _, l := range licenses {
 		sum.Total, sum.CommitQty, sum.MaxOverage = sum.Total+l.Total, sum.CommitQty+l.CommitQty, sum.MaxOverage+l.Entitlement().OverageCapacity()

@@ -53,6 +53,7 @@ func (d *Moment) Spread(licenses []*License, seats core.Pool, roomOf func(*Licen
 	return stored.Joined(allocations), seats
 }
 
+// TiersOf returns the overage of some allocations, cheapest first.
 func (d *Moment) TiersOf(t *Table, allocations []stored.Allocation) (tiers []Tier) {
 	for _, one := range allocations {
 		if one.Overage > 0 {

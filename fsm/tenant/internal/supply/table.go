@@ -47,10 +47,12 @@ func (t *Table) productLicenses(product core.ProductID) []*License {
 // License returns the tenant's license with the given number, which must exist.
 func (t *Table) License(number uint32) *License { return t.LicenseByNumber[number-1] }
 
+// LacksLicense reports whether no license has a number.
 func (t *Table) LacksLicense(number uint32) bool {
 	return number == 0 || int(number) > len(t.LicenseByNumber)
 }
 
+// LacksAllocations reports whether some allocations name a missing license.
 func (t *Table) LacksAllocations(allocations []stored.Allocation) bool {
 	return slices.ContainsFunc(allocations, func(s stored.Allocation) bool { return t.LacksLicense(s.License) })
 }

@@ -28,6 +28,7 @@ func (l *License) WeightOf(product core.ProductID) *Weight {
 	return &l.weights[at]
 }
 
+// Accepts checks a version against the weight's own range.
 func (w *Weight) Accepts(version string) (core.Code, string) {
 	if w.Range == nil || version == "" {
 		return core.OK, ""
