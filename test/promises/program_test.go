@@ -221,6 +221,7 @@ func (w *world) beat(programs ...*program) {
 		}
 	}
 	if len(beating) > 0 {
+		w.beforeBeats = w.seen
 		w.look()
 	}
 	for i, p := range beating {

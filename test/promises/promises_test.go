@@ -72,6 +72,7 @@ func TestRareHistories(t *testing.T) {
 		"an idle lease's heartbeat is refused":                               {12298, fsm.LatestFormat},
 		"a job's parts can never fit together":                               {1357, fsm.LatestFormat},
 		"a smaller commitment sends a lease to another pool":                 {1409, fsm.LatestFormat},
+		"a cap follows a product that a later license added":                 {9534, fsm.LatestFormat},
 		"a holder's job passes another":                                      {6417, fsm.LatestFormat},
 		"a job is offered a shared seat that then ends":                      {6023, fsm.LatestFormat},
 		"names pass to a pool that is being renewed":                         {8318, fsm.LatestFormat},

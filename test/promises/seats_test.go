@@ -398,7 +398,9 @@ func (w *world) judgeHeartbeat(p *program, r *license.LeaseResult) {
 	case r.Code == core.OK:
 		p.warned = extra(&r.Lease).GraceMillis
 	case !over && !(own(lease) < lease.Count && slices.ContainsFunc(w.seen.leases, endedOwner)):
-		w.broken("S2", "a heartbeat is refused before the grace is over", "%s has %+v", p.name, parts(lease))
+		if was := w.beforeBeats.lease(lease.ID); was == nil || !pastGrace(was) { // a later heartbeat may have made room for it
+			w.broken("S2", "a heartbeat is refused before the grace is over", "%s has %+v", p.name, parts(lease))
+		}
 	case !w.dropped(p):
 		by, free := useByLicense(w.seen.leases), own(lease)
 		for _, l := range w.pools[lease.ProductID] {

@@ -69,17 +69,18 @@ type world struct {
 	byIntent map[[16]byte]*program
 	byLease  map[core.LeaseID]*program
 
-	seen      *view
-	unseen    int64 // unit milliseconds of leases that have changed their pool or weight within an outage, or with a person's period
-	passed    int64 // what those may have had meanwhile
-	looked    int64
-	runs      map[runKey][3]int64 // checkouts, and milliseconds of seats and of units
-	everRuled bool
-	lingered  bool // a seat has, at some time
-	samples   map[core.ProductID][]sample
-	earlier   []license.Overage // charged before the upgrade
-	outcomes  []outcome
-	story     []string
+	seen        *view
+	beforeBeats *view
+	unseen      int64 // unit milliseconds of leases that have changed their pool or weight within an outage, or with a person's period
+	passed      int64 // what those may have had meanwhile
+	looked      int64
+	runs        map[runKey][3]int64 // checkouts, and milliseconds of seats and of units
+	everRuled   bool
+	lingered    bool // a seat has, at some time
+	samples     map[core.ProductID][]sample
+	earlier     []license.Overage // charged before the upgrade
+	outcomes    []outcome
+	story       []string
 }
 
 // breach is a broken promise.

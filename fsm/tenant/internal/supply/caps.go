@@ -49,30 +49,50 @@ func CountsMoney(c *license.Cap, in core.Currency) bool {
 	return c.MaxMinor >= 0 && (c.Currency == "" || c.Currency == in)
 }
 
+// passesCapTo reports whether a cap on a license has applied under another of its line.
+func (l *License) passesCapTo(o *License) bool {
+	return o == l || o.StartMillis > l.StartMillis && o.StartMillis <= l.line.SettledMillis
+}
+
+// cappedWeight returns the first weight that a product has had under a license's cap, or nil.
+func (l *License) cappedWeight(product core.ProductID) *Weight {
+	for _, o := range l.line.licenses {
+		if w := o.WeightOf(product); w != nil && l.passesCapTo(o) {
+			return w
+		}
+	}
+	return nil
+}
+
 // capsElsewhere reports whether a cap on a license applies to a product in other pools.
 func (l *License) capsElsewhere(product core.ProductID) bool {
-	return l.line.Unified && (l.ProductID == product || l.WeightOf(product) != nil && l.line.UnitsOf(product) == 0 && l.line.lead.Status != core.LicenseSuspended)
+	return l.line.Unified && (l.ProductID == product || l.cappedWeight(product) != nil && l.line.UnitsOf(product) == 0 && l.line.lead.Status != core.LicenseSuspended)
 }
 
 // Capped yields the products that a cap on a license applies to in other pools, with those pools.
 func (l *License) Capped(yield func(*Line, core.ProductID) bool) {
-	for i, product := 0, l.ProductID; ; i, product = i+1, l.weights[i].ProductID {
-		if l.capsElsewhere(product) {
-			for _, p := range l.line.Siblings(product) {
-				if !yield(p, product) {
-					return
-				}
-			}
+	products := []core.ProductID{l.ProductID}
+	for _, o := range l.line.licenses {
+		if o.serving || o.Seats.Weights == l.line.lead.Seats.Weights && l.line.lead.serving {
+			continue // none of its products has left
 		}
-		if i == len(l.weights) || l.serving {
-			return
+		for _, w := range o.weights {
+			products = append(products, w.ProductID)
+		}
+	}
+	slices.Sort(products)
+	for _, product := range slices.Compact(products) {
+		for _, p := range l.line.Siblings(product) {
+			if l.capsElsewhere(product) && !yield(p, product) {
+				return
+			}
 		}
 	}
 }
 
 // AsCapped converts a product's uses in another pool to those of a license's own, rounding up.
 func (l *License) AsCapped(p *Line, product core.ProductID, uses int64) int64 {
-	if w := l.WeightOf(product); w != nil {
+	if w := l.cappedWeight(product); w != nil {
 		uses *= w.Units
 	}
 	units := p.UnitsOf(product)
