@@ -121,9 +121,11 @@ func TestWaitingHoldersDontDeadlock(t *testing.T) {
 		d.giveBack(cores)
 		cores = next
 	}
-	d.giveAllBack([]core.LeaseID{d.takeWaiting("gpu", "a", 1), d.takeWaiting("hpc", "b", 8), cores, gpu})
+	a := d.waitFor("gpu", "a", 1) // k doesn't depend on a
+	d.giveAllBack([]core.LeaseID{d.takeWaiting("hpc", "b", 8), gpu})
+	d.giveBack(d.claim(k))
+	d.giveAllBack([]core.LeaseID{d.claim(a), cores})
 	d.claim(j)
-	d.claim(k)
 }
 
 func TestJobsKeepNoSeatsThatTheyHaveNotWaitedFor(t *testing.T) {

@@ -61,14 +61,14 @@ type guest struct {
 }
 
 // seatPlans has more guests than seats in every pool. Nobody who waits wants more than can't be borrowed, so
-// waiting always helps.
+// waiting always helps. Those who wait where overtaking is judged hold no other seats, since holders may pass a ticket.
 var seatPlans = []seatTerms{
 	{name: "queue", borrowable: 2, ranked: true, guests: []guest{
-		{"ann", "", 2, waits}, {"ben", "", 2, waits}, {"cy", "", 2, waits}, {"di", "", 1, waits}, {seatVIP, "", 1, waits},
+		{"hal", "", 2, waits}, {"ida", "", 2, waits}, {"jo", "", 2, waits}, {"kim", "", 1, waits}, {seatVIP, "", 1, waits},
 		{"ed", "", 1, asks}, {"flo", "", 2, borrows}, {"gus", "", 1, borrows},
 	}},
 	{name: "reserved", borrowable: 1, reserved: 1, guests: []guest{
-		{seatOwner, "", 1, asks}, {"ann", "", 2, waits}, {"ben", "", 2, waits}, {"cy", "", 1, waits},
+		{seatOwner, "", 1, asks}, {"lou", "", 2, waits}, {"mo", "", 2, waits}, {"ned", "", 1, waits},
 		{"ed", "", 1, asks}, {"flo", "", 1, borrows},
 	}},
 	{name: "limited", perUser: 2, perProject: 3, guests: []guest{

@@ -21,10 +21,10 @@ func (qu *queue) aheadOfPosition(p *Pool, own position, w *want) *ahead {
 	kept := &ahead{behind: &at}
 	var blocked []*Pool
 	if w != nil && !w.inTurn && (p.index.keeping.Size > 0 && !p.full() || len(p.index.awaited) > 0) {
-		blocked = p.tenant.blocks(w.Sent)
+		blocked = p.tenant.blockedBy(w)
 	}
 	for i := 0; blocked != nil && len(p.index.awaited) > 0 && i < len(w.matchIn(p).Limits); i++ {
-		if jobs := p.index.awaited[w.match.Limits[i]]; jobs.Size > 0 && jobs.At(0).positionIn(p).compare(own) < 0 && jobs.At(0).yieldsTo(w, p, blocked) {
+		if jobs := p.index.awaited[w.match.Limits[i]]; jobs.Size > 0 && jobs.At(0).positionIn(p).compare(own) < 0 && jobs.At(0).yieldsTo(w, blocked) {
 			own = jobs.At(0).jobPosition()
 		}
 	}
@@ -44,7 +44,7 @@ func (qu *queue) aheadOfPosition(p *Pool, own position, w *want) *ahead {
 		if !qu.decider.hasChance(p, h, kept) {
 			continue
 		}
-		if h.yieldsTo(w, p, blocked) && (h.inJob() || qu.decider.quote(p, h.want(), kept).code != core.OK) {
+		if h.yieldsTo(w, blocked) && (h.inJob() || qu.decider.quote(p, h.want(), kept).code != core.OK) {
 			return qu.aheadOfPosition(p, position{at.priority, h.head()}, nil)
 		}
 		qu.decider.keepForTicket(p, h, kept)

@@ -36,13 +36,9 @@ func (p *Pool) notePassing(l *Lease) {
 	}
 }
 
-func (p *Pool) mayBePassed() bool {
-	return p.Passing.Grants < mostPasses || p.Passing.Ticket != p.index.keeping.At(0).head()
-}
-
 // lastHolder returns the newest lease whose user counts as a holder of a pool that has tickets.
 func (p *Pool) lastHolder() uint64 {
-	if p.mayBePassed() {
+	if p.Passing.Grants < mostPasses || p.Passing.Ticket != p.index.keeping.At(0).head() {
 		return p.tenant.LeaseSequence
 	}
 	return p.Passing.LastLease
@@ -85,13 +81,23 @@ func (h *Hold) fitsBesideHolders(p *Pool) bool {
 	return room >= 0
 }
 
-// yieldsTo reports whether a want goes before a ticket in a pool, because its user blocks some pools. A job yields to the holders that
-// it waits for. Any ticket yields to those if they wait too, and a few times to other holders who wait, since it may depend on them through others.
-func (h *Hold) yieldsTo(w *want, p *Pool, blocked []*Pool) bool {
-	if len(blocked) == 0 || !h.inJob() && w.ticket == nil {
-		return false
+// blockedBy returns the pools that a want's user blocks. If the want waits, it adds those that are blocked by users who wait in these.
+func (t *Tenant) blockedBy(w *want) []*Pool {
+	pools, seen := t.blocks(w.Sent), []string{w.Sent}
+	for i := 0; i < len(pools) && w.ticket != nil; i++ {
+		line := &pools[i].index.keeping
+		for j := 0; j < min(line.Size, mostWoken) && len(seen) < mostMisses; j++ {
+			if user := line.At(j).User; t.held[user] != nil && !slices.Contains(seen, user) {
+				seen, pools = append(seen, user), append(pools, slices.DeleteFunc(t.blocks(user), func(p *Pool) bool { return slices.Contains(pools, p) })...)
+			}
+		}
 	}
-	return w.ticket != nil && p.index.keeping.Size > 0 && p.mayBePassed() || slices.ContainsFunc(h.parts(), func(part *Hold) bool {
+	return pools
+}
+
+// yieldsTo reports whether a want goes before a ticket, because it blocks a pool that the ticket waits for. Only a job yields to one that doesn't wait.
+func (h *Hold) yieldsTo(w *want, blocked []*Pool) bool {
+	return len(blocked) > 0 && (h.inJob() || w.ticket != nil) && slices.ContainsFunc(h.parts(), func(part *Hold) bool {
 		return (!h.inJob() || part.Progress.Lacks) && slices.ContainsFunc(blocked, func(p *Pool) bool { return part.placeIn(p) != nil })
 	})
 }
