@@ -49,9 +49,12 @@ func CountsMoney(c *license.Cap, in core.Currency) bool {
 	return c.MaxMinor >= 0 && (c.Currency == "" || c.Currency == in)
 }
 
-// passesCapTo reports whether a cap on a license has applied under another of its line.
+// passesCapTo reports whether a cap on a license has applied under another of its line. Renewals with the same weights count as one license.
 func (l *License) passesCapTo(o *License) bool {
-	return o == l || o.StartMillis > l.StartMillis && o.StartMillis <= l.line.SettledMillis
+	for l.predecessor != nil && l.predecessor.Seats.Weights == l.Seats.Weights {
+		l = l.predecessor
+	}
+	return o.StartMillis <= l.line.SettledMillis && !o.Ended(l.StartMillis) && !o.revokedBefore(max(l.StartMillis, o.StartMillis))
 }
 
 // cappedWeight returns the first weight that a product has had under a license's cap, or nil.
