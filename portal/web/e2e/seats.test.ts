@@ -166,7 +166,7 @@ async function watchQueue(page: Page): Promise<void> {
   await page.getByText('ines joined the queue for CANoe Pro').waitFor();
   await page.getByRole('button', { name: 'Remove ines from the queue' }).click();
   await submit(page, 'Remove');
-  expect((await ines.reply).status).toBe(410);
+  expect((await ines.reply).status).toBe(403);
   await go(page, 'Home');
   await page.getByRole('row').filter({ hasText: product.name }).getByText('1 waiting').waitFor();
   await leaveQueue(farid.ticket);
