@@ -314,3 +314,13 @@ func TestExpiredUseGoesOnInAnotherPool(t *testing.T) {
 	d.seatOf("solver", "ann", 1)
 	require.EqualValues(t, 600, d.cost())
 }
+
+func TestSharedBorrowingExtendsIntoItsSuccessor(t *testing.T) {
+	d, terms := poolDesk(t), licensedTerms(license.SeatTerms{BorrowDays: 30, Share: core.ShareUser})
+	d.provide("old", 1, 0, terms, until(midnight))
+	d.provide("new", 1, 0, terms, from(midnight))
+	d.provide("unshared", 1, 0, addOn)
+	for range 2 {
+		require.Equal(t, d.now+10*day, d.borrowing("cad", "ann").Lease.ExpiresMillis)
+	}
+}

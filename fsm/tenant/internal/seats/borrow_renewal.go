@@ -64,7 +64,7 @@ func (d Decider) daysLentAt(l *Lease, p *Pool, at int64) (days int64) {
 		had := largest[one.extra.ShareKey]
 		its = lending{max(its.all, had.all), max(its.usable, had.usable), max(its.fresh, had.fresh)}
 		left = lending{left.all - its.all + had.all, left.usable - its.usable + had.usable, left.fresh - its.fresh + had.fresh}
-		if shares && one.shares() {
+		if one.shares() && (shares || one.pool == p && one.license.PlaceEnds() > at) { // a successor shares alike
 			largest[one.extra.ShareKey] = its
 		}
 	}
