@@ -175,9 +175,9 @@ func runDev(ctx context.Context, cfg *devConfig, stdout io.Writer) error {
 	d := &devCluster{cfg: cfg}
 	d.log, d.tail = node.OpenLog(logFile, level)
 	defer node.FlushLog(d.log)
+	prepareProcess(d.log)
 	ctx, stop := cmdutil.DrainContext(ctx, d.log, cmdutil.TerminalEndings()...)
 	defer stop()
-	prepareProcess(d.log)
 	if err := d.prepare(); err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ const memoryShare = 0.8
 // tuned is for processes that start several nodes.
 var tuned sync.Once
 
-// prepareProcess tunes the heap, unless GOMEMLIMIT and GOGC do, and disables core dumps, which
+// prepareProcess tunes the runtime, as far as GOMEMLIMIT and GOGC don't, and disables core dumps, which
 // would write keys and users to disk.
 func prepareProcess(logger *slog.Logger) {
 	if err := cmdutil.DisableCoreDumps(); err != nil {
@@ -24,6 +24,7 @@ func prepareProcess(logger *slog.Logger) {
 	}
 	total := availableMemory()
 	tuned.Do(func() {
+		relaxSysmon()
 		if preferHugePages(min(total, debug.SetMemoryLimit(-1))); os.Getenv("GOGC") == "" {
 			paceCollector(100)
 		}
