@@ -262,7 +262,8 @@ func settled(reply *cluster.Reply, into msgp.Unmarshaler) (stale bool, err error
 	if reply.Local != nil {
 		result, _ := reply.Local.(*license.LeaseResult)
 		if to, ok := into.(*license.LeaseResult); ok && result != nil && result.Code != core.StalePlacement && result.Code != core.TenantMoving {
-			*to = *result
+			*to, reply.Local = *result, nil
+			result.Release()
 			return false, nil
 		}
 		if value, err = reply.Local.MarshalMsg(nil); err != nil {

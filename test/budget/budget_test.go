@@ -24,9 +24,9 @@ type cost struct {
 
 // budgets are exact, so that what one change saves isn't spent unnoticed by the next.
 var budgets = map[string]cost{
-	"checkout":  {3, 6, 138, 193, 0},
-	"heartbeat": {1, 3, 67, 91, 0},
-	"return":    {1, 3, 67, 184, 0},
+	"checkout":  {3, 5, 138, 193, 0},
+	"heartbeat": {1, 2, 67, 91, 0},
+	"return":    {1, 2, 67, 184, 0},
 
 	"batch/checkout":  {2, 3, 138, 191, 0},
 	"batch/heartbeat": {0, 0, 68, 92, 0},
@@ -36,9 +36,9 @@ var budgets = map[string]cost{
 	"packed/heartbeat": {0, 0, 68, 100, 0},
 	"packed/return":    {0, 0, 68, 192, 0},
 
-	"company/checkout":  {3, 34, 138, 254, 62},
-	"company/heartbeat": {1, 3, 67, 151, 19},
-	"company/return":    {1, 6, 67, 244, 55},
+	"company/checkout":  {3, 33, 138, 254, 62},
+	"company/heartbeat": {1, 2, 67, 151, 19},
+	"company/return":    {1, 5, 67, 244, 55},
 
 	"company/signed/checkout":  {2, 30, 146, 258, 68},
 	"company/signed/heartbeat": {0, 0, 68, 160, 19},
