@@ -38,7 +38,6 @@ func (c *Client) Borrow(ctx context.Context, request CheckoutRequest, d time.Dur
 	if err != nil {
 		return nil, err
 	}
-	checkout = c.withNonce(checkout)
 	checkout.borrow = d
 	c.endLeft(ctx)
 	err = c.changeLoan(ctx, request.ProductID, func(ctx context.Context, file loanFile, old *loan) error {
@@ -56,7 +55,7 @@ func (c *Client) Borrow(ctx context.Context, request CheckoutRequest, d time.Dur
 				return err
 			}
 		}
-		return c.takeLoan(ctx, file, request.ProductID, checkout.call())
+		return c.takeLoan(ctx, file, request.ProductID, checkout.call(c.nonce()))
 	})
 	if err != nil {
 		return nil, err
@@ -135,7 +134,7 @@ func (c *Client) takeLoan(ctx context.Context, file loanFile, productID string, 
 	taken := &loan{ProductID: productID, LeaseID: g.LeaseID, ExpiresAt: g.ExpiresAt, Token: g.Token, Keys: keys, Shortened: g.Shortened, End: g.licenseEnd()}
 	if err := c.saveLoan(file, taken); err != nil {
 		// A seat that can't be proved is of no use here, and its token is nowhere.
-		if _, failed := c.giveBack(ctx, leaseBody{id: g.LeaseID}); failed == nil {
+		if failed := c.giveBack(ctx, g.LeaseID, false); failed == nil {
 			asked.LeaseID = g.LeaseID // which another process may have saved
 			return errors.Join(err, file.remove(asked))
 		}
@@ -201,7 +200,7 @@ func (c *Client) returnLoan(ctx context.Context, file loanFile, old *loan) error
 	if err := file.write(&loan{ProductID: old.ProductID, LeaseID: old.LeaseID, ExpiresAt: old.ExpiresAt}); err != nil {
 		return err
 	}
-	if _, err := c.giveBack(ctx, leaseBody{id: old.LeaseID}); err != nil && !c.ended(old, err) {
+	if err := c.giveBack(ctx, old.LeaseID, false); err != nil && !c.ended(old, err) {
 		return err
 	}
 	return file.remove(old)

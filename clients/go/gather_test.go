@@ -375,12 +375,12 @@ func TestBatchRefusedForLong(t *testing.T) {
 	c := s.client()
 	busyFor := func(wait time.Duration) error { return &Error{Code: ErrOverloaded, Retryable: true, RetryAfter: wait} }
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-	if _, err := c.goOn(ctx, time.Time{}, call{}, busyFor(2*time.Hour), &Beat{}); !errors.Is(err, ErrOverloaded) {
+	if _, err := c.goOn(ctx, 0, &operation{}, busyFor(2*time.Hour), &Beat{}); !errors.Is(err, ErrOverloaded) {
 		t.Error(err)
 	}
 	cancel()
 	var unfinished *UnfinishedError
-	if _, err := c.goOn(ctx, time.Time{}, call{key: "k"}, busyFor(time.Minute), &Beat{}); !errors.As(err, &unfinished) || !errors.Is(err, context.Canceled) || unfinished.IdempotencyKey != "k" || unfinished.Attempts != 1 {
+	if _, err := c.goOn(ctx, 0, &operation{key: "k"}, busyFor(time.Minute), &Beat{}); !errors.As(err, &unfinished) || !errors.Is(err, context.Canceled) || unfinished.IdempotencyKey != "k" || unfinished.Attempts != 1 {
 		t.Error(err)
 	}
 	if seen := s.seen(); len(seen) > 0 {
@@ -409,7 +409,7 @@ func join(c *Client) (*trip, int) {
 	c.gather.mu.Lock()
 	defer c.gather.mu.Unlock()
 	c.gather.busy = true
-	return c.gather.join(context.Background(), leaseBody{id: "lease-98"}.operation(pathReturn), c.options.Timeout)
+	return c.gather.join(context.Background(), &operation{path: pathReturn, lease: "lease-98"}, c.options.Timeout)
 }
 
 // stillClock runs a test with a client whose requests all fail, while no time passes.
@@ -532,5 +532,41 @@ func TestCallsOfABatchHaveTheirOwnTimeouts(t *testing.T) {
 		if c.depart(); c.gather.busy {
 			t.Error("a batch has left without calls")
 		}
+	})
+}
+
+// Batches reuse the memory of earlier ones, also while some callers give up.
+func TestBusyCallersGetTheirOwnResults(t *testing.T) {
+	inMemory(t, func(t *testing.T, s *testServer) {
+		s.commit, s.total = 32, 32
+		c := s.client()
+		var callers sync.WaitGroup
+		for caller := range 32 {
+			callers.Go(func() {
+				for round := range 20 {
+					ctx, cancel := context.WithCancel(t.Context())
+					request := ask(fmt.Sprint("user-", caller, "-", round))
+					if caller%2 == 0 {
+						request.ProductID = "unknown"
+					}
+					if caller%4 == 0 {
+						go cancel()
+					}
+					lease, err := c.Checkout(ctx, request)
+					cancel()
+					switch {
+					case caller%4 == 0 && errors.Is(err, context.Canceled):
+					case caller%2 == 0:
+						wantError(t, err, ErrProductNotFound)
+					case err != nil:
+						t.Error(err)
+					default:
+						wantEqual(t, lease.User, request.User)
+						wantError(t, lease.Return(t.Context()), nil)
+					}
+				}
+			})
+		}
+		callers.Wait()
 	})
 }

@@ -72,7 +72,7 @@ func TestSizeOfAGatheredBatch(t *testing.T) {
 	for size, want := range map[int]int{100: 1000, 256<<10 - 1: 3, 256 << 10: 2} {
 		stillClock(t, func(t *testing.T, c *Client, _ chan<- struct{}) {
 			for range want + 1 {
-				c.gather.join(t.Context(), ofSize(size), time.Minute)
+				c.gather.join(t.Context(), new(ofSize(size)), time.Minute)
 			}
 			first := c.gather.waiting[0]
 			c.depart()
@@ -111,11 +111,11 @@ func TestResultOutweighsTheEndOfItsContext(t *testing.T) {
 	for range 20 {
 		ended := false
 		both := &trip{callers: 1, end: func() { ended = true }, alarm: back, back: back}
-		wantError(t, both.await(canceled(), time.Time{}), nil)
+		wantError(t, new(Client).await(canceled(), both, 0), nil)
 		wantEqual(t, []bool{new(gatherer).leave(both, 0), ended}, []bool{true, true})
 		// After an alarm, the batch is back at the last moment.
 		late := &trip{alarm: back, back: make(chan struct{})}
-		wantError(t, late.await(&endsWith{Context: canceled(), late: late}, time.Time{}), nil)
+		wantError(t, new(Client).await(&endsWith{Context: canceled(), late: late}, late, 0), nil)
 	}
 }
 
@@ -138,7 +138,7 @@ func TestCallsThatLeftFillNoBatch(t *testing.T) {
 	stillClock(t, func(t *testing.T, c *Client, _ chan<- struct{}) {
 		first, _ := join(c)
 		for range 2 * MaxBatch {
-			c.gather.leave(c.gather.join(t.Context(), ofSize(1<<10), time.Minute))
+			c.gather.leave(c.gather.join(t.Context(), new(ofSize(1<<10)), time.Minute))
 		}
 		last, _ := join(c)
 		wantEqual(t, []any{last == first, last.callers}, []any{true, 2})

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// replacement returns the checkout, without a key or a nonce, that replaces a grant. The application runs as that
+// replacement returns the checkout, without a key, that replaces a grant. The application runs as that
 // product by then, and can't wait.
 func (c *Client) replacement(r *CheckoutRequest, g *grant) operation {
 	again := *r
@@ -74,8 +74,8 @@ func (l *Lease) settleReplacement(ctx context.Context) error {
 // refused for good, or has been released.
 func (l *Lease) askAgain(ctx context.Context, again operation) (replayed bool, err error) {
 	var g grant
-	again, asked, slept := l.client.withNonce(again), time.Now(), l.client.sleep.total()
-	got, err := l.client.send(ctx, again, &g)
+	asked, slept := time.Now(), l.client.sleep.total()
+	got, err := l.client.send(ctx, &again, &g)
 	if err != nil {
 		if refusedByServer(err) {
 			l.lose(err)

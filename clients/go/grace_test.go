@@ -271,6 +271,6 @@ func TestOverageOfAReplacement(t *testing.T) {
 		{CheckoutRequest{Wait: time.Hour, AllowOverage: true}, `,"allow_overage":true`},
 	} {
 		c.request.ProductID = "cad"
-		wantEqual(t, string(new(new(Client).replacement(&c.request, &grant{ProductID: "cam"})).call().body), `{"product_id":"cad","user":""`+c.want+`}`)
+		wantEqual(t, string(new(new(Client).replacement(&c.request, &grant{ProductID: "cam"})).call("").body), `{"product_id":"cad","user":""`+c.want+`}`)
 	}
 }

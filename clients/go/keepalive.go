@@ -330,7 +330,7 @@ func (l *Lease) giveBack(ctx context.Context, crashed bool) error {
 		return err
 	}
 	if !l.Borrowed {
-		_, err := l.client.giveBack(ctx, leaseBody{id: l.CurrentID(), crashed: crashed})
+		err := l.client.giveBack(ctx, l.CurrentID(), crashed)
 		if gone(err) {
 			l.lose(err)
 		}

@@ -184,10 +184,10 @@ func (c *Client) endNoted(ctx context.Context, file io.Reader) bool {
 	for ids := range slices.Chunk(noted(string(text)), MaxBatch) {
 		returns := make([]operation, len(ids))
 		for i, id := range ids {
-			returns[i] = leaseBody{id: id, crashed: true}.operation(pathReturn)
+			returns[i] = operation{path: pathReturn, lease: id, crashed: true}
 		}
 		var refusal *Error
-		if _, err := c.batch(ctx, returns, false); err != nil && !errors.As(err, &refusal) {
+		if err := c.batch(ctx, returns, false, &batchReply{}); err != nil && !errors.As(err, &refusal) {
 			return false
 		}
 	}

@@ -28,7 +28,7 @@ func (c *Client) Preview(ctx context.Context, request CheckoutRequest) (*Preview
 	}
 	one.path, one.key = pathPreview, ""
 	var preview Preview
-	if _, err := c.do(ctx, one.call(), &preview); err != nil {
+	if _, err := c.do(ctx, one.call(""), &preview); err != nil {
 		return nil, err
 	}
 	return &preview, nil

@@ -195,8 +195,8 @@ func TestIdleIsNotOvertaken(t *testing.T) {
 func TestTheReplacementOfAFallbackKeepsItsVendor(t *testing.T) {
 	request := CheckoutRequest{ProductID: "cad", VendorID: "vector", User: "ann", Fallbacks: []string{"LIC-7"}}
 	again := new(Client).replacement(&request, &grant{LicenseID: "LIC-7", ProductID: "cam"})
-	if want := `{"product_id":"cam","user":"ann","vendor_id":"vector"}`; string(again.call().body) != want {
-		t.Errorf("%s, want %s", again.call().body, want)
+	if want := `{"product_id":"cam","user":"ann","vendor_id":"vector"}`; string(again.call("").body) != want {
+		t.Errorf("%s, want %s", again.call("").body, want)
 	}
 }
 

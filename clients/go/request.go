@@ -42,6 +42,8 @@ type call struct {
 	packed bool   // it is MessagePack
 	// key is the Idempotency-Key; empty if the request is idempotent anyway.
 	key string
+	// nonce is the one in the body; empty if replies are not verified.
+	nonce string
 	// write: the call goes to the leader, its outcome may be unknown, and it advances the
 	// index that later reads wait for.
 	write bool
@@ -79,6 +81,7 @@ type answer struct {
 	replayed  bool      // an earlier reply, repeated for its Idempotency-Key
 	sentAt    time.Time // when the successful attempt was sent
 	requestID string
+	nonce     string // of the request
 
 	// Of a result in a signed batch.
 	batch *batchProof
@@ -319,6 +322,7 @@ func (c *Client) attempt(
 	return answer{
 		replayed:  res.Header.Get("Idempotency-Replayed") == "true",
 		sentAt:    sentAt,
+		nonce:     call.nonce,
 		requestID: res.Header.Get("X-Request-Id"),
 	}, nil
 }

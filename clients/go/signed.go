@@ -19,16 +19,8 @@ type batchProof struct {
 	Fingerprint string  `json:"fpr"`
 	IssuedAt    float64 `json:"iat"`
 
-	nonce string
 	asked func() string // the digest of the request
 	err   error         // why it proves nothing
-}
-
-// expectProof hashes a request while it is on its way.
-func expectProof(nonce string, request []byte) *batchProof {
-	p := &batchProof{nonce: nonce, asked: sync.OnceValue(func() string { return digestOf(request) })}
-	go p.asked()
-	return p
 }
 
 // verify checks that the root's cluster has given this reply to this request, and reads the claims.
@@ -36,6 +28,7 @@ func (p *batchProof) verify(r *root, reply *batchReply) error {
 	if reply.signature == "" {
 		return fmt.Errorf("%w: the batch has no signature, so it is not from the vendor's license server", ErrToken)
 	}
+	answered := digestMeanwhile([]byte(reply.packed))
 	t, err := parseToken(reply.signature)
 	if err != nil {
 		return err
@@ -49,15 +42,20 @@ func (p *batchProof) verify(r *root, reply *batchReply) error {
 		return err
 	case p.Request != p.asked():
 		return fmt.Errorf("%w: the batch answers another request", ErrToken)
-	case p.Results != digestOf([]byte(reply.packed)):
+	case p.Results != answered():
 		return fmt.Errorf("%w: the results of the batch are not those that were signed", ErrToken)
 	}
 	return nil
 }
 
-func digestOf(b []byte) string {
-	sum := sha256.Sum256(b)
-	return base64url.EncodeToString(sum[:])
+// digestMeanwhile begins to hash in the background, and returns a function that waits for the digest.
+func digestMeanwhile(b []byte) func() string {
+	digest := sync.OnceValue(func() string {
+		sum := sha256.Sum256(b)
+		return base64url.EncodeToString(sum[:])
+	})
+	go digest()
+	return digest
 }
 
 // complete adds what the batch and a result's seats say to the claims of a missing token.
