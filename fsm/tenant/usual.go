@@ -6,7 +6,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-const cachedTenants = 1 << 15
+const cachedTenants = 1 << 17
 
 // tenantCache finds most tenants with one read, where a map takes several that depend on each other.
 type tenantCache struct {

@@ -15,23 +15,26 @@ import (
 
 // With thousands of tenants, little of a command's tenant is in the processor's caches, and the command spends most of its
 // time waiting for some thirty reads from memory, one after the other. Reads that don't depend on each other overlap.
-// So an entry begins by reading what its commands will probably need, one step for all of them at a time. This changes no outcome.
+// So the machine first reads what the next commands will probably need, one step for all of them at a time. This changes no outcome.
 
 const (
 	warmFrom    = 256    // tenants
-	warmMost    = 128    // commands, whose data the caches can hold
+	warmMost    = 16     // commands at a time: more would push each other out of the caches
 	fewIntents  = 10_000 // that the caches hold
 	mostIntents = 1024
 )
 
-func (m *Machine) warm(commands [][]byte) {
-	if len(commands) < 2 {
+// warm is called before each command of an entry.
+func (m *Machine) warm(commands [][]byte, next int) {
+	if next%warmMost != 0 || len(commands)-next < 2 {
 		return
 	}
 	if len(m.state.tenants) >= warmFrom {
-		m.warmTenants(commands)
+		m.warmTenants(commands[next:])
 	}
-	m.warmIntents(commands)
+	if next == 0 {
+		m.warmIntents(commands)
+	}
 }
 
 // warmIntents looks up the intents that clients have chosen, which are scattered over all that are remembered.
