@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A node raises the timer slack of the runtime's monitor, but not of the threads that run goroutines. Reading it needs root.
+// A node raises the timer slack of the runtime's monitor, but not of the threads that run goroutines. Reading it needs CAP_SYS_NICE.
 func TestTimerSlack(t *testing.T) {
 	t.Setenv("GOMAXPROCS", "8")
 	node := start(t, "dev", "--nodes", "1", "--data-dir", t.TempDir(), "--http", "127.0.0.1:"+strconv.Itoa(freePorts(t, 2)))
@@ -27,6 +27,6 @@ func TestTimerSlack(t *testing.T) {
 			raised++
 		}
 	}
-	require.Positive(t, raised)
-	require.LessOrEqual(t, raised, len(threads)/2, "only the runtime's own few threads")
+	require.GreaterOrEqual(t, raised, 2, "the monitor, and the runtime's template for new threads")
+	require.LessOrEqual(t, raised, 4, "besides those, at most a few that were in system calls")
 }
