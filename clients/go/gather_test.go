@@ -556,13 +556,9 @@ func TestBusyCallersGetTheirOwnResults(t *testing.T) {
 					cancel()
 					switch {
 					case caller%4 == 0 && errors.Is(err, context.Canceled):
-					case caller%2 == 0:
-						wantError(t, err, ErrProductNotFound)
-					case err != nil:
-						t.Error(err)
-					default:
-						wantEqual(t, lease.User, request.User)
-						wantError(t, lease.Return(t.Context()), nil)
+					case caller%2 == 0 && errors.Is(err, ErrProductNotFound):
+					case caller%2 == 0 || err != nil || lease.User != request.User || lease.Return(t.Context()) != nil:
+						t.Errorf("%s: %+v, %v", request.User, lease, err)
 					}
 				}
 			})

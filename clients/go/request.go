@@ -42,7 +42,7 @@ type call struct {
 	packed bool   // it is MessagePack
 	// key is the Idempotency-Key; empty if the request is idempotent anyway.
 	key string
-	// nonce is the one in the body; empty if replies are not verified.
+	// nonce is what the tokens of its checkouts and heartbeats must repeat; empty if replies are not verified.
 	nonce string
 	// write: the call goes to the leader, its outcome may be unknown, and it advances the
 	// index that later reads wait for.

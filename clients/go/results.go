@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 )
@@ -24,7 +25,7 @@ func (r *batchReply) set(name string, value jsonValue) bool {
 	if name != "results" {
 		return true
 	}
-	r.Results = make([]batchResult, 0, r.want)
+	r.Results = slices.Grow(r.Results[:0], r.want)
 	return readArray(string(value), func(text string) { r.Results = append(r.Results, batchResult{details: text}) })
 }
 
