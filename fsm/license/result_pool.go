@@ -13,4 +13,7 @@ func (r *LeaseResult) PooledCopy() *LeaseResult {
 }
 
 // Release lets PooledCopy reuse the result, which must not be read afterwards.
-func (r *LeaseResult) Release() { leaseResults.Put(r) }
+func (r *LeaseResult) Release() {
+	*r = LeaseResult{}
+	leaseResults.Put(r)
+}
