@@ -72,7 +72,7 @@ func (s *Store) tables(keys span) ([]pebble.SSTableInfo, error) {
 	if err := s.flushUnlessClosed(); err != nil {
 		return nil, err
 	}
-	levels, err := s.db.SSTables(pebble.WithKeyRangeFilter(keys.lo, keys.hi))
+	levels, err := pebbleOf(s).SSTables(pebble.WithKeyRangeFilter(keys.lo, keys.hi))
 	return slices.Concat(levels...), err
 }
 
@@ -98,7 +98,7 @@ func (s *Store) byTable(keys span, work func(piece span) error) error {
 //
 // Each batch is flushed alone. Together with a cut, its table would reach from old history to the newest, and Pebble would rewrite all
 // that lies between.
-func (s *Store) edit(piece span, some func(*pebble.Iterator, *pebble.Batch) (next []byte, err error)) (changed bool, err error) {
+func (s *Store) edit(piece span, some func(iterator, writeBatch) (next []byte, err error)) (changed bool, err error) {
 	step := func() error {
 		s.commitMu.Lock()
 		defer s.commitMu.Unlock()
@@ -107,11 +107,11 @@ func (s *Store) edit(piece span, some func(*pebble.Iterator, *pebble.Batch) (nex
 		if err := errors.Join(s.Err(), s.erasing.Err()); err != nil {
 			return err
 		}
-		it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: piece.lo, UpperBound: piece.hi})
+		it, err := pebbleOf(s).NewIter(&pebble.IterOptions{LowerBound: piece.lo, UpperBound: piece.hi})
 		if err != nil {
 			return err
 		}
-		batch := s.db.NewBatch()
+		batch := pebbleOf(s).NewBatch()
 		piece.lo, err = some(it, batch)
 		if err = errors.Join(err, it.Close()); err == nil && !batch.Empty() {
 			changed, err = true, s.flushUnlessClosed()
@@ -128,13 +128,13 @@ func (s *Store) edit(piece span, some func(*pebble.Iterator, *pebble.Batch) (nex
 }
 
 // commitOwn commits a batch of the store's own records, between two cuts.
-func (s *Store) commitOwn(fill func(*pebble.Batch) error) error {
+func (s *Store) commitOwn(fill func(writeBatch) error) error {
 	s.commitMu.Lock()
 	defer s.commitMu.Unlock()
 	if err := s.Err(); err != nil {
 		return err
 	}
-	batch := s.db.NewBatch()
+	batch := pebbleOf(s).NewBatch()
 	if err := fill(batch); err != nil {
 		return errors.Join(err, batch.Close())
 	}
@@ -144,7 +144,7 @@ func (s *Store) commitOwn(fill func(*pebble.Batch) error) error {
 // flushUnlessClosed is flush for background work. Pebble repeats a failed flush for ever.
 func (s *Store) flushUnlessClosed() error {
 	s.unflushed.Store(0)
-	flushed, err := s.db.AsyncFlush()
+	flushed, err := pebbleOf(s).AsyncFlush()
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (s *Store) compact(w Work, keys span) error {
 		newest = max(newest, tables[i].LargestSeqNum)
 	}
 	for {
-		levels, err := s.db.SSTables()
+		levels, err := pebbleOf(s).SSTables()
 		if err != nil {
 			return err
 		}
@@ -177,7 +177,7 @@ func (s *Store) compact(w Work, keys span) error {
 			return nil
 		}
 		size := mergeSize(levels, piece)
-		err = s.withSpace(w, size, func() error { return s.db.Compact(s.erasing, piece.lo, piece.hi, false) })
+		err = s.withSpace(w, size, func() error { return pebbleOf(s).Compact(s.erasing, piece.lo, piece.hi, false) })
 		if errors.Is(err, errNoSpace) && s.erasing.Err() == nil {
 			continue
 		}
