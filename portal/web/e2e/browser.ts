@@ -1,11 +1,11 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
-import type axeCore from 'axe-core';
 import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core';
 
 import { stepTimeout, until, type Cluster } from './cluster';
+
+export { axe } from './axe';
 
 // The shell is the same browser without the windows, which take a third of its time.
 const shell = '/usr/bin/chromium-headless-shell';
@@ -20,7 +20,6 @@ const unoptimized = '--js-flags=--no-maglev --no-turbofan';
 const slowMo = Number(process.env.PAUSE_MS ?? 0);
 // Answers that come late and out of order expose what relies on a fast machine.
 const jitter = Number(process.env.JITTER_MS ?? 0);
-const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const screenshots = resolve(import.meta.dirname, '../../../docs/screenshots');
 
 export const wide = { width: 1440, height: 900 };
@@ -114,40 +113,6 @@ export async function enter(page: Page, cluster: Cluster, as: 'tenant' | 'vendor
 export async function go(page: Page, name: string, tab?: string): Promise<void> {
   await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name, exact: true }).click();
   if (tab !== undefined) await page.getByRole('navigation', { name, exact: true }).getByRole('link', { name: tab, exact: true }).click();
-}
-
-/** In the page: what axe finds, and the markup with what of it is visible. */
-async function runAxe(checked: string): Promise<{ violations: axeCore.Result[]; markup: string }> {
-  const { axe: inPage } = window as unknown as { axe: typeof axeCore };
-  const visible = [...document.body.querySelectorAll('*')].map((e) => Number(e.checkVisibility({ visibilityProperty: true })));
-  const markup = document.body.outerHTML + visible.join('');
-  const rules = markup === checked ? { runOnly: ['color-contrast', 'link-in-text-block'] } : {};
-  const open = [...document.querySelectorAll('[aria-modal="true"]')].filter((dialog) => dialog.checkVisibility());
-  // Only an experimental rule reads the style sheets that axe would load.
-  const { violations } = await inPage.run(open.length > 0 ? open : document, { resultTypes: ['violations'], preload: { assets: ['media'] }, ...rules });
-  return { violations, markup };
-}
-
-/**
- * Fails on anything that axe finds, in both themes: in the open dialogs, or else in the whole page. Axe runs in
- * the page itself, which has no frames, and lists violations alone: most of its time goes into the rest.
- * Where the dark theme shows the same markup as the light one, only colors are left to check.
- */
-export async function axe(page: Page): Promise<void> {
-  await page.getByRole('heading', { level: 1 }).first().waitFor(); // the page is there, or says that it is on its way
-  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axeSource);
-  let checked = '';
-  for (const colorScheme of ['light', 'dark'] as const) {
-    await page.emulateMedia({ colorScheme });
-    await page.locator(`html[data-mantine-color-scheme="${colorScheme}"]`).waitFor();
-    const { violations, markup } = await page.evaluate(runAxe, checked);
-    checked = markup;
-    if (violations.length > 0) {
-      const found = violations.map((v) => `${v.id} (${v.impact}): ${v.help}\n${v.nodes.slice(0, 4).map((n) => `  ${n.html}\n  ${n.failureSummary ?? ''}`).join('\n')}`);
-      throw new Error(`axe, ${colorScheme}:\n${found.join('\n')}`);
-    }
-  }
-  await page.emulateMedia({ colorScheme: 'light' });
 }
 
 /** Waits until nothing but rows of tabs scrolls sideways on a screen of some size. */
