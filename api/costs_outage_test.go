@@ -55,8 +55,7 @@ func TestCostsWithoutAQuorum(t *testing.T) {
 	}
 	status, _ := ask(entered.Applied)
 	require.Equal(t, http.StatusOK, status)
-	c.Stop(0)
-	c.Stop(2)
+	c.LoseQuorum(left)
 	require.Eventually(t, func() bool {
 		status, stale := ask("")
 		require.Equal(t, http.StatusOK, status)

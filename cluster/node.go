@@ -117,7 +117,9 @@ type Node struct {
 	ready      chan struct{}
 	ticked     atomic.Int64 // when the pulse last ran, nanoseconds since born
 	began      time.Time
+	opened     atomic.Bool // the groups that it had at its start
 	ending     atomic.Bool
+	lastOut    atomic.Bool // see SkipHandover
 	drained    atomic.Bool // it hands over every group that it comes to lead
 	loading    atomic.Pointer[GroupID]
 	office     office       // only used by run
@@ -269,6 +271,7 @@ func (n *Node) run() {
 		}
 		return
 	}
+	n.opened.Store(true)
 	n.background.Add(1)
 	go n.patrol()
 	ticker := time.NewTicker(50 * time.Millisecond)
@@ -440,7 +443,9 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		groups = append(groups, g)
 	}
 	n.mu.Unlock()
-	n.handAllOver(ctx, groups)
+	if !n.lastOut.Load() {
+		n.handAllOver(ctx, groups)
+	}
 	n.sayGoodbye(ctx)
 	if err := n.gossip.Leave(leaveTimeout); err != nil {
 		n.log.Debug("leave", "err", err)

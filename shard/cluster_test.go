@@ -25,7 +25,6 @@ import (
 func TestClusterServesThroughEveryNode(t *testing.T) {
 	t.Parallel()
 	c := shardtest.New(t)
-	c.Steady = true
 	c.Start(0, 1, 2)
 	for i := range c.Nodes {
 		require.Equal(t, *c.Shards[0].Secrets(), *c.Shards[i].Secrets())

@@ -96,15 +96,13 @@ func TestReportsAskNoLeader(t *testing.T) {
 	const left = 1
 	stopped := time.Now()
 	_, before := report(left, shard.ReadOptions{})
-	c.Stop(0)
-	c.Stop(2)
-	gone := time.Now()
+	c.LoseQuorum(left)
 	require.Eventually(t, func() bool {
 		uses, fresh := report(left, shard.ReadOptions{})
 		require.EqualValues(t, 3, uses)
 		require.NotEqualValues(t, -1, fresh.StalenessMillis)
 		require.Less(t, fresh.StalenessMillis, before.StalenessMillis+time.Since(stopped).Milliseconds()+2000, "it was up to date until then, also where it led")
-		return fresh.StalenessMillis > 500 && time.Since(gone) > time.Second
+		return fresh.StalenessMillis > 500
 	}, 20*time.Second, 50*time.Millisecond, "it says how old it is")
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
@@ -196,6 +197,7 @@ func runDev(ctx context.Context, cfg *devConfig, stdout io.Writer) error {
 	if err := errors.Join(cmdutil.RemoveReadyFile(cfg.readyFile), d.writeInfo(time.Time{})); err != nil {
 		return errors.Join(err, d.stop())
 	}
+	go d.elect(ctx)
 	p := &printer{w: stdout}
 	err = node.Run(ctx, d.nodes, node.Lifecycle{
 		Ready: func() error {
@@ -283,6 +285,14 @@ func (d *devCluster) start() error {
 	return nil
 }
 
+func (d *devCluster) elect(ctx context.Context) {
+	nodes := make([]*cluster.Node, len(d.nodes))
+	for i, n := range d.nodes {
+		nodes[i] = n.Node
+	}
+	cluster.Elect(ctx, nodes)
+}
+
 // wire configures node i and opens its listeners.
 func (d *devCluster) wire(w *node.Config, i int) error {
 	host, port, err := cmdutil.SplitAddress(d.cfg.http)
@@ -316,6 +326,7 @@ func (d *devCluster) wire(w *node.Config, i int) error {
 	w.Now = shiftedClock(d.cfg.clockOffset, "")
 	w.Logger, w.Log, w.Traces = d.log, d.tail, d.cfg.traces
 	w.Tuning.LogWriteLimit, w.MinFreeDisk = devLogWriteLimit, core.MinFreeDisk
+	w.Tuning.ElectionTimeout = cluster.LocalElectionTimeout
 	if d.live != nil {
 		d.live.wire(w)
 	}
@@ -335,6 +346,7 @@ func (d *devCluster) mailDir() string {
 func (d *devCluster) stop() error {
 	errs := make(chan error, len(d.nodes))
 	for _, n := range d.nodes {
+		n.Node.SkipHandover()
 		go func() { errs <- n.Drain() }()
 	}
 	var err error

@@ -28,7 +28,7 @@ func TestStorage(t *testing.T) {
 	t.Parallel()
 	var ahead atomic.Int64
 	trio := shardtest.New(t)
-	trio.Steady, trio.Now = true, func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+	trio.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	trio.Start(0, 1, 2)
 	logger := slog.New(slog.DiscardHandler)
 	one, other := newStorage(trio.Shards[0], kek(t, 1), logger), newStorage(trio.Shards[1], kek(t, 1), logger)

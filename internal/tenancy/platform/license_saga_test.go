@@ -251,7 +251,6 @@ func TestSuspendedVendorsNotice(t *testing.T) {
 func TestContractsEndByThemselves(t *testing.T) {
 	t.Parallel()
 	c := shardtest.New(t)
-	c.Steady = true
 	c.Start(0, 1, 2)
 	ctx := t.Context()
 	tenant, err := CreateTenant(ctx, c.Shards[0], CreateTenantRequest{ID: "mercedes"})

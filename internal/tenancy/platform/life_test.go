@@ -267,7 +267,6 @@ func TestNoChargeGoesWithItsTenant(t *testing.T) {
 func TestOverageOutlivesItsTenant(t *testing.T) {
 	t.Parallel()
 	c := shardtest.New(t)
-	c.Steady = true
 	var ahead atomic.Int64
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	c.Start(0, 1, 2)

@@ -87,7 +87,6 @@ func deliver(t *testing.T, c *shardtest.Trio, groups []cluster.GroupID) map[stri
 func TestWeeklyMail(t *testing.T) {
 	t.Parallel()
 	c := shardtest.New(t)
-	c.Steady = true
 	c.Start(0, 1, 2)
 	ctx, s := t.Context(), c.Shards[0]
 	_, _, err := platform.CreateVendor(ctx, s, platform.CreateVendorRequest{ID: "vector-de", Name: "Vector", LicensePrefix: "vector"})

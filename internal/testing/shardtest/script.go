@@ -169,6 +169,7 @@ func (s *Script) Join() *Script {
 	})
 	require.NoError(s.t, err)
 	s.t.Cleanup(func() { require.NoError(s.t, node.Shutdown(context.Background())) })
+	cluster.Elect(s.t.Context(), []*cluster.Node{node})
 	s.Init.ClusterID = "c-1"
 	s.Init.Secrets, err = keys.Wrap(secrets.New(), s.Init.ClusterID)
 	require.NoError(s.t, err)

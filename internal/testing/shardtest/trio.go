@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
@@ -46,7 +47,7 @@ func (c counted) Query(query []byte) ([]byte, error) {
 	return c.Machine.Query(query)
 }
 
-// Trio is three real nodes in this process, with real sockets and disks.
+// Trio is three real nodes in this process, with real sockets and disks. Leaders stay until they are stopped, also on a busy machine.
 type Trio struct {
 	T   *testing.T
 	Dir string           // holds the nodes' data folders
@@ -56,8 +57,6 @@ type Trio struct {
 	// Regions are those of the nodes; empty: eu-central. Replicas is how many a license group has; 0: three.
 	Regions  [3]string
 	Replicas int
-	// Steady is for tests that need leaders to stay. Elections then take seconds, and a busy machine causes none.
-	Steady bool
 	// Asked counts the queries by node and group.
 	Asked  [3][3]atomic.Int64
 	Nodes  [3]*cluster.Node // nil: stopped
@@ -79,9 +78,14 @@ func New(t *testing.T) *Trio {
 		require.NoError(t, err)
 	}
 	t.Cleanup(func() {
-		for i := range c.Nodes {
-			c.Stop(i)
+		var stopping sync.WaitGroup
+		for _, node := range c.running() {
+			node.SkipHandover()
 		}
+		for i := range c.Nodes {
+			stopping.Go(func() { c.Stop(i) })
+		}
+		stopping.Wait()
 	})
 	return c
 }
@@ -110,21 +114,22 @@ func (c *Trio) Start(which ...int) {
 				m, err := engine.Machines{KEKs: boot.Keys, Logger: logger}.Open(id, dir)
 				return counted{m, &c.Asked[i][id]}, err
 			},
-			Tuning: c.tuning(), Now: c.Now,
+			Tuning: trioTuning, Now: c.Now,
 		}})
 		require.NoError(c.T, err)
 		c.mu.Lock()
 		started[i], c.Nodes[i], c.Shards[i] = node, node.Node, node.Shard
 		c.mu.Unlock()
 	}
+	ctx, cancel := context.WithTimeout(c.T.Context(), time.Minute)
+	defer cancel()
+	nodes := c.running()
+	slices.Reverse(nodes) // most tests ask node 0, which then has to forward calls to the directory
+	go cluster.Elect(ctx, nodes)
 	var booting sync.WaitGroup
 	errs := make([]error, 3)
 	for _, i := range which {
-		booting.Go(func() {
-			ctx, cancel := context.WithTimeout(c.T.Context(), time.Minute)
-			defer cancel()
-			errs[i] = started[i].Boot(ctx)
-		})
+		booting.Go(func() { errs[i] = started[i].Boot(ctx) })
 	}
 	booting.Wait()
 	for _, i := range which {
@@ -132,13 +137,17 @@ func (c *Trio) Start(which ...int) {
 	}
 }
 
-func (c *Trio) tuning() cluster.Tuning {
+func (c *Trio) running() []*cluster.Node {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(c.Nodes[:]), func(n *cluster.Node) bool { return n == nil })
+}
+
+var trioTuning = cluster.Tuning{
+	SnapshotEntries: 50, SegmentBytes: SegmentBytes, LogWriteLimit: time.Minute,
+	ElectionTimeout: cluster.LocalElectionTimeout, LeaderRest: time.Hour,
 	// The nodes share one clock. If a test moves it while they compare it, none must stop leading.
-	tuning := cluster.Tuning{SnapshotEntries: 50, SegmentBytes: SegmentBytes, ClockPatience: -1, MaxClockOffset: math.MaxInt64, LogWriteLimit: time.Minute}
-	if c.Steady {
-		tuning.ElectionTimeout, tuning.LeaderRest = 2*time.Second, time.Hour
-	}
-	return tuning
+	ClockPatience: -1, MaxClockOffset: math.MaxInt64,
 }
 
 // Boot returns what node i is booted with.
@@ -155,9 +164,20 @@ func (c *Trio) Stop(i int) {
 	if node == nil {
 		return
 	}
+	if len(c.running()) < 2 {
+		node.SkipHandover()
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	require.NoError(c.T, node.Shutdown(ctx))
+	assert.NoError(c.T, node.Shutdown(ctx))
+}
+
+// LoseQuorum stops all nodes but one, and waits until that one knows of no leader.
+func (c *Trio) LoseQuorum(left int) {
+	c.Stop((left + 1) % 3)
+	c.Stop((left + 2) % 3)
+	n := c.Nodes[left]
+	require.Eventually(c.T, func() bool { return n.LeaderOf(0)+n.LeaderOf(1)+n.LeaderOf(2) == "" }, time.Minute, 20*time.Millisecond)
 }
 
 // Leader returns the index of the node that leads a group.
