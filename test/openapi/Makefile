@@ -33,7 +33,7 @@ export UV_CACHE_DIR ?= $(HOME)/.cache/cloudlicenses/python
 check:
 	@test -x '$(BIN)' || { echo '$(BIN) is missing: run `make build` in the root folder, or set BIN.' >&2; exit 1; }
 	@$(MAKE) --no-print-directory --jobs $(JOBS) --output-sync clients lint
-	./run.sh '$(BIN)'
+	./run.sh '$(BIN)' build
 
 lint: build/npm.installed
 	$(NPM)/redocly lint --config lint/redocly.yaml --format stylish $(SPEC)

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Starts `dev` of the binary that is named, runs the four programs that `make clients` has built
+# run.sh BINARY FOLDER starts `dev`, runs the four programs that `make clients` has built into the folder
 # and a test of SCIM against it, and stops it.
 set -euo pipefail
 binary=$(realpath "$1")
-cd "$(dirname "${BASH_SOURCE[0]}")"
+cd "$2"
 
 folder=$(mktemp -d)
 pid=
@@ -46,8 +46,8 @@ run() {
   timeout 120 "${@:2}" || { echo "FAILED: the client in $1" >&2; exit 1; }
   echo "ok: the client in $1"
 }
-run Python build/venv/bin/python build/python/check.py
-timeout 120 build/venv/bin/python build/python/scim.py
-run TypeScript node build/typescript/check.js
-run Go build/go/check
-run Java java -XX:TieredStopAtLevel=1 -Djdk.net.hosts.file="$folder/hosts" -classpath 'build/java/classes:build/jars/compile/*' Check
+run Python venv/bin/python python/check.py
+timeout 120 venv/bin/python python/scim.py
+run TypeScript node typescript/check.js
+run Go ./go/check
+run Java java -XX:TieredStopAtLevel=1 -Djdk.net.hosts.file="$folder/hosts" -classpath 'java/classes:jars/compile/*' Check
