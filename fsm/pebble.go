@@ -70,9 +70,7 @@ func pebbleOptions(s *Store, create bool) *pebble.Options {
 	}
 	o.Experimental.SpanPolicyFunc = apartFromHistory
 	s.merges.listen(o.EventListener)
-	// The default scheduler wakes up ten times a second to check whether more compactions may
-	// run. With at most one at a time, the next can only begin when one ends.
-	o.Experimental.CompactionScheduler = pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()
+	o.Experimental.CompactionScheduler = newScheduler()
 	// Much of what is flushed is soon overwritten or deleted, so L0 is compacted rarely and
 	// not compressed.
 	o.ApplyCompressionSettings(func() pebble.DBCompressionSettings {
