@@ -46,6 +46,8 @@ interface Ask {
 
 /** How long a step may take, in milliseconds, unless its speed is what is tested. */
 export const stepTimeout = 90_000;
+/** The live demo first computes 90 days of history. This ends a start that hangs before its hook's limit does, to show the log. */
+const startTimeout = 280_000;
 
 /** Waits until a condition holds; the error says what was waited for. */
 export async function until<T>(what: string, look: () => Promise<T | undefined> | T | undefined, millis = stepTimeout): Promise<T> {
@@ -126,7 +128,7 @@ export class Cluster {
       const ready = await until('dev to be ready', async () => {
         if (ending(child) !== undefined) throw new Error(`dev ended with ${ending(child)}`);
         return existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Ready) : undefined;
-      });
+      }, startTimeout);
       const cluster = new Cluster(ready, port, child, folder);
       child.stdout.on('data', (chunk: Buffer) => {
         cluster.printed += chunk.toString();
