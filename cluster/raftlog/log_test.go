@@ -77,6 +77,13 @@ func TestClosedLogTakesNothing(t *testing.T) {
 	require.ErrorIs(t, s.Group(1).StoreLogs(logtest.Entries(1, 1, 1)), ErrClosed)
 }
 
+func TestClosedLogReadsNoFile(t *testing.T) {
+	s := testLogStore(t, vfs.NewMem())
+	g := s.Group(1)
+	require.NoError(t, errors.Join(g.StoreLogs(logtest.Entries(1, 1, 1)), s.Close()))
+	require.ErrorIs(t, g.GetLog(1, new(raft.Log)), errMoved)
+}
+
 func TestWatchdogKnowsOfEntriesThatWentAhead(t *testing.T) {
 	s := restingLog(t, vfs.NewMem())
 	defer s.Close()

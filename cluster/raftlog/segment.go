@@ -164,7 +164,7 @@ type segment struct {
 	base   uint64
 	size   int64 // of its records; grows with the store's written and mu held
 	// reading is held for reading while file is read, and permanently once the segment is
-	// given back; taken with the store's mu held.
+	// given back or closed; taken with the store's mu held.
 	reading sync.RWMutex
 }
 
