@@ -128,8 +128,9 @@ func missingKinds(t *testing.T, data string) (missing []string) {
 
 // TestEveryKindIsKept: the latest release's folder has every kind of record but those that came after it.
 func TestEveryKindIsKept(t *testing.T) {
-	const latest = "3d072d595f96"
+	latest, err := os.ReadFile("testdata/latest-release")
+	require.NoError(t, err)
 	var unreleased []string
-	require.ElementsMatch(t, unreleased, missingKinds(t, unpackReleased(t, "testdata/released/"+latest, "data.tgz")),
+	require.ElementsMatch(t, unreleased, missingKinds(t, unpackReleased(t, "testdata/released/"+string(bytes.TrimSpace(latest)), "data.tgz")),
 		"name a new kind in unreleased, and write one in released_use_test.go for the next release")
 }
