@@ -97,7 +97,7 @@ type Node struct {
 	logs       *raftlog.Store
 	stable     *raftlog.StableStore
 	port       *port
-	gossip     gossiper
+	gossip     *memberlist.Memberlist
 	keyring    *memberlist.Keyring // nil: gossip is plain
 	rekeying   sync.Mutex          // one UseKeys at a time
 	telling    sync.Mutex          // one update of this node's metadata at a time

@@ -111,7 +111,7 @@ func (s *Store) Tables() (paths []string) {
 		return nil
 	}
 	defer s.readers.Done()
-	levels, _ := pebbleOf(s).SSTables() // without options it reads no file
+	levels, _ := s.db.SSTables() // without options it reads no file
 	for _, tables := range levels {
 		for i := range tables {
 			paths = append(paths, s.fs.PathJoin(s.path, tables[i].BackingSSTNum.String()+".sst"))

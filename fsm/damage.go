@@ -43,7 +43,7 @@ func (s *Store) backgroundError(err error) {
 
 // piledUp returns an error before Pebble would block writes for good, since it can't merge a damaged table.
 func (s *Store) piledUp() error {
-	if s.damaged.Load() && pebbleOf(s).Metrics().Levels[0].Sublevels > stopWrites/2 {
+	if s.damaged.Load() && s.db.Metrics().Levels[0].Sublevels > stopWrites/2 {
 		return fmt.Errorf("a table that has to be merged is %w", ErrDamaged)
 	}
 	return nil

@@ -103,7 +103,7 @@ func eachPart(key, kept []byte, visit func(part []byte, segment uint64) error) e
 }
 
 // shelve adds a change of a list to a batch as a part of a segment.
-func (s *Store) shelve(batch writeBatch, h shelf, segment uint64, c *change) error {
+func (s *Store) shelve(batch *pebble.Batch, h shelf, segment uint64, c *change) error {
 	key := c.bytes()
 	kept, err := s.ring.of(key)
 	if err != nil {
@@ -117,7 +117,7 @@ func (s *Store) shelve(batch writeBatch, h shelf, segment uint64, c *change) err
 }
 
 // pointAt adds the number of the segment that has a change of a list to that list.
-func pointAt(batch writeBatch, segment uint64, key []byte, c *change) error {
+func pointAt(batch *pebble.Batch, segment uint64, key []byte, c *change) error {
 	set := batch.SetDeferred
 	if c.added {
 		set = batch.MergeDeferred
@@ -149,7 +149,7 @@ type bundle struct {
 const bundleBytes = 2 << 20
 
 // add has Pebble merge a new segment with the bundle: deleting an unused key at its far end makes their tables overlap.
-func (b *bundle) add(batch writeBatch, h shelf, segment uint64, size int) error {
+func (b *bundle) add(batch *pebble.Batch, h shelf, segment uint64, size int) error {
 	switch {
 	case size == 0:
 		return nil
@@ -174,12 +174,12 @@ func (s *Store) lower(segments span) error {
 		return err
 	}
 	for {
-		levels, err := pebbleOf(s).SSTables(pebble.WithKeyRangeFilter(segments.lo, segments.hi))
+		levels, err := s.db.SSTables(pebble.WithKeyRangeFilter(segments.lo, segments.hi))
 		if err != nil || len(levels[0]) == 0 {
 			return err
 		}
 		table := spanOf(&levels[0][0])
-		if err := pebbleOf(s).Compact(s.erasing, table.lo, table.hi, false); err != nil && !errors.Is(err, errNoSpace) {
+		if err := s.db.Compact(s.erasing, table.lo, table.hi, false); err != nil && !errors.Is(err, errNoSpace) {
 			return err
 		}
 	}
@@ -187,9 +187,9 @@ func (s *Store) lower(segments span) error {
 
 // diskReader reads the disk as of one moment.
 type diskReader struct {
-	iterator
+	*pebble.Iterator
 	s     *Store
-	parts iterator // over the same moment; nil: no segment was read yet
+	parts *pebble.Iterator // over the same moment; nil: no segment was read yet
 	key   []byte
 }
 
@@ -220,11 +220,9 @@ func (r *diskReader) opened(key, kept []byte) ([]byte, error) {
 // part returns a list's part in a segment, which is valid until the next call.
 func (r *diskReader) part(segment uint64, key []byte) (part []byte, err error) {
 	if r.parts == nil {
-		parts, err := r.iterator.(*pebble.Iterator).Clone(pebble.CloneOptions{IterOptions: &pebble.IterOptions{UseL6Filters: true}})
-		if err != nil {
+		if r.parts, err = r.Clone(pebble.CloneOptions{IterOptions: &pebble.IterOptions{UseL6Filters: true}}); err != nil {
 			return nil, err
 		}
-		r.parts = parts
 	}
 	h, _ := r.s.shelfOf(key)
 	r.key = h.key(r.key[:0], segment, key)
@@ -237,7 +235,7 @@ func (r *diskReader) part(segment uint64, key []byte) (part []byte, err error) {
 // Close releases the reader.
 func (r *diskReader) Close() error {
 	if r.parts == nil {
-		return r.iterator.Close()
+		return r.Iterator.Close()
 	}
-	return errors.Join(r.parts.Close(), r.iterator.Close())
+	return errors.Join(r.parts.Close(), r.Iterator.Close())
 }

@@ -78,7 +78,7 @@ func (h *historyStore) check() {
 
 // parts returns how many parts lie in segments.
 func (h *historyStore) parts() (n int) {
-	it, err := pebbleOf(h.Store).NewIter(nil)
+	it, err := h.db.NewIter(nil)
 	require.NoError(h.t, err)
 	for it.First(); it.Valid(); it.Next() {
 		if _, list := splitPartKey(it.Key()); list != nil {
@@ -98,8 +98,8 @@ func TestOldHistoryIsNotWrittenAgain(t *testing.T) {
 			for range cuts {
 				h.grow(prefix, tenants, list, size)
 			}
-			require.Eventually(t, func() bool { return pebbleOf(h.Store).Metrics().Levels[0].Sublevels < mergeTables }, time.Minute, time.Millisecond)
-			levels, err := pebbleOf(h.Store).SSTables()
+			require.Eventually(t, func() bool { return h.db.Metrics().Levels[0].Sublevels < mergeTables }, time.Minute, time.Millisecond)
+			levels, err := h.db.SSTables()
 			require.NoError(t, err)
 			tables = map[pebble.TableNum]uint64{}
 			for _, table := range slices.Concat(levels[1:]...) {
@@ -125,7 +125,7 @@ func TestDeletedHistoryFreesTheDisk(t *testing.T) {
 		for cut := range 6 {
 			h.grow(prefix, 40, cut/2, 1000)
 		}
-		before := pebbleOf(h.Store).Metrics().Total().TablesSize
+		before := h.db.Metrics().Total().TablesSize
 		h.drop(tenantKey(prefix, 1, 0), tenantKey(prefix, 31, 0))
 		h.drop(tenantKey(prefix, 35, 0), tenantKey(prefix, 35, 2))
 		h.grow(prefix, 2, 0, 10) // into a range that the same cut deletes
@@ -133,7 +133,7 @@ func TestDeletedHistoryFreesTheDisk(t *testing.T) {
 		require.Eventually(t, func() bool { left, err := h.debrisNow(); return err == nil && len(left) == 0 }, time.Minute, time.Millisecond)
 		h.check()
 		require.Equal(t, 10*6-4+2, h.parts())
-		require.Less(t, pebbleOf(h.Store).Metrics().Total().TablesSize, before/3)
+		require.Less(t, h.db.Metrics().Total().TablesSize, before/3)
 	}
 }
 

@@ -57,7 +57,7 @@ func (r *ListReader) Get(key []byte) ([]byte, error) {
 		parts = append(parts, value)
 	}
 	if !known {
-		kept, err := seek(r.disk.iterator, key)
+		kept, err := seek(r.disk.Iterator, key)
 		if err == nil && kept != nil {
 			kept, err = r.disk.opened(key, kept)
 		}

@@ -36,7 +36,7 @@ func TestWhatAStartRemoves(t *testing.T) {
 		require.NoError(t, fs.MkdirAll("data/"+name, 0o700))
 	}
 	s := openOnRequest(t, fs)
-	require.NoError(t, errors.Join(pebbleOf(s).Set(keyApplied, []byte{1}, pebble.NoSync), s.Close()))
+	require.NoError(t, errors.Join(s.db.Set(keyApplied, []byte{1}, pebble.NoSync), s.Close()))
 	_, err := OpenStore(sealedConfig(fs, &hashedKeys{}))
 	require.ErrorIs(t, err, ErrDamaged)
 	require.ErrorContains(t, err, "its applied index has 1 bytes")
@@ -101,7 +101,7 @@ func TestCreationThatWasInterruptedBeginsAnew(t *testing.T) {
 	require.NoError(t, os.Remove(dir+"/notes"))
 	s, err := OpenStore(StoreConfig{Dir: dir})
 	require.NoError(t, err)
-	require.NoError(t, errors.Join(pebbleOf(s).Delete(keyKind, pebble.NoSync), pebbleOf(s).Delete(keyApplied, pebble.NoSync), pebbleOf(s).Flush()))
+	require.NoError(t, errors.Join(s.db.Delete(keyKind, pebble.NoSync), s.db.Delete(keyApplied, pebble.NoSync), s.db.Flush()))
 	_, err = s.Scan([]byte("a"), []byte("b"))
 	require.ErrorContains(t, err, "the applied index is missing")
 	_, err = s.Lists()

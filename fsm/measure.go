@@ -15,11 +15,11 @@ func (s *Store) Measure(lo, hi []byte) (size uint64, next []byte, err error) {
 		return 0, nil, err
 	}
 	defer s.readers.Done()
-	it, err := pebbleOf(s).NewIter(nil)
+	it, err := s.db.NewIter(nil)
 	if err != nil {
 		return 0, nil, s.failRead(err)
 	}
-	r, reads := &diskReader{iterator: it, s: s}, 0
+	r, reads := &diskReader{Iterator: it, s: s}, 0
 	defer func() { err = errors.Join(err, r.Close()) }()
 	count := func(value []byte) { size, reads = size+uint64(len(r.Key())+len(value)), reads+1 }
 	r.SetBounds(lo, hi)

@@ -28,7 +28,7 @@ func TestOptionsAndTheirDefaults(t *testing.T) {
 	cfg.fill()
 	require.NotNil(t, cfg.Logger)
 	s := &Store{cfg: cfg, fs: cfg.FS}
-	o := pebbleOptions(s, false)
+	o := s.pebbleOptions(false)
 	least, most := o.CompactionConcurrencyRange()
 	require.Equal(t, []int{4, 12, 1000, 1, 1}, []int{o.MemTableStopWritesThreshold, o.L0CompactionThreshold, o.L0StopWritesThreshold, least, most})
 	require.Equal(t, []any{pacedFS{vfs.Default, s}, vfs.Default, pebbleLogger{s}}, []any{o.FS, o.FS.Unwrap(), o.Logger})
@@ -57,19 +57,19 @@ func TestCacheWorksBesideFullMemtables(t *testing.T) {
 		require.NoError(t, s.WriteBehind())
 	}
 	require.NoError(t, s.Flush())
-	require.NoError(t, pebbleOf(s).Compact(t.Context(), []byte{0}, []byte{0xff}, false))
-	require.EqualValues(t, 4<<20, pebbleOf(s).Metrics().MemTable.Size)
+	require.NoError(t, s.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
+	require.EqualValues(t, 4<<20, s.db.Metrics().MemTable.Size)
 	read := func() {
 		value, err := s.read([]byte("small"))
 		require.NoError(t, err)
 		require.Equal(t, "value", string(value))
 	}
 	read()
-	before := pebbleOf(s).Metrics().BlockCache.Hits
+	before := s.db.Metrics().BlockCache.Hits
 	for range 100 {
 		read()
 	}
-	require.GreaterOrEqual(t, pebbleOf(s).Metrics().BlockCache.Hits-before, int64(100))
+	require.GreaterOrEqual(t, s.db.Metrics().BlockCache.Hits-before, int64(100))
 }
 
 // An operator who reads "damaged" removes the folder.
@@ -86,7 +86,7 @@ func TestWhatPebbleReports(t *testing.T) {
 	var out bytes.Buffer
 	open := func() (*Store, *pebble.Options) {
 		s := &Store{cfg: StoreConfig{Dir: "data", Group: 7}, log: slog.New(slog.NewTextHandler(&out, nil))}
-		return s, pebbleOptions(s, false)
+		return s, s.pebbleOptions(false)
 	}
 	s, o := open()
 	o.Logger.Infof("progress")
@@ -98,7 +98,7 @@ func TestWhatPebbleReports(t *testing.T) {
 	o.EventListener.DataCorruption(rot)
 	require.NoError(t, s.Err(), "whoever opens it is told by the read")
 	started := openOnRequest(t, vfs.NewMem())
-	pebbleOptions(started, false).EventListener.DataCorruption(rot)
+	started.pebbleOptions(false).EventListener.DataCorruption(rot)
 	require.EqualError(t, started.Err(), "1.sst is damaged: bad checksum")
 
 	for why, want := range map[error]string{

@@ -45,7 +45,7 @@ func (s *Store) keepReplaced(c *cut, changed *change) (kept bool, err error) {
 
 // replacedNow returns the records of replaced keys on disk, by their keys.
 func (s *Store) replacedNow() (map[string][]byte, error) {
-	it, err := pebbleOf(s).NewIter(&pebble.IterOptions{LowerBound: keyReplaced, UpperBound: append(keyReplaced[:len(keyReplaced):len(keyReplaced)], 0xff)})
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: keyReplaced, UpperBound: append(keyReplaced[:len(keyReplaced):len(keyReplaced)], 0xff)})
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func (s *Store) reseal() error {
 func (s *Store) resealPiece(piece span, scopes map[uint32]bool) error {
 	var changed bool
 	err := s.withSpace(resealing, 2*s.size(piece), func() (err error) { // once as changes, once merged
-		changed, err = s.edit(piece, func(it iterator, batch writeBatch) ([]byte, error) { return s.resealSome(it, batch, scopes) })
+		changed, err = s.edit(piece, func(it *pebble.Iterator, batch *pebble.Batch) ([]byte, error) { return s.resealSome(it, batch, scopes) })
 		return err
 	})
 	if err != nil || !changed {
@@ -118,7 +118,7 @@ func (s *Store) resealPiece(piece span, scopes map[uint32]bool) error {
 }
 
 // resealSome is a step of edit.
-func (s *Store) resealSome(it iterator, batch writeBatch, scopes map[uint32]bool) (next []byte, err error) {
+func (s *Store) resealSome(it *pebble.Iterator, batch *pebble.Batch, scopes map[uint32]bool) (next []byte, err error) {
 	records, size := 0, 0
 	for it.First(); it.Valid() && err == nil; it.Next() {
 		if records++; records > resealRecords || size > resealBytes {
@@ -146,7 +146,7 @@ func (s *Store) resealSome(it iterator, batch writeBatch, scopes map[uint32]bool
 }
 
 // resealOne adds a record, or its part in a segment, to the batch if it lies under a replaced key.
-func (s *Store) resealOne(batch writeBatch, segment uint64, key, kept []byte) error {
+func (s *Store) resealOne(batch *pebble.Batch, segment uint64, key, kept []byte) error {
 	if segment == 0 && s.isList(key) {
 		return s.resealList(batch, key, kept)
 	}
@@ -166,7 +166,7 @@ func (s *Store) resealOne(batch writeBatch, segment uint64, key, kept []byte) er
 }
 
 // resealList is resealOne for the parts that a list has under its own key.
-func (s *Store) resealList(batch writeBatch, key, kept []byte) error {
+func (s *Store) resealList(batch *pebble.Batch, key, kept []byte) error {
 	var list []byte
 	err := eachPart(key, kept, func(part []byte, segment uint64) error {
 		if part == nil {
@@ -217,7 +217,7 @@ func (s *Store) hasPart(key []byte, segment uint64) (has bool, err error) {
 
 // forgetReplaced deletes replaced keys that nothing is encrypted with any more.
 func (s *Store) forgetReplaced(replaced map[string][]byte) error {
-	err := s.commitOwn(func(batch writeBatch) (err error) {
+	err := s.commitOwn(func(batch *pebble.Batch) (err error) {
 		for key := range replaced {
 			err = errors.Join(err, batch.Delete([]byte(key), nil))
 		}
@@ -232,7 +232,7 @@ func (s *Store) forgetReplaced(replaced map[string][]byte) error {
 // DataKeys calls each with every data key on disk, wrapped, and reports whether anything may still lie
 // under one that was replaced. The caller holds the owner's lock, at least for reading.
 func (s *Store) DataKeys(each func(scope uint32, wrapped []byte)) (replacing bool, err error) {
-	it, err := pebbleOf(s).NewIter(nil)
+	it, err := s.db.NewIter(nil)
 	if err != nil {
 		return false, s.failRead(err)
 	}

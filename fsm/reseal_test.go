@@ -283,9 +283,9 @@ func TestResealingGoesInPieces(t *testing.T) {
 	})
 	require.NoError(t, s.WriteBehind())
 	for tenant, want := range map[uint32]int{1: 1000, 2: 3} {
-		it, err := pebbleOf(s).NewIter(&pebble.IterOptions{LowerBound: tenantKey('s', tenant, 0)})
+		it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: tenantKey('s', tenant, 0)})
 		require.NoError(t, err)
-		next, err := s.resealSome(it, pebbleOf(s).NewBatch(), map[uint32]bool{tenant: true})
+		next, err := s.resealSome(it, s.db.NewBatch(), map[uint32]bool{tenant: true})
 		require.NoError(t, errors.Join(err, it.Close()))
 		require.Equal(t, tenantKey('s', tenant, want), next)
 	}
@@ -314,7 +314,7 @@ func TestWhichChangesReplaceAKey(t *testing.T) {
 	changes := newLayer(0)
 	changes.set([]byte("k\x00\x00\x00\x00"), []byte("the group's second"))
 	changes.set([]byte("k\x00\x00\x003"), []byte("a tenant's first"))
-	batch := pebbleOf(s).NewBatch()
+	batch := s.db.NewBatch()
 	happened, err := s.followKeys(&cut{layer: changes, batch: batch})
 	require.NoError(t, errors.Join(err, batch.Close()))
 	require.Equal(t, keyChanges{replaced: true}, happened)
@@ -373,7 +373,7 @@ func TestResealingThatFailsEndsTheStore(t *testing.T) {
 		fs, _ := replacedFolder(t)
 		s, err := OpenStore(sealedConfig(fs, &hashedKeys{}))
 		require.NoError(t, err)
-		require.NoError(t, pebbleOf(s).Set([]byte(key), append([]byte{1}, make([]byte, 40)...), pebble.NoSync))
+		require.NoError(t, s.db.Set([]byte(key), append([]byte{1}, make([]byte, 40)...), pebble.NoSync))
 		s.Start(new(idleOwner))
 		s.readers.Wait()
 		require.ErrorContains(t, s.Err(), "encrypting with a new data key")
@@ -381,7 +381,7 @@ func TestResealingThatFailsEndsTheStore(t *testing.T) {
 		replacing, err := s.DataKeys(func(uint32, []byte) {})
 		require.Equal(t, []any{true, nil}, []any{replacing, err})
 		require.ErrorIs(t, s.resealPiece(allKeys, nil), s.Err())
-		require.NoError(t, errors.Join(pebbleOf(s).Flush(), s.Close()))
+		require.NoError(t, errors.Join(s.db.Flush(), s.Close()))
 		if key[0] == 0 {
 			_, err = OpenStore(sealedConfig(fs, &hashedKeys{}))
 			require.ErrorIs(t, err, ErrDamaged)

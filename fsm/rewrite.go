@@ -72,7 +72,7 @@ func (s *Store) tables(keys span) ([]pebble.SSTableInfo, error) {
 	if err := s.flushUnlessClosed(); err != nil {
 		return nil, err
 	}
-	levels, err := pebbleOf(s).SSTables(pebble.WithKeyRangeFilter(keys.lo, keys.hi))
+	levels, err := s.db.SSTables(pebble.WithKeyRangeFilter(keys.lo, keys.hi))
 	return slices.Concat(levels...), err
 }
 
@@ -98,7 +98,7 @@ func (s *Store) byTable(keys span, work func(piece span) error) error {
 //
 // Each batch is flushed alone. Together with a cut, its table would reach from old history to the newest, and Pebble would rewrite all
 // that lies between.
-func (s *Store) edit(piece span, some func(iterator, writeBatch) (next []byte, err error)) (changed bool, err error) {
+func (s *Store) edit(piece span, some func(*pebble.Iterator, *pebble.Batch) (next []byte, err error)) (changed bool, err error) {
 	step := func() error {
 		s.commitMu.Lock()
 		defer s.commitMu.Unlock()
@@ -107,11 +107,11 @@ func (s *Store) edit(piece span, some func(iterator, writeBatch) (next []byte, e
 		if err := errors.Join(s.Err(), s.erasing.Err()); err != nil {
 			return err
 		}
-		it, err := pebbleOf(s).NewIter(&pebble.IterOptions{LowerBound: piece.lo, UpperBound: piece.hi})
+		it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: piece.lo, UpperBound: piece.hi})
 		if err != nil {
 			return err
 		}
-		batch := pebbleOf(s).NewBatch()
+		batch := s.db.NewBatch()
 		piece.lo, err = some(it, batch)
 		if err = errors.Join(err, it.Close()); err == nil && !batch.Empty() {
 			changed, err = true, s.flushUnlessClosed()
@@ -128,13 +128,13 @@ func (s *Store) edit(piece span, some func(iterator, writeBatch) (next []byte, e
 }
 
 // commitOwn commits a batch of the store's own records, between two cuts.
-func (s *Store) commitOwn(fill func(writeBatch) error) error {
+func (s *Store) commitOwn(fill func(*pebble.Batch) error) error {
 	s.commitMu.Lock()
 	defer s.commitMu.Unlock()
 	if err := s.Err(); err != nil {
 		return err
 	}
-	batch := pebbleOf(s).NewBatch()
+	batch := s.db.NewBatch()
 	if err := fill(batch); err != nil {
 		return errors.Join(err, batch.Close())
 	}
@@ -144,7 +144,7 @@ func (s *Store) commitOwn(fill func(writeBatch) error) error {
 // flushUnlessClosed is flush for background work. Pebble repeats a failed flush for ever.
 func (s *Store) flushUnlessClosed() error {
 	s.unflushed.Store(0)
-	flushed, err := pebbleOf(s).AsyncFlush()
+	flushed, err := s.db.AsyncFlush()
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (s *Store) compact(w Work, keys span) error {
 		newest = max(newest, tables[i].LargestSeqNum)
 	}
 	for {
-		levels, err := pebbleOf(s).SSTables()
+		levels, err := s.db.SSTables()
 		if err != nil {
 			return err
 		}
@@ -177,7 +177,7 @@ func (s *Store) compact(w Work, keys span) error {
 			return nil
 		}
 		size := mergeSize(levels, piece)
-		err = s.withSpace(w, size, func() error { return pebbleOf(s).Compact(s.erasing, piece.lo, piece.hi, false) })
+		err = s.withSpace(w, size, func() error { return s.db.Compact(s.erasing, piece.lo, piece.hi, false) })
 		if errors.Is(err, errNoSpace) && s.erasing.Err() == nil {
 			continue
 		}

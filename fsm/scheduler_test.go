@@ -12,7 +12,7 @@ import (
 
 func TestCompactionIsCanceledWhileItWaits(t *testing.T) {
 	s := &Store{fs: vfs.NewMem(), log: slog.New(slog.DiscardHandler), erasing: t.Context(), cfg: StoreConfig{Options: Options{}.withDefaults()}}
-	options := pebbleOptions(s, true)
+	options := s.pebbleOptions(true)
 	db, err := pebble.Open("db", options)
 	require.NoError(t, err)
 	require.NoError(t, db.Set([]byte("b"), []byte("kept"), pebble.NoSync))

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"time"
+
+	"github.com/cockroachdb/pebble/v2"
 )
 
 // Pebble keeps what was replaced or deleted until it happens to merge those files, which for history is never. When that
@@ -31,7 +33,7 @@ func (s *Store) scrub(asked []byte) error {
 	if err := s.compact(scrubbing, allKeys); err != nil {
 		return err
 	}
-	return s.commitOwn(func(batch writeBatch) error {
+	return s.commitOwn(func(batch *pebble.Batch) error {
 		if now, err := s.read(keyScrub); err != nil || !bytes.Equal(now, asked) {
 			return err
 		}

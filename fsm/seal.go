@@ -98,7 +98,7 @@ func (s *Store) openKeyring() error {
 		}
 		r.keys[0] = key
 	}
-	it, err := pebbleOf(s).NewIter(&pebble.IterOptions{LowerBound: []byte{r.sealing.KeyPrefix}, UpperBound: []byte{r.sealing.KeyPrefix + 1}})
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: []byte{r.sealing.KeyPrefix}, UpperBound: []byte{r.sealing.KeyPrefix + 1}})
 	if err != nil {
 		return Damaged(s.cfg.Dir, err)
 	}

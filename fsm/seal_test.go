@@ -147,7 +147,7 @@ func TestDeletedDataKeyIsErased(t *testing.T) {
 		s.ring.replaced[1] = []cipher.AEAD{s.ring.keys[1]}
 		changes := newLayer(0)
 		c.change(changes)
-		batch := pebbleOf(s).NewBatch()
+		batch := s.db.NewBatch()
 		happened, err := s.followKeys(&cut{layer: changes, batch: batch})
 		require.NoError(t, err, name)
 		require.Equal(t, keyChanges{destroyed: c.erase}, happened, name)

@@ -67,7 +67,7 @@ func (p *snapshot) Persist(dir string) error {
 	if err := s.fs.Remove(dir); err != nil {
 		return fmt.Errorf("snapshot folder %s: want an empty folder: %w", dir, err)
 	}
-	if err := pebbleOf(s).Checkpoint(dir); err != nil {
+	if err := s.db.Checkpoint(dir); err != nil {
 		return fmt.Errorf("snapshot into %s: %w", dir, err)
 	}
 	return nil
@@ -160,7 +160,7 @@ func (s *Store) Close() error {
 	if healthy {
 		err = s.commit()
 		if err == nil {
-			err = pebbleOf(s).Flush()
+			err = s.db.Flush()
 		}
 	}
 	return errors.Join(err, s.closeDB())
@@ -188,5 +188,5 @@ func (s *Store) closeDB() error {
 	}
 	s.cuts = nil
 	s.mu.Unlock()
-	return pebbleOf(s).Close()
+	return s.db.Close()
 }

@@ -16,6 +16,7 @@ import (
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable/block"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/panics"
@@ -42,7 +43,7 @@ type Store struct {
 	fs     vfs.FS
 	number uint64
 	path   string
-	db     any // see pebbleOf
+	db     *pebble.DB
 	log    *slog.Logger
 	ring   *keyring // nil: nothing is encrypted
 
@@ -135,10 +136,10 @@ func OpenStore(cfg StoreConfig) (*Store, error) {
 		return s, err
 	}
 	if s.applied > 0 {
-		return nil, errors.Join(Damaged(dir, fmt.Errorf("its marker %s is missing", markerName)), pebbleOf(s).Close())
+		return nil, errors.Join(Damaged(dir, fmt.Errorf("its marker %s is missing", markerName)), s.db.Close())
 	}
 	if err := s.found(); err != nil {
-		return nil, errors.Join(fmt.Errorf("data folder %s: %w", dir, err), pebbleOf(s).Close())
+		return nil, errors.Join(fmt.Errorf("data folder %s: %w", dir, err), s.db.Close())
 	}
 	return s, nil
 }
@@ -146,12 +147,12 @@ func OpenStore(cfg StoreConfig) (*Store, error) {
 // found makes a new database durable, with its kind, and then makes it the active one. From
 // then on, a database without a kind is damaged.
 func (s *Store) found() error {
-	err := pebbleOf(s).Set(keyKind, s.kind(FirstFormat), pebble.NoSync)
+	err := s.db.Set(keyKind, s.kind(FirstFormat), pebble.NoSync)
 	if err == nil {
-		err = pebbleOf(s).Set(keyApplied, make([]byte, 8), pebble.NoSync)
+		err = s.db.Set(keyApplied, make([]byte, 8), pebble.NoSync)
 	}
 	if err == nil {
-		err = pebbleOf(s).Flush()
+		err = s.db.Flush()
 	}
 	if err == nil {
 		err = writeMarker(s.fs, s.cfg.Dir, s.number)
@@ -203,7 +204,7 @@ func openAt(cfg StoreConfig, path string, number uint64, create bool) (*Store, e
 	}
 	s.erasing, s.stopErasing = context.WithCancel(context.Background())
 	var err error
-	s.db, err = pebble.Open(s.path, pebbleOptions(s, create))
+	s.db, err = pebble.Open(s.path, s.pebbleOptions(create))
 	if err != nil {
 		return nil, s.openError(err)
 	}
@@ -212,7 +213,7 @@ func openAt(cfg StoreConfig, path string, number uint64, create bool) (*Store, e
 		err = s.openKeyring()
 	}
 	if err != nil {
-		return nil, errors.Join(err, pebbleOf(s).Close())
+		return nil, errors.Join(err, s.db.Close())
 	}
 	return s, nil
 }
@@ -222,6 +223,48 @@ func (s *Store) openError(err error) error {
 		return fmt.Errorf("data folder %s is in use by another process, or not accessible: %w", s.cfg.Dir, err)
 	}
 	return Damaged(s.cfg.Dir, err)
+}
+
+func (s *Store) pebbleOptions(create bool) *pebble.Options {
+	o := &pebble.Options{
+		FS:         pacedFS{s.fs, s},
+		Logger:     pebbleLogger{s},
+		DisableWAL: true, // the Raft log is the WAL
+		// Not FormatNewest: a later one needs a later Format, or there is no way back.
+		FormatMajorVersion: pebble.FormatValueSeparation,
+		ErrorIfNotExists:   !create,
+		ReadOnly:           s.cfg.readOnly,
+		// Pebble takes its memtables out of the cache: the one in use, and one that it keeps for reuse.
+		CacheSize:                   s.cfg.Options.CacheBytes + 2*int64(s.cfg.Options.MemTableBytes),
+		MemTableSize:                s.cfg.Options.MemTableBytes,
+		MemTableStopWritesThreshold: 4,
+		L0CompactionThreshold:       mergeTables,
+		L0StopWritesThreshold:       stopWrites,
+		CompactionConcurrencyRange:  func() (int, int) { return 1, 1 },
+		EventListener: &pebble.EventListener{
+			BackgroundError: s.backgroundError,
+			DataCorruption:  s.corrupted,
+		},
+	}
+	if s.cfg.readOnly {
+		o.MaxOpenFiles = 100 // those of a backup are in memory
+	}
+	o.Experimental.SpanPolicyFunc = apartFromHistory
+	s.merges.listen(o.EventListener)
+	o.Experimental.CompactionScheduler = newScheduler()
+	// Much of what is flushed is soon overwritten or deleted, so L0 is compacted rarely and
+	// not compressed.
+	o.ApplyCompressionSettings(func() pebble.DBCompressionSettings {
+		settings := pebble.DBCompressionFastest
+		settings.Levels[0] = block.NoCompression
+		return settings
+	})
+	for i := range o.Levels {
+		o.Levels[i].FilterPolicy = filterPolicy
+		o.TargetFileSizes[i] = tableBytes
+		o.Levels[i].BlockSize = 16 << 10 // of the default 4 KiB, most parts of history would each fill one
+	}
+	return o
 }
 
 // identify reads kind and applied index, which only a new database may lack.
@@ -251,7 +294,7 @@ func (s *Store) identify(fresh bool) error {
 
 // read returns the value of key in Pebble alone; nil if it is missing.
 func (s *Store) read(key []byte) ([]byte, error) {
-	value, closer, err := pebbleOf(s).Get(key)
+	value, closer, err := s.db.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, nil
 	} else if err != nil {
@@ -371,11 +414,11 @@ func (s *Store) view() (disk *diskReader, layers []*layer, err error) {
 	cuts := s.cuts
 	s.mu.Unlock()
 	// A Pebble snapshot would also work, but closing one waits for flushes.
-	it, err := pebbleOf(s).NewIter(&pebble.IterOptions{UseL6Filters: true})
+	it, err := s.db.NewIter(&pebble.IterOptions{UseL6Filters: true})
 	if err != nil {
 		return nil, nil, err
 	}
-	disk = &diskReader{iterator: it, s: s}
+	disk = &diskReader{Iterator: it, s: s}
 	reached, err := seek(it, keyApplied)
 	if err == nil && len(reached) != 8 {
 		err = errors.New("the applied index is missing")
@@ -393,7 +436,7 @@ func (s *Store) view() (disk *diskReader, layers []*layer, err error) {
 }
 
 // seek reads key with an iterator; nil if it is missing. The value belongs to the iterator.
-func seek(disk iterator, key []byte) ([]byte, error) {
+func seek(disk *pebble.Iterator, key []byte) ([]byte, error) {
 	if !disk.SeekPrefixGE(key) || !bytes.Equal(disk.Key(), key) {
 		return nil, disk.Error()
 	}

@@ -62,7 +62,7 @@ func (s *Store) noteRange(c *cut, keys span) error {
 	if _, history := s.shelfOf(keys.lo); !history {
 		return nil
 	}
-	it, err := pebbleOf(s).NewIter(&pebble.IterOptions{LowerBound: keys.lo, UpperBound: keys.hi})
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: keys.lo, UpperBound: keys.hi})
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (s *Store) noteList(c *cut, key []byte) error {
 
 // debrisNow returns all debris, by its first segment.
 func (s *Store) debrisNow() (all []debris, err error) {
-	it, err := pebbleOf(s).NewIter(&pebble.IterOptions{LowerBound: keySweep, UpperBound: slices.Concat(keySweep, []byte{0xff})})
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: keySweep, UpperBound: slices.Concat(keySweep, []byte{0xff})})
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +178,7 @@ func (s *Store) sweepAll() (some bool, err error) {
 
 // size estimates what a span takes on disk.
 func (s *Store) size(keys span) uint64 {
-	size, _ := pebbleOf(s).EstimateDiskUsage(keys.lo, keys.hi) // whoever reads the span gets the error
+	size, _ := s.db.EstimateDiskUsage(keys.lo, keys.hi) // whoever reads the span gets the error
 	return size
 }
 
@@ -196,7 +196,7 @@ func (s *Store) sweep(h shelf, segments span, all []debris) error {
 	if err != nil {
 		return err
 	}
-	return s.commitOwn(func(batch writeBatch) (err error) {
+	return s.commitOwn(func(batch *pebble.Batch) (err error) {
 		for _, d := range all {
 			err = errors.Join(err, batch.Delete(d.record, nil))
 		}
@@ -216,7 +216,7 @@ type broom struct {
 }
 
 // sweepSome deletes debris from the iterator's beginning on. It returns where to go on; nil: it has come to the end.
-func (b *broom) sweepSome(it iterator, batch writeBatch) (next []byte, err error) {
+func (b *broom) sweepSome(it *pebble.Iterator, batch *pebble.Batch) (next []byte, err error) {
 	it.First()
 	for n := 0; it.Valid() && err == nil; n++ {
 		if n == sweepKeys {
@@ -245,7 +245,7 @@ func (b *broom) sweepSome(it iterator, batch writeBatch) (next []byte, err error
 	return next, errors.Join(err, b.endRun(batch))
 }
 
-func (b *broom) endRun(batch writeBatch) (err error) {
+func (b *broom) endRun(batch *pebble.Batch) (err error) {
 	run := b.run
 	if b.run = b.run[:0]; len(run) == longRun {
 		return batch.DeleteRange(run[0], append(run[longRun-1], 0), nil)

@@ -49,7 +49,7 @@ func (s *Store) Watch(wants func(key []byte) bool) *Watch {
 func (w *Watch) End() { w.s.watch.CompareAndSwap(w, nil) }
 
 // note adds the changes of a batch that is being committed. The caller holds commitMu.
-func (w *Watch) note(batch writeBatch) {
+func (w *Watch) note(batch *pebble.Batch) {
 	for r := batch.Reader(); ; {
 		kind, key, value, ok, err := r.Next()
 		switch {
@@ -105,18 +105,18 @@ func (w *Watch) Reader() (*WatchReader, error) {
 	if w.s.stopped {
 		return nil, ErrClosed
 	}
-	it, err := pebbleOf(w.s).NewIter(nil)
+	it, err := w.s.db.NewIter(nil)
 	if err != nil {
 		return nil, w.s.failRead(err)
 	}
 	w.s.readers.Add(1)
-	return &WatchReader{w.s, &diskReader{iterator: it, s: w.s}}, nil
+	return &WatchReader{w.s, &diskReader{Iterator: it, s: w.s}}, nil
 }
 
 // Get returns the value of a key, or all items of a list; nil if it is missing.
 func (r *WatchReader) Get(key []byte) ([]byte, error) {
 	r.it.SetBounds(nil, nil)
-	kept, err := seek(r.it.iterator, key)
+	kept, err := seek(r.it.Iterator, key)
 	if err != nil || kept == nil {
 		return nil, err
 	}

@@ -19,8 +19,8 @@ import (
 // one batch, together with the index of its last entry.
 type cut struct {
 	layer  *layer
-	dirty  *layer     // the owner's records that are yet to be encrypted
-	batch  writeBatch // the owner's other records; the layers follow at the commit
+	dirty  *layer        // the owner's records that are yet to be encrypted
+	batch  *pebble.Batch // the owner's other records; the layers follow at the commit
 	index  uint64
 	format Format
 	debris uint32 // records of that in its batch, see sweep.go
@@ -69,7 +69,7 @@ func (s *Store) seal() {
 			_ = s.failStoring(recovered) // the next commit or Apply returns it
 		}
 	}()
-	batch := pebbleOf(s).NewBatchWithSize(int(s.batchBytes.Load()), pebble.WithMaxRetainedSizeBytes(keptBatch))
+	batch := s.db.NewBatchWithSize(int(s.batchBytes.Load()), pebble.WithMaxRetainedSizeBytes(keptBatch))
 	c := &cut{layer: s.pending, dirty: newLayer(s.dirtyKeys), batch: batch, index: s.applied, format: s.format}
 	s.owner.WriteDirty(&Writer{ring: s.ring, cut: c})
 	if plant.On(plant.TornCut) {
@@ -184,7 +184,7 @@ func (s *Store) commitCut(c *cut) error {
 }
 
 // commitBatch writes and closes a batch, and flushes now and then. The caller holds commitMu.
-func (s *Store) commitBatch(batch writeBatch) error {
+func (s *Store) commitBatch(batch *pebble.Batch) error {
 	size := int64(batch.Len())
 	if err := batch.Commit(pebble.NoSync); err != nil {
 		return errors.Join(err, batch.Close())
@@ -253,7 +253,7 @@ func (s *Store) fill(c *cut, l *layer) error {
 }
 
 // write adds a value to a batch in its encoding on disk.
-func (s *Store) write(batch writeBatch, key []byte, c *change) error {
+func (s *Store) write(batch *pebble.Batch, key []byte, c *change) error {
 	kept, err := s.ring.of(key)
 	if err != nil {
 		return err
@@ -280,7 +280,7 @@ func (s *Store) beginFlush() error {
 	if s.unflushed.Swap(0) == 0 {
 		return nil
 	}
-	_, err := pebbleOf(s).AsyncFlush()
+	_, err := s.db.AsyncFlush()
 	return err
 }
 
@@ -358,7 +358,7 @@ func (s *Store) flushNow() error {
 
 func (s *Store) flush() error {
 	s.unflushed.Store(0)
-	return pebbleOf(s).Flush()
+	return s.db.Flush()
 }
 
 // Cuts are rare, so that a record that changes often is written seldom, and a tenant's history is compressed together.

@@ -200,7 +200,7 @@ func TestRecordThatCannotBeReadIsNotSkipped(t *testing.T) {
 	} {
 		s := openOnRequest(t, vfs.NewMem())
 		for _, key := range [][]byte{record, list, unknown, []byte("t")} {
-			require.NoError(t, pebbleOf(s).Set(key, []byte("\x07\x00\x00\x00\x01\x07")[map[byte]int{'l': 1}[key[0]]:], pebble.NoSync))
+			require.NoError(t, s.db.Set(key, []byte("\x07\x00\x00\x00\x01\x07")[map[byte]int{'l': 1}[key[0]]:], pebble.NoSync))
 		}
 		s.Add(list, []byte("item"))
 		err := c.read(s)
@@ -276,7 +276,7 @@ func TestStoreStaysOpenForItsReaders(t *testing.T) {
 		require.NoError(t, err)
 		go func() { closed <- s.Close() }()
 		<-s.erasing.Done()
-		require.NoError(t, errors.Join(pebbleOf(s).Flush(), reader.Close(), <-closed))
+		require.NoError(t, errors.Join(s.db.Flush(), reader.Close(), <-closed))
 	}
 }
 

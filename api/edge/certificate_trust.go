@@ -44,7 +44,7 @@ const (
 type trusts struct {
 	shard   *shard.Shard
 	cluster func() *x509.CertPool
-	tenants cache[core.TenantID, *trust]
+	tenants *lru.Cache[core.TenantID, *trust]
 	reads   singleflight.Group
 }
 
@@ -54,7 +54,7 @@ type trust struct {
 	roots     *x509.CertPool // of cas; nil: the tenant has none
 	readAt    time.Time      // when the read began
 	confirmed bool           // by the tenant's leader
-	checked   cache[[32]byte, *checked]
+	checked   *lru.Cache[[32]byte, *checked]
 }
 
 // checked is what was found out about a client certificate. It doesn't change.
@@ -70,22 +70,12 @@ func newTrusts(s *shard.Shard, cluster func() *x509.CertPool) *trusts {
 	return &trusts{shard: s, cluster: cluster, tenants: newCache[core.TenantID, *trust](maxTrusts)}
 }
 
-// cache is an *lru.Cache. With that type in Server, each package of handlers would compile its code again.
-type cache[K comparable, V any] interface {
-	Get(K) (V, bool)
-	Add(K, V) (evicted bool)
-	Remove(K) (present bool)
-	Contains(K) bool
-	Keys() []K
-	Len() int
-}
-
-func newCache[K comparable, V any](size int) cache[K, V] {
-	c, err := lru.New[K, V](size)
+func newCache[K comparable, V any](size int) *lru.Cache[K, V] {
+	cache, err := lru.New[K, V](size)
 	if err != nil {
 		panic(err) // only for a size of 0
 	}
-	return c
+	return cache
 }
 
 // check returns what is known about a client certificate. sum identifies it, with what was sent
