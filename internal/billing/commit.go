@@ -11,21 +11,13 @@ type CommitFee struct {
 // Whole reports whether the line is a whole month's fee rather than a prorated one.
 func (f CommitFee) Whole() bool { return f.Days.whole() }
 
-// CommitFees returns the commit fees of a calendar month, in order of days: the whole fee
+// appendCommitFees appends a valid contract's commit fees of a calendar month, in order of days: the whole fee
 // if one price covers the whole month, otherwise fee × days / days of the month for each
 // price, rounded once, half away from zero. Price versions that change neither fee nor
 // quantity share a line. Adjacent lines at the same fee are rounded together, so a change of
 // the quantity alone costs nothing. Days in Paid have no fee, nor does a month outside the
 // contract.
-// Errors: ErrContract, ErrOverflow.
-func CommitFees(c *ContractLine, m Month) ([]CommitFee, error) {
-	if err := c.Validate(); err != nil {
-		return nil, err
-	}
-	return appendCommitFees(nil, c, m)
-}
-
-// appendCommitFees is CommitFees for a contract that has been validated.
+// Errors: ErrOverflow.
 func appendCommitFees(fees []CommitFee, c *ContractLine, m Month) ([]CommitFee, error) {
 	whole := c.feeDays(m)
 	covered := c.expected().intersect(whole)

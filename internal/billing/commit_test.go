@@ -10,6 +10,14 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+// commitFees returns the lines of one month, as the product's callers get them.
+func commitFees(c *ContractLine, m Month) ([]CommitFee, error) {
+	if err := c.Validate(); err != nil {
+		return nil, err
+	}
+	return appendCommitFees(nil, c, m)
+}
+
 func TestCommitFees(t *testing.T) {
 	type line struct {
 		days  string
@@ -68,7 +76,7 @@ func TestCommitFees(t *testing.T) {
 			if contract.Prices[0].From > contract.Start {
 				contract.Prices[0].From = contract.Start
 			}
-			fees, err := CommitFees(contract, month(t, c.month))
+			fees, err := commitFees(contract, month(t, c.month))
 			require.NoError(t, err)
 			var got []line
 			for _, f := range fees {
@@ -98,7 +106,7 @@ func TestContractRefused(t *testing.T) {
 	} {
 		c := mercedes(t)
 		change(c)
-		_, err := CommitFees(c, month(t, "2025-11"))
+		_, err := commitFees(c, month(t, "2025-11"))
 		require.ErrorIs(t, err, ErrContract, name)
 	}
 	c := mercedes(t)
@@ -124,7 +132,7 @@ func TestProRataPartsAddUp(t *testing.T) {
 			c.Prices = append(c.Prices, Price{From: d, CommitFeeMonthly: fee, CommitQty: qty})
 			qty++ // a different quantity makes a separate line
 		}
-		fees, err := CommitFees(c, m)
+		fees, err := commitFees(c, m)
 		require.NoError(t, err)
 		require.Len(t, fees, len(c.Prices))
 		sum, days := int64(0), int64(0)

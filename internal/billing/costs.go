@@ -42,7 +42,7 @@ type CostTotal struct {
 }
 
 // TenantCosts computes a tenant's costs for a month. A license costs its commit fee for
-// the month, prorated as described at CommitFees, plus its overage including adjustments.
+// the month, prorated as described at appendCommitFees, plus its overage including adjustments.
 // A license whose contract does not cover any day of the month and that has no overage is
 // omitted. Lines point into contracts. Errors: ErrContract (also for another tenant's
 // line), ErrDuplicate, ErrPeriod for a sum of another month, ErrRecord, ErrOverflow,

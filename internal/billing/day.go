@@ -2,7 +2,6 @@ package billing
 
 import (
 	"errors"
-	"fmt"
 	"time"
 )
 
@@ -126,20 +125,6 @@ func (m Month) append(b []byte) []byte {
 // begins is empty.
 type Range struct {
 	Start, End Day
-}
-
-// ParseRange parses the start_date and end_date of a request. Errors: ErrDay, ErrRange.
-func ParseRange(start, end string) (Range, error) {
-	first, err := ParseDay(start)
-	if err != nil {
-		return Range{}, fmt.Errorf("start: %w", err)
-	}
-	last, err := ParseDay(end)
-	if err != nil {
-		return Range{}, fmt.Errorf("end: %w", err)
-	}
-	r := Range{first, last}
-	return r, r.Validate()
 }
 
 // Validate returns ErrRange if r is empty or not within the years 1 to 9999.

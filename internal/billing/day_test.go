@@ -35,12 +35,7 @@ func TestDaysRefused(t *testing.T) {
 		_, err := ParseMonth(text)
 		require.ErrorIs(t, err, ErrMonth, text)
 	}
-	_, err := ParseRange("2025-11-02", "2025-11-01")
-	require.ErrorIs(t, err, ErrRange)
-	_, err = ParseRange("2025-11-02", "")
-	require.ErrorIs(t, err, ErrDay)
-	_, err = ParseRange("", "2025-11-02")
-	require.ErrorIs(t, err, ErrDay)
+	require.ErrorIs(t, Range{NewDay(2025, 11, 2), NewDay(2025, 11, 1)}.Validate(), ErrRange)
 	require.ErrorIs(t, Range{}.Validate(), ErrRange)
 	require.NoError(t, Range{lastDay, lastDay}.Validate())
 	require.ErrorIs(t, Range{lastDay, lastDay + 1}.Validate(), ErrRange)

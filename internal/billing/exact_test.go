@@ -54,21 +54,6 @@ func TestSumsAreExactOrRefused(t *testing.T) {
 		demand("invoices", total, err, all...)
 		twoMonths, err := CommitFeeTotal(&contracts[0], Range{november.First(), (november + 1).Last()})
 		demand("two months' fees", twoMonths, err, fees[0], fees[0])
-
-		var records []OverageRecord
-		for i, cost := range costs {
-			records = append(records, OverageRecord{
-				License: "lic-1", Sequence: uint64(i + 2), Adjusts: 1, AtMillis: november.First().UnixMillis(), Currency: "EUR", UnitPrice: 1, Uses: 1, Minor: cost,
-			})
-		}
-		summed, err := SumOverage(func(yield func(OverageRecord, error) bool) {
-			_ = yield(records[0], nil) && yield(records[1], nil)
-		}, november.Days())
-		total = 0
-		if len(summed) > 0 {
-			total = summed[0].Minor
-		}
-		demand("one license's records", total, err, costs...)
 	})
 }
 

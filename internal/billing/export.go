@@ -19,7 +19,7 @@ import (
 // sorted.
 //
 // Every charge's month must overlap Period; charges on other days of the month have to be
-// left out when the records are scanned (as SumOverage does). A license without overage
+// left out when the records are scanned. A license without overage
 // appears if the stream has a sum of 0 uses for it.
 //
 // An error in the middle leaves a truncated document at the writer: a caller that has

@@ -102,19 +102,10 @@ func AppendCSVText(b []byte, text string) []byte {
 // guardFormula prefixes a text with an apostrophe if a spreadsheet might take it for a
 // formula or a command: that is, if its first character other than white space and
 // apostrophes is = + - @ or a full-width form of these, or if a tab or line break
-// precedes it (OWASP, "CSV Injection"). unguardFormula removes the apostrophe, so two
-// different texts never become the same.
+// precedes it (OWASP, "CSV Injection"). Two different texts never become the same.
 func guardFormula(text string) string {
 	if isFormula(text) {
 		return "'" + text
-	}
-	return text
-}
-
-// unguardFormula is the reverse of guardFormula.
-func unguardFormula(text string) string {
-	if rest, ok := strings.CutPrefix(text, "'"); ok && isFormula(rest) {
-		return rest
 	}
 	return text
 }

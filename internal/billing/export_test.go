@@ -2,6 +2,7 @@ package billing
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -268,8 +270,36 @@ func TestLongExportIsWrittenInPieces(t *testing.T) {
 	}
 }
 
-// TestCSVAndJSONAgree checks that for random records both documents have the same cost by
-// customer, product and currency, and that it matches the records.
+// anySums draws sums of a few licenses over three months of 2025, in order of license.
+func anySums(t *rapid.T) []OverageSum {
+	sums := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) OverageSum {
+		s := OverageSum{
+			License:   rapid.SampledFrom([]core.LicenseID{"lic-a", "lic-b", "lic-c"}).Draw(t, "license"),
+			Month:     NewDay(2025, 9, 1).Month() + Month(rapid.IntRange(0, 2).Draw(t, "month")),
+			Currency:  rapid.SampledFrom([]core.Currency{"EUR", "JPY", "BHD"}).Draw(t, "currency"),
+			UnitPrice: rapid.Int64Range(0, 1e9).Draw(t, "price"),
+			Uses:      rapid.Int64Range(0, 1000).Draw(t, "uses"),
+		}
+		s.Minor = s.Uses * s.UnitPrice
+		if rapid.IntRange(0, 4).Draw(t, "adjusts") == 0 {
+			s.Adjustment, s.Uses, s.Minor = true, rapid.Int64Range(-5, 5).Draw(t, "uses"), rapid.Int64Range(-1e9, 1e9).Draw(t, "minor")
+		}
+		return s
+	}), 0, 40).Draw(t, "sums")
+	slices.SortStableFunc(sums, func(a, b OverageSum) int { return cmp.Compare(a.License, b.License) })
+	return sums
+}
+
+// unguardFormula is the reverse of guardFormula.
+func unguardFormula(text string) string {
+	if rest, ok := strings.CutPrefix(text, "'"); ok && isFormula(rest) {
+		return rest
+	}
+	return text
+}
+
+// TestCSVAndJSONAgree checks that for random sums both documents have the same cost by
+// customer, product and currency, and that it matches the sums.
 func TestCSVAndJSONAgree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		contracts := map[core.LicenseID]*ContractLine{}
@@ -281,10 +311,8 @@ func TestCSVAndJSONAgree(t *testing.T) {
 			}
 		}
 		contracts["lic-b"].CustomerName = contracts["lic-a"].CustomerName
-		list := anyRecords(t)
+		sums := anySums(t)
 		e := &Export{Vendor: "v", Period: Range{NewDay(2025, 9, 1), NewDay(2025, 11, 30)}}
-		sums, err := SumOverage(records(list...), e.Period)
-		require.NoError(t, err)
 		charges := func(yield func(Charge, error) bool) {
 			for _, s := range sums {
 				if !yield(Charge{contracts[s.License], s}, nil) {
@@ -306,7 +334,7 @@ func TestCSVAndJSONAgree(t *testing.T) {
 			seen[[4]string{row[0], row[2], row[5], row[6]}] = true
 			fromCSV[key{row[0], unguardFormula(row[1]), row[5]}] += minorOf(t, row[4])
 		}
-		for _, r := range list {
+		for _, r := range sums {
 			// as a CSV reader returns it
 			name := strings.ReplaceAll(validText(contracts[r.License].CustomerName), "\r\n", "\n")
 			exact[key{contracts[r.License].CRMAccount, name, string(r.Currency)}] += r.Minor

@@ -26,8 +26,8 @@ func month(t testing.TB, text string) Month {
 
 func period(t testing.TB, start, end string) Range {
 	t.Helper()
-	r, err := ParseRange(start, end)
-	require.NoError(t, err)
+	r := Range{day(t, start), day(t, end)}
+	require.NoError(t, r.Validate())
 	return r
 }
 

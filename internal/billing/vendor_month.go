@@ -3,7 +3,7 @@ package billing
 import "github.com/cloudlicenses/cloudlicenses/internal/core"
 
 // VendorTotals sums what a vendor's customers owe for a month, by currency: the commit
-// fee of each license once, prorated as described at CommitFees, and all overage
+// fee of each license once, prorated as described at appendCommitFees, and all overage
 // including adjustments. All charges must be from that month. Errors: ErrContract,
 // ErrOverflow.
 func VendorTotals(month Month, charges []Charge) ([]CostTotal, error) {

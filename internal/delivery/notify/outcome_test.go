@@ -24,14 +24,14 @@ func testSender(chance float64) *Sender {
 }
 
 func TestScheduleStaysWithinThreeDays(t *testing.T) {
-	require.Equal(t, MaxAttempts, len(Schedule())+1)
+	require.Equal(t, MaxAttempts, len(delays)+1)
 	for _, chance := range []float64{0, 0.5, 0.999999, -1, 2} {
 		at, waited := noon, time.Duration(0)
 		for attempt := 1; attempt < MaxAttempts; attempt++ {
 			next, more := NextAttempt(attempt, at, chance)
 			require.True(t, more)
 			wait := next.Sub(at)
-			longest := Schedule()[attempt-1]
+			longest := delays[attempt-1]
 			require.LessOrEqual(t, wait, longest)
 			require.GreaterOrEqual(t, wait, longest*8/10)
 			again, _ := NextAttempt(attempt, at, chance)
@@ -46,8 +46,6 @@ func TestScheduleStaysWithinThreeDays(t *testing.T) {
 	first, more := NextAttempt(0, noon, 0)
 	require.True(t, more)
 	require.Equal(t, noon.Add(5*time.Second), first)
-	Schedule()[0] = 0
-	require.NotZero(t, Schedule()[0], "a copy")
 }
 
 func TestMailOutcomes(t *testing.T) {
@@ -150,7 +148,7 @@ func TestSenderByItself(t *testing.T) {
 // TestScheduleIsAsDocumented has the figures of docs/reference/webhooks.md.
 func TestScheduleIsAsDocumented(t *testing.T) {
 	const m, h = time.Minute, time.Hour
-	require.Equal(t, []time.Duration{5 * time.Second, m, 5 * m, 30 * m, 2 * h, 5 * h, 10 * h, 14 * h, 20 * h, 20 * h}, Schedule())
+	require.Equal(t, []time.Duration{5 * time.Second, m, 5 * m, 30 * m, 2 * h, 5 * h, 10 * h, 14 * h, 20 * h, 20 * h}, delays)
 	s := testSender(0.5)
 	s.Mail = mailerFunc(func() error { return errors.New("later") })
 	require.Equal(t, noon.Add(54*time.Second), s.Deliver(t.Context(), Record{Attempt: 2, Mail: testMessage()}).RetryAt)

@@ -1,9 +1,6 @@
 package notify
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // delays[i] is the maximum wait after attempt i+1. The first ones are short, for problems
 // that resolve themselves; later ones stretch across a weekend, for problems that
@@ -37,7 +34,3 @@ func NextAttempt(attempt int, now time.Time, random float64) (time.Time, bool) {
 	delay := delays[attempt-1]
 	return now.Add(delay - time.Duration(jitter*min(max(random, 0), 1)*float64(delay))), true
 }
-
-// Schedule returns the maximum wait after each attempt but the last, for documentation
-// and for showing upcoming attempts.
-func Schedule() []time.Duration { return slices.Clone(delays) }

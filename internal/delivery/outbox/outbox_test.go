@@ -420,7 +420,10 @@ func TestDocumentation(t *testing.T) {
 		require.Contains(t, webhooks, "`"+string(kind)+"`")
 	}
 	var waits []string
-	for _, wait := range notify.Schedule() {
+	for attempt := 1; attempt < notify.MaxAttempts; attempt++ {
+		var failed time.Time
+		next, _ := notify.NextAttempt(attempt, failed, 0) // without jitter
+		wait := next.Sub(failed)
 		text := strings.NewReplacer("m0s", " min", "h0m0s", " h", "s", " s").Replace(wait.String())
 		waits = append(waits, text)
 	}
