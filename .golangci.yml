@@ -336,7 +336,7 @@ linters:
         - name: package-comments
         - name: unused-parameter
         - name: file-length-limit
-          arguments: [{max: 600}]
+          arguments: [{max: 600, skipComments: true, skipBlankLines: true}]
 
   exclusions:
     generated: strict

@@ -1,3 +1,3 @@
-// Package size limits how large a Go package, a type or the manual can grow. It counts what is written by hand for the
-// product: neither tests nor generated files.
+// Package size limits how large a Go package, a type, all Go code or the manual can grow. It counts what is written by
+// hand: neither tests nor generated files, and of Go neither comments nor blank lines.
 package size

@@ -1,15 +1,16 @@
 package size
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"go/ast"
 	"go/parser"
+	"go/scanner"
 	"go/token"
 	"io/fs"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -25,29 +26,45 @@ type limit struct {
 	lower map[string]int
 }
 
+// The limits are tripwires, not goals. If needed work passes one, raise it, and give the reason in the commit.
 var (
-	packageLimit = limit{"lines", 13_000, map[string]int{"fsm/tenant": 10_000}}
+	packageLimit = limit{"lines of code", 13_000, map[string]int{"fsm/tenant": 10_000}}
 	typeLimit    = limit{"methods", 160, nil}
+	totalLimit   = limit{"lines of code", 163_017, nil}
 )
 
 func TestSizes(t *testing.T) {
 	lines, methods := measure(t, os.DirFS("../.."))
-	for _, breach := range slices.Concat(packageLimit.breaches(lines), typeLimit.breaches(methods)) {
-		t.Error(breach)
+	total := map[string]int{"the product": productLines(lines)}
+	t.Log(total)
+	for _, breach := range slices.Concat(packageLimit.breaches(lines), typeLimit.breaches(methods), totalLimit.breaches(total)) {
+		t.Error(breach + ". Split or delete what you can, or raise the limit and give the reason. Don't squeeze the code.")
 	}
+}
+
+// servesTests matches folders such as test/faults, internal/testing and internal/cli/clitest.
+var servesTests = regexp.MustCompile(`test(ing)?(/|$)`)
+
+func productLines(lines map[string]int) (total int) {
+	for folder, count := range lines {
+		if !servesTests.MatchString(folder) {
+			total += count
+		}
+	}
+	return total
 }
 
 func (l limit) breaches(counts map[string]int) (all []string) {
 	for name, count := range counts {
 		if most := cmp.Or(l.lower[name], l.most); count > most {
-			all = append(all, fmt.Sprintf("%s has %d %s, and may have %d: split it", name, count, l.unit, most))
+			all = append(all, fmt.Sprintf("%s has %d %s, and may have %d", name, count, l.unit, most))
 		}
 	}
 	slices.Sort(all)
 	return all
 }
 
-// measure returns the lines by folder, and the methods by folder and type.
+// measure returns the lines of code by folder, and the methods by folder and type.
 func measure(t *testing.T, tree fs.FS) (lines, methods map[string]int) {
 	lines, methods = map[string]int{}, map[string]int{}
 	require.NoError(t, fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -66,7 +83,7 @@ func measure(t *testing.T, tree fs.FS) (lines, methods map[string]int) {
 		if ast.IsGenerated(file) {
 			return nil
 		}
-		lines[path.Dir(name)] += bytes.Count(text, []byte("\n"))
+		lines[path.Dir(name)] += codeLines(text)
 		for _, declaration := range file.Decls {
 			if f, ok := declaration.(*ast.FuncDecl); ok && f.Recv != nil {
 				methods[path.Dir(name)+"."+typeName(f.Recv.List[0].Type)]++
@@ -75,6 +92,23 @@ func measure(t *testing.T, tree fs.FS) (lines, methods map[string]int) {
 		return nil
 	}))
 	return lines, methods
+}
+
+// codeLines counts the lines that have more than a comment.
+func codeLines(source []byte) int {
+	file := token.NewFileSet().AddFile("", -1, len(source))
+	var s scanner.Scanner
+	s.Init(file, source, nil, 0)
+	lines := map[int]bool{}
+	for at, kind, text := s.Scan(); kind != token.EOF; at, kind, text = s.Scan() {
+		if kind == token.SEMICOLON {
+			continue // also those that the scanner inserts
+		}
+		for i := range 1 + strings.Count(text, "\n") { // a raw string can have several lines
+			lines[file.Line(at)+i] = true
+		}
+	}
+	return len(lines)
 }
 
 // typeName returns the T of a receiver such as *T[K].
@@ -100,10 +134,27 @@ func TestWhatCounts(t *testing.T) {
 	require.Equal(t, map[string]int{"a.T": 4}, methods)
 }
 
+func TestCommentsAndBlankLinesAreFree(t *testing.T) {
+	for source, want := range map[string]int{
+		"package a\n\n\nvar b int\n":                        2,
+		"// Package a.\npackage a // a\n// The end.\n":      1,
+		"package a\n/* one\ntwo */\nvar b int /*\n*/\n":     2,
+		"package a\nconst b = `\n// text\n\n`\nvar c int\n": 6,
+	} {
+		require.Equal(t, want, codeLines([]byte(source)), source)
+	}
+}
+
+func TestWhatServesTestsIsNoProduct(t *testing.T) {
+	require.Equal(t, 3, productLines(map[string]int{
+		"api": 1, "integrations/terraform": 2, "test/faults": 10, "internal/testing/child": 20, "internal/cli/clitest": 40,
+	}))
+}
+
 func TestBreaches(t *testing.T) {
 	l := limit{"lines", 10, map[string]int{"host": 5}}
 	require.Equal(t, []string{
-		"host has 6 lines, and may have 5: split it",
-		"large has 11 lines, and may have 10: split it",
+		"host has 6 lines, and may have 5",
+		"large has 11 lines, and may have 10",
 	}, l.breaches(map[string]int{"full": 10, "large": 11, "host": 6}))
 }
