@@ -5,7 +5,7 @@ SHELL := bash
 .DEFAULT_GOAL := build
 
 GO      ?= go
-# Go, with the flags that the tests and the packages use too.
+# Go, with the settings that the tests and the packages use too.
 OUR_GO  := . .ci/go-env && $(GO)
 BIN     := bin/cloudlicenses
 # bench/results is what a benchmark of this very commit leaves.
@@ -32,6 +32,8 @@ build: ## build bin/cloudlicenses, portal included
 	@$(MAKE) --no-print-directory compile
 
 # With the portal as it is committed, also where its sources have changed.
+# With the default GOGC, the compiler spends a third of its time collecting garbage.
+compile: export GOGC ?= 400
 compile:
 	$(OUR_GO) build -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/cloudlicenses
 
@@ -40,7 +42,7 @@ $(INSTALLED): $(WEB)/package-lock.json
 	cd $(WEB) && npm ci --no-audit --no-fund
 	touch $@
 
-portal: $(INSTALLED) ## build the portal into portal/built.zip, which belongs into the commit
+portal: $(INSTALLED) ## build the portal into portal/built.zip; commit that once, when the change is finished
 	cd $(WEB) && npm run build
 	@$(OUR_GO) run ./portal/pack
 
@@ -62,8 +64,8 @@ test: ## all Go tests of server and Go client, real clusters included; needs onl
 	@echo 'Left to `make test-all`: linters, the race detector, tests that need root or other programs, fault injection,'
 	@echo 'upgrades, the portal in a browser, the other clients, Windows under Wine, the integrations and the packages.'
 
-test-all: ## `make test` and everything else that CI runs, on Linux; installs the tools that it needs
-	LONG=1 .ci/stages test rest
+test-all: ## `make test` and every other check, on Linux; installs the tools that it needs. Required before a release
+	LONG=1 ONLY_CHANGED= .ci/stages test rest
 
 tools: ## install all system packages that `make test-all` uses
 	.ci/tools
@@ -90,8 +92,7 @@ prove: ## plant each known bug, and demand that the fault harness catches it
 	@$(OUR_GO) run ./test/faults --prove $(ARGS)
 
 bench-peers:
-	@# With Go's own flags: ours leave libraries unoptimized that the peers depend on.
-	GOFLAGS= $(GO) build -C bench/peers -o ../../bin/bench-peers .
+	$(OUR_GO) build -C bench/peers -o ../../bin/bench-peers .
 
 bench-short: build bench-peers ## measure the README's table, in about ten minutes (ARGS: flags of bench)
 	$(BIN) bench --short $(ARGS)

@@ -18,7 +18,7 @@ UV   := ../../clients/python/build/uv/bin/uv
 # These runs are too short for the optimizing compiler to pay, or for the heap to grow step by step.
 JVM  := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m
 # Nor is Go's optimizer of use. The standard library is compiled for the server already.
-GO   := -trimpath '-gcflags=all=-N -l -dwarf=false' -gcflags=std=-dwarf=false '-ldflags=-s -w'
+GO   := -trimpath '-gcflags=all=-N -l -dwarf=false' -gcflags=std= '-ldflags=-s -w'
 
 export GOWORK := off
 export REDOCLY_TELEMETRY := off

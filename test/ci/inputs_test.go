@@ -1,0 +1,87 @@
+//go:build system
+
+package ci
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// A sample of the checks, with one of each kind.
+const checks = "browser clients/cpp clients/dotnet clients/python conformance/python guides/python windows/python " +
+	"windows/workstation integrations/sap integrations/terraform lint/integrations/sap packages"
+
+// repository is a copy of this one, whose only commit is the latest release.
+type repository string
+
+func newRepository(t *testing.T) repository {
+	r := repository(t.TempDir())
+	bash(t, "../..", `source .ci/inputs; files_in . | tar -c --null -T - | tar -x -C "$1"`, string(r))
+	bash(t, string(r), `git init -q && git add -A && git -c user.name=test -c user.email=test@example.com commit -qm release`)
+	return r
+}
+
+// reset undoes all changes.
+func (r repository) reset(t *testing.T) {
+	bash(t, string(r), `git reset -q --hard && git clean -qfd && git rev-parse HEAD >test/client/testdata/latest-release`)
+}
+
+// runs makes a change, and returns the checks that CI then runs. Each ends as the given command does.
+func (r repository) runs(t *testing.T, cache, change, command string) string {
+	out := bash(t, string(r), change+`
+		CACHE=$1 scratch=$2 ONLY_CHANGED=1
+		source .ci/inputs
+		left_out() { :; }
+		unpack_release
+		set +e
+		for check in `+checks+`; do (set -e; if_changed $check `+command+`); done
+		true`, cache, t.TempDir())
+	var ran []string
+	for line := range strings.Lines(out) {
+		ran = append(ran, strings.Fields(line)[1]) // -- CHECK (at 0 s)
+	}
+	return strings.Join(ran, " ")
+}
+
+func bash(t *testing.T, folder, script string, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "bash", append([]string{"-euo", "pipefail", "-c", script, "bash"}, args...)...)
+	var errors strings.Builder
+	cmd.Dir, cmd.Stderr = folder, &errors
+	out, err := cmd.Output()
+	require.Empty(t, errors.String())
+	require.NoError(t, err)
+	return string(out)
+}
+
+func TestCIRunsWhatHasChanged(t *testing.T) {
+	const python = "clients/python conformance/python guides/python windows/python"
+	r := newRepository(t)
+	for name, c := range map[string]struct{ change, runs string }{
+		"the server":      {"echo | tee -a cluster/node.go fsm/store.go internal/core/pool.go >>go.mod", ""},
+		"the version":     {"echo 9.8.7 >VERSION && go run -C deploy/version .", ""},
+		"the API":         {"echo >>api/openapi.yaml", checks},
+		"a new file":      {"touch clients/python/new.py", python},
+		"a deleted file":  {"rm clients/cpp/README.md", "clients/cpp clients/dotnet"},
+		"a scenario":      {"echo >>clients/conformance/seats.yaml", "conformance/python windows/python"},
+		"a tutorial":      {"echo >>docs/administrators/get-started.md", "browser"},
+		"a shared helper": {"echo >>integrations/salesforce/test/cluster.mjs", "integrations/sap lint/integrations/sap"},
+	} {
+		t.Run(name+" on a new machine", func(t *testing.T) {
+			r.reset(t)
+			require.Equal(t, c.runs, r.runs(t, t.TempDir(), c.change, "true"))
+		})
+	}
+	t.Run("a machine remembers a pass, and no failure", func(t *testing.T) {
+		r.reset(t)
+		const change = "echo >>clients/python/README.md"
+		cache := t.TempDir()
+		require.Equal(t, python, r.runs(t, cache, change, "false"))
+		require.Equal(t, python, r.runs(t, cache, "", "true"))
+		require.Empty(t, r.runs(t, cache, "", "true"))
+		require.Equal(t, python, r.runs(t, cache, change, "true"))
+	})
+}
