@@ -43,7 +43,7 @@ func TestSizes(t *testing.T) {
 }
 
 // servesTests matches folders such as test/faults, internal/testing and internal/cli/clitest.
-var servesTests = regexp.MustCompile(`test(ing)?(/|$)`)
+var servesTests = regexp.MustCompile(`(^|/)(test|testing|clitest)(/|$)`)
 
 func productLines(lines map[string]int) (total int) {
 	for folder, count := range lines {
