@@ -12,7 +12,7 @@ import (
 
 // A sample of the checks, with one of each kind.
 const checks = "browser clients/cpp clients/dotnet clients/python conformance/python guides/python windows/python " +
-	"windows/workstation integrations/sap integrations/terraform lint/integrations/sap packages"
+	"windows/workstation integrations/sap integrations/kubernetes lint/integrations/sap deploy/monitoring packages sql"
 
 // repository is a copy of this one, whose only commit is the latest release.
 type repository string
@@ -31,8 +31,9 @@ func (r repository) reset(t *testing.T) {
 
 // runs makes a change, and returns the checks that CI then runs. Each ends as the given command does.
 func (r repository) runs(t *testing.T, cache, change, command string) string {
-	out := bash(t, string(r), change+`
-		CACHE=$1 scratch=$2 ONLY_CHANGED=1
+	out := bash(t, string(r), `
+		CACHE=$1 scratch=$2 ONLY_CHANGED=1 NO_SKIP=1
+		`+change+`
 		source .ci/inputs
 		left_out() { :; }
 		unpack_release
@@ -67,6 +68,8 @@ func TestCIRunsWhatHasChanged(t *testing.T) {
 		"a new file":      {"touch clients/python/new.py", python},
 		"a deleted file":  {"rm clients/cpp/README.md", "clients/cpp clients/dotnet"},
 		"a scenario":      {"echo >>clients/conformance/seats.yaml", "conformance/python windows/python"},
+		"the Go client":   {"echo >>clients/go/options.go", "windows/workstation integrations/kubernetes"},
+		"a runbook":       {"touch docs/runbooks/new.md", "deploy/monitoring"},
 		"a tutorial":      {"echo >>docs/administrators/get-started.md", "browser"},
 		"a shared helper": {"echo >>integrations/salesforce/test/cluster.mjs", "integrations/sap lint/integrations/sap"},
 	} {
@@ -75,13 +78,20 @@ func TestCIRunsWhatHasChanged(t *testing.T) {
 			require.Equal(t, c.runs, r.runs(t, t.TempDir(), c.change, "true"))
 		})
 	}
-	t.Run("a machine remembers a pass, and no failure", func(t *testing.T) {
+	t.Run("a machine remembers a pass that could skip nothing", func(t *testing.T) {
 		r.reset(t)
 		const change = "echo >>clients/python/README.md"
 		cache := t.TempDir()
-		require.Equal(t, python, r.runs(t, cache, change, "false"))
+		require.Equal(t, python, r.runs(t, cache, change+"; NO_SKIP=", "true"))
 		require.Equal(t, python, r.runs(t, cache, "", "true"))
 		require.Empty(t, r.runs(t, cache, "", "true"))
 		require.Equal(t, python, r.runs(t, cache, change, "true"))
+	})
+	t.Run("a check that has failed runs until it passes", func(t *testing.T) {
+		r.reset(t)
+		cache := t.TempDir()
+		require.Equal(t, checks, r.runs(t, cache, "ONLY_CHANGED=", "false"))
+		require.Equal(t, checks, r.runs(t, cache, "", "true"))
+		require.Empty(t, r.runs(t, cache, "", "true"))
 	})
 }
