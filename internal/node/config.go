@@ -73,6 +73,8 @@ type Config struct {
 	// Fatal is called with the reason if the node can't continue. If it is nil, the process
 	// exits.
 	Fatal func(error)
+	// Explain may add a remedy to that reason; nil: it stays as it is.
+	Explain func(error) error
 }
 
 // about returns what operators may know of the node.

@@ -292,6 +292,9 @@ func (n *Node) Drain() error {
 // Fail ends the process. A node that can't continue must neither write nor answer anything
 // more, so that its data stays as it is on disk.
 func (n *Node) Fail(err error) {
+	if n.cfg.Explain != nil {
+		err = n.cfg.Explain(err)
+	}
 	n.cfg.Logger.Error("the node can't continue", "error", err)
 	if errors.Is(err, cluster.ErrRemoved) && n.started.Load() {
 		if err := n.Drain(); err != nil {

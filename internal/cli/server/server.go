@@ -72,9 +72,9 @@ SIGHUP has no effect.`,
 				cfg.remarks = append(cfg.remarks, "--region is not set, so a new cluster tells its customers that their data is in "+cfg.Region+"; 'cluster rename-region' changes that")
 			}
 			if cfg.checkOnly {
-				return checkServer(&cfg, cmd.OutOrStdout(), cmd.ErrOrStderr())
+				return cfg.explainPermission(checkServer(&cfg, cmd.OutOrStdout(), cmd.ErrOrStderr()))
 			}
-			return runServer(cmd.Context(), &cfg, cmd.ErrOrStderr())
+			return cfg.explainPermission(runServer(cmd.Context(), &cfg, cmd.ErrOrStderr()))
 		},
 	}
 	cmd.Flags().SortFlags = false
@@ -106,7 +106,7 @@ func runServer(ctx context.Context, cfg *serverConfig, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	wiring.Logger, wiring.Settings, wiring.Log = unnamed, cfg.shown, tail
+	wiring.Logger, wiring.Settings, wiring.Log, wiring.Explain = unnamed, cfg.shown, tail, cfg.explainPermission
 	if cfg.certificates != nil {
 		cfg.certificates.warnOfHosts(logger)
 	}
