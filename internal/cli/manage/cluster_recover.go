@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"strconv"
 	"time"
 
@@ -24,9 +25,9 @@ func newClusterRecoverCommand() *cobra.Command {
 		Short: "Create a new cluster from a surviving node",
 		Long: `Use this when most nodes have lost their data, so that the cluster can never regain
 a majority. Stop every node, including damaged ones, and run this on the machine of
-the surviving node. It shows how recent the node's state is, and changes nothing
-without --confirm. If several nodes survive, use the healthy one with the most
-recent state.
+the surviving node, as the node's user. It shows how recent the node's state is, and
+changes nothing without --confirm. If several nodes survive, use the healthy one with
+the most recent state.
 
 With --confirm, the node becomes a new cluster with the same tenants, licenses,
 leases, keys and tokens. Start it, and then the others with empty data folders:
@@ -35,6 +36,12 @@ of the earlier cluster are refused.`,
 		Example: `  cloudlicenses cluster recover --data-dir /var/lib/cloudlicenses --kek-file /etc/cloudlicenses/kek.key`,
 		Args:    cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			// Opening the folder writes to it, even without --confirm.
+			if _, err := os.Stat(dataDir); !errors.Is(err, os.ErrNotExist) {
+				if err := needOwner(dataDir); err != nil {
+					return err
+				}
+			}
 			_, logKey, err := openFolder(dataDir, kek)
 			if err != nil {
 				return err

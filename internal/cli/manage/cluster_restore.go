@@ -26,9 +26,10 @@ func newClusterRestoreCommand() *cobra.Command {
 		Use:   "restore LOCATION",
 		Short: "Create a new cluster from a backup",
 		Long: `Makes the data folder of a new cluster's first node from a backup, with the same
-tenants, licenses, leases, keys and tokens. Run it on that node's machine, and start
-the node. Then start the others, with empty data folders: they join it and copy its
-state. The new cluster may have more or fewer nodes than the earlier one.
+tenants, licenses, leases, keys and tokens. Run it on that node's machine, as the
+node's user, and start the node. Then start the others, with empty data folders: they
+join it and copy its state. The new cluster may have more or fewer nodes than the
+earlier one.
 
 That node has the data of all regions at first. Each group leaves it by itself once
 the nodes of its region are back. If the backup has only one region, and the node
@@ -49,6 +50,9 @@ same seats twice.
 				return cmdutil.Usagef("--nodes must name the nodes of the new cluster, %s among them", folder.NodeID)
 			case folder.Replicas < 1:
 				return cmdutil.Usagef("--replicas must be positive")
+			}
+			if err := needOwner(folder.Dir); err != nil {
+				return err
 			}
 			return b.restore(cmd, args[0], folder)
 		},
