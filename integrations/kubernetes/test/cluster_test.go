@@ -79,7 +79,7 @@ func TestChartValues(t *testing.T) {
 		"--set=domain=example.com,region=null,nodeIssuer=null,backup=null,maintenance=null,podMonitor=null"))
 	require.NoError(t, helm("install", "full", chart, "--namespace=full", "--create-namespace", "--set=domain=example.com,replicas=5,"+
 		"tlsSecret=wildcard,extraSecrets={smtp},service.type=LoadBalancer,service.annotations.a=b,storage.className=fast,podAnnotations.a=b,"+
-		"config.region=us-west,backup.s3=s3://bucket/licenses,backup.envSecret=s3,backup.serviceAccountName=role,"+
+		"config.region=us-west,backup.s3=s3://bucket/licenses,backup.envSecret=s3,backup.serviceAccountName=role,backup.activeDeadlineSeconds=600,"+
 		"nodeSelector.disk=ssd,tolerations[0].operator=Exists,imagePullSecrets[0].name=pull,config.min_free_disk=1073741824"))
 	var set appsv1.StatefulSet
 	var config corev1.ConfigMap
@@ -92,6 +92,7 @@ func TestChartValues(t *testing.T) {
 	require.Contains(t, config.Data["server.yaml"], "region: us-west")
 	var backup batchv1.CronJob
 	require.NoError(t, kube.Get(ctx, client.ObjectKey{Namespace: "full", Name: "full-backup"}, &backup))
+	require.Equal(t, new(int64(600)), backup.Spec.JobTemplate.Spec.ActiveDeadlineSeconds)
 	pod := backup.Spec.JobTemplate.Spec.Template.Spec
 	require.Equal(t, "role", pod.ServiceAccountName)
 	require.Equal(t, "s3", pod.Containers[0].EnvFrom[0].SecretRef.Name)

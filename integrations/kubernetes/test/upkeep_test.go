@@ -134,6 +134,10 @@ func (c *cluster) backUp() string {
 	c.get("lic-backup", &backup)
 	c.get("lic-verify", &verify)
 	require.False(c, *backup.Spec.Suspend)
+	for _, job := range []*batchv1.CronJob{&backup, &verify} {
+		require.Equal(c, new(int64(6*60*60)), job.Spec.JobTemplate.Spec.ActiveDeadlineSeconds)
+		require.Equal(c, batchv1.AllowConcurrent, job.Spec.ConcurrencyPolicy, "a job that hangs must not block the next")
+	}
 	name := c.find(`(\d{8}T\S+)`, c.runJob(backup.Name, &backup.Spec.JobTemplate.Spec))
 	require.Contains(c, c.runJob(verify.Name, &verify.Spec.JobTemplate.Spec), name)
 	return name

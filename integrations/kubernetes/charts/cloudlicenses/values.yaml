@@ -69,6 +69,8 @@ backup:
   # In UTC.
   schedule: "0 2 * * *"
   verifySchedule: "0 14 * * 0"
+  # A job of either kind fails after this long, including its retries: 6 hours.
+  activeDeadlineSeconds: 21600
   # How many backups to keep; 0: all.
   keep: 30
 

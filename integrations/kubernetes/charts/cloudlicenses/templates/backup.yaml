@@ -17,10 +17,14 @@ metadata:
 spec:
   schedule: {{ required "backup lacks a schedule: use --reset-then-reuse-values instead of --reuse-values" .schedule | quote }}
   timeZone: Etc/UTC
-  concurrencyPolicy: Forbid
+  # A Job whose machine is lost stays active past its deadline, so Forbid would skip all later ones. Replace would end
+  # a backup that takes longer than the schedule's interval. Backups may overlap.
+  concurrencyPolicy: Allow
   suspend: {{ not (empty ($.Values.maintenance).mode) }}
   jobTemplate:
     spec:
+      {{- /* --reuse-values leaves out values that the earlier chart didn't have. */}}
+      activeDeadlineSeconds: {{ $.Values.backup.activeDeadlineSeconds | default 21600 | int }}
       backoffLimit: {{ .retries }}
       template: {{- include "cluster.jobPod" (set . "root" $) | nindent 8 }}
 {{- end }}
