@@ -10,12 +10,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// clockKinds shift the nodes' clocks, never the machine's own.
-var clockKinds = []faultKind{
-	{"skew-clock", 1, (*nemesis).skewClock},
-	{"clocks-ahead", 1, (*nemesis).clocksAhead},
-	{"clocks-apart", 1, (*nemesis).clocksApart},
-}
+// clockKinds shift all nodes' clocks alike, and skewKinds only some. Neither touches the machine's own.
+var (
+	clockKinds = []faultKind{{"clocks-ahead", 1, (*nemesis).clocksAhead}}
+	skewKinds  = []faultKind{{"skew-clock", 1, (*nemesis).skewClock}, {"clocks-apart", 1, (*nemesis).clocksApart}}
+)
 
 // skewClock restarts a node with a clock that is seconds off: it may follow,
 // but not lead, or time would jump and leases with it.

@@ -36,7 +36,16 @@ func (w *network) slow(from, to int) (*slowLine, error) {
 	if err := l.lay(name); err != nil {
 		return nil, errors.Join(err, l.device.Close())
 	}
-	go l.carry()
+	go func() {
+		defer close(l.finished)
+		carry(device, device, func() time.Duration {
+			delay := time.Duration(l.delay.Load())
+			if delay > 0 {
+				l.held.Add(1)
+			}
+			return delay
+		})
+	}()
 	return l, nil
 }
 
@@ -69,39 +78,51 @@ func (l *slowLine) close() error {
 	return err
 }
 
+// layDistant links node i to its peers' bridge as a veth pair would, and delays what the node sends by half a round trip.
+func (w *network) layDistant(i int, roundTrip time.Duration) error {
+	inner := w.port(i, "i")
+	for _, name := range []string{inner, w.port(i, "p")} {
+		device, err := openTap(name)
+		if err != nil {
+			return err
+		}
+		w.taps = append(w.taps, device)
+	}
+	node, bridge := w.taps[len(w.taps)-2], w.taps[len(w.taps)-1]
+	go carry(node, bridge, func() time.Duration { return roundTrip / 2 })
+	go carry(bridge, node, func() time.Duration { return 0 })
+	const mtu = "9000" // fewer packets to carry
+	return errors.Join(ip("link", "set", w.port(i, "p"), "mtu", mtu), ip("link", "set", inner, "mtu", mtu, "netns", w.namespace(i), "name", "peers"))
+}
+
 // latePacket is one that waits for its time.
 type latePacket struct {
 	data []byte
 	due  time.Time
 }
 
-// carry reads packets and hands them on when they are due.
-func (l *slowLine) carry() {
-	defer close(l.finished)
+// carry hands each packet from one device to another after a delay, until the first is closed.
+func carry(from, to *os.File, delay func() time.Duration) {
 	const mostHeld = 1 << 14
 	late := make(chan latePacket, mostHeld)
 	defer close(late)
 	go func() {
 		for p := range late {
 			time.Sleep(time.Until(p.due))
-			_, _ = l.device.Write(p.data) // lost, where the line was closed
+			_, _ = to.Write(p.data) // lost if the device is closed or down
 		}
 	}()
 	buffer := make([]byte, 1<<16)
 	for {
-		n, err := l.device.Read(buffer)
+		n, err := from.Read(buffer)
 		if errors.Is(err, syscall.EINTR) {
 			continue
 		}
 		if err != nil {
 			return
 		}
-		delay := time.Duration(l.delay.Load())
-		if delay > 0 {
-			l.held.Add(1)
-		}
 		select {
-		case late <- latePacket{append([]byte(nil), buffer[:n]...), time.Now().Add(delay)}:
+		case late <- latePacket{append([]byte(nil), buffer[:n]...), time.Now().Add(delay())}:
 		default: // a full line drops packets
 		}
 	}

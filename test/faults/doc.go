@@ -23,6 +23,7 @@
 //	go run ./test/faults --netns     # partitions too (root)
 //	go run ./test/faults --secure    # with certificates, and keys that are replaced
 //	go run ./test/faults --aged      # counters wrap and connections expire within seconds
+//	go run ./test/faults --netns --sync 40ms --round-trip 20ms --slow-node --wrong-clock
 //	go run ./test/faults --only lost-write-back,swap-addresses
 //
 // What is hurt, by file:
@@ -36,9 +37,12 @@
 //	keys.go        keys and certificates that are replaced (--secure, --netns)
 //	clocks.go      clocks that are off and that jump
 //	disk.go        calls that fail or stall, and a death at one of them (strace)
+//	slow.go        disks that pause, hang or are throttled
 //	writeback.go   a disk that loses what was written (root)
 //	starve.go      processors that are elsewhere (root)
 //	partitions.go  links that are cut, one way or both, and answers that are late (--netns)
+//
+// conditions.go has what is wrong for a whole run, and judges the time without service.
 //
 // A seed fixes the faults, not each interleaving. Each fault is observed from
 // outside: the report tells how many took effect, by kind, and which kinds never

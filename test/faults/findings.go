@@ -35,6 +35,8 @@ const (
 	flawKept      flaw = "not-kept"        // a reserved or lingering seat was not there for its user
 	flawHidden    flaw = "hidden-damage"   // a damaged file that no status shows
 	flawSpace     flaw = "disk-space"      // background work took the space that checkouts need
+	flawOutage    flaw = "outage"          // a group with a majority served nobody for too long
+	flawSlow      flaw = "slow-leader"     // a node with a slow disk leads, or no status names it
 	// maxFlawsShown of a kind are printed as they are found.
 	maxFlawsShown  = 5
 	maxFlawsOfKind = 1000

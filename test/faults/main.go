@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -40,7 +41,11 @@ func parseFlags() options {
 	flag.BoolVar(&opt.keep, "keep", false, "keep the folder of a run that passed")
 	flag.BoolVar(&opt.netns, "netns", false, "one network namespace per node, secured, with partitions (root)")
 	flag.BoolVar(&opt.secure, "secure", false, "with certificates and keys, which are replaced among the faults (--netns has them, too)")
-	flag.BoolVar(&opt.disk, "disk", installed("strace"), "spoil fsync calls (needs strace)")
+	flag.BoolVar(&opt.disk, "disk", installed("strace"), "fail and delay the nodes' syncs (needs strace, and Linux 5.19)")
+	flag.DurationVar(&opt.sync, "sync", 0, "add this to every sync, for the whole run")
+	flag.DurationVar(&opt.roundTrip, "round-trip", 0, "add this to every round trip between nodes, for the whole run (needs --netns)")
+	flag.BoolVar(&opt.slowNode, "slow-node", false, "one node's syncs take six times as long as the others', and at least 100 ms, for the whole run")
+	flag.BoolVar(&opt.wrongClock, "wrong-clock", false, "one node's clock is a second ahead, for the whole run")
 	flag.StringVar(&opt.plant, "plant", "", "build with this bug planted (internal/testing/plant)")
 	flag.BoolVar(&opt.aged, "aged", false, "start nodes and connections seconds before their counters wrap or expire (plant.ShortOf)")
 	flag.BoolVar(&opt.prove, "prove", false, "prove that every planted bug is caught")
@@ -57,6 +62,9 @@ func parseFlags() options {
 func execute(ctx context.Context, opt options) error {
 	if opt.nodes != 3 && opt.nodes != 5 || opt.groups < 1 || opt.clients < 1 || opt.rate < 1 || opt.perPool < 10 || flag.NArg() > 0 {
 		return fmt.Errorf("want --nodes 3 or 5, --groups, --clients and --rate of at least 1, --ops-per-pool of at least 10")
+	}
+	if opt.roundTrip > 0 && !opt.netns || opt.syncOf(slowNodeAt) > 0 && !opt.disk {
+		return errors.New("--round-trip needs --netns, and --sync and --slow-node need --disk")
 	}
 	if (opt.netns || opt.prove) && !opt.upgrade { // an upgrade's generators ask the module proxy
 		if err := isolateHarness(ctx, opt); err != nil {
@@ -142,7 +150,7 @@ func (f *faultRun) conclude(ctx context.Context, took time.Duration) error {
 	}
 	r := &f.report
 	r.Seed, r.Nodes, r.Seconds, r.Plant = f.opt.seed, len(f.rig.nodes), took.Seconds(), f.opt.plant
-	r.Settings = fmt.Sprintf("%d groups, %d clients, %d operations/s for %s, netns %t, secured %t, disk %t", f.opt.groups, f.opt.clients, f.opt.rate, f.opt.duration, f.opt.netns, f.rig.cfg.secured(), f.opt.disk)
+	r.Settings = fmt.Sprintf("%d groups, %d clients, %d operations/s for %s, netns %t, secured %t, disk %t, %s", f.opt.groups, f.opt.clients, f.opt.rate, f.opt.duration, f.opt.netns, f.rig.cfg.secured(), f.opt.disk, f.opt.conditions)
 	r.tellTally(&f.work.tally)
 	effective := 0
 	for _, n := range r.Effective {

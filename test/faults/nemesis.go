@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -69,6 +70,8 @@ type nemesis struct {
 	striking bool
 	calmFrom time.Time // when the last fault was healed
 	latest   string    // kind of the latest fault; empty: none yet
+	// majoritySince is when the last fault was healed that may have left a group without a majority.
+	majoritySince time.Time
 	// longest is for how long no write of a group was acknowledged, in
 	// milliseconds, by the kind of the latest fault at that time.
 	longest map[string]float64
@@ -88,6 +91,7 @@ func (n *nemesis) between(low, high time.Duration) time.Duration {
 // random by weight. It leaves the cluster healed. One fault at a time: a
 // minority is hurt, except where a kind says otherwise.
 func (n *nemesis) rampage(ctx, hard context.Context) {
+	n.checkConditions(hard)
 	order := n.rng.Perm(len(n.kinds))
 	for i := 0; ctx.Err() == nil; i++ {
 		kind, repeats := n.draw()
@@ -127,16 +131,9 @@ func (n *nemesis) setCalm(calm bool, latest string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.striking, n.calmFrom, n.latest = !calm, time.Now(), latest
-}
-
-// outage notes for how long a group acknowledged nothing.
-func (n *nemesis) outage(_ string, d time.Duration) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.longest == nil {
-		n.longest = map[string]float64{}
+	if slices.Contains(stopsMajority, latest) {
+		n.majoritySince = n.calmFrom
 	}
-	n.longest[n.latest] = max(n.longest[n.latest], float64(d.Milliseconds()))
 }
 
 // calmSince returns since when no fault is in force: now, while one is.

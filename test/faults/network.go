@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // network puts each node into a network namespace with two links: one to the
@@ -25,8 +26,9 @@ type network struct {
 	name  string // prefix of all it makes
 	octet int    // of its two subnets 10.<octet>.1.0/24 and 10.<octet>.2.0/24
 	nodes int
-	peers []string // the nodes' addresses towards each other; empty: none yet
-	given int      // last number of the address given out last
+	peers []string   // the nodes' addresses towards each other; empty: none yet
+	given int        // last number of the address given out last
+	taps  []*os.File // the ends of links with a delay
 }
 
 // isolatedVariable is set once the harness has a network namespace of its own.
@@ -63,47 +65,50 @@ func isolateHarness(ctx context.Context, opt options) error {
 	return syscall.Exec(self, os.Args, append(os.Environ(), isolatedVariable+"=1"))
 }
 
-// newNetwork builds bridges, namespaces and links; root is needed.
-func newNetwork(nodes int) (*network, error) {
+// newNetwork builds bridges, namespaces and links, with a round trip added between nodes. It needs root.
+func newNetwork(nodes int, roundTrip time.Duration) (*network, error) {
 	if os.Geteuid() != 0 {
 		return nil, fmt.Errorf("network namespaces need root")
 	}
 	w := &network{name: fmt.Sprintf("clf%03d", rand.IntN(1000)), octet: 64 + rand.IntN(128), nodes: nodes, peers: make([]string, nodes)}
-	if err := w.build(); err != nil {
+	if err := w.build(roundTrip); err != nil {
 		w.close()
 		return nil, err
 	}
 	return w, nil
 }
 
-func (w *network) build() error {
+func (w *network) build(roundTrip time.Duration) error {
 	client, peers, apart := w.name+"c", w.name+"p", w.name+"q"
-	steps := [][]string{
-		{"link", "add", client, "type", "bridge"}, {"link", "add", peers, "type", "bridge"}, {"link", "add", apart, "type", "bridge"},
-		{"addr", "add", fmt.Sprintf("10.%d.1.254/24", w.octet), "dev", client},
-		{"link", "set", client, "up"}, {"link", "set", peers, "up"}, {"link", "set", apart, "up"},
+	var failed error
+	for _, bridge := range []string{client, peers, apart} {
+		failed = errors.Join(failed, ip("link", "add", bridge, "up", "type", "bridge"))
 	}
+	failed = errors.Join(failed, ip("addr", "add", fmt.Sprintf("10.%d.1.254/24", w.octet), "dev", client))
 	for i := range w.nodes {
 		ns := w.namespace(i)
-		steps = append(steps, []string{"netns", "add", ns}, []string{"-n", ns, "link", "set", "lo", "up"})
-		for _, l := range []struct{ port, bridge, inside string }{{w.port(i, "c"), client, "client"}, {w.port(i, "p"), peers, "peers"}} {
-			steps = append(steps,
-				[]string{"link", "add", l.port, "type", "veth", "peer", "name", l.inside, "netns", ns},
-				[]string{"link", "set", l.port, "master", l.bridge, "up"},
-				[]string{"-n", ns, "link", "set", l.inside, "up"})
+		failed = errors.Join(failed, ip("netns", "add", ns), ip("link", "add", w.port(i, "c"), "type", "veth", "peer", "name", "client", "netns", ns))
+		if roundTrip > 0 {
+			failed = errors.Join(failed, w.layDistant(i, roundTrip))
+		} else {
+			failed = errors.Join(failed, ip("link", "add", w.port(i, "p"), "type", "veth", "peer", "name", "peers", "netns", ns))
 		}
-		steps = append(steps, []string{"-n", ns, "addr", "add", w.clientIP(i) + "/24", "dev", "client"})
-	}
-	for _, s := range steps {
-		if err := ip(s...); err != nil {
-			return err
+		for _, link := range []string{"lo", "client", "peers"} {
+			failed = errors.Join(failed, ip("-n", ns, "link", "set", link, "up"))
 		}
+		failed = errors.Join(failed,
+			ip("link", "set", w.port(i, "c"), "master", client, "up"),
+			ip("link", "set", w.port(i, "p"), "master", peers, "up"),
+			ip("-n", ns, "addr", "add", w.clientIP(i)+"/24", "dev", "client"))
 	}
-	return nil
+	return failed
 }
 
 // close removes everything, in any state; what is not there is passed over.
 func (w *network) close() {
+	for _, tap := range w.taps {
+		_ = tap.Close()
+	}
 	for i := range w.nodes {
 		_ = ip("link", "del", w.port(i, "c"))
 		_ = ip("link", "del", w.port(i, "p"))
@@ -175,9 +180,20 @@ func (w *network) mute(from, to int, cut bool) error {
 
 // reaches reports whether node from can open a connection to an address.
 func (w *network) reaches(from int, addr string) bool {
+	_, err := w.connect(from, addr)
+	return err == nil
+}
+
+// connect returns how long node from takes to open a connection to an address.
+func (w *network) connect(from int, addr string) (time.Duration, error) {
 	host, port, _ := strings.Cut(addr, ":")
-	argv := append(w.within(from), "timeout", "1", "bash", "-c", "exec 3<>/dev/tcp/"+host+"/"+port)
-	return exec.Command(argv[0], argv[1:]...).Run() == nil
+	script := "began=${EPOCHREALTIME//[.,]}; exec 3<>/dev/tcp/" + host + "/" + port + " && printf %dus $((${EPOCHREALTIME//[.,]} - began))"
+	argv := append(w.within(from), "timeout", "1", "bash", "-c", script)
+	took, err := exec.Command(argv[0], argv[1:]...).Output()
+	if err != nil {
+		return 0, err
+	}
+	return time.ParseDuration(string(took))
 }
 
 func ip(args ...string) error {

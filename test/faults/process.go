@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/child"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/slowdisk"
 )
 
 // process is one server process with its data folder; it may be started again
@@ -25,8 +26,9 @@ type process struct {
 	env     []string
 	dir     string // data folder
 	logPath string
-	http    string // base URL, reached by clients
-	admin   string // base URL
+	http    string         // base URL, reached by clients
+	admin   string         // base URL
+	disk    *slowdisk.Disk // nil: its syncs can't be delayed
 	// place returns the flags that may differ from one start to the next: the
 	// node's addresses and whom it is to join; nil: none.
 	place func() []string
@@ -66,11 +68,17 @@ func (n *process) launch(argv []string) error {
 	if n.release != "" && (n.older || !n.upgrades && n.starts%2 == 0) {
 		argv = released(argv, n.binary, n.release)
 	}
-	return n.Start(argv, n.env, n.logPath, func(err error) {
-		if n.surprise != nil {
-			n.surprise(n, err)
-		}
-	})
+	start := func() error {
+		return n.Start(argv, n.env, n.logPath, func(err error) {
+			if n.surprise != nil {
+				n.surprise(n, err)
+			}
+		})
+	}
+	if n.disk == nil || argv[0] == "strace" { // the disk's filter would take the syncs from strace's
+		return start()
+	}
+	return n.disk.Start(start)
 }
 
 // released returns a command line as it runs another release, which does not know the

@@ -42,10 +42,6 @@ type report struct {
 	Contracts *contractTally `json:"contracts,omitempty"`
 	Jobs      *jobTally      `json:"jobs,omitempty"`
 
-	// StuckDisk counts nodes that ended because the machine's disk took more
-	// than two seconds for a write, as they must, and were started again.
-	StuckDisk int64 `json:"stuck_disk_exits"`
-
 	Pools      int `json:"pools"`
 	Operations int `json:"operations_checked"`
 
@@ -54,6 +50,8 @@ type report struct {
 	// Idle lists the kinds that were to be injected and never took effect.
 	Idle      []string `json:"faults_never_effective"`
 	Elections int64    `json:"elections"`
+	// FormedSeconds is the time from the first start until every group had a leader and all of its voters.
+	FormedSeconds float64 `json:"formed_seconds"`
 	// Longest is the longest time in which a group acknowledged no write, in
 	// milliseconds, by the kind of the latest fault.
 	Longest map[string]float64 `json:"longest_without_service_ms"`
@@ -164,8 +162,8 @@ func (r *report) print(w io.Writer) {
 	if len(r.Idle) > 0 {
 		p("             never took effect: %s", strings.Join(r.Idle, ", "))
 	}
-	p("elections    %d · nodes that ended over a stuck disk %d", r.Elections, r.StuckDisk)
-	for _, fault := range []string{"kill", "pause", "drain", "drain-wait", "isolate", "one-way"} {
+	p("elections    %d · the cluster formed in %.1f s", r.Elections, r.FormedSeconds)
+	for _, fault := range []string{"kill", "pause", "drain", "drain-wait", "isolate", "one-way", "hang", "disks"} {
 		if all := r.outagesOf(fault); len(all) > 0 {
 			p("unavailable  after %-11s median %4.0f ms · p99 %4.0f ms · worst %4.0f ms (n = %d)", fault+":", percentile(all, 50), percentile(all, 99), all[len(all)-1], len(all))
 		}

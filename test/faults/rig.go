@@ -20,6 +20,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/slowdisk"
 )
 
 const (
@@ -48,21 +49,21 @@ type rigConfig struct {
 	network *network
 	secure  bool // secures the cluster on loopback, too
 	found   *findings
+	conditions
+	// slowable starts the nodes on disks that can be slowed down.
+	slowable bool
 }
 
 // rig is a cluster of real processes.
 type rig struct {
-	added int // license groups, beyond those that the cluster was formed with
-	cfg   rigConfig
-	nodes []*process
-	op    *operator
-	gate  *gateway
-	ca    string // path of the CA's certificate; empty: plain
-	trust trust
-	// stuckDisk counts processes that gave up a disk which stood still.
-	stuckDisk atomic.Int64
+	added     int // license groups, beyond those that the cluster was formed with
+	cfg       rigConfig
+	nodes     []*process
+	op        *operator
+	gate      *gateway
+	ca        string // path of the CA's certificate; empty: plain
+	trust     trust
 	surprises atomic.Int64
-	disk      *diskWatch
 	closed    atomic.Bool
 
 	mu    sync.Mutex
@@ -83,7 +84,6 @@ func newRig(cfg rigConfig) (*rig, error) {
 	if err := r.layOut(); err != nil {
 		return nil, err
 	}
-	r.disk = watchDisk(cfg.dir)
 	r.gate = newGateway(rigDomain, r.nodes, tlsConfig)
 	return r, nil
 }
@@ -105,7 +105,14 @@ func (r *rig) layOut() error {
 		if err := r.moveTo(i, at); err != nil {
 			return err
 		}
-		r.nodes = append(r.nodes, r.newProcess(i, net.JoinHostPort(client, ports[0]), net.JoinHostPort(client, ports[1])))
+		p := r.newProcess(i, net.JoinHostPort(client, ports[0]), net.JoinHostPort(client, ports[1]))
+		if r.cfg.slowable {
+			if p.disk, err = slowdisk.New(); err != nil {
+				return err
+			}
+			p.disk.SetDelay(r.cfg.syncOf(i))
+		}
+		r.nodes = append(r.nodes, p)
 	}
 	return nil
 }
@@ -128,6 +135,9 @@ func (r *rig) newProcess(i int, edge, admin string) *process {
 		argv = append(argv, "--join-token-file", r.tokenFile())
 	} else {
 		argv = append(argv, "--join-token", joinToken)
+	}
+	if r.cfg.wrongClock && i == wrongClockAt {
+		argv = append(argv, "--clock-offset", wrongClockBy.String())
 	}
 	scheme := "http://"
 	if !r.cfg.secured() {
@@ -152,21 +162,13 @@ func (r *rig) backupDir() string          { return filepath.Join(r.cfg.dir, "bac
 func (r *rig) mailDir() string            { return filepath.Join(r.cfg.dir, "mail") }
 func (r *rig) certDir() string            { return filepath.Join(r.cfg.dir, "certs") }
 
-// stuckDisk is the complaint of a node whose disk does not finish a write: where
-// that is so, ending is right, and being started again is what it may expect.
-const stuckDisk = "the disk is stuck"
-
 // surprisesMended bounds how often nodes that ended by themselves are started
 // again, as a supervisor would.
 const surprisesMended = 100
 
 // surprised records a process that ended by itself, and starts it again.
 func (r *rig) surprised(n *process, err error) {
-	if n.complained(stuckDisk) && r.disk.wasStuck() {
-		r.stuckDisk.Add(1)
-	} else {
-		r.cfg.found.add(flawExit, "%s ended by itself: %v\n%s", n.id, err, n.logTail(12))
-	}
+	r.cfg.found.add(flawExit, "%s ended by itself: %v\n%s", n.id, err, n.logTail(12))
 	if r.surprises.Add(1) > surprisesMended {
 		return
 	}
@@ -328,13 +330,15 @@ func (r *rig) terms(ctx context.Context) (uint64, error) {
 // close ends every process of the rig.
 func (r *rig) close() {
 	r.closed.Store(true)
-	r.disk.close()
 	var wg sync.WaitGroup
 	for _, n := range r.nodes {
 		wg.Add(1)
 		go func() {
 			defer wg.Done()
 			n.End()
+			if n.disk != nil {
+				n.disk.Close()
+			}
 		}()
 	}
 	wg.Wait()

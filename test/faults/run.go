@@ -44,6 +44,7 @@ type options struct {
 	control     bool
 	only        string
 	upgrade     bool
+	conditions
 }
 
 // snapshotEntries makes replicas take and install snapshots within a short run.
@@ -111,6 +112,7 @@ func sourceFolder() (string, error) {
 // open starts the cluster and its tenants.
 func (f *faultRun) open(ctx context.Context, binary string, pools int) error {
 	cfg := rigConfig{dir: f.dir, binary: binary, release: f.opt.release, upgrade: f.opt.upgrade, nodes: f.opt.nodes, founders: f.opt.nodes, groups: f.opt.groups, secure: f.opt.secure, found: f.found, flags: []string{"--snapshot-entries", snapshotEntries}}
+	cfg.conditions, cfg.slowable = f.opt.conditions, f.opt.disk
 	if f.opt.noSnapshots {
 		cfg.flags = nil
 	}
@@ -123,7 +125,7 @@ func (f *faultRun) open(ctx context.Context, binary string, pools int) error {
 	var err error
 	if f.opt.netns {
 		cfg.nodes = max(cfg.nodes, 4) // two on each side of a cut
-		if f.network, err = newNetwork(cfg.nodes); err != nil {
+		if f.network, err = newNetwork(cfg.nodes, f.opt.roundTrip); err != nil {
 			return err
 		}
 		cfg.network = f.network
@@ -131,13 +133,15 @@ func (f *faultRun) open(ctx context.Context, binary string, pools int) error {
 	if f.rig, err = newRig(cfg); err != nil {
 		return err
 	}
+	began := time.Now()
 	if err := f.rig.start(ctx); err != nil {
 		return err
 	}
+	f.report.FormedSeconds = time.Since(began).Seconds()
 	// Two tenants for each group, and a pool more each for the prober.
 	count := 2 * f.opt.groups
 	for i := range count {
-		spec := tenantSpec{fmt.Sprintf("tenant-%c", 'a'+i%26), entitlements[i%len(entitlements)], 1 + (pools+count-1)/count}
+		spec := tenantSpec{fmt.Sprintf("tenant-%d", i+1), entitlements[i%len(entitlements)], 1 + (pools+count-1)/count}
 		t, err := f.rig.createTenant(ctx, spec)
 		if err != nil {
 			return err
@@ -254,8 +258,14 @@ func (f *faultRun) kinds() []faultKind {
 		return upgradeSteps
 	}
 	kinds := slices.Concat(faultKinds, addressKinds, clockKinds, restartKinds)
+	if !f.opt.wrongClock { // with a second one, no clock need be right
+		kinds = append(kinds, skewKinds...)
+	}
 	if f.opt.release == "" { // the one before knows nothing of them
 		kinds = slices.Concat(kinds, memberKinds, moveKinds, damageKinds)
+		if f.opt.disk {
+			kinds = append(kinds, slowKinds...)
+		}
 		if f.rig.cfg.secured() {
 			kinds = append(kinds, keyKinds...)
 		}
@@ -353,7 +363,6 @@ func (f *faultRun) judge(ctx context.Context, months []string) {
 		f.judgeContracts()
 		f.judgeJobs(ctx, months)
 	}
-	f.report.StuckDisk = f.rig.stuckDisk.Load()
 	if f.report.Granted = f.work.tally.granted.Load(); f.report.Granted == 0 {
 		f.found.add(flawNoFault, "nothing was granted: the run tested nothing")
 	}

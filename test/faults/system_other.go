@@ -12,3 +12,4 @@ var errNeedsLinux = errors.New("network faults need Linux")
 func unshareNetwork() error { return errNeedsLinux }
 
 func openTun(string) (*os.File, error) { return nil, errNeedsLinux }
+func openTap(string) (*os.File, error) { return nil, errNeedsLinux }
