@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"net"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -120,8 +121,8 @@ func (t cappedTransport) cap(args *raft.AppendEntriesRequest) error {
 
 // AppendEntries implements raft.Transport. After each failure Raft doubles its wait before it
 // replicates to the peer again, up to 10 s. The peer would lag for that long after a partition
-// has healed, or after a restarted node has opened its groups. Retrying for unreachPatience
-// keeps the failures few. Heartbeats fail immediately, since Raft never delays them by more
+// has healed, a pause of its disk has ended, or a restarted node has opened its groups. Retrying for
+// unreachPatience keeps the failures few. Heartbeats fail immediately, since Raft never delays them by more
 // than half of a leader's timeout.
 func (t cappedTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if isHeartbeat(args) {
@@ -135,7 +136,7 @@ func (t cappedTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 		if err == nil && !resp.Success {
 			resp.Success, err = t.continueAtItsEnd(id, target, args, resp)
 		}
-		if err == nil || !unreached(err) || !t.log.Leads() || time.Since(began) > unreachPatience {
+		if err == nil || !unreached(err) && !unanswered(err) || !t.log.Leads() || time.Since(began) > unreachPatience {
 			return err
 		}
 		select {
@@ -151,6 +152,13 @@ func unreached(err error) bool {
 	var network net.Error
 	return errors.As(err, &network) || errors.Is(err, errNoReplica) || errors.Is(err, errNoAddress) ||
 		errors.Is(err, errOtherNode) || errors.Is(err, errOtherTime)
+}
+
+// unanswered reports whether a peer has got a call, and has not answered in time. Raft's codec wraps that error
+// without an Unwrap.
+func unanswered(err error) bool {
+	var codec interface{ Cause() error }
+	return errors.As(err, &codec) && errors.Is(codec.Cause(), os.ErrDeadlineExceeded)
 }
 
 // isHeartbeat is Raft's own test for the calls that it handles outside its main goroutine.

@@ -48,7 +48,6 @@ func TestNothingShowsBeforeTheLeadersOwnDiskHasIt(t *testing.T) {
 	}
 	r.change = func(c *cluster.Config) {
 		c.Tuning.FS = errorfs.Wrap(vfs.Default, disks[c.NodeID])
-		c.Tuning.LogWriteLimit = time.Minute
 	}
 	r.start(r.names...)
 	r.ready(r.names...)

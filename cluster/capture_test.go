@@ -214,9 +214,10 @@ func TestHowFarAStoppedNodeHasCome(t *testing.T) {
 	require.ErrorContains(t, stopped.Succeed("new"), "has nothing of group [4]")
 
 	stopped.Missing, stopped.placed.Groups = nil, stopped.placed.Groups[:2]
-	require.NoError(t, stopped.stable.Group(0).Set(raftlog.KeyCurrentTerm, []byte{1}))
-	require.ErrorContains(t, stopped.Succeed("new"), "group 0: ")
-	require.NoError(t, errors.Join(stopped.stable.Group(0).SetUint64(raftlog.KeyCurrentTerm, 2), stopped.stable.Group(1).SetUint64(raftlog.KeyCurrentTerm, 5)))
+	for id, term := range []uint64{2, 5} {
+		stable := failureless(stopped.stable.Group(GroupID(id)))
+		require.NoError(t, errors.Join(stable.SetUint64(raftlog.KeyCurrentTerm, term), stable.Sync()))
+	}
 	require.NoError(t, stopped.logs.Group(3).StoreLogs(logtest.Entries(2, 3, 1))) // below its snapshot
 	require.NoError(t, stopped.Succeed("new"))
 	for id, want := range [][2]uint64{{7, 3}, {8, 5}, {9, 1}, {10, 1}} {

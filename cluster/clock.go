@@ -1,8 +1,7 @@
 package cluster
 
 import (
-	"context"
-	"encoding/binary"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -54,74 +53,92 @@ func (c *clock) doubted() time.Duration {
 	return c.doubt
 }
 
-// settle adopts the wall clock's time after a jump that others confirm or that has lasted for
-// patience. It reports whether it did.
-func (c *clock) settle(confirmed bool) bool {
+// lasted reports whether the jump in doubt has lasted for patience.
+func (c *clock) lasted() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.doubt == 0 || (!confirmed && time.Since(c.since) < c.patience) {
-		return false
-	}
+	return c.doubt != 0 && time.Since(c.since) >= c.patience
+}
+
+// settle adopts the wall clock's time.
+func (c *clock) settle() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	c.doubt, c.looked, c.showed = 0, time.Now(), c.wall()
-	return true
 }
 
 // clockGuard compares this node's clock with those of the others. A node neither stamps
 // entries nor leads if its clock is further than limit from the median, or has not been
 // compared yet: a single fast leader would expire leases early, and then the machines' time
-// would stand still until the others caught up. If half of the clocks disagree with the other
-// half, nobody knows which are right, and all abstain.
+// would stand still until the others caught up.
+//
+// If half of the clocks disagree with the other half, as after one of three nodes has stopped, the previous verdict
+// stands. A node that has none, because it has restarted or its clock has jumped, goes by that of a peer. If
+// nobody has one, all abstain.
 type clockGuard struct {
 	limit time.Duration
 	// alone is true if this node is the only founder of its cluster: it may have nothing to compare with.
 	alone atomic.Bool
 
 	off, compared atomic.Bool
+	jumped        atomic.Bool // since the last comparison
 
 	mu sync.Mutex
-	// offsets is how far each peer's clock is ahead of ours, as last measured, and middle how
-	// far their median is, ours included.
-	offsets map[string]time.Duration
+	// peers has each peer's clock as last measured, and middle is how far the right time is ahead of ours.
+	peers   map[string]condition
 	middle  time.Duration
-	split   bool // half of the clocks disagree with the other half
+	decided bool // middle is from a majority of clocks, now or earlier
+	tied    bool // see ClockState
 }
 
 // ok reports whether this node may stamp entries.
 func (c *clockGuard) ok() bool {
-	return !c.off.Load() && (c.compared.Load() || c.alone.Load())
+	return !c.off.Load() && !c.jumped.Load() && (c.compared.Load() || c.alone.Load())
 }
 
 // right reports whether a peer's clock was correct when last measured.
-func (c *clockGuard) right(peer string) bool {
+func (c *clockGuard) right(id string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	offset, measured := c.offsets[peer]
-	return measured && !c.split && (offset-c.middle).Abs() <= c.limit
+	peer, measured := c.peers[id]
+	return measured && c.decided && (peer.offset-c.middle).Abs() <= c.limit
 }
 
-// undecided reports whether half of the clocks disagree with the other half, so that no node leads.
-func (c *clockGuard) undecided() bool {
+// state returns the verdict on this node's clock.
+func (c *clockGuard) state() ClockState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.split
+	return ClockState{Ahead: -c.middle, Off: c.off.Load(), Tied: c.tied}
 }
 
-// ahead returns how far this node's clock is ahead of the median.
-func (c *clockGuard) ahead() time.Duration {
+// known returns how far this node's clock is ahead of the right time; nil: that has not been decided.
+func (c *clockGuard) known() *time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return -c.middle
+	if !c.decided {
+		return nil
+	}
+	return new(-c.middle)
+}
+
+// forget drops the verdict, before the clock jumps.
+func (c *clockGuard) forget() {
+	c.jumped.Store(true)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.decided = false
 }
 
 // update evaluates a round of measurements. If nobody answered, the previous result stands: a
 // leader without peers commits nothing anyway.
-func (c *clockGuard) update(offsets map[string]time.Duration) {
-	if len(offsets) == 0 {
+func (c *clockGuard) update(peers map[string]condition) {
+	defer c.jumped.Store(false)
+	if len(peers) == 0 {
 		return
 	}
 	all := []time.Duration{0} // our own
-	for _, offset := range offsets {
-		all = append(all, offset)
+	for _, peer := range peers {
+		all = append(all, peer.offset)
 	}
 	slices.Sort(all)
 	lower, middle := all[(len(all)-1)/2], all[len(all)/2]
@@ -130,44 +147,34 @@ func (c *clockGuard) update(offsets map[string]time.Duration) {
 		middle = lower
 	}
 	c.mu.Lock()
-	c.offsets, c.middle, c.split = offsets, middle, split
-	c.mu.Unlock()
-	c.off.Store(middle.Abs() > c.limit)
+	defer c.mu.Unlock()
+	c.peers = peers
+	if split {
+		c.breakTie(middle)
+	} else {
+		c.middle, c.decided, c.tied = middle, true, false
+	}
+	c.off.Store(!c.decided || c.middle.Abs() > c.limit)
 	c.compared.Store(true)
 }
 
-// ClockOffset returns how far this node's clock is ahead of the median, and whether that is
-// too far for it to lead.
-func (n *Node) ClockOffset() (ahead time.Duration, off bool) {
-	return n.guard.ahead(), n.guard.off.Load()
-}
-
-// watchClocks queries the peers' clocks until the node stops.
-func (n *Node) watchClocks() {
-	defer n.background.Done()
-	ticker := time.NewTicker(firstClockInterval)
-	defer ticker.Stop()
-	for {
-		offsets := n.measureClocks()
-		n.guard.update(offsets)
-		// From the wall clock's point of view: do most others agree with it?
-		n.settleClock(n.guard.off.Load() && (n.guard.ahead()+n.clock.doubted()).Abs() <= n.guard.limit)
-		if n.guard.compared.Load() {
-			ticker.Reset(clockInterval)
+// breakTie keeps this node's verdict, or adopts a peer's. Verdicts contradict each other if a clock has
+// drifted away during the tie. Each then stands, since the difference grows slowly. The caller holds mu.
+func (c *clockGuard) breakTie(otherHalf time.Duration) {
+	c.tied = false
+	for _, id := range slices.Sorted(maps.Keys(c.peers)) {
+		peer := c.peers[id]
+		if peer.Ahead == nil {
+			continue
 		}
-		select {
-		case <-n.ctx.Done():
-			return
-		case <-ticker.C:
+		theirs := peer.offset - *peer.Ahead
+		if !c.decided {
+			c.middle, c.decided = theirs, true
 		}
+		c.tied = c.tied || (theirs-c.middle).Abs() > c.limit
 	}
-}
-
-// settleClock adopts a clock jump that is confirmed or has lasted long enough.
-func (n *Node) settleClock(confirmed bool) {
-	if jump := n.clock.doubted(); jump != 0 && n.clock.settle(confirmed) {
-		n.log.Warn("this machine's clock has jumped, and its new time is taken over", "by", jump.Round(time.Millisecond).String())
-		n.resignAll() // leases get a fresh start: no time has passed for them
+	if !c.decided {
+		c.middle, c.tied = otherHalf, true
 	}
 }
 
@@ -181,37 +188,4 @@ func (n *Node) foundedWith(id string) bool {
 	}
 	_, ok := n.placed.Nodes[id]
 	return ok || slices.ContainsFunc(n.placed.Groups, func(g placedGroup) bool { return slices.Contains(g.Nodes, id) })
-}
-
-func (n *Node) measureClocks() map[string]time.Duration {
-	ctx, cancel := context.WithTimeout(n.ctx, clockInterval)
-	defer cancel()
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	offsets := map[string]time.Duration{}
-	for id, p := range n.alivePeers() {
-		if !n.foundedWith(id) {
-			continue
-		}
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
-			sent := n.clock.now()
-			start := time.Now()
-			b, err := p.call(ctx, methodClock, 0)
-			if err != nil || len(b) != 8 {
-				return
-			}
-			trip := time.Since(start)
-			if trip > n.guard.limit {
-				return // in transit for too long to be meaningful
-			}
-			theirs := time.UnixMicro(int64(binary.BigEndian.Uint64(b)))
-			mu.Lock()
-			offsets[id] = theirs.Sub(sent.Add(trip / 2))
-			mu.Unlock()
-		}()
-	}
-	wg.Wait()
-	return offsets
 }

@@ -41,7 +41,7 @@ func TestClockGuardGoesByTheMiddle(t *testing.T) {
 		for i, o := range c.offsets {
 			offsets[fmt.Sprint(i)] = o
 		}
-		g.update(offsets)
+		g.update(clocksAt(offsets))
 		require.Equal(t, c.ok, g.ok(), "%v", c.offsets)
 		g.update(nil)
 		require.Equal(t, c.ok, g.ok(), "the last comparison stands where nobody answers")
@@ -51,12 +51,12 @@ func TestClockGuardGoesByTheMiddle(t *testing.T) {
 	require.True(t, alone.ok())
 
 	g := clockGuard{limit: s / 2}
-	g.update(map[string]time.Duration{"right": -2 * s, "behind": -4 * s})
-	require.Equal(t, 2*s, g.ahead())
+	g.update(clocksAt(map[string]time.Duration{"right": -2 * s, "behind": -4 * s}))
+	require.Equal(t, 2*s, g.state().Ahead)
 	require.True(t, g.right("right"))
 	require.False(t, g.right("behind"))
 	require.False(t, g.right("silent"))
-	g.update(map[string]time.Duration{"same": 0, "as far as is allowed": s / 2, "farther": -s/2 - 1})
+	g.update(clocksAt(map[string]time.Duration{"same": 0, "as far as is allowed": s / 2, "farther": -s/2 - 1}))
 	require.True(t, g.right("as far as is allowed"))
 	require.False(t, g.right("farther"))
 }
@@ -75,7 +75,7 @@ func TestClockDoubtsAJump(t *testing.T) {
 			for range 50 {
 				time.Sleep(time.Second)
 				right()
-				require.False(t, c.settle(false))
+				require.False(t, c.lasted())
 			}
 			jump = 0
 			right()
@@ -84,12 +84,13 @@ func TestClockDoubtsAJump(t *testing.T) {
 		jump = time.Hour
 		right()
 		time.Sleep(time.Second)
-		require.True(t, c.settle(true), "others confirm it")
+		c.settle() // others confirm it
 		require.Equal(t, wall(), c.now())
 		jump = 0
 		require.WithinDuration(t, time.Now().Add(time.Hour), c.now(), time.Second/2)
 		time.Sleep(time.Minute)
-		require.True(t, c.settle(false), "it has lasted")
+		require.True(t, c.lasted())
+		c.settle()
 		require.Equal(t, wall(), c.now())
 	})
 }
@@ -109,27 +110,92 @@ func TestClockDoubtsAClockThatIsSet(t *testing.T) {
 	require.InDelta(t, time.Hour, c.doubted(), float64(time.Second))
 }
 
-// If half of the clocks disagree with the other half, no node trusts another's clock enough to
-// hand over a group.
-func TestOfTwoClocksNoneIsRight(t *testing.T) {
-	g := clockGuard{limit: time.Second / 2}
-	g.update(map[string]time.Duration{"other": 2 * time.Second})
-	require.False(t, g.ok())
-	require.False(t, g.right("other"))
-	g.update(map[string]time.Duration{"other": time.Second / 2})
-	require.True(t, g.right("other"))
-	g.update(map[string]time.Duration{"near": 0, "far": 2 * time.Second, "as far": 2 * time.Second})
-	require.False(t, g.ok())
-	for _, peer := range []string{"near", "far", "as far"} {
-		require.False(t, g.right(peer), peer)
+// clocksAt returns peers that know nothing about their clocks, which are so far ahead.
+func clocksAt(offsets map[string]time.Duration) map[string]condition {
+	peers := map[string]condition{}
+	for id, offset := range offsets {
+		peers[id] = condition{offset: offset}
 	}
+	return peers
+}
+
+func TestWhoWinsATieOfClocks(t *testing.T) {
+	const s = time.Second
+	type verdict struct {
+		own       ClockState
+		peerRight bool
+	}
+	for name, c := range map[string]struct {
+		own, peers *time.Duration // how far ahead each was when three clocks were compared; nil: it doesn't know
+		want       verdict
+	}{
+		"this one was right":           {new(0 * s), new(2 * s), verdict{}},
+		"this one was wrong":           {new(-2 * s), new(0 * s), verdict{ClockState{Ahead: -2 * s, Off: true}, true}},
+		"the other has restarted":      {new(0 * s), nil, verdict{}},
+		"restarted beside a wrong one": {nil, new(2 * s), verdict{}},
+		"restarted beside a right one": {nil, new(0 * s), verdict{ClockState{Ahead: -2 * s, Off: true}, true}},
+		"restarted, and also wrong":    {nil, new(5 * s), verdict{ClockState{Ahead: 3 * s, Off: true}, false}},
+		"both have restarted":          {nil, nil, verdict{ClockState{Ahead: -2 * s, Off: true, Tied: true}, false}},
+		"they have drifted apart":      {new(0 * s), new(0 * s), verdict{ClockState{Tied: true}, false}},
+	} {
+		g := clockGuard{limit: s / 2}
+		if c.own != nil {
+			g.update(clocksAt(map[string]time.Duration{"n1": -*c.own, "n2": -*c.own}))
+		}
+		for range 2 {
+			g.update(map[string]condition{"n2": {offset: 2 * s, Ahead: c.peers}})
+			require.Equal(t, c.want, verdict{g.state(), g.right("n2")}, name)
+			require.Equal(t, !c.want.own.Off, g.ok(), name)
+		}
+		g.forget()
+		require.False(t, g.ok(), "%s: a clock that jumps is compared first", name)
+		g.update(map[string]condition{"n2": {offset: time.Hour}})
+		require.False(t, g.ok(), "%s: the verdict was about its old time", name)
+	}
+}
+
+// One clock is wrong, and one node stops. The two that remain may restart, one at a time.
+func TestWrongClockAndStoppedNode(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) {
+			if c.NodeID == "n3" {
+				c.Now = func() time.Time { return time.Now().Add(time.Second) }
+			}
+		}
+		nodes := s.form(3)
+		s.pass(clockInterval)
+		s.stop(nodes[0])
+		for _, restarts := range []int{2, 1, -1} {
+			s.pass(2 * clockInterval)
+			s.until("the right clock leads", func() bool { return nodes[1].Leads(0) && nodes[1].Leads(1) })
+			s.propose(nodes[1], "a")
+			require.Equal(t, time.Now().UnixMilli(), nodes[1].journal(1).now().Stamp)
+			require.Equal(t, ClockState{}, nodes[1].fit.Clock())
+			require.Equal(t, ClockState{Ahead: time.Second, Off: true}, nodes[2].fit.Clock())
+			require.NoError(t, nodes[2].CheckRoutes())
+			if restarts >= 0 {
+				s.stop(nodes[restarts])
+				nodes[restarts] = s.start(nodes[restarts].name)
+			}
+		}
+
+		s.stop(nodes[1])
+		s.stop(nodes[2])
+		n2, n3 := s.start("n2"), s.start("n3")
+		s.until("one is elected", func() bool { return n2.group(1) != nil && n2.group(1).raft.Leader() != "" })
+		s.pass(2 * clockInterval)
+		for _, n := range []*simNode{n2, n3} {
+			require.Empty(t, n.Groups(t.Context())[1].Leader, "nobody knows which clock is right, and the status says so")
+			require.Error(t, n.CheckRoutes())
+		}
+	})
 }
 
 func TestSmallestJumpThatIsDoubted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var set time.Duration
 		c := newClock(func() time.Time { return time.Now().Add(set) }, time.Second, time.Minute)
-		require.False(t, c.settle(true), "there is nothing to settle")
+		require.False(t, c.lasted(), "there is nothing to settle")
 		for _, step := range []struct{ set, doubted time.Duration }{{time.Second, 0}, {2*time.Second + 1, time.Second + 1}, {0, 0}, {time.Hour, time.Hour}, {time.Second, 0}} {
 			set = step.set
 			c.now()
@@ -155,7 +221,7 @@ func TestHowClocksAreMeasured(t *testing.T) {
 			})
 		}
 		s.scripted("odd", methodClock, func(GroupID, []byte) ([]byte, error) { return make([]byte, 9), nil })
-		require.Equal(t, map[string]time.Duration{"near": time.Second, "far": time.Second}, n.measureClocks())
+		require.Equal(t, clocksAt(map[string]time.Duration{"near": time.Second, "far": time.Second}), n.fit.ask())
 	})
 }
 
@@ -170,11 +236,11 @@ func TestHowOftenClocksAreMeasured(t *testing.T) {
 			}
 			return clockShows(0), nil
 		})
-		n.begin(n.watchClocks)
+		n.begin(n.fit.watch)
 		s.pass(499 * time.Millisecond)
-		require.Equal(t, []any{int32(10), false}, []any{asked.Load(), n.guard.ok()})
+		require.Equal(t, []any{int32(10), false}, []any{asked.Load(), n.fit.clock.ok()})
 		s.pass(4001 * time.Millisecond)
-		require.Equal(t, []any{int32(13), true}, []any{asked.Load(), n.guard.ok()})
+		require.Equal(t, []any{int32(13), true}, []any{asked.Load(), n.fit.clock.ok()})
 	})
 }
 
@@ -200,13 +266,13 @@ func TestLoneNodeBelievesAJumpThatLasts(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		s.change = func(c *Config) { c.Tuning.ClockPatience = time.Second }
 		n := s.lone()
-		n.begin(n.pulse)
+		n.begin(n.pulse, n.fit.watch)
 		s.pass(0)
 		n.skew.Store(int64(time.Hour))
 		n.clock.now()
 		s.pass(time.Second - 1)
 		require.Equal(t, 1, n.journal(1).now().Leads)
-		s.pass(1)
+		s.pass(1 + TickInterval)
 		require.Equal(t, []int{2, 1}, []int{n.journal(1).now().Leads, n.said(`its new time is taken over" by=1h0m0s`)})
 	})
 }

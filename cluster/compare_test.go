@@ -194,10 +194,11 @@ func TestNoMajorityAgrees(t *testing.T) {
 func TestOneOldCopyCatchesUp(t *testing.T) {
 	t.Parallel()
 	c := newCopied(t)
+	order := []string{"n3", "n1", "n2"} // no entry is committed that only n3 and one other have
 	for _, commands := range []int{8, 300} {
-		sum := c.live(c.names, fmt.Sprint("late", commands, "-"), commands, 2)
+		sum := c.live(order, fmt.Sprint("late", commands, "-"), commands, 2)
 		c.putBack("n3")
-		require.Equal(t, sum+1, c.live(c.names, fmt.Sprint("next", commands), 1, 1))
+		require.Equal(t, sum+1, c.live(order, fmt.Sprint("next", commands), 1, 1))
 	}
 	require.Empty(t, c.ended())
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -40,74 +39,99 @@ func (d *diskFault) MaybeError(op errorfs.Op) error {
 // String implements errorfs.Injector.
 func (d *diskFault) String() string { return "armed disk" }
 
-// A log write that fails or hangs ends the node: hashicorp/raft would continue as if it had
-// been written, or keep a stuck leader in office.
+// A log write that fails ends the node: hashicorp/raft would continue as if it had been written.
 func TestNodeWhoseLogCannotBeWrittenEnds(t *testing.T) {
-	stuck := make(chan struct{})
-	defer close(stuck)
-	for name, injector := range map[string]func(d *diskFault) errorfs.Injector{
-		"error": func(d *diskFault) errorfs.Injector { return d },
-		"hang":  func(d *diskFault) errorfs.Injector { return hangingDisk{d, stuck} },
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := newRig(t, 1)
-			disk := &diskFault{}
-			r.change = func(c *cluster.Config) { c.Tuning.FS = errorfs.Wrap(vfs.Default, injector(disk)) }
-			r.start("n1")
-			r.ready("n1")
-			r.propose("n1", 1, add("a", 1))
-			n := r.nodes["n1"]
-			disk.set(true)
-			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-			defer cancel()
-			_, err := n.Propose(ctx, 1, add("b", 1))
-			require.ErrorIs(t, err, cluster.ErrOutcomeUnknown)
-			require.Eventually(t, func() bool {
-				r.mu.Lock()
-				defer r.mu.Unlock()
-				return r.fatal["n1"] != nil
-			}, 20*time.Second, 10*time.Millisecond)
-			// The process would have exited; here the node is left behind.
-			delete(r.nodes, "n1")
-		})
-	}
-}
-
-// A leader that hangs before the write itself, for instance while it creates the next log
-// file, also ends.
-func TestNodeWhoseLogCannotBeRotatedEnds(t *testing.T) {
-	stuck := make(chan struct{}) // forever: the process would have exited
 	r := newRig(t, 1)
-	var armed atomic.Bool
-	r.change = func(c *cluster.Config) {
-		c.Tuning.FS = errorfs.Wrap(vfs.Default, errorfs.InjectorFunc(func(op errorfs.Op) error {
-			if armed.Load() && (op.Kind == errorfs.OpRename || op.Kind == errorfs.OpOpen) {
-				<-stuck
-			}
-			return nil
-		}))
-	}
+	disk := &diskFault{}
+	r.change = func(c *cluster.Config) { c.Tuning.FS = errorfs.Wrap(vfs.Default, disk) }
 	r.start("n1")
 	r.ready("n1")
 	r.propose("n1", 1, add("a", 1))
-	n := r.nodes["n1"]
-	armed.Store(true)
-	ended := func() bool {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		return r.fatal["n1"] != nil
+	disk.set(true)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_, err := r.nodes["n1"].Propose(ctx, 1, add("b", 1))
+	require.ErrorIs(t, err, cluster.ErrOutcomeUnknown)
+	require.Eventually(t, func() bool { return r.ended("n1") != nil }, 20*time.Second, 10*time.Millisecond)
+	delete(r.nodes, "n1") // the process would have exited; here the node is left behind
+}
+
+func (r *rig) ended(name string) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.fatal[name]
+}
+
+// startOnSlowDisks starts a rig, and returns a function that holds the syncs of some nodes' logs.
+func (r *rig) startOnSlowDisks() (hold func(names ...string) (release func())) {
+	disks := map[string]*slowDisk{}
+	for _, name := range r.names {
+		disks[name] = &slowDisk{}
 	}
-	large := make([]byte, 1<<20)
-	for i := 0; !ended() && i < 1000; i++ { // until the segment is full
-		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		_, err := n.Propose(ctx, 1, append(add(fmt.Sprint("b", i), 1), large...))
-		cancel()
-		if err != nil {
-			break
+	r.tuning.LogWriteLimit = time.Second
+	r.change = func(c *cluster.Config) { c.Tuning.FS = errorfs.Wrap(vfs.Default, disks[c.NodeID]) }
+	r.start(r.names...)
+	r.ready(r.names...)
+	r.propose("n1", 1, add("a", 1))
+	return func(names ...string) func() {
+		for _, name := range names {
+			disks[name].gate.Lock()
 		}
+		release := sync.OnceFunc(func() {
+			for _, name := range names {
+				disks[name].gate.Unlock()
+			}
+		})
+		r.t.Cleanup(release)
+		return release
 	}
-	require.Eventually(t, ended, 20*time.Second, 10*time.Millisecond)
-	delete(r.nodes, "n1")
+}
+
+func TestNodeWithAStuckDiskMakesWayAndEnds(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 3)
+	hold := r.startOnSlowDisks()
+	stuck := r.leader(1)
+	hold(stuck)
+	require.EqualValues(t, 2, r.propose(stuck, 1, add("b", 1)), "it forwards to its successor")
+	require.True(t, r.nodes[stuck].Fitness().Disk().Overdue)
+	require.EqualValues(t, 2, r.state(stuck, 1).Sum, "and reads from it")
+	require.Eventually(t, func() bool { return r.ended(stuck) != nil }, time.Minute, 10*time.Millisecond)
+	require.ErrorContains(t, r.ended(stuck), "the disk is stuck")
+}
+
+// A pause of all disks, or of the only one, ends no node. Nobody could renew a lease meanwhile, so they get a fresh start.
+func TestPauseOfAllDisks(t *testing.T) {
+	t.Parallel()
+	for _, size := range []int{1, 3} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			t.Parallel()
+			r := newRig(t, size)
+			r.tuning.ElectionTimeout = steadyTimeout
+			hold := r.startOnSlowDisks()
+			leader := r.nodes[r.leader(1)]
+			term, leads := leader.Term(1), r.state("n1", 1).Leads
+			release := hold(r.names...)
+			answers := make(chan error)
+			for _, id := range []string{"b", "c"} {
+				go func() {
+					_, err := leader.Propose(t.Context(), 1, add(id, 1))
+					answers <- err
+				}()
+				require.Eventually(t, func() bool { return leader.Fitness().Disk().Write > time.Second/2 }, time.Minute, time.Millisecond)
+			}
+			require.ErrorIs(t, <-answers, cluster.ErrNoLeader, "the second would be stamped after the pause, before the fresh start")
+			require.Empty(t, leader.Groups(t.Context())[1].Leader)
+			release()
+			require.NoError(t, <-answers)
+			require.EqualValues(t, 3, r.propose("n1", 1, add("c", 1)))
+			require.Equal(t, term, leader.Term(1))
+			require.Equal(t, leads+1, r.state("n1", 1).Leads)
+			for _, name := range r.names {
+				require.NoError(t, r.ended(name))
+			}
+		})
+	}
 }
 
 // hangingDisk blocks a write instead of failing it.

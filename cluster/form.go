@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
@@ -25,6 +26,8 @@ type placement struct {
 	// Late is set by the node itself if it joined after the formation, or rejoined without its
 	// data folder, or has deleted a replica. It must not vote based on the formation's configuration.
 	Late bool `json:"late,omitempty"`
+	// Format is the newest that all founders knew, and so the one that the cluster began with.
+	Format uint8 `json:"format,omitempty"`
 
 	// Revision and Folders are from the latest Placement.
 	Revision uint64            `json:"revision,omitempty"`
@@ -316,6 +319,9 @@ func (n *Node) formedPeers() []*peer {
 // coordinate forms the cluster if this node has the lowest id of at least BootstrapExpect
 // nodes that expect to form one. Each of them must first promise to join.
 func (n *Node) coordinate(ctx context.Context) error {
+	if len(n.cfg.Join) > 0 && !n.joined.Load() {
+		return nil // one of those addresses may belong to a cluster that exists
+	}
 	n.mu.Lock()
 	if n.cfg.BootstrapExpect == 0 || n.placed != nil {
 		n.mu.Unlock()
@@ -344,7 +350,9 @@ func (n *Node) coordinate(ctx context.Context) error {
 		return nil
 	}
 	formation := fmt.Sprintf("%s-%d", n.cfg.NodeID, n.clock.now().UnixMilli())
-	b, err := json.Marshal(place(formation, nodes, n.cfg.Groups, n.cfg.Replicas))
+	placed := place(formation, nodes, n.cfg.Groups, n.cfg.Replicas)
+	placed.Format = n.PresentFormat()
+	b, err := json.Marshal(placed)
 	if err != nil {
 		return err
 	}
@@ -479,24 +487,33 @@ func (n *Node) loadPlacement() error {
 func (n *Node) openGroups(p *placement) error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
+	if p.Format >= sharedVotesFormat {
+		n.stable.Share()
+	}
 	for _, id := range p.Dropping {
 		if err := n.finishDrop(id); err != nil {
 			return err
 		}
 	}
-	for _, g := range p.Groups {
+	open := func(g placedGroup) error {
 		if !g.isAt(n.cfg.NodeID) && !n.Stores(g.ID) {
-			continue
+			return nil
 		}
 		form := g.first()
 		if slices.Contains(g.Nodes, n.cfg.NodeID) && !p.Late && p.Revision == 0 {
 			form = p.servers(g.ID)
 		}
-		if err := n.host(g.ID, form, false); err != nil {
-			return err
-		}
+		return n.host(g.ID, form, false)
 	}
-	return nil
+	if err := open(p.Groups[0]); err != nil { // the others go by the directory's format
+		return err
+	}
+	var opening errgroup.Group
+	opening.SetLimit(openedAtOnce)
+	for _, g := range p.Groups[1:] {
+		opening.Go(func() error { return open(g) })
+	}
+	return opening.Wait()
 }
 
 // tend brings the groups that this node leads to their placement, and its own replicas. It reports whether

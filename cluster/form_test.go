@@ -78,12 +78,27 @@ func TestWhoFormsACluster(t *testing.T) {
 		for _, n := range []*simNode{n1, n2, n3} {
 			require.Equal(t, &placement{
 				ID: fmt.Sprint("n1-", time.Now().UnixMilli()), Nodes: map[string]string{"n1": "n1", "n2": "n2", "n3": "n3"}, Groups: []placedGroup{{ID: 0, Nodes: all}, {ID: 1, Nodes: all}},
+				Format: 2,
 			}, n.placed)
 		}
 		s.expect = 1
 		late := s.open("m")
 		require.NoError(t, late.coordinate(t.Context()))
 		require.Empty(t, late.promised, "there is a cluster already")
+	})
+}
+
+// A node that is added with a copy of the first node's settings must not found a second cluster.
+func TestNoFormationBeforeTheFirstRoundOfJoins(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.expect, s.change = 1, func(c *Config) { c.Join = []string{"127.0.0.1:9"} }
+		n := s.open("n2")
+		require.NoError(t, n.coordinate(t.Context()))
+		require.Empty(t, n.promised)
+		n.begin(n.keepJoining)
+		s.pass(0)
+		require.NoError(t, n.coordinate(t.Context()))
+		require.NotNil(t, n.placed, "nobody is there, as when a single node joins its own name")
 	})
 }
 
@@ -156,7 +171,7 @@ func TestWhatANodeSaysAboutItself(t *testing.T) {
 		born := time.Now().UnixMilli()
 		n := s.form(1)[0]
 		require.NoError(t, errors.Join(n.AdoptClusterID("one"), n.HoldFormat(true)))
-		n.Drain(true)
+		n.Fitness().Drain(true)
 		n.free.Store(0)
 		n.lookAtSpace()
 		delegate := (*gossipDelegate)(n.Node)
@@ -208,7 +223,7 @@ func TestWhomANodeMergesWith(t *testing.T) {
 			"than a cluster that exists":   {peer: gossipOf("n2", meta{Raft: "n2", Groups: 2}), formed: true},
 		} {
 			n.identity.ClusterID, n.placed, n.refused, n.members["n3"] = c.own, nil, nil, &member{gone: !c.company}
-			if n.guard.alone.Store(c.alone); c.formed {
+			if n.fit.clock.alone.Store(c.alone); c.formed {
 				n.placed = new(placement)
 			}
 			err := (*gossipDelegate)(n.Node).NotifyMerge([]*memberlist.Node{{Name: "stranger"}, gossipOf("n1", meta{Raft: "n1"}), c.peer})
@@ -221,7 +236,7 @@ func TestWhomANodeMergesWith(t *testing.T) {
 		}
 
 		n.identity.ClusterID = "a"
-		n.guard.alone.Store(true)
+		n.fit.clock.alone.Store(true)
 		for _, step := range []struct{ seconds, warnings int }{{10, 1}, {10, 1}, {11, 2}} {
 			s.pass(time.Duration(step.seconds) * time.Second)
 			require.Error(t, (*gossipDelegate)(n.Node).NotifyMerge([]*memberlist.Node{gossipOf("n2", meta{Raft: "n2", Cluster: "b"})}))
@@ -434,7 +449,7 @@ func TestDefaultTuning(t *testing.T) {
 	got.FS, got.Dial = nil, nil
 	require.Equal(t, Tuning{
 		ElectionTimeout: 200 * time.Millisecond, SnapshotBytes: 64 << 20, SegmentBytes: 16 << 20, SnapshotEntries: 1 << 20,
-		MaxClockOffset: 500 * time.Millisecond, ClockPatience: 2 * time.Minute, LogWriteLimit: 2 * time.Second, LeaderRest: time.Minute,
+		MaxClockOffset: 500 * time.Millisecond, ClockPatience: 2 * time.Minute, LogWriteLimit: time.Minute, LeaderRest: time.Minute,
 		LogPeriod: 6 * time.Hour,
 	}, got)
 }

@@ -8,6 +8,9 @@ import (
 // the log. So each node announces the newest format that it knows, and the machines use one that
 // all nodes know. The directory's machine has the cluster's format: every node has a replica.
 
+// sharedVotesFormat is the first in which groups share the writes of their votes.
+const sharedVotesFormat = 5
+
 // Format returns the format that the cluster uses, as far as this node has heard.
 func (n *Node) Format() uint8 {
 	g := n.directory.Load()

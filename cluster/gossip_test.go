@@ -155,7 +155,7 @@ func TestDescriptionChangesFromSeveralGoroutines(t *testing.T) {
 		for range 4 {
 			changes.Go(func() { assert.NoError(t, node.AdoptClusterID("c-1")) })
 		}
-		changes.Go(func() { node.Drain(drained) })
+		changes.Go(func() { node.Fitness().Drain(drained) })
 		changes.Wait()
 		require.Equal(t, drained, node.Members()[0].Drained, "round %d", round)
 	}

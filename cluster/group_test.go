@@ -85,7 +85,7 @@ func TestWhatALeaderTellsItsMachine(t *testing.T) {
 		require.Equal(t, now+100, j.now().Stamp, "it waits until the term is open again, and no longer")
 
 		s.pass(0)
-		n.guard.off.Store(true)
+		n.fit.clock.off.Store(true)
 		require.ErrorIs(t, failureOf(n.ProposeAll(t.Context(), 1, [][]byte{[]byte("stranger"), nil})), ErrNoLeader)
 		j.broken = io.ErrUnexpectedEOF
 		require.ErrorIs(t, failureOf(n.Query(t.Context(), 1, nil, ReadOptions{})), j.broken)
@@ -211,7 +211,7 @@ func TestStartUsesItsSettings(t *testing.T) {
 	}
 	require.NoError(t, read(key))
 	require.Error(t, read(nil), "the log is encrypted")
-	require.Equal(t, []time.Duration{time.Second, time.Second, time.Hour}, []time.Duration{n.guard.limit, n.clock.limit, n.clock.patience})
+	require.Equal(t, []time.Duration{time.Second, time.Second, time.Hour}, []time.Duration{n.fit.clock.limit, n.clock.limit, n.clock.patience})
 	require.GreaterOrEqual(t, n.born, began)
 	require.LessOrEqual(t, n.born, time.Now().UnixMilli())
 	require.Equal(t, os.ModeDir|0o700, failureless(os.Stat(n.cfg.DataDir)).Mode())

@@ -1,95 +1,49 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 )
 
-// A leader hands its group over when another replica is better placed to lead: when its node
-// is stopping or about to, its disk is short of space, its clock is off, or its replica is damaged.
+// A leader hands its group over when another replica has a smaller handicap (fitness.go), and to spread the work.
 
-// Drain makes this node hand over the groups that it leads, or comes to lead, until it is restarted or
-// Drain(false).
-func (n *Node) Drain(on bool) {
-	n.drained.Store(on)
-	n.tellMeta()
-}
-
-// handAllOver hands over leadership of all groups to successors that Raft chooses, or returns
-// when ctx ends.
-func (n *Node) handAllOver(ctx context.Context, groups []*group) {
-	var wg sync.WaitGroup
-	for _, g := range groups {
-		if g.raft.State() != raft.Leader {
-			continue
-		}
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
-			if err := g.raft.LeadershipTransfer().Error(); err != nil {
-				n.log.Debug("hand leadership over", "group", g.id, "err", err)
-			}
-		}()
-	}
-	done := make(chan struct{})
-	go func() { wg.Wait(); close(done) }()
-	select {
-	case <-done:
-	case <-ctx.Done():
-	}
-}
-
-// successor returns a voter of the group that is alive and fit, a different one each turn;
-// nil: there is none. fit is called with the node's mu held.
-func (g *group) successor(turn uint64, fit func(node string) bool) *raft.Server {
+// successors returns the group's other voters that are alive and have less than a handicap, the fittest
+// first. Groups prefer different ones among equals.
+func (g *group) successors(below handicap) []raft.Server {
 	future := g.raft.GetConfiguration()
 	if future.Error() != nil {
 		return nil // Raft is ending
 	}
-	n := g.node
-	n.mu.Lock()
-	defer n.mu.Unlock()
 	var found []raft.Server
+	handicaps := map[raft.ServerID]handicap{}
 	for _, server := range future.Configuration().Servers {
 		id := string(server.ID)
-		if m := n.members[id]; server.Suffrage == raft.Voter && id != n.cfg.NodeID && m != nil && !m.gone && fit(id) {
-			found = append(found, server)
+		if server.Suffrage != raft.Voter || id == g.node.cfg.NodeID || !g.node.present(id) {
+			continue
+		}
+		if h := g.node.fit.ofPeer(id); h < below {
+			found, handicaps[server.ID] = append(found, server), h
 		}
 	}
-	if len(found) == 0 {
-		return nil
+	if len(found) > 0 {
+		first := int(g.id) % len(found)
+		found = slices.Concat(found[first:], found[:first])
 	}
-	return &found[(uint64(g.id)+turn)%uint64(len(found))]
-}
-
-// mayLead reports whether another node would keep a leadership instead of handing it back. The caller holds n.mu.
-func (n *Node) mayLead(node string) bool {
-	m := n.members[node].meta
-	return !m.Drained && (!m.Low || n.space.low.Load())
-}
-
-// unfit says why this replica is to leave leading to another; empty: there is no reason.
-func (g *group) unfit() string {
-	switch {
-	case g.node.drained.Load():
-		return "this node is drained"
-	case g.node.damage.of(g.id) != "":
-		return "this replica is damaged"
-	case g.yielding.Load():
-		return "this replica is to be rebuilt"
-	}
-	return ""
+	slices.SortStableFunc(found, func(a, b raft.Server) int { return cmp.Compare(handicaps[a.ID], handicaps[b.ID]) })
+	return found
 }
 
 // mostBehind is how many entries a successor may have left to apply. As a leader it answers nothing before that.
 const mostBehind = 16
 
-var errUnfit = errors.New("the successor is damaged or halted")
+var errUnfit = errors.New("the successor is damaged, halted or stopping")
 
 // awaitSuccessor returns errUnfit, or ErrNotCaughtUp if another replica doesn't soon get to where this one is now.
 func (g *group) awaitSuccessor(node string) error {
@@ -98,7 +52,7 @@ func (g *group) awaitSuccessor(node string) error {
 	want := excess(g.apply.applied.Load(), mostBehind)
 	for {
 		switch r, answers := g.statusAt(ctx, node); {
-		case r.Damage != "" || r.Halt != nil:
+		case r.Damage != "" || r.Halt != nil || r.Stopping:
 			return errUnfit
 		case answers && r.Applied >= want:
 			return nil
@@ -111,16 +65,57 @@ func (g *group) awaitSuccessor(node string) error {
 	}
 }
 
-// handOver hands leadership to another replica that can take it. Until that one leads, this one continues with
-// what it can still do.
-func (g *group) handOver(to *raft.Server, why string) error {
-	if g.node.guard.ok() { // with a wrong clock it can do nothing, so any successor is better
-		if err := g.awaitSuccessor(string(to.ID)); err != nil {
-			return err
+// handOver hands leadership to the first of these replicas that can take it. Until that one leads, this one
+// continues with what it can still do.
+func (g *group) handOver(successors []raft.Server, why string) error {
+	err := ErrNoLeader
+	for _, to := range successors {
+		if err = g.awaitSuccessor(string(to.ID)); err == nil {
+			return g.transfer(to, why)
 		}
 	}
+	return err
+}
+
+// makeWay is handOver for a leader with a handicap. One that can't go on also accepts a replica that lags.
+func (g *group) makeWay(successors []raft.Server, h handicap) error {
+	err := g.handOver(successors, h.String())
+	if h >= wrongClock && errors.Is(err, ErrNotCaughtUp) {
+		return g.transfer(successors[len(successors)-1], h.String()) // the one that the error is about
+	}
+	return err
+}
+
+func (g *group) transfer(to raft.Server, why string) error {
 	g.node.log.Warn("handing leadership over", "group", g.id, "to", to.ID, "why", why)
 	return g.raft.LeadershipTransferToServer(to.ID, to.Address).Error()
+}
+
+// leaveOffice hands over the groups that this node leads, before it stops. It returns early if ctx ends.
+func (n *Node) leaveOffice(ctx context.Context) {
+	n.fit.stopping.Store(true)
+	var handovers sync.WaitGroup
+	for _, g := range n.localGroups() {
+		if g.raft.State() != raft.Leader {
+			continue
+		}
+		handovers.Go(func() {
+			if err := g.makeWay(g.successors(stoppingNode), stoppingNode); err != nil {
+				n.log.Debug("hand leadership over", "group", g.id, "err", err)
+				return
+			}
+			// The successor may still need this replica's vote.
+			for began := time.Now(); g.raft.Leader() == "" && ctx.Err() == nil && time.Since(began) < raftTimeout; {
+				time.Sleep(TickInterval / 20)
+			}
+		})
+	}
+	done := make(chan struct{})
+	go func() { handovers.Wait(); close(done) }()
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
 }
 
 // office remembers who leads the license groups, and since when all of them do.
@@ -151,11 +146,12 @@ func (n *Node) spreadLeaders() {
 		if g.id == 0 || !g.isLeader() {
 			continue
 		}
-		to := g.successor(0, func(id string) bool {
-			m := &n.members[id].meta
-			return leads[id] < leads[n.cfg.NodeID]-1 && m.Ready && !m.Low && !m.Drained && n.guard.right(id)
+		to := slices.DeleteFunc(g.successors(slowDisk), func(s raft.Server) bool {
+			id := string(s.ID)
+			// A disk that is slow now and then would get groups and give them back each time.
+			return leads[id] >= leads[n.cfg.NodeID]-1 || !n.metaOf(id).Ready || n.fit.wasSlow(id, n.cfg.Tuning.LeaderRest)
 		})
-		if to == nil {
+		if len(to) == 0 {
 			continue
 		}
 		err := g.handOver(to, "it leads fewer groups")

@@ -20,7 +20,7 @@ func TestDrainedNodeLeadsNothing(t *testing.T) {
 		nodes := s.form(3)
 		leader, others := s.leader(1)
 		others[0].cutOff() // which gossip has not noticed: the next one is tried
-		leader.Drain(true)
+		leader.Fitness().Drain(true)
 		s.until("the other one leads", func() bool { return others[1].Leads(1) })
 		others[0].cut.Store(false)
 		for i, m := range others[1].Members() {
@@ -28,8 +28,8 @@ func TestDrainedNodeLeadsNothing(t *testing.T) {
 		}
 		s.pass(2 * time.Second)
 
-		others[0].Drain(true)
-		others[1].Drain(true)
+		others[0].Fitness().Drain(true)
+		others[1].Fitness().Drain(true)
 		s.pass(3 * time.Second)
 		term := leader.term(1)
 		s.pass(10 * time.Second)
@@ -44,7 +44,7 @@ func TestDrainedNodeLeadsNothing(t *testing.T) {
 
 func TestHandoverWaitsForASuccessorThatHasCaughtUp(t *testing.T) {
 	for name, begin := range map[string]func(*simNode){
-		"drained":  func(n *simNode) { n.Drain(true) },
+		"drained":  func(n *simNode) { n.Fitness().Drain(true) },
 		"low disk": func(n *simNode) { n.free.Store(999); n.lookAtSpace() },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -76,7 +76,7 @@ func TestHaltedReplicaIsNoSuccessor(t *testing.T) {
 		halted, _ := s.poison()
 		require.Len(t, halted, 1)
 		leader, _ := s.leader(1)
-		require.ErrorIs(t, leader.group(1).handOver(&raft.Server{ID: "n3"}, "a test"), errUnfit)
+		require.ErrorIs(t, leader.group(1).handOver([]raft.Server{{ID: "n3"}}, "a test"), errUnfit)
 		s.propose(leader, "b")
 	})
 }
@@ -125,17 +125,21 @@ func TestLeaderWhoseClockGoesWrong(t *testing.T) {
 		leader.skew.Store(int64(501 * time.Millisecond))
 		s.pass(clockInterval + TickInterval)
 		require.InDelta(t, 0.501, leader.scraped()["clock_offset_seconds"], 1e-9)
-		ahead, off := leader.ClockOffset()
-		require.Equal(t, []any{501 * time.Millisecond, true, false}, []any{ahead, off, leader.Leads(1)})
+		require.Equal(t, ClockState{Ahead: 501 * time.Millisecond, Off: true}, leader.fit.Clock())
+		require.False(t, leader.Leads(1))
 		next, _ := s.leader(1)
 		require.Equal(t, term+1, next.term(1))
 
-		// Of two clocks that differ none is right, so the group keeps its leader, who does nothing.
+		require.Positive(t, leader.said(`why="this clock is off"`))
+
+		// If no clock is right, the group keeps its leader, who does nothing.
 		for _, n := range nodes {
 			if n != next && n != leader {
 				s.stop(n)
 			}
 		}
+		next.fit.clock.forget()
+		leader.fit.clock.forget()
 		s.pass(2 * clockInterval)
 		require.Equal(t, []any{raft.Leader, false, term + 1}, []any{next.group(1).raft.State(), next.Leads(1), next.term(1)})
 		require.ErrorIs(t, next.group(1).admit(), ErrNoLeader)
@@ -143,7 +147,6 @@ func TestLeaderWhoseClockGoesWrong(t *testing.T) {
 		defer cancel()
 		require.ErrorIs(t, failureOf(next.Propose(ctx, 1, nil)), ErrNoLeader)
 		require.ErrorIs(t, next.group(1).confirm(), ErrNoLeader)
-		require.Positive(t, leader.said(`why="this clock is off by 501ms"`))
 		leader.skew.Store(0)
 		s.until("it leads again", func() bool { return next.Leads(1) })
 	})
@@ -177,8 +180,8 @@ func TestWorkIsSpreadOnlyToNodesThatAreFit(t *testing.T) {
 		s.change = func(c *Config) { c.Groups, c.Tuning.LeaderRest, c.Tuning.ClockPatience = 2, time.Second, -1 }
 		nodes := s.form(3)
 		n1, n2 := nodes[0], nodes[1]
-		n2.Drain(true)
-		nodes[2].Drain(true)
+		n2.Fitness().Drain(true)
+		nodes[2].Fitness().Drain(true)
 		s.until("n1 leads both", func() bool { return n1.Leads(1) && n1.Leads(2) })
 		terms := n1.term(1) + n1.term(2)
 		stays := func(why string) {
@@ -188,7 +191,7 @@ func TestWorkIsSpreadOnlyToNodesThatAreFit(t *testing.T) {
 		stays("drained")
 		n2.free.Store(999)
 		n2.lookAtSpace()
-		n2.Drain(false)
+		n2.Fitness().Drain(false)
 		n2.skew.Store(int64(time.Second))
 		s.pass(clockInterval)
 		n2.free.Store(1000)
@@ -224,15 +227,17 @@ func TestSuccessorsAreVotersThatAreThere(t *testing.T) {
 		s.until("n4 is ready", s.start("n4").isReady) // a learner of the directory
 		leader, others := s.leader(0)
 		successors := func() (names []string) {
-			for turn := range uint64(3) {
-				names = append(names, string(leader.group(0).successor(turn, func(string) bool { return true }).ID))
+			for _, server := range leader.group(0).successors(stoppingNode) {
+				names = append(names, string(server.ID))
 			}
 			return names
 		}
-		require.Equal(t, []string{others[0].name, others[1].name, others[0].name}, successors())
+		require.Equal(t, []string{others[0].name, others[1].name}, successors())
+		others[0].Fitness().Drain(true)
+		require.Equal(t, []string{others[1].name, others[0].name}, successors(), "the fittest first")
 		require.Equal(t, "learner", leader.Groups(t.Context())[0].Replicas[3].Role)
 		s.stop(others[0])
-		require.Equal(t, []string{others[1].name, others[1].name, others[1].name}, successors())
+		require.Equal(t, []string{others[1].name}, successors())
 	})
 }
 
@@ -352,12 +357,12 @@ func TestNodeThatStopsHandsOver(t *testing.T) {
 		s.change = func(c *Config) { c.Groups = 2 }
 		nodes := s.form(3)
 		for _, n := range nodes[1:] {
-			n.Drain(true)
+			n.Fitness().Drain(true)
 		}
 		n1 := nodes[0]
 		s.until("n1 leads all", func() bool { return n1.Leads(0) && n1.Leads(1) && n1.Leads(2) })
 		for _, n := range nodes[1:] {
-			n.Drain(false)
+			n.Fitness().Drain(false)
 		}
 		s.pass(time.Second)
 		groups, connection, began := n1.localGroups(), n1.peerByID("n2"), time.Now()
@@ -376,6 +381,24 @@ func TestNodeThatStopsHandsOver(t *testing.T) {
 	})
 }
 
+func TestNodeThatStopsChoosesLikeADrain(t *testing.T) {
+	for lags := range 2 {
+		simulate(t, func(t *testing.T, s *sim) {
+			s.form(3)
+			leader, others := s.leader(1)
+			defer others[lags].journal(1).slowDown()()
+			for range 200 {
+				s.propose(leader, "a")
+			}
+			term := leader.term(1)
+			s.stop(leader)
+			s.pass(0)
+			require.True(t, others[1-lags].Leads(1))
+			require.Equal(t, term+1, others[1-lags].term(1))
+		})
+	}
+}
+
 func TestWorkIsSpreadOneGroupAtATime(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		s.change = func(c *Config) { c.Groups, c.Tuning.LeaderRest = 4, 4*time.Second }
@@ -389,9 +412,9 @@ func TestWorkIsSpreadOneGroupAtATime(t *testing.T) {
 			}
 			return ids
 		}
-		n2.Drain(true)
+		n2.Fitness().Drain(true)
 		s.until("n1 leads all", func() bool { return len(led()) == 5 })
-		n2.Drain(false)
+		n2.Fitness().Drain(false)
 		s.pass(time.Second)
 		require.Len(t, led(), 5, "the leaders rest first")
 		s.until("one has moved", func() bool { return len(led()) < 5 })

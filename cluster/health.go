@@ -29,7 +29,7 @@ func (n *Node) CheckRoutes() error {
 		}
 		led, roomy = true, roomy || !n.shortOfSpace(leader)
 	}
-	if !led || n.guard.undecided() {
+	if clock := n.fit.Clock(); !led || clock.Tied && clock.Off {
 		return none
 	}
 	if doubtful {

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
@@ -38,10 +37,10 @@ func restingLog(t *testing.T, fs vfs.FS) *raftlog.Store {
 }
 
 // openLogStore opens a log without encryption or metrics, and runs it.
-func openLogStore(dir string, fs vfs.FS, segmentBytes int64, limit time.Duration, fail func(error)) (*raftlog.Store, error) {
+func openLogStore(dir string, fs vfs.FS, segmentBytes int64, fail func(error)) (*raftlog.Store, error) {
 	s, err := raftlog.Open(dir, fs, segmentBytes, fail)
 	if err == nil {
-		s.Run(limit)
+		s.Run()
 	}
 	return s, err
 }
@@ -53,7 +52,7 @@ const testSegmentBytes = 4 << 10
 
 func testLogStore(t *testing.T, fs vfs.FS) *raftlog.Store {
 	fail := func(err error) { t.Errorf("log store failed: %v", err) }
-	s, err := openLogStore("log", fs, testSegmentBytes, raftlog.WriteLimit, fail)
+	s, err := openLogStore("log", fs, testSegmentBytes, fail)
 	require.NoError(t, err)
 	return s
 }

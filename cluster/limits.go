@@ -123,6 +123,8 @@ const (
 	// maxFrameBytes bounds a frame between nodes.
 	maxFrameBytes = 64 << 20
 
+	// openedAtOnce is how many license groups a starting node opens at a time. Each takes some twenty syncs in a row.
+	openedAtOnce = 16
 	// catchUpPatience bounds how long a starting node waits for its replicas to be up to date
 	// before it serves anyway.
 	catchUpPatience = 20 * time.Second

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 // LocalElectionTimeout is for a cluster whose nodes share a process. None of them fails alone, so a leader is silent
@@ -39,8 +41,8 @@ func Elect(ctx context.Context, nodes []*Node) {
 			}
 		}
 		// When its timeout shrinks, a follower checks at once whether it has heard from a leader.
-		best.pace(true)
-		best.pace(false)
+		best.tune(func(rc *raft.ReloadableConfig) { rc.HeartbeatTimeout++; rc.ElectionTimeout++ })
+		best.pace()
 	}
 }
 

@@ -22,6 +22,8 @@ var (
 		"The most disk space that background work of this node is waiting for.", nil, nil)
 	descClock = prometheus.NewDesc("cloudlicenses_clock_offset_seconds",
 		"How far this node's clock is ahead of the median of all nodes; negative: behind.", nil, nil)
+	descSlow = prometheus.NewDesc("cloudlicenses_disk_slow",
+		"1 while this node's log writes are much slower than other nodes', take half a second, or don't return.", nil, nil)
 	descSegments = prometheus.NewDesc("cloudlicenses_log_segments",
 		"Files of this node's Raft log.", nil, nil)
 )
@@ -33,7 +35,7 @@ type stateMetrics struct{ node *Node }
 
 // Describe implements prometheus.Collector.
 func (stateMetrics) Describe(c chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{descMembers, descLag, descApplied, descHalted, descDamaged, descWaits, descClock, descSegments} {
+	for _, d := range []*prometheus.Desc{descMembers, descLag, descApplied, descHalted, descDamaged, descWaits, descClock, descSlow, descSegments} {
 		c <- d
 	}
 }
@@ -77,7 +79,11 @@ func (m stateMetrics) Collect(c chan<- prometheus.Metric) {
 		}
 		gauge(descHalted, halted, group)
 	}
-	ahead, _ := n.ClockOffset()
-	gauge(descClock, ahead.Seconds())
+	gauge(descClock, n.fit.Clock().Ahead.Seconds())
+	slow := 0.0
+	if disk := n.fit.Disk(); disk.Slow || disk.Overdue {
+		slow = 1
+	}
+	gauge(descSlow, slow)
 	gauge(descSegments, float64(n.logs.Segments()))
 }

@@ -34,7 +34,7 @@ type Tuning struct {
 	MaxClockOffset  time.Duration
 	// ClockPatience is how long a jump of the wall clock is distrusted; negative: not at all.
 	ClockPatience time.Duration
-	// LogWriteLimit ends the process when a system call of a log write takes longer than this.
+	// LogWriteLimit is how long a node goes on with a stuck disk while others lead its groups.
 	LogWriteLimit time.Duration
 	// LeaderRest is how long all leaders must have been in office before one of them hands a group over only
 	// to spread the work.
@@ -69,7 +69,7 @@ func (t *Tuning) defaults() {
 		t.ClockPatience = clockPatience
 	}
 	if t.LogWriteLimit == 0 {
-		t.LogWriteLimit = raftlog.WriteLimit
+		t.LogWriteLimit = stuckLimit
 	}
 	if t.LeaderRest == 0 {
 		t.LeaderRest = time.Minute
@@ -103,7 +103,7 @@ type Node struct {
 	telling    sync.Mutex          // one update of this node's metadata at a time
 	gossipAddr string
 	clock      *clock
-	guard      clockGuard
+	fit        *Fitness
 	space      Disk
 	damage     Damage
 	past       past
@@ -119,9 +119,9 @@ type Node struct {
 	began      time.Time
 	opened     atomic.Bool // the groups that it had at its start
 	ending     atomic.Bool
-	lastOut    atomic.Bool // see SkipHandover
-	drained    atomic.Bool // it hands over every group that it comes to lead
-	loading    atomic.Pointer[GroupID]
+	lastOut    atomic.Bool  // see SkipHandover
+	joined     atomic.Bool  // its first round of joins is over
+	loading    sync.Map     // has the groups as its keys that are being opened
 	office     office       // only used by run
 	stranger   atomic.Int64 // when it last met a node of another cluster, Unix seconds
 	failOnce   sync.Once
@@ -162,16 +162,7 @@ func Start(cfg Config) (*Node, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.Default()
 	}
-	n := &Node{
-		cfg: cfg, log: cfg.Logger.With("node", cfg.NodeID), born: time.Now().UnixMilli(),
-		ready: make(chan struct{}), members: map[string]*member{}, groups: map[GroupID]*group{},
-		leaders: map[GroupID]heardLeader{}, metrics: newMetrics(cfg.Metrics),
-		clock: newClock(cfg.Now, cfg.Tuning.MaxClockOffset, cfg.Tuning.ClockPatience),
-		guard: clockGuard{limit: cfg.Tuning.MaxClockOffset}, began: time.Now(),
-	}
-	n.space, n.damage = Disk{cfg: &n.cfg, log: n.log, reserve: cfg.MinFreeDisk}, Damage{cfg: &n.cfg, log: n.log}
-	n.ctx, n.cancel = context.WithCancel(context.Background())
-	n.raftLogger = newRaftLogger(n.log)
+	n := newNode(cfg)
 	if err := n.open(); err != nil {
 		n.cancel()
 		return nil, errors.Join(err, n.closeStores())
@@ -182,10 +173,25 @@ func Start(cfg Config) (*Node, error) {
 	go n.watchSpace()
 	go n.pulse()
 	go n.keepJoining()
-	go n.watchClocks()
+	go n.fit.watch()
 	go n.watchHistories()
 	go n.run()
 	return n, nil
+}
+
+// newNode returns a node that has opened nothing yet.
+func newNode(cfg Config) *Node {
+	n := &Node{
+		cfg: cfg, log: cfg.Logger.With("node", cfg.NodeID), born: time.Now().UnixMilli(), began: time.Now(),
+		ready: make(chan struct{}), members: map[string]*member{}, groups: map[GroupID]*group{},
+		leaders: map[GroupID]heardLeader{}, metrics: newMetrics(cfg.Metrics),
+		clock: newClock(cfg.Now, cfg.Tuning.MaxClockOffset, cfg.Tuning.ClockPatience),
+	}
+	n.space, n.damage = Disk{cfg: &n.cfg, log: n.log, reserve: cfg.MinFreeDisk}, Damage{cfg: &n.cfg, log: n.log}
+	n.fit = newFitness(n)
+	n.ctx, n.cancel = context.WithCancel(context.Background())
+	n.raftLogger = newRaftLogger(n.log)
+	return n
 }
 
 // open opens storage, the port and gossip, in that order.
@@ -208,12 +214,17 @@ func (n *Node) open() error {
 		return err
 	}
 	logs, err := raftlog.Open(filepath.Join(dir, "log"), n.cfg.Tuning.FS, n.cfg.Tuning.SegmentBytes, n.fail)
-	if err != nil {
+	if errors.Is(err, os.ErrPermission) {
+		return err
+	} else if err != nil {
 		return fmt.Errorf("%w; %s", err, raftlog.Advice(dir))
 	}
-	logs.Latency = n.metrics.logWrite
+	logs.Latency = func(took time.Duration) {
+		n.metrics.logWrite(took)
+		n.fit.disk.wrote(took)
+	}
 	logs.Encrypt(n.cfg.LogKey)
-	logs.Run(n.cfg.Tuning.LogWriteLimit)
+	logs.Run()
 	n.logs = logs
 	if err := n.openPort(); err != nil {
 		return err
@@ -353,7 +364,7 @@ func (n *Node) isReady() bool {
 // LeaderOf returns the node that leads a group and may answer as its leader, as far as this
 // node knows; empty: none known.
 func (n *Node) LeaderOf(id GroupID) string {
-	if g := n.group(id); g != nil && g.halted() == nil {
+	if g := n.group(id); g != nil && g.halted() == nil && !n.fit.disk.stuck() {
 		if g.isLeader() {
 			return n.cfg.NodeID
 		}
@@ -417,7 +428,7 @@ func (n *Node) GossipAddr() string { return n.gossipAddr }
 func (n *Node) setPlaced(p *placement) {
 	n.placed = p
 	_, founder := p.Nodes[n.cfg.NodeID]
-	n.guard.alone.Store(founder && len(p.Nodes) == 1)
+	n.fit.clock.alone.Store(founder && len(p.Nodes) == 1)
 }
 
 // fail ends the node: its data can no longer be trusted or persisted.
@@ -437,14 +448,8 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	if n.ending.Swap(true) {
 		return nil
 	}
-	n.mu.Lock()
-	groups := make([]*group, 0, len(n.groups))
-	for _, g := range n.groups {
-		groups = append(groups, g)
-	}
-	n.mu.Unlock()
 	if !n.lastOut.Load() {
-		n.handAllOver(ctx, groups)
+		n.leaveOffice(ctx)
 	}
 	n.sayGoodbye(ctx)
 	if err := n.gossip.Leave(leaveTimeout); err != nil {
@@ -454,13 +459,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	n.background.Wait()
 	n.changing.Lock()
 	defer n.changing.Unlock()
-	// Also close any group that was opened while this was going on.
-	n.mu.Lock()
-	groups = groups[:0]
-	for _, g := range n.groups {
-		groups = append(groups, g)
-	}
-	n.mu.Unlock()
+	groups := n.localGroups()
 	errs := make([]error, len(groups))
 	var closing sync.WaitGroup
 	for i, g := range groups {

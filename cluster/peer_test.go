@@ -91,6 +91,7 @@ func TestPeerTellsUnsentFromUnknown(t *testing.T) {
 		return err != nil && !isUnknown(err)
 	}, time.Minute, time.Millisecond, "nobody listens: never sent")
 	n := &Node{ctx: context.Background(), clock: newClock(time.Now, time.Second, time.Minute)}
+	n.fit = newFitness(n)
 	testPort(t, "", "", n.serveForward, func(back *port) {
 		require.NoError(t, back.listener.Close())
 		back.listener, err = net.Listen("tcp", addr)
@@ -151,6 +152,7 @@ func TestPortRefusesStrangers(t *testing.T) {
 // Frames of many callers share one connection, and each caller gets its own reply.
 func TestPeerCarriesManyCallsAtOnce(t *testing.T) {
 	n := &Node{ctx: context.Background(), clock: newClock(time.Now, time.Second, time.Minute)}
+	n.fit = newFitness(n)
 	far := testPort(t, "", "", n.serveForward)
 	near := testPort(t, "", "", n.serveForward)
 	p := &peer{addr: far.listener.Addr().String(), port: near}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"strconv"
 
@@ -265,11 +264,7 @@ func (g *group) takeFrom(s raft.Server, placed *placement) (done bool, err error
 	case g.id == 0 && !votes && !gone:
 		return false, nil // every node has a replica of the directory
 	case node == g.node.cfg.NodeID:
-		turn := uint64(rand.Uint32()) // not always the same one, which may be damaged or lag
-		to := g.successor(turn, func(id string) bool { return slices.Contains(placed.voters(g.id), id) })
-		if to == nil {
-			return true, ErrNoLeader
-		}
+		to := slices.DeleteFunc(g.successors(stuckDisk), func(s raft.Server) bool { return !slices.Contains(placed.voters(g.id), string(s.ID)) })
 		return true, g.handOver(to, "the group moves to other nodes")
 	case g.id == 0 && !gone:
 		return true, g.raft.DemoteVoter(s.ID, 0, callTimeout).Error()

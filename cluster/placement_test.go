@@ -246,7 +246,6 @@ func TestRestartInTheMiddleOfAMove(t *testing.T) {
 // that a group leaves one of them. Its replica may be needed.
 func TestReplicaStaysUntilItsRemovalIsCommitted(t *testing.T) {
 	r := newRig(t, 3)
-	r.tuning.LogWriteLimit = time.Minute
 	disk, stuck := &diskFault{}, make(chan struct{})
 	r.change = func(c *cluster.Config) {
 		if c.NodeID == "n2" {

@@ -46,6 +46,7 @@ func TestPortSpeaksTLS(t *testing.T) {
 	server, client := certified(t)
 	_, stranger := certified(t)
 	n := &Node{ctx: context.Background(), clock: newClock(time.Now, time.Second, time.Minute)}
+	n.fit = newFitness(n)
 	far := testPort(t, "", "", n.serveForward, func(p *port) { p.tlsServer = server })
 	resumed := 0
 	for _, c := range []struct {

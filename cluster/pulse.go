@@ -28,7 +28,10 @@ func (n *Node) pulse() {
 			n.log.Warn("this process did not run for a while", "pause", pause.Round(time.Millisecond).String())
 			n.resignAll() // leases get a fresh start: nobody could renew them
 		}
-		n.settleClock(false)
+		n.fit.beat(now)
+		if n.Format() >= sharedVotesFormat {
+			n.stable.Share()
+		}
 		n.metrics.late(pause - every)
 		if late.often(now, pause-every > n.cfg.Tuning.ElectionTimeout/2) {
 			n.log.Warn("this process often gets CPU time too late, which can cost groups their leaders: give it more, or set a longer --election-timeout on all nodes",

@@ -39,8 +39,8 @@ func newDisk(t *testing.T) disk {
 	require.NoError(t, err)
 	snaps, err := openSnapshotStore(t.TempDir())
 	require.NoError(t, err)
-	d := disk{logs.Group(1), stores.Group(1), snaps, failureless(raft.NewLogCache(logCacheEntries, logs.Group(1)))}
-	d.stable.Beats = &d.log.Beats
+	d := disk{logs.Group(1), failureless(stores.Group(1)), snaps, failureless(raft.NewLogCache(logCacheEntries, logs.Group(1)))}
+	d.log.Join(d.stable)
 	t.Cleanup(func() {
 		require.NoError(t, logs.Close())
 		require.NoError(t, stores.Close())

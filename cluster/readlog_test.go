@@ -23,7 +23,7 @@ func TestReadLog(t *testing.T) {
 	s, err := raftlog.Open(filepath.Join(dir, "log"), vfs.Default, 4<<10, func(err error) { t.Error(err) })
 	require.NoError(t, err)
 	s.Encrypt(key)
-	s.Run(raftlog.WriteLimit)
+	s.Run()
 	defer func() { require.NoError(t, s.Close()) }()
 	var want []LoggedEntry
 	put := func(group GroupID, l *raft.Log, as LoggedEntry) {

@@ -14,7 +14,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
@@ -69,7 +68,7 @@ func OpenStopped(dir string, key cipher.AEAD, logger *slog.Logger) (*StoppedNode
 		return nil, errors.Join(err, s.stable.Close())
 	}
 	s.logs.Encrypt(key)
-	s.logs.Run(time.Minute)
+	s.logs.Run()
 	for _, g := range s.placed.Groups {
 		found, err := s.look(g.ID)
 		if err != nil {
@@ -172,8 +171,12 @@ func (s *StoppedNode) Succeed(clusterID string) error {
 // appoint appends a configuration to a group's log in which this node is the only voter. Raft uses the
 // newest configuration in its log, whether or not it is committed.
 func (s *StoppedNode) appoint(g *StoppedGroup) error {
-	term, err := s.stable.Group(g.ID).GetUint64(raftlog.KeyCurrentTerm)
-	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
+	stable, err := s.stable.Group(g.ID)
+	if err != nil {
+		return err
+	}
+	term, err := stable.GetUint64(raftlog.KeyCurrentTerm)
+	if err != nil {
 		return err
 	}
 	return s.logs.Group(g.ID).StoreLog(&raft.Log{

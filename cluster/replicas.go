@@ -48,8 +48,8 @@ func (n *Node) failDrop(id GroupID, err error) {
 
 // host opens a replica and puts it into use, unless it is too damaged. One that is arriving answers nothing until it has caught up.
 func (n *Node) host(id GroupID, form []raft.Server, arriving bool) error {
-	n.loading.Store(&id)
-	defer n.loading.Store(nil)
+	n.loading.Store(id, nil)
+	defer n.loading.Delete(id)
 	n.damage.recall(id)
 	g, err := n.openGroup(id, form)
 	if err != nil {
@@ -64,10 +64,11 @@ func (n *Node) host(id GroupID, form []raft.Server, arriving bool) error {
 	return nil
 }
 
-// Loading returns the group whose replica the node is reading from its disk, if any.
+// Loading returns a group whose replica the node is reading from its disk, if any.
 func (n *Node) Loading() (GroupID, bool) {
-	if id := n.loading.Load(); id != nil {
-		return *id, true
+	for key := range n.loading.Range {
+		id, ok := key.(GroupID)
+		return id, ok
 	}
 	return 0, false
 }

@@ -134,7 +134,11 @@ func (f *RestoredFolder) fill(g *RestoredGroup, stable *raftlog.StableStore) err
 	if err := k.Close(); err != nil {
 		return err
 	}
-	return stable.Group(g.ID).SetUint64(raftlog.KeyCurrentTerm, g.Term)
+	own, err := stable.Group(g.ID)
+	if err != nil {
+		return err
+	}
+	return errors.Join(own.SetUint64(raftlog.KeyCurrentTerm, g.Term), own.Sync())
 }
 
 func onlyVoter(node string) raft.Configuration {

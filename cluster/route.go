@@ -6,15 +6,13 @@ import (
 	"errors"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // Propose has the group's leader commit a command and returns its result. It forwards at most
 // once; see errors.go for the errors.
 func (n *Node) Propose(ctx context.Context, id GroupID, command []byte) (Reply, error) {
-	if g := n.group(id); g != nil && g.raft.State() == raft.Leader {
+	if g := n.group(id); g != nil && g.takesRequests() {
 		replies, err := g.propose(ctx, [][]byte{command})
 		if err != nil {
 			return Reply{}, err
@@ -33,7 +31,7 @@ func (n *Node) Propose(ctx context.Context, id GroupID, command []byte) (Reply, 
 // ProposeAll is Propose for several commands that may share entries. They are applied in
 // order. An error applies to all of them.
 func (n *Node) ProposeAll(ctx context.Context, id GroupID, commands [][]byte) ([]Reply, error) {
-	if g := n.group(id); g != nil && g.raft.State() == raft.Leader {
+	if g := n.group(id); g != nil && g.takesRequests() {
 		return g.propose(ctx, commands)
 	}
 	var payload []byte
@@ -64,7 +62,7 @@ func (n *Node) Query(ctx context.Context, id GroupID, query []byte, opt ReadOpti
 	if g := n.group(id); plant.On(plant.StaleRead) && g != nil && g.everLed.Load() {
 		opt.Linearizable = false
 	}
-	if g := n.group(id); g != nil && g.halted() == nil && (!opt.Linearizable && g.servesReads() || g.raft.State() == raft.Leader) {
+	if g := n.group(id); g != nil && g.halted() == nil && (!opt.Linearizable && g.servesReads() || g.takesRequests()) {
 		return g.query(ctx, query, opt)
 	}
 	head := make([]byte, 9)
@@ -81,9 +79,10 @@ func (n *Node) Query(ctx context.Context, id GroupID, query []byte, opt ReadOpti
 	return r, err
 }
 
-// servesReads reports whether a follower answers reads. A damaged one does only while there is no leader to ask.
+// servesReads reports whether a follower answers reads. One that is damaged or stuck does only while there is no leader to ask.
 func (g *group) servesReads() bool {
-	return !g.arriving.Load() && (g.node.damage.of(g.id) == "" || g.node.LeaderOf(g.id) == "")
+	sound := g.node.damage.of(g.id) == "" && !g.node.fit.disk.stuck()
+	return !g.arriving.Load() && (sound || g.node.LeaderOf(g.id) == "")
 }
 
 // toLeader sends a request to the node that leads a group. The error is ErrNoLeader if the

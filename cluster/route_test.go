@@ -210,6 +210,9 @@ cloudlicenses_disk_awaited_bytes 0
 # TYPE cloudlicenses_replica_damaged gauge
 cloudlicenses_replica_damaged{group="0"} 0
 cloudlicenses_replica_damaged{group="1"} 0
+# HELP cloudlicenses_disk_slow 1 while this node's log writes are much slower than other nodes', take half a second, or don't return.
+# TYPE cloudlicenses_disk_slow gauge
+cloudlicenses_disk_slow 0
 # HELP cloudlicenses_log_segments Files of this node's Raft log.
 # TYPE cloudlicenses_log_segments gauge
 cloudlicenses_log_segments 1

@@ -219,7 +219,7 @@ func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []by
 	case methodProbe:
 		return nil, nil
 	case methodClock:
-		return binary.BigEndian.AppendUint64(nil, uint64(n.clock.now().UnixMicro())), nil
+		return n.fit.answer(payload)
 	case methodStatus:
 		return n.Marshal(n.ownStatus())
 	case methodPast:

@@ -116,19 +116,13 @@ func (s *sim) open(name string) *simNode {
 		s.logs[name] = vfs.NewMem()
 	}
 	cfg := s.config(sn)
-	n := &Node{
-		cfg: cfg, log: cfg.Logger, raftLogger: newRaftLogger(cfg.Logger), born: time.Now().UnixMilli(), began: time.Now(), ready: make(chan struct{}),
-		members: map[string]*member{}, groups: map[GroupID]*group{}, leaders: map[GroupID]heardLeader{}, metrics: newMetrics(nil),
-		clock: newClock(cfg.Now, cfg.Tuning.MaxClockOffset, cfg.Tuning.ClockPatience), guard: clockGuard{limit: cfg.Tuning.MaxClockOffset},
-	}
-	n.space, n.damage = Disk{cfg: &n.cfg, log: n.log, reserve: cfg.MinFreeDisk}, Damage{cfg: &n.cfg, log: n.log}
-	sn.Node = n
-	n.ctx, n.cancel = context.WithCancel(context.Background())
+	n := newNode(cfg)
+	n.log, sn.Node = cfg.Logger, n
 	require.NoError(s.t, os.MkdirAll(cfg.DataDir, 0o700))
 	var err error
 	n.stable, err = raftlog.OpenStableWith(raftboltdb.Options{Path: filepath.Join(cfg.DataDir, "stable.db"), NoSync: true}, n.log)
 	require.NoError(s.t, errors.Join(err, n.loadIdentity(), n.loadPlacement()))
-	n.logs, err = openLogStore("log", s.logs[name], 64<<10, time.Hour, n.fail)
+	n.logs, err = openLogStore("log", s.logs[name], 64<<10, n.fail)
 	require.NoError(s.t, err)
 	n.port = &port{
 		node: cfg.NodeID, listener: simListener{sn}, clusterID: n.ClusterID, format: n.Format, logger: n.log, forward: n.serveForward,
@@ -178,7 +172,7 @@ func (s *sim) start(name string) *simNode {
 	s.t.Helper()
 	n := s.open(name)
 	n.lookAtSpace()
-	n.begin(n.watchSpace, n.pulse, n.watchClocks, n.watchHistories, n.run)
+	n.begin(n.watchSpace, n.pulse, n.fit.watch, n.watchHistories, n.run)
 	return n
 }
 

@@ -49,8 +49,8 @@ func TestNodeWithAWrongClockNeitherStampsNorLeads(t *testing.T) {
 	r.by["n1"].Store(int64(10 * time.Second))
 	r.start("n1")
 	require.Eventually(t, func() bool {
-		ahead, off := r.nodes["n1"].ClockOffset()
-		return off && (ahead-10*time.Second).Abs() < time.Second
+		clock := r.nodes["n1"].Fitness().Clock()
+		return clock.Off && (clock.Ahead-10*time.Second).Abs() < time.Second
 	}, 20*time.Second, 20*time.Millisecond)
 	for i := range 20 {
 		r.propose(r.names[i%3], 1, add(fmt.Sprint("b", i), 1))
@@ -58,7 +58,7 @@ func TestNodeWithAWrongClockNeitherStampsNorLeads(t *testing.T) {
 	}
 	r.rightTime()
 	r.by["n1"].Store(0) // others confirm that it is correct again
-	require.Eventually(t, func() bool { _, off := r.nodes["n1"].ClockOffset(); return !off }, 20*time.Second, 20*time.Millisecond)
+	require.Eventually(t, func() bool { return !r.nodes["n1"].Fitness().Clock().Off }, 20*time.Second, 20*time.Millisecond)
 	require.Equal(t, int64(21), r.sum("n1", 1))
 }
 

@@ -30,6 +30,8 @@ import (
 type snapshotStore struct {
 	dir string
 
+	// begins is called before a snapshot is written. May be nil.
+	begins func() error
 	// installed is called with a snapshot received from the leader, before Raft uses it. May
 	// be nil.
 	installed func(*raft.SnapshotMeta) error
@@ -107,6 +109,11 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 ) (raft.SnapshotSink, error) {
 	if version != 1 {
 		return nil, fmt.Errorf("unsupported snapshot version %d", version)
+	}
+	if s.begins != nil {
+		if err := s.begins(); err != nil {
+			return nil, err
+		}
 	}
 	id := fmt.Sprintf("%020d-%020d", term, index)
 	if s.stale.Swap(false) {

@@ -171,6 +171,7 @@ type ownStatus struct {
 	Damage   string          `json:"damage,omitempty"`
 	Placed   bool            `json:"placed,omitempty"` // it is to vote
 	Arriving bool            `json:"arriving,omitempty"`
+	Stopping bool            `json:"stopping,omitempty"`
 }
 
 func (n *Node) ownStatus() []ownStatus {
@@ -181,6 +182,7 @@ func (n *Node) ownStatus() []ownStatus {
 			Applied: g.apply.applied.Load(), Servers: map[string]bool{}, Differs: g.witness.others(),
 			Behind: g.behind(), Halt: g.reportedHalt(), Marks: g.marks.all(),
 			Damage: n.damage.of(g.id), Placed: slices.Contains(n.Voters(g.id), n.cfg.NodeID), Arriving: g.arriving.Load(),
+			Stopping: n.fit.stopping.Load(),
 		}
 		s.Reached = max(s.Applied, g.raft.AppliedIndex())
 		switch g.raft.State() {
@@ -298,6 +300,9 @@ func (n *Node) mergeStatus(answers map[string][]ownStatus) []GroupStatus {
 	}
 	list := make([]GroupStatus, 0, len(groups))
 	for id, g := range groups {
+		if own, answers := replicasOf(answers, id)[g.Leader]; answers && own.Role == "leader" && own.Leader == "" {
+			g.Leader = "" // it is elected, but can't answer, as with a wrong clock
+		}
 		for node, votes := range servers[id] {
 			r := ReplicaStatus{Node: node, Role: "unknown", DiffersFrom: differsFrom(answers, id, node)}
 			for _, s := range answers[node] {

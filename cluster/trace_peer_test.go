@@ -92,7 +92,7 @@ func TestSpansOfForwardedRequests(t *testing.T) {
 		},
 			"request>query internal group=1 linearizable=false replica has not caught up")
 
-		leader.guard.off.Store(true) // the entry is refused when it is to be stamped
+		leader.fit.clock.off.Store(true) // the entry is refused when it is to be stamped
 		const failed = " group has no leader"
 		traced(func(ctx context.Context) { require.Error(t, failureOf(other.Propose(ctx, 1, nil))) },
 			"forwarded>propose internal group=1 commands=1"+failed, forwarded+failed, forward+failed)

@@ -79,7 +79,8 @@ const (
 	//	   a claim counts until SCIM removes the member; a deleted group keeps its restrictions; SCIM takes owners away, except the last
 	//	   a product's pools are one supply; leases count at the weight in force; borrowed leases share; a job waits for one product at a time
 	//	   a person has dated names, and one key for their seats and charges
-	LatestFormat Format = 4
+	//	5: the groups of a node store their terms and votes together
+	LatestFormat Format = 5
 )
 
 // ErrNewer means that something is of a later format than this release knows.

@@ -97,7 +97,7 @@ func (c *Call) drain() error {
 		return err
 	}
 	err := c.Logged("cluster.drain", changed(c.server.cfg.NodeID, "cancel", strconv.FormatBool(body.Cancel)), func() error {
-		c.server.cfg.Node.Drain(!body.Cancel)
+		c.server.cfg.Node.Fitness().Drain(!body.Cancel)
 		return nil
 	})
 	if err != nil {

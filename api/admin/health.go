@@ -60,6 +60,19 @@ func (s *Server) diskWarning() []string {
 	return []string{fmt.Sprintf("storage_full: the data folder has %d bytes free, and --min-free-disk is %d: new writes to the groups that this node leads are refused", free, reserve)}
 }
 
+// speedWarning says that the disk is slow, or doesn't answer.
+func (s *Server) speedWarning() []string {
+	disk := s.cfg.Node.Fitness().Disk()
+	took := disk.Write.Round(time.Millisecond)
+	switch {
+	case disk.Overdue:
+		return []string{fmt.Sprintf("this node's disk is slow or stuck: a write has been waiting for %s, and so do checkouts in the groups that it leads", took)}
+	case disk.Slow:
+		return []string{fmt.Sprintf("this node's disk is slow (%s a write), so it leads only if no faster node can: check the volume's limits and health", took)}
+	}
+	return nil
+}
+
 // damageWarnings names a damaged file of each replica that has one.
 func (s *Server) damageWarnings() (all []string) {
 	damage := s.cfg.Node.Damage().All()

@@ -46,6 +46,7 @@ func (s *Server) ownTroubles() []ownTrouble {
 		add(monitor.Certificates, s.cfg.Warnings()...)
 	}
 	add(monitor.Disk, s.diskWarning()...)
+	add(monitor.Disk, s.speedWarning()...)
 	add(troubleSpace, s.spaceWarnings()...)
 	add(troubleDamage, s.damageWarnings()...)
 	add(monitor.Clock, s.clockWarning()...)

@@ -59,8 +59,8 @@ func (c *Call) showNode() error {
 		view.Settings = map[string]any{}
 	}
 	view.Disk.Free, view.Disk.Reserve, view.Disk.Full = node.Space()
-	ahead, off := node.ClockOffset()
-	view.Clock.Now, view.Clock.Ahead, view.Clock.Off = wire.TimeText(time.Now().UnixMilli()), float64(ahead.Milliseconds())/1000, off
+	clock := node.Fitness().Clock()
+	view.Clock.Now, view.Clock.Ahead, view.Clock.Off = wire.TimeText(time.Now().UnixMilli()), float64(clock.Ahead.Milliseconds())/1000, clock.Off
 	if about.Certificates != nil {
 		for path, expires := range about.Certificates() {
 			view.Certificates = append(view.Certificates, certificateExpiry{path, wire.TimeText(expires.UnixMilli())})
@@ -84,8 +84,7 @@ type machineView struct {
 func (s *Server) machine() *machineView {
 	view := &machineView{Node: s.cfg.NodeID, Started: wire.TimeText(edge.Started.UnixMilli()), BackedUp: wire.TimeText(s.backedUpMillis.Load())}
 	view.DiskFree, _, _ = s.cfg.Node.Space()
-	ahead, _ := s.cfg.Node.ClockOffset()
-	view.ClockAhead = float64(ahead.Milliseconds()) / 1000
+	view.ClockAhead = float64(s.cfg.Node.Fitness().Clock().Ahead.Milliseconds()) / 1000
 	memory := []runtimemetrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	runtimemetrics.Read(memory)
 	view.Memory = memory[0].Value.Uint64() - memory[1].Value.Uint64()
@@ -124,13 +123,19 @@ func (c *Call) showLog() error {
 
 // clockWarning says how far this node's clock is off, if that is too far.
 func (s *Server) clockWarning() []string {
-	ahead, off := s.cfg.Node.ClockOffset()
-	if !off {
-		return nil
-	}
-	side := "ahead of"
-	if ahead < 0 {
+	clock := s.cfg.Node.Fitness().Clock()
+	by, side := clock.Ahead.Abs().Seconds(), "ahead of"
+	if clock.Ahead < 0 {
 		side = "behind"
 	}
-	return []string{fmt.Sprintf("this node's clock is %.1f s %s most others', so it leads nothing: check its time service", ahead.Abs().Seconds(), side)}
+	switch {
+	case clock.Tied && clock.Off:
+		return []string{fmt.Sprintf("this node's clock is %.1f s %s half of the others', and nothing tells which are right, so it leads nothing: "+
+			"check the time services, or start the missing nodes", by, side)}
+	case clock.Tied:
+		return []string{"this node's clock and another's have drifted apart, and nothing tells which is right: check the time services"}
+	case clock.Off:
+		return []string{fmt.Sprintf("this node's clock is %.1f s %s most others', so it leads nothing: check its time service", by, side)}
+	}
+	return nil
 }

@@ -31,7 +31,7 @@ func killedAt(fs vfs.FS, n int64) vfs.FS {
 // writeUntilKilled appends and cuts entries until that fails, and returns the last entry of
 // group 2 that was acknowledged.
 func writeUntilKilled(fs vfs.FS) (acknowledged uint64) {
-	s, err := openLogStore("log", fs, 1<<10, WriteLimit, func(error) {})
+	s, err := openLogStore("log", fs, 1<<10, func(error) {})
 	if err != nil {
 		return 0
 	}
@@ -63,11 +63,11 @@ func TestKilledThenPowerLoss(t *testing.T) {
 		fs := vfs.NewCrashableMem()
 		acknowledged := writeUntilKilled(killedAt(fs, n))
 		for m := int64(1); m < 12; m++ {
-			if s, err := openLogStore("log", killedAt(fs, m), 1<<10, WriteLimit, func(error) {}); err == nil {
+			if s, err := openLogStore("log", killedAt(fs, m), 1<<10, func(error) {}); err == nil {
 				_ = s.Close()
 			}
 		}
-		s, err := openLogStore("log", fs, 1<<10, WriteLimit, func(error) {})
+		s, err := openLogStore("log", fs, 1<<10, func(error) {})
 		require.NoError(t, err, what)
 		busy := s.Group(2)
 		last, _ := busy.LastIndex()
@@ -75,7 +75,7 @@ func TestKilledThenPowerLoss(t *testing.T) {
 		require.NoError(t, busy.StoreLogs(logtest.Entries(last+1, last+1, 2)), what)
 		lost := fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 0})
 		require.NoError(t, s.Close())
-		again, err := openLogStore("log", lost, 1<<10, WriteLimit, func(error) {})
+		again, err := openLogStore("log", lost, 1<<10, func(error) {})
 		require.NoError(t, err, what)
 		got, _ := again.Group(2).LastIndex()
 		require.Equal(t, last+1, got, what)
@@ -85,7 +85,7 @@ func TestKilledThenPowerLoss(t *testing.T) {
 
 // An entry written ahead of the disk is not counted as durable after it was cut.
 func TestNothingIsConfirmedAfterItWasCut(t *testing.T) {
-	s, err := openLogStore("log", vfs.NewMem(), 1<<20, WriteLimit, func(error) {})
+	s, err := openLogStore("log", vfs.NewMem(), 1<<20, func(error) {})
 	require.NoError(t, err)
 	defer s.Close()
 	g := s.Group(1)
@@ -157,7 +157,7 @@ func TestLogStartsOnAFullDisk(t *testing.T) {
 		}
 		return nil
 	}))
-	s, err := openLogStore("log", fs, testSegmentBytes, WriteLimit, func(error) {})
+	s, err := openLogStore("log", fs, testSegmentBytes, func(error) {})
 	require.NoError(t, err)
 	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, 9, 1)))
 	full.Store(true)
@@ -177,7 +177,7 @@ func TestLogStartsOnAFullDisk(t *testing.T) {
 func TestRotIsToldWhenARecordIsMoved(t *testing.T) {
 	fs := vfs.NewMem()
 	var failed atomic.Pointer[error]
-	s, err := openLogStore("log", fs, testSegmentBytes, WriteLimit, func(err error) { failed.Store(&err) })
+	s, err := openLogStore("log", fs, testSegmentBytes, func(err error) { failed.Store(&err) })
 	require.NoError(t, err)
 	idle, busy := s.Group(1), s.Group(2)
 	require.NoError(t, idle.StoreLogs(logtest.Entries(1, 3, 1)))

@@ -2,7 +2,6 @@ package raftlog
 
 import (
 	"testing"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
@@ -31,10 +30,10 @@ func restingLog(t *testing.T, fs vfs.FS) *Store {
 }
 
 // openLogStore opens a log without encryption or metrics, and runs it.
-func openLogStore(dir string, fs vfs.FS, segmentBytes int64, limit time.Duration, fail func(error)) (*Store, error) {
+func openLogStore(dir string, fs vfs.FS, segmentBytes int64, fail func(error)) (*Store, error) {
 	s, err := Open(dir, fs, segmentBytes, fail)
 	if err == nil {
-		s.Run(limit)
+		s.Run()
 	}
 	return s, err
 }
@@ -46,7 +45,7 @@ const testSegmentBytes = 4 << 10
 
 func testLogStore(t *testing.T, fs vfs.FS) *Store {
 	fail := func(err error) { t.Errorf("log store failed: %v", err) }
-	s, err := openLogStore("log", fs, testSegmentBytes, WriteLimit, fail)
+	s, err := openLogStore("log", fs, testSegmentBytes, fail)
 	require.NoError(t, err)
 	return s
 }

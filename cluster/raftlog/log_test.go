@@ -19,7 +19,7 @@ func TestLogHasNoHoles(t *testing.T) {
 		"entries 6 to 8 are cut out of 5 to 9": func(g *Log) error { return g.DeleteRange(6, 8) },
 	} {
 		var failures []error
-		s, err := openLogStore("log", vfs.NewMem(), testSegmentBytes, time.Hour, func(err error) { failures = append(failures, err) })
+		s, err := openLogStore("log", vfs.NewMem(), testSegmentBytes, func(err error) { failures = append(failures, err) })
 		require.NoError(t, err)
 		g := s.Group(1)
 		require.NoError(t, errors.Join(g.StoreLogs(logtest.Entries(5, 9, 1)), g.StoreLogs(nil), g.DeleteRange(1, 4), g.DeleteRange(1, 2), g.DeleteRange(12, 20)))

@@ -34,7 +34,7 @@ func slowWrites(fs vfs.FS, each func()) vfs.FS {
 func TestManyRestarts(t *testing.T) {
 	fs := slowWrites(vfs.NewMem(), func() {})
 	for start := uint64(1); start <= relocateFrom+4; start++ {
-		s, err := openLogStore("log", fs, 8<<20, WriteLimit, func(err error) { t.Errorf("start %d: %v", start, err) })
+		s, err := openLogStore("log", fs, 8<<20, func(err error) { t.Errorf("start %d: %v", start, err) })
 		require.NoError(t, err)
 		if start == 1 {
 			require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, manyEntries, 1)))
@@ -84,7 +84,7 @@ func TestCommitsGoOnWhileEntriesAreMoved(t *testing.T) {
 	}
 	longest.Store(0)
 
-	s.Run(WriteLimit)
+	s.Run()
 	commits := uint64(0)
 	for oldest := segmentsOf(t, fs)[0]; s.err() == nil && segmentsOf(t, fs)[0] == oldest; {
 		commits++

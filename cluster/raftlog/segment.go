@@ -251,9 +251,6 @@ const (
 	SegmentBytes = 16 << 20
 	// SnapshotBytes is how much log a group writes between two snapshots.
 	SnapshotBytes = 64 << 20
-	// WriteLimit ends the process when a system call of a log write takes longer than this:
-	// otherwise heartbeats would continue and keep a stuck leader in office.
-	WriteLimit = 2 * time.Second
 )
 
 var checksums = crc32.MakeTable(crc32.Castagnoli)

@@ -127,7 +127,7 @@ func TestSpareIsMadeInPieces(t *testing.T) {
 			return nil
 		}), 1<<20, func(error) {})
 		require.NoError(t, err)
-		s.Run(time.Minute)
+		s.Run()
 		time.Sleep(10 * time.Millisecond)
 		require.NoError(t, s.Close())
 		require.Equal(t, []time.Duration{0, 4 * time.Millisecond, 8 * time.Millisecond}, synced)

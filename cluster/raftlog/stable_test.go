@@ -32,7 +32,7 @@ func TestWhatTheChecksumTellsOfAStableStore(t *testing.T) {
 	s, path := openStable(t)
 	s.writeSum()
 	early := readStable(t, path)
-	require.NoError(t, errors.Join(s.Group(1).SetUint64(KeyCurrentTerm, 7), s.Close()))
+	require.NoError(t, errors.Join(vote(failureless(s.Group(1)), 7, "n1"), s.Close()))
 	require.EqualValues(t, 0o600, failureless(os.Stat(path)).Mode())
 	late, page := readStable(t, path), os.Getpagesize()
 	changed := func(b []byte, places ...int) []byte {
@@ -117,7 +117,7 @@ func TestChecksumFollowsASecondLater(t *testing.T) {
 			synctest.Wait()
 			before = readStable(t, path).sum
 			require.NotEqual(t, early, before)
-			require.NoError(t, s.Group(1).SetUint64(KeyCurrentTerm, term+1))
+			require.NoError(t, vote(failureless(s.Group(1)), term+1, "n1"))
 		}
 
 		require.NoError(t, os.WriteFile(s.sum.name(), bytes.Repeat([]byte{9}, 12), 0o600))
@@ -130,21 +130,17 @@ func TestChecksumFollowsASecondLater(t *testing.T) {
 func TestTermOnDiskOnlyRises(t *testing.T) {
 	s, path := openStable(t)
 	defer s.Close()
-	writer, reader := s.Group(1), s.Group(1)
-	require.NoError(t, writer.SetUint64(KeyCurrentTerm, 5))
-	require.NoError(t, errors.Join(writer.SetUint64(keyLastVoteTerm, 3), writer.Set(keyLastVoteCand, []byte("n2")), writer.SetUint64([]byte("other"), 9)))
-	for _, key := range [][]byte{KeyCurrentTerm, keyLastVoteTerm} {
-		require.NoError(t, failureOf(reader.GetUint64(key)))
-	}
+	writer := failureless(s.Group(1))
+	require.NoError(t, vote(writer, 5, "n2"))
+	reader := failureless(s.Group(1))
 	before := failureless(os.ReadFile(path))
 	for _, g := range []*Stable{writer, reader} {
-		require.NoError(t, g.SetUint64(KeyCurrentTerm, 5))
+		require.NoError(t, errors.Join(g.SetUint64(KeyCurrentTerm, 5), g.Sync()))
 		var heartbeat sync.WaitGroup
 		heartbeat.Go(func() { t.Errorf("a heartbeat of an earlier term goes on with %v", g.SetUint64(KeyCurrentTerm, 4)) })
 		heartbeat.Wait()
 	}
 	require.True(t, bytes.Equal(before, failureless(os.ReadFile(path))), "nothing is written")
-	require.EqualValues(t, 9, failureless(reader.GetUint64([]byte("other"))))
 
 	writer.Beats.RLock()
 	var election sync.WaitGroup
@@ -156,7 +152,7 @@ func TestTermOnDiskOnlyRises(t *testing.T) {
 		}
 		return !free
 	}, time.Minute, time.Millisecond)
-	require.EqualValues(t, 5, failureless(s.Group(1).GetUint64(KeyCurrentTerm)), "no term begins while a heartbeat is handled")
+	require.EqualValues(t, 5, failureless(writer.GetUint64(KeyCurrentTerm)), "no term begins while a heartbeat is handled")
 	writer.Beats.RUnlock()
 	election.Wait()
 }
@@ -164,12 +160,10 @@ func TestTermOnDiskOnlyRises(t *testing.T) {
 func TestWhichGroupsBeginAnew(t *testing.T) {
 	s, _ := openStable(t)
 	defer s.Close()
-	begun, elected, damaged := s.Group(1), s.Group(2), s.Group(3)
-	require.NoError(t, errors.Join(begun.SetUint64(KeyCurrentTerm, 1), elected.SetUint64(KeyCurrentTerm, 2), damaged.Set(KeyCurrentTerm, []byte{1})))
-	require.NoError(t, errors.Join(s.Group(0).BeginAnew(), begun.BeginAnew()))
-	require.Zero(t, failureless(s.Group(1).GetUint64(KeyCurrentTerm)))
-	require.NoError(t, begun.SetUint64(KeyCurrentTerm, 1))
-	require.EqualValues(t, 1, failureless(s.Group(1).GetUint64(KeyCurrentTerm)))
-	require.EqualError(t, elected.BeginAnew(), "its log and its snapshots are gone")
-	require.ErrorContains(t, damaged.BeginAnew(), "has 1 bytes")
+	require.NoError(t, errors.Join(s.db.SetUint64(groupKey(1, KeyCurrentTerm), 1), s.db.SetUint64(groupKey(2, KeyCurrentTerm), 2), s.db.Set(groupKey(3, KeyCurrentTerm), []byte{1})))
+	begun := failureless(s.Group(1))
+	require.NoError(t, errors.Join(failureless(s.Group(0)).BeginAnew(), begun.BeginAnew()))
+	require.Zero(t, failureless(begun.GetUint64(KeyCurrentTerm)))
+	require.EqualError(t, failureless(s.Group(2)).BeginAnew(), "its log and its snapshots are gone")
+	require.ErrorContains(t, failureOf(s.Group(3)), "has 1 bytes")
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/stretchr/testify/require"
 	"go.etcd.io/bbolt"
 
@@ -137,23 +136,18 @@ func FuzzDecodeLog(f *testing.F) {
 	})
 }
 
-// hashicorp/raft recognizes the error for a missing key only by its text.
-func TestStableStoreSaysNotFoundAndKeepsGroupsApart(t *testing.T) {
-	s, err := OpenStable(filepath.Join(t.TempDir(), "stable.db"), slog.Default())
-	require.NoError(t, err)
-	defer s.Close()
-	one, two := s.Group(1), s.Group(11)
-	_, err = one.Get([]byte("LastVoteCand"))
-	require.EqualError(t, err, "not found")
-	require.NoError(t, one.Set([]byte("k"), []byte("v")))
-	require.NoError(t, one.SetUint64([]byte("CurrentTerm"), 7))
-	_, err = two.Get([]byte("k"))
-	require.EqualError(t, err, "not found")
-	_, err = two.GetUint64([]byte("CurrentTerm"))
-	require.EqualError(t, err, "not found")
-	term, err := one.GetUint64([]byte("CurrentTerm"))
-	require.NoError(t, err)
-	require.Equal(t, uint64(7), term)
+func TestStableStoreKeepsGroupsApart(t *testing.T) {
+	s := stableWith(t, nil)
+	require.NoError(t, vote(failureless(s.Group(1)), 7, "n2"))
+	one, two := failureless(s.Group(1)), failureless(s.Group(11))
+	require.Equal(t, "n2", string(failureless(one.Get(keyLastVoteCand))))
+	require.EqualValues(t, 7, failureless(one.GetUint64(KeyCurrentTerm)))
+	require.Nil(t, failureless(two.Get(keyLastVoteCand)))
+	require.Zero(t, failureless(two.GetUint64(KeyCurrentTerm)))
+	other := []byte("other") // a later version of Raft must not lose it in silence
+	for _, err := range []error{one.Set(other, nil), one.SetUint64(other, 1), failureOf(one.Get(other)), failureOf(one.GetUint64(other))} {
+		require.ErrorContains(t, err, `"other" is no key`)
+	}
 }
 
 // stableFiles are a stable store's two files.
@@ -168,7 +162,7 @@ func readStable(t *testing.T, path string) stableFiles {
 }
 
 // reopen opens a copy of the files in a folder and returns all values in it.
-func (f stableFiles) reopen(t *testing.T, dir string) (map[string]string, error) {
+func (f stableFiles) reopen(t *testing.T, dir string) (map[GroupID]ballot, error) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "stable.db"), f.db, 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "stable.sum"), f.sum, 0o600))
 	s, err := OpenStable(filepath.Join(dir, "stable.db"), slog.Default())
@@ -177,13 +171,9 @@ func (f stableFiles) reopen(t *testing.T, dir string) (map[string]string, error)
 	}
 	s.sum.closed = true // nobody reads the next one
 	defer s.Close()
-	all := map[string]string{}
-	for group := range GroupID(3) {
-		for _, key := range [][]byte{keyLastVoteTerm, keyLastVoteCand} {
-			if v, err := s.Group(group).Get(key); err == nil {
-				all[fmt.Sprint(group, string(key))] = string(v)
-			}
-		}
+	all := map[GroupID]ballot{}
+	for id := range GroupID(3) {
+		all[id] = failureless(s.Group(id)).stored
 	}
 	return all, nil
 }
@@ -192,13 +182,14 @@ func (f stableFiles) reopen(t *testing.T, dir string) (map[string]string, error)
 func TestStableStoreNoticesFlippedBits(t *testing.T) {
 	t.Parallel()
 	s, path := openStable(t)
+	s.Share()
 	copies := t.TempDir()
 	for term := uint64(1); term <= 9; term++ {
 		s.writeSum()
 		before := readStable(t, path)
 		want, err := before.reopen(t, copies)
 		require.NoError(t, err)
-		require.NoError(t, s.Group(GroupID(term%3)).write([][]byte{keyLastVoteTerm, keyLastVoteCand}[term%2], binary.BigEndian.AppendUint64(nil, term)))
+		require.NoError(t, vote(failureless(s.Group(GroupID(term%3))), term, fmt.Sprint("n", term)))
 		// Killed after it wrote the pages, before the meta page.
 		killed := readStable(t, path)
 		copy(killed.db, before.db[:2*os.Getpagesize()])
@@ -210,7 +201,7 @@ func TestStableStoreNoticesFlippedBits(t *testing.T) {
 	whole := readStable(t, path)
 	want, err := whole.reopen(t, copies)
 	require.NoError(t, err)
-	require.Len(t, want, 6)
+	require.Equal(t, ballot{8, 8, "n8"}, want[2])
 	refused := 0
 	for at := 0; at < len(whole.db); at += 23 {
 		flipped := stableFiles{bytes.Clone(whole.db), whole.sum}
@@ -241,7 +232,7 @@ func TestStableStoreOfTheFirstRelease(t *testing.T) {
 		for range 2 {
 			s, err := OpenStable(path, slog.Default())
 			require.NoError(t, err)
-			got, err := s.Group(1).GetUint64(KeyCurrentTerm)
+			got, err := failureless(s.Group(1)).GetUint64(KeyCurrentTerm)
 			require.NoError(t, err)
 			require.Equal(t, term, got)
 			require.NoError(t, s.Close())
@@ -253,7 +244,7 @@ func TestStableStoreThatIsCutShortIsRefused(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "stable.db")
 	s, err := OpenStable(path, slog.Default())
 	require.NoError(t, err)
-	require.NoError(t, s.Group(1).SetUint64([]byte("CurrentTerm"), 7))
+	require.NoError(t, vote(failureless(s.Group(1)), 7, "n1"))
 	require.NoError(t, s.Close())
 	whole, err := os.ReadFile(path)
 	require.NoError(t, err)
@@ -261,7 +252,7 @@ func TestStableStoreThatIsCutShortIsRefused(t *testing.T) {
 		require.NoError(t, os.WriteFile(path, whole[:size], 0o600))
 		s, err := OpenStable(path, slog.Default())
 		if err == nil { // truncated within unused pages
-			term, err := s.Group(1).GetUint64([]byte("CurrentTerm"))
+			term, err := failureless(s.Group(1)).GetUint64(KeyCurrentTerm)
 			require.NoError(t, err)
 			require.Equal(t, uint64(7), term)
 			require.NoError(t, s.Close())
@@ -287,15 +278,12 @@ func TestStableStoreThatIsCutShortIsRefused(t *testing.T) {
 // Raft would panic, or go on without having stored its vote.
 func TestVoteThatCannotBeWrittenEndsTheNode(t *testing.T) {
 	s, _ := openStable(t)
-	g, failed := s.Group(1), make(chan error, 1)
-	require.NoError(t, g.Set(keyLastVoteCand, []byte("n2")))
-	require.ErrorIs(t, failureOf(g.Get(keyLastVoteTerm)), raftboltdb.ErrKeyNotFound)
-	require.ErrorContains(t, failureOf(g.GetUint64(keyLastVoteCand)), "has 2 bytes")
+	g, failed := failureless(s.Group(1)), make(chan error, 1)
 	require.NoError(t, s.Close())
 	s.Fail = func(err error) { failed <- err }
 	go func() {
 		defer close(failed)
-		t.Errorf("Raft goes on with %v", g.SetUint64(KeyCurrentTerm, 2))
+		t.Errorf("Raft goes on with %v", vote(g, 2, "n2"))
 	}()
 	require.ErrorContains(t, <-failed, "database not open")
 	<-failed

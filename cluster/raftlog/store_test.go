@@ -97,7 +97,7 @@ func TestLogAgainstItsModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		fs := crashfs.New()
 		open := func() *Store {
-			s, err := openLogStore("log", fs, 1<<10, WriteLimit, func(err error) { rt.Errorf("log store failed: %v", err) })
+			s, err := openLogStore("log", fs, 1<<10, func(err error) { rt.Errorf("log store failed: %v", err) })
 			require.NoError(rt, err)
 			return s
 		}
@@ -233,7 +233,7 @@ func TestDamagedLogIsRefused(t *testing.T) {
 				}
 				writeFile(t, copied, "log/"+other, b)
 			}
-			s, err := openLogStore("log", copied, testSegmentBytes, WriteLimit, func(error) {})
+			s, err := openLogStore("log", copied, testSegmentBytes, func(error) {})
 			if err != nil {
 				require.ErrorContains(t, err, strings.TrimSuffix(name, segmentSuffix))
 				damaged++
@@ -258,11 +258,11 @@ func TestDamagedLogIsRefused(t *testing.T) {
 
 	require.NoError(t, fs.Remove("log/"+names[1]))
 	if len(names) > 2 {
-		_, err := openLogStore("log", fs, testSegmentBytes, WriteLimit, func(error) {})
+		_, err := openLogStore("log", fs, testSegmentBytes, func(error) {})
 		require.ErrorContains(t, err, "is missing")
 	}
 	writeFile(t, fs, "log/MANIFEST-000001", nil)
-	_, err := openLogStore("log", fs, testSegmentBytes, WriteLimit, func(error) {})
+	_, err := openLogStore("log", fs, testSegmentBytes, func(error) {})
 	require.ErrorContains(t, err, "another version's")
 }
 

@@ -1,17 +1,24 @@
 package raftlog
 
 import (
+	"encoding/binary"
+	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/stretchr/testify/require"
 	"go.etcd.io/bbolt"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
 // killable keeps what a kill after each write would leave of a stable store.
@@ -25,6 +32,22 @@ func (k *killable) Set(key, value []byte) error {
 	err := k.BoltStore.Set(key, value)
 	k.left = append(k.left, failureless(os.ReadFile(k.path)))
 	return err
+}
+
+func (k *killable) SetUint64(key []byte, value uint64) error {
+	return k.Set(key, binary.BigEndian.AppendUint64(nil, value))
+}
+
+// killableOf makes a store's file killable.
+func killableOf(s *StableStore) *killable {
+	file := &killable{BoltStore: s.db.(*raftboltdb.BoltStore), path: s.sum.path}
+	s.db = file
+	return file
+}
+
+// vote writes a vote as Raft does.
+func vote(g *Stable, term uint64, candidate string) error {
+	return errors.Join(g.SetUint64(KeyCurrentTerm, term), g.SetUint64(keyLastVoteTerm, term), g.Set(keyLastVoteCand, []byte(candidate)))
 }
 
 // stableWith opens a stable store that has this content.
@@ -49,7 +72,7 @@ func startVoter(t *testing.T, s *StableStore) (votes func(candidate string, term
 	others.Connect("own", own)
 	cfg := raft.DefaultConfig()
 	cfg.LocalID, cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.Logger = "own", time.Hour, time.Hour, hclog.NewNullLogger()
-	r := failureless(raft.NewRaft(cfg, &raft.MockFSM{}, log, s.Group(1), raft.NewInmemSnapshotStore(), own))
+	r := failureless(raft.NewRaft(cfg, &raft.MockFSM{}, log, failureless(s.Group(1)), raft.NewInmemSnapshotStore(), own))
 	t.Cleanup(func() { require.NoError(t, r.Shutdown().Error()) })
 	return func(candidate string, term, lastIndex uint64) bool {
 		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate), Addr: []byte(candidate)}
@@ -63,8 +86,7 @@ func startVoter(t *testing.T, s *StableStore) (votes func(candidate string, term
 // Started again, it gives no second vote in either term, and takes none for one that it has never given.
 func TestVoteSurvivesAKillAfterEachWrite(t *testing.T) {
 	s := stableWith(t, nil)
-	file := &killable{BoltStore: s.db.(*raftboltdb.BoltStore), path: s.sum.path}
-	s.db = file
+	file := killableOf(s)
 	votes := startVoter(t, s)
 	require.True(t, votes("old", 4, 1))
 	require.True(t, votes("new", 7, 1))
@@ -87,4 +109,60 @@ func TestVoteSurvivesAKillAfterEachWrite(t *testing.T) {
 		require.Equal(t, []string{"\x00\x00\x00\x00\x00\x00\x00\x07", "new"}, []string{string(conf.Get([]byte("g1/LastVoteTerm"))), string(conf.Get([]byte("g1/LastVoteCand")))})
 		return nil
 	}))
+}
+
+func TestSharedVoteIsOneWrite(t *testing.T) {
+	s := stableWith(t, nil)
+	s.Share()
+	file := killableOf(s)
+	votes := startVoter(t, s)
+	require.True(t, votes("old", 4, 1))
+	require.False(t, votes("other", 6, 0), "its log is behind")
+	require.True(t, votes("new", 7, 1))
+	require.Len(t, file.left, 2)
+
+	votes = startVoter(t, stableWith(t, file.left[0]))
+	require.False(t, votes("new", 4, 1))
+	require.True(t, votes("other", 7, 1), "killed before the write, it had not answered")
+	votes = startVoter(t, stableWith(t, file.left[1]))
+	require.False(t, votes("other", 7, 1))
+	require.True(t, votes("new", 7, 1))
+}
+
+func TestGroupsThatVoteAtOnceShareAWrite(t *testing.T) {
+	const groups = 16
+	s := stableWith(t, nil)
+	require.NoError(t, errors.Join(vote(failureless(s.Group(0)), 2, "before"), vote(failureless(s.Group(99)), 3, "only before")))
+	s.Share()
+	file := killableOf(s)
+	s.sum.order.Lock() // as during an earlier write
+	var voting sync.WaitGroup
+	for id := range GroupID(groups) {
+		g := failureless(s.Group(id))
+		voting.Go(func() { require.NoError(t, vote(g, 5, fmt.Sprint("n", id))) })
+	}
+	require.Eventually(t, func() bool { s.mu.Lock(); defer s.mu.Unlock(); return len(s.ballots) == groups }, time.Minute, time.Millisecond)
+	s.sum.order.Unlock()
+	voting.Wait()
+	require.Len(t, file.left, 1)
+
+	again := stableWith(t, file.left[0])
+	require.True(t, again.shared.Load(), "a group's own keys are out of date from now on")
+	for id := range GroupID(groups) {
+		require.Equal(t, ballot{5, 5, fmt.Sprint("n", id)}, failureless(again.Group(id)).stored)
+	}
+	require.Equal(t, ballot{3, 3, "only before"}, failureless(again.Group(99)).stored)
+}
+
+// A replica that came back with an entry of a term that it doesn't know would let an earlier leader replace it.
+func TestTermIsDurableBeforeItsEntries(t *testing.T) {
+	s, logs := stableWith(t, nil), restingLog(t, vfs.NewMem())
+	defer logs.Close()
+	file, g, log := killableOf(s), failureless(s.Group(1)), logs.Group(1)
+	log.Join(g)
+	require.NoError(t, g.SetUint64(KeyCurrentTerm, 2))
+	require.Empty(t, file.left)
+	logs.Latency = func(time.Duration) { require.Len(t, file.left, 1) }
+	require.NoError(t, errors.Join(log.StoreLogs(logtest.Entries(1, 1, 2)), log.StoreLogs(logtest.Entries(2, 2, 2))))
+	require.Equal(t, ballot{Term: 2}, failureless(stableWith(t, file.left[0]).Group(1)).stored)
 }

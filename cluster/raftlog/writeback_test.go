@@ -152,7 +152,7 @@ func (f *cachedFile) Sync() error {
 func TestRestartAfterAFailedWriteBack(t *testing.T) {
 	const segment, batch = 8 * pageBytes, 100 // entries of two pages
 	open := func(fs vfs.FS) *Store {
-		s, err := openLogStore("log", fs, segment, WriteLimit, func(error) {})
+		s, err := openLogStore("log", fs, segment, func(error) {})
 		require.NoError(t, err)
 		return s
 	}

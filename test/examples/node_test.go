@@ -53,7 +53,7 @@ func newWorld(t *testing.T, now string) *world {
 		Region: "eu-central", Domain: "example.com", ReplyURL: "https://example.com",
 		Resolver: dns.Addr(), DNS: dns, Webhooks: internet(t, dns),
 		Now:    w.now,
-		Tuning: cluster.Tuning{ClockPatience: -1, MaxClockOffset: math.MaxInt64, LogWriteLimit: patience, SegmentBytes: shardtest.SegmentBytes},
+		Tuning: cluster.Tuning{ClockPatience: -1, MaxClockOffset: math.MaxInt64, SegmentBytes: shardtest.SegmentBytes},
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, w.node.Drain()) })

@@ -29,8 +29,9 @@ func NewClusterCommand() *cobra.Command {
 type clusterStatus struct {
 	mgmt.Cluster
 
-	warnings map[string][]string // what is wrong with a node alone
-	since    map[string]string   // since when something is as it is, such as "node n3 dead"
+	warnings    map[string][]string // what is wrong with a node alone
+	wrongClocks []string            // the nodes that lead nothing because of theirs
+	since       map[string]string   // since when something is as it is, such as "node n3 dead"
 }
 
 func (o *operator) status(ctx context.Context) (*clusterStatus, error) {

@@ -21,7 +21,8 @@ func newClusterDrainCommand() *cobra.Command {
 		Use:   "drain NODE",
 		Short: "Prepare a node for a stop",
 		Long: `Makes a node hand over the groups that it leads, and says whether the others can
-do without it and without other drained nodes. A replica counts once it has caught up.
+do without it and without other drained nodes. A replica counts once it has caught up,
+and each group needs one with a right clock.
 The node goes on serving requests, and leads nothing until it is restarted, or until
 --cancel. The exit code is 0 once it can be stopped.
 ` + operatorEnvironment,
@@ -78,16 +79,33 @@ func (o *operator) drain(ctx context.Context, node string, cancel bool, wait tim
 		return nil
 	}
 	return o.await(ctx, wait, func(s *clusterStatus) string {
+		s.askNodes(ctx, o)
 		lack := s.needs(node, status)
 		status = s
 		return lack
 	})
 }
 
+// tiesFormat is the first format whose nodes go on leading when half of the clocks disagree with the other half.
+const tiesFormat = 5
+
+// keepsTime reports whether a node's clock lets it lead once another node has stopped.
+func (s *clusterStatus) keepsTime(node, stopped string) bool {
+	remaining := slices.DeleteFunc(s.alive(), func(n mgmt.Node) bool { return n.ID == stopped })
+	wrong, settlesTies := 0, false
+	for _, n := range remaining {
+		if slices.Contains(s.wrongClocks, n.ID) {
+			wrong++
+		}
+		settlesTies = settlesTies || n.ID == node && n.Format >= tiesFormat
+	}
+	return !slices.Contains(s.wrongClocks, node) && (wrong == 0 || 2*wrong < len(remaining) || settlesTies)
+}
+
 // needs says why a node can't be stopped now; empty: it can. Other drained nodes may be stopped at any moment.
 // Under load no follower has the very latest entry, so it must have what was committed in an earlier status.
 func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
-	var leads, majority, drained, behind []string
+	var leads, majority, clocks, drained, behind []string
 	committed := map[int64]int64{}
 	for _, g := range earlier.Groups {
 		committed[g.ID] = g.CommitIndex
@@ -102,7 +120,7 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 		if g.Leader != nil && *g.Leader == node {
 			leads = append(leads, id)
 		}
-		others, voters, member := 0, 0, false
+		others, voters, member, clock := 0, 0, false, false
 		var lagging []string
 		for _, r := range g.Replicas {
 			member = member || r.Node == node
@@ -112,6 +130,7 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 			voters++
 			if r.Node != node && r.Role != "unknown" && !slices.Contains(drained, r.Node) {
 				others++
+				clock = clock || s.keepsTime(r.Node, node)
 				if r.Behind || r.AppliedIndex < committed[g.ID] {
 					lagging = append(lagging, r.Node)
 				}
@@ -119,6 +138,8 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 		}
 		if member && others < voters/2+1 {
 			majority = append(majority, id)
+		} else if member && !clock {
+			clocks = append(clocks, id)
 		} else if member && others-len(lagging) < voters/2+1 {
 			behind = append(behind, "group "+id+" on "+strings.Join(lagging, ", "))
 		}
@@ -134,6 +155,9 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 	switch {
 	case len(majority) > 0:
 		return fmt.Sprintf("don't stop %s%s: %s would lose the majority; 'cluster drain %[1]s --cancel' takes this drain back", node, while, groupList(majority))
+	case len(clocks) > 0:
+		return fmt.Sprintf("don't stop %s: %s would have no leader while the clock of %s is off; fix it, or take this drain back with 'cluster drain %[1]s --cancel'",
+			node, groupList(clocks), strings.Join(slices.Sorted(slices.Values(s.wrongClocks)), " and "))
 	case len(behind) > 0:
 		return fmt.Sprintf("don't stop %s yet: replicas are still catching up (%s)", node, strings.Join(behind, "; "))
 	case len(leads) > 0:

@@ -88,3 +88,21 @@ func TestDrainWaitsForReplicasThatAreBehind(t *testing.T) {
 	require.Empty(t, status(1000, 899).needs("n3", earlier), "the one that lags may be stopped")
 	require.Empty(t, status(1000, 900).needs("n2", earlier))
 }
+
+func TestDrainAndStatusCountClocks(t *testing.T) {
+	status := func(format int64, wrong ...string) *clusterStatus {
+		s := &clusterStatus{wrongClocks: wrong, Cluster: mgmt.Cluster{Groups: []mgmt.Group{{ID: 1, Leader: new("n2")}}}}
+		for _, id := range []string{"n1", "n2", "n3"} {
+			s.Nodes = append(s.Nodes, mgmt.Node{ID: id, State: "alive", Format: format})
+			s.Groups[0].Replicas = append(s.Groups[0].Replicas, mgmt.Replica{Node: id, Role: "follower"})
+		}
+		return s
+	}
+	needs := func(s *clusterStatus, node string) string { return s.needs(node, s) }
+	require.Empty(t, needs(status(5, "n3"), "n1"))
+	require.Empty(t, needs(status(4, "n3"), "n3"))
+	require.Contains(t, needs(status(4, "n3"), "n1"), "don't stop n1: group 1 would have no leader while the clock of n3 is off")
+	require.Contains(t, needs(status(5, "n3", "n1"), "n2"), "don't stop n2: group 1 would have no leader while the clock of n1 and n3 is off")
+	require.Empty(t, needs(status(5, "n3", "n1"), "n1"))
+	require.Equal(t, []string{"One step from an outage: group 1. Only n2 has a clock that may lead."}, status(5, "n1", "n3").troubles())
+}

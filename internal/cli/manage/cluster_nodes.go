@@ -55,15 +55,20 @@ func (s *clusterStatus) askNodes(ctx context.Context, o *operator) {
 	var mu sync.Mutex
 	o.eachNode(ctx, s.alive(), func(its *operator, node string) {
 		var warnings []string
+		wrongClock := false
 		if s.silent(node) { // without the directory it can't check a token
 			warnings = its.readinessWarnings(ctx)
 		} else if own, err := its.once().Node(ctx); err == nil {
+			wrongClock = own.Clock.Off
 			for _, trouble := range own.Troubles {
 				warnings = append(warnings, trouble.Text+sinceThen(toSecond(mgmt.Value(trouble.Since))))
 			}
 		}
 		mu.Lock()
 		defer mu.Unlock()
+		if wrongClock {
+			s.wrongClocks = append(s.wrongClocks, node)
+		}
 		if len(warnings) > 0 {
 			s.warnings[node] = warnings
 		}

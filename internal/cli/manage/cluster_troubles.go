@@ -24,7 +24,7 @@ func (s *clusterStatus) troubles() []string {
 	since := map[string]string{}   // the first of them
 	odd := s.outvoted()
 	for _, g := range s.Groups {
-		trouble := cmp.Or(damage(&g), halts(&g), difference(&g, odd), weakness(&g, away, s.remedy()))
+		trouble := cmp.Or(damage(&g), halts(&g), difference(&g, odd), weakness(&g, away, s.remedy()), s.lastRightClock(&g))
 		if trouble == "" {
 			continue
 		}
@@ -131,6 +131,24 @@ func weakness(g *mgmt.Group, away map[string]string, remedy string) string {
 		return "On two nodes only: %s. If either is away, their tenants can't check out: add a third node."
 	}
 	return ""
+}
+
+// lastRightClock says if only one of a group's voters may lead it, with %s in place of the group's name.
+func (s *clusterStatus) lastRightClock(g *mgmt.Group) string {
+	var right []string
+	voters := 0
+	for _, r := range g.Replicas {
+		if r.Role == "learner" {
+			continue
+		}
+		if voters++; !slices.Contains(s.wrongClocks, r.Node) {
+			right = append(right, r.Node)
+		}
+	}
+	if len(right) != 1 || voters == 1 {
+		return ""
+	}
+	return "One step from an outage: %s. Only " + right[0] + " has a clock that may lead."
 }
 
 func groupList(ids []string) string {

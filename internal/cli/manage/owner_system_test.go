@@ -126,7 +126,7 @@ func TestServerAdvisesChown(t *testing.T) {
 	m.shell("install -d -m 700 -o 61234 data")
 	m.passes(serviceUser, restoreInto("data")...)
 	m.serve("data")
-	for _, name := range []string{".", "node.json", "placement.json", "log.key", "kek.id", "groups", "groups/1", "snapshots"} {
+	for _, name := range []string{".", "node.json", "placement.json", "log.key", "kek.id", "stable.db", "stable.sum", "log", "groups", "groups/1", "snapshots"} {
 		m.shell(`chown -R 0 "data/$1" && chmod go= "data/$1"`, name)
 		args, _ := m.server("data")
 		line := m.refused(serviceUser, args...)

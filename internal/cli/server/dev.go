@@ -142,10 +142,6 @@ func (c *devConfig) validate() error {
 	return errors.Join(err, checkTraces(c.traces))
 }
 
-// devLogWriteLimit is higher than the 2 s of a server: three nodes share the disk of a
-// workstation that may also be building software.
-const devLogWriteLimit = 15 * time.Second
-
 // devCluster is a running cluster of `dev`.
 type devCluster struct {
 	cfg   *devConfig
@@ -325,7 +321,7 @@ func (d *devCluster) wire(w *node.Config, i int) error {
 	w.Webhooks = privateWebhooks() // webhook receivers under development run on this machine
 	w.Now = shiftedClock(d.cfg.clockOffset, "")
 	w.Logger, w.Log, w.Traces = d.log, d.tail, d.cfg.traces
-	w.Tuning.LogWriteLimit, w.MinFreeDisk = devLogWriteLimit, core.MinFreeDisk
+	w.MinFreeDisk = core.MinFreeDisk
 	w.Tuning.ElectionTimeout = cluster.LocalElectionTimeout
 	if d.live != nil {
 		d.live.wire(w)

@@ -171,7 +171,7 @@ func TestDevWiring(t *testing.T) {
 		RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", BootstrapExpect: 4, Groups: 3, Replicas: 3, Region: "eu-central", Domain: "localhost",
 		KEKs: [][]byte{d.kek}, Resolver: d.dns.Addr(), DNS: d.dns, Mailer: d.mail, MailFrom: notify.Address{Name: "cloudlicenses", Email: "no-reply@localhost"},
 		Webhooks: privateWebhooks(), Logger: d.log, Log: d.tail, Traces: d.cfg.traces,
-		Tuning: cluster.Tuning{LogWriteLimit: 15 * time.Second, ElectionTimeout: 2 * time.Second}, MinFreeDisk: 256 << 20,
+		Tuning: cluster.Tuning{ElectionTimeout: 2 * time.Second}, MinFreeDisk: 256 << 20,
 	}, w)
 	require.True(t, filepath.IsAbs(d.mailDir()))
 }

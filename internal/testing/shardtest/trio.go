@@ -144,7 +144,7 @@ func (c *Trio) running() []*cluster.Node {
 }
 
 var trioTuning = cluster.Tuning{
-	SnapshotEntries: 50, SegmentBytes: SegmentBytes, LogWriteLimit: time.Minute,
+	SnapshotEntries: 50, SegmentBytes: SegmentBytes,
 	ElectionTimeout: cluster.LocalElectionTimeout, LeaderRest: time.Hour,
 	// The nodes share one clock. If a test moves it while they compare it, none must stop leading.
 	ClockPatience: -1, MaxClockOffset: math.MaxInt64,

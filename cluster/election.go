@@ -1,0 +1,99 @@
+package cluster
+
+import (
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// An election needs a sync on the candidate and on a voter. If those take longer than the timeout, the next
+// election begins before the last one is decided, for ever. So each election without a leader doubles the timeout.
+
+// longestElection bounds the doubling.
+const longestElection = 4 * time.Second
+
+// elections counts the terms that a replica has seen begin since it last knew a leader. Terms don't advance
+// without a majority, or while disks are paused, so neither makes the next election slower.
+type elections struct {
+	term  uint64 // at the last look; only used by the pulse
+	begun atomic.Int32
+}
+
+// note looks at the replica's term, and reports whether the count has changed.
+func (e *elections) note(term uint64, led bool) bool {
+	before := e.begun.Load()
+	switch {
+	case led:
+		e.begun.Store(0)
+	case term != e.term && e.term != 0:
+		e.begun.Add(1)
+	}
+	e.term = term
+	return e.begun.Load() != before
+}
+
+// doubled returns a timeout that has been doubled so many times, up to longestElection.
+func doubled(timeout time.Duration, times int) time.Duration {
+	for ; times > 0 && timeout < longestElection; times-- {
+		timeout = min(2*timeout, longestElection)
+	}
+	return timeout
+}
+
+// pace sets Raft's timeouts for the replica's role, and for the elections that have failed.
+func (g *group) pace() {
+	g.tune(func(rc *raft.ReloadableConfig) {
+		timeout, begun := g.node.electionTimeout(g.id), int(g.elections.begun.Load())
+		if g.raft.State() == raft.Leader {
+			timeout, begun = leaderPatience*timeout, 0
+		}
+		// A voter waits for the election in progress. A candidate has read its timeout already, so this one is for the next.
+		rc.HeartbeatTimeout, rc.ElectionTimeout = doubled(timeout, begun-1), doubled(timeout, begun)
+	})
+}
+
+// noteElections paces the replica if an election has begun or ended. Only the pulse may call it.
+func (g *group) noteElections() {
+	if _, leader := g.raft.LeaderWithID(); g.elections.note(g.raft.CurrentTerm(), leader != "") {
+		g.pace()
+	}
+}
+
+// electionTransport is the transport that Raft uses. It keeps a node whose disk is stuck from holding or seeking
+// office, and waits for votes as long as their election lasts.
+type electionTransport struct {
+	sharedTransport
+	stuck     func() bool
+	campaigns func(term uint64) bool
+}
+
+var errStuck = errors.New("this node's disk is stuck")
+
+// AppendEntries implements raft.Transport. Followers that get no heartbeats elect another leader. A handover would
+// need Raft's main goroutine, which may be waiting for the disk.
+func (t electionTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if t.stuck() {
+		return errStuck
+	}
+	return t.sharedTransport.AppendEntries(id, target, args, resp)
+}
+
+// RequestPreVote implements raft.WithPreVote.
+func (t electionTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	if t.stuck() {
+		return errStuck
+	}
+	return t.sharedTransport.RequestPreVote(id, target, args, resp)
+}
+
+// RequestVote implements raft.Transport. A voter's write may take longer than a call does. Asked again, it repeats its vote.
+func (t electionTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	for {
+		err := t.sharedTransport.RequestVote(id, target, args, resp)
+		if !unanswered(err) || !t.campaigns(args.Term) {
+			return err
+		}
+	}
+}

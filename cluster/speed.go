@@ -1,0 +1,106 @@
+package cluster
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// A second is slow if the log's writes took at least slowWrite, and slowFactor times as long as other nodes' did,
+	// or if they took crawlingWrite.
+	slowWrite     = 25 * time.Millisecond
+	slowFactor    = 4
+	crawlingWrite = 500 * time.Millisecond
+	// A disk is slow after slowSeconds such seconds in a row, and until slowFor has passed without that.
+	slowSeconds = 5
+	slowFor     = 10 * time.Second
+	// stallShare of a second's longest write counts if that is more than the mean: a throttled volume
+	// lets many writes through at once, and then none.
+	stallShare = 10
+	// overdueWrite is the least time after which a write that has not returned is overdue.
+	overdueWrite = time.Second
+	// stuckLimit is how long a node lives on with a stuck disk.
+	stuckLimit = time.Minute
+)
+
+// diskGuard compares the speed of this node's log with that of the others. Only a difference is a reason to
+// change leaders: if all disks are slow or paused, nobody would do better.
+type diskGuard struct {
+	overdue time.Duration
+	waiting func() time.Duration // for the write in progress; 0: there is none
+
+	stuckSince atomic.Pointer[time.Time] // nil: it was not stuck at the last comparison
+
+	mu             sync.Mutex
+	count          int           // of this second's writes
+	total, longest time.Duration // of this second's writes
+	write          time.Duration // what a write took in the last second that had one
+	streak         int           // slow seconds in a row
+	slowUntil      time.Time
+}
+
+// wrote notes a write of the log.
+func (d *diskGuard) wrote(took time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.count++
+	d.total, d.longest = d.total+took, max(d.longest, took)
+}
+
+// endSecond judges the writes since the last call against the other nodes' speeds. It reports whether the disk
+// is under suspicion and was idle, so that it needs a write to be judged by.
+func (d *diskGuard) endSecond(others []time.Duration) (probe bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.count == 0 {
+		return d.streak > 0
+	}
+	d.write = max(d.total/time.Duration(d.count), d.longest/stallShare)
+	d.count, d.total, d.longest = 0, 0, 0
+	slices.Sort(others)
+	halfAreFaster := len(others) > 0 && slowFactor*others[(len(others)-1)/2] <= d.write
+	if d.write < crawlingWrite && (d.write < slowWrite || !halfAreFaster) {
+		d.streak = 0
+		return false
+	}
+	if d.streak++; d.streak >= slowSeconds {
+		d.slowUntil = time.Now().Add(slowFor)
+	}
+	return false
+}
+
+// compare decides whether the disk is stuck: a write is overdue, and most other nodes' writes are not. others
+// must have been measured since that write has waited so long.
+func (d *diskGuard) compare(waited time.Duration, others []time.Duration) {
+	waited = min(waited, d.waiting())
+	slices.Sort(others)
+	if waited < d.overdue || len(others) == 0 || slowFactor*others[len(others)/2] > waited {
+		d.stuckSince.Store(nil)
+		return
+	}
+	now := time.Now()
+	d.stuckSince.CompareAndSwap(nil, &now)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.slowUntil = now.Add(slowFor)
+}
+
+// stuck reports whether the write that compare has found stuck is still waiting.
+func (d *diskGuard) stuck() bool { return d.stuckSince.Load() != nil && d.waiting() >= d.overdue }
+
+// stuckFor returns for how long the disk has been found stuck.
+func (d *diskGuard) stuckFor() time.Duration {
+	if since := d.stuckSince.Load(); since != nil {
+		return time.Since(*since)
+	}
+	return 0
+}
+
+// speed returns how long a write takes at present, and whether that makes the disk slow.
+func (d *diskGuard) speed() (write time.Duration, slow bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return max(d.write, d.waiting()), time.Now().Before(d.slowUntil)
+}
