@@ -159,6 +159,9 @@ func (c *contractWork) send(ctx context.Context, a attempt) (ans answer, done bo
 	}
 	if accept, waits := acceptance(ans); waits {
 		accept.tenant = c.owner
+		for ctx.Err() == nil && c.settle(ctx, accept).status == http.StatusNotFound { // its delivery is being resumed; sell bounds that
+			sleep(ctx, 500*time.Millisecond)
+		}
 		_, done = c.demand(ctx, accept)
 		c.locked(func() { c.tally.Accepted++ })
 	}

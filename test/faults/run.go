@@ -142,6 +142,9 @@ func (f *faultRun) open(ctx context.Context, binary string, pools int) error {
 	count := 2 * f.opt.groups
 	for i := range count {
 		spec := tenantSpec{fmt.Sprintf("tenant-%d", i+1), entitlements[i%len(entitlements)], 1 + (pools+count-1)/count}
+		if i < f.opt.groups { // the prober's lease must be no overage
+			spec.entitlement.Commit = max(spec.entitlement.Commit, 1)
+		}
 		t, err := f.rig.createTenant(ctx, spec)
 		if err != nil {
 			return err
