@@ -121,6 +121,22 @@ func (c *clockGuard) known() *time.Duration {
 	return new(-c.middle)
 }
 
+// confirms reports whether the others agree with this node's wall clock, which has jumped. In a tie a peer's verdict is
+// enough: after a suspend, this node's own is about a clock that has stood still since.
+func (c *clockGuard) confirms(jump time.Duration) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.off.Load() && (c.middle-jump).Abs() <= c.limit {
+		return true
+	}
+	for _, peer := range c.peers {
+		if c.tied && peer.Ahead != nil && (peer.offset-*peer.Ahead-jump).Abs() <= c.limit {
+			return true
+		}
+	}
+	return false
+}
+
 // forget drops the verdict, before the clock jumps.
 func (c *clockGuard) forget() {
 	c.jumped.Store(true)

@@ -154,6 +154,15 @@ func TestWhoWinsATieOfClocks(t *testing.T) {
 	}
 }
 
+func TestJumpAfterASuspendIsConfirmedInATie(t *testing.T) {
+	g := clockGuard{limit: time.Second / 2}
+	g.update(clocksAt(map[string]time.Duration{"n1": 0, "n2": 0}))
+	require.False(t, g.confirms(time.Minute))
+	g.update(map[string]condition{"n2": {offset: time.Minute, Ahead: new(time.Duration)}})
+	require.True(t, g.confirms(time.Minute))
+	require.False(t, g.confirms(time.Hour))
+}
+
 // One clock is wrong, and one node stops. The two that remain may restart, one at a time.
 func TestWrongClockAndStoppedNode(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
@@ -221,7 +230,7 @@ func TestHowClocksAreMeasured(t *testing.T) {
 			})
 		}
 		s.scripted("odd", methodClock, func(GroupID, []byte) ([]byte, error) { return make([]byte, 9), nil })
-		require.Equal(t, clocksAt(map[string]time.Duration{"near": time.Second, "far": time.Second}), n.fit.ask())
+		require.Equal(t, map[string]condition{"near": {offset: time.Second, untold: true}, "far": {offset: time.Second, untold: true}}, n.fit.ask())
 	})
 }
 

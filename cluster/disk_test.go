@@ -122,6 +122,9 @@ func TestPauseOfAllDisks(t *testing.T) {
 			}
 			require.ErrorIs(t, <-answers, cluster.ErrNoLeader, "the second would be stamped after the pause, before the fresh start")
 			require.Empty(t, leader.Groups(t.Context())[1].Leader)
+			for _, n := range r.nodes {
+				require.Eventually(t, func() bool { return n.CheckRoutes() != nil }, time.Minute, 10*time.Millisecond)
+			}
 			release()
 			require.NoError(t, <-answers)
 			require.EqualValues(t, 3, r.propose("n1", 1, add("c", 1)))

@@ -11,8 +11,13 @@ import (
 // An election needs a sync on the candidate and on a voter. If those take longer than the timeout, the next
 // election begins before the last one is decided, for ever. So each election without a leader doubles the timeout.
 
-// longestElection bounds the doubling.
-const longestElection = 4 * time.Second
+const (
+	// longestElection bounds the doubling.
+	longestElection = 4 * time.Second
+	// electionWrites is how many writes of the log an election may last where a disk is known to be slow. A vote
+	// costs two, and may wait for another group's.
+	electionWrites = 5
+)
 
 // elections counts the terms that a replica has seen begin since it last knew a leader. Terms don't advance
 // without a majority, or while disks are paused, so neither makes the next election slower.
@@ -51,14 +56,31 @@ func (g *group) pace() {
 		}
 		// A voter waits for the election in progress. A candidate has read its timeout already, so this one is for the next.
 		rc.HeartbeatTimeout, rc.ElectionTimeout = doubled(timeout, begun-1), doubled(timeout, begun)
+		if begun > 0 {
+			rc.ElectionTimeout = max(rc.ElectionTimeout, min(electionWrites*g.node.fit.slowestWrite(), longestElection))
+		}
 	})
 }
 
 // noteElections paces the replica if an election has begun or ended. Only the pulse may call it.
 func (g *group) noteElections() {
-	if _, leader := g.raft.LeaderWithID(); g.elections.note(g.raft.CurrentTerm(), leader != "") {
+	_, leader := g.raft.LeaderWithID()
+	switch {
+	case !g.elections.note(g.raft.CurrentTerm(), leader != ""):
+	case g.raft.State() == raft.Candidate && g.node.fit.slowestWrite() > 0:
+		g.paceNow() // this election needs the time already
+	default:
 		g.pace()
 	}
+}
+
+// paceNow is pace, and makes Raft restart its running timer, which it does only when a timeout shrinks.
+func (g *group) paceNow() {
+	g.tune(func(rc *raft.ReloadableConfig) {
+		longer := 2 * max(rc.ElectionTimeout, longestElection)
+		rc.HeartbeatTimeout, rc.ElectionTimeout = longer, longer
+	})
+	g.pace()
 }
 
 // electionTransport is the transport that Raft uses. It keeps a node whose disk is stuck from holding or seeking

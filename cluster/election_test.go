@@ -52,6 +52,23 @@ func TestElectionEndsAlthoughVotesAreSlow(t *testing.T) {
 	}
 }
 
+func TestFirstElectionWaitsForADiskThatIsKnownToBeSlow(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.form(3)
+		leader, others := s.leader(1)
+		s.writeFor(8*time.Second, func(n *simNode) time.Duration { return map[bool]time.Duration{true: 900 * ms}[n == others[0]] })
+		others[0].group(1).raft.RegisterObserver(slowVotes(1800 * ms))
+		others[0].cutOff()
+		s.propose(leader, "a") // so that only the other can win
+		term := leader.term(1)
+		leader.cutOff()
+		others[0].cut.Store(false)
+		s.pass(4 * time.Second)
+		require.True(t, others[1].Leads(1))
+		require.Equal(t, term+1, others[1].term(1))
+	})
+}
+
 func TestWaitingForAMajorityIsNoFailedElection(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		nodes := s.form(3)
@@ -79,5 +96,23 @@ func TestReplicationResumesAfterALongPause(t *testing.T) {
 		began := time.Now()
 		s.propose(leader, "a")
 		require.InDelta(t, pause, time.Since(began), float64(unreachPause))
+	})
+}
+
+// The first command of a term gives leases time for a heartbeat, counted from its stamp.
+func TestTermIsOpenedAgainAfterAPause(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.form(3)
+		leader, others := s.leader(1)
+		const pause = 50 * time.Second
+		for _, n := range others {
+			n.group(1).raft.RegisterObserver(slowVotes(pause))
+			go func() { _ = leader.AskForVote(1, n.name, n.name+"@"+n.name, "stranger") }()
+		}
+		s.pass(0)
+		leader.resignAll()
+		s.pass(pause)
+		s.until("it leads", func() bool { return leader.Leads(1) })
+		require.InDelta(t, time.Now().UnixMilli(), leader.journal(1).now().Stamp, 200)
 	})
 }

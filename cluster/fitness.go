@@ -48,7 +48,7 @@ type Fitness struct {
 	slowAt map[string]time.Time // when a peer last said that it is slow
 }
 
-// condition is what a node tells others with its time. Releases before 0.5 tell none, and so count as fast.
+// condition is what a node tells others with its time. Releases before 0.5 tell none.
 type condition struct {
 	// Ahead is how far its clock is ahead of the right time; nil: it doesn't know.
 	Ahead *time.Duration `json:"ahead,omitempty"`
@@ -56,6 +56,7 @@ type condition struct {
 	Slow  bool           `json:"slow,omitempty"`
 	Stuck bool           `json:"stuck,omitempty"`
 
+	untold bool          // it is of an earlier release
 	offset time.Duration // how far its clock is ahead of the asking node's
 }
 
@@ -91,7 +92,7 @@ func (f *Fitness) Clock() ClockState { return f.clock.state() }
 
 // DiskState is the verdict on the speed of a node's disk.
 type DiskState struct {
-	// Write is how long a write of the log takes at present.
+	// Write is how long a write of the log takes, or took when the disk was last found slow.
 	Write time.Duration
 	// Slow is set if the node leaves leading to faster ones, and Overdue while a write doesn't return.
 	Slow, Overdue bool
@@ -100,6 +101,9 @@ type DiskState struct {
 // Disk returns the verdict on this node's disk.
 func (f *Fitness) Disk() DiskState {
 	write, slow := f.disk.speed()
+	if slow {
+		write = max(write, f.disk.lastSlowWrite())
+	}
 	return DiskState{Write: write, Slow: slow, Overdue: f.disk.waiting() >= f.disk.overdue}
 }
 
@@ -115,7 +119,7 @@ func (h handicap) when(holds bool) handicap {
 func (f *Fitness) of(g *group) handicap {
 	_, slow := f.disk.speed()
 	return slowDisk.when(slow) |
-		damagedReplica.when(f.node.damage.of(g.id) != "" || g.yielding.Load()) |
+		damagedReplica.when(f.node.damage.of(g.id) != "" || g.yields()) |
 		drainedNode.when(f.drained.Load()) |
 		lowSpace.when(f.node.space.low.Load()) |
 		wrongClock.when(!f.clock.ok()) |
@@ -130,7 +134,7 @@ func (f *Fitness) ofPeer(id string) handicap {
 	peer := f.peers[id]
 	f.mu.Unlock()
 	if write, slow := f.disk.speed(); slow { // it may be as slow, and not know yet
-		peer.Slow = slowFactor*peer.Write > write
+		peer.Slow = peer.Slow || slowFactor*peer.Write > write
 	}
 	return slowDisk.when(peer.Slow) | drainedNode.when(m.Drained) | lowSpace.when(m.Low) |
 		wrongClock.when(!f.clock.right(id)) | stuckDisk.when(peer.Stuck)
@@ -143,14 +147,31 @@ func (f *Fitness) wasSlow(id string, within time.Duration) bool {
 	return time.Since(f.slowAt[id]) < within
 }
 
-// speeds returns how long each peer's writes take.
-func (f *Fitness) speeds() (writes []time.Duration) {
+// speeds returns how long each peer's writes take. Those that don't tell count as instant, or are left out.
+func (f *Fitness) speeds(withUntold bool) (writes []time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, peer := range f.peers {
-		writes = append(writes, peer.Write)
+		if withUntold || !peer.untold {
+			writes = append(writes, peer.Write)
+		}
 	}
 	return writes
+}
+
+// slowestWrite returns how long a write takes on the slowest disk that is known to be slow and to work; 0: there is none.
+func (f *Fitness) slowestWrite() (slowest time.Duration) {
+	if write, slow := f.disk.speed(); slow {
+		slowest = write
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, peer := range f.peers {
+		if peer.Slow && !peer.Stuck {
+			slowest = max(slowest, peer.Write)
+		}
+	}
+	return slowest
 }
 
 // beat looks at the disk. Only the pulse may call it.
@@ -162,7 +183,7 @@ func (f *Fitness) beat(now time.Time) {
 		return
 	}
 	f.second = now
-	if f.disk.endSecond(f.speeds()) {
+	if f.disk.endSecond(f.speeds(false)) {
 		f.node.background.Go(func() { _ = f.node.logs.Probe() }) // on an error, the node has been told
 	}
 }
@@ -208,14 +229,14 @@ func (f *Fitness) compare() {
 	}
 	f.mu.Unlock()
 	f.clock.update(peers)
-	f.disk.compare(waited, f.speeds())
+	f.disk.compare(waited, f.speeds(true)) // an earlier release exits if its disk is stuck
 }
 
 // settleClock adopts a jump of the wall clock that most others confirm or that has lasted long enough, and reports whether it did.
 func (f *Fitness) settleClock() bool {
-	n, own := f.node, f.clock.state()
+	n := f.node
 	jump := n.clock.doubted()
-	if confirmed := own.Off && (own.Ahead+jump).Abs() <= f.clock.limit; jump == 0 || !confirmed && !n.clock.lasted() {
+	if jump == 0 || !f.clock.confirms(jump) && !n.clock.lasted() {
 		return false
 	}
 	n.log.Warn("this machine's clock has jumped, and its new time is taken over", "by", jump.Round(time.Millisecond).String())
@@ -278,7 +299,7 @@ func (f *Fitness) ask() map[string]condition {
 			sent, start := n.clock.now(), time.Now()
 			b, err := p.call(ctx, methodClock, 0, wantCondition)
 			trip := time.Since(start)
-			var peer condition
+			peer := condition{untold: len(b) == 8}
 			if err != nil || trip > f.clock.limit || len(b) < 8 || len(b) > 8 && Unmarshal(b[8:], &peer) != nil {
 				return
 			}

@@ -22,13 +22,14 @@ func (g *group) successors(below handicap) []raft.Server {
 		return nil // Raft is ending
 	}
 	var found []raft.Server
-	handicaps := map[raft.ServerID]handicap{}
+	placed, handicaps := g.node.Voters(g.id), map[raft.ServerID]handicap{}
 	for _, server := range future.Configuration().Servers {
 		id := string(server.ID)
 		if server.Suffrage != raft.Voter || id == g.node.cfg.NodeID || !g.node.present(id) {
 			continue
 		}
-		if h := g.node.fit.ofPeer(id); h < below {
+		leaves := !slices.Contains(placed, id) // it would have to hand the group over again
+		if h := g.node.fit.ofPeer(id) | drainedNode.when(leaves); h < below {
 			found, handicaps[server.ID] = append(found, server), h
 		}
 	}
@@ -45,50 +46,97 @@ const mostBehind = 16
 
 var errUnfit = errors.New("the successor is damaged, halted or stopping")
 
-// awaitSuccessor returns errUnfit, or ErrNotCaughtUp if another replica doesn't soon get to where this one is now.
-func (g *group) awaitSuccessor(node string) error {
+// standing is how well a replica could take its group over now, from best to worst.
+type standing uint8
+
+const (
+	current standing = iota
+	lagging
+	damaged
+	silent
+	ending // halted or stopping
+)
+
+// awaitSuccessor gives another replica a moment to get to where this one is now.
+func (g *group) awaitSuccessor(node string) standing {
 	ctx, cancel := context.WithTimeout(g.node.ctx, statusPatience)
 	defer cancel()
-	want := excess(g.apply.applied.Load(), mostBehind)
+	want, found := excess(g.apply.applied.Load(), mostBehind), silent
 	for {
 		switch r, answers := g.statusAt(ctx, node); {
-		case r.Damage != "" || r.Halt != nil || r.Stopping:
-			return errUnfit
+		case r.Halt != nil || r.Stopping:
+			return ending
+		case r.Damage != "" || r.Yields:
+			return damaged
 		case answers && r.Applied >= want:
-			return nil
+			return current
+		case answers:
+			found = lagging
 		}
 		select {
 		case <-ctx.Done():
-			return ErrNotCaughtUp
+			return found
 		case <-time.After(TickInterval):
 		}
 	}
 }
 
-// handOver hands leadership to the first of these replicas that can take it. Until that one leads, this one
-// continues with what it can still do.
-func (g *group) handOver(successors []raft.Server, why string) error {
-	err := ErrNoLeader
+// bestOf returns the first of these replicas that has the best standing.
+func (g *group) bestOf(successors []raft.Server) (best raft.Server, its standing) {
+	its = ending
 	for _, to := range successors {
-		if err = g.awaitSuccessor(string(to.ID)); err == nil {
-			return g.transfer(to, why)
+		if s := g.awaitSuccessor(string(to.ID)); s < its {
+			best, its = to, s
+		}
+		if its == current {
+			break
 		}
 	}
-	return err
+	return best, its
 }
 
-// makeWay is handOver for a leader with a handicap. One that can't go on also accepts a replica that lags.
-func (g *group) makeWay(successors []raft.Server, h handicap) error {
-	err := g.handOver(successors, h.String())
-	if h >= wrongClock && errors.Is(err, ErrNotCaughtUp) {
-		return g.transfer(successors[len(successors)-1], h.String()) // the one that the error is about
+// handOver hands leadership to the best of these replicas, if that is at least as good as worst. Until that one leads,
+// this one continues with what it can still do. If no handover begins, the error is ErrNotCaughtUp or errUnfit.
+func (g *group) handOver(successors []raft.Server, worst standing, why string) error {
+	if len(successors) == 0 {
+		return ErrNoLeader
 	}
-	return err
+	to, its := g.bestOf(successors)
+	switch {
+	case its <= worst:
+		g.node.log.Warn("handing leadership over", "group", g.id, "to", to.ID, "why", why)
+		return g.raft.LeadershipTransferToServer(to.ID, to.Address).Error()
+	case its == lagging || its == silent:
+		return ErrNotCaughtUp
+	}
+	return errUnfit
 }
 
-func (g *group) transfer(to raft.Server, why string) error {
-	g.node.log.Warn("handing leadership over", "group", g.id, "to", to.ID, "why", why)
-	return g.raft.LeadershipTransferToServer(to.ID, to.Address).Error()
+// makeWay is handOver for a leader with a handicap. For one that can't go on, any replica that works is better.
+func (g *group) makeWay(successors []raft.Server, h handicap) error {
+	if h >= wrongClock {
+		return g.handOver(successors, damaged, h.String())
+	}
+	return g.handOver(successors, current, h.String())
+}
+
+// handoverPause spaces a leader's attempts to hand over, since proposals wait during each.
+type handoverPause struct {
+	tried   time.Time
+	forRoom bool // the last attempt was only for want of disk space
+}
+
+// over reports whether a leader with a handicap may try now, and notes that it does.
+func (p *handoverPause) over(h handicap) bool {
+	pause := clockPause
+	if p.forRoom && h == lowSpace {
+		pause = roomPause
+	}
+	if time.Since(p.tried) <= pause {
+		return false
+	}
+	p.tried, p.forRoom = time.Now(), h == lowSpace
+	return true
 }
 
 // leaveOffice hands over the groups that this node leads, before it stops. It returns early if ctx ends.
@@ -154,7 +202,7 @@ func (n *Node) spreadLeaders() {
 		if len(to) == 0 {
 			continue
 		}
-		err := g.handOver(to, "it leads fewer groups")
+		err := g.handOver(to, current, "it leads fewer groups")
 		if err != nil {
 			n.log.Debug("hand leadership over", "group", g.id, "err", err)
 		}

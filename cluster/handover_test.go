@@ -70,13 +70,35 @@ func TestHandoverWaitsForASuccessorThatHasCaughtUp(t *testing.T) {
 	}
 }
 
+func TestLeaderThatCannotHandOverGoesOnWorking(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) { c.Tuning.ClockPatience = -1 }
+		s.form(3)
+		leader, others := s.leader(1)
+		for _, n := range others {
+			n.damage.Note(1, ErrDamaged)
+		}
+		leader.Fitness().Drain(true)
+		s.pass(3 * time.Second)
+		j := leader.journal(1)
+		j.mu.Lock()
+		j.due = "expire"
+		j.mu.Unlock()
+		s.until("it proposes what is due", func() bool { return len(j.now().Commands) > 0 })
+		require.True(t, leader.Leads(1))
+
+		leader.skew.Store(int64(time.Second))
+		s.until("a damaged replica is better than a wrong clock", func() bool { return others[0].Leads(1) || others[1].Leads(1) })
+	})
+}
+
 func TestHaltedReplicaIsNoSuccessor(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		s.fragileAt("n3")
 		halted, _ := s.poison()
 		require.Len(t, halted, 1)
 		leader, _ := s.leader(1)
-		require.ErrorIs(t, leader.group(1).handOver([]raft.Server{{ID: "n3"}}, "a test"), errUnfit)
+		require.ErrorIs(t, leader.group(1).handOver([]raft.Server{{ID: "n3"}}, damaged, "a test"), errUnfit)
 		s.propose(leader, "b")
 	})
 }

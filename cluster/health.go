@@ -8,13 +8,19 @@ import (
 	"time"
 )
 
-var errNoneLed = errors.New("no license group has a leader that this node reaches")
+var (
+	errNoneLed   = errors.New("no license group has a leader that this node reaches")
+	errAllPaused = errors.New("this node's disk doesn't answer, and neither do those of the nodes that could take over")
+)
 
 // CheckRoutes returns why clients should use another node; nil: their commands get to the leaders.
 // A group that has no leader, or is stalled, does not count against this node while another serves,
 // since no node could serve its tenants. The error is ErrStorageFull if all leaders are short of
 // disk space. Other nodes are asked only while a leader is missing or out of reach.
 func (n *Node) CheckRoutes() error {
+	if disk := &n.fit.disk; disk.waiting() > longPause && !disk.stuck() { // a stuck one forwards to leaders that can write
+		return errAllPaused
+	}
 	led, roomy, doubtful := false, false, false
 	none := errNoneLed
 	for id := range n.Placement() {

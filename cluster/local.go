@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
 // LocalElectionTimeout is for a cluster whose nodes share a process. None of them fails alone, so a leader is silent
@@ -40,9 +38,7 @@ func Elect(ctx context.Context, nodes []*Node) {
 				best = g
 			}
 		}
-		// When its timeout shrinks, a follower checks at once whether it has heard from a leader.
-		best.tune(func(rc *raft.ReloadableConfig) { rc.HeartbeatTimeout++; rc.ElectionTimeout++ })
-		best.pace()
+		best.paceNow() // a follower then checks whether it has heard from a leader
 	}
 }
 

@@ -265,7 +265,7 @@ func (g *group) takeFrom(s raft.Server, placed *placement) (done bool, err error
 		return false, nil // every node has a replica of the directory
 	case node == g.node.cfg.NodeID:
 		to := slices.DeleteFunc(g.successors(stuckDisk), func(s raft.Server) bool { return !slices.Contains(placed.voters(g.id), string(s.ID)) })
-		return true, g.handOver(to, "the group moves to other nodes")
+		return true, g.handOver(to, current, "the group moves to other nodes")
 	case g.id == 0 && !gone:
 		return true, g.raft.DemoteVoter(s.ID, 0, callTimeout).Error()
 	}

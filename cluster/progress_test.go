@@ -93,7 +93,7 @@ func TestNodeThatCannotForwardIsUnhealthy(t *testing.T) {
 		n, on := others[0], &others[0].noForwarding
 		require.NoError(t, n.CheckRoutes())
 		if second, _ := s.leader(2); second != n {
-			require.NoError(t, second.group(2).handOver([]raft.Server{{ID: raft.ServerID(n.name)}}, "test"))
+			require.NoError(t, second.group(2).handOver([]raft.Server{{ID: raft.ServerID(n.name)}}, current, "test"))
 		}
 		s.pass(time.Second)
 		on.Store(true)

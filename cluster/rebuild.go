@@ -73,7 +73,7 @@ func (n *Node) rebuild(ctx context.Context, id GroupID) (Rebuild, error) {
 		return r, nil
 	}
 	if g != nil && g.raft.State() == raft.Leader {
-		g.yielding.Store(true)
+		g.yielded.Store(new(time.Now()))
 		return awaitsLeader, nil
 	}
 	leader := n.peerByID(n.LeaderOf(id))
@@ -102,6 +102,12 @@ func (n *Node) rebuild(ctx context.Context, id GroupID) (Rebuild, error) {
 		return r, failed
 	}
 	return r, err
+}
+
+// yields reports whether a rebuild needs another replica to lead. That outlasts the handover, or a slow successor would hand the group back.
+func (g *group) yields() bool {
+	at := g.yielded.Load()
+	return at != nil && time.Since(*at) < roomPause
 }
 
 // reopen opens a closed replica again, as it was or empty.

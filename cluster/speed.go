@@ -39,6 +39,7 @@ type diskGuard struct {
 	write          time.Duration // what a write took in the last second that had one
 	streak         int           // slow seconds in a row
 	slowUntil      time.Time
+	slowAs         time.Duration // the write that slowUntil is for
 }
 
 // wrote notes a write of the log.
@@ -66,7 +67,7 @@ func (d *diskGuard) endSecond(others []time.Duration) (probe bool) {
 		return false
 	}
 	if d.streak++; d.streak >= slowSeconds {
-		d.slowUntil = time.Now().Add(slowFor)
+		d.slowUntil, d.slowAs = time.Now().Add(slowFor), d.write
 	}
 	return false
 }
@@ -84,7 +85,7 @@ func (d *diskGuard) compare(waited time.Duration, others []time.Duration) {
 	d.stuckSince.CompareAndSwap(nil, &now)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.slowUntil = now.Add(slowFor)
+	d.slowUntil, d.slowAs = now.Add(slowFor), waited
 }
 
 // stuck reports whether the write that compare has found stuck is still waiting.
@@ -96,6 +97,13 @@ func (d *diskGuard) stuckFor() time.Duration {
 		return time.Since(*since)
 	}
 	return 0
+}
+
+// lastSlowWrite returns how long a write took when the disk was last found slow.
+func (d *diskGuard) lastSlowWrite() time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.slowAs
 }
 
 // speed returns how long a write takes at present, and whether that makes the disk slow.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -80,6 +81,32 @@ func (s *sim) writeFor(d time.Duration, took func(*simNode) time.Duration) {
 	}
 }
 
+// A slow successor must not hand a group back to a replica that is being rebuilt or moved.
+func TestSlowNodeKeepsWhatItHasToTakeOver(t *testing.T) {
+	for name, leave := range map[string]func(old *simNode, s *sim){
+		"rebuild": func(old *simNode, _ *sim) { old.group(1).yielded.Store(new(time.Now())) },
+		"move": func(old *simNode, s *sim) {
+			for _, n := range s.all() { // it can't be finished while n9 is missing
+				require.NoError(t, n.Place(Placement{Revision: 1, Groups: map[GroupID][]string{1: append(slices.DeleteFunc(n.Voters(1), func(id string) bool { return id == old.name }), "n9")}}))
+			}
+			require.NoError(t, old.group(1).makeWay(old.group(1).successors(drainedNode), drainedNode))
+		},
+	} {
+		simulate(t, func(t *testing.T, s *sim) {
+			s.form(3)
+			old, others := s.leader(1)
+			others[1].Fitness().Drain(true)
+			speeds := func(n *simNode) time.Duration { return map[bool]time.Duration{true: 100 * ms}[n == others[0]] }
+			s.writeFor(8*time.Second, speeds)
+			term := old.term(1)
+			leave(old, s)
+			s.writeFor(8*time.Second, speeds)
+			require.True(t, others[0].Leads(1), name)
+			require.Equal(t, term+1, old.term(1), name)
+		})
+	}
+}
+
 func TestSlowNodeLeadsOnlyIfNoOtherCan(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		s.change = func(c *Config) { c.Groups, c.Tuning.LeaderRest = 3, 30*time.Second }
@@ -101,7 +128,7 @@ func TestSlowNodeLeadsOnlyIfNoOtherCan(t *testing.T) {
 		s.writeFor(15*time.Second, func(*simNode) time.Duration { return 900 * ms })
 		require.Equal(t, before, terms(), "all are slow")
 
-		s.writeFor(8*time.Second, onlyOne)
+		s.writeFor(slowFor+4*time.Second, onlyOne)
 		require.Zero(t, leads())
 		require.EqualValues(t, 1, slow.scraped()["disk_slow"])
 		for range 3 {

@@ -172,6 +172,7 @@ type ownStatus struct {
 	Placed   bool            `json:"placed,omitempty"` // it is to vote
 	Arriving bool            `json:"arriving,omitempty"`
 	Stopping bool            `json:"stopping,omitempty"`
+	Yields   bool            `json:"yields,omitempty"` // to a rebuild
 }
 
 func (n *Node) ownStatus() []ownStatus {
@@ -182,7 +183,7 @@ func (n *Node) ownStatus() []ownStatus {
 			Applied: g.apply.applied.Load(), Servers: map[string]bool{}, Differs: g.witness.others(),
 			Behind: g.behind(), Halt: g.reportedHalt(), Marks: g.marks.all(),
 			Damage: n.damage.of(g.id), Placed: slices.Contains(n.Voters(g.id), n.cfg.NodeID), Arriving: g.arriving.Load(),
-			Stopping: n.fit.stopping.Load(),
+			Stopping: n.fit.stopping.Load(), Yields: g.yields(),
 		}
 		s.Reached = max(s.Applied, g.raft.AppliedIndex())
 		switch g.raft.State() {

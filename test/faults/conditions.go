@@ -34,6 +34,15 @@ func (c conditions) syncOf(node int) time.Duration {
 	return c.sync
 }
 
+// snapshotEntries returns after how many entries replicas take a snapshot: so few that they also install some within a short
+// run. An installation takes dozens of syncs, and a replica would never catch up if the log had moved on by then.
+func (c conditions) snapshotEntries() int {
+	return 200 + 20*int(c.syncOf(slowNodeAt).Milliseconds())
+}
+
+// patience returns how long nodes may take to start and to catch up. A node with an empty folder syncs hundreds of times for that.
+func (c conditions) patience() time.Duration { return readyWithin + 300*c.syncOf(slowNodeAt) }
+
 // longestOutage returns for how long a group that has a majority may acknowledge no write.
 func (c conditions) longestOutage() time.Duration {
 	return outageBase + outageSyncs*c.syncOf(slowNodeAt)
@@ -50,9 +59,19 @@ func (c conditions) String() string {
 	return text
 }
 
-// stopsMajority lists the faults during which a group may have no majority.
-var stopsMajority = []string{
-	"pause-quorum", "restart-all", "starve-all", "split", "pause-disks", "halt-group", "swap-addresses", "take-address-of-dead",
+// While these faults last, a group may have no majority. After those that restart a majority, it has none until they have loaded their groups.
+var (
+	stopsMajority    = []string{"pause-quorum", "starve-all", "split", "pause-disks"}
+	restartsMajority = []string{"restart-all", "halt-group", "swap-addresses", "take-address-of-dead"}
+)
+
+// excuse stops judging outages, or starts again, if a fault is of one of these kinds.
+func (n *nemesis) excuse(on bool, kind string, kinds []string) {
+	if slices.Contains(kinds, kind) {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.excused, n.majoritySince = on, time.Now()
+	}
 }
 
 // outage notes for how long a group acknowledged nothing, and judges the part of it in which the group had a majority.
@@ -63,7 +82,7 @@ func (n *nemesis) outage(group string, d time.Duration) {
 		n.longest = map[string]float64{}
 	}
 	n.longest[n.latest] = max(n.longest[n.latest], float64(d.Milliseconds()))
-	if n.striking && slices.Contains(stopsMajority, n.latest) {
+	if n.excused {
 		return
 	}
 	if allowed := n.rig.cfg.longestOutage(); min(d, time.Since(n.majoritySince)) > allowed {

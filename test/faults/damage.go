@@ -96,7 +96,7 @@ func (r *rig) damaged(ctx context.Context, asked *process) (map[string]string, e
 
 // mend checks that a damaged node gives up leading and spoils neither a backup nor another node, and rebuilds it.
 func (n *nemesis) mend(ctx context.Context, p, asked *process) error {
-	err := await(ctx, "healthy leaders", readyWithin, func() error {
+	err := await(ctx, "healthy leaders", n.rig.cfg.patience(), func() error {
 		if roles, err := n.rig.damaged(ctx, asked); err != nil || roles[p.id] == "leader" {
 			return cmp.Or(err, errors.New("the damaged replica leads"))
 		}
@@ -107,7 +107,7 @@ func (n *nemesis) mend(ctx context.Context, p, asked *process) error {
 		_, err = n.backUp(ctx)
 	}
 	if err == nil {
-		_, err = n.rig.operate(asked, "cluster", "rebuild", p.id, "--wait", (2 * readyWithin).String())
+		_, err = n.rig.operate(asked, "cluster", "rebuild", p.id, "--wait", (2 * n.rig.cfg.patience()).String())
 	}
 	if err != nil {
 		return err

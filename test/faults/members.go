@@ -34,7 +34,7 @@ func (n *nemesis) removeNode(ctx context.Context) (strike, error) {
 	s := strike{Target: p.id}
 	p.ExpectExit()
 	began := time.Now()
-	if _, err := n.rig.operate(n.other(p), "cluster", "remove", p.id, "--wait", (3 * readyWithin).String()); err != nil {
+	if _, err := n.rig.operate(n.other(p), "cluster", "remove", p.id, "--wait", (3 * n.rig.cfg.patience()).String()); err != nil {
 		return s, err
 	}
 	s.Detail = fmt.Sprintf("left after %d ms", time.Since(began).Milliseconds())

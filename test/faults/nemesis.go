@@ -70,7 +70,8 @@ type nemesis struct {
 	striking bool
 	calmFrom time.Time // when the last fault was healed
 	latest   string    // kind of the latest fault; empty: none yet
-	// majoritySince is when the last fault was healed that may have left a group without a majority.
+	// excused is set while a group may have no majority, and majoritySince is when that has last changed.
+	excused       bool
 	majoritySince time.Time
 	// longest is for how long no write of a group was acknowledged, in
 	// milliseconds, by the kind of the latest fault at that time.
@@ -105,7 +106,9 @@ func (n *nemesis) rampage(ctx, hard context.Context) {
 		}
 		at := n.clock.now()
 		n.setCalm(false, kind.name)
+		n.excuse(true, kind.name, slices.Concat(stopsMajority, restartsMajority))
 		s, err := kind.strike(n, hard)
+		n.excuse(false, kind.name, stopsMajority)
 		s.Kind, s.AtSeconds = kind.name, float64(at/1e6)/1e3
 		s.TookMillis = (n.clock.now() - at) / 1e6
 		if err != nil {
@@ -113,6 +116,7 @@ func (n *nemesis) rampage(ctx, hard context.Context) {
 		}
 		healed := time.Now()
 		err = n.awaitService(hard)
+		n.excuse(false, kind.name, restartsMajority)
 		s.WholeMillis = time.Since(healed).Milliseconds()
 		n.strikes = append(n.strikes, s)
 		if n.struck != nil {
@@ -131,9 +135,6 @@ func (n *nemesis) setCalm(calm bool, latest string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.striking, n.calmFrom, n.latest = !calm, time.Now(), latest
-	if slices.Contains(stopsMajority, latest) {
-		n.majoritySince = n.calmFrom
-	}
 }
 
 // calmSince returns since when no fault is in force: now, while one is.

@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	// probeTimeout is a probe's patience; the next one asks another node.
+	// A probe waits for probeTimeout and probeSyncs syncs of the slowest disk; the next one asks another node.
 	probeTimeout = 400 * time.Millisecond
+	probeSyncs   = 8
 	// probersPerGroup ask at once, so that one that waits costs no time.
 	probersPerGroup = 3
 	// outageBound ends a measurement that sees no write succeed.
@@ -153,7 +154,7 @@ func (p *prober) probe(ctx context.Context, t *tenant, shunned []*process, succe
 					sleep(ctx, time.Millisecond)
 					continue
 				}
-				ans := p.rig.gate.do(turn%len(p.rig.nodes), a, probeTimeout)
+				ans := p.rig.gate.do(turn%len(p.rig.nodes), a, probeTimeout+probeSyncs*p.rig.cfg.syncOf(slowNodeAt))
 				if ans.fate == definite && ans.status == http.StatusOK {
 					succeeded(time.Now())
 				}

@@ -200,7 +200,7 @@ func (r *rig) start(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := await(ctx, "ready files", readyWithin, r.readToken); err != nil {
+	if err := await(ctx, "ready files", r.cfg.patience(), r.readToken); err != nil {
 		return fmt.Errorf("%w\n%s", err, r.nodes[0].logTail(15))
 	}
 	return r.awaitHealthy(ctx)
@@ -232,7 +232,7 @@ func (r *rig) readToken() error {
 // awaitHealthy waits until every node is ready, sees all others where they are,
 // and each group has a leader and all of its voters.
 func (r *rig) awaitHealthy(ctx context.Context) error {
-	return await(ctx, "a healthy cluster", readyWithin, func() error {
+	return await(ctx, "a healthy cluster", r.cfg.patience(), func() error {
 		for _, n := range r.nodes {
 			if !n.Serving() {
 				return fmt.Errorf("%s does not run", n.id)

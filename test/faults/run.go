@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -46,9 +47,6 @@ type options struct {
 	upgrade     bool
 	conditions
 }
-
-// snapshotEntries makes replicas take and install snapshots within a short run.
-const snapshotEntries = "200"
 
 // entitlements are those of the tenants, in turn: small, so that clients are
 // refused.
@@ -111,7 +109,7 @@ func sourceFolder() (string, error) {
 
 // open starts the cluster and its tenants.
 func (f *faultRun) open(ctx context.Context, binary string, pools int) error {
-	cfg := rigConfig{dir: f.dir, binary: binary, release: f.opt.release, upgrade: f.opt.upgrade, nodes: f.opt.nodes, founders: f.opt.nodes, groups: f.opt.groups, secure: f.opt.secure, found: f.found, flags: []string{"--snapshot-entries", snapshotEntries}}
+	cfg := rigConfig{dir: f.dir, binary: binary, release: f.opt.release, upgrade: f.opt.upgrade, nodes: f.opt.nodes, founders: f.opt.nodes, groups: f.opt.groups, secure: f.opt.secure, found: f.found, flags: []string{"--snapshot-entries", strconv.Itoa(f.opt.snapshotEntries())}}
 	cfg.conditions, cfg.slowable = f.opt.conditions, f.opt.disk
 	if f.opt.noSnapshots {
 		cfg.flags = nil

@@ -116,7 +116,7 @@ func weakness(g *mgmt.Group, away map[string]string, remedy string) string {
 	case g.Leader == nil && spare < 0:
 		return "Without a majority: %s. Its tenants can't check out. Missing: " + who + ". Start them; if their data is lost, see 'cluster recover --help' and 'cluster restore --help'."
 	case g.Leader == nil:
-		return "Without a leader: %s. Its tenants can't check out. If this lasts, compare the nodes' clocks and logs."
+		return "Without a leader: %s. Its tenants can't check out. If this lasts, compare the nodes' clocks, disks and logs."
 	case len(missing) > 0 && spare > 0:
 		return "Short of a replica: %s. Missing: " + who + remedy
 	case len(missing) > 0:
