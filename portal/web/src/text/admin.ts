@@ -15,7 +15,7 @@ const en = {
     damaged: (group: string, node: string) => `The replica of ${group} on ${node} is damaged. Run “cloudlicenses cluster status” to see what to do.`,
     lagging: (group: string, node: string, entries: string) => `The replica of ${group} on ${node} is ${entries} entries behind.`,
     own: {
-      disk: (node: string) => `The disk of ${node} is nearly full. New writes to the groups that it leads are refused.`,
+      disk: (node: string) => `The disk of ${node} is nearly full or slow. Writes to the groups that it leads are refused or delayed.`,
       clock: (node: string) => `The clock of ${node} is off, so it leads no group. Check its time service.`,
       certificates: (node: string) => `Certificates of ${node} end soon or could not be renewed. Run “cloudlicenses cluster status” to see which.`,
       backups: (node: string) => `A backup failed at ${node}, and none has worked there since.`,
@@ -312,7 +312,7 @@ const de: typeof en = {
     damaged: (group, node) => `Das Replikat von ${group} auf ${node} ist beschädigt. „cloudlicenses cluster status“ zeigt, was zu tun ist.`,
     lagging: (group, node, entries) => `Das Replikat von ${group} auf ${node} liegt ${entries} Einträge zurück.`,
     own: {
-      disk: (node) => `Der Datenträger von ${node} ist fast voll. Neue Schreibzugriffe auf die Gruppen, die er führt, werden abgewiesen.`,
+      disk: (node) => `Der Datenträger von ${node} ist fast voll oder langsam. Schreibzugriffe auf die Gruppen, die er führt, werden abgewiesen oder verzögert.`,
       clock: (node) => `Die Uhr von ${node} geht falsch, deshalb führt er keine Gruppe. Prüfen Sie seinen Zeitdienst.`,
       certificates: (node) => `Zertifikate von ${node} laufen bald ab oder ließen sich nicht erneuern. „cloudlicenses cluster status“ zeigt, welche.`,
       backups: (node) => `Auf ${node} ist eine Sicherung fehlgeschlagen, und seither ist dort keine gelungen.`,
