@@ -159,7 +159,7 @@ func (e *UnfitError) Unwrap() error { return e.Err }
 // acknowledged under its id, so each group's leader must add it as a learner before it may
 // vote.
 func (n *Node) learnPlacement(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, commitsTimeout)
 	defer cancel()
 	var errs []error
 	for _, p := range n.formedPeers() {
@@ -225,15 +225,19 @@ func (n *Node) rejoin(ctx context.Context, p *placement) error {
 	if err != nil {
 		return err
 	}
+	var asked errgroup.Group // at once, so that the groups share their syncs
 	for _, g := range p.Groups {
 		if !g.isAt(n.cfg.NodeID) {
 			continue
 		}
-		if _, _, err := n.toLeader(ctx, g.ID, methodRejoin, request); err != nil {
-			return fmt.Errorf("group %d: %w", g.ID, err)
-		}
+		asked.Go(func() error {
+			if _, _, err := n.toLeader(ctx, g.ID, methodRejoin, request); err != nil {
+				return fmt.Errorf("group %d: %w", g.ID, err)
+			}
+			return nil
+		})
 	}
-	return nil
+	return asked.Wait()
 }
 
 type rejoinRequest struct {

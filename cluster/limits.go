@@ -108,6 +108,8 @@ const (
 	// deadline of its own.
 	dialTimeout = time.Second
 	callTimeout = 3 * time.Second
+	// commitsTimeout bounds a control call for which a leader commits several entries, perhaps on slow disks.
+	commitsTimeout = 30 * time.Second
 	// handshakeTimeout bounds the handshake of a new incoming connection.
 	handshakeTimeout = 5 * time.Second
 	// maxOnWay is how long a request may have been in transit and still be executed. It is

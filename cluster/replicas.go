@@ -83,7 +83,7 @@ func (n *Node) closeGroup(g *group) error {
 
 // released asks the other nodes whether a group has been taken from this one for good.
 func (n *Node) released(ctx context.Context, id GroupID) bool {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, commitsTimeout)
 	defer cancel()
 	for _, p := range n.alivePeers() {
 		if _, err := p.call(ctx, methodReleased, id, []byte(n.cfg.NodeID)); err == nil {

@@ -79,7 +79,11 @@ func (n *nemesis) throttleDisk(ctx context.Context) (strike, error) {
 	s, delayed := strike{Target: p.id}, p.disk.Delayed()
 	p.disk.SetDelay(throttledSync)
 	defer p.disk.SetDelay(n.rig.cfg.syncOf(n.index(p)))
-	n.expectSidelined(ctx, p, flawSlow, "disk is slow")
+	if c := n.rig.cfg; c.slowNode && c.wrongClock { // no other voter is fit to lead
+		sleep(ctx, sidelinedWithin/2)
+	} else {
+		n.expectSidelined(ctx, p, flawSlow, "disk is slow")
+	}
 	s.Effective = p.disk.Delayed() > delayed
 	return s, nil
 }
