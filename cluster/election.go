@@ -52,7 +52,11 @@ func (g *group) pace() {
 	g.tune(func(rc *raft.ReloadableConfig) {
 		timeout, begun := g.node.electionTimeout(g.id), int(g.elections.begun.Load())
 		if g.raft.State() == raft.Leader {
-			timeout, begun = leaderPatience*timeout, 0
+			rc.HeartbeatTimeout, rc.ElectionTimeout = leaderPatience*timeout, leaderPatience*timeout
+			if write, _ := g.node.fit.disk.speed(); write >= slowWrite {
+				rc.HeartbeatTimeout = slowLeaderPatience * timeout
+			}
+			return
 		}
 		// A voter waits for the election in progress. A candidate has read its timeout already, so this one is for the next.
 		rc.HeartbeatTimeout, rc.ElectionTimeout = doubled(timeout, begun-1), doubled(timeout, begun)

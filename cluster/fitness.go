@@ -140,6 +140,13 @@ func (f *Fitness) ofPeer(id string) handicap {
 		wrongClock.when(!f.clock.right(id)) | stuckDisk.when(peer.Stuck)
 }
 
+// writeOf returns how long a peer's writes take.
+func (f *Fitness) writeOf(id string) time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.peers[id].Write
+}
+
 // wasSlow reports whether a peer has been slow within a time.
 func (f *Fitness) wasSlow(id string, within time.Duration) bool {
 	f.mu.Lock()

@@ -227,13 +227,14 @@ func (n *Node) rejoin(ctx context.Context, p *placement) error {
 	}
 	var asked errgroup.Group // at once, so that the groups share their syncs
 	for _, g := range p.Groups {
-		if !g.isAt(n.cfg.NodeID) {
+		if _, done := n.rejoined.Load(g.ID); done || !g.isAt(n.cfg.NodeID) {
 			continue
 		}
 		asked.Go(func() error {
 			if _, _, err := n.toLeader(ctx, g.ID, methodRejoin, request); err != nil {
 				return fmt.Errorf("group %d: %w", g.ID, err)
 			}
+			n.rejoined.Store(g.ID, nil)
 			return nil
 		})
 	}
@@ -546,7 +547,7 @@ func (n *Node) tend(ctx context.Context) (more bool) {
 // self may, before it was stopped, have sent a snapshot that set the learner back behind the commit
 // index. Raft does not send it those entries again until the commit index moves, so a barrier
 // moves it. The barrier also tells it the commit index, which otherwise comes with the next command: under a
-// steady load the learner is always one behind, so it is asked again for the same index.
+// steady load the learner is always behind, by several syncs if its disk is slow, so it gets time to reach the same index.
 func (g *group) promote(ctx context.Context, learner raft.Server) bool {
 	if !g.node.present(string(learner.ID)) {
 		return false
@@ -556,8 +557,11 @@ func (g *group) promote(ctx context.Context, learner raft.Server) bool {
 		if err := g.raft.Barrier(callTimeout).Error(); err != nil {
 			g.node.log.Debug("barrier for a learner", "group", g.id, "err", err)
 		}
-		if !g.caughtUp(ctx, string(learner.ID), want) {
-			return false
+		for !g.caughtUp(ctx, string(learner.ID), want) {
+			if ctx.Err() != nil || time.Since(asked) >= min(learnerWrites*g.node.fit.writeOf(string(learner.ID)), maxLag) {
+				return false
+			}
+			time.Sleep(TickInterval)
 		}
 	}
 	if !g.source.changing.TryLock() {

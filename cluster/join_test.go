@@ -59,7 +59,7 @@ func TestNewcomerAsksTheLeadersOfItsGroups(t *testing.T) {
 			n.hears("n2", g.ID, 0)
 		}
 		require.EqualError(t, n.rejoin(t.Context(), p), "group 3: too many commands are waiting")
-		require.Equal(t, []GroupID{0, 2, 3}, asked)
+		require.ElementsMatch(t, []GroupID{0, 2, 3}, asked)
 
 		n.members["n3"] = &member{meta: meta{Used: 2}, gone: true}
 		n.cfg.Admit = func(_ context.Context, format uint8) (uint32, error) {

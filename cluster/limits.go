@@ -30,8 +30,9 @@ const (
 	// heartbeats: one every 100–200 ms. The node's pulse sends heartbeats earlier than that,
 	// for all groups together, so that an idle node wakes up less often; Raft's own remain for
 	// when its main loop is waiting for the disk. Followers wait 200–400 ms for a heartbeat or
-	// entries.
-	leaderPatience = 5
+	// entries. On a slow disk that wait is common, so slowLeaderPatience leaves a margin.
+	leaderPatience     = 5
+	slowLeaderPatience = 3
 	// answerPatience is how long a heartbeat waits for a voter's answer before the voter's
 	// last answer stands in for it, if that is recent enough (see leaderPatience). It is much
 	// shorter than an election.
@@ -132,6 +133,8 @@ const (
 	catchUpPatience = 20 * time.Second
 	// maxLag is how long a replica may lack committed entries before it is reported as behind.
 	maxLag = 5 * time.Second
+	// learnerWrites is how many of its own writes a learner may be behind, and still get its vote.
+	learnerWrites = 8
 	// maxApply is how long a machine may take for one entry before its group counts as stalled.
 	maxApply = 2 * time.Second
 	// rejoinInterval is how often missing nodes are contacted by gossip.

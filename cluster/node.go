@@ -121,6 +121,7 @@ type Node struct {
 	ending     atomic.Bool
 	lastOut    atomic.Bool  // see SkipHandover
 	joined     atomic.Bool  // its first round of joins is over
+	rejoined   sync.Map     // has the groups as its keys whose leaders have made this empty folder a learner
 	loading    sync.Map     // has the groups as its keys that are being opened
 	office     office       // only used by run
 	stranger   atomic.Int64 // when it last met a node of another cluster, Unix seconds

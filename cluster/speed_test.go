@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 )
 
@@ -42,7 +43,7 @@ func TestWhenADiskIsSlow(t *testing.T) {
 			d.endSecond(c.others)
 			time.Sleep(slowFor - 1)
 			require.Equal(t, c.slow, slow(), name)
-			time.Sleep(1)
+			time.Sleep(time.Nanosecond)
 			require.False(t, slow(), name)
 		})
 	}
@@ -154,5 +155,25 @@ func TestSlowNodeLeadsOnlyIfNoOtherCan(t *testing.T) {
 		require.Zero(t, leads())
 		s.writeFor(50*time.Second, none)
 		require.Equal(t, 1, leads(), "it has its share again")
+	})
+}
+
+// Under a steady load, a learner with a slow disk never has the latest entry.
+func TestSlowLearnerGetsItsVote(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.form(3)
+		leader, others := s.leader(1)
+		slow := others[0]
+		s.writeFor(3*time.Second, func(n *simNode) time.Duration { return map[bool]time.Duration{true: 240 * ms}[n == slow] })
+		g, learner := leader.group(1), raft.Server{ID: raft.ServerID(slow.name), Address: raft.ServerAddress(slow.name)}
+		defer slow.journal(1).slowDown()()
+		for range 10 { // a second's worth
+			s.propose(leader, "a")
+		}
+		require.True(t, g.promote(t.Context(), learner))
+		for range 50 {
+			s.propose(leader, "a")
+		}
+		require.False(t, g.promote(t.Context(), learner))
 	})
 }

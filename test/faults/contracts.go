@@ -250,6 +250,9 @@ func (c *contractWork) change(ctx context.Context, count *int, id string, a atte
 			}
 			return
 		}
+		if units > 0 { // the reply to a repeated amendment doesn't say that it waits
+			c.settle(ctx, attempt{tenant: c.owner, method: "POST", path: a.path + "/accept-price", body: map[string]any{"commit_fee_monthly": 100, "overage_per_use": 1}})
+		}
 	}
 }
 

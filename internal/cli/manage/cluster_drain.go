@@ -57,6 +57,9 @@ The node goes on serving requests, and leads nothing until it is restarted, or u
 	return cmd
 }
 
+// allowedLag is about how far a replica may be behind and count as caught up. One with a slow disk always is by a few syncs.
+const allowedLag = 3 * time.Second
+
 // drain drains a node, or cancels that. It returns once the node can be stopped.
 func (o *operator) drain(ctx context.Context, node string, cancel bool, wait time.Duration) error {
 	status, err := o.status(ctx)
@@ -78,10 +81,13 @@ func (o *operator) drain(ctx context.Context, node string, cancel bool, wait tim
 	if cancel {
 		return nil
 	}
+	asOf := time.Now()
 	return o.await(ctx, wait, func(s *clusterStatus) string {
 		s.askNodes(ctx, o)
 		lack := s.needs(node, status)
-		status = s
+		if time.Since(asOf) > allowedLag {
+			status, asOf = s, time.Now()
+		}
 		return lack
 	})
 }
