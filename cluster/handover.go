@@ -148,7 +148,11 @@ func (n *Node) leaveOffice(ctx context.Context) {
 			continue
 		}
 		handovers.Go(func() {
-			if err := g.makeWay(g.successors(stoppingNode), stoppingNode); err != nil {
+			to := g.successors(wrongClock)
+			if len(to) == 0 {
+				to = g.successors(stoppingNode)
+			}
+			if err := g.makeWay(to, stoppingNode); err != nil {
 				n.log.Debug("hand leadership over", "group", g.id, "err", err)
 				return
 			}

@@ -112,9 +112,9 @@ func (s *clusterStatus) keepsTime(node, stopped string) bool {
 // Under load no follower has the very latest entry, so it must have what was committed in an earlier status.
 func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 	var leads, majority, clocks, drained, behind []string
-	committed := map[int64]int64{}
+	committed, led := map[int64]int64{}, map[int64]bool{}
 	for _, g := range earlier.Groups {
-		committed[g.ID] = g.CommitIndex
+		committed[g.ID], led[g.ID] = g.CommitIndex, mgmt.Value(g.Leader) == node
 	}
 	for _, n := range s.Nodes {
 		if n.Drained && n.ID != node {
@@ -123,7 +123,7 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 	}
 	for _, g := range s.Groups {
 		id := number(g.ID)
-		if g.Leader != nil && *g.Leader == node {
+		if g.Leader != nil && *g.Leader == node || g.Leader == nil && led[g.ID] { // its successor may still need its vote
 			leads = append(leads, id)
 		}
 		others, voters, member, clock := 0, 0, false, false

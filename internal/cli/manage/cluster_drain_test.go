@@ -87,6 +87,9 @@ func TestDrainWaitsForReplicasThatAreBehind(t *testing.T) {
 	require.Equal(t, "don't stop n2 yet: replicas are still catching up (group 1 on n3)", status(1000, 899).needs("n2", earlier))
 	require.Empty(t, status(1000, 899).needs("n3", earlier), "the one that lags may be stopped")
 	require.Empty(t, status(1000, 900).needs("n2", earlier))
+	electing := status(1000, 900)
+	electing.Groups[0].Leader = nil
+	require.Equal(t, "n1 still leads group 1", electing.needs("n1", earlier))
 }
 
 func TestDrainAndStatusCountClocks(t *testing.T) {
