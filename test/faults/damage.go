@@ -107,7 +107,7 @@ func (n *nemesis) mend(ctx context.Context, p, asked *process) error {
 		_, err = n.backUp(ctx)
 	}
 	if err == nil {
-		_, err = n.rig.operate(asked, "cluster", "rebuild", p.id, "--wait", (2 * n.rig.cfg.patience()).String())
+		_, err = n.rig.operate(asked, "cluster", "rebuild", p.id, "--wait", (time.Duration(n.rig.cfg.groups+1) * n.rig.cfg.patience() / 2).String())
 	}
 	if err != nil {
 		return err
