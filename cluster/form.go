@@ -558,7 +558,7 @@ func (g *group) promote(ctx context.Context, learner raft.Server) bool {
 			g.node.log.Debug("barrier for a learner", "group", g.id, "err", err)
 		}
 		for !g.caughtUp(ctx, string(learner.ID), want) {
-			if ctx.Err() != nil || time.Since(asked) >= min(learnerWrites*g.node.fit.writeOf(string(learner.ID)), maxLag) {
+			if ctx.Err() != nil || !g.isLeader() || time.Since(asked) >= min(learnerWrites*g.node.fit.writeOf(string(learner.ID)), maxLag) {
 				return false
 			}
 			time.Sleep(TickInterval)

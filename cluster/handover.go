@@ -28,9 +28,10 @@ func (g *group) successors(below handicap) []raft.Server {
 		if server.Suffrage != raft.Voter || id == g.node.cfg.NodeID || !g.node.present(id) {
 			continue
 		}
-		leaves := !slices.Contains(placed, id) // it would have to hand the group over again
-		if h := g.node.fit.ofPeer(id) | drainedNode.when(leaves); h < below {
-			found, handicaps[server.ID] = append(found, server), h
+		// One that is moving out would have to hand the group over again, which mere speed isn't worth.
+		h, leaves := g.node.fit.ofPeer(id), !slices.Contains(placed, id)
+		if h < below && (!leaves || below > slowDisk) {
+			found, handicaps[server.ID] = append(found, server), h|drainedNode.when(leaves)
 		}
 	}
 	if len(found) > 0 {

@@ -301,6 +301,27 @@ func TestMoveWaitsForItsNodes(t *testing.T) {
 	})
 }
 
+// A damaged leader sends no snapshots, so the move would never end.
+func TestUnfitLeaderHandsOverDuringAMove(t *testing.T) {
+	for name, begin := range map[string]func(*simNode){
+		"damaged": func(n *simNode) { n.damage.Note(1, ErrDamaged) },
+		"drained": func(n *simNode) { n.Fitness().Drain(true) },
+	} {
+		simulate(t, func(t *testing.T, s *sim) {
+			s.form(3)
+			leader, others := s.leader(1)
+			term := leader.term(1)
+			for _, n := range s.all() {
+				require.NoError(t, n.Place(Placement{Revision: 1, Groups: map[GroupID][]string{1: {leader.name, "n8", "n9"}}}))
+			}
+			begin(leader)
+			s.pass(10 * time.Second)
+			require.True(t, others[0].Leads(1) || others[1].Leads(1), name)
+			require.Equal(t, term+1, leader.term(1), name)
+		})
+	}
+}
+
 func TestLeadersRestBeforeWorkIsSpread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var o office

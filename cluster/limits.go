@@ -114,7 +114,7 @@ const (
 	// handshakeTimeout bounds the handshake of a new incoming connection.
 	handshakeTimeout = 5 * time.Second
 	// maxOnWay is how long a request may have been in transit and still be executed. It is
-	// longer than any caller waits, and far shorter than machines remember request ids
+	// longer than a checkout waits, and far shorter than machines remember request ids
 	// (RequestIDMemory, 60 s).
 	maxOnWay = 10 * time.Second
 	// maxDrift is how late or early frames may keep seeming before their connection is closed. If one clock

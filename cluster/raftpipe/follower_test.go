@@ -2,10 +2,33 @@ package raftpipe
 
 import (
 	"testing"
+	"testing/synctest"
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 )
+
+func TestJoinedCallsAreEachAnswered(t *testing.T) {
+	withPair(t, func(t *testing.T, p *pair) {
+		pipe := p.open(0)
+		for index := range uint64(4) {
+			_, err := pipe.AppendEntries(&raft.AppendEntriesRequest{PrevLogEntry: index, Entries: []*raft.Log{{Index: index + 1}}}, &raft.AppendEntriesResponse{})
+			require.NoError(t, err)
+			synctest.Wait() // the follower takes the first alone, and the others wait for its answer
+		}
+		for _, entries := range []int{1, 3} {
+			call := <-p.calls[0]
+			require.Len(t, call.Command.(*raft.AppendEntriesRequest).Entries, entries)
+			call.Respond(&raft.AppendEntriesResponse{Success: true}, nil)
+			for range entries {
+				done := <-pipe.Consumer()
+				require.NoError(t, done.Error())
+				require.True(t, done.Response().Success)
+			}
+		}
+		p.works(pipe, 0) // no answer is left over
+	})
+}
 
 func TestFollowerJoinsCallsThatContinueEachOther(t *testing.T) {
 	call := func(term, after, through, committed uint64) *raft.AppendEntriesRequest {
