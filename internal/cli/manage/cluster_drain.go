@@ -1,6 +1,7 @@
 package manage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -81,15 +82,32 @@ func (o *operator) drain(ctx context.Context, node string, cancel bool, wait tim
 	if cancel {
 		return nil
 	}
-	asOf := time.Now()
+	asOf, led := time.Now(), ledGroups{}
+	led.electing(node, status)
 	return o.await(ctx, wait, func(s *clusterStatus) string {
 		s.askNodes(ctx, o)
-		lack := s.needs(node, status)
+		lack := cmp.Or(s.needs(node, status), led.electing(node, s))
 		if time.Since(asOf) > allowedLag {
 			status, asOf = s, time.Now()
 		}
 		return lack
 	})
+}
+
+// ledGroups are the groups that a node has led during its drain.
+type ledGroups map[int64]bool
+
+// electing notes the groups that a node leads, and names one that it has left without a leader; empty: there is none.
+// The successor may still need the node's vote.
+func (led ledGroups) electing(node string, s *clusterStatus) (lack string) {
+	for _, g := range s.Groups {
+		if g.Leader != nil {
+			led[g.ID] = led[g.ID] || *g.Leader == node
+		} else if led[g.ID] {
+			lack = fmt.Sprintf("don't stop %s yet: group %d is electing a leader", node, g.ID)
+		}
+	}
+	return lack
 }
 
 // tiesFormat is the first format whose nodes go on leading when half of the clocks disagree with the other half.
@@ -112,9 +130,9 @@ func (s *clusterStatus) keepsTime(node, stopped string) bool {
 // Under load no follower has the very latest entry, so it must have what was committed in an earlier status.
 func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 	var leads, majority, clocks, drained, behind []string
-	committed, led := map[int64]int64{}, map[int64]bool{}
+	committed := map[int64]int64{}
 	for _, g := range earlier.Groups {
-		committed[g.ID], led[g.ID] = g.CommitIndex, mgmt.Value(g.Leader) == node
+		committed[g.ID] = g.CommitIndex
 	}
 	for _, n := range s.Nodes {
 		if n.Drained && n.ID != node {
@@ -123,7 +141,7 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 	}
 	for _, g := range s.Groups {
 		id := number(g.ID)
-		if g.Leader != nil && *g.Leader == node || g.Leader == nil && led[g.ID] { // its successor may still need its vote
+		if g.Leader != nil && *g.Leader == node {
 			leads = append(leads, id)
 		}
 		others, voters, member, clock := 0, 0, false, false

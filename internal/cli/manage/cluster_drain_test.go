@@ -87,9 +87,17 @@ func TestDrainWaitsForReplicasThatAreBehind(t *testing.T) {
 	require.Equal(t, "don't stop n2 yet: replicas are still catching up (group 1 on n3)", status(1000, 899).needs("n2", earlier))
 	require.Empty(t, status(1000, 899).needs("n3", earlier), "the one that lags may be stopped")
 	require.Empty(t, status(1000, 900).needs("n2", earlier))
-	electing := status(1000, 900)
-	electing.Groups[0].Leader = nil
-	require.Equal(t, "n1 still leads group 1", electing.needs("n1", earlier))
+}
+
+func TestDrainWaitsForTheSuccessorsElection(t *testing.T) {
+	const electing = "don't stop n1 yet: group 1 is electing a leader"
+	led := ledGroups{}
+	for i, step := range []struct {
+		leader *string
+		want   string
+	}{{nil, ""}, {new("n2"), ""}, {nil, ""}, {new("n1"), ""}, {nil, electing}, {nil, electing}, {new("n2"), ""}} {
+		require.Equal(t, step.want, led.electing("n1", &clusterStatus{Cluster: mgmt.Cluster{Groups: []mgmt.Group{{ID: 1, Leader: step.leader}}}}), i)
+	}
 }
 
 func TestDrainAndStatusCountClocks(t *testing.T) {
