@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"testing"
@@ -123,7 +124,7 @@ func TestPauseOfAllDisks(t *testing.T) {
 			require.ErrorIs(t, <-answers, cluster.ErrNoLeader, "the second would be stamped after the pause, before the fresh start")
 			require.Empty(t, leader.Groups(t.Context())[1].Leader)
 			for _, n := range r.nodes {
-				require.Eventually(t, func() bool { return n.CheckRoutes() != nil }, time.Minute, 10*time.Millisecond)
+				require.Eventually(t, func() bool { return errors.Is(n.CheckRoutes(), cluster.ErrDisksPaused) }, time.Minute, 10*time.Millisecond)
 			}
 			release()
 			require.NoError(t, <-answers)

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-var (
-	errNoneLed   = errors.New("no license group has a leader that this node reaches")
-	errAllPaused = errors.New("this node's disk doesn't answer, and neither do those of the nodes that could take over")
-)
+var errNoneLed = errors.New("no license group has a leader that this node reaches")
+
+// ErrDisksPaused is the error of CheckRoutes during a long pause of all disks.
+var ErrDisksPaused = errors.New("this node's disk doesn't answer, and neither do those of the nodes that could take over")
 
 // CheckRoutes returns why clients should use another node; nil: their commands get to the leaders.
 // A group that has no leader, or is stalled, does not count against this node while another serves,
@@ -19,7 +19,7 @@ var (
 // disk space. Other nodes are asked only while a leader is missing or out of reach.
 func (n *Node) CheckRoutes() error {
 	if disk := &n.fit.disk; disk.waiting() > longPause && !disk.stuck() { // a stuck one forwards to leaders that can write
-		return errAllPaused
+		return ErrDisksPaused
 	}
 	led, roomy, doubtful := false, false, false
 	none := errNoneLed

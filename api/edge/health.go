@@ -66,12 +66,13 @@ func (c *Call) sendHealth(reasons []string) {
 }
 
 // Unready returns why a rolling restart must wait for this node, or "". A full disk is only a
-// warning here: heartbeats and returns go on.
+// warning here: heartbeats and returns go on. So is a pause of all disks: Kubernetes would route
+// nothing to the nodes until its next probe after the pause.
 func (s *Server) Unready() string {
 	if why := s.notRunning(); why != "" {
 		return why
 	}
-	if err := s.cfg.Node.CheckRoutes(); err != nil && !errors.Is(err, cluster.ErrStorageFull) {
+	if err := s.cfg.Node.CheckRoutes(); err != nil && !errors.Is(err, cluster.ErrStorageFull) && !errors.Is(err, cluster.ErrDisksPaused) {
 		return err.Error()
 	}
 	if err := s.cfg.Node.CheckReplicas(); err != nil {
