@@ -16,19 +16,14 @@ import (
 // ownLog is a group's log as Raft sees it.
 type ownLog struct {
 	*raft.LogCache
-	log *raftlog.Log
+	log   *raftlog.Log
+	leads func() bool
 }
 
 // GetLog implements raft.LogStore.
 func (l ownLog) GetLog(index uint64, out *raft.Log) error {
-	if l.log.Leads() {
-		return l.LogCache.GetLog(index, out)
-	}
-	if err := l.log.Await(index); err != nil {
-		return err
-	}
 	err := l.LogCache.GetLog(index, out)
-	if m := l.log.Snapshot.Load(); m != nil && m.Index == index && errors.Is(err, raft.ErrLogNotFound) {
+	if m := l.log.Snapshot.Load(); m != nil && m.Index == index && errors.Is(err, raft.ErrLogNotFound) && !l.leads() {
 		// A follower whose log continues beyond its snapshot looks only in the log for the
 		// term of the entry before the next one.
 		*out = raft.Log{Index: m.Index, Term: m.Term, Type: noEntry}
@@ -46,6 +41,7 @@ const noEntry raft.LogType = 255
 type cappedTransport struct {
 	*raft.NetworkTransport
 	log     *raftlog.Log
+	leads   func() bool
 	follows func() bool
 	stop    <-chan struct{} // closed when the group ends
 	doubts  *atomic.Uint64  // about what peers know, see tidings
@@ -136,7 +132,7 @@ func (t cappedTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 		if err == nil && !resp.Success {
 			resp.Success, err = t.continueAtItsEnd(id, target, args, resp)
 		}
-		if err == nil || !unreached(err) && !unanswered(err) || !t.log.Leads() || time.Since(began) > unreachPatience {
+		if err == nil || !unreached(err) && !unanswered(err) || !t.leads() || time.Since(began) > unreachPatience {
 			return err
 		}
 		select {

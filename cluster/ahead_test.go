@@ -35,11 +35,8 @@ func (d *slowDisk) MaybeError(op errorfs.Op) error {
 // String implements errorfs.Injector.
 func (d *slowDisk) String() string { return "slow disk" }
 
-// A leader's own write overlaps with its followers' writes: they have the entry while the
-// leader's disk is still writing. Until that is done, nobody is answered and nobody applies
-// the entry.
-func TestNothingShowsBeforeTheLeadersOwnDiskHasIt(t *testing.T) {
-	t.Parallel()
+// rigWithSlowDisks starts three nodes, of which n1 leads. Their sum is 1.
+func rigWithSlowDisks(t *testing.T) (*rig, map[string]*slowDisk) {
 	r := newRig(t, 3)
 	r.candidate = "n1"
 	disks := map[string]*slowDisk{}
@@ -52,11 +49,38 @@ func TestNothingShowsBeforeTheLeadersOwnDiskHasIt(t *testing.T) {
 	r.start(r.names...)
 	r.ready(r.names...)
 	r.propose("n1", 1, add("a", 1))
-	leader := r.leader(1)
 	for _, name := range r.names {
 		require.Equal(t, int64(1), r.state(name, 1).Sum)
 	}
+	return r, disks
+}
 
+func proposeTen(t *testing.T, leader *cluster.Node) <-chan error {
+	answers := make(chan error, 1)
+	go func() {
+		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+		defer cancel()
+		reply, err := leader.Propose(ctx, 1, add("b", 10))
+		if err == nil && binary.BigEndian.Uint64(reply.Value) != 11 {
+			t.Errorf("the answer is %x", reply.Value)
+		}
+		answers <- err
+	}()
+	return answers
+}
+
+func showsTen(n *cluster.Node) bool {
+	reply, err := n.Query(context.Background(), 1, nil, cluster.ReadOptions{})
+	return err == nil && binary.BigEndian.Uint64(reply.Value) != 1
+}
+
+// A leader's own write overlaps with its followers' writes: they have the entry while the
+// leader's disk is still writing. Until that is done, nobody is answered and nobody applies
+// the entry.
+func TestNothingShowsBeforeTheLeadersOwnDiskHasIt(t *testing.T) {
+	t.Parallel()
+	r, disks := rigWithSlowDisks(t)
+	leader := r.leader(1)
 	disks[leader].gate.Lock()
 	release := sync.OnceFunc(disks[leader].gate.Unlock)
 	defer release()
@@ -64,16 +88,7 @@ func TestNothingShowsBeforeTheLeadersOwnDiskHasIt(t *testing.T) {
 	for _, name := range r.names {
 		before[name] = disks[name].syncs.Load()
 	}
-	answers := make(chan error, 1)
-	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-		defer cancel()
-		reply, err := r.nodes[leader].Propose(ctx, 1, add("b", 10))
-		if err == nil && binary.BigEndian.Uint64(reply.Value) != 11 {
-			t.Errorf("the answer is %x", reply.Value)
-		}
-		answers <- err
-	}()
+	answers := proposeTen(t, r.nodes[leader])
 	for _, name := range r.names {
 		if name != leader {
 			require.Eventually(t, func() bool { return disks[name].syncs.Load() > before[name] }, 10*time.Second, time.Millisecond,
@@ -84,8 +99,7 @@ func TestNothingShowsBeforeTheLeadersOwnDiskHasIt(t *testing.T) {
 	nodes := maps.Clone(r.nodes) // the last call of the condition may outlast Never
 	require.Never(t, func() bool {
 		for _, name := range r.names {
-			reply, err := nodes[name].Query(context.Background(), 1, nil, cluster.ReadOptions{})
-			if err == nil && binary.BigEndian.Uint64(reply.Value) != 1 {
+			if showsTen(nodes[name]) {
 				return true
 			}
 		}
@@ -97,4 +111,26 @@ func TestNothingShowsBeforeTheLeadersOwnDiskHasIt(t *testing.T) {
 	for _, name := range r.names {
 		require.Equal(t, int64(11), r.state(name, 1).Sum)
 	}
+}
+
+// Followers take entries while their disks are writing. Until one of them is done, the leader has no majority. A follower that is
+// not done applies nothing, even when it knows that the entry is committed.
+func TestNothingShowsBeforeAFollowersOwnDiskHasIt(t *testing.T) {
+	t.Parallel()
+	r, disks := rigWithSlowDisks(t)
+	releases := map[string]func(){}
+	for _, name := range []string{"n2", "n3"} {
+		disks[name].gate.Lock()
+		releases[name] = sync.OnceFunc(disks[name].gate.Unlock)
+		defer releases[name]()
+	}
+	answers := proposeTen(t, r.nodes["n1"])
+	require.Never(t, func() bool { return len(answers) > 0 }, time.Second, 10*time.Millisecond, "acknowledged with one disk")
+
+	releases["n2"]()
+	require.NoError(t, <-answers)
+	slow := r.nodes["n3"]
+	require.Never(t, func() bool { return showsTen(slow) }, time.Second, 10*time.Millisecond, "applied ahead of the disk")
+	releases["n3"]()
+	require.Equal(t, int64(11), r.state("n3", 1).Sum)
 }

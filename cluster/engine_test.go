@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -206,6 +207,33 @@ func TestBatcherPacksWhatGathered(t *testing.T) {
 	require.Len(t, l.entries[1], secondEntryCommands)
 	require.Len(t, l.entries[2], maxEntryCommands)
 	require.Len(t, l.entries[3], 50)
+}
+
+func TestEntriesDontWaitForEachOther(t *testing.T) {
+	for format, most := range map[uint8]int{overlapFormat - 1: 1, overlapFormat: entriesInFlight} {
+		synctest.Test(t, func(t *testing.T) {
+			l := &line{gate: make(chan struct{})}
+			b := startBatcher(t, l, func() error { return nil })
+			b.format = func() uint8 { return format }
+			var callers sync.WaitGroup
+			sentAfter := func(pause time.Duration) int {
+				time.Sleep(pause)
+				callers.Go(func() { assert.NoError(t, b.propose(t.Context(), [][]byte{{1}}, make([]Reply, 1))) })
+				synctest.Wait()
+				l.mu.Lock()
+				defer l.mu.Unlock()
+				return len(l.entries)
+			}
+			require.Equal(t, 1, sentAfter(0))
+			for sent := 1; sent <= entriesInFlight; sent++ {
+				require.Equal(t, min(sent, most), sentAfter(entryGap-1), "a command that comes too soon waits")
+				require.Equal(t, min(sent+1, most), sentAfter(1))
+			}
+			close(l.gate)
+			callers.Wait()
+			require.Len(t, l.entries, most+1, "the rest share one entry")
+		})
+	}
 }
 
 func TestBatcherKeepsOrderAndBounds(t *testing.T) {

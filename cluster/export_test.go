@@ -54,3 +54,5 @@ func Gathered(registry *prometheus.Registry) map[string]float64 {
 	}
 	return all
 }
+
+const OverlapFormat = overlapFormat

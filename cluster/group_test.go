@@ -251,7 +251,7 @@ func TestNoLeaderReplacesWhatIsApplied(t *testing.T) {
 		s.noElections()
 		n := s.open("n1")
 		n.groups[1] = failureless(n.openGroup(1, []raft.Server{{ID: "n1", Address: "n1"}, {ID: "n2", Address: "n2"}}))
-		leader := raft.NewNetworkTransport(s.open("n2").port.stream(1, nil), 1, time.Second, io.Discard)
+		leader := raft.NewNetworkTransport(s.open("n2").port.stream(1, nil, onDisk), 1, time.Second, io.Discard)
 		defer leader.Close()
 		for term := uint64(2); term <= 3; term++ {
 			entry, reply := command(2, term, "a"), new(raft.AppendEntriesResponse)

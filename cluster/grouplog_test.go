@@ -20,9 +20,7 @@ func TestEntriesThatWentAhead(t *testing.T) {
 	require.NoError(t, err)
 	defer s.Close()
 	g, leads := s.Group(1), true
-	leading := func() bool { return leads }
-	g.Leading.Store(&leading)
-	own := ownLog{failureless(raft.NewLogCache(8, g)), g}
+	own := ownLog{failureless(raft.NewLogCache(8, g)), g, func() bool { return leads }}
 	require.NoError(t, errors.Join(own.StoreLogs(logtest.Entries(5, 6, 1)), own.StoreLogs(logtest.Entries(7, 7, 1))))
 	logtest.RequireLog(t, g, 5, 7, 1)
 	require.NoError(t, errors.Join(own.GetLog(7, new(raft.Log)), g.Await(4)))
@@ -31,10 +29,6 @@ func TestEntriesThatWentAhead(t *testing.T) {
 	require.EqualValues(t, 7, g.Durable.Load())
 
 	require.NoError(t, own.StoreLogs(logtest.Entries(8, 8, 1)))
-	leads = false
-	require.NoError(t, own.GetLog(8, new(raft.Log)))
-	require.EqualValues(t, 8, g.Durable.Load(), "it vouches only for what its disk has")
-	leads = true
 	require.NoError(t, own.StoreLogs(append(logtest.Entries(9, 9, 1), &raft.Log{Index: 10, Type: raft.LogConfiguration})))
 	require.EqualValues(t, 10, g.Durable.Load())
 	require.NoError(t, own.DeleteRange(9, 10))
@@ -75,20 +69,18 @@ func TestReignsThatExcludeEachOther(t *testing.T) {
 	}
 }
 
-// A leader's commands are not waited for, but none is taken by a log that has failed.
+// Commands are not waited for, but none is taken by a log that has failed.
 func TestLogThatHasFailed(t *testing.T) {
 	var broken error
 	s, err := raftlog.Open("log", logtest.TracedDisk(vfs.NewMem(), func(string) error { return broken }), testSegmentBytes, func(error) {})
 	require.NoError(t, err)
 	g := s.Group(1)
 	require.NoError(t, g.StoreLogs(logtest.Entries(1, 2, 1)))
-	g.Leading.Store(leadersLog().Leading.Load())
+	require.NoError(t, g.Await(2))
 	require.NoError(t, g.StoreLogs(logtest.Entries(3, 3, 1)))
-	own := ownLog{failureless(raft.NewLogCache(8, g)), g}
 	broken = syscall.EIO
 	failures := []error{g.Passed(1, 1), trimLog(g, &raft.SnapshotMeta{Index: 1}), g.DeleteRange(1, 1), g.StoreLogs(logtest.Entries(4, 4, 1))}
-	g.Leading.Store(nil)
-	for i, err := range append(failures, own.GetLog(3, new(raft.Log)), new(chronicle).reread(g, 0, 3), s.Close()) {
+	for i, err := range append(failures, g.Await(3), new(chronicle).reread(g, 0, 3), s.Close()) {
 		require.ErrorIs(t, err, syscall.EIO, i)
 	}
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 )
 
 // A refusal answers further heartbeats only for as long as an answer would count: a voter that
@@ -72,7 +74,7 @@ type voterLine struct {
 
 func (s *sim) voterLine() voterLine {
 	open := func(name string) (*raft.NetworkTransport, *raftStream) {
-		stream := s.open(name).port.stream(1, nil)
+		stream := s.open(name).port.stream(1, nil, onDisk)
 		trans := raft.NewNetworkTransport(stream, 3, time.Minute, io.Discard)
 		s.t.Cleanup(func() { require.NoError(s.t, trans.Close()) })
 		return trans, stream
@@ -80,7 +82,7 @@ func (s *sim) voterLine() voterLine {
 	near, stream := open("n1")
 	far, _ := open("n2")
 	l := voterLine{&patientTransport{
-		cappedTransport: cappedTransport{near, leadersLog(), nil, nil, &stream.doubts}, patience: time.Second, transfers: new(transfers), voters: map[raft.ServerID]*heard{},
+		cappedTransport: cappedTransport{near, &raftlog.Log{}, always, nil, nil, &stream.doubts}, patience: time.Second, transfers: new(transfers), voters: map[raft.ServerID]*heard{},
 	}, make(chan raft.RPC, 9)}
 	go func() {
 		for {

@@ -26,7 +26,7 @@ func openTransport(t *testing.T) *raft.NetworkTransport {
 // own term. Other calls always go to the main goroutine.
 func TestOnlyFollowersTakeHeartbeats(t *testing.T) {
 	var follows atomic.Bool
-	receiver := cappedTransport{openTransport(t), &raftlog.Log{}, follows.Load, nil, nil}
+	receiver := cappedTransport{openTransport(t), &raftlog.Log{}, never, follows.Load, nil, nil}
 	handled, term := 0, uint64(1)
 	receiver.SetHeartbeatHandler(func(rpc raft.RPC) { // as Raft does it
 		asked, _ := rpc.Command.(*raft.AppendEntriesRequest)
@@ -39,7 +39,7 @@ func TestOnlyFollowersTakeHeartbeats(t *testing.T) {
 		}
 		rpc.Respond(&raft.AppendEntriesResponse{Term: term, Success: asked.Term >= term}, nil)
 	})
-	sender := cappedTransport{openTransport(t), &raftlog.Log{}, nil, nil, &atomic.Uint64{}}
+	sender := cappedTransport{openTransport(t), &raftlog.Log{}, never, nil, nil, &atomic.Uint64{}}
 	sender.log.Durable.Store(3)
 	call := func(commitIndex uint64) (raft.AppendEntriesResponse, error) {
 		var reply raft.AppendEntriesResponse
@@ -121,7 +121,7 @@ func TestReplicationWaitsForAPeer(t *testing.T) {
 	require.NoError(t, err)
 	defer own.Close()
 	stop := make(chan struct{})
-	sender := cappedTransport{own, leadersLog(), nil, stop, &atomic.Uint64{}}
+	sender := cappedTransport{own, &raftlog.Log{}, always, nil, stop, &atomic.Uint64{}}
 	call := func() error {
 		entries := []*raft.Log{{Index: 1, Term: 2}}
 		args := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("s")}, Term: 2, Entries: entries}
@@ -144,9 +144,9 @@ func TestReplicationWaitsForAPeer(t *testing.T) {
 	require.NoError(t, back.Close())
 	back.CloseStreams()
 	began := time.Now()
-	sender.log = &raftlog.Log{}
+	sender.leads = never
 	require.Error(t, call(), "who leads no more waits for nobody")
-	sender.log = leadersLog()
+	sender.leads = always
 	close(stop)
 	require.Error(t, call(), "a group that ends waits for nobody")
 	require.Less(t, time.Since(began), unreachPatience)
@@ -156,11 +156,11 @@ func TestReplicationWaitsForAPeer(t *testing.T) {
 func TestReplicationWaitsForAGroup(t *testing.T) {
 	near, far := testPort(t, "", "", nil), testPort(t, "", "", nil)
 	transport := func(p *port) *raft.NetworkTransport {
-		trans := raft.NewNetworkTransport(p.stream(1, nil), 1, time.Second, io.Discard)
+		trans := raft.NewNetworkTransport(p.stream(1, nil, onDisk), 1, time.Second, io.Discard)
 		t.Cleanup(func() { require.NoError(t, trans.Close()) })
 		return trans
 	}
-	sender := cappedTransport{transport(near), leadersLog(), nil, make(chan struct{}), &atomic.Uint64{}}
+	sender := cappedTransport{transport(near), &raftlog.Log{}, always, nil, make(chan struct{}), &atomic.Uint64{}}
 	done := make(chan error, 1)
 	go func() {
 		args := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("s")}, Term: 2, Entries: []*raft.Log{{Index: 1, Term: 2}}}
@@ -180,7 +180,7 @@ func TestReplicationWaitsForAGroup(t *testing.T) {
 // or if Raft asks sooner than at its regular interval.
 func TestWhatIsCommittedIsToldOnce(t *testing.T) {
 	receiver := openTransport(t)
-	sender := cappedTransport{openTransport(t), &raftlog.Log{}, nil, nil, &atomic.Uint64{}}
+	sender := cappedTransport{openTransport(t), &raftlog.Log{}, never, nil, nil, &atomic.Uint64{}}
 	p, err := sender.AppendEntriesPipeline("r", receiver.LocalAddr())
 	require.NoError(t, err)
 	defer p.Close()

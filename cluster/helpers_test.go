@@ -22,12 +22,9 @@ func failureless[T any](result T, err error) T {
 	return result
 }
 
-func leadersLog() *raftlog.Log {
-	g := new(raftlog.Log)
-	leads := func() bool { return true }
-	g.Leading.Store(&leads)
-	return g
-}
+func always() bool        { return true }
+func never() bool         { return false }
+func onDisk(uint64) error { return nil }
 
 // restingLog opens a log that does nothing by itself.
 func restingLog(t *testing.T, fs vfs.FS) *raftlog.Store {

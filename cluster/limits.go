@@ -14,9 +14,10 @@ const (
 	// maxEntryCommands and maxEntryBytes bound one batch, that is one log entry.
 	maxEntryCommands = 1024
 	maxEntryBytes    = 128 << 10
-	// entriesInFlight is how many batches of a group may be in flight at once. The second one
-	// is sent only if it has at least secondEntryCommands commands.
-	entriesInFlight     = 2
+	// entriesInFlight is how many batches of a group may be in flight at once. Each leaves at least entryGap
+	// after the one before it, except that the second leaves as soon as it has secondEntryCommands commands.
+	entriesInFlight     = 8
+	entryGap            = 500 * time.Microsecond
 	secondEntryCommands = 128
 	// maxWaiting bounds the commands of a group that wait for a batch; beyond it callers get
 	// ErrOverloaded.

@@ -58,7 +58,7 @@ func (s *raftStream) relay(own <-chan raft.RPC) {
 		select {
 		case call := <-own:
 			select {
-			case s.calls <- call:
+			case s.calls <- s.vouched(call):
 			case <-s.open.Done():
 			}
 		case <-s.open.Done():
@@ -90,7 +90,7 @@ func (p *port) servePipelines(conn net.Conn) {
 		if s == nil {
 			return nil
 		}
-		return &raftpipe.Replica{Greeting: appendHistory(nil, s.witness.history()), Calls: s.calls, Closed: s.open.Done()}
+		return &raftpipe.Replica{Greeting: appendHistory(nil, s.witness.history()), Calls: s.calls, Closed: s.open.Done(), Vouch: s.vouch}
 	})
 	p.logger.Debug("a leader's connection has ended", "from", conn.RemoteAddr(), "err", err)
 }

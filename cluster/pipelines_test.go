@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 	"github.com/cloudlicenses/cloudlicenses/cluster/raftpipe"
 )
 
@@ -27,15 +28,15 @@ func TestPipelineReachesOnlyTheReplicaThatIsMeant(t *testing.T) {
 			w.own.note(0, &raft.Log{Index: 1, Term: 2, Data: appendEntry(nil, entryVersion, origin, 0, nil)})
 			return w
 		}
-		to.port.stream(9, of(1))
-		require.ErrorIs(t, failureOf(leader.port.stream(9, of(2)).openPipeline(nodeAddress(to.name, to.RaftAddr()))), errOtherTime)
+		to.port.stream(9, of(1), onDisk)
+		require.ErrorIs(t, failureOf(leader.port.stream(9, of(2), onDisk).openPipeline(nodeAddress(to.name, to.RaftAddr()))), errOtherTime)
 	})
 }
 
 func TestSharedPipelineCapsTheCommitIndex(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		nodes := s.form(3)
-		near, far, log := nodes[0].port.stream(9, nil), nodes[1].port.stream(9, nil), leadersLog()
+		near, far, log := nodes[0].port.stream(9, nil, onDisk), nodes[1].port.stream(9, nil, onDisk), &raftlog.Log{}
 		trans := sharedTransport{patientTransport: &patientTransport{cappedTransport: cappedTransport{log: log, doubts: &near.doubts}}, stream: near, addresses: nodes[0].Node}
 		p := failureless(trans.AppendEntriesPipeline(raft.ServerID(nodes[1].name), "the address in a configuration"))
 		defer p.Close()
@@ -72,10 +73,10 @@ func TestReleasedNodeGetsAPipelineOfItsOwn(t *testing.T) {
 		return toRelease{conn}, err
 	}
 	open := func(p *port) sharedTransport {
-		stream := p.stream(1, nil)
+		stream := p.stream(1, nil, onDisk)
 		own := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Stream: stream, ServerAddressProvider: addressOf{far}, Timeout: time.Minute})
 		t.Cleanup(func() { require.NoError(t, own.Close()) })
-		return newSharedTransport(&patientTransport{cappedTransport: cappedTransport{own, leadersLog(), nil, nil, &stream.doubts}}, stream, addressOf{far}, "n1")
+		return newSharedTransport(&patientTransport{cappedTransport: cappedTransport{own, &raftlog.Log{}, always, nil, nil, &stream.doubts}}, stream, addressOf{far}, "n1")
 	}
 	follower := open(far)
 	p := failureless(open(near).AppendEntriesPipeline("n2", ""))

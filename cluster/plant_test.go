@@ -16,6 +16,8 @@ import (
 func TestPlantedBugsAreCaught(t *testing.T) {
 	for _, c := range []struct{ bug, test, reason string }{
 		{plant.AnswerAhead, "TestNothingShowsBeforeTheLeadersOwnDiskHasIt", "Condition satisfied"},
+		{plant.AnswerAhead, "TestNothingShowsBeforeAFollowersOwnDiskHasIt", "applied ahead of the disk"},
+		{plant.AckAhead, "TestNothingShowsBeforeAFollowersOwnDiskHasIt", "acknowledged with one disk"},
 		{plant.LateReplies, "TestLateAnswersConfirmNoLeader", "linearizable reads of a leader that had a successor"},
 		{plant.LateReplies, "TestLearnersConfirmNoLeader", "An error is expected"},
 		{plant.WrongNode, "TestAddressThatIsTakenOverExpelsNobody", `does not contain "n3"`},

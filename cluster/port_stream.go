@@ -21,6 +21,7 @@ type raftStream struct {
 	port     *port
 	group    GroupID
 	witness  *witness
+	durable  func(index uint64) error // returns once this node's own disk holds the log up to an index
 	accepted chan net.Conn
 	calls    chan raft.RPC   // for Raft's main goroutine
 	open     context.Context // until Close

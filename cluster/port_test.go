@@ -96,7 +96,7 @@ func TestFirstReleaseIsReached(t *testing.T) {
 	}()
 	for format, want := range map[uint8]error{1: nil, 2: errKind} {
 		near := testPort(t, "", "", nil, func(p *port) { p.format = func() uint8 { return format } })
-		conn, err := near.stream(1, nil).Dial(nodeAddress("n2", listener.Addr().String()), time.Second)
+		conn, err := near.stream(1, nil, onDisk).Dial(nodeAddress("n2", listener.Addr().String()), time.Second)
 		require.ErrorIs(t, err, want)
 		if err == nil {
 			require.NoError(t, conn.Close())
@@ -131,7 +131,7 @@ func TestHowAPeerIsGreeted(t *testing.T) {
 		require.NoError(t, n.AdoptClusterID("one"))
 		proof := sha256.Sum256([]byte("cloudlicenses join token\x00new"))
 		own := &witness{own: &chronicle{reigns: history{{1, 2, 1, 1}}}, metric: n.metrics.group(7).differing, differing: map[string]bool{}, warn: func(string) {}}
-		stream := n.port.stream(7, own)
+		stream := n.port.stream(7, own, onDisk)
 		for _, c := range []struct {
 			replies []string // to one greeting each
 			failure string
@@ -193,7 +193,7 @@ func (l *fussyListener) Accept() (net.Conn, error) {
 
 func TestPortOutlastsAFailureAndAGroup(t *testing.T) {
 	far := testPort(t, "", "", nil, func(p *port) { p.listener = &fussyListener{Listener: p.listener} })
-	near, stream := testPort(t, "", "", nil), far.stream(1, nil)
+	near, stream := testPort(t, "", "", nil), far.stream(1, nil, onDisk)
 	dial := func() error {
 		return failureOf(near.dial(stream.Addr().String(), connRaft, 1, "", time.Minute))
 	}

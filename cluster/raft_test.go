@@ -50,15 +50,13 @@ func newDisk(t *testing.T) disk {
 
 // open starts one voter of a group; the test plays the others.
 func (d disk) open(t *testing.T, fsm raft.FSM, patience time.Duration) (*raft.Raft, cappedTransport) {
-	own := ownLog{d.cache, d.log}
-	d.snaps.installed = func(m *raft.SnapshotMeta) error { return trimLog(own, m) }
 	var started atomic.Pointer[raft.Raft]
 	in := func(s raft.RaftState) func() bool {
 		return func() bool { r := started.Load(); return r != nil && r.State() == s }
 	}
-	leading := in(raft.Leader)
-	d.log.Leading.Store(&leading)
-	trans := cappedTransport{openTransport(t), d.log, in(raft.Follower), make(chan struct{}), &atomic.Uint64{}}
+	own := ownLog{d.cache, d.log, in(raft.Leader)}
+	d.snaps.installed = func(m *raft.SnapshotMeta) error { return trimLog(own, m) }
+	trans := cappedTransport{openTransport(t), d.log, in(raft.Leader), in(raft.Follower), make(chan struct{}), &atomic.Uint64{}}
 	cfg := raft.DefaultConfig()
 	cfg.LocalID, cfg.NoSnapshotRestoreOnStart, cfg.BatchApplyCh = "own", true, true
 	cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = patience, patience, patience

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -27,7 +28,7 @@ func TestReadLog(t *testing.T) {
 	defer func() { require.NoError(t, s.Close()) }()
 	var want []LoggedEntry
 	put := func(group GroupID, l *raft.Log, as LoggedEntry) {
-		require.NoError(t, s.Group(group).StoreLogs([]*raft.Log{l}))
+		require.NoError(t, errors.Join(s.Group(group).StoreLogs([]*raft.Log{l}), s.Group(group).Await(l.Index)))
 		as.Group, as.Index, as.Term = group, l.Index, l.Term
 		want = append(want, as)
 	}
@@ -55,7 +56,7 @@ func TestReadLog(t *testing.T) {
 	}))
 	require.Less(t, len(got), len(want))
 	require.Equal(t, want[len(want)-1], got[len(got)-1])
-	require.NoError(t, s.Group(3).StoreLogs(logtest.Entries(1, 1, 1)))
+	require.NoError(t, errors.Join(s.Group(3).StoreLogs(logtest.Entries(1, 1, 1)), s.Group(3).Await(1)))
 	require.NoError(t, os.Mkdir(second, 0o700))
 	require.ErrorIs(t, ReadLog(dir, key, func(*LoggedEntry) error { return nil }), syscall.EISDIR)
 	require.NoError(t, os.Remove(second))

@@ -37,11 +37,11 @@ func writeUntilKilled(fs vfs.FS) (acknowledged uint64) {
 	}
 	defer s.Close()
 	idle, busy := s.Group(1), s.Group(2)
-	if idle.StoreLogs(logtest.Entries(1, 2, 1)) != nil {
+	if idle.storeSynced(logtest.Entries(1, 2, 1)) != nil {
 		return 0
 	}
 	for i := uint64(1); i <= 60; i += 3 {
-		if busy.StoreLogs(logtest.Entries(i, i+2, 1)) != nil {
+		if busy.storeSynced(logtest.Entries(i, i+2, 1)) != nil {
 			return acknowledged
 		}
 		if acknowledged = i + 2; i%15 == 1 {
@@ -72,7 +72,7 @@ func TestKilledThenPowerLoss(t *testing.T) {
 		busy := s.Group(2)
 		last, _ := busy.LastIndex()
 		require.GreaterOrEqual(t, last, acknowledged, what)
-		require.NoError(t, busy.StoreLogs(logtest.Entries(last+1, last+1, 2)), what)
+		require.NoError(t, busy.storeSynced(logtest.Entries(last+1, last+1, 2)), what)
 		lost := fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 0})
 		require.NoError(t, s.Close())
 		again, err := openLogStore("log", lost, 1<<10, func(error) {})
@@ -89,8 +89,6 @@ func TestNothingIsConfirmedAfterItWasCut(t *testing.T) {
 	require.NoError(t, err)
 	defer s.Close()
 	g := s.Group(1)
-	leads := func() bool { return true }
-	g.Leading.Store(&leads)
 	require.NoError(t, g.StoreLogs(logtest.Entries(1, 5, 1)))
 	require.NoError(t, g.Await(5))
 	for round := range 5000 {
@@ -119,10 +117,10 @@ func TestLogWithoutRoomForASpare(t *testing.T) {
 	}))
 	s := testLogStore(t, fs)
 	g := s.Group(1)
-	require.NoError(t, g.StoreLogs(logtest.Entries(1, 3, 1)))
+	require.NoError(t, g.storeSynced(logtest.Entries(1, 3, 1)))
 	full.Store(true)
 	for i := uint64(4); i < 300; i++ {
-		require.NoError(t, g.StoreLogs(logtest.Entries(i, i, 1)))
+		require.NoError(t, g.storeSynced(logtest.Entries(i, i, 1)))
 	}
 	require.Eventually(t, func() bool { return tried.Load() > 0 }, 10*time.Second, time.Millisecond)
 	require.NoError(t, s.Close())
@@ -136,8 +134,8 @@ func TestNoSpareOnADiskThatIsNearlyFull(t *testing.T) {
 	fs := vfs.NewMem()
 	fs.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: spareRoom*testSegmentBytes - 1})
 	s := testLogStore(t, fs)
-	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, 200, 1)))
-	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(201, 201, 1)))
+	require.NoError(t, s.Group(1).storeSynced(logtest.Entries(1, 200, 1)))
+	require.NoError(t, s.Group(1).storeSynced(logtest.Entries(201, 201, 1)))
 	require.Greater(t, len(segmentsOf(t, fs)), 1)
 	require.NoError(t, s.Close())
 	s.ensureSpare(nil)
@@ -159,15 +157,15 @@ func TestLogStartsOnAFullDisk(t *testing.T) {
 	}))
 	s, err := openLogStore("log", fs, testSegmentBytes, func(error) {})
 	require.NoError(t, err)
-	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, 9, 1)))
+	require.NoError(t, s.Group(1).storeSynced(logtest.Entries(1, 9, 1)))
 	full.Store(true)
-	require.ErrorIs(t, s.Group(1).StoreLogs(logtest.Entries(10, 10, 1)), syscall.ENOSPC)
+	require.ErrorIs(t, s.Group(1).storeSynced(logtest.Entries(10, 10, 1)), syscall.ENOSPC)
 	require.ErrorIs(t, s.Close(), syscall.ENOSPC)
 
 	s = testLogStore(t, fs)
 	logtest.RequireLog(t, s.Group(1), 1, 9, 1)
 	full.Store(false)
-	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(10, 10, 1)))
+	require.NoError(t, s.Group(1).storeSynced(logtest.Entries(10, 10, 1)))
 	logtest.RequireLog(t, s.Group(1), 1, 10, 1)
 	require.NoError(t, s.Close())
 }
@@ -180,14 +178,14 @@ func TestRotIsToldWhenARecordIsMoved(t *testing.T) {
 	s, err := openLogStore("log", fs, testSegmentBytes, func(err error) { failed.Store(&err) })
 	require.NoError(t, err)
 	idle, busy := s.Group(1), s.Group(2)
-	require.NoError(t, idle.StoreLogs(logtest.Entries(1, 3, 1)))
+	require.NoError(t, idle.storeSynced(logtest.Entries(1, 3, 1)))
 	f, err := fs.OpenReadWrite("log/"+segmentsOf(t, fs)[0], logCategory)
 	require.NoError(t, err)
 	_, err = f.WriteAt([]byte{0xff}, recordHeader+10)
 	require.NoError(t, err)
 	require.NoError(t, f.Close())
 	for i := uint64(1); failed.Load() == nil && i < 100_000; i += 10 {
-		if busy.StoreLogs(logtest.Entries(i, i+9, 1)) != nil || i > 100 && busy.DeleteRange(i-100, i-91) != nil {
+		if busy.storeSynced(logtest.Entries(i, i+9, 1)) != nil || i > 100 && busy.DeleteRange(i-100, i-91) != nil {
 			break
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 )
 
@@ -15,11 +16,12 @@ func failureless[T any](result T, err error) T {
 	return result
 }
 
-func leadersLog() *Log {
-	g := new(Log)
-	leads := func() bool { return true }
-	g.Leading.Store(&leads)
-	return g
+// storeSynced returns when a follower would acknowledge the entries.
+func (g *Log) storeSynced(logs []*raft.Log) error {
+	if err := g.StoreLogs(logs); err != nil {
+		return err
+	}
+	return g.Await(^uint64(0))
 }
 
 // restingLog opens a log that does nothing by itself.

@@ -14,19 +14,19 @@ import (
 
 func TestLogHasNoHoles(t *testing.T) {
 	for want, change := range map[string]func(g *Log) error{
-		"entry 11 after 9":                     func(g *Log) error { return g.StoreLogs(logtest.Entries(11, 11, 1)) },
-		"entry 9 after 9":                      func(g *Log) error { return g.StoreLogs(logtest.Entries(9, 9, 2)) },
+		"entry 11 after 9":                     func(g *Log) error { return g.storeSynced(logtest.Entries(11, 11, 1)) },
+		"entry 9 after 9":                      func(g *Log) error { return g.storeSynced(logtest.Entries(9, 9, 2)) },
 		"entries 6 to 8 are cut out of 5 to 9": func(g *Log) error { return g.DeleteRange(6, 8) },
 	} {
 		var failures []error
 		s, err := openLogStore("log", vfs.NewMem(), testSegmentBytes, func(err error) { failures = append(failures, err) })
 		require.NoError(t, err)
 		g := s.Group(1)
-		require.NoError(t, errors.Join(g.StoreLogs(logtest.Entries(5, 9, 1)), g.StoreLogs(nil), g.DeleteRange(1, 4), g.DeleteRange(1, 2), g.DeleteRange(12, 20)))
+		require.NoError(t, errors.Join(g.storeSynced(logtest.Entries(5, 9, 1)), g.storeSynced(nil), g.DeleteRange(1, 4), g.DeleteRange(1, 2), g.DeleteRange(12, 20)))
 		err = change(g)
 		require.ErrorContains(t, err, want)
 		logtest.RequireLog(t, g, 5, 9, 1)
-		require.ErrorIs(t, g.StoreLogs(logtest.Entries(10, 10, 1)), err, "nothing is acknowledged any more")
+		require.ErrorIs(t, g.storeSynced(logtest.Entries(10, 10, 1)), err, "nothing is acknowledged any more")
 		require.ErrorIs(t, s.Close(), err)
 		require.Equal(t, []error{err}, failures)
 	}
@@ -38,7 +38,7 @@ func TestRecordOfAnotherEntryIsNotTaken(t *testing.T) {
 	s := testLogStore(t, vfs.NewMem())
 	defer s.Close()
 	one, two := s.Group(1), s.Group(2)
-	require.NoError(t, errors.Join(one.StoreLogs(logtest.Entries(1, 2, 1)), two.StoreLogs(logtest.Entries(1, 1, 1))))
+	require.NoError(t, errors.Join(one.storeSynced(logtest.Entries(1, 2, 1)), two.storeSynced(logtest.Entries(1, 1, 1))))
 	for _, wrong := range []logPlace{one.places[1], two.places[0]} {
 		s.mu.Lock()
 		one.places[0] = wrong
@@ -74,23 +74,23 @@ func TestEntryOnDisk(t *testing.T) {
 func TestClosedLogTakesNothing(t *testing.T) {
 	s := testLogStore(t, vfs.NewMem())
 	require.NoError(t, s.Close())
-	require.ErrorIs(t, s.Group(1).StoreLogs(logtest.Entries(1, 1, 1)), ErrClosed)
+	require.ErrorIs(t, s.Group(1).storeSynced(logtest.Entries(1, 1, 1)), ErrClosed)
 }
 
 func TestClosedLogReadsNoFile(t *testing.T) {
 	s := testLogStore(t, vfs.NewMem())
 	g := s.Group(1)
-	require.NoError(t, errors.Join(g.StoreLogs(logtest.Entries(1, 1, 1)), s.Close()))
+	require.NoError(t, errors.Join(g.storeSynced(logtest.Entries(1, 1, 1)), s.Close()))
 	require.ErrorIs(t, g.GetLog(1, new(raft.Log)), errMoved)
 }
 
 func TestWatchdogKnowsOfEntriesThatWentAhead(t *testing.T) {
 	s := restingLog(t, vfs.NewMem())
 	defer s.Close()
-	g := goAhead(s.Group(1))
+	g := s.Group(1)
 	require.NoError(t, g.StoreLogs(logtest.Entries(5, 6, 1)))
 	require.NotZero(t, s.since.Load())
 	require.NoError(t, g.Await(5))
 	require.Zero(t, s.since.Load())
-	require.False(t, g.mayGoAhead([]*raft.Log{{Type: raft.LogNoop}, {Type: raft.LogCommand}}))
+	require.False(t, mayGoAhead([]*raft.Log{{Type: raft.LogNoop}, {Type: raft.LogCommand}}))
 }

@@ -37,9 +37,9 @@ func TestManyRestarts(t *testing.T) {
 		s, err := openLogStore("log", fs, 8<<20, func(err error) { t.Errorf("start %d: %v", start, err) })
 		require.NoError(t, err)
 		if start == 1 {
-			require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, manyEntries, 1)))
+			require.NoError(t, s.Group(1).storeSynced(logtest.Entries(1, manyEntries, 1)))
 		}
-		require.NoError(t, s.Group(2).StoreLogs(logtest.Entries(start, start, 1)))
+		require.NoError(t, s.Group(2).storeSynced(logtest.Entries(start, start, 1)))
 		last, _ := s.Group(1).LastIndex()
 		require.Equal(t, uint64(manyEntries), last)
 		require.NoError(t, s.Close())
@@ -74,12 +74,12 @@ func TestCommitsGoOnWhileEntriesAreMoved(t *testing.T) {
 	s, err := Open("log", fs, segment, func(err error) { t.Error(err) })
 	require.NoError(t, err)
 	idle, busy := s.Group(1), s.Group(2)
-	require.NoError(t, idle.StoreLogs(logtest.Entries(1, manyEntries, 1)))
+	require.NoError(t, idle.storeSynced(logtest.Entries(1, manyEntries, 1)))
 	large := logtest.Entries(1, 1, 1)
 	large[0].Data = make([]byte, segment/2)
 	for index := uint64(1); len(segmentsOf(t, fs)) <= relocateFrom; index++ {
 		large[0].Index = index
-		require.NoError(t, busy.StoreLogs(large))
+		require.NoError(t, busy.storeSynced(large))
 		require.NoError(t, busy.DeleteRange(index, index))
 	}
 	longest.Store(0)
@@ -88,7 +88,7 @@ func TestCommitsGoOnWhileEntriesAreMoved(t *testing.T) {
 	commits := uint64(0)
 	for oldest := segmentsOf(t, fs)[0]; s.err() == nil && segmentsOf(t, fs)[0] == oldest; {
 		commits++
-		require.NoError(t, busy.StoreLogs(logtest.Entries(1000+commits, 1000+commits, 1)))
+		require.NoError(t, busy.storeSynced(logtest.Entries(1000+commits, 1000+commits, 1)))
 		wake(committed)
 	}
 	require.Greater(t, commits, uint64(manyEntries*64/pieceBytes), "one for each piece at least")
@@ -106,7 +106,7 @@ func TestMovedEntryDoesNotComeBack(t *testing.T) {
 	fs := vfs.NewMem()
 	s := testLogStore(t, fs)
 	g := s.Group(1)
-	require.NoError(t, g.StoreLogs(logtest.Entries(1, 5, 1)))
+	require.NoError(t, g.storeSynced(logtest.Entries(1, 5, 1)))
 	var moving []movingEntry
 	for index := uint64(1); index <= 5; index++ {
 		place, there := g.place(index)
@@ -114,7 +114,7 @@ func TestMovedEntryDoesNotComeBack(t *testing.T) {
 		moving = append(moving, movingEntry{g, index, place})
 	}
 	require.NoError(t, g.DeleteRange(3, 5))
-	require.NoError(t, g.StoreLogs(logtest.Entries(3, 4, 2)))
+	require.NoError(t, g.storeSynced(logtest.Entries(3, 4, 2)))
 	require.NoError(t, g.DeleteRange(1, 1))
 	for _, e := range moving {
 		require.NoError(t, e.move())
@@ -149,7 +149,7 @@ func TestEntryThatLeavesWhileItIsRead(t *testing.T) {
 	s := testLogStore(t, fs)
 	defer s.Close()
 	g := s.Group(1)
-	require.NoError(t, g.StoreLogs(logtest.Entries(1, 4, 1)))
+	require.NoError(t, g.storeSynced(logtest.Entries(1, 4, 1)))
 	var got raft.Log
 	read := func(index uint64, do func() error) error {
 		during = do
@@ -161,7 +161,7 @@ func TestEntryThatLeavesWhileItIsRead(t *testing.T) {
 		return movingEntry{g, 1, place}.move()
 	}))
 	require.Equal(t, *logtest.Entries(1, 1, 1)[0], got)
-	require.NoError(t, read(4, func() error { return errors.Join(g.DeleteRange(4, 4), g.StoreLogs(logtest.Entries(4, 4, 2))) }))
+	require.NoError(t, read(4, func() error { return errors.Join(g.DeleteRange(4, 4), g.storeSynced(logtest.Entries(4, 4, 2))) }))
 	require.Equal(t, *logtest.Entries(4, 4, 2)[0], got)
 	require.ErrorIs(t, read(4, func() error { return g.DeleteRange(4, 4) }), raft.ErrLogNotFound)
 	require.ErrorContains(t, read(3, func() error { return nil }), "read log entry 3 of group 1", "it is still there")

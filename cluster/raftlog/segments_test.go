@@ -18,20 +18,19 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
 
+// sized returns an entry whose record has a size.
+func sized(index uint64, size int) *raft.Log {
+	return &raft.Log{Index: index, Data: make([]byte, size-recordHeader-logValueHeader)}
+}
+
 // storeSized appends entries from an index on, one at a time, whose records have the sizes.
 func storeSized(g *Log, index uint64, sizes ...int) error {
 	for i, size := range sizes {
-		if err := g.StoreLog(&raft.Log{Index: index + uint64(i), Data: make([]byte, size-recordHeader-logValueHeader)}); err != nil {
+		if err := g.storeSynced([]*raft.Log{sized(index+uint64(i), size)}); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// goAhead makes a log that of a leader.
-func goAhead(g *Log) *Log {
-	g.Leading.Store(leadersLog().Leading.Load())
-	return g
 }
 
 type logStage struct {
@@ -236,7 +235,7 @@ func TestWritesThatWaitAreJoined(t *testing.T) {
 func TestOnlyWhatIsWrittenIsConfirmed(t *testing.T) {
 	s := restingLog(t, vfs.NewMem())
 	defer s.Close()
-	one, two := goAhead(s.Group(1)), goAhead(s.Group(2))
+	one, two := s.Group(1), s.Group(2)
 	require.NoError(t, errors.Join(one.StoreLogs(logtest.Entries(1, 2, 1)), two.StoreLogs(logtest.Entries(5, 6, 1))))
 	end := s.position()
 	require.NoError(t, one.StoreLogs(logtest.Entries(3, 3, 1)))
@@ -250,7 +249,7 @@ func TestOnlyWhatIsWrittenIsConfirmed(t *testing.T) {
 
 func TestMovingEndsWithTheLog(t *testing.T) {
 	s := restingLog(t, vfs.NewMem())
-	require.NoError(t, s.Group(1).StoreLogs([]*raft.Log{{Index: 1, Data: make([]byte, pieceBytes)}, {Index: 2}}))
+	require.NoError(t, s.Group(1).storeSynced([]*raft.Log{{Index: 1, Data: make([]byte, pieceBytes)}, {Index: 2}}))
 	s.segmentBytes = 1 << 20 // by which it is not much
 	for range 8 {
 		require.NoError(t, failureOf(s.rotate(s.current())))
@@ -277,7 +276,7 @@ func TestPowerLossWhileASegmentIsSealed(t *testing.T) {
 	}))
 	require.NoError(t, storeSized(s.Group(1), 1, 2048))
 	armed = true
-	require.NoError(t, errors.Join(storeSized(goAhead(s.Group(1)), 2, 2048, 2048), s.Close()))
+	require.NoError(t, errors.Join(s.Group(1).StoreLog(sized(2, 2048)), s.Group(1).StoreLog(sized(3, 2048)), s.Close()))
 
 	lost := vfs.NewMem()
 	require.NoError(t, lost.MkdirAll("log", 0o700))

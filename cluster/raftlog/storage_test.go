@@ -26,8 +26,8 @@ func TestLogStoreKeepsGroupsApart(t *testing.T) {
 	defer s.Close()
 	one, two := s.Group(1), s.Group(2)
 	logtest.RequireLog(t, one, 0, 0, 0)
-	require.NoError(t, one.StoreLogs(logtest.Entries(1, 20, 1)))
-	require.NoError(t, two.StoreLogs(logtest.Entries(5, 9, 3)))
+	require.NoError(t, one.storeSynced(logtest.Entries(1, 20, 1)))
+	require.NoError(t, two.storeSynced(logtest.Entries(5, 9, 3)))
 
 	require.NoError(t, one.DeleteRange(1, 7), "head, after a snapshot")
 	logtest.RequireLog(t, one, 8, 20, 1)
@@ -43,10 +43,10 @@ func TestLogStoreKeepsWhatItAcknowledgedAcrossAPowerLoss(t *testing.T) {
 	s := testLogStore(t, fs)
 	one := s.Group(1)
 	for i := uint64(1); i <= 50; i++ {
-		require.NoError(t, one.StoreLogs(logtest.Entries(i, i, 1)))
+		require.NoError(t, one.storeSynced(logtest.Entries(i, i, 1)))
 		if i == 30 {
 			require.NoError(t, one.DeleteRange(28, 30))
-			require.NoError(t, one.StoreLogs(logtest.Entries(28, 30, 2)))
+			require.NoError(t, one.storeSynced(logtest.Entries(28, 30, 2)))
 		}
 		lost := fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 0})
 		again := testLogStore(t, lost)
@@ -78,9 +78,6 @@ func TestLeaderWritesAhead(t *testing.T) {
 	}))
 	s := testLogStore(t, held)
 	one := s.Group(1)
-	leads := true
-	leading := func() bool { return leads }
-	one.Leading.Store(&leading)
 	onDisk := func() uint64 {
 		again := testLogStore(t, fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 0}))
 		defer again.Close()
@@ -105,21 +102,17 @@ func TestLeaderWritesAhead(t *testing.T) {
 	require.GreaterOrEqual(t, onDisk(), uint64(4))
 
 	require.NoError(t, one.StoreLogs(logtest.Entries(7, 9, 1)))
-	leads = false
 	var got raft.Log
 	require.NoError(t, one.Await(8))
 	require.NoError(t, one.GetLog(8, &got))
 	require.GreaterOrEqual(t, onDisk(), uint64(9), "they were one write")
-	leads = true
 	require.NoError(t, one.StoreLogs(logtest.Entries(10, 12, 1)))
-	leads = false
 	require.NoError(t, one.DeleteRange(8, 12))
 	require.Equal(t, []uint64{7, 7}, []uint64{one.Durable.Load(), onDisk()})
-	require.NoError(t, one.StoreLogs(logtest.Entries(8, 8, 2)))
+	require.NoError(t, one.storeSynced(logtest.Entries(8, 8, 2)))
 	require.Equal(t, []uint64{8, 8}, []uint64{one.Durable.Load(), onDisk()})
 	require.Zero(t, s.since.Load())
 
-	leads = true
 	require.NoError(t, one.StoreLogs(logtest.Entries(9, 9, 2)))
 	require.Eventually(t, func() bool { return one.Durable.Load() == 9 }, 10*time.Second, time.Millisecond, "though nobody waits for it")
 	require.NoError(t, s.Close())

@@ -39,9 +39,9 @@ func TestLogGivesSegmentsBack(t *testing.T) {
 	fs := vfs.NewMem()
 	s := testLogStore(t, fs)
 	idle, busy := s.Group(1), s.Group(2)
-	require.NoError(t, idle.StoreLogs(logtest.Entries(1, 10, 1)))
+	require.NoError(t, idle.storeSynced(logtest.Entries(1, 10, 1)))
 	for i := uint64(1); i <= 2000; i += 10 {
-		require.NoError(t, busy.StoreLogs(logtest.Entries(i, i+9, 1)))
+		require.NoError(t, busy.storeSynced(logtest.Entries(i, i+9, 1)))
 		if i > 100 {
 			require.NoError(t, busy.DeleteRange(i-100, i-91))
 		}
@@ -112,7 +112,7 @@ func TestLogAgainstItsModel(t *testing.T) {
 			case "append":
 				from := m.first + uint64(len(m.terms))
 				to := from + uint64(rapid.IntRange(0, 12).Draw(rt, "more"))
-				require.NoError(rt, g.StoreLogs(logtest.Entries(from, to, term)))
+				require.NoError(rt, g.storeSynced(logtest.Entries(from, to, term)))
 				for range to - from + 1 {
 					m.terms = append(m.terms, term)
 				}
@@ -152,7 +152,7 @@ func TestLogAgainstItsModel(t *testing.T) {
 func TestLogForgetsWhatLiesBehindATornWrite(t *testing.T) {
 	fs := vfs.NewMem()
 	s := testLogStore(t, fs)
-	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, 3, 1)))
+	require.NoError(t, s.Group(1).storeSynced(logtest.Entries(1, 3, 1)))
 	names := segmentsOf(t, fs)
 	path := "log/" + names[len(names)-1]
 	content, err := readFile(fs, path)
@@ -166,7 +166,7 @@ func TestLogForgetsWhatLiesBehindATornWrite(t *testing.T) {
 	writeFile(t, fs, path, content)
 	s = testLogStore(t, fs)
 	logtest.RequireLog(t, s.Group(1), 1, 1, 1)
-	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(2, 2, 2)))
+	require.NoError(t, s.Group(1).storeSynced(logtest.Entries(2, 2, 2)))
 	require.NoError(t, s.Close())
 	s = testLogStore(t, fs)
 	defer s.Close()
@@ -179,8 +179,8 @@ func TestLogForgetsWhatLiesBehindATornWrite(t *testing.T) {
 func TestLogEndsBeforeATornRecord(t *testing.T) {
 	fs := vfs.NewMem()
 	s := testLogStore(t, fs)
-	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, 2, 1)))
-	require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(3, 5, 1)))
+	require.NoError(t, s.Group(1).storeSynced(logtest.Entries(1, 2, 1)))
+	require.NoError(t, s.Group(1).storeSynced(logtest.Entries(3, 5, 1)))
 	names := segmentsOf(t, fs)
 	path := "log/" + names[len(names)-1]
 	whole, err := readFile(fs, path)
@@ -213,7 +213,7 @@ func TestDamagedLogIsRefused(t *testing.T) {
 	fs := vfs.NewMem()
 	s := testLogStore(t, fs)
 	for i := uint64(1); i <= 120; i++ {
-		require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(i, i, 1)))
+		require.NoError(t, s.Group(1).storeSynced(logtest.Entries(i, i, 1)))
 	}
 	require.NoError(t, s.Close())
 	names := segmentsOf(t, fs)
@@ -275,7 +275,7 @@ func TestLogUnderManyGroups(t *testing.T) {
 		groups.Go(func() {
 			g := s.Group(id)
 			for i := uint64(1); i <= 300; i++ {
-				if err := g.StoreLogs(logtest.Entries(i, i, uint64(id))); err != nil {
+				if err := g.storeSynced(logtest.Entries(i, i, uint64(id))); err != nil {
 					errs <- err
 					return
 				}
@@ -321,8 +321,8 @@ func TestPurgeDeletesTheFilesOfRemovedEntries(t *testing.T) {
 	s := testLogStore(t, fs)
 	gone, stays := s.Group(1), s.Group(2)
 	for i := uint64(1); i <= 30; i += 3 {
-		require.NoError(t, gone.StoreLogs(logtest.Entries(i, i+2, 1)))
-		require.NoError(t, stays.StoreLogs(logtest.Entries(i/3+1, i/3+1, 1)))
+		require.NoError(t, gone.storeSynced(logtest.Entries(i, i+2, 1)))
+		require.NoError(t, stays.storeSynced(logtest.Entries(i/3+1, i/3+1, 1)))
 	}
 	require.NoError(t, gone.DeleteRange(0, 30))
 	before := segmentsOf(t, fs)

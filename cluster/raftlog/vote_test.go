@@ -163,6 +163,6 @@ func TestTermIsDurableBeforeItsEntries(t *testing.T) {
 	require.NoError(t, g.SetUint64(KeyCurrentTerm, 2))
 	require.Empty(t, file.left)
 	logs.Latency = func(time.Duration) { require.Len(t, file.left, 1) }
-	require.NoError(t, errors.Join(log.StoreLogs(logtest.Entries(1, 1, 2)), log.StoreLogs(logtest.Entries(2, 2, 2))))
+	require.NoError(t, errors.Join(log.storeSynced(logtest.Entries(1, 1, 2)), log.storeSynced(logtest.Entries(2, 2, 2))))
 	require.Equal(t, ballot{Term: 2}, failureless(stableWith(t, file.left[0]).Group(1)).stored)
 }

@@ -25,12 +25,12 @@ func TestLogCallThatHangs(t *testing.T) {
 				}
 				return nil
 			})))
-			require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(1, 1, 1)))
+			require.NoError(t, s.Group(1).storeSynced(logtest.Entries(1, 1, 1)))
 			time.Sleep(time.Hour)
 			require.Zero(t, s.Waiting())
 			armed.Store(true)
 			written := make(chan error)
-			go func() { written <- s.Group(1).StoreLogs(logtest.Entries(2, testSegmentBytes/10, 1)) }() // into the next segment
+			go func() { written <- s.Group(1).storeSynced(logtest.Entries(2, testSegmentBytes/10, 1)) }() // into the next segment
 			time.Sleep(time.Minute)
 			require.Equal(t, time.Minute, s.Waiting(), kind)
 			require.NoError(t, s.Probe(), "it doesn't queue up")
@@ -58,7 +58,7 @@ func TestLogCallsThatAreSlow(t *testing.T) {
 		defer func() { require.NoError(t, s.Close()) }()
 		time.Sleep(time.Second)
 		for id := range GroupID(groups) {
-			require.NoError(t, goAhead(s.Group(id)).StoreLogs(logtest.Entries(1, testSegmentBytes/100, 1)))
+			require.NoError(t, s.Group(id).StoreLogs(logtest.Entries(1, testSegmentBytes/100, 1)))
 		}
 		began := time.Now()
 		require.NoError(t, s.sync(s.position()))
@@ -78,7 +78,7 @@ func TestProbeMeasuresAndChangesNothing(t *testing.T) {
 		})))
 		const entries = testSegmentBytes / 10 // they fill several segments
 		for i := uint64(1); i <= entries; i++ {
-			require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(i, i, 1)))
+			require.NoError(t, s.Group(1).storeSynced(logtest.Entries(i, i, 1)))
 			var took time.Duration
 			s.Latency = func(d time.Duration) { took = d }
 			require.NoError(t, s.Probe())

@@ -161,7 +161,7 @@ func TestRestartAfterAFailedWriteBack(t *testing.T) {
 		fs := newPageCache(n)
 		s := open(fs)
 		var acknowledged uint64
-		for acknowledged < 12*batch && s.Group(1).StoreLogs(logtest.Entries(acknowledged+1, acknowledged+batch, 1)) == nil {
+		for acknowledged < 12*batch && s.Group(1).storeSynced(logtest.Entries(acknowledged+1, acknowledged+batch, 1)) == nil {
 			acknowledged += batch
 		}
 		if err := s.Close(); err != nil {
@@ -173,7 +173,7 @@ func TestRestartAfterAFailedWriteBack(t *testing.T) {
 		s = open(fs)
 		last, _ := s.Group(1).LastIndex()
 		require.GreaterOrEqual(t, last, acknowledged, "sync %d failed", n)
-		require.NoError(t, s.Group(1).StoreLogs(logtest.Entries(last+1, last+batch, 1)))
+		require.NoError(t, s.Group(1).storeSynced(logtest.Entries(last+1, last+batch, 1)))
 		require.NoError(t, s.Close())
 
 		fs.drop(t)

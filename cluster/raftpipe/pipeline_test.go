@@ -25,11 +25,13 @@ type pair struct {
 	closed  [2]chan struct{}
 	far     chan net.Conn // the follower's end of each connection
 	serving atomic.Int32
+	vouch   func(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 }
 
 func withPair(t *testing.T, test func(t *testing.T, p *pair)) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &pair{t: t, far: make(chan net.Conn, 9)}
+		p.vouch = func(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error { return nil }
 		for i := range p.calls {
 			p.calls[i], p.closed[i] = make(chan raft.RPC), make(chan struct{})
 		}
@@ -48,7 +50,7 @@ func (p *pair) target(group uint32) Target {
 				if group > 1 {
 					return nil
 				}
-				return &Replica{Calls: p.calls[group], Closed: p.closed[group]}
+				return &Replica{Calls: p.calls[group], Closed: p.closed[group], Vouch: p.vouch}
 			})
 		}()
 		return near, nil

@@ -16,6 +16,7 @@ import (
 // an instant has to be met that only a test can hold still.
 var drills = []struct{ plant, folder, tests string }{
 	{plant.AnswerAhead, "./cluster", "^TestPlantedBugsAreCaught$/^answer-ahead$"},
+	{plant.AckAhead, "./cluster", "^TestPlantedBugsAreCaught$/^ack-ahead$"},
 	{plant.LateReplies, "./cluster", "^TestPlantedBugsAreCaught$/^late-replies$"},
 	{plant.WrongNode, "./cluster", "^TestPlantedBugsAreCaught$/^wrong-node$"},
 	{plant.TermBack, "./cluster", "^TestPlantedBugsAreCaught$/^term-back$"},

@@ -6,7 +6,8 @@ package plant
 // CLOUDLICENSES_PLANT to one of them).
 const (
 	SkipFsync       = "skip-fsync"        // the log store acknowledges before its fsync
-	AnswerAhead     = "answer-ahead"      // a leader applies entries ahead of its own disk
+	AnswerAhead     = "answer-ahead"      // a replica applies entries ahead of its own disk
+	AckAhead        = "ack-ahead"         // a follower acknowledges entries ahead of its own disk
 	AckBeforeCommit = "ack-before-commit" // a leader answers before the quorum has the entry
 	NoDedup         = "no-dedup"          // a repeated request is granted again
 	StaleRead       = "stale-read"        // a former leader serves linearizable reads
