@@ -62,7 +62,7 @@ func (c conditions) String() string {
 // While these faults last, a group may have no majority. After those that restart a majority, it has none until they have loaded their groups.
 var (
 	stopsMajority    = []string{"pause-quorum", "starve-all", "split", "pause-disks"}
-	restartsMajority = []string{"restart-all", "halt-group", "swap-addresses", "take-address-of-dead"}
+	restartsMajority = []string{"restart-all", "power-loss", "power-loss-in-pause", "halt-group", "swap-addresses", "take-address-of-dead"}
 )
 
 // excuse stops judging outages, or starts again, if a fault is of one of these kinds.

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"os"
 	"sync/atomic"
-	"syscall"
 	"time"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/slow"
 )
 
 // slowLine holds back what one node sends to another; the other way stays fast.
@@ -28,7 +29,7 @@ const slowTable = "77"
 // slow opens the line from a node to another one, at first without delay.
 func (w *network) slow(from, to int) (*slowLine, error) {
 	name := w.name + "s"
-	device, err := openTun(name)
+	device, err := slow.OpenTun(name)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +39,7 @@ func (w *network) slow(from, to int) (*slowLine, error) {
 	}
 	go func() {
 		defer close(l.finished)
-		carry(device, device, func() time.Duration {
+		slow.Carry(device, device, func() time.Duration {
 			delay := time.Duration(l.delay.Load())
 			if delay > 0 {
 				l.held.Add(1)
@@ -82,48 +83,15 @@ func (l *slowLine) close() error {
 func (w *network) layDistant(i int, roundTrip time.Duration) error {
 	inner := w.port(i, "i")
 	for _, name := range []string{inner, w.port(i, "p")} {
-		device, err := openTap(name)
+		device, err := slow.OpenTap(name)
 		if err != nil {
 			return err
 		}
 		w.taps = append(w.taps, device)
 	}
 	node, bridge := w.taps[len(w.taps)-2], w.taps[len(w.taps)-1]
-	go carry(node, bridge, func() time.Duration { return roundTrip / 2 })
-	go carry(bridge, node, func() time.Duration { return 0 })
+	go slow.Carry(node, bridge, func() time.Duration { return roundTrip / 2 })
+	go slow.Carry(bridge, node, func() time.Duration { return 0 })
 	const mtu = "9000" // fewer packets to carry
 	return errors.Join(ip("link", "set", w.port(i, "p"), "mtu", mtu), ip("link", "set", inner, "mtu", mtu, "netns", w.namespace(i), "name", "peers"))
-}
-
-// latePacket is one that waits for its time.
-type latePacket struct {
-	data []byte
-	due  time.Time
-}
-
-// carry hands each packet from one device to another after a delay, until the first is closed.
-func carry(from, to *os.File, delay func() time.Duration) {
-	const mostHeld = 1 << 14
-	late := make(chan latePacket, mostHeld)
-	defer close(late)
-	go func() {
-		for p := range late {
-			time.Sleep(time.Until(p.due))
-			_, _ = to.Write(p.data) // lost if the device is closed or down
-		}
-	}()
-	buffer := make([]byte, 1<<16)
-	for {
-		n, err := from.Read(buffer)
-		if errors.Is(err, syscall.EINTR) {
-			continue
-		}
-		if err != nil {
-			return
-		}
-		select {
-		case late <- latePacket{append([]byte(nil), buffer[:n]...), time.Now().Add(delay())}:
-		default: // a full line drops packets
-		}
-	}
 }

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/child"
-	"github.com/cloudlicenses/cloudlicenses/internal/testing/slowdisk"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/slow"
 )
 
 // process is one server process with its data folder; it may be started again
@@ -26,9 +26,9 @@ type process struct {
 	env     []string
 	dir     string // data folder
 	logPath string
-	http    string         // base URL, reached by clients
-	admin   string         // base URL
-	disk    *slowdisk.Disk // nil: its syncs can't be delayed
+	http    string     // base URL, reached by clients
+	admin   string     // base URL
+	disk    *slow.Disk // nil: its syncs can't be delayed
 	// place returns the flags that may differ from one start to the next: the
 	// node's addresses and whom it is to join; nil: none.
 	place func() []string

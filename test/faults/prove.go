@@ -32,6 +32,7 @@ var trials = []trial{
 	{plant.NoDedup, (*faultRun).sceneNoDedup, []flaw{flawDoubled}, false},
 	{plant.AckBeforeCommit, (*faultRun).sceneAckBeforeCommit, []flaw{flawLost, flawHistory, flawDiverged}, false},
 	{plant.SkipFsync, (*faultRun).sceneSkipFsync, []flaw{flawLost, flawHistory, flawDiverged, flawExit, flawRecovery}, false},
+	{plant.AckAhead, (*faultRun).sceneAckAhead, []flaw{flawLost, flawHistory, flawDiverged}, true},
 	{plant.TornCut, (*faultRun).sceneTornCut, []flaw{flawDiverged, flawDoubled, flawCharge, flawHistory, flawOver, flawLost, flawChain}, false},
 	{plant.HalfSnapshot, (*faultRun).sceneHalfSnapshot, []flaw{flawDiverged, flawLost, flawHistory, flawExit, flawRecovery}, false},
 	{plant.StaleRead, (*faultRun).sceneStaleRead, []flaw{flawStale, flawHistory}, false},

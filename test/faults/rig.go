@@ -20,7 +20,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/freeport"
-	"github.com/cloudlicenses/cloudlicenses/internal/testing/slowdisk"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/slow"
 )
 
 const (
@@ -107,7 +107,7 @@ func (r *rig) layOut() error {
 		}
 		p := r.newProcess(i, net.JoinHostPort(client, ports[0]), net.JoinHostPort(client, ports[1]))
 		if r.cfg.slowable {
-			if p.disk, err = slowdisk.New(); err != nil {
+			if p.disk, err = slow.NewDisk(); err != nil {
 				return err
 			}
 			p.disk.SetDelay(r.cfg.syncOf(i))

@@ -282,6 +282,9 @@ func (f *faultRun) kinds() []faultKind {
 	}
 	if os.Geteuid() == 0 {
 		kinds = append(kinds, rootKinds...)
+		if f.opt.disk {
+			kinds = append(kinds, powerKinds...)
+		}
 		if f.opt.duration >= longRun || f.opt.only != "" {
 			kinds = append(kinds, tightKind)
 		}

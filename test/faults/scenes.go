@@ -54,6 +54,19 @@ func (f *faultRun) sceneSkipFsync(ctx context.Context) error {
 	return nil
 }
 
+// sceneAckAhead: the followers' disks pause, and the power fails. What they have acknowledged meanwhile is lost.
+func (f *faultRun) sceneAckAhead(ctx context.Context) error {
+	nem := &nemesis{rig: f.rig, rng: rand.New(rand.NewPCG(f.opt.seed, 9))}
+	running, stop := context.WithCancel(ctx)
+	clients := f.work.start(running, ctx, f.opt.clients, f.opt.rate, f.opt.seed)
+	defer clients.Wait()
+	defer stop()
+	if _, err := nem.losePower(ctx, true); err != nil {
+		return err
+	}
+	return f.rig.awaitHealthy(ctx)
+}
+
 // tornRounds is how often a torn cut is left on a disk and read again, and
 // untilOnDisk how long it takes until all that was applied is there: machines
 // make a cut every 40 s, and flush it within 2 s.

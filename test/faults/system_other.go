@@ -2,14 +2,8 @@
 
 package main
 
-import (
-	"errors"
-	"os"
-)
+import "errors"
 
-var errNeedsLinux = errors.New("network faults need Linux")
+func unshareNetwork() error { return errors.New("network faults need Linux") }
 
-func unshareNetwork() error { return errNeedsLinux }
-
-func openTun(string) (*os.File, error) { return nil, errNeedsLinux }
-func openTap(string) (*os.File, error) { return nil, errNeedsLinux }
+func shutDownFileSystem(string) error { return errors.New("a power loss needs Linux") }

@@ -26,10 +26,10 @@ type fickleDisk struct {
 // fickleRoom is the memory that a node's data may take.
 const fickleRoom = 2 << 30
 
-// newFickleDisk copies a folder to such a disk, which then lies over the folder.
-func newFickleDisk(folder string) (*fickleDisk, error) {
+// newFickleDisk copies a folder to such a disk, which then lies over the folder. features are for mkfs.ext4.
+func newFickleDisk(folder, features string) (*fickleDisk, error) {
 	return mountDisk(folder, `mount -t tmpfs -o size=`+strconv.Itoa(fickleRoom)+` none "$ROOM" && mkdir "$ROOM/disk" &&
-		truncate -s 8G "$ROOM/image" && mkfs.ext4 -q -O ^has_journal "$ROOM/image" && mount -o loop "$ROOM/image" "$ROOM/disk" &&
+		truncate -s 8G "$ROOM/image" && mkfs.ext4 -q -O `+features+` "$ROOM/image" && mount -o loop "$ROOM/image" "$ROOM/disk" &&
 		cp -a --sparse=always "$FOLDER/." "$ROOM/disk" && sync -f "$ROOM/disk" && mount --bind "$ROOM/disk" "$FOLDER"`)
 }
 
@@ -124,7 +124,7 @@ func (n *nemesis) loseWriteBack(ctx context.Context) (s strike, err error) {
 	if err := p.Kill(); err != nil {
 		return s, err
 	}
-	d, err := newFickleDisk(p.dir)
+	d, err := newFickleDisk(p.dir, "^has_journal")
 	if err != nil {
 		return s, errors.Join(err, p.start())
 	}

@@ -1,8 +1,5 @@
-// Package slowdisk delays the fsync and fdatasync calls of other programs, without their help.
-//
-// A seccomp filter hands each call to this process, which lets it continue after the delay. Calls wait side by
-// side, IOPS are unlimited, and reads and writes keep their speed. It needs Linux 5.19 or newer, but not root.
-package slowdisk
+// Package slow delays the syncs and packets of other programs, without their help.
+package slow
 
 import (
 	"sync"
@@ -10,7 +7,10 @@ import (
 	"time"
 )
 
-// Disk delays the syncs of the programs that were started through it, and of their children.
+// Disk delays the fsync and fdatasync calls of the programs that were started through it, and of their children.
+//
+// A seccomp filter hands each call to this process, which lets it continue after the delay. Calls wait side by
+// side, IOPS are unlimited, and reads and writes keep their speed. It needs Linux 5.19 or newer, but not root.
 type Disk struct {
 	delay   atomic.Int64 // nanoseconds
 	delayed atomic.Int64 // number of syncs
@@ -41,17 +41,3 @@ func (d *Disk) Start(start func() error) error {
 
 // Close ends the service. The syncs of programs that still run then fail.
 func (d *Disk) Close() { d.close() }
-
-// hold returns when a sync that has just begun may continue.
-func (d *Disk) hold() {
-	delay := time.Duration(d.delay.Load())
-	running := d.paused.TryRLock()
-	if delay > 0 || !running {
-		d.delayed.Add(1)
-	}
-	if !running {
-		d.paused.RLock()
-	}
-	d.paused.RUnlock()
-	time.Sleep(delay)
-}

@@ -1,6 +1,6 @@
 //go:build system && linux
 
-package slowdisk
+package slow
 
 import (
 	"os/exec"
@@ -11,7 +11,7 @@ import (
 )
 
 func TestSyncsWait(t *testing.T) {
-	d, err := New()
+	d, err := NewDisk()
 	require.NoError(t, err)
 	defer d.Close()
 	sync := func() <-chan error {
