@@ -87,7 +87,7 @@ func TestTurns(t *testing.T) {
 		requireSound(t, &report.Results[i])
 		order = append(order, report.Results[i].System)
 	}
-	require.Equal(t, []string{systemCluster, SystemAgainst, systemFloor, systemFloor, SystemAgainst, systemCluster}, order)
+	require.Equal(t, []string{systemCluster, SystemAgainst, systemFloor, systemFloor, systemFloor, systemFloor, SystemAgainst, systemCluster}, order, "the floor also has a lone caller")
 	calls, err := os.ReadFile(cfg.Against + ".calls")
 	require.NoError(t, err)
 	require.Equal(t, 2, strings.Count(string(calls), "server"))

@@ -67,8 +67,8 @@ func (c *Change) Verdict() string {
 // that only one of them has, and results without a throughput of their own.
 func Compare(before, after *Report) *Comparison {
 	c := &Comparison{Changes: []Change{}}
-	if before.Machine != after.Machine {
-		c.OtherMachine = fmt.Sprintf("%s, then %s", before.Machine, after.Machine)
+	if before.Machine != after.Machine || before.Delays != after.Delays {
+		c.OtherMachine = fmt.Sprintf("%s, then %s", before.Where(), after.Where())
 	}
 	olds, oldNames := byName(before)
 	news, newNames := byName(after)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/slow"
 )
 
 // Scenarios that alternate checkouts and returns.
@@ -80,11 +81,13 @@ type Config struct {
 	Echo           bool
 	EngineBaseline bool
 	Peers          []string
-	// Against is the executable of another release, and Floor the least that a replicated server can do. Each takes
+	// Against is the executable of another release, and Floor the least that a replicated server can do. They and the peers take
 	// turns with the cluster, for so many Rounds; 0: one.
 	Against string
 	Floor   bool
 	Rounds  int
+	// Delays are what this process runs under; its parent adds them.
+	Delays slow.Delays
 	// Profile is the profile to take during each measurement: one of Profiles, or empty
 	// for none. It is taken of the leader, or of this process if the engine runs in it.
 	Profile string
@@ -153,8 +156,8 @@ func (silence) Begin(string, time.Duration) {}
 func (silence) At(time.Duration, string)    {}
 func (silence) End(string)                  {}
 
-// check rejects settings that can't be measured.
-func (c *Config) check() error {
+// Check rejects settings that can't be measured.
+func (c *Config) Check() error {
 	for _, s := range c.Scenarios {
 		if names := ScenarioNames(); !slices.Contains(names, s) {
 			return fmt.Errorf("no scenario %q: there are %s", s, strings.Join(names, ", "))
@@ -283,6 +286,10 @@ func (c *Config) checkTogether() error {
 		return fmt.Errorf("the floor is compared with the scenarios %s and %s, without batches", Hot, Spread)
 	case c.Against != "" && (c.URL != "" || c.Mode == ModeEngine || slices.Contains(c.Scenarios, "groups")):
 		return errors.New("another release is measured as server processes that are started here: leave URL and engine out")
+	case min(c.Delays.Sync, c.Delays.RoundTrip, c.Delays.CallerRoundTrip) < 0:
+		return fmt.Errorf("%s: a delay can't be negative", c.Delays)
+	case max(c.Delays.RoundTrip, c.Delays.CallerRoundTrip) > 0 && (c.Mode == ModeEngine || c.EngineBaseline || slices.Contains(c.Scenarios, "groups")):
+		return errors.New("round trips are added between processes, and the engine runs in this one: leave one of them out")
 	case c.Rounds < 0:
 		return fmt.Errorf("%d rounds: want 1 or more", c.Rounds)
 	case c.Tenants > 1 && slices.Contains(c.Scenarios, Hot):

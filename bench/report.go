@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/slow"
 )
 
 // Report holds the results of a run.
@@ -20,6 +21,8 @@ type Report struct {
 	Commit  string       `json:"commit"`
 	Go      string       `json:"go"`
 	Machine load.Machine `json:"machine"`
+	// Delays were added to all systems.
+	Delays slow.Delays `json:"delays,omitzero"`
 	// Results in the order in which they were measured.
 	Results []load.Result `json:"results"`
 	// Ratios compare the cluster with what has taken turns with it.
@@ -34,6 +37,14 @@ type Report struct {
 
 func newReport(commit string) *Report {
 	return &Report{Started: time.Now().UTC().Truncate(time.Second), Commit: commit, Go: runtime.Version(), Machine: load.ThisMachine()}
+}
+
+// Where describes the machine, with the delays if there were any.
+func (r *Report) Where() string {
+	if r.Delays == (slow.Delays{}) {
+		return r.Machine.String()
+	}
+	return fmt.Sprintf("%s (%s)", r.Machine, r.Delays)
 }
 
 func (r *Report) missing(what, why string) {

@@ -215,6 +215,22 @@ func TestRatiosAreMediansOfRounds(t *testing.T) {
 	require.Equal(t, []any{SystemAgainst, 3, 1.5, systemFloor, 0.5}, []any{all[0].Other, all[0].Rounds, all[0].OpsPerSecond, all[1].Other, all[1].OpsPerSecond})
 }
 
+func TestRatiosToTheLimitAndToEachSchemeOfAPeer(t *testing.T) {
+	timed := func(system, scheme string, callers int, rate, p50 float64) load.Result {
+		r := result(system, scheme, Hot, callers, 1)
+		r.RateAsked, r.Latency.P50 = rate, p50
+		return r
+	}
+	var got [][]any
+	for _, r := range ratios([][]load.Result{{
+		timed(systemCluster, "", 8, 0, 6), timed(systemFloor, "", 8, 0, 4), timed(systemFloor, "", 1, 100, 2), timed(systemFloor, "", 1, 0, 3),
+		timed("etcd", "naive", 8, 0, 24), timed("etcd", "expert", 8, 0, 12), timed("etcd", "expert, gathered", 8, 0, 1),
+	}}) {
+		got = append(got, []any{r.Other, r.P50, r.Limits})
+	}
+	require.Equal(t, [][]any{{systemFloor, 1.5, 2.0}, {"etcd (naive)", 0.25, 0.0}, {"etcd (expert)", 0.5, 0.0}}, got)
+}
+
 func TestPlots(t *testing.T) {
 	r := &Report{Results: []load.Result{
 		result(systemCluster, "", Hot, 1, 2000), result(systemCluster, "", Hot, 256, 60_000),

@@ -63,7 +63,7 @@ func Run(ctx context.Context, cfg Config) (*Report, error) {
 			return r.report, fmt.Errorf("baseline of the engine: %w", err)
 		}
 	}
-	return r.report, r.peers(ctx, r.cfg.Peers, r.scenarios(), r.cfg.Callers, r.cfg.Gathered)
+	return r.report, nil
 }
 
 // all measures each of the requested scenarios once.
@@ -82,13 +82,14 @@ func (r *runner) all(ctx context.Context) error {
 }
 
 func newRunner(cfg Config) (*runner, error) {
-	if err := cfg.check(); err != nil {
+	if err := cfg.Check(); err != nil {
 		return nil, err
 	}
 	if cfg.Progress == nil {
 		cfg.Progress = silence{}
 	}
 	r := &runner{cfg: cfg, report: newReport(cfg.Commit), profiles: map[string]int{}}
+	r.report.Delays = cfg.Delays
 	if cfg.Out != "" {
 		if err := os.MkdirAll(cfg.Out, 0o755); err != nil {
 			return nil, err

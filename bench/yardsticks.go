@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -154,7 +155,12 @@ func (r *runner) measureYardstick(ctx context.Context, system string, start func
 			return err
 		}
 	}
-	return nil
+	if system == systemFloor && (r.cfg.Rate > 0 || !slices.Contains(callers, 1)) { // the limit is still missing
+		lone := r.optionsOf(s, Hot, 1)
+		lone.Rate = 0
+		_, err = r.measure(ctx, s, lone)
+	}
+	return err
 }
 
 // uncheckedKey has the length of a real key.

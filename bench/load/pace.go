@@ -11,9 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// paceTick is how often pace checks which operations are due: an operation may start late
+// paceTick is how often pace checks at most which operations are due: an operation may start late
 // by that much, which is included in its latency.
 const paceTick = 100 * time.Microsecond
+
+// longestPace bounds how long pace takes to notice that a run has ended.
+const longestPace = 100 * time.Millisecond
 
 // dueAhead is the number of due operations that can wait for a caller before pace blocks.
 // Operations that it sends late keep their original due time.
@@ -23,7 +26,7 @@ const dueAhead = 1 << 16
 // second and evenly spaced through warm-up and window, and then closes the channel. It never
 // skips any. So that the window has an operation, one is due at its start, and the last one waits for it to begin.
 func pace(ctx context.Context, span *window, warmup time.Duration, rate float64) (<-chan time.Time, error) {
-	alarm, err := newAlarm(paceTick)
+	alarm, err := newAlarm()
 	if err != nil {
 		return nil, err
 	}
@@ -31,8 +34,7 @@ func pace(ctx context.Context, span *window, warmup time.Duration, rate float64)
 	at := func(n int) time.Time { return span.from.Add(time.Duration(float64(n) / rate * float64(time.Second))) }
 	go func() {
 		defer close(due)
-		defer func() { _ = alarm.Close() }()
-		var tick [8]byte
+		defer func() { _ = alarm.file.Close() }()
 		for n := -int(warmup.Seconds() * rate); ; {
 			for now := time.Now(); ; n++ {
 				next := at(n)
@@ -48,7 +50,7 @@ func pace(ctx context.Context, span *window, warmup time.Duration, rate float64)
 					return
 				}
 			}
-			if _, err := alarm.Read(tick[:]); err != nil || ctx.Err() != nil {
+			if alarm.sleep(min(max(time.Until(at(n)), paceTick), longestPace)) != nil || ctx.Err() != nil {
 				return
 			}
 		}
@@ -56,18 +58,26 @@ func pace(ctx context.Context, span *window, warmup time.Duration, rate float64)
 	return due, nil
 }
 
-// newAlarm returns a file from which eight bytes can be read once per period. In a
-// process that waits for its sockets, Go's own timers are rounded up to a millisecond;
-// this file is a descriptor that Go polls along with the sockets.
-func newAlarm(period time.Duration) (*os.File, error) {
+// alarm is a timerfd(2). In a process that waits for its sockets, Go's own timers are rounded up to a millisecond;
+// this is a descriptor that Go polls along with the sockets.
+type alarm struct {
+	fd   int
+	file *os.File
+}
+
+func newAlarm() (alarm, error) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
-		return nil, fmt.Errorf("timer: %w", err)
+		return alarm{}, fmt.Errorf("timer: %w", err)
 	}
-	each := unix.NsecToTimespec(int64(period))
-	if err := unix.TimerfdSettime(fd, 0, &unix.ItimerSpec{Interval: each, Value: each}, nil); err != nil {
-		_ = unix.Close(fd)
-		return nil, fmt.Errorf("timer: %w", err)
+	return alarm{fd, os.NewFile(uintptr(fd), "timer")}, nil
+}
+
+func (a alarm) sleep(d time.Duration) error {
+	if err := unix.TimerfdSettime(a.fd, 0, &unix.ItimerSpec{Value: unix.NsecToTimespec(int64(d))}, nil); err != nil {
+		return err
 	}
-	return os.NewFile(uintptr(fd), "timer"), nil
+	var expirations [8]byte
+	_, err := a.file.Read(expirations[:])
+	return err
 }

@@ -53,6 +53,11 @@ var tuning = []setting{
 
 // configure adds the settings to those that initdb wrote; the last one counts.
 func configure(data string) error {
+	// With a round trip, connections come from other addresses than 127.0.0.1.
+	const access = "host all all 127.0.0.0/8 trust\nhost replication all 127.0.0.0/8 trust\n"
+	if err := os.WriteFile(filepath.Join(data, "pg_hba.conf"), []byte(access), 0o600); err != nil {
+		return err
+	}
 	f, err := os.OpenFile(filepath.Join(data, "postgresql.conf"), os.O_APPEND|os.O_WRONLY, 0)
 	if err != nil {
 		return err

@@ -110,6 +110,8 @@ func startNode(dir string, port, masterPort int) (*peer.Process, error) {
 	}
 	lines := []string{
 		"bind 127.0.0.1",
+		// With a round trip, connections come from other loopback addresses.
+		"protected-mode no",
 		"port " + strconv.Itoa(port),
 		"dir " + dir,
 		"appendonly yes",

@@ -83,6 +83,9 @@ machine.`,
   # Five rounds that alternate with the last release, and the median ratios:
   cloudlicenses bench --scenario hot --callers 256 --against ./cloudlicenses-1.0
 
+  # Cloud disks in three zones, in turn with the floor and two peers:
+  sudo cloudlicenses bench --sync 2ms --round-trip 600us --scenario spread --tenants 3 --callers 8 --floor --peers postgres,etcd
+
   # Latency at half of the highest rate, in an open loop:
   cloudlicenses bench --scenario spread --callers 256 --rate half
 
@@ -115,6 +118,9 @@ machine.`,
 			}
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
 			defer stop()
+			if mustDelay(&cfg) {
+				return runDelayed(ctx, cmd, &cfg)
+			}
 			return runBench(ctx, cfg, &flags, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
@@ -149,6 +155,7 @@ func addBenchFlags(fs *pflag.FlagSet, cfg *bench.Config, flags *benchFlags) {
 	fs.IntVar(&cfg.Nodes, "nodes", 3, "number of nodes in the cluster")
 	fs.IntSliceVar(&cfg.Groups, "groups", []int{3}, "numbers of license groups to measure with, each on a new cluster")
 	fs.StringVar(&cfg.Mode, "mode", bench.ModeHTTP, "http, or engine: all nodes in this process, without HTTP")
+	addDelayFlags(fs, &cfg.Delays)
 	fs.BoolVar(&cfg.Echo, "echo", false, "also measure an echo server: the same HTTP server with nothing behind it")
 	fs.BoolVar(&cfg.Floor, "floor", false, "alternate with a baseline: three processes that only write each request to two disks")
 	fs.StringVar(&cfg.Against, "against", "", "alternate with a cluster that runs this executable, such as the last release")
@@ -202,9 +209,9 @@ func checkBenchFlags(fs *pflag.FlagSet, scenarios []string) error {
 		flags  []string
 		why    string
 	}{
-		{url, []string{"full", "short", "nodes", "groups", "tenants"}, "can't be used with --url: it applies only to a cluster that bench starts"},
+		{url, []string{"full", "short", "nodes", "groups", "tenants", "sync", "round-trip", "caller-round-trip"}, "can't be used with --url: it applies only to a cluster that bench starts"},
 		{!url, []string{"host", "api-key", "ca-file", "product"}, "requires --url: it applies only to a running cluster"},
-		{full, []string{"scenario", "rate", "batch", "gathered", "verified", "mode", "route", "tls", "nodes", "groups", "tenants", "echo", "floor", "against", "rounds", "engine-baseline", "peers", "profile"}, "can't be used with --full, which measures everything"},
+		{full, []string{"scenario", "rate", "batch", "gathered", "verified", "mode", "route", "tls", "nodes", "groups", "tenants", "echo", "floor", "against", "rounds", "engine-baseline", "peers", "profile", "sync", "round-trip", "caller-round-trip"}, "can't be used with --full, which measures everything"},
 		{fs.Changed("short"), []string{"full", "scenario", "callers", "rate", "batch", "gathered", "verified", "mode", "groups", "echo", "floor", "against", "engine-baseline", "peers"}, "can't be used with --short, which has its own measurements"},
 	} {
 		for _, name := range rule.flags {
@@ -337,22 +344,28 @@ func printBench(w io.Writer, report *bench.Report) error {
 		_, missing := fmt.Fprintln(w, "missing:", m)
 		err = errors.Join(err, missing)
 	}
-	_, last := fmt.Fprintf(w, "Measured on %s with %s, commit %s\n", report.Machine, report.Go, report.Commit)
+	_, last := fmt.Fprintf(w, "Measured on %s with %s, commit %s\n", report.Where(), report.Go, report.Commit)
 	return errors.Join(err, last)
 }
 
 func benchRatios(report *bench.Report) *cmdutil.Table {
-	t := &cmdutil.Table{Header: []string{"MEDIAN RATIO OF", "TO", "ROUNDS", "OPS/S", "P50", "P99", "SERVERS' CPU", "DISK bytes", "RANGE OF OPS/S"}}
+	t := &cmdutil.Table{Header: []string{"MEDIAN RATIO OF", "TO", "ROUNDS", "OPS/S", "P50", "P99", "SERVERS' CPU", "DISK bytes", "RANGE OF OPS/S", "P50 IN LIMITS"}}
 	for _, r := range report.Ratios {
 		row := []string{r.Name, r.Other, strconv.Itoa(r.Rounds)}
 		for _, ratio := range []float64{r.OpsPerSecond, r.P50, r.P99, r.ServerCPU, r.DiskBytes} {
-			if row = append(row, ""); ratio > 0 {
-				row[len(row)-1] = fmt.Sprintf("%.2f", ratio)
-			}
+			row = append(row, ratioText(ratio))
 		}
-		t.Add(append(row, fmt.Sprintf("%.2f to %.2f", r.OpsRange[0], r.OpsRange[1]))...)
+		t.Add(append(row, fmt.Sprintf("%.2f to %.2f", r.OpsRange[0], r.OpsRange[1]), ratioText(r.Limits))...)
 	}
 	return t
+}
+
+// ratioText is empty for a ratio that was not measured.
+func ratioText(ratio float64) string {
+	if ratio == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%.2f", ratio)
 }
 
 func benchRow(r *load.Result) []string {
