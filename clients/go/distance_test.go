@@ -1,0 +1,68 @@
+package licenseclient
+
+import (
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// answerAfter makes a server's answers take a time, which may change.
+func answerAfter(s *testServer, roundTrip time.Duration) *atomic.Int64 {
+	var takes atomic.Int64
+	takes.Store(int64(roundTrip))
+	s.setFault(func(_ testRequest, done bool) testFault {
+		if !done {
+			time.Sleep(time.Duration(takes.Load()) - time.Millisecond) // inMemory adds that
+		}
+		return pass
+	})
+	return &takes
+}
+
+// callSteadily starts a call every half millisecond for a time. It returns how long the slowest took, and how many requests they made.
+func callSteadily(t *testing.T, s *testServer, c *Client, d time.Duration) (slowest time.Duration, requests int) {
+	var mu sync.Mutex
+	var calls sync.WaitGroup
+	before := len(s.seen())
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Millisecond / 2) {
+		calls.Go(func() {
+			began := time.Now()
+			_, _ = c.Return(t.Context(), "lease-99")
+			mu.Lock()
+			defer mu.Unlock()
+			slowest = max(slowest, time.Since(began))
+		})
+	}
+	calls.Wait()
+	return slowest, len(s.seen()) - before
+}
+
+func TestOnlyDistantCallsLeaveEarly(t *testing.T) {
+	inMemory(t, func(t *testing.T, s *testServer) {
+		const far, near, run = 20 * time.Millisecond, 8 * time.Millisecond, 400 * time.Millisecond
+		c, takes := s.client(), answerAfter(s, far)
+		callSteadily(t, s, c, run) // it learns the distance
+		if slowest, requests := callSteadily(t, s, c, run); slowest > far+far/4 || requests > int(5*run/far) {
+			t.Errorf("far away, a call took %s, with %d requests", slowest, requests)
+		}
+		takes.Store(int64(near))
+		callSteadily(t, s, c, near)
+		if _, requests := callSteadily(t, s, c, run); requests > int(run/near)+2 {
+			t.Errorf("%d requests to a near server overlap", requests)
+		}
+	})
+}
+
+func TestDistantServerThatStallsGetsFewRequests(t *testing.T) {
+	inMemory(t, func(t *testing.T, s *testServer) {
+		const far, stall = 20 * time.Millisecond, 500 * time.Millisecond
+		c, takes := s.client(), answerAfter(s, far)
+		callSteadily(t, s, c, 10*far)
+		takes.Store(int64(stall))
+		if _, requests := callSteadily(t, s, c, stall/2); requests != mostInFlight+1 {
+			t.Errorf("%d requests, want %d and one for the rest", requests, mostInFlight)
+		}
+		wantEqual(t, c.gather.distance.inFlight, 0)
+	})
+}
