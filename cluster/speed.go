@@ -21,6 +21,9 @@ const (
 	stallShare = 10
 	// overdueWrite is the least time after which a write that has not returned is overdue.
 	overdueWrite = time.Second
+	// overdueEcho is how long such a write still counts once it has returned. A pause of all disks doesn't end
+	// everywhere at one moment, and the last node must not seem stuck.
+	overdueEcho = time.Second
 	// stuckLimit is how long a node lives on with a stuck disk.
 	stuckLimit = time.Minute
 )
@@ -40,6 +43,8 @@ type diskGuard struct {
 	streak         int           // slow seconds in a row
 	slowUntil      time.Time
 	slowAs         time.Duration // the write that slowUntil is for
+	echoUntil      time.Time
+	echo           time.Duration // the last overdue write
 }
 
 // wrote notes a write of the log.
@@ -48,6 +53,9 @@ func (d *diskGuard) wrote(took time.Duration) {
 	defer d.mu.Unlock()
 	d.count++
 	d.total, d.longest = d.total+took, max(d.longest, took)
+	if took >= d.overdue {
+		d.echoUntil, d.echo = time.Now().Add(overdueEcho), took
+	}
 }
 
 // endSecond judges the writes since the last call against the other nodes' speeds. It reports whether the disk
@@ -110,5 +118,9 @@ func (d *diskGuard) lastSlowWrite() time.Duration {
 func (d *diskGuard) speed() (write time.Duration, slow bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return max(d.write, d.waiting()), time.Now().Before(d.slowUntil)
+	now := time.Now()
+	if write = max(d.write, d.waiting()); now.Before(d.echoUntil) {
+		write = max(write, d.echo)
+	}
+	return write, now.Before(d.slowUntil)
 }

@@ -72,6 +72,22 @@ func TestWhenADiskIsStuck(t *testing.T) {
 	}
 }
 
+func TestLastDiskToLeaveAPauseIsNotSlow(t *testing.T) {
+	const pause = 10 * time.Second
+	for later, want := range map[time.Duration]bool{50 * ms: false, 2 * overdueEcho: true} {
+		synctest.Test(t, func(t *testing.T) {
+			first := diskGuard{overdue: overdueWrite, waiting: func() time.Duration { return 0 }}
+			last := diskGuard{overdue: overdueWrite, waiting: func() time.Duration { return pause + later }}
+			first.wrote(pause)
+			time.Sleep(later)
+			write, _ := first.speed()
+			last.compare(pause+later, []time.Duration{write, write})
+			_, slow := last.speed()
+			require.Equal(t, want, slow, later)
+		})
+	}
+}
+
 // writeFor reports a write of each node's log a few times a second, for a while.
 func (s *sim) writeFor(d time.Duration, took func(*simNode) time.Duration) {
 	for range d / (250 * ms) {
