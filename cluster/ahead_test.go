@@ -134,3 +134,15 @@ func TestNothingShowsBeforeAFollowersOwnDiskHasIt(t *testing.T) {
 	releases["n3"]()
 	require.Equal(t, int64(11), r.state("n3", 1).Sum)
 }
+
+func TestCallersOfAStuckLeaderAreToldToRepeat(t *testing.T) {
+	t.Parallel()
+	r, disks := rigWithSlowDisks(t)
+	disks["n1"].gate.Lock()
+	defer disks["n1"].gate.Unlock()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	_, err := r.nodes["n1"].Propose(ctx, 1, add("b", 10))
+	require.ErrorIs(t, err, cluster.ErrOutcomeUnknown)
+	require.NoError(t, ctx.Err(), "they waited until they gave up")
+}

@@ -25,7 +25,9 @@ func TestEntriesThatWentAhead(t *testing.T) {
 	logtest.RequireLog(t, g, 5, 7, 1)
 	require.NoError(t, errors.Join(own.GetLog(7, new(raft.Log)), g.Await(4)))
 	require.Zero(t, g.Durable.Load())
+	require.Zero(t, g.Synced(6))
 	require.NoError(t, g.Await(5))
+	require.EqualValues(t, 6, g.Synced(6))
 	require.EqualValues(t, 7, g.Durable.Load())
 
 	require.NoError(t, own.StoreLogs(logtest.Entries(8, 8, 1)))

@@ -185,7 +185,7 @@ func (n *Node) ownStatus() []ownStatus {
 			Damage: n.damage.of(g.id), Placed: slices.Contains(n.Voters(g.id), n.cfg.NodeID), Arriving: g.arriving.Load(),
 			Stopping: n.fit.stopping.Load(), Yields: g.yields(),
 		}
-		s.Reached = max(s.Applied, g.raft.AppliedIndex())
+		s.Reached = max(s.Applied, g.log.Synced(g.raft.AppliedIndex()))
 		switch g.raft.State() {
 		case raft.Leader:
 			s.Role = "leader"
