@@ -40,6 +40,8 @@ type runner struct {
 	report *Report
 	// profiles counts the profiles written so far, by name.
 	profiles map[string]int
+	// peersFailed is reported at the end, so that the other systems are measured in all rounds.
+	peersFailed error
 }
 
 // Run measures what cfg asks for. If an error ends the run, the report still holds what
@@ -63,7 +65,7 @@ func Run(ctx context.Context, cfg Config) (*Report, error) {
 			return r.report, fmt.Errorf("baseline of the engine: %w", err)
 		}
 	}
-	return r.report, nil
+	return r.report, r.peersFailed
 }
 
 // all measures each of the requested scenarios once.

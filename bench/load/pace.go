@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// paceTick is how often pace checks at most which operations are due: an operation may start late
+// paceTick is the shortest time for which pace sleeps: an operation may start late
 // by that much, which is included in its latency.
 const paceTick = 100 * time.Microsecond
 

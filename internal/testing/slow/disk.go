@@ -20,7 +20,7 @@ type Disk struct {
 	close  func()
 }
 
-// SetDelay adds so much time to each sync from now on.
+// SetDelay adds so much time to each sync from now on. Syncs continue in the order in which they began.
 func (d *Disk) SetDelay(delay time.Duration) { d.delay.Store(int64(delay)) }
 
 // Pause holds all syncs until resume is called.
