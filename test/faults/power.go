@@ -62,13 +62,9 @@ func (n *nemesis) losePower(ctx context.Context, pause bool) (s strike, err erro
 		sleep(ctx, n.between(300*time.Millisecond, 600*time.Millisecond))
 	}
 	n.rig.killAll()
-	for _, d := range disks {
-		if err := d.cutPower(); err != nil {
-			return s, err
-		}
-	}
-	s.Effective = true
-	return s, nil
+	err = cutPower(disks)
+	s.Effective = err == nil
+	return s, err
 }
 
 // killAll ends all nodes at one moment.
@@ -99,17 +95,18 @@ func (n *nemesis) startAll(ctx context.Context, last *process) (err error) {
 	return errors.Join(err, last.start())
 }
 
-// cutPower discards all that was not synced, and mounts the disk again. It fails if a write of its own survives.
-func (d *fickleDisk) cutPower() error {
-	unsynced := filepath.Join(d.seen(), "unsynced")
-	if err := os.WriteFile(unsynced, []byte("lost"), 0o600); err != nil {
-		return err
+// cutPower discards all that was not synced, and mounts the disks again. It fails if a write of its own survives.
+func cutPower(disks []*fickleDisk) (err error) {
+	unsynced := func(d *fickleDisk) string { return filepath.Join(d.seen(), "unsynced") }
+	for _, d := range disks {
+		err = errors.Join(err, os.WriteFile(unsynced(d), []byte("lost"), 0o600), shutDownFileSystem(d.seen()))
 	}
-	if err := errors.Join(shutDownFileSystem(d.seen()), d.forget()); err != nil {
-		return err
+	for _, d := range disks {
+		err = errors.Join(err, d.forget())
+		if left, _ := os.ReadFile(unsynced(d)); string(left) == "lost" {
+			err = errors.Join(err, errors.New("a write without a sync has survived the power loss"))
+		}
+		err = errors.Join(err, os.RemoveAll(unsynced(d)))
 	}
-	if left, _ := os.ReadFile(unsynced); string(left) == "lost" {
-		return errors.New("a write without a sync has survived the power loss")
-	}
-	return os.RemoveAll(unsynced)
+	return err
 }

@@ -23,7 +23,7 @@ type trial struct {
 	// flaws by which the bug counts as caught; a crash of the planted process
 	// alone proves nothing unless it is among them.
 	flaws []flaw
-	netns bool // it needs a network namespace for each node, and so root
+	root  bool // it needs root, and gets a network namespace for each node
 }
 
 // trials has a scene for each bug that such a scene shows reliably, the longest first.
@@ -60,8 +60,8 @@ func prove(ctx context.Context, opt options, dir string) error {
 		if opt.only != "" && opt.only != t.plant {
 			continue
 		}
-		if t.netns && os.Geteuid() != 0 {
-			fmt.Printf("%-18s left out: network namespaces need root\n", t.plant)
+		if t.root && os.Geteuid() != 0 {
+			fmt.Printf("%-18s left out: it needs root\n", t.plant)
 			continue
 		}
 		running.Go(func() error {
@@ -117,8 +117,9 @@ const (
 func (t trial) run(parent context.Context, opt options, binary, dir string, planted bool) string {
 	ctx, cancel := context.WithTimeout(parent, trialWithin)
 	defer cancel()
-	opt.groups, opt.nodes, opt.perPool, opt.netns, opt.plant = 1, 3, 150, t.netns, ""
-	opt.noSnapshots = t.plant == plant.TornCut // a snapshot could take the place of the torn state
+	opt.groups, opt.nodes, opt.perPool, opt.netns, opt.plant = 1, 3, 150, t.root, ""
+	opt.noSnapshots = t.plant == plant.TornCut       // a snapshot could take the place of the torn state
+	opt.disk = opt.disk || t.plant == plant.AckAhead // its scene pauses disks, which takes no strace
 	name := t.plant + "-control"
 	if planted {
 		opt.plant, name = t.plant, t.plant
