@@ -6,24 +6,27 @@ import (
 )
 
 const (
-	// A server is distant if even quick answers take farRoundTrip. With a nearer one, smaller batches cost more than they save.
-	farRoundTrip = 10 * time.Millisecond
-	// A distant server gets requestsPerRoundTrip requests within a round trip. mostInFlight stops that when it doesn't answer.
+	// A server is distant if its quickest answer within distanceMemory took farRoundTrip or longer. So a near one doesn't seem
+	// distant while it is busy, when smaller batches would cost more than they save.
+	farRoundTrip   = 10 * time.Millisecond
+	distanceMemory = time.Minute
+	// requestsPerRoundTrip is how many requests a distant server gets within one round trip.
 	requestsPerRoundTrip = 4
-	mostInFlight         = 2 * requestsPerRoundTrip
+	// mostInFlight limits the requests that leave early, for when the server stalls.
+	mostInFlight = 2 * requestsPerRoundTrip
 )
 
 // distance decides how long calls wait for the request before them.
 type distance struct {
-	mu sync.Mutex
-	// roundTrip follows a quicker answer at once and slower ones gradually, so that a busy server doesn't seem distant.
-	roundTrip time.Duration
+	mu        sync.Mutex
+	roundTrip time.Duration // of the quickest answer; 0: there has been none
+	measured  time.Time     // when that came
 	inFlight  int
 }
 
 // begin notes that a request leaves. It returns how long later calls wait for it at most, and a function to call
-// once when it is answered or has failed.
-func (d *distance) begin() (wait time.Duration, end func()) {
+// once when it is over.
+func (d *distance) begin() (wait time.Duration, end func(answered bool)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.inFlight++
@@ -32,11 +35,13 @@ func (d *distance) begin() (wait time.Duration, end func()) {
 		wait = min(wait, d.roundTrip/requestsPerRoundTrip)
 	}
 	left := time.Now()
-	return wait, func() {
-		took := time.Since(left)
+	return wait, func(answered bool) {
+		now := time.Now()
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.inFlight--
-		d.roundTrip = min(took, d.roundTrip+(took-d.roundTrip)/8)
+		if took := now.Sub(left); answered && (took <= d.roundTrip || now.Sub(d.measured) > distanceMemory) {
+			d.roundTrip, d.measured = took, now
+		}
 	}
 }

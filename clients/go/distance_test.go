@@ -51,6 +51,15 @@ func TestOnlyDistantCallsLeaveEarly(t *testing.T) {
 		if _, requests := callSteadily(t, s, c, run); requests > int(run/near)+2 {
 			t.Errorf("%d requests to a near server overlap", requests)
 		}
+		takes.Store(int64(far))
+		if _, requests := callSteadily(t, s, c, run); requests > int(run/far)+2 {
+			t.Errorf("%d requests to a near and busy server overlap", requests)
+		}
+		time.Sleep(distanceMemory)
+		callSteadily(t, s, c, 2*far)
+		if slowest, _ := callSteadily(t, s, c, run); slowest > far+far/4 {
+			t.Errorf("after a move, a call took %s", slowest)
+		}
 	})
 }
 

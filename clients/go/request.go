@@ -58,7 +58,7 @@ type call struct {
 	// before is what came of earlier attempts, as in a batch; nil: there was none.
 	before *UnfinishedError
 	// tried is called after each attempt; nil: nothing is.
-	tried func()
+	tried func(answered bool)
 }
 
 // moment says how recent the state that a read returns must be.
@@ -117,7 +117,7 @@ func (c *Client) do(ctx context.Context, call call, reply checked) (answer, erro
 			next = c.judge(ctx, to, err)
 		}
 		if call.tried != nil {
-			call.tried()
+			call.tried(err == nil || next.refusal != nil)
 		}
 		if err == nil {
 			return got, nil
