@@ -226,6 +226,9 @@ func (c *Config) Check() error {
 // highestRate is far more than any of the systems can reach.
 const highestRate = 10_000_000
 
+// longestDelay lets a cluster form in the time that a run allows for it.
+const longestDelay = 250 * time.Millisecond
+
 // checkSizes rejects sizes that the requested scenarios can't use.
 func (c *Config) checkSizes() error {
 	s := &c.Sizes
@@ -288,6 +291,8 @@ func (c *Config) checkTogether() error {
 		return errors.New("another release is measured as server processes that are started here: leave URL and engine out")
 	case min(c.Delays.Sync, c.Delays.RoundTrip, c.Delays.CallerRoundTrip) < 0:
 		return fmt.Errorf("%s: a delay can't be negative", c.Delays)
+	case max(c.Delays.Sync, c.Delays.RoundTrip, c.Delays.CallerRoundTrip) > longestDelay:
+		return fmt.Errorf("%s: want at most %s each", c.Delays, longestDelay)
 	case max(c.Delays.RoundTrip, c.Delays.CallerRoundTrip) > 0 && (c.Mode == ModeEngine || c.EngineBaseline || slices.Contains(c.Scenarios, "groups")):
 		return errors.New("round trips are added between processes, and the engine runs in this one: leave one of them out")
 	case c.Rounds < 0:

@@ -106,7 +106,9 @@ func (w *worker) fault(err error, in, refused bool) {
 // closed works without pauses until the window ends. Operations count if they complete
 // within the window.
 func (w *worker) closed(ctx context.Context, span *window) {
-	counted := func(_, end time.Time) bool { return !end.Before(span.from) && (end.Before(span.to) || span.empty()) }
+	counted := func(_, end time.Time) bool {
+		return !end.Before(span.from) && (end.Before(span.to) || span.answered.Load() == nil)
+	}
 	for ctx.Err() == nil {
 		start := time.Now()
 		if !start.Before(span.to) && span.answered.Load() != nil {

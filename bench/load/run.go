@@ -171,7 +171,7 @@ func watch(ctx context.Context, workers []*worker, o *Options, span *window, idl
 	for {
 		select {
 		case <-begin:
-			before, read = used(workers, o), time.Now()
+			read, before = time.Now(), used(workers, o)
 			span.began.Store(true)
 			finish = time.After(time.Until(span.to))
 			if o.Measuring != nil {
@@ -181,11 +181,11 @@ func watch(ctx context.Context, workers []*worker, o *Options, span *window, idl
 			if span.empty() {
 				<-idle
 			}
-			after := used(workers, o)
+			over, after := time.Since(read), used(workers, o)
 			tell(workers, o, start)
 			return usage{
 				after.servers - before.servers, after.client - before.client, after.machine - before.machine,
-				after.operations - before.operations, time.Since(read),
+				after.operations - before.operations, over,
 			}
 		case <-tick.C:
 			tell(workers, o, start)

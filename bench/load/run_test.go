@@ -153,6 +153,17 @@ func TestStallThatOutlastsTheWindow(t *testing.T) {
 	})
 }
 
+// Reading the costs of a distant server takes several round trips.
+func TestEdgeThatOutlastsTheWindow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, err := Run(t.Context(), &desk{}, Options{
+			Scenario: "hot", Callers: 1, Duration: 10 * time.Millisecond, Edge: func(int64) { time.Sleep(30 * time.Millisecond) },
+		})
+		require.NoError(t, err)
+		require.InEpsilon(t, 20_000, r.OpsPerSecond, 0.01)
+	})
+}
+
 func TestRateOfLessThanOneInTheWindow(t *testing.T) {
 	r, err := Run(t.Context(), &desk{}, Options{Scenario: "hot", Callers: 1, Rate: 1, Warmup: time.Millisecond, Duration: time.Millisecond})
 	require.NoError(t, err)

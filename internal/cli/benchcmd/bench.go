@@ -73,7 +73,8 @@ measured just before.
 
 The client shares the processors with the servers. Compare results only with others
 from the same run, such as those of --floor, --against and --peers, not with results from another
-machine.`,
+machine. With --floor, the cluster's p50 is also given in limits: the limit is the p50 of the
+floor's lone caller, who waits for one sync and one round trip.`,
 		Example: `  # The README's table, in about ten minutes:
   cloudlicenses bench --short
 
@@ -439,7 +440,7 @@ measurements with surprising results.`,
 				return cmdutil.PrintJSON(cmd.OutOrStdout(), compared)
 			}
 			if compared.OtherMachine != "" {
-				if _, err := fmt.Fprintf(cmd.OutOrStdout(), "The reports are from different machines: %s. This may be the cause of changes.\n\n", compared.OtherMachine); err != nil {
+				if _, err := fmt.Fprintf(cmd.OutOrStdout(), "The reports are from different machines or delays: %s. This may be the cause of changes.\n\n", compared.OtherMachine); err != nil {
 					return err
 				}
 			}

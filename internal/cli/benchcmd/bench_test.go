@@ -39,6 +39,7 @@ func TestBenchUsage(t *testing.T) {
 		"no profile \"heap\"":                  {"--profile", "heap"},
 		"--sync can't be used with --url":      {"--url", "http://127.0.0.1:1", "--sync", "2ms"},
 		"a delay can't be negative":            {"--round-trip", "-1ms"},
+		"want at most 250ms":                   {"--sync", "1h"},
 		"the engine runs in this one":          {"--round-trip", "1ms", "--mode", "engine"},
 		"0 callers":                            {"--callers", "0"},
 		"no route":                             {"--route", "detour"},
@@ -142,7 +143,7 @@ func TestBenchCompare(t *testing.T) {
 
 	other := clitest.FileWith(t, `{"machine":{"cpu":"other"},"results":[{"system":"a"},{"system":"b"},
 		{"system":"cloudlicenses","scenario":"hot","callers":16,"operations":1,"per_second":[200],"latency_us":{"p50":7}}]}`)
-	require.Regexp(t, `^0 The reports are from different machines: .*\n\nMEASUREMENT\|OLD OPS/S\|NEW OPS/S\|OLD P50 µs\|NEW P50 µs\|CHANGE\n`+
+	require.Regexp(t, `^0 The reports are from different machines or delays: .*\n\nMEASUREMENT\|OLD OPS/S\|NEW OPS/S\|OLD P50 µs\|NEW P50 µs\|CHANGE\n`+
 		`cloudlicenses hot, 16 callers\|102\|200\|0\|7\|\? too few.*\nnot compared: a.*\nnot compared: b.*\n$`, clitest.Said(t, "bench compare "+before+" "+other))
 	require.Contains(t, clitest.Said(t, "bench compare -o json "+before+" "+other), `"new_ops_per_second": 200`)
 	require.Regexp(t, "^1 .*no measurements to compare: a.*: only in the new report; ", clitest.Said(t, "bench compare "+before+" "+clitest.FileWith(t, `{"results":[{"system":"a"}]}`)))

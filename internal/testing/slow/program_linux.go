@@ -44,7 +44,7 @@ func (d Delays) Run(cmd *exec.Cmd) error {
 	err = disk.Start(func() error {
 		if net != nil {
 			if err := net.lay(); err != nil {
-				return fmt.Errorf("a delayed network needs root and the program ip: %w", err)
+				return fmt.Errorf("adding a round trip needs root and the program ip: %w", err)
 			}
 		}
 		return cmd.Start()
