@@ -43,7 +43,7 @@ func TestOnlyDistantCallsLeaveEarly(t *testing.T) {
 		const far, near, run = 20 * time.Millisecond, 8 * time.Millisecond, 400 * time.Millisecond
 		c, takes := s.client(), answerAfter(s, far)
 		callSteadily(t, s, c, run) // it learns the distance
-		if slowest, requests := callSteadily(t, s, c, run); slowest > far+far/4 || requests > int(5*run/far) {
+		if slowest, requests := callSteadily(t, s, c, run); slowest > far+far/4 || requests > int(mostInFlight*run/far) {
 			t.Errorf("far away, a call took %s, with %d requests", slowest, requests)
 		}
 		takes.Store(int64(near))
@@ -63,6 +63,29 @@ func TestOnlyDistantCallsLeaveEarly(t *testing.T) {
 	})
 }
 
+func TestDistantCallersWhoCallAgainDontWait(t *testing.T) {
+	inMemory(t, func(t *testing.T, s *testServer) {
+		const far, callers, calls = 20 * time.Millisecond, 30, 50
+		c, takes := s.client(), answerAfter(s, far)
+		_, _ = c.Return(t.Context(), "lease-99")
+		takes.Store(int64(far + time.Millisecond)) // most answers take longer than the quickest
+		var done sync.WaitGroup
+		began := time.Now()
+		for range callers {
+			time.Sleep(time.Millisecond)
+			done.Go(func() {
+				for range calls {
+					_, _ = c.Return(t.Context(), "lease-99")
+				}
+			})
+		}
+		done.Wait()
+		if each := time.Since(began) / calls; each > far*115/100 {
+			t.Errorf("a call took %s", each)
+		}
+	})
+}
+
 func TestDistantServerThatStallsGetsFewRequests(t *testing.T) {
 	inMemory(t, func(t *testing.T, s *testServer) {
 		const far, stall = 20 * time.Millisecond, 500 * time.Millisecond
@@ -72,6 +95,13 @@ func TestDistantServerThatStallsGetsFewRequests(t *testing.T) {
 		if _, requests := callSteadily(t, s, c, stall/2); requests != mostInFlight+1 {
 			t.Errorf("%d requests, want %d and one for the rest", requests, mostInFlight)
 		}
-		wantEqual(t, c.gather.distance.inFlight, 0)
+		wantEqual(t, c.gather.inFlight, 0)
 	})
+}
+
+// departNow is depart for a test that doesn't hold the lock.
+func (c *Client) departNow() {
+	c.gather.mu.Lock()
+	defer c.gather.mu.Unlock()
+	c.depart()
 }

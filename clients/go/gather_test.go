@@ -441,7 +441,7 @@ func TestNextBatchWaitsForCallers(t *testing.T) {
 	stillClock(t, func(t *testing.T, c *Client, cut chan<- struct{}) {
 		first, quick := join(c)
 		_, slow := join(c)
-		c.depart()
+		c.departNow()
 		next, waiting := join(c)
 		cut <- struct{}{}
 		<-first.back
@@ -467,7 +467,7 @@ func TestNextBatchWaitsForCallers(t *testing.T) {
 func TestFullBatchWaitsForNoCaller(t *testing.T) {
 	stillClock(t, func(t *testing.T, c *Client, cut chan<- struct{}) {
 		first, _ := join(c)
-		c.depart()
+		c.departNow()
 		var next *trip
 		for range MaxBatch {
 			next, _ = join(c)
@@ -495,7 +495,7 @@ func TestTimeoutOfAGatheredCall(t *testing.T) {
 			}()
 			time.Sleep(c.options.Timeout / 2)
 			if fate != "stays" {
-				c.depart()
+				c.departNow()
 			}
 			if fate == "fails" {
 				cut <- struct{}{}
@@ -529,7 +529,7 @@ func TestCallsOfABatchHaveTheirOwnTimeouts(t *testing.T) {
 		defer cancel()
 		call(patient, time.Hour)
 		done.Wait()
-		if c.depart(); c.gather.busy {
+		if c.departNow(); c.gather.busy {
 			t.Error("a batch has left without calls")
 		}
 	})

@@ -75,7 +75,7 @@ func TestSizeOfAGatheredBatch(t *testing.T) {
 				c.gather.join(t.Context(), new(ofSize(size)), time.Minute)
 			}
 			first := c.gather.waiting[0]
-			c.depart()
+			c.departNow()
 			wantEqual(t, first.callers, want)
 		})
 	}
