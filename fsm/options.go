@@ -13,10 +13,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
+// DefaultWriteEvery is the default of Options.WriteEvery.
+const DefaultWriteEvery = 40 * time.Second
+
 // Options tune the storage of a machine. Zero values mean the defaults; the machine's results
 // never depend on them.
 type Options struct {
-	// WriteEvery is how often changed records are written to Pebble (default 40 s), unless they are many.
+	// WriteEvery is how often changed records are written to Pebble, unless they are many.
 	// Negative: only on request (WriteBehind, Flush, Snapshot, Close).
 	WriteEvery time.Duration
 	// FlushEvery is how often Pebble is made durable if something was written (default 2 s).
@@ -50,7 +53,7 @@ type Options struct {
 
 func (o Options) withDefaults() Options {
 	if o.WriteEvery == 0 {
-		o.WriteEvery = 40 * time.Second
+		o.WriteEvery = DefaultWriteEvery
 	}
 	if o.FlushEvery == 0 {
 		o.FlushEvery = 2 * time.Second

@@ -69,7 +69,7 @@ func (f *faultRun) sceneAckAhead(ctx context.Context) error {
 
 // tornRounds is how often a torn cut is left on a disk and read again, and
 // untilOnDisk how long it takes until all that was applied is there: machines
-// make a cut every 40 s, and flush it within 2 s.
+// make a cut within 40 s, and flush it within 2 s.
 const (
 	tornRounds  = 2
 	untilOnDisk = 43 * time.Second
