@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
 	"strconv"
 	"time"
 
@@ -62,7 +61,6 @@ func (d Delays) Run(cmd *exec.Cmd) error {
 
 // hurry lets this process run before all others, since a disk or a wire doesn't wait for a processor either. That needs root.
 func hurry() {
-	runtime.GOMAXPROCS(8) // more than there are queues, so that each keeps its thread while it waits
 	threads, _ := os.ReadDir("/proc/self/task")
 	for _, thread := range threads {
 		if id, err := strconv.Atoi(thread.Name()); err == nil {

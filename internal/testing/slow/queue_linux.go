@@ -2,6 +2,8 @@ package slow
 
 import (
 	"os"
+	"runtime"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -27,6 +29,8 @@ func (q *queue) hold(delay time.Duration, release func()) {
 
 // serve calls receive for each event of a blocking file, and releases what is due. It ends when the file is closed, or receive returns false.
 func (q *queue) serve(file *os.File, receive func(fd int, events int16) bool) {
+	addProcessors(1) // a goroutine keeps its processor for a while when it blocks, and the others would wait for that
+	defer addProcessors(-1)
 	conn, err := file.SyscallConn()
 	for more := true; more && err == nil; {
 		wait := unix.NsecToTimespec(int64(q.releaseDue()))
@@ -37,6 +41,14 @@ func (q *queue) serve(file *os.File, receive func(fd int, events int16) bool) {
 			}
 		})
 	}
+}
+
+var processors sync.Mutex
+
+func addProcessors(n int) {
+	processors.Lock()
+	defer processors.Unlock()
+	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + n)
 }
 
 // releaseDue returns how long to wait until the next call.
