@@ -4,6 +4,7 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -98,7 +99,12 @@ func (r *runner) fillWith(ctx context.Context, s *subject, want int64) error {
 				return fmt.Errorf("%T is no caller over HTTP", caller)
 			}
 			for n := done.Add(fillBatch); n <= want && ctx.Err() == nil; n = done.Add(fillBatch) {
-				if err := c.Checkout(int(n) % s.plan.pools); err != nil {
+				err := c.Checkout(int(n) % s.plan.pools)
+				for giveUp := time.Now().Add(readyWithin); errors.Is(err, errOverloaded) && ctx.Err() == nil && time.Now().Before(giveUp); {
+					time.Sleep(awaitTick) // a slow machine sheds load, and filling isn't what is judged
+					err = c.Checkout(int(n) % s.plan.pools)
+				}
+				if err != nil {
 					return err
 				}
 				c.held = c.held[:0] // keep the leases until the end

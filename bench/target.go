@@ -262,6 +262,9 @@ func (c *httpCaller) send(head []byte, wanted int) (reply, error) {
 	}
 }
 
+// errOverloaded means that the cluster has shed a request, and done nothing.
+var errOverloaded = errors.New(string(licenseclient.ErrOverloaded))
+
 // problem converts an unexpected reply to an error: the cluster's code and detail, or
 // else the beginning of the body.
 func problem(r reply) error {
@@ -271,6 +274,9 @@ func problem(r reply) error {
 	}
 	if json.Unmarshal(r.body, &said) != nil || said.Code == "" {
 		return fmt.Errorf("%d: %.200s", r.status, r.body)
+	}
+	if said.Code == errOverloaded.Error() {
+		return fmt.Errorf("%d %w: %s", r.status, errOverloaded, said.Detail)
 	}
 	return fmt.Errorf("%d %s: %s", r.status, said.Code, said.Detail)
 }
