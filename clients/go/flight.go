@@ -3,8 +3,8 @@ package licenseclient
 import "time"
 
 const (
-	// A server is distant if its quickest answer within distanceMemory took farRoundTrip or longer. So a near one doesn't seem
-	// distant while it is busy, when smaller batches would cost more than they save.
+	// A server is distant if its quickest answer took farRoundTrip or longer. After distanceMemory, the next answer takes that one's
+	// place. So a burst of load doesn't make a near server seem distant, when smaller batches would cost more than they save.
 	farRoundTrip   = 10 * time.Millisecond
 	distanceMemory = time.Minute
 	// Calls to a distant server wait at most 1/waitShare of a round trip.

@@ -97,7 +97,7 @@ type Options struct {
 	// Separate sends each call in a request of its own. Otherwise the checkouts, heartbeats and
 	// returns that concurrent callers want while a request is on its way go together, as the next one:
 	// many callers get more than twice as much done. A lone call always goes at once. If the server is
-	// 10 ms or more away, calls wait at most a quarter of a round trip for the request before them.
+	// 10 ms or more away, calls usually wait at most a quarter of a round trip for the request before them.
 	Separate bool
 
 	// Timeout bounds a call including all retries if its context has no deadline. 0 means

@@ -117,7 +117,7 @@ func (c *Client) do(ctx context.Context, call call, reply checked) (answer, erro
 			next = c.judge(ctx, to, err)
 		}
 		if call.tried != nil {
-			call.tried(err == nil || next.refusal != nil)
+			call.tried(err == nil || next.refusal != nil && next.refusal.Code != "") // a gateway's has no code
 		}
 		if err == nil {
 			return got, nil
