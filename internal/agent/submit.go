@@ -162,11 +162,13 @@ func (s *submission) settle(ctx context.Context) error {
 // an earlier release doesn't take one, nor does a cluster that is being upgraded.
 func (s *submission) giveBack(ctx context.Context, a *Allotment) reply {
 	got := s.send(ctx, opReturn, "", map[string]any{"lease_id": a.ID})
-	if got.code() != core.LeaseNotFound || ranOut(a, got) {
+	if got.code() != core.LeaseNotFound {
 		return got
 	}
-	if signed := s.send(ctx, opReturn, "", map[string]any{"lease_id": a.ID, "settlement": s.file}); signed.code() != core.MalformedRequest {
-		return signed
+	// Also if it seems to have run out: this machine's clock may be ahead of the server's.
+	signed := s.send(ctx, opReturn, "", map[string]any{"lease_id": a.ID, "settlement": s.file})
+	if signed.code() == core.MalformedRequest || !signed.ok() && ranOut(a, got) {
+		return got
 	}
-	return got
+	return signed
 }
