@@ -289,8 +289,6 @@ func (c *Config) checkTogether() error {
 		return fmt.Errorf("the floor is compared with the scenarios %s and %s, without batches", Hot, Spread)
 	case c.Against != "" && (c.URL != "" || c.Mode == ModeEngine || slices.Contains(c.Scenarios, "groups")):
 		return errors.New("another release is measured as server processes that are started here: leave URL and engine out")
-	case min(c.Delays.Sync, c.Delays.RoundTrip, c.Delays.CallerRoundTrip) < 0:
-		return fmt.Errorf("%s: a delay can't be negative", c.Delays)
 	case max(c.Delays.Sync, c.Delays.RoundTrip, c.Delays.CallerRoundTrip) > longestDelay:
 		return fmt.Errorf("%s: want at most %s each", c.Delays, longestDelay)
 	case max(c.Delays.RoundTrip, c.Delays.CallerRoundTrip) > 0 && (c.Mode == ModeEngine || c.EngineBaseline || slices.Contains(c.Scenarios, "groups")):

@@ -38,7 +38,6 @@ func TestBenchUsage(t *testing.T) {
 		"can't be used with scenario kills":    {"--scenario", "kills", "--callers", "16"},
 		"no profile \"heap\"":                  {"--profile", "heap"},
 		"--sync can't be used with --url":      {"--url", "http://127.0.0.1:1", "--sync", "2ms"},
-		"a delay can't be negative":            {"--round-trip", "-1ms"},
 		"want at most 250ms":                   {"--sync", "1h"},
 		"the engine runs in this one":          {"--round-trip", "1ms", "--mode", "engine"},
 		"0 callers":                            {"--callers", "0"},
