@@ -41,6 +41,38 @@ type benchFlags struct {
 	output cmdutil.OutputFormat
 }
 
+const benchExamples = `  # The README's table, in about ten minutes:
+  cloudlicenses bench --short
+
+  # Scenarios hot and spread with 1 to 256 callers, and an echo server for comparison:
+  cloudlicenses bench --echo
+
+  # Five rounds that alternate with the last release, and the median ratios:
+  cloudlicenses bench --scenario hot --callers 256 --against ./cloudlicenses-1.0
+
+  # Cloud disks in three zones, in turn with the floor and two peers:
+  sudo cloudlicenses bench --sync 2ms --round-trip 600us --scenario spread --tenants 3 --callers 8 --floor --peers postgres,etcd
+
+  # Latency at half of the highest rate, in an open loop:
+  cloudlicenses bench --scenario spread --callers 256 --rate half
+
+  # A CPU profile of the leader:
+  cloudlicenses bench --scenario hot --callers 256 --profile cpu --out profiles
+  go tool pprof -http :6060 profiles/*.cpu.pprof
+  # (for --profile allocs, add -sample_index=alloc_space)
+
+  # The engine without HTTP, with 1 to 16 license groups, and plain raft-boltdb for comparison:
+  cloudlicenses bench --mode engine --callers 256 --groups 1,2,4,8,16 --engine-baseline
+
+  # A running cluster, using a tenant created for the measurement:
+  cloudlicenses tenant create --id load --license cad --commit 1000 --max-overage 0 --count 10
+  cloudlicenses bench --url http://127.0.0.1:8080 --host load.localhost --api-key clsk_load_… --product cad --pools 10
+
+  # Performance before and after a change:
+  cloudlicenses bench --out before
+  cloudlicenses bench --out after
+  cloudlicenses bench compare before/bench.json after/bench.json`
+
 // NewCommand returns the command `bench`.
 func NewCommand() *cobra.Command {
 	cfg := bench.Config{Sizes: bench.DefaultSizes}
@@ -75,38 +107,8 @@ The client shares the processors with the servers. Compare results only with oth
 from the same run, such as those of --floor, --against and --peers, not with results from another
 machine. With --floor, the cluster's p50 is also given in limits: the limit is the p50 of the
 floor's lone caller, who waits for one sync and one round trip.`,
-		Example: `  # The README's table, in about ten minutes:
-  cloudlicenses bench --short
-
-  # Scenarios hot and spread with 1 to 256 callers, and an echo server for comparison:
-  cloudlicenses bench --echo
-
-  # Five rounds that alternate with the last release, and the median ratios:
-  cloudlicenses bench --scenario hot --callers 256 --against ./cloudlicenses-1.0
-
-  # Cloud disks in three zones, in turn with the floor and two peers:
-  sudo cloudlicenses bench --sync 2ms --round-trip 600us --scenario spread --tenants 3 --callers 8 --floor --peers postgres,etcd
-
-  # Latency at half of the highest rate, in an open loop:
-  cloudlicenses bench --scenario spread --callers 256 --rate half
-
-  # A CPU profile of the leader:
-  cloudlicenses bench --scenario hot --callers 256 --profile cpu --out profiles
-  go tool pprof -http :6060 profiles/*.cpu.pprof
-  # (for --profile allocs, add -sample_index=alloc_space)
-
-  # The engine without HTTP, with 1 to 16 license groups, and plain raft-boltdb for comparison:
-  cloudlicenses bench --mode engine --callers 256 --groups 1,2,4,8,16 --engine-baseline
-
-  # A running cluster, using a tenant created for the measurement:
-  cloudlicenses tenant create --id load --license cad --commit 1000 --max-overage 0 --count 10
-  cloudlicenses bench --url http://127.0.0.1:8080 --host load.localhost --api-key clsk_load_… --product cad --pools 10
-
-  # Performance before and after a change:
-  cloudlicenses bench --out before
-  cloudlicenses bench --out after
-  cloudlicenses bench compare before/bench.json after/bench.json`,
-		Args: cmdutil.NoArgs,
+		Example: benchExamples,
+		Args:    cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := checkBenchFlags(cmd.Flags(), cfg.Scenarios); err != nil {
 				return err
