@@ -82,6 +82,9 @@ func (n *simNode) said(text string) int {
 	return strings.Count(n.diary.text.String(), text)
 }
 
+// simProcessors is GOMAXPROCS for a sim; 0 leaves it unchanged.
+var simProcessors int
+
 // simulate runs a test with a sim. The test must not be parallel: callPool keeps channels, which can't pass
 // between a bubble and other tests, and two collections empty it.
 func simulate(t *testing.T, test func(t *testing.T, s *sim)) {
@@ -89,6 +92,7 @@ func simulate(t *testing.T, test func(t *testing.T, s *sim)) {
 	empty := func() { runtime.GC(); runtime.GC() }
 	empty()
 	defer empty()
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(simProcessors))
 	synctest.Test(t, func(t *testing.T) {
 		s := &sim{t: t, dir: t.TempDir(), nodes: map[string]*simNode{}, logs: map[string]vfs.FS{}, heard: map[string]memberlist.Node{}}
 		t.Cleanup(func() {
