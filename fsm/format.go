@@ -80,6 +80,7 @@ const (
 	//	   a product's pools are one supply; leases count at the weight in force; borrowed leases share; a job waits for one product at a time
 	//	   a person has dated names, and one key for their seats and charges
 	//	5: the groups of a node store their terms and votes together
+	//	   an amendment is one item; an annulled license frees its opportunity; renewals are announced; an add-on renews with its license
 	LatestFormat Format = 5
 )
 

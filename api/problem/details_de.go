@@ -120,6 +120,7 @@ var germanDetails = map[string]string{
 	"must be a whole name, without *":                          "muss ein vollständiger Name ohne * sein",
 	"must be learn, alert or enforce":                          "muss learn, alert oder enforce sein",
 	"must be one of the scopes which exist for such a key: %s": "muss eine dieser Berechtigungen sein: %s",
+	"must be the same day as correct_from":                     "muss derselbe Tag wie correct_from sein",
 	"needs a price, commit_qty or end_date to correct":         "braucht einen Preis, commit_qty oder end_date zum Korrigieren",
 	"must be month or start_date":                              "muss month oder start_date sein",
 	"must be revoke, annul or waive":                           "muss revoke, annul oder waive sein",

@@ -89,7 +89,7 @@ var Words = map[core.Why]string{
 	core.WhyPasskeyExists:      "this passkey is known already",
 	core.WhyTokenExists:        "there is an admin token with this name: revoke it first, or choose another name",
 	core.WhyIntentReused:       "this intent has reserved other ids",
-	core.WhyOpportunityUsed:    "another request has generated a license of this product for the opportunity: amend that license, or repeat the same request",
+	core.WhyOpportunityUsed:    "another request has generated a license of this product for the opportunity: amend that license, or annul it and repeat this request",
 
 	core.WhyUsersFull:           "the maximum number of users is reached: remove users, or ask the operator to raise the limit",
 	core.WhyKeysFull:            "the maximum number of API keys is reached: revoke keys that are no longer used",
@@ -218,7 +218,8 @@ var Words = map[core.Why]string{
 	core.WhyNoWeight:         "no license in force includes %s any more",
 	core.WhyProductChanged:   "the customer's licenses of this product are being changed: try again",
 	core.WhyNotRefusable:     "is nothing that can be refused now: look at the license again",
-	core.WhyTakesPaidDays:    "would put worse terms in the place of paid days: revoke this license, and generate it again as an offer",
+	core.WhyAfterEnd:         "is after the license ends: name an earlier day, or extend the license",
+	core.WhyTrialOverlaps:    "the tenant has a free trial of this product for that period: revoke the trial and repeat this request. If the trial has expired, annul it instead",
 	core.WhyMeteringFixed:    "cannot change once the contract has begun: end this license, and generate one that follows it",
 	core.WhyNotThePools:      "must be the same as that of %s, since the seats of both licenses are in one pool",
 	core.WhyOverageWhileKept: "committed seats are kept for others, and the tenant's settings decline overage while that is so",

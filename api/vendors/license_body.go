@@ -163,6 +163,7 @@ type changedLicense struct {
 	Contract    bodyContract    `json:"contract"`
 	AddOn       *bool           `json:"add_on"` // only as it is
 	CorrectFrom *string         `json:"correct_from"`
+	Effective   *string         `json:"effective_date"`
 }
 
 // check returns the amendment, and the errors in its fields.
@@ -214,6 +215,10 @@ func (n *changedLicense) check(of *directory.License) (a directory.AmendLicense,
 		a.FromMillis = max(1, from) // 0 is none
 		const corrigible = license.AmendCommitFee | license.AmendOverageFee | license.AmendCommitQty | license.AmendEnd
 		w.Check(a.Fields&corrigible == 0, "correct_from", "needs a price, commit_qty or end_date to correct")
+	}
+	if from, ok := w.Day(n.Effective, "effective_date"); ok {
+		a.EffectiveMillis = max(1, from)
+		w.Check(a.FromMillis != 0 && a.FromMillis != a.EffectiveMillis, "effective_date", "must be the same day as correct_from")
 	}
 	return a, w
 }

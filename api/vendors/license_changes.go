@@ -2,6 +2,7 @@ package vendors
 
 import (
 	"cmp"
+	"math"
 	"strconv"
 
 	"github.com/valyala/fasthttp"
@@ -43,7 +44,7 @@ func serveAmend(c *edge.Call) {
 	action := license.ExternalAction{Action: "license.amend", LicenseID: a.ID, ProductID: before.ProductID, Subject: before.Account()}
 	r, ok := edge.Audited(c, action, func() (platform.Changed, shard.Written, error) { return platform.AmendLicense(c.Context(), c.Shard, a) })
 	if ok && a.FromMillis != 0 && a.Fields&license.AmendOverageFee != 0 {
-		if err := platform.RepriceOverage(c.Context(), c.Shard, &r.License, a.FromMillis); err != nil {
+		if err := platform.RepriceOverage(c.Context(), c.Shard, &r.License, a.FromMillis, math.MaxInt64, a.Terms.OverageFeeMinor); err != nil {
 			c.Fail(err)
 			return
 		}

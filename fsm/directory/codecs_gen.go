@@ -806,8 +806,8 @@ func (z *AdvanceMove) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *AmendLicense) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 9
-	o = append(o, 0x99)
+	// array header, size 10
+	o = append(o, 0x9a)
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.ID))
 	o = msgp.AppendUint32(o, uint32(z.Fields))
@@ -824,6 +824,7 @@ func (z *AmendLicense) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Paid.BilledMillis)
 	o = msgp.AppendBool(o, z.Asked)
 	o = msgp.AppendInt64(o, z.AskedQty)
+	o = msgp.AppendInt64(o, z.EffectiveMillis)
 	return
 }
 
@@ -946,6 +947,14 @@ func (z *AmendLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.EffectiveMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "EffectiveMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -960,7 +969,7 @@ func (z *AmendLicense) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *AmendLicense) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ID)) + msgp.Uint32Size + z.Terms.Msgsize() + msgp.Uint64Size + msgp.Int64Size + 1 + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.ID)) + msgp.Uint32Size + z.Terms.Msgsize() + msgp.Uint64Size + msgp.Int64Size + 1 + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -2342,8 +2351,8 @@ func (z *CustomerResult) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Deal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 22
-	o = append(o, 0xdc, 0x0, 0x16)
+	// array header, size 23
+	o = append(o, 0xdc, 0x0, 0x17)
 	o, err = z.Agreed.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Agreed")
@@ -2400,6 +2409,7 @@ func (z *Deal) MarshalMsg(b []byte) (o []byte, err error) {
 			return
 		}
 	}
+	o = msgp.AppendInt64(o, z.AnnouncedMillis)
 	return
 }
 
@@ -2652,6 +2662,14 @@ func (z *Deal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.AnnouncedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "AnnouncedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2685,6 +2703,7 @@ func (z *Deal) Msgsize() (s int) {
 	for za0002 := range z.Billed {
 		s += z.Billed[za0002].Msgsize()
 	}
+	s += msgp.Int64Size
 	return
 }
 
@@ -4172,8 +4191,8 @@ func (z *Init) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Item) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 8
-	o = append(o, 0x98)
+	// array header, size 10
+	o = append(o, 0x9a)
 	o = msgp.AppendString(o, string(z.Kind))
 	o = msgp.AppendInt64(o, z.NotedMillis)
 	o = msgp.AppendInt64(o, z.FromMillis)
@@ -4186,6 +4205,15 @@ func (z *Item) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.BoundMillis)
 	o = msgp.AppendInt64(o, z.TermMonths)
 	o = msgp.AppendInt64(o, z.TermDays)
+	o = msgp.AppendUint32(o, uint32(z.Fields))
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Prices)))
+	for za0001 := range z.Prices {
+		o, err = z.Prices[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Prices", za0001)
+			return
+		}
+	}
 	return
 }
 
@@ -4266,6 +4294,43 @@ func (z *Item) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		{
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Fields")
+				return
+			}
+			z.Fields = license.AmendFields(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Prices")
+			return
+		}
+		if zb0004 > zf95c3605limitArrays {
+			err = msgp.ErrLimitExceeded
+			return
+		}
+		if cap(z.Prices) >= int(zb0004) {
+			z.Prices = (z.Prices)[:zb0004]
+		} else {
+			z.Prices = make([]Price, zb0004)
+		}
+		for za0001 := range z.Prices {
+			bts, err = z.Prices[za0001].UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Prices", za0001)
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4280,7 +4345,10 @@ func (z *Item) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Item) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.Kind)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Before.Msgsize() + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 1 + msgp.StringPrefixSize + len(string(z.Kind)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + z.Before.Msgsize() + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint32Size + msgp.ArrayHeaderSize
+	for za0001 := range z.Prices {
+		s += z.Prices[za0001].Msgsize()
+	}
 	return
 }
 
@@ -6126,6 +6194,42 @@ func (z *ListLinks) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *ListLinks) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(z.Cursor) + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.VendorID))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z ListRenewals) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 1
+	o = append(o, 0x91)
+	o = msgp.AppendInt64(o, z.UntilMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ListRenewals) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 1 {
+		err = msgp.ArrayError{Wanted: 1, Got: zb0001}
+		return
+	}
+	z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "UntilMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ListRenewals) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size
 	return
 }
 

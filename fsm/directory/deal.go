@@ -49,9 +49,9 @@ func (l *License) StopWaiting() {
 	l.Terms.Former, l.Terms.Raise, l.Deal.Kept, l.Deal.OfferMillis = license.FormerFees{}, license.Raise{}, nil, 0
 }
 
-// SetLength makes the contract's present length that of its renewals.
-func (l *License) SetLength() {
-	l.TermMonths, l.TermDays = term(l.Terms.StartMillis, l.Terms.EndMillis)
+// SetLengthFrom makes the time from a midnight to the contract's end the length of its renewals.
+func (l *License) SetLengthFrom(millis int64) {
+	l.TermMonths, l.TermDays = term(millis, l.Terms.EndMillis)
 }
 
 // PeriodEnd returns the first moment after the contract's period of so many months that a time is in.

@@ -69,11 +69,11 @@ type Change struct {
 type Deal struct {
 	// Agreed is the price that the tenant had when the day of its FromMillis began. Only format 3 has it.
 	Agreed Price
-	// HeldMillis ends the paid days, as of the latest change.
+	// HeldMillis ends the paid days, as of the latest change. Only the rules of earlier formats use it.
 	HeldMillis int64
 	// BoundMillis ends the term that the tenant had agreed to when the vendor changed dates or cycle.
 	BoundMillis int64
-	// Unagreed means that the vendor has turned renewal on, or changed its length, since the last renewal.
+	// Unagreed means that the vendor has turned renewal on, or changed its length, since the last renewal. Only earlier releases set it.
 	Unagreed      bool
 	RenewedMillis int64 // when the last renewal began
 	// AcceptedMillis is when the tenant accepted the vendor or the offer, the offer begins, or the plan had room. Earlier days
@@ -83,7 +83,7 @@ type Deal struct {
 	OwedMillis int64
 	Annulled   bool // revoked from its start: no commit fee is owed
 	// RaisedMillis is when the vendor last raised the commit fee without the tenant's consent. The tenant's term
-	// binds it to no more than BoundFeeMinor then.
+	// binds it to no more than BoundFeeMinor then. Only earlier releases set it.
 	RaisedMillis  int64
 	BoundFeeMinor int64
 	BoundQty      int64 `since:"4"` // the seats that BoundFeeMinor is for; 0: any number
@@ -95,18 +95,20 @@ type Deal struct {
 	// Morning is what the tenant had when the day began that has MorningMillis as its midnight; nil: what is in force.
 	Morning       *license.Contract `since:"4"`
 	MorningMillis int64             `since:"4"`
-	// OfferMillis is when the license is delivered although the tenant has not accepted it.
+	// OfferMillis is when the license is delivered although the tenant has not accepted it. Only format 4 made offers.
 	OfferMillis int64 `since:"4"`
 	OfferTold   bool  `since:"4"` // it is or was an offer, and the tenant has been mailed
 	// Inherited are the terms that follow those of the license before or beside it.
 	Inherited license.AmendFields `since:"4"`
-	// Succeeds is the license whose automatic renewal this one has turned off; empty: none.
+	// Succeeds is the license whose automatic renewal this one has turned off. Only format 4 used it.
 	Succeeds core.LicenseID `since:"4"`
 	Items    []Item         `since:"4"` // oldest first
 	// CutMillis ends the days that are owed of a license that the tenant has refused.
 	CutMillis int64 `since:"4"`
 	// Billed has the prices at which the vendor has billed the days up to BilledMillis by other means; nil: the license's.
 	Billed []Price `since:"4"`
+	// AnnouncedMillis is when the latest automatic renewal begins that the tenant has been told of.
+	AnnouncedMillis int64 `since:"5"`
 }
 
 // Item is something that the tenant did not ask for, and can refuse for a time.
@@ -120,4 +122,8 @@ type Item struct {
 	// What returns if it is refused.
 	Before                            license.Contract
 	BoundMillis, TermMonths, TermDays int64
+	// Fields are the terms of Before that an amendment has changed; 0: they follow from its Kind.
+	Fields license.AmendFields `since:"5"`
+	// Prices are those that its days before NotedMillis had until then; nil: it has no such days.
+	Prices []Price `since:"5"`
 }

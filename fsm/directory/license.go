@@ -75,14 +75,26 @@ func (s *state) generateLicense(c *GenerateLicense) *LicenseResult {
 	return s.licensed(l, false)
 }
 
-// ofOpportunity returns the license that an earlier request has generated, or nil.
-func (s *state) ofOpportunity(c *GenerateLicense) *License {
+// ofOpportunity returns the license that the same request has generated, or else the one that holds its opportunity, or nil.
+// Since format 5 an annulled license holds none.
+func (s *state) ofOpportunity(c *GenerateLicense) (holder *License) {
 	key := opportunityKey{c.VendorID, c.ProductID, c.OpportunityID}
-	l := s.licenses.byOpportunity[key]
-	if key.opportunity = core.OtherCRMForm(key.opportunity); l == nil && key.opportunity != "" && s.out.Format() >= 2 {
-		l = s.licenses.byOpportunity[key]
+	known := s.licenses.byOpportunity[key]
+	if key.opportunity = core.OtherCRMForm(key.opportunity); key.opportunity != "" && s.out.Format() >= 2 {
+		known = slices.Concat(known, s.licenses.byOpportunity[key])
 	}
-	return l
+	if len(known) > 0 && s.out.Format() < 5 {
+		return known[0]
+	}
+	for _, l := range known {
+		if l.RequestHash == c.RequestHash {
+			return l
+		}
+		if holder == nil && !l.Deal.Annulled {
+			holder = l
+		}
+	}
+	return holder
 }
 
 // refuseGeneration validates a generation; nil: it is accepted.
@@ -163,7 +175,7 @@ func (c *GenerateLicense) License(now int64) *License {
 		Status: core.LicenseGenerated, Fresh: true, Notice: c.Notice, NoticeKey: c.NoticeKey, CreatedMillis: now,
 	}
 	l.SetPrice(c.Terms.StartMillis, PriceOf(&c.Terms.Terms))
-	l.SetLength()
+	l.SetLengthFrom(c.Terms.StartMillis)
 	if c.Decision != nil {
 		l.Deal = c.Decision.Deal
 	}

@@ -84,9 +84,10 @@ func changeLicenses(s *state, c *ChangeLicenses) *LicenseResult {
 	return s.licensed(first, false)
 }
 
-// openSince reports whether the license is an offer, or has a change or an item that is of a time or later.
+// openSince reports whether the license is an offer, or has a change, an item or an announced renewal that is of a time or later.
 func (l *License) openSince(at int64) bool {
-	return l.IsOffer() || l.Unfit && !l.over() || l.Terms.Former.UntilMillis >= at || slices.ContainsFunc(l.Deal.Items, func(item Item) bool {
+	ahead := max(l.Terms.Former.UntilMillis, l.Deal.AnnouncedMillis) >= at
+	return ahead || l.IsOffer() || l.Unfit && !l.over() || slices.ContainsFunc(l.Deal.Items, func(item Item) bool {
 		return item.RefusedMillis == 0 && max(item.NotedMillis, item.FromMillis, l.ProvisionedMillis) >= at
 	})
 }

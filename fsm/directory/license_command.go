@@ -217,6 +217,8 @@ type AmendLicense struct {
 	// Asked means that the tenant has asked for AskedQty committed seats, or accepts them with AmendFormer.
 	Asked    bool  `since:"3"`
 	AskedQty int64 `since:"3"`
+	// EffectiveMillis is the day that the vendor has named; 0: none.
+	EffectiveMillis int64 `since:"5"`
 }
 
 // SetLicenseStatus suspends, resumes (provisioned) or revokes a license.

@@ -142,8 +142,12 @@ func (s *state) endLicenses(c *EndLicenses) *Ack {
 		if s.removedBefore(l.TenantID, end) {
 			break // that may have ended MaxEndings licenses
 		}
+		next := l.ownRenewal(now)
+		if s.out.Format() >= 5 {
+			next = s.licenses.beside(l).Renewal(l, now)
+		}
 		if l.Terms.AutoRenew {
-			end = renewed(l.Terms.StartMillis, end, l.TermMonths, l.TermDays, now)
+			end = next.EndMillis
 		}
 		longer := l.Terms
 		if longer.EndMillis = end; s.licenses.beside(l).Holder(l, &longer) != nil {
@@ -157,7 +161,7 @@ func (s *state) endLicenses(c *EndLicenses) *Ack {
 			}
 			s.events.queueAbout(core.EventLicenseRenewed, l)
 			s.renewDeal(l)
-			l.Terms.EndMillis = end
+			l.Terms.EndMillis, l.TermMonths, l.TermDays = end, next.TermMonths, next.TermDays
 			l.revise()
 		})
 		if l.over() {

@@ -14,15 +14,16 @@ import (
 // (list).
 type licenseTable struct {
 	byID          map[core.LicenseID]*License
-	byOpportunity map[opportunityKey]*License
-	byVendor      map[core.VendorID][]*License // each ordered by id
-	byTenant      map[core.TenantID][]*License // each ordered by id
-	order         []*License                   // ordered by id
-	products      []*License                   // ordered by tenant, vendor, product and id
-	ending        []*License                   // those that will end or change, by dueMillis, then id
-	unfinished    []*License                   // those whose group lags behind, by id
-	waiting       map[core.VendorID]int        // licenses that wait, see waits
-	held          map[linkKey]int64            // licenses that the tenant's group knows
+	byOpportunity map[opportunityKey][]*License // each ordered by id; all but one are annulled
+	byVendor      map[core.VendorID][]*License  // each ordered by id
+	byTenant      map[core.TenantID][]*License  // each ordered by id
+	order         []*License                    // ordered by id
+	products      []*License                    // ordered by tenant, vendor, product and id
+	ending        []*License                    // those that will end or change, by dueMillis, then id
+	unfinished    []*License                    // those whose group lags behind, by id
+	unannounced   []*License                    // those whose next renewal is yet to be announced, by their end, then id
+	waiting       map[core.VendorID]int         // licenses that wait, see waits
+	held          map[linkKey]int64             // licenses that the tenant's group knows
 }
 
 // linkKey identifies a tenant's licenses from a vendor.
@@ -41,7 +42,7 @@ type opportunityKey struct {
 func newLicenseTable() licenseTable {
 	return licenseTable{
 		byID:          map[core.LicenseID]*License{},
-		byOpportunity: map[opportunityKey]*License{},
+		byOpportunity: map[opportunityKey][]*License{},
 		byVendor:      map[core.VendorID][]*License{},
 		byTenant:      map[core.TenantID][]*License{},
 		waiting:       map[core.VendorID]int{},
@@ -134,7 +135,7 @@ func (t *licenseTable) add(fresh ...*License) {
 	for _, l := range fresh {
 		t.byID[l.ID] = l
 		if l.CRMAccount != "" {
-			t.byOpportunity[l.opportunity()] = l
+			t.byOpportunity[l.opportunity()] = insertBy(t.byOpportunity[l.opportunity()], l, (*License).compare)
 		}
 		t.list(l)
 	}
@@ -176,8 +177,9 @@ func (t *licenseTable) remove(l *License) {
 	t.byTenant[l.TenantID] = removeBy(t.byTenant[l.TenantID], l, (*License).compare)
 	t.byVendor[l.VendorID] = removeBy(t.byVendor[l.VendorID], l, (*License).compare)
 	t.products = removeBy(t.products, l, (*License).compareProduct)
-	if t.byOpportunity[l.opportunity()] == l {
-		delete(t.byOpportunity, l.opportunity())
+	key := l.opportunity()
+	if t.byOpportunity[key] = removeBy(t.byOpportunity[key], l, (*License).compare); len(t.byOpportunity[key]) == 0 {
+		delete(t.byOpportunity, key)
 	}
 	delete(t.byID, l.ID)
 }
@@ -189,6 +191,9 @@ func (t *licenseTable) list(l *License) {
 	}
 	if l.unfinished() {
 		t.unfinished = insertBy(t.unfinished, l, (*License).compare)
+	}
+	if l.unannounced() {
+		t.unannounced = insertBy(t.unannounced, l, (*License).compareRenewal)
 	}
 	if l.waits() {
 		t.waiting[l.VendorID]++
@@ -205,6 +210,9 @@ func (t *licenseTable) unlist(l *License) {
 	}
 	if l.unfinished() {
 		t.unfinished = removeBy(t.unfinished, l, (*License).compare)
+	}
+	if l.unannounced() {
+		t.unannounced = removeBy(t.unannounced, l, (*License).compareRenewal)
 	}
 	if l.waits() {
 		t.waiting[l.VendorID]--

@@ -5058,8 +5058,8 @@ func (z *ClientCAs) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Concern) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 24
-	o = append(o, 0xdc, 0x0, 0x18)
+	// array header, size 26
+	o = append(o, 0xdc, 0x0, 0x1a)
 	o = msgp.AppendString(o, string(z.TenantID))
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, string(z.VendorID))
@@ -5084,6 +5084,8 @@ func (z *Concern) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.Units)
 	o = msgp.AppendInt64(o, z.GraceMillis)
 	o = msgp.AppendBool(o, z.Shrinks)
+	o = msgp.AppendString(o, z.TakesOver)
+	o = msgp.AppendInt64(o, z.TakeOverMillis)
 	return
 }
 
@@ -5304,6 +5306,22 @@ func (z *Concern) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.TakesOver, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "TakesOver")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.TakeOverMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "TakeOverMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5318,7 +5336,7 @@ func (z *Concern) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Concern) Msgsize() (s int) {
-	s = 3 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Request)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Unusable) + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize
+	s = 3 + msgp.StringPrefixSize + len(string(z.TenantID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(z.Product) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(string(z.Request)) + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Unusable) + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize + msgp.StringPrefixSize + len(z.TakesOver) + msgp.Int64Size
 	return
 }
 
@@ -35462,13 +35480,14 @@ func (z Tax) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *TellQuote) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 5
-	o = append(o, 0x95)
+	// array header, size 6
+	o = append(o, 0x96)
 	o = msgp.AppendString(o, string(z.LicenseID))
 	o = msgp.AppendString(o, z.ProductName)
 	o = msgp.AppendString(o, z.VendorName)
 	o = msgp.AppendString(o, z.Quote)
 	o = msgp.AppendBool(o, z.Ended)
+	o = msgp.AppendBool(o, z.Renews)
 	return
 }
 
@@ -35480,38 +35499,66 @@ func (z *TellQuote) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 5 {
-		err = msgp.ArrayError{Wanted: 5, Got: zb0001}
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = core.LicenseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ProductName, bts, err = msgp.ReadStringBytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "LicenseID")
+			err = msgp.WrapError(err, "ProductName")
 			return
 		}
-		z.LicenseID = core.LicenseID(zb0002)
-	}
-	z.ProductName, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "ProductName")
-		return
-	}
-	z.VendorName, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "VendorName")
-		return
-	}
-	z.Quote, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Quote")
-		return
-	}
-	z.Ended, bts, err = msgp.ReadBoolBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Ended")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.VendorName, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "VendorName")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Quote, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Quote")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Ended, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Ended")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Renews, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Renews")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -35519,7 +35566,7 @@ func (z *TellQuote) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *TellQuote) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.VendorName) + msgp.StringPrefixSize + len(z.Quote) + msgp.BoolSize
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.StringPrefixSize + len(z.ProductName) + msgp.StringPrefixSize + len(z.VendorName) + msgp.StringPrefixSize + len(z.Quote) + msgp.BoolSize + msgp.BoolSize
 	return
 }
 

@@ -44,15 +44,16 @@ type Provision struct {
 	Quote  string `since:"4"`
 }
 
-// TellQuote mails a quote that comes with no revision to those who pay: that of an offer, or of an ending.
+// TellQuote mails a quote that comes with no revision to those who pay: that of an offer, an ending or a renewal.
 //
-//msgp:tuple TellQuote
+//msgp:vartuple TellQuote
 type TellQuote struct {
 	LicenseID   core.LicenseID
 	ProductName string
 	VendorName  string
 	Quote       string // a core.Quote as JSON
-	Ended       bool   // the license is over; otherwise it is an offer
+	Ended       bool   // the license is over
+	Renews      bool   `since:"5"` // it is about to renew. With neither, it is an offer
 }
 
 // Notice is a mail to a license's contact. If Email is empty, there is no notice.

@@ -98,6 +98,9 @@ type Concern struct {
 
 	GraceMillis int64 `since:"3"` // until when the leases of a revoked or expired license are extended; 0: it has none
 	Shrinks     bool  `since:"3"` // at EndMillis a successor with fewer seats or products begins
+
+	TakesOver      string `since:"5"` // the name of another pool, from which it takes a product over; empty: none
+	TakeOverMillis int64  `since:"5"` // when
 }
 
 // CapUse is how much of a cap is used, in uses or, with a Currency, in its minor units.

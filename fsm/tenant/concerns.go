@@ -128,6 +128,11 @@ func (c *concernScan) look(v view, l *supply.License, now int64) error {
 			return err
 		}
 	}
+	if c.only != nil {
+		if from, at := takesOver(l, now); from != nil {
+			found.TakesOver, found.TakeOverMillis = cmp.Or(from.ProductName, string(from.ProductID)), at
+		}
+	}
 	switch {
 	case l.Over(now):
 		if found = (license.Concern{Unusable: core.CauseExpired}); l.Status == core.LicenseRevoked {

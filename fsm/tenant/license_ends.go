@@ -94,6 +94,34 @@ func followed(l *supply.License) bool {
 	})
 }
 
+// takesOver returns the license of another pool whose product passes to the first license of l's pool, and when. It is nil unless
+// that is soon, or was in the last days.
+func takesOver(l *supply.License, now int64) (from *supply.License, at int64) {
+	const ahead, back = core.ContractEndsDays * calendar.Day, core.ExpiredDays * calendar.Day
+	if l.AddOn || l.Predecessor() != nil || l.StartMillis > now+ahead {
+		return nil, 0
+	}
+	t := seats.TenantOf(l)
+	everyProduct(l, func(product core.ProductID) bool {
+		for _, old := range slices.Concat(t.Products[product], t.Weighing[product]) {
+			end := old.EndMillis
+			if old.Status == core.LicenseRevoked {
+				end = old.EndedAt()
+			} else if old.AutoRenew || nextLicense(old) != nil {
+				continue
+			}
+			other := old.VendorID == l.VendorID && old.ProductID != l.ProductID && !old.AddOn && old.Number() < l.Number()
+			at = max(end, l.StartMillis)
+			if other && end > max(old.StartMillis, l.StartMillis-ahead) && now-back < at && at <= now+ahead && (l.AutoRenew || !l.Ended(at)) {
+				from = old
+				return false
+			}
+		}
+		return true
+	})
+	return from, at
+}
+
 // shrinks reports whether what follows a license has fewer seats, or lacks one of its products.
 func shrinks(l *supply.License) bool {
 	next := nextLicense(l)

@@ -47,6 +47,9 @@ func mailChange(m *Machine, t *tenant, letter mails.Quoted) {
 }
 
 func tellQuote(m *Machine, t *tenant, p *license.TellQuote) (*license.Ack, error) {
-	mailChange(m, t, mails.Quoted{VendorName: p.VendorName, LicenseID: p.LicenseID, Product: p.ProductName, Offer: !p.Ended, Ended: p.Ended, Quote: json.RawMessage(p.Quote)})
+	mailChange(m, t, mails.Quoted{
+		VendorName: p.VendorName, LicenseID: p.LicenseID, Product: p.ProductName, Quote: json.RawMessage(p.Quote),
+		Offer: !p.Ended && !p.Renews, Ended: p.Ended, Renews: p.Renews,
+	})
 	return m.acked(core.OK, ""), nil
 }

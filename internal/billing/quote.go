@@ -40,3 +40,10 @@ func QuoteOf(c *ContractLine, today, draftDays Day, inAdvance bool) (q Quote, er
 	}
 	return q, err
 }
+
+// InvoicedBefore returns the commit fees that invoices bill for the days before one. Errors: ErrContract, ErrOverflow.
+func InvoicedBefore(c *ContractLine, d Day) (int64, error) {
+	past := *c.invoiced()
+	past.Paid = append(slices.Clip(past.Paid), Range{d, LastDay})
+	return CommitFeeTotal(&past, Range{c.Start, d.Month().Last()})
+}

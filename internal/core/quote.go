@@ -8,14 +8,17 @@ type ItemKind string
 // The kinds of items.
 const (
 	ItemLicense ItemKind = "license" // or an add-on
-	ItemSeats   ItemKind = "seats"
-	ItemPrice   ItemKind = "price" // a first one
-	ItemEnd     ItemKind = "end"   // a later one
+	ItemEnd     ItemKind = "end"     // an amendment that ends later
+	ItemSeats   ItemKind = "seats"   // another that changes the number of seats
+	ItemPrice   ItemKind = "price"   // any other
 	ItemRenewal ItemKind = "renewal"
 )
 
 // RefusalDays is for how many days after its mail or its first day, whichever is later, an item can be refused.
 const RefusalDays = 30
+
+// ImportedOpportunity begins the opportunity ID of a license that was imported from a license file.
+const ImportedOpportunity = "import-"
 
 // Quote is what a change of contract comes to. It is the same in the API and in mails; openapi.yaml explains its
 // members. Amounts are commit fees, and nil where there is no sum.
@@ -28,9 +31,12 @@ type Quote struct {
 	ThisMonthBefore *json.Number `json:"this_month_before"`
 	Total           *json.Number `json:"total"`
 	TotalBefore     *json.Number `json:"total_before"`
+	// PastDays is what is invoiced for the days before today. Both are nil unless the change alters that.
+	PastDays       *json.Number `json:"past_days,omitempty"`
+	PastDaysBefore *json.Number `json:"past_days_before,omitempty"`
 	// VendorBills is the part of the difference that changes what the vendor has billed by other means. No invoice has it.
 	VendorBills *json.Number `json:"vendor_bills,omitempty"`
-	// TotalIfAccepted is Total if the customer accepts today what waits.
+	// TotalIfAccepted is Total if the customer accepts the scheduled change today.
 	TotalIfAccepted *json.Number `json:"total_if_accepted,omitempty"`
 	Terms           []QuotedTerm `json:"terms"`
 	RefusableUntil  string       `json:"refusable_until,omitempty"`

@@ -227,7 +227,8 @@ const (
 const (
 	WhyProductChanged   Why = "product_changed"
 	WhyNotRefusable     Why = "not_refusable"
-	WhyTakesPaidDays    Why = "takes_paid_days"
+	WhyAfterEnd         Why = "after_end"
+	WhyTrialOverlaps    Why = "trial_overlaps"
 	WhyMeteringFixed    Why = "metering_fixed"
 	WhyWeightsFixed     Why = "weights_fixed" // the product
 	WhyHeavier          Why = "heavier"       // the product, and the license that has it lighter

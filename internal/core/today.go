@@ -29,7 +29,8 @@ const (
 	TodayBudgetNear    TodayKind = "budget_near"    // the month's Budget is Percent spent
 	TodaySeatsWanted   TodayKind = "seats_wanted"   // Count users ask for seats that others hold
 	TodayVendorWaits   TodayKind = "vendor_waits"   // a vendor waits to be accepted
-	TodayPriceRaised   TodayKind = "price_raised"   // Count licenses get dearer or smaller on Date
+	TodayPriceRaised   TodayKind = "price_raised"   // Count licenses have a change scheduled for Date, the first perhaps to Seats for Amount
+	TodayTakenOver     TodayKind = "taken_over"     // on Date the license's pool takes a product over from the pool with that Name
 	TodayRefusable     TodayKind = "refusable"      // Count licenses have an item with a price, the first of which can be refused up to Date
 	TodaySeatsGranted  TodayKind = "seats_granted"  // the vendor has answered a request for Wanted committed seats with Seats
 	TodaySeatsDeclined TodayKind = "seats_declined" // the vendor has declined a request for Wanted committed seats
@@ -59,6 +60,7 @@ const (
 	TodayDraftsOpen     TodayKind = "drafts_open"     // the invoices of the month that begins on Date wait as drafts
 	TodayInvoicesFailed TodayKind = "invoices_failed" // Count invoices could not be delivered
 
+	TodayChangeScheduled TodayKind = "change_scheduled" // as TodayPriceRaised
 	TodayInvoicingPaused TodayKind = "invoicing_paused" // since a restore, until the next number is confirmed
 	TodayInvoicingSetup  TodayKind = "invoicing_setup"  // the vendor has not said who issues its invoices, or lacks details for them
 	TodayDraftsHeld      TodayKind = "drafts_held"      // Count drafts lack details, the oldest of the month that begins on Date
@@ -72,7 +74,7 @@ const (
 	TodayDemandLost TodayKind = "demand_lost"
 	// TodayContractEnds: Count contracts end on Date, which is in Days, and no other follows them.
 	TodayContractEnds TodayKind = "contract_ends"
-	// TodayContractRenews is the same for contracts that renew by themselves; only vendors are told.
+	// TodayContractRenews is the same for contracts that renew by themselves. Customers are told only of announced renewals.
 	TodayContractRenews TodayKind = "contract_renews"
 	// TodayLicenseUnusable: Count licenses with so many Seats are sold, and give none, for a Cause.
 	TodayLicenseUnusable TodayKind = "license_unusable"

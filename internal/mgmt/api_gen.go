@@ -212,6 +212,8 @@ type ChangeQuote struct {
 	CommitFeeMonthly Amount       `json:"commit_fee_monthly"`
 	Currency         string       `json:"currency"`
 	From             string       `json:"from"`
+	PastDays         json.Number  `json:"past_days,omitzero"`
+	PastDaysBefore   json.Number  `json:"past_days_before,omitzero"`
 	RefusableUntil   string       `json:"refusable_until,omitzero"`
 	Terms            []QuotedTerm `json:"terms"`
 	ThisMonth        *json.Number `json:"this_month"`
@@ -609,11 +611,12 @@ type License struct {
 
 // LicenseChange defines model for LicenseChange.
 type LicenseChange struct {
-	AddOn       *bool                    `json:"add_on,omitzero"`
-	Contract    LicenseChangeContract    `json:"contract,omitzero"`
-	CorrectFrom *string                  `json:"correct_from,omitzero"`
-	Entitlement LicenseChangeEntitlement `json:"entitlement,omitzero"`
-	Product     LicenseChangeProduct     `json:"product,omitzero"`
+	AddOn         *bool                    `json:"add_on,omitzero"`
+	Contract      LicenseChangeContract    `json:"contract,omitzero"`
+	CorrectFrom   *string                  `json:"correct_from,omitzero"`
+	EffectiveDate *string                  `json:"effective_date,omitzero"`
+	Entitlement   LicenseChangeEntitlement `json:"entitlement,omitzero"`
+	Product       LicenseChangeProduct     `json:"product,omitzero"`
 }
 
 // LicenseChangeContract defines model for LicenseChangeContract.

@@ -147,6 +147,7 @@ func (n *Node) startJobs() {
 	for name, job := range map[string]func(context.Context, *shard.Shard){
 		"sign-ups":       platform.ResumeSignUps,
 		"licenses":       platform.ResumeLicenses,
+		"renewals":       platform.AnnounceRenewals,
 		"license index":  platform.EnterLicenses,
 		"vendor events":  platform.TellVendors,
 		"tenant changes": platform.ResumeLives,

@@ -12,9 +12,9 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// What a customer answers: it accepts what waits, or refuses an item.
+// What a customer answers: it accepts a scheduled change early, or refuses an item.
 
-// Acceptable reports whether a license is an offer, or has a change that waits.
+// Acceptable reports whether a license is an offer, or has a scheduled change.
 func Acceptable(l *directory.License, at int64) bool { return l.IsOffer() || Waits(l, at) }
 
 // ChangeID stands for all terms of a license as they are written.
@@ -45,58 +45,29 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 	if refusal := refuseBusy(l); refusal != nil {
 		return refusal
 	}
-	next, offer := *l, l.IsOffer()
-	if c.FromMillis != 0 {
-		correct(&next, c.FromMillis, license.AmendCommitFee)
-	}
-	if offer {
-		d.acceptOffer(&next)
-	}
-	d.apply(&next)
-	next.Deal.Morning, next.Deal.RaisedMillis, next.Deal.BoundFeeMinor, next.Deal.BoundQty = nil, 0, 0, 0
-	dropItems(&next, func(item *directory.Item) bool { return ofGrant(item) || offer })
-	if offer {
+	was, next := *l, *l
+	d.acceptStored(&next, c.FromMillis)
+	d.schedule(&next, &next.Terms, 0)
+	next.Deal.Morning = nil
+	dropItems(&next, func(item *directory.Item) bool { // it agrees to all terms as written, but not to days that another item adds
+		fields := fieldsOf(l, item)
+		return isAmendment(item) && fields&grantFields != 0 && (fields&dateFields == 0 || item.FromMillis == was.Terms.Former.UntilMillis)
+	})
+	if was.IsOffer() {
 		d.store(l, &next)
-	} else {
-		d.revise(l, &next, core.EventLicenseAmended)
-		d.acceptInherited(l)
+		return nil
 	}
+	d.revise(l, &next, core.EventLicenseAmended)
+	d.passOn(&was, l)
 	return nil
 }
 
-// acceptInherited ends the waits of add-ons that are only for what they inherit from a license whose change is accepted.
-func (d *Draft) acceptInherited(l *directory.License) {
-	for _, o := range d.all {
-		accepted := o.InForce(d.Now).Amended(o.Deal.Inherited, &l.Terms)
-		if o.Terms.AddOn && Waits(o, d.Now) && o.Before == nil && o.Terms.Raise.FromMillis == 0 && d.source(o, d.Now) == l && grant(&accepted) == grant(&o.Terms) {
-			next := *o
-			d.apply(&next)
-			next.Deal.Morning = nil
-			d.revise(o, &next, core.EventLicenseAmended)
+// passOn lets the licenses that inherit from one follow the customer's answer.
+func (d *Draft) passOn(was, l *directory.License) {
+	for _, heir := range d.heirs(was, l) {
+		if heir.Before == nil {
+			d.revise(d.License(heir.ID), heir, core.EventLicenseAmended)
 		}
-	}
-}
-
-// annulledBefore returns the prices of those of a license's days, up to a midnight, on which annulled licenses gave the seats all day.
-// It ends with a price of nothing, and is nil if there are no such days.
-func (d *Draft) annulledBefore(l *directory.License, limit int64) (prices []directory.Price) {
-	byEnd := func(a, b *directory.License) int { return cmp.Compare(a.RevokedMillis, b.RevokedMillis) }
-	for _, o := range slices.SortedFunc(slices.Values(d.all), byEnd) {
-		from := max(l.Terms.StartMillis, o.Terms.StartMillis, midnight(o.Deal.AcceptedMillis))
-		until := min(midnight(o.RevokedMillis), cmp.Or(o.Terms.EndMillis, limit), limit)
-		if o.Deal.Annulled && o.Synced > 0 && o.Deal.CutMillis == 0 && o.Terms.AddOn == l.Terms.AddOn && from < until {
-			prices = spliced(spliced(prices, from, o.Prices), until, []directory.Price{{}})
-		}
-	}
-	return prices
-}
-
-// acceptOffer charges an offer from today, and for the days on which an annulled license gave the seats.
-func (d *Draft) acceptOffer(l *directory.License) {
-	l.Deal.AcceptedMillis = d.Now
-	if past := d.annulledBefore(l, midnight(d.Now)); past != nil {
-		l.Deal.AcceptedMillis = past[0].FromMillis
-		l.SetPrice(past[len(past)-1].FromMillis, directory.Price{})
 	}
 }
 
@@ -128,47 +99,42 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 	if l.Before != nil {
 		return refuseBusy(l)
 	}
-	// Only days of which the customer was told can be owed.
-	owedFrom, owedUntil := item.FromMillis, item.FromMillis
+	was, next := d.copyOf(l), d.copyOf(l)
+	owedUntil := item.FromMillis
 	if needed {
-		owedFrom, owedUntil = max(item.FromMillis, midnight(max(item.NotedMillis, l.ProvisionedMillis))), midnight(d.Now)+millisPerDay
+		owedUntil = midnight(d.Now) + millisPerDay
 	}
-	next := d.copyOf(l)
-	dropItems(next, func(o *directory.Item) bool { // and what builds on it
-		return (o.Kind == item.Kind || ofGrant(o) && ofGrant(&item)) && o.FromMillis >= item.FromMillis
-	})
-	item.RefusedMillis, next.Deal.Morning = d.Now, nil
-	next.Deal.Items = append(next.Deal.Items, item)
 	event := core.EventLicenseAmended
 	switch item.Kind {
 	case core.ItemLicense:
-		if past := d.annulledBefore(l, owedFrom); past != nil { // it knew of those days, at that price
-			next.Prices = spliced(cheaper(l.Prices, past), owedFrom, l.Prices)
-			owedFrom = past[0].FromMillis
-		}
-		next.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, owedFrom)
-		d.cancel(next, max(owedUntil, l.Terms.StartMillis))
+		d.refuseLicense(next, &item, owedUntil)
 		event = core.EventLicenseRevoked
-	case core.ItemSeats, core.ItemPrice:
-		d.takeBack(next, &item, owedFrom, owedUntil)
-	case core.ItemEnd:
-		shorten(next, &item, owedUntil)
-		if d.all.Holder(l, &next.Terms) != nil { // it had no end, and another license follows by now
-			next.Terms.EndMillis, next.Deal.BoundMillis = l.Terms.EndMillis, item.FromMillis
-		}
 	case core.ItemRenewal:
 		next.Terms.AutoRenew = false
+	default:
+		d.takeBack(next, &item, owedUntil)
 	}
+	dropItems(next, func(o *directory.Item) bool { return Name(o) == name })
+	item.RefusedMillis, next.Deal.Morning = d.Now, nil
+	next.Deal.Items = append(next.Deal.Items, item)
 	if over(l) {
 		d.store(l, next, core.EventLicenseRefused)
 		return nil
 	}
 	next.Terms.AutoRenew = next.Terms.AutoRenew && !d.all.Superseded(l, &next.Terms)
 	d.revise(l, next, core.EventLicenseRefused, event)
-	if over(l) {
-		d.renewAgain(l.Deal.Succeeds)
-	}
+	d.passOn(was, l)
 	return nil
+}
+
+// refuseLicense ends a license, of which the days from its delivery up to a time are owed. None costs more than had been mailed by then.
+func (d *Draft) refuseLicense(l *directory.License, item *directory.Item, owedUntil int64) {
+	owedFrom := min(owedUntil, max(item.FromMillis, midnight(l.ProvisionedMillis)))
+	if item.Prices != nil {
+		l.Prices = replaced(l.Prices, item.FromMillis, midnight(item.NotedMillis), cheaper(l.Prices, item.Prices))
+	}
+	l.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, d.refuseStored(l, owedFrom))
+	d.cancel(l, max(owedUntil, l.Terms.StartMillis))
 }
 
 // cancel ends a license whose fees are owed up to a time, or as far as they are billed by other means.
@@ -187,40 +153,46 @@ func (d *Draft) cancel(l *directory.License, until int64) {
 	l.Deal.CutMillis, l.Deal.OwedMillis, l.Deal.Annulled = max(1, until), owed(l, until), until <= l.Terms.StartMillis
 }
 
-// renewAgain turns a license's renewal back on, now that the one that was to follow it is gone.
-func (d *Draft) renewAgain(id core.LicenseID) {
-	l := d.License(id)
-	if l == nil || over(l) || l.Terms.AutoRenew || l.Terms.EndMillis == 0 || l.Before != nil || d.all.Superseded(l, &l.Terms) {
-		return
+// takeBack restores the terms that an amendment changed, also in place of later changes to them. Its days up to a time
+// are owed, and none costs more than had been mailed by then.
+func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedUntil int64) {
+	was, fields, had := *l, fieldsOf(l, item), &item.Before
+	if fields&grantFields != 0 {
+		l.Terms = l.Terms.Amended(fields&grantFields, had)
+		correct(l, item.FromMillis, fields, had)
+		d.schedule(l, new(d.inForce(&was).Amended(fields, had)), was.Terms.Former.UntilMillis)
 	}
-	next := *l
-	next.Terms.AutoRenew = true
-	d.revise(l, &next, core.EventLicenseAmended)
-}
-
-// takeBack restores the seats and prices from before an item. The days between two times keep theirs.
-func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedFrom, owedUntil int64) {
-	const fields = license.AmendTotal | license.AmendCommitQty | license.AmendMaxOverage | license.AmendCommitFee | license.AmendOverageFee
-	was, before := *l, directory.PriceOf(&item.Before.Terms)
-	l.SetPrice(item.FromMillis, before)
-	if owedFrom < owedUntil {
-		l.Prices = spliced(l.Prices, owedFrom, was.Prices)
-		l.SetPrice(owedUntil, before)
+	if fields&seatsAndFee != 0 {
+		mailed := max(item.FromMillis, midnight(max(item.NotedMillis, l.ProvisionedMillis)))
+		l.Prices = replaced(l.Prices, item.FromMillis, mailed, pricesWithout(item))
+		if item.Prices != nil {
+			l.Prices = replaced(l.Prices, item.FromMillis, min(mailed, owedUntil), cheaper(item.Prices, was.Prices))
+		}
+		l.Prices = replaced(l.Prices, mailed, owedUntil, was.Prices)
+		unbind(l, had)
 	}
-	if l.Deal.BoundFeeMinor > before.CommitFeeMinor {
-		l.Deal.BoundFeeMinor, l.Deal.BoundQty = before.CommitFeeMinor, before.CommitQty
+	if fields&dateFields != 0 {
+		shorten(l, item, owedUntil)
+		if d.all.Holder(d.License(l.ID), &l.Terms) != nil { // it had no end, and another license follows by now
+			l.Terms.EndMillis, l.Deal.BoundMillis = was.Terms.EndMillis, item.FromMillis
+		}
 	}
-	kept := was.InForce(d.Now).Amended(fields, &item.Before)
-	l.Terms = l.Terms.Amended(fields, &item.Before)
-	l.StopWaiting()
-	if grant(&kept) != grant(&l.Terms) { // other terms go on waiting
-		keep(l, &kept, was.Terms.Former.UntilMillis, 0)
+	dropItems(l, func(o *directory.Item) bool {
+		return isAmendment(o) && o.FromMillis >= item.FromMillis && fieldsOf(&was, o)&^fields == 0
+	})
+	for i := range l.Deal.Items {
+		if o := &l.Deal.Items[i]; isAmendment(o) && o.FromMillis >= item.FromMillis {
+			o.Before = o.Before.Amended(fields, &l.Terms)
+		}
 	}
 }
 
 // shorten restores the end from before an item. Days that are owed, or billed by other means, stay.
 func shorten(l *directory.License, item *directory.Item, owedUntil int64) {
 	t, end := &l.Terms, item.Before.EndMillis
+	if !endsLater(&item.Before, t) { // the vendor has brought it forward since
+		end = t.EndMillis
+	}
 	t.AutoRenew = t.AutoRenew && item.Before.AutoRenew
 	if end != 0 && !t.AutoRenew {
 		end = max(end, owedUntil, t.BilledMillis)

@@ -13,23 +13,58 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// worse reports whether anything that a customer had gets dearer or smaller. A first price makes nothing dearer.
-func worse(had, gets *license.Contract, firstPrice bool) bool {
-	return gets.CommitQty < had.CommitQty || gets.Total < had.Total || narrower(had, gets) || !firstPrice && dearer(had, gets)
+// The fields of a contract, as they change together.
+const (
+	seatsAndFee = license.AmendTotal | license.AmendCommitQty | license.AmendMaxOverage | license.AmendCommitFee
+	grantFields = seatsAndFee | license.AmendOverageFee | license.AmendConstraint | license.AmendSeatTerms
+	dateFields  = license.AmendEnd | license.AmendAutoRenew
+)
+
+// grant returns the part of a contract that applies from an amendment's day.
+func grant(c *license.Contract) license.Contract { return license.Contract{}.Amended(grantFields, c) }
+
+// differences returns the grantFields in which two contracts differ.
+func differences(a, b *license.Contract) (fields license.AmendFields) {
+	for field := license.AmendFields(1); field != 0; field <<= 1 {
+		if field&grantFields != 0 && a.Amended(field, b) != *a {
+			fields |= field
+		}
+	}
+	return fields
 }
 
-// dearer reports whether a committed seat or the same overage costs more.
-func dearer(had, gets *license.Contract) bool {
-	most := max(had.CommitFeeMinor, directory.PriceOf(&had.Terms).FeeFor(gets.CommitQty))
+// isWorse reports whether terms can cost more or give less.
+func isWorse(had, gets *license.Contract) bool { return costsMore(had, gets) || smaller(had, gets) }
+
+func costsMore(had, gets *license.Contract) bool {
+	moreOverage := overageSeats(gets) > overageSeats(had) && gets.OverageFeeMinor > 0
+	return gets.CommitFeeMinor > had.CommitFeeMinor || moreOverage || dearerOverage(had, gets)
+}
+
+// dearerEach reports whether a committed seat or the same overage costs more.
+func dearerEach(had, gets *license.Contract) bool {
 	firstSeats := had.CommitQty == 0 && had.CommitFeeMinor == 0 && gets.CommitQty > 0
-	if gets.CommitFeeMinor > most && !firstSeats {
-		return true
-	}
-	if had.Total == had.CommitQty || gets.Total == gets.CommitQty || gets.OverageFeeMinor == 0 {
+	return gets.CommitFeeMinor > directory.PriceOf(&had.Terms).FeeFor(gets.CommitQty) && !firstSeats || dearerOverage(had, gets)
+}
+
+func dearerOverage(had, gets *license.Contract) bool {
+	if overageSeats(had) == 0 || overageSeats(gets) == 0 || gets.OverageFeeMinor == 0 {
 		return false
 	}
 	was, meter := had.Seats.Metering, gets.Seats.Metering
 	return gets.OverageFeeMinor > had.OverageFeeMinor || meter.Unit != was.Unit || meter.FreeMinutes < was.FreeMinutes || meter.IncludedUses < was.IncludedUses
+}
+
+func overageSeats(c *license.Contract) int64 { return c.Total - c.CommitQty }
+
+// smaller reports whether there are fewer seats, or a seat can do less.
+func smaller(had, gets *license.Contract) bool {
+	return gets.CommitQty < had.CommitQty || gets.Total < had.Total || narrower(had, gets)
+}
+
+// endsLater reports whether a contract gets a later end, loses its end, or gets one after it had none.
+func endsLater(had, gets *license.Contract) bool {
+	return gets.EndMillis > had.EndMillis || gets.EndMillis == 0 && had.EndMillis != 0
 }
 
 // narrower reports whether a seat can do less. Grace periods belong to the end of a license, and attributes to its vendor.
@@ -52,12 +87,9 @@ func heavier(had, gets *license.Contract) bool {
 	})
 }
 
-// priced reports whether terms cost anything.
-func priced(t *license.Terms) bool { return t.CommitFeeMinor > 0 || t.OverageFeeMinor > 0 }
-
-// more reports whether terms have more seats of either kind.
-func more(had, gets *license.Contract) bool {
-	return gets.CommitQty > had.CommitQty || gets.Total > had.Total
+// priced reports whether terms can cost anything.
+func priced(c *license.Contract) bool {
+	return c.CommitFeeMinor > 0 || c.OverageFeeMinor > 0 && overageSeats(c) > 0
 }
 
 // covers reports whether a range has all versions of another. Ranges can differ only at the versions that they name,

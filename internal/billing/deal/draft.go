@@ -1,4 +1,4 @@
-// Package deal decides changes of contract: what applies at once, what waits, which license is an offer, and what a
+// Package deal decides changes of contract: from which day they apply, what a license inherits, and what a
 // customer can refuse. docs/reference/fees.md has the rules in words.
 //
 // All of it is a function of licenses, a change and a time. It reads no clock and asks nobody, and the directory only
@@ -10,15 +10,12 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 const millisPerDay = 24 * 60 * 60 * 1000
 
 func midnight(millis int64) int64 { return millis - millis%millisPerDay }
-
-func nextMonth(millis int64) int64 { return (billing.DayAt(millis).Month() + 1).First().UnixMillis() }
 
 // Refusal says why a change can't be made, as the directory would.
 type Refusal = directory.LicenseResult
@@ -29,8 +26,6 @@ func invalid(reason string) *Refusal { return &Refusal{Code: core.InvalidField, 
 type Draft struct {
 	Now    int64               // Unix milliseconds
 	Before []directory.License // as they were read
-	Unused core.LicenseID      // a license that IsNew, and on which no seat has been taken; empty: none
-	Others []directory.License // all that the tenant has from the vendor, for a generation that OpensPool
 
 	all     directory.Product // copies, whose slices are replaced and never written to
 	changed []*directory.License
@@ -70,7 +65,7 @@ func (d *Draft) Changes() (all []directory.Change) {
 	return all
 }
 
-// copyOf returns a license to change, on which a wait that is over has ended.
+// copyOf returns a license to change, on which a change that is due applies.
 func (d *Draft) copyOf(l *directory.License) *directory.License {
 	next := *l
 	if until := l.Terms.Former.UntilMillis; until != 0 && until <= d.Now && !over(l) {
@@ -119,8 +114,3 @@ func over(l *directory.License) bool {
 
 // delivered reports whether a license has reached its tenant, or is about to.
 func delivered(l *directory.License) bool { return l.Revision > 0 }
-
-// Waits reports whether a license has a change that waits at a time.
-func Waits(l *directory.License, at int64) bool {
-	return !over(l) && l.Terms.Former.UntilMillis > max(at, l.Terms.StartMillis)
-}

@@ -13,9 +13,6 @@ import (
 // Window is how long after a time an item of that time may still be open.
 const Window = (core.RefusalDays + 1) * millisPerDay
 
-// keptRefusals is how many refused items a license keeps for its vendor to see.
-const keptRefusals = 10
-
 // Name returns what the API calls an item.
 func Name(item *directory.Item) string {
 	if item.Kind == core.ItemLicense || item.Kind == core.ItemRenewal {
@@ -61,67 +58,38 @@ func OpenItem(l *directory.License, name string, at int64) (directory.Item, bool
 	return directory.Item{}, false
 }
 
-// RefusedUntil returns the end of the last day on which a license or seats of it were refused, or 0.
+// RefusedUntil returns the end of the last day on which a license or an amendment was refused, or 0.
 func RefusedUntil(l *directory.License) (until int64) {
 	for _, item := range l.Deal.Items {
-		if item.RefusedMillis >= max(1, item.FromMillis) && (item.Kind == core.ItemLicense || ofGrant(&item)) {
+		if item.RefusedMillis >= max(1, item.FromMillis) && item.Kind != core.ItemRenewal {
 			until = max(until, midnight(item.RefusedMillis)+millisPerDay)
 		}
 	}
 	return until
 }
 
-// ofGrant reports whether an item is about seats and prices.
-func ofGrant(item *directory.Item) bool {
-	return item.Kind == core.ItemSeats || item.Kind == core.ItemPrice
+// isAmendment reports whether an item is an amendment, and not the license itself or its renewal.
+func isAmendment(item *directory.Item) bool {
+	return item.Kind != core.ItemLicense && item.Kind != core.ItemRenewal
 }
 
-// dropItems removes some of the items that are not refused.
-func dropItems(l *directory.License, drop func(*directory.Item) bool) {
-	l.Deal.Items = slices.DeleteFunc(slices.Clone(l.Deal.Items), func(item directory.Item) bool { return item.RefusedMillis == 0 && drop(&item) })
+// Lowers reports whether an item lowers the commit fee and adds no days, so that refusing it would cost the customer more.
+func Lowers(l *directory.License, item *directory.Item) bool {
+	return isAmendment(item) && item.Kind != core.ItemEnd && dearerDays(pricesWithout(item), l.Prices, item.FromMillis, item.FromMillis+1)
 }
 
-// note adds an item, and forgets those that are long over. One with the same name is told anew, and keeps what returns.
-func (d *Draft) note(l *directory.License, item directory.Item) {
-	item.Before = license.Contract{Terms: item.Before.Terms}
-	dropItems(l, func(o *directory.Item) bool {
-		again := Name(o) == Name(&item)
-		if again && item.Kind != core.ItemLicense {
-			item = *o
-		}
-		return again || Deadline(l, o, d.Now) <= d.Now
-	})
-	refused := 0
-	for i, o := range slices.Backward(l.Deal.Items) {
-		if o.RefusedMillis != 0 {
-			refused++
-		}
-		if o.RefusedMillis != 0 && refused > keptRefusals {
-			l.Deal.Items = slices.Delete(l.Deal.Items, i, i+1)
-		}
+// Reprices reports whether an item is an amendment of the overage price that had begun when it was refused.
+func Reprices(l *directory.License, item *directory.Item) bool {
+	return isAmendment(item) && item.FromMillis <= item.RefusedMillis && fieldsOf(l, item)&license.AmendOverageFee != 0
+}
+
+// pricesWithout returns the prices of an amendment's days if it had not been made.
+func pricesWithout(item *directory.Item) []directory.Price {
+	before := []directory.Price{directory.PriceOf(&item.Before.Terms)}
+	if item.Prices == nil {
+		return before
 	}
-	item.NotedMillis = d.Now
-	l.Deal.Items = append(l.Deal.Items, item)
-}
-
-// noteGrant notes the first price or the seats that a license gets from a day on, and forgets items of which nothing is left.
-func (d *Draft) noteGrant(l *directory.License, had *license.Contract, from int64, first bool) {
-	total := l.InForce(d.Now).Total
-	dropItems(l, func(item *directory.Item) bool {
-		if !ofGrant(item) || total > item.Before.Total {
-			return false
-		}
-		was := &item.Before
-		return !slices.ContainsFunc(pricesIn(l, item.FromMillis, max(item.FromMillis, d.Now)+1), func(p directory.Price) bool {
-			return p.CommitQty > was.CommitQty || p.CommitFeeMinor > was.CommitFeeMinor || p.OverageFeeMinor > was.OverageFeeMinor
-		})
-	})
-	switch {
-	case first && priced(&l.Terms.Terms):
-		d.note(l, directory.Item{Kind: core.ItemPrice, FromMillis: from, Before: *had})
-	case more(had, &l.Terms):
-		d.note(l, directory.Item{Kind: core.ItemSeats, FromMillis: from, Before: *had})
-	}
+	return spliced(cheaper(item.Prices, before), midnight(item.NotedMillis), before)
 }
 
 // Use has the hours in which some licenses were used, in order.
@@ -140,10 +108,12 @@ func (d *Draft) Alternatives(l *directory.License) (all []*directory.License) {
 	return all
 }
 
-// Needed reports whether a checkout has needed an item, given the use since then of its license and the Alternatives.
+// Needed reports whether a checkout has needed seats or days that only an item gave, given the use since then of its license and the Alternatives.
 // Seats were needed unless committed seats that the customer had anyway were free in that hour.
 func (d *Draft) Needed(l *directory.License, item *directory.Item, use Use) bool {
-	others := d.Alternatives(l)
+	others, had := d.Alternatives(l), &item.Before
+	addsSeats := fieldsOf(l, item)&seatsAndFee != 0
+	addsDays := item.Kind == core.ItemEnd && had.EndMillis != 0 && !had.AutoRenew
 	return slices.ContainsFunc(use[l.ID], func(hour license.SeriesPoint) bool {
 		start, _ := license.PeriodBounds(license.ByHour, hour.Period)
 		free := int64(0)
@@ -152,22 +122,21 @@ func (d *Draft) Needed(l *directory.License, item *directory.Item, use Use) bool
 				free += max(0, d.agreedSeats(o, start)-peak(use[o.ID], hour.Period))
 			}
 		}
-		switch item.Kind {
-		case core.ItemLicense:
+		switch {
+		case item.Kind == core.ItemLicense:
 			return hour.PeakInUse > free
-		case core.ItemSeats:
-			return hour.PeakInUse-hour.OveragePeak > item.Before.CommitQty+free || hour.PeakInUse > item.Before.Total+free
-		default:
+		case addsDays && start >= had.EndMillis, earlier(item) && item.Kind != core.ItemSeats:
 			return hour.PeakInUse > 0
 		}
+		return addsSeats && (hour.PeakInUse-hour.OveragePeak > had.CommitQty+free || hour.PeakInUse > had.Total+free)
 	})
 }
 
 // agreedSeats returns the committed seats that a license had at a time, without those that can be refused.
 func (d *Draft) agreedSeats(l *directory.License, at int64) int64 {
-	seats := pricesIn(l, at, at+1)[0].CommitQty
+	seats := priceAt(l.Prices, at).CommitQty
 	for _, item := range OpenItems(l, d.Now) {
-		if ofGrant(&item) {
+		if isAmendment(&item) && fieldsOf(l, &item)&seatsAndFee != 0 {
 			seats = min(seats, item.Before.CommitQty)
 		}
 	}
@@ -180,4 +149,26 @@ func peak(hours []license.SeriesPoint, hour uint32) int64 {
 		return 0
 	}
 	return hours[at].PeakInUse
+}
+
+// Notice is how long before it begins an automatic renewal of more than a month is announced.
+const Notice = core.RefusalDays * millisPerDay
+
+// Announce notes that a license's next renewal is announced. If it is for more than a month, it returns the licenses as they
+// will be after it.
+func (d *Draft) Announce(id core.LicenseID) (renewed []directory.License) {
+	l := d.License(id)
+	end, next := l.Terms.EndMillis, *l
+	if !l.RenewsLong() || l.Deal.AnnouncedMillis == end || end > d.Now+Notice {
+		return nil
+	}
+	next.Deal.AnnouncedMillis = end
+	d.store(l, &next)
+	until := d.all.Renewal(l, end).EndMillis
+	if until-end <= 31*millisPerDay {
+		return nil
+	}
+	renewed = d.After()
+	renewed[slices.Index(d.all, l)].Terms.EndMillis = until
+	return renewed
 }

@@ -4,16 +4,45 @@ import (
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 )
 
 // pricesIn returns the prices that count between two times.
-func pricesIn(l *directory.License, from, until int64) (all []directory.Price) {
-	for i, p := range l.Prices {
-		if (i == 0 || p.FromMillis < until) && (i+1 == len(l.Prices) || l.Prices[i+1].FromMillis > from) {
+func pricesIn(prices []directory.Price, from, until int64) (all []directory.Price) {
+	for i, p := range prices {
+		if (i == 0 || p.FromMillis < until) && (i+1 == len(prices) || prices[i+1].FromMillis > from) {
 			all = append(all, p)
 		}
 	}
 	return all
+}
+
+func priceAt(prices []directory.Price, at int64) directory.Price {
+	return pricesIn(prices, at, at+1)[0]
+}
+
+// dearerDays reports whether a day between two times has a higher commit fee in one list than in another.
+func dearerDays(prices, than []directory.Price, from, until int64) bool {
+	return slices.ContainsFunc(slices.Concat(prices, than), func(change directory.Price) bool {
+		at := max(from, change.FromMillis)
+		return at < until && priceAt(prices, at).CommitFeeMinor > priceAt(than, at).CommitFeeMinor
+	})
+}
+
+// correct gives the days from a time on those of a contract's prices and committed seats that are among some fields.
+func correct(l *directory.License, from int64, fields license.AmendFields, to *license.Contract) {
+	l.ChangePrices(from, func(p directory.Price) directory.Price {
+		had := license.Contract{Terms: license.Terms{CommitFeeMinor: p.CommitFeeMinor, OverageFeeMinor: p.OverageFeeMinor, CommitQty: p.CommitQty}}
+		return directory.PriceOf(new(had.Amended(fields, to).Terms))
+	})
+}
+
+// replaced returns prices with those of another list between two times.
+func replaced(prices []directory.Price, from, until int64, with []directory.Price) []directory.Price {
+	if until <= from {
+		return prices
+	}
+	return spliced(spliced(prices, from, with), until, prices)
 }
 
 // spliced returns the prices of one list before a time, and those of another from then on.
@@ -50,7 +79,7 @@ func (d *Draft) billedPrices(was, next *directory.License) []directory.Price {
 	billed, from, to := was.Deal.Billed, was.Prices[0], next.Prices[0]
 	corrected := to.CommitFeeMinor != from.CommitFeeMinor && (to.CommitQty == from.CommitQty || was.Terms.StartMillis < midnight(d.Now))
 	switch {
-	case was.Terms.BilledMillis == 0 || !delivered(was), len(billed) == 0 && (corrected || d.neverPriced(was, new(d.morning(was)))):
+	case was.Terms.BilledMillis == 0 || !delivered(was), len(billed) == 0 && (corrected || d.neverPriced(was)):
 		return nil
 	case len(billed) == 0:
 		billed = was.Prices

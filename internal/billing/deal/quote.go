@@ -36,7 +36,8 @@ func Describe(was, l *directory.License, now int64) core.Quote {
 	}
 	q.From, q.Terms = day(from), quoteTerms(cmp.Or(was, l).InForce(now), l.InForce(now), *t)
 	for _, item := range l.Deal.Items {
-		if item.RefusedMillis == 0 && !over(l) && (was == nil || !slices.Contains(was.Deal.Items, item)) {
+		known := func(o directory.Item) bool { return Name(&o) == Name(&item) && o.NotedMillis == item.NotedMillis }
+		if item.RefusedMillis == 0 && !over(l) && (was == nil || !slices.ContainsFunc(was.Deal.Items, known)) {
 			q.RefusableUntil = max(q.RefusableUntil, lastDay(Deadline(l, &item, now)))
 		}
 	}
@@ -62,13 +63,9 @@ func waitsWith(was, l *directory.License, now int64) bool {
 
 // firstDifference returns the first day that two lists of prices differ on, or else another.
 func firstDifference(a, b []directory.Price, otherwise int64) int64 {
-	feeAt := func(prices []directory.Price, at int64) (p directory.Price) {
-		for _, one := range prices {
-			if midnight(one.FromMillis) <= at {
-				p = directory.Price{CommitFeeMinor: one.CommitFeeMinor, CommitQty: one.CommitQty}
-			}
-		}
-		return p
+	feeAt := func(prices []directory.Price, at int64) [2]int64 {
+		p := priceAt(prices, at+millisPerDay-1)
+		return [2]int64{p.CommitFeeMinor, p.CommitQty}
 	}
 	for _, change := range slices.Concat(a, b) {
 		if at := midnight(change.FromMillis); at < otherwise && at >= b[0].FromMillis && feeAt(a, at) != feeAt(b, at) {

@@ -16,7 +16,7 @@ func ReadNeeded(ctx context.Context, r *shard.Reader, d *deal.Draft, l *director
 		return false, nil
 	}
 	last := license.PeriodAt(license.ByHour, d.Now)
-	first := max(license.PeriodAt(license.ByHour, max(item.NotedMillis, item.FromMillis)), last-core.MaxHeatmapDays*24)
+	first := max(license.PeriodAt(license.ByHour, item.FromMillis), last-core.MaxHeatmapDays*24)
 	use := deal.Use{}
 	for _, o := range append([]*directory.License{l}, d.Alternatives(l)...) {
 		for from := first; from <= last; from += core.MaxAnalyticsHours {
@@ -34,13 +34,13 @@ func ReadNeeded(ctx context.Context, r *shard.Reader, d *deal.Draft, l *director
 	return d.Needed(l, item, use), nil
 }
 
-// RefuseUnneeded has a draft refuse what no checkout has needed of the items that were open at a time.
+// RefuseUnneeded has a draft refuse what no checkout has needed of the items that were open at a time, except for those that save money.
 func RefuseUnneeded(ctx context.Context, r *shard.Reader, d *deal.Draft, at int64) error {
 	for i := range d.Before {
 		l := d.License(d.Before[i].ID)
 		l.Before = nil // it is about to end, whatever becomes of an amendment
 		for _, item := range deal.OpenItems(l, at) {
-			if _, open := deal.OpenItem(l, deal.Name(&item), at); !open || item.Kind == core.ItemRenewal || l.Synced == 0 {
+			if _, open := deal.OpenItem(l, deal.Name(&item), at); !open || item.Kind == core.ItemRenewal || l.Synced == 0 || deal.Lowers(l, &item) {
 				continue
 			}
 			needed, err := ReadNeeded(ctx, r, d, l, &item)

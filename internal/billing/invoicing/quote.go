@@ -31,12 +31,15 @@ func QuoteChange(before, after []directory.License, id core.LicenseID, now int64
 	was, l := find(before, id), find(after, id)
 	q := deal.Describe(was, l, now)
 	gets := feesOf(after, l, now)
-	had := fees{month: new(int64(0)), total: new(int64(0))}
+	had := fees{month: new(int64(0)), total: new(int64(0)), past: new(int64(0))}
 	if was != nil {
 		had = feesOf(before, was, now)
 	}
 	q.ThisMonth, q.Total = number(gets.month, q.Currency), number(gets.total, q.Currency)
 	q.ThisMonthBefore, q.TotalBefore = number(had.month, q.Currency), number(had.total, q.Currency)
+	if gets.past != nil && had.past != nil && *gets.past != *had.past {
+		q.PastDays, q.PastDaysBefore = number(gets.past, q.Currency), number(had.past, q.Currency)
+	}
 	if was != nil && was.Terms.BilledMillis == l.Terms.BilledMillis && gets.elsewhere != nil && had.elsewhere != nil && *gets.elsewhere != *had.elsewhere {
 		q.VendorBills = number(new(*gets.elsewhere-*had.elsewhere), q.Currency)
 	}
@@ -45,6 +48,19 @@ func QuoteChange(before, after []directory.License, id core.LicenseID, now int64
 	}
 	if accepted := deal.Accepted(after, id, now); accepted != nil {
 		q.TotalIfAccepted = number(feesOf(accepted, find(accepted, id), now).total, q.Currency)
+	}
+	return &q
+}
+
+// QuoteRenewal returns the terms of a license's next automatic renewal, with that term's fees as its Total, given a product's
+// licenses before and after it.
+func QuoteRenewal(before, after []directory.License, id core.LicenseID, now int64) *core.Quote {
+	was, l := find(before, id), find(after, id)
+	begins := was.Terms.EndMillis
+	q := deal.Describe(l, l, begins)
+	q.From, q.RefusableUntil = billing.DayAt(begins).String(), billing.DayAt(begins-1).String()
+	if had, gets := feesOf(before, was, now).total, feesOf(after, l, now).total; had != nil && gets != nil {
+		q.Total = number(new(*gets-*had), q.Currency)
 	}
 	return &q
 }
@@ -63,8 +79,9 @@ func number(minor *int64, in core.Currency) *json.Number {
 	return new(json.Number(core.Money{Minor: *minor, Currency: in}.String()))
 }
 
-// fees are the commit fees of the running month, of all days, and those that the vendor has billed by other means. Each is nil if there is no sum.
-type fees struct{ month, total, elsewhere *int64 }
+// fees are the commit fees of the running month, of all days, those that are invoiced for past days, and those that the vendor
+// has billed by other means. Each is nil if there is no sum.
+type fees struct{ month, total, past, elsewhere *int64 }
 
 // feesOf returns the fees of one of a product's licenses, as if it were delivered.
 func feesOf(product []directory.License, l *directory.License, now int64) (all fees) {
@@ -93,6 +110,9 @@ func feesOf(product []directory.License, l *directory.License, now int64) (all f
 	all.month = sum(billing.DayAt(now).Month().Days())
 	if minor, err := billing.BilledElsewhere(&own); err == nil {
 		all.elsewhere = &minor
+	}
+	if minor, err := billing.InvoicedBefore(&own, billing.DayAt(now)); err == nil {
+		all.past = &minor
 	}
 	own.Renews = false
 	if own.End != billing.LastDay || own.RevokedOn != 0 {

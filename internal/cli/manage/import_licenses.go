@@ -40,7 +40,7 @@ func issuedOf(l *mgmt.AnyLicense) issuedLicense {
 	e, t := &l.Entitlement, &l.Entitlement.SeatTerms
 	issued := issuedLicense{
 		ID: l.LicenseID, Status: core.LicenseStatus(l.Status), AddOn: l.AddOn, currency: e.Pricing.Currency, metering: e.Metering,
-		imported: strings.HasPrefix(l.CRMOpportunityID, "import-"),
+		imported: strings.HasPrefix(l.CRMOpportunityID, core.ImportedOpportunity),
 		License: importer.License{
 			Start: mgmt.Value(l.Contract.StartDate), End: cmp.Or(mgmt.Value(l.Contract.EndDate), importer.Forever),
 			Seats: e.CommitQty, Overage: e.MaxOverage, Version: mgmt.Value(l.Product.Version), Attributes: e.Attributes,

@@ -133,8 +133,9 @@ type Quoted struct {
 	LicenseID  core.LicenseID  `json:"license_id"`
 	Product    string          `json:"product_name"`
 	Offer      bool            `json:"offer,omitempty"`
-	Ended      bool            `json:"ended,omitempty"` // it has ended the license, or lowered the fees of one that is over
-	Quote      json.RawMessage `json:"quote"`           // a core.Quote
+	Ended      bool            `json:"ended,omitempty"`  // it has ended the license, or lowered the fees of one that is over
+	Renews     bool            `json:"renews,omitempty"` // it is about to renew automatically
+	Quote      json.RawMessage `json:"quote"`            // a core.Quote
 }
 
 // Restored is the JSON payload of mail.restored.

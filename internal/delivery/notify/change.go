@@ -12,7 +12,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 )
 
-// change is a vendor's change of a license, or its offer of one.
+// change is a vendor's change of a license, its offer of one, or the next automatic renewal.
 type change mails.Quoted
 
 // Letter returns the mail's content, or an error if the URL or the quote is invalid.
@@ -30,12 +30,16 @@ func (c change) Letter(lang core.Language) (Letter, error) {
 		path = "/licenses"
 	}
 	letter := changeLetter
-	if c.Ended {
+	switch {
+	case c.Ended:
 		letter, path, items = endedLetter, "/costs", nil
+	case c.Renews:
+		letter = renewalLetter
 	}
 	return letter.render(lang, c.TenantURL, path, nil, fields{
 		"Vendor": c.VendorName, "License": string(c.LicenseID), "Product": cmp.Or(c.Product, string(c.LicenseID)), "Offer": c.Offer,
-		"Waits": q.Waits, "From": day(q.From), "Sums": words(sumsText(lang, &q)),
+		"Waits": q.Waits, "From": day(q.From), "Sums": words(sumsText(lang, &q)), "Total": priced(q.Currency, *cmp.Or(q.Total, new(json.Number("0")))),
+		"Until": day(q.RefusableUntil),
 	}, items)
 }
 
@@ -45,10 +49,10 @@ var changeLetter = parse(text{
 		"{{if .Offer}}{{.Vendor}} offers {{.Site}} a license for {{.Product}} ({{.License}}) in place of one that you had, on other terms. " +
 			"It gives no seats and costs nothing until you accept it, or until {{.From}}." +
 			"{{else}}{{.Vendor}} has changed {{.Product}} ({{.License}}) for {{.Site}}. " +
-			"{{if .Waits}}The terms that wait apply from {{.From}}, or earlier if you accept them.{{else}}The change applies from {{.From}}.{{end}}{{end}}",
+			"{{if .Waits}}The scheduled terms apply from {{.From}}, or earlier if you accept them.{{else}}The change applies from {{.From}}.{{end}}{{end}}",
 		"{{.Sums}}",
 	},
-	item: "{{.Term}}{{if .Waits}} (waits){{end}}",
+	item: "{{.Term}}{{if .Waits}} (scheduled){{end}}",
 	link: "Review it",
 }, text{
 	subject: "{{.Vendor}} {{if .Offer}}bietet Ihnen eine Lizenz für {{.Product}} an{{else}}hat die Bedingungen für {{.Product}} geändert{{end}}",
@@ -56,10 +60,28 @@ var changeLetter = parse(text{
 		"{{if .Offer}}{{.Vendor}} bietet {{.Site}} anstelle einer bisherigen Lizenz eine für {{.Product}} ({{.License}}) zu anderen Bedingungen an. " +
 			"Sie gibt keine Plätze und kostet nichts, bis Sie sie annehmen, längstens aber bis zum {{.From}}." +
 			"{{else}}{{.Vendor}} hat {{.Product}} ({{.License}}) für {{.Site}} geändert. " +
-			"{{if .Waits}}Die ausstehenden Bedingungen gelten ab dem {{.From}} oder früher, wenn Sie sie annehmen.{{else}}Die Änderung gilt ab dem {{.From}}.{{end}}{{end}}",
+			"{{if .Waits}}Die geplanten Bedingungen gelten ab dem {{.From}} oder früher, wenn Sie sie annehmen.{{else}}Die Änderung gilt ab dem {{.From}}.{{end}}{{end}}",
 		"{{.Sums}}",
 	},
-	item: "{{.Term}}{{if .Waits}} (steht aus){{end}}",
+	item: "{{.Term}}{{if .Waits}} (geplant){{end}}",
+	link: "Prüfen",
+}, needsNone)
+
+var renewalLetter = parse(text{
+	subject: "{{.Product}} renews automatically on {{.From}}",
+	before: []string{
+		"The license for {{.Product}} ({{.License}}) that {{.Site}} has from {{.Vendor}} renews on {{.From}}. The commit fees of the new term come to {{.Total}}.",
+		"To keep it, do nothing. To let it end, refuse the renewal in the portal by {{.Until}}.",
+	},
+	item: "{{.Term}}",
+	link: "Review it",
+}, text{
+	subject: "{{.Product}} verlängert sich am {{.From}} automatisch",
+	before: []string{
+		"Die Lizenz für {{.Product}} ({{.License}}), die {{.Site}} von {{.Vendor}} hat, verlängert sich am {{.From}}. Die Grundgebühr der neuen Laufzeit beträgt {{.Total}}.",
+		"Wenn Sie sie behalten möchten, ist nichts zu tun. Soll sie enden, lehnen Sie die Verlängerung bis zum {{.Until}} im Portal ab.",
+	},
+	item: "{{.Term}}",
 	link: "Prüfen",
 }, needsNone)
 
@@ -150,6 +172,7 @@ func sumsText(lang core.Language, q *core.Quote) string {
 	}
 	sum("This month's commit fee is %s.", "Die Grundgebühr dieses Monats beträgt %s.", q.ThisMonth, q.ThisMonthBefore)
 	sum("The whole term comes to %s.", "Die ganze Laufzeit kostet %s.", q.Total, q.TotalBefore)
+	sum("The days before today cost %s.", "Die Tage vor heute kosten %s.", q.PastDays, q.PastDaysBefore)
 	sum("If you accept today, it comes to %s.", "Wenn Sie heute zustimmen, kostet sie %s.", q.TotalIfAccepted, nil)
 	sum("Of the difference, %s is for days that the vendor has billed itself, and is settled with it directly.",
 		"Von der Differenz entfallen %s auf Tage, die der Hersteller selbst abgerechnet hat, und werden direkt mit ihm verrechnet.", q.VendorBills, nil)

@@ -31,6 +31,13 @@ const (
 	germanLostText = `An {{if eq .Days 1}}einem{{else}}{{.Days}}{{end}} der letzten 7 Tage {{if eq .People 1}}wurde eine Person{{else}}wurden {{if gt .Days 1}}bis zu {{end}}{{.People}} Personen{{end}} abgewiesen`
 )
 
+const (
+	scheduledText = `{{if gt .Count 1}}{{.Count}} licenses change{{else if .Seats}}{{.Product}} changes to ` +
+		`{{if .Units}}{{some .Seats "unit" "units"}}{{else}}{{some .Seats "seat" "seats"}}{{end}} for {{.Amount}} a month{{else}}the terms of {{.Product}} change{{end}} on {{.Date}}`
+	germanScheduledText = `Am {{.Date}} {{if gt .Count 1}}ändern sich {{.Count}} Lizenzen{{else if .Seats}}ändert sich {{.Product}} auf ` +
+		`{{if .Units}}{{some .Seats "Einheit" "Einheiten"}}{{else}}{{some .Seats "Platz" "Plätze"}}{{end}} für {{.Amount}} im Monat{{else}}ändern sich die Bedingungen von {{.Product}}{{end}}`
+)
+
 // What expires, and why a license is unusable.
 const (
 	whatText = `{{if eq .What "key"}}The API key{{else if eq .What "client_ca"}}The client CA{{else if eq .What "revocation_list"}}The revocation list of` +
@@ -135,16 +142,23 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 		`{{.Vendor}}{{with .Domain}} ({{.}}){{end}} möchte Ihnen Lizenzen bereitstellen`,
 	), review, to("/settings?tab=vendors")},
 	core.TodayPriceRaised: {inBoth(
-		`{{.Vendor}} is raising the price or narrowing the terms of {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} on {{.Date}}`,
-		`{{.Vendor}} ändert zum {{.Date}} Preis oder Umfang von {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}}`,
+		`{{.Vendor}}: `+scheduledText, `{{.Vendor}}: `+germanScheduledText,
+	), viewLicense, toLicenses},
+	core.TodayTakenOver: {inBoth(
+		`{{.Product}} takes over from {{.Name}} on {{.Date}}. Check its seat rules, cap and named users`,
+		`{{.Product}} löst {{.Name}} am {{.Date}} ab. Prüfen Sie Platzregeln, Obergrenze und benannte Benutzer`,
+	), viewLicense, toLicense},
+	core.TodayContractRenews: {inBoth(
+		`{{if eq .Count 1}}{{.Product}} renews{{else}}{{.Count}} licenses from {{.Vendor}} renew{{end}} automatically, unless you refuse that by {{.Date}}`,
+		`{{if eq .Count 1}}{{.Product}} verlängert{{else}}{{.Count}} Lizenzen von {{.Vendor}} verlängern{{end}} sich automatisch, wenn Sie das nicht bis zum {{.Date}} ablehnen`,
 	), viewLicense, toLicenses},
 	core.TodayOfferWaits: {inBoth(
 		`{{.Vendor}} offers you {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} on other terms, from {{.Date}} unless you answer earlier`,
 		`{{.Vendor}} bietet Ihnen {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} zu anderen Bedingungen an, ohne Antwort ab dem {{.Date}}`,
 	), review, toOffers},
 	core.TodayRefusable: {inBoth(
-		`{{.Vendor}} has added or extended {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}}. If you didn't order that, refuse it by {{.Date}}`,
-		`{{.Vendor}} hat {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} hinzugefügt oder erweitert. Wenn Sie das nicht bestellt haben, lehnen Sie es bis zum {{.Date}} ab`,
+		`{{.Vendor}} has added or changed {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}}. If you didn't order that, refuse it by {{.Date}}`,
+		`{{.Vendor}} hat {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} hinzugefügt oder geändert. Wenn Sie das nicht bestellt haben, lehnen Sie es bis zum {{.Date}} ab`,
 	), viewLicense, toLicenses},
 	core.TodayContractEnds: {inBoth(
 		`{{if eq .Count 1}}{{.Product}} ends{{else}}{{.Count}} licenses from {{.Vendor}} end{{end}} on {{.Date}}, `+
@@ -191,6 +205,7 @@ var vendorLines = map[core.TodayKind]weeklyLine{
 		`{{.Customer}}: {{if eq .Count 1}}the contract for {{.Product}} renews{{else}}{{.Count}} contracts renew{{end}} automatically after {{.Date}}`,
 		`{{.Customer}}: {{if eq .Count 1}}Der Vertrag für {{.Product}} verlängert{{else}}{{.Count}} Verträge verlängern{{end}} sich nach dem {{.Date}} automatisch`,
 	), viewLicense, toLicenses},
+	core.TodayChangeScheduled: {inBoth(`{{.Customer}}: `+scheduledText, `{{.Customer}}: `+germanScheduledText), viewLicense, toLicenses},
 	core.TodayNotSignedUp: {inBoth(
 		`{{.Customer}} has not signed up yet: {{some .Count "license is" "licenses are"}} waiting`,
 		`{{.Customer}} hat sich noch nicht registriert: {{some .Count "Lizenz wartet" "Lizenzen warten"}}`,

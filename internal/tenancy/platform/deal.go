@@ -56,6 +56,9 @@ func store(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amends
 		if err != nil || len(d.Changes()) == 0 {
 			return d, shard.Written{}, err
 		}
+		if s.Format() < 5 {
+			d.ForFormat4()
+		}
 		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicensesChange, &directory.ChangeLicenses{Revision: product.Revision, Changes: d.Changes(), Amends: amends})
 		if !result.Stale() || ctx.Err() != nil {
 			return d, written, err
@@ -167,44 +170,37 @@ func undecided(ctx context.Context, s *shard.Shard, result *directory.LicenseRes
 func decideGeneration(ctx context.Context, s *shard.Shard, g *directory.GenerateLicense) (*deal.Draft, error) {
 	of := &directory.GetProduct{VendorID: g.VendorID, TenantID: g.TenantID, CRMAccount: g.CRMAccount, ProductID: g.ProductID}
 	d, product, err := draft(ctx, s, of, func(*deal.Draft) error { return nil })
-	if err == nil && d.OpensPool(g) {
-		d.Others, err = customersLicenses(ctx, s, g)
-	}
 	if err == nil {
 		g.Decision = &directory.Decision{Revision: product.Revision, Deal: d.Generate(g)}
 	}
 	return d, err
 }
 
-// customersLicenses returns the licenses that a generation's tenant has from its vendor.
-func customersLicenses(ctx context.Context, s *shard.Shard, g *directory.GenerateLicense) (all []directory.License, err error) {
-	c, err := customer(ctx, s, g.VendorID, g.CRMAccount)
-	if err != nil {
-		return nil, err
+// adviseOnTrial has a sale that overlaps a trial refused with the next step.
+func adviseOnTrial(d *deal.Draft, result *directory.LicenseResult, err error) error {
+	if d == nil || !shard.RefusedWith(err, core.AlreadyExists) {
+		return err
 	}
-	list := directory.ListLicenses{VendorID: g.VendorID, TenantID: cmp.Or(c.TenantID, g.TenantID), Limit: core.MaxListLimit}
-	for more := list.TenantID != ""; more; more = list.Cursor != "" {
-		page, _, err := shard.ReadDirectory(ctx, s, directory.QueryLicenses, &list, fromLeaders)
-		if err != nil {
-			return nil, err
-		}
-		all, list.Cursor = append(all, page.Items...), page.Next
+	if other := d.License(result.Other); other == nil || !deal.IsTrial(other) {
+		return err
 	}
-	return all, nil
+	result.Detail = core.WhyTrialOverlaps.Text()
+	return refusalOf(result)
 }
 
 // generate proposes a generation.
 func generate(ctx context.Context, s *shard.Shard, asked directory.GenerateLicense) (*directory.LicenseResult, shard.Written, error) {
 	for {
-		g := asked
+		g, d := asked, (*deal.Draft)(nil)
 		if decides(s) {
-			if _, err := decideGeneration(ctx, s, &g); err != nil {
+			var err error
+			if d, err = decideGeneration(ctx, s, &g); err != nil {
 				return &directory.LicenseResult{}, shard.Written{}, err
 			}
 		}
 		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseGenerate, &g)
 		if !result.Stale() || ctx.Err() != nil {
-			return result, written, err
+			return result, written, adviseOnTrial(d, result, err)
 		}
 	}
 }
@@ -224,6 +220,7 @@ func CheckGeneration(ctx context.Context, s *shard.Shard, asked directory.Genera
 		if result.Stale() && ctx.Err() == nil {
 			continue
 		}
+		err = adviseOnTrial(d, result, err)
 		checked := Changed{LicenseResult: *result}
 		if err == nil && d != nil && !result.Replayed {
 			l := g.License(d.Now)
@@ -268,7 +265,7 @@ func AmendLicense(ctx context.Context, s *shard.Shard, a directory.AmendLicense)
 		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseAmend, &a)
 		return undecided(ctx, s, result, written, err)
 	}
-	return change(ctx, s, &directory.GetProduct{VendorID: a.VendorID, ID: a.ID}, true, amendment(ctx, s, &a))
+	return change(ctx, s, &directory.GetProduct{VendorID: a.VendorID, ID: a.ID}, true, amendment(&a))
 }
 
 // QuoteAmendment returns the quote or the refusal that AmendLicense would give.
@@ -276,25 +273,12 @@ func QuoteAmendment(ctx context.Context, s *shard.Shard, a directory.AmendLicens
 	if err := addPaidAndAsked(ctx, s, &a); err != nil {
 		return nil, err
 	}
-	return quote(ctx, s, &directory.GetProduct{VendorID: a.VendorID, ID: a.ID}, true, amendment(ctx, s, &a))
+	return quote(ctx, s, &directory.GetProduct{VendorID: a.VendorID, ID: a.ID}, true, amendment(&a))
 }
 
 // amendment returns the decision of a vendor's amendment.
-func amendment(ctx context.Context, s *shard.Shard, a *directory.AmendLicense) decision {
-	return func(d *deal.Draft) error {
-		if l := d.License(a.ID); a.Fields&(license.AmendSeatTerms|license.AmendConstraint) != 0 && deal.IsNew(l, d.Now) {
-			today := license.PeriodAt(license.ByDay, d.Now)
-			ask := &license.GetSeries{LicenseID: l.ID, Grain: license.ByDay, From: today, To: today + 1}
-			use, err := shard.FromAccount(ctx, s.NewReader(fromLeaders), l.TenantID, license.QuerySeries, ask)
-			if err != nil {
-				return err
-			}
-			if len(use.Points) == 0 || use.Points[0].PeakInUse == 0 {
-				d.Unused = l.ID
-			}
-		}
-		return refusalOf(d.Amend(a))
-	}
+func amendment(a *directory.AmendLicense) decision {
+	return func(d *deal.Draft) error { return refusalOf(d.Amend(a)) }
 }
 
 // addPaidAndAsked completes a vendor's amendment with what the directory doesn't know: what is paid, and how
@@ -302,7 +286,7 @@ func amendment(ctx context.Context, s *shard.Shard, a *directory.AmendLicense) d
 func addPaidAndAsked(ctx context.Context, s *shard.Shard, a *directory.AmendLicense) (err error) {
 	corrects := int64(0)
 	if a.Fields&(license.AmendCommitFee|license.AmendCommitQty) != 0 {
-		corrects = a.FromMillis
+		corrects = cmp.Or(a.FromMillis, a.EffectiveMillis)
 	}
 	if a.Paid, err = invoicing.ReadPaid(ctx, s, a.VendorID, a.ID, corrects); err != nil || a.Fields&license.AmendCommitQty == 0 || s.Format() < 3 {
 		return err

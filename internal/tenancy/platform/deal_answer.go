@@ -3,8 +3,11 @@ package platform
 import (
 	"cmp"
 	"context"
+	"slices"
+	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
@@ -14,7 +17,7 @@ import (
 
 // The customer's side of a change of contract. The caller has made sure that a license is the customer's.
 
-// AcceptChange accepts an offer or a change that waits, see deal.Accept.
+// AcceptChange accepts a scheduled change or an offer, see deal.Accept.
 func AcceptChange(ctx context.Context, s *shard.Shard, a directory.AmendLicense, changeID string) (Changed, shard.Written, error) {
 	ctx, cancel := shard.WithDeadline(ctx)
 	defer cancel()
@@ -36,8 +39,25 @@ func RefuseItem(ctx context.Context, s *shard.Shard, id core.LicenseID, name str
 		_, err := refuse(ctx, s.NewReader(fromLeaders), d, id, name)
 		return err
 	})
-	changed.Replayed = !open
+	if changed.Replayed = !open; err == nil {
+		err = repriceRefused(ctx, s, &changed.License, s.Now().UnixMilli()-deal.Window)
+	}
 	return changed, written, err
+}
+
+// repriceRefused lets the overage since the first day of amendments that were refused at a time or later cost no more than
+// before them. After an error it can be repeated.
+func repriceRefused(ctx context.Context, s *shard.Shard, l *directory.License, since int64) error {
+	for _, item := range l.Deal.Items {
+		if item.RefusedMillis < since || !deal.Reprices(l, &item) {
+			continue
+		}
+		until := item.RefusedMillis + time.Minute.Milliseconds() // by when the tenant's group has the earlier price
+		if err := RepriceOverage(ctx, s, l, item.FromMillis, until, item.Before.OverageFeeMinor); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // refuse has a draft refuse an item, and reports whether a checkout has needed it.
@@ -69,8 +89,11 @@ func refuseUnneeded(ctx context.Context, s *shard.Shard, tenant core.TenantID, v
 				if err != nil {
 					return err
 				}
-				for j := range d.Before {
-					done[d.Before[j].ID] = true
+				for _, l := range d.After() {
+					done[l.ID] = true
+					if err := repriceRefused(ctx, s, &l, at); err != nil {
+						return err
+					}
 				}
 			}
 		}
@@ -83,7 +106,7 @@ func refuseUnneeded(ctx context.Context, s *shard.Shard, tenant core.TenantID, v
 // fee in proportion.
 func QuoteSeats(ctx context.Context, s *shard.Shard, id core.LicenseID, seats int64) (*core.Quote, error) {
 	return quote(ctx, s, &directory.GetProduct{ID: id}, true, func(d *deal.Draft) (err error) {
-		r := SeatRequest{License: *d.License(id)}
+		r := newSeatRequest(license.SeatRequest{}, d.License(id), d.Now)
 		fee, proportional := r.FeeFor(seats)
 		if !proportional {
 			fee = r.License.Terms.CommitFeeMinor
@@ -184,6 +207,10 @@ func openChange(ctx context.Context, r *shard.Reader, tenant core.TenantID, id c
 	open := &OpenChange{
 		LicenseID: id, VendorID: l.VendorID, VendorName: named.Vendor(), Product: cmp.Or(l.ProductName, string(l.ProductID)), AddOn: l.Terms.AddOn,
 		Offer: l.IsOffer(), Quote: invoicing.QuoteChange(licenses, licenses, id, now), Refusable: []Refusable{},
+	}
+	if len(items) > 0 && items[0].Kind == core.ItemLicense && !deal.Acceptable(l, now) { // it is still new, with its past days
+		others := slices.DeleteFunc(slices.Clone(licenses), func(o directory.License) bool { return o.ID == id })
+		open.Quote = invoicing.QuoteChange(others, licenses, id, now)
 	}
 	if accepted := deal.Accepted(licenses, id, now); accepted != nil {
 		open.Acceptable = &Acceptable{deal.ChangeID(l), invoicing.QuoteChange(licenses, accepted, id, now)}

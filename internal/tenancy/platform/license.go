@@ -66,9 +66,9 @@ func ProvisionLicense(ctx context.Context, s *shard.Shard, p directory.Provision
 	return finishLicense(ctx, s, result, written, err, &n, p.Notice)
 }
 
-// RepriceOverage gives what a license was charged since a time the overage price that it has now, where that is lower.
+// RepriceOverage gives what a license was charged between two times another overage price, where that is lower.
 // After an error it can be repeated.
-func RepriceOverage(ctx context.Context, s *shard.Shard, l *directory.License, fromMillis int64) error {
+func RepriceOverage(ctx context.Context, s *shard.Shard, l *directory.License, fromMillis, untilMillis, priceMinor int64) error {
 	if l.Synced == 0 {
 		return nil
 	}
@@ -80,9 +80,9 @@ func RepriceOverage(ctx context.Context, s *shard.Shard, l *directory.License, f
 			if err != nil {
 				return err
 			}
-			dearer := license.Reprice{VendorID: l.VendorID, LicenseID: l.ID, PriceMinor: l.Terms.OverageFeeMinor, Month: uint32(month)}
+			dearer := license.Reprice{VendorID: l.VendorID, LicenseID: l.ID, PriceMinor: priceMinor, Month: uint32(month)}
 			for i := range page.Items {
-				if o := &page.Items[i]; o.Adjusts == 0 && o.AtMillis >= fromMillis && o.PriceMinor > dearer.PriceMinor {
+				if o := &page.Items[i]; o.Adjusts == 0 && fromMillis <= o.AtMillis && o.AtMillis < untilMillis && o.PriceMinor > dearer.PriceMinor {
 					dearer.Sequences = append(dearer.Sequences, o.Sequence)
 				}
 			}

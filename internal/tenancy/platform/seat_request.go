@@ -22,6 +22,13 @@ type SeatRequest struct {
 	vendor  string // its name, for an answer
 }
 
+// newSeatRequest shows the license with the terms that apply at a time, since a request is granted from today.
+func newSeatRequest(r license.SeatRequest, l *directory.License, now int64) SeatRequest {
+	shown := SeatRequest{SeatRequest: r, License: *l}
+	shown.License.Terms = l.InForce(now)
+	return shown
+}
+
 // RequestSeats asks a license's vendor for another number of committed seats. A request that the vendor can't be
 // told of is withdrawn again, so that repeating the call tells it.
 func RequestSeats(ctx context.Context, s *shard.Shard, tenant core.TenantID, p *license.RequestSeats) (license.SeatRequest, shard.Written, error) {
@@ -86,7 +93,9 @@ func ReadSeatRequest(ctx context.Context, s *shard.Shard, vendor core.VendorID, 
 	case err != nil:
 		return r, fresh, err
 	}
-	return SeatRequest{found.Items[0], l.License, l.Vendor()}, fresh, nil
+	r = newSeatRequest(found.Items[0], &l.License, s.Now().UnixMilli())
+	r.vendor = l.Vendor()
+	return r, fresh, nil
 }
 
 // Amendment returns the amendment that gives the license so many committed seats for a fee. Its overage seats
@@ -138,7 +147,7 @@ func VendorSeatRequests(ctx context.Context, s *shard.Shard, vendor core.VendorI
 	slices.SortFunc(requests, func(a, b license.SeatRequest) int { return license.CompareRequests(&a, &b) })
 	for _, one := range requests[:min(len(requests), core.MaxSeatRequestsListed)] {
 		if l := licenses[one.LicenseID]; l != nil {
-			all = append(all, SeatRequest{SeatRequest: one, License: *l})
+			all = append(all, newSeatRequest(one, l, s.Now().UnixMilli()))
 		}
 	}
 	return all, r.Freshness(), nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
@@ -37,28 +38,67 @@ func (l *list) offer(it item, party string, lic *directory.License) {
 	l.count(it, party, -lic.CreatedMillis)
 }
 
-// addChanges adds the offers, and the licenses with a commit fee of which something can be refused. Those with which a
-// vendor came are no news.
+// figures returns an item with a contract's committed seats and monthly fee.
+func figures(it item, c *license.Contract) item {
+	it.Seats, it.Units, it.Amount, it.Currency = c.CommitQty, c.Seats.Weights != "", number(c.CommitFeeMinor, c.Currency), c.Currency
+	return it
+}
+
+// scheduled counts a license's scheduled change in the item of its party and day.
+func (l *list) scheduled(it item, party string, lic *directory.License) {
+	t, had := &lic.Terms, lic.InForce(l.now.UnixMilli())
+	it.LicenseID, it.Product, it.Date = lic.ID, productName(lic), timeAt(t.Former.UntilMillis).Format(time.DateOnly)
+	if t.CommitQty != had.CommitQty || t.CommitFeeMinor != had.CommitFeeMinor {
+		it = figures(it, t)
+	}
+	l.count(it, party, -t.Former.UntilMillis)
+}
+
+// addChanges adds offers, scheduled changes, announced renewals, and what can be refused.
 func (t *tenantList) addChanges(ctx context.Context) error {
 	if !t.may(core.ActViewCosts) {
 		return nil
 	}
 	now := t.now.UnixMilli()
 	return eachLicense(ctx, t.shard, t.reader, directory.ListLicenses{TenantID: t.id, OpenMillis: now - deal.Window}, func(l *directory.License) {
-		open := slices.DeleteFunc(deal.OpenItems(l, now), func(one directory.Item) bool {
-			free := one.Kind == core.ItemSeats && one.Before.CommitFeeMinor >= l.Terms.CommitFeeMinor
-			return free || one.Kind == core.ItemRenewal || one.Kind == core.ItemLicense && l.CreatedMillis <= t.linked[l.VendorID]
-		})
-		switch {
-		case !t.accepted[l.VendorID]:
-		case l.IsOffer():
-			t.offer(item{VendorID: l.VendorID}, string(l.VendorID), l)
-		case len(open) > 0 && l.Terms.CommitFeeMinor > 0:
-			until := deal.Deadline(l, &open[0], now)
-			t.count(item{
-				Kind: core.TodayRefusable, Severity: core.SeverityInfo, LicenseID: l.ID, Product: productName(l), VendorID: l.VendorID,
-				Date: timeAt(until - 1).Format(time.DateOnly),
-			}, string(l.VendorID), -until)
+		about, vendor := item{LicenseID: l.ID, Product: productName(l), VendorID: l.VendorID}, string(l.VendorID)
+		if l.IsOffer() && t.accepted[l.VendorID] {
+			t.offer(about, vendor, l)
+			return
+		}
+		if end := l.Terms.EndMillis; l.RenewsLong() && l.Deal.AnnouncedMillis == end && now < end {
+			t.ending(about, vendor, end, true)
+		}
+		if deal.Waits(l, now) && l.Synced > 0 {
+			t.scheduled(item{Kind: core.TodayPriceRaised, Severity: core.SeverityWarning, VendorID: l.VendorID}, vendor, l)
+		}
+		t.addRefusable(about, l)
+	})
+}
+
+// addRefusable adds a license with a commit fee of which something can be refused. A scheduled change has its own item, and the
+// licenses with which a vendor came are no news.
+func (t *tenantList) addRefusable(it item, l *directory.License) {
+	now := t.now.UnixMilli()
+	open := slices.DeleteFunc(deal.OpenItems(l, now), func(one directory.Item) bool {
+		if one.Kind == core.ItemLicense {
+			return l.CreatedMillis <= t.linked[l.VendorID]
+		}
+		return one.Kind == core.ItemRenewal || deal.Waits(l, now) && one.FromMillis == l.Terms.Former.UntilMillis
+	})
+	if terms := l.InForce(now); len(open) > 0 && terms.CommitFeeMinor > 0 && t.accepted[l.VendorID] {
+		until := deal.Deadline(l, &open[0], now)
+		it.Kind, it.Severity, it.Date = core.TodayRefusable, core.SeverityInfo, timeAt(until-1).Format(time.DateOnly)
+		t.count(figures(it, &terms), string(l.VendorID), -until)
+	}
+}
+
+// addScheduled adds the changes that the vendor has scheduled.
+func (v *vendorList) addScheduled(ctx context.Context) error {
+	now := v.now.UnixMilli()
+	return eachLicense(ctx, v.shard, v.reader, directory.ListLicenses{VendorID: v.id, OpenMillis: now}, func(l *directory.License) {
+		if deal.Waits(l, now) {
+			v.scheduled(item{Kind: core.TodayChangeScheduled, Severity: core.SeverityInfo, Customer: string(l.TenantID)}, string(l.TenantID), l)
 		}
 	})
 }

@@ -114,9 +114,10 @@ func (t *tenantList) addConcerns(ctx context.Context) error {
 			}
 			t.ending(ends, string(c.VendorID)+" "+ends.Cause, c.EndMillis, false)
 		}
-		if c.RaiseMillis != 0 && t.may(core.ActViewCosts) {
-			about.Kind, about.Severity, about.Date = core.TodayPriceRaised, core.SeverityWarning, timeAt(c.RaiseMillis).Format(time.DateOnly)
-			t.count(about, string(c.VendorID), -c.RaiseMillis)
+		if c.TakesOver != "" && t.may(core.ActManageSettings) {
+			about.Kind, about.Severity, about.Name = core.TodayTakenOver, core.SeverityWarning, c.TakesOver
+			about.Date = timeAt(c.TakeOverMillis).Format(time.DateOnly)
+			t.add(about, -c.TakeOverMillis)
 		}
 	}
 	for i := 0; i < len(found.Caps) && t.may(core.ActViewCosts); i++ {

@@ -1,0 +1,173 @@
+package deal
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// How a sale or an amendment becomes an item that the customer can refuse.
+
+// noteSale makes a license that hasn't reached its customer one item.
+func (d *Draft) noteSale(l *directory.License) {
+	l.Deal.OwnPrice, l.Deal.Items = true, nil
+	d.note(l, directory.Item{Kind: core.ItemLicense, FromMillis: l.Terms.StartMillis})
+}
+
+// noteAmendment notes an amendment that applies from a day if it costs more, gives less or ends later, and forgets the
+// items of which it leaves nothing.
+func (d *Draft) noteAmendment(was, next *directory.License, c *directory.AmendLicense, from int64) {
+	item := directory.Item{FromMillis: from, BoundMillis: was.Deal.BoundMillis, TermMonths: was.TermMonths, TermDays: was.TermDays}
+	worse := d.itemTerms(was, next, c, &item)
+	item.Before = item.Before.Amended(dateFields, &was.Terms)
+	if begins := d.addedTime(was, next); begins != 0 {
+		if item.Fields == 0 || begins < from {
+			item.FromMillis = begins
+		}
+		item.Fields, worse = item.Fields|dateFields, true
+	}
+	if worse || next.Terms.StartMillis != was.Terms.StartMillis {
+		d.note(next, d.joined(was, next, item))
+	}
+	d.dropSpent(next)
+}
+
+// itemTerms completes an item with the terms, other than dates, that an amendment changes. It reports whether they are worse
+// than what the customer had or has asked for.
+func (d *Draft) itemTerms(was, next *directory.License, c *directory.AmendLicense, item *directory.Item) (worse bool) {
+	morning, had, gets, today := d.morning(was), d.inForce(was), d.inForce(next), d.today(next)
+	next.Deal.Morning, next.Deal.MorningMillis = &morning, midnight(d.Now)
+	item.Before, item.Fields = morning, differences(&had, &gets)
+	known := morning
+	switch {
+	case item.FromMillis < today && !slices.Equal(was.Prices, next.Prices):
+		item.Fields, next.Deal.Morning = item.Fields|seatsAndFee, nil
+	case item.FromMillis > today:
+		item.Before, known, gets = had, had, next.Terms
+		if item.FromMillis == was.Terms.Former.UntilMillis { // it joins
+			known = was.Terms
+		}
+		if differences(&known, &gets) != 0 {
+			item.Fields = differences(&had, &gets)
+		}
+	}
+	if item.Fields &^= license.AmendAttributes; item.Fields&seatsAndFee != 0 { // seats and their price go together
+		item.Fields |= seatsAndFee | license.AmendNamedUsers
+	}
+	gets = known.Amended(item.Fields, &gets)
+	known, requested := request(known, &gets, c)
+	if requested {
+		next.Deal.Morning = nil
+	}
+	return isWorse(&known, &gets) || dearerDays(next.Prices, was.Prices, item.FromMillis, today)
+}
+
+// addedTime returns the first day that an amendment adds to a contract, or 0. Where the contract is left without an end, it
+// also records the term that still binds the customer.
+func (d *Draft) addedTime(was, next *directory.License) (begins int64) {
+	from, to := &was.Terms, &next.Terms
+	agreed := *was
+	if open := OpenItems(was, d.Now); to.EndMillis == 0 {
+		if at := slices.IndexFunc(open, func(o directory.Item) bool { return o.Kind == core.ItemEnd }); at >= 0 {
+			agreed.Terms.EndMillis, agreed.Deal.BoundMillis = open[at].Before.EndMillis, open[at].BoundMillis
+		}
+	}
+	bound := agreed.BoundUntil(d.Now)
+	begins = cmp.Or(from.EndMillis, bound)
+	later := endsLater(from, to) && (to.EndMillis == 0 || to.EndMillis > begins)
+	switch {
+	case to.EndMillis == 0 && (later || to.Cycle != from.Cycle):
+		next.Deal.BoundMillis = bound
+	case later: // silence accepts it
+		next.Deal.BoundMillis = 0
+	}
+	// A renewal that is turned on shortly before it begins, or after it was refused, counts as a later end.
+	refused := slices.ContainsFunc(was.Deal.Items, func(o directory.Item) bool { return o.RefusedMillis != 0 && o.FromMillis == begins })
+	sudden := to.AutoRenew && !from.AutoRenew && (refused || begins-d.Now < Notice)
+	if !later && !sudden {
+		return 0
+	}
+	return begins
+}
+
+// joined returns an amendment's item together with the open ones whose first day it covers, and takes those out. Among them may
+// be the license itself.
+func (d *Draft) joined(was, next *directory.License, item directory.Item) directory.Item {
+	first, today := item.FromMillis, d.today(next)
+	_, isNew := OpenItem(was, string(core.ItemLicense), d.Now)
+	wholeLicense := isNew && first == next.Terms.StartMillis || next.Terms.StartMillis != was.Terms.StartMillis
+	moves := first > today && first == next.Terms.Former.UntilMillis
+	past := was.Prices
+	for _, o := range slices.Backward(OpenItems(was, d.Now)) {
+		covered := first <= o.FromMillis && o.FromMillis <= max(first, today) || moves && o.FromMillis == was.Terms.Former.UntilMillis
+		if !isAmendment(&o) || !covered {
+			continue
+		}
+		fields := fieldsOf(was, &o)
+		item.Before, item.Fields = item.Before.Amended(fields, &o.Before), item.Fields|fields
+		if fields&dateFields != 0 {
+			item.FromMillis = min(item.FromMillis, cmp.Or(o.Before.EndMillis, o.FromMillis))
+			item.BoundMillis, item.TermMonths, item.TermDays = o.BoundMillis, o.TermMonths, o.TermDays
+		}
+		if o.Prices != nil {
+			past = replaced(past, o.FromMillis, midnight(o.NotedMillis), o.Prices)
+		}
+		dropItems(next, func(other *directory.Item) bool { return Name(other) == Name(&o) })
+	}
+	switch {
+	case wholeLicense:
+		item = directory.Item{Kind: core.ItemLicense, FromMillis: next.Terms.StartMillis}
+	case item.Fields&dateFields != 0:
+		item.Kind = core.ItemEnd
+	case item.Fields&seatsAndFee != 0 && (item.Before.CommitQty != next.Terms.CommitQty || item.Before.Total != next.Terms.Total):
+		item.Kind = core.ItemSeats
+	default:
+		item.Kind = core.ItemPrice
+	}
+	if item.FromMillis < today {
+		item.Prices = pricesIn(past, item.FromMillis, today)
+	}
+	return item
+}
+
+// dropSpent forgets the amendments whose refusal would no longer change anything for the better.
+func (d *Draft) dropSpent(l *directory.License) {
+	kept := d.inForce(l)
+	dropItems(l, func(item *directory.Item) bool {
+		if !isAmendment(item) {
+			return false
+		}
+		had, fields := &item.Before, fieldsOf(l, item)
+		worse := func(gets *license.Contract) bool { return isWorse(had, new(had.Amended(fields, gets))) }
+		longer := fields&dateFields != 0 && (endsLater(had, &l.Terms) || l.Terms.AutoRenew && !had.AutoRenew)
+		pastDearer := fields&seatsAndFee != 0 && dearerDays(l.Prices, pricesWithout(item), item.FromMillis, d.today(l))
+		return !longer && !pastDearer && !worse(&kept) && !worse(&l.Terms)
+	})
+}
+
+// keptRefusals is how many refused items a license keeps for its vendor to see.
+const keptRefusals = 10
+
+// note adds an item in place of one with the same name, and forgets those that are long over.
+func (d *Draft) note(l *directory.License, item directory.Item) {
+	dropItems(l, func(o *directory.Item) bool { return Name(o) == Name(&item) || Deadline(l, o, d.Now) <= d.Now })
+	refused := 0
+	for i, o := range slices.Backward(l.Deal.Items) {
+		if o.RefusedMillis != 0 {
+			refused++
+		}
+		if o.RefusedMillis != 0 && refused > keptRefusals {
+			l.Deal.Items = slices.Delete(l.Deal.Items, i, i+1)
+		}
+	}
+	item.NotedMillis, item.Before.Seats.Attributes = d.Now, ""
+	l.Deal.Items = append(l.Deal.Items, item)
+}
+
+// dropItems removes some of the items that are not refused.
+func dropItems(l *directory.License, drop func(*directory.Item) bool) {
+	l.Deal.Items = slices.DeleteFunc(slices.Clone(l.Deal.Items), func(item directory.Item) bool { return item.RefusedMillis == 0 && drop(&item) })
+}
