@@ -102,7 +102,7 @@ func (s *state) revokeAll(licenses []*License) bool {
 			return false
 		}
 		if s.hasDeals() {
-			s.changeLicense(l, func() { l.Leave(s.meta.ClockMillis, s.meta.ClockMillis) })
+			s.changeLicense(l, func() { l.Leave(s.meta.ClockMillis, s.meta.ClockMillis, s.out.Format()) })
 		}
 		s.setLicenseStatus(&SetLicenseStatus{VendorID: l.VendorID, ID: l.ID, Status: core.LicenseRevoked})
 	}

@@ -3,6 +3,7 @@ package directory
 import (
 	"cmp"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -67,7 +68,7 @@ func (l *License) BoundUntil(at int64) int64 {
 
 // Leave records what a tenant owes that ends its access at atMillis, as it asked to at askedMillis: the rest of the
 // term that ran then, at no higher fee than it has agreed to. It does not revoke the license.
-func (l *License) Leave(askedMillis, atMillis int64) {
+func (l *License) Leave(askedMillis, atMillis int64, f fsm.Format) {
 	t := &l.Terms
 	if askedMillis == 0 || l.Synced == 0 || l.over() || t.StartMillis > askedMillis || l.Deal.RenewedMillis > askedMillis {
 		return
@@ -77,6 +78,7 @@ func (l *License) Leave(askedMillis, atMillis int64) {
 		return
 	}
 	l.Deal.OwedMillis, l.Deal.HeldMillis = until, max(l.Deal.HeldMillis, until)
+	scheduled := l.Prices[len(l.Prices)-1]
 	l.Prices = l.Prices[:priceIndex(l.Prices, atMillis)+1]
 	*t = l.Granted()
 	t.Terms = t.Former.At(atMillis, t.Terms)
@@ -85,6 +87,9 @@ func (l *License) Leave(askedMillis, atMillis int64) {
 	if most := max(agreed.CommitFeeMinor, agreed.FeeFor(t.CommitQty)); l.Deal.RaisedMillis != 0 && t.CommitFeeMinor > most {
 		t.CommitFeeMinor = most
 		l.SetPrice(midnightOf(atMillis)+millisPerDay, PriceOf(&t.Terms))
+	}
+	if f >= 5 && scheduled.FromMillis > atMillis && scheduled.CommitFeeMinor < t.CommitFeeMinor { // a cut still comes
+		l.SetPrice(scheduled.FromMillis, scheduled)
 	}
 }
 

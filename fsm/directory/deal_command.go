@@ -126,4 +126,6 @@ type Item struct {
 	Fields license.AmendFields `since:"5"`
 	// Prices are those that its days before NotedMillis had until then; nil: it has no such days.
 	Prices []Price `since:"5"`
+	// FirstNotedMillis is the NotedMillis of the earliest amendment that has become part of it; 0: none has.
+	FirstNotedMillis int64 `since:"5"`
 }

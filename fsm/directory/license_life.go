@@ -94,7 +94,7 @@ func (s *state) endLicensesOf(id core.TenantID, atMillis int64) bool {
 		ended++
 		s.changeLicense(l, func() {
 			if !l.over() {
-				l.Leave(s.lives.byID[id].LeftMillis, atMillis)
+				l.Leave(s.lives.byID[id].LeftMillis, atMillis, s.out.Format())
 				l.Status, l.RevokedMillis = core.LicenseRevoked, atMillis
 				s.events.queueAbout(core.EventLicenseRevoked, l)
 			}

@@ -57,7 +57,7 @@ func (d *Draft) amended(was *directory.License, c directory.AmendLicense) (*dire
 	}
 	next.Terms = withTerms(was.Terms, c.Fields, &c.Terms)
 	t, from := &next.Terms, max(d.dayOf(was, &next.Terms, &c), next.Terms.StartMillis)
-	kept, until := had, from
+	kept, until := d.untilThen(was, &c), from
 	if from <= d.today(&next) {
 		kept, until = withTerms(had, c.Fields, &c.Terms), was.Terms.Former.UntilMillis
 	}

@@ -165,8 +165,8 @@ func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedUntil i
 	if fields&seatsAndFee != 0 {
 		mailed := max(item.FromMillis, midnight(max(item.NotedMillis, l.ProvisionedMillis)))
 		l.Prices = replaced(l.Prices, item.FromMillis, mailed, pricesWithout(item))
-		if item.Prices != nil {
-			l.Prices = replaced(l.Prices, item.FromMillis, min(mailed, owedUntil), cheaper(item.Prices, was.Prices))
+		if first := midnight(item.FirstNotedMillis); first != 0 && item.Prices != nil {
+			l.Prices = replaced(l.Prices, max(item.FromMillis, first), min(mailed, owedUntil), cheaper(item.Prices, was.Prices))
 		}
 		l.Prices = replaced(l.Prices, mailed, owedUntil, was.Prices)
 		unbind(l, had)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -30,9 +31,16 @@ func asked(seats int64) func(*directory.AmendLicense) {
 	return func(c *directory.AmendLicense) { c.Asked, c.AskedQty = true, seats }
 }
 
+func from(day string) func(*directory.AmendLicense) {
+	return func(c *directory.AmendLicense) { c.EffectiveMillis = at(day) }
+}
+
+func until(first string) func(*directory.AmendLicense) {
+	return func(c *directory.AmendLicense) { c.Fields, c.Terms.EndMillis = c.Fields|license.AmendEnd, at(first) }
+}
+
 func fromJanuary(c *directory.AmendLicense) { c.FromMillis = at("01-01") }
 func addOn(c *license.Contract)             { c.AddOn = true }
-func dollars(c *license.Contract)           { c.Currency = "USD" }
 func renews(c *license.Contract)            { c.AutoRenew = true }
 func free(c *license.Contract)              { c.CommitFeeMinor, c.OverageFeeMinor = 0, 0 }
 func nextYear(c *license.Contract)          { c.EndMillis = at("2029-01-01") }
@@ -41,59 +49,96 @@ func endless(c *license.Contract) { c.EndMillis = 0 }
 
 const sold = "01-01 5 for 1000"
 
-func TestChangeAppliesWholeOrWaitsWhole(t *testing.T) {
+func TestWhenAChangeApplies(t *testing.T) {
+	const raised = sold + ", 03-01 5 for 2000, price-2027-03-01?"
 	stories{
-		"more seats":               {func(y *story) { y.prepaid().price(50, 10000) }, sold + ", 02-10 50 for 10000, seats-2027-02-10?"},
-		"at a higher price":        {func(y *story) { y.prepaid().price(50, 10001) }, sold + ", 2028-01-01 50 for 10001, seats-2028-01-01?"},
-		"and accepted":             {func(y *story) { y.prepaid().price(50, 12000); y.on("02-12"); y.accept(0) }, sold + ", 02-12 50 for 12000"},
-		"a raise":                  {func(y *story) { y.price(5, 2000) }, sold + ", 03-01 5 for 2000"},
-		"once it applies":          {func(y *story) { y.price(9, 9000); y.on("03-01") }, sold + ", 03-01 9 for 9000, seats-2027-03-01?"},
-		"invoiced days":            {func(y *story) { y.paid.BilledMillis = at("07-01"); y.price(5, 2000) }, sold + ", 07-01 5 for 2000"},
-		"days billed elsewhere":    {func(y *story) { y.license().Terms.BilledMillis = at("09-10"); y.price(5, 2000) }, sold + ", 09-10 5 for 2000"},
-		"days that were paid":      {func(y *story) { y.prepaid().price(5, 900); y.on("02-11"); y.paid.InAdvance = false; y.price(5, 2000) }, sold + ", 02-10 5 for 900, 2028-01-01 5 for 2000"},
-		"fewer seats":              {func(y *story) { y.price(2, 400) }, sold + ", 03-01 2 for 400"},
-		"no seats and no fee":      {func(y *story) { y.prepaid().price(0, 0) }, sold + ", 2028-01-01 0 for 0"},
-		"a cut":                    {func(y *story) { y.price(5, 500) }, sold + ", 02-10 5 for 500"},
+		"a cut":                  {func(y *story) { y.price(5, 500) }, sold + ", 02-10 5 for 500"},
+		"more seats for nothing": {func(y *story) { y.price(6, 1000) }, sold + ", 02-10 6 for 1000"},
+		"more seats":             {func(y *story) { y.yearly().price(50, 10000) }, sold + ", 02-10 50 for 10000, seats-2027-02-10?"},
+		"each dearer":            {func(y *story) { y.yearly().price(50, 10001) }, sold + ", 02-10 50 for 10001, seats-2027-02-10?"},
+		"a raise":                {func(y *story) { y.price(5, 2000) }, raised},
+		"once it applies":        {func(y *story) { y.price(5, 2000); y.on("03-31") }, raised},
+		"silence accepts":        {func(y *story) { y.price(5, 2000); y.on("04-01") }, sold + ", 03-01 5 for 2000"},
+		"accepted early":         {func(y *story) { y.price(5, 2000); y.on("02-12"); y.accept(0) }, sold + ", 02-12 5 for 2000"},
+		"a yearly cycle":         {func(y *story) { y.yearly().price(0, 0) }, sold + ", 2028-01-01 0 for 0, seats-2028-01-01?"},
+		"days billed elsewhere":  {func(y *story) { y.license().Terms.BilledMillis = at("09-10"); y.price(5, 2000) }, sold + ", 09-10 5 for 2000, price-2027-09-10?"},
+		"a longer term":          {func(y *story) { y.price(9, 9000, until("2029-01-01")) }, sold + ", 2028-01-01 9 for 9000, end-2028-01-01?"},
+		"in two requests":        {func(y *story) { y.end("2029-01-01"); y.price(5, 1100) }, sold + ", 2028-01-01 5 for 1100, end-2028-01-01?"},
+		"with a discount":        {func(y *story) { y.price(5, 900, until("2029-01-01")) }, sold + ", 02-10 5 for 900, end-2027-02-10?"},
+		"before it begins":       {func(y *story) { y.sell("2028-01-01", 5, 1000, nextYear); y.on("03-20"); y.price(4, 9000) }, "2028-01-01 4 for 9000, license?"},
+		"delivered today":        {func(y *story) { y.revoke(false); y.sell("02-01", 5, 1000); y.price(4, 9000) }, "02-01 5 for 1000, 02-10 4 for 9000, license?, seats-2027-02-10?"},
+
+		"a future day":     {func(y *story) { y.price(5, 500, from("06-01")) }, sold + ", 06-01 5 for 500"},
+		"today":            {func(y *story) { y.price(2, 400, from("02-10")) }, sold + ", 02-10 2 for 400, seats-2027-02-10?"},
+		"a past day":       {func(y *story) { y.price(5, 9000, from("01-20")) }, sold + ", 01-20 5 for 9000, price-2027-01-20?"},
+		"before the start": {func(y *story) { y.price(5, 500, from("2026-01-01")) }, "01-01 5 for 500"},
+		"a correction":     {func(y *story) { y.price(50, 10000, fromJanuary) }, "01-01 50 for 10000, seats-2027-01-01?"},
+
 		"a slip put right":         {func(y *story) { y.price(5, 50); y.price(5, 1000) }, sold},
-		"a slip and a raise":       {func(y *story) { y.price(5, 200); y.price(5, 2000) }, sold + ", 03-01 5 for 2000"},
+		"a slip and a raise":       {func(y *story) { y.price(5, 200); y.price(5, 2000) }, raised},
+		"a discount, then a raise": {func(y *story) { y.price(5, 900); y.price(5, 2000, from("07-01")) }, sold + ", 02-10 5 for 900, 07-01 5 for 2000, price-2027-07-01?"},
 		"seats taken back at once": {func(y *story) { y.price(50, 10000); y.price(5, 1000) }, sold},
-		"and on the next day":      {func(y *story) { y.price(5, 50); y.on("02-11"); y.price(5, 1000) }, sold + ", 02-10 5 for 50, 03-01 5 for 1000"},
-		"a later change joins":     {func(y *story) { y.price(5, 2000); y.on("02-12"); y.price(10, 4000) }, sold + ", 03-01 10 for 4000, seats-2027-03-01?"},
-		"or withdraws it":          {func(y *story) { y.price(9, 9000); y.on("02-12"); y.price(5, 1000) }, sold},
-		"seats, and then a raise":  {func(y *story) { y.price(10, 2000); y.price(10, 3000) }, sold + ", 02-10 10 for 2000, 03-01 10 for 3000, seats-2027-02-10?"},
-		"seats asked for":          {func(y *story) { y.prepaid().price(10, 2000, asked(10)) }, sold + ", 02-10 10 for 2000"},
-		"fewer asked for":          {func(y *story) { y.prepaid().price(2, 400, asked(2)) }, sold + ", 02-10 2 for 400"},
-		"fewer, and each dearer":   {func(y *story) { y.price(2, 1000, asked(2)) }, sold + ", 03-01 2 for 1000"},
-		"more than asked for":      {func(y *story) { y.price(20, 4000, asked(10)) }, sold + ", 02-10 20 for 4000, seats-2027-02-10?"},
-		"dearer than asked for":    {func(y *story) { y.price(10, 9000, asked(10)) }, sold + ", 03-01 10 for 9000, seats-2027-03-01?"},
-		"corrected downwards":      {func(y *story) { y.price(5, 500, fromJanuary) }, "01-01 5 for 500"},
-		"corrected upwards":        {func(y *story) { y.price(5, 9000, fromJanuary) }, sold + ", 03-01 5 for 9000"},
-		"and accepted so":          {func(y *story) { y.price(5, 9000, fromJanuary); y.accept(at("01-01")) }, "01-01 5 for 9000"},
-		"past seats are not sold":  {func(y *story) { y.price(50, 10000, fromJanuary) }, sold + ", 03-01 50 for 10000, seats-2027-03-01?"},
+		"and from their first day": {func(y *story) { y.price(50, 10000); y.on("02-20"); y.price(5, 1000, from("02-10")) }, sold},
+		"their price put right":    {func(y *story) { y.price(10, 2000); y.price(10, 3000) }, sold + ", 02-10 10 for 3000, seats-2027-02-10?"},
+
+		"a later change joins":      {func(y *story) { y.price(5, 9000); y.on("02-12"); y.price(5, 2000) }, raised},
+		"or withdraws it":           {func(y *story) { y.price(4, 9000); y.on("02-12"); y.price(5, 1000) }, sold},
+		"or moves it":               {func(y *story) { y.price(5, 2000); y.price(5, 3000, from("07-01")) }, sold + ", 07-01 5 for 3000, price-2027-07-01?"},
+		"or adds seats":             {func(y *story) { y.price(5, 2000); y.on("02-12"); y.price(10, 4000) }, sold + ", 02-12 10 for 4000, seats-2027-02-12?"},
+		"a day alone":               {func(y *story) { y.price(5, 2000); y.do(y.amendment(0, from("02-01"))) }, sold + ", 02-01 5 for 2000, price-2027-02-01?"},
+		"scheduled seats put right": {func(y *story) { y.price(100, 20000, from("07-01")); y.price(10, 2000) }, sold + ", 07-01 10 for 2000, seats-2027-07-01?"},
+
+		"seats asked for":        {func(y *story) { y.yearly().price(10, 2000, asked(10)) }, sold + ", 02-10 10 for 2000"},
+		"fewer asked for":        {func(y *story) { y.yearly().price(2, 400, asked(2)) }, sold + ", 02-10 2 for 400"},
+		"fewer, and each dearer": {func(y *story) { y.price(2, 1000, asked(2)) }, sold + ", 02-10 2 for 1000, seats-2027-02-10?"},
+		"more than asked for":    {func(y *story) { y.price(20, 4000, asked(10)) }, sold + ", 02-10 20 for 4000, seats-2027-02-10?"},
+		"dearer than asked for":  {func(y *story) { y.price(10, 9000, asked(10)) }, sold + ", 02-10 10 for 9000, seats-2027-02-10?"},
 		"free only for a while": {func(y *story) {
 			y.amend(license.AmendCommitFee|license.AmendOverageFee, free)
 			y.on("02-11")
 			y.price(5, 9000)
-		}, sold + ", 02-10 5 for 0, 03-01 5 for 9000"},
-		"a renewal in this month": {func(y *story) {
-			y.license().Terms.EndMillis = at("02-15")
-			renews(&y.license().Terms)
-			y.price(5, 2000)
-		}, sold + ", 03-01 5 for 2000, renewal?"},
-		"before it begins": {func(y *story) { y.sell("2028-01-01", 5, 1000, nextYear); y.price(4, 9000) }, "2028-01-01 4 for 9000, license?"},
+		}, sold + ", 02-10 5 for 0, 03-01 5 for 9000, price-2027-03-01?"},
 	}.check(t)
 	stories{
-		"a first price":                   {func(y *story) { y.price(5, 1000) }, "01-01 5 for 0, 02-10 5 for 1000, price-2027-02-10?"},
+		"a first price":                   {func(y *story) { y.price(3, 1000) }, "01-01 5 for 0, 02-10 3 for 1000, seats-2027-02-10?"},
 		"from the first day":              {func(y *story) { y.price(5, 1000, fromJanuary) }, sold + ", price-2027-01-01?"},
 		"put right":                       {func(y *story) { y.price(5, 100); y.price(5, 1000) }, "01-01 5 for 0, 02-10 5 for 1000, price-2027-02-10?"},
-		"refused":                         {func(y *story) { y.price(9, 1000); y.refuse("price-2027-02-10", false) }, "01-01 5 for 0"},
-		"refused after use":               {func(y *story) { y.price(5, 1000, fromJanuary); y.on("02-12"); y.refuse("price-2027-01-01", true) }, "01-01 5 for 0, 02-10 5 for 1000, 02-13 5 for 0"},
+		"refused":                         {func(y *story) { y.price(9, 1000); y.refuse("seats-2027-02-10", false) }, "01-01 5 for 0"},
+		"refused after use":               {func(y *story) { y.price(9, 1000, fromJanuary); y.on("02-12"); y.refuse("seats-2027-01-01", true) }, "01-01 5 for 0, 02-10 9 for 1000, 02-13 5 for 0"},
 		"withdrawn, but not for the past": {func(y *story) { y.price(5, 1000, fromJanuary); y.on("02-11"); y.price(5, 0) }, sold + ", 02-11 5 for 0, price-2027-01-01?"},
-		"a trial that is sold":            {func(y *story) { y.revoke(false); y.sell("02-10", 5, 1000) }, "02-10 5 for 1000, license?"},
 	}.check(t, free)
 }
 
-func TestWhichTermsWait(t *testing.T) {
+func TestChangeBesideAScheduledOne(t *testing.T) {
+	y := tell(t, func(c *license.Contract) { c.Seats.Share = core.ShareUser }).yearly()
+	y.amend(license.AmendShare, func(c *license.Contract) { c.Seats.Share = core.ShareNone })
+	y.price(10, 2000)
+	require.Equal(t, sold+", 02-10 10 for 2000, seats-2027-02-10?, price-2028-01-01?", y.shown())
+	for _, item := range []string{"seats-2027-02-10", "price-2028-01-01"} {
+		require.Equal(t, core.ShareUser, y.license().InForce(y.now).Seats.Share)
+		require.Equal(t, core.ShareNone, y.license().Terms.Seats.Share)
+		y.refuse(item, false)
+	}
+	require.Equal(t, sold, y.shown())
+	require.Equal(t, core.ShareUser, y.license().Terms.Seats.Share)
+	require.False(t, Waits(y.license(), y.now))
+}
+
+func TestDayAfterTheEndIsRefused(t *testing.T) {
+	y := tell(t)
+	_, refusal := y.try(y.amendment(license.AmendCommitFee, from("2028-01-02")))
+	require.Equal(t, invalid(core.WhyAfterEnd.In("effective_date")), refusal)
+}
+
+func TestFirstPriceSetsTheLengthOfRenewals(t *testing.T) {
+	for end, months := range map[string]int64{"2028-01-01": 12, "2028-02-10": 12, "2028-02-15": 12, "05-10": 3, "04-01": 3} {
+		y := tell(t, free, func(c *license.Contract) { c.EndMillis = at("02-15") })
+		y.price(5, 1000, until(end))
+		require.Equal(t, months, y.license().TermMonths, end)
+	}
+}
+
+func TestWhichTermsAreWorse(t *testing.T) {
 	base := func(c *license.Contract) {
 		c.Constraint = ">=8.0.0, <=2027"
 		c.Seats = license.SeatTerms{Share: core.ShareUser, LingerSeconds: 60, BorrowDays: 7, NamedUsers: 9, NamedChangeDays: 30, Weights: "fem 10 \n"}
@@ -124,6 +169,10 @@ func TestWhichTermsWait(t *testing.T) {
 			had.EndMillis = at("12-01")
 			require.Equal(t, had, y.license().InForce(y.now), "the lower fee waits too, and the date does not")
 			require.EqualValues(t, 1, y.license().InForce(at("03-01")).CommitFeeMinor)
+
+			y.on("03-20")
+			y.refuse(Name(&y.license().Deal.Items[0]), false)
+			require.Equal(t, had, y.license().Terms, "a refusal brings all back, except for the earlier end")
 		})
 	}
 }
@@ -136,51 +185,6 @@ func TestCovers(t *testing.T) {
 		require.True(t, covers(wide, narrow), "%q has %q", wide, narrow)
 		require.False(t, covers(narrow, wide), "%q lacks some of %q", narrow, wide)
 	}
-}
-
-func TestLicenseHasItsOwnPrice(t *testing.T) {
-	replace := func(y *story, seats, fee int64, terms ...func(*license.Contract)) {
-		y.revoke(false)
-		y.sell("02-10", seats, fee, terms...)
-	}
-	stories{
-		"as good":              {func(y *story) { replace(y.prepaid(), 50, 10000) }, "02-10 50 for 10000, license?"},
-		"dearer":               {func(y *story) { replace(y, 5, 2000) }, "02-10 5 for 2000, offer until 03-01, license?"},
-		"smaller":              {func(y *story) { replace(y.prepaid(), 4, 800) }, "02-10 4 for 800, offer until 2028-01-01, license?"},
-		"accepted":             {func(y *story) { replace(y, 5, 2000); y.accept(0) }, "02-10 5 for 2000"},
-		"not accepted":         {func(y *story) { replace(y, 5, 2000); y.on("03-31") }, "02-10 5 for 2000, license?"},
-		"made better":          {func(y *story) { replace(y, 5, 2000); y.price(5, 1000) }, "02-10 5 for 1000, license?"},
-		"another currency":     {func(y *story) { replace(y, 5, 1, dollars) }, "02-10 5 for 1, offer until 03-01, license?"},
-		"an add-on, alone":     {func(y *story) { replace(y, 5, 2000, addOn) }, "02-10 5 for 2000, offer until 03-01, license?"},
-		"an add-on beside it":  {func(y *story) { y.sell("02-10", 1, 2000, addOn) }, "02-10 1 for 2000, license?"},
-		"after an earlier end": {func(y *story) { y.end("02-11"); y.sell("02-11", 5, 10000) }, "02-11 5 for 10000, offer until 03-01, license?"},
-		"after the paid days":  {func(y *story) { y.prepaid().price(6, 1200); y.sell("2028-01-01", 5, 9000, nextYear) }, "2028-01-01 5 for 9000, license?"},
-		"in two steps":         {func(y *story) { replace(y.prepaid(), 5, 1000); y.price(5, 9000) }, "02-10 5 for 1000, 2028-01-01 5 for 9000, license?"},
-		"and accepted": {func(y *story) {
-			y.revoke(true)
-			y.sell("01-01", 5, 1000, dollars)
-			y.on("02-15")
-			y.accept(0)
-			require.Equal(y, at("01-01"), y.license().Deal.AcceptedMillis)
-		}, sold + ", 02-10 0 for 0, 02-15 5 for 1000"},
-		"more seats for past days": {func(y *story) { y.revoke(true); y.sell("01-01", 50, 10000) }, "01-01 50 for 10000, offer until 03-01, license?"},
-		"annulled later":           {func(y *story) { y.revoke(true); y.sell("01-01", 5, 1000, dollars) }, sold + ", offer until 03-01, license?"},
-		"annulled at once": {func(y *story) {
-			y.revoke(false)
-			y.on("03-01")
-			y.sell("03-01", 5, 1000, dollars)
-			y.prepaid().revoke(true)
-			y.sell("03-01", 5, 1000)
-		}, "03-01 5 for 1000, license?"},
-	}.check(t)
-}
-
-func TestSuccessorCannotMoveIntoPaidDays(t *testing.T) {
-	y := tell(t).prepaid()
-	y.revoke(false)
-	y.sell("2028-01-01", 5, 9000, nextYear)
-	_, refusal := y.try(y.amendment(license.AmendStart, func(c *directory.AmendLicense) { c.Terms.StartMillis = at("02-11") }))
-	require.Equal(t, invalid(core.WhyTakesPaidDays.In("contract/start_date")), refusal)
 }
 
 func TestCustomerRefusesSeats(t *testing.T) {
@@ -202,7 +206,23 @@ func TestCustomerRefusesSeats(t *testing.T) {
 			y.price(5, 9999)
 			y.refuse("seats-2027-02-10", false)
 		}, sold},
-		"that wait": {func(y *story) { y.price(50, 90000); y.refuse("seats-2027-03-01", false) }, sold},
+		"scheduled": {func(y *story) { y.price(50, 90000, from("03-01")); y.refuse("seats-2027-03-01", false) }, sold},
+		"over several prices": {func(y *story) {
+			y.price(5, 500, from("01-20"))
+			y.price(50, 10000, fromJanuary)
+			y.refuse("seats-2027-01-01", true)
+		}, sold + ", 01-20 5 for 500, 02-10 50 for 10000, 02-11 5 for 500"},
+		"unused, over several prices": {func(y *story) {
+			y.price(5, 500, from("01-20"))
+			y.price(50, 10000, fromJanuary)
+			y.refuse("seats-2027-01-01", false)
+		}, sold + ", 01-20 5 for 500"},
+		"corrected upwards after use": {func(y *story) {
+			y.price(10, 2000)
+			y.on("02-20")
+			y.price(10, 90000, from("02-10"))
+			y.refuse("seats-2027-02-10", true)
+		}, sold + ", 02-10 10 for 2000, 02-20 10 for 90000, 02-21 5 for 1000"},
 		"the later": {func(y *story) {
 			y.price(10, 2000)
 			y.on("02-20")
@@ -217,14 +237,7 @@ func TestCustomerRefusesSeats(t *testing.T) {
 		}, sold},
 	}.check(t)
 
-	y := tell(t, func(c *license.Contract) { c.Seats.Share = core.ShareUser })
-	y.price(50, 10000)
-	y.amend(license.AmendShare, func(c *license.Contract) { c.Seats.Share = core.ShareNone })
-	y.refuse("seats-2027-02-10", false)
-	require.Equal(t, sold, y.shown())
-	require.Equal(t, core.ShareUser, y.license().InForce(y.now).Seats.Share)
-	require.Equal(t, core.ShareNone, y.license().InForce(at("03-01")).Seats.Share, "other terms go on waiting")
-
+	y := tell(t)
 	_, refusal := y.try(func(d *Draft) *Refusal { return d.Refuse(y.id, "license", d.Now, false) })
 	require.Equal(t, invalid(core.WhyNotRefusable.In("item")), refusal)
 }
@@ -283,35 +296,15 @@ func TestCustomerRefusesMoreTime(t *testing.T) {
 	}
 }
 
-func TestRefusedSuccessorRestoresTheRenewal(t *testing.T) {
-	for _, ended := range []bool{false, true} {
-		y := tell(t, renews)
-		y.sell("2028-01-01", 5, 9000, nextYear)
-		if ended { // the vendor wants no renewal either way
-			y.do(func(d *Draft) *Refusal {
-				return d.Amend(&directory.AmendLicense{ID: "lic-1", Fields: license.AmendAutoRenew})
-			})
-		}
-		y.refuse("license", false)
-		require.Equal(t, !ended, y.of("lic-1").Terms.AutoRenew)
-	}
-}
-
 func TestWhatALeaverOwes(t *testing.T) {
 	for name, c := range map[string]struct {
 		play        func(*story)
 		want, until string
 	}{
-		"a raise that waits":    {func(y *story) { y.price(50, 90000) }, sold, "2028-01-01"},
-		"one that counts":       {func(y *story) { y.price(10, 9000); y.on("04-10") }, sold + ", 03-01 10 for 9000, 04-11 10 for 2000", "2028-01-01"},
+		"a scheduled cut":       {func(y *story) { y.price(2, 400) }, sold + ", 03-01 2 for 400", "2028-01-01"},
+		"a scheduled raise":     {func(y *story) { y.price(5, 9000) }, sold, "2028-01-01"},
+		"one that counts":       {func(y *story) { y.price(5, 9000); y.on("04-10") }, sold + ", 03-01 5 for 9000", "2028-01-01"},
 		"one that was accepted": {func(y *story) { y.price(5, 9000); y.accept(0) }, sold + ", 02-10 5 for 9000", "2028-01-01"},
-		"after a refusal": {func(y *story) {
-			y.price(500, 100000)
-			y.price(500, 200000)
-			y.refuse("seats-2027-02-10", false)
-			y.price(5, 100000)
-			y.on("03-01")
-		}, sold + ", 03-01 5 for 100000, 03-02 5 for 1000", "2028-01-01"},
 		"an end that was withdrawn": {func(y *story) {
 			y.end("2100-01-01")
 			y.end("2028-01-01")
@@ -332,7 +325,7 @@ func TestWhatALeaverOwes(t *testing.T) {
 			y := tell(t)
 			c.play(y)
 			l := y.license()
-			l.Leave(y.now, y.now)
+			l.Leave(y.now, y.now, fsm.LatestFormat)
 			l.Status, l.RevokedMillis, l.Deal.Items = core.LicenseRevoked, y.now, nil
 			require.Equal(t, c.want, y.shown())
 			require.Equal(t, c.until, day(l.Deal.OwedMillis))
@@ -349,22 +342,45 @@ func TestOmittedTermsAreInherited(t *testing.T) {
 	y.sell("02-10", 3, 600, addOn)
 	y.sell("2028-01-01", 5, 1000, nextYear, func(c *license.Contract) { c.Seats.BorrowDays = 1 })
 	stated := terms
-	stated.BorrowDays = 1
+	stated.BorrowDays, terms.NamedUsers = 1, 6 // for 3 of 5 seats, rounded up
 	require.Equal(t, terms, y.of("lic-2").Terms.Seats)
 	require.Equal(t, stated, y.of("lic-3").Terms.Seats)
 
 	y.id = "lic-1"
 	y.amend(license.AmendWeights|license.AmendBorrow, func(c *license.Contract) { c.Seats.Weights, c.Seats.BorrowDays = "cam 1 \nfem 10 \n", 9 })
 	stated.Weights = "cam 1 \nfem 10 \n"
-	require.Equal(t, y.license().Terms.Seats, y.of("lic-2").InForce(y.now).Seats)
+	terms.Weights, terms.BorrowDays = stated.Weights, 9
+	require.Equal(t, terms, y.of("lic-2").InForce(y.now).Seats)
 	require.Equal(t, stated, y.of("lic-3").Terms.Seats)
 
 	y.amend(license.AmendShare, func(c *license.Contract) { c.Seats.Share = core.ShareNone })
-	require.Equal(t, core.ShareUserHost, y.of("lic-2").InForce(y.now).Seats.Share, "it waits for the add-on's paid days")
+	require.Equal(t, core.ShareUserHost, y.of("lic-2").InForce(y.now).Seats.Share, "it changes on the same day")
 	require.Equal(t, core.ShareNone, y.of("lic-2").InForce(at("03-01")).Seats.Share)
 	require.Equal(t, core.ShareNone, y.of("lic-3").InForce(y.now).Seats.Share)
 	y.accept(0)
 	require.Equal(t, core.ShareNone, y.of("lic-2").InForce(y.now).Seats.Share, "one acceptance is enough")
+
+	y.do(y.amendment(license.AmendNamedUsers, func(c *directory.AmendLicense) { c.Terms.Seats.NamedUsers = 5; from("02-10")(c) }))
+	require.EqualValues(t, 3, y.of("lic-2").InForce(y.now).Seats.NamedUsers)
+	y.refuse("price-2027-02-10", false)
+	require.EqualValues(t, 6, y.of("lic-2").InForce(y.now).Seats.NamedUsers, "and so is one refusal")
+}
+
+func TestTrialPassesNothingOnToAPaidLicense(t *testing.T) {
+	for name, c := range map[string]struct {
+		opportunity string
+		trial, next func(*license.Contract)
+		want        int32
+	}{
+		"paid": {"", free, nextYear, 0}, "another trial": {"", free, free, 2}, "imported": {"import-acme-1", free, nextYear, 2},
+		"an overage price without overage seats": {"", func(c *license.Contract) { c.CommitFeeMinor, c.Total = 0, 5 }, nextYear, 0},
+		"only an overage price":                  {"", func(c *license.Contract) { c.CommitFeeMinor = 0 }, nextYear, 2},
+	} {
+		y := tell(t, c.trial, func(c *license.Contract) { c.Seats.NamedUsers = 2 })
+		y.license().OpportunityID = c.opportunity
+		y.sell("2028-01-01", 5, 1000, nextYear, c.next)
+		require.Equal(t, c.want, y.license().Terms.Seats.NamedUsers, name)
+	}
 }
 
 func TestNeeded(t *testing.T) {
@@ -391,23 +407,10 @@ func TestNeeded(t *testing.T) {
 	require.False(t, needed("lic-1", "seats-2027-03-21", 0, 7, 0), "the first add-on was free")
 	require.True(t, needed("lic-1", "seats-2027-03-21", 0, 6, 2))
 	require.False(t, needed("lic-1", "seats-2027-03-21", 4, 9, 2), "that was overage from before the change")
+	y.do(y.amendment(license.AmendOverageFee, func(c *directory.AmendLicense) { c.Terms.OverageFeeMinor++; from("03-22")(c) }))
+	require.False(t, needed("lic-1", "price-2027-03-22", 0, 20, 2), "a price gives nothing")
 	y.of("lic-2").Status = core.LicenseSuspended
 	require.True(t, needed("lic-3", "license", 0, 5, 0, 1))
-}
-
-// TestPendingRaiseOfFormat3: its seats apply already and its fee waits, and so it stays.
-func TestPendingRaiseOfFormat3(t *testing.T) {
-	y := tell(t).prepaid()
-	l := y.license()
-	l.Deal, l.Terms.CommitQty, l.Terms.Total, l.Terms.CommitFeeMinor = directory.Deal{}, 50, 65, 10000_00
-	l.Terms.Former = license.FormerFees{UntilMillis: at("2028-01-01"), CommitFeeMinor: 1000_00, OverageFeeMinor: 500_00}
-	l.SetPrice(at("02-01"), directory.Price{CommitFeeMinor: 1000_00, OverageFeeMinor: 500_00, CommitQty: 50})
-	l.SetPrice(at("2028-01-01"), directory.PriceOf(&l.Terms.Terms))
-	const pending = sold + ", 02-01 50 for 1000, 2028-01-01 50 for 10000"
-	y.price(50, 10000)
-	require.Equal(t, pending, y.shown())
-	y.amend(license.AmendBorrow, func(c *license.Contract) { c.Seats.BorrowDays = 3 })
-	require.Equal(t, pending, y.shown())
 }
 
 func TestQuoteLeavesOutWhatWasWaitingAlready(t *testing.T) {

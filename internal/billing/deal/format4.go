@@ -16,7 +16,8 @@ func (d *Draft) ForFormat4() {
 	for _, l := range d.changed {
 		l.Deal.Items = slices.Clone(l.Deal.Items)
 		for i := range l.Deal.Items {
-			l.Deal.Items[i].Fields, l.Deal.Items[i].Prices = 0, nil
+			item := &l.Deal.Items[i]
+			item.Fields, item.Prices, item.FirstNotedMillis = 0, nil, 0
 		}
 	}
 }

@@ -89,7 +89,7 @@ func pricesWithout(item *directory.Item) []directory.Price {
 	if item.Prices == nil {
 		return before
 	}
-	return spliced(cheaper(item.Prices, before), midnight(item.NotedMillis), before)
+	return spliced(item.Prices, midnight(cmp.Or(item.FirstNotedMillis, item.NotedMillis)), before)
 }
 
 // Use has the hours in which some licenses were used, in order.

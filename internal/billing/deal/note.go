@@ -38,20 +38,20 @@ func (d *Draft) noteAmendment(was, next *directory.License, c *directory.AmendLi
 // itemTerms completes an item with the terms, other than dates, that an amendment changes. It reports whether they are worse
 // than what the customer had or has asked for.
 func (d *Draft) itemTerms(was, next *directory.License, c *directory.AmendLicense, item *directory.Item) (worse bool) {
-	morning, had, gets, today := d.morning(was), d.inForce(was), d.inForce(next), d.today(next)
+	morning, gets, today := d.morning(was), d.inForce(next), d.today(next)
 	next.Deal.Morning, next.Deal.MorningMillis = &morning, midnight(d.Now)
-	item.Before, item.Fields = morning, differences(&had, &gets)
+	item.Before, item.Fields = morning, differences(new(d.inForce(was)), &gets)
 	known := morning
 	switch {
 	case item.FromMillis < today && !slices.Equal(was.Prices, next.Prices):
 		item.Fields, next.Deal.Morning = item.Fields|seatsAndFee, nil
 	case item.FromMillis > today:
-		item.Before, known, gets = had, had, next.Terms
+		item.Before, known, gets = gets, gets, next.Terms
 		if item.FromMillis == was.Terms.Former.UntilMillis { // it joins
 			known = was.Terms
 		}
 		if differences(&known, &gets) != 0 {
-			item.Fields = differences(&had, &gets)
+			item.Fields = differences(&item.Before, &gets)
 		}
 	}
 	if item.Fields &^= license.AmendAttributes; item.Fields&seatsAndFee != 0 { // seats and their price go together
@@ -65,25 +65,22 @@ func (d *Draft) itemTerms(was, next *directory.License, c *directory.AmendLicens
 	return isWorse(&known, &gets) || dearerDays(next.Prices, was.Prices, item.FromMillis, today)
 }
 
-// addedTime returns the first day that an amendment adds to a contract, or 0. Where the contract is left without an end, it
-// also records the term that still binds the customer.
+// addedTime returns the first day that an amendment adds to a contract, or 0. It also records the term that binds the customer,
+// which only silence after a later end makes longer.
 func (d *Draft) addedTime(was, next *directory.License) (begins int64) {
-	from, to := &was.Terms, &next.Terms
-	agreed := *was
-	if open := OpenItems(was, d.Now); to.EndMillis == 0 {
-		if at := slices.IndexFunc(open, func(o directory.Item) bool { return o.Kind == core.ItemEnd }); at >= 0 {
-			agreed.Terms.EndMillis, agreed.Deal.BoundMillis = open[at].Before.EndMillis, open[at].BoundMillis
-		}
+	from, to, agreed, open := &was.Terms, &next.Terms, *was, OpenItems(was, d.Now)
+	if at := slices.IndexFunc(open, func(o directory.Item) bool { return o.Kind == core.ItemEnd }); at >= 0 {
+		agreed.Terms.EndMillis, agreed.Deal.BoundMillis = open[at].Before.EndMillis, open[at].BoundMillis
 	}
-	bound := agreed.BoundUntil(d.Now)
+	bound, moved := agreed.BoundUntil(d.Now), to.EndMillis != from.EndMillis
+	switch {
+	case moved && to.EndMillis > bound:
+		next.Deal.BoundMillis = 0
+	case moved || to.Cycle != from.Cycle && to.EndMillis == 0:
+		next.Deal.BoundMillis = bound
+	}
 	begins = cmp.Or(from.EndMillis, bound)
 	later := endsLater(from, to) && (to.EndMillis == 0 || to.EndMillis > begins)
-	switch {
-	case to.EndMillis == 0 && (later || to.Cycle != from.Cycle):
-		next.Deal.BoundMillis = bound
-	case later: // silence accepts it
-		next.Deal.BoundMillis = 0
-	}
 	// A renewal that is turned on shortly before it begins, or after it was refused, counts as a later end.
 	refused := slices.ContainsFunc(was.Deal.Items, func(o directory.Item) bool { return o.RefusedMillis != 0 && o.FromMillis == begins })
 	sudden := to.AutoRenew && !from.AutoRenew && (refused || begins-d.Now < Notice)
@@ -112,6 +109,7 @@ func (d *Draft) joined(was, next *directory.License, item directory.Item) direct
 			item.FromMillis = min(item.FromMillis, cmp.Or(o.Before.EndMillis, o.FromMillis))
 			item.BoundMillis, item.TermMonths, item.TermDays = o.BoundMillis, o.TermMonths, o.TermDays
 		}
+		item.FirstNotedMillis = min(cmp.Or(item.FirstNotedMillis, d.Now), cmp.Or(o.FirstNotedMillis, o.NotedMillis))
 		if o.Prices != nil {
 			past = replaced(past, o.FromMillis, midnight(o.NotedMillis), o.Prices)
 		}

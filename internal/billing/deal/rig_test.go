@@ -33,7 +33,6 @@ type story struct {
 	now      int64
 	licenses []directory.License
 	id       core.LicenseID // of the latest
-	paid     directory.Paid
 }
 
 func tell(t *testing.T, terms ...func(*license.Contract)) *story {
@@ -43,8 +42,8 @@ func tell(t *testing.T, terms ...func(*license.Contract)) *story {
 	return y
 }
 
-func (y *story) prepaid() *story {
-	y.license().Terms.Cycle, y.paid.InAdvance = core.BillingYearly, true
+func (y *story) yearly() *story {
+	y.license().Terms.Cycle = core.BillingYearly
 	return y
 }
 
@@ -87,9 +86,6 @@ func (y *story) sell(start string, seats, fee int64, terms ...func(*license.Cont
 	c.Decision = &directory.Decision{Deal: New(y.licenses, y.now).Generate(&c)}
 	l := c.License(y.now)
 	l.ID = core.LicenseID(fmt.Sprint("lic-", len(y.licenses)+1))
-	if l.Deal.Succeeds != "" {
-		y.of(l.Deal.Succeeds).Terms.AutoRenew = false
-	}
 	y.deliver(l)
 	y.licenses, y.id = append(y.licenses, *l), l.ID
 }
@@ -121,7 +117,7 @@ func (y *story) do(decide func(*Draft) *Refusal) {
 }
 
 func (y *story) amendment(fields license.AmendFields, change func(*directory.AmendLicense)) func(*Draft) *Refusal {
-	c := &directory.AmendLicense{ID: y.id, Fields: fields, Terms: y.license().Terms, Paid: y.paid}
+	c := &directory.AmendLicense{ID: y.id, Fields: fields, Terms: y.license().Terms}
 	change(c)
 	return func(d *Draft) *Refusal { return d.Amend(c) }
 }
@@ -149,7 +145,7 @@ func (y *story) end(first string) {
 func (y *story) revoke(annul bool) {
 	y.Helper()
 	y.do(func(d *Draft) *Refusal {
-		return d.End(&directory.SetLicenseStatus{ID: y.id, Paid: y.paid, Annul: annul})
+		return d.End(&directory.SetLicenseStatus{ID: y.id, Annul: annul})
 	})
 }
 

@@ -12,23 +12,24 @@ import (
 
 // dayOf returns the day from which an amendment applies, given the terms that it writes.
 func (d *Draft) dayOf(l *directory.License, gets *license.Contract, c *directory.AmendLicense) int64 {
-	had, today := d.morning(l), midnight(d.Now)
-	_, requested := request(d.inForce(l), gets, c)
-	addsSeats := gets.CommitQty > had.CommitQty
+	morning, had, today := d.morning(l), d.inForce(l), midnight(d.Now)
+	_, requested := request(had, gets, c)
+	addsSeats := gets.CommitQty > max(had.CommitQty, l.Terms.CommitQty)
+	correctsToday := isWorse(&morning, &had) && c.Fields&differences(&morning, &had) != 0
 	switch {
 	case c.EffectiveMillis != 0 || c.FromMillis != 0:
 		return midnight(cmp.Or(c.EffectiveMillis, c.FromMillis))
-	case Waits(l, d.Now) && (requested || addsSeats && gets.CommitQty > l.Terms.CommitQty):
+	case Waits(l, d.Now) && (addsSeats || requested):
 		return today
 	case Waits(l, d.Now):
 		return l.Terms.Former.UntilMillis
 	case !delivered(l) || l.Terms.StartMillis > d.Now:
 		return gets.StartMillis
-	case !dearerEach(&had, gets) && !smaller(&had, gets), d.neverPriced(l), midnight(l.ProvisionedMillis) == today:
+	case !dearerEach(&morning, gets) && !smaller(&morning, gets), d.neverPriced(l), midnight(l.ProvisionedMillis) == today:
 		return today
-	case l.Terms.EndMillis != 0 && endsLater(&l.Terms, gets):
-		return l.Terms.EndMillis
-	case addsSeats, requested:
+	case morning.EndMillis != 0 && endsLater(&morning, gets):
+		return morning.EndMillis
+	case addsSeats, requested, correctsToday:
 		return today
 	}
 	return max(l.PeriodEnd(l.Terms.Cycle.Months(), d.Now), l.Terms.BilledMillis)
@@ -46,6 +47,16 @@ func (d *Draft) morning(l *directory.License) license.Contract {
 		return *l.Deal.Morning
 	}
 	return l.InForce(cmp.Or(l.RevokedMillis, d.today(l)))
+}
+
+// untilThen returns the terms that apply until an amendment's day. A price that was cut today and is now raised without a day was a
+// slip, such as 110 for 1100, and never counted.
+func (d *Draft) untilThen(l *directory.License, c *directory.AmendLicense) license.Contract {
+	morning, had := d.morning(l), d.inForce(l)
+	if c.EffectiveMillis != 0 || Waits(l, d.Now) || had.CommitQty != morning.CommitQty || isWorse(&morning, &had) {
+		return had
+	}
+	return had.Amended(c.Fields&(license.AmendCommitFee|license.AmendOverageFee), &morning)
 }
 
 // neverPriced reports whether a license had cost nothing when the day began.

@@ -40,7 +40,7 @@ func ReadCommitments(ctx context.Context, s *shard.Shard, tenant core.TenantID, 
 	for i := range licenses {
 		l := &licenses[i]
 		if hasDeals(s) {
-			l.Leave(now, now)
+			l.Leave(now, now, s.Format())
 		}
 		if l.Revision > 0 {
 			contracts = append(contracts, new(contractOf(l, "")))

@@ -2,7 +2,6 @@ package books
 
 import (
 	"maps"
-	"math"
 	"reflect"
 	"slices"
 )
@@ -89,7 +88,7 @@ func (w *world) awaitTerms(c *customer, license string, t terms) {
 	})
 }
 
-// acceptTerms has a customer accept a change that waits, or an offer.
+// acceptTerms has a customer accept a scheduled change.
 func (w *world) acceptTerms(c *customer, license string, fee, perUse float64) {
 	quoted := w.openChange(c, license).Acceptable.Quote
 	w.must(w.owner(c), "POST /licenses/"+license+"/accept-price", object{"commit_fee_monthly": fee, "overage_per_use": perUse}, nil)
@@ -109,101 +108,78 @@ func (w *world) refuseItem(c *customer, license, item string) bool {
 	return refused
 }
 
-// paid returns the bounds of a deal's last paid day. Its running month is the calendar's or its own, and a void invoice may count.
-func (w *world) paid(d *deal) (least, most day) {
-	calendar, own := w.today.nextMonth()-1, d.monthOf(w.today).nextMonth()+d.shift()-1
-	least, most = d.billedUntil, max(calendar+d.shift(), d.billedUntil)
-	if d.since <= w.today {
-		least = max(least, min(calendar, own))
+// defaultDay returns the day from which terms apply if the vendor names none.
+func (w *world) defaultDay(d *deal, t terms) day {
+	has := d.days[max(w.today, d.since)].terms
+	adds := t.seats > max(has.seats, d.written.seats)
+	corrects := (has.fee > d.had.fee || has.worseThan(d.had)) && (has.fee != d.had.fee || has.seats != d.had.seats && t.seats != has.seats || has.shared != d.had.shared && t.shared != has.shared)
+	switch {
+	case d.scheduled(w.today) && !adds:
+		return d.waits + 1
+	case adds, corrects, !t.worseThan(d.had), d.since > w.today, d.delivered == w.today:
+		return w.today
 	}
-	if w.inAdvance {
-		most = max(most, d.cycleEnd(w.today.month()))
-		if d.since <= w.today {
-			least = max(least, d.cycleEnd(d.monthOf(w.today)))
-		}
-	}
-	for _, v := range w.issued {
-		for _, l := range v.Lines {
-			if l.Product != d.product || l.Kind != "commit" {
-				continue
-			}
-			most = max(most, d.monthOf(l.End).nextMonth()+d.shift()-1)
-			if held := w.document(v.Number); held != nil && held.valid() && l.License == d.license && w.billed(d, d.monthOf(l.End)) > 0.001 {
-				least = max(least, l.End)
-			}
-		}
-	}
-	return min(least, d.end), most
+	return max(d.cycleEnd(d.monthOf(w.today)), d.billedUntil) + 1
 }
 
-// judgeWait judges the last day on which terms wait, given the bounds of the last paid day.
-func (w *world) judgeWait(d *deal, t terms, until, least, most day) {
-	if !t.worseThan(d.had[0]) || !t.worseThan(d.had[1]) {
-		least = 0
-	}
-	if !t.worseThan(d.had[0]) && !t.worseThan(d.had[1]) && until >= w.today {
-		w.broken("M3, terms wait that are no worse", "%+v until %s, after %+v", t, until, d.had)
-	} else if max(until, d.since-1) < least || until > most {
-		w.broken("M3, worse terms don't wait for the paid days", "%+v until %s, after %+v; paid is %s to %s", t, until, d.had, least, most)
-	}
-}
-
-// amend has the vendor send a price and the terms that change. From then on the node is held to the terms and the day that its reply names.
-func (w *world) amend(d *deal, t terms, correctFrom day) {
+// amend has the vendor send a price and the terms that change, perhaps with a day in a field.
+func (w *world) amend(d *deal, t terms, field string, named day) {
 	stated, was := t.entitlement(), d.written.entitlement()
 	maps.DeleteFunc(stated, func(name string, value any) bool { return name != "pricing" && reflect.DeepEqual(value, was[name]) })
-	change := object{"entitlement": stated}
-	if d.claims = d.claims && d.waits >= w.today; correctFrom != 0 {
-		change["correct_from"] = correctFrom
-		d.claims = d.claims || slices.ContainsFunc(d.days[correctFrom:w.today], func(past dayTerms) bool {
-			return past.fee < t.fee || 0 < past.most && past.most < t.fee
-		})
+	change, today := object{"entitlement": stated}, max(w.today, d.since)
+	d.touch(w.today)
+	from, applies, scheduled := w.defaultDay(d, t), d.days[today].terms, d.scheduled(w.today)
+	if field != "" {
+		change[field], from = named, max(named, d.since)
 	}
-	least, most := w.paid(d)
-	if d.touch(w.today); d.waits >= w.today { // it joins the change that waits
-		least, most = min(least, d.waits), max(most, d.waits)
+	before, until := applies, from-1
+	if from <= today { // what it states applies at once, and the rest when it would have
+		applies, until = applies.with(d.written, t), map[bool]day{true: d.waits}[scheduled]
+	} else if field == "" && !scheduled && applies.seats == d.had.seats && !applies.worseThan(d.had) { // today's cut was a slip
+		applies.fee = d.had.fee
 	}
-	if d.claims { // dearer past days may be a reason to wait
-		d.had[1] = terms{0, t.seats, t.shared}
+	if applies == t {
+		until = 0
 	}
 	l := w.patch(&w.customers[d.buyer], d.license, change)
-	until, applies, shown := max(l.InForce.Until, w.today-1), d.had[0], l.InForce.Entitlement.terms()
-	w.judgeWait(d, t, until, least, most)
-	if shown == d.days[w.today].terms { // an earlier change of the day may stand
-		applies = shown
+	if l.Entitlement.terms() != t || l.InForce.Until != until || until != 0 && l.InForce.Entitlement.terms() != applies || l.Entitlement.Pricing.Former.Until != until {
+		w.broken("M3, a change applies from another day, or in part", "%+v, not %+v until %s and then %+v", l, applies, until, t)
 	}
-	if l.Entitlement.terms() != t || until >= w.today && shown != applies || l.Entitlement.Pricing.Former.Until != l.InForce.Until {
-		w.broken("M3, the vendor is shown other terms than it wrote, or than apply", "%+v, not %+v after %+v", l, t, applies)
+	if t.fee < d.billed[today][1] || today == d.since { // the vendor may refund a cut, or has corrected what it billed
+		d.mayHaveBilled(today, horizon, t.fee)
 	}
-	if t.fee < d.billed[w.today][1] { // the vendor may refund a cut
-		d.mayHaveBilled(w.today, horizon, t.fee)
+	if from < today {
+		d.correct(from, today, t.fee)
+		d.had = applies
 	}
-	d.set(w.today, applies)
-	d.set(until+1, t)
-	d.written, d.waits, d.agreed[1] = t, until, max(d.agreed[1], d.since)
-	if t.seats > d.had[0].seats {
-		d.add("seats", w.today, max(until+1, d.since), d.had[0].seats)
+	d.set(today, applies)
+	if until != 0 {
+		d.set(until+1, t)
 	}
+	if t != before || from < today { // which of these can be refused is left to TestDeal and TestStories
+		d.add("amendment", w.today, max(from, d.since), before.seats)
+	}
+	d.written, d.waits = t, until
 }
 
-// correctFee has the vendor correct the fee of a license from its start. Past days can only get cheaper.
-func (w *world) correctFee(d *deal, fee float64) {
-	if d.since > w.today {
-		return
-	}
-	w.amend(d, terms{fee, d.written.seats, d.written.shared}, d.since)
-	d.mayHaveBilled(d.since, horizon, fee)
-	if d.lower(d.since, w.today-1, fee, math.Inf(1)); d.waits < w.today {
-		d.lower(d.own(), w.today-1, fee, fee)
-		d.had[1] = d.written
+// correct gives some past days another fee, unless they are free.
+func (d *deal) correct(from, until day, fee float64) {
+	d.mayHaveBilled(from, horizon, fee)
+	for at := from; at < until; at++ {
+		switch t := &d.days[at]; {
+		case at < d.own(): // either license may bill it
+			t.least, t.most = min(t.least, fee), max(t.most, fee)
+		case t.most > 0:
+			t.least, t.most = fee, fee
+		}
 	}
 }
 
 func (w *world) acceptChanges() {
 	for i := range w.deals {
-		if d := &w.deals[i]; !d.over && d.waits >= w.today {
+		if d := &w.deals[i]; !d.over && d.scheduled(w.today) {
 			w.acceptTerms(&w.customers[d.buyer], d.license, d.written.fee, usePrice)
-			d.agree(w.today, d.written)
+			d.agree(max(w.today, d.since), d.written)
 		}
 	}
 }
@@ -220,47 +196,20 @@ func (w *world) askForSeats(d *deal, c *customer) {
 	}
 }
 
-// replace has the vendor revoke a license on the next day, and generate another for the rest of its term. If that is an offer,
-// the customer accepts it three days later or sits it out.
-func (w *world) replace(d *deal, c *customer, fee float64, accepts bool) {
+// replace has the vendor revoke a license on the next day, and generate another for the rest of its term.
+func (w *world) replace(d *deal, c *customer, fee float64) {
 	if w.pass(w.today + 1); d.fromDay || d.since >= w.today || d.end <= w.today+3 {
 		return
-	}
-	d.touch(w.today)
-	least, most := w.paid(d)
-	if least == w.today { // no paid day is left to take the place of
-		least = 0
 	}
 	next, revoked, t := *d, d.days[w.today], terms{fee, d.written.seats, d.written.shared}
 	next.since, next.renews, next.written, next.waits = w.today, false, t, 0
 	w.revoke(d)
-	quoted := w.generate(&next).Quote
+	w.generate(&next)
 	*d = next
-	until := w.license(d).OfferUntil
-	w.judgeWait(d, t, max(until, w.today-1), least, most)
 	d.set(w.today, t)
-	if d.agreed[1] = max(until+1, w.today); until < w.today { // the day is billed once, by either license
-		d.days[w.today].least, d.days[w.today].most = min(revoked.least, fee), max(revoked.most, fee)
-		w.pass(w.today + 1)
-		return
-	}
-	w.judgeQuotes(c, d.license, quoted)
-	d.set(w.today, terms{})
-	d.set(until+1, t)
-	d.days[d.since], d.items[0].seen = revoked, true
-	if _, _, granted := w.work(c, d.product, 1, 1); granted {
-		w.broken("M3, an offer gives seats", "%s", d.product)
-	}
-	if w.today+3 <= until && (accepts || until >= d.end) {
-		w.pass(w.today + 3)
-		w.acceptTerms(c, d.license, fee, usePrice)
-		d.agree(w.today, t)
-		d.had[1] = t
-	} else {
-		w.pass(until + 1)
-	}
-	w.await("an offer is delivered", func() bool { return w.license(d).Status == "provisioned" })
-	d.items[0].last = w.today + refusalDays
+	d.days[w.today].least, d.days[w.today].most = min(revoked.least, fee), max(revoked.most, fee) // either license bills the day
+	w.use(d, c, 2)
+	w.pass(w.today + 1)
 }
 
 func (w *world) refuseRenewal(d *deal, c *customer) {
@@ -278,8 +227,10 @@ func (w *world) refuse(d *deal, c *customer, kind string, uses bool, days day) {
 	case d.over:
 	case kind == "license" && !d.items[0].seen && w.today <= d.items[0].last:
 		at = 0
-	case kind == "seats" && d.waits < w.today && before.seats <= 4:
-		w.amend(d, before.twice(), 0)
+	case d.scheduled(w.today), slices.ContainsFunc(d.items, func(it item) bool { return it.first >= w.today }): // the two would be one item
+	case kind == "seats" && before.seats <= 4:
+		w.amend(d, before.twice(), "", 0)
+		d.items[at].kind = kind
 	case kind == "end":
 		w.moveEnd(d, 1)
 	}
@@ -320,6 +271,6 @@ func (d *deal) takeOut(it *item, before terms, today day) {
 		d.end = from - 1
 	case "seats":
 		d.set(from, before)
-		d.written, d.changed = before, today
+		d.written = before
 	}
 }

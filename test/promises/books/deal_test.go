@@ -49,6 +49,17 @@ func (t terms) worseThan(had terms) bool {
 	return t.seats < had.seats || had.shared && !t.shared || t.fee*float64(had.seats) > had.fee*float64(t.seats)+0.001
 }
 
+// with returns the terms with the fee of an amendment, and what else that changes of the written ones.
+func (t terms) with(written, next terms) terms {
+	if next.seats != written.seats {
+		t.seats = next.seats
+	}
+	if next.shared != written.shared {
+		t.shared = next.shared
+	}
+	return terms{next.fee, t.seats, t.shared}
+}
+
 func (t terms) twice() terms { return terms{2 * t.fee, 2 * t.seats, t.shared} }
 
 // dayTerms are the terms of a day, and the monthly fee that is owed for it. Its bounds differ where the promises leave a choice.
@@ -81,11 +92,10 @@ type deal struct {
 	unsure           bool // a restore has lost invoices, and changes that went into them
 	written          terms
 	days             [horizon]dayTerms
-	waits            day      // the last day on which a change waits
-	claims           bool     // that change asks more for past days
-	had              [2]terms // when the day changed began. They differ after an acceptance or a correction on that day
+	waits            day   // the last day before a scheduled change
+	had              terms // when the day changed began, or since the customer agreed or the vendor corrected past days
 	changed          day
-	agreed           [2]day // the customer has agreed to the terms of this day: surely, perhaps
+	delivered        day
 	items            []item
 	overage          float64
 }
@@ -99,37 +109,21 @@ func (d *deal) set(from day, t terms) {
 
 // touch notes what the customer had before the first change of a day.
 func (d *deal) touch(today day) {
-	if t := d.days[today].terms; d.changed != today {
-		d.had, d.changed = [2]terms{t, t}, today
+	if d.changed != today {
+		d.had, d.changed = d.days[max(today, d.since)].terms, today
 	}
 }
 
+func (d *deal) scheduled(today day) bool { return d.waits >= max(today, d.since) }
+
 // agree lets terms apply that the customer wants.
 func (d *deal) agree(today day, t terms) {
-	d.touch(today)
 	d.set(today, t)
-	d.written, d.had[0], d.waits, d.agreed = t, t, 0, [2]day{today, max(today, d.agreed[1])}
+	d.written, d.had, d.waits = t, t, 0
 }
 
 func (d *deal) add(kind string, mailed, first day, above int) {
 	d.items = append(d.items, item{kind: kind, first: first, last: max(mailed, first) + refusalDays, above: above})
-}
-
-// dropRaises takes what the customer hasn't agreed to out of the days from one on. More seats may cost more in proportion.
-func (d *deal) dropRaises(from day) {
-	var agreed [2]terms
-	for at := range horizon {
-		t := &d.days[at]
-		for i := range agreed {
-			if at <= d.agreed[i] || !t.worseThan(agreed[i]) {
-				agreed[i] = t.terms
-			}
-		}
-		if at >= from {
-			t.least = min(t.least, agreed[0].fee)
-			t.most = min(t.most, agreed[1].fee*max(1, float64(t.seats)/float64(agreed[1].seats)))
-		}
-	}
 }
 
 // lower lowers the bounds of the fees of some days.
@@ -199,9 +193,6 @@ func (d *deal) keepBilled(from day) {
 // renew lets the deal run until a day, if it renews itself.
 func (d *deal) renew(until day) {
 	for d.renews && d.end < until {
-		if d.agreed[1] = max(d.end, d.waits) + 1; max(d.changed+refusalDays, d.waits) <= d.end {
-			d.agreed[0] = d.end + 1
-		}
 		d.end = (d.end + 1).plus(d.months) - 1
 	}
 }

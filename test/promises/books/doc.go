@@ -1,8 +1,8 @@
 // Package books tests what a vendor and its customers may rely on over years of invoices.
 //
 //	M3  Seats and their price go together, and a customer can refuse:
-//	    1. A change applies whole, or waits whole for the paid days or an acceptance if anything gets dearer or smaller.
-//	    2. A license that takes the place of paid days on worse terms, or in another currency, is an offer.
+//	    1. A change applies whole, from the day that the vendor names or a default day.
+//	    2. A new license applies from its first day, at its own price.
 //	    3. A customer can refuse what it didn't ask for within 30 days, and owes it only as far as a checkout has needed it.
 //	    4. A successor and an add-on inherit the terms that they omit.
 //	M4  A correction names its invoice, and has its tax and parties. Documents add up to what was earned, or the difference is shown.
@@ -16,7 +16,7 @@
 // steps that matter, and printed with its documents.
 //
 // A seed's deals have one license at a time, one currency and a price. TestDeal has fixed histories with exact amounts, also for
-// add-ons, other currencies, first prices, successors and customers who return.
+// add-ons, other currencies, first prices, successors and customers who return. TestStories plays the ordinary sales of stories.md.
 //
 // The judges allow for what a restore can't know. If it loses invoices and also changes that went into them, the sums that are billed
 // for the deals of that time are not judged. A correction of a lost invoice need not name it.

@@ -79,10 +79,11 @@ func (a author) use() step {
 }
 
 func (a author) amend() step {
-	fee, accepts, uses := pick(a, 400, 900, 2000, 5000.5), a.oneIn(2), !a.oneIn(3)
+	fee, uses := pick(a, 400, 900, 2000, 5000.5), !a.oneIn(3)
+	field, days := pick(a, "", "", "effective_date"), pick[day](a, -20, 0, 0, 1, 45)
 	amends := func(text string, change func(terms) terms) step {
-		return a.dealStep(fmt.Sprint("the vendor ", text, "; all seats are used: ", uses), func(w *world, d *deal, c *customer) {
-			if w.amend(d, change(d.written), 0); uses {
+		return a.dealStep(fmt.Sprintf("the vendor %s, with %q today%+d; all seats are used: %v", text, field, days, uses), func(w *world, d *deal, c *customer) {
+			if w.amend(d, change(d.written), field, min(w.today+days, d.end+1)); uses {
 				w.use(d, c, d.written.seats+2)
 			}
 		})
@@ -101,17 +102,17 @@ func (a author) amend() step {
 		amends("doubles the seats for four times the fee", more(4)),
 		amends(fmt.Sprint("halves the seats, for ", fee), func(t terms) terms { return terms{fee, max(1, t.seats/2), t.shared} }),
 		amends("turns sharing off or on", func(t terms) terms { return terms{t.fee, t.seats, !t.shared} }),
-		a.dealStep(fmt.Sprint("the vendor corrects the fee to ", fee, " from the start"), func(w *world, d *deal, _ *customer) { w.correctFee(d, fee) }),
-		does("the customers accept the changes that wait", (*world).acceptChanges),
+		a.dealStep(fmt.Sprint("the vendor corrects the fee to ", fee, " from the start"), func(w *world, d *deal, _ *customer) {
+			w.amend(d, terms{fee, d.written.seats, d.written.shared}, "correct_from", min(d.since, w.today))
+		}),
+		does("the customers accept the scheduled changes", (*world).acceptChanges),
 		a.dealStep("the customer asks for twice the seats, and gets them", (*world).askForSeats),
 		a.dealStep("the vendor mistypes the fee, and corrects it at once", func(w *world, d *deal, _ *customer) {
 			meant := d.written
-			w.amend(d, terms{50, meant.seats, meant.shared}, 0)
-			w.amend(d, meant, 0)
+			w.amend(d, terms{50, meant.seats, meant.shared}, "", 0)
+			w.amend(d, meant, "", 0)
 		}),
-		a.dealStep(fmt.Sprint("the vendor revokes, and generates anew at ", fee, "; the customer accepts: ", accepts), func(w *world, d *deal, c *customer) {
-			w.replace(d, c, fee, accepts)
-		}))
+		a.dealStep(fmt.Sprint("the vendor revokes, and generates anew at ", fee), func(w *world, d *deal, c *customer) { w.replace(d, c, fee) }))
 }
 
 func (a author) refuse() step {

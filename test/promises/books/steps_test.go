@@ -79,7 +79,7 @@ func (w *world) generate(d *deal) (l license) {
 		"product": object{"id": d.product, "name": d.product}, "contract": contract, "entitlement": d.written.entitlement(),
 	}, &l)
 	w.give("a license id", l.ID, opportunity)
-	d.license, d.items = l.ID, nil
+	d.license, d.items, d.delivered = l.ID, nil, w.today
 	d.add("license", w.today, d.since, 0)
 	return l
 }
@@ -95,7 +95,7 @@ func (w *world) accept(buyer int) {
 	for i := range w.deals {
 		if d := &w.deals[i]; d.buyer == buyer {
 			w.await("a license is provisioned", func() bool { return w.license(d).Status != "waiting_for_tenant" })
-			d.items[0].seen, d.items[0].last = true, max(w.today, d.since)+refusalDays
+			d.items[0].seen, d.items[0].last, d.delivered = true, max(w.today, d.since)+refusalDays, w.today
 			if d.lower(d.billedUntil+1, w.today-1, 0, 0); d.over { // the offer has lapsed
 				d.end = 0
 			}
@@ -158,7 +158,7 @@ func (w *world) use(d *deal, c *customer, count int) {
 	}
 	for i := range d.items {
 		it := &d.items[i]
-		it.needed = it.needed || it.first <= w.today && min(inUse, t.seats) > it.above
+		it.needed = it.needed || it.kind != "amendment" && it.first <= w.today && min(inUse, t.seats) > it.above
 	}
 	d.overage += float64(overage * usePrice)
 }
@@ -197,7 +197,7 @@ func (w *world) takeBack(d *deal, month day) {
 	}
 }
 
-// leave has a customer end its licenses or delete its tenant. It owes their terms, without raises and unused items that it can refuse.
+// leave has a customer end its licenses or delete its tenant. It owes their terms, without the unused items that it can refuse.
 func (w *world) leave(buyer int, deletes bool) {
 	c := &w.customers[buyer]
 	if c.accepted == 0 || c.left {
@@ -214,7 +214,6 @@ func (w *world) leave(buyer int, deletes bool) {
 	}
 	for i := range w.deals {
 		if d := &w.deals[i]; d.buyer == buyer && !d.over {
-			d.dropRaises(max(w.today+1, c.deleted+1))
 			d.lower(d.end+1, horizon-1, 0, math.Inf(1))
 			for _, it := range d.items {
 				switch {

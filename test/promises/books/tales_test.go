@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -57,7 +58,7 @@ var tales = []tale{
 	{"a billed fee is corrected before its start", 0, 0, func(s *teller) {
 		s.amend(s.sell(5, 100, contract("start_date", "2028-03-01"), contract("billed_until", "2028-12-31")), seats(5, 1000))
 	}},
-	{"an annulled license's replacement is refused after use", 0, 3*1000 + 500, func(s *teller) {
+	{"an annulled license's replacement is refused after use", 0, 500, func(s *teller) {
 		id := s.sell(5, 1000)
 		id = s.on("04-01").post(id, "annul").sell(5, 1000, contract("start_date", "2028-01-01"))
 		s.on("04-15").has(5).refuses(id, "license", true)
@@ -79,9 +80,9 @@ var tales = []tale{
 		s.awaitTerms(s.buyer, added, terms{seats: 1})
 		s.works(6, 3, 12)
 	}},
-	{"more seats at a higher price", 0, 6*1000 + 6*4000, func(s *teller) {
+	{"scheduled seats are accepted early", 0, 6*1000 + 6*4000, func(s *teller) {
 		id := s.sell(5, 1000)
-		s.on("04-16").amend(id, seats(10, 4000)).has(5)
+		s.on("04-16").patch(s.buyer, id, object{"entitlement": seats(10, 4000), "effective_date": "2028-10-01"})
 		s.on("07-01").has(5).accept(id, 4000).has(10)
 	}},
 	{"no seats for no fee", 0, 12000, func(s *teller) {
@@ -102,28 +103,28 @@ var tales = []tale{
 		s.post(s.sell(5, 1000, dollars), "annul").sell(5, 1000)
 		s.works(6, 1, 1)
 	}},
-	{"another currency later", 0, 8 * 1000, func(s *teller) {
+	{"another currency later", 0, 9 * 1000, func(s *teller) {
 		id := s.sell(5, 1000, dollars)
-		id = s.on("04-01").post(id, "annul").sell(5, 1000)
-		s.has(0).on("05-01").has(0).accept(id, 1000).has(5)
+		s.on("04-01").post(id, "annul").sell(5, 1000)
+		s.has(5)
 	}},
-	{"a dearer replacement that is ignored", 0, 3 * 1000, func(s *teller) {
+	{"a dearer replacement that is ignored", 0, 3*1000 + 966.67 + 66.67 + 8*2000, func(s *teller) {
 		id := s.sell(5, 1000)
-		s.on("03-31").post(id, "revoke").sell(5, 2000)
-		s.on("12-31").has(0)
+		s.on("04-30").post(id, "revoke").sell(5, 2000)
+		s.has(5).on("12-31").has(5)
 	}},
 	{"a dearer replacement within billed_until", 0, 0, func(s *teller) {
 		billed := contract("billed_until", "2028-12-31")
 		id := s.sell(5, 1000, billed)
 		id = s.on("04-15").post(id, "revoke").sell(5, 3000, billed)
-		fee := s.on("04-30").has(0).accept(id, 3000).has(5).monthFee(s.buyer, id)
-		s.expect(!differ(fee, 100), "its one day costs %.2f", fee)
+		fee := s.has(5).monthFee(s.buyer, id)
+		s.expect(!differ(fee, 1600), "its 16 days cost %.2f", fee)
 	}},
 	{"a dearer successor after an early end", 0, 3 * 1000, func(s *teller) {
 		id := s.sell(5, 1000)
 		s.on("03-31").patch(s.buyer, id, object{"contract": object{"end_date": s.today}})
 		id = s.sell(5, 10000, contract("start_date", "2028-04-01"), contract("end_date", "2038-03-31"))
-		s.on("04-01").has(0).refuses(id, s.item(id, "license"), true)
+		s.on("04-01").refuses(id, s.item(id, "license"), true).has(0)
 	}},
 	{"an add-on, and then a revocation beside it", 0, 4*1000 + 9*10000, func(s *teller) {
 		id := s.sell(5, 1000)
@@ -170,9 +171,51 @@ var tales = []tale{
 		id := s.sell(5, 1000)
 		s.on("04-01").amend(id, seats(10, 2000)).has(10).on("04-15").leaves()
 	}},
-	{"leaving drops a raise", 2, 2*1000 + 1.5*2000 + 8.5*1000, func(s *teller) {
+	{"leaving refuses a new raise", 2, 12000, func(s *teller) {
+		id := s.sell(5, 1000, contract("billing_cycle", "monthly"))
+		s.on("03-10").amend(id, seats(5, 2000)).on("04-10").has(5).on("04-15").leaves()
+	}},
+	{"leaving keeps an older raise", 2, 2*1000 + 10*2000, func(s *teller) {
 		id := s.sell(5, 1000, contract("billing_cycle", "monthly"))
 		s.on("02-10").amend(id, seats(5, 2000)).on("04-15").leaves()
+	}},
+	{"leaving keeps a downsell", 2, 3*1000 + 9*600, func(s *teller) {
+		id := s.sell(5, 1000, contract("billing_cycle", "monthly"))
+		s.on("03-10").amend(id, seats(3, 600)).on("04-15").leaves()
+	}},
+	{"leaving keeps a scheduled downsell", 2, 6*1000 + 6*600, func(s *teller) {
+		id := s.sell(5, 1000)
+		s.on("03-10").patch(s.buyer, id, object{"entitlement": seats(3, 600), "effective_date": "2028-07-01"})
+		s.on("04-15").leaves()
+	}},
+	{"a refused overage price", 0, 12000 + 2*500, func(s *teller) {
+		id := s.sell(5, 1000)
+		s.on("04-01").patch(s.buyer, id, object{"entitlement": object{"pricing": object{"overage_per_use": 900}}, "effective_date": s.today})
+		s.works(6, 1, 1).on("04-15").refuses(id, s.item(id, "price"), true).works(6, 1, 1)
+	}},
+	{"refused terms", 0, 12000, func(s *teller) {
+		id := s.sell(5, 1000)
+		s.on("04-01").patch(s.buyer, id, object{"entitlement": object{"seat_terms": object{"named_users": 1}}, "effective_date": s.today})
+		s.on("04-15").refuses(id, s.item(id, "price"), true).works(5, 1, 0)
+	}},
+	{"a sale after a trial for two", 0, 9 * 1000, func(s *teller) {
+		s.sell(5, 0, free, firstQuarter, term("seat_terms", object{"named_users": 2}), term("attributes", object{"edition": "trial"}))
+		id := s.works(2, 1, 0).on("04-01").sell(5, 1000)
+		s.works(5, 1, 0).expect(s.read(id).Entitlement.Attributes == nil, "it has the trial's attributes")
+	}},
+	{"named places follow the seats", 0, 3*1000 + 9*1400 + 9*200, func(s *teller) {
+		id := s.sell(5, 1000, term("seat_terms", object{"named_users": 5}))
+		s.on("04-01").amend(id, seats(7, 1400)).sell(1, 200, addOn)
+		_, _, granted := s.works(8, 1, 0).work(s.buyer, s.product, 9, 1)
+		s.expect(!granted, "nine people work")
+	}},
+	{"a renewal is announced", 0, 3 * 1000, func(s *teller) {
+		id := s.sell(5, 1000, firstQuarter, contract("auto_renew", true))
+		announced := func() bool {
+			return s.mailed("("+id+") that acme has from Tool (tool-de.com) renews on 2028-04-01", "EUR 3000.00", "2028-06-30")
+		}
+		s.on("03-01").expect(!announced(), "it is announced 31 days ahead").on("03-02").await("a renewal is announced", announced)
+		s.refuses(id, "renewal", true)
 	}},
 }
 
@@ -200,8 +243,8 @@ func refusals() (all []tale) {
 			s.on("02-10").patch(s.buyer, id, object{"contract": object{"end_date": "2028-12-31"}})
 			return id
 		}},
-		{"a first price", "price", 5, 5, 0, 1000, func(s *teller) string {
-			id := s.sell(5, 0, term("pricing", object{"commit_fee_monthly": 0, "overage_per_use": 0, "currency": "EUR"}))
+		{"a first price with more seats", "seats", 2, 5, 0, 1000, func(s *teller) string {
+			id := s.sell(2, 0, free)
 			s.on("04-01").amend(id, seats(5, 1000))
 			return id
 		}},
@@ -224,10 +267,14 @@ func refusals() (all []tale) {
 // TestDeal tells all tales side by side on one node, whose vendor bills in advance.
 func TestDeal(t *testing.T) {
 	t.Parallel()
-	all := slices.Concat(tales, refusals())
+	tellAll(t, slices.Concat(tales, refusals()), true, date("12-31")+35)
+}
+
+// tellAll tells tales on a new node, and holds the invoices up to a day against them.
+func tellAll(t *testing.T, all []tale, inAdvance bool, last day) {
 	w := run(t, []step{does("the tales are told", func(w *world) {
 		w.jump(date("01-01"))
-		w.inAdvance = true
+		w.inAdvance = inAdvance
 		w.putSettings()
 		w.connect()
 		for i := range w.customers {
@@ -235,7 +282,7 @@ func TestDeal(t *testing.T) {
 			w.must(w.owner(&w.customers[i]), "PATCH /settings", object{"vendors": object{"accept_domains": []string{"tool-de.com"}}}, nil)
 		}
 		w.tell(all)
-		w.pass(date("12-31") + 35)
+		w.pass(last)
 		for i, tale := range all {
 			billed := func(currency string) float64 {
 				return sum(w.documents, func(v *document, l line) bool { return v.Currency == currency && l.Product == fmt.Sprint("t", i) })
@@ -289,7 +336,11 @@ func date(monthAndDay string) (d day) {
 
 func (s *teller) on(monthAndDay string) *teller {
 	require.Greater(s.t, date(monthAndDay), s.today, s.name)
-	if !s.wait(date(monthAndDay)) {
+	return s.until(date(monthAndDay))
+}
+
+func (s *teller) until(at day) *teller {
+	if at > s.today && !s.wait(at) {
 		panic(stuck{})
 	}
 	return s
@@ -311,6 +362,7 @@ func term(name string, value any) option {
 }
 
 func addOn(r object)   { r["add_on"] = true }
+func free(r object)    { r["entitlement"].(object)["pricing"].(object)["overage_per_use"] = 0 }
 func dollars(r object) { r["entitlement"].(object)["pricing"].(object)["currency"] = "USD" }
 
 var (
@@ -320,6 +372,13 @@ var (
 
 // sell generates a license for the rest of the year, billed yearly, with overage at 500 a use.
 func (s *teller) sell(count int, fee float64, options ...option) string {
+	var l license
+	s.must(s.vendor, "POST /licenses/generate", s.request(count, fee, options...), &l)
+	s.expect(l.Status == "provisioned", "a new license is %s", l.Status)
+	return l.ID
+}
+
+func (s *teller) request(count int, fee float64, options ...option) object {
 	s.sales++
 	request := object{
 		"crm_opportunity_id": fmt.Sprint("SF-", s.sales), "product": object{"id": s.product, "name": s.product}, "entitlement": seats(count, fee),
@@ -329,12 +388,7 @@ func (s *teller) sell(count int, fee float64, options ...option) string {
 	for _, o := range append([]option{term("pricing", object{"commit_fee_monthly": fee, "overage_per_use": 500, "currency": "EUR"})}, options...) {
 		o(request)
 	}
-	var l license
-	s.must(s.vendor, "POST /licenses/generate", request, &l)
-	if l.Status == "waiting_for_tenant" {
-		s.judgeQuotes(s.buyer, l.ID, l.Quote)
-	}
-	return l.ID
+	return request
 }
 
 func (s *teller) read(id string) license { return s.license(&deal{license: id}) }
@@ -380,23 +434,36 @@ func (s *teller) refuses(id, item string, can bool) *teller {
 
 // has requires that so many seats can be had without overage, and no more.
 func (s *teller) has(count int) *teller {
-	program := caller{s.buyer.id + ".localhost", s.buyer.key}
-	for _, n := range []int{max(count, 1), count + 1} {
-		var lease struct {
-			ID string `json:"lease_id"`
-		}
-		granted := s.try(program, "POST /licenses/checkout", object{"product_id": s.product, "user": "user0", "count": n, "allow_overage": false}, &lease)
-		if s.expect(granted == (n <= count), "%d seats are granted: %v", n, granted); granted {
-			s.must(program, "POST /licenses/return", lease, nil)
-		}
+	return s.expect(count == 0 || s.gets(count), "%d seats are refused", count).expect(!s.gets(count+1), "%d seats are granted", count+1)
+}
+
+// gets reports whether so many seats can be had without overage.
+func (s *teller) gets(count int) bool {
+	var lease struct {
+		ID string `json:"lease_id"`
 	}
-	return s
+	program := caller{s.buyer.id + ".localhost", s.buyer.key}
+	granted := s.try(program, "POST /licenses/checkout", object{"product_id": s.product, "user": "user0", "count": count, "allow_overage": false}, &lease)
+	if granted {
+		s.must(program, "POST /licenses/return", lease, nil)
+	}
+	return granted
 }
 
 // works requires that some users can run so many copies each, with so much overage.
 func (s *teller) works(users, copies, overage int) *teller {
 	got, _, granted := s.work(s.buyer, s.product, users, slices.Repeat([]int{1}, copies)...)
 	return s.expect(granted && got == overage, "%d users with %d copies each are served: %v, with %d seats of overage", users, copies, granted, got)
+}
+
+// mailed reports whether the customer's owner has a mail with all of some texts.
+func (s *teller) mailed(texts ...string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.mails["admin@"+s.buyer.id+".com"], func(mail string) bool {
+		mail = strings.Join(strings.Fields(mail), " ")
+		return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(mail, text) })
+	})
 }
 
 // while holds so many seats during an act, and a heartbeat longer.

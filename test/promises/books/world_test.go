@@ -140,10 +140,12 @@ type license struct {
 	ID       string `json:"license_id"`
 	Status   string
 	Contract struct {
-		End day `json:"end_date"`
+		End    day  `json:"end_date"`
+		Renews bool `json:"auto_renew"`
 	}
+	Opportunity string `json:"crm_opportunity_id"`
+	Annulled    bool
 	OwedUntil   day `json:"owed_until"`
-	OfferUntil  day `json:"offer_until"`
 	Entitlement entitlement
 	InForce     struct {
 		Until       day

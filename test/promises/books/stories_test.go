@@ -1,0 +1,187 @@
+package books
+
+import (
+	_ "embed"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+//go:embed stories.md
+var storyTable string
+
+// TestStories plays the table of stories.md.
+func TestStories(t *testing.T) {
+	t.Parallel()
+	for billing, cycle := range map[string]string{"monthly": "monthly", "prepaid": "yearly"} {
+		t.Run(billing, func(t *testing.T) {
+			t.Parallel()
+			var all []tale
+			for line := range strings.Lines(storyTable) {
+				if cells := strings.Split(line, "|"); len(cells) == 10 && slices.Contains([]string{" both ", " " + billing + " "}, cells[2]) {
+					all = append(all, talesOf(t, cycle, len(all), cells[1:])...)
+				}
+			}
+			require.Greater(t, len(all), 50)
+			tellAll(t, all, billing == "prepaid", parseDay(t, "1 Feb 2030"))
+		})
+	}
+}
+
+// story is a row of the table, for one kind of customer.
+type story struct {
+	cycle   string
+	steps   map[day][]string
+	seats   map[day]int
+	refusal day // 0: none
+}
+
+// talesOf returns the tales of a row's customers.
+func talesOf(t *testing.T, cycle string, number int, cells []string) []tale {
+	name, steps, seats, invoiced, refusal, seatsThen, invoicedThen := cells[0], cells[2], cells[3], cells[4], cells[5], cells[6], cells[7]
+	counts := func(cell string) map[day]int {
+		all := map[day]int{}
+		for at, texts := range byDay(t, cell) {
+			all[at] = parseNumber(t, texts[0])
+		}
+		return all
+	}
+	silent := story{cycle: cycle, steps: byDay(t, steps), seats: counts(seats)}
+	all := []tale{{strings.TrimSpace(name), number % 3, float64(parseNumber(t, invoiced)), silent.tell}}
+	if strings.TrimSpace(refusal) == "" {
+		return all
+	}
+	refuses := story{cycle, silent.steps, maps.Clone(silent.seats), parseDay(t, refusal)}
+	maps.DeleteFunc(refuses.seats, func(at day, _ int) bool { return at >= refuses.refusal })
+	maps.Copy(refuses.seats, counts(seatsThen))
+	return append(all, tale{all[0].name + ", refused", (number + 1) % 3, float64(parseNumber(t, invoicedThen)), refuses.tell})
+}
+
+func byDay(t *testing.T, cell string) map[day][]string {
+	all := map[day][]string{}
+	for entry := range strings.SplitSeq(cell, ";") {
+		when, what, _ := strings.Cut(entry, ":")
+		all[parseDay(t, when)] = append(all[parseDay(t, when)], strings.TrimSpace(what))
+	}
+	return all
+}
+
+func parseDay(t *testing.T, text string) day {
+	at, err := time.Parse("2 Jan 2006", strings.Join(append(strings.Fields(text), "2028")[:3], " "))
+	require.NoError(t, err)
+	return dayAt(at)
+}
+
+func parseNumber(t *testing.T, text string) int {
+	n, err := strconv.Atoi(strings.TrimSpace(text))
+	require.NoError(t, err)
+	return n
+}
+
+// tell looks at the seats on each day of the story, on the day before, and on the first of each month.
+func (y story) tell(s *teller) {
+	days := slices.Concat(slices.Collect(maps.Keys(y.steps)), slices.Collect(maps.Keys(y.seats)), []day{y.refusal})
+	for _, at := range days {
+		days = append(days, at-1)
+	}
+	lastRenewal := parseDay(s.t, "1 Jul 2029")
+	for at := s.today; at <= lastRenewal; at = at.nextMonth() {
+		days = append(days, at)
+	}
+	slices.Sort(days)
+	var sold []string
+	seats := 0
+	for _, at := range slices.Compact(days) {
+		if at < s.today {
+			continue
+		}
+		s.until(at)
+		for _, step := range y.steps[at] {
+			sold = y.act(s, sold, step)
+		}
+		if at == y.refusal {
+			s.awaitSeats(seats).refusesLast(sold[len(sold)-1])
+		}
+		if count, changes := y.seats[at]; changes {
+			seats = count
+		}
+		s.awaitSeats(seats)
+		for i := 0; at == lastRenewal && i < len(sold); i++ {
+			if s.read(sold[i]).Contract.Renews {
+				s.try(s.vendor, "PATCH /licenses/"+sold[i], object{"contract": object{"auto_renew": false}}, nil) // unless it is over
+			}
+		}
+	}
+}
+
+var stepForm = regexp.MustCompile(`^(give a trial of|sell|add on|change to|end it|revoke it|annul it)(?: (\d+) seats)?(?: for (\d+))?` +
+	`(?: from (\d+ \w+(?: \d+)?))?(?: (?:until|on) (\d+ \w+(?: \d+)?))?(, renewing)?$`)
+
+// act takes a step, and returns the licenses that have been sold.
+func (y story) act(s *teller, sold []string, step string) []string {
+	m := stepForm.FindStringSubmatch(step)
+	require.NotNil(s.t, m, step)
+	verb, from, until, renewing := m[1], m[4], m[5], m[6] != ""
+	count, fee := parseNumber(s.t, "0"+m[2]), float64(parseNumber(s.t, "0"+m[3]))
+	switch verb {
+	case "revoke it", "annul it":
+		s.post(sold[len(sold)-1], strings.Fields(verb)[0])
+		return sold
+	case "change to", "end it":
+		change := object{}
+		if count > 0 {
+			change["entitlement"] = seats(count, fee)
+		}
+		if from != "" {
+			change["effective_date"] = parseDay(s.t, from)
+		}
+		if until != "" {
+			change["contract"] = object{"end_date": parseDay(s.t, until)}
+		}
+		s.patch(s.buyer, sold[len(sold)-1], change)
+		return sold
+	}
+	options := []option{contract("billing_cycle", y.cycle), contract("auto_renew", renewing)}
+	if from != "" {
+		options = append(options, contract("start_date", parseDay(s.t, from)))
+	}
+	if until != "" {
+		options = append(options, contract("end_date", parseDay(s.t, until)))
+	}
+	switch {
+	case verb == "give a trial of":
+		options = append(options, free)
+	case verb == "add on":
+		options = append(options, addOn)
+	case len(sold) > 0 && s.read(sold[0]).Annulled: // the CRM sends the same opportunity again
+		options = append(options, func(r object) { r["crm_opportunity_id"] = s.read(sold[0]).Opportunity })
+	case len(sold) > 0 && s.read(sold[0]).Entitlement.Pricing.Fee == 0:
+		granted := s.try(s.vendor, "POST /licenses/generate", s.request(count, fee, options...), nil)
+		s.expect(!granted && strings.Contains(s.refusal, "revoke the trial and repeat"), "a sale during a trial gets %s", s.refusal).post(sold[0], "revoke")
+	}
+	return append(sold, s.sell(count, fee, options...))
+}
+
+// awaitSeats is has for a day on which the node may still have to apply a change.
+func (s *teller) awaitSeats(count int) *teller {
+	s.await(fmt.Sprintf("%q has %d seats on %s", s.name, count, s.today), func() bool { return (count == 0 || s.gets(count)) && !s.gets(count+1) })
+	return s
+}
+
+// refusesLast refuses a license's latest amendment, or else the license, or else its renewal.
+func (s *teller) refusesLast(id string) {
+	listed := s.openChange(s.buyer, id).Refusable
+	if len(listed) > 1 && listed[len(listed)-1].Kind == "renewal" {
+		listed = listed[:len(listed)-1]
+	}
+	if s.expect(len(listed) > 0, "nothing can be refused"); len(listed) > 0 {
+		s.refuses(id, listed[len(listed)-1].Item, true)
+	}
+}
