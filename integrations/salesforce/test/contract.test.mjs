@@ -19,7 +19,9 @@ const api = load("CloudLicenseApi", [
   "FIELD_OF_MEMBER",
   "body",
   "stateAfter",
+  "advice",
 ]);
+const CHECKBOXES = new Set(["License_Add_On__c", "License_Auto_Renew__c"]);
 const selected = selectedBy("CloudLicenseRequests", "bodiesOf");
 
 let cluster;
@@ -39,7 +41,7 @@ function queried(values, prefix = "") {
     get(_, field) {
       if (field === "Account") return queried(values.Account, "Account.");
       assert.ok(selected.includes(prefix + field), `bodiesOf() does not select ${prefix}${field}`);
-      const value = values[field] ?? (field === "License_Auto_Renew__c" ? false : null);
+      const value = values[field] ?? (CHECKBOXES.has(field) ? false : null);
       return /^\d+\.\d+$/.test(value) ? `decimal:${value}` : value;
     },
   });
@@ -104,7 +106,7 @@ for (const [name, example] of Object.entries(examples)) {
       const earlier = await vendor(
         "POST",
         generate.path,
-        bodyOf(example, { ...ids, opportunity }, { License_Monthly_Fee__c: "1.0" }),
+        bodyOf(example, { ...ids, opportunity }, { License_Monthly_Fee__c: "1.0", License_Add_On__c: false }),
       );
       assert.equal(earlier.status, 201, earlier.text);
     }
@@ -158,6 +160,15 @@ test("every refusal after which the request may change has left no license", asy
     assert.equal(reply.json.code, code, reply.text);
     assert.deepEqual(await licensesOf(ids), [], code);
   }
+});
+
+test("only the refusal of an overlap names the add-on's field, by its label", () => {
+  const field = readFileSync(join(APP, "objects/Opportunity/fields/License_Add_On__c.field-meta.xml"), "utf8");
+  const { generate, stored } = examples.overlapping;
+  const advice = api.advice(generate.reply.code, generate.reply.license_id);
+  assert.equal(`HTTP 409: ${generate.reply.detail}${advice}`, stored.Error__c);
+  assert.ok(advice.includes(field.match(/<label>(.*?)</)[1]), advice);
+  assert.equal(api.advice("already_exists", null), ""); // the account belongs to another tenant
 });
 
 test("other failures leave the request as it is", () => {

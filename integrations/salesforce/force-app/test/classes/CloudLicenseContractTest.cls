@@ -42,6 +42,11 @@ private class CloudLicenseContractTest {
   }
 
   @IsTest
+  static void addOn() {
+    play('addOn');
+  }
+
+  @IsTest
   static void wrongKey() {
     play('wrongKey');
   }

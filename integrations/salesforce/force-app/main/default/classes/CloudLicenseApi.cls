@@ -1,8 +1,8 @@
 /**
  * All that the app knows of the API of cloudlicenses.
  *
- * test/contract.test.mjs evaluates the constants, body() and stateAfter() from this source, so
- * they consist of declarations and expressions only.
+ * test/contract.test.mjs evaluates the constants, body(), stateAfter() and advice() from this
+ * source, so they use only what test/apex.mjs translates.
  */
 public inherited sharing class CloudLicenseApi {
   /** The request may have been carried out, so it is repeated unchanged. */
@@ -50,7 +50,7 @@ public inherited sharing class CloudLicenseApi {
     Integer overage = deal.License_Overage_Seats__c?.intValue() ?? 0;
     // A forgotten price must not make overage free.
     Decimal defaultPrice = overage == 0 ? 0.0 : null;
-    return new Map<String, Object>{
+    Map<String, Object> request = new Map<String, Object>{
       'crm_opportunity_id' => deal.Id,
       'customer' => new Map<String, Object>{
         'crm_account_id' => deal.AccountId,
@@ -80,6 +80,11 @@ public inherited sharing class CloudLicenseApi {
         'billing_cycle' => deal.License_Billing_Cycle__c
       }
     };
+    // Left out unless set: a stored request is compared with this text to see whether it has changed.
+    if (deal.License_Add_On__c) {
+      request.put('add_on', true);
+    }
+    return request;
   }
 
   /**
@@ -115,16 +120,24 @@ public inherited sharing class CloudLicenseApi {
     return hasLicense ? LICENSED : (REFUSALS.contains(code) ? REFUSED : PENDING);
   }
 
+  /** already_exists names a license only if the new one would overlap it. */
+  private static String advice(String code, String licenseId) {
+    Boolean overlaps = code == 'already_exists' && licenseId != null;
+    return overlaps ? '\nTo sell an add-on, select License Add-on on the opportunity.' : '';
+  }
+
   private static void generate(Cloud_License__c outcome) {
     HttpResponse response = send('POST', GENERATE_PATH, outcome.Request__c);
     Object reply = parse(response);
-    String state = stateAfter(response.getStatusCode(), (String) member(reply, 'code'));
+    String code = (String) member(reply, 'code');
+    String licenseId = (String) member(reply, 'license_id');
+    String state = stateAfter(response.getStatusCode(), code);
     if (state == LICENSED) {
-      outcome.License_Id__c = (String) member(reply, 'license_id');
+      outcome.License_Id__c = licenseId;
       state = outcome.License_Id__c == null ? PENDING : LICENSED;
     }
     outcome.State__c = state;
-    outcome.Error__c = state == LICENSED ? null : problem(response, reply);
+    outcome.Error__c = state == LICENSED ? null : problem(response, reply) + advice(code, licenseId);
   }
 
   private static void read(Cloud_License__c outcome) {

@@ -74,6 +74,7 @@ public without sharing class CloudLicenseRequests {
         License_Product__c,
         License_Product_Name__c,
         License_Version__c,
+        License_Add_On__c,
         License_Commit_Seats__c,
         License_Overage_Seats__c,
         License_Monthly_Fee__c,

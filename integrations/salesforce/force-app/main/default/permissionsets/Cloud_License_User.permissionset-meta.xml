@@ -106,6 +106,11 @@
     </fieldPermissions>
     <fieldPermissions>
         <editable>true</editable>
+        <field>Opportunity.License_Add_On__c</field>
+        <readable>true</readable>
+    </fieldPermissions>
+    <fieldPermissions>
+        <editable>true</editable>
         <field>Opportunity.License_Auto_Renew__c</field>
         <readable>true</readable>
     </fieldPermissions>
