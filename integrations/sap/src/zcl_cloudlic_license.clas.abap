@@ -27,6 +27,7 @@ CLASS zcl_cloudlic_license DEFINITION PUBLIC FINAL CREATE PRIVATE.
         last_day      TYPE string,
         auto_renew    TYPE abap_bool,
         billing_cycle TYPE string,
+        add_on        TYPE abap_bool,
       END OF ty_item.
 
     "! Returns the license's id. It commits, so don't call it while an order is being saved.
@@ -76,7 +77,12 @@ CLASS zcl_cloudlic_license IMPLEMENTATION.
             DELETE FROM zcloudlic_order WHERE vbeln = @entry-vbeln AND posnr = @entry-posnr AND license_id = @space.
             COMMIT WORK.
         ENDCASE.
-        RAISE EXCEPTION TYPE zcx_cloudlic EXPORTING text = zcl_cloudlic_api=>problem( reply ).
+        DATA(problem) = zcl_cloudlic_api=>problem( reply ).
+        " already_exists names a license only if the new one would overlap it.
+        IF code = `already_exists` AND reply-json->get( `/license_id` ) IS NOT INITIAL.
+          problem = |{ problem }; to sell an add-on, use a material with ADD_ON in ZCLOUDLIC_PROD|.
+        ENDIF.
+        RAISE EXCEPTION TYPE zcx_cloudlic EXPORTING text = problem.
       ENDIF.
       MODIFY zcloudlic_order FROM @entry.
       COMMIT WORK.
@@ -119,6 +125,7 @@ CLASS zcl_cloudlic_license IMPLEMENTATION.
     ENDIF.
     " The server refuses to renew what has no end.
     DATA(renews) = COND string( WHEN item-auto_renew = abap_true AND last_day IS NOT INITIAL THEN `true` ELSE `false` ).
+    DATA(add_on) = COND string( WHEN item-add_on = abap_true THEN `,"add_on":true` ELSE `` ).
 
     result = |\{{ member( name = `crm_opportunity_id` text = zcl_cloudlic_format=>padded( item-order ) ) },|
       && |"customer":\{{ member( name = `crm_account_id` text = zcl_cloudlic_format=>padded( item-customer ) ) },|
@@ -135,7 +142,7 @@ CLASS zcl_cloudlic_license IMPLEMENTATION.
       && |{ member( name = `currency` text = item-currency ) }\}\},|
       && |"contract":\{{ member( name = `start_date` text = zcl_cloudlic_format=>iso_date( item-first_day ) ) },|
       && |{ member( name = `end_date` text = last_day ) },"auto_renew":{ renews },|
-      && |{ member( name = `billing_cycle` text = to_lower( item-billing_cycle ) ) }\}\}|.
+      && |{ member( name = `billing_cycle` text = to_lower( item-billing_cycle ) ) }\}{ add_on }\}|.
   ENDMETHOD.
 
   METHOD amount.

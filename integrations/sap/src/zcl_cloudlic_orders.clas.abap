@@ -109,7 +109,8 @@ CLASS zcl_cloudlic_orders IMPLEMENTATION.
                       overage_price = zcl_cloudlic_format=>to_text( minor = price decimals = currency-decimals )
                       currency      = currency-iso
                       auto_renew    = product-auto_renew
-                      billing_cycle = product-billing_cycle ).
+                      billing_cycle = product-billing_cycle
+                      add_on        = product-add_on ).
     add_contract( EXPORTING row = row CHANGING item = result ).
     add_customer( EXPORTING row = row CHANGING item = result ).
   ENDMETHOD.

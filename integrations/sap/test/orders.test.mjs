@@ -115,6 +115,25 @@ test("an order does not take the license of another for its own", async () => {
   ]);
 });
 
+test("the refusal of more seats names the add-on's field, and a material with it sells them", async () => {
+  await product("CAD-MORE", "EUR", { product: "cad-seat", add_on: "X" });
+  await order(ORDER);
+  await order("0000004712", { line: { kwmeng: "2" } });
+  assert.match(
+    (await runOrders())[1],
+    /HTTP 409: .*; to sell an add-on, use a material with ADD_ON in ZCLOUDLIC_PROD$/,
+  );
+  await sql("UPDATE vbap SET matnr = 'CAD-MORE' WHERE vbeln = '0000004712'");
+  await runOrders();
+  assert.deepEqual(
+    (await licenses()).map((each) => [each.entitlement.commit_qty, each.add_on === true, each.status]).toSorted(),
+    [
+      [2, true, "provisioned"],
+      [5, false, "provisioned"],
+    ],
+  );
+});
+
 test("each product of an order has a license, and a repeated one is reported", async () => {
   await product("CAM-SEAT", "EUR");
   await order(ORDER);
