@@ -134,6 +134,20 @@ test("the refusal of more seats names the add-on's field, and a material with it
   );
 });
 
+test("an order whose license is annulled is sent again once its row is deleted", async () => {
+  await order(ORDER, { line: { kwmeng: "50" } });
+  await runOrders();
+  await vendor("POST", `/licenses/${(await licenses())[0].license_id}/annul`);
+  await sql("UPDATE vbap SET kwmeng = 5");
+  assert.deepEqual(await runOrders(), ["0 done, 0 failed"]);
+  await sql("DELETE FROM zcloudlic_order");
+  await runOrders();
+  assert.deepEqual((await licenses()).map((each) => [each.status, each.entitlement.commit_qty]).toSorted(), [
+    ["provisioned", 5],
+    ["revoked", 50],
+  ]);
+});
+
 test("each product of an order has a license, and a repeated one is reported", async () => {
   await product("CAM-SEAT", "EUR");
   await order(ORDER);
