@@ -3,6 +3,7 @@ package acceptance_test
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -115,4 +116,33 @@ func TestSeatTerms(t *testing.T) {
 
 	w.destroy()
 	remote().has(t, "revocation_grace_seconds", "60")
+}
+
+func TestNamedUsersAreNoDriftWhenSeatsChange(t *testing.T) {
+	t.Parallel()
+	tenant, vendor := newTenant(t), newVendor(t)
+	w := newWorkspace(t, vendor.env...)
+	// Both add-ons inherit 3 named users, and the configuration states that number for one of them.
+	write := func(seats, addedSeats int) {
+		addOn := func(name string) string {
+			l := newTerms(tenant, terms{"crm_opportunity_id": name, "add_on": true, "commit_qty": addedSeats, "total_licenses": addedSeats})
+			return strings.Replace(l.String(), `"l" {`, fmt.Sprintf("%q {\ndepends_on = [cloudlicenses_seat_terms.l]", name), 1)
+		}
+		const named = "resource \"cloudlicenses_seat_terms\" %[1]q {\nlicense_id = cloudlicenses_license.%[1]s.id\nnamed_users = 3\n}\n"
+		w.write("%s%s", newTerms(tenant, terms{"commit_qty": seats, "total_licenses": seats}),
+			fmt.Sprintf(named, "l")+addOn("stated")+fmt.Sprintf(named, "stated")+addOn("heir"))
+	}
+	named := func(name string) string {
+		return vendor.get("/licenses/" + w.state("license."+name).text("id")).text("entitlement/seat_terms/named_users")
+	}
+	write(1, 1)
+	w.must("apply", "-auto-approve")
+
+	write(1, 2)
+	w.apply(actions{"license.stated": "update", "license.heir": "update"})
+	require.Equal(t, "3 6", named("stated")+" "+named("heir"))
+
+	write(4, 2)
+	w.apply(actions{"license.l": "update"})
+	require.Equal(t, "3 3", named("l")+" "+named("stated"))
 }

@@ -86,14 +86,19 @@ func TestLicense(t *testing.T) {
 	delete(l, "version")
 	w.write("%s", l)
 	w.apply(actions{"license.l": "update"})
-	tenant.get(license).has(t, "status", "suspended", "end_date", "null", "commit_qty", "1", "version", ">=8.0.0", "pricing/former/next_commit_qty", "5")
-	w.settled() // although the dearer overage makes the other terms wait
+	tenant.get(license).has(t, "status", "suspended", "end_date", "null", "commit_qty", "5", "version", "null", "pricing/former", "null")
 
 	l["suspended"] = false
 	w.write("%s", l)
 	vendor.call("PATCH", license, `{"entitlement": {"max_overage": 9}, "contract": {"end_date": "2098-01-01"}}`)
 	w.apply(actions{"license.l": "update"})
 	tenant.get(license).has(t, "status", "provisioned", "max_overage", "1", "end_date", "null")
+
+	vendor.call("PATCH", license, `{"entitlement": {"commit_qty": 6}, "effective_date": "2090-01-01"}`)
+	tenant.get(license).has(t, "commit_qty", "5", "pricing/former/next_commit_qty", "6")
+	l["commit_qty"] = 6
+	w.write("%s", l)
+	w.settled() // although the change is only scheduled
 
 	w.destroy()
 	require.Equal(t, "license_not_active", tenant.checkout(tenant.appKey, "sim"))
@@ -155,12 +160,7 @@ func TestLicenseIsNotRevokedInVain(t *testing.T) {
 	w.write("%s", second)
 	w.apply(actions{"license.l": "replace"})
 	vendor.get(first).has(t, "status", "revoked")
-	offer := "/licenses/" + w.state("license.l").text("id") // since it replaces paid days in another currency
-	vendor.get(offer).has(t, "add_on", "true", "status", "waiting_for_tenant")
-	prices := vendor.get(offer).at("entitlement/pricing")
-	tenant.call("POST", offer+"/accept-price",
-		fmt.Sprintf(`{"commit_fee_monthly": %s, "overage_per_use": %s}`, prices.text("commit_fee_monthly"), prices.text("overage_per_use")))
-	w.settled()
+	vendor.get("/licenses/"+w.state("license.l").text("id")).has(t, "add_on", "true", "status", "provisioned")
 
 	w.write("%s", newTerms(tenant, nil))
 	w.fails("apply -auto-approve", "was revoked, which is for good")
@@ -171,6 +171,23 @@ func TestLicenseIsNotRevokedInVain(t *testing.T) {
 	w.fails("apply -auto-approve", "creating it will fail", "Cannot create cloudlicenses_license", "was revoked, which is for good")
 	require.Len(t, vendor.get("/licenses").at("items").items(), 2)
 	w.destroy()
+}
+
+func TestAnnulledLicenseIsNotSoldAgain(t *testing.T) {
+	t.Parallel()
+	tenant, vendor := newTenant(t), newVendor(t)
+	w := newWorkspace(t, vendor.env...)
+	annulled := vendor.offer(tenant, "sim")
+	vendor.call("POST", "/licenses/"+annulled+"/annul", "")
+	account := vendor.get("/licenses/" + annulled).text("customer/crm_account_id")
+	w.write("%s", newTerms(tenant, terms{"crm_opportunity_id": "offer", "crm_account_id": account}))
+	w.fails("apply -auto-approve", annulled+" of this opportunity and product was revoked")
+
+	corrected := vendor.call("POST", "/licenses/generate", fmt.Sprintf(`{"crm_opportunity_id": "offer", "product": {"id": "sim"},
+		"customer": {"crm_account_id": %q, "name": "Acme"}, "contract": {"start_date": "2021-01-01", "end_date": null},
+		"entitlement": {"total_licenses": 1, "commit_qty": 1, "max_overage": 0,
+			"pricing": {"commit_fee_monthly": 1, "overage_per_use": 0, "currency": "EUR"}}}`, account)).text("license_id")
+	w.fails("plan", fmt.Sprintf("import it with the ID %q", corrected))
 }
 
 func TestLicenseIsNotReplacedBlindly(t *testing.T) {

@@ -74,7 +74,7 @@ func newLicense() resource.Resource {
 			"max_overage":        seats("The seats beyond those, which are paid by use."),
 			"weights":            weightsAttribute(),
 			"attributes":         attributesAttribute(),
-			"commit_fee_monthly": schema.NumberAttribute{Required: true, MarkdownDescription: "The monthly fee. A change that makes a seat dearer waits, with the other terms, until the paid days are over or the tenant accepts it."},
+			"commit_fee_monthly": schema.NumberAttribute{Required: true, MarkdownDescription: "The monthly fee. A change that makes a seat dearer can apply from a later day, with the other terms, and the tenant can refuse it."},
 			"overage_per_use":    schema.NumberAttribute{Required: true, MarkdownDescription: "The price of one use of an overage seat. A raise counts as that of the monthly fee does."},
 			"currency":           required("The currency of both prices, such as `EUR`."+fixed, isCurrency),
 			"start_date":         required("The contract's first day (UTC), such as `2027-01-01`. It can't change once it has come."),
@@ -155,20 +155,28 @@ func planReplacement(ctx context.Context, api *client.Client, m *licenseModel, i
 	if _, err := checkOpportunity(ctx, api, m, ""); err != nil {
 		return err
 	}
-	return warning{fmt.Errorf("this revokes %s at once and for good, even if the new license starts later, is refused, "+
-		"or has worse terms and so waits for the customer. For a contract that follows it, add another resource instead", id)}
+	return warning{fmt.Errorf("this revokes %s at once and for good, even if the new license starts later or is refused. "+
+		"For a contract that follows it, add another resource instead", id)}
 }
 
 // checkOpportunity fails if the opportunity has a license of the product among those of a CRM account (empty:
-// of all), so that the server would generate no new one. over says that this license is revoked or expired.
+// of all). over says that this license is revoked or expired. An annulled one counts too: after an amendment,
+// the server would take the unchanged configuration for a corrected request, and sell it again.
 func checkOpportunity(ctx context.Context, api *client.Client, m *licenseModel, account string) (over bool, err error) {
-	licenses := api.ListLicenses(ctx, mgmt.ListLicensesParams{CRMAccountID: account, ProductID: m.ProductID.ValueString()})
-	l, err := client.Find(licenses, func(l mgmt.AnyLicense) bool { return sameCRMID(l.CRMOpportunityID, m.Opportunity.ValueString()) })
+	var l mgmt.AnyLicense
+	for each, err := range api.ListLicenses(ctx, mgmt.ListLicensesParams{CRMAccountID: account, ProductID: m.ProductID.ValueString()}) {
+		if err != nil {
+			return false, err
+		}
+		if sameCRMID(each.CRMOpportunityID, m.Opportunity.ValueString()) {
+			if l = each; !l.Annulled { // an annulled one may have been corrected by another
+				break
+			}
+		}
+	}
 	switch {
-	case errors.Is(err, client.ErrGone):
+	case l.LicenseID == "":
 		return false, nil
-	case err != nil:
-		return false, err
 	case l.Status == statusRevoked:
 		return true, fmt.Errorf("the license %s of this opportunity and product was revoked, which is for good. "+
 			"Remove the resource, or give it a new crm_opportunity_id to generate another", l.LicenseID)

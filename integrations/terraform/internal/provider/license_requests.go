@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/types"
@@ -149,6 +150,12 @@ func updateLicense(ctx context.Context, api *client.Client, c change[licenseMode
 	m, old, id := c.plan, c.state, c.state.ID.ValueString()
 	// Only what has changed is sent: the configured end of a renewed contract is in the past.
 	if amendment := m.amendment(old); !reflect.ValueOf(amendment).IsZero() {
+		if amendment.Entitlement.CommitQty != nil {
+			var err error
+			if amendment.Entitlement.SeatTerms.NamedUsers, err = statedNamedUsers(ctx, api, id); err != nil {
+				return err
+			}
+		}
 		if _, err := api.AmendLicense(ctx, id, amendment); err != nil {
 			return err
 		}
@@ -171,6 +178,16 @@ func updateLicense(ctx context.Context, api *client.Client, c change[licenseMode
 	l, err := api.GetLicense(ctx, id)
 	m.Status, m.CurrentEndDate = types.StringValue(l.Status), textOrNull(mgmt.Value(l.Contract.EndDate))
 	return err
+}
+
+// statedNamedUsers returns a license's named_users, or nil if it has none or inherits them. Unless an amendment
+// repeats the number, the server scales it with commit_qty, behind the back of cloudlicenses_seat_terms.
+func statedNamedUsers(ctx context.Context, api *client.Client, id string) (*int64, error) {
+	l, err := api.GetLicense(ctx, id)
+	if err != nil || slices.Contains(l.Inherited, "named_users") {
+		return nil, err
+	}
+	return changed(0, l.Entitlement.SeatTerms.NamedUsers), nil
 }
 
 func revokeLicense(ctx context.Context, api *client.Client, m *licenseModel) error {

@@ -26,7 +26,7 @@ func weightsAttribute() schema.Attribute {
 	return schema.MapNestedAttribute{
 		Optional: true,
 		MarkdownDescription: "Other products that draw on the license's seats, by their IDs: for tokens and suites. " +
-			"Removing a product or raising its units waits until the paid days are over, or the customer accepts." + leftAlone,
+			"Removing a product or raising its units counts as a price increase." + leftAlone,
 		Validators: []validator.Map{mapvalidator.SizeAtMost(core.MaxWeights), mapvalidator.KeysAre(isID), mapvalidator.NoNullValues()},
 		NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 			"units":   count("The seats that one seat of this product takes. Default: 1.", 1, 1, core.MaxSeatsPerCheckout),

@@ -42,7 +42,7 @@ func newSeatTerms() resource.Resource {
 			"share":                  choice("Whose leases share their seats: `none`, `user`, `host` or `user_host`.", "none", "user", "host", "user_host"),
 			"linger_seconds":         count("How long returned seats stay their user's. Default: 0.", 0, 0, secondsOf(core.MaxLinger)),
 			"max_borrow_days":        count("The longest borrowing. Default: 0, none.", 0, 0, core.MaxBorrowDays),
-			"named_users":            count("How many different users may use the license. Default: 0, any number.", 0, 0, core.MaxNamedUsers),
+			"named_users":            count("How many different users may use the license. It stays when Terraform changes `commit_qty`. Default: 0, any number.", 0, 0, core.MaxNamedUsers),
 			"named_user_change_days": count("How long a name must stay on the list. Default: 0.", 0, 0, core.MaxNamedChangeDays),
 			"expiry_grace_seconds": count("How long live leases go on after the license has expired. Default: 7 days.",
 				secondsOf(core.ExpiryGrace), 0, secondsOf(core.MaxGrace)),
@@ -78,10 +78,14 @@ func putSeatTerms(ctx context.Context, api *client.Client, c change[seatTermsMod
 	if err != nil {
 		return err
 	}
-	if terms := m.amendment(new(seatTermsModel).take(l.Entitlement.SeatTerms)); terms != (mgmt.NewSeatTerms{}) {
-		if c.state == nil && hasOwnTerms(l.Entitlement.SeatTerms, l.Inherited, terms) {
-			return errExists("this license has other seat terms", id)
-		}
+	terms := m.amendment(new(seatTermsModel).take(l.Entitlement.SeatTerms))
+	if terms != (mgmt.NewSeatTerms{}) && c.state == nil && hasOwnTerms(l.Entitlement.SeatTerms, l.Inherited, terms) {
+		return errExists("this license has other seat terms", id)
+	}
+	if slices.Contains(l.Inherited, "named_users") { // even the same number is stated, so that it no longer follows the seats
+		terms.NamedUsers = m.NamedUsers.ValueInt64Pointer()
+	}
+	if terms != (mgmt.NewSeatTerms{}) {
 		if _, err := api.AmendLicense(ctx, id, mgmt.LicenseChange{Entitlement: mgmt.LicenseChangeEntitlement{SeatTerms: terms}}); err != nil {
 			return err
 		}
