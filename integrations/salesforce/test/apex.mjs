@@ -47,6 +47,7 @@ function translate(node) {
 const LIBRARY = `
   Number.prototype.intValue = function () { return Math.trunc(this); };
   Object.defineProperty(Object.prototype, "put", { value(key, value) { this[key] = value; } });
+  String.prototype.contains = String.prototype.includes;
   Array.prototype.contains = Array.prototype.includes;
   const tokens = new Proxy({}, { get: (_, field) => field }), Cloud_License__c = tokens, Opportunity = tokens;
 `;

@@ -162,13 +162,23 @@ test("every refusal after which the request may change has left no license", asy
   }
 });
 
-test("only the refusal of an overlap names the add-on's field, by its label", () => {
+test("only an overlap with a paid license names the add-on's field, by its label", async () => {
   const field = readFileSync(join(APP, "objects/Opportunity/fields/License_Add_On__c.field-meta.xml"), "utf8");
   const { generate, stored } = examples.overlapping;
-  const advice = api.advice(generate.reply.code, generate.reply.license_id);
+  const advice = api.advice(generate.reply.code, generate.reply.detail);
   assert.equal(`HTTP 409: ${generate.reply.detail}${advice}`, stored.Error__c);
   assert.ok(advice.includes(field.match(/<label>(.*?)</)[1]), advice);
-  assert.equal(api.advice("already_exists", null), ""); // the account belongs to another tenant
+
+  await cluster.createTenant("trier");
+  const ids = newIds();
+  const sale = { ...examples.overlapping, account: { Name: "Trier", License_Tenant__c: "trier" } };
+  await vendor(
+    "POST",
+    api.GENERATE_PATH,
+    bodyOf(sale, { ...ids, opportunity: "trial" }, { License_Monthly_Fee__c: "0.0" }),
+  );
+  const { code, detail } = (await vendor("POST", api.GENERATE_PATH, bodyOf(sale, ids))).json;
+  assert.deepEqual([code, api.advice(code, detail)], ["already_exists", ""], detail);
 });
 
 test("other failures leave the request as it is", () => {

@@ -78,8 +78,8 @@ CLASS zcl_cloudlic_license IMPLEMENTATION.
             COMMIT WORK.
         ENDCASE.
         DATA(problem) = zcl_cloudlic_api=>problem( reply ).
-        " already_exists names a license only if the new one would overlap it.
-        IF code = `already_exists` AND reply-json->get( `/license_id` ) IS NOT INITIAL.
+        " Only the detail tells an overlap from other conflicts, such as with a free trial.
+        IF code = `already_exists` AND problem CS `add-on`.
           problem = |{ problem }; to sell an add-on, use a material with ADD_ON in ZCLOUDLIC_PROD|.
         ENDIF.
         RAISE EXCEPTION TYPE zcx_cloudlic EXPORTING text = problem.

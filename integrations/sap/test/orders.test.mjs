@@ -134,6 +134,16 @@ test("the refusal of more seats names the add-on's field, and a material with it
   );
 });
 
+test("a sale during a free trial is not told to be an add-on, and is sent again after the trial's revocation", async () => {
+  await order(ORDER, { line: { netwr: "0" } });
+  await order("0000004712");
+  const [, refused] = await runOrders();
+  assert.match(refused, /HTTP 409: .*free trial/);
+  assert.doesNotMatch(refused, /ADD_ON/);
+  await vendor("POST", `/licenses/${(await licenses())[0].license_id}/revoke`);
+  assert.match((await runOrders())[0], /^OK +0000004712/);
+});
+
 test("an order whose license is annulled is sent again once its row is deleted", async () => {
   await order(ORDER, { line: { kwmeng: "50" } });
   await runOrders();

@@ -120,9 +120,9 @@ public inherited sharing class CloudLicenseApi {
     return hasLicense ? LICENSED : (REFUSALS.contains(code) ? REFUSED : PENDING);
   }
 
-  /** already_exists names a license only if the new one would overlap it. */
-  private static String advice(String code, String licenseId) {
-    Boolean overlaps = code == 'already_exists' && licenseId != null;
+  /** Only the detail tells an overlap from other conflicts, such as with a free trial. */
+  private static String advice(String code, String detail) {
+    Boolean overlaps = code == 'already_exists' && (detail ?? '').contains('add-on');
     return overlaps ? '\nTo sell an add-on, select License Add-on on the opportunity.' : '';
   }
 
@@ -130,14 +130,15 @@ public inherited sharing class CloudLicenseApi {
     HttpResponse response = send('POST', GENERATE_PATH, outcome.Request__c);
     Object reply = parse(response);
     String code = (String) member(reply, 'code');
-    String licenseId = (String) member(reply, 'license_id');
     String state = stateAfter(response.getStatusCode(), code);
     if (state == LICENSED) {
-      outcome.License_Id__c = licenseId;
+      outcome.License_Id__c = (String) member(reply, 'license_id');
       state = outcome.License_Id__c == null ? PENDING : LICENSED;
     }
     outcome.State__c = state;
-    outcome.Error__c = state == LICENSED ? null : problem(response, reply) + advice(code, licenseId);
+    outcome.Error__c = state == LICENSED
+      ? null
+      : problem(response, reply) + advice(code, (String) member(reply, 'detail'));
   }
 
   private static void read(Cloud_License__c outcome) {
