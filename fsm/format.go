@@ -81,6 +81,7 @@ const (
 	//	   a person has dated names, and one key for their seats and charges
 	//	5: the groups of a node store their terms and votes together
 	//	   an amendment is one item; an annulled license frees its opportunity; renewals are announced; an add-on renews with its license
+	//	   invoices name added seats, and the days of a fee that have changed
 	LatestFormat Format = 5
 )
 

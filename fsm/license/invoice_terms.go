@@ -297,8 +297,9 @@ type LineFacts struct {
 	Revenue       int64 // of a share: the amount is Rate of it
 	Rate          int64
 	PurchaseOrder string
-	Before        int64 `since:"3"` // of a commit fee: what earlier documents have billed for its month
+	Before        int64 `since:"3"` // of a commit fee: what earlier documents have billed for its days
 	Units         bool  `since:"4"` // Seats, and the seats of Unit, are units of a pool with weights
+	Added         int64 `since:"5"` // of a commit fee: it bills so many of Seats, which were added to days that had been billed
 }
 
 // FindInvoices asks for all parts and revisions of some invoices, and the credit notes that cancel them.
