@@ -17029,8 +17029,8 @@ func (z *Limits) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *LineFacts) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 12
-	o = append(o, 0x9c)
+	// array header, size 13
+	o = append(o, 0x9d)
 	o = msgp.AppendString(o, z.Kind)
 	o = msgp.AppendString(o, string(z.ProductID))
 	o = msgp.AppendString(o, z.Name)
@@ -17043,6 +17043,7 @@ func (z *LineFacts) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendString(o, z.PurchaseOrder)
 	o = msgp.AppendInt64(o, z.Before)
 	o = msgp.AppendBool(o, z.Units)
+	o = msgp.AppendInt64(o, z.Added)
 	return
 }
 
@@ -17159,6 +17160,14 @@ func (z *LineFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Added, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Added")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -17173,7 +17182,7 @@ func (z *LineFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *LineFacts) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.Kind) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size + msgp.Uint32Size + msgp.Uint32Size + msgp.Uint8Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.PurchaseOrder) + msgp.Int64Size + msgp.BoolSize
+	s = 1 + msgp.StringPrefixSize + len(z.Kind) + msgp.StringPrefixSize + len(string(z.ProductID)) + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size + msgp.Uint32Size + msgp.Uint32Size + msgp.Uint8Size + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.PurchaseOrder) + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size
 	return
 }
 
