@@ -71,6 +71,7 @@ type shownInvoiceLine struct {
 	ProductID     core.ProductID `json:"product_id,omitempty"`
 	ProductName   string         `json:"product_name,omitempty"`
 	Seats         *int64         `json:"seats,omitempty"`
+	Added         int64          `json:"added_seats,omitempty"`
 	Units         bool           `json:"units,omitempty"`
 	Start         string         `json:"period_start"`
 	End           string         `json:"period_end"`
@@ -204,7 +205,7 @@ func showInvoiceLine(v *license.Invoice, l *license.InvoiceLine, printed *billin
 		shown.PurchaseOrder = cmp.Or(f.PurchaseOrder, v.Details.PurchaseOrder)
 	}
 	if f.ProductID != "" {
-		shown.Seats, shown.Units = &f.Seats, f.Units
+		shown.Seats, shown.Added, shown.Units = &f.Seats, f.Added, f.Units
 	}
 	if f.Before != 0 {
 		shown.Before = wire.MoneyText(f.Before, v.Currency)

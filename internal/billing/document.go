@@ -107,6 +107,7 @@ type DocumentLine struct {
 	License   core.LicenseID
 	Period    Range
 	Seats     int64            // committed seats, or 0
+	Added     int64            // of LineCommit: Amount is for so many of Seats, which were added to days that had been billed
 	Units     bool             // these, and the seats of Unit, are units of a pool with weights
 	Unit      core.OverageUnit // of LineOverage
 	Revenue   int64            // of LineShare: Amount is Rate of it
@@ -114,7 +115,38 @@ type DocumentLine struct {
 	Quantity  int64
 	UnitPrice int64 // unless Quantity × UnitPrice is Amount, the line is one item at the price of Amount
 	Amount    int64
-	Before    int64 // of LineCommit: Amount is added to what has been billed for the month
+	Before    int64 // of LineCommit: Amount is added to what has been billed for Period
+}
+
+// AddsSeats reports whether the document bills seats that were added to the invoice that it names, and corrects nothing of it.
+// It may have the seller's own lines, too.
+func (d *Document) AddsSeats() bool {
+	return d.Partly && slices.ContainsFunc(d.Lines, func(l DocumentLine) bool { return l.Added > 0 }) &&
+		!slices.ContainsFunc(d.Lines, func(l DocumentLine) bool { return l.Added == 0 && l.Kind != LineText })
+}
+
+// folded returns the document with one line for months in a row that add the same seats at the same price.
+func (d *Document) folded() *Document {
+	short := *d
+	short.Lines = nil
+	for _, l := range d.Lines {
+		if n := len(short.Lines); n > 0 && short.Lines[n-1].goesOnWith(&l) {
+			first := &short.Lines[n-1]
+			first.Period.End, first.Quantity, first.Amount = l.Period.End, first.Quantity+l.Quantity, first.Amount+l.Amount
+			first.UnitPrice = l.Amount * l.Quantity // which is 1, or -1 if it cancels
+			continue
+		}
+		short.Lines = append(short.Lines, l)
+	}
+	return &short
+}
+
+func (l *DocumentLine) goesOnWith(next *DocumentLine) bool {
+	const shortestMonth = 28
+	_, price := l.priced()
+	_, nextPrice := next.priced()
+	return l.Added > 0 && l.Added == next.Added && l.License == next.License && l.Period.End+1 == next.Period.Start &&
+		price == nextPrice && min(l.Period.Count(), next.Period.Count()) >= shortestMonth
 }
 
 // Gap is something that a document lacks to be a lawful invoice or an e-invoice.

@@ -26,6 +26,7 @@ type documentWords struct {
 	statement, statementNote, dated, nationalTax                    string
 	corrects, correctsOf, difference, lessBilled, offset            string
 	cancels, cancelsOf, reason, correctsFor                         string
+	adds, addsOf, addsFor, addedSeat, addedSeats, fee, feeOfMonths  string
 	payBy, payNow, payTo, credited                                  string
 	reverseCharge, outsideScope, exempt                             string
 	commit, overage, adjustment, plan, share, shareOf               string
@@ -49,6 +50,8 @@ var english = documentWords{
 	correctsFor: "Corrects the invoice for %s.",
 	offset:      "Discounts and credits already given", nationalTax: "VAT in %s: %s (1 %s = %s %s)",
 	statement: "Statement", statementNote: "This statement is not an invoice. The supplier invoices separately.", dated: "Date",
+	adds: "Adds to %s.", addsOf: "Adds to %s of %s.", addsFor: "Adds to the invoice for %s.",
+	addedSeat: "1 added seat", addedSeats: "%s added seats", fee: "Commit fee", feeOfMonths: "Commit fee for %d months",
 	replaces: "Replaces %s.", settled: "This invoice has been paid.",
 	payBy: "Payment is due in full by %s.", payNow: "Payment is due on receipt.",
 	payTo:         "Please transfer the total to %s with the reference %s.",
@@ -83,6 +86,8 @@ var german = documentWords{
 	correctsFor: "Korrektur zur Rechnung für %s.",
 	offset:      "Bereits gewährte Nachlässe und Erstattungen", nationalTax: "Umsatzsteuer in %s: %s (1 %s = %s %s)",
 	statement: "Aufstellung", statementNote: "Diese Aufstellung ist keine Rechnung. Die Rechnung erhalten Sie gesondert.", dated: "Datum",
+	adds: "Ergänzt %s.", addsOf: "Ergänzt %s vom %s.", addsFor: "Ergänzt die Rechnung für %s.",
+	addedSeat: "1 zusätzlicher Platz", addedSeats: "%s zusätzliche Plätze", fee: "Grundgebühr", feeOfMonths: "Grundgebühr für %d Monate",
 	replaces: "Ersetzt %s.", settled: "Diese Rechnung ist bereits bezahlt.",
 	payBy: "Zahlbar ohne Abzug bis zum %s.", payNow: "Zahlbar sofort ohne Abzug.",
 	payTo:         "Bitte überweisen Sie den Gesamtbetrag auf das Konto %s mit dem Verwendungszweck %s.",
@@ -93,7 +98,7 @@ var german = documentWords{
 	commit:        "%s: Grundgebühr", overage: "%s: Mehrnutzung", adjustment: "%s: Korrektur der Mehrnutzung", plan: "Tarif %s",
 	share: "Anteil am Umsatz aus Mehrnutzung", shareOf: "%s von %s",
 	license: "Lizenz %s", seat: "1 fester Platz", seats: "%s feste Plätze",
-	asUnits: strings.NewReplacer("fester Platz", "feste Einheit", "Plätze", "Einheiten", "Platz", "Einheit"),
+	asUnits: strings.NewReplacer("fester Platz", "feste Einheit", "zusätzlicher Platz", "zusätzliche Einheit", "Plätze", "Einheiten", "Platz", "Einheit"),
 	units: map[core.OverageUnit]string{
 		core.UnitUse: "je Belegung", core.UnitWeighed: "je Einheit", core.UnitPersonHour: "je Person und Stunde",
 		core.UnitPersonDay: "je Person und Tag", core.UnitPersonMonth: "je Person und Monat",
@@ -113,9 +118,9 @@ type worded struct {
 func (d *Document) worded() (*worded, error) {
 	count, err := d.Currency.Decimals()
 	if d.Language == german.language {
-		return &worded{d, &german, count}, err
+		return &worded{d.folded(), &german, count}, err
 	}
-	return &worded{d, &english, count}, err
+	return &worded{d.folded(), &english, count}, err
 }
 
 // FileName returns a name for the document's file, of ASCII letters, digits and hyphens, such as
@@ -199,6 +204,9 @@ func (d *Document) Served() (all Range) {
 // item returns what a line bills, and its details.
 func (w *worded) item(l *DocumentLine) (name, details string) {
 	name = cmp.Or(l.Name, string(l.License), "-")
+	if l.Added > 0 {
+		return w.addition(name, l)
+	}
 	var seats, basis string
 	if l.Seats == 1 {
 		seats = w.words.seat
@@ -231,6 +239,21 @@ func (w *worded) item(l *DocumentLine) (name, details string) {
 	return name, joined(" · ", seats, basis)
 }
 
+// addition is item for a line of added seats.
+func (w *worded) addition(product string, l *DocumentLine) (name, details string) {
+	seats, details := w.words.addedSeat, w.words.fee
+	if l.Added > 1 {
+		seats = fmt.Sprintf(w.words.addedSeats, w.digits(l.Added, 0))
+	}
+	if l.Units {
+		seats = w.words.asUnits.Replace(seats)
+	}
+	if months := magnitude(l.Quantity); months > 1 {
+		details = fmt.Sprintf(w.words.feeOfMonths, months)
+	}
+	return product + ": " + seats, details
+}
+
 // priced returns a quantity and a price whose product is the line's amount. The quantity has the sign.
 func (l *DocumentLine) priced() (quantity, price int64) {
 	quantity, price = l.Quantity, l.UnitPrice
@@ -243,15 +266,17 @@ func (l *DocumentLine) priced() (quantity, price int64) {
 	return quantity, price
 }
 
-// cancellation says which document this one cancels or corrects, if any.
+// cancellation says which document this one cancels, corrects or adds to, if any.
 func (w *worded) cancellation() string {
-	dated, plain := w.words.cancelsOf, w.words.cancels
-	if w.Partly {
+	dated, plain, monthly := w.words.cancelsOf, w.words.cancels, w.words.correctsFor
+	if w.AddsSeats() {
+		dated, plain, monthly = w.words.addsOf, w.words.adds, w.words.addsFor
+	} else if w.Partly {
 		dated, plain = w.words.correctsOf, w.words.corrects
 	}
 	what := cmp.Or(filled(dated, w.Cancels, w.date(w.CancelsIssued)), filled(plain, w.Cancels))
 	if w.CancelsMonth != 0 {
-		what = filled(w.words.correctsFor, w.days(w.CancelsMonth.Days()))
+		what = filled(monthly, w.days(w.CancelsMonth.Days()))
 	}
 	return joined(" ", what, filled(w.words.replaces, w.Replaces), filled(w.words.reason, w.CancelReason))
 }

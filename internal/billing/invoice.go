@@ -46,6 +46,7 @@ type LineItem struct {
 	PerUnit     bool   // whether UnitPrice is shown
 	Fee         Month  // the month of a commit fee; zero: overage of the invoice's month
 	Before      int64  // of a commit fee: what its month has been billed with so far
+	OtherDays   int64  // the part of Before that is not for Days
 	Of          Month  // of overage: the month of the charges, which for adjustments may be an earlier one
 	// Corrects is the valid invoice that has billed what the line changes, and Replaces the void one that had the line.
 	Corrects, Replaces InvoiceID
@@ -55,6 +56,7 @@ type LineItem struct {
 	Product core.ProductID
 	Name    string
 	Seats   int64
+	Added   int64
 	Units   bool
 	Days    Range
 	Unit    core.OverageUnit
@@ -199,11 +201,7 @@ func (ds *drafts) addFees(period Month, c *ContractLine, m Month, books *Books) 
 // commitText describes a commit fee, including its days or month if it is not for the
 // whole month of the invoice.
 func commitText(c *ContractLine, f CommitFee, period Month) string {
-	noun := "license"
-	if c.Weighted {
-		noun = "unit"
-	}
-	text := fmt.Sprintf("%s - Commit (%s)", c.ProductName, counted(f.CommitQty, noun))
+	text := fmt.Sprintf("%s - Commit (%s)", c.ProductName, counted(f.CommitQty, c.seatNoun()))
 	switch {
 	case !f.Whole():
 		return text + ", " + f.Days.String()
@@ -211,6 +209,14 @@ func commitText(c *ContractLine, f CommitFee, period Month) string {
 		return text + ", " + f.Month.String()
 	}
 	return text
+}
+
+// seatNoun returns what descriptions call a committed seat.
+func (c *ContractLine) seatNoun() string {
+	if c.Weighted {
+		return "unit"
+	}
+	return "license"
 }
 
 func counted(n int64, noun string) string {
@@ -336,6 +342,15 @@ func (v *Invoice) SetLines(lines []LineItem) (err error) {
 		v.Kind = KindCreditNote
 	}
 	return nil
+}
+
+// Served returns the days from the first to the last that its lines bill, of which it must have one.
+func (v *Invoice) Served() Range {
+	all := v.Lines[0].Days
+	for i := range v.Lines {
+		all = Range{min(all.Start, v.Lines[i].Days.Start), max(all.End, v.Lines[i].Days.End)}
+	}
+	return all
 }
 
 // Void returns the voided invoice and its mirror, a credit note with the same lines and

@@ -40,6 +40,7 @@ func (n *Node) invoiceForMail(ctx context.Context, seller core.VendorID, id stri
 	mailed := &notify.Invoice{
 		Language: core.Language(doc.Language), CreditNote: doc.Kind == billing.KindCreditNote, Number: doc.Number,
 		Total: wire.MoneyText(doc.Total, doc.Currency), Currency: doc.Currency, Due: doc.Due.String(), Cancels: doc.Cancels,
+		Adds: doc.AddsSeats(), Units: doc.Lines[0].Units,
 		Seller: notify.Address{Name: cmp.Or(doc.Seller.Name, vendor.Name), Email: doc.Seller.Email},
 		PDF:    notify.Attachment{Name: doc.FileName("pdf"), ContentType: "application/pdf", Content: pdf.Bytes()},
 	}

@@ -61,6 +61,15 @@ var sampleInvoices = map[string]func(*billing.Document){
 			{Kind: billing.LineOffset, Period: november, Quantity: 1, Amount: 20000},
 		}
 	},
+	"added-seats": func(d *billing.Document) {
+		d.Number, d.Cancels, d.CancelsIssued, d.Partly, d.Lines = "RE-2026-0045", d.Number, d.Issued, true, nil
+		for m := range billing.Month(3) {
+			d.Lines = append(d.Lines, billing.DocumentLine{
+				Kind: billing.LineCommit, Name: "Bus Analyzer Pro", License: "lic-2026-001", Period: (november.Start.Month() + m).Days(),
+				Seats: 12, Added: 7, Quantity: 1, Amount: 700000, Before: 500000,
+			})
+		}
+	},
 	"paid-replacement":    func(d *billing.Document) { d.Replaces, d.Settled, d.Due = "RE-2026-0007", true, 0 },
 	"corrects-a-lost-one": func(d *billing.Document) { d.Cancels, d.Partly = "inv-2026-01-8a51f0c94be2d0137f66", true },
 	"reverse-charge": func(d *billing.Document) {

@@ -31,10 +31,11 @@ type reader struct {
 	formatOne bool          // invoices have no details yet
 	ledger    bool          // the cluster's format has corrections, held drafts and all else of format 3
 	units     bool          // it has lines that say whether their seats are units
+	added     bool          // and lines of added seats
 }
 
 func newReader(s *shard.Shard, opt shard.ReadOptions) *reader {
-	return &reader{Reader: s.NewReader(opt), month: today(s).Month(), formatOne: !hasDetails(s), ledger: s.Format() >= license.OpResumeInvoicing.Since, units: s.Format() >= 4}
+	return &reader{Reader: s.NewReader(opt), month: today(s).Month(), formatOne: !hasDetails(s), ledger: s.Format() >= license.OpResumeInvoicing.Since, units: s.Format() >= 4, added: s.Format() >= 5}
 }
 
 // contractOf returns the billing contract of a license in the directory.

@@ -52,13 +52,15 @@ type books struct {
 	billing.Books
 	month  billing.Month
 	again  replacing
-	latest map[core.LicenseID]string // the last document of each license
+	latest map[core.LicenseID]string              // the last document of each license
+	fees   map[billing.Supply][]billing.InvoiceID // the valid documents of each commit fee, in the order of issue
 	// adjusted has the earlier months whose charges this one takes back. With nil, only the month itself is of interest.
 	adjusted map[billing.Month]bool
 }
 
 // readBooks fills b, of which month, again and adjusted are set, for some licenses or for all. From, Through and Held are left to a plan.
 func (r *reader) readBooks(ctx context.Context, vendor core.VendorID, ids []core.LicenseID, b *books) (*books, error) {
+	b.fees = make(map[billing.Supply][]billing.InvoiceID)
 	b.latest, b.Books = make(map[core.LicenseID]string), billing.Books{
 		Fees: make(map[core.LicenseID]map[billing.Month]billing.Mark), Overage: make(map[core.LicenseID]billing.Mark),
 		Amounts: make(map[core.LicenseID]map[billing.Month]billing.Amount), Sources: make(map[billing.Supply]billing.Source),
@@ -125,6 +127,9 @@ func (b *books) markMonth(id core.LicenseID, m billing.Month, span *license.Span
 			billed.Mark, known.Void = source.Mark, source.Void
 		}
 		if !span.Void {
+			if source.Invoice != "" {
+				b.fees[supply] = append(b.fees[supply], source.Invoice)
+			}
 			switch {
 			case billed.Minor <= 0:
 				known.Invoice, known.Added = source.Invoice, 0

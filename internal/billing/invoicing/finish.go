@@ -28,7 +28,7 @@ func (p *plan) finish(ctx context.Context, due *document) (kept license.Invoice,
 	v, of := due.Invoice, p.earlier[due.corrects]
 	lines := slices.DeleteFunc(slices.Clone(v.Lines), func(l billing.LineItem) bool { return l.Fee != 0 && l.Amount == 0 })
 	for _, c := range own {
-		lines = append(lines, ownLine(c, v.Period.Days()))
+		lines = append(lines, ownLine(c, v.Served()))
 	}
 	if len(lines) > 0 { // otherwise its total is 0, and it only records what it bills
 		if err := v.SetLines(lines); err != nil {

@@ -37,7 +37,7 @@ func keptInvoice(v *billing.Invoice) license.Invoice {
 		if l.Kind != billing.LineText {
 			line.Facts = license.LineFacts{
 				Kind: string(l.Kind), ProductID: l.Product, Name: l.Name, Seats: l.Seats, Unit: l.Unit, Revenue: l.Revenue, Rate: int64(l.Rate),
-				FirstDay: uint32(l.Days.Start - unixDay(0)), LastDay: uint32(l.Days.End - unixDay(0)), Before: l.Before, Units: l.Units,
+				FirstDay: uint32(l.Days.Start - unixDay(0)), LastDay: uint32(l.Days.End - unixDay(0)), Before: l.Before - l.OtherDays, Units: l.Units, Added: l.Added,
 			}
 		}
 		kept.Lines = append(kept.Lines, line)
@@ -122,7 +122,7 @@ func documentLine(l *license.InvoiceLine, month billing.Month) billing.DocumentL
 	line := billing.DocumentLine{
 		Kind: billing.LineKind(f.Kind), Name: f.Name, License: l.LicenseID, Period: billing.Range{Start: unixDay(f.FirstDay), End: unixDay(f.LastDay)},
 		Seats: f.Seats, Unit: f.Unit, Revenue: f.Revenue, Rate: billing.BasisPoints(f.Rate), Quantity: l.Quantity, UnitPrice: l.UnitPrice, Amount: l.Amount,
-		Before: f.Before, Units: f.Units,
+		Before: f.Before, Units: f.Units, Added: f.Added,
 	}
 	switch f.Kind {
 	case "":

@@ -19,14 +19,14 @@ type plan struct {
 	*seller
 	month     billing.Month
 	books     *books
-	tenants   map[core.LicenseID]core.TenantID
+	byLicense map[core.LicenseID]*billing.ContractLine
 	contracts []billing.ContractLine
 	marks     []string // of the month
 	held      bool     // it has been run, and has held drafts
 	lost      lostNumbers
 
 	there   []license.Invoice                      // issued before
-	earlier map[billing.InvoiceID]*license.Invoice // those that documents of the plan correct or replace
+	earlier map[billing.InvoiceID]*license.Invoice // those that have billed what documents of the plan correct or replace
 	due     []document                             // with the ids that they will have
 	failed  []error                                // of customers whose invoices can't be computed
 }
@@ -69,7 +69,7 @@ func planMonth(ctx context.Context, s *shard.Shard, vendor core.VendorID, month 
 	}
 	p := &plan{
 		month: month, contracts: found.Contracts,
-		tenants: make(map[core.LicenseID]core.TenantID, len(found.Contracts)), earlier: make(map[billing.InvoiceID]*license.Invoice),
+		byLicense: make(map[core.LicenseID]*billing.ContractLine, len(found.Contracts)), earlier: make(map[billing.InvoiceID]*license.Invoice),
 	}
 	if p.seller, err = readSeller(ctx, s, vendor, shard.ReadOptions{Linearizable: true}); err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func planMonth(ctx context.Context, s *shard.Shard, vendor core.VendorID, month 
 	p.books.DraftDays, p.books.OnlyHeld = billing.Day(p.Settings.DraftDays), again == nil && p.held
 	for i := range found.Contracts {
 		c := &found.Contracts[i]
-		p.tenants[c.License] = c.Tenant
+		p.byLicense[c.License] = c
 		if p.Paused && month > p.Through && c.RenewedOn > issueDay(month, &p.Settings) { // the lost cluster ran the month before that
 			c.End = min(c.End, c.RenewedOn-1)
 		}
@@ -139,6 +139,9 @@ func (p *plan) add(ctx context.Context, invoices []billing.Invoice, err error) e
 func (p *plan) sortOut(ctx context.Context, parts []billing.Invoice) error {
 	var lines []billing.LineItem
 	for i := range parts {
+		if err := p.nameDays(ctx, &parts[i]); err != nil {
+			return err
+		}
 		lines = append(lines, parts[i].Lines...)
 	}
 	var replaced billing.InvoiceID
@@ -186,6 +189,50 @@ func (p *plan) sortOut(ctx context.Context, parts []billing.Invoice) error {
 		p.due = append(p.due, document{Invoice: sorted[i], sorting: key(&sorted[i].Lines[0]), buyer: to})
 	}
 	return err
+}
+
+// nameDays replaces each difference of a month's fee by lines for the days that have changed.
+func (p *plan) nameDays(ctx context.Context, v *billing.Invoice) error {
+	var lines []billing.LineItem
+	for i := range v.Lines {
+		l := &v.Lines[i]
+		if l.Before == 0 || l.Amount == 0 || !p.r.added {
+			lines = append(lines, *l)
+			continue
+		}
+		var billed []billing.LineItem
+		for _, id := range p.books.fees[billing.Supply{License: l.License, Month: l.Fee}] {
+			if err := p.recall(ctx, id); err != nil {
+				return err
+			}
+			billed = append(billed, commitFees(p.earlier[id], l.License)...)
+		}
+		changed, err := p.byLicense[l.License].ByDays(l, billed)
+		if err != nil {
+			return err
+		}
+		lines = append(lines, changed...)
+	}
+	v.Lines = lines
+	return nil
+}
+
+// commitFees returns the days, seats and amounts of a license's commit fees on a document.
+func commitFees(v *license.Invoice, id core.LicenseID) (fees []billing.LineItem) {
+	for i := range v.Lines {
+		if l := documentLine(&v.Lines[i], billing.Month(v.Month)); l.License == id && l.Kind == billing.LineCommit {
+			fees = append(fees, billing.LineItem{Days: l.Period, Seats: l.Seats, Amount: l.Amount})
+		}
+	}
+	return fees
+}
+
+// tenantOf returns the tenant of a license. The platform's plans and shares have none.
+func (p *plan) tenantOf(id core.LicenseID) core.TenantID {
+	if c := p.byLicense[id]; c != nil {
+		return c.Tenant
+	}
+	return ""
 }
 
 // recall reads earlier documents into p.earlier.

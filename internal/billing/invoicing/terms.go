@@ -181,9 +181,9 @@ func (v *seller) readBuyer(ctx context.Context, crmAccount string, tenant core.T
 
 // buyerOf reads the customer of an invoice with these lines. Tenants that share a CRM account have no say.
 func (p *plan) buyerOf(ctx context.Context, v *billing.Invoice, lines []billing.LineItem) (*buyer, error) {
-	tenant, latest := cmp.Or(v.Tenant, p.tenants[lines[0].License]), ""
+	tenant, latest := cmp.Or(v.Tenant, p.tenantOf(lines[0].License)), ""
 	for i := range lines {
-		if latest = max(latest, p.books.latest[lines[i].License]); v.Tenant == "" && p.tenants[lines[i].License] != tenant {
+		if latest = max(latest, p.books.latest[lines[i].License]); v.Tenant == "" && p.tenantOf(lines[i].License) != tenant {
 			return p.readBuyer(ctx, v.CRMAccount, v.Tenant, &license.Buyer{})
 		}
 	}

@@ -14,9 +14,11 @@ type Invoice struct {
 	Number     string
 	Total      json.Number // with tax
 	Currency   core.Currency
-	Due        string  // such as "2026-01-31"; empty: not stated
-	Cancels    string  // the number of another invoice, or empty
-	Seller     Address // without an Email, answers are not read
+	Due        string // such as "2026-01-31"; empty: not stated
+	Cancels    string // the number of another invoice, or empty
+	// Adds means that it bills seats that were added to that invoice, and Units that these are units.
+	Adds, Units bool
+	Seller      Address // without an Email, answers are not read
 	// Vendor is the domain that the seller has proved, or else its id. Empty: the platform is the seller.
 	Vendor string
 	PDF    Attachment
@@ -26,7 +28,7 @@ var invoiceLetter = parse(text{
 	subject: "{{if .Credit}}Credit note{{else}}Invoice{{end}} {{.Number}} from {{.Seller}}",
 	before: []string{
 		"{{.Seller}} sends you the attached {{if .Credit}}credit note{{else}}invoice{{end}} {{.Number}} for {{.Total}}.",
-		"{{with .Cancels}}It refers to invoice {{.}}.{{end}}",
+		"{{with .Cancels}}It {{if $.Adds}}bills added {{if $.Units}}units{{else}}seats{{end}}, and adds{{else}}refers{{end}} to invoice {{.}}.{{end}}",
 		"{{if and .Due (not .Credit)}}It is due on {{.Due}}.{{end}}",
 	},
 	after: []string{
@@ -37,7 +39,7 @@ var invoiceLetter = parse(text{
 	subject: "{{if .Credit}}Rechnungskorrektur{{else}}Rechnung{{end}} {{.Number}} von {{.Seller}}",
 	before: []string{
 		"{{.Seller}} sendet Ihnen im Anhang die {{if .Credit}}Rechnungskorrektur{{else}}Rechnung{{end}} {{.Number}} über {{.Total}}.",
-		"{{with .Cancels}}Sie bezieht sich auf die Rechnung {{.}}.{{end}}",
+		"{{with .Cancels}}Sie {{if $.Adds}}berechnet zusätzliche {{if $.Units}}Einheiten{{else}}Plätze{{end}} und ergänzt{{else}}bezieht sich auf{{end}} die Rechnung {{.}}.{{end}}",
 		"{{if and .Due (not .Credit)}}Sie ist am {{.Due}} fällig.{{end}}",
 	},
 	after: []string{
@@ -55,7 +57,7 @@ func (v *Invoice) Message(from Address, base string) (*Message, error) {
 	}
 	letter, err := invoiceLetter.render(v.Language, base, "", nil, fields{
 		"Credit": v.CreditNote, "Number": v.Number, "Seller": seller.Name, "Total": priced(v.Currency, v.Total), "Due": day(v.Due),
-		"Cancels": v.Cancels, "Vendor": words(v.Vendor), "ReplyTo": words(seller.Email),
+		"Cancels": v.Cancels, "Adds": v.Adds, "Units": v.Units, "Vendor": words(v.Vendor), "ReplyTo": words(seller.Email),
 	}, nil)
 	if v.Vendor != "" {
 		from.Name = Line(shorten(seller.Name, maxName/2) + " via " + from.domain())

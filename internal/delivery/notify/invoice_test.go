@@ -32,6 +32,18 @@ It comes from the vendor vector.example. The operator of vendors.example.test on
 	require.NoError(t, err)
 	require.Equal(t, []any{from, "Rechnungskorrektur INV-0001 von Plattform GmbH"}, []any{m.From, m.Subject})
 	require.Contains(t, m.Text, "über -1.190,00 EUR.\n\nSie bezieht sich auf die Rechnung INV-0000.\n\n-- \n")
+
+	for want, added := range map[string]Invoice{
+		"It bills added seats, and adds to invoice INV-0000.":                    {},
+		"It bills added units, and adds to invoice INV-0000.":                    {Units: true},
+		"Sie berechnet zusätzliche Plätze und ergänzt die Rechnung INV-0000.":    {Language: core.German},
+		"Sie berechnet zusätzliche Einheiten und ergänzt die Rechnung INV-0000.": {Language: core.German, Units: true},
+	} {
+		added.Adds, added.Cancels, added.Number, added.Total, added.Currency, added.Seller = true, "INV-0000", "INV-0001", "1.00", "EUR", v.Seller
+		m, err = added.Message(from, "https://vendors.example.test")
+		require.NoError(t, err)
+		require.Contains(t, m.Text, want)
+	}
 }
 
 func TestBillingChangedMail(t *testing.T) {
