@@ -31,7 +31,7 @@ function Completeness({ draft }: { draft: Invoice }) {
 
 const columns: readonly Column<Invoice>[] = [
   { ...c.customer, wide: false, render: (i) => <Anchor component={Link} to={pathTo('drafts', i.invoice_id)} inherit fw={500}>{i.buyer.name}</Anchor> },
-  c.month,
+  c.period,
   { ...c.date, title: text.issueDate },
   c.order,
   c.net,

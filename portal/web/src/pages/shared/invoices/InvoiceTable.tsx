@@ -15,7 +15,7 @@ export function InvoiceTable({ list, filters, name }: { list: List<Invoice>; fil
   const failed = list.items.some((i) => i.delivery?.state === 'failed');
   const columns = useMemo(
     () => [
-      numberColumn('issued'), ...(name === undefined ? [c.customer] : []), c.month, { ...c.date, optional: true }, c.due, c.order, c.licenses,
+      numberColumn('issued'), ...(name === undefined ? [c.customer] : []), c.period, { ...c.date, optional: true }, c.due, c.order, c.licenses,
       c.net, c.tax, c.total, c.status, { ...c.delivery, optional: !failed }, downloadsColumn(false),
     ],
     [name, failed],

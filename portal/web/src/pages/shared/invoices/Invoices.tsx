@@ -64,7 +64,7 @@ export default function Invoices() {
 function filtersOf(invoices: readonly Invoice[]): Filter[] {
   const customers = new Map(invoices.toReversed().map((i) => [customerOf(i), i.buyer.name]));
   return [
-    { name: 'period', label: text.month, kind: 'select', options: lastMonths(months, -1).map((value) => ({ value, label: formatMonth(value) })) },
+    { name: 'period', label: text.run, kind: 'select', options: lastMonths(months, -1).map((value) => ({ value, label: formatMonth(value) })) },
     { name: 'customer', label: text.customer, kind: 'select', options: Array.from(customers, ([value, label]) => ({ value, label })).toSorted((a, b) => a.label.localeCompare(b.label, locale)) },
   ];
 }

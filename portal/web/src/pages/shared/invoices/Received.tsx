@@ -13,7 +13,7 @@ import { billingText } from '../../../text/vendors-billing';
 import { columns as c, downloadsColumn, numberColumn } from './columns';
 import { mostInvoices, paths, pathTo, useNewestFirst, type Invoice } from './data';
 
-const columns = [numberColumn('received'), c.seller, c.month, { ...c.date, optional: true }, c.due, c.order, c.licenses, c.net, c.tax, c.total, c.status, downloadsColumn(true)];
+const columns = [numberColumn('received'), c.seller, c.period, { ...c.date, optional: true }, c.due, c.order, c.licenses, c.net, c.tax, c.total, c.status, downloadsColumn(true)];
 
 /** The invoices that a customer gets from its vendors and the platform, or a vendor from the platform. */
 export default function Received() {

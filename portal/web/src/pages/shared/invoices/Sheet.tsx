@@ -2,7 +2,7 @@ import { Anchor, Box, Group, SimpleGrid, Stack, Table, Text, Title } from '@mant
 import type { ReactNode } from 'react';
 import { Link } from 'react-router';
 
-import { formatCount, formatDay, formatMoney, formatMonth } from '../../../format';
+import { formatCount, formatDay, formatMoney } from '../../../format';
 import { locale } from '../../../language';
 import { Facts } from '../../../parts/Facts';
 import { formatUses, isInUnits, unitNamed } from '../../../parts/metering';
@@ -12,6 +12,7 @@ import { invoicesText as text } from '../../../text/invoices';
 import { billingText } from '../../../text/vendors-billing';
 import { weightsText } from '../../../text/weights';
 import { dateOf, dueOf, isDueOnReceipt, InvoiceStatus } from './columns';
+import { addsSeats, periodOf } from './covered';
 import { formatRate, isEInvoice, pathTo, titleOf, useInvoice, type Invoice, type Party } from './data';
 
 type Line = Invoice['line_items'][number];
@@ -37,14 +38,15 @@ export function Sheet({ invoice: i, received = false, buyer }: { invoice: Invoic
           facts={[
             [text.status, <InvoiceStatus key="status" invoice={i} />],
             [text.date, day(dateOf(i))],
+            [text.period, periodOf(i)],
             [text.due, day(dueOf(i)) ?? (isDueOnReceipt(i) ? text.onReceipt : undefined)],
             [text.paidOn, day(i.paid_on)],
             [text.order, i.purchase_order || undefined],
             [text.reference, i.buyer_reference || undefined],
             [detailsText.iban, i.iban.replaceAll(/(.{4})(?=.)/g, '$1 ') || undefined],
             [billingText.voids, link(i.voids, i.voids_number)],
-            [text.corrects, link(i.corrects, i.corrects_number)],
-            [text.correctedBy, i.corrected_by && <Group key="by" gap="0 12px">{i.corrected_by.map((id) => link(id))}</Group>],
+            [addsSeats(i) ? text.addsTo : text.corrects, link(i.corrects, i.corrects_number)],
+            [text.laterDocuments, i.corrected_by && <Group key="by" gap="0 12px">{i.corrected_by.map((id) => link(id))}</Group>],
             [text.replaces, link(i.replaces)],
             [billingText.reason, i.void_reason ?? i.reason],
             [text.mailedTo, i.mailed_to],
@@ -66,7 +68,7 @@ function Related({ id, number, received }: { id: string; number?: string | null;
 
 /** Such as "Invoice · BMW AG · November 2026". */
 export function subtitleOf(invoice: Invoice, other: Party): string {
-  return [invoice.statement !== true && billingText.kinds[invoice.kind], other.name, formatMonth(invoice.period)].filter(Boolean).join(' · ');
+  return [invoice.statement !== true && billingText.kinds[invoice.kind], other.name, periodOf(invoice)].filter(Boolean).join(' · ');
 }
 
 function Side({ title, party, children }: { title: string; party: Party; children?: ReactNode }) {
@@ -92,7 +94,8 @@ export function Address({ party: p }: { party: Party }) {
 }
 
 /** The API's description is English. It is shown for lines that have no facts to word. */
-function nameOf({ kind, product_name: product, description }: Line): string {
+function nameOf({ kind, product_name: product, description, added_seats: added, units = false }: Line): string {
+  if (product !== undefined && added !== undefined) return text.lines.added(product, added, units);
   if (kind === 'share') return text.lines.share;
   return product !== undefined && (kind === 'commit' || kind === 'overage' || kind === 'adjustment' || kind === 'plan') ? text.lines[kind](product) : description;
 }
@@ -100,10 +103,10 @@ function nameOf({ kind, product_name: product, description }: Line): string {
 function factsOf(l: Line, { currency, purchase_order: order }: Invoice): string {
   return [
     l.period_start !== undefined && l.period_end !== undefined && `${formatDay(l.period_start)} – ${formatDay(l.period_end)}`,
-    l.kind === 'commit' && l.seats !== undefined && (l.units ? weightsText.committed : text.lines.seats)(l.seats),
+    l.kind === 'commit' && l.seats !== undefined && l.added_seats === undefined && (l.units ? weightsText.committed : text.lines.seats)(l.seats),
     l.kind === 'overage' && formatUses(Math.abs(l.quantity), unitNamed(l.overage_unit), isInUnits(l.overage_unit)),
     l.rate !== undefined && l.revenue !== undefined && text.lines.shareOf(formatRate(l.rate), formatMoney(l.revenue, currency)),
-    l.billed_before !== undefined && text.lines.before(formatMoney(Math.abs(l.billed_before), currency)),
+    l.billed_before !== undefined && l.added_seats === undefined && text.lines.before(formatMoney(Math.abs(l.billed_before), currency)),
     l.license_id,
     l.purchase_order !== undefined && l.purchase_order !== order && `${text.order} ${l.purchase_order}`,
   ].filter(Boolean).join(' · ');

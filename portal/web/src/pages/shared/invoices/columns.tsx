@@ -1,13 +1,14 @@
 import { Anchor, Text, VisuallyHidden } from '@mantine/core';
 import { Link } from 'react-router';
 
-import { formatDay, formatMonth } from '../../../format';
+import { formatDay } from '../../../format';
 import { Clip } from '../../../parts/Clip';
 import { currencyFact, type Column } from '../../../parts/DataTable';
 import { Money } from '../../../parts/numbers';
 import { StatusBadge } from '../../../parts/StatusBadge';
 import { invoicesText as text } from '../../../text/invoices';
 import { billingText } from '../../../text/vendors-billing';
+import { firstDayOf, lastDayOf, periodOf } from './covered';
 import { numberOf, pathTo, titleOf, type Invoice } from './data';
 import { Downloads } from './Downloads';
 
@@ -56,7 +57,7 @@ function amount(accessor: string, title: string, value: (i: Invoice) => number):
   return { accessor, title, value, number: true, also: currency, render: (i) => <Money amount={value(i)} currency={i.currency} /> };
 }
 
-/** An invoice's number; on a phone the other party, the month and the status as well. */
+/** An invoice's number; on a phone the other party, the days and the status as well. */
 export function numberColumn(list: 'issued' | 'received'): Column<Invoice> {
   return {
     accessor: 'number',
@@ -65,7 +66,7 @@ export function numberColumn(list: 'issued' | 'received'): Column<Invoice> {
     render: (i) => (
       <>
         <Anchor component={Link} to={pathTo(list, i.invoice_id)} inherit fw={500} display="block" maw={180} truncate title={numberOf(i)}>{titleOf(i)}</Anchor>
-        <Text size="xs" c="dimmed" hiddenFrom="sm" style={{ whiteSpace: 'normal', overflowWrap: 'anywhere' }}>{list === 'issued' ? i.buyer.name : i.seller.name} · {formatMonth(i.period)}</Text>
+        <Text size="xs" c="dimmed" hiddenFrom="sm" style={{ whiteSpace: 'normal', overflowWrap: 'anywhere' }}>{list === 'issued' ? i.buyer.name : i.seller.name} · {periodOf(i)}</Text>
         <Text size="xs" component="div" hiddenFrom="sm"><InvoiceStatus invoice={i} /></Text>
       </>
     ),
@@ -80,7 +81,7 @@ export function downloadsColumn(received: boolean): Column<Invoice> {
 export const columns = {
   customer: { accessor: 'customer', title: text.customer, wide: true, value: (i) => i.buyer.name, also: [{ title: billingText.crm, value: (i) => i.crm_account_id }], render: (i) => <Clip maw={180}>{i.buyer.name}</Clip> },
   seller: { accessor: 'seller', title: text.seller, wide: true, value: (i) => i.seller.name, render: (i) => <Clip maw={200}>{i.seller.name}</Clip> },
-  month: { accessor: 'period', title: text.month, date: true, wide: true, render: (i) => unbroken(formatMonth(i.period)) },
+  period: { accessor: 'period', title: text.period, value: firstDayOf, also: [{ title: text.periodEnd, value: lastDayOf, date: true }], date: true, wide: true, render: periodOf },
   date: day('date', text.date, dateOf),
   due: day('due', text.due, dueOf),
   order: { accessor: 'purchase_order', title: text.order, wide: true, optional: true },
