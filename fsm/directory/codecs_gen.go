@@ -4191,8 +4191,8 @@ func (z *Init) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Item) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 10
-	o = append(o, 0x9a)
+	// array header, size 11
+	o = append(o, 0x9b)
 	o = msgp.AppendString(o, string(z.Kind))
 	o = msgp.AppendInt64(o, z.NotedMillis)
 	o = msgp.AppendInt64(o, z.FromMillis)
@@ -4214,6 +4214,7 @@ func (z *Item) MarshalMsg(b []byte) (o []byte, err error) {
 			return
 		}
 	}
+	o = msgp.AppendInt64(o, z.FirstNotedMillis)
 	return
 }
 
@@ -4331,6 +4332,14 @@ func (z *Item) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.FirstNotedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "FirstNotedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4349,6 +4358,7 @@ func (z *Item) Msgsize() (s int) {
 	for za0001 := range z.Prices {
 		s += z.Prices[za0001].Msgsize()
 	}
+	s += msgp.Int64Size
 	return
 }
 

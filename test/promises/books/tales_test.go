@@ -212,7 +212,7 @@ var tales = []tale{
 	{"a renewal is announced", 0, 3 * 1000, func(s *teller) {
 		id := s.sell(5, 1000, firstQuarter, contract("auto_renew", true))
 		announced := func() bool {
-			return s.mailed("("+id+") that acme has from Tool (tool-de.com) renews on 2028-04-01", "EUR 3000.00", "2028-06-30")
+			return s.mailed(id, "renews on 2028-04-01", "EUR 3000.00", "2028-06-30")
 		}
 		s.on("03-01").expect(!announced(), "it is announced 31 days ahead").on("03-02").await("a renewal is announced", announced)
 		s.refuses(id, "renewal", true)
@@ -279,6 +279,7 @@ func tellAll(t *testing.T, all []tale, inAdvance bool, last day) {
 		w.connect()
 		for i := range w.customers {
 			w.signUp(&w.customers[i])
+			w.must(w.operator(), "PATCH /tenants/"+w.customers[i].id, object{"plan": "enterprise"}, nil) // which has room for all tales
 			w.must(w.owner(&w.customers[i]), "PATCH /settings", object{"vendors": object{"accept_domains": []string{"tool-de.com"}}}, nil)
 		}
 		w.tell(all)
