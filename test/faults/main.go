@@ -125,7 +125,7 @@ func chaos(ctx context.Context, opt options, dir string) error {
 		}
 	}
 	if view.Format > 2 { // earlier ones have no add-ons or jobs, and count each license alone
-		if f.contracts, err = newContractWork(ctx, f.rig, f.work); err != nil {
+		if f.contracts, err = newContractWork(ctx, f.rig, f.work, view.Format < 5); err != nil {
 			return err
 		}
 		if view.Format > 3 { // in earlier ones a lease keeps the weight of its grant
