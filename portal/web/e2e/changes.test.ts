@@ -32,7 +32,24 @@ afterAll(async () => {
 });
 
 const quoteIn = (place: Locator): Locator => place.getByRole('group', { name: 'Quote' });
-const changes = (): Locator => customer.getByRole('region', { name: 'Offers and changes' });
+const changes = (): Locator => customer.getByRole('region', { name: 'Contract changes' });
+
+const now = new Date();
+/** The first day of a month after this one. */
+const firstIn = (months: number): string => new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() + months)).toISOString().slice(0, 10);
+const shown = (day: string): string => new Date(day).toLocaleDateString('en-US', { dateStyle: 'medium', timeZone: 'UTC' });
+
+async function openAmend(): Promise<Locator> {
+  await enter(vendor, cluster, 'vendor', path);
+  await vendor.getByRole('button', { name: 'Actions' }).click();
+  await vendor.getByRole('menuitem', { name: 'Amend' }).click();
+  return vendor.getByRole('dialog');
+}
+
+async function amend(dialog: Locator): Promise<void> {
+  await dialog.getByRole('button', { name: 'Amend' }).click();
+  await dialog.waitFor({ state: 'detached' });
+}
 
 /** The amounts that a quote gives for this month, a full month and the whole term. */
 async function figuresOf(place: Locator): Promise<string[]> {
@@ -64,6 +81,7 @@ test('the customer sees what the vendor was quoted for more seats, and refuses t
   await dialog.getByLabel('Committed seats').fill('8');
   expect(await dialog.getByLabel('Commit fee per month').inputValue()).toBe('8,000.00');
   await quoteIn(dialog).getByText('Total seats: 20 → 23').waitFor();
+  expect(await dialog.getByLabel('Applies from').inputValue()).toBe(now.toISOString().slice(0, 10));
   await quoteIn(dialog).getByText(/^The customer can refuse this until/).waitFor();
   const quoted = await figuresOf(dialog);
   expect(quoted).toEqual([expect.any(String), '€8,000.00', expect.any(String)]);
@@ -77,31 +95,71 @@ test('the customer sees what the vendor was quoted for more seats, and refuses t
   expect(await figuresOf(changes())).toEqual(quoted);
   await axe(customer);
   await fits(customer, phone);
-  expect((await confirm('Refuse seats')).slice(0, 2)).toEqual(['€5,000.00', '€5,000.00']);
+  expect((await confirm('Refuse change')).slice(0, 2)).toEqual(['€5,000.00', '€5,000.00']);
   await expectCosts('€5,000.00');
   expect(await read(cluster, token, `/api/v1${path}`)).toMatchObject({ commit_qty: 5, total_licenses: 20 });
 
   await enter(vendor, cluster, 'vendor');
   await vendor.getByRole('listitem').filter({ hasText: 'Mercedes-Benz AG has refused' }).getByRole('link', { name: 'View license' }).click();
-  await vendor.getByRole('region', { name: 'History' }).getByText('Added seats refused').waitFor();
+  await vendor.getByRole('region', { name: 'History' }).getByText('Change of seats refused').waitFor();
   noErrors();
 });
 
-test('a higher fee waits until the customer accepts it', async () => {
-  await enter(vendor, cluster, 'vendor', path);
-  await vendor.getByRole('button', { name: 'Actions' }).click();
-  await vendor.getByRole('menuitem', { name: 'Amend' }).click();
-  const dialog = vendor.getByRole('dialog');
-  await dialog.getByLabel('Commit fee per month').fill('6000');
-  await quoteIn(dialog).getByText(/^Waits until .*, unless the customer accepts it earlier/).waitFor();
-  const quoted = await figuresOf(dialog);
-  expect(quoted.slice(0, 2)).toEqual(['€5,000.00', '€6,000.00']);
-  await dialog.getByRole('button', { name: 'Amend' }).click();
-  await vendor.getByRole('status').filter({ hasText: 'A change waits' }).getByText('Commit fee per month: €5,000.00').waitFor();
-  await expectCosts(quoted[0]);
+test('a change is scheduled for the day that the vendor names, and both see what applies today', async () => {
+  let dialog = await openAmend();
+  await dialog.getByLabel('Committed seats').fill('10');
+  await dialog.getByLabel('Commit fee per month').fill('12000');
+  await dialog.getByLabel('Applies from').fill(firstIn(1));
+  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(1))}.`).waitFor();
+  await amend(dialog);
+  await vendor.getByText(`Scheduled: 10 seats for €12,000.00 a month from ${shown(firstIn(1))}.`).waitFor();
+  await vendor.getByRole('region', { name: 'Seats and price' }).getByText('€5,000.00').waitFor();
+  await vendor.getByRole('region', { name: 'History' }).getByText('Amended').first().waitFor();
+
+  dialog = await openAmend();
+  expect(await dialog.getByLabel('Applies from').inputValue()).toBe(firstIn(1));
+  await dialog.getByLabel('Applies from').fill(firstIn(2));
+  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(2))}.`).waitFor();
+  await axe(vendor);
+  await amend(dialog);
+  const line = `changes to 10 seats for €12,000.00 a month on ${shown(firstIn(2))}`;
+  await enter(vendor, cluster, 'vendor');
+  await vendor.getByRole('region', { name: 'Today' }).getByText(line).waitFor();
+  await vendor.getByRole('row').filter({ hasText: 'DaVinci' }).filter({ hasText: '€5,000.00' }).getByText('0 / 20').waitFor();
 
   await enter(customer, cluster);
-  await customer.getByRole('listitem').filter({ hasText: 'gets a higher price or reduced terms' }).getByRole('link', { name: 'View license' }).click();
+  const lines = customer.getByRole('region', { name: 'Today' }).getByRole('listitem').filter({ hasText: 'DaVinci' });
+  await lines.getByText(line).waitFor();
+  expect(await lines.count()).toBe(1);
+  await lines.getByRole('link', { name: 'View license' }).click();
+  await changes().getByText(`Scheduled: 10 seats for €12,000.00 a month from ${shown(firstIn(2))}.`).waitFor();
+  await changes().getByText(/^You can refuse this until/).locator('..').getByRole('button', { name: 'Refuse change' }).click();
+  await customer.getByRole('dialog').getByText('the earlier terms apply: 5 seats for €5,000.00 a month.').waitFor();
+  noErrors();
+});
+
+test('the vendor withdraws a scheduled change', async () => {
+  const dialog = await openAmend();
+  await dialog.getByRole('button', { name: 'Go back to today’s terms' }).click();
+  await amend(dialog);
+  await vendor.getByText(/^Scheduled: /).waitFor({ state: 'detached' });
+  const license = (await asVendor(cluster, 'GET', `/api/v1${path}?consistency=linearizable`)).json<object>();
+  expect(license).toMatchObject({ entitlement: { commit_qty: 5, pricing: { commit_fee_monthly: 5_000 } } });
+  expect(license).not.toHaveProperty('in_force');
+  noErrors();
+});
+
+test('a higher fee is scheduled for the next billing cycle, and the customer accepts it early', async () => {
+  const dialog = await openAmend();
+  await dialog.getByLabel('Commit fee per month').fill('6000');
+  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(1))}. The customer can accept it earlier.`).waitFor();
+  expect(await dialog.getByLabel('Applies from').inputValue()).toBe(firstIn(1));
+  const quoted = await figuresOf(dialog);
+  expect(quoted.slice(0, 2)).toEqual(['€5,000.00', '€6,000.00']);
+  await amend(dialog);
+  await expectCosts(quoted[0]);
+
+  await enter(customer, cluster, 'tenant', path);
   expect(await figuresOf(changes())).toEqual(quoted);
   const [thisMonth] = await confirm('Accept now');
   expect(thisMonth).not.toBe('€5,000.00');
@@ -109,22 +167,18 @@ test('a higher fee waits until the customer accepts it', async () => {
   noErrors();
 });
 
-test('a dearer license in place of paid days is an offer, until the customer accepts it', async () => {
-  expect((await asVendor(cluster, 'POST', `/api/v1${path}/revoke`)).status).toBe(200);
+test('a dearer license in place of a revoked one has seats at once', async () => {
   await enter(vendor, cluster, 'vendor', `/licenses/new?copy=${cluster.ready.demo.license_id}`);
   await vendor.getByRole('combobox', { name: 'Customer' }).click();
   await vendor.getByRole('option', { name: /Mercedes/ }).click();
   await vendor.getByLabel('Commit fee per month').fill('9000');
   await vendor.getByRole('main').getByRole('button', { name: 'Generate license' }).click();
-  await vendor.getByRole('heading', { name: 'The license is an offer' }).waitFor();
-  await vendor.getByRole('link', { name: 'Open the license' }).click();
-  await vendor.getByText('Offered', { exact: true }).waitFor();
+  expect(await vendor.getByRole('link', { name: `Open ${cluster.ready.demo.license_id}` }).getAttribute('href')).toBe(path);
+  expect((await asVendor(cluster, 'POST', `/api/v1${path}/revoke`)).status).toBe(200);
+  await vendor.getByRole('main').getByRole('button', { name: 'Generate license' }).click();
+  await vendor.getByRole('link', { name: 'Open the license' }).waitFor();
 
-  await enter(customer, cluster);
-  await customer.getByRole('listitem').filter({ hasText: 'on new terms' }).getByRole('link', { name: 'Review' }).click();
-  await changes().getByText('Commit fee per month: €9,000.00').waitFor();
-  await changes().getByText(/^lic-\S+ · \w+ \d+, \d{4}/).first().waitFor();
-  await confirm('Accept now');
+  await enter(customer, cluster, 'tenant', '/products');
   await customer.getByRole('row').filter({ hasText: 'DaVinci' }).getByText('0 / 20').waitFor();
 
   // A link to the former license shows the product's seats of today.
@@ -135,5 +189,15 @@ test('a dearer license in place of paid days is an offer, until the customer acc
   await customer.getByRole('button', { name: 'Release the seat of anna@mercedes.com' }).waitFor();
   await customer.getByRole('radiogroup', { name: 'Licenses' }).getByRole('radio', { checked: false }).click();
   await customer.getByRole('region', { name: 'Seats and prices' }).getByText('€9,000.00').waitFor();
+  noErrors();
+});
+
+test('a license that began in the past shows what its past days cost', async () => {
+  await enter(vendor, cluster, 'vendor', `/licenses/new?copy=${cluster.ready.demo.license_id}`);
+  await vendor.getByRole('combobox', { name: 'Customer' }).click();
+  await vendor.getByRole('option', { name: /Mercedes/ }).click();
+  await vendor.getByRole('checkbox', { name: /^Add-on/ }).check();
+  await vendor.getByLabel('First day').fill(firstIn(-1));
+  await vendor.getByText(/^The days before today cost €[\d,.]+\.$/).waitFor();
   noErrors();
 });

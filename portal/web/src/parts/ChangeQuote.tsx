@@ -6,7 +6,7 @@ import { useApi } from '../api/hooks';
 import type { Answer } from '../api/problem';
 import { formatCount, formatDay, formatMoney } from '../format';
 import { site } from '../site';
-import { changesText } from '../text/changes';
+import { changesText, type Figures } from '../text/changes';
 import { unitsText } from '../text/seats';
 import { asUnits } from '../text/weights';
 import { formatDuration, timeUnits } from './duration';
@@ -22,6 +22,10 @@ export function termOf(quote: Quote, name: string): string | undefined {
   return quote.terms.find(({ term }) => term === name)?.value;
 }
 
+export function figuresOf(quote: Quote): Figures {
+  return { seats: Number(termOf(quote, 'commit_qty')), amount: quote.commit_fee_monthly, currency: quote.currency, units: Boolean(termOf(quote, 'weights')) };
+}
+
 /** A term's value as it is read. That of a later release's term stays as it is. */
 function shown(term: string, value: string, currency: string): string {
   const unlimited = changesText.unlimited[term];
@@ -35,14 +39,15 @@ function shown(term: string, value: string, currency: string): string {
   return unit === undefined ? value : unitsText[unit].choice;
 }
 
-/** What a change of contract comes to, in the server's figures. It lists the terms that change, or the `whole` terms. */
-export function ChangeQuote({ quote, whole = false }: { quote: Quote; whole?: boolean }) {
+/** What a change of contract comes to, in the server's figures. It lists the terms that change, or the `whole` terms, below its day or another `title`. */
+export function ChangeQuote({ quote, whole = false, title }: { quote: Quote; whole?: boolean; title?: string | undefined }) {
   const { currency, from, waits } = quote;
   const yours = site.name === 'tenant';
   const billed = termOf(quote, 'billed_until') ?? '';
   const cost = (say: typeof text.total, now: number | null, before: number | null) =>
     now !== null && say(formatMoney(now, currency), before === null || before === now ? undefined : formatMoney(before, currency));
   const sentences = [
+    cost(text.past, quote.past_days ?? null, quote.past_days_before || null),
     cost(text.thisMonth, quote.this_month, quote.this_month_before),
     text.monthly(formatMoney(quote.commit_fee_monthly, currency), from),
     cost(text.total, quote.total, quote.total_before),
@@ -51,7 +56,7 @@ export function ChangeQuote({ quote, whole = false }: { quote: Quote; whole?: bo
   ].filter((sentence) => sentence !== false);
   return (
     <Paper withBorder p="sm" role="group" aria-label={text.title} className="num" style={{ overflowWrap: 'anywhere' }}>
-      <Text size="sm" fw={600}>{waits ? text.waits(from, yours) : text.applies(from)}</Text>
+      <Text size="sm" fw={600}>{title ?? (waits ? text.waits(from, yours) : text.applies(from))}</Text>
       {quote.terms.filter((t) => whole || t.before !== undefined || t.term === 'correct_from').map(({ term, value, before, waits: later }) => (
         <Text size="sm" key={term}>
           {asUnits(changesText.terms[term] ?? term, Boolean(termOf(quote, 'weights')))}: {before !== undefined && `${shown(term, before, currency)} → `}{shown(term, value, currency)}
@@ -64,14 +69,18 @@ export function ChangeQuote({ quote, whole = false }: { quote: Quote; whole?: bo
   );
 }
 
-/** The quote of what is being typed, which `of` names. That of earlier input is never shown. */
-export function LiveQuote({ of, ask }: { of: readonly unknown[]; ask: (signal: AbortSignal) => Promise<Answer<Quote>> }) {
+/** Asks about what is being typed, which `of` names. The answer for earlier input is never given. */
+export function useQuote<T>(of: readonly unknown[], ask: (signal: AbortSignal) => Promise<Answer<T>>, enabled = true) {
   const key = JSON.stringify(of);
   const [settled] = useDebouncedValue(key, typingMillis);
-  const { data, error, isFetchedAfterMount, refetch } = useApi(['quote', key], ask, { enabled: key === settled, staleTime: 0 });
+  const { data, error, isFetchedAfterMount, refetch } = useApi(['quote', key], ask, { enabled: enabled && key === settled, staleTime: 0 });
+  return { data: enabled && isFetchedAfterMount ? data : undefined, error, retry: () => void refetch() };
+}
+
+export function LiveQuote({ quote: { data, error, retry } }: { quote: ReturnType<typeof useQuote<Quote>> }) {
   return (
     <div aria-live="polite">
-      {error !== null ? <ProblemAlert error={error} onRetry={() => void refetch()} /> : data !== undefined && isFetchedAfterMount ? <ChangeQuote quote={data} /> : <Skeleton h={210} />}
+      {error !== null ? <ProblemAlert error={error} onRetry={retry} /> : data !== undefined ? <ChangeQuote quote={data} /> : <Skeleton h={210} />}
     </div>
   );
 }

@@ -1,20 +1,43 @@
 // What vendors and customers read about a change of contract: its quote, and what can be accepted or refused.
 
-import { formatCount, formatDay } from '../format';
+import { formatCount, formatDay, formatMoney } from '../format';
 import { inLanguage } from '../language';
 
 type ByName = Partial<Record<string, string>>;
 
+/** Committed seats, or units, and their monthly fee. Without a currency they are not known. */
+export interface Figures {
+  seats: number;
+  amount: number;
+  currency?: string | undefined;
+  units: boolean;
+}
+
+const figures = ({ seats, amount, currency, units }: Figures): string =>
+  (currency === undefined ? 'new terms' : `${formatCount(seats)} ${units ? 'unit' : 'seat'}${seats === 1 ? '' : 's'} for ${formatMoney(amount, currency)} a month`);
+const zahlen = ({ seats, amount, currency, units }: Figures): string =>
+  (currency === undefined ? 'neue Bedingungen' : `${formatCount(seats)} ${(units ? ['Einheit', 'Einheiten'] : ['Platz', 'Plätze'])[seats === 1 ? 0 : 1]} für ${formatMoney(amount, currency)} pro Monat`);
 const instead = (word: string, before: string | undefined): string => (before === undefined ? '' : ` ${word} ${before}`);
 
 const en = {
   changeSeats: 'Change seats',
+  scheduled: (f: Figures, day: string) => `Scheduled: ${figures(f)} from ${formatDay(day)}.`,
+  form: {
+    day: 'Applies from',
+    dayHint: 'For past days, only the commit fee changes.',
+    corrects: 'This corrects a mistake',
+    correctsHint: 'A lower overage price then counts for past days too, and new dates set the length of renewals. Needed for a license that has ended.',
+    joins: 'The form shows the scheduled terms. To move them, change only the day. If you change a term and choose today or a past day, only that term applies at once.',
+    replaces: 'The form shows today’s seats and fee. What you enter replaces the scheduled ones.',
+    withdraw: 'Go back to today’s terms',
+  },
   seatsNow: (seats: number) => `Now ${formatCount(seats)}. The overage seats stay as they are.`,
   quote: {
     title: 'Quote',
     applies: (day: string) => `Applies from ${formatDay(day)}.`,
-    waits: (day: string, yours: boolean) => `Waits until ${formatDay(day)}, unless ${yours ? 'you accept' : 'the customer accepts'} it earlier.`,
+    waits: (day: string, yours: boolean) => `Scheduled for ${formatDay(day)}. ${yours ? 'You' : 'The customer'} can accept it earlier.`,
     atOnce: '(at once)',
+    past: (fee: string, before?: string) => `The days before today cost ${fee}${instead('instead of', before)}.`,
     thisMonth: (fee: string, before?: string) => `This month costs ${fee}${instead('instead of', before)}.`,
     monthly: (fee: string, day: string) => `From ${formatDay(day)}, a full month costs ${fee}.`,
     total: (fee: string, before?: string) => `The whole term costs ${fee}${instead('instead of', before)}.`,
@@ -35,36 +58,37 @@ const en = {
   /** What an empty value or 0 means. */
   unlimited: { version: 'Any', end_date: 'Open-ended', named_users: 'Anyone' } as ByName,
   open: {
-    title: 'Offers and changes',
+    title: 'Contract changes',
     offer: 'This is an offer. Until it applies, it gives no seats and costs nothing.',
-    waits: 'The vendor has changed the terms. The earlier ones still apply.',
-    items: { license: 'The license is new.', seats: 'The vendor has added seats.', price: 'The vendor has set a price.', end: 'The vendor has set a longer term.', renewal: 'It renews automatically.' } as ByName,
+    items: { license: 'The license is new.', seats: 'The vendor has changed the seats.', price: 'The vendor has changed the price or other terms.', end: 'The vendor has extended the term.', renewal: 'It renews automatically.' } as ByName,
     details: 'Terms and costs',
     all: (n: number) => `Show all ${formatCount(n)}`,
     accept: 'Accept now',
     accepted: 'The new terms apply.',
-    refuse: 'Refuse',
-    refuseItem: { license: 'Refuse license', seats: 'Refuse seats', price: 'Refuse price', end: 'Refuse extension', renewal: 'Refuse renewal' } as ByName,
+    refuse: 'Refuse change',
+    refuseItem: { license: 'Refuse license', renewal: 'Refuse renewal' } as ByName,
+    returns: (f: Figures) => `The whole change is undone, and the earlier terms apply: ${figures(f)}.`,
     needed: 'Your company has already used this. You still owe the fee for the days so far, and any overage.',
-    returns: 'The earlier terms apply again at once. From tomorrow, use above the earlier commitment can be charged as overage.',
+    overage: 'From tomorrow, use above the earlier commitment can be charged as overage.',
     final: 'Your refusal applies at once, and the vendor is told. This cannot be undone.',
     refused: 'The vendor has your refusal.',
   },
   vendor: {
     offer: 'The license is an offer',
-    offerText: (last: string) => `The customer has already paid for this period on other terms. Up to ${formatDay(last)} this license gives no seats and costs nothing, unless the customer accepts it.`,
-    offered: (customer: string, day: string) => `${customer} has paid for these days on other terms. The license begins once they accept it, or else on ${formatDay(day)}.`,
-    inForce: (last: string) => `A change waits. Up to ${formatDay(last)}, or until the customer accepts it, this still applies:`,
+    offerText: (last: string) => `Up to ${formatDay(last)} it gives no seats and costs nothing, unless the customer accepts it.`,
     refused: 'Refused by the customer',
-    refusedItem: { license: 'License refused', seats: 'Added seats refused', price: 'Price refused', end: 'Extension refused', renewal: 'Renewal refused' } as ByName,
+    refusedItem: { license: 'License refused', seats: 'Change of seats refused', price: 'Change of price or terms refused', end: 'Extension refused', renewal: 'Renewal refused' } as ByName,
   },
   today: {
-    worse: (vendor: string, product: string, n: number, day: string) => `${n === 1 ? product : `${formatCount(n)} licenses`} from ${vendor} ${n === 1 ? 'gets' : 'get'} a higher price or reduced terms on ${formatDay(day)}`,
+    scheduled: (party: string, product: string, n: number, f: Figures, day: string) => `${party}: ${n === 1 ? `${product} changes to ${figures(f)}` : `${formatCount(n)} licenses change`} on ${formatDay(day)}`,
+    takenOver: (product: string, former: string, day: string) => `${product} takes over from ${former} on ${formatDay(day)}`,
+    check: 'Check its seat rules, cap and named users.',
+    refuseRenewal: (day: string) => `You can refuse the renewal until ${formatDay(day)}.`,
     offers: (vendor: string, product: string, n: number) => `${vendor} offers you ${n === 1 ? product : `${formatCount(n)} licenses`} on new terms`,
     offered: (customer: string, product: string, n: number) => `${customer} has not accepted your ${n === 1 ? `offer of ${product}` : `${formatCount(n)} offers`} yet`,
     begins: (n: number, day: string) => `${n === 1 ? 'It' : 'The first'} begins by itself on ${formatDay(day)}.`,
-    refusable: (vendor: string, product: string, n: number) => `${vendor} has made an addition that you will be charged for: ${n === 1 ? product : `${formatCount(n)} licenses`}`,
-    refusableUntil: (day: string) => `If you didn’t order it, refuse it by ${formatDay(day)}.`,
+    refusable: (vendor: string, product: string, n: number, f: Figures) => `${vendor}: ${n === 1 ? `${product} now has ${figures(f)}` : `${formatCount(n)} licenses are new or have changed`}`,
+    refusableUntil: (day: string) => `If you didn’t agree to this, refuse it by ${formatDay(day)}.`,
     ended: (customer: string, product: string, n: number) => `${customer} has ended ${n === 1 ? `its license of ${product}` : `${formatCount(n)} licenses`}`,
     refused: (customer: string, product: string, n: number) => `${customer} has refused a license or a change: ${n === 1 ? product : `${formatCount(n)} licenses`}`,
   },
@@ -72,12 +96,23 @@ const en = {
 
 const de: typeof en = {
   changeSeats: 'Plätze ändern',
+  scheduled: (f, day) => `Geplant: ${zahlen(f)} ab ${formatDay(day)}.`,
+  form: {
+    day: 'Gilt ab',
+    dayHint: 'Für vergangene Tage ändert sich nur die Grundgebühr.',
+    corrects: 'Das korrigiert einen Fehler',
+    correctsHint: 'Ein niedrigerer Preis der Mehrnutzung gilt dann auch rückwirkend, und neue Daten bestimmen die Dauer von Verlängerungen. Nötig bei einer beendeten Lizenz.',
+    joins: 'Das Formular zeigt die geplanten Bedingungen. Um sie zu verschieben, ändern Sie nur den Tag. Ändern Sie eine Bedingung ab heute oder früher, gilt nur diese sofort.',
+    replaces: 'Das Formular zeigt die heutigen Plätze und ihre Gebühr. Ihre Eingaben ersetzen die geplanten.',
+    withdraw: 'Zurück zu den heutigen Bedingungen',
+  },
   seatsNow: (seats) => `Derzeit ${formatCount(seats)}. Die zusätzlichen Plätze bleiben.`,
   quote: {
     title: 'Kostenübersicht',
     applies: (day) => `Gilt ab ${formatDay(day)}.`,
-    waits: (day, yours) => `Gilt erst ab ${formatDay(day)}, sofern ${yours ? 'Sie nicht früher annehmen' : 'der Kunde nicht früher annimmt'}.`,
+    waits: (day, yours) => `Geplant ab ${formatDay(day)}. ${yours ? 'Sie können' : 'Der Kunde kann'} früher annehmen.`,
     atOnce: '(sofort)',
+    past: (fee, before) => `Die Tage vor heute kosten ${fee}${instead('statt', before)}.`,
     thisMonth: (fee, before) => `Dieser Monat kostet ${fee}${instead('statt', before)}.`,
     monthly: (fee, day) => `Ab ${formatDay(day)} kostet ein voller Monat ${fee}.`,
     total: (fee, before) => `Die ganze Laufzeit kostet ${fee}${instead('statt', before)}.`,
@@ -97,36 +132,37 @@ const de: typeof en = {
   },
   unlimited: { version: 'Alle', end_date: 'Unbefristet', named_users: 'Alle' },
   open: {
-    title: 'Angebote und Änderungen',
+    title: 'Vertragsänderungen',
     offer: 'Das ist ein Angebot. Bis es gilt, gibt es keine Plätze und kostet nichts.',
-    waits: 'Der Hersteller hat die Bedingungen geändert. Noch gelten die bisherigen.',
-    items: { license: 'Die Lizenz ist neu.', seats: 'Der Hersteller hat Plätze hinzugefügt.', price: 'Der Hersteller hat einen Preis festgelegt.', end: 'Der Hersteller hat eine längere Laufzeit festgelegt.', renewal: 'Sie verlängert sich automatisch.' },
+    items: { license: 'Die Lizenz ist neu.', seats: 'Der Hersteller hat die Plätze geändert.', price: 'Der Hersteller hat den Preis oder andere Bedingungen geändert.', end: 'Der Hersteller hat die Laufzeit verlängert.', renewal: 'Sie verlängert sich automatisch.' },
     details: 'Bedingungen und Kosten',
     all: (n) => `Alle ${formatCount(n)} zeigen`,
     accept: 'Jetzt annehmen',
     accepted: 'Die neuen Bedingungen gelten.',
-    refuse: 'Ablehnen',
-    refuseItem: { license: 'Lizenz ablehnen', seats: 'Plätze ablehnen', price: 'Preis ablehnen', end: 'Längere Laufzeit ablehnen', renewal: 'Verlängerung ablehnen' },
+    refuse: 'Änderung ablehnen',
+    refuseItem: { license: 'Lizenz ablehnen', renewal: 'Verlängerung ablehnen' },
+    returns: (f) => `Die ganze Änderung entfällt, und es gelten die bisherigen Bedingungen: ${zahlen(f)}.`,
     needed: 'Ihr Unternehmen hat das bereits genutzt. Die Gebühr für die bisherigen Tage und etwaige Mehrnutzung bleiben fällig.',
-    returns: 'Die bisherigen Bedingungen gelten sofort wieder. Ab morgen kann Nutzung über den bisherigen festen Umfang hinaus als Mehrnutzung berechnet werden.',
+    overage: 'Ab morgen kann Nutzung über den bisherigen festen Umfang hinaus als Mehrnutzung berechnet werden.',
     final: 'Ihre Ablehnung gilt sofort, und der Hersteller wird benachrichtigt. Das lässt sich nicht rückgängig machen.',
     refused: 'Der Hersteller hat Ihre Ablehnung erhalten.',
   },
   vendor: {
     offer: 'Die Lizenz ist ein Angebot',
-    offerText: (last) => `Die Lizenz gilt für einen Zeitraum, den der Kunde schon zu anderen Bedingungen bezahlt hat. Bis ${formatDay(last)} gibt sie keine Plätze und kostet nichts, sofern der Kunde sie nicht annimmt.`,
-    offered: (customer, day) => `${customer} hat diese Tage zu anderen Bedingungen bezahlt. Die Lizenz beginnt, sobald der Kunde sie annimmt, sonst am ${formatDay(day)}.`,
-    inForce: (last) => `Eine Änderung wartet. Bis ${formatDay(last)} oder bis der Kunde sie annimmt, gilt weiter:`,
+    offerText: (last) => `Bis ${formatDay(last)} gibt sie keine Plätze und kostet nichts, sofern der Kunde sie nicht annimmt.`,
     refused: 'Vom Kunden abgelehnt',
-    refusedItem: { license: 'Lizenz abgelehnt', seats: 'Weitere Plätze abgelehnt', price: 'Preis abgelehnt', end: 'Längere Laufzeit abgelehnt', renewal: 'Verlängerung abgelehnt' },
+    refusedItem: { license: 'Lizenz abgelehnt', seats: 'Änderung der Plätze abgelehnt', price: 'Änderung von Preis oder Bedingungen abgelehnt', end: 'Längere Laufzeit abgelehnt', renewal: 'Verlängerung abgelehnt' },
   },
   today: {
-    worse: (vendor, product, n, day) => `${n === 1 ? product : `${formatCount(n)} Lizenzen`} von ${vendor} ${n === 1 ? 'wird' : 'werden'} am ${formatDay(day)} teurer oder im Umfang eingeschränkt`,
+    scheduled: (party, product, n, f, day) => `${party}: ${n === 1 ? `${product} wechselt am ${formatDay(day)} auf ${zahlen(f)}` : `${formatCount(n)} Lizenzen ändern sich am ${formatDay(day)}`}`,
+    takenOver: (product, former, day) => `${product} löst ${former} am ${formatDay(day)} ab`,
+    check: 'Prüfen Sie Platzregeln, Obergrenze und benannte Benutzer.',
+    refuseRenewal: (day) => `Sie können die Verlängerung bis ${formatDay(day)} ablehnen.`,
     offers: (vendor, product, n) => `${vendor} bietet Ihnen ${n === 1 ? product : `${formatCount(n)} Lizenzen`} zu neuen Bedingungen an`,
     offered: (customer, product, n) => `${customer} hat ${n === 1 ? `Ihr Angebot für ${product}` : `Ihre ${formatCount(n)} Angebote`} noch nicht angenommen`,
     begins: (n, day) => `${n === 1 ? 'Es' : 'Das erste'} gilt ab ${formatDay(day)} von selbst.`,
-    refusable: (vendor, product, n) => `${vendor} hat etwas Kostenpflichtiges hinzugefügt: ${n === 1 ? product : `${formatCount(n)} Lizenzen`}`,
-    refusableUntil: (day) => `Wenn Sie es nicht bestellt haben, lehnen Sie es bis ${formatDay(day)} ab.`,
+    refusable: (vendor, product, n, f) => `${vendor}: ${n === 1 ? `${product} hat jetzt ${zahlen(f)}` : `${formatCount(n)} Lizenzen sind neu oder geändert`}`,
+    refusableUntil: (day) => `Wenn das nicht vereinbart war, lehnen Sie es bis ${formatDay(day)} ab.`,
     ended: (customer, product, n) => `${customer} hat ${n === 1 ? `die Lizenz für ${product}` : `${formatCount(n)} Lizenzen`} beendet`,
     refused: (customer, product, n) => `${customer} hat eine Lizenz oder eine Änderung abgelehnt: ${n === 1 ? product : `${formatCount(n)} Lizenzen`}`,
   },

@@ -7,8 +7,6 @@ const en = {
   fromDayHint: 'Otherwise they begin on the 1st, and the first month is prorated. This can’t be changed later.',
   cycleStart: 'Cycles begin',
   onFirstDay: 'On the contract’s day',
-  correctFrom: 'Correct a mistake from',
-  correctFromHint: 'Lower prices then apply from this day, and any amount overcharged is credited. A higher fee needs the customer’s consent.',
   owedUntil: 'Fee owed until',
   annulled: 'Annulled',
   annulledText: 'No commit fee is owed',
@@ -34,7 +32,6 @@ const en = {
     cycles: { monthly: 'Billed monthly.', quarterly: 'Billed quarterly.', yearly: 'Billed yearly.' },
     billed: (day: string) => `Already billed until ${day}.`,
     versions: (range: string) => `Versions ${range}.`,
-    binds: 'Once you accept, the commit fee is owed to the end of the term, even if you end the license earlier.',
   },
 };
 
@@ -43,8 +40,6 @@ const de: typeof en = {
   fromDayHint: 'Sonst beginnen sie am Ersten, und der erste Monat wird anteilig berechnet. Das lässt sich später nicht ändern.',
   cycleStart: 'Zeiträume beginnen',
   onFirstDay: 'Am Tag des Vertragsbeginns',
-  correctFrom: 'Fehler korrigieren ab',
-  correctFromHint: 'Niedrigere Preise gelten dann ab diesem Tag, und zu viel Berechnetes wird gutgeschrieben. Einer höheren Gebühr muss der Kunde zustimmen.',
   owedUntil: 'Gebühr geschuldet bis',
   annulled: 'Annulliert',
   annulledText: 'Es fällt keine Grundgebühr an',
@@ -70,7 +65,6 @@ const de: typeof en = {
     cycles: { monthly: 'Monatliche Abrechnung.', quarterly: 'Vierteljährliche Abrechnung.', yearly: 'Jährliche Abrechnung.' },
     billed: (day) => `Bereits abgerechnet bis ${day}.`,
     versions: (range) => `Versionen ${range}.`,
-    binds: 'Wenn Sie annehmen, schulden Sie die Grundgebühr bis zum Ende der Laufzeit, auch wenn Sie die Lizenz früher beenden.',
   },
 };
 

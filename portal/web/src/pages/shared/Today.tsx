@@ -13,7 +13,7 @@ const blanks = { license_id: '', product_name: '', vendor_id: '', vendor_name: '
 export type TodayItem = Schemas['TodayItem'] & typeof zeros & typeof blanks;
 
 /** A site's words and actions for an item; undefined for a kind of a later release. */
-export type Wording = (item: TodayItem) => Pick<InboxLine, 'text' | 'detail' | 'actions'> | undefined;
+export type Wording = (item: TodayItem) => Pick<InboxLine, 'text' | 'detail' | 'actions' | 'since'> | undefined;
 
 /** What needs the reader, as the server has ordered it, above the rest of a home page. */
 export function TodayInbox({ word, everyMillis, waiting, children }: { word: Wording; everyMillis: number; waiting?: boolean; children: ReactNode }) {

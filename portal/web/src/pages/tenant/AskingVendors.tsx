@@ -79,7 +79,6 @@ export function OfferTerms({ vendor }: { vendor: Vendor }) {
         {vendor.waiting_licenses.map((l) => <Offered key={l.license_id} offer={l} units={l.add_on ? tokens.has(l.product.id) : l.entitlement.weights !== undefined} />)}
       </List>
       <Unfit vendor={vendor} />
-      <Text size="sm">{contractText.offer.binds}</Text>
     </>
   );
 }

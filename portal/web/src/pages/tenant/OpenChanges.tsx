@@ -6,8 +6,9 @@ import { useList, useWrite, type List } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { formatDay } from '../../format';
 import { AddOn } from '../../parts/AddOn';
-import { ChangeQuote, termOf } from '../../parts/ChangeQuote';
+import { ChangeQuote, figuresOf, termOf } from '../../parts/ChangeQuote';
 import { ConfirmByName } from '../../parts/ConfirmByName';
+import { addDays } from '../../parts/period';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { changesText } from '../../text/changes';
 import { asUnits } from '../../text/weights';
@@ -19,6 +20,10 @@ const stale = ['changes', 'license', 'licenses', 'costs', 'today', 'right-size',
 // A vendor's change is no event.
 const changesMillis = 30_000;
 const firstShown = 3;
+/** An item can be refused for so many days, its first included. */
+const refusalDays = 30;
+
+const amends = (item: Schemas['RefusableItem']): boolean => item.kind !== 'license' && item.kind !== 'renewal';
 
 /** What can be accepted or refused, of one license or of all; nothing for those who may not see costs. */
 export function useChanges(license?: string): List<Change> {
@@ -27,7 +32,7 @@ export function useChanges(license?: string): List<Change> {
   return { ...list, pending: enabled && list.pending };
 }
 
-/** Offers and changes that wait, and then what can only be refused. */
+/** What can be accepted, and then what can only be refused. */
 export function OpenChanges({ list: { items, error, retry } }: { list: List<Change> }) {
   const [all, setAll] = useState(false);
   if (items.length === 0 && error === null) return null;
@@ -68,16 +73,19 @@ function OpenChange({ change }: { change: Change }) {
   const days = [termOf(change.quote, 'start_date'), termOf(change.quote, 'end_date')].flatMap((day) => (day ? formatDay(day) : []));
   const which = <Text size="xs" c="dimmed">{[change.license_id, days.join(' – ')].filter(Boolean).join(' · ')}</Text>;
   const shrinks = refusing?.kind === 'seats' || (refusing?.kind === 'license' && change.add_on === true);
-  const refusal = (item: Schemas['RefusableItem']): string => asUnits(text.refuseItem[item.kind] ?? text.refuse, inUnits);
+  const refusal = (item: Schemas['RefusableItem']): string => text.refuseItem[item.kind] ?? text.refuse;
+  const scheduled = acceptable !== undefined && !change.offer;
+  // The quote says what an offer or the scheduled change is, so its item doesn't.
+  const isQuoted = (item: Schemas['RefusableItem']): boolean => change.offer || (scheduled && amends(item) && item.until >= addDays(change.quote.from, refusalDays - 1));
   return (
     <Stack gap={6} role="group" aria-label={product} style={{ overflowWrap: 'anywhere' }}>
-      <Line says={<><b>{product} · {change.vendor_name}</b> <AddOn of={change} /> {which} {acceptable !== undefined && <div>{change.offer ? asUnits(text.offer, inUnits) : text.waits}</div>}</>}>
+      <Line says={<><b>{product} · {change.vendor_name}</b> <AddOn of={change} /> {which} {change.offer && <div>{asUnits(text.offer, inUnits)}</div>}</>}>
         {acceptable === undefined && <Button size="xs" variant="default" aria-expanded={unfolded} onClick={() => setUnfolded(!unfolded)}>{text.details}</Button>}
         {manages && acceptable !== undefined && <Button size="xs" onClick={() => setAccepting(acceptable)}>{text.accept}</Button>}
       </Line>
-      {(unfolded || acceptable !== undefined) && <ChangeQuote quote={change.quote} whole={change.offer || acceptable === undefined} />}
+      {(unfolded || acceptable !== undefined) && <ChangeQuote quote={change.quote} whole={!scheduled} title={scheduled ? changesText.scheduled(figuresOf(change.quote), change.quote.from) : undefined} />}
       {refusable.map((item) => (
-        <Line key={item.item} says={<>{!change.offer && asUnits(text.items[item.kind] ?? '', inUnits)} {changesText.quote.refusable(item.until, true)}</>}>
+        <Line key={item.item} says={<>{!isQuoted(item) && asUnits(text.items[item.kind] ?? '', inUnits)} {changesText.quote.refusable(item.until, true)}</>}>
           {manages && <Button size="xs" variant="default" onClick={() => setRefusing(item)}>{refusal(item)}</Button>}
         </Line>
       ))}
@@ -89,7 +97,7 @@ function OpenChange({ change }: { change: Change }) {
       {refusing !== undefined && (
         <ConfirmByName opened onClose={close} title={`${refusal(refusing)}: ${product}`} action={refusal(refusing)} busy={refuse.isPending} error={refuse.error} onConfirm={() => refuse.mutate(refusing.item)}>
           {which}
-          <Text size="sm" mb="sm">{refusing.needed && text.needed} {refusing.needed && shrinks && text.returns} {text.final}</Text>
+          <Text size="sm" mb="sm">{amends(refusing) && text.returns(figuresOf(refusing.quote))} {refusing.needed && text.needed} {refusing.needed && shrinks && text.overage} {text.final}</Text>
           <ChangeQuote quote={refusing.quote} />
         </ConfirmByName>
       )}

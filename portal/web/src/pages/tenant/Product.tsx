@@ -12,6 +12,7 @@ import { Facts } from '../../parts/Facts';
 import { Loading } from '../../parts/Loading';
 import { PageHeader } from '../../parts/PageHeader';
 import { PoolBar, PoolLegend, Waiting } from '../../parts/PoolBar';
+import { addDays, today } from '../../parts/period';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { useFilters } from '../../parts/UrlFilters';
 import { LicenseBadge } from '../../parts/license-status';
@@ -53,6 +54,9 @@ export default function ProductPage() {
   );
 }
 
+/** A renewal is news for as long as Today announces it. */
+const noticeDays = 30;
+
 function Body({ linked }: { linked: License }) {
   // By a product's ID the API also lists other vendors' products, and pools in which it has a weight.
   const ours = (row: Pick<License, 'vendor_id' | 'product_id'>): boolean => poolKey(row) === poolKey(linked);
@@ -74,7 +78,7 @@ function Body({ linked }: { linked: License }) {
   const [all, own] = [useChanges(), useChanges(chosen.license_id)];
   const listed = all.items.filter((c) => ids.includes(c.license_id) || (c.offer && c.vendor_id === product.vendor_id && c.product_name === name));
   const open = [...new Map([...listed, ...own.items].map((c) => [c.license_id, c])).values()];
-  const pressing = open.some((c) => c.acceptable !== undefined || c.refusable.some((item) => item.kind !== 'renewal'));
+  const pressing = open.some((c) => c.acceptable !== undefined || c.refusable.some((item) => item.kind !== 'renewal' || item.until <= addDays(today(), noticeDays)));
   const changes = <OpenChanges list={{ ...(all.error === null ? own : all), items: open }} />;
   const requests = useSeatRequests();
 

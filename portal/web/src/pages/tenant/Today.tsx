@@ -40,8 +40,8 @@ function aboutSeats(item: TodayItem, allowed: May): ReturnType<Wording> {
   const ask = allowed('manage_settings') && item.wanted === 0 && <Action to={`${path}?ask=`}>{text.actions.askVendor}</Action>;
   const asked = item.wanted > 0 ? text.asked(item.wanted, item.units) : undefined;
   switch (item.kind) {
-    case 'seats_short':
-      return { text: text.seatsShort(product, item.full, item.people, item.waiting), detail: asked, actions: <>{item.full ? release : view}{ask}</> };
+    case 'seats_short': // its `since` is only the start of an hour, like that of overage_denied
+      return { since: undefined, text: text.seatsShort(product, item.full, item.people, item.waiting), detail: asked, actions: <>{item.full ? release : view}{ask}</> };
     case 'seats_full':
       return { text: text.seatsFull(product, item.seats, item.units), actions: holders };
     case 'demand_lost':
@@ -52,6 +52,7 @@ function aboutSeats(item: TodayItem, allowed: May): ReturnType<Wording> {
       return { text: text.seatsDeclined(item.vendor_name, product, item.wanted, item.units), actions: view };
     case 'overage_denied':
       return {
+        since: undefined,
         text: text.overageDenied(product, item.count),
         actions: <>{allowed('manage_settings') && <Action to="/overage-rules">{text.actions.allowOverage}</Action>}{release}</>,
       };
@@ -152,11 +153,15 @@ function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnTy
     case 'contract_ends':
       return { text: text.licenseEnds(vendor, product, count, item.days, item.cause === 'smaller'), actions: view };
     case 'price_raised':
-      return { text: changesText.today.worse(vendor, product, count, item.date), actions: view };
+      return { text: changesText.today.scheduled(vendor, product, count, item, item.date), actions: view };
+    case 'contract_renews':
+      return { text: text.contractRenews(vendor, product, count, item.days), detail: changesText.today.refuseRenewal(item.date), actions: view };
+    case 'taken_over':
+      return { text: changesText.today.takenOver(product, item.name, item.date), detail: changesText.today.check, actions: view };
     case 'offer_waits':
       return { text: changesText.today.offers(vendor, product, count), detail: changesText.today.begins(count, item.date), actions: <Action to="/products">{text.actions.review}</Action> };
     case 'refusable':
-      return { text: changesText.today.refusable(vendor, product, count), detail: changesText.today.refusableUntil(item.date), actions: view };
+      return { text: changesText.today.refusable(vendor, product, count, item), detail: changesText.today.refusableUntil(item.date), actions: view };
     case 'vendor_waits':
       return { text: text.vendorWaits(`${vendor} (${item.vendor_domain ?? item.vendor_id})`), actions: <Action onClick={open}>{text.actions.review}</Action> };
     case 'restored':

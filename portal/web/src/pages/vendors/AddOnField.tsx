@@ -16,15 +16,15 @@ export function AddOnField({ form, onChange }: { form: Form; onChange: (change: 
   const { data } = useLicensesOf(crm, product, crm !== '' && product !== '');
   const beside = form.addOn ? besideOf(form, data?.items ?? []) : undefined;
   const id = beside?.license_id;
-  const source = sourceOf(data?.items ?? [], form.start);
+  const source = sourceOf(data?.items ?? [], form.start, Number(form.fee) > 0 || (Number(form.use) > 0 && Number(form.overage) > 0));
   const known = data !== undefined;
-  const inherit = useEffectEvent((from: typeof source) => {
-    const change = adopted(form, from);
+  const inherit = useEffectEvent((from: typeof source, commit: Form['commit']) => {
+    const change = adopted({ ...form, commit }, from);
     if (JSON.stringify(change.inherited) !== JSON.stringify(form.inherited)) onChange(change); // any change makes the form a draft
   });
   useEffect(() => {
-    if (known) inherit(source);
-  }, [known, source]);
+    if (known) inherit(source, form.commit);
+  }, [known, source, form.commit]);
   const adopt = useEffectEvent(() => beside && onChange(poolTermsOf(beside)));
   useEffect(() => {
     if (id !== undefined) adopt();

@@ -1,21 +1,20 @@
-import { Alert, Button, Group, Stack, Text, TextInput } from '@mantine/core';
+import { Alert, Button, Checkbox, Group, Stack, Text, TextInput } from '@mantine/core';
 import { IconUsers } from '@tabler/icons-react';
 import { useState, type FormEvent } from 'react';
 
 import { api, type Schemas } from '../../api/client';
 import { useWrite } from '../../api/hooks';
-import type { Answer } from '../../api/problem';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { Fold } from '../../parts/Fold';
-import { today } from '../../parts/period';
 import { ProblemAlert } from '../../parts/ProblemAlert';
+import { changesText } from '../../text/changes';
 import { text as shared } from '../../text/common';
-import { contractText } from '../../text/contracts';
 import { vendorText as text } from '../../text/vendors';
 import { asUnits } from '../../text/weights';
-import { changedIn, changeOf, consequenceOf, mergeInto } from './amend';
-import { QuoteOf } from './ChangeSeats';
-import type { License } from './data';
+import { amendmentOf, changedIn, consequenceOf, edited, mergeInto } from './amend';
+import { DatedQuote } from './ChangeSeats';
+import { askLicense, asWritten, type License } from './data';
+import { Scheduled } from './Scheduled';
 import { isMeteringFixed, MeteringFields, SeatFields } from './seat-terms';
 import { areTerms, BillingFields, labelOf, PriceFields, SeatCountFields, shown, TermFields, termsOf, totalOf, type Terms } from './terms';
 import { WeightFields } from './WeightFields';
@@ -30,27 +29,29 @@ interface Meanwhile {
 /** Changes quantities, dates, prices and seat terms of a license. */
 export function AmendLicense({ license, onClose }: { license: License; onClose: () => void }) {
   const id = license.license_id;
-  const [was, setWas] = useState(() => termsOf(license));
+  const [was, setWas] = useState(() => termsOf(asWritten(license)));
   const [form, setForm] = useState(was);
   const [meanwhile, setMeanwhile] = useState<Meanwhile>();
   const [asked, setAsked] = useState<string>();
-  const [from, setFrom] = useState('');
-  const set = (change: Partial<Terms>): void => setForm((old) => ({ ...old, ...change }));
+  const [day, setDay] = useState<string>();
+  const [corrects, setCorrects] = useState(false);
+  const change = areTerms(form) ? amendmentOf(form, was, { day, corrects, scheduled: license.scheduled?.from }) : undefined;
+  const set = (input: Partial<Terms>): void => setForm((old) => edited(old, was, input));
   const amend = useWrite((body: Schemas['LicenseChange']) => api.PATCH('/api/v1/licenses/{id}', { params: { path: { id } }, body }), {
-    stale: ['licenses', 'overview', 'overage'],
+    stale: ['licenses', 'overview', 'overage', 'today'],
     done: text.license.amended(id),
     failed: 'self',
     onSuccess: onClose,
   });
   const send = (): void => {
     setAsked(undefined);
-    amend.mutate(changeOf(form, was, from));
+    if (change !== undefined) amend.mutate(change);
   };
   // Who amends sees what is amended: not what it was when the form was opened.
-  const look = useWrite(() => api.GET('/api/v1/licenses/{id}', { params: { path: { id }, query: { consistency: 'linearizable' } } }) as Promise<Answer<License>>, {
+  const look = useWrite(() => askLicense(id, undefined, 'linearizable'), {
     failed: 'self',
     onSuccess: (fresh) => {
-      const now = termsOf(fresh);
+      const now = termsOf(asWritten(fresh));
       if (changedIn(now, was).length > 0) {
         setMeanwhile({ before: was, now });
         setForm(mergeInto(form, was, now));
@@ -62,7 +63,7 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
       else setAsked(asUnits(what, sellsUnits(form)));
     },
   });
-  const ready = areTerms(form) && (changedIn(form, was).length > 0 || from !== '');
+  const ready = change !== undefined;
   const error = amend.error ?? look.error;
   const wrong = (pointer: string): string | undefined => amend.error?.field(pointer);
   const refused = (pointers: RegExp): boolean => [...(amend.error?.fields.keys() ?? [])].some((pointer) => pointers.test(pointer));
@@ -78,6 +79,10 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
       <form onSubmit={submit}>
         <Stack gap="md">
           <Text size="sm" c="dimmed">{asUnits(text.license.amendText, sellsUnits(form))}</Text>
+          <Scheduled license={license}>
+            <Text size="sm">{changesText.form.joins}</Text>
+            <Button size="xs" variant="default" mt="xs" onClick={() => setForm(termsOf(license))}>{changesText.form.withdraw}</Button>
+          </Scheduled>
           {meanwhile !== undefined && <Changed meanwhile={meanwhile} form={form} onTake={() => setForm(was)} />}
           <SeatCountFields {...fields} />
           <PriceFields {...fields} amending />
@@ -86,14 +91,15 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
             <Fold title={text.generate.folds.metering} filled={false} wrong={refused(/^entitlement\/metering/)}><MeteringFields {...fields} fixed={isMeteringFixed(license)} /></Fold>
             <Fold title={text.generate.folds.seats} filled={false} wrong={refused(/^entitlement\/seat_terms/)}><SeatFields {...fields} /></Fold>
             <WeightFields value={form} onChange={set} error={amend.error} />
-            <Fold title={text.license.amendMore} filled={false} wrong={refused(/^(contract\/bill|product|correct_from)/)}>
+            <Fold title={text.license.amendMore} filled={false} wrong={refused(/^(contract\/bill|product)/)}>
               <BillingFields {...fields} amending>
                 <TextInput label={text.generate.version} value={form.version} error={wrong('product/version')} onChange={(e) => set({ version: e.currentTarget.value })} />
-                <TextInput type="date" label={contractText.correctFrom} description={contractText.correctFromHint} inputWrapperOrder={['label', 'input', 'description', 'error']} max={today()} value={from} error={wrong('correct_from')} onChange={(e) => setFrom(e.currentTarget.value)} />
               </BillingFields>
             </Fold>
           </div>
-          {ready && <QuoteOf id={id} change={changeOf(form, was, from)} />}
+          <DatedQuote id={id} change={change} day={corrects ? (day ?? '') : day} onDay={setDay} first={license.scheduled?.from} error={wrong('effective_date') ?? wrong('correct_from')}>
+            <Checkbox label={changesText.form.corrects} description={changesText.form.correctsHint} checked={corrects} onChange={(e) => setCorrects(e.currentTarget.checked)} />
+          </DatedQuote>
           {error !== null && <ProblemAlert error={error} />}
           <Group justify="flex-end" gap="xs">
             <Button variant="default" onClick={onClose}>{shared.actions.cancel}</Button>

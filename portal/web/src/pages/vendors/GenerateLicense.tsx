@@ -4,12 +4,14 @@ import { Link, useNavigate, useSearchParams } from 'react-router';
 
 import { api } from '../../api/client';
 import { useWrite } from '../../api/hooks';
-import { formatDay } from '../../format';
+import { formatDay, formatMoney } from '../../format';
+import { useQuote } from '../../parts/ChangeQuote';
 import { useDraft } from '../../parts/draft';
 import { Notice } from '../../parts/Notice';
 import { PageHeader } from '../../parts/PageHeader';
 import { today } from '../../parts/period';
 import { ProblemAlert } from '../../parts/ProblemAlert';
+import { changesText } from '../../text/changes';
 import { text as shared } from '../../text/common';
 import { salesText } from '../../text/sales';
 import { salesNav } from '../../text/sales-nav';
@@ -19,6 +21,7 @@ import { GeneratedCard } from './GeneratedCard';
 import { CustomerFields, fromCatalog, Options, ProductField } from './GenerateFields';
 import classes from './GenerateLicense.module.css';
 import { inheritedFrom } from './inherited';
+import { licensePath } from './license-columns';
 import { copyOf, lacking, newForm, renewalOf, requestOf, type Body, type Form } from './license-form';
 import { Quote } from './Quote';
 import { staleByLicenses } from './sales';
@@ -103,6 +106,8 @@ function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: Gener
   const overlapped = error?.code === 'already_exists' ? error.licenseId : undefined;
   const lacks = lacking(form);
   const ready = lacks.length === 0;
+  const body = requestOf(form);
+  const quote = useQuote([body], (signal) => api.POST('/api/v1/licenses/check', { body: { licenses: [body] }, signal }), ready && form.start < today()).data?.results[0]?.quote;
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     if (ready) onSubmit();
@@ -125,11 +130,13 @@ function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: Gener
           <Group gap="sm" role="status">
             <Text size="sm">{form.addOn ? text.generate.nowAddOn : text.generate.overlaps(overlapped)}</Text>
             {!form.addOn && <Button size="xs" variant="default" onClick={() => onChange({ addOn: true })}>{text.generate.makeAddOn}</Button>}
+            <Button size="xs" variant="default" component={Link} to={licensePath(overlapped)}>{text.generate.openOther(overlapped)}</Button>
           </Group>
         )}
         <Group className="card" p="md" justify="space-between" gap="sm">
           <Stack gap={2} flex={1} miw={260} mih={62}>
             <Quote terms={form} />
+            {quote?.past_days !== undefined && <Text size="sm" role="status" className="num">{changesText.quote.past(formatMoney(quote.past_days, quote.currency))}</Text>}
             <Text size="xs" id="lacking" c="var(--portal-warn)">{!ready && salesText.form.missing(lacks.join(', '))}</Text>
           </Stack>
           <Group gap="xs">

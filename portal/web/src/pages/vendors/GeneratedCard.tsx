@@ -6,7 +6,6 @@ import { Link } from 'react-router';
 import type { Schemas } from '../../api/client';
 import { formatDay } from '../../format';
 import { today } from '../../parts/period';
-import { changesText } from '../../text/changes';
 import { salesText } from '../../text/sales';
 import { todayText } from '../../text/today';
 import { vendorText as text } from '../../text/vendors';
@@ -15,9 +14,8 @@ import { licensePath } from './license-columns';
 import { PackageLink } from './PackageLink';
 import { useContacts } from './sales';
 
-function saysOf({ status, reason, quote, waits_for_plan: plan }: Schemas['GeneratedLicense'], customer: string, start: string): readonly [string, string] {
+function saysOf({ status, reason, waits_for_plan: plan }: Schemas['GeneratedLicense'], customer: string, start: string): readonly [string, string] {
   if (plan !== undefined) return [text.generate.unfit, text.generate.unfitText(customer, todayText.needsPlan(plan.seats_needed, plan.max_seats, plan.max_vendors))];
-  if (quote?.waits === true && reason === undefined) return [changesText.vendor.offer, changesText.vendor.offered(customer, quote.from)];
   switch (status) {
     case 'provisioned':
       return start > today() ? [text.generate.ahead, text.generate.aheadText(customer, formatDay(start))] : [text.generate.provisioned, text.generate.provisionedText(customer)];

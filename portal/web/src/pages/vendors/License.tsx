@@ -1,11 +1,14 @@
 import { Anchor, Button, Group, SimpleGrid, Skeleton, Stack, Text, Timeline } from '@mantine/core';
 import { Link, useParams } from 'react-router';
 
+import { api, type Schemas } from '../../api/client';
 import { useApi, type Page } from '../../api/hooks';
+import type { Answer } from '../../api/problem';
 import { formatCount } from '../../format';
 import { AddOn } from '../../parts/AddOn';
 import { AreaCommitOverage } from '../../parts/charts';
 import { Facts } from '../../parts/Facts';
+import { Notice } from '../../parts/Notice';
 import { PageHeader } from '../../parts/PageHeader';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { useRange } from '../../parts/range';
@@ -26,9 +29,9 @@ import { Overage, Seats, statusOf } from './license-columns';
 import { LicenseActions } from './LicenseActions';
 import { isPlaceholder } from './license-form';
 import { PackageLink } from './PackageLink';
+import { Scheduled } from './Scheduled';
 import { factsOf } from './terms';
 import { askUsage, type Usage } from './usage';
-import { Waits } from './Waits';
 
 const worded = (words: string, license: License): string => asUnits(words, license.entitlement.weights !== undefined);
 
@@ -48,7 +51,8 @@ export default function LicensePage() {
         description={<Group gap="sm" component="span"><span>{license.product.name} · {license.customer.name}</span><AddOn of={license} /><LicenseBadge status={statusOf(license)} start={license.contract.start_date} /></Group>}
         actions={<><AnswerButton license={id} /><LicenseActions license={license} /></>}
       />
-      <Waits license={license} />
+      {license.offer_until !== undefined && <Notice mood="warn" title={changesText.vendor.offer}>{worded(changesText.vendor.offerText(license.offer_until), license)}</Notice>}
+      <Scheduled license={license} />
       <Stack gap="md">
         <SimpleGrid cols={{ base: 1, md: 2 }} spacing="md">
           <Entitlement license={license} />
@@ -119,10 +123,16 @@ function InUse({ license }: { license: License }) {
   );
 }
 
+const mostAmendments = 10;
+
 function History({ license }: { license: License }) {
+  // Only the audit log knows when a license was amended.
+  const query = { license_id: license.license_id, action: 'license.amend', result: 'success', order: 'desc', limit: mostAmendments } as const;
+  const audit = useApi(['licenses', 'amendments', query], (signal) => api.GET('/api/v1/audit', { params: { query }, signal }) as Promise<Answer<Page<Schemas['Audit']>>>, { enabled: useMay('view_audit') });
   const own = ([
     ['created', license.created_at],
     ['provisioned', license.provisioned_at],
+    ...(audit.data?.items ?? []).map((e) => ['amended', e.timestamp] as const),
     ['suspended', license.suspended_at],
     ['revoked', license.revoked_at],
   ] as const).flatMap(([name, at]) => (at === null ? [] : [{ name: text.license.at[name], at }]));

@@ -4,8 +4,6 @@ import { useMemo } from 'react';
 import { Link, useNavigate } from 'react-router';
 
 import { api } from '../../api/client';
-import type { Page } from '../../api/hooks';
-import type { Answer } from '../../api/problem';
 import { useMay } from '../../api/session';
 import { DataTable, type BulkAction } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
@@ -15,7 +13,7 @@ import { text as shared } from '../../text/common';
 import { listsText } from '../../text/lists';
 import { salesNav } from '../../text/sales-nav';
 import { vendorText as text } from '../../text/vendors';
-import { licenseStatuses, type License } from './data';
+import { askLicenses, licenseStatuses, type License } from './data';
 import { allColumns, licensePath } from './license-columns';
 
 const names = ['status', 'crm_account_id', 'product_id'] as const;
@@ -33,7 +31,7 @@ const actions: BulkAction<License>[] = [
 export default function Licenses() {
   const set = useFilters(names);
   const filter = { ...set, status: licenseStatuses.find((s) => s === set.status) };
-  const list = useSearchedList(['licenses', filter], (page, signal) => api.GET('/api/v1/licenses', { params: { query: { ...filter, ...page } }, signal }) as Promise<Answer<Page<License>>>, licenseId);
+  const list = useSearchedList(['licenses', filter], (page, signal) => askLicenses({ ...filter, ...page }, signal), licenseId);
   const navigate = useNavigate();
   const manages = useMay('manage_licenses');
   const filters = useMemo((): Filter[] => [

@@ -41,6 +41,8 @@ function word(item: TodayItem, session: Session | null | undefined): ReturnType<
         text: text.contractEnds(customer, product, count, item.days),
         actions: <>{manages && count === 1 && <Action to={`/licenses/new?renew=${id}`}>{text.actions.renew}</Action>}{view}</>,
       };
+    case 'change_scheduled':
+      return { text: changesText.today.scheduled(customer, product, count, item, item.date), actions: view };
     case 'offer_waits':
       return { text: changesText.today.offered(customer, product, count), detail: changesText.today.begins(count, item.date), actions: view };
     case 'refused':

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { changeOf, mergeInto, proposedFee } from './amend';
+import { amendmentOf, changeOf, edited, mergeInto, proposedFee } from './amend';
 import { areTerms, newTerms, shown, type Terms } from './terms';
 
 const was: Terms = { ...newTerms(), overage: 15, fee: 5_000, use: 500, version: '>=8.0.0', start: '2026-01-01', end: '2026-12-31', renew: true };
@@ -12,9 +12,34 @@ test('an amendment has what was changed, and nothing else', () => {
   expect(changeOf({ ...was, renew: false, end: '2027-12-31' }, was)).toEqual({ contract: { auto_renew: false, end_date: '2027-12-31' } });
 });
 
+const unnamed = { day: undefined, corrects: false, scheduled: undefined };
+
+test('a day is sent only if the vendor has named it', () => {
+  const change = { entitlement: { pricing: { overage_per_use: 450 } } };
+  expect(amendmentOf({ ...was, use: 450 }, was, unnamed)).toEqual(change);
+  expect(amendmentOf({ ...was, use: 450 }, was, { ...unnamed, day: '2026-07-01' })).toEqual({ ...change, effective_date: '2026-07-01' });
+  expect(amendmentOf(was, was, { ...unnamed, day: '2026-07-01' })).toBeUndefined();
+});
+
+test('a scheduled change is moved by its day alone, and keeps its day when it gets more seats', () => {
+  const timing = { ...unnamed, scheduled: '2026-07-01' };
+  expect(amendmentOf(was, was, { ...timing, day: '2026-08-01' })).toEqual({ effective_date: '2026-08-01' });
+  expect(amendmentOf(was, was, { ...timing, day: '2026-07-01' })).toBeUndefined();
+  expect(amendmentOf({ ...was, commit: 9, fee: 9_000 }, was, timing)?.effective_date).toBe('2026-07-01');
+});
+
+test('named users follow the committed seats until they are typed, and are sent as shown', () => {
+  const named = { ...was, namedUsers: 7 };
+  expect(edited(edited(named, named, { commit: '' }), named, { commit: 8 }).namedUsers).toBe(12);
+  expect(edited(edited(named, named, { namedUsers: 9 }), named, { commit: 8 }).namedUsers).toBe(9);
+  expect(changeOf({ ...named, commit: 8 }, named).entitlement?.seat_terms).toEqual({ named_users: 7 });
+});
+
 test('a correction names its first day, and alone is of the prices as they are', () => {
-  expect(changeOf({ ...was, fee: 500 }, was, '2026-01-01')).toEqual({ entitlement: { pricing: { commit_fee_monthly: 500 } }, correct_from: '2026-01-01' });
-  expect(changeOf(was, was, '2026-01-01').entitlement?.pricing).toMatchObject({ commit_fee_monthly: 5_000, overage_per_use: 500 });
+  const correction = { ...unnamed, corrects: true, day: '2026-01-01' };
+  expect(amendmentOf({ ...was, fee: 500 }, was, { ...unnamed, corrects: true })).toBeUndefined();
+  expect(amendmentOf({ ...was, fee: 500 }, was, correction)).toEqual({ entitlement: { pricing: { commit_fee_monthly: 500 } }, correct_from: '2026-01-01' });
+  expect(amendmentOf(was, was, correction)?.entitlement?.pricing).toMatchObject({ commit_fee_monthly: 5_000, overage_per_use: 500 });
   expect(changeOf(was, { ...was, billed: '2026-06-30' })).toEqual({ contract: { billed_until: null } });
 });
 

@@ -2,6 +2,7 @@ import type { Schemas } from '../../api/client';
 import { formatCount } from '../../format';
 import { decimalsOf, isNumber, type Typed } from '../../numbers';
 import { vendorText as text } from '../../text/vendors';
+import { namedFor } from './seat-terms';
 import { bodyOf, totalOf, type Terms } from './terms';
 import { readAttributes, readWeights } from './weights';
 
@@ -9,18 +10,45 @@ export function changedIn(form: Terms, was: Terms): (keyof Terms)[] {
   return (Object.keys(was) as (keyof Terms)[]).filter((name) => form[name] !== was[name]);
 }
 
-/** The body that changes what differs, and nothing else. A correction `from` a day that changes nothing is of the prices as they are. */
-export function changeOf(form: Terms, was: Terms, from = ''): Schemas['LicenseChange'] {
+/** The body that changes what differs, and nothing else. */
+export function changeOf(form: Terms, was: Terms): Schemas['LicenseChange'] {
   const body = bodyOf(form);
-  const differences: Schemas['LicenseChange'] | undefined = differing(body, bodyOf(was));
-  const change = from === '' ? (differences ?? {}) : { ...(differences ?? { entitlement: { pricing: body.entitlement.pricing } }), correct_from: from };
-  // The API replaces each of these as a whole.
+  const change: Schemas['LicenseChange'] = differing(body, bodyOf(was)) ?? {};
   const whole = {
+    // Left out, the named users would follow the committed seats.
+    ...(form.commit !== was.commit && was.namedUsers !== 0 && { seat_terms: { ...change.entitlement?.seat_terms, named_users: Number(form.namedUsers) } }),
+    // The API replaces each of these as a whole.
     ...(change.entitlement?.metering !== undefined && { metering: body.entitlement.metering }),
     ...(form.weights !== was.weights && { weights: readWeights(form.weights).value ?? [] }),
     ...(form.attributes !== was.attributes && { attributes: readAttributes(form.attributes).value ?? {} }),
   };
   return Object.keys(whole).length === 0 ? change : { ...change, entitlement: { ...change.entitlement, ...whole } };
+}
+
+/** From when an amendment applies: the `day` that the vendor has named, if any, and that of a change which is `scheduled` already. */
+export interface Timing {
+  day: string | undefined;
+  corrects: boolean;
+  scheduled: string | undefined;
+}
+
+/** What the form sends, or undefined if there is nothing to send. */
+export function amendmentOf(form: Terms, was: Terms, { day, corrects, scheduled }: Timing): Schemas['LicenseChange'] | undefined {
+  const change = changeOf(form, was);
+  const same = changedIn(form, was).length === 0;
+  if (corrects) {
+    // Alone, a correction is of the prices as they are.
+    return day ? { ...(same && scheduled === undefined ? { entitlement: { pricing: bodyOf(form).entitlement.pricing } } : change), correct_from: day } : undefined;
+  }
+  if (same) return day && scheduled !== undefined && day !== scheduled ? { effective_date: day } : undefined;
+  // Without a day, more seats would apply at once, and with them a fee that was meant for the scheduled day.
+  return { ...change, effective_date: day || (form.commit === was.commit ? undefined : scheduled) };
+}
+
+/** The form after an input. Its named users follow the committed seats until they are typed. */
+export function edited(form: Terms, was: Terms, input: Partial<Terms>): Terms {
+  const next = { ...form, ...input };
+  return form.namedUsers === namedFor(was, form.commit) ? { ...next, namedUsers: namedFor(was, next.commit), ...input } : next;
 }
 
 /** What of a body is not the same in another; undefined if all is. */

@@ -3,11 +3,13 @@ import type { UseQueryResult } from '@tanstack/react-query';
 import { api, type Schemas } from '../../api/client';
 import { useApi, useList, type List, type Page } from '../../api/hooks';
 import type { Answer, Problem } from '../../api/problem';
+import { addDays } from '../../parts/period';
 
 // What several pages of a vendor read. On the vendors' host licenses and
 // settings have the vendor's form, which the API describes beside the tenant's.
 
-export type License = Schemas['VendorLicense'];
+/** A license with the terms that apply today. While a change is scheduled, `scheduled` has the terms as written. */
+export type License = Schemas['VendorLicense'] & { scheduled?: { from: string; terms: Pick<Schemas['VendorLicense'], 'product' | 'entitlement'> } };
 export type Customer = Schemas['Customer'];
 export type Product = Schemas['Product'];
 export type Settings = Schemas['VendorSettings'];
@@ -22,22 +24,43 @@ export interface LicenseFilter {
   product_id?: string;
 }
 
+function asOfToday(l: License): License {
+  if (l.in_force === undefined) return l;
+  const { until, ...terms } = l.in_force;
+  return { ...l, ...terms, scheduled: { from: addDays(until, 1), terms: { product: l.product, entitlement: l.entitlement } } };
+}
+
+/** A license as it will be once its scheduled change applies. */
+export function asWritten(l: License): License {
+  return { ...l, ...l.scheduled?.terms };
+}
+
+export async function askLicenses(query: LicenseFilter & { q?: string; cursor?: string; limit: number }, signal: AbortSignal): Promise<Answer<Page<License>>> {
+  const answer = await (api.GET('/api/v1/licenses', { params: { query }, signal }) as Promise<Answer<Page<License>>>);
+  return { ...answer, data: answer.data && { ...answer.data, items: answer.data.items.map(asOfToday) } };
+}
+
+export async function askLicense(id: string, signal?: AbortSignal, consistency?: 'linearizable'): Promise<Answer<License>> {
+  const answer = await (api.GET('/api/v1/licenses/{id}', { params: { path: { id }, query: { consistency } }, signal }) as Promise<Answer<License>>);
+  return { ...answer, data: answer.data && asOfToday(answer.data) };
+}
+
 export function useLicenses(filter: LicenseFilter, limit?: number): List<License> {
   return useList<License>(
     ['licenses', filter],
-    (page, signal) => api.GET('/api/v1/licenses', { params: { query: { ...filter, ...page } }, signal }) as Promise<Answer<Page<License>>>,
+    (page, signal) => askLicenses({ ...filter, ...page }, signal),
     limit === undefined ? {} : { limit, most: limit },
   );
 }
 
 export function useLicense(id: string): UseQueryResult<License, Problem> {
-  return useApi<License>(['licenses', 'one', id], (signal) => api.GET('/api/v1/licenses/{id}', { params: { path: { id } }, signal }) as Promise<Answer<License>>);
+  return useApi<License>(['licenses', 'one', id], (signal) => askLicense(id, signal));
 }
 
 /** A customer's licenses of a product, for choices: a hundred at most. */
 export function useLicensesOf(crm: string, product: string, enabled: boolean): UseQueryResult<Page<License>, Problem> {
   const query = { crm_account_id: crm, product_id: product, limit: 100 };
-  return useApi<Page<License>>(['licenses', 'choices', query], (signal) => api.GET('/api/v1/licenses', { params: { query }, signal }) as Promise<Answer<Page<License>>>, { enabled });
+  return useApi<Page<License>>(['licenses', 'choices', query], (signal) => askLicenses(query, signal), { enabled });
 }
 
 /** The catalog, for choices: a hundred products at most. */

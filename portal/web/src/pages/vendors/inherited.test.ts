@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { License } from './data';
-import { adopted, sourceOf } from './inherited';
+import { adopted, inheritedFrom, sourceOf } from './inherited';
 import { newForm, renewalOf, requestOf, type Form } from './license-form';
 
 const base = {
@@ -32,4 +32,17 @@ test('an add-on shows the terms of its license, except those that were chosen', 
   expect({ ...form, ...adopted(form, base) }).toMatchObject({ share: 'user', borrowDays: 3, weights: 'solver 10' });
   expect(sourceOf([base, { ...base, add_on: true }, { ...base, annulled: true }], '2027-06-01')).toBe(base);
   expect(sourceOf([base], '2026-06-01')).toBeUndefined();
+});
+
+test('a successor shows the named users that it gets for its seats', () => {
+  const named = { ...base, entitlement: { ...base.entitlement, commit_qty: 5, seat_terms: { named_users: 7 } } } as License;
+  const form = newForm({ ...renewalOf(named), inherited: inheritedFrom(named), commit: 8 });
+  const more = { ...form, ...adopted(form, named) };
+  expect([more.namedUsers, stated(more)]).toEqual([12, {}]);
+  expect(stated({ ...more, namedUsers: 7 })).toEqual({ seat_terms: { named_users: 7 } });
+});
+
+test('a free trial passes nothing on to a license with a price', () => {
+  const trial = { ...base, entitlement: { ...base.entitlement, pricing: { currency: 'EUR', commit_fee_monthly: 0, overage_per_use: 0 } } };
+  expect([false, true].map((priced) => sourceOf([trial], '2027-06-01', priced))).toEqual([trial, undefined]);
 });

@@ -2,8 +2,9 @@
 // So a request states only those that differ from what the form was given.
 
 import type { Schemas } from '../../api/client';
-import type { License } from './data';
-import { seatBodyOf, seatTermsOf, type SeatTerms } from './seat-terms';
+import type { Typed } from '../../numbers';
+import { asWritten, type License } from './data';
+import { namedFor, seatBodyOf, seatTermsOf, type SeatTerms } from './seat-terms';
 import { readAttributes, readWeights, typedWeightsOf, type TypedWeights } from './weights';
 
 type Inheritable = SeatTerms & TypedWeights;
@@ -15,12 +16,15 @@ export interface Inherited {
   terms: Inheritable;
 }
 
-type Heir = Inheritable & { productId: string; inherited?: Inherited; renews?: boolean };
+type Heir = Inheritable & { productId: string; commit: Typed; inherited?: Inherited; renews?: boolean };
 
 const defaults: Inheritable = { ...seatTermsOf({}), ...typedWeightsOf({}) };
 
-export function inheritedFrom({ customer, product, entitlement }: License): Inherited {
-  return { crm: customer.crm_account_id, productId: product.id, terms: { ...seatTermsOf(entitlement), ...typedWeightsOf(entitlement) } };
+/** What a license passes on to one with so many committed `seats`, or as many as it has. */
+export function inheritedFrom(license: License, seats: Typed = ''): Inherited {
+  const { customer, product, entitlement } = asWritten(license);
+  const terms = { ...seatTermsOf(entitlement), ...typedWeightsOf(entitlement) };
+  return { crm: customer.crm_account_id, productId: product.id, terms: { ...terms, namedUsers: namedFor({ ...terms, commit: entitlement.commit_qty }, seats) } };
 }
 
 const order = (l: License): string => `${l.contract.start_date ?? ''} ${l.created_at}`;
@@ -30,16 +34,19 @@ function isVoid(l: License): boolean {
   return neverRan || l.annulled === true || l.refusals?.some((r) => r.kind === 'license') === true;
 }
 
-/** Which of a customer's licenses of a product a new one inherits from: the latest to have begun, unless it came to nothing. */
-export function sourceOf(licenses: readonly License[], start: string): License | undefined {
-  return licenses.filter((l) => l.add_on !== true && !isVoid(l) && (l.contract.start_date ?? '') <= start).toSorted((a, b) => (order(a) < order(b) ? -1 : 1)).at(-1);
+/** Which of a customer's licenses of a product a new one inherits from: the latest to have begun, unless it came to nothing. A free one passes nothing on to one that is `priced`. */
+export function sourceOf(licenses: readonly License[], start: string, priced = false): License | undefined {
+  const source = licenses.filter((l) => l.add_on !== true && !isVoid(l) && (l.contract.start_date ?? '') <= start).toSorted((a, b) => (order(a) < order(b) ? -1 : 1)).at(-1);
+  const prices = source && asWritten(source).entitlement.pricing;
+  return priced && prices?.commit_fee_monthly === 0 && prices.overage_per_use === 0 ? undefined : source;
 }
 
-/** What makes a form inherit from a license, or from none. Fields that were changed stay, and so do those of a renewal. */
+/** What makes a form inherit from a license, or from none. Fields that were changed stay, and so do those of a renewal, whose named users still follow its seats. */
 export function adopted(form: Heir, from: License | undefined): Partial<Heir> {
-  const inherited = from && inheritedFrom(from);
+  const inherited = from && inheritedFrom(from, form.commit);
   const given = form.inherited?.terms ?? defaults;
-  const follows = ([name]: [string, unknown]): boolean => form.renews !== true && form[name as keyof Inheritable] === given[name as keyof Inheritable];
+  const scales = inherited !== undefined && form.inherited !== undefined;
+  const follows = ([name]: [string, unknown]): boolean => (form.renews !== true || (scales && name === 'namedUsers')) && form[name as keyof Inheritable] === given[name as keyof Inheritable];
   return { ...Object.fromEntries(Object.entries(inherited?.terms ?? defaults).filter(follows)), inherited };
 }
 

@@ -5,7 +5,7 @@ import { fitsCurrency, isNumber } from '../../numbers';
 import { pricedUnit } from '../../parts/metering';
 import { today } from '../../parts/period';
 import { vendorText as text } from '../../text/vendors';
-import type { License } from './data';
+import { asWritten, type License } from './data';
 import { statedTerms, type Inherited } from './inherited';
 import { termAfter } from './renewals';
 import { areSeatTerms } from './seat-terms';
@@ -104,7 +104,7 @@ export function poolTermsOf(l: License): Partial<Form> {
 
 /** A license's product and terms for another customer. Its dates stay unless they are past. */
 export function copyOf(l: License): Partial<Form> {
-  const { start, end, ...terms } = termsOf(l);
+  const { start, end, ...terms } = termsOf(asWritten(l));
   return { ...terms, billed: '', ...(start >= today() && { start, end }), productId: l.product.id, productName: l.product.name, addOn: l.add_on === true };
 }
 

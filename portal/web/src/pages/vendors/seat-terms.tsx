@@ -1,7 +1,7 @@
 import { NativeSelect, SimpleGrid, Stack, Text } from '@mantine/core';
 
 import { formatCount } from '../../format';
-import type { Typed } from '../../numbers';
+import { isNumber, type Typed } from '../../numbers';
 import { formatDuration, timeUnits } from '../../parts/duration';
 import { DurationField } from '../../parts/DurationField';
 import { allUnits, unitOf, units, type Unit } from '../../parts/metering';
@@ -69,6 +69,11 @@ const most = {
   linger: 30 * timeUnits.day, borrowDays: 30, namedUsers: 100_000, namedDays: 3_650, expiryGrace: 90 * timeUnits.day, revocationGrace: 90 * timeUnits.day,
   freeMinutes: 1_440, included: 1_000_000_000,
 } as const;
+
+/** The named users for another number of committed seats: in proportion, and rounded up. */
+export function namedFor({ namedUsers, commit }: { namedUsers: Typed; commit: Typed }, seats: Typed): Typed {
+  return isNumber(seats) && seats > 0 && Number(commit) > 0 ? Math.min(most.namedUsers, Math.ceil((Number(namedUsers) * seats) / Number(commit))) : namedUsers;
+}
 
 /** Whether the server would take the numbers. */
 export function areSeatTerms(t: SeatTerms): boolean {

@@ -5,7 +5,7 @@ import { useState, type FormEvent } from 'react';
 import { api, type Schemas } from '../../../api/client';
 import { useApi, useWrite } from '../../../api/hooks';
 import { isNumber, type Typed } from '../../../numbers';
-import { LiveQuote } from '../../../parts/ChangeQuote';
+import { LiveQuote, useQuote } from '../../../parts/ChangeQuote';
 import { NumberField } from '../../../parts/NumberField';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { FormProblem } from '../../../parts/form';
@@ -43,6 +43,7 @@ function Form({ size, first, onClose }: { size: Size; first: number; onClose: ()
   const suggested = size.alternative?.commit_qty === seats;
   const tried = useSize(id, isNumber(settled) ? settled : undefined, isNumber(settled) && !suggested && !same).data;
   const other = [size.alternative, tried?.alternative].find((c) => !same && c?.commit_qty === seats);
+  const quote = useQuote([id, seats], (signal) => api.GET('/api/v1/licenses/{id}/quote', { params: { path: { id }, query: { commit_qty: Number(seats) } }, signal }), isNumber(seats) && !same);
   const ask = useWrite((body: Schemas['NewSeatRequest']) => api.PUT('/api/v1/licenses/{id}/seat-request', { params: { path: { id } }, body }), {
     stale: ['seat-requests', 'today'], done: text.ask.sent, failed: 'self', onSuccess: onClose,
   });
@@ -54,7 +55,7 @@ function Form({ size, first, onClose }: { size: Size; first: number; onClose: ()
     <form ref={focusSeats} onSubmit={submit}>
       <Stack gap="sm">
         <NumberField data-autofocus required label={asUnits(text.committed, size.units)} description={text.ask.now(current.commit_qty, size.peak)} decimals={0} most={mostSeats} value={seats} onChange={setSeats} error={same ? text.ask.same : ask.error?.field('commit_qty')} />
-        {isNumber(seats) && !same && <LiveQuote of={[id, seats]} ask={(signal) => api.GET('/api/v1/licenses/{id}/quote', { params: { path: { id }, query: { commit_qty: seats } }, signal })} />}
+        {isNumber(seats) && !same && <LiveQuote quote={quote} />}
         <Text size="xs" c="dimmed">{asUnits(text.ask.terms, size.units)} {other && text.ask.past(comparison(size, other))}</Text>
         <Textarea label={text.ask.note} rows={2} maxLength={2000} value={note} onChange={(e) => setNote(e.currentTarget.value)} error={ask.error?.field('note')} />
         <FormProblem error={ask.error} shown={['commit_qty', 'note']} />
