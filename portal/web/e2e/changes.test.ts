@@ -116,6 +116,15 @@ test('a change is scheduled for the day that the vendor names, and both see what
   await vendor.getByRole('region', { name: 'Seats and price' }).getByText('€5,000.00').waitFor();
   await vendor.getByRole('region', { name: 'History' }).getByText('Amended').first().waitFor();
 
+  // Fewer seats would join the scheduled change, and more than it has would apply at once.
+  await vendor.getByRole('button', { name: 'Change seats' }).click();
+  for (const [seats, day] of [['4', firstIn(1)], ['12', now.toISOString().slice(0, 10)]] as const) {
+    await dialog.getByLabel('Committed seats').fill(seats);
+    await quoteIn(dialog).getByText(`Committed seats: 5 → ${seats}`).waitFor();
+    expect(await dialog.getByLabel('Applies from').inputValue()).toBe(day);
+  }
+  expect(await dialog.getByLabel('Commit fee per month').inputValue()).toBe('12,000.00');
+
   dialog = await openAmend();
   expect(await dialog.getByLabel('Applies from').inputValue()).toBe(firstIn(1));
   await dialog.getByLabel('Applies from').fill(firstIn(2));
@@ -149,11 +158,11 @@ test('the vendor withdraws a scheduled change', async () => {
   noErrors();
 });
 
-test('a higher fee is scheduled for the next billing cycle, and the customer accepts it early', async () => {
+test('a higher fee is scheduled, and the customer accepts it early', async () => {
   const dialog = await openAmend();
   await dialog.getByLabel('Commit fee per month').fill('6000');
+  await dialog.getByLabel('Applies from').fill(firstIn(1));
   await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(1))}. The customer can accept it earlier.`).waitFor();
-  expect(await dialog.getByLabel('Applies from').inputValue()).toBe(firstIn(1));
   const quoted = await figuresOf(dialog);
   expect(quoted.slice(0, 2)).toEqual(['€5,000.00', '€6,000.00']);
   await amend(dialog);

@@ -247,8 +247,6 @@ test('a vendor sets seat terms, and its customer sets rules and sees who holds a
 
   await amend(vendor.page);
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, license));
-  await page.getByRole('button', { name: 'Accept now' }).click(); // a longer linger waits
-  await submit(page, 'Accept now');
   await until('the names to be locked', () => page.getByRole('button', { name: 'Remove jonas' }).isDisabled());
   await page.locator('[data-live="live"]').waitFor();
   expect((await asApplication('return', { lease_id: dario }, 'dario')).status).toBe(200);

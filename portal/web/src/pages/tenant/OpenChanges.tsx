@@ -20,7 +20,7 @@ const stale = ['changes', 'license', 'licenses', 'costs', 'today', 'right-size',
 // A vendor's change is no event.
 const changesMillis = 30_000;
 const firstShown = 3;
-/** An item can be refused for so many days, its first included. */
+/** An item can be refused until at least so many days after its first. */
 const refusalDays = 30;
 
 const amends = (item: Schemas['RefusableItem']): boolean => item.kind !== 'license' && item.kind !== 'renewal';
@@ -76,7 +76,7 @@ function OpenChange({ change }: { change: Change }) {
   const refusal = (item: Schemas['RefusableItem']): string => text.refuseItem[item.kind] ?? text.refuse;
   const scheduled = acceptable !== undefined && !change.offer;
   // The quote says what an offer or the scheduled change is, so its item doesn't.
-  const isQuoted = (item: Schemas['RefusableItem']): boolean => change.offer || (scheduled && amends(item) && item.until >= addDays(change.quote.from, refusalDays - 1));
+  const isQuoted = (item: Schemas['RefusableItem']): boolean => change.offer || (scheduled && amends(item) && item.until >= addDays(change.quote.from, refusalDays));
   return (
     <Stack gap={6} role="group" aria-label={product} style={{ overflowWrap: 'anywhere' }}>
       <Line says={<><b>{product} · {change.vendor_name}</b> <AddOn of={change} /> {which} {change.offer && <div>{asUnits(text.offer, inUnits)}</div>}</>}>

@@ -34,11 +34,15 @@ function isVoid(l: License): boolean {
   return neverRan || l.annulled === true || l.refusals?.some((r) => r.kind === 'license') === true;
 }
 
-/** Which of a customer's licenses of a product a new one inherits from: the latest to have begun, unless it came to nothing. A free one passes nothing on to one that is `priced`. */
+/** An imported license lacks a price only because license files have none. */
+function isTrial(l: License): boolean {
+  const { pricing, max_overage: overage } = asWritten(l).entitlement;
+  return pricing.commit_fee_monthly === 0 && (pricing.overage_per_use === 0 || overage === 0) && !l.crm_opportunity_id.startsWith('import-');
+}
+
+/** Which of a customer's licenses of a product a new one inherits from: the latest to have begun, unless it came to nothing. A trial passes nothing on to one that is `priced`. */
 export function sourceOf(licenses: readonly License[], start: string, priced = false): License | undefined {
-  const source = licenses.filter((l) => l.add_on !== true && !isVoid(l) && (l.contract.start_date ?? '') <= start).toSorted((a, b) => (order(a) < order(b) ? -1 : 1)).at(-1);
-  const prices = source && asWritten(source).entitlement.pricing;
-  return priced && prices?.commit_fee_monthly === 0 && prices.overage_per_use === 0 ? undefined : source;
+  return licenses.filter((l) => l.add_on !== true && !isVoid(l) && !(priced && isTrial(l)) && (l.contract.start_date ?? '') <= start).toSorted((a, b) => (order(a) < order(b) ? -1 : 1)).at(-1);
 }
 
 /** What makes a form inherit from a license, or from none. Fields that were changed stay, and so do those of a renewal, whose named users still follow its seats. */
