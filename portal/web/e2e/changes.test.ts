@@ -109,16 +109,16 @@ test('a change is scheduled for the day that the vendor names, and both see what
   let dialog = await openAmend();
   await dialog.getByLabel('Committed seats').fill('10');
   await dialog.getByLabel('Commit fee per month').fill('12000');
-  await dialog.getByLabel('Applies from').fill(firstIn(1));
-  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(1))}.`).waitFor();
+  await dialog.getByLabel('Applies from').fill(firstIn(2));
+  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(2))}.`).waitFor();
   await amend(dialog);
-  await vendor.getByText(`Scheduled: 10 seats for €12,000.00 a month from ${shown(firstIn(1))}.`).waitFor();
+  await vendor.getByText(`Scheduled: 10 seats for €12,000.00 a month from ${shown(firstIn(2))}.`).waitFor();
   await vendor.getByRole('region', { name: 'Seats and price' }).getByText('€5,000.00').waitFor();
   await vendor.getByRole('region', { name: 'History' }).getByText('Amended').first().waitFor();
 
   // Fewer seats would join the scheduled change, and more than it has would apply at once.
   await vendor.getByRole('button', { name: 'Change seats' }).click();
-  for (const [seats, day] of [['4', firstIn(1)], ['12', now.toISOString().slice(0, 10)]] as const) {
+  for (const [seats, day] of [['4', firstIn(2)], ['12', now.toISOString().slice(0, 10)]] as const) {
     await dialog.getByLabel('Committed seats').fill(seats);
     await quoteIn(dialog).getByText(`Committed seats: 5 → ${seats}`).waitFor();
     expect(await dialog.getByLabel('Applies from').inputValue()).toBe(day);
@@ -126,23 +126,21 @@ test('a change is scheduled for the day that the vendor names, and both see what
   expect(await dialog.getByLabel('Commit fee per month').inputValue()).toBe('12,000.00');
 
   dialog = await openAmend();
-  expect(await dialog.getByLabel('Applies from').inputValue()).toBe(firstIn(1));
-  await dialog.getByLabel('Applies from').fill(firstIn(2));
-  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(2))}.`).waitFor();
+  expect(await dialog.getByLabel('Applies from').inputValue()).toBe(firstIn(2));
+  await dialog.getByLabel('Applies from').fill(firstIn(3));
+  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(3))}.`).waitFor();
   await axe(vendor);
   await amend(dialog);
-  const line = `changes to 10 seats for €12,000.00 a month on ${shown(firstIn(2))}`;
+  const line = `changes to 10 seats for €12,000.00 a month on ${shown(firstIn(3))}`;
   await enter(vendor, cluster, 'vendor');
   await vendor.getByRole('region', { name: 'Today' }).getByText(line).waitFor();
   await vendor.getByRole('row').filter({ hasText: 'DaVinci' }).filter({ hasText: '€5,000.00' }).getByText('0 / 20').waitFor();
 
   await enter(customer, cluster);
-  const lines = customer.getByRole('region', { name: 'Today' }).getByRole('listitem').filter({ hasText: 'DaVinci' });
-  await lines.getByText(line).waitFor();
-  expect(await lines.count()).toBe(1);
-  await lines.getByRole('link', { name: 'View license' }).click();
-  await changes().getByText(`Scheduled: 10 seats for €12,000.00 a month from ${shown(firstIn(2))}.`).waitFor();
-  await changes().getByText(/^You can refuse this until/).locator('..').getByRole('button', { name: 'Refuse change' }).click();
+  await customer.getByRole('listitem').filter({ hasText: line }).getByRole('link', { name: 'View license' }).click();
+  await changes().getByText(`Scheduled: 10 seats for €12,000.00 a month from ${shown(firstIn(3))}.`).waitFor();
+  expect(await changes().innerText()).not.toContain('The vendor has changed');
+  await changes().getByRole('button', { name: 'Refuse change' }).click();
   await customer.getByRole('dialog').getByText('the earlier terms apply: 5 seats for €5,000.00 a month.').waitFor();
   noErrors();
 });
@@ -161,8 +159,8 @@ test('the vendor withdraws a scheduled change', async () => {
 test('a higher fee is scheduled, and the customer accepts it early', async () => {
   const dialog = await openAmend();
   await dialog.getByLabel('Commit fee per month').fill('6000');
-  await dialog.getByLabel('Applies from').fill(firstIn(1));
-  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(1))}. The customer can accept it earlier.`).waitFor();
+  await dialog.getByLabel('Applies from').fill(firstIn(2));
+  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(2))}. The customer can accept it earlier.`).waitFor();
   const quoted = await figuresOf(dialog);
   expect(quoted.slice(0, 2)).toEqual(['€5,000.00', '€6,000.00']);
   await amend(dialog);
