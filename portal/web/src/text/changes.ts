@@ -67,7 +67,7 @@ const en = {
     accepted: 'The new terms apply.',
     refuse: 'Refuse change',
     refuseItem: { license: 'Refuse license', end: 'Refuse extension', renewal: 'Refuse renewal' } as ByName,
-    returns: (f: Figures) => `The whole change is undone, and the earlier terms apply: ${figures(f)}.`,
+    returns: (f: Figures) => `You refuse the whole change, and the earlier terms apply: ${figures(f)}.`,
     needed: 'Your company has already used this. You still owe the fee for the days so far, and any overage.',
     overage: 'From tomorrow, use above the earlier commitment can be charged as overage.',
     final: 'Your refusal applies at once, and the vendor is told. This cannot be undone.',

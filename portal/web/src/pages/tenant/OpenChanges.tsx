@@ -75,7 +75,7 @@ function OpenChange({ change }: { change: Change }) {
   const shrinks = refusing?.kind === 'seats' || (refusing?.kind === 'license' && change.add_on === true);
   const refusal = (item: Schemas['RefusableItem']): string => text.refuseItem[item.kind] ?? text.refuse;
   const scheduled = acceptable !== undefined && !change.offer;
-  // The quote says what an offer or the scheduled change is, so its item doesn't.
+  // The quote says what an offer or the scheduled change is, so its item comes right below it, and says no more.
   const isQuoted = (item: Schemas['RefusableItem']): boolean => change.offer || (scheduled && amends(item) && item.until >= addDays(change.quote.from, refusalDays));
   return (
     <Stack gap={6} role="group" aria-label={product} style={{ overflowWrap: 'anywhere' }}>
@@ -84,7 +84,7 @@ function OpenChange({ change }: { change: Change }) {
         {manages && acceptable !== undefined && <Button size="xs" onClick={() => setAccepting(acceptable)}>{text.accept}</Button>}
       </Line>
       {(unfolded || acceptable !== undefined) && <ChangeQuote quote={change.quote} whole={!scheduled} title={scheduled ? changesText.scheduled(figuresOf(change.quote), change.quote.from) : undefined} />}
-      {refusable.map((item) => (
+      {refusable.toSorted((a, b) => Number(isQuoted(b)) - Number(isQuoted(a))).map((item) => (
         <Line key={item.item} says={<>{!isQuoted(item) && asUnits(text.items[item.kind] ?? '', inUnits)} {changesText.quote.refusable(item.until, true)}</>}>
           {manages && <Button size="xs" variant="default" onClick={() => setRefusing(item)}>{refusal(item)}</Button>}
         </Line>
