@@ -27,9 +27,8 @@ func TestRaisedPrice(t *testing.T) {
 	}
 	require.Equal(t, json.Number("500.00"), charged())
 
-	raised := apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"pricing":{"overage_per_use":5000.00}}}`).Wants(t, 200, "")
-	now := time.Now().UTC()
-	until := time.Date(now.Year(), now.Month()+1, 0, 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
+	raised := apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"pricing":{"overage_per_use":5000.00}},`+fromNextMonth()+`}`).Wants(t, 200, "")
+	until := apitest.ThisMonth().Last().String()
 	both := map[string]any{
 		"commit_fee_monthly": json.Number("5000.00"), "overage_per_use": json.Number("5000.00"), "currency": "EUR",
 		"former": map[string]any{"commit_fee_monthly": json.Number("5000.00"), "overage_per_use": json.Number("500.00"), "until": until},

@@ -86,10 +86,10 @@ func TestTodayOfContracts(t *testing.T) {
 	}
 	vendor, tenant, id := apitest.Licensed(t, append(ends(10, "false"), "/entitlement/commit_qty", "0", "/entitlement/total_licenses", "15")...)
 	vendor.NewLicense(apitest.Generation(tenant.Tenant, "together", ends(10, "false")...)).Wants(t, 201, "")
-	vendor.NewLicense(apitest.Generation(tenant.Tenant, "renews", ends(3, "true")...)).Wants(t, 201, "")
+	vendor.NewLicense(apitest.Generation(tenant.Tenant, "renews", append(ends(3, "true"), "/contract/start_date", fmt.Sprintf("%q", apitest.DayFromNow(-20)))...)).Wants(t, 201, "")
 	vendor.NewLicense(apitest.Generation(tenant.Tenant, "later", ends(40, "false")...)).Wants(t, 201, "")
 	vendor.NewLicense(apitest.Generation(core.TenantID(apitest.FreshID()), "waits", ends(400, "false")...)).Wants(t, 201, "")
-	apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"pricing":{"overage_per_use":600}}}`).Wants(t, 200, "")
+	apitest.VendorDo(t, vendor.Key, "PATCH", "/api/v1/licenses/"+id, `{"entitlement":{"pricing":{"overage_per_use":600}},"effective_date":"`+apitest.DayFromNow(5)+`"}`).Wants(t, 200, "")
 	stranger, _ := newStranger(t)
 	stranger.NewLicense(apitest.Generation(tenant.Tenant, "offer")).Wants(t, 201, "")
 

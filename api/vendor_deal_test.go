@@ -120,52 +120,56 @@ func TestEndingsAreMailedWithTheirQuotes(t *testing.T) {
 	}
 }
 
-func TestChangeWaitsWhole(t *testing.T) {
-	d := newDeal(t)
-	completed := d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"share":"user","named_users":9}}}`).Wants(t, 200, "").Body
-	require.Nil(t, completed["in_force"], "it is new and unused")
-	d.tenant.GiveBack(d.checkOut(1))
-	const worse = `{"entitlement":{"commit_qty":10,"total_licenses":25,"seat_terms":{"share":"none"}}}`
-	written := d.sell("PATCH", d.at, worse).Wants(t, 200, "").Body
+// fromNextMonth is the member of an amendment that schedules it.
+func fromNextMonth() string {
+	return fmt.Sprintf(`"effective_date":%q`, (apitest.ThisMonth() + 1).First())
+}
+
+func TestChangeIsScheduledWhole(t *testing.T) {
+	d := newDeal(t, "/entitlement/seat_terms", `{"share":"user","named_users":9}`)
+	const worse = `{"entitlement":{"commit_qty":10,"total_licenses":25,"seat_terms":{"share":"none"}},%s}`
+	written := d.sell("PATCH", d.at, worse, fromNextMonth()).Wants(t, 200, "").Body
 	require.Equal(t, json.Number("10"), number(t, written, "entitlement", "commit_qty"))
 	apitest.Members(t, number(t, written, "in_force", "entitlement"), `{"commit_qty":5,"total_licenses":20}`)
 	apitest.Members(t, d.get(d.at + "?").Body["seat_terms"], `{"share":"user"}`)
 	require.Equal(t, json.Number("1"), d.checkOut(6).Body["overage_count"])
+	line := fmt.Sprintf(`"count":1,"seats":10,"date":%q,"amount":5000.00,"currency":"EUR"`, (d.first + 3).First())
+	require.Regexp(t, `"kind":"price_raised"[^}]*`+line, string(d.get("/api/v1/today?").Raw))
+	require.Regexp(t, `"kind":"change_scheduled"[^}]*`+line, string(d.sell("GET", "/api/v1/today?consistency=linearizable", "").Raw))
 
 	accept := fmt.Sprintf(`{"commit_fee_monthly":5000,"overage_per_use":500,"change_id":%q}`, number(t, d.open(d.at), "acceptable", "change_id"))
 	d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"named_users":1}}}`).Wants(t, 200, "")
 	d.tenant.As(d.session, "POST", d.at+"/accept-price", accept).Wants(t, 422, "invalid_field")
-	d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"named_users":9}}}`).Wants(t, 200, "")
+	d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"named_users":18}}}`).Wants(t, 200, "")
 	accepted := d.tenant.As(d.session, "POST", d.at+"/accept-price", accept).Wants(t, 200, "").Body
 	require.Equal(t, json.Number("10"), accepted["commit_qty"])
 	apitest.Members(t, accepted["seat_terms"], `{"share":"none"}`)
 }
 
-func TestDearerReplacementIsAnOffer(t *testing.T) {
-	for _, accepts := range []bool{true, false} {
-		d := newDeal(t)
-		d.sell("POST", d.at+"/revoke", "").Wants(t, 200, "")
-		made := d.vendor.NewLicense(apitest.Generation(d.tenant.Tenant, "davinci", "/crm_opportunity_id", `"again"`,
-			"/contract/start_date", fmt.Sprintf("%q", d.first.First()), "/contract/end_date", fmt.Sprintf("%q", (d.first+11).Last()),
-			"/entitlement/pricing/commit_fee_monthly", "9000")).Wants(t, 201, "")
-		at := "/api/v1/licenses/" + made.Text("license_id")
-		require.Equal(t, "waiting_for_tenant", made.Text("status"))
-		apitest.Members(t, made.Body["quote"], fmt.Sprintf(`{"waits":true,"from":%q,"this_month":0.00,"total":81000.00}`, (d.first+3).First()))
-		require.Contains(t, d.tenant.MailsOf(t, mails.KindChange)[1], `"offer":true`)
-		require.Contains(t, string(d.get("/api/v1/today?").Raw), `"kind":"offer_waits"`)
-		require.Equal(t, "0.00", d.cost(3))
-		if !accepts {
-			d.tenant.As(d.session, "POST", at+"/refuse", `{"item":"license"}`).Wants(t, 200, "")
-			require.Equal(t, "revoked", d.sell("GET", at+"?consistency=linearizable", "").Text("status"))
-			continue
-		}
-		promised := number(t, d.open(at), "acceptable", "quote", "total")
-		d.tenant.As(d.session, "POST", at+"/accept-price", `{"commit_fee_monthly":9000,"overage_per_use":500}`).Wants(t, 200, "")
-		d.checkOut(1)
-		require.Equal(t, promised, number(t, d.open(at), "quote", "total"))
-		require.Equal(t, promised, number(t, made.Body, "quote", "total_if_accepted"))
-		require.Equal(t, []string{"5000.00", "9000.00"}, []string{d.cost(0), d.cost(3)})
+func TestAnnulledLicenseFreesItsOpportunity(t *testing.T) {
+	d := newDeal(t)
+	sale := func(fee string) string {
+		return apitest.Generation(d.tenant.Tenant, "davinci", "/entitlement/pricing/commit_fee_monthly", fee,
+			"/contract/start_date", fmt.Sprintf("%q", d.first.First()), "/contract/end_date", fmt.Sprintf("%q", (d.first+11).Last()))
 	}
+	d.vendor.NewLicense(sale("9000")).Wants(t, 409, "opportunity_conflict")
+	d.sell("POST", d.at+"/annul", "").Wants(t, 200, "")
+	made := d.vendor.NewLicense(sale("9000")).Wants(t, 201, "")
+	require.Equal(t, "provisioned", made.Text("status"))
+	require.Equal(t, []string{"9000.00", "9000.00"}, []string{d.cost(0), d.cost(3)})
+	require.Equal(t, made.Text("license_id"), d.vendor.NewLicense(sale("9000")).Wants(t, 200, "").Text("license_id"))
+	require.Equal(t, "revoked", d.vendor.NewLicense(sale("5000")).Wants(t, 200, "").Text("status"), "a late repetition sells nothing")
+	d.vendor.NewLicense(sale("7000")).Wants(t, 409, "opportunity_conflict")
+}
+
+func TestQuoteOfABackdatedLicenseHasItsPastDays(t *testing.T) {
+	d := newDeal(t)
+	quote := d.open(d.at)["quote"].(map[string]any)
+	apitest.Members(t, quote, fmt.Sprintf(`{"from":%q,"past_days_before":0.00}`, d.first.First()))
+	past, err := quote["past_days"].(json.Number).Float64()
+	require.NoError(t, err)
+	require.True(t, 10000 <= past && past < 15000, "two months and the start of this one cost %v", past)
+	require.NotContains(t, d.sell("POST", d.at+"/quote", `{"entitlement":{"pricing":{"commit_fee_monthly":1}}}`).Wants(t, 200, "").Body, "past_days")
 }
 
 // TestConcurrentChangesAreAllMade: a decision that another has overtaken is made again.
@@ -213,11 +217,8 @@ func TestMistakeIsCorrectedFromItsStart(t *testing.T) {
 	d.sell("PATCH", d.at, correct, 500, d.first.First()).Wants(t, 200, "")
 	require.Equal(t, "500.00", d.cost(0))
 
+	d.sell("PATCH", d.at, `{"entitlement":{"commit_qty":6},"correct_from":%q,%s}`, d.first.First(), fromNextMonth()).Wants(t, 422, "invalid_field")
 	d.sell("PATCH", d.at, correct, 800, d.first.First()).Wants(t, 200, "")
-	require.Equal(t, "500.00", d.cost(0))
-	require.Equal(t, d.first.First().String(), number(t, d.get(d.at+"?").Body, "pricing", "former", "correct_from"))
-	accept := fmt.Sprintf(`{"commit_fee_monthly":800,"overage_per_use":500,"correct_from":%q}`, d.first.First())
-	d.tenant.As(d.session, "POST", d.at+"/accept-price", accept).Wants(t, 200, "")
 	require.Equal(t, "800.00", d.cost(0))
 }
 
@@ -240,9 +241,9 @@ func TestWrongOveragePriceIsCorrected(t *testing.T) {
 	charged("2", "80.00")
 }
 
-func TestFewerSeatsAtTheSameFeeWait(t *testing.T) {
+func TestFewerSeatsAreAccepted(t *testing.T) {
 	d := newDeal(t)
-	cut := d.sell("PATCH", d.at, `{"entitlement":{"commit_qty":0,"total_licenses":15}}`).Wants(t, 200, "")
+	cut := d.sell("PATCH", d.at, `{"entitlement":{"commit_qty":0,"total_licenses":15},%s}`, fromNextMonth()).Wants(t, 200, "")
 	require.Equal(t, json.Number("0"), number(t, cut.Body, "entitlement", "commit_qty"))
 	seen := d.get(d.at + "?").Body
 	require.Equal(t, []any{json.Number("5"), json.Number("0")}, []any{seen["commit_qty"], number(t, seen, "pricing", "former", "next_commit_qty")})
@@ -252,8 +253,7 @@ func TestFewerSeatsAtTheSameFeeWait(t *testing.T) {
 	require.Equal(t, json.Number("0"), d.tenant.As(d.session, "POST", d.at+"/accept-price", fmt.Sprintf(accept, 0)).Wants(t, 200, "").Body["commit_qty"])
 }
 
-// TestVendorMovesIn with a yearly contract of which it has billed two months. What it then invoices in advance keeps
-// its price, even if the vendor turns that off.
+// TestVendorMovesIn with a yearly contract of which it has billed two months.
 func TestVendorMovesIn(t *testing.T) {
 	billed := (apitest.ThisMonth() - 1).Last()
 	d := newDeal(t, "/contract/billing_cycle", `"yearly"`, "/contract/billed_until", fmt.Sprintf("%q", billed), "/contract/cycle_start", `"start_date"`)
@@ -262,9 +262,8 @@ func TestVendorMovesIn(t *testing.T) {
 	require.Len(t, issued, 1)
 	require.Equal(t, []any{json.Number("50000.00"), "5000.00"}, []any{issued[0].(map[string]any)["total"], d.cost(0)})
 
-	d.sell("PUT", "/api/v1/billing/settings", `{"fees_in_advance":false}`).Wants(t, 200, "")
 	d.sell("PATCH", d.at, `{"contract":{"cycle_start":"month"}}`).Wants(t, 422, "invalid_field")
-	raised := d.sell("PATCH", d.at, `{"entitlement":{"pricing":{"commit_fee_monthly":9000}}}`).Wants(t, 200, "").Body
+	raised := d.sell("PATCH", d.at, `{"entitlement":{"pricing":{"commit_fee_monthly":9000}},"effective_date":%q}`, (d.first+12).First()).Wants(t, 200, "").Body
 	require.Equal(t, (d.first + 11).Last().String(), number(t, raised, "entitlement", "pricing", "former", "until"))
 	require.Equal(t, billed.String(), number(t, raised, "contract", "billed_until"))
 	require.Equal(t, []string{"5000.00", "9000.00"}, []string{d.cost(11), d.cost(12)})

@@ -54,7 +54,7 @@ func querySamples(t *testing.T) (all [][]byte) {
 	payloads := []msgp.Marshaler{
 		new(fsm.Nothing), &List{Limit: 2}, &GetTenant{ID: "mercedes"}, &GetVendor{ID: "vector-de"}, &GetLicense{}, &FindToken{},
 		&ListLicenses{VendorID: "vector-de", Limit: 2}, &ListCustomers{VendorID: "vector-de", Limit: 2},
-		&ListLinks{}, &ListUnsettled{}, &ListVendorEvents{Limit: 2}, &ListCertFiles{},
+		&ListLinks{}, &ListUnsettled{}, &ListVendorEvents{Limit: 2}, &ListCertFiles{}, &ListRenewals{UntilMillis: 1 << 50},
 		&GetDomain{Domain: "mercedes.com"}, &GetVacancy{ID: "mercedes", VendorID: "vector-de"},
 	}
 	for _, sample := range licenseSamples() {

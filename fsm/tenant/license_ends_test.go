@@ -53,7 +53,9 @@ func TestAnEndIsFollowedIntoOtherPools(t *testing.T) {
 		require.Equal(t, c.end, d.use("acme", license.SumUse{}).Items[0].EndMillis, name)
 		today := ""
 		for _, found := range d.concerns("acme", "", d.now) {
-			today = map[bool]string{true: "smaller", false: "ends"}[found.Shrinks]
+			if found.EndMillis != 0 {
+				today = map[bool]string{true: "smaller", false: "ends"}[found.Shrinks]
+			}
 		}
 		require.Equal(t, c.today, today, name)
 		require.Equal(t, c.today == "ends", len(d.concerns("", "vector", d.now)) > 0, name)
@@ -69,4 +71,24 @@ func TestTokensReplaceARevokedLicense(t *testing.T) {
 	require.Len(t, d.concerns("acme", "", d.now), 1)
 	d.tokens("new", 10, 0)
 	require.Empty(t, d.concerns("acme", "", d.now))
+}
+
+func TestTakeOverIsAConcernUntilAWeekAfterIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		old  func(*license.License)
+		want bool
+	}{
+		"it ends": {until(midnight), true}, "it ends much later": {until(midnight + 99*day), false},
+		"it renews": {func(l *license.License) { l.EndMillis, l.AutoRenew = midnight, true }, false},
+	} {
+		d := poolDesk(t)
+		d.provide("old", 2, 0, c.old, licensedProduct("solver"))
+		d.tokens("new", 10, 0, from(midnight))
+		told := func(now int64) bool {
+			return slices.ContainsFunc(d.concerns("acme", "", now), func(c license.Concern) bool {
+				return c.LicenseID == "new" && c.TakesOver != "" && c.TakeOverMillis == midnight
+			})
+		}
+		require.Equal(t, []bool{c.want, c.want, false}, []bool{told(d.now), told(midnight + 6*day), told(midnight + 7*day)}, name)
+	}
 }

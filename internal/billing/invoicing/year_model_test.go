@@ -38,12 +38,14 @@ func on(prices map[billing.Day]int64, day billing.Day) int64 {
 }
 
 // change notes that a fee or the price of a use is written anew. Both count at once, unless one is higher than it was that
-// morning. Then both count from the next month on.
+// morning or a change is scheduled. Then both count from the next billing cycle.
 func (d *deal) change(day billing.Day, fee, use int64) {
 	from := day
+	scheduled := d.fee != on(d.fees, day) || d.use != on(d.uses, day)
 	d.fee, d.use = fee, use
-	if fee > on(d.fees, day) || use > on(d.uses, day) {
-		from = day.Month().Last() + 1
+	if scheduled || fee > on(d.fees, day) || use > on(d.uses, day) {
+		months := billing.Month(d.Terms.Cycle.Months())
+		from = (day.Month() + months - (day.Month()-d.first.Month())%months).First()
 	}
 	for _, prices := range []map[billing.Day]int64{d.fees, d.uses} {
 		maps.DeleteFunc(prices, func(from billing.Day, _ int64) bool { return from > day })

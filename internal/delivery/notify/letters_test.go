@@ -90,6 +90,8 @@ var letters = map[string]letterer{
 		TenantURL: tenantURL, VendorName: "Vector Informatik GmbH", LicenseID: "lic-vector-mercedes-2025-001", Product: "CANoe", From: "2026-01-01",
 		Currency: "EUR", CommitFee: "5000.00", CommitFeeBefore: "5000.00", UseFee: "600.00", UseFeeBefore: "500.00",
 	},
+	"renewal": change{TenantURL: tenantURL, VendorName: "Vector", LicenseID: "lic-1", Product: "CANoe", Renews: true, Quote: json.RawMessage(`{"currency":"EUR",
+		"from":"2028-01-01","total":12000.00,"refusable_until":"2027-12-31","terms":[{"term":"commit_qty","value":"5"},{"term":"end_date","value":"2028-12-31"}]}`)},
 	"change": change{TenantURL: tenantURL, VendorName: "Vector", LicenseID: "lic-1", Product: "CANoe", Quote: json.RawMessage(`{"currency":"EUR","waits":true,
 		"from":"2027-03-01","this_month":1000.00,"this_month_before":1000.00,"total":122000.00,"total_before":12000.00,"refusable_until":"2027-03-31","terms":[
 		{"term":"commit_qty","value":"50","before":"5","waits":true},{"term":"commit_fee_monthly","value":"12000.00","before":"1000.00","waits":true},

@@ -398,33 +398,3 @@ func TestLicenseThatIsProvisionedLater(t *testing.T) {
 	require.Equal(t, core.TenantID("mercedes"), made.License.TenantID)
 	provisionedOnce(c, &made.License)
 }
-
-func TestRenewalIntoTokensKeepsSeatTerms(t *testing.T) {
-	t.Parallel()
-	c := shardtest.New(t)
-	c.Start(0, 1, 2)
-	ctx, s := t.Context(), c.Shards[0]
-	_, err := CreateTenant(ctx, s, CreateTenantRequest{ID: "mercedes"})
-	require.NoError(t, err)
-	_, _, err = CreateVendor(ctx, s, CreateVendorRequest{ID: "vector-de", Name: "Vector", LicensePrefix: "vector"})
-	require.NoError(t, err)
-	own, contact := shardtest.Wish("mercedes", "cad")
-	own.Terms.EndMillis, own.Terms.AutoRenew = s.Now().UTC().AddDate(1, 0, 0).Truncate(24*time.Hour).UnixMilli(), false
-	own.Terms.Seats = license.SeatTerms{Share: core.ShareUserHost, BorrowDays: 7, NamedUsers: 9, Metering: license.Metering{Unit: core.UnitPeakMonth}}
-	_, _, err = GenerateLicense(ctx, s, own, contact)
-	require.NoError(t, err)
-
-	tokens, _ := shardtest.Wish("mercedes", "tokens")
-	tokens.TenantID, tokens.Terms.Seats.Weights = "", "cad 5 \n" // the CRM account names the tenant
-	tokens.Terms.StartMillis, tokens.Terms.EndMillis, tokens.Terms.AutoRenew = own.Terms.EndMillis, 0, false
-	checked, err := CheckGeneration(ctx, s, tokens)
-	require.NoError(t, err)
-	require.Contains(t, checked.Quote.Terms, core.QuotedTerm{Term: "share", Value: "user_host"})
-	want := own.Terms.Seats
-	want.Weights = tokens.Terms.Seats.Weights
-	for _, replayed := range []bool{false, true} {
-		made, _, err := GenerateLicense(ctx, s, tokens, contact)
-		require.NoError(t, err)
-		require.Equal(t, []any{want, replayed}, []any{made.License.Terms.Seats, made.Replayed})
-	}
-}

@@ -72,13 +72,13 @@ func TestPercentFitsEveryClient(t *testing.T) {
 	require.EqualValues(t, math.MaxInt32, l.ordered().Items[0].Percent)
 }
 
-// TestVendorsShareNoItem, although their contracts end and their prices rise on the same day.
+// TestVendorsShareNoItem, although their contracts end on the same day.
 func TestVendorsShareNoItem(t *testing.T) {
 	s := shardtest.NewScript(t)
 	troubled(s)
 	shardtest.Query(s, license.QueryConcerns, func(core.TenantID, *license.ListConcerns) license.Concerns {
 		return license.Concerns{Alerts: 1, Licenses: []license.Concern{
-			{VendorID: "vector", EndMillis: afterApril(20), RaiseMillis: afterApril(15)}, {VendorID: "rival", EndMillis: afterApril(20), RaiseMillis: afterApril(15)},
+			{VendorID: "vector", EndMillis: afterApril(20)}, {VendorID: "rival", EndMillis: afterApril(20)},
 		}}
 	})
 	all, _, err := OfTenant(t.Context(), s.Shard, "bmw", core.RoleAdmin.May, shard.ReadOptions{})
@@ -87,7 +87,7 @@ func TestVendorsShareNoItem(t *testing.T) {
 	for _, it := range all.Items {
 		kinds = append(kinds, string(it.Kind))
 	}
-	require.Equal(t, strings.Fields("key_limited key_limited contract_ends contract_ends budget_near leavers groups_unstated groups_undecided price_raised price_raised alerts_open"), kinds)
+	require.Equal(t, strings.Fields("key_limited key_limited contract_ends contract_ends budget_near leavers groups_unstated groups_undecided alerts_open"), kinds)
 }
 
 // troubled scripts a customer that has two items of most kinds, the less pressing one first.
@@ -109,10 +109,10 @@ func troubled(s *shardtest.Script) {
 		}
 		return license.Concerns{Wanted: 1, Alerts: 2, Licenses: []license.Concern{
 			{LicenseID: "a", TurnedAway: 2, Full: true, Request: license.RequestOpen, WantedQty: 9, EndMillis: afterApril(20), Renews: true},
-			{LicenseID: "b", TurnedAway: 1, Waiting: 2, RaiseMillis: afterApril(30)},
+			{LicenseID: "b", TurnedAway: 1, Waiting: 2, TakesOver: "Old", TakeOverMillis: afterApril(30)},
 			{LicenseID: "c", VendorID: "vector", Product: "CAD", EndMillis: afterApril(20), Request: license.RequestGranted, RequestMillis: 1, CommitQty: 7, WantedQty: 8},
-			{LicenseID: "d", VendorID: "unknown", RaiseMillis: afterApril(20), Request: license.RequestDeclined, CommitQty: 5, WantedQty: 6},
-			{LicenseID: "e", VendorID: "unknown", RaiseMillis: afterApril(20), Request: license.RequestGranted, RequestMillis: 2},
+			{LicenseID: "d", VendorID: "unknown", Request: license.RequestDeclined, CommitQty: 5, WantedQty: 6},
+			{LicenseID: "e", VendorID: "unknown", Request: license.RequestGranted, RequestMillis: 2},
 		}, Caps: []license.CapUse{
 			{LicenseID: "a", Name: "CAD", Used: 8, Limit: 10}, {LicenseID: "b", Used: 9, Limit: 10},
 			{KeyID: "key-1", Name: "CI", Used: 500, Limit: 500, Currency: "JPY"},
@@ -130,7 +130,20 @@ func troubled(s *shardtest.Script) {
 	shardtest.Query(s, license.QueryServiceAccounts, nil)
 	shardtest.Query(s, license.QueryExpiring, nil)
 	shardtest.Query(s, license.QueryClientCAs, nil)
-	shardtest.DirectoryQuery(s, directory.QueryLicenses, nil)
+	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) (page directory.LicensePage) {
+		if q.TenantID != "mercedes" || q.OpenMillis == 0 {
+			return page
+		}
+		scheduled := func(id core.LicenseID, vendor core.VendorID, day int, fee int64) directory.License {
+			return directory.License{ID: id, VendorID: vendor, Synced: 1, Terms: license.Contract{
+				Terms: license.Terms{CommitQty: 5, CommitFeeMinor: fee, Currency: "JPY"}, Former: license.FormerFees{UntilMillis: afterApril(day), CommitFeeMinor: 100},
+			}}
+		}
+		renews := directory.License{ID: "a", Synced: 1, TermMonths: 12, Deal: directory.Deal{AnnouncedMillis: afterApril(20)}}
+		renews.Terms.EndMillis, renews.Terms.AutoRenew = afterApril(20), true
+		page.Items = []directory.License{renews, scheduled("b", "", 30, 200), scheduled("d", "unknown", 20, 100), scheduled("e", "unknown", 20, 100)}
+		return page
+	})
 	shardtest.Query(s, license.QueryLeavers, func(core.TenantID, *license.ListLeavers) license.Leavers {
 		return license.Leavers{Total: 2, Unstated: 3, Undecided: true}
 	})
@@ -167,6 +180,7 @@ func TestWhatNeedsACustomer(t *testing.T) {
 		{Kind: "cap_near", Severity: "urgent", KeyID: "key-1", AppName: "CI", Percent: 100, Used: "500", Limit: "500", Currency: "JPY"},
 		{Kind: "seats_wanted", Severity: "warning", Count: 1},
 		{Kind: "contract_ends", Severity: "warning", LicenseID: "c", Product: "CAD", VendorID: "vector", Vendor: "Vector", Count: 1, Days: 10, Date: "2026-04-20"},
+		{Kind: "taken_over", Severity: "warning", LicenseID: "b", Name: "Old", Date: "2026-05-01"},
 		{Kind: "cap_near", Severity: "warning", LicenseID: "b", Percent: 90, Used: "9", Limit: "10"},
 		{Kind: "cap_near", Severity: "warning", LicenseID: "a", Product: "CAD", Percent: 80, Used: "8", Limit: "10"},
 		{Kind: "budget_near", Severity: "warning", Budget: "CI", Percent: 85, Used: "85.50", Limit: "100.00", Currency: "EUR"},
@@ -176,18 +190,19 @@ func TestWhatNeedsACustomer(t *testing.T) {
 		{Kind: "vendor_waits", Severity: "warning", VendorID: "new", Vendor: "New", Domain: "new.example", Since: time.Unix(5, 0).UTC()},
 		{Kind: "vendor_waits", Severity: "warning", VendorID: "late", Vendor: "Late", Since: time.Unix(9, 0).UTC()},
 		{Kind: "price_raised", Severity: "warning", LicenseID: "d", VendorID: "unknown", Vendor: "unknown", Count: 2, Date: "2026-04-21"},
-		{Kind: "price_raised", Severity: "warning", LicenseID: "b", Count: 1, Date: "2026-05-01"},
+		{Kind: "price_raised", Severity: "warning", LicenseID: "b", Count: 1, Date: "2026-05-01", Seats: 5, Amount: "200", Currency: "JPY"},
 		{Kind: "alerts_open", Severity: "warning", Count: 2},
 		{Kind: "seats_declined", Severity: "info", LicenseID: "d", VendorID: "unknown", Vendor: "unknown", Seats: 5, Wanted: 6},
 		{Kind: "seats_granted", Severity: "info", LicenseID: "e", VendorID: "unknown", Vendor: "unknown"},
 		{Kind: "seats_granted", Severity: "info", LicenseID: "c", Product: "CAD", VendorID: "vector", Vendor: "Vector", Seats: 7, Wanted: 8},
+		{Kind: "contract_renews", Severity: "info", LicenseID: "a", Count: 1, Days: 10, Date: "2026-04-20"},
 	}
 	require.Equal(t, want, read(core.RoleAdmin.May).Items)
 
 	for action, hidden := range map[core.Action][]core.TodayKind{
 		core.ActViewKeys: {"key_limited"}, core.ActReleaseLease: {"seats_wanted"}, core.ActManageUsers: {"leavers", "groups_unstated", "groups_undecided"},
-		core.ActManageSettings: {"vendor_waits"}, core.ActManageAlerts: {"alerts_open"},
-		core.ActViewCosts: {"cap_near", "budget_near", "price_raised", "seats_declined", "seats_granted"},
+		core.ActManageSettings: {"vendor_waits", "taken_over"}, core.ActManageAlerts: {"alerts_open"},
+		core.ActViewCosts: {"cap_near", "budget_near", "price_raised", "seats_declined", "seats_granted", "contract_renews"},
 	} {
 		left := slices.Clone(want)
 		if action == core.ActViewCosts {

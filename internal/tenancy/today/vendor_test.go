@@ -102,7 +102,7 @@ func TestWhatNeedsAVendor(t *testing.T) {
 		}}[asked%2]}
 	})
 	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) (page directory.LicensePage) {
-		if q.Status == core.LicenseGenerated || q.RefusedMillis != 0 {
+		if q.Status == core.LicenseGenerated || q.RefusedMillis != 0 || q.OpenMillis != 0 {
 			return page
 		}
 		require.Equal(t, []any{core.VendorID("vector"), core.LicenseWaitingForTenant}, []any{q.VendorID, q.Status})
