@@ -219,6 +219,7 @@ var Words = map[core.Why]string{
 	core.WhyProductChanged:   "the customer's licenses of this product are being changed: try again",
 	core.WhyNotRefusable:     "is nothing that can be refused now: look at the license again",
 	core.WhyAfterEnd:         "is after the license ends: name an earlier day, or extend the license",
+	core.WhyTrialOutlasts:    "the tenant has a free trial of this product for that period: amend the trial to end on the day before this license begins, and repeat this request",
 	core.WhyTrialOverlaps:    "the tenant has a free trial of this product for that period: revoke the trial and repeat this request. If the trial has expired, annul it instead",
 	core.WhyMeteringFixed:    "cannot change once the contract has begun: end this license, and generate one that follows it",
 	core.WhyNotThePools:      "must be the same as that of %s, since the seats of both licenses are in one pool",

@@ -216,6 +216,7 @@ var germanWords = map[core.Why]string{
 	core.WhyProductChanged:   "die Lizenzen des Kunden für dieses Produkt werden gerade geändert: Versuchen Sie es noch einmal",
 	core.WhyNotRefusable:     "lässt sich jetzt nicht ablehnen: Sehen Sie sich die Lizenz noch einmal an",
 	core.WhyAfterEnd:         "liegt nach dem Ende der Lizenz: Nennen Sie einen früheren Tag, oder verlängern Sie die Lizenz",
+	core.WhyTrialOutlasts:    "der Kunde hat für diesen Zeitraum eine kostenlose Testlizenz dieses Produkts: Lassen Sie sie am Tag vor Beginn dieser Lizenz enden und wiederholen Sie diese Anfrage",
 	core.WhyTrialOverlaps:    "der Kunde hat für diesen Zeitraum eine kostenlose Testlizenz dieses Produkts: Widerrufen Sie sie und wiederholen Sie diese Anfrage. Ist sie abgelaufen, annullieren Sie sie stattdessen",
 	core.WhyMeteringFixed:    "lässt sich nach Vertragsbeginn nicht mehr ändern: Beenden Sie diese Lizenz und erstellen Sie eine Folgelizenz",
 	core.WhyNotThePools:      "muss mit %s übereinstimmen, weil die Plätze beider Lizenzen einen Pool bilden",

@@ -4191,8 +4191,8 @@ func (z *Init) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Item) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 11
-	o = append(o, 0x9b)
+	// array header, size 12
+	o = append(o, 0x9c)
 	o = msgp.AppendString(o, string(z.Kind))
 	o = msgp.AppendInt64(o, z.NotedMillis)
 	o = msgp.AppendInt64(o, z.FromMillis)
@@ -4215,6 +4215,15 @@ func (z *Item) MarshalMsg(b []byte) (o []byte, err error) {
 		}
 	}
 	o = msgp.AppendInt64(o, z.FirstNotedMillis)
+	if z.Replaced == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		o, err = z.Replaced.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Replaced")
+			return
+		}
+	}
 	return
 }
 
@@ -4340,6 +4349,25 @@ func (z *Item) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Replaced = nil
+		} else {
+			if z.Replaced == nil {
+				z.Replaced = new(license.Contract)
+			}
+			bts, err = z.Replaced.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Replaced")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4359,6 +4387,11 @@ func (z *Item) Msgsize() (s int) {
 		s += z.Prices[za0001].Msgsize()
 	}
 	s += msgp.Int64Size
+	if z.Replaced == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Replaced.Msgsize()
+	}
 	return
 }
 
@@ -6210,9 +6243,11 @@ func (z *ListLinks) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z ListRenewals) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 1
-	o = append(o, 0x91)
+	// array header, size 3
+	o = append(o, 0x93)
 	o = msgp.AppendInt64(o, z.UntilMillis)
+	o = msgp.AppendInt64(o, z.AfterMillis)
+	o = msgp.AppendString(o, string(z.AfterID))
 	return
 }
 
@@ -6224,8 +6259,8 @@ func (z *ListRenewals) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 1 {
-		err = msgp.ArrayError{Wanted: 1, Got: zb0001}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
 		return
 	}
 	z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
@@ -6233,13 +6268,27 @@ func (z *ListRenewals) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "UntilMillis")
 		return
 	}
+	z.AfterMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "AfterMillis")
+		return
+	}
+	{
+		var zb0002 string
+		zb0002, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "AfterID")
+			return
+		}
+		z.AfterID = core.LicenseID(zb0002)
+	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z ListRenewals) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size
+	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.AfterID))
 	return
 }
 

@@ -128,4 +128,6 @@ type Item struct {
 	Prices []Price `since:"5"`
 	// FirstNotedMillis is the NotedMillis of the earliest amendment that has become part of it; 0: none has.
 	FirstNotedMillis int64 `since:"5"`
+	// Replaced is the scheduled change whose Fields it has overwritten, with its day in Former; nil: none.
+	Replaced *license.Contract `since:"5"`
 }

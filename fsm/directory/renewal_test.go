@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 func TestAddOnRenewsWithItsLicense(t *testing.T) {
@@ -39,7 +41,12 @@ func TestAddOnRenewsWithItsLicense(t *testing.T) {
 func TestRenewalIsListedUntilItIsAnnounced(t *testing.T) {
 	s, l := provisioned()
 	s.changeLicense(l, func() { l.Terms.AutoRenew = true })
-	require.Equal(t, []*License{l}, s.licenses.unannounced)
+	end := l.Terms.EndMillis
+	require.Len(t, listRenewals(s, &ListRenewals{UntilMillis: end}).Items, 1)
+	require.Empty(t, listRenewals(s, &ListRenewals{UntilMillis: end - 1}).Items)
+	require.Empty(t, listRenewals(s, &ListRenewals{UntilMillis: end, AfterMillis: end, AfterID: l.ID}).Items)
+	s.tenants[l.TenantID].Status = core.TenantSuspended
+	require.Empty(t, listRenewals(s, &ListRenewals{UntilMillis: end}).Items)
 	s.changeLicense(l, func() { l.Deal.AnnouncedMillis = l.Terms.EndMillis })
 	require.Empty(t, s.licenses.unannounced)
 	s.advance(l.Terms.EndMillis)

@@ -2,6 +2,7 @@ package tenant_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -175,9 +176,12 @@ func TestPoolWhoseProductsHaveMovedOnHasNotLapsed(t *testing.T) {
 	d.tokens("old", 10, 0, until(midnight))
 	d.provide("solver", 1, 0, licensedProduct("solver"))
 	d.pass(midnight - d.now + hour)
-	require.Len(t, inquire(d, license.QueryConcerns, &license.ListConcerns{}).Licenses, 1, "the mesher has no license")
+	lapsed := func() bool {
+		return slices.ContainsFunc(d.concerns("acme", "", 0), func(c license.Concern) bool { return c.Unusable != "" })
+	}
+	require.True(t, lapsed(), "the mesher has no license")
 	d.provide("mesher", 1, 0, licensedProduct("mesher"))
-	require.Empty(t, inquire(d, license.QueryConcerns, &license.ListConcerns{}).Licenses)
+	require.False(t, lapsed())
 }
 
 func TestTicketsFollowTheirProductToAnotherPool(t *testing.T) {

@@ -38,7 +38,7 @@ func (c *ContractLine) ByDays(whole *LineItem, billed []LineItem) ([]LineItem, e
 			was = fee{}
 		}
 		if amount := is.minor - was.minor; amount > rounding || amount < -rounding {
-			lines, rest = append(lines, c.changed(whole, days, was, is, rounding)), rest-amount
+			lines, rest = append(lines, c.changed(whole, days, was, is)), rest-amount
 		}
 	}
 	if len(lines) > 0 {
@@ -87,9 +87,8 @@ func stretches(lines []LineItem) (all []Range) {
 	return all
 }
 
-// changed returns the part of a difference that is for some days. It adds seats only if no seat costs more than it did:
-// otherwise some of the amount is for the seats that were there.
-func (c *ContractLine) changed(whole *LineItem, days Range, was, is fee, rounding int64) LineItem {
+// changed returns the part of a difference that is for some days. More seats for more money are added seats.
+func (c *ContractLine) changed(whole *LineItem, days Range, was, is fee) LineItem {
 	l := *whole
 	l.Days, l.Seats, l.Amount, l.OtherDays = days, cmp.Or(is.seats, was.seats), is.minor-was.minor, whole.Before-was.minor
 	when := days.String()
@@ -98,11 +97,8 @@ func (c *ContractLine) changed(whole *LineItem, days Range, was, is fee, roundin
 	}
 	l.Description = c.ProductName + " - Commit adjustment, " + when
 	if l.Amount > 0 && was.minor > 0 && is.seats > was.seats {
-		kept, _ := portion(is.minor, uint64(was.seats), uint64(is.seats)) // a part doesn't overflow
-		if kept-was.minor <= rounding {
-			l.Added = is.seats - was.seats
-			l.Description = fmt.Sprintf("%s - Commit (%s added), %s", c.ProductName, counted(l.Added, c.seatNoun()), when)
-		}
+		l.Added = is.seats - was.seats
+		l.Description = fmt.Sprintf("%s - Commit (%s added), %s", c.ProductName, counted(l.Added, c.seatNoun()), when)
 	}
 	return l
 }

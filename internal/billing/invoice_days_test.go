@@ -50,7 +50,7 @@ func TestByDays(t *testing.T) {
 	}{
 		"an upsell":              {[]change{upsell}, "[15-31: 12 +7 238000 170000]"},
 		"with a volume discount": {[]change{from(15, 12, 6200)}, "[15-31: 12 +7 170000 170000]"},
-		"at a higher price":      {[]change{from(15, 10, 9300)}, "[15-31: 10 +0 340000 170000]"},
+		"at a higher price":      {[]change{from(15, 10, 9300)}, "[15-31: 10 +5 340000 170000]"},
 		"for the whole month":    {[]change{from(1, 12, 7440)}, "[1-31: 12 +7 434000 310000]"},
 		"a second one":           {[]change{upsell, from(22, 15, 9300)}, "[22-31: 15 +3 60000 240000]"},
 		"two before a run":       {[]change{both(upsell, from(22, 15, 9300))}, "[15-21: 12 +7 98000 70000 22-31: 15 +10 200000 100000]"},

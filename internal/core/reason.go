@@ -228,6 +228,7 @@ const (
 	WhyProductChanged   Why = "product_changed"
 	WhyNotRefusable     Why = "not_refusable"
 	WhyAfterEnd         Why = "after_end"
+	WhyTrialOutlasts    Why = "trial_outlasts"
 	WhyTrialOverlaps    Why = "trial_overlaps"
 	WhyMeteringFixed    Why = "metering_fixed"
 	WhyWeightsFixed     Why = "weights_fixed" // the product

@@ -56,6 +56,10 @@ func (d *Draft) amended(was *directory.License, c directory.AmendLicense) (*dire
 		c.Fields, c.Terms = differences(&had, &was.Terms), was.Terms
 	}
 	next.Terms = withTerms(was.Terms, c.Fields, &c.Terms)
+	if places := &next.Terms.Seats.NamedUsers; *places != 0 && c.Fields&license.AmendNamedUsers == 0 && IsTrial(was) && priced(&next.Terms) {
+		*places = max(*places, int32(min(next.Terms.CommitQty, core.MaxLicensedNames))) // its few testers must not leave paid seats idle
+		c.Fields, c.Terms.Seats.NamedUsers = c.Fields|license.AmendNamedUsers, *places
+	}
 	t, from := &next.Terms, max(d.dayOf(was, &next.Terms, &c), next.Terms.StartMillis)
 	kept, until := d.untilThen(was, &c), from
 	if from <= d.today(&next) {
@@ -80,6 +84,7 @@ func (d *Draft) amended(was *directory.License, c directory.AmendLicense) (*dire
 		d.noteAmendment(was, &next, &c, from)
 	} else {
 		d.noteSale(&next)
+		d.noteScheduled(&next)
 		keepOffer(was, &next)
 	}
 	return &next, nil
@@ -173,7 +178,8 @@ func (d *Draft) setLength(was, next *directory.License, c *directory.AmendLicens
 			}
 		}
 	}
-	if firstPrice || moved && (!running || c.FromMillis != 0) {
+	mistyped := c.FromMillis != 0 || midnight(was.ProvisionedMillis) == midnight(d.Now) && !endsLater(&was.Terms, &next.Terms)
+	if firstPrice || moved && (!running || mistyped) {
 		next.SetLengthFrom(start)
 	}
 }

@@ -158,9 +158,14 @@ func (d *Draft) cancel(l *directory.License, until int64) {
 func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedUntil int64) {
 	was, fields, had := *l, fieldsOf(l, item), &item.Before
 	if fields&grantFields != 0 {
-		l.Terms = l.Terms.Amended(fields&grantFields, had)
+		kept, until := d.inForce(l), l.Terms.Former.UntilMillis
 		correct(l, item.FromMillis, fields, had)
-		d.schedule(l, new(d.inForce(&was).Amended(fields, had)), was.Terms.Former.UntilMillis)
+		if s := item.Replaced; s != nil && differences(&kept, &l.Terms)&^fields == 0 { // that change is scheduled again
+			until = s.Former.UntilMillis
+			correct(l, until, fields, s)
+		}
+		l.Terms = l.Terms.Amended(fields&grantFields, cmp.Or(item.Replaced, had))
+		d.schedule(l, new(kept.Amended(fields, had)), until)
 	}
 	if fields&seatsAndFee != 0 {
 		mailed := max(item.FromMillis, midnight(max(item.NotedMillis, l.ProvisionedMillis)))
@@ -182,8 +187,11 @@ func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedUntil i
 	})
 	for i := range l.Deal.Items {
 		if o := &l.Deal.Items[i]; isAmendment(o) && o.FromMillis >= item.FromMillis {
-			o.Before = o.Before.Amended(fields, &l.Terms)
+			o.Before, o.Replaced = o.Before.Amended(fields, new(d.inForce(l))), nil
 		}
+	}
+	if item.Replaced != nil {
+		d.noteScheduled(l)
 	}
 }
 

@@ -81,12 +81,16 @@ func TestWhenAChangeApplies(t *testing.T) {
 		"and from their first day": {func(y *story) { y.price(50, 10000); y.on("02-20"); y.price(5, 1000, from("02-10")) }, sold},
 		"their price put right":    {func(y *story) { y.price(10, 2000); y.price(10, 3000) }, sold + ", 02-10 10 for 3000, seats-2027-02-10?"},
 
-		"a later change joins":      {func(y *story) { y.price(5, 9000); y.on("02-12"); y.price(5, 2000) }, raised},
-		"or withdraws it":           {func(y *story) { y.price(4, 9000); y.on("02-12"); y.price(5, 1000) }, sold},
-		"or moves it":               {func(y *story) { y.price(5, 2000); y.price(5, 3000, from("07-01")) }, sold + ", 07-01 5 for 3000, price-2027-07-01?"},
-		"or adds seats":             {func(y *story) { y.price(5, 2000); y.on("02-12"); y.price(10, 4000) }, sold + ", 02-12 10 for 4000, seats-2027-02-12?"},
-		"a day alone":               {func(y *story) { y.price(5, 2000); y.do(y.amendment(0, from("02-01"))) }, sold + ", 02-01 5 for 2000, price-2027-02-01?"},
-		"scheduled seats put right": {func(y *story) { y.price(100, 20000, from("07-01")); y.price(10, 2000) }, sold + ", 07-01 10 for 2000, seats-2027-07-01?"},
+		"a later change joins":              {func(y *story) { y.price(5, 9000); y.on("02-12"); y.price(5, 2000) }, raised},
+		"or withdraws it":                   {func(y *story) { y.price(4, 9000); y.on("02-12"); y.price(5, 1000) }, sold},
+		"or moves it":                       {func(y *story) { y.price(5, 2000); y.price(5, 3000, from("07-01")) }, sold + ", 07-01 5 for 3000, price-2027-07-01?"},
+		"and is back once they are refused": {func(y *story) { y.price(5, 2000); y.price(10, 4000); y.refuse("seats-2027-02-10", false) }, raised},
+		"also after its day":                {func(y *story) { y.price(3, 600); y.price(10, 4000); y.on("03-05"); y.refuse("seats-2027-02-10", false) }, sold + ", 03-01 3 for 600"},
+		"a discount is withdrawn":           {func(y *story) { y.price(5, 500, from("07-01")); y.price(5, 1000) }, sold + ", price-2027-07-01?"},
+		"which is refused":                  {func(y *story) { y.price(5, 500, from("07-01")); y.price(5, 900); y.refuse("price-2027-07-01", false) }, sold + ", 07-01 5 for 500"},
+		"or adds seats":                     {func(y *story) { y.price(5, 2000); y.on("02-12"); y.price(10, 4000) }, sold + ", 02-12 10 for 4000, seats-2027-02-12?"},
+		"a day alone":                       {func(y *story) { y.price(5, 2000); y.do(y.amendment(0, from("02-01"))) }, sold + ", 02-01 5 for 2000, price-2027-02-01?"},
+		"scheduled seats put right":         {func(y *story) { y.price(100, 20000, from("07-01")); y.price(10, 2000) }, sold + ", 07-01 10 for 2000, seats-2027-07-01?"},
 
 		"seats asked for":        {func(y *story) { y.yearly().price(10, 2000, asked(10)) }, sold + ", 02-10 10 for 2000"},
 		"fewer asked for":        {func(y *story) { y.yearly().price(2, 400, asked(2)) }, sold + ", 02-10 2 for 400"},
@@ -124,10 +128,39 @@ func TestChangeBesideAScheduledOne(t *testing.T) {
 	require.False(t, Waits(y.license(), y.now))
 }
 
-func TestDayAfterTheEndIsRefused(t *testing.T) {
+func TestDayThatNoRenewalCouldBeginOnIsRefused(t *testing.T) {
 	y := tell(t)
 	_, refusal := y.try(y.amendment(license.AmendCommitFee, from("2028-01-02")))
 	require.Equal(t, invalid(core.WhyAfterEnd.In("effective_date")), refusal)
+}
+
+func TestEndThatIsCorrectedOnTheDayOfDeliverySetsTheLength(t *testing.T) {
+	y := tell(t)
+	y.revoke(true)
+	y.sell("01-01", 5, 1000, renews, func(c *license.Contract) { c.EndMillis = at("2038-01-01") })
+	y.end("2028-01-01")
+	require.EqualValues(t, 12, y.license().TermMonths)
+}
+
+func TestPlacesFollowTheSeats(t *testing.T) {
+	places := func(c *license.Contract) { c.Seats.NamedUsers = 2 }
+	y := tell(t, places)
+	for _, step := range [][2]int64{{8, 4}, {0, 4}, {8, 4}, {2, 1}} {
+		y.price(step[0], 1000, from("02-10"))
+		require.EqualValues(t, step[1], y.license().Terms.Seats.NamedUsers)
+	}
+	y = tell(t, places, free)
+	y.price(4, 1000)
+	require.EqualValues(t, 4, y.license().InForce(y.now).Seats.NamedUsers, "a trial that is sold has a place for each seat")
+}
+
+func TestChangeScheduledBeforeDeliveryCanBeRefused(t *testing.T) {
+	y := tell(t)
+	y.license().Revision = 0
+	y.price(5, 1100, from("07-01"))
+	y.on("07-31")
+	y.refuse("price-2027-07-01", false)
+	require.Equal(t, sold, y.shown())
 }
 
 func TestFirstPriceSetsTheLengthOfRenewals(t *testing.T) {

@@ -17,7 +17,7 @@ func (d *Draft) ForFormat4() {
 		l.Deal.Items = slices.Clone(l.Deal.Items)
 		for i := range l.Deal.Items {
 			item := &l.Deal.Items[i]
-			item.Fields, item.Prices, item.FirstNotedMillis = 0, nil, 0
+			item.Fields, item.Prices, item.FirstNotedMillis, item.Replaced = 0, nil, 0, nil
 		}
 	}
 }

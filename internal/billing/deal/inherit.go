@@ -56,7 +56,7 @@ func (d *Draft) inherit(heir *directory.License, fields license.AmendFields, fro
 func (d *Draft) heirs(was, next *directory.License) (all []*directory.License) {
 	had, kept := d.inForce(was), d.inForce(next)
 	changed := differences(&was.Terms, &next.Terms) | differences(&had, &kept) | differences(&kept, &next.Terms)
-	if changed&license.AmendCommitQty != 0 { // the places have followed the seats
+	if changed&license.AmendCommitQty != 0 && next.Terms.Seats.NamedUsers == placesFor(&was.Terms, next.Terms.CommitQty) { // they only follow the seats
 		changed &^= license.AmendNamedUsers
 	}
 	for _, o := range d.all {
@@ -82,12 +82,12 @@ func withTerms(c license.Contract, fields license.AmendFields, to *license.Contr
 	return next
 }
 
-// placesFor returns a contract's named places in proportion to other committed seats, rounded up. At least one stays, since
-// none would mean that anybody can have a seat.
+// placesFor returns a contract's named places in proportion to other committed seats, rounded up. Without committed
+// seats there is no proportion, and the places stay.
 func placesFor(c *license.Contract, seats int64) int32 {
 	places := int64(c.Seats.NamedUsers)
-	if places == 0 || c.CommitQty == 0 {
+	if c.CommitQty == 0 || seats == 0 {
 		return c.Seats.NamedUsers
 	}
-	return int32(min(max(1, (places*seats+c.CommitQty-1)/c.CommitQty), core.MaxLicensedNames))
+	return int32(min((places*seats+c.CommitQty-1)/c.CommitQty, core.MaxLicensedNames))
 }

@@ -73,14 +73,11 @@ func isAmendment(item *directory.Item) bool {
 	return item.Kind != core.ItemLicense && item.Kind != core.ItemRenewal
 }
 
-// Lowers reports whether an item lowers the commit fee and adds no days, so that refusing it would cost the customer more.
-func Lowers(l *directory.License, item *directory.Item) bool {
-	return isAmendment(item) && item.Kind != core.ItemEnd && dearerDays(pricesWithout(item), l.Prices, item.FromMillis, item.FromMillis+1)
-}
-
-// Reprices reports whether an item is an amendment of the overage price that had begun when it was refused.
+// Reprices reports whether an item is an amendment of the overage price that had begun when it was refused. Without overage
+// seats there was no earlier price.
 func Reprices(l *directory.License, item *directory.Item) bool {
-	return isAmendment(item) && item.FromMillis <= item.RefusedMillis && fieldsOf(l, item)&license.AmendOverageFee != 0
+	begun := isAmendment(item) && item.FromMillis <= item.RefusedMillis
+	return begun && !earlier(item) && overageSeats(&item.Before) > 0 && fieldsOf(l, item)&license.AmendOverageFee != 0
 }
 
 // pricesWithout returns the prices of an amendment's days if it had not been made.

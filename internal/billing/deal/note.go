@@ -17,6 +17,36 @@ func (d *Draft) noteSale(l *directory.License) {
 	d.note(l, directory.Item{Kind: core.ItemLicense, FromMillis: l.Terms.StartMillis})
 }
 
+// noteScheduled notes a scheduled change that is worse and has no item.
+func (d *Draft) noteScheduled(l *directory.License) {
+	had, from := d.inForce(l), l.Terms.Former.UntilMillis
+	noted := slices.ContainsFunc(l.Deal.Items, func(o directory.Item) bool { return o.RefusedMillis == 0 && o.FromMillis == from })
+	if Waits(l, d.Now) && isWorse(&had, &l.Terms) && !noted {
+		item := directory.Item{FromMillis: from, Before: had, Fields: together(differences(&had, &l.Terms))}
+		item.Kind = kindOf(&item, &l.Terms)
+		d.note(l, item)
+	}
+}
+
+// together returns the terms that return with some that have changed. Seats, their fee and their places go together, and
+// attributes are the vendor's own business.
+func together(fields license.AmendFields) license.AmendFields {
+	if fields&seatsAndFee != 0 {
+		fields |= seatsAndFee | license.AmendNamedUsers
+	}
+	return fields &^ license.AmendAttributes
+}
+
+func kindOf(item *directory.Item, gets *license.Contract) core.ItemKind {
+	switch had := &item.Before; {
+	case item.Fields&dateFields != 0:
+		return core.ItemEnd
+	case item.Fields&seatsAndFee != 0 && (had.CommitQty != gets.CommitQty || had.Total != gets.Total):
+		return core.ItemSeats
+	}
+	return core.ItemPrice
+}
+
 // noteAmendment notes an amendment that applies from a day if it costs more, gives less or ends later, and forgets the
 // items of which it leaves nothing.
 func (d *Draft) noteAmendment(was, next *directory.License, c *directory.AmendLicense, from int64) {
@@ -38,9 +68,9 @@ func (d *Draft) noteAmendment(was, next *directory.License, c *directory.AmendLi
 // itemTerms completes an item with the terms, other than dates, that an amendment changes. It reports whether they are worse
 // than what the customer had or has asked for.
 func (d *Draft) itemTerms(was, next *directory.License, c *directory.AmendLicense, item *directory.Item) (worse bool) {
-	morning, gets, today := d.morning(was), d.inForce(next), d.today(next)
+	morning, had, gets, today := d.morning(was), d.inForce(was), d.inForce(next), d.today(next)
 	next.Deal.Morning, next.Deal.MorningMillis = &morning, midnight(d.Now)
-	item.Before, item.Fields = morning, differences(new(d.inForce(was)), &gets)
+	item.Before, item.Fields = morning, differences(&had, &gets)
 	known := morning
 	switch {
 	case item.FromMillis < today && !slices.Equal(was.Prices, next.Prices):
@@ -50,12 +80,12 @@ func (d *Draft) itemTerms(was, next *directory.License, c *directory.AmendLicens
 		if item.FromMillis == was.Terms.Former.UntilMillis { // it joins
 			known = was.Terms
 		}
-		if differences(&known, &gets) != 0 {
-			item.Fields = differences(&item.Before, &gets)
+		if changed := differences(&known, &gets); changed != 0 {
+			item.Fields = changed | differences(&item.Before, &gets)
 		}
 	}
-	if item.Fields &^= license.AmendAttributes; item.Fields&seatsAndFee != 0 { // seats and their price go together
-		item.Fields |= seatsAndFee | license.AmendNamedUsers
+	if item.Fields = together(item.Fields); item.Fields&differences(&had, &was.Terms) != 0 {
+		item.Replaced = new(was.Terms)
 	}
 	gets = known.Amended(item.Fields, &gets)
 	known, requested := request(known, &gets, c)
@@ -105,6 +135,9 @@ func (d *Draft) joined(was, next *directory.License, item directory.Item) direct
 		}
 		fields := fieldsOf(was, &o)
 		item.Before, item.Fields = item.Before.Amended(fields, &o.Before), item.Fields|fields
+		if o.Replaced != nil || o.FromMillis == was.Terms.Former.UntilMillis && fields&grantFields != 0 {
+			item.Replaced = o.Replaced
+		}
 		if fields&dateFields != 0 {
 			item.FromMillis = min(item.FromMillis, cmp.Or(o.Before.EndMillis, o.FromMillis))
 			item.BoundMillis, item.TermMonths, item.TermDays = o.BoundMillis, o.TermMonths, o.TermDays
@@ -115,15 +148,8 @@ func (d *Draft) joined(was, next *directory.License, item directory.Item) direct
 		}
 		dropItems(next, func(other *directory.Item) bool { return Name(other) == Name(&o) })
 	}
-	switch {
-	case wholeLicense:
+	if item.Kind = kindOf(&item, &next.Terms); wholeLicense {
 		item = directory.Item{Kind: core.ItemLicense, FromMillis: next.Terms.StartMillis}
-	case item.Fields&dateFields != 0:
-		item.Kind = core.ItemEnd
-	case item.Fields&seatsAndFee != 0 && (item.Before.CommitQty != next.Terms.CommitQty || item.Before.Total != next.Terms.Total):
-		item.Kind = core.ItemSeats
-	default:
-		item.Kind = core.ItemPrice
 	}
 	if item.FromMillis < today {
 		item.Prices = pricesIn(past, item.FromMillis, today)
@@ -139,10 +165,10 @@ func (d *Draft) dropSpent(l *directory.License) {
 			return false
 		}
 		had, fields := &item.Before, fieldsOf(l, item)
-		worse := func(gets *license.Contract) bool { return isWorse(had, new(had.Amended(fields, gets))) }
+		worse := func(had, gets *license.Contract) bool { return isWorse(had, new(had.Amended(fields, gets))) }
 		longer := fields&dateFields != 0 && (endsLater(had, &l.Terms) || l.Terms.AutoRenew && !had.AutoRenew)
 		pastDearer := fields&seatsAndFee != 0 && dearerDays(l.Prices, pricesWithout(item), item.FromMillis, d.today(l))
-		return !longer && !pastDearer && !worse(&kept) && !worse(&l.Terms)
+		return !longer && !pastDearer && !worse(had, &kept) && !worse(had, &l.Terms) && !worse(cmp.Or(item.Replaced, had), &l.Terms)
 	})
 }
 

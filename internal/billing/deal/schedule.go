@@ -14,6 +14,7 @@ import (
 func (d *Draft) dayOf(l *directory.License, gets *license.Contract, c *directory.AmendLicense) int64 {
 	morning, had, today := d.morning(l), d.inForce(l), midnight(d.Now)
 	_, requested := request(had, gets, c)
+	requested = requested && gets.CommitQty != l.Terms.CommitQty
 	addsSeats := gets.CommitQty > max(had.CommitQty, l.Terms.CommitQty)
 	correctsToday := isWorse(&morning, &had) && c.Fields&differences(&morning, &had) != 0
 	switch {

@@ -1,10 +1,13 @@
 package invoicing
 
 import (
+	"cmp"
 	"context"
+	"math"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
@@ -15,8 +18,11 @@ func ReadNeeded(ctx context.Context, r *shard.Reader, d *deal.Draft, l *director
 	if l.Synced == 0 || item.FromMillis > d.Now {
 		return false, nil
 	}
-	last := license.PeriodAt(license.ByHour, d.Now)
-	first := max(license.PeriodAt(license.ByHour, item.FromMillis), last-core.MaxHeatmapDays*24)
+	last, mailed := license.PeriodAt(license.ByHour, d.Now), cmp.Or(item.FirstNotedMillis, item.NotedMillis)
+	if item.Kind == core.ItemLicense { // also before it was corrected
+		mailed = l.ProvisionedMillis
+	}
+	first := max(license.PeriodAt(license.ByHour, max(item.FromMillis, mailed)), last-core.MaxHeatmapDays*24)
 	use := deal.Use{}
 	for _, o := range append([]*directory.License{l}, d.Alternatives(l)...) {
 		for from := first; from <= last; from += core.MaxAnalyticsHours {
@@ -40,7 +46,7 @@ func RefuseUnneeded(ctx context.Context, r *shard.Reader, d *deal.Draft, at int6
 		l := d.License(d.Before[i].ID)
 		l.Before = nil // it is about to end, whatever becomes of an amendment
 		for _, item := range deal.OpenItems(l, at) {
-			if _, open := deal.OpenItem(l, deal.Name(&item), at); !open || item.Kind == core.ItemRenewal || l.Synced == 0 || deal.Lowers(l, &item) {
+			if _, open := deal.OpenItem(l, deal.Name(&item), at); !open || item.Kind == core.ItemRenewal || l.Synced == 0 || saves(d, l, &item, at) {
 				continue
 			}
 			needed, err := ReadNeeded(ctx, r, d, l, &item)
@@ -56,6 +62,22 @@ func RefuseUnneeded(ctx context.Context, r *shard.Reader, d *deal.Draft, at int6
 		}
 	}
 	return nil
+}
+
+// saves reports whether a tenant that leaves at a time would owe more if it refused an item.
+func saves(d *deal.Draft, l *directory.License, item *directory.Item, at int64) bool {
+	term := billing.Range{Start: billing.DayAt(l.Terms.StartMillis), End: billing.DayAt(l.BoundUntil(at) - 1).Month().Last()}
+	owed := func(l *directory.License) int64 {
+		c := contractOf(l, "")
+		c.Renews = false
+		minor, err := billing.CommitFeeTotal(&c, term)
+		if err != nil {
+			return math.MaxInt64
+		}
+		return minor
+	}
+	without := deal.New(d.After(), d.Now)
+	return without.Refuse(l.ID, deal.Name(item), at, false) == nil && owed(without.License(l.ID)) > owed(l)
 }
 
 // withoutUnneeded returns a tenant's licenses as they are after RefuseUnneeded, in another order.

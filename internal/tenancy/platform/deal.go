@@ -177,7 +177,7 @@ func decideGeneration(ctx context.Context, s *shard.Shard, g *directory.Generate
 }
 
 // adviseOnTrial has a sale that overlaps a trial refused with the next step.
-func adviseOnTrial(d *deal.Draft, result *directory.LicenseResult, err error) error {
+func adviseOnTrial(d *deal.Draft, g *directory.GenerateLicense, result *directory.LicenseResult, err error) error {
 	if d == nil || !shard.RefusedWith(err, core.AlreadyExists) {
 		return err
 	}
@@ -185,6 +185,9 @@ func adviseOnTrial(d *deal.Draft, result *directory.LicenseResult, err error) er
 		return err
 	}
 	result.Detail = core.WhyTrialOverlaps.Text()
+	if g.Terms.StartMillis > d.Now { // a revocation would leave a gap
+		result.Detail = core.WhyTrialOutlasts.Text()
+	}
 	return refusalOf(result)
 }
 
@@ -200,7 +203,7 @@ func generate(ctx context.Context, s *shard.Shard, asked directory.GenerateLicen
 		}
 		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseGenerate, &g)
 		if !result.Stale() || ctx.Err() != nil {
-			return result, written, adviseOnTrial(d, result, err)
+			return result, written, adviseOnTrial(d, &g, result, err)
 		}
 	}
 }
@@ -220,7 +223,7 @@ func CheckGeneration(ctx context.Context, s *shard.Shard, asked directory.Genera
 		if result.Stale() && ctx.Err() == nil {
 			continue
 		}
-		err = adviseOnTrial(d, result, err)
+		err = adviseOnTrial(d, &g, result, err)
 		checked := Changed{LicenseResult: *result}
 		if err == nil && d != nil && !result.Replayed {
 			l := g.License(d.Now)

@@ -105,7 +105,7 @@ func refuseUnneeded(ctx context.Context, s *shard.Shard, tenant core.TenantID, v
 // QuoteSeats returns the quote for a tenant's request for so many committed seats, if its vendor grants it today at a
 // fee in proportion.
 func QuoteSeats(ctx context.Context, s *shard.Shard, id core.LicenseID, seats int64) (*core.Quote, error) {
-	return quote(ctx, s, &directory.GetProduct{ID: id}, true, func(d *deal.Draft) (err error) {
+	return quote(ctx, s, &directory.GetProduct{ID: id}, true, func(d *deal.Draft) error {
 		r := newSeatRequest(license.SeatRequest{}, d.License(id), d.Now)
 		fee, proportional := r.FeeFor(seats)
 		if !proportional {
@@ -113,9 +113,6 @@ func QuoteSeats(ctx context.Context, s *shard.Shard, id core.LicenseID, seats in
 		}
 		a := r.Amendment(seats, fee)
 		a.Asked, a.AskedQty = true, seats
-		if a.Paid, err = invoicing.ReadPaid(ctx, s, a.VendorID, id, 0); err != nil {
-			return err
-		}
 		return refusalOf(d.Amend(&a))
 	})
 }
@@ -210,7 +207,8 @@ func openChange(ctx context.Context, r *shard.Reader, tenant core.TenantID, id c
 	}
 	if len(items) > 0 && items[0].Kind == core.ItemLicense && !deal.Acceptable(l, now) { // it is still new, with its past days
 		others := slices.DeleteFunc(slices.Clone(licenses), func(o directory.License) bool { return o.ID == id })
-		open.Quote = invoicing.QuoteChange(others, licenses, id, now)
+		sale, q := invoicing.QuoteChange(others, licenses, id, now), open.Quote
+		q.From, q.PastDays, q.PastDaysBefore = sale.From, sale.PastDays, sale.PastDaysBefore
 	}
 	if accepted := deal.Accepted(licenses, id, now); accepted != nil {
 		open.Acceptable = &Acceptable{deal.ChangeID(l), invoicing.QuoteChange(licenses, accepted, id, now)}

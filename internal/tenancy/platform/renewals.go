@@ -3,9 +3,9 @@ package platform
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 
+	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
@@ -24,20 +24,28 @@ func announceRenewals(ctx context.Context, s *shard.Shard) error {
 	if s.Format() < directory.QueryRenewals.Since {
 		return nil
 	}
-	page, _, err := shard.ReadDirectory(ctx, s, directory.QueryRenewals, &directory.ListRenewals{UntilMillis: s.Now().UnixMilli() + deal.Notice}, shard.ReadOptions{})
-	if err != nil {
-		return fmt.Errorf("read the renewals to announce: %w", err)
-	}
 	var errs []error
-	for i := 0; i < len(page.Items) && ctx.Err() == nil; i++ {
-		if err := announceRenewal(ctx, s, page.Items[i].ID); err != nil {
-			errs = append(errs, fmt.Errorf("announce the renewal of %s: %w", page.Items[i].ID, err))
+	list, p := directory.ListRenewals{UntilMillis: s.Now().UnixMilli() + deal.Notice}, shard.NewPass(s.Logger())
+	needs := func(l *directory.License) []cluster.GroupID { return []cluster.GroupID{groupOf(ctx, s, l.TenantID)} }
+	for more := true; more && ctx.Err() == nil; {
+		page, _, err := shard.ReadDirectory(ctx, s, directory.QueryRenewals, &list, shard.ReadOptions{})
+		if err != nil {
+			return shard.Failures(append(errs, fmt.Errorf("read the renewals to announce: %w", err)))
+		}
+		for i, err := range shard.AtOnce(p, page.Items, needs, func(l *directory.License) error { return announceRenewal(ctx, s, l.ID) }) {
+			if err != nil {
+				errs = append(errs, fmt.Errorf("announce the renewal of %s: %w", page.Items[i].ID, err))
+			}
+		}
+		if more = len(page.Items) == core.MaxListLimit; more {
+			last := &page.Items[len(page.Items)-1]
+			list.AfterMillis, list.AfterID = last.Terms.EndMillis, last.ID
 		}
 	}
 	return shard.Failures(errs)
 }
 
-// announceRenewal mails a renewal and then notes that, so after a failure it may be mailed twice.
+// announceRenewal mails a renewal and then notes that, so after a failure it may be mailed again.
 func announceRenewal(ctx context.Context, s *shard.Shard, id core.LicenseID) error {
 	ctx, cancel := shard.WithDeadline(ctx)
 	defer cancel()
@@ -63,8 +71,5 @@ func mailRenewal(ctx context.Context, s *shard.Shard, id core.LicenseID, q *core
 	}
 	tell := &license.TellQuote{LicenseID: id, ProductName: r.License.ProductName, VendorName: r.Vendor(), Quote: string(text), Renews: true}
 	_, _, err = shard.Do(ctx, s, r.License.TenantID, license.OpTellQuote, tell)
-	if shard.IsRefusal(err) || errors.Is(err, shard.ErrTenantNotFound) { // a suspended tenant gets no mail
-		return nil
-	}
 	return err
 }

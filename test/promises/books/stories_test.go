@@ -163,8 +163,12 @@ func (y story) act(s *teller, sold []string, step string) []string {
 	case len(sold) > 0 && s.read(sold[0]).Annulled: // the CRM sends the same opportunity again
 		options = append(options, func(r object) { r["crm_opportunity_id"] = s.read(sold[0]).Opportunity })
 	case len(sold) > 0 && s.read(sold[0]).Entitlement.Pricing.Fee == 0:
-		granted := s.try(s.vendor, "POST /licenses/generate", s.request(count, fee, options...), nil)
-		s.expect(!granted && strings.Contains(s.refusal, "revoke the trial and repeat"), "a sale during a trial gets %s", s.refusal).post(sold[0], "revoke")
+		s.expect(!s.try(s.vendor, "POST /licenses/generate", s.request(count, fee, options...), nil), "a sale overlaps a trial")
+		if strings.Contains(s.refusal, "revoke the trial and repeat") {
+			s.post(sold[0], "revoke")
+		} else if strings.Contains(s.refusal, "amend the trial to end on the day before") {
+			s.patch(s.buyer, sold[0], object{"contract": object{"end_date": parseDay(s.t, from) - 1}})
+		}
 	}
 	return append(sold, s.sell(count, fee, options...))
 }

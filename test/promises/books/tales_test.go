@@ -188,6 +188,16 @@ var tales = []tale{
 		s.on("03-10").patch(s.buyer, id, object{"entitlement": seats(3, 600), "effective_date": "2028-07-01"})
 		s.on("04-15").leaves()
 	}},
+	{"leaving keeps a concession", 2, 3*1000 + 330 + 490 + 8*700, func(s *teller) {
+		id := s.sell(5, 1000)
+		s.on("04-01").patch(s.buyer, id, object{"entitlement": seats(5, 1100), "effective_date": s.today})
+		s.on("04-10").amend(id, seats(5, 700)).on("04-15").leaves()
+	}},
+	{"refused overage seats", 0, 12000 + 2*500, func(s *teller) {
+		id := s.sell(5, 1000, free, term("total_licenses", 5))
+		s.on("04-01").amend(id, object{"total_licenses": 20, "pricing": object{"overage_per_use": 500}})
+		s.works(7, 1, 2).on("04-15").refuses(id, s.item(id, "seats"), true)
+	}},
 	{"a refused overage price", 0, 12000 + 2*500, func(s *teller) {
 		id := s.sell(5, 1000)
 		s.on("04-01").patch(s.buyer, id, object{"entitlement": object{"pricing": object{"overage_per_use": 900}}, "effective_date": s.today})
