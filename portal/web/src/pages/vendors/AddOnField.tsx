@@ -6,6 +6,7 @@ import { vendorText as text } from '../../text/vendors';
 import { useLicensesOf } from './data';
 import { adopted, sourceOf } from './inherited';
 import { accountOf, besideOf, poolTermsOf, type Form } from './license-form';
+import { isPriced } from './terms';
 
 const typingMillis = 300;
 
@@ -16,7 +17,7 @@ export function AddOnField({ form, onChange }: { form: Form; onChange: (change: 
   const { data } = useLicensesOf(crm, product, crm !== '' && product !== '');
   const beside = form.addOn ? besideOf(form, data?.items ?? []) : undefined;
   const id = beside?.license_id;
-  const source = sourceOf(data?.items ?? [], form.start, Number(form.fee) > 0 || (Number(form.use) > 0 && Number(form.overage) > 0));
+  const source = sourceOf(data?.items ?? [], form.start, isPriced(form));
   const known = data !== undefined;
   const inherit = useEffectEvent((from: typeof source, commit: Form['commit']) => {
     const change = adopted({ ...form, commit }, from);

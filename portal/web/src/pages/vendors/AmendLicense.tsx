@@ -14,6 +14,7 @@ import { asUnits } from '../../text/weights';
 import { amendmentOf, changedIn, consequenceOf, edited, mergeInto } from './amend';
 import { DatedQuote } from './ChangeSeats';
 import { askLicense, asWritten, type License } from './data';
+import { isTrial } from './inherited';
 import { Scheduled } from './Scheduled';
 import { isMeteringFixed, MeteringFields, SeatFields } from './seat-terms';
 import { areTerms, BillingFields, labelOf, PriceFields, SeatCountFields, shown, TermFields, termsOf, totalOf, type Terms } from './terms';
@@ -36,7 +37,7 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
   const [day, setDay] = useState<string>();
   const [corrects, setCorrects] = useState(false);
   const change = areTerms(form) ? amendmentOf(form, was, { day, corrects, scheduled: license.scheduled?.from }) : undefined;
-  const set = (input: Partial<Terms>): void => setForm((old) => edited(old, was, input));
+  const set = (input: Partial<Terms>): void => setForm((old) => edited(old, was, input, isTrial(license)));
   const amend = useWrite((body: Schemas['LicenseChange']) => api.PATCH('/api/v1/licenses/{id}', { params: { path: { id } }, body }), {
     stale: ['licenses', 'overview', 'overage', 'today'],
     done: text.license.amended(id),

@@ -32,6 +32,8 @@ test('named users follow the committed seats until they are typed, and are sent 
   const named = { ...was, namedUsers: 7 };
   expect(edited(edited(named, named, { commit: '' }), named, { commit: 8 }).namedUsers).toBe(12);
   expect(edited(edited(named, named, { namedUsers: 9 }), named, { commit: 8 }).namedUsers).toBe(9);
+  const trial = { ...named, commit: 10, namedUsers: 2, fee: 0, use: 0 };
+  expect(edited(edited(trial, trial, { commit: 5 }, true), trial, { fee: 1000 }, true).namedUsers).toBe(5);
   expect(changeOf({ ...named, commit: 8 }, named).entitlement?.seat_terms).toEqual({ named_users: 7 });
 });
 

@@ -3,7 +3,7 @@ import { formatCount } from '../../format';
 import { decimalsOf, isNumber, type Typed } from '../../numbers';
 import { vendorText as text } from '../../text/vendors';
 import { namedFor } from './seat-terms';
-import { bodyOf, totalOf, type Terms } from './terms';
+import { bodyOf, isPriced, totalOf, type Terms } from './terms';
 import { readAttributes, readWeights } from './weights';
 
 export function changedIn(form: Terms, was: Terms): (keyof Terms)[] {
@@ -45,10 +45,14 @@ export function amendmentOf(form: Terms, was: Terms, { day, corrects, scheduled 
   return { ...change, effective_date: day || (form.commit === was.commit ? undefined : scheduled) };
 }
 
-/** The form after an input. Its named users follow the committed seats until they are typed. */
-export function edited(form: Terms, was: Terms, input: Partial<Terms>): Terms {
+/** The form after an input. Its named users follow the committed seats until they are typed. A `trial` that gets a price has one for each seat at least. */
+export function edited(form: Terms, was: Terms, input: Partial<Terms>, trial = false): Terms {
+  const places = (t: Terms): Terms['namedUsers'] => {
+    const scaled = namedFor(was, t.commit);
+    return trial && isPriced(t) && Number(scaled) > 0 ? Math.max(Number(scaled), Number(t.commit)) : scaled;
+  };
   const next = { ...form, ...input };
-  return form.namedUsers === namedFor(was, form.commit) ? { ...next, namedUsers: namedFor(was, next.commit), ...input } : next;
+  return form.namedUsers === places(form) ? { ...next, namedUsers: places(next), ...input } : next;
 }
 
 /** What of a body is not the same in another; undefined if all is. */

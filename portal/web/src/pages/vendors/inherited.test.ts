@@ -45,4 +45,6 @@ test('a successor shows the named users that it gets for its seats', () => {
 test('a free trial passes nothing on to a license with a price', () => {
   const trial = { ...base, crm_opportunity_id: 'opp-1', entitlement: { ...base.entitlement, pricing: { currency: 'EUR', commit_fee_monthly: 0, overage_per_use: 0 } } };
   expect([false, true].map((priced) => sourceOf([trial], '2027-06-01', priced))).toEqual([trial, undefined]);
+  const renewed = newForm({ ...renewalOf(trial), inherited: inheritedFrom(trial) });
+  expect(stated({ ...renewed, ...adopted(renewed, undefined) })).toEqual({});
 });

@@ -14,6 +14,7 @@ export interface Inherited {
   crm: string;
   productId: string;
   terms: Inheritable;
+  trial: boolean;
 }
 
 type Heir = Inheritable & { productId: string; commit: Typed; inherited?: Inherited; renews?: boolean };
@@ -24,7 +25,7 @@ const defaults: Inheritable = { ...seatTermsOf({}), ...typedWeightsOf({}) };
 export function inheritedFrom(license: License, seats: Typed = ''): Inherited {
   const { customer, product, entitlement } = asWritten(license);
   const terms = { ...seatTermsOf(entitlement), ...typedWeightsOf(entitlement) };
-  return { crm: customer.crm_account_id, productId: product.id, terms: { ...terms, namedUsers: namedFor({ ...terms, commit: entitlement.commit_qty }, seats) } };
+  return { crm: customer.crm_account_id, productId: product.id, trial: isTrial(license), terms: { ...terms, namedUsers: namedFor({ ...terms, commit: entitlement.commit_qty }, seats) } };
 }
 
 const order = (l: License): string => `${l.contract.start_date ?? ''} ${l.created_at}`;
@@ -35,7 +36,7 @@ function isVoid(l: License): boolean {
 }
 
 /** An imported license lacks a price only because license files have none. */
-function isTrial(l: License): boolean {
+export function isTrial(l: License): boolean {
   const { pricing, max_overage: overage } = asWritten(l).entitlement;
   return pricing.commit_fee_monthly === 0 && (pricing.overage_per_use === 0 || overage === 0) && !l.crm_opportunity_id.startsWith('import-');
 }
@@ -45,12 +46,13 @@ export function sourceOf(licenses: readonly License[], start: string, priced = f
   return licenses.filter((l) => l.add_on !== true && !isVoid(l) && !(priced && isTrial(l)) && (l.contract.start_date ?? '') <= start).toSorted((a, b) => (order(a) < order(b) ? -1 : 1)).at(-1);
 }
 
-/** What makes a form inherit from a license, or from none. Fields that were changed stay, and so do those of a renewal, whose named users still follow its seats. */
+/** What makes a form inherit from a license, or from none. Fields that were changed stay, and so do those of a renewal, unless it follows a trial. Its named users still follow its seats. */
 export function adopted(form: Heir, from: License | undefined): Partial<Heir> {
   const inherited = from && inheritedFrom(from, form.commit);
   const given = form.inherited?.terms ?? defaults;
   const scales = inherited !== undefined && form.inherited !== undefined;
-  const follows = ([name]: [string, unknown]): boolean => (form.renews !== true || (scales && name === 'namedUsers')) && form[name as keyof Inheritable] === given[name as keyof Inheritable];
+  const keeps = form.renews === true && form.inherited?.trial !== true;
+  const follows = ([name]: [string, unknown]): boolean => (!keeps || (scales && name === 'namedUsers')) && form[name as keyof Inheritable] === given[name as keyof Inheritable];
   return { ...Object.fromEntries(Object.entries(inherited?.terms ?? defaults).filter(follows)), inherited };
 }
 

@@ -72,7 +72,7 @@ const most = {
 
 /** The named users for another number of committed seats: in proportion, rounded up, and never 0, which means anyone. */
 export function namedFor({ namedUsers, commit }: { namedUsers: Typed; commit: Typed }, seats: Typed): Typed {
-  return isNumber(seats) && Number(namedUsers) > 0 && Number(commit) > 0 ? Math.min(most.namedUsers, Math.ceil((Number(namedUsers) * seats) / Number(commit)) || 1) : namedUsers;
+  return isNumber(seats) && seats > 0 && Number(namedUsers) > 0 && Number(commit) > 0 ? Math.min(most.namedUsers, Math.ceil((Number(namedUsers) * seats) / Number(commit))) : namedUsers;
 }
 
 /** Whether the server would take the numbers. */

@@ -55,6 +55,10 @@ export function termsOf({ entitlement: e, product, contract: c }: License): Term
   };
 }
 
+export function isPriced({ fee, use, overage }: Pick<Terms, 'fee' | 'use' | 'overage'>): boolean {
+  return Number(fee) > 0 || (Number(use) > 0 && Number(overage) > 0);
+}
+
 export function totalOf({ commit, overage }: Terms): number {
   return Number(commit) + Number(overage);
 }
