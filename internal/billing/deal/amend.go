@@ -168,6 +168,9 @@ func (d *Draft) setLength(was, next *directory.License, c *directory.AmendLicens
 	moved := start != was.Terms.StartMillis || end != next.Terms.EndMillis
 	running := delivered(was) && was.Terms.StartMillis < d.Now && was.TermMonths+was.TermDays > 0
 	firstPrice := d.neverPriced(was) && priced(&next.Terms)
+	if firstPrice { // free terms that are over don't count
+		start = max(start, was.Deal.RenewedMillis)
+	}
 	if moved && firstPrice {
 		// The paid term may be counted from its first day, from the trial's end or from the trial's start.
 		for _, months := range []int64{12, 1} {

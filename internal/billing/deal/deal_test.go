@@ -163,6 +163,14 @@ func TestChangeScheduledBeforeDeliveryCanBeRefused(t *testing.T) {
 	require.Equal(t, sold, y.shown())
 }
 
+func TestFirstPriceLeavesOutTermsThatAreOver(t *testing.T) {
+	y := tell(t, free, renews)
+	y.license().Terms.EndMillis, y.license().Deal.RenewedMillis = at("2029-01-01"), at("2028-01-01")
+	y.on("2028-02-10")
+	y.price(5, 1000)
+	require.EqualValues(t, 12, y.license().TermMonths)
+}
+
 func TestFirstPriceSetsTheLengthOfRenewals(t *testing.T) {
 	for end, months := range map[string]int64{"2028-01-01": 12, "2028-02-10": 12, "2028-02-15": 12, "05-10": 3, "04-01": 3} {
 		y := tell(t, free, func(c *license.Contract) { c.EndMillis = at("02-15") })
