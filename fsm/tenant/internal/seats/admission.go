@@ -5,10 +5,9 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
-	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
 // request is a checkout, or the preview of one.
@@ -26,8 +25,10 @@ func (e *Engine) Checkout(t *Tenant, c *license.Checkout) (*license.LeaseResult,
 	if t.LeaseSequence > before {
 		e.Host.Meet(t, c.User, e.person)
 	}
-	for id := before + 1; id <= t.LeaseSequence && len(t.Weighing) > 0 && e.Format >= 4; id++ {
-		e.Pools.gather(t.leases.get(id), before)
+	if len(t.Weighing) > 0 && e.Has(oneSupply) {
+		for id := before + 1; id <= t.LeaseSequence; id++ {
+			e.Pools.gather(t.leases.get(id), before)
+		}
 	}
 	return &e.result, err
 }
@@ -37,14 +38,64 @@ func (e *Engine) Preview(t *Tenant, c *license.Checkout) (*license.LeaseResult, 
 	return &e.result, e.admit(request{Checkout: c, tenant: t, preview: true})
 }
 
-// admit checks, in this order: access, a repeated intent, the person, a ticket, the rate limits, the license, the versions and the
-// seats. Seats are taken only after every check has passed.
+// admit takes a request through its checks, and leaves the reply in e.result. The first step that has a reply ends it.
+// Seats are taken only after every check has passed. An error means that the store has failed.
 func (e *Engine) admit(r request) error {
+	e.person = ""
+
+	// 1. Check the caller, so that a stranger learns nothing and uses nothing up.
+	r.key = e.checkCaller(r)
+	if r.key == nil {
+		return nil
+	}
+	t, k := r.tenant, r.key
+
+	// 2. Answer a retry as before. Its lease exists, even if a later step would refuse it by now.
+	if !r.preview {
+		answered, err := e.answerRetry(r)
+		if answered || err != nil {
+			return err
+		}
+		e.UseKey(k)
+	}
+
+	// 3. Refuse a person who has left the company, also one who has a ticket.
+	if t.hasLeft(r.User) && !e.Decider.isRoughPreview(r.preview) {
+		e.refuseCheckout(r, e.Decider.LicenseOf(&t.Table, r.Checkout), core.SeatNotAllowed, core.LayerNone, core.WhyPersonLeft.Text())
+		return nil
+	}
+	e.person = e.Host.Person(t, r.User)
+
+	// 4. Answer a checkout that has been waiting. It asks again and again, so it must not count against the rate limits.
+	if k.WasRemoved(r.Checkout, e.Now) {
+		e.result = license.LeaseResult{Code: core.SeatNotAllowed, Detail: core.WhyTicketRemoved.Text()}
+		return nil
+	}
+	if r.hasBeenWaiting() {
+		e.continueTicket(r, r.ticket())
+		return nil
+	}
+
+	// 5. Count a new checkout against the rate limits, whether or not it finds a seat.
+	rate, exceeded := e.countRate(r)
+	if exceeded {
+		e.refuseRate(r, rate)
+		return nil
+	}
+
+	// 6. Grant it seats, give it a ticket, or refuse it.
+	err := e.findSeats(r)
+	e.result.Rate = rate
+	return err
+}
+
+// checkCaller returns the key of a request that has access and is well-formed. Otherwise it sets the refusal and returns nil.
+func (e *Engine) checkCaller(r request) *keys.Key {
 	t, c := r.tenant, r.Checkout
 	k, layer, code := t.Keys.Admit(&c.Caller, core.ScopeCheckout, e.Now, e.Format)
-	r.key, e.person, e.result = k, "", license.LeaseResult{Code: code, Layer: layer}
+	r.key, e.result = k, license.LeaseResult{Code: code, Layer: layer}
 	switch invalid := checkNumbers(c); {
-	case k == nil:
+	case k == nil: // an unknown key leaves no audit record
 	case code != core.OK:
 		e.refuseCheckout(r, e.Decider.LicenseOf(&t.Table, c), code, layer, k.Refusal(code, &c.Caller, e.Now))
 	case e.Host.RefusesFingerprint(t, k, c):
@@ -52,54 +103,37 @@ func (e *Engine) admit(r request) error {
 	case invalid != "":
 		e.refuseCheckout(r, nil, core.InvalidField, core.LayerNone, invalid)
 	default:
-		return e.admitCaller(r)
+		return k
 	}
 	return nil
 }
 
-// admitCaller is the rest of admit, for a caller who has access.
-func (e *Engine) admitCaller(r request) error {
-	t, k := r.tenant, r.key
-	if !r.preview {
-		done, err := e.replay(r)
-		if done || err != nil {
-			return err
-		}
-		if e.StaleAttempts.IsStale(k, r.Checkout) {
-			e.result = license.LeaseResult{Code: core.OutcomeUnknown, Detail: core.WhyLaterTryRefused.Text()}
-			return nil
-		}
-		e.UseKey(k)
-	}
-	if t.Rules.People.Bars() && t.Rules.People.Barred(core.LowerName(r.User)) && !e.Decider.isRoughPreview(r.preview) {
-		e.refuseCheckout(r, e.Decider.LicenseOf(&t.Table, r.Checkout), core.SeatNotAllowed, core.LayerNone, core.WhyPersonLeft.Text())
-		return nil
-	}
-	e.person = e.Host.Person(t, r.User)
-	if k.WasRemoved(r.Checkout, e.Now) {
-		e.result = license.LeaseResult{Code: core.SeatNotAllowed, Detail: core.WhyTicketRemoved.Text()}
-		return nil
-	}
-	if h := r.ticket(); !r.preview && (h != nil || r.Options != nil && r.Options.Continues) {
-		e.continueTicket(r, h)
-		return nil
-	}
-	limit := e.Host.CheckoutLimit(t)
-	rate, used := k.UsedUp(limit, e.Now)
-	if used {
-		e.refuseRate(r, rate)
-		return nil
+// hasLeft reports whether a name is that of a deactivated or removed user.
+func (t *Tenant) hasLeft(user string) bool {
+	return t.Rules.People.Bars() && t.Rules.People.Barred(core.LowerName(user))
+}
+
+// hasBeenWaiting reports whether a checkout has a ticket, or says that it had one.
+func (r request) hasBeenWaiting() bool {
+	continues := r.Options != nil && r.Options.Continues
+	return !r.preview && (continues || r.ticket() != nil)
+}
+
+// countRate counts a checkout against the rate limits of its key and tenant, unless it exceeds one or is a preview.
+func (e *Engine) countRate(r request) (rate license.Rate, exceeded bool) {
+	limit := e.Host.CheckoutLimit(r.tenant)
+	rate, exceeded = r.key.UsedUp(limit, e.Now)
+	if exceeded {
+		return rate, true
 	}
 	if !r.preview {
-		rate = k.TakeRate(limit, e.Now)
+		rate = r.key.TakeRate(limit, e.Now)
 	}
 	if rate.Policy != license.RateNone {
-		e.Host.TouchKey(k)
-		e.Host.TouchTenant(t)
+		e.Host.TouchKey(r.key)
+		e.Host.TouchTenant(r.tenant)
 	}
-	err := e.findSeats(r)
-	e.result.Rate = rate
-	return err
+	return rate, false
 }
 
 // findSeats answers a request that has been admitted.
@@ -117,16 +151,31 @@ func (e *Engine) findSeats(r request) error {
 	switch {
 	case IsJob(r.Checkout):
 		return e.checkOutJob(r)
-	case r.Options != nil, code == core.OK && PoolOf(lic).index != nil, !e.Decider.IsPlain(&r.tenant.Table, r.ProductID, code), e.Format >= 4 && len(r.tenant.running) > 0 && r.tenant.running[r.ProductID] != nil:
-		return e.seatCheckout(r)
+	case !e.isPlain(r, lic, code):
+		return e.checkOutInFull(r)
 	case code != core.OK:
 		e.refuseCheckout(r, lic, code, core.LayerNone, detail)
 		return nil
 	}
-	return e.takeSeats(r, lic)
+	return e.checkOutPlain(r, lic)
 }
 
-// ticket returns the ticket from an earlier attempt of the request, or nil.
+// isPlain reports whether a count of free seats is enough to decide a request: it has no options, its pool has no index, and
+// no other pool has its product. lic and code are the results of licenseFor.
+func (e *Engine) isPlain(r request, lic *supply.License, code core.Code) bool {
+	t := r.tenant
+	switch {
+	case r.Options != nil:
+		return false
+	case code == core.OK && PoolOf(lic).index != nil:
+		return false
+	case t.running[r.ProductID] != nil && e.Has(oneSupply): // leases may still run on a weight that has been taken away
+		return false
+	}
+	return e.Decider.IsPlain(&t.Table, r.ProductID, code)
+}
+
+// ticket returns the ticket from an earlier try of the request, or nil.
 func (r request) ticket() *Hold {
 	if len(r.tenant.seats.tickets) == 0 {
 		return nil
@@ -167,7 +216,7 @@ func wouldGrant(product core.ProductID, overage int64) license.LeaseResult {
 func (e *Engine) refuseRate(r request, rate license.Rate) {
 	e.result = license.LeaseResult{Code: core.RateLimited, Layer: core.LayerRate, Rate: rate}
 	if !r.preview {
-		e.refuseEarlierAttempts(r)
+		e.refuseEarlierTries(r)
 		r.key.CountLimited(rate, e.Now)
 	}
 }
@@ -178,80 +227,4 @@ func (e *Engine) UseKey(k *keys.Key) {
 	if changed {
 		e.Host.TouchKey(k)
 	}
-}
-
-// replay answers a repeated intent with its original reply, or refuses an intent reused with a
-// different body. It reports whether e.result holds the reply.
-func (e *Engine) replay(req request) (bool, error) {
-	t, k, c := req.tenant, req.key, req.Checkout
-	id, ok := e.Ledger.Intents.Find(k, c.Intent, e.Now)
-	if !ok || plant.On(plant.NoDedup) {
-		return false, nil
-	}
-	l, found, err := e.Ledger.findLease(t, id)
-	if err != nil || !found {
-		return false, err
-	}
-	r := &e.Ledger.record
-	if r.Key != k.Number || r.Intent != c.Intent || r.Extra.InJob().Part > 0 {
-		return false, nil
-	}
-	if r.IntentByClient && r.BodyHash != c.BodyHash {
-		lic := t.LicenseByNumber[r.License-1]
-		e.refuseCheckout(req, lic, core.IdempotencyKeyReused, core.LayerNone, "")
-		return true, nil
-	}
-	job := r.Extra.InJob()
-	if job.Parts > 0 {
-		if err = e.Leases.endIfBroken(t, id, job); err == nil {
-			l, _, err = e.Ledger.findLease(t, id)
-		}
-	}
-	refused := err == nil && l != nil && e.refusePastGrace(audit.ActionCheckout, l, &c.Caller)
-	if err != nil || refused {
-		return true, err
-	}
-	e.result = license.LeaseResult{Replayed: true, Lease: e.asGranted(t, l)}
-	if job.Parts > 0 {
-		err = e.replayJob(t, &c.Caller, job.Parts)
-	}
-	return true, err
-}
-
-// asGranted returns the lease in e.Ledger.record as its checkout's reply showed it. l is nil if the lease has ended.
-func (e *Engine) asGranted(t *Tenant, l *Lease) license.Lease {
-	r := &e.Ledger.record
-	if e.Format < 2 {
-		r.EndedMillis, r.End = 0, core.EndNone
-	}
-	if r.Extra == nil || !r.Extra.Borrowed {
-		r.ExpiresMillis = firstExpiry(r.IssuedMillis, r.TTLMillis)
-	}
-	r.CommitSeats, r.OverageSeats = r.CommitSeats-r.TakenOver, r.OverageSeats+r.TakenOver
-	shown := t.publicRecord(r)
-	if l != nil {
-		e.Decider.warnOfEnd(l, &shown)
-	}
-	return shown
-}
-
-// refuseEarlierAttempts prevents delayed earlier attempts of a refused request from getting a seat.
-func (e *Engine) refuseEarlierAttempts(r request) {
-	e.StaleAttempts.RefuseEarlier(e.Store, r.key, r.Checkout, e.Now)
-}
-
-// refuseReplacement refuses a checkout that replaces a lease which was given back, with whichever key, and reports whether it did.
-func (e *Engine) refuseReplacement(r request) (bool, error) {
-	if o := r.Options; o.Replaces != 0 && o.Waits { // the lease could be given back meanwhile
-		e.refuseCheckout(r, nil, core.InvalidField, core.LayerNone, core.WhyReplacementWaits.In("wait_seconds"))
-		return true, nil
-	}
-	replacement, was := core.Replacement{Lease: r.Options.Replaces, TTL: time.Duration(r.Options.ReplacedTTLMillis) * time.Millisecond}, &e.Ledger.record
-	found, err := e.Ledger.findEnded(r.tenant, uint64(replacement.Lease))
-	expired := was.End == core.EndExpired && was.TTLMillis >= r.Options.ReplacedTTLMillis // or it was shortened on its way
-	if !found || expired && replacement.Follows(time.Duration(was.TTLMillis)*time.Millisecond, time.Duration(was.ExpiresMillis-was.EndedMillis)*time.Millisecond) {
-		return false, err
-	}
-	e.refuseCheckout(r, nil, core.LeaseReleased, core.LayerNone, core.WhyGivenBack.Text())
-	return true, nil
 }

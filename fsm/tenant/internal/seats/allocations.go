@@ -69,9 +69,9 @@ func (d Decider) allocationsFor(licenses []*supply.License, seats core.Pool, own
 	return stored.Joined(allocations, stored.Allocation{License: licenses[0].Number(), Commit: left.Commit, Overage: left.Overage})
 }
 
-// deal assigns the uses numbered [from, to) round-robin to the cheapest overage seats of allocations, and returns the uses per license.
+// assignUses assigns the uses numbered [from, to) round-robin to the cheapest overage seats of allocations, and returns the uses per license.
 // seats is the length of a round. Uses without a seat go to the license of l.
-func (d Decider) deal(l *Lease, allocations []stored.Allocation, seats, from, to int64) (uses []supply.Tier) {
+func (d Decider) assignUses(l *Lease, allocations []stored.Allocation, seats, from, to int64) (uses []supply.Tier) {
 	left, begin := to-from, int64(0)
 	if len(l.pool.Licenses()) == 1 {
 		allocations = nil

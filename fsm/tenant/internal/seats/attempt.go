@@ -44,7 +44,7 @@ func (e *Engine) inPoolOf(lic *supply.License, c *license.Checkout) (*supply.Lic
 func (d Decider) accepts(lic *supply.License, c *license.Checkout) (code core.Code, detail string) {
 	format := d.Format
 	if !lic.InForce(d.Now) {
-		if format >= 2 {
+		if d.Has(inactiveHasReason) {
 			detail = lic.WhyInactive(d.Now)
 		}
 		return core.LicenseNotActive, detail
@@ -67,7 +67,7 @@ func (d Decider) accepts(lic *supply.License, c *license.Checkout) (code core.Co
 	return core.OK, ""
 }
 
-// attempt is a checkout on the slow path, such as one with options or for a pool with an index.
+// attempt is a checkout on the full path, such as one with options or for a pool with an index.
 type attempt struct {
 	want
 	checkout request
@@ -89,7 +89,8 @@ func (e *Engine) newAttempt(r request, ticket *Hold) *attempt {
 	}
 	a.want = want{Requester: rules.NewRequester(k, c.User, e.person, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket, preview: r.preview}
 	a.site, a.regains = isSite(c.Caller.Fingerprint), a.options.Regains
-	a.Version, a.overage = e.Decider.versionOf(c), c.AllowOverage && !a.borrows() && !(a.options.Waits && t.Settings.DenyWaiting)
+	mustWait := a.options.Waits && t.Settings.DenyWaiting
+	a.Version, a.overage = e.Decider.versionOf(c), c.AllowOverage && !a.borrows() && !mustWait
 	a.by, a.quote.code, a.quote.detail = e.addProduct(a, c.ProductID)
 	if a.quote.code == core.InvalidField { // the caller's mistake, which a fallback would hide
 		return a
@@ -153,8 +154,8 @@ func (d Decider) versionOf(c *license.Checkout) string {
 	return c.AppVersion
 }
 
-// seatCheckout grants a checkout, queues it or refuses it.
-func (e *Engine) seatCheckout(r request) error {
+// checkOutInFull is the full path: it grants a checkout, queues it or refuses it. Before it gives up, it ends overdue leases and tries again.
+func (e *Engine) checkOutInFull(r request) error {
 	a := e.newAttempt(r, nil)
 	if a.recounting() {
 		e.refuseRecounting(r)
@@ -162,7 +163,7 @@ func (e *Engine) seatCheckout(r request) error {
 	}
 	granted := e.try(a)
 	if !granted && !r.preview {
-		ended, err := e.collectFor(a)
+		ended, err := e.expireOverdueFor(a)
 		if err != nil {
 			return err
 		}
@@ -201,10 +202,10 @@ func (e *Engine) tryFallbacks(a *attempt) bool {
 	return false
 }
 
-// collectFor ends the overdue leases of an attempt's pools, and returns how many.
-func (e *Engine) collectFor(a *attempt) (ended int, err error) {
+// expireOverdueFor ends the overdue leases of an attempt's pools, and returns how many.
+func (e *Engine) expireOverdueFor(a *attempt) (ended int, err error) {
 	for _, p := range a.pools {
-		n, err := e.Leases.collect(p, e.Now)
+		n, err := e.Leases.expireOverdue(p, e.Now)
 		ended += n
 		if err != nil {
 			return ended, err
@@ -217,7 +218,7 @@ func (e *Engine) collectFor(a *attempt) (ended int, err error) {
 func (e *Engine) refuseRecounting(r request) {
 	e.result = license.LeaseResult{Code: core.Overloaded, Detail: core.WhyRecounting.Text()}
 	if !r.preview {
-		e.refuseEarlierAttempts(r)
+		e.refuseEarlierTries(r)
 	}
 }
 
@@ -244,9 +245,11 @@ func (qu *queue) choose(a *attempt) (served *Pool, best quote) {
 		q := qu.decider.quote(p, &a.want, kept)
 		qu.requoteAfterShifting(p, &a.want, &q, kept)
 		switch own := a.by != nil && p == PoolOf(a.by); {
-		case q.code == core.OK && (served == nil || q.overage == 0 || qu.decider.cheaper(placing{p, q}, placing{served, best})):
-			served, best = p, q
-		case q.code != core.OK && own:
+		case q.code == core.OK:
+			if served == nil || q.overage == 0 || qu.decider.cheaper(placing{p, q}, placing{served, best}) {
+				served, best = p, q
+			}
+		case own:
 			a.quote = q
 		case noSeat(q.code) && !noSeat(a.quote.code):
 			a.by, a.quote = p.Lead(), q

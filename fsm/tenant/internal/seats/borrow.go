@@ -41,7 +41,7 @@ func (p *Pool) borrowedLeases() iter.Seq[*Lease] { return cmp.Or(p.index, &poolI
 func (p *Pool) belowFloor(product core.ProductID, more int64) string {
 	for _, product := range []core.ProductID{p.Lead().ProductID, product} {
 		pools, floor := []*Pool{p}, cmp.Or(p.tenant.Rules.ByProduct[product], rules.None).BorrowLowWater
-		if p.tenant.unified() {
+		if p.tenant.has(oneSupply) {
 			pools = append(pools, p.siblings(product)...)
 		} else if product != p.Lead().ProductID {
 			break
@@ -85,7 +85,7 @@ func (d Decider) refuseExtension(l *Lease, h *license.Heartbeat) (core.Code, str
 		if !includes(lic, a) {
 			return core.SeatNotAllowed, core.WhyNotOnLicense.Text(lic.ID)
 		}
-		named = named && admits(lic, a.Person)
+		named = named && hasPlaceFor(lic, a.Person)
 	}
 	switch f, floor := p.match(a), p.belowFloor(l.Product(), 0); {
 	case f.Refusal != "":
@@ -99,11 +99,11 @@ func (d Decider) refuseExtension(l *Lease, h *license.Heartbeat) (core.Code, str
 	case p.Recounting:
 		return core.Overloaded, core.WhyRecounting.Text()
 	}
-	return p.refuseKeeping(l)
+	return p.refuseByRules(l)
 }
 
-// refuseKeeping refuses to extend a borrowed lease that exceeds a limit or holds seats that a reservation needs.
-func (p *Pool) refuseKeeping(borrowed *Lease) (core.Code, string) {
+// refuseByRules refuses to extend a borrowed lease that exceeds a limit or holds seats that a reservation needs.
+func (p *Pool) refuseByRules(borrowed *Lease) (core.Code, string) {
 	ix := p.index
 	f := p.match(borrowed.requester())
 	if _, detail := p.overLimit(&f, nil, 0, &ahead{}); detail != "" {
@@ -175,11 +175,17 @@ const borrowedAmong = 1000
 func (t *Tenant) borrowedOn(k *keys.Key, c *license.Checkout, product core.ProductID, clock int64) *Lease {
 	machine := c.Options.Machine
 	for l, n := t.held[c.User], 0; machine != "" && l != nil && n < borrowedAmong; l, n = l.older, n+1 {
-		if l.Borrowed() && l.key == k && l.expires > clock && l.borrowedFor(machine, c.Caller.Fingerprint) &&
-			l.Product() == product && cmp.Or(core.ProductID(l.extra.Spelled), product) == c.ProductID &&
-			(c.VendorID == "" || c.VendorID == l.license.VendorID) {
+		current := l.Borrowed() && l.key == k && l.expires > clock
+		if current && l.borrowedFor(machine, c.Caller.Fingerprint) && l.isAskedFor(c, product) {
 			return l
 		}
 	}
 	return nil
+}
+
+// isAskedFor reports whether a lease has the product that a checkout names, with the same spelling and vendor.
+func (l *Lease) isAskedFor(c *license.Checkout, product core.ProductID) bool {
+	spelling := cmp.Or(core.ProductID(l.extra.Spelled), product)
+	ofVendor := c.VendorID == "" || c.VendorID == l.license.VendorID
+	return l.Product() == product && spelling == c.ProductID && ofVendor
 }

@@ -16,7 +16,7 @@ func (d Decider) lendable(l *Lease, until int64) int64 {
 	for ; at < until; at = p.BoundaryAfter(at) {
 		days := d.daysLentAt(l, p, at)
 		for _, other := range p.siblings(l.Product()) {
-			if days == 0 && d.Format >= 4 && l.leavesBy(at) != 0 {
+			if days == 0 && d.Has(borrowedTransfer) && l.leavesBy(at) != 0 {
 				p, days = other, d.daysLentAt(l, other, at)
 			}
 		}
@@ -70,7 +70,7 @@ func (d Decider) daysLentAt(l *Lease, p *Pool, at int64) (days int64) {
 	}
 	take(l, mine)
 	pools, others := []*Pool{p}, p.indexed().borrowed
-	if d.Format >= 4 {
+	if d.Has(borrowedTransfer) {
 		pools = slices.DeleteFunc(slices.Clone(p.tenant.lending), func(one *Pool) bool { return one != p && one.lentInto(p, at) == 0 })
 		for _, one := range pools {
 			others += one.lentInto(p, at)
@@ -104,7 +104,7 @@ func (l *Lease) lentAt(p *Pool, at int64, apart []*supply.License) (seats lendin
 		since = l.leavesBy(at)
 		n := l.Count() * units * min(1, since)
 		return lending{n, n, n}, since
-	} else if units > 0 && p.tenant.unified() {
+	} else if units > 0 && p.tenant.has(weightInForce) {
 		seats.all = l.Count() * units
 	}
 	for _, s := range stored.Scaled(stored.Joined(l.allocations(), stored.Allocation{License: l.license.Number(), Commit: l.extra.Shared}), seats.all) {
@@ -152,7 +152,7 @@ func (p *Pool) lentInto(to *Pool, at int64) (seats int64) {
 // besideArriving adds the seats of the borrowed leases that are about to pass to a pool to those that are kept.
 func (d Decider) besideArriving(p *Pool, kept *ahead) *ahead {
 	for _, from := range p.tenant.lending {
-		if from != p && !from.settled(d.Now) {
+		if from != p && !from.isReviewed(d.Now) {
 			more := *kept
 			more.seats.Commit += from.lentInto(p, d.Now)
 			kept = &more

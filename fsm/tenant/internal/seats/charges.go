@@ -35,13 +35,13 @@ func (cs *Charges) book(l *supply.License, lease *Lease, cause license.Cause, us
 	k.Spend(cs.Month(), l.Currency, uses, minor)
 	cs.Host.TouchKey(k)
 
-	masked := cs.Format >= 3
+	masked := cs.Has(maskedCharges)
 	cs.overage = license.Overage{
 		Sequence: writer{cs.ledger, t}.NextSequence(), LicenseID: l.ID, LeaseID: core.LeaseID(lease.id), KeyID: k.ID,
 		Uses: uses, PriceMinor: fee, Currency: l.Currency, AtMillis: cs.Now, Cause: cs.Host.CauseNumber(t, cause),
 		Masked: masked, ChargeMasked: masked,
 	}
-	if cs.Format >= 4 && p.index != nil {
+	if cs.Has(oneSupply) && p.index != nil {
 		cs.attribute(l, lease, cause.Shared)
 	}
 	if x := lease.extra; x != nil && (x.Kept > 0 || x.Waited) {

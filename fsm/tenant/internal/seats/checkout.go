@@ -13,18 +13,18 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
-// takeSeats grants the seats of a pool without an index, or refuses the checkout.
-func (e *Engine) takeSeats(r request, lic *supply.License) error {
+// checkOutPlain is the fast path: it grants or refuses a checkout for which isPlain holds.
+func (e *Engine) checkOutPlain(r request, lic *supply.License) error {
 	t, k, c := r.tenant, r.key, r.Checkout
 	e.Ledger.accrue(lic)
 	if plant.On(plant.LocalExpiry) {
-		if _, err := e.Leases.collect(PoolOf(lic), time.Now().UnixMilli()); err != nil { //nolint:forbidigo // the planted bug: a replica's own clock
+		if _, err := e.Leases.expireOverdue(PoolOf(lic), time.Now().UnixMilli()); err != nil { //nolint:forbidigo // the planted bug: a replica's own clock
 			return err
 		}
 	}
 	commit, overage, credited, code := e.Decider.seats(t, k, lic, c)
 	if code != core.OK && !r.preview {
-		ended, err := e.Leases.collect(PoolOf(lic), e.Now)
+		ended, err := e.Leases.expireOverdue(PoolOf(lic), e.Now)
 		if err != nil {
 			return err
 		}
@@ -81,7 +81,10 @@ var seatsReserved = core.WhySeatsReserved.Text()
 // ByReservation reports whether a refusal is due to reservations rather than a shortage: more reserved seats are unused than seats are in use.
 // A busy pool with a few reserved seats still has a shortage. Formats 1 and 2 count every lack of seats as a shortage.
 func (p *Pool) ByReservation(code core.Code, detail string) bool {
-	return p.Merged() && code.NoSeat() && detail == seatsReserved && p.index != nil && p.index.unusedInAll() > p.seats.InUse()
+	if !code.NoSeat() || detail != seatsReserved {
+		return false
+	}
+	return p.Merged() && p.index != nil && p.index.unusedInAll() > p.seats.InUse()
 }
 
 // refuseCheckout records the refusal of a known key and sets the reply. lic may be nil.
@@ -91,14 +94,14 @@ func (e *Engine) refuseCheckout(r request, lic *supply.License, code core.Code, 
 		return
 	}
 	t, k, c := r.tenant, r.key, r.Checkout
-	e.refuseEarlierAttempts(r)
+	e.refuseEarlierTries(r)
 	counted := code
 	if lic != nil && PoolOf(lic).ByReservation(code, detail) {
 		counted = core.SeatLimitReached
 	}
 	e.Ledger.countRefusal(lic, counted)
 	e.Host.Refused(t, k, c, lic, &e.result)
-	if lic != nil && counted.NoSeat() && e.Format >= 2 {
+	if lic != nil && counted.NoSeat() && e.Has(turnedAwayCounted) {
 		lic.Usage.CountTurnedAway(cmp.Or(e.person, c.User))
 	}
 	e.describeCaller(audit.ActionCheckout, code, k, &c.Caller)

@@ -1,21 +1,48 @@
 // Package seats decides who gets a seat and what it costs. It is deterministic, and gets its clock, records, timers and
 // audit log from its host (Env).
 //
-// The licenses of a product (package supply) add seats to one Pool, and weights give it siblings (siblings.go).
-// A Lease has an allocation of committed or overage seats from each license
-// that it uses. A Hold is a ticket in the queue, an offer to one, or seats that linger after a return.
+// A checkout is admitted (Engine.admit), quoted, granted and charged, in that order. A preview stops after the quote.
+// A change marks its pool dirty, and each command ends by settling the dirty pools (Pools.settle).
 //
-//	Engine   admits a request and answers it: admission.go, checkout.go, attempt.go, job.go, heartbeat.go
+//	Engine   admits a request and answers it: admission.go, retries.go, checkout.go, attempt.go, job.go, heartbeat.go
 //	Decider  says what a request would get, and takes nothing: quote.go, caps.go; for reports, view*.go
 //	Ledger   is the only writer of leases, holds and their counts, also in a trial that is rolled back: ledger*.go
 //	Leases   extends, reallocates and ends a lease, and tells meters and refunds: leases.go
-//	Pools    brings live leases in line with changed licenses and rules: settle.go, grace.go, reassign.go, transfer*.go
+//	Pools    brings live leases in line with changed licenses and rules: settle.go, review.go, reassign.go, transfer*.go
 //	queue    offers freed seats to tickets: queue*.go
 //	meters   says when overage is charged, and Charges books it: meters*.go, charges.go
 //	refunds  takes back what a crash has cost, and hears only of leaseEvents: refund*.go
 //
-// A checkout is admitted, quoted, granted and charged, in that order. A preview stops after the quote. A change marks its pool dirty,
-// and each command ends by settling dirty pools. When its work budget is spent, a timer continues, so a pool can be half settled.
+// # Words
+//
+//	pool      the seats of all licenses of one product (package supply). Tokens and suites are pools too
+//	weight    how many seats of such a pool one seat of another product takes. A product's pools are siblings
+//	lease     seats in use, with an allocation of committed or overage seats from each license that it uses
+//	holder    a user with a key in a pool
+//	hold      a ticket in the queue, an offer to a ticket, or seats that linger after a return
+//	want      what a checkout, a ticket or a transfer asks a pool for. The answer is a quote
+//	kept      of free seats: an earlier ticket waits for them. Reserved seats, in contrast, are a seat rule's
+//	parked    of a ticket: it waits for room under a max rule, outside the line
+//	timed     of a pool: a meter of time charges its overage (hours, peaks or persons), not each use
+//	boundary  a time at which a license begins or ends
+//	orphaned  of a lease: its license is not in force. It is dropped if its product has lost its weight
+//	review    a pass over all leases and holds of a pool. In a recount, it also counts them anew for the seat rules
+//	reassign  to give a lease another license of its pool. A shift does that to make room for somebody else
+//	transfer  to give a lease another pool
+//	promote   to turn overage into committed seats. To demote is the reverse
+//	lend      to let a lease be borrowed for offline use
+//
+// # A settled pool
+//
+//   - It serves from the licenses in force, and counts its leases and holds under today's rules.
+//   - A lease is orphaned only if no license in force has room for it.
+//   - A ticket waits only if the seats that it could use are too few, or are kept for earlier tickets.
+//   - No metered overage could have a free committed seat instead, and the meters count what is above the commitment.
+//
+// Two bounds keep a command short. When its work budget is spent, a timer continues, so a pool can be half settled. And a search gives
+// up after a few misses: a lease or ticket that it leaves out is tried with its next request.
+//
+// # Adding a rule
 //
 // A new rule goes into
 //
@@ -25,5 +52,5 @@
 //   - Engine.admit, if it refuses a new checkout whatever the product.
 //   - Engine.mayExtend as well, if it ends live leases, or Pools.reviewLease, if it changes their seats. Pool.due says when time alone changes a pool.
 //
-// Don't use the node's clock or time zones. Entries of released formats must apply as they did, so test Moment.Format (format*.go).
+// Don't use the node's clock or time zones. Entries of released formats must apply as they did, so name the change in formats.go.
 package seats

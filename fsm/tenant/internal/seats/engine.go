@@ -110,8 +110,8 @@ type refunds struct {
 // improver gives a lease better seats than its overage.
 type improver interface {
 	improveAfterTickets(l *Lease, most int64)
-	relieve(l *Lease)
-	move(leases []*Lease, to *Pool, overage bool, kept *ahead) bool
+	spareOverage(l *Lease)
+	transferTogether(leases []*Lease, to *Pool, overage bool, kept *ahead) bool
 }
 
 // New returns an engine without tenants.

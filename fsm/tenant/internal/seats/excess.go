@@ -55,7 +55,7 @@ func (p *Pool) roomFor(product core.ProductID, taken int64) int64 {
 
 // besideExcess refuses a quote whose seats are needed for its product's excess, or for an earlier ticket that waits for the excess to end.
 func (p *Pool) besideExcess(w *want, q quote, own []*Hold, before *ahead) quote {
-	if w.moves {
+	if w.transfers {
 		return q
 	}
 	product := q.product(p)

@@ -51,7 +51,7 @@ func (lg *Ledger) recountAtOnce(p *Pool) {
 		} else {
 			h.countRules(p, &f)
 		}
-		lg.keepHold(h)
+		lg.storeHold(h)
 	}
 }
 
@@ -105,7 +105,7 @@ func (lg *Ledger) absorbHolders(p *Pool, l *supply.License) {
 	p.Take(l)
 	for _, h := range holds {
 		h.leaveRepeated()
-		lg.keepHold(h)
+		lg.storeHold(h)
 	}
 	lg.Budget -= (len(holds) + len(leases)) * ChangeCost
 }
@@ -164,7 +164,7 @@ func (ps *Pools) merge(l *supply.License) {
 		ps.meters.storeMeter(mt)
 	}
 	ps.refresh(p, was)
-	ps.ledger.keepPool(p)
+	ps.ledger.storePool(p)
 	ps.TimeMerging(TenantOf(l))
 }
 
@@ -178,7 +178,7 @@ func (ps *Pools) absorb(p *Pool, l *supply.License) {
 	for _, mt := range ps.meters.closeMeters(from) {
 		if from.Metering.Unit == p.Metering.Unit && p.indexed().meters[mt.Person] == nil { // its period goes on
 			mt.pool, mt.License = p, p.Number()
-			mt.admit()
+			mt.track()
 			ps.meters.storeMeter(mt)
 		}
 	}

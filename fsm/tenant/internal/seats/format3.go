@@ -8,7 +8,15 @@ import (
 
 // isRoughPreview reports whether a request is a preview of format 3. Such a preview ignores people who have left and fallbacks within
 // one pool, and does not report that a pool is too small.
-func (d Decider) isRoughPreview(preview bool) bool { return preview && d.Format < 4 }
+func (d Decider) isRoughPreview(preview bool) bool { return preview && !d.Has(exactPreview) }
+
+// awaitsUnifying reports whether a pool of format 3 has to be converted before it is used. One that is past a boundary is converted as it crosses that.
+func (p *Pool) awaitsUnifying(now int64) bool {
+	if p.Unified || !p.Merged() || p.Boundary <= now {
+		return false
+	}
+	return p.tenant.spansPools() || p.tenant.has(stepwiseJobs) && p.hasTickets()
+}
 
 // In format 3, all the seats that a job needs are kept for it while it is first in all of its queues, and otherwise none.
 
@@ -54,7 +62,7 @@ func (h *Hold) isFirstIn(p *Pool) bool {
 
 // leads reports whether a job is first in a pool's queue, and each of its parts is first in at least one queue.
 func (h *Hold) leads(p *Pool) bool {
-	return !p.tenant.unified() && h.isFirstIn(p) && !slices.ContainsFunc(h.parts(), func(part *Hold) bool {
+	return !p.tenant.has(stepwiseJobs) && h.isFirstIn(p) && !slices.ContainsFunc(h.parts(), func(part *Hold) bool {
 		return !slices.ContainsFunc(part.Licenses, func(number uint32) bool { return h.isFirstIn(part.pool(number)) })
 	})
 }

@@ -41,7 +41,8 @@ func (l *Lease) sharedEnding(clock int64) *supply.License {
 func (lg *Ledger) noteSurplus(l *Lease) {
 	p, was := l.pool, l.extra != nil && l.extra.Surplus != 0
 	dropped := l.dropped(lg.Now)
-	if !p.Timed() && !was && !dropped || p.Work != stored.WorkNone || l.Borrowed() {
+	concerned := p.Timed() || was || dropped
+	if !concerned || p.Work != stored.WorkNone || l.Borrowed() {
 		return
 	}
 	beyond := dropped || slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool {
@@ -50,7 +51,9 @@ func (lg *Ledger) noteSurplus(l *Lease) {
 		if was {
 			staying += s.Commit
 		}
-		return p.Timed() && (lic.Serving() || was && lic.Status == core.LicenseSuspended) && s.Commit > 0 && staying > lic.CommitQty
+		binding := lic.Serving() || was && lic.Status == core.LicenseSuspended // a suspension doesn't clear the grace
+		exceeds := s.Commit > 0 && staying > lic.CommitQty
+		return p.Timed() && binding && exceeds
 	})
 	if beyond != was {
 		lg.changeLease(l, func(x *stored.Extra) {

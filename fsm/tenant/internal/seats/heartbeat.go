@@ -42,8 +42,8 @@ func (e *Engine) Heartbeat(t *Tenant, h *license.Heartbeat) (*license.LeaseResul
 // extend renews a lease, which is now known to be alive, and so can move to spare its pool overage.
 func (e *Engine) extend(l *Lease, idle bool) {
 	e.Leases.extend(l, idle)
-	if p := l.pool; p.Timed() && len(p.index.overage) > 0 && p.tenant.spansPools() && l.ownSeats() > 0 && (l.orPlain().Person == "" || l.extra.Exempt > 0) {
-		e.Pools.relieve(l)
+	if l.wouldSpareOverage() {
+		e.Pools.spareOverage(l)
 	}
 }
 
@@ -51,7 +51,7 @@ func (e *Engine) extend(l *Lease, idle bool) {
 func (e *Engine) mayExtend(action string, l *Lease, c *license.Caller) bool {
 	e.Pools.reassign(l)
 	e.Pools.demoteOthers(l)
-	e.Pools.transfer(l)
+	e.Pools.transferIfLeftBehind(l)
 	e.Ledger.noteSurplus(l)
 	return !e.refusePastGrace(action, l, c)
 }
@@ -128,7 +128,9 @@ func (e *Engine) ownLease(t *Tenant, action string, c *license.Caller, id core.L
 	} else if found, err = e.Ledger.findEnded(t, uint64(id)); err != nil {
 		return nil, true, err
 	}
-	own := (l != nil || found) && (r.Key == k.Number || back != nil && !expired && r.ReturnsWithAnyKey(back))
+	exists := l != nil || found
+	withAnyKey := back != nil && !expired && r.ReturnsWithAnyKey(back)
+	own := exists && (r.Key == k.Number || withAnyKey)
 	if own && expired { // an expired secret may return a lease issued while it was valid
 		_, _, then := t.Keys.Admit(c, scope, r.IssuedMillis, e.Format)
 		own = then == core.OK
@@ -271,21 +273,4 @@ func (e *Engine) extendJob(l *Lease, h *license.Heartbeat) (*license.LeaseResult
 	}
 	e.result = jobResult(shown)
 	return &e.result, nil
-}
-
-// replayJob completes the repeated reply in e.result with the other leases of its job.
-func (e *Engine) replayJob(t *Tenant, c *license.Caller, parts uint8) error {
-	leases := []license.Lease{e.result.Lease}
-	for i := uint64(1); i < uint64(parts); i++ {
-		l, found, err := e.Ledger.findLease(t, uint64(leases[0].ID)+i)
-		refused := l != nil && e.refusePastGrace(audit.ActionCheckout, l, c)
-		if err != nil || refused {
-			return err
-		} else if found {
-			leases = append(leases, e.asGranted(t, l))
-		}
-	}
-	e.result = jobResult(leases)
-	e.result.Replayed = true
-	return nil
 }

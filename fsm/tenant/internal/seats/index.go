@@ -13,7 +13,7 @@ import (
 )
 
 // poolIndex holds the state of a pool that needs more than a count of seats. A pool without an index takes the fast checkout path,
-// which must decide as the slow path does with an empty index.
+// which must decide as the full path does with an empty index.
 //
 // Only meters and named users have records. The rest is derived from the pool's leases and holds. Lists of leases are sorted oldest first.
 type poolIndex struct {

@@ -48,7 +48,7 @@ func (e *Engine) newJob(r request, ticket *Hold) (job []*attempt) {
 	for i, a := range job {
 		switch {
 		case len(a.pools) == 0:
-		case i > 0 && e.Format >= 4:
+		case i > 0 && e.Has(unsetPriorityZero):
 			priority = min(priority, a.matchIn(a.pools[0]).Priority)
 		default:
 			priority = rules.LowestSet(priority, a.matchIn(a.pools[0]).Priority)
@@ -73,7 +73,7 @@ func (e *Engine) checkOutJob(r request) error {
 	plan, lacking := e.queue.plan(job)
 	if lacking != nil && !r.preview {
 		for _, a := range job {
-			if _, err := e.collectFor(a); err != nil {
+			if _, err := e.expireOverdueFor(a); err != nil {
 				return err
 			}
 		}
@@ -101,7 +101,7 @@ func (e *Engine) checkOutJob(r request) error {
 func (qu *queue) plan(job []*attempt) (plan []placing, lacking *attempt) {
 	plan, lacking = qu.planPools(job)
 	for i, a := range job {
-		if lacking != nil || !a.options.Waits || a.preview || plan[i].overage == 0 || a.ticket != nil && !a.ticket.waits() {
+		if lacking != nil || plan[i].overage == 0 || !a.mayReclaim() {
 			continue
 		}
 		p, q := plan[i].pool, plan[i].quote
@@ -118,6 +118,12 @@ func (qu *queue) plan(job []*attempt) (plan []placing, lacking *attempt) {
 		}
 	}
 	return plan, lacking
+}
+
+// mayReclaim reports whether idle leases may be released for an attempt: it is willing to wait, and has no offer yet.
+func (a *attempt) mayReclaim() bool {
+	offered := a.ticket != nil && !a.ticket.waits()
+	return a.options.Waits && !a.preview && !offered
 }
 
 // planPools lets the parts with the fewest pools choose first, so that other parts do not take the only seats available to them.

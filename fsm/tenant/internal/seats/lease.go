@@ -13,7 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// Lease is a live lease. There are often a million of them, so it has no maps or slices.
+// Lease is a live lease, except in refund_standins.go and in a trial. There are often a million of them, so it has no maps or slices.
 type Lease struct {
 	id      uint64
 	pool    *Pool
@@ -182,7 +182,7 @@ func showExtra(x *stored.Extra, lic *supply.License, to *license.Lease) {
 	if x.Spelled != "" {
 		to.ProductID = core.ProductID(x.Spelled)
 	}
-	if x.Project == "" && x.Shared == 0 && !x.Borrowed && x.IdleMillis == 0 && x.Allocations == nil && x.Weighed == nil && x.Job.Parts == 0 && attributes == "" {
+	if !isWorthShowing(x) && attributes == "" {
 		return
 	}
 	to.Count += x.Shared
@@ -208,6 +208,13 @@ func showExtra(x *stored.Extra, lic *supply.License, to *license.Lease) {
 	if x.Job.Parts > 0 {
 		to.Extra.Job = to.ID - core.LeaseID(x.Job.Part)
 	}
+}
+
+// isWorthShowing reports whether a lease's extras have anything that its public view shows.
+func isWorthShowing(x *stored.Extra) bool {
+	asked := x.Project != "" || x.Borrowed || x.Job.Parts > 0
+	granted := x.Shared != 0 || x.Allocations != nil || x.Weighed != nil
+	return asked || granted || x.IdleMillis != 0
 }
 
 // warnOfEnd adds the end of a live lease's licenses to its public view, if that end is near or past.

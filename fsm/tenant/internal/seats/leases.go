@@ -25,7 +25,7 @@ func (ls *Leases) setIdle(l *Lease, idle bool) {
 		x.IdleMillis = 0
 		if idle {
 			x.IdleMillis = ls.Now
-			ls.ledger.free(l.pool, x.RuleUses, x.Generation)
+			ls.ledger.freeRoom(l.pool, x.RuleUses, x.Generation)
 			ls.ledger.markDirty(l.pool)
 		}
 	})
@@ -86,9 +86,12 @@ func (ls *Leases) reclaimLease(l *Lease) {
 	ls.recordAudit(l.pool.tenant)
 }
 
-// collect ends a pool's overdue leases and returns how many. In a merged pool, ExpireBatch and the work budget limit their number.
-func (ls *Leases) collect(p *Pool, now int64) (ended int, err error) {
-	for len(p.leases) > 0 && p.leases[0].bound <= now && (ended < ExpireBatch && (ended == 0 || ls.Budget > 0) || !p.Merged()) {
+// expireOverdue ends a pool's overdue leases and returns how many. In a merged pool, ExpireBatch and the work budget limit their number.
+func (ls *Leases) expireOverdue(p *Pool, now int64) (ended int, err error) {
+	for len(p.leases) > 0 && p.leases[0].bound <= now {
+		if spent := ended >= ExpireBatch || ended > 0 && ls.Budget <= 0; spent && p.Merged() {
+			break
+		}
 		stale := ls.ledger.raise(p)
 		if !stale {
 			if err := ls.expire(p.leases[0], nil); err != nil {

@@ -60,7 +60,7 @@ func (lg *Ledger) changePool(l *Lease, p *Pool, x *stored.Extra, allocations []s
 func (lg *Ledger) reallocate(l *Lease, allocations []stored.Allocation) {
 	commit := l.commit
 	l.untrack()
-	lg.move(l, allocations)
+	lg.replaceAllocations(l, allocations)
 	l.takenOver = max(0, l.takenOver+l.commit-commit)
 	if l.pool.Merged() {
 		lg.markDirty(l.pool)
@@ -91,7 +91,7 @@ func (lg *Ledger) recountLeases(leases ...*Lease) {
 func (lg *Ledger) withdrawLease(l *Lease) {
 	l.untrack()
 	lg.Timers.Set(l.timerID(), calendar.Never)
-	lg.free(l.pool, l.extra.RuleUses, l.extra.Generation)
+	lg.freeRoom(l.pool, l.extra.RuleUses, l.extra.Generation)
 }
 
 // vacateSeats is the second step in ending a lease. It frees the seats.
@@ -186,7 +186,7 @@ func (lg *Ledger) grant(t *Tenant, k *keys.Key, lic *supply.License, c *license.
 	}
 	if p := l.pool; l.ttl > p.LongestTTL && p.Merged() && !l.Borrowed() {
 		p.LongestTTL = l.ttl
-		lg.keepPool(p)
+		lg.storePool(p)
 	}
 	t.leases.add(l)
 	t.link(l)
@@ -222,8 +222,8 @@ func (lg *Ledger) lend(l *Lease, millis int64) {
 	l.extra.Shortened = p.Merged() && l.expires < now+millis
 }
 
-// move replaces an untracked lease's allocations and updates the counters of its licenses.
-func (lg *Ledger) move(l *Lease, allocations []stored.Allocation) {
+// replaceAllocations replaces an untracked lease's allocations and updates the counters of its licenses.
+func (lg *Ledger) replaceAllocations(l *Lease, allocations []stored.Allocation) {
 	before := l.allocations()
 	lg.occupy(l, -1)
 	l.assign(allocations)
@@ -244,7 +244,7 @@ func (lg *Ledger) passToSuccessors(l *Lease) {
 		return
 	}
 	l.untrack()
-	lg.move(l, allocations)
+	lg.replaceAllocations(l, allocations)
 	l.track()
 }
 
@@ -268,7 +268,7 @@ func (lg *Ledger) retrack(l *Lease) {
 		f.Count, f.ShareKey = l.Count(), x.ShareKey
 		countRules(x, p, &f, int64(l.commit), int64(l.overage))
 		if !slices.Equal(before, x.RuleUses) {
-			lg.free(p, before, generation)
+			lg.freeRoom(p, before, generation)
 		}
 	}
 	l.track()

@@ -145,8 +145,8 @@ func (lg *Ledger) storeLicense(l *supply.License) {
 	lg.put(lg.keyBytes, &l.License)
 }
 
-// keepPool stores a pool's record if it has changed, and sets its timer.
-func (lg *Ledger) keepPool(p *Pool) {
+// storePool stores a pool's record if it has changed, and sets its timer.
+func (lg *Ledger) storePool(p *Pool) {
 	if p.Pool != p.stored {
 		p.stored = p.Pool
 		lg.put(layout.Key44(nil, layout.PrefixPool, p.tenant.Number, p.Number()), &p.Pool)

@@ -167,6 +167,6 @@ func emptyPool(t *Tenant) *Pool {
 		*t = NewTenant(nil, t.Number, nil)
 	}
 	l := &supply.License{}
-	new(Pools).admitLicense(t, l)
+	new(Pools).addLicense(t, l)
 	return PoolOf(l)
 }

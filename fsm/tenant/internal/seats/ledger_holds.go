@@ -15,7 +15,7 @@ import (
 func (lg *Ledger) changeHold(h *Hold, change func()) {
 	h.untrack()
 	change()
-	lg.keepHold(h)
+	lg.storeHold(h)
 }
 
 func (lg *Ledger) newHold(t *Tenant, a *rules.Requester) *Hold {
@@ -25,8 +25,8 @@ func (lg *Ledger) newHold(t *Tenant, a *rules.Requester) *Hold {
 	}
 }
 
-// keepHold tracks and stores a hold that is new or has changed.
-func (lg *Ledger) keepHold(h *Hold) {
+// storeHold tracks and stores a hold that is new or has changed.
+func (lg *Ledger) storeHold(h *Hold) {
 	h.track()
 	lg.time(h)
 	lg.keyBytes = layout.Key48(lg.keyBytes, layout.PrefixHold, h.tenant.Number, h.number)
@@ -51,7 +51,7 @@ func (lg *Ledger) dropPart(h *Hold) {
 	if h.waits() {
 		lg.makeWay(h)
 	} else {
-		lg.free(h.pool(h.License), h.RuleUses, h.Generation)
+		lg.freeRoom(h.pool(h.License), h.RuleUses, h.Generation)
 	}
 	for _, number := range h.Licenses {
 		lg.markDirty(h.pool(number))
@@ -69,7 +69,7 @@ func (lg *Ledger) makeWay(h *Hold) {
 		if len(ix.parked) > 0 {
 			lg.Budget -= p.ruleCost()
 			for _, limit := range p.match(h.requester).Limits {
-				lg.free(p, []stored.RuleUse{{Rule: limit.Rule, Name: limit.Name}}, p.Generation)
+				lg.freeRoom(p, []stored.RuleUse{{Rule: limit.Rule, Name: limit.Name}}, p.Generation)
 			}
 		}
 	}
@@ -87,9 +87,9 @@ func (lg *Ledger) stopLingering(p *Pool, user string, q *quote) {
 			lg.dropHold(h)
 			continue
 		}
-		lg.free(p, h.RuleUses, h.Generation)
+		lg.freeRoom(p, h.RuleUses, h.Generation)
 		h.lingerOn(p)
-		lg.keepHold(h)
+		lg.storeHold(h)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 
 // The compiler can't keep the types of one package apart.
 func TestOnlyTheLedgerCountsAndStores(t *testing.T) {
-	calls := map[string]int{"track": 0, "untrack": 0, "touchLease": 0, "keepHold": 0}
+	calls := map[string]int{"track": 0, "untrack": 0, "touchLease": 0, "storeHold": 0}
 	names, err := filepath.Glob("*.go")
 	require.NoError(t, err)
 	positions := token.NewFileSet()

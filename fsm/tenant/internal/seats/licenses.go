@@ -22,7 +22,7 @@ func (ps *Pools) LoadLicense(t *Tenant, number uint32, value []byte) error {
 	if _, err := ps.Constraint(lic.Constraint, fsm.LatestFormat); err != nil {
 		return err
 	}
-	ps.admitLicense(t, lic)
+	ps.addLicense(t, lic)
 	return nil
 }
 
@@ -33,7 +33,7 @@ func (ps *Pools) Provision(t *Tenant, p *license.License) *supply.License {
 		Usage:   usage.Counters{Month: usage.Record{Period: ps.Month(), ChangedMillis: ps.Now}},
 	}
 	l.EndedMillis, l.Follows = 0, 0
-	ps.admitLicense(t, l)
+	ps.addLicense(t, l)
 	ps.ledger.storeLicense(l)
 	if ps.Pooling {
 		ps.merge(l)
@@ -42,9 +42,9 @@ func (ps *Pools) Provision(t *Tenant, p *license.License) *supply.License {
 	return l
 }
 
-// admitLicense adds a license to all tables except the order by id, with a pool of its own. Its constraint must be
+// addLicense adds a license to all tables except the order by id, with a pool of its own. Its constraint must be
 // valid.
-func (ps *Pools) admitLicense(t *Tenant, l *supply.License) {
+func (ps *Pools) addLicense(t *Tenant, l *supply.License) {
 	p := &Pool{tenant: t, heapPos: -1}
 	p.Owner = p
 	ps.Add(&t.Table, &p.Line, l)

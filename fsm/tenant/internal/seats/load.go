@@ -112,7 +112,7 @@ func (t *Tenant) loadMeter(key, value []byte) error {
 	if err != nil || t.LacksLicense(r.License) || PoolOf(t.License(r.License)).indexed().meters[r.Person] != nil {
 		return cmp.Or(err, ErrRecord)
 	}
-	(&meter{r, number, PoolOf(t.License(r.License))}).admit()
+	(&meter{r, number, PoolOf(t.License(r.License))}).track()
 	return nil
 }
 
@@ -125,7 +125,7 @@ func (t *Tenant) loadCredit(value []byte) error {
 	if err != nil {
 		return err
 	}
-	admitCredit(&credit{
+	trackCredit(&credit{
 		sequence: r.Sequence, tenant: t, seats: r.Seats, ended: r.EndedMillis,
 		holder: holder{PoolOf(lic), k, r.User}, hostname: r.Hostname, lease: r.Lease, weighed: r.Weighed,
 	})
@@ -141,7 +141,7 @@ func (t *Tenant) loadOpenCharge(key, value []byte) error {
 	if err != nil {
 		return err
 	}
-	t.admitOpenCharge(&openCharge{
+	t.trackOpenCharge(&openCharge{
 		sequence: binary.BigEndian.Uint64(key[5:]), holder: holder{PoolOf(lic), k, r.User}, lease: r.Lease, at: r.AtMillis, issued: r.IssuedMillis, uses: r.Uses,
 	})
 	return nil

@@ -47,12 +47,12 @@ func (p *Pool) personOf(a *rules.Requester, shareKey string) string {
 	case shareKey != "":
 		return sharersOf(shareKey)
 	}
-	return alone + a.Person + "\x00" + a.Host
+	return unshared + a.Person + "\x00" + a.Host
 }
 
-// alone prefixes the name of a person who does not share seats. Only that person's largest lease counts, so that a crashed
+// unshared prefixes the name of a person who does not share seats. Only that person's largest lease counts, so that a crashed
 // program costs nothing. Leases that share seats together own no more than the largest anyway.
-const alone = "p"
+const unshared = "p"
 
 // countingSeats returns how many overage seats a person's leases, or all of a pool, count for.
 func (ix *poolIndex) countingSeats(person string) (seats int64) {
@@ -60,7 +60,7 @@ func (ix *poolIndex) countingSeats(person string) (seats int64) {
 	switch {
 	case set == nil:
 		return 0
-	case !strings.HasPrefix(person, alone):
+	case !strings.HasPrefix(person, unshared):
 		return set.seats
 	}
 	for size := range set.sizes {
@@ -104,7 +104,7 @@ func (p *Pool) usesFor(a *rules.Requester, q *quote, at int64) int64 {
 	if unit == core.UnitSeatHour { // an hour for each seat, of which one has been charged if any counts
 		return seats + max(0, p.index.countingSeats(person)-1)
 	}
-	if !strings.HasPrefix(person, alone) {
+	if !strings.HasPrefix(person, unshared) {
 		seats += p.index.countingSeats(person)
 	}
 	if mt == nil || p.Merged() && mt.UntilMillis <= at { // the next period is about to be charged
@@ -113,7 +113,7 @@ func (p *Pool) usesFor(a *rules.Requester, q *quote, at int64) int64 {
 	return seats - mt.Paid
 }
 
-func (mt *meter) admit() {
+func (mt *meter) track() {
 	mt.pool.indexed().meters[mt.Person] = mt
 	container.Set(&mt.pool.tenant.seats.meters, mt.number, mt)
 }
@@ -149,7 +149,7 @@ func (mt *meter) needs(l *Lease, goesOn bool) int64 {
 		return (mt.SeatMillis + calendar.Hour - 1) / calendar.Hour
 	case !goesOn:
 		return 0
-	case l != nil && strings.HasPrefix(mt.Person, alone): // the person's other leases are paid for
+	case l != nil && strings.HasPrefix(mt.Person, unshared): // the person's other leases are paid for
 		return l.countedSeats()
 	}
 	return mt.pool.countedSeats(mt.Person)
@@ -200,7 +200,7 @@ func (ms *meters) chargeMeter(mt *meter, l *Lease, at int64, goesOn bool, seats,
 	if !mt.byHours() || !p.Merged() {
 		seats = needs
 	}
-	for _, part := range ms.decider.deal(l, allocations, seats, mt.Paid, needs) {
+	for _, part := range ms.decider.assignUses(l, allocations, seats, mt.Paid, needs) {
 		if part.License.Meters(at) {
 			ms.charges.charge(part.License, l, cause, part.Seats)
 		}
@@ -262,7 +262,7 @@ func (ms *meters) turnMeter(mt *meter, at int64) {
 	if set := p.index.counting[mt.Person]; set != nil && at >= mt.UntilMillis && mt.Person != "" && p.tenant.spansPools() {
 		for _, l := range byID(set.leases) {
 			if l.pool == p {
-				ms.pools.relieve(l)
+				ms.pools.spareOverage(l)
 			}
 		}
 	}
@@ -325,10 +325,18 @@ func (ms *meters) balanceMeters(p *Pool) {
 	if raiser != nil && (raiser.pool != p || !raiser.extra.Counting) {
 		raiser = nil
 	}
-	if mt := p.meter(); mt != nil && now < mt.UntilMillis {
-		if seats := p.countedSeats(""); seats != mt.Seats || seats > 0 && mt.needs(nil, true) > mt.Paid && (raiser != nil || !mt.byHours() || mt.Paid == 0) {
-			mt.run(now)
-			ms.topUp(mt, raiser, now, true)
-		}
+	if mt := p.meter(); mt != nil && now < mt.UntilMillis && mt.isBehind(raiser != nil) {
+		mt.run(now)
+		ms.topUp(mt, raiser, now, true)
 	}
+}
+
+// isBehind reports whether a pool's meter counts the wrong number of seats, or has uses to charge now. raised says that a lease has just begun to count.
+func (mt *meter) isBehind(raised bool) bool {
+	seats := mt.pool.countedSeats("")
+	if seats != mt.Seats {
+		return true
+	}
+	leftToTimer := mt.byHours() && mt.Paid != 0 && !raised // see meterPause
+	return seats > 0 && mt.needs(nil, true) > mt.Paid && !leftToTimer
 }

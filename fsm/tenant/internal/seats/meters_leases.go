@@ -49,7 +49,7 @@ func (ms *meters) meterLease(l *Lease, at int64) {
 			ms.startCounting(l, at)
 		} else if uses > 0 {
 			seats := max(uses, int64(l.overage))
-			for _, part := range ms.decider.deal(l, l.allocations(), seats, seats-uses, seats) {
+			for _, part := range ms.decider.assignUses(l, l.allocations(), seats, seats-uses, seats) {
 				if part.License.SellsOverage() || !l.pool.Merged() {
 					ms.charges.charge(part.License, l, l.cause(), part.Seats)
 				}
@@ -79,7 +79,7 @@ func (ms *meters) startCounting(l *Lease, at int64) {
 	mt := ix.meters[person]
 	if mt == nil {
 		mt = &meter{stored.Meter{License: p.Number(), Person: person, UntilMillis: p.PeriodEnd(at), ChangedMillis: at}, ms.NextNumber(p.tenant), p}
-		mt.admit()
+		mt.track()
 	}
 	mt.run(at)
 	ms.ledger.changeLease(l, func(x *stored.Extra) { x.Counting, x.Person, x.Exempt = true, person, 0 })

@@ -24,9 +24,9 @@ type NamedUser struct {
 	number uint64
 }
 
-// admits reports whether a license is open to all users, or the user is named in its pool or can be. If the list is longer than the
+// hasPlaceFor reports whether a license is open to all users, or the user is named in its pool or can be. If the list is longer than the
 // licenses allow, only the users who were named first count.
-func admits(l *supply.License, user string) bool {
+func hasPlaceFor(l *supply.License, user string) bool {
 	if l.Seats.NamedUsers == 0 {
 		return true
 	}
@@ -271,7 +271,7 @@ func (ps *Pools) rename(l *supply.License, add []string, leaving []*NamedUser, a
 	ps.recordAudit(p.tenant)
 	ps.ledger.markDirty(p)
 	if p.Merged() {
-		ps.ledger.unsettle(p)
+		ps.ledger.scheduleReview(p)
 	}
 }
 

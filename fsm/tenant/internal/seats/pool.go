@@ -45,16 +45,24 @@ func (t *Tenant) Pools() iter.Seq[*Pool] { return poolsOf(t.LicenseByNumber) }
 
 // adoptTerms gives a pool an index if its licenses or its product's rules need one.
 func (p *Pool) adoptTerms() {
-	plain := func(l *supply.License) bool {
-		terms := l.Seats
-		terms.ExpiryGrace, terms.RevocationGrace, terms.Attributes = 0, 0, ""
-		return terms == license.SeatTerms{}
-	}
 	set := p.withComponents(p.ShareOf(cmp.Or(p.tenant.Rules.ByProduct[p.Lead().ProductID], rules.None)))
-	if set != rules.None || p.index != nil || len(p.InForce()) > 1 || !plain(p.Lead()) || p.Metering != (license.Metering{}) {
+	if p.index != nil || set != rules.None || !p.hasPlainTerms() {
 		p.indexed().rules = set
 	}
 }
+
+// hasPlainTerms reports whether a pool has at most one license in force, and none of its terms bears on a checkout.
+func (p *Pool) hasPlainTerms() bool {
+	terms := p.Lead().Seats
+	terms.ExpiryGrace, terms.RevocationGrace, terms.Attributes = 0, 0, ""
+	return len(p.InForce()) <= 1 && terms == license.SeatTerms{} && p.Metering == license.Metering{}
+}
+
+// hasTickets reports whether a ticket waits for an offer of the pool.
+func (p *Pool) hasTickets() bool { return p.index != nil && p.index.waiting.Size > 0 }
+
+// belowCommitment reports whether a pool's licenses in force have committed seats that no lease uses. Those may be kept for somebody.
+func (p *Pool) belowCommitment() bool { return p.seats.Commit < p.Limit().CommitQty }
 
 func (p *Pool) rules() *rules.Set {
 	if p.index == nil {
@@ -107,7 +115,7 @@ func PoolOf(l *supply.License) *Pool { return whole(l.Line()) }
 func TenantOf(l *supply.License) *Tenant { return PoolOf(l).tenant }
 
 func whole(line *supply.Line) *Pool {
-	p, _ := line.Owner.(*Pool) // see admitLicense
+	p, _ := line.Owner.(*Pool) // see addLicense
 	return p
 }
 

@@ -19,15 +19,7 @@ func (qu *queue) aheadOf(p *Pool, priority int64) *ahead {
 func (qu *queue) aheadOfPosition(p *Pool, own position, w *want) *ahead {
 	var at position
 	kept := &ahead{behind: &at}
-	var blocked []*Pool
-	if w != nil && !w.inTurn && (p.index.keeping.Size > 0 && !p.full() || len(p.index.awaited) > 0) {
-		blocked = p.tenant.blockedBy(w)
-	}
-	for i := 0; blocked != nil && len(p.index.awaited) > 0 && i < len(w.matchIn(p).Limits); i++ {
-		if jobs := p.index.awaited[w.match.Limits[i]]; jobs.Size > 0 && jobs.At(0).positionIn(p).compare(own) < 0 && jobs.At(0).yieldsTo(w, blocked) {
-			own = jobs.At(0).jobPosition()
-		}
-	}
+	own, blocked := p.asHolder(w, own)
 	for _, h := range p.leadingParts() {
 		at = h.positionIn(p)
 		if at.compare(own) < 0 {
@@ -38,7 +30,7 @@ func (qu *queue) aheadOfPosition(p *Pool, own position, w *want) *ahead {
 	for h := range p.index.keeping.All() {
 		looked++
 		at = h.positionIn(p)
-		if at.compare(own) >= 0 || p.exhausted(kept) || qu.Format >= 4 && looked > mostWoken && (kept.commit || p.full()) {
+		if at.compare(own) >= 0 || p.exhausted(kept) || qu.tooFarBack(p, looked, kept) {
 			break
 		}
 		if !qu.decider.hasChance(p, h, kept) {
@@ -53,13 +45,22 @@ func (qu *queue) aheadOfPosition(p *Pool, own position, w *want) *ahead {
 	return kept
 }
 
+// tooFarBack reports whether a pass through a queue has looked at so many tickets that it leaves out the next, for which no committed
+// seat is left. Such a ticket is tried when it asks again.
+func (qu *queue) tooFarBack(p *Pool, looked int, kept *ahead) bool {
+	noneLeft := looked > mostWoken && (kept.commit || p.full())
+	return noneLeft && qu.Has(boundedQueue)
+}
+
 // exhausted reports whether no seat of a pool is left that any further ticket could have.
 func (p *Pool) exhausted(kept *ahead) bool {
 	ix := p.index
 	if len(ix.lingering)+len(ix.shares) > 0 {
 		return false
 	}
-	return p.full() || kept.commit && !p.hasReservedFree() && (kept.overage || ix.willing == 0 || p.Limit().MaxOverage == 0)
+	noCommitted := kept.commit && !p.hasReservedFree()
+	noOverage := kept.overage || ix.willing == 0 || p.Limit().MaxOverage == 0
+	return p.full() || noCommitted && noOverage
 }
 
 // full reports whether a pool has neither free seats nor idle ones.
@@ -93,7 +94,7 @@ func (d Decider) hasChance(p *Pool, h *Hold, kept *ahead) bool {
 	} else {
 		reserves = w.matchIn(p).Reserves
 	}
-	return slices.ContainsFunc(reserves, func(rule uint32) bool { return ix.unused(rule) > 0 && !slices.Contains(kept.reserves, rule) })
+	return kept.leavesReserved(p, reserves)
 }
 
 // allKept reports whether every license that can serve a want is in kept.
@@ -164,7 +165,7 @@ func (qu *queue) serve(p *Pool) (done bool) {
 	}
 	var at position
 	kept, queue, cost, jobs := &ahead{behind: &at}, &ix.ready, 0, 0
-	if qu.Format >= 4 {
+	if qu.Has(stepwiseJobs) {
 		qu.serveFirstJobs(p)
 		queue = &ix.keeping
 		defer func() { p.Kept = kept.committed(p) }()
@@ -172,27 +173,30 @@ func (qu *queue) serve(p *Pool) (done bool) {
 	for i := 0; i < queue.Size && !p.exhausted(kept); {
 		h := queue.At(i)
 		at = h.positionIn(p)
-		if h.inJob() && qu.Format >= 4 && jobs > mostWoken && (kept.commit || p.full()) { // it could only share, and is tried when it asks again
+		left := false // the queue, with an offer or to be parked
+		switch {
+		case h.inJob() && qu.tooFarBack(p, jobs, kept):
 			i++
-			continue
-		} else if h.inJob() {
-			changed, next := qu.serveJob(p, h, kept), position{at.priority, h.head() + uint64(h.Job.Parts)}
-			if !changed {
+		case h.inJob():
+			left = qu.serveJob(p, h, kept)
+			if !left {
 				jobs++
 				if jobs == mostJobsTried || qu.Budget <= 0 {
 					queue = &ix.keeping
 				}
 			}
-			i = queue.Search(func(other *Hold) int { return other.positionIn(p).compare(next) })
-			if !changed {
-				continue
-			}
-		} else {
-			left := qu.decider.hasChance(p, h, kept) && qu.serveTicket(p, h, kept)
+			afterJob := position{at.priority, h.head() + uint64(h.Job.Parts)}
+			i = queue.Search(func(other *Hold) int { return other.positionIn(p).compare(afterJob) })
+		case !qu.decider.hasChance(p, h, kept):
+			i++
+		default:
+			left = qu.serveTicket(p, h, kept)
 			if !left {
 				i++
-				continue
 			}
+		}
+		if !left {
+			continue
 		}
 		if cost == 0 {
 			cost = 2*ChangeCost + p.ruleCost()
@@ -202,7 +206,7 @@ func (qu *queue) serve(p *Pool) (done bool) {
 			return false
 		}
 	}
-	if qu.Format >= 4 && !p.full() {
+	if qu.Has(holdersMayPass) && !p.full() {
 		qu.serveHolders(p)
 	}
 	return true
@@ -214,7 +218,7 @@ func (qu *queue) serveTicket(p *Pool, h *Hold, kept *ahead) (left bool) {
 	q := qu.decider.quote(p, w, kept)
 	qu.requoteAfterShifting(p, w, &q, kept)
 	qu.requoteFromIdle(p, w, &q, kept)
-	if q.code == core.OK && q.overage > 0 && len(h.Licenses) > 1 && qu.Format >= 4 { // another pool may have better seats
+	if q.grantsOverage() && len(h.Licenses) > 1 && qu.Has(oneSupply) { // another pool may have better seats
 		qu.Budget -= len(h.Licenses) * quoteCost
 		if better, its := qu.choose(h.asTicket()); better != nil {
 			p, q = better, its
@@ -260,7 +264,7 @@ func (qu *queue) reoffer(p *Pool, h *Hold) bool {
 	q := qu.decider.quote(p, h.want(), &ahead{})
 	if q.code == core.OK {
 		qu.ledger.changeHold(h, func() {
-			qu.ledger.free(p, h.RuleUses, h.Generation)
+			qu.ledger.freeRoom(p, h.RuleUses, h.Generation)
 			h.setAside(p, &q)
 		})
 	}
@@ -275,7 +279,7 @@ func (qu *queue) completeOffers(l *Lease) {
 			continue
 		}
 		stands := !h.inJob() && qu.reoffer(p, h)
-		if !stands && qu.Format >= 4 {
+		if !stands && qu.Has(firmOffers) {
 			qu.withdrawOffer(h)
 		}
 	}

@@ -25,7 +25,7 @@ func (p *Pool) firstLacking() *Hold {
 
 // notePassing counts a new lease against its pool's first ticket. The pool is about to be settled, and so stored.
 func (p *Pool) notePassing(l *Lease) {
-	if p.index.keeping.Size == 0 || !p.tenant.unified() {
+	if p.index.keeping.Size == 0 || !p.tenant.has(holdersMayPass) {
 		return
 	}
 	if first := p.index.keeping.At(0).head(); first != p.Passing.Ticket {
@@ -47,7 +47,7 @@ func (p *Pool) lastHolder() uint64 {
 // blocks returns the pools whose first ticket waits for seats of a user.
 func (t *Tenant) blocks(user string) (pools []*Pool) {
 	var seen []*Pool
-	for n, l := 0, t.held[user]; l != nil && n < fewKept && t.unified(); n, l = n+1, l.older {
+	for n, l := 0, t.held[user]; l != nil && n < fewRemembered && t.has(holdersMayPass); n, l = n+1, l.older {
 		if slices.Contains(seen, l.pool) || l.Borrowed() {
 			continue
 		}
@@ -93,6 +93,25 @@ func (t *Tenant) blockedBy(w *want) []*Pool {
 		}
 	}
 	return pools
+}
+
+// asHolder returns the position of a want after it has passed the jobs that wait for its limits, and the pools that it blocks. w may be nil.
+func (p *Pool) asHolder(w *want, own position) (position, []*Pool) {
+	ix := p.index
+	keeps := ix.keeping.Size > 0 && !p.full() || len(ix.awaited) > 0
+	if w == nil || w.inTurn || !keeps {
+		return own, nil
+	}
+	blocked := p.tenant.blockedBy(w)
+	if blocked == nil || len(ix.awaited) == 0 {
+		return own, blocked
+	}
+	for _, limit := range w.matchIn(p).Limits {
+		if jobs := ix.awaited[limit]; jobs.Size > 0 && jobs.At(0).positionIn(p).compare(own) < 0 && jobs.At(0).yieldsTo(w, blocked) {
+			own = jobs.At(0).jobPosition()
+		}
+	}
+	return own, blocked
 }
 
 // yieldsTo reports whether a want goes before a ticket, because it blocks a pool that the ticket waits for. Only a job yields to one that doesn't wait.

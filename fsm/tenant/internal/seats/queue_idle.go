@@ -8,7 +8,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -143,89 +142,6 @@ func (d Decider) reclaimable(p *Pool, w *want, q *quote) (all [][]*Lease) {
 		}
 	}
 	return all
-}
-
-// A license may have a free seat that a requester can't use, because of its versions or named users. A lease that can use that seat
-// is then shifted to it, if that frees a seat for the requester.
-
-const (
-	// mostShifted is the most leases that a pool may have to be searched for one to shift.
-	mostShifted = 2048
-	// mostSearches bounds those searches in one pass through a queue.
-	mostSearches = 4
-)
-
-// shift is a lease's move to another license.
-type shift struct {
-	lease *Lease
-	to    []stored.Allocation
-}
-
-// requoteAfterShifting moves leases out of the way of a want, the oldest first, if that serves it or serves it with less overage.
-func (qu *queue) requoteAfterShifting(p *Pool, w *want, q *quote, kept *ahead) {
-	lacks := q.code == core.OK && q.overage > 0 || noSeat(q.code) && !q.limited()
-	if !lacks || kept.commit || len(q.licenses) == len(p.InForce()) || len(p.leases) > mostShifted || kept.searches >= mostSearches {
-		return
-	}
-	if slices.ContainsFunc(w.earlier, func(one placing) bool { return one.pool == p }) { // some of its seats are taken on trial
-		return
-	}
-	var scope trial
-	var shifts []shift
-	best, needed := *q, 0
-	for _, to := range p.InForce() {
-		if slices.Contains(q.licenses, to) || kept.leaves(to, nil).Commit == 0 || to.PlaceEnds() <= qu.Now+core.EndWarning.Milliseconds() {
-			continue
-		}
-		kept.searches++
-		for _, l := range qu.movable(q.licenses, to) {
-			if p.shortfall(&best) == 0 || len(shifts) == int(w.seatsIn(p)) {
-				break
-			}
-			moved := slices.ContainsFunc(shifts, func(s shift) bool { return s.lease == l })
-			if seats := int64(l.commit); !moved && seats <= kept.leaves(to, nil).Commit {
-				shifts = append(shifts, shift{l, []stored.Allocation{{License: to.Number(), Commit: seats}}})
-				scope.shift(shifts[len(shifts)-1])
-				qu.Budget -= quoteCost
-				if now := qu.decider.quote(p, w, kept); p.shortfall(&now) < p.shortfall(&best) {
-					best, needed = now, len(shifts)
-				}
-			}
-		}
-	}
-	scope.rollback()
-	if w.preview {
-		*q = best
-		return
-	}
-	for _, s := range shifts[:needed] {
-		qu.leases.reallocate(s.lease, s.to)
-		qu.Budget -= ChangeCost
-	}
-	if needed > 0 {
-		*q = qu.decider.quote(p, w, kept)
-	}
-}
-
-// movable returns the leases that can be shifted between the given licenses, oldest first. Each has only committed seats of one
-// license. A shift never names a user, and a borrowed lease keeps its license because its token is offline.
-func (qu *queue) movable(from []*supply.License, to *supply.License) (leases []*Lease) {
-	covered := map[string]bool{}
-	for _, l := range PoolOf(to).leases {
-		if x := l.extra; l.overage > 0 || !slices.Contains(from, l.license) || x != nil && (x.Borrowed || x.ShareKey != "" || x.Allocations != nil) {
-			continue
-		}
-		version := l.licensedVersion()
-		if _, known := covered[version]; !known {
-			covered[version] = to.Covers(version)
-		}
-		if user := l.requester().Person; covered[version] && !wouldName(to, user) && admits(to, user) && includes(to, l.requester()) && to.Attributes() == l.license.Attributes() {
-			leases = append(leases, l)
-		}
-	}
-	qu.Budget -= len(PoolOf(to).leases)
-	slices.SortFunc(leases, oldestFirst)
-	return leases
 }
 
 // reclaimForJob releases idle leases if that lets a job start, and reports whether it did.

@@ -81,7 +81,7 @@ func (e *Engine) waitAsJob(job []*attempt) {
 			e.refuseWaiting(a)
 			return
 		}
-		if !e.Decider.fitTogether(job[:i+1], queues) || e.Format >= 4 && !e.Decider.fitSomehow(job[:i+1], queues, 0, new(mostChoices)) {
+		if !e.Decider.fitTogether(job[:i+1], queues) || e.Has(jobsMustFit) && !e.Decider.fitSomehow(job[:i+1], queues, 0, new(mostChoices)) {
 			a.quote = quote{code: core.LicenseUnavailable, detail: core.WhyNeverEnough.Text()}
 			e.refuseWaiting(a)
 			return
@@ -91,7 +91,7 @@ func (e *Engine) waitAsJob(job []*attempt) {
 		e.queue.renewTicket(a, queues[i])
 	}
 	e.Pools.SettleDirty()
-	if h := job[0].ticket; e.Format >= 4 && h.waits() {
+	if h := job[0].ticket; e.Has(stepwiseJobs) && h.waits() {
 		e.queue.reviewJob(h)
 		e.Pools.SettleDirty()
 	}
@@ -134,7 +134,7 @@ func (d Decider) fitTogether(parts []*attempt, queues [][]uint32) bool {
 			q.match.Reserves = append(q.match.Reserves, a.matchIn(p).Reserves...)
 		}
 	}
-	if d.Format >= 4 {
+	if d.Has(jobsMustFit) {
 		q.licenses = slices.DeleteFunc(slices.Clone(q.licenses), func(l *supply.License) bool { return !slices.Contains(usable, l) })
 	}
 	slices.Sort(q.match.Reserves)
@@ -249,7 +249,7 @@ func (a *ahead) keep(p *Pool, q *quote) {
 
 // lacks reports whether a part of a waiting job has too few free committed seats. If no part has too few, it is true for the first.
 func (h *Hold) lacks() bool {
-	if h.tenant.unified() {
+	if h.tenant.has(stepwiseJobs) {
 		return h.Progress.Lacks
 	}
 	short := func(h *Hold) bool {
@@ -272,7 +272,7 @@ func (qu *queue) attemptsOf(parts []*Hold, preview bool) []*attempt {
 		job[i].preview = preview
 		for _, p := range job[i].pools {
 			ahead := p.index.keeping.Size
-			if qu.Format >= 4 {
+			if qu.Has(boundedQueue) {
 				ahead = 4 * min(ahead, mostWoken)
 			}
 			qu.Budget -= 4*quoteCost + ahead

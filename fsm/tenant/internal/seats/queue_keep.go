@@ -23,7 +23,8 @@ func (d Decider) keepForTicket(p *Pool, h *Hold, kept *ahead) {
 		return
 	}
 	w := h.want()
-	if q := d.quote(p, w, kept); q.code == core.OK && (h.inJob() || d.Format >= 4 && kept.servable < mostJobsTried) {
+	exact := h.inJob() || d.Has(exactKeeping) && kept.servable < mostJobsTried
+	if q := d.quote(p, w, kept); q.code == core.OK && exact {
 		kept.servable++
 		kept.keep(p, &q)
 	} else {
@@ -45,7 +46,7 @@ func (a *ahead) committed(p *Pool) int64 {
 
 // serveJob is a step of serve. It reports whether the job has got an offer, or is parked.
 func (qu *queue) serveJob(p *Pool, h *Hold, kept *ahead) (left bool) {
-	if qu.Format < 4 {
+	if !qu.Has(stepwiseJobs) {
 		return qu.serveLeadingJob(p, h, kept)
 	}
 	here := func(part *Hold) bool {
@@ -83,7 +84,13 @@ func (qu *queue) reviewJob(h *Hold) (left bool) {
 	if slices.ContainsFunc(parts, func(part *Hold) bool { return !part.waits() || len(part.asTicket().pools) < len(part.Licenses) }) {
 		return false // it is reviewed when its pools have recounted
 	}
-	offered := qu.offerToJob(parts) || qu.reclaimForJob(parts) && qu.offerToJob(parts)
+	offered := qu.offerToJob(parts)
+	if !offered {
+		reclaimed := qu.reclaimForJob(parts)
+		if reclaimed {
+			offered = qu.offerToJob(parts)
+		}
+	}
 	if offered {
 		return true
 	}

@@ -107,7 +107,7 @@ func (qu *queue) continuedSeats(dead *Lease) (seats int64) {
 	if !dead.pool.Merged() || !dead.lingers() {
 		return 0
 	}
-	for n, l := 0, dead.newer; l != nil && n < fewKept && seats < int64(dead.commit); n, l = n+1, l.newer {
+	for n, l := 0, dead.newer; l != nil && n < fewRemembered && seats < int64(dead.commit); n, l = n+1, l.newer {
 		qu.Budget--
 		if l.holder() == dead.holder() && l.issued > dead.lastSign() {
 			seats += l.ownSeats()
@@ -180,7 +180,7 @@ func (qu *queue) trimLingering(p *Pool, h *Hold) {
 	}
 	qu.ledger.changeHold(h, func() {
 		h.assign(allocations)
-		qu.ledger.free(p, h.RuleUses, h.Generation)
+		qu.ledger.freeRoom(p, h.RuleUses, h.Generation)
 		f := w.matchIn(p)
 		h.countRules(p, &f)
 		h.Paid, h.UntilMillis = h.Overage, min(h.UntilMillis, h.lingersUntil())

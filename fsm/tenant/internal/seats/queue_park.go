@@ -92,7 +92,7 @@ func (h *Hold) newPlace(p *Pool, awaited []stored.RuleUse) stored.QueuePlace {
 func (qu *queue) park(p *Pool, h *Hold, q *quote) bool {
 	at, under := h.placeIn(p), q.over
 	switch {
-	case !p.Merged() || at == nil || noSeat(q.code) && !q.limited():
+	case !p.Merged() || at == nil || q.lacksSeats():
 		return false
 	case !q.limited() || h.needUnder(p, under) > p.rules().Rule(under.Rule).Number:
 		under = barred
@@ -108,7 +108,7 @@ func (qu *queue) park(p *Pool, h *Hold, q *quote) bool {
 	for _, limit := range q.match.Limits { // it may have been woken in place of a later one
 		first := p.index.parked[limit]
 		if limit != under && first.Size > 0 && p.inQueue(h, first.At(0)) < 0 && first.At(0).needUnder(p, limit) <= p.roomUnder(limit) {
-			qu.ledger.free(p, []stored.RuleUse{{Rule: limit.Rule, Name: limit.Name}}, p.Generation)
+			qu.ledger.freeRoom(p, []stored.RuleUse{{Rule: limit.Rule, Name: limit.Name}}, p.Generation)
 		}
 	}
 	return true
@@ -149,7 +149,11 @@ func (qu *queue) wakeLike(p *Pool, a *rules.Requester, byHost bool) {
 	}
 	var woken []*Hold
 	for h := range ix.waiting.All() {
-		if (byHost && h.requester.Host == a.Host || !byHost && h.requester.Person == a.Person) && h.placeIn(p) != nil && h.placeIn(p).Parked {
+		alike := h.requester.Person == a.Person
+		if byHost {
+			alike = h.requester.Host == a.Host
+		}
+		if alike && h.placeIn(p) != nil && h.placeIn(p).Parked {
 			woken = append(woken, h)
 			if len(woken) == mostWoken {
 				break

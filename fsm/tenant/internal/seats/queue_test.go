@@ -18,7 +18,7 @@ func TestFullQueueTakesNoNewTicket(t *testing.T) {
 	e := New(&Env{})
 	lic, owner := &supply.License{}, NewTenant(nil, 1, &users.Table{})
 	lic.Total, lic.CommitQty = 1, 1
-	e.Pools.admitLicense(&owner, lic)
+	e.Pools.addLicense(&owner, lic)
 	PoolOf(lic).add([]stored.Allocation{{License: 1, Commit: 1}}, 1)
 	waitsIn := func(waiting int, ticket *Hold) ([]uint32, quote) {
 		PoolOf(lic).indexed().waiting.Size = waiting

@@ -22,7 +22,7 @@ type want struct {
 	preview      bool  // no lease is moved for it
 	site         bool  // it is for an air-gapped site, whose seats serve many people
 	inTurn       bool  // it passes no ticket
-	moves        bool  // it is a lease in transfer from another pool
+	transfers    bool  // it is a lease in transfer from another pool
 
 	earlier []placing // the parts of its job that have their seats on trial
 
@@ -74,6 +74,11 @@ func (a *ahead) leaves(l *supply.License, own []*Hold) core.Pool {
 	return room
 }
 
+// leavesReserved reports whether one of some reservations has an unused seat that is not kept.
+func (a *ahead) leavesReserved(p *Pool, reserves []uint32) bool {
+	return slices.ContainsFunc(reserves, func(rule uint32) bool { return p.index.unused(rule) > 0 && !slices.Contains(a.reserves, rule) })
+}
+
 // quote is what a pool would give to a want, or why it would not.
 type quote struct {
 	commit, overage int64
@@ -106,7 +111,13 @@ func (q *quote) product(p *Pool) core.ProductID {
 	return p.Lead().ProductID
 }
 
+// limited reports whether a max rule refuses a quote.
 func (q *quote) limited() bool { return q.code == core.SeatLimitReached }
+
+// lacksSeats reports whether a quote is refused because its pool has too few free seats for it.
+func (q *quote) lacksSeats() bool { return noSeat(q.code) && !q.limited() }
+
+func (q *quote) grantsOverage() bool { return q.code == core.OK && q.overage > 0 }
 
 // noSeat reports whether a refusal may end when others return their seats.
 func noSeat(code core.Code) bool {
@@ -137,7 +148,7 @@ func (d Decider) serving(p *Pool, w *want) (licenses []*supply.License, code cor
 				c, why = l.Lends(w.borrowMillis)
 			}
 		}
-		if c == core.OK && !admits(l, w.Person) {
+		if c == core.OK && !hasPlaceFor(l, w.Person) {
 			c, why = core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
 		}
 		if c == core.OK && !includes(l, w.Requester) {
@@ -182,10 +193,9 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 		return q
 	case q.weight != nil && w.count*q.weight.Units > core.MaxSeatsPerCheckout:
 		return q.refused(core.InvalidField, core.WhyOutOfRange.In("count", 1, core.MaxSeatsPerCheckout/q.weight.Units))
-
 	}
 	n := seats - p.joinShare(w, &q)
-	if w.borrows() && !w.moves {
+	if w.borrows() && !w.transfers {
 		if detail := p.belowFloor(q.product(p), seats-ix.shares[q.shareKey].borrowed()); detail != "" {
 			return q.refused(core.BorrowNotAllowed, detail)
 		}
@@ -197,7 +207,7 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 		}
 	}
 	counted := ix.counted(q.match, n)
-	if w.moves && d.Format >= 4 { // its product's limits have counted it all along
+	if w.transfers && d.Has(oneSupply) { // its product's limits have counted it all along
 		counted.Limits = slices.DeleteFunc(slices.Clone(counted.Limits), func(limit rules.Limit) bool { return ix.rules.ProductOf(limit) == q.product(p) })
 	}
 	q.over, q.detail = p.overLimit(&counted, own, n, before)
@@ -206,12 +216,12 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 	} else if n == 0 {
 		return p.besideExcess(w, q, own, before)
 	}
-	if len(before.commitOf) > 0 && slices.ContainsFunc(q.match.Reserves, func(rule uint32) bool { return ix.unused(rule) > 0 && !slices.Contains(before.reserves, rule) }) {
+	if len(before.commitOf) > 0 && before.leavesReserved(p, q.match.Reserves) {
 		reserved := *before // its reserved seats may be of those licenses
 		reserved.commitOf = nil
 		before = &reserved
 	}
-	if p.tenant.spansPools() && !(w.moves && w.borrows()) {
+	if p.tenant.spansPools() && !(w.transfers && w.borrows()) {
 		before = d.besideArriving(p, before)
 	}
 	allow := w.overage && !p.tenant.Settings.DenyOverage
@@ -235,7 +245,7 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 
 // priced works out which of a quote's overage is charged, and refuses it if the tenant's rules or caps do.
 func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
-	if q.overage == 0 || w.moves && !p.Timed() { // a transfer is not a new use
+	if q.overage == 0 || w.transfers && !p.Timed() { // a transfer is not a new use
 		return q
 	}
 	var paid, offered int64
@@ -251,7 +261,7 @@ func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
 	q.credited = min(q.overage-q.paid, credit)
 	if w.regains && q.overage > q.paid+q.credited {
 		return q.refused(core.OverageDeclined, core.WhyNotContinued.Text())
-	} else if !w.regains && p.Timed() && d.Format >= 4 {
+	} else if !w.regains && p.Timed() && d.Has(meteredRegain) {
 		q.credited = 0
 	}
 	if p.Merged() {
@@ -261,7 +271,8 @@ func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
 		return q.refused(core.OverageDeclined, core.WhyOverageWhileKept.Text())
 	}
 	uses := p.usesFor(w.Requester, &q, d.Now)
-	if uses > 0 && (!w.moves || d.Format < 4) && d.capPassed(w.Key, p, q.product(p), q.allocations, uses-offered) {
+	capped := !w.transfers || !d.Has(oneSupply) // a cap doesn't stop a lease that is running
+	if uses > 0 && capped && d.capPassed(w.Key, p, q.product(p), q.allocations, uses-offered) {
 		return q.refused(core.OverageCapReached, "")
 	}
 	if p.Merged() {
@@ -307,7 +318,8 @@ func (p *Pool) overLimit(f *rules.Match, own []*Hold, n int64, before *ahead) (r
 		}
 		room := p.roomUnder(limit) + ownRoom
 		forJob := int64(0) // room kept for a job, in addition to that kept for earlier tickets
-		if owned < n || n == 0 && f.ShareKey != "" && ownRoom < need {
+		sharesWithoutRoom := n == 0 && f.ShareKey != "" && ownRoom < need
+		if owned < n || sharesWithoutRoom {
 			kept := before.room[limit] + p.parkedBefore(limit, before.behind, room)
 			room, forJob = room-kept, max(0, p.keptForJob(limit, before.behind)-kept)
 		}

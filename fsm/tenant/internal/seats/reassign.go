@@ -25,20 +25,31 @@ func (l *Lease) orphaned() bool {
 	return slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool { return !l.pool.tenant.License(s.License).Serving() })
 }
 
-// candidates returns the licenses in force that can serve a lease. One with the same terms as the lease's license always can.
-// Reassignment never names a user, since a name may have to stay for months.
+// candidates returns the licenses in force that can serve a lease.
 func (d Decider) candidates(l *Lease) (candidates []*supply.License) {
-	user := l.requester().Person
 	for _, lic := range l.pool.InForce() {
-		code, _ := lic.AcceptsVersion(l.licensedVersion(), d.Format)
-		named := l.license.NamesPassTo(lic) || !wouldName(lic, user) && admits(lic, user)
-		shares := l.extra == nil || l.extra.Shared == 0 || lic.Seats.Share == l.license.Seats.Share
-		alike := !l.license.Serving() || lic.Attributes() == l.license.Attributes() // a running program relies on the attributes it was granted
-		if (code == core.OK || lic.Constraint == l.license.Constraint) && named && shares && alike && (includeList(lic) == includeList(l.license) || includes(lic, l.requester())) {
+		if d.suitsProgram(lic, l) && suitsUser(lic, l) {
 			candidates = append(candidates, lic)
 		}
 	}
 	return candidates
+}
+
+// suitsProgram reports whether a running program can go on under a license. It always can if that has the terms of its own.
+func (d Decider) suitsProgram(lic *supply.License, l *Lease) bool {
+	code, _ := lic.AcceptsVersion(l.licensedVersion(), d.Format)
+	version := code == core.OK || lic.Constraint == l.license.Constraint
+	sharing := l.orPlain().Shared == 0 || lic.Seats.Share == l.license.Seats.Share
+	attributes := !l.license.Serving() || lic.Attributes() == l.license.Attributes() // it relies on those that it was granted
+	return version && sharing && attributes
+}
+
+// suitsUser is the same for a lease's user. Reassignment never names a user, since a name may have to stay for months.
+func suitsUser(lic *supply.License, l *Lease) bool {
+	who := l.requester()
+	named := l.license.NamesPassTo(lic) || !wouldName(lic, who.Person) && hasPlaceFor(lic, who.Person)
+	included := includeList(lic) == includeList(l.license) || includes(lic, who)
+	return named && included
 }
 
 // declinesOverage reports whether a lease's checkout or its tenant rules out that its seats become overage.
@@ -175,7 +186,7 @@ func (ps *Pools) reassignOrphaned(p *Pool) (done bool) {
 		}
 		ps.Budget -= ChangeCost + p.ruleCost()
 		if p.Timed() && l.license.InUse.Commit > l.license.CommitQty { // another lease may be demoted in its place
-			ps.ledger.unsettle(p)
+			ps.ledger.scheduleReview(p)
 		}
 	}
 	return true
@@ -212,7 +223,7 @@ func (ps *Pools) promote(p *Pool) (done bool) {
 		return true
 	}
 	var kept *ahead
-	advanced := ps.Format < 4 // the queue may spend every command's budget in vain
+	advanced := !ps.Has(boundedQueue) // the queue may spend every command's budget in vain
 	for _, lic := range slices.Backward(ps.decider.CheapestFirst(p.InForce())) {
 		for missed := 0; missed < min(mostMisses, ix.overage[lic.Number()].Size); {
 			l := ix.overage[lic.Number()].At(missed)
@@ -281,7 +292,7 @@ func (ps *Pools) improveAfterTickets(l *Lease, most int64) {
 // unless it finds enough.
 func (ps *Pools) demoteOthers(l *Lease) {
 	p := l.pool
-	if !p.Timed() || len(p.Licenses()) == 1 || p.Work != stored.WorkNone || l.extra == nil || !l.extra.Declines || l.Borrowed() || p.tenant.Settings.DenyOverage {
+	if !l.orPlain().Declines || l.Borrowed() || !p.mayDemote() {
 		return
 	}
 	losing := l.losing(ps.Now)
@@ -307,6 +318,17 @@ func (ps *Pools) demoteOthers(l *Lease) {
 		ps.Budget -= ChangeCost
 	}
 	ps.reassign(l)
+}
+
+// mayDemote reports whether leases of one of a pool's licenses can now become overage, to make room for those of another.
+func (p *Pool) mayDemote() bool {
+	metered := p.Timed() && !p.tenant.Settings.DenyOverage
+	return metered && len(p.Licenses()) > 1 && p.Work == stored.WorkNone
+}
+
+// canBeDemoted reports whether a lease accepts overage, and has committed seats of a single license.
+func (l *Lease) canBeDemoted() bool {
+	return l.commit > 0 && !l.declinesOverage() && len(l.allocations()) == 1
 }
 
 // losing returns the committed seats of a lease that are beyond their license's commitment, or of one that has ended.
@@ -338,7 +360,7 @@ func (ps *Pools) shiftsToOverage(p *Pool, of []*supply.License, seats int64) (sh
 	var scope trial
 	p.LastDemoted = 0
 	for l := range ps.ledger.leasesAfter(p, from) {
-		if l.pool == p && l.commit > 0 && !l.declinesOverage() && len(l.allocations()) == 1 && slices.Contains(of, l.license) {
+		if l.pool == p && l.canBeDemoted() && slices.Contains(of, l.license) {
 			if to, n := ps.decider.asOverage(l, seats-found); n > 0 {
 				shifts, found = append(shifts, shift{l, to}), found+n
 				scope.shift(shifts[len(shifts)-1])

@@ -73,8 +73,7 @@ func (rf *refunds) workOff(t *Tenant, number uint64) error {
 	rf.Store.Delete(layout.Key48(nil, layout.PrefixBacklog, t.Number, number))
 	rf.Timers.Set(timers.ID{Kind: timers.Backlog, Tenant: t.Number, Number: number}, calendar.Never)
 
-	lic := t.License(b.License)
-	dead := &Lease{pool: PoolOf(lic), license: lic, key: t.Keys.ByNumber[b.Key-1], user: b.User, hostname: b.Hostname, commit: b.Commit, overage: b.Overage}
+	dead := t.standInFor(b)
 	f := meterRefund{rf: rf, dead: dead, from: b.FromMillis, owed: b.Owed}
 	for _, r := range b.Restarts {
 		f.restarts = append(f.restarts, restart{Restart: r})
@@ -82,6 +81,6 @@ func (rf *refunds) workOff(t *Tenant, number uint64) error {
 	for _, taken := range b.Taken {
 		f.given = append(f.given, span{to: taken.UntilMillis, uses: taken.Seats})
 	}
-	rf.ledger.markDirty(PoolOf(lic))
+	rf.ledger.markDirty(dead.pool)
 	return f.run(nil)
 }

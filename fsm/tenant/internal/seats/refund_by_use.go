@@ -73,11 +73,11 @@ func (h *handover) freeAt(at int64) int64 {
 
 // continueCharge takes back as much of a charge as the dead lease's seats would have saved.
 func (rf *refunds) continueCharge(h *handover, c *openCharge) error {
-	var offer []loan
+	var covers []cover
 	dead, d := h.dead, &h.displacement
 	commit, most := h.freeAt(c.issued), c.uses
 	if c.displaced != nil {
-		offer, most = rf.keptFrom(d, c.displaced, most)
+		covers, most = rf.coversFor(d, c.displaced, most)
 		commit = min(commit, d.room(c.issued))
 	} else if c.holder != dead.holder() || c.issued <= dead.lastSign() || !dead.leavesTo(dead.pool.lease(c.lease)) {
 		return nil
@@ -98,7 +98,7 @@ func (rf *refunds) continueCharge(h *handover, c *openCharge) error {
 		}
 	}
 	if c.displaced == nil {
-		rf.keepAsRestart(d, c.lease, min(most, commit), until)
+		rf.renoteRestart(d, c.lease, min(most, commit), until)
 	}
 	uses, err := rf.refund(d, c, until, most, commit)
 	if err != nil {
@@ -112,7 +112,7 @@ func (rf *refunds) continueCharge(h *handover, c *openCharge) error {
 	rf.Budget -= len(h.free) / ScanShare
 	h.overage -= uses - taken
 	if c.displaced != nil {
-		d.lend(offer, uses, until)
+		d.useCovers(covers, uses, until)
 		return nil
 	}
 	h.own, c.uses = h.own+taken, c.uses-uses
@@ -129,20 +129,20 @@ func (rf *refunds) continueCharge(h *handover, c *openCharge) error {
 // stillHeld stands for the unknown end of a live lease.
 const stillHeld = math.MaxInt64
 
-// person is a user on a host.
-type person struct{ user, host string }
+// userOnHost is a user on a host.
+type userOnHost struct{ user, host string }
 
 // heldUntil returns when a lease ended, and whose it was unless it is forgotten.
-func (rf *refunds) heldUntil(t *Tenant, id uint64) (until int64, who person, err error) {
+func (rf *refunds) heldUntil(t *Tenant, id uint64) (until int64, who userOnHost, err error) {
 	if l := t.leases.get(id); l != nil {
-		return stillHeld, person{l.user, l.hostname}, nil
+		return stillHeld, userOnHost{l.user, l.hostname}, nil
 	}
 	rf.Budget -= endedCost
 	found, err := rf.ledger.findEnded(t, id)
 	if err != nil || found {
-		return rf.ledger.record.EndedMillis, person{rf.ledger.record.User, rf.ledger.record.Hostname}, err
+		return rf.ledger.record.EndedMillis, userOnHost{rf.ledger.record.User, rf.ledger.record.Hostname}, err
 	}
-	return rf.Now - stored.EndedMemory, person{}, nil
+	return rf.Now - stored.EndedMemory, userOnHost{}, nil
 }
 
 // chargedUntil is heldUntil for the lease of a charge. That of a displaced lease has been looked up already.
@@ -174,17 +174,6 @@ func (rf *refunds) endCharge(dead *Lease, c *openCharge, uses, committed int64) 
 	t.dropSpent(c.holder)
 }
 
-// asMetered returns a dead lease as it is before it passes its seats on. Exempt seats and those that were committed at its last sign
-// of life count as committed, since it kept them from others.
-func (l *Lease) asMetered() *Lease {
-	if l.extra == nil || !l.pool.Timed() {
-		return l
-	}
-	was, kept := *l, min(l.overage, int32(l.extra.Exempt+l.demoted()))
-	was.commit, was.overage = l.commit+kept, l.overage-kept
-	return &was
-}
-
 // continueMetered passes a dead lease's seats to its holder's metered leases that began while it was silent, including those in their free minutes. They
 // take its committed seats and, if the pool charges by use, its paid overage. It returns what is left of both.
 func (rf *refunds) continueMetered(l *Lease, restarts []restart, commit, overage int64) (commitLeft, overageLeft int64) {
@@ -194,7 +183,9 @@ func (rf *refunds) continueMetered(l *Lease, restarts []restart, commit, overage
 	}
 	if p.Timed() {
 		for _, r := range restarts {
-			if later := p.lease(r.lease); later != nil && later.tracked && later.overage > 0 && commit > 0 && l.leavesTo(later) {
+			later := p.lease(r.lease)
+			metered := later != nil && later.tracked && later.overage > 0
+			if metered && commit > 0 && l.leavesTo(later) {
 				taken := min(commit, r.Seats, int64(later.overage))
 				rf.continueUncounted(later, l, taken, 0)
 				commit -= taken
@@ -234,7 +225,9 @@ func (l *Lease) leavesTo(later *Lease) bool {
 	switch {
 	case later == nil:
 		return true
-	case l.orphaned() && !later.orphaned() && !l.suspendedAfter(later.issued), later.license != l.license && later.licensedVersion() != l.licensedVersion() && l.license.Versions != nil:
+	case l.orphaned() && !later.orphaned() && !l.suspendedAfter(later.issued):
+		return false
+	case later.license != l.license && later.licensedVersion() != l.licensedVersion() && l.license.Versions != nil:
 		return false
 	case l.extra == nil || len(l.extra.RuleUses) == 0:
 		return true

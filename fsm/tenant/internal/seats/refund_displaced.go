@@ -23,7 +23,7 @@ import (
 func (rf *refunds) noteOverage(l *Lease) {
 	if p := l.pool; p.Merged() && !p.Timed() && l.id > p.LastOverage {
 		p.LastOverage = l.id
-		rf.ledger.keepPool(p)
+		rf.ledger.storePool(p)
 	}
 }
 
@@ -97,16 +97,16 @@ type displacement struct {
 	reserves  []uint32 // the reservations that name it
 	strangers bool     // some displaced lease matches none of those reservations
 	restarts  []*restart
-	lent      map[*restart][]loan // loans that had not ended at the latest displaced lease's checkout
-	spent     map[*restart]int64  // the most seats that were lent at once
+	covers    map[*restart][]cover // covers that had not ended at the latest displaced lease's checkout
+	spent     map[*restart]int64   // the most seats that were used at once
 
 	search  *chargeSearch
 	last    Lease          // id and issue time of the latest displaced lease found
 	pricier []charges.List // for pricierThan
 }
 
-// loan is the seats of a restart that a displaced lease would have had until a time. beside counts the seats that were already lent.
-type loan struct {
+// cover is the seats of a restart that a displaced lease would have had until a time. beside counts the seats that were already used.
+type cover struct {
 	of                   *restart
 	seats, beside, until int64
 }
@@ -131,7 +131,7 @@ func (rf *refunds) displacementBy(dead *Lease) (displacement, error) {
 	looked := map[bool]int{}
 	for _, r := range p.tenant.restarts[dead.user] {
 		ended := r.To != stored.Reading{}
-		if r.holder != dead.holder() || r.lease < dead.id || r.IssuedMillis <= dead.lastSign() || r.Seats == 0 || looked[ended] == mostDisplacing {
+		if !r.follows(dead) || r.Seats == 0 || looked[ended] == mostDisplacing {
 			continue
 		}
 		l, err := rf.liveOrEnded(p, core.LeaseID(r.lease))
@@ -162,7 +162,7 @@ func (d *displacement) room(at int64) int64 {
 // its seats; nil: there is none. free says since when each of its committed seats is free, ascending.
 func (rf *refunds) nextToContinue(d *displacement, free []int64, overage int64) *openCharge {
 	for {
-		since := d.lendsFrom()
+		since := d.coversFrom()
 		if overage == 0 {
 			since = max(since, free[0])
 			if d.room(since) == 0 {
@@ -192,19 +192,19 @@ func (rf *refunds) nextToContinue(d *displacement, free []int64, overage int64) 
 	}
 }
 
-// lendsFrom returns the first time after the latest displaced lease's checkout at which a restart has a seat that is not lent.
-func (d *displacement) lendsFrom() int64 {
+// coversFrom returns the first time after the latest displaced lease's checkout at which a restart has a seat that is not used.
+func (d *displacement) coversFrom() int64 {
 	first := calendar.Never
 	for _, r := range d.restarts {
-		lent, returned := int64(0), calendar.Never
-		container.SetList(d.lent, r, slices.DeleteFunc(d.lent[r], func(one loan) bool { return one.until <= d.last.issued }))
-		d.search.cs.Budget -= len(d.lent[r]) / ScanShare
-		for _, one := range d.lent[r] {
-			lent, returned = lent+one.seats, min(returned, one.until)
+		used, returned := int64(0), calendar.Never
+		container.SetList(d.covers, r, slices.DeleteFunc(d.covers[r], func(one cover) bool { return one.until <= d.last.issued }))
+		d.search.cs.Budget -= len(d.covers[r]) / ScanShare
+		for _, one := range d.covers[r] {
+			used, returned = used+one.seats, min(returned, one.until)
 		}
-		if ended := r.endedBefore(d.last.id); lent < d.seatsOf(r, ended) {
+		if ended := r.endedBefore(d.last.id); used < d.seatsOf(r, ended) {
 			first = min(first, r.IssuedMillis)
-		} else if !ended && r.To != (stored.Reading{}) && lent < d.seatsOf(r, true) {
+		} else if !ended && r.To != (stored.Reading{}) && used < d.seatsOf(r, true) {
 			first = min(first, r.To.AtMillis)
 		}
 		first = min(first, returned)
@@ -217,7 +217,12 @@ func (r *restart) endedBefore(lease uint64) bool {
 	return r.To != stored.Reading{} && lease > r.LastLease
 }
 
-// SeatsOf returns how many seats a restart keeps from others: those that it has, or after its end those of the dead lease.
+// follows reports whether the holder of a dead lease began a restart after that lease's last sign of life.
+func (r *restart) follows(dead *Lease) bool {
+	return r.holder == dead.holder() && r.lease >= dead.id && r.IssuedMillis > dead.lastSign()
+}
+
+// seatsOf returns how many seats a restart keeps from others: those that it has, or after its end those of the dead lease.
 func (d *displacement) seatsOf(r *restart, ended bool) int64 {
 	if ended {
 		return min(r.Seats, int64(d.dead.commit)+d.passed)
@@ -225,26 +230,8 @@ func (d *displacement) seatsOf(r *restart, ended bool) int64 {
 	return r.Seats - r.Overage
 }
 
-// liveOrEnded returns a live lease, or a stand-in for an ended one whose expiry is its end. It returns nil if the lease is forgotten or left the pool.
-func (rf *refunds) liveOrEnded(p *Pool, id core.LeaseID) (*Lease, error) {
-	t := p.tenant
-	if l := p.lease(uint64(id)); l != nil {
-		return l, nil
-	}
-	rf.Budget -= endedCost
-	found, err := rf.ledger.findEnded(t, uint64(id))
-	if err != nil || !found || t.License(rf.ledger.record.License).ProductID != p.Lead().ProductID {
-		return nil, err
-	}
-	r := &rf.ledger.record
-	return &Lease{
-		id: r.ID, pool: p, license: t.License(r.License).Succeeded(), key: t.Keys.ByNumber[r.Key-1], user: r.User, hostname: r.Hostname, notes: notesOf("", r.Version, r.Person),
-		issued: r.IssuedMillis, expires: r.EndedMillis, extra: r.Extra,
-	}, nil
-}
-
-// keptFrom returns how many of its committed seats each restart has kept from a displaced lease, up to so many in all.
-func (rf *refunds) keptFrom(d *displacement, l *Lease, most int64) (loans []loan, seats int64) {
+// coversFor returns how many of its committed seats each restart has kept from a displaced lease, up to so many in all.
+func (rf *refunds) coversFor(d *displacement, l *Lease, most int64) (covers []cover, seats int64) {
 	p := d.dead.pool
 	rf.Budget -= quoteCost + len(d.restarts)
 	stranger := false // l matches none of the dead lease's reservations
@@ -254,11 +241,11 @@ func (rf *refunds) keptFrom(d *displacement, l *Lease, most int64) (loans []loan
 	}
 	d.strangers = d.strangers || stranger
 	for _, r := range d.restarts {
-		one := loan{of: r}
+		one := cover{of: r}
 		if seats == most || r.lease >= l.id || r.To != (stored.Reading{}) && stranger { // no restart is left to fill the reservation
 			continue
 		}
-		for _, earlier := range d.lent[r] {
+		for _, earlier := range d.covers[r] {
 			if earlier.until > l.issued {
 				one.beside += earlier.seats
 			}
@@ -269,15 +256,15 @@ func (rf *refunds) keptFrom(d *displacement, l *Lease, most int64) (loans []loan
 		}
 		one.seats = min(one.seats, most-seats)
 		if one.seats > 0 && suits(p.tenant.License(r.License).Succeeded(), l) {
-			loans, seats = append(loans, one), seats+one.seats
+			covers, seats = append(covers, one), seats+one.seats
 		}
 	}
-	return loans, seats
+	return covers, seats
 }
 
-// keepAsRestart keeps a lease of the holder noted as a restart when it gets committed seats that an earlier restart kept from it.
+// renoteRestart keeps a lease of the holder noted as a restart when it gets committed seats that an earlier restart kept from it.
 // The earlier restart may have died too.
-func (rf *refunds) keepAsRestart(d *displacement, id uint64, most, until int64) {
+func (rf *refunds) renoteRestart(d *displacement, id uint64, most, until int64) {
 	if len(d.restarts) == 0 || d.restarts[0].lease >= id {
 		return
 	}
@@ -286,8 +273,8 @@ func (rf *refunds) keepAsRestart(d *displacement, id uint64, most, until int64) 
 	if l == nil {
 		return
 	}
-	kept, seats := rf.keptFrom(d, l, most)
-	d.lend(kept, seats, until)
+	covers, seats := rf.coversFor(d, l, most)
+	d.useCovers(covers, seats, until)
 	if until != stillHeld {
 		rf.relieve(l.asRestart(), seats)
 	} else if seats > 0 {
@@ -295,12 +282,12 @@ func (rf *refunds) keepAsRestart(d *displacement, id uint64, most, until int64) 
 	}
 }
 
-// lend notes that a displaced lease has taken a given number of seats of an offer until a time.
-func (d *displacement) lend(offer []loan, seats, until int64) {
-	for _, one := range offer {
+// useCovers notes that a displaced lease has taken a given number of seats of some covers until a time.
+func (d *displacement) useCovers(covers []cover, seats, until int64) {
+	for _, one := range covers {
 		one.seats, one.until = min(one.seats, seats), until
 		if one.seats > 0 {
-			container.Set(&d.lent, one.of, append(d.lent[one.of], one))
+			container.Set(&d.covers, one.of, append(d.covers[one.of], one))
 			container.Set(&d.spent, one.of, max(d.spent[one.of], one.beside+one.seats))
 			seats -= one.seats
 		}
@@ -308,9 +295,8 @@ func (d *displacement) lend(offer []loan, seats, until int64) {
 }
 
 // suits reports whether a license is for the version and the user of a lease.
-func suits(l *supply.License, other *Lease) bool {
-	user := other.requester().Person
-	return l.Covers(other.licensedVersion()) && includes(l, other.requester()) && (l.Seats.NamedUsers == 0 || !wouldName(l, user) && admits(l, user))
+func suits(lic *supply.License, l *Lease) bool {
+	return lic.Covers(l.licensedVersion()) && isOpenTo(lic, l)
 }
 
 // relieveUncharged lets displaced leases that are within their free minutes go on with what is left of a dead lease's seats.
@@ -331,12 +317,12 @@ func (rf *refunds) relieveUncharged(d *displacement, commit, overage int64) int6
 	}
 	slices.SortFunc(others, oldestFirst)
 	for _, l := range others[:min(len(others), mostRelieved)] {
-		offer, seats := rf.keptFrom(d, l, l.extra.Uncounted)
+		covers, seats := rf.coversFor(d, l, l.extra.Uncounted)
 		taken := min(commit, seats, d.room(l.issued))
 		paid := min(overage, seats-taken)
 		if taken+paid > 0 {
 			rf.continueUncounted(l, d.dead, taken, paid)
-			d.lend(offer, taken+paid, stillHeld)
+			d.useCovers(covers, taken+paid, stillHeld)
 			commit, overage = commit-taken, overage-paid
 		}
 	}

@@ -21,14 +21,14 @@ type meterRefund struct {
 	from     int64 // the time of the first charge to look at
 	seats    int64 // the most that counted twice at once
 
-	hours   int64            // hours of the running month that are paid and were not used
-	owed    int64            // seat time of the month before that counted twice, and is not taken back
-	given   []span           // what has been taken back
-	latest  int64            // the time of the latest charge among them
-	periods map[person]int64 // the end of each person's charged period
-	ahead   []*Lease         // see nextInLine
-	others  map[*Lease]int64 // the uses that were taken back of their persons' running periods
-	pricier displacement     // for pricierThan
+	hours   int64                // hours of the running month that are paid and were not used
+	owed    int64                // seat time of the month before that counted twice, and is not taken back
+	given   []span               // what has been taken back
+	latest  int64                // the time of the latest charge among them
+	periods map[userOnHost]int64 // the end of each person's charged period
+	ahead   []*Lease             // see nextInLine
+	others  map[*Lease]int64     // the uses that were taken back of their persons' running periods
+	pricier displacement         // for pricierThan
 	cheaper []cheaperSeats
 }
 
@@ -68,7 +68,7 @@ func (f *meterRefund) run(open []*openCharge) error {
 		if err != nil {
 			return err
 		}
-		uses := f.share(o.Overage, span)
+		uses := f.refundable(o.Overage, span)
 		if uses > 0 {
 			if span.uses, err = f.takeBack(o, span, uses); err != nil {
 				return err
@@ -150,7 +150,7 @@ func (f *meterRefund) twiceFrom(at int64) int64 {
 	unit, mt, end := p.Metering.Unit, p.meter(), p.PeriodEnd(at)
 	running := mt != nil && end == mt.UntilMillis
 	switch {
-	case unit.ByPerson() && f.dead.commit == 0, running && mt.byHours() && f.hours == 0, running && !mt.byHours() && mt.Paid <= p.chargeableSeats(f.rf.Now):
+	case unit.ByPerson() && f.dead.commit == 0, running && !f.isOverpaid(mt):
 		return calendar.Never
 	case unit == core.UnitSeatHour:
 		return at
@@ -178,13 +178,21 @@ func (f *meterRefund) twiceFrom(at int64) int64 {
 	return first
 }
 
-// share returns how many uses of a charge are to be taken back.
-func (f *meterRefund) share(o *license.Overage, s span) (uses int64) {
+// isOverpaid reports whether more is paid for the running period of a pool's meter than is in use.
+func (f *meterRefund) isOverpaid(mt *meter) bool {
+	if mt.byHours() {
+		return f.hours != 0
+	}
+	return mt.Paid > mt.pool.chargeableSeats(f.rf.Now)
+}
+
+// refundable returns how many uses of a charge are to be taken back.
+func (f *meterRefund) refundable(o *license.Overage, s span) (uses int64) {
 	p, given := f.dead.pool, int64(0)
 	// A restart that is charged as a person comes before all others, also if it was charged after them.
 	own := p.Metering.Unit.ByPerson() && f.isRestart(uint64(o.LeaseID))
 	for _, g := range f.given {
-		if s.from < g.to && (g.from < s.to || g.from == s.from) && (!own || g.user == s.user) {
+		if s.overlaps(g) && (!own || g.user == s.user) {
 			given += g.uses
 		}
 	}
@@ -228,7 +236,11 @@ func (f *meterRefund) share(o *license.Overage, s span) (uses int64) {
 type span struct {
 	from, to, uses int64
 	used           int64 // until when its lease had the seats, if that is of interest
-	person
+	userOnHost
+}
+
+func (s span) overlaps(other span) bool {
+	return s.from < other.to && (other.from < s.to || other.from == s.from)
 }
 
 func (f *meterRefund) spanOf(o *license.Overage) (span, error) {
@@ -248,7 +260,7 @@ func (f *meterRefund) spanOf(o *license.Overage) (span, error) {
 		s.to = end
 	}
 	container.Set(&f.periods, who, s.to)
-	s.to, s.person = min(s.to, until), who
+	s.to, s.userOnHost = min(s.to, until), who
 	return s, err
 }
 
@@ -269,7 +281,7 @@ func (f *meterRefund) gave(o *license.Overage, s span) {
 	case mt != nil && s.to == mt.UntilMillis:
 		mt.Paid, f.hours = max(0, mt.Paid-s.uses), max(0, f.hours-s.uses)
 	case f.byHours():
-		f.settlePast(s.uses)
+		f.deductPast(s.uses)
 	case p.Metering.Unit.ByPerson() && (f.dead.commit > 0 || uint64(o.LeaseID) == f.dead.id): // else its person goes on with the dead lease's period
 		f.unpay(o, s)
 		if r := p.tenant.restartOf(s.user, uint64(o.LeaseID)); r != nil && o.AtMillis <= r.From.AtMillis {

@@ -87,7 +87,7 @@ func (f *meterRefund) recountPast() {
 		f.owed += r.Seats * max(0, min(end, r.To.AtMillis)-r.From.AtMillis)
 	}
 	p.RoundedUntil = end
-	f.settlePast(0)
+	f.deductPast(0)
 }
 
 // pastHours returns how many hours of a month that has ended are to be taken back, if a charge is of the time that counted twice.
@@ -98,11 +98,11 @@ func (f *meterRefund) pastHours(o *license.Overage) int64 {
 	return (f.owed + calendar.Hour - 1) / calendar.Hour
 }
 
-// settlePast notes that a given number of hours of that month are taken back.
-func (f *meterRefund) settlePast(hours int64) {
+// deductPast notes that a given number of hours of that month are taken back.
+func (f *meterRefund) deductPast(hours int64) {
 	f.owed -= hours * calendar.Hour
 	f.dead.pool.Rounded = max(0, -f.owed)
-	f.rf.ledger.keepPool(f.dead.pool)
+	f.rf.ledger.storePool(f.dead.pool)
 }
 
 // ownOf returns those of a user's open charges that are to the dead lease or its restarts.
@@ -135,7 +135,9 @@ func (f *meterRefund) nextInLine(open []*openCharge) []*Lease {
 	all := f.dead.pool.index.metered[f.dead.holder()]
 	f.rf.Budget -= len(all) + len(open)
 	for l := range all {
-		if l.overage > 0 && l.extra.Counting && l.issued > f.dead.lastSign() && !f.rf.charged[l.id] && (int64(len(line)) < seats || l.id < line[len(line)-1].id) {
+		uncharged := l.overage > 0 && l.extra.Counting && !f.rf.charged[l.id]
+		amongOldest := int64(len(line)) < seats || l.id < line[len(line)-1].id
+		if uncharged && l.issued > f.dead.lastSign() && amongOldest {
 			line = container.Placed(line, l, 1, oldestFirst)
 			line = line[:min(int64(len(line)), seats)]
 		}

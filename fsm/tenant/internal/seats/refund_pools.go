@@ -63,7 +63,8 @@ func (rf *refunds) restartsElsewhere(dead *Lease) (found []restartElsewhere, err
 func (rf *refunds) chargedElsewhere(dead *Lease) (pools map[uint64]*Pool) {
 	t, siblings := dead.pool.tenant, dead.pool.siblings(dead.Product())
 	add := func(id uint64, h holder, issued, seats int64) {
-		if seats > 0 && issued > dead.lastSign() && h.key == dead.key && len(pools) < mostDisplacing && slices.Contains(siblings, h.pool) {
+		suspect := seats > 0 && issued > dead.lastSign() && h.key == dead.key
+		if suspect && len(pools) < mostDisplacing && slices.Contains(siblings, h.pool) {
 			container.Set(&pools, id, h.pool)
 		}
 	}
@@ -78,7 +79,7 @@ func (rf *refunds) chargedElsewhere(dead *Lease) (pools map[uint64]*Pool) {
 			add(r.lease, r.holder, r.IssuedMillis, min(r.Seats, r.Overage))
 		}
 	}
-	for n, l := 0, dead.newer; l != nil && n < fewKept && siblings != nil; n, l = n+1, l.newer {
+	for n, l := 0, dead.newer; l != nil && n < fewRemembered && siblings != nil; n, l = n+1, l.newer {
 		rf.Budget--
 		add(l.id, l.holder(), l.issued, l.orPlain().Uncounted)
 	}
@@ -119,16 +120,13 @@ func (rf *refunds) takeOver(one *restartElsewhere) error {
 func (rf *refunds) continueElsewhere(dead *Lease, away []restartElsewhere, open []*openCharge) error {
 	for _, one := range away {
 		l, p := one.lease, one.lease.pool
-		twin := &Lease{id: dead.id, pool: p, license: l.license, key: l.key, user: l.user, hostname: dead.hostname, commit: int32(one.count * l.units())}
-		if dead.overage > 0 {
-			twin.commit, twin.overage = 0, twin.commit
-		}
-		if p.lease(l.id) == l && l.overage > 0 && dead.pool.settled(rf.Now) {
+		standIn := one.standInFor(dead)
+		if p.lease(l.id) == l && l.overage > 0 && dead.pool.isReviewed(rf.Now) {
 			dead.pool.indexed()
 			paid := dead.overage > 0 && l.Count() <= one.count && !dead.pool.Metering.Unit.ByPerson()
-			rf.pools.move(l.sharers(), dead.pool, paid, &ahead{})
+			rf.pools.transferTogether(l.sharers(), dead.pool, paid, &ahead{})
 		}
-		if err := rf.refundMetered(twin, one.metered, open); err != nil {
+		if err := rf.refundMetered(standIn, one.metered, open); err != nil {
 			return err
 		}
 	}

@@ -94,7 +94,7 @@ func (rf *refunds) takeCheaper(l *Lease, seats []stored.Allocation) {
 func (rf *refunds) pricierThan(d *displacement, c *openCharge, until int64, cheaper *charges.Standing) *charges.Standing {
 	dead, p := d.dead, d.dead.pool
 	lic, peak := p.tenant.Licenses[cheaper.LicenseID], p.Timed() && !p.Metering.Unit.ByPerson() // a peak's charges belong to no particular lease
-	if lic == nil || !peak && (!lic.Succeeded().Serving() || !lic.Succeeded().SellsOverage() || dead.extra != nil && len(dead.extra.RuleUses) > 0) {
+	if lic == nil || !peak && !dead.leavesOverageOf(lic.Succeeded()) {
 		return nil
 	}
 	if d.pricier == nil {
@@ -117,6 +117,11 @@ func (rf *refunds) pricierThan(d *displacement, c *openCharge, until int64, chea
 		}
 	}
 	return nil
+}
+
+// leavesOverageOf reports whether anybody could have had a license's overage but for a dead lease: it is still sold, and no rule has counted that lease.
+func (l *Lease) leavesOverageOf(lic *supply.License) bool {
+	return lic.Serving() && lic.SellsOverage() && len(l.orPlain().RuleUses) == 0
 }
 
 // couldHaveHad reports whether both lic and the dead lease's license suit a lease.

@@ -22,11 +22,11 @@ type restart struct {
 	holder holder
 }
 
-// A user's restarts and open charges are dropped, the oldest first, when they are more than mostKept, or more than
-// fewKept and older than any TTL of their pool. One dead lease is continued by up to fewKept restarts.
+// A user's restarts and open charges are dropped, the oldest first, when they are more than mostRemembered, or more than
+// fewRemembered and older than any TTL of their pool. One dead lease is continued by up to fewRemembered restarts.
 const (
-	fewKept  = 1000
-	mostKept = 10_000
+	fewRemembered  = 1000
+	mostRemembered = 10_000
 )
 
 // fewLooks is how many of a user's latest leases or restarts a checkout looks at.
@@ -35,7 +35,7 @@ const fewLooks = 16
 // outlived reports whether to drop the oldest of a user's count restarts or open charges. p and at are its pool and time.
 func (rf *refunds) outlived(count int, p *Pool, at int64) bool {
 	const slack = 2 // for late expiries
-	return count > mostKept || count > fewKept && (!p.Merged() || max(at, rf.LeadSince)+slack*int64(p.LongestTTL) < rf.Now)
+	return count > mostRemembered || count > fewRemembered && (!p.Merged() || max(at, rf.LeadSince)+slack*int64(p.LongestTTL) < rf.Now)
 }
 
 // read returns the reading of a pool's meter now.
@@ -50,7 +50,8 @@ func (rf *refunds) read(p *Pool) stored.Reading {
 }
 
 func (rf *refunds) noteRestart(l *Lease) {
-	if !l.pool.Timed() || l.alone() || l.ownSeats() == 0 || l.Borrowed() || !l.mayBeNeeded() {
+	metered := l.pool.Timed() && l.ownSeats() > 0 && !l.Borrowed()
+	if !metered || l.alone() || !l.mayBeNeeded() {
 		return
 	}
 	r := stored.Restart{Seats: l.ownSeats(), Overage: l.countedSeats(), From: rf.read(l.pool)}
@@ -63,7 +64,7 @@ func (rf *refunds) noteRestart(l *Lease) {
 func (l *Lease) mayBeNeeded() bool {
 	var seats, since int64
 	for n, o := 0, l.older; o != nil; n, o = n+1, o.older {
-		if n == fewLooks || o.pool != l.pool && l.overage > 0 && l.pool.Timed() && l.pool.tenant.unified() && o.runsLike(l) && o.lastSign() < l.issued {
+		if n == fewLooks || l.mayBeMeteredFor(o) {
 			return true
 		} else if o.holder() == l.holder() && o.lastSign() < l.issued {
 			seats, since = seats+o.ownSeats(), max(since, o.lastSign())
@@ -76,6 +77,14 @@ func (l *Lease) mayBeNeeded() bool {
 		}
 	}
 	return seats > 0
+}
+
+// mayBeMeteredFor reports whether a lease may have metered overage only because an older one has died in another pool.
+func (l *Lease) mayBeMeteredFor(dead *Lease) bool {
+	metered := l.overage > 0 && l.pool.Timed()
+	elsewhere := dead.pool != l.pool && l.pool.tenant.has(oneSupply)
+	restarts := dead.lastSign() < l.issued && dead.runsLike(l)
+	return metered && elsewhere && restarts
 }
 
 func (rf *refunds) addRestart(l *Lease, record stored.Restart) {
@@ -132,7 +141,7 @@ func (l *Lease) asRestart() *restart { return l.pool.tenant.restartOf(l.user, l.
 // leavesItsSeatsSilent reports whether an ending lease has shared all its seats, and leaves them to a lease of its holder that has
 // been silent since it began. Such a restart has added nothing, but the use ends with it.
 func (l *Lease) leavesItsSeatsSilent() bool {
-	if !l.pool.Merged() || l.ownSeats() > 0 || l.extra == nil || l.extra.ShareKey == "" || l.asRestart() != nil {
+	if !l.shares() || l.ownSeats() > 0 || l.asRestart() != nil {
 		return false
 	}
 	set := l.pool.index.shares[l.extra.ShareKey]
@@ -178,7 +187,7 @@ func (rf *refunds) takeRestarts(dead *Lease, counted bool) (taken []restart) {
 	first, _ := slices.BinarySearchFunc(all, dead.lastSign()+1, func(r *restart, at int64) int { return cmp.Compare(r.IssuedMillis, at) })
 	rf.Budget -= (len(all) - first) / ScanShare
 	for _, r := range all[first:] {
-		if seats == 0 || len(taken) == fewKept {
+		if seats == 0 || len(taken) == fewRemembered {
 			break
 		} else if r.Seats == 0 || r.holder != dead.holder() {
 			continue

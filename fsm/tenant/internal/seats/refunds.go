@@ -109,7 +109,7 @@ func (rf *refunds) died(l *Lease, reason core.EndReason) error {
 			return err
 		}
 	}
-	if l.pool.Timed() && rf.Format >= 4 { // this credit waives no charge, and only lets the holder regain the seats
+	if l.pool.Timed() && rf.Has(meteredRegain) { // this credit waives no charge, and only lets the holder regain the seats
 		uncontinued = int64(l.overage)
 	}
 	shared := l.sharedInterval(was.ownSeats())
@@ -156,16 +156,16 @@ func (rf *refunds) addCredit(l *Lease, seats int64) {
 	t.CreditSequence++
 	rf.Host.TouchTenant(t)
 	c := &credit{sequence: t.CreditSequence, holder: l.holder(), hostname: l.hostname, lease: l.id, tenant: t, seats: seats, ended: rf.Now}
-	if rf.Format >= 4 {
+	if rf.Has(oneSupply) {
 		c.weighed = l.weighed()
 	}
-	admitCredit(c)
+	trackCredit(c)
 	rf.credits.Push(c)
 	rf.storeCredit(c)
 }
 
-// admitCredit adds a credit to its tenant's. The caller queues it.
-func admitCredit(c *credit) {
+// trackCredit adds a credit to its tenant's. The caller queues it.
+func trackCredit(c *credit) {
 	if c.tenant.credits == nil {
 		c.tenant.credits = make(map[holder][]*credit)
 	}
@@ -190,7 +190,7 @@ func (c *credit) record() *stored.Credit {
 
 // continues reports whether a checkout on a host can take the credit.
 func (d Decider) continues(c *credit, hostname string) bool {
-	return d.Format >= 2 || c.hostname == hostname
+	return d.Has(restartRefunds) || c.hostname == hostname
 }
 
 // credit returns how many overage seats can be continued free of charge.
@@ -254,11 +254,13 @@ type openCharge struct {
 // listed by user alone, which is cheap.
 func (rf *refunds) openCharge(l *Lease, uses int64) {
 	t, unit := l.pool.tenant, l.pool.Metering.Unit
-	if rf.Format < 2 || l.alone() && len(t.restarts[l.user]) == 0 || unit != core.UnitUse && !(l.pool.Merged() && unit.ByPerson()) {
+	suspect := !l.alone() || len(t.restarts[l.user]) > 0
+	personal := unit == core.UnitUse || l.pool.Merged() && unit.ByPerson() // other meters charge the pool as a whole
+	if !suspect || !personal || !rf.Has(restartRefunds) {
 		return
 	}
 	c := &openCharge{sequence: t.OverageSequence, holder: l.holder(), lease: l.id, at: rf.Now, issued: l.issued, uses: uses}
-	t.admitOpenCharge(c)
+	t.trackOpenCharge(c)
 	rf.storeOpenCharge(c)
 	for range 2 { // so that a long list shrinks again
 		if list := t.openCharges[l.user]; rf.outlived(len(list), list[0].holder.pool, list[0].at) {
@@ -268,7 +270,7 @@ func (rf *refunds) openCharge(l *Lease, uses int64) {
 	}
 }
 
-func (t *Tenant) admitOpenCharge(c *openCharge) {
+func (t *Tenant) trackOpenCharge(c *openCharge) {
 	if t.openCharges == nil {
 		t.openCharges = make(map[string][]*openCharge)
 	}

@@ -125,7 +125,7 @@ func sharersOf(shareKey string) string {
 func sharersUnder(l *supply.License, w *want) string {
 	share := l.Seats.Share
 	switch {
-	case share == core.ShareNone, w.borrows() && (w.site || !TenantOf(l).unified()), share&core.ShareHost != 0 && w.Host == "":
+	case share == core.ShareNone, w.borrows() && (w.site || !TenantOf(l).has(borrowedShare)), share&core.ShareHost != 0 && w.Host == "":
 		return ""
 	case share == core.ShareUser:
 		return "u" + w.Person
@@ -211,19 +211,6 @@ func (lg *Ledger) takeShared(p *Pool, w *want, q *quote) {
 			lg.occupy(l, 1)
 			lg.retrack(l)
 			q.allocations, q.commit, q.shared = stored.Joined(q.allocations, taken...), q.commit+seats, q.shared-seats
-		}
-	}
-}
-
-// gather moves a user's leases up to an id from other pools to the committed seats of a new lease, if they can share those.
-func (ps *Pools) gather(l *Lease, upTo uint64) {
-	if !l.shares() || l.commit == 0 {
-		return
-	}
-	stays := func(one *Lease) bool { return one.id > upTo || one.Count()*l.pool.UnitsOf(one.Product()) > l.seats() }
-	for n, o := 0, l.older; o != nil && n < fewLooks; n, o = n+1, o.older {
-		if o.pool != l.pool && l.pool.UnitsOf(o.Product()) > 0 && l.pool.mayShare(o.moving(false)) && o.mayMoveTo(l.pool, ps.Now) && !slices.ContainsFunc(o.sharers(), stays) {
-			ps.move(o.sharers(), l.pool, false, &ahead{commit: true})
 		}
 	}
 }

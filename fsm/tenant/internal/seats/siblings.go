@@ -13,11 +13,8 @@ import (
 // A product can have its own license, and weights in other pools. From format 4 on these pools are one supply: the product's
 // limits count all of them, and each reserved seat is kept in only one.
 
-// unified reports whether the rules of format 4 apply.
-func (t *Tenant) unified() bool { return *t.Rules.Format >= 4 }
-
 // spansPools reports whether any of a tenant's products may have one supply in several pools.
-func (t *Tenant) spansPools() bool { return len(t.Weighing)+len(t.running) > 0 && t.unified() }
+func (t *Tenant) spansPools() bool { return len(t.Weighing)+len(t.running) > 0 && t.has(oneSupply) }
 
 // siblings returns the other pools of the same vendor that have or had a product.
 func (p *Pool) siblings(product core.ProductID) (others []*Pool) {
@@ -91,7 +88,7 @@ func (d Decider) cheaper(a, b placing) bool {
 	cost := func(one placing) int64 {
 		return d.Priciest(&one.pool.tenant.Table, one.allocations, max(0, one.uses-one.pool.IncludedLeft(d.Month())))
 	}
-	return d.Format >= 4 && a.product(a.pool) == b.product(b.pool) && a.pool.Lead().Currency == b.pool.Lead().Currency && cost(a) < cost(b)
+	return d.Has(oneSupply) && a.product(a.pool) == b.product(b.pool) && a.pool.Lead().Currency == b.pool.Lead().Currency && cost(a) < cost(b)
 }
 
 // followChange brings pools in line with a change of the licenses of a related one.
@@ -102,7 +99,7 @@ func (ps *Pools) followChange(related []*Pool) {
 		p.adoptTerms()
 		named := p.Unified && p.Boundary > ps.Now && ps.inheritNames(p)
 		if named || before.ReservedSeats+p.rules().ReservedSeats > 0 || p.strands() {
-			ps.ledger.unsettle(p)
+			ps.ledger.scheduleReview(p)
 		}
 	}
 }

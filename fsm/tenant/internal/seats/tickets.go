@@ -54,7 +54,7 @@ func (a *attempt) position(p *Pool) position {
 func (e *Engine) continueTicket(r request, h *Hold) {
 	switch {
 	case h == nil:
-		e.refuseEarlierAttempts(r)
+		e.refuseEarlierTries(r)
 		e.result = license.LeaseResult{Code: core.TicketExpired}
 	case h.BodyHash != r.BodyHash, h.inJob() != IsJob(r.Checkout), h.inJob() && int(h.Job.Parts) != len(r.Options.With)+1:
 		e.refuseCheckout(r, nil, core.IdempotencyKeyReused, core.LayerNone, "")
@@ -97,7 +97,7 @@ func (e *Engine) wait(a *attempt) {
 	}
 	e.queue.renewTicket(a, licenses)
 	e.Pools.SettleDirty()
-	if h := a.ticket; e.Format >= 4 && h.waits() {
+	if h := a.ticket; e.Has(holdersMayPass) && h.waits() {
 		e.queue.serveHolder(h)
 	}
 	granted := e.claim(a)
@@ -136,7 +136,7 @@ func (qu *queue) renewTicket(a *attempt, licenses []uint32) {
 }
 
 func (e *Engine) answerWithTicket(a *attempt) {
-	e.refuseEarlierAttempts(a.checkout)
+	e.refuseEarlierTries(a.checkout)
 	ticket := e.Decider.PublicTicket(a.ticket)
 	e.result = license.LeaseResult{Ticket: &ticket}
 }
@@ -144,10 +144,10 @@ func (e *Engine) answerWithTicket(a *attempt) {
 // requeue lets a ticket wait in the queues of some licenses' pools, without an offer.
 func (qu *queue) requeue(h *Hold, licenses []uint32, priority int64) {
 	before, places := h.Licenses, h.Places
-	same := h.tracked && h.waits() && priority == h.Priority && slices.Equal(before, licenses) && !slices.ContainsFunc(h.Places, func(at stored.QueuePlace) bool { return at.Parked })
+	same := h.isInLine() && priority == h.Priority && slices.Equal(before, licenses)
 	qu.ledger.changeHold(h, func() {
 		if !h.waits() {
-			qu.ledger.free(h.pool(h.License), h.RuleUses, h.Generation)
+			qu.ledger.freeRoom(h.pool(h.License), h.RuleUses, h.Generation)
 		}
 		h.Licenses, h.License, h.Commit, h.Overage, h.Paid, h.RuleUses, h.Allocations, h.Generation, h.Places = licenses, 0, 0, 0, 0, nil, nil, 0, nil
 		h.Priority, h.Units = priority, 0
@@ -161,6 +161,11 @@ func (qu *queue) requeue(h *Hold, licenses []uint32, priority int64) {
 			qu.ledger.markDirty(p)
 		}
 	}
+}
+
+// isInLine reports whether a ticket waits in all of its queues, and is parked in none.
+func (h *Hold) isInLine() bool {
+	return h.tracked && h.waits() && !slices.ContainsFunc(h.Places, func(at stored.QueuePlace) bool { return at.Parked })
 }
 
 // worthWaitingFor returns the numbers of the pools that may serve a checkout later. If there are none, a.quote holds the refusal.
@@ -204,7 +209,7 @@ func (lg *Ledger) RemoveHold(h *Hold, actor string, by *license.By) {
 	action := actionLingerRelease
 	if h.IsTicket() {
 		action = actionRemove
-		if lg.Format >= 4 {
+		if lg.Has(removalLasts) {
 			h.requester.Key.NoteRemoval(h.parts()[0].Intent, lg.Now)
 			lg.Host.TouchKey(h.requester.Key)
 		}
@@ -248,7 +253,7 @@ func (lg *Ledger) EndHold(t *Tenant, p *license.EndHold, actor string) {
 // asOffered returns an attempt for the products that its ticket had when it got its offer. A renewal may have added an earlier one since.
 func (e *Engine) asOffered(a *attempt) *attempt {
 	claim := *a
-	if e.Format >= 4 {
+	if e.Has(firmOffers) {
 		who := *a.Requester
 		who.Products, claim.Requester, claim.matched = a.ticket.Products, &who, nil
 	}

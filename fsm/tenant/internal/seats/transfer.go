@@ -7,59 +7,82 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A renewal can move a product from its own license into tokens or a suite, or out of them. A lease that its pool leaves
-// behind then passes to another pool of its product, with its id. It is decided like a checkout that comes before all
-// tickets, and is no new use.
+// A transfer moves a live lease to another pool of its product. The lease keeps its id and expiry, and it is no new use.
+// The other pool quotes it like a checkout, and enterPool carries the quote out.
+//
+// This file has the transfers that a change of licenses forces, such as a renewal that turns a product's license into tokens.
+// They come before all tickets. For those that only save seats or money, see transfer_optional.go.
 
-// transfer moves a lease that would be in its grace period to a pool that has room. It gets overage there only if it was granted
-// overage, since its own license may be about to be replaced and the lease would not move back.
-func (ps *Pools) transfer(l *Lease) {
-	now := ps.Now
-	if len(l.pool.tenant.Weighing) == 0 && l.weighed() == nil || !l.pool.Merged() || l.Borrowed() && ps.Format < 4 || l.ending(now) == nil && !l.dropped(now) {
+// transferIfLeftBehind transfers a lease that its pool no longer serves. If no pool has room, the lease stays in its grace period,
+// and each heartbeat tries again. It gets overage only if it was granted overage: nobody has asked to pay for a committed seat.
+func (ps *Pools) transferIfLeftBehind(l *Lease) {
+	if !l.isTransferable() || !l.isLeftBehind(ps.Now) {
 		return
 	}
-	if !l.mayBeTwice(false) || l.pastGrace(now) != "" {
-		ps.transferAs(l, l.moving(l.overage > 0 && l.orPlain().Demoted == 0))
+	if l.inPossibleRestart(paysTwice) && l.pastGrace(ps.Now) == "" { // it can wait until that is known
+		return
 	}
+	grantedOverage := l.overage > 0 && l.orPlain().Demoted == 0
+	ps.transferToBest(l, l.transferWant(grantedOverage))
 }
+
+// isTransferable reports whether a lease's product may have another pool, and the format lets the lease go there.
+func (l *Lease) isTransferable() bool {
+	t := l.pool.tenant
+	if len(t.Weighing) == 0 && l.weighed() == nil {
+		return false
+	}
+	return l.pool.Merged() && (!l.Borrowed() || t.has(borrowedTransfer))
+}
+
+// isLeftBehind reports whether a lease's license has ended, or its pool goes on without its product.
+func (l *Lease) isLeftBehind(now int64) bool { return l.ending(now) != nil || l.dropped(now) }
 
 // transferSurplus moves a lease to committed seats of another pool, if a smaller commitment would make it metered overage.
 func (ps *Pools) transferSurplus(l *Lease) {
-	if l.pool.hasSurplus() && l.commit > 0 && !l.Borrowed() && !l.mayBeTwice(true) {
-		ps.transferAs(l, l.moving(false))
+	demotable := l.commit > 0 && !l.Borrowed()
+	if l.pool.hasSurplus() && demotable && !l.inPossibleRestart(countsTwice) {
+		ps.transferToBest(l, l.transferWant(false))
 	}
 }
 
+// hasSurplus reports whether a pool's commitment has shrunk below its committed seats in use, which a meter would count unless another pool takes them.
 func (p *Pool) hasSurplus() bool {
-	return p.Timed() && p.tenant.spansPools() && len(p.InForce()) > 0 && p.seats.Commit > p.Limit().CommitQty && !p.SuccessorsOnly
+	shrunk := len(p.InForce()) > 0 && p.seats.Commit > p.Limit().CommitQty && !p.SuccessorsOnly
+	return shrunk && p.Timed() && p.tenant.spansPools()
 }
 
-// transferAs moves a lease to the best pool that has room for its want.
-func (ps *Pools) transferAs(l *Lease, w *want) {
-	ends := l.ending(ps.Now) != nil || l.dropped(ps.Now)
-	var to *Pool
-	var best quote
+// transferToBest transfers a lease to the best pool that has room for its want. Only a lease that is left behind accepts other attributes.
+func (ps *Pools) transferToBest(l *Lease, w *want) {
+	leftBehind := l.isLeftBehind(ps.Now)
+	var best placing
 	for _, p := range l.pool.siblings(l.Product()) {
 		ps.crossBoundary(p)
 		if !p.Merged() || p.Recounting {
 			continue
 		}
-		q := ps.quoteTransfer(l, p, w)
-		if !q.takesIn(p, w) || !ends && !q.keepsAttributes(l) {
-			continue
-		}
-		if to == nil || q.overage == 0 && (best.overage > 0 || q.shared > best.shared) || ps.decider.cheaper(placing{p, q}, placing{to, best}) {
-			to, best = p, q
+		next := placing{p, ps.quoteTransfer(l, p, w)}
+		fits := next.allowsTransfer(p, w) && (leftBehind || next.hasAttributesOf(l))
+		if fits && (best.pool == nil || ps.decider.isBetterTransfer(next, best)) {
+			best = next
 		}
 	}
-	if to != nil {
-		ps.enterPool(l, to, w, &best)
+	if best.pool != nil {
+		ps.enterPool(l, best.pool, w, &best.quote)
 	}
 }
 
-// moving returns the want of a lease that looks for seats in another pool.
-func (l *Lease) moving(overage bool) *want {
-	w := &want{Requester: l.requester(), count: l.Count(), overage: overage, moves: true, site: isSite(l.fingerprint)}
+// isBetterTransfer prefers shared seats, then committed ones, and then the cheapest overage.
+func (d Decider) isBetterTransfer(a, than placing) bool {
+	if a.overage == 0 && (than.overage > 0 || a.shared > than.shared) {
+		return true
+	}
+	return d.cheaper(a, than)
+}
+
+// transferWant returns the want of a lease that looks for seats in another pool.
+func (l *Lease) transferWant(overage bool) *want {
+	w := &want{Requester: l.requester(), count: l.Count(), overage: overage, transfers: true, site: isSite(l.fingerprint)}
 	w.Products = []string{string(l.Product())}
 	if l.Borrowed() {
 		w.borrowMillis = 1
@@ -67,22 +90,21 @@ func (l *Lease) moving(overage bool) *want {
 	return w
 }
 
-// takesIn reports whether a lease can move to a quote's seats. A move never names a user, since a name may have to stay for months.
-func (q *quote) takesIn(p *Pool, w *want) bool {
+// allowsTransfer reports whether a lease can move to a quote's seats. A move never names a user, since a name may have to stay for months.
+func (q *quote) allowsTransfer(p *Pool, w *want) bool {
 	return q.code == core.OK && !slices.ContainsFunc(q.allocations, func(s stored.Allocation) bool { return wouldName(p.tenant.License(s.License), w.Person) })
 }
 
-// keepsAttributes reports whether a quote has the attributes that a lease's program relies on.
-func (q *quote) keepsAttributes(l *Lease) bool {
+// hasAttributesOf reports whether a quote has the attributes that a lease's program relies on.
+func (q *quote) hasAttributesOf(l *Lease) bool {
 	return l.pool.tenant.License(q.allocations[0].License).Attributes() == l.license.Attributes()
 }
 
-// mayBeTwice reports whether a lease may be that of a crashed program, or of its restart. They stay until that is known, since only
-// their own pool can take back what it has charged. For a lease that needn't move, a smaller suspicion is enough.
-func (l *Lease) mayBeTwice(byChoice bool) bool {
-	restarts := func(dead, later *Lease) bool {
-		same, like := dead.holder() == later.holder(), dead.runsLike(later)
-		return (same && like && later.overage > 0 || byChoice && (same || like)) && dead.lastSign() < later.issued && !dead.Borrowed()
+// inPossibleRestart reports whether a lease and another of its user may be a crashed program and its restart, in a way that matters.
+// That is possible until the older one sends a heartbeat. A transfer waits for that, since only the pool that has charged for a crash can refund it.
+func (l *Lease) inPossibleRestart(matters func(dead, restart *Lease) bool) bool {
+	restarts := func(dead, restart *Lease) bool {
+		return dead.lastSign() < restart.issued && !dead.Borrowed() && matters(dead, restart)
 	}
 	for n, o := 0, l.older; o != nil && n < fewLooks; n, o = n+1, o.older {
 		if restarts(o, l) {
@@ -97,7 +119,18 @@ func (l *Lease) mayBeTwice(byChoice bool) bool {
 	return false
 }
 
-// quoteTransfer decides the want of a lease in another pool.
+// paysTwice reports whether a restart itself has overage, in the pool and for the product of its dead lease.
+func paysTwice(dead, restart *Lease) bool {
+	return dead.holder() == restart.holder() && dead.runsLike(restart) && restart.overage > 0
+}
+
+// countsTwice reports whether anybody could be refunded for a restart: it has its dead lease's key, and its pool or its product.
+func countsTwice(dead, restart *Lease) bool {
+	return dead.holder() == restart.holder() || dead.runsLike(restart)
+}
+
+// quoteTransfer decides the want of a lease in another pool. That pool may be in the middle of a renewal, and its own leases come first.
+// So those that the lease could share with pass to their successors now, and room is kept for the rest.
 func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
 	ix := p.indexed()
 	ps.Budget -= quoteCost + len(p.Licenses()) + p.ruleCost()
@@ -116,7 +149,8 @@ func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
 			passing = append(passing, stored.Allocation{License: lic.Succeeded().Number(), Commit: taken.Commit, Overage: taken.Overage})
 		}
 	}
-	if w.overage && l.commit == 0 && (ps.Format >= 4 || !l.pool.Timed() && !p.Timed()) { // it keeps its type, and leaves committed seats to other leases that pass
+	staysOverage := ps.Has(transferAsOverage) || !l.pool.Timed() && !p.Timed()
+	if w.overage && l.commit == 0 && staysOverage { // it leaves the committed seats to leases that can't take overage
 		if q := ps.decider.quote(p, w, &ahead{commit: true, allocations: passing}); q.code == core.OK {
 			return q
 		}
@@ -126,8 +160,11 @@ func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
 
 // enterPool moves a lease to the seats that another pool has quoted.
 func (ps *Pools) enterPool(l *Lease, p *Pool, w *want, q *quote) {
+	// 1. Free its seats in the old pool. They don't linger.
 	ps.leases.giveSeatsUp(l)
 	ps.refunds.changed(l, leaseChange{kind: leftPool})
+
+	// 2. Take the quoted seats, with what its checkout asked for and the rest of its free minutes.
 	was := l.orPlain()
 	ps.ledger.stopLingering(p, w.Person, q)
 	ps.ledger.takeShared(p, w, q)
@@ -144,6 +181,8 @@ func (ps *Pools) enterPool(l *Lease, p *Pool, w *want, q *quote) {
 		x.FreeUntilMillis, x.Uncounted = was.FreeUntilMillis, min(owed, q.overage)
 	}
 	ps.ledger.changePool(l, p, x, q.allocations)
+
+	// 3. Count it in the new pool. A meter of time runs from now on, and a use is not charged again.
 	ps.refunds.granted(l, 0)
 	ps.meters.meterLease(l, ps.Now)
 	ps.refunds.changed(l, leaseChange{kind: metered})
@@ -164,28 +203,6 @@ func (p *Pool) lease(id uint64) *Lease {
 // leavesBehind reports whether a hold is a ticket that a pool can no longer serve, while another might.
 func (p *Pool) leavesBehind(h *Hold) bool {
 	return h.IsTicket() && (len(p.tenant.Weighing) > 0 || h.Products != nil) && !p.MayServe(h.requester)
-}
-
-// reviewOtherPools lets the leases of a vendor's other pools move, before the tickets of one can take their room.
-func (ps *Pools) reviewOtherPools(p *Pool) (done bool) {
-	all := p.tenant.LicenseByNumber
-	defer func() { ps.Budget -= len(all) / ScanShare }() // afterwards, so that each step makes progress
-	underReview := func(p *Pool) bool { return p.Work != stored.WorkNone && p.Work <= stored.WorkLeases }
-	for other := range poolsOf(all) {
-		if !other.Merged() || len(other.leases) == 0 || other.Lead().VendorID != p.Lead().VendorID || other.Boundary > ps.Now && !underReview(other) {
-			continue
-		}
-		ps.crossBoundary(other)
-		if underReview(other) {
-			ps.reviewLeases(other)
-			ps.ledger.markDirty(other)
-		}
-		ps.Budget -= 4*ChangeCost + len(other.Licenses())
-		if ps.Budget <= 0 {
-			return false
-		}
-	}
-	return true
 }
 
 // transferTicket moves a ticket that a pool leaves behind to the other pools of its products. Its next request would

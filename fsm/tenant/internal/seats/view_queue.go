@@ -28,7 +28,12 @@ func (t *Tenant) FindTickets(k *keys.Key, ask *license.ListQueue, after uint64) 
 		holds = PoolOf(lic).index.holds.All()
 	}
 	for h := range holds {
-		if h.IsTicket() != ask.Lingering && h.head() > after && (k == nil || h.requester.Key == k) && (lic == nil || h.isOf(lic)) && h.isFor(ask.ProductID) {
+		if h.IsTicket() == ask.Lingering || h.head() <= after {
+			continue
+		}
+		ofKey := k == nil || h.requester.Key == k
+		ofLicense := lic == nil || h.isOf(lic)
+		if ofKey && ofLicense && h.isFor(ask.ProductID) {
 			found = append(found, t.seats.holds[h.head()])
 		}
 	}
@@ -117,7 +122,7 @@ func (p *Pool) estimate(place, count int64) int64 {
 func (p *Pool) Lacking() int64 {
 	if p.index == nil {
 		return 0
-	} else if !p.tenant.unified() {
+	} else if !p.tenant.has(stepwiseJobs) {
 		return int64(len(p.index.waiters))
 	}
 	return int64(len(p.index.lacking))

@@ -54,7 +54,7 @@ func (d Decider) freeBy(l *supply.License, id core.UserID, f *rules.Match, own [
 	p, kept := PoolOf(l), &ahead{}
 	if ix := p.index; ix != nil {
 		kept.commit, kept.overage = ix.keeping.Size > 0 || p.leadingParts() != nil, ix.willing > 0
-		if d.Format >= 4 {
+		if d.Has(exactKeeping) {
 			kept = &ahead{seats: core.Pool{Commit: p.Kept}, overage: kept.overage && len(ix.lacking) > 0}
 		}
 		if l == p.Lead() {
@@ -85,7 +85,8 @@ func (d Decider) freeBy(l *supply.License, id core.UserID, f *rules.Match, own [
 func (d Decider) FreeAround(watched *supply.License) (first license.FreeSeats, all core.Pool) {
 	for _, l := range PoolOf(watched).InForce() {
 		free := d.FreeSeats(l, "")
-		if free.Commit+free.Overage == 0 || !l.InForce(d.Now) || l != watched && watched.Serving() && l.Seats.NamedUsers > 0 {
+		forOthers := l != watched && watched.Serving() && l.Seats.NamedUsers > 0
+		if free.Commit+free.Overage == 0 || !l.InForce(d.Now) || forOthers {
 			continue
 		}
 		if first.LicenseID == "" {
@@ -100,7 +101,7 @@ func (d Decider) FreeAround(watched *supply.License) (first license.FreeSeats, a
 func (d Decider) NextOutcome(l *supply.License, now int64) (outcome string, by *supply.License) {
 	p, month := PoolOf(l), usage.Month.Number(now)
 	licenses := slices.DeleteFunc(slices.Clone(p.InForce()), func(o *supply.License) bool {
-		return o != l && (includeList(o) != nil || o.Seats.NamedUsers > 0 && l.Seats.NamedUsers == 0 || o.Versions != nil && o.Constraint != l.Constraint)
+		return o != l && isNarrower(o, l)
 	})
 	taken, e := p.open(licenses, &rules.Match{}, nil, &ahead{})
 	_, overage, code := taken.Grant(e, 1, !TenantOf(l).Settings.DenyOverage)
@@ -123,6 +124,13 @@ func (d Decider) NextOutcome(l *supply.License, now int64) (outcome string, by *
 		return license.NextIncluded, by
 	}
 	return license.NextCharged, by
+}
+
+// isNarrower reports whether a license may refuse somebody whom another would serve.
+func isNarrower(l, than *supply.License) bool {
+	byNames := l.Seats.NamedUsers > 0 && than.Seats.NamedUsers == 0
+	byVersions := l.Versions != nil && l.Constraint != than.Constraint
+	return includeList(l) != nil || byNames || byVersions
 }
 
 // belowPaidPeak reports whether a pool that is charged by its peak counts fewer seats than it has paid for.
@@ -201,7 +209,7 @@ func (d Decider) closedTo(l *supply.License, a *rules.Requester, f *rules.Match,
 		return core.OK, ""
 	case includeList(l).ByUser(p.scope()) && !includes(l, a):
 		return core.SeatNotAllowed, core.WhyNotOnLicense.Text(l.ID)
-	case !admits(l, a.Person):
+	case !hasPlaceFor(l, a.Person):
 		return core.SeatNotAllowed, core.WhyNotNamed.Text(p.places())
 	}
 	if _, detail := p.overLimit(f, own, 1, &ahead{behind: &behindAll}); detail != "" {

@@ -92,6 +92,12 @@ type Moment struct {
 	Format    fsm.Format
 }
 
+// Behavior is a change to how entries apply. Its value is the first format that has it.
+type Behavior fsm.Format
+
+// Has reports whether the entry that is being applied has a behavior.
+func (d *Moment) Has(b Behavior) bool { return d.Format >= fsm.Format(b) }
+
 // PooledFormat is the first format with one pool for each product.
 const PooledFormat = 3
 
