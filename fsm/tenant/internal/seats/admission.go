@@ -38,7 +38,7 @@ func (e *Engine) Preview(t *Tenant, c *license.Checkout) (*license.LeaseResult, 
 	return &e.result, e.admit(request{Checkout: c, tenant: t, preview: true})
 }
 
-// admit takes a request through its checks, and leaves the reply in e.result. The first step that has a reply ends it.
+// admit takes a request through its checks to its seats, and leaves the reply in e.result. The first step that has a reply ends it.
 // Seats are taken only after every check has passed. An error means that the store has failed.
 func (e *Engine) admit(r request) error {
 	e.person = ""
@@ -60,13 +60,14 @@ func (e *Engine) admit(r request) error {
 	}
 
 	// 3. Refuse a person who has left the company, also one who has a ticket.
-	if t.hasLeft(r.User) && !e.Decider.isRoughPreview(r.preview) {
+	if t.isDeactivated(r.User) && !e.Decider.isRoughPreview(r.preview) {
 		e.refuseCheckout(r, e.Decider.LicenseOf(&t.Table, r.Checkout), core.SeatNotAllowed, core.LayerNone, core.WhyPersonLeft.Text())
 		return nil
 	}
 	e.person = e.Host.Person(t, r.User)
 
 	// 4. Answer a checkout that has been waiting. It asks again and again, so it must not count against the rate limits.
+	// If its ticket is gone, it is refused.
 	if k.WasRemoved(r.Checkout, e.Now) {
 		e.result = license.LeaseResult{Code: core.SeatNotAllowed, Detail: core.WhyTicketRemoved.Text()}
 		return nil
@@ -94,7 +95,7 @@ func (e *Engine) checkCaller(r request) *keys.Key {
 	t, c := r.tenant, r.Checkout
 	k, layer, code := t.Keys.Admit(&c.Caller, core.ScopeCheckout, e.Now, e.Format)
 	r.key, e.result = k, license.LeaseResult{Code: code, Layer: layer}
-	switch invalid := checkNumbers(c); {
+	switch invalid := checkFields(c); {
 	case k == nil: // an unknown key leaves no audit record
 	case code != core.OK:
 		e.refuseCheckout(r, e.Decider.LicenseOf(&t.Table, c), code, layer, k.Refusal(code, &c.Caller, e.Now))
@@ -108,8 +109,8 @@ func (e *Engine) checkCaller(r request) *keys.Key {
 	return nil
 }
 
-// hasLeft reports whether a name is that of a deactivated or removed user.
-func (t *Tenant) hasLeft(user string) bool {
+// isDeactivated reports whether a name is that of a deactivated or removed user.
+func (t *Tenant) isDeactivated(user string) bool {
 	return t.Rules.People.Bars() && t.Rules.People.Barred(core.LowerName(user))
 }
 
@@ -142,8 +143,8 @@ func (e *Engine) findSeats(r request) error {
 		if refused, err := e.refuseReplacement(r); refused || err != nil {
 			return err
 		}
-		done := e.borrowAgain(r)
-		if done {
+		answered := e.borrowAgain(r)
+		if answered {
 			return nil
 		}
 	}
@@ -183,8 +184,8 @@ func (r request) ticket() *Hold {
 	return r.tenant.seats.tickets[ticketKey{r.key, r.Intent}]
 }
 
-// checkNumbers rejects values that no sender may send, so that they never end up in a lease.
-func checkNumbers(c *license.Checkout) (detail string) {
+// checkFields rejects values that no sender may send, so that they never end up in a lease.
+func checkFields(c *license.Checkout) (detail string) {
 	switch {
 	case c.Count < 1 || c.Count > core.MaxSeatsPerCheckout:
 		return core.WhyOutOfRange.In("count", 1, core.MaxSeatsPerCheckout)

@@ -122,7 +122,7 @@ func (p *Pool) takenFrom(f *rules.Match, own []*Hold, before *ahead) core.Pool {
 	}
 	mine := plus(p.taken(), p.taken(own...), -1)
 	free, open := max(0, p.Limit().CommitQty-taken.Commit), int64(0)
-	if !before.commit {
+	if !before.allCommit {
 		open = max(0, free-ix.unusedInAll()-before.seats.Commit)
 	}
 	for _, rule := range f.Reserves {
@@ -131,7 +131,7 @@ func (p *Pool) takenFrom(f *rules.Match, own []*Hold, before *ahead) core.Pool {
 		}
 	}
 	taken.Commit += free - min(free, open)
-	if before.overage {
+	if before.allOverage {
 		taken.Overage = max(taken.Overage, p.Limit().MaxOverage)
 	}
 	taken.Overage += min(before.seats.Overage, max(0, p.Limit().MaxOverage-taken.Overage))

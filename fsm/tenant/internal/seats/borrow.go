@@ -67,7 +67,7 @@ func (d Decider) refuseExtension(l *Lease, h *license.Heartbeat) (core.Code, str
 		return core.BorrowNotAllowed, core.WhyNotBorrowed.Text()
 	case !l.borrowedFor(h.Machine, h.Caller.Fingerprint):
 		return core.BorrowNotAllowed, core.WhyOtherFingerprint.Text()
-	case l.dropped(clock):
+	case l.lostWeight(clock):
 		return core.LicenseNotActive, core.WhyNoWeight.Text(l.Product())
 	}
 	named := true

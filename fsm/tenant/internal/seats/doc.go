@@ -1,7 +1,7 @@
 // Package seats decides who gets a seat and what it costs. It is deterministic, and gets its clock, records, timers and
 // audit log from its host (Env).
 //
-// A checkout is admitted (Engine.admit), quoted, granted and charged, in that order. A preview stops after the quote.
+// A checkout is checked, quoted, granted and charged, in that order (Engine.admit). A preview stops after the quote.
 // A change marks its pool dirty, and each command ends by settling the dirty pools (Pools.settle).
 //
 //	Engine   admits a request and answers it: admission.go, retries.go, checkout.go, attempt.go, job.go, heartbeat.go
@@ -15,17 +15,21 @@
 //
 // # Words
 //
-//	pool      the seats of all licenses of one product (package supply). Tokens and suites are pools too
-//	weight    how many seats of such a pool one seat of another product takes. A product's pools are siblings
+//	pool      the seats of all licenses with one product ID (package supply). Tokens and suites have an ID and a pool too
+//	weight    how many units, which are the seats of tokens or a suite, one seat of a product takes there
+//	siblings  the pools that can serve one product: its own, and those with a weight for it
+//	index     what a pool tracks beyond a count of seats (index.go). Most pools need none
+//	job       a checkout of several products, which gets all or none
 //	lease     seats in use, with an allocation of committed or overage seats from each license that it uses
-//	holder    a user with a key in a pool
+//	holder    who has a lease: a user, with a key, in a pool
 //	hold      a ticket in the queue, an offer to a ticket, or seats that linger after a return
 //	want      what a checkout, a ticket or a transfer asks a pool for. The answer is a quote
 //	kept      of free seats: an earlier ticket waits for them. Reserved seats, in contrast, are a seat rule's
 //	parked    of a ticket: it waits for room under a max rule, outside the line
 //	timed     of a pool: a meter of time charges its overage (hours, peaks or persons), not each use
 //	boundary  a time at which a license begins or ends
-//	orphaned  of a lease: its license is not in force. It is dropped if its product has lost its weight
+//	successor the license that replaces another, as at a renewal. It gets all of that one's leases
+//	orphaned  of a lease: its license is not in force. Heartbeats extend it until a grace period is over
 //	review    a pass over all leases and holds of a pool. In a recount, it also counts them anew for the seat rules
 //	reassign  to give a lease another license of its pool. A shift does that to make room for somebody else
 //	transfer  to give a lease another pool

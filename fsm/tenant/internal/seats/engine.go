@@ -110,7 +110,7 @@ type refunds struct {
 // improver gives a lease better seats than its overage.
 type improver interface {
 	improveAfterTickets(l *Lease, most int64)
-	spareOverage(l *Lease)
+	avoidOverage(l *Lease)
 	transferTogether(leases []*Lease, to *Pool, overage bool, kept *ahead) bool
 }
 

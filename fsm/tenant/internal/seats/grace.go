@@ -40,12 +40,12 @@ func (l *Lease) sharedEnding(clock int64) *supply.License {
 // be metered because it declined overage or none is available. It also gets one if its pool no longer has a weight for its product.
 func (lg *Ledger) noteSurplus(l *Lease) {
 	p, was := l.pool, l.extra != nil && l.extra.Surplus != 0
-	dropped := l.dropped(lg.Now)
-	concerned := p.Timed() || was || dropped
+	lostWeight := l.lostWeight(lg.Now)
+	concerned := p.Timed() || was || lostWeight
 	if !concerned || p.Work != stored.WorkNone || l.Borrowed() {
 		return
 	}
-	beyond := dropped || slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool {
+	beyond := lostWeight || slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool {
 		lic := p.tenant.License(s.License)
 		staying := lic.InUse.Commit - lic.Surplus
 		if was {
@@ -77,7 +77,7 @@ func (l *Lease) surplusEnd() int64 {
 func (l *Lease) pastGrace(clock int64) string {
 	if lic := cmp.Or(l.ending(clock), l.sharedEnding(clock)); lic != nil && clock >= lic.GraceEnd() {
 		return lic.WhyInactive(clock)
-	} else if clock >= l.surplusEnd() && l.dropped(clock) {
+	} else if clock >= l.surplusEnd() && l.lostWeight(clock) {
 		return core.WhyNoWeight.Text(l.Product())
 	} else if clock >= l.surplusEnd() {
 		return core.WhyCommitmentShrunk.Text()

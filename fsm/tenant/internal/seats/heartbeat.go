@@ -42,8 +42,8 @@ func (e *Engine) Heartbeat(t *Tenant, h *license.Heartbeat) (*license.LeaseResul
 // extend renews a lease, which is now known to be alive, and so can move to spare its pool overage.
 func (e *Engine) extend(l *Lease, idle bool) {
 	e.Leases.extend(l, idle)
-	if l.wouldSpareOverage() {
-		e.Pools.spareOverage(l)
+	if l.wouldAvoidOverage() {
+		e.Pools.avoidOverage(l)
 	}
 }
 

@@ -262,7 +262,7 @@ func (ms *meters) turnMeter(mt *meter, at int64) {
 	if set := p.index.counting[mt.Person]; set != nil && at >= mt.UntilMillis && mt.Person != "" && p.tenant.spansPools() {
 		for _, l := range byID(set.leases) {
 			if l.pool == p {
-				ms.pools.spareOverage(l)
+				ms.pools.avoidOverage(l)
 			}
 		}
 	}

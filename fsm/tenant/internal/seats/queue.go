@@ -48,7 +48,7 @@ func (qu *queue) aheadOfPosition(p *Pool, own position, w *want) *ahead {
 // tooFarBack reports whether a pass through a queue has looked at so many tickets that it leaves out the next, for which no committed
 // seat is left. Such a ticket is tried when it asks again.
 func (qu *queue) tooFarBack(p *Pool, looked int, kept *ahead) bool {
-	noneLeft := looked > mostWoken && (kept.commit || p.full())
+	noneLeft := looked > mostWoken && (kept.allCommit || p.full())
 	return noneLeft && qu.Has(boundedQueue)
 }
 
@@ -58,8 +58,8 @@ func (p *Pool) exhausted(kept *ahead) bool {
 	if len(ix.lingering)+len(ix.shares) > 0 {
 		return false
 	}
-	noCommitted := kept.commit && !p.hasReservedFree()
-	noOverage := kept.overage || ix.willing == 0 || p.Limit().MaxOverage == 0
+	noCommitted := kept.allCommit && !p.hasReservedFree()
+	noOverage := kept.allOverage || ix.willing == 0 || p.Limit().MaxOverage == 0
 	return p.full() || noCommitted && noOverage
 }
 
@@ -82,8 +82,8 @@ func (d Decider) hasChance(p *Pool, h *Hold, kept *ahead) bool {
 		return true
 	case p.full(), kept.waitsForExcess(p, w):
 		return false
-	case !kept.commit && !d.allKept(p, w, kept.commitOf),
-		w.overage && !kept.overage && d.mayHaveOverage(p, p.InForce(), w, 1) && !d.allKept(p, w, kept.overageOf):
+	case !kept.allCommit && !d.allKept(p, w, kept.commitOf),
+		w.overage && !kept.allOverage && d.mayHaveOverage(p, p.InForce(), w, 1) && !d.allKept(p, w, kept.overageOf):
 		return true
 	case !p.hasReservedFree():
 		return false
@@ -124,7 +124,7 @@ func (d Decider) keepFor(p *Pool, w *want, q *quote, kept *ahead) {
 		return
 	}
 	if q.limited() {
-		if !kept.commit {
+		if !kept.allCommit {
 			container.Set(&kept.room, q.over, kept.room[q.over]+p.index.need(&q.match, q.over, w.seatsIn(p)))
 		}
 		return
@@ -139,9 +139,9 @@ func (d Decider) keepFor(p *Pool, w *want, q *quote, kept *ahead) {
 			*all, *some = true, nil
 		}
 	}
-	keep(&kept.commit, &kept.commitOf)
+	keep(&kept.allCommit, &kept.commitOf)
 	if d.mayHaveOverage(p, q.licenses, w, 1) {
-		keep(&kept.overage, &kept.overageOf)
+		keep(&kept.allOverage, &kept.overageOf)
 	}
 	for _, rule := range q.match.Reserves {
 		if !slices.Contains(kept.reserves, rule) {

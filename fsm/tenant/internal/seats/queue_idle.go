@@ -13,7 +13,7 @@ import (
 
 // requoteFromIdle serves a want that waits from idle leases, if its quote has no seats or has overage that would be charged.
 func (qu *queue) requoteFromIdle(p *Pool, w *want, q *quote, kept *ahead) {
-	if kept.commit || p.index.idle.Size == 0 || q.behindExcess != "" && kept.behindExcess != nil {
+	if kept.allCommit || p.index.idle.Size == 0 || q.behindExcess != "" && kept.behindExcess != nil {
 		return
 	}
 	lacks := noSeat(q.code) && (p.Merged() || !q.limited())

@@ -153,6 +153,6 @@ func (d Decider) firstInLine(a *attempt) bool {
 		kept := &ahead{}
 		q := d.quote(p, &a.want, kept)
 		d.keepFor(p, &a.want, &q, kept)
-		return kept.commit || kept.commitOf != nil
+		return kept.allCommit || kept.commitOf != nil
 	})
 }

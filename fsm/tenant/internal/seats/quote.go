@@ -44,17 +44,17 @@ func (w *want) matchIn(p *Pool) rules.Match {
 
 // ahead says which free seats of a pool are kept for tickets that come earlier.
 type ahead struct {
-	commit, overage     bool                // all of that type
-	commitOf, overageOf []*supply.License   // those of some licenses
-	allocations         []stored.Allocation // those that a job could have already
-	seats               core.Pool           // their sum, without reserved ones
-	reserves            []uint32
-	room                map[rules.Limit]int64   // under limits
-	behindExcess        map[core.ProductID]bool // products for which all seats beside their excess are kept
-	behind              *position               // the requester's position; nil: parked tickets don't count
-	jobs                int                     // that this pass through the queue has tried in vain
-	servable            int                     // tickets that are about to get their seats
-	searches            int                     // searches for leases to shift, in this pass through the queue
+	allCommit, allOverage bool                // all of that type
+	commitOf, overageOf   []*supply.License   // those of some licenses
+	allocations           []stored.Allocation // those that a job could have already
+	seats                 core.Pool           // their sum, without reserved ones
+	reserves              []uint32
+	room                  map[rules.Limit]int64   // under limits
+	behindExcess          map[core.ProductID]bool // products for which all seats beside their excess are kept
+	behind                *position               // the requester's position; nil: parked tickets don't count
+	jobs                  int                     // that this pass through the queue has tried in vain
+	servable              int                     // tickets that are about to get their seats
+	searches              int                     // searches for leases to shift, in this pass through the queue
 }
 
 // leaves returns the free seats of a license that are not kept, including those of the requester's own holds.

@@ -29,7 +29,7 @@ func (l *Lease) runsLike(other *Lease) bool {
 // restartsElsewhere finds the restarts of an unseated lease in other pools, and takes back what they were charged by use.
 func (rf *refunds) restartsElsewhere(dead *Lease) (found []restartElsewhere, err error) {
 	t := dead.pool.tenant
-	if dead.Borrowed() || dead.overage == 0 && (dead.orphaned() || dead.dropped(rf.Now)) {
+	if dead.Borrowed() || dead.overage == 0 && (dead.orphaned() || dead.lostWeight(rf.Now)) {
 		return nil, nil
 	}
 	suspects := rf.chargedElsewhere(dead)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -27,8 +28,8 @@ func (e *Engine) answerRetry(r request) (answered bool, err error) {
 
 // replay answers a repeated intent with its original reply, or refuses an intent reused with a
 // different body. It reports whether e.result holds the reply.
-func (e *Engine) replay(req request) (bool, error) {
-	t, k, c := req.tenant, req.key, req.Checkout
+func (e *Engine) replay(r request) (bool, error) {
+	t, k, c := r.tenant, r.key, r.Checkout
 	id, ok := e.Ledger.Intents.Find(k, c.Intent, e.Now)
 	if !ok || plant.On(plant.NoDedup) {
 		return false, nil
@@ -37,16 +38,16 @@ func (e *Engine) replay(req request) (bool, error) {
 	if err != nil || !found {
 		return false, err
 	}
-	r := &e.Ledger.record
-	if r.Key != k.Number || r.Intent != c.Intent || r.Extra.InJob().Part > 0 {
+	record := &e.Ledger.record // findLease has filled it in; l is nil if the lease has ended
+	if record.Key != k.Number || record.Intent != c.Intent || record.Extra.InJob().Part > 0 {
 		return false, nil
 	}
-	if r.IntentByClient && r.BodyHash != c.BodyHash {
-		lic := t.LicenseByNumber[r.License-1]
-		e.refuseCheckout(req, lic, core.IdempotencyKeyReused, core.LayerNone, "")
+	if record.IntentByClient && record.BodyHash != c.BodyHash {
+		lic := t.LicenseByNumber[record.License-1]
+		e.refuseCheckout(r, lic, core.IdempotencyKeyReused, core.LayerNone, "")
 		return true, nil
 	}
-	job := r.Extra.InJob()
+	job := record.Extra.InJob()
 	if job.Parts > 0 {
 		if err = e.Leases.endIfBroken(t, id, job); err == nil {
 			l, _, err = e.Ledger.findLease(t, id)
@@ -108,12 +109,18 @@ func (e *Engine) refuseReplacement(r request) (bool, error) {
 		e.refuseCheckout(r, nil, core.InvalidField, core.LayerNone, core.WhyReplacementWaits.In("wait_seconds"))
 		return true, nil
 	}
-	replacement, was := core.Replacement{Lease: r.Options.Replaces, TTL: time.Duration(r.Options.ReplacedTTLMillis) * time.Millisecond}, &e.Ledger.record
+	replacement := core.Replacement{Lease: r.Options.Replaces, TTL: time.Duration(r.Options.ReplacedTTLMillis) * time.Millisecond}
 	found, err := e.Ledger.findEnded(r.tenant, uint64(replacement.Lease))
-	expired := was.End == core.EndExpired && was.TTLMillis >= r.Options.ReplacedTTLMillis // or it was shortened on its way
-	if !found || expired && replacement.Follows(time.Duration(was.TTLMillis)*time.Millisecond, time.Duration(was.ExpiresMillis-was.EndedMillis)*time.Millisecond) {
+	if !found || ranOut(&e.Ledger.record, replacement, r.Options.ReplacedTTLMillis) {
 		return false, err
 	}
 	e.refuseCheckout(r, nil, core.LeaseReleased, core.LayerNone, core.WhyGivenBack.Text())
 	return true, nil
+}
+
+// ranOut reports whether a lease has ended only because its TTL passed. A TTL below the one that its program asked for means that
+// somebody between the two has shortened it.
+func ranOut(was *stored.Lease, by core.Replacement, askedTTLMillis int64) bool {
+	ttl, early := time.Duration(was.TTLMillis)*time.Millisecond, time.Duration(was.ExpiresMillis-was.EndedMillis)*time.Millisecond
+	return was.End == core.EndExpired && was.TTLMillis >= askedTTLMillis && by.Follows(ttl, early)
 }

@@ -56,8 +56,8 @@ func (ps *Pools) review(p *Pool) {
 //	WorkSuccessors  passes leases to the successors of their licenses, and gives them the weights in force
 //	WorkBorrowed    reassigns borrowed leases, which can't be ended, and transfers a surplus before it becomes overage
 //	WorkDeclining   reassigns leases that decline overage
-//	WorkOrphaned    reassigns the rest, before any lease is demoted for them
-//	WorkLeases      transfers what has found no room, and counts each lease for rules and meters
+//	WorkOrphaned    reassigns the other orphaned leases
+//	WorkLeases      demotes what exceeds the commitment, transfers what has found no room, and counts each lease for rules and meters
 func (ps *Pools) reviewLeases(p *Pool) (done bool) {
 	cost := ChangeCost + p.ruleCost()
 	for ; p.Work < stored.WorkHoldSuccessors; p.Work, p.Cursor = p.Work+1, 0 {
@@ -66,27 +66,8 @@ func (ps *Pools) reviewLeases(p *Pool) (done bool) {
 		}
 		for l := range ps.ledger.leasesAfter(p, p.Cursor) {
 			p.Cursor = l.id
-			if l.pool == p && !p.SuccessorsOnly && l.dropped(ps.Now) { // before it takes the room of those that stay
-				ps.transferIfLeftBehind(l)
-			} else if l.pool == p && p.Work == stored.WorkBorrowed {
-				ps.transferSurplus(l)
-			}
-			switch {
-			case l.pool != p:
-			case p.Work == stored.WorkSuccessors:
-				ps.ledger.passToSuccessors(l)
-				ps.leases.reweigh(l)
-				ps.Budget -= ChangeCost
-			case p.Work == stored.WorkBorrowed && !l.Borrowed(), p.Work == stored.WorkDeclining && !l.declinesOverage():
-			case p.Work < stored.WorkLeases:
-				ps.reassign(l)
-				if p.Work == stored.WorkOrphaned && l.overage == 0 || l.Borrowed() { // before the leases that accept overage
-					ps.transferIfLeftBehind(l)
-				}
-				ps.Budget -= cost
-			default:
-				ps.reviewLease(l)
-				ps.Budget -= cost
+			if l.pool == p {
+				ps.reviewInStage(l, cost)
 			}
 			ps.Budget--
 			if ps.Budget <= 0 {
@@ -97,8 +78,50 @@ func (ps *Pools) reviewLeases(p *Pool) (done bool) {
 	return true
 }
 
+// reviewInStage does to a lease what the stage of its pool's review is for. cost is the work of one change under the pool's rules.
+func (ps *Pools) reviewInStage(l *Lease, cost int) {
+	p := l.pool
+	if !p.SuccessorsOnly && l.lostWeight(ps.Now) { // in any stage, before it takes the room of those that stay
+		ps.transferIfLeftBehind(l)
+	} else if p.Work == stored.WorkBorrowed {
+		ps.transferSurplus(l)
+	}
+	if l.pool != p {
+		return
+	}
+	switch {
+	case p.Work == stored.WorkSuccessors:
+		ps.ledger.passToSuccessors(l)
+		ps.leases.reweigh(l)
+		ps.Budget -= ChangeCost
+	case p.Work >= stored.WorkLeases:
+		ps.reviewLease(l)
+		ps.Budget -= cost
+	case l.isReassignedIn(p.Work):
+		ps.reassign(l)
+		needsCommitted := l.Borrowed() || p.Work == stored.WorkOrphaned && l.overage == 0
+		if needsCommitted { // so it transfers before the leases that accept overage
+			ps.transferIfLeftBehind(l)
+		}
+		ps.Budget -= cost
+	}
+}
+
+// isReassignedIn reports whether it is a lease's turn in one of the stages that reassign.
+func (l *Lease) isReassignedIn(stage stored.Work) bool {
+	switch stage {
+	case stored.WorkBorrowed:
+		return l.Borrowed()
+	case stored.WorkDeclining:
+		return l.declinesOverage()
+	default:
+		return true
+	}
+}
+
+// reviewHolds passes holds to successors (WorkHoldSuccessors), and then decides each of them again (WorkHolds).
 func (ps *Pools) reviewHolds(p *Pool) (done bool) {
-	cost, awaited := ChangeCost+p.ruleCost(), false
+	cost, othersReviewed := ChangeCost+p.ruleCost(), false
 	for ix := p.index; p.Work < stored.WorkOffers && ix != nil; p.Work, p.Cursor = p.Work+1, 0 {
 		for !p.skips() {
 			at := ix.holds.Search(func(h *Hold) int { return cmp.Compare(h.number, p.Cursor+1) })
@@ -106,9 +129,9 @@ func (ps *Pools) reviewHolds(p *Pool) (done bool) {
 				break
 			}
 			h := ix.holds.At(at)
-			if !awaited && p.leavesBehind(h) {
-				awaited = ps.reviewOtherPools(p)
-				if !awaited {
+			if !othersReviewed && p.leavesBehind(h) {
+				othersReviewed = ps.reviewOtherPools(p)
+				if !othersReviewed {
 					return false
 				}
 				continue
@@ -191,10 +214,10 @@ func (ps *Pools) reviewHold(p *Pool, h *Hold) {
 		ps.ledger.changeHold(h, func() { h.takePlace(p) })
 		ps.queue.wakeJob(h)
 		ps.queue.markPoolsOfJob(h)
-	case h.inJob():
+	case h.inJob(): // with an offer, which is made again as a whole
 		ps.queue.withdrawOffer(h)
-	case h.IsTicket():
-		stands := len(p.InForce()) == 0
+	case h.IsTicket(): // with an offer
+		stands := len(p.InForce()) == 0 // nobody else could have the seats, and the license may only be suspended
 		if !stands {
 			stands = ps.queue.reoffer(p, h)
 		}

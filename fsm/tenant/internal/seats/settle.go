@@ -56,14 +56,14 @@ func (ps *Pools) SettleDirty() {
 // most without them: first programs that would have to stop, then those that wait to start, then those that only pay more.
 func (ps *Pools) settle(p *Pool) {
 	// 1. Find the licenses in force, since every later step counts their seats.
-	newRoom := ps.followClock(p)
+	supplyChanged := ps.followClock(p)
 
 	// 2. If licenses or rules have changed, review each lease and hold. Only then is it known which seats are free.
-	hadReview, wasRecounting := newRoom || !p.isReviewed(ps.Now), p.Recounting
+	neededReview, wasRecounting := supplyChanged || !p.isReviewed(ps.Now), p.Recounting
 	ps.review(p)
 	if wasRecounting && !p.Recounting && p.tenant.spansPools() { // it could take no transfers meanwhile, so the other pools try again
 		ps.followChange(p.related())
-		newRoom = true
+		supplyChanged = true
 	}
 	if p.index == nil && !p.mayAttract() { // it has only plain leases, and nobody wants its seats
 		ps.storeProgress(p)
@@ -80,18 +80,14 @@ func (ps *Pools) settle(p *Pool) {
 	// 4. Pass on the room that has come free under seat rules. That puts parked tickets back in line, before the line is served.
 	ps.queue.reuseFreedRoom(p)
 
-	// 5. Let the leases that other pools leave behind transfer here, before tickets take their room. Pools that are dirty have yet
-	// to do so, so after a change of licenses this pool goes to the end of the dirty list, and takes step 6 then.
-	postponed := newRoom && p.hasTickets() && len(p.tenant.Weighing) > 0
-	contested := hadReview && p.hasTickets() && p.tenant.spansPools()
-	if contested && ps.Budget > 0 {
-		ps.reviewOtherPools(p)
-	}
-	if postponed {
-		ps.ledger.markDirty(p)
+	// 5. Let the leases that other pools leave behind transfer here, before tickets take their seats.
+	postponed := false
+	if neededReview && p.hasTickets() {
+		postponed = ps.letTransfersIn(p, supplyChanged)
 	}
 
 	// 6. Give out the seats that are still free. Not during a recount, when the rules would let too much through.
+	// An unfinished review has spent the budget, so no ticket gets ahead of it.
 	if done && !postponed && !p.Recounting {
 		done = ps.giveOutFreeSeats(p)
 	}
@@ -100,13 +96,26 @@ func (ps *Pools) settle(p *Pool) {
 	}
 
 	// 7. Transfer the overage that the review has made to committed seats of other pools.
-	if hadReview {
+	if neededReview {
 		ps.shedOverage(p)
 	}
 
-	// 8. Update the meters last, so that they charge only the overage that no step could avoid.
+	// 8. Update the meters last, so that they don't charge overage that the steps above have ended.
 	ps.meters.balanceMeters(p)
 	ps.storeProgress(p)
+}
+
+// letTransfersIn reviews the vendor's other pools, whose licenses may have ended just as this pool's have begun. If its own supply has
+// changed, the pool also goes to the end of the dirty list, and postpones its tickets until the pools before it are settled.
+func (ps *Pools) letTransfersIn(p *Pool, supplyChanged bool) (postponed bool) {
+	if p.tenant.spansPools() && ps.Budget > 0 {
+		ps.reviewOtherPools(p)
+	}
+	postponed = supplyChanged && len(p.tenant.Weighing) > 0
+	if postponed {
+		ps.ledger.markDirty(p)
+	}
+	return postponed
 }
 
 // giveOutFreeSeats serves a pool's tickets, then its own metered overage, and then that of other pools. It reports whether the work budget was enough.
@@ -174,14 +183,15 @@ func (p *Pool) due() int64 {
 	return min(p.Boundary, p.GraceEnd, cmp.Or(p.CapsRenew, calendar.Never))
 }
 
-// refresh makes a pool serve from the licenses in force. It schedules a review if its effective terms differ from was.
+// refresh makes a pool serve from the licenses in force. It schedules a review if its effective terms differ from was, or was is nil.
 func (ps *Pools) refresh(p *Pool, was []supply.EffectiveTerms) {
 	committed, rules := p.Limit().CommitQty, p.rules()
 	var related []*Pool // an amendment may take a product away
 	if ps.Has(oneSupply) {
 		related = p.related()
 		if !p.Unified {
-			p.Unified, p.Naming.UntilMillis, was = true, p.SettledMillis, nil
+			p.Unified, p.Naming.UntilMillis = true, p.SettledMillis
+			was = nil // the terms of format 3 can't be compared
 		}
 	}
 	p.SettledMillis = ps.Now

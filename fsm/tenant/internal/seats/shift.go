@@ -74,7 +74,7 @@ func (qu *queue) requoteAfterShifting(p *Pool, w *want, q *quote, kept *ahead) {
 func (p *Pool) mayShiftFor(q *quote, kept *ahead) bool {
 	someClosed := len(q.licenses) != len(p.InForce())
 	cheap := len(p.leases) <= mostShifted && kept.searches < mostSearches
-	return someClosed && !kept.commit && cheap
+	return someClosed && !kept.allCommit && cheap
 }
 
 // shiftable returns the leases that can be shifted between the given licenses, oldest first.

@@ -171,7 +171,7 @@ func (h *Hold) isInLine() bool {
 // worthWaitingFor returns the numbers of the pools that may serve a checkout later. If there are none, a.quote holds the refusal.
 func (d Decider) worthWaitingFor(a *attempt) (licenses []uint32) {
 	for _, p := range a.pools {
-		q := d.quote(p, &a.want, &ahead{commit: true, overage: true})
+		q := d.quote(p, &a.want, &ahead{allCommit: true, allOverage: true})
 		switch {
 		case q.code != core.OK && !noSeat(q.code):
 		case q.code != core.OK && !d.withinReach(p, &a.want, &q, 0):

@@ -14,7 +14,7 @@ import (
 // They come before all tickets. For those that only save seats or money, see transfer_optional.go.
 
 // transferIfLeftBehind transfers a lease that its pool no longer serves. If no pool has room, the lease stays in its grace period,
-// and each heartbeat tries again. It gets overage only if it was granted overage: nobody has asked to pay for a committed seat.
+// and each heartbeat tries again. A lease that was granted committed seats gets no overage, since nobody has agreed to that charge.
 func (ps *Pools) transferIfLeftBehind(l *Lease) {
 	if !l.isTransferable() || !l.isLeftBehind(ps.Now) {
 		return
@@ -36,7 +36,7 @@ func (l *Lease) isTransferable() bool {
 }
 
 // isLeftBehind reports whether a lease's license has ended, or its pool goes on without its product.
-func (l *Lease) isLeftBehind(now int64) bool { return l.ending(now) != nil || l.dropped(now) }
+func (l *Lease) isLeftBehind(now int64) bool { return l.ending(now) != nil || l.lostWeight(now) }
 
 // transferSurplus moves a lease to committed seats of another pool, if a smaller commitment would make it metered overage.
 func (ps *Pools) transferSurplus(l *Lease) {
@@ -72,7 +72,7 @@ func (ps *Pools) transferToBest(l *Lease, w *want) {
 	}
 }
 
-// isBetterTransfer prefers shared seats, then committed ones, and then the cheapest overage.
+// isBetterTransfer prefers no overage, with as many shared seats as possible, and otherwise the cheapest overage.
 func (d Decider) isBetterTransfer(a, than placing) bool {
 	if a.overage == 0 && (than.overage > 0 || a.shared > than.shared) {
 		return true
@@ -85,12 +85,12 @@ func (l *Lease) transferWant(overage bool) *want {
 	w := &want{Requester: l.requester(), count: l.Count(), overage: overage, transfers: true, site: isSite(l.fingerprint)}
 	w.Products = []string{string(l.Product())}
 	if l.Borrowed() {
-		w.borrowMillis = 1
+		w.borrowMillis = 1 // any license that lends at all will do: the lease keeps its end
 	}
 	return w
 }
 
-// allowsTransfer reports whether a lease can move to a quote's seats. A move never names a user, since a name may have to stay for months.
+// allowsTransfer reports whether a lease can move to a quote's seats. A transfer never takes a named user's place, since that may be locked for months.
 func (q *quote) allowsTransfer(p *Pool, w *want) bool {
 	return q.code == core.OK && !slices.ContainsFunc(q.allocations, func(s stored.Allocation) bool { return wouldName(p.tenant.License(s.License), w.Person) })
 }
@@ -124,13 +124,13 @@ func paysTwice(dead, restart *Lease) bool {
 	return dead.holder() == restart.holder() && dead.runsLike(restart) && restart.overage > 0
 }
 
-// countsTwice reports whether anybody could be refunded for a restart: it has its dead lease's key, and its pool or its product.
+// countsTwice reports whether anybody could be refunded for a restart: it has the same holder as its dead lease, or runs like it in another pool.
 func countsTwice(dead, restart *Lease) bool {
 	return dead.holder() == restart.holder() || dead.runsLike(restart)
 }
 
 // quoteTransfer decides the want of a lease in another pool. That pool may be in the middle of a renewal, and its own leases come first.
-// So those that the lease could share with pass to their successors now, and room is kept for the rest.
+// So those that the lease could share with pass to their successors now, and the seats of the rest count as taken.
 func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
 	ix := p.indexed()
 	ps.Budget -= quoteCost + len(p.Licenses()) + p.ruleCost()
@@ -151,7 +151,7 @@ func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
 	}
 	staysOverage := ps.Has(transferAsOverage) || !l.pool.Timed() && !p.Timed()
 	if w.overage && l.commit == 0 && staysOverage { // it leaves the committed seats to leases that can't take overage
-		if q := ps.decider.quote(p, w, &ahead{commit: true, allocations: passing}); q.code == core.OK {
+		if q := ps.decider.quote(p, w, &ahead{allCommit: true, allocations: passing}); q.code == core.OK {
 			return q
 		}
 	}
@@ -192,7 +192,7 @@ func (ps *Pools) enterPool(l *Lease, p *Pool, w *want, q *quote) {
 	ps.Budget -= 2 * ChangeCost
 }
 
-// lease returns a live lease that has been of a pool; nil: it has ended, or passed to another.
+// lease returns a lease that is still in the pool, or nil if it has ended or was transferred.
 func (p *Pool) lease(id uint64) *Lease {
 	if l := p.tenant.leases.get(id); l != nil && l.license.ProductID == p.Lead().ProductID {
 		return l

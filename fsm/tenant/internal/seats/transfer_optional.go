@@ -12,7 +12,7 @@ import (
 // attributes, and goes together with the leases that share its seats.
 //
 //   - Under a meter of time, overage goes to committed seats of another pool: when they come free (attract), or else at the next
-//     heartbeat (spareOverage). A person who has been charged stays until the period is over.
+//     heartbeat (avoidOverage). A person who has been charged stays until the period is over.
 //   - When a user gets a seat of a suite, their other leases join it (gather).
 
 // mayAttract reports whether another pool may have overage that could use a pool's committed seats.
@@ -59,16 +59,16 @@ func (ps *Pools) shedOverage(p *Pool) {
 	}
 }
 
-// wouldSpareOverage reports whether a meter would count less if a lease went to another pool.
-func (l *Lease) wouldSpareOverage() bool {
+// wouldAvoidOverage reports whether a meter would count less if a lease went to another pool.
+func (l *Lease) wouldAvoidOverage() bool {
 	p, x := l.pool, l.orPlain()
 	metered := p.Timed() && len(p.index.overage) > 0 && p.tenant.spansPools()
 	periodPaid := x.Person != "" && x.Exempt <= 0
 	return metered && l.ownSeats() > 0 && !periodPaid
 }
 
-// spareOverage moves a lease to committed seats of another pool, if it has overage or its seats could replace some.
-func (ps *Pools) spareOverage(l *Lease) {
+// avoidOverage moves a lease to committed seats of another pool, if it has overage or its seats could replace some.
+func (ps *Pools) avoidOverage(l *Lease) {
 	for _, to := range l.pool.siblings(l.Product()) {
 		moved := ps.transferToCommitted(l, to)
 		if moved {
@@ -132,7 +132,7 @@ func (ps *Pools) gather(l *Lease, upTo uint64) {
 	for n, o := 0, l.older; o != nil && n < fewLooks; n, o = n+1, o.older {
 		couldShare := o.pool != l.pool && l.pool.UnitsOf(o.Product()) > 0 && l.pool.mayShare(o.transferWant(false))
 		if couldShare && o.mayLeaveFor(l.pool, ps.Now) && !slices.ContainsFunc(o.sharers(), stays) {
-			ps.transferTogether(o.sharers(), l.pool, false, &ahead{commit: true})
+			ps.transferTogether(o.sharers(), l.pool, false, &ahead{allCommit: true})
 		}
 	}
 }

@@ -53,9 +53,9 @@ func (d Decider) freeBy(l *supply.License, id core.UserID, f *rules.Match, own [
 	}
 	p, kept := PoolOf(l), &ahead{}
 	if ix := p.index; ix != nil {
-		kept.commit, kept.overage = ix.keeping.Size > 0 || p.leadingParts() != nil, ix.willing > 0
+		kept.allCommit, kept.allOverage = ix.keeping.Size > 0 || p.leadingParts() != nil, ix.willing > 0
 		if d.Has(exactKeeping) {
-			kept = &ahead{seats: core.Pool{Commit: p.Kept}, overage: kept.overage && len(ix.lacking) > 0}
+			kept = &ahead{seats: core.Pool{Commit: p.Kept}, allOverage: kept.allOverage && len(ix.lacking) > 0}
 		}
 		if l == p.Lead() {
 			free.Waiting = int64(len(ix.waiters))

@@ -64,8 +64,8 @@ func (l *Lease) includedIn(counts func(*supply.License) bool) bool {
 	})
 }
 
-// dropped reports whether a lease's pool goes on without its product.
-func (l *Lease) dropped(clock int64) bool {
+// lostWeight reports whether a lease's pool goes on without its product.
+func (l *Lease) lostWeight(clock int64) bool {
 	return !l.includedIn(func(lic *supply.License) bool {
 		return lic.Serving() || lic.Status == core.LicenseSuspended && !lic.Over(clock)
 	}) && len(l.pool.InForce()) > 0
