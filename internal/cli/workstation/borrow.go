@@ -86,6 +86,7 @@ func NewBorrowCommand() *cobra.Command {
 'cloudlicenses run' and programs with a client library start on this machine, for this
 user, without asking the server. If the product is borrowed already, that seat is extended.
 If the licenses end before the time is up, the seat ends with them, and borrow says so.
+For a suite or tokens, borrow each product that you will run.
 
 Nobody else can release a borrowed seat, so return it when you are back. Its proof is in
 cloudlicenses/borrowed in your state folder: ~/.local/state, ~/Library/Application Support
@@ -116,6 +117,7 @@ and 69 if no server answers.
 			_, _ = fmt.Fprintf(cmd.ErrOrStderr(), "cloudlicenses: this machine had borrowed %s already, with --count %d; for --count %d, return it and borrow again\n",
 				seat.ID, seat.Count, f.request.Count)
 		}
+		tellToBorrowProducts(cmd.Context(), cmd.ErrOrStderr(), client, &f.request)
 		return printBorrowed(cmd, f.output, seat)
 	})
 	f.addTo(cmd)
@@ -124,6 +126,26 @@ and 69 if no server answers.
 	cmd.Flags().Var(&f.span, "for", "how long to borrow: 1m to 30d (required)")
 	f.output.AddTo(cmd.Flags())
 	return cmd
+}
+
+// tellToBorrowProducts warns if what was borrowed is a suite or tokens: an offline program finds only a seat of its own product.
+func tellToBorrowProducts(ctx context.Context, stderr io.Writer, client *licenseclient.Client, request *licenseclient.CheckoutRequest) {
+	const mostNamed = 10
+	pool := poolOf(ctx, client, request)
+	if pool == nil || len(pool.Weights) == 0 || !strings.EqualFold(pool.ProductID, request.ProductID) {
+		return
+	}
+	var products []string
+	for _, w := range pool.Weights[:min(len(pool.Weights), mostNamed)] {
+		products = append(products, w.ProductID)
+	}
+	if more := len(pool.Weights) - mostNamed; more > 0 {
+		products = append(products, fmt.Sprintf("and %d more", more))
+	}
+	_, _ = fmt.Fprintf(stderr, `cloudlicenses: a borrowed seat of %[1]s doesn't start its products (%[2]s).
+Borrow each product that you will run, such as with --product %[3]s. To give this seat back:
+  cloudlicenses borrow return --product %[1]s
+`, request.ProductID, strings.Join(products, ", "), products[0])
 }
 
 func newBorrowListCommand() *cobra.Command {

@@ -67,7 +67,9 @@ func takeSeveralProducts(t *testing.T, file *cmdutil.ReadyFile) {
 	require.NoError(t, waits.Wait(), waits.stderr.String())
 	require.Regexp(t, `^\{"edition":"pro"\} \[\{"lease_id":.*"product_id":"suite:2","count":3,`, waits.stdout.String())
 
-	says("borrow --product SOLVER --for 1h", `^0 .*\|SOLVER\|1\|`)
+	says("borrow --product tokens --for 1h", `^0 .*doesn't start its products \(mesher, solver\)\.\nBorrow each product`)
+	says("borrow return --product tokens", "^0 ")
+	require.NotContains(t, says("borrow --product SOLVER --for 1h", `^0 .*\|SOLVER\|1\|`), "Borrow each product")
 	says("run --product solver printenv CLOUDLICENSES_ATTRIBUTES", `^0 \{"edition":"pro"\}\n.*SOLVER is borrowed`)
 	says("run --product SOLVER --product mesher true", `^0 .*is not used: it can't be one of several`)
 	says("borrow --product solver --for 1h", `^0 .*\|solver\|1\|.*SOLVER is borrowed already`)
