@@ -82,6 +82,8 @@ const (
 	//	5: the groups of a node store their terms and votes together
 	//	   an amendment is one item; an annulled license frees its opportunity; renewals are announced; an add-on renews with its license
 	//	   invoices name added seats, and the days of a fee that have changed
+	//	   holders don't pass the queue; a lease returns to its product's own license
+	//	   a created user is a new person; former names keep their rights; a local part is its one active user's; an erasure of unknown IDs is refused
 	LatestFormat Format = 5
 )
 

@@ -51,8 +51,67 @@ func TestJobTakesAllItLacksFromAnIdleJob(t *testing.T) {
 	d.claim(job)
 }
 
-func TestHolderGoesBeforeTheJobThatWaitsForIt(t *testing.T) {
+func TestHolderWaitsBehindAnUrgentTicket(t *testing.T) {
 	d := jobDesk(t, 1, 64)
+	d.rulesOf("hpc", license.SeatRule{Kind: license.RulePriority, By: license.TraitUser, Name: "urgent", Number: 100})
+	var running []core.LeaseID
+	var waiting []*license.Checkout
+	for range 8 {
+		running = append(running, d.seatOf("hpc", "sweep", 8).ID)
+	}
+	for i := range 20 {
+		c := d.patientWish(fmt.Sprint("run", i), 8)
+		c.ProductID, c.User = "hpc", "sweep"
+		d.enqueue(c)
+		waiting = append(waiting, c)
+	}
+	urgent := d.waitFor("hpc", "urgent", 32)
+	for _, id := range running[:4] {
+		require.EqualValues(t, 2, d.enqueue(waiting[0]).Place)
+		d.giveBack(id)
+	}
+	d.claim(urgent)
+	for i, id := range running[4:] {
+		d.giveBack(id)
+		d.claim(waiting[i])
+	}
+}
+
+func TestHolderTakesNoSeatsThatAreKeptForAJob(t *testing.T) {
+	d := jobDesk(t, 1, 64)
+	cores := d.seatOf("hpc", "a", 8)
+	job := d.patientJob("job", item("solver", 1), item("hpc", 64))
+	d.enqueue(job)
+	turnDown(d, license.OpCheckout, d.wishFor("hpc", "a", 8), core.LicenseUnavailable, core.WhySeatsKept.Text())
+	next := d.waitFor("hpc", "a", 8)
+	d.giveBack(cores.ID)
+	d.giveBack(d.claim(job))
+	d.claim(next)
+}
+
+func TestReservedSeatIsKeptForOnePartOfAJob(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("tokens", 9, 0)
+	d.rulesOf("tokens", license.SeatRule{Kind: license.RuleReserve, By: license.TraitUser, Name: "ci", Number: 1})
+	last := d.seatOf("mesher", "ann", 1)
+	job := d.patientJob("ci", item("mesher", 1), item("tokens", 1), item("solver", 1))
+	d.enqueue(job)
+	d.waitFor("tokens", "later", 1)
+	require.EqualValues(t, 6, d.state("tokens").Held)
+	d.giveBack(last.ID)
+	d.claim(job)
+}
+
+// passingDesk is a jobDesk of format 4.
+func passingDesk(t *testing.T, solvers, cores int64) *desk {
+	d := memoryDeskIn(t, 4, "acme")
+	d.provide("solver", solvers, 0, licensedProduct("solver"))
+	d.provide("hpc", cores, 0, licensedProduct("hpc"))
+	return d
+}
+
+func TestFormat4HolderGoesBeforeTheJobThatWaitsForIt(t *testing.T) {
+	d := passingDesk(t, 1, 64)
 	solver, cores := d.seatOf("solver", "x", 1), d.seatOf("hpc", "a", 8)
 	job := d.patientJob("job", item("solver", 1), item("hpc", 64))
 	d.enqueue(job)
@@ -110,8 +169,8 @@ func (d *desk) takeWaiting(product core.ProductID, user string, count int64) cor
 	return r.Lease.ID
 }
 
-func TestWaitingHoldersDontDeadlock(t *testing.T) {
-	d := jobDesk(t, 5, 64)
+func TestFormat4WaitingHoldersPass(t *testing.T) {
+	d := passingDesk(t, 5, 64)
 	d.provide("gpu", 4, 0, licensedProduct("gpu"))
 	cores, gpu := d.seatOf("hpc", "a", 8).ID, d.seatOf("gpu", "b", 1).ID
 	j, k := d.waitFor("hpc", "j", 64), d.patientJob("k", item("solver", 1), item("gpu", 4))

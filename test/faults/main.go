@@ -120,7 +120,7 @@ func chaos(ctx context.Context, opt options, dir string) error {
 		return err
 	}
 	if view.Format > 1 { // the first format has no queue
-		if f.seats, err = newSeatWork(ctx, f.rig, f.work); err != nil {
+		if f.seats, err = newSeatWork(ctx, f.rig, f.work, view.Format == 4); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sync"
 	"time"
 )
@@ -43,6 +44,18 @@ func (s *seatTerms) fair() bool {
 	return s.perUser == 0 && s.perProject == 0 && !s.shared && !s.lingers
 }
 
+// withoutHolders returns the terms with a user of its own for each guest who waits.
+func (s *seatTerms) withoutHolders() *seatTerms {
+	apart := *s
+	apart.guests = slices.Clone(s.guests)
+	for i, g := range s.guests {
+		if g.manner == waits && g.user != seatVIP {
+			apart.guests[i].user = fmt.Sprint(s.name, i)
+		}
+	}
+	return &apart
+}
+
 // manner is how a guest asks for seats.
 type manner uint8
 
@@ -61,14 +74,14 @@ type guest struct {
 }
 
 // seatPlans has more guests than seats in every pool. Nobody who waits wants more than can't be borrowed, so
-// waiting always helps. Those who wait where overtaking is judged hold no other seats, since holders may pass a ticket.
+// waiting always helps. Some users wait while they hold seats of the same pool or another.
 var seatPlans = []seatTerms{
 	{name: "queue", borrowable: 2, ranked: true, guests: []guest{
-		{"hal", "", 2, waits}, {"ida", "", 2, waits}, {"jo", "", 2, waits}, {"kim", "", 1, waits}, {seatVIP, "", 1, waits},
+		{"ann", "", 2, waits}, {"ann", "", 1, waits}, {"ben", "", 2, waits}, {"ben", "", 1, waits}, {"cy", "", 2, waits}, {seatVIP, "", 1, waits},
 		{"ed", "", 1, asks}, {"flo", "", 2, borrows}, {"gus", "", 1, borrows},
 	}},
 	{name: "reserved", borrowable: 1, reserved: 1, guests: []guest{
-		{seatOwner, "", 1, asks}, {"lou", "", 2, waits}, {"mo", "", 2, waits}, {"ned", "", 1, waits},
+		{seatOwner, "", 1, asks}, {"ann", "", 2, waits}, {"ben", "", 2, waits}, {"ben", "", 1, waits}, {"cy", "", 1, waits},
 		{"ed", "", 1, asks}, {"flo", "", 1, borrows},
 	}},
 	{name: "limited", perUser: 2, perProject: 3, guests: []guest{
@@ -139,8 +152,9 @@ type seatWork struct {
 	tally seatTally
 }
 
-// newSeatWork makes the tenant, and sets terms as its vendor and rules as its owner.
-func newSeatWork(ctx context.Context, r *rig, work *workload) (*seatWork, error) {
+// newSeatWork makes the tenant, and sets terms as its vendor and rules as its owner. holdersPass says that the
+// cluster uses format 4, in which a user who holds seats may overtake.
+func newSeatWork(ctx context.Context, r *rig, work *workload, holdersPass bool) (*seatWork, error) {
 	const email = "owner@seats.example"
 	t, err := r.createTenant(ctx, tenantSpec{seatTenant, entitlement{Commit: seatsOfPool}, len(seatPlans)}, "--owner-email", email)
 	if err != nil {
@@ -158,6 +172,9 @@ func newSeatWork(ctx context.Context, r *rig, work *workload) (*seatWork, error)
 	steps := []attempt{{tenant: owner, method: "PUT", path: "/api/v1/groups/owners", body: map[string]any{"users": []string{seatOwner}}}}
 	for i, p := range t.pools {
 		terms := &seatPlans[i]
+		if holdersPass && terms.fair() {
+			terms = terms.withoutHolders()
+		}
 		s.pools = append(s.pools, &seatPool{pool: p, terms: terms})
 		if license := terms.license(); len(license) > 0 {
 			body := map[string]any{"entitlement": map[string]any{"seat_terms": license}}

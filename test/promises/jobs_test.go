@@ -126,43 +126,6 @@ func (w *world) judgeJobs() {
 	}
 }
 
-// judgePassing finds starvation: a checkout that doesn't wait takes seats from a job that is first in all of its queues and
-// lacks nothing else. A holder may do so, since the job may be waiting for its seats.
-func (w *world) judgePassing(p *program, before *view) {
-	pool := p.lease.ProductID
-	at := slices.IndexFunc(before.tickets, func(t license.Ticket) bool { return t.Place == 1 && t.With != nil })
-	if at < 0 || p.wish.Options.Waits || own(&p.lease) == p.lease.OverageCount || w.lingered || w.shares(pool) || w.ruled() {
-		return
-	}
-	job := w.byIntent[before.tickets[at].Intent]
-	if t := w.seen.ticket(job); t == nil || t.Place != 1 || job.dead || job.polled < w.sold || job.wish.AllowOverage || !w.couldEver(job) ||
-		slices.ContainsFunc(before.tickets, func(t license.Ticket) bool { return t.Place == 0 }) {
-		return
-	}
-	if len(before.tickets) > 1 || slices.ContainsFunc(before.leases, func(l license.Lease) bool { return l.User == p.wish.User }) {
-		return
-	}
-	var lacks, elsewhere int64
-	for _, part := range job.job {
-		if w.wants(part, "cad") > 0 && w.wants(part, "sim") > 0 || slices.ContainsFunc(w.pools[pool], func(l *sold) bool { return l.inForce(w.now) && !w.fits(l, part) }) {
-			return
-		}
-		lacks, elsewhere = lacks+w.wants(part, pool), elsewhere+w.wants(part, otherPool(pool))
-		if w.wants(part, pool) == 0 && (w.room(part, otherPool(pool)).committed < elsewhere || slices.ContainsFunc(w.seen.leases, func(l license.Lease) bool { return extra(&l).IdleMillis != 0 })) {
-			return
-		}
-	}
-	wanted, by := lacks, useByLicense(w.seen.leases)
-	for _, l := range w.pools[pool] {
-		if l.inForce(w.now) {
-			lacks -= max(0, l.CommitQty-by[l.ID].committed())
-		}
-	}
-	if wanted > 0 && lacks > 0 {
-		w.broken("S4", "a checkout takes the seats that the first job waits for", "%s before %s", p.name, job.name)
-	}
-}
-
 // ruled reports whether any product has rules.
 func (w *world) ruled() bool {
 	for _, rules := range w.rules {
@@ -171,39 +134,4 @@ func (w *world) ruled() bool {
 		}
 	}
 	return false
-}
-
-// drain lets the holders leave one by one, also those who are served meanwhile. Every job that can ever fit must have been served by then.
-func (w *world) drain() {
-	for range 1000 {
-		if !w.judged() || !slices.ContainsFunc(w.seen.tickets, func(t license.Ticket) bool { return t.With != nil }) {
-			return
-		}
-		for _, t := range w.seen.tickets {
-			if p := w.byIntent[t.Intent]; p.dead {
-				w.endHold(t, false)
-			} else {
-				w.checkOut(p, true)
-			}
-		}
-		at := slices.IndexFunc(w.programs, func(p *program) bool { return p.granted() && !p.lease.Borrowed() })
-		switch {
-		case at >= 0:
-			p := w.programs[at]
-			w.stop(p.job[0])
-			w.release(p.job[0])
-			if w.has(p) { // the rest of a job that has lost a part
-				return
-			}
-		case len(w.seen.lingering) > 0:
-			w.endHold(w.seen.lingering[0], true)
-		case !slices.ContainsFunc(w.seen.tickets, func(t license.Ticket) bool { return t.Place == 0 }):
-			for _, t := range w.seen.tickets {
-				if p := w.byIntent[t.Intent]; w.couldEver(p) {
-					w.broken("S4", "a job is not served after all holders have left", "%s", p.name)
-				}
-			}
-			return
-		}
-	}
 }

@@ -160,7 +160,7 @@ func (w *world) judgeUses(product core.ProductID, charges []charge) {
 		case l.ProductID != product || l.IssuedMillis <= w.upgraded:
 		case uses[p] > most:
 			w.broken("M2", "a lease is charged more uses than it has seats", "%s: %d", p.name, uses[p])
-		case dead != nil && dead.lease.ProductID == product && dead.expired != 0 && uses[p] > l.Count-own(&dead.lease) && dead.lease.IssuedMillis > w.upgraded &&
+		case dead != nil && dead.lease.ProductID == product && dead.expired != 0 && uses[p] > max(0, l.Count-own(&dead.lease)) && dead.lease.IssuedMillis > w.upgraded &&
 			len(w.pools[product]) == 1 && w.pools[product][0].Revision == 1 && w.metering(product).FreeMinutes == 0:
 			w.broken("M2", "a restart is charged as another use", "%s: %d", p.name, uses[p])
 		case p.behind != nil && p.behind.expired != 0 && uses[p] == l.OverageCount && len(w.pools[product]) == 1 && w.pools[product][0].Revision == 1 && !w.shares(product) &&

@@ -19,6 +19,7 @@ type program struct {
 
 	key           core.KeyID
 	format        fsm.Format // in which it began
+	arrival       int        // its number among all programs
 	began, polled int64
 	lease         license.Lease  // as it was granted, but for its expiry
 	product       core.ProductID // that it was granted; its lease names the pool, and counts units
@@ -87,7 +88,8 @@ func (w *world) start(plan program) *program {
 	}
 	p := &program{name: plan.name, slot: plan.slot, wish: plan.wish, patience: plan.patience, slow: plan.slow, began: w.now, format: w.format, fate: &fate{}}
 	p.key, p.wish.Caller.KeyHash = w.keys[p.slot].ID, w.keys[p.slot].Hash
-	p.wish.Intent = [16]byte{byte(w.step), byte(w.step >> 8), 1}
+	p.arrival = len(w.byIntent)
+	p.wish.Intent = [16]byte{byte(p.arrival), byte(p.arrival >> 8), 1}
 	p.divide()
 	w.byName[p.name], w.byIntent[p.wish.Intent] = p, p
 	w.programs = append(w.programs, p)
@@ -144,7 +146,6 @@ func (w *world) checkOut(p *program, continues bool) {
 	if w.look(); !p.granted() || !w.judged() {
 		return
 	}
-	w.judgePassing(p, before)
 	taken := map[core.ProductID]int64{}
 	for i, part := range p.job {
 		pool := part.lease.ProductID

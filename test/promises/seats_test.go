@@ -232,7 +232,7 @@ func (w *world) mayPay(p *program) bool {
 func (w *world) couldEver(p *program) bool {
 	seen := w.seen
 	defer func() { w.seen = seen }()
-	w.seen = &view{leases: slices.DeleteFunc(slices.Clone(seen.leases), func(l license.Lease) bool { return !l.Borrowed() })}
+	w.seen = &view{leases: seen.borrowed()}
 	rooms := w.roomsOfParts(p)
 	for _, byPool := range rooms {
 		for pool, r := range byPool {

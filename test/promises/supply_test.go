@@ -46,19 +46,38 @@ func (w *world) judgeChoice(p *program, rooms map[core.ProductID]room) {
 // judgeStaying judges the leases that a meter of hours or peaks counts, after all programs have sent a heartbeat.
 func (w *world) judgeStaying() {
 	for _, l := range w.seen.leases {
-		p, pool := w.byLease[l.ID], otherPool(l.ProductID)
-		unit := w.metering(l.ProductID).Unit
-		if l.OverageCount == 0 || unit == core.UnitUse || unit.ByPerson() || !w.oneMeter(l.ProductID) || w.shares(l.ProductID) || !p.beats() || p.wish.Options.Waits {
-			continue
-		}
-		restarted := slices.ContainsFunc(w.programs, func(o *program) bool { return o != p && o.wish.User == p.wish.User })
-		differs := slices.ContainsFunc(w.pools[pool], func(o *sold) bool {
-			return o.inForce(w.now) && (!w.serves(o, p) || o.Seats.Attributes != extra(&l).Attributes)
-		})
-		if r := w.rooms(p)[pool]; r.open && r.committed >= w.wants(p, pool) && !restarted && !differs && w.licenses[l.LicenseID].inForce(w.now) {
-			w.broken("M1", "overage is metered beside committed seats of another pool", "%s, and there are %+v", p.name, r)
+		p, unit := w.byLease[l.ID], w.metering(l.ProductID).Unit
+		metered := l.OverageCount > 0 && unit != core.UnitUse && !unit.ByPerson() && w.oneMeter(l.ProductID)
+		if metered && p.beats() && w.couldChangePool(&l) {
+			w.broken("M1", "overage is metered beside committed seats of another pool", "%s", p.name)
 		}
 	}
+}
+
+// judgeReturning judges the leases that have committed seats of tokens or a suite.
+func (w *world) judgeReturning() {
+	for _, l := range w.seen.leases {
+		p := w.byLease[l.ID]
+		if p.product == otherPool(l.ProductID) && l.OverageCount == 0 && p.beats() && w.couldChangePool(&l) {
+			w.broken("M1", "a lease stays away from free seats of its own license", "%s", p.name)
+		}
+	}
+}
+
+// couldChangePool reports whether a lease has its seats to itself, and its product's other pool has committed seats on equal terms for it.
+func (w *world) couldChangePool(l *license.Lease) bool {
+	p, pool := w.byLease[l.ID], otherPool(l.ProductID)
+	bound := slices.ContainsFunc(w.seen.leases, func(o license.Lease) bool {
+		restarted := o.User == l.User && slices.ContainsFunc(products, w.hasOverage) // a refund may depend on where both are
+		shares := o.ProductID == l.ProductID && w.shares(l.ProductID) && (o.User == l.User || o.Hostname == l.Hostname)
+		return o.ID != l.ID && (restarted || shares)
+	})
+	differs := slices.ContainsFunc(w.pools[pool], func(o *sold) bool {
+		return o.inForce(w.now) && (!w.serves(o, p) || o.Seats.Attributes != extra(l).Attributes)
+	})
+	ended := slices.ContainsFunc(parts(l), func(part license.LeasePart) bool { return !w.licenses[part.LicenseID].inForce(w.now) })
+	r := w.roomIn(w.seen, p, pool)
+	return r.open && r.committed >= w.wants(p, pool) && !bound && !differs && !ended
 }
 
 // judgeCaps judges a grant of overage by a cap on its product's own license, if all of its pools charge by use.

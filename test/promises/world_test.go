@@ -195,6 +195,8 @@ func (w *world) look() {
 	if w.judged() {
 		w.judgeLists()
 		w.judgeJobs()
+		w.judgeOrder(before)
+		w.judgeReturning()
 	}
 	w.measure(w.now, false)
 }

@@ -311,7 +311,8 @@ func (e *Engine) seat(p *Pool, a *attempt, q *quote) {
 	e.result = license.LeaseResult{Lease: e.Decider.Public(l)}
 	e.result.Lease.ExpiresMillis = l.expires
 	e.queue.wakeSharers(p, &a.want, q)
-	e.Ledger.markDirty(p) // a ticket may share its seats
+	e.Ledger.markDirty(p)  // a ticket may share its seats
+	e.Ledger.markHomeOf(l) // a seat may have come free there since its offer
 }
 
 // extra returns the stored.Extra for a lease granted from the quote.

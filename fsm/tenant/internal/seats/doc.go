@@ -18,6 +18,7 @@
 //	pool      the seats of all licenses with one product ID (package supply). Tokens and suites have an ID and a pool too
 //	weight    how many units, which are the seats of tokens or a suite, one seat of a product takes there
 //	siblings  the pools that can serve one product: its own, and those with a weight for it
+//	home      the pool of a product's own licenses, to a lease that runs on a weight
 //	index     what a pool tracks beyond a count of seats (index.go). Most pools need none
 //	job       a checkout of several products, which gets all or none
 //	lease     seats in use, with an allocation of committed or overage seats from each license that it uses
@@ -42,6 +43,7 @@
 //   - A lease is orphaned only if no license in force has room for it.
 //   - A ticket waits only if the seats that it could use are too few, or are kept for earlier tickets.
 //   - No metered overage could have a free committed seat instead, and the meters count what is above the commitment.
+//   - No lease could come home to a free committed seat.
 //
 // Two bounds keep a command short. When its work budget is spent, a timer continues, so a pool can be half settled. And a search gives
 // up after a few misses: a lease or ticket that it leaves out is tried with its next request.

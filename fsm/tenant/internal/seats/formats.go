@@ -32,7 +32,12 @@ const (
 	boundedQueue      supply.Behavior = 4 // a long queue costs a command bounded work, and leaves some for promotions
 	firmOffers        supply.Behavior = 4 // an offer can be claimed as it was made, or else it is withdrawn
 	removalLasts      supply.Behavior = 4 // a ticket that an administrator has removed can't join again
-	holdersMayPass    supply.Behavior = 4 // see queue_holders.go
+)
+
+// Format 5.
+const (
+	strictOrder  supply.Behavior = 5 // nobody passes a ticket, not even a user who holds seats
+	leasesGoHome supply.Behavior = 5 // a lease goes back to its product's own license, see transfer_home.go
 )
 
 // has is Moment.Has, for code that only has a tenant.

@@ -37,6 +37,7 @@ type poolIndex struct {
 	uncountedFor     map[core.ProductID]int64 // units that are yet to be charged
 	uncountedWeighed int64                    // their sum
 	instances        map[instance]int64
+	away             map[core.ProductID]container.Sorted[*Lease] // those that want to go home, and share with no other lease
 
 	holds     container.Sorted[*Hold]                 // all, by number
 	waiting   container.Sorted[*Hold]                 // tickets without an offer, in their order

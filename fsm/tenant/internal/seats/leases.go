@@ -40,6 +40,7 @@ func (ls *Leases) reallocate(l *Lease, allocations []stored.Allocation) {
 	if l.pool.index != nil {
 		ls.meters.meterLease(l, ls.Now)
 		ls.refunds.changed(l, leaseChange{kind: reallocated})
+		ls.ledger.markHomeOf(l) // it may have lost its overage
 	}
 }
 
@@ -132,6 +133,9 @@ func (ls *Leases) giveSeatsUp(l *Lease) {
 	ls.ledger.vacateSeats(l)
 	if l.shares() {
 		ls.queue.completeOffers(l)
+		if rest := l.pool.index.shares[l.extra.ShareKey]; rest != nil && len(rest.leases) == 1 {
+			ls.ledger.markHomeOf(rest.oldest())
+		}
 	}
 }
 

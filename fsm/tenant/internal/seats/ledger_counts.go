@@ -112,6 +112,9 @@ func (ix *poolIndex) count(l *Lease, sign int64) {
 	if x.ShareKey != "" {
 		addToSet(ix.shares, x.ShareKey, l, l.ownSeats(), sign)
 	}
+	if ix.away != nil {
+		ix.countAway(l, sign)
+	}
 	if x.Counting {
 		addToSet(ix.counting, x.Person, l, l.countedSeats(), sign)
 		for _, s := range l.allocations() {
@@ -164,6 +167,7 @@ func (ix *poolIndex) countWeighed(l *Lease, sign int64) {
 	}
 	if ix.running == nil {
 		ix.running, ix.instances = map[core.ProductID]int64{}, map[instance]int64{}
+		ix.away = map[core.ProductID]container.Sorted[*Lease]{}
 		ix.overageOf, ix.uncountedFor = map[core.ProductID]int64{}, map[core.ProductID]int64{}
 	}
 	ix.weighed += sign * l.ownSeats()

@@ -9,13 +9,15 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+// A queue is served by priority, and then by arrival. The free seats that a ticket can use are kept for it until it has enough.
+
 // aheadOf returns which free seats are kept for the tickets of a priority or a higher one.
 func (qu *queue) aheadOf(p *Pool, priority int64) *ahead {
 	return qu.aheadOfPosition(p, position{priority, math.MaxUint64}, nil)
 }
 
-// aheadOfPosition returns which free seats are kept for the tickets before a position. If one of them yields to w, which may be
-// nil, then w stands in front of it.
+// aheadOfPosition returns which free seats are kept for the tickets before a position. w is who stands there, or nil.
+// It matters only where holders pass (format4.go).
 func (qu *queue) aheadOfPosition(p *Pool, own position, w *want) *ahead {
 	var at position
 	kept := &ahead{behind: &at}
@@ -206,7 +208,7 @@ func (qu *queue) serve(p *Pool) (done bool) {
 			return false
 		}
 	}
-	if qu.Has(holdersMayPass) && !p.full() {
+	if p.tenant.holdersPass() && !p.full() {
 		qu.serveHolders(p)
 	}
 	return true

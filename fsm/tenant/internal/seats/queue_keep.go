@@ -12,7 +12,8 @@ import (
 // A job waits for one product at a time: of those that it lacks, the one of which it wants the fewest seats. For that product it stands in line
 // like any ticket. Seats that it has waited for stay kept while it is first in line for the next product. Nothing else is kept for it.
 //
-// The foremost job is first in every line and never gives up what it has found, so it can't starve. See queue_holders.go for deadlocks.
+// The foremost job is first in every line and never gives up what it has found, so it can't starve.
+// A program that holds seats and waits for more can block itself: the queue can't tell its next step from its user's next run.
 
 // keeps reports whether seats are kept for a part of a job.
 func (h *Hold) keeps() bool { return h.Progress != stored.Progress{} }
@@ -155,4 +156,16 @@ func (d Decider) firstInLine(a *attempt) bool {
 		d.keepFor(p, &a.want, &q, kept)
 		return kept.allCommit || kept.commitOf != nil
 	})
+}
+
+// firstLacking returns the first ticket that waits because the pool has too few seats, or nil.
+func (p *Pool) firstLacking() *Hold {
+	if p.index != nil {
+		for h := range p.index.keeping.All() {
+			if !h.inJob() || h.Progress.Lacks {
+				return h
+			}
+		}
+	}
+	return nil
 }

@@ -21,7 +21,7 @@ type want struct {
 	ticket       *Hold // its own; nil: it has none
 	preview      bool  // no lease is moved for it
 	site         bool  // it is for an air-gapped site, whose seats serve many people
-	inTurn       bool  // it passes no ticket
+	inTurn       bool  // it passes no ticket, even in format 4
 	transfers    bool  // it is a lease in transfer from another pool
 
 	earlier []placing // the parts of its job that have their seats on trial

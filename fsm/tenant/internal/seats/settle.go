@@ -30,7 +30,7 @@ func (lg *Ledger) markDirty(p *Pool) {
 // needsSettling reports whether a change can leave a pool with anything to settle. For most pools it can't.
 func (p *Pool) needsSettling() bool {
 	switch {
-	case p.Work != stored.WorkNone, p.Timed(), p.mayAttract():
+	case p.Work != stored.WorkNone, p.Timed(), p.mayAttract(), p.mayRecall():
 		return true
 	case p.hasTickets(), p.Kept > 0:
 		return true
@@ -65,7 +65,7 @@ func (ps *Pools) settle(p *Pool) {
 		ps.followChange(p.related())
 		supplyChanged = true
 	}
-	if p.index == nil && !p.mayAttract() { // it has only plain leases, and nobody wants its seats
+	if p.index == nil && !p.mayAttract() && !p.mayRecall() { // it has only plain leases, and nobody wants its seats
 		ps.storeProgress(p)
 		return
 	}
@@ -80,9 +80,9 @@ func (ps *Pools) settle(p *Pool) {
 	// 4. Pass on the room that has come free under seat rules. That puts parked tickets back in line, before the line is served.
 	ps.queue.reuseFreedRoom(p)
 
-	// 5. Let the leases that other pools leave behind transfer here, before tickets take their seats.
+	// 5. Let the leases that other pools leave behind transfer here, before the next step gives their seats away.
 	postponed := false
-	if neededReview && p.hasTickets() {
+	if neededReview && (p.hasTickets() || p.mayRecall()) {
 		postponed = ps.letTransfersIn(p, supplyChanged)
 	}
 
@@ -95,9 +95,10 @@ func (ps *Pools) settle(p *Pool) {
 		p.Work = stored.WorkOffers
 	}
 
-	// 7. Transfer the overage that the review has made to committed seats of other pools.
+	// 7. Transfer the overage that the review has made to committed seats of other pools, and let leases go home. None could leave during the review.
 	if neededReview {
 		ps.shedOverage(p)
+		ps.sendHome(p)
 	}
 
 	// 8. Update the meters last, so that they don't charge overage that the steps above have ended.
@@ -106,7 +107,7 @@ func (ps *Pools) settle(p *Pool) {
 }
 
 // letTransfersIn reviews the vendor's other pools, whose licenses may have ended just as this pool's have begun. If its own supply has
-// changed, the pool also goes to the end of the dirty list, and postpones its tickets until the pools before it are settled.
+// changed, the pool also goes to the end of the dirty list, and gives out no seats until the pools before it are settled.
 func (ps *Pools) letTransfersIn(p *Pool, supplyChanged bool) (postponed bool) {
 	if p.tenant.spansPools() && ps.Budget > 0 {
 		ps.reviewOtherPools(p)
@@ -118,7 +119,8 @@ func (ps *Pools) letTransfersIn(p *Pool, supplyChanged bool) (postponed bool) {
 	return postponed
 }
 
-// giveOutFreeSeats serves a pool's tickets, then its own metered overage, and then that of other pools. It reports whether the work budget was enough.
+// giveOutFreeSeats serves a pool's tickets, then its own metered overage, then that of other pools, and last the leases that can come home.
+// It reports whether the work budget was enough.
 func (ps *Pools) giveOutFreeSeats(p *Pool) (done bool) {
 	done = ps.queue.serve(p)
 	if done {
@@ -126,6 +128,9 @@ func (ps *Pools) giveOutFreeSeats(p *Pool) (done bool) {
 	}
 	if done {
 		done = ps.attract(p)
+	}
+	if done {
+		done = ps.recall(p)
 	}
 	return done
 }

@@ -97,7 +97,7 @@ func (e *Engine) wait(a *attempt) {
 	}
 	e.queue.renewTicket(a, licenses)
 	e.Pools.SettleDirty()
-	if h := a.ticket; e.Has(holdersMayPass) && h.waits() {
+	if h := a.ticket; h.tenant.holdersPass() && h.waits() {
 		e.queue.serveHolder(h)
 	}
 	granted := e.claim(a)

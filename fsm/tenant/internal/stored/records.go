@@ -144,7 +144,7 @@ type Pool struct {
 	Passing Passing `since:"4"`
 }
 
-// Passing counts a pool's grants while one ticket is first in line, see seats/queue_holders.go.
+// Passing counts a pool's grants while one ticket is first in line. Only seats/format4.go uses it.
 //
 //msgp:tuple Passing
 type Passing struct {

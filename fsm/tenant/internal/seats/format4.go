@@ -6,26 +6,16 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 )
 
-// A user may need more seats before it can return those that a ticket waits for. Such a holder can take the seats that are kept.
+// In format 4, a user who holds seats that a ticket waits for can take the seats that are kept for it, in order to finish.
 // So that a user who always has some lease can't starve a ticket, only a pool's first few grants past that ticket make new holders.
 
 const mostPasses = 8
 
-// firstLacking returns the first ticket that waits because the pool has too few seats, or nil.
-func (p *Pool) firstLacking() *Hold {
-	if p.index != nil {
-		for h := range p.index.keeping.All() {
-			if !h.inJob() || h.Progress.Lacks {
-				return h
-			}
-		}
-	}
-	return nil
-}
+func (t *Tenant) holdersPass() bool { return t.has(stepwiseJobs) && !t.has(strictOrder) }
 
 // notePassing counts a new lease against its pool's first ticket. The pool is about to be settled, and so stored.
 func (p *Pool) notePassing(l *Lease) {
-	if p.index.keeping.Size == 0 || !p.tenant.has(holdersMayPass) {
+	if p.index.keeping.Size == 0 || !p.tenant.holdersPass() {
 		return
 	}
 	if first := p.index.keeping.At(0).head(); first != p.Passing.Ticket {
@@ -47,7 +37,7 @@ func (p *Pool) lastHolder() uint64 {
 // blocks returns the pools whose first ticket waits for seats of a user.
 func (t *Tenant) blocks(user string) (pools []*Pool) {
 	var seen []*Pool
-	for n, l := 0, t.held[user]; l != nil && n < fewRemembered && t.has(holdersMayPass); n, l = n+1, l.older {
+	for n, l := 0, t.held[user]; l != nil && n < fewRemembered; n, l = n+1, l.older {
 		if slices.Contains(seen, l.pool) || l.Borrowed() {
 			continue
 		}
@@ -97,6 +87,9 @@ func (t *Tenant) blockedBy(w *want) []*Pool {
 
 // asHolder returns the position of a want after it has passed the jobs that wait for its limits, and the pools that it blocks. w may be nil.
 func (p *Pool) asHolder(w *want, own position) (position, []*Pool) {
+	if !p.tenant.holdersPass() {
+		return own, nil
+	}
 	ix := p.index
 	keeps := ix.keeping.Size > 0 && !p.full() || len(ix.awaited) > 0
 	if w == nil || w.inTurn || !keeps {
