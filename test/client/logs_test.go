@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
-	"github.com/knadh/koanf/parsers/yaml"
 	"github.com/stretchr/testify/require"
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 )
@@ -32,22 +31,16 @@ func logLines(t *testing.T, p *process) (lines []map[string]any) {
 	return lines
 }
 
-// pipeline is what a configuration in deploy/loki does with a line.
+// pipeline is what the configuration in deploy/loki does with a line.
 type pipeline struct {
 	extracts         map[string]string // by name, the line's key
 	labels, metadata []string
 }
 
-func lokiFile(t *testing.T, name string) []byte {
-	t.Helper()
-	text, err := os.ReadFile("../../deploy/loki/" + name)
+func alloyPipeline(t *testing.T) pipeline {
+	text, err := os.ReadFile("../../deploy/loki/config.alloy")
 	require.NoError(t, err)
 	require.Contains(t, string(text), "_SYSTEMD_UNIT=cloudlicenses.service")
-	return text
-}
-
-func alloyPipeline(t *testing.T) pipeline {
-	text := lokiFile(t, "config.alloy")
 	stage := func(name string) map[string]string {
 		block := regexp.MustCompile(`stage\.` + name + ` \{\s+\w+ = \{([^}]+)\}`).FindSubmatch(text)
 		require.NotNil(t, block, name)
@@ -58,22 +51,6 @@ func alloyPipeline(t *testing.T) pipeline {
 		return values
 	}
 	return pipeline{stage("json"), slices.Sorted(maps.Keys(stage("labels"))), slices.Sorted(maps.Keys(stage("structured_metadata")))}
-}
-
-func promtailPipeline(t *testing.T) pipeline {
-	config, err := yaml.Parser().Unmarshal(lokiFile(t, "promtail.yaml"))
-	require.NoError(t, err)
-	stages := map[string]map[string]any{}
-	for _, stage := range config["scrape_configs"].([]any)[0].(map[string]any)["pipeline_stages"].([]any) {
-		for name, settings := range stage.(map[string]any) {
-			stages[name] = settings.(map[string]any)
-		}
-	}
-	extracts := map[string]string{}
-	for name, key := range stages["json"]["expressions"].(map[string]any) {
-		extracts[name] = key.(string)
-	}
-	return pipeline{extracts, slices.Sorted(maps.Keys(stages["labels"])), slices.Sorted(maps.Keys(stages["structured_metadata"]))}
 }
 
 // TestLogs reads the logs of three nodes after a stranger's thousand requests, each of which asks
@@ -129,7 +106,6 @@ func TestLogs(t *testing.T) {
 	})
 
 	alloy := alloyPipeline(t)
-	require.Equal(t, alloy, promtailPipeline(t))
 	require.Equal(t, []string{"level", "node"}, alloy.labels)
 	require.Equal(t, []string{"request_id", "tenant", "trace_id"}, alloy.metadata)
 	for _, name := range slices.Concat([]string{"time"}, alloy.labels, alloy.metadata) {
