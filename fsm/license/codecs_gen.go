@@ -21433,13 +21433,14 @@ func (z *MinClientVersion) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z NamePeriod) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *NamePeriod) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
+	// array header, size 4
+	o = append(o, 0x94)
 	o = msgp.AppendString(o, z.Name)
 	o = msgp.AppendInt64(o, z.FromMillis)
 	o = msgp.AppendInt64(o, z.UntilMillis)
+	o = msgp.AppendBool(o, z.Further)
 	return
 }
 
@@ -21451,32 +21452,54 @@ func (z *NamePeriod) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
-		return
-	}
-	z.Name, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Name")
-		return
-	}
-	z.FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "FromMillis")
-		return
-	}
-	z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "UntilMillis")
-		return
+	for zb0001 > 0 {
+		z.Name, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Name")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "FromMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "UntilMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Further, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Further")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z NamePeriod) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size + msgp.Int64Size
+func (z *NamePeriod) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(z.Name) + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize
 	return
 }
 
@@ -24565,11 +24588,11 @@ func (z *Person) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Periods)))
 	for za0006 := range z.Periods {
-		// array header, size 3
-		o = append(o, 0x93)
-		o = msgp.AppendString(o, z.Periods[za0006].Name)
-		o = msgp.AppendInt64(o, z.Periods[za0006].FromMillis)
-		o = msgp.AppendInt64(o, z.Periods[za0006].UntilMillis)
+		o, err = z.Periods[za0006].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Periods", za0006)
+			return
+		}
 	}
 	return
 }
@@ -24724,29 +24747,9 @@ func (z *Person) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.Periods = make([]NamePeriod, zb0007)
 		}
 		for za0006 := range z.Periods {
-			var zb0008 uint32
-			zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			bts, err = z.Periods[za0006].UnmarshalMsg(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Periods", za0006)
-				return
-			}
-			if zb0008 != 3 {
-				err = msgp.ArrayError{Wanted: 3, Got: zb0008}
-				return
-			}
-			z.Periods[za0006].Name, bts, err = msgp.ReadStringBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Periods", za0006, "Name")
-				return
-			}
-			z.Periods[za0006].FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Periods", za0006, "FromMillis")
-				return
-			}
-			z.Periods[za0006].UntilMillis, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Periods", za0006, "UntilMillis")
 				return
 			}
 		}
@@ -24789,7 +24792,7 @@ func (z *Person) Msgsize() (s int) {
 	}
 	s += msgp.ArrayHeaderSize
 	for za0006 := range z.Periods {
-		s += 1 + msgp.StringPrefixSize + len(z.Periods[za0006].Name) + msgp.Int64Size + msgp.Int64Size
+		s += z.Periods[za0006].Msgsize()
 	}
 	return
 }

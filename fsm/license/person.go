@@ -26,12 +26,14 @@ type Person struct {
 	Periods []NamePeriod `since:"4"`
 }
 
-// NamePeriod is the time in which a name meant a person.
+// NamePeriod is a time in which a name meant a person.
 //
-//msgp:tuple NamePeriod
+//msgp:vartuple NamePeriod
 type NamePeriod struct {
 	Name                    string
 	FromMillis, UntilMillis int64
+	// Further says that the period adds to those that are listed before it for the name.
+	Further bool `since:"5"`
 }
 
 // AllNames returns the names that were the person's at any time.
@@ -53,6 +55,7 @@ func (p *Person) At(millis int64) *Person {
 	for _, n := range p.Periods {
 		switch at, has := slices.BinarySearch(then.Names, n.Name); {
 		case has == (n.FromMillis <= millis && millis < n.UntilMillis):
+		case has && n.Further:
 		case has:
 			then.Names = slices.Delete(then.Names, at, at+1)
 		default:

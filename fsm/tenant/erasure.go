@@ -154,6 +154,8 @@ func (m *Machine) applyErase(t *tenant, p *license.Erase) (*license.ErasureResul
 		return refusedErasure(core.InvalidField, core.WhyTooMany.In("names", core.MaxPersonNames)), nil
 	case m.on(t).Stale(&p.By):
 		return refusedErasure(core.Unauthenticated, core.WhyProofMissing.Text()), nil
+	case t.users.FindsNobody(who.Names):
+		return refusedErasure(core.InvalidField, core.WhyErasesNobody.In("names")), nil
 	case slices.ContainsFunc(who.Names, t.users.Owns):
 		return refusedErasure(core.InvalidField, core.WhyErasesOwner.In("names")), nil
 	case len(t.erasures) >= core.MaxErasures:

@@ -84,6 +84,18 @@ func (t *tenant) nameOf(name string, millis int64) string {
 	return core.LowerName(name)
 }
 
+// placeHolder is nameOf for a named place. That of a removed user goes with the name.
+func (t *tenant) placeHolder(name string, sinceMillis int64) string {
+	p := t.users.Names.At(name, sinceMillis)
+	switch {
+	case p == nil || p.RemovedMillis != 0 || t.users.Names.Is(name, p):
+		return name
+	case t.offboardsPlacesByName():
+		return ""
+	}
+	return p.Address()
+}
+
 // seats finds leases, tickets and lingering seats.
 func (s *search) seats() {
 	t := s.t
@@ -133,9 +145,9 @@ func (s *search) places() {
 			continue
 		}
 		for user, u := range p.Names() {
-			if who := t.users.Names.At(user, u.SinceMillis); s.holder(user) && (who == nil || who.RemovedMillis != 0 || t.users.Names.Is(user, who)) {
+			if holder := t.placeHolder(user, u.SinceMillis); s.holder(holder) {
 				l, until := p.NamedUntil(u)
-				s.found(license.Belonging{Kind: license.BelongsNamed, Person: user, ID: string(l.ID), Name: productName(l), Stays: until > s.now, UntilMillis: until})
+				s.found(license.Belonging{Kind: license.BelongsNamed, Person: holder, ID: string(l.ID), Name: productName(l), Stays: until > s.now, UntilMillis: until})
 			}
 			if !s.goesOn() {
 				return

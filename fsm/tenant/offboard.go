@@ -57,7 +57,7 @@ func (m *Machine) endHeld(t *tenant, b *license.Belonging, by *license.By, actor
 		}
 	case license.BelongsNamed:
 		if l := t.Licenses[core.LicenseID(b.ID)]; l != nil {
-			m.state.engine.Pools.EndNamed(l, b.Person, by, actor)
+			m.state.engine.Pools.EndNamed(l, t.placeOf(seats.PoolOf(l), b.Person), by, actor)
 		}
 	case license.BelongsEntry:
 		m.state.Budget -= len(t.Rules.ByProduct)
@@ -67,6 +67,18 @@ func (m *Machine) endHeld(t *tenant, b *license.Belonging, by *license.By, actor
 	default:
 	}
 	return err
+}
+
+// placeOf is the reverse of placeHolder: it returns the name under which a pool lists somebody.
+func (t *tenant) placeOf(pool *seats.Pool, holder string) string {
+	if p, _ := t.users.Names.Who(holder); p != nil {
+		for _, name := range p.Names {
+			if u := pool.Names()[name.Text]; u != nil && t.placeHolder(name.Text, u.SinceMillis) == holder {
+				return name.Text
+			}
+		}
+	}
+	return holder
 }
 
 // endMade ends a key, a webhook, a service account or an invitation, or keeps it.

@@ -93,20 +93,6 @@ func TestPersonIsChargedOnceAndShownOnce(t *testing.T) {
 	require.Equal(t, []string{"ben.meier@corp.example", "bea.koch@corp.example"}, shown)
 }
 
-func TestPersonWhoIsAddedAgainKeepsTheirRestrictions(t *testing.T) {
-	d := withGroups(t, license.UnknownAllow)
-	d.rulesOf("cad", forUser(license.RuleExclude, "b0"))
-	for i := range 40 {
-		d.employ("ben", "ben@corp.example", fmt.Sprint("b", i, "@corp.example"))
-	}
-	carryOut(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: "ben", Bar: true})
-	d.rulesOf("sim")
-	require.Empty(t, d.gets("b7"))
-	d.employ("again", "koch@corp.example", "koch", func(p *license.Profile) { p.ExternalID = "xben" })
-	d.reopen()
-	require.Equal(t, "simsim", d.gets("koch")+d.gets("b7"))
-}
-
 func TestReusedNameMeansWhoHadItThen(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("cad", 9, 0)

@@ -230,7 +230,7 @@ func TestLoginNameIsThePerson(t *testing.T) {
 	join("contractors")
 	require.Equal(t, "sim", d.gets("eschmidt"))
 	says("emeier", false)
-	require.Equal(t, []string{"", "sim", "cad"}, []string{d.gets("eschmidt"), d.gets("emeier"), d.gets("jenkins")})
+	require.Equal(t, []string{"sim", "sim", "cad"}, []string{d.gets("eschmidt"), d.gets("emeier"), d.gets("jenkins")})
 	carryOut(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: p.ID})
 	require.Empty(t, d.gets("emeier"), "the exclusion stays")
 

@@ -1,7 +1,6 @@
 package tenant_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -27,8 +26,8 @@ func TestExclusionOfOneNameCoversAll(t *testing.T) {
 				check := func(when string) {
 					for _, name := range names {
 						want := ""
-						if name == entry || name == now && entry[0] == '*' || when == "after the renaming" && strings.Contains(name, "meier") && strings.Contains(entry, "meier") {
-							want = "sim" // only a user's current names share their rights
+						if name == entry || name == now && entry[0] == '*' || when == "after the renaming" {
+							want = "sim" // a removed user's names share no rights
 						}
 						require.Equal(t, want, d.gets(name), "%s %s", name, when)
 					}

@@ -17,7 +17,7 @@ const (
 
 	// MaxFormerUsers is of how many addresses a tenant remembers that their users are gone; the oldest is forgotten first.
 	MaxFormerUsers = 200_000
-	// MaxEarlierNames is how many of a user's earlier addresses and login names still count as theirs.
+	// MaxEarlierNames is how many of a user's earlier addresses and login names can match a pattern. Format 3 keeps no more.
 	MaxEarlierNames = 10
 	// MaxNames is how many names of a person are kept, the latest first.
 	MaxNames = 128

@@ -267,6 +267,7 @@ const (
 	WhyReclaimed        Why = "reclaimed"
 	WhyCommitmentShrunk Why = "commitment_shrunk"
 	WhyGroupMissing     Why = "group_missing" // its name
+	WhyErasesNobody     Why = "erases_nobody"
 	WhyErasesOwner      Why = "erases_owner"
 	WhyErasureLifts     Why = "erasure_lifts"     // a product whose rules restrict the person
 	WhyGroupInUse       Why = "group_in_use"      // a product whose rules name it
@@ -338,6 +339,7 @@ const (
 	WhyDomainNotAllowed Why = "email_domain_not_allowed"
 	WhyNotInvited       Why = "not_invited"
 	WhyUserRemoved      Why = "user_removed"
+	WhyNameShared       Why = "name_shared"
 	WhyPersonLeft       Why = "person_left"
 	WhyMaybeExcluded    Why = "maybe_excluded" // the group
 	WhyLoginName        Why = "login_name"     // that name, and its user's address

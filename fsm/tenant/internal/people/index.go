@@ -16,9 +16,16 @@ import (
 type Index struct {
 	Format *fsm.Format // the one in force
 
+	latest  register
+	format4 register // see format4.go
+}
+
+// register holds people by what they are looked up by.
+type register struct {
 	claims  map[string][]claim // by name, the best first
 	byKey   map[string]*Person
-	removed map[string][]*Person // by ID and by the provider's ID, the latest first
+	users   map[core.UserID]*Person // who are not removed
+	removed map[string][]*Person    // by ID, the latest first
 }
 
 // claim is a name that a person has or had.
@@ -29,56 +36,99 @@ type claim struct {
 
 const forever = math.MaxInt64
 
-func (c claim) end() int64 { return cmp.Or(c.UntilMillis, c.by.RemovedMillis, forever) }
+// current reports whether a user has the name now, even a disabled one.
+func (c claim) current() bool { return c.UntilMillis == 0 && c.by.RemovedMillis == 0 }
+
+// yields reports whether the claim gives way to an active user's. A disabled user's names without a domain do.
+func (c claim) yields() bool { return c.by.DisabledMillis != 0 && !strings.Contains(c.Text, "@") }
+
+// end returns from when the name is free for somebody else.
+func (c claim) end() int64 {
+	end := cmp.Or(c.UntilMillis, c.by.RemovedMillis, forever)
+	if c.yields() {
+		return min(end, c.by.DisabledMillis)
+	}
+	return end
+}
+
+// ranksWith reports whether a claim is to a user's local part, and no weaker than the best: both users are active, or both disabled.
+func (c claim) ranksWith(best claim) bool {
+	bothCurrent := c.current() && best.current()
+	return c.Kind == Local && bothCurrent && c.yields() == best.yields()
+}
+
+// shared reports whether the claims to a name make it the local part of several active users.
+func shared(all []claim) bool { return len(all) > 1 && all[0].Kind == Local && all[1].end() == forever }
 
 func bestFirst(a, b claim) int {
 	return cmp.Or(cmp.Compare(b.end(), a.end()), cmp.Compare(a.Kind, b.Kind), latestFirst(a.by, b.by))
 }
 
 func latestFirst(a, b *Person) int {
-	return cmp.Or(cmp.Compare(b.RemovedMillis, a.RemovedMillis), cmp.Compare(a.Address(), b.Address()))
+	return cmp.Or(cmp.Compare(b.RemovedMillis, a.RemovedMillis), cmp.Compare(a.Address(), b.Address()), cmp.Compare(a.ID, b.ID))
 }
 
 // InForce reports whether names are resolved.
 func (x *Index) InForce() bool { return x.Format != nil && *x.Format >= 4 }
 
 // Place adds a person, who may be nil, or with the sign −1 removes them.
-func (x *Index) Place(p *Person, sign int64) {
+func (x *Index) Place(p *Person, sign int64) { x.latest.place(p, sign) }
+
+func (r *register) place(p *Person, sign int64) {
 	if p == nil {
 		return
-	} else if x.claims == nil {
-		x.claims, x.byKey, x.removed = map[string][]claim{}, map[string]*Person{}, map[string][]*Person{}
+	} else if r.claims == nil {
+		r.claims, r.byKey, r.removed = map[string][]claim{}, map[string]*Person{}, map[string][]*Person{}
+		r.users = map[core.UserID]*Person{}
 	}
 	for i, name := range p.Names {
-		container.SetList(x.claims, name.Text, container.Placed(x.claims[name.Text], claim{&p.Names[i], p}, sign, bestFirst))
+		container.SetList(r.claims, name.Text, container.Placed(r.claims[name.Text], claim{&p.Names[i], p}, sign, bestFirst))
 	}
-	if x.byKey[p.Key] = p; sign < 0 || p.Key == "" {
-		delete(x.byKey, p.Key)
+	if sign < 0 {
+		delete(r.byKey, p.Key)
+	} else if p.Key != "" {
+		r.byKey[p.Key] = p
 	}
-	for _, id := range slices.Compact([]string{string(p.ID), p.ExternalID}) {
-		if p.RemovedMillis != 0 && id != "" {
-			container.SetList(x.removed, id, container.Placed(x.removed[id], p, sign, latestFirst))
-		}
+	switch {
+	case p.RemovedMillis != 0:
+		r.placeRemoved(string(p.ID), p, sign)
+	case sign < 0:
+		delete(r.users, p.ID)
+	default:
+		r.users[p.ID] = p
+	}
+}
+
+func (r *register) placeRemoved(id string, p *Person, sign int64) {
+	if id != "" {
+		container.SetList(r.removed, id, container.Placed(r.removed[id], p, sign, latestFirst))
 	}
 }
 
 // on returns the claims to a name as it was sent.
 func (x *Index) on(name string) []claim {
-	if len(x.claims) == 0 || !x.InForce() {
+	claims := x.register().claims
+	if len(claims) == 0 || !x.InForce() {
 		return nil
 	}
-	all := x.claims[core.LowerName(strings.TrimSpace(name))]
+	all := claims[core.LowerName(strings.TrimSpace(name))]
 	return all[:min(len(all), core.MaxNamesakes)]
 }
 
 // Who returns the person who has a name, or else had it last, and whether a user has it now. It is nil if there is none, or if the
-// name is only the local part of several people's login names.
+// name is Shared.
 func (x *Index) Who(name string) (p *Person, current bool) {
 	all := x.on(name)
-	if len(all) == 0 || len(all) > 1 && all[0].Kind == Local && all[1].end() == forever {
+	if len(all) == 0 || shared(all) {
 		return nil, false
 	}
-	return all[0].by, all[0].end() == forever
+	return all[0].by, all[0].current()
+}
+
+// Dormant reports whether a name is a local part that no active user has, and that means a disabled one.
+func (x *Index) Dormant(name string) bool {
+	all := x.on(name)
+	return len(all) > 0 && all[0].Kind == Local && all[0].yields()
 }
 
 // Is reports whether Who returns a person for a name.
@@ -90,45 +140,20 @@ func (x *Index) Is(name string, p *Person) bool {
 // MayBe yields everybody whom a name may mean. The restrictions of each hold under it.
 func (x *Index) MayBe(name string) iter.Seq[*Person] {
 	return func(yield func(*Person) bool) {
-		for i, c := range x.on(name) {
-			if (i == 0 || c.Kind == Local && c.end() == forever) && !yield(c.by) {
+		all := x.on(name)
+		for i, c := range all {
+			if (i == 0 || c.ranksWith(all[0])) && !yield(c.by) {
 				return
 			}
 		}
 	}
 }
 
-// Shared reports whether a name is the local part of several users' login names, and so means none of them.
-func (x *Index) Shared(name string) bool { return len(x.on(name)) > 0 && x.Is(name, nil) }
+// Shared reports whether a name is the local part of several active users, and so means none of them.
+func (x *Index) Shared(name string) bool { return shared(x.on(name)) }
 
 // Unique reports whether exactly one person has ever had a name.
 func (x *Index) Unique(name string) bool { return len(x.on(name)) == 1 }
-
-// Period returns the time in which a name meant a person. That of its first holder has no beginning, and that of its last no end.
-func (x *Index) Period(p *Person, name *Name) (fromMillis, untilMillis int64) {
-	untilMillis = forever
-	last := x.Is(name.Text, p)
-	for _, other := range x.on(name.Text) {
-		switch {
-		case other.by == p, last && (other.end() == forever || other.UntilMillis == Undated && name.SinceMillis == 0):
-		case !last && other.SinceMillis >= name.SinceMillis:
-			untilMillis = min(untilMillis, other.SinceMillis)
-		default:
-			fromMillis = max(fromMillis, name.SinceMillis, other.end())
-		}
-	}
-	return fromMillis, untilMillis
-}
-
-// At returns whom a name meant at a time, or nil.
-func (x *Index) At(name string, millis int64) *Person {
-	for _, c := range x.on(name) {
-		if from, until := x.Period(c.by, c.Name); from <= millis && millis < until {
-			return c.by
-		}
-	}
-	return nil
-}
 
 // Key returns the Person.Key of whom a name means, or the one that they would get. That is a name which is in use, if they have
 // one; inUse may be nil. It is empty if the name means nobody, or is the key.
@@ -152,35 +177,33 @@ func (x *Index) newKey(p *Person, sent string, inUse func(string) bool) string {
 	for _, name := range p.Names {
 		keys = append(keys, name.Text)
 	}
-	keys = slices.DeleteFunc(keys, func(key string) bool { return x.byKey[key] != nil || !x.Is(key, p) || x.At(key, 0) != p })
+	keys = slices.DeleteFunc(keys, func(key string) bool { return x.Keyed(key) != nil || !x.Is(key, p) || x.At(key, 0) != p })
 	if inUse != nil {
 		keys = keys[max(0, slices.IndexFunc(keys, inUse)):]
 	}
 	key := cmp.Or(append(keys, string(p.ID))...)
-	for x.byKey[key] != nil { // a user can pass to a successor
+	for x.Keyed(key) != nil { // a user can pass to a successor
 		key += "+"
 	}
 	return key
 }
 
 // Keyed returns the person who has a Key, or nil.
-func (x *Index) Keyed(key string) *Person { return x.byKey[key] }
+func (x *Index) Keyed(key string) *Person { return x.register().byKey[key] }
 
-// Removed returns the latest removed person who had an ID, here or at the identity provider, or nil.
-func (x *Index) Removed(id string) *Person { return cmp.Or(x.removed[id]...) }
+// Removed returns the latest removed person who had an ID, or nil.
+func (x *Index) Removed(id string) *Person { return cmp.Or(x.register().removed[id]...) }
 
 // Listed returns the name under which a list of dated names has the person with a key, or else the one to add. An entry stays
 // with the user whom it meant when it was made.
 func (x *Index) Listed(key string, since func(name string) (millis int64, listed bool)) string {
-	p, _ := x.Who(key)
-	if p = cmp.Or(x.byKey[key], p); p == nil {
+	p := x.withKey(key)
+	if p == nil {
 		return key
 	}
 	for _, name := range p.Names {
-		if millis, listed := since(name.Text); listed {
-			if meant := x.At(name.Text, millis); meant == p && p.RemovedMillis == 0 || (meant == nil || meant.RemovedMillis != 0) && x.Is(name.Text, p) {
-				return name.Text
-			}
+		if millis, listed := since(name.Text); listed && x.hasEntry(p, name.Text, millis) {
+			return name.Text
 		}
 	}
 	_, byID := since(string(p.ID))
@@ -190,4 +213,25 @@ func (x *Index) Listed(key string, since func(name string) (millis int64, listed
 		}
 	}
 	return string(p.ID)
+}
+
+// withKey returns the person who has a Key, or would get it with their first lease, or nil.
+func (x *Index) withKey(key string) *Person {
+	named, _ := x.Who(key)
+	if p := cmp.Or(x.Keyed(key), named); p != nil || !x.FollowsActiveUsers() {
+		return p
+	}
+	return x.latest.users[core.UserID(key)]
+}
+
+// hasEntry reports whether an entry that was made under a name at a time is a person's.
+func (x *Index) hasEntry(p *Person, name string, millis int64) bool {
+	meant := x.At(name, millis)
+	switch {
+	case meant != nil && meant.RemovedMillis == 0:
+		return meant == p
+	case x.Shared(name) && x.FollowsActiveUsers(): // checkouts under it go on counting for whoever has it as their key
+		return name == p.Key
+	}
+	return x.Is(name, p)
 }

@@ -19,7 +19,7 @@ type Kind uint8
 const (
 	Address Kind = iota
 	Login        // the identity provider's userName
-	Local        // what precedes the @ of a login name, and what a workstation sends
+	Local        // what precedes the @ of a login name, or without one of the address; workstations send it
 )
 
 // Undated is the end of a name that was lost at an unknown time.
@@ -46,12 +46,29 @@ type Person struct {
 	Key string
 
 	// What is kept of a removed user.
-	RemovedMillis      int64
-	ExternalID, Called string
+	RemovedMillis int64
+	ExternalID    string // only in format 4
+	Called        string
+
+	// DisabledMillis is since when their user is disabled, or Undated; 0: the user is active.
+	DisabledMillis int64 `since:"5"`
 }
 
 // Address returns the person's latest email address.
 func (p *Person) Address() string { return p.Names[0].Text }
+
+// Disabled returns the person as they are with a user who is disabled, or who is not. It is p if nothing changes.
+func (p *Person) Disabled(disabled bool, nowMillis int64) *Person {
+	if disabled == (p.DisabledMillis != 0) {
+		return p
+	}
+	next := *p
+	next.DisabledMillis = 0
+	if disabled {
+		next.DisabledMillis = nowMillis
+	}
+	return &next
+}
 
 // Named returns the person as they are with an address and a login name, which may be empty. Their other names end. It is p if
 // nothing changes.

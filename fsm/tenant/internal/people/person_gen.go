@@ -102,8 +102,8 @@ func (z *Name) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Person) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 7
+	o = append(o, 0x97)
 	o = msgp.AppendString(o, string(z.ID))
 	o = msgp.AppendArrayHeader(o, uint32(len(z.Names)))
 	for za0001 := range z.Names {
@@ -117,6 +117,7 @@ func (z *Person) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.RemovedMillis)
 	o = msgp.AppendString(o, z.ExternalID)
 	o = msgp.AppendString(o, z.Called)
+	o = msgp.AppendInt64(o, z.DisabledMillis)
 	return
 }
 
@@ -198,6 +199,14 @@ func (z *Person) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.DisabledMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "DisabledMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -216,6 +225,6 @@ func (z *Person) Msgsize() (s int) {
 	for za0001 := range z.Names {
 		s += z.Names[za0001].Msgsize()
 	}
-	s += msgp.StringPrefixSize + len(z.Key) + msgp.Int64Size + msgp.StringPrefixSize + len(z.ExternalID) + msgp.StringPrefixSize + len(z.Called)
+	s += msgp.StringPrefixSize + len(z.Key) + msgp.Int64Size + msgp.StringPrefixSize + len(z.ExternalID) + msgp.StringPrefixSize + len(z.Called) + msgp.Int64Size
 	return
 }

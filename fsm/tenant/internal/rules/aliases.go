@@ -7,10 +7,11 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/users"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // A rule that restricts a person applies under each of their names, even with surrounding spaces. Patterns and domains don't
-// apply to earlier names: a contractor who is hired leaves the contractors' domain.
+// restrict by earlier names: a contractor who is hired leaves the contractors' domain.
 
 func (t Scope) aliasesOf(a *Requester) users.Aliases {
 	bare := a.User
@@ -19,9 +20,53 @@ func (t Scope) aliasesOf(a *Requester) users.Aliases {
 	}
 	other := t.People.Aliases(bare)
 	if bare != a.User {
-		other.Current, other.Same = slices.Concat(other.Current, other.Same, []string{bare}), nil
+		other.Current, other.Same, other.Kept = slices.Concat(other.Current, other.Same, []string{bare}), nil, nil
 	}
 	return other
+}
+
+// byKeptName returns the indexes of the rules that hold for a person through their earlier names, unordered and possibly with
+// duplicates. Those are all rules about such a name itself, and those that admit it by a pattern or a domain.
+func (p *Set) byKeptName(in Scope, kept []string) (rules []uint32) {
+	for _, name := range kept {
+		if !strings.Contains(name, "*") {
+			rules = append(rules, p.naming[Subject{license.TraitUser, name}]...)
+		}
+	}
+	latest := kept[:min(len(kept), core.MaxEarlierNames)]
+	for _, s := range p.Tried {
+		listed := s.By == license.TraitGroup && in.Groups[s.Name].hasEntry(kept)
+		for _, i := range p.naming[s] {
+			if listed || admits(&p.Rules[i]) && in.matchesUser(s, latest) {
+				rules = append(rules, i)
+			}
+		}
+	}
+	return rules
+}
+
+// admits reports whether a rule opens seats to its subject, and can't take any away.
+func admits(r *license.SeatRule) bool {
+	return r.Kind == license.RuleInclude || r.Kind == license.RuleReserve
+}
+
+// matchesUser reports whether a subject's patterns or domains cover one of some user names.
+func (t Scope) matchesUser(s Subject, names []string) bool {
+	g := t.Groups[s.Name]
+	return slices.ContainsFunc(names, func(name string) bool {
+		if s.By == license.TraitGroup {
+			return g != nil && g.lists(&Requester{User: name})
+		}
+		return s.By == license.TraitUser && matches(s.Name, name)
+	})
+}
+
+// orShared returns the reason for a refusal that may be due to a namesake, unless the name is indeed shared. Then it says that.
+func (t Scope) orShared(a *Requester, reason string) string {
+	if names := &t.People.Names; names.FollowsActiveUsers() && names.Shared(a.User) {
+		return core.WhyNameShared.Text()
+	}
+	return reason
 }
 
 // byAlias returns the indexes of the rules that name an alias which gives no rights, unordered and possibly with duplicates.

@@ -219,14 +219,27 @@ func (p *Set) About(in Scope, a *Requester) (rules, doubtful []uint32) {
 		}
 	}
 	slices.Sort(rules)
+	if len(other.Kept) > 0 {
+		kept := p.byKeptName(in, other.Kept)
+		slices.Sort(kept)
+		doubtful = without(doubtful, kept)
+		rules = append(rules, kept...)
+		slices.Sort(rules)
+		rules = slices.Compact(rules)
+	}
 	if more := p.byAlias(in, a, &other); more != nil {
-		more = slices.DeleteFunc(more, func(i uint32) bool { _, named := slices.BinarySearch(rules, i); return named })
+		more = without(more, rules)
 		rules, doubtful = append(rules, more...), append(doubtful, more...)
 		slices.Sort(rules)
 		rules = slices.Compact(rules)
 	}
 	slices.Sort(doubtful)
 	return rules, doubtful
+}
+
+// without removes from some indexes those that a sorted list has.
+func without(indexes, sorted []uint32) []uint32 {
+	return slices.DeleteFunc(indexes, func(i uint32) bool { _, found := slices.BinarySearch(sorted, i); return found })
 }
 
 // Match applies the rules to a requester. A doubtful rule imposes all of its restrictions, but grants nothing.
@@ -247,6 +260,8 @@ func (p *Set) Match(in Scope, a *Requester) (f Match) {
 			}
 		case r.Kind == license.RuleExclude && doubt && r.By == license.TraitGroup && in.names(Subject{r.By, r.Name}, a) == users.Doubtful:
 			f.Refusal = cmp.Or(f.Refusal, core.WhyMaybeExcluded.Text(r.Name))
+		case r.Kind == license.RuleExclude && doubt:
+			f.Refusal = in.orShared(a, core.WhyExcluded.Text(r.By, r.Name))
 		case r.Kind == license.RuleExclude:
 			f.Refusal = core.WhyExcluded.Text(r.By, r.Name)
 		case r.Kind == license.RulePriority && !ranked:
@@ -265,7 +280,7 @@ func (p *Set) Match(in Scope, a *Requester) (f Match) {
 		f.Limits = slices.DeleteFunc(f.Limits, func(limit Limit) bool { return p.Rules[limit.Rule].Per != "" && !p.Rules[limit.Rule].Overrides })
 	}
 	if !included && f.Refusal == "" {
-		f.Refusal = core.WhyNotIncluded.Text()
+		f.Refusal = in.orShared(a, core.WhyNotIncluded.Text())
 	}
 	return f
 }

@@ -16,7 +16,7 @@ func (t *Table) Owns(email string) bool {
 	return u != nil && u.User.Role == core.RoleOwner
 }
 
-// Called returns the display names of the users with some addresses.
+// Called returns the display names of the people with some addresses or IDs.
 func (t *Table) Called(emails []string) (names []string) {
 	for _, email := range emails {
 		if u := t.byEmail[email]; u != nil {
@@ -75,7 +75,7 @@ func (t *Txn) Erase(p *license.Person) error {
 	}
 	for _, id := range p.Names {
 		if gone := t.Users.Names.Removed(id); gone != nil && string(gone.ID) == id {
-			t.forget(gone.Address())
+			t.forget(gone)
 		}
 	}
 	return nil

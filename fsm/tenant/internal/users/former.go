@@ -39,6 +39,7 @@ func (i identityRecord) sum() [32]byte { return sha256.Sum256([]byte(i.Issuer + 
 // count adds an address to the indexes, or with the sign −1 removes it.
 func (t *Table) count(f *former, sign int) {
 	t.Names.Place(f.Person, int64(sign))
+	t.Names.PlaceInFormat4(f.Person, int64(sign))
 	table := &t.formers
 	if table.byEmail == nil {
 		table.byEmail, table.byIdentity = make(map[[32]byte]*former), make(map[[32]byte]int)
@@ -92,7 +93,7 @@ func (t *Txn) remember(email string, change func(*formerRecord)) {
 func (t *Txn) rememberRemoved(u *user) {
 	groups := t.lastGroups(u)
 	if t.Users.Names.InForce() {
-		t.rememberNames(u, groups, t.Entries(t.Users.addAliases(Aliases{}, u.person, "", false)))
+		t.rememberNames(u, groups, t.Entries(t.Users.addAliases(Aliases{}, t.Users.personOf(u), "", false)))
 	} else {
 		t.rememberAliases(u, groups)
 	}
@@ -208,12 +209,18 @@ func (t *Table) NamesOf(names []string) []string {
 			all = append(append(all, t.ownNames(p)...), string(p.ID))
 		} else if u := t.named(name); u != nil {
 			all = append(append(all, t.addresses(u)...), string(u.User.ID))
-		} else if f := t.former(name); f != nil && f.Removed != "" {
+		} else if f := t.former(name); f != nil && f.Removed != "" && !t.hasNewHolder(name) {
 			all = append(all, string(f.Removed))
 		}
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
+}
+
+// hasNewHolder reports whether a removed user's name has gone to a user who is another person.
+func (t *Table) hasNewHolder(name string) bool {
+	_, current := t.Names.Who(name)
+	return current && !t.rejoinsRemoved()
 }
 
 // Left reports whether an address is that of a disabled or removed user.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/crc32"
 	"slices"
+	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
@@ -31,7 +32,11 @@ const (
 
 // Membership returns whether an address or a login name is in one of some groups of the provider.
 func (t *Table) Membership(email string, groups []string) (m Membership) {
-	email = t.Address(email)
+	if p := t.entitled(email); p != nil && email == strings.TrimSpace(email) {
+		email = p.Address()
+	} else {
+		email = t.Address(email)
+	}
 	u, unknown := t.byEmail[email], false
 	for _, name := range groups {
 		one, known := t.stated(u, name)

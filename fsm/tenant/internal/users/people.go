@@ -2,6 +2,7 @@ package users
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -14,23 +15,62 @@ import (
 
 // indexPerson brings the index up to date with a user's record.
 func (t *Table) indexPerson(u *user) {
-	next := u.Person
-	if next == nil {
-		next = u.recorded()
+	stored := u.Person
+	if stored == nil {
+		stored = u.recorded()
 	}
-	if next != u.person {
+	t.indexInFormat4(u, stored)
+	if next := u.upgraded(stored); next != u.person {
 		t.Names.Place(u.person, -1)
 		t.Names.Place(next, 1)
 		u.person = next
 	}
 }
 
+// namedByAddress reports whether a user has no login name, and so has the local part of their address.
+func (u *user) namedByAddress() bool { return u.Profile.UserName == "" && !u.User.Provisioned }
+
+// updated returns a person with the names and the status that their user has now.
+func (t *Txn) updated(p *people.Person, u *user) *people.Person {
+	login := core.LowerName(u.Profile.UserName)
+	if !t.Users.Names.FollowsActiveUsers() {
+		return p.Named(u.User.Email, login, t.Now)
+	}
+	if u.namedByAddress() {
+		login = u.User.Email
+	}
+	return p.Named(u.User.Email, login, t.Now).Disabled(u.User.Status == core.UserDisabled, t.Now)
+}
+
+// newPerson returns the person of a user who is created.
+func (t *Txn) newPerson(u *user, profile *license.Profile, actor string) *people.Person {
+	if t.Users.rejoinsRemoved() {
+		return t.comeBack(u, profile.ExternalID, actor).Named(u.User.Email, core.LowerName(profile.UserName), t.Now)
+	}
+	u.Profile.UserName = profile.UserName
+	return t.updated(&people.Person{ID: u.User.ID}, u)
+}
+
+// keepLostLogins makes the login names and local parts that a user has just lost stay theirs. What is remembered of an earlier
+// holder would otherwise apply again. readdress does that for addresses.
+func (t *Txn) keepLostLogins(before, after *people.Person) {
+	for _, name := range before.Names {
+		if name.Kind == people.Address || name.UntilMillis != 0 {
+			continue
+		}
+		who, current := t.Users.Names.Who(name.Text)
+		if lost := who == after && !current; lost && t.Users.former(name.Text) != nil {
+			t.remember(name.Text, func(f *formerRecord) { f.Barred, f.Removed, f.Entries = false, "", nil })
+		}
+	}
+}
+
 // SetKey stores the people.Person.Key of a user.
 func (t *Txn) SetKey(id core.UserID, key string) {
 	u := t.Users.byID[id]
-	next := *u.person
-	next.Key, u.Person = key, &next
-	t.storeUser(u)
+	next := *t.Users.personOf(u)
+	next.Key = key
+	t.storeUserAs(u, &next)
 }
 
 // addresses returns the names that mean a user.
@@ -38,7 +78,7 @@ func (t *Table) addresses(u *user) []string {
 	if !t.Names.InForce() {
 		return t.listedNames(u)
 	}
-	return t.ownNames(u.person)
+	return t.ownNames(t.personOf(u))
 }
 
 // ownNames leaves out a person's names that mean somebody else by now, even somebody who was erased.
@@ -55,7 +95,7 @@ func (t *Table) ownNames(p *people.Person) (names []string) {
 // meant returns the person whom an administrator means by an ID or an address, or nil.
 func (t *Table) meant(name string) *people.Person {
 	if u := t.named(name); u != nil && t.Names.InForce() {
-		return u.person
+		return t.personOf(u)
 	} else if p := t.Names.Removed(name); p != nil && string(p.ID) == name {
 		return p
 	}
@@ -80,15 +120,31 @@ func (t *Table) WithID(names []string) []string {
 	return append(slices.Clip(names), string(only.ID))
 }
 
+// userID matches the IDs that users get, but not a name such as user-17.
+var userID = regexp.MustCompile(`^` + core.UserIDPrefix + `[0-9a-f]{8}-[^@]*$`)
+
+// FindsNobody reports whether some names are all IDs that no person has. Any other name may be in a checkout's records.
+func (t *Table) FindsNobody(names []string) bool {
+	return !t.erasesUnknownIDs() && !slices.ContainsFunc(names, func(name string) bool { return !userID.MatchString(name) || t.meant(name) != nil })
+}
+
 // PeriodsOf returns when the people among some names had those of their names that others have had too. A shared
 // name is among them only if an administrator has listed it, and then counts always.
 func (t *Table) PeriodsOf(names []string) (periods []license.NamePeriod) {
+	dated := map[string]bool{}
 	for _, id := range names {
 		p := t.meant(id)
-		for i := 0; p != nil && string(p.ID) == id && i < len(p.Names); i++ {
-			if name := &p.Names[i]; !t.Names.Unique(name.Text) && (!t.Names.Shared(name.Text) || !slices.Contains(names, name.Text)) {
-				from, until := t.Names.Period(p, name)
-				periods = append(periods, license.NamePeriod{Name: core.PlainName(name.Text), FromMillis: from, UntilMillis: until})
+		if p == nil || string(p.ID) != id {
+			continue
+		}
+		for _, name := range p.Names {
+			if t.Names.Unique(name.Text) || t.Names.Shared(name.Text) && slices.Contains(names, name.Text) {
+				continue
+			}
+			for _, one := range t.Names.Periods(p, &name) {
+				further := dated[name.Text] && t.Names.FollowsActiveUsers()
+				periods = append(periods, license.NamePeriod{Name: core.PlainName(name.Text), FromMillis: one.FromMillis, UntilMillis: one.UntilMillis, Further: further})
+				dated[name.Text] = true
 			}
 		}
 	}
@@ -107,39 +163,23 @@ func (t *Txn) rememberNames(u *user, groups []string, entries []uint64) {
 
 // keepPerson keeps the person of a user who is removed, or passes to a successor.
 func (t *Txn) keepPerson(u *user, id core.UserID) {
-	if t.Users.Names.InForce() {
-		p := *u.person
-		p.ID, p.RemovedMillis, p.ExternalID, p.Called = id, t.Now, u.Profile.ExternalID, u.User.Name
-		t.remember(p.Address(), func(f *formerRecord) { f.Person = &p })
+	if !t.Users.Names.InForce() {
+		return
 	}
+	p, under := *t.Users.personOf(u), string(id)
+	p.ID, p.RemovedMillis, p.Called = id, t.Now, u.User.Name
+	if t.Users.rejoinsRemoved() {
+		p.ExternalID, under = u.Profile.ExternalID, p.Address()
+	}
+	t.remember(under, func(f *formerRecord) { f.Person = &p })
 }
 
-// comeBack returns the person of a new user. That is the removed one with the same ID at the provider, or else with the same
-// address, unless the provider's IDs differ. Single sign-on adds only new people.
-func (t *Txn) comeBack(u *user, externalID, actor string) *people.Person {
-	p, was := &people.Person{ID: u.User.ID}, t.Users.Names.Removed(externalID)
-	if f := t.Users.former(u.User.Email); was == nil && actor != actorSSO && f != nil && f.Person != nil && (externalID == "" || f.Person.ExternalID == "") {
-		was = f.Person
-	}
-	if was != nil {
-		p.Names, p.Key, u.Before = was.Names, was.Key, slices.Clone(t.Users.former(was.Address()).Groups)
-		for _, name := range t.Users.ownNames(was) {
-			t.remember(name, func(f *formerRecord) {
-				if f.Barred = f.Barred && externalID == ""; f.Removed == was.ID { // an invitation says nothing of login names
-					f.Removed = p.ID
-				}
-			})
+// forget deletes the names of a removed person.
+func (t *Txn) forget(p *people.Person) {
+	for _, under := range [...]string{string(p.ID), p.Address()} {
+		if f := t.Users.former(under); f != nil && f.Person == p {
+			t.remember(under, func(f *formerRecord) { f.Person = nil })
 		}
-		t.forget(was.Address())
-	}
-
-	return p
-}
-
-// forget deletes the names of the removed person who had an address.
-func (t *Txn) forget(address string) {
-	if f := t.Users.former(address); f != nil && f.Person != nil {
-		t.remember(address, func(f *formerRecord) { f.Person = nil })
 	}
 }
 
@@ -147,7 +187,7 @@ func (t *Txn) forget(address string) {
 func (t *Txn) ForgetRemoved(beforeMillis int64, effort *int) (done bool) {
 	for _, f := range t.Users.formers.order {
 		if f.Person != nil && f.Person.RemovedMillis < beforeMillis {
-			t.forget(f.Person.Address())
+			t.forget(f.Person)
 			if *effort -= txn.ReadCost; *effort <= 0 {
 				return false
 			}

@@ -164,8 +164,8 @@ func (t *Txn) handOver(u *user, p *license.ProvideUser, actor string) error {
 		t.rememberNames(u, t.lastGroups(u), nil)
 		was := *u
 		t.Users.indexProfile(u, false)
-		u.Profile.UserName, u.Person = "", &people.Person{ID: u.User.ID}
-		t.storeUser(u)
+		u.Profile.UserName = ""
+		t.storeUserAs(u, &people.Person{ID: u.User.ID})
 		t.keepPerson(&was, u.User.ID+"-former")
 	}
 	u.Earlier, u.Readdressed = nil, false

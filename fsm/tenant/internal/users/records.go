@@ -45,7 +45,7 @@ type userRecord struct {
 //
 //msgp:vartuple formerRecord
 type formerRecord struct {
-	Email    [32]byte    // SHA-256 of the address
+	Email    [32]byte    // SHA-256 of the name, or of Person's ID
 	Groups   []string    // of the provider, that the user was last in, sorted
 	Removed  core.UserID // who had it when they were removed; empty: nobody
 	Issuer   string      // that the removed user was bound to; empty: none
@@ -54,7 +54,7 @@ type formerRecord struct {
 	Renamed  core.UserID // who last had it, and has another now
 	Entries  []uint64    // see Txn.Entries, of a removed user's other names
 
-	Person *people.Person `since:"4"` // who was removed with this address, until they are erased or come back
+	Person *people.Person `since:"4"` // who was removed with this ID, or in format 4 with this address, until they are erased
 }
 
 // identityRecord is the user's identity at an OpenID provider, recorded at the first single

@@ -12,7 +12,8 @@ import (
 type user struct {
 	userRecord
 	number uint32
-	person *people.Person // as it is in the index
+	// The user as the index has them. Read them with Table.personOf.
+	person, inFormat4 *people.Person
 }
 
 func (u *user) owns() bool {
@@ -93,6 +94,7 @@ func (t *Table) dismiss(u *user) {
 	delete(t.byIdentity, u.Identity)
 	t.indexProfile(u, false)
 	t.Names.Place(u.person, -1)
+	t.Names.PlaceInFormat4(u.inFormat4, -1)
 	for _, number := range u.Member {
 		setIn(&t.groups.numbered(number).members, u.number, false)
 	}

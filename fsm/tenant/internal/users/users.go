@@ -2,7 +2,6 @@ package users
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"slices"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/people"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/txn"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
@@ -35,12 +35,18 @@ const (
 	actionLogout       = "logout"
 )
 
-func (t *Txn) storeUser(u *user) {
+func (t *Txn) storeUser(u *user) { t.storeUserAs(u, t.Users.personOf(u)) }
+
+// storeUserAs stores a user, who is a certain person from now on.
+func (t *Txn) storeUserAs(u *user, p *people.Person) {
 	t.Users.staff = withUser(t.Users.staff, u, u.User.Role != core.RoleViewer)
 	if t.Users.Names.InForce() {
-		u.Person = cmp.Or(u.Person, u.person).Named(u.User.Email, core.LowerName(u.Profile.UserName), t.Now)
+		u.Person = t.updated(p, u)
 	}
 	t.Users.indexPerson(u)
+	if u.Person != p && !t.Users.endsRightsWithNames() {
+		t.keepLostLogins(p, u.Person)
+	}
 	t.Put(layout.Key44(nil, layout.PrefixUser, t.Number, u.number), &u.userRecord)
 }
 
@@ -114,14 +120,14 @@ func (t *Txn) applyPutUser(p *license.PutUser) (*license.UserResult, error) {
 	return u.result(), nil
 }
 
-// create adds a new user, under whose address checkouts are allowed again, though not those that a leaver's groups
+// create adds a new user, under whose names checkouts are allowed again, though not those that a leaver's groups
 // had ruled out. The caller stores it.
 func (t *Txn) create(u *user, profile *license.Profile, actor, address string) {
 	if f := t.Users.former(u.User.Email); f != nil && (f.Removed != "" || f.Barred) {
 		u.Before = slices.Clone(f.Groups)
 	}
 	if t.Users.Names.InForce() {
-		u.Person = t.comeBack(u, profile.ExternalID, actor).Named(u.User.Email, core.LowerName(profile.UserName), t.Now)
+		u.Person = t.newPerson(u, profile, actor)
 	}
 	t.Users.admit(u)
 	t.bar(false, u.User.Email)
