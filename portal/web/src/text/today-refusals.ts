@@ -42,6 +42,7 @@ const en = {
   outcome_unknown: failed,
 
   not_named: 'All places for named users are taken. Remove somebody from the license’s list, or ask the vendor for more.',
+  name_shared: 'Several active users share this name. Have them check out under their email addresses.',
   person_left: 'The user is deactivated. Enable the user if that is a mistake.',
   maybe_excluded: 'A seat rule excludes a group, and these users’ groups are unknown. Have them log in once by single sign-on.',
   secret_rotated: 'The application still uses a secret that was rotated. Give it the key’s new secret.',
@@ -89,6 +90,7 @@ const de: typeof en = {
   outcome_unknown: disturbed,
 
   not_named: 'Alle Plätze für benannte Benutzer sind vergeben. Entfernen Sie jemanden aus der Liste der Lizenz, oder fragen Sie mehr an.',
+  name_shared: 'Mehrere aktive Benutzer teilen sich diesen Namen. Sie sollten ihre E-Mail-Adressen verwenden.',
   person_left: 'Der Benutzer ist deaktiviert. Aktivieren Sie ihn, wenn das ein Versehen ist.',
   maybe_excluded: 'Eine Platzregel schließt eine Gruppe aus, und die Gruppen dieser Benutzer sind unbekannt. Sie sollten sich einmal per Single Sign-on anmelden.',
   secret_rotated: 'Die Anwendung nutzt noch ein rotiertes Geheimnis. Geben Sie ihr das neue des Schlüssels.',
