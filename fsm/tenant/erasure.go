@@ -113,7 +113,8 @@ func plainNames(texts []string) (plain []string) {
 
 // person adds a user's id, other addresses and display name to what a request says of somebody.
 func (t *tenant) person(p *license.Person) license.Person {
-	names := plainNames(t.users.NamesOf(t.users.WithID(plainNames(p.Names))))
+	asked := t.users.WithRemovedHolders(t.users.WithID(plainNames(p.Names)))
+	names := plainNames(t.users.NamesOf(asked))
 	return license.Person{Names: names, Hostnames: plainNames(p.Hostnames), Called: plainNames(t.users.Called(names)), Periods: t.users.PeriodsOf(names)}
 }
 

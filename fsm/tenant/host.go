@@ -60,11 +60,15 @@ func (h host) OverageGranted(l *supply.License) {
 	}
 }
 
-// Person gives somebody without a key yet the one of a name that has leases or charges, so that these go on counting for them.
 func (h host) Person(t *seats.Tenant, name string) string {
-	return whole(t).users.Names.Key(name, func(other string) bool {
-		return t.HasLeases(other) || whole(t).causes[license.Cause{User: other, Month: h.m.state.Month()}] != 0
-	})
+	charged := func(other string) bool {
+		return whole(t).causes[license.Cause{User: other, Month: h.m.state.Month()}] != 0
+	}
+	inUse := func(other string) bool { return t.HasLeases(other) || charged(other) }
+	if whole(t).keysByAnyUse() {
+		return whole(t).users.Names.Key(name, inUse)
+	}
+	return whole(t).users.Names.Key(name, inUse, charged)
 }
 
 func (h host) Meet(t *seats.Tenant, name, key string) {

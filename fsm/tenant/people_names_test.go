@@ -202,9 +202,9 @@ func upgradeWithUsers(t *testing.T, from fsm.Format, interrupt func(*desk)) lice
 	d.provide("cad", 0, 9, licensedTerms(license.SeatTerms{NamedUsers: 2}), metered(core.UnitPersonDay), priced(100))
 	d.provide("sim", 1, 0, licensedProduct("sim"))
 	d.setSeatRules(license.SeatRule{Kind: license.RuleMax, Per: license.TraitUser, Number: 1})
-	d.addViewer("old", "anna@old.example")
-	d.setStatus("old", core.UserDisabled)
-	d.addViewer("new", "anna@acme.example")
+	d.addViewer("anna", "anna@acme.example")
+	d.addViewer("guest", "anna@partner.example")
+	d.setStatus("guest", core.UserDisabled)
 	d.giveBack(carryOut(d, license.OpCheckout, d.wishFor("sim", "anna@acme.example", 1)).Lease.ID)
 	lease := d.seat("anna", 1)
 	d.addViewer("jane", partnerSmith)
@@ -226,4 +226,70 @@ func upgradeWithUsers(t *testing.T, from fsm.Format, interrupt func(*desk)) lice
 	}
 	require.EqualValues(t, 200, d.cost("2026-11"))
 	return hashOf(t, d.m)
+}
+
+func TestErasingAnAddressCoversEachEmployment(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 0, 9, priced(100))
+	for _, id := range []core.UserID{"intern", "hired"} {
+		d.employ(id, corpSmith, corpSmith)
+		d.giveBack(d.seat("jsmith", 1))
+		d.deleteAtProvider(id)
+	}
+	carryOut(d, license.OpErase, erasureOf(corpSmith))
+	d.settleErasure()
+	require.Equal(t, []string{"", ""}, d.chargedPeople())
+	d.pass(2 * day) // ended leases are kept for a day
+	require.Empty(t, d.traces("jsmith"))
+}
+
+func TestEachHolderOfAnAddressHasTheirOwnDisplayName(t *testing.T) {
+	d, holders := memoryDeskIn(t, 4, "acme"), []string{"first", "second"}
+	for _, id := range holders {
+		carryOut(d, license.OpPutUser, &license.PutUser{By: platform, ID: core.UserID(id), Email: sam, Name: "sam " + id, Role: core.RoleViewer})
+		d.deleteAtProvider(core.UserID(id))
+		d.format = fsm.LatestFormat
+	}
+	for _, id := range holders {
+		require.Equal(t, []string{"sam " + id}, inquire(d, license.QueryPerson, &license.Person{Names: []string{id}}).Person.Called)
+	}
+}
+
+func TestRemovingANamesakeKeepsALeaversBlock(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 9, 0)
+	d.employ("jane", partnerSmith, partnerSmith, deactivated)
+	d.employ("john", corpSmith, corpSmith)
+	d.pass(10)
+	carryOut(d, license.OpRemoveUser, &license.RemoveUser{By: platform, ID: "john"})
+	turnDown(d, license.OpCheckout, d.wish("jsmith", 1), core.SeatNotAllowed, core.WhyPersonLeft.Text())
+}
+
+func TestUpgradeDatesALocalPartByItsAddress(t *testing.T) {
+	for erased, left := range map[string]int{corpSmith: 0, partnerSmith: 1} {
+		d := memoryDeskIn(t, 4, "acme")
+		d.provide("cad", 9, 0)
+		d.addViewer("john", corpSmith)
+		d.seat("jsmith", 1)
+		d.pass(10)
+		d.setStatus("john", core.UserDisabled)
+		d.addViewer("jane", partnerSmith)
+		d.format = fsm.LatestFormat
+		carryOut(d, license.OpErase, erasureOf(erased))
+		d.settleErasure()
+		require.Len(t, d.liveLeaseIDs(), left, erased)
+	}
+}
+
+func TestUpgradeKeepsThePeriodThatAPersonHasPaid(t *testing.T) {
+	d := memoryDeskIn(t, 4, "acme")
+	d.provide("cad", 0, 9, metered(core.UnitPersonDay), priced(100))
+	d.provide("sim", 9, 0, licensedProduct("sim"))
+	d.addViewer("john", corpSmith)
+	d.giveBack(d.seat(corpSmith, 1))
+	d.seatOf("sim", "jsmith", 1)
+	d.format = fsm.LatestFormat
+	d.seatOf("sim", "jsmith", 1)
+	d.seat(corpSmith, 1)
+	require.EqualValues(t, 100, d.cost())
 }

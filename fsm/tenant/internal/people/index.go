@@ -51,10 +51,11 @@ func (c claim) end() int64 {
 	return end
 }
 
-// ranksWith reports whether a claim is to a user's local part, and no weaker than the best: both users are active, or both disabled.
+// ranksWith reports whether a claim is to a user's local part, and no weaker than the best: both users are active, both are disabled,
+// or the best is only a removed person's.
 func (c claim) ranksWith(best claim) bool {
-	bothCurrent := c.current() && best.current()
-	return c.Kind == Local && bothCurrent && c.yields() == best.yields()
+	alike := best.current() && c.yields() == best.yields()
+	return c.Kind == Local && c.current() && (alike || best.by.RemovedMillis != 0)
 }
 
 // shared reports whether the claims to a name make it the local part of several active users.
@@ -156,8 +157,8 @@ func (x *Index) Shared(name string) bool { return shared(x.on(name)) }
 func (x *Index) Unique(name string) bool { return len(x.on(name)) == 1 }
 
 // Key returns the Person.Key of whom a name means, or the one that they would get. That is a name which is in use, if they have
-// one; inUse may be nil. It is empty if the name means nobody, or is the key.
-func (x *Index) Key(name string, inUse func(name string) bool) string {
+// one. Each further test in inUse prefers some of those names. It is empty if the name means nobody, or is the key.
+func (x *Index) Key(name string, inUse ...func(name string) bool) string {
 	p, _ := x.Who(name)
 	if p == nil {
 		return ""
@@ -172,14 +173,14 @@ func (x *Index) Key(name string, inUse func(name string) bool) string {
 	return key
 }
 
-func (x *Index) newKey(p *Person, sent string, inUse func(string) bool) string {
+func (x *Index) newKey(p *Person, sent string, inUse []func(string) bool) string {
 	keys := []string{sent}
 	for _, name := range p.Names {
 		keys = append(keys, name.Text)
 	}
 	keys = slices.DeleteFunc(keys, func(key string) bool { return x.Keyed(key) != nil || !x.Is(key, p) || x.At(key, 0) != p })
-	if inUse != nil {
-		keys = keys[max(0, slices.IndexFunc(keys, inUse)):]
+	for _, test := range inUse {
+		keys = keys[max(0, slices.IndexFunc(keys, test)):]
 	}
 	key := cmp.Or(append(keys, string(p.ID))...)
 	for x.Keyed(key) != nil { // a user can pass to a successor
@@ -193,6 +194,17 @@ func (x *Index) Keyed(key string) *Person { return x.register().byKey[key] }
 
 // Removed returns the latest removed person who had an ID, or nil.
 func (x *Index) Removed(id string) *Person { return cmp.Or(x.register().removed[id]...) }
+
+// RemovedWith returns the IDs of all people who were removed with an address, unless it now means a user.
+func (x *Index) RemovedWith(address string) (ids []string) {
+	all := x.on(address)
+	for _, c := range all {
+		if all[0].by.RemovedMillis != 0 && c.by.RemovedMillis != 0 && c.by.Address() == address {
+			ids = append(ids, string(c.by.ID))
+		}
+	}
+	return ids
+}
 
 // Listed returns the name under which a list of dated names has the person with a key, or else the one to add. An entry stays
 // with the user whom it meant when it was made.

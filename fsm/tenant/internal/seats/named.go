@@ -49,7 +49,7 @@ func (p *Pool) listed(person string, leaving ...string) string {
 
 // entry returns the name on the list that an administrator means by any name of a person, or else the one to add.
 func (p *Pool) entry(name string, leaving ...string) string {
-	listed := p.listed(cmp.Or(p.tenant.Rules.People.Names.Key(name, nil), name), leaving...)
+	listed := p.listed(cmp.Or(p.tenant.Rules.People.Names.Key(name), name), leaving...)
 	if (p.index.named[listed] == nil || slices.Contains(leaving, listed)) && p.index.named[name] == nil {
 		return name
 	}

@@ -152,7 +152,7 @@ var behindAll = position{math.MinInt64, math.MaxUint64}
 func (d Decider) FreeTo(l *supply.License, id core.UserID, budget *int) license.FreeSeats {
 	p, set, a := PoolOf(l), rules.None, rules.NewRequester(&keys.Key{}, "", "", "", "")
 	if u := TenantOf(l).Rules.People.ByID(id); u != nil { // no rule names a service account
-		set, a = p.rules(), rules.NewRequester(a.Key, u.Email, p.tenant.Rules.People.Names.Key(u.Email, nil), "", "")
+		set, a = p.rules(), rules.NewRequester(a.Key, u.Email, p.tenant.Rules.People.Names.Key(u.Email), "", "")
 	}
 	f := set.Match(p.scope(), a)
 	f.Limits = slices.DeleteFunc(f.Limits, func(limit rules.Limit) bool {

@@ -1,12 +1,14 @@
 package users
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"slices"
 	"strconv"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/people"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -21,11 +23,34 @@ func (t *Table) Called(emails []string) (names []string) {
 	for _, email := range emails {
 		if u := t.byEmail[email]; u != nil {
 			names = append(names, u.User.Name)
-		} else if f := t.former(email); f != nil && f.Person != nil {
-			names = append(names, f.Person.Called)
+		} else if p := t.removedAs(email); p != nil {
+			names = append(names, p.Called)
 		}
 	}
 	return names
+}
+
+// removedAs returns the removed person whom an address or an ID means, or nil.
+func (t *Table) removedAs(name string) *people.Person {
+	if t.rejoinsRemoved() {
+		return cmp.Or(t.former(name), &former{}).Person
+	}
+	if p := t.meant(name); p != nil && p.RemovedMillis != 0 {
+		return p
+	}
+	return nil
+}
+
+// WithRemovedHolders adds the IDs of all removed people who had one of some addresses. Somebody who was hired twice is two of them.
+func (t *Table) WithRemovedHolders(names []string) []string {
+	if t.rejoinsRemoved() {
+		return names
+	}
+	all := slices.Clone(names)
+	for _, name := range names {
+		all = append(all, t.Names.RemovedWith(name)...)
+	}
+	return all
 }
 
 // EraseMakers takes a person out of the invitations and service accounts that they have made, and renames the service accounts

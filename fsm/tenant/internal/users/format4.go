@@ -1,7 +1,6 @@
 package users
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/people"
@@ -37,11 +36,12 @@ func (t *Table) indexInFormat4(u *user, next *people.Person) {
 // upgraded adds to a user's stored person what format 4 has left out: since when they are disabled, and the local part of their
 // address. It depends only on the record, so a replica that has restarted agrees with one that hasn't.
 func (u *user) upgraded(stored *people.Person) *people.Person {
-	p := stored.Disabled(u.User.Status == core.UserDisabled, cmp.Or(u.Profile.ModifiedMillis, people.Undated))
+	since := max(stored.Names[0].SinceMillis, u.User.CreatedMillis) // they have had their address
+	p := stored.Disabled(u.User.Status == core.UserDisabled, max(u.Profile.ModifiedMillis, since, people.Undated))
 	if !u.namedByAddress() {
 		return p
 	}
-	named := p.Named(u.User.Email, u.User.Email, 0)
+	named := p.Named(u.User.Email, u.User.Email, since)
 	if named != p && named.Key == u.User.Email {
 		named.Key = "" // Their seats may count under the local part, so their next checkout chooses the name that is in use.
 	}
