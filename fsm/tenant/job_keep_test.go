@@ -102,6 +102,21 @@ func TestReservedSeatIsKeptForOnePartOfAJob(t *testing.T) {
 	d.claim(job)
 }
 
+func TestJobsStartInOrderWhicheverPoolIsSettledFirst(t *testing.T) {
+	for _, ending := range [][]license.Item{{item("gpu", 1), item("tokens", 10)}, {item("tokens", 10), item("gpu", 1)}} {
+		d := poolDesk(t)
+		d.tokens("tokens", 10, 0)
+		d.provide("gpu", 1, 0, licensedProduct("gpu"))
+		running := carryOut(d, license.OpCheckout, d.job("ann", ending...)).Lease
+		first, second := d.patientJob("first", item("mesher", 1), item("solver", 1)), d.patientJob("second", item("gpu", 1), item("solver", 1))
+		d.enqueue(first)
+		d.enqueue(second)
+		d.giveBack(running.ID)
+		d.giveBack(d.claim(first))
+		d.claim(second)
+	}
+}
+
 // passingDesk is a jobDesk of format 4.
 func passingDesk(t *testing.T, solvers, cores int64) *desk {
 	d := memoryDeskIn(t, 4, "acme")

@@ -99,13 +99,13 @@ func TestRestartStaysUntilItsCrashIsRefunded(t *testing.T) {
 	d.tokens("tokens", 10, 10)
 	first, dead := d.seatOf("solver", "ben", 1), d.seatOf("solver", "ann", 1)
 	d.pass(1000)
-	again := d.seatOf("solver", "ann", 1)
+	d.seatOf("solver", "ann", 1)
 	d.seatOf("mesher", "cem", 1)
 	require.EqualValues(t, 20, d.cost())
 	d.giveBack(first.ID)
 	d.crash(dead.ID)
 	require.Zero(t, d.cost())
-	require.EqualValues(t, "own", d.beat(again.ID).Lease.LicenseID)
+	require.EqualValues(t, 1, d.inUse("own"))
 }
 
 func TestOverageGoesHomeOnlyBeforeItIsCharged(t *testing.T) {
@@ -132,6 +132,23 @@ func TestLeaseStaysIfItsOwnLicenseDiffers(t *testing.T) {
 		cad := d.seats("u", 2)
 		d.giveBack(cad[0])
 		require.EqualValues(t, "studio", d.beat(cad[1]).Lease.LicenseID, name)
+	}
+}
+
+func TestLeaseLeavesItsOwnSeatToMeteredOverage(t *testing.T) {
+	for name, rules := range map[string][]license.SeatRule{
+		"promoted": nil,
+		"set off":  {{Kind: license.RuleReserve, By: license.TraitUser, Name: "ann", Number: 1}},
+	} {
+		d := poolDesk(t)
+		d.provide("own", 1, 1, metered(core.UnitSeatHour), priced(100))
+		d.studio(1, 0)
+		d.rulesOf("cad", rules...)
+		d.rulesOf("studio", forUser(license.RuleExclude, "ben"))
+		ann, ben := d.seat("ann", 1), d.seat("ben", 1)
+		d.work(1000, ann, ben)
+		d.work(2*day, ann, ben)
+		require.EqualValues(t, 100, d.cost(), name)
 	}
 }
 

@@ -73,7 +73,12 @@ func TestRareHistories(t *testing.T) {
 		"a job's parts can never fit together":                               {1357, fsm.LatestFormat},
 		"a smaller commitment sends a lease to another pool":                 {1409, fsm.LatestFormat},
 		"a cap follows a product that a later license added":                 {9534, fsm.LatestFormat},
-		"a holder's job passes another":                                      {6417, fsm.LatestFormat},
+		"a lease goes home before a renewal's peak is charged":               {689, fsm.LatestFormat},
+		"a lease loses its weight as its license is renewed":                 {1042, fsm.LatestFormat},
+		"a lease goes home when its user's dead lease expires":               {5818, fsm.LatestFormat},
+		"a lease goes home before a ticket takes an idle seat":               {4769, fsm.LatestFormat},
+		"a lease's home is not charged before its overage has moved on":      {3913, fsm.LatestFormat},
+		"a holder's job waits behind another":                                {6417, fsm.LatestFormat},
 		"a job is offered a shared seat that then ends":                      {6023, fsm.LatestFormat},
 		"names pass to a pool that is being renewed":                         {8318, fsm.LatestFormat},
 	} {
@@ -113,6 +118,18 @@ func TestFormat3CountsPoolsApart(t *testing.T) {
 		275: "a holder takes seats beside its borrowed ones",
 	} {
 		b, _ := judge(history(seed, false, true), variant{format: 3, finalFormat: 3})
+		require.NotNil(t, b, what)
+		require.Equal(t, what, b.what)
+	}
+}
+
+// TestFormat4IsUnfair shows that the judges of the queue and of returning leases find what was wrong with format 4.
+func TestFormat4IsUnfair(t *testing.T) {
+	for seed, what := range map[uint64]string{
+		21: "a lease stays away from free seats of its own license",
+		41: "a checkout passes a ticket",
+	} {
+		b, _ := judge(history(seed, false, true), variant{format: 4, finalFormat: 4})
 		require.NotNil(t, b, what)
 		require.Equal(t, what, b.what)
 	}

@@ -81,10 +81,13 @@ func (w *world) comesBefore(first, p *program) bool {
 
 // hasOwnSeats reports whether seats of a pool were reserved or lingered for a program.
 func (w *world) hasOwnSeats(p *program, pool core.ProductID, before *view) bool {
-	lingers := slices.ContainsFunc(w.pools[pool], func(l *sold) bool { return l.Seats.LingerSeconds > 0 })
 	justLeft := slices.ContainsFunc(before.leases, func(l license.Lease) bool { return l.User == p.wish.User && w.seen.lease(l.ID) == nil })
 	lingered := slices.ContainsFunc(before.lingering, func(t license.Ticket) bool { return t.User == p.wish.User })
-	return lingered || lingers && justLeft || w.hasRule(p, license.RuleReserve)
+	return lingered || w.lingers(pool) && justLeft || w.hasRule(p, license.RuleReserve)
+}
+
+func (w *world) lingers(pool core.ProductID) bool {
+	return slices.ContainsFunc(w.pools[pool], func(l *sold) bool { return l.inForce(w.now) && l.Seats.LingerSeconds > 0 })
 }
 
 // hasRule reports whether any product has a rule of a kind for a program.
@@ -129,11 +132,11 @@ func (w *world) waitsFor(p *program, pool core.ProductID, before *view) bool {
 	return here > 0
 }
 
-// roomIn returns the room that a program would have if the lists were as in v. No lease is taken for idle.
+// roomIn returns the committed room that a program would have if the lists were as in v. No lease is taken for idle.
 func (w *world) roomIn(v *view, p *program, pool core.ProductID) room {
 	seen, impatient, options := w.seen, *p, *p.wish.Options
 	defer func() { w.seen = seen }()
-	w.seen, options.Waits, impatient.wish.Options = v, false, &options
+	w.seen, options.Waits, impatient.wish.Options, impatient.wish.AllowOverage = v, false, &options, false
 	return w.rooms(&impatient)[pool]
 }
 
@@ -183,7 +186,8 @@ func (w *world) comeBack(p *program, jobs []*program, waits bool) {
 	options.Waits, next.wish.Options, next.wish.AllowOverage = waits, &options, false
 	next.divide()
 	outranks := slices.ContainsFunc(jobs, func(job *program) bool { return !w.comesBefore(job, &next) })
-	if !outranks && !p.dead && !slices.ContainsFunc(products, w.shares) {
+	inherits := slices.ContainsFunc(products, w.shares) || slices.ContainsFunc(products, w.lingers)
+	if !outranks && !inherits && !p.dead {
 		w.start(next)
 	}
 }

@@ -48,7 +48,9 @@ func (w *world) judgeStaying() {
 	for _, l := range w.seen.leases {
 		p, unit := w.byLease[l.ID], w.metering(l.ProductID).Unit
 		metered := l.OverageCount > 0 && unit != core.UnitUse && !unit.ByPerson() && w.oneMeter(l.ProductID)
-		if metered && p.beats() && w.couldChangePool(&l) {
+		// Overage moves with its own heartbeat, which may have come before that of its user's older lease.
+		alone := !slices.ContainsFunc(w.programs, func(o *program) bool { return o != p && o.wish.User == p.wish.User })
+		if metered && alone && p.beats() && w.couldChangePool(&l) {
 			w.broken("M1", "overage is metered beside committed seats of another pool", "%s", p.name)
 		}
 	}
@@ -58,20 +60,35 @@ func (w *world) judgeStaying() {
 func (w *world) judgeReturning() {
 	for _, l := range w.seen.leases {
 		p := w.byLease[l.ID]
-		if p.product == otherPool(l.ProductID) && l.OverageCount == 0 && p.beats() && w.couldChangePool(&l) {
+		away := p.product == otherPool(l.ProductID) && l.OverageCount == 0 && p.beats()
+		if away && w.couldChangePool(&l) && !w.metersOverage(p.product) {
 			w.broken("M1", "a lease stays away from free seats of its own license", "%s", p.name)
 		}
 	}
 }
 
+// metersOverage reports whether a pool has overage under a meter of time, which its unused committed seats make cheaper.
+func (w *world) metersOverage(pool core.ProductID) bool {
+	return slices.ContainsFunc(w.seen.leases, func(l license.Lease) bool {
+		return l.ProductID == pool && l.OverageCount > 0 && w.licenses[l.LicenseID].Seats.Metering.Unit != core.UnitUse
+	})
+}
+
+// looksRestarted reports whether a program and another of its user could be a crash and its restart, for which overage would be refunded.
+func (w *world) looksRestarted(p *program) bool {
+	silentSince := func(dead, later *program) bool { return dead.lease.ExpiresMillis-ttl < later.lease.IssuedMillis }
+	return slices.ContainsFunc(w.programs, func(o *program) bool {
+		return o.granted() && o.wish.User == p.wish.User && (silentSince(o, p) || silentSince(p, o))
+	}) && slices.ContainsFunc(slices.Concat(w.pools["cad"], w.pools["sim"]), func(l *sold) bool { return l.everOverage })
+}
+
 // couldChangePool reports whether a lease has its seats to itself, and its product's other pool has committed seats on equal terms for it.
 func (w *world) couldChangePool(l *license.Lease) bool {
 	p, pool := w.byLease[l.ID], otherPool(l.ProductID)
-	bound := slices.ContainsFunc(w.seen.leases, func(o license.Lease) bool {
-		restarted := o.User == l.User && slices.ContainsFunc(products, w.hasOverage) // a refund may depend on where both are
-		shares := o.ProductID == l.ProductID && w.shares(l.ProductID) && (o.User == l.User || o.Hostname == l.Hostname)
-		return o.ID != l.ID && (restarted || shares)
+	shares := w.shares(l.ProductID) && slices.ContainsFunc(w.seen.leases, func(o license.Lease) bool {
+		return o.ID != l.ID && o.ProductID == l.ProductID && (o.User == l.User || o.Hostname == l.Hostname)
 	})
+	bound := shares || w.looksRestarted(p)
 	differs := slices.ContainsFunc(w.pools[pool], func(o *sold) bool {
 		return o.inForce(w.now) && (!w.serves(o, p) || o.Seats.Attributes != extra(l).Attributes)
 	})

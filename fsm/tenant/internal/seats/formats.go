@@ -36,8 +36,10 @@ const (
 
 // Format 5.
 const (
-	strictOrder  supply.Behavior = 5 // nobody passes a ticket, not even a user who holds seats
-	leasesGoHome supply.Behavior = 5 // a lease goes back to its product's own license, see transfer_home.go
+	strictOrder      supply.Behavior = 5 // nobody passes a ticket, not even a user who holds seats
+	reservedKeptOnce supply.Behavior = 5 // a reserved seat is kept for only one ticket, or one part of a job
+	successorsFirst  supply.Behavior = 5 // a lease that loses its weight at a renewal isn't taken for one whose license has ended
+	leasesGoHome     supply.Behavior = 5 // a lease goes back to its product's own license, see transfer_home.go
 )
 
 // has is Moment.Has, for code that only has a tenant.

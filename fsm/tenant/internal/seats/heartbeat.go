@@ -42,10 +42,11 @@ func (e *Engine) Heartbeat(t *Tenant, h *license.Heartbeat) (*license.LeaseResul
 // extend renews a lease, which is now known to be alive, and so can transfer to better seats.
 func (e *Engine) extend(l *Lease, idle bool) {
 	e.Leases.extend(l, idle)
+	e.Pools.goHome(l)
+	e.Ledger.markHomesAround(l)
 	if l.wouldAvoidOverage() {
 		e.Pools.avoidOverage(l)
 	}
-	e.Pools.goHome(l)
 }
 
 // mayExtend brings a lease up to date with its pool's licenses. If its grace is over, it sets the refusal and returns false.

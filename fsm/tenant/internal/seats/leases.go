@@ -131,6 +131,7 @@ func (ls *Leases) giveSeatsUp(l *Lease) {
 	ls.ledger.markSiblings(l)
 	ls.unseat(l)
 	ls.ledger.vacateSeats(l)
+	ls.ledger.markHomesAround(l)
 	if l.shares() {
 		ls.queue.completeOffers(l)
 		if rest := l.pool.index.shares[l.extra.ShareKey]; rest != nil && len(rest.leases) == 1 {

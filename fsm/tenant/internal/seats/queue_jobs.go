@@ -240,7 +240,7 @@ func (a *ahead) keep(p *Pool, q *quote) {
 	a.allocations, a.seats = stored.Joined(a.allocations, q.allocations...), plus(a.seats, core.Pool{Commit: q.commit, Overage: q.overage}, 1)
 	for _, t := range p.index.ruleUsesFor(&q.match, q.commit, q.overage) {
 		switch {
-		case t.Reserved && slices.Contains(a.reserves, t.Rule) && p.tenant.has(strictOrder): // that is kept already, so the quote has open seats
+		case t.Reserved && slices.Contains(a.reserves, t.Rule) && p.tenant.has(reservedKeptOnce): // that is kept already, so the quote has open seats
 		case t.Reserved:
 			a.reserves, a.seats.Commit = append(a.reserves, t.Rule), a.seats.Commit-t.Seats
 		default:

@@ -85,7 +85,7 @@ func (qu *queue) reviewJob(h *Hold) (left bool) {
 	if slices.ContainsFunc(parts, func(part *Hold) bool { return !part.waits() || len(part.asTicket().pools) < len(part.Licenses) }) {
 		return false // it is reviewed when its pools have recounted
 	}
-	offered := qu.offerToJob(parts)
+	offered := qu.offerInTurn(h)
 	if !offered {
 		reclaimed := qu.reclaimForJob(parts)
 		if reclaimed {
@@ -110,6 +110,37 @@ func (qu *queue) reviewJob(h *Hold) (left bool) {
 		}
 	}
 	return left
+}
+
+// offerInTurn is offerToJob, unless earlier jobs take the seats.
+func (qu *queue) offerInTurn(h *Hold) bool {
+	if qu.Has(strictOrder) {
+		if _, lacking := qu.planPools(qu.attemptsOf(h.parts(), false)); lacking != nil {
+			return false
+		}
+		qu.serveJobsBefore(h)
+	}
+	return qu.offerToJob(h.parts())
+}
+
+// serveJobsBefore offers seats to the first jobs that are ahead of a job in its queues, if they can start. Only some of their seats
+// are kept for them, and the pool that they wait for may not have been settled yet.
+func (qu *queue) serveJobsBefore(h *Hold) {
+	var earlier []*Hold
+	for _, part := range h.parts() {
+		for _, p := range part.asTicket().pools {
+			for i := range min(mostJobsTried, p.index.ready.Size) {
+				if other := p.index.ready.At(i); other.inJob() && other.jobPosition().compare(h.jobPosition()) < 0 {
+					earlier = append(earlier, other.parts()[0])
+				}
+			}
+		}
+	}
+	slices.SortFunc(earlier, func(a, b *Hold) int { return a.jobPosition().compare(b.jobPosition()) })
+	earlier = slices.Compact(earlier)
+	for _, other := range earlier[:min(mostJobsTried, len(earlier))] {
+		qu.offerToJob(other.parts())
+	}
 }
 
 // progressOf decides the parts of a job in order, up to the first that lacks seats and has never found them.

@@ -31,6 +31,12 @@ func (p *Pool) isReviewed(now int64) bool {
 	return p.Merged() && p.Boundary > now && finished
 }
 
+// leasesAreReviewed is isReviewed without the holds. The meters charge from then on.
+func (p *Pool) leasesAreReviewed(now int64) bool {
+	finished := p.Work == stored.WorkNone || p.Work > stored.WorkLeases
+	return p.Merged() && p.Boundary > now && finished
+}
+
 // review goes on with the review of a pool's leases, and then of its holds, oldest first.
 func (ps *Pools) review(p *Pool) {
 	if p.Work == stored.WorkNone || ps.Budget <= 0 {
@@ -82,6 +88,9 @@ func (ps *Pools) reviewLeases(p *Pool) (done bool) {
 func (ps *Pools) reviewInStage(l *Lease, cost int) {
 	p := l.pool
 	if !p.SuccessorsOnly && l.lostWeight(ps.Now) { // in any stage, before it takes the room of those that stay
+		if ps.Has(successorsFirst) {
+			ps.ledger.passToSuccessors(l)
+		}
 		ps.transferIfLeftBehind(l)
 	} else if p.Work == stored.WorkBorrowed {
 		ps.transferSurplus(l)

@@ -80,10 +80,10 @@ func (ps *Pools) settle(p *Pool) {
 	// 4. Pass on the room that has come free under seat rules. That puts parked tickets back in line, before the line is served.
 	ps.queue.reuseFreedRoom(p)
 
-	// 5. Let the leases that other pools leave behind transfer here, before the next step gives their seats away.
+	// 5. After a review, trade leases with the other pools, since that changes what the next step can give away.
 	postponed := false
-	if neededReview && (p.hasTickets() || p.mayRecall()) {
-		postponed = ps.letTransfersIn(p, supplyChanged)
+	if neededReview {
+		postponed = ps.tradeLeases(p, supplyChanged)
 	}
 
 	// 6. Give out the seats that are still free. Not during a recount, when the rules would let too much through.
@@ -95,10 +95,9 @@ func (ps *Pools) settle(p *Pool) {
 		p.Work = stored.WorkOffers
 	}
 
-	// 7. Transfer the overage that the review has made to committed seats of other pools, and let leases go home. None could leave during the review.
+	// 7. Transfer the overage that the review has made to committed seats of other pools.
 	if neededReview {
 		ps.shedOverage(p)
-		ps.sendHome(p)
 	}
 
 	// 8. Update the meters last, so that they don't charge overage that the steps above have ended.
@@ -106,13 +105,20 @@ func (ps *Pools) settle(p *Pool) {
 	ps.storeProgress(p)
 }
 
-// letTransfersIn reviews the vendor's other pools, whose licenses may have ended just as this pool's have begun. If its own supply has
-// changed, the pool also goes to the end of the dirty list, and gives out no seats until the pools before it are settled.
-func (ps *Pools) letTransfersIn(p *Pool, supplyChanged bool) (postponed bool) {
-	if p.tenant.spansPools() && ps.Budget > 0 {
+// tradeLeases lets in the leases that other pools leave behind, and lets the pool's own go home. For that it reviews the vendor's other pools,
+// whose licenses may have changed at the same time. If its own supply has changed, a pool with tickets is also marked dirty again, and
+// gives out no seats before that next turn.
+func (ps *Pools) tradeLeases(p *Pool, supplyChanged bool) (postponed bool) {
+	postponed = supplyChanged && p.hasTickets() && len(p.tenant.Weighing) > 0
+	homes := p.homes()
+	contested := p.hasTickets() || p.mayRecall() || len(homes) > 0
+	if contested && p.tenant.spansPools() && ps.Budget > 0 {
 		ps.reviewOtherPools(p)
 	}
-	postponed = supplyChanged && len(p.tenant.Weighing) > 0
+	for _, home := range homes {
+		ps.crossBoundary(home) // a pool without leases has not been reviewed
+		ps.recall(home)
+	}
 	if postponed {
 		ps.ledger.markDirty(p)
 	}

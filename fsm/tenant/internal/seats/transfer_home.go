@@ -2,11 +2,11 @@ package seats
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
+	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
 )
 
 // A product's own seats serve only that product, while tokens and suites serve others too. So a lease that has its units to itself
@@ -49,7 +49,7 @@ func (l *Lease) home() *Pool {
 	if !l.wantsHome() || !t.has(leasesGoHome) {
 		return nil
 	}
-	if l.shares() && len(l.pool.index.shares[l.extra.ShareKey].leases) > 1 {
+	if set := l.pool.index.shares[l.extra.ShareKey]; set != nil && len(set.leases) > 1 {
 		return nil
 	}
 	for _, lic := range t.Products[l.Product()] {
@@ -67,19 +67,31 @@ func (lg *Ledger) markHomeOf(l *Lease) {
 	}
 }
 
-// sendHome has the homes of a pool's leases recall them, once the pool's review is over.
-func (ps *Pools) sendHome(p *Pool) {
-	if !p.isReviewed(ps.Now) {
+// markHomesAround is markHomeOf for the other leases of a user, once one has ended or proved to be alive. They may have stayed as its possible restarts, or crashes.
+func (lg *Ledger) markHomesAround(l *Lease) {
+	if len(l.pool.tenant.running) == 0 {
 		return
 	}
-	for _, product := range slices.Sorted(maps.Keys(p.index.away)) {
-		if home := p.index.away[product].At(0).home(); home != nil {
-			ps.recall(home)
-		}
+	for n, o := 0, l.older; o != nil && n < fewLooks; n, o = n+1, o.older {
+		lg.markHomeOf(o)
+	}
+	for n, o := 0, l.newer; o != nil && n < fewLooks; n, o = n+1, o.newer {
+		lg.markHomeOf(o)
 	}
 }
 
-// mayRecall reports whether a pool has committed seats to spare while its product runs in other pools.
+// homes returns the pools that a pool's leases want to go to, in order of number.
+func (p *Pool) homes() (homes []*Pool) {
+	for _, leases := range p.index.away { // in any order: the list is sorted
+		if home := leases.At(0).home(); home != nil && home.Merged() {
+			homes = append(homes, home)
+		}
+	}
+	slices.SortFunc(homes, byPoolNumber)
+	return homes
+}
+
+// mayRecall reports whether a pool has unused committed seats while its product runs in other pools.
 func (p *Pool) mayRecall() bool {
 	t := p.tenant
 	if len(t.running) == 0 || !t.has(leasesGoHome) {
@@ -111,14 +123,23 @@ func (ps *Pools) recall(home *Pool) (done bool) {
 // goHome transfers a lease to committed seats of its own license that no ticket waits for, and reports whether it did.
 func (ps *Pools) goHome(l *Lease) bool {
 	home := l.home()
-	if home == nil || home.unusedCommitted() < l.Count() {
+	if home == nil || !home.mayTakeBack(l) {
 		return false
 	}
-	if !l.mayLeaveFor(home, ps.Now, mayBeRefunded) {
+	holdsCounted := !home.Recounting || home.indexed().holds.Size == 0
+	ready := l.pool.leasesAreReviewed(ps.Now) && home.leasesAreReviewed(ps.Now) && holdsCounted
+	if !ready || l.orphaned() || l.inPossibleRestart(mayBeRefunded) {
 		return false
 	}
 	home.indexed()
 	return ps.transferTogether([]*Lease{l}, home, false, ps.queue.aheadOf(home, math.MinInt64))
+}
+
+// mayTakeBack reports whether a pool has committed seats to spare with a lease's attributes. It has none while a meter sets them off against overage.
+func (p *Pool) mayTakeBack(l *Lease) bool {
+	metered := p.Timed() && len(p.index.overage) > 0
+	alike := func(lic *supply.License) bool { return lic.Attributes() == l.license.Attributes() }
+	return !metered && p.unusedCommitted() >= l.Count() && slices.ContainsFunc(p.InForce(), alike)
 }
 
 // mayBeRefunded is countsTwice, if the restart's pool may have charged anything since. A user who starts many short runs always

@@ -84,7 +84,7 @@ func (ps *Pools) transferToCommitted(l *Lease, to *Pool) bool {
 	if !l.pool.Timed() || to.UnitsOf(l.Product()) == 0 || !mayHaveRoom {
 		return false
 	}
-	if !l.mayLeaveFor(to, ps.Now, countsTwice) {
+	if !l.mayLeaveFor(to, ps.Now) {
 		return false
 	}
 	to.indexed()
@@ -92,9 +92,9 @@ func (ps *Pools) transferToCommitted(l *Lease, to *Pool) bool {
 }
 
 // mayLeaveFor reports whether a lease and those that share with it are free to leave a pool that still serves them.
-func (l *Lease) mayLeaveFor(to *Pool, now int64, restartMatters func(dead, restart *Lease) bool) bool {
+func (l *Lease) mayLeaveFor(to *Pool, now int64) bool {
 	stays := func(one *Lease) bool {
-		return one.Borrowed() || one.orphaned() || one.inPossibleRestart(restartMatters)
+		return one.Borrowed() || one.orphaned() || one.inPossibleRestart(countsTwice)
 	}
 	return l.pool.isReviewed(now) && to.isReviewed(now) && !slices.ContainsFunc(l.sharers(), stays)
 }
@@ -134,7 +134,7 @@ func (ps *Pools) gather(l *Lease, upTo uint64) {
 	stays := func(one *Lease) bool { return one.id > upTo || one.Count()*l.pool.UnitsOf(one.Product()) > l.seats() }
 	for n, o := 0, l.older; o != nil && n < fewLooks; n, o = n+1, o.older {
 		couldShare := o.pool != l.pool && l.pool.UnitsOf(o.Product()) > 0 && l.pool.mayShare(o.transferWant(false))
-		if couldShare && o.mayLeaveFor(l.pool, ps.Now, countsTwice) && !slices.ContainsFunc(o.sharers(), stays) {
+		if couldShare && o.mayLeaveFor(l.pool, ps.Now) && !slices.ContainsFunc(o.sharers(), stays) {
 			ps.transferTogether(o.sharers(), l.pool, false, &ahead{allCommit: true})
 		}
 	}
