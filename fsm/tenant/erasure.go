@@ -113,8 +113,7 @@ func plainNames(texts []string) (plain []string) {
 
 // person adds a user's id, other addresses and display name to what a request says of somebody.
 func (t *tenant) person(p *license.Person) license.Person {
-	asked := t.users.WithRemovedHolders(t.users.WithID(plainNames(p.Names)))
-	names := plainNames(t.users.NamesOf(asked))
+	names := plainNames(t.users.NamesOf(t.users.WithID(plainNames(p.Names))))
 	return license.Person{Names: names, Hostnames: plainNames(p.Hostnames), Called: plainNames(t.users.Called(names)), Periods: t.users.PeriodsOf(names)}
 }
 
@@ -142,7 +141,7 @@ func (q *question) person(ask *license.Person) (result *license.PersonResult, er
 
 func (m *Machine) applyErase(t *tenant, p *license.Erase) (*license.ErasureResult, error) {
 	_, actor, code := m.asker(t, &p.By, core.ActDeleteTenant) // it destroys records too
-	who := t.person(&p.Person)
+	who := t.person(&license.Person{Names: t.users.WithRemovedHolders(p.Person.Names), Hostnames: p.Person.Hostnames})
 	same := slices.IndexFunc(t.erasures, func(e *license.Erasure) bool { return e.Number > 0 && e.Salt == p.Salt })
 	switch {
 	case code != core.OK:

@@ -243,6 +243,21 @@ func TestErasingAnAddressCoversEachEmployment(t *testing.T) {
 	require.Empty(t, d.traces("jsmith"))
 }
 
+func TestAnIDChoosesOneHolderOfAnAddress(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 9, 0)
+	var leases []core.LeaseID
+	for _, login := range []string{"jo1", "jo2"} {
+		d.employ(core.UserID("id-"+login), corpSmith, login)
+		leases = append(leases, d.seat(login, 1))
+		d.deleteAtProvider(core.UserID("id-" + login))
+	}
+	require.NotContains(t, inquire(d, license.QueryPerson, &license.Person{Names: []string{corpSmith}}).Person.Names, "jo1")
+	carryOut(d, license.OpErase, erasureOf("id-jo2", corpSmith))
+	d.settleErasure()
+	require.Equal(t, leases[:1], d.liveLeaseIDs())
+}
+
 func TestEachHolderOfAnAddressHasTheirOwnDisplayName(t *testing.T) {
 	d, holders := memoryDeskIn(t, 4, "acme"), []string{"first", "second"}
 	for _, id := range holders {

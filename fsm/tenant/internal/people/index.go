@@ -195,11 +195,10 @@ func (x *Index) Keyed(key string) *Person { return x.register().byKey[key] }
 // Removed returns the latest removed person who had an ID, or nil.
 func (x *Index) Removed(id string) *Person { return cmp.Or(x.register().removed[id]...) }
 
-// RemovedWith returns the IDs of all people who were removed with an address, unless it now means a user.
+// RemovedWith returns the IDs of all people who were removed with an address.
 func (x *Index) RemovedWith(address string) (ids []string) {
-	all := x.on(address)
-	for _, c := range all {
-		if all[0].by.RemovedMillis != 0 && c.by.RemovedMillis != 0 && c.by.Address() == address {
+	for _, c := range x.on(address) {
+		if c.by.RemovedMillis != 0 && c.by.Address() == address {
 			ids = append(ids, string(c.by.ID))
 		}
 	}

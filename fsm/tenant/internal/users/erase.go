@@ -41,14 +41,23 @@ func (t *Table) removedAs(name string) *people.Person {
 	return nil
 }
 
-// WithRemovedHolders adds the IDs of all removed people who had one of some addresses. Somebody who was hired twice is two of them.
+// WithRemovedHolders adds the IDs of all removed people who had one of some addresses, unless the names choose a person by ID.
+// Somebody who was hired twice is two such people.
 func (t *Table) WithRemovedHolders(names []string) []string {
 	if t.rejoinsRemoved() {
 		return names
 	}
 	all := slices.Clone(names)
 	for _, name := range names {
-		all = append(all, t.Names.RemovedWith(name)...)
+		name = core.PlainName(name)
+		p := t.meant(name)
+		switch {
+		case p == nil:
+		case string(p.ID) == name:
+			return names
+		case p.RemovedMillis != 0:
+			all = append(all, t.Names.RemovedWith(name)...)
+		}
 	}
 	return all
 }
