@@ -102,19 +102,36 @@ func TestReservedSeatIsKeptForOnePartOfAJob(t *testing.T) {
 	d.claim(job)
 }
 
+// twoJobs has a running job with all tokens and the only GPU, and two that wait. There are tokens for one of them.
+func twoJobs(t *testing.T, running ...license.Item) (d *desk, lease core.LeaseID, first, second *license.Checkout) {
+	d = poolDesk(t)
+	d.key("k2", core.ScopeCheckout)
+	d.tokens("tokens", 10, 0)
+	d.provide("gpu", 1, 0, licensedProduct("gpu"))
+	lease = carryOut(d, license.OpCheckout, d.job("ann", running...)).Lease.ID
+	first, second = d.patientJob("first", item("mesher", 1), item("solver", 1)), d.patientJob("second", item("gpu", 1), item("solver", 1))
+	first.Caller.KeyHash = keyHash("k2")
+	d.enqueue(first)
+	d.enqueue(second)
+	return d, lease, first, second
+}
+
 func TestJobsStartInOrderWhicheverPoolIsSettledFirst(t *testing.T) {
-	for _, ending := range [][]license.Item{{item("gpu", 1), item("tokens", 10)}, {item("tokens", 10), item("gpu", 1)}} {
-		d := poolDesk(t)
-		d.tokens("tokens", 10, 0)
-		d.provide("gpu", 1, 0, licensedProduct("gpu"))
-		running := carryOut(d, license.OpCheckout, d.job("ann", ending...)).Lease
-		first, second := d.patientJob("first", item("mesher", 1), item("solver", 1)), d.patientJob("second", item("gpu", 1), item("solver", 1))
-		d.enqueue(first)
-		d.enqueue(second)
-		d.giveBack(running.ID)
-		d.giveBack(d.claim(first))
-		d.claim(second)
+	for _, running := range [][]license.Item{{item("gpu", 1), item("tokens", 10)}, {item("tokens", 10), item("gpu", 1)}} {
+		for name, end := range map[string]func(*desk, core.LeaseID){"returned": (*desk).giveBack, "idle": (*desk).idle} {
+			d, lease, first, second := twoJobs(t, running...)
+			end(d, lease)
+			require.Positive(t, d.place(second), name)
+			require.Nil(t, carryOut(d, license.OpCheckout, first).Ticket, name)
+		}
 	}
+}
+
+func TestJobWithARevokedKeyHoldsNobodyUp(t *testing.T) {
+	d, lease, _, second := twoJobs(t, item("tokens", 10), item("gpu", 1))
+	carryOut(d, license.OpRevokeKey, &license.RevokeKey{By: platform, ID: "k2"})
+	d.giveBack(lease)
+	d.claim(second)
 }
 
 // passingDesk is a jobDesk of format 4.

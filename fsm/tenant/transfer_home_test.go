@@ -160,9 +160,20 @@ func TestManyLeasesGoHomeInSteps(t *testing.T) {
 	d.provide("own", leases, 0)
 	require.Less(t, d.inUse("own"), int64(leases/2))
 	d.reopen()
-	for range 10 {
-		d.tick()
-	}
+	d.tick()
+	require.EqualValues(t, leases, d.inUse("own"))
+}
+
+func TestManyLeasesGoHomeAtARenewal(t *testing.T) {
+	const leases = 3000
+	d := poolDesk(t)
+	d.provide("own", leases, 0, from(midnight))
+	d.studio(leases, 0, until(midnight))
+	d.provide("next", leases+1, 0, licensedProduct("studio"), weighing(license.Weight{ProductID: "cad", Units: 1}), from(midnight))
+	d.pass(midnight - 5000 - d.now)
+	d.seats("u", leases)
+	d.pass(6000)
+	d.tick()
 	require.EqualValues(t, leases, d.inUse("own"))
 }
 

@@ -70,7 +70,7 @@ func (qu *queue) serveJob(p *Pool, h *Hold, kept *ahead) (left bool) {
 // serveFirstJobs reviews the first jobs of a queue for which other pools have seats. This pool may have gained or lost what else they need.
 func (qu *queue) serveFirstJobs(p *Pool) {
 	hopeless := func(part *Hold) bool {
-		return part.Progress.Lacks && (part.placeIn(p) != nil || !slices.ContainsFunc(part.Licenses, func(number uint32) bool { return !part.pool(number).full() }))
+		return part.Progress.Lacks && part.placeIn(p) != nil || part.lacksInFullPools()
 	}
 	for i := 0; i < min(mostJobsTried, p.index.ready.Size) && qu.Budget > 0; i++ {
 		if h := p.index.ready.At(i); h.inJob() && !slices.ContainsFunc(h.parts(), hopeless) {
@@ -82,14 +82,14 @@ func (qu *queue) serveFirstJobs(p *Pool) {
 // reviewJob offers a job its seats or parks a part of it, and reports whether it did. Otherwise it notes what the job lacks.
 func (qu *queue) reviewJob(h *Hold) (left bool) {
 	parts := h.parts()
-	if slices.ContainsFunc(parts, func(part *Hold) bool { return !part.waits() || len(part.asTicket().pools) < len(part.Licenses) }) {
+	if !h.canBeDecided() {
 		return false // it is reviewed when its pools have recounted
 	}
 	offered := qu.offerInTurn(h)
 	if !offered {
 		reclaimed := qu.reclaimForJob(parts)
 		if reclaimed {
-			offered = qu.offerToJob(parts)
+			offered = qu.offerInTurn(h)
 		}
 	}
 	if offered {
@@ -139,8 +139,21 @@ func (qu *queue) serveJobsBefore(h *Hold) {
 	slices.SortFunc(earlier, func(a, b *Hold) int { return a.jobPosition().compare(b.jobPosition()) })
 	earlier = slices.Compact(earlier)
 	for _, other := range earlier[:min(mostJobsTried, len(earlier))] {
-		qu.offerToJob(other.parts())
+		hopeless := other.requester.Key.Ended(qu.Now) || slices.ContainsFunc(other.parts(), (*Hold).lacksInFullPools)
+		if !hopeless && other.canBeDecided() {
+			qu.offerToJob(other.parts())
+		}
 	}
+}
+
+// canBeDecided reports whether all parts of a job wait, and none of their pools is recounting.
+func (h *Hold) canBeDecided() bool {
+	return !slices.ContainsFunc(h.parts(), func(part *Hold) bool { return !part.waits() || len(part.asTicket().pools) < len(part.Licenses) })
+}
+
+// lacksInFullPools reports whether a job waits for this part, and none of its pools has a seat.
+func (h *Hold) lacksInFullPools() bool {
+	return h.Progress.Lacks && !slices.ContainsFunc(h.Licenses, func(number uint32) bool { return !h.pool(number).full() })
 }
 
 // progressOf decides the parts of a job in order, up to the first that lacks seats and has never found them.

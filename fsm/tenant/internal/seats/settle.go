@@ -107,7 +107,7 @@ func (ps *Pools) settle(p *Pool) {
 
 // tradeLeases lets in the leases that other pools leave behind, and lets the pool's own go home. For that it reviews the vendor's other pools,
 // whose licenses may have changed at the same time. If its own supply has changed, a pool with tickets is also marked dirty again, and
-// gives out no seats before that next turn.
+// gives out no seats before that next turn: the change has marked other pools dirty, whose leases may still need the seats.
 func (ps *Pools) tradeLeases(p *Pool, supplyChanged bool) (postponed bool) {
 	postponed = supplyChanged && p.hasTickets() && len(p.tenant.Weighing) > 0
 	homes := p.homes()
@@ -118,6 +118,10 @@ func (ps *Pools) tradeLeases(p *Pool, supplyChanged bool) (postponed bool) {
 	for _, home := range homes {
 		ps.crossBoundary(home) // a pool without leases has not been reviewed
 		ps.recall(home)
+		if ps.Budget <= 0 && home.mayRecall() && home.Work == stored.WorkNone { // its timer goes on
+			home.Work = stored.WorkOffers
+			ps.storeProgress(home)
+		}
 	}
 	if postponed {
 		ps.ledger.markDirty(p)

@@ -91,14 +91,17 @@ func (p *Pool) homes() (homes []*Pool) {
 	return homes
 }
 
-// mayRecall reports whether a pool has unused committed seats while its product runs in other pools.
+// mayRecall reports whether a pool has seats to spare while its product runs in other pools.
 func (p *Pool) mayRecall() bool {
 	t := p.tenant
 	if len(t.running) == 0 || !t.has(leasesGoHome) {
 		return false
 	}
-	return p.Merged() && p.belowCommitment() && t.running[p.Lead().ProductID] != nil
+	return p.Merged() && p.spareSeats() > 0 && t.running[p.Lead().ProductID] != nil
 }
+
+// spareSeats returns the committed seats of a pool that are neither in use nor kept for tickets.
+func (p *Pool) spareSeats() int64 { return p.Limit().CommitQty - p.seats.Commit - p.Kept }
 
 // recall brings leases home to a pool, the oldest of each other pool first. It is not done if it has spent the work budget.
 // If that was spent before, the leases come with their heartbeats: a long queue can spend every budget, and a timer would never rest.
@@ -108,7 +111,7 @@ func (ps *Pools) recall(home *Pool) (done bool) {
 	}
 	product := home.Lead().ProductID
 	for _, from := range slices.Clone(home.tenant.running[product]) {
-		for missed := 0; home.belowCommitment() && missed < min(mostMisses, from.index.away[product].Size); {
+		for missed := 0; home.spareSeats() > 0 && missed < min(mostMisses, from.index.away[product].Size); {
 			went := ps.goHome(from.index.away[product].At(missed))
 			if !went {
 				missed++
@@ -139,7 +142,7 @@ func (ps *Pools) goHome(l *Lease) bool {
 func (p *Pool) mayTakeBack(l *Lease) bool {
 	metered := p.Timed() && len(p.index.overage) > 0
 	alike := func(lic *supply.License) bool { return lic.Attributes() == l.license.Attributes() }
-	return !metered && p.unusedCommitted() >= l.Count() && slices.ContainsFunc(p.InForce(), alike)
+	return !metered && p.spareSeats() >= l.Count() && slices.ContainsFunc(p.InForce(), alike)
 }
 
 // mayBeRefunded is countsTwice, if the restart's pool may have charged anything since. A user who starts many short runs always
