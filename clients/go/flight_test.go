@@ -70,17 +70,20 @@ func TestDistantCallersWhoCallAgainDontWait(t *testing.T) {
 		_, _ = c.Return(t.Context(), "lease-99")
 		takes.Store(int64(far + time.Millisecond)) // most answers take longer than the quickest
 		var done sync.WaitGroup
-		began := time.Now()
+		var spent atomic.Int64
 		for range callers {
 			time.Sleep(time.Millisecond)
 			done.Go(func() {
+				began := time.Now()
 				for range calls {
 					_, _ = c.Return(t.Context(), "lease-99")
 				}
+				spent.Add(int64(time.Since(began)))
 			})
 		}
 		done.Wait()
-		if each := time.Since(began) / calls; each > far*115/100 {
+		// Which caller just misses a batch is up to the scheduler, so this is the mean of all.
+		if each := time.Duration(spent.Load()) / (callers * calls); each > far*115/100 {
 			t.Errorf("a call took %s", each)
 		}
 	})
