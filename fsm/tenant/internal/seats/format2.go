@@ -178,7 +178,7 @@ func (ps *Pools) absorb(p *Pool, l *supply.License) {
 	for _, mt := range ps.meters.closeMeters(from) {
 		if from.Metering.Unit == p.Metering.Unit && p.indexed().meters[mt.Person] == nil { // its period goes on
 			mt.pool, mt.License = p, p.Number()
-			mt.track()
+			mt.register()
 			ps.meters.storeMeter(mt)
 		}
 	}

@@ -112,7 +112,7 @@ func (t *Tenant) loadMeter(key, value []byte) error {
 	if err != nil || t.LacksLicense(r.License) || PoolOf(t.License(r.License)).indexed().meters[r.Person] != nil {
 		return cmp.Or(err, ErrRecord)
 	}
-	(&meter{r, number, PoolOf(t.License(r.License))}).track()
+	(&meter{r, number, PoolOf(t.License(r.License))}).register()
 	return nil
 }
 

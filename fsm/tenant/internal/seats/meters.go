@@ -113,7 +113,7 @@ func (p *Pool) usesFor(a *rules.Requester, q *quote, at int64) int64 {
 	return seats - mt.Paid
 }
 
-func (mt *meter) track() {
+func (mt *meter) register() {
 	mt.pool.indexed().meters[mt.Person] = mt
 	container.Set(&mt.pool.tenant.seats.meters, mt.number, mt)
 }

@@ -79,7 +79,7 @@ func (ms *meters) startCounting(l *Lease, at int64) {
 	mt := ix.meters[person]
 	if mt == nil {
 		mt = &meter{stored.Meter{License: p.Number(), Person: person, UntilMillis: p.PeriodEnd(at), ChangedMillis: at}, ms.NextNumber(p.tenant), p}
-		mt.track()
+		mt.register()
 	}
 	mt.run(at)
 	ms.ledger.changeLease(l, func(x *stored.Extra) { x.Counting, x.Person, x.Exempt = true, person, 0 })
