@@ -190,7 +190,7 @@ INCREMENT studio acmed 1.0 permanent 1 SUITE_DUP_GROUP=UH SIGN=4F
 }
 
 func (s *importSite) testNamedAndFloating(t *testing.T) {
-	for product, terms := range map[string][2]string{"calc": {"USER_BASED", ""}, "draw": {"", ""}, "sketch": {"USER_BASED", "USER_BASED"}} {
+	for product, terms := range map[string][2]string{"calc": {"USER_BASED", ""}, "carve": {"", ""}, "sketch": {"USER_BASED", "USER_BASED"}} {
 		write := func(name, text string) { s.write(t, name, strings.ReplaceAll(text, "@", product)) }
 		// together has some users work at once, while a stranger gets nothing.
 		together := func(users ...string) {
