@@ -173,7 +173,6 @@ func TestAnonymousH2(t *testing.T) {
 	go func() { statuses <- post("/api/v1/login", "", body) }()
 	_, err := io.WriteString(writer, "{")
 	require.NoError(t, err)
-	roundTrips()
 	for range 5 {
 		go func() { statuses <- post("/api/v1/login", "", strings.NewReader("{")) }()
 	}

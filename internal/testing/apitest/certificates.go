@@ -223,6 +223,7 @@ func ByteSequence(cert *x509.Certificate) string {
 func (p *Pool) OverH2(address string, roots *x509.CertPool) (post func(path, key string, body io.Reader) int) {
 	host := string(p.Tenant) + ".localhost"
 	transport := &http.Transport{ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{ServerName: host, RootCAs: roots}}
+	transport.ExpectContinueTimeout = time.Minute
 	p.T.Cleanup(transport.CloseIdleConnections)
 	return func(path, key string, body io.Reader) int {
 		request, err := http.NewRequest(http.MethodPost, "https://"+address+path, body)
@@ -231,6 +232,9 @@ func (p *Pool) OverH2(address string, roots *x509.CertPool) (post func(path, key
 		}
 		request.Host = host
 		request.Header.Set("Authorization", "Bearer "+key)
+		if _, piped := body.(*io.PipeReader); piped { // a write to the pipe then waits until the server reads the body
+			request.Header.Set("Expect", "100-continue")
+		}
 		response, err := transport.RoundTrip(request)
 		if err != nil {
 			return 0
