@@ -48,7 +48,7 @@ type Fitness struct {
 	slowAt map[string]time.Time // when a peer last said that it is slow
 }
 
-// condition is what a node tells others with its time. Releases before 0.5 tell none.
+// condition is what a node tells others with its time. Releases before 1.0 tell none.
 type condition struct {
 	// Ahead is how far its clock is ahead of the right time; nil: it doesn't know.
 	Ahead *time.Duration `json:"ahead,omitempty"`
@@ -277,7 +277,7 @@ func (f *Fitness) replaced() bool {
 	return true
 }
 
-// wantCondition is the payload of methodClock. Releases before 0.5 send none, and accept only a time.
+// wantCondition is the payload of methodClock. Releases before 1.0 send none, and accept only a time.
 var wantCondition = []byte{1}
 
 // answer returns this node's time (Unix microseconds, u64), followed by its condition if that is wanted.
