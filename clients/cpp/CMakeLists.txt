@@ -68,7 +68,7 @@ set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/cloudlicenses)
 install(TARGETS cloudlicenses cloudlicenses_static EXPORT cloudlicenses)
 install(DIRECTORY include/ TYPE INCLUDE)
 install(EXPORT cloudlicenses NAMESPACE cloudlicenses:: FILE cloudlicensesConfig.cmake DESTINATION ${package_dir})
-write_basic_package_version_file(cloudlicensesConfigVersion.cmake COMPATIBILITY SameMajorVersion)
+write_basic_package_version_file(cloudlicensesConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${PROJECT_BINARY_DIR}/cloudlicensesConfigVersion.cmake DESTINATION ${package_dir})
 
 if(CMAKE_SOURCE_DIR STREQUAL PROJECT_SOURCE_DIR)

@@ -36,6 +36,8 @@ test: configure
 	@echo "checking that the library exports the header's functions, and nothing else"
 	@grep -oE '\bcloudlicenses_[a-z_]+\(' include/cloudlicenses/cloudlicenses.h | tr -d '(' | sort -u >build/declared
 	@nm -D --defined-only --format=just-symbols build/libcloudlicenses.so | sort | diff build/declared -
+	@echo "checking that it has the name by which released programs load it"
+	@objdump -p build/libcloudlicenses.so | grep -q 'SONAME *libcloudlicenses.so.0$$'
 
 format:
 	$(format) -i $(sources)

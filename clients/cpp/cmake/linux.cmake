@@ -11,7 +11,8 @@ target_link_libraries(cloudlicenses_objects PUBLIC CURL::libcurl OpenSSL::Crypto
 # nodelete: a host such as MATLAB may unload the library while its threads run.
 target_link_options(cloudlicenses PRIVATE
   LINKER:--version-script=${PROJECT_SOURCE_DIR}/cmake/exports.map LINKER:-z,nodelete,-z,relro,-z,now)
-set_target_properties(cloudlicenses PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR})
+# Programs of every release load libcloudlicenses.so.0, whatever its major version is.
+set_target_properties(cloudlicenses PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0)
 
 set_target_properties(cloudlicenses_static PROPERTIES OUTPUT_NAME cloudlicenses)
 target_link_libraries(cloudlicenses_static INTERFACE curl crypto stdc++ m pthread)
