@@ -49,3 +49,23 @@ a key for another server is not sent to this one:
 an address as FlexNet writes it is refused with a form that works:
   steps:
     - {open: {server_url: "27000@lic"}, error: {kind: config, message: "…https://<tenant>.<domain…"}}
+
+a variable with quotes around it is named:
+  steps:
+    - app: key
+      open: {from_env: true}
+      env: {LICENSE_SERVER_URL: "${front}", LICENSE_API_KEY: '"${key}"'}
+      error: {kind: config, message: "…_API_KEY has quotes around it…"}
+    - app: url
+      open: {from_env: true}
+      env: {LICENSE_SERVER_URL: "'${front}'", LICENSE_API_KEY: "${key}"}
+      error: {kind: config, message: "…_SERVER_URL has quotes around it…"}
+    - app: file
+      open: {from_env: true}
+      env: {LICENSE_CONFIG_FILE: '"my.json"'}
+      error: {kind: config, message: "…_CONFIG_FILE has quotes around it…"}
+    - app: certificate
+      open: {from_env: true}
+      env: {LICENSE_SERVER_URL: "${front}", LICENSE_API_KEY: "${key}", LICENSE_CLIENT_CERT: "${client_cert}", LICENSE_CLIENT_KEY: '"${client_key}"'}
+      error: {kind: config, message: "…_CLIENT_KEY has quotes around it…"}
+    - {app: unused, open: {from_env: true}, env: {LICENSE_SERVER_URL: "${front}", LICENSE_API_KEY: "${key}", LICENSE_CONFIG_FILE: '"my.json"'}}

@@ -40,7 +40,7 @@ pinned keys accept what is right and nothing else:
     - {sign: {claims: {iat: -600, exp: -40}}, as: token}
     - {verify: *pinned, error: {kind: token_expired}}
     - {sign: {claims: {iat: 300}}, as: token}
-    - {verify: *pinned, error: {kind: token_not_yet}}
+    - {verify: *pinned, error: {kind: token_not_yet, message: "…this machine's clock is…"}}
     - {sign: {claims: {exp: null}}, as: token}
     - {verify: *pinned, error: {kind: token}}
     - {sign: {header: {alg: none}}, as: token}

@@ -149,7 +149,7 @@ func (c *Client) prove(l *loan) (*Claims, error) {
 	case !c.isBoundHere(signed):
 		return nil, fmt.Errorf("%w: it has the fingerprint of another installation", ErrToken)
 	case latest.Sub(now) > clockSetback:
-		return nil, fmt.Errorf("%w: the clock was at %s before", ErrTokenNotYet, latest.UTC().Format(time.RFC3339))
+		return nil, clockBehind(latest.Sub(now))
 	case !latest.Before(claims.ExpiresAt): // without leeway: the server gives the seat to others then
 		return nil, fmt.Errorf("%w: at %s", ErrTokenExpired, claims.ExpiresAt.Format(time.RFC3339))
 	}

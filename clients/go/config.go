@@ -57,6 +57,16 @@ func findConfigFile() string {
 	return ""
 }
 
+// refuseQuotes fails if a variable has kept its quotes, as in Docker's env files and after cmd's set.
+func refuseQuotes(variables ...string) error {
+	for _, name := range variables {
+		if v := os.Getenv(name); len(v) > 1 && (v[0] == '"' || v[0] == '\'') && v[len(v)-1] == v[0] {
+			return fmt.Errorf("%w: %s has quotes around it: remove them", ErrConfig, name)
+		}
+	}
+	return nil
+}
+
 // OptionsFromEnv returns the options of FromEnv, for a caller that wants to set more. What EnvServerURL and
 // EnvAPIKey leave open comes from the file that EnvConfigFile names, or else from cloudlicenses/license.json in the
 // user's configuration folder, in /etc or in %ProgramData%. Errors wrap ErrConfig.
@@ -65,8 +75,14 @@ func OptionsFromEnv() (Options, error) {
 		ServerURL: os.Getenv(EnvServerURL), APIKey: os.Getenv(EnvAPIKey),
 		ClientCert: os.Getenv(EnvClientCert), ClientKey: os.Getenv(EnvClientKey),
 	}
+	if err := refuseQuotes(EnvServerURL, EnvAPIKey, EnvClientCert, EnvClientKey); err != nil {
+		return o, err
+	}
 	if o.ServerURL != "" && o.APIKey != "" {
 		return o, nil
+	}
+	if err := refuseQuotes(EnvConfigFile); err != nil {
+		return o, err
 	}
 	const wantURL, wantKey = "the tenant's URL, such as https://mercedes.cloudlicenses.com", "an API key of the tenant, clsk_…"
 	const or = "; or set " + EnvConfigFile + " to a file that has both"

@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -64,7 +66,12 @@ func (r *runs) checkOut(id int, members object) {
 	if stops {
 		args = append(args, "--on-lost=stop")
 	}
-	cmd := exec.Command(binary, append(args, "--return-at-exit", "sh", "-c", `echo "started with $CLOUDLICENSES_LEASE_ID" >&2; exec cat`)...)
+	program := "sh"
+	if all["unstartable"] == true {
+		program = filepath.Join(r.t.TempDir(), "text")
+		require.NoError(r.t, os.WriteFile(program, []byte("no program"), 0o700))
+	}
+	cmd := exec.Command(binary, append(args, "--return-at-exit", program, "-c", `echo "started with $CLOUDLICENSES_LEASE_ID" >&2; exec cat`)...)
 	cmd.Env = append(r.cmd.Environ(), fmt.Sprint("LICENSE_SERVER_URL=", all["server_url"]), fmt.Sprint("LICENSE_API_KEY=", all["api_key"]))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: r.cmd.Process.Pid} // it sleeps with the driver
 	in, err := cmd.StdinPipe()

@@ -31,6 +31,7 @@ type action struct {
 	ReturnID                              object `json:"return_id"`
 	Fork, Idle, Borrow, Borrowed, Extend  object
 	ReturnBorrowed                        object `json:"return_borrowed"`
+	Cancel                                object
 	As                                    string
 	Times                                 int
 	Later, Eventually                     bool
@@ -119,6 +120,7 @@ func (p *play) act(a *action) {
 	for op, members := range map[string]object{
 		"open": a.Open, "checkout": a.Checkout, "state": a.State, "return": a.Return, "return_id": a.ReturnID, "verify": a.Verify,
 		"fork": a.Fork, "idle": a.Idle, "borrow": a.Borrow, "borrowed": a.Borrowed, "extend": a.Extend, "return_borrowed": a.ReturnBorrowed,
+		"cancel": a.Cancel,
 	} {
 		if members != nil {
 			p.command(a, op, members)

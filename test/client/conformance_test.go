@@ -79,6 +79,8 @@ type scenario struct {
 	Windows bool
 	// Packed lets batches in MessagePack through the proxies. Only the Go client sends them.
 	Packed bool
+	// Only names the one driver that plays it.
+	Only string
 	// Case is the row of docs/reference/lease-life.md that it shows.
 	Case   string
 	Except exceptions
@@ -259,10 +261,10 @@ func serverTLS(t *testing.T, certs, host string) *tls.Config {
 // exceptions are the drivers that leave a scenario or a step out, each with the reason.
 type exceptions map[string]string
 
-// cover takes "windows" for all drivers under Wine, and "rust" for "rust-async" too.
+// cover takes "windows" for all drivers under Wine, and "rust" for "rust-async" too. "rust-blocking" is "rust" alone.
 func (e exceptions) cover(driver string) bool {
 	family, _, _ := strings.Cut(driver, "-")
-	return e[family] != ""
+	return e[family] != "" || e[driver+"-blocking"] != ""
 }
 
 // requireAllCases checks that the scenarios show exactly the rows of the table of a lease's life.

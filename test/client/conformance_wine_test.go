@@ -28,7 +28,8 @@ func underWine(driver string) bool { return strings.HasPrefix(driver, "windows-"
 func scenariosOf(t *testing.T, driver string, all map[string]*scenario) map[string]*scenario {
 	played := maps.Clone(all)
 	maps.DeleteFunc(played, func(_ string, s *scenario) bool {
-		return s.Packed && driver != "go" || s.Except.cover(driver) || s.Case == "" && (driver == "run" || driver == "agent")
+		return s.Packed && driver != "go" || s.Only != "" && driver != s.Only || s.Except.cover(driver) ||
+			s.Case == "" && (driver == "run" || driver == "agent")
 	})
 	if driver != "windows-go" && driver != "windows-cpp" {
 		maps.DeleteFunc(played, func(_ string, s *scenario) bool { return s.Windows != underWine(driver) })

@@ -217,6 +217,12 @@ cloudlicenses_error *cloudlicenses_lease_set_idle(cloudlicenses_lease *lease, in
     return guarded([&] { required(lease, "lease")->client->set_idle(lease->lease, idle != 0); });
 }
 
+void cloudlicenses_lease_set_undelivered(cloudlicenses_lease *lease) {
+    if (lease != nullptr) {
+        quietly([lease] { lease->client->set_undelivered(lease->lease); });
+    }
+}
+
 cloudlicenses_error *cloudlicenses_lease_return(cloudlicenses_lease *lease) {
     return guarded([&] { required(lease, "lease")->client->give_back(lease->lease); });
 }

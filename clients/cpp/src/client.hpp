@@ -42,6 +42,7 @@ public:
 
     LeasePtr checkout(const Checkout &request, const Watch &watch);
     void set_idle(const LeasePtr &lease, bool idle);
+    void set_undelivered(const LeasePtr &lease);
     void give_back(const LeasePtr &lease);
     void give_back(const std::string &lease_id);
     // Ends the application's use of a lease: its callback, and its seats.

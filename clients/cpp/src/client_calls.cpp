@@ -191,6 +191,11 @@ void Client::end_leftovers(Lock &lock) {
     }
 }
 
+void Client::set_undelivered(const LeasePtr &lease) {
+    const Lock held = lock();
+    lease->undelivered = true;
+}
+
 void Client::give_back(const LeasePtr &lease) {
     if (const Lock held = lock(); lease->state == Lease::State::ended) {
         return; // also after the client was closed

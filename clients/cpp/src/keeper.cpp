@@ -94,6 +94,7 @@ LeasePtr Keeper::checkout(Checkout request, Done done, Wait::Told told) {
         }
         take(lease, got);
         if (closed_) {
+            lease->undelivered = true;
             give_back(lease, nullptr);
         }
         done(closed_ ? std::optional(is_closed()) : std::nullopt);
@@ -106,6 +107,7 @@ LeasePtr Keeper::checkout(Checkout request, Done done, Wait::Told told) {
     }
     const auto too_late = [this, lease](const Outcome &got) {
         take(lease, got);
+        lease->undelivered = true;
         give_back(lease, nullptr);
     };
     const auto wait = std::make_shared<Wait>(settings_, timers_, caller_, std::move(call),
@@ -237,7 +239,7 @@ void Keeper::send(const LeasePtr &lease, Op op, Time deadline) {
         call.members = beat_members(*lease);
         lease->idle_unsent = false;
     } else {
-        call.members = lease_members(lease->grant.lease_id);
+        call.members = lease_members(lease->grant.lease_id, lease->undelivered ? "crashed" : nullptr);
     }
     call.done = [this, lease, op, asked_at = timers_.now()](Outcome outcome) {
         lease->call = nullptr;

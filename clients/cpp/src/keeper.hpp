@@ -31,6 +31,7 @@ struct Lease {
     std::optional<Failure> loss;
     std::optional<Failure> refusal; // the first since it was confirmed
     std::string borrowed_skipped;
+    bool undelivered = false; // to the program, so it is returned as crashed and its use goes on
 
     // The rest is the Keeper's.
     Checkout request; // as it is made again in the grace period

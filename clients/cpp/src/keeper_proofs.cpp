@@ -77,7 +77,7 @@ void Keeper::reject(const Grant &grant, std::function<void()> then) {
     }
     Call call;
     call.op = Op::give_back;
-    call.members = lease_members(grant.lease_id);
+    call.members = lease_members(grant.lease_id, "crashed");
     call.deadline = timers_.now() + rejection_limit;
     call.done = [then = std::move(then)](const Outcome & /*outcome*/) { then(); };
     caller_.start(std::move(call));

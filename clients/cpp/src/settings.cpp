@@ -75,6 +75,16 @@ ConfigFile read_config_file(const std::string &path) {
     return file;
 }
 
+// Reads a variable. Docker's env files and cmd's `set` leave quotes in its value.
+std::string setting(const char *variable) {
+    std::string value = environment(variable);
+    if (value.size() > 1 && (value.front() == '"' || value.front() == '\'') &&
+        value.back() == value.front()) {
+        throw bad_config(std::string(variable) + " has quotes around it: remove them");
+    }
+    return value;
+}
+
 } // namespace
 
 void check_utf8(const std::string &name, const std::string &value) {
@@ -180,9 +190,9 @@ void Settings::find_server_and_key() {
     std::string source = server_url.empty() ? "LICENSE_SERVER_URL" : "server_url";
     std::string path = std::exchange(config_file, "");
     if (path.empty()) {
-        fill(server_url, environment("LICENSE_SERVER_URL"));
-        fill(api_key, environment("LICENSE_API_KEY"));
-        path = environment("LICENSE_CONFIG_FILE");
+        server_url = server_url.empty() ? setting("LICENSE_SERVER_URL") : server_url;
+        api_key = api_key.empty() ? setting("LICENSE_API_KEY") : api_key;
+        path = server_url.empty() || api_key.empty() ? setting("LICENSE_CONFIG_FILE") : "";
         fill(path, default_config_file());
     }
     if (!path.empty() && (server_url.empty() || api_key.empty())) {
@@ -249,8 +259,8 @@ void Settings::check_certificates() {
         throw bad_config("ca_file " + shown(ca_file) + " has no certificate in PEM");
     }
     if (client_cert.empty() && client_key.empty()) {
-        client_cert = environment("LICENSE_CLIENT_CERT");
-        client_key = environment("LICENSE_CLIENT_KEY");
+        client_cert = setting("LICENSE_CLIENT_CERT");
+        client_key = setting("LICENSE_CLIENT_KEY");
     }
     if (client_cert.empty() != client_key.empty()) {
         throw bad_config("client_cert and client_key (LICENSE_CLIENT_CERT and LICENSE_CLIENT_KEY) "

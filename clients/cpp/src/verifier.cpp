@@ -117,9 +117,9 @@ TokenClaims Verifier::verify(std::string_view token, Duration unix_now, Time now
                       "the lease token expired " + in_seconds(unix_now - claims.expires_at) + " ago");
     }
     if (unix_now + leeway < claims.issued_at) {
-        throw Failure(CLOUDLICENSES_KIND_TOKEN_NOT_YET, "the lease token is from " +
-                                                            in_seconds(claims.issued_at - unix_now) +
-                                                            " in the future");
+        throw Failure(CLOUDLICENSES_KIND_TOKEN_NOT_YET,
+                      "the lease token is from the future: this machine's clock is " +
+                          in_seconds(claims.issued_at - unix_now) + " behind");
     }
     return claims;
 }

@@ -199,6 +199,8 @@ private:
         }
         if (op == "return") {
             lease(command)->give_back();
+        } else if (op == "cancel") {
+            canceler(command.at("lease")).cancel();
         } else if (op == "idle") {
             lease(command)->set_idle(command.at("idle"));
         } else if (op == "return_borrowed") {
@@ -239,6 +241,7 @@ private:
 
     Json checkout(const Json &command) {
         cl::Request request = request_of(command);
+        request.canceler = canceler(command.at("id"));
         std::vector<int> places;
         request.on_waiting = [&places](const cl::Waiting &waiting) {
             if (places.empty() || places.back() != waiting.place) {
@@ -320,7 +323,13 @@ private:
         return leases_.at(command.at("lease"));
     }
 
+    cl::Canceler canceler(int checkout) {
+        const std::lock_guard guard(mutex_);
+        return cancelers_[checkout];
+    }
+
     std::mutex mutex_;
+    std::map<int, cl::Canceler> cancelers_;
     std::optional<cl::Client> client_;
     std::shared_ptr<cl::Verifier> verifier_;
     std::map<int, std::shared_ptr<cl::Lease>> leases_;

@@ -8,6 +8,7 @@ internal static class Driver
 {
     private static readonly Stream Output = Console.OpenStandardOutput();
     private static readonly ConcurrentDictionary<int, Lease> Leases = new();
+    private static readonly ConcurrentDictionary<int, CancellationTokenSource> Cancelers = new();
     private static LicenseClient? client;
     private static TokenVerifier? verifier;
 
@@ -33,6 +34,10 @@ internal static class Driver
         catch (LicenseException error)
         {
             line["error"] = Describe(error);
+        }
+        catch (OperationCanceledException error)
+        {
+            line["error"] = new JsonObject { ["kind"] = "canceled", ["message"] = error.Message };
         }
         Say(line);
     }
@@ -77,6 +82,9 @@ internal static class Driver
                 return [];
             case "return_borrowed":
                 Client.ReturnBorrowed(product);
+                return [];
+            case "cancel":
+                Cancelers[(int)command["lease"]!].Cancel();
                 return [];
             case "idle":
                 Named().SetIdle((bool)command["idle"]!);
@@ -160,7 +168,8 @@ internal static class Driver
             }
         };
         int id = (int)command["id"]!;
-        Lease lease = Leases[id] = Client.Checkout(request);
+        Cancelers[id] = new();
+        Lease lease = Leases[id] = Client.CheckoutAsync(request, Cancelers[id].Token).GetAwaiter().GetResult();
         lease.Lost.Register(() => Say(new() { ["lost"] = id, ["error"] = Describe(lease.Loss!) }));
         return WithState(lease, new()
         {

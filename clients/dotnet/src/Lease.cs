@@ -150,6 +150,13 @@ public sealed class Lease : IDisposable
         handle.Dispose();
     }
 
+    /// <summary>Disposes of a lease that the program will never get.</summary>
+    internal void Abandon()
+    {
+        cloudlicenses_lease_set_undelivered(handle);
+        Dispose();
+    }
+
     /// <summary>After this, the C library calls back for none of a closed client's leases.</summary>
     internal static void SilenceAll(LicenseClient client)
     {

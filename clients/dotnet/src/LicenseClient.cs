@@ -95,7 +95,8 @@ public sealed class LicenseClient : IDisposable
         if (thrown != null)
         {
             cloudlicenses_error_free(error);
-            lease.Dispose(); // the seats may have come meanwhile
+            cloudlicenses_lease_set_undelivered(lease); // the seats may have come meanwhile
+            lease.Dispose();
             thrown.Throw();
         }
         Check(error, cancellation);
@@ -171,7 +172,7 @@ public sealed class LicenseClient : IDisposable
         // Reading the exception keeps it from being reported as unobserved.
         if (call.Exception == null && !call.IsCanceled)
         {
-            call.Result.Dispose();
+            call.Result.Abandon();
         }
     }
 

@@ -214,6 +214,8 @@ internal static class Native
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern IntPtr cloudlicenses_lease_on_lost(LeaseHandle lease, LostFunction? lost, IntPtr context);
     [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern void cloudlicenses_lease_set_undelivered(LeaseHandle lease);
+    [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern IntPtr cloudlicenses_lease_return(LeaseHandle lease);
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern void cloudlicenses_lease_free(IntPtr lease);

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import ctypes
 import itertools
 import json
 import os
@@ -46,7 +47,7 @@ def pick(source: object, names: str) -> Json:
     return {name: value for name, value in found.items() if value is not None}
 
 
-def describe(error: Exception | None) -> Json:
+def describe(error: BaseException | None) -> Json:
     return {
         "kind": next((kind for cls, kind in KINDS.items() if isinstance(error, cls)), "other"),
         "message": str(error),
@@ -115,12 +116,14 @@ class Blocking:
 
     def __init__(self) -> None:
         self.leases: dict[int, cl.Lease] = {}
+        self.threads: dict[int, int] = {}
 
     def main(self) -> None:
         for line in sys.stdin.buffer:
             threading.Thread(target=self.answer, args=[json.loads(line)], daemon=True).start()
 
     def answer(self, command: Json) -> None:
+        self.threads[command["id"]] = threading.get_ident()
         try:
             say({"id": command["id"], "ok": self.run(command, arguments(command))})
         except Exception as error:
@@ -153,6 +156,9 @@ class Blocking:
             return verified((cl.verify_token if pinned(given) else self.client.verify)(**given))
         if op == "return":
             self.leases[given["lease"]].return_license()
+        elif op == "cancel":  # as Ctrl-C does in the main thread
+            thread = ctypes.c_ulong(self.threads[given["lease"]])
+            ctypes.pythonapi.PyThreadState_SetAsyncExc(thread, ctypes.py_object(InterruptedError))
         elif op == "idle":
             self.leases[given["lease"]].set_idle(given["idle"])
         elif op == "return_borrowed":
@@ -167,16 +173,17 @@ class Asyncio:
 
     def __init__(self) -> None:
         self.leases: dict[int, cl.AsyncLease] = {}
+        self.tasks: dict[int, asyncio.Task[None]] = {}
 
     async def main(self) -> None:
-        tasks = []
         while line := await asyncio.to_thread(sys.stdin.buffer.readline):
-            tasks.append(asyncio.create_task(self.answer(json.loads(line))))
+            command = json.loads(line)
+            self.tasks[command["id"]] = asyncio.create_task(self.answer(command))
 
     async def answer(self, command: Json) -> None:
         try:
             say({"id": command["id"], "ok": await self.run(command, arguments(command))})
-        except Exception as error:
+        except (Exception, asyncio.CancelledError) as error:
             say({"id": command["id"], "error": describe(error)})
 
     async def run(self, command: Json, given: Json) -> Json:
@@ -208,6 +215,8 @@ class Asyncio:
             return verified(await self.client.verify(**given))
         if op == "return":
             await self.leases[given["lease"]].return_license()
+        elif op == "cancel":
+            self.tasks[given["lease"]].cancel()
         elif op == "idle":
             self.leases[given["lease"]].set_idle(given["idle"])
         elif op == "return_borrowed":

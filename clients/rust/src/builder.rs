@@ -302,7 +302,11 @@ impl Builder {
     }
 
     fn dialer(&self, home: &Base, proxy: Option<Proxy>) -> Result<Dialer, String> {
-        let from_env = ["LICENSE_CLIENT_CERT", "LICENSE_CLIENT_KEY"].map(machine::variable);
+        let variables = ["LICENSE_CLIENT_CERT", "LICENSE_CLIENT_KEY"];
+        if self.identity.is_none() {
+            variables.into_iter().try_for_each(config::refuse_quotes)?;
+        }
+        let from_env = variables.map(machine::variable);
         let identity = match (self.identity.clone(), from_env) {
             (None, [Some(certificate), Some(key)]) => Some(Identity { certificate, key }),
             (None, [Some(_), None] | [None, Some(_)]) => {

@@ -81,7 +81,7 @@ impl Client {
         let listener = request.listener.take();
         let order = self.order(request)?;
         let (link, skipped) = (&self.0.link, order.skipped.clone());
-        let claim = Claim { link: link.clone(), seat: link.new_seat() };
+        let mut claim = Claim { link: link.clone(), seat: link.new_seat(), delivered: false };
         let view = if order.wait.is_zero() {
             link.ask(|caller| Message::Checkout(claim.seat, order, caller)).await
         } else {
@@ -92,6 +92,7 @@ impl Client {
         };
         let skipped = skipped.get().cloned();
         let view = view.map_err(|error| error.after_skipping(skipped.clone()))?;
+        claim.delivered = true;
         Ok(Lease { view, claim, skipped })
     }
 

@@ -72,6 +72,16 @@ impl ConfigFile {
     }
 }
 
+/// Fails if a variable has kept its quotes, as in Docker's env files and after cmd's `set`.
+pub(crate) fn refuse_quotes(variable: &str) -> Result<(), String> {
+    match env::var(variable).unwrap_or_default().as_bytes() {
+        [b'"', .., b'"'] | [b'\'', .., b'\''] => {
+            Err(format!("{variable} has quotes around it: remove them"))
+        }
+        _ => Ok(()),
+    }
+}
+
 /// Returns the URL and the key. What the program leaves open comes from the file that it names, or
 /// else from the variables and then from the file that is found.
 pub(crate) fn resolve(
@@ -83,6 +93,11 @@ pub(crate) fn resolve(
         (url, "the server URL", "LICENSE_SERVER_URL"),
         (api_key, "the API key", "LICENSE_API_KEY"),
     ];
+    for (given, _, variable) in settings {
+        if given.is_none() && named.is_none() {
+            refuse_quotes(variable)?;
+        }
+    }
     let [url, api_key] = settings.map(|(given, what, variable)| {
         let value = given
             .map(str::to_owned)
@@ -92,6 +107,9 @@ pub(crate) fn resolve(
     });
     if let (Ok(url), Ok(api_key)) = (&url, &api_key) {
         return Ok((url.clone(), ApiKey::new(api_key, None)?));
+    }
+    if named.is_none() {
+        refuse_quotes("LICENSE_CONFIG_FILE")?;
     }
     let Some(path) = named.map(Path::to_owned).or_else(ConfigFile::find) else {
         let missing: Vec<_> = [url, api_key].into_iter().filter_map(Result::err).collect();

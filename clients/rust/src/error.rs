@@ -231,7 +231,9 @@ impl fmt::Display for TokenError {
         match self {
             Self::Invalid(why) => write!(f, "not a valid lease token: {why}"),
             Self::Expired => f.write_str("lease token has expired"),
-            Self::NotYet => f.write_str("lease token is from the future"),
+            Self::NotYet => {
+                f.write_str("lease token is from the future: this machine's clock is behind")
+            }
             Self::Issuer(issuer) => write!(f, "lease token is of another issuer: {issuer:?}"),
         }
     }

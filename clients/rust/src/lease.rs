@@ -284,11 +284,14 @@ impl fmt::Debug for Lease {
 pub(crate) struct Claim {
     pub link: Arc<Link>,
     pub seat: SeatId,
+    /// The caller has got its lease.
+    pub delivered: bool,
 }
 
 impl Drop for Claim {
     fn drop(&mut self) {
-        self.link.tell(Message::Dropped(self.seat));
+        let message = if self.delivered { Message::Dropped } else { Message::Abandoned };
+        self.link.tell(message(self.seat));
     }
 }
 

@@ -46,6 +46,7 @@ interface Command {
 
 let client: cl.LicenseClient | undefined;
 const leases = new Map<number, cl.Lease>();
+const cancelers = new Map<number, AbortController>();
 
 const operations = {
   open(c: Command) {
@@ -73,7 +74,10 @@ const operations = {
 
   async checkout(c: Command) {
     const places: number[] = [];
+    const canceler = new AbortController();
+    cancelers.set(c.id, canceler);
     const lease = await present(client).checkout({
+      signal: canceler.signal,
       user: c.user ?? cl.loginName(),
       noBorrowed: c.no_borrowed,
       productId: c.product_id,
@@ -99,6 +103,8 @@ const operations = {
     const more = { shared_count: lease.sharedCount, pool_product_id: lease.poolProductId, with: lease.with.map(granted) };
     return { ...granted(lease), user, type, replayed, borrowed, token, units, places, borrowed_skipped: lease.borrowedSkipped, ...more };
   },
+
+  cancel: (c: Command) => present(cancelers.get(c.lease)).abort(),
 
   idle: (c: Command) => present(leases.get(c.lease)).setIdle(c.idle),
 

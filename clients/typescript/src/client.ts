@@ -69,7 +69,7 @@ export class LicenseClient implements AsyncDisposable {
       const accepted = await this.#keeper.verify(call, answer.value);
       const holding = this.#known(answer) ?? new Holding(this.#keeper, call, answer, accepted);
       if (!this.#closing) return new Lease(holding, answer.replayed, this.#keeper.settings.timeoutMs, skipped);
-      await holding.giveBack(limit).catch(() => {});
+      await holding.abandon(limit);
       throw closed();
     });
   }
@@ -168,7 +168,7 @@ export class LicenseClient implements AsyncDisposable {
       const known = this.#known(answer);
       const holding = known ?? new Holding(this.#keeper, request, answer, accepted);
       if (!limit.ended) return new Lease(holding, answer.replayed, settings.timeoutMs, skipped);
-      if (!known) await new Limit(FAREWELL_MS).run((farewell) => holding.giveBack(farewell)).catch(() => {});
+      if (!known) await new Limit(FAREWELL_MS).run((farewell) => holding.abandon(farewell));
       throw wait.progress.endedBy(limit);
     });
   }

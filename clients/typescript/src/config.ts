@@ -59,17 +59,23 @@ export class ApiKey {
 /** Takes each from the options, else from its variable unless they name a file, else from the file. `urlName` says where the URL is from. */
 export function readAccess(options: ClientOptions, env: NodeJS.ProcessEnv): { url: string; urlName: string; key: ApiKey } {
   const variables: NodeJS.ProcessEnv = options.configFile ? {} : env;
-  const url = options.serverUrl ?? variables.LICENSE_SERVER_URL;
-  const apiKey = options.apiKey ?? variables.LICENSE_API_KEY;
+  const url = options.serverUrl ?? setting(variables, 'LICENSE_SERVER_URL');
+  const apiKey = options.apiKey ?? setting(variables, 'LICENSE_API_KEY');
   const urlName = 'serverUrl (LICENSE_SERVER_URL)';
   const keyName = 'apiKey (LICENSE_API_KEY)';
   const given = apiKey ? new ApiKey(checkKey(keyName, apiKey)) : undefined;
   if (url && given) return { url, urlName, key: given };
-  const found = options.configFile || env.LICENSE_CONFIG_FILE || findConfigFile(env);
+  const found = options.configFile || setting(env, 'LICENSE_CONFIG_FILE') || findConfigFile(env);
   if (!found && !url) throw new ConfigError(`${urlName} is not set: want the tenant's URL, such as https://mercedes.cloudlicenses.com${OR_FILE}`);
   if (!found) throw new ConfigError(`${keyName} is not set: want a key of the tenant, clsk_…${OR_FILE}`);
   const file = readConfigFile(path.resolve(found));
   return { url: url || file.url, urlName: url ? urlName : `the url in ${file.path}`, key: given ?? new ApiKey(file) };
+}
+
+/** Reads a variable. Docker's env files and cmd's `set` leave quotes in its value. */
+export function setting(env: NodeJS.ProcessEnv, name: string): string | undefined {
+  if (/^(["']).*\1$/.test(env[name] ?? '')) throw new ConfigError(`${name} has quotes around it: remove them`);
+  return env[name];
 }
 
 function checkKey(name: string, key: string): string {

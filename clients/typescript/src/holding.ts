@@ -36,6 +36,7 @@ export class Holding implements Held {
   readonly #request: Operation<Grant>;
   readonly #tenant: string | undefined;
   readonly #deadline: Deadline;
+  #undelivered: true | undefined;
   #idle = false;
   /** No heartbeat has left with the present value of `idle`. */
   #idleUnsent = false;
@@ -112,6 +113,12 @@ export class Holding implements Held {
     if (stale) this.#step?.limit.cancel(new Error('the process was suspended'));
   }
 
+  /** Returns seats that never reached the program as crashed, so that the next checkout continues their use. Never throws. */
+  async abandon(limit: Limit): Promise<void> {
+    this.#undelivered = true;
+    await this.giveBack(limit).catch(() => {});
+  }
+
   /** Stops the heartbeats and returns the seats. */
   async giveBack(limit: Limit): Promise<void> {
     if (this.state === 'returned') return;
@@ -124,7 +131,7 @@ export class Holding implements Held {
     if (this.#renewal?.unknown && this.state === 'returning') await this.#renew(this.#renewal, limit);
     try {
       // With a renewal still open, the old lease has expired and there is no new one.
-      if (!this.#renewal || this.state === 'lost') await this.#keeper.gatherer.send(returnCall(this.grant.id), limit);
+      if (!this.#renewal || this.state === 'lost') await this.#keeper.gatherer.send(returnCall(this.grant.id, this.#undelivered), limit);
     } catch (error) {
       if (isGone(error)) this.#lose(error);
       throw error;

@@ -79,7 +79,7 @@ export class Keeper {
     try {
       return root.checkGrant(call, grant, fingerprint, tenant);
     } catch (error) {
-      await new Limit(REJECT_MS).run((limit) => this.gatherer.send(returnCall(grant.id), limit)).catch(() => {});
+      await new Limit(REJECT_MS).run((limit) => this.gatherer.send(returnCall(grant.id, true), limit)).catch(() => {});
       throw error;
     }
   }

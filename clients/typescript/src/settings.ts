@@ -5,7 +5,7 @@ import path from 'node:path';
 import { createSecureContext } from 'node:tls';
 import { isBase } from './address.js';
 import { Authorities, type ClientCertificate } from './authorities.js';
-import { readAccess, type ApiKey } from './config.js';
+import { readAccess, setting, type ApiKey } from './config.js';
 import { ConfigError, describe } from './errors.js';
 import { identify } from './fingerprint.js';
 import { machineHeader, userFolder } from './machine.js';
@@ -88,7 +88,10 @@ export function readSettings(options: ClientOptions, env: NodeJS.ProcessEnv = pr
     headers: Object.fromEntries(Object.entries(headers).filter(([, value]) => value !== '')),
     proxyFor: readProxyRule([home, ...endpoints], env),
     authorities: new Authorities(caFile ? checked('caFile', () => readCertificates(caFile)) : undefined, env),
-    clientCertificate: clientCertificate(options.clientCert ?? env.LICENSE_CLIENT_CERT, options.clientKey ?? env.LICENSE_CLIENT_KEY),
+    clientCertificate: clientCertificate(
+      options.clientCert ?? setting(env, 'LICENSE_CLIENT_CERT'),
+      options.clientKey ?? setting(env, 'LICENSE_CLIENT_KEY'),
+    ),
     leaseDir: folder(options.leaseDir, userFolder('cache', env), 'leases'),
     seatDir: folder(options.leaseDir, userFolder('state', env), 'borrowed'),
     graceMs,

@@ -96,7 +96,10 @@ export class Verifier {
     const { issuedAt, expiresAt } = claims;
     const now = Date.now();
     if (now >= expiresAt.getTime() + this.#leewayMs) throw new TokenExpiredError(`lease token has expired: at ${expiresAt.toISOString()}`);
-    if (now + this.#leewayMs < issuedAt.getTime()) throw new TokenNotYetError(`lease token is from the future: ${issuedAt.toISOString()}`);
+    const behindMs = issuedAt.getTime() - now;
+    if (behindMs > this.#leewayMs) {
+      throw new TokenNotYetError(`lease token is from the future: this machine's clock is ${Math.round(behindMs / 1000)} s behind`);
+    }
     return claims;
   }
 

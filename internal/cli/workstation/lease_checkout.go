@@ -96,7 +96,7 @@ func checkoutUnlessSignaled(ctx context.Context, client *licenseclient.Client, f
 		if o := <-done; o.err == nil { // granted at the same moment
 			returning, cancelReturn := context.WithTimeout(context.WithoutCancel(ctx), returnTimeout)
 			defer cancelReturn()
-			return nil, errors.Join(stopped, o.lease.Return(returning))
+			return nil, errors.Join(stopped, o.lease.ReturnCrashed(returning)) // so that the next try is the same use
 		}
 		return nil, stopped
 	}

@@ -215,7 +215,7 @@ func TestASignalEndsACheckout(t *testing.T) {
 			lease, err := checkoutUnlessSignaled(t.Context(), client, &checkoutFlags{wait: time.Minute}, io.Discard, signals)
 			require.Nil(t, lease)
 			require.EqualError(t, err, "stopped by terminated")
-			require.Equal(t, returned, slices.Contains(s.Changed(), clitest.Returns+` {"lease_id":"lease-1"}`))
+			require.Equal(t, returned, slices.Contains(s.Changed(), clitest.Returns+` {"lease_id":"lease-1","crashed":true}`))
 			require.Zero(t, time.Since(s.Began))
 		})
 	}

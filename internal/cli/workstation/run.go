@@ -136,6 +136,9 @@ type child interface {
 	Signal(s os.Signal) error
 }
 
+// leftRunning takes the program's name and a list of processes.
+const leftRunning = "cloudlicenses: %s has ended, and left running: %s; the seat is kept until they end, unless you use --return-at-exit\n"
+
 // alone is the program without what it leaves running.
 type alone struct{ *exec.Cmd }
 
@@ -191,7 +194,7 @@ func (r *licensedRun) runLeased(ctx context.Context) error {
 	r.announce(lease)
 
 	if err := r.start(lease); err != nil {
-		giveBack(context.WithoutCancel(ctx), lease, false, r.program.Stderr)
+		giveBack(context.WithoutCancel(ctx), lease, true, r.program.Stderr) // so that the next try is the same use
 		return notStarted(r.program.Stderr, err)
 	}
 	return r.see(keep, stopKeeping, lease, signals)

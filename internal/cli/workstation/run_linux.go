@@ -161,7 +161,7 @@ func (f *family) Wait() error {
 			f.ended.Store(true)
 			if left := f.left(); len(left) > 0 {
 				tell := func() {
-					_, _ = fmt.Fprintf(f.Stderr, "cloudlicenses: %s has ended, and left running: %s\n", f.Args[0], strings.Join(slices.Sorted(maps.Values(left)), ", "))
+					_, _ = fmt.Fprintf(f.Stderr, leftRunning, f.Args[0], strings.Join(slices.Sorted(maps.Values(left)), ", "))
 					_, _ = fmt.Fprintln(f.report, code)
 					leaveTerminal(f.report)
 				}

@@ -113,6 +113,7 @@ func keepTheLicenseOfWhatRuns(t *testing.T, file *cmdutil.ReadyFile) {
 	code := clitest.Execute(t.Context(), []string{"run", "--product", file.Demo.ProductID, "--user", "launched", "--", "sh", "-c", "(" + until("launched") + ") & echo launched; exit 3"}, nil, io.Discard, told)
 	require.Equal(t, 3, code, told)
 	require.Eventually(t, func() bool { return strings.Contains(told.String(), "sh has ended, and left running: sh (") }, time.Minute, 10*time.Millisecond)
+	require.Contains(t, told.String(), "the seat is kept until they end, unless you use --return-at-exit")
 	require.Equal(t, []string{"launched"}, users())
 
 	binary, err := os.Executable()
@@ -356,5 +357,5 @@ func TestRunStartsAsAShellDoes(t *testing.T) {
 	require.Empty(t, s.Changed())
 	require.NoError(t, os.Chmod(text, 0o700))
 	require.Regexp(t, "^126 cloudlicenses: .*exec format error", clitest.Said(t, "run --product cad "+text))
-	require.Equal(t, []string{clitest.Returns + ` {"lease_id":"lease-1"}`}, s.Changed()[1:])
+	require.Equal(t, []string{clitest.Returns + ` {"lease_id":"lease-1","crashed":true}`}, s.Changed()[1:])
 }

@@ -178,7 +178,7 @@ func (f *family) Wait() error {
 			return ended
 		}
 		if looks == 1 && !f.stopped.Load() { // at the first look they may be ending together, as after Ctrl-C
-			_, _ = fmt.Fprintf(f.report, "cloudlicenses: %s has ended, and left running: %s\n", f.Args[0], strings.Join(left, ", "))
+			_, _ = fmt.Fprintf(f.report, leftRunning, f.Args[0], strings.Join(left, ", "))
 			_, _ = fmt.Fprintf(f.report, exitReport, f.ProcessState.ExitCode())
 		}
 		time.Sleep(jobLook)

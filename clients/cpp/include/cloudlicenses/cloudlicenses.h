@@ -341,6 +341,9 @@ typedef void (*cloudlicenses_lost_fn)(void *context, const cloudlicenses_error *
 CLOUDLICENSES_API cloudlicenses_error *
 cloudlicenses_lease_on_lost(cloudlicenses_lease *lease, cloudlicenses_lost_fn lost, void *context);
 
+/* For bindings whose caller has left before the lease came. Its seats will be returned as crashed, so
+ * that the next checkout continues their use without a second charge. Ignores NULL. */
+CLOUDLICENSES_API void cloudlicenses_lease_set_undelivered(cloudlicenses_lease *lease);
 /* Stops the heartbeats and returns the seats. After a failure it may be called again; after a
  * success, further calls do nothing. If the server ended the lease unnoticed, that is the error.
  * Seats that checkouts with one idempotency key share go back with the last of their leases. */

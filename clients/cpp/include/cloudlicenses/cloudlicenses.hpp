@@ -245,7 +245,7 @@ public:
         cloudlicenses_lease *granted = nullptr;
         cloudlicenses_error *error = cloudlicenses_checkout(client_.get(), c_request.get(), &granted);
         lease.parts_->lease.reset(granted);
-        c_request.check(error);
+        c_request.check(error, granted);
         return lease;
     }
 

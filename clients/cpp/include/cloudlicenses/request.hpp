@@ -113,8 +113,9 @@ public:
     const cloudlicenses_request *get() const noexcept { return owned_.get(); }
 
     /// Throws what the callback has thrown, or else the call's error.
-    void check(cloudlicenses_error *error) const {
+    void check(cloudlicenses_error *error, cloudlicenses_lease *granted) const {
         if (thrown_) {
+            cloudlicenses_lease_set_undelivered(granted); // the seats may have come meanwhile
             cloudlicenses_error_free(error);
             std::rethrow_exception(thrown_);
         }

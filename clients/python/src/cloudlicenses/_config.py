@@ -41,11 +41,19 @@ class ApiKey:
         return self.text != used
 
 
+def setting(variable: str) -> str | None:
+    """Reads a variable. Docker's env files and cmd's ``set`` leave quotes in its value."""
+    value = os.environ.get(variable, "")
+    if len(value) > 1 and value[0] in "\"'" and value[-1] == value[0]:
+        raise ConfigError(f"{variable} has quotes around it: remove them")
+    return value or None
+
+
 def complete(url: str | None, key: str | None, path: str | None) -> tuple[str, ApiKey]:
     """Fills in what the options leave open. A file that they name takes the variables' place."""
     if path is None:
-        url = os.environ.get("LICENSE_SERVER_URL") or None if url is None else url
-        key = os.environ.get("LICENSE_API_KEY") or None if key is None else key
+        url = setting("LICENSE_SERVER_URL") if url is None else url
+        key = setting("LICENSE_API_KEY") if key is None else key
     source, saved_url = None, ""
     if (url is None or key is None) and (path := path or _find()):
         saved_url, saved_key = _read(path)
@@ -76,7 +84,7 @@ def _check_key(name: str, key: str) -> None:
 
 def _find() -> str | None:
     """Returns the file that the variable names, else the user's, else the machine's."""
-    if named := os.environ.get("LICENSE_CONFIG_FILE"):
+    if named := setting("LICENSE_CONFIG_FILE"):
         return os.path.abspath(named)
     if sys.platform == "win32":
         user, machine = os.environ.get("APPDATA", ""), os.environ.get("PROGRAMDATA", "")

@@ -95,11 +95,11 @@ class Keeper:
                 if checkout.skipped:
                     error.args = (f"{error}; {checkout.skipped}",)
                 raise
-        checkout.held = held
-        held.holders += 1
         if self._closing:
             self._start_return(held)
             raise ClientClosedError
+        checkout.held = held
+        held.holders += 1
         if checkout.call.abandoned:
             await self.abandon(checkout)
         return held, replayed
@@ -167,7 +167,7 @@ class Keeper:
 
     async def _reject(self, grant: Grant) -> None:
         with contextlib.suppress(LicenseError):
-            await self._caller.perform(_wire.return_call(grant.id), _REJECT_LIMIT)
+            await self._caller.perform(_wire.return_call(grant.id, crashed=True), _REJECT_LIMIT)
 
     async def _ask(self, checkout: Checkout) -> Answer[Grant]:
         call, settings = checkout.call, self._settings
@@ -361,8 +361,10 @@ class Keeper:
         if held.renewal is not None and held.beating is not None:
             await asyncio.wait([held.beating])  # as it ends, it notes whether the checkout was sent
         if held.renewal is None or await self._settle_renewal(held, held.renewal):
+            # If no caller has got it, the next checkout is to continue its use.
+            call = _wire.return_call(held.grant.id, crashed=held.holders == 0)
             try:
-                await self._caller.perform(_wire.return_call(held.grant.id), self._settings.timeout)
+                await self._caller.perform(call, self._settings.timeout)
             except GONE as error:
                 self._lose(held, error)
                 raise

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 import httpx
 
-from ._config import ApiKey
+from ._config import ApiKey, setting
 from ._errors import ConfigError
 from ._route import Base
 from ._tls import Tls
@@ -44,7 +44,7 @@ class Settings:
 def optional_path(value: str | os.PathLike[str] | None, variable: str = "") -> str | None:
     """Returns a path that still holds after the application has changed its directory."""
     if value is None and variable:
-        value = os.environ.get(variable)
+        value = setting(variable)
     return os.path.abspath(value) if value else None
 
 

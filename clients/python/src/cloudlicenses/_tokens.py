@@ -119,7 +119,10 @@ class Token:
         if now >= claims.expires_at.timestamp() + leeway:
             raise TokenExpiredError(f"the lease token expired at {claims.expires_at}")
         if now + leeway < claims.issued_at.timestamp():
-            raise TokenNotYetError(f"the lease token is from the future: {claims.issued_at}")
+            behind = claims.issued_at.timestamp() - now
+            raise TokenNotYetError(
+                f"the lease token is from the future: this machine's clock is {behind:.0f} s behind"
+            )
         return claims
 
 

@@ -51,8 +51,10 @@ pub(crate) enum Message {
     Idle(SeatId, bool),
     /// A call about a borrowed seat, which the engine neither keeps alive nor returns.
     Borrowing(Operation, Promise<Result<Reply>>),
-    /// The lease was dropped, or the future of its checkout.
+    /// The lease was dropped.
     Dropped(SeatId),
+    /// The future of its checkout was dropped, or has failed.
+    Abandoned(SeatId),
     Return(String, Option<Arc<View>>, Promise<Result<()>>),
     /// Returns a lease of a borrowed seat.
     Unshare(SeatId, Promise<Result<()>>),
@@ -201,7 +203,8 @@ impl Engine {
             Message::Borrowing(operation, caller) => {
                 self.start_checkout(operation, Purpose::Borrowing(caller));
             }
-            Message::Dropped(seat) => self.dropped(seat),
+            Message::Dropped(seat) => self.dropped(seat, false),
+            Message::Abandoned(seat) => self.dropped(seat, true),
             Message::Return(lease_id, view, caller) => self.return_by_id(lease_id, view, caller),
             Message::Unshare(seat, caller) => {
                 self.unshare(seat);

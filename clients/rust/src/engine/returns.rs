@@ -16,11 +16,13 @@ use crate::{Error, Result};
 /// How long the first checkouts wait for the leases that crashed programs left.
 const SWEEP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Who is told how a return went.
+/// How a seat is returned, and who is told how that went.
 #[derive(Default)]
 pub(super) struct Ending {
     view: Option<Arc<View>>,
     caller: Option<Promise<Result<()>>>,
+    /// The program never got the seat. Returned as crashed, its use goes on with the next checkout.
+    undelivered: bool,
 }
 
 /// The returning of what crashed programs left.
@@ -32,12 +34,13 @@ pub(super) struct Sweep {
 }
 
 impl Engine {
-    pub(super) fn dropped(&mut self, seat: SeatId) {
+    pub(super) fn dropped(&mut self, seat: SeatId, undelivered: bool) {
         if let Some((id, _)) = self.asking.remove(&seat) {
             let purpose = match self.calls.get_mut(id) {
                 Some(call) if call.may_take_effect() => {
                     call.hurry(self.now.awake + self.settings.timeout);
-                    Some(mem::replace(&mut call.purpose, Purpose::Undo(Ending::default())))
+                    let ending = Ending { undelivered: true, ..Ending::default() };
+                    Some(mem::replace(&mut call.purpose, Purpose::Undo(ending)))
                 }
                 _ => self.calls.cancel(id).map(|call| call.purpose),
             };
@@ -46,7 +49,7 @@ impl Engine {
             }
         }
         self.unshare(seat);
-        self.let_go(seat, None);
+        self.let_go(seat, Ending { undelivered, ..Ending::default() });
     }
 
     pub(super) fn return_by_id(
@@ -62,17 +65,18 @@ impl Engine {
         if self.served.contains(&lease_id) {
             return caller.keep(Ok(()));
         }
+        let ending = |caller| Ending { view, caller: Some(caller), undelivered: false };
         let mut seats = self.holders.get(&lease_id).cloned().unwrap_or_default();
         let Some(last) = seats.pop() else {
             return match self.prover.files.void_lease(&lease_id) {
-                Ok(()) => self.give_back(lease_id, Ending { view, caller: Some(caller) }),
+                Ok(()) => self.give_back(lease_id, ending(caller)),
                 Err(error) => caller.keep(Err(error)),
             };
         };
         for seat in seats {
-            self.let_go(seat, None);
+            self.let_go(seat, Ending::default());
         }
-        self.let_go(last, Some(caller));
+        self.let_go(last, ending(caller));
     }
 
     pub(super) fn return_all(&mut self) {
@@ -84,7 +88,7 @@ impl Engine {
             .copied()
             .collect();
         for seat in seats {
-            self.dropped(seat);
+            self.dropped(seat, false);
         }
         // The others in the file are those whose return has failed before.
         let under_way = self.calls.iter().filter_map(|call| match &call.purpose {
@@ -100,11 +104,11 @@ impl Engine {
     }
 
     /// Stops a seat's heartbeats and returns its lease, unless another seat has it too.
-    fn let_go(&mut self, id: SeatId, caller: Option<Promise<Result<()>>>) {
+    fn let_go(&mut self, id: SeatId, ending: Ending) {
         let Some(seat) = self.unseat(id) else { return };
         seat.view.give_up();
         let lease_id = seat.lease_id().to_owned();
-        let ending = Ending { view: Some(seat.view), caller };
+        let ending = Ending { view: Some(seat.view), ..ending };
         let call = seat.call.and_then(|call| self.calls.get_mut(call).map(|open| (call, open)));
         match (seat.again, call) {
             (Some(_), Some((_, call))) if call.may_take_effect() => {
@@ -126,7 +130,7 @@ impl Engine {
     }
 
     fn give_back(&mut self, lease_id: String, ending: Ending) {
-        let operation = Operation::give_back(&lease_id, false);
+        let operation = Operation::give_back(&lease_id, ending.undelivered);
         self.calls.start(self.call(operation, Purpose::Return(lease_id, ending)));
     }
 
@@ -156,7 +160,7 @@ impl Engine {
         self.conclude(ending, result);
     }
 
-    fn conclude(&mut self, Ending { view, caller }: Ending, result: Result<()>) {
+    fn conclude(&mut self, Ending { view, caller, .. }: Ending, result: Result<()>) {
         match (&result, view, &mut self.closing) {
             (Ok(()), Some(view), _) => self.notices.extend(view.confirm_return()),
             (Err(error), Some(view), _) if error.is_gone() && caller.is_some() => {

@@ -155,7 +155,7 @@ impl Engine {
             return tell_rejected(rejected); // another checkout has proved that lease
         }
         let (operation, deadline) =
-            (Operation::give_back(&lease_id, false), self.now.awake + RETURN_TIMEOUT);
+            (Operation::give_back(&lease_id, true), self.now.awake + RETURN_TIMEOUT);
         self.calls.start(Call::new(operation, Purpose::Reject(rejected), deadline));
     }
 }

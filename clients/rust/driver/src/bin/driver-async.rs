@@ -1,12 +1,13 @@
 //! Uses the async interface, with a task for each command. All run on one thread, so a call that
 //! blocked would hold up the others.
 
+use std::collections::HashMap;
 use std::sync::{Arc, mpsc};
 use std::task::{Context, Wake, Waker};
 use std::thread;
 
 use driver::{Application, Interface, commands};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 enum Event {
     Command(Value),
@@ -30,9 +31,18 @@ fn main() {
     });
     let application = Application::default();
     let mut tasks = Vec::new();
+    let mut indexes: HashMap<Value, usize> = HashMap::new();
     for event in events {
         let index = match event {
+            Event::Command(command) if command["op"] == "cancel" => {
+                tasks[indexes[&command["lease"]]] = None;
+                let error = json!({ "kind": "canceled", "message": "the future was dropped" });
+                println!("{}", json!({ "id": command["lease"], "error": error }));
+                println!("{}", json!({ "id": command["id"], "ok": {} }));
+                continue;
+            }
             Event::Command(command) => {
+                indexes.insert(command["id"].clone(), tasks.len());
                 tasks.push(Some(Box::pin(application.obey(command, Interface::Async))));
                 tasks.len() - 1
             }

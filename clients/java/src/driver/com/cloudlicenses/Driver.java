@@ -21,6 +21,7 @@ import java.util.function.Consumer;
 /** The driver of the conformance suite. It is in the library's package only to borrow its JSON. */
 final class Driver {
   private final Map<Integer, Lease> leases = new ConcurrentHashMap<>();
+  private final Map<Integer, Thread> checkouts = new ConcurrentHashMap<>();
   private volatile LicenseClient client;
   private volatile String productId;
 
@@ -60,6 +61,7 @@ final class Driver {
         return Map.of("application", client.application().orElseThrow().toString());
       case "checkout":
         int id = command.integer("id");
+        checkouts.put(id, Thread.currentThread());
         List<Integer> places = new ArrayList<>();
         Lease lease =
             client.checkout(
@@ -69,6 +71,9 @@ final class Driver {
         Map<String, Object> ok = describe(lease);
         ok.put("places", places);
         return ok;
+      case "cancel":
+        checkouts.get(command.integer("lease")).interrupt();
+        return Map.of();
       case "idle":
         leases.get(command.integer("lease")).setIdle(command.flag("idle"));
         return Map.of();

@@ -76,7 +76,7 @@ final class Access {
     if (value != null && value.isEmpty()) {
       throw new ConfigException(option + " is empty: want " + want);
     }
-    String text = value != null ? value : environment.getOrDefault(variable, "");
+    String text = value != null ? value : Settings.variable(environment, variable);
     return text.isEmpty() ? null : text;
   }
 

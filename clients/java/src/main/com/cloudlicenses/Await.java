@@ -58,7 +58,7 @@ final class Await {
     } catch (RuntimeException | Error e) { // the listener's
       result.cancel(false);
       leases.loop.execute(() -> leases.abandon(request, result));
-      result.thenAccept(Lease::close);
+      result.thenAccept(Lease::abandon);
       throw e;
     }
   }

@@ -8,6 +8,9 @@ abstract class Hold {
   volatile Grant grant;
   volatile LicenseException refusal; // the first since the last successful heartbeat, or null
 
+  /** It never reached the program. Returned as crashed, its use goes on with the next checkout. */
+  volatile boolean undelivered;
+
   abstract void setIdle(boolean idle);
 
   abstract CompletableFuture<Void> giveBack();

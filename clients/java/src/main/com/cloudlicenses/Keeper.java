@@ -352,7 +352,7 @@ final class Keeper extends Hold {
 
   private void sendReturn() {
     dispatcher.start(
-        Call.giveBack(grant.id(), false).inBackground(),
+        Call.giveBack(grant.id(), undelivered).inBackground(),
         settings.timeoutNanos(),
         (answer, failure) -> Loop.toward(returning, () -> returned(failure)));
   }

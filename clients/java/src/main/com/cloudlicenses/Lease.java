@@ -216,6 +216,12 @@ public final class Lease implements AutoCloseable {
     }
   }
 
+  /** Closes a lease that the program will never get. */
+  void abandon() {
+    hold.undelivered = true;
+    close();
+  }
+
   @Override
   public String toString() {
     Grant grant = hold.grant;

@@ -121,7 +121,7 @@ final class Leases {
 
   /** Returns a grant that does not count, as it may hold seats all the same. Never fails. */
   CompletableFuture<?> reject(Grant grant) {
-    return call(Call.giveBack(grant.id(), false), REJECT_LIMIT).exceptionally(failure -> null);
+    return call(Call.giveBack(grant.id(), true), REJECT_LIMIT).exceptionally(failure -> null);
   }
 
   /** Checks out seats that are neither kept alive nor returned. */
@@ -147,6 +147,7 @@ final class Leases {
       taken = result.complete(new Lease(loop, fresh, answer.replayed()));
     } finally {
       if (!taken) {
+        fresh.undelivered = true;
         fresh.giveBack();
       }
     }

@@ -216,12 +216,21 @@ record Settings(
   }
 
   static Path file(Path given, Map<String, String> environment, String variable) {
-    String name = environment.getOrDefault(variable, "");
+    String name = given != null ? "" : variable(environment, variable);
     try {
-      return given != null || name.isEmpty() ? given : Path.of(name);
+      return name.isEmpty() ? given : Path.of(name);
     } catch (InvalidPathException e) {
       throw new ConfigException(variable + " is not the name of a file");
     }
+  }
+
+  /** Reads a variable. Docker's env files and cmd's {@code set} leave quotes in its value. */
+  static String variable(Map<String, String> environment, String name) {
+    String value = environment.getOrDefault(name, "");
+    if (value.matches("\".*\"|'.*'")) {
+      throw new ConfigException(name + " has quotes around it: remove them");
+    }
+    return value;
   }
 
   /** Adds the headers that identify the application, and returns its file. */

@@ -89,7 +89,9 @@ public final class TokenVerifier {
     if (now.plusNanos(leewayNanos).isBefore(claims.issuedAt())) {
       throw new TokenException(
           TokenException.Reason.NOT_YET_VALID,
-          "the lease token is from the future: " + claims.issuedAt());
+          "the lease token is from the future: this machine's clock is "
+              + Duration.between(now, claims.issuedAt()).toSeconds()
+              + " s behind");
     }
     return claims;
   }
