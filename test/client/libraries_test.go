@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 )
 
 // TestClientGuides follows the page of each client library as it is written, from its installation to a verified checkout, in
@@ -60,7 +62,45 @@ func TestClientGuides(t *testing.T) {
 					t.Fatalf("%s:%d: %s\nprints %swant %s", file, step.line, step.command, printed, step.expectedText)
 				}
 			}
+			if program, ok := stoppable[name]; ok {
+				program.stopBySignals(t, s, licenseclient.Options{ServerURL: fmt.Sprintf("http://mercedes.localhost:%d", port), APIKey: r.printed["API key"]})
+			}
 		})
+	}
+}
+
+// pageProgram is a page's program, which prints a line once it has its seat. Replacing brief by long makes it work until it is stopped.
+type pageProgram struct{ file, brief, long, build, start string }
+
+var stoppable = map[string]pageProgram{
+	"go":         {"main.go", "time.After(time.Second)", "time.After(time.Hour)", "go build -o editor .", "./editor"},
+	"python":     {"editor.py", `{part}.")`, `{part}."); import time; [time.sleep(0.1) for _ in range(9999)]`, "true", ".venv/bin/python -u editor.py"},
+	"typescript": {"app.mjs", "step < 3", "true", "true", "node app.mjs"},
+	"java":       {"App.java", "step < 3", "true", "true", "java -cp dist/cloudlicenses-" + licenseclient.Version + ".jar App.java"},
+	"cpp":        {"app.cpp", "step < 10", "true", "c++ -std=c++17 app.cpp -o app $(pkg-config --cflags --libs cloudlicenses)", "./app"},
+	"rust":       {"src/main.rs", "1..=2", "1..=9999", "cargo build -q", "$CARGO_TARGET_DIR/debug/editor"},
+	"dotnet":     {"App/Program.cs", "step < 10", "true", "dotnet build App -o bin --no-restore --disable-build-servers", "dotnet bin/App.dll"},
+}
+
+// stopBySignals checks that the program returns its seat at Ctrl-C and at SIGTERM.
+func (p pageProgram) stopBySignals(t *testing.T, s *shell, tenant licenseclient.Options) {
+	inUse := func() int {
+		observer, err := licenseclient.New(tenant) // a new one asks the leader
+		require.NoError(t, err)
+		defer observer.Close()
+		seats, _ := seatsInUse(t, observer)
+		return seats
+	}
+	source := s.run(t, "cat "+p.file, "")
+	require.Contains(t, source, p.brief)
+	save(t, filepath.Join(strings.TrimSpace(s.run(t, "pwd", "")), p.file), strings.Replace(source, p.brief, p.long, 1))
+	s.run(t, p.build+" </dev/null && mkfifo printed", "")
+	for _, signal := range []string{"INT", "TERM"} {
+		// A shell's background jobs would ignore SIGINT. timeout passes signals on.
+		s.run(t, "env --default-signal timeout --foreground -s KILL 120 "+p.start+" </dev/null >printed & exec 3<printed; read -r <&3", "")
+		working := inUse()
+		printed := s.run(t, "kill -"+signal+" $!; cat <&3; wait", "")
+		require.Equal(t, working-1, inUse(), "seats in use after SIG%s: %s", signal, printed)
 	}
 }
 
