@@ -84,6 +84,9 @@ func New(built fs.FS) (*App, error) {
 // assets is where files lie whose names change with their content.
 const assets = "/assets/"
 
+// fonts is where the font lies, under names that the manual knows too.
+const fonts = "/fonts/"
+
 func newFile(name string, content []byte) *file {
 	f := &file{
 		contentType:  contentType(name),
@@ -92,8 +95,14 @@ func newFile(name string, content []byte) *file {
 		plain:        content,
 		packed:       sync.OnceValue(func() []byte { return pack(content) }),
 	}
-	if strings.HasPrefix("/"+name, assets) {
+	switch {
+	case strings.HasPrefix("/"+name, assets):
 		f.cacheControl = "public, max-age=31536000, immutable"
+	case strings.HasPrefix("/"+name, fonts): // a page that had to ask for it would first show another font
+		f.cacheControl = "public, max-age=604800"
+	}
+	if path.Ext(name) == ".woff2" { // compressed already
+		f.packed = nil
 	}
 	return f
 }

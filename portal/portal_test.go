@@ -27,6 +27,7 @@ func newApp(t *testing.T) *portal.App {
 		"index.html":          {Data: []byte(index)},
 		"assets/main-1a2.js":  {Data: []byte(script)},
 		"assets/dot-3b4.png":  {Data: []byte("\x89PNG")},
+		"fonts/inter.woff2":   {Data: []byte(script)},
 		"favicon.svg":         {Data: []byte("<svg/>")},
 	})
 	require.NoError(t, err)
@@ -213,4 +214,13 @@ func TestEmbedded(t *testing.T) {
 func TestLegalLinks(t *testing.T) {
 	at := &portal.Place{Site: portal.Apex, Domain: "localhost", Legal: portal.Legal{Contact: "mailto:a@b", Imprint: `https://a/"><b`}}
 	require.Contains(t, string(newApp(t).Page(at, get("/")).Body), `data-domain="localhost" data-contact="mailto:a@b" data-imprint="https://a/&#34;&gt;&lt;b">`)
+}
+
+func TestFontIsCachedAndNotPacked(t *testing.T) {
+	asked := get("/fonts/inter.woff2")
+	asked.AcceptEncoding = "gzip"
+	h := headers(t, newApp(t).File(asked))
+	require.Equal(t, "font/woff2", h["Content-Type"])
+	require.Equal(t, "public, max-age=604800", h["Cache-Control"])
+	require.NotContains(t, h, "Content-Encoding")
 }

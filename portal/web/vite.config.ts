@@ -1,5 +1,7 @@
+import { readFileSync } from 'node:fs';
+
 import react from '@vitejs/plugin-react';
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type Plugin } from 'vitest/config';
 
 // A running `bin/cloudlicenses dev`; the page's own host goes along, because
 // the host says whose portal it is (http://mercedes.localhost:5173).
@@ -10,13 +12,25 @@ const proxy = {
   '/problems': { target: server, changeOrigin: false, bypass: (r: { headers: { accept?: string }; url?: string }) => (r.headers.accept?.includes('text/html') === true ? r.url : undefined) },
   '/api': { target: server, changeOrigin: false },
   '/docs': { target: server, changeOrigin: false },
+  '/fonts': { target: server, changeOrigin: false },
   '/packages': { target: server, changeOrigin: false },
   ...(admin === undefined ? {} : { '/v1': { target: admin, changeOrigin: false } }),
 };
 
+// The font's files have no hash in their names, because /docs uses them too.
+const fontFiles = { 'inter-latin.woff2': 'files/inter-latin-wght-normal.woff2', 'inter-latin-ext.woff2': 'files/inter-latin-ext-wght-normal.woff2', 'LICENSE.txt': 'LICENSE' };
+const font: Plugin = {
+  name: 'font',
+  generateBundle() {
+    for (const [name, file] of Object.entries(fontFiles)) {
+      this.emitFile({ type: 'asset', fileName: `fonts/${name}`, source: readFileSync(new URL(`node_modules/@fontsource-variable/inter/${file}`, import.meta.url)) });
+    }
+  },
+};
+
 export default defineConfig({
-  plugins: [react()],
-  build: { outDir: 'dist', manifest: true, target: 'es2022', sourcemap: false },
+  plugins: [react(), font],
+  build: { outDir: 'dist', manifest: true, target: 'es2022', sourcemap: false, rolldownOptions: { external: [/^\/fonts\//] } },
   // A test compares the texts with what the server's sources write.
   server: { proxy, ...(process.env.VITEST === undefined ? {} : { fs: { allow: ['../..'] } }) },
   preview: { proxy },
