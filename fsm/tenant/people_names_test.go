@@ -123,6 +123,33 @@ func TestRenamedPersonKeepsRightsUntilTheNameIsTaken(t *testing.T) {
 	}
 }
 
+func TestPatternsAfterARename(t *testing.T) {
+	limit := func(pattern string, seats int64, overrides bool) license.SeatRule {
+		return license.SeatRule{Kind: license.RuleMax, Per: license.TraitUser, By: license.TraitUser, Name: pattern, Number: seats, Overrides: overrides}
+	}
+	staff, contractors := forUser(license.RuleInclude, "*@old.example"), "ext-*@old.example"
+	for name, c := range map[string]struct {
+		rules   []license.SeatRule
+		renamed string
+		granted bool // two seats
+	}{
+		"a new domain keeps an exclusion": {[]license.SeatRule{staff, forUser(license.RuleExclude, contractors)}, "ext-bob@new.example", false},
+		"a new domain keeps a limit":      {[]license.SeatRule{staff, limit(contractors, 1, false)}, "ext-bob@new.example", false},
+		"a new domain keeps an exception": {[]license.SeatRule{limit("*", 1, false), limit(contractors, 2, true)}, "ext-bob@new.example", true},
+		"a hired contractor is included":  {[]license.SeatRule{staff, forUser(license.RuleExclude, contractors)}, "bob@old.example", true},
+		"a hired contractor has no limit": {[]license.SeatRule{limit(contractors, 1, false)}, "bob@old.example", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := memoryDeskIn(t, fsm.LatestFormat, "acme")
+			d.provide("cad", 9, 0)
+			d.setSeatRules(c.rules...)
+			d.employ("bob", "ext-bob@old.example", "ext-bob@old.example")
+			d.employ("bob", c.renamed, c.renamed)
+			require.Equal(t, c.granted, d.try(d.wish(c.renamed, 2)).Code == core.OK)
+		})
+	}
+}
+
 func TestUserWithoutSCIMHasALocalPart(t *testing.T) {
 	d := withGroups(t, license.UnknownRestrict)
 	carryOut(d, license.OpSSOLogin, d.claims("cy", license.ClaimStated, "contractors"))

@@ -10,8 +10,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// A rule that restricts a person applies under each of their names, even with surrounding spaces. Patterns and domains don't
-// restrict by earlier names: a contractor who is hired leaves the contractors' domain.
+// A rule that restricts a person applies under each of their names, even with surrounding spaces. Patterns and domains
+// usually don't restrict by earlier names: a contractor who is hired leaves the contractors' domain.
 
 func (t Scope) aliasesOf(a *Requester) users.Aliases {
 	bare := a.User
@@ -26,28 +26,40 @@ func (t Scope) aliasesOf(a *Requester) users.Aliases {
 }
 
 // byKeptName returns the indexes of the rules that hold for a person through their earlier names, unordered and possibly with
-// duplicates. Those are all rules about such a name itself, and those that admit it by a pattern or a domain.
-func (p *Set) byKeptName(in Scope, kept []string) (rules []uint32) {
+// duplicates. Those are all rules about such a name itself, and the rights of the patterns and domains that cover it. If only
+// an earlier name includes the person, as after a change of the mail domain, the restrictions of those patterns hold too.
+// current has the rules that surely hold under the person's current names.
+func (p *Set) byKeptName(in Scope, kept []string, current []uint32) (rules []uint32) {
 	for _, name := range kept {
 		if !strings.Contains(name, "*") {
 			rules = append(rules, p.naming[Subject{license.TraitUser, name}]...)
 		}
 	}
+	var restrictions []uint32
 	latest := kept[:min(len(kept), core.MaxEarlierNames)]
 	for _, s := range p.Tried {
-		listed := s.By == license.TraitGroup && in.Groups[s.Name].hasEntry(kept)
-		for _, i := range p.naming[s] {
-			if listed || admits(&p.Rules[i]) && in.matchesUser(s, latest) {
-				rules = append(rules, i)
+		switch {
+		case s.By == license.TraitGroup && in.Groups[s.Name].hasEntry(kept):
+			rules = append(rules, p.naming[s]...)
+		case in.matchesUser(s, latest):
+			for _, i := range p.naming[s] {
+				if r := &p.Rules[i]; Restricts(r) && !r.Overrides {
+					restrictions = append(restrictions, i)
+				} else {
+					rules = append(rules, i)
+				}
 			}
 		}
+	}
+	if p.anyIncludes(rules) && !p.anyIncludes(current) {
+		rules = append(rules, restrictions...)
 	}
 	return rules
 }
 
-// admits reports whether a rule opens seats to its subject, and can't take any away.
-func admits(r *license.SeatRule) bool {
-	return r.Kind == license.RuleInclude || r.Kind == license.RuleReserve
+// anyIncludes reports whether one of some rules is an include rule.
+func (p *Set) anyIncludes(rules []uint32) bool {
+	return slices.ContainsFunc(rules, func(i uint32) bool { return p.Rules[i].Kind == license.RuleInclude })
 }
 
 // matchesUser reports whether a subject's patterns or domains cover one of some user names.

@@ -220,7 +220,8 @@ func (p *Set) About(in Scope, a *Requester) (rules, doubtful []uint32) {
 	}
 	slices.Sort(rules)
 	if len(other.Kept) > 0 {
-		kept := p.byKeptName(in, other.Kept)
+		slices.Sort(doubtful)
+		kept := p.byKeptName(in, other.Kept, without(slices.Clone(rules), doubtful))
 		slices.Sort(kept)
 		doubtful = without(doubtful, kept)
 		rules = append(rules, kept...)
