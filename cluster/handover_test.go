@@ -383,6 +383,7 @@ func TestLeaderDoesNotSpinDuringAHandover(t *testing.T) {
 		leader, others := s.leader(1)
 		others[0].cutOff()
 		s.propose(leader, "a") // which the successor has to get first
+		s.pass(0)              // if the pipeline breaks during the handover, Raft ends that at once
 		leader.group(1).raft.LeadershipTransferToServer(raft.ServerID(others[0].name), "")
 		s.pass(0)
 		j := leader.journal(1)
@@ -436,7 +437,8 @@ func TestNodeThatStopsChoosesLikeADrain(t *testing.T) {
 			term := leader.term(1)
 			s.stop(leader)
 			s.pass(0)
-			require.True(t, others[1-lags].Leads(1))
+			// Not by Leads: the successor's first entry may have to wait for the slow replica.
+			require.Equal(t, raft.Leader, others[1-lags].group(1).raft.State())
 			require.Equal(t, term+1, others[1-lags].term(1))
 		})
 	}

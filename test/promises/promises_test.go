@@ -21,7 +21,8 @@ var (
 	examples  = flag.Int("examples", 1, "how many histories to shrink and print for each kind of breach")
 )
 
-// TestPromises lives through histories in the latest format. Every fourth begins in format 2, and every third has weights and jobs.
+// TestPromises lives through histories in the latest format. Every fourth begins in format 2, and every eighth in format 4.
+// Every third has weights and jobs.
 func TestPromises(t *testing.T) {
 	found := map[string][]uint64{}
 	count := *seeds
@@ -32,6 +33,8 @@ func TestPromises(t *testing.T) {
 		v := variant{format: fsm.LatestFormat, finalFormat: fsm.LatestFormat}
 		if seed%4 == 0 {
 			v.format = 2
+		} else if seed%8 == 2 {
+			v.format = 4
 		}
 		steps := history(seed, v.format != v.finalFormat, seed%3 == 0 || *weighs)
 		if b, _ := judge(steps, v); b != nil {
