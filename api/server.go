@@ -153,7 +153,7 @@ func New(cfg Config) *Server {
 	s.Vendors = vendors.New(vendors.Config{Signers: s.Signers, Resolver: cfg.Resolver, Webhooks: cfg.Webhooks})
 	s.Public = public.New(public.Config{Signers: s.Signers, Resolver: cfg.Resolver, OpenAPI: openAPI})
 	s.Route(scim.Routes(), s.Seats.Routes(), s.Public.Routes(), s.Account.Routes(), s.Tenants.Routes(), s.Vendors.Routes(), invoices.Routes())
-	shared.Docs.Manual = manual.New(manual.Sources{Files: cloudlicenses.Manual, OpenAPI: openAPI, Readers: s.readersOf})
+	shared.Docs.Manual = manual.New(manual.Sources{Files: cloudlicenses.Manual, OpenAPI: openAPI, Readers: s.readersOf, Now: cfg.Shard.Now})
 	if cfg.Node != nil {
 		shared.Metrics.MustRegister(s.Account.NodeMetrics(s.Context()))
 	}

@@ -18,13 +18,20 @@ type Manual interface {
 	Moved(path string) string
 	// NotFound returns the page for a path that has nothing.
 	NotFound() []byte
+	// Edition changes whenever the files do.
+	Edition() string
 }
 
 // Docs answers with a manual. It is the same for every host, and reads nothing until it is asked.
 // It is safe for concurrent use.
 type Docs struct {
 	Manual Manual
-	files  sync.Map // *file by path, of those that exist
+	files  sync.Map // docsFile by path, of those that exist
+}
+
+type docsFile struct {
+	*file
+	edition string
 }
 
 // Answer answers a request for DocsRoot or a path below; nil: it is another, or d is nil.
@@ -48,8 +55,9 @@ func (d *Docs) Answer(at *Place, r *Request) *Answer {
 }
 
 func (d *Docs) file(name string) *file {
-	if known, ok := d.files.Load(name); ok {
-		return known.(*file)
+	edition := d.Manual.Edition()
+	if known, ok := d.files.Load(name); ok && known.(docsFile).edition == edition {
+		return known.(docsFile).file
 	}
 	content := d.Manual.File(name)
 	if content == nil {
@@ -64,6 +72,6 @@ func (d *Docs) file(name string) *file {
 	case contentTypes[ext] == "": // examples, such as a YAML file
 		f.contentType = contentTypes[".txt"]
 	}
-	known, _ := d.files.LoadOrStore(name, f)
-	return known.(*file)
+	d.files.Store(name, docsFile{f, edition})
+	return f
 }

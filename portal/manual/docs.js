@@ -1,11 +1,21 @@
-// The manual's color scheme and search. Its pages can be read without this script.
+// The manual's color scheme, code blocks and search. Its pages can be read without this script.
 
-try {
-  const chosen = localStorage.getItem('mantine-color-scheme-value'); // in the portal of this host
-  if (chosen === 'light' || chosen === 'dark') document.documentElement.style.colorScheme = chosen;
-} catch {
-  // Without storage the system's scheme applies.
+const darkSystem = matchMedia('(prefers-color-scheme: dark)');
+
+/** Marks the page as the portal does, with the scheme that was chosen there or else the system's. */
+function setScheme() {
+  let scheme = darkSystem.matches ? 'dark' : 'light';
+  try {
+    const chosen = localStorage.getItem('mantine-color-scheme-value');
+    if (chosen === 'light' || chosen === 'dark') scheme = chosen;
+  } catch {
+    // Without storage the system's scheme applies.
+  }
+  document.documentElement.dataset.mantineColorScheme = scheme;
 }
+
+setScheme();
+darkSystem.addEventListener('change', setScheme);
 
 const mostResults = 30;
 let index;
@@ -65,7 +75,47 @@ function result({ url, heading, place, text }, word) {
   return element('li', {}, element('a', { href: url }, heading), element('small', {}, place), element('span', {}, excerpt));
 }
 
+function highlight(code, language) {
+  if (window.hljs?.getLanguage(language)) code.innerHTML = hljs.highlight(code.textContent, { language, ignoreIllegals: true }).value;
+}
+
+/** Copies text without its last line break, so that a shell waits before it runs the last command. */
+function copyButton(text) {
+  const button = element('button', { type: 'button', ariaLive: 'polite' }, 'Copy');
+  let timer;
+  button.addEventListener('click', async () => {
+    button.textContent = await navigator.clipboard.writeText(text.trimEnd()).then(() => 'Copied', () => 'Not copied');
+    clearTimeout(timer);
+    timer = setTimeout(() => { button.textContent = 'Copy'; }, 2000);
+  });
+  return button;
+}
+
+/** To the shell, the JSON body of a request is one string. */
+function highlightBodies(figure) {
+  for (const string of figure.querySelectorAll('.hljs-string')) {
+    if (!/^'\{[^]*'$/.test(string.textContent)) continue;
+    const body = element('span', {}, string.textContent.slice(1, -1));
+    highlight(body, 'json');
+    string.replaceWith("'", body, "'");
+  }
+}
+
+/** In a console block, only the commands are code: neither the prompts nor the output. */
+function enhance(figure) {
+  const { language } = figure.dataset;
+  const code = [...figure.querySelectorAll(language === 'console' ? 'kbd' : 'code')];
+  for (const part of code) highlight(part, language === 'console' ? 'sh' : language);
+  highlightBodies(figure);
+  for (const output of figure.querySelectorAll(language === 'reply' ? 'code' : 'samp')) {
+    if (/^\{/m.test(output.textContent)) highlight(output, 'json');
+  }
+  // A page without HTTPS has no clipboard, except on localhost.
+  if (language !== 'reply' && navigator.clipboard) figure.firstChild.append(copyButton(code.map((part) => part.textContent).join('')));
+}
+
 document.addEventListener('DOMContentLoaded', () => {
+  document.querySelectorAll('figure:not(.reference h2 + figure)').forEach(enhance); // an operation's route is a part of its heading
   const input = document.getElementById('Search');
   const results = document.getElementById('Results');
   const [, status, list] = results.children;
@@ -101,7 +151,8 @@ document.addEventListener('DOMContentLoaded', () => {
     if (event.target.closest('a')?.pathname === location.pathname && !event.ctrlKey && !event.metaKey) results.hidden = true;
   });
   const contents = document.getElementById('Contents');
-  contents.scrollTop = (contents.querySelector('[aria-current]')?.offsetTop ?? 0) - contents.clientHeight / 3;
+  const current = contents.querySelector('[aria-current]')?.offsetTop ?? 0;
+  if (current > contents.clientHeight * 0.8) contents.scrollTop = current - contents.clientHeight / 3;
   input.value = new URLSearchParams(location.search).get('q') ?? '';
   void search();
 });

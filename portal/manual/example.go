@@ -56,7 +56,7 @@ SESSION=clvs_vector-de_…     # the token of a login
 CLOUDLICENSES_ADMIN_URL=https://n1.example.com:8081
 CLOUDLICENSES_ADMIN_TOKEN=…
 export CURL_CA_BUNDLE=ca.crt # the cluster's CA
-` + "```\n\nThen put in your own IDs and dates. Values with `EXAMPLE` or a row of zeros stand for IDs and secrets that the server makes, and `…` for text that is left out.\n\n"
+` + "```\n\nThen put in your own IDs. The dates follow the current month. Values with `EXAMPLE` or a row of zeros stand for IDs and secrets that the server makes, and `…` for text that is left out.\n\n"
 
 // Examples returns the examples of openapi.yaml by their names.
 func Examples(openAPI []byte) (map[string]Example, error) {
@@ -140,7 +140,7 @@ func (e *Example) set(in, name, value string) {
 }
 
 // Curl returns the request as a command for a shell.
-func (e *Example) Curl() string {
+func (e Example) Curl() string {
 	quoted := func(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 	caller, command := callers[e.Caller], "curl"
 	if e.Method != http.MethodGet {
@@ -207,7 +207,8 @@ func (w *writer) show(reader Reader, examples []*Example) {
 	if len(shown) == 0 {
 		shown = slices.DeleteFunc(examples, func(e *Example) bool { return !e.Public })
 	}
-	for i, e := range shown {
+	for i, example := range shown {
+		e := example.At(w.now)
 		reply := strings.TrimSpace(fmt.Sprintf("%d %s\n\n%s", e.Status, http.StatusText(e.Status), e.Reply))
 		exchange := func(w *writer) { w.printf("```sh\n%s\n```\n\n```reply\n%s\n```\n\n", e.Curl(), reply) }
 		if i == 0 {

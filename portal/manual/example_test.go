@@ -4,6 +4,7 @@ import (
 	"html"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -30,6 +31,7 @@ func siteWithExamples() *Site {
 	guide := &fstest.MapFile{Data: []byte("# Guide\n\n[a](../../api/openapi.yaml#put) [b](../../api/openapi.yaml#unknown)")}
 	return New(Sources{
 		Files:   fstest.MapFS{"docs/vendors/guide.md": guide, "docs/developers/guide.md": guide},
+		Now:     time.Now,
 		OpenAPI: []byte(specWithExamples), Readers: func(string, string) []Reader { return []Reader{Administrators, Vendors} },
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/extension"
 	tables "github.com/yuin/goldmark/extension/ast"
+	"github.com/yuin/goldmark/renderer"
 	"github.com/yuin/goldmark/text"
 	"github.com/yuin/goldmark/util"
 )
@@ -29,20 +30,27 @@ type page struct {
 	Headings   []heading // of the second level
 	Parent     *page
 	Children   []*page
-	Lists      bool // its text is a list of its children
+	Group      string // the heading under which its parent lists it
+	Lists      bool   // its text is a list of its children
 
 	source string // the path in the repository
 	text   []byte
 	tree   ast.Node
-	listed []string // the addresses that it links to after its introduction
+	listed []listing // its links to other pages
 }
+
+// listing is an address that a page links to, and the heading of the second level above the link.
+type listing struct{ url, heading string }
 
 type heading struct{ ID, Text string }
 
 // markdown passes on no HTML and no javascript: link, since the pages share their origin with the portals. Bare URLs
 // are examples here, and stay text.
 func markdown() goldmark.Markdown {
-	return goldmark.New(goldmark.WithExtensions(extension.Table, extension.Strikethrough))
+	return goldmark.New(
+		goldmark.WithExtensions(extension.Table, extension.Strikethrough),
+		goldmark.WithRendererOptions(renderer.WithNodeRenderers(util.Prioritized(codeBlocks{}, 0))),
+	)
 }
 
 // all returns the nodes of a type at and below n, in the order of the text.
@@ -59,8 +67,6 @@ func all[T ast.Node](n ast.Node) (found []T) {
 // longCell is the number of bytes above which a cell keeps a readable width on a phone.
 const longCell = 40
 
-var fileTitle = regexp.MustCompile(`title="([^"]+)"`)
-
 func parse(source string, content []byte) *page {
 	p := &page{URL: address(source), source: source, text: content, tree: markdown().Parser().Parse(text.NewReader(content))}
 	for _, raw := range all[*ast.RawHTML](p.tree) { // a placeholder, as in <tenant>.example.com
@@ -68,15 +74,10 @@ func parse(source string, content []byte) *page {
 			raw.Parent().ReplaceChild(raw.Parent(), raw, ast.NewString(tag))
 		}
 	}
-	for _, code := range all[*ast.FencedCodeBlock](p.tree) {
-		if code.Info == nil {
-			continue
-		}
-		if title := fileTitle.FindSubmatch(code.Info.Value(content)); title != nil {
-			caption := ast.NewParagraph()
-			caption.SetAttributeString("class", "file")
-			caption.AppendChild(caption, ast.NewString(title[1]))
-			code.Parent().InsertBefore(code.Parent(), code, caption)
+	for _, image := range all[*ast.Image](p.tree) {
+		if path.Ext(string(image.Destination)) == ".svg" { // a phone scrolls a diagram, whose text would be too small
+			image.Parent().SetAttributeString("class", "diagram")
+			image.Parent().SetAttributeString("tabindex", "0")
 		}
 	}
 	for _, cell := range all[*tables.TableCell](p.tree) {
@@ -191,9 +192,7 @@ func (p *page) link(api operations, has func(source string) bool) {
 			to.Path = source
 			return []byte(repository + to.String())
 		}
-		if !p.introduces(n.Parent()) {
-			p.listed = append(p.listed, to.Path)
-		}
+		p.listed = append(p.listed, listing{to.Path, p.headingAbove(n)})
 		return []byte(to.String())
 	}
 	for _, link := range all[*ast.Link](p.tree) {
@@ -204,12 +203,17 @@ func (p *page) link(api operations, has func(source string) bool) {
 	}
 }
 
-// introduces reports whether n is one of the paragraphs that follow the title.
-func (p *page) introduces(n ast.Node) bool {
-	for n != nil && n.Kind() == ast.KindParagraph {
-		n = n.PreviousSibling()
+// headingAbove returns the last heading of the second level before n; "": there is none.
+func (p *page) headingAbove(n ast.Node) string {
+	for n.Parent() != p.tree {
+		n = n.Parent()
 	}
-	return n == p.tree.FirstChild()
+	for ; n != nil; n = n.PreviousSibling() {
+		if h, ok := n.(*ast.Heading); ok && h.Level == 2 {
+			return p.plain(h)
+		}
+	}
+	return ""
 }
 
 // focusable lets the keyboard scroll what is wider than the page.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -92,6 +93,7 @@ func (o object) values() (values []string) {
 type writer struct {
 	strings.Builder
 	spec object
+	now  time.Time // when the examples take place
 }
 
 func (w *writer) printf(format string, args ...any) { fmt.Fprintf(w, format, args...) }
@@ -107,7 +109,7 @@ func (w *writer) resolve(o object) object {
 }
 
 // reference returns the pages of the API reference by their paths: one for each reader, and below it one for each tag.
-func reference(openAPI []byte, readers func(method, path string) []Reader) (map[string][]byte, error) {
+func reference(openAPI []byte, readers func(method, path string) []Reader, now time.Time) (map[string][]byte, error) {
 	var document yaml.Node
 	if err := yaml.Unmarshal(openAPI, &document); err != nil {
 		return nil, err
@@ -128,7 +130,7 @@ func reference(openAPI []byte, readers func(method, path string) []Reader) (map[
 				return nil, fmt.Errorf("nobody can call %s %s", method, route)
 			}
 			for _, reader := range to {
-				w := writer{spec: spec}
+				w := writer{spec: spec, now: now}
 				w.operation(reader, method, route, item, operation)
 				routes[string(reader)+"/"+tag] += w.String()
 			}
@@ -173,7 +175,7 @@ func blocks(o object) string {
 
 // fold writes a title, and under it what the reader can unfold. Markdown has no such thing, so it is written as a quote.
 func (w *writer) fold(title string, write func(*writer)) {
-	inner := writer{spec: w.spec}
+	inner := writer{spec: w.spec, now: w.now}
 	write(&inner)
 	if text := strings.TrimSpace(inner.String()); text != "" {
 		title = "> " + strings.ReplaceAll(title+"\n\n"+text, "\n", "\n> ")

@@ -15,11 +15,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/portal"
 )
 
-//go:embed page.html docs.css docs.js
+//go:embed page.html docs.css docs.js logo.svg highlight/highlight.min.js
 var frame embed.FS
 
 const (
@@ -36,25 +37,36 @@ type Sources struct {
 	OpenAPI []byte
 	// Readers returns who can call a route of the public address.
 	Readers func(method, path string) []Reader
+	// Now is the clock whose month the examples of the API take place in.
+	Now func() time.Time
 }
 
-// Site is a portal.Manual. It renders all pages when the first is asked for.
+// Site is a portal.Manual. It renders all pages when the first is asked for, and again in each new month.
 type Site struct {
-	sources  Sources
-	rendered func() map[string][]byte // by address
+	sources Sources
+
+	mu      sync.Mutex
+	edition string
+	files   map[string][]byte // of that edition, by address
 }
 
 // New returns the site of the sources, without reading them.
-func New(sources Sources) *Site {
-	s := &Site{sources: sources}
-	s.rendered = sync.OnceValue(func() map[string][]byte {
+func New(sources Sources) *Site { return &Site{sources: sources} }
+
+// Edition returns the current month.
+func (s *Site) Edition() string { return s.sources.Now().UTC().Format("2006-01") }
+
+func (s *Site) rendered() map[string][]byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if edition := s.Edition(); edition != s.edition {
 		files, err := s.render()
 		if err != nil {
 			panic(fmt.Sprintf("the manual that is built in: %v", err)) // caught by its tests
 		}
-		return files
-	})
-	return s
+		s.edition, s.files = edition, files
+	}
+	return s.files
 }
 
 // File returns what is at an address; nil: nothing. A picture, as on the landing page, renders no page.
@@ -65,8 +77,8 @@ func (s *Site) File(url string) []byte {
 		return s.sources.OpenAPI
 	case url == searchURL || path.Ext(url) == "":
 		return s.rendered()[url]
-	case name == "docs.css" || name == "docs.js":
-		content, _ := frame.ReadFile(name) // it is embedded
+	}
+	if content, err := frame.ReadFile(name); err == nil && name != "page.html" {
 		return content
 	}
 	for _, source := range []string{"docs/" + name, name} {
@@ -101,7 +113,7 @@ func address(source string) string {
 
 // read returns all pages by address.
 func (s *Site) read() (map[string]*page, error) {
-	texts, err := reference(s.sources.OpenAPI, s.sources.Readers)
+	texts, err := reference(s.sources.OpenAPI, s.sources.Readers, s.sources.Now())
 	if err != nil {
 		return nil, fmt.Errorf("openapi.yaml: %w", err)
 	}
@@ -148,10 +160,14 @@ func arrange(pages map[string]*page) {
 		}
 	}
 	for _, p := range pages {
-		place := func(child *page) uint {
-			return uint(slices.IndexFunc(p.listed, func(url string) bool { return child.Holds(url) })) // none: the largest
+		places := map[*page]uint{}
+		for _, child := range p.Children {
+			at := slices.IndexFunc(p.listed, func(l listing) bool { return child.Holds(l.url) })
+			if places[child] = uint(at); at >= 0 { // none: the largest
+				child.Group = p.listed[at].heading
+			}
 		}
-		slices.SortFunc(p.Children, func(a, b *page) int { return cmp.Or(cmp.Compare(place(a), place(b)), cmp.Compare(a.URL, b.URL)) })
+		slices.SortFunc(p.Children, func(a, b *page) int { return cmp.Or(cmp.Compare(places[a], places[b]), cmp.Compare(a.URL, b.URL)) })
 	}
 }
 
@@ -159,13 +175,17 @@ func arrange(pages map[string]*page) {
 type entry struct {
 	*page
 	Current bool
+	Label   string // of the group that begins here
 	Below   []entry
 }
 
 // navigation returns the children of p, opened along the way to the page at url.
 func navigation(p *page, url string) (entries []entry) {
-	for _, child := range p.Children {
+	for i, child := range p.Children {
 		e := entry{page: child, Current: child.URL == url}
+		if i == 0 || child.Group != p.Children[i-1].Group {
+			e.Label = child.Group
+		}
 		if child.Holds(url) {
 			e.Below = navigation(child, url)
 		}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -29,7 +30,7 @@ func forDevelopers(string, string) []Reader { return []Reader{Developers} }
 func TestEveryLinkResolves(t *testing.T) {
 	spec, err := fs.ReadFile(tree, "api/openapi.yaml")
 	require.NoError(t, err)
-	site := New(Sources{Files: cloudlicenses.Manual, OpenAPI: spec, Readers: forDevelopers})
+	site := New(Sources{Files: cloudlicenses.Manual, OpenAPI: spec, Readers: forDevelopers, Now: time.Now})
 	pages, err := site.read()
 	require.NoError(t, err)
 	var broken []string
@@ -141,14 +142,14 @@ func smallSite(files map[string]string) *Site {
 	for name, text := range files {
 		sources[name] = &fstest.MapFile{Data: []byte(text)}
 	}
-	return New(Sources{Files: sources, OpenAPI: []byte(smallSpec), Readers: forDevelopers})
+	return New(Sources{Files: sources, OpenAPI: []byte(smallSpec), Readers: forDevelopers, Now: time.Now})
 }
 
 func TestNavigationFollowsTheREADMEs(t *testing.T) {
 	site := smallSite(map[string]string{
 		"docs/README.md":   "# Start\n\n- [V](v/README.md)\n- [D](d)",
-		"docs/v/README.md": "# V\n\nSee [A](a.md).\n\n1. [Z](z.md)\n2. [A](a.md)",
-		"docs/v/a.md":      "# A", "docs/v/z.md": "# Z", "docs/v/unlisted.md": "# U", "docs/d/README.md": "# D", "docs/d/x.md": "# X",
+		"docs/v/README.md": "# V\n\nStart with [T](t.md).\n\n## Sell\n\n1. [Z](z.md)\n2. [A](a.md)",
+		"docs/v/a.md":      "# A", "docs/v/z.md": "# Z", "docs/v/t.md": "# T", "docs/v/unlisted.md": "# U", "docs/d/README.md": "# D", "docs/d/x.md": "# X",
 		"tools/one/README.md": "# One",
 	})
 	_, contents, _ := strings.Cut(string(site.File("/docs/v/z")), "<nav")
@@ -156,7 +157,9 @@ func TestNavigationFollowsTheREADMEs(t *testing.T) {
 	for _, link := range links.FindAllStringSubmatch(contents, -1) {
 		order = append(order, strings.TrimPrefix(link[1], "/docs/"))
 	}
-	require.Equal(t, []string{"v", "v/z", "v/a", "v/unlisted", "d", "api", "tools"}, order)
+	require.Equal(t, []string{"v", "v/t", "v/z", "v/a", "v/unlisted", "d", "api", "tools"}, order)
+	require.Contains(t, contents, `Sell</li><li><a href="/docs/v/z"`)
+	require.Equal(t, 1, strings.Count(contents, "Sell"))
 	require.Contains(t, string(site.File("/docs/tools")), `<ul><li><a href="/docs/tools/one">One</a></li></ul>`)
 }
 
@@ -169,7 +172,7 @@ func TestPages(t *testing.T) {
 	page := string(site.File("/docs/a"))
 	require.NotContains(t, page, "alert(1)")
 	for _, want := range []string{
-		`<title>A &lt;b&gt; · Manual</title>`, `<h2 id="max_age-größer">`, `<h2 id="a-b-1">A &lt;b&gt;</h2>`, `src="/docs/img/p.png"`, `<a href="/docs/api">API</a>`,
+		`<title>A &lt;b&gt; · cloudlicenses manual</title>`, `<h2 id="max_age-größer">`, `<h2 id="a-b-1">A &lt;b&gt;</h2>`, `src="/docs/img/p.png"`, `<a href="/docs/api">API</a>`,
 		`<a href="` + repository + `docs/adr/1.md#so" data-source="docs/adr/1.md">why</a>`,
 	} {
 		require.Contains(t, page, want)
@@ -177,24 +180,24 @@ func TestPages(t *testing.T) {
 	for _, url := range []string{"/docs/adr/1", "/docs/adr/1.md", "/docs/a.md", "/docs/img", "/docs/docs/img/p.png", "/docs/img/../img/p.png", "/docs/page.html"} {
 		require.Nil(t, site.File(url), url)
 	}
-	site.rendered = nil // a picture needs no page
+	site.sources.Now = nil // a picture needs no page
 	require.Equal(t, "picture", string(site.File("/docs/img/p.png")))
 }
 
 func TestReference(t *testing.T) {
-	pages, err := reference([]byte(smallSpec), forDevelopers)
+	pages, err := reference([]byte(smallSpec), forDevelopers, time.Now())
 	require.NoError(t, err)
 	p := parse("", pages["docs/api/developers/leases.md"])
 	require.Equal(t, "Leases Put a thing PUT /things/{id} Authentication: a customer's API key. Parameters id path, string, required "+
 		"Request body size integer, required, at most 9 Of <one> thing. parts array of object owner object or null kind string Values: a, b. "+
 		"204 No Content It is there.", p.plain(p.tree))
-	_, err = reference([]byte(smallSpec), func(string, string) []Reader { return nil })
+	_, err = reference([]byte(smallSpec), func(string, string) []Reader { return nil }, time.Now())
 	require.EqualError(t, err, "nobody can call PUT /things/{id}")
 }
 
 func TestFieldKeepsItsTable(t *testing.T) {
 	spec := strings.Replace(smallSpec, "Of <one> thing.", `"Is one of:\n\n| size | is |\n|---|---|\n| 1 | small |\n", enum: [1]`, 1)
-	pages, err := reference([]byte(spec), forDevelopers)
+	pages, err := reference([]byte(spec), forDevelopers, time.Now())
 	require.NoError(t, err)
 	body, err := parse("", pages["docs/api/developers/leases.md"]).html()
 	require.NoError(t, err)

@@ -34,11 +34,16 @@ type story struct {
 	actual      map[string]string // by what stands for it in examples
 }
 
-func TestExamples(t *testing.T) {
+func newStory(t *testing.T) *story {
 	examples, err := manual.Examples(apitest.Spec())
 	require.NoError(t, err)
 	s := &story{world: newWorld(t, "2025-11-04 09:00"), examples: examples, ran: map[string]bool{}, actual: map[string]string{}}
 	s.credentials = map[string]string{"operator": s.node.Shard.Secrets().AdminToken}
+	return s
+}
+
+func TestExamples(t *testing.T) {
+	s := newStory(t)
 	s.tell()
 	s.requireRun(apitest.SpecRoot().Members())
 }
@@ -64,6 +69,7 @@ func (s *story) run(names ...string) (last *apitest.Reply) {
 	for _, name := range names {
 		e, known := s.examples[name]
 		require.True(s.t, known, "openapi.yaml has no example %s", name)
+		require.Equal(s.t, e.Curl(), e.At(s.now()).Curl(), "portal/manual/dates.go has the wrong month for %s", name)
 		want := canonical(e, e.Status, e.ReplyType, s.fill(e.Reply))
 		for giveUp := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
 			last = s.send(name)
@@ -81,8 +87,10 @@ func (s *story) run(names ...string) (last *apitest.Reply) {
 }
 
 // send sends an example's request, whatever the reply.
-func (s *story) send(name string) *apitest.Reply {
-	e, base := s.examples[name], s.node.Config().EdgeURL
+func (s *story) send(name string) *apitest.Reply { return s.request(s.examples[name]) }
+
+func (s *story) request(e manual.Example) *apitest.Reply {
+	name, base := e.Name, s.node.Config().EdgeURL
 	if e.Caller == "operator" {
 		base = s.node.Config().AdminURL
 	}

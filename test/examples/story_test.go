@@ -31,6 +31,11 @@ func (s *story) signUp() {
 	s.run("admin-me", "admin-listSessions")
 }
 
+// logIn replaces the sessions, which end when the clock jumps.
+func (s *story) logIn() {
+	s.credentials["admin"], s.credentials["vendorUser"] = s.send("admin-login").Text("token"), s.send("vendor-login").Text("token")
+}
+
 // sell delivers the first license.
 func (s *story) sell() {
 	s.run("vendor-createProduct", "vendor-changeProduct", "vendor-products", "vendor-product", "vendor-registerRelease",
@@ -71,7 +76,7 @@ func (s *story) report() {
 func (s *story) invoice() {
 	s.run("vendor-setInvoiceSettings", "vendor-setBuyer", "admin-setBillingDetails", "operator-setPlatformInvoiceSettings")
 	s.setClock("2025-12-02 09:00")
-	s.credentials["admin"], s.credentials["vendorUser"] = s.send("admin-login").Text("token"), s.send("vendor-login").Text("token")
+	s.logIn()
 	s.run("vendor-notInvoiced", "vendor-drafts", "vendor-correctDraft", "vendor-issueDraft", "vendor-invoices", "vendor-invoice",
 		"vendor-invoiceSums", "vendor-invoiceDocument", "vendor-invoiceDocument-xrechnung", "admin-receivedInvoices",
 		"admin-receivedInvoiceDocument", "vendor-journal", "vendor-voidInvoice", "vendor-runInvoices", "vendor-creditInvoice",
