@@ -1,4 +1,5 @@
 // Package examples sends every example of api/openapi.yaml to a real node, and compares the replies.
+// With the build tag system, it also runs the guides' main calls in a shell.
 //
 // The node's clock stands at the time that the story sets, so dates and amounts are the same on any day. In a reply:
 //
