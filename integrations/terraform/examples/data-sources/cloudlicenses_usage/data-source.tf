@@ -1,9 +1,9 @@
-data "cloudlicenses_usage" "january" {
+data "cloudlicenses_usage" "this_month" {
   license_id = "lic-vector-acme-2027-001"
-  start_date = "2027-01-01"
-  end_date   = "2027-01-31"
+  start_date = formatdate("YYYY-MM-01", plantimestamp())
+  end_date   = formatdate("YYYY-MM-DD", plantimestamp())
 }
 
 output "peak" {
-  value = data.cloudlicenses_usage.january.totals.peak_in_use
+  value = data.cloudlicenses_usage.this_month.totals.peak_in_use
 }

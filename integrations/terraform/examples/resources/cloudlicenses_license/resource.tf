@@ -1,3 +1,13 @@
+variable "first_day" {
+  type        = string
+  description = "The contract's first day, as YYYY-MM-DD. Past days are invoiced too."
+}
+
+variable "last_day" {
+  type        = string
+  description = "The contract's last day, as YYYY-MM-DD."
+}
+
 resource "cloudlicenses_license" "acme" {
   crm_opportunity_id = "SF-00204711"
   crm_account_id     = "ACC-10442"
@@ -19,8 +29,8 @@ resource "cloudlicenses_license" "acme" {
   }
   attributes = { edition = "pro" }
 
-  start_date = "2027-01-01"
-  end_date   = "2027-12-31"
+  start_date = var.first_day
+  end_date   = var.last_day
   auto_renew = true
 
   lifecycle {
