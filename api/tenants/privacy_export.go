@@ -272,7 +272,7 @@ func (x *personExport) notices() {
 	alerts := &license.ListAlerts{Limit: exportPage}
 	exportPages(x, license.QueryAlerts, alerts, &alerts.Cursor, func(p *license.AlertPage) string {
 		exportThose(x, "alert", p.Items, func(a *license.Alert) any {
-			theirs := x.who.Is(a.User, a.Hostname, "")
+			theirs := x.who.At(a.LastMillis).Is(a.User, a.Hostname, "")
 			if !theirs {
 				a.User, a.Hostname, a.Address, a.Fingerprint = "", "", "", ""
 			}
@@ -302,8 +302,10 @@ func (x *personExport) audit() {
 	records := &license.ListAudit{About: x.who, Limit: exportPage, MostScanned: exportStretch}
 	exportPages(x, license.QueryAudit, records, &records.Cursor, func(p *license.AuditPage) string {
 		exportThose(x, "audit", p.Items, func(a *license.Audit) any {
+			then := x.who.At(a.AtMillis)
+			seen.Names = then.Names
 			seen.See(a)
-			subject, actor := x.who.At(a.AtMillis).In(a)
+			subject, actor := then.In(a)
 			if !subject {
 				a.User, a.Hostname, a.Fingerprint = "", "", ""
 			}

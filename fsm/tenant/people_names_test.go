@@ -2,6 +2,7 @@ package tenant_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -43,6 +44,17 @@ func (d *desk) chargedPeople() (names []string) {
 	return names
 }
 
+// exportedLeases returns the leases that the audit records of a person's export name.
+func (d *desk) exportedLeases(name string) (ids []core.LeaseID) {
+	who := inquire(d, license.QueryPerson, &license.Person{Names: []string{name}}).Person
+	for _, a := range inquire(d, license.QueryAudit, &license.ListAudit{About: &who, Limit: 100}).Items {
+		if a.LeaseID != 0 {
+			ids = append(ids, a.LeaseID)
+		}
+	}
+	return slices.Compact(ids)
+}
+
 func nicknamed(p *license.Profile) { p.ExternalID = "mweber" }
 
 func TestCreatedUserIsANewPerson(t *testing.T) {
@@ -52,7 +64,7 @@ func TestCreatedUserIsANewPerson(t *testing.T) {
 			d := memoryDeskIn(t, removedIn, "acme")
 			d.provide("cad", 0, 9, metered(core.UnitPersonDay), priced(100))
 			d.employ("max", leaver, login, nicknamed)
-			d.seat("mweber", 1)
+			his := d.seat("mweber", 1)
 			d.deleteAtProvider("max")
 			d.format = fsm.LatestFormat
 			d.employ("mia", newcomer, login, nicknamed)
@@ -60,6 +72,8 @@ func TestCreatedUserIsANewPerson(t *testing.T) {
 			hers := d.seat("mweber", 1)
 			require.Equal(t, []string{leaver, newcomer}, d.chargedPeople())
 			require.NotContains(t, inquire(d, license.QueryPerson, &license.Person{Names: []string{newcomer, login}}).Person.Names, "max")
+			require.Equal(t, []core.LeaseID{his}, d.exportedLeases(leaver))
+			require.Equal(t, []core.LeaseID{hers}, d.exportedLeases(newcomer))
 
 			d.setSeatRules()
 			carryOut(d, license.OpErase, erasureOf(erased))

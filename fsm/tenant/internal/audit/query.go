@@ -127,7 +127,7 @@ func (p position) cursor() string {
 
 func wantsRecord(ask *license.ListAudit, a *license.Audit) bool {
 	if ask.About != nil {
-		if subject, actor := ask.About.In(a); !subject && !actor {
+		if subject, actor := ask.About.At(a.AtMillis).In(a); !subject && !actor {
 			return false
 		}
 	}
