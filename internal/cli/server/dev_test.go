@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -42,7 +43,7 @@ func TestDev(t *testing.T) {
 	require.Equal(t, "davinci-configurator-se", file.Demo.ProductID)
 	require.True(t, strings.HasPrefix(file.Demo.TenantURL, "http://mercedes.localhost:"), file.Demo.TenantURL)
 	require.Contains(t, dev.Stdout.String(), "\ncurl -sS "+file.Demo.TenantURL+"/api/v1/licenses/checkout -H 'Authorization: Bearer "+file.Demo.APIKey+
-		`' -d '{"product_id":"davinci-configurator-se","user":"alice@mercedes.com"}'`+"\n")
+		`' -d '{"product_id":"davinci-configurator-se","user":"user'$(sh -c 'echo $$')'@mercedes.com"}'`+"\n")
 	for _, n := range []string{"", "n1", "n2", "n3"} {
 		token, err := os.ReadFile(filepath.Join(data, n, "admin.token"))
 		require.NoError(t, err)
@@ -205,12 +206,18 @@ func opens(t *testing.T, url string) {
 	require.Equal(t, http.StatusOK, resp.StatusCode, url)
 }
 
-// pasteCurl sends the checkout that dev prints to its last node, with the
-// tenant as Host.
+// pasteCurl sends the checkout that dev prints, with the body that a shell makes of it.
 func pasteCurl(t *testing.T, file cmdutil.ReadyFile) map[string]any {
 	t.Helper()
-	body := `{"product_id":"` + file.Demo.ProductID + `","user":"alice@mercedes.com"}`
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, file.Nodes[2].HTTP+"/api/v1/licenses/checkout", strings.NewReader(body))
+	body, err := exec.CommandContext(t.Context(), "sh", "-c", `curl() { printf %s "$6"; }; `+curlLine(file.Demo)).Output()
+	require.NoError(t, err)
+	return postAsApplication(t, file, "checkout", body, http.StatusCreated)
+}
+
+// postAsApplication sends an operation to dev's last node, with the tenant as Host.
+func postAsApplication(t *testing.T, file cmdutil.ReadyFile, operation string, body []byte, status int) map[string]any {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, file.Nodes[2].HTTP+"/api/v1/licenses/"+operation, bytes.NewReader(body))
 	require.NoError(t, err)
 	req.Host = strings.TrimPrefix(file.Demo.TenantURL, "http://")
 	req.Header.Set("Authorization", "Bearer "+file.Demo.APIKey)
@@ -219,7 +226,7 @@ func pasteCurl(t *testing.T, file cmdutil.ReadyFile) map[string]any {
 	defer func() { _ = resp.Body.Close() }()
 	data, err := io.ReadAll(resp.Body)
 	require.NoError(t, err)
-	require.Equal(t, http.StatusCreated, resp.StatusCode, string(data))
+	require.Equal(t, status, resp.StatusCode, string(data))
 	var reply map[string]any
 	require.NoError(t, json.Unmarshal(data, &reply))
 	return reply
