@@ -156,7 +156,7 @@ test('a tenant is found, suspended, resumed and put on another plan', async () =
 
   await page.goto(adminURL('/tenants/zf'));
   await page.getByRole('button', { name: 'Suspend' }).click();
-  const dialog = page.getByRole('dialog', { name: 'Suspend zf?' });
+  const dialog = page.getByRole('dialog', { name: 'Suspend ZF Friedrichshafen AG?' });
   expect(await dialog.getByRole('button', { name: 'Suspend' }).isDisabled()).toBe(true);
   await dialog.getByLabel('Type zf to confirm').fill('zf');
   await axe(page);
@@ -168,7 +168,7 @@ test('a tenant is found, suspended, resumed and put on another plan', async () =
   expect((await readTenant('zf')).status).toBe('active');
 
   await page.getByRole('button', { name: 'Change plan' }).click();
-  const plans = page.getByRole('dialog', { name: 'Plan of zf' });
+  const plans = page.getByRole('dialog', { name: 'Plan of ZF Friedrichshafen AG' });
   await plans.getByRole('radio', { name: 'Enterprise' }).check();
   await plans.getByRole('button', { name: 'Change plan' }).click();
   await page.getByText('zf is now on Enterprise.').waitFor();

@@ -75,11 +75,12 @@ function OverTime() {
   const { hours: asked } = useFilters(['hours']);
   const setFilters = useSetFilters();
   const incidents = useIncidents();
-  const hours = periods.find((p) => p.value === asked)?.value ?? String(fittingHours(periods.map((p) => Number(p.value)), incidents.data?.items ?? [], incidents.dataUpdatedAt));
+  const since = Date.parse(incidents.data?.known_since ?? '') || 0;
+  const hours = periods.find((p) => p.value === asked)?.value ?? String(fittingHours(periods.map((p) => Number(p.value)), incidents.data?.items ?? [], incidents.dataUpdatedAt, since));
   return (
     <Section id="load" title={watchText.load.title} aside={<SegmentedControl size="xs" aria-label={watchText.load.period} value={hours} onChange={(value) => setFilters({ hours: value })} data={periods} />}>
-      <Load hours={Number(hours)} />
-      <Past hours={Number(hours)} />
+      <Load hours={Number(hours)} since={since} />
+      <Past hours={Number(hours)} since={since} />
     </Section>
   );
 }

@@ -8,6 +8,7 @@ import { formatClock } from '../../format';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { ChartCard } from '../../parts/charts';
 import { watchText } from '../../text/admin-watch';
+import { stepsSince } from './health';
 import { formatFigure } from './measures';
 
 const Lines = lazy(() => import('./LoadLines'));
@@ -30,8 +31,8 @@ const charts: readonly { title: string; series: readonly Series[] }[] = [
   { title: text.latency, series: [{ field: 'checkout_p50_ms', name: text.median, color: 'var(--portal-commit)' }, { field: 'checkout_p99_ms', name: text.slow, color: 'var(--portal-overage)' }] },
 ];
 
-/** Checkouts, errors and latency of all nodes in the last hours. */
-export function Load({ hours }: { hours: number }) {
+/** Checkouts, errors and latency of all nodes in the last hours. Nothing is known before `since`, in Unix milliseconds. */
+export function Load({ hours, since }: { hours: number; since: number }) {
   const query = useQuery<Schemas['ClusterLoad'], Problem>({
     queryKey: ['load', hours],
     queryFn: ({ signal }) => unwrap(api.GET('/v1/load', { params: { query: { hours } }, signal })),
@@ -39,7 +40,8 @@ export function Load({ hours }: { hours: number }) {
     placeholderData: keepPreviousData,
   });
   if (query.data === undefined && query.error !== null) return <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />;
-  return <SimpleGrid cols={{ base: 1, lg: 3 }} spacing="sm">{charts.map((chart) => <Chart key={chart.title} {...chart} steps={query.data?.items} />)}</SimpleGrid>;
+  const steps = query.data && stepsSince(query.data.items, since);
+  return <SimpleGrid cols={{ base: 1, lg: 3 }} spacing="sm">{charts.map((chart) => <Chart key={chart.title} {...chart} steps={steps} />)}</SimpleGrid>;
 }
 
 function Chart({ title, series, steps }: { title: string; series: readonly Series[]; steps: readonly Step[] | undefined }) {

@@ -12,7 +12,7 @@ const grid = 'var(--mantine-color-default-border)';
 /** Drawn by Load alone, which says the same as a table. */
 export default function LoadLines({ steps, series, height }: { steps: readonly Step[]; series: readonly Series[]; height: number }) {
   return (
-    <div aria-hidden className="num">
+    <div aria-hidden>
       <ResponsiveContainer width="100%" height={height}>
         <LineChart data={[...steps]} syncId="load" margin={{ top: 8, right: 12, bottom: 0, left: 0 }} accessibilityLayer={false}>
           <CartesianGrid vertical={false} stroke={grid} />

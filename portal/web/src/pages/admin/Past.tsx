@@ -10,14 +10,16 @@ import { linesOf, type Bar, type Line } from './past';
 
 const text = adminText.past;
 const hourMillis = 3_600_000;
+/** The browser's clock may be behind the cluster's. */
+const shortestMillis = 10_000;
 
-/** What became of nodes and groups in the last hours. */
-export function Past({ hours }: { hours: number }) {
+/** What became of nodes and groups in the last hours. Nothing is known before `since`, in Unix milliseconds. */
+export function Past({ hours, since }: { hours: number; since: number }) {
   const query = useHistory();
   if (query.isPending) return <Skeleton h={340} />;
   if (query.data === undefined || query.data.items.length === 0) return null;
   const to = query.dataUpdatedAt;
-  const from = to - hours * hourMillis;
+  const from = Math.max(to - hours * hourMillis, Math.min(since, to - shortestMillis));
   const lines = linesOf(query.data, from, to);
   return (
     <ChartCard title={text.title} table={<Changes lines={lines} />}>

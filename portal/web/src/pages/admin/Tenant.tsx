@@ -40,7 +40,7 @@ export default function Tenant() {
   if (query.data === undefined) {
     return (
       <>
-        <PageHeader title={id} description={back} />
+        <PageHeader title={query.error === null ? text.facts : id} description={back} />
         {query.error === null ? <Loading /> : <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />}
       </>
     );
@@ -69,7 +69,7 @@ export default function Tenant() {
             ]}
           />
           <Stack gap="sm">
-            {t.status !== 'pending_verification' && <TenantLimits tenant={t.id} />}
+            {t.status !== 'pending_verification' && <TenantLimits tenant={t.id} company={t.company || t.id} />}
             <Audit tenant={t.id} />
           </Stack>
         </SimpleGrid>

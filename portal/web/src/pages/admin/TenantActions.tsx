@@ -47,7 +47,7 @@ export function TenantActions({ tenant }: { tenant: Tenant }) {
       <ConfirmByName
         opened={asked}
         onClose={ask.close}
-        title={text.suspendTitle(tenant.id)}
+        title={text.suspendTitle(tenant.company || tenant.id)}
         name={tenant.id}
         action={text.suspend}
         onConfirm={() => suspend.mutate(undefined)}
@@ -56,10 +56,10 @@ export function TenantActions({ tenant }: { tenant: Tenant }) {
       >
         {text.suspendText}
       </ConfirmByName>
-      <Modal opened={planning} onClose={plan.close} title={text.changePlanTitle(tenant.id)}>
+      <Modal opened={planning} onClose={plan.close} title={text.changePlanTitle(tenant.company || tenant.id)}>
         <PlanForm tenant={tenant} onClose={plan.close} />
       </Modal>
-      <Modal opened={pricing} onClose={price.close} title={text.feeTitle(tenant.id)}>
+      <Modal opened={pricing} onClose={price.close} title={text.feeTitle(tenant.company || tenant.id)}>
         <FeeForm tenant={tenant.id} onClose={price.close} />
       </Modal>
     </>

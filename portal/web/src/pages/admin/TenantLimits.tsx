@@ -20,7 +20,7 @@ type Limits = Schemas['TenantLimits'];
 type Name = (typeof names)[number];
 
 /** A tenant's limits, and how much of each it uses. */
-export function TenantLimits({ tenant }: { tenant: string }) {
+export function TenantLimits({ tenant, company }: { tenant: string; company: string }) {
   const [changing, change] = useDisclosure();
   const { data, error, refetch } = useApi<Limits>(['tenant', tenant, 'limits'], (signal) => api.GET('/v1/tenants/{tenant}/limits', { params: { path: { tenant } }, signal }));
   const shown = (name: Name): string | undefined => {
@@ -32,7 +32,7 @@ export function TenantLimits({ tenant }: { tenant: string }) {
     <Facts title={text.title} facts={names.map((name) => [text.names[name], shown(name)])}>
       {error !== null && <ProblemAlert error={error} onRetry={() => void refetch()} />}
       {data && <Group><Button size="xs" variant="default" onClick={change.open}>{text.change}</Button></Group>}
-      <Modal opened={changing} onClose={change.close} title={text.changeTitle(tenant)}>
+      <Modal opened={changing} onClose={change.close} title={text.changeTitle(company)}>
         {data && <Form tenant={tenant} limits={data} onClose={change.close} />}
       </Modal>
     </Facts>

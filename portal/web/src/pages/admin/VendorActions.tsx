@@ -39,7 +39,7 @@ export function VendorActions({ vendor }: { vendor: Vendor }) {
       <ConfirmByName
         opened={asked === 'suspend'}
         onClose={close}
-        title={text.suspendTitle(vendor.id)}
+        title={text.suspendTitle(vendor.name || vendor.id)}
         name={vendor.id}
         action={text.suspend}
         onConfirm={() => suspend.mutate(undefined)}
@@ -48,7 +48,7 @@ export function VendorActions({ vendor }: { vendor: Vendor }) {
       >
         {text.suspendText}
       </ConfirmByName>
-      <Modal opened={asked === 'share'} onClose={close} title={text.shareTitle(vendor.id)}><ShareForm vendor={vendor.id} onClose={close} /></Modal>
+      <Modal opened={asked === 'share'} onClose={close} title={text.shareTitle(vendor.name || vendor.id)}><ShareForm vendor={vendor.id} onClose={close} /></Modal>
     </>
   );
 }

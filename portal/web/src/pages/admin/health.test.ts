@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { fittingHours, lagOf, largestLag, laggingEntries, outageOf, troubles, type Cluster, type Group, type Node } from './health';
+import { fittingHours, lagOf, largestLag, laggingEntries, outageOf, stepsSince, troubles, type Cluster, type Group, type Node } from './health';
 
 const node = (id: string, state: Node['state'] = 'alive'): Node => ({ id, state, http: '', region: 'eu', zone: 'a', version: '1' });
 const group = (id: number, leader: string | null, applied: readonly number[]): Group => ({
@@ -58,5 +58,12 @@ test('an outage names the nodes that a majority lacks', () => {
 test('the period fits the latest outage', () => {
   const outage = { kind: 'outage' as const, of: ['1'], from: '2026-12-24T20:00:00Z', to: null, failed_requests: 0, tenants_hurt: 0, hurt_most: [] };
   const after = (hours: number) => fittingHours([1, 6, 24], [outage], Date.parse(outage.from) + hours * 3_600_000);
-  expect([after(0.1), after(2), after(30), fittingHours([1, 6, 24], [], 0)]).toEqual([1, 6, 24, 24]);
+  expect([after(0.1), after(2), after(30), fittingHours([1, 6, 24, 168], [], Date.now())]).toEqual([1, 6, 24, 24]);
+});
+
+test('the charts of a new cluster begin at its start', () => {
+  const hour = 3_600_000;
+  expect([0.1, 2, 7, 30].map((age) => fittingHours([1, 6, 24, 168], [], (100 + age) * hour, 100 * hour))).toEqual([1, 6, 24, 24]);
+  const steps = [1, 2, 3, 4].map((h) => ({ from: new Date(h * hour).toISOString() }));
+  expect([0, 3.5, 4.5].map((h) => stepsSince(steps, h * hour))).toEqual([steps, steps.slice(1), steps.slice(2)]);
 });

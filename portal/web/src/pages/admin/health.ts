@@ -92,8 +92,14 @@ export function outageOf({ nodes, groups }: Cluster): Outage | undefined {
   return { groups: holding.map((g) => formatMidSentence(groupName(g))).join(', '), checkouts: holding.length > 0, missing: [...new Set(missing)].toSorted().join(', ') };
 }
 
-/** The shortest of some periods, in hours, that shows the latest outage from its start; 24 without one. */
-export function fittingHours(periods: readonly number[], incidents: readonly Schemas['Incident'][], now: number): number {
+/** The shortest of some periods, in hours, that shows the latest outage from its start. Without one it is 24, or less for a cluster that is only `knownSince` then. */
+export function fittingHours(periods: readonly number[], incidents: readonly Schemas['Incident'][], now: number, knownSince = 0): number {
+  const covering = (from: number): number => periods.find((hours) => now - from < hours * 3_600_000) ?? Math.max(...periods);
   const began = Math.max(...incidents.filter((i) => i.kind === 'outage' || i.failed_requests > 0 || (i.kind === 'node' && i.to === null)).map((i) => Date.parse(i.from)));
-  return Number.isFinite(began) ? (periods.find((hours) => now - began < hours * 3_600_000) ?? Math.max(...periods)) : 24;
+  return Number.isFinite(began) ? covering(began) : Math.min(24, covering(knownSince));
+}
+
+/** The steps of a chart since a time. The one before stays, so that there is a line to draw. */
+export function stepsSince<T extends { from: string }>(steps: readonly T[], since: number): T[] {
+  return steps.slice(Math.max(0, steps.findLastIndex((step) => Date.parse(step.from) <= since) - 1));
 }
