@@ -48,8 +48,8 @@ function delayFetches(maxMillis: number): void {
  * A page of its own context. What a page logs as an error fails `noErrors`. Unless `loadAhead`
  * is set, the browser saves data, so that the portal loads only the pages that are opened.
  */
-export async function openPage(browser: Browser, { locale = 'en-US', loadAhead = false } = {}): Promise<{ context: BrowserContext; page: Page; noErrors: () => void }> {
-  const context = await browser.newContext({ viewport: wide, locale, timezoneId: 'Europe/Berlin', colorScheme: 'light', reducedMotion: 'reduce' });
+export async function openPage(browser: Browser, { locale = 'en-US', loadAhead = false, deviceScaleFactor = 1 } = {}): Promise<{ context: BrowserContext; page: Page; noErrors: () => void }> {
+  const context = await browser.newContext({ viewport: wide, deviceScaleFactor, locale, timezoneId: 'Europe/Berlin', colorScheme: 'light', reducedMotion: 'reduce' });
   context.setDefaultTimeout(stepTimeout);
   if (!loadAhead) await context.addInitScript("Object.defineProperty(navigator.connection, 'saveData', { value: true })");
   if (jitter > 0) await context.addInitScript(delayFetches, jitter);
@@ -130,15 +130,17 @@ export async function fits(page: Page, viewport: { width: number; height: number
 }
 
 /** With SCREENSHOTS=on, takes a picture for the docs: docs/screenshots/<site>-<name>-light-wide.png, and with `dark` its twin. */
-export async function shoot(page: Page, site: string, name: string, { fullPage = false, dark = false } = {}): Promise<void> {
+export async function shoot(page: Page, site: string, name: string, { fullPage = false, dark = false, height = wide.height } = {}): Promise<void> {
   if (process.env.SCREENSHOTS !== 'on') return;
   await page.mouse.move(0, 0); // notices leave by themselves, but not from under the pointer
   await until('notices to leave', async () => (await page.locator('.mantine-Notification-root').count()) === 0 || undefined);
-  await page.setViewportSize(wide);
-  if (fullPage) await page.evaluate(() => window.scrollTo(0, 0)); // the header is at the top
+  await page.setViewportSize({ ...wide, height });
+  // The header and the navigation are fixed to the window, so it grows to the page's height.
+  if (fullPage) await page.setViewportSize({ ...wide, height: await page.evaluate(() => document.documentElement.scrollHeight) });
   for (const colorScheme of dark ? (['dark', 'light'] as const) : (['light'] as const)) {
     await page.emulateMedia({ colorScheme });
     await page.locator(`html[data-mantine-color-scheme="${colorScheme}"]`).waitFor();
-    await page.screenshot({ path: join(screenshots, `${site}-${name}-${colorScheme}-wide.png`), animations: 'disabled', caret: 'hide', fullPage });
+    await page.screenshot({ path: join(screenshots, `${site}-${name}-${colorScheme}-wide.png`), animations: 'disabled', caret: 'hide' });
   }
+  await page.setViewportSize(wide);
 }

@@ -1,4 +1,6 @@
+import { exec } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
+import { promisify } from 'node:util';
 
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -32,14 +34,33 @@ async function loaded(page: Page): Promise<void> {
   await page.locator('.page-bar, main .mantine-Skeleton-root[data-visible], main .mantine-Loader-root').first().waitFor({ state: 'detached' });
 }
 
+test('the printed checkout makes overage, which Home shows in the font that is shipped', async () => {
+  const line = await until('the checkout', () => /^(curl .*)\n/m.exec(cluster.printed)?.[1]);
+  const { stdout } = await promisify(exec)(`${line}\n`.repeat(9), { env: { ...process.env, no_proxy: '*' } });
+  expect(stdout.match(/(?<="type":")\w+/g)).toEqual([...Array<string>(5).fill('commit'), ...Array<string>(4).fill('overage')]);
+  expect(new Set(stdout.match(/"user":"user\d+@mercedes\.com"/g)).size).toBe(9);
+
+  const { context, page, noErrors } = await openPage(browser, { deviceScaleFactor: 2 }); // for the README's picture
+  await page.goto(await linkOf('customer'));
+  await page.getByRole('row').filter({ hasText: 'DaVinci Configurator SE' }).getByText('9 / 20').waitFor();
+  await page.getByRole('region', { name: 'Last 12 months' }).locator('.recharts-bar-rectangle path').first().waitFor();
+  await loaded(page);
+  expect(await page.evaluate(async () => [...(await document.fonts.ready)].filter((f) => f.status === 'loaded').map((f) => f.family))).toEqual(['Inter']);
+  expect((await cluster.ask('', 'GET', '/fonts/LICENSE.txt')).body).toContain('SIL Open Font License');
+  await shoot(page, 'tenant', 'home', { dark: true, height: 864 }); // 5 : 3, as on the landing page
+  noErrors();
+  await context.close();
+});
+
 test.each([
-  { who: 'customer', site: 'tenant', picture: 'home', pages: 7, tab: '/overage-rules' },
-  { who: 'vendor', site: 'vendors', picture: 'dashboard', pages: 6, tab: '/customers/waiting' },
-])('the link of the $who logs in, and no entry of the navigation is empty', async ({ who, site, picture, pages, tab }) => {
+  { who: 'customer', pages: 7, tab: '/overage-rules' },
+  { who: 'vendor', pages: 6, tab: '/customers/waiting' },
+])('the link of the $who logs in, and no entry of the navigation is empty', async ({ who, pages, tab }) => {
   const { context, page, noErrors } = await openPage(browser);
   await page.goto(await linkOf(who));
   await loaded(page);
-  await shoot(page, site, picture, { dark: who === 'customer' });
+  await page.locator('.recharts-surface').first().waitFor();
+  if (who === 'vendor') await shoot(page, 'vendors', 'dashboard');
   const paths = await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link').evaluateAll((all) => all.map((a) => a.getAttribute('href') ?? ''));
   expect(paths).toHaveLength(pages);
   const empty: string[] = [];

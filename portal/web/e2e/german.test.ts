@@ -44,6 +44,7 @@ test('a customer switches to German, and so do errors and mails', async () => {
   await axe(page);
   await logIn(page, demo.admin_email, demo.admin_password);
   await page.getByText('0 von 20 Plätzen belegt').waitFor();
+  await page.getByText('Bedingungen und Preise').click();
   await page.getByText(/^5\.000,00\s€$/).first().waitFor();
   await fits(page, phone);
   await stored('de');

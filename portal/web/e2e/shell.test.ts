@@ -95,7 +95,7 @@ test('on a phone the navigation opens, leads on and closes; the scheme is kept',
     if (window.location.pathname === '/') watcher.observe(document, { childList: true, subtree: true });
   });
   await enter(page, cluster);
-  await page.getByRole('heading', { name: 'Home', level: 1 }).waitFor();
+  await page.getByRole('heading', { name: 'Seats and costs', level: 1 }).waitFor();
   expect(await page.getByRole('button', { name: 'Close navigation' }).count()).toBe(1);
   await go(page, 'Users');
   await page.getByRole('heading', { name: 'Users', level: 1 }).waitFor();
@@ -105,7 +105,7 @@ test('on a phone the navigation opens, leads on and closes; the scheme is kept',
   await page.getByRole('button', { name: 'Open navigation' }).waitFor();
   await axe(page);
   await page.getByRole('link', { name: 'Go home' }).click();
-  await page.getByRole('heading', { name: 'Home', level: 1 }).waitFor();
+  await page.getByRole('heading', { name: 'Seats and costs', level: 1 }).waitFor();
   await page.getByRole('button', { name: /^Color scheme: System/ }).click();
   await page.getByRole('button', { name: /^Color scheme: Light/ }).click();
   await page.locator('html[data-mantine-color-scheme="dark"]').waitFor();

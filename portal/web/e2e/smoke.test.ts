@@ -38,7 +38,8 @@ test('a vendor sees the seat in use, and opens its license', async () => {
   await signIn(page, cluster, 'vendor');
   await row('DaVinci Configurator SE').getByText('1 / 20').waitFor();
   await row('DaVinci Configurator SE').getByText('DaVinci Configurator SE').last().click();
-  await page.getByRole('heading', { name: cluster.ready.demo.license_id, level: 1 }).waitFor();
+  await page.getByRole('heading', { name: /^DaVinci Configurator SE for Mercedes/, level: 1 }).waitFor();
+  await page.getByText(cluster.ready.demo.license_id, { exact: true }).waitFor();
 });
 
 test('a customer sees a checkout as it happens, and releases the seat', async () => {

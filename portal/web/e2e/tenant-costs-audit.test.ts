@@ -71,7 +71,7 @@ test('overage is broken down, and a budget set in its row is mailed about', asyn
   await rowOf('DaVinci IDE').getByText('Would be refused').waitFor();
   await rowOf('Multi 8.2').getByText('A committed seat is available').waitFor();
 
-  await go(page, 'Costs', 'Breakdown');
+  expect(await page.locator('.entry-tabs a').allInnerTexts()).toEqual(['Overview', 'Budgets', 'Right size', 'Invoices', 'Overage rules']);
   await page.getByText('Overage in total: €1,000.00.').waitFor();
   await rowOf('farid@mercedes.com').getByText('€500.00').waitFor();
   await page.getByRole('button', { name: 'Set budget for greta@mercedes.com' }).click();
@@ -96,9 +96,16 @@ test('overage is broken down, and a budget set in its row is mailed about', asyn
   await page.getByRole('button', { name: 'Delete budget' }).click();
   await rowOf('greta@mercedes.com').waitFor({ state: 'detached' });
 
-  await go(page, 'Costs', 'Months');
+  await page.goto(new URL('/costs?tab=months', page.url()).href);
+  await page.waitForURL('**/costs#months');
   await rowOf('so far').getByText('€17,000.00').waitFor();
   await axe(page);
+
+  await go(page, 'Home');
+  const chart = page.getByRole('region', { name: 'Last 12 months' });
+  await chart.locator('.recharts-bar-rectangle path').first().waitFor();
+  await chart.getByRole('button', { name: 'Show as a table' }).click();
+  expect(await chart.getByRole('row').nth(1).getByRole('cell').allInnerTexts()).toEqual(['€16,000.00', '€1,000.00', '€17,000.00']);
   noErrors();
   await context.close();
 });

@@ -51,6 +51,7 @@ test('home shows seats, overage and costs, and moves with every checkout', async
   await recent.getByText('yara@mercedes.com returned').waitFor();
   const told = (): Promise<string[]> => recent.getByText(/^(zoe|yara)@mercedes.com (checked out|returned)/).allTextContents();
   const names = (await told()).map((t) => t.split(' DaVinci')[0]);
+  expect(await recent.locator('time').count()).toBe(5);
   expect(names).toEqual(['yara@mercedes.com returned', 'yara@mercedes.com checked out', 'zoe@mercedes.com returned', 'zoe@mercedes.com checked out']);
   await page.getByRole('link', { name: 'DaVinci Configurator SE' }).click();
   await page.getByRole('heading', { name: 'DaVinci Configurator SE', level: 1 }).waitFor();
@@ -104,6 +105,11 @@ test('a product shows who holds it, and a lease is released', async () => {
   const row = page.getByRole('row').filter({ hasText: 'bea@mercedes.com' });
   await row.getByText('Commit').last().waitFor();
   expect((await row.boundingBox())?.height).toBeLessThan(48); // one line
+  expect((await page.locator('main h2:visible').allInnerTexts()).slice(0, 3)).toEqual(['20 of 20 seats in use', 'Peak seats in use', 'Holders']);
+  const prices = page.getByRole('region', { name: 'Seats and prices' });
+  expect(await prices.isVisible()).toBe(false);
+  await page.getByText('Terms and prices').click();
+  await prices.getByText('€5,000.00').waitFor();
   await fits(page, laptop);
   await axe(page);
 
@@ -122,6 +128,11 @@ test('a product shows who holds it, and a lease is released', async () => {
   await page.waitForURL('**by=hour*');
   await page.getByRole('button', { name: 'Show as a table' }).click();
   await page.getByRole('cell', { name: '15', exact: true }).first().waitFor();
+
+  // Today's link to a new license puts the chance to refuse it first.
+  await page.goto(cluster.url(cluster.ready.demo.tenant_id, `/products/${id}#changes`));
+  await page.getByText('19 of 20 seats in use').waitFor();
+  expect(await page.locator('main h2').first().innerText()).toBe('Contract changes');
   noErrors();
   await context.close();
 });

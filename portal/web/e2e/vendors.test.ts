@@ -122,7 +122,8 @@ test('licenses are filtered in the URL; one is amended, suspended, resumed and r
   await table.getByRole('cell', { name: 'BMW AG', exact: true }).click();
 
   const id = (await licenses()).find((l) => l.customer.tenant_id === 'bmw')?.license_id ?? '';
-  await page.getByRole('heading', { name: id, level: 1 }).waitFor();
+  await page.getByRole('heading', { name: / for BMW AG$/, level: 1 }).waitFor();
+  await page.getByText(id, { exact: true }).waitFor();
   await page.getByRole('region', { name: 'Peak seats in use' }).getByText('Licensed: 10').waitFor();
   await axe(page);
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'License package' }).click()]);
@@ -207,7 +208,7 @@ test('who amends what another has amended meanwhile is told, and undoes nothing'
   await enter(page, cluster, 'vendor', `/licenses/${id}`);
   await page.getByRole('button', { name: 'Actions' }).click();
   await page.getByRole('menuitem', { name: 'Amend' }).click();
-  const dialog = page.getByRole('dialog', { name: `Amend ${id}` });
+  const dialog = page.getByRole('dialog', { name: /^Amend .+ for Robert Bosch GmbH$/ });
   const amend = dialog.getByRole('button', { name: 'Amend' });
   expect(await amend.isDisabled()).toBe(true);
   await dialog.getByLabel('Overage seats').fill('5');
@@ -237,7 +238,7 @@ test('who takes seats away that are in use, or all of them, is told what happens
     await page.getByLabel('Overage seats').fill(overage);
     await page.getByRole('dialog').getByRole('button', { name: 'Amend' }).click();
   };
-  const question = page.getByRole('dialog', { name: `Amend ${id}?` });
+  const question = page.getByRole('dialog', { name: /^Amend .+ for Robert Bosch GmbH\?$/ });
   await ask('5', '0');
   await question.getByText('9 seats are in use.').waitFor();
   await axe(page);

@@ -53,6 +53,7 @@ test('tokens, from the vendor’s form to the customer’s holders, rules and co
   await open('/seat-rules');
   await page.getByRole('link', { name: 'solver' }).waitFor();
   await open('/costs?tab=breakdown&by=version');
+  await page.waitForURL('**/costs?by=version#breakdown');
   await page.getByRole('row').filter({ hasText: 'solver 2027.1' }).getByText('€20.00').waitFor();
   noErrors();
 });

@@ -45,7 +45,7 @@ export const theme = createTheme({
 /** Mantine's greys and reds are too faint for text: 4.5 : 1 is the least. */
 export const colorVariables: CSSVariablesResolver = (t) => ({
   variables: {
-    '--portal-commit': '#3b6fd4',
+    '--portal-commit': '#566fee',
     '--portal-overage': '#d9730d',
     '--portal-refused': '#d64545',
     '--portal-held': '#9a6bd6',

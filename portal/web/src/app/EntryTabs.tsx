@@ -1,4 +1,4 @@
-import { Link, useSearchParams } from 'react-router';
+import { Link } from 'react-router';
 
 import type { Entry, Tab } from './navigation';
 
@@ -9,13 +9,10 @@ function center(tab: HTMLElement | null): void {
 
 /** The pages of an entry, in one row that scrolls where it is too narrow. */
 export function EntryTabs({ entry, here }: { entry: Entry; here: Tab }) {
-  const { keeps = '' } = here.page;
-  const kept = useSearchParams()[0].get(keeps);
-  const addressOf = ({ page, to }: Tab): string => (page === here.page && kept ? `${to}${to.includes('?') ? '&' : '?'}${keeps}=${encodeURIComponent(kept)}` : to);
   return (
     <nav className="entry-tabs no-print" aria-label={entry.label}>
       {entry.tabs.map((tab) => (
-        <Link key={tab.to} to={addressOf(tab)} ref={tab === here ? center : undefined} aria-current={tab === here ? 'page' : undefined}>{tab.label}</Link>
+        <Link key={tab.to} to={tab.to} ref={tab === here ? center : undefined} aria-current={tab === here ? 'page' : undefined}>{tab.label}</Link>
       ))}
     </nav>
   );

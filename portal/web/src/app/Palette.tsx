@@ -40,7 +40,11 @@ export function Palette({ definition }: { definition: SiteDefinition }) {
   const query = typed.trim();
   const { found, searching, error } = useFound(definition.finder, query);
   const own: Found[] = [
-    ...entriesOf(definition.pages, session).flatMap((entry) => entry.tabs.map(({ label, to }) => ({ group: text.shell.pages, label, description: label === entry.label ? undefined : entry.label, icon: entry.icon, to }))),
+    ...entriesOf(definition.pages, session).flatMap((entry) => entry.tabs.map((tab, i) => {
+      // The first tab goes by its entry's name, because several entries begin with an Overview.
+      const [label, other] = i === 0 ? [entry.label, tab.label] : [tab.label, entry.label];
+      return { group: text.shell.pages, label, description: other === label ? undefined : other, icon: entry.icon, to: tab.to };
+    })),
     ...definition.actions.filter((a) => may(session, a.permission)).map((a) => ({ group: text.shell.actions, label: a.label, icon: a.icon, to: a.to })),
   ];
   const matches = (words = ''): boolean => words.toLowerCase().includes(query.toLowerCase());

@@ -11,7 +11,7 @@ function entries(role: string, ...permissions: string[]) {
 const outline = (all: ReturnType<typeof entries>): string[] => all.map((e) => `${e.label}: ${e.tabs.map((t) => t.to.slice(1)).join(' ')}`);
 
 test('an entry has the tabs that the role permits, and leads to the first of them', () => {
-  expect(outline(entries('billing', 'view_costs', 'view_fingerprints'))).toEqual(['Costs: costs costs?tab=breakdown costs?tab=budgets costs?tab=months right-size invoices', 'API keys: fingerprints']);
+  expect(outline(entries('billing', 'view_costs', 'view_fingerprints'))).toEqual(['Costs: costs costs?tab=budgets right-size invoices', 'API keys: fingerprints']);
 });
 
 test('a viewer has one entry, without tabs', () => {

@@ -22,8 +22,6 @@ export interface ShellPage extends Page {
   tab?: { of: string; label: string };
   /** More tabs of this page, at `?tab=<name>`. They follow its own in the entry's row. */
   sections?: readonly { name: string; label: string; help: string; permission?: Permission }[];
-  /** A parameter of the URL that stays when another section is opened. */
-  keeps?: string;
   /** Users of this role have only this page in their navigation. */
   aloneFor?: 'viewer';
 }

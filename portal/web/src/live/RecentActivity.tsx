@@ -45,8 +45,10 @@ function sentence(a: Activity, named: Named): string {
   }
 }
 
+const most = 5;
+
 /** What happened lately, and what happens, newest first. */
-export function RecentActivity({ named, licenses, most = 12 }: { named: Named; licenses?: readonly string[]; most?: number }) {
+export function RecentActivity({ named, licenses }: { named: Named; licenses?: readonly string[] }) {
   const { items, pending, error, retry } = useActivity(licenses, most);
   const seesAudit = useMay('view_audit');
   return (
@@ -59,9 +61,9 @@ export function RecentActivity({ named, licenses, most = 12 }: { named: Named; l
         return (
           <Group key={a.id} gap="xs" wrap="nowrap" align="flex-start">
             <Icon size={16} stroke={1.6} aria-hidden style={{ flex: 'none', marginTop: 2, color: a.type === 'checkout.denied' ? 'var(--portal-bad)' : 'var(--mantine-color-dimmed)' }} />
-            <Text size="sm" flex={1} component="div" style={{ overflowWrap: 'anywhere' }}>
+            <Text fz={13} lh="19px" flex={1} component="div" style={{ overflowWrap: 'anywhere' }}>
               {sentence(a, named)}{(a.overage_count ?? 0) > 0 && a.type === 'lease.granted' && <Text span inherit c="var(--portal-warn)"> · {text.overage}</Text>}
-              <Text size="xs" c="dimmed" component="div"><When at={a.at} /></Text>
+              {' '}<Text span inherit c="dimmed" style={{ whiteSpace: 'nowrap' }}>· <When at={a.at} /></Text>
             </Text>
           </Group>
         );

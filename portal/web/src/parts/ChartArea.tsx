@@ -23,7 +23,7 @@ export default function ChartArea({ points, capacity, unit, formatAt, turnedAway
   const together = useId();
   const bars = points.length <= mostBars;
   return (
-    <div aria-hidden className="num">
+    <div aria-hidden>
       <ResponsiveContainer width="100%" height={chartHeight}>
         <ComposedChart data={[...points]} syncId={together} barCategoryGap="10%" barGap={0} margin={{ ...margin, top: 24, bottom: 0 }} accessibilityLayer={false}>
           <CartesianGrid vertical={false} stroke="var(--mantine-color-default-border)" />

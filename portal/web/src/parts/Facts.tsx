@@ -12,7 +12,7 @@ export function Facts({ title, facts, children }: { title: string; facts: readon
           {shown.map(([name, value]) => (
             <div key={name} style={{ display: 'contents' }}>
               <Text component="dt" size="sm" c="dimmed" miw={112}>{name}</Text>
-              <Text component="dd" size="sm" m={0} className="num" style={{ overflowWrap: 'anywhere' }}>{value}</Text>
+              <Text component="dd" size="sm" m={0} style={{ overflowWrap: 'anywhere' }}>{value}</Text>
             </div>
           ))}
         </dl>

@@ -11,25 +11,28 @@ const presets = { week: 7, month: 30, quarter: 90, year: 365 } as const;
 type Preset = keyof typeof presets;
 const resolutions: readonly Resolution[] = ['hour', 'day', 'month'];
 
-/** Days and resolution, in the URL. */
-export function RangeBar() {
+/** Days and resolution, in the URL. A `compact` one fits beside a chart's title. */
+export function RangeBar({ compact = false }: { compact?: boolean }) {
   const { from, to, by, backwards } = useRange();
   const set = useSetFilters();
   const days = daysIn(from, to);
   const preset = to === today() ? (Object.keys(presets) as Preset[]).find((p) => presets[p] === days) : undefined;
+  const size = compact ? 'xs' : 'sm';
+  const field = (label: string) => ({ size, w: compact ? 128 : 155, [compact ? 'aria-label' : 'label']: label });
   return (
     <Group gap="xs" align={backwards === undefined ? 'flex-end' : 'flex-start'}>
       <Select
-        w={160}
-        label={text.range.preset}
+        {...field(text.range.preset)}
+        w={compact ? 136 : 160}
         placeholder={text.range.days(formatCount(days))}
         data={Object.entries(text.range.presets).map(([value, label]) => ({ value, label }))}
         value={preset ?? null}
         onChange={(p) => p !== null && set({ from: addDays(today(), 1 - presets[p as Preset]), to: null })}
       />
-      <TextInput w={150} type="date" label={text.range.from} max={to} value={backwards ?? from} error={backwards === undefined ? undefined : text.range.backwards} onChange={(e) => set({ from: e.currentTarget.value })} />
-      <TextInput w={150} type="date" label={text.range.to} value={to} {...(backwards === undefined ? { min: from } : {})} onChange={(e) => set({ to: e.currentTarget.value, from: backwards ?? from })} />
+      <TextInput {...field(text.range.from)} type="date" max={to} value={backwards ?? from} error={backwards === undefined ? undefined : text.range.backwards} onChange={(e) => set({ from: e.currentTarget.value })} />
+      <TextInput {...field(text.range.to)} type="date" value={to} {...(backwards === undefined ? { min: from } : {})} onChange={(e) => set({ to: e.currentTarget.value, from: backwards ?? from })} />
       <SegmentedControl
+        size={size}
         aria-label={text.range.by}
         value={by}
         onChange={(value) => set({ by: value })}

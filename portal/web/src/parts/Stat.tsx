@@ -17,7 +17,7 @@ export function Stat({ label, value, hint, icon, pending = false }: {
         {icon}
       </Group>
       {pending ? <Skeleton h={28} w="50%" /> : <Text fz="1.5rem" lh="28px" fw={600} className="num">{value}</Text>}
-      {hint !== undefined && (pending ? <Text size="xs" aria-hidden>&nbsp;</Text> : <Text size="xs" c="dimmed" component="div" className="num">{hint}</Text>)}
+      {hint !== undefined && (pending ? <Text size="xs" aria-hidden>&nbsp;</Text> : <Text size="xs" c="dimmed" component="div">{hint}</Text>)}
     </Stack>
   );
 }

@@ -2,7 +2,7 @@ import { formatCount } from '../format';
 
 // What all charts look like.
 
-export const widestBar = 32;
+export const widestBar = 26;
 export const axis = { fill: 'var(--mantine-color-dimmed)', fontSize: 12 };
 
 export const tooltip = {
@@ -15,5 +15,5 @@ export const tooltip = {
 export const legend = {
   iconType: 'square',
   iconSize: 10,
-  formatter: (name: string) => <span style={{ color: 'var(--mantine-color-text)', fontSize: 13 }}>{name}</span>,
+  formatter: (name: string) => <span style={{ color: 'var(--mantine-color-dimmed)', fontSize: 12, marginInline: '2px 8px' }}>{name}</span>,
 } as const;

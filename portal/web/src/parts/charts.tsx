@@ -24,7 +24,7 @@ export function ChartCard({ title, aside, children, table }: { title: string; as
   return (
     <Stack className="card" p="md" gap="sm" component="section" aria-label={title}>
       <Group gap="xs">
-        <Title order={2} size="h3" flex={1}>{title}</Title>
+        <Title order={2} size="h3" flex="1 1 auto">{title}</Title>
         {aside}
         <Button size="compact-xs" variant="subtle" onClick={() => setAsTable(!asTable)}>{asTable ? text.chart.asChart : text.chart.asTable}</Button>
       </Group>
@@ -34,9 +34,14 @@ export function ChartCard({ title, aside, children, table }: { title: string; as
 }
 
 /** Seats in use over time, or something else that is counted: commit below overage, up to the licensed total. */
-export function AreaCommitOverage({ title, points, capacity, unit = text.chart.seats, formatAt }: {
+export function AreaCommitOverage({ title, points, capacity, unit = text.chart.seats, formatAt, aside, figures, instead }: {
   title: string;
   points: readonly UsePoint[];
+  aside?: ReactNode;
+  /** Stand above the chart. */
+  figures?: ReactNode;
+  /** Takes the chart's place, while its points are read or if that has failed. */
+  instead?: ReactNode;
   capacity?: number;
   unit?: string;
   formatAt: (at: string) => string;
@@ -67,14 +72,15 @@ export function AreaCommitOverage({ title, points, capacity, unit = text.chart.s
     </Table.ScrollContainer>
   );
   return (
-    <ChartCard title={title} table={table}>
-      {points.length === 0 ? (
+    <ChartCard title={title} aside={aside} table={instead ?? table}>
+      {figures}
+      {instead ?? (points.length === 0 ? (
         <Text c="dimmed" size="sm" py="xl" ta="center">{text.chart.empty}</Text>
       ) : (
         <Suspense fallback={<Skeleton h={chartHeight + (turnedAway ? stripHeight : 0)} role="progressbar" aria-label={text.chart.loading} />}>
           <Area points={points} capacity={capacity} unit={unit} formatAt={formatAt} turnedAway={turnedAway} />
         </Suspense>
-      )}
+      ))}
     </ChartCard>
   );
 }

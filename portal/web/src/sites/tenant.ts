@@ -10,7 +10,7 @@ export const definition: SiteDefinition = {
   open: logInPages,
   finder: () => import('../pages/tenant/find'),
   pages: [
-    { path: 'home', permission: 'view_licenses', nav: { label: nav.home, icon: IconHome }, help: '/docs/administrators/see-what-needs-attention', load: () => import('../pages/tenant/Home') },
+    { path: 'home', permission: 'view_licenses', nav: { label: nav.home, icon: IconHome }, tab: { of: 'home', label: nav.overview }, help: '/docs/administrators/see-what-needs-attention', load: () => import('../pages/tenant/Home') },
     { path: 'alerts', permission: 'view_alerts', tab: { of: 'home', label: nav.alerts }, help: '/docs/administrators/handle-alerts', load: () => import('../pages/tenant/Alerts') },
     { path: 'products', permission: 'view_licenses', aloneFor: 'viewer', nav: { label: nav.products, icon: IconLicense }, help: '/docs/developers/who-has-my-seat', load: () => import('../pages/tenant/Products') },
     { path: 'products/:id', permission: 'view_licenses', help: '/docs/developers/who-has-my-seat', load: () => import('../pages/tenant/Product') },
@@ -22,12 +22,9 @@ export const definition: SiteDefinition = {
     },
     { path: 'seat-rules/:id', permission: 'view_leases', help: '/docs/administrators/set-seat-rules', load: () => import('../pages/tenant/rules/ProductRules') },
     {
-      path: 'costs', permission: 'view_costs', nav: { label: nav.costs, icon: IconCoins }, help: '/docs/administrators/track-costs', load: () => import('../pages/tenant/Costs'),
-      keeps: 'month',
+      path: 'costs', permission: 'view_costs', nav: { label: nav.costs, icon: IconCoins }, tab: { of: 'costs', label: nav.overview }, help: '/docs/administrators/track-costs', load: () => import('../pages/tenant/Costs'),
       sections: [
-        { name: 'breakdown', label: nav.sections.breakdown, help: '/docs/administrators/track-costs#see-who-causes-overage' },
         { name: 'budgets', label: nav.sections.budgets, help: '/docs/administrators/track-costs#set-a-budget' },
-        { name: 'months', label: nav.sections.months, help: '/docs/administrators/track-costs' },
       ],
     },
     { path: 'right-size', permission: 'view_costs', tab: { of: 'costs', label: nav.rightSize }, help: '/docs/administrators/right-size-a-license', load: () => import('../pages/tenant/size/RightSize') },

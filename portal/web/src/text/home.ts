@@ -1,9 +1,8 @@
 import { inLanguage } from '../language';
 
 const en = {
-  title: 'Home',
-  description: 'What your company uses right now, and what it costs this month.',
-  descriptionUse: 'What your company uses right now.',
+  title: 'Seats and costs',
+  titleUse: 'Seats',
   inUse: 'Seats in use',
   ofSeats: (total: string) => `of ${total} seats`,
   freeSeats: (free: string) => `${free} free`,
@@ -30,9 +29,8 @@ const en = {
 };
 
 const de: typeof en = {
-  title: 'Start',
-  description: 'Was Ihr Unternehmen gerade nutzt und was es diesen Monat kostet.',
-  descriptionUse: 'Was Ihr Unternehmen gerade nutzt.',
+  title: 'Plätze und Kosten',
+  titleUse: 'Plätze',
   inUse: 'Belegte Plätze',
   ofSeats: (total) => `von ${total} Plätzen`,
   freeSeats: (free) => `${free} frei`,

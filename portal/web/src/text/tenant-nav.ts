@@ -4,6 +4,7 @@ import { inLanguage } from '../language';
 
 const en = {
   home: 'Home',
+  overview: 'Overview',
   products: 'Products',
   rightSize: 'Right size',
   rules: 'Seat rules',
@@ -18,7 +19,7 @@ const en = {
   webhooks: 'Webhooks',
   settings: 'Settings',
   sections: {
-    groups: 'Groups', breakdown: 'Breakdown', budgets: 'Budgets', months: 'Months', services: 'Service accounts', leavers: 'Leavers',
+    groups: 'Groups', budgets: 'Budgets', services: 'Service accounts', leavers: 'Leavers',
     plan: 'Company & plan', login: 'Login', sso: 'Single sign-on', vendors: 'Vendors', privacy: 'Privacy', deletion: 'Delete company',
   },
   generateKey: 'Generate key',
@@ -27,6 +28,7 @@ const en = {
 
 const de: typeof en = {
   home: 'Start',
+  overview: 'Übersicht',
   products: 'Produkte',
   rightSize: 'Bedarf',
   rules: 'Platzregeln',
@@ -41,7 +43,7 @@ const de: typeof en = {
   webhooks: 'Webhooks',
   settings: 'Einstellungen',
   sections: {
-    groups: 'Gruppen', breakdown: 'Verursacher', budgets: 'Budgets', months: 'Monate', services: 'Dienstkonten', leavers: 'Austritte',
+    groups: 'Gruppen', budgets: 'Budgets', services: 'Dienstkonten', leavers: 'Austritte',
     plan: 'Unternehmen & Tarif', login: 'Anmeldung', sso: 'Single Sign-on', vendors: 'Hersteller', privacy: 'Datenschutz', deletion: 'Unternehmen löschen',
   },
   generateKey: 'Schlüssel erstellen',

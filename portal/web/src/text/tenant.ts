@@ -229,13 +229,7 @@ const costsEn = {
   suspended: (day: string) => `Suspended on ${day}`,
   emptyTitle: 'No costs in this month',
   emptyText: 'Licenses with a commit fee or overage appear here.',
-  caps: 'Overage rules',
-  capsText: 'Checkouts that would exceed a cap are refused.',
-  denied: 'All overage is refused.',
-  noCaps: 'No caps. Overage is charged up to each license’s maximum.',
-  change: 'Change',
   capMonthly: (amount: string) => `${amount} per month`,
-  capOf: (name: string) => `Cap of ${name}`,
 };
 
 const costsDe: typeof costsEn = {
@@ -256,13 +250,7 @@ const costsDe: typeof costsEn = {
   suspended: (day) => `Gesperrt am ${day}`,
   emptyTitle: 'Keine Kosten in diesem Monat',
   emptyText: 'Lizenzen mit Grundgebühr oder Mehrnutzung erscheinen hier.',
-  caps: 'Regeln für Mehrnutzung',
-  capsText: 'Belegungen über einer Obergrenze werden abgewiesen.',
-  denied: 'Jede Mehrnutzung wird abgewiesen.',
-  noCaps: 'Keine Obergrenzen. Mehrnutzung wird bis zum Maximum jeder Lizenz berechnet.',
-  change: 'Ändern',
   capMonthly: (amount) => `${amount} pro Monat`,
-  capOf: (name) => `Obergrenze für ${name}`,
 };
 
 export const costsText = inLanguage({ en: costsEn, de: costsDe });

@@ -97,10 +97,10 @@ function Example() {
 
 const screenshots = { light: '/docs/screenshots/tenant-home-light-wide.png', dark: '/docs/screenshots/tenant-home-dark-wide.png' };
 
-/** The top of the manual's picture. Its place is kept while it loads. */
+/** The manual's picture. Its place is kept while it loads. */
 function Screenshot() {
   const scheme = useComputedColorScheme('light', { getInitialValueInEffect: false });
-  return <Image className="card" src={screenshots[scheme]} alt={text.hero.picture} radius="md" style={{ aspectRatio: '16 / 9', objectPosition: 'top' }} />;
+  return <Image className="card" src={screenshots[scheme]} alt={text.hero.picture} radius="md" style={{ aspectRatio: '5 / 3' }} />;
 }
 
 function Cards({ cards }: { cards: readonly { title: string; text: string }[] }) {

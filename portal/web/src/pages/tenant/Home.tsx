@@ -11,7 +11,6 @@ import { DataTable } from '../../parts/DataTable';
 import { PageHeader } from '../../parts/PageHeader';
 import { Waiting } from '../../parts/PoolBar';
 import { ProblemAlert } from '../../parts/ProblemAlert';
-import { Restricted } from '../../parts/Restricted';
 import { Stat } from '../../parts/Stat';
 import { Count, Money } from '../../parts/numbers';
 import { month } from '../../parts/period';
@@ -19,6 +18,7 @@ import { freeText } from '../../text/free-seats';
 import { homeText as text } from '../../text/home';
 import { HomeSteps, useCheckedOut } from './HomeSteps';
 import { Today } from './Today';
+import { MonthsChart } from './costs/Months';
 import { useCosts, useLicenses } from './data';
 import { mainCurrencyFirst, useFullestFirst } from './home-order';
 import { usageOf } from './home-use';
@@ -38,7 +38,7 @@ export default function Home() {
   useFollowLicenses(licenses.data?.items.length);
   return (
     <>
-      <PageHeader title={text.title} description={useMay('view_costs') ? text.description : text.descriptionUse} />
+      <PageHeader title={useMay('view_costs') ? text.title : text.titleUse} />
       <Today waiting={waiting}>
         {(none || checkedOut.data === false) && <HomeSteps licensed={!none} />}
         {!none && <Overview />}
@@ -53,7 +53,7 @@ function useFollowLicenses(count: number | undefined): void {
   const known = useRef(count);
   useEffect(() => {
     if (known.current !== undefined && known.current !== count) {
-      for (const queryKey of [['leases', 'free'], ['costs']]) void client.invalidateQueries({ queryKey });
+      for (const queryKey of [['leases', 'free'], ['costs'], ['cost-months']]) void client.invalidateQueries({ queryKey });
     }
     known.current = count;
   }, [client, count]);
@@ -64,35 +64,39 @@ function Overview() {
   const licenses = useLicenses();
   const list = listOf(licenses, useFullestFirst(productsOf(licenses.data?.items ?? [])));
   const columns = useProductColumns(false);
+  const [seesCosts, seesEvents] = [useMay('view_costs'), useMay('view_events')];
+  const activity = seesEvents && <RecentActivity named={(id) => licenses.data?.items.find((l) => l.product_id === id)?.product_name} />;
   return (
-    <>
+    <Stack gap="md">
       <Figures />
-      <Grid gap="md">
-        <Grid.Col span={{ base: 12, lg: 8 }}>
-          <Stack gap="xs" component="section" aria-label={text.products}>
-            <Group justify="space-between">
-              <Title order={2}>{text.products}</Title>
-              <Anchor component={Link} to="/products" size="sm">{freeText.all}</Anchor>
-            </Group>
-            <DataTable<Product>
-              label={text.products}
-              list={list}
-              pageSize={10}
-              bare
-              columns={columns}
-              id={(l) => l.license_id}
-              empty={noLicenses}
-              onRowClick={(l) => void navigate(licensePath(l.license_id))}
-            />
-          </Stack>
-        </Grid.Col>
-        <Grid.Col span={{ base: 12, lg: 4 }}>
-          <Restricted to="view_events"><RecentActivity named={(id) => licenses.data?.items.find((l) => l.product_id === id)?.product_name} /></Restricted>
-        </Grid.Col>
-      </Grid>
-    </>
+      {seesCosts && (
+        <Grid gap="md">
+          <Grid.Col span={{ base: 12, lg: seesEvents ? 8 : 12 }} display="grid" style={oneColumn}><MonthsChart /></Grid.Col>
+          {seesEvents && <Grid.Col span={{ base: 12, lg: 4 }} display="grid" style={oneColumn}>{activity}</Grid.Col>}
+        </Grid>
+      )}
+      <Stack gap="xs" mt="xs" component="section" aria-label={text.products}>
+        <Group justify="space-between">
+          <Title order={2}>{text.products}</Title>
+          <Anchor component={Link} to="/products" size="sm">{freeText.all}</Anchor>
+        </Group>
+        <DataTable<Product>
+          label={text.products}
+          list={list}
+          pageSize={10}
+          bare
+          columns={columns}
+          id={(l) => l.license_id}
+          empty={noLicenses}
+          onRowClick={(l) => void navigate(licensePath(l.license_id))}
+        />
+      </Stack>
+      {!seesCosts && activity}
+    </Stack>
   );
 }
+
+const oneColumn = { gridTemplateColumns: 'minmax(0, 1fr)' };
 
 function Figures() {
   const licenses = useLicenses();
@@ -105,7 +109,7 @@ function Figures() {
   return (
     <>
       {costs.error !== null && <ProblemAlert error={costs.error} onRetry={() => void costs.refetch()} />}
-      <SimpleGrid cols={{ base: 1, xs: seesCosts ? 3 : 2 }} spacing="md" mb="lg">
+      <SimpleGrid cols={{ base: 1, xs: seesCosts ? 3 : 2 }} spacing="md">
         {(pending || seats.products.length > 0) && (
           <>
             <Stat label={text.inUse} pending={pending} value={<Count value={seats.inUse} />} hint={<div>{seats.rest}{waiting > 0 && <> · <Waiting count={waiting} /></>}</div>} />

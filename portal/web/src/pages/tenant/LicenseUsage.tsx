@@ -1,11 +1,11 @@
-import { SimpleGrid, Stack } from '@mantine/core';
+import { SimpleGrid, Skeleton, Text } from '@mantine/core';
+import type { ReactNode } from 'react';
 
 import { api } from '../../api/client';
 import { useApi } from '../../api/hooks';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { RangeBar } from '../../parts/RangeBar';
-import { Stat } from '../../parts/Stat';
-import { AreaCommitOverage } from '../../parts/charts';
+import { AreaCommitOverage, chartHeight } from '../../parts/charts';
 import { unitOf, usesHeading } from '../../parts/metering';
 import { Count } from '../../parts/numbers';
 import { useRange } from '../../parts/range';
@@ -16,43 +16,46 @@ import { asUnits, weightsText } from '../../text/weights';
 import type { License } from './data';
 
 /** A license's use over the days that stand in the URL. */
-function useUsage(id: string) {
+export function useUsage(id: string, enabled: boolean) {
   const range = useRange();
   return useApi(
     ['usage', id, range],
     (signal) => api.GET('/api/v1/licenses/{id}/usage', { params: { path: { id }, query: { start_date: range.from, end_date: range.to, resolution: range.by } }, signal }),
-    { refetchInterval: 60_000 },
+    { refetchInterval: 60_000, enabled },
   );
 }
 
-/** That use as a chart, and its sums. */
-export function LicenseUsage({ license, inUnits }: { license: License; inUnits: boolean }) {
+/** That use as a chart, and its sums. `choice` is that of the license, where a product has several. */
+export function LicenseUsage({ license, inUnits, choice }: { license: License; inUnits: boolean; choice: ReactNode }) {
   const range = useRange();
-  const usage = useUsage(license.license_id);
+  const usage = useUsage(license.license_id, true);
   const totals = usage.data?.totals;
-  const pending = usage.isPending;
+  const missing = usage.error === null ? <Skeleton h={chartHeight} /> : <ProblemAlert error={usage.error} onRetry={() => void usage.refetch()} />;
+  const sums: [string, number | undefined, string?][] = [
+    [text.license.checkouts, totals?.checkouts],
+    [usesHeading(unitOf(license.metering), inUnits), totals?.overage_uses],
+    [shared.chart.turnedAway, totals?.turned_away, shared.chart.onceADay],
+    [inUnits ? weightsText.unitHours : text.license.seatHours, totals && Math.round(totals.seat_hours * 10) / 10],
+  ];
   return (
-    <Stack gap="sm">
-      <RangeBar />
-      {usage.error !== null && usage.data === undefined ? (
-        <ProblemAlert error={usage.error} onRetry={() => void usage.refetch()} />
-      ) : (
-        <>
-          <AreaCommitOverage
-            title={asUnits(text.license.history, inUnits)}
-            unit={asUnits(shared.chart.seats, inUnits)}
-            points={seatsOver(usage.data?.series ?? [], range.from, range.to, range.by)}
-            capacity={license.total_licenses}
-            formatAt={formatPeriod(range.by)}
-          />
-          <SimpleGrid cols={{ base: 2, sm: 4 }} spacing="sm">
-            <Stat label={text.license.checkouts} pending={pending} value={<Count value={totals?.checkouts ?? 0} />} />
-            <Stat label={usesHeading(unitOf(license.metering), inUnits)} pending={pending} value={<Count value={totals?.overage_uses ?? 0} />} />
-            <Stat label={shared.chart.turnedAway} pending={pending} value={<Count value={totals?.turned_away ?? 0} />} hint={shared.chart.onceADay} />
-            <Stat label={inUnits ? weightsText.unitHours : text.license.seatHours} pending={pending} value={<Count value={Math.round((totals?.seat_hours ?? 0) * 10) / 10} />} />
-          </SimpleGrid>
-        </>
+    <AreaCommitOverage
+      title={asUnits(text.license.history, inUnits)}
+      unit={asUnits(shared.chart.seats, inUnits)}
+      points={seatsOver(usage.data?.series ?? [], range.from, range.to, range.by)}
+      capacity={license.total_licenses}
+      formatAt={formatPeriod(range.by)}
+      aside={<>{choice}<RangeBar compact /></>}
+      instead={usage.data === undefined ? missing : undefined}
+      figures={(
+        <SimpleGrid cols={{ base: 2, sm: 4 }} spacing="sm">
+          {sums.map(([label, value, hint]) => (
+            <div key={label}>
+              <Text size="xs" c="dimmed">{label}</Text>
+              <Text size="xl" fw={600}>{value === undefined ? '–' : <Count value={value} />} <Text span size="xs" c="dimmed" fw={400}>{hint}</Text></Text>
+            </div>
+          ))}
+        </SimpleGrid>
       )}
-    </Stack>
+    />
   );
 }

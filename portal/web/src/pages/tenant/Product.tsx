@@ -1,7 +1,7 @@
 import { Anchor, Group, SimpleGrid, Stack, Text, Title } from '@mantine/core';
 import { IconArrowLeft } from '@tabler/icons-react';
 import { useCallback, useMemo, useState } from 'react';
-import { Link, useParams } from 'react-router';
+import { Link, useLocation, useParams } from 'react-router';
 
 import { useMay } from '../../api/session';
 import { formatCount, formatTime } from '../../format';
@@ -24,10 +24,11 @@ import { tenantText } from '../../text/tenant';
 import { rulesText } from '../../text/tenant-seats';
 import { asUnits, weightsText } from '../../text/weights';
 import { LeaseTable, useLeases, type Lease } from './LeaseTable';
+import { useUsage } from './LicenseUsage';
 import { LingeringTable } from './LingeringTable';
 import { NamedUsers } from './NamedUsers';
 import { OpenChanges, useChanges } from './OpenChanges';
-import { ProductLicenses } from './ProductLicenses';
+import { ProductLicenses, ProductUsage } from './ProductLicenses';
 import { QueueTable } from './QueueTable';
 import { useLicense, useLicenses, useVendorName, type License } from './data';
 import { Availability, Watch, useFreeSeats, whyNone, type FreeSeats } from './free';
@@ -37,7 +38,7 @@ import { effectOf, kinds, whoOf } from './rules/rules';
 import { RequestState } from './size/RequestState';
 import { useSeatRequests } from './size/data';
 
-/** A vendor's product: its seats, who holds them and who waits, and its licenses. The URL names any of those. */
+/** A vendor's product: its seats and their use, who holds them and who waits, and its licenses. The URL names any of those. */
 export default function ProductPage() {
   const { id = '' } = useParams();
   const { data, error, refetch } = useLicense(id);
@@ -46,7 +47,7 @@ export default function ProductPage() {
       <Anchor component={Link} to="/products" size="sm" mb="xs" display="inline-flex" style={{ alignItems: 'center', gap: 4 }}><IconArrowLeft size={14} aria-hidden />{text.all}</Anchor>
       {data !== undefined ? <Body key={id} linked={data} /> : (
         <div>
-          <PageHeader title={id} />
+          <PageHeader title={error === null ? tenantText.licenses.product : id} />
           {error === null ? <Loading /> : <ProblemAlert title={error.status === 404 ? tenantText.license.missing : undefined} error={error} onRetry={() => void refetch()} />}
         </div>
       )}
@@ -78,16 +79,20 @@ function Body({ linked }: { linked: License }) {
   const [all, own] = [useChanges(), useChanges(chosen.license_id)];
   const listed = all.items.filter((c) => ids.includes(c.license_id) || (c.offer && c.vendor_id === product.vendor_id && c.product_name === name));
   const open = [...new Map([...listed, ...own.items].map((c) => [c.license_id, c])).values()];
-  const pressing = open.some((c) => c.acceptable !== undefined || c.refusable.some((item) => item.kind !== 'renewal' || item.until <= addDays(today(), noticeDays)));
+  // A new license can be refused for weeks. That comes first only for those who follow Today's link.
+  const [announced] = useState(useLocation().hash === '#changes');
+  const pressing = announced || open.some((c) => c.acceptable !== undefined || c.refusable.some((item) => (item.kind === 'renewal' ? item.until <= addDays(today(), noticeDays) : item.kind !== 'license')));
   const changes = <OpenChanges list={{ ...(all.error === null ? own : all), items: open }} />;
-  const requests = useSeatRequests();
+  const requests = useSeatRequests().data?.items.filter((r) => ids.includes(r.license_id)).map((r) => <RequestState key={r.license_id} request={r} />);
 
   const pays = useMay('view_costs');
+  const whole = pays || asked !== undefined;
+  const usage = useUsage(chosen.license_id, whole);
   const vendorName = useVendorName();
   const [tables, setTables] = useState<OfferedTable[]>([]);
   // These decide how high the top of the page is, so it waits for them, once.
   const [shown, setShown] = useState(false);
-  if (!shown && ![free, holders, all, own].some((list) => list.pending) && !licenses.isLoading && !requests.isLoading) setShown(true);
+  if (!shown && ![free, holders, all, own].some((list) => list.pending) && !licenses.isLoading && !usage.isLoading) setShown(true);
   const error = licenses.error ?? free.error;
   return (
     <TableOffers value={setTables}>
@@ -96,23 +101,24 @@ function Body({ linked }: { linked: License }) {
       {!shown ? <Loading /> : (
         <Stack gap="lg">
           {error !== null && <ProblemAlert error={error} onRetry={() => void licenses.refetch().then(free.retry)} />}
-          {requests.data?.items.filter((r) => ids.includes(r.license_id)).map((r) => <RequestState key={r.license_id} request={r} />)}
           <Seats product={product} seats={seats} />
           <OwnRules rules={seats?.rules ?? []} />
           {shares.length > 1 && <Restrictions rows={shares} pool={product.licenses} />}
+          {whole && <ProductUsage product={product} license={chosen} />}
           <LeaseTable list={holders} productOf={nameOf} pageSize={pays ? 10 : 25} />
           <QueueTable product={product} />
           <LingeringTable product={product} />
           {named && <NamedUsers license={named.license_id} />}
-          {pays || asked !== undefined ? <ProductLicenses product={product} license={chosen}>{!pressing && changes}</ProductLicenses> : (
+          {whole ? <ProductLicenses product={product} license={chosen}>{requests}{!pressing && changes}</ProductLicenses> : (
             <>
+              {requests}
               <WeightCards terms={{ weights: product.weights }} />
               <Anchor component={Link} to={`?license=${encodeURIComponent(linked.license_id)}`} replace size="sm" className="no-print">{text.showLicenses}</Anchor>
             </>
           )}
-          <SimpleGrid cols={{ base: 1, sm: 2 }} spacing="md" style={{ alignItems: 'start' }}>
+          <SimpleGrid cols={{ base: 1, sm: 2 }} spacing="md">
             <RulesCard product={product.product_id} />
-            <RecentActivity named={(id) => (id === product.product_id ? name : undefined)} licenses={ids} most={8} />
+            <RecentActivity named={(id) => (id === product.product_id ? name : undefined)} licenses={ids} />
           </SimpleGrid>
         </Stack>
       )}

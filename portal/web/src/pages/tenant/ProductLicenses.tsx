@@ -1,4 +1,4 @@
-import { Button, Group, Radio, SimpleGrid, Stack, Text, Title } from '@mantine/core';
+import { Button, Group, NativeSelect, Radio, SimpleGrid, Stack, Text, Title } from '@mantine/core';
 import type { ReactNode } from 'react';
 import { useSearchParams } from 'react-router';
 
@@ -6,16 +6,18 @@ import { useMay } from '../../api/session';
 import { formatCount, formatDay } from '../../format';
 import { AddOn } from '../../parts/AddOn';
 import { Facts } from '../../parts/Facts';
+import { Fold } from '../../parts/Fold';
 import { pricedUnit, unitOf, usesHeading } from '../../parts/metering';
 import { PoolUse } from '../../parts/PoolBar';
 import { LicenseBadge } from '../../parts/license-status';
 import { TermsCard } from '../../parts/TermsCard';
-import { useSetFilters } from '../../parts/UrlFilters';
+import { useFilters, useSetFilters } from '../../parts/UrlFilters';
 import { Count, Money } from '../../parts/numbers';
 import { Runs, WeightCards } from '../../parts/weights';
 import { changesText } from '../../text/changes';
 import { spendingText } from '../../text/costs';
 import { freeText } from '../../text/free-seats';
+import { listsText } from '../../text/lists';
 import { tenantText as text } from '../../text/tenant';
 import { asUnits, weightsText } from '../../text/weights';
 import { LicenseUsage } from './LicenseUsage';
@@ -26,12 +28,25 @@ import { lastDay } from './license-columns';
 import { isRunning, type Product } from './pools';
 import { AskVendor } from './size/AskVendor';
 
-/** A product's licenses, past and future ones too, and the terms, costs and usage of the chosen one. */
+/** An add-on may leave the weights to its base license. */
+function weighted(license: License, product: Product): License {
+  return license.add_on === true ? { ...license, weights: license.weights ?? product.weights } : license;
+}
+
+/** The usage of the chosen one of a product's licenses. */
+export function ProductUsage({ product, license }: { product: Product; license: License }) {
+  const set = useSetFilters();
+  const choice = product.licenses.length > 1 && (
+    <NativeSelect size="xs" aria-label={listsText.licenseId} data={product.licenses.map((l) => l.license_id)} value={license.license_id} onChange={(e) => set({ license: e.currentTarget.value })} />
+  );
+  return <LicenseUsage license={license} inUnits={weighted(license, product).weights !== undefined} choice={choice} />;
+}
+
+/** A product's licenses, past and future ones too, and the terms and costs of the chosen one. Choosing one unfolds them. */
 export function ProductLicenses({ product, license, children }: { product: Product; license: License; children: ReactNode }) {
   const set = useSetFilters();
-  // An add-on may leave the weights to its base license.
-  const weighted = (l: License): License => (l.add_on === true ? { ...l, weights: l.weights ?? product.weights } : l);
-  const inUnits = weighted(license).weights !== undefined;
+  const asked = useFilters(['license']).license;
+  const inUnits = weighted(license, product).weights !== undefined;
   return (
     <Stack gap="sm" component="section" aria-label={text.licenses.title}>
       <Group justify="space-between">
@@ -44,19 +59,20 @@ export function ProductLicenses({ product, license, children }: { product: Produ
             <Radio name="license" mr="auto" label={<><span className="mono">{l.license_id}</span> <AddOn of={l} /></>} checked={l === license} onChange={() => set({ license: l.license_id })} />
             <LicenseBadge status={l.status} start={l.start_date} />
             <span className="num">{l.start_date !== null && `${formatDay(l.start_date)} – `}{lastDay(l)}</span>
-            <PoolUse pool={{ ...weighted(l), waiting: 0 }} />
+            <PoolUse pool={{ ...weighted(l, product), waiting: 0 }} />
           </Group>
         ))}
       </Stack>
       {children}
-      {product.licenses.length > 1 && <Text size="sm" c="dimmed">{freeText.selectedOnly}</Text>}
-      <SimpleGrid cols={{ base: 1, md: 3 }} spacing="sm">
-        <Terms license={license} inUnits={inUnits} />
-        <TermsCard terms={license} />
-        <MonthCosts license={license} inUnits={inUnits} />
-      </SimpleGrid>
-      <WeightCards terms={weighted(license)} />
-      <LicenseUsage license={license} inUnits={inUnits} />
+      <Fold title={freeText.terms} filled={asked !== undefined} wrong={false}>
+        {product.licenses.length > 1 && <Text size="sm" c="dimmed">{freeText.selectedOnly}</Text>}
+        <SimpleGrid cols={{ base: 1, md: 3 }} spacing="sm">
+          <Terms license={license} inUnits={inUnits} />
+          <TermsCard terms={license} />
+          <MonthCosts license={license} inUnits={inUnits} />
+        </SimpleGrid>
+        <WeightCards terms={weighted(license, product)} />
+      </Fold>
       {(inUnits || product.weights) && <Runs id={license.license_id} expected />}
     </Stack>
   );

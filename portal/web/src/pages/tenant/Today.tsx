@@ -128,7 +128,7 @@ function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnTy
   const { product_name: product, vendor_name: vendor, count } = item;
   const view = count > 1
     ? <Action to={`/products?vendor=${encodeURIComponent(item.vendor_id)}`}>{text.actions.licenses}</Action>
-    : <Action to={licensePath(item.license_id)}>{text.actions.license}</Action>;
+    : <Action to={`${licensePath(item.license_id)}${item.kind === 'refusable' ? '#changes' : ''}`}>{text.actions.license}</Action>;
   switch (item.kind) {
     case 'key_limited':
       return item.policy === 'tenant-minute'

@@ -20,6 +20,7 @@ import { isMeteringFixed, MeteringFields, SeatFields } from './seat-terms';
 import { areTerms, BillingFields, labelOf, PriceFields, SeatCountFields, shown, TermFields, termsOf, totalOf, type Terms } from './terms';
 import { WeightFields } from './WeightFields';
 import { sellsUnits } from './weights';
+import { nameOf } from './license-name';
 
 /** A license was changed by somebody else while its form was open. */
 interface Meanwhile {
@@ -108,7 +109,7 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
           </Group>
         </Stack>
       </form>
-      <ConfirmByName opened={asked !== undefined} onClose={() => setAsked(undefined)} title={text.license.amendQuestion(id)} action={text.license.amend} onConfirm={send}>
+      <ConfirmByName opened={asked !== undefined} onClose={() => setAsked(undefined)} title={text.license.amendQuestion(nameOf(license))} action={text.license.amend} onConfirm={send}>
         {asked}
       </ConfirmByName>
     </>

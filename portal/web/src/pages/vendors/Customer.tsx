@@ -34,7 +34,7 @@ export default function Customer() {
     return { ...rest, data: data?.customer ?? null };
   });
   if (query.data === undefined) {
-    return <><PageHeader title={id} />{query.error === null ? <Skeleton h={200} /> : <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />}</>;
+    return <><PageHeader title={query.error === null ? text.customers.customer : id} />{query.error === null ? <Skeleton h={200} /> : <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />}</>;
   }
   if (query.data === null) {
     return <><PageHeader title={id} /><EmptyState title={shared.notFound.title}>{text.customers.notFoundText}</EmptyState></>;

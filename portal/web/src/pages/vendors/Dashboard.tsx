@@ -30,23 +30,22 @@ export default function Dashboard() {
   const months = [useOverview(0, mayCosts), useOverview(-1, mayCosts)]; // their currencies decide how high the page is
   const empty = manages && any.data?.items.length === 0;
   const beginner = useBeginner(manages && mayCosts);
+  const actions = !empty && (
+    <Group gap="xs" component="section" aria-label={text.dashboard.actions} className="no-print" style={{ visibility: any.isPending ? 'hidden' : undefined }}>
+      <Button component={Link} to="/customers" variant="default" leftSection={<IconBuilding size={16} />}>{text.customers.title}</Button>
+      {mayCosts && <Button component={Link} to="/billing" variant="default" leftSection={<IconFileExport size={16} />}>{text.dashboard.exportBilling}</Button>}
+      {manages && <Button component={Link} to="/licenses/import" variant="default" leftSection={<IconFileSpreadsheet size={16} />}>{salesNav.import}</Button>}
+      {manages && <Button component={Link} to="/licenses/new" leftSection={<IconPlus size={16} />}>{text.generate.action}</Button>}
+    </Group>
+  );
   return (
     <>
-      <PageHeader title={text.dashboard.title} description={text.dashboard.description(formatMonth(month()))} />
+      <PageHeader title={text.dashboard.title} description={text.dashboard.description(formatMonth(month()))} actions={actions} />
       {empty ? <Steps sold={false} /> : (
         <Today waiting={any.isPending || beginner === undefined || months.some((m) => m.isLoading)}>
           {beginner === true && <Steps sold />}
-          <Stack gap="xl">
+          <Stack gap="lg">
             {mayCosts && <Figures />}
-            <Stack gap="sm" component="section" aria-label={text.dashboard.actions} className="no-print">
-              <Title order={2}>{text.dashboard.actions}</Title>
-              <Group gap="xs">
-                {manages && <Button component={Link} to="/licenses/new" leftSection={<IconPlus size={16} />}>{text.generate.action}</Button>}
-                {manages && <Button component={Link} to="/licenses/import" variant="default" leftSection={<IconFileSpreadsheet size={16} />}>{salesNav.import}</Button>}
-                {mayCosts && <Button component={Link} to="/billing" variant="default" leftSection={<IconFileExport size={16} />}>{text.dashboard.exportBilling}</Button>}
-                <Button component={Link} to="/customers" variant="default" leftSection={<IconBuilding size={16} />}>{text.customers.title}</Button>
-              </Group>
-            </Stack>
             {mayCosts && <Year />}
             <Active />
           </Stack>

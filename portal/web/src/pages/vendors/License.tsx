@@ -6,7 +6,7 @@ import { useApi, type Page } from '../../api/hooks';
 import type { Answer } from '../../api/problem';
 import { formatCount } from '../../format';
 import { AddOn } from '../../parts/AddOn';
-import { AreaCommitOverage } from '../../parts/charts';
+import { AreaCommitOverage, chartHeight } from '../../parts/charts';
 import { Facts } from '../../parts/Facts';
 import { Notice } from '../../parts/Notice';
 import { PageHeader } from '../../parts/PageHeader';
@@ -28,6 +28,7 @@ import { useLicense, type License } from './data';
 import { Overage, Seats, statusOf } from './license-columns';
 import { LicenseActions } from './LicenseActions';
 import { isPlaceholder } from './license-form';
+import { nameOf } from './license-name';
 import { PackageLink } from './PackageLink';
 import { Scheduled } from './Scheduled';
 import { factsOf } from './terms';
@@ -42,13 +43,13 @@ export default function LicensePage() {
   if (query.error !== null && query.data === undefined) {
     return <><PageHeader title={id} /><ProblemAlert error={query.error} onRetry={() => void query.refetch()} /></>;
   }
-  if (query.data === undefined) return <><PageHeader title={id} /><Skeleton h={240} /></>;
+  if (query.data === undefined) return <><PageHeader title={text.license.one} description={'\u00a0'} /><Skeleton h={240} /></>;
   const license = query.data;
   return (
     <>
       <PageHeader
-        title={license.license_id}
-        description={<Group gap="sm" component="span"><span>{license.product.name} · {license.customer.name}</span><AddOn of={license} /><LicenseBadge status={statusOf(license)} start={license.contract.start_date} /></Group>}
+        title={nameOf(license)}
+        description={<Group gap="sm" component="span"><span className="mono">{license.license_id}</span><AddOn of={license} /><LicenseBadge status={statusOf(license)} start={license.contract.start_date} /></Group>}
         actions={<><AnswerButton license={id} /><LicenseActions license={license} /></>}
       />
       {license.offer_until !== undefined && <Notice mood="warn" title={changesText.vendor.offer}>{worded(changesText.vendor.offerText(license.offer_until), license)}</Notice>}
@@ -157,20 +158,16 @@ function UsageChart({ license }: { license: License }) {
   const query = useApi<Page<Usage>>(['usage', { id, from, to, by }], (signal) =>
     askUsage({ license_id: id, start_date: from, end_date: to, resolution: by }, signal),
   );
+  const missing = query.error === null ? <Skeleton h={chartHeight} /> : <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />;
   return (
-    <Stack gap="sm">
-      <RangeBar />
-      {query.error !== null && <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />}
-      {query.isPending && <Skeleton h={300} />}
-      {query.data !== undefined && (
-        <AreaCommitOverage
-          title={worded(text.license.usage, license)}
-          unit={worded(text.generate.seats, license)}
-          points={seatsOver(query.data.items[0]?.series ?? [], from, to, by)}
-          capacity={license.entitlement.total_licenses}
-          formatAt={formatPeriod(by)}
-        />
-      )}
-    </Stack>
+    <AreaCommitOverage
+      title={worded(text.license.usage, license)}
+      unit={worded(text.generate.seats, license)}
+      points={seatsOver(query.data?.items[0]?.series ?? [], from, to, by)}
+      capacity={license.entitlement.total_licenses}
+      formatAt={formatPeriod(by)}
+      aside={<RangeBar compact />}
+      instead={query.data === undefined ? missing : undefined}
+    />
   );
 }

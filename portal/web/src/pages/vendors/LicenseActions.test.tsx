@@ -17,7 +17,7 @@ const shown = () => document.body.textContent;
 async function press(label: string, more: Partial<License>): Promise<void> {
   vi.stubGlobal('matchMedia', () => ({ matches: false, addEventListener: () => undefined, removeEventListener: () => undefined }));
   const entitlement = { commit_qty: 100, weights: [{ product_id: 'solver', units: 25 }], pricing: { currency: 'EUR', commit_fee_monthly: 100 } };
-  const license = { license_id: 'lic-1', product: { name: 'Tokens' }, contract: {}, entitlement, ...more } as License;
+  const license = { license_id: 'lic-1', product: { name: 'Tokens' }, customer: { name: 'BMW AG' }, contract: {}, entitlement, ...more } as License;
   const root = createRoot(document.body.appendChild(document.createElement('div')));
   onTestFinished(() => root.unmount());
   root.render(<MantineProvider env="test"><QueryClientProvider client={new QueryClient()}><LicenseActions license={license} /></QueryClientProvider></MantineProvider>);

@@ -19,6 +19,7 @@ import { vendorAuditText } from '../../text/vendors-audit';
 import { AmendLicense } from './AmendLicense';
 import { changeLabel, ChangeSeats, QuoteOf } from './ChangeSeats';
 import type { License } from './data';
+import { nameOf } from './license-name';
 
 const stale = ['licenses', 'overview'] as const;
 type Question = 'seats' | 'amend' | 'suspend' | 'revoke' | 'annul';
@@ -28,6 +29,7 @@ export function LicenseActions({ license }: { license: License }) {
   const manages = useMay('manage_licenses');
   const [asked, setAsked] = useState<Question>();
   const id = license.license_id;
+  const name = nameOf(license);
   const path = { params: { path: { id } } };
   const close = (): void => setAsked(undefined);
   const provision = useWrite(
@@ -46,7 +48,7 @@ export function LicenseActions({ license }: { license: License }) {
     <>
       {status === 'generated' && <Button leftSection={<IconSend size={16} />} loading={provision.isPending} onClick={() => provision.mutate(undefined)}>{text.license.provision}</Button>}
       {status === 'suspended' && <Button leftSection={<IconPlayerPlay size={16} />} loading={resume.isPending} onClick={() => resume.mutate(undefined)}>{text.license.resume}</Button>}
-      {license.owed_until !== undefined && <Waive id={id} owedUntil={license.owed_until} />}
+      {license.owed_until !== undefined && <Waive id={id} name={name} owedUntil={license.owed_until} />}
       {status !== 'revoked' && status !== 'expired' && <Button variant="default" onClick={() => setAsked('seats')}>{changeLabel(license)}</Button>}
       <Menu position="bottom-end">
         <Menu.Target><Button variant="default" rightSection={<IconChevronDown size={14} />}>{shared.table.actions}</Button></Menu.Target>
@@ -62,15 +64,15 @@ export function LicenseActions({ license }: { license: License }) {
         </Menu.Dropdown>
       </Menu>
       <ChangeSeats license={asked === 'seats' ? license : undefined} onClose={close} />
-      <Modal opened={asked === 'amend'} onClose={close} title={text.license.amendTitle(id)} size="xl"><AmendLicense license={license} onClose={close} /></Modal>
-      <ConfirmByName opened={asked === 'suspend'} onClose={close} title={text.license.suspendTitle(id)} name={id} action={text.license.suspend} busy={suspend.isPending} error={suspend.error} onConfirm={() => suspend.mutate(undefined)}>
+      <Modal opened={asked === 'amend'} onClose={close} title={text.license.amendTitle(name)} size="xl"><AmendLicense license={license} onClose={close} /></Modal>
+      <ConfirmByName opened={asked === 'suspend'} onClose={close} title={text.license.suspendTitle(name)} name={id} action={text.license.suspend} busy={suspend.isPending} error={suspend.error} onConfirm={() => suspend.mutate(undefined)}>
         {text.license.suspendText}
       </ConfirmByName>
-      <ConfirmByName opened={asked === 'revoke'} onClose={close} title={text.license.revokeTitle(id)} name={id} action={text.license.revoke} busy={revoke.isPending} error={revoke.error} onConfirm={() => revoke.mutate(undefined)}>
+      <ConfirmByName opened={asked === 'revoke'} onClose={close} title={text.license.revokeTitle(name)} name={id} action={text.license.revoke} busy={revoke.isPending} error={revoke.error} onConfirm={() => revoke.mutate(undefined)}>
         {revocationGrace === 0 ? text.license.revokeAtOnceText : text.license.revokeText(formatDuration(revocationGrace))}
         <Box mt="sm"><QuoteOf id={id} instead="revoke" /></Box>
       </ConfirmByName>
-      <ConfirmByName opened={asked === 'annul'} onClose={close} title={contractText.annulTitle(id)} name={id} action={contractText.annul} busy={annul.isPending} error={annul.error} onConfirm={() => annul.mutate(undefined)}>
+      <ConfirmByName opened={asked === 'annul'} onClose={close} title={contractText.annulTitle(name)} name={id} action={contractText.annul} busy={annul.isPending} error={annul.error} onConfirm={() => annul.mutate(undefined)}>
         {contractText.annulText}
         <Box mt="sm"><QuoteOf id={id} instead="annul" /></Box>
       </ConfirmByName>
@@ -79,14 +81,14 @@ export function LicenseActions({ license }: { license: License }) {
 }
 
 /** Lets a customer off the fee of a license that it has ended. */
-function Waive({ id, owedUntil }: { id: string; owedUntil: string }) {
+function Waive({ id, name, owedUntil }: { id: string; name: string; owedUntil: string }) {
   const [last, setLast] = useState<string>();
   const close = (): void => setLast(undefined);
   const waive = useWrite(() => api.POST('/api/v1/licenses/{id}/waive', { params: { path: { id } }, body: { owed_until: last } }), { stale, done: contractText.waived(id), failed: 'self', onSuccess: close });
   return (
     <>
       <Button variant="default" onClick={() => setLast(today() < owedUntil ? today() : '')}>{contractText.waive}</Button>
-      <ConfirmByName opened={last !== undefined} onClose={close} title={contractText.waiveTitle(id)} action={contractText.waive} busy={waive.isPending} error={waive.error} onConfirm={() => waive.mutate(undefined)}>
+      <ConfirmByName opened={last !== undefined} onClose={close} title={contractText.waiveTitle(name)} action={contractText.waive} busy={waive.isPending} error={waive.error} onConfirm={() => waive.mutate(undefined)}>
         {contractText.waiveText(formatDay(owedUntil))}
         <TextInput type="date" mt="sm" required label={contractText.lastOwed} max={owedUntil} value={last ?? ''} onChange={(e) => setLast(e.currentTarget.value)} />
         {last && <Box mt="sm"><QuoteOf id={id} instead="waive" change={{ owed_until: last }} /></Box>}

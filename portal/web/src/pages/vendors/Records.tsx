@@ -21,6 +21,7 @@ import { text as shared } from '../../text/common';
 import { billingText as text } from '../../text/vendors-billing';
 import { weightsText } from '../../text/weights';
 import { useLicense } from './data';
+import { nameOf } from './license-name';
 
 type Charged = Schemas['OverageRecord'];
 const months = 24;
@@ -34,13 +35,14 @@ export default function Records() {
   const [adjusted, setAdjusted] = useState<Charged>();
   const query = { license_id: id, ...(period === undefined ? {} : { period }) };
   const list = useList<Charged>(['records', query], (page, signal) => api.GET('/api/v1/billing/overage/records', { params: { query: { ...query, ...page } }, signal }), { most: logRows });
-  const entitlement = useLicense(id).data?.entitlement;
+  const license = useLicense(id).data;
+  const entitlement = license?.entitlement;
   const unit = unitOf(entitlement?.metering);
   const inUnits = entitlement?.weights !== undefined;
   const columns = useMemo(() => [...factsIn(unit, inUnits), ...(manages ? [takeBack(setAdjusted)] : [])], [manages, unit, inUnits]);
   return (
     <>
-      <PageHeader title={text.recordsOf(id)} description={text.recordsText} />
+      <PageHeader title={license === undefined ? text.records : text.recordsOf(nameOf(license))} description={text.recordsText} />
       {wrong}
       <Select
         w={180}

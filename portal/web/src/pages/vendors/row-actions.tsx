@@ -5,6 +5,7 @@ import { buttonsColumn, type Column } from '../../parts/DataTable';
 import { vendorText } from '../../text/vendors';
 import { AmendLicense } from './AmendLicense';
 import type { License } from './data';
+import { nameOf } from './license-name';
 
 /** The last column of a table: what to do about each row. */
 export function actionColumn<T>(render: (row: T) => ReactNode): Column<T> {
@@ -14,7 +15,7 @@ export function actionColumn<T>(render: (row: T) => ReactNode): Column<T> {
 /** Amends a row's license without leaving its table. It is closed without one. */
 export function AmendDialog({ license, onClose }: { license: License | undefined; onClose: () => void }) {
   return (
-    <Modal opened={license !== undefined} onClose={onClose} title={license && vendorText.license.amendTitle(license.license_id)} size="xl">
+    <Modal opened={license !== undefined} onClose={onClose} title={license && vendorText.license.amendTitle(nameOf(license))} size="xl">
       {license !== undefined && <AmendLicense license={license} onClose={onClose} />}
     </Modal>
   );

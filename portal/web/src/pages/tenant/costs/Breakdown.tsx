@@ -1,4 +1,4 @@
-import { Box, Button, Group, NativeSelect, SegmentedControl, Stack, Text, useMatches } from '@mantine/core';
+import { Box, Button, NativeSelect, SegmentedControl, Text, useMatches } from '@mantine/core';
 import { useMemo, useState, type ReactNode } from 'react';
 
 import type { Schemas } from '../../../api/client';
@@ -14,6 +14,7 @@ import { costsText } from '../../../text/tenant';
 import { BudgetForm, type Subject } from './BudgetForm';
 import { axes, breakdownAxes, useBreakdown, useBudgets, type BreakdownAxis, type Budget } from './data';
 import { BudgetMeter, Meter } from './Meter';
+import { Section } from './Section';
 
 type Row = Schemas['CostBreakdownRow'] & { label: string; why: string; share: number | null; budget: Budget | undefined };
 
@@ -25,7 +26,7 @@ function wordsOf({ kind, id, name }: Schemas['CostBreakdownRow'], by: BreakdownA
 }
 
 /** Who has caused a month's overage. */
-export function Breakdown({ month, monthField }: { month: string; monthField: ReactNode }) {
+export function Breakdown({ month }: { month: string }) {
   const asked = useFilters(['by']).by;
   const by = breakdownAxes.find((axis) => axis === asked) ?? 'person';
   const set = useSetFilters();
@@ -46,14 +47,12 @@ export function Breakdown({ month, monthField }: { month: string; monthField: Re
   const columns = useMemo(() => columnsOf(by, phone, running ? setSubject : undefined), [by, phone, running]);
   const totals = breakdown.data?.totals ?? [];
   const choice = { size: 'xs', className: 'no-print', 'aria-label': text.by, value: by, data: breakdownAxes.map((axis) => ({ value: axis, label: text.axes[axis] })) };
-  const choose = (to: string): void => set({ by: to === 'person' ? null : to, q: null });
+  const choose = (to: string): void => set({ by: to === 'person' ? null : to, 'breakdown.q': null });
   return (
-    <Stack gap="md">
-      <Group gap="xs">
-        {monthField}
-        {phone ? <NativeSelect {...choice} onChange={(e) => choose(e.currentTarget.value)} /> : <SegmentedControl {...choice} onChange={choose} />}
-      </Group>
+    <Section id="breakdown" title={text.breakdown.title} aside={phone ? <NativeSelect {...choice} onChange={(e) => choose(e.currentTarget.value)} /> : <SegmentedControl {...choice} onChange={choose} />}>
       <DataTable<Row>
+        name="breakdown"
+        pageSize={10}
         label={text.breakdown.title}
         list={{ ...listOf(breakdown, pending ? undefined : rows), pending }}
         columns={columns}
@@ -62,7 +61,7 @@ export function Breakdown({ month, monthField }: { month: string; monthField: Re
       />
       {!pending && totals.length > 0 && <Text size="sm" c="dimmed" className="num">{text.breakdown.sum(totals.map((t) => formatMoney(t.overage_cost, t.currency)).join(' · '))}</Text>}
       {subject !== undefined && <BudgetForm subject={subject} onClose={() => setSubject(undefined)} />}
-    </Stack>
+    </Section>
   );
 }
 

@@ -1,14 +1,11 @@
-import { Anchor, Box, Group, Skeleton, Stack, Table, Text } from '@mantine/core';
+import { Anchor, Skeleton, Stack, Table, Text } from '@mantine/core';
 import { useMemo, type ReactNode } from 'react';
 import { Link } from 'react-router';
 
-import { api } from '../../../api/client';
 import { listOf } from '../../../api/hooks';
-import { unwrap } from '../../../api/problem';
 import { formatDay, formatMoney } from '../../../format';
 import { currencyFact, DataTable, type Column } from '../../../parts/DataTable';
 import { Differences } from '../../../parts/Differences';
-import { excelAndCSV, ExportMenu } from '../../../parts/ExportMenu';
 import { formatUses, isInUnits, unitNamed } from '../../../parts/metering';
 import { Count, Money } from '../../../parts/numbers';
 import { month as thisMonth } from '../../../parts/period';
@@ -18,8 +15,6 @@ import { apexText } from '../../../text/apex';
 import { spendingText } from '../../../text/costs';
 import { seatsText } from '../../../text/seats';
 import { costsText as text } from '../../../text/tenant';
-import { CapFacts } from '../CapFacts';
-import { costsCSV } from '../costs-csv';
 import { useCosts, useLicenseOf, useLicenses, type Costs, type ProductCost } from '../data';
 import { forecast, isMonthly, type Charged } from '../forecast';
 import { AddOnById, licensePath } from '../license-columns';
@@ -31,8 +26,8 @@ interface Row extends ProductCost {
   next: NextUse | undefined;
 }
 
-/** A month's totals, and what each license costs. */
-export function ByLicense({ month, monthField }: { month: string; monthField: ReactNode }) {
+/** A month's totals, and what each license costs. `children` follow once those have their height. */
+export function ByLicense({ month, children }: { month: string; children: ReactNode }) {
   const costs = useCosts(month);
   const next = useNextUses();
   const running = month === thisMonth();
@@ -44,16 +39,12 @@ export function ByLicense({ month, monthField }: { month: string; monthField: Re
   const ready = !costs.isPending && !(running && next.isPending);
   return (
     <Stack gap="md">
-      <Group gap="xs">
-        <Box flex={1} miw={190}>{monthField}</Box>
-        <Download month={month} />
-      </Group>
       {(costs.isPending || (rows?.length ?? 0) > 0) && <Totals totals={costs.data?.totals} rows={rows ?? []} month={month} />}
       {ready ? (
         <>
           <DataTable<Row> label={text.title} list={listOf(costs, rows)} columns={running ? runningColumns : columns} sorted="-total" exported={false} id={(r) => `${r.license_id} ${r.currency}`} empty={{ title: text.emptyTitle, text: text.emptyText }} />
           <PlanFee fee={costs.data?.plan} />
-          <CapFacts />
+          {children}
         </>
       ) : <Skeleton key={String(costs.isPending)} h={260} />}
     </Stack>
@@ -65,11 +56,6 @@ function PlanFee({ fee }: { fee: Costs['plan'] }) {
   if (fee === undefined || fee.total === 0) return null;
   const names = [...new Set(fee.lines.map((l) => apexText.plans.names[l.plan] ?? l.plan))];
   return <Text size="sm">{spendingText.planFee(names.join(', '), formatMoney(fee.total, fee.currency))}</Text>;
-}
-
-function Download({ month }: { month: string }) {
-  const read = async () => ({ data: new Blob([costsCSV(await unwrap(api.GET('/api/v1/costs', { params: { query: { period: month } } })))], { type: 'text/csv' }), response: new Response() });
-  return <ExportMenu files={excelAndCSV(`costs-${month}`, read)} />;
 }
 
 function Forecast({ rows, currency, month }: { rows: readonly Row[]; currency: string; month: string }) {

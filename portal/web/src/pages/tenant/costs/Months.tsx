@@ -1,4 +1,4 @@
-import { Anchor, SegmentedControl, Stack, Text } from '@mantine/core';
+import { Anchor, SegmentedControl, Text } from '@mantine/core';
 import { Link } from 'react-router';
 
 import { api, type Schemas } from '../../../api/client';
@@ -8,9 +8,12 @@ import { MonthlyMoney, type MoneyPoint } from '../../../parts/charts';
 import { currencyFact, DataTable, type Column } from '../../../parts/DataTable';
 import { Money } from '../../../parts/numbers';
 import { month as thisMonth } from '../../../parts/period';
+import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { useFilters, useSetFilters } from '../../../parts/UrlFilters';
 import { spendingText } from '../../../text/costs';
 import { costsText } from '../../../text/tenant';
+import { sumsMillis } from './data';
+import { Section } from './Section';
 
 const text = spendingText.months;
 
@@ -29,24 +32,33 @@ function rowsOf(months: readonly Schemas['CostMonth'][], currency: string): Row[
   });
 }
 
-/** Twelve months side by side, in one currency at a time. */
-export function Months() {
-  const query = useApi(['cost-months'], (signal) => api.GET('/api/v1/costs/months', { signal }));
+/** Twelve months, in the currency that the URL names. */
+function useMonths() {
+  const query = useApi(['cost-months'], (signal) => api.GET('/api/v1/costs/months', { signal }), { staleTime: 0, refetchInterval: sumsMillis });
   const months = query.data?.items;
   const currencies = [...new Set(months?.flatMap((m) => m.totals.map((t) => t.currency)))].toSorted();
   const asked = useFilters(['currency']).currency;
   const set = useSetFilters();
   const currency = currencies.find((c) => c === asked) ?? currencies[0] ?? 'EUR';
-  const points = months && rowsOf(months, currency);
-  // The months before the first costs say nothing.
-  const first = months?.findIndex((m) => m.totals.some((t) => t.currency === currency)) ?? -1;
-  const rows = first < 0 ? [] : points?.slice(first);
   const choice = currencies.length > 1 && <SegmentedControl size="xs" my={-6} aria-label={spendingText.currency} data={currencies} value={currency} onChange={(to) => set({ currency: to })} />;
+  return { query, currency, choice, points: months && rowsOf(months, currency) };
+}
+
+export function MonthsChart() {
+  const { query, currency, choice, points } = useMonths();
+  if (query.error !== null && points === undefined) return <ProblemAlert error={query.error} onRetry={() => void query.refetch()} />;
+  return <MonthlyMoney title={text.chart} points={points} currency={currency} aside={choice} />;
+}
+
+export function MonthsTable() {
+  const { query, currency, choice, points } = useMonths();
+  // The months before the first costs say nothing.
+  const first = query.data?.items.findIndex((m) => m.totals.some((t) => t.currency === currency)) ?? -1;
+  const rows = first < 0 ? [] : points?.slice(first);
   return (
-    <Stack gap="md">
-      {!(query.isError && months === undefined) && <MonthlyMoney title={text.chart} points={points} currency={currency} aside={choice} />}
-      <DataTable<Row> label={text.table} list={listOf(query, rows)} columns={columns} sorted="-month" id={(r) => r.month} empty={{ title: text.emptyTitle, text: costsText.emptyText }} />
-    </Stack>
+    <Section id="months" title={text.table} aside={choice}>
+      <DataTable<Row> name="months" bare label={text.table} list={listOf(query, rows)} columns={columns} sorted="-month" id={(r) => r.month} empty={{ title: text.emptyTitle, text: costsText.emptyText }} />
+    </Section>
   );
 }
 
@@ -55,7 +67,7 @@ const columns: Column<Row>[] = [
     accessor: 'month', title: costsText.month, date: true,
     render: (r) => (
       <>
-        <Anchor component={Link} to={`/costs?month=${r.month}`} size="sm" fw={500}>{formatMonth(r.month)}</Anchor>
+        <Anchor component={Link} to={`/costs?month=${r.month}`} size="sm" fw={500} onClick={() => window.scrollTo(0, 0)}>{formatMonth(r.month)}</Anchor>
         {r.month === thisMonth() && <Text span size="xs" c="dimmed"> {text.running}</Text>}
       </>
     ),

@@ -16,7 +16,7 @@ export const axes: readonly Axis[] = ['person', 'key', 'project', 'department'];
 export const breakdownAxes: readonly BreakdownAxis[] = [...axes, 'product', 'version'];
 
 // Each of these adds up a month's records, so they are not read again with every charge.
-const sumsMillis = 30_000;
+export const sumsMillis = 30_000;
 
 export function useBreakdown(by: BreakdownAxis, period: string): UseQueryResult<Schemas['CostBreakdown'], Problem> {
   return useApi(['breakdown', by, period], (signal) => api.GET('/api/v1/costs/breakdown', { params: { query: { by, period } }, signal }), { staleTime: 0, refetchInterval: period === month() && sumsMillis });

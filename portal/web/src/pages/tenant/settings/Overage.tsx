@@ -12,7 +12,7 @@ import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { text as shared } from '../../../text/common';
 import { navText } from '../../../text/tenant-nav';
 import { settingsText } from '../../../text/tenant-settings';
-import { useCapLimits } from '../CapFacts';
+import { useCapLimits } from './cap-limits';
 import { useCapName, useSettings, type Cap, type Settings } from '../data';
 import { CapForm } from './CapForm';
 import { capId, toChange, useChangeRules } from './caps';
