@@ -69,9 +69,19 @@ func (r *reader) readStatus(lines []line) (kind string, err error) {
 	return kind, nil
 }
 
+// noteHeadless notes a part of a report that can't be imported without the heading that belongs above it.
+func (r *reader) noteHeadless(at Place, what, heading string) {
+	r.note(at, NotUnderstood, "%s is not below a heading %q: import the whole report", what, heading)
+}
+
+func isDay(text string) bool {
+	_, err := parseDay(text)
+	return err == nil
+}
+
 // readUsage reads what lmstat -a prints.
 func (r *reader) readUsage(lines []line) {
-	var server, daemon string
+	var server, daemon, feature string
 	var g *grant
 	for i, l := range lines {
 		if m := serverLine.FindStringSubmatch(l.text); m != nil {
@@ -80,15 +90,20 @@ func (r *reader) readUsage(lines []line) {
 			daemon = m[1]
 		} else if m := usersLine.FindStringSubmatch(l.text); m != nil {
 			rest := m[2]
+			feature = m[1]
 			if !strings.Contains(rest, ")") && i+1 < len(lines) { // wrapped
 				rest = strings.TrimSpace(rest + " " + lines[i+1].text)
 			}
 			if g = r.usageGrant(l.Place, m[1], rest); g != nil {
 				g.daemon, g.server, g.identity = daemon, server, "usage "+lower(g.name)
 			}
-		} else if m := poolLine.FindStringSubmatch(l.text); m != nil && g != nil {
+		} else if m := poolLine.FindStringSubmatch(l.text); m != nil && feature == "" {
+			r.noteHeadless(l.Place, "the pool of "+brief(m[1]), "Users of …")
+		} else if m != nil && g != nil {
 			r.addPool(l.Place, g, m[2], m[3], m[4])
-		} else if m := reservedLine.FindStringSubmatch(l.text); m != nil && g != nil {
+		} else if m := reservedLine.FindStringSubmatch(l.text); m != nil && feature == "" {
+			r.noteHeadless(l.Place, "the reservation", "Users of …")
+		} else if m != nil && g != nil {
 			o := &option{Place: l.Place, form: ruleForms["RESERVE"], keyword: "RESERVE", shownBy: g}
 			if err := o.parse([]string{m[1], g.name, m[2], m[3]}, FlexNet); err != nil {
 				r.note(l.Place, NotUnderstood, "%v", err)
@@ -156,10 +171,13 @@ func (r *reader) readListing(lines []line) {
 		if lmstatMark.MatchString(l.text) {
 			order = ""
 		}
+		m := listingLine.FindStringSubmatch(strings.Replace(l.text, "(no expiration date)", "", 1))
+		if order == "" && m != nil && (isDay(m[4]) || isDay(m[5])) {
+			r.noteHeadless(l.Place, "the row of "+brief(m[1]), "Feature Version #licenses …")
+		}
 		if order == "" || strings.Trim(l.text, "_- ") == "" {
 			continue
 		}
-		m := listingLine.FindStringSubmatch(strings.Replace(l.text, "(no expiration date)", "", 1))
 		if m == nil {
 			r.note(l.Place, NotUnderstood, "want a feature, its version, count, expiry and vendor")
 			continue
@@ -238,7 +256,7 @@ func (r *reader) readRlmstat(lines []line) {
 			}
 		}
 		m := rlmPool.FindStringSubmatch(l.text)
-		if m == nil || isv == "" || lower(m[1]) == "rlmutil" {
+		if m == nil || lower(m[1]) == "rlmutil" {
 			continue
 		}
 		const mostDetails = 8
@@ -250,6 +268,10 @@ func (r *reader) readRlmstat(lines []line) {
 			details = strings.TrimSpace(details + " " + next.text)
 		}
 		count, expiry := rlmCount.FindStringSubmatch(details), rlmExpiry.FindStringSubmatch(details)
+		if isv == "" {
+			r.noteHeadless(l.Place, "the pool of "+brief(m[1]), "… license pool status on …")
+			continue
+		}
 		if strings.HasPrefix(lower(details), "token") {
 			r.note(l.Place, NoCounterpart, "rlmstat does not show what a token stands for: add the license file")
 			continue
