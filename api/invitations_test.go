@@ -49,10 +49,10 @@ func TestInvitationReachesATenantOfAnyID(t *testing.T) {
 	require.Equal(t, []string{"/tenant/id"}, apitest.ErrorPointers(signUp.Wants(t, 422, "invalid_field")))
 
 	mistaken, german := invited(t, vendor, placeholder, "wrong@birke.example", core.German)
-	require.Contains(t, german, "5 Plätze für 5.000,00 EUR pro Monat, dazu bis zu 15 weitere für 500,00 EUR je Belegung.")
+	require.Contains(t, german, "5 Plätze für 5.000,00 € pro Monat, dazu bis zu 15 weitere für 500,00 € je Belegung.")
 	token, text := invited(t, vendor, placeholder, "it@birke.example", core.English)
-	require.Contains(t, text, fmt.Sprintf("- Product sim, versions >=8.0.0: 5 seats for EUR 5000.00 a month, and up to 15 more at EUR 500.00 per checkout. From %d-01-01 to %[1]d-12-31, "+
-		"which makes EUR 60000.00 in commit fees. Renews automatically for the same term. Billed monthly. Checkouts of the same user share their seats.\n", time.Now().UTC().Year()))
+	require.Contains(t, text, fmt.Sprintf("- Product sim, versions >=8.0.0: 5 seats for €5,000.00 a month, and up to 15 more at €500.00 per checkout. From Jan 1, %d to Dec 31, %[1]d, "+
+		"which makes €60,000.00 in commit fees. Renews automatically for the same term. Billed monthly. Checkouts of the same user share their seats.\n", time.Now().UTC().Year()))
 	require.NotContains(t, text, "tenant=")
 	for _, wrong := range []string{mistaken, first.Text("license_id"), token[:len(token)-1], "."} {
 		answerInvitation(thief, thiefs, "accept", wrong).Wants(t, 404, "not_found")
@@ -137,7 +137,7 @@ func TestPlansCountWhatCanRunAtOnce(t *testing.T) {
 	require.Equal(t, "true true", usage.Member(t, "items", 0, "units")+" "+usage.Member(t, "items", 1, "units"), "the add-on has no weights of its own")
 	told, err := notify.Compose(mails.KindProvisioned, []byte(p.MailsOf(t, mails.KindProvisioned)[0]), "", core.English)
 	require.NoError(t, err)
-	require.Contains(t, told.Text, "1200 units")
+	require.Contains(t, told.Text, "1,200 units")
 
 	apitest.Members(t, sell("too many", 10_000, "/add_on", "true").Body, `{"status":"generated","waits_for_plan":{"seats_needed":114,"max_seats":100,"max_vendors":3}}`)
 	told, err = notify.Compose(mails.KindAttention, []byte(p.MailsOf(t, mails.KindAttention)[0]), "", core.English)

@@ -58,7 +58,7 @@ func (a *Alert) cause() string {
 	case core.AlertNewLogin:
 		return fmt.Sprintf("%s logged in from a new IP address", Line(a.User))
 	case core.AlertOverage:
-		return fmt.Sprintf("%d %% of the overage of %s is in use", a.Value, product)
+		return fmt.Sprintf("%d%% of the overage of %s is in use", a.Value, product)
 	case core.AlertLicenseEnds:
 		if a.Count > 1 {
 			return fmt.Sprintf("%d licenses end in %s, among them %s", a.Count, countOf(a.Value, "day"), product)

@@ -14,7 +14,7 @@ type billingChanged mails.BillingChanged
 var billingChangedLetter = parse(text{
 	subject: "{{if .Bank}}The bank account on the invoices{{else if .Hook}}The invoice webhook{{else}}What is printed on the invoices{{end}} of {{.Vendor}} has changed",
 	before: []string{
-		"At {{.At}}, {{if .Key}}the API key {{.Actor}}{{else if eq .Actor `platform`}}an operator{{else}}{{.Actor}}{{end}} changed these settings of {{.Vendor}}{{with .Address}}, from the address {{.}}{{end}}:",
+		"On {{.At}}, {{if .Key}}the API key {{.Actor}}{{else if eq .Actor `platform`}}an operator{{else}}{{.Actor}}{{end}} changed these settings of {{.Vendor}}{{with .Address}}, from the address {{.}}{{end}}:",
 	},
 	item: "{{.Setting}}: {{with .After.String}}“{{.}}”{{else}}empty{{end}}, was {{with .Before.String}}“{{.}}”{{else}}empty{{end}}",
 	after: []string{

@@ -17,14 +17,14 @@ var budgetLetter = parse(text{
 	item:    "{{.Axis}} {{.Name}}: {{.Spent}} of {{.Amount}}",
 	more:    "{{with .More}}and {{.}} more{{end}}",
 	link:    "View budgets",
-	after:   []string{"Budgets never refuse a checkout. To stop overage at an amount, set a cap in Settings."},
+	after:   []string{"Budgets never refuse a checkout. To stop overage at an amount, set a cap under Costs → Overage rules."},
 }, text{
 	subject: "{{if gt .Count 1}}{{.Count}} Budgets sind fast oder ganz ausgeschöpft{{else if eq .Percent 100}}Das Budget für {{.Name}} ist ausgeschöpft{{else}}Das Budget für {{.Name}} ist zu {{.Percent}} % ausgeschöpft{{end}}",
 	before:  []string{"Bisherige Mehrnutzung in diesem Monat bei {{.Site}}:"},
 	item:    "{{.Axis}} {{.Name}}: {{.Spent}} von {{.Amount}}",
 	more:    "{{with .More}}und {{.}} weitere{{end}}",
 	link:    "Budgets anzeigen",
-	after:   []string{"Ein Budget weist keine Belegung ab. Um die Mehrnutzung zu begrenzen, legen Sie in den Einstellungen eine Obergrenze fest."},
+	after:   []string{"Ein Budget weist keine Belegung ab. Um die Mehrnutzung zu begrenzen, legen Sie unter Kosten → Regeln für Mehrnutzung eine Obergrenze fest."},
 }, needsNone)
 
 // axisNames are English and German.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -25,9 +24,9 @@ func (c change) Letter(lang core.Language) (Letter, error) {
 	for _, t := range q.Terms {
 		items = append(items, fields{"Term": words(termText(lang, &q, t)), "Waits": t.Waits})
 	}
-	path := "/licenses/" + url.PathEscape(string(c.LicenseID))
+	path := productPath(c.LicenseID)
 	if c.Offer {
-		path = "/licenses"
+		path = "/products"
 	}
 	letter := changeLetter
 	switch {
@@ -46,14 +45,14 @@ func (c change) Letter(lang core.Language) (Letter, error) {
 var changeLetter = parse(text{
 	subject: "{{.Vendor}} {{if .Offer}}offers you a license for{{else}}has changed the terms of{{end}} {{.Product}}",
 	before: []string{
-		"{{if .Offer}}{{.Vendor}} offers {{.Site}} a license for {{.Product}} ({{.License}}) in place of one that you had, on other terms. " +
-			"It gives no seats and costs nothing until you accept it, or until {{.From}}." +
+		"{{if .Offer}}{{.Vendor}} offers {{.Site}} a license for {{.Product}} ({{.License}}) to replace one that you had, on other terms. " +
+			"It begins on {{.From}}, or earlier if you accept it. Until then, it gives no seats and costs nothing." +
 			"{{else}}{{.Vendor}} has changed {{.Product}} ({{.License}}) for {{.Site}}. " +
 			"{{if .Waits}}The scheduled terms apply from {{.From}}, or earlier if you accept them.{{else}}The change applies from {{.From}}.{{end}}{{end}}",
 		"{{.Sums}}",
 	},
 	item: "{{.Term}}{{if .Waits}} (scheduled){{end}}",
-	link: "Review it",
+	link: "Review the terms",
 }, text{
 	subject: "{{.Vendor}} {{if .Offer}}bietet Ihnen eine Lizenz für {{.Product}} an{{else}}hat die Bedingungen für {{.Product}} geändert{{end}}",
 	before: []string{
@@ -74,7 +73,7 @@ var renewalLetter = parse(text{
 		"To keep it, do nothing. To let it end, refuse the renewal in the portal by {{.Until}}.",
 	},
 	item: "{{.Term}}",
-	link: "Review it",
+	link: "Review the terms",
 }, text{
 	subject: "{{.Product}} verlängert sich am {{.From}} automatisch",
 	before: []string{
@@ -87,7 +86,7 @@ var renewalLetter = parse(text{
 
 var endedLetter = parse(text{
 	subject: "Your license for {{.Product}} has ended: final fees from {{.Vendor}}",
-	before:  []string{"The license for {{.Product}} ({{.License}}) of {{.Site}} has ended, and {{.Vendor}} has set its final commit fees. Overage stays charged.", "{{.Sums}}"},
+	before:  []string{"The license for {{.Product}} ({{.License}}) of {{.Site}} has ended, and {{.Vendor}} has set its final commit fees. Overage that you have used is still charged.", "{{.Sums}}"},
 	link:    "See your costs",
 }, text{
 	subject: "Ihre Lizenz für {{.Product}} ist beendet: endgültige Gebühren von {{.Vendor}}",
@@ -98,24 +97,24 @@ var endedLetter = parse(text{
 // termNames has each term's name in English and German.
 var termNames = map[string][2]string{
 	"commit_qty":               {"Committed seats", "Feste Plätze"},
-	"total_licenses":           {"Seats in all", "Plätze insgesamt"},
+	"total_licenses":           {"Total seats", "Plätze insgesamt"},
 	"commit_fee_monthly":       {"Commit fee per month", "Grundgebühr pro Monat"},
-	"overage_per_use":          {"Each overage use", "Je Mehrnutzung"},
+	"overage_per_use":          {"Price of overage", "Preis der Mehrnutzung"},
 	"start_date":               {"First day", "Erster Tag"},
 	"end_date":                 {"Last day", "Letzter Tag"},
 	"auto_renew":               {"Renews automatically", "Verlängert sich automatisch"},
 	"billing_cycle":            {"Billing", "Abrechnung"},
 	"billed_until":             {"Already billed until", "Bereits abgerechnet bis"},
-	"correct_from":             {"If you accept it, the fee counts from", "Wenn Sie annehmen, gilt die Gebühr ab"},
+	"correct_from":             {"If you accept it, the fee applies from", "Wenn Sie annehmen, gilt die Gebühr ab"},
 	"version":                  {"Versions", "Versionen"},
 	"share":                    {"Programs share a seat by", "Anwendungen teilen einen Platz je"},
-	"linger_seconds":           {"Seconds that a seat lingers", "Nachlauf in Sekunden"},
-	"max_borrow_days":          {"Days of borrowing", "Ausleihe in Tagen"},
+	"linger_seconds":           {"Seconds that a returned seat is held", "Freihalten eines Platzes in Sekunden"},
+	"max_borrow_days":          {"Maximum borrow period in days", "Längste Ausleihe in Tagen"},
 	"named_users":              {"Named users", "Benannte Benutzer"},
 	"named_user_change_days":   {"Days before a named user can change", "Tage bis zum Wechsel eines benannten Benutzers"},
-	"expiry_grace_seconds":     {"Seconds of grace after the end", "Nachfrist nach dem Ende in Sekunden"},
-	"revocation_grace_seconds": {"Seconds of grace after a revocation", "Nachfrist nach einem Widerruf in Sekunden"},
-	"metering":                 {"Overage counts by", "Mehrnutzung zählt nach"},
+	"expiry_grace_seconds":     {"Grace period after the end in seconds", "Nachfrist nach dem Ende in Sekunden"},
+	"revocation_grace_seconds": {"Grace period after a revocation in seconds", "Nachfrist nach einem Widerruf in Sekunden"},
+	"metering":                 {"Overage is charged by", "Mehrnutzung zählt nach"},
 	"free_minutes":             {"Free minutes", "Freiminuten"},
 	"included_uses":            {"Included uses a month", "Enthaltene Nutzungen im Monat"},
 	"weights":                  {"Weights", "Gewichte"},
@@ -124,7 +123,7 @@ var termNames = map[string][2]string{
 
 // unitNames replace those for a license with weights.
 var unitNames = map[string][2]string{
-	"commit_qty": {"Committed units", "Feste Einheiten"}, "total_licenses": {"Units in all", "Einheiten insgesamt"},
+	"commit_qty": {"Committed units", "Feste Einheiten"}, "total_licenses": {"Total units", "Einheiten insgesamt"},
 	"overage_per_use": {"Overage per unit", "Mehrnutzung je Einheit"},
 }
 
@@ -174,7 +173,7 @@ func sumsText(lang core.Language, q *core.Quote) string {
 	sum("The whole term comes to %s.", "Die ganze Laufzeit kostet %s.", q.Total, q.TotalBefore)
 	sum("The days before today cost %s.", "Die Tage vor heute kosten %s.", q.PastDays, q.PastDaysBefore)
 	sum("If you accept today, it comes to %s.", "Wenn Sie heute zustimmen, kostet sie %s.", q.TotalIfAccepted, nil)
-	sum("Of the difference, %s is for days that the vendor has billed itself, and is settled with it directly.",
+	sum("Of the difference, %s is for days that the vendor has already billed. You settle that with the vendor directly.",
 		"Von der Differenz entfallen %s auf Tage, die der Hersteller selbst abgerechnet hat, und werden direkt mit ihm verrechnet.", q.VendorBills, nil)
 	if q.RefusableUntil != "" {
 		all = append(all, fmt.Sprintf(core.In(lang, "If you didn't order this, refuse it in the portal by %s.",

@@ -28,13 +28,13 @@ var invoiceLetter = parse(text{
 	subject: "{{if .Credit}}Credit note{{else}}Invoice{{end}} {{.Number}} from {{.Seller}}",
 	before: []string{
 		"{{.Seller}} sends you the attached {{if .Credit}}credit note{{else}}invoice{{end}} {{.Number}} for {{.Total}}.",
-		"{{with .Cancels}}It {{if $.Adds}}bills added {{if $.Units}}units{{else}}seats{{end}}, and adds{{else}}refers{{end}} to invoice {{.}}.{{end}}",
+		"{{with .Cancels}}It {{if $.Adds}}bills added {{if $.Units}}units{{else}}seats{{end}}, in addition{{else}}refers{{end}} to invoice {{.}}.{{end}}",
 		"{{if and .Due (not .Credit)}}It is due on {{.Due}}.{{end}}",
 	},
 	after: []string{
 		"{{with .Vendor}}It comes from the vendor {{.}}. The operator of {{$.Site}} only delivers it, and has not checked what it says. If you don’t know this vendor, don’t pay.{{end}}",
 	},
-	footer: "This mail was sent by the license server of {{.Site}}. {{with .ReplyTo}}Answers go to {{.}}.{{else}}Answers to it are not read.{{end}}",
+	footer: "This email was sent by the license server of {{.Site}}. {{with .ReplyTo}}Replies go to {{.}}.{{else}}Replies are not read.{{end}}",
 }, text{
 	subject: "{{if .Credit}}Rechnungskorrektur{{else}}Rechnung{{end}} {{.Number}} von {{.Seller}}",
 	before: []string{

@@ -18,24 +18,24 @@ func TestInvoiceMail(t *testing.T) {
 	m, err := v.Message(from, "https://vendors.example.test")
 	require.NoError(t, err)
 	require.Equal(t, Address{"<b>Vector</b> Bcc: x via example.test", from.Email}, m.From)
-	require.Equal(t, `<b>Vector</b> Bcc: x sends you the attached invoice INV-0001 for EUR 1190.00.
+	require.Equal(t, `<b>Vector</b> Bcc: x sends you the attached invoice INV-0001 for €1,190.00.
 
-It is due on 2026-01-31.
+It is due on Jan 31, 2026.
 
 It comes from the vendor vector.example. The operator of vendors.example.test only delivers it, and has not checked what it says. If you don’t know this vendor, don’t pay.
 
-`+"-- \nThis mail was sent by the license server of vendors.example.test. Answers go to billing@vector.example.\n", m.Text)
+`+"-- \nThis email was sent by the license server of vendors.example.test. Replies go to billing@vector.example.\n", m.Text)
 	require.NotRegexp(t, "<b>|href", m.HTML)
 
 	v.Language, v.CreditNote, v.Cancels, v.Total, v.Vendor, v.Seller = core.German, true, "INV-0000", "-1190.00", "", Address{Name: "Plattform GmbH"}
 	m, err = v.Message(from, "https://vendors.example.test")
 	require.NoError(t, err)
 	require.Equal(t, []any{from, "Rechnungskorrektur INV-0001 von Plattform GmbH"}, []any{m.From, m.Subject})
-	require.Contains(t, m.Text, "über -1.190,00 EUR.\n\nSie bezieht sich auf die Rechnung INV-0000.\n\n-- \n")
+	require.Contains(t, m.Text, "über -1.190,00 €.\n\nSie bezieht sich auf die Rechnung INV-0000.\n\n-- \n")
 
 	for want, added := range map[string]Invoice{
-		"It bills added seats, and adds to invoice INV-0000.":                    {},
-		"It bills added units, and adds to invoice INV-0000.":                    {Units: true},
+		"It bills added seats, in addition to invoice INV-0000.":                    {},
+		"It bills added units, in addition to invoice INV-0000.":                    {Units: true},
 		"Sie berechnet zusätzliche Plätze und ergänzt die Rechnung INV-0000.":    {Language: core.German},
 		"Sie berechnet zusätzliche Einheiten und ergänzt die Rechnung INV-0000.": {Language: core.German, Units: true},
 	} {

@@ -72,23 +72,23 @@ func (p provisioned) Letter(lang core.Language) (Letter, error) {
 	for _, l := range p.Licenses {
 		items = append(items, fields{"ID": string(l.ID), "Product": l.Product, "Seats": l.Seats, "Units": l.Units, "From": day(l.From), "Commit": l.CommitQty, "MaxOverage": l.MaxOverage, "CommitFee": priced(l.Currency, l.CommitFee), "UseFee": priced(l.Currency, l.UseFee), "Rest": restOf(lang, l.Quote)})
 	}
-	count, product := max(p.Count, len(p.Licenses)), ""
+	count, product, path := max(p.Count, len(p.Licenses)), "", "/products"
 	if count == 1 && len(p.Licenses) == 1 {
-		product = p.Licenses[0].Product
+		product, path = p.Licenses[0].Product, productPath(p.Licenses[0].ID)
 	}
-	return provisionedLetter.render(lang, p.TenantURL, "/licenses", nil,
+	return provisionedLetter.render(lang, p.TenantURL, path, nil,
 		fields{"Vendor": cmp.Or(p.VendorName, string(p.VendorID)), "Product": product, "Message": words(p.Message), "Count": count, "More": count - len(p.Licenses)}, items)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid or the threshold
 // or meter is unknown.
 func (o overageWarning) Letter(lang core.Language) (Letter, error) {
-	if meterTexts[o.Meter] == "" || o.Percent != 50 && o.Percent != 80 && o.Percent != 100 {
+	if o.Meter != mails.MeterSeats && o.Meter != mails.MeterUses && o.Meter != mails.MeterCost || o.Percent != 50 && o.Percent != 80 && o.Percent != 100 {
 		return Letter{}, fmt.Errorf("overage warning: meter %q at %d %%", o.Meter, o.Percent)
 	}
-	return overageLetter.render(lang, o.TenantURL, "/licenses", nil, fields{
+	return overageLetter.render(lang, o.TenantURL, productPath(o.LicenseID), nil, fields{
 		"Percent": o.Percent, "License": string(o.LicenseID), "Product": o.Product, "Units": o.Units,
-		"Meter": core.In(lang, meterTexts, germanMeterTexts)[o.Meter], "Used": priced(o.Currency, o.Used), "Limit": priced(o.Currency, o.Limit),
+		"Seats": o.Meter == mails.MeterSeats, "Uses": o.Meter == mails.MeterUses, "Key": string(o.KeyID), "Used": priced(o.Currency, o.Used), "Limit": priced(o.Currency, o.Limit),
 	}, nil)
 }
 
@@ -104,7 +104,7 @@ func (v vendorAsks) Letter(lang core.Language) (Letter, error) {
 
 // Letter returns the mail's content, or an error if the URL is invalid.
 func (r priceRaise) Letter(lang core.Language) (Letter, error) {
-	return raiseLetter.render(lang, r.TenantURL, "/licenses/"+url.PathEscape(string(r.LicenseID)), nil,
+	return raiseLetter.render(lang, r.TenantURL, productPath(r.LicenseID), nil,
 		fields{
 			"Vendor": cmp.Or(r.VendorName, string(r.VendorID)), "License": string(r.LicenseID), "Product": r.Product, "From": day(r.From),
 			"Seats": r.CommitQty, "SeatsBefore": r.CommitQtyBefore, "Corrected": day(r.CorrectFrom),
@@ -117,11 +117,14 @@ func (r priceRaise) Letter(lang core.Language) (Letter, error) {
 
 // Letter returns the mail's content, or an error if the URL is invalid.
 func (e endMoved) Letter(lang core.Language) (Letter, error) {
-	return endMovedLetter.render(lang, e.TenantURL, "/licenses/"+url.PathEscape(string(e.LicenseID)), nil, fields{
+	return endMovedLetter.render(lang, e.TenantURL, productPath(e.LicenseID), nil, fields{
 		"Vendor": e.VendorName, "License": string(e.LicenseID), "Product": e.Product, "Renews": e.Renews,
 		"Day": day(e.LastDay), "Before": day(e.LastDayBefore), "Moved": e.LastDay != e.LastDayBefore,
 	}, nil)
 }
+
+// productPath returns the page of a license's product in a customer's portal.
+func productPath(id core.LicenseID) string { return "/products/" + url.PathEscape(string(id)) }
 
 // The parsed texts. A mistake in one of them makes the process, and every test, fail at
 // startup.
@@ -165,6 +168,7 @@ type wording struct {
 	subject, item, more *template.Template
 	before, after       []*template.Template
 	link                string
+	guide               Link
 }
 
 func parse(english, german text, token bool) *letter {
@@ -175,7 +179,7 @@ func (t text) parse(lang core.Language, end string) *wording {
 	one := func(s string) *template.Template {
 		return template.Must(template.New("").Option("missingkey=error").Parse(s))
 	}
-	w := &wording{language: lang, subject: one(t.subject), item: one(t.item), more: one(t.more), link: t.link}
+	w := &wording{language: lang, subject: one(t.subject), item: one(t.item), more: one(t.more), link: t.link, guide: t.guide}
 	for _, s := range t.before {
 		w.before = append(w.before, one(s))
 	}
@@ -188,6 +192,7 @@ func (t text) parse(lang core.Language, end string) *wording {
 // page holds the filled-in parts of a letter for the HTML layout.
 type page struct {
 	Language, Subject, Label, URL string
+	Guide, GuideURL, Footer       string
 	Before, Items, After          []string
 }
 
@@ -215,7 +220,7 @@ func (l *letter) render(lang core.Language, base, path string, query url.Values,
 	f["Site"] = u.Host
 	u.Path, u.RawQuery = path, query.Encode()
 	w := core.In(lang, l.english, l.german)
-	p := page{Language: string(w.language), Label: w.link, URL: u.String()}
+	p := page{Language: string(w.language), Label: w.link, URL: u.String(), Guide: w.guide.Label, GuideURL: u.Scheme + "://" + u.Host + w.guide.Path}
 	clean(lang, f)
 	subject, err := fill([]*template.Template{w.subject}, f)
 	if err != nil || len(subject) == 0 {
@@ -228,6 +233,7 @@ func (l *letter) render(lang core.Language, base, path string, query url.Values,
 	if p.After, err = fill(w.after, f); err != nil {
 		return Letter{}, err
 	}
+	p.After, p.Footer = p.After[:len(p.After)-1], p.After[len(p.After)-1]
 	for _, item := range items {
 		clean(lang, item)
 		line, err := fill([]*template.Template{w.item}, item)
@@ -315,8 +321,11 @@ func (p page) plain() string {
 	if p.Label != "" {
 		b.WriteString(p.Label + ":\n" + p.URL + "\n\n")
 	}
-	paragraphs(p.After[:len(p.After)-1])
-	b.WriteString("-- \n" + p.After[len(p.After)-1] + "\n")
+	paragraphs(p.After)
+	if p.Guide != "" {
+		b.WriteString(p.Guide + ":\n" + p.GuideURL + "\n\n")
+	}
+	b.WriteString("-- \n" + p.Footer + "\n")
 	return b.String()
 }
 
@@ -333,7 +342,9 @@ var layout = htmltemplate.Must(htmltemplate.New("").Parse(`<!DOCTYPE html>
 {{end}}{{if .Label}}<p><a href="{{.URL}}" style="display:inline-block;padding:10px 18px;background:#1c5fd4;color:#ffffff;border-radius:6px;text-decoration:none">{{.Label}}</a></p>
 <p style="font-size:13px;color:#52606d;word-break:break-all">{{.URL}}</p>
 {{end}}{{range .After}}<p style="font-size:14px;color:#52606d">{{.}}</p>
-{{end}}</div>
+{{end}}{{if .Guide}}<p style="font-size:14px"><a href="{{.GuideURL}}" style="color:#1c5fd4">{{.Guide}}</a></p>
+{{end}}<p style="font-size:14px;color:#52606d">{{.Footer}}</p>
+</div>
 </body>
 </html>
 `))

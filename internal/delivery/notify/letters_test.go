@@ -233,15 +233,20 @@ func TestVariantsOfLetters(t *testing.T) {
 		{signUpInvitation{BaseURL: tenantURL, VendorName: "V", Count: 1}, "V has a license ready", "V hält eine Lizenz für"},
 		{seatRequest{TenantURL: tenantURL, Status: "open", BeforeQty: 5, CommitQty: 4}, "asks for fewer seats", "bittet um weniger Plätze"},
 		{seatRequest{TenantURL: tenantURL, Status: "open", AskedBy: "Ann"}, "Ann sent the request.", "Die Anfrage stammt von Ann."},
-		{seatFree{TenantURL: tenantURL}, "soon.\n\nShow the seats", "bald.\n\nPlätze anzeigen"},
+		{seatFree{TenantURL: tenantURL}, "soon.\n\nView the seats", "bald.\n\nPlätze anzeigen"},
 		{userInvitation{TenantURL: tenantURL, Token: "t", Role: "owner"}, "as owner.", "„Inhaber“"},
 		{userInvitation{TenantURL: tenantURL, Token: "t", Role: "admin"}, "as admin.", "„Administrator“"},
 		{accountNotice{TenantURL: tenantURL, Event: "password_changed", Address: "192.0.2.7"}, "from the address 192.0.2.7.", "von der Adresse 192.0.2.7 aus"},
 		{provisioned{TenantURL: tenantURL, Licenses: make([]mails.ProvisionedLicense, 2)}, "2 new licenses are", "2 neue Lizenzen"},
-		{provisioned{TenantURL: tenantURL, Licenses: []mails.ProvisionedLicense{{Seats: 1}}, Message: "Hi"}, "The vendor writes: Hi", "Der Hersteller schreibt: Hi\n\n- : 1 Platz,"},
+		{provisioned{TenantURL: tenantURL, Licenses: []mails.ProvisionedLicense{{Seats: 1}}, Message: "Hi"}, "The vendor writes: Hi", "Der Hersteller schreibt: Hi\n\n- : 1 Platz\n"},
 		{provisioned{TenantURL: tenantURL, Message: "a\xff" + strings.Repeat("x", 1999)}, "a\ufffd" + strings.Repeat("x", 1997) + "…\n", "x…\n"},
 		{vendorAsks{TenantURL: "https://" + strings.Repeat("x", 100), VendorName: strings.Repeat("v", 100)}, " to " + strings.Repeat("x", 70) + "…\n", "x…\n"},
-		{priceRaise{TenantURL: tenantURL, From: "soon", Currency: "EUR", CommitFee: "-123456.00", UseFee: "free"}, "EUR -123456.00", "-123.456,00 EUR statt EUR\n- Je Mehrnutzung: EUR free"},
+		{priceRaise{TenantURL: tenantURL, From: "soon", Currency: "EUR", CommitFee: "-123456.00", UseFee: "free"}, "-€123,456.00", "-123.456,00 € statt EUR\n- Preis der Mehrnutzung: EUR free"},
+		{planFee{TenantURL: tenantURL, From: "2027-02-01", Currency: "CHF", Fee: "1000.00"}, "CHF 1,000.00 a month from Feb 1, 2027", "01.02.2027 1.000,00 CHF"},
+		{
+			overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 100, KeyID: "key-1", Meter: mails.MeterCost, Currency: "EUR", Used: "1000.00", Limit: "1000.00"}},
+			"The API key key-1 has used €1,000.00 of this month's overage cap of €1,000.00", "Der API-Schlüssel key-1 hat 1.000,00 € der monatlichen Obergrenze",
+		},
 	} {
 		for i, want := range []string{c.english, c.german} {
 			l, err := c.of.Letter(languages[i])

@@ -78,5 +78,5 @@ func TestTextsOfADigestAreOneLine(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "a b"+strings.Repeat("x", 196)+"…", l.Subject)
 	require.Equal(t, "a b\n\n- a b\n\na b\n\na b:\nhttp://acme.localhost/home\n\na b\n\n-- \n"+
-		"This mail was sent by the license server of acme.localhost. Answers to it are not read.\n", l.Text)
+		"This email was sent by the license server of acme.localhost. Replies are not read.\n", l.Text)
 }

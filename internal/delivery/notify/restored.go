@@ -34,7 +34,7 @@ var (
 		"API keys, tokens and certificates that you revoked or rotated work again: revoke them again. Those that you created are gone.",
 		"API-Schlüssel, Token und Zertifikate, die Sie widerrufen oder erneuert haben, gelten wieder: Widerrufen Sie sie erneut. Neu angelegte fehlen.",
 	}, {
-		"Users that you removed are back. Roles, passwords, second factors and settings are the earlier ones.",
+		"Users that you removed are back. Roles, passwords, second factors and settings are back to their earlier state.",
 		"Entfernte Benutzer sind wieder da. Rollen, Passwörter, zweite Faktoren und Einstellungen haben den früheren Stand.",
 	}}
 	tenantChecks = [][2]words{{

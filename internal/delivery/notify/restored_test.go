@@ -13,7 +13,7 @@ func TestRestoredLetter(t *testing.T) {
 	for payload, says := range map[string]string{`{` + period + `}`: "Borrowed seats", `{"vendor_id":"vector",` + period + `}`: "contract.billed_until if you have already billed them. They get new IDs."} {
 		l, err := Compose("mail.restored", []byte(payload), "", core.English)
 		require.NoError(t, err)
-		require.Contains(t, l.Text, "state of 2027-01-02 03:04 UTC. What changed between then and 2027-01-02 09:00 UTC is lost")
+		require.Contains(t, l.Text, "state of Jan 2, 2027, 03:04 UTC. What changed between then and Jan 2, 2027, 09:00 UTC is lost")
 		require.Contains(t, l.Text, says)
 		l, err = Compose("mail.restored", []byte(payload), "", core.German)
 		require.NoError(t, err)

@@ -26,12 +26,12 @@ func (s seatRequest) Letter(lang core.Language) (Letter, error) {
 	if s.Status == "open" {
 		return seatRequestLetter.render(lang, s.TenantURL, "/requests", url.Values{"license": {id}}, f, nil)
 	}
-	return seatAnswerLetter.render(lang, s.TenantURL, "/licenses/"+url.PathEscape(id), nil, f, nil)
+	return seatAnswerLetter.render(lang, s.TenantURL, productPath(s.LicenseID), nil, f, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.
 func (s seatFree) Letter(lang core.Language) (Letter, error) {
-	return seatFreeLetter.render(lang, s.TenantURL, "/seats/"+url.PathEscape(string(s.LicenseID)), nil, fields{"Product": s.Product, "Overage": s.Overage}, nil)
+	return seatFreeLetter.render(lang, s.TenantURL, productPath(s.LicenseID), nil, fields{"Product": s.Product, "Overage": s.Overage}, nil)
 }
 
 var seatRequestLetter = parse(text{
@@ -41,7 +41,7 @@ var seatRequestLetter = parse(text{
 		"{{with .Message.String}}{{$.AskedBy}} writes: {{.}}{{else}}{{.AskedBy}} sent the request.{{end}}",
 	},
 	link:  "Answer the request",
-	after: []string{"Nothing changes until you grant it. You set the fee there."},
+	after: []string{"Nothing changes until you grant it. You set the fee when you answer."},
 }, text{
 	subject: "{{.Party}} bittet um {{if gt .Wanted .Before}}mehr{{else}}weniger{{end}} {{.Seats}} für {{.Product}}",
 	before: []string{
@@ -59,7 +59,7 @@ var seatAnswerLetter = parse(text{
 		"{{if .Declined}}The license stays as it is.{{else}}Committed {{.Seats}} from {{or .SeatsFrom \"now on\"}}: {{.Now}}. Commit fee per month{{with .From}} from {{.}}{{end}}: {{.Fee}}.{{end}}",
 		"{{with .Message.String}}{{$.Party}} writes: {{.}}{{end}}",
 	},
-	link: "Show the license",
+	link: "View the product",
 }, text{
 	subject: "{{.Party}} hat {{if .Declined}}Ihre Anfrage zu {{.Product}} abgelehnt{{else if .Granted}}Ihrer Anfrage zu {{.Product}} zugestimmt{{else}}Ihre {{.Seats}} für {{.Product}} geändert{{end}}",
 	before: []string{
@@ -67,7 +67,7 @@ var seatAnswerLetter = parse(text{
 		"{{if .Declined}}Die Lizenz bleibt unverändert.{{else}}Feste {{.Seats}} ab {{or .SeatsFrom \"sofort\"}}: {{.Now}}. Grundgebühr pro Monat{{with .From}} ab {{.}}{{end}}: {{.Fee}}.{{end}}",
 		"{{with .Message.String}}{{$.Party}} schreibt: {{.}}{{end}}",
 	},
-	link: "Lizenz anzeigen",
+	link: "Produkt anzeigen",
 }, needsNone)
 
 var seatFreeLetter = parse(text{
@@ -76,8 +76,8 @@ var seatFreeLetter = parse(text{
 		"A seat of {{.Product}} has come free. It is not reserved for you, so start the application soon.",
 		"{{if .Overage}}It is an overage seat, which your company pays extra for.{{end}}",
 	},
-	link:  "Show the seats",
-	after: []string{"You asked for this one email. If the seat is gone, ask again there."},
+	link:  "View the seats",
+	after: []string{"You asked to be told once. If the seat is gone, you can ask again on that page."},
 }, text{
 	subject: "Ein Platz für {{.Product}} ist frei",
 	before: []string{

@@ -1,16 +1,17 @@
 package notify
 
-import "github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
-
 // This file contains the English wording of all mails; both parts of a mail are generated from
 // it. Texts are templates for text/template, with the fields provided by letters.go, each
 // reduced to a single line. Empty paragraphs are omitted.
 
 // timeFormat is the format of times, which are shown in UTC.
-const timeFormat = "2006-01-02 15:04 UTC"
+const timeFormat = "Jan 2, 2006, 15:04 UTC"
 
 // footer ends mails that have none of their own.
-const footer = "This mail was sent by the license server of {{.Site}}. Answers to it are not read."
+const footer = "This email was sent by the license server of {{.Site}}. Replies are not read."
+
+// applicationsGuide is the page of the manual that shows how a program gets a seat.
+const applicationsGuide = "/docs/developers/check-out-a-seat"
 
 // text is one kind of mail, in order from top to bottom.
 type text struct {
@@ -20,6 +21,7 @@ type text struct {
 	more    string   // last item of the list; omitted if empty
 	link    string   // the link's label; empty: there is no link
 	after   []string // paragraphs
+	guide   Link     // a page of the manual; may be empty
 	footer  string   // empty: the usual one
 }
 
@@ -27,45 +29,47 @@ var welcomeText = text{
 	subject: "Your license server {{.Site}} is ready",
 	before: []string{
 		"Welcome{{with .Company}}, {{.}}{{end}}.",
-		"The domain is verified and your tenant {{.Site}} has been created. Set the password of its administrator to sign in.",
+		"Your domain is verified, and your company's account at {{.Site}} is ready. Set your password to log in.",
 	},
 	link: "Set your password",
 	after: []string{
 		"The link works once, until {{.Expires}}.",
-		"Vendors can provision licenses to the tenant from now on; create API keys for your applications.",
+		"Vendors can now provide licenses to you. To use one, create an API key for your application and check out a seat.",
 	},
+	guide: Link{"Read the guide for applications", applicationsGuide},
 }
 
 var vendorWelcomeText = text{
 	subject: "Your vendor account at {{.Site}} is ready",
 	before: []string{
 		"Welcome{{with .Company}}, {{.}}{{end}}.",
-		"The domain is verified and your vendor account at {{.Site}} has been created. Set the password of its administrator to sign in.",
+		"Your domain is verified, and your vendor account at {{.Site}} is ready. Set your password to log in.",
 	},
 	link: "Set your password",
 	after: []string{
 		"The link works once, until {{.Expires}}.",
-		"Create an API key for your CRM, and generate the first license.",
+		"Next, generate your first license in the portal, or create an API key for your CRM.",
 	},
+	guide: Link{"Read the guide for applications", applicationsGuide},
 }
 
 var invitationText = text{
 	subject: "You are invited to {{.Site}}",
 	before: []string{
 		"Hello{{with .Name}} {{.}}{{end}},",
-		"{{with .InvitedBy}}{{.}} has{{else}}An administrator has{{end}} invited you to the license server of {{.Site}}{{with .Role}}, as {{.}}{{end}}. Set a password to sign in.",
+		"{{with .InvitedBy}}{{.}} has{{else}}An administrator has{{end}} invited you to the license server of {{.Site}}{{with .Role}}, as {{.}}{{end}}. Set a password to log in.",
 	},
 	link:  "Set your password",
-	after: []string{"The link works once, until {{.Expires}}. If you do not expect this invitation, ignore it."},
+	after: []string{"The link works once, until {{.Expires}}. If you didn't expect this invitation, ignore it."},
 }
 
 var resetText = text{
 	subject: "Set a new password for {{.Site}}",
-	before:  []string{"A new password was asked for, for your account at {{.Site}}.{{with .Vendor}} Your vendor ID is {{.}}.{{end}}"},
+	before:  []string{"Somebody asked to reset the password of your account at {{.Site}}.{{with .Vendor}} Your vendor ID is {{.}}.{{end}}"},
 	link:    "Set a new password",
 	after: []string{
 		"The link works once, until {{.Expires}}.",
-		"If it was not you who asked, ignore this mail: your password stays as it is.",
+		"If that wasn't you, ignore this email. Your password stays the same.",
 	},
 }
 
@@ -75,64 +79,59 @@ var provisionedText = text{
 		"{{with .Vendor}}{{.}} has provisioned{{else}}There {{if eq .Count 1}}is{{else}}are{{end}}{{end}} {{if eq .Count 1}}a new license{{else}}{{.Count}} new licenses{{end}} for {{.Site}}.",
 		`{{with .Message.String}}{{or $.Vendor "The vendor"}} writes: {{.}}{{end}}`,
 	},
-	item:  "{{or .Product .ID}}{{with .From}} from {{.}}{{end}}{{with .Seats}}: {{.}} {{if $.Units}}units{{else}}seats{{end}}, {{$.Commit}} committed and up to {{$.MaxOverage}} as overage{{end}}{{with .CommitFee}}, for {{.}} a month and {{$.UseFee}} per overage {{if $.Units}}unit{{else}}use{{end}}{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
+	item:  "{{or .Product .ID}}{{with .From}} from {{.}}{{end}}{{with .Seats}}: {{.}} {{if $.Units}}unit{{else}}seat{{end}}{{if ne . 1}}s{{end}}{{if $.MaxOverage}}, {{$.Commit}} committed and up to {{$.MaxOverage}} as overage{{end}}{{end}}{{with .CommitFee}}, for {{.}} a month{{if $.MaxOverage}} and {{$.UseFee}} per overage {{if $.Units}}unit{{else}}use{{end}}{{end}}{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
 	more:  "{{with .More}}and {{.}} more{{end}}",
-	link:  "Show the licenses",
-	after: []string{"From their first day, applications can check them out with an API key of your tenant."},
+	link:  "View in the portal",
+	after: []string{"From a license's first day, your applications can check out its seats with one of your API keys."},
 }
 
 var overageText = text{
-	subject: "{{if ge .Percent 100}}No overage is left{{else}}{{.Percent}} % of the overage is used{{end}}: {{.Product}}",
+	subject: "{{if ge .Percent 100}}No overage is left{{else}}{{.Percent}}% of the overage is used{{end}}: {{.Product}}",
 	before: []string{
-		"{{.Product}} ({{.License}}): {{.Used}} of {{.Limit}} {{if .Units}}overage units are in use{{else}}{{.Meter}}{{end}}, which is {{.Percent}} % or more.",
-		"{{if ge .Percent 100}}Checkouts past the commitment are refused until there is room again.{{else}}Checkouts past the commitment are charged{{if not .Units}} per use{{end}}, and refused once the limit is reached.{{end}}",
+		"{{if .Seats}}{{.Product}} is using {{.Used}} of its {{.Limit}} overage {{if .Units}}units{{else}}seats{{end}}" +
+			"{{else}}{{with .Key}}The API key {{.}}{{else}}{{.Product}}{{end}} has used {{.Used}} of this month's overage cap of {{.Limit}}{{if .Uses}} uses{{end}}{{end}} (license {{.License}}).",
+		"{{if lt .Percent 100}}At the limit, checkouts that need overage will be refused." +
+			"{{else}}Checkouts that need overage are refused until {{if .Seats}}somebody returns a seat{{else}}the month ends or you raise the cap{{end}}.{{end}}",
 	},
-	link:  "Show the usage",
-	after: []string{"You can change who may use overage, and how much, in the settings of the tenant."},
-}
-
-// meterTexts describe the meters in an overage warning.
-var meterTexts = map[mails.Meter]string{
-	mails.MeterSeats: "overage seats are in use",
-	mails.MeterUses:  "overage uses of this month are spent",
-	mails.MeterCost:  "for overage this month are spent",
+	link:  "View the product",
+	after: []string{"You can cap overage or turn it off under Costs → Overage rules."},
 }
 
 var askingVendorText = text{
 	subject: "{{.Vendor}} asks to provide licenses to {{.Site}}",
 	before: []string{
-		"{{.Vendor}}, who owns the domain {{.Domain}}, has generated a license for your tenant {{.Site}}. It does not count until you accept this vendor.",
+		"{{.Vendor}}, which owns the domain {{.Domain}}, has generated a license for {{.Site}}. It gives no seats and costs nothing until you accept this vendor.",
 	},
 	link:  "See what the vendor offers",
-	after: []string{"Accept or refuse the vendor there. If you do not know it, refuse it: nothing changes for you."},
+	after: []string{"If you don't know this vendor, refuse it. Nothing changes for you."},
 }
 
 var alertText = text{
 	subject: "{{.Title}}",
-	before:  []string{"{{.Title}}, on {{.Site}} at {{.At}}."},
+	before:  []string{"{{.Title}} ({{.Site}}, {{.At}})."},
 	item:    "{{.Fact}}",
-	link:    "Show the alert",
-	after:   []string{"While the alert is open, the same again is counted there and sends no other mail."},
+	link:    "View the alert",
+	after:   []string{"If this happens again while the alert is open, you get no further email. The alert shows how often it happened."},
 }
 
 var keyAlertText = text{
 	subject: "Unusual license activity detected: {{.Title}}",
-	before:  []string{"{{.Title}}, on {{.Site}} at {{.At}}."},
+	before:  []string{"{{.Title}} ({{.Site}}, {{.At}})."},
 	item:    "{{.Fact}}",
 	link:    "Revoke the API key",
 	after: []string{
-		"The link asks before it revokes anything, and shows all alerts. If you know this use, acknowledge the alert there.",
-		"While the alert is open, the same again is counted there and sends no other mail.",
+		"The portal asks you to confirm before it revokes the key. If you recognize this activity, acknowledge the alert instead.",
+		"If this happens again while the alert is open, you get no further email. The alert shows how often it happened.",
 	},
 }
 
 var seatWantedText = text{
 	subject: "{{.Title}}",
-	before:  []string{"{{.Title}}, on {{.Site}} at {{.At}}."},
+	before:  []string{"{{.Title}} ({{.Site}}, {{.At}})."},
 	item:    "{{.Fact}}",
-	link:    "Show the request",
+	link:    "View the request",
 	after: []string{
-		"If the seat is yours and you can spare it, close the application. Nothing happens to it otherwise, unless an administrator releases it.",
+		"If the seat is yours and you can spare it, close the application. Otherwise you keep the seat, unless an administrator releases it.",
 	},
 }
 
@@ -143,29 +142,29 @@ var endMovedText = text{
 			"{{if .Day}}Its last day is {{.Day}}{{if .Renews}}, and it renews automatically{{end}}.{{else}}It has no end.{{end}}" +
 			"{{if .Moved}}{{if .Before}} Its last day was {{.Before}}.{{else}} It had no end.{{end}}{{end}}",
 	},
-	link:  "Show the license",
-	after: []string{"If you do not agree with it, talk to the vendor."},
+	link:  "View the product",
+	after: []string{"If you disagree, contact the vendor."},
 }
 
 var raiseText = text{
 	subject: "{{.Vendor}} raises the price of {{.Product}}",
 	before: []string{
-		"{{.Vendor}} has changed the price of {{.Product}} ({{.License}}) for {{.Site}}. The new price counts from {{.From}}." +
+		"{{.Vendor}} has changed the price of {{.Product}} ({{.License}}) for {{.Site}}. The new price applies from {{.From}}." +
 			"{{if .SeatsBefore}} The committed seats then fall from {{.SeatsBefore}} to {{.Seats}}.{{end}}" +
-			"{{if .Corrected}} If you accept it, the commit fee counts from {{.Corrected}}.{{end}}",
+			"{{if .Corrected}} If you accept it, the commit fee applies from {{.Corrected}}.{{end}}",
 	},
-	item:  "{{if .Monthly}}Commit fee per month{{else}}Each overage use{{end}}: {{.Price}}{{if ne .Price .Before}} instead of {{.Before}}{{else}}, as before{{end}}",
-	link:  "Show the license",
-	after: []string{"If you want the new price to count earlier, accept it there. If you do not agree with it, talk to the vendor."},
+	item:  "{{if .Monthly}}Commit fee per month{{else}}Price of overage{{end}}: {{.Price}}{{if ne .Price .Before}} instead of {{.Before}}{{else}}, as before{{end}}",
+	link:  "View the product",
+	after: []string{"To start the new price earlier, accept it in the portal. If you disagree, contact the vendor."},
 }
 
 var vendorText = text{
 	subject: "{{.Vendor}} is now linked to {{.Site}}",
 	before: []string{
-		"The vendor {{.Vendor}} ({{or .Domain .VendorID}}) has linked its customer record to your tenant {{.Site}}, and can provision licenses to it.",
+		"The vendor {{.Vendor}} ({{or .Domain .VendorID}}) has added {{.Site}} as a customer, and can now provide licenses to you.",
 	},
-	link:  "Show your vendors",
-	after: []string{"If you do not know this vendor, block it there: it will then not be able to provision anything."},
+	link:  "View your vendors",
+	after: []string{"If you don't know this vendor, block it. A blocked vendor can't provide licenses to you."},
 }
 
 // accountTexts tell users what has happened to their accounts, by event. None of them has a link
@@ -174,52 +173,52 @@ var accountTexts = map[string]text{
 	"login_locked": {
 		subject: "Somebody tried to log in to your account at {{.Site}}",
 		before: []string{
-			"At {{.At}} too many wrong passwords or codes were entered for your account at {{.Site}}{{with .Address}}, the last of them from the address {{.}}{{end}}.",
-			"Logging in is therefore restricted for 15 minutes. If you can't log in, wait, or set a new password: it ends the lock-out at once.",
+			"On {{.At}}, too many wrong passwords or codes were entered for your account at {{.Site}}.{{with .Address}} The last attempt came from the address {{.}}.{{end}}",
+			"Login is restricted for 15 minutes. To log in sooner, set a new password.",
 		},
 		link:  "Set a new password",
-		after: []string{"If it was not you, your password has not been found out."},
+		after: []string{"If that wasn't you, no action is needed: these attempts failed."},
 	},
 	"password_changed": {
 		subject: "Your password for {{.Site}} has changed",
 		before: []string{
-			"The password of your account at {{.Site}} was changed at {{.At}}{{with .Address}}, from the address {{.}}{{end}}.",
-			"{{if .Passkeys}}These passkeys still log in to your account. Remove those that you do not know on your account page:{{end}}",
+			"The password of your account at {{.Site}} was changed on {{.At}}{{with .Address}}, from the address {{.}}{{end}}.",
+			"{{if .Passkeys}}These passkeys still work. On your account page, remove any that you don't recognize:{{end}}",
 		},
 		item:  "{{.Name}}",
 		link:  "Set a new password",
-		after: []string{"If it was not you, set a new password at once, and tell an administrator."},
+		after: []string{"If that wasn't you, set a new password at once, and tell an administrator."},
 	},
 	"passkey_added": {
 		subject: "Your account at {{.Site}} has a new passkey",
-		before:  []string{"A passkey was added to your account at {{.Site}} at {{.At}}{{with .Address}}, from the address {{.}}{{end}}. It logs in without your password:"},
+		before:  []string{"A passkey was added to your account at {{.Site}} on {{.At}}{{with .Address}}, from the address {{.}}{{end}}. It lets its holder log in without your password:"},
 		item:    "{{.Name}}",
 		link:    "Set a new password",
-		after:   []string{"If it was not you, set a new password at once, and remove the passkey on your account page."},
+		after:   []string{"If that wasn't you, set a new password at once, and remove the passkey on your account page."},
 	},
 	"passkey_removed": {
 		subject: "A passkey of your account at {{.Site}} was removed",
-		before:  []string{"At {{.At}}{{with .Address}}, from the address {{.}}{{end}}, this was removed from your account at {{.Site}}, and does not log in any more:"},
+		before:  []string{"This passkey was removed from your account at {{.Site}} on {{.At}}{{with .Address}}, from the address {{.}}{{end}}. It no longer works:"},
 		item:    "{{.Name}}",
 		link:    "Set a new password",
 		after:   []string{"If neither you nor an administrator did this, set a new password at once."},
 	},
 	"passkey_copied": {
 		subject: "A passkey of your account at {{.Site}} may have been copied",
-		before:  []string{"At {{.At}}{{with .Address}}, from the address {{.}}{{end}}, somebody used this passkey of your account at {{.Site}} in a way that a single device never does. It does not log in any more:"},
+		before:  []string{"This passkey of your account at {{.Site}} seems to have been used from a copy on {{.At}}{{with .Address}}, from the address {{.}}{{end}}. It no longer works:"},
 		item:    "{{.Name}}",
 		link:    "Set a new password",
-		after:   []string{"Log in with your password, remove the passkey on your account page, and add a new one. Tell an administrator if it was not you."},
+		after:   []string{"Log in with your password, remove the passkey on your account page, and add a new one. Tell an administrator if that wasn't you."},
 	},
 	"second_factor_added": {
 		subject: "Your account at {{.Site}} has a second factor",
-		before:  []string{"A second factor was set up for your account at {{.Site}} at {{.At}}{{with .Address}}, from the address {{.}}{{end}}. Logging in with your password now takes a code, too."},
+		before:  []string{"A second factor was set up for your account at {{.Site}} on {{.At}}{{with .Address}}, from the address {{.}}{{end}}. Logging in with your password now also requires a code."},
 		link:    "Set a new password",
-		after:   []string{"If it was not you, set a new password at once, and ask an administrator to remove the second factor."},
+		after:   []string{"If that wasn't you, set a new password at once, and ask an administrator to remove the second factor."},
 	},
 	"second_factor_removed": {
-		subject: "Your account at {{.Site}} has no second factor any more",
-		before:  []string{"The second factor of your account at {{.Site}} was removed at {{.At}}{{with .Address}}, from the address {{.}}{{end}}. Your password alone is enough to log in."},
+		subject: "Your account at {{.Site}} no longer has a second factor",
+		before:  []string{"The second factor of your account at {{.Site}} was removed on {{.At}}{{with .Address}}, from the address {{.}}{{end}}. Your password alone is enough to log in."},
 		link:    "Set a new password",
 		after:   []string{"If neither you nor an administrator did this, set a new password at once."},
 	},

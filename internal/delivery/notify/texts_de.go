@@ -1,9 +1,6 @@
 package notify
 
-import (
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
-	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
-)
+import "github.com/cloudlicenses/cloudlicenses/internal/core"
 
 // This file has the German of texts.go, in the same order.
 
@@ -20,7 +17,8 @@ var germanWelcomeText = text{
 		"Ihre Domain ist bestätigt und {{.Site}} ist eingerichtet. Legen Sie Ihr Passwort fest, um sich anzumelden.",
 	},
 	link:  "Passwort festlegen",
-	after: []string{germanLinkOnce, "Hersteller können Ihnen ab sofort Lizenzen bereitstellen. Erstellen Sie API-Schlüssel für Ihre Anwendungen."},
+	after: []string{germanLinkOnce, "Hersteller können Ihnen ab sofort Lizenzen bereitstellen. Um eine zu nutzen, erstellen Sie einen API-Schlüssel für Ihre Anwendung und belegen Sie einen Platz."},
+	guide: Link{"Anleitung für Anwendungen lesen (Englisch)", applicationsGuide},
 }
 
 var germanVendorWelcomeText = text{
@@ -30,7 +28,8 @@ var germanVendorWelcomeText = text{
 		"Ihre Domain ist bestätigt und Ihr Herstellerkonto bei {{.Site}} ist eingerichtet. Legen Sie Ihr Passwort fest, um sich anzumelden.",
 	},
 	link:  "Passwort festlegen",
-	after: []string{germanLinkOnce, "Erstellen Sie einen API-Schlüssel für Ihr CRM und Ihre erste Lizenz."},
+	after: []string{germanLinkOnce, "Erstellen Sie als Nächstes Ihre erste Lizenz im Portal oder einen API-Schlüssel für Ihr CRM."},
+	guide: Link{"Anleitung für Anwendungen lesen (Englisch)", applicationsGuide},
 }
 
 var germanInvitationText = text{
@@ -60,26 +59,22 @@ var germanProvisionedText = text{
 		`{{or .Vendor "Ein Hersteller"}} hat {{if eq .Count 1}}eine neue Lizenz{{else}}{{.Count}} neue Lizenzen{{end}} für {{.Site}} bereitgestellt.`,
 		`{{with .Message.String}}{{or $.Vendor "Der Hersteller"}} schreibt: {{.}}{{end}}`,
 	},
-	item:  "{{or .Product .ID}}{{with .From}} ab {{.}}{{end}}{{with .Seats}}: {{.}} {{if $.Units}}Einheit{{if ne . 1}}en{{end}}{{else if eq . 1}}Platz{{else}}Plätze{{end}}, {{$.Commit}} fest und bis zu {{$.MaxOverage}} als Mehrnutzung{{end}}{{with .CommitFee}}, für {{.}} im Monat und {{$.UseFee}} je {{if $.Units}}Einheit {{end}}Mehrnutzung{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
+	item:  "{{or .Product .ID}}{{with .From}} ab {{.}}{{end}}{{with .Seats}}: {{.}} {{if $.Units}}Einheit{{if ne . 1}}en{{end}}{{else if eq . 1}}Platz{{else}}Plätze{{end}}{{if $.MaxOverage}}, {{$.Commit}} fest und bis zu {{$.MaxOverage}} als Mehrnutzung{{end}}{{end}}{{with .CommitFee}}, für {{.}} im Monat{{if $.MaxOverage}} und {{$.UseFee}} je {{if $.Units}}Einheit {{end}}Mehrnutzung{{end}}{{end}}{{if .Product}} ({{.ID}}){{end}}{{with .Rest.String}}. {{.}}{{end}}",
 	more:  "{{with .More}}und {{.}} weitere{{end}}",
-	link:  "Lizenzen anzeigen",
+	link:  "Im Portal anzeigen",
 	after: []string{"Ab dem ersten Tag können Ihre Anwendungen die Plätze mit einem Ihrer API-Schlüssel belegen."},
 }
 
 var germanOverageText = text{
 	subject: "{{if ge .Percent 100}}Mehrnutzung ausgeschöpft{{else}}Mehrnutzung zu {{.Percent}} % ausgeschöpft{{end}}: {{.Product}}",
 	before: []string{
-		"{{.Product}} ({{.License}}): {{.Used}} von {{.Limit}} {{if .Units}}Einheiten für Mehrnutzung sind belegt{{else}}{{.Meter}}{{end}}, also mindestens {{.Percent}} %.",
-		"{{if ge .Percent 100}}Belegungen über die festen {{if .Units}}Einheiten{{else}}Plätze{{end}} hinaus werden abgewiesen, bis wieder Spielraum besteht.{{else}}Belegungen über die festen {{if .Units}}Einheiten{{else}}Plätze{{end}} hinaus werden {{if not .Units}}einzeln {{end}}berechnet und ab der Obergrenze abgewiesen.{{end}}",
+		"{{if .Seats}}{{.Product}} belegt {{.Used}} von {{.Limit}} {{if .Units}}Einheiten{{else}}Plätzen{{end}} für Mehrnutzung" +
+			"{{else}}{{with .Key}}Der API-Schlüssel {{.}}{{else}}{{.Product}}{{end}} hat {{.Used}} der monatlichen Obergrenze von {{.Limit}}{{if .Uses}} Mehrnutzungen{{else}} für Mehrnutzung{{end}} verbraucht{{end}} (Lizenz {{.License}}).",
+		"{{if lt .Percent 100}}Ist die Grenze erreicht, werden Belegungen abgewiesen, die Mehrnutzung brauchen." +
+			"{{else}}Belegungen, die Mehrnutzung brauchen, werden abgewiesen, bis {{if .Seats}}jemand einen Platz freigibt{{else}}der Monat endet oder Sie die Obergrenze erhöhen{{end}}.{{end}}",
 	},
-	link:  "Nutzung anzeigen",
-	after: []string{"In den Einstellungen legen Sie fest, wer wie viel Mehrnutzung in Anspruch nehmen darf."},
-}
-
-var germanMeterTexts = map[mails.Meter]string{
-	mails.MeterSeats: "Plätzen für Mehrnutzung sind belegt",
-	mails.MeterUses:  "Mehrnutzungen dieses Monats sind verbraucht",
-	mails.MeterCost:  "für Mehrnutzung sind in diesem Monat ausgegeben",
+	link:  "Produkt anzeigen",
+	after: []string{"Unter Kosten → Regeln für Mehrnutzung können Sie Mehrnutzung begrenzen oder ausschalten."},
 }
 
 var germanAskingVendorText = text{
@@ -93,7 +88,7 @@ var germanAskingVendorText = text{
 
 const (
 	germanAlertLine = "{{.Title}} ({{.Site}}, am {{.At}})."
-	germanAlertOnce = "Solange die Warnung offen ist, werden Wiederholungen dort gezählt und lösen keine weitere E-Mail aus."
+	germanAlertOnce = "Geschieht das erneut, solange die Warnung offen ist, erhalten Sie keine weitere E-Mail. Die Warnung zeigt, wie oft es geschehen ist."
 )
 
 var germanAlertText = text{
@@ -110,7 +105,7 @@ var germanKeyAlertText = text{
 	item:    "{{.Fact}}",
 	link:    "API-Schlüssel widerrufen",
 	after: []string{
-		"Der Link zeigt alle Warnungen und fragt nach, bevor etwas widerrufen wird. Wenn Ihnen diese Nutzung bekannt ist, bestätigen Sie dort die Warnung.",
+		"Das Portal fragt nach, bevor es den Schlüssel widerruft. Wenn Ihnen diese Nutzung bekannt ist, bestätigen Sie stattdessen die Warnung.",
 		germanAlertOnce,
 	},
 }
@@ -137,7 +132,7 @@ var germanEndMovedText = text{
 			"{{if .Day}}Er läuft bis zum {{.Day}}{{if .Renews}} und verlängert sich automatisch{{end}}.{{else}}Er ist unbefristet.{{end}}" +
 			"{{if .Moved}}{{if .Before}} Bisher lief er bis zum {{.Before}}.{{else}} Bisher war er unbefristet.{{end}}{{end}}",
 	},
-	link:  "Lizenz anzeigen",
+	link:  "Produkt anzeigen",
 	after: []string{"Wenn Sie nicht einverstanden sind, wenden Sie sich an den Hersteller."},
 }
 
@@ -148,15 +143,15 @@ var germanRaiseText = text{
 			"{{if .SeatsBefore}} Die Zahl der festen Plätze sinkt dann von {{.SeatsBefore}} auf {{.Seats}}.{{end}}" +
 			"{{if .Corrected}} Wenn Sie ihn annehmen, gilt die Grundgebühr ab dem {{.Corrected}}.{{end}}",
 	},
-	item:  "{{if .Monthly}}Grundgebühr pro Monat{{else}}Je Mehrnutzung{{end}}: {{.Price}}{{if ne .Price .Before}} statt {{.Before}}{{else}}, wie bisher{{end}}",
-	link:  "Lizenz anzeigen",
+	item:  "{{if .Monthly}}Grundgebühr pro Monat{{else}}Preis der Mehrnutzung{{end}}: {{.Price}}{{if ne .Price .Before}} statt {{.Before}}{{else}}, wie bisher{{end}}",
+	link:  "Produkt anzeigen",
 	after: []string{"Soll der neue Preis schon früher gelten, nehmen Sie ihn dort an. Wenn Sie nicht einverstanden sind, wenden Sie sich an den Hersteller."},
 }
 
 var germanVendorText = text{
 	subject: "{{.Vendor}} ist jetzt mit {{.Site}} verknüpft",
 	before: []string{
-		"Der Hersteller {{.Vendor}} ({{or .Domain .VendorID}}) hat seinen Kundendatensatz mit {{.Site}} verknüpft und kann Ihnen Lizenzen bereitstellen.",
+		"Der Hersteller {{.Vendor}} ({{or .Domain .VendorID}}) hat {{.Site}} als Kunden hinzugefügt und kann Ihnen Lizenzen bereitstellen.",
 	},
 	link:  "Hersteller anzeigen",
 	after: []string{"Wenn Sie diesen Hersteller nicht kennen, blockieren Sie ihn dort. Er kann dann nichts mehr bereitstellen."},
@@ -176,7 +171,7 @@ var germanAccountTexts = map[string]text{
 			"Die Anmeldung ist deshalb für 15 Minuten eingeschränkt. Warten Sie so lange oder legen Sie ein neues Passwort fest. Das hebt die Sperre sofort auf.",
 		},
 		link:  germanNewPassword,
-		after: []string{"Falls Sie das nicht waren: Ihr Passwort wurde nicht erraten."},
+		after: []string{"Falls Sie das nicht waren: Sie müssen nichts tun, denn diese Versuche sind fehlgeschlagen."},
 	},
 	"password_changed": {
 		subject: "Ihr Passwort für {{.Site}} wurde geändert",
@@ -197,14 +192,14 @@ var germanAccountTexts = map[string]text{
 	},
 	"passkey_removed": {
 		subject: "Ein Passkey Ihres Kontos bei {{.Site}} wurde entfernt",
-		before:  []string{"Am {{.At}} wurde" + germanWhence + " Folgendes aus Ihrem Konto bei {{.Site}} entfernt. Die Anmeldung ist damit nicht mehr möglich:"},
+		before:  []string{"Am {{.At}} wurde" + germanWhence + " dieser Passkey aus Ihrem Konto bei {{.Site}} entfernt. Die Anmeldung ist damit nicht mehr möglich:"},
 		item:    "{{.Name}}",
 		link:    germanNewPassword,
 		after:   []string{germanNeither},
 	},
 	"passkey_copied": {
 		subject: "Ein Passkey Ihres Kontos bei {{.Site}} wurde möglicherweise kopiert",
-		before:  []string{"Am {{.At}} wurde dieser Passkey Ihres Kontos bei {{.Site}}" + germanWhence + " so verwendet, wie es ein einzelnes Gerät nie tut. Die Anmeldung ist damit nicht mehr möglich:"},
+		before:  []string{"Am {{.At}} wurde" + germanWhence + " offenbar eine Kopie dieses Passkeys für Ihr Konto bei {{.Site}} verwendet. Die Anmeldung ist damit nicht mehr möglich:"},
 		item:    "{{.Name}}",
 		link:    germanNewPassword,
 		after:   []string{"Melden Sie sich mit Ihrem Passwort an, entfernen Sie den Passkey auf Ihrer Kontoseite und fügen Sie einen neuen hinzu. Informieren Sie einen Administrator, wenn Sie das nicht waren."},

@@ -1,8 +1,11 @@
 package notify
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -20,20 +23,45 @@ func priced(currency core.Currency, n json.Number) amount {
 
 var amountParts = regexp.MustCompile(`^(?:([A-Z]{3}) )?(-?)(\d+)(?:\.(\d+))?$`)
 
-// in writes the amount as readers of the language do: "EUR 5000.00", "5.000,00 EUR".
+// currencySigns stand for their codes, as in the portal.
+var currencySigns = map[string]string{"EUR": "€", "USD": "$", "GBP": "£", "JPY": "¥"}
+
+// in writes the amount as the portal does: "€5,000.00" and "CHF 5,000.00", or "5.000,00 €".
 func (a amount) in(lang core.Language) string {
 	parts := amountParts.FindStringSubmatch(string(a))
-	if lang != core.German || parts == nil {
+	if parts == nil {
 		return Line(string(a))
 	}
-	currency, sign, number, fraction := parts[1], parts[2], parts[3], parts[4]
+	currency, minus, number, fraction := parts[1], parts[2], parts[3], parts[4]
 	for at := len(number) - 3; at > 0; at -= 3 {
-		number = number[:at] + "." + number[at:]
+		number = number[:at] + core.In(lang, ",", ".") + number[at:]
 	}
 	if fraction != "" {
-		number += "," + fraction
+		number += core.In(lang, ".", ",") + fraction
 	}
-	return strings.TrimSpace(sign + number + " " + currency)
+	sign := currencySigns[currency]
+	switch {
+	case lang == core.German:
+		return strings.TrimSpace(minus + number + " " + cmp.Or(sign, currency))
+	case sign == "" && currency != "":
+		sign = currency + " "
+	}
+	return minus + sign + number
+}
+
+// Counts are numbers that a text can compare, and that print with the separators of their language.
+type (
+	englishCount int64
+	germanCount  int64
+)
+
+func (n englishCount) String() string {
+	return amount(strconv.FormatInt(int64(n), 10)).in(core.English)
+}
+func (n germanCount) String() string { return amount(strconv.FormatInt(int64(n), 10)).in(core.German) }
+
+func countIn(lang core.Language, n int64) fmt.Stringer {
+	return core.In[fmt.Stringer](lang, englishCount(n), germanCount(n))
 }
 
 // day is a day as the API writes it: "2026-01-31".
@@ -45,7 +73,7 @@ func (d day) in(lang core.Language) string {
 	if err != nil {
 		return Line(string(d))
 	}
-	return at.Format(core.In(lang, time.DateOnly, "02.01.2006"))
+	return at.Format(core.In(lang, "Jan 2, 2006", "02.01.2006"))
 }
 
 // clean turns every field into text of the language, on a single line that is safe in a header.
@@ -54,6 +82,10 @@ func clean(lang core.Language, f fields) {
 		switch v := value.(type) {
 		case string:
 			f[key] = Line(v)
+		case int:
+			f[key] = countIn(lang, int64(v))
+		case int64:
+			f[key] = countIn(lang, v)
 		case amount:
 			f[key] = v.in(lang)
 		case day:

@@ -2,8 +2,8 @@ package notify
 
 import (
 	"cmp"
+	"fmt"
 	"net/url"
-	"strconv"
 	"strings"
 	"text/template"
 
@@ -71,16 +71,16 @@ type both struct{ english, german *template.Template }
 
 // inBoth parses texts, in which {{some .Count "seat" "seats"}} is "1 seat" or "4 seats".
 func inBoth(english, german string) both {
-	one := func(lang core.Language, s string) *template.Template {
-		some := func(n int64, one, many string) string {
-			if n == 1 {
-				return "1 " + one
-			}
-			return amount(strconv.FormatInt(n, 10)).in(lang) + " " + many
+	some := func(n fmt.Stringer, one, many string) string {
+		if n.String() == "1" {
+			return "1 " + one
 		}
+		return n.String() + " " + many
+	}
+	one := func(s string) *template.Template {
 		return template.Must(template.New("").Option("missingkey=error").Funcs(template.FuncMap{"some": some}).Parse(s))
 	}
-	return both{one(core.English, english), one(core.German, german)}
+	return both{one(english), one(german)}
 }
 
 // weeklyLine is what the mail says of a kind of item, and where it leads.
@@ -97,19 +97,23 @@ func toLicense(it *core.TodayItem) string {
 	return "/licenses/" + url.PathEscape(string(it.LicenseID))
 }
 
-// toLicenses leads to an item's license or, if there are several, to those of its vendor or customer.
+// toLicenses leads a vendor to an item's license or, if there are several, to those of its customer.
 func toLicenses(it *core.TodayItem) string {
-	switch {
-	case it.Count <= 1:
+	if it.Count <= 1 {
 		return toLicense(it)
-	case it.VendorID != "":
-		return "/licenses?vendor=" + url.QueryEscape(string(it.VendorID))
 	}
 	return "/licenses?crm_account_id=" + url.QueryEscape(it.CRMAccount)
 }
 
-// toOffers leads to all licenses, since an offer has no page.
-func toOffers(*core.TodayItem) string { return "/licenses" }
+func toProduct(it *core.TodayItem) string { return productPath(it.LicenseID) }
+
+// toProducts leads a customer to an item's product or, if there are several, to those of its vendor.
+func toProducts(it *core.TodayItem) string {
+	if it.Count <= 1 {
+		return toProduct(it)
+	}
+	return "/products?vendor=" + url.QueryEscape(string(it.VendorID))
+}
 
 // exceeds reports whether an item's seats alone are more than its limit.
 func exceeds(it *core.TodayItem) bool {
@@ -117,12 +121,12 @@ func exceeds(it *core.TodayItem) bool {
 	return err == nil && it.Seats > limit
 }
 
-// toCure leads a customer to where a license can be made usable, or to the licenses.
+// toCure leads a customer to where a license can be made usable, or to the products.
 func toCure(it *core.TodayItem) string {
 	if it.Cause == core.CausePlan || it.Cause == core.CausePlanGrowth {
 		return "/settings"
 	}
-	return "/licenses"
+	return "/products"
 }
 
 func toExpiring(it *core.TodayItem) string {
@@ -130,7 +134,7 @@ func toExpiring(it *core.TodayItem) string {
 	case core.ExpiryServiceAccount:
 		return "/users?tab=services"
 	case core.ExpiryAllotment:
-		return "/leases?user=" + url.QueryEscape(it.Name)
+		return "/products?user=" + url.QueryEscape(it.Name)
 	}
 	return "/keys"
 }

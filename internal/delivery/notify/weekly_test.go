@@ -67,7 +67,7 @@ func TestWeeklyOfItemsThatSayLess(t *testing.T) {
 		{Kind: core.TodayCapNear, AppName: "CI", Percent: 80, Used: "1600", Limit: "2000"},
 	}}
 	for i, texts := range [][]string{
-		{"6 things", "CAD: 1200 people were refused today\n", "CAD: 2 are waiting", "CI has used 80%", ": 1600 of 2000\n", "And 3 more.", "/licenses/a%2Fb\n"},
+		{"6 things", "CAD: 1,200 people were refused today\n", "CAD: 2 are waiting", "CI has used 80%", ": 1,600 of 2,000\n", "And 3 more.", "/products/a%2Fb\n"},
 		{"CAD: 1.200 Personen wurden heute abgewiesen\n", "CAD: 2 warten", "CI hat 80 %", ": 1.600 von 2.000\n"},
 	} {
 		l, err := w.Letter(languages[i])

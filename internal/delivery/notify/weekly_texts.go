@@ -13,13 +13,14 @@ var (
 	weeklyMore  = inBoth("{{with .More}}And {{.}} more.{{end}}", "{{with .More}}Und {{.}} weitere.{{end}}")
 	weeklyHome  = inBoth("Open the portal", "Portal öffnen")
 	weeklyNote  = inBoth(
-		"{{with .VendorID}}Your vendor ID is {{.}}. {{end}}You get this email on Mondays, if there is something to say.",
+		"{{with .VendorID}}Your vendor ID is {{.}}. {{end}}You get this email on Mondays, if anything needs your attention.",
 		"{{with .VendorID}}Ihre Hersteller-ID lautet {{.}}. {{end}}Sie erhalten diese E-Mail montags, wenn etwas ansteht.")
 	weeklyStop = inBoth("Turn it off", "Abbestellen")
 
 	attentionIntro = inBoth("This needs your attention.", "Das braucht Ihre Aufmerksamkeit.")
 
 	viewLicense = inBoth("View license{{if gt .Count 1}}s{{end}}", "Lizenz{{if gt .Count 1}}en{{end}} ansehen")
+	viewProduct = inBoth("View product{{if gt .Count 1}}s{{end}}", "Produkt{{if gt .Count 1}}e{{end}} ansehen")
 	review      = inBoth("Review", "Prüfen")
 
 	expiresLine = weeklyLine{inBoth(whatText+` expires on {{.Date}}`+othersText, germanWhatText+` läuft am {{.Date}} ab`+germanOthersText), review, toExpiring}
@@ -49,7 +50,7 @@ const (
 
 	unusableText = `{{if eq .Cause "plan_growth"}}{{.Vendor}} can’t add seats to {{.Product}}: {{.Seats}} seats are needed, and the plan has {{.Limit}}{{else}}` +
 		`{{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} can’t be used: ` +
-		`{{if eq .Cause "plan"}}{{if .Exceeds}}{{.Seats}} seats are needed, and the plan has {{.Limit}}{{else if .Vendors}}the plan takes {{.Limit}} seats from {{some .Vendors "vendor" "vendors"}}, and has no room for {{.Seats}} with this one{{else}}the plan has no room beside the other licenses{{end}}` +
+		`{{if eq .Cause "plan"}}{{if .Exceeds}}{{.Seats}} seats are needed, and the plan has {{.Limit}}{{else if .Vendors}}the plan allows {{.Limit}} seats from {{some .Vendors "vendor" "vendors"}}, and has no room for {{.Seats}} with this license{{else}}the other licenses fill the plan{{end}}` +
 		`{{else if eq .Cause "suspended"}}suspended by {{or .Vendor "you"}}{{else if eq .Cause "customer_suspended"}}the operator has suspended the account` +
 		`{{else if eq .Cause "revoked"}}revoked, so running programs lose their seats after the grace period{{else if eq .Cause "expired"}}expired without renewal{{else}}not delivered yet{{end}}{{end}}`
 	germanUnusableText = `{{if eq .Cause "plan_growth"}}{{.Vendor}} kann {{.Product}} keine Plätze hinzufügen: Nötig sind {{.Seats}} Plätze, der Tarif hat {{.Limit}}{{else}}` +
@@ -69,11 +70,11 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 	core.TodaySeatsShort: {inBoth(
 		`{{.Product}}: {{with .People}}{{some . "person was" "people were"}} refused today{{end}}{{if and .People .Waiting}} and {{end}}{{with .Waiting}}{{some . "is" "are"}} waiting{{end}}`,
 		`{{.Product}}: {{with .People}}{{some . "Person wurde" "Personen wurden"}} heute abgewiesen{{end}}{{if and .People .Waiting}} und {{end}}{{with .Waiting}}{{some . "wartet" "warten"}}{{end}}`,
-	), viewLicense, toLicense},
+	), viewProduct, toProduct},
 	core.TodayDemandLost: {inBoth(
 		`{{.Product}} is {{if .Units}}{{some .Seats "unit" "units"}}{{else}}{{some .Seats "seat" "seats"}}{{end}} short: `+lostText,
 		`Bei {{.Product}} {{if eq .Seats 1}}fehlt{{else}}fehlen{{end}} {{if .Units}}{{some .Seats "Einheit" "Einheiten"}}{{else}}{{some .Seats "Platz" "Plätze"}}{{end}}: `+germanLostText,
-	), viewLicense, toLicense},
+	), viewProduct, toProduct},
 	core.TodayOverageDenied: {inBoth(
 		`{{.Product}}: {{some .Count "checkout was" "checkouts were"}} refused today because overage is turned off`,
 		`{{.Product}}: {{some .Count "Belegung wurde" "Belegungen wurden"}} heute abgewiesen, weil Mehrnutzung ausgeschaltet ist`,
@@ -81,7 +82,7 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 	core.TodayExpires: expiresLine,
 	core.TodayExpired: expiredLine,
 	core.TodayLicenseUnusable: {inBoth(unusableText, germanUnusableText), inBoth(
-		`{{if eq .Cause "plan"}}Upgrade{{else}}View licenses{{end}}`, `{{if eq .Cause "plan"}}Tarif wechseln{{else}}Lizenzen ansehen{{end}}`,
+		`{{if eq .Cause "plan"}}Upgrade{{else}}View products{{end}}`, `{{if eq .Cause "plan"}}Tarif wechseln{{else}}Produkte ansehen{{end}}`,
 	), toCure},
 	core.TodayCheckoutsRefused: {inBoth(
 		`{{some .Count "checkout" "checkouts"}}{{with .Product}} of {{.}}{{end}}{{with .App}} by “{{.}}”{{end}} {{if eq .Count 1}}was{{else}}were{{end}} refused ({{.Code}})`,
@@ -102,7 +103,7 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 		`{{or .Product .App}} hat {{.Percent}} % der monatlichen Obergrenze für Mehrnutzung verbraucht: {{.Used}} von {{.Limit}}`,
 	), inBoth("Change cap", "Obergrenze ändern"), to("/overage-rules")},
 	core.TodayLeavers: {inBoth(
-		`{{some .People "person has" "people have"}} left, and what they hold or have made goes on`,
+		`{{some .People "person has" "people have"}} left, but their seats, keys or other items are still active`,
 		`{{if eq .People 1}}Eine Person ist{{else}}{{.People}} Personen sind{{end}} ausgeschieden, aber Plätze oder Zugänge bestehen weiter`,
 	), review, to("/users?tab=leavers")},
 	core.TodayOwnerKept: {inBoth(
@@ -114,7 +115,7 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 		`Ihr Identitätsanbieter hat bei der letzten Anmeldung von {{if eq .People 1}}einer Person{{else}}{{.People}} Personen{{end}} keine Gruppen genannt`,
 	), review, to("/users")},
 	core.TodayGroupsUndecided: {inBoth(
-		`Rules that exclude or limit a group of your identity provider don't hold for people whose groups are unknown`,
+		`Rules that exclude or limit a group of your identity provider don't apply to people whose groups are unknown`,
 		`Regeln, die eine Gruppe Ihres Identitätsanbieters ausschließen oder begrenzen, gelten nicht für Personen mit unbekannten Gruppen`,
 	), review, to("/settings?tab=sso")},
 	core.TodayDetailsWanted: {inBoth(
@@ -143,37 +144,37 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 	), review, to("/settings?tab=vendors")},
 	core.TodayPriceRaised: {inBoth(
 		`{{.Vendor}}: `+scheduledText, `{{.Vendor}}: `+germanScheduledText,
-	), viewLicense, toLicenses},
+	), viewProduct, toProducts},
 	core.TodayTakenOver: {inBoth(
 		`{{.Product}} takes over from {{.Name}} on {{.Date}}. Check its seat rules, cap and named users`,
 		`{{.Product}} löst {{.Name}} am {{.Date}} ab. Prüfen Sie Platzregeln, Obergrenze und benannte Benutzer`,
-	), viewLicense, toLicense},
+	), viewProduct, toProduct},
 	core.TodayContractRenews: {inBoth(
 		`{{if eq .Count 1}}{{.Product}} renews{{else}}{{.Count}} licenses from {{.Vendor}} renew{{end}} automatically, unless you refuse that by {{.Date}}`,
 		`{{if eq .Count 1}}{{.Product}} verlängert{{else}}{{.Count}} Lizenzen von {{.Vendor}} verlängern{{end}} sich automatisch, wenn Sie das nicht bis zum {{.Date}} ablehnen`,
-	), viewLicense, toLicenses},
+	), viewProduct, toProducts},
 	core.TodayOfferWaits: {inBoth(
 		`{{.Vendor}} offers you {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}} on other terms, from {{.Date}} unless you answer earlier`,
 		`{{.Vendor}} bietet Ihnen {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} zu anderen Bedingungen an, ohne Antwort ab dem {{.Date}}`,
-	), review, toOffers},
+	), review, to("/products")}, // an offer has no page
 	core.TodayRefusable: {inBoth(
 		`{{.Vendor}} has added or changed {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} licenses{{end}}. If you didn't order that, refuse it by {{.Date}}`,
 		`{{.Vendor}} hat {{if eq .Count 1}}{{.Product}}{{else}}{{.Count}} Lizenzen{{end}} hinzugefügt oder geändert. Wenn Sie das nicht bestellt haben, lehnen Sie es bis zum {{.Date}} ab`,
-	), viewLicense, toLicenses},
+	), viewProduct, toProducts},
 	core.TodayContractEnds: {inBoth(
 		`{{if eq .Count 1}}{{.Product}} ends{{else}}{{.Count}} licenses from {{.Vendor}} end{{end}} on {{.Date}}, `+
 			`{{if eq .Cause "smaller"}}and the renewal has fewer seats or products{{else}}without renewal{{end}}`,
 		`{{if eq .Count 1}}{{.Product}} endet{{else}}{{.Count}} Lizenzen von {{.Vendor}} enden{{end}} am {{.Date}}, `+
 			`{{if eq .Cause "smaller"}}und die Verlängerung hat weniger Plätze oder Produkte{{else}}ohne Verlängerung{{end}}`,
-	), viewLicense, toLicenses},
+	), viewProduct, toProducts},
 	core.TodaySeatsGranted: {inBoth(
 		`{{.Vendor}} has answered your request: {{.Product}} now has {{if .Units}}{{some .Seats "committed unit" "committed units"}}{{else}}{{some .Seats "committed seat" "committed seats"}}{{end}}`,
 		`{{.Vendor}} hat Ihre Anfrage beantwortet: {{.Product}} hat jetzt {{if .Units}}{{some .Seats "feste Einheit" "feste Einheiten"}}{{else}}{{some .Seats "festen Platz" "feste Plätze"}}{{end}}`,
-	), viewLicense, toLicense},
+	), viewProduct, toProduct},
 	core.TodaySeatsDeclined: {inBoth(
 		`{{.Vendor}} has declined your request for {{if .Units}}{{some .Wanted "committed unit" "committed units"}}{{else}}{{some .Wanted "committed seat" "committed seats"}}{{end}} of {{.Product}}`,
 		`{{.Vendor}} hat Ihre Anfrage über {{if .Units}}{{some .Wanted "feste Einheit" "feste Einheiten"}}{{else}}{{some .Wanted "festen Platz" "feste Plätze"}}{{end}} für {{.Product}} abgelehnt`,
-	), viewLicense, toLicense},
+	), viewProduct, toProduct},
 	core.TodayAlertsLost: {inBoth(
 		`Alerts don’t reach {{.Service}}: {{.Reason}}`,
 		`Warnungen erreichen {{.Service}} nicht: {{.Reason}}`,

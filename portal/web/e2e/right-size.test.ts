@@ -64,7 +64,7 @@ test('an engineer sees who holds the seats, asks for one back, and is told when 
   await axe(page);
 
   await asOwner('PATCH', '/api/v1/settings', { overage: { deny: false } });
-  expect(await mailTo(mails, vera.email, 'is free')).toContain(`/seats/${demo.license_id}`);
+  expect(await mailTo(mails, vera.email, 'is free')).toContain(`/products/${demo.license_id}`);
   await giveBack(cluster, held);
   await page.getByText('0 free, 15 at extra cost').waitFor();
   expect(await page.getByRole('button', { name: /^Cancel email/ }).count()).toBe(0);
@@ -105,7 +105,7 @@ test('one click asks for the seats that would have cost less, and one click gran
   expect(await dialog.getByText('can refuse').count()).toBe(0);
   await dialog.getByRole('button', { name: 'Change seats' }).click();
   await page.getByRole('cell', { name: 'Granted', exact: true }).waitFor();
-  expect(await mailTo(mails, demo.admin_email, 'granted')).toContain('EUR 12000.00');
+  expect(await mailTo(mails, demo.admin_email, 'granted')).toContain('€12,000.00');
   expect(await read(cluster, token, `/api/v1/licenses/${demo.license_id}`)).toMatchObject({ commit_qty: 13, total_licenses: 28, pricing: { commit_fee_monthly: 12000 } });
 
   await page.goto(cluster.url(demo.tenant_id, `/licenses/${demo.license_id}`));

@@ -84,7 +84,7 @@ test('overage is broken down, and a budget set in its row is mailed about', asyn
   await rowOf('No project').getByText('€1,000.00').waitFor();
 
   const mail = await mailTo(cluster.ready.mail_dir, cluster.ready.demo.admin_email, '80% of the budget for greta');
-  expect(mail).toContain('Person greta@mercedes.com: EUR 500.00 of EUR 600.00');
+  expect(mail).toContain('Person greta@mercedes.com: €500.00 of €600.00');
   await go(page, 'Costs', 'Budgets');
   await page.getByRole('button', { name: 'Add budget' }).click();
   await page.getByRole('combobox', { name: 'Department' }).fill('Powertrain');

@@ -222,7 +222,7 @@ var tales = []tale{
 	{"a renewal is announced", 0, 3 * 1000, func(s *teller) {
 		id := s.sell(5, 1000, firstQuarter, contract("auto_renew", true))
 		announced := func() bool {
-			return s.mailed(id, "renews on 2028-04-01", "EUR 3000.00", "2028-06-30")
+			return s.mailed(id, "renews on Apr 1, 2028", "€3,000.00", "Jun 30, 2028")
 		}
 		s.on("03-01").expect(!announced(), "it is announced 31 days ahead").on("03-02").await("a renewal is announced", announced)
 		s.refuses(id, "renewal", true)
