@@ -33,7 +33,7 @@ func TestRevokedIssuer(t *testing.T) {
 		}
 		p.As(session, "POST", apitest.PathCRL, apitest.Member("crl", apitest.PEMOf(edge.PEMCRL, root.CRL(1, time.Now().Add(time.Hour), tls.Certificate{Leaf: issuing.Cert})))).Wants(t, 200, "")
 		for _, shown := range []*tls.Certificate{&direct, &below} {
-			require.Contains(t, apitest.CheckoutBy(t, apitest.MachineOf(t, host, roots, false, shown), address, host, key).Detail, "an intermediate CA whose own certificate is revoked", name)
+			require.Contains(t, apitest.CheckoutBy(t, apitest.MachineOf(t, host, roots, false, shown), address, host, key).Detail, "an intermediate CA that is revoked", name)
 		}
 	}
 }

@@ -133,7 +133,7 @@ func TestProblemsAreExplained(t *testing.T) {
 	apitest.Send(t, apitest.Live.Edge, "localhost", "GET", "/problems/none", "").Wants(t, 404, "not_found")
 	told := apitest.Send(t, apitest.Live.Admin, "", "GET", "/problems/no_leader", "").Wants(t, 200, "")
 	apitest.Members(t, told.Body, `{"title":"No leader at the moment","meaning":"No leader of the tenant's group is reachable at the moment; nothing was done.",
-		"to_do":"Ask again after a second: a new leader is elected by itself."}`)
+		"to_do":"Try again after a second: a new leader is elected by itself."}`)
 	require.Equal(t, "no_leader Accept", told.Text("code")+" "+told.Header.Get("Vary"))
 	apitest.Send(t, apitest.Live.Admin, "", "GET", "/problems/none", "").Wants(t, 404, "not_found")
 }

@@ -42,7 +42,7 @@ func TestRightsThroughANamesakeAndARename(t *testing.T) {
 	d.As(d.token, "PUT", "/api/v1/groups/staff", `{"email_domains":["acme.example"]}`).Wants(t, 200, "")
 	d.As(d.token, "PUT", "/api/v1/seat-rules/cad", `{"include":[{"group":"staff"}]}`).Wants(t, 200, "")
 	contractor := "/Users/" + d.send(201, "POST", "/Users", scimUser(`"userName":"jsmith@partner.example"`)).Text("id")
-	require.Contains(t, d.Checkout("jsmith").Wants(t, 403, "seat_not_allowed").Text("detail"), "shared by several users")
+	require.Contains(t, d.Checkout("jsmith").Wants(t, 403, "seat_not_allowed").Text("detail"), "several users have this name")
 	d.patch(200, contractor, `{"op":"replace","value":{"active":false}}`)
 	d.Checkout("jsmith").Wants(t, 201, "")
 

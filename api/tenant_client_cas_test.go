@@ -89,9 +89,9 @@ func TestClientCertificates(t *testing.T) {
 		{"of the second CA", any, apitest.Ptr(old.Client("ws-042", nil)), "", ""},
 		{"without a common name", any, apitest.Ptr(root.Client("", sans("ws-042.acme.com"))), "", ""},
 		{"of an intermediate CA", any, apitest.Ptr(issuing.Client("ws-042", nil)), "", ""},
-		{"without the intermediate one", any, &alone, mismatch, "another CA than those that count here"},
-		{"of another tenant's CA", any, apitest.Ptr(theirs.Client("ws-042", nil)), mismatch, "another CA than those that count here"},
-		{"of the cluster's CA", any, apitest.Ptr(cluster.Client("ws-042", nil)), mismatch, "another CA than those that count here"},
+		{"without the intermediate one", any, &alone, mismatch, "not from a trusted CA"},
+		{"of another tenant's CA", any, apitest.Ptr(theirs.Client("ws-042", nil)), mismatch, "not from a trusted CA"},
+		{"of the cluster's CA", any, apitest.Ptr(cluster.Client("ws-042", nil)), mismatch, "not from a trusted CA"},
 		{"expired", any, apitest.Ptr(root.Client("ws-042", func(cert *x509.Certificate) { cert.NotAfter = time.Now().Add(-time.Hour) })), mismatch, "the certificate of ws-042 expired at 20"},
 		{"not valid yet", any, apitest.Ptr(root.Client("ws-042", func(cert *x509.Certificate) { cert.NotBefore = time.Now().Add(time.Hour) })), mismatch, "the certificate of ws-042 is not valid before 20"},
 		{"for servers", any, apitest.Ptr(root.Client("ws-042", func(cert *x509.Certificate) { cert.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} })), mismatch, "must include clientAuth"},
@@ -148,7 +148,7 @@ func TestCertificatesEndWithinConnections(t *testing.T) {
 		got = apitest.CheckoutBy(t, colleague, address, host, key)
 		require.Equal(t, apitest.Outcome{Status: 201, Reused: true}, got)
 		p.As(session, "POST", apitest.PathCRL, apitest.Member("crl", apitest.PEMOf(edge.PEMCRL, root.CRL(int64(10*number+2), time.Now().Add(time.Hour), revoked)))).Wants(t, 200, "")
-		require.Contains(t, apitest.CheckoutBy(t, third, address, host, key).Detail, "an intermediate CA whose own certificate is revoked")
+		require.Contains(t, apitest.CheckoutBy(t, third, address, host, key).Detail, "an intermediate CA that is revoked")
 		got = apitest.CheckoutBy(t, owner, address, host, key)
 		require.Equal(t, 201, got.Status, "the later list revokes it no more: %s", got.Detail)
 

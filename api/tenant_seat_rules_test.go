@@ -205,7 +205,7 @@ func TestLingeringSeatsAreListed(t *testing.T) {
 	vendor, p, id := apitest.Licensed(t, "/entitlement/commit_qty", "1", "/entitlement/total_licenses", "1", "/entitlement/seat_terms", `{"linger_seconds":600}`)
 	p.Product = "davinci"
 	p.GiveBack(p.Checkout("Anna", apitest.Header{wire.HeaderHostname, "ws-1"}).Wants(t, 201, ""))
-	require.Contains(t, p.Checkout("ben").Wants(t, 409, "license_unavailable").Text("detail"), "linger for their last users, for 600 seconds")
+	require.Contains(t, p.Checkout("ben").Wants(t, 409, "license_unavailable").Text("detail"), "are kept for their last users, for 600 seconds")
 	p.Queued("ben")
 	p.AwaitQueue("ben:1")
 	admin := p.Admin()

@@ -21,7 +21,7 @@ func TestWeightsAttributesAndJobs(t *testing.T) {
 	job := `{"product_id":"solver","version":"2027.1","user":"anna","token":true,"with":[{"product_id":"hpc","count":%d}]%s}`
 	refused := p.Post(apitest.PathCheckout, fmt.Sprintf(job, 10, "")).Wants(t, 409, "license_unavailable")
 	require.Equal(t, "hpc", refused.Text("product_id"))
-	require.Contains(t, refused.Text("detail"), "product hpc: ")
+	require.Equal(t, "product hpc: 15 units were asked for, and the license has 14", refused.Text("detail"))
 	granted := p.Post(apitest.PathCheckout, fmt.Sprintf(job, 8, "")).Wants(t, 201, "")
 	apitest.Members(t, granted.Body, `{"product_id":"solver","count":1,"pool_product_id":"davinci","units":5,"attributes":`+attributes+`}`)
 	beat := p.Post(apitest.PathHeartbeat, `{"lease_id":"`+granted.Text("lease_id")+`","token":true}`).Wants(t, 200, "")

@@ -84,6 +84,7 @@ const (
 	//	   invoices name added seats, and the days of a fee that have changed
 	//	   holders don't pass the queue; a lease returns to its product's own license
 	//	   a created user is a new person; former names keep their rights; a local part is its one active user's; an erasure of unknown IDs is refused
+	//	   a refusal for lack of seats has their numbers
 	LatestFormat Format = 5
 )
 

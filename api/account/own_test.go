@@ -51,5 +51,5 @@ func TestProofsWithinASession(t *testing.T) {
 	require.Regexp(t, `^503 .*"storage_full"`, proof(`{"code":"123456"}`))
 	node.Failing = 0
 	require.Contains(t, proof(`{"code":"123456"}`), `[{"pointer":"/code","detail":"is not the current code"}]`)
-	require.Contains(t, proof(`{"password":"wrong"}`), `[{"pointer":"/password","detail":"is not the one of this account"}]`)
+	require.Contains(t, proof(`{"password":"wrong"}`), `[{"pointer":"/password","detail":"is not this account's password"}]`)
 }

@@ -107,7 +107,7 @@ func TestAdminTokens(t *testing.T) {
 	require.NotNil(t, listed()["revoked_at"])
 	apitest.AdminDo(t, "POST", "/v1/tokens/nobody/revoke", "").Wants(t, 404, "not_found")
 	last := apitest.AdminDo(t, "POST", "/v1/tokens/"+directory.FirstToken+"/revoke", "").Wants(t, 403, "forbidden_role")
-	require.Contains(t, last.Text("detail"), "nobody might get in")
+	require.Contains(t, last.Text("detail"), "could lock all operators out")
 }
 
 func TestTokenEndsWithItsLastDay(t *testing.T) {

@@ -286,10 +286,9 @@ func badHeader(name, detail string) *problem.Problem {
 // whichHostname says which name a key was refused for, so that an administrator can add it.
 func (c *Call) whichHostname() string {
 	if c.Caller.Hostname == "" {
-		return "the API key is bound to hostnames, and the request has no " + wire.HeaderHostname
+		return "the API key is restricted to certain hostnames, and the request has no " + wire.HeaderHostname
 	}
-	return "the API key is bound to hostnames, and " + wire.HeaderHostname + " is none of them: " + strconv.Quote(c.Caller.Hostname) +
-		". The tenant's administrator can add it"
+	return "the API key can't be used from the hostname " + strconv.Quote(c.Caller.Hostname) + " (" + wire.HeaderHostname + "). An administrator can add it to the key"
 }
 
 // hostnameFact returns the name that a machine gives itself. Nothing in it is a reason to refuse a

@@ -272,7 +272,7 @@ func (c *Call) Refuse(p *problem.Problem) {
 		p.Detail = c.whichHostname()
 	}
 	if p.Code.NoSeat() && c.Tenant != "" {
-		p.SeatsURL = c.SeatsURL()
+		p.SeatsURL = c.SeatsURL(p.SeatsOf)
 	}
 	c.Out = problem.Append(c.Out[:0], c.URLs.Problems, p, c.ID.Text[:], c.Language())
 	h := &c.HTTP.Response.Header
@@ -337,5 +337,10 @@ func (c *Call) Written(w shard.Written) {
 	}
 }
 
-// SeatsURL returns the page that shows who has the tenant's seats.
-func (c *Call) SeatsURL() string { return c.URLs.TenantURL(c.Tenant) + "/seats" }
+// SeatsURL returns the page that shows who has the seats of a license's product or, without a license, the list of products.
+func (c *Call) SeatsURL(id core.LicenseID) string {
+	if id == "" {
+		return c.URLs.TenantURL(c.Tenant) + "/products"
+	}
+	return c.URLs.TenantURL(c.Tenant) + "/products/" + url.PathEscape(string(id))
+}

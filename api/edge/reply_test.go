@@ -80,7 +80,7 @@ func TestWhatRefusalsTell(t *testing.T) {
 		{"v", failed(shard.ErrTenantNotFound), `401 "detail":"the API key is not valid for a vendor","code":"unauthenticated","layer":"key"` + realm},
 		{"v", failed(io.EOF), `500 "detail":"the request failed; the log has its request_id","code":"internal"`},
 		{"", refused(&problem.Problem{Code: core.TenantNotFound}), `404 "detail":"there is no such tenant","code":"tenant_not_found"`},
-		{"", refused(&problem.Problem{Code: core.HostnameNotAllowed}), `403 "detail":"the API key is bound to hostnames, and the request has no X-Hostname","code":"hostname_not_allowed"`},
+		{"", refused(&problem.Problem{Code: core.HostnameNotAllowed}), `403 "detail":"the API key is restricted to certain hostnames, and the request has no X-Hostname","code":"hostname_not_allowed"`},
 		{"", refused(&problem.Problem{Code: core.HostnameNotAllowed, Detail: "why"}), `403 "detail":"why","code":"hostname_not_allowed"`},
 		{"", refused(&problem.Problem{Code: core.ClientCertificateMismatch, Layer: core.LayerCertificate, Detail: "why"}),
 			`403 "detail":"why","code":"client_certificate_mismatch","layer":"` + string(core.LayerCertificate) + `" Connection: close`},

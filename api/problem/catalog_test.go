@@ -52,7 +52,7 @@ func keyOf(e ast.Expr) string {
 }
 
 // keyAt says which argument of a function is the key of a Message.
-var keyAt = map[string]int{"Check": 2, "check": 2, "InvalidMember": 1, "BadParameter": 1, "RefuseQuery": 1, "tokenProblem": 1, "problem.Errorf": 0}
+var keyAt = map[string]int{"Check": 2, "check": 2, "InvalidMember": 1, "BadParameter": 1, "RefuseQuery": 1, "tokenProblem": 1, "problem.Errorf": 0, "said": 0}
 
 // messageOf returns the key that a node gives to a problem, or nil, and its arguments.
 func messageOf(n ast.Node) (key ast.Expr, args []ast.Expr) {

@@ -24,7 +24,7 @@ var Types = [...]Type{
 		core.MalformedRequest, 400, 0, "Malformed request",
 		"",
 		"The request can't be read: its head, its query or its JSON is not well-formed, or has a member that this call does not know.",
-		"Mend the request as the detail says; openapi.yaml describes each body.",
+		"Correct the request as the detail says; openapi.yaml describes each body.",
 	},
 	{
 		core.Unauthenticated, 401, 0, "Not authenticated",
@@ -35,7 +35,7 @@ var Types = [...]Type{
 	{
 		core.KeyExpired, 401, 0, "API key expired",
 		"the API key has expired: generate a new one",
-		"The API key was valid until a day that is over.",
+		"The API key is past its expiry date.",
 		"Generate a new key in the portal, or rotate keys before they expire.",
 	},
 	{
@@ -64,14 +64,14 @@ var Types = [...]Type{
 	},
 	{
 		core.HostnameNotAllowed, 403, 0, "Hostname not allowed",
-		"the API key is bound to hostnames, and X-Hostname is none of them: ask the tenant's administrator",
-		"The API key is bound to hostnames, and X-Hostname is none of them.",
+		"the API key is restricted to other hostnames than the one in X-Hostname: ask an administrator",
+		"The API key is restricted to other hostnames than the one in X-Hostname.",
 		"Run the program on an allowed machine, or have an administrator change the key's restrictions.",
 	},
 	{
 		core.IPNotAllowed, 403, 0, "IP address not allowed",
-		"the API key is bound to networks that this address is not in: ask the tenant's administrator",
-		"The API key is bound to networks that the caller's address is not in.",
+		"the API key can't be used from this network: check your VPN, or ask an administrator",
+		"The API key is restricted to networks that don't include the caller's address.",
 		"Call from an allowed network, or have an administrator change the key's restrictions.",
 	},
 	{
@@ -101,7 +101,7 @@ var Types = [...]Type{
 	{
 		core.VendorMismatch, 403, 0, "Vendor does not match the key",
 		"",
-		"The key or session is of another vendor than X-Vendor-ID or the host names.",
+		"The key or session belongs to a different vendor than the one in X-Vendor-ID or the hostname.",
 		"Leave X-Vendor-ID out, or use a key of that vendor.",
 	},
 	{
@@ -119,12 +119,12 @@ var Types = [...]Type{
 	{
 		core.NotFound, 404, 0, "Not found",
 		"",
-		"Nothing is served at this path, or what it names is not there or is somebody else's.",
+		"The path or the object doesn't exist, or the object belongs to another account.",
 		"Check the path, the host and the id.",
 	},
 	{
 		core.ProductNotFound, 404, 0, "Product not found",
-		"the tenant has no license of this product (and vendor)",
+		"your company has no license for this product, or none from this vendor",
 		"The tenant has no license of this product.",
 		"Check product_id (and vendor_id); GET /api/v1/licenses lists what there is.",
 	},
@@ -137,7 +137,7 @@ var Types = [...]Type{
 	{
 		core.TenantNotFound, 404, 0, "Tenant not found",
 		"there is no such tenant",
-		"The host is that of no tenant, or of one that is not verified yet.",
+		"No tenant has this hostname, or its domain is not verified yet.",
 		"Check the host's name; a new tenant has to finish its sign-up first.",
 	},
 	{
@@ -168,31 +168,31 @@ var Types = [...]Type{
 		core.LicenseUnavailable, 409, 0, "No license available",
 		"fewer seats are free than were asked for, and the license has no overage; a seat comes free when a lease is returned or expires",
 		"Fewer seats are free than were asked for, and the license has no overage.",
-		"Wait until a lease is returned or expires, or have the license extended.",
+		"Wait for a seat with wait_seconds, or ask the vendor for more seats.",
 	},
 	{
 		core.OverageMaxExceeded, 409, 0, "Maximum overage exceeded",
 		"fewer seats are free than were asked for, overage included; a seat comes free when a lease is returned or expires",
 		"Fewer seats are free than were asked for, overage included.",
-		"Wait until a lease is returned or expires, or have the license extended.",
+		"Wait for a seat with wait_seconds, or ask the vendor for more seats.",
 	},
 	{
 		core.OverageDeclined, 409, 0, "Overage declined",
-		"the committed seats are in use, and overage is declined by allow_overage or by a rule of the tenant",
-		"The committed seats are in use, and overage is declined by the caller or by a rule of the tenant.",
-		"Wait for a committed seat, or allow overage in the request and in the tenant's settings.",
+		"no committed seat is available, and overage is declined by allow_overage or by your company's overage rules",
+		"No committed seat is available, and the checkout or the company's overage rules decline overage.",
+		"Wait for a committed seat, or allow overage in the request and in the portal, under Costs → Overage rules.",
 	},
 	{
 		core.OverageCapReached, 409, 0, "Overage cap reached",
-		"the committed seats are in use, and the month's overage cap would be passed",
-		"The committed seats are in use, and the month's overage cap would be passed.",
-		"Wait for a committed seat, or have an administrator raise the cap in the tenant's settings.",
+		"no committed seat is available, and more overage would exceed this month's cap",
+		"No committed seat is available, and more overage would exceed this month's cap.",
+		"Wait for a committed seat, or ask an administrator to raise the cap under Costs → Overage rules.",
 	},
 	{
 		core.AlreadyExists, 409, 0, "Already exists",
 		"",
-		"There is one already: a license of that period, a tenant, vendor, user or product of that name.",
-		"Use what is there, or choose another name or period.",
+		"A license for that period, or a tenant, vendor, user or product with that name, already exists.",
+		"Use the existing one, or choose another name or period.",
 	},
 	{
 		core.VerificationPending, 409, 0, "Verification pending",
@@ -257,8 +257,8 @@ var Types = [...]Type{
 	{
 		core.InvalidField, 422, 0, "Invalid field",
 		"",
-		"A member of the body, a parameter or a header has a value that it can't have.",
-		"Mend what errors points to.",
+		"A field, parameter or header has an invalid value.",
+		"Correct the fields that errors lists.",
 	},
 	{
 		core.InvalidEntitlement, 422, 0, "Invalid entitlement",
@@ -294,42 +294,42 @@ var Types = [...]Type{
 		core.Internal, 500, 0, "Internal error",
 		"the request failed; the log has its request_id",
 		"The request failed for a reason inside the platform.",
-		"Ask again; if it stays so, tell the operators the request_id.",
+		"Try again. If it keeps failing, give the operator the request_id.",
 	},
 	{
 		core.NoLeader, 503, 1, "No leader at the moment",
 		"no leader is reachable; nothing was done",
 		"No leader of the tenant's group is reachable at the moment; nothing was done.",
-		"Ask again after a second: a new leader is elected by itself.",
+		"Try again after a second: a new leader is elected by itself.",
 	},
 	{
 		core.Overloaded, 503, 1, "Overloaded",
-		"too many requests wait; nothing was done",
+		"the server is busy, and nothing was changed: try again in a moment",
 		"Too many requests are waiting; nothing was done.",
-		"Ask again after a second, and slower.",
+		"Try again after a second, and send fewer requests.",
 	},
 	{
 		core.TenantMoving, 503, 1, "Tenant is moving",
 		"the tenant is moving to another group; ask again",
 		"The tenant is being moved to other nodes.",
-		"Ask again after a second.",
+		"Try again after a second.",
 	},
 	{
 		core.StorageFull, 503, 10, "Storage full",
-		"the disk of the tenant's leader has too little room; nothing was done, reads go on",
+		"the server's disk is full, so nothing was changed. Reading still works",
 		"The nodes' disks are full; nothing was done.",
-		"Ask again later; operators have to make room.",
+		"Try again later; operators have to make room.",
 	},
 	{
 		core.NotCaughtUp, 503, 1, "Replica has not caught up",
 		"the replica did not reach X-Min-Index in time, or the request needs a newer release on every node",
 		"The node has not applied what X-Min-Index names in time; or the cluster is being upgraded, and what was asked for needs the newer release on every node.",
-		"Ask again, or another node; during an upgrade, once it is finished.",
+		"Try again, or use another node. During an upgrade, wait until it is finished.",
 	},
 	{
 		core.OutcomeUnknown, 503, 1, "Outcome unknown",
 		"the write may have happened: retry with the same Idempotency-Key",
-		"The write may have happened: the cluster did not say in time.",
+		"The cluster did not answer in time, so the write may or may not have happened.",
 		"Repeat it with the same Idempotency-Key; it takes effect once.",
 	},
 }

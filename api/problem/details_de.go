@@ -380,6 +380,35 @@ var germanDetails = map[string]string{
 	"is the license's own product":                                "ist das Produkt der Lizenz selbst",
 	"has a name that is not valid: %s":                            "enthält einen ungültigen Namen: %s",
 	"has a weight already":                                        "hat schon ein Gewicht",
+
+	// The figures of a refusal for lack of seats.
+	"seats":                                                "Plätze",
+	"units":                                                "Einheiten",
+	"1 seat was asked for":                                 "1 Platz wurde angefragt",
+	"1 unit was asked for":                                 "1 Einheit wurde angefragt",
+	"%d %s were asked for":                                 "%s %s wurden angefragt",
+	"The only seat is in use":                              "Der einzige Platz ist belegt",
+	"The only committed seat is in use":                    "Der einzige feste Platz ist belegt",
+	"All %d %s are in use":                                 "Alle %s %s sind belegt",
+	"All %d committed %s are in use":                       "Alle %s festen %s sind belegt",
+	"%s, and the license has %d":                           "%s, und die Lizenz hat %s",
+	"%s, and the license has %d committed":                 "%s, und die Lizenz hat %s fest",
+	"%s, and the license has %d, with %d in use":           "%s, und die Lizenz hat %s, davon %s belegt",
+	"%s, the license has %d committed":                     "%s, die Lizenz hat %s fest",
+	"%s, the license has %d committed with %d in use":      "%s, die Lizenz hat %s fest, davon %s belegt",
+	"%s, so waiting would not help":                        "%s. Warten hilft daher nicht",
+	"%s, and only committed seats can be borrowed":         "%s, und nur feste Plätze lassen sich ausleihen",
+	"%s, and more overage would exceed this month's cap":   "%s, und weitere Mehrnutzung würde die Obergrenze dieses Monats überschreiten",
+	"%s, and overage is declined by allow_overage":         "%s, und die Anfrage lehnt mit allow_overage Mehrnutzung ab",
+	"%s, and your company's overage rules decline overage": "%s, und die Regeln Ihres Unternehmens lehnen Mehrnutzung ab",
+	"%s (%s in use: %d of %d)":                             "%s (belegte %s: %s von %s)",
+	"%s (committed %s in use: %d of %d)":                   "%s (belegte feste %s: %s von %s)",
+	"%s (%d borrowed)":                                     "%s (%s ausgeliehen)",
+	"%s (%d reserved for others)":                          "%s (%s für andere reserviert)",
+	"%s (%d borrowed, %d reserved for others)":             "%s (%s ausgeliehen, %s für andere reserviert)",
+
+	"%s. The product's other licenses don't cover this checkout":                          "%s. Die anderen Lizenzen des Produkts decken diese Belegung nicht ab",
+	"%s. Overage counts only with allow_overage, and within your company's overage rules": "%s. Mehrnutzung zählt nur mit allow_overage und im Rahmen der Regeln Ihres Unternehmens",
 }
 
 // germanArguments has the German of words that details take as arguments.

@@ -63,6 +63,7 @@ type Problem struct {
 	Use       *license.PlanUse // with plan_limit_exceeded; nil: unknown
 	RetryIn   int              // seconds for Retry-After; 0: the default of the code
 	Remedy    string           // path to POST to before the same request succeeds; empty: none
+	SeatsOf   core.LicenseID   // a license of the pool that lacks seats; empty: unknown
 	SeatsURL  string           // the page that shows who has the seats; empty: they are not the matter
 }
 
@@ -246,6 +247,11 @@ var rateDetails = map[license.RatePolicy]string{
 // OfLease converts the refusal of a command about a lease. where is as for OfDecision.
 func OfLease(r *license.LeaseResult, where string) *Problem {
 	p := OfDecision(r.Code, r.Layer, r.Detail, where).After(&r.Rate)
+	if r.Shortage != nil {
+		reason, _ := core.ParseReason(r.Detail)
+		m := shortage{r.Shortage}.explain(r.Code, reason.Why, p.Message())
+		p.Detail, p.Args, p.SeatsOf = m.Key, m.Args, r.Shortage.LicenseID
+	}
 	if product := r.Lease.ProductID; product != "" && r.Lease.ID == 0 {
 		p.ProductID, p.Detail, p.Args = product, "product %s: %s", []any{string(product), p.Message()}
 	}

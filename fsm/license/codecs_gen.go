@@ -15407,8 +15407,8 @@ func (z LeasePart) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *LeaseResult) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 8
-	o = append(o, 0x98)
+	// array header, size 9
+	o = append(o, 0x99)
 	o = msgp.AppendString(o, string(z.Code))
 	o = msgp.AppendString(o, string(z.Layer))
 	o = msgp.AppendString(o, z.Detail)
@@ -15437,6 +15437,15 @@ func (z *LeaseResult) MarshalMsg(b []byte) (o []byte, err error) {
 		o, err = z.With[za0001].MarshalMsg(o)
 		if err != nil {
 			err = msgp.WrapError(err, "With", za0001)
+			return
+		}
+	}
+	if z.Shortage == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		o, err = z.Shortage.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Shortage")
 			return
 		}
 	}
@@ -15552,6 +15561,25 @@ func (z *LeaseResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		if msgp.IsNil(bts) {
+			bts, err = msgp.ReadNilBytes(bts)
+			if err != nil {
+				return
+			}
+			z.Shortage = nil
+		} else {
+			if z.Shortage == nil {
+				z.Shortage = new(Shortage)
+			}
+			bts, err = z.Shortage.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Shortage")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -15575,6 +15603,11 @@ func (z *LeaseResult) Msgsize() (s int) {
 	s += msgp.ArrayHeaderSize
 	for za0001 := range z.With {
 		s += z.With[za0001].Msgsize()
+	}
+	if z.Shortage == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Shortage.Msgsize()
 	}
 	return
 }
@@ -34532,6 +34565,144 @@ func (z *Share) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Share) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.BoolSize + msgp.Uint32Size + msgp.Uint32Size + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Uint32Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Shortage) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 11
+	o = append(o, 0x9b)
+	o = msgp.AppendString(o, string(z.LicenseID))
+	o = msgp.AppendBool(o, z.Units)
+	o = msgp.AppendBool(o, z.Declines)
+	o = msgp.AppendInt64(o, z.Asked)
+	o = msgp.AppendInt64(o, z.Total)
+	o = msgp.AppendInt64(o, z.Commit)
+	o = msgp.AppendInt64(o, z.Free)
+	o = msgp.AppendInt64(o, z.FreeCommit)
+	o = msgp.AppendInt64(o, z.Borrowed)
+	o = msgp.AppendInt64(o, z.Reserved)
+	o = msgp.AppendInt64(o, z.Unfit)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Shortage) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = core.LicenseID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Units, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Units")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Declines, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Declines")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Asked, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Asked")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Total, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Total")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Commit, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Commit")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Free, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Free")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.FreeCommit, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "FreeCommit")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Borrowed, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Borrowed")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Reserved, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Reserved")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Unfit, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Unfit")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Shortage) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

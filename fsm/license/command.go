@@ -346,10 +346,27 @@ type LeaseResult struct {
 	// With has the other leases of a job that is granted or extended. If a job is refused for one of its
 	// products, Lease.ProductID names that.
 	With []Lease `since:"3"`
+	// Shortage is set if a checkout is refused for lack of seats.
+	Shortage *Shortage `since:"5"`
 }
 
 // Refusal implements fsm.Result.
 func (r *LeaseResult) Refusal() (core.Code, string) { return r.Code, r.Detail }
+
+// Shortage has the figures of a refusal for lack of seats. They count the licenses that may serve the checkout.
+//
+//msgp:vartuple Shortage
+type Shortage struct {
+	LicenseID        core.LicenseID // one of the pool's
+	Units            bool           // the pool has weights, and the figures are units
+	Declines         bool           // the checkout doesn't allow overage
+	Asked            int64          // by all parts of a job that need this pool
+	Total, Commit    int64
+	Free, FreeCommit int64 // held by no lease, but perhaps kept for others
+	Borrowed         int64
+	Reserved         int64 // for others, and not borrowed
+	Unfit            int64 // the seats of the pool's other licenses
+}
 
 // RatePolicy names a rate limit.
 type RatePolicy uint8

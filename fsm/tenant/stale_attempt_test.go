@@ -94,7 +94,9 @@ func TestEarlierTriesAreVoidForAMinute(t *testing.T) {
 		try := func(request uint64, number uint8, options *license.CheckoutOptions) license.LeaseResult {
 			c := d.wish("bob", 1)
 			c.Request, c.Try, c.Options = serial(request), number, options
-			return submit(d, license.OpCheckout, c)
+			result := submit(d, license.OpCheckout, c)
+			result.Shortage = nil
+			return result
 		}
 		void, refused := license.LeaseResult{Code: core.OutcomeUnknown, Detail: core.WhyLaterTryRefused.Text()}, license.LeaseResult{Code: core.LicenseUnavailable}
 		for request := range uint64(8) {

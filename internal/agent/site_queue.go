@@ -74,17 +74,35 @@ func (s *Site) lasting(product string) int64 {
 	return seatsOf(slices.DeleteFunc(s.held(product), func(a *Allotment) bool { return a.EndsAt.Before(soon) }))
 }
 
-var (
-	allotmentOver = refuse(http.StatusConflict, core.LicenseNotActive, "the site's allotment has ended, or is settled")
-	tooFewFree    = refuse(http.StatusConflict, core.LicenseUnavailable, "fewer seats of the site's allotment are free than were asked for")
-)
+var allotmentOver = refuse(http.StatusConflict, core.LicenseNotActive, "the site's allotment has ended, or is settled")
+
+// tooFewFree refuses a want that lacks seats.
+func (s *Site) tooFewFree(w want) reply {
+	has, inUse := s.lasting(w.product), s.inUse(w.product, 0, nil)
+	var detail string
+	switch {
+	case has == 0:
+		detail = "the site's allotment of this product has ended, or is settled"
+	case w.count > has:
+		detail = fmt.Sprintf("%d seats were asked for, and the site has %d, so waiting would not help", w.count, has)
+	case inUse >= has && has == 1:
+		detail = "The site's only seat is in use"
+	case inUse >= has:
+		detail = fmt.Sprintf("All %d seats of the site are in use", has)
+	case w.count > has-inUse:
+		detail = fmt.Sprintf("%d seats were asked for, and the site has %d, with %d in use", w.count, has, inUse)
+	default:
+		detail = fmt.Sprintf("the site's free seats are kept for checkouts in the queue, or end too soon (seats in use: %d of %d)", inUse, has)
+	}
+	return refuse(http.StatusConflict, core.LicenseUnavailable, detail)
+}
 
 // worthWaiting returns the first of some wants that the site has enough seats for, free or not; otherwise -1 and the refusal.
 func (s *Site) worthWaiting(wants ...want) (int, reply) {
 	if !slices.ContainsFunc(wants, func(w want) bool { return s.lasting(w.product) > 0 }) {
 		return -1, allotmentOver
 	}
-	return slices.IndexFunc(wants, func(w want) bool { return s.lasting(w.product) >= w.count }), tooFewFree
+	return slices.IndexFunc(wants, func(w want) bool { return s.lasting(w.product) >= w.count }), s.tooFewFree(wants[0])
 }
 
 // noSeat answers a checkout that lacks seats of a product now; t is its ticket, or nil.
@@ -101,7 +119,9 @@ func (s *Site) noSeat(c *call, op *operation, a ask, lacking string, t *ticket, 
 		s.leave(t)
 		return refusal.forPart(a.further != nil, op.fields.text("product_id"))
 	case t == nil && (op.wait() == 0 || len(s.queue) >= maxTickets):
-		return tooFewFree.forPart(a.further != nil, lacking)
+		all := a.by(a.choices[0])
+		short := all[max(0, slices.IndexFunc(all, func(w want) bool { return w.spelled == lacking }))]
+		return s.tooFewFree(short).forPart(a.further != nil, lacking)
 	case t == nil:
 		var id [16]byte
 		_, _ = rand.Read(id[:]) // it never fails

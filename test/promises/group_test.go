@@ -54,9 +54,21 @@ func (w *world) apply(g *group, commands ...[]byte) [][]byte {
 	results := must(g.Apply(g.AppliedIndex()+1, w.now, commands, true))
 	if w.trace != nil {
 		state := w.hash().Hash
-		must(w.trace.Write(append(slices.Concat(results...), state[:]...)))
+		for _, result := range results {
+			must(w.trace.Write(withoutShortage(result)))
+		}
+		must(w.trace.Write(state[:]))
 	}
 	return results
+}
+
+// withoutShortage returns a result without the figures of a refusal, which only word it. Format 4 has all other fields.
+func withoutShortage(result []byte) []byte {
+	var r license.LeaseResult
+	if _, err := r.UnmarshalMsg(result); err != nil || !slices.Equal(must(r.MarshalMsg(nil)), result) {
+		return result
+	}
+	return must(fsm.Append(nil, &r, 4))
 }
 
 // encode builds a command or query of the customer, or without a name one of the whole group.

@@ -74,7 +74,7 @@ func TestClientCA(t *testing.T) {
 	first, second := filepath.Join(ca, "ws-1.crt"), filepath.Join(ca, "ws-2.crt")
 	code, errs = checkout(first)
 	require.Equal(t, cmdutil.ExitForbidden, code)
-	require.Contains(t, errs, "another CA than those that count here")
+	require.Contains(t, errs, "not from a trusted CA")
 	upload("/api/v1/client-cas", filepath.Join(ca, pki.CACertFile))
 	for certificate, want := range map[string]int{first: cmdutil.ExitOK, second: cmdutil.ExitOK, shared: cmdutil.ExitForbidden, "": cmdutil.ExitForbidden} {
 		code, errs = checkout(certificate)

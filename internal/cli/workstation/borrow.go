@@ -131,8 +131,15 @@ and 69 if no server answers.
 // tellToBorrowProducts warns if what was borrowed is a suite or tokens: an offline program finds only a seat of its own product.
 func tellToBorrowProducts(ctx context.Context, stderr io.Writer, client *licenseclient.Client, request *licenseclient.CheckoutRequest) {
 	const mostNamed = 10
-	pool := poolOf(ctx, client, request)
-	if pool == nil || len(pool.Weights) == 0 || !strings.EqualFold(pool.ProductID, request.ProductID) {
+	ctx, cancel := context.WithTimeout(ctx, hintTimeout)
+	defer cancel()
+	licenses, _ := licensesFor(ctx, client, request) // it is only a hint
+	pools := byProduct(licenses)
+	if len(pools) != 1 {
+		return
+	}
+	pool := sumUp(pools[0], today(client))
+	if len(pool.Weights) == 0 || !strings.EqualFold(pool.ProductID, request.ProductID) {
 		return
 	}
 	var products []string

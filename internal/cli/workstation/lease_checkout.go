@@ -81,7 +81,7 @@ func checkoutUnlessSignaled(ctx context.Context, client *licenseclient.Client, f
 	done := make(chan outcome, 1)
 	go func() {
 		lease, err := flags.checkout(ctx, client, stderr)
-		done <- outcome{lease, flags.explainFull(ctx, client, err)}
+		done <- outcome{lease, flags.explainFull(err)}
 	}()
 	select {
 	case o := <-done:

@@ -100,42 +100,19 @@ func explainFields(client *licenseclient.Client, request *licenseclient.Checkout
 }
 
 // explainFull adds to a refusal for lack of seats what the user can do, and returns any other error as it is.
-func (f *checkoutFlags) explainFull(ctx context.Context, client *licenseclient.Client, err error) error {
-	original, refused := errors.AsType[*licenseclient.Error](err)
-	if !refused || exitCodeOf(err) != cmdutil.ExitNoSeat || original.Code == licenseclient.ErrRateLimited || f.wait > 0 && queueCannotHelp(err) {
+func (f *checkoutFlags) explainFull(err error) error {
+	refusal, refused := errors.AsType[*licenseclient.Error](err)
+	if !refused || exitCodeOf(err) != cmdutil.ExitNoSeat || refusal.Code == licenseclient.ErrRateLimited || f.wait > 0 && queueCannotHelp(err) {
 		return err
 	}
-	refusal, advice := *original, "To see who has seats: cloudlicenses status "+productFlags(&f.request)
-
-	if f.wait == 0 {
-		part := refusedPart(f.request, err)
-		p := poolOf(ctx, client, part)
-		if p == nil || p.Seats+p.MaxOverage >= p.seatsFor(part) {
-			advice = "To wait in the queue, add --wait 30m. " + advice
-		}
-		noneFree := refusal.Code == licenseclient.ErrLicenseUnavailable || refusal.Code == licenseclient.ErrOverageMaxExceeded
-		if p != nil && noneFree && len(f.request.With) == 0 && len(p.Weights) == 0 && p.InUse > 0 && p.InUse == p.Seats+p.MaxOverage {
-			refusal.Detail = fmt.Sprintf("All %d seats are in use", p.InUse)
-			if p.InUse == 1 {
-				refusal.Detail = "The only seat is in use"
-			}
-		}
+	advice := "To see who has seats: cloudlicenses status " + productFlags(&f.request)
+	if f.wait == 0 && !strings.Contains(refusal.Detail, neverEnough) {
+		advice = "To wait in the queue, add --wait 30m. " + advice
 	}
 	if refusal.SeatsURL != "" {
 		advice += "\nThe portal shows all holders: " + refusal.SeatsURL
 	}
-	return fmt.Errorf("%w\n%s", inFlags(&refusal), advice)
-}
-
-// poolOf sums up the product of a request; nil if it names several, or the server doesn't tell.
-func poolOf(ctx context.Context, client *licenseclient.Client, request *licenseclient.CheckoutRequest) *productStatus {
-	ctx, cancel := context.WithTimeout(ctx, hintTimeout)
-	defer cancel()
-	licenses, _ := licensesFor(ctx, client, request)
-	if products := byProduct(licenses); len(products) == 1 {
-		return sumUp(products[0], today(client))
-	}
-	return nil
+	return fmt.Errorf("%w\n%s", inFlags(refusal), advice)
 }
 
 // notInImportedIDs matches what `import` replaces in the name of a feature.

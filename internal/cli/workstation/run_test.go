@@ -193,10 +193,10 @@ func waitForASeat(t *testing.T, file *cmdutil.ReadyFile) {
 		code, _, errs := clitest.RunCommand(t, args...)
 		require.Equal(t, cmdutil.ExitNoSeat, code, errs)
 	}
-	see := `To see who has seats: cloudlicenses status --product ` + file.Demo.ProductID + "\nThe portal shows all holders: " + file.Demo.TenantURL + "/seats\n$"
+	see := `To see who has seats: cloudlicenses status --product ` + file.Demo.ProductID + "\nThe portal shows all holders: " + file.Demo.TenantURL + "/products/lic-\\S+\n$"
 	require.Regexp(t, `^75 .*: All 20 seats are in use \(overage_max_exceeded.*\nTo wait in the queue, add --wait 30m. `+see, said(t, "run --ttl 1d --product "+file.Demo.ProductID+" true"))
 	require.Regexp(t, `^75 .*\n`+see, said(t, "checkout --count 21 --product "+file.Demo.ProductID))
-	require.Regexp(t, "^75 [^\n]*waiting would not help[^\n]*only without --no-overage[^\n]*\n$", said(t, "run --count 21 --wait 2d --product "+file.Demo.ProductID+" true"))
+	require.Regexp(t, "^75 [^\n]*21 seats were asked for, and the license has 20, so waiting would not help[^\n]*\n$", said(t, "run --count 21 --wait 2d --product "+file.Demo.ProductID+" true"))
 	stdout, stderr := &clitest.LockedBuffer{}, &clitest.LockedBuffer{}
 	ended := make(chan int, 1)
 	go func() {

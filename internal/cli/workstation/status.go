@@ -363,7 +363,7 @@ func (s *status) print(w io.Writer, request *licenseclient.CheckoutRequest, serv
 	if others > 0 && request.ProductID != "" {
 		page := "the portal's Products page"
 		if s.Checkout != nil { // an agent has no preview, and no portal
-			page = server + "/seats"
+			page = server + "/products"
 		}
 		fmt.Fprintf(&out, "\nOther API keys hold %s. To see who, open %s\n", seatsText(others), page)
 	}

@@ -79,11 +79,14 @@ func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Clie
 	}
 }
 
+// neverEnough is in the detail of a refusal if the license is too small for the checkout.
+const neverEnough = "waiting would not help"
+
 // queueCannotHelp reports whether the queue has refused a checkout because the license or a limit would be too small even if
 // everybody returned their seats. Only the detail tells that from a queue that is full.
 func queueCannotHelp(err error) bool {
 	refusal, ok := errors.AsType[*licenseclient.Error](err)
-	return ok && (refusal.Code == licenseclient.ErrSeatLimitReached || strings.Contains(refusal.Detail, "waiting would not help"))
+	return ok && (refusal.Code == licenseclient.ErrSeatLimitReached || strings.Contains(refusal.Detail, neverEnough))
 }
 
 // borrowedSeatsWouldDo reports whether the licenses may be large enough once their borrowed seats are back, which the

@@ -87,7 +87,7 @@ test('long after logging in, a new owner takes a proof of who one is', async () 
   const proof = page.getByRole('dialog', { name: 'Confirm it’s you' });
   await proof.getByLabel('Password', { exact: true }).fill('not the password');
   await page.keyboard.press('Enter');
-  await proof.getByText('is not the one of this account').waitFor();
+  await proof.getByText("is not this account's password").waitFor();
   await axe(page);
   await proof.getByRole('button', { name: 'Log in again instead' }).click();
   await page.waitForURL('**/login?next=%2Fusers*');

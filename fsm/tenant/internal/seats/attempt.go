@@ -74,7 +74,8 @@ type attempt struct {
 	options  license.CheckoutOptions
 	pools    []*Pool // the pools that may serve it, in order
 	part     stored.Membership
-	priority int64 // of its job
+	job      []*attempt // all parts; nil: it is no job
+	priority int64      // of its job
 
 	// The refusal that it gets unless it is served.
 	by    *supply.License // may be nil
@@ -232,6 +233,9 @@ func (e *Engine) refuseAttempt(a *attempt) {
 		a.quote.detail = core.WhyNeverEnough.Text()
 	}
 	e.refuseCheckout(a.checkout, a.by, a.quote.code, core.LayerNone, a.quote.detail)
+	if a.by != nil && slices.Contains(a.pools, PoolOf(a.by)) && e.countsShortage(PoolOf(a.by)) {
+		e.result.Shortage = a.shortageIn(PoolOf(a.by))
+	}
 	if a.part.Parts > 0 {
 		e.result.Lease.ProductID = a.checkout.ProductID
 	}

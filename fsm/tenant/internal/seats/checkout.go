@@ -38,6 +38,9 @@ func (e *Engine) checkOutPlain(r request, lic *supply.License) error {
 			detail = core.WhyNeverEnough.Text()
 		}
 		e.refuseCheckout(r, lic, code, core.LayerNone, detail)
+		if p := PoolOf(lic); e.countsShortage(p) {
+			e.result.Shortage = p.shortage(p.InForce(), c, c.Count)
+		}
 		return nil
 	}
 	if r.preview {

@@ -40,6 +40,7 @@ const (
 	reservedKeptOnce supply.Behavior = 5 // a reserved seat is kept for only one ticket, or one part of a job
 	successorsFirst  supply.Behavior = 5 // a lease that loses its weight at a renewal isn't taken for one whose license has ended
 	leasesGoHome     supply.Behavior = 5 // a lease goes back to its product's own license, see transfer_home.go
+	shortageCounted  supply.Behavior = 5 // a refusal for lack of seats has their numbers
 )
 
 // has is Moment.Has, for code that only has a tenant.

@@ -55,7 +55,7 @@ func (e *Engine) newJob(r request, ticket *Hold) (job []*attempt) {
 		}
 	}
 	for i, a := range job {
-		a.priority = priority
+		a.job, a.priority = job, priority
 		if ticket != nil {
 			a.ticket = r.tenant.seats.holds[ticket.number+uint64(i)]
 		}

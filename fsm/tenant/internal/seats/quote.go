@@ -361,14 +361,20 @@ func (d Decider) withinReach(p *Pool, w *want, q *quote, gone int64) bool {
 			return false
 		}
 	}
-	others := ix.rules.ReservedSeats - ix.borrowedReserved // reserved, and not borrowed
-	for _, rule := range f.Reserves {
-		others -= ix.rules.Rule(rule).Number - ix.borrowedFor[rules.Limit{Rule: rule}]
-	}
+	others := ix.reservedBeside(f.Reserves)
 	online, fitting := max(0, p.Limit().CommitQty-ix.borrowed-gone), int64(0)
 	for _, l := range q.licenses {
 		fitting += max(0, l.CommitQty-l.Borrowed)
 	}
 	lacks := seats - min(fitting, max(online-others, min(online, ix.unusedOf(f.Reserves))))
 	return lacks <= 0 || d.mayHaveOverage(p, q.licenses, w, lacks)
+}
+
+// reservedBeside returns the seats of all reservations but the given ones, except for borrowed seats.
+func (ix *poolIndex) reservedBeside(own []uint32) int64 {
+	others := ix.rules.ReservedSeats - ix.borrowedReserved
+	for _, rule := range own {
+		others -= ix.rules.Rule(rule).Number - ix.borrowedFor[rules.Limit{Rule: rule}]
+	}
+	return others
 }

@@ -1,0 +1,63 @@
+package problem
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+func TestShortages(t *testing.T) {
+	type figures = license.Shortage
+	const unavailable = core.LicenseUnavailable
+	for _, c := range []struct {
+		code            core.Code
+		why             core.Why
+		figures         figures
+		english, german string
+	}{
+		{unavailable, "", figures{Asked: 1, Total: 1, Commit: 1}, "The only seat is in use", "Der einzige Platz ist belegt"},
+		{unavailable, "", figures{Asked: 1, Total: 20, Commit: 20, Borrowed: 2}, "All 20 seats are in use (2 borrowed)", "Alle 20 Plätze sind belegt (2 ausgeliehen)"},
+		{
+			unavailable, "", figures{Asked: 1, Total: 2, Commit: 2, Unfit: 9}, "All 2 seats are in use. The product's other licenses don't cover this checkout",
+			"Alle 2 Plätze sind belegt. Die anderen Lizenzen des Produkts decken diese Belegung nicht ab",
+		},
+		{
+			unavailable, "", figures{Units: true, Asked: 5, Total: 14, Commit: 14, Free: 4, FreeCommit: 4},
+			"5 units were asked for, and the license has 14, with 10 in use", "5 Einheiten wurden angefragt, und die Lizenz hat 14, davon 10 belegt",
+		},
+		{
+			unavailable, core.WhyNeverEnough, figures{Asked: 4, Total: 5, Commit: 5, Borrowed: 1, Reserved: 1},
+			"4 seats were asked for, and the license has 5 (1 borrowed, 1 reserved for others), so waiting would not help",
+			"4 Plätze wurden angefragt, und die Lizenz hat 5 (1 ausgeliehen, 1 für andere reserviert). Warten hilft daher nicht",
+		},
+		{
+			unavailable, core.WhyQueueFull, figures{Asked: 1, Total: 5, Commit: 5}, "no seat is free, and the license's queue is full (seats in use: 5 of 5)",
+			"kein Platz ist frei, und die Warteschlange der Lizenz ist voll (belegte Plätze: 5 von 5)",
+		},
+		{
+			unavailable, core.WhyNoneToBorrow, figures{Asked: 1, Total: 20, Commit: 5, Free: 15}, "All 5 committed seats are in use, and only committed seats can be borrowed",
+			"Alle 5 festen Plätze sind belegt, und nur feste Plätze lassen sich ausleihen",
+		},
+		{
+			core.OverageCapReached, "", figures{Asked: 1, Total: 20, Commit: 1, Free: 9}, "The only committed seat is in use, and more overage would exceed this month's cap",
+			"Der einzige feste Platz ist belegt, und weitere Mehrnutzung würde die Obergrenze dieses Monats überschreiten",
+		},
+		{
+			core.OverageDeclined, "", figures{Asked: 3, Total: 20, Commit: 5, Free: 17, FreeCommit: 2},
+			"3 seats were asked for, the license has 5 committed with 3 in use, and your company's overage rules decline overage",
+			"3 Plätze wurden angefragt, die Lizenz hat 5 fest, davon 3 belegt, und die Regeln Ihres Unternehmens lehnen Mehrnutzung ab",
+		},
+	} {
+		m := OfLease(&license.LeaseResult{Code: c.code, Detail: string(c.why), Shortage: &c.figures}, "").Message()
+		require.Equal(t, []string{c.english, c.german}, []string{m.Error(), m.In(core.German)})
+	}
+}
+
+// TestShortageWithoutFigures is a refusal of a cluster whose format is 4.
+func TestShortageWithoutFigures(t *testing.T) {
+	m := OfLease(&license.LeaseResult{Code: core.LicenseUnavailable, Detail: core.WhyNeverEnough.Text()}, "").Message()
+	require.Contains(t, m.Error(), "waiting would not help")
+}
