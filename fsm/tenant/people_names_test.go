@@ -148,6 +148,7 @@ func TestPatternsAfterARename(t *testing.T) {
 		granted bool // two seats
 	}{
 		"a new domain keeps an exclusion": {[]license.SeatRule{staff, forUser(license.RuleExclude, contractors)}, "ext-bob@new.example", false},
+		"an open license includes nobody": {[]license.SeatRule{staff, forUser(license.RuleExclude, contractors), includeIn("cad", "*")}, "ext-bob@new.example", false},
 		"a new domain keeps a limit":      {[]license.SeatRule{staff, limit(contractors, 1, false)}, "ext-bob@new.example", false},
 		"a new domain keeps an exception": {[]license.SeatRule{limit("*", 1, false), limit(contractors, 2, true)}, "ext-bob@new.example", true},
 		"a hired contractor is included":  {[]license.SeatRule{staff, forUser(license.RuleExclude, contractors)}, "bob@old.example", true},

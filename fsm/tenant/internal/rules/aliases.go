@@ -57,9 +57,9 @@ func (p *Set) byKeptName(in Scope, kept []string, current []uint32) (rules []uin
 	return rules
 }
 
-// anyIncludes reports whether one of some rules is an include rule.
+// anyIncludes reports whether one of some rules is an include rule for the whole product.
 func (p *Set) anyIncludes(rules []uint32) bool {
-	return slices.ContainsFunc(rules, func(i uint32) bool { return p.Rules[i].Kind == license.RuleInclude })
+	return slices.ContainsFunc(rules, func(i uint32) bool { return p.Rules[i].Kind == license.RuleInclude && p.Rules[i].LicenseID == "" })
 }
 
 // matchesUser reports whether a subject's patterns or domains cover one of some user names.
