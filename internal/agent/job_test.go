@@ -88,7 +88,7 @@ func TestSiteRefusesAJobWhole(t *testing.T) {
 			require.Equal(t, want, strings.TrimSpace(got.outcome()+" "+got.body.text("product_id")), members)
 		}
 		require.Equal(t, "product cam: The site's only seat is in use", s.post(opCheckout, seat(`"with":[{"product_id":"cam"}]`)).body.text("detail"))
-		require.Equal(t, "2 seats were asked for, and the site has 1, so waiting would not help", s.post(opCheckout, seat(`"count":2`)).body.text("detail"))
+		require.Equal(t, "2 seats were asked for, and the site has 1", s.post(opCheckout, seat(`"count":2`)).body.text("detail"))
 		s.do(201, opCheckout, seat(`"with":[]`))
 	})
 }

@@ -76,7 +76,7 @@ func (s *Site) lasting(product string) int64 {
 
 var allotmentOver = refuse(http.StatusConflict, core.LicenseNotActive, "the site's allotment has ended, or is settled")
 
-// tooFewFree refuses a want that lacks seats.
+// tooFewFree refuses a want that lacks seats. It never says that waiting would not help, since the allotment can be refilled.
 func (s *Site) tooFewFree(w want) reply {
 	has, inUse := s.lasting(w.product), s.inUse(w.product, 0, nil)
 	var detail string
@@ -84,7 +84,7 @@ func (s *Site) tooFewFree(w want) reply {
 	case has == 0:
 		detail = "the site's allotment of this product has ended, or is settled"
 	case w.count > has:
-		detail = fmt.Sprintf("%d seats were asked for, and the site has %d, so waiting would not help", w.count, has)
+		detail = fmt.Sprintf("%d seats were asked for, and the site has %d", w.count, has)
 	case inUse >= has && has == 1:
 		detail = "The site's only seat is in use"
 	case inUse >= has:
@@ -102,7 +102,10 @@ func (s *Site) worthWaiting(wants ...want) (int, reply) {
 	if !slices.ContainsFunc(wants, func(w want) bool { return s.lasting(w.product) > 0 }) {
 		return -1, allotmentOver
 	}
-	return slices.IndexFunc(wants, func(w want) bool { return s.lasting(w.product) >= w.count }), s.tooFewFree(wants[0])
+	if enough := slices.IndexFunc(wants, func(w want) bool { return s.lasting(w.product) >= w.count }); enough >= 0 {
+		return enough, reply{}
+	}
+	return -1, s.tooFewFree(wants[0])
 }
 
 // noSeat answers a checkout that lacks seats of a product now; t is its ticket, or nil.
