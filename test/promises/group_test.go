@@ -197,6 +197,9 @@ func (w *world) upgrade() {
 	}
 	before := w.seen
 	w.earlier = w.charges()
+	if w.format < 3 {
+		w.graceSince = w.now
+	}
 	w.format, w.upgraded, w.samples = fsm.LatestFormat, w.now, map[core.ProductID][]sample{}
 	w.tell(w.home, license.OpTick.Op, &license.Tick{})
 	w.look() // misses lost leases

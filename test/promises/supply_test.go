@@ -58,6 +58,9 @@ func (w *world) judgeStaying() {
 
 // judgeReturning judges the leases that have committed seats of tokens or a suite.
 func (w *world) judgeReturning() {
+	if w.now == w.upgraded { // those of an earlier format return with their next heartbeat
+		return
+	}
 	for _, l := range w.seen.leases {
 		p := w.byLease[l.ID]
 		away := p.product == otherPool(l.ProductID) && l.OverageCount == 0 && p.beats()

@@ -33,7 +33,7 @@ func (w *world) graceEnd(l *sold) int64 {
 	if l.revoked != 0 {
 		grace = l.Seats.RevocationGrace.Or(24 * time.Hour)
 	}
-	return max(l.end(), w.upgraded) + grace.Milliseconds()
+	return max(l.end(), w.graceSince) + grace.Milliseconds()
 }
 
 // contract is one deal. It is one license, or several on equal terms in a world that cuts contracts.

@@ -46,6 +46,7 @@ type world struct {
 	epoch                  uint32
 	step                   int
 	now, elected, upgraded int64
+	graceSince             int64 // the upgrade from format 2, which has no grace periods
 	log                    []frozen.Entry
 	waited                 int64 // when a checkout last was ready to wait
 
