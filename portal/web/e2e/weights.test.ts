@@ -35,6 +35,7 @@ test('tokens, from the vendor’s form to the customer’s holders, rules and co
   expect(granted.status, granted.body).toBe(201);
   await until('the job on the node of the pages', async () => (await cluster.ask(tenant, 'GET', '/api/v1/leases', { token: key })).body.includes('job_id') || undefined);
   await enter(page, cluster, 'tenant', path);
+  await page.getByText('Terms and prices').click();
   await page.getByRole('region', { name: 'Attributes' }).getByText('pro', { exact: true }).waitFor();
   await page.getByRole('region', { name: 'What ran this month' }).getByRole('cell', { name: '2027.1' }).waitFor();
   const holder = page.getByRole('row').filter({ hasText: 'solver 2027.1 · 10 units' });
