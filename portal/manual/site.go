@@ -20,7 +20,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/portal"
 )
 
-//go:embed page.html docs.css docs.js logo.svg highlight/highlight.min.js
+//go:embed page.html docs.css docs.js logo.svg
 var frame embed.FS
 
 const (

@@ -17,19 +17,24 @@ const proxy = {
   ...(admin === undefined ? {} : { '/v1': { target: admin, changeOrigin: false } }),
 };
 
-// The font's files have no hash in their names, because /docs uses them too.
-const fontFiles = { 'inter-latin.woff2': 'files/inter-latin-wght-normal.woff2', 'inter-latin-ext.woff2': 'files/inter-latin-ext-wght-normal.woff2', 'LICENSE.txt': 'LICENSE' };
-const font: Plugin = {
-  name: 'font',
+// These files have no hash in their names, because /docs uses them.
+const sharedFiles = {
+  'fonts/inter-latin.woff2': '@fontsource-variable/inter/files/inter-latin-wght-normal.woff2',
+  'fonts/inter-latin-ext.woff2': '@fontsource-variable/inter/files/inter-latin-ext-wght-normal.woff2',
+  'fonts/LICENSE.txt': '@fontsource-variable/inter/LICENSE',
+  'highlight.js': '@highlightjs/cdn-assets/highlight.min.js',
+};
+const shared: Plugin = {
+  name: 'shared',
   generateBundle() {
-    for (const [name, file] of Object.entries(fontFiles)) {
-      this.emitFile({ type: 'asset', fileName: `fonts/${name}`, source: readFileSync(new URL(`node_modules/@fontsource-variable/inter/${file}`, import.meta.url)) });
+    for (const [fileName, file] of Object.entries(sharedFiles)) {
+      this.emitFile({ type: 'asset', fileName, source: readFileSync(new URL(`node_modules/${file}`, import.meta.url)) });
     }
   },
 };
 
 export default defineConfig({
-  plugins: [react(), font],
+  plugins: [react(), shared],
   build: { outDir: 'dist', manifest: true, target: 'es2022', sourcemap: false, rolldownOptions: { external: [/^\/fonts\//] } },
   // A test compares the texts with what the server's sources write.
   server: { proxy, ...(process.env.VITEST === undefined ? {} : { fs: { allow: ['../..'] } }) },

@@ -175,7 +175,7 @@ test('a tenant is found, suspended, resumed and put on another plan', async () =
   expect((await readTenant('zf')).plan).toBe('enterprise');
 
   await page.getByRole('button', { name: 'Change limits' }).click();
-  await page.getByRole('dialog', { name: 'Limits of zf' }).getByLabel('Users', { exact: true }).fill('2500');
+  await page.getByRole('dialog', { name: 'Limits of ZF Friedrichshafen AG' }).getByLabel('Users', { exact: true }).fill('2500');
   await page.keyboard.press('Enter');
   await page.getByRole('region', { name: 'Limits' }).getByText('of 2,500, set by an operator').waitFor();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
