@@ -26,6 +26,8 @@ func (s shortage) cause(code core.Code, why core.Why, plain Message) Message {
 		return s.neverEnough(plain)
 	case why == core.WhyQueueFull || why == core.WhyNotContinued || why == core.WhyOverhang:
 		return s.beside(plain, why == core.WhyNotContinued)
+	case why == core.WhySeatsReserved && s.Free > s.Reserved && s.Asked > s.Free-s.Reserved:
+		return s.withKept(s.tooFew(), s.Reserved)
 	case !noOverage && s.Asked > s.Free:
 		return s.withKept(s.tooFew(), 0)
 	case !noOverage || s.Asked <= s.FreeCommit:

@@ -34,6 +34,11 @@ func TestShortages(t *testing.T) {
 			"4 Plätze wurden angefragt, und die Lizenz hat 5 (1 ausgeliehen, 1 für andere reserviert). Warten hilft daher nicht",
 		},
 		{
+			unavailable, core.WhySeatsReserved, figures{Asked: 4, Total: 5, Commit: 5, Free: 5, FreeCommit: 5, Reserved: 2},
+			"4 seats were asked for, and the license has 5, with 0 in use (2 reserved for others)",
+			"4 Plätze wurden angefragt, und die Lizenz hat 5, davon 0 belegt (2 für andere reserviert)",
+		},
+		{
 			unavailable, core.WhyQueueFull, figures{Asked: 1, Total: 5, Commit: 5}, "no seat is free, and the license's queue is full (seats in use: 5 of 5)",
 			"kein Platz ist frei, und die Warteschlange der Lizenz ist voll (belegte Plätze: 5 von 5)",
 		},

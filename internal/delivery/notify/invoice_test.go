@@ -34,8 +34,8 @@ It comes from the vendor vector.example. The operator of vendors.example.test on
 	require.Contains(t, m.Text, "über -1.190,00 €.\n\nSie bezieht sich auf die Rechnung INV-0000.\n\n-- \n")
 
 	for want, added := range map[string]Invoice{
-		"It bills added seats, in addition to invoice INV-0000.":                    {},
-		"It bills added units, in addition to invoice INV-0000.":                    {Units: true},
+		"It bills added seats, in addition to invoice INV-0000.":                 {},
+		"It bills added units, in addition to invoice INV-0000.":                 {Units: true},
 		"Sie berechnet zusätzliche Plätze und ergänzt die Rechnung INV-0000.":    {Language: core.German},
 		"Sie berechnet zusätzliche Einheiten und ergänzt die Rechnung INV-0000.": {Language: core.German, Units: true},
 	} {
