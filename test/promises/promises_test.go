@@ -83,6 +83,7 @@ func TestRareHistories(t *testing.T) {
 		"a lease's home is not charged before its overage has moved on":      {3913, fsm.LatestFormat},
 		"a holder's job waits behind another":                                {6417, fsm.LatestFormat},
 		"a job is offered a shared seat that then ends":                      {6023, fsm.LatestFormat},
+		"a lease takes its lingering seat in a pool that is being renewed":   {9418, 4},
 		"names pass to a pool that is being renewed":                         {8318, fsm.LatestFormat},
 	} {
 		v := variant{format: c.format, finalFormat: fsm.LatestFormat}

@@ -36,11 +36,12 @@ const (
 
 // Format 5.
 const (
-	strictOrder      supply.Behavior = 5 // nobody passes a ticket, not even a user who holds seats
-	reservedKeptOnce supply.Behavior = 5 // a reserved seat is kept for only one ticket, or one part of a job
-	successorsFirst  supply.Behavior = 5 // a lease that loses its weight at a renewal isn't taken for one whose license has ended
-	leasesGoHome     supply.Behavior = 5 // a lease goes back to its product's own license, see transfer_home.go
-	shortageCounted  supply.Behavior = 5 // a refusal for lack of seats has their numbers
+	strictOrder       supply.Behavior = 5 // nobody passes a ticket, not even a user who holds seats
+	reservedKeptOnce  supply.Behavior = 5 // a reserved seat is kept for only one ticket, or one part of a job
+	successorsFirst   supply.Behavior = 5 // a lease that loses its weight at a renewal isn't taken for one whose license has ended
+	ownLingeringFirst supply.Behavior = 5 // a transfer can take its user's lingering seats in a pool that is being renewed
+	leasesGoHome      supply.Behavior = 5 // a lease goes back to its product's own license, see transfer_home.go
+	shortageCounted   supply.Behavior = 5 // a refusal for lack of seats has their numbers
 )
 
 // has is Moment.Has, for code that only has a tenant.

@@ -130,7 +130,7 @@ func countsTwice(dead, restart *Lease) bool {
 }
 
 // quoteTransfer decides the want of a lease in another pool. That pool may be in the middle of a renewal, and its own leases come first.
-// So those that the lease could share with pass to their successors now, and the seats of the rest count as taken.
+// So only the seats that the lease could share, or that linger for its user, pass to their successors now. The rest count as taken.
 func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
 	ix := p.indexed()
 	ps.Budget -= quoteCost + len(p.Licenses()) + p.ruleCost()
@@ -140,6 +140,12 @@ func (ps *Pools) quoteTransfer(l *Lease, p *Pool, w *want) quote {
 			for _, other := range byID(set.leases) {
 				ps.ledger.passToSuccessors(other)
 			}
+		}
+	}
+	if ps.Has(ownLingeringFirst) && p.Work != stored.WorkNone {
+		ps.Budget -= len(ix.lingering[w.Person])
+		for _, h := range slices.Clone(ix.lingering[w.Person]) {
+			ps.ledger.passHoldToSuccessors(h)
 		}
 	}
 	var passing []stored.Allocation
