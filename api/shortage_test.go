@@ -23,9 +23,9 @@ func TestRefusalsHaveTheNumbers(t *testing.T) {
 		"Overage counts only with allow_overage, and within your company's overage rules")
 
 	r.set("PUT", "/api/v1/seat-rules/cad", `{"reserve":[{"user":"ben","seats":2}]}`)
-	says(`,"count":4`, "overage_max_exceeded", "the free seats are reserved for others (seats in use: 0 of 5)")
+	says(`,"count":4`, "overage_max_exceeded", "4 seats were asked for, and the license has 5, with 0 in use (2 reserved for others)")
 	says(`,"count":2,"allow_overage":false`, "overage_declined", "the free seats are reserved for others (committed seats in use: 0 of 3)")
-	says(`,"count":4,"wait_seconds":1,"allow_overage":true`, "license_unavailable", "the free seats are reserved for others (seats in use: 0 of 5)")
+	says(`,"count":4,"wait_seconds":1,"allow_overage":true`, "license_unavailable", "4 seats were asked for, and the license has 5, with 0 in use (2 reserved for others)")
 	r.set("PUT", "/api/v1/seat-rules/cad", `{}`)
 
 	r.asks(`,"count":3`)().Wants(t, 201, "")

@@ -1,6 +1,7 @@
 package manual
 
 import (
+	"archive/zip"
 	"encoding/json"
 	"html"
 	"io/fs"
@@ -79,6 +80,17 @@ func TestEveryLinkResolves(t *testing.T) {
 	}
 }
 
+// inPortal returns a file of the built portal; nil: it has none.
+func inPortal(name string) []byte {
+	built, err := zip.OpenReader("../built.zip")
+	if err != nil {
+		return nil
+	}
+	defer built.Close()
+	content, _ := fs.ReadFile(built, name)
+	return content
+}
+
 func whyBroken(site *Site, from, link string) string {
 	inRepository, isSource := strings.CutPrefix(link, repository)
 	to, err := url.Parse(inRepository)
@@ -102,6 +114,8 @@ func whyBroken(site *Site, from, link string) string {
 		target = []byte(body)
 	case to.Path == "":
 		target = site.rendered()[from]
+	case to.Path == "/highlight.js":
+		target = inPortal("highlight.js")
 	default:
 		target = site.File(to.Path)
 	}

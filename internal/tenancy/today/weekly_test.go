@@ -132,7 +132,7 @@ func TestWeeklyMail(t *testing.T) {
 	require.Len(t, got, 3)
 	last := end.Add(-day)
 	for to, parts := range map[string][]string{
-		"olga": {"1 thing needs your attention", "canoe ends on " + last.Format(time.DateOnly) + ", without renewal", "https://mercedes.example.test/licenses/lic-vector-mercedes-"},
+		"olga": {"1 thing needs your attention", "canoe ends on " + last.Format("Jan 2, 2006") + ", without renewal", "https://mercedes.example.test/products/lic-vector-mercedes-"},
 		"anke": {"1 Punkt braucht Ihre Aufmerksamkeit", "canoe endet am " + last.Format("02.01.2006") + ", ohne Verlängerung"},
 		"vera": {"Mercedes-Benz AG: the contract for canoe ends on", "https://vendors.example.test/licenses/lic-vector-mercedes-"},
 	} {
