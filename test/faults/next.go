@@ -20,7 +20,7 @@ import (
 var nextEdits = []struct{ file, old, new string }{
 	{"fsm/format.go", `LatestFormat Format = CURRENT`, `LatestFormat Format = NEXT`},
 	{"fsm/license/command.go", "// nil: a plain checkout\n}", "\n	Zone    string `since:\"NEXT\"`\n}"},
-	{"fsm/license/command.go", "	With []Lease `since:\"3\"`\n}", "	With []Lease `since:\"3\"`\n	Zone     string `since:\"NEXT\"`\n}"},
+	{"fsm/license/command.go", "	Shortage *Shortage `since:\"5\"`\n}", "	Shortage *Shortage `since:\"5\"`\n	Zone     string `since:\"NEXT\"`\n}"},
 	{"fsm/license/command.go", "	// 14 is retired", "	OpLeadNext = Command[Lead, Ack]{Op: 200, Since: NEXT}\n	// 14 is retired"},
 	{"fsm/tenant/seat_commands.go", "byEngine((*seats.Engine).Checkout))", "(*Machine).applyNextCheckout)"},
 	{"fsm/tenant/due.go", "	return m.command(license.OpLead.Op,", "	if m.Format() >= NEXT {\n		return m.command(license.OpLeadNext.Op, &license.Lead{Node: node})\n	}\n	return m.command(license.OpLead.Op,"},
