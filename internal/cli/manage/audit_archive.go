@@ -39,7 +39,7 @@ For a tenant, set ` + licenseclient.EnvServerURL + `, and ` + sessionEnv + ` to 
 service account with audit:read. ` + emailEnv + ` and ` + passwordEnv + `
 of an owner or administrator work too.
 For a vendor, set ` + vendorURLEnv + ` and ` + vendorKeyEnv + `.`,
-		Example: `  cloudlicenses audit download --period 2026-11 audit-2026-11.jsonl`,
+		Example: `  cloudlicenses audit download --period $(date -u +%Y-%m) audit-$(date -u +%Y-%m).jsonl`,
 		Args:    cmdutil.ExactArgs(1, "the file to write"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, err := time.Parse("2006-01", period); err != nil {
@@ -127,8 +127,8 @@ first. If a check fails, the command says which, and exits with code 1.
 
 --heads takes any text with signed heads, such as saved audit.head events. At least one
 must be from the archives' months, and all such heads must match the chain.`,
-		Example: `  cloudlicenses audit verify-archive --jwks jwks.json --heads heads.jsonl audit-2026-*.jsonl
-  cloudlicenses audit verify-archive --jwks jwks.json --records csv audit-2026-11.jsonl > november.csv`,
+		Example: `  cloudlicenses audit verify-archive --jwks jwks.json --heads heads.jsonl audit-*.jsonl
+  cloudlicenses audit verify-archive --jwks jwks.json --records csv audit-*.jsonl > audit.csv`,
 		RunE: func(cmd *cobra.Command, files []string) error {
 			switch {
 			case len(files) == 0:

@@ -46,7 +46,7 @@ func newRevenueShareCommand() *cobra.Command {
 		Use:   "revenue-share",
 		Short: "Show the platform's share of a month's overage revenue",
 		Long:  "Shows the platform's share of a month's overage revenue by vendor, with a total for\neach currency.\n" + operatorEnvironment,
-		Example: `  cloudlicenses billing revenue-share --period 2025-11
+		Example: `  cloudlicenses billing revenue-share --period $(date -u +%Y-%m)
   cloudlicenses billing revenue-share --output json`,
 		Args: cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -87,7 +87,7 @@ func newPlanFeesCommand() *cobra.Command {
 		Use:     "statement [TENANT]",
 		Short:   "Show a month's plan fees by tenant",
 		Long:    "Shows a month's plan fees for all tenants or for one, with a line for each plan that a\ntenant had.\n" + operatorEnvironment,
-		Example: `  cloudlicenses billing statement mercedes --period 2025-11`,
+		Example: `  cloudlicenses billing statement mercedes --period $(date -u +%Y-%m)`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return cmdutil.Usagef("want one tenant at most, not %s", strings.Join(args, " "))

@@ -30,8 +30,8 @@ Operators are named by their tokens (see 'cluster token').
 If a change was refused, or its outcome is unknown, a part of it may have been made. To
 verify the log's hash chain: audit verify --operators
 ` + operatorEnvironment,
-		Example: `  cloudlicenses cluster audit --from 2026-12-01
-  cloudlicenses cluster audit --from 2026-12-24T08:00:00Z --output json`,
+		Example: `  cloudlicenses cluster audit --from $(date -u +%Y-%m-01)
+  cloudlicenses cluster audit --from $(date -u +%FT00:00:00Z) --output json`,
 		Args: cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := op.connect(); err != nil {
