@@ -86,7 +86,7 @@ var provisionedText = text{
 }
 
 var overageText = text{
-	subject: "{{if ge .Percent 100}}No overage is left{{else}}{{.Percent}}% of the overage is used{{end}}: {{.Product}}",
+	subject: "{{if ge .Percent 100}}No overage is left{{else}}Overage has reached {{.Percent}}% of its limit{{end}}: {{.Product}}",
 	before: []string{
 		"{{if .Seats}}{{.Product}} is using {{.Used}} of its {{.Limit}} overage {{if .Units}}units{{else}}seats{{end}}" +
 			"{{else}}{{with .Key}}The API key {{.}}{{else}}{{.Product}}{{end}} has used {{.Used}} of this month's overage cap of {{.Limit}}{{if .Uses}} uses{{end}}{{end}} (license {{.License}}).",

@@ -66,7 +66,7 @@ var germanProvisionedText = text{
 }
 
 var germanOverageText = text{
-	subject: "{{if ge .Percent 100}}Mehrnutzung ausgeschöpft{{else}}Mehrnutzung zu {{.Percent}} % ausgeschöpft{{end}}: {{.Product}}",
+	subject: "{{if ge .Percent 100}}Mehrnutzung ausgeschöpft{{else}}Mehrnutzung hat {{.Percent}} % der Grenze erreicht{{end}}: {{.Product}}",
 	before: []string{
 		"{{if .Seats}}{{.Product}} belegt {{.Used}} von {{.Limit}} {{if .Units}}Einheiten{{else}}Plätzen{{end}} für Mehrnutzung" +
 			"{{else}}{{with .Key}}Der API-Schlüssel {{.}}{{else}}{{.Product}}{{end}} hat {{.Used}} der monatlichen Obergrenze von {{.Limit}}{{if .Uses}} Mehrnutzungen{{else}} für Mehrnutzung{{end}} verbraucht{{end}} (Lizenz {{.License}}).",
