@@ -94,7 +94,9 @@ function copyButton(text) {
 /** To the shell, the JSON body of a request is one string. */
 function highlightBodies(figure) {
   for (const string of figure.querySelectorAll('.hljs-string')) {
-    if (!/^'\{[^]*'$/.test(string.textContent)) continue;
+    if (!string.textContent.startsWith("'{")) continue;
+    while (string.nextSibling instanceof Element) string.append(string.nextSibling); // a variable, and the rest of the body
+    if (!string.textContent.endsWith("'")) continue;
     const body = element('span', {}, string.textContent.slice(1, -1));
     highlight(body, 'json');
     string.replaceWith("'", body, "'");

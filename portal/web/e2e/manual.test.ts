@@ -29,6 +29,7 @@ test('the copy button takes commands without their prompts and output', async ()
   await page.goto(cluster.url('', '/docs/vendors/generate-a-license'));
   const request = page.locator('figure', { hasText: 'licenses/generate' });
   expect(await request.locator('code').textContent()).toMatch(/^\$ TODAY=[^]*"provisioned"/);
+  await request.locator('kbd .hljs-attr', { hasText: 'end_date' }).waitFor(); // after the shell's variable
   const commands = await copy(page, request);
   expect(commands).toMatch(/^TODAY=\$\(date -u \+%F\)\ncurl "\$VENDORS[^]*"end_date": null\}\n +\}'$/);
   expect(commands).not.toContain('$ ');
