@@ -434,6 +434,8 @@ func TestNodeThatStopsChoosesLikeADrain(t *testing.T) {
 			for range 200 {
 				s.propose(leader, "a")
 			}
+			// The slow replica may have made each quorum. In an idle group, Raft sends the other one batch per commitTimeout.
+			s.until("the fast replica has caught up", func() bool { return len(others[1-lags].journal(1).now().Commands) == 200 })
 			term := leader.term(1)
 			s.stop(leader)
 			s.pass(0)
