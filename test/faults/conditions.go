@@ -40,12 +40,8 @@ func (c conditions) snapshotEntries() int {
 	return 200 + 20*int(c.syncOf(slowNodeAt).Milliseconds())
 }
 
-// patience returns how long nodes may take to start and to catch up. A node with an empty folder syncs hundreds of times
-// for that, and gets its replicas one after the other, with about 50 syncs each.
-func (c rigConfig) patience() time.Duration {
-	syncs := max(300, 50*(c.groups+1))
-	return readyWithin + time.Duration(syncs)*c.syncOf(slowNodeAt)
-}
+// patience returns how long nodes may take to start and to catch up. A node with an empty folder syncs hundreds of times for that.
+func (c conditions) patience() time.Duration { return readyWithin + 300*c.syncOf(slowNodeAt) }
 
 // longestOutage returns for how long a group that has a majority may acknowledge no write.
 func (c conditions) longestOutage() time.Duration {

@@ -232,7 +232,9 @@ func (r *rig) readToken() error {
 // awaitHealthy waits until every node is ready, sees all others where they are,
 // and each group has a leader and all of its voters.
 func (r *rig) awaitHealthy(ctx context.Context) error {
-	return await(ctx, "a healthy cluster", r.cfg.patience(), func() error {
+	// An empty node gets its replicas one after the other, with about 50 syncs each.
+	replicas := time.Duration(50*(r.cfg.groups+1)) * r.cfg.syncOf(slowNodeAt)
+	return await(ctx, "a healthy cluster", max(r.cfg.patience(), readyWithin+replicas), func() error {
 		for _, n := range r.nodes {
 			if !n.Serving() {
 				return fmt.Errorf("%s does not run", n.id)
