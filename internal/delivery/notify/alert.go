@@ -65,6 +65,9 @@ func (a *Alert) cause() string {
 		}
 		return fmt.Sprintf("The license of %s ends in %s", product, countOf(a.Value, "day"))
 	case core.AlertSeatsRefused:
+		if a.Value > 0 { // after a burst, whoever gets this gets no other mail about the overage
+			return fmt.Sprintf("No seat of %s was free for %s, and paid overage has reached %d%% of its limit", product, Line(a.User), a.Value)
+		}
 		return fmt.Sprintf("No seat of %s was free for %s", product, Line(a.User))
 	case core.AlertSeatWanted:
 		return fmt.Sprintf("%s asks for the seat of %s that %s holds", Line(a.Asker), product, Line(a.User))

@@ -47,6 +47,9 @@ func (a *Alert) germanCause() string {
 		}
 		return fmt.Sprintf("Die Lizenz für %s endet %s", product, when)
 	case core.AlertSeatsRefused:
+		if a.Value > 0 {
+			return fmt.Sprintf("Für %s war kein Platz von %s frei, und die kostenpflichtige Mehrnutzung hat %d %% ihrer Grenze erreicht", Line(a.User), product, a.Value)
+		}
 		return fmt.Sprintf("Für %s war kein Platz von %s frei", Line(a.User), product)
 	case core.AlertSeatWanted:
 		return fmt.Sprintf("%s bittet um den Platz von %s, den %s belegt", Line(a.Asker), product, Line(a.User))
