@@ -73,7 +73,7 @@ func TestExportDocuments(t *testing.T) {
 	m, b := mercedes(t), bmw(t)
 	e := november(t)
 	both := each(Charge{m, uses(t, m, "2025-11", 44)}, Charge{b, uses(t, b, "2025-11", 12)})
-	require.Equal(t, golden(t, "seed_overage.csv"), csvOf(t, e, both))
+	require.Equal(t, golden(t, "overage_export.csv"), csvOf(t, e, both))
 
 	got := pretty(t, jsonOf(t, e, both))
 	second := `,
@@ -94,7 +94,7 @@ func TestExportDocuments(t *testing.T) {
       ]
     }`
 	require.Contains(t, got, second)
-	require.Equal(t, golden(t, "seed_overage.json"), strings.Replace(got, second, "", 1))
+	require.Equal(t, golden(t, "overage_export.json"), strings.Replace(got, second, "", 1))
 }
 
 func TestExportRowsAreSummed(t *testing.T) {

@@ -62,7 +62,7 @@ func TestInvoiceDocument(t *testing.T) {
 	require.Len(t, list, 1)
 	body, err := list[0].AppendWebhook(nil, "cloudlicenses.com")
 	require.NoError(t, err)
-	require.Equal(t, golden(t, "seed_invoice.json"), pretty(t, body)+"\n")
+	require.Equal(t, golden(t, "overage_invoice.json"), pretty(t, body)+"\n")
 	require.Equal(t, InvoiceID("inv-2025-11-42342056bb9ae2ee642e"), list[0].ID)
 }
 

@@ -115,7 +115,7 @@ func TestGrantKeepsWithinTheEntitlement(t *testing.T) {
 	})
 }
 
-func TestGrantOfTheSeedsExample(t *testing.T) {
+func TestGrantTakesCommittedSeatsBeforeOverage(t *testing.T) {
 	e := core.Entitlement{Total: 20, CommitQty: 5, MaxOverage: 15}
 	var p core.Pool
 	for i := int64(1); i <= 20; i++ {
