@@ -12,7 +12,7 @@ import (
 
 // A sample of the checks, with one of each kind.
 const checks = "browser clients/cpp clients/dotnet clients/python conformance/python guides/python windows/python " +
-	"windows/workstation integrations/sap integrations/kubernetes lint/integrations/sap deploy/monitoring packages sql"
+	"windows/workstation integrations/sap integrations/kubernetes lint/integrations/sap deploy/monitoring packages sql invoices"
 
 // repository is a copy of this one, whose only commit is the latest release.
 type repository string
@@ -60,18 +60,25 @@ func bash(t *testing.T, folder, script string, args ...string) string {
 
 func TestCIRunsWhatHasChanged(t *testing.T) {
 	const python = "clients/python conformance/python guides/python windows/python"
+	const ofServer = "browser conformance/python guides/python windows/python windows/workstation integrations/sap integrations/kubernetes " +
+		"deploy/monitoring packages sql invoices"
 	r := newRepository(t)
 	for name, c := range map[string]struct{ change, runs string }{
-		"the server":      {"echo | tee -a cluster/node.go fsm/store.go internal/core/pool.go >>go.mod", ""},
-		"the version":     {"echo 9.8.7 >VERSION && go run -C deploy/version .", ""},
-		"the API":         {"echo >>api/openapi.yaml", checks},
-		"a new file":      {"touch clients/python/new.py", python},
-		"a deleted file":  {"rm clients/cpp/README.md", "clients/cpp clients/dotnet"},
-		"a scenario":      {"echo >>clients/conformance/seats.yaml", "conformance/python windows/python"},
-		"the Go client":   {"echo >>clients/go/options.go", "windows/workstation integrations/kubernetes"},
-		"a runbook":       {"touch docs/runbooks/new.md", "deploy/monitoring"},
-		"a tutorial":      {"echo >>docs/administrators/get-started.md", "browser"},
-		"a shared helper": {"echo >>integrations/salesforce/test/cluster.mjs", "integrations/sap lint/integrations/sap"},
+		"the server":       {"echo | tee -a cluster/node.go fsm/store.go internal/core/pool.go >>go.mod", ""},
+		"a library":        {"go mod edit -require github.com/jackc/pgx/v5@v5.999.0", ofServer},
+		"a pin's reason":   {"sed -i 's|/raft v.*|& // why it stays|' go.mod", ""},
+		"the client's pin": {"sed -i -E 's|(clients/go) v[^ ]+|\\1 v1.0.0|' go.mod go.work integrations/kubernetes/go.mod", ""},
+		"a tool":           {"sed -i 's/^helm) version=/&1/' .ci/tool", "integrations/kubernetes"},
+		"a validator":      {"sed -i '/^mustang)/ { n; s/version=/&1/ }' .ci/tool", "invoices"},
+		"the version":      {"echo 9.8.7 >VERSION && go run -C deploy/version .", ""},
+		"the API":          {"echo >>api/openapi.yaml", checks},
+		"a new file":       {"touch clients/python/new.py", python},
+		"a deleted file":   {"rm clients/cpp/README.md", "clients/cpp clients/dotnet"},
+		"a scenario":       {"echo >>clients/conformance/seats.yaml", "conformance/python windows/python"},
+		"the Go client":    {"echo >>clients/go/options.go", "windows/workstation integrations/kubernetes"},
+		"a runbook":        {"touch docs/runbooks/new.md", "deploy/monitoring"},
+		"a tutorial":       {"echo >>docs/administrators/get-started.md", "browser"},
+		"a shared helper":  {"echo >>integrations/salesforce/test/cluster.mjs", "integrations/sap lint/integrations/sap"},
 	} {
 		t.Run(name+" on a new machine", func(t *testing.T) {
 			r.reset(t)
@@ -94,4 +101,12 @@ func TestCIRunsWhatHasChanged(t *testing.T) {
 		require.Equal(t, checks, r.runs(t, cache, "", "true"))
 		require.Empty(t, r.runs(t, cache, "", "true"))
 	})
+}
+
+// TestEveryPinnedToolIsTried: a tool's upgrade starts a check, unless a stage that always runs uses the tool.
+func TestEveryPinnedToolIsTried(t *testing.T) {
+	pinned := bash(t, "../..", `grep -v version=debian .ci/tool | sed -nE 's/^([a-z-]+)\).*/\1/p'`)
+	tried := bash(t, "../..", `source .ci/inputs; source .ci/checks
+		for check in interfaces invoices openapi packages "${INTEGRATIONS[@]/#/lint/}"; do tools_of $check; done | xargs -n 1 | sort -u`)
+	require.ElementsMatch(t, strings.Fields(pinned), append(strings.Fields(tried), "govulncheck"))
 }

@@ -12,9 +12,12 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
+// drillTests are the tests of a folder that catch a planted bug, as a pattern of go test.
+type drillTests struct{ plant, folder, tests string }
+
 // drills has the tests that catch the bugs which real processes show too rarely:
 // an instant has to be met that only a test can hold still.
-var drills = []struct{ plant, folder, tests string }{
+var drills = []drillTests{
 	{plant.AnswerAhead, "./cluster", "^TestPlantedBugsAreCaught$/^answer-ahead$"},
 	{plant.AckAhead, "./cluster", "^TestPlantedBugsAreCaught$/^ack-ahead$"},
 	{plant.LateReplies, "./cluster", "^TestPlantedBugsAreCaught$/^late-replies$"},
@@ -47,7 +50,7 @@ func drill(ctx context.Context, only string) (failed []string) {
 		out, err := cmd.CombinedOutput()
 		passed := passedTest.FindAllStringSubmatch(string(out), -1)
 		took := time.Since(began).Seconds()
-		if err != nil || len(passed) == 0 {
+		if err != nil || len(passed) == 0 || strings.Contains(string(out), "no tests to run") {
 			failed = append(failed, d.plant)
 			fmt.Printf("%-18s NOT CAUGHT by the tests %s of %s: %v (%.0f s)\n%s\n", d.plant, d.tests, d.folder, err, took, out)
 			continue

@@ -45,6 +45,11 @@ var trials = []trial{
 // prove runs every trial with its bug planted, and with --control without:
 // the first must be caught, the second must find nothing.
 func prove(ctx context.Context, opt options, dir string) error {
+	tried := slices.ContainsFunc(trials, func(t trial) bool { return t.plant == opt.only })
+	drilled := slices.ContainsFunc(drills, func(d drillTests) bool { return d.plant == opt.only })
+	if opt.only != "" && !tried && !drilled {
+		return fmt.Errorf("no bug is called %q", opt.only)
+	}
 	binary, err := build(opt, dir)
 	if err != nil {
 		return err

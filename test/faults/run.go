@@ -201,8 +201,10 @@ func (f *faultRun) storm(parent context.Context) error {
 	if f.jobs != nil {
 		nem.seated = append(nem.seated, f.jobs.tenant)
 	}
-	if len(nem.kinds) == 0 {
-		return fmt.Errorf("no fault is called %q", f.opt.only)
+	for name := range strings.FieldsFuncSeq(f.opt.only, func(r rune) bool { return r == ',' }) {
+		if !slices.ContainsFunc(nem.kinds, func(k faultKind) bool { return k.name == name }) {
+			return fmt.Errorf("no fault of this run is called %q", name)
+		}
 	}
 	if f.opt.duration >= expiryTTL*time.Second { // else no lease would end in it
 		if f.watchers, err = newExpiryWatch(ctx, f.rig, f.found, f.work, nem.calmSince); err != nil {

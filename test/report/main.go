@@ -1,6 +1,6 @@
 // Command report reads the output of `go test -json` and prints each package's result, the output of
-// failed tests, the skipped tests and the totals. It fails if a test failed or none ran, and with
-// NO_SKIP set also if one was skipped.
+// failed tests, the skipped tests and the totals. It fails if a test failed, if none of a package ran,
+// or if one that its arguments name didn't run. With NO_SKIP set it also fails if one was skipped.
 package main
 
 import (
@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 )
 
@@ -16,14 +17,15 @@ import (
 type event struct{ Action, Package, Test, Output string }
 
 func main() {
-	if err := report(os.Stdin, os.Stdout, os.Getenv("NO_SKIP") != ""); err != nil {
+	if err := report(os.Stdin, os.Stdout, os.Getenv("NO_SKIP") != "", os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "FAILED:", err)
 		os.Exit(1)
 	}
 }
 
-func report(in io.Reader, out io.Writer, noSkip bool) error {
+func report(in io.Reader, out io.Writer, noSkip bool, wanted []string) error {
 	var failed, skipped []string
+	missing := slices.Clone(wanted)
 	passed := 0
 	output := map[string][]string{} // of the tests and packages that are running
 	for events := json.NewDecoder(in); ; {
@@ -35,6 +37,7 @@ func report(in io.Reader, out io.Writer, noSkip bool) error {
 		}
 		name := e.Package + " " + e.Test
 		lines := output[name]
+		missing = slices.DeleteFunc(missing, func(test string) bool { return test == e.Test })
 		switch {
 		case e.Action == "build-output":
 			_, _ = fmt.Fprint(out, e.Output)
@@ -42,6 +45,10 @@ func report(in io.Reader, out io.Writer, noSkip bool) error {
 			output[name] = append(lines, e.Output)
 		case e.Action == "pass" && e.Test == "":
 			_, _ = fmt.Fprint(out, lines[len(lines)-1]) // "ok", with the time
+			// Go also says so if the pattern matches a test, which then passes, but none of its subtests.
+			if slices.Contains(lines, "testing: warning: no tests to run\n") {
+				missing = append(missing, e.Package)
+			}
 		case e.Action == "pass":
 			passed++
 			delete(output, name)
@@ -65,6 +72,8 @@ func report(in io.Reader, out io.Writer, noSkip bool) error {
 		return errors.New(strings.Join(failed, "\n        "))
 	case noSkip && len(skipped) > 0:
 		return errors.New("tests were skipped")
+	case len(missing) > 0:
+		return errors.New("no test ran for " + strings.Join(missing, ", "))
 	case passed == 0:
 		return errors.New("no test ran")
 	}

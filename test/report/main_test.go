@@ -1,6 +1,11 @@
 package main
 
 import (
+	"bytes"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -27,12 +32,44 @@ func TestReport(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out strings.Builder
-			if err := report(strings.NewReader(c.events), &out, c.noSkip); c.err == "" {
+			if err := report(strings.NewReader(c.events), &out, c.noSkip, nil); c.err == "" {
 				require.NoError(t, err)
 			} else {
 				require.EqualError(t, err, c.err)
 			}
 			require.Equal(t, c.printed, out.String())
+		})
+	}
+}
+
+// TestPatternsThatMatchNothing reads what the real go test prints.
+func TestPatternsThatMatchNothing(t *testing.T) {
+	folder := t.TempDir()
+	for name, text := range map[string]string{
+		"go.mod": "module sample\n",
+		"a_test.go": `package sample
+			import "testing"
+			func TestGuides(t *testing.T) { t.Run("java", func(t *testing.T) { t.Run("install", func(*testing.T) {}) }) }`,
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
+	}
+	for _, c := range []struct{ pattern, wanted, err string }{
+		{"Guides/java/install", "TestGuides/java", ""},
+		{"Manuals", "", "no test ran for sample"},
+		{"Guides/kotlin", "", "no test ran for sample"},
+		{"Guides/java/remove", "", "no test ran for sample"},
+		{"Guides/(java|kotlin)", "TestGuides/java TestGuides/kotlin", "no test ran for TestGuides/kotlin"},
+	} {
+		t.Run(c.pattern, func(t *testing.T) {
+			cmd := exec.CommandContext(t.Context(), "go", "test", "-json", "-vet=off", "-run", c.pattern)
+			cmd.Dir, cmd.Env = folder, append(os.Environ(), "GOWORK=off")
+			events, err := cmd.Output()
+			require.NoError(t, err, "%s", events)
+			if err := report(bytes.NewReader(events), io.Discard, true, strings.Fields(c.wanted)); c.err == "" {
+				require.NoError(t, err)
+			} else {
+				require.EqualError(t, err, c.err)
+			}
 		})
 	}
 }
