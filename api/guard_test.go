@@ -196,6 +196,7 @@ func TestGuardPasses(t *testing.T) {
 		{"body by length", post(fmt.Sprintf("Content-Length: %d\r\n", len(body)), body), 401},
 		{"body by chunks", post("Transfer-Encoding: Chunked\r\n", chunked), 401},
 		{"body of no bytes", post("Content-Length: 0\r\n", ""), 401},
+		{"two types", post("Content-Type: text/plain\r\ncontent-type: application/json\r\nContent-Length: 0\r\n", ""), 401},
 		{"body of 1 MiB", post("Content-Length: 1048576\r\n", strings.Repeat("x", 1<<20)), 401},
 		{"a body like a head", post("Content-Length: 22\r\n", "GET / HTTP/1.1\nHost:\n\n"), 401},
 		{"dots in a name", "GET /..a HTTP/1.1\r\nHost: localhost\r\n\r\n", 404},

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -52,6 +53,15 @@ func FuzzHead(f *testing.F) {
 			require.Empty(t, request.TransferEncoding)
 		}
 	})
+}
+
+func TestLastContentTypeCounts(t *testing.T) {
+	head := []byte("POST / HTTP/1.1\r\nContent-Type: a/a\r\nHost: a\r\ncontent-type:b/b\r\nCONTENT-TYPE: c/c\r\n\r\n")
+	_, r := parseHead(head)
+	require.Nil(t, r)
+	var header fasthttp.RequestHeader
+	require.NoError(t, header.Read(bufio.NewReader(bytes.NewReader(head))))
+	require.Equal(t, "c/c", string(header.ContentType()))
 }
 
 // verdict returns the guard's answer to a request that arrives at once: how many of its bytes wait

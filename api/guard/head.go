@@ -79,7 +79,8 @@ func headEnd(b []byte, from *int) (int, *Refusal) {
 	}
 }
 
-// parseHead checks a complete header (RFC 9112) and returns the framing of the body.
+// parseHead checks a complete header (RFC 9112) and returns the framing of the body. It renames each
+// Content-Type but the last.
 func parseHead(head []byte) (framing, *Refusal) {
 	if bytes.IndexByte(head, 0) >= 0 || bytes.Count(head, crByte) != bytes.Count(head, lfByte) {
 		return framing{}, refuseControl
@@ -164,6 +165,7 @@ func requestLine(line []byte) (target []byte, old bool, r *Refusal) {
 // Duplicates are refused, since two parsers may pick different ones.
 type fields struct {
 	host      []byte
+	typeName  []byte // of the last Content-Type, in the header
 	length    int64
 	hasHost   bool
 	hasLength bool
@@ -189,6 +191,13 @@ func (f *fields) add(line []byte) *Refusal {
 				return refuseHost
 			}
 			f.host, f.hasHost = bytes.Trim(line[colon+1:], " \t"), true
+		}
+	case len("Content-Type"):
+		// Some programs add theirs to the one that their HTTP library sends. The last one counts, as in
+		// HTTP/2, but fasthttp would refuse two that differ.
+		if EqualFold(name, "content-type") {
+			copy(f.typeName, "X-Superseded")
+			f.typeName = name
 		}
 	case len("Authorization"):
 		if EqualFold(name, "authorization") {

@@ -15,9 +15,7 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/knadh/koanf/parsers/yaml"
-	"github.com/knadh/koanf/providers/file"
-	"github.com/knadh/koanf/v2"
+	"go.yaml.in/yaml/v3"
 )
 
 // code is an error code of the API, such as ip_not_allowed.
@@ -44,14 +42,24 @@ func main() {
 }
 
 func generate() error {
-	spec := koanf.New(" ")
-	if err := spec.Load(file.Provider("../../api/openapi.yaml"), yaml.Parser()); err != nil {
+	text, err := os.ReadFile("../../api/openapi.yaml")
+	if err != nil {
 		return err
 	}
-	var codes []code
-	for _, name := range append(spec.Strings("components schemas Code enum"), spec.Strings("components schemas Subcode x-extensible-enum")...) {
-		codes = append(codes, code(name))
+	var spec struct {
+		Components struct {
+			Schemas struct {
+				Code    struct{ Enum []code } `yaml:"Code"`
+				Subcode struct {
+					Enum []code `yaml:"x-extensible-enum"`
+				} `yaml:"Subcode"`
+			}
+		}
 	}
+	if err := yaml.Unmarshal(text, &spec); err != nil {
+		return err
+	}
+	codes := append(spec.Components.Schemas.Code.Enum, spec.Components.Schemas.Subcode.Enum...)
 	if len(codes) == 0 {
 		return errors.New("openapi.yaml has no schema Code with an enum")
 	}

@@ -24,8 +24,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/knadh/koanf/parsers/yaml"
 	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v3"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 )
@@ -144,8 +144,8 @@ func readYAML(t *testing.T, file string) object {
 	if err != nil {
 		t.Fatal(err)
 	}
-	parsed, err := yaml.Parser().Unmarshal(text)
-	if err != nil {
+	var parsed map[string]any
+	if err := yaml.Unmarshal(text, &parsed); err != nil {
 		t.Fatalf("%s: %v", file, err)
 	}
 	return parsed

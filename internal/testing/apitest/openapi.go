@@ -12,8 +12,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/knadh/koanf/parsers/yaml"
 	"github.com/santhosh-tekuri/jsonschema/v6"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
 )
@@ -28,13 +28,14 @@ type specPart struct {
 	value   any    // nil: there is none
 }
 
-var SpecRoot = sync.OnceValue(func() specPart {
-	document, err := yaml.Parser().Unmarshal(Spec())
-	if err != nil {
+var SpecRoot = sync.OnceValue(func() specPart { return specPart{"#", parseSpec(Spec())} })
+
+func parseSpec(text []byte) (document map[string]any) {
+	if err := yaml.Unmarshal(text, &document); err != nil {
 		panic(err)
 	}
-	return specPart{"#", document}
-})
+	return document
+}
 
 var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
 
@@ -90,10 +91,7 @@ const OpenList = "x-extensible-enum"
 // specCompiler keeps the schemas that it has compiled. It takes open lists as closed, since this
 // release sends and accepts only the values that it lists.
 var specCompiler = sync.OnceValue(func() *jsonschema.Compiler {
-	closed, err := yaml.Parser().Unmarshal(bytes.ReplaceAll(Spec(), []byte(OpenList+":"), []byte("enum:")))
-	if err != nil {
-		panic(err)
-	}
+	closed := parseSpec(bytes.ReplaceAll(Spec(), []byte(OpenList+":"), []byte("enum:")))
 	compiler := jsonschema.NewCompiler()
 	if err := compiler.AddResource(specURL, closed); err != nil {
 		panic(err)

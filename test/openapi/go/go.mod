@@ -3,8 +3,8 @@ module check
 go 1.26.0
 
 require (
-	github.com/oapi-codegen/runtime v1.10.0
-	go.yaml.in/yaml/v3 v3.0.5
+	github.com/oapi-codegen/runtime v1.10.1
+	go.yaml.in/yaml/v3 v3.0.6
 )
 
 require (
