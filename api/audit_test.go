@@ -54,6 +54,9 @@ func TestHeadIsReadWithoutTheChain(t *testing.T) {
 	session := p.Admin()
 	head := node.Ask(p.Host(), session, "GET", "/api/v1/audit/head", "").Wants(t, 200, "")
 	require.True(t, apitest.Proposed[license.VerifyAudit](node, "QueryVerify").HeadOnly)
+	for _, lineEnd := range []string{"%0A", "%0D%0A"} { // of a head that was kept in a file
+		p.As(session, "GET", "/api/v1/audit/verify?signed="+head.Text("signed")+lineEnd, "").Wants(t, 200, "")
+	}
 	proof := node.Ask(p.Host(), session, "GET", "/api/v1/audit/verify?signed="+head.Text("signed"), "").Wants(t, 200, "")
 	require.Equal(t, []any{proof.Body["records"], proof.Body["head"]}, []any{head.Body["records"], head.Body["head"]})
 	require.Equal(t, head.Body["records"], json.Number(fmt.Sprint(apitest.Proposed[license.VerifyAudit](node, "QueryVerify").Records)))

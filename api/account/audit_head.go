@@ -94,7 +94,8 @@ func (s *Service) readSigned(text []byte, account core.TenantID) (ask license.Ve
 		return ask, nil
 	}
 	var claims auditClaims
-	if s.cfg.Signers.Verify(string(text), signing.AuditHead, &claims) != nil || claims.Subject != account {
+	token := strings.TrimRight(string(text), "\r\n") // as curl sends it from a file
+	if s.cfg.Signers.Verify(token, signing.AuditHead, &claims) != nil || claims.Subject != account {
 		return ask, errSignedHead
 	}
 	head, err := hex.DecodeString(claims.Head)
