@@ -66,6 +66,7 @@ func TestCIRunsWhatHasChanged(t *testing.T) {
 	for name, c := range map[string]struct{ change, runs string }{
 		"the server":       {"echo | tee -a cluster/node.go fsm/store.go internal/core/pool.go >>go.mod", ""},
 		"a library":        {"go mod edit -require github.com/jackc/pgx/v5@v5.999.0", ofServer},
+		"a peer's library": {"go mod edit -require github.com/jackc/pgx/v5@v5.999.0 bench/peers/go.mod", ofServer},
 		"a pin's reason":   {"sed -i 's|/raft v.*|& // why it stays|' go.mod", ""},
 		"the client's pin": {"sed -i -E 's|(clients/go) v[^ ]+|\\1 v1.0.0|' go.mod go.work integrations/kubernetes/go.mod", ""},
 		"a tool":           {"sed -i 's/^helm) version=/&1/' .ci/tool", "integrations/kubernetes"},
