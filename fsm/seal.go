@@ -214,7 +214,7 @@ func (r *keyring) pack(k *keeping, value []byte) []byte {
 	if !k.sealed || len(value) < packFrom {
 		return value
 	}
-	packed := s2.Encode(r.packed[:cap(r.packed)], value)
+	packed := s2.Encode(r.packed[:cap(r.packed)], value) //nolint:staticcheck // S2 is deprecated, but earlier releases read nothing else
 	if cap(packed) <= keptScratch {
 		r.packed = packed
 	}
