@@ -65,7 +65,7 @@ test('Back after a log-out shows nobody’s data, nor the former user’s to the
       await page.getByRole('button', { name: `Account of ${next}` }).waitFor();
     }
     await page.goBack();
-    await page.getByRole('button', { name: next === 'nobody' ? 'Log in' : `Account of ${next} (VV)`, exact: true }).waitFor();
+    await page.getByRole('button', { name: next === 'nobody' ? 'Log in' : `Account of ${next}, VV`, exact: true }).waitFor();
     expect(await page.getByText(demo.admin_email).count()).toBe(0);
     await context.close();
   }

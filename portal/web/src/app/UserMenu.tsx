@@ -16,7 +16,7 @@ export function UserMenu() {
   return (
     <Menu position="bottom-end" width={240}>
       <Menu.Target>
-        <UnstyledButton aria-label={`${text.shell.accountMenu(name)} (${initialsOf(name)})`} style={{ borderRadius: '50%' }}>
+        <UnstyledButton aria-label={`${text.shell.accountMenu(name)}, ${initialsOf(name)}`} style={{ borderRadius: '50%' }}>
           <Avatar size={34} radius="xl" color="accent" variant="filled" alt="">{initialsOf(name)}</Avatar>
         </UnstyledButton>
       </Menu.Target>

@@ -1,4 +1,4 @@
-import { Alert, Anchor, Button, Group, Loader, Stack, Stepper, Text } from '@mantine/core';
+import { Alert, Anchor, Button, Group, Loader, Stack, Stepper, Text, VisuallyHidden } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { IconCircleCheck, IconMail } from '@tabler/icons-react';
 import { useEffect } from 'react';
@@ -75,7 +75,7 @@ function Steps({ done }: { done: boolean }) {
     <Stepper active={done ? 4 : 1} size="xs" iconSize={28} allowNextStepsSelect={false} aria-label={text.verify.stepsLabel} wrap={false}
       styles={{ stepBody: { marginInlineStart: 6 }, separator: { marginInline: 6 } }}>
       {[steps.register, steps.record, steps.found, steps.mail].map((label) => (
-        <Stepper.Step key={label} label={<Text span inherit visibleFrom="xs">{label}</Text>} aria-label={label} />
+        <Stepper.Step key={label} label={<><Text span inherit visibleFrom="xs">{label}</Text><VisuallyHidden hiddenFrom="xs">{label}</VisuallyHidden></>} />
       ))}
     </Stepper>
   );
