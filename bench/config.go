@@ -127,16 +127,27 @@ type Sizes struct {
 	// sign-ons at once.
 	Workstations, Products, SignOns int
 	Morning                         time.Duration
+	// Scenarios connections and surge: the workstations, the longest pause between two heartbeats of one, and
+	// the limits of each node.
+	Connected int
+	Beat      time.Duration
+	Node      NodeSize
 	// SnapshotEntries is the number of log entries between two snapshots; 0: the engine's
 	// default.
 	SnapshotEntries int
+}
+
+// NodeSize makes a node small. 0 leaves a limit as it is.
+type NodeSize struct {
+	Files     int // that it may open
+	MemoryMiB int // GOMEMLIMIT
 }
 
 // DefaultSizes are the sizes used for the performance table.
 var DefaultSizes = Sizes{
 	Leases: 1_000_000, BilledTenants: 1000, BilledRecords: 1_000_000, Dashboards: 1000, Kills: 50, Moves: 20, MovedLeases: 100_000,
 	Idle: time.Minute, Elections: 5 * time.Minute, SteadyTenants: 10_000, Steady: 10 * time.Minute, FleetLeases: 100_000, Fleet: 2 * time.Minute,
-	Workstations: 20_000, Products: 5000, SignOns: 200, Morning: 5 * time.Minute,
+	Workstations: 20_000, Products: 5000, SignOns: 200, Morning: 5 * time.Minute, Connected: 6000, Beat: 20 * time.Second,
 }
 
 // Progress receives the progress of a run.
@@ -232,6 +243,16 @@ const longestDelay = 250 * time.Millisecond
 // checkSizes rejects sizes that the requested scenarios can't use.
 func (c *Config) checkSizes() error {
 	s := &c.Sizes
+	if slices.Contains(c.Scenarios, "connections") || slices.Contains(c.Scenarios, "surge") {
+		switch {
+		case s.Connected < 1:
+			return fmt.Errorf("%d connected workstations: want 1 or more", s.Connected)
+		case s.Beat < 100*time.Millisecond || s.Beat > usualBeat:
+			return fmt.Errorf("a heartbeat every %s: want 100ms to %s", s.Beat, usualBeat)
+		case s.Node.Files < 0 || s.Node.MemoryMiB < 0:
+			return fmt.Errorf("a node with %d files and %d MiB: want 0 or more of each", s.Node.Files, s.Node.MemoryMiB)
+		}
+	}
 	for _, size := range []struct {
 		scenario, what string
 		ok             bool
@@ -279,7 +300,7 @@ func (c *Config) checkTogether() error {
 		return fmt.Errorf("batch, the Go client, mode, the engine's baseline and peers are of the scenarios %s and %s: name one of them, too", Hot, Spread)
 	case rated && !sweeps:
 		return fmt.Errorf("scenario %s has a rate of its own, or none", c.Scenarios[0])
-	case c.Profile != "" && !sweeps && !slices.Contains(c.Scenarios, "monday"):
+	case c.Profile != "" && !sweeps && !slices.Contains(c.Scenarios, "monday") && !slices.Contains(c.Scenarios, "connections"):
 		return fmt.Errorf("scenario %s is not profiled", c.Scenarios[0])
 	case len(c.Peers) > 0 && (rated || c.Batch > 0):
 		return errors.New("peers are measured in a closed loop, without batches: leave rate and batch out to compare them")

@@ -46,6 +46,7 @@ type rigConfig struct {
 	snapshotEntries int
 	// resolver is a DNS server for sign-ups. With one, the nodes may also ask an OpenID provider on loopback.
 	resolver string
+	small    NodeSize
 }
 
 // server is a node of the cluster.
@@ -127,6 +128,12 @@ func (c *rig) layOut() error {
 			s.argv = append(s.argv, "--cert-dir", filepath.Join(c.certDir(), id), "--kek-file", filepath.Join(c.certDir(), "kek.key"))
 		} else {
 			s.argv = append(s.argv, "--insecure")
+		}
+		if files := c.cfg.small.Files; files > 0 { // the hard limit too, to which Go raises the other
+			s.argv = append([]string{"sh", "-c", `ulimit -n "$0" && exec "$@"`, strconv.Itoa(files)}, s.argv...)
+		}
+		if mib := c.cfg.small.MemoryMiB; mib > 0 {
+			s.env = []string{fmt.Sprintf("GOMEMLIMIT=%dMiB", mib)}
 		}
 		c.servers = append(c.servers, s)
 	}

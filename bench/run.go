@@ -35,6 +35,7 @@ const (
 // runner makes one measurement after the other and adds them to a report.
 type runner struct {
 	cfg    Config
+	own    string // Config.Binary, also while another release has its turn
 	dir    string // this run's directory
 	rigs   int    // clusters started so far
 	report *Report
@@ -90,7 +91,7 @@ func newRunner(cfg Config) (*runner, error) {
 	if cfg.Progress == nil {
 		cfg.Progress = silence{}
 	}
-	r := &runner{cfg: cfg, report: newReport(cfg.Commit), profiles: map[string]int{}}
+	r := &runner{cfg: cfg, own: cfg.Binary, report: newReport(cfg.Commit), profiles: map[string]int{}}
 	r.report.Delays = cfg.Delays
 	if cfg.Out != "" {
 		if err := os.MkdirAll(cfg.Out, 0o755); err != nil {
@@ -136,6 +137,7 @@ type plan struct {
 	tell          string // what a sweep varies, shown instead of the number of tenants
 	running       string // URL of a running cluster; empty: start one
 	resolver      string // see rigConfig
+	small         NodeSize
 }
 
 // Usual values of a plan; a scheme lists only deviations from them.
@@ -190,6 +192,9 @@ func (p plan) settings() map[string]string {
 	s := map[string]string{"nodes": strconv.Itoa(p.nodes), "groups": strconv.Itoa(p.groups), "tenants": strconv.Itoa(p.tenants)}
 	if p.mode == ModeHTTP {
 		s["route"], s["tls"] = p.route, strconv.FormatBool(p.tls)
+	}
+	if p.small != (NodeSize{}) {
+		s["node_files"], s["node_memory_mib"] = strconv.Itoa(p.small.Files), strconv.Itoa(p.small.MemoryMiB)
 	}
 	return s
 }
@@ -261,6 +266,7 @@ func (r *runner) start(ctx context.Context, p plan) (s *subject, stop func() err
 	}
 	c, err := startRig(ctx, rigConfig{
 		binary: r.cfg.Binary, dir: dir, nodes: p.nodes, groups: p.groups, secured: p.tls, snapshotEntries: r.cfg.Sizes.SnapshotEntries, resolver: p.resolver,
+		small: p.small,
 	})
 	if err != nil {
 		return nil, nil, errors.Join(err, remove())

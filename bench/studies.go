@@ -40,6 +40,8 @@ func studyList() []study {
 		{"elections", "elections during minutes of full load", (*runner).elections, false, false},
 		{"steady", "10 and 10,000 tenants under full load for minutes", (*runner).steady, false, false},
 		{"fleet", "100,000 live leases with heartbeats, over TLS at any node; then ten times that", (*runner).fleet, false, true},
+		{"connections", "thousands of workstations with a TLS connection each, beside a bare TLS server", (*runner).connections, false, true},
+		{"surge", "twice as many TLS handshakes as the cluster can do, and its recovery", (*runner).surge, false, true},
 		{"monday", "a company's workstations start and its people sign on, while another tenant is under load", (*runner).monday, false, true},
 		{"groups", "the engine with 1 to 16 groups under the same load", (*runner).groups, true, false},
 		{"tenants", "1 to 10,000 tenants", (*runner).tenants, true, false},

@@ -97,6 +97,27 @@ func TestFleet(t *testing.T) {
 	}
 }
 
+// TestConnections has more workstations than a node has places for connections.
+func TestConnections(t *testing.T) {
+	t.Parallel()
+	cfg := quickConfig(t)
+	cfg.Scenarios, cfg.Nodes, cfg.Sizes = []string{"connections", "surge"}, 1, Sizes{Connected: 120, Beat: time.Second, Node: NodeSize{Files: 200, MemoryMiB: 512}}
+	report, err := Run(t.Context(), cfg)
+	require.NoError(t, err)
+	figures := map[string]map[string]float64{}
+	for _, r := range report.Results {
+		figures[r.Scheme] = r.Figures
+		require.Zero(t, r.Figures["seats_lost"]+r.Figures["checkouts_failed"]+r.Figures["newcomer_failed"], r.Scheme)
+	}
+	require.Positive(t, figures["bare TLS server"]["cpu_us_per_handshake"])
+	for _, scheme := range []string{"HTTP/2", "HTTP/1.1"} {
+		require.Greater(t, figures[scheme]["new_connections_per_heartbeat"], figures["shared connections"]["new_connections_per_heartbeat"], scheme)
+		require.Positive(t, figures[scheme]["cpu_us_per_heartbeat"], scheme)
+		require.Positive(t, figures[scheme]["bystander_p99_ms"], scheme)
+	}
+	require.Positive(t, figures["a handshake for each heartbeat"]["served_at_twice_per_second"])
+}
+
 // TestMonday has more sign-ons at once than a provider has places.
 func TestMonday(t *testing.T) {
 	t.Parallel()

@@ -56,6 +56,9 @@ const benchExamples = `  # The README's table, in about ten minutes:
   # Latency at half of the highest rate, in an open loop:
   cloudlicenses bench --scenario spread --callers 256 --rate half
 
+  # Five times as many workstations as a node has connections for:
+  cloudlicenses bench --scenario connections --connected 1500 --node-files 600
+
   # A CPU profile of the leader:
   cloudlicenses bench --scenario hot --callers 256 --profile cpu --out profiles
   go tool pprof -http :6060 profiles/*.cpu.pprof
@@ -129,7 +132,7 @@ floor's lone caller, who waits for one sync and one round trip.`,
 	}
 	cmd.Flags().SortFlags = false
 	addBenchFlags(cmd.Flags(), &cfg, &flags)
-	cmd.AddCommand(newBenchCompareCommand(), newBenchScaleCommand(), newEchoServerCommand(), newFloorServerCommand())
+	cmd.AddCommand(newBenchCompareCommand(), newBenchScaleCommand(), newEchoServerCommand(), newFloorServerCommand(), newTLSServerCommand())
 	return cmd
 }
 
@@ -189,6 +192,10 @@ func addBenchFlags(fs *pflag.FlagSet, cfg *bench.Config, flags *benchFlags) {
 	fs.IntVar(&cfg.Sizes.SteadyTenants, "steady-tenants", cfg.Sizes.SteadyTenants, "larger number of tenants in scenario steady")
 	fs.DurationVar(&cfg.Sizes.Fleet, "fleet", cfg.Sizes.Fleet, "duration of each size of scenario fleet")
 	fs.IntVar(&cfg.Sizes.FleetLeases, "fleet-leases", cfg.Sizes.FleetLeases, "smaller number of live leases in scenario fleet; a tenant has 100")
+	fs.IntVar(&cfg.Sizes.Connected, "connected", cfg.Sizes.Connected, "number of workstations in scenarios connections and surge")
+	fs.DurationVar(&cfg.Sizes.Beat, "beat", cfg.Sizes.Beat, "longest pause between their heartbeats, in place of 100s; their idle timeout is scaled with it")
+	fs.IntVar(&cfg.Sizes.Node.Files, "node-files", 0, "number of files that each node may open in those scenarios (default: as many as this process)")
+	fs.IntVar(&cfg.Sizes.Node.MemoryMiB, "node-memory", 0, "GOMEMLIMIT of each node in those scenarios, in MiB (default: the server's)")
 	fs.IntVar(&cfg.Sizes.Workstations, "workstations", cfg.Sizes.Workstations, "number of workstations in scenario monday, each with a key of its own")
 	fs.IntVar(&cfg.Sizes.Products, "products", cfg.Sizes.Products, "number of products in scenario monday")
 	fs.IntVar(&cfg.Sizes.SignOns, "sign-ons", cfg.Sizes.SignOns, "number of single sign-ons at once in scenario monday")
@@ -196,12 +203,13 @@ func addBenchFlags(fs *pflag.FlagSet, cfg *bench.Config, flags *benchFlags) {
 	flags.output.AddTo(fs)
 }
 
-// benchSizes maps flags that apply to only one scenario to that scenario.
+// benchSizes maps flags that apply to only some scenarios to their names, separated by " or ".
 var benchSizes = map[string]string{
 	"leases": "million", "billed-tenants": "billing", "billed-records": "billing", "dashboards": "dashboards",
 	"kills": "kills", "moves": "moves", "moved-leases": "moves", "idle": "idle", "elections": "elections",
 	"steady": "steady", "steady-tenants": "steady", "fleet": "fleet", "fleet-leases": "fleet",
 	"workstations": "monday", "products": "monday", "sign-ons": "monday", "morning": "monday",
+	"connected": "connections or surge", "beat": "connections or surge", "node-files": "connections or surge", "node-memory": "connections or surge",
 }
 
 // checkBenchFlags returns an error for flags that would have no effect.
@@ -227,8 +235,9 @@ func checkBenchFlags(fs *pflag.FlagSet, scenarios []string) error {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(benchSizes)) {
-		if scenario := benchSizes[name]; fs.Changed(name) && !slices.Contains(scenarios, scenario) {
-			return cmdutil.Usagef("--%s requires --scenario %s", name, scenario)
+		asked := func(scenario string) bool { return slices.Contains(scenarios, scenario) }
+		if fs.Changed(name) && !slices.ContainsFunc(strings.Split(benchSizes[name], " or "), asked) {
+			return cmdutil.Usagef("--%s requires --scenario %s", name, benchSizes[name])
 		}
 	}
 	own := func(scenario string) bool { return !bench.SettledCallers(scenario) }

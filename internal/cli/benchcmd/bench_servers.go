@@ -53,3 +53,20 @@ stopped.`,
 	cmd.Flags().StringSliceVar(&followers, "follower", nil, "address of a follower that is running")
 	return cmd
 }
+
+// newTLSServerCommand returns the command that `bench --scenario connections` starts.
+func newTLSServerCommand() *cobra.Command {
+	var addr, dir string
+	cmd := &cobra.Command{
+		Use:     "tls-server",
+		Short:   "Run a TLS server with nothing behind it",
+		Hidden:  true,
+		Long:    "Sends back what it receives, with a node's certificate. Runs until it is stopped.",
+		Example: `  cloudlicenses bench tls-server --http 127.0.0.1:9000 --cert-dir certs/n1`,
+		Args:    cmdutil.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return bench.ServeBareTLS(cmd.Context(), addr, dir) },
+	}
+	cmd.Flags().StringVar(&addr, "http", "127.0.0.1:0", "listen address")
+	cmd.Flags().StringVar(&dir, "cert-dir", "", "a node's folder from 'cert create-node'")
+	return cmd
+}
