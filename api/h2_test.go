@@ -20,6 +20,7 @@ import (
 	"golang.org/x/net/http2/hpack"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
@@ -38,9 +39,9 @@ func serveH2(t *testing.T, changes ...func(*apitest.Config)) (addr string, roots
 	s := apitest.New(cfg)
 	served := make(chan error, 1)
 	go func() {
-		served <- s.Serve(tls.NewListener(ln, &tls.Config{
+		served <- s.Serve(tls.NewListener(ln, apitest.Part[*edge.Server](s).TLS(&tls.Config{
 			Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS13, NextProtos: []string{"h2", "http/1.1"},
-		}))
+		})))
 	}()
 	stop = sync.OnceFunc(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)

@@ -72,6 +72,8 @@ type Config struct {
 	// MaxAnonymous and MaxAnonymousPerClient bound the connections without a valid key or
 	// session; 0 means the constants of these names.
 	MaxAnonymous, MaxAnonymousPerClient int
+	// Places bounds the open connections of the public address; 0 means edge.Connections.
+	Places int
 	// Logger receives 5xx responses and slow requests, and at level debug all others; nil means
 	// slog.Default.
 	Logger *slog.Logger
@@ -128,7 +130,7 @@ func New(cfg Config) *Server {
 	shared := edge.Config{
 		Shard: cfg.Shard, Node: cfg.Node, NodeID: cfg.NodeID, Domain: cfg.Domain, Scheme: cfg.Scheme, Port: cfg.Port,
 		TrustedProxies: cfg.TrustedProxies, ProxyClientCerts: cfg.ProxyClientCerts, ClientCAs: cfg.ClientCAs,
-		IdleTimeout: cfg.IdleTimeout, MaxAnonymous: cfg.MaxAnonymous, MaxAnonymousPerClient: cfg.MaxAnonymousPerClient,
+		IdleTimeout: cfg.IdleTimeout, MaxAnonymous: cfg.MaxAnonymous, MaxAnonymousPerClient: cfg.MaxAnonymousPerClient, Places: cfg.Places,
 		Logger: cfg.Logger, Tracer: cfg.Tracer, Sampler: cfg.Sampler, Metrics: cfg.Metrics, Portal: cfg.Portal,
 		Legal: cfg.Legal, Docs: new(portal.Docs),
 	}.WithDefaults()

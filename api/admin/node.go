@@ -23,6 +23,7 @@ type nodeView struct {
 	Go       string       `json:"go"`
 	Started  *string      `json:"started_at"`
 	Troubles []ownTrouble `json:"troubles"`
+	Notes    []string     `json:"notes"`
 	Disk     struct {
 		Free    uint64 `json:"free_bytes"`
 		Reserve uint64 `json:"reserve_bytes"`
@@ -47,7 +48,7 @@ func (c *Call) showNode() error {
 	about, node := &c.server.cfg.About, c.server.cfg.Node
 	view := nodeView{
 		Node: c.server.cfg.NodeID, Version: about.Version, Go: runtime.Version(), Started: wire.TimeText(edge.Started.UnixMilli()),
-		Troubles: c.server.ownTroubles(), Certificates: []certificateExpiry{}, Settings: about.Settings,
+		Troubles: c.server.ownTroubles(), Notes: append([]string{}, c.server.edge.RoomNotes()...), Certificates: []certificateExpiry{}, Settings: about.Settings,
 	}
 	for i := range view.Troubles {
 		trouble := &view.Troubles[i]

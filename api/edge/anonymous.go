@@ -17,9 +17,8 @@ func (s *Server) anonymous(places int) *guard.Anonymous {
 		All:       min(cmp.Or(s.cfg.MaxAnonymous, core.MaxAnonymous), max(places*3/4, 1)),
 		PerClient: cmp.Or(s.cfg.MaxAnonymousPerClient, core.MaxAnonymousPerClient),
 		ClientOf: func(address string) netip.Addr {
-			peer, err := netip.ParseAddr(address)
-			if err != nil || s.proxies.trust(peer) {
-				return netip.Addr{} // a proxy has many clients, and bounds them itself
+			if s.isProxy(address) {
+				return netip.Addr{}
 			}
 			return secrets.ClientOf(address)
 		},
@@ -30,7 +29,8 @@ func (s *Server) anonymous(places int) *guard.Anonymous {
 	}
 }
 
-// recognize tells the guard, after an answer, whether it knows the client now.
+// recognize tells the guard, after an answer, whether it knows the client now. If there is no room for
+// the connection, the answer says that it ends.
 func (c *Call) recognize() {
 	g := guard.Of(c.HTTP.Conn())
 	if g == nil {
@@ -43,6 +43,9 @@ func (c *Call) recognize() {
 		if g.Anonymous() && c.known() {
 			g.Known()
 		}
+	}
+	if !g.Anonymous() && !g.MayStay() {
+		c.HTTP.SetConnectionClose()
 	}
 }
 

@@ -108,3 +108,18 @@ func TestWhichAnswersMakeAClientAnonymousAgain(t *testing.T) {
 	require.Equal(t, clientOf("2001:db8::1"), clientOf("2001:db8::2"))
 	require.False(t, clientOf("pipe").IsValid())
 }
+
+func TestSizeOfTheRoom(t *testing.T) {
+	for _, c := range []struct {
+		places                int
+		memory                int64
+		kept, guests, waiting int
+	}{
+		{300, 1 << 40, 150, 37, 75}, {131_072, 160 << 20, 640, 160, 640}, {131_072, 3276 << 20, 13_104, 3276, 13_104}, {1, 1, 1, 0, 0},
+	} {
+		room := new(Server).newRoom(c.places, c.memory)
+		require.Equal(t, c.kept, room.Kept)
+		require.Equal(t, c.guests, room.Guests)
+		require.Equal(t, c.waiting, room.Waiting)
+	}
+}

@@ -319,6 +319,10 @@ func (s *Server) TLS(cfg *tls.Config) *tls.Config {
 			chosen = chosen.Clone()
 			chosen.ClientCAs = roots
 		}
+		if s.prefersHTTP1(hello) && slices.Contains(chosen.NextProtos, "http/1.1") {
+			chosen = chosen.Clone()
+			chosen.NextProtos = append([]string{"http/1.1"}, chosen.NextProtos...) // the server's order decides
+		}
 		return chosen, nil
 	}
 	return secured

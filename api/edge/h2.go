@@ -41,6 +41,7 @@ type h2 struct {
 type h2Conn struct {
 	guard *guard.TLSConn
 	done  chan struct{} // closed when net/http is done with it
+	quiet *time.Timer   // closes it; runs while it is an idle guest
 	body  sync.Mutex    // held while one is read from a client that nobody knows
 }
 
@@ -66,15 +67,28 @@ func (s *Server) newH2() *h2 {
 			known, _ := h.conns.Load(conn)
 			return context.WithValue(ctx, h2Key{}, known)
 		},
-		ConnState: func(conn net.Conn, state http.ConnState) {
-			if state == http.StateClosed {
-				if known, ok := h.conns.LoadAndDelete(conn); ok {
-					close(known.(*h2Conn).done)
-				}
-			}
-		},
+		ConnState: h.changed,
 	}
 	return h
+}
+
+// changed is told when a connection's first request begins or its last one ends, and when it is closed. net/http has
+// one idle timeout for all connections, so that of guests is kept here.
+func (h *h2) changed(conn net.Conn, state http.ConnState) {
+	known, ok := h.conns.Load(conn)
+	if !ok {
+		return
+	}
+	c := known.(*h2Conn)
+	if state == http.StateIdle && c.guard.Guest() {
+		c.quiet.Reset(core.GuestIdleTimeout)
+		return
+	}
+	c.quiet.Stop()
+	if state == http.StateClosed {
+		h.conns.Delete(conn)
+		close(c.done)
+	}
 }
 
 // serve serves one connection until it is closed.
@@ -90,7 +104,8 @@ func (h *h2) serve(conn net.Conn) error {
 		return err
 	}
 	h.start.Do(func() { go func() { _ = h.server.Serve(h) }() })
-	known := &h2Conn{guard: g, done: make(chan struct{})}
+	known := &h2Conn{guard: g, done: make(chan struct{}), quiet: time.AfterFunc(core.HeaderTimeout, func() { _ = bare.Close() })}
+	known.quiet.Stop()
 	h.conns.Store(bare, known)
 	select {
 	case h.handed <- bare:

@@ -46,7 +46,7 @@ func (s *Server) byHead(conn net.Conn, head []byte) (maxBody int64, response []b
 		return maxBody, nil, false
 	}
 	// A client that waits for 100 Continue may never send the body.
-	last = r.ctx.Request.Header.ConnectionClose() || !r.ctx.Request.Header.IsHTTP11() || r.ctx.Request.MayContinue()
+	last = r.ctx.Request.Header.ConnectionClose() || !r.ctx.Request.Header.IsHTTP11() || r.ctx.Request.MayContinue() || r.ctx.Response.ConnectionClose()
 	if last {
 		r.ctx.Response.SetConnectionClose()
 	}

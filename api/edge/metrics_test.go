@@ -13,7 +13,7 @@ import (
 )
 
 func TestRequestsAreCounted(t *testing.T) {
-	node, p := apitest.NewProbe(t, func(cfg *apitest.Config) { cfg.About.Version = "v9" }), apitest.NewPool(t, 1, 0)
+	node, p := apitest.NewProbe(t, func(cfg *apitest.Config) { cfg.About.Version, cfg.Places = "v9", 100 }), apitest.NewPool(t, 1, 0)
 	for range 2 {
 		node.Ask(p.Host(), p.Key, "GET", "/api/v1/leases", "").Wants(t, 200, "")
 	}
@@ -30,7 +30,8 @@ func TestRequestsAreCounted(t *testing.T) {
 		}
 	}
 	require.Equal(t, []string{
-		`access_refused_total{layer="key"} 1`, `access_refused_total{layer="rate"} 1`, `in_flight 0`,
+		`access_refused_total{layer="key"} 1`, `access_refused_total{layer="rate"} 1`,
+		`connections_kept 0`, `connections_not_kept_total 0`, `connections_room 50`, `in_flight 0`,
 		`request_seconds_count{route="leases"} 3`, `request_seconds_count{route="none"} 1`, `request_seconds_count{route="welcome"} 1`,
 		`requests_total{code="body_too_large",route="none"} 1`, `requests_total{code="not_found",route="none"} 1`,
 		`requests_total{code="ok",route="leases"} 2`, `requests_total{code="ok",route="welcome"} 1`, `requests_total{code="unauthenticated",route="leases"} 1`,

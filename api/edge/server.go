@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"sync"
@@ -58,6 +59,8 @@ type Config struct {
 	// MaxAnonymous and MaxAnonymousPerClient bound the connections without a valid key or
 	// session; 0 means the constants of these names.
 	MaxAnonymous, MaxAnonymousPerClient int
+	// Places bounds the open connections; 0 means Connections.
+	Places int
 	// Logger receives 5xx responses and slow requests, and at level debug all others; nil means
 	// slog.Default.
 	Logger *slog.Logger
@@ -78,6 +81,7 @@ func (cfg Config) WithDefaults() Config {
 	cfg.Scheme = cmp.Or(cfg.Scheme, "https")
 	cfg.Logger = cmp.Or(cfg.Logger, slog.Default())
 	cfg.IdleTimeout = cmp.Or(cfg.IdleTimeout, core.IdleTimeout)
+	cfg.Places = cmp.Or(cfg.Places, Connections())
 	if cfg.Metrics == nil {
 		cfg.Metrics = prometheus.NewRegistry()
 	}
@@ -110,6 +114,7 @@ type Server struct {
 	loads     sync.Map // *load by cluster.GroupID
 	proxies   proxies
 	trusts    *trusts
+	room      *guard.Room
 
 	http *fasthttp.Server
 	h2   *h2
@@ -141,6 +146,7 @@ func New(cfg Config) *Server {
 		trusts:  newTrusts(cfg.Shard, cfg.ClientCAs),
 		lines:   NewLines(cfg.Logger),
 	}
+	s.room = s.newRoom(cfg.Places, debug.SetMemoryLimit(-1))
 	s.calls.New = func() any { return &Call{server: s, Shard: s.shard, URLs: s.URLs} }
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.http = newHTTP(s.Handle)
@@ -161,6 +167,7 @@ func (s *Server) Route(routes ...[]Route) {
 	s.vendors, s.router = newRouters(s.routes)
 	s.portalRoute = &Route{Name: "portal", index: len(s.routes)}
 	s.metrics = newMetrics(s.cfg.Metrics, s.routes, s.portalRoute)
+	s.measureRoom()
 	for i := range s.routes {
 		if s.routes[i].On == Everywhere {
 			s.everywhere = append(s.everywhere, &s.routes[i])
@@ -204,13 +211,12 @@ var discardLog = log.New(io.Discard, "", 0)
 // Serve serves the public address until Shutdown. ln may be a TLS listener; if its ALPN offers
 // h2 besides http/1.1, both are served.
 func (s *Server) Serve(ln net.Listener) error {
-	places := Connections()
-	port := guard.NewPort(ln, places, s.logger)
+	port := guard.NewPort(ln, s.cfg.Places, s.logger)
 	// fasthttp's shutdown closes only the listeners that it serves by then.
 	defer context.AfterFunc(s.ctx, func() { _ = port.Close() })()
 	return s.http.Serve(&guard.Listener{
 		Port: port, Refuse: s.refuseRaw, ByHead: s.byHead, IdleTimeout: s.cfg.IdleTimeout,
-		Anonymous: s.anonymous(places),
+		Anonymous: s.anonymous(s.cfg.Places), Room: s.room,
 	})
 }
 

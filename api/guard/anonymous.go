@@ -65,6 +65,19 @@ func (a *Anonymous) enter(g *Conn) {
 	}
 }
 
+// fewAnonymous: up to this fraction of a port's places, anonymous connections are newcomers that haven't had the time
+// to show their keys.
+const fewAnonymous = 16
+
+// makeWay closes the oldest idle connection when the port has no place left, unless there are only a few.
+func (a *Anonymous) makeWay(few int) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.all.Len() > max(few, 1) {
+		a.closeIdle(&a.all, false)
+	}
+}
+
 // closeIdle closes the first connection on which no request is being answered. Those before it go
 // to the end, so that they are not looked at each time. If new ones are spared, the first of them
 // ends the search.
@@ -125,7 +138,11 @@ func (g *Conn) Known() {
 
 // Unknown counts it again, once a key or session of it was refused.
 func (g *Conn) Unknown() {
-	if g.anonymous != nil && !g.Anonymous() {
-		g.anonymous.enter(g)
+	if g.anonymous == nil || g.Anonymous() {
+		return
 	}
+	if g.room != nil {
+		g.room.leave(g)
+	}
+	g.anonymous.enter(g)
 }

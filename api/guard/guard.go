@@ -53,6 +53,8 @@ type Listener struct {
 	IdleTimeout time.Duration
 	// Anonymous bounds the connections without key and session; nil: there is no bound.
 	Anonymous *Anonymous
+	// Room bounds the others; nil: all are kept.
+	Room *Room
 }
 
 // Accept waits for the next connection.
@@ -69,8 +71,14 @@ func (l *Listener) Accept() (net.Conn, error) {
 	if t, ok := c.(tlsConn); ok {
 		g.outer = &TLSConn{Conn: g, tls: t}
 	}
+	if l.Room != nil && !l.Room.Exempt(g.address) {
+		g.room = l.Room
+	}
 	if g.anonymous = l.Anonymous; g.anonymous != nil {
 		g.anonymous.enter(g)
+		if len(l.places) == cap(l.places) {
+			g.anonymous.makeWay(cap(l.places) / fewAnonymous)
+		}
 	}
 	return g.outer, nil
 }
@@ -120,14 +128,19 @@ type Conn struct {
 	maxBody   int64 // of the current request, if its body did not arrive with its head
 	answered  bool  // by its head: the rest of this request is dropped
 
-	timed      deadline  // which read deadline is set
-	timedSince time.Time // when the idle deadline was set
-	writeSince time.Time // when the write deadline was last set
+	timed      deadline      // which read deadline is set
+	timedSince time.Time     // when the idle deadline was set
+	timedFor   time.Duration // and for how long
+	writeSince time.Time     // when the write deadline was last set
 
 	lingering atomic.Bool
 
 	anonymous *Anonymous            // may be nil
 	visit     atomic.Pointer[visit] // nil: the connection is not counted as anonymous
+
+	room    *Room         // nil: the connection is kept without being counted
+	class   atomic.Uint32 // changed under room.mu
+	notKept bool          // it has found the room full; room.mu
 
 	// Memo is for the handler, to keep data from one request of the connection to the next.
 	// Only the connection's goroutine may use it, and nobody if the connection is Shared.
@@ -371,12 +384,12 @@ func (g *Conn) fill() error {
 // timeIdle sets the deadline for the first byte of the next request. New connections get the
 // idle timeout too, since clients may connect in advance.
 func (g *Conn) timeIdle() error {
-	now := time.Now()
-	if g.timed == deadlineIdle && now.Sub(g.timedSince) < deadlineSlack {
+	now, idle := time.Now(), g.idleTimeout()
+	if g.timed == deadlineIdle && idle == g.timedFor && now.Sub(g.timedSince) < deadlineSlack {
 		return nil
 	}
-	g.timed, g.timedSince = deadlineIdle, now
-	return g.Conn.SetReadDeadline(now.Add(g.idle))
+	g.timed, g.timedSince, g.timedFor = deadlineIdle, now, idle
+	return g.Conn.SetReadDeadline(now.Add(idle))
 }
 
 // timeHead sets the deadline for the rest of a header, once.
@@ -442,6 +455,9 @@ func (g *Conn) Close() error {
 	}
 	if g.anonymous != nil {
 		g.anonymous.leave(g)
+	}
+	if g.room != nil {
+		g.room.leave(g)
 	}
 	if g.left != nil {
 		g.left()

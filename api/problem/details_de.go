@@ -372,14 +372,15 @@ var germanDetails = map[string]string{
 	"revenue share: want 200 to 500 basis points for the vendor":                                      "der Umsatzanteil muss zwischen 2 und 5 Prozent liegen",
 	"product %s: %s": "Produkt %s: %s",
 
-	"%s (sent: user %s, no host)":                                 "%s (gesendet: Benutzer %s, kein Host)",
-	"%s (sent: user %s, host %s)":                                 "%s (gesendet: Benutzer %s, Host %s)",
-	"can't go with wait_seconds or ticket_id":                     "geht nicht zusammen mit wait_seconds oder ticket_id",
-	"can't go with borrow_seconds: borrow each product by itself": "geht nicht zusammen mit borrow_seconds: Leihen Sie jedes Produkt einzeln aus",
-	"is in the checkout already: raise its count instead":         "ist schon im Checkout enthalten: Erhöhen Sie stattdessen die Anzahl",
-	"is the license's own product":                                "ist das Produkt der Lizenz selbst",
-	"has a name that is not valid: %s":                            "enthält einen ungültigen Namen: %s",
-	"has a weight already":                                        "hat schon ein Gewicht",
+	"%s (sent: user %s, no host)": "%s (gesendet: Benutzer %s, kein Host)",
+	"%s (sent: user %s, host %s)": "%s (gesendet: Benutzer %s, Host %s)",
+	"too many requests wait at this node; the ticket keeps its place, so ask again": "an diesem Knoten warten zu viele Anfragen. Der Platz in der Warteschlange bleibt erhalten",
+	"can't go with wait_seconds or ticket_id":                                       "geht nicht zusammen mit wait_seconds oder ticket_id",
+	"can't go with borrow_seconds: borrow each product by itself":                   "geht nicht zusammen mit borrow_seconds: Leihen Sie jedes Produkt einzeln aus",
+	"is in the checkout already: raise its count instead":                           "ist schon im Checkout enthalten: Erhöhen Sie stattdessen die Anzahl",
+	"is the license's own product":                                                  "ist das Produkt der Lizenz selbst",
+	"has a name that is not valid: %s":                                              "enthält einen ungültigen Namen: %s",
+	"has a weight already":                                                          "hat schon ein Gewicht",
 
 	// The figures of a refusal for lack of seats.
 	"seats":                                                "Plätze",

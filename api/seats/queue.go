@@ -50,6 +50,10 @@ func (c *call) awaitSeat() bool {
 		c.sendTicket(c.lease.Ticket)
 		return false
 	}
+	if c.Op.Seats.WaitSeconds > 0 && !c.MayWait() {
+		c.turnAway()
+		return false
+	}
 	began, w := time.Now(), &c.service.waiters
 	c.Pause(began)
 	until, renewed := began.Add(time.Duration(c.Op.Seats.WaitSeconds)*time.Second), began
@@ -88,6 +92,16 @@ func (c *call) awaitSeat() bool {
 	}
 	c.sendTicket(ticket)
 	return false
+}
+
+// turnAway answers a checkout that is in the queue, but whose connection the node has no place for. A caller that knows
+// its ticket is refused, so that it pauses before it asks again. The ticket keeps its place meanwhile.
+func (c *call) turnAway() {
+	if !c.Op.Seats.Continues() {
+		c.sendTicket(c.lease.Ticket)
+		return
+	}
+	c.Refuse(&problem.Problem{Code: core.Overloaded, RetryIn: 2, Detail: "too many requests wait at this node; the ticket keeps its place, so ask again"})
 }
 
 func (c *call) sendTicket(t *license.Ticket) {

@@ -26,6 +26,8 @@ func (s *Service) eventRoutes() []edge.Route {
 // eventRetry is how long a browser waits before it reconnects, in ms.
 const eventRetry = 1000
 
+const tooManyStreams = "too many streams of events are open: close some, or ask another node"
+
 // stream is the state of an event stream. It must not refer to the request, which has already
 // been released.
 type stream struct {
@@ -46,13 +48,17 @@ func (s *Service) serveEvents(c *edge.Call) {
 		c.Refuse(&problem.Problem{Code: core.InvalidField, Detail: "Last-Event-ID is not the id of an event of this stream: leave it out"})
 		return
 	}
+	if !c.MayWait() {
+		c.Refuse(&problem.Problem{Code: core.Overloaded, Detail: tooManyStreams})
+		return
+	}
 	w, at, code, err := s.events.join(c.Context(), c.Tenant)
 	switch {
 	case err != nil:
 		c.Changed(shard.Written{}, err)
 		return
 	case code != core.OK:
-		c.Refuse(&problem.Problem{Code: code, Detail: "too many streams of events are open: close some, or ask another node"})
+		c.Refuse(&problem.Problem{Code: code, Detail: tooManyStreams})
 		return
 	}
 	events := &stream{service: s, tenant: c.Tenant, session: c.Session, address: c.Address(), audits: c.May(core.ActViewAudit), watcher: w, joined: at, resumed: resumed}

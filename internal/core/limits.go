@@ -28,6 +28,10 @@ const (
 	// says otherwise. Load balancers keep theirs for up to ten minutes, and a request that meets a
 	// closing connection is lost.
 	IdleTimeout = 620 * time.Second
+	// KeptConnectionBytes is the memory that a node must have for each connection that it keeps for that
+	// long: four times what one takes. GuestIdleTimeout is for those that it has no room for.
+	KeptConnectionBytes = 256 << 10
+	GuestIdleTimeout    = 3 * time.Second
 	// MaxAnonymous and MaxAnonymousPerClient bound the connections of a node that have shown
 	// neither a valid key nor a session, in all and per client address (IPv6: /64), unless
 	// --max-anonymous and --max-anonymous-per-client say otherwise. One more closes the oldest that

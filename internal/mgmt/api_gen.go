@@ -1211,6 +1211,7 @@ type OwnReport struct {
 	Disk         OwnReportDisk          `json:"disk"`
 	Go           string                 `json:"go"`
 	Node         string                 `json:"node"`
+	Notes        []string               `json:"notes,omitzero"`
 	Settings     map[string]any         `json:"settings"`
 	StartedAt    string                 `json:"started_at"`
 	Troubles     []Trouble              `json:"troubles"`

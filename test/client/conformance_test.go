@@ -108,6 +108,9 @@ func TestConformance(t *testing.T) {
 	for _, language := range slices.Sorted(maps.Keys(drivers)) {
 		t.Run(language, func(t *testing.T) {
 			program := driverOf(t, language)
+			if !underWine(language) && language != "run" && language != "agent" { // those two have Go's
+				t.Run("a node is past its room", func(t *testing.T) { pastTheRoom(t, program) })
+			}
 			for name, s := range scenariosOf(t, language, scenarios) {
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()

@@ -30,6 +30,7 @@ type clusterStatus struct {
 	mgmt.Cluster
 
 	warnings    map[string][]string // what is wrong with a node alone
+	notes       []string            // worth knowing and no trouble, each with its node
 	wrongClocks []string            // the nodes that lead nothing because of theirs
 	since       map[string]string   // since when something is as it is, such as "node n3 dead"
 }
@@ -82,7 +83,7 @@ func newClusterStatusCommand() *cobra.Command {
 }
 
 func (s *clusterStatus) print(cmd *cobra.Command) error {
-	if _, err := fmt.Fprintln(cmd.OutOrStdout(), strings.Join(s.troubles(), "\n")+"\n"); err != nil {
+	if _, err := fmt.Fprintln(cmd.OutOrStdout(), strings.Join(append(s.troubles(), slices.Sorted(slices.Values(s.notes))...), "\n")+"\n"); err != nil {
 		return err
 	}
 	nodes := cmdutil.Table{Header: []string{"NODE", "STATE", "HTTP", "REGION", "ZONE", "VERSION"}}

@@ -54,18 +54,21 @@ func (s *clusterStatus) askNodes(ctx context.Context, o *operator) {
 	}
 	var mu sync.Mutex
 	o.eachNode(ctx, s.alive(), func(its *operator, node string) {
-		var warnings []string
+		var warnings, notes []string
 		wrongClock := false
 		if s.silent(node) { // without the directory it can't check a token
 			warnings = its.readinessWarnings(ctx)
 		} else if own, err := its.once().Node(ctx); err == nil {
-			wrongClock = own.Clock.Off
+			wrongClock, notes = own.Clock.Off, own.Notes
 			for _, trouble := range own.Troubles {
 				warnings = append(warnings, trouble.Text+sinceThen(toSecond(mgmt.Value(trouble.Since))))
 			}
 		}
 		mu.Lock()
 		defer mu.Unlock()
+		for _, note := range notes {
+			s.notes = append(s.notes, "Note: "+node+": "+note+".")
+		}
 		if wrongClock {
 			s.wrongClocks = append(s.wrongClocks, node)
 		}

@@ -341,6 +341,15 @@ GROUP|KIND|LEADER|TERM|COMMIT|REPLICAS (applied)
 `, clitest.Said(t, "cluster status"))
 }
 
+func TestNotesStandBelowTheVerdict(t *testing.T) {
+	playAdmin(t, clitest.Script{
+		"GET /v1/cluster": statuses(t, statusOf("n1 n2 n3", "n1:n1,n2,n3")), "GET /v1/outbox": {"{}"}, "GET /v1/history": {"{}"},
+		"GET /v1/node": {`{"notes":["it is busy"]}`},
+	})
+	verdict, _, _ := strings.Cut(clitest.Said(t, "cluster status"), "\n\n")
+	require.Equal(t, "0 All is well: nodes 3, groups 1.\nNote: n1: it is busy.\nNote: n2: it is busy.\nNote: n3: it is busy.", verdict)
+}
+
 func TestRewrapNeedsEveryNodeAndItsKey(t *testing.T) {
 	for want, status := range map[string]*clusterStatus{
 		"node n2 is away": statusOf("n1 n2=dead", "n1:n1"), "node n3 is away": statusOf("n1", "n1:n1,N3"), "node n2 lacks the key new": statusOf("n1 n2", "n1:n1,n2"),

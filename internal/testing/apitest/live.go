@@ -50,6 +50,7 @@ type Config struct {
 	ClientCAs                           func() *x509.CertPool
 	IdleTimeout                         time.Duration
 	MaxAnonymous, MaxAnonymousPerClient int
+	Places                              int
 	Logger                              *slog.Logger
 	Tracer                              trace.Tracer
 	Sampler                             *tracing.Sampler
