@@ -185,7 +185,8 @@ func TestCertificateNeedsATransport(t *testing.T) {
 }
 
 func TestTransport(t *testing.T) {
-	for _, given := range []*http.Transport{{}, {DialContext: new(net.Dialer).DialContext}, {MaxIdleConnsPerHost: 100, MaxIdleConns: 1000, IdleConnTimeout: time.Second}, {MaxIdleConns: 10, IdleConnTimeout: time.Hour}} {
+	wantEqual(t, DefaultTransport().IdleConnTimeout, 110*time.Second)
+	for _, given := range []*http.Transport{{}, {DialContext: new(net.Dialer).DialContext}, {MaxIdleConnsPerHost: 100, MaxIdleConns: 1000, IdleConnTimeout: time.Second}, {MaxIdleConns: 10, IdleConnTimeout: time.Hour}, {IdleConnTimeout: 90 * time.Second}} {
 		got := newTransport(given, "mercedes.example.com")
 		if got.MaxIdleConnsPerHost != max(given.MaxIdleConnsPerHost, 64) || got.Proxy != nil || got.TLSClientConfig.ServerName != "mercedes.example.com" {
 			t.Errorf("%+v", got)
@@ -193,7 +194,7 @@ func TestTransport(t *testing.T) {
 		if want := map[int]int{0: 0, 10: 256, 1000: 1000}[given.MaxIdleConns]; got.MaxIdleConns != want {
 			t.Errorf("%d idle connections, want %d", got.MaxIdleConns, want)
 		}
-		if want := map[time.Duration]time.Duration{0: 90 * time.Second, time.Second: time.Second, time.Hour: 90 * time.Second}[given.IdleConnTimeout]; got.IdleConnTimeout != want {
+		if want := map[time.Duration]time.Duration{0: 110 * time.Second, time.Second: time.Second, 90 * time.Second: 110 * time.Second, time.Hour: 110 * time.Second}[given.IdleConnTimeout]; got.IdleConnTimeout != want {
 			t.Errorf("closes idle connections after %v, want %v", got.IdleConnTimeout, want)
 		}
 	}

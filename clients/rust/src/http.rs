@@ -15,8 +15,9 @@ use crate::wire::{Failure, Outcome, Request};
 
 /// The largest reply, to 1,000 checkouts with tokens, has about 1 MiB.
 const MOST_REPLY_BYTES: u64 = 16 << 20;
-/// Below the server's 120 s, so that no connection is used just as the server closes it.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
+/// Outlasts the usual pause between heartbeats, 80 to 100 s. Below the 120 s of the oldest servers,
+/// so that no connection is used just as one closes it.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(110);
 /// How many requests may be on their way, each with a thread and a connection. Those of checkouts
 /// that wait come on top.
 pub(crate) const MOST_REQUESTS: usize = 64;

@@ -14,8 +14,11 @@ import { headerValue, type Call } from './wire.js';
 const MAX_REPLY_BYTES = 16 << 20;
 /** With more, an address that drops packets would use up a whole attempt. */
 const CONNECT_MS = 3000;
-/** Below the server's 120 s, so that no connection is reused while the server closes it. */
-const IDLE_MS = 90_000;
+/**
+ * Outlasts the usual pause between heartbeats, 80 to 100 s. Below the 120 s of the oldest servers,
+ * so that no connection is reused while one closes it.
+ */
+const IDLE_MS = 110_000;
 /** When a large batch fails, its calls go on one by one, and must not use up the file descriptors. */
 const MOST_REQUESTS = 256;
 

@@ -247,8 +247,9 @@ void CurlTransport::configure(Transfer &t) const {
     set_option(t, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
     set_option(t, CURLOPT_TIMEOUT_MS,
                static_cast<long>(std::min<Duration>(t.attempt.limit, 24h).count()));
-    // Below the server's 120 s, so that no connection is reused which the server is just closing.
-    set_option(t, CURLOPT_MAXAGE_CONN, 90L);
+    // Outlasts the usual pause between heartbeats, 80 to 100 s. Below the 120 s of the oldest
+    // servers, so that no connection is reused which one is just closing.
+    set_option(t, CURLOPT_MAXAGE_CONN, 110L);
     // None is reused from before the machine slept.
     const auto awake = std::clamp<Duration>(awake_time() - woke_at_, 1s, 24h);
     set_option(t, CURLOPT_MAXLIFETIME_CONN, static_cast<long>(awake / 1s));

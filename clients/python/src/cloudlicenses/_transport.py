@@ -27,8 +27,9 @@ PATIENCE = 1.0
 
 # For TCP alone, or an address that drops packets would use up the whole attempt.
 _CONNECT_TIMEOUT = 3.0
-# Less than the server's 120 s, so that no connection is reused while the server closes it.
-_IDLE_TIMEOUT = 90.0
+# Outlasts the usual pause between heartbeats, 80 to 100 s. Less than the 120 s of the oldest
+# servers, so that no connection is reused while one closes it.
+_IDLE_TIMEOUT = 110.0
 # The largest reply, to 1,000 checkouts with tokens, has about 1 MiB.
 _MAX_REPLY = 16 << 20
 _NOT_TLS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNKNOWN_PROTOCOL")
