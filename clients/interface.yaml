@@ -43,6 +43,7 @@ sections:
       - {names: [lease_file], only: [java, rust], why: The others turn the file off by a value of lease_dir.}
       - {names: [pinned_keys], except: [python, typescript], why: "They take keys in each call that verifies, borrows or proves."}
       - {names: [issuer], only: [c, cpp, dotnet], why: "It is beside the pinned keys in Go, Python and TypeScript, and on the verifier in Java and Rust."}
+      - {names: [short_lived], only: [go], why: "It is for `run`, which a compile farm starts for each file."}
       - {names: [signed_batches], only: [go], why: "It speeds up services with many concurrent checkouts, and proves the same as tokens."}
 
   checkout options:

@@ -97,6 +97,7 @@ func New(options Options) (*Client, error) {
 	c.machine = machineHeader()
 	c.loans = newLoanFolder(options.LeaseDir, c.notes.dir, home.Hostname(), c.machine)
 	c.routes.homes, c.routes.follow = homes, direct
+	c.routes.sparing.Store(options.ShortLived)
 	c.routes.avoid = make(map[string]time.Time)
 	c.gather.born, c.gather.off = time.Now(), options.Separate
 	c.packing.on = options.SignedBatches

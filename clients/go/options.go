@@ -100,6 +100,10 @@ type Options struct {
 	// 10 ms or more away, calls usually wait at most a quarter of a round trip for the request before them.
 	Separate bool
 
+	// ShortLived is for a process that often takes one seat and returns it before the first heartbeat. That return goes
+	// to the node that granted the seat, whose connection is open, and not over a new one to the tenant's leader.
+	ShortLived bool
+
 	// Timeout bounds a call including all retries if its context has no deadline. 0 means
 	// DefaultTimeout.
 	Timeout time.Duration

@@ -107,7 +107,7 @@ func (c *Client) do(ctx context.Context, call call, reply checked) (answer, erro
 		if ctx.Err() != nil {
 			return answer{}, unfinished.endedBy(context.Cause(ctx))
 		}
-		to := c.routes.pick(call.write)
+		to := c.routes.pickFor(&call)
 		unfinished.Attempts++
 		var sent atomic.Bool
 		key := c.key.current()

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,6 +25,8 @@ const (
 type router struct {
 	homes  []*url.URL // ServerURL, then Options.Endpoints; never empty
 	follow bool       // whether to follow leader hints
+	// sparing is Options.ShortLived, until the first attempt that could go to the leader.
+	sparing atomic.Bool
 
 	mu     sync.Mutex
 	home   int                  // index into homes of the one in use
@@ -45,6 +48,17 @@ func (r *router) pick(write bool) target {
 		return target{base: r.leader, hinted: true}
 	}
 	return target{base: r.homes[r.home]}
+}
+
+// pickFor is pick for a call. It spares a short-lived client a connection to the leader just for its return.
+// That is one attempt: the next goes to the leader.
+func (r *router) pickFor(c *call) target {
+	to := r.pick(c.write)
+	if !to.hinted || !r.sparing.Load() {
+		return to
+	}
+	r.sparing.Store(false)
+	return r.pick(c.path != pathReturn)
 }
 
 // failed records that t did not answer as a license server does.

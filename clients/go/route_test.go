@@ -239,6 +239,32 @@ func TestLeaderHintKeepsServerName(t *testing.T) {
 	}
 }
 
+func TestShortLivedReturnsWhereItCheckedOut(t *testing.T) {
+	checkout, heartbeat, giveBack := &call{path: pathCheckout, write: true}, &call{path: pathHeartbeat, write: true}, &call{path: pathReturn, write: true}
+	for name, c := range map[string]struct {
+		shortLived bool
+		calls      []*call
+		atLeader   []bool
+	}{
+		"a return, and its retry": {true, []*call{giveBack, giveBack}, []bool{false, true}},
+		"after a heartbeat":       {true, []*call{heartbeat, giveBack}, []bool{true, true}},
+		"after a read":            {true, []*call{{}, giveBack}, []bool{false, false}},
+		"without the option":      {false, []*call{giveBack}, []bool{true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			client, err := New(Options{ServerURL: "https://acme.example.com", APIKey: testKey, ShortLived: c.shortLived, HTTPClient: &http.Client{Transport: &http.Transport{}}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			wantEqual(t, client.routes.pickFor(checkout).hinted, false)
+			client.routes.learn(http.Header{leaderHeader: {"https://10.0.0.2"}}, time.Now())
+			for i, call := range c.calls {
+				wantEqual(t, client.routes.pickFor(call).hinted, c.atLeader[i])
+			}
+		})
+	}
+}
+
 func TestLoopbackNames(t *testing.T) {
 	for host, want := range map[string]bool{
 		"localhost": true, "mercedes.localhost": true, "Mercedes.LocalHost.": true,

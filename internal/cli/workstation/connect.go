@@ -95,6 +95,7 @@ func (w *workstation) connectAs(stderr io.Writer, fingerprint string) (*licensec
 		Endpoints:   w.endpoints,
 		Hostname:    w.hostname,
 		Fingerprint: fingerprint,
+		ShortLived:  w.holder,
 	})
 	if err != nil {
 		key := licenseclient.EnvAPIKey

@@ -217,7 +217,7 @@ func (f *family) Signal(s os.Signal) error {
 func (f *family) left() map[int]string {
 	left := make(map[int]string)
 	session, err := unix.Getsid(0)
-	if err != nil {
+	if err != nil || !hasChild() {
 		return left
 	}
 	stats, _ := filepath.Glob("/proc/[0-9]*/stat")
@@ -238,6 +238,13 @@ func (f *family) left() map[int]string {
 		}
 	}
 	return left
+}
+
+// hasChild reports whether this process has a child, and reaps none. Usually it has not, which spares reading about
+// every process of the machine.
+func hasChild() bool {
+	err := unix.Waitid(unix.P_ALL, 0, new(unix.Siginfo), unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil)
+	return !errors.Is(err, unix.ECHILD)
 }
 
 // leaveTerminal closes what others may wait for, such as a shell's $(…).
