@@ -2,17 +2,21 @@ package api
 
 import (
 	"bufio"
+	"bytes"
 	"crypto/tls"
 	"fmt"
 	"io"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -129,6 +133,21 @@ func TestAFreedPlaceGoesToTheNextRequest(t *testing.T) {
 	require.True(t, n.counts(8, 1))
 }
 
+func TestHeartbeatsLeaveGuestsPlacesToBusyClients(t *testing.T) {
+	t.Parallel()
+	n := newSmallNode(t)
+	beat := n.post("/api/v1/licenses/heartbeat", `{"lease_id":"`+n.Checkout("ann").Wants(t, 201, "").Text("lease_id")+`"}`)
+	n.known(8)
+	for _, c := range []struct {
+		request string
+		closes  bool
+	}{{beat, false}, {beat, true}, {n.List(n.Key), false}, {n.List(n.Key), true}} {
+		response, _ := n.reply(n.send(c.request))
+		require.Equal(t, 200, response.StatusCode)
+		require.Equal(t, c.closes, response.Close)
+	}
+}
+
 // TestSilentConnectionsMakeWay: the anonymous ones may have three quarters of the places and the kept ones half, but
 // together they never keep a client out.
 func TestSilentConnectionsMakeWay(t *testing.T) {
@@ -141,7 +160,7 @@ func TestSilentConnectionsMakeWay(t *testing.T) {
 	kept := n.known(8)
 	silent[0].Closed()
 	require.True(t, n.counts(8, 0))
-	for range 40 {
+	for range 16 {
 		apitest.Visit(t, "127.0.0.1", n.address)
 	}
 	n.known(3)
@@ -181,7 +200,7 @@ func TestWaitsAndStreamsLeavePlacesForHeartbeats(t *testing.T) {
 
 	beating := n.send(n.post("/api/v1/licenses/heartbeat", `{"lease_id":"`+held.Text("lease_id")+`"}`))
 	require.Equal(t, 200, beating.Status())
-	beating.Closed() // by then the others have been quiet for as long as a guest may be
+	apitest.Visit(t, "127.0.0.1", n.address).Closed() // by then the others have been quiet for as long as a guest may be
 	n.GiveBack(held)
 	require.Equal(t, 201, waiting[0].Status())
 	events := bufio.NewReader(stream.Body)
@@ -236,4 +255,46 @@ func TestProtocolsPastTheRoom(t *testing.T) {
 	for _, ask := range append(kept, askProxy) {
 		require.Equal(t, "HTTP/2.0", ask())
 	}
+}
+
+// TestHTTP2HoldsNoPlaceUncounted fills a node with connections that a key has opened and then given a broken body, and
+// with anonymous ones that don't read their replies.
+func TestHTTP2HoldsNoPlaceUncounted(t *testing.T) {
+	t.Parallel()
+	n := &smallNode{Pool: apitest.NewPool(t, 1, 0), t: t, metrics: prometheus.NewRegistry()}
+	address, roots, _ := serveH2(t, n.configure)
+	ask := func(window uint32, body string, fields ...string) (status string) {
+		conn, err := tls.Dial("tcp", address, &tls.Config{ServerName: n.Host(), RootCAs: roots, NextProtos: []string{"h2"}})
+		require.NoError(t, err)
+		t.Cleanup(func() { _ = conn.Close() })
+		require.NoError(t, conn.SetDeadline(time.Now().Add(30*time.Second)))
+		var block bytes.Buffer
+		encoder, framer := hpack.NewEncoder(&block), http2.NewFramer(conn, conn)
+		for field := range slices.Chunk(append([]string{":scheme", "https", ":authority", n.Host()}, fields...), 2) {
+			require.NoError(t, encoder.WriteField(hpack.HeaderField{Name: field[0], Value: field[1]}))
+		}
+		framer.ReadMetaHeaders = hpack.NewDecoder(4096, nil)
+		_, err = io.WriteString(conn, http2.ClientPreface)
+		require.NoError(t, err)
+		require.NoError(t, framer.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: window}))
+		require.NoError(t, framer.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: block.Bytes(), EndHeaders: true, EndStream: body == ""}))
+		if body != "" {
+			require.NoError(t, framer.WriteData(1, true, []byte(body)))
+		}
+		for {
+			frame, err := framer.ReadFrame()
+			require.NoError(t, err)
+			if reply, ok := frame.(*http2.MetaHeadersFrame); ok {
+				return reply.PseudoValue("status")
+			}
+		}
+	}
+	for range 8 {
+		require.Equal(t, "400", ask(1<<16, "x", ":method", "POST", ":path", apitest.PathCheckout, "authorization", "Bearer "+n.Key, "content-length", "50"))
+	}
+	require.Eventually(t, func() bool { return n.counts(8, 0) }, 10*time.Second, time.Millisecond)
+	for range 10 {
+		require.Equal(t, "200", ask(0, "", ":method", "GET", ":path", "/openapi.yaml"))
+	}
+	require.Equal(t, "200", ask(1<<16, "", ":method", "GET", ":path", "/api/v1/leases", "authorization", "Bearer "+n.Key))
 }

@@ -16,7 +16,8 @@ import (
 // the scenarios connections and surge measure.
 
 const (
-	// measuredBeats is for how many intervals a measurement lasts: longer than a seat does without a heartbeat.
+	// measuredBeats is for how many intervals a measurement lasts. From an interval of 15 s on, that is
+	// longer than a seat lasts without a heartbeat.
 	measuredBeats  = 4
 	bystanderEvery = 100 * time.Millisecond
 	newcomerEvery  = 500 * time.Millisecond

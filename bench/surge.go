@@ -35,10 +35,12 @@ func (r *runner) surge(ctx context.Context) error {
 		if capacity == 0 {
 			return errors.New("no heartbeat succeeded")
 		}
+		var offered float64
 		served := w.rate(ctx, 2*r.cfg.Sizes.Beat, func(until context.Context) {
 			begin := time.Now()
 			for i := 0.0; pause(until, time.Until(begin.Add(time.Duration(i/(2*capacity)*1e9)))) == nil; i++ {
 				w.ask(until, false)
+				offered = i / time.Since(begin).Seconds() // less than intended once no workstation is idle
 			}
 		})
 		ended := time.Now()
@@ -48,7 +50,8 @@ func (r *runner) surge(ctx context.Context) error {
 			}
 			return nil
 		})
-		figures["capacity_per_second"], figures["served_at_twice_per_second"], figures["recovery_seconds"] = capacity, served, time.Since(ended).Seconds()
+		figures["capacity_per_second"], figures["recovery_seconds"] = capacity, time.Since(ended).Seconds()
+		figures["offered_at_twice_per_second"], figures["served_at_twice_per_second"] = offered, served
 		return err
 	})
 }

@@ -44,7 +44,7 @@ func (c *Call) recognize() {
 			g.Known()
 		}
 	}
-	if !g.Anonymous() && !g.MayStay() {
+	if !g.Anonymous() && !g.MayStay(c.Route != nil && c.Route.Name == "heartbeat") {
 		c.HTTP.SetConnectionClose()
 	}
 }

@@ -80,6 +80,9 @@ func (h *h2) changed(conn net.Conn, state http.ConnState) {
 		return
 	}
 	c := known.(*h2Conn)
+	if state == http.StateIdle && !c.guard.Anonymous() {
+		c.guard.MayStay(false) // a request that fails in its body has shown its key, and never reaches recognize
+	}
 	if state == http.StateIdle && c.guard.Guest() {
 		c.quiet.Reset(core.GuestIdleTimeout)
 		return
@@ -187,8 +190,8 @@ func (s *Server) handleH2(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx.SetUserValue(StreamKey{}, r.Context())
 	conn.guard.Answering.Add(1)
-	defer conn.guard.Answering.Add(-1)
 	s.Handle(&ctx)
+	conn.guard.Answering.Add(-1) // before the reply, which a client could hold up for ever by not reading it
 	copyH2(w, r, &ctx.Response)
 }
 

@@ -13,6 +13,9 @@ import (
 // connections.
 const fullWarning = time.Minute
 
+// makeWayEvery is how often a full port looks for a connection to close.
+const makeWayEvery = 50 * time.Millisecond
+
 // The first and longest pause after the system was out of resources for a connection.
 const (
 	firstPause   = 5 * time.Millisecond
@@ -39,22 +42,37 @@ func NewPort(ln net.Listener, places int, logger *slog.Logger) *Port {
 
 // Accept waits for a free place and the next connection. If it returns an error, it occupies
 // no place.
-func (p *Port) Accept() (net.Conn, error) {
-	select {
-	case p.places <- struct{}{}:
-	default:
-		p.warn("as many connections are open as the limit of open files allows: new ones wait", "connections", cap(p.places))
-		select {
-		case p.places <- struct{}{}:
-		case <-p.closed:
-			return nil, net.ErrClosed
-		}
+func (p *Port) Accept() (net.Conn, error) { return p.acceptOr(func() {}) }
+
+// acceptOr is Accept, and calls makeWay now and then while no place is free.
+func (p *Port) acceptOr(makeWay func()) (net.Conn, error) {
+	if err := p.awaitPlace(makeWay); err != nil {
+		return nil, err
 	}
 	conn, err := p.accept()
 	if err != nil {
 		p.Left()
 	}
 	return conn, err
+}
+
+func (p *Port) awaitPlace(makeWay func()) error {
+	select {
+	case p.places <- struct{}{}:
+		return nil
+	default:
+	}
+	p.warn("as many connections are open as the limit of open files allows: new ones wait", "connections", cap(p.places))
+	for {
+		makeWay()
+		select {
+		case p.places <- struct{}{}:
+			return nil
+		case <-p.closed:
+			return net.ErrClosed
+		case <-time.After(makeWayEvery):
+		}
+	}
 }
 
 // accept waits for the next connection, and retries while the system is out of resources.

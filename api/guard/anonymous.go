@@ -58,34 +58,39 @@ func (a *Anonymous) enter(g *Conn) {
 	v.inAll, v.inClient = a.all.PushBack(v), of.PushBack(v)
 	g.visit.Store(v)
 	if of.Len() > a.PerClient {
-		a.closeIdle(of, a.all.Len() <= a.All)
+		spared := core.HeaderTimeout
+		if a.all.Len() > a.All {
+			spared = 0
+		}
+		a.closeIdle(of, spared)
 	}
 	if a.all.Len() > a.All {
-		a.closeIdle(&a.all, false)
+		a.closeIdle(&a.all, 0)
 	}
 }
 
-// fewAnonymous: up to this fraction of a port's places, anonymous connections are newcomers that haven't had the time
-// to show their keys.
-const fewAnonymous = 16
+// arrivalTime is how long a connection has to show its key before it makes way. With less, a burst of clients would
+// cut each other's handshakes.
+const arrivalTime = time.Second
 
-// makeWay closes the oldest idle connection when the port has no place left, unless there are only a few.
-func (a *Anonymous) makeWay(few int) {
+// makeWay closes the oldest idle connection, for a port that has no place left. a may be nil.
+func (a *Anonymous) makeWay() {
+	if a == nil {
+		return
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.all.Len() > max(few, 1) {
-		a.closeIdle(&a.all, false)
-	}
+	a.closeIdle(&a.all, arrivalTime)
 }
 
 // closeIdle closes the first connection on which no request is being answered. Those before it go
-// to the end, so that they are not looked at each time. If new ones are spared, the first of them
+// to the end, so that they are not looked at each time. The first that is younger than spared
 // ends the search.
-func (a *Anonymous) closeIdle(of *list.List, spareNew bool) {
+func (a *Anonymous) closeIdle(of *list.List, spared time.Duration) {
 	for range of.Len() {
 		first := of.Front()
 		v := first.Value.(*visit)
-		if spareNew && time.Since(v.since) < core.HeaderTimeout {
+		if time.Since(v.since) < spared {
 			return
 		}
 		if v.conn.Answering.Load() == 0 {

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -140,4 +141,23 @@ func TestAllAreBeingAnswered(t *testing.T) {
 	visit()
 	require.Equal(t, []bool{false, true}, []bool{first.Anonymous(), second.Anonymous()})
 	(&Conn{}).Unknown() // of a port without bounds
+}
+
+// TestMakingWay runs on a clock that stands still.
+func TestMakingWay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := &Anonymous{PerClient: 9, All: 9, ClientOf: netip.MustParseAddr, Refused: func(string) {}}
+		answered, silent := &Conn{Conn: &script{}, address: "192.0.2.1"}, &Conn{Conn: &script{}, address: "192.0.2.1"}
+		answered.Answering.Store(1)
+		a.enter(answered)
+		a.enter(silent)
+		time.Sleep(arrivalTime - 1)
+		a.makeWay()
+		require.True(t, silent.Anonymous(), "its handshake may be under way")
+		time.Sleep(1)
+		a.makeWay()
+		a.makeWay()
+		require.False(t, silent.Anonymous())
+		require.True(t, answered.Anonymous())
+	})
 }

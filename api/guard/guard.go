@@ -59,7 +59,7 @@ type Listener struct {
 
 // Accept waits for the next connection.
 func (l *Listener) Accept() (net.Conn, error) {
-	c, err := l.Port.Accept()
+	c, err := l.acceptOr(l.Anonymous.makeWay)
 	if err != nil {
 		return nil, err
 	}
@@ -76,9 +76,6 @@ func (l *Listener) Accept() (net.Conn, error) {
 	}
 	if g.anonymous = l.Anonymous; g.anonymous != nil {
 		g.anonymous.enter(g)
-		if len(l.places) == cap(l.places) {
-			g.anonymous.makeWay(cap(l.places) / fewAnonymous)
-		}
 	}
 	return g.outer, nil
 }

@@ -102,8 +102,17 @@ func (r *Room) move(g *Conn, to class) {
 	r.taken[to]++
 }
 
-// MayStay reports whether a connection that is Known may stay open after its reply.
-func (g *Conn) MayStay() bool { return g.room == nil || g.room.admit(g, classGuest, g.room.Guests) }
+// MayStay reports whether a connection that is Known may stay open after its reply. One that has come for a
+// heartbeat is seldom used again soon, so it leaves half of the guests' places to others.
+func (g *Conn) MayStay(heartbeat bool) bool {
+	switch {
+	case g.room == nil:
+		return true
+	case heartbeat:
+		return g.room.admit(g, classGuest, g.room.Guests/2)
+	}
+	return g.room.admit(g, classGuest, g.room.Guests)
+}
 
 // MayWait reports whether a connection that is Known may stay open while its request waits.
 func (g *Conn) MayWait() bool { return g.room == nil || g.room.admit(g, classWaiting, g.room.Waiting) }

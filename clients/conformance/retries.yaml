@@ -16,6 +16,20 @@ broken connections cost one seat:
     - return: {lease: a}
     - seats: 0
 
+a connection that closes behind the agent costs one seat:
+  only: agent
+  commit: 9
+  steps:
+    - open: {}
+    - fault: {op: checkout, do: cut, times: 1}
+    - fault: {op: checkout, do: cut, times: 2, after: true}
+    - {checkout: {user: alice}, as: a, ok: {id: lease-1}}
+    - saw: {op: checkout, count: 4, keys: 1}
+    - seats: 1
+    - fault: {op: return, do: cut, times: 1}
+    - return: {lease: a}
+    - seats: 0
+
 a server that hangs is asked again:
   commit: 9
   steps:

@@ -14,6 +14,16 @@ a leader hint is followed until the leader falls silent:
     - saw: {op: checkout, count: 3}
     - seats: 3
 
+a short run returns its seat where it got it:
+  only: run
+  steps:
+    - open: {}
+    - fault: {do: hint, headers: {X-Leader: "${other.address}"}}
+    - checkout: {user: alice}
+    - end: true
+    - seats: 0
+    - saw: {at: other, count: 0}
+
 endpoints stand in for the server:
   steps:
     - open: {server_url: "${closed}", endpoints: ["${other.address}"]}

@@ -72,7 +72,7 @@ func pastTheRoom(t *testing.T, program string) {
 	do("return", object{"lease": lease})
 	require.Empty(t, leases())
 
-	status := string(run(t, []string{"CLOUDLICENSES_ADMIN_TOKEN=" + ready.AdminToken}, "cluster", "status", "--admin", admin.URL, "--admin-ca-file", ca))
+	status := string(run(t, []string{"CLOUDLICENSES_ADMIN_TOKEN=" + ready.AdminToken}, "cluster", "status", "--admin", admin.URL, "--ca-file", ca))
 	require.Contains(t, status, fmt.Sprintf("\nNote: n1: this node has room to keep %d connections", room))
 	metrics, err := admin.Fetch(t.Context(), "/metrics")
 	require.NoError(t, err)

@@ -29,7 +29,7 @@ func scenariosOf(t *testing.T, driver string, all map[string]*scenario) map[stri
 	played := maps.Clone(all)
 	maps.DeleteFunc(played, func(_ string, s *scenario) bool {
 		return s.Packed && driver != "go" || s.Only != "" && driver != s.Only || s.Except.cover(driver) ||
-			s.Case == "" && (driver == "run" || driver == "agent")
+			s.Case+s.Only == "" && (driver == "run" || driver == "agent")
 	})
 	if driver != "windows-go" && driver != "windows-cpp" {
 		maps.DeleteFunc(played, func(_ string, s *scenario) bool { return s.Windows != underWine(driver) })
