@@ -193,7 +193,7 @@ func TestWaitsAndStreamsLeavePlacesForHeartbeats(t *testing.T) {
 	require.Equal(t, 202, response.StatusCode, "it learns of its ticket")
 	require.Contains(t, ticket, `"place":4`)
 	response, refusal := n.reply(n.send(wait("d", `,"ticket_id":"`+strings.Split(ticket, `"`)[3]+`"`)))
-	require.Equal(t, 503, response.StatusCode)
+	require.Equal(t, 429, response.StatusCode)
 	require.Equal(t, "2", response.Header.Get("Retry-After"))
 	require.Contains(t, refusal, `"retryable":true`)
 	n.AwaitQueue("a:1", "b:2", "c:3", "d:4")

@@ -96,12 +96,13 @@ func (c *call) awaitSeat() bool {
 
 // turnAway answers a checkout that is in the queue, but whose connection the node has no place for. A caller that knows
 // its ticket is refused, so that it pauses before it asks again. The ticket keeps its place meanwhile.
+// Agents, `run` and the alerts would take a 503 for an outage.
 func (c *call) turnAway() {
 	if !c.Op.Seats.Continues() {
 		c.sendTicket(c.lease.Ticket)
 		return
 	}
-	c.Refuse(&problem.Problem{Code: core.Overloaded, RetryIn: 2, Detail: "too many requests wait at this node; the ticket keeps its place, so ask again"})
+	c.Refuse(&problem.Problem{Code: core.RateLimited, RetryIn: 2, Detail: "too many requests wait at this node; the ticket keeps its place, so ask again"})
 }
 
 func (c *call) sendTicket(t *license.Ticket) {
