@@ -102,7 +102,7 @@ func (c *call) turnAway() {
 		c.sendTicket(c.lease.Ticket)
 		return
 	}
-	c.Refuse(&problem.Problem{Code: core.RateLimited, RetryIn: 2, Detail: "too many requests wait at this node; the ticket keeps its place, so ask again"})
+	c.Refuse(&problem.Problem{Code: core.RateLimited, RetryIn: 2, Detail: "too many requests wait at this node; the ticket keeps its place"})
 }
 
 func (c *call) sendTicket(t *license.Ticket) {
