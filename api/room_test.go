@@ -178,7 +178,7 @@ func TestWaitsAndStreamsLeavePlacesForHeartbeats(t *testing.T) {
 	wait := func(user, more string) string {
 		return n.post(apitest.PathCheckout, `{"product_id":"cad","user":"`+user+`","wait_seconds":25`+more+`}`)
 	}
-	stream, err := http.ReadResponse(n.send(listen).Answers, nil) //nolint:bodyclose // its connection is
+	stream, err := http.ReadResponse(n.send(listen).Answers, nil)
 	require.NoError(t, err)
 	require.Equal(t, 200, stream.StatusCode)
 	var waiting []*apitest.Visitor
