@@ -144,7 +144,7 @@ type Expire struct {
 //msgp:tuple PutTenant
 type PutTenant struct {
 	Epoch uint32
-	URL   string // issuer of its lease tokens, fixed at creation
+	URL   string // for its mails, fixed at creation; the outbox may replace it
 	// CheckoutsPerMinute is the initial limit across all of the tenant's keys; 0: no limit.
 	CheckoutsPerMinute int64
 	Plan               core.Plan // initial plan; empty: no limits

@@ -33,9 +33,9 @@ type Config struct {
 	Edge              *net.TCPListener // bound, but still refusing connections
 	Admin             net.Listener
 	EdgeURL, AdminURL string
-	// ReplyURL is the base for URLs in replies and for the issuer of tokens. It must be the
-	// same on all nodes; empty means EdgeURL.
-	ReplyURL             string
+	// PublicURL has the scheme and port of the URLs in replies, tokens and mails, and is the same on all nodes.
+	// If it is empty, replies and tokens have those of EdgeURL, and mails the URL that their tenant was created with.
+	PublicURL            string
 	RaftAddr, GossipAddr string
 	AdvertiseRaft        string // empty: RaftAddr
 	AdvertiseGossip      string // empty: GossipAddr
@@ -86,10 +86,9 @@ func (c *Config) about() monitor.About {
 	return about
 }
 
-// publicURL returns the scheme and port for URLs in replies (0: the scheme's default port).
-// Clients reach this node under them.
+// publicURL returns the scheme and port for URLs in replies (0: they name no port).
 func (c *Config) publicURL() (scheme string, port int) {
-	u, err := url.Parse(cmp.Or(c.ReplyURL, c.EdgeURL))
+	u, err := url.Parse(cmp.Or(c.PublicURL, c.EdgeURL))
 	if err != nil {
 		return "https", 0
 	}

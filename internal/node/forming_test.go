@@ -107,7 +107,7 @@ func TestPublicURL(t *testing.T) {
 	for want, c := range map[string]Config{
 		"http 8080":  {EdgeURL: "http://127.0.0.1:8080"},
 		"https 0":    {EdgeURL: "https://licenses.example.com"},
-		"https 8443": {EdgeURL: "http://127.0.0.1:8080", ReplyURL: "https://licenses.example.com:8443"},
+		"https 8443": {EdgeURL: "http://127.0.0.1:8080", PublicURL: "https://licenses.example.com:8443"},
 	} {
 		scheme, port := c.publicURL()
 		require.Equal(t, want, scheme+" "+fmt.Sprint(port))

@@ -87,10 +87,7 @@ func Start(cfg Config) (*Node, error) {
 	if n.traces, err = startTraces(&cfg); err != nil {
 		return nil, err
 	}
-	n.outbox = outbox.New(outbox.Config{
-		Sender: &notify.Sender{Mail: cfg.Mailer, Webhooks: notify.NewWebhookClient(cfg.Webhooks)}, From: cfg.MailFrom,
-		Operators: cfg.OperatorsMail, Invoice: n.invoiceForMail, Logger: cfg.Logger, Metrics: registry,
-	})
+	n.outbox = n.newOutbox(registry)
 	n.Engine, err = engine.Start(engine.Config{
 		Config: cluster.Config{
 			NodeID: cfg.ID, DataDir: cfg.DataDir, MinFreeDisk: cfg.MinFreeDisk,
@@ -125,6 +122,19 @@ func Start(cfg Config) (*Node, error) {
 
 // Config returns the configuration that the node runs with.
 func (n *Node) Config() Config { return n.cfg }
+
+// newOutbox returns what sends the mails and webhooks of the groups that the node leads.
+func (n *Node) newOutbox(registry *prometheus.Registry) *outbox.Drainer {
+	cfg := &n.cfg
+	sending := outbox.Config{
+		Sender: &notify.Sender{Mail: cfg.Mailer, Webhooks: notify.NewWebhookClient(cfg.Webhooks)}, From: cfg.MailFrom,
+		Operators: cfg.OperatorsMail, Invoice: n.invoiceForMail, Logger: cfg.Logger, Metrics: registry,
+	}
+	if cfg.PublicURL != "" {
+		sending.URLs = func(account core.TenantID) (own, base string) { return n.Shard.AccountURL(account), n.API.BaseURL() }
+	}
+	return outbox.New(sending)
+}
 
 // newEdge returns the server of the public API and the admin address.
 func (n *Node) newEdge(registry *prometheus.Registry) *api.Server {

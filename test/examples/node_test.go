@@ -50,7 +50,7 @@ func newWorld(t *testing.T, now string) *world {
 		ID: "n1", DataDir: t.TempDir(), KEKs: [][]byte{make([]byte, secrets.KEKBytes)}, Logger: slog.New(slog.DiscardHandler),
 		Edge: edge, EdgeURL: "http://" + edge.Addr().String(), Admin: admin, AdminURL: "http://" + admin.Addr().String(),
 		RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", BootstrapExpect: 1, Groups: 1, Replicas: 1,
-		Region: "eu-central", Domain: "example.com", ReplyURL: "https://example.com",
+		Region: "eu-central", Domain: "example.com", PublicURL: "https://example.com",
 		Resolver: dns.Addr(), DNS: dns, Webhooks: internet(t, dns),
 		Now:    w.now,
 		Tuning: cluster.Tuning{ClockPatience: -1, MaxClockOffset: math.MaxInt64, SegmentBytes: shardtest.SegmentBytes},

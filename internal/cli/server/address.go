@@ -46,12 +46,40 @@ func (c *serverConfig) validateAddresses() error {
 			return cmdutil.Usagef("%s %q: want a base URL such as https://n1.example.com:8080", u.flag, u.value)
 		}
 	}
+	if _, err := c.publicURL(); err != nil {
+		return err
+	}
 	for _, j := range c.Join {
 		if _, _, err := cmdutil.SplitAddress(j); err != nil {
 			return cmdutil.Usagef("--join %q: %w", j, err)
 		}
 	}
 	return nil
+}
+
+// publicURL returns --public-url without its scheme's default port; empty: it is not set.
+func (c *serverConfig) publicURL() (string, error) {
+	if c.PublicURL == "" {
+		return "", nil
+	}
+	domain := strings.ToLower(strings.TrimSuffix(c.Domain, "."))
+	u, err := url.Parse(c.PublicURL)
+	switch {
+	case err != nil || u.Scheme != "https" && u.Scheme != "http" || !strings.EqualFold(strings.TrimSuffix(c.PublicURL, "/"), u.Scheme+"://"+u.Host):
+		return "", cmdutil.Usagef("--public-url %q: want only https:// or http://, the domain and a port, such as https://%s or https://%[2]s:8443", c.PublicURL, domain)
+	case !strings.EqualFold(strings.TrimSuffix(u.Hostname(), "."), domain):
+		return "", cmdutil.Usagef("--public-url %q: its host must be --domain, which is %s", c.PublicURL, domain)
+	case u.Host == u.Hostname():
+		return u.Scheme + "://" + domain, nil
+	}
+	switch port, err := strconv.ParseUint(u.Port(), 10, 16); {
+	case err != nil || port == 0:
+		return "", cmdutil.Usagef("--public-url %q: want a port from 1 to 65535, or none", c.PublicURL)
+	case u.Scheme == "https" && port == 443, u.Scheme == "http" && port == 80:
+		return u.Scheme + "://" + domain, nil
+	default:
+		return fmt.Sprintf("%s://%s:%d", u.Scheme, domain, port), nil
+	}
 }
 
 // checkAdvertised checks that other nodes are told an address that they can dial.

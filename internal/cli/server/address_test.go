@@ -3,6 +3,7 @@ package server
 import (
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -23,4 +24,44 @@ func TestAWildcardIsNotAdvertised(t *testing.T) {
 	require.NoError(t, err)
 	defer ln.Close()
 	require.Equal(t, "http://"+ln.Addr().String(), baseURL("http", ln, "n1:7000"))
+}
+
+func TestPublicURL(t *testing.T) {
+	const form, host, port = "want only https:// or http://", "its host must be --domain, which is example.com", "want a port from 1 to 65535"
+	for typed, want := range map[string]string{
+		"":                          "",
+		"https://example.com":       "https://example.com",
+		"HTTPS://Example.COM./":     "https://example.com",
+		"https://example.com:443":   "https://example.com",
+		"https://example.com:0443":  "https://example.com",
+		"http://example.com:80/":    "http://example.com",
+		"https://example.com:80":    "https://example.com:80",
+		"http://example.com:443":    "http://example.com:443",
+		"https://example.com:8443":  "https://example.com:8443",
+		"example.com":               form,
+		"example.com:8443":          form,
+		"ftp://example.com":         form,
+		"https://example.com/a":     form,
+		"https://example.com?":      form,
+		"https://example.com#top":   form,
+		"https://ann@example.com":   form,
+		"https://example.com:x":     form,
+		"https://acme.example.com":  host,
+		"https://:8443":             host,
+		"https://example.com:":      port,
+		"https://example.com:0":     port,
+		"https://example.com:65536": port,
+	} {
+		cfg, err := parseServer(t, "", []string{"CLOUDLICENSES_PUBLIC_URL=" + typed},
+			"--node-id", "n1", "--data-dir", t.TempDir(), "--bootstrap-expect", "1", "--insecure", "--domain", "Example.com.")
+		require.NoError(t, err, typed)
+		if want == form || want == host || want == port {
+			require.ErrorContains(t, cfg.validate(), want, typed)
+			continue
+		}
+		require.NoError(t, cfg.validate(), typed)
+		w, err := cfg.read(time.Now())
+		require.NoError(t, err, typed)
+		require.Equal(t, want, w.PublicURL, typed)
+	}
 }

@@ -54,6 +54,7 @@ type serverConfig struct {
 	Region          string
 	Zone            string
 	Domain          string
+	PublicURL       string
 
 	CertDir  string
 	HTTPCert string
@@ -147,6 +148,7 @@ func addServerFlags(fs *pflag.FlagSet, c *serverConfig) {
 	fs.StringVar(&c.Region, "region", "eu-central", "region of this node, where its groups' data is stored")
 	fs.StringVar(&c.Zone, "zone", "", "failure zone of this node within its region")
 	fs.StringVar(&c.Domain, "domain", "localhost", "domain of the platform; each tenant has the host name <tenant>.<domain>")
+	fs.StringVar(&c.PublicURL, "public-url", "", "URL at which customers reach --domain, such as https://licenses.example.com; all tenants' URLs get its scheme and port; the same on every node (default: those of --advertise-http)")
 	fs.StringVar(&c.CertDir, "cert-dir", "", "folder with ca.crt, node.crt, node.key and gossip.key, created by 'cloudlicenses cert'")
 	fs.StringVar(&c.HTTPCert, "http-cert", "", "certificate of the public API, if it is not the node's own (PEM)")
 	fs.StringVar(&c.HTTPKey, "http-key", "", "private key of --http-cert (PEM)")

@@ -265,7 +265,7 @@ func (d *devCluster) start() error {
 		}
 	}
 	for i := range wirings {
-		wirings[i].ReplyURL = wirings[0].EdgeURL // a tenant has only one URL
+		wirings[i].PublicURL = wirings[0].EdgeURL // a tenant has only one URL
 		if i > 0 {
 			wirings[i].Join = []string{d.nodes[0].Node.GossipAddr()}
 		}

@@ -172,6 +172,9 @@ func (c *serverConfig) read(now time.Time) (w node.Config, err error) {
 	if err := errors.Join(c.wireMail(&w), c.wireACME(&w), c.wireOpenID(&w), c.outbound.wire(&w)); err != nil {
 		return w, err
 	}
+	if w.PublicURL, err = c.publicURL(); err != nil {
+		return w, err
+	}
 	w.TrustedProxies, err = c.proxies()
 	return w, err
 }

@@ -37,7 +37,10 @@ type Config struct {
 	Operators string
 	// Invoice returns an issued invoice, for the mail to its buyer. After an error the mail is tried again.
 	Invoice func(ctx context.Context, seller core.VendorID, id string) (*notify.Invoice, error)
-	Logger  *slog.Logger
+	// URLs returns the base URLs of an account and of the platform, which replace those in a record when it is
+	// sent; nil: records keep theirs.
+	URLs   func(account core.TenantID) (own, base string)
+	Logger *slog.Logger
 	// Metrics registers the metrics; nil: none.
 	Metrics prometheus.Registerer
 }

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -30,6 +31,7 @@ var errNoOperators = errors.New("the operators have no address: set --operators-
 // record converts an outbox record to a delivery. Errors are permanent, except
 // errUnknown and errInvoice.
 func (g *drain) record(it *license.Delivery) (notify.Record, error) {
+	it = g.d.readdressed(it)
 	switch o := &it.Outgoing; {
 	case it.Gone:
 		return notify.Record{}, errGone
@@ -42,6 +44,30 @@ func (g *drain) record(it *license.Delivery) (notify.Record, error) {
 		mail, err := g.mailOf(o, it.Language)
 		return notify.Record{Mail: mail}, err
 	}
+}
+
+// readdressed returns a record with today's URLs. The machine writes the URL that a tenant was created with.
+func (d *Drainer) readdressed(it *license.Delivery) *license.Delivery {
+	if d.cfg.URLs == nil {
+		return it
+	}
+	var stored struct {
+		Own  string `json:"tenant_url"`
+		Base string `json:"base_url"`
+	}
+	if json.Unmarshal(it.Outgoing.Payload, &stored) != nil {
+		return it // whoever reads the payload reports that
+	}
+	own, base := d.cfg.URLs(it.Outgoing.TenantID)
+	now := *it
+	now.Outgoing.Payload = replaceURL(replaceURL(it.Outgoing.Payload, "tenant_url", stored.Own, own), "base_url", stored.Base, base)
+	return &now
+}
+
+// replaceURL changes a member in place, since a webhook's receiver gets the payload as it is. A text can't look like
+// a member, because its quotes are escaped.
+func replaceURL(payload []byte, member, old, now string) []byte {
+	return bytes.Replace(payload, fmt.Appendf(nil, "%q:%q", member, old), fmt.Appendf(nil, "%q:%q", member, now), 1)
 }
 
 func webhookOf(it *license.Delivery) (*notify.Webhook, error) {

@@ -161,3 +161,38 @@ func TestEnvelopesOfMails(t *testing.T) {
 	_, err = mailOf("mail.reset", `"token":"t","expires_at":"1970-01-01T00:01:00Z"`)
 	require.ErrorIs(t, err, errExpired)
 }
+
+// TestRecordsGetTodaysURLs: whatever a record is sent as, it has no URL from the time when its tenant was created.
+func TestRecordsGetTodaysURLs(t *testing.T) {
+	d := New(Config{Sender: &notify.Sender{}, URLs: func(account core.TenantID) (own, base string) {
+		return "https://" + string(account) + ".example", "https://example"
+	}})
+	defer d.Close(t.Context())
+	g := newDrain(d, &node{}, testGroup)
+	sent := func(it license.Delivery, kind, payload string) string {
+		it.Outgoing.TenantID, it.Outgoing.Kind, it.Outgoing.Payload = "acme", kind, []byte(payload)
+		r, err := g.record(&it)
+		require.NoError(t, err)
+		require.Equal(t, payload, string(it.Outgoing.Payload))
+		if r.Mail != nil {
+			return r.Mail.Text + r.Mail.HTML
+		}
+		return string(r.Webhook.Body)
+	}
+	hook := func(format core.EndpointFormat, secrets ...string) license.Delivery {
+		return license.Delivery{Format: format, Secrets: secrets, Outgoing: license.Outgoing{EndpointID: "wh-1"}}
+	}
+	const alert = `{"tenant_id":"acme","tenant_url":"http://acme.example:8444","alert_id":"alert-1","rule":"lock_out","user":"ann"}`
+	for want, got := range map[string]string{
+		"\nhttps://acme.example/alerts":       sent(license.Delivery{}, mails.KindAlert, alert),
+		"https://example/":                    sent(license.Delivery{}, mails.KindSignUpInvitation, `{"base_url":"http://example:8444","customer_tenant_id":"globex","count":1}`),
+		"https://acme.example/alerts":         sent(hook(core.FormatSlack), "alert.raised", alert),
+		`"client_url":"https://acme.example"`: sent(hook(core.FormatPagerDuty, "key"), "alert.raised", alert),
+		`"data":{"tenant_id":"acme","tenant_url":"https://acme.example","alert_id"`: sent(hook(core.FormatStandard), "alert.raised", alert),
+	} {
+		require.Contains(t, got, want)
+		require.NotContains(t, got, "8444")
+	}
+	const quoted = `{"user":"\"tenant_url\":\"\""}`
+	require.Contains(t, sent(hook(core.FormatStandard), "user.created", quoted), quoted)
+}
