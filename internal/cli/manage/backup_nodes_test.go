@@ -136,7 +136,7 @@ func TestBackupOfSeveralNodes(t *testing.T) {
 	first, second, spare := playBackupNode(t, keys, "n1", 0, 1), playBackupNode(t, keys, "n2", 0, 2), playBackupNode(t, keys, "n3", 0)
 	status := statusOf("n1 n2 n3", "n1:n1 n1:n1 n2:n2")
 	status.Nodes[1].Admin, status.Nodes[2].Admin = second.URL, spare.URL
-	first.Replies["GET /v1/cluster"] = statuses(t, status, status, status, status, statusOf("n1", "-:n1"))
+	first.Replies["GET /v1/cluster"] = statuses(t, status)
 	t.Setenv(cmdutil.AdminURLEnv, first.URL)
 	t.Setenv(cmdutil.AdminTokenEnv, "secret")
 
@@ -167,7 +167,6 @@ func TestBackupOfSeveralNodes(t *testing.T) {
 	clitest.WriteText(t, "full/objects", "")
 	require.Regexp(t, "^1 cloudlicenses: store the backup: ", clitest.Said(t, "cluster backup --to full"))
 	require.Len(t, second.asked, 3, "no other node can help")
-	require.Regexp(t, "^1 cloudlicenses: Without a leader: group 0", clitest.Said(t, "cluster backup --to b"))
 	for _, line := range []string{"cluster backup --to ftp://b", "cluster backup list ftp://b", "cluster backup verify ftp://b --kek-file both"} {
 		require.Regexp(t, "^1 .*want a folder or s3://", clitest.Said(t, line))
 	}

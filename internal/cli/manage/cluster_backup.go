@@ -3,6 +3,7 @@ package manage
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -20,6 +21,7 @@ AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile, or the workload's role.`
 
 func newClusterBackupCommand() *cobra.Command {
 	op := &operator{}
+	var admins []string
 	var to string
 	var keep int
 	var full bool
@@ -33,10 +35,12 @@ with --full.
 Everything is encrypted with the key of --kek-file, which is not part of the
 backup: keep it elsewhere, since a backup is worth nothing without it.
 
+Name every node with --admin, so that a backup works while one is down.
 A token of the scope backup is enough ('cluster token create').
 ` + locationHelp + "\n" + operatorEnvironment,
 		Example: `  cloudlicenses cluster backup --to /mnt/backups --keep 30
-  cloudlicenses cluster backup --to s3://acme-backups/licenses --admin https://10.0.0.1:8081 --ca-file ca.crt`,
+  cloudlicenses cluster backup --to s3://acme-backups/licenses --ca-file ca.crt \
+    --admin https://10.0.0.1:8081 --admin https://10.0.0.2:8081 --admin https://10.0.0.3:8081`,
 		Args: cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if to == "" {
@@ -49,13 +53,16 @@ A token of the scope backup is enough ('cluster token create').
 			if err != nil {
 				return err
 			}
-			if err := op.connect(); err != nil {
+			starts, err := op.connectEach(admins)
+			if err != nil {
 				return err
 			}
-			return op.backUp(cmd, store, keep, full)
+			return op.backUp(cmd, starts, store, keep, full)
 		},
 	}
-	op.addTo(cmd)
+	cmd.Flags().StringSliceVar(&admins, "admin", nil, "`URL` of a node's admin address; repeat it for several nodes, and the last one that works is used "+adminDefault)
+	op.addCredentials(cmd)
+	op.output.AddTo(cmd.Flags())
 	cmd.Flags().StringVar(&to, "to", "", "LOCATION of the backups (required)")
 	cmd.Flags().IntVar(&keep, "keep", 0, "number of backups to keep, removing older ones; 0: keep all")
 	cmd.Flags().BoolVar(&full, "full", false, "copy every file again")
@@ -120,15 +127,32 @@ func stockOf(cmd *cobra.Command, store *backup.Store, full bool) (backup.Stock, 
 	return have, last.Nodes, err
 }
 
+// connectEach returns a client for each address. The last comes first, as it does for any flag that is repeated.
+func (o *operator) connectEach(addresses []string) ([]*operator, error) {
+	if len(addresses) == 0 {
+		return []*operator{o}, o.connect()
+	}
+	var all []*operator
+	for _, address := range slices.Backward(addresses) {
+		its := *o
+		its.URL = address
+		if err := its.connect(); err != nil {
+			return nil, err
+		}
+		all = append(all, &its)
+	}
+	return all, nil
+}
+
 // backUp takes a backup.
-func (o *operator) backUp(cmd *cobra.Command, store *backup.Store, keep int, full bool) error {
+func (o *operator) backUp(cmd *cobra.Command, starts []*operator, store *backup.Store, keep int, full bool) error {
 	ctx, began := cmd.Context(), time.Now()
 	have, nodes, err := stockOf(cmd, store, full)
 	if err != nil {
 		return err
 	}
 	count := &countingStore{store: store, have: have}
-	got, err := o.takeSteady(ctx, count, nodes)
+	got, err := takeFromAny(ctx, starts, count, nodes)
 	if err != nil {
 		return err
 	}

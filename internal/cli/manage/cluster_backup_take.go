@@ -10,6 +10,7 @@ import (
 	"mime/multipart"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
@@ -51,6 +52,44 @@ func (s *sender) Read(b []byte) (int, error) {
 		s.err = err
 	}
 	return n, err
+}
+
+// leaderlessError says which groups have no leader.
+type leaderlessError string
+
+func (e leaderlessError) Error() string { return string(e) }
+
+// takeFromAny is takeSteady at the first of these nodes where it works. It waits out the elections that follow a node's loss.
+func takeFromAny(ctx context.Context, starts []*operator, store *countingStore, earlier []string) (*taken, error) {
+	for giveUp := time.Now().Add(operatorPatience); ; {
+		var failures []error
+		for _, start := range starts {
+			got, err := start.takeSteady(ctx, store, earlier)
+			if store.err != nil {
+				return nil, store.err
+			}
+			if err == nil {
+				got.failures = append(failures, got.failures...)
+				return got, nil
+			}
+			failures = append(failures, err)
+		}
+		err := errors.Join(failures...)
+		if !electing(err) || time.Now().After(giveUp) {
+			return nil, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, err
+		case <-time.After(retryPause):
+		}
+	}
+}
+
+// electing reports whether a backup has failed for want of a leader.
+func electing(err error) bool {
+	r, refused := errors.AsType[*refusal](err)
+	return refused && r.Status == http.StatusServiceUnavailable || errors.As(err, new(leaderlessError))
 }
 
 // backupTries is how often a backup begins anew because the placement has changed meanwhile.
@@ -127,7 +166,7 @@ func (o *operator) takeGroups(ctx context.Context, store *countingStore, earlier
 	var missing []uint32
 	for _, g := range status.Groups {
 		if g.Leader == nil {
-			return nil, errors.New(status.troubles()[0])
+			return nil, leaderlessError(status.troubles()[0])
 		}
 		missing = append(missing, uint32(g.ID))
 	}

@@ -52,6 +52,25 @@ func TestBackupStaysWithItsNode(t *testing.T) {
 	require.Equal(t, []string{"[0 1] 2"}, first.asked)
 }
 
+func TestBackupStartsFromAnyNode(t *testing.T) {
+	first, _ := playReplicas(t)
+	down := "http://" + clitest.FreeAddress(t)
+	for _, admins := range []string{first.URL + " --admin " + down, first.URL + "," + down} {
+		require.Regexp(t, "(?s)^0 .*New: .*Warning: another node had to stand in for admin address "+down, clitest.Said(t, "cluster backup --to b --admin "+admins))
+	}
+	require.NotContains(t, clitest.Said(t, "cluster backup --to b --admin "+down+" --admin "+first.URL), "Warning", "the last one counts")
+	other := "http://" + clitest.FreeAddress(t)
+	require.Regexp(t, "(?s)^1 .*"+other+".*"+down, clitest.Said(t, "cluster backup --to b --admin "+down+" --admin "+other))
+	clitest.Misused(t, "cluster backup --to b --admin n1:8081 --admin "+first.URL, "want a URL")
+}
+
+func TestBackupWaitsOutAnElection(t *testing.T) {
+	first, _ := playReplicas(t)
+	leaderless := statusOf("n1", "-:n1 n1:n1")
+	first.Replies["GET /v1/cluster"] = statuses(t, leaderless, leaderless, statusOf("n1", "n1:n1 n1:n1"))
+	require.Regexp(t, "(?s)^0 .*New: 2.4 kB", clitest.Said(t, "cluster backup --to b"))
+}
+
 func TestNextBackupRepairs(t *testing.T) {
 	playReplicas(t)
 	clitest.MustRun(t, "cluster", "backup", "--to", "b")

@@ -24,6 +24,7 @@ import (
 
 const (
 	defaultAdminURL = "http://127.0.0.1:8081"
+	adminDefault    = "(default: " + cmdutil.AdminURLEnv + " or " + defaultAdminURL + ")"
 	// operatorTimeout bounds a call to the admin address. Creating a million licenses takes
 	// longest.
 	operatorTimeout = 15 * time.Minute
@@ -57,7 +58,12 @@ func (o *operator) addTo(cmd *cobra.Command) {
 
 // addConnection adds the flags that say how to reach the cluster.
 func (o *operator) addConnection(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.URL, "admin", "", "URL of a node's admin address (default: "+cmdutil.AdminURLEnv+" or "+defaultAdminURL+")")
+	cmd.Flags().StringVar(&o.URL, "admin", "", "URL of a node's admin address "+adminDefault)
+	o.addCredentials(cmd)
+}
+
+// addCredentials adds the flags for the token and the CA.
+func (o *operator) addCredentials(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.tokenFile, "admin-token-file", "", "file with the admin token (default: "+cmdutil.AdminTokenEnv+")")
 	cmd.Flags().StringVar(&o.caFile, "ca-file", "", "CA certificate of a secured cluster: ca.crt from 'cert create-ca' (default: "+cmdutil.AdminCAEnv+")")
 }
