@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
@@ -24,6 +25,7 @@ const (
 	// doctorPatience is how long one file of one node may take.
 	doctorPatience = 10 * time.Second
 	doctorTime     = "20060102T150405Z"
+	toStdout       = "-"
 )
 
 // doctorFiles is what the archive has of each node. The dump of goroutines is the short one, since
@@ -55,25 +57,33 @@ The archive has no keys, tokens or passwords. It has names of tenants, and addre
 nodes and clients.
 ` + operatorEnvironment,
 		Example: `  cloudlicenses cluster doctor
-  cloudlicenses cluster doctor --to /tmp/cluster.tar.gz`,
+  cloudlicenses cluster doctor --to /tmp/cluster.tar.gz
+  cloudlicenses cluster doctor --to - >cluster.tar.gz`,
 		Args: cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := op.connect(); err != nil {
 				return err
 			}
-			report, err := op.examine(cmd.Context(), time.Now().UTC(), to)
+			out := cmd.OutOrStdout()
+			if to == toStdout {
+				if screen, ok := out.(*os.File); ok && isatty.IsTerminal(screen.Fd()) {
+					return cmdutil.Usagef("--to -: standard output is a terminal: redirect it to a file, and run 'kubectl exec' without -t and 'docker compose exec' with -T")
+				}
+				out = cmd.ErrOrStderr()
+			}
+			report, err := op.examine(cmd.Context(), time.Now().UTC(), to, cmd.OutOrStdout())
 			if err != nil {
 				return err
 			}
 			if op.output == cmdutil.OutputJSON {
-				return cmdutil.PrintJSON(cmd.OutOrStdout(), report)
+				return cmdutil.PrintJSON(out, report)
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s\nWritten: %s\n", report.text(), report.File)
+			_, err = fmt.Fprintf(out, "%s\nWritten: %s\n", report.text(), report.File)
 			return err
 		},
 	}
 	op.addTo(cmd)
-	cmd.Flags().StringVar(&to, "to", "", "archive to write (default: cloudlicenses-TIME.tar.gz in this folder)")
+	cmd.Flags().StringVar(&to, "to", "", "archive to write, or - for standard output, which moves the report to standard error (default: cloudlicenses-TIME.tar.gz in this folder)")
 	return cmd
 }
 
@@ -93,7 +103,7 @@ func (r *doctorReport) text() string {
 }
 
 // examine asks all nodes and writes the archive.
-func (o *operator) examine(ctx context.Context, now time.Time, to string) (*doctorReport, error) {
+func (o *operator) examine(ctx context.Context, now time.Time, to string, stdout io.Writer) (*doctorReport, error) {
 	status, err := o.status(ctx)
 	if err != nil {
 		return nil, err
@@ -125,6 +135,9 @@ func (o *operator) examine(ctx context.Context, now time.Time, to string) (*doct
 	})
 	slices.Sort(report.Missing)
 	contents["report.txt"] = []byte(report.text())
+	if to == toStdout {
+		return report, pack(stdout, name, now, contents)
+	}
 	file, err := os.OpenFile(report.File, os.O_CREATE|os.O_EXCL|os.O_WRONLY, files.ModeSecret)
 	if err != nil {
 		return nil, fmt.Errorf("--to: %w", err)

@@ -89,6 +89,14 @@ func TestDoctorKeepsSecrets(t *testing.T) {
 	code, _, errs := clitest.RunCommand(t, "cluster", "doctor", "--ca-file", caFile, "--to", archive)
 	require.Equal(t, cmdutil.ExitFailed, code)
 	require.Contains(t, errs, "file exists")
+
+	code, out, errs = clitest.RunCommand(t, "cluster", "doctor", "--ca-file", caFile, "--to", "-")
+	require.Zero(t, code, errs)
+	require.Contains(t, errs, "On one disk only: groups 0, 1.")
+	require.NoFileExists(t, "-")
+	clitest.WriteText(t, archive, out)
+	require.Len(t, unpack(t, archive), len(files))
+	require.NotContains(t, out, "Written: ")
 	server.Drain(t)
 }
 
