@@ -45,6 +45,7 @@ require (
 	github.com/miekg/dns v1.1.74
 	github.com/mileusna/useragent v1.3.5
 	github.com/minio/minio-go/v7 v7.4.1
+	github.com/pires/go-proxyproto v0.15.0 // 0.16.0 needs Go 1.26.9, and any Go 1.26 must build the server
 	github.com/pquerna/otp v1.5.0
 	github.com/prometheus/client_golang v1.25.0
 	github.com/prometheus/common v0.75.0

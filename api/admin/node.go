@@ -48,8 +48,9 @@ func (c *Call) showNode() error {
 	about, node := &c.server.cfg.About, c.server.cfg.Node
 	view := nodeView{
 		Node: c.server.cfg.NodeID, Version: about.Version, Go: runtime.Version(), Started: wire.TimeText(edge.Started.UnixMilli()),
-		Troubles: c.server.ownTroubles(), Notes: append([]string{}, c.server.edge.RoomNotes()...), Certificates: []certificateExpiry{}, Settings: about.Settings,
+		Troubles: c.server.ownTroubles(), Notes: []string{}, Certificates: []certificateExpiry{}, Settings: about.Settings,
 	}
+	view.Notes = append(append(view.Notes, c.server.edge.RoomNotes()...), c.server.edge.ProxyNotes()...)
 	for i := range view.Troubles {
 		trouble := &view.Troubles[i]
 		if since := node.Since(cluster.Subject{What: trouble.What, Of: view.Node}, monitor.Trouble); !since.IsZero() {

@@ -3,7 +3,6 @@ package edge
 import (
 	"bytes"
 	"context"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -327,92 +326,6 @@ func Printable(b []byte) bool {
 		}
 	}
 	return utf8.Valid(b)
-}
-
-// proxies are the networks whose X-Forwarded-For is trusted.
-type proxies []netip.Prefix
-
-func (p proxies) trust(address netip.Addr) bool {
-	for _, prefix := range p {
-		if prefix.Contains(address) {
-			return true
-		}
-	}
-	return false
-}
-
-// peer returns the address that the connection comes from.
-func (c *Call) peer() string {
-	if g := guard.Of(c.HTTP.Conn()); g != nil {
-		return g.Address()
-	}
-	return c.HTTP.RemoteIP().String()
-}
-
-// byProxy reports whether the connection comes from a trusted proxy.
-func (c *Call) byProxy() bool {
-	if len(c.server.proxies) == 0 {
-		return false
-	}
-	peer, err := netip.ParseAddr(c.peer())
-	return err == nil && c.server.proxies.trust(peer)
-}
-
-// Address returns the client's address.
-func (c *Call) Address() string {
-	peer := c.peer()
-	if len(c.server.proxies) == 0 {
-		return peer
-	}
-	return c.server.proxies.client(peer, func() [][]byte { return c.HTTP.Request.Header.PeekAll("X-Forwarded-For") })
-}
-
-// client returns the address that a request comes from: the peer itself or, behind trusted
-// proxies, the right-most hop of X-Forwarded-For that is not one of them. forwarded returns
-// all such headers in order, since they form one list.
-func (p proxies) client(peer string, forwarded func() [][]byte) string {
-	at, err := netip.ParseAddr(peer)
-	if err != nil || !p.trust(at) {
-		return peer
-	}
-	headers := forwarded()
-	for i := len(headers) - 1; i >= 0; i-- {
-		rest := string(headers[i])
-		for more := true; more; {
-			var hop string
-			if cut := strings.LastIndexByte(rest, ','); cut >= 0 {
-				rest, hop = rest[:cut], rest[cut+1:]
-			} else {
-				hop, more = rest, false
-			}
-			address, ok := parseHop(strings.TrimSpace(hop))
-			if !ok {
-				return at.String() // malformed: use the last known hop
-			}
-			if at = address; !p.trust(at) {
-				return at.String()
-			}
-		}
-	}
-	return at.String()
-}
-
-// parseHop parses an address with or without a port, brackets (RFC 3986, 3.2.2) or quotes
-// (RFC 7239, 4).
-func parseHop(s string) (netip.Addr, bool) {
-	if n := len(s); n > 1 && s[0] == '"' && s[n-1] == '"' {
-		s = s[1 : n-1]
-	}
-	if n := len(s); n > 1 && s[0] == '[' && s[n-1] == ']' {
-		s = s[1 : n-1]
-	}
-	if address, err := netip.ParseAddr(s); err == nil {
-		return address.Unmap().WithZone(""), true
-	}
-	if both, err := netip.ParseAddrPort(s); err == nil {
-		return both.Addr().Unmap().WithZone(""), true
-	}
-	return netip.Addr{}, false
 }
 
 // ForgetHosts has this node look up the white-label hosts anew.

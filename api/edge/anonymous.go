@@ -2,7 +2,6 @@ package edge
 
 import (
 	"cmp"
-	"net/netip"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
@@ -16,12 +15,7 @@ func (s *Server) anonymous(places int) *guard.Anonymous {
 	return &guard.Anonymous{
 		All:       min(cmp.Or(s.cfg.MaxAnonymous, core.MaxAnonymous), max(places*3/4, 1)),
 		PerClient: cmp.Or(s.cfg.MaxAnonymousPerClient, core.MaxAnonymousPerClient),
-		ClientOf: func(address string) netip.Addr {
-			if s.isProxy(address) {
-				return netip.Addr{}
-			}
-			return secrets.ClientOf(address)
-		},
+		ClientOf:  secrets.ClientOf,
 		Refused: func(address string) {
 			s.metrics.refused(core.LayerRate)
 			s.refused.count(refusalKey{layer: core.LayerRate, address: address, code: core.Overloaded}, time.Now())

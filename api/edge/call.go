@@ -191,6 +191,7 @@ func (c *Call) serve() {
 	if !c.find() {
 		return
 	}
+	c.noteSilentProxy()
 	if !c.enter() {
 		c.Refuse(problemOverloaded)
 		return

@@ -3,8 +3,6 @@ package edge
 import (
 	"crypto/tls"
 	"fmt"
-	"net"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -18,13 +16,7 @@ import (
 // seven eighths of the places at most.
 func (s *Server) newRoom(places int, memory int64) *guard.Room {
 	kept := max(int(min(int64(places/2), memory/core.KeptConnectionBytes)), 1)
-	return &guard.Room{Kept: kept, Guests: kept / 4, Waiting: min(places/4, kept), Exempt: s.isProxy}
-}
-
-// isProxy reports whether a peer has many clients, whose connections it bounds itself.
-func (s *Server) isProxy(address string) bool {
-	peer, err := netip.ParseAddr(address)
-	return err != nil || s.proxies.trust(peer)
+	return &guard.Room{Kept: kept, Guests: kept / 4, Waiting: min(places/4, kept)}
 }
 
 // measureRoom registers the room's metrics.
@@ -71,6 +63,5 @@ func (s *Server) prefersHTTP1(hello *tls.ClientHelloInfo) bool {
 	if !s.room.Full() || !slices.Contains(hello.SupportedProtos, "h2") || slices.Contains(hello.Extensions, extensionOfJava) {
 		return false
 	}
-	address, _, _ := net.SplitHostPort(hello.Conn.RemoteAddr().String())
-	return !s.isProxy(address)
+	return !s.isProxy(hello.Conn.RemoteAddr())
 }

@@ -9,10 +9,6 @@ import (
 	"time"
 )
 
-// fullWarning is the minimum interval between warnings that a port accepts no more
-// connections.
-const fullWarning = time.Minute
-
 // makeWayEvery is how often a full port looks for a connection to close.
 const makeWayEvery = 50 * time.Millisecond
 
@@ -31,7 +27,7 @@ type Port struct {
 	places chan struct{} // one per open connection
 	closed chan struct{}
 	close  sync.Once
-	warned time.Time // used only by Accept
+	full   Warning // that it accepts no more connections
 }
 
 // NewPort returns a port on ln for that many connections. Callers of Accept must call Left
@@ -106,8 +102,7 @@ func passing(err error) bool {
 }
 
 func (p *Port) warn(message string, attrs ...any) {
-	if now := time.Now(); now.Sub(p.warned) >= fullWarning {
-		p.warned = now
+	if p.full.Due() {
 		p.logger.Warn(message, append(attrs, "address", p.Addr().String())...)
 	}
 }

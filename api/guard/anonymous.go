@@ -16,8 +16,8 @@ import (
 // once from one address: while there is room in all, a client's new ones have time to show their keys.
 type Anonymous struct {
 	PerClient, All int
-	// ClientOf returns whom a connection from an address counts for. Those that count for nobody,
-	// such as a proxy's, get the zero value.
+	// ClientOf returns whom a connection from an address counts for. Those that count for nobody
+	// get the zero value.
 	ClientOf func(address string) netip.Addr
 	// Refused is called with the address for each connection that is closed.
 	Refused func(address string)

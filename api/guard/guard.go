@@ -55,6 +55,10 @@ type Listener struct {
 	Anonymous *Anonymous
 	// Room bounds the others; nil: all are kept.
 	Room *Room
+	// Exempt reports whether a peer's connections are always kept, and count in neither; nil: none are.
+	Exempt func(peer net.Addr) bool
+
+	unlisted Warning // that a peer sends PROXY headers
 }
 
 // Accept waits for the next connection.
@@ -69,12 +73,12 @@ func (l *Listener) Accept() (net.Conn, error) {
 	}
 	g.outer = g
 	if t, ok := c.(tlsConn); ok {
-		g.outer = &TLSConn{Conn: g, tls: t}
+		g.outer = &TLSConn{Conn: g, tls: t, unlisted: &l.unlisted}
 	}
-	if l.Room != nil && !l.Room.Exempt(g.address) {
-		g.room = l.Room
+	if l.Exempt != nil && l.Exempt(c.RemoteAddr()) {
+		return g.outer, nil
 	}
-	if g.anonymous = l.Anonymous; g.anonymous != nil {
+	if g.room, g.anonymous = l.Room, l.Anonymous; g.anonymous != nil {
 		g.anonymous.enter(g)
 	}
 	return g.outer, nil
@@ -473,7 +477,8 @@ func drain(conn net.Conn) {
 // TLSConn is a Conn over TLS; fasthttp recognizes TLS connections by their methods.
 type TLSConn struct {
 	*Conn
-	tls tlsConn
+	tls      tlsConn
+	unlisted *Warning
 	// client is cached by Client. It does not change after the handshake.
 	client *Client
 }
@@ -497,7 +502,13 @@ func (g *TLSConn) Handshake() error {
 		g.phase = phaseRefused
 	}
 	var record tls.RecordHeaderError
-	if errors.As(err, &record) && record.Conn != nil && isMethod(record.RecordHeader) {
+	if !errors.As(err, &record) || record.Conn == nil {
+		return err
+	}
+	if isProxyHeader(record.RecordHeader) {
+		g.warnOfHeader()
+	}
+	if isMethod(record.RecordHeader) {
 		if _, err := record.Conn.Write(g.refuse(refusePlain)); err == nil {
 			drain(record.Conn)
 		}
@@ -549,6 +560,9 @@ func Of(conn net.Conn) *Conn {
 }
 
 func addressOf(a net.Addr) string {
+	if relayed, ok := a.(relayedAddr); ok {
+		a = relayed.Addr
+	}
 	if t, ok := a.(*net.TCPAddr); ok {
 		return t.AddrPort().Addr().Unmap().String()
 	}

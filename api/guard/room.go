@@ -20,8 +20,6 @@ type Room struct {
 	Guests int
 	// Waiting is how many more may wait for a seat or for events.
 	Waiting int
-	// Exempt reports whether connections from an address are always kept, and not counted.
-	Exempt func(address string) bool
 
 	mu    sync.Mutex
 	taken [classes]int // mu

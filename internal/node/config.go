@@ -50,6 +50,7 @@ type Config struct {
 	Security             Security
 	ACME                 *acme.Config // for the public API's certificates; nil: only files
 	TrustedProxies       []netip.Prefix
+	ProxyProtocolFrom    []netip.Prefix // balancers that must send a PROXY header
 	ProxyCerts           bool
 	Legal                portal.Legal
 	Resolver             string         // host:port of the DNS resolver

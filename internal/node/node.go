@@ -218,7 +218,8 @@ func (n *Node) openEdge() {
 			n.Fail(fmt.Errorf("open the public API on %s: %w", n.cfg.Edge.Addr(), err))
 			return
 		}
-		go n.serve("public API", n.API.Serve, secured(socket.Listener(n.cfg.Edge), n.API.TLS(n.cfg.Security.Edge)))
+		ln := n.API.Relay(socket.Listener(n.cfg.Edge), n.cfg.ProxyProtocolFrom)
+		go n.serve("public API", n.API.Serve, secured(ln, n.API.TLS(n.cfg.Security.Edge)))
 	})
 }
 

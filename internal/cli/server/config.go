@@ -67,15 +67,16 @@ type serverConfig struct {
 	outbound outboundConfig
 	legal    portal.Legal
 
-	ReadyFile      string
-	AdminTokenFile string
-	TrustedProxies []string
-	ProxyCerts     bool
-	IdleTimeout    time.Duration
-	MaxAnonymous   int
-	MaxPerClient   int
-	LogLevel       string
-	DNSResolver    string
+	ReadyFile         string
+	AdminTokenFile    string
+	TrustedProxies    []string
+	ProxyProtocolFrom []string
+	ProxyCerts        bool
+	IdleTimeout       time.Duration
+	MaxAnonymous      int
+	MaxPerClient      int
+	LogLevel          string
+	DNSResolver       string
 
 	SMTPAddr            string
 	SMTPUser            string
@@ -158,6 +159,7 @@ func addServerFlags(fs *pflag.FlagSet, c *serverConfig) {
 	fs.StringVar(&c.ReadyFile, "ready-file", "", "JSON file to write when the node is ready")
 	fs.StringVar(&c.AdminTokenFile, "admin-token-file", "", "file to store the admin token in (default: admin.token in the data folder)")
 	fs.StringSliceVar(&c.TrustedProxies, "trusted-proxies", nil, "networks (CIDR) of proxies whose X-Forwarded-For header is trusted")
+	fs.StringSliceVar(&c.ProxyProtocolFrom, "proxy-protocol-from", nil, "networks (CIDR) of load balancers that pass TLS through, and must name each client in a PROXY header (version 1 or 2)")
 	fs.BoolVar(&c.ProxyCerts, "proxy-client-certs", false, "trust the Client-Cert header of --trusted-proxies, which must replace what clients send")
 	fs.DurationVar(&c.IdleTimeout, "idle-timeout", core.IdleTimeout, "how long an idle connection stays open; longer than load balancers keep theirs")
 	fs.IntVar(&c.MaxAnonymous, "max-anonymous", core.MaxAnonymous, "maximum number of connections without a valid API key or session; beyond it, the oldest idle one is closed")
@@ -269,7 +271,7 @@ func withoutSecrets(flags map[string]*pflag.Flag) map[string]any {
 }
 
 func (c *serverConfig) trim() {
-	for _, list := range []*[]string{&c.Join, &c.TrustedProxies, &c.outbound.Skips, &c.outbound.Resolves} {
+	for _, list := range []*[]string{&c.Join, &c.TrustedProxies, &c.ProxyProtocolFrom, &c.outbound.Skips, &c.outbound.Resolves} {
 		for i := range *list {
 			(*list)[i] = strings.TrimSpace((*list)[i])
 		}
@@ -328,7 +330,7 @@ func (c *serverConfig) check() error {
 	if _, err := cmdutil.ParseLogLevel(c.LogLevel); err != nil {
 		return err
 	}
-	if _, err := c.proxies(); err != nil {
+	if err := c.wireProxies(new(node.Config)); err != nil {
 		return err
 	}
 	if c.DeletionGrace <= 0 || c.DeletionGrace > core.MaxDeletionGrace {
@@ -359,17 +361,25 @@ func (c *serverConfig) check() error {
 	return c.validateSecurity()
 }
 
-// proxies parses --trusted-proxies; a single address counts as a network.
-func (c *serverConfig) proxies() ([]netip.Prefix, error) {
-	prefixes := make([]netip.Prefix, 0, len(c.TrustedProxies))
-	for _, s := range c.TrustedProxies {
+// wireProxies sets who may name clients' addresses.
+func (c *serverConfig) wireProxies(w *node.Config) (err error) {
+	if w.TrustedProxies, err = parseNetworks("--trusted-proxies", c.TrustedProxies); err != nil {
+		return err
+	}
+	w.ProxyProtocolFrom, err = parseNetworks("--proxy-protocol-from", c.ProxyProtocolFrom)
+	return err
+}
+
+// parseNetworks parses a flag's list; a single address counts as a network.
+func parseNetworks(flag string, list []string) (prefixes []netip.Prefix, _ error) {
+	for _, s := range list {
 		if addr, err := netip.ParseAddr(s); err == nil {
 			prefixes = append(prefixes, netip.PrefixFrom(addr, addr.BitLen()))
 			continue
 		}
 		p, err := netip.ParsePrefix(s)
 		if err != nil {
-			return nil, cmdutil.Usagef("--trusted-proxies %q: want a network such as 10.0.0.0/8", s)
+			return nil, cmdutil.Usagef("%s %q: want a network such as 10.0.0.0/8", flag, s)
 		}
 		prefixes = append(prefixes, p.Masked())
 	}

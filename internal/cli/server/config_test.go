@@ -71,7 +71,7 @@ func TestServerConfigPrecedence(t *testing.T) {
 	require.Equal(t, []string{"a:1", "b:2"}, cfg.Join)
 	require.Equal(t, "2s", cfg.ClockOffset.String())
 	require.True(t, cfg.Insecure)
-	proxies, err := cfg.proxies()
+	proxies, err := parseNetworks("", cfg.TrustedProxies)
 	require.NoError(t, err)
 	require.Equal(t, "[10.0.0.0/8 192.0.2.7/32]", fmt.Sprint(proxies))
 }
@@ -182,6 +182,7 @@ func TestServerConfigRefusals(t *testing.T) {
 		"more than all":                {good + "trace_sample: 1.5\n", nil, "--trace-sample 1.5"},
 		"no share":                     {good, []string{"--trace-sample", "NaN"}, "--trace-sample"},
 		"no traces":                    {good, []string{"--trace-limit", "0"}, "--trace-limit 0"},
+		"bad balancers":                {good, []string{"--proxy-protocol-from", "true"}, `--proxy-protocol-from "true": want a network`},
 		"bad proxies":                  {good, []string{"--trusted-proxies", "many"}, "--trusted-proxies"},
 		"no idle time":                 {good, []string{"--idle-timeout", "0"}, "--idle-timeout"},
 		"nobody without a key":         {good, []string{"--max-anonymous", "0"}, "--max-anonymous"},
@@ -254,7 +255,7 @@ func TestServerWiring(t *testing.T) {
 	require.NoError(t, os.WriteFile(secret, []byte("s\n"), 0o600))
 	cfg, err := parseServer(t, "", nil, strings.Fields(`--node-id n1 --insecure --http 127.0.0.1:0 --admin 127.0.0.1:0 --raft 127.0.0.1:0 --gossip localhost:0
 		--join 127.0.0.1:1 --bootstrap-expect 2 --groups 4 --replicas 5 --region eu --zone a --domain example.com --join-token j --admin-token-file f
-		--trusted-proxies ::1,10.0.0.9/8,192.0.2.0/24 --proxy-client-certs --idle-timeout 7s --max-anonymous 8 --max-anonymous-per-client 9 --dns-resolver 127.0.0.1:53
+		--trusted-proxies ::1,10.0.0.9/8,192.0.2.0/24 --proxy-protocol-from 192.0.2.9 --proxy-client-certs --idle-timeout 7s --max-anonymous 8 --max-anonymous-per-client 9 --dns-resolver 127.0.0.1:53
 		--deletion-grace 11h --min-free-disk 12 --election-timeout 900ms --clock-offset 13h --snapshot-entries 14
 		--otlp-endpoint http://127.0.0.1:1 --trace-sample 0.5 --trace-limit 15 --operators-mail ops@example.com
 		--contact-url mailto:c@example.com --terms-url https://t --privacy-url https://p --imprint-url https://i
@@ -271,8 +272,9 @@ func TestServerWiring(t *testing.T) {
 	require.Equal(t, node.Config{
 		ID: "n1", Version: cmdutil.Version + "+unknown", DataDir: dir, Edge: w.Edge, Admin: w.Admin, EdgeURL: w.EdgeURL, AdminURL: w.AdminURL, RaftAddr: "127.0.0.1:0", GossipAddr: "localhost:0",
 		Join: []string{"127.0.0.1:1"}, BootstrapExpect: 2, Groups: 4, Replicas: 5, Region: "eu", Zone: "a", Domain: "example.com", AdminTokenFile: "f", Security: node.Security{Shared: cluster.Keys{JoinTokens: acceptedTokens("j", []string{"j"})}},
-		TrustedProxies: []netip.Prefix{netip.MustParsePrefix("::1/128"), netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("192.0.2.0/24")},
-		ProxyCerts:     true, IdleTimeout: 7 * time.Second, MaxAnonymous: 8, MaxPerClient: 9,
+		ProxyProtocolFrom: []netip.Prefix{netip.MustParsePrefix("192.0.2.9/32")},
+		TrustedProxies:    []netip.Prefix{netip.MustParsePrefix("::1/128"), netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("192.0.2.0/24")},
+		ProxyCerts:        true, IdleTimeout: 7 * time.Second, MaxAnonymous: 8, MaxPerClient: 9,
 		Resolver: "127.0.0.1:53", DeletionGrace: 11 * time.Hour, MinFreeDisk: 12,
 		Tuning: cluster.Tuning{SnapshotEntries: 14, ElectionTimeout: 900 * time.Millisecond}, MailFrom: notify.Address{Email: "no-reply@example.com"},
 		Operators: accounts.OperatorsOpenID{Issuer: "http://id", ClientID: "id", ClientSecret: "s", TrustEmail: true, Network: privateWebhooks()},

@@ -175,7 +175,7 @@ func (c *serverConfig) read(now time.Time) (w node.Config, err error) {
 	if w.PublicURL, err = c.publicURL(); err != nil {
 		return w, err
 	}
-	w.TrustedProxies, err = c.proxies()
+	err = c.wireProxies(&w)
 	return w, err
 }
 
