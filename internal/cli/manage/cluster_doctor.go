@@ -78,7 +78,11 @@ nodes and clients.
 			if op.output == cmdutil.OutputJSON {
 				return cmdutil.PrintJSON(out, report)
 			}
-			_, err = fmt.Fprintf(out, "%s\nWritten: %s\n", report.text(), report.File)
+			text := report.text()
+			if to != toStdout {
+				text += "\nWritten: " + report.File + "\n"
+			}
+			_, err = io.WriteString(out, text)
 			return err
 		},
 	}

@@ -96,7 +96,7 @@ func TestDoctorKeepsSecrets(t *testing.T) {
 	require.NoFileExists(t, "-")
 	clitest.WriteText(t, archive, out)
 	require.Len(t, unpack(t, archive), len(files))
-	require.NotContains(t, out, "Written: ")
+	require.NotContains(t, out, "On one disk only")
 	server.Drain(t)
 }
 
