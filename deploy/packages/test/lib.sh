@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What the tests share. They run in deploy/packages.
+# What the tests of the packages and those in test/vm share.
 
 fail() {
   printf 'FAILED: %s\n' "$*" >&2
@@ -17,13 +17,18 @@ has() {
   for part in "${@:2}"; do [[ "$1" == *"$part"* ]] || fail "line ${BASH_LINENO[0]}: no '$part' in: $1"; done
 }
 
-# await COMMAND… repeats a command until it succeeds, for two minutes at most.
+# await COMMAND… repeats a command until it succeeds, for PATIENCE seconds at most.
 await() {
-  local until=$((SECONDS + 120)) said
+  local until=$((SECONDS + ${PATIENCE:-120})) said
   until said=$("$@" 2>&1); do
     ((SECONDS < until)) || fail "line ${BASH_LINENO[0]}: waited in vain for $*: $said"
     sleep 0.5
   done
+}
+
+# step_of PAGE NAME prints the commands that a page marks so, without prompts.
+step_of() {
+  sed -n "/^ *<!-- step: $2 -->/,/^ *\`\`\`\$/p" "$1" | sed -E '1,2d;$d;s/^ *\$ //' | grep . || echo "echo no step $2; false"
 }
 
 need() {
