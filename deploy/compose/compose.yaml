@@ -16,6 +16,7 @@ x-node: &node
   environment:
     CLOUDLICENSES_REGION: ${REGION:?set it in .env to where the data is stored, such as us-east}
     CLOUDLICENSES_DOMAIN: ${DOMAIN:?set it in .env to the domain above the tenants, such as licenses.example.com}
+    CLOUDLICENSES_PUBLIC_URL: ${PUBLIC_URL:-}
     CLOUDLICENSES_DATA_DIR: /var/lib/cloudlicenses
     CLOUDLICENSES_CERT_DIR: /etc/cloudlicenses
     CLOUDLICENSES_KEK_FILE: /etc/cloudlicenses/kek.key
@@ -61,7 +62,7 @@ services:
     profiles: [jobs]
     command: >-
       cluster backup --to=/var/backups/cloudlicenses --keep=30
-      --admin=https://n1:8081 --ca-file=/etc/cloudlicenses/ca.crt
+      --admin=https://n3:8081 --admin=https://n2:8081 --admin=https://n1:8081 --ca-file=/etc/cloudlicenses/ca.crt
     environment:
       CLOUDLICENSES_ADMIN_TOKEN: ${BACKUP_TOKEN:-}
     volumes: ["${BACKUPS:-./backups}:/var/backups/cloudlicenses", "./keys/n1/ca.crt:/etc/cloudlicenses/ca.crt:ro"]
