@@ -164,7 +164,7 @@ func (s *Server) backedUp(err error) {
 	case err == nil:
 		s.backupFailed.Store(nil)
 		s.backedUpMillis.Store(time.Now().UnixMilli())
-	case !errors.As(err, &refused):
+	case !errors.As(err, &refused) && !errors.Is(err, cluster.ErrNoLeader): // the command waits out an election, or asks another node
 		s.backupFailed.Store(&failedBackup{time.Now().UTC(), oneLine(err)})
 	}
 }

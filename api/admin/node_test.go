@@ -49,10 +49,11 @@ func TestWhatANodeSaysOfItself(t *testing.T) {
 	require.Positive(t, machine.Memory)
 }
 
-// TestFailedBackupIsATrouble for a day or until one works, unless it was the request that was wrong.
+// TestFailedBackupIsATrouble for a day or until one works, unless the request was wrong or met an election.
 func TestFailedBackupIsATrouble(t *testing.T) {
 	s := adminOf(apitest.NewProbe(t).Server)
 	s.backedUp(problem.InvalidMember("/groups", "are wrong"))
+	s.backedUp(fmt.Errorf("read from group 0: %w", cluster.ErrNoLeader))
 	require.Empty(t, s.warnings())
 	failure := errors.New("2 errors occurred:\n\t* no room\n\n\t* no time\n")
 	s.backedUp(failure)
