@@ -143,6 +143,7 @@ func TestMisplacedProxyHeaders(t *testing.T) {
 	require.Equal(t, 400, plain.visit("127.0.0.1", proxyHeader("192.0.2.7")).Ask(health))
 	plain.visit(relayBalancer, health).Closed()
 	require.Contains(t, plain.log.String(), "closed a connection without a valid PROXY header")
+	require.Regexp(t, "^closed a connection without a valid PROXY header.*peer "+relayBalancer, strings.Join(plain.edge.ProxyNotes(), ""))
 
 	for _, header := range []string{proxyHeader("192.0.2.7"), "\r\n\r\n\x00\r\nQUIT\n\x20\x00\x00\x00"} {
 		n := newRelayedNode(t, true, 1)
@@ -152,6 +153,7 @@ func TestMisplacedProxyHeaders(t *testing.T) {
 			_, _ = io.Copy(io.Discard, v) // until it is closed or reset
 		}
 		require.Equal(t, 1, strings.Count(n.log.String(), `add that to --proxy-protocol-from" peer=127.0.0.1`), "%q", header)
+		require.Regexp(t, "^refused a connection with a PROXY header.*peer 127.0.0.1", strings.Join(n.edge.ProxyNotes(), ""))
 	}
 }
 
@@ -169,6 +171,6 @@ func TestProxyThatNamesNoClient(t *testing.T) {
 		require.Equal(t, 200, proxy.Ask(n.List(n.Key)))
 	}
 	require.Len(t, n.edge.ProxyNotes(), 1)
-	require.Contains(t, n.edge.ProxyNotes()[0], "the trusted proxy "+relayProxy+" sends requests without X-Forwarded-For")
+	require.Regexp(t, "^a trusted proxy sends requests without X-Forwarded-For.*peer "+relayProxy, n.edge.ProxyNotes()[0])
 	require.Equal(t, 1, strings.Count(n.log.String(), "without X-Forwarded-For"))
 }

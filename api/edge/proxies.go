@@ -3,9 +3,8 @@ package edge
 import (
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
-	"sync/atomic"
-	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 )
@@ -23,7 +22,7 @@ func (s *Server) Relay(ln net.Listener, balancers []netip.Prefix) net.Listener {
 	if len(balancers) == 0 {
 		return ln
 	}
-	return guard.NewRelay(ln, balancers, min(max(s.cfg.Places/8, 1), maxAwaitedHeaders), s.logger)
+	return guard.NewRelay(ln, balancers, min(max(s.cfg.Places/8, 1), maxAwaitedHeaders), s.logger, &s.notices.invalidHeader)
 }
 
 // proxies are the networks whose X-Forwarded-For is trusted.
@@ -114,37 +113,20 @@ func parseHop(s string) (netip.Addr, bool) {
 	return netip.Addr{}, false
 }
 
-// silentProxy is a trusted proxy that has sent a request without its client's address.
-type silentProxy struct {
-	warning guard.Warning
-	last    atomic.Pointer[silence]
-}
-
-type silence struct {
-	text string
-	at   time.Time
-}
-
-// silenceMemory is for how long operators are told of it.
-const silenceMemory = 10 * time.Minute
+// proxyNotices say that a balancer and the node's settings don't fit together.
+type proxyNotices struct{ silent, invalidHeader, unlisted guard.Notice }
 
 // noteSilentProxy warns if a trusted proxy has not named the client. Health checks and public documents need none.
 func (c *Call) noteSilentProxy() {
 	if len(c.server.proxies) == 0 || c.Route.On == Everywhere || c.Route.On == OnAnywhere ||
-		len(c.HTTP.Request.Header.Peek(headerForwardedFor)) > 0 || !c.byProxy() || !c.server.silent.warning.Due() {
+		len(c.HTTP.Request.Header.Peek(headerForwardedFor)) > 0 || !c.byProxy() {
 		return
 	}
-	const text = "sends requests without X-Forwarded-For, so its clients share its address and can claim any other. " +
-		"Have it set that header, or remove it from --trusted-proxies"
-	c.server.silent.last.Store(&silence{"the trusted proxy " + c.peer() + " " + text, time.Now()})
-	c.server.logger.Warn("a trusted proxy "+text, "peer", c.peer())
+	c.server.notices.silent.Give(c.server.logger, "a trusted proxy sends requests without X-Forwarded-For, so its clients share its address "+
+		"and can claim any other: have it set that header, or remove it from --trusted-proxies", c.peer())
 }
 
-// ProxyNotes says so if a trusted proxy has lately sent a request without its client's address.
+// ProxyNotes returns what has lately been wrong between balancers and this node.
 func (s *Server) ProxyNotes() []string {
-	last := s.silent.last.Load()
-	if last == nil || time.Since(last.at) > silenceMemory {
-		return nil
-	}
-	return []string{last.text}
+	return slices.Concat(s.notices.silent.Notes(), s.notices.invalidHeader.Notes(), s.notices.unlisted.Notes())
 }

@@ -113,7 +113,7 @@ type Server struct {
 	lines     *Lines
 	loads     sync.Map // *load by cluster.GroupID
 	proxies   proxies
-	silent    silentProxy
+	notices   proxyNotices
 	trusts    *trusts
 	room      *guard.Room
 
@@ -217,7 +217,7 @@ func (s *Server) Serve(ln net.Listener) error {
 	defer context.AfterFunc(s.ctx, func() { _ = port.Close() })()
 	return s.http.Serve(&guard.Listener{
 		Port: port, Refuse: s.refuseRaw, ByHead: s.byHead, IdleTimeout: s.cfg.IdleTimeout,
-		Anonymous: s.anonymous(s.cfg.Places), Room: s.room, Exempt: s.isProxy,
+		Anonymous: s.anonymous(s.cfg.Places), Room: s.room, Exempt: s.isProxy, Unlisted: &s.notices.unlisted,
 	})
 }
 

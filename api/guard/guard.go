@@ -57,8 +57,8 @@ type Listener struct {
 	Room *Room
 	// Exempt reports whether a peer's connections are always kept, and count in neither; nil: none are.
 	Exempt func(peer net.Addr) bool
-
-	unlisted Warning // that a peer sends PROXY headers
+	// Unlisted is given when a peer sends a PROXY header that nobody has read; nil: it isn't.
+	Unlisted *Notice
 }
 
 // Accept waits for the next connection.
@@ -73,7 +73,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 	}
 	g.outer = g
 	if t, ok := c.(tlsConn); ok {
-		g.outer = &TLSConn{Conn: g, tls: t, unlisted: &l.unlisted}
+		g.outer = &TLSConn{Conn: g, tls: t, unlisted: l.Unlisted}
 	}
 	if l.Exempt != nil && l.Exempt(c.RemoteAddr()) {
 		return g.outer, nil
@@ -478,7 +478,7 @@ func drain(conn net.Conn) {
 type TLSConn struct {
 	*Conn
 	tls      tlsConn
-	unlisted *Warning
+	unlisted *Notice
 	// client is cached by Client. It does not change after the handshake.
 	client *Client
 }

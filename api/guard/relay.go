@@ -25,14 +25,15 @@ import (
 // its own. The library only parses it: its listener would read the header in whoever asks for the address.
 
 // headerPatience is how long a connection may wait for its header while others need its place. Balancers send it at once.
-const headerPatience = 250 * time.Millisecond
+// It is so short that places come free as fast as connections can be accepted.
+const headerPatience = 20 * time.Millisecond
 
 // relay is a listener whose connections from balancers have their clients' addresses.
 type relay struct {
 	net.Listener
 	balancers []netip.Prefix
 	logger    *slog.Logger
-	warning   Warning
+	invalid   *Notice
 
 	ready  chan arrival
 	places chan struct{} // one per balancer's connection that Accept has not returned yet
@@ -56,10 +57,11 @@ type awaited struct {
 }
 
 // NewRelay returns a listener that requires a PROXY header (version 1 or 2) from the balancers' addresses, and reads
-// none from others. It holds up to so many of their connections that it has not handed on.
-func NewRelay(ln net.Listener, balancers []netip.Prefix, places int, logger *slog.Logger) net.Listener {
+// none from others. It holds up to so many of their connections that it has not handed on, and gives notice of
+// those without a valid header.
+func NewRelay(ln net.Listener, balancers []netip.Prefix, places int, logger *slog.Logger, invalid *Notice) net.Listener {
 	r := &relay{
-		Listener: ln, balancers: balancers, logger: logger,
+		Listener: ln, balancers: balancers, logger: logger, invalid: invalid,
 		ready: make(chan arrival), places: make(chan struct{}, places), closed: make(chan struct{}),
 	}
 	go r.listen()
@@ -142,7 +144,7 @@ func (r *relay) awaitPlace() bool {
 			return true
 		case <-r.closed:
 			return false
-		case <-time.After(makeWayEvery):
+		case <-time.After(headerPatience):
 		}
 	}
 }
@@ -173,9 +175,9 @@ func (r *relay) receive(conn net.Conn, waiting *list.Element) {
 		r.handOn(client, nil)
 		return
 	}
-	if !errors.Is(err, errOnlyConnected) && r.warning.Due() {
-		r.logger.Warn("closed a connection without a valid PROXY header: have the balancer send one, also for health checks, or remove it from --proxy-protocol-from",
-			"peer", addressOf(conn.RemoteAddr()), "error", err)
+	if !errors.Is(err, errOnlyConnected) {
+		r.invalid.Give(r.logger, "closed a connection without a valid PROXY header: have the balancer send one, also for health checks, or remove it from --proxy-protocol-from",
+			addressOf(conn.RemoteAddr()), "error", err)
 	}
 	_ = conn.Close()
 }
@@ -255,7 +257,7 @@ func isProxyHeader(start [5]byte) bool {
 
 // warnOfHeader tells operators of a PROXY header from a peer that may not send one.
 func (g *TLSConn) warnOfHeader() {
-	if _, relayed := g.RemoteAddr().(relayedAddr); !relayed && g.unlisted.Due() {
-		g.logger.Warn("refused a connection with a PROXY header: if it is from your balancer, add that to --proxy-protocol-from", "peer", g.address)
+	if _, relayed := g.RemoteAddr().(relayedAddr); !relayed && g.unlisted != nil {
+		g.unlisted.Give(g.logger, "refused a connection with a PROXY header: if it is from your balancer, add that to --proxy-protocol-from", g.address)
 	}
 }

@@ -43,7 +43,7 @@ func (c peerConn) RemoteAddr() net.Addr { return c.peer }
 func newRelayRig(t *testing.T, places int) *relayRig {
 	r := &relayRig{dialed: make(chan net.Conn, 100), closed: make(chan struct{})}
 	r.close = sync.OnceFunc(func() { close(r.closed) })
-	r.relay = NewRelay(r, []netip.Prefix{netip.MustParsePrefix(balancer + "/32")}, places, slog.New(slog.NewTextHandler(&r.log, nil)))
+	r.relay = NewRelay(r, []netip.Prefix{netip.MustParsePrefix(balancer + "/32")}, places, slog.New(slog.NewTextHandler(&r.log, nil)), new(Notice))
 	t.Cleanup(func() { require.NoError(t, r.relay.Close()) })
 	return r
 }

@@ -44,7 +44,7 @@ func TestBalancersThatEndTLS(t *testing.T) {
 	t.Run("haproxy without the address", func(t *testing.T) {
 		b.balance(t, "haproxy", regexp.MustCompile(`.*X-Forwarded-For.*\n`).ReplaceAllString(recipe(t, "haproxy ends TLS"), ""))
 		b.customer(t, "silent")
-		require.Regexp(t, `Note: n\d: the trusted proxy 127.0.0.1 sends requests without X-Forwarded-For`, b.status())
+		require.Regexp(t, `Note: n\d: a trusted proxy sends requests without X-Forwarded-For.*peer 127.0.0.1`, b.status())
 	})
 }
 
