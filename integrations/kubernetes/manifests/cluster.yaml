@@ -120,6 +120,9 @@ spec:
       # A Service named cloudlicenses would set CLOUDLICENSES_* variables, which the server reads as settings.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
+      # Operators' commands reach the pod's own node by this name, which every node's certificate has. The cluster's DNS
+      # may not know the pod's name, or may have an earlier address, for 30 seconds after it starts.
+      hostAliases: [{ip: 127.0.0.1, hostnames: [node.cluster.cloudlicenses.internal]}]
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -162,7 +165,7 @@ spec:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             # For operators' commands by kubectl exec.
             - name: CLOUDLICENSES_ADMIN_URL
-              value: https://$(POD_NAME).cloudlicenses-peers.cloudlicenses.svc:8081
+              value: https://node.cluster.cloudlicenses.internal:8081
           ports:
             - {name: https, containerPort: 8443 }
             - {name: admin, containerPort: 8081 }

@@ -17,7 +17,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -79,7 +78,7 @@ func TestChartValues(t *testing.T) {
 		"--set=domain=example.com,region=null,nodeIssuer=null,backup=null,maintenance=null,podMonitor=null"))
 	require.NoError(t, helm("install", "full", chart, "--namespace=full", "--create-namespace", "--set=domain=example.com,replicas=5,"+
 		"tlsSecret=wildcard,extraSecrets={smtp},service.type=LoadBalancer,service.annotations.a=b,storage.className=fast,podAnnotations.a=b,"+
-		"config.region=us-west,backup.s3=s3://bucket/licenses,backup.envSecret=s3,backup.serviceAccountName=role,backup.activeDeadlineSeconds=600,"+
+		"config.region=us-west,"+
 		"nodeSelector.disk=ssd,tolerations[0].operator=Exists,imagePullSecrets[0].name=pull,config.min_free_disk=1073741824"))
 	var set appsv1.StatefulSet
 	var config corev1.ConfigMap
@@ -87,16 +86,13 @@ func TestChartValues(t *testing.T) {
 	require.NoError(t, errors.Join(kube.Get(ctx, name, &set), kube.Get(ctx, name, &config)))
 	require.Equal(t, map[string]string{"disk": "ssd"}, set.Spec.Template.Spec.NodeSelector)
 	require.Len(t, set.Spec.Template.Spec.Volumes, 4)
+	alias := set.Spec.Template.Spec.HostAliases[0]
+	require.Equal(t, "127.0.0.1", alias.IP)
+	require.Contains(t, set.Spec.Template.Spec.Containers[0].Env, corev1.EnvVar{Name: "CLOUDLICENSES_ADMIN_URL", Value: "https://" + alias.Hostnames[0] + ":8081"},
+		"operators' commands in a pod need no DNS")
 	require.Contains(t, config.Data["server.yaml"], "http_cert: /etc/cloudlicenses/tls/tls.crt")
 	require.Contains(t, config.Data["server.yaml"], "min_free_disk: 1073741824")
 	require.Contains(t, config.Data["server.yaml"], "region: us-west")
-	var backup batchv1.CronJob
-	require.NoError(t, kube.Get(ctx, client.ObjectKey{Namespace: "full", Name: "full-backup"}, &backup))
-	require.Equal(t, new(int64(600)), backup.Spec.JobTemplate.Spec.ActiveDeadlineSeconds)
-	pod := backup.Spec.JobTemplate.Spec.Template.Spec
-	require.Equal(t, "role", pod.ServiceAccountName)
-	require.Equal(t, "s3", pod.Containers[0].EnvFrom[0].SecretRef.Name)
-	require.Contains(t, pod.Containers[0].Args, "--to=s3://bucket/licenses")
 }
 
 // cluster plays the StatefulSet's controller for a release of the chart.
@@ -125,7 +121,7 @@ func (c *cluster) install(replicas int) {
 // upgrade is `helm upgrade --values FILE --set VALUES`.
 func (c *cluster) upgrade(values string) error {
 	return helm("upgrade", "--install", release, "../charts/cloudlicenses", "--namespace="+releaseNamespace,
-		"--set=domain=localhost,region=us-east,config.election_timeout=2s,backup.claim=backups,podMonitor.enabled=true",
+		"--set=domain=localhost,region=us-east,config.election_timeout=2s,podMonitor.enabled=true",
 		fmt.Sprintf("--set=ports.http=%[1]s,service.port=%[1]s,ports.admin=%s,ports.raft=%s,ports.gossip=%s", c.ports[0], c.ports[1], c.ports[2], c.ports[3]),
 		"--set="+values)
 }
@@ -133,14 +129,6 @@ func (c *cluster) upgrade(values string) error {
 func (c *cluster) get(name string, object client.Object) {
 	c.Helper()
 	require.NoError(c, kube.Get(ctx, client.ObjectKey{Namespace: releaseNamespace, Name: name}, object))
-}
-
-// loseVolumes kills nodes and deletes their data.
-func (c *cluster) loseVolumes(ordinals ...int) {
-	for _, i := range ordinals {
-		c.nodes[i].kill()
-		require.NoError(c, os.RemoveAll(c.boxes[i].folder("data")))
-	}
 }
 
 // start makes a pod of the StatefulSet and runs it at its address, with the data of the pod before.
@@ -177,9 +165,8 @@ func (c *cluster) awaitReady(ordinals ...int) {
 	}
 }
 
-// restart kills the first three nodes and starts them together, at new addresses if there are any.
-func (c *cluster) restart(ips ...string) {
-	copy(c.ips, ips)
+// restart kills the first three nodes and starts them together.
+func (c *cluster) restart() {
 	for i := range 3 {
 		c.nodes[i].kill()
 	}
@@ -213,7 +200,8 @@ func (c *cluster) through(ordinal int, apiKey string) *licenseclient.Client {
 	return server
 }
 
-func TestClusterKeepsItsLeases(t *testing.T) {
+// TestClusterWithAnIssuer runs what the emulated machine of test/vm lacks: cert-manager's Secrets, a PodMonitor, and a fourth node.
+func TestClusterWithAnIssuer(t *testing.T) {
 	t.Parallel()
 	subnet := fmt.Sprintf("127.%d.%d.", 1+rand.N(250), rand.N(250))
 	c := &cluster{T: t, dir: t.TempDir(), ports: freePorts(4), ips: []string{"127.0.0.1", subnet + "2", subnet + "3", subnet + "4"}}
@@ -244,43 +232,20 @@ func TestClusterKeepsItsLeases(t *testing.T) {
 	}
 	c.scrape()
 	c.operate("cluster", "upgrade", "--hold")
-	backup := c.backUp()
 
-	t.Log("all nodes are killed, and come back at new addresses")
-	c.restart(subnet+"11", subnet+"12", subnet+"13")
-	stillHeld(0, 1, 2)
-
-	t.Log("they come back at each other's addresses")
-	c.restart(subnet+"12", subnet+"13", subnet+"11")
-	stillHeld(0, 1, 2)
-
-	t.Log("a node comes back with an empty volume")
-	c.loseVolumes(1)
-	c.ips[1] = subnet + "14"
-	c.start(1)
-	c.awaitReady(1)
-	stillHeld(1)
-
-	t.Log("an upgrade adds a node, and replaces the others one by one")
+	t.Log("an upgrade adds a node")
 	c.install(4)
 	c.start(3)
 	c.awaitReady(3)
-	for i, ip := range []string{subnet + "23", subnet + "22", "127.0.0.1"} {
-		require.NoError(t, c.nodes[2-i].terminate())
-		c.ips[2-i] = ip
-		c.start(2 - i)
-		c.awaitReady(2 - i)
-		stillHeld(2-i, 3)
-	}
+	stillHeld(3)
 	await(t, "lic-3", func() string { return c.operate("cluster", "status") })
-	require.Regexp(t, `(?m)^lic-0 .* yes$`, c.operate("cluster", "upgrade"), "the hold outlasts its pod")
 
-	t.Log("all volumes are lost, and the backup is restored")
-	c.restore(backup)
-	stillHeld(0, 1, 2)
-
-	t.Log("two volumes are lost, and the cluster is recovered from the third, with an issuer's certificates")
-	c.recoverFromSecond()
+	t.Log("all nodes stop, and start with an issuer's certificates")
+	c.nodes[3].kill()
+	require.NoError(c, c.upgrade("nodeIssuer.name=company"))
+	c.issue()
+	c.restart()
 	stillHeld(0, 1, 2)
 	c.scrape()
+	require.Regexp(t, `(?m)^lic-0 .* yes$`, c.operate("cluster", "upgrade"), "the hold outlasts its pod")
 }

@@ -9,19 +9,15 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 var (
@@ -103,88 +99,4 @@ func (c *cluster) issue() {
 		read := func(name string) []byte { return readFile(c.T, filepath.Join(c.ca, spec.CommonName, name)) }
 		c.createSecret(spec.SecretName, map[string][]byte{"ca.crt": read("ca.crt"), "tls.crt": read("node.crt"), "tls.key": read("node.key")})
 	}
-}
-
-// runJob runs a job's pod to its end, and returns its log. Pod 0 is at localhost, as for operate.
-func (c *cluster) runJob(name string, job *batchv1.JobSpec) string {
-	var service corev1.Service
-	c.get(release, &service)
-	require.NotSubset(c, job.Template.Labels, service.Spec.Selector, "a job's pod must not count as a node")
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: releaseNamespace, Name: name}, Spec: job.Template.Spec}
-	require.NoError(c, kube.Create(ctx, pod, client.DryRunAll))
-	box := &sandbox{pod: pod, dir: filepath.Join(c.dir, name), network: []string{"lic-0.lic-peers.licensing.svc", "localhost"}}
-	p, err := box.start(&pod.Spec.Containers[0])
-	require.NoError(c, err)
-	require.NoError(c, p.wait())
-	return p.output()
-}
-
-// find returns what the pattern's group matches.
-func (c *cluster) find(pattern, text string) string {
-	c.Helper()
-	require.Regexp(c, pattern, text)
-	return regexp.MustCompile(pattern).FindStringSubmatch(text)[1]
-}
-
-// backUp runs both CronJobs, and returns the backup's name.
-func (c *cluster) backUp() string {
-	token := c.find(`"token": "(.+?)"`, c.operate("cluster", "token", "create", "nightly", "--scope=backup", "--output=json"))
-	c.createSecret("lic-backup", map[string][]byte{"token": []byte(token + "\n")})
-	var backup, verify batchv1.CronJob
-	c.get("lic-backup", &backup)
-	c.get("lic-verify", &verify)
-	require.False(c, *backup.Spec.Suspend)
-	for _, job := range []*batchv1.CronJob{&backup, &verify} {
-		require.Equal(c, new(int64(6*60*60)), job.Spec.JobTemplate.Spec.ActiveDeadlineSeconds)
-		require.Equal(c, batchv1.AllowConcurrent, job.Spec.ConcurrencyPolicy, "a job that hangs must not block the next")
-	}
-	name := c.find(`(\d{8}T\S+)`, c.runJob(backup.Name, &backup.Spec.JobTemplate.Spec))
-	require.Contains(c, c.runJob(verify.Name, &verify.Spec.JobTemplate.Spec), name)
-	return name
-}
-
-// maintain upgrades to a mode that has a Job, and returns the Job's log.
-func (c *cluster) maintain(values string) string {
-	require.NoError(c, c.upgrade(values))
-	var set appsv1.StatefulSet
-	var backup batchv1.CronJob
-	var jobs batchv1.JobList
-	c.get(release, &set)
-	c.get("lic-backup", &backup)
-	require.Zero(c, *set.Spec.Replicas)
-	require.True(c, *backup.Spec.Suspend)
-	require.NoError(c, kube.List(ctx, &jobs, client.InNamespace(releaseNamespace)))
-	require.Len(c, jobs.Items, 1)
-	return c.runJob(jobs.Items[0].Name, &jobs.Items[0].Spec)
-}
-
-func (c *cluster) restore(backup string) {
-	c.loseVolumes(0, 1, 2, 3)
-	var set appsv1.StatefulSet
-	c.get(release, &set)
-	old := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: releaseNamespace, Name: "data-lic-2"}, Spec: set.Spec.VolumeClaimTemplates[0].Spec}
-	require.NoError(c, kube.Create(ctx, old))
-	require.ErrorContains(c, c.upgrade("maintenance.mode=restore"), "data-lic-2 still exists")
-	// No controller is there to release the claim.
-	require.NoError(c, kube.Patch(ctx, old, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`))))
-	require.NoError(c, kube.Delete(ctx, old))
-
-	require.Contains(c, c.maintain("maintenance.mode=restore,maintenance.backup="+backup), backup)
-	require.NoError(c, c.upgrade("replicas=3"))
-	var restored corev1.PersistentVolumeClaim
-	c.get("data-lic-0", &restored)
-	require.Nil(c, restored.DeletionTimestamp, "Helm must leave the restored volume")
-	c.restart()
-	await(c.T, "All is well", func() string { return c.operate("cluster", "status") })
-}
-
-func (c *cluster) recoverFromSecond() {
-	c.loseVolumes(0, 2)
-	c.nodes[1].kill()
-	const values = "maintenance.mode=recover,maintenance.node=1"
-	id := c.find(`--confirm (\S+)`, c.maintain(values))
-	c.maintain(values + ",maintenance.confirm=" + id)
-	require.NoError(c, c.upgrade("nodeIssuer.name=company"))
-	c.issue()
-	c.restart()
 }

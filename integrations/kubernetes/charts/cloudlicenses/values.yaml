@@ -35,6 +35,9 @@ config:
 # Secrets for settings that name files. Each is mounted at /etc/cloudlicenses/secrets/<name>.
 extraSecrets: []
 
+# With the type LoadBalancer, the Service keeps clients' addresses (externalTrafficPolicy: Local), and with NodePort it
+# doesn't. List a balancer or ingress that opens its own connections in config.proxy_protocol_from if it passes TLS through,
+# or in config.trusted_proxies if it ends TLS. Tenants' URLs have this port, unless you set config.public_url.
 service:
   type: ClusterIP
   port: 443

@@ -1,9 +1,12 @@
 {{- $backups := include "cluster.backups" . }}
 {{- if $backups }}
-{{- $backup := dict "task" "backup" "schedule" .Values.backup.schedule "retries" 6 "args" (list "backup"
-  (print "--to=" $backups) (printf "--keep=%d" (int .Values.backup.keep))
-  (printf "--admin=https://%s-0.%s:%d" .Release.Name (include "cluster.peers" .) (int .Values.ports.admin))
-  "--ca-file=/etc/cloudlicenses/keys/ca.crt" "--admin-token-file=/etc/cloudlicenses/keys/token") }}
+{{- $args := list "backup" (print "--to=" $backups) (printf "--keep=%d" (int .Values.backup.keep))
+  "--ca-file=/etc/cloudlicenses/keys/ca.crt" "--admin-token-file=/etc/cloudlicenses/keys/token" }}
+{{- /* The last address is tried first, and is the only one that release 1.0.0 reads. */}}
+{{- range reverse (until (int .Values.replicas)) }}
+{{- $args = append $args (printf "--admin=https://%s-%d.%s:%d" $.Release.Name . (include "cluster.peers" $) (int $.Values.ports.admin)) }}
+{{- end }}
+{{- $backup := dict "task" "backup" "schedule" .Values.backup.schedule "retries" 6 "args" $args }}
 {{- $verify := dict "task" "verify" "schedule" .Values.backup.verifySchedule "retries" 1 "args" (list "backup" "verify"
   $backups "--kek-file=/etc/cloudlicenses/keys/kek.key") }}
 {{- range list $backup $verify }}

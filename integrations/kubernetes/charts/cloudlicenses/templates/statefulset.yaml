@@ -31,6 +31,9 @@ spec:
       # A Service named cloudlicenses would set CLOUDLICENSES_* variables, which the server reads as settings.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
+      # Operators' commands reach the pod's own node by this name, which every node's certificate has. The cluster's DNS
+      # may not know the pod's name, or may have an earlier address, for 30 seconds after it starts.
+      hostAliases: [{ip: 127.0.0.1, hostnames: [node.cluster.cloudlicenses.internal]}]
       {{- with include "cluster.placement" . }}{{ . | trim | nindent 6 }}{{ end }}
       securityContext: {{- include "cluster.podSecurity" . | nindent 8 }}
       {{- if .Values.oneNodePerMachine }}
@@ -66,7 +69,7 @@ spec:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             # For operators' commands by kubectl exec.
             - name: CLOUDLICENSES_ADMIN_URL
-              value: https://$(POD_NAME).{{ include "cluster.peers" . }}:{{ .Values.ports.admin }}
+              value: https://node.cluster.cloudlicenses.internal:{{ .Values.ports.admin }}
           ports:
             - {name: https, containerPort: {{ .Values.ports.http }} }
             - {name: admin, containerPort: {{ .Values.ports.admin }} }
