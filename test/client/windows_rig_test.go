@@ -10,6 +10,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -109,6 +113,20 @@ func (p *wineProcess) exits(code int) (stdout, stderr string) {
 func (p *wineProcess) kill() {
 	_ = p.Process.Kill() // it may have ended
 	<-p.ended
+}
+
+// pressCtrlC interrupts the one process with this command line.
+func (d *desktop) pressCtrlC(command []string) {
+	files, err := filepath.Glob("/proc/[0-9]*/cmdline")
+	require.NoError(d.t, err)
+	files = slices.DeleteFunc(files, func(file string) bool {
+		line, _ := os.ReadFile(file) // the process may have ended
+		return !strings.HasPrefix(string(line), strings.Join(command, "\x00"))
+	})
+	require.Len(d.t, files, 1)
+	pid, err := strconv.Atoi(filepath.Base(filepath.Dir(files[0])))
+	require.NoError(d.t, err)
+	require.NoError(d.t, syscall.Kill(pid, syscall.SIGINT))
 }
 
 // workingTool is a `tool work` that has called in.

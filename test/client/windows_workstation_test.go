@@ -204,7 +204,10 @@ func (d *desktop) usesTheProxy() {
 func (d *desktop) servesAsAgent() {
 	d.company.change(d.t, companyMood{Open: true})
 	d.windows.set(windowsSettings{Proxy: d.values["company"], Trust: d.values["company.ca"]})
-	agent := d.start("agent", "--server", d.values["front"], "--listen", "127.0.0.1:0", "--ready-file", `C:\ready.json`)
+	// A parent reads the exit code as Windows has it. The Linux process of a program that ends right after Ctrl-C may hang
+	// in Wine 8, which then kills it.
+	command := []string{onDriveZ(d.command), "agent", "--server", d.values["front"], "--listen", "127.0.0.1:0", "--ready-file", `C:\ready.json`}
+	parent := d.startProgram(append([]string{"tool.exe", "parent"}, command...)...)
 	var ready struct{ URLs []string }
 	waitFor(d.t, startWithin, "the agent", func() bool {
 		text, err := os.ReadFile(d.local(`C:\ready.json`))
@@ -217,6 +220,6 @@ func (d *desktop) servesAsAgent() {
 	tool.end(0)
 	run.exits(0)
 	d.seats(0)
-	require.NoError(d.t, agent.Process.Signal(os.Interrupt)) // Ctrl-C to Wine
-	agent.exits(0)
+	d.pressCtrlC(command)
+	parent.exits(0)
 }
