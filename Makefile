@@ -62,7 +62,8 @@ check: ## gofmt, vet and `make test`
 test: ## all Go tests of server and Go client, real clusters included; needs only Go (LONG=1: with all seeds)
 	.ci/stages test
 	@echo 'Left to `make test-all`: linters, the race detector, tests that need root or other programs, fault injection,'
-	@echo 'upgrades, the portal in a browser, the other clients, Windows under Wine, the integrations and the packages.'
+	@echo 'upgrades, the portal in a browser, the other clients, Windows under Wine, the integrations, the packages,'
+	@echo 'and Docker, Kubernetes and arm64 under emulation.'
 
 test-all: ## `make test` and every other check, on Linux; installs the tools that it needs. Required before a release
 	LONG=1 ONLY_CHANGED= .ci/stages test rest

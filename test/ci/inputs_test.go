@@ -104,10 +104,11 @@ func TestCIRunsWhatHasChanged(t *testing.T) {
 	})
 }
 
-// TestEveryPinnedToolIsTried: a tool's upgrade starts a check, unless a stage that always runs uses the tool.
+// TestEveryPinnedToolIsTried: a tool's upgrade starts a check, unless a stage that always runs uses the tool, or
+// only the emulated machine does.
 func TestEveryPinnedToolIsTried(t *testing.T) {
 	pinned := bash(t, "../..", `grep -v version=debian .ci/tool | sed -nE 's/^([a-z-]+)\).*/\1/p'`)
 	tried := bash(t, "../..", `source .ci/inputs; source .ci/checks
 		for check in interfaces invoices openapi packages "${INTEGRATIONS[@]/#/lint/}"; do tools_of $check; done | xargs -n 1 | sort -u`)
-	require.ElementsMatch(t, strings.Fields(pinned), append(strings.Fields(tried), "govulncheck"))
+	require.ElementsMatch(t, strings.Fields(pinned), append(strings.Fields(tried), "govulncheck", "kubectl", "coredns"))
 }
