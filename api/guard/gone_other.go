@@ -2,5 +2,10 @@
 
 package guard
 
+import "net"
+
 // Gone reports whether the client is known to have closed the connection, which only Linux tells.
 func (g *Conn) Gone() bool { return g.closed.Load() }
+
+// unread reports whether a read is known to return at once.
+func unread(net.Conn) bool { return false }

@@ -81,7 +81,11 @@ func (r *relay) Accept() (net.Conn, error) {
 // Close also closes the connections that Accept has not returned.
 func (r *relay) Close() error {
 	r.close.Do(func() { close(r.closed) })
-	r.expire(0, cap(r.places))
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for r.waiting.Len() > 0 {
+		r.expire(r.waiting.Front())
+	}
 	return r.Listener.Close()
 }
 
@@ -137,7 +141,7 @@ func (r *relay) admit(conn net.Conn) bool {
 func (r *relay) awaitPlace() bool {
 	for {
 		if len(r.places) == cap(r.places) {
-			r.expire(headerPatience, 1)
+			r.makeWay()
 		}
 		select {
 		case r.places <- struct{}{}:
@@ -149,17 +153,22 @@ func (r *relay) awaitPlace() bool {
 	}
 }
 
-// expire ends the wait of up to so many connections that have waited for at least that long.
-func (r *relay) expire(waited time.Duration, most int) {
+// makeWay ends the oldest wait, if that is for the peer. On a busy node, a header may only be waiting to be read.
+func (r *relay) makeWay() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for range most {
-		oldest := r.waiting.Front()
-		if oldest == nil || time.Since(oldest.Value.(awaited).since) < waited {
-			return
-		}
-		_ = r.waiting.Remove(oldest).(awaited).conn.SetReadDeadline(time.Now())
+	oldest := r.waiting.Front()
+	if oldest == nil {
+		return
 	}
+	if a := oldest.Value.(awaited); time.Since(a.since) >= headerPatience && !unread(a.conn) {
+		r.expire(oldest)
+	}
+}
+
+// expire ends a wait. The caller holds mu.
+func (r *relay) expire(waiting *list.Element) {
+	_ = r.waiting.Remove(waiting).(awaited).conn.SetReadDeadline(time.Now())
 }
 
 // receive hands a connection on after its header, or closes it.
@@ -258,6 +267,6 @@ func isProxyHeader(start [5]byte) bool {
 // warnOfHeader tells operators of a PROXY header from a peer that may not send one.
 func (g *TLSConn) warnOfHeader() {
 	if _, relayed := g.RemoteAddr().(relayedAddr); !relayed && g.unlisted != nil {
-		g.unlisted.Give(g.logger, "refused a connection with a PROXY header: if it is from your balancer, add that to --proxy-protocol-from", g.address)
+		g.unlisted.Give(g.logger, "refused a connection with a PROXY header: if you have set your balancer to send one, add that to --proxy-protocol-from", g.address)
 	}
 }
