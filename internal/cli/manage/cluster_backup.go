@@ -152,7 +152,7 @@ func (o *operator) backUp(cmd *cobra.Command, starts []*operator, store *backup.
 		return err
 	}
 	count := &countingStore{store: store, have: have}
-	got, err := takeFromAny(ctx, starts, count, nodes)
+	got, err := takeFromAny(ctx, starts, count, nodes, operatorPatience)
 	if err != nil {
 		return err
 	}

@@ -59,9 +59,11 @@ type leaderlessError string
 
 func (e leaderlessError) Error() string { return string(e) }
 
-// takeFromAny is takeSteady at the first of these nodes where it works. It waits out the elections that follow a node's loss.
-func takeFromAny(ctx context.Context, starts []*operator, store *countingStore, earlier []string) (*taken, error) {
-	for giveUp := time.Now().Add(operatorPatience); ; {
+// takeFromAny is takeSteady at the first of these nodes where it works. The loss of a node is followed by elections,
+// so it goes on for patience after the first failure for want of a leader.
+func takeFromAny(ctx context.Context, starts []*operator, store *countingStore, earlier []string, patience time.Duration) (*taken, error) {
+	var firstElection time.Time
+	for {
 		var failures []error
 		for _, start := range starts {
 			got, err := start.takeSteady(ctx, store, earlier)
@@ -75,7 +77,7 @@ func takeFromAny(ctx context.Context, starts []*operator, store *countingStore, 
 			failures = append(failures, err)
 		}
 		err := errors.Join(failures...)
-		if !electing(err) || time.Now().After(giveUp) {
+		if firstElection = cmp.Or(firstElection, time.Now()); !electing(err) || time.Since(firstElection) >= patience {
 			return nil, err
 		}
 		select {
@@ -86,8 +88,11 @@ func takeFromAny(ctx context.Context, starts []*operator, store *countingStore, 
 	}
 }
 
-// electing reports whether a backup has failed for want of a leader.
+// electing reports whether any node has failed for want of a leader.
 func electing(err error) bool {
+	if several, ok := err.(interface{ Unwrap() []error }); ok {
+		return slices.ContainsFunc(several.Unwrap(), electing)
+	}
 	r, refused := errors.AsType[*refusal](err)
 	return refused && r.Status == http.StatusServiceUnavailable || errors.As(err, new(leaderlessError))
 }
@@ -115,14 +120,11 @@ func (o *operator) takeSteady(ctx context.Context, store *countingStore, earlier
 
 // placementNow returns the cluster's placement. That of a cluster that can't change it yet is empty.
 func (o *operator) placementNow(ctx context.Context) (mgmt.Placement, error) {
-	var r *refusal
-	if now, err := o.once().Placement(ctx); !errors.As(err, &r) {
-		return now, err
-	}
-	if r.is(core.NotCaughtUp) || r.Status == http.StatusNotFound {
+	now, err := o.once().Placement(ctx)
+	if r, refused := errors.AsType[*refusal](err); refused && (r.is(core.NotCaughtUp) || r.Status == http.StatusNotFound) {
 		return mgmt.Placement{}, nil
 	}
-	return o.Placement(ctx)
+	return now, err
 }
 
 // taken is what the nodes have sent.
@@ -159,10 +161,11 @@ func (o *operator) sources(nodes []mgmt.Node, earlier []string) []source {
 // takeGroups gets the states of all groups from as few nodes as possible. The directory comes last, so that
 // it knows every tenant that the others have.
 func (o *operator) takeGroups(ctx context.Context, store *countingStore, earlier []string) (*taken, error) {
-	status, err := o.status(ctx)
+	cluster, err := o.once().Cluster(ctx)
 	if err != nil {
 		return nil, err
 	}
+	status := &clusterStatus{Cluster: cluster}
 	var missing []uint32
 	for _, g := range status.Groups {
 		if g.Leader == nil {

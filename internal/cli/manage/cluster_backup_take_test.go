@@ -68,7 +68,18 @@ func TestBackupWaitsOutAnElection(t *testing.T) {
 	first, _ := playReplicas(t)
 	leaderless := statusOf("n1", "-:n1 n1:n1")
 	first.Replies["GET /v1/cluster"] = statuses(t, leaderless, leaderless, statusOf("n1", "n1:n1 n1:n1"))
-	require.Regexp(t, "(?s)^0 .*New: 2.4 kB", clitest.Said(t, "cluster backup --to b"))
+	first.Replies["GET "+placementPath] = []string{clitest.NoLeader, `{"revision":0}`}
+	stranger := httptest.NewServer(http.NotFoundHandler())
+	defer stranger.Close()
+	require.Regexp(t, "(?s)^0 .*New: 2.4 kB", clitest.Said(t, "cluster backup --to b --admin "+first.URL+" --admin "+stranger.URL))
+}
+
+func TestBackupGivesUpWithoutALeader(t *testing.T) {
+	first, _ := playReplicas(t)
+	first.Replies["GET /v1/cluster"] = statuses(t, statusOf("n1", "-:n1"))
+	start := &operator{Client: adminClient(first.URL, "secret", http.DefaultTransport)}
+	_, err := takeFromAny(t.Context(), []*operator{start}, &countingStore{}, nil, retryPause)
+	require.ErrorContains(t, err, "Without a leader: group 0")
 }
 
 func TestNextBackupRepairs(t *testing.T) {
