@@ -53,6 +53,11 @@ test('only .env sets the public URL', () => {
   assert.deepEqual(urls({ ...settings, PUBLIC_URL }), [PUBLIC_URL, PUBLIC_URL, PUBLIC_URL])
 })
 
+test('clients can be kept with a load balancer', () => {
+  const ADVERTISE_HTTP = 'https://vendors.licenses.test'
+  for (const { command } of Object.values(render({ ...settings, ADVERTISE_HTTP }))) assert.ok(command.includes(`--advertise-http=${ADVERTISE_HTTP}`))
+})
+
 test('the backup knows every node, and the restore takes the backup that was verified', () => {
   const { backup, verify, restore } = render({ ...settings, BACKUP_NAME: '20200101T000000.000Z' }, '--profile=jobs')
   for (const name of nodes) assert.ok(backup.command.includes(`--admin=https://${name}:8081`))

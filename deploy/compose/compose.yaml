@@ -34,7 +34,7 @@ services:
     hostname: n1
     command: >-
       server --node-id=n1 --raft=n1:7000 --gossip=n1:7001
-      --advertise-admin=https://n1:8081 --advertise-http=https://vendors.${DOMAIN}:8443
+      --advertise-admin=https://n1:8081 --advertise-http=${ADVERTISE_HTTP:-https://vendors.${DOMAIN}:8443}
     ports: ["${ADDRESS:-127.0.0.1}:8443:8443", "127.0.0.1:8081:8081"]
     volumes: ["n1:/var/lib/cloudlicenses", "./keys/n1:/etc/cloudlicenses:ro"]
 
@@ -43,7 +43,7 @@ services:
     hostname: n2
     command: >-
       server --node-id=n2 --raft=n2:7000 --gossip=n2:7001
-      --advertise-admin=https://n2:8081 --advertise-http=https://vendors.${DOMAIN}:8444
+      --advertise-admin=https://n2:8081 --advertise-http=${ADVERTISE_HTTP:-https://vendors.${DOMAIN}:8444}
     ports: ["${ADDRESS:-127.0.0.1}:8444:8443", "127.0.0.1:8082:8081"]
     volumes: ["n2:/var/lib/cloudlicenses", "./keys/n2:/etc/cloudlicenses:ro"]
 
@@ -52,7 +52,7 @@ services:
     hostname: n3
     command: >-
       server --node-id=n3 --raft=n3:7000 --gossip=n3:7001
-      --advertise-admin=https://n3:8081 --advertise-http=https://vendors.${DOMAIN}:8445
+      --advertise-admin=https://n3:8081 --advertise-http=${ADVERTISE_HTTP:-https://vendors.${DOMAIN}:8445}
     ports: ["${ADDRESS:-127.0.0.1}:8445:8443", "127.0.0.1:8083:8081"]
     volumes: ["n3:/var/lib/cloudlicenses", "./keys/n3:/etc/cloudlicenses:ro"]
 
