@@ -5,8 +5,8 @@ ARCHES ?= amd64 arm64
 DIST   ?= ../../dist
 ENGINE ?= docker
 IMAGE  ?= cloudlicenses
+ARCH   ?= $(shell go env GOARCH)
 NATIVE := $(patsubst x86_64,amd64,$(patsubst aarch64,arm64,$(shell uname -m)))
-ARCH   ?= $(NATIVE)
 # Buildah runs no image.
 RUNS   := $(and $(filter $(NATIVE),$(ARCH)),$(filter-out buildah,$(notdir $(lastword $(ENGINE)))))
 
@@ -20,7 +20,7 @@ package:
 image:
 	./pack image $(ARCH)
 	$(ENGINE) build --platform linux/$(ARCH) --file Containerfile --tag $(IMAGE) build/image
-	$(if $(RUNS),$(ENGINE) run --rm --network none $(IMAGE) version,@echo 'Not tried: $(ENGINE) run --rm $(IMAGE) version')
+	$(if $(RUNS),$(ENGINE) run --rm --pull never --network none $(IMAGE) version,@echo 'Not tried: $(ENGINE) run --rm $(IMAGE) version')
 
 check: lint test
 

@@ -17,7 +17,7 @@ func TestImageGetsItsSources(t *testing.T) {
 	imports, err := exec.Command("go", "list", "-deps", "../cmd/...").Output()
 	require.NoError(t, err)
 	require.Contains(t, string(imports), repository)
-	containerfile, ignored := string(readFile(t, "../Containerfile")), strings.Fields(string(readFile(t, "../Containerfile.dockerignore")))
+	containerfile, ignored := string(readFile(t, "../Containerfile")), strings.Fields(string(readFile(t, "../../../.dockerignore")))
 	for path := range strings.FieldsSeq(string(imports)) {
 		folder, ours := strings.CutPrefix(path, repository)
 		if !ours {
