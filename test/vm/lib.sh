@@ -63,8 +63,8 @@ import_golang() {
 build_release() {
   local image=../release/deploy/packages/build/image
   mkdir -p $image
-  cp -r deploy/packages/build/image/data $image
-  cp -r deploy/packages/build/image/root $image/amd64
-  cp ../release/cloudlicenses $image/amd64/usr/bin
+  cp -r deploy/packages/build/image/{data,root} $image
+  cp ../release/cloudlicenses $image/root/usr/bin
+  grep -q 'COPY root/' ../release/deploy/packages/Containerfile || mv $image/{root,amd64} # as in 1.0.0
   docker build --quiet --build-arg TARGETARCH=amd64 --file ../release/deploy/packages/Containerfile --tag "$1" $image
 }

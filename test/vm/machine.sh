@@ -13,18 +13,18 @@ turn_on() {
     -drive "file=$disk/disk,format=raw,if=virtio,snapshot=on" \
     -nic "user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:$port-:22" &
   machine=$!
-  await guest 'docker version'
+  (await guest 'docker version') || fail "the machine doesn't boot: $(tail -n 30 "$work/console.log")"
 }
 
 turn_off() {
   [[ -n "${machine:-}" ]] || return 0
-  kill "$machine"
+  kill "$machine" || true
   wait "$machine" || true
   machine=
 }
 
-# guest SCRIPT runs a script as root.
+# guest SCRIPT runs a script as root, for an hour at most.
 guest() {
-  ssh -F none -i "$disk/key" -p "$port" -o BatchMode=yes -o LogLevel=error -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \
-    -o ConnectTimeout=10 -o ServerAliveInterval=5 -o ServerAliveCountMax=12 root@127.0.0.1 "unset SSH_CLIENT; export PATH=/usr/local/bin:/usr/sbin:/usr/bin; $1"
+  timeout --foreground 1h ssh -F none -i "$disk/key" -p "$port" -o BatchMode=yes -o LogLevel=error -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \
+    -o ConnectTimeout=10 -o ServerAliveInterval=5 -o ServerAliveCountMax=12 root@127.0.0.1 "unset SSH_CLIENT; export ARCH=amd64 PATH=/usr/local/bin:/usr/sbin:/usr/bin; $1"
 }

@@ -28,9 +28,16 @@ func TestJobs(t *testing.T) {
 		return errors.Join(kube.Get(ctx, named("lic"), &set), kube.Get(ctx, named("lic-backup"), &backup), kube.Get(ctx, named("lic-verify"), &verify))
 	}
 
+	isAdmitted := func(job batchv1.JobSpec) {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "job"}, Spec: job.Template.Spec}
+		require.NoError(t, kube.Create(ctx, pod, client.DryRunAll), "the namespace takes only restricted pods")
+	}
+
+	require.NoError(t, kube.Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "role"}}))
 	require.NoError(t, upgrade("backup.serviceAccountName=role"))
 	require.NoError(t, read())
 	for _, job := range []batchv1.CronJobSpec{backup.Spec, verify.Spec} {
+		isAdmitted(job.JobTemplate.Spec)
 		require.False(t, *job.Suspend)
 		require.Equal(t, new(int64(6*60*60)), job.JobTemplate.Spec.ActiveDeadlineSeconds)
 		require.Equal(t, batchv1.AllowConcurrent, job.ConcurrencyPolicy, "a job that hangs must not block the next")
@@ -49,6 +56,13 @@ func TestJobs(t *testing.T) {
 	require.Zero(t, *set.Spec.Replicas)
 	require.True(t, *backup.Spec.Suspend)
 	require.Equal(t, new(int64(600)), backup.Spec.JobTemplate.Spec.ActiveDeadlineSeconds)
+
+	require.NoError(t, upgrade("maintenance.mode=restore,maintenance.backup=20200101T000000.000Z"))
+	var jobs batchv1.JobList
+	require.NoError(t, kube.List(ctx, &jobs, client.InNamespace(namespace)))
+	require.Len(t, jobs.Items, 1)
+	isAdmitted(jobs.Items[0].Spec)
+	require.Contains(t, jobs.Items[0].Spec.Template.Spec.Containers[0].Args, "--backup=20200101T000000.000Z")
 
 	old := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "data-lic-2"}, Spec: set.Spec.VolumeClaimTemplates[0].Spec}
 	require.NoError(t, kube.Create(ctx, old))
