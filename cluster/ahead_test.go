@@ -135,6 +135,39 @@ func TestNothingShowsBeforeAFollowersOwnDiskHasIt(t *testing.T) {
 	require.Equal(t, int64(11), r.state("n3", 1).Sum)
 }
 
+// A voter repeats its vote in a term without comparing logs. A candidate that named an entry, lost it in a crash and
+// asked again could win without it, and with five voters overwrite it after its commit.
+func TestCandidateNamesOnlyADurableLog(t *testing.T) {
+	t.Parallel()
+	r, disks := rigWithSlowDisks(t)
+	leader, candidate := r.nodes["n1"], r.nodes["n2"]
+	disks["n2"].gate.Lock()
+	release := sync.OnceFunc(disks["n2"].gate.Unlock)
+	defer release()
+	require.NoError(t, <-proposeTen(t, leader))
+	_, committed := leader.LogRange(1)
+	require.Eventually(t, func() bool { _, last := candidate.LogRange(1); return last >= committed }, 10*time.Second, time.Millisecond)
+	require.Less(t, candidate.Durable(1), committed)
+
+	type request struct{ named, durable uint64 }
+	requests := make(chan request, 100)
+	r.nodes["n3"].OnRequestVote(1, func(from string, lastIndex uint64) {
+		if from == "n2" {
+			requests <- request{lastIndex, candidate.Durable(1)}
+		}
+	})
+	term := candidate.Term(1)
+	require.NoError(t, leader.TellToCampaign(1, "n2"))
+	require.Eventually(t, func() bool { return candidate.Term(1) > term }, 10*time.Second, time.Millisecond)
+	require.Never(t, func() bool { return len(requests) > 0 }, 500*time.Millisecond, 10*time.Millisecond, "it asks with an entry that is only in memory")
+
+	release()
+	require.Eventually(t, func() bool { return len(requests) > 0 }, 10*time.Second, time.Millisecond)
+	asked := <-requests
+	require.GreaterOrEqual(t, asked.named, committed)
+	require.GreaterOrEqual(t, asked.durable, asked.named)
+}
+
 func TestCallersOfAStuckLeaderAreToldToRepeat(t *testing.T) {
 	t.Parallel()
 	r, disks := rigWithSlowDisks(t)

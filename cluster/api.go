@@ -131,6 +131,8 @@ type Member struct {
 	Leaves bool `json:"leaves,omitempty"`
 	// Drained is set once it has been prepared for a stop.
 	Drained bool `json:"drained,omitempty"`
+	// FoundsAlone is set if its settings would found a cluster of one node on an empty data folder.
+	FoundsAlone bool `json:"founds_alone,omitempty"`
 }
 
 // ReplicaStatus is one replica of a group.

@@ -100,7 +100,7 @@ func TestStateGoesThroughASnapshot(t *testing.T) {
 		m := &journal{state: journalState{Applied: uint64(applied)}}
 		g := &group{log: logs.Group(1), snaps: s, machine: m, apply: newApplier(1, m, 99, nil)}
 		require.NoError(t, g.log.StoreLogs(logtest.Entries(1, 2, 1)))
-		require.True(t, failureless(g.recover()))
+		require.True(t, failureless(g.reconcile()))
 		require.Equal(t, want, m.now().Commands)
 		logtest.RequireLog(t, g.log, 0, 0, 0)
 		require.Empty(t, s.inUse)
@@ -113,11 +113,11 @@ func TestStateGoesThroughASnapshot(t *testing.T) {
 	require.NoError(t, errors.Join(err, a.Restore(stream)))
 	require.Empty(t, s.inUse)
 	broken := &restored{echoMachine{broken: true}}
-	require.ErrorContains(t, failureOf((&group{log: logs.Group(1), snaps: s, machine: broken, apply: newApplier(1, broken, 99, nil)}).recover()), "restore its newest snapshot: broken")
+	require.ErrorContains(t, failureOf((&group{log: logs.Group(1), snaps: s, machine: broken, apply: newApplier(1, broken, 99, nil)}).reconcile()), "restore its newest snapshot: broken")
 	require.Empty(t, s.inUse)
 
 	require.NoError(t, os.Remove(s.dir+"/"+sink.ID()+"/data/state"))
-	require.ErrorContains(t, failureOf((&group{log: logs.Group(1), snaps: s, machine: broken}).recover()), "open its newest snapshot")
+	require.ErrorContains(t, failureOf((&group{log: logs.Group(1), snaps: s, machine: broken}).reconcile()), "open its newest snapshot")
 
 	require.EqualError(t, failureOf(newApplier(1, new(echoMachine), 99, nil).Snapshot()), "no")
 	state := new(released)

@@ -46,7 +46,7 @@ func TestCapturedStateIsRestored(t *testing.T) {
 		n := s.start("m3")
 		s.pass(0)
 		require.Equal(t, identity{NodeID: "m3", ClusterID: "new", Succeeds: "old", Origin: &folder.Origin}, n.identity)
-		require.Equal(t, &placement{ID: "new", Nodes: map[string]string{"m3": ""}, Groups: []placedGroup{{ID: 0, Nodes: []string{"m1", "m2", "m3"}}, {ID: 1, Nodes: []string{"m2", "m3"}}}}, n.placed)
+		require.Equal(t, &placement{ID: "new", Predecessor: "old", Nodes: map[string]string{"m3": ""}, Groups: []placedGroup{{ID: 0, Nodes: []string{"m1", "m2", "m3"}}, {ID: 1, Nodes: []string{"m2", "m3"}}}}, n.placed)
 		require.Equal(t, index+1, failureless(n.group(1).snaps.List())[0].ConfigurationIndex)
 		require.EqualValues(t, 2, n.term(1))
 		require.ErrorIs(t, n.Forget(1, index), ErrNotCaughtUp, "nothing has happened since the start")
@@ -169,7 +169,7 @@ func TestReplicaThatHasLostAPartOfItsLog(t *testing.T) {
 		if c.snapshot > 0 {
 			takeSnapshot(t, g.snaps, c.snapshot, nil)
 		}
-		there, err := g.recover()
+		there, err := g.reconcile()
 		if c.lost == "" {
 			require.NoError(t, err, name)
 			require.Equal(t, c.applied > 0, there, name)
@@ -226,5 +226,5 @@ func TestHowFarAStoppedNodeHasCome(t *testing.T) {
 		require.Equal(t, []any{want[1], raft.LogConfiguration, onlyVoter("n1")}, []any{l.Term, l.Type, raft.DecodeConfiguration(l.Data)})
 	}
 	require.JSONEq(t, `{"node_id":"n1","cluster_id":"new","succeeds":"old","origin":{"as_of":3000}}`, string(failureless(os.ReadFile(dir+"/node.json"))))
-	require.JSONEq(t, `{"id":"new","nodes":{"n1":""},"groups":[{"id":0,"nodes":["n1","n2"]},{"id":1,"nodes":["n3","n1"]}]}`, string(failureless(os.ReadFile(dir+"/placement.json"))))
+	require.JSONEq(t, `{"id":"new","predecessor":"old","nodes":{"n1":""},"groups":[{"id":0,"nodes":["n1","n2"]},{"id":1,"nodes":["n3","n1"]}]}`, string(failureless(os.ReadFile(dir+"/placement.json"))))
 }

@@ -230,7 +230,7 @@ func TestHowClocksAreMeasured(t *testing.T) {
 			})
 		}
 		s.scripted("odd", methodClock, func(GroupID, []byte) ([]byte, error) { return make([]byte, 9), nil })
-		require.Equal(t, map[string]condition{"near": {offset: time.Second, untold: true}, "far": {offset: time.Second, untold: true}}, n.fit.ask())
+		require.Equal(t, map[string]condition{"near": {offset: time.Second, noSpeed: true}, "far": {offset: time.Second, noSpeed: true}}, n.fit.ask())
 	})
 }
 

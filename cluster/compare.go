@@ -29,8 +29,8 @@ const (
 
 var errOtherTime = errors.New("the peer's replica is from another time")
 
-// witness compares a replica with the others of its group.
-type witness struct {
+// comparer compares a replica with the others of its group.
+type comparer struct {
 	own    *chronicle
 	metric prometheus.Gauge
 	warn   func(node string)
@@ -39,52 +39,52 @@ type witness struct {
 	differing map[string]bool // the nodes whose replicas differed when they were last compared
 }
 
-func (g *group) newWitness() *witness {
+func (g *group) newComparer() *comparer {
 	g.metrics.differing.Set(0)
-	return &witness{own: &g.apply.chronicle, metric: g.metrics.differing, differing: map[string]bool{}, warn: func(node string) {
+	return &comparer{own: &g.apply.chronicle, metric: g.metrics.differing, differing: map[string]bool{}, warn: func(node string) {
 		g.node.log.Error("two replicas differ: their data folders are from different times; see 'cluster status'", "group", g.id, "member", node)
 	}}
 }
 
-// history returns the replica's own; a nil witness has none.
-func (w *witness) history() history {
-	if w == nil {
+// history returns the replica's own; a nil comparer has none.
+func (c *comparer) history() history {
+	if c == nil {
 		return nil
 	}
-	return w.own.history()
+	return c.own.history()
 }
 
 // compare reports whether a node's history differs, and remembers that.
-func (w *witness) compare(node string, theirs history) bool {
-	if w == nil {
+func (c *comparer) compare(node string, theirs history) bool {
+	if c == nil {
 		return false
 	}
-	differs := w.history().differs(theirs)
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	differs := c.history().differs(theirs)
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if !differs {
-		delete(w.differing, node)
-	} else if !w.differing[node] {
-		w.differing[node] = true
-		w.warn(node)
+		delete(c.differing, node)
+	} else if !c.differing[node] {
+		c.differing[node] = true
+		c.warn(node)
 	}
-	w.metric.Set(float64(len(w.differing)))
+	c.metric.Set(float64(len(c.differing)))
 	return differs
 }
 
 // keepTo forgets the nodes that have no replica any more.
-func (w *witness) keepTo(c raft.Configuration) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	maps.DeleteFunc(w.differing, func(node string, _ bool) bool { _, has := find(c, node); return !has })
-	w.metric.Set(float64(len(w.differing)))
+func (c *comparer) keepTo(servers raft.Configuration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.differing, func(node string, _ bool) bool { _, has := find(servers, node); return !has })
+	c.metric.Set(float64(len(c.differing)))
 }
 
 // others returns the nodes whose replicas differ, sorted.
-func (w *witness) others() []string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return slices.Sorted(maps.Keys(w.differing))
+func (c *comparer) others() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Sorted(maps.Keys(c.differing))
 }
 
 // answerHistory handles a peer's history and id, and returns this replica's history. So the others know
@@ -95,8 +95,8 @@ func (g *group) answerHistory(payload []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	g.witness.compare(r.String(), theirs)
-	return appendHistory(nil, g.witness.history()), nil
+	g.comparer.compare(r.String(), theirs)
+	return appendHistory(nil, g.comparer.history()), nil
 }
 
 // watchHistories has each replica compare itself with the voters. It does not wait until the node is ready,
@@ -113,7 +113,7 @@ func (n *Node) watchHistories() {
 		}
 		due := turn%int(compareInterval/time.Second) == 0 || time.Since(n.began) < compareOften
 		for _, g := range n.localGroups() {
-			if due || len(g.witness.others()) > 0 {
+			if due || len(g.comparer.others()) > 0 {
 				g.compareWithVoters(n.ctx)
 			}
 		}
@@ -129,7 +129,7 @@ func (g *group) compareWithVoters(ctx context.Context) {
 	n := g.node
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	request := append(appendHistory(nil, g.witness.history()), n.cfg.NodeID...)
+	request := append(appendHistory(nil, g.comparer.history()), n.cfg.NodeID...)
 	peers, voters, differing := n.alivePeers(), 0, map[string]history{}
 	var mu sync.Mutex
 	var asked sync.WaitGroup
@@ -147,7 +147,7 @@ func (g *group) compareWithVoters(ctx context.Context) {
 			if err != nil {
 				return // it is away, or of a release that keeps no history
 			}
-			if theirs, err := readHistory(bytes.NewReader(reply)); err == nil && g.witness.compare(node, theirs) {
+			if theirs, err := readHistory(bytes.NewReader(reply)); err == nil && g.comparer.compare(node, theirs) {
 				mu.Lock()
 				defer mu.Unlock()
 				differing[node] = theirs
@@ -155,7 +155,7 @@ func (g *group) compareWithVoters(ctx context.Context) {
 		})
 	}
 	asked.Wait()
-	g.witness.keepTo(future.Configuration())
+	g.comparer.keepTo(future.Configuration())
 	if most := agreeing(differing, voters/2+1); most != nil {
 		n.fail(fmt.Errorf("the data folder %s is from another time than those of %s, which agree with each other and are the majority of group %d: "+
 			"folders were put back from copies; keep this one if you need what only it has, and start the node with an empty folder, "+

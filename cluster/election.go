@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"sync/atomic"
 	"time"
 
@@ -52,9 +51,9 @@ func (g *group) pace() {
 	g.tune(func(rc *raft.ReloadableConfig) {
 		timeout, begun := g.node.electionTimeout(g.id), int(g.elections.begun.Load())
 		if g.raft.State() == raft.Leader {
-			rc.HeartbeatTimeout, rc.ElectionTimeout = leaderPatience*timeout, leaderPatience*timeout
+			rc.HeartbeatTimeout, rc.ElectionTimeout = leaderStretch*timeout, leaderStretch*timeout
 			if write, _ := g.node.fit.disk.speed(); write >= slowWrite {
-				rc.HeartbeatTimeout = slowLeaderPatience * timeout
+				rc.HeartbeatTimeout = slowLeaderStretch * timeout
 			}
 			return
 		}
@@ -85,41 +84,4 @@ func (g *group) paceNow() {
 		rc.HeartbeatTimeout, rc.ElectionTimeout = longer, longer
 	})
 	g.pace()
-}
-
-// electionTransport is the transport that Raft uses. It keeps a node whose disk is stuck from holding or seeking
-// office, and waits for votes as long as their election lasts.
-type electionTransport struct {
-	sharedTransport
-	stuck     func() bool
-	campaigns func(term uint64) bool
-}
-
-var errStuck = errors.New("this node's disk is stuck")
-
-// AppendEntries implements raft.Transport. Followers that get no heartbeats elect another leader. A handover would
-// need Raft's main goroutine, which may be waiting for the disk.
-func (t electionTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	if t.stuck() {
-		return errStuck
-	}
-	return t.sharedTransport.AppendEntries(id, target, args, resp)
-}
-
-// RequestPreVote implements raft.WithPreVote.
-func (t electionTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	if t.stuck() {
-		return errStuck
-	}
-	return t.sharedTransport.RequestPreVote(id, target, args, resp)
-}
-
-// RequestVote implements raft.Transport. A voter's write may take longer than a call does. Asked again, it repeats its vote.
-func (t electionTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	for {
-		err := t.sharedTransport.RequestVote(id, target, args, resp)
-		if !unanswered(err) || !t.campaigns(args.Term) {
-			return err
-		}
-	}
 }

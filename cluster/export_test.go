@@ -34,11 +34,30 @@ func (n *Node) AskForVote(id GroupID, peer, address, candidate string) error {
 		return err
 	}
 	term := g.raft.CurrentTerm()
-	return g.trans.RequestVote(raft.ServerID(peer), raft.ServerAddress(address), &raft.RequestVoteRequest{
+	return g.capped.RequestVote(raft.ServerID(peer), raft.ServerAddress(address), &raft.RequestVoteRequest{
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate), Addr: []byte(candidate)},
 		Term:      term + 1, LastLogIndex: last, LastLogTerm: term, LeadershipTransfer: true,
 	}, &raft.RequestVoteResponse{})
 }
+
+// TellToCampaign makes a peer a candidate at once, as a handover does.
+func (n *Node) TellToCampaign(id GroupID, peer string) error {
+	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(n.ID())}}
+	return n.group(id).capped.TimeoutNow(raft.ServerID(peer), "", request, &raft.TimeoutNowResponse{})
+}
+
+// OnRequestVote calls heard with each request for a replica's vote.
+func (n *Node) OnRequestVote(id GroupID, heard func(candidate string, lastIndex uint64)) {
+	n.group(id).raft.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
+		if request, ok := o.Data.(raft.RequestVoteRequest); ok {
+			heard(string(request.ID), request.LastLogIndex)
+		}
+		return false
+	}))
+}
+
+// Durable returns how far a replica's log would go after a power cut.
+func (n *Node) Durable(id GroupID) uint64 { return n.group(id).log.Durable.Load() }
 
 // Gathered returns each metric's value, or a histogram's number of observations, by its name and labels.
 func Gathered(registry *prometheus.Registry) map[string]float64 {

@@ -56,8 +56,8 @@ type condition struct {
 	Slow  bool           `json:"slow,omitempty"`
 	Stuck bool           `json:"stuck,omitempty"`
 
-	untold bool          // it is of an earlier release
-	offset time.Duration // how far its clock is ahead of the asking node's
+	noSpeed bool          // it is of an earlier release, which does not report its disk's speed
+	offset  time.Duration // how far its clock is ahead of the asking node's
 }
 
 func newFitness(n *Node) *Fitness {
@@ -155,11 +155,11 @@ func (f *Fitness) wasSlow(id string, within time.Duration) bool {
 }
 
 // speeds returns how long each peer's writes take. Those that don't tell count as instant, or are left out.
-func (f *Fitness) speeds(withUntold bool) (writes []time.Duration) {
+func (f *Fitness) speeds(withUnknown bool) (writes []time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, peer := range f.peers {
-		if withUntold || !peer.untold {
+		if withUnknown || !peer.noSpeed {
 			writes = append(writes, peer.Write)
 		}
 	}
@@ -306,7 +306,7 @@ func (f *Fitness) ask() map[string]condition {
 			sent, start := n.clock.now(), time.Now()
 			b, err := p.call(ctx, methodClock, 0, wantCondition)
 			trip := time.Since(start)
-			peer := condition{untold: len(b) == 8}
+			peer := condition{noSpeed: len(b) == 8}
 			if err != nil || trip > f.clock.limit || len(b) < 8 || len(b) > 8 && Unmarshal(b[8:], &peer) != nil {
 				return
 			}

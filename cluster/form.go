@@ -29,6 +29,9 @@ type placement struct {
 	// Format is the newest that all founders knew, and so the one that the cluster began with.
 	Format uint8 `json:"format,omitempty"`
 
+	// Predecessor is the id of the cluster that this one was restored or recovered from.
+	Predecessor string `json:"predecessor,omitempty"`
+
 	// Revision and Folders are from the latest Placement.
 	Revision uint64            `json:"revision,omitempty"`
 	Folders  map[string]Folder `json:"folders,omitempty"`
@@ -128,7 +131,7 @@ func (n *Node) form(ctx context.Context) error {
 			return n.openGroups(placed)
 		}
 		err := n.learnPlacement(ctx)
-		if err == nil {
+		if err == nil && !n.mayBeMissed() {
 			err = n.coordinate(ctx)
 		}
 		var unfit *UnfitError
@@ -144,6 +147,18 @@ func (n *Node) form(ctx context.Context) error {
 		case <-ticker.C:
 		}
 	}
+}
+
+// mayBeMissed reports whether a cluster may be looking for this node, which has then lost its data folder. Leaders call
+// a missing replica all the time, and gossip finds it within rejoinInterval. Until then the node founds nothing.
+func (n *Node) mayBeMissed() bool {
+	return n.cfg.BootstrapExpect == 1 && time.Since(n.began) < listenFirst || n.Sought()
+}
+
+// Sought reports whether a cluster has just called this node by its id, while it belongs to none.
+func (n *Node) Sought() bool {
+	at := n.port.sought.Load()
+	return at != nil && time.Since(*at) < callTimeout
 }
 
 // UnfitError is returned by BeforeJoin for a problem that waiting does not solve.
@@ -378,6 +393,7 @@ func (n *Node) coordinate(ctx context.Context) error {
 		return errors.New("the promises have lapsed")
 	}
 	// From here on the cluster is formed. Nodes that miss the message learn of it by gossip.
+	n.port.founded.Store(len(nodes) == 1)
 	if err := n.formed(b); err != nil {
 		return err
 	}

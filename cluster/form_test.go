@@ -184,7 +184,7 @@ func TestWhatANodeSaysAboutItself(t *testing.T) {
 		require.NoError(t, n.Place(Placement{Revision: 1, Folders: map[string]Folder{"n1": {Leaves: true}}}))
 		require.Equal(t, []Member{{
 			ID: "n1", State: "alive", RaftAddr: "n1", HTTPURL: "http://n1", AdminURL: "admin", Region: "eu", Zone: "a", Version: "v1", Format: 2,
-			HoldsFormat: true, Since: time.UnixMilli(born).UTC(), Ready: true, Leaves: true, Drained: true,
+			HoldsFormat: true, Since: time.UnixMilli(born).UTC(), Ready: true, Leaves: true, Drained: true, FoundsAlone: true,
 		}}, n.Members())
 	})
 }
@@ -197,13 +197,14 @@ func TestWhomANodeMergesWith(t *testing.T) {
 		s.change = func(c *Config) { c.NodeID = "n1" }
 		s.open("twin")
 		dead := gossipOf("n1", meta{Raft: "twin"})
-		dead.State = memberlist.StateDead
+		deadStranger := gossipOf("n2", meta{Raft: "n2", Cluster: "b"})
+		dead.State, deadStranger.State = memberlist.StateDead, memberlist.StateDead
 		const taken, apart, groups = "is taken", "belongs to cluster", "--groups"
 		for name, c := range map[string]struct {
-			peer                   *memberlist.Node
-			own                    string
-			formed, alone, company bool
-			refusal                string
+			peer            *memberlist.Node
+			own             string
+			formed, company bool
+			refusal         string
 		}{
 			"another program":              {peer: gossipOf("n2", meta{Groups: 5})},
 			"itself":                       {peer: gossipOf("n1", meta{Raft: "n1", Groups: 5})},
@@ -216,14 +217,14 @@ func TestWhomANodeMergesWith(t *testing.T) {
 			"of no cluster yet":            {peer: gossipOf("n2", meta{Raft: "n2"}), own: "a"},
 			"of the one that it will join": {peer: gossipOf("n2", meta{Raft: "n2", Cluster: "a", Groups: 1})},
 			"of another cluster":           {peer: gossipOf("n2", meta{Raft: "n2", Cluster: "b"}), own: "a", refusal: apart},
-			"while it has company":         {peer: gossipOf("n2", meta{Raft: "n2", Cluster: "b"}), own: "a", company: true, refusal: apart},
-			"of the one that it succeeds":  {peer: gossipOf("n2", meta{Raft: "n2", Cluster: "b"}), own: "a", alone: true, refusal: apart},
+			"that was of another":          {peer: deadStranger, own: "a"},
+			"while it has company":         {peer: gossipOf("n2", meta{Raft: "n2", Groups: 2}), company: true, refusal: groups},
 			"with more groups":             {peer: gossipOf("n2", meta{Raft: "n2", Groups: 2}), refusal: groups},
 			"which it has already":         {peer: gossipOf("n2", meta{Raft: "n2", Groups: 2, Formed: true})},
 			"than a cluster that exists":   {peer: gossipOf("n2", meta{Raft: "n2", Groups: 2}), formed: true},
 		} {
 			n.identity.ClusterID, n.placed, n.refused, n.members["n3"] = c.own, nil, nil, &member{gone: !c.company}
-			if n.fit.clock.alone.Store(c.alone); c.formed {
+			if c.formed {
 				n.placed = new(placement)
 			}
 			err := (*gossipDelegate)(n.Node).NotifyMerge([]*memberlist.Node{{Name: "stranger"}, gossipOf("n1", meta{Raft: "n1"}), c.peer})
@@ -232,15 +233,7 @@ func TestWhomANodeMergesWith(t *testing.T) {
 			} else {
 				require.ErrorContains(t, err, c.refusal, name)
 			}
-			require.Equal(t, c.refusal != "" && !c.company && !c.alone, n.refused != nil, "%s: the one that is alone yields", name)
-		}
-
-		n.identity.ClusterID = "a"
-		n.fit.clock.alone.Store(true)
-		for _, step := range []struct{ seconds, warnings int }{{10, 1}, {10, 1}, {11, 2}} {
-			s.pass(time.Duration(step.seconds) * time.Second)
-			require.Error(t, (*gossipDelegate)(n.Node).NotifyMerge([]*memberlist.Node{gossipOf("n2", meta{Raft: "n2", Cluster: "b"})}))
-			require.Equal(t, step.warnings, n.said("at n2 belongs to cluster b, and this one to a: they stay apart"))
+			require.Equal(t, c.refusal != "" && c.refusal != apart && !c.company, n.refused != nil, "%s: the one that is alone yields", name)
 		}
 
 		conflict := func(name string, m meta) error {

@@ -47,7 +47,7 @@ func (n *Node) CommonFormat() uint8 {
 			common = min(common, m.meta.known())
 		}
 	}
-	for id := range n.replicas() {
+	for id := range n.knownNodes() {
 		if n.members[id] == nil && id != n.cfg.NodeID {
 			return used
 		}
@@ -69,9 +69,9 @@ func (n *Node) PresentFormat() uint8 {
 	return common
 }
 
-// replicas returns the nodes that the cluster was formed with and those that have joined it
+// knownNodes returns the nodes that the cluster was formed with and those that have joined it
 // since. The caller holds n.mu.
-func (n *Node) replicas() map[string]bool {
+func (n *Node) knownNodes() map[string]bool {
 	ids := map[string]bool{}
 	if n.placed != nil {
 		for id := range n.placed.Nodes {

@@ -132,7 +132,7 @@ func TestSnapshotInPlaceOfTheLastEntryEndsTheNode(t *testing.T) {
 		logtest.RequireLog(t, g.log, 4, 5, 1)
 		require.NoError(t, g.snaps.installed(&raft.SnapshotMeta{Index: 5, Term: 2}))
 		require.ErrorContains(t, n.ended(), "group 1: a snapshot has taken the place of the log's last entry, 5")
-		require.Equal(t, 1<<10, g.trans.TimeoutScale, "a snapshot is given time by the kilobyte")
+		require.Equal(t, 1<<10, g.capped.TimeoutScale, "a snapshot is given time by the kilobyte")
 	})
 }
 

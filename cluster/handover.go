@@ -171,18 +171,18 @@ func (n *Node) leaveOffice(ctx context.Context) {
 	}
 }
 
-// office remembers who leads the license groups, and since when all of them do.
-type office struct {
+// lastLeaders remembers who leads the license groups, and since when all of them do.
+type lastLeaders struct {
 	leaders map[GroupID]string
 	since   time.Time
 }
 
 // lasts notes who leads each license group, and returns for how long that has been so.
-func (o *office) lasts(leaders map[GroupID]string) time.Duration {
-	if !maps.Equal(o.leaders, leaders) {
-		o.leaders, o.since = leaders, time.Now()
+func (l *lastLeaders) lasts(leaders map[GroupID]string) time.Duration {
+	if !maps.Equal(l.leaders, leaders) {
+		l.leaders, l.since = leaders, time.Now()
 	}
-	return time.Since(o.since)
+	return time.Since(l.since)
 }
 
 // spreadLeaders hands a group over to a node that leads at least two fewer than this one.
@@ -192,7 +192,7 @@ func (n *Node) spreadLeaders() {
 		leaders[id] = n.LeaderOf(id)
 		leads[leaders[id]]++
 	}
-	if n.office.lasts(leaders) < n.cfg.Tuning.LeaderRest || leads[""] > 0 {
+	if n.lastLeaders.lasts(leaders) < n.cfg.Tuning.LeaderRest || leads[""] > 0 {
 		return
 	}
 	for _, g := range n.localGroups() {

@@ -324,7 +324,7 @@ func TestUnfitLeaderHandsOverDuringAMove(t *testing.T) {
 
 func TestLeadersRestBeforeWorkIsSpread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var o office
+		var o lastLeaders
 		for _, step := range []struct {
 			leader string
 			lasts  time.Duration

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -69,7 +71,19 @@ func (n *Node) findCutRoute(ctx context.Context) error {
 // have given it up, too, if it were down.
 func (n *Node) outOfReach(node string) bool {
 	p := n.peerByID(node)
-	return p != nil && p.failingFor() > leaderPatience*n.cfg.Tuning.ElectionTimeout
+	return p != nil && p.failingFor() > leaderStretch*n.cfg.Tuning.ElectionTimeout
+}
+
+// Unreached returns the last error in calling a node that runs, as far as gossip knows; nil: all of them answer. It
+// prefers the directory's leader, without which a node can't start.
+func (n *Node) Unreached() error {
+	peers := n.alivePeers()
+	for _, id := range append([]string{n.LeaderOf(0)}, slices.Sorted(maps.Keys(peers))...) {
+		if p := peers[id]; p != nil && p.failingSince.Load() != nil {
+			return fmt.Errorf("this node can't reach %s: %w", id, *p.failure.Load())
+		}
+	}
+	return nil
 }
 
 func (n *Node) shortOfSpace(node string) bool {

@@ -171,22 +171,3 @@ func (g *group) recall() error {
 	}
 	return g.apply.chronicle.reread(g.log, after, g.apply.applied.Load())
 }
-
-// appliedLog is a log in which no leader can replace what the replica has applied. Only a leader from
-// another time tries that.
-type appliedLog struct {
-	raft.LogStore
-	apply *applier
-}
-
-// DeleteRange implements raft.LogStore. After an error Raft refuses the leader's entries, and goes on.
-func (l appliedLog) DeleteRange(low, high uint64) error {
-	first, err := l.FirstIndex()
-	if err != nil {
-		return err
-	}
-	if low > first && low <= l.apply.applied.Load() && !plant.On(plant.AckBeforeCommit) {
-		return fmt.Errorf("entry %d is applied here: %w", low, errOtherTime)
-	}
-	return l.LogStore.DeleteRange(low, high)
-}

@@ -128,7 +128,7 @@ func TestAppliedEntriesStay(t *testing.T) {
 func TestWitnessRemembersWhoDiffers(t *testing.T) {
 	own, other := history{{From: 1, To: 2, Term: 1, Origin: 1}}, history{{From: 1, To: 2, Term: 1, Origin: 2}}
 	var warned []string
-	w := &witness{own: &chronicle{reigns: own}, metric: newMetrics(nil).group(1).differing, differing: map[string]bool{}, warn: func(node string) { warned = append(warned, node) }}
+	w := &comparer{own: &chronicle{reigns: own}, metric: newMetrics(nil).group(1).differing, differing: map[string]bool{}, warn: func(node string) { warned = append(warned, node) }}
 	remembers := func(nodes ...string) {
 		t.Helper()
 		require.Equal(t, nodes, w.others())
@@ -169,13 +169,13 @@ func TestHistoryOutlastsARestart(t *testing.T) {
 		s.stop(n)
 		n = s.lone()
 		s.propose(n, "in the log")
-		want := n.group(1).witness.history()
+		want := n.group(1).comparer.history()
 		require.Equal(t, history{{1, 4, 2, want[0].Origin}, {5, 7, 3, want[1].Origin}}, want)
 		require.NotEqual(t, want[0].Origin, want[1].Origin)
 		s.stop(n)
 		n = s.open("n1")
 		require.NoError(t, n.form(t.Context()))
-		require.Equal(t, want, n.group(1).witness.history())
+		require.Equal(t, want, n.group(1).comparer.history())
 	})
 }
 
@@ -209,7 +209,7 @@ func TestReplicaComparesItselfWithTheVoters(t *testing.T) {
 			s.pass(time.Duration(step.seconds) * time.Second)
 			require.Equal(t, 2*step.rounds, asked.Swap(0), step)
 		}
-		require.Equal(t, []any{[]string{"n2"}, 1, nil}, []any{g.witness.others(), n.said("group=1 member=n2"), n.ended()})
+		require.Equal(t, []any{[]string{"n2"}, 1, nil}, []any{g.comparer.others(), n.said("group=1 member=n2"), n.ended()})
 		odd.Store(2)
 		s.pass(time.Second)
 		require.ErrorContains(t, n.ended(), n.cfg.DataDir+" is from another time than those of n2, n3, which agree with each other and are the majority of group 1")

@@ -22,6 +22,8 @@ type identity struct {
 	Succeeds string `json:"succeeds,omitempty"`
 	// Origin says more about that state.
 	Origin *Origin `json:"origin,omitempty"`
+	// YieldedTo is the cluster that this empty one has given way to. No node starts on the folder then.
+	YieldedTo string `json:"yielded_to,omitempty"`
 	// Incarnation numbers the data folders that a node has had; 0: the first, or it is not known.
 	Incarnation uint32 `json:"incarnation,omitempty"`
 	// Region is fixed once the folder has joined a cluster. A folder that has none adopts the one that it is started with.
@@ -119,6 +121,8 @@ func readIdentity(dir, node, region string) (id identity, err error) {
 		return id, fmt.Errorf("%s is damaged: write {\"node_id\": \"<this node's id>\"} into it", path)
 	case id.NodeID != node:
 		return id, fmt.Errorf("data folder %s belongs to node %q: start it with --node-id %[2]s, or give node %q a folder of its own", dir, id.NodeID, node)
+	case id.YieldedTo != "":
+		return id, errYielded(dir, &id)
 	case !has("placement.json"):
 		id.Region = ""
 	case id.Region != "" && id.Region != region && !slices.Contains(id.FormerRegions, region):

@@ -24,6 +24,7 @@ type journal struct {
 	leader            atomic.Value // the node that last asked for the command that opens a term
 	admitAt, lookedAt atomic.Int64 // the times that Admit and Due were last given
 
+	empty  atomic.Bool
 	slow   atomic.Bool // each entry takes 100 ms
 	closes atomic.Int32
 	purges atomic.Int32
@@ -63,6 +64,7 @@ func (j *journal) now() journalState {
 	return j.state
 }
 
+func (j *journal) Empty() bool                      { return j.empty.Load() }
 func (j *journal) AppliedIndex() uint64             { return j.now().Applied }
 func (j *journal) AllowedWhenDiskLow(c []byte) bool { return string(c) == "small" }
 func (j *journal) Lead(node string) []byte          { j.leader.Store(node); return []byte("lead") }

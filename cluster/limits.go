@@ -27,25 +27,25 @@ const (
 
 	// ElectionTimeout is the default of Raft's heartbeat and election timeout, and the shortest in use.
 	ElectionTimeout = 200 * time.Millisecond
-	// leaderPatience stretches a leader's own timeouts, which set the pace of Raft's own
+	// leaderStretch stretches a leader's own timeouts, which set the pace of Raft's own
 	// heartbeats: one every 100–200 ms. The node's pulse sends heartbeats earlier than that,
 	// for all groups together, so that an idle node wakes up less often; Raft's own remain for
 	// when its main loop is waiting for the disk. Followers wait 200–400 ms for a heartbeat or
-	// entries. On a slow disk that wait is common, so slowLeaderPatience leaves a margin.
-	leaderPatience     = 5
-	slowLeaderPatience = 3
+	// entries. On a slow disk that wait is common, so slowLeaderStretch leaves a margin.
+	leaderStretch     = 5
+	slowLeaderStretch = 3
 	// answerPatience is how long a heartbeat waits for a voter's answer before the voter's
-	// last answer stands in for it, if that is recent enough (see leaderPatience). It is much
+	// last answer stands in for it, if that is recent enough (see leaderStretch). It is much
 	// shorter than an election.
 	answerPatience = 20 * time.Millisecond
 	// heartbeatsInFlight bounds the unanswered heartbeats to a voter.
 	heartbeatsInFlight = 3
-	// directoryPatience stretches the directory's election timeouts.
-	directoryPatience = 2
+	// directoryStretch stretches the directory's election timeouts.
+	directoryStretch = 2
 	// confirmPatience is how long a leader waits for the voters to confirm it.
 	confirmPatience = time.Second
 	// commitTimeout is how long Raft waits (at most twice that) before it sends followers a
-	// commit index in a call of its own; see tidings.
+	// commit index in a call of its own; see sentIndexes.
 	commitTimeout = 200 * time.Millisecond
 	// raftTimeout bounds one Raft call to a peer. Raft allows a snapshot this long per
 	// snapshotScale bytes, which leaves it to callerConn to end one that stalls.
@@ -142,6 +142,8 @@ const (
 	rejoinInterval = 5 * time.Second
 	// lonelyWarning is how often a node that reaches no other logs a warning.
 	lonelyWarning = 10 * time.Second
+	// listenFirst is how long a node that would found a cluster alone listens for one that calls it.
+	listenFirst = 3 * unreachPause
 	// formPromise is how long a node's promise to one coordinator of the cluster's formation
 	// is valid.
 	formPromise = 5 * time.Second

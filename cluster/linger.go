@@ -2,12 +2,12 @@ package cluster
 
 import "time"
 
-// An entry costs much the same whatever it holds, and most commands of a fleet are heartbeats, which nobody waits for.
+// An entry costs much the same whatever it holds, and most commands of a fleet renew leases, which nobody waits for.
 // So a batch that has only such commands lingers until another kind arrives, or for up to lingerTime. That is
 // of no use to a caller who is alone, so batches linger only while it has been bringing callers together.
 
-// patient is a machine that has commands in no hurry.
-type patient interface{ MayWait(command []byte) bool }
+// lingerable is a machine that has commands in no hurry.
+type lingerable interface{ MayWait(command []byte) bool }
 
 const (
 	lingerTime = 10 * time.Millisecond
@@ -16,8 +16,8 @@ const (
 	lingerTrial  = 2 * time.Second
 )
 
-// patience is a batcher's part of this, guarded by its mu.
-type patience struct {
+// lingerState is a batcher's part of this, guarded by its mu.
+type lingerState struct {
 	mayWait  func(command []byte) bool // nil: no command may
 	lingerer *batch                    // the last batch that has lingered, until it is sent
 	timer    *time.Timer
@@ -45,12 +45,12 @@ func (b *batcher) linger(last *batch, command []byte) {
 }
 
 // left notes that a batch is being sent.
-func (p *patience) left(sent *batch) {
-	if sent != p.lingerer {
+func (l *lingerState) left(sent *batch) {
+	if sent != l.lingerer {
 		return
 	}
-	p.timer.Stop()
-	if p.lingerer, p.misses = nil, p.misses+1; sent.calls > 1 {
-		p.misses = 0
+	l.timer.Stop()
+	if l.lingerer, l.misses = nil, l.misses+1; sent.calls > 1 {
+		l.misses = 0
 	}
 }

@@ -111,22 +111,22 @@ type Node struct {
 	metrics    *metrics
 	directory  atomic.Pointer[group] // nil until it is open
 
-	ctx        context.Context // ends when the node shuts down
-	cancel     context.CancelFunc
-	background sync.WaitGroup
-	ready      chan struct{}
-	ticked     atomic.Int64 // when the pulse last ran, nanoseconds since born
-	began      time.Time
-	opened     atomic.Bool // the groups that it had at its start
-	ending     atomic.Bool
-	lastOut    atomic.Bool  // see SkipHandover
-	joined     atomic.Bool  // its first round of joins is over
-	rejoined   sync.Map     // has the groups as its keys whose leaders have made this empty folder a learner
-	loading    sync.Map     // has the groups as its keys that are being opened
-	office     office       // only used by run
-	stranger   atomic.Int64 // when it last met a node of another cluster, Unix seconds
-	failOnce   sync.Once
-	changing   sync.Mutex // held while a replica is opened or dropped after the start
+	ctx         context.Context // ends when the node shuts down
+	cancel      context.CancelFunc
+	background  sync.WaitGroup
+	ready       chan struct{}
+	ticked      atomic.Int64 // when the pulse last ran, nanoseconds since born
+	began       time.Time
+	opened      atomic.Bool // the groups that it had at its start
+	ending      atomic.Bool
+	lastOut     atomic.Bool // see SkipHandover
+	joined      atomic.Bool // its first round of joins is over
+	rejoined    sync.Map    // has the groups as its keys whose leaders have made this empty folder a learner
+	loading     sync.Map    // has the groups as its keys that are being opened
+	lastLeaders lastLeaders // only used by run
+	meetings    meetings
+	failOnce    sync.Once
+	changing    sync.Mutex // held while a replica is opened or dropped after the start
 	// heardFormat is the cluster's format by gossip, for the time in which the directory's replica is damaged or being rebuilt.
 	heardFormat atomic.Uint32
 	checking    singleflight.Group // lets health checks share their questions to other nodes
@@ -190,6 +190,7 @@ func newNode(cfg Config) *Node {
 	}
 	n.space, n.damage = Disk{cfg: &n.cfg, log: n.log, reserve: cfg.MinFreeDisk}, Damage{cfg: &n.cfg, log: n.log}
 	n.fit = newFitness(n)
+	n.meetings.node, n.meetings.strangers = n, map[string]*stranger{}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.raftLogger = newRaftLogger(n.log)
 	return n
@@ -296,6 +297,7 @@ func (n *Node) run() {
 		case <-ticker.C:
 		}
 	}
+	n.meetings.noteEmptiness()
 	close(n.ready)
 	n.tellMetaWithin(time.Nanosecond) // whoever has waited for Ready is about to tell the cluster's id
 	n.log.Info("ready")
@@ -311,7 +313,7 @@ func (n *Node) run() {
 			} else {
 				ticker.Reset(time.Second)
 			}
-			if now := n.Format(); now != used {
+			if now := n.Format(); n.meetings.noteEmptiness() || now != used {
 				used = now
 				n.tellMeta()
 			}
@@ -371,7 +373,7 @@ func (n *Node) LeaderOf(id GroupID) string {
 		}
 		// Raft does not notice a silent leader while it installs a snapshot.
 		if _, leader := g.raft.LeaderWithID(); leader != raft.ServerID(n.cfg.NodeID) && leader != "" &&
-			time.Since(g.raft.LastContact()) < leaderPatience*n.electionTimeout(id) {
+			time.Since(g.raft.LastContact()) < leaderStretch*n.electionTimeout(id) {
 			return string(leader)
 		}
 		if !g.arriving.Load() && g.stays() {

@@ -124,6 +124,7 @@ type peer struct {
 
 	telling      atomic.Bool               // an announcement is being sent
 	failingSince atomic.Pointer[time.Time] // nil: it answers
+	failure      atomic.Pointer[error]     // the latest
 }
 
 type peerConn struct {
@@ -192,7 +193,7 @@ func (p *peer) dial() (*peerConn, error) {
 	close(p.dialing)
 	p.dialing = nil
 	if err != nil {
-		p.failed()
+		p.failed(err)
 		return nil, fmt.Errorf("%w: %w", errUnsent, err)
 	}
 	if p.closed {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
@@ -36,7 +37,7 @@ func (p *peer) watch(c *peerConn) {
 		if c.received.Swap(false) {
 			silent = 0
 		} else if silent += probeInterval; silent >= stallLimit {
-			p.failed()
+			p.failed(errNoAnswer)
 			return
 		}
 		if !probing {
@@ -81,8 +82,11 @@ func (c *peerConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
+var errNoAnswer = errors.New("it doesn't answer")
+
 // failed records that the peer can't be dialed or does not answer.
-func (p *peer) failed() {
+func (p *peer) failed(err error) {
+	p.failure.Store(&err)
 	now := time.Now()
 	p.failingSince.CompareAndSwap(nil, &now)
 }

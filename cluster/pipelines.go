@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"bytes"
-	"errors"
 	"net"
 	"strings"
 
@@ -10,47 +9,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/cluster/raftpipe"
 )
-
-// sharedTransport sends a group's pipelines over the connections that all groups share.
-type sharedTransport struct {
-	*patientTransport
-	stream     *raftStream
-	addresses  raft.ServerAddressProvider
-	own        raft.ServerID
-	ownAddress []byte
-}
-
-func newSharedTransport(t *patientTransport, stream *raftStream, addresses raft.ServerAddressProvider, own raft.ServerID) sharedTransport {
-	go stream.relay(t.Consumer())
-	return sharedTransport{t, stream, addresses, own, t.EncodePeer(own, t.LocalAddr())}
-}
-
-// EncodePeer implements raft.Transport. Raft asks for its own address twice in each call.
-func (t sharedTransport) EncodePeer(id raft.ServerID, address raft.ServerAddress) []byte {
-	if id == t.own {
-		return t.ownAddress
-	}
-	return t.patientTransport.EncodePeer(id, address)
-}
-
-// Consumer implements raft.Transport.
-func (t sharedTransport) Consumer() <-chan raft.RPC { return t.stream.calls }
-
-// AppendEntriesPipeline implements raft.Transport.
-func (t sharedTransport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
-	address, err := t.addresses.ServerAddr(id)
-	if err != nil {
-		return nil, err
-	}
-	switch p, err := t.stream.openPipeline(address); {
-	case errors.Is(err, errKind): // a release before 0.4
-		return t.patientTransport.AppendEntriesPipeline(id, target)
-	case err != nil:
-		return nil, err
-	default:
-		return &cappedPipeline{AppendPipeline: p, trans: t.cappedTransport}, nil
-	}
-}
 
 // relay adds the calls on a group's own connections to those of its pipelines, since Raft reads one channel.
 func (s *raftStream) relay(own <-chan raft.RPC) {
@@ -90,7 +48,7 @@ func (p *port) servePipelines(conn net.Conn) {
 		if s == nil {
 			return nil
 		}
-		return &raftpipe.Replica{Greeting: appendHistory(nil, s.witness.history()), Calls: s.calls, Closed: s.open.Done(), Vouch: s.vouch}
+		return &raftpipe.Replica{Greeting: appendHistory(nil, s.comparer.history()), Calls: s.calls, Closed: s.open.Done(), Vouch: s.vouch}
 	})
 	p.logger.Debug("a leader's connection has ended", "from", conn.RemoteAddr(), "err", err)
 }

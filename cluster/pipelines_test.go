@@ -23,8 +23,8 @@ func TestPipelineReachesOnlyTheReplicaThatIsMeant(t *testing.T) {
 		require.ErrorIs(t, failureOf(stream.openPipeline(nodeAddress(others[1].name, to.RaftAddr()))), errOtherNode)
 		require.ErrorIs(t, failureOf(stream.openPipeline(nodeAddress(to.name, ""))), errNoAddress)
 
-		of := func(origin uint64) *witness {
-			w := &witness{own: &chronicle{}, metric: stream.witness.metric, warn: func(string) {}, differing: map[string]bool{}}
+		of := func(origin uint64) *comparer {
+			w := &comparer{own: &chronicle{}, metric: stream.comparer.metric, warn: func(string) {}, differing: map[string]bool{}}
 			w.own.note(0, &raft.Log{Index: 1, Term: 2, Data: appendEntry(nil, entryVersion, origin, 0, nil)})
 			return w
 		}
@@ -37,7 +37,7 @@ func TestSharedPipelineCapsTheCommitIndex(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		nodes := s.form(3)
 		near, far, log := nodes[0].port.stream(9, nil, onDisk), nodes[1].port.stream(9, nil, onDisk), &raftlog.Log{}
-		trans := sharedTransport{patientTransport: &patientTransport{cappedTransport: cappedTransport{log: log, doubts: &near.doubts}}, stream: near, addresses: nodes[0].Node}
+		trans := sharedTransport{leaderTransport: &leaderTransport{cappedTransport: cappedTransport{log: log, doubts: &near.doubts}}, stream: near, addresses: nodes[0].Node}
 		p := failureless(trans.AppendEntriesPipeline(raft.ServerID(nodes[1].name), "the address in a configuration"))
 		defer p.Close()
 		require.IsType(t, &raftpipe.Pipeline{}, p.(*cappedPipeline).AppendPipeline)
@@ -76,7 +76,7 @@ func TestReleasedNodeGetsAPipelineOfItsOwn(t *testing.T) {
 		stream := p.stream(1, nil, onDisk)
 		own := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Stream: stream, ServerAddressProvider: addressOf{far}, Timeout: time.Minute})
 		t.Cleanup(func() { require.NoError(t, own.Close()) })
-		return newSharedTransport(&patientTransport{cappedTransport: cappedTransport{own, &raftlog.Log{}, always, nil, nil, &stream.doubts}}, stream, addressOf{far}, "n1")
+		return newSharedTransport(&leaderTransport{cappedTransport: cappedTransport{own, &raftlog.Log{}, always, nil, nil, &stream.doubts}}, stream, addressOf{far}, "n1")
 	}
 	follower := open(far)
 	p := failureless(open(near).AppendEntriesPipeline("n2", ""))

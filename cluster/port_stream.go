@@ -20,14 +20,14 @@ import (
 type raftStream struct {
 	port     *port
 	group    GroupID
-	witness  *witness
+	comparer *comparer
 	durable  func(index uint64) error // returns once this node's own disk holds the log up to an index
 	accepted chan net.Conn
 	calls    chan raft.RPC   // for Raft's main goroutine
 	open     context.Context // until Close
 	end      context.CancelFunc
 	once     sync.Once
-	doubts   atomic.Uint64 // see tidings: every new connection is one
+	doubts   atomic.Uint64 // see sentIndexes: every new connection is one
 }
 
 var _ raft.StreamLayer = (*raftStream)(nil)
@@ -103,7 +103,7 @@ func (s *raftStream) dialCompared(addr, node string, timeout time.Duration) (net
 // compareWith reads the history of a node's replica, and refuses one from another time.
 func (s *raftStream) compareWith(node string, history io.Reader) error {
 	theirs, err := readHistory(history)
-	if err == nil && s.witness.compare(node, theirs) {
+	if err == nil && s.comparer.compare(node, theirs) {
 		return errOtherTime
 	}
 	return err

@@ -130,7 +130,7 @@ func TestHowAPeerIsGreeted(t *testing.T) {
 		n := s.open("n1")
 		require.NoError(t, n.AdoptClusterID("one"))
 		proof := sha256.Sum256([]byte("cloudlicenses join token\x00new"))
-		own := &witness{own: &chronicle{reigns: history{{1, 2, 1, 1}}}, metric: n.metrics.group(7).differing, differing: map[string]bool{}, warn: func(string) {}}
+		own := &comparer{own: &chronicle{reigns: history{{1, 2, 1, 1}}}, metric: n.metrics.group(7).differing, differing: map[string]bool{}, warn: func(string) {}}
 		stream := n.port.stream(7, own, onDisk)
 		for _, c := range []struct {
 			replies []string // to one greeting each

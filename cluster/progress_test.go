@@ -31,7 +31,7 @@ func (r *trickle) Read(b []byte) (int, error) {
 // sendSnapshot sends data to a node as a snapshot of 50 MB, from a past term: Raft reads and discards it.
 func (n *simNode) sendSnapshot(to *simNode, data io.Reader) error {
 	request := &raft.InstallSnapshotRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, SnapshotVersion: 1, Size: 50 << 20}
-	return n.group(1).trans.InstallSnapshot(raft.ServerID(to.name), "", request, new(raft.InstallSnapshotResponse), data)
+	return n.group(1).capped.InstallSnapshot(raft.ServerID(to.name), "", request, new(raft.InstallSnapshotResponse), data)
 }
 
 func TestLeaderThatHangsInATransferIsReplaced(t *testing.T) {
@@ -105,7 +105,7 @@ func TestNodeThatCannotForwardIsUnhealthy(t *testing.T) {
 		on.Store(false)
 		s.until("it is healthy again", func() bool { return n.CheckRoutes() == nil })
 
-		require.NoError(t, n.group(1).trans.Close()) // it reaches the leader, but does not hear from it
+		require.NoError(t, n.group(1).capped.Close()) // it reaches the leader, but does not hear from it
 		s.pass(2 * time.Second)
 		require.ErrorContains(t, n.CheckRoutes(), "which leads group 1")
 		n = s.restart(n)

@@ -83,7 +83,7 @@ func (g *group) confirm() error {
 	}
 	own := raft.ServerID(g.node.cfg.NodeID)
 	beat := raft.AppendEntriesRequest{Term: term, RPCHeader: raft.RPCHeader{
-		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(own), Addr: g.trans.EncodePeer(own, g.trans.LocalAddr()),
+		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(own), Addr: g.capped.EncodePeer(own, g.capped.LocalAddr()),
 	}}
 	voters := slices.DeleteFunc(slices.Clone(future.Configuration().Servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
 	missing := len(voters)/2 + 1
@@ -106,7 +106,7 @@ func (g *group) confirm() error {
 		}
 		go func() {
 			args, reply := beat, raft.AppendEntriesResponse{}
-			err := g.trans.heartbeat(s.ID, s.Address, &args, &reply)
+			err := g.capped.heartbeat(s.ID, s.Address, &args, &reply)
 			<-asked
 			answers <- err == nil && reply.Success
 		}()

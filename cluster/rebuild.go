@@ -163,13 +163,13 @@ func spares(node string, placed []string, replicas map[string]ownStatus) Rebuild
 type source struct {
 	// changing is held while a vote is given or taken, and guards the other fields.
 	changing sync.Mutex
-	checking chan verdict // nil: no check is under way
-	checked  time.Time    // when all files were found whole
+	checking chan checkResult // nil: no check is under way
+	checked  time.Time        // when all files were found whole
 	demoted  time.Time
 }
 
-// verdict is the end of a check.
-type verdict struct {
+// checkResult is the end of a check.
+type checkResult struct {
 	err error
 	at  time.Time
 }
@@ -211,9 +211,9 @@ func (g *group) checkAsSource() Rebuild {
 		return Rebuild{}
 	}
 	if s.checking == nil {
-		s.checking = make(chan verdict, 1)
+		s.checking = make(chan checkResult, 1)
 		atOnce := func(int64) time.Duration { return 0 }
-		go func(done chan<- verdict) { done <- verdict{g.checkFiles(atOnce), time.Now()} }(s.checking)
+		go func(done chan<- checkResult) { done <- checkResult{g.checkFiles(atOnce), time.Now()} }(s.checking)
 	}
 	select {
 	case v := <-s.checking:

@@ -160,7 +160,7 @@ func (s *StoppedNode) Succeed(clusterID string) error {
 			return fmt.Errorf("group %d: %w", g.ID, err)
 		}
 	}
-	placed := placement{ID: clusterID, Groups: s.placed.Groups}
+	placed := placement{ID: clusterID, Groups: s.placed.Groups, Predecessor: next.Succeeds}
 	placed.reserve(s.NodeID)
 	if b, err = json.Marshal(placed); err != nil {
 		return err

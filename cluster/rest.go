@@ -3,8 +3,6 @@ package cluster
 import (
 	"math/rand/v2"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
 // Nobody waits for a follower's machine, except some reads. So a busy follower that has caught up rests, and then applies
@@ -20,18 +18,18 @@ const (
 	restEntries = 48
 )
 
-// pace is how busy a follower is. Only Raft's goroutine for the machine uses it.
-type pace struct {
+// busyness is how busy a follower is. Only Raft's goroutine for the machine uses it.
+type busyness struct {
 	since    time.Time
 	commands int
 }
 
 // rest is called when the machine has applied what Raft has delivered.
 func (a *applier) rest() {
-	if time.Since(a.pace.since) > longestRest {
-		a.pace = pace{since: time.Now()}
+	if time.Since(a.busyness.since) > longestRest {
+		a.busyness = busyness{since: time.Now()}
 	}
-	if a.pace.commands < busyCommands {
+	if a.busyness.commands < busyCommands {
 		return
 	}
 	select {
@@ -45,7 +43,7 @@ func (a *applier) rest() {
 	case <-a.roused:
 	case <-time.After(shortestRest + rand.N(longestRest-shortestRest)):
 	}
-	a.pace = pace{since: time.Now()}
+	a.busyness = busyness{since: time.Now()}
 }
 
 // rouse ends a rest.
@@ -54,14 +52,4 @@ func (a *applier) rouse() {
 	case a.roused <- struct{}{}:
 	default:
 	}
-}
-
-// StoreLogs implements raft.LogStore. Every term begins with an entry that is no command, so a new leader doesn't rest.
-func (l appliedLog) StoreLogs(logs []*raft.Log) error {
-	for _, entry := range logs {
-		if entry.Type != raft.LogCommand || entry.Index >= l.apply.applied.Load()+restEntries {
-			l.apply.rouse()
-		}
-	}
-	return l.LogStore.StoreLogs(logs)
 }

@@ -94,6 +94,7 @@ func (f *RestoredFolder) fillAll(groups []RestoredGroup) error {
 		}
 	}
 	placed := place(f.ClusterID, nodes, len(groups)-1, f.Replicas)
+	placed.Predecessor = f.Succeeds
 	placed.reserve(f.NodeID)
 	for _, file := range []struct {
 		name    string

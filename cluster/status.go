@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"math"
@@ -180,7 +181,7 @@ func (n *Node) ownStatus() []ownStatus {
 	for _, g := range n.localGroups() {
 		s := ownStatus{
 			Group: g.id, Leader: n.LeaderOf(g.id), Term: g.raft.CurrentTerm(), Commit: g.raft.CommitIndex(),
-			Applied: g.apply.applied.Load(), Servers: map[string]bool{}, Differs: g.witness.others(),
+			Applied: g.apply.applied.Load(), Servers: map[string]bool{}, Differs: g.comparer.others(),
 			Behind: g.behind(), Halt: g.reportedHalt(), Marks: g.marks.all(),
 			Damage: n.damage.of(g.id), Placed: slices.Contains(n.Voters(g.id), n.cfg.NodeID), Arriving: g.arriving.Load(),
 			Stopping: n.fit.stopping.Load(), Yields: g.yields(),
@@ -211,8 +212,27 @@ func (n *Node) ownStatus() []ownStatus {
 }
 
 // Groups asks every node for its replicas (briefly) and returns all groups in
-// order of id.
-func (n *Node) Groups(ctx context.Context) []GroupStatus { return n.mergeStatus(n.askStatus(ctx)) }
+// order of id, also those of which no replica answers.
+func (n *Node) Groups(ctx context.Context) []GroupStatus {
+	groups := n.mergeStatus(n.askStatus(ctx))
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.placed == nil {
+		return groups
+	}
+	for _, placed := range n.placed.Groups {
+		at, answers := slices.BinarySearchFunc(groups, placed.ID, func(g GroupStatus, id GroupID) int { return cmp.Compare(g.ID, id) })
+		if answers {
+			continue
+		}
+		silent := GroupStatus{ID: placed.ID}
+		for _, node := range slices.Sorted(slices.Values(placed.Nodes)) {
+			silent.Replicas = append(silent.Replicas, ReplicaStatus{Node: node, Role: "unknown"})
+		}
+		groups = slices.Insert(groups, at, silent)
+	}
+	return groups
+}
 
 // askStatus returns the replicas of this node and of those that answer at once.
 func (n *Node) askStatus(ctx context.Context) map[string][]ownStatus {

@@ -1,11 +1,6 @@
 package cluster
 
-import (
-	"io"
-	"sync/atomic"
-
-	"github.com/hashicorp/raft"
-)
+import "sync/atomic"
 
 // maxLogHolds is through how many snapshots in a row a leader keeps its whole log for followers.
 const maxLogHolds = 8
@@ -27,26 +22,6 @@ func (t *transfers) holdLog() bool {
 	}
 	t.holds++
 	return true
-}
-
-// InstallSnapshot implements raft.Transport.
-func (t *patientTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if needless, err := t.overtookSnapshot(id, target, args); needless || err != nil {
-		*resp = raft.InstallSnapshotResponse{Term: args.Term, Success: needless}
-		return err
-	}
-	t.transfers.running.Add(1)
-	defer t.transfers.running.Add(-1)
-	if r, ok := data.(*snapshotReader); ok {
-		if err := t.maySend(string(id), r); err != nil {
-			return err
-		}
-	}
-	err := t.cappedTransport.InstallSnapshot(id, target, args, resp, data)
-	if err == nil && resp.Success {
-		t.transfers.arrived.Store(true)
-	}
-	return err
 }
 
 // maySend returns an error if a node has no space for a snapshot, or one of its files is damaged.

@@ -91,6 +91,7 @@ type Store struct {
 
 	changed  chan struct{} // buffered 1: there is something to seal
 	full     chan struct{} // buffered 1: that is not to wait
+	urgent   chan struct{} // buffered 1: nor is its flush
 	littered chan struct{} // buffered 1: there is debris, see sweep.go
 	wake     chan struct{}
 	stop     chan struct{}
@@ -199,7 +200,7 @@ func open(cfg StoreConfig, number uint64, create bool) (*Store, error) {
 func openAt(cfg StoreConfig, path string, number uint64, create bool) (*Store, error) {
 	s := &Store{
 		cfg: cfg, fs: cfg.FS, number: number, format: FirstFormat, written: FirstFormat, log: cfg.Logger, pending: newLayer(0), path: path,
-		changed: make(chan struct{}, 1), full: make(chan struct{}, 1), littered: make(chan struct{}, 1),
+		changed: make(chan struct{}, 1), full: make(chan struct{}, 1), urgent: make(chan struct{}, 1), littered: make(chan struct{}, 1),
 		wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	s.erasing, s.stopErasing = context.WithCancel(context.Background())

@@ -297,6 +297,11 @@ func (s *Store) run() {
 		}
 		_ = s.commit() // the error is stored: the next Apply returns it
 	}
+	beginFlush := func() {
+		if err := s.beginFlush(); err != nil {
+			_ = s.fail(fmt.Errorf("data folder %s: flush: %w", s.cfg.Dir, err))
+		}
+	}
 	flush, stopFlush := ticker(s.cfg.Options.FlushEvery)
 	defer stopFlush()
 	for {
@@ -307,14 +312,15 @@ func (s *Store) run() {
 			write.Reset(s.cfg.Options.WriteEvery)
 		case <-s.full:
 			cut()
+		case <-s.urgent:
+			cut()
+			beginFlush()
 		case <-write.C:
 			cut()
 		case <-s.wake:
 			_ = s.commit()
 		case <-flush:
-			if err := s.beginFlush(); err != nil {
-				_ = s.fail(fmt.Errorf("data folder %s: flush: %w", s.cfg.Dir, err))
-			}
+			beginFlush()
 		}
 	}
 }
@@ -393,6 +399,13 @@ func (s *Store) CutSoon() {
 	if p := s.pending; !s.held && !p.full && s.cfg.Options.WriteEvery >= 0 {
 		p.full = true
 		signal(s.full)
+	}
+}
+
+// FlushSoon has the changes so far made durable, without waiting for that. The caller holds the owner's lock.
+func (s *Store) FlushSoon() {
+	if s.cfg.Options.WriteEvery >= 0 {
+		signal(s.urgent)
 	}
 }
 

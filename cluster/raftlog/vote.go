@@ -23,7 +23,8 @@ type ballot struct {
 // Stable is one group's part of the StableStore. A vote costs one write, although Raft makes three calls:
 //
 //   - A new term is only noted. It becomes durable with the vote, or before the replica stores an entry or a
-//     snapshot (Sync). A replica that crashes earlier has promised nothing in that term, as if it had never heard of it.
+//     snapshot (Sync). A replica that crashes earlier has promised nothing in that term. It may have asked for votes,
+//     and may ask in that term again, which is safe because a candidate names only a durable log (docs/adr/0010).
 //   - The vote's term waits for its candidate. Raft sets them one after the other (hashicorp/raft#661), and a
 //     crash in between would leave a vote for the candidate of an earlier term.
 //

@@ -129,6 +129,9 @@ func (m *Machine) Apply(index uint64, stampMillis int64, commands [][]byte, want
 			return nil, err
 		}
 		result := change(m.state)
+		if decidesAccess(fsm.Op(commands[i][0])) {
+			m.store.FlushSoon()
+		}
 		if wantResults {
 			results = append(results, encode(result, formats[i]))
 		}
@@ -136,6 +139,23 @@ func (m *Machine) Apply(index uint64, stampMillis int64, commands [][]byte, want
 	m.format.Store(uint32(m.store.Format()))
 	m.store.SetApplied(index)
 	return results, nil
+}
+
+// decidesAccess reports whether a command changes which tokens operators have. A node that starts without a majority
+// can't replay its log, and checks tokens against what its store has on disk.
+func decidesAccess(op fsm.Op) bool {
+	switch op {
+	case OpInit.Op, OpSucceed.Op, OpRewrap.Op, OpTokenCreate.Op, OpTokenRevoke.Op, OpTokenLogIn.Op, OpTokenLogOut.Op, OpTokenOpenID.Op:
+		return true
+	}
+	return false
+}
+
+// Empty reports whether the cluster never had a tenant or a vendor, and succeeds none.
+func (m *Machine) Empty() bool {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.state.meta.Customers == 0 && len(m.state.vendors) == 0 // a restore advances Customers, and vendors are never deleted
 }
 
 // AppliedIndex is the index of the last entry applied.

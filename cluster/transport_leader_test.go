@@ -17,7 +17,7 @@ import (
 // A refusal answers further heartbeats only for as long as an answer would count: a voter that
 // has disappeared since then must not keep a leader in office.
 func TestRefusalsAreRemembered(t *testing.T) {
-	v := &heard{term: 2, last: time.Now(), waiting: 1}
+	v := &voterAnswers{term: 2, last: time.Now(), waiting: 1}
 	v.end(nil, &raft.AppendEntriesResponse{Term: 3})
 	room, refusal := v.begin(time.Minute)
 	require.False(t, room)
@@ -39,7 +39,7 @@ func TestAnsweredHeartbeatsMakeRoom(t *testing.T) {
 		"refusal": {resp: raft.AppendEntriesResponse{Term: 3}},
 		"failure": {err: errors.New("connection refused")},
 	} {
-		v := &heard{term: 2, last: time.Now()}
+		v := &voterAnswers{term: 2, last: time.Now()}
 		for range 2 * heartbeatsInFlight {
 			room, _ := v.begin(0)
 			require.True(t, room, name)
@@ -56,7 +56,7 @@ func TestAnsweredHeartbeatsMakeRoom(t *testing.T) {
 
 // What a voter answered in an earlier term says nothing about a later one.
 func TestVotersAreHeardByTerm(t *testing.T) {
-	trans := &patientTransport{voters: map[raft.ServerID]*heard{}}
+	trans := &leaderTransport{voters: map[raft.ServerID]*voterAnswers{}}
 	second := trans.voter("n2", 2)
 	second.last = time.Now().Add(-time.Hour)
 	require.Same(t, second, trans.voter("n2", 2), "silence adds up within a term")
@@ -68,7 +68,7 @@ func TestVotersAreHeardByTerm(t *testing.T) {
 
 // voterLine is a leader's transport, and the calls that reach its voter n2. The leader's patience is a second.
 type voterLine struct {
-	*patientTransport
+	*leaderTransport
 	calls chan raft.RPC
 }
 
@@ -81,8 +81,8 @@ func (s *sim) voterLine() voterLine {
 	}
 	near, stream := open("n1")
 	far, _ := open("n2")
-	l := voterLine{&patientTransport{
-		cappedTransport: cappedTransport{near, &raftlog.Log{}, always, nil, nil, &stream.doubts}, patience: time.Second, transfers: new(transfers), voters: map[raft.ServerID]*heard{},
+	l := voterLine{&leaderTransport{
+		cappedTransport: cappedTransport{near, &raftlog.Log{}, always, nil, nil, &stream.doubts}, patience: time.Second, transfers: new(transfers), voters: map[raft.ServerID]*voterAnswers{},
 	}, make(chan raft.RPC, 9)}
 	go func() {
 		for {

@@ -13,38 +13,16 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
 
-// ownLog is a group's log as Raft sees it.
-type ownLog struct {
-	*raft.LogCache
-	log   *raftlog.Log
-	leads func() bool
-}
-
-// GetLog implements raft.LogStore.
-func (l ownLog) GetLog(index uint64, out *raft.Log) error {
-	err := l.LogCache.GetLog(index, out)
-	if m := l.log.Snapshot.Load(); m != nil && m.Index == index && errors.Is(err, raft.ErrLogNotFound) && !l.leads() {
-		// A follower whose log continues beyond its snapshot looks only in the log for the
-		// term of the entry before the next one.
-		*out = raft.Log{Index: m.Index, Term: m.Term, Type: noEntry}
-		return nil
-	}
-	return err
-}
-
-// noEntry is the type of an entry of which only the term is known. Raft would not apply it.
-const noEntry raft.LogType = 255
-
-// cappedTransport sends followers no commit index past what is durable here, keeps heartbeats
-// from changing Raft's state behind its back, retries unreachable peers patiently, and does
-// not repeat a commit index that a follower already knows.
+// cappedTransport is layer 4 of the transport, next to the network (see doc.go). It sends followers no commit index past what
+// is durable here, keeps heartbeats from changing Raft's state behind its back, retries unreachable peers, and does
+// not repeat what a follower already knows.
 type cappedTransport struct {
 	*raft.NetworkTransport
 	log     *raftlog.Log
 	leads   func() bool
 	follows func() bool
 	stop    <-chan struct{} // closed when the group ends
-	doubts  *atomic.Uint64  // about what peers know, see tidings
+	doubts  *atomic.Uint64  // about what peers know, see sentIndexes
 }
 
 // errNoFollower answers a heartbeat to a node that is not a follower in that term. The sender
@@ -193,12 +171,12 @@ func (t cappedTransport) AppendEntriesPipeline(id raft.ServerID, target raft.Ser
 type cappedPipeline struct {
 	raft.AppendPipeline
 	trans cappedTransport
-	told  tidings
+	told  sentIndexes
 	asked time.Time // when Raft last called
 }
 
-// tidings are what a call without entries conveys.
-type tidings struct {
+// sentIndexes are what a call without entries conveys.
+type sentIndexes struct {
 	last, committed uint64 // indexes
 	// doubts counts, for the whole group, events after which a follower may have restarted and
 	// know nothing, or be in a later term: heartbeats that failed or were refused, and new
@@ -216,7 +194,7 @@ func (p *cappedPipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *ra
 	if err := p.trans.cap(args); err != nil {
 		return nil, err
 	}
-	now := tidings{args.PrevLogEntry, args.LeaderCommitIndex, p.trans.doubts.Load()}
+	now := sentIndexes{args.PrevLogEntry, args.LeaderCommitIndex, p.trans.doubts.Load()}
 	before := p.asked
 	p.asked = time.Now()
 	if n := len(args.Entries); n > 0 {
@@ -229,4 +207,34 @@ func (p *cappedPipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *ra
 		p.told = now
 	}
 	return future, err
+}
+
+// While a follower's answers are lost, it goes on to apply and compact the entries that it receives. Afterwards
+// the leader sends them again. The follower no longer finds them in its log and refuses, and Raft only ever
+// steps back after a refusal: to its first entry, or to a snapshot that would leave a gap in the follower's log.
+
+// continueAtItsEnd repeats a call that a follower has refused, from where the follower's log ends, if that is further on.
+// It reports whether the follower has accepted that, and so has all of the call's entries.
+func (t cappedTransport) continueAtItsEnd(id raft.ServerID, target raft.ServerAddress, call *raft.AppendEntriesRequest, refusal *raft.AppendEntriesResponse) (bool, error) {
+	var last raft.Log
+	if refusal.Success || refusal.Term != call.Term || refusal.LastLog <= call.PrevLogEntry || t.log.GetLog(refusal.LastLog, &last) != nil {
+		return false, nil
+	}
+	rest := *call
+	rest.PrevLogEntry, rest.PrevLogTerm = last.Index, last.Term
+	rest.Entries = call.Entries[min(last.Index-call.PrevLogEntry, uint64(len(call.Entries))):]
+	var answer raft.AppendEntriesResponse
+	err := t.NetworkTransport.AppendEntries(id, target, &rest, &answer)
+	return err == nil && answer.Success, err
+}
+
+// overtookSnapshot reports whether a follower already has all entries of a snapshot that it is about to be sent.
+// It may then have a newer snapshot of its own, and would refuse this one.
+func (t cappedTransport) overtookSnapshot(id raft.ServerID, target raft.ServerAddress, snapshot *raft.InstallSnapshotRequest) (bool, error) {
+	ask := raft.AppendEntriesRequest{RPCHeader: snapshot.RPCHeader, Term: snapshot.Term, PrevLogEntry: snapshot.LastLogIndex, PrevLogTerm: snapshot.LastLogTerm}
+	var answer raft.AppendEntriesResponse
+	if err := t.NetworkTransport.AppendEntries(id, target, &ask, &answer); err != nil || answer.Success {
+		return err == nil, err
+	}
+	return t.continueAtItsEnd(id, target, &ask, &answer)
 }

@@ -2,30 +2,31 @@ package cluster
 
 import (
 	"errors"
+	"io"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 )
 
-// patientTransport keeps a leader in office while its voters answer late. Raft makes a leader
-// step down when a majority has not answered within an election timeout, which happens on a
+// leaderTransport is layer 3 of the transport (see doc.go). It sends a leader's snapshots, and keeps it in office while its
+// voters answer late. Raft makes a leader step down when a majority has not answered within an election timeout, which happens on a
 // machine short of CPU time, and each election then adds to the load. Nothing depends on that
 // timeout for safety: reads from a leader have it confirmed first, and a leader that is cut
 // off commits nothing. So a voter counts as heard for patience after its last answer, and it
 // is sent further heartbeats before it has answered the last one.
-type patientTransport struct {
+type leaderTransport struct {
 	cappedTransport
 	patience  time.Duration
 	transfers *transfers
 	maySend   func(to string, r *snapshotReader) error
 
 	mu     sync.Mutex
-	voters map[raft.ServerID]*heard // state per voter in its latest term; mu
+	voters map[raft.ServerID]*voterAnswers // state per voter in its latest term; mu
 }
 
-// heard tracks a voter's answers to heartbeats in one term.
-type heard struct {
+// voterAnswers tracks a voter's answers to heartbeats in one term.
+type voterAnswers struct {
 	term uint64
 
 	mu      sync.Mutex
@@ -41,7 +42,7 @@ type heard struct {
 var errSilent = errors.New("no answer to earlier heartbeats yet")
 
 // AppendEntries implements raft.Transport.
-func (t *patientTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *leaderTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if !isHeartbeat(args) {
 		return t.cappedTransport.AppendEntries(id, target, args, resp)
 	}
@@ -89,13 +90,33 @@ func (t *patientTransport) AppendEntries(id raft.ServerID, target raft.ServerAdd
 	return a.err
 }
 
+// InstallSnapshot implements raft.Transport.
+func (t *leaderTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	if needless, err := t.overtookSnapshot(id, target, args); needless || err != nil {
+		*resp = raft.InstallSnapshotResponse{Term: args.Term, Success: needless}
+		return err
+	}
+	t.transfers.running.Add(1)
+	defer t.transfers.running.Add(-1)
+	if r, ok := data.(*snapshotReader); ok {
+		if err := t.maySend(string(id), r); err != nil {
+			return err
+		}
+	}
+	err := t.cappedTransport.InstallSnapshot(id, target, args, resp, data)
+	if err == nil && resp.Success {
+		t.transfers.arrived.Store(true)
+	}
+	return err
+}
+
 // voter returns a voter's state in a term; nil: a later term has begun.
-func (t *patientTransport) voter(id raft.ServerID, term uint64) *heard {
+func (t *leaderTransport) voter(id raft.ServerID, term uint64) *voterAnswers {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	v := t.voters[id]
 	if v == nil || v.term < term {
-		v = &heard{term: term, last: time.Now()} // it has just taken part in an election
+		v = &voterAnswers{term: term, last: time.Now()} // it has just taken part in an election
 		t.voters[id] = v
 	}
 	if v.term > term {
@@ -106,7 +127,7 @@ func (t *patientTransport) voter(id raft.ServerID, term uint64) *heard {
 
 // begin reports whether another heartbeat may be sent, or returns the voter's refusal. After
 // patience the voter is asked again, since Raft takes a refusal for a sign of life.
-func (v *heard) begin(patience time.Duration) (room bool, refusal *raft.AppendEntriesResponse) {
+func (v *voterAnswers) begin(patience time.Duration) (room bool, refusal *raft.AppendEntriesResponse) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.refusal != nil && time.Since(v.refused) < patience {
@@ -121,7 +142,7 @@ func (v *heard) begin(patience time.Duration) (room bool, refusal *raft.AppendEn
 }
 
 // end records the answer to a heartbeat.
-func (v *heard) end(err error, resp *raft.AppendEntriesResponse) {
+func (v *voterAnswers) end(err error, resp *raft.AppendEntriesResponse) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.waiting--
@@ -136,7 +157,7 @@ func (v *heard) end(err error, resp *raft.AppendEntriesResponse) {
 }
 
 // since returns the time since the voter last answered.
-func (v *heard) since() time.Duration {
+func (v *voterAnswers) since() time.Duration {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return time.Since(v.last)
