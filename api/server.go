@@ -101,6 +101,8 @@ type Config struct {
 	DevDNS *dnstxt.Server
 	// OneProcess means that all nodes run in this process, so that none can be removed.
 	OneProcess bool
+	// NoMail means that this node has no way to send mail.
+	NoMail bool
 	// Warnings returns what else /readyz has to warn of; nil: nothing.
 	Warnings func() []string
 	About    monitor.About
@@ -142,7 +144,7 @@ func New(cfg Config) *Server {
 	s.Admin = admin.New(s.Server, admin.Config{
 		Shard: cfg.Shard, Node: cfg.Node, NodeID: cfg.NodeID, DataDir: cfg.DataDir, Logger: shared.Logger, Metrics: shared.Metrics,
 		IdleTimeout: shared.IdleTimeout, DeletionGrace: grace, Operators: cfg.Operators, OpenID: s.OperatorsOpenID,
-		DevDNS: cfg.DevDNS, OneProcess: cfg.OneProcess, Warnings: cfg.Warnings, About: cfg.About, Routes: platformInvoiceRoutes(cfg.Shard),
+		DevDNS: cfg.DevDNS, OneProcess: cfg.OneProcess, NoMail: cfg.NoMail, Warnings: cfg.Warnings, About: cfg.About, Routes: platformInvoiceRoutes(cfg.Shard),
 	})
 	s.Seats = seats.New(s.Signers)
 	s.Account = account.New(account.Config{

@@ -55,6 +55,7 @@ type BootConfig struct {
 // final: ErrKEK, ErrOtherCluster, ctx's error or a file's.
 func (s *Shard) Boot(ctx context.Context, cfg BootConfig) error {
 	if s.node.Succeeds() == "" { // else the license groups wait for succeed
+		s.bootKeys.Store(cfg.Keys)
 		if err := s.awaitGroups(ctx); err != nil {
 			return err
 		}
@@ -90,6 +91,9 @@ func (s *Shard) awaitGroups(ctx context.Context) error {
 		return fmt.Errorf("waiting for the cluster to form: %w", context.Cause(ctx))
 	}
 }
+
+// HasLeader reports whether this node knows a leader of a group.
+func (s *Shard) HasLeader(group cluster.GroupID) bool { return s.node.LeaderOf(group) != "" }
 
 // Fits checks, against the cluster that a node is about to join, that one of the node's KEKs
 // opens the cluster's secrets. If it does not, the error is a *cluster.UnfitError.
@@ -212,7 +216,7 @@ func (s *Shard) adopt(birth *directory.Init, cfg BootConfig) error {
 	case atomicfile.Blank(known): // only a copy: the node checks the id that it stores itself
 	default:
 		if id := strings.TrimSpace(string(known)); id != birth.ClusterID {
-			return fmt.Errorf("%w: %s belongs to cluster %s, but the nodes it reached are cluster %s; give this node an empty --data-dir or check --join",
+			return fmt.Errorf("%w: %s belongs to cluster %s, but the nodes it reached are cluster %s; keep the folder, and check --data-dir and --join",
 				ErrOtherCluster, cfg.DataDir, id, birth.ClusterID)
 		}
 	}

@@ -1,11 +1,14 @@
 package shard
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
@@ -15,6 +18,24 @@ var ErrNoSecrets = errors.New("the cluster's secrets are not open yet")
 
 // Secrets returns the cluster's secrets, or nil until Boot has opened them.
 func (s *Shard) Secrets() *secrets.Cluster { return s.secrets.Load() }
+
+// StoredSecrets is Secrets for what operators may do without a leader. Until Boot has opened them, it takes them from
+// this node's own replica of the directory, which may be behind. It returns nil if that doesn't have them either.
+func (s *Shard) StoredSecrets() *secrets.Cluster {
+	keys := s.bootKeys.Load()
+	if own := s.Secrets(); own != nil || keys == nil || !s.node.Holds(DirectoryGroup) {
+		return own
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), bootPoll) // a replica that can answer does so at once
+	defer cancel()
+	var birth directory.ClusterResult
+	_, err := s.readIn(ctx, DirectoryGroup, fsm.Header{Op: directory.QueryCluster.Op}, (*fsm.Nothing)(nil), &birth, ReadOptions{})
+	if err != nil || birth.Init.ClusterID != s.node.ClusterID() { // a node that has never booted has no id
+		return nil
+	}
+	own, _ := keys.Unwrap(birth.Init.Secrets, birth.Init.ClusterID) // Boot reports a wrong key
+	return own
+}
 
 // NewDataKey returns a new key for the records of a tenant or a vendor's account, wrapped.
 func (s *Shard) NewDataKey(account core.TenantID) ([]byte, error) {

@@ -102,6 +102,8 @@ type Shard struct {
 	now        func() time.Time
 	resting    chan struct{} // held while a report pauses, see report.go
 
+	bootKeys atomic.Pointer[secrets.Keys] // for StoredSecrets; nil: Boot has not begun, or takes over another cluster
+
 	secrets atomic.Pointer[secrets.Cluster]
 	keys    atomic.Pointer[secrets.Keys]   // set together with secrets
 	folder  string                         // the data directory; set before keys

@@ -1,10 +1,13 @@
 package admin
 
 import (
+	"context"
 	"encoding/hex"
 	"net/http"
 	"strconv"
 	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
@@ -33,16 +36,40 @@ type groupView struct {
 	Replicas    []cluster.ReplicaStatus `json:"replicas"`
 }
 
+// service is what a node fails to do for clients, as it says itself.
+type service struct {
+	NotReady        string `json:"not_ready,omitempty"`
+	UnsendableMails int64  `json:"unsendable_mails,omitempty"`
+}
+
+// memberView is a node in the reply to GET /v1/cluster.
+type memberView struct {
+	cluster.Member
+	service
+}
+
+// members returns the nodes. Those that don't answer at once, or are of an earlier release, say nothing of their service.
+func (s *Server) members(ctx context.Context) ([]memberView, error) {
+	answers, err := s.askNodes(ctx, &nodeQuestion{Service: true})
+	views := []memberView{}
+	for _, m := range s.cfg.Node.Members() {
+		views = append(views, memberView{m, answers[m.ID].Service})
+	}
+	return views, err
+}
+
 // cluster handles GET /v1/cluster.
 func (c *Call) cluster() error {
 	view := struct {
-		Format uint8            `json:"format"`
-		Nodes  []cluster.Member `json:"nodes"`
-		Groups []groupView      `json:"groups"`
-	}{Format: c.server.cfg.Node.Format(), Nodes: c.server.cfg.Node.Members(), Groups: []groupView{}}
-	if view.Nodes == nil {
-		view.Nodes = []cluster.Member{}
-	}
+		Format uint8        `json:"format"`
+		Nodes  []memberView `json:"nodes"`
+		Groups []groupView  `json:"groups"`
+	}{Format: c.server.cfg.Node.Format(), Groups: []groupView{}}
+	var asked errgroup.Group // at the same time, since a node that hangs holds up each question
+	asked.Go(func() (err error) {
+		view.Nodes, err = c.server.members(c.R.Context())
+		return err
+	})
 	for _, g := range c.server.cfg.Node.Groups(c.R.Context()) {
 		shown := groupView{ID: g.ID, Kind: groupKind(g.ID), Term: g.Term, CommitIndex: g.CommitIndex, Replicas: g.Replicas}
 		if g.Leader != "" {
@@ -52,6 +79,9 @@ func (c *Call) cluster() error {
 			shown.Replicas = []cluster.ReplicaStatus{}
 		}
 		view.Groups = append(view.Groups, shown)
+	}
+	if err := asked.Wait(); err != nil {
+		return err
 	}
 	return c.Reply(http.StatusOK, view)
 }

@@ -39,6 +39,15 @@ func (c *Call) ready() error {
 	return c.Reply(status, r)
 }
 
+// notReady is the first reason of /readyz, or "", in time for another node's question. While a node is out of reach,
+// finding it out can take a second, so observe does that beforehand.
+func (s *Server) notReady() string {
+	if why := s.unready.Load(); why != nil {
+		return *why
+	}
+	return s.edge.Unready()
+}
+
 // warnings returns the current limitations of a node, without those of its clock, which are among
 // the Troubles.
 func (s *Server) warnings() (all []string) {
@@ -101,9 +110,7 @@ func (s *Server) Troubles(ctx context.Context) (troubles []string) {
 	for _, m := range s.cfg.Node.Members() {
 		states[m.ID] = m.State
 	}
-	silent := s.cfg.Node.Placement() // groups that no node reported
 	for _, g := range s.cfg.Node.Groups(ctx) {
-		delete(silent, g.ID)
 		name := groupKind(g.ID) + " group " + strconv.FormatUint(uint64(g.ID), 10)
 		for _, r := range g.Replicas {
 			if r.Halt != nil {
@@ -117,15 +124,8 @@ func (s *Server) Troubles(ctx context.Context) (troubles []string) {
 			troubles = append(troubles, name+" is led by "+g.Leader+", which this node does not reach as its leader")
 		}
 	}
-	for id, nodes := range silent {
-		replicas := make([]cluster.ReplicaStatus, len(nodes))
-		for i, node := range nodes {
-			replicas[i] = cluster.ReplicaStatus{Node: node, Role: roleUnknown}
-		}
-		troubles = append(troubles, fmt.Sprintf("license group %d has no leader: %s", id, whyLeaderless(replicas, states)))
-	}
 	slices.Sort(troubles)
-	return append(troubles, s.clockWarning()...)
+	return slices.Concat(troubles, s.clockWarning(), s.cfg.Node.Strangers())
 }
 
 // roleUnknown is the role of a replica that does not answer.

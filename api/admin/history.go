@@ -100,6 +100,11 @@ func (s *Server) observe() {
 		}
 	}
 	node.Observe(states)
+	if node.Unreached() == nil {
+		s.unready.Store(nil)
+	} else {
+		s.unready.Store(new(s.edge.Unready()))
+	}
 	s.edge.Replies.Meter.Collect(time.Now())
 }
 

@@ -28,6 +28,7 @@ type nodeQuestion struct {
 	FailuresFrom time.Time     `json:",omitzero"`
 	Request      uuid.UUID     `json:",omitzero"`
 	Machine      bool          `json:",omitzero"`
+	Service      bool          `json:",omitzero"`
 }
 
 type nodeAnswer struct {
@@ -35,6 +36,7 @@ type nodeAnswer struct {
 	Failures []monitor.Load   `json:",omitzero"`
 	Request  *monitor.Request `json:",omitzero"`
 	Machine  *machineView     `json:",omitzero"`
+	Service  service          `json:",omitzero"`
 }
 
 // AnswerNode implements cluster.Answerer.
@@ -55,6 +57,9 @@ func (s *Server) AnswerNode(question []byte) ([]byte, error) {
 	}
 	if q.Machine {
 		a.Machine = s.machine()
+	}
+	if q.Service {
+		a.Service = service{s.notReady(), s.unsendableMails()}
 	}
 	return s.cfg.Node.Marshal(&a)
 }

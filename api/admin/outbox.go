@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -90,6 +91,22 @@ func (c *Call) outbox() error {
 		view.Groups = append(view.Groups, shown)
 	}
 	return c.Reply(http.StatusOK, view)
+}
+
+// unsendableMails returns how many mails wait in the groups that this node leads, if it has no way to send them.
+func (s *Server) unsendableMails() (waiting int64) {
+	if !s.cfg.NoMail {
+		return 0
+	}
+	for id := range s.cfg.Node.Placement() {
+		if !s.cfg.Node.Leads(id) {
+			continue
+		}
+		if state, _, err := shard.ReadGroup(context.Background(), s.shard, id, license.QueryOutboxState, nil, shard.ReadOptions{}); err == nil {
+			waiting += state.Mails
+		}
+	}
+	return waiting
 }
 
 // deadMail is a mail that failed permanently.

@@ -53,6 +53,8 @@ type Config struct {
 	DevDNS *dnstxt.Server
 	// OneProcess means that all nodes run in this process, so that none can be removed.
 	OneProcess bool
+	// NoMail means that this node has no way to send mail.
+	NoMail bool
 	// Warnings returns what else /readyz has to warn of; nil: nothing.
 	Warnings func() []string
 	About    monitor.About
@@ -71,6 +73,9 @@ type Server struct {
 	proofs edge.Proofs
 	reads  *readLog
 
+	started time.Time
+	unready atomic.Pointer[string] // see notReady; nil: this node reaches all others
+
 	sender         *backup.Sender
 	backups        *prometheus.GaugeVec
 	backupFailed   atomic.Pointer[failedBackup] // nil: the last one worked here
@@ -79,7 +84,7 @@ type Server struct {
 
 // New returns the server for the node that has this public address.
 func New(public *edge.Server, cfg Config) *Server {
-	s := &Server{cfg: cfg, edge: public, shard: cfg.Shard, logger: cfg.Logger, lines: edge.NewLines(cfg.Logger), reads: newReadLog()}
+	s := &Server{cfg: cfg, edge: public, shard: cfg.Shard, logger: cfg.Logger, lines: edge.NewLines(cfg.Logger), reads: newReadLog(), started: time.Now()}
 	s.sender = newSender(&cfg)
 	s.http = s.newHTTP()
 	return s

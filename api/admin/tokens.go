@@ -65,7 +65,11 @@ func (c *Call) identified() *problem.Problem {
 		return tokenProblem(core.Unauthenticated, "send Authorization: Bearer <admin token>")
 	}
 	reads := c.R.Method == http.MethodGet || c.R.Method == http.MethodHead
-	t, err := accounts.Operator(c.R.Context(), c.server.shard, text, reads || c.mends())
+	unjoined := reads || c.R.Pattern == patternJoin // all that works before the node has joined its cluster
+	if unjoined {
+		c.awaitStart()
+	}
+	t, err := accounts.Operator(c.R.Context(), c.server.shard, text, unjoined || c.mends() && c.server.shard.Secrets() != nil)
 	switch {
 	case errors.Is(err, shard.ErrNoSecrets):
 		return edge.ErrNotReady
@@ -91,6 +95,19 @@ func (c *Call) identified() *problem.Problem {
 		return c.problemOf(err)
 	}
 	return nil
+}
+
+const (
+	// startPatience is for how long after its start a node that hasn't joined its cluster lets requests wait.
+	startPatience = 2 * time.Second
+	startPoll     = 20 * time.Millisecond
+)
+
+// awaitStart keeps a request right after an ordinary restart from seeing what looks like an outage.
+func (c *Call) awaitStart() {
+	for c.server.shard.Secrets() == nil && time.Since(c.server.started) < startPatience && c.R.Context().Err() == nil {
+		time.Sleep(startPoll)
+	}
 }
 
 // name returns who calls: a person who has logged in by OpenID, or else the token's name.

@@ -70,15 +70,23 @@ func (c *Call) sendHealth(reasons []string) {
 // nothing to the nodes until its next probe after the pause.
 func (s *Server) Unready() string {
 	if why := s.notRunning(); why != "" {
-		return why
+		return s.withCause(why)
 	}
 	if err := s.cfg.Node.CheckRoutes(); err != nil && !errors.Is(err, cluster.ErrStorageFull) && !errors.Is(err, cluster.ErrDisksPaused) {
-		return err.Error()
+		return s.withCause(err.Error())
 	}
 	if err := s.cfg.Node.CheckReplicas(); err != nil {
 		return err.Error()
 	}
 	return ""
+}
+
+// withCause adds the last error in reaching another node. That names internal addresses, so it isn't for the public port.
+func (s *Server) withCause(why string) string {
+	if err := s.cfg.Node.Unreached(); err != nil && !s.stopping.Load() {
+		return why + "; " + err.Error()
+	}
+	return why
 }
 
 // notRunning returns why this node is still starting or already stopping, or "".

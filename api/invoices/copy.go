@@ -53,7 +53,10 @@ func (c *Request) asTenant(ctx context.Context) error {
 	if _, isVendor := c.account.Vendor(); isVendor {
 		return shard.ErrTenantNotFound
 	}
-	_, err := c.Shard.NewReader(c.List.Read).Tenant(ctx, c.account)
+	_, _, err := shard.ReadDirectory(ctx, c.Shard, directory.QueryTenant, &directory.GetTenant{ID: c.account}, c.List.Read) // a replica that is behind denies nothing
+	if shard.IsRefusal(err) {
+		return shard.ErrTenantNotFound
+	}
 	return err
 }
 

@@ -127,7 +127,7 @@ func CodeOf(err error) core.Code {
 		return core.StorageFull
 	case errors.Is(err, cluster.ErrNotCaughtUp), errors.Is(err, shard.ErrUpgrading):
 		return core.NotCaughtUp
-	case errors.Is(err, cluster.ErrNoLeader), errors.Is(err, cluster.ErrNoGroup), errors.Is(err, cluster.ErrClosed):
+	case errors.Is(err, shard.ErrNoSecrets), errors.Is(err, cluster.ErrNoLeader), errors.Is(err, cluster.ErrNoGroup), errors.Is(err, cluster.ErrClosed):
 		return core.NoLeader
 	case errors.Is(err, shard.ErrAppliedIndex):
 		return core.InvalidField

@@ -1059,19 +1059,22 @@ type NextMail struct {
 
 // Node defines model for Node.
 type Node struct {
-	Admin       string    `json:"admin,omitzero"`
-	Drained     bool      `json:"drained,omitzero"`
-	Format      int64     `json:"format"`
-	HoldsFormat bool      `json:"holds_format"`
-	HTTP        string    `json:"http"`
-	ID          string    `json:"id"`
-	Leaves      bool      `json:"leaves,omitzero"`
-	Raft        string    `json:"raft,omitzero"`
-	Region      string    `json:"region"`
-	Since       string    `json:"since,omitzero"`
-	State       NodeState `json:"state"`
-	Version     string    `json:"version"`
-	Zone        string    `json:"zone"`
+	Admin           string    `json:"admin,omitzero"`
+	Drained         bool      `json:"drained,omitzero"`
+	Format          int64     `json:"format"`
+	FoundsAlone     bool      `json:"founds_alone,omitzero"`
+	HoldsFormat     bool      `json:"holds_format"`
+	HTTP            string    `json:"http"`
+	ID              string    `json:"id"`
+	Leaves          bool      `json:"leaves,omitzero"`
+	NotReady        string    `json:"not_ready,omitzero"`
+	Raft            string    `json:"raft,omitzero"`
+	Region          string    `json:"region"`
+	Since           string    `json:"since,omitzero"`
+	State           NodeState `json:"state"`
+	UnsendableMails int64     `json:"unsendable_mails,omitzero"`
+	Version         string    `json:"version"`
+	Zone            string    `json:"zone"`
 }
 
 // NodeRemoval defines model for NodeRemoval.

@@ -44,7 +44,7 @@ func (n *Node) closeACME(ctx context.Context) error {
 
 // warnings returns which certificates expire soon, and which hosts have trouble with theirs.
 func (n *Node) warnings() []string {
-	warnings := n.cfg.Certificates.Expiring(time.Now())
+	warnings := n.cfg.Certificates.Warnings(time.Now())
 	if n.acme != nil {
 		warnings = append(warnings, n.acme.Troubles()...)
 	}

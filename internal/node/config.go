@@ -103,8 +103,8 @@ type Certificates interface {
 	ClientCAs() *x509.CertPool
 	// Expiries returns when the certificates expire, by path.
 	Expiries() map[string]time.Time
-	// Expiring returns a warning for each certificate that expires soon.
-	Expiring(now time.Time) []string
+	// Warnings returns one for each certificate that expires soon, and for files that were refused.
+	Warnings(now time.Time) []string
 	// Measure registers the certificates' metrics.
 	Measure(prometheus.Registerer)
 }
@@ -113,7 +113,7 @@ type noCertificates struct{}
 
 func (noCertificates) ClientCAs() *x509.CertPool      { return nil }
 func (noCertificates) Expiries() map[string]time.Time { return map[string]time.Time{} }
-func (noCertificates) Expiring(time.Time) []string    { return nil }
+func (noCertificates) Warnings(time.Time) []string    { return nil }
 func (noCertificates) Measure(prometheus.Registerer)  {}
 
 // Security holds a node's TLS configurations and the secrets that all nodes share. Without

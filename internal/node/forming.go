@@ -40,10 +40,16 @@ func (n *Node) watchForming(ctx context.Context, giveUp context.CancelCauseFunc)
 		select {
 		case <-ctx.Done():
 			return
-		case <-n.Node.Ready():
-			return
 		case <-look.C:
 			look.Reset(formLookEvery)
+		}
+		select {
+		case <-n.Node.Ready(): // it hears its leaders, and has yet to get an answer from them
+			if err := n.Node.Unreached(); err != nil {
+				n.cfg.Logger.Warn("waiting for an answer from the cluster", "reason", err.Error())
+			}
+			continue
+		default:
 		}
 		err := n.diagnose(ctx)
 		var stranger *strangerError
@@ -70,6 +76,9 @@ func (n *Node) whyUnformed(ctx context.Context, found error) string {
 			troubles = append(troubles, found.Error())
 		}
 		return strings.Join(troubles, "; ")
+	}
+	if n.Node.Sought() && len(n.aliveMembers()) < 2 && found == nil {
+		return "a cluster calls this node by its ID, so it founds none, but gossip hasn't met that cluster: name its nodes in --join, or stop them"
 	}
 	return whoIsMissing(len(n.aliveMembers()), n.cfg.BootstrapExpect, found)
 }

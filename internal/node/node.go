@@ -146,7 +146,7 @@ func (n *Node) newEdge(registry *prometheus.Registry) *api.Server {
 		TrustedProxies: cfg.TrustedProxies, ProxyClientCerts: cfg.ProxyCerts, ClientCAs: cfg.Certificates.ClientCAs, Logger: cfg.Logger, Metrics: registry, DevDNS: cfg.DNS, OneProcess: cfg.DNS != nil,
 		Resolver: cfg.Resolver, DeletionGrace: cfg.DeletionGrace, IdleTimeout: cfg.IdleTimeout,
 		MaxAnonymous: cfg.MaxAnonymous, MaxAnonymousPerClient: cfg.MaxPerClient,
-		Webhooks: cfg.Webhooks, Providers: cfg.Webhooks, Warnings: n.warnings, Operators: cfg.Operators, About: cfg.about(),
+		Webhooks: cfg.Webhooks, Providers: cfg.Webhooks, NoMail: cfg.Mailer == nil, Warnings: n.warnings, Operators: cfg.Operators, About: cfg.about(),
 		Tracer: n.traces.tracer, Sampler: n.traces.sampler, DataDir: cfg.DataDir, Legal: cfg.Legal,
 	})
 }

@@ -54,11 +54,16 @@ func (s *servers) start(i int) {
 	for j := range nodes {
 		join = append(join, s.address(j, 3))
 	}
+	s.startWith(i, append([]string{"--bootstrap-expect", strconv.Itoa(nodes), "--join", strings.Join(join, ",")}, s.flags(i)...)...)
+}
+
+// startWith is start with no flags but these, its folder and its addresses.
+func (s *servers) startWith(i int, flags ...string) {
 	s.processes[i] = start(s.t, append([]string{
 		"server", "--node-id", fmt.Sprintf("n%d", i+1), "--data-dir", filepath.Join(s.folder, strconv.Itoa(i)),
 		"--http", s.address(i, 0), "--admin", s.address(i, 1), "--raft", s.address(i, 2), "--gossip", s.address(i, 3),
-		"--bootstrap-expect", strconv.Itoa(nodes), "--join", strings.Join(join, ","), "--join-token", "the-same-on-every-node",
-	}, s.flags(i)...)...)
+		"--join-token", "the-same-on-every-node",
+	}, flags...)...)
 }
 
 // tenant makes a tenant with seats of a product "cad", and returns its key.

@@ -29,15 +29,24 @@ func NewClusterCommand() *cobra.Command {
 type clusterStatus struct {
 	mgmt.Cluster
 
-	warnings    map[string][]string // what is wrong with a node alone
-	notes       []string            // worth knowing and no trouble, each with its node
-	wrongClocks []string            // the nodes that lead nothing because of theirs
-	since       map[string]string   // since when something is as it is, such as "node n3 dead"
+	unready      map[string]string   // why a node's /readyz says no
+	warnings     map[string][]string // what is wrong with a node alone
+	notes        []string            // worth knowing and no trouble, each with its node
+	certificates map[string][]string // the warnings about a node's certificates and keys
+	wrongClocks  []string            // the nodes that lead nothing because of theirs
+	since        map[string]string   // since when something is as it is, such as "node n3 dead"
 }
 
 func (o *operator) status(ctx context.Context) (*clusterStatus, error) {
 	cluster, err := o.Cluster(ctx)
 	return &clusterStatus{Cluster: cluster}, err
+}
+
+// statusNow is status for the commands of an outage, which don't wait for a node that can't answer.
+func (o *operator) statusNow(ctx context.Context) (*clusterStatus, error) {
+	now := *o
+	now.Intercept = unlessUnready
+	return now.status(ctx)
 }
 
 func newClusterStatusCommand() *cobra.Command {
@@ -53,7 +62,7 @@ func newClusterStatusCommand() *cobra.Command {
 			if err := op.connect(); err != nil {
 				return err
 			}
-			status, err := op.status(cmd.Context())
+			status, err := op.statusNow(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -65,7 +74,7 @@ func newClusterStatusCommand() *cobra.Command {
 				return err
 			}
 			patience := operatorTimeout
-			if slices.ContainsFunc(status.Groups, func(g mgmt.Group) bool { return g.Leader == nil }) {
+			if len(status.unready) > 0 || slices.ContainsFunc(status.Groups, func(g mgmt.Group) bool { return g.Leader == nil }) {
 				patience = nodePatience
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), patience)
@@ -83,7 +92,7 @@ func newClusterStatusCommand() *cobra.Command {
 }
 
 func (s *clusterStatus) print(cmd *cobra.Command) error {
-	if _, err := fmt.Fprintln(cmd.OutOrStdout(), strings.Join(append(s.troubles(), slices.Sorted(slices.Values(s.notes))...), "\n")+"\n"); err != nil {
+	if _, err := fmt.Fprintln(cmd.OutOrStdout(), strings.Join(append(s.troubles(), s.allNotes()...), "\n")+"\n"); err != nil {
 		return err
 	}
 	nodes := cmdutil.Table{Header: []string{"NODE", "STATE", "HTTP", "REGION", "ZONE", "VERSION"}}
@@ -158,6 +167,7 @@ func newClusterJoinCommand() *cobra.Command {
 			if err := op.connect(); err != nil {
 				return err
 			}
+			op.Intercept = unlessUnready
 			reply, err := op.JoinCluster(cmd.Context(), mgmt.Join{Addresses: args})
 			if err != nil {
 				return err

@@ -33,7 +33,7 @@ const (
 var doctorFiles = []struct{ name, path string }{
 	{"node.json", "/v1/node"},
 	{"cluster.json", "/v1/cluster"},
-	{"readyz.json", "/readyz"},
+	{"readyz.json", readinessPath},
 	{"history.json", "/v1/history"},
 	{"traffic.json", "/v1/traffic"},
 	{"refusals.json", "/v1/refusals"},
@@ -95,11 +95,12 @@ nodes and clients.
 type doctorReport struct {
 	File     string   `json:"file"`
 	Findings []string `json:"findings"`
+	Notes    []string `json:"notes,omitempty"`
 	Missing  []string `json:"missing"` // from the archive
 }
 
 func (r *doctorReport) text() string {
-	text := strings.Join(r.Findings, "\n") + "\n"
+	text := strings.Join(slices.Concat(r.Findings, r.Notes), "\n") + "\n"
 	if len(r.Missing) > 0 {
 		text += "\nNot in the archive:\n  " + strings.Join(r.Missing, "\n  ") + "\n"
 	}
@@ -108,13 +109,13 @@ func (r *doctorReport) text() string {
 
 // examine asks all nodes and writes the archive.
 func (o *operator) examine(ctx context.Context, now time.Time, to string, stdout io.Writer) (*doctorReport, error) {
-	status, err := o.status(ctx)
+	status, err := o.statusNow(ctx)
 	if err != nil {
 		return nil, err
 	}
 	status.askNodes(ctx, o)
 	name := "cloudlicenses-" + now.Format(doctorTime)
-	report := &doctorReport{File: cmp.Or(to, name+".tar.gz"), Findings: status.troubles(), Missing: []string{}}
+	report := &doctorReport{File: cmp.Or(to, name+".tar.gz"), Findings: status.troubles(), Notes: status.allNotes(), Missing: []string{}}
 	var mu sync.Mutex
 	contents := map[string][]byte{}
 	o.eachNode(ctx, status.Nodes, func(its *operator, node string) {
@@ -153,6 +154,9 @@ func (o *operator) examine(ctx context.Context, now time.Time, to string, stdout
 func (o *operator) fetch(ctx context.Context, path string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, doctorPatience)
 	defer cancel()
+	if path == readinessPath { // its 503 is what support needs
+		return fetchReadiness(ctx, o.Client)
+	}
 	return o.once().Fetch(ctx, path)
 }
 

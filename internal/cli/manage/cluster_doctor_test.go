@@ -125,7 +125,7 @@ func TestDoctorCollectsWhatItCan(t *testing.T) {
 	var found doctorReport
 	require.NoError(t, json.Unmarshal([]byte(clitest.MustRun(t, "cluster", "doctor", "--to", "a.tar.gz", "-o", "json")), &found))
 	require.Equal(t, doctorReport{File: "a.tar.gz", Findings: []string{"All is well: nodes 1, groups 0."}, Missing: found.Missing}, found)
-	require.Len(t, found.Missing, 9)
+	require.Len(t, found.Missing, 8)
 	require.Regexp(t, "^n1/goroutines.txt: .*not in the script", found.Missing[0])
 	require.Equal(t, "1 cloudlicenses: broken (500)\n", clitest.Said(t, "cluster doctor --to b.tar.gz"))
 }

@@ -22,8 +22,8 @@ func newClusterDrainCommand() *cobra.Command {
 		Use:   "drain NODE",
 		Short: "Prepare a node for a stop",
 		Long: `Makes a node hand over the groups that it leads, and says whether the others can
-do without it and without other drained nodes. A replica counts once it has caught up,
-and each group needs one with a right clock.
+do without it and without other drained nodes. A replica counts once it has caught up
+and its node is ready, and each group needs one with a right clock.
 The node goes on serving requests, and leads nothing until it is restarted, or until
 --cancel. The exit code is 0 once it can be stopped.
 ` + operatorEnvironment,
@@ -34,9 +34,12 @@ The node goes on serving requests, and leads nothing until it is restarted, or u
 			if err := op.connect(); err != nil {
 				return err
 			}
-			err := op.drain(cmd.Context(), args[0], cancel, wait)
+			warnings, err := op.drain(cmd.Context(), args[0], cancel, wait)
 			if err != nil {
 				return err
+			}
+			for _, warning := range warnings {
+				cmd.PrintErrf("Warning: %s: %s.\n", args[0], warning)
 			}
 			text := args[0] + " leads nothing, and every group keeps a majority without it: stop it now."
 			if cancel {
@@ -61,37 +64,40 @@ The node goes on serving requests, and leads nothing until it is restarted, or u
 // allowedLag is about how far a replica may be behind and count as caught up. One with a slow disk always is by a few syncs.
 const allowedLag = 3 * time.Second
 
-// drain drains a node, or cancels that. It returns once the node can be stopped.
-func (o *operator) drain(ctx context.Context, node string, cancel bool, wait time.Duration) error {
+// drain drains a node, or cancels that. It returns once the node can be stopped, with the warnings about the
+// certificates and keys that it would start with.
+func (o *operator) drain(ctx context.Context, node string, cancel bool, wait time.Duration) (warnings []string, err error) {
 	status, err := o.status(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	at := slices.IndexFunc(status.Nodes, func(n mgmt.Node) bool { return n.ID == node && n.Admin != "" })
 	if at < 0 {
-		return fmt.Errorf("there is no node %s", node)
+		return nil, fmt.Errorf("there is no node %s", node)
 	}
 	its := *o
 	its.URL = status.Nodes[at].Admin
 	if _, err := its.Drain(ctx, mgmt.Drain{Cancel: &cancel}); err != nil {
 		if state := status.Nodes[at].State; state != "alive" {
-			return fmt.Errorf("can't reach %s, whose state is %q: %w", node, state, err)
+			return nil, fmt.Errorf("can't reach %s, whose state is %q: %w", node, state, err)
 		}
-		return fmt.Errorf("node %s: %w", node, err)
+		return nil, fmt.Errorf("node %s: %w", node, err)
 	}
 	if cancel {
-		return nil
+		return nil, nil
 	}
 	asOf, led := time.Now(), ledGroups{}
 	led.electing(node, status)
-	return o.await(ctx, wait, func(s *clusterStatus) string {
+	err = o.await(ctx, wait, func(s *clusterStatus) string {
 		s.askNodes(ctx, o)
+		warnings = s.certificates[node]
 		lack := cmp.Or(s.needs(node, status), led.electing(node, s))
 		if time.Since(asOf) > allowedLag {
 			status, asOf = s, time.Now()
 		}
 		return lack
 	})
+	return warnings, err
 }
 
 // ledGroups are the groups that a node has led during its drain.
@@ -126,19 +132,16 @@ func (s *clusterStatus) keepsTime(node, stopped string) bool {
 	return !slices.Contains(s.wrongClocks, node) && (wrong == 0 || 2*wrong < len(remaining) || settlesTies)
 }
 
-// needs says why a node can't be stopped now; empty: it can. Other drained nodes may be stopped at any moment.
+// needs says why a node can't be stopped now; empty: it can. Other drained nodes may be stopped at any moment,
+// and one that isn't ready may follow its leaders and yet serve nobody.
 // Under load no follower has the very latest entry, so it must have what was committed in an earlier status.
 func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
-	var leads, majority, clocks, drained, behind []string
+	var leads, majority, clocks, behind []string
 	committed := map[int64]int64{}
 	for _, g := range earlier.Groups {
 		committed[g.ID] = g.CommitIndex
 	}
-	for _, n := range s.Nodes {
-		if n.Drained && n.ID != node {
-			drained = append(drained, n.ID)
-		}
-	}
+	uncounted, while := s.uncounted(node)
 	for _, g := range s.Groups {
 		id := number(g.ID)
 		if g.Leader != nil && *g.Leader == node {
@@ -152,7 +155,7 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 				continue
 			}
 			voters++
-			if r.Node != node && r.Role != "unknown" && !slices.Contains(drained, r.Node) {
+			if r.Node != node && r.Role != "unknown" && !slices.Contains(uncounted, r.Node) {
 				others++
 				clock = clock || s.keepsTime(r.Node, node)
 				if r.Behind || r.AppliedIndex < committed[g.ID] {
@@ -169,13 +172,6 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 		}
 	}
 	slices.Sort(majority)
-	var while string
-	switch {
-	case len(drained) == 1:
-		while = " while " + drained[0] + " is drained, too"
-	case len(drained) > 1:
-		while = " while " + strings.Join(drained, ", ") + " are drained, too"
-	}
 	switch {
 	case len(majority) > 0:
 		return fmt.Sprintf("don't stop %s%s: %s would lose the majority; 'cluster drain %[1]s --cancel' takes this drain back", node, while, groupList(majority))
@@ -188,4 +184,28 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 		return fmt.Sprintf("%s still leads %s", node, groupList(leads))
 	}
 	return ""
+}
+
+// uncounted returns the other nodes that a drain can't rely on, and a clause that says why.
+func (s *clusterStatus) uncounted(node string) (nodes []string, while string) {
+	var drained, clauses []string
+	for _, n := range s.Nodes {
+		switch why := s.unready[n.ID]; {
+		case n.ID == node:
+		case n.Drained:
+			drained = append(drained, n.ID)
+		case why != "":
+			nodes, clauses = append(nodes, n.ID), append(clauses, n.ID+" is not ready ("+why+")")
+		}
+	}
+	switch {
+	case len(drained) == 1:
+		clauses = append(clauses, drained[0]+" is drained, too")
+	case len(drained) > 1:
+		clauses = append(clauses, strings.Join(drained, ", ")+" are drained, too")
+	}
+	if len(clauses) > 0 {
+		while = " while " + strings.Join(clauses, " and ")
+	}
+	return append(nodes, drained...), while
 }

@@ -49,7 +49,7 @@ func TestCallsEndWhenTheirNodeHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := &operator{Client: adminClient("http://n1", "", hangingNode{"n3"})}
 		began := time.Now()
-		err := o.drain(t.Context(), "n3", false, time.Second)
+		_, err := o.drain(t.Context(), "n3", false, time.Second)
 		require.ErrorIs(t, err, errNodeHangs)
 		require.ErrorContains(t, err, `can't reach n3, whose state is "dead"`)
 		require.Equal(t, time.Minute+probeInterval+probeTimeout, time.Since(began), "n1 was slow, and was waited for")

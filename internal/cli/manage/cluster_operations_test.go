@@ -324,7 +324,7 @@ func TestStatusAddsWhatNodesKnow(t *testing.T) {
 		"GET /v1/history": {`{"items":[{"what":"node","of":"n3","state":"dead","from":"2026-06-01T09:00:00.5Z"},
 			{"what":"node","of":"n3","state":"dead","from":"2026-05-01T09:00:00Z","to":"2026-05-01T10:00:00Z"}]}`},
 	})
-	require.Equal(t, `0 One step from an outage: group 0. Missing: n3 (dead since 2026-06-01T09:00:00Z). Start it, or a node with its ID and an empty data folder.
+	require.Equal(t, `0 One step from an outage: group 0. Missing: n3 (dead since 2026-06-01T09:00:00Z). Start it, or a node with its ID and an empty data folder, with --join and without --bootstrap-expect 1.
 n1: the disk is full (since 2026-06-01T10:00:00Z).
 n1: the clock is off.
 n2: the disk is full (since 2026-06-01T10:00:00Z).

@@ -40,6 +40,9 @@ func (s *clusterStatus) troubles() []string {
 	}
 	slices.Sort(lines)
 	slices.Reverse(lines) // what has stopped comes first
+	for _, node := range slices.Sorted(maps.Keys(s.unready)) {
+		lines = append(lines, node+" is not ready: "+s.unready[node]+".")
+	}
 	for _, node := range slices.Sorted(maps.Keys(s.warnings)) {
 		for _, warning := range s.warnings[node] {
 			lines = append(lines, node+": "+warning+".")
@@ -56,6 +59,21 @@ func (s *clusterStatus) troubles() []string {
 	return lines
 }
 
+// allNotes returns what is worth knowing and no trouble, a line each. Scripts wait for "All is well", which notes leave standing.
+func (s *clusterStatus) allNotes() []string {
+	notes := slices.Clone(s.notes)
+	for _, n := range s.Nodes {
+		if n.UnsendableMails > 0 {
+			notes = append(notes, fmt.Sprintf("Note: %s: it has no way to send email, and has %d waiting. Set --smtp-addr on every node.", n.ID, n.UnsendableMails))
+		}
+		if n.FoundsAlone && len(s.Nodes) > 1 {
+			notes = append(notes, "Note: "+n.ID+": with --bootstrap-expect 1, it could found a second cluster if it lost its data folder. Remove that setting, and list all nodes in --join.")
+		}
+	}
+	slices.Sort(notes)
+	return notes
+}
+
 // remedy says what to do about nodes whose replicas are missing. It offers an empty folder only if the node doesn't run, and every group has a leader and no damage.
 func (s *clusterStatus) remedy() string {
 	switch {
@@ -66,7 +84,7 @@ func (s *clusterStatus) remedy() string {
 	case slices.ContainsFunc(s.alive(), s.lacksReplica):
 		return ". Keep its data folder, and start it if it is stopped. If it runs, it may still be loading its groups: see its log."
 	}
-	return ". Start it, or a node with its ID and an empty data folder."
+	return ". Start it, or a node with its ID and an empty data folder, with --join and without --bootstrap-expect 1."
 }
 
 // lacksReplica reports whether one of a node's replicas doesn't answer.

@@ -38,10 +38,10 @@ func TestTroubles(t *testing.T) {
 	}{
 		{"n1 n2 n3", "n1:n1,n2,n3 n2:n1,n2,n3", []string{"All is well: nodes 3, groups 2."}},
 		{"n1 n2 n3=dead", "n1:n1,n2,N3 n2:n1,n2,N3", []string{
-			"One step from an outage: groups 0, 1. Missing: n3 (dead since T). Start it, or a node with its ID and an empty data folder.",
+			"One step from an outage: groups 0, 1. Missing: n3 (dead since T). Start it, or a node with its ID and an empty data folder, with --join and without --bootstrap-expect 1.",
 		}},
 		{"n1 n2", "n1:n1,n2,N3", []string{
-			"One step from an outage: group 0. Missing: n3 (does not answer). Start it, or a node with its ID and an empty data folder.",
+			"One step from an outage: group 0. Missing: n3 (does not answer). Start it, or a node with its ID and an empty data folder, with --join and without --bootstrap-expect 1.",
 		}},
 		{"n1 n2 n3", "n1:n1,n2,n3 n1:n1,n2,N3", []string{
 			"One step from an outage: group 1. Missing: n3 (does not answer). Keep its data folder, and start it if it is stopped. If it runs, it may still be loading its groups: see its log.",
@@ -50,12 +50,12 @@ func TestTroubles(t *testing.T) {
 			"Without a majority: group 0. Its tenants can't check out. Missing: n2 (left since T), n3 (dead since T). Start them; if their data is lost, see 'cluster recover --help' and 'cluster restore --help'.",
 		}},
 		{"n1 n2 n3 n4 n5=dead", "n1:n1,n2,n3,n4,N5", []string{
-			"Short of a replica: group 0. Missing: n5 (dead since T). Start it, or a node with its ID and an empty data folder.",
+			"Short of a replica: group 0. Missing: n5 (dead since T). Start it, or a node with its ID and an empty data folder, with --join and without --bootstrap-expect 1.",
 		}},
 		{"n1 n2 n3", "n1:n1,n2+,n3+", []string{"One step from an outage: group 0, until nodes that have just joined have copied the state."}},
 		{"n1 n2 n3 n4", "n1:n1,n2,n3,n4+", []string{"All is well: nodes 4, groups 1."}},
 		{"n1 n2", "n1:n1,n2,N4,N3", []string{
-			"One step from an outage: group 0. Missing: n3 (does not answer), n4 (does not answer). Start it, or a node with its ID and an empty data folder.",
+			"One step from an outage: group 0. Missing: n3 (does not answer), n4 (does not answer). Start it, or a node with its ID and an empty data folder, with --join and without --bootstrap-expect 1.",
 		}},
 		{"n1 n2", "n1:n1,n2", []string{"On two nodes only: group 0. If either is away, their tenants can't check out: add a third node."}},
 		{"n1", "n1:n1 n1:n1", []string{"On one disk only: groups 0, 1. Its loss is the loss of their data."}},

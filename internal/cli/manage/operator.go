@@ -139,8 +139,11 @@ func awaitLeader(ctx context.Context, c mgmt.Client, request mgmt.Request) error
 	for {
 		err := attempt(ctx, c, request)
 		var r *refusal
-		if !errors.As(err, &r) || r.Status != http.StatusServiceUnavailable || time.Now().After(giveUp) {
+		if !errors.As(err, &r) || r.Status != http.StatusServiceUnavailable {
 			return err
+		}
+		if time.Now().After(giveUp) {
+			return readinessOf(ctx, c).explain(err)
 		}
 		select {
 		case <-ctx.Done():
@@ -148,6 +151,19 @@ func awaitLeader(ctx context.Context, c mgmt.Client, request mgmt.Request) error
 		case <-pause.C:
 		}
 	}
+}
+
+// unlessUnready is awaitLeader, but says at once why a node that isn't ready can't answer.
+func unlessUnready(ctx context.Context, c mgmt.Client, request mgmt.Request) error {
+	err := attempt(ctx, c, request)
+	var r *refusal
+	if !errors.As(err, &r) || r.Status != http.StatusServiceUnavailable {
+		return err
+	}
+	if ready := readinessOf(ctx, c); ready != nil && len(ready.Reasons) > 0 {
+		return ready.explain(err)
+	}
+	return awaitLeader(ctx, c, request)
 }
 
 // attempt sends a request once.

@@ -77,7 +77,7 @@ func TestCertificatesOfACompanysCA(t *testing.T) {
 	require.NoError(t, handshake(t, n1.security().RaftServer, n2.security().RaftClient))
 	require.Equal(t, east.NotAfter, n1.files()[1].Cert.NotAfter)
 	require.Equal(t, second.NotAfter, n2.files()[1].Cert.NotAfter)
-	require.Contains(t, n1.Expiring(east.NotAfter)[0], `expires with its CA "east"`)
+	require.Contains(t, n1.Warnings(east.NotAfter)[0], `expires with its CA "east"`)
 
 	for by, revoked := range map[companyCert]companyCert{west: second, root: west} {
 		list, err := x509.CreateRevocationList(rand.Reader, &x509.RevocationList{
@@ -99,6 +99,6 @@ func TestCertificatesOfACompanysCA(t *testing.T) {
 	}
 	clitest.WriteText(t, filepath.Join(dir, "node.json"), `{"node_id":"n1"}`)
 	alone := start(east.issue(t, "n1", 50, server))
-	require.Contains(t, alone.Expiring(now)[0], "usage clientAuth")
+	require.Contains(t, alone.Warnings(now)[0], "usage clientAuth")
 	require.NoError(t, alone.reload(now))
 }

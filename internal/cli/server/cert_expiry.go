@@ -22,8 +22,8 @@ func (c *certificates) files() []pki.CertificateFile {
 	return files
 }
 
-// Expiring returns a warning for each certificate that expires soon, or that other nodes refuse.
-func (c *certificates) Expiring(now time.Time) (warnings []string) {
+// Warnings returns one for each certificate that expires soon, or that other nodes refuse, and for a reload that failed.
+func (c *certificates) Warnings(now time.Time) (warnings []string) {
 	for _, f := range c.files() {
 		if warning := f.Warning(now); warning != "" {
 			warnings = append(warnings, warning)
@@ -31,6 +31,9 @@ func (c *certificates) Expiring(now time.Time) (warnings []string) {
 	}
 	if unfit := c.now.Load().unfit; unfit != nil {
 		warnings = append(warnings, unfit.Error())
+	}
+	if refused := c.refused.Load(); refused != nil {
+		warnings = append(warnings, *refused)
 	}
 	return warnings
 }

@@ -24,7 +24,7 @@ func checkServer(cfg *serverConfig, stdout, stderr io.Writer) error {
 	}
 	if cfg.certificates != nil {
 		cfg.certificates.warnOfHosts(logger)
-		cfg.remarks = append(cfg.remarks, cfg.certificates.Expiring(now)...)
+		cfg.remarks = append(cfg.remarks, cfg.certificates.Warnings(now)...)
 	}
 	for _, remark := range cfg.remarks {
 		logger.Warn(remark)

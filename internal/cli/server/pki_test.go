@@ -300,7 +300,7 @@ func TestPublicCertificate(t *testing.T) {
 		filepath.Join(dir, "n1", pki.CACertFile): certAt(t, dir, pki.CACertFile).NotAfter, cfg.HTTPCert: certAt(t, cfg.HTTPCert).NotAfter,
 		filepath.Join(dir, "n1", pki.NodeCertFile): certAt(t, dir, "n1", pki.NodeCertFile).NotAfter,
 	}, certs.Expiries())
-	require.Len(t, certs.Expiring(now.AddDate(10, 0, 0)), 3)
+	require.Len(t, certs.Warnings(now.AddDate(10, 0, 0)), 3)
 	var w node.Config
 	cfg.AcceptTerms, cfg.certificates = true, certs
 	require.NoError(t, cfg.wireACME(&w))

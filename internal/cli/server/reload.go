@@ -23,6 +23,8 @@ type certificates struct {
 	cfg  *serverConfig
 	now  atomic.Pointer[nodeSecurity]
 	node atomic.Pointer[node.Node] // uses the keys of files, too; nil: not yet
+	// refused is why the last reload failed; nil: it didn't. The next start would take those files.
+	refused atomic.Pointer[string]
 }
 
 func loadCertificates(cfg *serverConfig, now time.Time) (*certificates, error) {
@@ -136,7 +138,7 @@ func (c *certificates) follow(hangups <-chan os.Signal, looks <-chan time.Time, 
 	for {
 		if looked.Sub(warned) >= cmdutil.Day {
 			warned = looked
-			for _, warning := range c.Expiring(looked) {
+			for _, warning := range c.Warnings(looked) {
 				logger.Warn(warning)
 			}
 		}
@@ -161,8 +163,10 @@ func (c *certificates) follow(hangups <-chan os.Signal, looks <-chan time.Time, 
 func (c *certificates) reloadAndTell(logger *slog.Logger) {
 	if err := c.reload(time.Now()); err != nil {
 		logger.Error("the new certificates are not valid, the old ones stay in force", "error", err)
+		c.refused.Store(new("the last reload of certificates and keys failed, so fix the files before you restart this node: " + err.Error()))
 		return
 	}
+	c.refused.Store(nil)
 	sec := c.now.Load()
 	c.warnOfHosts(logger)
 	if n := c.node.Load(); n != nil {

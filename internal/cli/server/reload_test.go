@@ -128,10 +128,13 @@ func TestChangedCertificatesAreFollowed(t *testing.T) {
 	look()
 	require.Same(t, first, certs.now.Load(), "the key is still the old one")
 	require.Equal(t, 1, strings.Count(log.String(), "not valid"), "said once")
+	require.Len(t, certs.Warnings(time.Now().AddDate(0, 1, 0)), 1, "the next start would take these files")
+	require.Contains(t, certs.Warnings(time.Now())[0], "fix the files before you restart this node")
 	require.NoError(t, os.WriteFile(filepath.Join(own, pki.NodeKeyFile), append(renewed, '\n'), files.ModeSecret))
 	look()
 	look()
 	require.NotEqual(t, first.Edge.Certificates[0].Leaf.SerialNumber, certs.now.Load().Edge.Certificates[0].Leaf.SerialNumber)
+	require.Empty(t, certs.Warnings(time.Now()))
 }
 
 // TestEveryFileIsWatched: a change of its size or of its time is noticed.
@@ -200,9 +203,9 @@ func TestExpiringCertificates(t *testing.T) {
 		certs, err = loadCertificates(&serverConfig{NodeID: "n1", CertDir: own, Domain: "localhost"}, time.Now())
 		require.NoError(t, err)
 		expires := certs.now.Load().Admin.Certificates[0].Leaf.NotAfter
-		require.Empty(t, certs.Expiring(expires.Add(-warned-time.Hour)), days)
+		require.Empty(t, certs.Warnings(expires.Add(-warned-time.Hour)), days)
 		require.Equal(t, []string{fmt.Sprintf("certificate %s expires on %s: renew it", filepath.Join(own, pki.NodeCertFile), expires.Format(time.DateOnly))},
-			certs.Expiring(expires.Add(-warned+2*time.Hour)), days)
+			certs.Warnings(expires.Add(-warned+2*time.Hour)), days)
 	}
 	expires := certs.now.Load().Admin.Certificates[0].Leaf.NotAfter
 	hangups, looks, log := make(chan os.Signal), make(chan time.Time), &clitest.LockedBuffer{}

@@ -17,10 +17,10 @@ import (
 // there is none. Whether it is in force is for the caller to decide.
 //
 // The directory's leader answers, so a revoked token ends on all nodes at once. If the node can't reach
-// the leader, stale lets its own replica answer, however old that is: operators are needed just then.
+// the leader, or hasn't since its start, stale lets its own replica answer, however old that is: operators are needed just then.
 func Operator(ctx context.Context, s *shard.Shard, text string, stale bool) (*directory.AdminToken, error) {
-	own := s.Secrets()
-	if own == nil {
+	starting, own := s.Secrets() == nil, s.StoredSecrets()
+	if own == nil || starting && !stale {
 		return nil, shard.ErrNoSecrets
 	}
 	given, first := secrets.HashToken(text), secrets.HashToken(own.AdminToken)
@@ -38,10 +38,16 @@ func Operator(ctx context.Context, s *shard.Shard, text string, stale bool) (*di
 		}
 		return &directory.AdminToken{}, nil
 	}
+	fromOwnReplica := func() (*directory.AdminToken, error) {
+		found, _, err := shard.ReadDirectory(ctx, s, directory.QueryToken, query, shard.ReadOptions{})
+		return &found.Token, err
+	}
+	if starting && !s.HasLeader(shard.DirectoryGroup) {
+		return fromOwnReplica()
+	}
 	found, _, err := shard.ReadDirectory(soon, s, directory.QueryToken, query, shard.ReadOptions{Linearizable: true})
 	if stale && (errors.Is(err, cluster.ErrNoLeader) || errors.Is(err, cluster.ErrOutcomeUnknown)) {
-		found, _, err = shard.ReadDirectory(ctx, s, directory.QueryToken, query, shard.ReadOptions{})
-		return &found.Token, err
+		return fromOwnReplica()
 	}
 	if err != nil {
 		return nil, err

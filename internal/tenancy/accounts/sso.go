@@ -128,7 +128,7 @@ func openSSO(s *shard.Shard, owner string, sealed []byte) ([]byte, error) {
 }
 
 func ssoSealer(s *shard.Shard) (cipher.AEAD, error) {
-	own := s.Secrets()
+	own := s.StoredSecrets() // operators' sessions work without a leader
 	if own == nil {
 		return nil, shard.ErrNoSecrets
 	}

@@ -62,6 +62,7 @@ type Config struct {
 	Operators                           accounts.OperatorsOpenID
 	DevDNS                              *dnstxt.Server
 	OneProcess                          bool
+	NoMail                              bool
 	Warnings                            func() []string
 	About                               monitor.About
 	DataDir                             string

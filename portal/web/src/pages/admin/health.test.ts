@@ -20,6 +20,14 @@ test('a cluster that is well has no troubles', () => {
   expect(troubles(well, [disk]).map((t) => [t.text, t.incident])).toEqual([[expect.stringMatching(/^The disk of n2 is nearly full/), disk]]);
 });
 
+test('a node that follows its leaders is a trouble if it isn’t ready, or can’t send the mail that waits', () => {
+  const nodes = [{ ...node('n1'), unsendable_mails: 2 }, { ...node('n2'), not_ready: 'this node can\'t reach n1' }];
+  expect(troubles({ nodes, groups: [group(1, 'n1', [5_000, 5_000])] }).map((t) => [t.severity, t.text])).toEqual([
+    ['bad', 'Node n2 is not ready: this node can\'t reach n1.'],
+    ['warn', expect.stringMatching(/^2 emails wait, because node n1 has no way to send email.*--smtp-addr/)],
+  ]);
+});
+
 test('a damaged replica is a trouble', () => {
   const damaged: Group = { ...group(1, 'n1', []), replicas: [{ node: 'n1', role: 'leader', applied_index: 5_000, damage: '000014.sst' }] };
   expect(troubles({ nodes: [node('n1')], groups: [damaged] }).map((t) => t.text)).toEqual([expect.stringMatching(/on n1 is damaged/)]);

@@ -52,6 +52,9 @@ export function troubles({ nodes, groups }: Cluster, lasting: readonly Schemas['
   }
   for (const node of nodes) {
     if (node.state !== 'alive' && lost.length === 0) bad.push({ severity: 'bad', about: 'nodes', incident: incidentOf('node', node.id), text: text.nodeAway(node.id, text.states[node.state].toLowerCase()) });
+    // In an outage no node is ready, and the outage says why.
+    if (node.not_ready !== undefined && lost.length === 0) bad.push({ severity: 'bad', about: 'nodes', text: text.notReady(node.id, node.not_ready) });
+    if (node.unsendable_mails !== undefined) warn.push({ severity: 'warn', about: 'nodes', text: text.unsendable(node.id, formatCount(node.unsendable_mails), node.unsendable_mails === 1) });
   }
   for (const group of groups) {
     for (const replica of group.replicas) {
