@@ -172,6 +172,22 @@ func TestWriteBehindAlone(t *testing.T) {
 
 // TestApplyRefusesNonsense checks that an entry that can't be decoded changes nothing, even if
 // valid commands precede the bad one.
+func TestClusterIsEmptyUntilItsFirstAccount(t *testing.T) {
+	for _, first := range [][]byte{
+		command(OpTenant.Op, &CreateTenant{ID: "mercedes", Region: "eu", Plan: "free"}),
+		command(OpVendor.Op, &PutVendor{ID: "vector", Name: "Vector", LicensePrefix: "vec", Region: "eu"}),
+		command(OpSucceed.Op, &SucceedCluster{From: twoRegions().ClusterID, ClusterID: "new", Groups: twoRegions().Groups, RestoredMillis: 1}),
+	} {
+		m := open(t, vfs.NewMem(), "d", fsm.Options{})
+		log := []entry{{stamp: 1, commands: [][]byte{command(OpInit.Op, twoRegions())}}, {stamp: 2, commands: [][]byte{first}}}
+		replay(t, m, log[:1])
+		require.True(t, m.Empty())
+		replay(t, m, log)
+		require.False(t, m.Empty())
+		require.NoError(t, m.Close())
+	}
+}
+
 func TestApplyRefusesNonsense(t *testing.T) {
 	m := open(t, vfs.NewMem(), "d", byHand)
 	_, err := m.Apply(1, 10, [][]byte{command(OpInit.Op, twoRegions())}, false)

@@ -1,5 +1,5 @@
 import type { Browser } from 'playwright-core';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 
 import { axe, openBrowser, openPage, shoot } from './browser';
 import { Servers } from './servers';
@@ -59,4 +59,24 @@ test('a node that is away and groups without leader stand on top, and afterwards
   await page.getByRole('region', { name: /^Reply: 503 / }).getByRole('link', { name: 'HELLA GmbH & Co. KGaA' }).waitFor();
   noErrors();
   await context.close();
+});
+
+test('mail that can’t leave stands on top, and so does a node that has started without a majority', async () => {
+  const mute = await Servers.start('--mail-dir', '');
+  onTestFinished(() => mute.stop());
+  await mute.admin('POST', '/v1/tenants', { id: 'hella', owner_email: 'ann@hella.example' });
+  const logIn = async (node: string) => {
+    const { context, page } = await openPage(browser);
+    onTestFinished(() => context.close());
+    await page.goto(mute.adminURL(node, '/'));
+    await page.getByLabel('Operator token').fill(mute.adminToken);
+    await page.keyboard.press('Enter');
+    return page.getByRole('region', { name: 'Today' }).getByRole('alert');
+  };
+  await (await logIn('n1')).getByText(/^1 email waits, because node n\d has no way to send email/).waitFor();
+
+  await Promise.all(['n1', 'n2', 'n3'].map((node) => mute.kill(node)));
+  mute.run('n2');
+  await expect.poll(() => fetch(mute.adminURL('n2', '/healthz')).then((reply) => reply.ok, () => false), { timeout: 60_000 }).toBe(true);
+  await (await logIn('n2')).getByText('Node n2 is not ready: the node has not joined its cluster yet.').waitFor();
 });

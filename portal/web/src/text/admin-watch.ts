@@ -35,6 +35,8 @@ const en = {
   groups: 'Groups',
   nodes: 'Nodes',
   refusals: 'Refusals',
+  notReady: (node: string, why: string) => `Node ${node} is not ready: ${why}.`,
+  unsendable: (node: string, n: string, one: boolean) => `${one ? '1 email waits' : `${n} emails wait`}, because node ${node} has no way to send email. Set “--smtp-addr” on every node.`,
   undeliverable: (n: string, one: boolean) => (one ? '1 email could not be delivered.' : `${n} emails could not be delivered.`),
   deliveries: 'Deliveries',
 
@@ -107,6 +109,8 @@ const de: typeof en = {
   groups: 'Gruppen',
   nodes: 'Knoten',
   refusals: 'Abweisungen',
+  notReady: (node, why) => `Knoten ${node} ist nicht bereit: ${why}.`,
+  unsendable: (node, n, one) => `${one ? '1 E-Mail wartet' : `${n} E-Mails warten`}, weil Knoten ${node} keine E-Mails senden kann. Setzen Sie „--smtp-addr“ auf jedem Knoten.`,
   undeliverable: (n, one) => (one ? '1 E-Mail konnte nicht zugestellt werden.' : `${n} E-Mails konnten nicht zugestellt werden.`),
   deliveries: 'Zustellungen',
 

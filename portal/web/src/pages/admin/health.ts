@@ -1,6 +1,7 @@
 import type { Schemas } from '../../api/client';
 import { formatCount, formatMidSentence } from '../../format';
 import { adminText } from '../../text/admin';
+import { watchText } from '../../text/admin-watch';
 
 const text = adminText.cluster;
 
@@ -53,8 +54,8 @@ export function troubles({ nodes, groups }: Cluster, lasting: readonly Schemas['
   for (const node of nodes) {
     if (node.state !== 'alive' && lost.length === 0) bad.push({ severity: 'bad', about: 'nodes', incident: incidentOf('node', node.id), text: text.nodeAway(node.id, text.states[node.state].toLowerCase()) });
     // In an outage no node is ready, and the outage says why.
-    if (node.not_ready !== undefined && lost.length === 0) bad.push({ severity: 'bad', about: 'nodes', text: text.notReady(node.id, node.not_ready) });
-    if (node.unsendable_mails !== undefined) warn.push({ severity: 'warn', about: 'nodes', text: text.unsendable(node.id, formatCount(node.unsendable_mails), node.unsendable_mails === 1) });
+    if (node.not_ready !== undefined && lost.length === 0) bad.push({ severity: 'bad', about: 'nodes', text: watchText.notReady(node.id, node.not_ready) });
+    if (node.unsendable_mails !== undefined) warn.push({ severity: 'warn', about: 'nodes', text: watchText.unsendable(node.id, formatCount(node.unsendable_mails), node.unsendable_mails === 1) });
   }
   for (const group of groups) {
     for (const replica of group.replicas) {
