@@ -196,7 +196,7 @@ func (n *Node) learnPlacement(ctx context.Context) error {
 					return err
 				}
 			}
-			if err := n.admitted(ctx); err != nil {
+			if err := n.admitted(ctx, &learned); err != nil {
 				return err
 			}
 			if err := n.rejoin(ctx, &learned); err != nil {
@@ -209,10 +209,17 @@ func (n *Node) learnPlacement(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// admitted gets this node's new data folder its incarnation, once.
-func (n *Node) admitted(ctx context.Context) error {
+// incarnationsFormat is the first in which a cluster counts data folders.
+const incarnationsFormat = 2
+
+// admitted gets this node's new data folder its incarnation, once. Nodes that are starting announce format 1 until they
+// are ready, so the placement counts too: without an incarnation, the folder would pass for the node's first, which is void.
+func (n *Node) admitted(ctx context.Context, joins *placement) error {
 	n.mu.Lock()
 	next, used := n.identity, uint8(1)
+	if joins.Revision > 0 || joins.Format >= incarnationsFormat {
+		used = incarnationsFormat
+	}
 	for _, m := range n.members {
 		used = max(used, m.meta.Used)
 	}

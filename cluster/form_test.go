@@ -142,7 +142,7 @@ func TestNewcomerIsChecked(t *testing.T) {
 		n2 := s.start("n2")
 		s.until("n2 is ready", n2.isReady)
 		require.Equal(t, []string{"check", "check", "admit in format 2"}, calls[:3])
-		require.NoError(t, n2.admitted(t.Context()))
+		require.NoError(t, n2.admitted(t.Context(), &placement{}))
 		require.NotContains(t, calls[3:], calls[2], "a folder is admitted once")
 		require.Equal(t, []any{true, uint32(4)}, []any{n2.placed.Late, n1.members["n2"].meta.Incarnation})
 		require.NotContains(t, string(failureless(n2.placementJSON())), "late")

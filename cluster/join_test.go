@@ -67,7 +67,11 @@ func TestNewcomerAsksTheLeadersOfItsGroups(t *testing.T) {
 			return 0, nil
 		}
 		for range 20 { // members come in any order
-			require.NoError(t, n.admitted(t.Context()))
+			require.NoError(t, n.admitted(t.Context(), p))
+		}
+		delete(n.members, "n3") // after a power cut, the others lead before they announce their format
+		for _, counted := range []*placement{{Revision: 1}, {Format: 5}} {
+			require.NoError(t, n.admitted(t.Context(), counted))
 		}
 	})
 }
@@ -227,7 +231,7 @@ func TestNodeWhoseFolderTakesNothing(t *testing.T) {
 		n.identity.Succeeds, n.members["n2"] = "old", &member{gossip: "there", gone: true}
 		before, p := n.identity, place("f", map[string]string{"n1": "n1"}, 1, 1)
 		n.cfg.DataDir += "/missing"
-		for i, err := range []error{n.AdoptClusterID("one"), n.Succeeded(), n.HoldFormat(true), n.admitted(t.Context()), n.promise(failureless(json.Marshal(p))), n.keepPlacement(p)} {
+		for i, err := range []error{n.AdoptClusterID("one"), n.Succeeded(), n.HoldFormat(true), n.admitted(t.Context(), p), n.promise(failureless(json.Marshal(p))), n.keepPlacement(p)} {
 			require.ErrorIs(t, err, os.ErrNotExist, i)
 		}
 		require.Equal(t, []any{before, "", (*placement)(nil)}, []any{n.identity, n.promised, n.placed})

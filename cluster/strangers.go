@@ -93,6 +93,9 @@ func (ms *meetings) recent() (strangers []*stranger, company bool) {
 			ms.strangers[id] = &stranger{id, m.meta, time.Now()}
 		default:
 			company = true
+			if s := ms.strangers[id]; s != nil && s.Raft == m.meta.Raft { // it has come back with another folder
+				delete(ms.strangers, id)
+			}
 		}
 	}
 	maps.DeleteFunc(ms.strangers, func(_ string, s *stranger) bool { return time.Since(s.met) > strangerMemory })
@@ -109,6 +112,8 @@ func (n *Node) Strangers() (described []string) {
 		text := fmt.Sprintf("%s, and this one to %s: they stay apart", s, n.ClusterID())
 		if s.Empty {
 			text += "; that cluster never had an account"
+		} else {
+			text += "; keep both data folders, and stop the node that is in the wrong cluster"
 		}
 		described = append(described, text)
 	}

@@ -94,7 +94,11 @@ func TestStrangersAreToldOfAndForgotten(t *testing.T) {
 		}
 		require.Equal(t, 2, n.said("they stay apart"))
 
-		n.noteMember(gossipOf("n2", meta{Raft: "n2", Cluster: "b"}), "left")
+		n.noteMember(gossipOf("n2", meta{Raft: "n2", Cluster: "a"}), "")
+		require.Empty(t, n.Strangers(), "it was replaced")
+
+		require.Error(t, n.meetings.meet("n2", meta{Raft: "elsewhere", Cluster: "b"}))
+		require.Contains(t, n.Strangers()[0], "keep both data folders")
 		s.pass(strangerMemory + time.Second)
 		require.Empty(t, n.Strangers())
 		require.NoError(t, n.ended())

@@ -165,6 +165,9 @@ func (c *Call) join() error {
 	joined := 0
 	err := c.Logged("cluster.join", strings.Join(body.Addresses, " "), func() (err error) {
 		if joined, err = c.server.cfg.Node.JoinPeers(body.Addresses); err != nil && joined == 0 {
+			if strangers := c.server.cfg.Node.Strangers(); len(strangers) > 0 {
+				return &problem.Problem{Code: core.InvalidField, Detail: strings.Join(strangers, "; ") + ". If only one of the clusters is empty, its nodes now exit and say what to do"}
+			}
 			return &problem.Problem{Code: core.InvalidField, Detail: "none of the addresses answered: " + oneLine(err)}
 		}
 		return nil

@@ -129,6 +129,7 @@ func TestOperatorsCommandsWorkAfterAPowerCut(t *testing.T) {
 	out := s.awaitStatus(1, "Without a majority")
 	require.Contains(t, out, "Missing: n1 (does not answer), n3 (does not answer). Start them")
 	require.Contains(t, out, "n2 is not ready: the node has not joined its cluster yet.")
+	require.Contains(t, out, "started: n1, n3. If a node runs at a new address, name that with 'cluster join'.")
 	code, out := s.operator(1, first, "cluster", "doctor", "--to", filepath.Join(t.TempDir(), "cluster.tar.gz"))
 	require.Zero(t, code, out)
 	require.NotContains(t, out, "Not in the archive")
@@ -203,16 +204,17 @@ func TestEmptyClusterNeverDisplacesARealOne(t *testing.T) {
 	require.Contains(t, s.processes[0].exit(), yielded)
 	startFirst() // as a service manager would
 	require.Contains(t, s.processes[0].exit(), yielded)
-	s.startWith(2, "--insecure", "--join", s.address(0, 3))
-	s.awaitStatus(1, "One step from an outage")
+	require.False(t, s.processes[1].hasEnded())
 
-	require.NoError(t, os.Rename(first, first+".aside"))
+	require.NoError(t, os.Rename(first, first+".aside")) // it is replaced a second time, before the others have a leader
 	s.startWith(0, "--insecure", "--join", s.address(1, 3))
+	s.awaitStatus(1, "n1    alive")
+	s.startWith(2, "--insecure", "--join", s.address(0, 3))
 	servesTheTenant()
 	for _, p := range s.processes[1:] {
 		p.stop()
+		require.NotContains(t, p.output.String(), "with an empty one")
 		require.NotContains(t, p.output.String(), "start with an empty")
-		require.NotContains(t, p.output.String(), "set this folder aside")
 	}
 }
 
@@ -258,7 +260,7 @@ func TestNodeThatServesNobodyIsNotWell(t *testing.T) {
 	s.start(0)
 	require.Contains(t, s.awaitStatus(2, "tls: bad certificate"), "n1 is not ready: ")
 	require.Contains(t, s.awaitStatus(2, "tls: bad certificate", "-o", "json"), `"not_ready"`, "the portal reads this")
-	s.awaitStatus(0, "clientAuth")
+	require.Regexp(t, "^The node at --admin doesn't reach nodes that run and are ready: n2, n3. Don't restart them", s.awaitStatus(0, "clientAuth"))
 	code, out = s.operator(2, token, "cluster", "drain", "n2", "--wait", "1ms")
 	require.Equal(t, 1, code, out)
 	require.Contains(t, out, "don't stop n2 while n1 is not ready")

@@ -2,6 +2,7 @@ package manage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -33,6 +34,7 @@ type clusterStatus struct {
 	warnings     map[string][]string // what is wrong with a node alone
 	notes        []string            // worth knowing and no trouble, each with its node
 	certificates map[string][]string // the warnings about a node's certificates and keys
+	unreached    []string            // nodes that are ready, and silent for the node that was asked
 	wrongClocks  []string            // the nodes that lead nothing because of theirs
 	since        map[string]string   // since when something is as it is, such as "node n3 dead"
 }
@@ -81,7 +83,10 @@ func newClusterStatusCommand() *cobra.Command {
 			defer cancel()
 			left, err := op.local().Outbox(ctx)
 			if err != nil {
-				_, err = fmt.Fprintf(cmd.ErrOrStderr(), "\nThe outbox can't be read: %v\n", err) // a group may have no leader
+				if ctx.Err() != nil {
+					err = errors.New("a group doesn't answer")
+				}
+				_, err = fmt.Fprintf(cmd.ErrOrStderr(), "\nThe outbox can't be read: %v\n", err)
 				return err
 			}
 			return printOutbox(cmd.OutOrStdout(), left)

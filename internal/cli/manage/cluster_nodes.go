@@ -74,6 +74,8 @@ func (s *clusterStatus) askNodes(ctx context.Context, o *operator) {
 		}
 		if delete(s.unready, node); len(ready.Reasons) > 0 {
 			s.unready[node] = ready.Reasons[0] // the others are about groups
+		} else if ready.Status == "ready" && s.silent(node) {
+			s.unreached = append(s.unreached, node)
 		}
 		if !answers && len(ready.Warnings) > 0 && (s.silent(node) || len(ready.Reasons) > 0) {
 			s.warnings[node] = ready.Warnings
@@ -118,6 +120,7 @@ func (s *clusterStatus) silent(node string) bool {
 
 // readiness is a node's reply to /readyz.
 type readiness struct {
+	Status   string
 	Node     string
 	Reasons  []string // none: it is ready
 	Warnings []string

@@ -83,7 +83,7 @@ func recoverCluster(w io.Writer, left *cluster.StoppedNode, confirm string) erro
 		return err
 	}
 	if len(left.Missing) > 0 {
-		return fmt.Errorf("it has nothing of group %v of the cluster, so no cluster can be made of it", left.Missing)
+		return fmt.Errorf("it has nothing of group %v of the cluster, so no cluster can be made of it: recover from another node, or see 'cluster restore --help'", left.Missing)
 	}
 	for _, id := range left.Damaged {
 		if _, err := fmt.Fprintf(w, "\nWarning: its replica of group %d is damaged, so no other node could copy it.\n"+

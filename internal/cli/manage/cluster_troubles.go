@@ -40,6 +40,10 @@ func (s *clusterStatus) troubles() []string {
 	}
 	slices.Sort(lines)
 	slices.Reverse(lines) // what has stopped comes first
+	if len(s.unreached) > 0 {
+		lines = slices.Insert(lines, 0, "The node at --admin doesn't reach nodes that run and are ready: "+strings.Join(slices.Sorted(slices.Values(s.unreached)), ", ")+
+			". Don't restart them. The lines below are only its view, so ask one of them.")
+	}
 	for _, node := range slices.Sorted(maps.Keys(s.unready)) {
 		lines = append(lines, node+" is not ready: "+s.unready[node]+".")
 	}
@@ -70,8 +74,24 @@ func (s *clusterStatus) allNotes() []string {
 			notes = append(notes, "Note: "+n.ID+": with --bootstrap-expect 1, it could found a second cluster if it lost its data folder. Remove that setting, and list all nodes in --join.")
 		}
 	}
+	if unseen := s.unseen(); len(unseen) > 0 {
+		notes = append(notes, "Note: not seen since the node at --admin started: "+strings.Join(unseen, ", ")+". If a node runs at a new address, name that with 'cluster join'.")
+	}
 	slices.Sort(notes)
 	return notes
+}
+
+// unseen returns the nodes that have a replica of the directory, and that gossip hasn't met.
+func (s *clusterStatus) unseen() (nodes []string) {
+	if len(s.Groups) == 0 {
+		return nil
+	}
+	for _, r := range s.Groups[0].Replicas {
+		if r.Role == "unknown" && !slices.ContainsFunc(s.Nodes, func(n mgmt.Node) bool { return n.ID == r.Node }) {
+			nodes = append(nodes, r.Node)
+		}
+	}
+	return nodes
 }
 
 // remedy says what to do about nodes whose replicas are missing. It offers an empty folder only if the node doesn't run, and every group has a leader and no damage.
