@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -73,8 +74,8 @@ func TestPublicURLOnARunningCluster(t *testing.T) {
 	tokenFor("bob@acme.example")
 	require.Contains(t, ask(t, at(2), host, "GET", "/api/v1/sso", session, "", 404)["detail"], "redirect_uri to register at the provider is "+public+"/api/v1/sso/callback")
 
-	fromPage := func(origin string) *http.Response {
-		request, err := http.NewRequestWithContext(t.Context(), "POST", at(0)+"/api/v1/login", strings.NewReader(login))
+	fromPage := func(node int, origin string) *http.Response {
+		request, err := http.NewRequestWithContext(t.Context(), "POST", at(node)+"/api/v1/login", strings.NewReader(login))
 		require.NoError(t, err)
 		request.Host = host
 		request.Header.Set("Origin", origin)
@@ -83,12 +84,13 @@ func TestPublicURLOnARunningCluster(t *testing.T) {
 		require.NoError(t, response.Body.Close())
 		return response
 	}
-	require.Equal(t, http.StatusUnauthorized, fromPage("http://"+host).StatusCode)
-	entered := fromPage(public)
+	require.Equal(t, http.StatusUnauthorized, fromPage(0, "http://"+host).StatusCode)
+	entered := fromPage(0, public)
 	require.Equal(t, http.StatusOK, entered.StatusCode)
 	require.NotEmpty(t, entered.Cookies())
 	for _, cookie := range entered.Cookies() {
 		require.True(t, cookie.Secure, cookie.Name)
 	}
-	require.Contains(t, []string{at(0), at(1), at(2)}, entered.Header.Get("X-Leader"))
+	leader := cmp.Or(entered.Header.Get("X-Leader"), fromPage(1, public).Header.Get("X-Leader")) // the leader itself sends none
+	require.Contains(t, []string{at(0), at(1), at(2)}, leader)
 }
