@@ -171,7 +171,6 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 			behind = append(behind, "group "+id+" on "+strings.Join(lagging, ", "))
 		}
 	}
-	slices.Sort(majority)
 	switch {
 	case len(majority) > 0:
 		return fmt.Sprintf("don't stop %s%s: %s would lose the majority; 'cluster drain %[1]s --cancel' takes this drain back", node, while, groupList(majority))
