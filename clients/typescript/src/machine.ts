@@ -18,7 +18,10 @@ const FOLDERS = {
   state: { windows: 'LOCALAPPDATA', mac: 'Library/Application Support', xdg: 'XDG_STATE_HOME', home: '.local/state' },
 } as const;
 
-/** Returns one of the user's folders. A service may have none. */
+/**
+ * Returns one of the user's folders. A service may have none.
+ * @internal Programs read this file's declarations, and may lack Node's.
+ */
 export function userFolder(kind: keyof typeof FOLDERS, env: NodeJS.ProcessEnv): string | undefined {
   const { windows, mac, xdg, home } = FOLDERS[kind];
   const inHome = (name: string) => env.HOME && path.join(env.HOME, name);
