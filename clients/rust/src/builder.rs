@@ -3,7 +3,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{env, fmt};
 
-use ureq::http::HeaderMap;
+use hyper::http::HeaderMap;
 
 use crate::borrow_file::BorrowFiles;
 use crate::borrow_proof::Prover;

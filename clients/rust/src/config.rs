@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::{env, fs};
 
+use hyper::http::HeaderValue;
 use serde_json::Value;
-use ureq::http::HeaderValue;
 
 use crate::http::header;
 use crate::machine;

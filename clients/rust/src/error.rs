@@ -1,8 +1,8 @@
 use std::fmt;
 use std::time::Duration;
 
+use hyper::http::StatusCode;
 use serde::Deserialize;
-use ureq::http::StatusCode;
 
 use crate::Code;
 

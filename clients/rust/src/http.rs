@@ -1,20 +1,20 @@
-//! One HTTP exchange.
+//! Sends requests, and keeps their connections for the next.
 
-use std::sync::Mutex;
-use std::time::Duration;
+use std::io::{self, ErrorKind};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
 
-use ureq::Agent;
-use ureq::http::{self, HeaderMap, HeaderValue, Response};
+use hyper::http::{self, HeaderMap, HeaderValue, Response};
 
 use crate::config::ApiKey;
-use crate::connect::{Dialer, LateResolver, Unconnected};
+use crate::connect::Dialer;
+use crate::exchange::{MOST_REPLY_BYTES, exchange};
 use crate::promise::lock;
 use crate::proxy::Proxy;
 use crate::route::Base;
+use crate::socket::Stream;
 use crate::wire::{Failure, Outcome, Request};
 
-/// The largest reply, to 1,000 checkouts with tokens, has about 1 MiB.
-const MOST_REPLY_BYTES: u64 = 16 << 20;
 /// Outlasts the usual pause between heartbeats, 80 to 100 s. Below the 120 s of the oldest servers,
 /// so that no connection is used just as one closes it.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(110);
@@ -27,24 +27,57 @@ pub(crate) struct Http {
     headers: HeaderMap,
     key: ApiKey,
     dialer: Dialer,
-    agent: Mutex<Option<Agent>>,
+    /// A sleep of the machine replaces it, so connections that were in use then go, too.
+    pool: Mutex<Arc<Pool>>,
+}
+
+/// Idle connections, the oldest first.
+#[derive(Default)]
+struct Pool(Mutex<Vec<Idle>>);
+
+struct Idle {
+    to: Base,
+    since: Instant,
+    stream: Box<dyn Stream>,
+}
+
+impl Pool {
+    fn take(&self, to: &Base) -> Option<Box<dyn Stream>> {
+        let mut idle = lock(&self.0);
+        idle.retain(|one| one.since.elapsed() < IDLE_TIMEOUT);
+        while let Some(newest) = idle.iter().rposition(|one| one.to == *to) {
+            let mut stream = idle.remove(newest).stream;
+            if stream.socket().is_quiet() {
+                return Some(stream);
+            }
+        }
+        None
+    }
+
+    fn keep(&self, to: &Base, stream: Box<dyn Stream>) {
+        let mut idle = lock(&self.0);
+        if idle.len() == MOST_REQUESTS {
+            idle.remove(0);
+        }
+        idle.push(Idle { to: to.clone(), since: Instant::now(), stream });
+    }
 }
 
 impl Http {
     pub fn new(headers: HeaderMap, key: ApiKey, dialer: Dialer) -> Self {
-        Self { headers, key, dialer, agent: Mutex::new(None) }
+        Self { headers, key, dialer, pool: Mutex::default() }
     }
 
     /// Drops the idle connections, which rarely survive a sleep of the machine.
     pub fn disconnect(&self) {
-        *lock(&self.agent) = None;
+        *lock(&self.pool) = Arc::default();
     }
 
     pub fn send(&self, to: &Base, request: &Request, timeout: Duration) -> Outcome {
         let key = self.key.authorization();
         let outcome = match self.exchange(to, request, &key, timeout) {
             Ok(response) => request.read(&response),
-            Err(error) => return failure(to, error).into(),
+            Err(failure) => return failure.into(),
         };
         let foreign = outcome
             .results
@@ -64,31 +97,36 @@ impl Http {
         self.dialer.proxy.as_ref().filter(|_| !to.tls)
     }
 
-    fn agent(&self) -> Agent {
-        let new = || {
-            let config = Agent::config_builder()
-                .http_status_as_error(false)
-                .max_redirects(0) // the key must go to no other host
-                .proxy(None) // which is the dialer's business
-                .max_idle_age(IDLE_TIMEOUT)
-                .max_idle_connections(MOST_REQUESTS)
-                .max_idle_connections_per_host(MOST_REQUESTS)
-                .input_buffer_size(64 << 10)
-                .output_buffer_size(32 << 10);
-            Agent::with_parts(config.build(), self.dialer.clone(), LateResolver)
-        };
-        lock(&self.agent).get_or_insert_with(new).clone()
-    }
-
     fn exchange(
         &self,
         to: &Base,
         request: &Request,
         key: &HeaderValue,
         timeout: Duration,
-    ) -> Result<Response<Vec<u8>>, ureq::Error> {
-        let mut head =
-            http::Request::builder().method(&request.method).uri(format!("{to}{}", request.path));
+    ) -> Result<Response<Vec<u8>>, Failure> {
+        let (deadline, pool) = (Instant::now() + timeout, lock(&self.pool).clone());
+        let request = self.compose(to, request, key).map_err(|error| Failure::NotSent {
+            why: format!("asking {to}: {error}"),
+            hopeless: true,
+        })?;
+        let mut stream = pool.take(to).map_or_else(|| self.dialer.connect(to, deadline), Ok)?;
+        stream.socket().deadline = deadline;
+        let (response, open) = exchange(&mut *stream, request).map_err(|e| failure(to, &e))?;
+        if open {
+            pool.keep(to, stream);
+        }
+        Ok(response)
+    }
+
+    fn compose(
+        &self,
+        to: &Base,
+        request: &Request,
+        key: &HeaderValue,
+    ) -> http::Result<http::Request<String>> {
+        // A proxy gets the whole URL (RFC 9112, 3.2.2).
+        let origin = self.forwarder(to).map(|_| self.dialer.home.to_string()).unwrap_or_default();
+        let mut head = http::Request::builder().method(&request.method).uri(origin + &request.path);
         for (name, value) in &self.headers {
             head = head.header(name, value);
         }
@@ -99,16 +137,10 @@ impl Http {
         if let Some(key) = &request.idempotency_key {
             head = head.header("idempotency-key", key.as_bytes());
         }
-        let agent = self.agent();
-        let timeout = Some(timeout);
-        let response = if let Some(body) = &request.body {
-            let post = head.header("content-type", "application/json");
-            agent.run(agent.configure_request(post.body(body)?).timeout_global(timeout).build())
-        } else {
-            agent.run(agent.configure_request(head.body(())?).timeout_global(timeout).build())
-        };
-        let (head, mut body) = response?.into_parts();
-        Ok(Response::from_parts(head, body.with_config().limit(MOST_REPLY_BYTES).read_to_vec()?))
+        if request.body.is_some() {
+            head = head.header("content-type", "application/json");
+        }
+        head.body(request.body.clone().unwrap_or_default())
     }
 }
 
@@ -120,13 +152,10 @@ pub(crate) fn header(what: &str, prefix: &str, text: &str) -> Result<HeaderValue
     value.ok_or_else(|| format!("{what} has white space around it or control characters in it"))
 }
 
-fn failure(to: &Base, error: ureq::Error) -> Failure {
-    if let Some(failure) = Unconnected::within(&error) {
-        return failure.clone();
-    }
-    match error {
-        ureq::Error::BodyExceedsLimit(most) => Failure::foreign(format!("it exceeds {most} bytes")),
-        ureq::Error::Timeout(_) => Failure::Unanswered(format!("{to} did not answer in time")),
-        error => Failure::Unanswered(format!("asking {to}: {error}")),
+fn failure(to: &Base, error: &io::Error) -> Failure {
+    match error.kind() {
+        ErrorKind::FileTooLarge => Failure::foreign(format!("it exceeds {MOST_REPLY_BYTES} bytes")),
+        ErrorKind::TimedOut => Failure::Unanswered(format!("{to} did not answer in time")),
+        _ => Failure::Unanswered(format!("asking {to}: {error}")),
     }
 }

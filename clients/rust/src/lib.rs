@@ -28,6 +28,7 @@ mod connect;
 mod date;
 mod engine;
 mod error;
+mod exchange;
 mod http;
 mod job;
 mod lease;
@@ -39,6 +40,7 @@ mod queue;
 mod random;
 mod root;
 mod route;
+mod socket;
 #[cfg(test)]
 mod tests;
 mod trust;

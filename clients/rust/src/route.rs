@@ -5,7 +5,7 @@ use std::fmt;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use ureq::http::uri::Authority;
+use hyper::http::uri::Authority;
 
 /// How long hints at an address that failed are ignored: this machine may have no way to it.
 const AVOID_FOR: Duration = Duration::from_secs(30);

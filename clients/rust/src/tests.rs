@@ -12,8 +12,8 @@ use std::task::{Context, Waker};
 use std::time::Duration;
 use std::{env, fs, thread};
 
+use hyper::http::Response;
 use serde_json::{Value, json};
-use ureq::http::Response;
 
 use crate::lease_file::LeaseFile;
 use crate::wire::{Failure, Operation, Request};

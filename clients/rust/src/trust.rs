@@ -28,10 +28,11 @@ pub(crate) fn certificates(what: &str, file: &Path) -> Result<Certificates, Stri
     }
 }
 
-/// Verifies as rustls does, and says what to do about a CA that it does not know.
+/// Verifies as rustls or Windows does, and says what to do about a CA that neither knows.
 #[derive(Debug)]
 pub(crate) struct Trust {
-    verifier: Arc<WebPkiServerVerifier>,
+    /// Never empty. Each is asked if those before it don't know the CA.
+    verifiers: Vec<Arc<dyn ServerCertVerifier>>,
     advice: String,
 }
 
@@ -39,22 +40,40 @@ impl Trust {
     /// Trusts the program's CAs, or else those of the system and of the environment.
     pub fn new(own: Option<Certificates>, provider: Arc<CryptoProvider>) -> Result<Self, String> {
         let only_own = "the program trusts only its own CA file, and not SSL_CERT_FILE";
+        let system = if own.is_none() { system_verifier(&provider) } else { None };
         let (roots, advice) = own.map_or_else(of_this_machine, |own| (own, only_own.into()));
         let mut store = RootCertStore::empty();
         store.add_parsable_certificates(roots);
-        let verifier =
-            WebPkiServerVerifier::builder_with_provider(Arc::new(store), provider).build();
-        let verifier =
-            verifier.map_err(|_| format!("there is no CA certificate to trust: {advice}"))?;
-        Ok(Self { verifier, advice })
+        let listed = WebPkiServerVerifier::builder_with_provider(Arc::new(store), provider).build();
+        let verifiers: Vec<_> = listed.into_iter().map(|one| one as _).chain(system).collect();
+        if verifiers.is_empty() {
+            return Err(format!("there is no CA certificate to trust: {advice}"));
+        }
+        Ok(Self { verifiers, advice })
     }
+}
+
+/// Windows fetches most public roots only when it is asked to verify, so its list would not do.
+#[cfg(windows)]
+fn system_verifier(provider: &Arc<CryptoProvider>) -> Option<Arc<dyn ServerCertVerifier>> {
+    Some(Arc::new(rustls_platform_verifier::Verifier::new(provider.clone()).ok()?))
+}
+
+#[cfg(not(windows))]
+fn system_verifier(_: &Arc<CryptoProvider>) -> Option<Arc<dyn ServerCertVerifier>> {
+    None
 }
 
 /// Also returns the advice for an unknown CA.
 fn of_this_machine() -> (Certificates, String) {
-    let mut roots = rustls_native_certs::load_native_certs().certs;
-    // With either variable, that call leaves the system's out.
-    if env::var_os("SSL_CERT_FILE").or_else(|| env::var_os("SSL_CERT_DIR")).is_some() {
+    let mut roots = Vec::new();
+    // With either variable, load_native_certs leaves the system's out.
+    let named = env::var_os("SSL_CERT_FILE").or_else(|| env::var_os("SSL_CERT_DIR")).is_some();
+    if named || !cfg!(windows) {
+        roots = rustls_native_certs::load_native_certs().certs;
+    }
+    #[cfg(unix)]
+    if named {
         roots.extend(of_system());
     }
     let mut advice =
@@ -72,23 +91,6 @@ fn of_this_machine() -> (Certificates, String) {
 fn of_system() -> Certificates {
     let load = |dir| rustls_native_certs::load_certs_from_paths(None, Some(dir)).certs;
     openssl_probe::candidate_cert_dirs().flat_map(load).collect()
-}
-
-#[cfg(windows)]
-fn of_system() -> Certificates {
-    use schannel::cert_context::{CertContext, ValidUses};
-    const SERVER_AUTHENTICATION: &str = "1.3.6.1.5.5.7.3.1";
-    let serves = |root: &CertContext| match root.valid_uses() {
-        Ok(ValidUses::Oids(uses)) => uses.iter().any(|oid| oid == SERVER_AUTHENTICATION),
-        all => all.is_ok(),
-    };
-    // The user's store includes the machine's.
-    let store = schannel::cert_store::CertStore::open_current_user("ROOT");
-    let roots = store.iter().flat_map(|store| store.certs()).filter(serves);
-    roots
-        .filter(|root| root.is_time_valid().unwrap_or(false))
-        .map(|root| root.to_der().to_vec().into())
-        .collect()
 }
 
 #[cfg(target_os = "macos")]
@@ -140,17 +142,15 @@ impl ServerCertVerifier for Trust {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        use CertificateError::{BadSignature, UnknownIssuer};
-        match self.verifier.verify_server_cert(leaf, chain, name, ocsp, now) {
-            // The second is what a CA gets that only has the name of a known one.
-            Err(Error::InvalidCertificate(UnknownIssuer | BadSignature)) => {
-                let issuer = issuer(chain.last().unwrap_or(leaf)).unwrap_or_default();
-                let why =
-                    format!("its certificate is of the unknown CA {issuer:?}: {}", self.advice);
-                Err(CertificateError::Other(OtherError(Arc::new(UnknownCa(why)))).into())
+        for verifier in &self.verifiers {
+            match verifier.verify_server_cert(leaf, chain, name, ocsp, now) {
+                Err(Error::InvalidCertificate(fault)) if is_unknown_ca(&fault) => {}
+                verdict => return verdict,
             }
-            verdict => verdict,
         }
+        let issuer = issuer(chain.last().unwrap_or(leaf)).unwrap_or_default();
+        let why = format!("its certificate is of the unknown CA {issuer:?}: {}", self.advice);
+        Err(CertificateError::Other(OtherError(Arc::new(UnknownCa(why)))).into())
     }
 
     fn verify_tls12_signature(
@@ -159,7 +159,7 @@ impl ServerCertVerifier for Trust {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.verifier.verify_tls12_signature(message, certificate, signature)
+        self.verifiers[0].verify_tls12_signature(message, certificate, signature)
     }
 
     fn verify_tls13_signature(
@@ -168,11 +168,24 @@ impl ServerCertVerifier for Trust {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.verifier.verify_tls13_signature(message, certificate, signature)
+        self.verifiers[0].verify_tls13_signature(message, certificate, signature)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.verifier.supported_verify_schemes()
+        self.verifiers[0].supported_verify_schemes()
+    }
+}
+
+fn is_unknown_ca(fault: &CertificateError) -> bool {
+    // CERT_E_CHAINING and TRUST_E_CERT_SIGNATURE, which reach us only as text.
+    const OF_WINDOWS: [&str; 2] = ["(os error -2146762486)", "(os error -2146869244)"];
+    match fault {
+        // A bad signature is what a CA gets that only has the name of a known one.
+        CertificateError::UnknownIssuer | CertificateError::BadSignature => true,
+        CertificateError::Other(why) => {
+            OF_WINDOWS.iter().any(|code| why.to_string().contains(code))
+        }
+        _ => false,
     }
 }
 

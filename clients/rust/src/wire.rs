@@ -5,9 +5,9 @@ mod grant;
 use std::collections::HashMap;
 use std::time::{Duration, SystemTime};
 
+use hyper::http::{Method, Response, StatusCode};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use ureq::http::{Method, Response, StatusCode};
 
 pub(crate) use self::grant::{Beat, Grant, Terms, Time};
 use crate::queue::Ticket;

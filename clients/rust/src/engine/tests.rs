@@ -8,8 +8,8 @@ mod waiting;
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 
+use hyper::http::Response;
 use serde_json::{Value, json};
-use ureq::http::Response;
 
 use super::*;
 use crate::borrow_file::BorrowFiles;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ureq::http::StatusCode;
+use hyper::http::StatusCode;
 
 use super::calls::{Answer, Call};
 use super::{CLOSE_TIMEOUT, Engine, Purpose, SeatId};

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
+use hyper::http::StatusCode;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use ureq::http::StatusCode;
 
 use crate::engine::ServerTime;
 use crate::{Claims, Code, JobClaims, JobLease, LeaseType, Refusal, date};
