@@ -23,7 +23,8 @@ public class Host {
     TimeZone.getDefault(); // the JDK sets a property when it first needs the zone
     List<Object> before = state();
 
-    // With its own CA file, the client leaves the JVM's default context for the host to set up later.
+    // With a CA file, the client leaves the JVM's default context for the host to set up later.
+    // Without one, it has to ask for that context, which makes the JVM read its properties.
     try (LicenseClient client = builder().caFile(Path.of(System.getenv("CA_FILE"))).build()) {
       client.checkout("ann");
       unchanged(before, state());
