@@ -62,6 +62,11 @@ func TestClientGuides(t *testing.T) {
 					t.Fatalf("%s:%d: %s\nprints %swant %s", file, step.line, step.command, printed, step.expectedText)
 				}
 			}
+			if name == "vendor-python" {
+				// Installed alone, the vendor's wheel asks no registry for ours, and says what is missing.
+				s.run(t, ".venv/bin/pip uninstall -qy cloudlicenses vector-licensing && .venv/bin/pip install -q --no-index wheels/*.whl", "")
+				require.Contains(t, s.run(t, "! .venv/bin/python davinci.py", ""), "needs the cloudlicenses wheel that came with it")
+			}
 			if program, ok := stoppable[name]; ok {
 				program.stopBySignals(t, s, licenseclient.Options{ServerURL: fmt.Sprintf("http://mercedes.localhost:%d", port), APIKey: r.printed["API key"]})
 			}

@@ -233,7 +233,7 @@ def test_a_lease_ends_with_its_seat(client, seat, sleep_machine, monkeypatch):
 
 def test_without_cryptography_a_checkout_asks_the_server(client, seat, monkeypatch):
     monkeypatch.setitem(sys.modules, "cryptography.exceptions", None)
-    assert "cloudlicenses[verify]" in client.checkout("alice").borrowed_skipped
+    assert "the package cryptography" in client.checkout("alice").borrowed_skipped
 
 
 def test_a_checkout_says_that_its_seat_has_ended(client, seat, sleep_machine):

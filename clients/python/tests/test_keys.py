@@ -42,7 +42,7 @@ def test_published_keys_are_followed_and_outlast_an_outage(server, connect, slee
 def test_the_missing_extra_is_named(monkeypatch):
     token, key = issue("k1")
     monkeypatch.setitem(sys.modules, "cryptography.exceptions", None)
-    with pytest.raises(cl.ConfigError, match=r"cloudlicenses\[verify\]"):
+    with pytest.raises(cl.ConfigError, match="the package cryptography"):
         cl.verify_token(token, issuer="http://acme.localhost", keys={"k1": key["x"]})
 
 

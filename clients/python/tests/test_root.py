@@ -16,7 +16,7 @@ def protected(server):
 
 def test_the_missing_extra_is_named_at_once(connect, protected, monkeypatch):
     monkeypatch.setitem(sys.modules, "cryptography.exceptions", None)
-    with pytest.raises(cl.ConfigError, match=r"cloudlicenses\[verify\]"):
+    with pytest.raises(cl.ConfigError, match="the package cryptography"):
         connect(**protected)
 
 

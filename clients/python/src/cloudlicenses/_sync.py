@@ -235,7 +235,7 @@ class LicenseClient(BaseClient):
         issuer: str | None = None,
         keys: Mapping[str, str | bytes] | None = None,
     ) -> BorrowedSeat:
-        """Borrows committed seats, and saves their proof. Needs ``cloudlicenses[verify]``.
+        """Borrows committed seats, and saves their proof. Needs ``cryptography``.
 
         If the product is borrowed already, that seat is extended, with its user and count.
 

@@ -137,7 +137,7 @@ def need_cryptography() -> None:
         import cryptography.exceptions
         import cryptography.hazmat.primitives.asymmetric.ed25519  # noqa: F401
     except ImportError as error:
-        raise ConfigError("verifying tokens needs the extra cloudlicenses[verify]") from error
+        raise ConfigError("verifying tokens needs the package cryptography") from error
 
 
 def check_signature(key: bytes, signature: bytes, signed: bytes) -> None:

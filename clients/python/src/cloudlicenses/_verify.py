@@ -18,7 +18,7 @@ def verify_token(
     keys: Mapping[str, str | bytes] | None = None,
     leeway: float = LEEWAY,
 ) -> Claims:
-    """Verifies a lease token without a client or a network. Needs ``cloudlicenses[verify]``.
+    """Verifies a lease token without a client or a network. Needs ``cryptography``.
 
     Args:
         token: The ``token`` of a lease.

@@ -4,7 +4,15 @@ from __future__ import annotations
 
 from typing import Any
 
-import cloudlicenses
+try:
+    import cloudlicenses
+except ModuleNotFoundError as error:
+    if error.name != "cloudlicenses":
+        raise
+    raise ImportError(
+        f"{__name__} needs the cloudlicenses wheel that came with it. Don't install that from PyPI."
+    ) from None
+
 from cloudlicenses import AsyncBorrowedSeat as AsyncBorrowedSeat
 from cloudlicenses import AsyncLease as AsyncLease
 from cloudlicenses import BorrowedSeat as BorrowedSeat
