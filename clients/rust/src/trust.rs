@@ -40,12 +40,21 @@ impl Trust {
     /// Trusts the program's CAs, or else those of the system and of the environment.
     pub fn new(own: Option<Certificates>, provider: Arc<CryptoProvider>) -> Result<Self, String> {
         let only_own = "the program trusts only its own CA file, and not SSL_CERT_FILE";
-        let system = if own.is_none() { system_verifier(&provider) } else { None };
-        let (roots, advice) = own.map_or_else(of_this_machine, |own| (own, only_own.into()));
-        let mut store = RootCertStore::empty();
-        store.add_parsable_certificates(roots);
-        let listed = WebPkiServerVerifier::builder_with_provider(Arc::new(store), provider).build();
-        let verifiers: Vec<_> = listed.into_iter().map(|one| one as _).chain(system).collect();
+        let listed = |roots| {
+            let mut store = RootCertStore::empty();
+            store.add_parsable_certificates(roots);
+            let builder =
+                WebPkiServerVerifier::builder_with_provider(store.into(), provider.clone());
+            builder.build().ok().map(|verifier| verifier as _)
+        };
+        let (verifiers, advice) = match own {
+            Some(own) => (vec![listed(own)], only_own.into()),
+            None => {
+                let (named, system, advice) = of_this_machine();
+                (vec![listed(named), system_verifier(&provider), listed(system)], advice)
+            }
+        };
+        let verifiers: Vec<_> = verifiers.into_iter().flatten().collect();
         if verifiers.is_empty() {
             return Err(format!("there is no CA certificate to trust: {advice}"));
         }
@@ -53,7 +62,7 @@ impl Trust {
     }
 }
 
-/// Windows fetches most public roots only when it is asked to verify, so its list would not do.
+/// Windows fetches most public roots only when it is asked to verify, so its list comes last.
 #[cfg(windows)]
 fn system_verifier(provider: &Arc<CryptoProvider>) -> Option<Arc<dyn ServerCertVerifier>> {
     Some(Arc::new(rustls_platform_verifier::Verifier::new(provider.clone()).ok()?))
@@ -64,33 +73,46 @@ fn system_verifier(_: &Arc<CryptoProvider>) -> Option<Arc<dyn ServerCertVerifier
     None
 }
 
-/// Also returns the advice for an unknown CA.
-fn of_this_machine() -> (Certificates, String) {
-    let mut roots = Vec::new();
-    // With either variable, load_native_certs leaves the system's out.
-    let named = env::var_os("SSL_CERT_FILE").or_else(|| env::var_os("SSL_CERT_DIR")).is_some();
-    if named || !cfg!(windows) {
-        roots = rustls_native_certs::load_native_certs().certs;
-    }
-    #[cfg(unix)]
-    if named {
-        roots.extend(of_system());
-    }
+/// Returns the CAs that the environment names, the system's, and the advice for an unknown one.
+fn of_this_machine() -> (Certificates, Certificates, String) {
+    let found = rustls_native_certs::load_native_certs().certs;
+    // With either variable, that call leaves the system's out.
+    let (mut named, system) = match env::var_os("SSL_CERT_FILE").or(env::var_os("SSL_CERT_DIR")) {
+        Some(_) => (found, of_system()),
+        None => (Vec::new(), found),
+    };
     let mut advice =
         "set SSL_CERT_FILE to the certificate of the cluster's own CA, or of the proxy's"
             .to_owned();
     match machine::variable("SSL_CERT_FILE").map(|file| certificates("its file", &file)) {
-        Some(Ok(more)) => roots.extend(more),
+        Some(Ok(more)) => named.extend(more),
         Some(Err(why)) => advice += &format!(" ({why})"), // the system's may do
         None => {}
     }
-    (roots, advice)
+    (named, system, advice)
 }
 
 #[cfg(all(unix, not(target_os = "macos")))]
 fn of_system() -> Certificates {
     let load = |dir| rustls_native_certs::load_certs_from_paths(None, Some(dir)).certs;
     openssl_probe::candidate_cert_dirs().flat_map(load).collect()
+}
+
+#[cfg(windows)]
+fn of_system() -> Certificates {
+    use schannel::cert_context::{CertContext, ValidUses};
+    const SERVER_AUTHENTICATION: &str = "1.3.6.1.5.5.7.3.1";
+    let serves = |root: &CertContext| match root.valid_uses() {
+        Ok(ValidUses::Oids(uses)) => uses.iter().any(|oid| oid == SERVER_AUTHENTICATION),
+        all => all.is_ok(),
+    };
+    // The user's store includes the machine's.
+    let store = schannel::cert_store::CertStore::open_current_user("ROOT");
+    let roots = store.iter().flat_map(|store| store.certs()).filter(serves);
+    roots
+        .filter(|root| root.is_time_valid().unwrap_or(false))
+        .map(|root| root.to_der().to_vec().into())
+        .collect()
 }
 
 #[cfg(target_os = "macos")]
@@ -177,8 +199,10 @@ impl ServerCertVerifier for Trust {
 }
 
 fn is_unknown_ca(fault: &CertificateError) -> bool {
-    // CERT_E_CHAINING and TRUST_E_CERT_SIGNATURE, which reach us only as text.
-    const OF_WINDOWS: [&str; 2] = ["(os error -2146762486)", "(os error -2146869244)"];
+    // These reach us only as text: CERT_E_CHAINING, TRUST_E_CERT_SIGNATURE, and CERT_E_REVOCATION_FAILURE,
+    // which Wine gives in place of a verdict.
+    const OF_WINDOWS: [&str; 3] =
+        ["error -2146762486)", "error -2146869244)", "error -2146762482)"];
     match fault {
         // A bad signature is what a CA gets that only has the name of a known one.
         CertificateError::UnknownIssuer | CertificateError::BadSignature => true,
