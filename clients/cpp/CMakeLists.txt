@@ -81,7 +81,7 @@ if(CMAKE_SOURCE_DIR STREQUAL PROJECT_SOURCE_DIR)
   set(CPACK_DEBIAN_PACKAGE_SECTION libs)
   set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
   set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-  set(CPACK_DEBIAN_PACKAGE_DEPENDS "libcurl4 (>= 7.80)") # options do not show in the symbols
+  set(CPACK_DEBIAN_PACKAGE_DEPENDS "libcurl4 (>= 7.76)") # options do not show in the symbols
   include(CPack)
 endif()
 

@@ -20,7 +20,7 @@ sodium := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/cloudlicenses/sodium-windows-$(
 export CMAKE_CXX_COMPILER_LAUNCHER ?= $(shell command -v ccache)
 export CCACHE_BASEDIR ?= $(CURDIR)
 
-.PHONY: check lint test format driver driver-windows dll package package-windows configure configure-windows mingw
+.PHONY: check lint test format driver driver-oldest driver-windows dll package package-windows configure configure-windows mingw
 
 check: lint test
 
@@ -45,6 +45,11 @@ format:
 driver: configure
 	$(build) driver
 
+# The same driver with the versions of libcurl and libstdc++ that RHEL 9 has.
+driver-oldest: driver
+	libraries=$$(../../.ci/tool rhel9-libraries) && printf '#!/bin/sh\nexec "%s" "$$(dirname "$$0")/driver"\n' "$$libraries" >build/$@
+	chmod +x build/$@
+
 driver-windows: configure-windows
 	$(build_windows) driver
 	printf '#!/bin/sh\nexec wine "$$(dirname "$$0")/windows/driver.exe"\n' >build/$@
@@ -55,6 +60,7 @@ dll: configure-windows
 
 package: configure $(if $(WITH_WINDOWS),package-windows)
 	$(build) cloudlicenses cloudlicenses_static
+	cmake/check-symbols build/libcloudlicenses.so
 	cd build && cpack -B packages
 	mkdir -p ../../dist
 	cp build/packages/*.tar.gz build/packages/*.deb ../../dist/

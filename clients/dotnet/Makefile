@@ -33,6 +33,7 @@ driver: build/built library
 
 # The notices are those that CMake has found for the C library. Those for Windows include Linux's.
 package: build/built library
+	../cpp/cmake/check-symbols build/native/libcloudlicenses.so
 	rm -rf $(contents)
 	install -D -s build/native/libcloudlicenses.so $(contents)/runtimes/linux-x64/native/libcloudlicenses.so
 ifneq ($(WITH_WINDOWS),)

@@ -36,6 +36,7 @@ var drivers = map[string]string{
 	"python":       "python/build/driver",
 	"python-async": "python/build/driver-async",
 	"cpp":          "cpp/build/driver",
+	"cpp-oldest":   "cpp/build/driver-oldest",
 	"rust":         "rust/build/driver",
 	"rust-async":   "rust/build/driver-async",
 	"typescript":   "typescript/build/driver",

@@ -3,8 +3,10 @@
 package client
 
 import (
-	"encoding/pem"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -16,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
 // TestHosts installs each package of `make packages` into a program that has the oldest, and then the newest, of the
@@ -24,7 +27,7 @@ import (
 func TestHosts(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
-	for _, language := range []string{"go", "python", "typescript", "java"} {
+	for _, language := range []string{"go", "python", "typescript", "java", "cpp", "rust"} {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
 			port, r := startDev(t)
@@ -33,6 +36,8 @@ func TestHosts(t *testing.T) {
 			ages := []string{"oldest", "newest"}
 			if language == "go" || language == "java" {
 				ages = []string{"installed"} // they depend only on the standard library
+			} else if language == "rust" {
+				ages = []string{"newest"}
 			}
 			for _, age := range ages {
 				t.Run(age, func(t *testing.T) {
@@ -57,7 +62,7 @@ func TestHosts(t *testing.T) {
 
 // startTLSFront serves a tenant of `dev` over TLS. It returns the URL, and a file with the certificate.
 func startTLSFront(t *testing.T, tenant string, port int) (url, caFile string) {
-	front := httptest.NewTLSServer(&httputil.ReverseProxy{
+	front := httptest.NewUnstartedServer(&httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme, r.Out.URL.Host, r.Out.Host = "http", fmt.Sprintf("127.0.0.1:%d", port), tenant
 		},
@@ -66,8 +71,13 @@ func startTLSFront(t *testing.T, tenant string, port int) (url, caFile string) {
 			return nil
 		},
 	})
+	ca := apitest.NewTestCA(t, "Hosts CA", nil, nil)
+	front.TLS = &tls.Config{Certificates: []tls.Certificate{ca.Client("front", func(c *x509.Certificate) {
+		c.IPAddresses, c.ExtKeyUsage = []net.IP{net.IPv4(127, 0, 0, 1)}, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	})}}
+	front.StartTLS()
 	t.Cleanup(front.Close)
 	caFile = filepath.Join(t.TempDir(), "ca.pem")
-	save(t, caFile, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: front.Certificate().Raw})))
+	save(t, caFile, ca.PEM())
 	return front.URL, caFile
 }

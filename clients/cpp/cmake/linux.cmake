@@ -1,5 +1,5 @@
 # What the libraries need on Linux.
-find_package(CURL 7.80 REQUIRED)
+find_package(CURL 7.76 REQUIRED)
 find_package(OpenSSL 1.1.1 REQUIRED COMPONENTS Crypto)
 find_package(Threads REQUIRED)
 
@@ -14,13 +14,27 @@ target_link_options(cloudlicenses PRIVATE
 # Programs of every release load libcloudlicenses.so.0, whatever its major version is.
 set_target_properties(cloudlicenses PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0)
 
+# Debian's libcurl gives its symbols a version that RHEL's lacks. This empty one has its name and comes first, so the
+# linker ignores the real one, and the packages' library asks for no version.
+if(CLOUDLICENSES_DEVELOP)
+  file(CONFIGURE OUTPUT empty.cpp CONTENT "")
+  add_library(empty_curl SHARED ${PROJECT_BINARY_DIR}/empty.cpp)
+  set_target_properties(empty_curl PROPERTIES NO_SONAME ON LINK_OPTIONS LINKER:-soname,libcurl.so.4)
+  add_dependencies(cloudlicenses empty_curl)
+  target_link_options(cloudlicenses PRIVATE LINKER:--push-state,--no-as-needed,$<TARGET_FILE:empty_curl>,--pop-state)
+endif()
+
 set_target_properties(cloudlicenses_static PROPERTIES OUTPUT_NAME cloudlicenses)
 target_link_libraries(cloudlicenses_static INTERFACE curl crypto stdc++ m pthread)
-target_link_options(cloudlicenses_static INTERFACE LINKER:-z,nodelete)
+# A static link gives a private copy: it exports nothing of the archive, and its C++ calls no other plug-in's inline functions.
+set(private_copy -z,nodelete,--exclude-libs,libcloudlicenses.a,-Bsymbolic-functions)
+target_link_options(cloudlicenses_static INTERFACE LINKER:${private_copy})
 
 # Relative to the file itself, so that the archive works wherever it is unpacked.
 file(RELATIVE_PATH pc_to_include ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_FULL_INCLUDEDIR})
-configure_file(cmake/cloudlicenses.pc.in cloudlicenses.pc @ONLY)
-install(FILES ${PROJECT_BINARY_DIR}/cloudlicenses.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+foreach(name cloudlicenses cloudlicenses-static)
+  configure_file(cmake/${name}.pc.in ${name}.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/${name}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+endforeach()
 
 set(package_formats TGZ DEB)

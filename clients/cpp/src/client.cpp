@@ -138,7 +138,7 @@ void Client::wake() {
 void Client::forget_listener(Lock &lock, const LeasePtr &lease) {
     listeners_.erase(lease);
     if (notifier_ != std::this_thread::get_id()) {
-        changed_.wait(lock, [&] { return reporting_ != lease; });
+        wait_on(changed_, lock, [&] { return reporting_ != lease; });
     }
 }
 
@@ -167,7 +167,7 @@ void Client::on_lost(const LeasePtr &lease, cloudlicenses_lost_fn function, void
 void Client::notify() noexcept {
     Lock held(mutex_);
     for (;;) {
-        news_.wait(held, [this] { return !losses_.empty() || stops_at_; });
+        wait_on(news_, held, [this] { return !losses_.empty() || stops_at_; });
         if (losses_.empty()) {
             notifier_ = {};
             return;

@@ -23,6 +23,13 @@ struct Watch {
     std::shared_ptr<const std::atomic<bool>> canceled;
 };
 
+// As condition_variable::wait, whose symbol needs the libstdc++ of GCC 12.
+template <class Done>
+void wait_on(std::condition_variable &changed, std::unique_lock<std::mutex> &lock, Done done) {
+    while (!changed.wait_for(lock, 24h, done)) {
+    }
+}
+
 // Puts a Keeper and its Caller behind one lock and functions that block, and runs them on a thread.
 // A second thread is started for the application's callbacks, which must not delay heartbeats.
 class Client : public std::enable_shared_from_this<Client> {

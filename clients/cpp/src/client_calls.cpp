@@ -31,7 +31,7 @@ void Client::await(Lock &lock, const std::function<void(Done)> &start) {
         changed_.notify_all();
     });
     wake();
-    changed_.wait(lock, [&] { return result->has_value() || !transport_; });
+    wait_on(changed_, lock, [&] { return result->has_value() || !transport_; });
     if (const auto failure = result->value_or(is_closed())) {
         throw Failure(*failure);
     }
@@ -151,7 +151,7 @@ void Client::set_idle(const LeasePtr &lease, bool idle) {
 // Returned as crashed, their seats are free at once, and their use goes on without a second charge.
 void Client::end_leftovers(Lock &lock) {
     if (recovery_ == Recovery::running) {
-        changed_.wait(lock, [this] { return recovery_ == Recovery::over; });
+        wait_on(changed_, lock, [this] { return recovery_ == Recovery::over; });
         return;
     }
     recovery_ = Recovery::over; // in case of an exception
@@ -181,7 +181,7 @@ void Client::end_leftovers(Lock &lock) {
     }
     wake();
     recovery_ = Recovery::running;
-    changed_.wait(lock, [&] { return progress->open == 0 || !transport_; });
+    wait_on(changed_, lock, [&] { return progress->open == 0 || !transport_; });
     recovery_ = Recovery::over;
     changed_.notify_all();
     for (const Leftover &left : leftovers) {

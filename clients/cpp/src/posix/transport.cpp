@@ -3,6 +3,7 @@
 
 #include <curl/curl.h>
 #include <netinet/tcp.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -10,8 +11,13 @@
 #include <map>
 #include <system_error>
 
+#include "file.hpp"
 #include "system.hpp"
 #include "text.hpp"
+
+// A libcurl that lacks these must get as far as the check of its version.
+#pragma weak curl_multi_poll
+#pragma weak curl_multi_wakeup
 
 namespace cloudlicenses::core {
 namespace {
@@ -22,6 +28,7 @@ struct Transfer {
     Attempt attempt;
     Response response;
     bool too_long = false;
+    bool notes_sending = false; // before_sending is called
     std::array<char, CURL_ERROR_SIZE> error{};
     List headers{nullptr, curl_slist_free_all};
     List connect_to{nullptr, curl_slist_free_all};
@@ -34,8 +41,26 @@ void require_curl(bool succeeded) {
     }
 }
 
+// The oldest is that of RHEL 9. What came later is optional.
+void check_version() {
+    const curl_version_info_data *found = curl_version_info(CURLVERSION_NOW);
+    if (found->version_num < 0x074c00) {
+        throw bad_config(std::string("this system has libcurl ") + found->version +
+                         ", and 7.76 or newer is needed");
+    }
+}
+
+template <class Value> bool try_option(const Transfer &transfer, CURLoption option, Value value) {
+    return curl_easy_setopt(transfer.easy.get(), option, value) == CURLE_OK;
+}
+
 template <class Value> void set_option(const Transfer &transfer, CURLoption option, Value value) {
-    require_curl(curl_easy_setopt(transfer.easy.get(), option, value) == CURLE_OK);
+    const CURLcode result = curl_easy_setopt(transfer.easy.get(), option, value);
+    if (result != CURLE_OK) {
+        throw Failure(CLOUDLICENSES_KIND_SYSTEM, std::string("license client: ") + curl_version() +
+                                                     " refuses option " + std::to_string(option) +
+                                                     ": " + curl_easy_strerror(result));
+    }
 }
 
 void append_to(Transfer::List &list, const std::string &line) {
@@ -66,11 +91,13 @@ size_t take_header(char *data, size_t /*one*/, size_t size, void *context) noexc
     return 0;
 }
 
+#if LIBCURL_VERSION_NUM >= 0x075000
 int before_sending(void *context, char * /*address*/, char * /*own_address*/, int /*port*/,
                    int /*own_port*/) noexcept {
     static_cast<Transfer *>(context)->response.sent = true;
     return CURL_PREREQFUNC_OK;
 }
+#endif
 
 curl_socket_t open_socket(void * /*context*/, curlsocktype /*use*/, curl_sockaddr *to) noexcept {
     const curl_socket_t opened = socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
@@ -124,6 +151,11 @@ void conclude(Transfer &transfer, CURLcode result, const Settings &settings) {
     long tunnel = 0;
     curl_easy_getinfo(transfer.easy.get(), CURLINFO_RESPONSE_CODE, &status);
     curl_easy_getinfo(transfer.easy.get(), CURLINFO_HTTP_CONNECTCODE, &tunnel);
+    if (!transfer.notes_sending) { // before 7.80, this time is set once the request has been written
+        curl_off_t written_after = 0;
+        curl_easy_getinfo(transfer.easy.get(), CURLINFO_PRETRANSFER_TIME_T, &written_after);
+        response.sent = written_after > 0;
+    }
     const bool wants_login = settings.proxy && status == 407;
     if (const int refusal = wants_login ? 407 : static_cast<int>(tunnel); refusal >= 300) {
         note_proxy_refusal(response, settings.proxy, refusal);
@@ -144,20 +176,25 @@ public:
 
 private:
     void begin(Attempt attempt);
-    void configure(Transfer &transfer) const;
+    void configure(Transfer &transfer);
+    void trust_authorities(const Transfer &transfer);
     std::vector<Response> collect();
 
     const Settings &settings_;
-    const std::string authorities_; // PEM; empty: the system's, or those of ca_file
-    CURLM *multi_;
+    std::string authorities_; // PEM; empty: the system's, or those of ca_file
+    File authorities_file_;   // the same, for a libcurl that takes only files
+    CURLM *multi_ = nullptr;
     SleepWatch sleep_;
     Duration woke_at_{0}; // by awake_time
     std::map<CURL *, std::unique_ptr<Transfer>> transfers_;
 };
 
-CurlTransport::CurlTransport(const Settings &settings)
-    : settings_(settings), authorities_(with_system_authorities(settings.more_authorities)),
-      multi_(curl_multi_init()) {
+CurlTransport::CurlTransport(const Settings &settings) : settings_(settings) {
+    check_version();
+    authorities_ = with_system_authorities(settings.more_authorities);
+    Transfer trial; // what this libcurl cannot do fails the making of the client, and no call
+    configure(trial);
+    multi_ = curl_multi_init();
     require_curl(multi_ != nullptr);
     curl_multi_setopt(multi_, CURLMOPT_MAXCONNECTS, 16L);
 }
@@ -233,15 +270,13 @@ void CurlTransport::begin(Attempt attempt) {
     require_curl(curl_multi_add_handle(multi_, t.easy.get()) == CURLM_OK);
 }
 
-void CurlTransport::configure(Transfer &t) const {
+void CurlTransport::configure(Transfer &t) {
     set_option(t, CURLOPT_NOSIGNAL, 1L);
     set_option(t, CURLOPT_ERRORBUFFER, t.error.data());
     set_option(t, CURLOPT_WRITEFUNCTION, take_body);
     set_option(t, CURLOPT_WRITEDATA, &t);
     set_option(t, CURLOPT_HEADERFUNCTION, take_header);
     set_option(t, CURLOPT_HEADERDATA, &t);
-    set_option(t, CURLOPT_PREREQFUNCTION, before_sending);
-    set_option(t, CURLOPT_PREREQDATA, &t);
     set_option(t, CURLOPT_OPENSOCKETFUNCTION, open_socket);
     // With HTTP/2, a retry could be sent on the very connection that hangs.
     set_option(t, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
@@ -249,26 +284,26 @@ void CurlTransport::configure(Transfer &t) const {
                static_cast<long>(std::min<Duration>(t.attempt.limit, 24h).count()));
     // Outlasts the usual pause between heartbeats, 80 to 100 s. Below the 120 s of the oldest
     // servers, so that no connection is reused which one is just closing.
-    set_option(t, CURLOPT_MAXAGE_CONN, 110L);
-    // None is reused from before the machine slept.
-    const auto awake = std::clamp<Duration>(awake_time() - woke_at_, 1s, 24h);
-    set_option(t, CURLOPT_MAXLIFETIME_CONN, static_cast<long>(awake / 1s));
+    // Nor is one reused from before the machine slept: to the second, or with MAXLIFETIME exactly.
+    const long awake = std::clamp<Duration>(awake_time() - woke_at_, 1s, 24h) / 1s;
+    set_option(t, CURLOPT_MAXAGE_CONN, std::min(110L, awake));
+#if LIBCURL_VERSION_NUM >= 0x075000
+    try_option(t, CURLOPT_MAXLIFETIME_CONN, awake);
+    t.notes_sending =
+        try_option(t, CURLOPT_PREREQDATA, &t) && try_option(t, CURLOPT_PREREQFUNCTION, before_sending);
+#endif
 #if LIBCURL_VERSION_NUM >= 0x075700
-    // A timeout then does not wait for a resolver that hangs. An older library ignores this.
-    curl_easy_setopt(t.easy.get(), CURLOPT_QUICK_EXIT, 1L);
+    try_option(t, CURLOPT_QUICK_EXIT, 1L); // a timeout does not wait for a resolver that hangs
 #endif
     set_option(t, CURLOPT_PROXY, settings_.proxy.url.c_str());
     set_option(t, CURLOPT_NOPROXY, settings_.proxy.exceptions.c_str());
     set_option(t, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
     if (!settings_.ca_file.empty()) {
         set_option(t, CURLOPT_CAINFO, settings_.ca_file.c_str());
-        curl_easy_setopt(t.easy.get(), CURLOPT_CAPATH, nullptr); // not every TLS library has one
+        try_option(t, CURLOPT_CAPATH, nullptr); // not every TLS library has one
     }
     if (!authorities_.empty()) {
-        curl_blob pem{const_cast<char *>(authorities_.data()), authorities_.size(), CURL_BLOB_NOCOPY};
-        // Not every TLS library takes them; the system's authorities then remain.
-        curl_easy_setopt(t.easy.get(), CURLOPT_CAINFO_BLOB, &pem);
-        curl_easy_setopt(t.easy.get(), CURLOPT_PROXY_CAINFO_BLOB, &pem);
+        trust_authorities(t);
     }
     if (!settings_.client_cert.empty()) {
         set_option(t, CURLOPT_SSLCERT, settings_.client_cert.c_str());
@@ -277,6 +312,22 @@ void CurlTransport::configure(Transfer &t) const {
         // A resumed session would keep a certificate that has been renewed.
         set_option(t, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     }
+}
+
+void CurlTransport::trust_authorities(const Transfer &t) {
+#if LIBCURL_VERSION_NUM >= 0x074d00
+    curl_blob pem{authorities_.data(), authorities_.size(), CURL_BLOB_NOCOPY};
+    if (try_option(t, CURLOPT_CAINFO_BLOB, &pem) && try_option(t, CURLOPT_PROXY_CAINFO_BLOB, &pem)) {
+        return;
+    }
+#endif
+    if (!authorities_file_) {
+        authorities_file_ = File(memfd_create("authorities", MFD_CLOEXEC));
+        require_curl(authorities_file_ && authorities_file_.write(authorities_));
+    }
+    const std::string path = "/proc/self/fd/" + std::to_string(authorities_file_.handle());
+    set_option(t, CURLOPT_CAINFO, path.c_str());
+    try_option(t, CURLOPT_PROXY_CAINFO, path.c_str()); // not every build has proxies with TLS
 }
 
 } // namespace

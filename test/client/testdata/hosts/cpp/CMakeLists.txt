@@ -1,0 +1,5 @@
+cmake_minimum_required(VERSION 3.18)
+project(plugin CXX)
+find_package(cloudlicenses REQUIRED)
+add_library(plugin MODULE plugin.cpp)
+target_link_libraries(plugin PRIVATE cloudlicenses::cloudlicenses_static)
