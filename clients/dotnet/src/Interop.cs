@@ -25,6 +25,10 @@ internal static class Interop
             {
                 advice = $"The package has it for X64, and this process is {RuntimeInformation.ProcessArchitecture}: set PlatformTarget to x64.";
             }
+            if (RuntimeInformation.IsOSPlatform(OSPlatform.OSX))
+            {
+                advice = "It is not available for macOS.";
+            }
             throw new ConfigException("license client: cannot load the native library. " + advice, cause);
         }
     }
