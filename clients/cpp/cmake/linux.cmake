@@ -26,9 +26,11 @@ endif()
 
 set_target_properties(cloudlicenses_static PROPERTIES OUTPUT_NAME cloudlicenses)
 target_link_libraries(cloudlicenses_static INTERFACE curl crypto stdc++ m pthread)
-# A static link gives a private copy: it exports nothing of the archive, and its C++ calls no other plug-in's inline functions.
-set(private_copy -z,nodelete,--exclude-libs,libcloudlicenses.a,-Bsymbolic-functions)
+# A static link gives a private copy: it exports nothing of the archive, and calls no other plug-in's inline functions.
+# pkg-config can't tell C++ from C, so its file has the linker see to the latter.
+set(private_copy -z,nodelete,--exclude-libs,libcloudlicenses.a)
 target_link_options(cloudlicenses_static INTERFACE LINKER:${private_copy})
+target_compile_options(cloudlicenses_static INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-fvisibility-inlines-hidden>)
 
 # Relative to the file itself, so that the archive works wherever it is unpacked.
 file(RELATIVE_PATH pc_to_include ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_FULL_INCLUDEDIR})

@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::future::poll_fn;
+use std::io::ErrorKind::{ConnectionAborted, ConnectionReset, UnexpectedEof};
 use std::io::{self, ErrorKind};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -108,7 +109,11 @@ impl hyper::rt::Read for Blocking<'_> {
         }
         let mut bytes = [0; 16 << 10];
         let room = into.remaining().min(bytes.len());
-        let count = self.stream.read(&mut bytes[..room])?;
+        let count = match self.stream.read(&mut bytes[..room]) {
+            // Gateways end a reply without a length that way. hyper notices if any other is cut.
+            Err(e) if matches!(e.kind(), UnexpectedEof | ConnectionReset | ConnectionAborted) => 0,
+            count => count?,
+        };
         into.put_slice(&bytes[..count]);
         Poll::Ready(Ok(()))
     }
@@ -129,5 +134,79 @@ impl hyper::rt::Write for Blocking<'_> {
 
     fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
         Poll::Ready(Ok(()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+    use std::time::{Duration, Instant};
+
+    use super::*;
+    use crate::route::Base;
+    use crate::socket::Socket;
+
+    /// Gives a reply in pieces, and then an error.
+    struct Scripted(Socket, std::slice::Chunks<'static, u8>, ErrorKind);
+
+    impl Stream for Scripted {
+        fn socket(&mut self) -> &mut Socket {
+            &mut self.0
+        }
+    }
+
+    impl io::Read for Scripted {
+        fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+            self.1.next().ok_or(self.2)?.read(into)
+        }
+    }
+
+    impl io::Write for Scripted {
+        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+            Ok(bytes.len())
+        }
+
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn a_reply_is_read_to_its_end_and_no_further() {
+        use ErrorKind::TimedOut;
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let peer = Base::parse(&format!("http://{}", listener.local_addr().unwrap())).unwrap();
+        // The last column says whether the connection stays open, if the exchange succeeds.
+        for (reply, then, open) in [
+            ("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", TimedOut, Some(true)),
+            (
+                "HTTP/1.1 103 \r\n\r\nHTTP/1.1 200 \r\nContent-Length: 2\r\n\r\nok",
+                TimedOut,
+                Some(true),
+            ),
+            (
+                "HTTP/1.1 200 \r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n",
+                TimedOut,
+                Some(true),
+            ),
+            (
+                "HTTP/1.1 200 \r\nConnection: close\r\nContent-Length: 2\r\n\r\nok",
+                TimedOut,
+                Some(false),
+            ),
+            ("HTTP/1.0 403 \r\n\r\nok", UnexpectedEof, Some(false)),
+            ("HTTP/1.0 403 \r\n\r\nok", ConnectionReset, Some(false)),
+            ("HTTP/1.0 403 \r\n\r\nok", TimedOut, None),
+            ("HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nok", ConnectionReset, None),
+            ("", ConnectionReset, None),
+        ] {
+            for size in [1, 7, 1000] {
+                let socket = Socket::connect(&peer, Instant::now() + Duration::from_secs(60));
+                let mut stream = Scripted(socket.unwrap(), reply.as_bytes().chunks(size), then);
+                let got = exchange(&mut stream, Request::new(String::new())).ok();
+                let got = got.map(|(response, open)| (response.into_body(), open));
+                assert_eq!(got, open.map(|open| (b"ok".to_vec(), open)), "{reply:?} by {size}");
+            }
+        }
     }
 }

@@ -17,6 +17,7 @@ use crate::config::read_text;
 use crate::machine;
 
 type Certificates = Vec<CertificateDer<'static>>;
+type Verifier = Arc<dyn ServerCertVerifier>;
 
 pub(crate) fn certificates(what: &str, file: &Path) -> Result<Certificates, String> {
     let unusable = |why: &dyn fmt::Display| format!("{what} {}: {why}", file.display());
@@ -31,8 +32,10 @@ pub(crate) fn certificates(what: &str, file: &Path) -> Result<Certificates, Stri
 /// Verifies as rustls or Windows does, and says what to do about a CA that neither knows.
 #[derive(Debug)]
 pub(crate) struct Trust {
-    /// Never empty. Each is asked if those before it don't know the CA.
-    verifiers: Vec<Arc<dyn ServerCertVerifier>>,
+    /// Knows all CAs that are in files or in the system's list.
+    listed: Verifier,
+    /// Windows, and the CAs of the environment, for which it need not be asked.
+    system: Option<(Verifier, Option<Verifier>)>,
     advice: String,
 }
 
@@ -40,36 +43,31 @@ impl Trust {
     /// Trusts the program's CAs, or else those of the system and of the environment.
     pub fn new(own: Option<Certificates>, provider: Arc<CryptoProvider>) -> Result<Self, String> {
         let only_own = "the program trusts only its own CA file, and not SSL_CERT_FILE";
-        let listed = |roots| {
+        let verifier = |roots| {
             let mut store = RootCertStore::empty();
             store.add_parsable_certificates(roots);
             let builder =
                 WebPkiServerVerifier::builder_with_provider(store.into(), provider.clone());
-            builder.build().ok().map(|verifier| verifier as _)
+            builder.build().ok().map(|verifier| verifier as Verifier)
         };
-        let (verifiers, advice) = match own {
-            Some(own) => (vec![listed(own)], only_own.into()),
-            None => {
-                let (named, system, advice) = of_this_machine();
-                (vec![listed(named), system_verifier(&provider), listed(system)], advice)
-            }
-        };
-        let verifiers: Vec<_> = verifiers.into_iter().flatten().collect();
-        if verifiers.is_empty() {
-            return Err(format!("there is no CA certificate to trust: {advice}"));
-        }
-        Ok(Self { verifiers, advice })
+        let system = if own.is_none() { system_verifier(&provider) } else { None };
+        let (named, others, advice) =
+            own.map_or_else(of_this_machine, |own| (own, Vec::new(), only_own.into()));
+        let system = system.map(|system| (system, verifier(named.clone())));
+        let listed = verifier([named, others].concat())
+            .ok_or_else(|| format!("there is no CA certificate to trust: {advice}"))?;
+        Ok(Self { listed, system, advice })
     }
 }
 
-/// Windows fetches most public roots only when it is asked to verify, so its list comes last.
+/// Windows fetches most public roots only when it is asked to verify, so its list would not do.
 #[cfg(windows)]
-fn system_verifier(provider: &Arc<CryptoProvider>) -> Option<Arc<dyn ServerCertVerifier>> {
+fn system_verifier(provider: &Arc<CryptoProvider>) -> Option<Verifier> {
     Some(Arc::new(rustls_platform_verifier::Verifier::new(provider.clone()).ok()?))
 }
 
 #[cfg(not(windows))]
-fn system_verifier(_: &Arc<CryptoProvider>) -> Option<Arc<dyn ServerCertVerifier>> {
+fn system_verifier(_: &Arc<CryptoProvider>) -> Option<Verifier> {
     None
 }
 
@@ -164,11 +162,20 @@ impl ServerCertVerifier for Trust {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        for verifier in &self.verifiers {
-            match verifier.verify_server_cert(leaf, chain, name, ocsp, now) {
-                Err(Error::InvalidCertificate(fault)) if is_unknown_ca(&fault) => {}
-                verdict => return verdict,
+        let ask = |verifier: &Verifier| verifier.verify_server_cert(leaf, chain, name, ocsp, now);
+        let verdict = match &self.system {
+            Some((system, named)) if named.as_ref().is_none_or(|named| ask(named).is_err()) => {
+                match ask(system) {
+                    Err(fault) if has_code(&fault, REVOCATION_FAILURE) => ask(&self.listed),
+                    // It may be a CA of the environment, and the certificate have another fault.
+                    Err(fault) if is_unknown_ca(&fault) => ask(&self.listed).and(Err(fault)),
+                    verdict => verdict,
+                }
             }
+            _ => ask(&self.listed),
+        };
+        if !verdict.as_ref().is_err_and(is_unknown_ca) {
+            return verdict;
         }
         let issuer = issuer(chain.last().unwrap_or(leaf)).unwrap_or_default();
         let why = format!("its certificate is of the unknown CA {issuer:?}: {}", self.advice);
@@ -181,7 +188,7 @@ impl ServerCertVerifier for Trust {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.verifiers[0].verify_tls12_signature(message, certificate, signature)
+        self.listed.verify_tls12_signature(message, certificate, signature)
     }
 
     fn verify_tls13_signature(
@@ -190,27 +197,30 @@ impl ServerCertVerifier for Trust {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.verifiers[0].verify_tls13_signature(message, certificate, signature)
+        self.listed.verify_tls13_signature(message, certificate, signature)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.verifiers[0].supported_verify_schemes()
+        self.listed.supported_verify_schemes()
     }
 }
 
-fn is_unknown_ca(fault: &CertificateError) -> bool {
-    // These reach us only as text: CERT_E_CHAINING, TRUST_E_CERT_SIGNATURE, and CERT_E_REVOCATION_FAILURE,
-    // which Wine gives in place of a verdict.
-    const OF_WINDOWS: [&str; 3] =
-        ["error -2146762486)", "error -2146869244)", "error -2146762482)"];
-    match fault {
-        // A bad signature is what a CA gets that only has the name of a known one.
-        CertificateError::UnknownIssuer | CertificateError::BadSignature => true,
-        CertificateError::Other(why) => {
-            OF_WINDOWS.iter().any(|code| why.to_string().contains(code))
-        }
-        _ => false,
-    }
+/// Wine gives this in place of a verdict. Windows itself is told to go on.
+const REVOCATION_FAILURE: u32 = 0x800B_010E;
+const CHAINING: u32 = 0x800B_010A;
+const CERT_SIGNATURE: u32 = 0x8009_6004;
+
+/// These errors of Windows reach us only as text.
+fn has_code(fault: &Error, code: u32) -> bool {
+    fault.to_string().contains(&format!("(os error {})", code as i32))
+}
+
+/// A bad signature is what a CA gets that only has the name of a known one.
+fn is_unknown_ca(fault: &Error) -> bool {
+    use CertificateError::{BadSignature, UnknownIssuer};
+    matches!(fault, Error::InvalidCertificate(UnknownIssuer | BadSignature))
+        || has_code(fault, CHAINING)
+        || has_code(fault, CERT_SIGNATURE)
 }
 
 /// Returns the parts of the issuer's name (RFC 5280, 4.1), for a message.

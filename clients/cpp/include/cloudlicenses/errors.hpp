@@ -176,7 +176,7 @@ inline const char *c_str(const std::string &text) {
 }
 
 /// The whole string of a C function that copies as snprintf does.
-template <class Get, class... Of> std::string copied(Get get, Of... of) {
+template <class Get, class... Of> inline std::string copied(Get get, Of... of) {
     std::string value;
     size_t length = get(of..., nullptr, 0);
     while (length > value.size()) { // more than once only if the value has just grown

@@ -29,7 +29,7 @@ namespace detail {
 
 /// Calls a C function that copies attributes. A null owner has none.
 template <class Copy, class Owner, class... Index>
-std::map<std::string, std::string> attributes_of(Copy copy, const Owner *owner, Index... index) {
+inline std::map<std::string, std::string> attributes_of(Copy copy, const Owner *owner, Index... index) {
     cloudlicenses_attributes *a = nullptr;
     check(owner != nullptr ? copy(owner, index..., &a) : nullptr);
     const Handle<cloudlicenses_attributes> owned{a, cloudlicenses_attributes_free};
@@ -42,7 +42,7 @@ std::map<std::string, std::string> attributes_of(Copy copy, const Owner *owner, 
 }
 
 /// Likewise for the further leases of a job.
-template <class Copy, class Owner> std::vector<JobPart> parts_of(Copy copy, const Owner *owner) {
+template <class Copy, class Owner> inline std::vector<JobPart> parts_of(Copy copy, const Owner *owner) {
     cloudlicenses_parts *p = nullptr;
     check(owner != nullptr ? copy(owner, &p) : nullptr);
     const Handle<cloudlicenses_parts> owned{p, cloudlicenses_parts_free};
