@@ -91,3 +91,32 @@ func TestAmendmentDuringAnUpgradeCanBeRefused(t *testing.T) {
 	require.Equal(t, sold, y.shown())
 	require.Equal(t, had, y.license().Terms)
 }
+
+// An offer took the place of an annulled license, and so its customer pays for the days on which that one gave the seats.
+func TestFirstDayThatAnOfferCharges(t *testing.T) {
+	after := func(y *story, change func(old *directory.License)) {
+		y.offer()
+		change(y.of("lic-1"))
+		y.on("02-15").accept(0)
+	}
+	replace := func(y *story) *story { return y.revoke(true).sell("01-01", 5, 2000) }
+	stories{
+		"the old license was only revoked": {func(y *story) { after(y, func(old *directory.License) { old.Deal.Annulled = false }) }, "02-15"},
+		"it was never delivered":           {func(y *story) { after(y, func(old *directory.License) { old.Synced = 0 }) }, "02-15"},
+		"it was refused":                   {func(y *story) { after(y, func(old *directory.License) { old.Deal.CutMillis = 1 }) }, "02-15"},
+		"it was an add-on":                 {func(y *story) { after(y, func(old *directory.License) { old.Terms.AddOn = true }) }, "02-15"},
+		"it had not begun":                 {func(y *story) { after(y, func(old *directory.License) { old.Terms.StartMillis = at("04-01") }) }, "02-15"},
+		"an offer is refused after use": {func(y *story) {
+			replace(y).record(func(l *directory.License) { l.Deal.OfferTold = true }).refuse("license", true)
+		}, "01-01"},
+		"so is a license for paid days": {func(y *story) {
+			replace(y).record(func(l *directory.License) { l.Deal.HeldMillis = at("03-01") }).refuse("license", true)
+		}, "01-01"},
+		"a license of this release, only since its mail": {func(y *story) { replace(y).refuse("license", true) }, "02-10"},
+	}.see(t, func(y *story) string { return short(y.license().Deal.AcceptedMillis) })
+}
+
+func TestStoredRaiseCanBeAcceptedWithoutItsPastDays(t *testing.T) {
+	y := tell(t).price(5, 2000).record(func(l *directory.License) { l.Terms.Raise.FromMillis = at("01-01") })
+	require.Equal(t, sold+", 02-10 5 for 2000", y.accept(0).shown())
+}
