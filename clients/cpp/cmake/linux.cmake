@@ -28,8 +28,11 @@ set_target_properties(cloudlicenses_static PROPERTIES OUTPUT_NAME cloudlicenses)
 target_link_libraries(cloudlicenses_static INTERFACE curl crypto stdc++ m pthread)
 # A static link gives a private copy: it exports nothing of the archive, and calls no other plug-in's inline functions.
 # pkg-config can't tell C++ from C, so its file has the linker see to the latter.
-set(private_copy -z,nodelete,--exclude-libs,libcloudlicenses.a)
-target_link_options(cloudlicenses_static INTERFACE LINKER:${private_copy})
+set(private_copy --exclude-libs=libcloudlicenses.a)
+# But a library like the vendors' template, which exports all it has and passes this target on, shares its copy with its programs.
+set(passed_on "$<IN_LIST:cloudlicenses::cloudlicenses_static,$<TARGET_PROPERTY:INTERFACE_LINK_LIBRARIES>>")
+set(shared_copy "$<AND:$<BOOL:$<TARGET_PROPERTY:WINDOWS_EXPORT_ALL_SYMBOLS>>,${passed_on}>")
+target_link_options(cloudlicenses_static INTERFACE LINKER:-z,nodelete "$<$<NOT:${shared_copy}>:LINKER:${private_copy}>")
 target_compile_options(cloudlicenses_static INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-fvisibility-inlines-hidden>)
 
 # Relative to the file itself, so that the archive works wherever it is unpacked.

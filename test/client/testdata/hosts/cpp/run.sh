@@ -12,6 +12,11 @@ c++ -shared plugin.o libtheirs.a -lcurl -lcrypto -o theirs.so
 if [[ $1 == newest ]]; then
   cmake -B build -DCMAKE_PREFIX_PATH="$PWD/sdk" --log-level=WARNING && cmake --build build
   ours=build/libplugin.so with=env
+
+  # A vendor's shared library and its programs have one copy between them.
+  cmake -S "$ROOT/clients/vendor-template/cpp" -B vendor -DCMAKE_PREFIX_PATH="$PWD/sdk" -DLICENSING_STATIC=ON -DBUILD_SHARED_LIBS=ON --log-level=WARNING
+  cmake --build vendor
+  [[ $(nm -D vendor/libvector_licensing.so) == *" T cloudlicenses_shutdown"* ]]
 else
   c++ -shared plugin.o $(pkg-config --libs cloudlicenses-static) -o ours.so
   ours=./ours.so with=$("$ROOT/.ci/tool" rhel9-libraries)
