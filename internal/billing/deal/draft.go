@@ -24,8 +24,8 @@ func invalid(reason string) *Refusal { return &Refusal{Code: core.InvalidField, 
 
 // Draft is a tenant's licenses of one product while a change is decided. After a refusal it is of no further use.
 type Draft struct {
-	Now    int64               // Unix milliseconds
-	Before []directory.License // as they were read
+	Now      int64               // Unix milliseconds
+	Original []directory.License // as they were read
 
 	all     directory.Product // copies, whose slices are replaced and never written to
 	changed []*directory.License
@@ -34,7 +34,7 @@ type Draft struct {
 
 // New begins a draft at a time.
 func New(licenses []directory.License, now int64) *Draft {
-	d := &Draft{Now: now, Before: licenses, events: map[*directory.License][]core.EventKind{}}
+	d := &Draft{Now: now, Original: licenses, events: map[*directory.License][]core.EventKind{}}
 	for _, l := range licenses {
 		d.all = append(d.all, &l)
 	}

@@ -78,7 +78,7 @@ func change(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amend
 			ids = append(ids, other.License.ID)
 		}
 	}
-	changed := Changed{Quote: invoicing.QuoteChange(d.Before, d.After(), of.ID, d.Now)}
+	changed := Changed{Quote: invoicing.QuoteChange(d.Original, d.After(), of.ID, d.Now)}
 	for _, id := range ids {
 		r, fresh, err := shard.ReadDirectory(ctx, s, directory.QueryLicense, &directory.GetLicense{ID: id}, fromLeaders)
 		if err != nil {
@@ -154,7 +154,7 @@ func quote(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amends
 			return nil, err
 		}
 	}
-	return invoicing.QuoteChange(d.Before, d.After(), of.ID, d.Now), nil
+	return invoicing.QuoteChange(d.Original, d.After(), of.ID, d.Now), nil
 }
 
 // undecided has the directory decide a command, as it does up to format 3.
@@ -227,11 +227,11 @@ func CheckGeneration(ctx context.Context, s *shard.Shard, asked directory.Genera
 		checked := Changed{LicenseResult: *result}
 		if err == nil && d != nil && !result.Replayed {
 			l := g.License(d.Now)
-			if len(d.Before) > 0 {
-				l.TenantID = d.Before[0].TenantID
+			if len(d.Original) > 0 {
+				l.TenantID = d.Original[0].TenantID
 			}
 			l.TenantID = cmp.Or(l.TenantID, "new")
-			checked.Quote = invoicing.QuoteChange(d.Before, append(d.After(), *l), "", d.Now)
+			checked.Quote = invoicing.QuoteChange(d.Original, append(d.After(), *l), "", d.Now)
 		}
 		return checked, err
 	}

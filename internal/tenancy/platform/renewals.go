@@ -53,7 +53,7 @@ func announceRenewal(ctx context.Context, s *shard.Shard, id core.LicenseID) err
 	_, _, err := store(ctx, s, &directory.GetProduct{ID: id}, false, func(d *deal.Draft) error {
 		if l, renewed := d.License(id), d.Announce(id); renewed != nil && mailed != l.Terms.EndMillis {
 			mailed = l.Terms.EndMillis
-			return mailRenewal(ctx, s, id, invoicing.QuoteRenewal(d.Before, renewed, id, d.Now))
+			return mailRenewal(ctx, s, id, invoicing.QuoteRenewal(d.Original, renewed, id, d.Now))
 		}
 		return nil
 	})
