@@ -63,7 +63,11 @@ type Change struct {
 	Events  []core.EventKind
 }
 
-// Deal is what keeps either side from changing a contract alone. Times are Unix milliseconds; 0: none.
+// Deal is what a license records besides its terms as written: what applies until a scheduled change, what its tenant can
+// refuse, and what it owes. Package deal explains the words. Times are Unix milliseconds; 0: none.
+//
+// The fields are encoded in this order. Nine serve only the data and rules of earlier releases: Agreed, HeldMillis, Unagreed,
+// RaisedMillis, BoundFeeMinor, BoundQty, OfferMillis, OfferTold and Succeeds.
 //
 //msgp:vartuple Deal
 type Deal struct {
@@ -119,7 +123,7 @@ type Item struct {
 	NotedMillis   int64
 	FromMillis    int64 // its first day
 	RefusedMillis int64 // 0: it stands
-	// What returns if it is refused.
+	// What returns if it is refused. Before has the terms that the tenant had without it.
 	Before                            license.Contract
 	BoundMillis, TermMonths, TermDays int64
 	// Fields are the terms of Before that an amendment has changed; 0: they follow from its Kind.

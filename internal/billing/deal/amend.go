@@ -27,7 +27,7 @@ func (d *Draft) Amend(c *directory.AmendLicense) *Refusal {
 		return refusal
 	}
 	if c.Fields&license.AmendAutoRenew != 0 && !c.Terms.AutoRenew {
-		d.keepEnded(l)
+		d.stayOff(l)
 	}
 	if same(was, next) {
 		return nil
@@ -35,13 +35,13 @@ func (d *Draft) Amend(c *directory.AmendLicense) *Refusal {
 	if c.Revision != 0 && c.Revision != l.Revision {
 		return invalid(core.WhyLicenseChanged.In("license_revision"))
 	}
-	for _, next := range append([]*directory.License{next}, d.heirs(was, next)...) {
-		if refusal := d.propose(next); refusal != nil {
+	for _, amended := range append([]*directory.License{next}, d.heirs(was, next)...) {
+		if refusal := d.propose(amended); refusal != nil {
 			return refusal
 		}
 	}
 	for _, changed := range d.changed {
-		if refusal := d.refuseConflict(changed); refusal != nil {
+		if refusal := d.checkConflict(changed); refusal != nil {
 			return refusal
 		}
 	}
@@ -56,26 +56,30 @@ func (d *Draft) amended(was *directory.License, c directory.AmendLicense) (*dire
 		c.Fields, c.Terms = differences(&had, &was.Terms), was.Terms
 	}
 	next.Terms = withTerms(was.Terms, c.Fields, &c.Terms)
-	if places := &next.Terms.Seats.NamedUsers; *places != 0 && c.Fields&license.AmendNamedUsers == 0 && IsTrial(was) && priced(&next.Terms) {
-		*places = max(*places, int32(min(next.Terms.CommitQty, core.MaxLicensedNames))) // its few testers must not leave paid seats idle
+	written := &next.Terms
+	sellsTrial := IsTrial(was) && priced(written)
+	if places := &written.Seats.NamedUsers; sellsTrial && *places != 0 && c.Fields&license.AmendNamedUsers == 0 {
+		*places = max(*places, int32(min(written.CommitQty, core.MaxLicensedNames))) // its few testers must not leave paid seats idle
 		c.Fields, c.Terms.Seats.NamedUsers = c.Fields|license.AmendNamedUsers, *places
 	}
-	t, from := &next.Terms, max(d.dayOf(was, &next.Terms, &c), next.Terms.StartMillis)
+	from := max(d.dayOf(was, written, &c), written.StartMillis)
 	kept, until := d.untilThen(was, &c), from
-	if from <= d.today(&next) {
+	if from <= d.today(&next) { // what it states applies at once, and the rest of a scheduled change keeps its day
 		kept, until = withTerms(had, c.Fields, &c.Terms), was.Terms.Former.UntilMillis
 	}
-	if refusal := cmp.Or(d.refuseTerms(was, t), refuseDay(t, &kept, c.EffectiveMillis)); refusal != nil {
+	if refusal := cmp.Or(d.checkTerms(was, written), checkDay(written, &kept, c.EffectiveMillis)); refusal != nil {
 		return nil, refusal
 	}
 	if from < d.today(&next) {
-		correct(&next, from, c.Fields&seatsAndFee, t)
+		correct(&next, from, c.Fields&seatsAndFee, written)
 	}
-	moved := t.StartMillis != was.Terms.StartMillis || Waits(was, d.Now) && until != was.Terms.Former.UntilMillis
-	if moved || grant(t) != grant(&was.Terms) || grant(&kept) != grant(&had) || !slices.Equal(next.Prices, was.Prices) {
-		if was.Terms.StartMillis >= d.Now || !delivered(was) && from == t.StartMillis { // no day has had another price
+	movesDay := written.StartMillis != was.Terms.StartMillis || Waits(was, d.Now) && until != was.Terms.Former.UntilMillis
+	changesGrant := grant(written) != grant(&was.Terms) || grant(&kept) != grant(&had)
+	if movesDay || changesGrant || !slices.Equal(next.Prices, was.Prices) {
+		noDayHadAnotherPrice := was.Terms.StartMillis >= d.Now || !delivered(was) && from == written.StartMillis
+		if noDayHadAnotherPrice {
 			next.Prices = nil
-			next.SetPrice(t.StartMillis, directory.PriceOf(&kept.Terms))
+			next.SetPrice(written.StartMillis, directory.PriceOf(&kept.Terms))
 		}
 		d.schedule(&next, &kept, until)
 	}
@@ -90,10 +94,11 @@ func (d *Draft) amended(was *directory.License, c directory.AmendLicense) (*dire
 	return &next, nil
 }
 
-// propose stores an amended license so that its tenant's group can still refuse it, as it does if the plan has no room.
+// propose stores an amended license so that its tenant's group can still reject it, as it does if the plan has no room.
+// Until the group answers, the amendment is under way.
 func (d *Draft) propose(next *directory.License) *Refusal {
 	l := d.License(next.ID)
-	if refusal := refuseBusy(l); refusal != nil {
+	if refusal := checkBusy(l); refusal != nil {
 		return refusal
 	}
 	if !delivered(l) {
@@ -107,8 +112,8 @@ func (d *Draft) propose(next *directory.License) *Refusal {
 	return nil
 }
 
-// refuseTerms refuses terms that a license can't get, whichever others there are.
-func (d *Draft) refuseTerms(l *directory.License, t *license.Contract) *Refusal {
+// checkTerms rejects terms that a license can't get, whichever others there are.
+func (d *Draft) checkTerms(l *directory.License, t *license.Contract) *Refusal {
 	if *t == l.Terms {
 		return nil
 	}
@@ -127,8 +132,8 @@ func (d *Draft) refuseTerms(l *directory.License, t *license.Contract) *Refusal 
 	return nil
 }
 
-// refuseDay refuses a named day that would never come, and terms that can't apply until the written ones do.
-func refuseDay(written, kept *license.Contract, named int64) *Refusal {
+// checkDay rejects a named day that would never come, and terms that can't apply until the written ones do.
+func checkDay(written, kept *license.Contract, named int64) *Refusal {
 	switch {
 	case written.EndMillis != 0 && !written.AutoRenew && named > written.EndMillis:
 		return invalid(core.WhyAfterEnd.In("effective_date"))
@@ -140,8 +145,8 @@ func refuseDay(written, kept *license.Contract, named int64) *Refusal {
 	return nil
 }
 
-// refuseConflict refuses a license that doesn't fit the others.
-func (d *Draft) refuseConflict(l *directory.License) *Refusal {
+// checkConflict rejects a license that doesn't fit the others.
+func (d *Draft) checkConflict(l *directory.License) *Refusal {
 	if other := d.all.Holder(l, &l.Terms); other != nil {
 		return &Refusal{Code: core.AlreadyExists, Other: other.ID, Detail: core.WhyLicenseOverlaps.Text()}
 	}
@@ -151,8 +156,8 @@ func (d *Draft) refuseConflict(l *directory.License) *Refusal {
 	return d.all.Mismatch(l, &l.Terms, d.Now)
 }
 
-// keepEnded keeps a license from renewing again if the one that follows it never reaches the customer.
-func (d *Draft) keepEnded(l *directory.License) {
+// stayOff keeps a license from renewing again if the one that follows it never reaches the customer.
+func (d *Draft) stayOff(l *directory.License) {
 	for _, o := range d.all {
 		if slices.Contains(o.Ended, l.ID) {
 			next := *o
@@ -181,7 +186,8 @@ func (d *Draft) setLength(was, next *directory.License, c *directory.AmendLicens
 			}
 		}
 	}
-	mistyped := c.FromMillis != 0 || midnight(was.ProvisionedMillis) == midnight(d.Now) && !endsLater(&was.Terms, &next.Terms)
+	deliveredToday := midnight(was.ProvisionedMillis) == midnight(d.Now)
+	mistyped := c.FromMillis != 0 || deliveredToday && !endsLater(&was.Terms, &next.Terms)
 	if firstPrice || moved && (!running || mistyped) {
 		next.SetLengthFrom(start)
 	}
@@ -194,8 +200,9 @@ func (d *Draft) lower(l *directory.License, c *directory.AmendLicense) *Refusal 
 	next.Terms = l.Terms.Amended(c.Fields, &c.Terms)
 	correct(&next, from, c.Fields&license.AmendCommitFee, &next.Terms)
 	raises := dearerDays(next.Prices, l.Prices, from, math.MaxInt64) || next.Terms.OverageFeeMinor > l.Terms.OverageFeeMinor
+	namesPastDay, onlyFees := from != 0 && from <= d.Now, c.Fields&^fees == 0
 	switch {
-	case from == 0 || from > d.Now || c.Fields&^fees != 0 || raises:
+	case !namesPastDay || !onlyFees || raises:
 		return &Refusal{Code: core.LicenseNotActive, Detail: core.WhyLicenseOver.Text(l.Status)}
 	case len(next.Prices) > core.MaxPrices:
 		return &Refusal{Code: core.Overloaded, Detail: core.WhyAmendedTooOften.Text()}

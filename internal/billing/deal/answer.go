@@ -42,7 +42,7 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 	case changeID != "" && changeID != ChangeID(l):
 		return invalid(core.WhyPriceChanged.In("change_id"))
 	}
-	if refusal := refuseBusy(l); refusal != nil {
+	if refusal := checkBusy(l); refusal != nil {
 		return refusal
 	}
 	was, next := *l, *l
@@ -51,7 +51,8 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 	next.Deal.Morning = nil
 	dropItems(&next, func(item *directory.Item) bool { // it agrees to all terms as written, but not to days that another item adds
 		fields := fieldsOf(l, item)
-		return isAmendment(item) && fields&grantFields != 0 && (fields&dateFields == 0 || item.FromMillis == was.Terms.Former.UntilMillis)
+		addsOtherDays := fields&dateFields != 0 && item.FromMillis != was.Terms.Former.UntilMillis
+		return isAmendment(item) && fields&grantFields != 0 && !addsOtherDays
 	})
 	if was.IsOffer() {
 		d.store(l, &next)
@@ -65,7 +66,7 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 // passOn lets the licenses that inherit from one follow the customer's answer.
 func (d *Draft) passOn(was, l *directory.License) {
 	for _, heir := range d.heirs(was, l) {
-		if heir.Before == nil {
+		if !underWay(heir) {
 			d.revise(d.License(heir.ID), heir, core.EventLicenseAmended)
 		}
 	}
@@ -96,8 +97,8 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 		}
 		return invalid(core.WhyNotRefusable.In("item"))
 	}
-	if l.Before != nil {
-		return refuseBusy(l)
+	if underWay(l) {
+		return checkBusy(l)
 	}
 	was, next := d.copyOf(l), d.copyOf(l)
 	owedUntil := item.FromMillis
@@ -131,7 +132,7 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 func (d *Draft) refuseLicense(l *directory.License, item *directory.Item, owedUntil int64) {
 	owedFrom := min(owedUntil, max(item.FromMillis, midnight(l.ProvisionedMillis)))
 	if item.Prices != nil {
-		l.Prices = replaced(l.Prices, item.FromMillis, midnight(item.NotedMillis), cheaper(l.Prices, item.Prices))
+		l.Prices = overlaid(l.Prices, item.FromMillis, midnight(item.NotedMillis), cheaper(l.Prices, item.Prices))
 	}
 	l.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, d.refuseStored(l, owedFrom))
 	d.cancel(l, max(owedUntil, l.Terms.StartMillis))
@@ -156,25 +157,13 @@ func (d *Draft) cancel(l *directory.License, until int64) {
 // takeBack restores the terms that an amendment changed, also in place of later changes to them. Its days up to a time
 // are owed, and none costs more than had been mailed by then.
 func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedUntil int64) {
-	was, fields, had := *l, fieldsOf(l, item), &item.Before
+	was, fields := *l, fieldsOf(l, item)
 	if fields&grantFields != 0 {
-		kept, until := d.inForce(l), l.Terms.Former.UntilMillis
-		correct(l, item.FromMillis, fields, had)
-		if s := item.Replaced; s != nil && differences(&kept, &l.Terms)&^fields == 0 { // that change is scheduled again
-			until = s.Former.UntilMillis
-			correct(l, until, fields, s)
-		}
-		l.Terms = l.Terms.Amended(fields&grantFields, cmp.Or(item.Replaced, had))
-		d.schedule(l, new(kept.Amended(fields, had)), until)
+		d.restoreGrant(l, item, fields)
 	}
 	if fields&seatsAndFee != 0 {
-		mailed := max(item.FromMillis, midnight(max(item.NotedMillis, l.ProvisionedMillis)))
-		l.Prices = replaced(l.Prices, item.FromMillis, mailed, pricesWithout(item))
-		if first := midnight(item.FirstNotedMillis); first != 0 && item.Prices != nil {
-			l.Prices = replaced(l.Prices, max(item.FromMillis, first), min(mailed, owedUntil), cheaper(item.Prices, was.Prices))
-		}
-		l.Prices = replaced(l.Prices, mailed, owedUntil, was.Prices)
-		unbind(l, had)
+		chargeItem(l, item, was.Prices, owedUntil)
+		unbind(l, &item.Before)
 	}
 	if fields&dateFields != 0 {
 		shorten(l, item, owedUntil)
@@ -182,11 +171,11 @@ func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedUntil i
 			l.Terms.EndMillis, l.Deal.BoundMillis = was.Terms.EndMillis, item.FromMillis
 		}
 	}
-	dropItems(l, func(o *directory.Item) bool {
-		return isAmendment(o) && o.FromMillis >= item.FromMillis && fieldsOf(&was, o)&^fields == 0
-	})
+	// A later item about the same terms has nothing left to refuse. One about more terms must not bring the refused ones back.
+	isLater := func(o *directory.Item) bool { return isAmendment(o) && o.FromMillis >= item.FromMillis }
+	dropItems(l, func(o *directory.Item) bool { return isLater(o) && fieldsOf(&was, o)&^fields == 0 })
 	for i := range l.Deal.Items {
-		if o := &l.Deal.Items[i]; isAmendment(o) && o.FromMillis >= item.FromMillis {
+		if o := &l.Deal.Items[i]; isLater(o) {
 			o.Before, o.Replaced = o.Before.Amended(fields, new(d.inForce(l))), nil
 		}
 	}
@@ -195,13 +184,43 @@ func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedUntil i
 	}
 }
 
+// restoreGrant gives some fields the values that the customer had without an item, and schedules again the change that
+// the item replaced. If another change has been scheduled since, that one's day counts for both.
+func (d *Draft) restoreGrant(l *directory.License, item *directory.Item, fields license.AmendFields) {
+	had, inForce, until := &item.Before, d.inForce(l), l.Terms.Former.UntilMillis
+	othersWait := differences(&inForce, &l.Terms)&^fields != 0
+	correct(l, item.FromMillis, fields, had)
+	if item.Replaced != nil && !othersWait {
+		until = item.Replaced.Former.UntilMillis
+		correct(l, until, fields, item.Replaced)
+	}
+	l.Terms = l.Terms.Amended(fields&grantFields, cmp.Or(item.Replaced, had))
+	d.schedule(l, new(inForce.Amended(fields, had)), until)
+}
+
+// chargeItem sets the prices of a refused item's days, given those that they had while it stood:
+//
+//	until the first mail   as without the item
+//	until the last mail    if they are owed, no more than had been mailed on that day
+//	after that             if they are owed, as the item has them
+func chargeItem(l *directory.License, item *directory.Item, stood []directory.Price, owedUntil int64) {
+	firstMail := midnight(item.FirstNotedMillis) // 0: there was only one
+	lastMail := max(item.FromMillis, midnight(max(item.NotedMillis, l.ProvisionedMillis)))
+	l.Prices = overlaid(l.Prices, item.FromMillis, lastMail, pricesWithout(item))
+	if firstMail != 0 && item.Prices != nil {
+		l.Prices = overlaid(l.Prices, max(item.FromMillis, firstMail), min(lastMail, owedUntil), cheaper(item.Prices, stood))
+	}
+	l.Prices = overlaid(l.Prices, lastMail, owedUntil, stood)
+}
+
 // shorten restores the end from before an item. Days that are owed, or billed by other means, stay.
 func shorten(l *directory.License, item *directory.Item, owedUntil int64) {
-	t, end := &l.Terms, item.Before.EndMillis
-	if !endsLater(&item.Before, t) { // the vendor has brought it forward since
+	t, had := &l.Terms, &item.Before
+	end := had.EndMillis
+	if !endsLater(had, t) { // the vendor has brought it forward since
 		end = t.EndMillis
 	}
-	t.AutoRenew = t.AutoRenew && item.Before.AutoRenew
+	t.AutoRenew = t.AutoRenew && had.AutoRenew
 	if end != 0 && !t.AutoRenew {
 		end = max(end, owedUntil, t.BilledMillis)
 		end = min(end, cmp.Or(t.EndMillis, end))

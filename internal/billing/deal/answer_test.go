@@ -157,8 +157,9 @@ func TestWhatARefusalBringsBack(t *testing.T) {
 		"one refusal after another": {func(y *story) {
 			y.price(9, 1800).on("02-20").price(20, 4000).refuse("seats-2027-02-20", false).refuse(added, false)
 		}, sold},
-		"a scheduled discount":             {func(y *story) { y.price(5, 500, from("07-01")).price(9, 1800).refuse(added, false) }, discounted},
-		"also if the seats were put right": {func(y *story) { y.price(5, 500, from("07-01")).price(9, 1800).price(10, 2000).refuse(added, false) }, discounted},
+		"seats that were asked for on the same day": {func(y *story) { y.price(9, 1800, asked(9)).price(12, 2400).refuse(added, false) }, sold + ", 02-10 9 for 1800"},
+		"a scheduled discount":                      {func(y *story) { y.price(5, 500, from("07-01")).price(9, 1800).refuse(added, false) }, discounted},
+		"also if the seats were put right":          {func(y *story) { y.price(5, 500, from("07-01")).price(9, 1800).price(10, 2000).refuse(added, false) }, discounted},
 		"a discount for the added year": {func(y *story) {
 			y.with(renews).end("2029-01-01").price(5, 500, from("2028-01-01")).price(5, 2000).refuse("end-2028-01-01", false)
 		}, sold + ", 2028-01-01 5 for 500, renewal?"},

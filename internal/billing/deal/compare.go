@@ -51,8 +51,8 @@ func dearerOverage(had, gets *license.Contract) bool {
 	if overageSeats(had) == 0 || overageSeats(gets) == 0 || gets.OverageFeeMinor == 0 {
 		return false
 	}
-	was, meter := had.Seats.Metering, gets.Seats.Metering
-	return gets.OverageFeeMinor > had.OverageFeeMinor || meter.Unit != was.Unit || meter.FreeMinutes < was.FreeMinutes || meter.IncludedUses < was.IncludedUses
+	old, meter := had.Seats.Metering, gets.Seats.Metering
+	return gets.OverageFeeMinor > had.OverageFeeMinor || meter.Unit != old.Unit || meter.FreeMinutes < old.FreeMinutes || meter.IncludedUses < old.IncludedUses
 }
 
 func overageSeats(c *license.Contract) int64 { return c.Total - c.CommitQty }
@@ -69,9 +69,9 @@ func endsLater(had, gets *license.Contract) bool {
 
 // narrower reports whether a seat can do less. Grace periods belong to the end of a license, and attributes to its vendor.
 func narrower(had, gets *license.Contract) bool {
-	was, s := &had.Seats, &gets.Seats
-	fewerNames := s.NamedUsers != 0 && (was.NamedUsers == 0 || s.NamedUsers < was.NamedUsers || s.NamedChangeDays > was.NamedChangeDays)
-	return fewerNames || !s.Share.Covers(was.Share) || s.LingerSeconds > was.LingerSeconds || s.BorrowDays < was.BorrowDays ||
+	old, s := &had.Seats, &gets.Seats
+	fewerNames := s.NamedUsers != 0 && (old.NamedUsers == 0 || s.NamedUsers < old.NamedUsers || s.NamedChangeDays > old.NamedChangeDays)
+	return fewerNames || !s.Share.Covers(old.Share) || s.LingerSeconds > old.LingerSeconds || s.BorrowDays < old.BorrowDays ||
 		!covers(gets.Constraint, had.Constraint) || heavier(had, gets)
 }
 
@@ -81,9 +81,9 @@ func heavier(had, gets *license.Contract) bool {
 	for _, w := range gets.Seats.Weights.List() {
 		weights[w.ProductID] = w
 	}
-	return slices.ContainsFunc(had.Seats.Weights.List(), func(was license.Weight) bool {
-		w, has := weights[was.ProductID]
-		return !has || w.Units > was.Units || !covers(cmp.Or(w.Versions, gets.Constraint), cmp.Or(was.Versions, had.Constraint))
+	return slices.ContainsFunc(had.Seats.Weights.List(), func(old license.Weight) bool {
+		w, has := weights[old.ProductID]
+		return !has || w.Units > old.Units || !covers(cmp.Or(w.Versions, gets.Constraint), cmp.Or(old.Versions, had.Constraint))
 	})
 }
 
@@ -98,16 +98,16 @@ func covers(wide, narrow string) bool {
 	if wide == "" || wide == narrow {
 		return true
 	}
-	in, err := license.ParseVersionRange(wide, fsm.LatestFormat)
+	outer, err := license.ParseVersionRange(wide, fsm.LatestFormat)
 	if err != nil {
 		return false
 	}
-	had, err := license.ParseVersionRange(narrow, fsm.LatestFormat)
+	inner, err := license.ParseVersionRange(narrow, fsm.LatestFormat)
 	if err != nil { // also the empty one, which has any version
 		return false
 	}
 	return !slices.ContainsFunc(neighbors(wide+" "+narrow), func(version string) bool {
-		return had.Check(version, fsm.LatestFormat) == core.OK && in.Check(version, fsm.LatestFormat) != core.OK
+		return inner.Check(version, fsm.LatestFormat) == core.OK && outer.Check(version, fsm.LatestFormat) != core.OK
 	})
 }
 
@@ -120,9 +120,9 @@ func neighbors(text string) (all []string) {
 		numbers := append(strings.Split(found[2], "."), "0")
 		for i, digits := range numbers {
 			n, _ := strconv.Atoi(digits) // too many digits are no version
-			before := strings.Join(append(numbers[:i:i], ""), ".")
+			prefix := strings.Join(append(numbers[:i:i], ""), ".")
 			for _, near := range []int{max(0, n-1), n, n + 1} {
-				version := found[1] + before + strconv.Itoa(near)
+				version := found[1] + prefix + strconv.Itoa(near)
 				if found[1] != "" { // a release of MATLAB
 					all = append(all, version+"a", version+"b")
 					continue

@@ -1,8 +1,3 @@
-// Package deal decides changes of contract: from which day they apply, what a license inherits, and what a
-// customer can refuse. docs/reference/fees.md has the rules in words.
-//
-// All of it is a function of licenses, a change and a time. It reads no clock and asks nobody, and the directory only
-// stores the result. So a quote is a decision that is not stored, and the rules can change without a new format.
 package deal
 
 import (
@@ -22,7 +17,7 @@ type Refusal = directory.LicenseResult
 
 func invalid(reason string) *Refusal { return &Refusal{Code: core.InvalidField, Detail: reason} }
 
-// Draft is a tenant's licenses of one product while a change is decided. After a refusal it is of no further use.
+// Draft is a tenant's licenses of one product while a change is decided. After a Refusal it is of no further use.
 type Draft struct {
 	Now      int64               // Unix milliseconds
 	Original []directory.License // as they were read
@@ -92,16 +87,20 @@ func (d *Draft) revise(l, next *directory.License, events ...core.EventKind) {
 	d.store(l, next, events...)
 }
 
-// refuseBusy refuses to change a license whose last amendment its tenant's group may still refuse, or that is full.
-func refuseBusy(l *directory.License) *Refusal {
+// checkBusy rejects a change to a license that has an amendment under way, or too many prices.
+func checkBusy(l *directory.License) *Refusal {
 	switch {
-	case l.Before != nil:
+	case underWay(l):
 		return &Refusal{Code: core.Overloaded, Detail: core.WhyAmendmentUnderWay.Text()}
 	case len(l.Prices) >= core.MaxPrices:
 		return &Refusal{Code: core.Overloaded, Detail: core.WhyAmendedTooOften.Text()}
 	}
 	return nil
 }
+
+// underWay reports whether the tenant's group has yet to take a license's last amendment. If the plan has no room for it,
+// the directory restores License.Before.
+func underWay(l *directory.License) bool { return l.Before != nil }
 
 // same reports whether two states of a license grant and cost the same.
 func same(a, b *directory.License) bool {

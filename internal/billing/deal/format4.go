@@ -28,7 +28,7 @@ func fieldsOf(l *directory.License, item *directory.Item) license.AmendFields {
 	switch {
 	case item.Fields != 0:
 		return item.Fields
-	case !earlier(item): // ForFormat4 has left them out
+	case !ofEarlierRelease(item): // ForFormat4 has left them out
 		fields = differences(&item.Before, &l.Terms) &^ license.AmendAttributes
 	case item.Kind == core.ItemEnd:
 		fields = 0
@@ -39,8 +39,8 @@ func fieldsOf(l *directory.License, item *directory.Item) license.AmendFields {
 	return fields
 }
 
-// earlier reports whether an earlier release noted an amendment. It kept only seats, prices and dates.
-func earlier(item *directory.Item) bool { return item.Before.Cycle == "" }
+// ofEarlierRelease reports whether an earlier release noted an amendment. It stored only seats, prices and dates.
+func ofEarlierRelease(item *directory.Item) bool { return item.Before.Cycle == "" }
 
 // keepOffer lets an offer stay one when it is amended. It is mailed again.
 func keepOffer(was, next *directory.License) {
@@ -79,9 +79,9 @@ func (d *Draft) refuseStored(l *directory.License, owedFrom int64) int64 {
 }
 
 // unbind keeps a refused fee from being the one that a leaving tenant is bound to.
-func unbind(l *directory.License, before *license.Contract) {
-	if l.Deal.BoundFeeMinor > before.CommitFeeMinor {
-		l.Deal.BoundFeeMinor, l.Deal.BoundQty = before.CommitFeeMinor, before.CommitQty
+func unbind(l *directory.License, had *license.Contract) {
+	if l.Deal.BoundFeeMinor > had.CommitFeeMinor {
+		l.Deal.BoundFeeMinor, l.Deal.BoundQty = had.CommitFeeMinor, had.CommitQty
 	}
 }
 

@@ -38,17 +38,17 @@ func IsTrial(l *directory.License) bool {
 
 // inherit gives a license some terms of another, each from the day on which the other has it. A license that has scheduled
 // terms of its own keeps its day.
-func (d *Draft) inherit(heir *directory.License, fields license.AmendFields, from *directory.License) {
+func (d *Draft) inherit(heir *directory.License, fields license.AmendFields, source *directory.License) {
 	take := func(own, its license.Contract) license.Contract {
 		its.Seats.NamedUsers = placesFor(&its, own.CommitQty)
 		return own.Amended(fields, &its)
 	}
 	had, until := d.inForce(heir), heir.Terms.Former.UntilMillis
 	if differences(&had, &heir.Terms)&^heir.Deal.Inherited == 0 {
-		until = cmp.Or(from.Terms.Former.UntilMillis, until)
+		until = cmp.Or(source.Terms.Former.UntilMillis, until)
 	}
-	heir.Terms = take(heir.Terms, from.Terms)
-	d.schedule(heir, new(take(had, from.InForce(d.today(heir)))), until)
+	heir.Terms = take(heir.Terms, source.Terms)
+	d.schedule(heir, new(take(had, source.InForce(d.today(heir)))), until)
 }
 
 // heirs returns the licenses that change because they inherit terms that one changes. They get no item: they follow again if

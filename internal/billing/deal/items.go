@@ -32,17 +32,20 @@ func Deadline(l *directory.License, item *directory.Item, now int64) int64 {
 
 // OpenItems returns what the customer can refuse at a time, the license itself first.
 func OpenItems(l *directory.License, at int64) (open []directory.Item) {
-	if l.Deal.Annulled || l.Deal.CutMillis != 0 || l.Synced == 0 && !l.IsOffer() && !l.Unfit {
+	void := l.Deal.Annulled || l.Deal.CutMillis != 0
+	unseen := l.Synced == 0 && !l.IsOffer() && !l.Unfit
+	if void || unseen {
 		return nil
 	}
 	for _, item := range l.Deal.Items {
-		free := l.Status == core.LicenseRevoked && item.FromMillis > max(l.RevokedMillis, l.Deal.OwedMillis-1)
-		if item.RefusedMillis == 0 && at < Deadline(l, &item, at) && !free {
+		neverCharged := l.Status == core.LicenseRevoked && item.FromMillis > max(l.RevokedMillis, l.Deal.OwedMillis-1)
+		if item.RefusedMillis == 0 && at < Deadline(l, &item, at) && !neverCharged {
 			open = append(open, item)
 		}
 	}
 	slices.SortStableFunc(open, func(a, b directory.Item) int { return cmp.Compare(a.FromMillis, b.FromMillis) })
-	if t := &l.Terms; t.AutoRenew && at < t.EndMillis && !over(l) && l.Synced > 0 {
+	running := !over(l) && l.Synced > 0
+	if t := &l.Terms; running && t.AutoRenew && at < t.EndMillis {
 		open = append(open, directory.Item{Kind: core.ItemRenewal, FromMillis: t.EndMillis})
 	}
 	return open
@@ -77,16 +80,17 @@ func isAmendment(item *directory.Item) bool {
 // seats there was no earlier price.
 func Reprices(l *directory.License, item *directory.Item) bool {
 	begun := isAmendment(item) && item.FromMillis <= item.RefusedMillis
-	return begun && !earlier(item) && overageSeats(&item.Before) > 0 && fieldsOf(l, item)&license.AmendOverageFee != 0
+	hadPrice := !ofEarlierRelease(item) && overageSeats(&item.Before) > 0
+	return begun && hadPrice && fieldsOf(l, item)&license.AmendOverageFee != 0
 }
 
 // pricesWithout returns the prices of an amendment's days if it had not been made.
 func pricesWithout(item *directory.Item) []directory.Price {
-	before := []directory.Price{directory.PriceOf(&item.Before.Terms)}
+	had := []directory.Price{directory.PriceOf(&item.Before.Terms)}
 	if item.Prices == nil {
-		return before
+		return had
 	}
-	return spliced(item.Prices, midnight(cmp.Or(item.FirstNotedMillis, item.NotedMillis)), before)
+	return spliced(item.Prices, midnight(cmp.Or(item.FirstNotedMillis, item.NotedMillis)), had)
 }
 
 // Use has the hours in which some licenses were used, in order.
@@ -98,7 +102,8 @@ func (d *Draft) Alternatives(l *directory.License) (all []*directory.License) {
 	own := l.InForce(d.Now)
 	for _, o := range d.all {
 		_, refusable := OpenItem(o, string(core.ItemLicense), d.Now)
-		if its := o.InForce(d.Now); o != l && o.Status == core.LicenseProvisioned && !(refusable && o.Terms.AddOn) && !narrower(&own, &its) {
+		hadAnyway := o.Status == core.LicenseProvisioned && !(refusable && o.Terms.AddOn)
+		if o != l && hadAnyway && !narrower(&own, new(o.InForce(d.Now))) {
 			all = append(all, o)
 		}
 	}
@@ -111,6 +116,7 @@ func (d *Draft) Needed(l *directory.License, item *directory.Item, use Use) bool
 	others, had := d.Alternatives(l), &item.Before
 	addsSeats := fieldsOf(l, item)&seatsAndFee != 0
 	addsDays := item.Kind == core.ItemEnd && had.EndMillis != 0 && !had.AutoRenew
+	anyUseCounts := ofEarlierRelease(item) && item.Kind != core.ItemSeats
 	return slices.ContainsFunc(use[l.ID], func(hour license.SeriesPoint) bool {
 		start, _ := license.PeriodBounds(license.ByHour, hour.Period)
 		free := int64(0)
@@ -122,10 +128,11 @@ func (d *Draft) Needed(l *directory.License, item *directory.Item, use Use) bool
 		switch {
 		case item.Kind == core.ItemLicense:
 			return hour.PeakInUse > free
-		case addsDays && start >= had.EndMillis, earlier(item) && item.Kind != core.ItemSeats:
+		case addsDays && start >= had.EndMillis, anyUseCounts:
 			return hour.PeakInUse > 0
 		}
-		return addsSeats && (hour.PeakInUse-hour.OveragePeak > had.CommitQty+free || hour.PeakInUse > had.Total+free)
+		aboveCommitted, aboveTotal := hour.PeakInUse-hour.OveragePeak > had.CommitQty+free, hour.PeakInUse > had.Total+free
+		return addsSeats && (aboveCommitted || aboveTotal)
 	})
 }
 

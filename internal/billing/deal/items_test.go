@@ -42,13 +42,14 @@ func TestNeeded(t *testing.T) {
 
 func TestWhatIsOpen(t *testing.T) {
 	stories{
-		"nothing before delivery":             {func(y *story) { y.undelivered() }, sold},
-		"a license that doesn't fit the plan": {func(y *story) { y.undelivered(renews).record(unfit) }, sold + ", license?"},
-		"nothing of an annulled license":      {func(y *story) { y.fresh("01-01").revoke(true) }, sold},
-		"nothing of a refused one":            {func(y *story) { y.fresh("01-01").price(9, 1800).refuse("license", true) }, sold + ", 02-10 9 for 1800"},
-		"seats of a revoked one":              {func(y *story) { y.with(renews).price(9, 1800).revoke(false) }, sold + ", 02-10 9 for 1800, seats-2027-02-10?"},
-		"not a raise that will never come":    {func(y *story) { y.price(5, 2000).revoke(false) }, sold + ", 03-01 5 for 2000"},
-		"not a renewal that has begun":        {func(y *story) { y.with(renews).on("2028-01-01") }, sold},
+		"nothing before delivery":              {func(y *story) { y.undelivered() }, sold},
+		"a license that doesn't fit the plan":  {func(y *story) { y.undelivered(renews).record(unfit) }, sold + ", license?"},
+		"a new trial, also once it is amended": {func(y *story) { y.fresh("02-01", free).set(borrows) }, "02-01 5 for 0, license?"},
+		"nothing of an annulled license":       {func(y *story) { y.fresh("01-01").revoke(true) }, sold},
+		"nothing of a refused one":             {func(y *story) { y.fresh("01-01").price(9, 1800).refuse("license", true) }, sold + ", 02-10 9 for 1800"},
+		"seats of a revoked one":               {func(y *story) { y.with(renews).price(9, 1800).revoke(false) }, sold + ", 02-10 9 for 1800, seats-2027-02-10?"},
+		"not a raise that will never come":     {func(y *story) { y.price(5, 2000).revoke(false) }, sold + ", 03-01 5 for 2000"},
+		"not a renewal that has begun":         {func(y *story) { y.with(renews).on("2028-01-01") }, sold},
 	}.check(t)
 }
 

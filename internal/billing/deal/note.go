@@ -59,121 +59,160 @@ func (d *Draft) noteAmendment(was, next *directory.License, c *directory.AmendLi
 		}
 		item.Fields, worse = item.Fields|dateFields, true
 	}
-	if worse || next.Terms.StartMillis != was.Terms.StartMillis {
+	if worse || movesStart(was, next) {
 		d.note(next, d.joined(was, next, item))
 	}
 	d.dropSpent(next)
 }
 
+func movesStart(was, next *directory.License) bool {
+	return next.Terms.StartMillis != was.Terms.StartMillis
+}
+
 // itemTerms completes an item with the terms, other than dates, that an amendment changes. It reports whether they are worse
-// than what the customer had or has asked for.
+// than what the customer knew of or has asked for.
 func (d *Draft) itemTerms(was, next *directory.License, c *directory.AmendLicense, item *directory.Item) (worse bool) {
-	morning, had, gets, today := d.morning(was), d.inForce(was), d.inForce(next), d.today(next)
-	next.Deal.Morning, next.Deal.MorningMillis = &morning, midnight(d.Now)
-	item.Before, item.Fields = morning, differences(&had, &gets)
-	known := morning
-	switch {
-	case item.FromMillis < today && !slices.Equal(was.Prices, next.Prices):
-		item.Fields, next.Deal.Morning = item.Fields|seatsAndFee, nil
-	case item.FromMillis > today:
-		item.Before, known, gets = gets, gets, next.Terms
-		if item.FromMillis == was.Terms.Former.UntilMillis { // it joins
-			known = was.Terms
-		}
-		if changed := differences(&known, &gets); changed != 0 {
-			item.Fields = changed | differences(&item.Before, &gets)
-		}
+	e, today := d.effectOf(was, next, item.FromMillis), d.today(next)
+	backdatesFees := item.FromMillis < today && !slices.Equal(was.Prices, next.Prices)
+	item.Before, item.Fields = e.had, together(e.fields)
+	if backdatesFees {
+		item.Fields |= together(seatsAndFee)
 	}
-	if item.Fields = together(item.Fields); item.Fields&differences(&had, &was.Terms) != 0 {
+	if scheduled := differences(new(d.inForce(was)), &was.Terms); item.Fields&scheduled != 0 {
 		item.Replaced = new(was.Terms)
 	}
-	gets = known.Amended(item.Fields, &gets)
-	known, requested := request(known, &gets, c)
-	if requested {
+	gets := e.known.Amended(item.Fields, &e.gets)
+	expected, requested := request(e.known, &gets, c)
+
+	next.Deal.Morning, next.Deal.MorningMillis = new(d.morning(was)), midnight(d.Now)
+	if backdatesFees || requested { // the next change of today is compared with this one
 		next.Deal.Morning = nil
 	}
-	return isWorse(&known, &gets) || dearerDays(next.Prices, was.Prices, item.FromMillis, today)
+	return isWorse(&expected, &gets) || dearerDays(next.Prices, was.Prices, item.FromMillis, today)
+}
+
+// effect is what an amendment does on its first day. Say that a fee of 1,000 is scheduled to become 1,200, and an amendment
+// makes that 1,100. The customer had 1,000, knew of 1,200, and gets 1,100, which is no worse.
+type effect struct {
+	had, known, gets license.Contract
+	fields           license.AmendFields // those that it changes
+}
+
+// effectOf returns the effect of an amendment that applies from a day.
+func (d *Draft) effectOf(was, next *directory.License, from int64) effect {
+	kept := d.inForce(next)
+	changedToday := differences(new(d.inForce(was)), &kept)
+	if from <= d.today(next) {
+		morning := d.morning(was)
+		return effect{had: morning, known: morning, gets: kept, fields: changedToday}
+	}
+	e := effect{had: kept, known: kept, gets: next.Terms, fields: changedToday}
+	if from == was.Terms.Former.UntilMillis { // it is merged into the scheduled change
+		e.known = was.Terms
+	}
+	if news := differences(&e.known, &e.gets); news != 0 {
+		e.fields = news | differences(&e.had, &e.gets)
+	}
+	return e
 }
 
 // addedTime returns the first day that an amendment adds to a contract, or 0. It also records the term that binds the customer,
 // which only silence after a later end makes longer.
 func (d *Draft) addedTime(was, next *directory.License) (begins int64) {
-	from, to, agreed, open := &was.Terms, &next.Terms, *was, OpenItems(was, d.Now)
-	if at := slices.IndexFunc(open, func(o directory.Item) bool { return o.Kind == core.ItemEnd }); at >= 0 {
-		agreed.Terms.EndMillis, agreed.Deal.BoundMillis = open[at].Before.EndMillis, open[at].BoundMillis
-	}
-	bound, moved := agreed.BoundUntil(d.Now), to.EndMillis != from.EndMillis
+	had, gets, bound := &was.Terms, &next.Terms, d.agreedEnd(was)
+	movesEnd := gets.EndMillis != had.EndMillis
+	cycleBinds := gets.Cycle != had.Cycle && gets.EndMillis == 0 // without an end, the customer is bound for a cycle
 	switch {
-	case moved && to.EndMillis > bound:
+	case movesEnd && gets.EndMillis > bound:
 		next.Deal.BoundMillis = 0
-	case moved || to.Cycle != from.Cycle && to.EndMillis == 0:
+	case movesEnd || cycleBinds:
 		next.Deal.BoundMillis = bound
 	}
-	begins = cmp.Or(from.EndMillis, bound)
-	later := endsLater(from, to) && (to.EndMillis == 0 || to.EndMillis > begins)
+	begins = cmp.Or(had.EndMillis, bound)
+	addsDays := endsLater(had, gets) && (gets.EndMillis == 0 || gets.EndMillis > begins)
 	// A renewal that is turned on shortly before it begins, or after it was refused, counts as a later end.
 	refused := slices.ContainsFunc(was.Deal.Items, func(o directory.Item) bool { return o.RefusedMillis != 0 && o.FromMillis == begins })
-	sudden := to.AutoRenew && !from.AutoRenew && (refused || begins-d.Now < Notice)
-	if !later && !sudden {
+	suddenRenewal := turnsRenewalOn(had, gets) && (refused || begins-d.Now < Notice)
+	if !addsDays && !suddenRenewal {
 		return 0
 	}
 	return begins
 }
 
+// agreedEnd returns the end of the term that binds the customer, without days that it can still refuse.
+func (d *Draft) agreedEnd(l *directory.License) int64 {
+	agreed, open := *l, OpenItems(l, d.Now)
+	if at := slices.IndexFunc(open, func(o directory.Item) bool { return o.Kind == core.ItemEnd }); at >= 0 {
+		agreed.Terms.EndMillis, agreed.Deal.BoundMillis = open[at].Before.EndMillis, open[at].BoundMillis
+	}
+	return agreed.BoundUntil(d.Now)
+}
+
+func turnsRenewalOn(had, gets *license.Contract) bool { return gets.AutoRenew && !had.AutoRenew }
+
 // joined returns an amendment's item together with the open ones whose first day it covers, and takes those out. Among them may
 // be the license itself.
 func (d *Draft) joined(was, next *directory.License, item directory.Item) directory.Item {
 	first, today := item.FromMillis, d.today(next)
-	_, isNew := OpenItem(was, string(core.ItemLicense), d.Now)
-	wholeLicense := isNew && first == next.Terms.StartMillis || next.Terms.StartMillis != was.Terms.StartMillis
-	moves := first > today && first == next.Terms.Former.UntilMillis
-	past := was.Prices
+	isScheduled := first > today && first == next.Terms.Former.UntilMillis
+	mailed := was.Prices // of each past day, the price that the customer was told by then
 	for _, o := range slices.Backward(OpenItems(was, d.Now)) {
-		covered := first <= o.FromMillis && o.FromMillis <= max(first, today) || moves && o.FromMillis == was.Terms.Former.UntilMillis
-		if !isAmendment(&o) || !covered {
+		covered := first <= o.FromMillis && o.FromMillis <= max(first, today)
+		movesAlong := isScheduled && o.FromMillis == was.Terms.Former.UntilMillis // only one change is scheduled
+		if joins := isAmendment(&o) && (covered || movesAlong); !joins {
 			continue
 		}
-		fields := fieldsOf(was, &o)
-		item.Before, item.Fields = item.Before.Amended(fields, &o.Before), item.Fields|fields
-		if o.Replaced != nil || o.FromMillis == was.Terms.Former.UntilMillis && fields&grantFields != 0 {
-			item.Replaced = o.Replaced
-		}
-		if fields&dateFields != 0 {
-			item.FromMillis = min(item.FromMillis, cmp.Or(o.Before.EndMillis, o.FromMillis))
-			item.BoundMillis, item.TermMonths, item.TermDays = o.BoundMillis, o.TermMonths, o.TermDays
-		}
-		item.FirstNotedMillis = min(cmp.Or(item.FirstNotedMillis, d.Now), cmp.Or(o.FirstNotedMillis, o.NotedMillis))
+		d.absorb(was, &item, &o)
 		if o.Prices != nil {
-			past = replaced(past, o.FromMillis, midnight(o.NotedMillis), o.Prices)
+			mailed = overlaid(mailed, o.FromMillis, midnight(o.NotedMillis), o.Prices)
 		}
 		dropItems(next, func(other *directory.Item) bool { return Name(other) == Name(&o) })
 	}
-	if item.Kind = kindOf(&item, &next.Terms); wholeLicense {
+	item.Kind = kindOf(&item, &next.Terms)
+	_, isNew := OpenItem(was, string(core.ItemLicense), d.Now)
+	if joinsLicense := isNew && first == next.Terms.StartMillis || movesStart(was, next); joinsLicense {
 		item = directory.Item{Kind: core.ItemLicense, FromMillis: next.Terms.StartMillis}
 	}
 	if item.FromMillis < today {
-		item.Prices = pricesIn(past, item.FromMillis, today)
+		item.Prices = pricesIn(mailed, item.FromMillis, today)
 	}
 	return item
 }
 
-// dropSpent forgets the amendments whose refusal would no longer change anything for the better.
-func (d *Draft) dropSpent(l *directory.License) {
-	kept := d.inForce(l)
-	dropItems(l, func(item *directory.Item) bool {
-		if !isAmendment(item) {
-			return false
-		}
-		had, fields := &item.Before, fieldsOf(l, item)
-		worse := func(had, gets *license.Contract) bool { return isWorse(had, new(had.Amended(fields, gets))) }
-		longer := fields&dateFields != 0 && (endsLater(had, &l.Terms) || l.Terms.AutoRenew && !had.AutoRenew)
-		pastDearer := fields&seatsAndFee != 0 && dearerDays(l.Prices, pricesWithout(item), item.FromMillis, d.today(l))
-		return !longer && !pastDearer && !worse(had, &kept) && !worse(had, &l.Terms) && !worse(cmp.Or(item.Replaced, had), &l.Terms)
-	})
+// absorb makes an open item part of a new one, so that refusing the new one takes back both.
+func (d *Draft) absorb(was *directory.License, item, open *directory.Item) {
+	fields := fieldsOf(was, open)
+	item.Before, item.Fields = item.Before.Amended(fields, &open.Before), item.Fields|fields
+	// A scheduled change that is now part of the item must not be scheduled again when that is refused.
+	wasScheduled := open.FromMillis == was.Terms.Former.UntilMillis && fields&grantFields != 0
+	if open.Replaced != nil || wasScheduled {
+		item.Replaced = open.Replaced
+	}
+	if fields&dateFields != 0 {
+		item.FromMillis = min(item.FromMillis, cmp.Or(open.Before.EndMillis, open.FromMillis))
+		item.BoundMillis, item.TermMonths, item.TermDays = open.BoundMillis, open.TermMonths, open.TermDays
+	}
+	item.FirstNotedMillis = min(cmp.Or(item.FirstNotedMillis, d.Now), cmp.Or(open.FirstNotedMillis, open.NotedMillis))
 }
 
-// keptRefusals is how many refused items a license keeps for its vendor to see.
-const keptRefusals = 10
+// dropSpent forgets the amendments whose refusal would no longer change anything for the better.
+func (d *Draft) dropSpent(l *directory.License) {
+	dropItems(l, func(item *directory.Item) bool { return isAmendment(item) && !d.worthRefusing(l, item) })
+}
+
+// worthRefusing reports whether a license is still longer or worse for an amendment, on any of its days.
+func (d *Draft) worthRefusing(l *directory.License, item *directory.Item) bool {
+	had, written, fields := &item.Before, &l.Terms, fieldsOf(l, item)
+	worse := func(had, gets *license.Contract) bool { return isWorse(had, new(had.Amended(fields, gets))) }
+	longer := fields&dateFields != 0 && (endsLater(had, written) || turnsRenewalOn(had, written))
+	dearerInPast := fields&seatsAndFee != 0 && dearerDays(l.Prices, pricesWithout(item), item.FromMillis, d.today(l))
+	worseToday := worse(had, new(d.inForce(l)))
+	worseLater := worse(had, written) || worse(cmp.Or(item.Replaced, had), written)
+	return longer || dearerInPast || worseToday || worseLater
+}
+
+// maxRefusals is how many refused items a license holds for its vendor to see.
+const maxRefusals = 10
 
 // note adds an item in place of one with the same name, and forgets those that are long over.
 func (d *Draft) note(l *directory.License, item directory.Item) {
@@ -183,7 +222,7 @@ func (d *Draft) note(l *directory.License, item directory.Item) {
 		if o.RefusedMillis != 0 {
 			refused++
 		}
-		if o.RefusedMillis != 0 && refused > keptRefusals {
+		if o.RefusedMillis != 0 && refused > maxRefusals {
 			l.Deal.Items = slices.Delete(l.Deal.Items, i, i+1)
 		}
 	}

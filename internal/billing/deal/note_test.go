@@ -65,6 +65,7 @@ func TestWhatBecomesAnItem(t *testing.T) {
 		"terms today, beside scheduled seats":   {func(y *story) { y.price(9, 1000, from("07-01")).set(lingers, fromToday) }, sold + ", 07-01 9 for 1000, price-2027-02-10?"},
 		"an accepted raise that is backdated":   {func(y *story) { y.price(5, 2000).accept(0).price(5, 2000, from("02-01")) }, sold + ", 02-01 5 for 2000, price-2027-02-01?"},
 		"a year with a raise in its course":     {func(y *story) { y.price(5, 2000, until("2029-01-01"), from("2028-03-01")) }, sold + ", 2028-03-01 5 for 2000, end-2028-01-01?"},
+		"seats shortly before a renewal":        {func(y *story) { y.with(renews).on("12-10").price(9, 1800) }, sold + ", 12-10 9 for 1800, seats-2027-12-10?, renewal?"},
 		"a later first day":                     {func(y *story) { y.fresh("04-01").set(starts("07-01")).on("07-31") }, "07-01 5 for 1000, license?"},
 		"a raise without an end":                {func(y *story) { y.with(endless).price(5, 2000) }, sold + ", 03-01 5 for 2000, price-2027-03-01?"},
 		"an earlier first day, with more seats": {func(y *story) { y.fresh("04-01").price(9, 1800, also(starts("02-01")), fromToday) }, "02-01 9 for 1800, license?"},
@@ -78,14 +79,17 @@ func TestWhatBecomesAnItem(t *testing.T) {
 		"a year that is withdrawn":             {func(y *story) { y.end("2029-01-01").end("2028-01-01") }, sold},
 		"also before a renewal":                {func(y *story) { y.with(renews).end("2029-01-01").end("2028-01-01") }, sold + ", renewal?"},
 		"seats that are withdrawn, and a year": {func(y *story) { y.price(9, 1800).end("2029-01-01").price(5, 1000) }, sold + ", end-2028-01-01?"},
-		"a raise for a while":                  {func(y *story) { y.price(5, 2000, fromToday).price(5, 1000, from("03-01")) }, sold + ", 02-10 5 for 2000, 03-01 5 for 1000, price-2027-02-10?"},
+		"terms that are withdrawn after a sale": {func(y *story) {
+			y.set(lingers, fromToday).on("02-11").price(9, 1800).on("02-12").set(func(c *license.Contract) { c.Seats.LingerSeconds = 0 })
+		}, sold + ", 02-11 9 for 1800, seats-2027-02-11?"},
+		"a raise for a while": {func(y *story) { y.price(5, 2000, fromToday).price(5, 1000, from("03-01")) }, sold + ", 02-10 5 for 2000, 03-01 5 for 1000, price-2027-02-10?"},
 	}.check(t)
 }
 
 func TestTermThatBindsTheCustomer(t *testing.T) {
 	yearly := func(c *license.Contract) { c.Cycle = core.BillingYearly }
 	stories{
-		"nor does it shorten a year that was added": {func(y *story) { y.with().end("2029-01-01").set(yearly).on("2028-02-10") }, "2029-01-01"},
+		"nor does it shorten years that were added": {func(y *story) { y.with().end("2030-01-01").set(yearly).on("2028-02-10") }, "2030-01-01"},
 		"a longer cycle doesn't lengthen it":        {func(y *story) { y.set(yearly) }, "03-01"},
 		"nor does a discount after a refused end": {func(y *story) {
 			y.end("2029-01-01").sell("2029-01-01", 5, 1000, endless).first().refuse("end-2027-03-01", false).price(5, 500)
@@ -95,9 +99,9 @@ func TestTermThatBindsTheCustomer(t *testing.T) {
 
 func TestLicenseKeepsItsLatestRefusals(t *testing.T) {
 	y := tell(t).end("2029-01-01")
-	for range keptRefusals + 2 {
+	for range maxRefusals + 2 {
 		y.price(9, 1800).refuse("seats-2027-02-10", false)
 	}
 	require.Equal(t, sold+", 02-10 9 for 1800, seats-2027-02-10?, end-2028-01-01?", y.price(9, 1800).shown())
-	require.Len(t, y.license().Deal.Items, keptRefusals+2)
+	require.Len(t, y.license().Deal.Items, maxRefusals+2)
 }

@@ -32,13 +32,13 @@ func dearerDays(prices, than []directory.Price, from, until int64) bool {
 // correct gives the days from a time on those of a contract's prices and committed seats that are among some fields.
 func correct(l *directory.License, from int64, fields license.AmendFields, to *license.Contract) {
 	l.ChangePrices(from, func(p directory.Price) directory.Price {
-		had := license.Contract{Terms: license.Terms{CommitFeeMinor: p.CommitFeeMinor, OverageFeeMinor: p.OverageFeeMinor, CommitQty: p.CommitQty}}
-		return directory.PriceOf(new(had.Amended(fields, to).Terms))
+		fees := license.Contract{Terms: license.Terms{CommitFeeMinor: p.CommitFeeMinor, OverageFeeMinor: p.OverageFeeMinor, CommitQty: p.CommitQty}}
+		return directory.PriceOf(new(fees.Amended(fields, to).Terms))
 	})
 }
 
-// replaced returns prices with those of another list between two times.
-func replaced(prices []directory.Price, from, until int64, with []directory.Price) []directory.Price {
+// overlaid returns prices with those of another list between two times.
+func overlaid(prices []directory.Price, from, until int64, with []directory.Price) []directory.Price {
 	if until <= from {
 		return prices
 	}
@@ -46,9 +46,9 @@ func replaced(prices []directory.Price, from, until int64, with []directory.Pric
 }
 
 // spliced returns the prices of one list before a time, and those of another from then on.
-func spliced(before []directory.Price, at int64, after []directory.Price) []directory.Price {
-	l := directory.License{Prices: before}
-	for _, p := range after {
+func spliced(head []directory.Price, at int64, tail []directory.Price) []directory.Price {
+	l := directory.License{Prices: head}
+	for _, p := range tail {
 		l.SetPrice(max(at, p.FromMillis), p)
 	}
 	return l.Prices

@@ -36,8 +36,8 @@ func Describe(was, l *directory.License, now int64) core.Quote {
 	}
 	q.From, q.Terms = day(from), quoteTerms(cmp.Or(was, l).InForce(now), l.InForce(now), *t)
 	for _, item := range l.Deal.Items {
-		known := func(o directory.Item) bool { return Name(&o) == Name(&item) && o.NotedMillis == item.NotedMillis }
-		if item.RefusedMillis == 0 && !over(l) && (was == nil || !slices.ContainsFunc(was.Deal.Items, known)) {
+		unchanged := func(o directory.Item) bool { return Name(&o) == Name(&item) && o.NotedMillis == item.NotedMillis }
+		if item.RefusedMillis == 0 && !over(l) && (was == nil || !slices.ContainsFunc(was.Deal.Items, unchanged)) {
 			q.RefusableUntil = max(q.RefusableUntil, lastDay(Deadline(l, &item, now)))
 		}
 	}
@@ -50,13 +50,13 @@ func waitsWith(was, l *directory.License, now int64) bool {
 	if was == nil || !Waits(was, now) || !Waits(l, now) {
 		return was != nil && Waits(l, now)
 	}
-	before, kept, applies := was.InForce(now), l.InForce(now), false
+	had, kept, applies := was.InForce(now), l.InForce(now), false
 	for _, term := range terms {
 		written := term.text(&l.Terms)
 		if written != term.text(&kept) && written != term.text(&was.Terms) {
 			return true
 		}
-		applies = applies || term.text(&kept) != term.text(&before)
+		applies = applies || term.text(&kept) != term.text(&had)
 	}
 	return !applies
 }
@@ -75,16 +75,16 @@ func firstDifference(a, b []directory.Price, otherwise int64) int64 {
 	return otherwise
 }
 
-// quoteTerms lists the terms as they are written, except those that have their default and keep it. before and kept are
+// quoteTerms lists the terms as they are written, except those that have their default and keep it. had and kept are
 // what is in force without the change, and with it.
-func quoteTerms(before, kept, written license.Contract) (all []core.QuotedTerm) {
+func quoteTerms(had, kept, written license.Contract) (all []core.QuotedTerm) {
 	for _, term := range terms {
-		one, had := core.QuotedTerm{Term: term.name, Value: term.text(&written)}, term.text(&before)
+		one, old := core.QuotedTerm{Term: term.name, Value: term.text(&written)}, term.text(&had)
 		if still := term.text(&kept); still != one.Value {
-			one.Waits, had = true, still
+			one.Waits, old = true, still
 		}
-		if had != one.Value {
-			one.Before = &had
+		if old != one.Value {
+			one.Before = &old
 		}
 		if term.always || one.Before != nil || one.Value != term.text(&license.Contract{}) {
 			all = append(all, one)

@@ -13,10 +13,13 @@ import (
 // dayOf returns the day from which an amendment applies, given the terms that it writes.
 func (d *Draft) dayOf(l *directory.License, gets *license.Contract, c *directory.AmendLicense) int64 {
 	morning, had, today := d.morning(l), d.inForce(l), midnight(d.Now)
-	_, requested := request(had, gets, c)
-	requested = requested && gets.CommitQty != l.Terms.CommitQty
+	_, asked := request(had, gets, c)
+	requested := asked && gets.CommitQty != l.Terms.CommitQty // seats that are written already keep their day
 	addsSeats := gets.CommitQty > max(had.CommitQty, l.Terms.CommitQty)
 	correctsToday := isWorse(&morning, &had) && c.Fields&differences(&morning, &had) != 0
+	harmless := !dearerEach(&morning, gets) && !smaller(&morning, gets)
+	deliveredToday := midnight(l.ProvisionedMillis) == today
+	extends := morning.EndMillis != 0 && endsLater(&morning, gets)
 	switch {
 	case c.EffectiveMillis != 0 || c.FromMillis != 0:
 		return midnight(cmp.Or(c.EffectiveMillis, c.FromMillis))
@@ -26,9 +29,9 @@ func (d *Draft) dayOf(l *directory.License, gets *license.Contract, c *directory
 		return l.Terms.Former.UntilMillis
 	case !delivered(l) || l.Terms.StartMillis > d.Now:
 		return gets.StartMillis
-	case !dearerEach(&morning, gets) && !smaller(&morning, gets), d.neverPriced(l), midnight(l.ProvisionedMillis) == today:
+	case harmless, d.neverPriced(l), deliveredToday:
 		return today
-	case morning.EndMillis != 0 && endsLater(&morning, gets):
+	case extends:
 		return morning.EndMillis
 	case addsSeats, requested, correctsToday:
 		return today
@@ -54,7 +57,8 @@ func (d *Draft) morning(l *directory.License) license.Contract {
 // slip, such as 110 for 1100, and never counted.
 func (d *Draft) untilThen(l *directory.License, c *directory.AmendLicense) license.Contract {
 	morning, had := d.morning(l), d.inForce(l)
-	if c.EffectiveMillis != 0 || Waits(l, d.Now) || had.CommitQty != morning.CommitQty || isWorse(&morning, &had) {
+	mayHaveSlipped := had.CommitQty == morning.CommitQty && !isWorse(&morning, &had) && !Waits(l, d.Now)
+	if c.EffectiveMillis != 0 || !mayHaveSlipped {
 		return had
 	}
 	return had.Amended(c.Fields&(license.AmendCommitFee|license.AmendOverageFee), &morning)
@@ -73,16 +77,19 @@ func pricedBefore(l *directory.License, t license.Contract, until int64) bool {
 	})
 }
 
-// request returns what a customer had, with the seats that it has asked for if those are the ones that it gets.
-func request(had license.Contract, gets *license.Contract, c *directory.AmendLicense) (_ license.Contract, requested bool) {
+// request returns what a customer expects: what it had, with the seats that it has asked for if those are the ones that it gets.
+// A customer with 5 seats that asks for 10 has also asked for 8, at the same price a seat.
+func request(had license.Contract, gets *license.Contract, c *directory.AmendLicense) (expected license.Contract, requested bool) {
 	seats := gets.CommitQty
-	if !c.Asked || seats == had.CommitQty || seats < min(had.CommitQty, c.AskedQty) || seats > max(had.CommitQty, c.AskedQty) {
+	withinRequest := min(had.CommitQty, c.AskedQty) <= seats && seats <= max(had.CommitQty, c.AskedQty)
+	if !c.Asked || seats == had.CommitQty || !withinRequest {
 		return had, false
 	}
-	had.CommitFeeMinor, had.Seats.NamedUsers = directory.PriceOf(&had.Terms).FeeFor(seats), placesFor(&had, seats)
+	expected = had
+	expected.CommitFeeMinor, expected.Seats.NamedUsers = directory.PriceOf(&had.Terms).FeeFor(seats), placesFor(&had, seats)
 	total := had.Total + seats - had.CommitQty // the seats in all may change with them
-	had.Total, had.CommitQty = min(max(gets.Total, min(total, had.Total)), max(total, had.Total)), seats
-	return had, true
+	expected.Total, expected.CommitQty = min(max(gets.Total, min(total, had.Total)), max(total, had.Total)), seats
+	return expected, true
 }
 
 // schedule lets some terms apply from today, and those that are written from a later day on; today, if it isn't later.
