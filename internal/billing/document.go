@@ -125,14 +125,14 @@ func (d *Document) AddsSeats() bool {
 		!slices.ContainsFunc(d.Lines, func(l DocumentLine) bool { return l.Added == 0 && l.Kind != LineText })
 }
 
-// folded returns the document with one line for months in a row that add the same seats at the same price.
+// folded returns the document with one line for equal months in a row.
 func (d *Document) folded() *Document {
 	short := *d
 	short.Lines = nil
-	for _, l := range d.Lines {
-		if n := len(short.Lines); n > 0 && short.Lines[n-1].goesOnWith(&l) {
-			first := &short.Lines[n-1]
-			first.Period.End, first.Quantity, first.Amount = l.Period.End, first.Quantity+l.Quantity, first.Amount+l.Amount
+	for i, l := range d.Lines {
+		if i > 0 && d.Lines[i-1].goesOnWith(&l) {
+			first := &short.Lines[len(short.Lines)-1]
+			first.Period.End, first.Quantity, first.Amount, first.Before = l.Period.End, first.Quantity+l.Quantity, first.Amount+l.Amount, first.Before+l.Before
 			first.UnitPrice = l.Amount * l.Quantity // which is 1, or -1 if it cancels
 			continue
 		}
@@ -141,12 +141,16 @@ func (d *Document) folded() *Document {
 	return &short
 }
 
+// goesOnWith reports whether the next line bills the same for the next month. The commit fees of documents up to
+// release 1.0 have no UnitPrice, so these keep the lines that they were issued with.
 func (l *DocumentLine) goesOnWith(next *DocumentLine) bool {
 	const shortestMonth = 28
 	_, price := l.priced()
 	_, nextPrice := next.priced()
-	return l.Added > 0 && l.Added == next.Added && l.License == next.License && l.Period.End+1 == next.Period.Start &&
-		price == nextPrice && min(l.Period.Count(), next.Period.Count()) >= shortestMonth
+	same := *next
+	same.Period = l.Period
+	equal := l.Kind == LineCommit && l.UnitPrice != 0 && *l == same || l.Added > 0 && l.Added == next.Added && l.License == next.License && price == nextPrice
+	return equal && l.Period.End+1 == next.Period.Start && min(l.Period.Count(), next.Period.Count()) >= shortestMonth
 }
 
 // Gap is something that a document lacks to be a lawful invoice or an e-invoice.

@@ -30,7 +30,7 @@ type documentWords struct {
 	payBy, payNow, payTo, credited                                  string
 	reverseCharge, outsideScope, exempt                             string
 	commit, overage, adjustment, plan, share, shareOf               string
-	license, seat, seats                                            string
+	license, seat, seats, months                                    string
 	units                                                           map[core.OverageUnit]string
 	asUnits                                                         *strings.Replacer // for seat, seats and units of a pool with weights
 }
@@ -61,7 +61,7 @@ var english = documentWords{
 	exempt:        "Exempt from VAT.",
 	commit:        "%s: commit fee", overage: "%s: overage", adjustment: "%s: overage adjustment", plan: "%s plan",
 	share: "Share of overage revenue", shareOf: "%s of %s",
-	license: "License %s", seat: "1 committed seat", seats: "%s committed seats", asUnits: strings.NewReplacer("seat", "unit"),
+	license: "License %s", months: "%d months", seat: "1 committed seat", seats: "%s committed seats", asUnits: strings.NewReplacer("seat", "unit"),
 	units: map[core.OverageUnit]string{
 		core.UnitUse: "per checkout", core.UnitPersonHour: "per person and hour",
 		core.UnitPersonDay: "per person and day", core.UnitPersonMonth: "per person and month",
@@ -97,7 +97,7 @@ var german = documentWords{
 	exempt:        "Steuerfreie Leistung.",
 	commit:        "%s: Grundgebühr", overage: "%s: Mehrnutzung", adjustment: "%s: Korrektur der Mehrnutzung", plan: "Tarif %s",
 	share: "Anteil am Umsatz aus Mehrnutzung", shareOf: "%s von %s",
-	license: "Lizenz %s", seat: "1 fester Platz", seats: "%s feste Plätze",
+	license: "Lizenz %s", months: "%d Monate", seat: "1 fester Platz", seats: "%s feste Plätze",
 	asUnits: strings.NewReplacer("fester Platz", "feste Einheit", "zusätzlicher Platz", "zusätzliche Einheit", "Plätze", "Einheiten", "Platz", "Einheit"),
 	units: map[core.OverageUnit]string{
 		core.UnitUse: "je Belegung", core.UnitWeighed: "je Einheit", core.UnitPersonHour: "je Person und Stunde",
@@ -207,7 +207,7 @@ func (w *worded) item(l *DocumentLine) (name, details string) {
 	if l.Added > 0 {
 		return w.addition(name, l)
 	}
-	var seats, basis string
+	var seats, months, basis string
 	if l.Seats == 1 {
 		seats = w.words.seat
 	} else if l.Seats > 1 {
@@ -223,6 +223,9 @@ func (w *worded) item(l *DocumentLine) (name, details string) {
 		if l.Before != 0 {
 			format, basis = w.words.difference, filled(w.words.lessBilled, w.money(l.Before+l.Amount), w.money(l.Before))
 		}
+		if n := magnitude(l.Quantity); n > 1 {
+			months = fmt.Sprintf(w.words.months, n)
+		}
 		name = fmt.Sprintf(format, name)
 	case LineOffset:
 		name = w.words.offset
@@ -236,7 +239,7 @@ func (w *worded) item(l *DocumentLine) (name, details string) {
 		name, basis = w.words.share, filled(w.words.shareOf, w.rate(l.Rate), w.money(l.Revenue))
 	case LineText:
 	}
-	return name, joined(" · ", seats, basis)
+	return name, joined(" · ", seats, months, basis)
 }
 
 // addition is item for a line of added seats.

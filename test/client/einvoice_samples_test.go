@@ -70,6 +70,13 @@ var sampleInvoices = map[string]func(*billing.Document){
 			})
 		}
 	},
+	"prepaid-year": func(d *billing.Document) {
+		for m := range billing.Month(12) {
+			d.Lines = append(d.Lines, billing.DocumentLine{
+				Kind: billing.LineCommit, Name: "Flash Tool", License: "lic-2026-002", Period: (november.Start.Month() + m).Days(), Seats: 5, Quantity: 1, UnitPrice: 100000, Amount: 100000,
+			})
+		}
+	},
 	"paid-replacement":    func(d *billing.Document) { d.Replaces, d.Settled, d.Due = "RE-2026-0007", true, 0 },
 	"corrects-a-lost-one": func(d *billing.Document) { d.Cancels, d.Partly = "inv-2026-01-8a51f0c94be2d0137f66", true },
 	"reverse-charge": func(d *billing.Document) {

@@ -104,7 +104,24 @@ func TestAddedSeatsInAQuarterFromItsDay(t *testing.T) {
 	require.Equal(t, []string{"Adds to INV-0001", "cad: 7 added seats | Commit fee for 2 months | 2 | 0320 | 0519 | 14000.00"}, reads(t, y.numbered(t, "INV-0002"), "en"))
 }
 
-// TestUpsellInFormat4 has a document as an earlier release has issued it.
+func TestEqualMonthsAreOneLine(t *testing.T) {
+	t.Parallel()
+	y, _ := prepaid(t, yearly)
+	v := y.numbered(t, "INV-0001")
+	require.Len(t, v.Lines, 12)
+	require.Equal(t, []string{"cad: commit fee | 5 committed seats · 12 months | 12 | 0101 | 1231 | 60000.00"}, reads(t, v, "en"))
+	y.voidNumber(t, "INV-0001")
+	require.Equal(t, []string{"Storno zu INV-0001", "cad: Grundgebühr | 5 feste Plätze · 12 Monate | 12 | 0101 | 1231 | 60000.00"}, reads(t, y.numbered(t, "INV-0002"), "de"))
+
+	for i := range v.Lines {
+		v.Lines[i].UnitPrice = 0 // as release 1.0 has stored it
+	}
+	lines := reads(t, v, "en")
+	require.Len(t, lines, 12)
+	require.Equal(t, "cad: commit fee | 5 committed seats | 1 | 0101 | 0131 | 5000.00", lines[0])
+}
+
+// TestUpsellInFormat4, which can't name added seats.
 func TestUpsellInFormat4(t *testing.T) {
 	t.Parallel()
 	y := newYearIn(t, 4)
@@ -113,11 +130,11 @@ func TestUpsellInFormat4(t *testing.T) {
 	y.runs(t, time.January, time.February)
 	y.commit(t, &l, time.March, 12)
 	lines := reads(t, y.numbered(t, "INV-0002"), "en")
-	require.Len(t, lines, 11)
 	require.Equal(t, []string{
 		"Corrects INV-0001",
 		"cad: commit fee adjustment | 12 committed seats · 8,838.71 EUR less 5,000.00 EUR already billed | 1 | 0301 | 0331 | 3838.71",
-	}, lines[:2])
+		"cad: commit fee adjustment | 12 committed seats · 9 months · 108,000.00 EUR less 45,000.00 EUR already billed | 9 | 0401 | 1231 | 63000.00",
+	}, lines)
 }
 
 // TestWordsOfAddedSeats changes what is stored of an upsell.

@@ -34,6 +34,9 @@ func keptInvoice(v *billing.Invoice) license.Invoice {
 		line := license.InvoiceLine{
 			LicenseID: l.License, Description: l.Description, Amount: l.Amount, Quantity: l.Quantity, UnitPrice: l.UnitPrice, PerUnit: l.PerUnit,
 		}
+		if l.Kind == billing.LineCommit { // only months with a unit price are printed as one line
+			line.UnitPrice = l.Amount
+		}
 		if l.Kind != billing.LineText {
 			line.Facts = license.LineFacts{
 				Kind: string(l.Kind), ProductID: l.Product, Name: l.Name, Seats: l.Seats, Unit: l.Unit, Revenue: l.Revenue, Rate: int64(l.Rate),

@@ -55,7 +55,7 @@ func TestDraftHasTheTermsOfBothParties(t *testing.T) {
 	want := Invoice{Vendor: "vector", Draft: true, Invoice: license.Invoice{
 		ID: id, Revision: 1, CRMAccount: "ACC-bmw", CustomerName: "bmw AG", Month: uint32(march), Currency: "EUR", Total: 1000_00, CreatedMillis: (april.First() + 14).UnixMillis(),
 		Lines: []license.InvoiceLine{
-			{LicenseID: "lic-2", Description: "cad - Commit (5 licenses)", Amount: 1000_00, Quantity: 1, Facts: facts("commit")},
+			{LicenseID: "lic-2", Description: "cad - Commit (5 licenses)", Amount: 1000_00, Quantity: 1, UnitPrice: 1000_00, Facts: facts("commit")},
 			{LicenseID: "lic-2", Description: "cad - Overage (8 checkouts)", Amount: 80_00, Quantity: 8, UnitPrice: 10_00, PerUnit: true, Facts: facts("overage")},
 			{Description: "Goodwill", Amount: -80_00, Quantity: 1, Facts: license.LineFacts{Kind: license.LineCorrection, FirstDay: first, LastDay: last}},
 		},
