@@ -404,12 +404,19 @@ var germanDetails = map[string]string{
 	"%s, and your company's overage rules decline overage": "%s, und die Regeln Ihres Unternehmens lehnen Mehrnutzung ab",
 	"%s (%s in use: %d of %d)":                             "%s (belegte %s: %s von %s)",
 	"%s (committed %s in use: %d of %d)":                   "%s (belegte feste %s: %s von %s)",
+	"the free seats are kept for their last users":         "die freien Plätze werden für ihre letzten Benutzer freigehalten",
+	"none of the product's licenses allows this version":   "keine Lizenz des Produkts erlaubt diese Version",
 	"%s (%d borrowed)":                                     "%s (%s ausgeliehen)",
 	"%s (%d reserved for others)":                          "%s (%s für andere reserviert)",
 	"%s (%d borrowed, %d reserved for others)":             "%s (%s ausgeliehen, %s für andere reserviert)",
 
 	"%s. The product's other licenses don't cover this checkout":                          "%s. Die anderen Lizenzen des Produkts decken diese Belegung nicht ab",
 	"%s. Overage counts only with allow_overage, and within your company's overage rules": "%s. Mehrnutzung zählt nur mit allow_overage und im Rahmen der Regeln Ihres Unternehmens",
+
+	"none of the product's licenses can give that many seats, so waiting would not help": "keine Lizenz des Produkts kann so viele Plätze vergeben. Warten hilft daher nicht",
+	"the product's licenses are for named users, and all places are taken by others":     "die Lizenzen des Produkts gelten für benannte Benutzer, und alle Namen sind an andere vergeben",
+	"none of the product's licenses has enough free seats":                               "keine Lizenz des Produkts hat genug freie Plätze",
+	"that is longer than any of the product's licenses allows":                           "so lange erlaubt es keine Lizenz des Produkts",
 }
 
 // germanArguments has the German of words that details take as arguments.

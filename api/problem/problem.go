@@ -244,13 +244,20 @@ var rateDetails = map[license.RatePolicy]string{
 	license.RateTenantMinute: "the tenant has used its %d checkouts a minute: the operators can raise its checkouts_per_minute",
 }
 
-// OfLease converts the refusal of a command about a lease. where is as for OfDecision.
-func OfLease(r *license.LeaseResult, where string) *Problem {
+// OfLease converts the refusal of a command about a lease. where is as for OfDecision. If the refusal has numbers of one pool,
+// several says whether others could have served it too, and then they are left out.
+func OfLease(r *license.LeaseResult, where string, several func(core.Why) bool) *Problem {
 	p := OfDecision(r.Code, r.Layer, r.Detail, where).After(&r.Rate)
-	if r.Shortage != nil {
-		reason, _ := core.ParseReason(r.Detail)
+	reason, _ := core.ParseReason(r.Detail)
+	switch general := withoutFigures(r.Code, reason.Why); {
+	case general.Key != "" && several(reason.Why):
+		p.Detail, p.Args = general.Key, nil
+	case r.Shortage != nil && (general.Key != "" || !several(reason.Why)):
 		m := shortage{r.Shortage}.explain(r.Code, reason.Why, p.Message())
-		p.Detail, p.Args, p.SeatsOf = m.Key, m.Args, r.Shortage.LicenseID
+		p.Detail, p.Args = m.Key, m.Args
+	}
+	if r.Shortage != nil {
+		p.SeatsOf = r.Shortage.LicenseID
 	}
 	if product := r.Lease.ProductID; product != "" && r.Lease.ID == 0 {
 		p.ProductID, p.Detail, p.Args = product, "product %s: %s", []any{string(product), p.Message()}

@@ -19,6 +19,27 @@ func (s shortage) explain(code core.Code, why core.Why, plain Message) Message {
 	return m
 }
 
+// withoutFigures words a refusal of a checkout that several pools could serve. It is empty where the plain words are true of all.
+func withoutFigures(code core.Code, why core.Why) Message {
+	if code.NoSeat() && why == "" {
+		return said("none of the product's licenses has enough free seats")
+	}
+	switch why {
+	case core.WhyNeverEnough:
+		return said("none of the product's licenses can give that many seats, so waiting would not help")
+	case core.WhySeatsLinger:
+		return said("the free seats are kept for their last users")
+	case core.WhyNotNamed:
+		return said("the product's licenses are for named users, and all places are taken by others")
+	case core.WhyBorrowTooLong:
+		return said("that is longer than any of the product's licenses allows")
+	case core.WhyVersionNotCovered:
+		return said("none of the product's licenses allows this version")
+	default:
+		return Message{}
+	}
+}
+
 func (s shortage) cause(code core.Code, why core.Why, plain Message) Message {
 	noOverage := code == core.OverageDeclined || code == core.OverageCapReached || why == core.WhyNoneToBorrow
 	switch {

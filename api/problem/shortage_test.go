@@ -1,6 +1,7 @@
 package problem
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -8,6 +9,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
+
+func onePool(core.Why) bool { return false }
 
 func TestShortages(t *testing.T) {
 	type figures = license.Shortage
@@ -56,13 +59,28 @@ func TestShortages(t *testing.T) {
 			"3 Plätze wurden angefragt, die Lizenz hat 5 fest, davon 3 belegt, und die Regeln Ihres Unternehmens lehnen Mehrnutzung ab",
 		},
 	} {
-		m := OfLease(&license.LeaseResult{Code: c.code, Detail: string(c.why), Shortage: &c.figures}, "").Message()
+		m := OfLease(&license.LeaseResult{Code: c.code, Detail: string(c.why), Shortage: &c.figures}, "", onePool).Message()
 		require.Equal(t, []string{c.english, c.german}, []string{m.Error(), m.In(core.German)})
 	}
 }
 
 // TestShortageWithoutFigures is a refusal of a cluster whose format is 4.
 func TestShortageWithoutFigures(t *testing.T) {
-	m := OfLease(&license.LeaseResult{Code: core.LicenseUnavailable, Detail: core.WhyNeverEnough.Text()}, "").Message()
+	m := OfLease(&license.LeaseResult{Code: core.LicenseUnavailable, Detail: core.WhyNeverEnough.Text()}, "", onePool).Message()
 	require.Contains(t, m.Error(), "waiting would not help")
+}
+
+func TestRefusalAmongSeveralPoolsHasNoNumbers(t *testing.T) {
+	for detail, code := range map[string]core.Code{
+		"": core.LicenseUnavailable, core.WhyNeverEnough.Text(): core.OverageMaxExceeded, core.WhySeatsLinger.Text(60): core.LicenseUnavailable,
+		core.WhySeatsReserved.Text(): core.LicenseUnavailable, core.WhyNotNamed.Text(2): core.SeatNotAllowed,
+		core.WhyBorrowTooLong.Text(3): core.BorrowNotAllowed, core.WhyVersionNotCovered.Text("<2"): core.VersionNotAllowed,
+	} {
+		p := OfLease(&license.LeaseResult{Code: code, Detail: detail, Shortage: &license.Shortage{LicenseID: "lic-1", Asked: 8, Total: 2, Commit: 2}}, "", func(core.Why) bool { return true })
+		m := p.Message()
+		require.NotRegexp(t, `\d`, m.Error()+m.In(core.German))
+		require.NotEqual(t, m.Error(), m.In(core.German))
+		require.Equal(t, detail == core.WhyNeverEnough.Text(), strings.Contains(m.Error(), "waiting would not help"))
+		require.EqualValues(t, "lic-1", p.SeatsOf)
+	}
 }

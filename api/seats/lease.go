@@ -108,7 +108,7 @@ func (c *call) accepted(w shard.Written) bool {
 	c.Written(w)
 	c.Rate(&c.lease.Rate)
 	if c.lease.Code != core.OK {
-		c.Refuse(problem.OfLease(&c.lease, "").SentBy(c.Op.User, c.Caller.Hostname))
+		c.Refuse(c.refusalOf(&c.lease, &c.Op, ""))
 		return false
 	}
 	return true
