@@ -51,7 +51,7 @@ type Concerns struct {
 //msgp:tuple RefusalRun
 type RefusalRun struct {
 	Code        core.Code
-	Why         string // a core.Why; empty: the code says it all
+	Why         string // a core.Why; empty: the code says it all. For rate_limited, a core.Reason with the policy and its limit
 	KeyID       core.KeyID
 	AppName     string
 	LicenseID   core.LicenseID // empty: none was found, or the key is at fault

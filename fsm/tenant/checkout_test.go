@@ -109,6 +109,17 @@ func TestLimitedKeysAreListed(t *testing.T) {
 		ID: "key-1", AppName: "App", Policy: license.RateKeyMinute, Limit: 1, Refused: 3, FirstMillis: first + second, LastMillis: r.now,
 	}}, limited(0))
 	require.Empty(t, limited(core.LimitedMemory.Milliseconds()))
+
+	runs := func(later int64) []license.RefusalRun {
+		var found license.Concerns
+		ask(t, r.m, "acme", license.QueryConcerns.Op, &license.ListConcerns{NowMillis: r.now + later}, &found)
+		return found.Refused
+	}
+	require.Empty(t, runs(0))
+	require.Equal(t, []license.RefusalRun{{
+		Code: core.RateLimited, Why: `rate_limited "key-minute" "1"`, KeyID: "key-1", AppName: "App", Count: 3, FirstMillis: first + second, LastMillis: r.now,
+	}}, runs(16*60*second))
+	require.Empty(t, runs(24*hour))
 }
 
 // TestClosedMachine checks that a closed machine answers and changes nothing.

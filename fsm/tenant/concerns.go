@@ -29,14 +29,18 @@ const concernWeight = 32
 func (q *question) concerns(ask *license.ListConcerns) (*license.Concerns, error) {
 	scan := &concernScan{ListConcerns: ask}
 	if q.name != "" {
-		code, err := q.read(func(v view) error {
+		limited, code, err := q.limitedRuns(ask.NowMillis)
+		if err != nil || code != core.OK {
+			return &license.Concerns{Code: code}, err
+		}
+		code, err = q.read(func(v view) error {
 			scan.only, scan.tenant = v.tenant, int(v.tenant.Number)-1
 			scan.found.Caps = v.capsNearlyUsed(max(v.state.Now, ask.NowMillis))
 			scan.found.Sizes = slices.DeleteFunc(v.sizes(max(v.state.Now, ask.NowMillis)), func(s license.SizeUse) bool {
 				return notices.Reached(0, s.Used, s.Max) < core.NearlyUsed
 			})
 			scan.found.Wanted, scan.found.Alerts = v.tenant.alerts.CountOpen()
-			scan.found.Refused = v.tenant.refusedLately(max(v.state.Now, ask.NowMillis))
+			scan.found.Refused = append(v.tenant.refusedLately(max(v.state.Now, ask.NowMillis)), limited...)
 			return nil
 		})
 		if err != nil || code != core.OK {

@@ -48,6 +48,7 @@ type tenantList struct {
 	accepted map[core.VendorID]bool
 	linked   map[core.VendorID]int64 // since when, in Unix milliseconds
 	refused  []license.RefusalRun
+	limited  []license.RefusalRun // of keys that were at a rate limit
 }
 
 // addVendors reads the vendors' names, and adds those that wait.
@@ -126,7 +127,12 @@ func (t *tenantList) addConcerns(ctx context.Context) error {
 	for i := 0; i < len(found.Sizes) && t.may(core.ActManageSettings); i++ {
 		t.addSize(&found.Sizes[i])
 	}
-	t.addRefused(append(found.Refused, t.refused...))
+	for _, run := range found.Refused {
+		if run.Code == core.RateLimited {
+			t.limited = append(t.limited, run)
+		}
+	}
+	t.addRefused(append(slices.DeleteFunc(found.Refused, func(r license.RefusalRun) bool { return r.Code == core.RateLimited }), t.refused...))
 	t.addSavings(core.TodayOverageWhileWaiting, found.WaitingCosts)
 	t.addSavings(core.TodayOverageWhileKept, found.KeptCosts)
 	if found.Wanted > 0 && t.may(core.ActReleaseLease) {
@@ -248,7 +254,7 @@ func number(n int64, currency core.Currency) json.Number {
 	return json.Number(core.Money{Minor: n, Currency: currency}.String())
 }
 
-// addLimited adds the keys whose checkouts a rate limit refuses.
+// addLimited adds the keys whose checkouts a rate limit refuses, or has refused within a day.
 func (t *tenantList) addLimited(ctx context.Context) error {
 	if !t.may(core.ActViewKeys) {
 		return nil
@@ -263,6 +269,15 @@ func (t *tenantList) addLimited(ctx context.Context) error {
 			Kind: core.TodayKeyLimited, Severity: core.SeverityUrgent, Since: timeAt(k.FirstMillis),
 			KeyID: k.ID, AppName: cmp.Or(k.AppName, string(k.ID)), Policy: k.Policy.Name(), Limit: number(k.Limit, ""), Count: k.Refused,
 		}, k.Refused)
+	}
+	for _, r := range t.limited {
+		again := slices.ContainsFunc(page.Items, func(k license.LimitedKey) bool { return k.ID == r.KeyID })
+		if rate, _ := core.ParseReason(r.Why); len(rate.Args) == 2 && !again {
+			t.add(item{
+				Kind: core.TodayKeyLimited, Severity: core.SeverityWarning, Since: timeAt(r.FirstMillis),
+				KeyID: r.KeyID, AppName: cmp.Or(r.AppName, string(r.KeyID)), Policy: rate.Args[0], Limit: json.Number(rate.Args[1]), Count: r.Count,
+			}, r.Count)
+		}
 	}
 	return nil
 }

@@ -72,6 +72,22 @@ func TestPercentFitsEveryClient(t *testing.T) {
 	require.EqualValues(t, math.MaxInt32, l.ordered().Items[0].Percent)
 }
 
+func TestKeyThatWasLimitedIsAWarning(t *testing.T) {
+	s := shardtest.NewScript(t)
+	troubled(s)
+	shardtest.Query(s, license.QueryConcerns, func(core.TenantID, *license.ListConcerns) license.Concerns {
+		const why = `rate_limited "key-hour" "1000"`
+		return license.Concerns{Refused: []license.RefusalRun{
+			{Code: core.RateLimited, Why: why, KeyID: "key-1", Count: 9}, // it is limited again
+			{Code: core.RateLimited, Why: why, KeyID: "key-3", AppName: "Workstations", Count: 40},
+		}}
+	})
+	all, _, err := OfTenant(t.Context(), s.Shard, "bmw", core.RoleAdmin.May, shard.ReadOptions{})
+	require.NoError(t, err)
+	require.Equal(t, item{Kind: "key_limited", Severity: "warning", KeyID: "key-3", AppName: "Workstations", Policy: "key-hour", Limit: "1000", Count: 40}, all.Items[2])
+	require.NotEqual(t, core.TodayKeyLimited, all.Items[3].Kind)
+}
+
 // TestVendorsShareNoItem, although their contracts end on the same day.
 func TestVendorsShareNoItem(t *testing.T) {
 	s := shardtest.NewScript(t)

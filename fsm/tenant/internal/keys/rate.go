@@ -103,14 +103,20 @@ type limitRefusals struct {
 	count       int64
 	first, last int64 // Unix ms
 	rate        license.Rate
+	// The same for the run, which goes on until nothing has been refused for core.RefusalsKept.
+	runCount, runFirst int64
 }
 
 // CountLimited counts a checkout refused by a limit.
 func (k *Key) CountLimited(r license.Rate, now int64) {
+	if !k.WasLimited(now) {
+		k.refused = limitRefusals{runFirst: now}
+	}
 	if !k.IsLimited(now) {
-		k.refused = limitRefusals{first: now}
+		k.refused.count, k.refused.first = 0, now
 	}
 	k.refused.count++
+	k.refused.runCount++
 	k.refused.last, k.refused.rate = now, r
 }
 
@@ -123,6 +129,20 @@ func (k *Key) IsLimited(now int64) bool {
 	limit := k.Restrictions.RequestsPerHour
 	return now-k.refused.last < limitedMemory ||
 		k.refused.rate.Policy == license.RateKeyHour && limit > 0 && k.hour.rate(license.RateKeyHour, limit, now, slotOfHour).Remaining == 0
+}
+
+// WasLimited reports whether a limit has refused checkouts within core.RefusalsKept.
+func (k *Key) WasLimited(now int64) bool {
+	return k.refused.count > 0 && !k.Ended(now) && now-k.refused.last < core.RefusalsKept.Milliseconds()
+}
+
+// LimitedRun returns the refusals of a key that WasLimited.
+func (k *Key) LimitedRun() license.RefusalRun {
+	r := &k.refused
+	return license.RefusalRun{
+		Code: core.RateLimited, Why: core.Why(core.RateLimited).Text(r.rate.Policy.Name(), r.rate.Limit),
+		KeyID: k.ID, AppName: k.AppName, Count: r.runCount, FirstMillis: r.runFirst, LastMillis: r.last,
+	}
 }
 
 // Limited returns a summary of the checkouts that rate limits have recently refused.

@@ -18,7 +18,7 @@ func TestLimitedKey(t *testing.T) {
 	perMinute := license.Rate{Policy: license.RateKeyMinute, Limit: 3}
 	k.CountLimited(perMinute, start)
 	k.CountLimited(perMinute, start+10*minute)
-	require.Equal(t, limitRefusals{count: 2, first: start, last: start + 10*minute, rate: perMinute}, k.refused)
+	require.Equal(t, limitRefusals{count: 2, first: start, last: start + 10*minute, rate: perMinute, runCount: 2, runFirst: start}, k.refused)
 	require.True(t, k.IsLimited(start+24*minute))
 	require.False(t, k.IsLimited(start+25*minute))
 
@@ -29,6 +29,10 @@ func TestLimitedKey(t *testing.T) {
 	require.EqualValues(t, 1, k.refused.count)
 	require.True(t, k.IsLimited(later+59*minute), "nothing is granted until the hour is over")
 	require.False(t, k.IsLimited(later+61*minute))
+	require.True(t, k.WasLimited(later+24*60*minute-1))
+	require.False(t, k.WasLimited(later+24*60*minute))
+	require.Equal(t, []int64{3, start}, []int64{k.LimitedRun().Count, k.LimitedRun().FirstMillis}, "the run has both bursts")
 	k.RevokedMillis = later
+	require.False(t, k.WasLimited(later))
 	require.False(t, k.IsLimited(later))
 }

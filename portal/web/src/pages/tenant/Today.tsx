@@ -132,8 +132,8 @@ function aboutAccount(item: TodayItem, allowed: May, open: () => void): ReturnTy
   switch (item.kind) {
     case 'key_limited':
       return item.policy === 'tenant-minute'
-        ? { text: text.companyLimited(item.app_name, count), actions: <Action to="/keys">{text.actions.keys}</Action> }
-        : { text: text.keyLimited(item.app_name, count), actions: <Action onClick={open}>{text.actions.raiseLimit}</Action> };
+        ? { text: text.companyLimited(item.app_name, count, item.severity === 'urgent'), actions: <Action to="/keys">{text.actions.keys}</Action> }
+        : { text: text.keyLimited(item.app_name, count, item.severity === 'urgent'), actions: <Action onClick={open}>{text.actions.raiseLimit}</Action> };
     case 'limit_near': {
       const size: string = item.size ?? '';
       const list = { users: '/users', keys: '/keys', group_entries: '/seat-rules?tab=groups' }[size] ?? licensePath(item.license_id);
