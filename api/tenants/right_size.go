@@ -81,7 +81,7 @@ func showSize(h *invoicing.SizingHistory, seats int64) (shownSize, error) {
 	shown := shownSize{
 		LicenseID: c.License, VendorName: c.VendorName, ProductName: c.ProductName, Currency: c.Currency, StartDate: h.Within.Start.String(), Days: h.Within.Count(),
 		Peak: size.Peak, WeeklyPeaks: make([]int64, (h.Within.Count()+week-1)/week), OverageUses: h.NetUses, OverageCost: wire.MoneyText(h.OverageCost, c.Currency),
-		TurnedAway: size.TurnedAway, Advice: size.Advice, Current: *showCommitment(&size.Current, &size.Current, c.Currency), Units: h.Lightest > 0,
+		TurnedAway: size.TurnedAway, Advice: size.Advice, Current: *showCommitment(&size.Current, &size.Current, c.Currency), Units: h.Weights != nil,
 	}
 	shown.Metering.By, shown.Metering.Period = c.Unit.Metering()
 	for _, d := range h.Days {

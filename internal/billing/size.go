@@ -29,17 +29,20 @@ type DayUse struct {
 	SeatMillis      int64
 	OverageUses     int64 // as charged, before any were taken back
 	TurnedAway      int64 // people
+	Spare           int64 // seats beside the commitment that they could have had
 }
 
 // History is what the right size of a license is worked out from.
 type History struct {
-	Lightest     int64 // the fewest units that a person needs; 0: the pool has no weights
+	Weights      []int64 // the units that a person may need, in order; nil: the pool has no weights
 	Unit         core.OverageUnit
 	IncludedUses int64   // of each month
 	Today        Price   // as agreed, even if a raise does not count yet
 	Prices       []Price // for the commitments of the past; at least one
 	OverageSeats int64   // that the tenant can count on
 	Reserved     int64   // committed seats that rules keep
+	Online       int64   // committed seats that rules keep from being borrowed
+	ForNames     int64   // the fewest committed seats that leave each named user a place
 	Lingers      bool
 	Within       Range           // see SizingRange
 	Days         []DayUse        // of Within, in order; those without use may be missing
@@ -81,7 +84,7 @@ type Commitment struct {
 	OverageCost int64
 	Total       int64
 	Accuracy    Accuracy
-	TurnsAway   bool // the peak would not have fit
+	TurnsAway   bool // the peak would not have fit beside the reserved seats, or a named user would lose their place
 }
 
 // Advice says why another commitment is suggested.
@@ -256,7 +259,8 @@ func (r *replay) try(seats int64) (c Commitment, err error) {
 	if !ok {
 		return c, ErrOverflow
 	}
-	c = Commitment{Seats: seats, MonthlyFee: monthlyFee, Accuracy: Estimate, TurnsAway: seats < r.Today.CommitQty && seats+r.OverageSeats < r.peak}
+	c = Commitment{Seats: seats, MonthlyFee: monthlyFee, Accuracy: Estimate}
+	c.TurnsAway = seats < r.Today.CommitQty && (seats+r.OverageSeats < r.peak+r.Reserved || seats > 0 && seats < r.ForNames)
 	covers := seats >= r.peak && !r.holds()
 	priced, ofMonth := int64(0), 0.0
 	for i := 0; i < len(r.periods) && (!covers || r.steady && seats == r.Today.CommitQty); i++ {
@@ -307,10 +311,39 @@ func (r *replay) cheapest(least, most int64, current *Commitment) (best *Commitm
 	return best
 }
 
-// lacking returns the seats for the most people who were turned away on a day, less those that were added since.
+// taken returns the most seats that can have been in use or lingering at once on a day. Nothing counts lingering
+// seats, but no person leaves more than the peak behind.
+func (h *History) taken(d *DayUse) int64 {
+	if h.Lingers {
+		return d.Peak * max(1, d.Users)
+	}
+	return d.Peak
+}
+
+// least returns the fewest committed seats, up to today's, with which nobody would have been refused. It doesn't count on overage: the history
+// doesn't tell who declines it, borrows, waits or has a cap.
+func (h *History) least() int64 {
+	var taken int64
+	for i := range h.Days {
+		taken = max(taken, h.taken(&h.Days[i]))
+	}
+	return min(h.Today.CommitQty, max(1, h.ForNames, taken+max(h.Reserved, h.Online)))
+}
+
+// lacking returns the seats for the most people who were turned away on a day, less those that were added since. People
+// for whom there was room all day don't count: they have asked for more than a few added seats would give.
 func (h *History) lacking() (seats int64) {
-	for _, d := range h.Days {
-		seats = max(seats, d.TurnedAway*max(1, h.Lightest)-max(0, h.Today.CommitQty-h.commitOn(d.Day)))
+	weights := h.Weights
+	if weights == nil {
+		weights = []int64{1}
+	}
+	for i := range h.Days {
+		d := &h.Days[i]
+		commit := h.commitOn(d.Day)
+		room := commit + d.Spare - h.taken(d) - h.Reserved
+		if at := slices.IndexFunc(weights, func(units int64) bool { return d.TurnedAway*units > room }); at >= 0 {
+			seats = max(seats, d.TurnedAway*weights[at]-max(0, h.Today.CommitQty-commit))
+		}
 	}
 	return seats
 }
@@ -339,7 +372,7 @@ func RightSize(h *History) (s Size, err error) {
 	if s.Current, err = r.try(today); err != nil || !h.Priced() {
 		return s, err
 	}
-	least, lacking := min(today, max(1, h.Reserved, r.peak-h.OverageSeats)), h.lacking()
+	least, lacking := h.least(), h.lacking()
 	short := h.Within.Count() < settledDays
 	if lacking > 0 || short {
 		least = today

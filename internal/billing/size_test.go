@@ -1,6 +1,7 @@
 package billing
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"testing"
@@ -60,12 +61,8 @@ func TestRightSize(t *testing.T) {
 		"seats are never used": {
 			quarter(core.UnitSeatHour, 60, quiet), AdviceUnused, 1_500_000, &Commitment{2, 200_000, 600_000, 0, 0, 600_000, Exact, false},
 		},
-		"seats are seldom used": {
-			quarter(core.UnitPersonDay, 1, quiet), AdviceUnused, 1_500_000, &Commitment{1, 100_000, 300_000, 1, 50_000, 350_000, Estimate, false},
-		},
-		"without overage the peak is the least": {
-			changed(quarter(core.UnitUse, 1, quiet), func(h *History) { h.OverageSeats = 0 }),
-			AdviceUnused, 1_500_000, &Commitment{2, 200_000, 600_000, 0, 0, 600_000, Exact, false},
+		"the peak is the least, since not everybody can have overage": {
+			quarter(core.UnitPersonDay, 1, quiet), AdviceUnused, 1_500_000, &Commitment{2, 200_000, 600_000, 0, 0, 600_000, Exact, false},
 		},
 		"reserved seats are kept free": {
 			changed(quarter(core.UnitUse, 60, quiet), func(h *History) { h.Reserved = 2 }),
@@ -129,16 +126,16 @@ func TestRightSize(t *testing.T) {
 			changed(quarter(core.UnitUse, 0, quiet), func(h *History) { h.Reserved = 3 }),
 			AdviceUnused, 1_500_000, &Commitment{3, 300_000, 900_000, 0, 0, 900_000, Estimate, false},
 		},
-		"the worst day counts, whatever was unused": {
-			changed(quarter(core.UnitUse, 3, DayUse{Peak: 2, TurnedAway: 1}), func(h *History) { h.Days[1].TurnedAway = 3 }),
+		"the worst day counts": {
+			changed(quarter(core.UnitUse, 3, DayUse{Peak: 5, TurnedAway: 1}), func(h *History) { h.Days[1].TurnedAway = 3 }),
 			AdviceTurnedAway, 1_500_000, &Commitment{8, 800_000, 2_400_000, 0, 0, 2_400_000, AtLeast, false},
 		},
 		"seats were given up since": {
-			changed(quarter(core.UnitUse, 1, DayUse{Peak: 2, TurnedAway: 1}), func(h *History) { h.Prices[0].CommitQty = 9 }),
-			AdviceTurnedAway, 1_500_000, &Commitment{6, 600_000, 1_800_000, 0, 0, 1_800_000, AtLeast, false},
+			changed(quarter(core.UnitUse, 1, DayUse{Peak: 9, TurnedAway: 1}), func(h *History) { h.Prices[0].CommitQty = 9 }),
+			AdviceTurnedAway, 1_500_000, &Commitment{6, 600_000, 1_800_000, 0, 0, 1_800_000, Estimate, false},
 		},
 		"no license has more seats": {
-			changed(quarter(core.UnitUse, 1, full), func(h *History) {
+			changed(quarter(core.UnitUse, 1, DayUse{Peak: core.MaxSeats, TurnedAway: 3}), func(h *History) {
 				h.Today.CommitQty, h.Prices[0].CommitQty = core.MaxSeats, core.MaxSeats
 			}),
 			AdviceNone, 1_500_000, nil,
@@ -154,6 +151,35 @@ func TestRightSize(t *testing.T) {
 		size, err := RightSize(c.history)
 		require.NoError(t, err, name)
 		require.Equal(t, []any{c.advice, c.current, c.want}, []any{size.Advice, size.Current.Total, size.Suggested}, name)
+	}
+}
+
+// TestAdviceDoesNoHarm has 64 committed seats, and one day of use.
+func TestAdviceDoesNoHarm(t *testing.T) {
+	for name, c := range map[string]struct {
+		day   DayUse
+		terms History
+		seats int64 // 0: no change
+	}{
+		"named users":                      {DayUse{Peak: 16}, History{ForNames: 40}, 40},
+		"all places are taken":             {DayUse{Peak: 16}, History{ForNames: 64}, 0},
+		"reserved seats beside the peak":   {DayUse{Peak: 16}, History{Reserved: 10}, 26},
+		"seats that can't be borrowed":     {DayUse{Peak: 16}, History{Online: 10}, 26},
+		"each person's seats may linger":   {DayUse{Peak: 8, Users: 3}, History{Lingers: true}, 24},
+		"a mistyped count":                 {DayUse{Peak: 16, TurnedAway: 1}, History{}, 16},
+		"there was just room":              {DayUse{Peak: 62, TurnedAway: 2}, History{}, 62},
+		"there was not":                    {DayUse{Peak: 63, TurnedAway: 2}, History{}, 66},
+		"there was room elsewhere":         {DayUse{Peak: 64, TurnedAway: 1, Spare: 1}, History{}, 0},
+		"the free seats were reserved":     {DayUse{Peak: 60, TurnedAway: 1}, History{Reserved: 4}, 65},
+		"the free seats lingered":          {DayUse{Peak: 16, Users: 70, TurnedAway: 1}, History{Lingers: true}, 65},
+		"only a heavy product had no room": {DayUse{Peak: 50, TurnedAway: 1}, History{Weights: []int64{1, 25, 40}}, 89},
+	} {
+		h := quarter(core.UnitUse, 1, c.day)
+		h.Today.CommitQty, h.Prices[0].CommitQty, h.Today.OveragePerUse = 64, 64, 1
+		h.ForNames, h.Reserved, h.Online, h.Lingers, h.Weights = c.terms.ForNames, c.terms.Reserved, c.terms.Online, c.terms.Lingers, c.terms.Weights
+		size, err := RightSize(h)
+		require.NoError(t, err, name)
+		require.Equal(t, c.seats, cmp.Or(size.Suggested, &Commitment{}).Seats, name)
 	}
 }
 

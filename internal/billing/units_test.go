@@ -43,6 +43,6 @@ func TestCSVKeepsUnitsApartFromCheckouts(t *testing.T) {
 }
 
 func TestRefusedPeopleLackTheirUnits(t *testing.T) {
-	h := History{Lightest: 25, Today: Price{CommitQty: 100}, Prices: []Price{{CommitQty: 100}}, Days: []DayUse{{TurnedAway: 2}}}
+	h := History{Weights: []int64{25}, Today: Price{CommitQty: 100}, Prices: []Price{{CommitQty: 100}}, Days: []DayUse{{Peak: 100, TurnedAway: 2}}}
 	require.EqualValues(t, 50, h.lacking())
 }

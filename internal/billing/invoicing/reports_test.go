@@ -315,13 +315,13 @@ func TestHistoriesOfRunningLicenses(t *testing.T) {
 		l := &m.licenses[at]
 		units := map[core.ProductID]int64{l.ProductID: 1}
 		if at == 0 {
-			units["solver"], h.Lightest = 5, 5
+			units["solver"], h.Weights = 5, []int64{5}
 		}
-		return SizingHistory{h, contractOf(l, vendor), h.NetUses * 10_00, []core.LicenseID{l.ID}, units, false}
+		return SizingHistory{h, contractOf(l, vendor), h.NetUses * 10_00, l, nil, []core.LicenseID{l.ID}, units, false}
 	}
 	want := []SizingHistory{
 		history(0, "Vector", now-89, billing.History{OverageSeats: 15, Reserved: 3 + 2*5, NetUses: 39 + 128, Days: []billing.DayUse{
-			{Day: now - 87, Peak: 1, OveragePeak: 2, CommitCheckouts: 3, Users: 4, SeatMillis: 5, OverageUses: 6, TurnedAway: 7},
+			{Day: now - 87, Peak: 1, OveragePeak: 2, CommitCheckouts: 3, Users: 4, SeatMillis: 5, OverageUses: 6, TurnedAway: 7, Spare: 15},
 		}}),
 		history(2, "Vector", now-1, billing.History{}),
 		history(3, "Rival", february.First(), billing.History{Unit: core.UnitPeakDay, IncludedUses: 9, Lingers: true, OverageSeats: 15, NetUses: 18}),
@@ -330,7 +330,7 @@ func TestHistoriesOfRunningLicenses(t *testing.T) {
 	want[2].cut = true
 	want[3].pool = []core.LicenseID{"lic-6", "lic-9"}
 	require.Equal(t, want, read(""))
-	rules.DenyOverage, want[0].OverageSeats = true, 0
+	rules.DenyOverage, want[0].OverageSeats, want[0].Days[0].Spare = true, 0, 0
 	require.Equal(t, want[:1], read("lic-1"))
 	require.Empty(t, read("lic-2"), "another tenant's")
 

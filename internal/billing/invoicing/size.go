@@ -18,6 +18,8 @@ type SizingHistory struct {
 	Contract    billing.ContractLine
 	OverageCost int64 // what NetUses were charged, in minor units
 
+	own   *directory.License
+	peers []*directory.License     // the pool's other running licenses that serve whomever it serves
 	pool  []core.LicenseID         // the licenses of its product that have begun, itself included
 	units map[core.ProductID]int64 // that a seat of each product takes of the pool
 	cut   bool                     // the license was in use before its history, which begins within the last SizingDays
@@ -35,7 +37,9 @@ func ReadHistories(ctx context.Context, s *shard.Shard, tenant core.TenantID, id
 		err = r.addCharges(ctx, tenant, all, today, s.Format() >= 3)
 	}
 	for i := 0; i < len(all) && err == nil; i++ {
-		err = r.addDays(ctx, &all[i])
+		if err = r.addDays(ctx, &all[i]); err == nil {
+			err = r.addNames(ctx, &all[i])
+		}
 	}
 	return all, r.Freshness(), err
 }
@@ -111,7 +115,7 @@ func steadySince(l *directory.License, pool []*directory.License) billing.Day {
 func historyOf(l *directory.License, pool []*directory.License, vendor string, today billing.Day) SizingHistory {
 	t, c := &l.Terms, contractOf(l, vendor)
 	since, included := steadySince(l, pool), int64(t.Seats.Metering.IncludedUses)
-	h := SizingHistory{Contract: c, units: map[core.ProductID]int64{c.Product: 1}, History: billing.History{
+	h := SizingHistory{Contract: c, own: l, units: map[core.ProductID]int64{c.Product: 1}, History: billing.History{
 		Unit: c.Unit, IncludedUses: included, Lingers: t.Seats.LingerSeconds > 0, Within: billing.SizingRange(since, today, c.Unit, included),
 		Today:        billing.Price{CommitFeeMonthly: t.CommitFeeMinor, OveragePerUse: t.OverageFeeMinor, CommitQty: t.CommitQty},
 		OverageSeats: core.Entitlement{Total: t.Total, CommitQty: t.CommitQty, MaxOverage: t.MaxOverage}.OverageCapacity(),
@@ -122,19 +126,25 @@ func historyOf(l *directory.License, pool []*directory.License, vendor string, t
 		if runs(o) {
 			for _, w := range o.Terms.Seats.Weights.List() {
 				h.units[w.ProductID] = min(w.Units, cmp.Or(h.units[w.ProductID], w.Units))
-				h.Lightest = min(w.Units, cmp.Or(h.Lightest, w.Units))
+				h.Weights = append(h.Weights, w.Units)
+			}
+			open := o.Terms.Seats.LingerSeconds == 0 && (o.Terms.Seats.NamedUsers == 0 || t.Seats.NamedUsers > 0)
+			if o != l && o.Status == core.LicenseProvisioned && o.Terms.Constraint == t.Constraint && open {
+				h.peers = append(h.peers, o)
 			}
 		}
 	}
+	slices.Sort(h.Weights)
 	for _, p := range l.Prices { // unlike the contract's, these have what was replaced on its first day
 		h.Prices = append(h.Prices, billing.Price{From: billing.DayAt(p.FromMillis), CommitQty: p.CommitQty})
 	}
 	return h
 }
 
-// addRules adds what the tenant's own rules do to seats: reservations, and overage that is denied or capped.
+// addRules adds what the tenant's own rules do to seats: reservations, seats that stay online, licenses that are kept for some people,
+// and overage that is denied or capped.
 func (r *reader) addRules(ctx context.Context, tenant core.TenantID, all []SizingHistory) error {
-	reserved := make(map[core.ProductID]int64)
+	reserved, online, kept := make(map[core.ProductID]int64), make(map[core.ProductID]int64), make(map[core.ProductID]bool)
 	list := license.ListByName{Limit: core.MaxListLimit}
 	for more := true; more; {
 		page, err := shard.FromAccount(ctx, r.Reader, tenant, license.QuerySeatRules, &list)
@@ -142,7 +152,9 @@ func (r *reader) addRules(ctx context.Context, tenant core.TenantID, all []Sizin
 			return err
 		}
 		for _, of := range page.Items {
+			online[of.ProductID] = of.BorrowLowWater
 			for _, rule := range of.Rules {
+				kept[of.ProductID] = kept[of.ProductID] || rule.LicenseID != ""
 				if rule.Kind == license.RuleReserve {
 					reserved[of.ProductID] += rule.Number
 				}
@@ -158,10 +170,34 @@ func (r *reader) addRules(ctx context.Context, tenant core.TenantID, all []Sizin
 		h := &all[i]
 		for product, units := range h.units {
 			h.Reserved += reserved[product] * units
+			if h.own.Terms.Seats.BorrowDays > 0 {
+				h.Online = max(h.Online, online[product]*units)
+			}
+		}
+		if kept[h.Contract.Product] {
+			h.peers = nil
 		}
 		if set.Rules.DenyOverage || slices.ContainsFunc(set.Rules.Caps, func(c license.Cap) bool { return slices.Contains(h.pool, c.LicenseID) }) {
 			h.OverageSeats = 0
 		}
+	}
+	return nil
+}
+
+// addNames adds the seats that named users need. Places follow the committed seats in proportion, rounded up (deal.placesFor).
+// The licenses of a pool share a list, and each keeps its part of it, so that all their suggestions can be followed.
+func (r *reader) addNames(ctx context.Context, h *SizingHistory) error {
+	places := int64(h.own.Terms.Seats.NamedUsers)
+	if places == 0 {
+		return nil
+	}
+	list, err := shard.FromAccount(ctx, r.Reader, h.Contract.Tenant, license.QueryNamedUsers, &license.ListByName{Name: string(h.Contract.License), Limit: 1})
+	if err != nil {
+		return err
+	}
+	if names := max(list.Total, int64(len(list.Users))); names > 0 && list.Max > 0 {
+		needed := (names*places + list.Max - 1) / list.Max
+		h.ForNames = (needed-1)*h.Today.CommitQty/places + 1
 	}
 	return nil
 }
@@ -212,13 +248,21 @@ func (h *SizingHistory) charge(uses, minor int64) error {
 // addDays adds the use of each day.
 func (r *reader) addDays(ctx context.Context, h *SizingHistory) error {
 	first := license.PeriodAt(license.ByDay, h.Within.Start.UnixMillis())
-	points, err := r.series(ctx, h.Contract.Tenant, "", h.Contract.License, Periods{Grain: license.ByDay, From: first, To: first + uint32(h.Within.Count())})
+	days := Periods{Grain: license.ByDay, From: first, To: first + uint32(h.Within.Count())}
+	points, err := r.series(ctx, h.Contract.Tenant, "", h.Contract.License, days)
 	for i := range points {
 		p := &points[i]
 		h.Days = append(h.Days, billing.DayUse{
 			Day: h.Within.Start + billing.Day(p.Period-first), Peak: p.PeakInUse, OveragePeak: p.OveragePeak, CommitCheckouts: p.CommitCheckouts,
 			Users: p.Users, SeatMillis: p.SeatMillis, OverageUses: p.OverageUses, TurnedAway: p.TurnedAway,
 		})
+		// Who borrows or gives up waiting may have lacked a committed seat. The others had the overage seats too.
+		if p.TurnedAway > 0 && !slices.ContainsFunc(p.Refusals, func(r license.Refusals) bool { return r.Code == core.LicenseUnavailable }) {
+			h.Days[i].Spare = h.OverageSeats
+		}
+	}
+	if err == nil && slices.ContainsFunc(h.Days, func(d billing.DayUse) bool { return d.TurnedAway > 0 }) {
+		err = r.addSpare(ctx, h, days)
 	}
 	if err != nil || h.Unit != core.UnitPersonMonth {
 		return err
@@ -229,4 +273,22 @@ func (r *reader) addDays(ctx context.Context, h *SizingHistory) error {
 		h.MonthUsers[billing.Month(points[i].Period)] = points[i].Users
 	}
 	return err
+}
+
+// addSpare adds the committed seats of a license's peers that were free all day.
+func (r *reader) addSpare(ctx context.Context, h *SizingHistory, days Periods) error {
+	for _, o := range h.peers {
+		points, err := r.series(ctx, h.Contract.Tenant, "", o.ID, days)
+		if err != nil {
+			return err
+		}
+		peaks := make(map[billing.Day]int64)
+		for i := range points {
+			peaks[h.Within.Start+billing.Day(points[i].Period-days.From)] = points[i].PeakInUse
+		}
+		for i := range h.Days {
+			h.Days[i].Spare += max(0, o.Terms.CommitQty-peaks[h.Days[i].Day])
+		}
+	}
+	return nil
 }

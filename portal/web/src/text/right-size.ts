@@ -29,7 +29,7 @@ const en = {
   about: (amount: string) => `about ${amount}`,
   compared: (now: string, seats: number, then: string) => `Now ${now} a month; with ${n(seats)} ${seats === 1 ? 'seat' : 'seats'} ${then}.`,
   atLeast: 'Any overage by those who were refused would come on top.',
-  turnsAway: 'The peak would not have fit, so people would have been refused.',
+  turnsAway: 'People would have been refused: that is too few for the peak or the named users.',
   notes: 'Comparisons add up the commit fee and the overage cost of an average month. They use today’s prices, and a commit fee in proportion to the seats. Figures with “about” are estimated from daily peaks. Fewer seats are suggested after 30 days. People who were refused count once a day.',
   ask: {
     raise: (seats: number) => `Raise to ${n(seats)}`,
@@ -80,7 +80,7 @@ const de: typeof en = {
   about: (amount) => `etwa ${amount}`,
   compared: (now, seats, then) => `Jetzt ${now} pro Monat; mit ${n(seats)} ${seats === 1 ? 'Platz' : 'Plätzen'} ${then}.`,
   atLeast: 'Etwaige Mehrnutzung der Abgewiesenen käme hinzu.',
-  turnsAway: 'Für die Spitze hätten die Plätze nicht gereicht; Personen wären abgewiesen worden.',
+  turnsAway: 'Für die Spitze oder die benannten Benutzer hätte das nicht gereicht; Personen wären abgewiesen worden.',
   notes: 'Verglichen wird die Summe aus Grundgebühr und Mehrnutzung eines durchschnittlichen Monats, zu heutigen Preisen und mit einer Grundgebühr im Verhältnis der Plätze. Angaben mit „etwa“ sind aus den Tagesspitzen geschätzt. Weniger Plätze werden nach 30 Tagen empfohlen. Abgewiesene zählen einmal pro Tag.',
   ask: {
     raise: (seats) => `Auf ${n(seats)} erhöhen`,
