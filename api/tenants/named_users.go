@@ -17,11 +17,14 @@ type shownNamedUser struct {
 	User         string  `json:"user"`
 	Since        *string `json:"since"`
 	ChangeableAt *string `json:"changeable_at"`
+	NoPlace      bool    `json:"no_place,omitempty"`
 }
 
 func sendNamedUsers(c *edge.Call, n *license.NamedUsers) {
+	placeless := n.Placeless() // in the order of the names
 	page := wire.NewPage(n.Users, edge.NameCursor(n.Next), func(u *license.NamedUser) shownNamedUser {
-		return shownNamedUser{u.User, wire.TimeText(u.SinceMillis), wire.TimeText(u.SinceMillis + n.ChangeDays*wire.MillisPerDay)}
+		_, out := slices.BinarySearch(placeless, u.User)
+		return shownNamedUser{u.User, wire.TimeText(u.SinceMillis), wire.TimeText(u.SinceMillis + n.ChangeDays*wire.MillisPerDay), out}
 	})
 	c.Send(fasthttp.StatusOK, struct {
 		Max        int64            `json:"max"`
@@ -64,6 +67,7 @@ func readNamedUsers(c *edge.Call, o edge.ListOptions) (*license.NamedUsers, bool
 		var page *license.NamedUsers
 		if page, ok = edge.Read(c, license.QueryNamedUsers, &license.ListByName{Name: string(c.PathID), Cursor: all.Next}, o); ok {
 			all.Users, all.Next = append(all.Users, page.Users...), page.Next
+			all.SetPlaceless(append(all.Placeless(), page.Placeless()...))
 		}
 	}
 	return all, ok

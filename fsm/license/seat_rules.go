@@ -162,3 +162,17 @@ type NamedUsers struct {
 
 // Refusal implements fsm.Result.
 func (n *NamedUsers) Refusal() (core.Code, string) { return n.Code, n.Detail }
+
+// SetPlaceless says which of Users have no place, because the list is longer than Max. They travel as the arguments of a Reason in
+// Detail, which nodes of earlier releases ignore in an answer.
+func (n *NamedUsers) SetPlaceless(users []string) {
+	if len(users) > 0 {
+		n.Detail = core.Reason{Why: core.WhyNotNamed, Args: users}.String()
+	}
+}
+
+// Placeless returns what SetPlaceless has set.
+func (n *NamedUsers) Placeless() []string {
+	reason, _ := core.ParseReason(n.Detail)
+	return reason.Args
+}

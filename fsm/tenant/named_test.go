@@ -47,3 +47,21 @@ func TestNamedUsersAreReplaced(t *testing.T) {
 	require.Equal(t, []license.NamedUser{{User: "dan", SinceMillis: d.now}}, carryOut(d, license.OpNamedUsers, put("lic-1", "dan")).Users)
 	d.reopen()
 }
+
+func TestNamedUsersWithoutAPlaceAreMarked(t *testing.T) {
+	d := newDesk(t, "acme")
+	d.provide("lic-1", 5, 0, licensedTerms(license.SeatTerms{NamedUsers: 4}))
+	for _, user := range []string{"dan", "bob", "cem", "ann"} {
+		d.giveBack(d.seat(user, 1))
+	}
+	placeless := func(cursor string) []string {
+		list := inquire(d, license.QueryNamedUsers, &license.ListByName{Name: "lic-1", Cursor: cursor})
+		return list.Placeless()
+	}
+	require.Empty(t, placeless(""))
+	d.provide("lic-1", 5, 0, licensedTerms(license.SeatTerms{NamedUsers: 2}))
+	require.Equal(t, []string{"ann", "cem"}, placeless(""))
+	require.Equal(t, []string{"cem"}, placeless("bob"))
+	turnDown(d, license.OpCheckout, d.wish("cem", 1), core.SeatNotAllowed, core.WhyNotNamed.Text(2))
+	d.seat("bob", 1)
+}

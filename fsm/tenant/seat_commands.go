@@ -59,18 +59,27 @@ func (m *Machine) applyEndHold(t *tenant, p *license.EndHold) (*license.Ack, err
 // namedUsers answers QueryNamedUsers; the name is a license's id.
 func (q *question) namedUsers(ask *license.ListByName) (*license.NamedUsers, error) {
 	var users []license.NamedUser
+	var placeless []string
+	var pool *seats.Pool
 	search, shown := fsm.ParseSearch(ask.Search), &license.NamedUsers{Code: core.NotFound, Detail: core.WhyLicenseMissing.Text()}
 	list := sortedList[*seats.NamedUser]{
 		name:  func(u *seats.NamedUser) string { return u.User },
 		finds: func(u *seats.NamedUser) bool { return search.Finds(u.User) },
-		take:  func(u *seats.NamedUser) { users = append(users, u.Shown()) },
+		take: func(u *seats.NamedUser) {
+			users = append(users, u.Shown())
+			if pool.MaxNamed() > 0 && !pool.HasPlace(u) {
+				placeless = append(placeless, u.User)
+			}
+		},
 	}
 	next, code, err := list.page(q, ask.Cursor, cmp.Or(ask.Limit, core.MaxNamedUsers), func(v view) (named container.Sorted[*seats.NamedUser]) {
 		if l := v.tenant.Licenses[core.LicenseID(ask.Name)]; l != nil {
 			shown, named = seats.NamedUsersOf(l)
+			pool = seats.PoolOf(l)
 		}
 		return named
 	})
+	shown.SetPlaceless(placeless)
 	if shown.Users, shown.Next = users, next; code != core.OK {
 		shown = &license.NamedUsers{Code: code}
 	}

@@ -757,6 +757,7 @@ type MoveStage = string
 // NamedUser defines model for NamedUser.
 type NamedUser struct {
 	ChangeableAt string `json:"changeable_at"`
+	NoPlace      bool   `json:"no_place,omitzero"`
 	Since        string `json:"since"`
 	User         string `json:"user"`
 }

@@ -99,10 +99,14 @@ func do[P, R any, PM fsm.Message[P], RM fsm.Result[R]](w *world, c license.Comma
 
 func ask[P, R any, PM fsm.Message[P], RM fsm.Message[R]](w *world, q license.Query[P, R], payload PM) (reply R) {
 	encoded := must(w.home.Query(w.encode(q.Op, customer, payload)))
+	must(RM(&reply).UnmarshalMsg(encoded))
+	if named, ok := any(reply).(license.NamedUsers); ok && named.Code == core.OK { // the digests are older than Placeless
+		named.Detail = ""
+		encoded = must(fsm.Append(nil, &named, w.format))
+	}
 	if w.trace != nil {
 		must(w.trace.Write(encoded))
 	}
-	must(RM(&reply).UnmarshalMsg(encoded))
 	return reply
 }
 

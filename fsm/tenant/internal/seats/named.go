@@ -36,6 +36,12 @@ func hasPlaceFor(l *supply.License, user string) bool {
 		free := p.places() - len(ix.named)
 		return free > 0 && (!p.Merged() || ix.offers < free || p.promisedNames(user) < free)
 	}
+	return p.HasPlace(u)
+}
+
+// HasPlace reports whether a user on the pool's list is among as many as its licenses allow.
+func (p *Pool) HasPlace(u *NamedUser) bool {
+	ix := p.index
 	return len(ix.named) <= p.MaxNamed() || !p.Merged() || p.MaxNamed() > 0 && u.number <= ix.namedNumbers.At(p.MaxNamed()-1).number
 }
 

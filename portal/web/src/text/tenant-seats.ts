@@ -76,6 +76,8 @@ export const lingeringText = inLanguage({ en: lingeringEn, de: lingeringDe });
 const namedEn = {
   title: 'Named users',
   taken: (n: string, max: string) => `${n} of ${max} places taken. Whoever checks out while a place is free is added automatically.`,
+  tooLong: (n: string, max: string) => `The list has ${n} names, but room for only ${max}. Those who were added last are refused until you remove others.`,
+  noPlace: 'No place',
   user: 'User',
   since: 'Added',
   removable: 'Can be removed',
@@ -99,6 +101,8 @@ const namedEn = {
 const namedDe: typeof namedEn = {
   title: 'Benannte Benutzer',
   taken: (n, max) => `${n} von ${max} Namen vergeben. Solange die Liste nicht voll ist, wird automatisch eingetragen, wer die Lizenz belegt.`,
+  tooLong: (n, max) => `Die Liste hat ${n} Namen, erlaubt aber nur ${max}. Wer zuletzt hinzukam, wird abgewiesen, bis Sie andere entfernen.`,
+  noPlace: 'Wird abgewiesen',
   user: 'Benutzer',
   since: 'Hinzugefügt',
   removable: 'Entfernbar',

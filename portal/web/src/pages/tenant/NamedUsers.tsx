@@ -39,7 +39,8 @@ export function NamedUsers({ license }: { license: string }) {
   const [adding, setAdding] = useState(false);
   const [removing, setRemoving] = useState<string>();
   const now = useNow();
-  const locks = (named?.change_days ?? 0) > 0;
+  const surplus = named ? named.total - named.max : 0;
+  const locks = (named?.change_days ?? 0) > 0 && surplus <= 0; // a list that is too long can be shortened at any time
   const columns = useMemo(() => userColumns(locks, now, manages ? setRemoving : undefined), [locks, now, manages]);
   return (
     <Stack gap="xs" component="section" aria-label={text.title}>
@@ -47,7 +48,7 @@ export function NamedUsers({ license }: { license: string }) {
         <Title order={2}>{text.title}</Title>
         {manages && named && <Button size="xs" variant="default" leftSection={<IconPlus size={14} />} disabled={named.total >= named.max} onClick={() => setAdding(true)}>{text.add}</Button>}
       </Group>
-      {named && <Text size="sm" c="dimmed">{text.taken(formatCount(named.total), formatCount(named.max))}</Text>}
+      {named && <Text size="sm" c="dimmed">{(surplus > 0 ? text.tooLong : text.taken)(formatCount(named.total), formatCount(named.max))}</Text>}
       <DataTable<NamedUser> label={text.title} name="named" pageSize={10} list={list} columns={columns} id={userOf} empty={{ title: text.emptyTitle, text: text.emptyText }} />
       {adding && named && <Add license={license} named={named} known={list.items} onClose={() => setAdding(false)} />}
       {removing !== undefined && <Remove license={license} user={removing} onClose={() => setRemoving(undefined)} />}
@@ -64,6 +65,7 @@ function userColumns(locks: boolean, now: number, remove: ((user: string) => voi
       render: (u) => (
         <>
           <Clip size="sm" fw={500} maw={280}>{u.user}</Clip>
+          {u.no_place && <Text size="xs" c="var(--portal-bad)">{text.noPlace}</Text>}
           {lockedUntil(u) !== undefined && <Text size="xs" c="dimmed" hiddenFrom="sm">{text.staysUntil} {lockedUntil(u)}</Text>}
         </>
       ),
