@@ -215,6 +215,8 @@ var germanWords = map[core.Why]string{
 	core.WhySpelled:          "heißt in Ihren Lizenzen %s: Verwenden Sie diese ID",
 	core.WhyNoWeight:         "Keine gültige Lizenz enthält %s mehr",
 	core.WhyProductChanged:   "die Lizenzen des Kunden für dieses Produkt werden gerade geändert: Versuchen Sie es noch einmal",
+	core.WhyNotEarly:         "diese Änderung senkt einen Preis oder bringt mehr Plätze ohne höhere Gebühr und lässt sich daher nicht vorziehen: Sie gilt ab %s, sofern der Hersteller keinen anderen Tag nennt",
+	core.WhyTrialHasNoRoom:   "diese Lizenz überschneidet sich mit einer kostenlosen Testlizenz und passt nicht in den Tarif des Kunden: Ihre Lizenzen bräuchten %s Plätze, der Tarif hat %s für alle Hersteller. Lassen Sie die Testlizenz bestehen, bis der Kunde einen größeren Tarif hat, und wiederholen Sie dann diese Anfrage",
 	core.WhyNotRefusable:     "lässt sich jetzt nicht ablehnen: Sehen Sie sich die Lizenz noch einmal an",
 	core.WhyAfterEnd:         "liegt nach dem Ende der Lizenz: Nennen Sie einen früheren Tag, oder verlängern Sie die Lizenz",
 	core.WhyTrialOutlasts:    "der Kunde hat für diesen Zeitraum eine kostenlose Testlizenz dieses Produkts: Lassen Sie sie am Tag vor Beginn dieser Lizenz enden und wiederholen Sie diese Anfrage",

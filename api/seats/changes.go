@@ -62,7 +62,7 @@ func (c *call) serveAcceptPrice() {
 	if !c.Valid(w) {
 		return
 	}
-	if deal.Acceptable(l, c.Shard.Now().UnixMilli()) {
+	if l.IsOffer() || deal.Waits(l, c.Shard.Now().UnixMilli()) {
 		action := license.ExternalAction{Action: "license.accept_price", LicenseID: l.ID, ProductID: l.ProductID}
 		_, ok = edge.Audited(c.Call, action, func() (struct{}, shard.Written, error) {
 			_, written, err := platform.AcceptChange(c.Context(), c.Shard, a, in.ChangeID)

@@ -38,8 +38,25 @@ type Quote struct {
 	VendorBills *json.Number `json:"vendor_bills,omitempty"`
 	// TotalIfAccepted is Total if the customer accepts the scheduled change today.
 	TotalIfAccepted *json.Number `json:"total_if_accepted,omitempty"`
-	Terms           []QuotedTerm `json:"terms"`
-	RefusableUntil  string       `json:"refusable_until,omitempty"`
+	// EarlySeats means that the scheduled change adds committed seats, and that the customer can accept it early.
+	EarlySeats     bool         `json:"early_seats,omitempty"`
+	Terms          []QuotedTerm `json:"terms"`
+	RefusableUntil string       `json:"refusable_until,omitempty"`
+	Replaces       *Replaced    `json:"replaces,omitempty"`
+	Ending         []Ending     `json:"ending,omitempty"`
+}
+
+// Replaced has the terms of a scheduled change that a later one overwrites, as they were scheduled.
+type Replaced struct {
+	From  string       `json:"from"`
+	Terms []QuotedTerm `json:"terms"`
+}
+
+// Ending is another license of the product that won't renew after a change.
+type Ending struct {
+	LicenseID LicenseID `json:"license_id"`
+	AddOn     bool      `json:"add_on"`
+	LastDay   string    `json:"end_date"`
 }
 
 // QuotedTerm is one term of a license as text; empty: none.

@@ -227,6 +227,8 @@ const (
 const (
 	WhyProductChanged   Why = "product_changed"
 	WhyNotRefusable     Why = "not_refusable"
+	WhyNotEarly         Why = "not_early"         // the day of the change
+	WhyTrialHasNoRoom   Why = "trial_has_no_room" // as WhyPlanHasNoRoom
 	WhyAfterEnd         Why = "after_end"
 	WhyTrialOutlasts    Why = "trial_outlasts"
 	WhyTrialOverlaps    Why = "trial_overlaps"

@@ -209,20 +209,23 @@ type Budgets struct {
 
 // ChangeQuote defines model for ChangeQuote.
 type ChangeQuote struct {
-	CommitFeeMonthly Amount       `json:"commit_fee_monthly"`
-	Currency         string       `json:"currency"`
-	From             string       `json:"from"`
-	PastDays         json.Number  `json:"past_days,omitzero"`
-	PastDaysBefore   json.Number  `json:"past_days_before,omitzero"`
-	RefusableUntil   string       `json:"refusable_until,omitzero"`
-	Terms            []QuotedTerm `json:"terms"`
-	ThisMonth        *json.Number `json:"this_month"`
-	ThisMonthBefore  *json.Number `json:"this_month_before"`
-	Total            *json.Number `json:"total"`
-	TotalBefore      *json.Number `json:"total_before"`
-	TotalIfAccepted  Amount       `json:"total_if_accepted,omitzero"`
-	VendorBills      json.Number  `json:"vendor_bills,omitzero"`
-	Waits            bool         `json:"waits"`
+	CommitFeeMonthly Amount          `json:"commit_fee_monthly"`
+	Currency         string          `json:"currency"`
+	EarlySeats       bool            `json:"early_seats,omitzero"`
+	Ending           []EndingLicense `json:"ending,omitzero"`
+	From             string          `json:"from"`
+	PastDays         json.Number     `json:"past_days,omitzero"`
+	PastDaysBefore   json.Number     `json:"past_days_before,omitzero"`
+	RefusableUntil   string          `json:"refusable_until,omitzero"`
+	Replaces         ReplacedTerms   `json:"replaces,omitzero"`
+	Terms            []QuotedTerm    `json:"terms"`
+	ThisMonth        *json.Number    `json:"this_month"`
+	ThisMonthBefore  *json.Number    `json:"this_month_before"`
+	Total            *json.Number    `json:"total"`
+	TotalBefore      *json.Number    `json:"total_before"`
+	TotalIfAccepted  Amount          `json:"total_if_accepted,omitzero"`
+	VendorBills      json.Number     `json:"vendor_bills,omitzero"`
+	Waits            bool            `json:"waits"`
 }
 
 // ChangingKind defines model for ChangingKind.
@@ -306,6 +309,13 @@ type Email = string
 
 // EndReason defines model for EndReason.
 type EndReason = string
+
+// EndingLicense defines model for EndingLicense.
+type EndingLicense struct {
+	AddOn     bool   `json:"add_on"`
+	EndDate   string `json:"end_date"`
+	LicenseID string `json:"license_id"`
+}
 
 // EnterpriseFee defines model for EnterpriseFee.
 type EnterpriseFee struct {
@@ -1428,6 +1438,12 @@ type RefusedItem struct {
 type RegionRename struct {
 	From string `json:"from"`
 	To   string `json:"to"`
+}
+
+// ReplacedTerms defines model for ReplacedTerms.
+type ReplacedTerms struct {
+	From  string       `json:"from"`
+	Terms []QuotedTerm `json:"terms"`
 }
 
 // Replica defines model for Replica.

@@ -128,7 +128,7 @@ func (n *Node) newOutbox(registry *prometheus.Registry) *outbox.Drainer {
 	cfg := &n.cfg
 	sending := outbox.Config{
 		Sender: &notify.Sender{Mail: cfg.Mailer, Webhooks: notify.NewWebhookClient(cfg.Webhooks)}, From: cfg.MailFrom,
-		Operators: cfg.OperatorsMail, Invoice: n.invoiceForMail, Logger: cfg.Logger, Metrics: registry,
+		Operators: cfg.OperatorsMail, Invoice: n.invoiceForMail, Spent: n.spentForMail, Logger: cfg.Logger, Metrics: registry,
 	}
 	if cfg.PublicURL != "" {
 		sending.URLs = func(account core.TenantID) (own, base string) { return n.Shard.AccountURL(account), n.API.BaseURL() }

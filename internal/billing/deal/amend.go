@@ -35,7 +35,7 @@ func (d *Draft) Amend(c *directory.AmendLicense) *Refusal {
 	if c.Revision != 0 && c.Revision != l.Revision {
 		return invalid(core.WhyLicenseChanged.In("license_revision"))
 	}
-	for _, amended := range append([]*directory.License{next}, d.heirs(was, next)...) {
+	for _, amended := range append([]*directory.License{next}, d.followers(was, next)...) {
 		if refusal := d.propose(amended); refusal != nil {
 			return refusal
 		}

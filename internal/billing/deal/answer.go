@@ -14,8 +14,11 @@ import (
 
 // What a customer answers: it accepts a scheduled change early, or refuses an item.
 
-// Acceptable reports whether a license is an offer, or has a scheduled change.
-func Acceptable(l *directory.License, at int64) bool { return l.IsOffer() || Waits(l, at) }
+// Acceptable reports whether a license is an offer, or has a scheduled change that the customer can bring forward. It
+// can't if that would cost the vendor, which has named the day.
+func Acceptable(l *directory.License, at int64) bool {
+	return l.IsOffer() || Waits(l, at) && !givesAway(new(l.InForce(at)), &l.Terms)
+}
 
 // ChangeID stands for all terms of a license as they are written.
 func ChangeID(l *directory.License) string {
@@ -27,10 +30,12 @@ func ChangeID(l *directory.License) string {
 // empty. If nothing waits, nothing changes.
 func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 	l := d.License(c.ID)
-	if !Acceptable(l, d.Now) {
+	if !l.IsOffer() && !Waits(l, d.Now) {
 		return nil
 	}
 	switch t := &l.Terms; {
+	case !Acceptable(l, d.Now):
+		return invalid(core.WhyNotEarly.Text(day(t.Former.UntilMillis)))
 	case c.Terms.CommitFeeMinor != t.CommitFeeMinor:
 		return invalid(core.WhyPriceChanged.In("commit_fee_monthly"))
 	case c.Terms.OverageFeeMinor != t.OverageFeeMinor:
@@ -59,20 +64,23 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 		return nil
 	}
 	d.revise(l, &next, core.EventLicenseAmended)
-	d.passOn(&was, l)
+	return d.passOn(&was, l)
+}
+
+// passOn lets a license's heirs and add-ons follow the customer's answer.
+func (d *Draft) passOn(was, l *directory.License) *Refusal {
+	for _, next := range d.followers(was, l) {
+		switch o := d.License(next.ID); {
+		case !underWay(o):
+			d.revise(o, next, core.EventLicenseAmended)
+		case next.Terms.AutoRenew != o.Terms.AutoRenew: // or it would renew alone
+			return checkBusy(o)
+		}
+	}
 	return nil
 }
 
-// passOn lets the licenses that inherit from one follow the customer's answer.
-func (d *Draft) passOn(was, l *directory.License) {
-	for _, heir := range d.heirs(was, l) {
-		if !underWay(heir) {
-			d.revise(d.License(heir.ID), heir, core.EventLicenseAmended)
-		}
-	}
-}
-
-// Accepted returns a product's licenses as they are once what waits of one is accepted, or nil if nothing does.
+// Accepted returns a product's licenses as they are once what waits of one is accepted, or nil if it is not Acceptable.
 func Accepted(licenses []directory.License, id core.LicenseID, now int64) []directory.License {
 	d := New(licenses, now)
 	l := d.License(id)
@@ -124,8 +132,7 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 	}
 	next.Terms.AutoRenew = next.Terms.AutoRenew && !d.all.Superseded(l, &next.Terms)
 	d.revise(l, next, core.EventLicenseRefused, event)
-	d.passOn(was, l)
-	return nil
+	return d.passOn(was, l)
 }
 
 // refuseLicense ends a license, of which the days from its delivery up to a time are owed. None costs more than had been mailed by then.

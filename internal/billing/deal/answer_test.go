@@ -195,3 +195,33 @@ func TestWhatARefusalBringsBack(t *testing.T) {
 		"an unknown item after another": {func(y *story) { y.price(9, 1800).refuse(added, false).risk().refuse(year, false) }, core.WhyNotRefusable.In("item")},
 	}.see(t, (*story).answer)
 }
+
+func TestWhatCanBeBroughtForward(t *testing.T) {
+	july, cheaperUse := from("07-01"), func(c *license.Contract) { c.OverageFeeMinor -= 100_00 }
+	early := func(y *story) string {
+		l := y.license()
+		c := &directory.AmendLicense{ID: y.id, Terms: l.Terms}
+		refusal := New(y.licenses, y.now).Accept(c, "")
+		require.Equal(y, refusal == nil, Acceptable(l, y.now))
+		switch {
+		case refusal != nil:
+			return refusal.Detail
+		case Describe(l, l, y.now).EarlySeats:
+			return "offered"
+		}
+		return "allowed"
+	}
+	const never = `not_early "2027-07-01"`
+	stories{
+		"more seats for more":           {func(y *story) { y.price(9, 1001, july) }, "offered"},
+		"a rise":                        {func(y *story) { y.price(5, 1100, july) }, "allowed"},
+		"fewer seats for the same":      {func(y *story) { y.price(4, 1000, july) }, "allowed"},
+		"a downsell":                    {func(y *story) { y.price(4, 800, july) }, never},
+		"more seats for less":           {func(y *story) { y.price(9, 900, july) }, never},
+		"committed in place of overage": {func(y *story) { y.set(seats(9, 11), july) }, never},
+		"more overage seats":            {func(y *story) { y.set(seats(5, 20), july) }, never},
+		"an upsell with cheaper use":    {func(y *story) { y.price(9, 1800, july, also(cheaperUse)) }, never},
+		"overage and its price go":      {func(y *story) { y.set(seats(20, 0), july, also(fee(4000)), also(cheaperUse)) }, "offered"},
+		"the first overage seats":       {func(y *story) { y.with(seats(5, 0)).price(9, 1800, july, also(seats(9, 15)), also(cheaperUse)) }, "offered"},
+	}.see(t, early)
+}

@@ -41,6 +41,13 @@ func costsMore(had, gets *license.Contract) bool {
 	return gets.CommitFeeMinor > had.CommitFeeMinor || moreOverage || dearerOverage(had, gets)
 }
 
+// givesAway reports whether terms lower the monthly fee or the overage price, or add seats without raising the fee.
+func givesAway(had, gets *license.Contract) bool {
+	cheaperOverage := overageSeats(had) > 0 && overageSeats(gets) > 0 && gets.OverageFeeMinor < had.OverageFeeMinor
+	freeSeats := (gets.CommitQty > had.CommitQty || gets.Total > had.Total) && gets.CommitFeeMinor == had.CommitFeeMinor
+	return gets.CommitFeeMinor < had.CommitFeeMinor || cheaperOverage || freeSeats
+}
+
 // dearerEach reports whether a committed seat or the same overage costs more.
 func dearerEach(had, gets *license.Contract) bool {
 	firstSeats := had.CommitQty == 0 && had.CommitFeeMinor == 0 && gets.CommitQty > 0

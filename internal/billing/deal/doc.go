@@ -7,6 +7,7 @@
 //	Generate, End   the vendor sells or revokes a license: sell.go, inherit.go
 //	Amend           it changes one (amend.go), which gets a day (schedule.go) and, if it is worse (compare.go), an item (note.go)
 //	Accept, Refuse  the customer answers: answer.go. items.go says what is open, and whether it was needed
+//	                Heirs and add-ons follow an amendment or an answer: others.go
 //	Describe        words any of these as a quote: quote.go
 //
 // # One license

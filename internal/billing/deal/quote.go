@@ -29,12 +29,16 @@ func Describe(was, l *directory.License, now int64) core.Quote {
 		q.Waits, from = true, l.Deal.OfferMillis
 	case waits:
 		q.Waits, from = true, t.Former.UntilMillis
+		q.EarlySeats = Acceptable(l, now) && t.CommitQty > l.InForce(now).CommitQty
 	case was == nil:
 		from = max(t.StartMillis, midnight(l.Deal.AcceptedMillis))
 	default:
 		from = min(from, firstDifference(was.Prices, l.Prices, from))
 	}
 	q.From, q.Terms = day(from), quoteTerms(cmp.Or(was, l).InForce(now), l.InForce(now), *t)
+	if was != nil && Waits(was, now) {
+		q.Replaces = replacedTerms(was, l, now)
+	}
 	for _, item := range l.Deal.Items {
 		unchanged := func(o directory.Item) bool { return Name(&o) == Name(&item) && o.NotedMillis == item.NotedMillis }
 		if item.RefusedMillis == 0 && !over(l) && (was == nil || !slices.ContainsFunc(was.Deal.Items, unchanged)) {
@@ -42,6 +46,20 @@ func Describe(was, l *directory.License, now int64) core.Quote {
 		}
 	}
 	return q
+}
+
+// replacedTerms returns the scheduled terms that a change overwrites, or nil.
+func replacedTerms(was, l *directory.License, now int64) *core.Replaced {
+	had, r := was.InForce(now), core.Replaced{From: day(was.Terms.Former.UntilMillis)}
+	for _, term := range terms {
+		if scheduled := term.text(&was.Terms); scheduled != term.text(&had) && scheduled != term.text(&l.Terms) && term.name != "correct_from" {
+			r.Terms = append(r.Terms, core.QuotedTerm{Term: term.name, Value: scheduled})
+		}
+	}
+	if r.Terms == nil {
+		return nil
+	}
+	return &r
 }
 
 // waitsWith reports whether the quote for a change tells of what waits. That for a change which applies at once

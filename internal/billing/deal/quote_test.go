@@ -60,3 +60,15 @@ func TestQuoteListsTheTermsThatMatter(t *testing.T) {
 	require.Equal(t, "commit_qty total_licenses commit_fee_monthly overage_per_use start_date end_date auto_renew billing_cycle linger_seconds named_users",
 		strings.Join(names, " "))
 }
+
+func TestQuoteNamesTheScheduledTermsThatItReplaces(t *testing.T) {
+	for want, change := range map[string]func(*story){
+		"&{2027-07-01 [{commit_fee_monthly 1100.00 <nil> false}]}": func(y *story) { y.price(7, 1400, asked(7)) },
+		"<nil>": func(y *story) { y.set(borrows) },
+	} {
+		y := tell(t).price(5, 1100, from("07-01"))
+		was := *y.license()
+		change(y)
+		require.Equal(t, want, fmt.Sprint(Describe(&was, y.license(), y.now).Replaces))
+	}
+}

@@ -43,8 +43,10 @@ func ReadNeeded(ctx context.Context, r *shard.Reader, d *deal.Draft, l *director
 // RefuseUnneeded has a draft refuse what no checkout has needed of the items that were open at a time, except for those that save money.
 func RefuseUnneeded(ctx context.Context, r *shard.Reader, d *deal.Draft, at int64) error {
 	for i := range d.Original {
+		d.License(d.Original[i].ID).Before = nil // it is about to end, whatever becomes of an amendment
+	}
+	for i := range d.Original {
 		l := d.License(d.Original[i].ID)
-		l.Before = nil // it is about to end, whatever becomes of an amendment
 		for _, item := range deal.OpenItems(l, at) {
 			if _, open := deal.OpenItem(l, deal.Name(&item), at); !open || item.Kind == core.ItemRenewal || l.Synced == 0 || saves(d, l, &item, at) {
 				continue

@@ -30,6 +30,7 @@ func ReadQuote(ctx context.Context, s *shard.Shard, c *billing.ContractLine, opt
 func QuoteChange(before, after []directory.License, id core.LicenseID, now int64) *core.Quote {
 	was, l := find(before, id), find(after, id)
 	q := deal.Describe(was, l, now)
+	q.Ending = deal.Ending(before, after, l)
 	gets := feesOf(after, l, now)
 	had := fees{month: new(int64(0)), total: new(int64(0)), past: new(int64(0))}
 	if was != nil {

@@ -217,10 +217,17 @@ type Warning struct {
 // Overage is the JSON payload of mail.overage_warning.
 type Overage struct {
 	Warning
+	Spent
 	TenantURL string      `json:"tenant_url"`
 	UserID    core.UserID `json:"user_id"`
 	Email     string      `json:"email"`
 	Name      string      `json:"name"`
+}
+
+// Spent is what a product's overage has cost this month. The machine leaves it empty, and the outbox fills it in.
+type Spent struct {
+	Amount json.Number   `json:"spent,omitempty"`
+	In     core.Currency `json:"spent_in,omitempty"`
 }
 
 // Budget is the JSON payload of mail.budget.

@@ -120,8 +120,14 @@ func (a *Alert) address() (string, error) {
 	return u.String(), nil
 }
 
+// alertMail is an alert for a person.
+type alertMail struct {
+	Alert
+	mails.Spent
+}
+
 // Letter returns the mail's content, or an error if the URL is invalid.
-func (a Alert) Letter(lang core.Language) (Letter, error) {
+func (a alertMail) Letter(lang core.Language) (Letter, error) {
 	letter := alertLetter
 	if a.ofKey() {
 		letter = keyAlertLetter
@@ -131,6 +137,9 @@ func (a Alert) Letter(lang core.Language) (Letter, error) {
 	items := make([]fields, 0, 8)
 	for _, fact := range a.facts() {
 		items = append(items, fields{"Fact": core.In(lang, fact.name, germanFactNames[fact.name]) + ": " + fact.value})
+	}
+	if a.Amount != "" {
+		items = append(items, fields{"Fact": core.In(lang, "Overage this month: ", "Mehrnutzung in diesem Monat: ") + priced(a.In, a.Amount).in(lang)})
 	}
 	_, query := a.link()
 	return letter.render(lang, a.TenantURL, "/alerts", query, fields{"Title": words(core.In(lang, a.title, a.germanTitle)()), "At": a.At.UTC()}, items)

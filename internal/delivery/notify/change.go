@@ -20,6 +20,9 @@ func (c change) Letter(lang core.Language) (Letter, error) {
 	if json.Unmarshal(c.Quote, &q) != nil {
 		return Letter{}, ErrPayload
 	}
+	if !q.EarlySeats && !c.Offer {
+		q.TotalIfAccepted = nil
+	}
 	var items []fields
 	for _, t := range q.Terms {
 		items = append(items, fields{"Term": words(termText(lang, &q, t)), "Waits": t.Waits})
@@ -37,7 +40,7 @@ func (c change) Letter(lang core.Language) (Letter, error) {
 	}
 	return letter.render(lang, c.TenantURL, path, nil, fields{
 		"Vendor": c.VendorName, "License": string(c.LicenseID), "Product": cmp.Or(c.Product, string(c.LicenseID)), "Offer": c.Offer,
-		"Waits": q.Waits, "From": day(q.From), "Sums": words(sumsText(lang, &q)), "Total": priced(q.Currency, *cmp.Or(q.Total, new(json.Number("0")))),
+		"Waits": q.Waits, "Early": q.EarlySeats, "From": day(q.From), "Sums": words(sumsText(lang, &q)), "Total": priced(q.Currency, *cmp.Or(q.Total, new(json.Number("0")))),
 		"Until": day(q.RefusableUntil),
 	}, items)
 }
@@ -48,7 +51,7 @@ var changeLetter = parse(text{
 		"{{if .Offer}}{{.Vendor}} offers {{.Site}} a license for {{.Product}} ({{.License}}) to replace one that you had, on other terms. " +
 			"It begins on {{.From}}, or earlier if you accept it. Until then, it gives no seats and costs nothing." +
 			"{{else}}{{.Vendor}} has changed {{.Product}} ({{.License}}) for {{.Site}}. " +
-			"{{if .Waits}}The scheduled terms apply from {{.From}}, or earlier if you accept them.{{else}}The change applies from {{.From}}.{{end}}{{end}}",
+			"{{if .Waits}}The scheduled terms apply from {{.From}}.{{if .Early}} To get the added seats earlier, accept them in the portal.{{end}}{{else}}The change applies from {{.From}}.{{end}}{{end}}",
 		"{{.Sums}}",
 	},
 	item: "{{.Term}}{{if .Waits}} (scheduled){{end}}",
@@ -59,7 +62,7 @@ var changeLetter = parse(text{
 		"{{if .Offer}}{{.Vendor}} bietet {{.Site}} anstelle einer bisherigen Lizenz eine für {{.Product}} ({{.License}}) zu anderen Bedingungen an. " +
 			"Sie gibt keine Plätze und kostet nichts, bis Sie sie annehmen, längstens aber bis zum {{.From}}." +
 			"{{else}}{{.Vendor}} hat {{.Product}} ({{.License}}) für {{.Site}} geändert. " +
-			"{{if .Waits}}Die geplanten Bedingungen gelten ab dem {{.From}} oder früher, wenn Sie sie annehmen.{{else}}Die Änderung gilt ab dem {{.From}}.{{end}}{{end}}",
+			"{{if .Waits}}Die geplanten Bedingungen gelten ab dem {{.From}}.{{if .Early}} Wenn Sie die zusätzlichen Plätze früher brauchen, nehmen Sie sie im Portal an.{{end}}{{else}}Die Änderung gilt ab dem {{.From}}.{{end}}{{end}}",
 		"{{.Sums}}",
 	},
 	item: "{{.Term}}{{if .Waits}} (geplant){{end}}",
@@ -175,11 +178,38 @@ func sumsText(lang core.Language, q *core.Quote) string {
 	sum("If you accept today, it comes to %s.", "Wenn Sie heute zustimmen, kostet sie %s.", q.TotalIfAccepted, nil)
 	sum("Of the difference, %s is for days that the vendor has already billed. You settle that with the vendor directly.",
 		"Von der Differenz entfallen %s auf Tage, die der Hersteller selbst abgerechnet hat, und werden direkt mit ihm verrechnet.", q.VendorBills, nil)
+	all = append(all, sequels(lang, q)...)
 	if q.RefusableUntil != "" {
 		all = append(all, fmt.Sprintf(core.In(lang, "If you didn't order this, refuse it in the portal by %s.",
 			"Wenn Sie das nicht bestellt haben, lehnen Sie es bis zum %s im Portal ab."), day(q.RefusableUntil).in(lang)))
 	}
 	return strings.Join(all, " ")
+}
+
+// sequels writes what else follows from a change.
+func sequels(lang core.Language, q *core.Quote) (all []string) {
+	say := func(english, german string, values ...any) {
+		all = append(all, fmt.Sprintf(core.In(lang, english, german), values...))
+	}
+	movesEnd := slices.ContainsFunc(q.Terms, func(t core.QuotedTerm) bool { return t.Term == "end_date" && t.Before != nil })
+	if movesEnd && slices.ContainsFunc(q.Terms, func(t core.QuotedTerm) bool { return t.Term == "auto_renew" && t.Value == "true" }) {
+		say("After its new last day, the license renews automatically.", "Nach ihrem neuen letzten Tag verlängert sich die Lizenz automatisch.")
+	}
+	if r := q.Replaces; r != nil {
+		var terms []string
+		for _, t := range r.Terms {
+			terms = append(terms, termText(lang, q, t))
+		}
+		say("This replaces what was scheduled for %s (%s).", "Das ersetzt, was ab dem %s geplant war (%s).", day(r.From).in(lang), strings.Join(terms, "; "))
+	}
+	for _, o := range q.Ending {
+		if id, last := Line(string(o.LicenseID)), day(o.LastDay).in(lang); o.AddOn {
+			say("The add-on %s stops renewing too, and ends on %s.", "Auch die Zusatzlizenz %s verlängert sich nicht mehr und endet am %s.", id, last)
+		} else {
+			say("The earlier license %s doesn't renew, and ends on %s.", "Die bisherige Lizenz %s verlängert sich nicht und endet am %s.", id, last)
+		}
+	}
+	return all
 }
 
 // restOf writes what a new license's quote says beyond its seats and prices; nothing, if there is none.
@@ -188,6 +218,7 @@ func restOf(lang core.Language, quote json.RawMessage) words {
 	if json.Unmarshal(quote, &q) != nil {
 		return ""
 	}
+	q.TotalIfAccepted = nil
 	var all []string
 	for _, t := range q.Terms {
 		if !slices.Contains([]string{"commit_qty", "total_licenses", "commit_fee_monthly", "overage_per_use"}, t.Term) {

@@ -32,7 +32,7 @@ func Compose(kind string, payload []byte, vendor core.VendorID, lang core.Langua
 		mails.KindProvisioned: new(provisioned), mails.KindPriceRaise: new(priceRaise), mails.KindChange: new(change),
 		mails.KindPlanFee:  new(planFee),
 		mails.KindEndMoved: new(endMoved),
-		mails.KindOverage:  new(overageWarning), mails.KindBudget: new(budgetWarning), mails.KindAlert: new(Alert),
+		mails.KindOverage:  new(overageWarning), mails.KindBudget: new(budgetWarning), mails.KindAlert: new(alertMail),
 		mails.KindRestored:    new(restored),
 		mails.KindSeatRequest: new(seatRequest), mails.KindSeatAnswer: new(seatRequest), mails.KindSeatFree: new(seatFree),
 		mails.KindWeekly: &weekly{VendorID: vendor}, mails.KindOperatorsWeek: new(operatorsWeek),

@@ -34,7 +34,7 @@ func TestStoredPayloads(t *testing.T) {
 		{"mail.seat_request", seats, in(de, ofSeats)},
 		{"mail.seat_answer", seats, in(de, ofSeats)},
 		{"mail.seat_free", `"overage":true`, in(de, seatFree{TenantURL: url, Overage: true}.Letter)},
-		{"mail.alert", `"rule":"lock_out","user":"bob"`, in(de, Alert{TenantURL: url, Rule: core.AlertLockOut, User: "bob"}.Letter)},
+		{"mail.alert", `"rule":"lock_out","user":"bob"`, in(de, alertMail{Alert: Alert{TenantURL: url, Rule: core.AlertLockOut, User: "bob"}}.Letter)},
 		{"mail.sign_up_invitation", `"base_url":"https://example.test"`, in(de, signUpInvitation{BaseURL: "https://example.test", Name: "Ann Lee"}.Letter)},
 		{
 			"mail.provisioned", `"licenses":[{"license_id":"lic-1"},{"license_id":"lic-2"}]`,

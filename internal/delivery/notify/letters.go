@@ -87,7 +87,7 @@ func (o overageWarning) Letter(lang core.Language) (Letter, error) {
 		return Letter{}, fmt.Errorf("overage warning: meter %q at %d %%", o.Meter, o.Percent)
 	}
 	return overageLetter.render(lang, o.TenantURL, productPath(o.LicenseID), nil, fields{
-		"Percent": o.Percent, "License": string(o.LicenseID), "Product": o.Product, "Units": o.Units,
+		"Percent": o.Percent, "License": string(o.LicenseID), "Product": o.Product, "Units": o.Units, "Spent": priced(o.In, o.Amount),
 		"Seats": o.Meter == mails.MeterSeats, "Uses": o.Meter == mails.MeterUses, "Key": string(o.KeyID), "Used": priced(o.Currency, o.Used), "Limit": priced(o.Currency, o.Limit),
 	}, nil)
 }

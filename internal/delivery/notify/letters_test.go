@@ -45,15 +45,15 @@ var letters = map[string]letterer{
 	"overage-50":  overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 50, LicenseID: "lic-vector-mercedes-2025-0001", Product: "DaVinci Configurator SE", Meter: mails.MeterSeats, Used: "8", Limit: "15"}},
 	"overage-80":  overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 80, LicenseID: "lic-vector-mercedes-2025-0001", Product: "DaVinci Configurator SE", Meter: mails.MeterCost, Currency: "EUR", Used: "8000.00", Limit: "10000.00"}},
 	"overage-100": overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 100, LicenseID: "lic-vector-mercedes-2025-0001", Product: "DaVinci Configurator SE", Meter: mails.MeterUses, Used: "44", Limit: "44"}},
-	"alert-key": Alert{
+	"alert-key": alertMail{Alert: Alert{
 		TenantURL: tenantURL, ID: "alert-7", Rule: core.AlertNewSource, KeyID: "key-1", AppName: "CI", ProductID: "cad", Product: "CAD", User: "alice",
 		Hostname: "thief", Address: "203.0.113.9", New: []string{"ip_address", "hostname"}, At: expires,
-	},
-	"alert-license": Alert{TenantURL: tenantURL, ID: "alert-8", Rule: core.AlertLicenseEnds, Product: "CAD", LicenseID: "lic-1", Count: 3, Value: 7, At: expires},
-	"alert-seat": Alert{
+	}},
+	"alert-license": alertMail{Alert: Alert{TenantURL: tenantURL, ID: "alert-8", Rule: core.AlertLicenseEnds, Product: "CAD", LicenseID: "lic-1", Count: 3, Value: 7, At: expires}},
+	"alert-seat": alertMail{Alert: Alert{
 		TenantURL: tenantURL, Rule: core.AlertSeatWanted, Product: "CAD", LicenseID: "lic-1", User: "alice", Asker: "bob", Fingerprint: "sha256:abc", LeaseID: "lease-1", At: expires,
-	},
-	"alert-vendor":        Alert{TenantURL: tenantURL, Rule: core.AlertVendorWaits, Asker: "Vector", At: expires},
+	}},
+	"alert-vendor":        alertMail{Alert: Alert{TenantURL: tenantURL, Rule: core.AlertVendorWaits, Asker: "Vector", At: expires}},
 	"provisioned-unnamed": provisioned{TenantURL: tenantURL, Count: 1},
 	"invitation-billing":  userInvitation{TenantURL: tenantURL, Role: "billing", Token: "t0k", ExpiresAt: expires},
 	"budget-spent": budgetWarning{TenantURL: tenantURL, Count: 1, Budgets: []mails.ReachedBudget{
@@ -93,7 +93,7 @@ var letters = map[string]letterer{
 	"renewal": change{TenantURL: tenantURL, VendorName: "Vector", LicenseID: "lic-1", Product: "CANoe", Renews: true, Quote: json.RawMessage(`{"currency":"EUR",
 		"from":"2028-01-01","total":12000.00,"refusable_until":"2027-12-31","terms":[{"term":"commit_qty","value":"5"},{"term":"end_date","value":"2028-12-31"}]}`)},
 	"change": change{TenantURL: tenantURL, VendorName: "Vector", LicenseID: "lic-1", Product: "CANoe", Quote: json.RawMessage(`{"currency":"EUR","waits":true,
-		"from":"2027-03-01","this_month":1000.00,"this_month_before":1000.00,"total":122000.00,"total_before":12000.00,"refusable_until":"2027-03-31","terms":[
+		"from":"2027-03-01","early_seats":true,"this_month":1000.00,"this_month_before":1000.00,"total":122000.00,"total_before":12000.00,"refusable_until":"2027-03-31","terms":[
 		{"term":"commit_qty","value":"50","before":"5","waits":true},{"term":"commit_fee_monthly","value":"12000.00","before":"1000.00","waits":true},
 		{"term":"end_date","value":"2027-12-31","before":""},{"term":"share","value":"none","before":"user_host","waits":true}]}`)},
 	"offer": change{TenantURL: tenantURL, VendorName: "Vector", LicenseID: "lic-2", Product: "CANoe", Offer: true, Quote: newQuote},
@@ -263,7 +263,7 @@ func TestLettersNeedWhatTheySay(t *testing.T) {
 	}
 	for _, of := range []letterer{
 		tenantWelcome{TenantURL: tenantURL}, userInvitation{TenantURL: tenantURL}, passwordReset{TenantURL: tenantURL},
-		Digest{}, weekly{}, budgetWarning{TenantURL: tenantURL}, Alert{TenantURL: tenantURL + "/path"},
+		Digest{}, weekly{}, budgetWarning{TenantURL: tenantURL}, alertMail{Alert: Alert{TenantURL: tenantURL + "/path"}},
 		accountNotice{TenantURL: tenantURL, Event: "renamed"}, overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 80}}, overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 60, Meter: mails.MeterSeats}},
 	} {
 		_, err := of.Letter(core.English)

@@ -90,6 +90,7 @@ var overageText = text{
 	before: []string{
 		"{{if .Seats}}{{.Product}} is using {{.Used}} of its {{.Limit}} overage {{if .Units}}units{{else}}seats{{end}}" +
 			"{{else}}{{with .Key}}The API key {{.}}{{else}}{{.Product}}{{end}} has used {{.Used}} of this month's overage cap of {{.Limit}}{{if .Uses}} uses{{end}}{{end}} (license {{.License}}).",
+		"{{with .Spent}}So far this month, the overage of {{$.Product}} has cost {{.}}.{{end}}",
 		"{{if lt .Percent 100}}At the limit, checkouts that need overage will be refused." +
 			"{{else}}Checkouts that need overage are refused until {{if .Seats}}somebody returns a seat{{else}}the month ends or you raise the cap{{end}}.{{end}}",
 	},

@@ -70,6 +70,7 @@ var germanOverageText = text{
 	before: []string{
 		"{{if .Seats}}{{.Product}} belegt {{.Used}} von {{.Limit}} {{if .Units}}Einheiten{{else}}Plätzen{{end}} für Mehrnutzung" +
 			"{{else}}{{with .Key}}Der API-Schlüssel {{.}}{{else}}{{.Product}}{{end}} hat {{.Used}} der monatlichen Obergrenze von {{.Limit}}{{if .Uses}} Mehrnutzungen{{else}} für Mehrnutzung{{end}} verbraucht{{end}} (Lizenz {{.License}}).",
+		"{{with .Spent}}Die Mehrnutzung von {{$.Product}} hat in diesem Monat bisher {{.}} gekostet.{{end}}",
 		"{{if lt .Percent 100}}Ist die Grenze erreicht, werden Belegungen abgewiesen, die Mehrnutzung brauchen." +
 			"{{else}}Belegungen, die Mehrnutzung brauchen, werden abgewiesen, bis {{if .Seats}}jemand einen Platz freigibt{{else}}der Monat endet oder Sie die Obergrenze erhöhen{{end}}.{{end}}",
 	},

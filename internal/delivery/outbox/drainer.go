@@ -37,6 +37,9 @@ type Config struct {
 	Operators string
 	// Invoice returns an issued invoice, for the mail to its buyer. After an error the mail is tried again.
 	Invoice func(ctx context.Context, seller core.VendorID, id string) (*notify.Invoice, error)
+	// Spent returns what the overage of a license's product has cost this month, or nothing if the user may not see
+	// costs. If it is nil or fails, a mail about overage leaves without the amount.
+	Spent func(ctx context.Context, tenant core.TenantID, user core.UserID, id core.LicenseID) (core.Money, error)
 	// URLs returns the base URLs of an account and of the platform, which replace those in a record when it is
 	// sent; nil: records keep theirs.
 	URLs   func(account core.TenantID) (own, base string)

@@ -149,7 +149,7 @@ func (g *drain) mailOf(o *license.Outgoing, lang core.Language) (*notify.Message
 // worded returns a mail without its id, recipient and date.
 func (g *drain) worded(o *license.Outgoing, vendor core.VendorID, lang core.Language) (*notify.Message, error) {
 	if o.Kind != mails.KindInvoice {
-		words, err := notify.Compose(o.Kind, o.Payload, vendor, lang)
+		words, err := notify.Compose(o.Kind, g.withSpent(o), vendor, lang)
 		return &notify.Message{From: g.d.cfg.From, Subject: words.Subject, Text: words.Text, HTML: words.HTML}, err
 	}
 	var in mails.Invoice
@@ -163,6 +163,31 @@ func (g *drain) worded(o *license.Outgoing, vendor core.VendorID, lang core.Lang
 		return nil, fmt.Errorf("%w: %w", errInvoice, err)
 	}
 	return invoice.Message(g.d.cfg.From, in.TenantURL)
+}
+
+// withSpent returns a mail's payload, with the month's amount if it is about overage and names none.
+func (g *drain) withSpent(o *license.Outgoing) []byte {
+	var about struct {
+		mails.Envelope
+		LicenseID core.LicenseID `json:"license_id"`
+		Meter     mails.Meter    `json:"meter"`
+		Rule      core.AlertRule `json:"rule"`
+		Value     int64          `json:"value"`
+	}
+	if g.d.cfg.Spent == nil || o.Kind != mails.KindOverage && o.Kind != mails.KindAlert || json.Unmarshal(o.Payload, &about) != nil {
+		return o.Payload
+	}
+	warns := o.Kind == mails.KindOverage && about.Meter != mails.MeterCost
+	if standsIn := about.Rule == core.AlertSeatsRefused && about.Value > 0; !warns && !standsIn {
+		return o.Payload
+	}
+	ctx, cancel := context.WithTimeout(g.d.ctx, core.RequestTimeout)
+	defer cancel()
+	spent, err := g.d.cfg.Spent(ctx, o.TenantID, about.UserID, about.LicenseID)
+	if err != nil || spent.Minor <= 0 {
+		return o.Payload
+	}
+	return fmt.Appendf(nil, `{"spent":%s,"spent_in":%q,%s`, spent, spent.Currency, o.Payload[1:])
 }
 
 func (d *Drainer) now() time.Time {

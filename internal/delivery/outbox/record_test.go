@@ -196,3 +196,27 @@ func TestRecordsGetTodaysURLs(t *testing.T) {
 	const quoted = `{"user":"\"tenant_url\":\"\""}`
 	require.Contains(t, sent(hook(core.FormatStandard), "user.created", quoted), quoted)
 }
+
+func TestOverageMailsNameTheAmountIfItCanBeRead(t *testing.T) {
+	const warning = `{"tenant_url":"https://acme.example.test","user_id":"u","license_id":"l","percent":50,"used":1,"limit":2,"meter":`
+	const alert = `{"tenant_url":"https://acme.example.test","user_id":"u","license_id":"l","rule":"seats_refused","value":`
+	for _, c := range []struct {
+		kind, payload string
+		err           error
+		named         bool
+	}{
+		{mails.KindOverage, warning + `"seats"}`, nil, true},
+		{mails.KindOverage, warning + `"uses"}`, nil, true},
+		{mails.KindOverage, warning + `"cost"}`, nil, false},
+		{mails.KindOverage, warning + `"seats"}`, context.DeadlineExceeded, false},
+		{mails.KindAlert, alert + `100}`, nil, true},
+		{mails.KindAlert, alert + `0}`, nil, false},
+	} {
+		g := drain{d: &Drainer{ctx: t.Context(), cfg: Config{Spent: func(context.Context, core.TenantID, core.UserID, core.LicenseID) (core.Money, error) {
+			return core.Money{Minor: 7500_00, Currency: "EUR"}, c.err
+		}}}}
+		m, err := g.worded(&license.Outgoing{Kind: c.kind, Payload: []byte(c.payload)}, "", core.English)
+		require.NoError(t, err)
+		require.Equal(t, c.named, strings.Contains(m.Text, "€7,500.00"), "%s: %s", c.payload, m.Text)
+	}
+}

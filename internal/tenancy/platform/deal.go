@@ -176,21 +176,6 @@ func decideGeneration(ctx context.Context, s *shard.Shard, g *directory.Generate
 	return d, err
 }
 
-// adviseOnTrial has a sale that overlaps a trial refused with the next step.
-func adviseOnTrial(d *deal.Draft, g *directory.GenerateLicense, result *directory.LicenseResult, err error) error {
-	if d == nil || !shard.RefusedWith(err, core.AlreadyExists) {
-		return err
-	}
-	if other := d.License(result.Other); other == nil || !deal.IsTrial(other) {
-		return err
-	}
-	result.Detail = core.WhyTrialOverlaps.Text()
-	if g.Terms.StartMillis > d.Now { // a revocation would leave a gap
-		result.Detail = core.WhyTrialOutlasts.Text()
-	}
-	return refusalOf(result)
-}
-
 // generate proposes a generation.
 func generate(ctx context.Context, s *shard.Shard, asked directory.GenerateLicense) (*directory.LicenseResult, shard.Written, error) {
 	for {
@@ -203,7 +188,7 @@ func generate(ctx context.Context, s *shard.Shard, asked directory.GenerateLicen
 		}
 		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseGenerate, &g)
 		if !result.Stale() || ctx.Err() != nil {
-			return result, written, adviseOnTrial(d, &g, result, err)
+			return result, written, adviseOnTrial(ctx, s, d, &g, "", result, err)
 		}
 	}
 }
@@ -223,7 +208,7 @@ func CheckGeneration(ctx context.Context, s *shard.Shard, asked directory.Genera
 		if result.Stale() && ctx.Err() == nil {
 			continue
 		}
-		err = adviseOnTrial(d, &g, result, err)
+		err = adviseOnTrial(ctx, s, d, &g, g.VendorID, result, err)
 		checked := Changed{LicenseResult: *result}
 		if err == nil && d != nil && !result.Replayed {
 			l := g.License(d.Now)
@@ -252,6 +237,11 @@ func QuoteLicense(ctx context.Context, s *shard.Shard, l *directory.License, who
 	if b := l.Before; b != nil && b.Deal != nil && !whole {
 		was := *l
 		was.Terms, was.Prices, was.Deal = b.Terms, b.Prices, *b.Deal
+		for i := range before { // its add-ons are amended with it
+			if its := before[i].Before; its != nil && before[i].Terms.AddOn {
+				before[i].Terms.AutoRenew = its.Terms.AutoRenew
+			}
+		}
 		before = append(before, was)
 	}
 	return invoicing.QuoteChange(before, after, l.ID, s.Now().UnixMilli()), nil

@@ -172,7 +172,7 @@ func OpenChanges(ctx context.Context, s *shard.Shard, r *shard.Reader, list dire
 		if err != nil {
 			return nil, "", err
 		}
-		if open != nil && (id != "" || open.Acceptable != nil || len(open.Refusable) > 0 && open.Refusable[0].Kind != core.ItemRenewal) {
+		if open != nil && (id != "" || open.Quote.Waits || len(open.Refusable) > 0 && open.Refusable[0].Kind != core.ItemRenewal) {
 			all = append(all, *open)
 		}
 	}
@@ -194,7 +194,8 @@ func openChange(ctx context.Context, r *shard.Reader, tenant core.TenantID, id c
 	}
 	l := deal.New(licenses, now).License(id)
 	items := deal.OpenItems(l, now)
-	if l.TenantID != tenant || len(items) == 0 && !(deal.Acceptable(l, now) && l.Synced > 0) {
+	waits := l.IsOffer() || deal.Waits(l, now)
+	if l.TenantID != tenant || len(items) == 0 && !(waits && l.Synced > 0) {
 		return nil, nil
 	}
 	named, err := shard.FromDirectory(ctx, r, directory.QueryLicense, &directory.GetLicense{ID: id})
@@ -205,7 +206,7 @@ func openChange(ctx context.Context, r *shard.Reader, tenant core.TenantID, id c
 		LicenseID: id, VendorID: l.VendorID, VendorName: named.Vendor(), Product: cmp.Or(l.ProductName, string(l.ProductID)), AddOn: l.Terms.AddOn,
 		Offer: l.IsOffer(), Quote: invoicing.QuoteChange(licenses, licenses, id, now), Refusable: []Refusable{},
 	}
-	if len(items) > 0 && items[0].Kind == core.ItemLicense && !deal.Acceptable(l, now) { // it is still new, with its past days
+	if len(items) > 0 && items[0].Kind == core.ItemLicense && !waits { // it is still new, with its past days
 		others := slices.DeleteFunc(slices.Clone(licenses), func(o directory.License) bool { return o.ID == id })
 		sale, q := invoicing.QuoteChange(others, licenses, id, now), open.Quote
 		q.From, q.PastDays, q.PastDaysBefore = sale.From, sale.PastDays, sale.PastDaysBefore

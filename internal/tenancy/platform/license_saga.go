@@ -20,6 +20,7 @@ import (
 //
 //	tell the tenant of the vendor   LinkVendor → LinkTold
 //	and of its product's minimum    SetMinClientVersion, if it has one
+//	end the renewals it follows     these steps, for each license in Ended
 //	bring the license up to date    Provision → DropNotice, where one waits
 //	                                with the vendor → LicenseSynced
 //	or mail an offer                TellQuote → LicenseSynced
@@ -46,6 +47,9 @@ func syncLicense(ctx context.Context, s *shard.Shard, r *directory.LicenseResult
 	}
 	if l.Revision <= l.Synced {
 		return *l, shard.Written{}, nil
+	}
+	if err := syncEnded(ctx, s, l); err != nil {
+		return *l, shard.Written{}, err
 	}
 	n := pendingNotice{vendor: l.VendorID, tenant: l.TenantID, key: l.NoticeKey}
 	provision := &license.Provision{License: granted(l), VendorName: r.Vendor(), NoticeKey: l.NoticeKey, TenantDomain: r.TenantDomain}
@@ -80,6 +84,20 @@ func syncLicense(ctx context.Context, s *shard.Shard, r *directory.LicenseResult
 	}
 	written.Applied = shard.JoinAppliedIndexes(provisioned.Applied, written.Applied)
 	return result.License, written, nil
+}
+
+// syncEnded tells the tenant's group that the licenses which one follows don't renew, or the plan would count them beside it.
+func syncEnded(ctx context.Context, s *shard.Shard, l *directory.License) error {
+	for _, id := range l.Ended {
+		r, _, err := shard.ReadDirectory(ctx, s, directory.QueryLicense, &directory.GetLicense{ID: id}, fromLeaders)
+		if err == nil {
+			_, _, err = syncLicense(ctx, s, r)
+		}
+		if err != nil && !shard.IsRefusal(err) { // a refusal is that license's own affair
+			return err
+		}
+	}
+	return nil
 }
 
 // addQuote has a new license or a vendor's amendment mailed with its quote. Attributes are the vendor's own business.

@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,11 +13,20 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-// SeatsOf returns what a plan counts for some licenses.
+// SeatsOf returns what a plan counts for some licenses. A successor ends a license's renewals, also one that still waits.
 func SeatsOf(licenses []*directory.License, nowMillis int64) int64 {
 	var count license.PlanCount
+	products := map[[2]string][]*directory.License{}
 	for _, l := range licenses {
-		count.Add(l.VendorID, l.ProductID, &l.Terms.Terms, l.Terms.Seats.Weights, nowMillis)
+		key := [2]string{string(l.VendorID), string(l.ProductID)}
+		products[key] = append(products[key], l)
+	}
+	for _, product := range products {
+		for _, l := range product {
+			t := l.Terms.Terms
+			t.AutoRenew = t.AutoRenew && !slices.ContainsFunc(product, func(o *directory.License) bool { return deal.Follows(o, l) })
+			count.Add(l.VendorID, l.ProductID, &t, l.Terms.Seats.Weights, nowMillis)
+		}
 	}
 	_, seats := count.Count()
 	return seats
@@ -31,9 +41,14 @@ type PlanRoom struct {
 }
 
 // ReadPlanRoom counts the licenses of one vendor, which is not to learn of others, or of all if vendor is empty.
-// Those in changed count in place of the stored ones.
+// Those in changed count in place of the stored ones, or beside them if they have no id.
 func ReadPlanRoom(ctx context.Context, r *shard.Reader, id core.TenantID, vendor core.VendorID, nowMillis int64, changed ...directory.License) (PlanRoom, error) {
 	var counted []*directory.License
+	for i := range changed {
+		if changed[i].ID == "" {
+			counted = append(counted, &changed[i])
+		}
+	}
 	ask := directory.ListLicenses{TenantID: id, VendorID: vendor, Limit: core.MaxListLimit}
 	for more := true; more; more = ask.Cursor != "" {
 		page, err := shard.FromDirectory(ctx, r, directory.QueryLicenses, &ask)
@@ -99,4 +114,33 @@ func refuseOverPlan(ctx context.Context, s *shard.Shard, d *deal.Draft, of *dire
 		return &shard.Refusal{Code: core.PlanLimitExceeded, Detail: core.WhyPlanSeatsExceeded.Text(room.plan, l.TenantID, room.MaxSeats, room.Needed)}
 	}
 	return &shard.Refusal{Code: core.PlanLimitExceeded, Detail: core.WhyPlanHasNoRoom.Text(room.Needed, room.MaxSeats)}
+}
+
+// adviseOnTrial has a sale that overlaps a trial refused with the next step. Revoking the trial would leave the customer
+// without seats if the sale then waited for a larger plan. known is the vendor whose licenses the asker may learn of by
+// that; empty: all.
+func adviseOnTrial(ctx context.Context, s *shard.Shard, d *deal.Draft, g *directory.GenerateLicense, known core.VendorID, result *directory.LicenseResult, err error) error {
+	if d == nil || !shard.RefusedWith(err, core.AlreadyExists) {
+		return err
+	}
+	other := d.License(result.Other)
+	if other == nil || !deal.IsTrial(other) {
+		return err
+	}
+	trial, sale, r := *other, *g.License(d.Now), s.NewReader(fromLeaders)
+	trial.Status = core.LicenseRevoked
+	had, hadErr := ReadPlanRoom(ctx, r, trial.TenantID, known, d.Now, trial)
+	room, roomErr := ReadPlanRoom(ctx, r, trial.TenantID, known, d.Now, trial, sale)
+	own, ownErr := ReadPlanRoom(ctx, r, trial.TenantID, g.VendorID, d.Now, trial, sale)
+	switch err := cmp.Or(hadErr, roomErr, ownErr); {
+	case err != nil:
+		return err
+	case trial.Synced > 0 && room.MaxSeats != 0 && room.Needed > max(room.MaxSeats, had.Needed):
+		result.Detail = core.WhyTrialHasNoRoom.Text(own.Needed, room.MaxSeats)
+	case g.Terms.StartMillis > d.Now: // a revocation would leave a gap
+		result.Detail = core.WhyTrialOutlasts.Text()
+	default:
+		result.Detail = core.WhyTrialOverlaps.Text()
+	}
+	return refusalOf(result)
 }

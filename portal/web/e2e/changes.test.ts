@@ -156,19 +156,38 @@ test('the vendor withdraws a scheduled change', async () => {
   noErrors();
 });
 
-test('a higher fee is scheduled, and the customer accepts it early', async () => {
+test('a scheduled rise has no button, and more seats say that they replace it', async () => {
   const dialog = await openAmend();
-  await dialog.getByLabel('Commit fee per month').fill('6000');
+  await dialog.getByLabel('Commit fee per month').fill('5500');
   await dialog.getByLabel('Applies from').fill(firstIn(2));
-  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(2))}. The customer can accept it earlier.`).waitFor();
+  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(2))}.`, { exact: true }).waitFor();
+  await amend(dialog);
+  await enter(customer, cluster, 'tenant', path);
+  await quoteIn(changes()).getByText(/^Scheduled: 5 seats for €5,500/).waitFor();
+  expect(await changes().getByRole('button', { name: /now$/ }).count()).toBe(0);
+
+  expect((await cluster.ask(cluster.ready.demo.tenant_id, 'PUT', `/api/v1${path}/seat-request`, { token, body: { commit_qty: 7 } })).status).toBe(200);
+  await enter(vendor, cluster, 'vendor', path);
+  await vendor.getByRole('button', { name: 'Answer request' }).click();
+  await vendor.getByRole('dialog').getByText(/^Scheduled: 5 seats for €5,500/).waitFor();
+  await quoteIn(vendor.getByRole('dialog')).getByText(`This replaces what was scheduled for ${shown(firstIn(2))} (Commit fee per month: €5,500.00).`).waitFor();
+  noErrors();
+});
+
+test('more seats are scheduled, and the customer gets them early', async () => {
+  const dialog = await openAmend();
+  await dialog.getByLabel('Committed seats').fill('6');
+  await dialog.getByLabel('Overage seats').fill('14');
+  await dialog.getByLabel('Commit fee per month').fill('6500');
+  await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(2))}. The customer can get the added seats earlier.`).waitFor();
   const quoted = await figuresOf(dialog);
-  expect(quoted.slice(0, 2)).toEqual(['€5,000.00', '€6,000.00']);
+  expect(quoted.slice(0, 2)).toEqual(['€5,000.00', '€6,500.00']);
   await amend(dialog);
   await expectCosts(quoted[0]);
 
   await enter(customer, cluster, 'tenant', path);
   expect(await figuresOf(changes())).toEqual(quoted);
-  const [thisMonth] = await confirm('Accept now');
+  const [thisMonth] = await confirm('Get the seats now');
   expect(thisMonth).not.toBe('€5,000.00');
   await expectCosts(thisMonth);
   noErrors();
@@ -206,5 +225,40 @@ test('a license that began in the past shows what its past days cost', async () 
   await vendor.getByRole('checkbox', { name: /^Add-on/ }).check();
   await vendor.getByLabel('First day').fill(firstIn(-1));
   await vendor.getByText(/^The days before today cost €[\d,.]+\.$/).waitFor();
+  noErrors();
+});
+
+test('what renews and what ends is said before a renewal, a cancellation and an annulment', async () => {
+  const year = now.getUTCFullYear() + 1;
+  const sell = async (opportunity: string, more: object): Promise<string> => (await asVendor(cluster, 'POST', '/api/v1/licenses/generate', {
+    crm_opportunity_id: opportunity, customer: { crm_account_id: 'ACC-RENEWING', name: 'Mercedes', tenant_id: 'mercedes' }, product: { id: 'canoe' },
+    entitlement: { commit_qty: 2, max_overage: 0, total_licenses: 2, pricing: { commit_fee_monthly: 400, overage_per_use: 0, currency: 'EUR' } },
+    contract: { start_date: firstIn(0), end_date: `${year}-12-31`, auto_renew: true, billing_cycle: 'monthly' }, ...more,
+  })).json<{ license_id: string }>().license_id;
+  const [main, addOn] = [await sell('main', {}), await sell('add-on', { add_on: true })];
+
+  await enter(vendor, cluster, 'vendor', `/licenses/new?renew=${main}`);
+  await vendor.getByText(`${addOn}: 2 seats for €400.00 a month`).waitFor();
+
+  path = `/licenses/${main}`;
+  const dialog = await openAmend();
+  await dialog.getByLabel('Last day').fill(`${year}-06-30`);
+  await quoteIn(dialog).getByText(`The add-on ${addOn} stops renewing too, and ends on ${shown(`${year}-12-31`)}.`).waitFor();
+  await dialog.getByLabel('This corrects a mistake').check();
+  expect(await dialog.getByLabel('Renew automatically').isChecked()).toBe(true);
+  await dialog.getByLabel('This corrects a mistake').uncheck();
+  await dialog.getByLabel('Renew automatically').check();
+  await quoteIn(dialog).getByText(`The license doesn’t end on ${shown(`${year}-06-30`)}: it then renews automatically.`).waitFor();
+
+  await enter(vendor, cluster, 'vendor', `/licenses/new?renew=${main}`);
+  await vendor.getByRole('button', { name: /^Billing cycle/ }).click();
+  await vendor.getByRole('combobox', { name: 'Billing' }).click();
+  await vendor.getByRole('option', { name: 'Yearly' }).click();
+  expect(await vendor.getByLabel('Count months and cycles').isChecked()).toBe(true);
+  await vendor.getByRole('main').getByRole('button', { name: 'Generate license' }).click();
+  await vendor.getByRole('link', { name: 'Open the license' }).click();
+  await vendor.getByRole('button', { name: 'Actions' }).click();
+  await vendor.getByRole('menuitem', { name: 'Annul' }).click();
+  await vendor.getByText(`The earlier license ${main} ends on ${shown(`${year}-12-31`)}. Its automatic renewal stays off.`).waitFor();
   noErrors();
 });

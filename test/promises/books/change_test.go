@@ -28,8 +28,11 @@ type quote struct {
 
 // openChange is what a customer can accept or refuse of a license.
 type openChange struct {
-	Acceptable struct{ Quote quote }
-	Refusable  []refusable
+	Acceptable struct {
+		ID    string `json:"change_id"`
+		Quote quote
+	}
+	Refusable []refusable
 }
 
 type refusable struct {

@@ -54,14 +54,14 @@ func talesOf(t *testing.T, cycle string, number int, cells []string) []tale {
 		return all
 	}
 	silent := story{cycle: cycle, steps: byDay(t, steps), seats: counts(seats)}
-	all := []tale{{strings.TrimSpace(name), number % 3, float64(parseNumber(t, invoiced)), silent.tell}}
+	all := []tale{{strings.TrimSpace(name), number % 2, float64(parseNumber(t, invoiced)), silent.tell}}
 	if strings.TrimSpace(refusal) == "" {
 		return all
 	}
 	refuses := story{cycle, silent.steps, maps.Clone(silent.seats), parseDay(t, refusal)}
 	maps.DeleteFunc(refuses.seats, func(at day, _ int) bool { return at >= refuses.refusal })
 	maps.Copy(refuses.seats, counts(seatsThen))
-	return append(all, tale{all[0].name + ", refused", (number + 1) % 3, float64(parseNumber(t, invoicedThen)), refuses.tell})
+	return append(all, tale{all[0].name + ", refused", (number + 1) % 2, float64(parseNumber(t, invoicedThen)), refuses.tell})
 }
 
 func byDay(t *testing.T, cell string) map[day][]string {
@@ -121,11 +121,15 @@ func (y story) tell(s *teller) {
 	}
 }
 
-var stepForm = regexp.MustCompile(`^(give a trial of|sell|add on|change to|end it|revoke it|annul it)(?: (\d+) seats)?(?: for (\d+))?` +
+var stepForm = regexp.MustCompile(`^(give a trial of|sell|add on|change to|end it|cancel it|revoke it|annul it)(?: (\d+) seats)?(?: for (\d+))?` +
 	`(?: from (\d+ \w+(?: \d+)?))?(?: (?:until|on) (\d+ \w+(?: \d+)?))?(, renewing)?$`)
 
 // act takes a step, and returns the licenses that have been sold.
 func (y story) act(s *teller, sold []string, step string) []string {
+	if deed, own := strings.CutPrefix(step, "the customer "); own {
+		s.customerActs(sold, deed)
+		return sold
+	}
 	m := stepForm.FindStringSubmatch(step)
 	require.NotNil(s.t, m, step)
 	verb, from, until, renewing := m[1], m[4], m[5], m[6] != ""
@@ -133,6 +137,9 @@ func (y story) act(s *teller, sold []string, step string) []string {
 	switch verb {
 	case "revoke it", "annul it":
 		s.post(sold[len(sold)-1], strings.Fields(verb)[0])
+		return sold
+	case "cancel it":
+		s.patch(s.buyer, sold[0], object{"contract": object{"end_date": parseDay(s.t, until), "auto_renew": false}})
 		return sold
 	case "change to", "end it":
 		change := object{}
@@ -171,6 +178,23 @@ func (y story) act(s *teller, sold []string, step string) []string {
 		}
 	}
 	return append(sold, s.sell(count, fee, options...))
+}
+
+// customerActs takes a step of the customer's, about its first license.
+func (s *teller) customerActs(sold []string, deed string) {
+	switch deed {
+	case "has a plan of 100 seats":
+		s.buyer = &s.customers[2] // which no other story has
+		s.must(s.operator(), "PATCH /tenants/"+s.buyer.id, object{"plan": "startup"}, nil)
+	case "refuses the renewal":
+		s.refuses(sold[0], "renewal", true)
+	case "tries to accept it":
+		listed := s.openChange(s.buyer, sold[0]).Acceptable.ID != ""
+		prices := object{"commit_fee_monthly": s.read(sold[0]).Entitlement.Pricing.Fee, "overage_per_use": 500}
+		s.expect(s.try(s.owner(s.buyer), "POST /licenses/"+sold[0]+"/accept-price", prices, nil) == listed, "it is listed as acceptable: %v", listed)
+	default:
+		require.Fail(s.t, "no such step", deed)
+	}
 }
 
 // awaitSeats is has for a day on which the node may still have to apply a change.

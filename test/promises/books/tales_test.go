@@ -227,6 +227,21 @@ var tales = []tale{
 		s.on("03-01").expect(!announced(), "it is announced 31 days ahead").on("03-02").await("a renewal is announced", announced)
 		s.refuses(id, "renewal", true)
 	}},
+	{"mails say what follows", 0, 12000 + 9*400 + 2*400, func(s *teller) {
+		id := s.sell(5, 1000, contract("auto_renew", true))
+		added := s.on("04-01").sell(2, 400, addOn, contract("auto_renew", true))
+		s.patch(s.buyer, id, object{"entitlement": seats(5, 1100), "effective_date": "2029-01-01"})
+		s.on("11-01").amend(id, seats(7, 1400)).await("the dropped price is mailed", func() bool {
+			return s.mailed(id, "This replaces what was scheduled for Jan 1, 2029 (Commit fee per month: €1,100.00).")
+		})
+		s.patch(s.buyer, id, object{"contract": object{"auto_renew": false}})
+		s.await("the add-on's end is mailed", func() bool { return s.mailed("The add-on " + added + " stops renewing too, and ends on Dec 31, 2028.") })
+		s.expect(!s.mailed(id, "accept"), "a mail offers to accept a rise")
+	}},
+	{"a mail names what overage has cost", 0, 12000 + 15*500, func(s *teller) {
+		id := s.sell(5, 1000)
+		s.on("04-01").works(20, 1, 15).await("the amount is mailed", func() bool { return s.mailed(id, "15 of its 15 overage seats", "has cost €7,500.00") })
+	}},
 }
 
 // refusals has three tales for each kind of item. The item begins on 1 April, and is refused unused on the last day,

@@ -197,7 +197,11 @@ func (w *world) welcome(host, id string, account object) string {
 	var made struct {
 		Key string `json:"api_key"`
 	}
-	w.must(w.logIn(host, id, account), "POST /keys/generate", object{"app_name": "App", "expires_in_days": 3650}, &made)
+	key := object{"app_name": "App", "expires_in_days": 3650}
+	if host != w.vendor.host { // a refusal must be about seats
+		key["checkouts_per_minute"], key["requests_per_hour"] = 1_000_000, 1_000_000
+	}
+	w.must(w.logIn(host, id, account), "POST /keys/generate", key, &made)
 	return made.Key
 }
 

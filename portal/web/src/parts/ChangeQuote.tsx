@@ -54,16 +54,26 @@ export function ChangeQuote({ quote, whole = false, title }: { quote: Quote; who
     quote.vendor_bills !== undefined && text.billed(billed, formatMoney(Math.abs(quote.vendor_bills), currency), quote.vendor_bills < 0),
     quote.refusable_until !== undefined && text.refusable(quote.refusable_until, yours),
   ].filter((sentence) => sentence !== false);
+  const inUnits = Boolean(termOf(quote, 'weights'));
+  const nameOf = (term: string): string => asUnits(changesText.terms[term] ?? term, inUnits);
+  const end = quote.terms.find(({ term }) => term === 'end_date');
+  const sequels = [
+    end?.before !== undefined && termOf(quote, 'auto_renew') === 'true' && text.renews(end.value),
+    quote.replaces !== undefined && text.replaces(quote.replaces.from, quote.replaces.terms.map((t) => `${nameOf(t.term)}: ${shown(t.term, t.value, currency)}`).join('; ')),
+    ...(quote.ending ?? []).map((other) => (other.add_on ? text.addOnEnds : text.earlierEnds)(other.license_id, other.end_date)),
+  ].filter((sentence) => sentence !== false);
+  const early = quote.early_seats === true ? ` ${asUnits(text.early(yours), inUnits)}` : '';
   return (
     <Paper withBorder p="sm" role="group" aria-label={text.title} className="num" style={{ overflowWrap: 'anywhere' }}>
-      <Text size="sm" fw={600}>{title ?? (waits ? text.waits(from, yours) : text.applies(from))}</Text>
+      <Text size="sm" fw={600}>{title ?? (waits ? text.waits(from) + early : text.applies(from))}</Text>
       {quote.terms.filter((t) => whole || t.before !== undefined || t.term === 'correct_from').map(({ term, value, before, waits: later }) => (
         <Text size="sm" key={term}>
-          {asUnits(changesText.terms[term] ?? term, Boolean(termOf(quote, 'weights')))}: {before !== undefined && `${shown(term, before, currency)} → `}{shown(term, value, currency)}
+          {nameOf(term)}: {before !== undefined && `${shown(term, before, currency)} → `}{shown(term, value, currency)}
           {waits && before !== undefined && later !== true && ` ${text.atOnce}`}
         </Text>
       ))}
       <Stack gap={0} my={6}>{sentences.map((sentence) => <Text size="sm" key={sentence}>{sentence}</Text>)}</Stack>
+      {sequels.map((sentence) => <Text size="sm" fw={600} c="var(--portal-warn)" mb={6} key={sentence}>{sentence}</Text>)}
       <Text size="xs" c="dimmed">{text.net}</Text>
     </Paper>
   );

@@ -43,7 +43,7 @@ const en = {
   markOpen: 'Mark as unpaid',
   creditPart: 'Credit…',
   creditTitle: (invoice: string) => `Credit a part of ${invoice}`,
-  creditText: 'The credit note names this invoice and has its VAT. Enter the amount before tax.',
+  creditText: 'Don’t credit a contract that you have changed or ended: the next run refunds that by itself. The credit note names this invoice and has its VAT. Enter the amount before tax.',
   creditAction: 'Issue credit note',
   voidReasonHint: 'Optional. The customer sees it on the credit note.',
   lines: {
@@ -171,7 +171,7 @@ const de: typeof en = {
   markOpen: 'Als unbezahlt markieren',
   creditPart: 'Mindern …',
   creditTitle: (invoice) => `${invoice} mindern`,
-  creditText: 'Die Rechnungskorrektur nennt diese Rechnung und übernimmt ihre Umsatzsteuer. Geben Sie den Betrag netto an.',
+  creditText: 'Mindern Sie nicht für einen geänderten oder beendeten Vertrag: Das erstattet der nächste Rechnungslauf von selbst. Die Rechnungskorrektur nennt diese Rechnung und übernimmt ihre Umsatzsteuer. Geben Sie den Betrag netto an.',
   creditAction: 'Korrektur ausstellen',
   voidReasonHint: 'Optional. Der Kunde sieht den Grund auf der Rechnungskorrektur.',
   lines: {

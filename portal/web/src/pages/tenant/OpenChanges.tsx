@@ -32,11 +32,11 @@ export function useChanges(license?: string): List<Change> {
   return { ...list, pending: enabled && list.pending };
 }
 
-/** What can be accepted, and then what can only be refused. */
+/** What is scheduled or offered, and then what can only be refused. */
 export function OpenChanges({ list: { items, error, retry } }: { list: List<Change> }) {
   const [all, setAll] = useState(false);
   if (items.length === 0 && error === null) return null;
-  const ordered = items.toSorted((a, b) => Number(b.acceptable !== undefined) - Number(a.acceptable !== undefined));
+  const ordered = items.toSorted((a, b) => Number(b.quote.waits) - Number(a.quote.waits));
   return (
     <Stack className="card no-print" p="md" mb="md" gap="md" component="section" aria-label={text.title}>
       <Title order={2} size="h3">{text.title}</Title>
@@ -52,7 +52,9 @@ function Line({ says, children }: { says: ReactNode; children: ReactNode }) {
 }
 
 function OpenChange({ change }: { change: Change }) {
-  const { acceptable, refusable, product_name: product } = change;
+  const { refusable, product_name: product, quote: { waits } } = change;
+  // Accepting any other change early would only cost more, or give less.
+  const acceptable = change.offer || change.quote.early_seats === true ? change.acceptable : undefined;
   const manages = useMay('manage_settings');
   const [unfolded, setUnfolded] = useState(false);
   // What is confirmed is what was shown, also if the list is read anew meanwhile.
@@ -74,23 +76,24 @@ function OpenChange({ change }: { change: Change }) {
   const which = <Text size="xs" c="dimmed">{[change.license_id, days.join(' – ')].filter(Boolean).join(' · ')}</Text>;
   const shrinks = refusing?.kind === 'seats' || (refusing?.kind === 'license' && change.add_on === true);
   const refusal = (item: Schemas['RefusableItem']): string => text.refuseItem[item.kind] ?? text.refuse;
-  const scheduled = acceptable !== undefined && !change.offer;
+  const scheduled = waits && !change.offer;
+  const acceptance = change.offer ? text.accept : asUnits(text.seatsNow, inUnits);
   // The quote says what an offer or the scheduled change is, so its item comes right below it, and says no more.
   const isQuoted = (item: Schemas['RefusableItem']): boolean => change.offer || (scheduled && amends(item) && item.until >= addDays(change.quote.from, refusalDays));
   return (
     <Stack gap={6} role="group" aria-label={product} style={{ overflowWrap: 'anywhere' }}>
       <Line says={<><b>{product} · {change.vendor_name}</b> <AddOn of={change} /> {which} {change.offer && <div>{asUnits(text.offer, inUnits)}</div>}</>}>
-        {acceptable === undefined && <Button size="xs" variant="default" aria-expanded={unfolded} onClick={() => setUnfolded(!unfolded)}>{text.details}</Button>}
-        {manages && acceptable !== undefined && <Button size="xs" onClick={() => setAccepting(acceptable)}>{text.accept}</Button>}
+        {!waits && <Button size="xs" variant="default" aria-expanded={unfolded} onClick={() => setUnfolded(!unfolded)}>{text.details}</Button>}
+        {manages && acceptable !== undefined && <Button size="xs" onClick={() => setAccepting(acceptable)}>{acceptance}</Button>}
       </Line>
-      {(unfolded || acceptable !== undefined) && <ChangeQuote quote={change.quote} whole={!scheduled} title={scheduled ? changesText.scheduled(figuresOf(change.quote), change.quote.from) : undefined} />}
+      {(unfolded || waits) && <ChangeQuote quote={change.quote} whole={!scheduled} title={scheduled ? changesText.scheduled(figuresOf(change.quote), change.quote.from) : undefined} />}
       {refusable.toSorted((a, b) => Number(isQuoted(b)) - Number(isQuoted(a))).map((item) => (
         <Line key={item.item} says={<>{!isQuoted(item) && asUnits(text.items[item.kind] ?? '', inUnits)} {changesText.quote.refusable(item.until, true)}</>}>
           {manages && <Button size="xs" variant="default" onClick={() => setRefusing(item)}>{refusal(item)}</Button>}
         </Line>
       ))}
       {accepting !== undefined && (
-        <ConfirmByName opened onClose={close} title={`${text.accept}: ${product}`} action={text.accept} danger={false} busy={accept.isPending} error={accept.error} onConfirm={() => accept.mutate(accepting)}>
+        <ConfirmByName opened onClose={close} title={`${acceptance}: ${product}`} action={acceptance} danger={false} busy={accept.isPending} error={accept.error} onConfirm={() => accept.mutate(accepting)}>
           <ChangeQuote quote={accepting.quote} whole={change.offer} />
         </ConfirmByName>
       )}

@@ -81,7 +81,7 @@ function Body({ linked }: { linked: License }) {
   const open = [...new Map([...listed, ...own.items].map((c) => [c.license_id, c])).values()];
   // A new license can be refused for weeks. That comes first only for those who follow Today's link.
   const [announced] = useState(useLocation().hash === '#changes');
-  const pressing = announced || open.some((c) => c.acceptable !== undefined || c.refusable.some((item) => (item.kind === 'renewal' ? item.until <= addDays(today(), noticeDays) : item.kind !== 'license')));
+  const pressing = announced || open.some((c) => c.quote.waits || c.refusable.some((item) => (item.kind === 'renewal' ? item.until <= addDays(today(), noticeDays) : item.kind !== 'license')));
   const changes = <OpenChanges list={{ ...(all.error === null ? own : all), items: open }} />;
   const requests = useSeatRequests().data?.items.filter((r) => ids.includes(r.license_id)).map((r) => <RequestState key={r.license_id} request={r} />);
 

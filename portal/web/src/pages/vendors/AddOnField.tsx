@@ -1,20 +1,42 @@
-import { Checkbox } from '@mantine/core';
+import { Checkbox, Text } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { useEffect, useEffectEvent } from 'react';
 
+import { Notice } from '../../parts/Notice';
+import { changesText } from '../../text/changes';
 import { vendorText as text } from '../../text/vendors';
-import { useLicensesOf } from './data';
+import { asWritten, useLicensesOf } from './data';
 import { adopted, sourceOf } from './inherited';
-import { accountOf, besideOf, poolTermsOf, type Form } from './license-form';
+import { accountOf, addOnsBeside, besideOf, poolTermsOf, type Form } from './license-form';
 import { isPriced } from './terms';
 
 const typingMillis = 300;
 
-/** Makes a new license an add-on, with the metering and currency of the license that it adds to. Any new license gets the terms that it would inherit. */
-export function AddOnField({ form, onChange }: { form: Form; onChange: (change: Partial<Form>) => void }) {
+/** The customer's licenses of the form's product. */
+function useOthers(form: Form) {
   const [crm] = useDebouncedValue(accountOf(form), typingMillis);
   const [product] = useDebouncedValue(form.productId.trim(), typingMillis);
-  const { data } = useLicensesOf(crm, product, crm !== '' && product !== '');
+  return useLicensesOf(crm, product, crm !== '' && product !== '');
+}
+
+/** Names the add-ons that a new license doesn't replace. */
+export function AddOnsGoOn({ form }: { form: Form }) {
+  const addOns = addOnsBeside(form, useOthers(form).data?.items ?? []).map(asWritten);
+  if (addOns.length === 0) return null;
+  return (
+    <Notice mood="warn" title={changesText.form.addOnsGoOn}>
+      {addOns.map(({ license_id: id, entitlement: e, contract: c }) => {
+        const figures = { seats: e.commit_qty, amount: e.pricing.commit_fee_monthly, currency: e.pricing.currency, units: e.weights !== undefined };
+        return <Text size="sm" key={id}>{changesText.form.addOnGoesOn(id, figures, c.auto_renew ? undefined : (c.end_date ?? undefined))}</Text>;
+      })}
+      <Text size="sm">{changesText.form.endAddOns}</Text>
+    </Notice>
+  );
+}
+
+/** Makes a new license an add-on, with the metering and currency of the license that it adds to. Any new license gets the terms that it would inherit. */
+export function AddOnField({ form, onChange }: { form: Form; onChange: (change: Partial<Form>) => void }) {
+  const { data } = useOthers(form);
   const beside = form.addOn ? besideOf(form, data?.items ?? []) : undefined;
   const id = beside?.license_id;
   const source = sourceOf(data?.items ?? [], form.start, isPriced(form));

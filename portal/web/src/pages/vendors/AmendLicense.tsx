@@ -11,7 +11,7 @@ import { changesText } from '../../text/changes';
 import { text as shared } from '../../text/common';
 import { vendorText as text } from '../../text/vendors';
 import { asUnits } from '../../text/weights';
-import { amendmentOf, changedIn, consequenceOf, edited, mergeInto } from './amend';
+import { amendmentOf, changedIn, consequenceOf, edited, keepsRenewing, mergeInto } from './amend';
 import { DatedQuote } from './ChangeSeats';
 import { askLicense, asWritten, type License } from './data';
 import { isTrial } from './inherited';
@@ -32,13 +32,18 @@ interface Meanwhile {
 export function AmendLicense({ license, onClose }: { license: License; onClose: () => void }) {
   const id = license.license_id;
   const [was, setWas] = useState(() => termsOf(asWritten(license)));
-  const [form, setForm] = useState(was);
+  const [typed, setForm] = useState(was);
+  const [choseRenewal, setChoseRenewal] = useState(false);
   const [meanwhile, setMeanwhile] = useState<Meanwhile>();
   const [asked, setAsked] = useState<string>();
   const [day, setDay] = useState<string>();
   const [corrects, setCorrects] = useState(false);
+  const form = choseRenewal ? typed : { ...typed, renew: keepsRenewing(typed, was, corrects) };
   const change = areTerms(form) ? amendmentOf(form, was, { day, corrects, scheduled: license.scheduled?.from }) : undefined;
-  const set = (input: Partial<Terms>): void => setForm((old) => edited(old, was, input, isTrial(license)));
+  const set = (input: Partial<Terms>): void => {
+    if (input.renew !== undefined) setChoseRenewal(true);
+    setForm((old) => edited(old, was, input, isTrial(license)));
+  };
   const amend = useWrite((body: Schemas['LicenseChange']) => api.PATCH('/api/v1/licenses/{id}', { params: { path: { id } }, body }), {
     stale: ['licenses', 'overview', 'overage', 'today'],
     done: text.license.amended(id),

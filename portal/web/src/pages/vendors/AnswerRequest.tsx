@@ -7,8 +7,11 @@ import { useApi, useWrite } from '../../api/hooks';
 import type { Problem } from '../../api/problem';
 import { useMay } from '../../api/session';
 import { FormProblem } from '../../parts/form';
+import { changesText } from '../../text/changes';
 import { requestsText as text } from '../../text/seat-requests';
 import { SeatsForm } from './ChangeSeats';
+import { useLicense } from './data';
+import { Scheduled } from './Scheduled';
 
 export type SeatRequest = Schemas['SeatRequest'];
 
@@ -43,6 +46,7 @@ export function AnswerRequest({ request, onClose }: { request: SeatRequest; onCl
   const [declining, setDeclining] = useState(false);
   const path = { id: request.license_id };
   const { license } = request;
+  const whole = useLicense(request.license_id).data;
   const customer = customerOf(request);
   const grant = useWrite((body: Schemas['SeatGrant']) => api.POST('/api/v1/licenses/{id}/seat-request/grant', { params: { path }, body }), { stale, done: text.granted(customer), failed: 'self', onSuccess: onClose });
   const decline = useWrite((answer: string) => api.POST('/api/v1/licenses/{id}/seat-request/decline', { params: { path }, body: { request_id: request.request_id, answer } }), { stale, done: text.declined(customer), failed: 'self', onSuccess: onClose });
@@ -59,6 +63,7 @@ export function AnswerRequest({ request, onClose }: { request: SeatRequest; onCl
         {request.note !== '' && <Blockquote p="sm" fz="sm" color="gray" style={{ whiteSpace: 'pre-line' }}>{request.note}<Text size="xs">{request.asked_by}</Text></Blockquote>}
         {open ? <FormProblem error={error} shown={['commit_qty', 'commit_fee_monthly', 'answer']} /> : <Text size="sm" fw={500} role="status">{text.over} ({text.statuses[request.status]})</Text>}
         {open && declining && <Decline busy={decline.isPending} error={error} onSend={decline.mutate} onBack={() => setDeclining(false)} />}
+        {open && !declining && whole !== undefined && <Scheduled license={whole}><Text size="sm">{changesText.form.replaces}</Text></Scheduled>}
         {open && !declining && license !== undefined && (
           // What was prefilled for another request or other terms must not be sent.
           <SeatsForm

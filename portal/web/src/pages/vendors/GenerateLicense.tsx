@@ -16,6 +16,7 @@ import { text as shared } from '../../text/common';
 import { salesText } from '../../text/sales';
 import { salesNav } from '../../text/sales-nav';
 import { vendorText as text } from '../../text/vendors';
+import { AddOnsGoOn } from './AddOnField';
 import { useCustomerChoices, useLicense, useProducts, type License } from './data';
 import { GeneratedCard } from './GeneratedCard';
 import { CustomerFields, fromCatalog, Options, ProductField } from './GenerateFields';
@@ -124,6 +125,7 @@ function GenerateForm({ form, onChange, busy, error, onSubmit, onCancel }: Gener
           <Section title={text.generate.term}><TermFields value={form} onChange={onChange} wrong={wrong} /></Section>
           <Section title={text.generate.options}><Options form={form} onChange={onChange} wrong={wrong} error={error} /></Section>
         </div>
+        <AddOnsGoOn form={form} />
         {over && <Notice mood="warn" title={text.generate.over(formatDay(form.end))}>{text.generate.overText}</Notice>}
         {error !== null && <ProblemAlert error={error} />}
         {overlapped !== undefined && (

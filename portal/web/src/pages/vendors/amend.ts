@@ -55,6 +55,11 @@ export function edited(form: Terms, was: Terms, input: Partial<Terms>, trial = f
   return form.namedUsers === places(form) ? { ...next, namedUsers: places(next), ...input } : next;
 }
 
+/** Whether the form proposes to go on renewing. An earlier last day is a cancellation, unless it `corrects` a mistake. */
+export function keepsRenewing(form: Terms, was: Terms, corrects: boolean): boolean {
+  return was.renew && (corrects || form.end === '' || form.end >= was.end);
+}
+
 /** What of a body is not the same in another; undefined if all is. */
 function differing<T>(now: T, was: T): Partial<T> | undefined {
   if (typeof now !== 'object' || now === null) return now === was ? undefined : now;

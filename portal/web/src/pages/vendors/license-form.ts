@@ -89,11 +89,19 @@ export function requestOf(f: Form): Body {
   };
 }
 
+function inForceWith(f: Form, { status, product, customer, contract: c }: License): boolean {
+  return status !== 'revoked' && status !== 'expired' && product.id === f.productId.trim() && customer.crm_account_id === accountOf(f)
+    && (c.start_date ?? '') <= f.end && (c.end_date === null || c.auto_renew || c.end_date >= f.start);
+}
+
 /** A license of the customer that an add-on would be in force with. */
 export function besideOf(f: Form, licenses: readonly License[]): License | undefined {
-  return licenses.find(({ status, product, customer, contract: c }) =>
-    status !== 'revoked' && status !== 'expired' && product.id === f.productId.trim() && customer.crm_account_id === accountOf(f)
-    && (c.start_date ?? '') <= f.end && (c.end_date === null || c.auto_renew || c.end_date >= f.start));
+  return licenses.find((l) => inForceWith(f, l));
+}
+
+/** The customer's add-ons that go on beside a license that is none. */
+export function addOnsBeside(f: Form, licenses: readonly License[]): License[] {
+  return f.addOn ? [] : licenses.filter((l) => l.add_on === true && inForceWith(f, l));
 }
 
 /** What all licenses of a pool must agree on, and a suite's sharing. */

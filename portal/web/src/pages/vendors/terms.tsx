@@ -159,10 +159,12 @@ export function TermFields({ value, onChange, wrong, amending = false }: Props) 
 
 /** Children are further fields beside these. */
 export function BillingFields({ value, onChange, wrong, amending = false, children }: Props & { children?: ReactNode }) {
+  // A year that is billed at once is twelve whole months, as on the order.
+  const choose = (cycle: Terms['cycle']): void => onChange({ cycle, ...(!amending && (cycle === 'yearly' || value.cycle === 'yearly') && { fromDay: cycle === 'yearly' }) });
   return (
     <>
       <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="sm">
-        <Select label={text.generate.cycle} allowDeselect={false} data={Object.entries(text.generate.cycles).map(([cycle, label]) => ({ value: cycle, label }))} value={value.cycle} onChange={(cycle) => cycle !== null && onChange({ cycle: cycle as Terms['cycle'] })} />
+        <Select label={text.generate.cycle} allowDeselect={false} data={Object.entries(text.generate.cycles).map(([cycle, label]) => ({ value: cycle, label }))} value={value.cycle} onChange={(cycle) => cycle !== null && choose(cycle as Terms['cycle'])} />
         <TextInput type="date" label={text.generate.billed} description={contractText.billedUntilHint} inputWrapperOrder={['label', 'input', 'description', 'error']} value={value.billed} error={wrong('contract/billed_until')} onChange={(e) => onChange({ billed: e.currentTarget.value })} />
         {children}
       </SimpleGrid>
