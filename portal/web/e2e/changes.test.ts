@@ -251,7 +251,7 @@ test('what renews and what ends is said before a renewal, a cancellation and an 
   await quoteIn(dialog).getByText(`The license doesn’t end on ${shown(`${year}-06-30`)}: it then renews automatically.`).waitFor();
 
   await enter(vendor, cluster, 'vendor', `/licenses/new?renew=${main}`);
-  await vendor.getByRole('button', { name: /^Billing cycle/ }).click();
+  await vendor.getByText('Billing cycle', { exact: true }).click();
   await vendor.getByRole('combobox', { name: 'Billing' }).click();
   await vendor.getByRole('option', { name: 'Yearly' }).click();
   expect(await vendor.getByLabel('Count months and cycles').isChecked()).toBe(true);
