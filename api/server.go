@@ -111,6 +111,8 @@ type Config struct {
 	// Portal is the web application served to browsers; nil means the embedded one.
 	Portal *portal.App
 	Legal  portal.Legal
+	// NoSignUps means that only operators create accounts and choose plans.
+	NoSignUps bool
 }
 
 // Server is the API of one node. The embedded server is that of the public address.
@@ -134,7 +136,7 @@ func New(cfg Config) *Server {
 		TrustedProxies: cfg.TrustedProxies, ProxyClientCerts: cfg.ProxyClientCerts, ClientCAs: cfg.ClientCAs,
 		IdleTimeout: cfg.IdleTimeout, MaxAnonymous: cfg.MaxAnonymous, MaxAnonymousPerClient: cfg.MaxAnonymousPerClient, Places: cfg.Places,
 		Logger: cfg.Logger, Tracer: cfg.Tracer, Sampler: cfg.Sampler, Metrics: cfg.Metrics, Portal: cfg.Portal,
-		Legal: cfg.Legal, Docs: new(portal.Docs),
+		Legal: cfg.Legal, NoSignUps: cfg.NoSignUps, Demo: cfg.DevDNS != nil, Docs: new(portal.Docs),
 	}.WithDefaults()
 	grace := cmp.Or(cfg.DeletionGrace, core.DeletionGrace)
 	s := &Server{

@@ -27,6 +27,9 @@ type Place struct {
 	Domain string // the platform's
 	Secure bool   // over HTTPS, and never otherwise
 	Legal  Legal
+
+	NoSignUps bool // only operators create accounts and choose plans
+	Demo      bool // served by the dev command
 }
 
 // Legal are the operator's links in the footer of the pages that need no login. An empty one is left out.
@@ -137,6 +140,12 @@ func (t *template) fill(at *Place) []byte {
 		if link[1] != "" {
 			b.WriteString(` data-` + link[0] + `="` + html.EscapeString(link[1]) + `"`)
 		}
+	}
+	if at.NoSignUps {
+		b.WriteString(` data-no-sign-ups`)
+	}
+	if at.Demo {
+		b.WriteString(` data-demo`)
 	}
 	b.Write(t.after)
 	return b.Bytes()

@@ -76,8 +76,11 @@ func (c *Call) place(at site) *portal.Place {
 }
 
 func (s *Server) portalPlace(of portal.Site) *portal.Place {
-	return &portal.Place{Site: of, Domain: s.Domain, Secure: s.cfg.Scheme == "https", Legal: s.cfg.Legal}
+	return &portal.Place{Site: of, Domain: s.Domain, Secure: s.cfg.Scheme == "https", Legal: s.cfg.Legal, NoSignUps: s.cfg.NoSignUps, Demo: s.cfg.Demo}
 }
+
+// NoSignUps reports whether only operators create accounts and choose plans.
+func (c *Call) NoSignUps() bool { return c.server.cfg.NoSignUps }
 
 // sendPortal sends the portal's answer.
 func (c *Call) sendPortal(a *portal.Answer) {

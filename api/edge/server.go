@@ -72,6 +72,10 @@ type Config struct {
 	// Portal is the web application served to browsers; nil means the embedded one.
 	Portal *portal.App
 	Legal  portal.Legal
+	// NoSignUps means that only operators create accounts and choose plans.
+	NoSignUps bool
+	// Demo means that this is the dev command, whose front page may picture the demo's companies.
+	Demo bool
 	// Docs is served at /docs; nil: nothing is.
 	Docs *portal.Docs
 }

@@ -148,6 +148,8 @@ var germanDetails = map[string]string{
 	"needs a value":                                        "braucht einen Wert",
 
 	// Sign-up.
+	"this server has no sign-up: ask its operator for an account": "auf diesem Server gibt es keine Registrierung: Bitten Sie den Betreiber um ein Konto",
+	"on this server, only the operator changes plans":             "auf diesem Server ändert nur der Betreiber Tarife",
 	"%s is reserved": "der Name %s ist reserviert",
 	"must be a country's code of ISO 3166-1 alpha-2, such as DE": "muss ein Ländercode wie DE sein",
 	"is reserved for invitations":                                "ist für Einladungen reserviert",
@@ -292,7 +294,7 @@ var germanDetails = map[string]string{
 	"too many invitations in one day":                                           "zu viele Einladungen an einem Tag",
 	"must be a phone number, such as +49 711 123456":                            "muss eine Telefonnummer wie +49 711 123456 sein",
 	"the vendor has no license for this tenant":                                 "für diesen Mandanten gibt es keine Lizenz",
-	"no license of the vendor waits for this tenant to sign up":                 "keine Lizenz wartet auf die Registrierung dieses Mandanten",
+	"no license of the vendor waits for this tenant to get an account":          "keine Lizenz wartet darauf, dass dieser Mandant ein Konto erhält",
 	"the license has invalid fields":                                            "die Lizenz enthält ungültige Angaben",
 	"must have 1 to %d licenses":                                                "muss 1 bis %s Lizenzen enthalten",
 	"must be an amount of the currency, such as 1200.00":                        "muss ein Betrag in dieser Währung sein",

@@ -24,3 +24,16 @@ func Explain(code core.Code) (Explanation, *Problem) {
 	code, subcode := code.Public()
 	return Explanation{code, subcode, m.Title, m.Status, m.Retryable(), m.meaning, m.toDo}, nil
 }
+
+// WithoutSignUps replaces advice to sign up or to choose a plan, for a server where only operators do that.
+func (e *Explanation) WithoutSignUps() {
+	switch e.Code {
+	case core.PlanLimitExceeded:
+		e.ToDo = "Ask the operator for higher limits, or end licenses that are no longer needed; limits says what is in use."
+	case core.TenantNotFound:
+		e.Meaning, e.ToDo = "No tenant has this hostname.", "Check the host's name, or ask the operator for an account."
+	case core.VerificationFailed:
+		e.ToDo = "Ask the operator for an account."
+	default:
+	}
+}

@@ -48,14 +48,23 @@ func serveProblem(c *edge.Call) {
 		c.Refuse(p)
 		return
 	}
+	if c.NoSignUps() {
+		told.WithoutSignUps()
+	}
 	sendPublic(c, told)
 }
 
 // servePlans handles GET /api/v1/plans.
-func servePlans(c *edge.Call) { sendPublic(c, wire.ShowPlans()) }
+func servePlans(c *edge.Call) {
+	plans := wire.ShowPlans()
+	if c.NoSignUps() {
+		plans.Items = plans.Items[:0]
+	}
+	sendPublic(c, plans)
+}
 
 // sendPublic replies with v as JSON. It must be the same for everyone and only change with a
-// new release, since it may be cached.
+// new release or setting, since it may be cached.
 func sendPublic(c *edge.Call, v any) {
 	var err error
 	if c.Out, err = wire.AppendJSON(c.Out[:0], v); err != nil {

@@ -31,8 +31,8 @@ func New(cfg Config) *Service { return &Service{cfg: cfg} }
 // Routes returns the service's routes.
 func (s *Service) Routes() []edge.Route {
 	return slices.Concat([]edge.Route{
-		{Method: "POST", Path: "/api/v1/tenants/register", Name: "register", On: edge.OnApex, Handle: s.serveRegister},
-		{Method: "POST", Path: "/api/v1/tenants/verify", Name: "verify", On: edge.OnApex, Handle: s.serveVerify},
+		{Method: "POST", Path: "/api/v1/tenants/register", Name: "register", On: edge.OnApex, Handle: unlessClosed(s.serveRegister)},
+		{Method: "POST", Path: "/api/v1/tenants/verify", Name: "verify", On: edge.OnApex, Handle: unlessClosed(s.serveVerify)},
 		{Method: "POST", Path: "/api/v1/login/find", Name: "login_find", On: edge.OnApex, Handle: s.serveFindLogin},
 		{Method: "POST", Path: "/api/v1/login/find", Name: "login_find", On: edge.OnVendorsOpen, Handle: s.serveFindLogin},
 		{Method: "GET", Path: "/.well-known/jwks.json", Name: "jwks", On: edge.OnAnywhere, Handle: s.serveJWKS},

@@ -29,6 +29,17 @@ func (r *registrations) take(address string, now time.Time) (wait time.Duration)
 	return r.Window.Take(secrets.ClientOf(address), core.MaxRegistrations, core.RegistrationWindow, now)
 }
 
+// unlessClosed refuses a step of a sign-up on a server that has none.
+func unlessClosed(serve func(*edge.Call)) func(*edge.Call) {
+	return func(c *edge.Call) {
+		if c.NoSignUps() {
+			c.Refuse(&problem.Problem{Code: core.NotFound, Detail: "this server has no sign-up: ask its operator for an account"})
+			return
+		}
+		serve(c)
+	}
+}
+
 // Sign-up of tenants, on the platform's own host.
 
 // maxToken bounds a verification token, in bytes.

@@ -19,8 +19,8 @@ import (
 // vendorSignUpRoutes returns its routes.
 func (s *Service) vendorSignUpRoutes(on edge.Audience) []edge.Route {
 	return []edge.Route{
-		{Method: "POST", Path: "/api/v1/vendors/register", Name: "vendor_register", On: on, Handle: s.serveVendorRegister},
-		{Method: "POST", Path: "/api/v1/vendors/verify", Name: "vendor_verify", On: on, Handle: s.serveVendorVerify},
+		{Method: "POST", Path: "/api/v1/vendors/register", Name: "vendor_register", On: on, Handle: unlessClosed(s.serveVendorRegister)},
+		{Method: "POST", Path: "/api/v1/vendors/verify", Name: "vendor_verify", On: on, Handle: unlessClosed(s.serveVendorVerify)},
 	}
 }
 

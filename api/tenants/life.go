@@ -51,7 +51,9 @@ func sendPlan(c *edge.Call, t *license.TermsResult, r *directory.LifeResult) {
 	if plan := core.Plan(r.Tenant.Plan); plan != core.PlanEnterprise {
 		fees = r.Life.FeesIfChosen(plan, nowMillis)
 	}
-	shown.Fee = wire.ShowEnterpriseFee(&r.Life, fees, nowMillis)
+	if !c.NoSignUps() || core.Plan(r.Tenant.Plan) == core.PlanEnterprise { // or it would be an offer
+		shown.Fee = wire.ShowEnterpriseFee(&r.Life, fees, nowMillis)
+	}
 	c.Send(fasthttp.StatusOK, shown)
 }
 
@@ -72,6 +74,10 @@ func servePlan(c *edge.Call) {
 
 // serveChangePlan handles PATCH /api/v1/plan.
 func serveChangePlan(c *edge.Call) {
+	if c.NoSignUps() {
+		c.Refuse(&problem.Problem{Code: core.ForbiddenRole, Detail: "on this server, only the operator changes plans"})
+		return
+	}
 	var in struct {
 		Plan *core.Plan `json:"plan"`
 	}

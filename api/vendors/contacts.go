@@ -182,7 +182,7 @@ func (s *Service) serveInviteContact(c *edge.Call) {
 		return
 	}
 	if len(found) == 0 || found[0].Reason != waitsForSignUp {
-		c.Refuse(&problem.Problem{Code: core.NotFound, Detail: "no license of the vendor waits for this tenant to sign up"})
+		c.Refuse(&problem.Problem{Code: core.NotFound, Detail: "no license of the vendor waits for this tenant to get an account"})
 		return
 	}
 	if wait := s.invitations.Take(c.Vendor, core.MaxSignUpInvitations, core.SignUpInvitationWindow, time.Now()); wait > 0 {

@@ -103,7 +103,7 @@ func TestOnlyWhoHasNotSignedUpIsInvited(t *testing.T) {
 	for _, tenant := range []string{"a", "b"} {
 		c := s.OfVendor(tenant, "", "{}")
 		New(Config{}).serveInviteContact(c)
-		require.Regexp(t, `^404 .*no license of the vendor waits for this tenant to sign up`, edgetest.RefusalOf(c))
+		require.Regexp(t, `^404 .*no license of the vendor waits for this tenant to get an account`, edgetest.RefusalOf(c))
 	}
 	s.Uses = 3 // whose invitations have no token
 	c := s.OfVendor("c", "", "{}")

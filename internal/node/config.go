@@ -53,6 +53,7 @@ type Config struct {
 	ProxyProtocolFrom    []netip.Prefix // balancers that must send a PROXY header
 	ProxyCerts           bool
 	Legal                portal.Legal
+	NoSignUps            bool
 	Resolver             string         // host:port of the DNS resolver
 	DNS                  *dnstxt.Server // of the dev command; nil: none
 	Mailer               notify.Mailer  // nil: mails stay in the outbox

@@ -128,7 +128,7 @@ func (n *Node) newOutbox(registry *prometheus.Registry) *outbox.Drainer {
 	cfg := &n.cfg
 	sending := outbox.Config{
 		Sender: &notify.Sender{Mail: cfg.Mailer, Webhooks: notify.NewWebhookClient(cfg.Webhooks)}, From: cfg.MailFrom,
-		Operators: cfg.OperatorsMail, Invoice: n.invoiceForMail, Spent: n.spentForMail, Logger: cfg.Logger, Metrics: registry,
+		Operators: cfg.OperatorsMail, Invoice: n.invoiceForMail, Spent: n.spentForMail, NoSignUps: cfg.NoSignUps, Logger: cfg.Logger, Metrics: registry,
 	}
 	if cfg.PublicURL != "" {
 		sending.URLs = func(account core.TenantID) (own, base string) { return n.Shard.AccountURL(account), n.API.BaseURL() }
@@ -147,7 +147,7 @@ func (n *Node) newEdge(registry *prometheus.Registry) *api.Server {
 		Resolver: cfg.Resolver, DeletionGrace: cfg.DeletionGrace, IdleTimeout: cfg.IdleTimeout,
 		MaxAnonymous: cfg.MaxAnonymous, MaxAnonymousPerClient: cfg.MaxPerClient,
 		Webhooks: cfg.Webhooks, Providers: cfg.Webhooks, NoMail: cfg.Mailer == nil, Warnings: n.warnings, Operators: cfg.Operators, About: cfg.about(),
-		Tracer: n.traces.tracer, Sampler: n.traces.sampler, DataDir: cfg.DataDir, Legal: cfg.Legal,
+		Tracer: n.traces.tracer, Sampler: n.traces.sampler, DataDir: cfg.DataDir, Legal: cfg.Legal, NoSignUps: cfg.NoSignUps,
 	})
 }
 
@@ -169,7 +169,9 @@ func (n *Node) startJobs() {
 	} {
 		n.jobs.Go(name, func(ctx context.Context) { job(ctx, n.Shard) })
 	}
-	n.jobs.Go("domain checks", func(ctx context.Context) { platform.WatchSignUps(ctx, n.Shard, n.cfg.Resolver) })
+	if !n.cfg.NoSignUps {
+		n.jobs.Go("domain checks", func(ctx context.Context) { platform.WatchSignUps(ctx, n.Shard, n.cfg.Resolver) })
+	}
 	n.jobs.Go("monitor", n.API.Admin.Observe)
 	n.jobs.Go("operators' reads", n.API.Admin.RecordReads)
 	if n.cfg.OperatorsMail != "" {

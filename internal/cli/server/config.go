@@ -77,6 +77,7 @@ type serverConfig struct {
 	MaxPerClient      int
 	LogLevel          string
 	DNSResolver       string
+	NoSignUps         bool
 
 	SMTPAddr            string
 	SMTPUser            string
@@ -164,6 +165,7 @@ func addServerFlags(fs *pflag.FlagSet, c *serverConfig) {
 	fs.DurationVar(&c.IdleTimeout, "idle-timeout", core.IdleTimeout, "how long an idle connection stays open; longer than load balancers keep theirs")
 	fs.IntVar(&c.MaxAnonymous, "max-anonymous", core.MaxAnonymous, "maximum number of connections without a valid API key or session; beyond it, the oldest idle one is closed")
 	fs.IntVar(&c.MaxPerClient, "max-anonymous-per-client", core.MaxAnonymousPerClient, "the same per client address, except for --trusted-proxies")
+	fs.BoolVar(&c.NoSignUps, "no-sign-ups", false, "only operators create tenants and vendors, and choose plans; the front page is a login; the same on every node")
 	fs.StringVar(&c.DNSResolver, "dns-resolver", "", "DNS resolver (host:port) used to verify the domains of sign-ups (default: the first in /etc/resolv.conf)")
 	addMailFlags(fs, c)
 	addOpenIDFlags(fs, c)

@@ -258,7 +258,7 @@ func TestServerWiring(t *testing.T) {
 		--trusted-proxies ::1,10.0.0.9/8,192.0.2.0/24 --proxy-protocol-from 192.0.2.9 --proxy-client-certs --idle-timeout 7s --max-anonymous 8 --max-anonymous-per-client 9 --dns-resolver 127.0.0.1:53
 		--deletion-grace 11h --min-free-disk 12 --election-timeout 900ms --clock-offset 13h --snapshot-entries 14
 		--otlp-endpoint http://127.0.0.1:1 --trace-sample 0.5 --trace-limit 15 --operators-mail ops@example.com
-		--contact-url mailto:c@example.com --terms-url https://t --privacy-url https://p --imprint-url https://i
+		--contact-url mailto:c@example.com --terms-url https://t --privacy-url https://p --imprint-url https://i --no-sign-ups
 		--openid-issuer http://id --openid-client-id id --openid-trust-email --openid-secret-file `+secret+" --data-dir "+dir+" --clock-offset-file "+clitest.FileWith(t, "1h"))...)
 	require.NoError(t, err)
 	require.NoError(t, cfg.validate())
@@ -279,7 +279,7 @@ func TestServerWiring(t *testing.T) {
 		Tuning: cluster.Tuning{SnapshotEntries: 14, ElectionTimeout: 900 * time.Millisecond}, MailFrom: notify.Address{Email: "no-reply@example.com"},
 		Operators: accounts.OperatorsOpenID{Issuer: "http://id", ClientID: "id", ClientSecret: "s", TrustEmail: true, Network: privateWebhooks()},
 		Traces:    node.TraceConfig{OTLPEndpoint: "http://127.0.0.1:1", TraceSample: 0.5, TraceLimit: 15}, OperatorsMail: "ops@example.com",
-		Legal: portal.Legal{Contact: "mailto:c@example.com", Terms: "https://t", Privacy: "https://p", Imprint: "https://i"},
+		Legal: portal.Legal{Contact: "mailto:c@example.com", Terms: "https://t", Privacy: "https://p", Imprint: "https://i"}, NoSignUps: true,
 	}, w)
 	cfg.AdvertiseHTTP, cfg.AdvertiseAdmin = "https://a", "https://b"
 	cfg.AdvertiseRaft, cfg.AdvertiseGossip = "n1:1", "n1:2"

@@ -166,7 +166,7 @@ func (c *serverConfig) read(now time.Time) (w node.Config, err error) {
 		return w, err
 	}
 	w.DeletionGrace, w.IdleTimeout = c.DeletionGrace, c.IdleTimeout
-	w.ProxyCerts, w.Legal = c.ProxyCerts, c.legal
+	w.ProxyCerts, w.Legal, w.NoSignUps = c.ProxyCerts, c.legal, c.NoSignUps
 	w.MaxAnonymous, w.MaxPerClient = c.MaxAnonymous, c.MaxPerClient
 	w.Resolver = resolverOf(c.DNSResolver, "/etc/resolv.conf")
 	if err := errors.Join(c.wireMail(&w), c.wireACME(&w), c.wireOpenID(&w), c.outbound.wire(&w)); err != nil {

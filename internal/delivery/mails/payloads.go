@@ -50,6 +50,8 @@ type SignUpInvitation struct {
 	Token     string          `json:"token,omitempty"`
 	ExpiresAt Time            `json:"expires_at,omitempty"`
 	Offers    json.RawMessage `json:"offers,omitempty"` // a list of Offer, of the first licenses
+
+	NoSignUps bool `json:"no_sign_ups,omitempty"` // never stored: the node that sends the mail adds it
 }
 
 // Offer has the whole terms of a license. Days are YYYY-MM-DD.
@@ -195,6 +197,8 @@ type PlanFee struct {
 	Currency  core.Currency `json:"currency"`
 	Fee       json.Number   `json:"price_monthly"`
 	From      string        `json:"from"` // the first day on which it counts
+
+	NoSignUps bool `json:"no_sign_ups,omitempty"` // never stored: the node that sends the mail adds it
 }
 
 // Warning is the payload of the event overage.warning, and part of the mail's.
@@ -331,6 +335,8 @@ type Weekly[T any] struct {
 	Email     string      `json:"email"`
 	Name      string      `json:"name"`
 	Today     T           `json:"today"`
+
+	NoSignUps bool `json:"no_sign_ups,omitempty"` // never stored: the node that sends the mail adds it
 }
 
 // OperatorsWeek is the JSON payload of mail.operators_week, likewise.

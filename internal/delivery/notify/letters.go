@@ -48,11 +48,13 @@ func (a accountNotice) Letter(lang core.Language) (Letter, error) {
 
 // Letter returns the mail's content, or an error if the URL is invalid.
 func (w tenantWelcome) Letter(lang core.Language) (Letter, error) {
-	l := welcomeLetter
+	l, query := welcomeLetter, oneTime(w.VendorID, w.Token)
 	if w.VendorID != "" {
 		l = vendorWelcomeLetter
+	} else if query != nil {
+		query.Set("via", "sign-up") // the portal then looks for the invitation that the sign-up began with
 	}
-	return l.render(lang, w.TenantURL, "/welcome", oneTime(w.VendorID, w.Token), fields{"Company": w.Company, "Expires": w.ExpiresAt.UTC()}, nil)
+	return l.render(lang, w.TenantURL, "/welcome", query, fields{"Company": w.Company, "Expires": w.ExpiresAt.UTC()}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.

@@ -17,28 +17,28 @@ var signUpInvitationLetter = parse(text{
 	before: []string{
 		"Hello{{with .Name}} {{.}}{{end}},",
 		"{{.Vendor}} provides its licenses through {{.Site}}. {{if .Token}}An owner of your company’s account there can accept this offer:" +
-			"{{else}}To use yours, sign up {{.Company}} there with the customer ID “{{.Tenant}}”.{{end}}",
+			"{{else if .NoSignUps}}To use yours, ask {{.Vendor}} for an account with the customer ID “{{.Tenant}}”.{{else}}To use yours, sign up {{.Company}} there with the customer ID “{{.Tenant}}”.{{end}}",
 	},
 	item: offerText, more: "{{with .More}}and {{.}} more{{end}}",
 	link: "Continue",
 	after: []string{
-		"{{if .Token}}If your company has no account yet, sign up first, and then open the link again. It works until {{.Expires}}, and only once. " +
+		"{{if .Token}}If your company has no account yet, {{if .NoSignUps}}ask {{.Vendor}} for one, and then open the link again{{else}}the link lets you sign up first{{end}}. It works until {{.Expires}}, and only once. " +
 			"Whoever has it can accept the licenses, so don’t pass it on outside your company.{{end}}",
-		"To sign up, you confirm your company’s domain with a DNS record, which your IT can set. If you don’t know this vendor, ignore this email.",
+		"{{if not .NoSignUps}}To sign up, you confirm your company’s domain with a DNS record, which your IT can set. {{end}}If you don’t know this vendor, ignore this email.",
 	},
 }, text{
 	subject: "{{.Vendor}} hält {{if eq .Count 1}}eine Lizenz{{else}}{{.Count}} Lizenzen{{end}} für {{.Company}} bereit",
 	before: []string{
 		"Guten Tag{{with .Name}} {{.}}{{end}},",
 		"{{.Vendor}} stellt Lizenzen über {{.Site}} bereit. {{if .Token}}Ein Inhaber des Kontos Ihres Unternehmens kann dort dieses Angebot annehmen:" +
-			"{{else}}Um Ihre zu nutzen, registrieren Sie {{.Company}} dort mit der Kunden-ID „{{.Tenant}}“.{{end}}",
+			"{{else if .NoSignUps}}Um Ihre zu nutzen, bitten Sie {{.Vendor}} um ein Konto mit der Kunden-ID „{{.Tenant}}“.{{else}}Um Ihre zu nutzen, registrieren Sie {{.Company}} dort mit der Kunden-ID „{{.Tenant}}“.{{end}}",
 	},
 	item: germanOfferText, more: "{{with .More}}und {{.}} weitere{{end}}",
 	link: "Weiter",
 	after: []string{
-		"{{if .Token}}Hat Ihr Unternehmen noch kein Konto, registrieren Sie es zuerst und öffnen Sie den Link dann erneut. Er gilt einmal, bis {{.Expires}}. " +
+		"{{if .Token}}Hat Ihr Unternehmen noch kein Konto, {{if .NoSignUps}}bitten Sie {{.Vendor}} darum und öffnen Sie den Link dann erneut{{else}}führt der Link zuerst zur Registrierung{{end}}. Er gilt einmal, bis {{.Expires}}. " +
 			"Wer ihn hat, kann die Lizenzen annehmen. Geben Sie ihn daher nur innerhalb Ihres Unternehmens weiter.{{end}}",
-		"Bei der Registrierung bestätigen Sie die Domain Ihres Unternehmens mit einem DNS-Eintrag, den Ihre IT anlegen kann. Wenn Sie diesen Hersteller nicht kennen, ignorieren Sie diese E-Mail.",
+		"{{if not .NoSignUps}}Bei der Registrierung bestätigen Sie die Domain Ihres Unternehmens mit einem DNS-Eintrag, den Ihre IT anlegen kann. {{end}}Wenn Sie diesen Hersteller nicht kennen, ignorieren Sie diese E-Mail.",
 	},
 }, needsNone)
 
@@ -57,6 +57,9 @@ func (i signUpInvitation) Letter(lang core.Language) (Letter, error) {
 	if i.Plan != "" {
 		query.Set("plan", string(i.Plan))
 	}
+	if i.NoSignUps {
+		path, query = "/", url.Values{}
+	}
 	if i.Token != "" {
 		path, more = "/invitation", int(i.Count)-len(offers)
 		query.Set("token", i.Token)
@@ -67,6 +70,6 @@ func (i signUpInvitation) Letter(lang core.Language) (Letter, error) {
 	}
 	return signUpInvitationLetter.render(lang, i.BaseURL, path, query, fields{
 		"Tenant": string(i.Customer), "Company": i.Company, "Name": i.Name, "Vendor": i.VendorName, "Count": i.Count, "More": more,
-		"Token": i.Token != "", "Expires": i.ExpiresAt.UTC(),
+		"Token": i.Token != "", "Expires": i.ExpiresAt.UTC(), "NoSignUps": i.NoSignUps,
 	}, items)
 }

@@ -30,6 +30,7 @@ var welcomeText = text{
 	before: []string{
 		"Welcome{{with .Company}}, {{.}}{{end}}.",
 		"Your domain is verified, and your company's account at {{.Site}} is ready. Set your password to log in.",
+		"If a vendor has invited you, use the browser that you signed up with, or open the invitation again after you log in.",
 	},
 	link: "Set your password",
 	after: []string{

@@ -15,6 +15,7 @@ var germanWelcomeText = text{
 	before: []string{
 		"Willkommen{{with .Company}}, {{.}}{{end}}.",
 		"Ihre Domain ist bestätigt und {{.Site}} ist eingerichtet. Legen Sie Ihr Passwort fest, um sich anzumelden.",
+		"Hat ein Hersteller Sie eingeladen, verwenden Sie denselben Browser wie bei der Registrierung, oder öffnen Sie die Einladung nach der Anmeldung erneut.",
 	},
 	link:  "Passwort festlegen",
 	after: []string{germanLinkOnce, "Hersteller können Ihnen ab sofort Lizenzen bereitstellen. Um eine zu nutzen, erstellen Sie einen API-Schlüssel für Ihre Anwendung und belegen Sie einen Platz."},

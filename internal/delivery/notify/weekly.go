@@ -41,6 +41,7 @@ func (w weekly) Letter(lang core.Language) (Letter, error) {
 			continue
 		}
 		f := fieldsOf(it)
+		f["NoSignUps"] = w.NoSignUps
 		d.Lines = append(d.Lines, DigestLine{it.Severity, say(line.text, f), Link{say(line.action, f), line.path(it)}})
 	}
 	f := fields{"Count": int64(len(d.Lines)) + more, "More": more, "VendorID": string(w.VendorID)}

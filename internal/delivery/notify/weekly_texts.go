@@ -82,7 +82,7 @@ var tenantLines = map[core.TodayKind]weeklyLine{
 	core.TodayExpires: expiresLine,
 	core.TodayExpired: expiredLine,
 	core.TodayLicenseUnusable: {inBoth(unusableText, germanUnusableText), inBoth(
-		`{{if eq .Cause "plan"}}Upgrade{{else}}View products{{end}}`, `{{if eq .Cause "plan"}}Tarif wechseln{{else}}Produkte ansehen{{end}}`,
+		`{{if eq .Cause "plan"}}{{if .NoSignUps}}View plan{{else}}Upgrade{{end}}{{else}}View products{{end}}`, `{{if eq .Cause "plan"}}Tarif {{if .NoSignUps}}ansehen{{else}}wechseln{{end}}{{else}}Produkte ansehen{{end}}`,
 	), toCure},
 	core.TodayCheckoutsRefused: {inBoth(
 		`{{some .Count "checkout" "checkouts"}}{{with .Product}} of {{.}}{{end}}{{with .App}} by “{{.}}”{{end}} {{if eq .Count 1}}was{{else}}were{{end}} refused ({{.Code}})`,
@@ -208,8 +208,8 @@ var vendorLines = map[core.TodayKind]weeklyLine{
 	), viewLicense, toLicenses},
 	core.TodayChangeScheduled: {inBoth(`{{.Customer}}: `+scheduledText, `{{.Customer}}: `+germanScheduledText), viewLicense, toLicenses},
 	core.TodayNotSignedUp: {inBoth(
-		`{{.Customer}} has not signed up yet: {{some .Count "license is" "licenses are"}} waiting`,
-		`{{.Customer}} hat sich noch nicht registriert: {{some .Count "Lizenz wartet" "Lizenzen warten"}}`,
+		`{{.Customer}} has {{if .NoSignUps}}no account{{else}}not signed up{{end}} yet: {{some .Count "license is" "licenses are"}} waiting`,
+		`{{.Customer}} hat {{if .NoSignUps}}noch kein Konto{{else}}sich noch nicht registriert{{end}}: {{some .Count "Lizenz wartet" "Lizenzen warten"}}`,
 	), inBoth("Invite", "Einladen"), to("/customers/waiting")},
 	core.TodayNotAccepted: {inBoth(
 		`{{.Customer}} has not accepted you as a vendor yet: {{some .Count "license is" "licenses are"}} waiting`,

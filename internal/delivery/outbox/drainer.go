@@ -40,6 +40,8 @@ type Config struct {
 	// Spent returns what the overage of a license's product has cost this month, or nothing if the user may not see
 	// costs. If it is nil or fails, a mail about overage leaves without the amount.
 	Spent func(ctx context.Context, tenant core.TenantID, user core.UserID, id core.LicenseID) (core.Money, error)
+	// NoSignUps keeps mails from leading to a sign-up or offering a plan.
+	NoSignUps bool
 	// URLs returns the base URLs of an account and of the platform, which replace those in a record when it is
 	// sent; nil: records keep theirs.
 	URLs   func(account core.TenantID) (own, base string)

@@ -149,7 +149,11 @@ func (g *drain) mailOf(o *license.Outgoing, lang core.Language) (*notify.Message
 // worded returns a mail without its id, recipient and date.
 func (g *drain) worded(o *license.Outgoing, vendor core.VendorID, lang core.Language) (*notify.Message, error) {
 	if o.Kind != mails.KindInvoice {
-		words, err := notify.Compose(o.Kind, g.withSpent(o), vendor, lang)
+		payload := g.withSpent(o)
+		if g.d.cfg.NoSignUps {
+			payload = bytes.Replace(payload, []byte(`{"`), []byte(`{"no_sign_ups":true,"`), 1)
+		}
+		words, err := notify.Compose(o.Kind, payload, vendor, lang)
 		return &notify.Message{From: g.d.cfg.From, Subject: words.Subject, Text: words.Text, HTML: words.HTML}, err
 	}
 	var in mails.Invoice

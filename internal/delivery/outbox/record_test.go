@@ -136,6 +136,32 @@ cloudlicenses_mail_configured 0
 	}
 }
 
+func TestMailsWithoutSignUps(t *testing.T) {
+	const leads = `(?i)sign(ed)?.?up|registr|DNS|plan=|upgrade|wechseln|another one|anderen wählen`
+	for _, c := range []struct{ account, kind, members, english string }{
+		{"@v", mails.KindSignUpInvitation, `"vendor_name":"V","plan":"startup","token":"t","expires_at":"2999-01-01T00:00:00Z"`, "ask V for one, and then open the link again"},
+		{"@v", mails.KindSignUpInvitation, `"vendor_name":"V","customer_tenant_id":"acme"`, "ask V for an account with the customer ID “acme”"},
+		{"@v", mails.KindWeekly, `"today":{"items":[{"kind":"not_signed_up","customer_name":"Acme","count":1}]}`, "has no account yet"},
+		{"acme", mails.KindAttention, `"today":{"items":[{"kind":"license_unusable","cause":"plan"}]}`, "View plan"},
+		{"acme", mails.KindPlanFee, `"currency":"USD","price_monthly":9.00,"from":"2027-01-01"`, "Plans are charged by the day."},
+	} {
+		text := func(closed bool, lang core.Language) string {
+			d := New(Config{Sender: &notify.Sender{}, NoSignUps: closed})
+			defer d.Close(t.Context())
+			r, err := newDrain(d, &node{}, testGroup).record(&license.Delivery{Language: lang, Outgoing: license.Outgoing{
+				TenantID: core.TenantID(c.account), Kind: c.kind, Payload: []byte(`{"tenant_url":"https://acme.example","base_url":"https://example.test",` + c.members + `}`),
+			}})
+			require.NoError(t, err)
+			return r.Mail.Text
+		}
+		require.Contains(t, text(true, core.English), c.english)
+		for _, lang := range []core.Language{core.English, core.German} {
+			require.Regexp(t, leads, text(false, lang))
+			require.NotRegexp(t, leads, text(true, lang))
+		}
+	}
+}
+
 // TestEnvelopesOfMails checks where a mail goes, and until when. The wording is notify's.
 func TestEnvelopesOfMails(t *testing.T) {
 	const url, de = "https://acme.example", core.German

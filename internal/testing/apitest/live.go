@@ -68,6 +68,7 @@ type Config struct {
 	DataDir                             string
 	Portal                              *portal.App
 	Legal                               portal.Legal
+	NoSignUps                           bool
 }
 
 // Server is an api.Server.

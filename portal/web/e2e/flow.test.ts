@@ -128,16 +128,14 @@ test('it sells a license for a name, an address and two prices, and invites the 
   await fits(page, phone);
 });
 
-test('the customer signs up by the invitation, accepts the offer and makes a key', async () => {
+test('the customer signs up by the invitation, comes back to it at the first login, accepts the offer and makes a key', async () => {
   const { page } = customer;
   const mail = (await mailTo(cluster.ready.mail_dir, buyer.email, 'ready for')).replaceAll(/=\r?\n/g, '').replaceAll('=3D', '=');
   const link = /https?:\/\/\S+\/invitation\?\S+/.exec(mail)?.[0] ?? '';
   await page.goto(link);
   await page.getByRole('link', { name: 'Sign up' }).click();
   await signUp(page, buyer);
-  await page.goto(link);
-  await page.getByLabel('Customer ID').fill(buyer.id);
-  await page.keyboard.press('Enter');
+  await page.waitForURL('**/invitation?token=*');
   await page.getByText(`${product.name}: 5 seats included for €5,000.00 a month, up to 15 more at €500.00 per overage use`).waitFor();
   await page.getByRole('button', { name: 'Accept', exact: true }).click();
   await page.getByRole('region', { name: 'Licensed products' }).getByRole('row').filter({ hasText: product.name }).getByText('0 / 20').waitFor();

@@ -63,14 +63,16 @@ export function Permitted({ permission, children }: { permission: Permission | u
   return useMay(permission) ? children : <RestrictedPage />;
 }
 
-/** Where one was before single sign-on, which always comes back to the first page. */
+/** Where one was before single sign-on, which always comes back to the first page, or before a sign-up. */
 export const returnPath = {
   keep: (next: string): void => sessionStorage.setItem(returnKey, next),
-  read: (): string => nextPath(sessionStorage.getItem(returnKey)),
-  forget: (): void => sessionStorage.removeItem(returnKey),
+  /** Also for another tab, or another day. */
+  keepUntilLogin: (next: string): void => localStorage.setItem(returnKey, next),
+  read: (): string => nextPath(sessionStorage.getItem(returnKey) ?? localStorage.getItem(returnKey)),
+  forget: (): void => [sessionStorage, localStorage].forEach((storage) => storage.removeItem(returnKey)),
 };
 
-/** The role's own page or the first that it permits, or the one before single sign-on. */
+/** The role's own page or the first that it permits, or that of `returnPath`. */
 export function Home({ definition }: { definition: SiteDefinition }) {
   const [next] = useState(returnPath.read);
   useEffect(() => returnPath.forget(), []); // not while rendering: React may discard a render and its state

@@ -2,13 +2,14 @@ import { IconBuilding, IconCertificate, IconChartBar, IconFileInvoice, IconFileS
 
 import { logInPages } from '../app/open-pages';
 import type { SiteDefinition } from '../app/pages';
+import { noSignUps } from '../server';
 import { salesNav } from '../text/sales-nav';
 import { navText as nav } from '../text/vendors-nav';
 
 /** The vendors' portal, on vendors.<domain> and white-label hosts. */
 export const definition: SiteDefinition = {
   live: false,
-  open: [...logInPages, { path: 'signup', load: () => import('../pages/vendors/SignUp') }, { path: 'find', load: () => import('../pages/shared/FindLogin') }],
+  open: [...logInPages, ...(noSignUps ? [] : [{ path: 'signup', load: () => import('../pages/vendors/SignUp') }]), { path: 'find', load: () => import('../pages/shared/FindLogin') }],
   finder: () => import('../pages/vendors/find'),
   pages: [
     { path: 'home', permission: 'view_licenses', nav: { label: nav.home, icon: IconHome }, help: '/docs/vendors/portal', load: () => import('../pages/vendors/Dashboard') },
@@ -42,7 +43,7 @@ export const definition: SiteDefinition = {
     { path: 'request/:id', permission: 'view_audit', help: '/docs/developers/handle-errors', load: () => import('../pages/shared/Request') },
     { path: 'account', help: '/docs/administrators/log-in', load: () => import('../pages/shared/Account') },
   ],
-  moved: { dashboard: 'home' },
+  moved: { dashboard: 'home', ...(noSignUps && { signup: 'login' }) },
   actions: [
     { id: 'generate', label: nav.generateLicense, icon: IconPlus, permission: 'manage_licenses', to: '/licenses/new' },
     { id: 'import', label: salesNav.import, icon: IconFileSpreadsheet, permission: 'manage_licenses', to: '/licenses/import' },

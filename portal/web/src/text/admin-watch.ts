@@ -5,7 +5,7 @@ import { inLanguage } from '../language';
 const en = {
   outage: {
     title: (groups: string) => `Outage: customers in ${groups} can’t check out`,
-    directory: 'Outage: the directory has no leader, so sign-ups and new licenses wait',
+    directory: 'Outage: the directory has no leader, so new accounts and licenses wait',
     noMajority: (nodes: string) => `Missing: ${nodes}. Start them. If their data is lost, see “cluster recover --help” and “cluster restore --help”.`,
     noLeader: 'Enough nodes answer, but none leads. If this lasts, compare their clocks and logs.',
     doctor: '“cloudlicenses cluster doctor” says more and collects what support needs.',
@@ -18,7 +18,7 @@ const en = {
   calmSince: (time: string) => `Everything is healthy. The history begins with the start of the longest-running node (${time}).`,
   ended: {
     outage: (groups: string, length: string) => `Checkouts were interrupted for ${length}: ${groups} had no leader.`,
-    directory: (_: string, length: string) => `The directory had no leader for ${length}. Sign-ups and new licenses had to wait.`,
+    directory: (_: string, length: string) => `The directory had no leader for ${length}. New accounts and licenses had to wait.`,
     elections: (group: string, length: string) => `${group} kept changing its leader for ${length}.`,
     node: (node: string, length: string) => `Node ${node} was down for ${length}.`,
     disk: (node: string, length: string) => `The disk of ${node} was nearly full or slow for ${length}.`,
@@ -79,7 +79,7 @@ const en = {
 const de: typeof en = {
   outage: {
     title: (groups) => `Ausfall: Hier können Kunden nichts belegen: ${groups}`,
-    directory: 'Ausfall: Das Verzeichnis hat keinen Leader, Registrierungen und neue Lizenzen warten',
+    directory: 'Ausfall: Das Verzeichnis hat keinen Leader, neue Konten und Lizenzen warten',
     noMajority: (nodes) => `Es fehlen: ${nodes}. Starten Sie sie. Sind ihre Daten verloren, siehe „cluster recover --help“ und „cluster restore --help“.`,
     noLeader: 'Genug Knoten antworten, aber keiner führt. Hält das an, vergleichen Sie ihre Uhren und Logs.',
     doctor: '„cloudlicenses cluster doctor“ sagt mehr und sammelt, was der Support braucht.',
@@ -92,7 +92,7 @@ const de: typeof en = {
   calmSince: (time) => `Alles in Ordnung. Der Verlauf beginnt mit dem Start des am längsten laufenden Knotens (${time}).`,
   ended: {
     outage: (groups, length) => `Belegungen waren ${length} lang unterbrochen. Ohne Leader: ${groups}.`,
-    directory: (_, length) => `Das Verzeichnis hatte ${length} lang keinen Leader. Registrierungen und neue Lizenzen mussten warten.`,
+    directory: (_, length) => `Das Verzeichnis hatte ${length} lang keinen Leader. Neue Konten und Lizenzen mussten warten.`,
     elections: (group, length) => `${group} hat ${length} lang ständig den Leader gewechselt.`,
     node: (node, length) => `Knoten ${node} war ${length} lang ausgefallen.`,
     disk: (node, length) => `Der Datenträger von ${node} war ${length} lang fast voll oder langsam.`,

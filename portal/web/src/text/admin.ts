@@ -1,6 +1,7 @@
 // Texts of the operators' portal alone.
 
 import { inLanguage } from '../language';
+import { noSignUps } from '../server';
 
 const en = {
   cluster: {
@@ -95,7 +96,7 @@ const en = {
     inGroup: (n: string) => (n === '1' ? '1 tenant' : `${n} tenants`),
     notPlaced: 'Not placed yet',
     emptyTitle: 'No tenants yet',
-    emptyText: 'Companies sign up on the platform’s main site. You can also run “cloudlicenses tenant create”.',
+    emptyText: noSignUps ? 'Run “cloudlicenses tenant create” to add one.' : 'Companies sign up on the platform’s main site. You can also run “cloudlicenses tenant create”.',
   },
 
   tenant: {
@@ -104,7 +105,7 @@ const en = {
     customerId: 'Platform ID',
     url: 'Portal and API',
     epoch: 'Placement epoch',
-    created: 'Signed up',
+    created: 'Created',
     verified: 'Verified',
     deletes: 'Deleted on',
     licenses: 'Licenses',
@@ -197,7 +198,7 @@ const en = {
     shareHint: '2 to 5. Leave empty for the default.',
     shareSet: (vendor: string, share: string) => `The platform’s share of ${vendor}’s overage is now ${share}.`,
     emptyTitle: 'No vendors yet',
-    emptyText: 'Vendors sign up on the vendor portal. You can also run “cloudlicenses vendor create”.',
+    emptyText: noSignUps ? 'Run “cloudlicenses vendor create” to add one.' : 'Vendors sign up on the vendor portal. You can also run “cloudlicenses vendor create”.',
   },
 
   billing: {
@@ -392,7 +393,7 @@ const de: typeof en = {
     inGroup: (n) => (n === '1' ? '1 Mandant' : `${n} Mandanten`),
     notPlaced: 'Noch nicht zugeordnet',
     emptyTitle: 'Noch keine Mandanten',
-    emptyText: 'Unternehmen registrieren sich auf der Startseite der Plattform. Sie können auch „cloudlicenses tenant create“ ausführen.',
+    emptyText: noSignUps ? 'Legen Sie einen mit „cloudlicenses tenant create“ an.' : 'Unternehmen registrieren sich auf der Startseite der Plattform. Sie können auch „cloudlicenses tenant create“ ausführen.',
   },
 
   tenant: {
@@ -401,7 +402,7 @@ const de: typeof en = {
     customerId: 'Plattform-ID',
     url: 'Portal und API',
     epoch: 'Epoche der Zuordnung',
-    created: 'Registriert',
+    created: 'Erstellt',
     verified: 'Bestätigt',
     deletes: 'Löschung',
     licenses: 'Lizenzen',
@@ -494,7 +495,7 @@ const de: typeof en = {
     shareHint: '2 bis 5. Leer lassen für den Standardwert.',
     shareSet: (vendor, share) => `Der Anteil der Plattform an der Mehrnutzung bei ${vendor} beträgt jetzt ${share}.`,
     emptyTitle: 'Noch keine Hersteller',
-    emptyText: 'Hersteller registrieren sich im Herstellerportal. Sie können auch „cloudlicenses vendor create“ ausführen.',
+    emptyText: noSignUps ? 'Legen Sie einen mit „cloudlicenses vendor create“ an.' : 'Hersteller registrieren sich im Herstellerportal. Sie können auch „cloudlicenses vendor create“ ausführen.',
   },
 
   billing: {

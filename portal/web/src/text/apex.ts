@@ -67,6 +67,7 @@ const en = {
     hint: (example: string) => `Your portal is at ${example}.`,
     submit: 'Go to login',
     vendors: 'Vendor login',
+    noAccount: 'If your company has no account yet, ask your software vendor for one.',
   },
 
   signUp: {
@@ -77,7 +78,7 @@ const en = {
     company: 'Company',
     companyName: 'Name',
     domain: 'Domain',
-    domainHint: 'For example, mercedes.com',
+    domainHint: 'For example, acme.com',
     country: 'Country',
     taxId: 'Tax ID (optional)',
     tenant: 'Account',
@@ -204,6 +205,7 @@ const de: typeof en = {
     hint: (example) => `Ihr Portal finden Sie unter ${example}.`,
     submit: 'Zur Anmeldung',
     vendors: 'Anmeldung für Hersteller',
+    noAccount: 'Hat Ihr Unternehmen noch kein Konto, bitten Sie Ihren Softwarehersteller darum.',
   },
 
   signUp: {
@@ -214,7 +216,7 @@ const de: typeof en = {
     company: 'Unternehmen',
     companyName: 'Name',
     domain: 'Domain',
-    domainHint: 'Zum Beispiel mercedes.com',
+    domainHint: 'Zum Beispiel acme.com',
     country: 'Land',
     taxId: 'USt-IdNr. (optional)',
     tenant: 'Konto',

@@ -1,6 +1,7 @@
 // Texts that all portals share. Those of one site or subject stand beside this file.
 
 import { inLanguage } from '../language';
+import { noSignUps } from '../server';
 import { entryText } from './entry';
 
 const en = {
@@ -72,7 +73,7 @@ const en = {
   findLogin: {
     title: 'Find your company’s ID',
     text: 'Enter your work email address. We’ll send you the ID, and a link in case you need a new password too.',
-    otherwise: 'This works for addresses at the domain that your company signed up with. Otherwise, look at the link in your invitation email, or ask your administrator.',
+    otherwise: noSignUps ? 'Look at the link in your invitation email, or ask your administrator.' : 'This works for addresses at the domain that your company signed up with. Otherwise, look at the link in your invitation email, or ask your administrator.',
   },
 
   reset: {
@@ -228,7 +229,7 @@ const en = {
     active: 'Active',
     disabled: 'Disabled',
     generated: 'Not delivered',
-    waiting_for_tenant: 'Awaiting sign-up',
+    waiting_for_tenant: noSignUps ? 'Awaiting account' : 'Awaiting sign-up',
     offered: 'Offered',
     provisioned: 'Active',
     suspended: 'Suspended',
@@ -361,7 +362,7 @@ const de: typeof en = {
   findLogin: {
     title: 'ID Ihres Unternehmens finden',
     text: 'Geben Sie Ihre geschäftliche E-Mail-Adresse ein. Wir senden Ihnen die ID und einen Link, falls Sie auch ein neues Passwort brauchen.',
-    otherwise: 'Das geht für Adressen der Domain, mit der sich Ihr Unternehmen registriert hat. Sehen Sie sonst im Link Ihrer Einladung nach, oder fragen Sie Ihren Administrator.',
+    otherwise: noSignUps ? 'Sehen Sie im Link Ihrer Einladung nach, oder fragen Sie Ihren Administrator.' : 'Das geht für Adressen der Domain, mit der sich Ihr Unternehmen registriert hat. Sehen Sie sonst im Link Ihrer Einladung nach, oder fragen Sie Ihren Administrator.',
   },
 
   reset: {
@@ -516,7 +517,7 @@ const de: typeof en = {
     active: 'Aktiv',
     disabled: 'Deaktiviert',
     generated: 'Nicht zugestellt',
-    waiting_for_tenant: 'Wartet auf Registrierung',
+    waiting_for_tenant: noSignUps ? 'Wartet auf Konto' : 'Wartet auf Registrierung',
     offered: 'Angeboten',
     provisioned: 'Aktiv',
     suspended: 'Gesperrt',

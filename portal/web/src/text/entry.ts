@@ -1,6 +1,7 @@
 // The texts that a log-in page needs. It loads this file and not common.ts, which includes it.
 
 import { inLanguage } from '../language';
+import { noSignUps } from '../server';
 
 const en = {
   product: 'cloudlicenses',
@@ -23,7 +24,7 @@ const en = {
     vendors: 'Log in to the vendor portal',
     admin: 'Operator login',
     vendorId: 'Vendor ID',
-    vendorIdHint: 'The ID your company signed up with, such as vector-de.',
+    vendorIdHint: 'The ID of your company’s account, such as acme.',
     email: 'Email address',
     password: 'Password',
     submit: 'Log in',
@@ -44,6 +45,7 @@ const en = {
     tokenWrong: 'This token is unknown, expired or revoked.',
     noAccount: 'No account yet?',
     vendorSignUp: 'Sign up as a vendor',
+    askOperator: 'Ask the operator of this server.',
   },
 
   crash: {
@@ -75,7 +77,7 @@ const en = {
       rate_limited: 'Wait a moment, then try again.',
       login_locked: 'Too many attempts failed. Wait, or reset your password.',
       forbidden_role: 'Ask an owner or an administrator of your company.',
-      plan_limit_exceeded: 'Choose a larger plan, or end a license first.',
+      plan_limit_exceeded: noSignUps ? 'Ask the operator for higher limits, or end a license first.' : 'Choose a larger plan, or end a license first.',
       outcome_unknown: 'It may have happened anyway, so check before you try again.',
       no_leader: 'The cluster is choosing a leader; this takes a few seconds.',
       overloaded: 'The server is busy; try again in a moment.',
@@ -83,7 +85,7 @@ const en = {
       storage_full: 'The operator has to free up space. Nothing was changed.',
       internal: 'Contact support with the request ID.',
     } as Readonly<Record<string, string>>,
-    adviceVendors: { plan_limit_exceeded: 'Ask the customer to choose a larger plan, then try again.' },
+    adviceVendors: { plan_limit_exceeded: noSignUps ? 'Ask the operator to raise the customer’s limits, then try again.' : 'Ask the customer to choose a larger plan, then try again.' },
   },
 };
 
@@ -108,7 +110,7 @@ const de: typeof en = {
     vendors: 'Im Herstellerportal anmelden',
     admin: 'Anmeldung für Betreiber',
     vendorId: 'Hersteller-ID',
-    vendorIdHint: 'Die ID, mit der Ihr Unternehmen registriert ist, z. B. vector-de.',
+    vendorIdHint: 'Die ID des Kontos Ihres Unternehmens, z. B. acme.',
     email: 'E-Mail-Adresse',
     password: 'Passwort',
     submit: 'Anmelden',
@@ -129,6 +131,7 @@ const de: typeof en = {
     tokenWrong: 'Dieses Token ist unbekannt, abgelaufen oder widerrufen.',
     noAccount: 'Noch kein Konto?',
     vendorSignUp: 'Als Hersteller registrieren',
+    askOperator: 'Wenden Sie sich an den Betreiber dieses Servers.',
   },
 
   crash: {
@@ -160,7 +163,7 @@ const de: typeof en = {
       rate_limited: 'Versuchen Sie es gleich noch einmal.',
       login_locked: 'Zu viele Fehlversuche. Warten Sie oder setzen Sie Ihr Passwort zurück.',
       forbidden_role: 'Wenden Sie sich an einen Inhaber oder Administrator Ihres Unternehmens.',
-      plan_limit_exceeded: 'Wählen Sie einen größeren Tarif oder beenden Sie zuerst eine Lizenz.',
+      plan_limit_exceeded: noSignUps ? 'Bitten Sie den Betreiber um höhere Limits oder beenden Sie zuerst eine Lizenz.' : 'Wählen Sie einen größeren Tarif oder beenden Sie zuerst eine Lizenz.',
       outcome_unknown: 'Prüfen Sie vor einem neuen Versuch, ob die Änderung trotzdem ausgeführt wurde.',
       no_leader: 'Der Cluster wählt gerade einen Leader. Das dauert einige Sekunden.',
       overloaded: 'Der Server ist ausgelastet. Versuchen Sie es gleich noch einmal.',
@@ -168,7 +171,7 @@ const de: typeof en = {
       storage_full: 'Der Betreiber muss Speicherplatz freigeben. Es wurde nichts geändert.',
       internal: 'Wenden Sie sich mit der Anfrage-ID an den Support.',
     },
-    adviceVendors: { plan_limit_exceeded: 'Bitten Sie den Kunden, einen größeren Tarif zu wählen, und versuchen Sie es dann erneut.' },
+    adviceVendors: { plan_limit_exceeded: noSignUps ? 'Bitten Sie den Betreiber, die Limits des Kunden zu erhöhen, und versuchen Sie es dann erneut.' : 'Bitten Sie den Kunden, einen größeren Tarif zu wählen, und versuchen Sie es dann erneut.' },
   },
 };
 

@@ -1,6 +1,7 @@
 // A vendor's invitation, on the platform's host and in a customer's portal.
 
 import { inLanguage } from '../language';
+import { noSignUps } from '../server';
 
 const en = {
   title: 'Accept an invitation',
@@ -9,7 +10,7 @@ const en = {
   tenantHint: 'The first part of the address where your company logs in.',
   logIn: 'Log in',
   find: 'Forgot your customer ID?',
-  noAccount: 'If your company has no account yet, sign up. Then open the link in the invitation again.',
+  noAccount: noSignUps ? 'If your company has no account yet, ask the vendor for one. Then open the link in the invitation again.' : 'If your company has no account yet, sign up. Your first login then leads back to this invitation.',
   signUp: 'Sign up',
   forTenant: (tenant: string) => `If you accept, these licenses go to the account “${tenant}”, and this vendor can provide more.`,
 };
@@ -21,7 +22,7 @@ const de: typeof en = {
   tenantHint: 'Der erste Teil der Adresse, unter der sich Ihr Unternehmen anmeldet.',
   logIn: 'Anmelden',
   find: 'Kunden-ID vergessen?',
-  noAccount: 'Hat Ihr Unternehmen noch kein Konto, registrieren Sie es. Öffnen Sie danach den Link in der Einladung erneut.',
+  noAccount: noSignUps ? 'Hat Ihr Unternehmen noch kein Konto, bitten Sie den Hersteller darum. Öffnen Sie danach den Link in der Einladung erneut.' : 'Hat Ihr Unternehmen noch kein Konto, registrieren Sie es. Die erste Anmeldung führt dann zu dieser Einladung zurück.',
   signUp: 'Registrieren',
   forTenant: (tenant) => `Wenn Sie annehmen, gehen diese Lizenzen an das Konto „${tenant}“, und dieser Hersteller kann weitere bereitstellen.`,
 };

@@ -1,6 +1,7 @@
 // Texts of what is entered for invoices: the seller's settings and a buyer's billing details.
 
 import { inLanguage } from '../language';
+import { noSignUps } from '../server';
 
 const en = {
   party: {
@@ -76,7 +77,7 @@ const en = {
   noAddress: 'No billing address yet',
   addressText: 'Invoices need the address, and are mailed to the email address.',
   ownUsed: 'The customer’s own details are shown in gray. They are used unless you enter a name here.',
-  ownText: 'Used by every vendor that hasn’t entered details for you, and on the invoices for your plan.',
+  ownText: noSignUps ? 'Used by every vendor that hasn’t entered details for you.' : 'Used by every vendor that hasn’t entered details for you, and on the invoices for your plan.',
   references: 'References',
   order: 'Purchase order',
   reference: 'Buyer’s reference',
@@ -165,7 +166,7 @@ const de: typeof en = {
   noAddress: 'Noch keine Rechnungsanschrift',
   addressText: 'Rechnungen brauchen die Anschrift und gehen an die E-Mail-Adresse.',
   ownUsed: 'Grau sehen Sie die eigenen Angaben des Kunden. Sie gelten, solange Sie hier keinen Namen eintragen.',
-  ownText: 'Für die Rechnungen über Ihren Tarif und für alle Hersteller, die keine eigenen Angaben zu Ihnen hinterlegt haben.',
+  ownText: noSignUps ? 'Für alle Hersteller, die keine eigenen Angaben zu Ihnen hinterlegt haben.' : 'Für die Rechnungen über Ihren Tarif und für alle Hersteller, die keine eigenen Angaben zu Ihnen hinterlegt haben.',
   references: 'Referenzen',
   order: 'Bestellnummer',
   reference: 'Käuferreferenz',

@@ -2,6 +2,7 @@
 
 import { formatCount } from '../format';
 import { inLanguage } from '../language';
+import { noSignUps } from '../server';
 
 const en = {
   invoices: 'Invoices',
@@ -126,7 +127,7 @@ const en = {
     lostText: 'Add them from your own books.',
   },
 
-  receivedDescription: 'From your vendors and for your plan.',
+  receivedDescription: noSignUps ? 'From your vendors.' : 'From your vendors and for your plan.',
   sharesDescription: 'The platform’s invoices for its share of your overage revenue.',
   noneReceived: 'Invoices appear here after the end of each month.',
 };
@@ -254,7 +255,7 @@ const de: typeof en = {
     lostText: 'Ergänzen Sie sie aus Ihrer Buchhaltung.',
   },
 
-  receivedDescription: 'Von Ihren Herstellern und für Ihren Tarif.',
+  receivedDescription: noSignUps ? 'Von Ihren Herstellern.' : 'Von Ihren Herstellern und für Ihren Tarif.',
   sharesDescription: 'Rechnungen der Plattform über ihren Anteil an Ihrem Umsatz aus Mehrnutzung.',
   noneReceived: 'Rechnungen erscheinen hier jeweils nach Monatsende.',
 };

@@ -35,7 +35,7 @@ const en = {
 
   steps: { app: 'Application', access: 'Access', limits: 'Restrictions' },
   name: 'Name',
-  nameHint: 'Where the application runs, such as “DaVinci Configurator Workstation 042”.',
+  nameHint: 'Where the application runs, such as “CAD Workstation 042”.',
   nameMissing: 'Give the key a name.',
   department: 'Department',
   contact: 'Contact',
@@ -117,7 +117,7 @@ const de: typeof en = {
 
   steps: { app: 'Anwendung', access: 'Zugriff', limits: 'Beschränkungen' },
   name: 'Name',
-  nameHint: 'Wo die Anwendung läuft, z. B. „DaVinci Configurator Arbeitsplatz 042“.',
+  nameHint: 'Wo die Anwendung läuft, z. B. „CAD-Arbeitsplatz 042“.',
   nameMissing: 'Geben Sie dem Schlüssel einen Namen.',
   department: 'Abteilung',
   contact: 'Ansprechpartner',

@@ -1,6 +1,7 @@
 // Texts of a customer's settings.
 
 import { inLanguage } from '../language';
+import { noSignUps } from '../server';
 
 const en = {
   title: 'Settings',
@@ -84,8 +85,8 @@ const en = {
   sso: {
     title: 'Single sign-on',
     text: 'Users log in with your own OpenID provider, such as Microsoft Entra ID, Google, Okta or Keycloak.',
-    notInPlan: 'Available on the Enterprise plan',
-    notInPlanText: 'Upgrade to set up single sign-on.',
+    notInPlan: noSignUps ? 'Not available for your account' : 'Available on the Enterprise plan',
+    notInPlanText: noSignUps ? 'Ask your operator for single sign-on.' : 'Upgrade to set up single sign-on.',
     toPlans: 'See the plans',
     redirect: 'Redirect URI to register with your provider',
     loginURL: 'Login URL',
@@ -122,7 +123,7 @@ const en = {
   },
 
   vendors: {
-    text: 'Vendors that provide licenses to you. Vendors that signed up on their own need your approval first.',
+    text: noSignUps ? 'Vendors that provide licenses to you.' : 'Vendors that provide licenses to you. Vendors that signed up on their own need your approval first.',
     vendor: 'Vendor',
     licenses: 'Licenses',
     linked: 'Linked',
@@ -237,8 +238,8 @@ const de: typeof en = {
   sso: {
     title: 'Single Sign-on',
     text: 'Benutzer melden sich über Ihren eigenen OpenID-Anbieter an, z. B. Microsoft Entra ID, Google, Okta oder Keycloak.',
-    notInPlan: 'Im Tarif Enterprise verfügbar',
-    notInPlanText: 'Wechseln Sie den Tarif, um Single Sign-on einzurichten.',
+    notInPlan: noSignUps ? 'Für Ihr Konto nicht verfügbar' : 'Im Tarif Enterprise verfügbar',
+    notInPlanText: noSignUps ? 'Bitten Sie Ihren Betreiber um Single Sign-on.' : 'Wechseln Sie den Tarif, um Single Sign-on einzurichten.',
     toPlans: 'Tarife ansehen',
     redirect: 'Redirect-URI zum Eintragen bei Ihrem Anbieter',
     loginURL: 'Anmelde-URL',
@@ -275,7 +276,7 @@ const de: typeof en = {
   },
 
   vendors: {
-    text: 'Hersteller, die Ihnen Lizenzen bereitstellen. Hersteller, die sich selbst registriert haben, müssen Sie zuerst annehmen.',
+    text: noSignUps ? 'Hersteller, die Ihnen Lizenzen bereitstellen.' : 'Hersteller, die Ihnen Lizenzen bereitstellen. Hersteller, die sich selbst registriert haben, müssen Sie zuerst annehmen.',
     vendor: 'Hersteller',
     licenses: 'Lizenzen',
     linked: 'Verknüpft',

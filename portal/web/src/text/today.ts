@@ -1,5 +1,6 @@
 import { formatCount, formatDay, formatMoney, formatMonth, formatPercent, formatTime } from '../format';
 import { inLanguage } from '../language';
+import { noSignUps } from '../server';
 
 // The sentences about the items of GET /api/v1/today, and their actions.
 
@@ -48,10 +49,10 @@ const en = {
     plan: en.needsPlan(u.seats, u.limit, u.vendors), suspended: `suspended by ${u.vendor_name || 'you'}`, customer_suspended: 'the operator has suspended the account', revoked: 'revoked', expired: 'expired without renewal',
   }[u.cause] ?? 'not delivered yet'}`,
   askAbout: (cause: string, vendor: string): string =>
-    ({ plan: 'Delivery follows by itself once your plan is large enough.', suspended: `Ask ${vendor} to lift the suspension.`, customer_suspended: 'Ask your operator to resume it.', revoked: `If you still need it, ask ${vendor} for a new license.`, expired: `If you still need it, ask ${vendor} to renew it.` })[cause] ?? `Ask ${vendor} to deliver.`,
-  offerUnfit: (why: string) => `These licenses don’t fit your plan: ${why}. They are delivered once you upgrade.`,
+    ({ plan: noSignUps ? 'Ask your operator for higher limits. Delivery then follows by itself.' : 'Delivery follows by itself once your plan is large enough.', suspended: `Ask ${vendor} to lift the suspension.`, customer_suspended: 'Ask your operator to resume it.', revoked: `If you still need it, ask ${vendor} for a new license.`, expired: `If you still need it, ask ${vendor} to renew it.` })[cause] ?? `Ask ${vendor} to deliver.`,
+  offerUnfit: (why: string) => noSignUps ? `These licenses don’t fit your plan: ${why}. Ask your operator for higher limits.` : `These licenses don’t fit your plan: ${why}. They are delivered once you upgrade.`,
   vendorCan: {
-    plan: 'Ask the customer to upgrade. Delivery then follows by itself.',
+    plan: noSignUps ? 'Ask the operator to raise the customer’s limits. Delivery then follows by itself.' : 'Ask the customer to upgrade. Delivery then follows by itself.',
     suspended: 'The customer’s checkouts are refused until you resume the license.',
     customer_suspended: 'The customer has to settle this with the operator.',
     expired: 'The customer’s checkouts are refused until you renew the license.',
@@ -68,7 +69,7 @@ const en = {
   seatsRequested: (customer: string, product: string, wanted: number, seats: number, units: boolean) => `${customer} is asking for ${seatsOrUnits(wanted, units, 'committed ')} of ${product} instead of ${formatCount(seats)}`,
   limitNear: (size: string, name: string, u: Use) =>
     `You have ${formatCount(u.used)} of at most ${formatCount(u.limit)} ${{ users: 'users', keys: 'API keys', group_entries: `entries in the group ${name}` }[size] ?? `named users for ${name}`}`,
-  limitNearDetail: 'Remove what is no longer needed, or ask your operator for a higher limit. The Enterprise plan allows 100,000.',
+  limitNearDetail: `Remove what is no longer needed, or ask your operator for a higher limit.${noSignUps ? '' : ' The Enterprise plan allows 100,000.'}`,
   budgetNear: (name: string, u: Use) => `${name} has used ${formatPercent(u.percent / 100)} of this month’s budget: ${amount(u.used, u.currency)} of ${amount(u.limit, u.currency)}`,
   paidWaiting: (n: number, currency: string | undefined) => `Checkouts that could have waited have cost ${amount(n, currency)} in overage this month`,
   paidKept: (n: number, currency: string | undefined) => `Overage has cost ${amount(n, currency)} this month while committed seats were unused`,
@@ -91,7 +92,7 @@ const en = {
   graceEnds: (day: string) => `Running programs lose their seats on ${formatDay(day)}.`,
   contractEnds: (customer: string, product: string, n: number, days: number) => `${customer}: ${n === 1 ? `the contract for ${product} ends` : `${formatCount(n)} contracts end`} ${when(days)}, without renewal`,
   contractRenews: (party: string, product: string, n: number, days: number) => `${party}: ${n === 1 ? `the contract for ${product} renews` : `${formatCount(n)} contracts renew`} automatically ${when(days + 1)}`,
-  notSignedUp: (customer: string, n: number) => `${customer} has not signed up yet: ${some(n, 'license is', 'licenses are')} waiting`,
+  notSignedUp: (customer: string, n: number) => `${customer} has ${noSignUps ? 'no account' : 'not signed up'} yet: ${some(n, 'license is', 'licenses are')} waiting`,
   notAccepted: (customer: string, n: number) => `${customer} has not accepted you as a vendor yet: ${some(n, 'license is', 'licenses are')} waiting`,
   invoicesFailed: (n: number) => `${some(n, 'invoice', 'invoices')} could not be delivered to your billing system`,
   invoicingPaused: 'Invoicing is paused until you confirm the next invoice number',
@@ -153,10 +154,10 @@ const de: typeof en = {
     plan: de.needsPlan(u.seats, u.limit, u.vendors), suspended: `von ${u.vendor_name || 'Ihnen'} gesperrt`, customer_suspended: 'Der Betreiber hat das Konto gesperrt', revoked: 'widerrufen', expired: 'ohne Verlängerung abgelaufen',
   }[u.cause] ?? 'noch nicht zugestellt'}`,
   askAbout: (cause, vendor) =>
-    ({ plan: 'Die Zustellung folgt von selbst, sobald Ihr Tarif reicht.', suspended: `Bitten Sie ${vendor}, die Sperre aufzuheben.`, customer_suspended: 'Wenden Sie sich an Ihren Betreiber.', revoked: `Bitten Sie ${vendor} bei Bedarf um eine neue Lizenz.`, expired: `Bitten Sie ${vendor} bei Bedarf um eine Verlängerung.` })[cause] ?? `Bitten Sie ${vendor} um die Zustellung.`,
-  offerUnfit: (why) => `Diese Lizenzen passen nicht in Ihren Tarif: ${why}. Sie werden nach einem Tarifwechsel zugestellt.`,
+    ({ plan: noSignUps ? 'Bitten Sie Ihren Betreiber um höhere Limits. Die Zustellung folgt dann von selbst.' : 'Die Zustellung folgt von selbst, sobald Ihr Tarif reicht.', suspended: `Bitten Sie ${vendor}, die Sperre aufzuheben.`, customer_suspended: 'Wenden Sie sich an Ihren Betreiber.', revoked: `Bitten Sie ${vendor} bei Bedarf um eine neue Lizenz.`, expired: `Bitten Sie ${vendor} bei Bedarf um eine Verlängerung.` })[cause] ?? `Bitten Sie ${vendor} um die Zustellung.`,
+  offerUnfit: (why) => noSignUps ? `Diese Lizenzen passen nicht in Ihren Tarif: ${why}. Bitten Sie Ihren Betreiber um höhere Limits.` : `Diese Lizenzen passen nicht in Ihren Tarif: ${why}. Sie werden nach einem Tarifwechsel zugestellt.`,
   vendorCan: {
-    plan: 'Bitten Sie den Kunden um einen größeren Tarif. Die Zustellung folgt dann von selbst.',
+    plan: noSignUps ? 'Bitten Sie den Betreiber, die Limits des Kunden zu erhöhen. Die Zustellung folgt dann von selbst.' : 'Bitten Sie den Kunden um einen größeren Tarif. Die Zustellung folgt dann von selbst.',
     suspended: 'Die Belegungen des Kunden werden abgewiesen, bis Sie die Lizenz entsperren.',
     customer_suspended: 'Der Kunde muss das mit dem Betreiber klären.',
     expired: 'Die Belegungen des Kunden werden abgewiesen, bis Sie die Lizenz verlängern.',
@@ -173,7 +174,7 @@ const de: typeof en = {
   seatsRequested: (customer, product, wanted, seats, units) => `${customer} bittet um ${germanSeats(wanted, units, 'feste')} für ${product} statt ${formatCount(seats)}`,
   limitNear: (size, name, u) =>
     `Sie haben ${formatCount(u.used)} von höchstens ${formatCount(u.limit)} ${{ users: 'Benutzern', keys: 'API-Schlüsseln', group_entries: `Einträgen in der Gruppe ${name}` }[size] ?? `benannten Benutzern für ${name}`}`,
-  limitNearDetail: 'Entfernen Sie, was nicht mehr gebraucht wird, oder bitten Sie Ihren Betreiber um ein höheres Limit. Der Tarif Enterprise erlaubt 100.000.',
+  limitNearDetail: `Entfernen Sie, was nicht mehr gebraucht wird, oder bitten Sie Ihren Betreiber um ein höheres Limit.${noSignUps ? '' : ' Der Tarif Enterprise erlaubt 100.000.'}`,
   budgetNear: (name, u) => `${name} hat ${formatPercent(u.percent / 100)} des Monatsbudgets verbraucht: ${amount(u.used, u.currency)} von ${amount(u.limit, u.currency)}`,
   paidWaiting: (n, currency) => `Belegungen, die hätten warten können, haben diesen Monat ${amount(n, currency)} an Mehrnutzung gekostet`,
   paidKept: (n, currency) => `Mehrnutzung hat diesen Monat ${amount(n, currency)} gekostet, während feste Plätze ungenutzt waren`,
@@ -196,7 +197,7 @@ const de: typeof en = {
   graceEnds: (day) => `Laufende Programme verlieren ihre Plätze am ${formatDay(day)}.`,
   contractEnds: (customer, product, n, days) => `${customer}: ${n === 1 ? `Der Vertrag für ${product} endet` : `${formatCount(n)} Verträge enden`} ${wann(days)}, ohne Verlängerung`,
   contractRenews: (party, product, n, days) => `${party}: ${n === 1 ? `Der Vertrag für ${product} verlängert` : `${formatCount(n)} Verträge verlängern`} sich ${wann(days + 1)} automatisch`,
-  notSignedUp: (customer, n) => `${customer} hat sich noch nicht registriert: ${some(n, 'Lizenz wartet', 'Lizenzen warten')}`,
+  notSignedUp: (customer, n) => `${customer} hat ${noSignUps ? 'noch kein Konto' : 'sich noch nicht registriert'}: ${some(n, 'Lizenz wartet', 'Lizenzen warten')}`,
   notAccepted: (customer, n) => `${customer} hat Sie noch nicht als Hersteller angenommen: ${some(n, 'Lizenz wartet', 'Lizenzen warten')}`,
   invoicesFailed: (n) => `${some(n, 'Rechnung konnte', 'Rechnungen konnten')} nicht an Ihr Abrechnungssystem übermittelt werden`,
   invoicingPaused: 'Die Rechnungsstellung ruht, bis Sie die nächste Rechnungsnummer bestätigen',

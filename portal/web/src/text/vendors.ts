@@ -2,6 +2,7 @@
 // Those of billing and of settings stand in files of their own beside it.
 
 import { inLanguage } from '../language';
+import { noSignUps } from '../server';
 
 const en = {
   dashboard: {
@@ -43,7 +44,7 @@ const en = {
     crmHint: 'Your own ID for this customer, such as ACC-98765. Leave it empty if you have none.',
     name: 'Company name',
     tenant: 'Customer ID',
-    tenantHint: 'Only if you know it: the customer’s subdomain (tenant_id). Otherwise you invite the customer next.',
+    tenantHint: noSignUps ? 'The ID of the account that the operator creates for the customer (tenant_id). Without it, you invite the customer next.' : 'Only if you know it: the customer’s subdomain (tenant_id). Otherwise you invite the customer next.',
     email: 'Contact email',
     emailHint: 'Gets an email when the license is active.',
     product: 'Product',
@@ -116,9 +117,9 @@ const en = {
     ahead: 'Delivered',
     aheadText: (customer: string, day: string) => `${customer} can check it out from ${day}.`,
     unfit: 'Waiting for a larger plan',
-    unfitText: (customer: string, why: string) => `The license doesn’t fit the plan of ${customer}: ${why}. The customer has been told, and gets it after an upgrade.`,
-    waiting: 'Awaiting sign-up',
-    waitingText: (customer: string) => `Send an invitation. The license waits until ${customer} accepts it, with a new account or the one it has.`,
+    unfitText: (customer: string, why: string) => noSignUps ? `The license doesn’t fit the plan of ${customer}: ${why}. Ask the operator to raise its limits.` : `The license doesn’t fit the plan of ${customer}: ${why}. The customer has been told, and gets it after an upgrade.`,
+    waiting: noSignUps ? 'Awaiting account' : 'Awaiting sign-up',
+    waitingText: (customer: string) => noSignUps ? `Ask the operator to create an account for ${customer}, if it has none. Unless that has the customer ID that you entered, send an invitation too.` : `Send an invitation. The license waits until ${customer} accepts it, with a new account or the one it has.`,
     notAccepted: 'Awaiting acceptance',
     notAcceptedText: (customer: string) => `${customer} has to accept you as a vendor first, and has been notified by email. The license then becomes active.`,
     generated: 'Not delivered',
@@ -204,7 +205,7 @@ const en = {
     blocked: 'Has blocked you',
     blockedText: 'This customer has blocked you. You cannot deliver new licenses to them.',
     emptyTitle: 'No customers yet',
-    emptyText: 'A customer appears here once it has a license of yours and has signed up.',
+    emptyText: 'A customer appears here once it has an account and a license of yours.',
     notFoundText: 'Only linked customers appear here. To link another, generate a license for their exact customer ID.',
     platformId: 'Platform ID',
     since: 'Registered',
@@ -276,7 +277,7 @@ const de: typeof en = {
     crmHint: 'Ihre eigene ID für diesen Kunden, z. B. ACC-98765. Leer lassen, wenn Sie keine haben.',
     name: 'Firmenname',
     tenant: 'Kunden-ID',
-    tenantHint: 'Nur wenn Sie sie kennen: die Subdomain des Kunden (tenant_id). Sonst laden Sie ihn anschließend ein.',
+    tenantHint: noSignUps ? 'Die ID des Kontos, das der Betreiber für den Kunden anlegt (tenant_id). Ohne sie laden Sie ihn anschließend ein.' : 'Nur wenn Sie sie kennen: die Subdomain des Kunden (tenant_id). Sonst laden Sie ihn anschließend ein.',
     email: 'E-Mail des Ansprechpartners',
     emailHint: 'Erhält eine E-Mail, sobald die Lizenz aktiv ist.',
     product: 'Produkt',
@@ -346,12 +347,12 @@ const de: typeof en = {
     provision: 'Sofort zustellen',
     provisioned: 'Aktiv',
     provisionedText: (customer) => `${customer} kann die Lizenz jetzt belegen.`,
-    waiting: 'Wartet auf Registrierung',
-    waitingText: (customer) => `Senden Sie eine Einladung. Die Lizenz wartet, bis ${customer} sie mit einem neuen oder vorhandenen Konto annimmt.`,
+    waiting: noSignUps ? 'Wartet auf Konto' : 'Wartet auf Registrierung',
+    waitingText: (customer) => noSignUps ? `Bitten Sie den Betreiber um ein Konto für ${customer}, falls es keines gibt. Hat es nicht die von Ihnen eingegebene Kunden-ID, senden Sie außerdem eine Einladung.` : `Senden Sie eine Einladung. Die Lizenz wartet, bis ${customer} sie mit einem neuen oder vorhandenen Konto annimmt.`,
     ahead: 'Zugestellt',
     aheadText: (customer, day) => `${customer} kann die Lizenz ab ${day} belegen.`,
     unfit: 'Wartet auf einen größeren Tarif',
-    unfitText: (customer, why) => `Die Lizenz passt nicht in den Tarif von ${customer}: ${why}. Der Kunde ist informiert und erhält sie nach einem Tarifwechsel.`,
+    unfitText: (customer, why) => noSignUps ? `Die Lizenz passt nicht in den Tarif von ${customer}: ${why}. Bitten Sie den Betreiber um höhere Limits.` : `Die Lizenz passt nicht in den Tarif von ${customer}: ${why}. Der Kunde ist informiert und erhält sie nach einem Tarifwechsel.`,
     notAccepted: 'Wartet auf Annahme',
     notAcceptedText: (customer) => `${customer} muss Sie zuerst als Hersteller annehmen und wurde per E-Mail darum gebeten. Danach wird die Lizenz aktiv.`,
     generated: 'Nicht zugestellt',
@@ -437,7 +438,7 @@ const de: typeof en = {
     blocked: 'Hat Sie blockiert',
     blockedText: 'Dieser Kunde hat Sie blockiert. Sie können ihm keine neuen Lizenzen zustellen.',
     emptyTitle: 'Noch keine Kunden',
-    emptyText: 'Ein Kunde erscheint hier, sobald er eine Lizenz von Ihnen hat und registriert ist.',
+    emptyText: 'Ein Kunde erscheint hier, sobald er ein Konto und eine Lizenz von Ihnen hat.',
     notFoundText: 'Hier stehen nur verknüpfte Kunden. Erstellen Sie eine Lizenz für die genaue Kunden-ID, um einen weiteren zu verknüpfen.',
     platformId: 'Plattform-ID',
     since: 'Registriert',

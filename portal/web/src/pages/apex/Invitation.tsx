@@ -2,6 +2,7 @@ import { Anchor, Button, Divider, Stack, Text, TextInput } from '@mantine/core';
 import { useState, type FormEvent } from 'react';
 import { Link, useSearchParams } from 'react-router';
 
+import { noSignUps } from '../../server';
 import { hostURL } from '../../site';
 import { invitationText as text } from '../../text/invitation';
 import { OpenPage } from '../shared/OpenPage';
@@ -10,7 +11,6 @@ import { OpenPage } from '../shared/OpenPage';
 export default function Invitation() {
   const [params] = useSearchParams();
   const [tenant, setTenant] = useState('');
-  const signUp = new URLSearchParams([...params].filter(([name]) => name !== 'token'));
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     window.location.assign(hostURL(tenant, `/invitation?${new URLSearchParams({ token: params.get('token') ?? '' }).toString()}`));
@@ -26,7 +26,7 @@ export default function Invitation() {
       </form>
       <Divider />
       <Text size="sm" c="dimmed">{text.noAccount}</Text>
-      <Button component={Link} to={`/signup?${signUp.toString()}`} variant="default" size="md">{text.signUp}</Button>
+      {!noSignUps && <Button component={Link} to={`/signup?${params.toString()}`} variant="default" size="md">{text.signUp}</Button>}
     </OpenPage>
   );
 }

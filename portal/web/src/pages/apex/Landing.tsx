@@ -1,5 +1,5 @@
-import { Anchor, Box, Button, Container, Group, Image, SimpleGrid, Stack, Text, TextInput, Title, useComputedColorScheme } from '@mantine/core';
-import { useEffect, useState, type FormEvent } from 'react';
+import { Anchor, Box, Button, Container, Group, Image, SimpleGrid, Stack, Text, Title, useComputedColorScheme } from '@mantine/core';
+import { useEffect } from 'react';
 import { Link, useLocation } from 'react-router';
 
 import { LanguageSwitch } from '../../app/LanguageSwitch';
@@ -8,9 +8,11 @@ import { Logo } from '../../app/Logo';
 import { SchemeSwitch } from '../../app/SchemeSwitch';
 import { usePageTitle } from '../../parts/PageHeader';
 import { ShareNote } from '../../parts/prices';
+import { isDemo } from '../../server';
 import { hostURL } from '../../site';
 import { entryText as common } from '../../text/entry';
 import { apexText as text } from '../../text/apex';
+import { FindTenant } from './FindTenant';
 import { FlowPicture } from './FlowPicture';
 import { Plans } from './Plans';
 
@@ -28,7 +30,7 @@ export default function Landing() {
         <Container size="lg" py={{ base: 40, sm: 72 }}>
           <Stack gap={64}>
             <SimpleGrid cols={{ base: 1, md: 2 }} spacing={40} style={{ alignItems: 'center' }}><Hero /><Example /></SimpleGrid>
-            <Screenshot />
+            {isDemo && <Screenshot />}
             <Stack component="section" gap="lg" aria-labelledby="flow">
               <Title order={2} id="flow">{text.flow.title}</Title>
               <FlowPicture />
@@ -36,7 +38,7 @@ export default function Landing() {
             </Stack>
             <Plans />
             <ForVendors />
-            <FindTenant />
+            <LogIn />
           </Stack>
         </Container>
       </main>
@@ -97,7 +99,7 @@ function Example() {
 
 const screenshots = { light: '/docs/screenshots/tenant-home-light-wide.png', dark: '/docs/screenshots/tenant-home-dark-wide.png' };
 
-/** The manual's picture. Its place is kept while it loads. */
+/** The manual's picture, of the demo's companies. Its place is kept while it loads. */
 function Screenshot() {
   const scheme = useComputedColorScheme('light', { getInitialValueInEffect: false });
   return <Image className="card" src={screenshots[scheme]} alt={text.hero.picture} radius="md" style={{ aspectRatio: '5 / 3' }} />;
@@ -147,23 +149,11 @@ function Footer() {
   );
 }
 
-function FindTenant() {
-  const [id, setId] = useState('');
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    window.location.assign(hostURL(id.trim().toLowerCase(), '/login'));
-  };
+function LogIn() {
   return (
     <Stack component="section" id="login" gap="sm" aria-labelledby="find">
       <Title order={2} id="find">{text.find.title}</Title>
-      <form onSubmit={submit}>
-        <Group align="flex-end" gap="xs">
-          <TextInput label={text.find.label} description={text.find.hint(hostURL('‹ID›', ''))} required withAsterisk={false} pattern="\s*[A-Za-z]([A-Za-z0-9\-]*[A-Za-z0-9])?\s*" autoCapitalize="none" spellCheck={false} w={280} value={id} onChange={(e) => setId(e.currentTarget.value)} />
-          <Button type="submit" variant="default">{text.find.submit}</Button>
-        </Group>
-      </form>
-      <Anchor component={Link} to="/find" size="sm">{common.login.forgotId}</Anchor>
-      <Anchor href={hostURL('vendors', '/login')} size="sm">{text.find.vendors}</Anchor>
+      <FindTenant />
     </Stack>
   );
 }

@@ -13,7 +13,7 @@ import { hostURL } from '../../site';
 import { apexText as text } from '../../text/apex';
 import { OpenPage } from '../shared/OpenPage';
 import { CompanyFields, companyOf, companyPointers, emptyCompany, idOf, tidied, type CompanyValues } from '../signup/CompanyFields';
-import { tokenOf, usePending, type Pending } from '../signup/pending';
+import { invitationOf, tokenOf, usePending, type Pending } from '../signup/pending';
 import { RegionSelect } from '../signup/RegionSelect';
 import { VerifyDomain } from '../signup/VerifyDomain';
 
@@ -57,6 +57,7 @@ function Register({ onRegistered }: { onRegistered: (pending: Pending) => void }
       open: true,
       onSuccess: ({ tenant_id, verification: { dns_record } }, { company, admin }) => {
         forget();
+        invitationOf.keep(tenant_id, params.get('token'));
         onRegistered({ id: tenant_id, domain: company.domain, email: admin.email, recordName: dns_record.name, recordValue: dns_record.value });
       },
     },

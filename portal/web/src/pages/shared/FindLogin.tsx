@@ -6,6 +6,7 @@ import { Link } from 'react-router';
 import { api } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { bindTo, FormProblem } from '../../parts/form';
+import { noSignUps } from '../../server';
 import { site } from '../../site';
 import { text } from '../../text/common';
 import { OpenPage } from './OpenPage';
@@ -15,10 +16,10 @@ export default function FindLogin() {
   const form = useForm({ mode: 'uncontrolled', initialValues: { email: '' } });
   const ask = useWrite((body: { email: string }) => api.POST('/api/v1/login/find', { body }), { failed: 'self', open: true });
   return (
-    <OpenPage title={text.findLogin.title} description={text.findLogin.text}>
+    <OpenPage title={text.findLogin.title} description={noSignUps ? undefined : text.findLogin.text}>
       {ask.isSuccess ? (
         <Alert icon={<IconMail />} variant="outline" role="status">{text.reset.done}</Alert>
-      ) : (
+      ) : !noSignUps && ( // only a sign-up proves the domain that is searched for
         <form onSubmit={form.onSubmit((values) => ask.mutate(values))}>
           <Stack gap="md">
             <TextInput label={text.login.email} type="email" required withAsterisk={false} autoComplete="username" autoFocus key={form.key('email')} {...bindTo(form, ask.error)('email')} />

@@ -12,6 +12,7 @@ import { announceSession } from '../../api/tabs';
 import { nextPath, returnPath } from '../../app/guards';
 import { bindTo, FormProblem } from '../../parts/form';
 import { ProblemAlert } from '../../parts/ProblemAlert';
+import { noSignUps } from '../../server';
 import { hasPasskeys, site } from '../../site';
 import { entryText as text } from '../../text/entry';
 import { OpenPage } from './OpenPage';
@@ -94,7 +95,7 @@ function PeopleLogIn() {
       {sso !== null && <Divider label={sso.enforced ? text.login.ownersOnly : text.login.or} />}
       <PasswordForm busy={logIn.isPending} busyByPasskey={byPasskey.isPending} error={logIn.error ?? byPasskey.error} onEnter={enter} onPasskey={enterByPasskey} />
       {asksVendor && (
-        <Text size="sm" c="dimmed" ta="center">{text.login.noAccount} <Anchor component={Link} to="/signup" underline="always">{text.login.vendorSignUp}</Anchor></Text>
+        <Text size="sm" c="dimmed" ta="center">{text.login.noAccount} {noSignUps ? text.login.askOperator : <Anchor component={Link} to="/signup" underline="always">{text.login.vendorSignUp}</Anchor>}</Text>
       )}
     </OpenPage>
   );

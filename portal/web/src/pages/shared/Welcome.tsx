@@ -7,16 +7,29 @@ import { Link, useNavigate, useSearchParams } from 'react-router';
 import { api } from '../../api/client';
 import { notifyFailure, useWrite } from '../../api/hooks';
 import { useSession } from '../../api/session';
+import { returnPath } from '../../app/guards';
 import { endSession } from '../../app/log-out';
 import { FormProblem } from '../../parts/form';
+import { Loading } from '../../parts/Loading';
+import { hostURL, site } from '../../site';
 import { text } from '../../text/common';
 import { OpenPage } from './OpenPage';
 import { rememberVendor } from './vendor-id';
 
 const minPassword = 12;
 
-/** Where the link of an invitation or a reset leads: set a password. */
+/** Where the link of an invitation or a reset leads: set a password. That of a sign-up first fetches a vendor's invitation from SignedUp. */
 export default function Welcome() {
+  const [params] = useSearchParams();
+  const [token, invitation, signedUp] = [params.get('token') ?? '', params.get('invitation') ?? '', params.get('via') === 'sign-up'];
+  useEffect(() => {
+    if (signedUp) window.location.replace(hostURL('', `/signed-up#${new URLSearchParams({ tenant: site.tenant, token }).toString()}`));
+    else if (invitation !== '') returnPath.keepUntilLogin(`/invitation?${new URLSearchParams({ token: invitation }).toString()}`);
+  }, [token, invitation, signedUp]);
+  return signedUp ? <Loading height="100vh" /> : <SetPassword />;
+}
+
+function SetPassword() {
   const [params] = useSearchParams();
   const navigate = useNavigate();
   const [{ token, vendor, query }] = useState(() => ({ token: params.get('token') ?? '', vendor: params.get('vendor_id'), query: params.toString() }));

@@ -45,3 +45,12 @@ export function forgetPending(): void {
 export function tokenOf(recordValue: string): string {
   return recordValue.slice(recordValue.indexOf('=') + 1);
 }
+
+/** The token of the invitation that a tenant's sign-up began with. It outlasts the sign-up, until the welcome mail is opened. */
+export const invitationOf = {
+  keep(tenant: string, token: string | null): void {
+    if (token === null) localStorage.removeItem(`${key}.invitation.${tenant}`);
+    else localStorage.setItem(`${key}.invitation.${tenant}`, token);
+  },
+  read: (tenant: string): string => localStorage.getItem(`${key}.invitation.${tenant}`) ?? '',
+};

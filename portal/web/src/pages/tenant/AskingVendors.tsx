@@ -14,6 +14,7 @@ import { Notice } from '../../parts/Notice';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { meteringSentences, seatSentences } from '../../parts/seat-terms';
 import { weightInWords } from '../../parts/weights';
+import { noSignUps } from '../../server';
 import { contractText } from '../../text/contracts';
 import { askingText as text } from '../../text/tenant';
 import { weightsText } from '../../text/weights';
@@ -92,7 +93,7 @@ function Unfit({ vendor }: { vendor: Vendor }) {
   if (seats <= limit && (known || plan.vendors.in_use < vendors)) return null;
   return (
     <Text size="sm" c="var(--portal-bad)">
-      {todayText.offerUnfit(todayText.needsPlan(seats, limit, vendors))} <Anchor component={Link} to="/settings" inherit>{todayText.actions.upgrade}</Anchor>
+      {todayText.offerUnfit(todayText.needsPlan(seats, limit, vendors))} {!noSignUps && <Anchor component={Link} to="/settings" inherit>{todayText.actions.upgrade}</Anchor>}
     </Text>
   );
 }

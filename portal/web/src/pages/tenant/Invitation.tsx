@@ -3,6 +3,7 @@ import { useNavigate, useSearchParams } from 'react-router';
 
 import { api } from '../../api/client';
 import { useApi, useWrite } from '../../api/hooks';
+import { returnPath } from '../../app/guards';
 import { PageHeader } from '../../parts/PageHeader';
 import { ProblemAlert } from '../../parts/ProblemAlert';
 import { site } from '../../site';
@@ -17,7 +18,10 @@ export default function Invitation() {
   const { data: vendor, error } = useApi(['invitation', body.token], (signal) => api.POST('/api/v1/invitations/preview', { body, signal }));
   const accept = useWrite(() => api.POST('/api/v1/invitations/accept', { body }), {
     stale: ['vendors', 'licenses', 'today', 'plan'], failed: 'self', done: (v) => askingText.accepted(v.name || v.vendor_id),
-    onSuccess: () => void navigate('/home', { replace: true }),
+    onSuccess: () => {
+      returnPath.forget(); // or the next login would lead here again
+      void navigate('/home', { replace: true });
+    },
   });
   return (
     <>

@@ -2,6 +2,7 @@ import { useState, type ReactNode } from 'react';
 
 import { may, useSession, type Permission } from '../../api/session';
 import { InboxAction as Action } from '../../parts/Inbox';
+import { noSignUps } from '../../server';
 import { changesText } from '../../text/changes';
 import { todayText as text } from '../../text/today';
 import { refusalsText } from '../../text/today-refusals';
@@ -92,7 +93,7 @@ function aboutTrouble(item: TodayItem, allowed: May): ReturnType<Wording> {
         text: text.unusable(item),
         detail: `${item.date ? `${text.graceEnds(item.date)} ` : ''}${text.askAbout(item.cause, item.vendor_name)}`,
         actions: item.cause === 'plan'
-          ? allowed('manage_settings') && <Action to="/settings">{text.actions.upgrade}</Action>
+          ? !noSignUps && allowed('manage_settings') && <Action to="/settings">{text.actions.upgrade}</Action>
           : ['suspended', 'revoked', 'expired'].includes(item.cause) && <Action to={item.count > 1 ? '/products' : licensePath(item.license_id)}>{text.actions[item.count > 1 ? 'licenses' : 'license']}</Action>,
       };
     case 'expires':

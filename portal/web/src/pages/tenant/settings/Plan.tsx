@@ -12,6 +12,7 @@ import { feeInWords } from '../../../parts/enterprise-fee';
 import { Facts } from '../../../parts/Facts';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { StatusBadge } from '../../../parts/StatusBadge';
+import { noSignUps } from '../../../server';
 import { hostURL, site } from '../../../site';
 import { apexText } from '../../../text/apex';
 import { text as shared } from '../../../text/common';
@@ -27,6 +28,10 @@ function nameOf(plan: string): string {
 function priceOf(plan: { price_monthly: number | null; currency: string }, fee: Schemas['EnterpriseFee'] | undefined): string {
   if (plan.price_monthly !== null) return text.aMonth(formatMoney(plan.price_monthly, plan.currency));
   return fee === undefined ? text.byAgreement : feeInWords(fee);
+}
+
+function isFree({ price_monthly: price, enterprise_fee: fee }: { price_monthly: number | null; enterprise_fee?: Schemas['EnterpriseFee'] }): boolean {
+  return price === null ? fee?.price_monthly === 0 && fee.next === null : price === 0;
 }
 
 export function useTenantPlan() {
@@ -52,13 +57,13 @@ export default function PlanSection() {
           ]}
         />
         {data !== undefined && (
-          <Facts title={text.current} facts={[[text.plan, nameOf(data.plan)], [text.price, priceOf(data, data.enterprise_fee)], [text.vendors, unlimited(data.vendors)], [text.seats, unlimited(data.seats)]]}>
+          <Facts title={text.current} facts={[[text.plan, nameOf(data.plan)], [text.price, noSignUps && isFree(data) ? undefined : priceOf(data, data.enterprise_fee)], [text.vendors, unlimited(data.vendors)], [text.seats, unlimited(data.seats)]]}>
             <Use label={text.vendors} use={data.vendors} />
             <Use label={text.seats} use={data.seats} />
           </Facts>
         )}
       </SimpleGrid>
-      <Plans current={data?.plan} />
+      {!noSignUps && <Plans current={data?.plan} />}
     </Stack>
   );
 }

@@ -13,6 +13,7 @@ import { Facts } from '../../../parts/Facts';
 import { ProblemAlert } from '../../../parts/ProblemAlert';
 import { Snippet } from '../../../parts/Snippet';
 import { When } from '../../../parts/When';
+import { noSignUps } from '../../../server';
 import { hostURL, site } from '../../../site';
 import { text as shared } from '../../../text/common';
 import { settingsText } from '../../../text/tenant-settings';
@@ -37,7 +38,7 @@ export default function SingleSignOn() {
   if (plan.data.plan !== 'enterprise' && settings === undefined) {
     return (
       <Box className="card">
-        <EmptyState title={text.notInPlan} icon={<IconLock size={22} stroke={1.5} />} action={<Anchor component={Link} to="/settings" size="sm">{text.toPlans}</Anchor>}>
+        <EmptyState title={text.notInPlan} icon={<IconLock size={22} stroke={1.5} />} action={noSignUps ? undefined : <Anchor component={Link} to="/settings" size="sm">{text.toPlans}</Anchor>}>
           {text.notInPlanText}
         </EmptyState>
       </Box>
