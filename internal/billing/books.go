@@ -29,10 +29,9 @@ type Books struct {
 	// Through is the last month up to which invoices have been made. Cycles that closed
 	// after it, but before the month being run, are left to their own run.
 	Through Month
-	// Held has the months whose drafts wait for missing details. They keep the fees that were due when they were run,
-	// DraftDays after their end. With OnlyHeld, a run is for those alone, and what has changed since waits for the next month.
-	Held      []Month
-	DraftDays Day
+	// Held has the months whose drafts wait for missing details. They keep the fees that were due when they were run.
+	// With OnlyHeld, a run is for those alone, and what has changed since waits for the next month.
+	Held      map[Month]Hold
 	OnlyHeld  bool
 	InAdvance bool // commit fees are billed when their cycle begins
 
@@ -43,6 +42,12 @@ type Books struct {
 	// Overage marks all that the month being run has booked for a license. Sources can mark a part of it.
 	Overage map[core.LicenseID]Mark
 	Sources map[Supply]Source
+}
+
+// Hold is what the run that has held a month's drafts has covered.
+type Hold struct {
+	KnownMillis int64 // the contracts whose KnownMillis is no later
+	Past        bool  // a later month had been run, so it billed nothing in advance
 }
 
 // Amount is what has been billed of a license's fee for a month.
@@ -91,17 +96,17 @@ func (b *Books) charged(id core.LicenseID, month Month) Source {
 func (b *Books) feeMonths(c *ContractLine, period Month) []Month {
 	due := func(period Month) []Month {
 		then := *b
-		if slices.Contains(b.Held, period) {
+		if hold, held := b.Held[period]; held && !hold.Past {
 			then.Through = min(b.Through, period)
 		}
 		return append(Due(c, period, &then), dueInAdvance(c, period, &then)...)
 	}
-	known := func(held Month) bool { return DayAt(c.MadeMillis) < (held+1).First()+b.DraftDays }
+	known := func(held Month) bool { return c.KnownMillis <= b.Held[held].KnownMillis }
 	if b.OnlyHeld && !known(period) {
 		return nil
 	}
 	months := due(period)
-	for _, held := range b.Held {
+	for held := range b.Held {
 		if held < period && len(months) > 0 && known(held) {
 			kept := due(held)
 			months = slices.DeleteFunc(months, func(m Month) bool { return b.Fees[c.License][m] == 0 && slices.Contains(kept, m) })

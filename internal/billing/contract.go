@@ -82,6 +82,8 @@ type ContractLine struct {
 	// of a month: the contract still covers the days. It is here so that a tenant's costs
 	// can show it.
 	SuspendedOn Day
+	// KnownMillis is since when a run can bill it: when it was made or, if it had to wait, accepted.
+	KnownMillis int64
 }
 
 // ErrContract means that a contract line cannot be billed; the text says why.

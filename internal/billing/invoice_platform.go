@@ -3,7 +3,6 @@ package billing
 import (
 	"crypto/sha256"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -59,7 +58,7 @@ func (l *ShareLine) Invoices(vendorName string, books *Books) ([]Invoice, error)
 		}
 		if p.Of != l.Month {
 			charged := books.charged(id, p.Of)
-			if charged.Voided || charged.Mark == 0 && !slices.Contains(books.Held, p.Of) {
+			if _, held := books.Held[p.Of]; charged.Voided || charged.Mark == 0 && !held {
 				continue
 			}
 			item.Corrects = charged.Invoice

@@ -49,6 +49,7 @@ func contractOf(l *directory.License, vendorName string) billing.ContractLine {
 		OwedUntil: dayBefore(l.Deal.OwedMillis), BilledUntil: dayBefore(t.BilledMillis),
 		Renews: t.AutoRenew && l.Status != core.LicenseRevoked && l.Status != core.LicenseExpired,
 	}
+	c.KnownMillis = knownMillis(l)
 	c.End, c.Outbids = cmp.Or(dayBefore(t.EndMillis), c.End), l.Deal.OwnPrice
 	if l.Deal.CutMillis != 0 && !c.Annulled {
 		c.End = min(c.End, dayBefore(l.Deal.CutMillis))
@@ -71,6 +72,14 @@ func contractOf(l *directory.License, vendorName string) billing.ContractLine {
 	}
 	c.Prices, c.Billed = pricesByDay(l.Prices, c.Start), pricesByDay(l.Deal.Billed, c.Start)
 	return c
+}
+
+// knownMillis returns since when a run can bill a license.
+func knownMillis(l *directory.License) int64 {
+	if l.Deal.OfferMillis != 0 || l.Deal.OfferTold { // it counts as accepted from a day that may lie ahead
+		return l.CreatedMillis
+	}
+	return max(l.CreatedMillis, l.Deal.AcceptedMillis)
 }
 
 // pricesByDay converts the prices of a license that begins on a day.

@@ -37,7 +37,7 @@ func (r *reader) sharesOf(v *billing.Invoice) (shares []license.Share) {
 	return shares
 }
 
-// replacing says which void documents are to be replaced. The automatic run has nil, and replaces none.
+// replacing says which void documents are to be replaced. The automatic run has nil, and replaces only what a run by hand has held.
 type replacing func(id string) bool
 
 func replaceAll(string) bool { return true }

@@ -43,7 +43,7 @@ func TestContractOfALicense(t *testing.T) {
 
 	l.ProductName, l.Terms.EndMillis, l.RevokedMillis, l.SuspendedMillis = "CAD", 0, at("2025-06-01")+noon, at("2025-05-01")
 	want.ProductName, want.End, want.RevokedOn, want.SuspendedOn = "CAD", billing.LastDay, dayOf(t, "2025-06-01"), dayOf(t, "2025-05-01")
-	l.Terms.AddOn, l.CreatedMillis, want.AddOn, want.MadeMillis, want.RevokedMillis = true, 7, true, 7, l.RevokedMillis
+	l.Terms.AddOn, l.CreatedMillis, want.AddOn, want.MadeMillis, want.KnownMillis, want.RevokedMillis = true, 7, true, 7, 7, l.RevokedMillis
 	require.Equal(t, want, contractOf(&l, "Vector GmbH"))
 
 	l.Prices = []directory.Price{{FromMillis: at("2025-02-01"), CommitFeeMinor: 1}, {FromMillis: at("2025-02-01") + noon, CommitFeeMinor: 2}}

@@ -3,6 +3,8 @@ package invoicing_test
 import (
 	"bytes"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -72,7 +74,7 @@ func TestCompleteRunLeavesHeldDrafts(t *testing.T) {
 	}
 	standing, _, err := invoicing.ReadStanding(t.Context(), y.s, "vector-de", latest)
 	require.NoError(t, err)
-	require.Equal(t, []string{"exchange_rate"}, standing.Ledger.Months[0].Gaps)
+	require.Equal(t, []string{"exchange_rate"}, slices.DeleteFunc(standing.Ledger.Months[0].Gaps, func(gap string) bool { return strings.HasPrefix(gap, "known:") }))
 
 	settings.Rates = []license.ExchangeRate{{Currency: "USD", Month: uint32(ofYear(time.January)), Rate: billing.RateOne * 8 / 10}}
 	_, _, err = shard.Do(t.Context(), y.s, vectorAccount, license.OpInvoiceSettings, &license.SetInvoiceSettings{By: byPlatform, Prefix: "INV-", Settings: settings, SetRates: true})

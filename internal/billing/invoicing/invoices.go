@@ -100,8 +100,10 @@ func runInvoices(ctx context.Context, s *shard.Shard, vendor core.VendorID, mont
 	for i := 0; i < len(p.due) && !stops(errs); i++ {
 		errs = append(errs, p.settle(ctx, &run, &p.due[i], by, on, &done))
 	}
-	for i := 0; i < len(p.there) && byHand && !stops(errs); i++ {
-		errs = append(errs, p.correctAgain(ctx, &run, &p.there[i], by))
+	for i := 0; i < len(p.there) && !stops(errs); i++ {
+		if byHand || on == forHeld && p.replacesHeld()(p.there[i].ID) {
+			errs = append(errs, p.correctAgain(ctx, &run, &p.there[i], by))
+		}
 	}
 	if err := errors.Join(errs...); err != nil {
 		return run, err
@@ -142,6 +144,9 @@ func (p *plan) settle(ctx context.Context, run *InvoiceRun, due *document, by li
 			if !slices.Contains(held.Gaps, string(gap)) {
 				held.Gaps = append(held.Gaps, string(gap))
 			}
+		}
+		if due.replaces != "" {
+			p.mark(markReplaces + string(due.replaces))
 		}
 		return nil
 	}

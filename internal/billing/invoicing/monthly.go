@@ -55,7 +55,7 @@ func InvoiceDue(ctx context.Context, s *shard.Shard) error {
 const heldPause = 20
 
 // invoicedThrough records up to which month a node has seen each vendor's invoices
-// completed, with no draft held.
+// completed.
 type invoicedThrough map[core.VendorID]billing.Month
 
 // invoiceVendors runs every vendor's unfinished months up to last. Suspended vendors are
@@ -70,10 +70,19 @@ func invoiceVendors(ctx context.Context, s *shard.Shard, last billing.Month, thr
 		if err != nil {
 			return fmt.Errorf("read the vendors to invoice for: %w", err)
 		}
+		done := make(map[core.VendorID]bool) // no month is left to run, but a run by hand can hold drafts at any time
 		due := slices.DeleteFunc(page.Items, func(v directory.Vendor) bool {
-			return v.Status == core.TenantPending || billing.DayAt(v.CreatedMillis).Month() > last || through[v.ID] >= last
+			done[v.ID] = billing.DayAt(v.CreatedMillis).Month() > last || through[v.ID] >= last
+			return v.Status == core.TenantPending || done[v.ID] && !held
 		})
-		failed := shard.AtOnce(p, due, needs, func(v *directory.Vendor) error { return invoiceVendor(ctx, s, v.ID, last, held) })
+		failed := shard.AtOnce(p, due, needs, func(v *directory.Vendor) error {
+			if done[v.ID] {
+				if holds, err := holdsDrafts(ctx, s, v.ID); !holds {
+					return err
+				}
+			}
+			return invoiceVendor(ctx, s, v.ID, last, held)
+		})
 		for i := range due {
 			if failed[i] == nil {
 				through[due[i].ID] = last
@@ -85,6 +94,18 @@ func invoiceVendors(ctx context.Context, s *shard.Shard, last billing.Month, thr
 		list.Cursor, more = page.Next, page.Next != ""
 	}
 	return shard.Failures(errs)
+}
+
+// holdsDrafts asks any replica, which is cheap enough to do for all vendors. What it misses, the next look finds.
+func holdsDrafts(ctx context.Context, s *shard.Shard, vendor core.VendorID) (bool, error) {
+	done, _, err := shard.Read(ctx, s, vendor.Account(), license.QueryInvoiced, &license.GetInvoiced{}, shard.ReadOptions{})
+	switch {
+	case errors.Is(err, shard.ErrTenantNotFound): // its account is still being made
+		return false, nil
+	case err != nil:
+		return false, fmt.Errorf("read whether %s has held drafts: %w", vendor, err)
+	}
+	return slices.ContainsFunc(done.Ledger.Months, func(m license.LedgerMonth) bool { return m.Held > 0 }), nil
 }
 
 // errDraftsWait means that nothing failed, but some invoices are still drafts.

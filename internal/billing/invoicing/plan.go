@@ -31,18 +31,6 @@ type plan struct {
 	failed  []error                                // of customers whose invoices can't be computed
 }
 
-// A month keeps these marks among its gaps for as long as it has held drafts. They don't bind a run that issues everything.
-const (
-	markNoSeller = "no_seller" // the platform had named no seller when the month ended, so its plans and shares are not billed
-	markLost     = "lost"      // a lost cluster may have issued the drafts, so they are not issued
-)
-
-func (p *plan) mark(mark string) {
-	if !slices.Contains(p.marks, mark) {
-		p.marks = append(p.marks, mark)
-	}
-}
-
 // document is an invoice or a correction that is due.
 type document struct {
 	billing.Invoice
@@ -78,15 +66,18 @@ func planMonth(ctx context.Context, s *shard.Shard, vendor core.VendorID, month 
 	for i := range found.Charges {
 		adjusted[found.Charges[i].Sum.Of] = true
 	}
+	byHand := again != nil
+	if p.held = month <= p.Through && slices.Contains(p.HeldMonths(), month); p.held && !byHand {
+		again = p.replacesHeld()
+	}
 	if p.books, err = p.r.readBooks(ctx, vendor, nil, &books{month: month, again: again, adjusted: adjusted}); err != nil {
 		return nil, err
 	}
 	if p.there, err = p.r.invoicesOf(ctx, vendor, month); err != nil {
 		return nil, err
 	}
-	p.books.From, p.books.Through, p.books.Held, p.books.InAdvance = p.From, p.Through, p.HeldMonths(), p.Settings.InAdvance
-	p.held = month <= p.Through && slices.Contains(p.books.Held, month)
-	p.books.DraftDays, p.books.OnlyHeld = billing.Day(p.Settings.DraftDays), again == nil && p.held
+	p.books.From, p.books.Through, p.books.InAdvance = p.From, p.Through, p.Settings.InAdvance
+	p.readHolds(byHand)
 	for i := range found.Contracts {
 		c := &found.Contracts[i]
 		p.byLicense[c.License] = c
@@ -100,7 +91,6 @@ func planMonth(ctx context.Context, s *shard.Shard, vendor core.VendorID, month 
 			return nil, err
 		}
 	}
-	p.marks = slices.DeleteFunc(slices.Clone(p.Ledger.Month(uint32(month)).Gaps), func(gap string) bool { return gap != markLost && (gap != markNoSeller || again != nil) })
 	if vendor == core.OperatorVendor && p.Settings.Seller.Name == "" {
 		p.mark(markNoSeller)
 	}

@@ -273,8 +273,7 @@ func TestWhichMonthsAreRun(t *testing.T) {
 		through = invoicedThrough{"done": march}
 		return invoiceVendors(t.Context(), m.Shard, march, through, true)
 	}))
-	require.NotContains(t, m.Lagging(), "*license.GetInvoiced")
-	require.Equal(t, invoicedThrough{"old": march, "new": march, "done": march, "due": march}, through)
+	require.Equal(t, invoicedThrough{"old": march, "new": march, "newer": march, "done": march, "due": march}, through)
 }
 
 // TestAutomaticRunIsThePlatforms checks who issues the invoices, and that it reads the books as they are now.

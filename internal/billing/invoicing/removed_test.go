@@ -119,7 +119,7 @@ func contractsAfterUpgrade(t *testing.T, c *shardtest.Trio, month billing.Month)
 	v, _, err := invoicing.ReadVendorCharges(ctx, c.Shards[0], core.OperatorVendor, "", month.Days(), now)
 	require.NoError(t, err)
 	for i := range v.Contracts {
-		v.Contracts[i].MadeMillis = 0 // only the directory knows it
+		v.Contracts[i].MadeMillis, v.Contracts[i].KnownMillis = 0, 0 // only the directory knows them
 	}
 	return v.Contracts
 }

@@ -92,25 +92,20 @@ func DetailsWanted(ctx context.Context, s *shard.Shard, id core.TenantID, vendor
 	if err != nil || own.Party.Street != "" {
 		return false, err
 	}
-	tenant, err := r.Tenant(ctx, id)
-	if err != nil {
-		return false, err
-	}
 	ctx, cancel := context.WithTimeout(ctx, booksPatience)
 	defer cancel()
 	return slices.ContainsFunc(append(vendors, core.OperatorVendor), func(vendor core.VendorID) bool {
 		done, err := shard.FromAccount(ctx, r.Reader, vendor.Account(), license.QueryInvoiced, &license.GetInvoiced{})
 		return err == nil && slices.ContainsFunc(done.Ledger.Months, func(m license.LedgerMonth) bool {
-			month := billing.Month(m.Month)
-			return slices.Contains(m.Gaps, string(billing.GapBuyerAddress)) && billing.DayAt(tenant.CreatedMillis).Month() <= month &&
-				r.billsWithoutAddress(ctx, vendor, id, month)
+			return slices.Contains(m.Gaps, string(billing.GapBuyerAddress)) && r.billsWithoutAddress(ctx, vendor, id, &m)
 		})
 	}), nil
 }
 
-// billsWithoutAddress reports whether a vendor had a contract with a tenant in a month, and has entered no address for it.
+// billsWithoutAddress reports whether the held drafts of a month cover a contract with a tenant, and its vendor has entered no address for it.
 // Computing the month's drafts would be exact, but takes too long for a page that every customer polls.
-func (r *reader) billsWithoutAddress(ctx context.Context, vendor core.VendorID, id core.TenantID, month billing.Month) bool {
+func (r *reader) billsWithoutAddress(ctx context.Context, vendor core.VendorID, id core.TenantID, held *license.LedgerMonth) bool {
+	month := billing.Month(held.Month)
 	lacks := func(customer string) bool {
 		terms, err := r.terms(ctx, vendor.Account(), license.GetInvoiceTerms{Customer: buyerKey(customer)})
 		return err == nil && terms.Buyer.Party.Street == ""
@@ -124,7 +119,14 @@ func (r *reader) billsWithoutAddress(ctx context.Context, vendor core.VendorID, 
 			return true
 		}
 	}
-	from, until := month.First().UnixMillis(), (month + 1).First().UnixMillis()
+	own, err := r.terms(ctx, vendor.Account(), license.GetInvoiceTerms{})
+	if err != nil {
+		return false
+	}
+	hold, from, until := holdOf(held, &own.Settings), month.First().UnixMillis(), (month + 1).First().UnixMillis()
+	if own.Settings.InAdvance && !hold.Past {
+		until = (month + 2).First().UnixMillis()
+	}
 	list := directory.ListLicenses{VendorID: vendor, TenantID: id, Limit: core.MaxListLimit}
 	for more := true; more; more = list.Cursor != "" {
 		page, err := shard.FromDirectory(ctx, r.Reader, directory.QueryLicenses, &list)
@@ -134,7 +136,7 @@ func (r *reader) billsWithoutAddress(ctx context.Context, vendor core.VendorID, 
 		for i := range page.Items {
 			l := &page.Items[i]
 			ended := !l.Terms.AutoRenew && l.Terms.EndMillis != 0 && l.Terms.EndMillis <= from
-			if l.Synced > 0 && l.Terms.StartMillis < until && !ended && lacks(cmp.Or(l.CRMAccount, string(id))) {
+			if l.Synced > 0 && knownMillis(l) <= hold.KnownMillis && l.Terms.StartMillis < until && !ended && lacks(cmp.Or(l.CRMAccount, string(id))) {
 				return true
 			}
 		}

@@ -165,7 +165,7 @@ test('the operator invoices plans and shares, and the vendor finds its invoice',
   await go(page, 'Billing', 'Invoices');
   await page.getByRole('button', { name: 'Create invoices' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Create invoices' }).click();
-  await page.getByRole('dialog').getByRole('link', { name: /^Vector Informatik GmbH, €/ }).click(); // the platform has no address
+  await page.getByRole('dialog').getByRole('link', { name: /^Vector Informatik GmbH, .*€/ }).click(); // the platform has no address
   await page.getByRole('button', { name: 'Issue anyway' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Issue' }).click();
   await page.getByRole('heading', { level: 1, name: /^PF-/ }).waitFor();

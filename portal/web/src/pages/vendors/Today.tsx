@@ -1,9 +1,12 @@
 import type { ReactNode } from 'react';
 
 import { may, useSession, type Session } from '../../api/session';
+import { formatMonth } from '../../format';
 import { InboxAction as Action } from '../../parts/Inbox';
 import { changesText } from '../../text/changes';
 import { todayText as text } from '../../text/today';
+import { firstDayOf, periodOf } from '../shared/invoices/covered';
+import { useDrafts } from '../shared/invoices/data';
 import { TodayInbox, type TodayItem, type Wording } from '../shared/Today';
 
 const everyMillis = 60_000;
@@ -12,6 +15,12 @@ const everyMillis = 60_000;
 export function Today({ waiting, children }: { waiting?: boolean; children: ReactNode }) {
   const session = useSession().data;
   return <TodayInbox word={(item) => word(item, session)} everyMillis={everyMillis} waiting={waiting}>{children}</TodayInbox>;
+}
+
+/** The item has only the month of the run, but fees in advance are for later days. */
+function OldestHeld() {
+  const oldest = useDrafts().data?.items.filter((i) => i.held === true).toSorted((a, b) => firstDayOf(a).localeCompare(firstDayOf(b)))[0];
+  return oldest === undefined ? '\u00a0' : text.oldest(periodOf(oldest));
 }
 
 function word(item: TodayItem, session: Session | null | undefined): ReturnType<Wording> {
@@ -67,9 +76,9 @@ function word(item: TodayItem, session: Session | null | undefined): ReturnType<
     case 'invoicing_setup':
       return { text: text.invoicingSetup, actions: <Action to="/billing/settings">{text.actions.details}</Action> };
     case 'drafts_held':
-      return { text: text.draftsHeld(count), detail: text.oldest(item.date), actions: <Action to="/billing/invoices">{text.actions.review}</Action> };
+      return { text: text.draftsHeld(count), detail: <OldestHeld />, actions: <Action to="/billing/invoices">{text.actions.review}</Action> };
     case 'invoices_void':
-      return { text: text.invoicesVoid(count), detail: text.oldest(item.date), actions: <Action to={`/billing/invoices?period=${item.date.slice(0, 7)}`}>{text.actions.invoices}</Action> };
+      return { text: text.invoicesVoid(count), detail: text.oldest(formatMonth(item.date)), actions: <Action to={`/billing/invoices?period=${item.date.slice(0, 7)}`}>{text.actions.invoices}</Action> };
     default:
       return undefined;
   }

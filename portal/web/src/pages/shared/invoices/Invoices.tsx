@@ -19,7 +19,8 @@ import { text as shared } from '../../../text/common';
 import { detailsText } from '../../../text/invoice-details';
 import { invoicesText as text } from '../../../text/invoices';
 import { billingText } from '../../../text/vendors-billing';
-import { customerOf, isOperator, issuing, paths, pathTo, useInvoices, useInvoiceSettings, type Invoice, type Narrowed } from './data';
+import { periodOf } from './covered';
+import { customerOf, isOperator, issuing, paths, pathTo, useDrafts, useInvoices, useInvoiceSettings, type Invoice, type Narrowed } from './data';
 import { Drafts } from './Drafts';
 import { InvoiceTable } from './InvoiceTable';
 
@@ -31,7 +32,7 @@ export default function Invoices() {
   const { customer } = useFilters(['customer']);
   const list = useInvoices({ period, customer });
   const all = useInvoices({});
-  const drafts = useApi(['invoices', 'drafts'], (signal) => api.GET(issuing('/drafts'), { signal }));
+  const drafts = useDrafts();
   const settings = useInvoiceSettings();
   const [running, setRunning] = useState(false);
   const run = (
@@ -129,14 +130,14 @@ function Run({ onClose }: { onClose: () => void }) {
   );
 }
 
-/** The drafts that a run has left. The page's own list lacks those that only a run by hand makes. */
+/** The drafts that a run has left. */
 function Held({ period }: { period: string }) {
   const drafts = useApi(['invoices', 'drafts', period], (signal) => api.GET(issuing('/drafts'), { params: { query: { period } }, signal }));
   return (
     <Stack gap="xs">
       <Text size="sm">{billingText.stillHeld}</Text>
       {drafts.error !== null && <ProblemAlert error={drafts.error} />}
-      {drafts.data?.items.map((i) => <Anchor key={i.invoice_id} component={Link} to={pathTo('drafts', i.invoice_id)} size="sm">{i.buyer.name}, {formatMoney(i.total, i.currency)}</Anchor>)}
+      {drafts.data?.items.map((i) => <Anchor key={i.invoice_id} component={Link} to={pathTo('drafts', i.invoice_id)} size="sm">{i.buyer.name}, {periodOf(i)}, {formatMoney(i.total, i.currency)}</Anchor>)}
     </Stack>
   );
 }

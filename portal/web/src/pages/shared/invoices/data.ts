@@ -69,6 +69,11 @@ export interface Narrowed {
 /** Invoices are large, so a list reads this many before it is asked for more. */
 export const mostInvoices = 2000;
 
+/** The drafts that are held or in their draft days. */
+export function useDrafts() {
+  return useApi(['invoices', 'drafts'], (signal) => api.GET(issuing('/drafts'), { signal }));
+}
+
 /** Issued invoices and credit notes, the newest month first. */
 export function useInvoices(narrowed: Narrowed): List<Invoice> {
   return useList<Invoice>(['invoices', narrowed], (page, signal) => api.GET(issuing('/invoices'), { params: { query: { ...page, ...narrowed } }, signal }), { most: mostInvoices });
