@@ -9,17 +9,17 @@ import { settingsText } from '../../text/vendors-settings';
 
 const text = settingsText.settings;
 
-/** How a program sets its version and the two values. Both consist of letters, digits and punctuation that needs no escaping. */
+/** How a program sets its version, a grace period and the two values. Those consist of letters, digits and punctuation that needs no escaping. */
 function snippets(vendor: string, root: string): Record<string, string> {
   return {
-    Python: `client = LicenseClient(\n    product_id="PRODUCT",\n    version="VERSION",\n    vendor_id="${vendor}",\n    root_key="${root}",\n)`,
-    'C++': `options.version = "VERSION";\noptions.vendor_id = "${vendor}";\noptions.root_key = "${root}";`,
-    C: `cloudlicenses_options_set_version(options, "VERSION");\ncloudlicenses_options_set_vendor_id(options, "${vendor}");\ncloudlicenses_options_set_root_key(options, "${root}");`,
-    'C#': `options.Version = "VERSION";\noptions.VendorId = "${vendor}";\noptions.RootKey = "${root}";`,
-    Java: `LicenseClient client = LicenseClient.builder().productId("PRODUCT")\n    .version("VERSION")\n    .vendorId("${vendor}")\n    .rootKey("${root}")\n    .build();`,
-    Go: `options.Version = "VERSION"\noptions.VendorID = "${vendor}"\noptions.RootKey = "${root}"`,
-    Rust: `let client = Client::builder()\n    .product_id("PRODUCT")\n    .version("VERSION")\n    .vendor_id("${vendor}")\n    .root_key("${root}")\n    .build()?;`,
-    TypeScript: `const client = new LicenseClient({\n  productId: 'PRODUCT',\n  version: 'VERSION',\n  vendorId: '${vendor}',\n  rootKey: '${root}',\n});`,
+    Python: `client = LicenseClient(\n    product_id="PRODUCT",\n    version="VERSION",\n    vendor_id="${vendor}",\n    root_key="${root}",\n    grace_period=1800,\n)`,
+    'C++': `options.version = "VERSION";\noptions.vendor_id = "${vendor}";\noptions.root_key = "${root}";\noptions.grace = std::chrono::minutes(30);`,
+    C: `cloudlicenses_options_set_version(options, "VERSION");\ncloudlicenses_options_set_vendor_id(options, "${vendor}");\ncloudlicenses_options_set_root_key(options, "${root}");\ncloudlicenses_options_set_grace_ms(options, 30 * 60 * 1000);`,
+    'C#': `options.Version = "VERSION";\noptions.VendorId = "${vendor}";\noptions.RootKey = "${root}";\noptions.GracePeriod = TimeSpan.FromMinutes(30);`,
+    Java: `LicenseClient client = LicenseClient.builder().productId("PRODUCT")\n    .version("VERSION")\n    .vendorId("${vendor}")\n    .rootKey("${root}")\n    .gracePeriod(Duration.ofMinutes(30))\n    .build();`,
+    Go: `options.Version = "VERSION"\noptions.VendorID = "${vendor}"\noptions.RootKey = "${root}"\noptions.Grace = 30 * time.Minute`,
+    Rust: `let client = Client::builder()\n    .product_id("PRODUCT")\n    .version("VERSION")\n    .vendor_id("${vendor}")\n    .root_key("${root}")\n    .grace(Duration::from_secs(30 * 60))\n    .build()?;`,
+    TypeScript: `const client = new LicenseClient({\n  productId: 'PRODUCT',\n  version: 'VERSION',\n  vendorId: '${vendor}',\n  rootKey: '${root}',\n  graceMs: 30 * 60 * 1000,\n});`,
   };
 }
 
@@ -42,6 +42,7 @@ export function Protection({ vendor }: { vendor: string }) {
       </SimpleGrid>
       <NativeSelect w={200} label={text.programmingLanguage} data={Object.keys(all)} value={language} onChange={(e) => setLanguage(e.currentTarget.value)} />
       {root !== undefined && <Snippet label={language}>{all[language] ?? ''}</Snippet>}
+      <Text size="sm" c="dimmed">{text.graceText}</Text>
     </Stack>
   );
 }

@@ -83,12 +83,12 @@ export const allColumns: readonly Column<License>[] = [
 /** Licenses of a customer. */
 export const ownColumns: readonly Column<License>[] = [{ ...id, render: (l) => <Named license={l} own /> }, opportunity, status, use, overage, until, ...details];
 
-/** A license's ID above its product; on a phone its customer, unless the page is its own, and its status as well. */
+/** A license's product above its ID; on a phone its customer, unless the page is its own, and its status as well. */
 function Named({ license: l, own = false }: { license: License; own?: boolean }) {
   return (
     <>
-      <Anchor component={Link} to={licensePath(l.license_id)} className="mono" display="inline-block" w={{ sm: 'max-content' }} style={breaks}>{l.license_id}</Anchor>
-      <Text size="xs" c="dimmed" style={breaks}>{l.product.name} <AddOn of={l} /></Text>
+      <Text size="sm" fw={500} style={breaks}>{l.product.name} <AddOn of={l} /></Text>
+      <Anchor component={Link} to={licensePath(l.license_id)} className="mono" size="xs" display="inline-block" w={{ sm: 'max-content' }} style={breaks}>{l.license_id}</Anchor>
       {!own && <Text size="xs" c="dimmed" component="div" hiddenFrom="sm" style={breaks}>{l.customer.name}</Text>}
       <Text size="xs" component="div" hiddenFrom="sm"><LicenseBadge status={statusOf(l)} start={l.contract.start_date} /></Text>
     </>
