@@ -23,7 +23,7 @@ func TestRoutesAreTheSpec(t *testing.T) {
 			if method != "parameters" {
 				described = append(described, strings.ToUpper(method)+" "+path)
 				require.NotEmpty(t, paths.Get(path, method, "operationId").Text())
-				require.NotEmpty(t, paths.Get(path, method, "summary").Text())
+				require.Regexp(t, `^[^.:;]{1,62}$`, paths.Get(path, method, "summary").Text(), "a heading is one short phrase: put the rest into the description")
 			}
 		}
 	}
