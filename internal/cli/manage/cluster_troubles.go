@@ -164,7 +164,7 @@ func weakness(g *mgmt.Group, away map[string]string, remedy string) string {
 	case learners > 0 && spare == 0:
 		return "One step from an outage: %s, until nodes that have just joined have copied the state."
 	case len(g.Replicas) == 1:
-		return "On one disk only: %s. Its loss is the loss of their data."
+		return "On one disk only: %s. If that disk fails, only a backup can bring the data back."
 	case voters == 2 && learners == 0:
 		return "On two nodes only: %s. If either is away, their tenants can't check out: add a third node."
 	}

@@ -58,7 +58,7 @@ func TestTroubles(t *testing.T) {
 			"One step from an outage: group 0. Missing: n3 (does not answer), n4 (does not answer). Start it, or a node with its ID and an empty data folder, with --join and without --bootstrap-expect 1.",
 		}},
 		{"n1 n2", "n1:n1,n2", []string{"On two nodes only: group 0. If either is away, their tenants can't check out: add a third node."}},
-		{"n1", "n1:n1 n1:n1", []string{"On one disk only: groups 0, 1. Its loss is the loss of their data."}},
+		{"n1", "n1:n1 n1:n1", []string{"On one disk only: groups 0, 1. If that disk fails, only a backup can bring the data back."}},
 		{"n1 n2 n3=dead", "-:n1,n2,N3 n2:n1,n2,N3", []string{
 			"Without a leader: group 0. Its tenants can't check out. If this lasts, compare the nodes' clocks, disks and logs.",
 			"One step from an outage: group 1. Missing: n3 (dead since T). Start it, and keep its data folder.",
