@@ -167,9 +167,10 @@ test('a customer sees what that vendor offers, and accepts it', async () => {
   await context.close();
 });
 
-test('the record may be set by somebody else, when the page is long closed', async () => {
+test('the record may be set by somebody else, when the page is long closed, and the first login still leads to the invitation', async () => {
   const { context, page, noErrors } = await openPage(browser);
-  await page.goto(cluster.url('', '/signup'));
+  await page.goto(cluster.url('', '/invitation?token=lic-1.secret'));
+  await page.getByRole('link', { name: 'Sign up' }).click();
   await page.getByRole('group', { name: 'Company' }).getByLabel('Name').fill('Polestar AB');
   await page.getByLabel('Domain').fill('polestar.example');
   await page.getByRole('combobox', { name: 'Country' }).fill('Sweden');
@@ -180,13 +181,23 @@ test('the record may be set by somebody else, when the page is long closed', asy
   await page.getByRole('button', { name: 'Continue' }).click();
   const link = await page.getByRole('link', { name: 'Email this to your IT team' }).getAttribute('href');
   noErrors();
-  await context.close();
+  await page.close();
 
   const body = new URL(link ?? '').searchParams.get('body') ?? '';
   const value = /^Value: (.+)$/m.exec(body)?.[1]?.trim();
   const set = await cluster.admin('PUT', '/v1/dev/dns', { name: /^Name: (.+)$/m.exec(body)?.[1]?.trim(), type: 'TXT', value });
   expect(set.status, set.body).toBeLessThan(300);
-  expect(welcomeLink(await mailTo(cluster.ready.mail_dir, 'pia@polestar.example'))).toContain('polestar');
+  await setPassword(await context.newPage(), welcomeLink(await mailTo(cluster.ready.mail_dir, 'pia@polestar.example')), password);
+
+  const later = await context.newPage();
+  await later.goto(cluster.url('polestar'));
+  await later.getByLabel('Email address').fill('pia@polestar.example');
+  await later.getByLabel('Password', { exact: true }).fill(password);
+  await later.keyboard.press('Enter');
+  await later.waitForURL(cluster.url('polestar', '/invitation?token=lic-1.secret'));
+  await later.goto(cluster.url('polestar'));
+  await later.waitForURL('**/home'); // only the first time
+  await context.close();
 });
 
 test('a host that is nobody’s says so, and an address that is no page', async () => {
