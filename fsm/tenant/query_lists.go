@@ -44,10 +44,7 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 		var last *seats.Pool
 		var its map[*supply.License]seats.Unavailable
 		limit, product := txn.PageSize(ask.Limit), v.state.engine.Decider.Known(&v.tenant.Table, ask.ProductID)
-		for _, l := range v.tenant.LicenseOrder[v.tenant.licensesAfter(ask.Cursor):] {
-			if product != "" && l.ProductID != product && l.WeightOf(product) == nil {
-				continue
-			}
+		for _, l := range v.tenant.licensesFor(product, ask.Cursor) {
 			if len(page.Items) == limit {
 				page.Next = string(page.Items[limit-1].License.ID)
 				break
@@ -63,6 +60,18 @@ func (q *question) licenses(ask *license.ListLicenses) (*license.LicensePage, er
 		page.Code = code
 	}
 	return page, err
+}
+
+// licensesFor returns the licenses after a cursor that are of a product or have a weight for it, or without a product all, in order of id.
+func (t *tenant) licensesFor(product core.ProductID, cursor string) []*supply.License {
+	if product == "" {
+		return t.LicenseOrder[t.licensesAfter(cursor):]
+	}
+	all := slices.DeleteFunc(slices.Concat(t.Products[product], t.Weighing[product]), func(l *supply.License) bool {
+		return string(l.ID) <= cursor || l.ProductID != product && l.WeightOf(product) == nil
+	})
+	slices.SortFunc(all, func(a, b *supply.License) int { return strings.Compare(string(a.ID), string(b.ID)) })
+	return slices.Compact(all)
 }
 
 // licensesAfter returns the index of the first license with a larger id.

@@ -340,9 +340,13 @@ func (h *History) lacking() (seats int64) {
 	for i := range h.Days {
 		d := &h.Days[i]
 		commit := h.commitOn(d.Day)
-		room := commit + d.Spare - h.taken(d) - h.Reserved
+		room := commit + d.Spare - d.Peak - h.Reserved
+		if h.Lingers { // most people leave one seat behind
+			room -= d.Users * weights[0]
+		}
 		if at := slices.IndexFunc(weights, func(units int64) bool { return d.TurnedAway*units > room }); at >= 0 {
-			seats = max(seats, d.TurnedAway*weights[at]-max(0, h.Today.CommitQty-commit))
+			needed := max(d.TurnedAway*weights[0], d.TurnedAway*weights[at]-max(0, room))
+			seats = max(seats, needed-max(0, h.Today.CommitQty-commit))
 		}
 	}
 	return seats

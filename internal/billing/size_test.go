@@ -161,18 +161,19 @@ func TestAdviceDoesNoHarm(t *testing.T) {
 		terms History
 		seats int64 // 0: no change
 	}{
-		"named users":                      {DayUse{Peak: 16}, History{ForNames: 40}, 40},
-		"all places are taken":             {DayUse{Peak: 16}, History{ForNames: 64}, 0},
-		"reserved seats beside the peak":   {DayUse{Peak: 16}, History{Reserved: 10}, 26},
-		"seats that can't be borrowed":     {DayUse{Peak: 16}, History{Online: 10}, 26},
-		"each person's seats may linger":   {DayUse{Peak: 8, Users: 3}, History{Lingers: true}, 24},
-		"a mistyped count":                 {DayUse{Peak: 16, TurnedAway: 1}, History{}, 16},
-		"there was just room":              {DayUse{Peak: 62, TurnedAway: 2}, History{}, 62},
-		"there was not":                    {DayUse{Peak: 63, TurnedAway: 2}, History{}, 66},
-		"there was room elsewhere":         {DayUse{Peak: 64, TurnedAway: 1, Spare: 1}, History{}, 0},
-		"the free seats were reserved":     {DayUse{Peak: 60, TurnedAway: 1}, History{Reserved: 4}, 65},
-		"the free seats lingered":          {DayUse{Peak: 16, Users: 70, TurnedAway: 1}, History{Lingers: true}, 65},
-		"only a heavy product had no room": {DayUse{Peak: 50, TurnedAway: 1}, History{Weights: []int64{1, 25, 40}}, 89},
+		"named users":                         {DayUse{Peak: 16}, History{ForNames: 40}, 40},
+		"all places are taken":                {DayUse{Peak: 16}, History{ForNames: 64}, 0},
+		"reserved seats beside the peak":      {DayUse{Peak: 16}, History{Reserved: 10}, 26},
+		"seats that can't be borrowed":        {DayUse{Peak: 16}, History{Online: 10}, 26},
+		"each person's seats may linger":      {DayUse{Peak: 8, Users: 3}, History{Lingers: true}, 24},
+		"a mistyped count":                    {DayUse{Peak: 16, TurnedAway: 1}, History{}, 16},
+		"there was just room":                 {DayUse{Peak: 62, TurnedAway: 2}, History{}, 62},
+		"there was not":                       {DayUse{Peak: 63, TurnedAway: 2}, History{}, 66},
+		"there was room elsewhere":            {DayUse{Peak: 64, TurnedAway: 1, Spare: 1}, History{}, 0},
+		"the free seats were reserved":        {DayUse{Peak: 60, TurnedAway: 1}, History{Reserved: 4}, 65},
+		"the free seats lingered":             {DayUse{Peak: 16, Users: 70, TurnedAway: 1}, History{Lingers: true}, 65},
+		"only a heavy product had no room":    {DayUse{Peak: 50, TurnedAway: 1}, History{Weights: []int64{1, 25, 40}}, 75},
+		"a mistyped count where seats linger": {DayUse{Peak: 16, Users: 20, TurnedAway: 1}, History{Lingers: true}, 0},
 	} {
 		h := quarter(core.UnitUse, 1, c.day)
 		h.Today.CommitQty, h.Prices[0].CommitQty, h.Today.OveragePerUse = 64, 64, 1

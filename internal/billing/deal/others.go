@@ -42,7 +42,7 @@ func Ending(before, after []directory.License, l *directory.License) (all []core
 			continue
 		}
 		stopped := o.Terms.AddOn && was(o.ID).Terms.AutoRenew
-		follows := func(next directory.License) bool { return !over(&next) && Follows(&next, &o) }
+		follows := func(next directory.License) bool { return !over(&next) && succeeds(&next, &o) }
 		if stopped || over(l) && follows(*was(l.ID)) && !slices.ContainsFunc(after, follows) {
 			all = append(all, core.Ending{LicenseID: o.ID, AddOn: o.Terms.AddOn, LastDay: lastDay(o.Terms.EndMillis)})
 		}
@@ -50,7 +50,7 @@ func Ending(before, after []directory.License, l *directory.License) (all []core
 	return all
 }
 
-// Follows reports whether a license is a successor of another of its product.
-func Follows(later, l *directory.License) bool {
+// succeeds reports whether a license is a successor of another of its product.
+func succeeds(later, l *directory.License) bool {
 	return !later.Terms.AddOn && !l.Terms.AddOn && l.Terms.EndMillis != 0 && l.Terms.EndMillis <= later.Terms.StartMillis
 }

@@ -178,12 +178,11 @@ func sumsText(lang core.Language, q *core.Quote) string {
 	sum("If you accept today, it comes to %s.", "Wenn Sie heute zustimmen, kostet sie %s.", q.TotalIfAccepted, nil)
 	sum("Of the difference, %s is for days that the vendor has already billed. You settle that with the vendor directly.",
 		"Von der Differenz entfallen %s auf Tage, die der Hersteller selbst abgerechnet hat, und werden direkt mit ihm verrechnet.", q.VendorBills, nil)
-	all = append(all, sequels(lang, q)...)
 	if q.RefusableUntil != "" {
 		all = append(all, fmt.Sprintf(core.In(lang, "If you didn't order this, refuse it in the portal by %s.",
 			"Wenn Sie das nicht bestellt haben, lehnen Sie es bis zum %s im Portal ab."), day(q.RefusableUntil).in(lang)))
 	}
-	return strings.Join(all, " ")
+	return strings.Join(append(all, sequels(lang, q)...), " ")
 }
 
 // sequels writes what else follows from a change.

@@ -13,7 +13,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-// SeatsOf returns what a plan counts for some licenses. A successor ends a license's renewals, also one that still waits.
+// SeatsOf returns what a plan counts for some licenses. A license counts until its successor begins, also if that waits
+// for room, and the license renews meanwhile.
 func SeatsOf(licenses []*directory.License, nowMillis int64) int64 {
 	var count license.PlanCount
 	products := map[[2]string][]*directory.License{}
@@ -24,7 +25,11 @@ func SeatsOf(licenses []*directory.License, nowMillis int64) int64 {
 	for _, product := range products {
 		for _, l := range product {
 			t := l.Terms.Terms
-			t.AutoRenew = t.AutoRenew && !slices.ContainsFunc(product, func(o *directory.License) bool { return deal.Follows(o, l) })
+			for _, o := range product {
+				if next := o.Terms.StartMillis; !l.Terms.AddOn && !o.Terms.AddOn && next > t.StartMillis {
+					t.EndMillis, t.AutoRenew = min(cmp.Or(t.EndMillis, next), next), false
+				}
+			}
 			count.Add(l.VendorID, l.ProductID, &t, l.Terms.Seats.Weights, nowMillis)
 		}
 	}
