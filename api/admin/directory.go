@@ -14,7 +14,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
-	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
 	"github.com/cloudlicenses/cloudlicenses/shard"
@@ -50,6 +49,7 @@ type vendorView struct {
 	Host          string            `json:"white_label_host,omitempty"` // if verified
 	CreatedAt     *string           `json:"created_at"`
 	APIKey        string            `json:"api_key,omitempty"` // if new
+	Owner         *invitedOwner     `json:"invited_owner,omitempty"`
 }
 
 func showVendor(v *directory.Vendor) vendorView {
@@ -75,6 +75,7 @@ func (c *Call) createVendor() error {
 		LicensePrefix string `json:"license_prefix"`
 		Region        string `json:"region"`
 		WithKey       bool   `json:"with_key"`
+		Owner         string `json:"owner_email"`
 	}
 	if err := c.decode(&body); err != nil {
 		return err
@@ -87,6 +88,10 @@ func (c *Call) createVendor() error {
 	}
 	id := core.VendorID(body.ID)
 	known, err := c.knownVendor(id)
+	var owner *invitedOwner
+	if err == nil && body.Owner != "" {
+		owner, err = c.ownerOf(id.Account(), "/owner_email", body.Owner)
+	}
 	if err != nil {
 		return err
 	}
@@ -100,7 +105,10 @@ func (c *Call) createVendor() error {
 		vendor, written, err := platform.CreateVendor(c.R.Context(), c.server.shard, platform.CreateVendorRequest{
 			ID: id, Name: cmp.Or(body.Name, otherwise.Name), LicensePrefix: cmp.Or(body.LicensePrefix, otherwise.LicensePrefix), Region: body.Region,
 		})
-		if shown, w = showVendor(&vendor), written; err == nil && body.WithKey {
+		if shown, w = showVendor(&vendor), written; err == nil && owner != nil { // before the key, which a refusal would hide
+			shown.Owner, err = owner, c.invite(new(vendor.Account()), owner)
+		}
+		if err == nil && body.WithKey {
 			shown.APIKey, err = accounts.NewVendorKey(c.R.Context(), c.server.shard, &vendor, "operator")
 		}
 		return err
@@ -253,12 +261,13 @@ func (c *Call) createTenant() error {
 		}
 	}
 	request := platform.CreateTenantRequest{ID: id, Company: body.Company, Region: body.Region, Plan: body.Plan}
+	var owner *invitedOwner
 	if body.Owner != "" {
-		email, err := notify.NormalizeEmail(body.Owner)
-		if err != nil {
-			return problem.InvalidMember("/owner_email", err.Error())
+		var err error
+		if owner, err = c.ownerOf(id, "/owner_email", body.Owner); err != nil {
+			return err
 		}
-		request.OwnerEmail = email
+		request.OwnerEmail = owner.Email
 	}
 	if l := body.Licenses; l != nil {
 		if core.ValidateID(l.Product) != nil {
@@ -269,7 +278,7 @@ func (c *Call) createTenant() error {
 		}}
 	}
 	var created platform.CreatedTenant
-	err := c.Logged("tenant.create", changed(body.ID, "plan", body.Plan), func() (err error) {
+	err := c.Logged("tenant.create", changed(body.ID, "plan", body.Plan, "owner", request.OwnerEmail), func() (err error) {
 		created, err = platform.CreateTenant(c.R.Context(), c.server.shard, request)
 		return err
 	})
@@ -278,8 +287,9 @@ func (c *Call) createTenant() error {
 	}
 	return c.Reply(http.StatusCreated, struct {
 		platform.CreatedTenant
-		URL string `json:"tenant_url"`
-	}{created, c.server.edge.TenantURL(id)})
+		URL   string        `json:"tenant_url"`
+		Owner *invitedOwner `json:"invited_owner,omitempty"`
+	}{created, c.server.edge.TenantURL(id), owner})
 }
 
 // listTenants handles GET /v1/tenants.

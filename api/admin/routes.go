@@ -71,6 +71,8 @@ func accountRoutes() []Route {
 		{"PUT /v1/tenants/{tenant}/limits", false, (*Call).limitTenant},
 		{"POST /v1/tenants/{tenant}/data-keys", false, (*Call).rotateDataKey},
 		{"POST /v1/vendors/{vendor}/data-keys", false, (*Call).rotateDataKey},
+		{"PUT /v1/tenants/{tenant}/owner", false, (*Call).inviteOwner},
+		{"PUT /v1/vendors/{vendor}/owner", false, (*Call).inviteOwner},
 		{"DELETE /v1/tenants/{tenant}/totp", false, (*Call).resetFactor},
 		{"DELETE /v1/vendors/{vendor}/totp", false, (*Call).resetFactor},
 	}

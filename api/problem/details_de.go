@@ -406,6 +406,8 @@ var germanDetails = map[string]string{
 	"%s, and your company's overage rules decline overage": "%s, und die Regeln Ihres Unternehmens lehnen Mehrnutzung ab",
 	"%s (%s in use: %d of %d)":                             "%s (belegte %s: %s von %s)",
 	"%s (committed %s in use: %d of %d)":                   "%s (belegte feste %s: %s von %s)",
+	"the account's sign-up is not complete":                "die Registrierung des Kontos ist nicht abgeschlossen",
+	"the platform's own vendor has no owner":               "der eigene Hersteller der Plattform hat keinen Inhaber",
 	"the free seats are kept for their last users":         "die freien Plätze werden für ihre letzten Benutzer freigehalten",
 	"none of the product's licenses allows this version":   "keine Lizenz des Produkts erlaubt diese Version",
 	"%s (%d borrowed)":                                     "%s (%s ausgeliehen)",

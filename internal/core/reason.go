@@ -229,6 +229,7 @@ const (
 	WhyNotRefusable     Why = "not_refusable"
 	WhyNotEarly         Why = "not_early"         // the day of the change
 	WhyTrialHasNoRoom   Why = "trial_has_no_room" // as WhyPlanHasNoRoom
+	WhyHasUsers         Why = "has_users"
 	WhyAfterEnd         Why = "after_end"
 	WhyTrialOutlasts    Why = "trial_outlasts"
 	WhyTrialOverlaps    Why = "trial_overlaps"

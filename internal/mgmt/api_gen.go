@@ -249,10 +249,11 @@ type CostAxis = string
 
 // CreatedTenant defines model for CreatedTenant.
 type CreatedTenant struct {
-	APIKey    string `json:"api_key"`
-	LicenseID string `json:"license_id,omitzero"`
-	TenantID  string `json:"tenant_id"`
-	TenantURL string `json:"tenant_url"`
+	APIKey       string       `json:"api_key"`
+	InvitedOwner InvitedOwner `json:"invited_owner,omitzero"`
+	LicenseID    string       `json:"license_id,omitzero"`
+	TenantID     string       `json:"tenant_id"`
+	TenantURL    string       `json:"tenant_url"`
 }
 
 // Customer defines model for Customer.
@@ -491,6 +492,12 @@ type Invitation struct {
 	Email Email      `json:"email"`
 	Name  PersonName `json:"name"`
 	Role  Role       `json:"role"`
+}
+
+// InvitedOwner defines model for InvitedOwner.
+type InvitedOwner struct {
+	Email string `json:"email"`
+	Waits bool   `json:"waits,omitzero"`
 }
 
 // ItemKind defines model for ItemKind.
@@ -894,6 +901,11 @@ type NewOverageCap struct {
 	MaxUses   *int64       `json:"max_uses,omitzero"`
 }
 
+// NewOwner defines model for NewOwner.
+type NewOwner struct {
+	Email string `json:"email"`
+}
+
 // NewPassword defines model for NewPassword.
 type NewPassword struct {
 	Password ChosenPassword `json:"password"`
@@ -1030,6 +1042,7 @@ type NewVendor struct {
 	ID            ID      `json:"id"`
 	LicensePrefix *string `json:"license_prefix,omitzero"`
 	Name          *string `json:"name,omitzero"`
+	OwnerEmail    *string `json:"owner_email,omitzero"`
 	Region        *string `json:"region,omitzero"`
 	WithKey       *bool   `json:"with_key,omitzero"`
 }
@@ -1977,6 +1990,7 @@ type Vendor struct {
 	Epoch          int64         `json:"epoch"`
 	Group          int64         `json:"group"`
 	ID             ID            `json:"id"`
+	InvitedOwner   InvitedOwner  `json:"invited_owner,omitzero"`
 	LicensePrefix  string        `json:"license_prefix"`
 	Name           string        `json:"name"`
 	Region         string        `json:"region"`
@@ -2897,6 +2911,12 @@ func (c Client) TenantOverage(ctx context.Context, tenant string, params TenantO
 	return Items[Overage](ctx, c, r)
 }
 
+// InviteTenantOwner calls PUT /v1/tenants/{tenant}/owner.
+func (c Client) InviteTenantOwner(ctx context.Context, tenant string, body NewOwner) (InvitedOwner, error) {
+	r := Request{Method: "PUT", Path: path("/v1/tenants/{tenant}/owner", tenant), Body: body}
+	return Reply[InvitedOwner](ctx, c, r)
+}
+
 // ResetTenantTOTP calls DELETE /v1/tenants/{tenant}/totp.
 func (c Client) ResetTenantTOTP(ctx context.Context, tenant string, body TOTPReset) (User, error) {
 	r := Request{Method: "DELETE", Path: path("/v1/tenants/{tenant}/totp", tenant), Body: body}
@@ -2972,6 +2992,12 @@ func (c Client) SetVendor(ctx context.Context, vendor string, body VendorChange)
 func (c Client) RotateVendorDataKey(ctx context.Context, vendor string) error {
 	r := Request{Method: "POST", Path: path("/v1/vendors/{vendor}/data-keys", vendor)}
 	return c.Do(ctx, r)
+}
+
+// InviteVendorOwner calls PUT /v1/vendors/{vendor}/owner.
+func (c Client) InviteVendorOwner(ctx context.Context, vendor string, body NewOwner) (InvitedOwner, error) {
+	r := Request{Method: "PUT", Path: path("/v1/vendors/{vendor}/owner", vendor), Body: body}
+	return Reply[InvitedOwner](ctx, c, r)
 }
 
 // SetRevenueShare calls PUT /v1/vendors/{vendor}/revenue-share.

@@ -18,7 +18,7 @@ func NewTenantCommand() *cobra.Command {
 	return cmdutil.NewGroup("tenant", "Create, change and delete tenants",
 		"Commands for tenants (customers). They connect to a node's admin address.\n"+operatorEnvironment,
 		newTenantCreateCommand(), newTenantListCommand(), newTenantShowCommand(), newTenantSetCommand(), newTenantLimitsCommand(), newTenantDeleteCommand(),
-		newResetFactorCommand("tenant", "mercedes ann@mercedes.com"), newRotateDataKeyCommand("tenant", "mercedes"))
+		newInviteOwnerCommand("tenant", "mercedes ann@mercedes.com"), newResetFactorCommand("tenant", "mercedes ann@mercedes.com"), newRotateDataKeyCommand("tenant", "mercedes"))
 }
 
 // tenantFlags are the flags of `tenant create`.
@@ -65,7 +65,7 @@ later, use the vendors' API with a key from
 'vendor create --id operator --name Operator --with-key'.
 
 --owner-email sends an invitation to the tenant's owner, who can then create API keys
-and invite other users. Without an owner, nobody can log in.
+and invite other users. Without an owner, nobody can log in: 'tenant invite-owner' adds one.
 ` + operatorEnvironment,
 		Example: `  cloudlicenses tenant create --id acme --license cad --commit 5 --max-overage 15
   cloudlicenses tenant create --id acme --owner-email ann@acme.com
@@ -82,6 +82,7 @@ and invite other users. Without an owner, nobody can log in.
 			if err != nil {
 				return err
 			}
+			warnOfWaitingMail(cmd, made.InvitedOwner)
 			created := createdTenant{made.TenantID, made.LicenseID, made.APIKey}
 			if op.output == cmdutil.OutputJSON {
 				return cmdutil.PrintJSON(cmd.OutOrStdout(), created)

@@ -15,7 +15,7 @@ func NewVendorCommand() *cobra.Command {
 	return cmdutil.NewGroup("vendor", "Create, change and show vendors",
 		"Commands for software vendors. They connect to a node's admin address.\n"+operatorEnvironment,
 		newVendorCreateCommand(), newVendorListCommand(), newVendorShowCommand(), newVendorSetCommand(),
-		newResetFactorCommand("vendor", "vector-de ann@vector.com"), newRotateDataKeyCommand("vendor", "vector-de"))
+		newInviteOwnerCommand("vendor", "vector-de ann@vector.com"), newResetFactorCommand("vendor", "vector-de ann@vector.com"), newRotateDataKeyCommand("vendor", "vector-de"))
 }
 
 func vendorTable(vendors ...mgmt.Vendor) *cmdutil.Table {
@@ -28,7 +28,7 @@ func vendorTable(vendors ...mgmt.Vendor) *cmdutil.Table {
 
 func newVendorCreateCommand() *cobra.Command {
 	op := &operator{}
-	var id, name, region, prefix string
+	var id, name, region, prefix, owner string
 	var withKey bool
 	cmd := &cobra.Command{
 		Use:   "create",
@@ -38,14 +38,17 @@ and license prefix are reserved for it. The IDs of its licenses have the form
 lic-<prefix>-<tenant>-<year>-<nnn>. For 'tenant create --license', you don't need to
 create a vendor: it uses the operator's own.
 
+--owner-email invites the vendor's owner, who can then sell licenses in the portal and
+invite other users. Without an owner, nobody can log in.
+
 --with-key also creates an API key and prints it. The key is not shown again. The
-vendor's CRM uses it to access the API and to create further keys. Vendors that sign
-up themselves don't need one, because their users can create keys.
+vendor's CRM uses it to access the API and to create further keys. A vendor with
+an owner doesn't need it, because its users can create keys.
 
 If the vendor already exists with the same attributes, the command prints it, and
 --with-key creates another key. If the attributes differ, the command fails.
 ` + operatorEnvironment,
-		Example: `  cloudlicenses vendor create --id vector-de --name "Vector Informatik GmbH" --license-prefix vector --with-key`,
+		Example: `  cloudlicenses vendor create --id vector-de --name "Vector Informatik GmbH" --license-prefix vector --owner-email ann@vector.com`,
 		Args:    cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if id == "" {
@@ -56,10 +59,12 @@ If the vendor already exists with the same attributes, the command prints it, an
 			}
 			v, err := op.CreateVendor(cmd.Context(), mgmt.NewVendor{
 				ID: id, Name: new(cmp.Or(name, id)), Region: mgmt.Optional(region), LicensePrefix: mgmt.Optional(prefix), WithKey: mgmt.Optional(withKey),
+				OwnerEmail: mgmt.Optional(owner),
 			})
 			if err != nil {
 				return err
 			}
+			warnOfWaitingMail(cmd, v.InvitedOwner)
 			return op.printVendor(cmd, v)
 		},
 	}
@@ -68,6 +73,7 @@ If the vendor already exists with the same attributes, the command prints it, an
 	cmd.Flags().StringVar(&name, "name", "", "vendor name (default: the ID)")
 	cmd.Flags().StringVar(&region, "region", "", "region that stores the vendor's account (default: the node's region)")
 	cmd.Flags().StringVar(&prefix, "license-prefix", "", "prefix of the vendor's license IDs: a–z and 0–9 (default: the vendor ID up to its first hyphen)")
+	cmd.Flags().StringVar(&owner, "owner-email", "", "email address of the vendor's owner, who gets an invitation (default: none)")
 	cmd.Flags().BoolVar(&withKey, "with-key", false, "create an API key for the vendor and print it")
 	return cmd
 }

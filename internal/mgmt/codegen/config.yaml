@@ -15,7 +15,7 @@ output-options:
     adminTokens, createAdminToken, endOperatorSession, logInOperator, operatorsAudit, revokeAdminToken, verifyOperatorsAudit,
     # accounts, for operators
     createTenant, createVendor, limitTenant, listPlans, listTenants, listVendors, operatorDeletesTenant, operatorKeepsTenant,
-    planFees, resetTenantTotp, resetVendorTotp, revenueShare, rotateTenantDataKey, rotateVendorDataKey, setRevenueShare,
+    inviteTenantOwner, inviteVendorOwner, planFees, resetTenantTotp, resetVendorTotp, revenueShare, rotateTenantDataKey, rotateVendorDataKey, setRevenueShare,
     setTenant, setVendor, showTenant, showVendor, tenantAudit, tenantLeases, tenantLicenses, tenantOverage, tenantUsage,
     verifyAudit,
     setEnterpriseFee, tenantLimits,

@@ -84,6 +84,9 @@ func HashPassword(ctx context.Context, who Asker, password string) ([]byte, erro
 // long as any other.
 var nobody = argonForm + base64.RawStdEncoding.EncodeToString(make([]byte, argonSalt)) + "$" + base64.RawStdEncoding.EncodeToString(make([]byte, argonHash))
 
+// NoPassword returns a hash that no password fits.
+func NoPassword() []byte { return []byte(nobody) }
+
 // PasswordFits reports whether a password matches its stored hash. With an empty hash, for an
 // address without a user, it takes just as long and returns false.
 func PasswordFits(ctx context.Context, who Asker, password string, kept []byte) (bool, error) {

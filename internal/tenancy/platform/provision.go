@@ -91,28 +91,12 @@ func CreateTenant(ctx context.Context, s *shard.Shard, req CreateTenantRequest) 
 		return CreatedTenant{}, err
 	}
 	if req.OwnerEmail != "" {
-		if err := inviteAsOwner(ctx, s, tenant, req.OwnerEmail); err != nil {
-			return CreatedTenant{}, err
+		if err := accounts.InviteOwner(ctx, s, tenant, req.OwnerEmail); err != nil {
+			return CreatedTenant{}, fmt.Errorf("invite the owner of %s: %w", tenant.ID, err)
 		}
 	}
 	_, err = activate(ctx, s, tenant)
 	return created, err
-}
-
-// inviteAsOwner mails an invitation to become the owner of a tenant that is being
-// created. If the user already exists, or was invited by an interrupted call, it does nothing.
-func inviteAsOwner(ctx context.Context, s *shard.Shard, tenant *directory.Tenant, email string) error {
-	id, err := accounts.NewUserID()
-	if err != nil {
-		return err
-	}
-	_, _, err = shard.DoPlaced(ctx, s, tenant, license.OpPutUser, &license.PutUser{
-		By: license.By{Platform: true}, ID: id, Email: email, Name: email, Role: core.RoleOwner, Mail: accounts.NewMail(s, core.TokenInvite),
-	})
-	if err != nil && !shard.RefusedWith(err, core.AlreadyExists) && !shard.RefusedWith(err, core.RateLimited) {
-		return fmt.Errorf("invite the owner of %s: %w", tenant.ID, err)
-	}
-	return nil
 }
 
 // openTenant creates the tenant, or finds an existing one, and registers it with its

@@ -391,16 +391,6 @@ func TestLicensesArePutInBatches(t *testing.T) {
 	}
 }
 
-func TestOwnerIsInvitedOnce(t *testing.T) {
-	s := shardtest.NewScript(t)
-	for code, fails := range map[core.Code]bool{core.RateLimited: false, core.InvalidField: true} {
-		shardtest.Command(s, license.OpPutUser, func(core.TenantID, *license.PutUser) license.UserResult {
-			return license.UserResult{Code: code}
-		})
-		require.Equal(t, fails, inviteAsOwner(t.Context(), s.Shard, &directory.Tenant{ID: "acme", Group: 1}, "ann@acme.com") != nil, code)
-	}
-}
-
 // TestSuccessorOpensEveryVendor checks what a cluster does that has taken over the state of another one.
 func TestSuccessorOpensEveryVendor(t *testing.T) {
 	t.Parallel()

@@ -10,9 +10,11 @@ import { ConfirmByName } from '../../parts/ConfirmByName';
 import { feeInWords } from '../../parts/enterprise-fee';
 import { NumberField } from '../../parts/NumberField';
 import { ProblemAlert } from '../../parts/ProblemAlert';
+import { ownersText } from '../../text/admin-owners';
 import { text as shared } from '../../text/common';
 import { adminText } from '../../text/admin';
 import type { Tenant } from './data';
+import { InviteOwner } from './InviteOwner';
 import { planName } from './plan-name';
 
 const text = adminText.tenant;
@@ -25,6 +27,7 @@ export function TenantActions({ tenant }: { tenant: Tenant }) {
   const [asked, ask] = useDisclosure();
   const [planning, plan] = useDisclosure();
   const [pricing, price] = useDisclosure();
+  const [inviting, invite] = useDisclosure();
   const path = { tenant: tenant.id };
   const suspend = useWrite(() => api.PATCH('/v1/tenants/{tenant}', { params: { path }, body: { status: 'suspended' } }), {
     stale, failed: 'self', done: text.suspended(tenant.id), onSuccess: ask.close,
@@ -37,6 +40,7 @@ export function TenantActions({ tenant }: { tenant: Tenant }) {
   }
   return (
     <>
+      <Button variant="default" onClick={invite.open}>{ownersText.invite}</Button>
       <Button variant="default" onClick={plan.open}>{text.changePlan}</Button>
       <Button variant="default" onClick={price.open}>{text.setFee}</Button>
       {tenant.status === 'suspended' ? (
@@ -56,6 +60,7 @@ export function TenantActions({ tenant }: { tenant: Tenant }) {
       >
         {text.suspendText}
       </ConfirmByName>
+      {inviting && <InviteOwner of={path} name={tenant.company || tenant.id} onClose={invite.close} />}
       <Modal opened={planning} onClose={plan.close} title={text.changePlanTitle(tenant.company || tenant.id)}>
         <PlanForm tenant={tenant} onClose={plan.close} />
       </Modal>

@@ -1,5 +1,5 @@
 import { ActionIcon, Button, Group, Menu, Modal, Stack, Text } from '@mantine/core';
-import { IconDots, IconPercentage, IconPlayerPause, IconPlayerPlay } from '@tabler/icons-react';
+import { IconDots, IconMail, IconPercentage, IconPlayerPause, IconPlayerPlay } from '@tabler/icons-react';
 import { useState, type FormEvent } from 'react';
 
 import { api } from '../../api/client';
@@ -8,16 +8,18 @@ import { type Typed } from '../../numbers';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { NumberField } from '../../parts/NumberField';
 import { ProblemAlert } from '../../parts/ProblemAlert';
+import { ownersText } from '../../text/admin-owners';
 import { text as shared } from '../../text/common';
 import { adminText } from '../../text/admin';
 import { formatBasisPoints } from '../../parts/basis-points';
 import type { Vendor } from './data';
+import { InviteOwner } from './InviteOwner';
 
 const text = adminText.vendors;
 
 /** What an operator may do with a vendor in its present state. */
 export function VendorActions({ vendor }: { vendor: Vendor }) {
-  const [asked, setAsked] = useState<'suspend' | 'share'>();
+  const [asked, setAsked] = useState<'suspend' | 'share' | 'owner'>();
   const close = (): void => setAsked(undefined);
   const path = { vendor: vendor.id };
   const suspend = useWrite(() => api.PATCH('/v1/vendors/{vendor}', { params: { path }, body: { status: 'suspended' } }), {
@@ -31,6 +33,7 @@ export function VendorActions({ vendor }: { vendor: Vendor }) {
           <ActionIcon variant="subtle" color="gray" c="dimmed" loading={resume.isPending} aria-label={shared.table.actionsOf(vendor.id)}><IconDots size={18} /></ActionIcon>
         </Menu.Target>
         <Menu.Dropdown>
+          {vendor.status === 'active' && vendor.id !== 'operator' && <Menu.Item leftSection={<IconMail size={16} />} onClick={() => setAsked('owner')}>{ownersText.invite}</Menu.Item>}
           <Menu.Item leftSection={<IconPercentage size={16} />} onClick={() => setAsked('share')}>{text.share}</Menu.Item>
           {vendor.status === 'suspended' && <Menu.Item leftSection={<IconPlayerPlay size={16} />} onClick={() => resume.mutate(undefined)}>{text.resume}</Menu.Item>}
           {vendor.status === 'active' && <Menu.Item c="var(--portal-bad)" leftSection={<IconPlayerPause size={16} />} onClick={() => setAsked('suspend')}>{text.suspend}</Menu.Item>}
@@ -48,6 +51,7 @@ export function VendorActions({ vendor }: { vendor: Vendor }) {
       >
         {text.suspendText}
       </ConfirmByName>
+      {asked === 'owner' && <InviteOwner of={path} name={vendor.name || vendor.id} onClose={close} />}
       <Modal opened={asked === 'share'} onClose={close} title={text.shareTitle(vendor.name || vendor.id)}><ShareForm vendor={vendor.id} onClose={close} /></Modal>
     </>
   );
