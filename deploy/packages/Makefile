@@ -12,7 +12,7 @@ RUNS   := $(and $(filter $(NATIVE),$(ARCH)),$(filter-out buildah,$(notdir $(last
 
 SCRIPTS := pack notices version scripts/* test/*
 
-.PHONY: package image check lint test
+.PHONY: package image check lint test host
 
 package:
 	./pack packages $(DIST) $(ARCHES)
@@ -22,7 +22,7 @@ image:
 	$(ENGINE) build --platform linux/$(ARCH) --file Containerfile --tag $(IMAGE) build/image
 	$(if $(RUNS),$(ENGINE) run --rm --pull never --network none $(IMAGE) version,@echo 'Not tried: $(ENGINE) run --rm $(IMAGE) version')
 
-check: lint test
+check: lint test host
 
 lint:
 	shfmt --diff --indent 2 $(SCRIPTS)
@@ -35,3 +35,7 @@ test:
 	VERSION=v1.0.0 ./pack image $(ARCH)
 	test/contents $(ARCH)
 	test/install $(ARCH)
+
+host:
+	./pack packages build/host $(ARCH)
+	test/host

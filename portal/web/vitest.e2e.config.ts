@@ -12,6 +12,8 @@ export default defineConfig({
   test: {
     projects: [
       { test: { ...common, name: 'pages', include: ['e2e/**/*.test.ts'], exclude: [timed], maxWorkers: 2, isolate: false } },
+      // deploy/packages/test/host starts this one, beside a server that it has installed.
+      { test: { ...common, name: 'hosting', include: ['e2e/hosting.ts'] } },
       { test: { ...common, name: 'speed', include: [timed], maxWorkers: 1 } },
     ],
   },

@@ -105,9 +105,9 @@ test('the link of the operator logs in', async () => {
 
 test.concurrent('the customers’ tutorial leads from the sign-up to a checkout', async () => {
   const { context, page, noErrors } = await openPage(browser);
-  const reader = new Tutorial('administrators/get-started.md', page, cluster);
+  const reader = new Tutorial('administrators/get-started.md', page, cluster.port);
   const dialog = page.getByRole('dialog');
-  await reader.signUp('fanny@falke.example');
+  await reader.signUp(cluster, 'fanny@falke.example');
 
   await page.goto(await linkOf('vendor'));
   await reader.click('link', 'Generate license');
@@ -137,9 +137,9 @@ test.concurrent('the customers’ tutorial leads from the sign-up to a checkout'
 
 test.concurrent('the vendors’ tutorial leads from the sign-up to an invoice', async () => {
   const { context, page, noErrors } = await openPage(browser);
-  const reader = new Tutorial('vendors/issue-your-first-license.md', page, cluster);
+  const reader = new Tutorial('vendors/issue-your-first-license.md', page, cluster.port);
   const dialog = page.getByRole('dialog');
-  await reader.signUp('ada@norden.example');
+  await reader.signUp(cluster, 'ada@norden.example');
 
   await reader.click('link', 'Billing');
   await reader.click('link', 'Invoice settings');

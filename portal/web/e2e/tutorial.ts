@@ -18,13 +18,11 @@ export class Tutorial {
   readonly left: { label: string; value: string | undefined }[];
   private readonly text: string;
   private readonly page: Page;
-  private readonly cluster: Cluster;
 
-  constructor(file: string, page: Page, cluster: Cluster) {
-    this.text = readFileSync(resolve(import.meta.dirname, '../../../docs', file), 'utf8').replaceAll(':8080', `:${cluster.port}`);
+  constructor(file: string, page: Page, port = 8080) {
+    this.text = readFileSync(resolve(import.meta.dirname, '../../../docs', file), 'utf8').replaceAll(':8080', `:${port}`);
     this.left = Array.from(this.text.replaceAll(/\s+/g, ' ').matchAll(/(?:`([^`]+)` as )?\*\*(.+?)\*\*/g), ([, value, label = '']) => ({ label, value }));
     this.page = page;
-    this.cluster = cluster;
   }
 
   private next(label: string): string | undefined {
@@ -49,7 +47,9 @@ export class Tutorial {
   async fill(within: Page | Locator = this.page): Promise<void> {
     while (this.left[0]?.value !== undefined) {
       const { label } = this.left[0];
-      await within.getByLabel(new RegExp(`^${label}( \\*)?$`)).and(this.page.locator('input, textarea')).fill(this.next(label) ?? '');
+      const field = within.getByLabel(new RegExp(`^${label}( \\*)?$`)).and(this.page.locator('input, textarea, select'));
+      const value = this.next(label) ?? '';
+      await (await field.evaluate((found) => found.tagName) === 'SELECT' ? field.selectOption(value) : field.fill(value));
     }
   }
 
@@ -58,8 +58,8 @@ export class Tutorial {
   }
 
   /** The first section of both tutorials, up to Home. */
-  async signUp(email: string): Promise<void> {
-    const { page, cluster: { ready } } = this;
+  async signUp({ ready }: Cluster, email: string): Promise<void> {
+    const { page } = this;
     const password = 'a sentence of my own';
     await page.goto(/<(http:\S+)>/.exec(this.text)?.[1] ?? '');
     await this.fill(page.getByRole('group', { name: 'Company', exact: true }));
