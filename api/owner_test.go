@@ -60,6 +60,13 @@ func TestOperatorInvitesAnOwner(t *testing.T) {
 
 			require.Less(t, accept(linkOf("ada@norden.example")).StatusCode, 300)
 			invite("eve@norden.example").Wants(t, 409, "already_exists")
+			if kind == "vendor" { // a script that has created it can run again
+				create := `{"id":%q,"owner_email":%q,"with_key":true}`
+				again := apitest.AdminDo(t, "POST", "/v1/vendors", fmt.Sprintf(create, id, "ada@norden.example")).Wants(t, 200, "")
+				require.NotEmpty(t, again.Text("api_key"))
+				require.NotContains(t, again.Body, "invited_owner")
+				apitest.AdminDo(t, "POST", "/v1/vendors", fmt.Sprintf(create, id, "eve@norden.example")).Wants(t, 409, "already_exists")
+			}
 			session := logIn("ada@norden.example").Wants(t, 200, "").Text("token")
 			get := func(path string) *apitest.Reply {
 				return apitest.Send(t, apitest.Live.Edge, host+".localhost", "GET", "/api/v1"+path+"?consistency=linearizable", "", apitest.Header{Name: "Authorization", Value: "Bearer " + session}).Wants(t, 200, "")

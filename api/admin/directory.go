@@ -66,8 +66,7 @@ func showVendor(v *directory.Vendor) vendorView {
 
 // createVendor handles POST /v1/vendors. The default prefix is the id up to its first hyphen:
 // "vector" for "vector-de". If the vendor already exists and has the attributes that are given,
-// the reply is 200 with the stored vendor. A vendor created by an operator has no users: with_key
-// creates an API key for it, a new one on each call.
+// the reply is 200 with the stored vendor. with_key creates an API key for it, a new one on each call.
 func (c *Call) createVendor() error {
 	var body struct {
 		ID            string `json:"id"`
@@ -106,7 +105,7 @@ func (c *Call) createVendor() error {
 			ID: id, Name: cmp.Or(body.Name, otherwise.Name), LicensePrefix: cmp.Or(body.LicensePrefix, otherwise.LicensePrefix), Region: body.Region,
 		})
 		if shown, w = showVendor(&vendor), written; err == nil && owner != nil { // before the key, which a refusal would hide
-			shown.Owner, err = owner, c.invite(new(vendor.Account()), owner)
+			shown.Owner, err = c.inviteUnlessAccepted(new(vendor.Account()), owner)
 		}
 		if err == nil && body.WithKey {
 			shown.APIKey, err = accounts.NewVendorKey(c.R.Context(), c.server.shard, &vendor, "operator")

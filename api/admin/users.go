@@ -101,3 +101,11 @@ func (c *Call) invite(account *directory.Tenant, owner *invitedOwner) error {
 		return accounts.InviteOwner(c.R.Context(), c.server.shard, account, owner.Email)
 	})
 }
+
+// inviteUnlessAccepted lets a request that creates an account be repeated. It returns nil if the owner has accepted by now.
+func (c *Call) inviteUnlessAccepted(account *directory.Tenant, owner *invitedOwner) (*invitedOwner, error) {
+	if accepted, err := accounts.HasAccepted(c.R.Context(), c.server.shard, account, owner.Email); err != nil || accepted {
+		return nil, err
+	}
+	return owner, c.invite(account, owner)
+}

@@ -220,7 +220,7 @@ var Words = map[core.Why]string{
 	core.WhyProductChanged:   "the customer's licenses of this product are being changed: try again",
 	core.WhyNotEarly:         "this change lowers a price, or adds seats without raising the fee, so it can't be accepted early: it applies on %s, unless the vendor names another day",
 	core.WhyTrialHasNoRoom:   "this license overlaps a free trial, and doesn't fit the customer's plan: your licenses would need %s seats, and the plan has %s for all its vendors. Keep the trial, and ask the customer for a larger plan. Then end the trial and repeat this request",
-	core.WhyHasUsers:         "somebody has accepted an invitation to this account already: its owners invite further users",
+	core.WhyHasUsers:         "this account already has users: its owners invite further ones",
 	core.WhyNotRefusable:     "can't be refused now: reload the license",
 	core.WhyAfterEnd:         "is after the license ends: name an earlier day, or extend the license",
 	core.WhyTrialOutlasts:    "the tenant has a free trial of this product for that period: amend the trial to end on the day before this license begins, and repeat this request",

@@ -217,7 +217,7 @@ var germanWords = map[core.Why]string{
 	core.WhyProductChanged:   "die Lizenzen des Kunden für dieses Produkt werden gerade geändert: Versuchen Sie es noch einmal",
 	core.WhyNotEarly:         "diese Änderung senkt einen Preis oder bringt mehr Plätze ohne höhere Gebühr und lässt sich daher nicht vorziehen: Sie gilt ab %s, sofern der Hersteller keinen anderen Tag nennt",
 	core.WhyTrialHasNoRoom:   "diese Lizenz überschneidet sich mit einer kostenlosen Testlizenz und passt nicht in den Tarif des Kunden: Ihre Lizenzen bräuchten %s Plätze, der Tarif hat %s für alle Hersteller. Lassen Sie die Testlizenz bestehen und bitten Sie den Kunden um einen größeren Tarif. Beenden Sie sie erst dann und wiederholen Sie diese Anfrage",
-	core.WhyHasUsers:         "jemand hat bereits eine Einladung zu diesem Konto angenommen: Weitere Benutzer laden seine Inhaber ein",
+	core.WhyHasUsers:         "dieses Konto hat bereits Benutzer: Seine Inhaber laden weitere ein",
 	core.WhyNotRefusable:     "lässt sich jetzt nicht ablehnen: Sehen Sie sich die Lizenz noch einmal an",
 	core.WhyAfterEnd:         "liegt nach dem Ende der Lizenz: Nennen Sie einen früheren Tag, oder verlängern Sie die Lizenz",
 	core.WhyTrialOutlasts:    "der Kunde hat für diesen Zeitraum eine kostenlose Testlizenz dieses Produkts: Lassen Sie sie am Tag vor Beginn dieser Lizenz enden und wiederholen Sie diese Anfrage",

@@ -45,8 +45,9 @@ invite other users. Without an owner, nobody can log in.
 vendor's CRM uses it to access the API and to create further keys. A vendor with
 an owner doesn't need it, because its users can create keys.
 
-If the vendor already exists with the same attributes, the command prints it, and
---with-key creates another key. If the attributes differ, the command fails.
+If the vendor already exists with the same attributes, the command prints it.
+--with-key then creates another key, and an owner who hasn't accepted gets a new link.
+If the attributes differ, the command fails.
 ` + operatorEnvironment,
 		Example: `  cloudlicenses vendor create --id vector-de --name "Vector Informatik GmbH" --license-prefix vector --owner-email ann@vector.com`,
 		Args:    cmdutil.NoArgs,

@@ -47,6 +47,15 @@ func InviteOwner(ctx context.Context, s *shard.Shard, account *directory.Tenant,
 	return err
 }
 
+// HasAccepted reports whether an account has an active user with this address, apart from one whom InviteOwner has only invited.
+func HasAccepted(ctx context.Context, s *shard.Shard, account *directory.Tenant, email string) (bool, error) {
+	facts, err := shard.ReadPlaced(ctx, s, account, license.QueryLogin, &license.FindLogin{Email: email})
+	if err != nil {
+		return false, err
+	}
+	return facts.UserID != "" && !bytes.Equal(facts.PasswordHash, secrets.NoPassword()), nil
+}
+
 // onlyInvited returns an account's users if none of them has accepted an invitation, or come another way.
 func onlyInvited(ctx context.Context, s *shard.Shard, account *directory.Tenant) ([]license.User, error) {
 	page, err := shard.ReadPlaced(ctx, s, account, license.QueryUsers, &license.ListUsers{Limit: core.MaxListLimit})
@@ -54,12 +63,11 @@ func onlyInvited(ctx context.Context, s *shard.Shard, account *directory.Tenant)
 		return nil, err
 	}
 	for _, u := range page.Items {
-		facts, err := shard.ReadPlaced(ctx, s, account, license.QueryLogin, &license.FindLogin{Email: u.Email})
+		accepted, err := HasAccepted(ctx, s, account, u.Email)
 		if err != nil {
 			return nil, err
 		}
-		unused := u.Status == core.UserInvited || bytes.Equal(facts.PasswordHash, secrets.NoPassword())
-		if !unused || u.LastLoginMillis != 0 || u.Provisioned || page.Next != "" {
+		if accepted || u.Status == core.UserDisabled || u.LastLoginMillis != 0 || u.Provisioned || page.Next != "" {
 			return nil, &shard.Refusal{Code: core.AlreadyExists, Detail: core.WhyHasUsers.Text()}
 		}
 	}
