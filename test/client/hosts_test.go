@@ -34,9 +34,10 @@ func TestHosts(t *testing.T) {
 			tenant := fmt.Sprintf("mercedes.localhost:%d", port)
 			front, caFile := startTLSFront(t, tenant, port)
 			ages := []string{"oldest", "newest"}
-			if language == "go" || language == "java" {
+			switch language {
+			case "go", "java":
 				ages = []string{"installed"} // they depend only on the standard library
-			} else if language == "rust" {
+			case "rust":
 				ages = []string{"newest"}
 			}
 			for _, age := range ages {
