@@ -21,7 +21,9 @@ type Invoice struct {
 	Seller      Address // without an Email, answers are not read
 	// Vendor is the domain that the seller has proved, or else its id. Empty: the platform is the seller.
 	Vendor string
-	PDF    Attachment
+	// Vouched leaves out the warning that the operator doesn't know the vendor.
+	Vouched bool
+	PDF     Attachment
 }
 
 var invoiceLetter = parse(text{
@@ -32,7 +34,7 @@ var invoiceLetter = parse(text{
 		"{{if and .Due (not .Credit)}}It is due on {{.Due}}.{{end}}",
 	},
 	after: []string{
-		"{{with .Vendor}}It comes from the vendor {{.}}. The operator of {{$.Site}} only delivers it, and has not checked what it says. If you don’t know this vendor, don’t pay.{{end}}",
+		"{{if and .Vendor (not .Vouched)}}It comes from the vendor {{.Vendor}}. The operator of {{$.Site}} only delivers it, and has not checked what it says. If you don’t know this vendor, don’t pay.{{end}}",
 	},
 	footer: "This email was sent by the license server of {{.Site}}. {{with .ReplyTo}}Replies go to {{.}}.{{else}}Replies are not read.{{end}}",
 }, text{
@@ -43,7 +45,7 @@ var invoiceLetter = parse(text{
 		"{{if and .Due (not .Credit)}}Sie ist am {{.Due}} fällig.{{end}}",
 	},
 	after: []string{
-		"{{with .Vendor}}Sie stammt vom Hersteller {{.}}. Der Betreiber von {{$.Site}} stellt sie nur zu und hat ihren Inhalt nicht geprüft. Wenn Sie diesen Hersteller nicht kennen, zahlen Sie nicht.{{end}}",
+		"{{if and .Vendor (not .Vouched)}}Sie stammt vom Hersteller {{.Vendor}}. Der Betreiber von {{$.Site}} stellt sie nur zu und hat ihren Inhalt nicht geprüft. Wenn Sie diesen Hersteller nicht kennen, zahlen Sie nicht.{{end}}",
 	},
 	footer: "Diese E-Mail wurde vom Lizenzserver {{.Site}} gesendet. {{with .ReplyTo}}Antworten gehen an {{.}}.{{else}}Antworten werden nicht gelesen.{{end}}",
 }, needsNone)
@@ -57,7 +59,7 @@ func (v *Invoice) Message(from Address, base string) (*Message, error) {
 	}
 	letter, err := invoiceLetter.render(v.Language, base, "", nil, fields{
 		"Credit": v.CreditNote, "Number": v.Number, "Seller": seller.Name, "Total": priced(v.Currency, v.Total), "Due": day(v.Due),
-		"Cancels": v.Cancels, "Adds": v.Adds, "Units": v.Units, "Vendor": words(v.Vendor), "ReplyTo": words(seller.Email),
+		"Cancels": v.Cancels, "Adds": v.Adds, "Units": v.Units, "Vendor": words(v.Vendor), "Vouched": v.Vouched, "ReplyTo": words(seller.Email),
 	}, nil)
 	if v.Vendor != "" {
 		from.Name = Line(shorten(seller.Name, maxName/2) + " via " + from.domain())

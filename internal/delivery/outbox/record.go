@@ -166,6 +166,7 @@ func (g *drain) worded(o *license.Outgoing, vendor core.VendorID, lang core.Lang
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errInvoice, err)
 	}
+	invoice.Vouched = g.d.cfg.NoSignUps // the operator chooses the vendors, and often is one
 	return invoice.Message(g.d.cfg.From, in.TenantURL)
 }
 

@@ -70,10 +70,12 @@ test('the guide for vendors leads from the invitation to an invoice', async () =
   await reader.click('link', 'Invoices');
   await reader.click('button', 'Create invoices');
   await page.getByRole('dialog').getByRole('button', { name: 'Create invoices' }).click();
-  expect((await mail('to:bob@acme.example has:attachment')).Attachments.map((file) => file.FileName)).toContain('Rechnung-INV-0001.pdf');
+  const invoice = await mail('to:bob@acme.example has:attachment');
+  expect(invoice.Attachments.map((file) => file.FileName)).toContain('Rechnung-INV-0001.pdf');
+  expect(invoice.Text).not.toContain('zahlen Sie nicht');
   expect(reader.left).toEqual([]);
 
   await logIn('bob@acme.example');
-  await page.getByRole('region', { name: 'Licensed products' }).getByText('0 / 5').waitFor();
+  await page.getByRole('region', { name: 'Licensed products' }).getByText('0 / 8').waitFor();
   await browser.close();
 });
