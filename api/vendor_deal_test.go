@@ -127,17 +127,17 @@ func fromNextMonth() string {
 
 func TestChangeIsScheduledWhole(t *testing.T) {
 	d := newDeal(t, "/entitlement/seat_terms", `{"share":"user","named_users":9}`)
-	const worse = `{"entitlement":{"commit_qty":10,"total_licenses":25,"seat_terms":{"share":"none"}},%s}`
+	const worse = `{"entitlement":{"commit_qty":10,"total_licenses":25,"pricing":{"commit_fee_monthly":6000},"seat_terms":{"share":"none"}},%s}`
 	written := d.sell("PATCH", d.at, worse, fromNextMonth()).Wants(t, 200, "").Body
 	require.Equal(t, json.Number("10"), number(t, written, "entitlement", "commit_qty"))
 	apitest.Members(t, number(t, written, "in_force", "entitlement"), `{"commit_qty":5,"total_licenses":20}`)
 	apitest.Members(t, d.get(d.at + "?").Body["seat_terms"], `{"share":"user"}`)
 	require.Equal(t, json.Number("1"), d.checkOut(6).Body["overage_count"])
-	line := fmt.Sprintf(`"count":1,"seats":10,"date":%q,"amount":5000.00,"currency":"EUR"`, (d.first + 3).First())
+	line := fmt.Sprintf(`"count":1,"seats":10,"date":%q,"amount":6000.00,"currency":"EUR"`, (d.first + 3).First())
 	require.Regexp(t, `"kind":"price_raised"[^}]*`+line, string(d.get("/api/v1/today?").Raw))
 	require.Regexp(t, `"kind":"change_scheduled"[^}]*`+line, string(d.sell("GET", "/api/v1/today?consistency=linearizable", "").Raw))
 
-	accept := fmt.Sprintf(`{"commit_fee_monthly":5000,"overage_per_use":500,"change_id":%q}`, number(t, d.open(d.at), "acceptable", "change_id"))
+	accept := fmt.Sprintf(`{"commit_fee_monthly":6000,"overage_per_use":500,"change_id":%q}`, number(t, d.open(d.at), "acceptable", "change_id"))
 	d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"named_users":1}}}`).Wants(t, 200, "")
 	d.tenant.As(d.session, "POST", d.at+"/accept-price", accept).Wants(t, 422, "invalid_field")
 	d.sell("PATCH", d.at, `{"entitlement":{"seat_terms":{"named_users":18}}}`).Wants(t, 200, "")

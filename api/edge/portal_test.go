@@ -28,6 +28,6 @@ func TestFilesOfThePortal(t *testing.T) {
 		require.Contains(t, string(node.Ask(host, "", "GET", "/problems/not_found", "", apitest.Header{"Accept", "text/html"}).Raw), `data-domain="localhost"`)
 		node.Ask(host, "", "POST", "/favicon.svg", "").Wants(t, 404, "not_found")
 	}
-	require.Equal(t, &portal.Place{Site: portal.Admin, Domain: "localhost", Secure: true}, edgeOf(node.Server).portalPlace(portal.Admin))
+	require.Equal(t, &portal.Place{Site: portal.Admin, Domain: "localhost", Secure: true, Demo: true}, edgeOf(node.Server).portalPlace(portal.Admin))
 	require.Contains(t, apitest.Samples(node.Ask("", "", "GET", "/metrics", ""), "requests_total"), `cloudlicenses_http_requests_total{code="ok",route="portal"} 5`)
 }

@@ -115,7 +115,7 @@ func charges(c *shardtest.Trio) []billing.Charge {
 	require.NoError(c.T, err)
 	require.Len(c.T, found.Charges, 1203)
 	for i := range found.Contracts {
-		found.Contracts[i].MadeMillis = 0 // only the directory knows it
+		found.Contracts[i].MadeMillis, found.Contracts[i].KnownMillis = 0, 0 // only the directory knows them
 	}
 	return found.Charges
 }

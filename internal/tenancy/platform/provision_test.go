@@ -270,9 +270,13 @@ func TestTenantCreateGoesOnWhereItEnded(t *testing.T) {
 		c.Key.ID, c.Key.Hash = "", [32]byte{}
 		return ok
 	})
-	shardtest.Command(s, license.OpPutUser, func(_ core.TenantID, c *license.PutUser) license.UserResult {
-		c.ID, c.Mail = c.ID[:min(5, len(c.ID))], license.Mail{Purpose: c.Mail.Purpose}
-		return license.UserResult{Code: core.AlreadyExists}
+	shardtest.Query(s, license.QueryUsers, func(core.TenantID, *license.ListUsers) license.UserPage {
+		return license.UserPage{Items: []license.User{{ID: "user-1", Email: "ann@acme.com", Role: core.RoleOwner, Status: core.UserInvited}}}
+	})
+	shardtest.Query(s, license.QueryLogin, func(core.TenantID, *license.FindLogin) (none license.LoginFacts) { return none })
+	shardtest.Command(s, license.OpMailToken, func(_ core.TenantID, c *license.MailToken) (ok license.UserResult) {
+		c.Mail = license.Mail{Purpose: c.Mail.Purpose}
+		return ok
 	})
 	req := CreateTenantRequest{ID: "acme", Plan: "startup", OwnerEmail: "ann@acme.com", Licenses: []LicenseSpec{{ProductID: "cad", Count: 3, Terms: license.Terms{CommitQty: 1, MaxOverage: 1}}}}
 	var made CreatedTenant
@@ -294,7 +298,7 @@ func TestTenantCreateGoesOnWhereItEnded(t *testing.T) {
 		shardtest.To("acme", &license.PutLicenses{Licenses: batch}), &directory.EnterLicenses{TenantID: "acme", Company: "Acme", Licenses: batch},
 		&directory.EnterLicenses{TenantID: "acme", Company: "Acme", Licenses: []license.License{there[0].License}},
 		shardtest.To("acme", &license.PutKey{By: by, Key: license.Key{AppName: "operator", Scopes: core.ScopeCheckout | core.ScopeReturn, CreatedMillis: now}}),
-		shardtest.To("acme", &license.PutUser{By: by, ID: "user-", Email: "ann@acme.com", Name: "ann@acme.com", Role: core.RoleOwner, Mail: license.Mail{Purpose: core.TokenInvite}}),
+		shardtest.To("acme", &license.MailToken{By: by, ID: "user-1", Mail: license.Mail{Purpose: core.TokenInvite}}),
 		&directory.SetTenantStatus{ID: "acme", Status: core.TenantActive, AtMillis: now},
 	}, sent)
 
