@@ -109,6 +109,6 @@ func TestCIRunsWhatHasChanged(t *testing.T) {
 func TestEveryPinnedToolIsTried(t *testing.T) {
 	pinned := bash(t, "../..", `grep -v version=debian .ci/tool | sed -nE 's/^([a-z-]+)\).*/\1/p'`)
 	tried := bash(t, "../..", `source .ci/inputs; source .ci/checks
-		for check in interfaces invoices openapi packages "${INTEGRATIONS[@]/#/lint/}"; do tools_of $check; done | xargs -n 1 | sort -u`)
+		for check in hosting interfaces invoices openapi packages "${INTEGRATIONS[@]/#/lint/}"; do tools_of $check; done | xargs -n 1 | sort -u`)
 	require.ElementsMatch(t, strings.Fields(pinned), append(strings.Fields(tried), "govulncheck", "kubectl", "coredns"))
 }
