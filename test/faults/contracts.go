@@ -144,8 +144,10 @@ func (c *contractWork) sell(ctx context.Context) {
 		c.atMost(first)
 		base := c.generate(ctx, first, weight, false)
 		c.atMost(max(first, then))
-		amendment := map[string]any{"entitlement": seatsOf(then, weight)}
+		terms := seatsOf(then, weight)
+		amendment := map[string]any{"entitlement": terms}
 		if !c.earlier && round%4 < 2 {
+			terms["pricing"] = map[string]any{"commit_fee_monthly": 200} // free seats can't be accepted early
 			amendment["effective_date"] = time.Now().UTC().AddDate(0, 1, 0).Format(time.DateOnly)
 		}
 		c.change(ctx, &c.tally.Amendments, base, attempt{method: "PATCH", body: amendment}, then*weight, then)
