@@ -89,4 +89,11 @@ test('single sign-on leads back to its page once, even if React discards the fir
   await homeLeadsTo('Users');
   expect(returnPath.read()).toBe('/');
   await homeLeadsTo('First page');
+
+  returnPath.keepUntilLogin('/users');
+  await homeLeadsTo('First page'); // in a tab that only follows another's login
+  returnPath.claim();
+  await homeLeadsTo('Users');
+  returnPath.claim();
+  await homeLeadsTo('First page');
 });

@@ -68,8 +68,14 @@ export const returnPath = {
   keep: (next: string): void => sessionStorage.setItem(returnKey, next),
   /** Also for another tab, or another day. */
   keepUntilLogin: (next: string): void => localStorage.setItem(returnKey, next),
-  read: (): string => nextPath(sessionStorage.getItem(returnKey) ?? localStorage.getItem(returnKey)),
-  forget: (): void => [sessionStorage, localStorage].forEach((storage) => storage.removeItem(returnKey)),
+  /** Gives that path to the tab that logs in. The others follow the login, and must not use it up. */
+  claim: (): void => {
+    const next = localStorage.getItem(returnKey);
+    if (next !== null) returnPath.keep(next);
+    localStorage.removeItem(returnKey);
+  },
+  read: (): string => nextPath(sessionStorage.getItem(returnKey)),
+  forget: (): void => sessionStorage.removeItem(returnKey),
 };
 
 /** The role's own page or the first that it permits, or that of `returnPath`. */

@@ -44,6 +44,7 @@ function PeopleLogIn() {
   const navigate = useNavigate();
   const [asked, setAsked] = useState<Credentials>();
   const onSuccess = ({ user }: Schemas['LoggedIn'], { vendor }: Pick<Credentials, 'vendor'>): void => {
+    returnPath.claim();
     announceSession(user.id);
     rememberVendor(vendor);
     queryClient.clear();
