@@ -119,15 +119,17 @@ func TestOnlyTheProxyHeaderNamesAClient(t *testing.T) {
 // TestRelayedConnectionsAreCounted: each has one client, so no limit is left to the balancer.
 func TestRelayedConnectionsAreCounted(t *testing.T) {
 	n := newRelayedNode(t, false, 1)
-	const health = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"
 	require.Equal(t, 200, n.visit(relayBalancer, proxyHeader("10.1.1.1")).Ask(n.List(n.Key)))
-	var anonymous []*apitest.Visitor
-	for range 3 {
+	// Headers are read concurrently, so any of the three may count as the oldest.
+	ended := make(chan error, 3)
+	for range cap(ended) {
 		v := n.visit(relayBalancer, proxyHeader("10.1.1.1"))
-		require.Equal(t, 200, v.Ask(health))
-		anonymous = append(anonymous, v)
+		go func() {
+			_, err := v.Answers.ReadByte()
+			ended <- err
+		}()
 	}
-	anonymous[0].Closed()
+	require.ErrorIs(t, <-ended, io.EOF)
 	families, err := n.metrics.Gather()
 	require.NoError(t, err)
 	gauges := map[string]float64{}

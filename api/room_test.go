@@ -113,7 +113,8 @@ func TestPastItsRoomANodeServesWithoutKeeping(t *testing.T) {
 
 	guests[0].Closed()
 	guests[1].Closed()
-	for _, v := range append(kept, anonymous, proxy, lateProxy) { // all have been idle for longer
+	// All have been idle for longer. The anonymous one is a guest if the node first waited for it at a full room.
+	for _, v := range append(kept, proxy, lateProxy) {
 		require.Equal(t, 200, v.Ask(apitest.GoodGet))
 	}
 }
