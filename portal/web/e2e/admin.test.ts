@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { axe, go, openBrowser, openPage } from './browser';
 import { Cluster, until } from './cluster';
+import { mailTo, welcomeLink } from './mail';
 import { totp } from './totp';
 
 let cluster: Cluster;
@@ -218,6 +219,29 @@ test('vendors are listed; one gets another share, is suspended and resumed', asy
   await page.getByRole('menuitem', { name: 'Resume' }).click();
   await row.getByText('Active').waitFor();
   expect(await read()).toBe('active');
+  noErrors();
+  await context.close();
+});
+
+test('an owner is invited to an account that nobody has logged in to', async () => {
+  const { context, page, noErrors } = await openPage(browser);
+  const invite = async (email: string): Promise<void> => {
+    await page.getByRole('dialog').getByLabel('Email').fill(email);
+    await page.keyboard.press('Enter');
+  };
+  await signIn(page);
+  await page.goto(adminURL('/tenants/kuka'));
+  await page.getByRole('button', { name: 'Invite owner' }).click();
+  await invite('kim@kuka.example');
+  await page.getByText('kim@kuka.example is invited.').waitFor();
+  expect(welcomeLink(await mailTo(cluster.ready.mail_dir, 'kim@kuka.example'))).toContain('//kuka.');
+
+  await visit(page, 'Vendors');
+  await page.getByRole('button', { name: `Actions for ${cluster.ready.demo.vendor_id}` }).click();
+  await page.getByRole('menuitem', { name: 'Invite owner' }).click();
+  await invite('eve@elsewhere.example');
+  await page.getByRole('dialog').getByRole('alert').filter({ hasText: 'already has users' }).waitFor();
+  await axe(page);
   noErrors();
   await context.close();
 });
