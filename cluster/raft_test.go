@@ -28,7 +28,7 @@ import (
 // disk is a replica's persistent storage.
 type disk struct {
 	log    *raftlog.Log
-	stable *raftlog.Stable
+	stable raft.StableStore
 	snaps  *snapshotStore
 	cache  *raft.LogCache // of what was stored through it
 }
@@ -39,8 +39,9 @@ func newDisk(t *testing.T) disk {
 	require.NoError(t, err)
 	snaps, err := openSnapshotStore(t.TempDir())
 	require.NoError(t, err)
-	d := disk{logs.Group(1), failureless(stores.Group(1)), snaps, failureless(raft.NewLogCache(logCacheEntries, logs.Group(1)))}
-	d.log.Join(d.stable)
+	stable := failureless(stores.Group(1))
+	d := disk{logs.Group(1), stable, snaps, failureless(raft.NewLogCache(logCacheEntries, logs.Group(1)))}
+	d.log.Join(stable)
 	t.Cleanup(func() {
 		require.NoError(t, logs.Close())
 		require.NoError(t, stores.Close())
@@ -88,10 +89,27 @@ func (idle) Apply(*raft.Log) any                 { return nil }
 func (idle) Snapshot() (raft.FSMSnapshot, error) { return nil, errors.New("none") }
 func (idle) Restore(r io.ReadCloser) error       { _, err := io.Copy(io.Discard, r); return err }
 
-// A leader of term 6 sends heartbeats while a replica votes in term 7, repeatedly and with a
-// slow disk in between: the replica must never answer from an earlier term.
+// overtakenTerms holds an even term back until a later one is stored.
+type overtakenTerms struct {
+	raft.StableStore
+	t *testing.T
+}
+
+func (s overtakenTerms) SetUint64(key []byte, term uint64) error {
+	if bytes.Equal(key, raftlog.KeyCurrentTerm) && term%2 == 0 {
+		assert.Eventually(s.t, func() bool {
+			stored, err := s.GetUint64(key)
+			return err == nil && stored > term
+		}, 30*time.Second, time.Millisecond)
+	}
+	return s.StableStore.SetUint64(key, term)
+}
+
+// A leader of term 6 sends heartbeats while a replica votes in term 7, and the vote overtakes them:
+// the replica must never answer from an earlier term.
 func TestTermNeverGoesBack(t *testing.T) {
 	d := newDisk(t)
+	d.stable = overtakenTerms{d.stable, t}
 	require.NoError(t, d.log.StoreLogs([]*raft.Log{configured("own", "old", "new")}))
 	require.NoError(t, d.stable.SetUint64(raftlog.KeyCurrentTerm, 1))
 	r, trans := d.open(t, idle{}, time.Minute)
