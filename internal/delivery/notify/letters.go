@@ -60,7 +60,7 @@ func (w tenantWelcome) Letter(lang core.Language) (Letter, error) {
 // Letter returns the mail's content, or an error if the URL is invalid.
 func (i userInvitation) Letter(lang core.Language) (Letter, error) {
 	return invitationLetter.render(lang, i.TenantURL, "/welcome", oneTime(i.VendorID, i.Token),
-		fields{"Name": i.Name, "InvitedBy": i.InvitedBy, "Role": core.In(lang, string(i.Role), germanRoles[i.Role]), "Expires": i.ExpiresAt.UTC()}, nil)
+		fields{"Name": i.Name, "Company": i.Company, "InvitedBy": i.InvitedBy, "Role": core.In(lang, string(i.Role), germanRoles[i.Role]), "Expires": i.ExpiresAt.UTC()}, nil)
 }
 
 // Letter returns the mail's content, or an error if the URL is invalid.

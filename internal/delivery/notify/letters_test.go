@@ -201,7 +201,7 @@ func TestLettersOfHostileNames(t *testing.T) {
 	evil := "<script>alert(1)</script>\r\nBcc: x@y.com\n\n{{.Token}} \"'" + strings.Repeat("x", 500)
 	for _, of := range []letterer{
 		tenantWelcome{TenantURL: tenantURL, Company: evil, Token: evil, ExpiresAt: expires},
-		userInvitation{TenantURL: tenantURL, Name: evil, InvitedBy: evil, Role: core.Role(evil), Token: "t", ExpiresAt: expires},
+		userInvitation{TenantURL: tenantURL, Name: evil, Company: evil, InvitedBy: evil, Role: core.Role(evil), Token: "t", ExpiresAt: expires},
 		provisioned{TenantURL: tenantURL, VendorName: evil, Message: evil, Licenses: []mails.ProvisionedLicense{{ID: core.LicenseID(evil), Product: evil}}},
 		overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 80, LicenseID: core.LicenseID(evil), Product: evil, Meter: mails.MeterSeats, Used: json.Number(evil), Limit: json.Number(evil)}},
 		vendorLinked{TenantURL: tenantURL, VendorName: evil, VendorID: core.VendorID(evil)},
@@ -235,6 +235,7 @@ func TestVariantsOfLetters(t *testing.T) {
 		{seatRequest{TenantURL: tenantURL, Status: "open", AskedBy: "Ann"}, "Ann sent the request.", "Die Anfrage stammt von Ann."},
 		{seatFree{TenantURL: tenantURL}, "soon.\n\nView the seats", "bald.\n\nPlätze anzeigen"},
 		{userInvitation{TenantURL: tenantURL, Token: "t", Role: "owner"}, "as owner.", "„Inhaber“"},
+		{userInvitation{TenantURL: tenantURL, Token: "t", Company: "Acme GmbH"}, "license server of Acme GmbH at mercedes.", "Lizenzserver von Acme GmbH unter mercedes."},
 		{userInvitation{TenantURL: tenantURL, Token: "t", Role: "admin"}, "as admin.", "„Administrator“"},
 		{accountNotice{TenantURL: tenantURL, Event: "password_changed", Address: "192.0.2.7"}, "from the address 192.0.2.7.", "von der Adresse 192.0.2.7 aus"},
 		{provisioned{TenantURL: tenantURL, Licenses: make([]mails.ProvisionedLicense, 2)}, "2 new licenses are", "2 neue Lizenzen"},

@@ -58,7 +58,7 @@ var invitationText = text{
 	subject: "You are invited to {{.Site}}",
 	before: []string{
 		"Hello{{with .Name}} {{.}}{{end}},",
-		"{{with .InvitedBy}}{{.}} has{{else}}An administrator has{{end}} invited you to the license server of {{.Site}}{{with .Role}}, as {{.}}{{end}}. Set a password to log in.",
+		"{{with .InvitedBy}}{{.}} has{{else}}An administrator has{{end}} invited you to the license server of {{with .Company}}{{.}} at {{end}}{{.Site}}{{with .Role}}, as {{.}}{{end}}. Set a password to log in.",
 	},
 	link:  "Set your password",
 	after: []string{"The link works once, until {{.Expires}}. If you didn't expect this invitation, ignore it."},

@@ -37,7 +37,7 @@ var germanInvitationText = text{
 	subject: "Einladung zu {{.Site}}",
 	before: []string{
 		"Guten Tag{{with .Name}} {{.}}{{end}},",
-		`{{or .InvitedBy "ein Administrator"}} hat Sie{{with .Role}} mit der Rolle „{{.}}“{{end}} zum Lizenzserver {{.Site}} eingeladen. Legen Sie ein Passwort fest, um sich anzumelden.`,
+		`{{or .InvitedBy "ein Administrator"}} hat Sie{{with .Role}} mit der Rolle „{{.}}“{{end}} zum Lizenzserver {{with .Company}}von {{.}} unter {{end}}{{.Site}} eingeladen. Legen Sie ein Passwort fest, um sich anzumelden.`,
 	},
 	link:  "Passwort festlegen",
 	after: []string{germanLinkOnce + " Wenn Sie diese Einladung nicht erwartet haben, ignorieren Sie sie."},
