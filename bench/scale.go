@@ -10,13 +10,13 @@ import (
 
 // What an operation and an idle node cost, as measured on two cores; see docs/reference/scale.md.
 const (
-	leaderMicros   = 59.5 // of processor time, for a checkout or a return at full load
-	followerMicros = 10.4 // likewise, at each of two followers
+	leaderMicros   = 48.7 // of processor time, for a checkout or a return at full load
+	followerMicros = 8.5  // likewise, at each of two followers
 	// aloneShare and peerShare are what an idle node uses of a core: by itself, and for each other node.
 	aloneShare = 0.013
 	peerShare  = 0.0011
 	// groupRate is the most that one group commits in a second, in batches.
-	groupRate = 64_000
+	groupRate = 161_000
 	// usable is the share of the processors that may be busy before latency grows.
 	usable = 0.75
 )
