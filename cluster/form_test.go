@@ -315,10 +315,8 @@ func TestAddressesOfNodes(t *testing.T) {
 			peers = append(peers, n.peerByID("n2"))
 		}
 		require.Same(t, peers[0], peers[1])
-		n.noteMember(gossipOf("n2", meta{Raft: "third"}), "left")
 		s.pass(0)
-		require.True(t, peers[0].closed && peers[2].closed)
-		require.NotSame(t, peers[2], n.peerByID("n2"))
+		require.Equal(t, []bool{true, false}, []bool{peers[0].closed, peers[2].closed})
 
 		n.members["n2"].gossip = "n2:7946"
 		n.rememberAddresses()

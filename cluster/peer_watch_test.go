@@ -88,6 +88,18 @@ func TestCallToASilentPeerEnds(t *testing.T) {
 	})
 }
 
+// Gossip gives up on a node that is only slow. Dialing it again may time out.
+func TestConnectionThatAnswersOutlivesAFalseAlarm(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		n1, _ := s.open("n1"), s.open("n2")
+		before := failureless(n1.peerByID("n2").connect(t.Context()))
+		(*gossipDelegate)(n1.Node).NotifyLeave(gossipOf("n2", n1.metaOf("n2")))
+		s.pass(2 * stallLimit)
+		require.NoError(t, failureOf(n1.peerByID("n2").call(t.Context(), methodClock, 0)))
+		require.Same(t, before, failureless(n1.peerByID("n2").connect(t.Context())))
+	})
+}
+
 // A call to a leader that hangs ends as soon as there is another one, also at the node that takes over.
 func TestCallToAReplacedLeaderEnds(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
