@@ -174,6 +174,7 @@ func TestSkipWaitsForAReplicaThatIsDown(t *testing.T) {
 			for _, n := range s.all() {
 				require.Zero(t, n.said("skipping"), "the third may have acknowledged the entry")
 				require.Equal(t, entry, n.ownStatus()[1].Halt.Entry, "halted, or waiting")
+				require.NoError(t, n.CheckReplicas(), "the runbook waits for /readyz before the next node")
 			}
 			for _, n := range s.all() {
 				require.NoError(t, ApproveSkip(n.cfg.DataDir, 1, entry, force))

@@ -116,6 +116,7 @@ func (n *Node) CheckReplicas() error {
 		case g.arriving.Load() || !g.stays():
 		case g.halted() != nil && n.ledSince(g.id, g.halted().at):
 			return fmt.Errorf("the replica of group %d has halted", g.id)
+		case g.reportedHalt() != nil: // a replica waits for a skip only while its group serves nobody
 		case g.behind() && g.fresh.stalenessMillis(time.Now(), g.apply.applied.Load()) < 0:
 			return fmt.Errorf("the replica of group %d has not caught up since the node started", g.id)
 		}
