@@ -74,8 +74,8 @@ func spawn(t *testing.T, name string, args ...string) (kill func()) {
 }
 
 // nextPort is below the ports that the system hands out, which another program could get while a
-// node is down.
-var nextPort = 10000 + os.Getpid()%400*50
+// node is down. It is also below those of the server's tests (internal/testing/freeport), which run at the same time.
+var nextPort = 10000 + os.Getpid()%16*50
 
 func freeAddress(t *testing.T) string {
 	t.Helper()

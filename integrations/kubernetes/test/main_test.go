@@ -199,10 +199,10 @@ func restricted(name string) *corev1.Namespace {
 var portsTried atomic.Int32
 
 // freePorts are below those that the system hands out, which another program could get before they are
-// used, or while a node is down.
+// used, or while a node is down. They are also below those of the server's tests (internal/testing/freeport).
 func freePorts(n int) (ports []string) {
 	for range 1000 {
-		port := strconv.Itoa(10000 + os.Getpid()%200*50 + int(portsTried.Add(1)))
+		port := strconv.Itoa(11000 + os.Getpid()%16*50 + int(portsTried.Add(1)))
 		if listener, err := net.Listen("tcp", "127.0.0.1:"+port); err == nil {
 			listener.Close()
 			if ports = append(ports, port); len(ports) == n {

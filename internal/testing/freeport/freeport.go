@@ -11,7 +11,8 @@ import (
 
 // Ports are chosen below the range that the system uses for outgoing connections (from 32768
 // on Linux). A restarted node must find its port free again, and no listener's port may be in
-// use as a source port. `dev`, the tour and the browser tests use ports from last on.
+// use as a source port. `dev`, the tour and the browser tests use ports from last on. The
+// monitoring's and the operator's tests, in modules of their own, use the 2,000 before first.
 //
 // Test binaries run at the same time, and a node that is down for a moment must not lose its
 // port to another one's. So each process takes whole blocks of ports, and keeps others out by
