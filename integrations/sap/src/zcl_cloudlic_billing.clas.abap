@@ -284,8 +284,10 @@ CLASS zcl_cloudlic_billing IMPLEMENTATION.
     result = NEW #( invoice = invoice accounts = entry currency = currency ).
 
     IF entry-mwskz IS NOT INITIAL.
+      " An overflow in the direct assignment of a method's result can't be caught.
+      DATA(net) = zcl_cloudlic_format=>to_text( minor = result->net decimals = 2 ).
       TRY.
-          stored = zcl_cloudlic_format=>to_text( minor = result->net decimals = 2 ).
+          stored = net.
           stored = abs( stored ).
         CATCH cx_sy_conversion_overflow.
           RAISE EXCEPTION TYPE zcx_cloudlic EXPORTING text = |{ invoice-total } is too large for a document|.
