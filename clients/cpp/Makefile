@@ -2,6 +2,9 @@
 # clang-format-14, clang-tidy-14, and for the .deb dpkg-dev and file. For Windows: g++-mingw-w64-x86-64-posix.
 CLANG_FORMAT ?= clang-format-14
 CLANG_TIDY ?= clang-tidy-14
+# The packages are built with the system's compiler, because a newer one needs a libstdc++ that RHEL 9 lacks.
+# The unit tests are built with the one on the PATH, as a vendor's own build would be.
+PACKAGE_CXX ?= /usr/bin/c++
 JOBS ?= 2
 # `make driver SANITIZE=thread` (or address,undefined) builds with a sanitizer.
 SANITIZE ?=
@@ -12,6 +15,8 @@ template := ../vendor-template/cpp
 sources := $(filter-out %/codes.h,$(wildcard include/*/* src/*pp src/*/* test/*pp $(template)/include/*/* $(template)/src/*))
 format := $(CLANG_FORMAT) --style=file:.clang-format
 tidy := $(CLANG_TIDY) --quiet --config-file=.clang-tidy
+configure := cmake -S . -G Ninja --log-level=WARNING -DCLOUDLICENSES_DEVELOP=ON -DCMAKE_EXPORT_COMPILE_COMMANDS=ON \
+	-DCMAKE_BUILD_TYPE=MinSizeRel -DCMAKE_CXX_FLAGS="$(if $(SANITIZE),-g -fsanitize=$(SANITIZE) -fno-sanitize-recover=all)"
 build := cmake --build build --parallel $(JOBS) --target
 build_windows := cmake --build build/windows --parallel $(JOBS) --target
 sodium := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/cloudlicenses/sodium-windows-$(firstword $(shell cksum cmake/fetch-sodium))
@@ -31,8 +36,10 @@ lint: configure
 	$(tidy) $(template)/src/*.cpp -- -std=c++17 -Wall -Wextra -I$(CURDIR)/include -I$(abspath $(template))/include
 
 test: configure
-	$(build) unit cloudlicenses
-	build/unit --gtest_brief=1
+	@$(configure) -B build/tests
+	cmake --build build/tests --parallel $(JOBS) --target unit
+	build/tests/unit --gtest_brief=1
+	$(build) cloudlicenses
 	@echo "checking that the library exports the header's functions, and nothing else"
 	@grep -oE '\bcloudlicenses_[a-z_]+\(' include/cloudlicenses/cloudlicenses.h | tr -d '(' | sort -u >build/declared
 	@nm -D --defined-only --format=just-symbols build/libcloudlicenses.so | sort | diff build/declared -
@@ -72,8 +79,7 @@ package-windows: configure-windows
 	cp build/packages/*.zip ../../dist/
 
 configure:
-	@cmake -S . -B build -G Ninja --log-level=WARNING -DCLOUDLICENSES_DEVELOP=ON -DCMAKE_EXPORT_COMPILE_COMMANDS=ON \
-		-DCMAKE_BUILD_TYPE=MinSizeRel -DCMAKE_CXX_FLAGS="$(if $(SANITIZE),-g -fsanitize=$(SANITIZE) -fno-sanitize-recover=all)"
+	@CXX=$(PACKAGE_CXX) $(configure) -B build
 
 mingw:
 	@command -v x86_64-w64-mingw32-g++-posix >/dev/null || ../../.ci/tools wine
