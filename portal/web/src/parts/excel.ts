@@ -14,13 +14,10 @@ const dateFormats: Readonly<Record<number, string>> = { 7: 'yyyy-mm', 10: 'yyyy-
 // In a CSV file, an apostrophe keeps a text from being run as a formula. A cell that is text needs none.
 const guard = /^'(?=['\s\u200b]*[=+\-@＝＋－＠\t\r\n\v\f])/;
 
-// Excel reads _x0041_ in a text as A (ECMA-376, ST_Xstring), and _x005F_ as the underscore.
-const escapeLike = /_(?=x[0-9A-Fa-f]{4}_)/g;
-
 const formulaLike = /^['\s\u200b]*[=+\-@＝＋－＠\t\r\n\v\f]/;
 
 function textCell(text: string): Cell {
-  return text === '' ? null : { value: text.replace(escapeLike, '_x005F_'), type: String, format: '@' };
+  return text === '' ? null : { value: text, type: String, format: '@' };
 }
 
 function numberCell(text: string): Cell {
