@@ -10,20 +10,20 @@
     <plugins>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
         <configuration>
           <artifactItems>
             <artifactItem>
               <groupId>com.google.googlejavaformat</groupId>
               <artifactId>google-java-format</artifactId>
-              <version>1.28.0</version>
+              <version>2.0.0</version>
               <classifier>all-deps</classifier>
               <destFileName>format.jar</destFileName>
             </artifactItem>
             <artifactItem>
               <groupId>org.junit.platform</groupId>
               <artifactId>junit-platform-console-standalone</artifactId>
-              <version>1.14.4</version>
+              <version>6.1.3</version>
               <destFileName>junit.jar</destFileName>
             </artifactItem>
           </artifactItems>

@@ -1,7 +1,7 @@
 # Everything is installed into build/. The requirements-*.txt pin it; `make lock` writes them anew.
 
 PYTHON   ?= python3
-VERSIONS := 3.9 3.10 3.11 3.12 3.13
+VERSIONS := 3.9 3.10 3.11 3.12 3.13 3.14 3.15
 TEMPLATE := ../vendor-template/python
 UV       := build/uv/bin/uv
 BIN      := build/venv/bin
@@ -56,7 +56,7 @@ lock: $(UV)
 	done
 
 $(UV):
-	$(PYTHON) -m pip install -q --root-user-action=ignore --target build/uv uv==0.13.15
+	$(PYTHON) -m pip install -q --root-user-action=ignore --target build/uv uv==0.14.1
 
 build/venv/.installed: requirements-test.txt requirements-tools.txt | $(UV)
 	$(UV) venv -q --clear --python "$$($(PYTHON) -c 'import sys; print(sys.executable)')" build/venv

@@ -65,17 +65,16 @@ final class Borrower {
   /** Without a lease ID, it returns whichever lease the product's file names. */
   void giveBack(String productId, String leaseId) throws LicenseException, InterruptedException {
     BorrowFile file = BorrowFile.of(settings, Objects.requireNonNull(productId, "productId"));
-    onWorker(
-        () -> {
-          Entry entry = file.read();
-          if (leaseId == null && entry == Entry.NONE) {
-            throw NotBorrowedException.noneOf(productId);
-          }
-          if (leaseId == null || entry.isOf(leaseId)) {
-            settle(file, entry);
-          }
-          return null;
-        });
+    onWorker(() -> {
+      Entry entry = file.read();
+      if (leaseId == null && entry == Entry.NONE) {
+        throw NotBorrowedException.noneOf(productId);
+      }
+      if (leaseId == null || entry.isOf(leaseId)) {
+        settle(file, entry);
+      }
+      return null;
+    });
   }
 
   BorrowFile fileOf(String productId) {
@@ -128,15 +127,14 @@ final class Borrower {
    */
   private <T> T onWorker(Callable<T> work) throws LicenseException, InterruptedException {
     return Await.result(
-        leases.loop.workers.submit(
-            () -> {
-              turn.lock();
-              try {
-                return work.call();
-              } finally {
-                turn.unlock();
-              }
-            }));
+        leases.loop.workers.submit(() -> {
+          turn.lock();
+          try {
+            return work.call();
+          } finally {
+            turn.unlock();
+          }
+        }));
   }
 
   private <T> T call(Call<T> call) throws LicenseException, InterruptedException {

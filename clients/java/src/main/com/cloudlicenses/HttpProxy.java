@@ -57,10 +57,9 @@ record HttpProxy(String host, int port, String login, String source) {
     String bytes =
         ESCAPE
             .matcher(new String(login.getBytes(UTF_8), ISO_8859_1))
-            .replaceAll(
-                escape ->
-                    Matcher.quoteReplacement(
-                        Character.toString(Integer.parseInt(escape.group(1), 16))));
+            .replaceAll(escape ->
+                Matcher.quoteReplacement(
+                    Character.toString(Integer.parseInt(escape.group(1), 16))));
     return "Basic " + Base64.getEncoder().encodeToString(bytes.getBytes(ISO_8859_1));
   }
 

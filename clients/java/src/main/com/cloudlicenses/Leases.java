@@ -243,28 +243,24 @@ final class Leases {
     CompletableFuture<?>[] files =
         file.claimLeftovers().stream().map(this::recover).toArray(CompletableFuture<?>[]::new);
     CompletableFuture.allOf(files)
-        .thenRun(
-            () -> {
-              Loop.cancel(limit);
-              recovered.complete(null);
-            });
+        .thenRun(() -> {
+          Loop.cancel(limit);
+          recovered.complete(null);
+        });
   }
 
   private CompletableFuture<?> recover(LeaseFile.Leftover leftover) {
     Set<String> open = new HashSet<>(leftover.ids());
     CompletableFuture<?>[] returns =
         leftover.ids().stream()
-            .map(
-                id ->
-                    call(Call.giveBack(id, true).inBackground(), settings.timeoutNanos())
-                        // A refusal is final: the lease has ended, or the server will let it
-                        // expire.
-                        .handle(
-                            (at, failure) ->
-                                (failure == null
-                                        || (failure instanceof RefusedException e
-                                            && !e.isRetryable()))
-                                    && open.remove(id)))
+            .map(id ->
+                call(Call.giveBack(id, true).inBackground(), settings.timeoutNanos())
+                    // A refusal is final: the lease has ended, or the server will let it
+                    // expire.
+                    .handle((at, failure) ->
+                        (failure == null
+                                || (failure instanceof RefusedException e && !e.isRetryable()))
+                            && open.remove(id)))
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(returns).thenRun(() -> leftover.release(open.isEmpty()));
   }
@@ -277,30 +273,26 @@ final class Leases {
     closing = new CompletableFuture<>();
     Loop.cancel(watch);
     Map.copyOf(checkouts)
-        .forEach(
-            (result, call) -> {
-              result.completeExceptionally(LicenseClient.closedException());
-              dispatcher.windDown(call);
-            });
+        .forEach((result, call) -> {
+          result.completeExceptionally(LicenseClient.closedException());
+          dispatcher.windDown(call);
+        });
     Map.copyOf(waiters)
-        .forEach(
-            (result, waiter) -> {
-              result.completeExceptionally(LicenseClient.closedException());
-              waiter.cancel();
-            });
+        .forEach((result, waiter) -> {
+          result.completeExceptionally(LicenseClient.closedException());
+          waiter.cancel();
+        });
     List.copyOf(keepers).forEach(Keeper::giveBack);
     CompletableFuture<Void> idle = dispatcher.whenIdle();
     Future<?> limit = loop.after(CLOSE_LIMIT, () -> idle.complete(null));
-    idle.thenRun(
-        () ->
-            loop.execute(
-                () -> {
-                  Loop.cancel(limit);
-                  dispatcher.close();
-                  transport.close();
-                  file.close();
-                  closing.complete(null);
-                }));
+    idle.thenRun(() ->
+        loop.execute(() -> {
+          Loop.cancel(limit);
+          dispatcher.close();
+          transport.close();
+          file.close();
+          closing.complete(null);
+        }));
     return closing;
   }
 }

@@ -149,11 +149,10 @@ class BorrowTest {
             "or lease", Map.of("jti", "lease-2"),
             "another issuer", Map.of("iss", "http://other.localhost"),
             "clock is behind", Map.of("iat", START_SECONDS + 7200))
-        .forEach(
-            (cause, changes) -> {
-              plant(token(genuine, changes), genuine);
-              assertRejected(client, cause);
-            });
+        .forEach((cause, changes) -> {
+          plant(token(genuine, changes), genuine);
+          assertRejected(client, cause);
+        });
     Files.writeString(file.path(), "{\"lease_id\":");
     assertTrue(client.checkout(ALICE).borrowedSkipped().orElseThrow().endsWith("is damaged"));
   }

@@ -155,13 +155,12 @@ class LeaseTest {
       ThreadPoolExecutor workers = (ThreadPoolExecutor) client.leases.loop.workers;
       ThreadFactory usual = workers.getThreadFactory();
       AtomicBoolean failed = new AtomicBoolean();
-      workers.setThreadFactory(
-          task -> {
-            if (!failed.getAndSet(true)) {
-              throw new OutOfMemoryError("unable to create native thread");
-            }
-            return usual.newThread(task);
-          });
+      workers.setThreadFactory(task -> {
+        if (!failed.getAndSet(true)) {
+          throw new OutOfMemoryError("unable to create native thread");
+        }
+        return usual.newThread(task);
+      });
       FutureTask<Lease> checkout = new FutureTask<>(() -> client.checkout("alice"));
       new Thread(checkout).start();
       assertEquals("lease-1", checkout.get(35, TimeUnit.SECONDS).id());
@@ -203,10 +202,9 @@ class LeaseTest {
       List<CompletableFuture<Lease>> leases =
           Stream.generate(CompletableFuture<Lease>::new).limit(count).toList();
       CheckoutRequest request = CheckoutRequest.forUser("alice");
-      client.leases.loop.execute(
-          () ->
-              leases.forEach(
-                  lease -> client.leases.checkout(request.orProduct("cad"), place -> {}, lease)));
+      client.leases.loop.execute(() ->
+          leases.forEach(
+              lease -> client.leases.checkout(request.orProduct("cad"), place -> {}, lease)));
       leases.forEach(CompletableFuture::join);
       server.sleptMillis.addAndGet(60_000);
       FakeServer.await(() -> server.all("heartbeat").size() >= count);

@@ -92,13 +92,12 @@ class ThrowingTest {
     ThreadPoolExecutor workers = (ThreadPoolExecutor) loop.workers;
     ThreadFactory factory = workers.getThreadFactory();
     AtomicBoolean failed = new AtomicBoolean();
-    workers.setThreadFactory(
-        task -> {
-          if (!failed.getAndSet(true)) {
-            throw new OutOfMemoryError("unable to create native thread");
-          }
-          return factory.newThread(task);
-        });
+    workers.setThreadFactory(task -> {
+      if (!failed.getAndSet(true)) {
+        throw new OutOfMemoryError("unable to create native thread");
+      }
+      return factory.newThread(task);
+    });
     Keeper keeper = new Keeper(client.leases, CheckoutRequest.forUser("alice"));
     CompletableFuture<LicenseException> told = new CompletableFuture<>();
     new Lease(loop, keeper, false).onLost(told::complete);

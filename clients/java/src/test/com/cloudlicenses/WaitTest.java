@@ -68,12 +68,11 @@ class WaitTest {
   void aListenerIsToldPlaceAndEstimateAndMayEndTheWait() throws Exception {
     Thread waiting = Thread.currentThread();
     CheckoutRequest request =
-        PATIENT.withQueueListener(
-            place -> {
-              assertEquals(new QueuePlace(3, Optional.of(Duration.ofMinutes(14))), place);
-              assertEquals(waiting, Thread.currentThread());
-              throw new UnsupportedOperationException();
-            });
+        PATIENT.withQueueListener(place -> {
+          assertEquals(new QueuePlace(3, Optional.of(Duration.ofMinutes(14))), place);
+          assertEquals(waiting, Thread.currentThread());
+          throw new UnsupportedOperationException();
+        });
     try (LicenseClient client = server.client().build()) {
       assertThrows(UnsupportedOperationException.class, () -> client.checkout(request));
       awaitLeaving();
@@ -95,9 +94,8 @@ class WaitTest {
     try (LicenseClient client = server.client().attemptTimeout(Duration.ofMinutes(5)).build()) {
       Leases leases = client.leases;
       for (int i = 0; i <= Dispatcher.MAX_REQUESTS; i++) {
-        leases.loop.execute(
-            () ->
-                leases.checkout(PATIENT.orProduct("cad"), place -> {}, new CompletableFuture<>()));
+        leases.loop.execute(() ->
+            leases.checkout(PATIENT.orProduct("cad"), place -> {}, new CompletableFuture<>()));
       }
       client.returnLease("lease-99");
       FakeServer.await(() -> server.all("checkout").size() > Dispatcher.MAX_REQUESTS);
