@@ -35,6 +35,10 @@ linters:
           list-mode: strict
           files: ["**/internal/core/*.go", "!$test"]
           allow: [$gostd]
+        # A rule of its own, as for fsm: within one rule, $gostd wins over what is denied.
+        "core (what it must not import)":
+          list-mode: lax
+          files: ["**/internal/core/*.go", "!$test"]
           deny:
             - pkg: net/http
               desc: core holds nouns; HTTP belongs to api
@@ -54,6 +58,9 @@ linters:
             - github.com/klauspost/compress/s2
             - github.com/tinylib/msgp/msgp
             - github.com/Masterminds/semver/v3
+        "fsm (what machines must not import)":
+          list-mode: lax
+          files: ["**/fsm/*.go", "**/fsm/**/*.go", "!$test"]
           deny:
             - pkg: math/rand
               desc: a machine is deterministic; take what is random from the command
@@ -207,7 +214,7 @@ linters:
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/
               desc: notify is handed records and hands back outcomes; package outbox drains into it
-            - pkg: net/smtp
+            - pkg: net/smtp$ # exact, or $gostd wins
               desc: use github.com/wneessen/go-mail
         "dnstxt (knows DNS and nothing of ours)":
           list-mode: strict

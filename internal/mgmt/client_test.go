@@ -65,7 +65,8 @@ func TestLists(t *testing.T) {
 	all, err := All(list)
 	require.NoError(t, err)
 	require.Equal(t, []Usage{{Month: "1"}, {Month: "2"}, {Month: "3"}}, all)
-	for range list {
+	for _, err := range list {
+		require.NoError(t, err)
 		break
 	}
 	require.Equal(t, []string{path + "limit=100&month=m", path + "cursor=c&limit=100&month=m", path + "limit=100&month=m"}, *asked)
