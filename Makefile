@@ -38,7 +38,7 @@ compile:
 	$(OUR_GO) build -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/cloudlicenses
 
 $(INSTALLED): $(WEB)/package-lock.json
-	@command -v npm >/dev/null || { echo 'npm is missing: the portal is built with Node.js 20.19 or newer (https://nodejs.org).' >&2; exit 1; }
+	@command -v npm >/dev/null || { echo 'npm is missing: the portal is built with Node.js 26 or newer (https://nodejs.org).' >&2; exit 1; }
 	cd $(WEB) && npm ci --no-audit --no-fund
 	touch $@
 

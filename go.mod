@@ -1,6 +1,6 @@
 module github.com/cloudlicenses/cloudlicenses
 
-go 1.26.0
+go 1.27.0
 
 // Some packages of npm hold Go code, and so may what the clients' Makefiles build.
 ignore (
@@ -24,12 +24,12 @@ require (
 	github.com/dustin/go-humanize v1.1.0
 	github.com/elimity-com/scim v0.0.0-20260728105928-2641426a1539
 	github.com/emersion/go-sasl v0.0.0-20241020182733-b788ff22d5a6
-	github.com/emersion/go-smtp v0.26.0
+	github.com/emersion/go-smtp v0.26.1
 	github.com/go-json-experiment/json v1.27.2
 	github.com/go-logr/logr v1.4.4
 	github.com/go-text/typesetting v0.3.5
 	github.com/go-webauthn/webauthn v0.18.2
-	github.com/golang-jwt/jwt/v5 v5.4.0
+	github.com/golang-jwt/jwt/v5 v5.5.0
 	github.com/google/uuid v1.6.0
 	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/golang-lru/v2 v2.0.7
@@ -37,15 +37,15 @@ require (
 	github.com/hashicorp/raft v1.7.3 // 1.8 needs go-metrics 0.7, with which raft-boltdb doesn't compile
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1
 	github.com/jackc/pgx/v5 v5.14.1
-	github.com/klauspost/compress v1.21.0
+	github.com/klauspost/compress v1.21.1
 	github.com/letsencrypt/pebble/v2 v2.10.3
 	github.com/libdns/libdns v1.1.1
 	github.com/mattn/go-isatty v0.0.24
 	github.com/mholt/acmez/v3 v3.2.0
-	github.com/miekg/dns v1.1.74
+	github.com/miekg/dns v1.1.76
 	github.com/mileusna/useragent v1.3.5
 	github.com/minio/minio-go/v7 v7.4.1
-	github.com/pires/go-proxyproto v0.15.0 // 0.16.0 needs Go 1.26.9, and any Go 1.26 must build the server
+	github.com/pires/go-proxyproto v0.16.0
 	github.com/pquerna/otp v1.5.0
 	github.com/prometheus/client_golang v1.25.0
 	github.com/prometheus/common v0.75.0
@@ -57,10 +57,10 @@ require (
 	github.com/standard-webhooks/standard-webhooks/libraries v1.4.2
 	github.com/stretchr/testify v1.12.1
 	github.com/tinylib/msgp v1.6.5
-	github.com/valyala/fasthttp v1.81.0 // 1.82 to 1.84 need an untagged commit of go-brrr, which not every module proxy serves
+	github.com/valyala/fasthttp v1.81.0 // 1.82 to 1.86 need an untagged commit of go-brrr, which not every module proxy serves
 	github.com/vbauerster/mpb/v8 v8.17.1
 	github.com/vmihailenco/msgpack/v5 v5.4.1
-	github.com/wneessen/go-mail v0.8.1 // 0.8.2 needs Go 1.26.10, and any Go 1.26 must build the server
+	github.com/wneessen/go-mail v0.8.2
 	github.com/yuin/goldmark v1.8.8
 	go.etcd.io/bbolt v1.5.1
 	go.opentelemetry.io/otel v1.48.0

@@ -98,5 +98,6 @@ func TestUsualRepliesAreReadDirectly(t *testing.T) {
 			t.Errorf("%s is read", text)
 		}
 	}
-	wantEqual(t, string(appendText(nil, "\x80")), `"\ufffd"`)
+	// Go 1.26 escapes the replacement character, and later versions don't.
+	wantEqual(t, strings.ReplaceAll(string(appendText(nil, "\x80")), `\ufffd`, "\ufffd"), "\"\ufffd\"")
 }

@@ -1,6 +1,6 @@
 module github.com/cloudlicenses/cloudlicenses/integrations/kubernetes
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/cloudlicenses/cloudlicenses v0.0.0-20261127134009-2dec8a81790c
@@ -8,7 +8,7 @@ require (
 	github.com/go-logr/logr v1.4.4
 	github.com/stretchr/testify v1.12.1
 	golang.org/x/text v0.45.0
-	k8s.io/api v0.37.4 // 0.38 needs Go 1.27, as do the next two
+	k8s.io/api v0.37.4 // with the next two, the version that controller-runtime compiles with
 	k8s.io/apimachinery v0.37.4
 	k8s.io/client-go v0.37.4
 	k8s.io/klog/v2 v2.140.0

@@ -1,4 +1,4 @@
-# Needs Node 20. The contract tests start $CLOUDLICENSES_BIN, or ../../bin/cloudlicenses.
+# Needs Node 26. The contract tests start $CLOUDLICENSES_BIN, or ../../bin/cloudlicenses.
 
 BIN := node_modules/.bin
 NPM := node_modules/.package-lock.json

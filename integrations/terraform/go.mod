@@ -1,6 +1,6 @@
 module github.com/cloudlicenses/cloudlicenses/integrations/terraform
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/cloudlicenses/cloudlicenses v0.0.0-20261127134009-2dec8a81790c

@@ -542,6 +542,6 @@ func TestReportsNameTheUnit(t *testing.T) {
 	require.NoError(t, err)
 	for _, document := range []string{export.String(), string(body)} {
 		require.Contains(t, document, `"overage_checkouts":3,"overage_unit":"seat-hour",`)
-		require.Contains(t, document, `"product_name":"Müller & Co\ufffd"`)
+		require.Contains(t, document, "\"product_name\":\"Müller & Co\ufffd\"")
 	}
 }

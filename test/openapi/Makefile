@@ -1,6 +1,6 @@
 # `make check` lints api/openapi.yaml, generates a client of it in four languages, and has each
 # check a seat out of a real server, which scim2-tester then tests.
-# Needs Go, Node.js 20, Python 3.11, a JDK 17 and Maven.
+# Needs Go, Node.js 26, Python 3.15, a JDK 25 and Maven.
 # Tools and generated code are in build/. The versions are in package.json, python/requirements.txt,
 # java/pom.xml and ../../.ci/tool.
 

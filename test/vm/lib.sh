@@ -51,12 +51,12 @@ import_busybox() {
   rm -r /tmp/files
 }
 
-# The guest can't pull golang:1.26. In this stand-in, `go` hands over the programs that were compiled outside.
+# The guest can't pull golang:1.27. In this stand-in, `go` hands over the programs that were compiled outside.
 import_golang() {
   install -D -t /tmp/files/built integrations/kubernetes/build/cloudlicenses-*
   install -D -t /tmp/files/etc/ssl/certs /etc/ssl/certs/ca-certificates.crt
   printf '#!/bin/sh\ntest -f go.mod && cp -r /built /out\n' | install -D /dev/stdin /tmp/files/bin/go
-  import_busybox golang:1.26
+  import_busybox golang:1.27
 }
 
 # build_release NAME builds the latest release's image, in the way that worked for it.

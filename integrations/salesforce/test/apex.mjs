@@ -7,19 +7,12 @@ import { runInNewContext } from "node:vm";
 
 const require = createRequire(import.meta.url);
 const apex = require("@apexdevtools/apex-parser");
-const { CharStreams } = require("antlr4ts");
 
 export const APP = join(import.meta.dirname, "../force-app/main/default");
 
 /** Returns the syntax tree of a class. Throws on a syntax error. */
 export function parse(file) {
-  const lexer = new apex.ApexLexer(
-    new apex.CaseInsensitiveInputStream(CharStreams.fromString(readFileSync(file, "utf8"))),
-  );
-  const parser = new apex.ApexParser(new apex.CommonTokenStream(lexer));
-  parser.removeErrorListeners();
-  parser.addErrorListener(new apex.ThrowingErrorListener());
-  return parser.compilationUnit();
+  return apex.ApexParserFactory.createParser(readFileSync(file, "utf8"), true).compilationUnit();
 }
 
 /** Returns the nodes of a grammar rule, such as "MethodDeclaration", below a node. */
@@ -29,13 +22,12 @@ export function all(node, rule) {
 }
 
 function translate(node) {
+  if (node.symbol) return node.getText();
   switch (node.constructor.name) {
-    case "TerminalNode":
-      return node.text;
     case "NewExpressionContext": {
-      const pairs = node.creator().mapCreatorRest()?.mapCreatorRestPair();
-      if (pairs) return `({${pairs.map((pair) => `[${pair.expression().map(translate).join("]:")}`)}})`;
-      return `[${node.creator().setCreatorRest().expression().map(translate).join(",")}]`;
+      const pairs = node.creator().mapCreatorRest()?.mapCreatorRestPair_list();
+      if (pairs) return `({${pairs.map((pair) => `[${pair.expression_list().map(translate).join("]:")}`)}})`;
+      return `[${node.creator().setCreatorRest().expression_list().map(translate).join(",")}]`;
     }
     case "LocalVariableDeclarationContext":
       return `const ${translate(node.variableDeclarators())}`;
@@ -56,14 +48,14 @@ const LIBRARY = `
 export function load(className, names, platform = {}) {
   const tree = parse(join(APP, `classes/${className}.cls`));
   const constants = all(tree, "FieldDeclaration")
-    .flatMap((field) => field.variableDeclarators().variableDeclarator())
-    .filter((declarator) => names.includes(declarator.id().text))
+    .flatMap((field) => field.variableDeclarators().variableDeclarator_list())
+    .filter((declarator) => names.includes(declarator.id().getText()))
     .map((declarator) => `const ${translate(declarator)};`);
   const methods = all(tree, "MethodDeclaration")
-    .filter((method) => names.includes(method.id().text))
+    .filter((method) => names.includes(method.id().getText()))
     .map((method) => {
-      const parameters = all(method.formalParameters(), "FormalParameter").map((parameter) => parameter.id().text);
-      return `function ${method.id().text}(${parameters}) ${translate(method.block())}`;
+      const parameters = all(method.formalParameters(), "FormalParameter").map((parameter) => parameter.id().getText());
+      return `function ${method.id().getText()}(${parameters}) ${translate(method.block())}`;
     });
   return runInNewContext([LIBRARY, ...constants, ...methods, `({${names}})`].join("\n"), platform);
 }
@@ -72,11 +64,11 @@ export function load(className, names, platform = {}) {
 export function selectedBy(className, methodName) {
   const methods = all(parse(join(APP, `classes/${className}.cls`)), "MethodDeclaration");
   const [query] = all(
-    methods.find((method) => method.id().text === methodName),
+    methods.find((method) => method.id().getText() === methodName),
     "Query",
   );
   return query
     .selectList()
-    .selectEntry()
-    .map((entry) => entry.text);
+    .selectEntry_list()
+    .map((entry) => entry.getText());
 }

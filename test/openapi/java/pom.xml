@@ -11,7 +11,7 @@
     <dependency>
       <groupId>org.openapitools</groupId>
       <artifactId>openapi-generator-cli</artifactId>
-      <version>7.17.0</version>
+      <version>7.27.0</version>
       <scope>provided</scope>
       <!-- Its jar contains them. -->
       <exclusions>
@@ -21,17 +21,17 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <version>2.19.2</version>
+      <version>2.23.1</version>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.datatype</groupId>
       <artifactId>jackson-datatype-jsr310</artifactId>
-      <version>2.19.2</version>
+      <version>2.23.1</version>
     </dependency>
     <dependency>
       <groupId>org.openapitools</groupId>
       <artifactId>jackson-databind-nullable</artifactId>
-      <version>0.2.8</version>
+      <version>0.2.13</version>
     </dependency>
     <dependency>
       <groupId>com.google.code.findbugs</groupId>
@@ -50,7 +50,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
         <configuration>
           <outputDirectory>../build/jars</outputDirectory>
           <useSubDirectoryPerScope>true</useSubDirectoryPerScope>
