@@ -30,12 +30,12 @@ linters:
 
   settings:
     depguard:
+      # Within one rule, $gostd wins over what is denied. So denied standard packages have a rule of their own.
       rules:
         "core (the nouns import the standard library only)":
           list-mode: strict
           files: ["**/internal/core/*.go", "!$test"]
           allow: [$gostd]
-        # A rule of its own, as for fsm: within one rule, $gostd wins over what is denied.
         "core (what it must not import)":
           list-mode: lax
           files: ["**/internal/core/*.go", "!$test"]
@@ -214,7 +214,11 @@ linters:
           deny:
             - pkg: github.com/cloudlicenses/cloudlicenses/
               desc: notify is handed records and hands back outcomes; package outbox drains into it
-            - pkg: net/smtp$ # exact, or $gostd wins
+        "notify (what it must not import)":
+          list-mode: lax
+          files: ["**/notify/*.go", "!$test"]
+          deny:
+            - pkg: net/smtp
               desc: use github.com/wneessen/go-mail
         "dnstxt (knows DNS and nothing of ours)":
           list-mode: strict
@@ -250,6 +254,12 @@ linters:
             - golang.org/x/image/math/fixed$
             - golang.org/x/text/language
           deny:
+            - pkg: github.com/cloudlicenses/cloudlicenses/
+              desc: billing imports core only; its callers turn their records into its types
+        "billing (what it must not import)":
+          list-mode: lax
+          files: ["**/billing/*.go", "!$test"]
+          deny:
             - pkg: math/rand
               desc: the same records make the same bytes; take what is random as an argument
             - pkg: crypto/rand
@@ -258,8 +268,6 @@ linters:
               desc: billing writes to an io.Writer; HTTP belongs to api
             - pkg: os
               desc: billing reads nothing but its arguments
-            - pkg: github.com/cloudlicenses/cloudlicenses/
-              desc: billing imports core only; its callers turn their records into its types
         "importer (files in, a plan out: core, and text encodings only)":
           list-mode: strict
           files: ["**/importer/*.go", "!$test"]
@@ -268,6 +276,9 @@ linters:
             - github.com/cloudlicenses/cloudlicenses/internal/core$
             - github.com/cloudlicenses/cloudlicenses/internal/files/textfile$
             - golang.org/x/text/
+        "importer (what it must not import)":
+          list-mode: lax
+          files: ["**/importer/*.go", "!$test"]
           deny:
             - pkg: net
               desc: a server that a license file names is never contacted; the command carries the plan out
