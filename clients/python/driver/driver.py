@@ -9,6 +9,7 @@ import json
 import os
 import sys
 import threading
+import warnings
 from typing import Any
 
 import cloudlicenses as cl
@@ -83,6 +84,8 @@ def granted(lease: cl.Lease | cl.AsyncLease) -> Json:
 
 
 def fork(lease: cl.Lease | cl.AsyncLease) -> Json:
+    # Python itself warns each program that forks while it has threads.
+    warnings.filterwarnings("ignore", "This process .* is multi-threaded", DeprecationWarning)
     if (child := os.fork()) == 0:
         os._exit(0 if lease.lost and not lease.active else 1)
     return {"lost": os.waitpid(child, 0)[1] == 0}

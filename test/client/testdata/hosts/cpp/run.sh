@@ -2,6 +2,7 @@
 # Both ways to link statically give a private copy. The oldest libraries are RHEL 9's, and RHEL 8's are refused.
 mkdir sdk && tar -xzf "$ROOT/dist/cloudlicenses-cpp-$VERSION"-linux-*.tar.gz -C sdk --strip-components=1
 export PKG_CONFIG_PATH=$PWD/sdk/lib/pkgconfig SSL_CERT_FILE=$CA_FILE
+[[ $1 == newest ]] || PATH=/usr/bin:$PATH # the system's compiler: what a newer one builds needs a newer libstdc++
 c++ -std=c++17 -fPIC -c plugin.cpp -Isdk/include
 cc host.c -o host
 
