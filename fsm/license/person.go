@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -177,11 +176,9 @@ func (p *Person) Redact(text, with string) string {
 	return out.String()
 }
 
-func inWord(r rune) bool { return unicode.In(r, unicode.L, unicode.N, unicode.M) }
-
 // standsAt reports whether a text has a name of its own at a position. The name's words may be joined by -, _ or a dot.
 func standsAt(text []rune, at int, name []rune) bool {
-	letter := func(i int) bool { return i >= 0 && i < len(text) && inWord(text[i]) }
+	letter := func(i int) bool { return i >= 0 && i < len(text) && core.InWord(text[i]) }
 	goesOn := func(i, step int) bool { return letter(i) || letter(i+step) && text[i] == '.' }
 	end := at + len(name)
 	return end <= len(text) && slices.EqualFunc(text[at:end], name, func(has, wants rune) bool {
@@ -194,7 +191,7 @@ func addressesIn(text []rune) []bool {
 	marks := make([]bool, len(text))
 	for from := 0; from < len(text); {
 		to := from
-		for to < len(text) && (inWord(text[to]) || strings.ContainsRune("-_.+@", text[to])) {
+		for to < len(text) && (core.InWord(text[to]) || strings.ContainsRune("-_.+@", text[to])) {
 			to++
 		}
 		if slices.Index(text[from:to], '@') > 0 {

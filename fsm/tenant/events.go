@@ -2,7 +2,6 @@ package tenant
 
 import (
 	"encoding/json"
-	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
@@ -85,7 +84,7 @@ func (m *Machine) announceProvisioned(t *tenant, licenses []*license.License, ve
 			}
 		}
 		letter.UserID, letter.Email, letter.Name, letter.Message = u.ID, u.Email, u.Name, ""
-		if m.store.Format() >= 3 && strings.EqualFold(u.Email, notice.Email) {
+		if m.store.Format() >= 3 && core.EqualFold(u.Email, notice.Email) {
 			letter.Message, notice = notice.Message, license.Notice{}
 		}
 		if err := m.mailProvisioned(t, &letter); err != nil {

@@ -3,7 +3,6 @@ package tenant
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -75,7 +74,7 @@ func (s sight) owns(user string, millis int64) bool {
 	} else if p := s.people.At(user, millis); p != nil {
 		return p.RemovedMillis == 0 && p.Address() == s.own
 	}
-	return strings.EqualFold(user, s.own)
+	return core.EqualFold(user, s.own)
 }
 
 // selects reports whether a filter by user finds what was taken under a name at a time. For users and service accounts it finds

@@ -66,7 +66,7 @@ func NormalizeEmail(text string) (string, error) {
 			return "", ErrEmail
 		}
 	}
-	return strings.ToLower(email), nil
+	return ToLower(email), nil
 }
 
 // ValidHost reports whether host consists of labels of letters, digits and inner "-" (RFC

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
@@ -91,8 +90,8 @@ func (t *Txn) tellAlert(a *license.Alert, last bool) (mailed []*license.User) {
 		mailed = t.recipients(&t.leads, (*license.User).Leads)
 	case core.AlertSeatWanted:
 		mailed = t.Recipients(func(u *license.User) bool {
-			return t.hearsOfPeople(u) || t.joined(u) && strings.EqualFold(u.Email, a.User)
-		}, strings.ToLower(a.User))
+			return t.hearsOfPeople(u) || t.joined(u) && core.EqualFold(u.Email, a.User)
+		}, core.ToLower(a.User))
 	default:
 		mailed = t.recipients(&t.joinedLeads, t.hearsOfPeople)
 	}

@@ -2,7 +2,6 @@ package seats
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/rules"
@@ -140,7 +139,7 @@ func (a *attempt) spelling(product core.ProductID) (spelled string) {
 		}
 		if name == string(product) {
 			spelled = ""
-		} else if strings.EqualFold(name, string(product)) {
+		} else if core.EqualFold(name, string(product)) {
 			spelled = name
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
@@ -203,7 +202,7 @@ func (t *Txn) applyPutService(p *license.PutServiceAccount) (*license.ServiceAcc
 		return refusedService(core.InvalidField, core.WhyNotAnID.In("name")), nil
 	case wrong != "":
 		return refusedService(core.InvalidField, wrong), nil
-	case t.Users.findService(func(k *license.Key) bool { return strings.EqualFold(k.AppName, p.Name) }) != nil:
+	case t.Users.findService(func(k *license.Key) bool { return core.EqualFold(k.AppName, p.Name) }) != nil:
 		return refusedService(core.AlreadyExists, core.WhyServiceExists.Text()), nil
 	case len(t.Users.services) >= core.MaxServiceAccounts:
 		return refusedService(core.PlanLimitExceeded, core.WhyServicesFull.Text(core.MaxServiceAccounts)), nil
