@@ -1,5 +1,9 @@
 // Command cloudlicenses-workstation has the commands of cloudlicenses that workstations and build machines need,
 // and nothing of the server. Its packages install it as cloudlicenses.
+//
+// On Windows and macOS, setting SSL_CERT_FILE must not turn the system's CAs off.
+//
+//go:debug x509sslcertoverrideplatform=0
 package main
 
 import (

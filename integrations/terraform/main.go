@@ -1,4 +1,8 @@
 // Command terraform-provider-cloudlicenses is the plugin that Terraform and OpenTofu start.
+//
+// On Windows and macOS, setting SSL_CERT_FILE must not turn the system's CAs off.
+//
+//go:debug x509sslcertoverrideplatform=0
 package main
 
 import (
