@@ -193,6 +193,7 @@ func (k *kept) work() {
 	k.send("key POST /api/v1/licenses/return", "%s", k.checkOut(product, "unlucky", "").leaseOf(`"crashed":true`))
 	k.send("key POST /api/v1/licenses/return", "%s", k.checkOut("named", "anna", "").leaseOf())
 	k.checkOut("metered", "anna", `,"count":2`)
+	time.Sleep(2 * time.Millisecond)  // a lease of the same millisecond is no restart
 	k.checkOut("metered", "anna", "") // may be a restart of her program
 	fingerprint := "sha256:" + strings.Repeat("1", 64)
 	agentAt(k.t, k.ready.Demo.TenantURL, k.ready.Demo.APIKey).do(201, "checkout", siteSeat, "X-App-Fingerprint", fingerprint)
