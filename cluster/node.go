@@ -252,7 +252,7 @@ func (n *Node) openPort() error {
 	n.port = &port{
 		node: n.cfg.NodeID, listener: listener, tlsServer: n.cfg.TLSServer, tlsClient: clientTLS(n.cfg.TLSClient),
 		clusterID: n.ClusterID, format: n.Format, logger: n.log, forward: n.serveForward, connect: n.cfg.Tuning.Dial,
-		groups: map[GroupID]*raftStream{}, conns: map[net.Conn]*tls.Conn{},
+		patience: 2 * n.cfg.Tuning.ElectionTimeout, groups: map[GroupID]*raftStream{}, conns: map[net.Conn]*tls.Conn{},
 	}
 	proofs := joinProofs(n.cfg.Keys.JoinTokens)
 	n.port.proofs.Store(&proofs)

@@ -111,6 +111,21 @@ func TestPeerTellsUnsentFromUnknown(t *testing.T) {
 
 func isUnknown(err error) bool { return statusOf(err) == statusOf(ErrOutcomeUnknown) }
 
+func TestPortWaitsForASlowHandshake(t *testing.T) {
+	const timeout = time.Nanosecond // which no handshake meets
+	far := testPort(t, "token", "one", hush(nil))
+	dial := func(patience time.Duration) error {
+		near := testPort(t, "token", "one", hush(nil), func(p *port) {
+			p.patience = patience
+			p.connect = func(addr string, _ time.Duration) (net.Conn, error) { return net.Dial("tcp", addr) }
+		})
+		_, err := near.dial(far.listener.Addr().String(), connForward, 0, "", timeout)
+		return err
+	}
+	require.ErrorContains(t, dial(0), "i/o timeout")
+	require.NoError(t, dial(time.Minute))
+}
+
 func TestPortRefusesStrangers(t *testing.T) {
 	got := make(chan struct{}, 100)
 	far := testPort(t, "token", "one", hush(got))

@@ -91,7 +91,7 @@ func (s *raftStream) dialCompared(addr, node string, timeout time.Duration) (net
 	if err != nil {
 		return nil, err
 	}
-	_ = conn.SetDeadline(time.Now().Add(timeout))
+	_ = conn.SetDeadline(time.Now().Add(max(timeout, s.port.patience)))
 	if err := s.compareWith(node, conn); err != nil {
 		conn.Close()
 		return nil, fmt.Errorf("greet %s: %w", addr, err)
