@@ -13,7 +13,7 @@ turn_on() {
     -drive "file=$disk/disk,format=raw,if=virtio,snapshot=on" \
     -nic "user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:$port-:22" &
   machine=$!
-  (await guest 'docker version') || fail "the machine doesn't boot: $(tail -n 30 "$work/console.log")"
+  (await guest 'docker version && getent hosts example.com') || fail "the machine doesn't boot: $(tail -n 30 "$work/console.log")"
 }
 
 turn_off() {
