@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.18)
-project(cloudlicenses VERSION 1.1.0 DESCRIPTION "Client library of cloudlicenses for C and C++" LANGUAGES CXX)
+project(cloudlicenses VERSION 1.2.0 DESCRIPTION "Client library of cloudlicenses for C and C++" LANGUAGES CXX)
 
 option(CLOUDLICENSES_DEVELOP "Build the tests and the driver, with warnings as errors" OFF)
 

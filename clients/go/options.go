@@ -11,7 +11,7 @@ import (
 )
 
 // Version is the version of this package, sent as X-Lib-Version.
-const Version = "1.1.0"
+const Version = "1.2.0"
 
 // Environment variables that FromEnv reads.
 const (

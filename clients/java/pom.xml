@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>com.cloudlicenses</groupId>
   <artifactId>cloudlicenses</artifactId>
-  <version>1.1.0</version>
+  <version>1.2.0</version>
   <name>cloudlicenses</name>
   <description>Checks seats out of a cloudlicenses server, keeps them alive and returns them.</description>
 </project>

@@ -1,5 +1,5 @@
 /** The version of this library. */
-export const VERSION = '1.1.0';
+export const VERSION = '1.2.0';
 
 /** How a lease's seats were granted: `overage` if at least one of them is. */
 export type LeaseType = 'commit' | 'overage';

@@ -9,7 +9,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses
     app.kubernetes.io/instance: "cloudlicenses"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -27,7 +27,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses
     app.kubernetes.io/instance: "cloudlicenses"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 data:
   server.yaml: |
     admin: :8081
@@ -54,7 +54,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses
     app.kubernetes.io/instance: "cloudlicenses"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 spec:
   type: ClusterIP
   selector:
@@ -72,7 +72,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses
     app.kubernetes.io/instance: "cloudlicenses"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 spec:
   clusterIP: None
   # Nodes are ready only once they have found each other.
@@ -96,7 +96,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses
     app.kubernetes.io/instance: "cloudlicenses"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 spec:
   replicas: 3
   serviceName: cloudlicenses-peers
@@ -112,7 +112,7 @@ spec:
       labels:
         app.kubernetes.io/name: cloudlicenses
         app.kubernetes.io/instance: "cloudlicenses"
-        app.kubernetes.io/version: "1.1.0"
+        app.kubernetes.io/version: "1.2.0"
       annotations:
         checksum/config: 0adfe581c07781aa5fd08dc7da30549c0f39fde2e67186cb4d391f7537e26c05
     spec:
@@ -148,7 +148,7 @@ spec:
               app.kubernetes.io/instance: "cloudlicenses"
       containers:
         - name: server
-          image: "cloudlicenses:1.1.0"
+          image: "cloudlicenses:1.2.0"
           imagePullPolicy: IfNotPresent
           command: [/usr/bin/cloudlicenses]
           # A node is known by its pod's name, so any address may change. Brackets fit IPv4 and IPv6.

@@ -9,7 +9,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses-operator
     app.kubernetes.io/instance: "cloudlicenses-operator"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -27,7 +27,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses-operator
     app.kubernetes.io/instance: "cloudlicenses-operator"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 ---
 # Source: cloudlicenses-operator/templates/crd-account.yaml
 apiVersion: apiextensions.k8s.io/v1
@@ -241,7 +241,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses-operator
     app.kubernetes.io/instance: "cloudlicenses-operator"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 rules:
   - {apiGroups: [cloudlicenses.com], resources: [licenseaccounts], verbs: [get, list, watch]}
   - {apiGroups: [cloudlicenses.com], resources: [licensekeys], verbs: [get, list, watch, patch]}
@@ -265,7 +265,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses-operator
     app.kubernetes.io/instance: "cloudlicenses-operator"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
   - {apiGroups: [cloudlicenses.com], resources: [licensekeys], verbs: [get, list, watch, create, update, patch, delete, deletecollection]}
@@ -278,7 +278,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses-operator
     app.kubernetes.io/instance: "cloudlicenses-operator"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - {apiGroups: [cloudlicenses.com], resources: [licensekeys], verbs: [get, list, watch]}
@@ -292,7 +292,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses-operator
     app.kubernetes.io/instance: "cloudlicenses-operator"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cloudlicenses-operator }
 subjects:
   - {kind: ServiceAccount, name: cloudlicenses-operator, namespace: cloudlicenses-system }
@@ -307,7 +307,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses-operator
     app.kubernetes.io/instance: "cloudlicenses-operator"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
   - {apiGroups: [""], resources: [events], verbs: [create, patch]}
@@ -321,7 +321,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses-operator
     app.kubernetes.io/instance: "cloudlicenses-operator"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: cloudlicenses-operator }
 subjects:
   - {kind: ServiceAccount, name: cloudlicenses-operator, namespace: cloudlicenses-system }
@@ -335,7 +335,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses-operator
     app.kubernetes.io/instance: "cloudlicenses-operator"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 spec:
   selector:
     app.kubernetes.io/name: cloudlicenses-operator
@@ -353,7 +353,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses-operator
     app.kubernetes.io/instance: "cloudlicenses-operator"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 spec:
   replicas: 2
   selector:
@@ -365,7 +365,7 @@ spec:
       labels:
         app.kubernetes.io/name: cloudlicenses-operator
         app.kubernetes.io/instance: "cloudlicenses-operator"
-        app.kubernetes.io/version: "1.1.0"
+        app.kubernetes.io/version: "1.2.0"
     spec:
       serviceAccountName: cloudlicenses-operator
       securityContext:
@@ -381,13 +381,13 @@ spec:
               app.kubernetes.io/instance: "cloudlicenses-operator"
       containers:
         - name: operator
-          image: "cloudlicenses-operator:1.1.0"
+          image: "cloudlicenses-operator:1.2.0"
           imagePullPolicy: IfNotPresent
           command: [/usr/bin/cloudlicenses-operator]
           args:
             - --namespace=cloudlicenses-system
             - --name=cloudlicenses-operator
-            - --image=cloudlicenses-operator:1.1.0
+            - --image=cloudlicenses-operator:1.2.0
             - --seat-user-from=pod
             - '--seat-resources={"limits":{"cpu":"500m","memory":"128Mi"},"requests":{"cpu":"10m","memory":"32Mi"}}'
             - --webhook-host=$(POD_IP)
@@ -429,7 +429,7 @@ metadata:
   labels:
     app.kubernetes.io/name: cloudlicenses-operator
     app.kubernetes.io/instance: "cloudlicenses-operator"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
 webhooks:
   - name: seat.cloudlicenses.com
     admissionReviewVersions: [v1]

@@ -15,7 +15,7 @@ import (
 // `go build` uses what Go itself records. It is abbreviated to commitDigits, with +dirty appended
 // if the sources had been modified.
 var (
-	Version = "1.1.0"
+	Version = "1.2.0"
 	Commit  string
 )
 

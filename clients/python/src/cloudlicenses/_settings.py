@@ -19,7 +19,7 @@ if TYPE_CHECKING:  # they need tokens, whose keys are fetched with these setting
     from ._borrowfile import BorrowFolder
     from ._root import Root
 
-VERSION = "1.1.0"
+VERSION = "1.2.0"
 
 
 @dataclass(frozen=True)

@@ -25,7 +25,7 @@ import javax.net.ssl.SSLContext;
  */
 public final class LicenseClient implements AutoCloseable {
   /** The version of this library. */
-  public static final String VERSION = "1.1.0";
+  public static final String VERSION = "1.2.0";
 
   final Leases leases;
   private final Loop loop;
