@@ -59,12 +59,11 @@ import_golang() {
   import_busybox golang:1.27
 }
 
-# build_release NAME builds the latest release's image, in the way that worked for it.
+# build_release NAME builds the latest release's image from its own Containerfile.
 build_release() {
   local image=../release/deploy/packages/build/image
   mkdir -p $image
   cp -r deploy/packages/build/image/{data,root} $image
   cp ../release/cloudlicenses $image/root/usr/bin
-  grep -q 'COPY root/' ../release/deploy/packages/Containerfile || mv $image/{root,amd64} # as in 1.0.0
-  docker build --quiet --build-arg TARGETARCH=amd64 --file ../release/deploy/packages/Containerfile --tag "$1" $image
+  docker build --quiet --file ../release/deploy/packages/Containerfile --tag "$1" $image
 }
