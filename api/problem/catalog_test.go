@@ -19,6 +19,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 )
 
 // programsFiles are the files whose refusals no portal can provoke.
@@ -111,7 +112,7 @@ func TestProblemsHaveGerman(t *testing.T) {
 		}, "api/"+file)
 	}
 	require.Greater(t, checked, 200, "the handlers have moved, or say their details in another way")
-	for _, err := range []error{core.ErrEmail, core.ErrPersonName, core.ErrPassword, billing.ErrNoEInvoice} {
+	for _, err := range []error{core.ErrEmail, core.ErrPersonName, core.ErrPassword, billing.ErrNoEInvoice, textfile.ErrNUL} {
 		assert.NotEqual(t, err.Error(), Message{"%s", []any{err}}.In(core.German))
 	}
 	for _, c := range []*catalog{english, german()} {

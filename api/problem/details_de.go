@@ -220,6 +220,7 @@ var germanDetails = map[string]string{
 	"is missing: say which key is to be rotated":                                                            "fehlt: Geben Sie an, welcher Schlüssel erneuert wird",
 	"contains a private key, which must never leave your machine: upload the certificate alone. Nothing was stored; if others could see the key, replace it": "enthält einen privaten Schlüssel, der Ihren Rechner nie verlassen darf: Laden Sie nur das Zertifikat hoch. Es wurde nichts gespeichert. Ersetzen Sie den Schlüssel, falls andere ihn sehen konnten",
 	"is a PKCS #7 bundle: convert it with openssl pkcs7 -print_certs":                                                                                        "ist ein PKCS-#7-Bündel: Wandeln Sie es mit openssl pkcs7 -print_certs um",
+	"contains NUL bytes: save it as text in UTF-8":                                                                                                           "enthält Nullbytes: Speichern Sie die Datei als Text in UTF-8",
 	"is neither PEM nor DER":                                               "ist weder PEM noch DER",
 	"is a revocation list: POST it to %s":                                  "ist eine Sperrliste, kein Zertifikat",
 	"is a certificate, not a revocation list":                              "ist ein Zertifikat, keine Sperrliste",

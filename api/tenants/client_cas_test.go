@@ -58,6 +58,7 @@ func TestFormsOfFiles(t *testing.T) {
 	}
 	crl := apitest.PEMOf(edge.PEMCRL, ca.CRL(1, time.Now().Add(time.Hour)))
 	for file, want := range map[string]string{
+		strings.Join(strings.Split(crl, ""), "\x00"): "save it as text in UTF-8",
 		string(key): "contains a private key", apitest.PEMOf("NEW CERTIFICATE REQUEST", key): "is a request", ca.PEM(): "is a certificate, not a revocation list",
 		apitest.PEMOf("X509 CERTIFICATE", ca.Cert.Raw): "is neither PEM nor DER", crl + crl: "has several revocation lists", apitest.PEMOf(edge.PEMCRL, key): "can't be read as a revocation list",
 	} {

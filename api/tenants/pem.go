@@ -16,7 +16,10 @@ func derOf(file []byte, kind string) ([][]byte, error) {
 	const derSequence = 0x30
 	file = bytes.TrimPrefix(file, []byte("\xef\xbb\xbf"))
 	if len(file) > 0 && file[0] != derSequence {
-		file = textfile.Decode(file)
+		var err error
+		if file, err = textfile.Decode(file); err != nil {
+			return nil, err
+		}
 	}
 	switch {
 	case bytes.Contains(file, []byte("PRIVATE KEY-----")):

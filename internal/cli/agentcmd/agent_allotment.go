@@ -57,10 +57,16 @@ func readCarried(path string) ([]byte, error) {
 	}
 	defer file.Close()
 	data, err := io.ReadAll(io.LimitReader(file, core.MaxBodyBytes+1))
+	if err != nil {
+		return nil, err
+	}
 	if len(data) > core.MaxBodyBytes {
 		return nil, fmt.Errorf("%s is larger than 1 MiB, so it is not a file of an agent", path)
 	}
-	return textfile.Decode(data), err
+	if data, err = textfile.Decode(data); err != nil {
+		return nil, fmt.Errorf("%s %w", path, err)
+	}
+	return data, nil
 }
 
 // writeCarried writes such a file, and says what to do with it. None holds a secret.

@@ -199,7 +199,11 @@ func shareCredentials(from, to string, own bool) (remarks []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if crl, err := textfile.Read(filepath.Join(from, pki.CRLFile)); err == nil && (!own || !files.Exists(filepath.Join(to, pki.CRLFile))) {
+	crl, err := textfile.Read(filepath.Join(from, pki.CRLFile))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+	if err == nil && (!own || !files.Exists(filepath.Join(to, pki.CRLFile))) {
 		if err := atomicfile.Write(filepath.Join(to, pki.CRLFile), crl, files.ModePublic); err != nil {
 			return nil, err
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/security/pki"
 )
@@ -27,7 +26,6 @@ func ReadText(t *testing.T, path string) string {
 func SavedOnWindows(t *testing.T) (ways []func(text string) string) {
 	for _, saved := range []encoding.Encoding{
 		unicode.UTF8BOM, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
-		utf32.UTF32(utf32.LittleEndian, utf32.UseBOM),
 	} {
 		ways = append(ways, func(text string) string {
 			text, err := saved.NewEncoder().String(strings.ReplaceAll(text, "\n", "\r\n"))

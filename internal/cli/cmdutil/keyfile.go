@@ -24,13 +24,17 @@ func ReadKeyFile(path, remedy string) ([]byte, error) {
 }
 
 // SecretLines returns what is in a file of secrets, one a line.
-func SecretLines(data []byte) (lines []string) {
-	for line := range strings.Lines(string(textfile.Decode(data))) {
+func SecretLines(data []byte) (lines []string, err error) {
+	text, err := textfile.Decode(data)
+	if err != nil {
+		return nil, err
+	}
+	for line := range strings.Lines(string(text)) {
 		if line = strings.TrimSpace(line); line != "" {
 			lines = append(lines, line)
 		}
 	}
-	return lines
+	return lines, nil
 }
 
 // ReadSecrets reads 32-byte keys in hex. There is at least one.
@@ -39,8 +43,12 @@ func ReadSecrets(path, remedy string) ([][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	lines, err := SecretLines(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s %w; it %w", path, ErrNoKey, err)
+	}
 	var keys [][]byte
-	for _, line := range SecretLines(data) {
+	for _, line := range lines {
 		key, err := hex.DecodeString(line)
 		if err != nil || len(key) != pki.SecretBytes {
 			return nil, fmt.Errorf("%s %w", path, ErrNoKey)

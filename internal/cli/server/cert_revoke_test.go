@@ -127,6 +127,9 @@ func TestRevocationFaults(t *testing.T) {
 		_, err := securityOf(dir, "n2")
 		require.ErrorContains(t, err, want)
 	}
+	clitest.WriteText(t, filepath.Join(dir, pki.CRLFile), "-\x00-\x00")
+	require.Regexp(t, `^1 .*ca.crl contains NUL bytes`, clitest.Said(t, "cert create-node --node-id n3 --cert-dir "+dir), "or the node would get no list")
+	require.NoError(t, os.Remove(filepath.Join(dir, pki.CRLFile)))
 	clitest.WriteText(t, filepath.Join(dir, pki.NodesFile), "xyz n1\n")
 	require.Regexp(t, `^1 .*"xyz" is not a serial number`, clitest.Said(t, revoke+"n1"))
 	require.Regexp(t, `^1 .*"xyz" is not a serial number`, clitest.Said(t, "cert create-node --node-id n1 --cert-dir "+dir))

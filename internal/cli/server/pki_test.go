@@ -250,7 +250,7 @@ func TestDevelopmentKEK(t *testing.T) {
 	path := filepath.Join(dir, pki.KEKFile)
 	_, _, err = secrets.OpenFolder([][]byte{made}, dir) // as a start does
 	require.NoError(t, err)
-	for _, damaged := range []string{"", strings.Repeat("\x00", 65)} {
+	for _, damaged := range []string{"", strings.Repeat("\x00", 65), "06\x00\x00fa"} {
 		require.NoError(t, os.WriteFile(path, []byte(damaged), files.ModeSecret))
 		_, _, err = loadDevelopmentKEK(cfg)
 		require.ErrorContains(t, err, path+" is not a valid key")

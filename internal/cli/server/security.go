@@ -217,12 +217,15 @@ func (c *serverConfig) joinTokens() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	tokens := cmdutil.SecretLines(data)
+	tokens, err := cmdutil.SecretLines(data)
+	if err != nil {
+		return nil, fmt.Errorf("--join-token-file %s %w", c.JoinTokenFile, err)
+	}
 	if len(tokens) == 0 {
 		return nil, fmt.Errorf("--join-token-file %s is empty", c.JoinTokenFile)
 	}
 	shown := tokens[0]
-	if strings.HasPrefix(string(textfile.Decode(data)), shown) { // or the first line may be just a byte-order mark
+	if text, _ := textfile.Decode(data); strings.HasPrefix(string(text), shown) { // or the first line may be just a byte-order mark
 		shown = undecodedToken(string(data))
 	}
 	return acceptedTokens(shown, tokens), nil

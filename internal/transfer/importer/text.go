@@ -24,7 +24,7 @@ type line struct {
 }
 
 var (
-	errNotText = errors.New("is no plain text: unpack it, or save it as text")
+	errNotText = errors.New("is no plain text: unpack it, or save it as text in UTF-8")
 
 	mailQuote     = regexp.MustCompile(`^(?:\s*>)+ ?`)
 	colorCode     = regexp.MustCompile(`\x1b\[[0-9;]*m`)
@@ -33,8 +33,8 @@ var (
 
 // splitLines decodes a file.
 func splitLines(f File) ([]line, error) {
-	data := textfile.Decode(f.Data)
-	if bytes.ContainsRune(data, 0) || bytes.HasPrefix(data, []byte(`{\rtf`)) || bytes.HasPrefix(data, []byte("%PDF")) {
+	data, err := textfile.Decode(f.Data)
+	if err != nil || bytes.HasPrefix(data, []byte(`{\rtf`)) || bytes.HasPrefix(data, []byte("%PDF")) {
 		return nil, errNotText
 	}
 	printable := printableMail.Match(data)

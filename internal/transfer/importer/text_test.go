@@ -73,9 +73,7 @@ func TestForms(t *testing.T) {
 		"end of a DOS file":     func(s string) string { return s + "\x1a" },
 		"BOM":                   in(utf.UTF8BOM),
 		"UTF-16":                in(utf.UTF16(utf.LittleEndian, utf.UseBOM)),
-		"UTF-16 without BOM":    in(utf.UTF16(utf.LittleEndian, utf.IgnoreBOM)),
 		"UTF-16, big-endian":    in(utf.UTF16(utf.BigEndian, utf.UseBOM)),
-		"big-endian, no BOM":    in(utf.UTF16(utf.BigEndian, utf.IgnoreBOM)),
 		"invisible characters":  replacing("acmed", "ac\u200bm\aed"),
 		"Latin-1":               in(charmap.ISO8859_1),
 		"quoted in a mail": func(s string) string {
@@ -126,7 +124,7 @@ func TestLinesOfAFile(t *testing.T) {
 }
 
 func TestWhatIsNoText(t *testing.T) {
-	for _, data := range []string{"PK\x03\x04\x14\x00\x00\x00\x08", `{\rtf1 INCREMENT}`, "%PDF-1.7"} {
+	for _, data := range []string{"PK\x03\x04\x14\x00\x00\x00\x08", "U\x00T\x00F\x00", `{\rtf1 INCREMENT}`, "%PDF-1.7"} {
 		_, err := Read([]File{{"a", []byte(data)}}, Options{Dialect: FlexNet, Now: now})
 		require.ErrorIs(t, err, errNotText)
 	}
