@@ -53,7 +53,7 @@ func TestRoutesAreToldApart(t *testing.T) {
 // TestCodesAreTheSpec: openapi.yaml lists every code, and only those.
 func TestCodesAreTheSpec(t *testing.T) {
 	schemas := apitest.SpecRoot().Get("components", "schemas")
-	described := append(schemas.Get("Code", "enum").Texts(), schemas.Get("Subcode", apitest.OpenList).Texts()...)
+	described := append(schemas.Get("Code", apitest.OpenList).Texts(), schemas.Get("Subcode", apitest.OpenList).Texts()...)
 	var known []string
 	for i := range problem.Types {
 		known = append(known, string(problem.Types[i].Code))
@@ -72,6 +72,7 @@ func TestOpenListsAreTheSpec(t *testing.T) {
 	}
 	require.ElementsMatch(t, asStrings(core.EventKinds), listed("EventKind"))
 	require.ElementsMatch(t, asStrings(core.AlertRules), listed("AlertRule"))
+	require.ElementsMatch(t, asStrings(problem.Causes), listed("Cause"))
 	require.ElementsMatch(t, (^core.Scope(0)).Names(), listed("ScopeName"))
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strconv"
 	"time"
 
@@ -53,12 +54,14 @@ func OfRefusal(r *shard.Refusal, where string) *Problem {
 // Problem is a refusal to be sent to a client (RFC 9457).
 type Problem struct {
 	Code      core.Code
-	Status    int // 0: the default of the code
+	Cause     core.Why // one of Causes, or empty
+	Status    int      // 0: the default of the code
 	Layer     core.Layer
 	Detail    string // the key of a Message
 	Args      []any  // and its arguments
 	Invalid   []body.FieldError
 	LicenseID core.LicenseID
+	KeyID     core.KeyID       // with already_exists
 	ProductID core.ProductID   // of a job, the one that it is refused for
 	Use       *license.PlanUse // with plan_limit_exceeded; nil: unknown
 	RetryIn   int              // seconds for Retry-After; 0: the default of the code
@@ -66,6 +69,9 @@ type Problem struct {
 	SeatsOf   core.LicenseID   // a license of the pool that lacks seats; empty: unknown
 	SeatsURL  string           // the page that shows who has the seats; empty: they are not the matter
 }
+
+// Causes are the reasons that replies name in the member "cause", so that programs can tell them from others with the same code.
+var Causes = []core.Why{core.WhyNeverEnough, core.WhyLicenseOverlaps}
 
 // BodyTooLarge is the detail of body_too_large.
 const BodyTooLarge = "the body is larger than 1 MiB"
@@ -78,7 +84,12 @@ const InQuery = "?"
 func OfDecision(code core.Code, layer core.Layer, detail, where string) *Problem {
 	field, what := Reworded(detail)
 	p := &Problem{Code: code, Layer: layer, Detail: what.Key, Args: what.Args}
-	if detail == core.WhyProofMissing.Text() {
+	switch reason, _ := core.ParseReason(detail); {
+	case slices.Contains(Causes, reason.Why):
+		p.Cause = reason.Why
+	case reason.Why == core.WhyKeyExists && len(reason.Args) == 1:
+		p.KeyID = core.KeyID(reason.Args[0])
+	case detail == core.WhyProofMissing.Text():
 		p.Remedy = PathConfirm
 	}
 	switch {
@@ -101,11 +112,14 @@ func (p *Problem) Naming(field string) *Problem {
 	return p
 }
 
-// AppendCode appends the members that name a code.
-func AppendCode(b []byte, c core.Code) []byte {
+// AppendCode appends the members that name a code and its cause, if it has one.
+func AppendCode(b []byte, c core.Code, cause core.Why) []byte {
 	code, subcode := c.Public()
 	if b = wire.AppendMember(b, `,"code":`, string(code)); subcode != "" {
 		b = wire.AppendMember(b, `,"subcode":`, string(subcode))
+	}
+	if cause != "" {
+		b = wire.AppendMember(b, `,"cause":`, string(cause))
 	}
 	return b
 }
@@ -166,7 +180,7 @@ func Append(b []byte, urls URLs, p *Problem, requestID []byte, asked core.Langua
 		detail += ": use " + urls.Tenant
 	}
 	b = wire.AppendString(b, detail)
-	b = append(AppendCode(b, m.Code), `,"request_id":"`...)
+	b = append(AppendCode(b, m.Code, p.Cause), `,"request_id":"`...)
 	b = append(b, requestID...)
 	b = append(b, `","retryable":`...)
 	b = strconv.AppendBool(b, m.Retryable() || status == fasthttp.StatusRequestTimeout) // RFC 9110, 15.5.9
@@ -177,6 +191,9 @@ func Append(b []byte, urls URLs, p *Problem, requestID []byte, asked core.Langua
 	if p.LicenseID != "" {
 		b = append(b, `,"license_id":`...)
 		b = wire.AppendString(b, string(p.LicenseID))
+	}
+	if p.KeyID != "" {
+		b = wire.AppendMember(b, `,"key_id":`, string(p.KeyID))
 	}
 	if p.ProductID != "" {
 		b = wire.AppendMember(b, `,"product_id":`, string(p.ProductID))

@@ -63,7 +63,7 @@ func (s shortage) cause(code core.Code, why core.Why, plain Message) Message {
 	return said("%s, and your company's overage rules decline overage", s.tooFewCommitted())
 }
 
-// neverEnough always says "waiting would not help", which released commands look for.
+// neverEnough always says "waiting would not help", which `run` of release 1.1.0 looks for.
 func (s shortage) neverEnough(plain Message) Message {
 	hopeless := func(m Message) Message { return said("%s, so waiting would not help", m) }
 	switch {

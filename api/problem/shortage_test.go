@@ -1,7 +1,7 @@
 package problem
 
 import (
-	"strings"
+	"encoding/json"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -64,10 +64,34 @@ func TestShortages(t *testing.T) {
 	}
 }
 
-// TestShortageWithoutFigures is a refusal of a cluster whose format is 4.
-func TestShortageWithoutFigures(t *testing.T) {
-	m := OfLease(&license.LeaseResult{Code: core.LicenseUnavailable, Detail: core.WhyNeverEnough.Text()}, "", onePool).Message()
-	require.Contains(t, m.Error(), "waiting would not help")
+// TestWordsThatReleasedProgramsMatch: programs of release 1.1.0 know neither "cause" nor "key_id", and search the detail.
+// Without these words its run waits in vain, its Terraform provider loses a key, and its SAP and Salesforce give no advice.
+func TestWordsThatReleasedProgramsMatch(t *testing.T) {
+	type members struct {
+		Code, Subcode, Cause, Detail string
+		KeyID                        string `json:"key_id"`
+	}
+	check := func(p *Problem, want members) {
+		t.Helper()
+		var got members
+		require.NoError(t, json.Unmarshal(Append(nil, URLs{}, p, nil, ""), &got))
+		require.Contains(t, got.Detail, want.Detail)
+		got.Detail = want.Detail
+		require.Equal(t, want, got) // with a subcode, that release's libraries would no longer report the code
+	}
+	for _, figures := range []*license.Shortage{
+		nil, {Asked: 6, Total: 5, Commit: 5}, {Asked: 5, Total: 5, Commit: 5, Borrowed: 1}, {Asked: 4, Total: 5, Commit: 3}, {Asked: 1, Total: 5, Commit: 5},
+	} {
+		for _, several := range []bool{false, true} {
+			refusal := license.LeaseResult{Code: core.OverageMaxExceeded, Detail: core.WhyNeverEnough.Text(), Shortage: figures}
+			check(OfLease(&refusal, "", func(core.Why) bool { return several }),
+				members{Code: "overage_max_exceeded", Cause: "never_enough", Detail: "waiting would not help"})
+		}
+	}
+	check(OfDecision(core.AlreadyExists, core.LayerNone, core.WhyLicenseOverlaps.Text(), ""),
+		members{Code: "already_exists", Cause: "license_overlaps", Detail: "add-on"})
+	check(OfDecision(core.AlreadyExists, core.LayerNone, core.WhyKeyExists.Text("key-1"), ""),
+		members{Code: "already_exists", KeyID: "key-1", Detail: "key-1"})
 }
 
 func TestRefusalAmongSeveralPoolsHasNoNumbers(t *testing.T) {
@@ -80,7 +104,7 @@ func TestRefusalAmongSeveralPoolsHasNoNumbers(t *testing.T) {
 		m := p.Message()
 		require.NotRegexp(t, `\d`, m.Error()+m.In(core.German))
 		require.NotEqual(t, m.Error(), m.In(core.German))
-		require.Equal(t, detail == core.WhyNeverEnough.Text(), strings.Contains(m.Error(), "waiting would not help"))
+		require.Equal(t, detail == core.WhyNeverEnough.Text(), p.Cause != "")
 		require.EqualValues(t, "lic-1", p.SeatsOf)
 	}
 }

@@ -52,7 +52,10 @@ func (c *call) servePreview() {
 		c.Out = wire.AppendMember(append(c.Out[:0], `{"granted":true`...), `,"product_id":`, string(r.Lease.ProductID))
 	} else {
 		c.Out = wire.AppendMember(append(c.Out[:0], `{"granted":false`...), `,"reason":`, string(r.Code))
-		c.Out = wire.AppendMember(c.Out, `,"detail":`, c.refusalOf(r, &c.Op, "").Message().Error())
+		p := c.refusalOf(r, &c.Op, "")
+		if c.Out = wire.AppendMember(c.Out, `,"detail":`, p.Message().Error()); p.ProductID != "" {
+			c.Out = wire.AppendMember(c.Out, `,"product_id":`, string(p.ProductID))
+		}
 	}
 	c.Out = wire.AppendNumber(c.Out, `,"count":`, c.checkout.Count)
 	c.Out = append(wire.AppendNumber(c.Out, `,"overage_count":`, r.Lease.OverageCount), '}')

@@ -6,7 +6,7 @@ a job is all or none, waits, and is returned whole:
   steps:
     - open: {product_id: cad-0000}
     - {checkout: {user: alice, product_id: cad-0001}, as: a, ok: {with: [], attributes: {}, units: 0, pool_product_id: ""}}
-    - saw: {op: checkout, body: {with: null}} # older servers refuse it
+    - saw: {op: checkout, body: {with: null}}
     - checkout: {user: bob, with: &cores [{product_id: cad-0001, count: 8, version: "8.1"}]}
       error: {kind: refused, code: license_unavailable, detail: "product cad-0001: …"}
     - seats: 1

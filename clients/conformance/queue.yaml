@@ -23,7 +23,7 @@ a wait that is over leaves the queue:
   steps:
     - open: {}
     - {checkout: {user: alice}, as: a}
-    - saw: {op: checkout, body: {wait_seconds: null, fallbacks: null, project: null, borrow_seconds: null}} # older servers refuse them
+    - saw: {op: checkout, body: {wait_seconds: null, fallbacks: null, project: null, borrow_seconds: null}}
     - checkout: {user: bob, wait_ms: 3000}
       error: {kind: refused, code: license_unavailable, status: 409, message: …place 1…}
     - saw: {op: leave}

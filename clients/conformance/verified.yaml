@@ -13,7 +13,7 @@ grants and heartbeats of the cluster are verified:
     - {checkout: {user: erin, idempotency_key: job-1}, as: first}
     - {checkout: {user: erin, idempotency_key: job-1}, ok: {id: "${first.id}", replayed: true}}
     - saw: {op: checkout, body: {vendor_id: "${vendor}", nonce: "…"}}
-    - saw: {op: heartbeat, with: {lease_id: "${a.id}"}, span_ms: 8500, body: {nonce: "…", token: true}}
+    - saw: {op: heartbeat, with: {lease_id: "${a.id}"}, span_ms: 8500, body: {nonce: "…"}}
     - saw: {op: jwks.json, count: 0}
 
 a checkout is verified after a wait, and so is a replacement:

@@ -46,13 +46,14 @@ func generate() error {
 	if err != nil {
 		return err
 	}
+	type list struct {
+		Enum []code `yaml:"x-extensible-enum"`
+	}
 	var spec struct {
 		Components struct {
 			Schemas struct {
-				Code    struct{ Enum []code } `yaml:"Code"`
-				Subcode struct {
-					Enum []code `yaml:"x-extensible-enum"`
-				} `yaml:"Subcode"`
+				Code    list `yaml:"Code"`
+				Subcode list `yaml:"Subcode"`
 			}
 		}
 	}
@@ -61,7 +62,7 @@ func generate() error {
 	}
 	codes := append(spec.Components.Schemas.Code.Enum, spec.Components.Schemas.Subcode.Enum...)
 	if len(codes) == 0 {
-		return errors.New("openapi.yaml has no schema Code with an enum")
+		return errors.New("openapi.yaml has no schema Code with an x-extensible-enum")
 	}
 	templates, err := filepath.Glob("*.tmpl")
 	if err != nil {

@@ -91,6 +91,9 @@ const (
 	ErrOutcomeUnknown Code = "outcome_unknown"
 )
 
+// CauseNeverEnough is the Cause of a refused checkout for which the license is too small, so that waiting would not help.
+const CauseNeverEnough = "never_enough"
+
 // Errors of the client itself.
 var (
 	// ErrConfig: an option or environment variable is missing or unusable.
@@ -107,6 +110,7 @@ var (
 type Error struct {
 	Status     int           // HTTP status
 	Code       Code          // empty if something in between answered, such as a proxy
+	Cause      string        // tells some refusals with one code apart, such as CauseNeverEnough; mostly empty
 	Title      string        // fixed text for the code
 	Detail     string        // what happened in this case, for a human reader
 	RequestID  string        // the server's id of the request, found in its logs
@@ -227,6 +231,7 @@ type problem struct {
 	Detail    string       `json:"detail"`
 	Code      Code         `json:"code"`
 	Subcode   Code         `json:"subcode"`
+	Cause     string       `json:"cause"`
 	RequestID string       `json:"request_id"`
 	Retryable bool         `json:"retryable"`
 	Layer     string       `json:"layer"`
@@ -244,7 +249,7 @@ func parseError(status int, header http.Header, body []byte) *Error {
 	e := &Error{Status: status, RetryAfter: retryAfter(header.Get("Retry-After"), time.Now())}
 	var p problem
 	if err := json.Unmarshal(body, &p); err == nil && p.Code != "" {
-		e.Code, e.Title, e.Detail, e.RequestID = cmp.Or(p.Subcode, p.Code), p.Title, p.Detail, p.RequestID
+		e.Code, e.Cause, e.Title, e.Detail, e.RequestID = cmp.Or(p.Subcode, p.Code), p.Cause, p.Title, p.Detail, p.RequestID
 		e.Retryable = p.Retryable || status == http.StatusRequestTimeout
 		e.Layer, e.LicenseID, e.ProductID, e.SeatsURL, e.Fields = p.Layer, p.LicenseID, p.ProductID, p.SeatsURL, p.Errors
 		return e

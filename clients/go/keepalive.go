@@ -308,8 +308,7 @@ func (l *Lease) forget() {
 func (l *Lease) Return(ctx context.Context) error { return l.giveBack(ctx, false) }
 
 // ReturnCrashed is Return for a lease whose program has crashed: if it is started again within ten
-// minutes, its use goes on without a second charge. A server of the first release refuses it
-// (ErrMalformedRequest): leave the lease to expire there.
+// minutes, its use goes on without a second charge.
 func (l *Lease) ReturnCrashed(ctx context.Context) error { return l.giveBack(ctx, true) }
 
 func (l *Lease) giveBack(ctx context.Context, crashed bool) error {

@@ -270,8 +270,7 @@ func TestSleepIsNoticed(t *testing.T) {
 	}
 }
 
-// A request that did not arrive in time is retried, even if an older server does not call the
-// refusal retryable.
+// A request that did not arrive in time is retried, even if the refusal is not called retryable.
 func TestLateRequestIsSentAgain(t *testing.T) {
 	s := newTestServer(t, 1)
 	s.setFault(func(r testRequest, _ bool) testFault {

@@ -132,23 +132,6 @@ func TestCrashElsewhere(t *testing.T) {
 	}
 }
 
-// TestCrashUnknownToServer: a server of the first release refuses the member, and the lease is left to
-// expire there.
-func TestCrashUnknownToServer(t *testing.T) {
-	s, dir := newTestServer(t, 1), t.TempDir()
-	s.knowsNoCrash = true
-	program, _ := crashing(t, s, dir)
-	_ = program.Process.Kill()
-	_ = program.Wait()
-	mustCheckout(t, s.client(func(o *Options) { o.LeaseDir = dir }), ask("alice"))
-	if seats, _ := s.live(); seats != 2 {
-		t.Errorf("%d seats are taken, want that of the dead program as well", seats)
-	}
-	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
-		t.Errorf("%v, %v: it would be tried again and again", files, err)
-	}
-}
-
 // TestNotes reads what a process wrote about its leases.
 func TestNotes(t *testing.T) {
 	n := newLeaseNotes(&Options{APIKey: testKey, LeaseDir: t.TempDir()}, "http://a")

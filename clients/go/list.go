@@ -107,10 +107,9 @@ func (c *Client) Licenses(ctx context.Context) iter.Seq2[LicenseInfo, error] {
 	return list[LicenseInfo](ctx, c, "/api/v1/licenses", url.Values{})
 }
 
-// LicensesOf is Licenses for one product: its own, and those that have a weight for it. Earlier releases
-// send all licenses, so it takes them longer.
+// LicensesOf is Licenses for one product: its own, and those that have a weight for it.
 func (c *Client) LicensesOf(ctx context.Context, productID string) iter.Seq2[LicenseInfo, error] {
-	return func(yield func(LicenseInfo, error) bool) {
+	return func(yield func(LicenseInfo, error) bool) { // the agent of an offline site sends all licenses
 		for license, err := range list[LicenseInfo](ctx, c, "/api/v1/licenses", url.Values{"product_id": {productID}}) {
 			if (err != nil || license.serves(productID)) && !yield(license, err) {
 				return

@@ -50,7 +50,7 @@ type Options struct {
 	Version string
 	// SignedBatches, with RootKey, verifies one signature for each batch instead of a token for each lease. It proves the same,
 	// and is several times faster with many concurrent callers. A lease then has no token unless it is requested.
-	// Agents and servers of earlier releases still sign each lease.
+	// An agent still signs each lease.
 	SignedBatches bool
 
 	// Endpoints are base URLs of single nodes, tried in turn when ServerURL does not answer.

@@ -29,7 +29,7 @@ func TestMessagePackIsUsedWhileItIsOfferedAndWorks(t *testing.T) {
 	released := results(`{"status":200,"lease_id":"lease-1","returned_at":"2000-01-01T00:00:00Z"}`)
 	offer, packed := released.with("Accept-Post", plain+", "+typePacked), cue{status: 200, body: "\x92\xa0\x91" + packedReceipt}
 	for name, failure := range map[string]cue{
-		"a released node": refused(400, ErrMalformedRequest), "a firewall": {status: 403, body: "blocked"}, "a garbled reply": {status: 200, body: "\x92\xa0"},
+		"a gateway": refused(400, ErrMalformedRequest), "a firewall": {status: 403, body: "blocked"}, "a garbled reply": {status: 200, body: "\x92\xa0"},
 	} {
 		onStage(t, name, func(t *testing.T, s *stage) {
 			wantEqual(t, s.encodings(released), []string{plain})

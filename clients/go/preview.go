@@ -8,9 +8,9 @@ const pathPreview = "/api/v1/licenses/preview"
 type Preview struct {
 	Granted bool `json:"granted"`
 	Count   int  `json:"count"`
-	// If it would be granted:
-	ProductID    string `json:"product_id,omitempty"` // the request's, or that of a fallback
-	OverageCount int    `json:"overage_count"`        // part of Count
+	// ProductID is the request's, or that of a fallback. Of a job that would be refused, it is the product that it is refused for.
+	ProductID    string `json:"product_id,omitempty"`
+	OverageCount int    `json:"overage_count"` // part of Count, if it would be granted
 	// If it would be refused:
 	Reason Code   `json:"reason,omitempty"`
 	Detail string `json:"detail,omitempty"` // for a human reader
@@ -20,7 +20,7 @@ func (p *Preview) complete() bool { return p.Granted || p.Reason != "" }
 
 // Preview asks whether a checkout would be granted, and if not, why. It takes no seat and costs nothing, and
 // somebody else may take the seat before a checkout does. It asks about this moment, whatever request.Wait is.
-// Agents and servers of earlier releases refuse it with ErrMethodNotAllowed.
+// An agent refuses it with ErrMethodNotAllowed.
 func (c *Client) Preview(ctx context.Context, request CheckoutRequest) (*Preview, error) {
 	one, err := c.prepare(&request)
 	if err != nil {

@@ -210,8 +210,6 @@ func (w *waiter) final(err error) bool {
 		return true // more wrong passwords could lock the account
 	case refused && refusal.Code == ErrTicketExpired:
 		return w.place == 0
-	case refused && refusal.Code == ErrNotCaughtUp:
-		return w.place == 0 && !w.failed.Unknown // a cluster has no queue before its upgrade is finished
 	case refused:
 		return !refusal.Retryable && (refusal.Code != "" || w.place == 0)
 	}

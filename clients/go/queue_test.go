@@ -139,9 +139,9 @@ func TestWaitPassesOverAnEndedLease(t *testing.T) {
 }
 
 func TestWaitThatCannotBegin(t *testing.T) {
-	for code, status := range map[Code]int{ErrMalformedRequest: 400, ErrNotCaughtUp: 503, ErrSeatNotAllowed: 403} {
+	for code, status := range map[Code]int{ErrMalformedRequest: 400, ErrSeatNotAllowed: 403} {
 		client := clientOf(t, scripted(t, func(*http.Request, object) (int, any) {
-			return status, object{"code": code, "retryable": status == 503}
+			return status, object{"code": code}
 		}))
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 		if _, err := client.Checkout(ctx, CheckoutRequest{Wait: time.Hour}); !errors.Is(err, code) || ctx.Err() != nil {
@@ -245,7 +245,7 @@ func TestWaitInVain(t *testing.T) {
 
 func TestWhatEndsAWait(t *testing.T) {
 	first, next := annWaits("1", ""), annWaits("5", "ticket-1")
-	page, upgrading, lapsed := cue{status: 404, body: "no"}, refused(503, ErrNotCaughtUp), refused(410, ErrTicketExpired)
+	page, lapsed := cue{status: 404, body: "no"}, refused(410, ErrTicketExpired)
 	for name, c := range map[string]struct {
 		cues  []cue
 		ends  bool
@@ -258,9 +258,7 @@ func TestWhatEndsAWait(t *testing.T) {
 		"an unknown name":                      {[]cue{unnamed}, true, []string{first}},
 		"not one that was known":               {[]cue{queued, unnamed}, false, []string{first, next, next}},
 		"not a server that is away":            {[]cue{away}, false, []string{first, first}},
-		"an upgrade":                           {[]cue{upgrading}, true, []string{first}},
-		"not in a cluster that has a queue":    {[]cue{queued, upgrading}, false, []string{first, next, next}},
-		"not if a seat may have been granted":  {[]cue{broken, upgrading}, false, []string{first, first, first}},
+		"not a cluster that is not ready":      {[]cue{refused(503, ErrNotCaughtUp)}, false, []string{first, first}},
 		"an expired ticket that it never had":  {[]cue{lapsed}, true, []string{first}},
 		"not its own, which it gets once more": {[]cue{queued, lapsed}, false, []string{first, next, first}},
 	} {

@@ -51,11 +51,11 @@ func TestCheckoutOnTheWire(t *testing.T) {
 
 func TestRefusalIsToldWhole(t *testing.T) {
 	onStage(t, "", func(t *testing.T, s *stage) {
-		s.script(cue{status: 409, body: `{"title":"T","detail":"D","code":"license_unavailable","subcode":"seat_limit_reached","request_id":"r1","layer":"key",` +
+		s.script(cue{status: 409, body: `{"title":"T","detail":"D","code":"license_unavailable","subcode":"seat_limit_reached","cause":"c","request_id":"r1","layer":"key",` +
 			`"license_id":"lic-1","errors":[{"parameter":"limit","detail":"a"},{"header":"X-Hostname","detail":"b"}]}`}.with("Retry-After", "3"))
 		err := s.returnFirst()
 		wantEqual[error](t, err, &Error{
-			Status: 409, Code: ErrSeatLimitReached, Title: "T", Detail: "D", RequestID: "r1", Layer: "key", LicenseID: "lic-1", RetryAfter: 3 * time.Second,
+			Status: 409, Code: ErrSeatLimitReached, Cause: "c", Title: "T", Detail: "D", RequestID: "r1", Layer: "key", LicenseID: "lic-1", RetryAfter: 3 * time.Second,
 			Fields: []FieldError{{Parameter: "limit", Detail: "a"}, {Header: "X-Hostname", Detail: "b"}},
 		})
 		wantEqual(t, err.Error(), "license server: D; limit: a; X-Hostname: b (seat_limit_reached, HTTP 409, request r1)")

@@ -45,13 +45,11 @@ type testServer struct {
 	requests []testRequest
 	// fault is called twice for every request, before and after it is carried out, and may
 	// answer in place of the server.
-	fault func(n testRequest, done bool) testFault
-	// knowsNoCrash: it refuses a member that later releases know.
-	knowsNoCrash bool
-	noBatches    bool // the key has no scope for them
-	private      ed25519.PrivateKey
-	keyID        string
-	jwks         int // how often keys were fetched
+	fault     func(n testRequest, done bool) testFault
+	noBatches bool // the key has no scope for them
+	private   ed25519.PrivateKey
+	keyID     string
+	jwks      int // how often keys were fetched
 }
 
 type testLease struct {
@@ -312,9 +310,8 @@ func (s *testServer) operate(path, key string, body []byte) (int, any, bool) {
 	var in struct {
 		checkoutBody
 		LeaseID string `json:"lease_id"`
-		Crashed bool   `json:"crashed"`
 	}
-	if err := json.Unmarshal(body, &in); err != nil || in.Crashed && s.knowsNoCrash {
+	if err := json.Unmarshal(body, &in); err != nil {
 		return 400, s.problem(400, ErrMalformedRequest, false), false
 	}
 	if path == pathCheckout {

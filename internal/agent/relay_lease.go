@@ -379,10 +379,6 @@ func (r *Relay) takeAgain(l *kept, expired string) reply {
 	again := l.again
 	sent := r.up.send(l.who, again)
 	got := unlocked(&r.mu, func() reply { return <-sent })
-	if got.code() == core.MalformedRequest { // a server of an earlier release
-		sent = r.up.send(l.who, &operation{kind: opCheckout, key: again.key, fields: again.fields.without("regain").with("allow_overage", false)})
-		got = unlocked(&r.mu, func() reply { return <-sent })
-	}
 	switch {
 	case got.outage() || got.body.flag("retryable"):
 		return got

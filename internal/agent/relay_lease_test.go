@@ -284,16 +284,12 @@ func TestRelayTriesForASeatUntilThatIsDecided(t *testing.T) {
 	})
 }
 
-// A server of an earlier release can't limit the overage, and is asked for none.
 func TestRelayTakesOverageAgainOnlyToContinueAUse(t *testing.T) {
 	withRelay(t, func(t *testing.T, s *testSite, way *tap, relay *door) {
 		lease := relay.do(201, opCheckout, oneSeat)
-		way.set(0, inTurn(forgotten, saying(400, `{"code":"malformed_request"}`), granting("lease-2", 20*time.Minute, "")))
+		way.set(0, inTurn(forgotten, granting("lease-2", 20*time.Minute, "")))
 		relay.do(200, opHeartbeat, about(lease))
-		require.Equal(t, []string{
-			`checkout {"product_id":"cad","regain":true,"token":false,"ttl_seconds":1200,"user":"anna"}`,
-			`checkout {"allow_overage":false,"product_id":"cad","token":false,"ttl_seconds":1200,"user":"anna"}`,
-		}, way.seen()[1:])
+		require.Equal(t, []string{`checkout {"product_id":"cad","regain":true,"token":false,"ttl_seconds":1200,"user":"anna"}`}, way.seen()[1:])
 	})
 }
 

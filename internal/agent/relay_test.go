@@ -155,7 +155,7 @@ func TestRelayPassesRepliesOn(t *testing.T) {
 		}
 		way.set(0, func(w http.ResponseWriter) {
 			maps.Copy(w.Header(), headers)
-			saying(429, `{"type":"https://acme.localhost/limit","code":"rate_limited","subcode":"newer","request_id":"r"}`)(w)
+			saying(429, `{"type":"https://acme.localhost/limit","code":"rate_limited","subcode":"newer","cause":"newest","request_id":"r"}`)(w)
 		})
 		got := relay.post(opCheckout, oneSeat)
 		require.Equal(t, headers, got.header)
@@ -163,7 +163,7 @@ func TestRelayPassesRepliesOn(t *testing.T) {
 		require.Equal(t, "https://acme.localhost/limit", got.body.text("type"))
 		require.Equal(t, "429 newer", relay.send("GET", pathJWKS, "").outcome())
 		got = relay.post("batch", batchOf(seat(`"op":"checkout"`)))
-		require.JSONEq(t, `{"results":[{"status":429,"code":"rate_limited","subcode":"newer","replayed":true,"retry_after_seconds":3}]}`, got.body.String())
+		require.JSONEq(t, `{"results":[{"status":429,"code":"rate_limited","subcode":"newer","cause":"newest","replayed":true,"retry_after_seconds":3}]}`, got.body.String())
 		require.Equal(t, []string{"7", "true"}, []string{got.header.Get("X-Applied-Index"), got.header.Get("X-Agent-Alone")})
 
 		way.set(0, saying(401, `{"code":"unauthenticated"}`))

@@ -158,8 +158,7 @@ func (s *submission) settle(ctx context.Context) error {
 	return err
 }
 
-// giveBack returns a settled allotment. The settlement goes along only if the lease is another key's: a server of
-// an earlier release doesn't take one, nor does a cluster that is being upgraded.
+// giveBack returns a settled allotment. The settlement, which can be large, goes along only if the lease is another key's.
 func (s *submission) giveBack(ctx context.Context, a *Allotment) reply {
 	got := s.send(ctx, opReturn, "", map[string]any{"lease_id": a.ID})
 	if got.code() != core.LeaseNotFound {
@@ -167,7 +166,7 @@ func (s *submission) giveBack(ctx context.Context, a *Allotment) reply {
 	}
 	// Also if it seems to have run out: this machine's clock may be ahead of the server's.
 	signed := s.send(ctx, opReturn, "", map[string]any{"lease_id": a.ID, "settlement": s.file})
-	if signed.code() == core.MalformedRequest || !signed.ok() && ranOut(a, got) {
+	if !signed.ok() && ranOut(a, got) {
 		return got
 	}
 	return signed

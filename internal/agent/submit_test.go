@@ -159,8 +159,7 @@ func TestSubmitASettlement(t *testing.T) {
 
 		after(time.Minute)
 		notFound := saying(404, `{"code":"lease_not_found","detail":"no"}`)
-		unknownMember := saying(400, `{"code":"malformed_request"}`) // of an earlier release
-		got, err := submitFile(t, way, file, notFound, unknownMember, saying(200, `{}`), notFound, saying(200, `{}`), saying(410, `{"code":"lease_expired"}`))
+		got, err := submitFile(t, way, file, notFound, notFound, saying(200, `{}`), notFound, saying(200, `{}`), saying(410, `{"code":"lease_expired"}`))
 		require.EqualError(t, err, "returning lease-1: no (lease_not_found)")
 		signed := `,"settlement":` + string(encode(json.RawMessage(file))) + "}"
 		require.Equal(t, []string{

@@ -69,8 +69,8 @@ const (
 	OutcomeUnknown Code = "outcome_unknown" // 503
 )
 
-// Programs that are generated from a release's specification fail on a code that it lacks, so the list above
-// doesn't grow. A later code is a subcode: replies have it beside the one above that comes closest.
+// Subcodes. Replies have each beside the code above that comes closest. The client libraries report a subcode in place
+// of its code, so giving one to an existing refusal breaks programs: use problem.Causes for that.
 const (
 	SeatNotAllowed   Code = "seat_not_allowed"
 	LeaseBorrowed    Code = "lease_borrowed"

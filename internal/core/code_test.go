@@ -8,7 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// TestSubcodes checks under which code of the first release each later one is sent.
+// TestSubcodes checks under which code each subcode is sent.
 func TestSubcodes(t *testing.T) {
 	for c, want := range map[core.Code][2]core.Code{
 		core.SeatNotAllowed:     {"forbidden_role", "seat_not_allowed"},

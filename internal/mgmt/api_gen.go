@@ -207,6 +207,9 @@ type Budgets struct {
 	Period string   `json:"period"`
 }
 
+// Cause defines model for Cause.
+type Cause = string
+
 // ChangeQuote defines model for ChangeQuote.
 type ChangeQuote struct {
 	CommitFeeMonthly Amount          `json:"commit_fee_monthly"`
@@ -1363,9 +1366,11 @@ type Pricing struct {
 
 // Problem defines model for Problem.
 type Problem struct {
+	Cause     Cause       `json:"cause,omitzero"`
 	Code      Code        `json:"code"`
 	Detail    string      `json:"detail"`
 	Errors    FieldErrors `json:"errors,omitzero"`
+	KeyID     string      `json:"key_id,omitzero"`
 	Layer     Layer       `json:"layer,omitzero"`
 	LicenseID ID          `json:"license_id,omitzero"`
 	Limits    PlanLimits  `json:"limits,omitzero"`

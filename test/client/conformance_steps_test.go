@@ -166,7 +166,7 @@ func (p *play) act(a *action) {
 		p.cluster.processes[a.StartNode-1].await()
 	case a.EachCode != nil:
 		schemas := readYAML(p.t, "../../api/openapi.yaml")["components"].(object)["schemas"].(object)
-		for _, code := range append(schemas["Code"].(object)["enum"].([]any), schemas["Subcode"].(object)["x-extensible-enum"].([]any)...) {
+		for _, code := range append(schemas["Code"].(object)["x-extensible-enum"].([]any), schemas["Subcode"].(object)["x-extensible-enum"].([]any)...) {
 			p.values["code"] = code.(string)
 			p.steps(a.EachCode)
 		}

@@ -29,9 +29,7 @@ Failure ended_before(const Grant &grant) {
 }
 
 std::string beat_members(const Lease &lease) {
-    // Agents of earlier releases pass a token on only if it is asked for.
-    const bool token = lease.request.token || !lease.nonce.empty();
-    return lease_members(lease.grant.lease_id, token ? "token" : nullptr) +
+    return lease_members(lease.grant.lease_id, lease.request.token ? "token" : nullptr) +
            (lease.idle ? ",\"idle\":true" : "") + nonce_member(lease.nonce);
 }
 

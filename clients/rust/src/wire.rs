@@ -68,7 +68,7 @@ impl Operation {
         Self::new(Kind::Keys, String::new())
     }
 
-    /// Leaves out the flags that are not set: older servers refuse members that they don't know.
+    /// Leaves out the flags that are not set.
     fn on_lease(kind: Kind, lease_id: &str, flags: &[(&str, bool)]) -> Self {
         let mut body = json!({ "lease_id": lease_id });
         for (flag, _) in flags.iter().filter(|(_, set)| *set) {

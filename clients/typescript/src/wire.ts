@@ -142,7 +142,7 @@ export function productOf(given: string | undefined, defaultProduct: string | un
   return productId;
 }
 
-/** Leaves out what is not used: older servers refuse members that they do not know. */
+/** Leaves out what is not used. */
 export function checkoutCall(options: CheckoutOptions, defaultProduct: string | undefined): Operation<Grant> {
   const productId = productOf(options.productId, defaultProduct);
   if (!Array.isArray(options.fallbacks ?? [])) throw new ConfigError('fallbacks must be a list of products or licenses');

@@ -165,7 +165,7 @@ test("every refusal after which the request may change has left no license", asy
 test("only an overlap with a paid license names the add-on's field, by its label", async () => {
   const field = readFileSync(join(APP, "objects/Opportunity/fields/License_Add_On__c.field-meta.xml"), "utf8");
   const { generate, stored } = examples.overlapping;
-  const advice = api.advice(generate.reply.code, generate.reply.detail);
+  const advice = api.advice(generate.reply.cause);
   assert.equal(`HTTP 409: ${generate.reply.detail}${advice}`, stored.Error__c);
   assert.ok(advice.includes(field.match(/<label>(.*?)</)[1]), advice);
 
@@ -177,8 +177,8 @@ test("only an overlap with a paid license names the add-on's field, by its label
     api.GENERATE_PATH,
     bodyOf(sale, { ...ids, opportunity: "trial" }, { License_Monthly_Fee__c: "0.0" }),
   );
-  const { code, detail } = (await vendor("POST", api.GENERATE_PATH, bodyOf(sale, ids))).json;
-  assert.deepEqual([code, api.advice(code, detail)], ["already_exists", ""], detail);
+  const { code, cause, detail } = (await vendor("POST", api.GENERATE_PATH, bodyOf(sale, ids))).json;
+  assert.deepEqual([code, api.advice(cause)], ["already_exists", ""], detail);
 });
 
 test("other failures leave the request as it is", () => {

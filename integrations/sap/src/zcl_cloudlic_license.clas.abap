@@ -78,8 +78,8 @@ CLASS zcl_cloudlic_license IMPLEMENTATION.
             COMMIT WORK.
         ENDCASE.
         DATA(problem) = zcl_cloudlic_api=>problem( reply ).
-        " Only the detail tells an overlap from other conflicts, such as with a free trial.
-        IF code = `already_exists` AND problem CS `add-on`.
+        " An add-on helps with an overlap, but not with other conflicts, such as with a free trial.
+        IF reply-json->get( `/cause` ) = `license_overlaps`.
           problem = |{ problem }; to sell an add-on, use a material with ADD_ON in ZCLOUDLIC_PROD|.
         ENDIF.
         RAISE EXCEPTION TYPE zcx_cloudlic EXPORTING text = problem.

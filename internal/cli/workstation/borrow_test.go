@@ -188,28 +188,6 @@ func borrowToTheEnd(t *testing.T, file *cmdutil.ReadyFile) {
 	require.Equal(t, []any{"cfd", true, end, end}, []any{rows[0].ProductID, rows[0].Shortened, rows[0].ExpiresAt, rows[0].LicenseEndsAt})
 }
 
-// TestWaitWithoutAQueue: a server of an earlier release is asked again and again, as is one in an upgrade.
-func TestWaitWithoutAQueue(t *testing.T) {
-	for status, refusal := range map[int]string{400: `{"code":"malformed_request"}`, 503: `{"code":"not_caught_up","retryable":true}`} {
-		var refused atomic.Bool
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			switch body, _ := io.ReadAll(r.Body); {
-			case strings.Contains(string(body), "wait_seconds"):
-				refused.Store(strings.Contains(string(body), `"allow_overage":true`)) // as without a queue
-				http.Error(w, refusal, status)
-			case !refused.Load():
-				http.Error(w, `{"code":"license_unavailable"}`, http.StatusConflict)
-			default:
-				_, _ = io.WriteString(w, `{"lease_id":"lease-1","issued_at":"2026-01-02T03:04:05Z","expires_at":"2026-01-02T03:09:05Z","heartbeat_seconds":100}`)
-			}
-		}))
-		t.Setenv("LICENSE_SERVER_URL", server.URL)
-		t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
-		require.Contains(t, clitest.MustRun(t, "checkout", "--product", "cad", "--wait", "30s"), "lease-1")
-		server.Close()
-	}
-}
-
 // TestAWaitIsNoRefusal: the server would count one as lost demand.
 func TestAWaitIsNoRefusal(t *testing.T) {
 	var plain atomic.Int32

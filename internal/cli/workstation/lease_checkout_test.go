@@ -37,9 +37,9 @@ func clientOf(t *testing.T, server http.Handler) *licenseclient.Client {
 	return client
 }
 
-// TestHowACheckoutWaits: in the queue where there is one, and else by asking less and less often.
+// TestHowACheckoutWaits: in the queue, and while that is full by asking less and less often.
 func TestHowACheckoutWaits(t *testing.T) {
-	const noQueue, upgrading, place = `400 {"code":"malformed_request"}`, `503 {"code":"not_caught_up","retryable":true}`, `202 {"ticket_id":"t","place":1}`
+	const place = `202 {"ticket_id":"t","place":1}`
 	for name, c := range map[string]struct {
 		wait    time.Duration // --timeout is three seconds
 		replies []string
@@ -48,11 +48,10 @@ func TestHowACheckoutWaits(t *testing.T) {
 		code    int
 	}{
 		"not at all":               {0, []string{clitest.NoSeat}, "-", "0s", cmdutil.ExitNoSeat},
-		"without a queue":          {40 * time.Second, []string{noQueue, clitest.NoSeat}, "q--------", "0s 0s 1s 3s 7s 15s 25s 35s 40s", cmdutil.ExitNoSeat},
+		"until the end":            {40 * time.Second, []string{clitest.NoSeat}, "qqqqqqqq", "0s 1s 3s 7s 15s 25s 35s 40s", cmdutil.ExitNoSeat},
 		"less than the timeout":    {2 * time.Second, []string{place, granted(1)}, "qq", "0s 1s", cmdutil.ExitOK},
 		"as long as the timeout":   {3 * time.Second, []string{granted(1)}, "q", "0s", cmdutil.ExitOK},
 		"with a place, for longer": {time.Minute, []string{place, place, place, place, granted(1)}, "qqqqq", "0s 1s 2s 3s 4s", cmdutil.ExitOK},
-		"during an upgrade":        {time.Minute, []string{upgrading, clitest.NoSeat, granted(1)}, "q-q", "0s 0s 1s", cmdutil.ExitOK},
 		"while the queue is full":  {time.Minute, []string{clitest.NoSeat, clitest.NoSeat, granted(1)}, "qqq", "0s 1s 3s", cmdutil.ExitOK},
 		"not if it can't help":     {time.Minute, []string{clitest.KeyRevoked}, "q", "0s", cmdutil.ExitForbidden},
 	} {
@@ -117,7 +116,7 @@ func TestAWaitOutsideTheQueueOutlastsAnOutage(t *testing.T) {
 
 // TestAHopelessWaitEndsAtOnce, unless borrowed seats are all that is missing.
 func TestAHopelessWaitEndsAtOnce(t *testing.T) {
-	const tooSmall, overMax = `409 {"code":"license_unavailable","detail":"waiting would not help: …"}`, `409 {"code":"license_unavailable","subcode":"seat_limit_reached"}`
+	const tooSmall, overMax = `409 {"code":"license_unavailable","cause":"never_enough"}`, `409 {"code":"license_unavailable","subcode":"seat_limit_reached"}`
 	for _, c := range []struct {
 		refusal         string
 		seats, borrowed int

@@ -56,6 +56,7 @@ func takeSeveralProducts(t *testing.T, file *cmdutil.ReadyFile) {
 	says("checkout --product suite:2", `^75 .*All 8 seats are in use`)
 	says("checkout --product mesher:2", `^77 .*did you mean --product mesher --count 2\?`)
 	says("checkout --product mesher --product Sol_ver", `^77 .*checkout of mesher and Sol_ver: .*did you mean --product solver\?`)
+	says("status --product mesher --product Sol_ver", `^77 .*did you mean --product solver\?`)
 	says("run --product mesher --product suite:2:1 true", `^75 .*product suite:2: .*--wait 30m.*status --product mesher --product suite:2:1\n`)
 	says("run --product mesher --product suite:2:9 --wait 1h true", `^75 .*product suite:2: 9 seats were asked for, and the license has 8, so waiting would not help`)
 	says("run --product solver --product mesher true", `^0 .* takes 4 units of tokens for mesher as overage`)

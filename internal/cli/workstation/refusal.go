@@ -106,7 +106,7 @@ func (f *checkoutFlags) explainFull(err error) error {
 		return err
 	}
 	advice := "To see who has seats: cloudlicenses status " + productFlags(&f.request)
-	if f.wait == 0 && !strings.Contains(refusal.Detail, neverEnough) {
+	if f.wait == 0 && refusal.Cause != licenseclient.CauseNeverEnough {
 		advice = "To wait in the queue, add --wait 30m. " + advice
 	}
 	if refusal.SeatsURL != "" {

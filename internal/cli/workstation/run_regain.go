@@ -100,9 +100,6 @@ func (g *regaining) try(ctx context.Context) (*licenseclient.Lease, error) {
 		direct.IdempotencyKey = core.ReplacementKey(g.lost.ID, cmp.Or(direct.TTL, core.DefaultTTL))
 	}
 	lease, err := g.client.Checkout(ctx, direct)
-	if errors.Is(err, licenseclient.ErrMalformedRequest) { // a server of an earlier release
-		lease, err = g.client.Checkout(ctx, again.request)
-	}
 	if err == nil || exitCodeOf(err) != cmdutil.ExitNoSeat {
 		return lease, err
 	}

@@ -86,16 +86,16 @@ func TestRunOutlivesItsLeases(t *testing.T) {
 	}
 }
 
-// TestRegainingCostsNothing: the server limits the overage. One of an earlier release can't, and is asked for none.
+// TestRegainingCostsNothing: the server limits the overage.
 func TestRegainingCostsNothing(t *testing.T) {
 	const asks = clitest.Checkouts + ` {"product_id":"cam","user":"ann",`
 	for declines, want := range map[bool]string{false: `"regain":true}`, true: `"allow_overage":false,"regain":true}`} {
 		synctest.Test(t, func(t *testing.T) {
-			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {granted(1), `400 {"code":"malformed_request"}`, granted(2)}})
+			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {granted(1), granted(2)}})
 			r, lost := runOfCAM(t, s, io.Discard)
 			r.flags.request.NoOverage = declines
 			require.Equal(t, "lease-2", (<-r.regain(t.Context(), lost)).ID)
-			require.Equal(t, []string{asks + want, asks + `"allow_overage":false}`}, s.Changed()[1:])
+			require.Equal(t, []string{asks + want}, s.Changed()[1:])
 		})
 	}
 }

@@ -28,8 +28,8 @@ With --product, it also lists who holds seats of that product with this API key,
 whether a checkout with these flags would be granted now, and if not, why. That takes no
 seat and costs nothing. The exit code is then the checkout's: 0 if it would be granted, 75
 if no seat is free, and 77 if the license or the API key doesn't allow it. It is 69 if no
-server answers or the key's requests_per_hour are used up, and 1 if an agent or a server
-before 0.3 answers, since those can't preview a checkout.
+server answers or the key's requests_per_hour are used up, and 1 if an agent answers,
+since that can't preview a checkout.
 `
 
 // NewStatusCommand returns the command `status`.
@@ -317,18 +317,14 @@ func preview(ctx context.Context, client *licenseclient.Client, request *license
 	p, err := client.Preview(ctx, *request)
 	switch {
 	case errors.Is(err, licenseclient.ErrMethodNotAllowed):
-		return nil, fmt.Errorf("%s can't tell whether a checkout would be granted: it is an agent, or a server of an earlier release", client.ServerURL())
+		return nil, fmt.Errorf("%s can't tell whether a checkout would be granted: it is an agent", client.ServerURL())
 	case err != nil:
 		return nil, unanswered(explainCheckout(ctx, client, request, err))
 	case p.Granted:
 		return p, nil
 	}
 	if p.Detail = flagWords.Replace(p.Detail); p.Reason == licenseclient.ErrProductNotFound {
-		for _, id := range productIDs(request) {
-			if len(request.With) == 0 || strings.HasPrefix(p.Detail, "product "+id+": ") {
-				p.Detail += suggestProduct(ctx, client, id)
-			}
-		}
+		p.Detail += suggestProduct(ctx, client, cmp.Or(p.ProductID, request.ProductID))
 	}
 	return p, cmdutil.ExitError{Code: exitCodeOf(&licenseclient.Error{Code: p.Reason})}
 }

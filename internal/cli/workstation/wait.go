@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
@@ -31,23 +30,16 @@ func pauseFor(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// checkout checks a seat out, and waits for one if the user asked for that: in the server's queue or, where
-// there is none or it takes no such checkout now, by asking again and again.
+// checkout checks a seat out, and waits for one if the user asked for that: in the server's queue or, while
+// that takes no such checkout, by asking again and again.
 func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Client, stderr io.Writer) (*licenseclient.Lease, error) {
-	news := &waitNews{flags: f, stderr: stderr}
-	// The queue comes first: the server counts a refusal as lost demand, and has its own rules of overage for who waits.
-	until, hasQueue, queues := time.Now().Add(f.wait), true, f.wait > 0
+	if f.wait <= 0 {
+		return client.Checkout(ctx, f.request)
+	}
+	// Each try is for the queue: the server counts a refusal as lost demand, and has its own rules of overage for who waits.
+	news, until := &waitNews{flags: f, stderr: stderr}, time.Now().Add(f.wait)
 	for pause := firstPause; ; {
-		var lease *licenseclient.Lease
-		var err error
-		if queues {
-			lease, err = f.queue(ctx, client, until, news)
-			hasQueue = !errors.Is(err, licenseclient.ErrMalformedRequest)
-		}
-		upgrading, hopeless := errors.Is(err, licenseclient.ErrNotCaughtUp) && !errors.Is(err, licenseclient.ErrOutcomeUnknown), queueCannotHelp(err)
-		if !queues || !hasQueue || upgrading {
-			lease, err = client.Checkout(ctx, f.request)
-		}
+		lease, err := f.queue(ctx, client, until, news)
 		left := time.Until(until)
 		if err == nil || left <= 0 {
 			return lease, err
@@ -61,7 +53,7 @@ func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Clie
 			// An outage ends no wait outside the queue either.
 		case code != cmdutil.ExitNoSeat:
 			return nil, err
-		case !hopeless:
+		case !queueCannotHelp(err):
 			news.refused(err)
 		case f.borrowedSeatsWouldDo(ctx, client, err, begun):
 			news.waitsFor("seats of " + refusedPart(f.request, err).ProductID + " are borrowed, waiting for their return")
@@ -69,24 +61,18 @@ func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Clie
 		default:
 			return nil, err
 		}
-		if queues || !hasQueue {
-			if err := pauseFor(ctx, min(pause, left)); err != nil {
-				return nil, err
-			}
-			pause = min(2*pause, longest)
+		if err := pauseFor(ctx, min(pause, left)); err != nil {
+			return nil, err
 		}
-		queues = hasQueue
+		pause = min(2*pause, longest)
 	}
 }
 
-// neverEnough is in the detail of a refusal if the license is too small for the checkout.
-const neverEnough = "waiting would not help"
-
 // queueCannotHelp reports whether the queue has refused a checkout because the license or a limit would be too small even if
-// everybody returned their seats. Only the detail tells that from a queue that is full.
+// everybody returned their seats.
 func queueCannotHelp(err error) bool {
 	refusal, ok := errors.AsType[*licenseclient.Error](err)
-	return ok && (refusal.Code == licenseclient.ErrSeatLimitReached || strings.Contains(refusal.Detail, neverEnough))
+	return ok && (refusal.Code == licenseclient.ErrSeatLimitReached || refusal.Cause == licenseclient.CauseNeverEnough)
 }
 
 // borrowedSeatsWouldDo reports whether the licenses may be large enough once their borrowed seats are back, which the

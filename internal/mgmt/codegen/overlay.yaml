@@ -18,7 +18,7 @@ actions:
     update: {x-go-type-skip-optional-pointer: false}
   - target: $.components.schemas.SeatTerms.properties['expiry_grace_seconds','revocation_grace_seconds']
     update: {x-go-type-skip-optional-pointer: false}
-  - description: The first release lacks these members, but commands print them always.
+  - description: These members are optional, but commands print them always.
     target: $.components.schemas['Cluster','Node'].required
     update: [format]
   - target: $.components.schemas.Node.required

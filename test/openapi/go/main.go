@@ -48,7 +48,7 @@ func main() {
 	wanted.Count, wanted.AllowOverage = new(6), new(false)
 	refused := must(client.CheckoutWithResponse(ctx, nil, wanted))
 	problem := refused.ApplicationproblemJSON409
-	expect(problem != nil && problem.Code == api.CodeOverageDeclined && !problem.Retryable, refused.Body)
+	expect(problem != nil && problem.Code == "overage_declined" && !problem.Retryable, refused.Body)
 
 	// As null, these would clear what a program did not mean to change.
 	changes := must(json.Marshal([]any{api.LicenseChangeContract{}, api.TenantSettingsChangeAlerts{}}))

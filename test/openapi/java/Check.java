@@ -61,7 +61,7 @@ public final class Check {
       throw new AssertionError(leases.checkout(wanted.count(6).allowOverage(false), null, null, null, null, null));
     } catch (ApiException refusal) {
       Problem problem = client.getObjectMapper().readValue(refusal.getResponseBody(), Problem.class);
-      equal(List.of(409, Code.OVERAGE_DECLINED, false), List.of(refusal.getCode(), problem.getCode(), problem.getRetryable()));
+      equal(List.of(409, "overage_declined", false), List.of(refusal.getCode(), problem.getCode(), problem.getRetryable()));
     }
   }
 

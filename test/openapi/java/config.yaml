@@ -4,7 +4,7 @@ invokerPackage: licenses
 apiPackage: licenses.api
 modelPackage: licenses.model
 additionalProperties:
-  # Later releases add error codes and kinds of events.
+  # An unknown value of an enum does not fail the whole reply.
   enumUnknownDefaultCase: true
 globalProperties:
   apiDocs: false

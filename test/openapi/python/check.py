@@ -10,7 +10,6 @@ from licenses.models import (
     AnyLicensePage,
     Beat,
     Checkout,
-    Code,
     Grant,
     Heartbeat,
     LeasePage,
@@ -59,7 +58,7 @@ refusal = checkout.sync(
     client=client, body=Checkout(product_id=demo("PRODUCT_ID"), user="python", count=6, allow_overage=False)
 )
 assert isinstance(refusal, Problem), refusal
-assert (refusal.status, refusal.code, refusal.retryable) == (409, Code.OVERAGE_DECLINED, False), refusal
+assert (refusal.status, refusal.code, refusal.retryable) == (409, "overage_declined", False), refusal
 
 # A reply that is not JSON: a compact JWS.
 package = get_package.sync(demo("LICENSE_ID"), client=connect(demo("VENDOR_URL"), demo("VENDOR_API_KEY")))

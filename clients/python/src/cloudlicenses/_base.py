@@ -140,7 +140,7 @@ class BaseClient:
         raise ConfigError("product_id is missing: pass it to the client or to the call")
 
     def _body(self, request: dict[str, Any]) -> dict[str, Any]:
-        """Leaves out what is not used: older servers refuse members that they do not know."""
+        """Leaves out what is not used."""
         request["product_id"] = self._product(request["product_id"])
         request["version"] = request.get("version") or self._version
         vendor = request["vendor_id"] = request["vendor_id"] or self._vendor_id

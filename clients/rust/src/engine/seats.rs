@@ -73,9 +73,7 @@ impl Seat {
     }
 
     fn heartbeat(&self, nonce: Option<String>) -> Operation {
-        // Agents of earlier releases pass a token on only if it is asked for.
-        let token = self.order.token || nonce.is_some();
-        Operation::heartbeat(self.lease_id(), token, self.idle).with_nonce(nonce)
+        Operation::heartbeat(self.lease_id(), self.order.token, self.idle).with_nonce(nonce)
     }
 }
 

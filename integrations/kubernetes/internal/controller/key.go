@@ -111,9 +111,12 @@ func moment(t time.Time) *metav1.Time {
 
 // restrictionsOf returns the networks as the server lists them.
 func restrictionsOf(key *v1alpha1.LicenseKey) (tenant.Restrictions, error) {
-	r := tenant.Restrictions{AllowedIPRanges: []string{}, CheckoutsPerMinute: key.Spec.CheckoutsPerMinute, RequestsPerHour: key.Spec.RequestsPerHour}
-	if key.Spec.ChangingAddresses { // otherwise the hostname, as the default of the key's type
-		r.Changing = []string{"hostname", "ip_address"}
+	r := tenant.Restrictions{
+		AllowedIPRanges: []string{}, CheckoutsPerMinute: key.Spec.CheckoutsPerMinute, RequestsPerHour: key.Spec.RequestsPerHour,
+		Changing: []string{"hostname"},
+	}
+	if key.Spec.ChangingAddresses {
+		r.Changing = append(r.Changing, "ip_address")
 	}
 	for _, text := range key.Spec.AllowedIPRanges {
 		network, err := netip.ParsePrefix(text)
@@ -127,14 +130,8 @@ func restrictionsOf(key *v1alpha1.LicenseKey) (tenant.Restrictions, error) {
 
 func (o *operator) restrict(ctx context.Context, admin *tenant.Client, key *v1alpha1.LicenseKey, found *tenant.Key, want tenant.Restrictions) error {
 	set := func(ranges []string) []string { return slices.Compact(slices.Sorted(slices.Values(ranges))) }
-	if want.Changing == nil && found.Changing != nil {
-		want.Changing = []string{"hostname"}
-	}
-	if slices.Equal(set(found.Changing), want.Changing) {
-		want.Changing = nil
-	}
-	if found.CheckoutsPerMinute == want.CheckoutsPerMinute && found.RequestsPerHour == want.RequestsPerHour && want.Changing == nil &&
-		slices.Equal(set(found.AllowedIPRanges), set(want.AllowedIPRanges)) {
+	if found.CheckoutsPerMinute == want.CheckoutsPerMinute && found.RequestsPerHour == want.RequestsPerHour &&
+		slices.Equal(set(found.Changing), want.Changing) && slices.Equal(set(found.AllowedIPRanges), set(want.AllowedIPRanges)) {
 		return nil
 	}
 	if err := admin.Restrict(ctx, found.ID, want); err != nil {

@@ -18,8 +18,7 @@ type Restrictions struct {
 	AllowedIPRanges    []string // nil leaves them as they are
 	CheckoutsPerMinute int32
 	RequestsPerHour    int32
-	// Changing is what raises no alert by being new. nil leaves it as it is; a server of an earlier release lists nil.
-	Changing []string
+	Changing           []string // what raises no alert by being new; nil leaves it as it is
 }
 
 func (r Restrictions) request() mgmt.Restrictions {

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"math"
-	"regexp"
 	"strings"
 	"time"
 
@@ -128,6 +127,7 @@ func (m *keyModel) restrictions() mgmt.Restrictions {
 		AllowedHostnames: textsOf(m.Hostnames), AllowedIPRanges: textsOf(m.Networks),
 		RequireMTLS: new(m.RequireMTLS.ValueBool()), ClientCertCN: new(m.CertName.ValueString()), ClientCertSAN: new(m.CertSAN.ValueString()),
 		CheckoutsPerMinute: new(m.PerMinute.ValueInt64()), RequestsPerHour: new(m.PerHour.ValueInt64()),
+		Changing: textsOf(m.changing()),
 	}
 }
 
@@ -142,14 +142,6 @@ func (m *keyModel) changing() types.Set {
 	return setOf([]string{"hostname"})
 }
 
-// changed returns what is to be sent in place of before, or nil. A server of an earlier release takes no such member.
-func (m *keyModel) changed(before types.Set) []string {
-	if m.changing().Equal(before) {
-		return nil
-	}
-	return textsOf(m.changing())
-}
-
 func (m *keyModel) request() mgmt.KeyRequest {
 	metadata := map[string]json.RawMessage{}
 	for name, text := range textMapOf(m.Metadata) {
@@ -161,21 +153,17 @@ func (m *keyModel) request() mgmt.KeyRequest {
 		ExpiresInDays: m.ExpiresInDays.ValueInt64Pointer(), Metadata: metadata,
 		AllowedHostnames: r.AllowedHostnames, AllowedIPRanges: r.AllowedIPRanges,
 		RequireMTLS: r.RequireMTLS, ClientCertCN: r.ClientCertCN, ClientCertSAN: r.ClientCertSAN,
-		CheckoutsPerMinute: r.CheckoutsPerMinute, RequestsPerHour: r.RequestsPerHour,
-		Changing: m.changed((&keyModel{AppType: m.AppType}).changing()),
+		CheckoutsPerMinute: r.CheckoutsPerMinute, RequestsPerHour: r.RequestsPerHour, Changing: r.Changing,
 	}
 }
-
-var keyIDPattern = regexp.MustCompile(`key-[0-9a-f-]{36}`)
 
 func createKey(ctx context.Context, api *client.Client, c change[keyModel]) error {
 	m := c.plan
 	key, err := api.GenerateKey(ctx, rand.Text(), m.request())
-	if p := client.Refused(err, "already_exists"); p != nil && keyIDPattern.MatchString(p.Detail) {
+	if p := client.Refused(err, "already_exists"); p != nil && p.KeyID != "" {
 		// The reply with the secret was lost: the key gets another, and the lost one ends at once.
-		id := keyIDPattern.FindString(p.Detail)
-		key, err = api.RotateKey(ctx, id, mgmt.Rotation{OverlapSeconds: new(int64(0))})
-		key.KeyID = id
+		key, err = api.RotateKey(ctx, p.KeyID, mgmt.Rotation{OverlapSeconds: new(int64(0))})
+		key.KeyID = p.KeyID
 	}
 	if key.KeyID != "" {
 		m.ID, m.APIKey = types.StringValue(key.KeyID), textOrNull(key.APIKey)
@@ -205,7 +193,7 @@ func readKey(ctx context.Context, api *client.Client, m *keyModel) error {
 	m.AppName, m.Scopes, m.Metadata = types.StringValue(key.AppName), setOf(key.Scopes), metadataOf(&key)
 	m.Hostnames, m.Networks = spelledSet(m.Hostnames, key.AllowedHostnames, strings.ToLower), spelledSet(m.Networks, key.AllowedIPRanges, normalNetwork)
 	m.RequireMTLS, m.CertName, m.CertSAN = types.BoolValue(key.RequireMTLS), textOrNull(key.ClientCertCN), spelled(m.CertSAN, key.ClientCertSAN, normalSAN)
-	if key.Changing != nil && !m.changing().Equal(setOf(key.Changing)) {
+	if !m.changing().Equal(setOf(key.Changing)) {
 		m.Changing = setOf(key.Changing)
 	}
 	m.PerMinute, m.PerHour = types.Int64PointerValue(key.CheckoutsPerMinute), types.Int64PointerValue(key.RequestsPerHour)
@@ -237,9 +225,7 @@ func metadataOf(k *mgmt.Key) types.Map {
 
 func updateKey(ctx context.Context, api *client.Client, c change[keyModel]) error {
 	m, id := c.plan, c.state.ID.ValueString()
-	restrictions := m.restrictions()
-	restrictions.Changing = m.changed(c.state.changing())
-	if _, err := api.RestrictKey(ctx, id, restrictions); err != nil {
+	if _, err := api.RestrictKey(ctx, id, m.restrictions()); err != nil {
 		return err
 	}
 	if m.SecretVersion.Equal(c.state.SecretVersion) {

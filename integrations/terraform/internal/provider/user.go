@@ -100,7 +100,6 @@ func readUser(ctx context.Context, api *client.Client, m *userModel) error {
 
 func updateUser(ctx context.Context, api *client.Client, c change[userModel]) error {
 	body := mgmt.UserChange{Name: new(c.plan.Name.ValueString()), Role: c.plan.Role.ValueString()}
-	// Before format 3, "active" makes a user of single sign-on, who has no password, an invited one again.
 	if c.plan.Disabled.ValueBool() {
 		body.Status = "disabled"
 	} else if c.state.Disabled.ValueBool() {

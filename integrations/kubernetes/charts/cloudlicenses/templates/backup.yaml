@@ -2,7 +2,7 @@
 {{- if $backups }}
 {{- $args := list "backup" (print "--to=" $backups) (printf "--keep=%d" (int .Values.backup.keep))
   "--ca-file=/etc/cloudlicenses/keys/ca.crt" "--admin-token-file=/etc/cloudlicenses/keys/token" }}
-{{- /* The last address is tried first, and is the only one that release 1.0.0 reads. */}}
+{{- /* The last address is tried first. */}}
 {{- range reverse (until (int .Values.replicas)) }}
 {{- $args = append $args (printf "--admin=https://%s-%d.%s:%d" $.Release.Name . (include "cluster.peers" $) (int $.Values.ports.admin)) }}
 {{- end }}

@@ -102,7 +102,7 @@ final class Call<T> {
     return new Call<>(path, null, null, decoder);
   }
 
-  /** Leaves out the flags that are not set: older servers refuse members that they don't know. */
+  /** Leaves out the flags that are not set. */
   private static String body(String leaseId, Map<String, ?> members) {
     Map<String, Object> body = new LinkedHashMap<>(Map.of("lease_id", leaseId));
     body.putAll(members);

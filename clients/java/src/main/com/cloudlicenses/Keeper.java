@@ -114,8 +114,7 @@ final class Keeper extends Hold {
   }
 
   private Call<Grant.Beat> heartbeat() {
-    boolean token = again.token || root != null; // agents of earlier releases go by this alone
-    return Call.heartbeat(grant.id(), token, idle).provedTo(root).inBackground();
+    return Call.heartbeat(grant.id(), again.token, idle).provedTo(root).inBackground();
   }
 
   /** Only the server knows what has become of the lease, and an open request is probably dead. */

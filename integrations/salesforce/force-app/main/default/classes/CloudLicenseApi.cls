@@ -120,9 +120,9 @@ public inherited sharing class CloudLicenseApi {
     return hasLicense ? LICENSED : (REFUSALS.contains(code) ? REFUSED : PENDING);
   }
 
-  /** Only the detail tells an overlap from other conflicts, such as with a free trial. */
-  private static String advice(String code, String detail) {
-    Boolean overlaps = code == 'already_exists' && (detail ?? '').contains('add-on');
+  /** An add-on helps with an overlap, but not with other conflicts, such as with a free trial. */
+  private static String advice(String cause) {
+    Boolean overlaps = cause == 'license_overlaps';
     return overlaps ? '\nTo sell an add-on, select License Add-on on the opportunity.' : '';
   }
 
@@ -136,9 +136,7 @@ public inherited sharing class CloudLicenseApi {
       state = outcome.License_Id__c == null ? PENDING : LICENSED;
     }
     outcome.State__c = state;
-    outcome.Error__c = state == LICENSED
-      ? null
-      : problem(response, reply) + advice(code, (String) member(reply, 'detail'));
+    outcome.Error__c = state == LICENSED ? null : problem(response, reply) + advice((String) member(reply, 'cause'));
   }
 
   private static void read(Cloud_License__c outcome) {
