@@ -34,6 +34,16 @@ afterAll(async () => {
 
 const row = (words: string) => page.getByRole('row').filter({ hasText: words });
 
+test('a visitor follows a link within the front page, leaves it, and comes back', async () => {
+  await page.goto(cluster.url(''));
+  await page.getByRole('link', { name: 'Log in', exact: true }).click();
+  await page.getByRole('link', { name: 'Forgot your ID?' }).click();
+  await page.getByLabel('Email address').waitFor();
+  await page.goBack();
+  await page.waitForURL('**/#login');
+  await page.getByRole('link', { name: 'Forgot your ID?' }).waitFor();
+});
+
 test('a vendor sees the seat in use, and opens its license', async () => {
   await signIn(page, cluster, 'vendor');
   await row('DaVinci Configurator SE').getByText('1 / 20').waitFor();

@@ -16,7 +16,9 @@ const reload = (): void => window.location.reload();
  */
 export function Broken({ inside = false }: { inside?: boolean }) {
   const error = useRouteError();
-  useEffect(() => reportError(error), [error]);
+  useEffect(() => {
+    reportError(error);
+  }, [error]);
   const part = useMissingPart(error);
   if (part?.version === 'asked') return <Loading />;
   const Icon = part === undefined ? IconMoodSad : part.version === 'away' ? IconPlugConnectedX : IconRefresh;

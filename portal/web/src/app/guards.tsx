@@ -81,7 +81,9 @@ export const returnPath = {
 /** The role's own page or the first that it permits, or that of `returnPath`. */
 export function Home({ definition }: { definition: SiteDefinition }) {
   const [next] = useState(returnPath.read);
-  useEffect(() => returnPath.forget(), []); // not while rendering: React may discard a render and its state
+  useEffect(() => {
+    returnPath.forget(); // not while rendering: React may discard a render and its state
+  }, []);
   const session = useSession().data;
   const first = navigationOf(definition.pages, session)[0]?.tabs[0].page ?? definition.pages.find((p) => may(session, p.permission));
   if (next !== '/') return <Navigate replace to={next} />;

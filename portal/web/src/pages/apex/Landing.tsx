@@ -21,7 +21,9 @@ export default function Landing() {
   usePageTitle(text.hero.pageTitle);
   const { hash } = useLocation();
   // The browser looked for the place before the page was there.
-  useEffect(() => document.getElementById(hash.slice(1))?.scrollIntoView(), [hash]);
+  useEffect(() => {
+    document.getElementById(hash.slice(1))?.scrollIntoView();
+  }, [hash]);
   return (
     <>
       <a className="skip-link" href="#main">{common.skip}</a>

@@ -31,7 +31,9 @@ export function SetUpFactor({ cancel, onCancel, onDone }: { cancel: string; onCa
     onSuccess: onDone,
   });
   const { mutate } = begin;
-  useEffect(() => mutate(undefined), [mutate]);
+  useEffect(() => {
+    mutate(undefined);
+  }, [mutate]);
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     confirm.mutate(code.trim());

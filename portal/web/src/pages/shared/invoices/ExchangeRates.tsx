@@ -28,7 +28,9 @@ function monthsWith(period: string) {
 /** A seller's rates by currency and month. One that is yet to be entered gets the focus. */
 export function ExchangeRates({ rates, error, onChange }: { rates: readonly Rate[]; error: Problem | null; onChange: (rates: Rate[]) => void }) {
   const rows = useRef<HTMLDivElement>(null);
-  useEffect(() => rows.current?.querySelector<HTMLElement>('[data-autofocus=true]')?.focus(), []);
+  useEffect(() => {
+    rows.current?.querySelector<HTMLElement>('[data-autofocus=true]')?.focus();
+  }, []);
   const change = (at: number, to: Partial<Rate>): void => onChange(rates.map((r, n) => (n === at ? { ...r, ...to } : r)));
   const add = (): void => onChange([...rates, { currency: rates.at(-1)?.currency ?? '', period: month(-1), rate: '' }]);
   return (
