@@ -142,8 +142,6 @@ func TestManual(t *testing.T) {
 		apitest.Send(t, addr, host, "GET", "/docs", "", apitest.Header{"If-None-Match", r.Header.Get("Etag")}).Wants(t, 304, "")
 		require.Contains(t, string(apitest.Send(t, addr, host, "GET", "/docs/adr", "").Wants(t, 404, "").Raw), "Page not found")
 	}
-	moved := apitest.Send(t, edge, "localhost", "GET", "/docs/developers/python", "").Wants(t, 302, "")
-	require.Equal(t, "/docs/clients/python", moved.Header.Get("Location"))
 	apitest.Send(t, edge, "localhost", "POST", "/docs", "").Wants(t, 404, "not_found")
 
 	for route, want := range map[[2]string][]string{

@@ -1,7 +1,6 @@
 package portal
 
 import (
-	"net/http"
 	"path"
 	"strings"
 	"sync"
@@ -14,8 +13,6 @@ const DocsRoot = "/docs"
 type Manual interface {
 	// File returns what is at a path; nil: nothing.
 	File(path string) []byte
-	// Moved returns where the page that a release had at a path is now; "": there was none.
-	Moved(path string) string
 	// NotFound returns the page for a path that has nothing.
 	NotFound() []byte
 	// Edition changes whenever the files do.
@@ -46,10 +43,6 @@ func (d *Docs) Answer(at *Place, r *Request) *Answer {
 	name := strings.TrimSuffix(r.Path, "/")
 	if f := d.file(name); f != nil {
 		return r.answer(f, headers...)
-	}
-	if to := d.Manual.Moved(name); to != "" {
-		// Not permanent: during an upgrade, and after a rollback, nodes have the page at its old path.
-		return &Answer{Status: http.StatusFound, Headers: append(headers, Header{"Location", to})}
 	}
 	return r.notFound(d.Manual.NotFound(), headers...)
 }

@@ -60,10 +60,6 @@ func TestEveryLinkResolves(t *testing.T) {
 	for _, p := range index {
 		follow(searchURL, p.URL)
 	}
-	for old := range moved {
-		require.Nil(t, site.File(root+"/"+old), old)
-		follow(old, site.Moved(root+"/"+old))
-	}
 	inPortal := regexp.MustCompile("['\"`](/docs[\\w/.#-]*)")
 	require.NoError(t, fs.WalkDir(tree, "portal/web/src", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {

@@ -179,7 +179,7 @@ test('the application checks out past the commitment, and both sides see the sam
   await page.reload();
   await page.getByText('€5,000.00 commit fees + €22,000.00 overage').waitFor();
 
-  await vendor.page.goto(cluster.url('vendors', '/dashboard')); // as in mails that were sent
+  await vendor.page.goto(cluster.url('vendors', '/home'));
   const sold = vendor.page.getByRole('table').getByRole('row').filter({ hasText: buyer.name });
   await sold.getByText('7 / 20').waitFor();
   await sold.getByText('44 uses (€22,000.00)').waitFor();

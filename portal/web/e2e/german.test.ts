@@ -35,7 +35,7 @@ test('a customer switches to German, and so do errors and mails', async () => {
   const stored = (wanted: string) => until(`mails in ${wanted}`, async () =>
     (await read<{ user: { language?: string } }>(cluster, token, '/api/v1/me')).user.language === wanted || undefined);
 
-  await page.goto(cluster.url(demo.tenant_id, `/licenses/${demo.license_id}`));
+  await page.goto(cluster.url(demo.tenant_id, `/products/${demo.license_id}`));
   await button(page, 'Deutsch').click();
   await heading(page, /^Bei .* anmelden$/);
   expect(await page.locator('html').getAttribute('lang')).toBe('de');

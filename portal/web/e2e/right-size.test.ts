@@ -108,7 +108,7 @@ test('one click asks for the seats that would have cost less, and one click gran
   expect(await mailTo(mails, demo.admin_email, 'granted')).toContain('€12,000.00');
   expect(await read(cluster, token, `/api/v1/licenses/${demo.license_id}`)).toMatchObject({ commit_qty: 13, total_licenses: 28, pricing: { commit_fee_monthly: 12000 } });
 
-  await page.goto(cluster.url(demo.tenant_id, `/licenses/${demo.license_id}`));
+  await page.goto(cluster.url(demo.tenant_id, `/products/${demo.license_id}`));
   await page.getByText('The vendor granted your request. Committed seats: 13.').waitFor();
   await page.getByRole('row').filter({ hasText: 'engineer1@' }).waitFor();
   await page.locator('.recharts-surface').first().waitFor();

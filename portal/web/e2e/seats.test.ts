@@ -218,7 +218,7 @@ async function addOn(vendor: Page, tenant: Page): Promise<void> {
   await vendor.getByText('Add-on', { exact: true }).waitFor();
 
   // Of nine committed seats three are in use and one is reserved, and a user may take two.
-  await tenant.goto(cluster.url(cluster.ready.demo.tenant_id, '/seats'));
+  await tenant.goto(cluster.url(cluster.ready.demo.tenant_id, '/products'));
   await tenant.getByRole('row').filter({ hasText: product.name }).getByRole('cell', { name: '2 free', exact: true }).click();
   await tenant.getByRole('region', { name: 'Free seats' }).getByText('3 of 11 seats in use').waitFor();
   await tenant.getByRole('region', { name: 'Not every seat is for everyone' }).getByText('Add-on').waitFor();

@@ -161,7 +161,7 @@ test('the palette leads to a person’s seats, which are released together', asy
   await firstRowHas(page, 'person-9@mercedes.com');
   await page.getByLabel('Find a person or host').fill('ws-11.');
   await firstRowHas(page, 'person-11@mercedes.com');
-  await page.goto(new URL('/leases?user=person-12@mercedes.com', page.url()).href); // as in mails
+  await page.goto(new URL('/products?user=person-12@mercedes.com', page.url()).href); // as in mails
   await firstRowHas(page, 'person-12@mercedes.com');
   await find(page, `workstation ${sizes.keys - 2}`, new RegExp(`^Workstation ${sizes.keys - 2} `));
   await timed('the key that was found', () => firstRowHas(page, `Workstation ${sizes.keys - 2}`));

@@ -37,7 +37,7 @@ test('an alert appears, is acknowledged and resolved, and one click revokes a ke
 
   // A seat is asked back; the link of the message asks whether to release it.
   const [lease] = (await read<{ items: { lease_id: string; license_id: string; user: string }[] }>(cluster, await ownerToken(cluster), '/api/v1/leases')).items;
-  await page.goto(cluster.url(cluster.ready.demo.tenant_id, `/licenses/${lease?.license_id}`));
+  await page.goto(cluster.url(cluster.ready.demo.tenant_id, `/products/${lease?.license_id}`));
   await page.getByRole('button', { name: `Request seat: ${lease?.user}` }).click();
   await page.getByText(`Your administrators see that you need the seat of ${lease?.user}.`).waitFor();
   await page.goto(cluster.url(cluster.ready.demo.tenant_id, `/alerts?release=${lease?.lease_id}`));

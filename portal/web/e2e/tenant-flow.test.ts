@@ -103,7 +103,7 @@ test.each(Object.entries(links))('a user with the role %s sees what is theirs', 
   expect(await navigation.getByRole('link').allInnerTexts()).toEqual(pages);
   expect(await page.getByText('This month’s cost').count()).toBe(role === 'viewer' ? 0 : 1);
 
-  await page.goto(cluster.url(tenant, `/seats/${id}`));
+  await page.goto(cluster.url(tenant, `/products/${id}`));
   await page.getByRole('row').filter({ hasText: `used-by-${role}@mercedes.com` }).waitFor();
   expect(await page.getByRole('button', { name: /^Release the seat/ }).count() > 0).toBe(role === 'admin');
   expect(await page.locator('.entry-tabs, section[aria-label="Licenses"]').count()).toBe(role === 'viewer' ? 0 : 2);

@@ -84,7 +84,7 @@ test('the catalog is filtered by its URL', async () => {
   await fits(page, laptop);
   await axe(page);
   expect(await page.getByLabel('Search rows').count()).toBe(0); // three rows need none
-  await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/licenses?q=no+such+thing&status=provisioned'));
+  await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/products?q=no+such+thing&status=provisioned'));
   await page.getByText('Nothing matches these filters').waitFor();
   await page.getByLabel('Search rows').fill('davinci');
   await page.waitForURL('**q=davinci*');
@@ -98,7 +98,7 @@ test('a product shows who holds it, and a lease is released', async () => {
   const { context, page, noErrors } = await openPage(browser);
   const { license_id: id } = cluster.ready.demo;
   for (let n = 0; n < 13; n++) expect((await checkout(cluster, `workstation-${n + 1}@mercedes.com`)).status).toBe(n < 12 ? 201 : 409);
-  await enter(page, cluster, 'tenant', `/licenses/${id}`);
+  await enter(page, cluster, 'tenant', `/products/${id}`);
   await page.getByText('20 of 20 seats in use').waitFor();
   await page.getByText('Peak seats in use').waitFor();
   await page.locator('.recharts-surface').first().waitFor();

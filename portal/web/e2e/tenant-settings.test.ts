@@ -67,8 +67,7 @@ test('the plan is shown with its limits, and changed', async () => {
 
 test('overage is capped, and refused as a whole', async () => {
   const { page, end } = await openSettings('Privacy');
-  await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/settings?tab=overage')); // as in mails
-  await page.waitForURL('**/overage-rules?tab=overage');
+  await page.goto(cluster.url(cluster.ready.demo.tenant_id, '/overage-rules'));
   await page.getByText('No caps').waitFor();
   await page.getByRole('button', { name: 'Add cap' }).click();
   const form = page.getByRole('dialog', { name: 'Add a cap' });

@@ -267,7 +267,7 @@ test('a name of one long word fits its pages', async () => {
     contract: { start_date: `${year}-01-01`, end_date: `${year}-12-31` },
   });
   expect(made.status, made.body).toBe(201);
-  for (const path of ['/dashboard', '/licenses', `/licenses/${made.json<{ license_id: string }>().license_id}`]) {
+  for (const path of ['/home', '/licenses', `/licenses/${made.json<{ license_id: string }>().license_id}`]) {
     await enter(page, cluster, 'vendor', path);
     await page.getByText(name).filter({ visible: true }).first().waitFor();
     expect(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth)).toBe(true);

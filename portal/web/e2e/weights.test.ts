@@ -46,7 +46,7 @@ test('tokens, from the vendor’s form to the customer’s holders, rules and co
   await page.getByRole('dialog').getByText('all of the job’s seats are released with it').waitFor();
 
   const open = (to: string) => page.goto(new URL(to, page.url()).href);
-  await open('/seats');
+  await open('/products');
   await page.getByText('Serves hpc, solver').waitFor();
   await page.getByRole('button', { name: 'Tell me: sim-tokens' }).click(); // 8 units are free
   await page.getByRole('menuitem', { name: 'solver: 10 units' }).click();

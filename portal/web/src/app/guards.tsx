@@ -1,6 +1,6 @@
 import { Container } from '@mantine/core';
 import { lazy, Suspense, useEffect, useState, type ReactNode } from 'react';
-import { generatePath, Navigate, Outlet, useLocation, useParams } from 'react-router';
+import { Navigate, Outlet, useLocation } from 'react-router';
 
 import { answerProof, useProofAsked } from '../api/proof';
 import { may, useMay, useSession, type Permission } from '../api/session';
@@ -88,11 +88,4 @@ export function Home({ definition }: { definition: SiteDefinition }) {
   const first = navigationOf(definition.pages, session)[0]?.tabs[0].page ?? definition.pages.find((p) => may(session, p.permission));
   if (next !== '/') return <Navigate replace to={next} />;
   return first === undefined ? <RestrictedPage /> : <Navigate replace to={`/${first.path}`} />;
-}
-
-/** Leads from a former address to today's, with its IDs, query and fragment. */
-export function Moved({ to }: { to: string }) {
-  const { search, hash } = useLocation();
-  const [path, query] = to.split('?');
-  return <Navigate replace to={{ pathname: generatePath(`/${path}`, useParams()), search: [search.slice(1), query].filter(Boolean).join('&'), hash }} />;
 }

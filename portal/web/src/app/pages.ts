@@ -53,7 +53,7 @@ export type Finder = (query: string, signal: AbortSignal) => Promise<Found[]>;
 export interface SiteDefinition {
   /** Pages in the order of the navigation; the first one permitted is home. */
   pages: readonly ShellPage[];
-  /** Former paths and today's, such as `'old/:id': 'new/:id'`. Mails that were sent link to them. */
+  /** Paths that this installation has no page for, and where each leads instead. */
   moved?: Readonly<Record<string, string>>;
   /** Pages that need no session. */
   open: readonly Page[];

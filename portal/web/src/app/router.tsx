@@ -1,12 +1,12 @@
 import { lazy, Suspense, type ReactNode } from 'react';
-import { createBrowserRouter, type RouteObject } from 'react-router';
+import { createBrowserRouter, Navigate, type RouteObject } from 'react-router';
 
 import { Loading } from '../parts/Loading';
 import { entryText as text } from '../text/entry';
 import { Broken } from './Broken';
 import { componentOf } from './page-files';
 import type { Page, ShellPage, SiteDefinition } from './pages';
-import { Home, Moved, Permitted, RequireSession, WithSession } from './guards';
+import { Home, Permitted, RequireSession, WithSession } from './guards';
 
 const NotFound = lazy(() => import('../pages/shared/NotFound'));
 const ProblemPage = lazy(() => import('../pages/shared/ProblemPage'));
@@ -48,7 +48,7 @@ export function createRouter(definition: SiteDefinition): ReturnType<typeof crea
       errorElement: <Broken />,
       children: [
         ...definition.open.map(openRoute),
-        ...Object.entries(definition.moved ?? {}).map(([path, to]) => ({ path, element: <Moved to={to} /> })),
+        ...Object.entries(definition.moved ?? {}).map(([path, to]) => ({ path, element: <Navigate replace to={`/${to}`} /> })),
         { path: 'problems/:code', element: <Waiting><ProblemPage /></Waiting> },
         ...(hasShell ? [shell] : []),
         ...(hasShell ? [{ element: <Waiting><WithSession then={<Shell definition={definition} />} /></Waiting>, errorElement: <Broken />, children: [lost] }] : [lost]),

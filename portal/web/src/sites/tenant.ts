@@ -58,7 +58,6 @@ export const definition: SiteDefinition = {
     { path: 'invitation', permission: 'manage_owners', help: '/docs/administrators/accept-a-vendor', load: () => import('../pages/tenant/Invitation') },
     { path: 'account', help: '/docs/administrators/log-in', load: () => import('../pages/shared/Account') },
   ],
-  moved: { licenses: 'products', 'licenses/:id': 'products/:id', seats: 'products', 'seats/:id': 'products/:id', leases: 'products?holder=*' },
   actions: [
     { id: 'generate-key', label: nav.generateKey, icon: IconKey, permission: 'manage_keys', to: '/keys?new=1' },
     { id: 'invite', label: nav.invite, icon: IconUserPlus, permission: 'manage_users', to: '/users?invite=1' },

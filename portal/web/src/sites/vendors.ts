@@ -43,7 +43,7 @@ export const definition: SiteDefinition = {
     { path: 'request/:id', permission: 'view_audit', help: '/docs/developers/handle-errors', load: () => import('../pages/shared/Request') },
     { path: 'account', help: '/docs/administrators/log-in', load: () => import('../pages/shared/Account') },
   ],
-  moved: { dashboard: 'home', ...(noSignUps && { signup: 'login' }) },
+  moved: noSignUps ? { signup: 'login' } : {},
   actions: [
     { id: 'generate', label: nav.generateLicense, icon: IconPlus, permission: 'manage_licenses', to: '/licenses/new' },
     { id: 'import', label: salesNav.import, icon: IconFileSpreadsheet, permission: 'manage_licenses', to: '/licenses/import' },

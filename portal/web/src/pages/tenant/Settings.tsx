@@ -2,7 +2,6 @@ import { lazy, Suspense } from 'react';
 import { useSearchParams } from 'react-router';
 
 import { useMay } from '../../api/session';
-import { Moved } from '../../app/guards';
 import { Loading } from '../../parts/Loading';
 import { PageHeader } from '../../parts/PageHeader';
 import { settingsText as text } from '../../text/tenant-settings';
@@ -25,7 +24,6 @@ export default function Settings() {
   const names = (Object.keys(sections) as Name[]).filter((n) => n !== 'deletion' || deletes);
   const open = names.find((n) => n === params.get('tab')) ?? 'plan';
   const Section = sections[open];
-  if (params.get('tab') === 'overage') return <Moved to="overage-rules" />; // mails link to it
   return (
     <>
       <PageHeader title={text.title} description={text.description} />
