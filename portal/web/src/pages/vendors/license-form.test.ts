@@ -11,8 +11,8 @@ function license(start: string, end: string, more: Partial<License> = {}): Licen
   } as License;
 }
 
-test('a request names graces and add-on only where they are not the defaults', () => {
-  expect(JSON.stringify(requestOf(newForm()))).not.toMatch(/grace|add_on/);
+test('a request names graces only where they are not the defaults', () => {
+  expect(JSON.stringify(requestOf(newForm()))).not.toMatch(/grace/);
   expect(requestOf(newForm({ addOn: true, expiryGrace: 0, revocationGrace: 60 }))).toMatchObject({ add_on: true, entitlement: { seat_terms: { expiry_grace_seconds: 0, revocation_grace_seconds: 60 } } });
 });
 
@@ -34,7 +34,7 @@ test('a new customer needs only a name, of which no ID is guessed', () => {
   expect(lacking(form)).toEqual([]);
   expect(requestOf(form).crm_opportunity_id).toBe(form.reference);
   expect(requestOf(form).customer).toEqual({ crm_account_id: 'Lego A S', name: 'Lego A/S', new_tenant: true });
-  expect(requestOf({ ...form, tenant: ' Lego-DK ', crm: 'ACC-7' }).customer).toEqual({ crm_account_id: 'ACC-7', name: 'Lego A/S', tenant_id: 'lego-dk' });
+  expect(requestOf({ ...form, tenant: ' Lego-DK ', crm: 'ACC-7' }).customer).toEqual({ crm_account_id: 'ACC-7', name: 'Lego A/S', tenant_id: 'lego-dk', new_tenant: false });
 });
 
 test('the form gives nothing away unless it is told to', () => {

@@ -64,11 +64,6 @@ export function isPlaceholder(tenant: string): boolean {
   return /^new-[0-9a-f]{12}$/.test(tenant);
 }
 
-function unless<T>(standard: T, value: T): T | undefined {
-  return value === standard ? undefined : value;
-}
-
-/** Defaults of add-on and billing are left out: a cluster that is being upgraded doesn't take them yet. */
 export function requestOf(f: Form): Body {
   const terms = bodyOf(f);
   return {
@@ -77,7 +72,7 @@ export function requestOf(f: Form): Body {
       crm_account_id: accountOf(f),
       name: f.name.trim(),
       tenant_id: tenantOf(f) || undefined,
-      new_tenant: unless(false, f.kind === 'new' && f.tenant.trim() === ''),
+      new_tenant: f.kind === 'new' && f.tenant.trim() === '',
       contact_email: f.email.trim() || undefined,
     },
     ...terms,
@@ -85,7 +80,7 @@ export function requestOf(f: Form): Body {
     entitlement: { ...terms.entitlement, ...statedTerms(f, accountOf(f)) },
     contract: { ...terms.contract, billed_until: f.billed || undefined },
     auto_provision: f.provision,
-    add_on: unless(false, f.addOn),
+    add_on: f.addOn,
   };
 }
 
