@@ -49,6 +49,9 @@ test('a CA is added, revokes certificates and is removed', async () => {
   await choose(page, 'Add CA', join(folder, 'ws-042.crt'));
   await section.getByRole('alert').getByText(/Certificate 1 \(ws-042\) is not a CA's/).first().waitFor();
   await axe(page);
+  await writeFile(join(folder, 'no-mark.crt'), await readFile(join(folder, 'ca.crt'), 'utf8'), 'utf16le');
+  await choose(page, 'Add CA', join(folder, 'no-mark.crt'));
+  await section.getByRole('alert').getByText(/save it as text in UTF-8/).first().waitFor();
   await choose(page, 'Add CA', join(folder, 'ca.crt'));
   const row = section.getByRole('listitem').filter({ hasText: 'Mercedes clients' });
   await row.getByText('No revocation list').waitFor();

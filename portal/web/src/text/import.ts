@@ -22,7 +22,7 @@ const en = {
   file: {
     title: 'This file can’t be imported',
     unreadable: 'It could not be read. Choose it again.',
-    workbook: 'It is a workbook or another file that isn’t text. In Excel, use Save As and choose CSV.',
+    workbook: 'It is a workbook, or not text in a supported encoding. In Excel, use Save As and choose CSV UTF-8.',
     large: (rows: number) => `It is too large. Import at most ${n(rows)} rows at a time.`,
     noHeadings: 'No row has the headings of the template.',
     missing: (columns: string) => `These columns are missing: ${columns}.`,
@@ -97,7 +97,7 @@ const de: typeof en = {
   file: {
     title: 'Diese Datei lässt sich nicht importieren',
     unreadable: 'Sie konnte nicht gelesen werden. Wählen Sie sie erneut.',
-    workbook: 'Sie ist eine Arbeitsmappe oder aus anderem Grund keine Textdatei. Wählen Sie in Excel „Speichern unter“ und CSV.',
+    workbook: 'Sie ist eine Arbeitsmappe oder kein Text in einer unterstützten Codierung. Wählen Sie in Excel „Speichern unter“ und CSV UTF-8.',
     large: (rows) => `Sie ist zu groß. Importieren Sie höchstens ${n(rows)} Zeilen auf einmal.`,
     noHeadings: 'Keine Zeile enthält die Überschriften der Vorlage.',
     missing: (columns) => `Diese Spalten fehlen: ${columns}.`,

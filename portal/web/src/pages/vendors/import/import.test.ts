@@ -23,6 +23,7 @@ test.each([
   ['UTF-8 with a BOM', utf8(`\ufeff${german}`)],
   ['Windows-1252', Uint8Array.from(german, (c) => c.charCodeAt(0))],
   ['UTF-16', new Uint8Array(Uint16Array.from(`\ufeff${german}`, (c) => c.charCodeAt(0)).buffer)],
+  ['UTF-16, big-endian', Uint8Array.from(`\xfe\xff${german.replaceAll(/./gs, '\0$&')}`, (c) => c.charCodeAt(0))],
 ])('a file of a German Excel in %s', (_, bytes) => {
   expect(readSheet(bytes).ignored).toEqual(['Notiz']);
   expect(read(bytes).rows).toMatchObject([{
@@ -93,6 +94,13 @@ test.each([
   [heads + '\nA'.repeat(2_001), 'at most 2,000 rows'],
 ])('a file that is refused says why: %#', (content, why) => {
   expect(() => readSheet(utf8(content))).toThrow(why);
+});
+
+test.each([
+  ['UTF-16 without a mark', Uint16Array.from(german, (c) => c.charCodeAt(0))],
+  ['UTF-32', Uint32Array.from(`\ufeff${german}`, (c) => c.charCodeAt(0))],
+])('a file in %s is refused', (_, units) => {
+  expect(() => readSheet(new Uint8Array(units.buffer))).toThrow('choose CSV UTF-8');
 });
 
 const rowOf = (name: string, fee = '10', currency = 'EUR'): string => `${name};${name};;cad;5;${fee};${currency};2027-01-01;`;
