@@ -229,6 +229,7 @@ var germanDetails = map[string]string{
 	"certificate %d can't be read: %s":                                     "Zertifikat %s ist nicht lesbar: %s",
 	"is not a CA's: upload that of the CA which issued it":                 "ist kein CA-Zertifikat: Laden Sie das der ausstellenden CA hoch",
 	"is of a CA that may not sign certificates":                            "gehört zu einer CA, die keine Zertifikate signieren darf",
+	"is larger than 64 KiB":                                                "ist größer als 64 KiB",
 	"expired at %s":                                                        "ist am %s abgelaufen",
 	"is of none of the tenant's CAs: it was issued by %s":                  "stammt von keiner Ihrer CAs, sondern von %s",
 	"has several revocation lists: upload one at a time":                   "enthält mehrere Sperrlisten: Laden Sie sie einzeln hoch",

@@ -148,6 +148,8 @@ func checkCA(cert *x509.Certificate, now time.Time) error {
 		return errors.New("is of a CA that may not sign certificates")
 	case now.After(cert.NotAfter):
 		return problem.Errorf("expired at %s", cert.NotAfter.UTC().Format(time.RFC3339))
+	case len(cert.Raw) > license.MaxLength:
+		return errors.New("is larger than 64 KiB")
 	}
 	return nil
 }

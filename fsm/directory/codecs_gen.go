@@ -8,12 +8,6 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// Size limits for msgp deserialization
-const (
-	zf95c3605limitArrays = 1048576
-	zf95c3605limitMaps   = 0
-)
-
 // MarshalMsg implements msgp.Marshaler
 func (z AcceptInvitation) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
@@ -238,8 +232,8 @@ func (z *AddSigningKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Seed")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Seed == nil || uint32(cap(z.Seed)) < zb0002 {
@@ -336,8 +330,8 @@ func (z *AdminSession) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Person")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Person == nil || uint32(cap(z.Person)) < zb0002 {
@@ -502,8 +496,8 @@ func (z *AdminToken) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Factor")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Factor == nil || uint32(cap(z.Factor)) < zb0002 {
@@ -526,8 +520,8 @@ func (z *AdminToken) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Sessions")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Sessions) >= int(zb0003) {
@@ -559,8 +553,8 @@ func (z *AdminToken) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "People")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.People == nil || uint32(cap(z.People)) < zb0004 {
@@ -1042,8 +1036,8 @@ func (z *Amended) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Prices")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Prices) >= int(zb0002) {
@@ -1285,8 +1279,8 @@ func (z *CertFile) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Content")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Content == nil || uint32(cap(z.Content)) < zb0002 {
@@ -1365,8 +1359,8 @@ func (z *CertFilePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -1440,8 +1434,8 @@ func (z *Change) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Events")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Events) >= int(zb0002) {
@@ -1531,8 +1525,8 @@ func (z *ChangeLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Changes")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Changes) >= int(zb0002) {
@@ -1562,8 +1556,8 @@ func (z *ChangeLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Changes", za0002, "Events")
 					return
 				}
-				if zb0004 > zf95c3605limitArrays {
-					err = msgp.ErrLimitExceeded
+				if zb0004 > uint32(len(bts)) {
+					err = msgp.ErrShortBytes
 					return
 				}
 				if cap(z.Changes[za0002].Events) >= int(zb0004) {
@@ -1866,8 +1860,8 @@ func (z *CreateTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Outside")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Outside) >= int(zb0003) {
@@ -1958,8 +1952,8 @@ func (z *CreateToken) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Factor")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Factor == nil || uint32(cap(z.Factor)) < zb0002 {
@@ -1998,8 +1992,8 @@ func (z *CreateToken) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "People")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.People == nil || uint32(cap(z.People)) < zb0003 {
@@ -2209,8 +2203,8 @@ func (z *CustomerPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -2610,8 +2604,8 @@ func (z *Deal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Items")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Items) >= int(zb0004) {
@@ -2643,8 +2637,8 @@ func (z *Deal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Billed")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Billed) >= int(zb0005) {
@@ -2797,8 +2791,8 @@ func (z *DeleteCertFiles) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Holder")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Holder == nil || uint32(cap(z.Holder)) < zb0002 {
@@ -2946,8 +2940,8 @@ func (z *EnterLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Licenses")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Licenses) >= int(zb0003) {
@@ -3699,8 +3693,8 @@ func (z *Group) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Nodes")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Nodes) >= int(zb0002) {
@@ -3724,8 +3718,8 @@ func (z *Group) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Founders")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Founders) >= int(zb0003) {
@@ -3857,8 +3851,8 @@ func (z *Init) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Groups")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Groups) >= int(zb0002) {
@@ -3882,8 +3876,8 @@ func (z *Init) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Secrets")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Secrets == nil || uint32(cap(z.Secrets)) < zb0003 {
@@ -3906,8 +3900,8 @@ func (z *Init) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "JoinTokenHash")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.JoinTokenHash == nil || uint32(cap(z.JoinTokenHash)) < zb0004 {
@@ -3946,8 +3940,8 @@ func (z *Init) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "SigningKeys")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.SigningKeys) >= int(zb0005) {
@@ -3969,8 +3963,8 @@ func (z *Init) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "SigningKeys", za0002, "Seed")
 					return
 				}
-				if zb0007 > zf95c3605limitArrays {
-					err = msgp.ErrLimitExceeded
+				if zb0007 > uint32(len(bts)) {
+					err = msgp.ErrShortBytes
 					return
 				}
 				if z.SigningKeys[za0002].Seed == nil || uint32(cap(z.SigningKeys[za0002].Seed)) < zb0007 {
@@ -4029,8 +4023,8 @@ func (z *Init) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Directory")
 			return
 		}
-		if zb0008 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0008 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Directory) >= int(zb0008) {
@@ -4054,8 +4048,8 @@ func (z *Init) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Nodes")
 			return
 		}
-		if zb0009 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0009 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Nodes) >= int(zb0009) {
@@ -4095,8 +4089,8 @@ func (z *Init) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Expected")
 			return
 		}
-		if zb0010 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0010 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Expected) >= int(zb0010) {
@@ -4128,8 +4122,8 @@ func (z *Init) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Renames")
 			return
 		}
-		if zb0011 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0011 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Renames) >= int(zb0011) {
@@ -4322,8 +4316,8 @@ func (z *Item) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Prices")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Prices) >= int(zb0004) {
@@ -4605,8 +4599,8 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Prices")
 			return
 		}
-		if zb0006 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Prices) >= int(zb0006) {
@@ -4769,8 +4763,8 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Ended")
 			return
 		}
-		if zb0009 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0009 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Ended) >= int(zb0009) {
@@ -4941,8 +4935,8 @@ func (z *LicensePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -5255,8 +5249,8 @@ func (z *Life) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Plans")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Plans) >= int(zb0004) {
@@ -5359,8 +5353,8 @@ func (z *Life) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Fees")
 			return
 		}
-		if zb0008 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0008 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Fees) >= int(zb0008) {
@@ -5657,8 +5651,8 @@ func (z *LinkPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -6945,8 +6939,8 @@ func (z *PendingRegistrations) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -7022,8 +7016,8 @@ func (z *PlaceGroups) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Groups")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Groups) >= int(zb0002) {
@@ -7044,8 +7038,8 @@ func (z *PlaceGroups) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Directory")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Directory) >= int(zb0003) {
@@ -7066,8 +7060,8 @@ func (z *PlaceGroups) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Leaving")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Leaving) >= int(zb0004) {
@@ -7165,8 +7159,8 @@ func (z *Placement) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Groups")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Groups) >= int(zb0003) {
@@ -7187,8 +7181,8 @@ func (z *Placement) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Tenants")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Tenants) >= int(zb0004) {
@@ -7209,8 +7203,8 @@ func (z *Placement) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Moving")
 		return
 	}
-	if zb0005 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0005 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Moving) >= int(zb0005) {
@@ -7335,8 +7329,8 @@ func (z *PlanHistory) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Plans")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Plans) >= int(zb0003) {
@@ -7387,8 +7381,8 @@ func (z *PlanHistory) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Fees")
 			return
 		}
-		if zb0006 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Fees) >= int(zb0006) {
@@ -7488,8 +7482,8 @@ func (z *PlanPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -7686,8 +7680,8 @@ func (z *ProductResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Licenses")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Licenses) >= int(zb0003) {
@@ -7841,8 +7835,8 @@ func (z *PutCertFile) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Content")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Content == nil || uint32(cap(z.Content)) < zb0002 {
@@ -7947,8 +7941,8 @@ func (z *PutVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Outside")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Outside) >= int(zb0003) {
@@ -8066,8 +8060,8 @@ func (z *Register) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Groups")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Groups) >= int(zb0003) {
@@ -8328,8 +8322,8 @@ func (z *Rename) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Exempt")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Exempt) >= int(zb0002) {
@@ -8601,8 +8595,8 @@ func (z *Rewrap) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Old")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Old == nil || uint32(cap(z.Old)) < zb0002 {
@@ -8622,8 +8616,8 @@ func (z *Rewrap) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "New")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.New == nil || uint32(cap(z.New)) < zb0003 {
@@ -9170,8 +9164,8 @@ func (z *SigningKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Seed")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Seed == nil || uint32(cap(z.Seed)) < zb0002 {
@@ -9276,8 +9270,8 @@ func (z *SigningKeyResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Key", "Seed")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Key.Seed == nil || uint32(cap(z.Key.Seed)) < zb0004 {
@@ -9437,8 +9431,8 @@ func (z *SucceedCluster) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Secrets")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Secrets == nil || uint32(cap(z.Secrets)) < zb0002 {
@@ -9461,8 +9455,8 @@ func (z *SucceedCluster) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Groups")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Groups) >= int(zb0003) {
@@ -9502,8 +9496,8 @@ func (z *SucceedCluster) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Expected")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Expected) >= int(zb0004) {
@@ -9834,8 +9828,8 @@ func (z *TenantPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -10062,8 +10056,8 @@ func (z *TokenPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -10197,8 +10191,8 @@ func (z *Unfinished) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -10279,8 +10273,8 @@ func (z *Unprovisioned) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Licenses")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Licenses) >= int(zb0003) {
@@ -10301,8 +10295,8 @@ func (z *Unprovisioned) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Links")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Links) >= int(zb0004) {
@@ -10431,8 +10425,8 @@ func (z *Unsettled) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -10683,8 +10677,8 @@ func (z *Vendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "PastShares")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.PastShares) >= int(zb0004) {
@@ -10875,8 +10869,8 @@ func (z *VendorEvents) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0002) {
@@ -10947,8 +10941,8 @@ func (z *VendorHosts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -11068,8 +11062,8 @@ func (z *VendorPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {

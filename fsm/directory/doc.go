@@ -6,8 +6,7 @@
 // `make generate` after a change.
 package directory
 
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=. -o=codecs_gen.go -io=false -tests=false
-//msgp:limit arrays:1048576 maps:0
+//go:generate go run github.com/cloudlicenses/cloudlicenses/internal/codecgen codecs_gen.go -file=.
 //msgp:ignore Command Query Config Machine Product
 //msgp:shim MoveStage as:uint8 using:uint8/MoveStage mode:cast
 //msgp:shim NoticePlace as:uint8 using:uint8/NoticePlace mode:cast

@@ -8,8 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
-//msgp:limit arrays:1048576 maps:0
+//go:generate go run github.com/cloudlicenses/cloudlicenses/internal/codecgen records_gen.go -file=records.go -unexported
 //msgp:shim core.TenantID as:string using:string/core.TenantID mode:cast
 //msgp:shim core.VendorID as:string using:string/core.VendorID mode:cast
 

@@ -7,12 +7,6 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// Size limits for msgp deserialization
-const (
-	z0b4f9ce8limitArrays = 1048576
-	z0b4f9ce8limitMaps   = 0
-)
-
 // MarshalMsg implements msgp.Marshaler
 func (z *intentRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
@@ -155,6 +149,10 @@ func (z *sequenceKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
 	if err != nil {
 		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	for zb0001 > 0 {

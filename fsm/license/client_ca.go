@@ -86,7 +86,7 @@ type PutClientCRL struct {
 	By      By
 	ID      core.ClientCAID
 	CRL     CRL
-	Serials []byte `msg:"Serials,limit=1048576"` // of the revoked certificates: SerialLength bytes each, big endian, ascending
+	Serials []byte // of the revoked certificates: SerialLength bytes each, big endian, ascending
 }
 
 // ListClientCAs asks for a tenant's CAs.

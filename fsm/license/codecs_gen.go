@@ -7,12 +7,6 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// Size limits for msgp deserialization
-const (
-	zf95c3605limitArrays = 65536
-	zf95c3605limitMaps   = 0
-)
-
 // MarshalMsg implements msgp.Marshaler
 func (z *Access) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
@@ -740,8 +734,8 @@ func (z *AlertPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -868,8 +862,8 @@ func (z *AlertRules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Off")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Off) >= int(zb0002) {
@@ -1472,8 +1466,8 @@ func (z *AuditHeads) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Heads")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Heads) >= int(zb0003) {
@@ -1552,8 +1546,8 @@ func (z *AuditPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -1739,8 +1733,8 @@ func (z *AuditRuns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Runs")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Runs) >= int(zb0003) {
@@ -1755,8 +1749,8 @@ func (z *AuditRuns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Runs", za0001)
 				return
 			}
-			if zb0004 > zf95c3605limitArrays {
-				err = msgp.ErrLimitExceeded
+			if zb0004 > uint32(len(bts)) {
+				err = msgp.ErrShortBytes
 				return
 			}
 			if z.Runs[za0001] == nil || uint32(cap(z.Runs[za0001])) < zb0004 {
@@ -1988,8 +1982,8 @@ func (z *Belongings) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -2020,8 +2014,8 @@ func (z *Belongings) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Missing")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Missing) >= int(zb0004) {
@@ -2042,8 +2036,8 @@ func (z *Belongings) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Foreign")
 		return
 	}
-	if zb0005 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0005 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Foreign) >= int(zb0005) {
@@ -2134,8 +2128,8 @@ func (z *Billed) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Spans")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Spans) >= int(zb0003) {
@@ -2214,8 +2208,8 @@ func (z *BilledPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -2249,8 +2243,8 @@ func (z *BilledPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Items", za0001, "Spans")
 			return
 		}
-		if zb0006 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Items[za0001].Spans) >= int(zb0006) {
@@ -2511,8 +2505,8 @@ func (z *Budgeted) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -2652,8 +2646,8 @@ func (z *Budgets) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -2735,8 +2729,8 @@ func (z *BudgetsSpent) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0002) {
@@ -2846,8 +2840,8 @@ func (z *Buyer) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Orders")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Orders) >= int(zb0002) {
@@ -3553,8 +3547,8 @@ func (z *CausedSums) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -3639,8 +3633,8 @@ func (z *Causes) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Causes")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Causes) >= int(zb0003) {
@@ -3661,8 +3655,8 @@ func (z *Causes) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Keys")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Keys) >= int(zb0004) {
@@ -3692,8 +3686,8 @@ func (z *Causes) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Keys", za0002, "Metadata")
 			return
 		}
-		if zb0006 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Keys[za0002].Metadata == nil || uint32(cap(z.Keys[za0002].Metadata)) < zb0006 {
@@ -3775,8 +3769,8 @@ func (z *Certificate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "SANs")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.SANs) >= int(zb0002) {
@@ -3797,8 +3791,8 @@ func (z *Certificate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Chain")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Chain) >= int(zb0003) {
@@ -3955,8 +3949,8 @@ func (z *ChangeGroup) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Add")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Add) >= int(zb0002) {
@@ -3981,8 +3975,8 @@ func (z *ChangeGroup) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Remove")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Remove) >= int(zb0004) {
@@ -4109,8 +4103,8 @@ func (z *ChangeNamedUsers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Add")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Add) >= int(zb0003) {
@@ -4131,8 +4125,8 @@ func (z *ChangeNamedUsers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Remove")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Remove) >= int(zb0004) {
@@ -4213,8 +4207,8 @@ func (z *ChangePassword) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "PasswordHash")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.PasswordHash == nil || uint32(cap(z.PasswordHash)) < zb0002 {
@@ -4310,8 +4304,8 @@ func (z *ChangeServiceAccount) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Networks")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Networks) >= int(zb0004) {
@@ -4351,8 +4345,8 @@ func (z *ChangeServiceAccount) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Scopes")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Scopes) >= int(zb0005) {
@@ -4569,8 +4563,8 @@ func (z *Checkout) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Metadata")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Metadata == nil || uint32(cap(z.Metadata)) < zb0004 {
@@ -4696,8 +4690,8 @@ func (z *CheckoutOptions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Fallbacks")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Fallbacks) >= int(zb0002) {
@@ -4753,8 +4747,8 @@ func (z *CheckoutOptions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "With")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.With) >= int(zb0003) {
@@ -4941,8 +4935,8 @@ func (z *ClientCA) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Certificate")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Certificate == nil || uint32(cap(z.Certificate)) < zb0003 {
@@ -5026,8 +5020,8 @@ func (z *ClientCAs) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -5424,8 +5418,8 @@ func (z *Concerns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Licenses")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Licenses) >= int(zb0003) {
@@ -5449,8 +5443,8 @@ func (z *Concerns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Caps")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Caps) >= int(zb0004) {
@@ -5490,8 +5484,8 @@ func (z *Concerns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "WaitingCosts")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.WaitingCosts) >= int(zb0005) {
@@ -5534,8 +5528,8 @@ func (z *Concerns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "KeptCosts")
 			return
 		}
-		if zb0008 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0008 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.KeptCosts) >= int(zb0008) {
@@ -5578,8 +5572,8 @@ func (z *Concerns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Sizes")
 			return
 		}
-		if zb0011 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0011 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Sizes) >= int(zb0011) {
@@ -5603,8 +5597,8 @@ func (z *Concerns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Refused")
 			return
 		}
-		if zb0012 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0012 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Refused) >= int(zb0012) {
@@ -5847,8 +5841,8 @@ func (z *ContactPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -6297,8 +6291,8 @@ func (z *DataKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Wrapped")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Wrapped == nil || uint32(cap(z.Wrapped)) < zb0003 {
@@ -6369,8 +6363,8 @@ func (z *DataKeys) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Keys")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Keys) >= int(zb0003) {
@@ -6409,8 +6403,8 @@ func (z *DataKeys) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Keys", za0001, "Wrapped")
 			return
 		}
-		if zb0006 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Keys[za0001].Wrapped == nil || uint32(cap(z.Keys[za0001].Wrapped)) < zb0006 {
@@ -6870,8 +6864,8 @@ func (z *Delivery) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Secrets")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Secrets) >= int(zb0003) {
@@ -7024,8 +7018,8 @@ func (z *DeliveryPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -7128,8 +7122,8 @@ func (z *DropNotice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Key")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Key == nil || uint32(cap(z.Key)) < zb0002 {
@@ -7240,8 +7234,8 @@ func (z *DuePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -7277,8 +7271,8 @@ func (z *DuePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Cursor")
 		return
 	}
-	if zb0005 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0005 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Cursor == nil || uint32(cap(z.Cursor)) < zb0005 {
@@ -7404,8 +7398,8 @@ func (z *DueWeeks) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -7713,8 +7707,8 @@ func (z *Endpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Kinds")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Kinds) >= int(zb0003) {
@@ -7882,8 +7876,8 @@ func (z *EndpointPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -8008,8 +8002,8 @@ func (z *EntryPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -8219,8 +8213,8 @@ func (z *Erasure) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Borrowed")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Borrowed) >= int(zb0002) {
@@ -8398,8 +8392,8 @@ func (z *ErasurePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -8601,8 +8595,8 @@ func (z *Expect) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "DataKey")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.DataKey == nil || uint32(cap(z.DataKey)) < zb0004 {
@@ -8724,8 +8718,8 @@ func (z *Expiring) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -8972,8 +8966,8 @@ func (z *FindInvoices) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "IDs")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.IDs) >= int(zb0002) {
@@ -9145,8 +9139,8 @@ func (z *FindNotice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Key")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Key == nil || uint32(cap(z.Key)) < zb0002 {
@@ -9197,8 +9191,8 @@ func (z *FindPasskey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Credential")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Credential == nil || uint32(cap(z.Credential)) < zb0002 {
@@ -9484,8 +9478,8 @@ func (z *Fingerprint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Uses")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Uses) >= int(zb0004) {
@@ -9561,8 +9555,8 @@ func (z *FingerprintPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -9993,8 +9987,8 @@ func (z *FreeSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Rules")
 			return
 		}
-		if zb0006 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Rules) >= int(zb0006) {
@@ -10034,8 +10028,8 @@ func (z *FreeSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Closed")
 			return
 		}
-		if zb0007 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0007 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Closed) >= int(zb0007) {
@@ -10127,8 +10121,8 @@ func (z *FreeSeatsPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -10194,8 +10188,8 @@ func (z *GetCauses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Causes")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Causes) >= int(zb0002) {
@@ -10219,8 +10213,8 @@ func (z *GetCauses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Keys")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Keys) >= int(zb0003) {
@@ -10555,8 +10549,8 @@ func (z *GetPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "From")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.From) >= int(zb0004) {
@@ -10571,8 +10565,8 @@ func (z *GetPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "From", za0001)
 				return
 			}
-			if zb0005 > zf95c3605limitArrays {
-				err = msgp.ErrLimitExceeded
+			if zb0005 > uint32(len(bts)) {
+				err = msgp.ErrShortBytes
 				return
 			}
 			if z.From[za0001] == nil || uint32(cap(z.From[za0001])) < zb0005 {
@@ -10772,8 +10766,8 @@ func (z *GetStored) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "From")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.From == nil || uint32(cap(z.From)) < zb0002 {
@@ -10949,8 +10943,8 @@ func (z *Group) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Users")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Users) >= int(zb0002) {
@@ -10974,8 +10968,8 @@ func (z *Group) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Hosts")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Hosts) >= int(zb0003) {
@@ -10999,8 +10993,8 @@ func (z *Group) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "EmailDomains")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.EmailDomains) >= int(zb0004) {
@@ -11024,8 +11018,8 @@ func (z *Group) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "SSOGroups")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.SSOGroups) >= int(zb0005) {
@@ -11237,8 +11231,8 @@ func (z *GroupPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Items")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Items) >= int(zb0003) {
@@ -11270,8 +11264,8 @@ func (z *GroupPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Counts")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Counts) >= int(zb0004) {
@@ -11579,8 +11573,8 @@ func (z *Heatmap) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Cells")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Cells) >= int(zb0003) {
@@ -11947,8 +11941,8 @@ func (z *Invoice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Lines")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Lines) >= int(zb0004) {
@@ -12733,8 +12727,8 @@ func (z *InvoicePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -12918,8 +12912,8 @@ func (z *InvoiceSequel) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "CorrectedBy")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.CorrectedBy) >= int(zb0002) {
@@ -13135,8 +13129,8 @@ func (z *InvoiceSettings) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Series")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Series) >= int(zb0004) {
@@ -13188,8 +13182,8 @@ func (z *InvoiceSettings) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Rates")
 			return
 		}
-		if zb0006 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Rates) >= int(zb0006) {
@@ -13237,8 +13231,8 @@ func (z *InvoiceSettings) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "PastTaxes")
 			return
 		}
-		if zb0009 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0009 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.PastTaxes) >= int(zb0009) {
@@ -13378,8 +13372,8 @@ func (z *InvoiceTerms) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Corrections")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Corrections) >= int(zb0003) {
@@ -13504,8 +13498,8 @@ func (z *Invoiced) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Gaps")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Gaps) >= int(zb0002) {
@@ -13674,8 +13668,8 @@ func (z *IssueInvoice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Body")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Body == nil || uint32(cap(z.Body)) < zb0002 {
@@ -13698,8 +13692,8 @@ func (z *IssueInvoice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Shares")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Shares) >= int(zb0003) {
@@ -13901,8 +13895,8 @@ func (z *KeepOverage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0002) {
@@ -13997,8 +13991,8 @@ func (z *Kept) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Days")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Days) >= int(zb0004) {
@@ -14087,8 +14081,8 @@ func (z *KeptPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -14243,8 +14237,8 @@ func (z *Key) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Metadata")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Metadata == nil || uint32(cap(z.Metadata)) < zb0004 {
@@ -14291,8 +14285,8 @@ func (z *Key) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Earlier")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Earlier) >= int(zb0005) {
@@ -14465,8 +14459,8 @@ func (z *KeyName) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Metadata")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Metadata == nil || uint32(cap(z.Metadata)) < zb0002 {
@@ -14538,8 +14532,8 @@ func (z *KeyPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -15101,8 +15095,8 @@ func (z *LeaseExtra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Parts")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Parts) >= int(zb0002) {
@@ -15312,8 +15306,8 @@ func (z *LeasePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0004) {
@@ -15542,8 +15536,8 @@ func (z *LeaseResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "With")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.With) >= int(zb0004) {
@@ -15649,8 +15643,8 @@ func (z *LeaveQueue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Intent")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Intent == nil || uint32(cap(z.Intent)) < zb0002 {
@@ -15771,8 +15765,8 @@ func (z *Leavers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Items")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Items) >= int(zb0003) {
@@ -15923,8 +15917,8 @@ func (z *Ledger) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Months")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Months) >= int(zb0002) {
@@ -15972,8 +15966,8 @@ func (z *Ledger) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Losses")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Losses) >= int(zb0003) {
@@ -16070,8 +16064,8 @@ func (z *LedgerMonth) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Gaps")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Gaps) >= int(zb0002) {
@@ -16527,8 +16521,8 @@ func (z *LicensePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0004) {
@@ -16757,8 +16751,8 @@ func (z *LimitTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Sizes")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Sizes) >= int(zb0002) {
@@ -16937,8 +16931,8 @@ func (z *LimitedPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -17019,8 +17013,8 @@ func (z *Limits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Sizes")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Sizes) >= int(zb0003) {
@@ -17651,8 +17645,8 @@ func (z *ListBelongings) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Names")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Names) >= int(zb0002) {
@@ -17673,8 +17667,8 @@ func (z *ListBelongings) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "IDs")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.IDs) >= int(zb0003) {
@@ -17763,8 +17757,8 @@ func (z *ListBilled) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "IDs")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.IDs) >= int(zb0002) {
@@ -18276,8 +18270,8 @@ func (z *ListDue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Cursor")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Cursor == nil || uint32(cap(z.Cursor)) < zb0002 {
@@ -18851,8 +18845,8 @@ func (z *ListKeys) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "IDs")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.IDs) >= int(zb0002) {
@@ -20325,8 +20319,8 @@ func (z *LogLengths) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -20605,8 +20599,8 @@ func (z *LoginFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "PasswordHash")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.PasswordHash == nil || uint32(cap(z.PasswordHash)) < zb0004 {
@@ -20629,8 +20623,8 @@ func (z *LoginFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Secret")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Secret == nil || uint32(cap(z.Secret)) < zb0005 {
@@ -21006,8 +21000,8 @@ func (z *MailExpiring) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Today")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Today == nil || uint32(cap(z.Today)) < zb0002 {
@@ -21137,8 +21131,8 @@ func (z *MailWeek) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Today")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Today == nil || uint32(cap(z.Today)) < zb0002 {
@@ -21208,8 +21202,8 @@ func (z *Members) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -21390,8 +21384,8 @@ func (z *MinClientVersion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Releases")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Releases) >= int(zb0004) {
@@ -21421,8 +21415,8 @@ func (z *MinClientVersion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Releases", za0001, "Files")
 				return
 			}
-			if zb0006 > zf95c3605limitArrays {
-				err = msgp.ErrLimitExceeded
+			if zb0006 > uint32(len(bts)) {
+				err = msgp.ErrShortBytes
 				return
 			}
 			if cap(z.Releases[za0001].Files) >= int(zb0006) {
@@ -21696,8 +21690,8 @@ func (z *NamedUsers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Users")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Users) >= int(zb0003) {
@@ -21854,8 +21848,8 @@ func (z *NewDataKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Old")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Old == nil || uint32(cap(z.Old)) < zb0002 {
@@ -21875,8 +21869,8 @@ func (z *NewDataKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "New")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.New == nil || uint32(cap(z.New)) < zb0003 {
@@ -22089,8 +22083,8 @@ func (z *NextUses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -22326,8 +22320,8 @@ func (z *Offboard) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Names")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Names) >= int(zb0002) {
@@ -22348,8 +22342,8 @@ func (z *Offboard) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -22561,8 +22555,8 @@ func (z *OperatorReads) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Reads")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Reads) >= int(zb0002) {
@@ -22816,8 +22810,8 @@ func (z *Outgoing) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Payload")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Payload == nil || uint32(cap(z.Payload)) < zb0003 {
@@ -23183,8 +23177,8 @@ func (z *OverageDays) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -23287,8 +23281,8 @@ func (z *OveragePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -23483,8 +23477,8 @@ func (z *OverageSums) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -23655,8 +23649,8 @@ func (z *Page) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Ranges")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Ranges) >= int(zb0004) {
@@ -23681,8 +23675,8 @@ func (z *Page) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Ranges", za0001, "From")
 			return
 		}
-		if zb0006 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Ranges[za0001].From == nil || uint32(cap(z.Ranges[za0001].From)) < zb0006 {
@@ -23702,8 +23696,8 @@ func (z *Page) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Ranges", za0001, "To")
 			return
 		}
-		if zb0007 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0007 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Ranges[za0001].To == nil || uint32(cap(z.Ranges[za0001].To)) < zb0007 {
@@ -23724,8 +23718,8 @@ func (z *Page) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Records")
 		return
 	}
-	if zb0008 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0008 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Records) >= int(zb0008) {
@@ -23750,8 +23744,8 @@ func (z *Page) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Records", za0002, "Key")
 			return
 		}
-		if zb0010 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0010 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Records[za0002].Key == nil || uint32(cap(z.Records[za0002].Key)) < zb0010 {
@@ -23771,8 +23765,8 @@ func (z *Page) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Records", za0002, "Value")
 			return
 		}
-		if zb0011 > 33554432 {
-			err = msgp.ErrLimitExceeded
+		if zb0011 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Records[za0002].Value == nil || uint32(cap(z.Records[za0002].Value)) < zb0011 {
@@ -24016,8 +24010,8 @@ func (z *Passkey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Credential")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Credential == nil || uint32(cap(z.Credential)) < zb0002 {
@@ -24037,8 +24031,8 @@ func (z *Passkey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "PublicKey")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.PublicKey == nil || uint32(cap(z.PublicKey)) < zb0003 {
@@ -24068,8 +24062,8 @@ func (z *Passkey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Transports")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Transports) >= int(zb0004) {
@@ -24277,8 +24271,8 @@ func (z *PasskeyList) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -24431,8 +24425,8 @@ func (z *PasskeyProof) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Credential")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Credential == nil || uint32(cap(z.Credential)) < zb0003 {
@@ -24645,8 +24639,8 @@ func (z *Person) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Names")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Names) >= int(zb0002) {
@@ -24670,8 +24664,8 @@ func (z *Person) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Hostnames")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Hostnames) >= int(zb0003) {
@@ -24695,8 +24689,8 @@ func (z *Person) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "SeenHostnames")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.SeenHostnames) >= int(zb0004) {
@@ -24720,8 +24714,8 @@ func (z *Person) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "SeenAddresses")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.SeenAddresses) >= int(zb0005) {
@@ -24745,8 +24739,8 @@ func (z *Person) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Called")
 			return
 		}
-		if zb0006 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Called) >= int(zb0006) {
@@ -24770,8 +24764,8 @@ func (z *Person) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Periods")
 			return
 		}
-		if zb0007 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0007 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Periods) >= int(zb0007) {
@@ -24880,8 +24874,8 @@ func (z *PersonResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Recorded")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Recorded) >= int(zb0003) {
@@ -25283,8 +25277,8 @@ func (z *Product) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Releases")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Releases) >= int(zb0003) {
@@ -25314,8 +25308,8 @@ func (z *Product) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Releases", za0001, "Files")
 				return
 			}
-			if zb0005 > zf95c3605limitArrays {
-				err = msgp.ErrLimitExceeded
+			if zb0005 > uint32(len(bts)) {
+				err = msgp.ErrShortBytes
 				return
 			}
 			if cap(z.Releases[za0001].Files) >= int(zb0005) {
@@ -25403,8 +25397,8 @@ func (z *ProductPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -25474,8 +25468,8 @@ func (z *ProductRelease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Files")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Files) >= int(zb0002) {
@@ -25719,8 +25713,8 @@ func (z *ProductUse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "OverageCosts")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.OverageCosts) >= int(zb0005) {
@@ -25840,8 +25834,8 @@ func (z *Profile) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Attributes")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Attributes == nil || uint32(cap(z.Attributes)) < zb0002 {
@@ -25968,8 +25962,8 @@ func (z *ProvideGroup) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Add")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Add) >= int(zb0002) {
@@ -25994,8 +25988,8 @@ func (z *ProvideGroup) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Remove")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Remove) >= int(zb0004) {
@@ -26181,8 +26175,8 @@ func (z *ProvidedGroup) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Aliases")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Aliases) >= int(zb0002) {
@@ -26334,8 +26328,8 @@ func (z *ProvidedGroups) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -26476,8 +26470,8 @@ func (z *ProvidedUsers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -26743,8 +26737,8 @@ func (z *PutClientCAs) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "CAs")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.CAs) >= int(zb0002) {
@@ -26829,8 +26823,8 @@ func (z *PutClientCRL) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Serials")
 		return
 	}
-	if zb0003 > 1048576 {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Serials == nil || uint32(cap(z.Serials)) < zb0003 {
@@ -26962,8 +26956,8 @@ func (z *PutDataKeys) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Keys")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Keys) >= int(zb0002) {
@@ -26993,8 +26987,8 @@ func (z *PutDataKeys) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Keys", za0001, "Old")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Keys[za0001].Old == nil || uint32(cap(z.Keys[za0001].Old)) < zb0004 {
@@ -27014,8 +27008,8 @@ func (z *PutDataKeys) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Keys", za0001, "New")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Keys[za0001].New == nil || uint32(cap(z.Keys[za0001].New)) < zb0005 {
@@ -27107,8 +27101,8 @@ func (z *PutEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Kinds")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Kinds) >= int(zb0003) {
@@ -27312,8 +27306,8 @@ func (z *PutLicenses) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Licenses")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Licenses) >= int(zb0002) {
@@ -27391,8 +27385,8 @@ func (z *PutNamedUsers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Users")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Users) >= int(zb0003) {
@@ -27634,8 +27628,8 @@ func (z *PutSSO) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "EmailDomains")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.EmailDomains) >= int(zb0002) {
@@ -27862,8 +27856,8 @@ func (z *PutServiceAccount) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Networks")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Networks) >= int(zb0004) {
@@ -27895,8 +27889,8 @@ func (z *PutServiceAccount) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Scopes")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Scopes) >= int(zb0005) {
@@ -28096,8 +28090,8 @@ func (z *PutTenant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "DataKey")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.DataKey == nil || uint32(cap(z.DataKey)) < zb0003 {
@@ -28208,8 +28202,8 @@ func (z *PutUser) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "PasswordHash")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.PasswordHash == nil || uint32(cap(z.PasswordHash)) < zb0004 {
@@ -28363,8 +28357,8 @@ func (z *Range) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "From")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.From == nil || uint32(cap(z.From)) < zb0002 {
@@ -28384,8 +28378,8 @@ func (z *Range) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "To")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.To == nil || uint32(cap(z.To)) < zb0003 {
@@ -28523,8 +28517,8 @@ func (z *Record) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Key")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Key == nil || uint32(cap(z.Key)) < zb0002 {
@@ -28544,8 +28538,8 @@ func (z *Record) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Value")
 		return
 	}
-	if zb0003 > 33554432 {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Value == nil || uint32(cap(z.Value)) < zb0003 {
@@ -29082,8 +29076,8 @@ func (z *ReplaceDataKey) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "DataKey")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.DataKey == nil || uint32(cap(z.DataKey)) < zb0002 {
@@ -29225,8 +29219,8 @@ func (z *Reprice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Sequences")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Sequences) >= int(zb0004) {
@@ -29390,8 +29384,8 @@ func (z *ResendInvoice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Body")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Body == nil || uint32(cap(z.Body)) < zb0002 {
@@ -29658,8 +29652,8 @@ func (z *Restrictions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Hostnames")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Hostnames) >= int(zb0002) {
@@ -29683,8 +29677,8 @@ func (z *Restrictions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Networks")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Networks) >= int(zb0003) {
@@ -29922,8 +29916,8 @@ func (z *Resumed) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "From")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.From) >= int(zb0003) {
@@ -29938,8 +29932,8 @@ func (z *Resumed) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "From", za0001)
 				return
 			}
-			if zb0004 > zf95c3605limitArrays {
-				err = msgp.ErrLimitExceeded
+			if zb0004 > uint32(len(bts)) {
+				err = msgp.ErrShortBytes
 				return
 			}
 			if z.From[za0001] == nil || uint32(cap(z.From[za0001])) < zb0004 {
@@ -30205,8 +30199,8 @@ func (z *Review) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Logs")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Logs) >= int(zb0003) {
@@ -30328,8 +30322,8 @@ func (z *ReviewedLog) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Fingerprints")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Fingerprints) >= int(zb0003) {
@@ -30350,8 +30344,8 @@ func (z *ReviewedLog) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Habits")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Habits) >= int(zb0004) {
@@ -30372,8 +30366,8 @@ func (z *ReviewedLog) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Facts")
 		return
 	}
-	if zb0005 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0005 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Facts) >= int(zb0005) {
@@ -30394,8 +30388,8 @@ func (z *ReviewedLog) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Alerts")
 		return
 	}
-	if zb0006 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0006 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Alerts) >= int(zb0006) {
@@ -30790,8 +30784,8 @@ func (z *Rules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Caps")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Caps) >= int(zb0002) {
@@ -30815,8 +30809,8 @@ func (z *Rules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "AcceptDomains")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.AcceptDomains) >= int(zb0003) {
@@ -30840,8 +30834,8 @@ func (z *Rules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "DefaultVendors")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.DefaultVendors) >= int(zb0004) {
@@ -31157,8 +31151,8 @@ func (z *RunsPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Items")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Items) >= int(zb0003) {
@@ -31269,8 +31263,8 @@ func (z *SSO) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "EmailDomains")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.EmailDomains) >= int(zb0002) {
@@ -31521,8 +31515,8 @@ func (z *SSOLogin) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Groups")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Groups) >= int(zb0003) {
@@ -31912,8 +31906,8 @@ func (z *SeatRequests) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -32101,8 +32095,8 @@ func (z *SeatRules) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Rules")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Rules) >= int(zb0003) {
@@ -32203,8 +32197,8 @@ func (z *SeatRulesPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -32464,8 +32458,8 @@ func (z *SecondFactor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Secret")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Secret == nil || uint32(cap(z.Secret)) < zb0002 {
@@ -32661,8 +32655,8 @@ func (z *Series) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Points")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Points) >= int(zb0003) {
@@ -32761,8 +32755,8 @@ func (z *SeriesPoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Refusals")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Refusals) >= int(zb0002) {
@@ -32949,8 +32943,8 @@ func (z *ServiceAccount) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Scopes")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Scopes) >= int(zb0005) {
@@ -33037,8 +33031,8 @@ func (z *ServiceAccountList) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -33355,8 +33349,8 @@ func (z *SessionFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Pending")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Pending == nil || uint32(cap(z.Pending)) < zb0003 {
@@ -33395,8 +33389,8 @@ func (z *SessionFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Networks")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Networks) >= int(zb0004) {
@@ -33420,8 +33414,8 @@ func (z *SessionFacts) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Scopes")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Scopes) >= int(zb0005) {
@@ -33512,8 +33506,8 @@ func (z *SessionList) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -33666,8 +33660,8 @@ func (z *SetCorrections) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0002) {
@@ -33957,8 +33951,8 @@ func (z *SetPassword) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "PasswordHash")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.PasswordHash == nil || uint32(cap(z.PasswordHash)) < zb0002 {
@@ -35054,8 +35048,8 @@ func (z *Stored) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Next")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Next == nil || uint32(cap(z.Next)) < zb0003 {
@@ -35455,8 +35449,8 @@ func (z *Tail) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Items")
 			return
 		}
-		if zb0003 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Items) >= int(zb0003) {
@@ -35488,8 +35482,8 @@ func (z *Tail) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Pools")
 			return
 		}
-		if zb0004 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Pools) >= int(zb0004) {
@@ -35817,8 +35811,8 @@ func (z *TellVendor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Events")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Events) >= int(zb0002) {
@@ -36279,8 +36273,8 @@ func (z *Ticket) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "With")
 			return
 		}
-		if zb0005 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.With) >= int(zb0005) {
@@ -36452,8 +36446,8 @@ func (z *TicketPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0004) {
@@ -36697,8 +36691,8 @@ func (z *TrySignUp) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "TokenHash")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.TokenHash == nil || uint32(cap(z.TokenHash)) < zb0002 {
@@ -36814,8 +36808,8 @@ func (z *UpdateEndpoint) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Kinds")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Kinds) >= int(zb0003) {
@@ -37015,8 +37009,8 @@ func (z *Usage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Refusals")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Refusals) >= int(zb0003) {
@@ -37119,8 +37113,8 @@ func (z *UsagePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -37225,8 +37219,8 @@ func (z *UsePage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0004) {
@@ -37502,8 +37496,8 @@ func (z *UserGroups) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Provided")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Provided) >= int(zb0003) {
@@ -37524,8 +37518,8 @@ func (z *UserGroups) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Claimed")
 		return
 	}
-	if zb0004 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Claimed) >= int(zb0004) {
@@ -37561,8 +37555,8 @@ func (z *UserGroups) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Sessions")
 		return
 	}
-	if zb0005 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0005 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Sessions) >= int(zb0005) {
@@ -37643,8 +37637,8 @@ func (z *UserPage) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Items")
 		return
 	}
-	if zb0003 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Items) >= int(zb0003) {
@@ -38023,6 +38017,10 @@ func (z *Version) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
+	if zb0001 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
+		return
+	}
 	for zb0001 > 0 {
 		zb0001--
 		field, bts, err = msgp.ReadMapKeyZC(bts)
@@ -38066,6 +38064,10 @@ func (z *VersionRange) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
 	if err != nil {
 		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	for zb0001 > 0 {
@@ -38154,8 +38156,8 @@ func (z *VoidInvoice) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Body")
 			return
 		}
-		if zb0002 > zf95c3605limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Body == nil || uint32(cap(z.Body)) < zb0002 {
@@ -38441,8 +38443,8 @@ func (z *Watchers) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Users")
 		return
 	}
-	if zb0002 > zf95c3605limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Users) >= int(zb0002) {

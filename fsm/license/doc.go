@@ -5,8 +5,7 @@
 // after a change.
 package license
 
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=. -o=codecs_gen.go -io=false -tests=false
-//msgp:limit arrays:65536 maps:0
+//go:generate go run github.com/cloudlicenses/cloudlicenses/internal/codecgen codecs_gen.go -file=.
 //msgp:ignore EntryKind Command Query InvoiceMessage Terms
 //msgp:shim AmendFields as:uint32 using:uint32/AmendFields mode:cast
 //msgp:shim Changed as:uint8 using:uint8/Changed mode:cast

@@ -62,7 +62,7 @@ type Range struct {
 //msgp:tuple Record
 type Record struct {
 	Key   []byte
-	Value []byte `msg:"Value,limit=33554432"`
+	Value []byte
 }
 
 // GetPage asks the source for the next page, or for the latest one again. All pages of an attempt come from

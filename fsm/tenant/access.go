@@ -25,10 +25,8 @@ func (m *Machine) Admit(_ int64, command []byte) []byte {
 	if o == nil || h.Format.Check() != nil {
 		return txn.Append(nil, &license.Ack{Code: core.Internal, Detail: errUnknownOp.Error()}, h.Format)
 	}
-	if o.check != nil {
-		if err := o.check(payload); err != nil {
-			return txn.Append(nil, &license.InvoiceResult{Code: core.Internal, Detail: o.name + ": " + err.Error()}, h.Format)
-		}
+	if len(payload) > license.MaxLength && exceedsFormat5(h, payload) {
+		return txn.Append(nil, o.tooLong(), h.Format)
 	}
 	if !o.byKey {
 		return nil

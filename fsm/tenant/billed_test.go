@@ -97,9 +97,8 @@ func TestBilled(t *testing.T) {
 	require.Equal(t, hashOf(t, r.m), hashOf(t, twin.m))
 }
 
-// TestInvoicesOfAnySize checks that an invoice too large to decode is refused before it
-// reaches the log.
-func TestInvoicesOfAnySize(t *testing.T) {
+// TestLongCommandsStayOutOfTheLog checks license.MaxLength, and that a command which is in a log despite it is applied.
+func TestLongCommandsStayOutOfTheLog(t *testing.T) {
 	r := newRig(t, fsm.Options{})
 	const account = core.TenantID("@vector-de")
 	r.apply(encode(license.OpTenant.Op, account, 1, &license.PutTenant{Epoch: 1}))
@@ -117,7 +116,11 @@ func TestInvoicesOfAnySize(t *testing.T) {
 		decode(t, r.m.Admit(r.now, command), &refusal)
 		require.Equal(t, core.Internal, refusal.Code)
 		require.Contains(t, refusal.Detail, "limit exceeded")
+		r.apply(command)
 	}
+	require.NotNil(t, r.m.Admit(r.now, encode(license.OpMailWeek.Op, account, 1, &license.MailWeek{Today: body})))
+	require.Nil(t, r.m.Admit(r.now, encode(license.OpPutClientCRL.Op, account, 1, &license.PutClientCRL{Serials: body})))
+	require.Nil(t, r.m.Admit(r.now, encode(license.OpReceive.Op, "", 0, &license.Page{Records: []license.Record{{Value: body}}})))
 	require.Nil(t, r.m.Admit(r.now, encode(license.OpIssueInvoice.Op, account, 1, &license.IssueInvoice{By: by, Invoice: sampleInvoice(), Body: body[1:]})))
 }
 

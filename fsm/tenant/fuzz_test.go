@@ -38,8 +38,8 @@ func founded(t testing.TB, fs vfs.FS) (*tenant.Machine, uint64) {
 	return m, index
 }
 
-// most is how much memory decoding a command of a few bytes may take.
-const most = 24 << 20
+// most is how much memory a command of a few bytes may take. Each further byte can be announced as an item of a list.
+const most, perByte = 24 << 20, 1024
 
 // FuzzApply checks that arbitrary bytes as a command are either applied or refused with an
 // error, without a panic or excessive memory. A failed entry must leave nothing behind, and a
@@ -78,7 +78,7 @@ func FuzzApply(f *testing.F) {
 		_ = m.Admit(epochStart, command)
 		results, err := m.Apply(index+1, epochStart+second, [][]byte{command}, true)
 		runtime.ReadMemStats(&end)
-		require.Less(t, end.TotalAlloc-start.TotalAlloc, uint64(most+64*len(command)))
+		require.Less(t, end.TotalAlloc-start.TotalAlloc, uint64(most+perByte*len(command)))
 
 		if err != nil {
 			require.ErrorContains(t, err, "entry 4")
@@ -124,7 +124,7 @@ func FuzzQuery(f *testing.F) {
 		runtime.ReadMemStats(&start)
 		_, _ = m.Query(query)
 		runtime.ReadMemStats(&end)
-		require.Less(t, end.TotalAlloc-start.TotalAlloc, uint64(most+64*len(query)))
+		require.Less(t, end.TotalAlloc-start.TotalAlloc, uint64(most+perByte*len(query)))
 		require.Equal(t, before, hashOf(t, m))
 	})
 }

@@ -67,7 +67,7 @@ func (a *arrival) keep(key, value []byte, now int64) error {
 		}
 		container.SetList(a.ended, string(key), intents)
 	case len(value) > 0 && (key[0] == layout.PrefixDelivery || key[0] == layout.PrefixArriving && !bytes.HasSuffix(key, make([]byte, 8))):
-		return txn.Decode(&license.Outgoing{}, value) // only checked: they are few
+		return checkDelivery(value) // only checked: they are few
 	}
 	return nil
 }

@@ -26,14 +26,12 @@ const (
 // operation describes how the machine applies a command.
 type operation struct {
 	name    string // the payload type's name
+	result  reflect.Type
 	subject subject
 	leased  bool // its result is a LeaseResult
 	// apply decodes a payload and applies it. t is nil unless the subject is a tenant.
 	apply func(m *Machine, name core.TenantID, t *tenant, payload []byte) (msgp.Marshaler, error)
 
-	// check decodes payloads that may grow beyond what can be decoded, so that Admit can
-	// refuse them; nil: the payload can't grow that large.
-	check func(payload []byte) error
 	// byKey marks commands that begin with a Caller: Admit refuses unknown keys.
 	byKey bool
 	// small marks commands that only extend or end what exists. They are accepted even when
@@ -55,7 +53,7 @@ var (
 
 // register adds a command to the table.
 func register[P, R any](c license.Command[P, R], o operation) *operation {
-	o.name = reflect.TypeFor[P]().Name()
+	o.name, o.result = reflect.TypeFor[P]().Name(), reflect.TypeFor[R]()
 	_, o.leased = any((*R)(nil)).(*license.LeaseResult)
 	return addOperation(c.Op, &o)
 }
@@ -169,12 +167,9 @@ func mount[T, V any](part *txn.Part[T, V], begin func(change) T, narrow func(vie
 
 func mountAs[T, V any](about subject, part *txn.Part[T, V], begin func(change) T, read func(*question, func(V) error) (core.Code, error)) {
 	for _, c := range part.Commands {
-		o := addOperation(c.Op, &operation{name: c.Name, subject: about, small: c.Small})
+		o := addOperation(c.Op, &operation{name: c.Name, result: c.Result, subject: about, small: c.Small})
 		o.apply = func(m *Machine, _ core.TenantID, t *tenant, payload []byte) (msgp.Marshaler, error) {
 			return c.Apply(begin(m.on(t)), payload)
-		}
-		if c.Grows {
-			o.check = c.Decode
 		}
 	}
 	for _, query := range part.Queries {

@@ -9,12 +9,6 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// Size limits for msgp deserialization
-const (
-	z0b4f9ce8limitArrays = 65536
-	z0b4f9ce8limitMaps   = 0
-)
-
 // MarshalMsg implements msgp.Marshaler
 func (z *gatheredRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
@@ -647,8 +641,8 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Notes")
 			return
 		}
-		if zb0005 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Notes) >= int(zb0005) {
@@ -688,8 +682,8 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "AuditMarks")
 			return
 		}
-		if zb0006 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.AuditMarks) >= int(zb0006) {
@@ -777,8 +771,8 @@ func (z *tenantRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Sizes")
 			return
 		}
-		if zb0007 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0007 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Sizes) >= int(zb0007) {

@@ -1,7 +1,6 @@
 package alerts
 
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
-//msgp:limit arrays:65536 maps:0
+//go:generate go run github.com/cloudlicenses/cloudlicenses/internal/codecgen records_gen.go -file=records.go -unexported
 
 // reviewRecord is how far a tenant's audit log has been reviewed, see review.go.
 //

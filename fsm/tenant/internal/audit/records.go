@@ -4,8 +4,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
-//msgp:limit arrays:65536 maps:0
+//go:generate go run github.com/cloudlicenses/cloudlicenses/internal/codecgen records_gen.go -file=records.go -unexported
 //msgp:shim core.LicenseID as:string using:string/core.LicenseID mode:cast
 //msgp:shim core.ProductID as:string using:string/core.ProductID mode:cast
 

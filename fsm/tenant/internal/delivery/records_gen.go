@@ -6,12 +6,6 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// Size limits for msgp deserialization
-const (
-	z0b4f9ce8limitArrays = 65536
-	z0b4f9ce8limitMaps   = 0
-)
-
 // MarshalMsg implements msgp.Marshaler
 func (z *Counts) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
@@ -115,8 +109,8 @@ func (z *EndpointRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Secrets")
 		return
 	}
-	if zb0002 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Secrets) >= int(zb0002) {
@@ -162,8 +156,8 @@ func (z *EndpointRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Settled")
 		return
 	}
-	if zb0004 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0004 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Settled) >= int(zb0004) {

@@ -15,8 +15,8 @@ import (
 // counts as having billed nothing.
 
 func init() {
-	txn.Handle(&Part, license.OpIssueInvoice, (*Txn).applyIssueInvoice).Grows = true
-	txn.Handle(&Part, license.OpResendInvoice, (*Txn).applyResendInvoice).Grows = true
+	txn.Handle(&Part, license.OpIssueInvoice, (*Txn).applyIssueInvoice)
+	txn.Handle(&Part, license.OpResendInvoice, (*Txn).applyResendInvoice)
 	txn.Answer(&Part, license.QueryBilled, queryBilled)
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 func init() {
-	txn.Handle(&Part, license.OpVoidInvoice, (*Txn).applyVoidInvoice).Grows = true
+	txn.Handle(&Part, license.OpVoidInvoice, (*Txn).applyVoidInvoice)
 	txn.Answer(&Part, license.QueryInvoices, queryInvoices)
 }
 

@@ -5,8 +5,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/delivery"
 )
 
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
-//msgp:limit arrays:65536 maps:0
+//go:generate go run github.com/cloudlicenses/cloudlicenses/internal/codecgen records_gen.go -file=records.go -unexported
 
 // bookRecord is the state of an account's invoicing.
 //

@@ -5,8 +5,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
-//msgp:limit arrays:65536 maps:0
+//go:generate go run github.com/cloudlicenses/cloudlicenses/internal/codecgen records_gen.go -file=records.go -unexported
 //msgp:shim core.Currency as:string using:string/core.Currency mode:cast
 
 // UseRecord is the recent use of a key.
@@ -61,5 +60,5 @@ type Sum struct {
 //msgp:tuple ClientCARecord
 type ClientCARecord struct {
 	CA      license.ClientCA
-	Serials []byte `msg:"Serials,limit=1048576"` // as in license.PutClientCRL
+	Serials []byte // as in license.PutClientCRL
 }

@@ -7,12 +7,6 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// Size limits for msgp deserialization
-const (
-	z0b4f9ce8limitArrays = 65536
-	z0b4f9ce8limitMaps   = 0
-)
-
 // MarshalMsg implements msgp.Marshaler
 func (z *ClientCARecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
@@ -50,8 +44,8 @@ func (z *ClientCARecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Serials")
 		return
 	}
-	if zb0002 > 1048576 {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Serials == nil || uint32(cap(z.Serials)) < zb0002 {
@@ -157,8 +151,8 @@ func (z *SpendRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Sums")
 		return
 	}
-	if zb0002 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Sums) >= int(zb0002) {
@@ -331,8 +325,8 @@ func (z *UseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Minute", "Counts")
 			return
 		}
-		if zb0003 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Minute.Counts) >= int(zb0003) {
@@ -371,8 +365,8 @@ func (z *UseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Hour", "Counts")
 			return
 		}
-		if zb0005 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Hour.Counts) >= int(zb0005) {
@@ -404,8 +398,8 @@ func (z *UseRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Removed")
 			return
 		}
-		if zb0006 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Removed) >= int(zb0006) {
@@ -492,8 +486,8 @@ func (z *WindowRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Counts")
 		return
 	}
-	if zb0002 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Counts) >= int(zb0002) {

@@ -8,8 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=person.go -o=person_gen.go -io=false -tests=false
-//msgp:limit arrays:65536 maps:0
+//go:generate go run github.com/cloudlicenses/cloudlicenses/internal/codecgen person_gen.go -file=person.go
 //msgp:shim core.UserID as:string using:string/core.UserID mode:cast
 
 // Kind says how a person has come by a name. If several people have a name, the lowest kind counts.

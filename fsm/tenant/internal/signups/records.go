@@ -5,9 +5,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
+//go:generate go run github.com/cloudlicenses/cloudlicenses/internal/codecgen records_gen.go -file=records.go -unexported
 
-//msgp:limit arrays:65536 maps:0
 //msgp:shim core.TenantID as:string using:string/core.TenantID mode:cast
 
 // record is a sign-up. Its key is its number, in order of creation.

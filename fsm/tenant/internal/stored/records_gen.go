@@ -7,12 +7,6 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// Size limits for msgp deserialization
-const (
-	z0b4f9ce8limitArrays = 65536
-	z0b4f9ce8limitMaps   = 0
-)
-
 // MarshalMsg implements msgp.Marshaler
 func (z *Adjusted) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
@@ -67,8 +61,8 @@ func (z *Adjusted) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Made")
 			return
 		}
-		if zb0002 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Made) >= int(zb0002) {
@@ -115,8 +109,8 @@ func (z *Adjusted) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Claims")
 			return
 		}
-		if zb0004 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Claims) >= int(zb0004) {
@@ -366,8 +360,8 @@ func (z *Backlog) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Restarts")
 		return
 	}
-	if zb0002 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Restarts) >= int(zb0002) {
@@ -398,8 +392,8 @@ func (z *Backlog) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Taken")
 		return
 	}
-	if zb0003 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Taken) >= int(zb0003) {
@@ -850,8 +844,8 @@ func (z *Extra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "RuleUses")
 			return
 		}
-		if zb0002 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.RuleUses) >= int(zb0002) {
@@ -907,8 +901,8 @@ func (z *Extra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Allocations")
 			return
 		}
-		if zb0003 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Allocations) >= int(zb0003) {
@@ -952,8 +946,8 @@ func (z *Extra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Standby")
 			return
 		}
-		if zb0005 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Standby) >= int(zb0005) {
@@ -1398,8 +1392,8 @@ func (z *Hold) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Licenses")
 			return
 		}
-		if zb0002 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Licenses) >= int(zb0002) {
@@ -1455,8 +1449,8 @@ func (z *Hold) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "RuleUses")
 			return
 		}
-		if zb0003 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.RuleUses) >= int(zb0003) {
@@ -1488,8 +1482,8 @@ func (z *Hold) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Places")
 			return
 		}
-		if zb0004 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Places) >= int(zb0004) {
@@ -1513,8 +1507,8 @@ func (z *Hold) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Allocations")
 			return
 		}
-		if zb0005 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Allocations) >= int(zb0005) {
@@ -1582,8 +1576,8 @@ func (z *Hold) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Products")
 			return
 		}
-		if zb0007 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0007 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Products) >= int(zb0007) {
@@ -2671,8 +2665,8 @@ func (z *QueuePlace) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Reserves")
 		return
 	}
-	if zb0002 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Reserves) >= int(zb0002) {
@@ -2708,8 +2702,8 @@ func (z *QueuePlace) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Awaited")
 		return
 	}
-	if zb0003 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Awaited) >= int(zb0003) {

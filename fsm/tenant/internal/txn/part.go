@@ -20,15 +20,11 @@ type Part[T, V any] struct {
 
 // Command is the handler of a command.
 type Command[T any] struct {
-	Op   fsm.Op
-	Name string // of the payload's type
+	Op     fsm.Op
+	Name   string // of the payload's type
+	Result reflect.Type
 	// Apply decodes a payload and applies it.
 	Apply func(t T, payload []byte) (msgp.Marshaler, error)
-	// Decode only decodes it.
-	Decode func(payload []byte) error
-	// Grows marks payloads that may grow beyond what can be decoded. Those are refused before they
-	// are proposed.
-	Grows bool
 	// Small marks commands that only extend or end what exists. They are accepted when disk space is low.
 	Small bool
 }
@@ -49,8 +45,7 @@ var ErrQuery = errors.New("undecodable query")
 // Handle adds the handler of a command to a part.
 func Handle[T, V, P, R any, PM fsm.Message[P], RM fsm.Result[R]](part *Part[T, V], c license.Command[P, R], apply func(T, PM) (RM, error)) *Command[T] {
 	added := &Command[T]{
-		Op: c.Op, Name: reflect.TypeFor[P]().Name(),
-		Decode: func(payload []byte) error { return Decode(PM(new(P)), payload) },
+		Op: c.Op, Name: reflect.TypeFor[P]().Name(), Result: reflect.TypeFor[R](),
 		Apply: func(t T, payload []byte) (msgp.Marshaler, error) {
 			command := PM(new(P))
 			if err := Decode(command, payload); err != nil {

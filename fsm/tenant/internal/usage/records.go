@@ -2,8 +2,7 @@ package usage
 
 import "github.com/cloudlicenses/cloudlicenses/fsm/license"
 
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
-//msgp:limit arrays:65536 maps:0
+//go:generate go run github.com/cloudlicenses/cloudlicenses/internal/codecgen records_gen.go -file=records.go -unexported
 
 // LatestRecord holds a license's usage in the month, day and hour of its latest use. Day and
 // Hour have period 0 if it was never used.

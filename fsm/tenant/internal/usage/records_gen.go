@@ -7,12 +7,6 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// Size limits for msgp deserialization
-const (
-	z0b4f9ce8limitArrays = 65536
-	z0b4f9ce8limitMaps   = 0
-)
-
 // MarshalMsg implements msgp.Marshaler
 func (z *LatestRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
@@ -288,8 +282,8 @@ func (z *Record) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Refusals")
 			return
 		}
-		if zb0002 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Refusals) >= int(zb0002) {
@@ -329,8 +323,8 @@ func (z *Record) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Runs")
 			return
 		}
-		if zb0003 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Runs) >= int(zb0003) {
@@ -545,8 +539,8 @@ func (z *TakenRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Products")
 			return
 		}
-		if zb0002 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Products) >= int(zb0002) {
@@ -636,8 +630,8 @@ func (z *UsersRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Sparse")
 		return
 	}
-	if zb0002 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0002 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if cap(z.Sparse) >= int(zb0002) {
@@ -658,8 +652,8 @@ func (z *UsersRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Dense")
 		return
 	}
-	if zb0003 > z0b4f9ce8limitArrays {
-		err = msgp.ErrLimitExceeded
+	if zb0003 > uint32(len(bts)) {
+		err = msgp.ErrShortBytes
 		return
 	}
 	if z.Dense == nil || uint32(cap(z.Dense)) < zb0003 {

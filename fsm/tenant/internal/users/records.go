@@ -6,8 +6,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file=records.go -o=records_gen.go -io=false -tests=false -unexported
-//msgp:limit arrays:65536 maps:0
+//go:generate go run github.com/cloudlicenses/cloudlicenses/internal/codecgen records_gen.go -file=records.go -unexported
 //msgp:shim core.TokenPurpose as:string using:string/core.TokenPurpose mode:cast
 //msgp:shim core.UserID as:string using:string/core.UserID mode:cast
 

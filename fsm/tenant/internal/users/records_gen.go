@@ -9,12 +9,6 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// Size limits for msgp deserialization
-const (
-	z0b4f9ce8limitArrays = 65536
-	z0b4f9ce8limitMaps   = 0
-)
-
 // MarshalMsg implements msgp.Marshaler
 func (z *formerRecord) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
@@ -69,8 +63,8 @@ func (z *formerRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Groups")
 			return
 		}
-		if zb0002 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Groups) >= int(zb0002) {
@@ -142,8 +136,8 @@ func (z *formerRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Entries")
 			return
 		}
-		if zb0005 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Entries) >= int(zb0005) {
@@ -292,8 +286,8 @@ func (z *guardRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Sources")
 			return
 		}
-		if zb0002 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Sources) >= int(zb0002) {
@@ -732,8 +726,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "PasswordHash")
 			return
 		}
-		if zb0002 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0002 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.PasswordHash == nil || uint32(cap(z.PasswordHash)) < zb0002 {
@@ -756,8 +750,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Secret")
 			return
 		}
-		if zb0003 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0003 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Secret == nil || uint32(cap(z.Secret)) < zb0003 {
@@ -780,8 +774,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Pending")
 			return
 		}
-		if zb0004 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if z.Pending == nil || uint32(cap(z.Pending)) < zb0004 {
@@ -820,8 +814,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Tokens")
 			return
 		}
-		if zb0005 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0005 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Tokens) >= int(zb0005) {
@@ -845,8 +839,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Sessions")
 			return
 		}
-		if zb0006 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Sessions) >= int(zb0006) {
@@ -885,8 +879,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Logins")
 			return
 		}
-		if zb0008 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0008 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Logins) >= int(zb0008) {
@@ -948,8 +942,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Passkeys")
 			return
 		}
-		if zb0011 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0011 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Passkeys) >= int(zb0011) {
@@ -973,8 +967,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Groups")
 			return
 		}
-		if zb0012 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0012 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Groups) >= int(zb0012) {
@@ -1006,8 +1000,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Dropped")
 			return
 		}
-		if zb0013 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0013 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Dropped) >= int(zb0013) {
@@ -1031,8 +1025,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Member")
 			return
 		}
-		if zb0014 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0014 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Member) >= int(zb0014) {
@@ -1064,8 +1058,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Earlier")
 			return
 		}
-		if zb0015 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0015 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Earlier) >= int(zb0015) {
@@ -1101,8 +1095,8 @@ func (z *userRecord) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Before")
 			return
 		}
-		if zb0017 > z0b4f9ce8limitArrays {
-			err = msgp.ErrLimitExceeded
+		if zb0017 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
 			return
 		}
 		if cap(z.Before) >= int(zb0017) {
