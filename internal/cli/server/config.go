@@ -221,7 +221,7 @@ func (c *serverConfig) load(fs *pflag.FlagSet, environ []string) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := c.keepMisread(settings); err != nil {
+	if err := c.refuseAmbiguous(settings); err != nil {
 		return err
 	}
 	c.trim()

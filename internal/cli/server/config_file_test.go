@@ -17,7 +17,7 @@ import (
 func TestValuesMeanTheSameEverywhere(t *testing.T) {
 	const refused = "refused"
 	for key, values := range map[string]map[string]string{
-		"node_id":        {"010": "010", "1e3": "1e3", "0x10": "0x10", "no": "no", "true": "true", "1.10": "1.10", "2026-01-02": "2026-01-02", "": ""},
+		"domain":         {"010": "010", "1e3": "1e3", "0x10": "0x10", "no": "no", "true": "true", "1.10": "1.10", "2026-01-02": "2026-01-02", "": ""},
 		"groups":         {"010": "10", "08": "8", "1e+03": "1000", "0x10": "16", "1_000": "1000", "3.0": "3", "1.000": refused, "2.5": refused, "4/2": refused, "true": refused, "": refused},
 		"min_free_disk":  {"1.073741824e+09": "1.073741824e+09", "-1": refused, "1e30": refused, "1GB": refused, "": refused},
 		"deletion_grace": {"30d": "720h0m0s", "0": "0s", "30": refused, "1.5": refused, "-1d": refused, "": refused},
@@ -62,39 +62,39 @@ func TestConfigFileStructure(t *testing.T) {
 		"join_token: &secret":     "in quotes",
 		"zone=a":                  "line 1: want keys with values",
 		"min_free_disk: null":     "want a whole number (min_free_disk is set in ",
-		"region: 01":              `write "01", or "1" to join`,
-		"zone: 01":                `write "01", or "1" to join`,
 		"join_token: #abc":        "# begins a comment",
 		"\nzone: #1\n\nregion: a": "# begins a comment",
-		"join_token: 0123":        "needs quotes",
 	} {
 		_, err := parseServer(t, file, nil)
 		require.ErrorContains(t, err, want, file)
 	}
 }
 
-func TestNodesKeepMisreadValues(t *testing.T) {
+func TestAmbiguousValuesAreRefused(t *testing.T) {
 	t.Chdir(t.TempDir())
-	require.NoError(t, os.Mkdir("1", files.ModeFolder))
-	for written, stored := range map[string]string{"010": "8", "1e3": "1000", "0x10": "16", "1.10": "1.1", "true": "1"} {
-		clitest.WriteText(t, "1/node.json", `{"node_id":"`+stored+`"}`)
-		cfg, err := parseServer(t, strings.ReplaceAll("data_dir: 01\nnode_id: X\nregion: X\njoin_token: X\nzone: X", "X", written), nil)
-		require.NoError(t, err)
-		require.Equal(t, []string{"1", stored, stored, stored, stored}, []string{cfg.DataDir, cfg.NodeID, cfg.Region, cfg.JoinToken, cfg.Zone})
-		require.Len(t, cfg.remarks, 5)
-		require.Contains(t, cfg.remarks[1], `write node_id: "`+stored+`"`)
+	for _, dir := range []string{"1", "02"} {
+		require.NoError(t, os.Mkdir(dir, files.ModeFolder))
+		clitest.WriteText(t, dir+"/node.json", `{"node_id":"8","region":"1.1","incarnation":2}`)
 	}
-	clitest.WriteText(t, "1/node.json", `{"node_id":"010"}`)
-	cfg, err := parseServer(t, "data_dir: 1\nnode_id: 010\nregion: '010'", nil)
+	for file, want := range map[string]string{
+		"data_dir: 1\nnode_id: 010":        `needs quotes: the data folder has "8", so write node_id: "8"`,
+		"data_dir: 1\nregion: 1.10":        `the data folder has "1.1", so write region: "1.1"`,
+		"data_dir: 1\nzone: 0x10":          `write "0x10", or "16" if nodes have run`,
+		"data_dir: 1\njoin_token: 0xBEEF":  "quote YAML's value in decimal",
+		"data_dir: 1\njoin_token: #0xBEEF": `# begins a comment: put the value in quotes, or write ""`,
+		"data_dir: 01":                     `so write data_dir: "1"`,
+		"data_dir: 02":                     `so write data_dir: "02"`,
+		"data_dir: 03":                     `write "03", or "3" if`,
+		"node_id: true":                    `write "true", or "1" if`,
+		"region: 1e3":                      `write "1e3", or "1000" if`,
+	} {
+		_, err := parseServer(t, file, nil)
+		require.ErrorContains(t, err, want, file)
+		require.NotContains(t, err.Error(), "0xBEEF", "the token is a secret")
+	}
+	cfg, err := parseServer(t, "data_dir: 1\nnode_id: 8\nregion: '010'\nzone: 01", nil, "--zone", "02")
 	require.NoError(t, err)
-	require.Equal(t, []string{"010", "010"}, []string{cfg.NodeID, cfg.Region})
-	require.Empty(t, cfg.remarks)
-
-	cfg, err = parseServer(t, "data_dir: 1\njoin_token: #s3cret", nil)
-	require.NoError(t, err)
-	require.Empty(t, cfg.JoinToken)
-	require.Contains(t, cfg.remarks[0], "# begins a comment")
-	require.NotContains(t, cfg.remarks[0], "s3cret")
+	require.Equal(t, []string{"1", "8", "010", "02"}, []string{cfg.DataDir, cfg.NodeID, cfg.Region, cfg.Zone})
 }
 
 func TestWhiteSpaceAroundAPlace(t *testing.T) {
@@ -138,9 +138,31 @@ func TestFilesSavedOnWindows(t *testing.T) {
 		require.NoError(t, err)
 		own, err := cfg.joinTokens()
 		require.NoError(t, err)
-		others, err := (&serverConfig{JoinToken: "secret"}).joinTokens()
-		require.NoError(t, err)
-		require.ElementsMatch(t, others, own, "they accept each other")
-		require.True(t, strings.HasPrefix(own[0], save("secret")), "as earlier releases expect it")
+		require.Equal(t, "secret", own[0])
 	}
+}
+
+// TestJoinTokensOfTheLatestRelease: a node of 1.1.0 shows the first line of its file undecoded, and accepts the decoded token.
+func TestJoinTokensOfTheLatestRelease(t *testing.T) {
+	byFlag, err := (&serverConfig{JoinToken: "ab"}).joinTokens()
+	require.NoError(t, err)
+	for file, shown := range map[string]string{
+		"ab\r\n":                         "ab",
+		"\ufeffab\r\ncd\r\n":             "\ufeffab",
+		"\xff\xfea\x00b\x00\n\x00":       "\xff\xfea\x00b\x00",
+		"\xff\xfea\x00b\x00\r\x00\n\x00": "\xff\xfea\x00b\x00\r\x00",
+		"\xfe\xff\x00a\x00b\x00\r\x00\n": "\xfe\xff\x00a\x00b\x00\r\x00",
+	} {
+		own, err := (&serverConfig{JoinTokenFile: clitest.FileWith(t, file)}).joinTokens()
+		require.NoError(t, err)
+		require.Equal(t, "ab", own[0])
+		require.Contains(t, own, shown)
+		require.Contains(t, byFlag, shown)
+	}
+	spaced, err := (&serverConfig{JoinTokenFile: clitest.FileWith(t, "\xff\xfea\x00 \x00")}).joinTokens()
+	require.NoError(t, err)
+	require.Contains(t, spaced, "\xff\xfea\x00 \x00")
+	below, err := (&serverConfig{JoinTokenFile: clitest.FileWith(t, "\ufeff\nab")}).joinTokens()
+	require.NoError(t, err)
+	require.NotContains(t, below, "\ufeff", "a byte-order mark alone is no token")
 }

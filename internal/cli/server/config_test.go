@@ -271,7 +271,7 @@ func TestServerWiring(t *testing.T) {
 	w.Now = nil // functions can't be compared
 	require.Equal(t, node.Config{
 		ID: "n1", Version: cmdutil.Version + "+unknown", DataDir: dir, Edge: w.Edge, Admin: w.Admin, EdgeURL: w.EdgeURL, AdminURL: w.AdminURL, RaftAddr: "127.0.0.1:0", GossipAddr: "localhost:0",
-		Join: []string{"127.0.0.1:1"}, BootstrapExpect: 2, Groups: 4, Replicas: 5, Region: "eu", Zone: "a", Domain: "example.com", AdminTokenFile: "f", Security: node.Security{Shared: cluster.Keys{JoinTokens: acceptedTokens("j", []string{"j"})}},
+		Join: []string{"127.0.0.1:1"}, BootstrapExpect: 2, Groups: 4, Replicas: 5, Region: "eu", Zone: "a", Domain: "example.com", AdminTokenFile: "f", Security: node.Security{Shared: cluster.Keys{JoinTokens: withUndecoded([]string{"j"})}},
 		ProxyProtocolFrom: []netip.Prefix{netip.MustParsePrefix("192.0.2.9/32")},
 		TrustedProxies:    []netip.Prefix{netip.MustParsePrefix("::1/128"), netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("192.0.2.0/24")},
 		ProxyCerts:        true, IdleTimeout: 7 * time.Second, MaxAnonymous: 8, MaxPerClient: 9,

@@ -9,12 +9,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/files"
-	"github.com/cloudlicenses/cloudlicenses/internal/files/textfile"
 	"github.com/cloudlicenses/cloudlicenses/internal/node"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/pki"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
@@ -206,29 +204,6 @@ func poolOf(certs []*x509.Certificate) *x509.CertPool {
 		pool.AddCert(cert)
 	}
 	return pool
-}
-
-// joinTokens returns the tokens to accept by --join-token or --join-token-file. The first is the one to show.
-func (c *serverConfig) joinTokens() ([]string, error) {
-	if c.JoinTokenFile == "" {
-		return acceptedTokens(c.JoinToken, []string{c.JoinToken}), nil
-	}
-	data, err := cmdutil.ReadKeyFile(c.JoinTokenFile, "write the cluster's join token there (--join-token-file)")
-	if err != nil {
-		return nil, err
-	}
-	tokens, err := cmdutil.SecretLines(data)
-	if err != nil {
-		return nil, fmt.Errorf("--join-token-file %s %w", c.JoinTokenFile, err)
-	}
-	if len(tokens) == 0 {
-		return nil, fmt.Errorf("--join-token-file %s is empty", c.JoinTokenFile)
-	}
-	shown := tokens[0]
-	if text, _ := textfile.Decode(data); strings.HasPrefix(string(text), shown) { // or the first line may be just a byte-order mark
-		shown = undecodedToken(string(data))
-	}
-	return acceptedTokens(shown, tokens), nil
 }
 
 // developmentKEK returns the KEK of `server --insecure` without --kek-file. It is derived from
