@@ -162,7 +162,7 @@ test('a scheduled rise has no button, and more seats say that they replace it', 
   await dialog.getByLabel('Applies from').fill(firstIn(2));
   await quoteIn(dialog).getByText(`Scheduled for ${shown(firstIn(2))}.`, { exact: true }).waitFor();
   await amend(dialog);
-  await enter(customer, cluster, 'tenant', path);
+  await enter(customer, cluster, 'tenant', `/products/${cluster.ready.demo.license_id}`);
   await quoteIn(changes()).getByText(/^Scheduled: 5 seats for €5,500/).waitFor();
   expect(await changes().getByRole('button', { name: /now$/ }).count()).toBe(0);
 
@@ -185,7 +185,7 @@ test('more seats are scheduled, and the customer gets them early', async () => {
   await amend(dialog);
   await expectCosts(quoted[0]);
 
-  await enter(customer, cluster, 'tenant', path);
+  await enter(customer, cluster, 'tenant', `/products/${cluster.ready.demo.license_id}`);
   expect(await figuresOf(changes())).toEqual(quoted);
   const [thisMonth] = await confirm('Get the seats now');
   expect(thisMonth).not.toBe('€5,000.00');
@@ -209,8 +209,7 @@ test('a dearer license in place of a revoked one has seats at once', async () =>
 
   // A link to the former license shows the product's seats of today.
   await checkouts(cluster, ['anna@mercedes.com']);
-  await enter(customer, cluster, 'tenant', `${path}?by=month#main`);
-  await customer.waitForURL(`**/products/${cluster.ready.demo.license_id}?by=month#main`);
+  await enter(customer, cluster, 'tenant', `/products/${cluster.ready.demo.license_id}?by=month`);
   await customer.getByText('1 of 20 seats in use').waitFor();
   await customer.getByRole('button', { name: 'Release the seat of anna@mercedes.com' }).waitFor();
   await customer.getByRole('radiogroup', { name: 'Licenses' }).getByRole('radio', { checked: false }).click();

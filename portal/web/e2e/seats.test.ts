@@ -60,7 +60,7 @@ async function generate(page: Page): Promise<string> {
   await page.getByRole('button', { name: 'Generate license' }).click();
   await page.getByRole('link', { name: 'Open the license' }).click();
   await page.getByText('Committed seats can be borrowed for offline use for up to 7 days.').waitFor();
-  return new URL(page.url()).pathname;
+  return new URL(page.url()).pathname.replace('/licenses/', '/products/'); // the customer's page of it
 }
 
 async function amend(page: Page): Promise<void> {

@@ -28,7 +28,7 @@ test('tokens, from the vendor’s form to the customer’s holders, rules and co
   await page.getByRole('link', { name: 'Open the license' }).click();
   await page.getByRole('region', { name: 'Weights' }).getByText('10 units').waitFor();
   await page.getByRole('region', { name: 'Units and price' }).getByText('Committed units').waitFor();
-  const path = new URL(page.url()).pathname;
+  const path = new URL(page.url()).pathname.replace('/licenses/', '/products/'); // the customer's page of it
 
   const job = { product_id: 'solver', version: '2027.1', user: 'anna', ttl_seconds: 3_600, with: [{ product_id: 'hpc', count: 2 }] };
   const granted = await cluster.ask(tenant, 'POST', '/api/v1/licenses/checkout', { token: key, body: job });
