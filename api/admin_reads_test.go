@@ -30,7 +30,7 @@ func TestTenantSeesOperatorsReads(t *testing.T) {
 	refused := p.As(owner, "GET", "/api/v1/licenses/none", "").Header.Get(wire.HeaderRequestID)
 	name, token := apitest.NewOperator(t, "read")
 	_, second := startSecond(t, fsm.LatestFormat)
-	for _, list := range strings.Fields("licenses usage audit/verify leases leases?limit=1 overage keys audit audit?limit=1") {
+	for list := range strings.FieldsSeq("licenses usage audit/verify leases leases?limit=1 overage keys audit audit?limit=1") {
 		path := "/v1/tenants/" + string(p.Tenant) + "/" + list
 		apitest.WithToken(t, token, "GET", path, "").Wants(t, 200, "")
 		apitest.Send(t, second, "", "GET", path, "", apitest.Header{"Authorization", "Bearer " + token}).Wants(t, 200, "")

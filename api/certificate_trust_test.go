@@ -47,7 +47,7 @@ func TestRootAddedAtAnotherNode(t *testing.T) {
 	address, _, roots := edgeWithTLS(t, apitest.Config{}) // has its own view of the CAs
 	host := string(p.Tenant) + ".localhost"
 	key, _ := p.Generate(session, `,"require_mtls":true`)
-	client := apitest.MachineOf(t, host, roots, false, apitest.Ptr(issuing.Client("ws", nil)))
+	client := apitest.MachineOf(t, host, roots, false, new(issuing.Client("ws", nil)))
 	require.Equal(t, 201, apitest.CheckoutBy(t, client, address, host, key).Status)
 	p.As(session, "POST", apitest.PathCAs, apitest.Member("certificates", root.PEM())).Wants(t, 201, "")
 	p.As(session, "POST", apitest.PathCRL, apitest.Member("crl", apitest.PEMOf(edge.PEMCRL, root.CRL(1, time.Now().Add(time.Hour), tls.Certificate{Leaf: issuing.Cert})))).Wants(t, 200, "")

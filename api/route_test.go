@@ -113,7 +113,7 @@ func routeCalls(t *testing.T) (calls []routeCall) {
 	add("", admin, none, 200, "GET /v1/cluster/placement", "GET /v1/groups/{group}/tenants", "GET /v1/groups/{group}/dead-mails",
 		"GET /v1/vendors", "GET /v1/vendors/{vendor}", "GET /v1/tenants", "GET /v1/tenants/{tenant}", "GET /v1/tokens", "GET /v1/audit",
 		"GET /v1/billing/plans", "GET /v1/billing/settings", "GET /v1/groups/{group}/hash", "GET /v1/audit/verify")
-	for _, list := range strings.Fields("licenses contracts keys leases usage overage erasures audit audit/verify") {
+	for list := range strings.FieldsSeq("licenses contracts keys leases usage overage erasures audit audit/verify") {
 		add("", admin, none, 200, "GET /v1/tenants/{tenant}/"+list)
 	}
 	return calls

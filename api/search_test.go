@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
@@ -113,7 +113,7 @@ func TestATenantFindsItsRefusedRequest(t *testing.T) {
 	refused := p.Checkout("bob").Wants(t, 409, "license_unavailable").Text("request_id")
 	found := p.As(session, "GET", "/api/v1/requests/"+refused, "").Wants(t, 200, "")
 	require.Equal(t, []string{"checkout", "license_unavailable", "127.0.0.1"}, []string{found.Text("route"), found.Text("code"), found.Text("ip_address")})
-	for _, id := range []string{granted, "no-id", uuid.Nil.String()} {
+	for _, id := range []string{granted, "no-id", uuid.Nil().String()} {
 		p.As(session, "GET", "/api/v1/requests/"+id, "").Wants(t, 404, "not_found")
 	}
 }

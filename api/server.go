@@ -8,15 +8,9 @@ package api
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
 	_ "embed"
 	"errors"
-	"log/slog"
-	"net/netip"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
-	"go.opentelemetry.io/otel/trace"
 
 	"github.com/cloudlicenses/cloudlicenses"
 	"github.com/cloudlicenses/cloudlicenses/api/account"
@@ -29,16 +23,13 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/seats"
 	"github.com/cloudlicenses/cloudlicenses/api/tenants"
 	"github.com/cloudlicenses/cloudlicenses/api/vendors"
-	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/monitor"
-	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/portal"
 	"github.com/cloudlicenses/cloudlicenses/portal/manual"
-	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // openAPI is the OpenAPI description of every route. A test checks it against the routes and real replies.
@@ -48,41 +39,9 @@ var openAPI []byte
 
 // Config configures a node's API server.
 type Config struct {
-	Shard *shard.Shard
-	// Node answers requests for members and groups on the admin address, and lets nodes join.
-	Node   *cluster.Node
-	NodeID string
-	// Domain is the platform's domain, such as "cloudlicenses.com"; tenants are at
-	// <tenant>.<Domain>.
-	Domain string
-	// Scheme and Port are used for URLs in replies. Empty means "https", and 0 the scheme's
-	// default port.
-	Scheme string
-	Port   int
-	// TrustedProxies are the networks whose X-Forwarded-For is trusted, and whose Client-Cert if
-	// ProxyClientCerts is set: only a proxy that replaces this field may be trusted with it.
-	TrustedProxies   []netip.Prefix
-	ProxyClientCerts bool
-	// ClientCAs returns the cluster's CAs of client certificates, which count for tenants that have
-	// none of their own; nil: there are none.
-	ClientCAs func() *x509.CertPool
-	// IdleTimeout is after how long an idle connection is closed; 0 means
-	// core.IdleTimeout.
-	IdleTimeout time.Duration
-	// MaxAnonymous and MaxAnonymousPerClient bound the connections without a valid key or
-	// session; 0 means the constants of these names.
-	MaxAnonymous, MaxAnonymousPerClient int
-	// Places bounds the open connections of the public address; 0 means edge.Connections.
-	Places int
-	// Logger receives 5xx responses and slow requests, and at level debug all others; nil means
-	// slog.Default.
-	Logger *slog.Logger
-	// Tracer records the requests that Sampler takes; both nil: none is traced.
-	Tracer  trace.Tracer
-	Sampler *tracing.Sampler
-	// Metrics is where the server registers its metrics, and what /metrics serves; nil means a
-	// new registry.
-	Metrics *prometheus.Registry
+	// New sets Demo and Docs.
+	edge.Config
+
 	// Resolver is the "host:port" of the DNS resolver that finds the records of sign-ups and
 	// white-label hosts; if it is empty, none can be verified.
 	Resolver string
@@ -108,11 +67,6 @@ type Config struct {
 	About    monitor.About
 	// DataDir is the node's data folder; empty: every backup reads all files.
 	DataDir string
-	// Portal is the web application served to browsers; nil means the embedded one.
-	Portal *portal.App
-	Legal  portal.Legal
-	// NoSignUps means that only operators create accounts and choose plans.
-	NoSignUps bool
 }
 
 // Server is the API of one node. The embedded server is that of the public address.
@@ -131,21 +85,16 @@ type Server struct {
 
 // New returns the API of a node. Serve and Admin.Serve open its addresses.
 func New(cfg Config) *Server {
-	shared := edge.Config{
-		Shard: cfg.Shard, Node: cfg.Node, NodeID: cfg.NodeID, Domain: cfg.Domain, Scheme: cfg.Scheme, Port: cfg.Port,
-		TrustedProxies: cfg.TrustedProxies, ProxyClientCerts: cfg.ProxyClientCerts, ClientCAs: cfg.ClientCAs,
-		IdleTimeout: cfg.IdleTimeout, MaxAnonymous: cfg.MaxAnonymous, MaxAnonymousPerClient: cfg.MaxAnonymousPerClient, Places: cfg.Places,
-		Logger: cfg.Logger, Tracer: cfg.Tracer, Sampler: cfg.Sampler, Metrics: cfg.Metrics, Portal: cfg.Portal,
-		Legal: cfg.Legal, NoSignUps: cfg.NoSignUps, Demo: cfg.DevDNS != nil, Docs: new(portal.Docs),
-	}.WithDefaults()
+	cfg.Demo, cfg.Docs = cfg.DevDNS != nil, new(portal.Docs)
+	cfg.Config = cfg.WithDefaults()
 	grace := cmp.Or(cfg.DeletionGrace, core.DeletionGrace)
 	s := &Server{
-		Server:        edge.New(shared),
+		Server:        edge.New(cfg.Config),
 		TenantsOpenID: openid.NewProviders(cfg.Providers), OperatorsOpenID: openid.NewProviders(cfg.Operators.Network),
 	}
 	s.Admin = admin.New(s.Server, admin.Config{
-		Shard: cfg.Shard, Node: cfg.Node, NodeID: cfg.NodeID, DataDir: cfg.DataDir, Logger: shared.Logger, Metrics: shared.Metrics,
-		IdleTimeout: shared.IdleTimeout, DeletionGrace: grace, Operators: cfg.Operators, OpenID: s.OperatorsOpenID,
+		Shard: cfg.Shard, Node: cfg.Node, NodeID: cfg.NodeID, DataDir: cfg.DataDir, Logger: cfg.Logger, Metrics: cfg.Metrics,
+		IdleTimeout: cfg.IdleTimeout, DeletionGrace: grace, Operators: cfg.Operators, OpenID: s.OperatorsOpenID,
 		DevDNS: cfg.DevDNS, OneProcess: cfg.OneProcess, NoMail: cfg.NoMail, Warnings: cfg.Warnings, About: cfg.About, Routes: platformInvoiceRoutes(cfg.Shard),
 	})
 	s.Seats = seats.New(s.Signers)
@@ -154,14 +103,14 @@ func New(cfg Config) *Server {
 		Webhooks: cfg.Webhooks, Remembered: s.Admin.Remembered,
 	})
 	s.Tenants = tenants.New(s.Context(), tenants.Config{
-		Shard: cfg.Shard, Node: cfg.Node, Logger: shared.Logger, Metrics: shared.Metrics, DeletionGrace: grace,
+		Shard: cfg.Shard, Node: cfg.Node, Logger: cfg.Logger, Metrics: cfg.Metrics, DeletionGrace: grace,
 	})
 	s.Vendors = vendors.New(vendors.Config{Signers: s.Signers, Resolver: cfg.Resolver, Webhooks: cfg.Webhooks})
 	s.Public = public.New(public.Config{Signers: s.Signers, Resolver: cfg.Resolver, OpenAPI: openAPI})
 	s.Route(scim.Routes(), s.Seats.Routes(), s.Public.Routes(), s.Account.Routes(), s.Tenants.Routes(), s.Vendors.Routes(), invoices.Routes())
-	shared.Docs.Manual = manual.New(manual.Sources{Files: cloudlicenses.Manual, OpenAPI: openAPI, Readers: s.readersOf, Now: cfg.Shard.Now})
+	cfg.Docs.Manual = manual.New(manual.Sources{Files: cloudlicenses.Manual, OpenAPI: openAPI, Readers: s.readersOf, Now: cfg.Shard.Now})
 	if cfg.Node != nil {
-		shared.Metrics.MustRegister(s.Account.NodeMetrics(s.Context()))
+		cfg.Metrics.MustRegister(s.Account.NodeMetrics(s.Context()))
 	}
 	return s
 }

@@ -84,26 +84,26 @@ func TestClientCertificates(t *testing.T) {
 	}{
 		{"none", any, nil, required, "none was shown"},
 		{"none is needed", free, nil, "", ""},
-		{"another's is no harm", free, apitest.Ptr(theirs.Client("ws-042", nil)), "", ""},
-		{"the right one", any, apitest.Ptr(root.Client("ws-042", nil)), "", ""},
-		{"of the second CA", any, apitest.Ptr(old.Client("ws-042", nil)), "", ""},
-		{"without a common name", any, apitest.Ptr(root.Client("", sans("ws-042.acme.com"))), "", ""},
-		{"of an intermediate CA", any, apitest.Ptr(issuing.Client("ws-042", nil)), "", ""},
+		{"another's is no harm", free, new(theirs.Client("ws-042", nil)), "", ""},
+		{"the right one", any, new(root.Client("ws-042", nil)), "", ""},
+		{"of the second CA", any, new(old.Client("ws-042", nil)), "", ""},
+		{"without a common name", any, new(root.Client("", sans("ws-042.acme.com"))), "", ""},
+		{"of an intermediate CA", any, new(issuing.Client("ws-042", nil)), "", ""},
 		{"without the intermediate one", any, &alone, mismatch, "not from a trusted CA"},
-		{"of another tenant's CA", any, apitest.Ptr(theirs.Client("ws-042", nil)), mismatch, "not from a trusted CA"},
-		{"of the cluster's CA", any, apitest.Ptr(cluster.Client("ws-042", nil)), mismatch, "not from a trusted CA"},
-		{"expired", any, apitest.Ptr(root.Client("ws-042", func(cert *x509.Certificate) { cert.NotAfter = time.Now().Add(-time.Hour) })), mismatch, "the certificate of ws-042 expired at 20"},
-		{"not valid yet", any, apitest.Ptr(root.Client("ws-042", func(cert *x509.Certificate) { cert.NotBefore = time.Now().Add(time.Hour) })), mismatch, "the certificate of ws-042 is not valid before 20"},
-		{"for servers", any, apitest.Ptr(root.Client("ws-042", func(cert *x509.Certificate) { cert.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} })), mismatch, "must include clientAuth"},
-		{"the name", named, apitest.Ptr(root.Client("ws-042", nil)), "", ""},
-		{"another name", named, apitest.Ptr(root.Client("ws-043", sans("ws-042"))), mismatch, "another common name"},
-		{"DNS name", machine, apitest.Ptr(root.Client("x", sans("a.acme.com", "ws-042.ACME.com"))), "", ""},
-		{"another DNS name", machine, apitest.Ptr(root.Client("ws-042.acme.com", sans("ws-043.acme.com"))), mismatch, "client_cert_san"},
-		{"a wildcard", machine, apitest.Ptr(root.Client("x", sans("*.acme.com"))), mismatch, "client_cert_san"},
-		{"e-mail address", person, apitest.Ptr(root.Client("x", sans("Ann.Lee@acme.COM"))), "", ""},
-		{"the local part has case", person, apitest.Ptr(root.Client("x", sans("ann.lee@acme.com"))), mismatch, "client_cert_san"},
-		{"URI", workload, apitest.Ptr(root.Client("x", sans("spiffe://acme.com/ci/Build"))), "", ""},
-		{"the path has case", workload, apitest.Ptr(root.Client("x", sans("spiffe://acme.com/ci/build"))), mismatch, "client_cert_san"},
+		{"of another tenant's CA", any, new(theirs.Client("ws-042", nil)), mismatch, "not from a trusted CA"},
+		{"of the cluster's CA", any, new(cluster.Client("ws-042", nil)), mismatch, "not from a trusted CA"},
+		{"expired", any, new(root.Client("ws-042", func(cert *x509.Certificate) { cert.NotAfter = time.Now().Add(-time.Hour) })), mismatch, "the certificate of ws-042 expired at 20"},
+		{"not valid yet", any, new(root.Client("ws-042", func(cert *x509.Certificate) { cert.NotBefore = time.Now().Add(time.Hour) })), mismatch, "the certificate of ws-042 is not valid before 20"},
+		{"for servers", any, new(root.Client("ws-042", func(cert *x509.Certificate) { cert.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} })), mismatch, "must include clientAuth"},
+		{"the name", named, new(root.Client("ws-042", nil)), "", ""},
+		{"another name", named, new(root.Client("ws-043", sans("ws-042"))), mismatch, "another common name"},
+		{"DNS name", machine, new(root.Client("x", sans("a.acme.com", "ws-042.ACME.com"))), "", ""},
+		{"another DNS name", machine, new(root.Client("ws-042.acme.com", sans("ws-043.acme.com"))), mismatch, "client_cert_san"},
+		{"a wildcard", machine, new(root.Client("x", sans("*.acme.com"))), mismatch, "client_cert_san"},
+		{"e-mail address", person, new(root.Client("x", sans("Ann.Lee@acme.COM"))), "", ""},
+		{"the local part has case", person, new(root.Client("x", sans("ann.lee@acme.com"))), mismatch, "client_cert_san"},
+		{"URI", workload, new(root.Client("x", sans("spiffe://acme.com/ci/Build"))), "", ""},
+		{"the path has case", workload, new(root.Client("x", sans("spiffe://acme.com/ci/build"))), mismatch, "client_cert_san"},
 	} {
 		for _, h2 := range []bool{false, true} {
 			got := apitest.CheckoutBy(t, apitest.MachineOf(t, host, roots, h2, c.shown), address, host, c.key)
@@ -119,9 +119,9 @@ func TestClientCertificates(t *testing.T) {
 	// A tenant without CAs takes those of the cluster's.
 	bound, _ := none.Generate(none.Admin(), `,"require_mtls":true,"client_cert_san":"ws-042.acme.com"`)
 	host = string(none.Tenant) + ".localhost"
-	require.Equal(t, 201, apitest.CheckoutBy(t, apitest.MachineOf(t, host, roots, true, apitest.Ptr(cluster.Client("ws", sans("ws-042.acme.com")))), address, host, bound).Status)
-	require.Equal(t, 201, apitest.CheckoutBy(t, apitest.MachineOf(t, host, roots, true, apitest.Ptr(cluster.Client("", sans("ws-042.acme.com")))), address, host, bound).Status, "without a common name")
-	require.Equal(t, mismatch, apitest.CheckoutBy(t, apitest.MachineOf(t, host, roots, true, apitest.Ptr(root.Client("ws", sans("ws-042.acme.com")))), address, host, bound).Code)
+	require.Equal(t, 201, apitest.CheckoutBy(t, apitest.MachineOf(t, host, roots, true, new(cluster.Client("ws", sans("ws-042.acme.com")))), address, host, bound).Status)
+	require.Equal(t, 201, apitest.CheckoutBy(t, apitest.MachineOf(t, host, roots, true, new(cluster.Client("", sans("ws-042.acme.com")))), address, host, bound).Status, "without a common name")
+	require.Equal(t, mismatch, apitest.CheckoutBy(t, apitest.MachineOf(t, host, roots, true, new(root.Client("ws", sans("ws-042.acme.com")))), address, host, bound).Code)
 }
 
 // TestCertificatesEndWithinConnections: a certificate that is revoked, or expires, stops counting for
@@ -182,7 +182,7 @@ func TestClientCAsCountAtOnce(t *testing.T) {
 	session := p.Admin()
 	key, _ := p.Generate(session, `,"require_mtls":true`)
 	by := func(ca *apitest.TestCA) int {
-		return apitest.CheckoutBy(t, apitest.MachineOf(t, host, roots, false, apitest.Ptr(ca.Client("ws", nil))), address, host, key).Status
+		return apitest.CheckoutBy(t, apitest.MachineOf(t, host, roots, false, new(ca.Client("ws", nil))), address, host, key).Status
 	}
 	require.Equal(t, []int{201, 403, 403}, []int{by(cluster), by(first), by(second)})
 	p.As(session, "POST", apitest.PathCAs, apitest.Member("certificates", first.PEM())).Wants(t, 201, "")

@@ -38,7 +38,7 @@ func everyReply(t *testing.T, p *apitest.Pool, session, id string) map[string]st
 			replies[route.Path] = string(p.As(session, "GET", path, "").Raw)
 		}
 	}
-	for _, list := range strings.Fields("keys leases overage audit erasures") {
+	for list := range strings.FieldsSeq("keys leases overage audit erasures") {
 		replies[list] = string(apitest.AdminDo(t, "GET", "/v1/tenants/"+string(p.Tenant)+"/"+list+"?consistency=linearizable", "").Wants(t, 200, "").Raw)
 	}
 	return replies
@@ -78,7 +78,7 @@ func TestExportAndErasureOfAPerson(t *testing.T) {
 		return kinds, text
 	}
 	kinds, text := export()
-	for _, kind := range strings.Fields("person user provider_groups key lease belonging seat_rules budget seat_request cost alert webhook_delivery audit fingerprint end") {
+	for kind := range strings.FieldsSeq("person user provider_groups key lease belonging seat_rules budget seat_request cost alert webhook_delivery audit fingerprint end") {
 		require.True(t, kinds[kind], "%s in %s", kind, text)
 	}
 	require.NotContains(t, text, `"bo"`)

@@ -209,7 +209,7 @@ func TestVendorKeyBoundToACertificate(t *testing.T) {
 	v, _ := apitest.NewVendor(t)
 	key := apitest.VendorDo(t, v.Key, "POST", "/api/v1/keys", `{"app_name":"CRM","require_mtls":true}`).Wants(t, 201, "").Text("api_key")
 	address, ca, roots := edgeWithTLS(t, apitest.Config{})
-	for shown, want := range map[*tls.Certificate]int{nil: 403, apitest.Ptr(ca.Client("crm", nil)): 200} {
+	for shown, want := range map[*tls.Certificate]int{nil: 403, new(ca.Client("crm", nil)): 200} {
 		request, err := http.NewRequest("GET", "https://"+address+"/api/v1/me", nil)
 		require.NoError(t, err)
 		request.Host, request.Header = apitest.VendorsHost, http.Header{"Authorization": {"Bearer " + key}}

@@ -96,12 +96,9 @@ func (c *rig) metrics(ctx context.Context, s *server) (map[string]float64, error
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
-		at := strings.LastIndexByte(line, ' ')
-		if at < 0 {
-			continue
-		}
-		name, _, _ := strings.Cut(line[:at], "{")
-		if v, err := strconv.ParseFloat(line[at+1:], 64); err == nil {
+		series, value, _ := strings.CutLast(line, " ")
+		name, _, _ := strings.Cut(series, "{")
+		if v, err := strconv.ParseFloat(value, 64); err == nil {
 			sums[name] += v
 		}
 	}

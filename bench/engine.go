@@ -231,13 +231,12 @@ func startEngine(ctx context.Context, cfg engineConfig) (*engines, error) {
 		return nil, err
 	}
 	for i := range cfg.nodes {
-		node, err := engine.Start(engine.Config{KEKs: keks, Domain: domain, Config: cluster.Config{
+		node, err := engine.Start(engine.Config{KEKs: keks, Domain: domain,
 			NodeID: "n" + strconv.Itoa(i+1), DataDir: filepath.Join(cfg.dir, strconv.Itoa(i+1)),
 			RaftAddr: raftAddrs[i], GossipAddr: gossip[i], Join: gossip, Keys: cluster.Keys{JoinTokens: []string{joinToken}},
 			BootstrapExpect: cfg.nodes, Groups: cfg.groups, Replicas: cfg.nodes, Region: "local",
 			HTTPURL: "http://" + strconv.Itoa(i+1), AdminURL: "http://" + strconv.Itoa(i+1),
-			Logger: discard, Fatal: fatal,
-		}})
+			Logger: discard, Fatal: fatal})
 		if err != nil {
 			return nil, errors.Join(err, e.stop())
 		}
@@ -275,7 +274,7 @@ func (e *engines) target(ctx context.Context, tenants, pools int) (*engineTarget
 		id := core.TenantID(benchTenant + strconv.Itoa(i))
 		created, err := platform.CreateTenant(ctx, e.nodes[0].Shard, platform.CreateTenantRequest{
 			ID:       id,
-			Licenses: []platform.LicenseSpec{{ProductID: benchProduct, Terms: license.Terms{CommitQty: seats}, Count: int64(pools)}},
+			Licenses: []platform.LicenseSpec{{ProductID: benchProduct, CommitQty: seats, Count: int64(pools)}},
 		})
 		if err != nil {
 			return nil, err

@@ -228,8 +228,8 @@ func (p *plain) target(ctx context.Context, pools int) (*engineTarget, error) {
 	licenses := license.PutLicenses{}
 	for _, product := range t.products {
 		licenses.Licenses = append(licenses.Licenses, license.License{
-			ID: core.LicenseID("lic-" + product), VendorID: "bench", ProductID: product, Terms: license.Terms{Total: seats, CommitQty: seats,
-				Currency: "EUR"}, Status: core.LicenseProvisioned,
+			ID: core.LicenseID("lic-" + product), VendorID: "bench", ProductID: product, Total: seats, CommitQty: seats,
+			Currency: "EUR", Status: core.LicenseProvisioned,
 		})
 	}
 	key := license.Key{ID: "key-1", Hash: tenant.key, Scopes: core.ScopeCheckout | core.ScopeReturn}

@@ -171,14 +171,12 @@ func TestBatcherPacksWhatGathered(t *testing.T) {
 	t.Cleanup(func() { close(l.gate) }) // before the batcher's cleanup, which waits
 	var callers sync.WaitGroup
 	propose := func(name string) {
-		callers.Add(1)
-		go func() {
-			defer callers.Done()
+		callers.Go(func() {
 			replies := make([]Reply, 1)
 			if err := b.propose(context.Background(), [][]byte{[]byte(name)}, replies); err != nil || string(replies[0].Value) != name {
 				t.Errorf("%s: %v %s", name, err, replies[0].Value)
 			}
-		}()
+		})
 	}
 	sent := func() int { l.mu.Lock(); defer l.mu.Unlock(); return len(l.entries) }
 	propose("a")

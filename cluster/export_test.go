@@ -35,14 +35,14 @@ func (n *Node) AskForVote(id GroupID, peer, address, candidate string) error {
 	}
 	term := g.raft.CurrentTerm()
 	return g.capped.RequestVote(raft.ServerID(peer), raft.ServerAddress(address), &raft.RequestVoteRequest{
-		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate), Addr: []byte(candidate)},
-		Term:      term + 1, LastLogIndex: last, LastLogTerm: term, LeadershipTransfer: true,
+		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate), Addr: []byte(candidate),
+		Term: term + 1, LastLogIndex: last, LastLogTerm: term, LeadershipTransfer: true,
 	}, &raft.RequestVoteResponse{})
 }
 
 // TellToCampaign makes a peer a candidate at once, as a handover does.
 func (n *Node) TellToCampaign(id GroupID, peer string) error {
-	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(n.ID())}}
+	request := &raft.TimeoutNowRequest{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(n.ID())}
 	return n.group(id).capped.TimeoutNow(raft.ServerID(peer), "", request, &raft.TimeoutNowResponse{})
 }
 

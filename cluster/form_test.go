@@ -337,11 +337,9 @@ func TestLaterPlacements(t *testing.T) {
 		n := s.open("n1")
 		n.identity.Incarnation = 2
 		require.NoError(t, n.keepPlacement(place("f", map[string]string{"n1": "a", "n2": "b", "n3": "c"}, 1, 2)))
-		for name, m := range map[string]*member{
+		maps.Copy(n.members, map[string]*member{
 			"n2": {meta: meta{Formed: true, Incarnation: 3}}, "n3": {meta: meta{Formed: true}}, "n4": {gone: true}, "n5": {}, "n6": {gone: true},
-		} {
-			n.members[name] = m
-		}
+		})
 		here, there := []string{"n1", "n2"}, []string{"n2", "n3"}
 		to := Placement{
 			Revision: 2, Groups: map[GroupID][]string{1: there, 2: here, 3: here, 4: here, 5: there},

@@ -466,8 +466,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	errs := make([]error, len(groups))
 	var closing sync.WaitGroup
 	for i, g := range groups {
-		closing.Add(1)
-		go func() { defer closing.Done(); errs[i] = g.close() }()
+		closing.Go(func() { ; errs[i] = g.close() })
 	}
 	closing.Wait()
 	n.mu.Lock()
@@ -487,13 +486,11 @@ func (n *Node) sayGoodbye(ctx context.Context) {
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, p := range n.alivePeers() {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			if _, err := p.call(ctx, methodGoodbye, 0, []byte(n.cfg.NodeID)); err != nil {
 				n.log.Debug("say goodbye", "err", err)
 			}
-		}()
+		})
 	}
 	wg.Wait()
 }

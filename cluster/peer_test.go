@@ -174,9 +174,7 @@ func TestPeerCarriesManyCallsAtOnce(t *testing.T) {
 	defer p.close()
 	var callers sync.WaitGroup
 	for range 50 {
-		callers.Add(1)
-		go func() {
-			defer callers.Done()
+		callers.Go(func() {
 			for range 50 {
 				b, err := p.call(context.Background(), methodClock, 0)
 				if err != nil || len(b) != 8 {
@@ -188,7 +186,7 @@ func TestPeerCarriesManyCallsAtOnce(t *testing.T) {
 					return
 				}
 			}
-		}()
+		})
 	}
 	callers.Wait()
 }

@@ -37,7 +37,7 @@ func TestSharedPipelineCapsTheCommitIndex(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		nodes := s.form(3)
 		near, far, log := nodes[0].port.stream(9, nil, onDisk), nodes[1].port.stream(9, nil, onDisk), &raftlog.Log{}
-		trans := sharedTransport{leaderTransport: &leaderTransport{cappedTransport: cappedTransport{log: log, doubts: &near.doubts}}, stream: near, addresses: nodes[0].Node}
+		trans := sharedTransport{leaderTransport: &leaderTransport{log: log, doubts: &near.doubts}, stream: near, addresses: nodes[0].Node}
 		p := failureless(trans.AppendEntriesPipeline(raft.ServerID(nodes[1].name), "the address in a configuration"))
 		defer p.Close()
 		require.IsType(t, &raftpipe.Pipeline{}, p.(*cappedPipeline).AppendPipeline)

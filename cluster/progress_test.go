@@ -30,7 +30,7 @@ func (r *trickle) Read(b []byte) (int, error) {
 
 // sendSnapshot sends data to a node as a snapshot of 50 MB, from a past term: Raft reads and discards it.
 func (n *simNode) sendSnapshot(to *simNode, data io.Reader) error {
-	request := &raft.InstallSnapshotRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, SnapshotVersion: 1, Size: 50 << 20}
+	request := &raft.InstallSnapshotRequest{ProtocolVersion: raft.ProtocolVersionMax, SnapshotVersion: 1, Size: 50 << 20}
 	return n.group(1).capped.InstallSnapshot(raft.ServerID(to.name), "", request, new(raft.InstallSnapshotResponse), data)
 }
 

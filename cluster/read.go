@@ -82,9 +82,8 @@ func (g *group) confirm() error {
 		return err
 	}
 	own := raft.ServerID(g.node.cfg.NodeID)
-	beat := raft.AppendEntriesRequest{Term: term, RPCHeader: raft.RPCHeader{
-		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(own), Addr: g.capped.EncodePeer(own, g.capped.LocalAddr()),
-	}}
+	beat := raft.AppendEntriesRequest{Term: term,
+		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(own), Addr: g.capped.EncodePeer(own, g.capped.LocalAddr())}
 	voters := slices.DeleteFunc(slices.Clone(future.Configuration().Servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
 	missing := len(voters)/2 + 1
 	answers := make(chan bool, len(voters))

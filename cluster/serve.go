@@ -21,8 +21,7 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 	defer conn.Close()
 	w := &replyWriter{conn: conn, wake: make(chan struct{}, 1)}
 	var writer, requests sync.WaitGroup
-	writer.Add(1)
-	go func() { defer writer.Done(); w.run() }()
+	writer.Go(func() { ; w.run() })
 
 	ctx, cancel := context.WithCancel(n.ctx)
 	defer cancel()
@@ -52,15 +51,13 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 			w.reply(id, statusOf(ErrNoLeader), nil)
 			continue
 		}
-		requests.Add(1)
-		go func() {
-			defer requests.Done()
+		requests.Go(func() {
 			reply, err := n.answerSafely(ctx, m, group, payload)
 			if err != nil && statusOf(err) == statusOther {
 				reply = []byte(err.Error())
 			}
 			w.reply(id, statusOf(err), reply)
-		}()
+		})
 	}
 	if clocks.apart {
 		// The caller is still there and gets the replies to its earlier requests. It dials again.

@@ -107,7 +107,7 @@ func readStream(r io.Reader, dir string) error {
 	if _, err := io.ReadFull(br, magic); err != nil || string(magic) != streamMagic {
 		return errStream
 	}
-	for n := uint32(0); n < maxStreamFiles; n++ {
+	for n := range uint32(maxStreamFiles) {
 		var size [2]byte
 		if _, err := io.ReadFull(br, size[:]); err != nil {
 			return fmt.Errorf("%w: %w", errStream, err)

@@ -44,7 +44,7 @@ func TestOnlyFollowersTakeHeartbeats(t *testing.T) {
 	call := func(commitIndex uint64) (raft.AppendEntriesResponse, error) {
 		var reply raft.AppendEntriesResponse
 		err := sender.AppendEntries("r", receiver.LocalAddr(), &raft.AppendEntriesRequest{
-			RPCHeader: raft.RPCHeader{Addr: []byte("s")}, Term: 2, PrevLogEntry: commitIndex, LeaderCommitIndex: commitIndex,
+			Addr: []byte("s"), Term: 2, PrevLogEntry: commitIndex, LeaderCommitIndex: commitIndex,
 		}, &reply)
 		return reply, err
 	}
@@ -124,7 +124,7 @@ func TestReplicationWaitsForAPeer(t *testing.T) {
 	sender := cappedTransport{own, &raftlog.Log{}, always, nil, stop, &atomic.Uint64{}}
 	call := func() error {
 		entries := []*raft.Log{{Index: 1, Term: 2}}
-		args := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("s")}, Term: 2, Entries: entries}
+		args := raft.AppendEntriesRequest{Addr: []byte("s"), Term: 2, Entries: entries}
 		return sender.AppendEntries("r", raft.ServerAddress(address), &args, &raft.AppendEntriesResponse{})
 	}
 	done := make(chan error, 1)
@@ -163,7 +163,7 @@ func TestReplicationWaitsForAGroup(t *testing.T) {
 	sender := cappedTransport{transport(near), &raftlog.Log{}, always, nil, make(chan struct{}), &atomic.Uint64{}}
 	done := make(chan error, 1)
 	go func() {
-		args := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("s")}, Term: 2, Entries: []*raft.Log{{Index: 1, Term: 2}}}
+		args := raft.AppendEntriesRequest{Addr: []byte("s"), Term: 2, Entries: []*raft.Log{{Index: 1, Term: 2}}}
 		done <- sender.AppendEntries("r", nodeAddress(far.node, far.listener.Addr().String()), &args, &raft.AppendEntriesResponse{})
 	}()
 	select {
@@ -198,7 +198,7 @@ func TestWhatIsCommittedIsToldOnce(t *testing.T) {
 	send := func(last, committed uint64, entries ...*raft.Log) {
 		capped.asked = capped.asked.Add(-commitTimeout) // at Raft's own interval
 		_, err := p.AppendEntries(&raft.AppendEntriesRequest{
-			RPCHeader: raft.RPCHeader{Addr: []byte("s")}, Term: 2, PrevLogEntry: last, PrevLogTerm: 2, LeaderCommitIndex: committed, Entries: entries,
+			Addr: []byte("s"), Term: 2, PrevLogEntry: last, PrevLogTerm: 2, LeaderCommitIndex: committed, Entries: entries,
 		}, &raft.AppendEntriesResponse{})
 		require.NoError(t, err)
 	}
@@ -218,7 +218,7 @@ func TestWhatIsCommittedIsToldOnce(t *testing.T) {
 	send(2, 2)
 	heartbeat := func(reply *raft.AppendEntriesResponse, failure error) {
 		go func() { rpc := <-receiver.Consumer(); rpc.Respond(reply, failure) }()
-		err := sender.AppendEntries("r", receiver.LocalAddr(), &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("s")}, Term: 2}, &raft.AppendEntriesResponse{})
+		err := sender.AppendEntries("r", receiver.LocalAddr(), &raft.AppendEntriesRequest{Addr: []byte("s"), Term: 2}, &raft.AppendEntriesResponse{})
 		require.Equal(t, failure == nil, err == nil)
 	}
 	heartbeat(&raft.AppendEntriesResponse{Success: true}, nil)

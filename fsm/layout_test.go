@@ -22,7 +22,7 @@ var forbidden = map[string]string{
 	"net/http":                        "HTTP belongs to api/",
 	"math/rand":                       "replicas would differ: make it before the command and carry it in",
 	"crypto/rand":                     "replicas would differ: make it before the command and carry it in",
-	"github.com/google/uuid":          "ids are made before the command",
+	"uuid":                            "ids are made before the command",
 	"github.com/cloudlicenses/cloudlicenses/cluster":    "the cluster hosts machines, not the reverse",
 	"github.com/cloudlicenses/cloudlicenses/shard":      "the machine never knows how it is reached",
 	"github.com/cloudlicenses/cloudlicenses/api":        "HTTP belongs to api/",

@@ -79,12 +79,12 @@ func (r *ListReader) Close() error {
 
 // joined concatenates a value's parts, given newest first; nil: there is no value.
 func joined(parts [][]byte) (value []byte) {
-	for i := len(parts) - 1; i >= 0; i-- {
+	for _, part := range slices.Backward(parts) {
 		switch {
 		case value == nil:
-			value = parts[i]
-		case parts[i] != nil:
-			value = slices.Concat(value, parts[i])
+			value = part
+		case part != nil:
+			value = slices.Concat(value, part)
 		}
 	}
 	return value

@@ -68,13 +68,11 @@ func (s *Store) startReseal() {
 		return
 	}
 	s.resealing = true
-	s.readers.Add(1)
-	go func() {
-		defer s.readers.Done()
+	s.readers.Go(func() {
 		for again := true; again; {
 			again = s.retries(resealing, s.reseal())
 		}
-	}()
+	})
 }
 
 // reseal encrypts everything that lies under replaced keys with their successors, and forgets the

@@ -347,9 +347,7 @@ func (s *Store) eraseKeys() {
 	if s.erasing.Err() != nil {
 		return // closing: a later compaction does it
 	}
-	s.readers.Add(1)
-	go func() {
-		defer s.readers.Done()
+	s.readers.Go(func() {
 		err := s.compact(scrubbing, span{keyReplaced, []byte{1}})
 		if err == nil {
 			err = s.compact(scrubbing, span{[]byte{s.ring.sealing.KeyPrefix}, []byte{s.ring.sealing.KeyPrefix + 1}})
@@ -357,5 +355,5 @@ func (s *Store) eraseKeys() {
 		if err != nil && s.erasing.Err() == nil {
 			s.log.Warn("a deleted data key may stay in the database's files for a while", "group", s.cfg.Group, "error", err)
 		}
-	}()
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -390,8 +391,8 @@ func (s *Store) Get(key []byte) ([]byte, error) {
 		return value, nil
 	}
 	s.mu.Lock()
-	for i := len(s.cuts) - 1; i >= 0; i-- {
-		if value, known := s.cuts[i].layer.get(key); known {
+	for _, v := range slices.Backward(s.cuts) {
+		if value, known := v.layer.get(key); known {
 			s.mu.Unlock()
 			return value, nil
 		}

@@ -11,8 +11,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
@@ -140,16 +139,13 @@ func (s *Shard) birth(ctx context.Context, cfg BootConfig) (*directory.Init, err
 
 // found proposes the birth record. Another node may have written one first.
 func (s *Shard) found(ctx context.Context, cfg BootConfig) error {
-	id, err := uuid.NewV7()
-	if err != nil {
-		return fmt.Errorf("make a cluster id: %w", err)
-	}
 	birth := &directory.Init{
-		ClusterID: id.String(),
+		ClusterID: uuid.NewV7().String(),
 		Domain:    cfg.Domain,
 		Groups:    groupsOf(s.node.Placement(), s.node.Members(), cfg.Region),
 		AtMillis:  time.Now().UnixMilli(),
 	}
+	var err error
 	if birth.Secrets, err = cfg.Keys.Wrap(secrets.New(), birth.ClusterID); err != nil {
 		return err
 	}

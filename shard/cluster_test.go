@@ -36,7 +36,7 @@ func TestClusterServesThroughEveryNode(t *testing.T) {
 			require.Equal(t, string(first), string(other), name)
 		}
 	}
-	request := platform.CreateTenantRequest{ID: "mercedes", Licenses: []platform.LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 5, MaxOverage: 15}}}}
+	request := platform.CreateTenantRequest{ID: "mercedes", Licenses: []platform.LicenseSpec{{ProductID: "cad", CommitQty: 5, MaxOverage: 15}}}
 	tenant, err := platform.CreateTenant(t.Context(), c.Shards[1], request)
 	require.NoError(t, err)
 	require.Equal(t, core.LicenseID(fmt.Sprintf("lic-operator-mercedes-%d-001", time.Now().UTC().Year())), tenant.LicenseID)
@@ -164,7 +164,7 @@ func TestLeaderTellsWhatFails(t *testing.T) {
 func TestClusterSurvivesItsLeader(t *testing.T) {
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
-	tenant, err := platform.CreateTenant(t.Context(), c.Shards[0], platform.CreateTenantRequest{ID: "mercedes", Licenses: []platform.LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 200}}}})
+	tenant, err := platform.CreateTenant(t.Context(), c.Shards[0], platform.CreateTenantRequest{ID: "mercedes", Licenses: []platform.LicenseSpec{{ProductID: "cad", CommitQty: 200}}})
 	require.NoError(t, err)
 	group := cluster.GroupID(c.Tenant("mercedes").Group)
 	gone := c.Leader(group)

@@ -79,8 +79,7 @@ func (p *Pass) try(groups []cluster.GroupID, do func() error) error {
 		return errLeft
 	}
 	err := panics.Catch(p.logger, panics.Job, do)
-	var of *unreached
-	if errors.As(err, &of) {
+	if of, ok := errors.AsType[*unreached](err); ok {
 		p.mu.Lock()
 		p.silent[of.group] = true
 		p.mu.Unlock()

@@ -167,12 +167,10 @@ func TestConfirmationsDoNotPileUp(t *testing.T) {
 	var crowd sync.WaitGroup
 	const callers = 50
 	for range callers {
-		crowd.Add(1)
-		go func() {
-			defer crowd.Done()
+		crowd.Go(func() {
 			_, err := s.places.barrier(t.Context())
 			require.NoError(t, err)
-		}()
+		})
 	}
 	require.Eventually(t, func() bool {
 		s.places.barrierMu.Lock()

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
@@ -177,7 +177,8 @@ func isSomebody(c *edge.Call, list *license.Belongings) bool {
 // leavesNoTrace reports whether an id can be that of a webhook, a service account or an invitation. Unlike keys, they are gone once they end.
 func leavesNoTrace(id string) bool {
 	kind, rest, _ := strings.Cut(id, "-")
-	return kind != "key" && uuid.Validate(rest) == nil
+	_, err := uuid.Parse(rest)
+	return kind != "key" && err == nil
 }
 
 // knowsAll refuses ids that are slips, since the rest would take in what was meant. Of a person who has left, an earlier

@@ -74,11 +74,7 @@ func (s *Service) serveInvite(c *edge.Call) {
 	if !c.Valid(w) {
 		return
 	}
-	id, err := accounts.NewUserID()
-	if err != nil {
-		c.Fail(err)
-		return
-	}
+	id := accounts.NewUserID()
 	if !s.countInvitation(c) {
 		return
 	}

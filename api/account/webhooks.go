@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses/api/body"
@@ -217,11 +216,7 @@ func (s *Service) serveNewEndpoint(c *edge.Call) {
 	if !c.Valid(w) {
 		return
 	}
-	id, err := uuid.NewV7()
-	if err != nil {
-		c.Fail(fmt.Errorf("make an endpoint id: %w", err))
-		return
-	}
+	id := uuid.NewV7()
 	put := &license.PutEndpoint{By: c.By(), ID: core.EndpointID("wh-" + id.String()), URL: *in.URL, Secret: notify.NewSecret().Reveal(), Format: format}
 	if in.RoutingKey != nil {
 		put.Secret = *in.RoutingKey

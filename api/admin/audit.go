@@ -88,13 +88,14 @@ func (c *Call) Address() string {
 
 // changed describes a change for the log: an id, and then the members that are set.
 func changed(id string, members ...string) string {
-	text := id
+	var text strings.Builder
+	text.WriteString(id)
 	for i := 0; i+1 < len(members); i += 2 {
 		if members[i+1] != "" {
-			text += " " + members[i] + "=" + members[i+1]
+			text.WriteString(" " + members[i] + "=" + members[i+1])
 		}
 	}
-	return strings.TrimSpace(text)
+	return strings.TrimSpace(text.String())
 }
 
 // operatorsAudit handles GET /v1/audit.

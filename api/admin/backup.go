@@ -130,9 +130,8 @@ func (c *Call) capture(ids []cluster.GroupID) (groups []backup.Captured, release
 		}
 		held = append(held, h)
 		check := func(path string) error { return c.server.cfg.Node.Damage().CheckFile(id, path) }
-		groups = append(groups, backup.Captured{Dir: h.Dir, Check: check, Group: backup.Group{
-			ClusterID: c.server.cfg.Node.ClusterID(), ID: uint32(id), At: time.Now().UTC(), Entry: h.Index, Term: h.Term, Applied: h.Applied,
-		}})
+		groups = append(groups, backup.Captured{Dir: h.Dir, Check: check,
+			ClusterID: c.server.cfg.Node.ClusterID(), ID: uint32(id), At: time.Now().UTC(), Entry: h.Index, Term: h.Term, Applied: h.Applied})
 	}
 	if len(groups) == 0 {
 		return nil, release, &problem.Problem{Code: core.NotFound, Detail: "this node has no replica of these groups"}

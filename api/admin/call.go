@@ -74,8 +74,7 @@ func (c *Call) problemOf(err error) *problem.Problem {
 	if errors.As(err, &p) {
 		return p
 	}
-	var refusal *shard.Refusal
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*shard.Refusal](err); ok {
 		if c.R.Method == http.MethodGet {
 			return problem.OfQuery(refusal)
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
@@ -273,7 +272,7 @@ func (c *Call) createTenant() error {
 			return problem.InvalidMember("/licenses/product", core.ErrID.Error())
 		}
 		request.Licenses = []platform.LicenseSpec{{
-			ProductID: core.ProductID(l.Product), Terms: license.Terms{CommitQty: l.Commit, MaxOverage: l.MaxOverage}, Count: l.Count,
+			ProductID: core.ProductID(l.Product), CommitQty: l.Commit, MaxOverage: l.MaxOverage, Count: l.Count,
 		}}
 	}
 	var created platform.CreatedTenant

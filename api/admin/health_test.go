@@ -19,7 +19,7 @@ func TestWhyLeaderless(t *testing.T) {
 		"n1 n4": "it has 1 of 3 replicas and needs 2; n1 runs, but its replica does not answer (it is still starting, or: an empty data folder, a certificate, the network; see its log); n4 is failed",
 	} {
 		var replicas []cluster.ReplicaStatus
-		for _, node := range strings.Fields(silent) {
+		for node := range strings.FieldsSeq(silent) {
 			replicas = append(replicas, cluster.ReplicaStatus{Node: node, Role: roleUnknown})
 		}
 		for len(replicas) < 3 {

@@ -8,8 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
@@ -26,7 +25,7 @@ type nodeQuestion struct {
 	LoadFrom     time.Time     `json:",omitzero"`
 	Step         time.Duration `json:",omitzero"`
 	FailuresFrom time.Time     `json:",omitzero"`
-	Request      uuid.UUID     `json:",omitzero"`
+	Request      [16]byte      `json:",omitzero"` // a uuid.UUID would be sent as text
 	Machine      bool          `json:",omitzero"`
 	Service      bool          `json:",omitzero"`
 }
@@ -52,7 +51,7 @@ func (s *Server) AnswerNode(question []byte) ([]byte, error) {
 	if !q.FailuresFrom.IsZero() {
 		a.Failures = s.edge.Replies.Meter.Failures(q.FailuresFrom)
 	}
-	if q.Request != uuid.Nil {
+	if q.Request != uuid.Nil() {
 		a.Request = cmp.Or(s.edge.Replies.Failures.Find(q.Request), s.edge.Replies.Refusals.Find(q.Request))
 	}
 	if q.Machine {

@@ -174,8 +174,8 @@ func ParseSAN(text string) (string, sanKind) {
 		uri.Host = strings.ToLower(uri.Host)
 		return uri.String(), sanURI
 	}
-	if at := strings.LastIndexByte(text, '@'); at >= 0 {
-		local, host := text[:at], strings.ToLower(text[at+1:])
+	if local, host, ok := strings.CutLast(text, "@"); ok {
+		host = strings.ToLower(host)
 		if local == "" || !isDNSName(host) {
 			return "", SANNone
 		}

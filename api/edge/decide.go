@@ -69,8 +69,7 @@ func (c *Call) Answered(fresh *shard.Freshness, err error) bool {
 	if err == nil {
 		return true
 	}
-	var r *shard.Refusal
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*shard.Refusal](err); ok {
 		c.Refuse(problem.OfQuery(r))
 	} else {
 		c.Fail(err)

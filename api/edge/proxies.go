@@ -74,8 +74,8 @@ func (p proxies) client(peer string, forwarded func() [][]byte) string {
 		return peer
 	}
 	headers := forwarded()
-	for i := len(headers) - 1; i >= 0; i-- {
-		rest := string(headers[i])
+	for _, header := range slices.Backward(headers) {
+		rest := string(header)
 		for more := true; more; {
 			var hop string
 			if cut := strings.LastIndexByte(rest, ','); cut >= 0 {

@@ -28,7 +28,7 @@ func (c *Call) LinkNext(cursor string) {
 
 // Preferred returns the one of these media types that the Accept header lists before JSON, or "".
 func (c *Call) Preferred(types ...string) string {
-	for _, accepted := range strings.Split(string(c.HTTP.Request.Header.Peek("Accept")), ",") {
+	for accepted := range strings.SplitSeq(string(c.HTTP.Request.Header.Peek("Accept")), ",") {
 		kind, _, _ := strings.Cut(accepted, ";")
 		kind = strings.ToLower(strings.TrimSpace(kind))
 		if kind == "application/x-ndjson" { // older name

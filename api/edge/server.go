@@ -36,7 +36,7 @@ import (
 // Config configures the public address of a node.
 type Config struct {
 	Shard *shard.Shard
-	// Node tells whether this one can serve.
+	// Node tells whether this one can serve, and answers for members and groups on the admin address.
 	Node   *cluster.Node
 	NodeID string
 	// Domain is the platform's domain, such as "cloudlicenses.com"; tenants are at
@@ -67,7 +67,7 @@ type Config struct {
 	// Tracer records the requests that Sampler takes; both nil: none is traced.
 	Tracer  trace.Tracer
 	Sampler *tracing.Sampler
-	// Metrics is where the server registers its metrics; nil means a new registry.
+	// Metrics is where the server registers its metrics, and what /metrics serves; nil means a new registry.
 	Metrics *prometheus.Registry
 	// Portal is the web application served to browsers; nil means the embedded one.
 	Portal *portal.App

@@ -5,10 +5,10 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"uuid"
 
 	lib "github.com/elimity-com/scim"
 	liberr "github.com/elimity-com/scim/errors"
-	"github.com/google/uuid"
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
@@ -180,7 +180,7 @@ func (h groups) replace(id string, create bool, sent lib.ResourceAttributes) (li
 
 // Create implements lib.ResourceHandler, as do the methods below.
 func (h groups) Create(_ *http.Request, sent lib.ResourceAttributes) (lib.Resource, error) {
-	return h.replace("group-"+uuid.NewString(), true, sent)
+	return h.replace("group-"+uuid.New().String(), true, sent)
 }
 
 func (h groups) Replace(_ *http.Request, id string, sent lib.ResourceAttributes) (lib.Resource, error) {

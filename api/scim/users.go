@@ -140,11 +140,7 @@ func (h users) change(id string, edit func(object) error) (lib.Resource, error) 
 
 // Create implements lib.ResourceHandler, as do the methods below.
 func (h users) Create(_ *http.Request, sent lib.ResourceAttributes) (lib.Resource, error) {
-	id, err := accounts.NewUserID()
-	if err != nil {
-		h.Fail(err)
-		return lib.Resource{}, errSent
-	}
+	id := accounts.NewUserID()
 	o := object{attrActive: true}
 	maps.Copy(o, sent)
 	command, err := h.command(&license.ProvidedUser{User: license.User{ID: id}}, o)

@@ -16,10 +16,8 @@ func TestRightSizeInReplies(t *testing.T) {
 	november, price := billing.NewMonth(2025, 11), billing.Price{CommitFeeMonthly: 100_00, OveragePerUse: 1000_00, CommitQty: 10}
 	first := november.First()
 	h := &invoicing.SizingHistory{
-		History: billing.History{
-			Unit: core.UnitPeakDay, Today: price, Prices: []billing.Price{price}, Within: billing.Range{Start: first, End: november.Last()},
-			Days: []billing.DayUse{{Day: first + 1, Peak: 1}, {Day: first + 2, Peak: 6}, {Day: first + 8, Peak: 5}, {Day: first + 29, Peak: 2}},
-		},
+		Unit: core.UnitPeakDay, Today: price, Prices: []billing.Price{price}, Within: billing.Range{Start: first, End: november.Last()},
+		Days:     []billing.DayUse{{Day: first + 1, Peak: 1}, {Day: first + 2, Peak: 6}, {Day: first + 8, Peak: 5}, {Day: first + 29, Peak: 2}},
 		Contract: billing.ContractLine{License: "lic-1", VendorName: "Vector", ProductName: "CAD", Currency: "EUR", Unit: core.UnitPeakDay},
 	}
 	shown, err := showSize(h, 8)

@@ -54,12 +54,9 @@ func recordID(month uint32, sequence uint64) string {
 
 // parseRecordID is the reverse of recordID.
 func parseRecordID(id string) (month uint32, sequence uint64, ok bool) {
-	cut := strings.LastIndexByte(id, '-')
-	if cut < 0 {
-		return 0, 0, false
-	}
-	m, err := billing.ParseMonth(id[:cut])
-	sequence, err2 := strconv.ParseUint(id[cut+1:], 10, 64)
+	monthText, number, _ := strings.CutLast(id, "-")
+	m, err := billing.ParseMonth(monthText)
+	sequence, err2 := strconv.ParseUint(number, 10, 64)
 	return uint32(m), sequence, err == nil && err2 == nil && recordID(uint32(m), sequence) == id
 }
 

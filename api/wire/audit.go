@@ -2,8 +2,7 @@ package wire
 
 import (
 	"encoding/hex"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"

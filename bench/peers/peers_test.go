@@ -181,7 +181,7 @@ func signalAll(t *testing.T, ids []int, sig syscall.Signal) {
 		}
 		children, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", id, id))
 		require.NoError(t, err)
-		for _, field := range strings.Fields(string(children)) {
+		for field := range strings.FieldsSeq(string(children)) {
 			child, err := strconv.Atoi(field)
 			require.NoError(t, err)
 			signalAll(t, []int{child}, sig)

@@ -90,8 +90,7 @@ func TestRefusalAfterADoubt(t *testing.T) {
 			t.Errorf("%+v: %T", c, err)
 		}
 	}
-	var unfinished *UnfinishedError
-	if !errors.As((&UnfinishedError{}).orRefusal(verdict{final: true}), &unfinished) {
+	if _, ok := errors.AsType[*UnfinishedError]((&UnfinishedError{}).orRefusal(verdict{final: true})); !ok {
 		t.Error("nobody refused anything")
 	}
 }

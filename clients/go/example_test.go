@@ -71,8 +71,7 @@ func ExampleClient_Checkout() {
 		NoOverage: true,
 		Metadata:  map[string]any{"pipeline": "nightly", "run": 4711},
 	})
-	var refusal *licenseclient.Error
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*licenseclient.Error](err); ok {
 		log.Fatalf("refused: %s (%s), request %s", refusal.Detail, refusal.Code, refusal.RequestID)
 	}
 	if err != nil {

@@ -3,6 +3,7 @@ package licenseclient
 import (
 	"context"
 	"iter"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -150,9 +151,7 @@ func list[T any](ctx context.Context, c *Client, path string, query url.Values) 
 		cursor := ""
 		for {
 			asked := url.Values{"limit": {pageLimit}}
-			for name, values := range query {
-				asked[name] = values
-			}
+			maps.Copy(asked, query)
 			if cursor != "" {
 				asked.Set("cursor", cursor)
 			}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -202,9 +203,7 @@ func (s *testServer) serve(node int, w http.ResponseWriter, r *http.Request) {
 		s.inject(f, w, r, raw)
 		return
 	}
-	for name, values := range header {
-		w.Header()[name] = values
-	}
+	maps.Copy(w.Header(), header)
 	w.WriteHeader(status)
 	w.Write(raw) //nolint:errcheck // the client may be gone
 }

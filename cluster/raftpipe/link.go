@@ -76,7 +76,7 @@ func (s *Links) add(ctx context.Context, to Target) *Pipeline {
 	l := s.byPeer[to.Peer]
 	if l == nil || l.alive.Err() != nil {
 		alive, fail := context.WithCancelCause(context.Background())
-		l = &link{writer: writer{fail: fail, writing: true}, alive: alive, pipelines: map[uint32]*Pipeline{}} // frames wait for the connection
+		l = &link{fail: fail, writing: true, alive: alive, pipelines: map[uint32]*Pipeline{}} // frames wait for the connection
 		s.byPeer[to.Peer] = l
 		go func() { fail(s.run(l, to.Dial)) }()
 	}

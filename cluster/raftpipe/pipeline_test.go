@@ -65,7 +65,7 @@ func (p *pair) open(group uint32) *Pipeline {
 
 func sample(index uint64) *raft.AppendEntriesRequest {
 	return &raft.AppendEntriesRequest{
-		RPCHeader: raft.RPCHeader{ProtocolVersion: 3, ID: []byte("n1"), Addr: []byte("n1@a")}, Term: 5, PrevLogEntry: index, PrevLogTerm: 4, LeaderCommitIndex: 2,
+		ProtocolVersion: 3, ID: []byte("n1"), Addr: []byte("n1@a"), Term: 5, PrevLogEntry: index, PrevLogTerm: 4, LeaderCommitIndex: 2,
 		Entries: []*raft.Log{{Index: index + 1, Term: 5, Data: []byte("ab"), Extensions: []byte("x"), AppendedAt: time.Unix(1, 2)}, {Type: raft.LogBarrier}},
 	}
 }

@@ -160,7 +160,7 @@ func TestContractsEndInParts(t *testing.T) {
 	many := &EnterLicenses{TenantID: "bmw"}
 	for i := range 2*MaxEndings + 2 {
 		id := fmt.Sprint("lic-", i)
-		many.Licenses = append(many.Licenses, license.License{ID: core.LicenseID(id), ProductID: core.ProductID(id), Terms: license.Terms{EndMillis: s.stamp}})
+		many.Licenses = append(many.Licenses, license.License{ID: core.LicenseID(id), ProductID: core.ProductID(id), EndMillis: s.stamp})
 	}
 	s.apply(OpLicensesEnter.Op, many, &Ack{})
 	require.Equal(t, command(OpLicensesEnd.Op, &EndLicenses{Limit: 1024}), s.m.Due(0))

@@ -74,10 +74,10 @@ func has(d *datadriven.TestData, key string) bool {
 
 func (s *session) termsOf(d *datadriven.TestData) license.Contract {
 	return license.Contract{
-		Terms: license.Terms{Constraint: arg(d, "version", ""), Total: number(d, "total", 20), CommitQty: number(d, "commit", 5), MaxOverage: number(d, "overage", 15),
-			CommitFeeMinor: number(d, "fee", 500_000), OverageFeeMinor: number(d, "use", 50_000), Currency: core.Currency(arg(d, "currency", "EUR")),
-			StartMillis: dayMillis(d, "start", dayMillisOf("2025-01-01")), EndMillis: endMillis(d, dayMillisOf("2026-01-01")),
-			AutoRenew: has(d, "renew")}, Cycle: core.BillingCycle(arg(d, "cycle", "monthly")),
+		Constraint: arg(d, "version", ""), Total: number(d, "total", 20), CommitQty: number(d, "commit", 5), MaxOverage: number(d, "overage", 15),
+		CommitFeeMinor: number(d, "fee", 500_000), OverageFeeMinor: number(d, "use", 50_000), Currency: core.Currency(arg(d, "currency", "EUR")),
+		StartMillis: dayMillis(d, "start", dayMillisOf("2025-01-01")), EndMillis: endMillis(d, dayMillisOf("2026-01-01")),
+		AutoRenew: has(d, "renew"), Cycle: core.BillingCycle(arg(d, "cycle", "monthly")),
 	}
 }
 

@@ -3,6 +3,7 @@ package directory
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -20,8 +21,8 @@ type licenseSample struct {
 
 func sampleTerms() license.Contract {
 	return license.Contract{
-		Terms: license.Terms{Constraint: ">=8.0.0", Total: 20, CommitQty: 5, MaxOverage: 15, CommitFeeMinor: 500_000, OverageFeeMinor: 50_000, Currency: "EUR",
-			StartMillis: dayMillisOf("2025-01-01"), EndMillis: dayMillisOf("2026-01-01"), AutoRenew: true}, Cycle: "monthly",
+		Constraint: ">=8.0.0", Total: 20, CommitQty: 5, MaxOverage: 15, CommitFeeMinor: 500_000, OverageFeeMinor: 50_000, Currency: "EUR",
+		StartMillis: dayMillisOf("2025-01-01"), EndMillis: dayMillisOf("2026-01-01"), AutoRenew: true, Cycle: "monthly",
 	}
 }
 
@@ -134,12 +135,7 @@ func TestLicenseInvariants(t *testing.T) {
 }
 
 func contains(list []*License, l *License) bool {
-	for _, o := range list {
-		if o == l {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(list, l)
 }
 
 // agreed returns a session in which mercedes has a license from vector-de, starting on

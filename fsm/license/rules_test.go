@@ -22,7 +22,7 @@ func millis(t *testing.T, text string) int64 {
 // TestContracts: what is refused of a contract, and what is just allowed.
 func TestContracts(t *testing.T) {
 	start, end := millis(t, "2026-01-01T00:00:00Z"), millis(t, "2026-01-02T00:00:00Z")
-	good := Contract{Terms: Terms{Total: 3, CommitQty: 2, MaxOverage: 1, Currency: "EUR", StartMillis: start, EndMillis: end, AutoRenew: true}, Cycle: core.BillingMonthly}
+	good := Contract{Total: 3, CommitQty: 2, MaxOverage: 1, Currency: "EUR", StartMillis: start, EndMillis: end, AutoRenew: true, Cycle: core.BillingMonthly}
 	for name, c := range map[string]struct {
 		change func(*Contract)
 		want   core.Code
@@ -59,7 +59,7 @@ func TestContracts(t *testing.T) {
 // TestAmendments: each field is amended by its own bit, and alone.
 func TestAmendments(t *testing.T) {
 	before := Contract{Former: FormerFees{UntilMillis: 1}}
-	after := Contract{Terms: Terms{Constraint: "1", Total: 2, CommitQty: 3, MaxOverage: 4, CommitFeeMinor: 5, OverageFeeMinor: 6, StartMillis: 7, EndMillis: 8, AutoRenew: true}, Cycle: core.BillingYearly}
+	after := Contract{Constraint: "1", Total: 2, CommitQty: 3, MaxOverage: 4, CommitFeeMinor: 5, OverageFeeMinor: 6, StartMillis: 7, EndMillis: 8, AutoRenew: true, Cycle: core.BillingYearly}
 	fields := map[AmendFields]string{
 		AmendConstraint: "Constraint", AmendTotal: "Total", AmendCommitQty: "CommitQty", AmendMaxOverage: "MaxOverage", AmendCommitFee: "CommitFeeMinor",
 		AmendOverageFee: "OverageFeeMinor", AmendStart: "StartMillis", AmendEnd: "EndMillis", AmendAutoRenew: "AutoRenew", AmendCycle: "Cycle", AmendFormer: "Former",

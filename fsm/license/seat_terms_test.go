@@ -37,7 +37,7 @@ func TestSeatTermsAreBounded(t *testing.T) {
 		{Metering: Metering{Unit: core.UnitSeatHour + 1}}:                        "entitlement/metering/by: unknown",
 	} {
 		require.Equal(t, want, terms.Check(fsm.LatestFormat))
-		contract := Contract{Terms: Terms{Currency: "EUR"}, Cycle: core.BillingMonthly, Seats: terms}
+		contract := Contract{Currency: "EUR", Cycle: core.BillingMonthly, Seats: terms}
 		code, why := contract.Check(fsm.LatestFormat)
 		require.Equal(t, want, why)
 		require.Equal(t, want != "", code == core.InvalidField)

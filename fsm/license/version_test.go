@@ -35,7 +35,7 @@ func TestVersionsAsVendorsWriteThem(t *testing.T) {
 		r, err := ParseVersionRange(c.in, fsm.LatestFormat)
 		require.NoError(t, err, c.in)
 		for want, versions := range map[core.Code]string{core.OK: c.allowed, core.VersionNotAllowed: c.refused, core.InvalidField: c.unclear} {
-			for _, version := range strings.Fields(versions) {
+			for version := range strings.FieldsSeq(versions) {
 				require.Equal(t, want, r.Check(version, fsm.LatestFormat), "%s in %s", version, c.in)
 			}
 		}

@@ -18,7 +18,7 @@ func chargedOnce(r *rig, uses int64) {
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{{
-			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 2 * uses, MaxOverage: 2 * uses, OverageFeeMinor: 50_000, Currency: "EUR"}, Status: core.LicenseProvisioned,
+			ID: "lic-1", VendorID: "vector", ProductID: "cad", Total: 2 * uses, MaxOverage: 2 * uses, OverageFeeMinor: 50_000, Currency: "EUR", Status: core.LicenseProvisioned,
 		}}}),
 		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: key}),
 		encode(license.OpCheckout.Op, "acme", 1, &license.Checkout{
@@ -100,7 +100,7 @@ func TestTakenBackIsNotShown(t *testing.T) {
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{{
-			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 90, MaxOverage: 90, OverageFeeMinor: 1000_00, Currency: "EUR"}, Status: core.LicenseProvisioned,
+			ID: "lic-1", VendorID: "vector", ProductID: "cad", Total: 90, MaxOverage: 90, OverageFeeMinor: 1000_00, Currency: "EUR", Status: core.LicenseProvisioned,
 		}}}),
 		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: core.ScopeCheckout | core.ScopeReturn}}),
 	)

@@ -25,7 +25,7 @@ func TestLeastRoleOfCommands(t *testing.T) {
 			"OpChangeGroup OpChangeNamedUsers OpProvideUser OpProvideGroup OpOffboard " +
 			"OpPutSSO OpRemoveSSO OpPutEndpoint OpVendorSettings OpPutProduct OpRequestSeats OpWithdrawRequest",
 	} {
-		for _, name := range strings.Fields(names) {
+		for name := range strings.FieldsSeq(names) {
 			least[name] = role
 		}
 	}

@@ -44,8 +44,8 @@ func benchmarkApply(b *testing.B, tenants int) {
 		licenses := license.PutLicenses{}
 		for _, product := range products[:max(1, pools/tenants)] {
 			licenses.Licenses = append(licenses.Licenses, license.License{
-				ID: "lic-" + core.LicenseID(product), VendorID: "vector", ProductID: product, Terms: license.Terms{Total: 1000, CommitQty: 1000, MaxOverage: 0,
-					Currency: "EUR"}, Status: core.LicenseProvisioned,
+				ID: "lic-" + core.LicenseID(product), VendorID: "vector", ProductID: product, Total: 1000, CommitQty: 1000, MaxOverage: 0,
+				Currency: "EUR", Status: core.LicenseProvisioned,
 			})
 		}
 		index++

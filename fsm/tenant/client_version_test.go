@@ -18,7 +18,7 @@ func TestFloor(t *testing.T) {
 	key := license.Key{ID: "key-1", Hash: keyHash("k"), Scopes: core.ScopeCheckout | core.ScopeReturn}
 	put := func(id core.LicenseID, vendor core.VendorID, product core.ProductID) []byte {
 		return encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{{
-			ID: id, VendorID: vendor, ProductID: product, Terms: license.Terms{Total: 100, CommitQty: 100, Currency: "EUR"}, Status: core.LicenseProvisioned,
+			ID: id, VendorID: vendor, ProductID: product, Total: 100, CommitQty: 100, Currency: "EUR", Status: core.LicenseProvisioned,
 		}}})
 	}
 	floor := func(lowest string, at int64) []byte {

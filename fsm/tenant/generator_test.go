@@ -89,8 +89,8 @@ func (g *generator) to(op fsm.Op, tenant core.TenantID, body msgp.Marshaler) ste
 func (g *generator) license(i int) license.License {
 	l := license.License{
 		ID: core.LicenseID(fmt.Sprint("lic-", i)), VendorID: core.VendorID([]string{"vector", "siemens", "vector"}[i%3]),
-		ProductID: core.ProductID([]string{"cad", "cad", "cam"}[i%3]), ProductName: "CAD", Terms: license.Terms{Currency: "EUR",
-			StartMillis: epochStart - hour, OverageFeeMinor: int64(100 * (1 + g.pick(3))), CommitQty: int64(g.pick(4))},
+		ProductID: core.ProductID([]string{"cad", "cad", "cam"}[i%3]), ProductName: "CAD", Currency: "EUR",
+		StartMillis: epochStart - hour, OverageFeeMinor: int64(100 * (1 + g.pick(3))), CommitQty: int64(g.pick(4)),
 		Status: core.LicenseProvisioned,
 	}
 	if i == 2 {

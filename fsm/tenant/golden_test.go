@@ -37,8 +37,8 @@ func sampleCaller() license.Caller {
 
 func sampleLicense() license.License {
 	return license.License{
-		ID: "lic-vector-acme-2025-001", VendorID: "vector", ProductID: "cad", ProductName: "CAD", Terms: license.Terms{Constraint: ">=8.0.0", Total: 20, CommitQty: 5,
-			MaxOverage: 15, CommitFeeMinor: 500_000, OverageFeeMinor: 50_000, Currency: "EUR", StartMillis: epochStart, EndMillis: epochStart + hour}, Status: core.LicenseProvisioned,
+		ID: "lic-vector-acme-2025-001", VendorID: "vector", ProductID: "cad", ProductName: "CAD", Constraint: ">=8.0.0", Total: 20, CommitQty: 5,
+		MaxOverage: 15, CommitFeeMinor: 500_000, OverageFeeMinor: 50_000, Currency: "EUR", StartMillis: epochStart, EndMillis: epochStart + hour, Status: core.LicenseProvisioned,
 	}
 }
 

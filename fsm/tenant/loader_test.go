@@ -82,7 +82,7 @@ func TestTenantsAndTheirPartsAreLoadedInOrder(t *testing.T) {
 		requireOnlyFirstLoads(t, under(1, c.fits), under(1, c.fits+1), under(1, 0), under(0, c.fits), under(4, c.fits))
 	}
 	requireOnlyFirstLoads(t, storedRecord{layout.Key44(nil, layout.PrefixLicense, 1, 3), &license.License{}},
-		storedRecord{layout.Key44(nil, layout.PrefixLicense, 1, 3), &license.License{Terms: license.Terms{Constraint: "new"}}})
+		storedRecord{layout.Key44(nil, layout.PrefixLicense, 1, 3), &license.License{Constraint: "new"}})
 	requireOnlyFirstLoads(t, storedRecord{layout.Key44(nil, layout.PrefixMinClient, 1, 1), &license.MinClientVersion{}},
 		storedRecord{layout.Key44(nil, layout.PrefixMinClient, 1, 1), &license.MinClientVersion{MinLibVersion: "new"}})
 	requireOnlyFirstLoads(t, storedRecord{layout.Key48(nil, layout.PrefixCredit, 1, 1), &stored.Credit{License: 1, Key: 1}}, storedRecord{layout.Key48(nil, layout.PrefixCredit, 1, 1), &stored.Credit{}},

@@ -167,7 +167,7 @@ func (c change) alerts() *alerts.Txn {
 
 func (v view) alerts() alerts.View {
 	t := v.tenant
-	return alerts.View{View: v.base(), Tenant: alerts.Tenant{Inventory: inventory{v.state, t, v.store}, State: &t.alerts, Log: &t.audit}}
+	return alerts.View{View: v.base(), Inventory: inventory{v.state, t, v.store}, State: &t.alerts, Log: &t.audit}
 }
 
 func (c change) keys() *keys.Txn {

@@ -7,7 +7,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/keys"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/seats"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -18,7 +17,7 @@ func (m *Machine) removeTenant(t *tenant) error {
 	s.signUps.Remove(m.store, t.name)
 	m.withdraw(t)
 	s.removed[t.name] = true
-	return m.erase(t, &tenant{Tenant: seats.Tenant{Number: t.Number}, name: t.name, epoch: t.epoch, removed: true})
+	return m.erase(t, &tenant{Number: t.Number, name: t.name, epoch: t.epoch, removed: true})
 }
 
 // withdraw takes a tenant out of service: no command or query finds it, and nothing of it falls due.

@@ -113,7 +113,7 @@ func (d *desk) cost(months ...string) (minor int64) {
 func floating(product string, total, commit int64) license.License {
 	return license.License{
 		ID: core.LicenseID("lic-" + product), VendorID: "vector", ProductID: core.ProductID(product), ProductName: strings.ToUpper(product), Status: core.LicenseProvisioned,
-		Terms: license.Terms{Total: total, CommitQty: commit, MaxOverage: total - commit, OverageFeeMinor: 500_00, Currency: "EUR"},
+		Total: total, CommitQty: commit, MaxOverage: total - commit, OverageFeeMinor: 500_00, Currency: "EUR",
 	}
 }
 

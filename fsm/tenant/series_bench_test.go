@@ -25,7 +25,7 @@ func BenchmarkYear(b *testing.B) {
 	for i := range licensed {
 		id := fmt.Sprintf("lic-%04d", i)
 		put.Licenses = append(put.Licenses, license.License{
-			ID: core.LicenseID(id), VendorID: "vector", ProductID: core.ProductID(id), Terms: license.Terms{Total: 1000, CommitQty: 1000, Currency: "EUR"}, Status: core.LicenseProvisioned,
+			ID: core.LicenseID(id), VendorID: "vector", ProductID: core.ProductID(id), Total: 1000, CommitQty: 1000, Currency: "EUR", Status: core.LicenseProvisioned,
 		})
 	}
 	_, err = m.Apply(1, epochStart, [][]byte{

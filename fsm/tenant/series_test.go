@@ -19,7 +19,7 @@ func TestHoursAreForgotten(t *testing.T) {
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{{
-			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 1, CommitQty: 1, Currency: "EUR", StartMillis: epochStart}, Status: core.LicenseProvisioned,
+			ID: "lic-1", VendorID: "vector", ProductID: "cad", Total: 1, CommitQty: 1, Currency: "EUR", StartMillis: epochStart, Status: core.LicenseProvisioned,
 		}}}),
 		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: key}))
 	lease := core.LeaseID(0)
@@ -60,7 +60,7 @@ func TestHeldSeatsCountInTheirMonth(t *testing.T) {
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{{
-			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 10, MaxOverage: 10, Currency: "EUR"}, Status: core.LicenseProvisioned,
+			ID: "lic-1", VendorID: "vector", ProductID: "cad", Total: 10, MaxOverage: 10, Currency: "EUR", Status: core.LicenseProvisioned,
 		}}}),
 		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: key}))
 	month := license.PeriodOf(license.ByMonth, time.UnixMilli(r.now)) + 1
@@ -98,7 +98,7 @@ func TestPeopleTurnedAwayCountOnce(t *testing.T) {
 	r.apply(
 		encode(license.OpTenant.Op, "acme", 1, &license.PutTenant{Epoch: 1}),
 		encode(license.OpLicenses.Op, "acme", 1, &license.PutLicenses{Licenses: []license.License{{
-			ID: "lic-1", VendorID: "vector", ProductID: "cad", Terms: license.Terms{Total: 1, CommitQty: 1, Currency: "EUR", StartMillis: epochStart, Constraint: ">=8"}, Status: core.LicenseProvisioned,
+			ID: "lic-1", VendorID: "vector", ProductID: "cad", Total: 1, CommitQty: 1, Currency: "EUR", StartMillis: epochStart, Constraint: ">=8", Status: core.LicenseProvisioned,
 		}}}),
 		encode(license.OpKey.Op, "acme", 1, &license.PutKey{By: platform, Key: key}))
 	tries := 0

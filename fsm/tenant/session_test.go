@@ -85,7 +85,7 @@ func (s *session) run(d *datadriven.TestData) string {
 	}
 	var ops []fsm.Op
 	var bodies []msgp.Marshaler
-	for _, line := range strings.Split(strings.TrimSpace(d.Input), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSpace(d.Input), "\n") {
 		name, lineArgs, err := datadriven.ParseLine(line)
 		require.NoError(s.r.t, err)
 		op, body := s.command(name, arguments{t: s.r.t, line: d.Pos, args: lineArgs})
@@ -245,10 +245,10 @@ func (s *session) license(a arguments) license.License {
 	}
 	return license.License{
 		Seats: a.seatTerms(), Former: former, ID: core.LicenseID(a.text("id", "lic-1")), VendorID: core.VendorID(a.text("vendor", "vector")),
-		ProductID: core.ProductID(a.text("product", "cad")), ProductName: "CAD", Terms: license.Terms{Constraint: a.text("constraint", ""),
-			Total: a.number("total", 20), CommitQty: a.number("commit", 5), MaxOverage: a.number("overage", 15),
-			CommitFeeMinor: 500_000, OverageFeeMinor: a.number("fee", 50_000), Currency: core.Currency(a.text("currency", "EUR")),
-			StartMillis: a.time("start", epochStart-240*hour), EndMillis: a.time("end", 0)},
+		ProductID: core.ProductID(a.text("product", "cad")), ProductName: "CAD", Constraint: a.text("constraint", ""),
+		Total: a.number("total", 20), CommitQty: a.number("commit", 5), MaxOverage: a.number("overage", 15),
+		CommitFeeMinor: 500_000, OverageFeeMinor: a.number("fee", 50_000), Currency: core.Currency(a.text("currency", "EUR")),
+		StartMillis: a.time("start", epochStart-240*hour), EndMillis: a.time("end", 0),
 		Status: core.LicenseStatus(a.text("status", string(core.LicenseProvisioned))),
 	}
 }

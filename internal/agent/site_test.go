@@ -339,7 +339,7 @@ func TestLoadTakesWhatIsNew(t *testing.T) {
 		require.NoError(t, err)
 		asked := contentOf[request](t, text)
 		require.NotEmpty(t, asked.ID)
-		require.Equal(t, request{Wish: Wish{Site: "ship", ProductID: "cad", Seats: 5, Seconds: 600}, ID: asked.ID, Extend: []string{early, late}, Settled: []string{}}, asked)
+		require.Equal(t, request{Site: "ship", ProductID: "cad", Seats: 5, Seconds: 600, ID: asked.ID, Extend: []string{early, late}, Settled: []string{}}, asked)
 	})
 }
 

@@ -125,7 +125,7 @@ func Breakdown(axis core.CostAxis, all []Caused, most int) ([]BreakdownRow, []Cu
 		}
 	}
 	for _, rest := range others {
-		kept = append(kept, BreakdownRow{RowID: RowID{Kind: RowOthers, Currency: rest.Currency}, Minor: rest.Minor})
+		kept = append(kept, BreakdownRow{Kind: RowOthers, Currency: rest.Currency, Minor: rest.Minor})
 	}
 	slices.SortFunc(kept, compareBreakdownRows)
 	return kept, totals, nil

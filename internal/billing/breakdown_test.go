@@ -13,7 +13,7 @@ import (
 
 func TestBreakdownAddsUp(t *testing.T) {
 	row := func(kind billing.RowKind, name string, currency core.Currency, minor int64) billing.BreakdownRow {
-		return billing.BreakdownRow{RowID: billing.RowID{Kind: kind, ID: name, Currency: currency}, Name: name, Minor: minor}
+		return billing.BreakdownRow{Kind: kind, ID: name, Currency: currency, Name: name, Minor: minor}
 	}
 	rows, totals, err := billing.Breakdown(core.CostByPerson, []billing.Caused{
 		{Person: "anna", Currency: "EUR", Minor: 500}, {Person: "ben", Currency: "EUR", Minor: 700}, {Person: "carl", Currency: "EUR", Minor: 100},
@@ -44,10 +44,10 @@ func TestBreakdownByEachAxis(t *testing.T) {
 		{Person: "ben", Department: "R&D", Key: "key-A", KeyName: "CI", Currency: "EUR", Minor: 4},
 	}
 	row := func(id, name string, minor int64) billing.BreakdownRow {
-		return billing.BreakdownRow{RowID: billing.RowID{Kind: billing.RowNamed, ID: id, Currency: "EUR"}, Name: name, Minor: minor}
+		return billing.BreakdownRow{Kind: billing.RowNamed, ID: id, Currency: "EUR", Name: name, Minor: minor}
 	}
 	nobody := func(minor int64) billing.BreakdownRow {
-		return billing.BreakdownRow{RowID: billing.RowID{Kind: billing.RowUnassigned, Currency: "EUR"}, Minor: minor}
+		return billing.BreakdownRow{Kind: billing.RowUnassigned, Currency: "EUR", Minor: minor}
 	}
 	for axis, want := range map[core.CostAxis][]billing.BreakdownRow{
 		core.CostByPerson:     {row("ben", "ben", 4), row("anna", "Anna", 3)},

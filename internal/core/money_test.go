@@ -141,7 +141,7 @@ func TestDecimals(t *testing.T) {
 		3: "BHD IQD JOD KWD LYD OMR TND",
 		4: "CLF UYW",
 	} {
-		for _, code := range strings.Fields(currencies) {
+		for code := range strings.FieldsSeq(currencies) {
 			got, err := core.Currency(code).Decimals()
 			require.NoError(t, err, code)
 			require.Equal(t, decimals, got, code)

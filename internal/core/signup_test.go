@@ -61,11 +61,11 @@ func TestCountries(t *testing.T) {
 
 // TestReservedNames: the platform's own hosts are nobody's, and an operator may give away the other names.
 func TestReservedNames(t *testing.T) {
-	for _, id := range strings.Fields(`admin api app assets billing cdn cloudlicenses docs help internal localhost login mail ns ns1 ns2 root
+	for id := range strings.FieldsSeq(`admin api app assets billing cdn cloudlicenses docs help internal localhost login mail ns ns1 ns2 root
 		smtp static status support vendor vendors www`) {
 		require.EqualError(t, TenantID(id).Validate(), id+" is reserved")
 	}
-	for _, id := range strings.Fields(`abuse account accounts administrator auth autoconfig autodiscover blog console dashboard dns download
+	for id := range strings.FieldsSeq(`abuse account accounts administrator auth autoconfig autodiscover blog console dashboard dns download
 		email ftp hostmaster imap info invoice isatap ldap legal license licenses mta-sts mx noreply oauth operator packages partner payment
 		payments pop pop3 portal postmaster pricing privacy proxy register security server shop signin signup sso ssl sysadmin system team
 		tenant tenants verify vpn web webmail webmaster welcome wpad ww wwww`) {

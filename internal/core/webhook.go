@@ -85,11 +85,8 @@ func FormatDeliveryID(endpoint EndpointID, number uint64) string {
 
 // ParseDeliveryID is the reverse of FormatDeliveryID.
 func ParseDeliveryID(id string) (endpoint EndpointID, number uint64, ok bool) {
-	cut := strings.LastIndexByte(id, '-')
-	if cut < 1 {
-		return "", 0, false
-	}
-	number, err := strconv.ParseUint(id[cut+1:], 10, 64)
-	endpoint = EndpointID(id[:cut])
-	return endpoint, number, err == nil && number > 0 && FormatDeliveryID(endpoint, number) == id
+	before, after, _ := strings.CutLast(id, "-")
+	number, err := strconv.ParseUint(after, 10, 64)
+	endpoint = EndpointID(before)
+	return endpoint, number, err == nil && endpoint != "" && number > 0 && FormatDeliveryID(endpoint, number) == id
 }

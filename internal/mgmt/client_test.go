@@ -81,7 +81,7 @@ func TestLists(t *testing.T) {
 func TestFailures(t *testing.T) {
 	c, _ := serve(t, `429 {"code":"rate_limited","detail":"slow down","status":1}`, "502 <html>secret", "200 <html>", "503 behind")
 	_, err := c.Me(t.Context())
-	require.Equal(t, &Refusal{Problem: Problem{Code: "rate_limited", Detail: "slow down", Status: 429}, RetryAfter: 3 * time.Second}, err)
+	require.Equal(t, &Refusal{Code: "rate_limited", Detail: "slow down", Status: 429, RetryAfter: 3 * time.Second}, err)
 	_, err = c.Me(t.Context())
 	require.EqualError(t, err, "HTTP 502")
 	_, err = c.Me(t.Context())

@@ -154,8 +154,7 @@ func (n *Node) probeCertificate(ctx context.Context, id, addr string) error {
 	if err == nil {
 		return conn.Close()
 	}
-	var unknown x509.UnknownAuthorityError
-	if errors.As(err, &unknown) {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return &strangerError{fmt.Sprintf("node %s at %s has a certificate of another CA: create this node's certificate with the cluster's own CA ('cloudlicenses cert create-node --node-id %s')",
 			id, addr, n.cfg.ID)}
 	}

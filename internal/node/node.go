@@ -89,17 +89,15 @@ func Start(cfg Config) (*Node, error) {
 	}
 	n.outbox = n.newOutbox(registry)
 	n.Engine, err = engine.Start(engine.Config{
-		Config: cluster.Config{
-			NodeID: cfg.ID, DataDir: cfg.DataDir, MinFreeDisk: cfg.MinFreeDisk,
-			RaftAddr: cfg.RaftAddr, GossipAddr: cfg.GossipAddr, AdvertiseRaft: cfg.AdvertiseRaft, AdvertiseGossip: cfg.AdvertiseGossip,
-			Join: cfg.Join, BootstrapExpect: cfg.BootstrapExpect,
-			Groups: cfg.Groups, Replicas: cfg.Replicas,
-			Region: cfg.Region, Zone: cfg.Zone, Version: cfg.Version,
-			HTTPURL: cfg.EdgeURL, AdminURL: cfg.AdminURL,
-			TLSServer: cfg.Security.RaftServer, TLSClient: cfg.Security.RaftClient, Keys: cfg.Security.Shared,
-			Now: cfg.Now, Fatal: n.Fail,
-			Logger: engineLogger, Metrics: registry, Tracer: n.traces.tracer, Tuning: cfg.Tuning,
-		},
+		NodeID: cfg.ID, DataDir: cfg.DataDir, MinFreeDisk: cfg.MinFreeDisk,
+		RaftAddr: cfg.RaftAddr, GossipAddr: cfg.GossipAddr, AdvertiseRaft: cfg.AdvertiseRaft, AdvertiseGossip: cfg.AdvertiseGossip,
+		Join: cfg.Join, BootstrapExpect: cfg.BootstrapExpect,
+		Groups: cfg.Groups, Replicas: cfg.Replicas,
+		Region: cfg.Region, Zone: cfg.Zone, Version: cfg.Version,
+		HTTPURL: cfg.EdgeURL, AdminURL: cfg.AdminURL,
+		TLSServer: cfg.Security.RaftServer, TLSClient: cfg.Security.RaftClient, Keys: cfg.Security.Shared,
+		Now: cfg.Now, Fatal: n.Fail,
+		Logger: engineLogger, Metrics: registry, Tracer: n.traces.tracer, Tuning: cfg.Tuning,
 		KEKs: keys, Domain: cfg.Domain, AdminTokenFile: cfg.AdminTokenFile, Pulse: n.outbox.Pulse,
 		TenantURL:  func(id core.TenantID) string { return n.API.TenantURL(id) },
 		VendorsURL: func() string { return n.API.VendorsURL() },

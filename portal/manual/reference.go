@@ -137,21 +137,23 @@ func reference(openAPI []byte, readers func(method, path string) []Reader, now t
 		}
 	}
 	pages := map[string][]byte{}
-	start := "# API reference\n\n"
+	var start strings.Builder
+	start.WriteString("# API reference\n\n")
 	for _, part := range parts {
-		start += fmt.Sprintf("- [API for %s](%[1]s.md). %s\n", part.reader, part.about)
-		overview := fmt.Sprintf("# API for %s\n\n%s\n\n", part.reader, part.about)
+		start.WriteString(fmt.Sprintf("- [API for %s](%[1]s.md). %s\n", part.reader, part.about))
+		var overview strings.Builder
+		overview.WriteString(fmt.Sprintf("# API for %s\n\n%s\n\n", part.reader, part.about))
 		for _, tag := range spec.get("tags").items() {
 			name, about := tag.get("name").Value, line(tag)
 			if file := string(part.reader) + "/" + name; routes[file] != "" {
-				overview += fmt.Sprintf("- [%s](%s.md). %s\n", capital(name), file, about)
+				overview.WriteString(fmt.Sprintf("- [%s](%s.md). %s\n", capital(name), file, about))
 				pages[referenceFolder+file+".md"] = fmt.Appendf(nil, "# %s\n\n%s\n%s", capital(name), about, routes[file])
 			}
 		}
-		pages[referenceFolder+string(part.reader)+".md"] = []byte(overview)
+		pages[referenceFolder+string(part.reader)+".md"] = []byte(overview.String())
 	}
 	w := writer{spec: spec}
-	w.printf("%s\nTools can read the same reference from [openapi.yaml](%s), which also has the patterns that values must match.\n\n%s", start, specURL, aboutExamples)
+	w.printf("%s\nTools can read the same reference from [openapi.yaml](%s), which also has the patterns that values must match.\n\n%s", start.String(), specURL, aboutExamples)
 	w.printf("## Requests\n\n%s\n\n## Authentication\n\nSend a key or token as `Authorization: Bearer …`.\n\n", spec.get("info", "description").Value)
 	for name, scheme := range spec.get("components", "securitySchemes").members {
 		w.printf("- **%s**: `%s`. %s\n", capital(cmp.Or(credentials[name], name)), cmp.Or(scheme.get("bearerFormat").Value, scheme.get("name").Value, "Bearer"), line(scheme))

@@ -69,7 +69,7 @@ func newRig(t *testing.T, f form) *rig {
 	require.NoError(t, err)
 	_, _, err = shard.Do(t.Context(), s, "acme", license.OpLicenses, &license.PutLicenses{Licenses: []license.License{{
 		ID: "lic-vector-acme-2026-001", VendorID: "vector", ProductID: "cad", Status: core.LicenseProvisioned,
-		Terms: license.Terms{Total: 100_000, CommitQty: 100_000, Currency: "EUR"},
+		Total: 100_000, CommitQty: 100_000, Currency: "EUR",
 	}}})
 	require.NoError(t, err)
 	_, _, err = shard.Do(t.Context(), s, "acme", license.OpKey, &license.PutKey{By: license.By{Platform: true}, Key: license.Key{
@@ -92,7 +92,7 @@ func (r *rig) becomeCompany() {
 	by := license.By{Platform: true}
 	do(r, license.OpLicenses, &license.PutLicenses{Licenses: []license.License{{
 		ID: "lic-vector-acme-2026-002", VendorID: "vector", ProductID: "cad", Status: core.LicenseProvisioned, AddOn: true,
-		Terms: license.Terms{Total: 50, CommitQty: 50, Currency: "EUR"},
+		Total: 50, CommitQty: 50, Currency: "EUR",
 	}}})
 	do(r, license.OpSeatRules, &license.PutSeatRules{By: by, Rules: license.SeatRules{ProductID: "cad", Rules: []license.SeatRule{
 		{Kind: license.RuleMax, Per: license.TraitUser, Number: 1000},

@@ -39,9 +39,9 @@ func TestSignedBatchesWithLostReplies(t *testing.T) {
 	t.Parallel()
 	address := "127.0.0.1:" + strconv.Itoa(freePorts(t, 2))
 	demo := start(t, "dev", "--nodes", "1", "--data-dir", t.TempDir(), "--http", address).await().Demo
-	lossy := &losesBatches{Transport: http.Transport{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
+	lossy := &losesBatches{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, address)
-	}}}
+	}}
 	defer lossy.CloseIdleConnections()
 	options := licenseclient.Options{ServerURL: demo.TenantURL, APIKey: demo.APIKey, LeaseDir: os.DevNull, HTTPClient: &http.Client{Transport: lossy}, Separate: true}
 	witness, err := licenseclient.New(options)

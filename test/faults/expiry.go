@@ -60,13 +60,11 @@ func (e *expiryWatch) start(ctx, hard context.Context) *sync.WaitGroup {
 		return &wg
 	}
 	for i, p := range e.tenant.pools {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			s := &seatWatch{expiryWatch: e, pool: p, rng: rand.New(rand.NewPCG(7, uint64(i))), contend: i%2 == 0}
 			for ctx.Err() == nil && s.cycle(hard) {
 			}
-		}()
+		})
 	}
 	return &wg
 }

@@ -123,14 +123,12 @@ func (p *prober) each(fault string, groups []string, measure func(*tenant) time.
 		if t == nil {
 			continue // the directory, or a group without a tenant
 		}
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			took := measure(t)
 			mu.Lock()
 			defer mu.Unlock()
 			all = append(all, outage{fault, g, float64(took.Microseconds()) / 1000})
-		}()
+		})
 	}
 	go func() {
 		wg.Wait()
@@ -145,9 +143,7 @@ func (p *prober) probe(ctx context.Context, t *tenant, shunned []*process, succe
 	a := attempt{tenant: t, method: "POST", path: "/api/v1/licenses/heartbeat", body: map[string]any{"lease_id": t.beacon}}
 	var wg sync.WaitGroup
 	for i := range probersPerGroup {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			for turn := i; ctx.Err() == nil; turn++ {
 				node := p.rig.nodes[turn%len(p.rig.nodes)]
 				if !node.Serving() || slices.Contains(shunned, node) {
@@ -160,7 +156,7 @@ func (p *prober) probe(ctx context.Context, t *tenant, shunned []*process, succe
 				}
 				sleep(ctx, 10*time.Millisecond)
 			}
-		}()
+		})
 	}
 	wg.Wait()
 }

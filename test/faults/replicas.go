@@ -165,16 +165,14 @@ func (r *rig) readAll(ctx context.Context, t *tenant, months []string) (map[stri
 	var failed error
 	slots := make(chan struct{}, 2)
 	for _, n := range holders {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
 			v, err := readReplica(ctx, r.op, n.admin, t, months)
 			mu.Lock()
 			defer mu.Unlock()
 			views[n.id], failed = v, errors.Join(failed, err)
-		}()
+		})
 	}
 	wg.Wait()
 	return views, failed

@@ -334,14 +334,12 @@ func (r *rig) close() {
 	r.closed.Store(true)
 	var wg sync.WaitGroup
 	for _, n := range r.nodes {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			n.End()
 			if n.disk != nil {
 				n.disk.Close()
 			}
-		}()
+		})
 	}
 	wg.Wait()
 }

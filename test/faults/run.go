@@ -217,12 +217,10 @@ func (f *faultRun) storm(parent context.Context) error {
 	watching := f.watchers.start(ctx, hard)
 	gauging := f.startGauges(ctx, hard, nem.outage)
 	var striking sync.WaitGroup
-	striking.Add(1)
-	go func() {
-		defer striking.Done()
+	striking.Go(func() {
 		nem.rampage(ctx, hard)
 		stop() // before its time where the cluster did not come back
-	}()
+	})
 	f.progress(ctx)
 	f.stormed = time.Since(began).Round(time.Minute / 4)
 	striking.Wait()
@@ -246,11 +244,9 @@ func (f *faultRun) startGauges(ctx, hard context.Context, outage func(string, ti
 	for _, g := range f.gauges {
 		g.outage = outage
 		running := g.start(ctx, hard)
-		all.Add(1)
-		go func() {
-			defer all.Done()
+		all.Go(func() {
 			running.Wait()
-		}()
+		})
 	}
 	return &all
 }
@@ -320,17 +316,18 @@ func (f *faultRun) progress(ctx context.Context) {
 }
 
 func tellStrike(s strike) string {
-	line := fmt.Sprintf("%6.1f s %s of %s", s.AtSeconds, s.Kind, s.Target)
+	var line strings.Builder
+	line.WriteString(fmt.Sprintf("%6.1f s %s of %s", s.AtSeconds, s.Kind, s.Target))
 	if !s.Effective {
-		line += ", without effect"
+		line.WriteString(", without effect")
 	}
 	for _, o := range s.Outages {
-		line += fmt.Sprintf(" · group %s back after %.0f ms", o.Group, o.Millis)
+		line.WriteString(fmt.Sprintf(" · group %s back after %.0f ms", o.Group, o.Millis))
 	}
 	if s.Detail != "" {
-		line += " · " + s.Detail
+		line.WriteString(" · " + s.Detail)
 	}
-	return line + fmt.Sprintf(" · whole again after %d ms", s.WholeMillis)
+	return line.String() + fmt.Sprintf(" · whole again after %d ms", s.WholeMillis)
 }
 
 // lastWords is longer than a server works on a request (5 s): what clients

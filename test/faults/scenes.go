@@ -177,11 +177,9 @@ func (f *faultRun) askLoneLeader(ctx context.Context) error {
 	}
 	var asking sync.WaitGroup
 	for _, p := range f.work.pools[1:9] {
-		asking.Add(1)
-		go func() {
-			defer asking.Done()
+		asking.Go(func() {
 			f.take(p, at, 150*time.Millisecond)
-		}()
+		})
 	}
 	asking.Wait()
 	if err := leader.Kill(); err != nil {

@@ -60,14 +60,12 @@ func (s *seatWork) start(ctx, hard context.Context, seed uint64) *sync.WaitGroup
 		return &wg
 	}
 	repeat := func(c *seatClient, act func()) {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			for ctx.Err() == nil {
 				act()
 				c.rest(ctx)
 			}
-		}()
+		})
 	}
 	for i, p := range s.pools {
 		for j, g := range p.terms.guests {

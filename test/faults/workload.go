@@ -55,9 +55,7 @@ func (w *workload) start(ctx, hard context.Context, clients, rate int, seed uint
 	go w.pace(ctx, rate)
 	var wg sync.WaitGroup
 	for i := range clients {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+		wg.Go(func() {
 			c := &client{w: w, id: i, rng: rand.New(rand.NewPCG(seed, uint64(i)))}
 			for ctx.Err() == nil {
 				select {
@@ -66,7 +64,7 @@ func (w *workload) start(ctx, hard context.Context, clients, rate int, seed uint
 					c.act(hard)
 				}
 			}
-		}()
+		})
 	}
 	return &wg
 }

@@ -89,10 +89,8 @@ func (a *author) product() core.ProductID {
 func (a *author) terms(product core.ProductID) license.License {
 	l := license.License{
 		VendorID: "vector", ProductID: product, ProductName: "Tool", Status: core.LicenseProvisioned,
-		Terms: license.Terms{
-			CommitQty: pick[int64](a, 1, 1, 2, 2, 3, 5), MaxOverage: pick[int64](a, 0, 0, 1, 2, 4, 8), Currency: "EUR",
-			OverageFeeMinor: 100 + sometimes[int64](a, "prices", 2, 50, 200), Constraint: sometimes(a, "versions", 3, "<2.0.0", ">=2.0.0"),
-		},
+		CommitQty: pick[int64](a, 1, 1, 2, 2, 3, 5), MaxOverage: pick[int64](a, 0, 0, 1, 2, 4, 8), Currency: "EUR",
+		OverageFeeMinor: 100 + sometimes[int64](a, "prices", 2, 50, 200), Constraint: sometimes(a, "versions", 3, "<2.0.0", ">=2.0.0"),
 		Seats: license.SeatTerms{
 			Metering: a.metering[product], Share: sometimes(a, "share", 2, core.ShareUser, core.ShareHost, core.ShareUserHost),
 			LingerSeconds: sometimes[int32](a, "linger", 1, 0, 120, 7200, 30*86400), BorrowDays: sometimes[int32](a, "borrow", 1, 0, 5, 30, 30),

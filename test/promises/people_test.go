@@ -45,7 +45,7 @@ func newStaff(seed uint64, format fsm.Format) *staff {
 	do(w, license.OpPutSSO, sso)
 	for i, r := range []license.SeatRule{{Kind: license.RuleExclude, Name: "contractors"}, {Kind: license.RuleInclude, Name: "engineers"}} {
 		r.By = license.TraitGroup
-		w.sell(license.License{VendorID: "vector", ProductID: products[i], Status: core.LicenseProvisioned, Terms: license.Terms{CommitQty: 5, Currency: "EUR"}}, 0, 0)
+		w.sell(license.License{VendorID: "vector", ProductID: products[i], Status: core.LicenseProvisioned, CommitQty: 5, Currency: "EUR"}, 0, 0)
 		do(w, license.OpGroup, &license.PutGroup{By: platform, Group: license.Group{Name: r.Name, SSOGroups: []string{r.Name}}})
 		w.setRules(license.SeatRules{ProductID: products[i], Rules: []license.SeatRule{r}})
 	}

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
@@ -56,13 +56,9 @@ type lease struct {
 
 // newLease makes a lease and its value.
 func newLease(pool int, user string) (id, value string, err error) {
-	made, err := uuid.NewV7()
-	if err != nil {
-		return "", "", err
-	}
-	now := time.Now().UTC()
-	b, err := json.Marshal(lease{ID: made.String(), Pool: pool, User: user, IssuedAt: now, ExpiresAt: now.Add(leaseLasts)})
-	return made.String(), string(b), err
+	id, now := uuid.NewV7().String(), time.Now().UTC()
+	b, err := json.Marshal(lease{ID: id, Pool: pool, User: user, IssuedAt: now, ExpiresAt: now.Add(leaseLasts)})
+	return id, string(b), err
 }
 
 // target is a cluster with its pools.

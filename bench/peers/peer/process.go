@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -123,8 +124,8 @@ func (ps Processes) IDs() []int {
 // Stop ends all, the last one started first.
 func (ps Processes) Stop(sig os.Signal) error {
 	var errs []error
-	for i := len(ps) - 1; i >= 0; i-- {
-		errs = append(errs, ps[i].Stop(sig))
+	for _, p := range slices.Backward(ps) {
+		errs = append(errs, p.Stop(sig))
 	}
 	return errors.Join(errs...)
 }

@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"uuid"
 
 	"github.com/gomodule/redigo/redis"
-	"github.com/google/uuid"
 
 	"github.com/cloudlicenses/cloudlicenses/bench/load"
 	"github.com/cloudlicenses/cloudlicenses/bench/peers/peer"
@@ -181,10 +181,7 @@ func together(w *wire, calls []call) ([]int, error) {
 
 // Checkout makes a lease.
 func (c *caller) Checkout(pool int) error {
-	id, err := uuid.NewV7()
-	if err != nil {
-		return err
-	}
+	id := uuid.NewV7()
 	now := time.Now()
 	wanted := call{poolKey(pool), leasePrefix + id.String(), c.user, millis(now), millis(now.Add(leaseLasts))}
 	done, err := c.do(wanted)

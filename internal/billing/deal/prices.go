@@ -32,7 +32,7 @@ func dearerDays(prices, than []directory.Price, from, until int64) bool {
 // correct gives the days from a time on those of a contract's prices and committed seats that are among some fields.
 func correct(l *directory.License, from int64, fields license.AmendFields, to *license.Contract) {
 	l.ChangePrices(from, func(p directory.Price) directory.Price {
-		fees := license.Contract{Terms: license.Terms{CommitFeeMinor: p.CommitFeeMinor, OverageFeeMinor: p.OverageFeeMinor, CommitQty: p.CommitQty}}
+		fees := license.Contract{CommitFeeMinor: p.CommitFeeMinor, OverageFeeMinor: p.OverageFeeMinor, CommitQty: p.CommitQty}
 		return directory.PriceOf(new(fees.Amended(fields, to).Terms))
 	})
 }

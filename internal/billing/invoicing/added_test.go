@@ -47,7 +47,7 @@ func prepaid(t *testing.T, change func(*directory.GenerateLicense)) (*year, *dir
 func (y *year) commit(t *testing.T, l *directory.License, m time.Month, seats int64) {
 	y.on(m, 15)
 	y.amend(t, l, license.AmendCommitQty|license.AmendMaxOverage|license.AmendCommitFee,
-		license.Contract{Terms: license.Terms{CommitQty: seats, MaxOverage: 20 - seats, CommitFeeMinor: seats * 1000_00}})
+		license.Contract{CommitQty: seats, MaxOverage: 20 - seats, CommitFeeMinor: seats * 1000_00})
 	y.runs(t, m, m)
 }
 
@@ -85,7 +85,7 @@ func TestAddedSeats(t *testing.T) {
 	require.Equal(t, second, reads(t, y.numbered(t, "INV-0005"), "en"), "its replacement")
 
 	y.on(time.November, 5)
-	y.amend(t, l, license.AmendEnd, license.Contract{Terms: license.Terms{EndMillis: (ofYear(time.December).First() + 20).UnixMillis()}})
+	y.amend(t, l, license.AmendEnd, license.Contract{EndMillis: (ofYear(time.December).First() + 20).UnixMillis()})
 	y.runs(t, time.November, time.November)
 	require.Equal(t, []string{
 		"Corrects INV-0001",
@@ -99,7 +99,7 @@ func TestAddedSeatsInAQuarterFromItsDay(t *testing.T) {
 		g.Terms.Cycle, g.Terms.CycleFromDay, g.Terms.StartMillis = core.BillingQuarterly, true, (ofYear(time.February).First() + 19).UnixMillis()
 	})
 	y.on(time.March, 20)
-	y.amend(t, l, license.AmendCommitQty|license.AmendMaxOverage|license.AmendCommitFee, license.Contract{Terms: license.Terms{CommitQty: 12, MaxOverage: 8, CommitFeeMinor: 12_000_00}})
+	y.amend(t, l, license.AmendCommitQty|license.AmendMaxOverage|license.AmendCommitFee, license.Contract{CommitQty: 12, MaxOverage: 8, CommitFeeMinor: 12_000_00})
 	y.runs(t, time.March, time.March)
 	require.Equal(t, []string{"Adds to INV-0001", "cad: 7 added seats | Commit fee for 2 months | 2 | 0320 | 0519 | 14000.00"}, reads(t, y.numbered(t, "INV-0002"), "en"))
 }

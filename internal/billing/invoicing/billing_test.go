@@ -78,7 +78,7 @@ func TestReportsAskNoLeader(t *testing.T) {
 	}
 	asked := func(i int, group cluster.GroupID) int64 { return c.Asked[i][group].Load() }
 	for i := range c.Shards {
-		for group := cluster.GroupID(0); group < 3; group++ {
+		for group := range cluster.GroupID(3) {
 			leader := c.Leader(group)
 			if leader == i {
 				continue

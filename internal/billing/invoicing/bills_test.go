@@ -53,9 +53,9 @@ func TestPartsOfAnInvoiceFollowThoseThatAreThere(t *testing.T) {
 	void := license.Invoice{ID: string(v.ID) + "-p2", Void: true, Revision: 1}
 	for restored, want := range map[int64][]string{0: {"-p2-r2", "-p3", "-p4"}, april.First().UnixMillis(): {"-xmnfa4g00-p3", "-xmnfa4g00", "-xmnfa4g00-p2"}} {
 		p := plan{
-			seller: &seller{Standing: Standing{RestoredMillis: restored}},
+			seller: &seller{RestoredMillis: restored},
 			there:  []license.Invoice{{ID: string(v.ID)}, void}, earlier: map[billing.InvoiceID]*license.Invoice{v.ID + "-p2": &void},
-			due: []document{{Invoice: v, sorting: sorting{replaces: v.ID + "-p2"}}, {Invoice: v}, {Invoice: v}},
+			due: []document{{Invoice: v, replaces: v.ID + "-p2"}, {Invoice: v}, {Invoice: v}},
 		}
 		p.identify(p.era())
 		for i := range p.due {

@@ -37,7 +37,7 @@ func TestInvoicesFollowTheDeal(t *testing.T) {
 	require.NoError(t, err)
 	_, _, err = platform.SetLicenseStatus(t.Context(), y.s, directory.SetLicenseStatus{VendorID: "vector-de", ID: annulled.ID, Status: core.LicenseRevoked, Annul: true})
 	require.NoError(t, err)
-	y.amend(t, &raised, license.AmendCommitFee, license.Contract{Terms: license.Terms{CommitFeeMinor: 10_000_00}})
+	y.amend(t, &raised, license.AmendCommitFee, license.Contract{CommitFeeMinor: 10_000_00})
 	y.runs(t, time.February, time.April)
 	want["wrong"], want["annulled"] = 6000, 0
 	y.sums(t, want)

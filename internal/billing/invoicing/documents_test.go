@@ -161,7 +161,7 @@ func TestPrefixAfterARestoreIsConfirmed(t *testing.T) {
 func TestShareIsCreditedAsItWasBilled(t *testing.T) {
 	t.Parallel()
 	y, ctx := newYear(t), t.Context()
-	_, err := platform.CreateTenant(ctx, y.s, platform.CreateTenantRequest{ID: "bmw", Licenses: []platform.LicenseSpec{{ProductID: "own", Terms: license.Terms{CommitQty: 1}}}})
+	_, err := platform.CreateTenant(ctx, y.s, platform.CreateTenantRequest{ID: "bmw", Licenses: []platform.LicenseSpec{{ProductID: "own", CommitQty: 1}}})
 	require.NoError(t, err)
 	y.settings(t, core.OperatorVendor, "CL-", license.InvoiceSettings{Seller: party("Platform", "DE")})
 	l := y.generate(t, "cad", func(g *directory.GenerateLicense) {

@@ -43,8 +43,8 @@ func TestWhatAnInvoicePrints(t *testing.T) {
 	}, (&Invoice{Invoice: kept}).Document(""))
 
 	require.Equal(t, &billing.Document{Kind: billing.KindInvoice, Draft: true, Issued: unixDay(0)},
-		(&Invoice{Invoice: license.Invoice{ID: "inv-1", VoidReason: "of another"}, Draft: true}).Document(""))
-	note := Invoice{Invoice: license.Invoice{ID: "void-inv-1", CreditNote: true, Voids: "inv-1", VoidReason: "wrong"}}
+		(&Invoice{ID: "inv-1", VoidReason: "of another", Draft: true}).Document(""))
+	note := Invoice{ID: "void-inv-1", CreditNote: true, Voids: "inv-1", VoidReason: "wrong"}
 	want := &billing.Document{Number: "void-inv-1", Kind: billing.KindCreditNote, Issued: unixDay(0), Cancels: "inv-1", CancelReason: "wrong"}
 	require.Equal(t, want, note.Document(""))
 	note.Details.VoidsNumber, note.Details.VoidsMillis, want.Cancels, want.CancelsIssued = "RE-1", april.First().UnixMillis(), "RE-1", april.First()
@@ -69,7 +69,7 @@ func TestTaxOfABuyer(t *testing.T) {
 		"the buyer's own": {home, exempt, "US", exempt}, "a seller without tax": {license.Tax{}, license.Tax{}, "US", license.Tax{}},
 	} {
 		settings := license.InvoiceSettings{Seller: license.Party{Country: "DE"}, Tax: c.seller}
-		require.Equal(t, c.want, (&Standing{Settings: settings}).taxOf(&buyer{Buyer: license.Buyer{Party: license.Party{Country: c.country}, Tax: c.buyer}}, march.Last()), name)
+		require.Equal(t, c.want, (&Standing{Settings: settings}).taxOf(&buyer{Party: license.Party{Country: c.country}, Tax: c.buyer}, march.Last()), name)
 	}
 }
 

@@ -138,7 +138,7 @@ func TestCommitFeesOfAmendedContracts(t *testing.T) {
 	y.runs(t, time.January, time.April)
 	june := ofYear(time.June).First().UnixMillis()
 	y.at(june - time.Hour.Milliseconds())
-	y.amend(t, &sim, license.AmendEnd, license.Contract{Terms: license.Terms{EndMillis: june}})
+	y.amend(t, &sim, license.AmendEnd, license.Contract{EndMillis: june})
 	y.runs(t, time.May, time.September)
 	y.billed(t, 9+5)
 	y.generate(t, "late", func(g *directory.GenerateLicense) { g.Terms.StartMillis = ofYear(time.August).First().UnixMillis() })

@@ -82,7 +82,7 @@ func (y *year) discount(t *testing.T, minor int64) {
 }
 
 func (y *year) endWith(t *testing.T, l *directory.License, m time.Month) {
-	y.amend(t, l, license.AmendEnd, license.Contract{Terms: license.Terms{EndMillis: ofYear(m + 1).First().UnixMillis()}})
+	y.amend(t, l, license.AmendEnd, license.Contract{EndMillis: ofYear(m + 1).First().UnixMillis()})
 }
 
 // differences returns what the vendor's overview says of a month, which the tenant's costs must say too.
@@ -429,7 +429,7 @@ func TestPlatformBillsNoPastPlansUnasked(t *testing.T) {
 	t.Parallel()
 	y := newYear(t)
 	_, err := platform.CreateTenant(t.Context(), y.s, platform.CreateTenantRequest{ID: "bmw", Plan: "professional", Licenses: []platform.LicenseSpec{
-		{ProductID: "own", Terms: license.Terms{CommitFeeMinor: 100_00, CommitQty: 1, StartMillis: ofYear(time.January).First().UnixMillis()}},
+		{ProductID: "own", CommitFeeMinor: 100_00, CommitQty: 1, StartMillis: ofYear(time.January).First().UnixMillis()},
 	}})
 	require.NoError(t, err)
 	y.runs(t, time.January, time.January)

@@ -52,7 +52,7 @@ func TestDraftHasTheTermsOfBothParties(t *testing.T) {
 	facts := func(kind string) license.LineFacts {
 		return license.LineFacts{Kind: kind, ProductID: "cad", Name: "cad", Seats: 5, FirstDay: first, LastDay: last, PurchaseOrder: "PO-2"}
 	}
-	want := Invoice{Vendor: "vector", Draft: true, Invoice: license.Invoice{
+	want := Invoice{Vendor: "vector", Draft: true,
 		ID: id, Revision: 1, CRMAccount: "ACC-bmw", CustomerName: "bmw AG", Month: uint32(march), Currency: "EUR", Total: 1000_00, CreatedMillis: (april.First() + 14).UnixMillis(),
 		Lines: []license.InvoiceLine{
 			{LicenseID: "lic-2", Description: "cad - Commit (5 licenses)", Amount: 1000_00, Quantity: 1, UnitPrice: 1000_00, Facts: facts("commit")},
@@ -62,8 +62,7 @@ func TestDraftHasTheTermsOfBothParties(t *testing.T) {
 		Details: license.InvoiceDetails{
 			Seller: seller, Buyer: license.Party{ID: "ACC-bmw", Name: "Own"}, IBAN: "DE89", BIC: "COBA", Note: "HRB 1", Reference: "own", Language: "de",
 			PurchaseOrder: "PO-1", Payment: license.PaymentTerms{Stated: true, Days: 30}, Tax: tax, TaxMinor: 190_00, OwnEntry: true, Withheld: true,
-		},
-	}}
+		}}
 	draft := func() Invoice {
 		return report(m, func(ctx context.Context, s *shard.Shard) (Invoice, shard.Freshness, error) {
 			return Draft(ctx, s, "vector", id)
@@ -85,7 +84,7 @@ func TestDraftHasTheTermsOfBothParties(t *testing.T) {
 		return err
 	})
 	want.CreatedMillis = 0
-	require.Equal(t, InvoiceRun{Month: march, Issued: []license.Invoice{want.Invoice}, Written: shard.Written{Applied: "g1:7"}}, run)
+	require.Equal(t, InvoiceRun{Month: march, Issued: []license.Invoice{want.Invoice}, Applied: "g1:7"}, run)
 	billed := BilledInvoice("vector", &want.Invoice)
 	body, err := billed.AppendWebhook(nil, "example.test")
 	require.NoError(t, err)
@@ -110,7 +109,7 @@ func TestDraftHasTheTermsOfBothParties(t *testing.T) {
 		run, err = IssueDraft(t.Context(), m.Shard, "vector", id, operator)
 		return err
 	}))
-	require.Equal(t, InvoiceRun{Month: march, Issued: []license.Invoice{want.Invoice}, Known: 1, Written: shard.Written{Applied: "g1:7,d:7"}}, run)
+	require.Equal(t, InvoiceRun{Month: march, Issued: []license.Invoice{want.Invoice}, Known: 1, Applied: "g1:7,d:7"}, run)
 }
 
 func TestUnknownDrafts(t *testing.T) {

@@ -61,7 +61,7 @@ func keptIsReadAsOfNow(t *testing.T, format fsm.Format) {
 	s, ctx := c.Shards[c.Leader(shard.DirectoryGroup)], t.Context()
 	for _, id := range []core.TenantID{"mercedes", "bmw"} {
 		_, err := platform.CreateTenant(ctx, s, platform.CreateTenantRequest{ID: id, Licenses: []platform.LicenseSpec{
-			{ProductID: "own", Terms: license.Terms{MaxOverage: 9, OverageFeeMinor: 333, CommitFeeMinor: 10_000, CommitQty: 1}},
+			{ProductID: "own", MaxOverage: 9, OverageFeeMinor: 333, CommitFeeMinor: 10_000, CommitQty: 1},
 		}})
 		require.NoError(t, err)
 	}

@@ -115,11 +115,10 @@ func steadySince(l *directory.License, pool []*directory.License) billing.Day {
 func historyOf(l *directory.License, pool []*directory.License, vendor string, today billing.Day) SizingHistory {
 	t, c := &l.Terms, contractOf(l, vendor)
 	since, included := steadySince(l, pool), int64(t.Seats.Metering.IncludedUses)
-	h := SizingHistory{Contract: c, own: l, units: map[core.ProductID]int64{c.Product: 1}, History: billing.History{
+	h := SizingHistory{Contract: c, own: l, units: map[core.ProductID]int64{c.Product: 1},
 		Unit: c.Unit, IncludedUses: included, Lingers: t.Seats.LingerSeconds > 0, Within: billing.SizingRange(since, today, c.Unit, included),
 		Today:        billing.Price{CommitFeeMonthly: t.CommitFeeMinor, OveragePerUse: t.OverageFeeMinor, CommitQty: t.CommitQty},
-		OverageSeats: core.Entitlement{Total: t.Total, CommitQty: t.CommitQty, MaxOverage: t.MaxOverage}.OverageCapacity(),
-	}}
+		OverageSeats: core.Entitlement{Total: t.Total, CommitQty: t.CommitQty, MaxOverage: t.MaxOverage}.OverageCapacity()}
 	h.cut = h.Within.Start > firstDay(l) && h.Within.Start > today-billing.SizingDays+1
 	for _, o := range pool {
 		h.pool = append(h.pool, o.ID)

@@ -91,7 +91,7 @@ func TestFeesInAdvance(t *testing.T) {
 		return func(g *directory.GenerateLicense) { g.Terms.Cycle, g.Terms.AutoRenew = c, false }
 	}
 	end := func(l *directory.License, m time.Month) {
-		y.amend(t, l, license.AmendEnd, license.Contract{Terms: license.Terms{EndMillis: ofYear(m + 1).First().UnixMillis()}})
+		y.amend(t, l, license.AmendEnd, license.Contract{EndMillis: ofYear(m + 1).First().UnixMillis()})
 	}
 	y.generate(t, "month", cycle(core.BillingMonthly))
 	y.generate(t, "quarter", cycle(core.BillingQuarterly))
@@ -105,7 +105,7 @@ func TestFeesInAdvance(t *testing.T) {
 	y.sums(t, want)
 
 	y.on(time.April, 16)
-	y.amend(t, &lowered, license.AmendCommitFee, license.Contract{Terms: license.Terms{CommitFeeMinor: 200_000}})
+	y.amend(t, &lowered, license.AmendCommitFee, license.Contract{CommitFeeMinor: 200_000})
 	end(&ended, time.August)
 	y.on(time.April, 18)
 	_, _, err := platform.SetLicenseStatus(t.Context(), y.s, directory.SetLicenseStatus{VendorID: "vector-de", ID: revoked.ID, Status: core.LicenseRevoked})
@@ -247,7 +247,7 @@ func TestStartIsPutOff(t *testing.T) {
 		g.Terms.StartMillis = (ofYear(time.April).First() + 15).UnixMillis()
 	})
 	y.runs(t, time.January, time.March)
-	y.amend(t, &l, license.AmendStart, license.Contract{Terms: license.Terms{StartMillis: ofYear(time.August).First().UnixMillis()}})
+	y.amend(t, &l, license.AmendStart, license.Contract{StartMillis: ofYear(time.August).First().UnixMillis()})
 	y.runs(t, time.April, time.April)
 	received, _, err := invoicing.Received(t.Context(), y.s, "mercedes", invoicing.Filter{Limit: 10}, latest)
 	require.NoError(t, err)

@@ -133,11 +133,11 @@ func (y *year) happens(t *testing.T, r *rand.Rand, d *deal, day billing.Day) {
 	case 1, 2, 3:
 		fee := 1 + r.Int64N(1_000_000)
 		d.change(day, fee, d.use)
-		y.amend(t, &d.License, license.AmendCommitFee, license.Contract{Terms: license.Terms{CommitFeeMinor: fee}})
+		y.amend(t, &d.License, license.AmendCommitFee, license.Contract{CommitFeeMinor: fee})
 	case 4:
 		fee := 1 + r.Int64N(100_000)
 		d.change(day, d.fee, fee)
-		y.amend(t, &d.License, license.AmendOverageFee, license.Contract{Terms: license.Terms{OverageFeeMinor: fee}})
+		y.amend(t, &d.License, license.AmendOverageFee, license.Contract{OverageFeeMinor: fee})
 	case 5, 6:
 		y.takeBack(t, d, day.Month())
 	default:

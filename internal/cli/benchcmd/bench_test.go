@@ -191,18 +191,18 @@ func TestBenchRefusesFlagsWithoutEffect(t *testing.T) {
 		}
 		return checkBenchFlags(fs, strings.Fields(scenario))
 	}
-	for _, name := range strings.Fields("full nodes groups tenants") {
+	for name := range strings.FieldsSeq("full nodes groups tenants") {
 		require.ErrorContains(t, check("hot", "url", name), "--"+name+" can't be used with --url")
 	}
-	for _, name := range strings.Fields("host api-key ca-file product") {
+	for name := range strings.FieldsSeq("host api-key ca-file product") {
 		require.ErrorContains(t, check("hot", name), "--"+name+" requires --url")
 		require.NoError(t, check("hot", "url", name))
 	}
-	for _, name := range strings.Fields("scenario rate batch gathered mode route tls nodes groups tenants echo engine-baseline peers profile") {
+	for name := range strings.FieldsSeq("scenario rate batch gathered mode route tls nodes groups tenants echo engine-baseline peers profile") {
 		require.ErrorContains(t, check("hot", "full", name), "--"+name+" can't be used with --full")
 		require.NoError(t, check("hot", name))
 	}
-	for _, pair := range strings.Fields("leases:million billed-tenants:billing billed-records:billing dashboards:dashboards kills:kills moves:moves moved-leases:moves idle:idle elections:elections workstations:monday morning:monday") {
+	for pair := range strings.FieldsSeq("leases:million billed-tenants:billing billed-records:billing dashboards:dashboards kills:kills moves:moves moved-leases:moves idle:idle elections:elections workstations:monday morning:monday") {
 		name, scenario, _ := strings.Cut(pair, ":")
 		require.EqualError(t, check("hot", name), "--"+name+" requires --scenario "+scenario)
 		require.NoError(t, check("hot "+scenario, name))

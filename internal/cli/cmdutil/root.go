@@ -28,21 +28,18 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 	if err == nil {
 		return ExitOK
 	}
-	var exit ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[ExitError](err); ok {
 		return exit.Code
 	}
 	_, _ = fmt.Fprintf(stderr, "cloudlicenses: %v\n", err)
-	var usage UsageError
-	if errors.As(err, &usage) {
+	if _, ok := errors.AsType[UsageError](err); ok {
 		if cmd.Name() == "help" {
 			cmd = cmd.Root() // which lists the commands
 		}
 		_, _ = fmt.Fprintf(stderr, "See '%s --help'.\n", cmd.CommandPath())
 		return ExitUsage
 	}
-	var coded CodedError
-	if errors.As(err, &coded) {
+	if coded, ok := errors.AsType[CodedError](err); ok {
 		return coded.Code
 	}
 	return ExitFailed

@@ -8,8 +8,8 @@ import (
 	"os"
 	"strconv"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
@@ -99,14 +99,11 @@ func recoverCluster(w io.Writer, left *cluster.StoppedNode, confirm string) erro
 	if confirm != left.ClusterID {
 		return cmdutil.Usagef("--confirm %s is not the cluster's ID, %s", confirm, left.ClusterID)
 	}
-	id, err := uuid.NewV7()
-	if err != nil {
-		return fmt.Errorf("make a cluster id: %w", err)
-	}
+	id := uuid.NewV7()
 	if err := left.Succeed(id.String()); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(w, "\nThe node is the new cluster %s now. Start it, and then the other nodes\n"+
+	_, err := fmt.Fprintf(w, "\nThe node is the new cluster %s now. Start it, and then the other nodes\n"+
 		"with empty data folders. Keep their old folders until 'cluster status' says that all is well.\n\n%s", id, afterRestore)
 	return err
 }

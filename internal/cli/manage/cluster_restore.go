@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"time"
+	"uuid"
 
 	"github.com/dustin/go-humanize"
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
@@ -78,10 +78,7 @@ func (s *backupSource) restore(cmd *cobra.Command, location string, folder *clus
 	if err := needSpace(folder.Dir, s.Size()+logSpace+core.MinFreeDisk); err != nil {
 		warnf(cmd, "to take checkouts with the default --min-free-disk, %v", err)
 	}
-	id, err := uuid.NewV7()
-	if err != nil {
-		return fmt.Errorf("make a cluster id: %w", err)
-	}
+	id := uuid.NewV7()
 	folder.ClusterID, folder.Succeeds = id.String(), s.Groups[0].ClusterID
 	asOf := slices.MinFunc(s.Groups, func(a, b backup.Group) int { return a.At.Compare(b.At) }).At
 	folder.AsOfMillis = asOf.UnixMilli()
@@ -96,7 +93,7 @@ func (s *backupSource) restore(cmd *cobra.Command, location string, folder *clus
 	if err := cluster.Restore(folder, groups); err != nil {
 		return fmt.Errorf("restore backup %s: %w", s.Name, err)
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Restored backup %s, %s in %s, as cluster %s. Start node %s, and then the others\nwith empty data folders.\n\n%s",
+	_, err := fmt.Fprintf(cmd.OutOrStdout(), "Restored backup %s, %s in %s, as cluster %s. Start node %s, and then the others\nwith empty data folders.\n\n%s",
 		s.Name, humanize.Bytes(uint64(s.Size())), time.Since(began).Round(100*time.Millisecond), id, folder.NodeID, aboutRestore(folder, began))
 	return err
 }

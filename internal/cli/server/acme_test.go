@@ -77,9 +77,8 @@ func TestACMEFiles(t *testing.T) {
 		return path
 	}
 	eab, tsig := file("eab", "bWE=\n"), file("tsig", acmetest.TSIGKey)
-	cfg := serverConfig{Domain: "example.com", acmeConfig: acmeConfig{
-		AcceptTerms: true, KeyID: "id", KeyFile: eab, DNSServer: "10.0.0.53:53", DNSKeyFile: tsig, DNSWait: time.Minute,
-	}}
+	cfg := serverConfig{Domain: "example.com",
+		AcceptTerms: true, KeyID: "id", KeyFile: eab, DNSServer: "10.0.0.53:53", DNSKeyFile: tsig, DNSWait: time.Minute}
 	var w node.Config
 	require.NoError(t, cfg.wireACME(&w))
 	require.Equal(t, "bWE", w.ACME.MACKey)

@@ -400,7 +400,7 @@ func TestFilesWithoutTheirSecret(t *testing.T) {
 	_, err := (&serverConfig{JoinTokenFile: empty}).joinTokens()
 	require.ErrorContains(t, err, "is empty")
 	require.ErrorContains(t, (&serverConfig{OpenIDIssuer: "https://id", OpenIDSecretFile: empty}).wireOpenID(&node.Config{}), "is empty")
-	require.ErrorContains(t, (&serverConfig{acmeConfig: acmeConfig{AcceptTerms: true, KeyFile: empty}}).wireACME(&node.Config{}), "want a key in base64url")
+	require.ErrorContains(t, (&serverConfig{AcceptTerms: true, KeyFile: empty}).wireACME(&node.Config{}), "want a key in base64url")
 	_, err = cmdutil.ReadSecrets(clitest.FileWith(t, strings.Repeat("ab", 31)), "")
 	require.ErrorIs(t, err, cmdutil.ErrNoKey)
 	_, err = cmdutil.ReadSecrets(empty, "")

@@ -39,7 +39,7 @@ type liveDemo struct {
 
 // prepareLive sets the clock to where the demo begins or continues.
 func (d *devCluster) prepareLive() error {
-	l := &liveDemo{Demo: demo.Demo{Clock: &demo.Clock{Offset: d.cfg.clockOffset}, Log: d.log}}
+	l := &liveDemo{Clock: &demo.Clock{Offset: d.cfg.clockOffset}, Log: d.log}
 	d.live = l
 	from := l.Clock.Present().Add(-demo.Past)
 	l.fresh = true

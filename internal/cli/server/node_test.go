@@ -120,7 +120,7 @@ func requireBackgroundWork(t *testing.T, runs bool) {
 	require.EventuallyWithT(t, func(t *assert.CollectT) {
 		var stacks strings.Builder
 		require.NoError(t, pprof.Lookup("goroutine").WriteTo(&stacks, 1))
-		for _, name := range strings.Fields(`ResumeSignUps WatchSignUps ResumeLicenses TellVendors RunInvoicesMonthly MailWeekly MailExpiring WatchBudgets ResumeLives
+		for name := range strings.FieldsSeq(`ResumeSignUps WatchSignUps ResumeLicenses TellVendors RunInvoicesMonthly MailWeekly MailExpiring WatchBudgets ResumeLives
 			MoveTenants Observe MailOperators RaiseFormats KeepPlaced ReviewLogs`) {
 			require.Equal(t, runs, strings.Contains(stacks.String(), "."+name+"+"), name)
 		}

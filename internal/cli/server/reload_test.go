@@ -141,7 +141,7 @@ func TestChangedCertificatesAreFollowed(t *testing.T) {
 func TestEveryFileIsWatched(t *testing.T) {
 	t.Chdir(t.TempDir())
 	c := &certificates{cfg: &serverConfig{CertDir: ".", HTTPCert: "http.crt", HTTPKey: "http.key", JoinTokenFile: "tokens", KEKFile: "keks"}}
-	for _, name := range strings.Fields("ca.crt node.crt node.key http.crt http.key ca.crl gossip.key tokens keks") {
+	for name := range strings.FieldsSeq("ca.crt node.crt node.key http.crt http.key ca.crl gossip.key tokens keks") {
 		for _, change := range []struct {
 			text   string
 			second int64
@@ -157,7 +157,7 @@ func TestEveryFileIsWatched(t *testing.T) {
 // TestChangesAreLoadedOnceTheyRest: at the second look, and not again after a SIGHUP has loaded them.
 func TestChangesAreLoadedOnceTheyRest(t *testing.T) {
 	dir := clitest.NewCerts(t)
-	certs, err := loadCertificates(&serverConfig{NodeID: "n1", CertDir: filepath.Join(dir, "n1"), acmeConfig: acmeConfig{AcceptTerms: true}}, time.Now())
+	certs, err := loadCertificates(&serverConfig{NodeID: "n1", CertDir: filepath.Join(dir, "n1"), AcceptTerms: true}, time.Now())
 	require.NoError(t, err)
 	following := certs.security()
 	synctest.Test(t, func(t *testing.T) {

@@ -237,8 +237,7 @@ func giveBack(ctx context.Context, lease *licenseclient.Lease, crashed bool, std
 	first, cancel := context.WithTimeout(ctx, returnSilence)
 	err := give(first)
 	cancel()
-	var unfinished *licenseclient.UnfinishedError
-	if errors.As(err, &unfinished) {
+	if _, ok := errors.AsType[*licenseclient.UnfinishedError](err); ok {
 		_, _ = fmt.Fprintf(stderr, "cloudlicenses: %s can't be returned yet, trying for %s more: %v\n", lease.ID, returnTimeout, err)
 		again, cancelAgain := context.WithTimeout(ctx, returnTimeout)
 		err = give(again)

@@ -167,15 +167,16 @@ func (a *Alert) SlackBody() ([]byte, error) {
 	}
 	label, _ := a.link()
 	title := slackEscapes.Replace(a.title())
-	markup := "*" + title + "*\n"
+	var markup strings.Builder
+	markup.WriteString("*" + title + "*\n")
 	for _, fact := range a.facts() {
-		markup += fact.name + ": " + slackEscapes.Replace(fact.value) + "\n"
+		markup.WriteString(fact.name + ": " + slackEscapes.Replace(fact.value) + "\n")
 	}
-	markup += "<" + address + "|" + label + ">"
+	markup.WriteString("<" + address + "|" + label + ">")
 	return json.Marshal(struct {
 		Text   string  `json:"text"` // for notifications
 		Blocks []block `json:"blocks"`
-	}{title, []block{{"section", text{"mrkdwn", markup, true}}}})
+	}{title, []block{{"section", text{"mrkdwn", markup.String(), true}}}})
 }
 
 // pagerDutyActions are the actions for the events about an alert.

@@ -89,7 +89,7 @@ func TestUnitsAreNotCalledSeats(t *testing.T) {
 	}{
 		seatRequest{TenantURL: tenantURL, Status: "open", Units: true},
 		seatRequest{TenantURL: tenantURL, Status: "granted", Units: true},
-		overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Meter: mails.MeterSeats, Percent: 50, Units: true}},
+		overageWarning{TenantURL: tenantURL, Meter: mails.MeterSeats, Percent: 50, Units: true},
 	} {
 		for lang, units := range map[core.Language]string{core.English: "units", core.German: "Einheiten"} {
 			letter, err := mail.Letter(lang)

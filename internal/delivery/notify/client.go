@@ -142,8 +142,7 @@ func (c *WebhookClient) Post(ctx context.Context, w *Webhook, at time.Time) Repl
 	}
 	response, err := c.http.Do(request)
 	if err != nil {
-		var wrapped *url.Error
-		if errors.As(err, &wrapped) {
+		if wrapped, ok := errors.AsType[*url.Error](err); ok {
 			err = wrapped.Err
 		}
 		return Reply{Err: fmt.Errorf("webhook: %w", err)}

@@ -34,7 +34,7 @@ func TestStoredPayloads(t *testing.T) {
 		{"mail.seat_request", seats, in(de, ofSeats)},
 		{"mail.seat_answer", seats, in(de, ofSeats)},
 		{"mail.seat_free", `"overage":true`, in(de, seatFree{TenantURL: url, Overage: true}.Letter)},
-		{"mail.alert", `"rule":"lock_out","user":"bob"`, in(de, alertMail{Alert: Alert{TenantURL: url, Rule: core.AlertLockOut, User: "bob"}}.Letter)},
+		{"mail.alert", `"rule":"lock_out","user":"bob"`, in(de, alertMail{TenantURL: url, Rule: core.AlertLockOut, User: "bob"}.Letter)},
 		{"mail.sign_up_invitation", `"base_url":"https://example.test"`, in(de, signUpInvitation{BaseURL: "https://example.test", Name: "Ann Lee"}.Letter)},
 		{
 			"mail.provisioned", `"licenses":[{"license_id":"lic-1"},{"license_id":"lic-2"}]`,
@@ -60,7 +60,7 @@ func TestStoredPayloads(t *testing.T) {
 		},
 		{
 			"mail.overage_warning", `"meter":"uses","percent":100,"used":44,"limit":45`,
-			in(de, overageWarning{TenantURL: url, Warning: mails.Warning{Meter: mails.MeterUses, Percent: 100, Used: "44", Limit: "45"}}.Letter),
+			in(de, overageWarning{TenantURL: url, Meter: mails.MeterUses, Percent: 100, Used: "44", Limit: "45"}.Letter),
 		},
 	} {
 		got, err := Compose(c.kind, []byte(`{"tenant_url":"`+url+`","email":"ann@acme.example","name":"Ann\nLee",`+c.members+`}`), "vector", de)

@@ -203,7 +203,7 @@ func TestLettersOfHostileNames(t *testing.T) {
 		tenantWelcome{TenantURL: tenantURL, Company: evil, Token: evil, ExpiresAt: expires},
 		userInvitation{TenantURL: tenantURL, Name: evil, Company: evil, InvitedBy: evil, Role: core.Role(evil), Token: "t", ExpiresAt: expires},
 		provisioned{TenantURL: tenantURL, VendorName: evil, Message: evil, Licenses: []mails.ProvisionedLicense{{ID: core.LicenseID(evil), Product: evil}}},
-		overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 80, LicenseID: core.LicenseID(evil), Product: evil, Meter: mails.MeterSeats, Used: json.Number(evil), Limit: json.Number(evil)}},
+		overageWarning{TenantURL: tenantURL, Percent: 80, LicenseID: core.LicenseID(evil), Product: evil, Meter: mails.MeterSeats, Used: json.Number(evil), Limit: json.Number(evil)},
 		vendorLinked{TenantURL: tenantURL, VendorName: evil, VendorID: core.VendorID(evil)},
 		accountNotice{TenantURL: tenantURL, Event: "login_locked", Address: evil},
 		vendorAsks{TenantURL: tenantURL, VendorName: evil, Domain: "evil.example"},
@@ -245,7 +245,7 @@ func TestVariantsOfLetters(t *testing.T) {
 		{priceRaise{TenantURL: tenantURL, From: "soon", Currency: "EUR", CommitFee: "-123456.00", UseFee: "free"}, "-€123,456.00", "-123.456,00 € statt EUR\n- Preis der Mehrnutzung: EUR free"},
 		{planFee{TenantURL: tenantURL, From: "2027-02-01", Currency: "CHF", Fee: "1000.00"}, "CHF 1,000.00 a month from Feb 1, 2027", "01.02.2027 1.000,00 CHF"},
 		{
-			overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 100, KeyID: "key-1", Meter: mails.MeterCost, Currency: "EUR", Used: "1000.00", Limit: "1000.00"}},
+			overageWarning{TenantURL: tenantURL, Percent: 100, KeyID: "key-1", Meter: mails.MeterCost, Currency: "EUR", Used: "1000.00", Limit: "1000.00"},
 			"The API key key-1 has used €1,000.00 of this month's overage cap of €1,000.00", "Der API-Schlüssel key-1 hat 1.000,00 € der monatlichen Obergrenze",
 		},
 	} {
@@ -264,8 +264,8 @@ func TestLettersNeedWhatTheySay(t *testing.T) {
 	}
 	for _, of := range []letterer{
 		tenantWelcome{TenantURL: tenantURL}, userInvitation{TenantURL: tenantURL}, passwordReset{TenantURL: tenantURL},
-		Digest{}, weekly{}, budgetWarning{TenantURL: tenantURL}, alertMail{Alert: Alert{TenantURL: tenantURL + "/path"}},
-		accountNotice{TenantURL: tenantURL, Event: "renamed"}, overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 80}}, overageWarning{TenantURL: tenantURL, Warning: mails.Warning{Percent: 60, Meter: mails.MeterSeats}},
+		Digest{}, weekly{}, budgetWarning{TenantURL: tenantURL}, alertMail{TenantURL: tenantURL + "/path"},
+		accountNotice{TenantURL: tenantURL, Event: "renamed"}, overageWarning{TenantURL: tenantURL, Percent: 80}, overageWarning{TenantURL: tenantURL, Percent: 60, Meter: mails.MeterSeats},
 	} {
 		_, err := of.Letter(core.English)
 		require.Error(t, err)

@@ -114,8 +114,7 @@ func (s *Sender) deliverMail(ctx context.Context, m *Message) Outcome {
 		return Outcome{Result: Delivered}
 	}
 	o := Outcome{Result: Retry, Err: err}
-	var failure *MailError
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*MailError](err); ok {
 		o.Status = failure.Code
 		if failure.Permanent {
 			o.Result = Failed

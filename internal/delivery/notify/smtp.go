@@ -216,8 +216,7 @@ func temporary(ctx context.Context, err error) *MailError {
 		err = ctx.Err() // rather than the closed connection it caused
 	}
 	failure := &MailError{Err: err}
-	var reply *textproto.Error
-	if errors.As(err, &reply) {
+	if reply, ok := errors.AsType[*textproto.Error](err); ok {
 		failure.Code = reply.Code
 	}
 	return failure

@@ -172,8 +172,7 @@ func (g *drain) pause() {
 
 // logged returns an error text that is safe to log: for a mail it contains no address.
 func logged(err error) string {
-	var failed *notify.MailError
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*notify.MailError](err); ok {
 		return failed.Class()
 	}
 	return shorten(err.Error())

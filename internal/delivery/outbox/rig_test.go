@@ -157,7 +157,7 @@ func (g *group) endpoint(id, url string) notify.Secret {
 // counts up from 1.
 func (g *group) events(n int) {
 	g.t.Helper()
-	l := license.License{ID: "lic-1", VendorID: "vector", ProductID: "cad", ProductName: "CAD", Terms: license.Terms{MaxOverage: 1000, Total: 1, Currency: "EUR"}}
+	l := license.License{ID: "lic-1", VendorID: "vector", ProductID: "cad", ProductName: "CAD", MaxOverage: 1000, Total: 1, Currency: "EUR"}
 	do(g, "acme", license.OpLicenses, &license.PutLicenses{Licenses: []license.License{l}})
 	for i := range n {
 		g.revision++

@@ -71,10 +71,9 @@ func ParseTSIGKey(text string) (TSIGKey, error) {
 // solver answers DNS-01. The name server itself tells the zone, and whether it has the record, so
 // that nothing depends on what resolvers remember.
 func (d *DNS) solver() *certmagic.DNS01Solver {
-	return &certmagic.DNS01Solver{DNSManager: certmagic.DNSManager{
+	return &certmagic.DNS01Solver{
 		DNSProvider: d, TTL: challengeTTL, PropagationDelay: d.Wait, Resolvers: []string{d.Server},
-		OverrideDomain: strings.ToLower(strings.TrimSuffix(d.Alias, ".")),
-	}}
+		OverrideDomain: strings.ToLower(strings.TrimSuffix(d.Alias, "."))}
 }
 
 // AppendRecords implements libdns.RecordAppender.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -51,12 +52,7 @@ func (q *queue) served() (names []string) {
 }
 
 func (q *queue) waits(name string) bool {
-	for _, w := range q.waiting {
-		if w == q.waiters[name] {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(q.waiting, q.waiters[name])
 }
 
 func TestTurns(t *testing.T) {

@@ -92,7 +92,7 @@ func TestIncidents(t *testing.T) {
 	observe := func(what, of string, changes ...string) {
 		changes = append(changes, "")
 		for i := 0; i+2 < len(changes); i += 2 {
-			spans = append(spans, cluster.Span{Subject: cluster.Subject{What: what, Of: of}, From: at(changes[i]), State: changes[i+1], To: at(changes[i+2])})
+			spans = append(spans, cluster.Span{What: what, Of: of, From: at(changes[i]), State: changes[i+1], To: at(changes[i+2])})
 		}
 	}
 	observe(Leader, "10", "00:00:00", "", "00:00:09", "n1", "03:00:10", "", "03:02:00", "n2", "05:00:00", "", "05:00:01", "n1")
@@ -129,12 +129,12 @@ func TestIncidents(t *testing.T) {
 func TestIncidentsAtTheirEdges(t *testing.T) {
 	type spans = []cluster.Span
 	span := func(what, of, state, from, to string) cluster.Span {
-		return cluster.Span{Subject: cluster.Subject{What: what, Of: of}, State: state, From: at(from), To: at(to)}
+		return cluster.Span{What: what, Of: of, State: state, From: at(from), To: at(to)}
 	}
 	led := func(group string) cluster.Span { return span(Leader, group, "n1", "00:00:00", "00:30:00") }
 	changes := func(what, state string, gap time.Duration) (all spans) {
 		for i := range 10 {
-			all = append(all, cluster.Span{Subject: cluster.Subject{What: what, Of: "1"}, State: state, From: at("01:00:00").Add(time.Duration(i) * gap), To: at("01:30:00")})
+			all = append(all, cluster.Span{What: what, Of: "1", State: state, From: at("01:00:00").Add(time.Duration(i) * gap), To: at("01:30:00")})
 		}
 		return all
 	}

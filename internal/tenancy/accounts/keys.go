@@ -5,8 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -19,13 +18,7 @@ import (
 // The caller generates the key's text, whose prefix names the account.
 
 // NewKeyID generates a key id.
-func NewKeyID() (core.KeyID, error) {
-	id, err := uuid.NewV7()
-	if err != nil {
-		return "", fmt.Errorf("make a key id: %w", err)
-	}
-	return core.KeyID("key-" + id.String()), nil
-}
+func NewKeyID() core.KeyID { return core.KeyID("key-" + uuid.NewV7().String()) }
 
 // RepeatableKeyID returns the id of a key that a user requests with an Idempotency-Key: a
 // repeated request gets the same id, so no second key is created.
@@ -63,9 +56,7 @@ func putKeyCommand(s *shard.Shard, by license.By, text string, key license.Key) 
 		return nil, err
 	}
 	if key.ID == "" {
-		if key.ID, err = NewKeyID(); err != nil {
-			return nil, err
-		}
+		key.ID = NewKeyID()
 	}
 	if key.CreatedMillis == 0 {
 		key.CreatedMillis = s.Now().UnixMilli()

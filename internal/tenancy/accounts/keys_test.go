@@ -45,9 +45,7 @@ func storm(c *shardtest.Trio, tenant platform.CreatedTenant, key string, change 
 	var askers sync.WaitGroup
 	const perNode, enough = 4, 60
 	for i := range perNode * len(c.Nodes) {
-		askers.Add(1)
-		go func() {
-			defer askers.Done()
+		askers.Go(func() {
 			door := c.Shards[i%len(c.Shards)]
 			caller := license.Caller{KeyHash: secrets.HashAPIKey(door.Secrets().KeyHMAC, key), Hostname: "ws-1", Address: "10.0.0.1"}
 			for ctx.Err() == nil && refusedAfter.Load() < enough {
@@ -74,7 +72,7 @@ func storm(c *shardtest.Trio, tenant platform.CreatedTenant, key string, change 
 					refusedAfter.Add(1)
 				}
 			}
-		}()
+		})
 	}
 	require.Eventually(c.T, func() bool { return granted.Load() >= enough }, time.Minute, time.Millisecond)
 	asked.Store(true)
@@ -93,7 +91,7 @@ func storm(c *shardtest.Trio, tenant platform.CreatedTenant, key string, change 
 func TestRevocationHoldsEverywhere(t *testing.T) {
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
-	tenant, err := platform.CreateTenant(t.Context(), c.Shards[0], platform.CreateTenantRequest{ID: "mercedes", Licenses: []platform.LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 100}}}})
+	tenant, err := platform.CreateTenant(t.Context(), c.Shards[0], platform.CreateTenantRequest{ID: "mercedes", Licenses: []platform.LicenseSpec{{ProductID: "cad", CommitQty: 100}}})
 	require.NoError(t, err)
 	revoke := func(ctx context.Context, node int, id core.KeyID) {
 		_, _, err := shard.Do(ctx, c.Shards[node], tenant.TenantID, license.OpRevokeKey, &license.RevokeKey{By: byPlatform, ID: id})
@@ -206,7 +204,7 @@ func TestKeysAreMadeOnce(t *testing.T) {
 func TestRatesAreExactForTheCluster(t *testing.T) {
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
-	tenant, err := platform.CreateTenant(t.Context(), c.Shards[0], platform.CreateTenantRequest{ID: "mercedes", Licenses: []platform.LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 1000}}}})
+	tenant, err := platform.CreateTenant(t.Context(), c.Shards[0], platform.CreateTenantRequest{ID: "mercedes", Licenses: []platform.LicenseSpec{{ProductID: "cad", CommitQty: 1000}}})
 	require.NoError(t, err)
 	text := secrets.NewAPIKey(tenant.TenantID)
 	_, _, err = accounts.GenerateKey(t.Context(), c.Shards[0], tenant.TenantID, byPlatform, text, license.Key{
@@ -221,9 +219,7 @@ func TestRatesAreExactForTheCluster(t *testing.T) {
 		var mu sync.Mutex
 		var askers sync.WaitGroup
 		for n := range byte(60) {
-			askers.Add(1)
-			go func() {
-				defer askers.Done()
+			askers.Go(func() {
 				door := c.Shards[nodes[int(n)%len(nodes)]]
 				_, _, err := shard.Do(t.Context(), door, tenant.TenantID, license.OpCheckout, &license.Checkout{
 					Caller: license.Caller{KeyHash: secrets.HashAPIKey(door.Secrets().KeyHMAC, text)},
@@ -236,7 +232,7 @@ func TestRatesAreExactForTheCluster(t *testing.T) {
 				} else if !shard.RefusedWith(err, core.RateLimited) {
 					t.Error(err)
 				}
-			}()
+			})
 		}
 		askers.Wait()
 	}

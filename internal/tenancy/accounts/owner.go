@@ -25,9 +25,7 @@ func InviteOwner(ctx context.Context, s *shard.Shard, account *directory.Tenant,
 	if at := slices.IndexFunc(invited, func(u license.User) bool { return u.Email == email && u.Role == core.RoleOwner }); at >= 0 {
 		owner = invited[at].ID
 	} else {
-		if owner, err = NewUserID(); err != nil {
-			return err
-		}
+		owner = NewUserID()
 		put := &license.PutUser{By: platform, ID: owner, Email: email, Name: email, Role: core.RoleOwner}
 		if len(invited) > 0 { // the machine removes an owner only beside one who has a password
 			put.PasswordHash = secrets.NoPassword()

@@ -164,10 +164,7 @@ func FinishSSO(ctx context.Context, s *shard.Shard, tenant core.TenantID, p Pend
 	if p.Confirms && !p.confirmed(person.AuthMillis, s.Now().UnixMilli()) {
 		return LoggedIn{}, shard.Written{}, &shard.Refusal{Code: core.Unauthenticated, Detail: core.WhyNotAskedAgain.Text()}
 	}
-	id, err := NewUserID()
-	if err != nil {
-		return LoggedIn{}, shard.Written{}, err
-	}
+	id := NewUserID()
 	token := secrets.NewSessionToken(tenant)
 	login := &license.SSOLogin{
 		Revision: p.Revision, Subject: person.Subject, Email: person.Email, UserID: id, Name: person.Name, State: secrets.HashToken(p.State), UntilMillis: p.UntilMillis,

@@ -6,8 +6,7 @@ import (
 	"crypto/subtle"
 	"errors"
 	"fmt"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -17,13 +16,7 @@ import (
 )
 
 // NewUserID generates a user id.
-func NewUserID() (core.UserID, error) {
-	id, err := uuid.NewV7()
-	if err != nil {
-		return "", fmt.Errorf("make a user id: %w", err)
-	}
-	return core.UserID(core.UserIDPrefix + id.String()), nil
-}
+func NewUserID() core.UserID { return core.UserID(core.UserIDPrefix + uuid.NewV7().String()) }
 
 // Credentials are what a person enters to log in.
 type Credentials struct {

@@ -72,7 +72,7 @@ func TestNothingPersonalOnDisk(t *testing.T) {
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	s, ctx := c.Shards[0], t.Context()
-	created, err := CreateTenant(ctx, s, CreateTenantRequest{ID: "acme", Licenses: []LicenseSpec{{ProductID: "cad", ProductName: "in-the-clear", Terms: license.Terms{CommitQty: 5, MaxOverage: 5}}}})
+	created, err := CreateTenant(ctx, s, CreateTenantRequest{ID: "acme", Licenses: []LicenseSpec{{ProductID: "cad", ProductName: "in-the-clear", CommitQty: 5, MaxOverage: 5}}})
 	require.NoError(t, err)
 	in := sampleSignUp("mercedes")
 	in.Email, in.Name, in.TaxID = "canary-signup@example.com", "canary-signup-name", "canary-tax-id"

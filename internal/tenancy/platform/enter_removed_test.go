@@ -23,10 +23,10 @@ func TestUpgradeEntersLicensesOfRemovedTenants(t *testing.T) {
 	c.Format = fsm.FirstFormat
 	c.Start(0, 1, 2)
 	ctx := t.Context()
-	_, err := platform.CreateTenant(ctx, c.Shards[0], platform.CreateTenantRequest{ID: "acme", Licenses: []platform.LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 1}}}})
+	_, err := platform.CreateTenant(ctx, c.Shards[0], platform.CreateTenantRequest{ID: "acme", Licenses: []platform.LicenseSpec{{ProductID: "cad", CommitQty: 1}}})
 	require.NoError(t, err)
 	const removed = 1_750_000_000_000
-	own := license.License{ID: "lic-own", VendorID: core.OperatorVendor, ProductID: "cad", Terms: license.Terms{Total: 2, CommitQty: 2, CommitFeeMinor: 700, Currency: "EUR"}}
+	own := license.License{ID: "lic-own", VendorID: core.OperatorVendor, ProductID: "cad", Total: 2, CommitQty: 2, CommitFeeMinor: 700, Currency: "EUR"}
 	keep := &license.KeepOverage{Items: []license.Kept{{TenantID: "gone", LicenseID: own.ID, Company: "Gone GmbH", Own: own, EndMillis: removed}}}
 	for i := range core.MaxListLimit { // the marks of tenants without licenses, which are listed first
 		keep.Items = append(keep.Items, license.Kept{TenantID: core.TenantID(fmt.Sprint("empty-", i)), EndMillis: removed})

@@ -38,7 +38,7 @@ func licensesOfTenantCreate(t *testing.T, format fsm.Format) {
 	c.Start(0, 1, 2)
 	ctx := t.Context()
 	created, err := platform.CreateTenant(ctx, c.Shards[0], platform.CreateTenantRequest{ID: "acme", Company: "Acme GmbH", Licenses: []platform.LicenseSpec{
-		{ProductID: "cad", Terms: license.Terms{CommitQty: 1, MaxOverage: 1, OverageFeeMinor: 700}, Count: 1203},
+		{ProductID: "cad", CommitQty: 1, MaxOverage: 1, OverageFeeMinor: 700, Count: 1203},
 	}})
 	require.NoError(t, err)
 	seat, _ := c.Checkout(0, created.APIKey, "cad-0000", 1)
@@ -127,14 +127,14 @@ func TestInterruptedTenantCreate(t *testing.T) {
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
 	ctx := t.Context()
-	_, err := platform.CreateTenant(ctx, c.Shards[1], platform.CreateTenantRequest{ID: "first", Licenses: []platform.LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 1}}}})
+	_, err := platform.CreateTenant(ctx, c.Shards[1], platform.CreateTenantRequest{ID: "first", Licenses: []platform.LicenseSpec{{ProductID: "cad", CommitQty: 1}}})
 	require.NoError(t, err)
 	granted := 0
 	for steps := 0; err != nil || steps == 0; steps++ {
 		id := core.TenantID(fmt.Sprint("acme-", steps))
 		mortal := c.Mortal(steps, false)
 		require.NoError(t, mortal.Boot(ctx, c.Boot(0)))
-		_, err = platform.CreateTenant(ctx, mortal, platform.CreateTenantRequest{ID: id, Licenses: []platform.LicenseSpec{{ProductID: "cad", Terms: license.Terms{MaxOverage: 5, OverageFeeMinor: 700}}}})
+		_, err = platform.CreateTenant(ctx, mortal, platform.CreateTenantRequest{ID: id, Licenses: []platform.LicenseSpec{{ProductID: "cad", MaxOverage: 5, OverageFeeMinor: 700}}})
 		if err == nil {
 			break
 		}

@@ -94,7 +94,7 @@ func TestNoFailureIsHidden(t *testing.T) {
 	for name, prepare := range map[string]func(id string) func() error{
 		"CreateTenant": func(id string) func() error {
 			return func() error {
-				_, err := CreateTenant(ctx, s, CreateTenantRequest{ID: core.TenantID(id), OwnerEmail: "ann@example.com", Licenses: []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 1}}}})
+				_, err := CreateTenant(ctx, s, CreateTenantRequest{ID: core.TenantID(id), OwnerEmail: "ann@example.com", Licenses: []LicenseSpec{{ProductID: "cad", CommitQty: 1}}})
 				return err
 			}
 		},
@@ -145,7 +145,7 @@ func TestNoFailureIsHidden(t *testing.T) {
 			return func() error {
 				_, err := Provision(ctx, s, ProvisionRequest{
 					Tenant: CreateTenantRequest{ID: core.TenantID(id)}, VendorID: core.VendorID(id), VendorName: id, LicensePrefix: id, CRMAccount: id,
-					Licenses: []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 1, Currency: "EUR"}}}, AppName: "test",
+					Licenses: []LicenseSpec{{ProductID: "cad", CommitQty: 1, Currency: "EUR"}}, AppName: "test",
 				})
 				return err
 			}

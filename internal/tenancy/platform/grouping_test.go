@@ -21,7 +21,7 @@ func TestGranted(t *testing.T) {
 	}
 	want := license.License{
 		ID: "lic-1", VendorID: "vector-de", ProductID: "cad", ProductName: "CAD", Revision: 3, Status: core.LicenseProvisioned,
-		Terms: license.Terms{Total: 5, Currency: "EUR"}, Former: license.FormerFees{UntilMillis: 9}, Seats: license.SeatTerms{BorrowDays: 7},
+		Total: 5, Currency: "EUR", Former: license.FormerFees{UntilMillis: 9}, Seats: license.SeatTerms{BorrowDays: 7},
 	}
 	require.Equal(t, want, granted(&l))
 	l.SuspendedMillis, want.Status = 1, core.LicenseSuspended
@@ -32,14 +32,14 @@ func TestGranted(t *testing.T) {
 
 // TestSpecs checks the licenses that a spec stands for, and which specs are refused.
 func TestSpecs(t *testing.T) {
-	spec := LicenseSpec{ProductID: "cad", Count: 3, Terms: license.Terms{CommitQty: 2, MaxOverage: 5}}
+	spec := LicenseSpec{ProductID: "cad", Count: 3, CommitQty: 2, MaxOverage: 5}
 	start := spec.start(time.Date(2026, 1, 1, 0, 30, 0, 0, time.FixedZone("CET", 3600)))
 	require.Equal(t, time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC), start)
 	require.Equal(t, license.License{
 		ID: "lic-9", VendorID: "operator", ProductID: "cad-0002", ProductName: "cad-0002", Status: core.LicenseProvisioned,
-		Terms: license.Terms{Total: 7, CommitQty: 2, MaxOverage: 5, Currency: "EUR", StartMillis: start.UnixMilli()},
+		Total: 7, CommitQty: 2, MaxOverage: 5, Currency: "EUR", StartMillis: start.UnixMilli(),
 	}, spec.license(2, "operator", "lic-9", start))
-	one := LicenseSpec{ProductID: "cad", ProductName: "CAD", Terms: license.Terms{Total: 6, CommitQty: 2, MaxOverage: 5, Currency: "JPY", StartMillis: 5000}}
+	one := LicenseSpec{ProductID: "cad", ProductName: "CAD", Total: 6, CommitQty: 2, MaxOverage: 5, Currency: "JPY", StartMillis: 5000}
 	require.EqualValues(t, 5000, one.start(time.Now()).UnixMilli())
 	require.Equal(t, license.License{
 		ID: "lic-9", VendorID: "operator", ProductID: "cad", ProductName: "CAD", Status: core.LicenseProvisioned, Terms: one.Terms,
@@ -76,7 +76,7 @@ func TestOnlyTheSameReservationIsRepeated(t *testing.T) {
 	require.NotContains(t, []string{
 		reserveIntent(&directory.Tenant{ID: "bmw"}, "operator", cad, []int64{0, 1}, 0), reserveIntent(acme, "vector", cad, []int64{0, 1}, 0),
 		reserveIntent(acme, "operator", cad, []int64{1, 2}, 0), reserveIntent(acme, "operator", cad, []int64{0}, 0), reserveIntent(acme, "operator", cad, []int64{0, 1}, 1),
-		reserveIntent(acme, "operator", &LicenseSpec{ProductID: "cad", Count: 9, Terms: license.Terms{StartMillis: 1}}, []int64{0, 1}, 0),
+		reserveIntent(acme, "operator", &LicenseSpec{ProductID: "cad", Count: 9, StartMillis: 1}, []int64{0, 1}, 0),
 	}, intent)
 }
 

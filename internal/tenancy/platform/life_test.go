@@ -50,7 +50,7 @@ func TestLivesSurviveTheLossOfANode(t *testing.T) {
 	going := []core.TenantID{"asked", "told", "begun", "ended", "kept", "emptied"}
 	keys := map[core.TenantID]CreatedTenant{}
 	for steps, id := range going {
-		created, err := CreateTenant(ctx, s, CreateTenantRequest{ID: id, Licenses: []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 5}}}})
+		created, err := CreateTenant(ctx, s, CreateTenantRequest{ID: id, Licenses: []LicenseSpec{{ProductID: "cad", CommitQty: 5}}})
 		require.NoError(t, err)
 		keys[id] = created
 		lease, _ := c.Checkout(lost, created.APIKey, "cad", 1)
@@ -124,16 +124,16 @@ func TestPlanLimits(t *testing.T) {
 	s, ctx := c.Shards[0], t.Context()
 	seats := func(product core.ProductID, n int64) error {
 		tenant := c.Tenant("acme")
-		_, err := provision(ctx, s, &tenant, core.OperatorVendor, []LicenseSpec{{ProductID: product, Terms: license.Terms{CommitQty: n}}})
+		_, err := provision(ctx, s, &tenant, core.OperatorVendor, []LicenseSpec{{ProductID: product, CommitQty: n}})
 		return err
 	}
-	_, err := CreateTenant(ctx, s, CreateTenantRequest{ID: "acme", Plan: "free", Licenses: []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 10}}}})
+	_, err := CreateTenant(ctx, s, CreateTenantRequest{ID: "acme", Plan: "free", Licenses: []LicenseSpec{{ProductID: "cad", CommitQty: 10}}})
 	require.NoError(t, err)
 	var refusal *shard.Refusal
-	_, err = CreateTenant(ctx, s, CreateTenantRequest{ID: "large", Plan: "free", Licenses: []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 4}, Count: 3}}})
+	_, err = CreateTenant(ctx, s, CreateTenantRequest{ID: "large", Plan: "free", Licenses: []LicenseSpec{{ProductID: "cad", CommitQty: 4, Count: 3}}})
 	require.ErrorAs(t, err, &refusal)
 	require.Equal(t, core.WhyPlanSeatsExceeded.Text("free", "large", 10, 12), refusal.Detail)
-	_, err = CreateTenant(ctx, s, CreateTenantRequest{ID: "large", Plan: "startup", Licenses: []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 4}, Count: 3}}})
+	_, err = CreateTenant(ctx, s, CreateTenantRequest{ID: "large", Plan: "startup", Licenses: []LicenseSpec{{ProductID: "cad", CommitQty: 4, Count: 3}}})
 	require.NoError(t, err, "the refusal left nothing behind")
 	require.ErrorAs(t, seats("cam", 1), &refusal)
 	require.Equal(t, core.PlanLimitExceeded, refusal.Code)
@@ -275,7 +275,7 @@ func TestOverageOutlivesItsTenant(t *testing.T) {
 		_, _, err := CreateVendor(ctx, s, CreateVendorRequest{ID: id, Name: prefix, LicensePrefix: prefix})
 		require.NoError(t, err)
 	}
-	created, err := CreateTenant(ctx, s, CreateTenantRequest{ID: "mercedes", Licenses: []LicenseSpec{{ProductID: "own", Terms: license.Terms{MaxOverage: 9, OverageFeeMinor: 333}}}})
+	created, err := CreateTenant(ctx, s, CreateTenantRequest{ID: "mercedes", Licenses: []LicenseSpec{{ProductID: "own", MaxOverage: 9, OverageFeeMinor: 333}}})
 	require.NoError(t, err)
 	for product, vendor := range map[string]core.VendorID{"cad": "vector-de", "ide": "vector-de", "sim": "other"} {
 		g, contact := shardtest.Wish("mercedes", product)

@@ -48,7 +48,7 @@ func (d *dying) Propose(ctx context.Context, group cluster.GroupID, command []by
 func movable(t *testing.T, engine *dying) (*shardtest.Trio, string, *shard.Shard) {
 	c := shardtest.New(t)
 	c.Start(0, 1, 2)
-	made, err := CreateTenant(t.Context(), c.Shards[0], CreateTenantRequest{ID: "acme", Licenses: []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 200}}}})
+	made, err := CreateTenant(t.Context(), c.Shards[0], CreateTenantRequest{ID: "acme", Licenses: []LicenseSpec{{ProductID: "cad", CommitQty: 200}}})
 	require.NoError(t, err)
 	engine.Engine, engine.left = c.Nodes[0], 1<<30
 	s := shard.New(shard.Config{Node: c.Nodes[0], Engine: engine, Domain: "example.test", Logger: slog.New(slog.DiscardHandler)})

@@ -160,8 +160,7 @@ func putLicenses(ctx context.Context, s *shard.Shard, tenant *directory.Tenant, 
 		}
 		// One after the other: after a refusal, no later batch may take effect.
 		ack, _, err := shard.DoPlaced(ctx, s, tenant, license.OpLicenses, &license.PutLicenses{Licenses: batch})
-		var refusal *shard.Refusal
-		if errors.As(err, &refusal) {
+		if refusal, ok := errors.AsType[*shard.Refusal](err); ok {
 			refusal.LicenseID, refusal.Use = ack.LicenseID, ack.Use
 		}
 		if err != nil {

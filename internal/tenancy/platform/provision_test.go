@@ -29,7 +29,7 @@ func TestClusterProvisions(t *testing.T) {
 	s, ctx := c.Shards[0], t.Context()
 
 	t.Run("many licenses", func(t *testing.T) {
-		specs := []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 1}, Count: 1203}}
+		specs := []LicenseSpec{{ProductID: "cad", CommitQty: 1, Count: 1203}}
 		tenant, err := CreateTenant(ctx, s, CreateTenantRequest{ID: "many", Licenses: specs})
 		require.NoError(t, err)
 		placed := c.Tenant("many")
@@ -45,7 +45,7 @@ func TestClusterProvisions(t *testing.T) {
 		require.Equal(t, core.ProductNotFound, r.Code)
 	})
 	t.Run("taken up again", func(t *testing.T) {
-		request := CreateTenantRequest{ID: "half", Licenses: []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 1}}, {ProductID: "cam", Terms: license.Terms{CommitQty: 1}, Count: 2}}}
+		request := CreateTenantRequest{ID: "half", Licenses: []LicenseSpec{{ProductID: "cad", CommitQty: 1}, {ProductID: "cam", CommitQty: 1, Count: 2}}}
 		half, err := openTenant(ctx, s, request)
 		require.NoError(t, err)
 		_, _, err = CreateVendor(ctx, s, operatorVendor)
@@ -66,7 +66,7 @@ func TestClusterProvisions(t *testing.T) {
 		for _, request := range []CreateTenantRequest{
 			{ID: "Bad"},
 			{ID: "bad", Region: "nowhere"},
-			{ID: "bad", Licenses: []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 2, Total: 1}}}},
+			{ID: "bad", Licenses: []LicenseSpec{{ProductID: "cad", CommitQty: 2, Total: 1}}},
 			{ID: "bad", Licenses: []LicenseSpec{{ProductID: ""}}},
 			{ID: "bad", Licenses: []LicenseSpec{{ProductID: "cad", Count: core.MaxProvisionedLicenses + 1}}},
 			{ID: "bad", Licenses: []LicenseSpec{{ProductID: "cad", Count: -1}}},
@@ -102,9 +102,8 @@ func TestClusterProvisions(t *testing.T) {
 		require.NotEqual(t, first.APIKey, other.APIKey)
 		require.Equal(t, core.LicenseID(fmt.Sprintf("lic-vector-mercedes-%d-001", time.Now().UTC().Year())), first.LicenseIDs[0])
 		l, year := c.Licenses(DemoProduct)[0], time.Date(time.Now().UTC().Year(), time.January, 1, 0, 0, 0, 0, time.UTC)
-		require.Equal(t, []any{"ACC-98765", "Mercedes-Benz AG", "DaVinci Configurator SE", license.Contract{Cycle: "monthly", Terms: license.Terms{
-			Constraint: ">=8.0.0", Total: 20, CommitQty: 5, MaxOverage: 15, CommitFeeMinor: 5000_00, OverageFeeMinor: 500_00, Currency: "EUR", StartMillis: year.UnixMilli(),
-		}}}, []any{l.CRMAccount, l.Company, l.ProductName, l.Terms})
+		require.Equal(t, []any{"ACC-98765", "Mercedes-Benz AG", "DaVinci Configurator SE", license.Contract{Cycle: "monthly",
+			Constraint: ">=8.0.0", Total: 20, CommitQty: 5, MaxOverage: 15, CommitFeeMinor: 5000_00, OverageFeeMinor: 500_00, Currency: "EUR", StartMillis: year.UnixMilli()}}, []any{l.CRMAccount, l.Company, l.ProductName, l.Terms})
 		require.Equal(t, DemoTenant, first.TenantID)
 		for account, want := range map[core.TenantID][]any{
 			DemoTenant: {"demo", core.ScopeCheckout | core.ScopeReturn, int64(100)}, DemoVendor.Account(): {"demo", core.Scope(0), int64(0)},
@@ -190,7 +189,7 @@ func TestClusterProvisions(t *testing.T) {
 		require.Len(t, values, 3)
 	})
 	t.Run("suspended", func(t *testing.T) {
-		tenant, err := CreateTenant(ctx, s, CreateTenantRequest{ID: "late-payer", Licenses: []LicenseSpec{{ProductID: "cad", Terms: license.Terms{CommitQty: 5}}}})
+		tenant, err := CreateTenant(ctx, s, CreateTenantRequest{ID: "late-payer", Licenses: []LicenseSpec{{ProductID: "cad", CommitQty: 5}}})
 		require.NoError(t, err)
 		r, _ := c.Checkout(1, tenant.APIKey, "cad", 0)
 		require.Equal(t, core.OK, r.Code)
@@ -278,7 +277,7 @@ func TestTenantCreateGoesOnWhereItEnded(t *testing.T) {
 		c.Mail = license.Mail{Purpose: c.Mail.Purpose}
 		return ok
 	})
-	req := CreateTenantRequest{ID: "acme", Plan: "startup", OwnerEmail: "ann@acme.com", Licenses: []LicenseSpec{{ProductID: "cad", Count: 3, Terms: license.Terms{CommitQty: 1, MaxOverage: 1}}}}
+	req := CreateTenantRequest{ID: "acme", Plan: "startup", OwnerEmail: "ann@acme.com", Licenses: []LicenseSpec{{ProductID: "cad", Count: 3, CommitQty: 1, MaxOverage: 1}}}
 	var made CreatedTenant
 	sent := s.EachFailure(func() (err error) { made, err = CreateTenant(t.Context(), s.Shard, req); return err })
 	require.Equal(t, CreatedTenant{"acme", "lic-1", made.APIKey}, made)
@@ -286,7 +285,7 @@ func TestTenantCreateGoesOnWhereItEnded(t *testing.T) {
 	cad := func(id core.LicenseID, product string) license.License {
 		return license.License{
 			ID: id, VendorID: own, ProductID: core.ProductID(product), ProductName: product, Status: core.LicenseProvisioned,
-			Terms: license.Terms{Total: 2, CommitQty: 1, MaxOverage: 1, Currency: "EUR", StartMillis: january},
+			Total: 2, CommitQty: 1, MaxOverage: 1, Currency: "EUR", StartMillis: january,
 		}
 	}
 	batch := []license.License{cad("lic-1000", "cad-0002"), cad("lic-999", "cad-0001")}
@@ -384,7 +383,7 @@ func TestLicensesArePutInBatches(t *testing.T) {
 		entered = append(entered, len(c.Licenses))
 		return ok
 	})
-	specs := []LicenseSpec{{ProductID: "cad", Count: 502}, {ProductID: "cam", Terms: license.Terms{StartMillis: time.Date(2024, time.May, 1, 0, 0, 0, 0, time.UTC).UnixMilli()}}}
+	specs := []LicenseSpec{{ProductID: "cad", Count: 502}, {ProductID: "cam", StartMillis: time.Date(2024, time.May, 1, 0, 0, 0, 0, time.UTC).UnixMilli()}}
 	for format, want := range map[fsm.Format][]int{1: nil, 2: {500, 2, 1}} {
 		s.Uses, there, put, entered = format, nil, nil, nil
 		firsts, err := provision(t.Context(), s.Shard, &directory.Tenant{ID: "acme", Group: 1}, core.OperatorVendor, specs)

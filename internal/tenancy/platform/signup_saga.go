@@ -38,12 +38,9 @@ func finishTenant(ctx context.Context, s *shard.Shard, tenant *directory.Tenant)
 // inviteOwner makes the person who signed up the tenant's owner. Their address and name
 // are in the sign-up, which the tenant's group stores.
 func inviteOwner(ctx context.Context, s *shard.Shard, tenant *directory.Tenant) error {
-	id, err := accounts.NewUserID()
-	if err != nil {
-		return err
-	}
+	id := accounts.NewUserID()
 	mail := accounts.NewMail(s, core.TokenWelcome)
-	_, _, err = shard.DoPlaced(ctx, s, tenant, license.OpOwnSignUp, &license.OwnSignUp{
+	_, _, err := shard.DoPlaced(ctx, s, tenant, license.OpOwnSignUp, &license.OwnSignUp{
 		UserID: string(id), Token: mail.Token, ExpiresMillis: mail.ExpiresMillis, Company: tenant.Company,
 	})
 	return err

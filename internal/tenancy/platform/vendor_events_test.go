@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -33,8 +34,8 @@ func TestVendorsAreTold(t *testing.T) {
 	told := func() (kinds []core.EventKind) {
 		page, _, err := shard.Read(ctx, s, account, license.QueryDeliveries, &license.ListDeliveries{Limit: 100}, shard.ReadOptions{Linearizable: true})
 		require.NoError(t, err)
-		for i := len(page.Items) - 1; i >= 0; i-- {
-			kinds = append(kinds, core.EventKind(page.Items[i].Kind))
+		for _, v := range slices.Backward(page.Items) {
+			kinds = append(kinds, core.EventKind(v.Kind))
 		}
 		return kinds
 	}

@@ -68,7 +68,7 @@ func (t *tenantList) addExpiring(ctx context.Context) error {
 
 // addExpiring adds the same for a vendor's own account.
 func (v *vendorList) addExpiring(ctx context.Context) error {
-	own := &tenantList{list: list{now: v.now}, shard: v.shard, reader: v.reader, id: v.id.Account(), may: v.may}
+	own := &tenantList{now: v.now, shard: v.shard, reader: v.reader, id: v.id.Account(), may: v.may}
 	err := own.addExpiring(ctx)
 	v.entries = append(v.entries, own.entries...)
 	return err
@@ -108,7 +108,7 @@ func mailAllExpiring(ctx context.Context, s *shard.Shard, now time.Time) error {
 
 // mailExpiring mails all that expires if some of it is news, twice a day at most.
 func mailExpiring(ctx context.Context, s *shard.Shard, id core.TenantID, now time.Time) error {
-	t := &tenantList{list: list{now: now}, shard: s, reader: s.NewReader(shard.ReadOptions{}), id: id, may: core.RoleAdmin.May}
+	t := &tenantList{now: now, shard: s, reader: s.NewReader(shard.ReadOptions{}), id: id, may: core.RoleAdmin.May}
 	all, err := t.expiring(ctx)
 	if err != nil || now.Sub(time.UnixMilli(all.MailedMillis)) < day/2 ||
 		!slices.ContainsFunc(all.Items, func(x license.Expiry) bool { return x.NewsMillis > all.MailedMillis }) {

@@ -21,7 +21,7 @@ import (
 
 // OfTenant returns what needs a customer's people. refused are the checkouts that its machine has not seen.
 func OfTenant(ctx context.Context, s *shard.Shard, id core.TenantID, may May, opt shard.ReadOptions, refused ...license.RefusalRun) (core.Today, shard.Freshness, error) {
-	t := &tenantList{list: list{now: s.Now()}, shard: s, reader: s.NewReader(opt), id: id, may: may, refused: refused}
+	t := &tenantList{now: s.Now(), shard: s, reader: s.NewReader(opt), id: id, may: may, refused: refused}
 	for _, add := range []func(context.Context) error{
 		t.addVendors, t.addConcerns, t.addSold, t.addChanges, t.addLimited, t.addDetails, t.addPeople, t.addBudgets, t.addExpiring, t.addLostAlerts, t.addRestored,
 	} {

@@ -17,7 +17,7 @@ import (
 
 // OfVendor returns what needs a vendor's people.
 func OfVendor(ctx context.Context, s *shard.Shard, id core.VendorID, may May, opt shard.ReadOptions) (core.Today, shard.Freshness, error) {
-	v := &vendorList{list: list{now: s.Now()}, shard: s, reader: s.NewReader(opt), id: id, may: may}
+	v := &vendorList{now: s.Now(), shard: s, reader: s.NewReader(opt), id: id, may: may}
 	for _, add := range []func(context.Context) error{v.addRestored, v.addConcerns, v.addWaiting, v.addSold, v.addRefusals, v.addScheduled, v.addInvoices, v.addInvoicing, v.addExpiring} {
 		if err := add(ctx); err != nil {
 			return core.Today{}, shard.Freshness{}, fmt.Errorf("what needs %s: %w", id, err)

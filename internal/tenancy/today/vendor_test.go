@@ -177,7 +177,7 @@ func TestEachRefusalAndEndingIsShown(t *testing.T) {
 			{ID: "revoked by the vendor", RevokedMillis: ago(1)},
 		}}
 	})
-	v := &vendorList{list: list{now: s.Now}, shard: s.Shard, reader: s.Shard.NewReader(shard.ReadOptions{}), id: "vector"}
+	v := &vendorList{now: s.Now, shard: s.Shard, reader: s.Shard.NewReader(shard.ReadOptions{}), id: "vector"}
 	require.NoError(t, v.addRefusals(t.Context()))
 	var shown []string
 	for _, it := range v.ordered().Items {

@@ -72,13 +72,14 @@ var CommonMembers = regexp.MustCompile(`^\{"type":"[^"]*","title":"[^"]*","statu
 // TakeRefusal returns what tells a problem from others, and resets the response.
 func TakeRefusal(r *fasthttp.Response) string {
 	defer r.Reset()
-	text := fmt.Sprint(r.StatusCode(), " ", strings.TrimSuffix(CommonMembers.ReplaceAllString(string(r.Body()), ""), ","))
+	var text strings.Builder
+	text.WriteString(fmt.Sprint(r.StatusCode(), " ", strings.TrimSuffix(CommonMembers.ReplaceAllString(string(r.Body()), ""), ",")))
 	for _, name := range []string{"Retry-After", "Www-Authenticate", "Connection", wire.HeaderApplied} {
 		if value := r.Header.Peek(name); len(value) > 0 {
-			text += fmt.Sprintf(" %s: %s", name, value)
+			text.WriteString(fmt.Sprintf(" %s: %s", name, value))
 		}
 	}
-	return text
+	return text.String()
 }
 
 // Members requires that an object has some members, given as JSON in which numbers are written as in the reply.

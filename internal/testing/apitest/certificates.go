@@ -167,8 +167,6 @@ func CheckoutBy(t *testing.T, client *http.Client, address, host, key string, he
 	return got
 }
 
-func Ptr[T any](v T) *T { return &v }
-
 // Renewed returns a self-signed certificate of a CA's key under a name, for some more days.
 func (ca *TestCA) Renewed(name string, days int) *TestCA {
 	ca.t.Helper()

@@ -38,8 +38,8 @@ func ValidRequest(method, host, path, body string, headers ...Header) (bool, str
 func keepsContract(t testing.TB, host, method, path, body string, headers []Header, r *Reply) {
 	t.Helper()
 	routed := path
-	if cut := strings.IndexByte(path, '?'); cut >= 0 {
-		routed = path[:cut]
+	if before, _, ok := strings.Cut(path, "?"); ok {
+		routed = before
 	}
 	known := slices.ContainsFunc(Live.Server.Routes, func(route *regexp.Regexp) bool { return route.MatchString(method + " " + routed) })
 	if host == "" { // the admin address

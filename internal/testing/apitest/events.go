@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
@@ -155,8 +155,7 @@ func (p *Pool) PruneEndpoints() {
 func (p *Pool) NewEndpoint() core.EndpointID {
 	p.T.Helper()
 	p.PruneEndpoints()
-	id, err := accounts.NewUserID() // as good as any
-	require.NoError(p.T, err)
+	id := accounts.NewUserID() // as good as any
 	return Committed(p, license.OpPutEndpoint, &license.PutEndpoint{
 		By: license.By{Platform: true}, ID: core.EndpointID(strings.Replace(string(id), "user-", "wh-", 1)),
 		URL: "https://acme.example/hook", Secret: "whsec_canary",

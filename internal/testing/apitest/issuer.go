@@ -8,6 +8,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"math/big"
 	"net/http"
 	"net/http/httptest"
@@ -150,9 +151,7 @@ func (i *Issuer) discovery(w http.ResponseWriter, _ *http.Request) {
 	if i.Info != nil {
 		says["userinfo_endpoint"] = i.URL + "/userinfo"
 	}
-	for name, value := range i.Config {
-		says[name] = value
-	}
+	maps.Copy(says, i.Config)
 	writeJSON(w, http.StatusOK, says)
 }
 
@@ -237,9 +236,7 @@ func (i *Issuer) issue(asked url.Values) (string, bool) {
 	if asked.Has("max_age") { // OpenID Connect Core 1.0, 2
 		out.Claims["auth_time"] = i.Entered.Unix()
 	}
-	for name, value := range i.Claims {
-		out.Claims[name] = value
-	}
+	maps.Copy(out.Claims, i.Claims)
 	if i.Change != nil {
 		i.Change(&out)
 	}

@@ -197,12 +197,11 @@ var TestKeys = func() *secrets.Keys {
 
 // NodeConfig is that of a node that forms a cluster by itself.
 func NodeConfig(id, dir string) engine.Config {
-	return engine.Config{KEKs: TestKeys, Domain: "localhost", Config: cluster.Config{
+	return engine.Config{KEKs: TestKeys, Domain: "localhost",
 		NodeID: id, DataDir: dir, RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
 		BootstrapExpect: 1, Groups: 2, Replicas: 1, Region: "eu-central", Zone: "a", Version: "test",
 		HTTPURL: "http://127.0.0.1:1", AdminURL: "http://127.0.0.1:2", Fatal: func(err error) { panic(err) },
-		Logger: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(), Tuning: cluster.Tuning{SegmentBytes: shardtest.SegmentBytes},
-	}}
+		Logger: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(), Tuning: cluster.Tuning{SegmentBytes: shardtest.SegmentBytes}}
 }
 
 // TestWebhooks asks a DNS server that knows of no address.

@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -75,7 +75,7 @@ func NewPool(t testing.TB, commit, overage int64) *Pool {
 	unique := uuid.New()
 	id := core.TenantID(fmt.Sprintf("t%x", unique[8:]))
 	created, err := platform.CreateTenant(context.Background(), Live.Shard, platform.CreateTenantRequest{
-		ID: id, Licenses: []platform.LicenseSpec{{ProductID: "cad", Terms: license.Terms{Constraint: ">=8.0.0", CommitQty: commit, MaxOverage: overage}}},
+		ID: id, Licenses: []platform.LicenseSpec{{ProductID: "cad", Constraint: ">=8.0.0", CommitQty: commit, MaxOverage: overage}},
 	})
 	require.NoError(t, err)
 	return &Pool{T: t, Tenant: id, Product: "cad", License: created.LicenseID, Key: created.APIKey}

@@ -110,16 +110,17 @@ func (s *Session) loggedIn(account *Pool, who, role string) string {
 // false or empty are left out.
 func (s *Session) Show(r *Reply) string {
 	if r.Header.Get("Content-Type") == wire.TypeProblem {
-		text := fmt.Sprintf("%d %s: %s", r.StatusCode, r.Text("code"), r.Text("detail"))
+		var text strings.Builder
+		text.WriteString(fmt.Sprintf("%d %s: %s", r.StatusCode, r.Text("code"), r.Text("detail")))
 		for _, e := range AsList(r.Body["errors"]) {
 			e := e.(map[string]any)
 			at := e["pointer"]
 			if at == nil {
 				at = fmt.Sprint("?", cmp.Or(e["parameter"], e["header"]))
 			}
-			text += fmt.Sprintf("\n  %v %v", at, e["detail"])
+			text.WriteString(fmt.Sprintf("\n  %v %v", at, e["detail"]))
 		}
-		return s.Steady(text) + "\n"
+		return s.Steady(text.String()) + "\n"
 	}
 	if r.Body == nil {
 		text := fmt.Sprintf("%d %s", r.StatusCode, strings.ReplaceAll(string(r.Raw), "\n", "\n  "))

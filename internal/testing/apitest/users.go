@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"sync"
 	"testing"
-
-	"github.com/google/uuid"
-	"github.com/stretchr/testify/require"
+	"uuid"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -69,8 +67,7 @@ func (p *Pool) InviteStranger(role core.Role) {
 // NewUser gives the tenant a user with TestPassword.
 func (p *Pool) NewUser(name string, role core.Role) license.User {
 	p.T.Helper()
-	id, err := accounts.NewUserID()
-	require.NoError(p.T, err)
+	id := accounts.NewUserID()
 	return Committed(p, license.OpPutUser, &license.PutUser{
 		By: license.By{Platform: true}, ID: id, Email: name + "@acme.example", Name: name, Role: role, PasswordHash: testHash(),
 	}).User
@@ -95,7 +92,7 @@ func (p *Pool) NewSession(u license.User) string {
 // NewService gives the tenant a service account that lasts for a year.
 func (p *Pool) NewService(role core.Role) (token string, id core.KeyID) {
 	p.T.Helper()
-	token, id = secrets.NewServiceToken(), core.KeyID("service-"+uuid.NewString())
+	token, id = secrets.NewServiceToken(), core.KeyID("service-"+uuid.New().String())
 	Committed(p, license.OpPutServiceAccount, &license.PutServiceAccount{
 		By: license.By{Platform: true}, ID: id, Hash: secrets.HashToken(token), Name: string(id), Role: role, ExpiresMillis: Live.Shard.Now().AddDate(1, 0, 0).UnixMilli(),
 	})

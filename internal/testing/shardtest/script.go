@@ -229,8 +229,8 @@ func on[P, R any, PM fsm.Message[P], RM fsm.Message[R]](s *Script, op operation,
 // emptyToNil lets a decoded message equal a literal that leaves its empty slices out.
 func emptyToNil(v reflect.Value) {
 	if v.Kind() == reflect.Struct {
-		for i := range v.NumField() {
-			emptyToNil(v.Field(i))
+		for _, field := range v.Fields() {
+			emptyToNil(field)
 		}
 	} else if v.Kind() == reflect.Slice {
 		for i := range v.Len() {

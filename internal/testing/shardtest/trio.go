@@ -105,7 +105,7 @@ func (c *Trio) Start(which ...int) {
 	var started [3]*engine.Engine
 	for _, i := range which {
 		boot := c.Boot(i)
-		node, err := engine.Start(engine.Config{KEKs: boot.Keys, Domain: boot.Domain, Config: cluster.Config{
+		node, err := engine.Start(engine.Config{KEKs: boot.Keys, Domain: boot.Domain,
 			Format: uint8(c.Format),
 			NodeID: fmt.Sprintf("n%d", i), DataDir: boot.DataDir, RaftAddr: c.raft[i], GossipAddr: c.gossip[i], Join: c.gossip[:],
 			BootstrapExpect: 3, Groups: 2, Replicas: cmp.Or(c.Replicas, 3), Region: boot.Region, HTTPURL: fmt.Sprintf("http://n%d.test", i), Logger: logger,
@@ -114,8 +114,7 @@ func (c *Trio) Start(which ...int) {
 				m, err := engine.Machines{KEKs: boot.Keys, Logger: logger}.Open(id, dir)
 				return counted{m, &c.Asked[i][id]}, err
 			},
-			Tuning: trioTuning, Now: c.Now,
-		}})
+			Tuning: trioTuning, Now: c.Now})
 		require.NoError(c.T, err)
 		c.mu.Lock()
 		started[i], c.Nodes[i], c.Shards[i] = node, node.Node, node.Shard

@@ -35,7 +35,8 @@ func (n *loopback) lay() error {
 		return err
 	}
 	// The rule for local addresses usually comes first.
-	commands := "link set lo up\nrule add pref 100 lookup local\nrule del pref 0\n"
+	var commands strings.Builder
+	commands.WriteString("link set lo up\nrule add pref 100 lookup local\nrule del pref 0\n")
 	for _, l := range []line{n.servers, n.callers} {
 		if l.roundTrip == 0 {
 			continue
@@ -52,14 +53,14 @@ func (n *loopback) lay() error {
 				return err
 			}
 		}
-		commands += fmt.Sprintf(`link set %[1]s mtu 65000 txqueuelen 10000 up
+		commands.WriteString(fmt.Sprintf(`link set %[1]s mtu 65000 txqueuelen 10000 up
 route add 127.0.0.0/8 dev %[1]s table %[2]d
 rule add pref 10 iif lo from %[3]s lookup %[2]d
 rule add pref 10 iif lo to %[3]s lookup %[2]d
-`, name, l.host, l.address())
+`, name, l.host, l.address()))
 	}
 	ip := exec.Command("ip", "-batch", "-")
-	ip.Stdin = strings.NewReader(commands)
+	ip.Stdin = strings.NewReader(commands.String())
 	if out, err := ip.CombinedOutput(); err != nil {
 		return fmt.Errorf("%w %s", err, out)
 	}

@@ -135,7 +135,7 @@ func TestHeadOfADeletedMonthProvesNothing(t *testing.T) {
 // TestNumbersJumpAtARestore, within a month or at its beginning.
 func TestNumbersJumpAtARestore(t *testing.T) {
 	lost, h := newHistory(t, "ann"), newHistory(t, "ann")
-	chain := auditlog.Chain{Head: auditlog.Head{Records: 1000, Hash: h.heads[3].Hash}}
+	chain := auditlog.Chain{Records: 1000, Hash: h.heads[3].Hash}
 	record := auditlog.AppendRecord(nil, &license.Audit{Action: "cluster.restore"}, &auditlog.Salts{}, &auditlog.Last{})
 	h.runs[3] = auditlog.AppendBlock(auditlog.AppendHeader(nil, chain.Head, 3, 0), 3, 1, record)
 	for _, files := range [][]string{

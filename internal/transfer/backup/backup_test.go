@@ -28,7 +28,7 @@ func newKeys(t *testing.T, fill byte) *secrets.Keys {
 
 // files writes a group's state.
 func files(t *testing.T, id uint32, contents map[string]string) Captured {
-	c := Captured{Dir: t.TempDir(), Group: Group{ClusterID: "c1", ID: id, At: time.Now().UTC(), Entry: 7, Term: 2, Applied: 6}}
+	c := Captured{Dir: t.TempDir(), ClusterID: "c1", ID: id, At: time.Now().UTC(), Entry: 7, Term: 2, Applied: 6}
 	for name, content := range contents {
 		require.NoError(t, os.WriteFile(filepath.Join(c.Dir, name), []byte(content), 0o600))
 	}

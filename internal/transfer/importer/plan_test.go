@@ -102,8 +102,8 @@ func TestLimitsOfRulesAndGroups(t *testing.T) {
 	require.Len(t, read("EXCLUDE cad PROJECT p%d\n", core.MaxSeatRules-3, others).Notes, 1)
 
 	r := &reader{}
-	rules := slices.Repeat([]Rule{{Who: Who{User: "u"}}, {Who: Who{Host: "h"}}}, core.MaxGroupEntries/2+1)
-	require.Equal(t, []Rule{{Who: Who{Group: "full"}}, rules[0], rules[1]}, r.intoGroup(rules, "full"))
+	rules := slices.Repeat([]Rule{{User: "u"}, {Host: "h"}}, core.MaxGroupEntries/2+1)
+	require.Equal(t, []Rule{{Group: "full"}, rules[0], rules[1]}, r.intoGroup(rules, "full"))
 
 	require.Len(t, read("HOST_GROUP lab h%d\n", core.EnterpriseSize+1, "").Notes, 1)
 	plan = read("GROUP lab u%d\n", core.EnterpriseSize+1, "")

@@ -268,7 +268,7 @@ func (r *reader) includesByLine(f *feature, p *Product, ofProduct int) (lists []
 		case n > 0 && n != ofProduct:
 			narrower = true
 		case l.Start > r.today: // or it would have the rules of a license that ends before it
-			own.Include = []Rule{{Who: Who{User: "*"}}}
+			own.Include = []Rule{{User: "*"}}
 		default:
 			continue
 		}
@@ -463,7 +463,7 @@ func (r *reader) intoGroup(rules []Rule, name string) (rest []Rule) {
 		}
 		if g == nil {
 			g = r.groups.get(groupKey{name: name})
-			rest = append(rest, Rule{Who: Who{Group: g.Name}, Source: rule.Source, Key: rule.Key})
+			rest = append(rest, Rule{Group: g.Name, Source: rule.Source, Key: rule.Key})
 		}
 		if rule.User != "" {
 			g.Users = append(g.Users, rule.User)

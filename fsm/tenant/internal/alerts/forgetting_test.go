@@ -27,7 +27,7 @@ func begin(t *testing.T) *Txn {
 	store, err := fsm.OpenStore(fsm.StoreConfig{Dir: "data", FS: vfs.NewMem(), Kind: "alerts", Options: fsm.Options{WriteEvery: -1, FlushEvery: -1}})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, store.Discard()) })
-	return &Txn{Txn: txn.Txn{View: txn.View{Number: 1, Now: 1_800_000_000_000, Store: store}}, Tenant: Tenant{Inventory: defaults{}, State: &State{}}}
+	return &Txn{Number: 1, Now: 1_800_000_000_000, Store: store, Inventory: defaults{}, State: &State{}}
 }
 
 // TestUnusedFingerprintsMakeRoom: a full table forgets, once a day, those that were long unused and that

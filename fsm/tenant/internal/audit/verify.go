@@ -51,7 +51,7 @@ func queryVerify(read txn.Reader[View], ask *license.VerifyAudit) (*license.Audi
 
 // recompute walks the runs after a mark, and reports where the chain is broken, if it is.
 func recompute(runs *Reader, from Mark, want *State, ask *license.VerifyAudit) *license.AuditProof {
-	chain := auditlog.Chain{Head: auditlog.Head{Records: from.Sequence, Hash: from.Head}}
+	chain := auditlog.Chain{Records: from.Sequence, Hash: from.Head}
 	signed := auditlog.Head{Records: uint64(ask.Records), Hash: ask.Head}
 	known := signed.Records == 0 || signed.Records < from.Sequence || signed == chain.Head // whether the chain has the head that was read before
 	broken := func(format string, args ...any) *license.AuditProof {

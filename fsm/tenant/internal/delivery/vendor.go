@@ -65,7 +65,7 @@ const kindInvoice = "invoice.issued"
 func (t *Txn) SendInvoice(message *license.InvoiceMessage) {
 	e := t.Endpoints.invoices
 	if e == nil {
-		e = &endpoint{EndpointRecord: EndpointRecord{Endpoint: license.Endpoint{ID: license.InvoiceEndpoint, CreatedMillis: t.Now}}}
+		e = &endpoint{Endpoint: license.Endpoint{ID: license.InvoiceEndpoint, CreatedMillis: t.Now}}
 		t.Endpoints.invoices = e
 	}
 	e.Deliveries = max(e.Deliveries, t.Era) + 1

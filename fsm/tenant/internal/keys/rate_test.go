@@ -12,7 +12,7 @@ import (
 // again.
 func TestLimitedKey(t *testing.T) {
 	const minute, start = slotOfHour, 1000 * slotOfHour
-	k := &Key{Key: license.Key{Restrictions: license.Restrictions{CheckoutsPerMinute: 3, RequestsPerHour: 1}}}
+	k := &Key{Restrictions: license.Restrictions{CheckoutsPerMinute: 3, RequestsPerHour: 1}}
 	require.False(t, k.IsLimited(start))
 
 	perMinute := license.Rate{Policy: license.RateKeyMinute, Limit: 3}

@@ -52,7 +52,7 @@ func TestWindow(t *testing.T) {
 // TestRateCostsNoAllocation checks that counting checkouts allocates nothing but the windows
 // themselves, once.
 func TestRateCostsNoAllocation(t *testing.T) {
-	k := &Key{Key: license.Key{Restrictions: license.Restrictions{CheckoutsPerMinute: 1 << 20, RequestsPerHour: 1 << 20}}, table: &Table{}}
+	k := &Key{Restrictions: license.Restrictions{CheckoutsPerMinute: 1 << 20, RequestsPerHour: 1 << 20}, table: &Table{}}
 	now := int64(1_800_000_000_000)
 	take := func() {
 		now += 700

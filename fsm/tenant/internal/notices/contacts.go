@@ -36,8 +36,8 @@ func (t *Txn) applyPutNotice(p *license.PutNotice) (*license.Ack, error) {
 		}
 		t.removeNotice(at)
 	}
-	for i := len(t.State.notices) - 1; i >= 0; i-- {
-		if t.State.notices[i].ExpiresMillis <= t.Now {
+	for i, v := range slices.Backward(t.State.notices) {
+		if v.ExpiresMillis <= t.Now {
 			t.removeNotice(i)
 		}
 	}

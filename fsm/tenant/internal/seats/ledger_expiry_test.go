@@ -9,7 +9,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/calendar"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/supply"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/usage"
 )
 
 // requireDue checks that every pool with live leases is in the heap, and that no bound exceeds
@@ -159,7 +158,7 @@ func TestDueCorrectsOnlySoManyBoundsAtATime(t *testing.T) {
 }
 
 func ledgerAt(now int64) *Ledger {
-	return New(&Env{Moment: supply.Moment{Clock: usage.Clock{Now: now}}}).Ledger
+	return New(&Env{Now: now}).Ledger
 }
 
 func emptyPool(t *Tenant) *Pool {

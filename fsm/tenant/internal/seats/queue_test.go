@@ -22,7 +22,7 @@ func TestFullQueueTakesNoNewTicket(t *testing.T) {
 	PoolOf(lic).add([]stored.Allocation{{License: 1, Commit: 1}}, 1)
 	waitsIn := func(waiting int, ticket *Hold) ([]uint32, quote) {
 		PoolOf(lic).indexed().waiting.Size = waiting
-		a := &attempt{want: want{Requester: rules.NewRequester(&keys.Key{}, "ann", "", "", ""), count: 1, ticket: ticket}, pools: []*Pool{PoolOf(lic)}, by: lic}
+		a := &attempt{Requester: rules.NewRequester(&keys.Key{}, "ann", "", "", ""), count: 1, ticket: ticket, pools: []*Pool{PoolOf(lic)}, by: lic}
 		licenses := e.Decider.worthWaitingFor(a)
 		return licenses, a.quote
 	}

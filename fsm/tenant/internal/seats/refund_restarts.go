@@ -232,7 +232,7 @@ func (rf *refunds) withOutage(dead *Lease, restarts []restart) ([]restart, error
 			return nil, search.Err
 		}
 	}
-	restarts = append(restarts, restart{Restart: stored.Restart{Seats: seats, IssuedMillis: from.AtMillis, From: from, To: to}})
+	restarts = append(restarts, restart{Seats: seats, IssuedMillis: from.AtMillis, From: from, To: to})
 	slices.SortStableFunc(restarts, func(a, b restart) int { return cmp.Compare(a.IssuedMillis, b.IssuedMillis) })
 	return restarts, nil
 }

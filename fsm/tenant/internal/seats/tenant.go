@@ -48,7 +48,7 @@ type Owner interface{ Limit(core.Size) int }
 func NewTenant(owner Owner, number uint32, people *users.Table) Tenant {
 	return Tenant{
 		Owner: owner, Number: number, Status: core.TenantActive, Keys: keys.NewTable(number), Rules: rules.Book{People: people},
-		Table: supply.Table{Licenses: make(map[core.LicenseID]*supply.License), Products: make(map[core.ProductID][]*supply.License)},
+		Licenses: make(map[core.LicenseID]*supply.License), Products: make(map[core.ProductID][]*supply.License),
 	}
 }
 

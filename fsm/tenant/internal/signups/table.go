@@ -74,7 +74,7 @@ func (g *Table) Put(v txn.View, p *license.PutSignUp) *license.Ack {
 	case known != nil:
 		g.Remove(v.Store, v.Name)
 	}
-	u := &signUp{number: g.next(), record: record{Tenant: v.Name, Put: *p}}
+	u := &signUp{number: g.next(), Tenant: v.Name, Put: *p}
 	g.admit(u)
 	u.save(v.Store)
 	return txn.Ack(core.OK, "")

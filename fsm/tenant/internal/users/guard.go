@@ -107,7 +107,7 @@ func (t *Txn) guard(email [32]byte, u *user, p *license.Login) (begins bool) {
 	g := table.byEmail[email]
 	if g == nil {
 		t.makeRoom(now)
-		g = &guard{guardRecord: guardRecord{Email: email, SinceMillis: now}, sequence: table.next()}
+		g = &guard{Email: email, SinceMillis: now, sequence: table.next()}
 		table.admit(g)
 	}
 	g.Known, g.Last = u != nil, [16]byte(p.Session[:16])

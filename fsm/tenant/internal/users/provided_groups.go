@@ -185,7 +185,7 @@ func (t *Txn) applyProvideGroup(p *license.ProvideGroup) (*license.ProvidedGroup
 		return &license.ProvidedGroups{Code: code, Detail: detail}, nil
 	}
 	if g == nil {
-		g = &group{ProvidedGroup: license.ProvidedGroup{ID: p.ID, CreatedMillis: t.Now}, number: table.next()}
+		g = &group{ID: p.ID, CreatedMillis: t.Now, number: table.next()}
 		table.admit(g)
 	}
 	defer t.sweepGroups()

@@ -207,9 +207,9 @@ func (t *Txn) applyPutService(p *license.PutServiceAccount) (*license.ServiceAcc
 	case len(t.Users.services) >= core.MaxServiceAccounts:
 		return refusedService(core.PlanLimitExceeded, core.WhyServicesFull.Text(core.MaxServiceAccounts)), nil
 	}
-	s := &service{number: t.Users.nextService(), ServiceAccount: license.ServiceAccount{Role: p.Role, Scopes: p.Scopes, CreatedBy: maker, Key: license.Key{
+	s := &service{number: t.Users.nextService(), Role: p.Role, Scopes: p.Scopes, CreatedBy: maker, Key: license.Key{
 		ID: p.ID, Hash: p.Hash, AppName: p.Name, CreatedMillis: t.Now, ExpiresMillis: p.ExpiresMillis, Restrictions: license.Restrictions{Networks: p.Networks},
-	}}}
+	}}
 	t.Users.services = append(t.Users.services, s)
 	return t.storeService(s, actionServiceCreate, actor, &p.By), nil
 }

@@ -175,7 +175,7 @@ func (t *Txn) applyUpdateUser(p *license.UpdateUser) (*license.UserResult, error
 		return refusedUser(core.InvalidField, core.WhyNotOneOf.In("status", core.UserActive, core.UserDisabled)), nil
 	}
 	_, code = t.Authorize(&p.By, manageRoles(u.User.Role, changed.Role))
-	after := user{userRecord: userRecord{User: changed}}
+	after := user{User: changed}
 	switch {
 	case code != core.OK:
 		return refusedUser(code, ""), nil

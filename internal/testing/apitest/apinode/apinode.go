@@ -15,7 +15,14 @@ import (
 func Main(m *testing.M) { apitest.Main(m, assemble) }
 
 func assemble(cfg apitest.Config) *apitest.Server {
-	s := api.New(api.Config(cfg))
+	s := api.New(api.Config{
+		Shard: cfg.Shard, Node: cfg.Node, NodeID: cfg.NodeID, Domain: cfg.Domain, Scheme: cfg.Scheme, Port: cfg.Port,
+		TrustedProxies: cfg.TrustedProxies, ProxyClientCerts: cfg.ProxyClientCerts, ClientCAs: cfg.ClientCAs,
+		IdleTimeout: cfg.IdleTimeout, MaxAnonymous: cfg.MaxAnonymous, MaxAnonymousPerClient: cfg.MaxAnonymousPerClient, Places: cfg.Places,
+		Logger: cfg.Logger, Tracer: cfg.Tracer, Sampler: cfg.Sampler, Metrics: cfg.Metrics, Portal: cfg.Portal, Legal: cfg.Legal, NoSignUps: cfg.NoSignUps,
+		Resolver: cfg.Resolver, DeletionGrace: cfg.DeletionGrace, Webhooks: cfg.Webhooks, Providers: cfg.Providers, Operators: cfg.Operators,
+		DevDNS: cfg.DevDNS, OneProcess: cfg.OneProcess, NoMail: cfg.NoMail, Warnings: cfg.Warnings, About: cfg.About, DataDir: cfg.DataDir,
+	})
 	return &apitest.Server{
 		Config: cfg, Serve: s.Serve, ServeAdmin: s.Admin.Serve, Shutdown: s.Shutdown, TLS: s.TLS,
 		TenantURL: s.TenantURL, BaseURL: s.BaseURL, VendorsURL: s.VendorsURL,
