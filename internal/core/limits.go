@@ -15,9 +15,9 @@ const (
 	MaxListBodyBytes = 8 << 20
 	// MaxHeaderBytes bounds the request line and headers together (431).
 	MaxHeaderBytes = 16 << 10
-	// MaxCommandBytes bounds one command to a state machine. Commands made from valid request
-	// bodies fit; anything larger fails (500).
-	MaxCommandBytes = 2 << 20
+	// MaxCommandBytes bounds one command to a state machine. The largest is a page of a tenant that
+	// moves, which has a whole run of audit records; anything larger fails (500).
+	MaxCommandBytes = 32 << 20
 	// MaxJSONDepth bounds the nesting of a JSON body (400).
 	MaxJSONDepth = 32
 	// HeaderTimeout is how long a client may take to send its headers.
@@ -172,8 +172,8 @@ const (
 	MaxPDFRows = 10_000
 
 	// MaxInvoiceLines bounds the lines of one invoice, and MaxInvoiceBytes their encoded size.
-	// What exceeds either goes on further invoices for the same customer and month. A state
-	// machine does not decode texts of more than 64 KiB in a command.
+	// What exceeds either goes on further invoices for the same customer and month. A command
+	// takes no byte string of more than 64 KiB (license.MaxLength).
 	MaxInvoiceLines = 200
 	MaxInvoiceBytes = 48 << 10
 

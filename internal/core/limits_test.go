@@ -152,7 +152,7 @@ func TestLimitsOfMachinesStay(t *testing.T) {
 // TestLimitsOfANode checks the bounds that operators size their machines by.
 func TestLimitsOfANode(t *testing.T) {
 	requireLimits(t, [][2]int64{
-		{core.MaxCommandBytes, 2 << 20}, {core.MinFreeDisk, 256 << 20}, {core.MaxAnonymous, 32_768}, {core.MaxAnonymousPerClient, 8192},
+		{core.MaxCommandBytes, 32 << 20}, {core.MinFreeDisk, 256 << 20}, {core.MaxAnonymous, 32_768}, {core.MaxAnonymousPerClient, 8192},
 		{core.MaxEventStreams, 5000}, {core.MaxEventsAtOnce, 25}, {core.MaxEventsLooked, 500}, {core.ManyStreams, 100},
 		{core.MaxWaitingRequests, 10_000}, {core.MaxPasswordsWaiting, 256}, {core.MaxAccountsOfOne, 16}, {core.MaxNodeMetricsProducts, 200},
 		{core.MaxSSOReply, 1 << 20}, {core.MaxSSOProviders, 1000}, {core.MaxSSORequests, 64}, {core.MaxSSOWaiting, 512}, {core.EnterpriseCheckoutsPerMinute, 120_000},
