@@ -21,7 +21,7 @@ func TestArchiveAfterTheLargestBatch(t *testing.T) {
 	var products []string
 	for i := range 1 + core.MaxWith {
 		id := strings.Repeat(string(rune('a'+i)), core.MaxIDLength)
-		tenant.Licenses = append(tenant.Licenses, platform.LicenseSpec{ProductID: core.ProductID(id), Terms: license.Terms{Constraint: "*", CommitQty: 1000}})
+		tenant.Licenses = append(tenant.Licenses, platform.LicenseSpec{ProductID: core.ProductID(id), Constraint: "*", CommitQty: 1000})
 		products = append(products, `"product_id":"`+id+`"`)
 	}
 	created, err := platform.CreateTenant(t.Context(), apitest.Live.Shard, tenant)

@@ -51,7 +51,7 @@ type post struct {
 var kek = bytes.Repeat([]byte{7}, 32)
 
 func newWorld(t *testing.T) *world {
-	w := &world{site: site{t: t, dir: t.TempDir(), mails: map[string][]string{}}, given: map[string]string{}, issued: map[string]document{}}
+	w := &world{t: t, dir: t.TempDir(), mails: map[string][]string{}, given: map[string]string{}, issued: map[string]document{}}
 	var err error
 	w.dns, err = dnstxt.Listen("127.0.0.1:0")
 	require.NoError(t, err)
