@@ -116,6 +116,7 @@ sections:
       - {names: [fields], except: [c, cpp, dotnet], why: "They are in the message, since a list would need a handle of its own in C."}
       - {names: [title], only: [go, rust], why: It follows from the code. The others show it if there is no detail.}
       - {names: [license_id], only: [go], why: "It comes with already_exists, which no call about a lease gets."}
+      - {names: [cause], only: [go], why: "The commands advise by it. A library that waits is refused at once if waiting would not help."}
 
   error kinds:
     at_least: 9
