@@ -30,7 +30,6 @@ type contractWork struct {
 	rig                   *rig
 	work                  *workload
 	tenant, owner, vendor *tenant
-	earlier               bool      // an earlier release may answer, which makes offers and takes no effective_date
 	sold                  int       // licenses so far
 	weights               []int64   // of the product under each license in turn; 1: the license is its own
 	changed               time.Time // when the tenant last saw a change
@@ -64,8 +63,8 @@ type holding struct {
 	asked, granted, returning int64
 }
 
-func newContractWork(ctx context.Context, r *rig, work *workload, earlier bool) (c *contractWork, err error) {
-	c = &contractWork{rig: r, work: work, earlier: earlier, weights: []int64{1, 3, 1}, inTokens: map[string]bool{}}
+func newContractWork(ctx context.Context, r *rig, work *workload) (c *contractWork, err error) {
+	c = &contractWork{rig: r, work: work, weights: []int64{1, 2, 10, 1}, inTokens: map[string]bool{}}
 	if c.tenant, err = r.createTenant(ctx, tenantSpec{"tenant-contracts", entitlement{Commit: 1}, 1}, "--owner-email", contractOwner); err != nil {
 		return nil, err
 	}
@@ -146,7 +145,7 @@ func (c *contractWork) sell(ctx context.Context) {
 		c.atMost(max(first, then))
 		terms := seatsOf(then, weight)
 		amendment := map[string]any{"entitlement": terms}
-		if !c.earlier && round%4 < 2 {
+		if round%4 < 2 {
 			terms["pricing"] = map[string]any{"commit_fee_monthly": 200} // free seats can't be accepted early
 			amendment["effective_date"] = time.Now().UTC().AddDate(0, 1, 0).Format(time.DateOnly)
 		}
@@ -166,9 +165,6 @@ func (c *contractWork) send(ctx context.Context, a attempt) (ans answer, done bo
 	}
 	if accept, waits := acceptance(ans); waits {
 		accept.tenant = c.owner
-		for c.earlier && ctx.Err() == nil && c.settle(ctx, accept).status == http.StatusNotFound { // an offer's delivery is being resumed; sell bounds that
-			sleep(ctx, 500*time.Millisecond)
-		}
 		_, done = c.demand(ctx, accept)
 		c.locked(func() { c.tally.Accepted++ })
 	}
@@ -256,9 +252,6 @@ func (c *contractWork) change(ctx context.Context, count *int, id string, a atte
 				sleep(ctx, changeEvery)
 			}
 			return
-		}
-		if c.earlier && units > 0 { // the reply to a repeated amendment may not say that it waits
-			c.settle(ctx, attempt{tenant: c.owner, method: "POST", path: a.path + "/accept-price", body: map[string]any{"commit_fee_monthly": 100, "overage_per_use": 1}})
 		}
 	}
 }

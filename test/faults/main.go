@@ -115,25 +115,14 @@ func chaos(ctx context.Context, opt options, dir string) error {
 	if err := f.open(ctx, binary, pools); err != nil {
 		return err
 	}
-	view, err := f.rig.view(ctx)
-	if err != nil {
+	if f.seats, err = newSeatWork(ctx, f.rig, f.work); err != nil {
 		return err
 	}
-	if view.Format > 1 { // the first format has no queue
-		if f.seats, err = newSeatWork(ctx, f.rig, f.work, view.Format == 4); err != nil {
-			return err
-		}
+	if f.contracts, err = newContractWork(ctx, f.rig, f.work); err != nil {
+		return err
 	}
-	if view.Format > 2 { // earlier ones have no add-ons or jobs, and count each license alone
-		if f.contracts, err = newContractWork(ctx, f.rig, f.work, view.Format < 5); err != nil {
-			return err
-		}
-		if view.Format > 3 { // in earlier ones a lease keeps the weight of its grant
-			f.contracts.weights = []int64{1, 2, 10, 1}
-		}
-		if f.jobs, err = newJobWork(ctx, f.rig, f.work, f.contracts.vendor); err != nil {
-			return err
-		}
+	if f.jobs, err = newJobWork(ctx, f.rig, f.work, f.contracts.vendor); err != nil {
+		return err
 	}
 	fmt.Printf("%s %d nodes serve, %d pools of %d tenants, data in %s\n", f.stamp(), len(f.rig.nodes), len(f.work.pools), len(f.tenants), dir)
 	if err := f.storm(ctx); err != nil {

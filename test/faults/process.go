@@ -66,7 +66,8 @@ func (n *process) launch(argv []string) error {
 	}
 	n.starts++
 	if n.release != "" && (n.older || !n.upgrades && n.starts%2 == 0) {
-		argv = released(argv, n.binary, n.release)
+		argv = slices.Clone(argv)
+		argv[slices.Index(argv, n.binary)] = n.release
 	}
 	start := func() error {
 		return n.Start(argv, n.env, n.logPath, func(err error) {
@@ -79,17 +80,6 @@ func (n *process) launch(argv []string) error {
 		return start()
 	}
 	return n.disk.Start(start)
-}
-
-// released returns a command line as it runs another release, which does not know the
-// flag that moves clocks.
-func released(argv []string, binary, release string) []string {
-	argv = slices.Clone(argv)
-	argv[slices.Index(argv, binary)] = release
-	if at := slices.Index(argv, clockFlag); at >= 0 {
-		argv = slices.Delete(argv, at, at+2)
-	}
-	return argv
 }
 
 // lastTerm returns when a group's leader last opened a term, by the nodes'

@@ -131,7 +131,7 @@ func (r *rig) newProcess(i int, edge, admin string) *process {
 		"--replicas", "3", "--domain", rigDomain, "--ready-file", r.readyFile(id), clockFlag, r.clockFile(id),
 		"--mail-dir", r.mailDir(),
 	}
-	if r.cfg.secured() && r.cfg.release == "" { // the one before reads no such file
+	if r.cfg.secured() {
 		argv = append(argv, "--join-token-file", r.tokenFile())
 	} else {
 		argv = append(argv, "--join-token", joinToken)

@@ -260,14 +260,12 @@ func (f *faultRun) kinds() []faultKind {
 	if !f.opt.wrongClock { // with a second one, no clock need be right
 		kinds = append(kinds, skewKinds...)
 	}
-	if f.opt.release == "" { // the one before knows nothing of them
-		kinds = slices.Concat(kinds, memberKinds, moveKinds, damageKinds)
-		if f.opt.disk {
-			kinds = append(kinds, slowKinds...)
-		}
-		if f.rig.cfg.secured() {
-			kinds = append(kinds, keyKinds...)
-		}
+	kinds = slices.Concat(kinds, memberKinds, moveKinds, damageKinds)
+	if f.opt.disk {
+		kinds = append(kinds, slowKinds...)
+	}
+	if f.rig.cfg.secured() {
+		kinds = append(kinds, keyKinds...)
 	}
 	if f.network != nil {
 		kinds = append(kinds, partitionKinds...)

@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"sync"
 	"time"
 )
@@ -42,18 +41,6 @@ type seatTerms struct {
 // fair reports whether nobody but the owner of a reservation has a right to pass a ticket.
 func (s *seatTerms) fair() bool {
 	return s.perUser == 0 && s.perProject == 0 && !s.shared && !s.lingers
-}
-
-// withoutHolders returns the terms with a user of its own for each guest who waits.
-func (s *seatTerms) withoutHolders() *seatTerms {
-	apart := *s
-	apart.guests = slices.Clone(s.guests)
-	for i, g := range s.guests {
-		if g.manner == waits && g.user != seatVIP {
-			apart.guests[i].user = fmt.Sprint(s.name, i)
-		}
-	}
-	return &apart
 }
 
 // manner is how a guest asks for seats.
@@ -152,9 +139,8 @@ type seatWork struct {
 	tally seatTally
 }
 
-// newSeatWork makes the tenant, and sets terms as its vendor and rules as its owner. holdersPass says that the
-// cluster uses format 4, in which a user who holds seats may overtake.
-func newSeatWork(ctx context.Context, r *rig, work *workload, holdersPass bool) (*seatWork, error) {
+// newSeatWork makes the tenant, and sets terms as its vendor and rules as its owner.
+func newSeatWork(ctx context.Context, r *rig, work *workload) (*seatWork, error) {
 	const email = "owner@seats.example"
 	t, err := r.createTenant(ctx, tenantSpec{seatTenant, entitlement{Commit: seatsOfPool}, len(seatPlans)}, "--owner-email", email)
 	if err != nil {
@@ -172,9 +158,6 @@ func newSeatWork(ctx context.Context, r *rig, work *workload, holdersPass bool) 
 	steps := []attempt{{tenant: owner, method: "PUT", path: "/api/v1/groups/owners", body: map[string]any{"users": []string{seatOwner}}}}
 	for i, p := range t.pools {
 		terms := &seatPlans[i]
-		if holdersPass && terms.fair() {
-			terms = terms.withoutHolders()
-		}
 		s.pools = append(s.pools, &seatPool{pool: p, terms: terms})
 		if license := terms.license(); len(license) > 0 {
 			body := map[string]any{"entitlement": map[string]any{"seat_terms": license}}
