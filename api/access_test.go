@@ -3,7 +3,6 @@ package api
 import (
 	"bufio"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -14,11 +13,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
@@ -356,30 +353,4 @@ func TestOneConnectionManyAskers(t *testing.T) {
 			ask(j)
 		}
 	}
-}
-
-// TestDuringAnUpgrade: what only the next format has is left out, so that requests still work.
-func TestDuringAnUpgrade(t *testing.T) {
-	ca := apitest.NewTestCA(t, "Cluster", nil, nil)
-	node, p := apitest.NewProbe(t, func(cfg *apitest.Config) {
-		roots := x509.NewCertPool()
-		roots.AddCert(ca.Cert)
-		cfg.ClientCAs, cfg.ProxyClientCerts = func() *x509.CertPool { return roots }, true
-		cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("192.0.2.7/32")}
-	}), apitest.NewPool(t, 5, 0)
-	owner := p.Admin()
-	key, _ := p.Generate(owner, `,"require_mtls":true,"client_cert_cn":"ws"`)
-	node.ClusterFormat = fsm.FirstFormat
-	checkout := func(by *apitest.TestCA) *apitest.Reply {
-		return node.Ask(p.Host(), key, "POST", apitest.PathCheckout, `{"product_id":"cad","user":"u"}`,
-			apitest.Header{wire.HeaderBinary, testBinary}, apitest.Header{apitest.ClientCertField, apitest.ByteSequence(by.Client("ws", nil).Leaf)})
-	}
-	checkout(ca).Wants(t, 201, "")
-	checkout(apitest.NewTestCA(t, "Other", nil, nil)).Wants(t, 403, "client_certificate_required")
-	invited := node.Ask(p.Host(), owner, "POST", "/api/v1/users", `{"email":"hans@acme.example","name":"Hans","role":"viewer"}`, apitest.Header{wire.HeaderLanguage, "de"})
-	require.Empty(t, invited.Wants(t, 201, "").Text("language"))
-	c := liveAPI().Acquire(&fasthttp.RequestCtx{})
-	c.HTTP.Request.Header.Set(wire.HeaderLanguage, "fr")
-	require.Empty(t, c.NewUsersLanguage(), "no format has this one")
-	node.Ask(p.Host(), owner, "PATCH", "/api/v1/settings", `{"overage":{"deny":true}}`).Wants(t, 200, "")
 }

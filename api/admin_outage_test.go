@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -23,14 +22,11 @@ import (
 // The other one's replica then keeps what it was asked before.
 type secondNode struct {
 	shard.Engine
-	format  uint8
 	cut     atomic.Bool
 	full    atomic.Bool // no group but the directory has room on its disks
 	replica sync.Map    // answers by query
 	server  *apitest.Server
 }
-
-func (n *secondNode) Format() uint8 { return n.format }
 
 func (n *secondNode) Propose(ctx context.Context, group cluster.GroupID, command []byte) (cluster.Reply, error) {
 	if n.cut.Load() && group == shard.DirectoryGroup {
@@ -58,8 +54,8 @@ func (n *secondNode) Query(ctx context.Context, group cluster.GroupID, query []b
 }
 
 // startSecond returns such a node and its admin address.
-func startSecond(t *testing.T, format fsm.Format) (*secondNode, string) {
-	node, quiet := &secondNode{Engine: apitest.Live.Node, format: uint8(format)}, slog.New(slog.NewTextHandler(io.Discard, nil))
+func startSecond(t *testing.T) (*secondNode, string) {
+	node, quiet := &secondNode{Engine: apitest.Live.Node}, slog.New(slog.NewTextHandler(io.Discard, nil))
 	s := shard.New(shard.Config{Node: apitest.Live.Node, Engine: node, Domain: "localhost", Logger: quiet})
 	require.NoError(t, s.Boot(t.Context(), shard.BootConfig{Keys: apitest.TestKeys, Region: "eu-central", Domain: "localhost", DataDir: t.TempDir()}))
 	server := apitest.New(apitest.Config{Shard: s, Node: apitest.Live.Node, NodeID: "n2", Domain: "localhost", Scheme: "http", Logger: quiet, Metrics: prometheus.NewRegistry()})
@@ -81,38 +77,31 @@ func TestRevokedTokenOnCutOffNode(t *testing.T) {
 	t.Parallel()
 	p := apitest.NewPool(t, 1, 0)
 	limits, limit := "/v1/tenants/"+string(p.Tenant)+"/limits", `{"checkouts_per_minute":7}`
-	for _, format := range []fsm.Format{fsm.FirstFormat, fsm.LatestFormat} {
-		name, token := apitest.NewOperator(t, "all")
-		if format == fsm.FirstFormat {
-			token = apitest.Live.Shard.Secrets().AdminToken // there is no other one
-		}
-		node, admin := startSecond(t, format)
-		do := func(method, path, body string) *apitest.Reply {
-			return apitest.Send(t, admin, "", method, path, body, apitest.Header{"Authorization", "Bearer " + token})
-		}
-		do("PUT", limits, limit).Wants(t, 200, "")
-		node.cut.Store(true)
-		apitest.AdminDo(t, "POST", "/v1/tokens/"+name+"/revoke", "").Wants(t, 200, "")
-
-		do("PUT", limits, limit).Wants(t, 503, "no_leader")
-		do("POST", "/v1/tokens", `{"name":"thief","scope":"all"}`).Wants(t, 503, "no_leader")
-		do("GET", "/v1/cluster", "").Wants(t, 200, "")
-		do("HEAD", "/v1/plans", "").Wants(t, 200, "")
-		do("GET", "/v1/tenants/"+string(p.Tenant)+"/leases", "").Wants(t, 200, "")
-		do("POST", "/v1/cluster/upgrade", `{"hold":false}`).Wants(t, 200, "")
-		do("POST", "/v1/cluster/join", `{"addresses":["127.0.0.1:x"]}`).Wants(t, 422, "invalid_field")
-
-		node.cut.Store(false)
-		if format == fsm.LatestFormat {
-			do("GET", "/v1/cluster", "").Wants(t, 401, "key_revoked")
-		}
+	name, token := apitest.NewOperator(t, "all")
+	node, admin := startSecond(t)
+	do := func(method, path, body string) *apitest.Reply {
+		return apitest.Send(t, admin, "", method, path, body, apitest.Header{"Authorization", "Bearer " + token})
 	}
+	do("PUT", limits, limit).Wants(t, 200, "")
+	node.cut.Store(true)
+	apitest.AdminDo(t, "POST", "/v1/tokens/"+name+"/revoke", "").Wants(t, 200, "")
+
+	do("PUT", limits, limit).Wants(t, 503, "no_leader")
+	do("POST", "/v1/tokens", `{"name":"thief","scope":"all"}`).Wants(t, 503, "no_leader")
+	do("GET", "/v1/cluster", "").Wants(t, 200, "")
+	do("HEAD", "/v1/plans", "").Wants(t, 200, "")
+	do("GET", "/v1/tenants/"+string(p.Tenant)+"/leases", "").Wants(t, 200, "")
+	do("POST", "/v1/cluster/upgrade", `{"hold":false}`).Wants(t, 200, "")
+	do("POST", "/v1/cluster/join", `{"addresses":["127.0.0.1:x"]}`).Wants(t, 422, "invalid_field")
+
+	node.cut.Store(false)
+	do("GET", "/v1/cluster", "").Wants(t, 401, "key_revoked")
 }
 
 // TestRevokedWithoutAudit: whoever has stolen a token is locked out, and a cluster is mended, although
 // the audit log can't be written. Other changes wait for the log.
 func TestRevokedWithoutAudit(t *testing.T) {
-	node, admin := startSecond(t, fsm.LatestFormat)
+	node, admin := startSecond(t)
 	name, token := apitest.NewOperator(t, "all")
 	other, stolen := apitest.NewOperator(t, "all")
 	defer apitest.AdminDo(t, "POST", "/v1/tokens/"+other+"/revoke", "")
@@ -125,24 +114,4 @@ func TestRevokedWithoutAudit(t *testing.T) {
 	do(stolen, "/v1/cluster/remove", `{"node":"nobody"}`).Wants(t, 404, "not_found")
 	do(stolen, "/v1/tokens/"+name+"/revoke", "").Wants(t, 200, "")
 	do(token, "/v1/cluster/upgrade", `{"hold":false}`).Wants(t, 401, "key_revoked")
-}
-
-// TestNoAuditBeforeFormat2: a cluster that still has an older release changes as before.
-func TestNoAuditBeforeFormat2(t *testing.T) {
-	_, admin := startSecond(t, fsm.FirstFormat)
-	records := func() any { return apitest.AdminDo(t, "GET", "/v1/audit/verify", "").Wants(t, 200, "").Body["records"] }
-	p := apitest.NewPool(t, 1, 0)
-	apitest.AdminDo(t, "PUT", "/v1/tenants/"+string(p.Tenant)+"/limits", `{"checkouts_per_minute":6}`).Wants(t, 200, "") // opens the log
-	before := records()
-	apitest.Send(t, admin, "", "PUT", "/v1/tenants/"+string(p.Tenant)+"/limits", `{"checkouts_per_minute":7}`,
-		apitest.Header{"Authorization", "Bearer " + apitest.Live.Shard.Secrets().AdminToken}).Wants(t, 200, "")
-	require.Equal(t, before, records())
-}
-
-// TestOnlyFinishingRaisesTheFormat, which takes the directory's leader.
-func TestOnlyFinishingRaisesTheFormat(t *testing.T) {
-	node := apitest.NewProbe(t)
-	node.ClusterFormat, node.Down = fsm.FirstFormat, true
-	node.Ask("", apitest.Live.Shard.Secrets().AdminToken, "POST", "/v1/cluster/upgrade", `{"hold":false}`).Wants(t, 200, "")
-	node.Ask("", apitest.Live.Shard.Secrets().AdminToken, "POST", "/v1/cluster/upgrade", `{"finish":true}`).Wants(t, 503, "storage_full")
 }

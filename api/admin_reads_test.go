@@ -11,7 +11,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/api/admin"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
 
@@ -29,7 +28,7 @@ func TestTenantSeesOperatorsReads(t *testing.T) {
 	p.Checkout("alice").Wants(t, 201, "")
 	refused := p.As(owner, "GET", "/api/v1/licenses/none", "").Header.Get(wire.HeaderRequestID)
 	name, token := apitest.NewOperator(t, "read")
-	_, second := startSecond(t, fsm.LatestFormat)
+	_, second := startSecond(t)
 	for list := range strings.FieldsSeq("licenses usage audit/verify leases leases?limit=1 overage keys audit audit?limit=1") {
 		path := "/v1/tenants/" + string(p.Tenant) + "/" + list
 		apitest.WithToken(t, token, "GET", path, "").Wants(t, 200, "")
@@ -44,7 +43,7 @@ func TestOperatorsReadWhileTheGroupTakesNoWrites(t *testing.T) {
 	p := apitest.NewPool(t, 1, 0)
 	owner := p.Admin()
 	name, token := apitest.NewOperator(t, "read")
-	node, second := startSecond(t, fsm.LatestFormat)
+	node, second := startSecond(t)
 	node.full.Store(true)
 	for _, list := range []string{"/leases", "/audit", "/leases"} {
 		apitest.Send(t, second, "", "GET", "/v1/tenants/"+string(p.Tenant)+list, "", apitest.Header{"Authorization", "Bearer " + token}).Wants(t, 200, "")

@@ -217,10 +217,6 @@ func TestWeeklyMailIsDueOnMondays(t *testing.T) {
 			whole(node.Server).Admin.MailOperators(ctx, "ops@example.com", "https://admin")
 		})
 	}
-	node.ClusterFormat = fsm.FirstFormat
-	mailFor(3 * day)
-	require.Empty(t, sent)
-	node.ClusterFormat = fsm.LatestFormat
 	mailFor(11 * day)
 	require.Len(t, sent, 2+24*60)
 	require.Equal(t, []string{"Mon 3 06:00 10959 ops@example.com https://admin", "Mon 3 06:01 10959 ops@example.com https://admin", "Mon 10 06:00 10966 ops@example.com https://admin"}, sent[:3])

@@ -200,15 +200,3 @@ func TestPagesOfVerificationLeadToTheHead(t *testing.T) {
 		get("&limit=100001").Wants(t, 422, "invalid_field")
 	}
 }
-
-// TestRetentionAndArchivesWaitForTheUpgrade of all nodes.
-func TestRetentionAndArchivesWaitForTheUpgrade(t *testing.T) {
-	node, p := apitest.NewProbe(t), apitest.NewPool(t, 1, 0)
-	owner := p.NewSession(p.NewUser("keeper", core.RoleOwner))
-	node.ClusterFormat = 2
-	node.Ask(p.Host(), owner, "PUT", "/api/v1/audit/retention", `{"days":90}`).Wants(t, 503, "not_caught_up")
-	for _, path := range []string{"retention", "archive", "verify?cursor=x"} {
-		node.Ask(p.Host(), owner, "GET", "/api/v1/audit/"+path, "").Wants(t, 503, "not_caught_up")
-	}
-	node.Ask(p.Host(), owner, "GET", "/api/v1/audit/verify?limit=5", "").Wants(t, 200, "")
-}

@@ -95,8 +95,6 @@ func TestFiltersOfSeats(t *testing.T) {
 		p.Post("/api/v1/licenses/batch", `{"operations":[{"op":"checkout","user":"`+user+`","product_id":"`+product+`","wait_seconds":600}]}`, on("ws-"+user))
 	}
 	p.As(owner, "PATCH", "/api/v1/privacy", `{"names":"administrators"}`).Wants(t, 200, "")
-	old := apitest.NewProbe(t)
-	old.ClusterFormat = 3
 	lingering := "licenses/" + id + "/lingering"
 	for path, users := range map[string]string{
 		"leases?product_id=SOLVER": "[anna]", "leases?product_id=davinci": "[anna] [ben]", "leases?hostname=ws-A": "[anna]",
@@ -110,11 +108,9 @@ func TestFiltersOfSeats(t *testing.T) {
 			want = nil // names are hidden
 		}
 		assert.Len(t, p.Listed(viewer, path, "user"), len(want), path)
-		old.Ask(p.Host(), owner, "GET", path, "").Wants(t, 503, "not_caught_up")
 	}
 	for _, filter := range []string{"product_id=solver", "hostname=ws-b"} {
 		assert.Len(t, apitest.AdminDo(t, "GET", "/v1/tenants/"+string(p.Tenant)+"/leases?"+filter, "").Items(), 1)
 	}
-	old.ClusterFormat = 2
-	assert.Empty(t, old.Ask(p.Host(), owner, "GET", "/api/v1/licenses?product_id=other", "").Wants(t, 200, "").Items())
+	assert.Empty(t, p.As(owner, "GET", "/api/v1/licenses?product_id=other", "").Wants(t, 200, "").Items())
 }

@@ -59,10 +59,6 @@ func TestScopesStay(t *testing.T) {
 	token := p.As(owner, "POST", path+"/rotate", "").Wants(t, 200, "").Text("token")
 	apitest.Members(t, p.As(token, "GET", "/api/v1/me", "").Body, `{"permissions":["view_licenses","view_costs"]}`)
 	p.As(token, "PUT", "/api/v1/billing-details", "{}").Wants(t, 403, "missing_scope")
-
-	lagging := apitest.NewProbe(t)
-	lagging.ClusterFormat = 3
-	require.Equal(t, "not_caught_up", lagging.Ask(p.Host(), token, "GET", "/api/v1/users", "").Text("code"))
 }
 
 func TestProvisioningTakesOverNoAdministrator(t *testing.T) {

@@ -3,7 +3,6 @@ package api
 import (
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -94,21 +93,4 @@ func TestLongListOfNamedUsersKeepsItsDays(t *testing.T) {
 	refused := p.As(admin, "PUT", at+"/named-users", usersBody(engineers(20_000, 30_000))).Wants(t, 422, "invalid_field")
 	require.Contains(t, refused.Text("detail"), "must keep")
 	require.Empty(t, p.As(admin, "GET", at+"/named-users?consistency=linearizable&q=e20000", "").Wants(t, 200, "").Body["users"])
-}
-
-func TestNamedUsersComeWholeDuringAnUpgrade(t *testing.T) {
-	p := apitest.NewPool(t, 1, 0)
-	admin := p.Admin()
-	vendor, _ := apitest.NewVendor(t)
-	made := vendor.NewLicense(apitest.Generation(p.Tenant, "named", "/entitlement/seat_terms", `{"named_users":5}`)).Wants(t, 201, "")
-	at := "/api/v1/licenses/" + made.Text("license_id") + "/named-users"
-	p.As(admin, "PUT", at, `{"users":["ann","bob","cem"]}`).Wants(t, 200, "")
-
-	node, _ := startSecond(t, 2)
-	public, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	go func() { _ = node.server.Serve(public) }()
-	page := apitest.Send(t, public.Addr().String(), p.Host(), "GET", at+"?limit=1", "", apitest.Header{"Authorization", "Bearer " + admin}).Wants(t, 200, "")
-	require.Len(t, page.Body["users"], 3)
-	apitest.Members(t, page.Body, `{"total":3,"next_cursor":null}`)
 }

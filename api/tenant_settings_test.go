@@ -9,7 +9,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
@@ -34,7 +33,7 @@ func TestSettingsChangedAtOnce(t *testing.T) {
 	}
 }
 
-// TestRulesAsTheyAreSet: in order, with each cap in its license's currency, and in a form that the cluster's format has.
+// TestRulesAsTheyAreSet: in order, and with each cap in its license's currency.
 func TestRulesAsTheyAreSet(t *testing.T) {
 	node := apitest.NewProbe(t)
 	_, p, yen := apitest.Licensed(t, "/entitlement/pricing/currency", `"JPY"`)
@@ -44,10 +43,6 @@ func TestRulesAsTheyAreSet(t *testing.T) {
 		node.Ask(p.Host(), session, "PATCH", "/api/v1/settings", body).Wants(t, 200, "")
 		return apitest.Proposed[license.SetRules](node, "OpRules")
 	}
-	node.ClusterFormat = fsm.FirstFormat
-	require.Zero(t, set(`{"fingerprints":{"mode":"learn"}}`).Keep)
-
-	node.ClusterFormat = fsm.LatestFormat
 	sent := set(fmt.Sprintf(`{"vendors":{"accept_domains":["b.example","a.example"],"defaults":{"d":"v","b":"w","c":"v","a":"x"}},"fingerprints":{"mode":"learn"},
 		"overage":{"caps":[{"license_id":%q,"max_cost":3},{"license_id":%q,"max_cost":3},{"key_id":%q,"max_uses":2,"max_cost":null}]}}`, yen, p.License, key))
 	require.Equal(t, license.RuleDenyOverage|license.RuleDenyWaiting|license.RuleDenyKept|license.RuleAlerts, sent.Keep)

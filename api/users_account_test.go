@@ -15,7 +15,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/mails"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/accounts"
@@ -259,10 +258,9 @@ type served struct {
 	ahead   atomic.Int64
 }
 
-func newServed(t *testing.T, f fsm.Format) *served {
+func newServed(t *testing.T) *served {
 	c := shardtest.New(t)
 	s := &served{t: t, cluster: c}
-	c.Format = f
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }
 	c.Start(0, 1, 2)
 	_, err := platform.CreateTenant(t.Context(), c.Shards[0], platform.CreateTenantRequest{ID: "acme"})
@@ -300,7 +298,7 @@ func (s *served) logIn() string {
 // TestOwnershipNeedsConfirmation: long after logging in, a session alone neither deletes a tenant nor
 // changes who owns it; logging in again or the password is enough, with the request as it always was.
 func TestOwnershipNeedsConfirmation(t *testing.T) {
-	s := newServed(t, fsm.LatestFormat)
+	s := newServed(t)
 	session := s.logIn()
 	invite := func(name, role string) *apitest.Reply {
 		return s.ask(session, "POST", "/api/v1/users", fmt.Sprintf(`{"email":"%s@acme.example","name":"N","role":%q}`, name, role))
@@ -323,15 +321,6 @@ func TestOwnershipNeedsConfirmation(t *testing.T) {
 	s.ahead.Add(int64(core.FreshLogin))
 	s.ask(session, "POST", "/api/v1/deletion", `{"tenant_id":"acme"}`).Wants(t, 401, "unauthenticated")
 	s.ask(s.logIn(), "POST", "/api/v1/deletion", `{"tenant_id":"acme"}`).Wants(t, 202, "")
-}
-
-// TestNoConfirmationDuringUpgrade: nothing needs a proof that older nodes could not record.
-func TestNoConfirmationDuringUpgrade(t *testing.T) {
-	s := newServed(t, fsm.FirstFormat)
-	session := s.logIn()
-	s.ahead.Add(int64(core.FreshLogin))
-	s.ask(session, "POST", "/api/v1/users", `{"email":"bob@acme.example","name":"N","role":"owner"}`).Wants(t, 201, "")
-	s.ask(session, "POST", "/api/v1/deletion", `{"tenant_id":"acme"}`).Wants(t, 202, "")
 }
 
 // TestSecondFactorDemanded: without one, a new session can only set it up.

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
 )
@@ -189,7 +188,7 @@ func TestNewPasskeysRefused(t *testing.T) {
 // TestPasskeysInTime: a challenge is answered within minutes and at any node, but once. A passkey is a
 // fresh proof of who one is, which another passkey needs.
 func TestPasskeysInTime(t *testing.T) {
-	s := newServed(t, fsm.LatestFormat)
+	s := newServed(t)
 	session := s.logIn()
 	a := makePasskey(t, s.ask, "acme.localhost", session)
 	second := s.serve(1)

@@ -44,6 +44,8 @@ type Config struct {
 	Region, Zone, Version string
 	// Format is the newest format that the machines know; see Machine.Format.
 	Format uint8
+	// OldestFormat is the oldest format in which the cluster serves. This node works with no node that doesn't know it.
+	OldestFormat uint8
 	// HTTPURL and AdminURL are advertised to the other nodes.
 	HTTPURL, AdminURL string
 
@@ -57,10 +59,9 @@ type Config struct {
 	BeforeJoin func(context.Context) error
 	// MayLead is asked before this node opens a term of a group, at every tick until it agrees. nil: it may.
 	MayLead func(GroupID) bool
-	// Admit is called once for a new data folder that joins an existing cluster, with the format that the
-	// cluster uses. It returns the folder's incarnation (see Placement), or 0 if the cluster does not count
-	// them yet. nil: likewise.
-	Admit func(ctx context.Context, format uint8) (uint32, error)
+	// Admit is called once for a new data folder that joins an existing cluster. It returns the folder's
+	// incarnation (see Placement). nil: folders aren't counted.
+	Admit func(context.Context) (uint32, error)
 
 	// LogKey encrypts the log's entries. Nonces are random, so they must be long (24 bytes).
 	// nil: plaintext.

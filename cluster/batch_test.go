@@ -91,7 +91,7 @@ func TestWhenASecondEntryLeaves(t *testing.T) {
 	}{{127, 1, false, false}, {128, 1, false, true}, {2, 100 << 10, false, true}, {1, 1, true, true}} {
 		b := newBatcher(1, time.Now, nil, nil)
 		require.NoError(t, b.enqueue(slices.Repeat([][]byte{make([]byte, c.size)}, c.commands), make([]slot, c.commands), false))
-		b.onWay, b.closed = make([]sentEntry, 1), c.closed
+		b.onWay, b.closed = []sentEntry{{taken: time.Now().Add(time.Hour)}}, c.closed // so entryGap doesn't pass
 		require.Equal(t, c.leaves, b.take() != nil, c)
 	}
 }

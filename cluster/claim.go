@@ -185,7 +185,7 @@ func (g *group) offerSnapshot(node string, size int64) error {
 	if _, err := p.call(ctx, methodOffer, g.id, binary.BigEndian.AppendUint64(nil, uint64(size))); errors.Is(err, ErrStorageFull) {
 		return err
 	}
-	return nil // also for an earlier release, which doesn't know the question
+	return nil
 }
 
 // answerOffer is the other end of offerSnapshot.

@@ -215,7 +215,7 @@ func TestSmallestJumpThatIsDoubted(t *testing.T) {
 
 // clockShows is a node's answer to the question for its time.
 func clockShows(ahead time.Duration) []byte {
-	return binary.BigEndian.AppendUint64(nil, uint64(time.Now().Add(ahead).UnixMicro()))
+	return append(binary.BigEndian.AppendUint64(nil, uint64(time.Now().Add(ahead).UnixMicro())), failureless(Marshal(condition{}))...)
 }
 
 func TestHowClocksAreMeasured(t *testing.T) {
@@ -230,7 +230,7 @@ func TestHowClocksAreMeasured(t *testing.T) {
 			})
 		}
 		s.scripted("odd", methodClock, func(GroupID, []byte) ([]byte, error) { return make([]byte, 9), nil })
-		require.Equal(t, map[string]condition{"near": {offset: time.Second, noSpeed: true}, "far": {offset: time.Second, noSpeed: true}}, n.fit.ask())
+		require.Equal(t, map[string]condition{"near": {offset: time.Second}, "far": {offset: time.Second}}, n.fit.ask())
 	})
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestControlMessagesAreJSONUntilFormat3(t *testing.T) {
+func TestControlMessagesAreReadInBothEncodings(t *testing.T) {
 	type message struct {
 		Status []ownStatus
 		Past   []Span
@@ -20,10 +20,9 @@ func TestControlMessagesAreJSONUntilFormat3(t *testing.T) {
 		}},
 		Past: []Span{{Subject: Subject{"node", "n1"}, State: "alive", From: time.Unix(1_800_000_000, 5).UTC()}},
 	}
-	for format, isJSON := range map[uint8]bool{1: true, 2: true, 3: false, 4: false} {
-		b, err := marshalControl(format, &sent)
-		require.NoError(t, err)
-		require.Equal(t, isJSON, json.Valid(b), format)
+	for format, marshal := range map[string]func(any) ([]byte, error){"JSON": json.Marshal, "MessagePack": Marshal} {
+		b := failureless(marshal(&sent))
+		require.Equal(t, format == "JSON", json.Valid(b))
 		var got message
 		require.NoError(t, Unmarshal(b, &got))
 		got.Past[0].From = got.Past[0].From.UTC()
@@ -31,7 +30,7 @@ func TestControlMessagesAreJSONUntilFormat3(t *testing.T) {
 		require.Error(t, Unmarshal(b[:len(b)-1], &got))
 
 		none := []Span{{}}
-		require.NoError(t, Unmarshal(failureless(marshalControl(format, []Span(nil))), &none))
+		require.NoError(t, Unmarshal(failureless(marshal([]Span(nil))), &none))
 		require.Empty(t, none)
 	}
 	require.Error(t, Unmarshal(nil, new(message)))
@@ -39,6 +38,6 @@ func TestControlMessagesAreJSONUntilFormat3(t *testing.T) {
 
 func TestControlMessagesOfALaterReleaseAreRead(t *testing.T) {
 	var got Subject
-	require.NoError(t, Unmarshal(failureless(marshalControl(3, map[string]any{"what": "node", "later": []int{1}, "of": "n1"})), &got))
+	require.NoError(t, Unmarshal(failureless(Marshal(map[string]any{"what": "node", "later": []int{1}, "of": "n1"})), &got))
 	require.Equal(t, Subject{"node", "n1"}, got)
 }

@@ -56,6 +56,7 @@
 //	placement.go  changes to which nodes hold a group, and to which data folders may be used
 //	replicas.go   opening and dropping replicas to match
 //	format.go     the format that the nodes of two releases share
+//	switch.go     data and nodes of releases that are too old for that
 //
 // Who leads:
 //

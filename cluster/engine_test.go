@@ -165,73 +165,60 @@ func startBatcher(t *testing.T, l *line, admit func() error) *batcher {
 	return b
 }
 
+// The clock stands still, so no entry leaves because of entryGap.
 func TestBatcherPacksWhatGathered(t *testing.T) {
-	l := &line{gate: make(chan struct{}, 1000)}
-	b := startBatcher(t, l, func() error { return nil })
-	t.Cleanup(func() { close(l.gate) }) // before the batcher's cleanup, which waits
-	var callers sync.WaitGroup
-	propose := func(name string) {
-		callers.Go(func() {
-			replies := make([]Reply, 1)
-			if err := b.propose(context.Background(), [][]byte{[]byte(name)}, replies); err != nil || string(replies[0].Value) != name {
-				t.Errorf("%s: %v %s", name, err, replies[0].Value)
+	synctest.Test(t, func(t *testing.T) {
+		l := &line{gate: make(chan struct{})}
+		b := startBatcher(t, l, func() error { return nil })
+		var callers sync.WaitGroup
+		sentAfter := func(prefix string, count int) int {
+			for i := range count {
+				callers.Go(func() {
+					name, replies := fmt.Sprint(prefix, i), make([]Reply, 1)
+					assert.NoError(t, b.propose(t.Context(), [][]byte{[]byte(name)}, replies))
+					assert.Equal(t, name, string(replies[0].Value))
+				})
 			}
-		})
-	}
-	sent := func() int { l.mu.Lock(); defer l.mu.Unlock(); return len(l.entries) }
-	propose("a")
-	require.Eventually(t, func() bool { return sent() == 1 }, 20*time.Second, time.Millisecond)
-	for i := range secondEntryCommands - 1 {
-		propose(fmt.Sprint("b", i))
-	}
-	waiting := func(n int) func() bool {
-		return func() bool { b.mu.Lock(); defer b.mu.Unlock(); return b.waiting == n }
-	}
-	require.Eventually(t, waiting(secondEntryCommands-1), 20*time.Second, time.Millisecond)
-	require.Equal(t, 1, sent(), "a small entry waits for the one on its way")
-	propose("c")
-	require.Eventually(t, waiting(0), 20*time.Second, time.Millisecond)
-	require.Eventually(t, func() bool { return sent() == 2 }, 20*time.Second, time.Millisecond, "a large one goes")
-	for i := range maxEntryCommands + 50 {
-		propose(fmt.Sprint("d", i))
-	}
-	require.Eventually(t, waiting(maxEntryCommands+50), 20*time.Second, time.Millisecond)
-	require.Equal(t, 2, sent(), "and no third, even a full one")
-	for range 1000 {
-		l.gate <- struct{}{}
-	}
-	callers.Wait()
-	require.Len(t, l.entries, 4)
-	require.Len(t, l.entries[1], secondEntryCommands)
-	require.Len(t, l.entries[2], maxEntryCommands)
-	require.Len(t, l.entries[3], 50)
+			synctest.Wait()
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			return len(l.entries)
+		}
+		assert.Equal(t, 1, sentAfter("a", 1))
+		assert.Equal(t, 1, sentAfter("b", secondEntryCommands-1), "a small entry waits for the one on its way")
+		assert.Equal(t, 2, sentAfter("c", 1), "a large one goes")
+		assert.Equal(t, 2, sentAfter("d", maxEntryCommands+50), "and no third, even a full one")
+		close(l.gate)
+		callers.Wait()
+		require.Len(t, l.entries, 4)
+		require.Len(t, l.entries[1], secondEntryCommands)
+		require.Len(t, l.entries[2], maxEntryCommands)
+		require.Len(t, l.entries[3], 50)
+	})
 }
 
 func TestEntriesDontWaitForEachOther(t *testing.T) {
-	for format, most := range map[uint8]int{overlapFormat - 1: 1, overlapFormat: entriesInFlight} {
-		synctest.Test(t, func(t *testing.T) {
-			l := &line{gate: make(chan struct{})}
-			b := startBatcher(t, l, func() error { return nil })
-			b.format = func() uint8 { return format }
-			var callers sync.WaitGroup
-			sentAfter := func(pause time.Duration) int {
-				time.Sleep(pause)
-				callers.Go(func() { assert.NoError(t, b.propose(t.Context(), [][]byte{{1}}, make([]Reply, 1))) })
-				synctest.Wait()
-				l.mu.Lock()
-				defer l.mu.Unlock()
-				return len(l.entries)
-			}
-			require.Equal(t, 1, sentAfter(0))
-			for sent := 1; sent <= entriesInFlight; sent++ {
-				require.Equal(t, min(sent, most), sentAfter(entryGap-1), "a command that comes too soon waits")
-				require.Equal(t, min(sent+1, most), sentAfter(1))
-			}
-			close(l.gate)
-			callers.Wait()
-			require.Len(t, l.entries, most+1, "the rest share one entry")
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		l := &line{gate: make(chan struct{})}
+		b := startBatcher(t, l, func() error { return nil })
+		var callers sync.WaitGroup
+		sentAfter := func(pause time.Duration) int {
+			time.Sleep(pause)
+			callers.Go(func() { assert.NoError(t, b.propose(t.Context(), [][]byte{{1}}, make([]Reply, 1))) })
+			synctest.Wait()
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			return len(l.entries)
+		}
+		require.Equal(t, 1, sentAfter(0))
+		for sent := 1; sent <= entriesInFlight; sent++ {
+			require.Equal(t, sent, sentAfter(entryGap-1), "a command that comes too soon waits")
+			require.Equal(t, min(sent+1, entriesInFlight), sentAfter(1))
+		}
+		close(l.gate)
+		callers.Wait()
+		require.Len(t, l.entries, entriesInFlight+1, "the rest share one entry")
+	})
 }
 
 func TestBatcherKeepsOrderAndBounds(t *testing.T) {
@@ -307,42 +294,29 @@ func TestBatcherTellsUnknownFromNotProposed(t *testing.T) {
 
 // With two entries in flight, each answers its own callers, and closing waits for both.
 func TestBatcherWithTwoOnTheirWay(t *testing.T) {
-	l := &line{gate: make(chan struct{}), fails: []error{raft.ErrLeadershipLost, raft.ErrNotLeader}}
-	b := startBatcher(t, l, func() error { return nil })
-	open := sync.OnceFunc(func() { close(l.gate) })
-	t.Cleanup(open) // before the batcher's cleanup, which waits
-	answers := func(n int, name string) chan error {
-		c := make(chan error, 1)
-		commands := make([][]byte, n)
-		for i := range commands {
-			commands[i] = []byte(name)
+	synctest.Test(t, func(t *testing.T) {
+		l := &line{gate: make(chan struct{}), fails: []error{raft.ErrLeadershipLost, raft.ErrNotLeader}}
+		b := startBatcher(t, l, func() error { return nil })
+		answers := func(n int, name string) chan error {
+			c := make(chan error, 1)
+			go func() { c <- b.propose(t.Context(), slices.Repeat([][]byte{[]byte(name)}, n), make([]Reply, n)) }()
+			synctest.Wait()
+			return c
 		}
-		go func() { c <- b.propose(context.Background(), commands, make([]Reply, n)) }()
-		return c
-	}
-	onWay := func(n int) func() bool {
-		return func() bool { b.mu.Lock(); defer b.mu.Unlock(); return len(b.onWay) == n && len(b.queue) == 0 }
-	}
-	first := answers(1, "first")
-	require.Eventually(t, onWay(1), 20*time.Second, time.Millisecond)
-	second := answers(secondEntryCommands, "second")
-	require.Eventually(t, onWay(2), 20*time.Second, time.Millisecond)
-	third := answers(1, "third")
-	require.Eventually(t, func() bool { b.mu.Lock(); defer b.mu.Unlock(); return b.waiting == 1 }, 20*time.Second, time.Millisecond)
-	closed := make(chan struct{})
-	go func() { b.close(); close(closed) }()
-	require.Eventually(t, func() bool { b.mu.Lock(); defer b.mu.Unlock(); return b.closed }, 20*time.Second, time.Millisecond)
-	select {
-	case <-closed:
-		t.Fatal("closed while entries were on their way")
-	default:
-	}
-	open()
-	require.ErrorIs(t, <-first, ErrOutcomeUnknown)
-	require.ErrorIs(t, <-second, ErrNoLeader)
-	require.NoError(t, <-third)
-	<-closed
-	require.IsNonDecreasing(t, l.stamps)
+		first, second, third := answers(1, "first"), answers(secondEntryCommands, "second"), answers(1, "third")
+		assert.Len(t, b.onWay, 2)
+		assert.Equal(t, 1, b.waiting)
+		closed := make(chan struct{}, 1)
+		go func() { b.close(); closed <- struct{}{} }()
+		synctest.Wait()
+		assert.Empty(t, closed, "closed while entries were on their way")
+		close(l.gate)
+		require.ErrorIs(t, <-first, ErrOutcomeUnknown)
+		require.ErrorIs(t, <-second, ErrNoLeader)
+		require.NoError(t, <-third)
+		<-closed
+		require.IsNonDecreasing(t, l.stamps)
+	})
 }
 
 func TestVerifierSharesChecksButNeverAnOlderOne(t *testing.T) {

@@ -23,10 +23,7 @@ const (
 	entryVersion = 1
 	sharingEntry = 2
 	entryHeader  = 1 + 8 + 8 + 4
-
-	// sharingFormat is the first format of machines whose nodes all read version 2.
-	sharingFormat = 3
-	restBits      = 24
+	restBits     = 24
 )
 
 func appendEntry(b []byte, version byte, origin uint64, stampMillis int64, commands [][]byte) []byte {

@@ -73,5 +73,3 @@ func Gathered(registry *prometheus.Registry) map[string]float64 {
 	}
 	return all
 }
-
-const OverlapFormat = overlapFormat

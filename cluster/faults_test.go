@@ -226,14 +226,8 @@ type chaos struct {
 func newChaos(t *testing.T, seed uint64) *chaos {
 	c := &chaos{rig: newRig(t, 3), net: newNetwork(), rand: rand.New(rand.NewPCG(seed, 1)), stop: make(chan struct{})}
 	c.net.between(c.rig)
-	connect := c.change
-	c.change = func(cfg *cluster.Config) {
-		connect(cfg)
-		cfg.Format = cluster.OverlapFormat
-	}
 	c.start(c.names...)
 	c.ready(c.names...)
-	c.propose("n1", 1, fmt.Append(nil, "format ", cluster.OverlapFormat)) // several entries are in flight
 	return c
 }
 

@@ -48,7 +48,7 @@ type Fitness struct {
 	slowAt map[string]time.Time // when a peer last said that it is slow
 }
 
-// condition is what a node tells others with its time. Releases before 1.0 tell none.
+// condition is what a node tells others with its time.
 type condition struct {
 	// Ahead is how far its clock is ahead of the right time; nil: it doesn't know.
 	Ahead *time.Duration `json:"ahead,omitempty"`
@@ -56,8 +56,7 @@ type condition struct {
 	Slow  bool           `json:"slow,omitempty"`
 	Stuck bool           `json:"stuck,omitempty"`
 
-	noSpeed bool          // it is of an earlier release, which does not report its disk's speed
-	offset  time.Duration // how far its clock is ahead of the asking node's
+	offset time.Duration // how far its clock is ahead of the asking node's
 }
 
 func newFitness(n *Node) *Fitness {
@@ -155,13 +154,11 @@ func (f *Fitness) wasSlow(id string, within time.Duration) bool {
 }
 
 // speeds returns how long each peer's writes take. Those that don't tell count as instant, or are left out.
-func (f *Fitness) speeds(withUnknown bool) (writes []time.Duration) {
+func (f *Fitness) speeds() (writes []time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, peer := range f.peers {
-		if withUnknown || !peer.noSpeed {
-			writes = append(writes, peer.Write)
-		}
+		writes = append(writes, peer.Write)
 	}
 	return writes
 }
@@ -190,7 +187,7 @@ func (f *Fitness) beat(now time.Time) {
 		return
 	}
 	f.second = now
-	if f.disk.endSecond(f.speeds(false)) {
+	if f.disk.endSecond(f.speeds()) {
 		f.node.background.Go(func() { _ = f.node.logs.Probe() }) // on an error, the node has been told
 	}
 }
@@ -236,7 +233,7 @@ func (f *Fitness) compare() {
 	}
 	f.mu.Unlock()
 	f.clock.update(peers)
-	f.disk.compare(waited, f.speeds(true)) // an earlier release exits if its disk is stuck
+	f.disk.compare(waited, f.speeds())
 }
 
 // settleClock adopts a jump of the wall clock that most others confirm or that has lasted long enough, and reports whether it did.
@@ -277,16 +274,14 @@ func (f *Fitness) replaced() bool {
 	return true
 }
 
-// wantCondition is the payload of methodClock. Releases before 1.0 send none, and accept only a time.
+// wantCondition is the payload of methodClock. Without it, a node of release 1.1 tells only its time.
 var wantCondition = []byte{1}
 
-// answer returns this node's time (Unix microseconds, u64), followed by its condition if that is wanted.
-func (f *Fitness) answer(payload []byte) (reply []byte, err error) {
-	if len(payload) > 0 {
-		own := condition{Ahead: f.clock.known(), Stuck: f.disk.stuck()}
-		own.Write, own.Slow = f.disk.speed()
-		reply, err = f.node.Marshal(&own)
-	}
+// answer returns this node's time (Unix microseconds, u64), followed by its condition.
+func (f *Fitness) answer() ([]byte, error) {
+	own := condition{Ahead: f.clock.known(), Stuck: f.disk.stuck()}
+	own.Write, own.Slow = f.disk.speed()
+	reply, err := Marshal(&own)
 	return append(binary.BigEndian.AppendUint64(nil, uint64(f.node.clock.now().UnixMicro())), reply...), err
 }
 
@@ -306,8 +301,8 @@ func (f *Fitness) ask() map[string]condition {
 			sent, start := n.clock.now(), time.Now()
 			b, err := p.call(ctx, methodClock, 0, wantCondition)
 			trip := time.Since(start)
-			peer := condition{noSpeed: len(b) == 8}
-			if err != nil || trip > f.clock.limit || len(b) < 8 || len(b) > 8 && Unmarshal(b[8:], &peer) != nil {
+			var peer condition
+			if err != nil || trip > f.clock.limit || len(b) < 8 || Unmarshal(b[8:], &peer) != nil {
 				return
 			}
 			peer.offset = time.UnixMicro(int64(binary.BigEndian.Uint64(b))).Sub(sent.Add(trip / 2))

@@ -209,26 +209,19 @@ func (n *Node) learnPlacement(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// incarnationsFormat is the first in which a cluster counts data folders.
-const incarnationsFormat = 2
-
-// admitted gets this node's new data folder its incarnation, once. Nodes that are starting announce format 1 until they
-// are ready, so the placement counts too: without an incarnation, the folder would pass for the node's first, which is void.
+// admitted gets this node's new data folder its incarnation, once. It waits for the switch of old data, which its command would force.
 func (n *Node) admitted(ctx context.Context, joins *placement) error {
 	n.mu.Lock()
-	next, used := n.identity, uint8(1)
-	if joins.Revision > 0 || joins.Format >= incarnationsFormat {
-		used = incarnationsFormat
-	}
-	for _, m := range n.members {
-		used = max(used, m.meta.Used)
-	}
+	next, used := n.identity, n.announcedFormat(joins)
 	n.mu.Unlock()
 	if n.cfg.Admit == nil || next.Incarnation > 0 {
 		return nil
 	}
-	incarnation, err := n.cfg.Admit(ctx, used)
-	if err != nil || incarnation == 0 {
+	if used < n.cfg.OldestFormat {
+		return errors.New("the cluster has not switched its data yet")
+	}
+	incarnation, err := n.cfg.Admit(ctx)
+	if err != nil {
 		return err
 	}
 	next.Incarnation = incarnation
@@ -350,7 +343,7 @@ func (n *Node) coordinate(ctx context.Context) error {
 		return nil // one of those addresses may belong to a cluster that exists
 	}
 	n.mu.Lock()
-	if n.cfg.BootstrapExpect == 0 || n.placed != nil {
+	if n.cfg.BootstrapExpect == 0 || n.placed != nil || len(n.meetings.older) > 0 { // an older node may have a cluster
 		n.mu.Unlock()
 		return nil
 	}
@@ -515,9 +508,6 @@ func (n *Node) loadPlacement() error {
 func (n *Node) openGroups(p *placement) error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
-	if p.Format >= sharedVotesFormat {
-		n.stable.Share()
-	}
 	for _, id := range p.Dropping {
 		if err := n.finishDrop(id); err != nil {
 			return err

@@ -134,14 +134,14 @@ func TestNewcomerIsChecked(t *testing.T) {
 				}
 				return nil
 			}
-			c.Admit = func(_ context.Context, format uint8) (uint32, error) {
-				calls = append(calls, fmt.Sprint("admit in format ", format))
+			c.Admit = func(context.Context) (uint32, error) {
+				calls = append(calls, "admit")
 				return 4, nil
 			}
 		}
 		n2 := s.start("n2")
 		s.until("n2 is ready", n2.isReady)
-		require.Equal(t, []string{"check", "check", "admit in format 2"}, calls[:3])
+		require.Equal(t, []string{"check", "check", "admit"}, calls[:3])
 		require.NoError(t, n2.admitted(t.Context(), &placement{}))
 		require.NotContains(t, calls[3:], calls[2], "a folder is admitted once")
 		require.Equal(t, []any{true, uint32(4)}, []any{n2.placed.Late, n1.members["n2"].meta.Incarnation})
@@ -275,7 +275,6 @@ func TestFormatThatAllNodesKnow(t *testing.T) {
 		"the same":            {&member{meta: meta{Format: 3, Ready: true}}, 3, 3},
 		"a later one":         {&member{meta: meta{Format: 4, Ready: true}}, 3, 3},
 		"an earlier one":      {&member{meta: meta{Format: 2, Ready: true}}, 2, 2},
-		"the first release":   {&member{}, 1, 1},
 		"starting":            {&member{meta: meta{Format: 3}}, 1, 3},
 		"holding":             {&member{meta: meta{Format: 3, Ready: true, Hold: 1}}, 1, 3},
 		"away":                {&member{meta: meta{Format: 2, Ready: true}, gone: true}, 1, 3},

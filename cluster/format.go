@@ -2,14 +2,13 @@ package cluster
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 )
 
 // Nodes of two releases can be in a cluster, and a new release may add to what machines put into
 // the log. So each node announces the newest format that it knows, and the machines use one that
 // all nodes know. The directory's machine has the cluster's format: every node has a replica.
-
-// sharedVotesFormat is the first in which groups share the writes of their votes.
-const sharedVotesFormat = 5
 
 // Format returns the format that the cluster uses, as far as this node has heard.
 func (n *Node) Format() uint8 {
@@ -24,9 +23,6 @@ func (n *Node) Format() uint8 {
 	}
 	return g.machine.Format()
 }
-
-// known returns the newest format that a node knows; the first release announces none.
-func (m *meta) known() uint8 { return max(m.Format, 1) }
 
 // CommonFormat returns the newest format that every node knows. It is the present one while a node
 // is away or starting, since it may go back to its earlier release, or holds it.
@@ -44,13 +40,11 @@ func (n *Node) CommonFormat() uint8 {
 		case m.gone, m.meta.Hold == used, m.meta.Format > used && !m.meta.Ready:
 			return used
 		default:
-			common = min(common, m.meta.known())
+			common = min(common, m.meta.Format)
 		}
 	}
-	for id := range n.knownNodes() {
-		if n.members[id] == nil && id != n.cfg.NodeID {
-			return used
-		}
+	if len(n.missingNodes()) > 0 {
+		return used
 	}
 	return common
 }
@@ -63,29 +57,31 @@ func (n *Node) PresentFormat() uint8 {
 	common := n.cfg.Format
 	for id, m := range n.members {
 		if id != n.cfg.NodeID && !m.gone {
-			common = min(common, m.meta.known())
+			common = min(common, m.meta.Format)
 		}
 	}
 	return common
 }
 
-// knownNodes returns the nodes that the cluster was formed with and those that have joined it
+// missingNodes returns those that are away, of the nodes that the cluster was formed with or that have joined it
 // since. The caller holds n.mu.
-func (n *Node) knownNodes() map[string]bool {
-	ids := map[string]bool{}
+func (n *Node) missingNodes() []string {
+	var ids []string
 	if n.placed != nil {
-		for id := range n.placed.Nodes {
-			ids[id] = true
-		}
+		ids = slices.Collect(maps.Keys(n.placed.Nodes))
 	}
 	if g := n.directory.Load(); g != nil {
 		if f := g.raft.GetConfiguration(); f.Error() == nil {
 			for _, s := range f.Configuration().Servers {
-				ids[string(s.ID)] = true
+				ids = append(ids, string(s.ID))
 			}
 		}
 	}
-	return ids
+	slices.Sort(ids)
+	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
+		m := n.members[id]
+		return id == n.cfg.NodeID || m != nil && !m.gone
+	})
 }
 
 // HoldFormat makes this node hold the cluster's present format, or no longer. One node is enough,
@@ -113,14 +109,11 @@ func (n *Node) HoldFormat(hold bool) error {
 // understands returns an error if a node does not know the format of a group's log.
 func (g *group) understands(node string) error {
 	used := g.machine.Format()
-	if used == 1 {
-		return nil
-	}
 	g.node.mu.Lock()
 	defer g.node.mu.Unlock()
 	known := uint8(1)
 	if m := g.node.members[node]; m != nil {
-		known = m.meta.known()
+		known = m.meta.Format
 	}
 	if known < used {
 		return fmt.Errorf("node %s knows formats up to %d, and group %d uses %d: start it with the release of the other nodes", node, known, g.id, used)

@@ -14,7 +14,7 @@ import (
 func TestFormatsOfARollingUpgrade(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, 3)
-	known := map[string]uint8{"n1": 2, "n2": 2} // n3 announces none, as the first release
+	known := map[string]uint8{"n1": 2, "n2": 2, "n3": 1}
 	r.change = func(cfg *cluster.Config) { cfg.Format = known[cfg.NodeID] }
 	r.start(r.names...)
 	r.ready(r.names...)

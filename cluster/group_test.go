@@ -201,7 +201,7 @@ func TestStartUsesItsSettings(t *testing.T) {
 	defer func() { require.NoError(t, n.Shutdown(context.Background())) }()
 	free, reserve, _ := n.Space()
 	require.Positive(t, free)
-	require.Equal(t, []any{uint64(7), uint8(1), uint8(1)}, []any{reserve, n.port.format(), n.ownMeta().Format})
+	require.Equal(t, []any{uint64(7), uint8(1)}, []any{reserve, n.ownMeta().Format})
 	for i := range uint64(3) {
 		require.NoError(t, n.logs.Group(9).StoreLog(&raft.Log{Index: i + 1, Term: 1, Type: raft.LogNoop, Data: make([]byte, testSegmentBytes)}))
 	}

@@ -34,7 +34,7 @@ func TestFounderThatMissedTheFormation(t *testing.T) {
 		require.NoError(t, errors.Join(n1.Succeeded(), n2.learnPlacement(t.Context())))
 		require.Equal(t, want, n2.placed)
 		require.EqualError(t, n3.learnPlacement(t.Context()), "checked")
-		n3.cfg.BeforeJoin, n3.cfg.Admit = nil, func(context.Context, uint8) (uint32, error) { return 7, errors.New("refused") }
+		n3.cfg.BeforeJoin, n3.cfg.Admit = nil, func(context.Context) (uint32, error) { return 7, errors.New("refused") }
 		require.EqualError(t, n3.learnPlacement(t.Context()), "refused")
 		n3.cfg.Admit = nil
 		require.ErrorIs(t, n3.learnPlacement(t.Context()), ErrNoLeader)
@@ -60,19 +60,6 @@ func TestNewcomerAsksTheLeadersOfItsGroups(t *testing.T) {
 		}
 		require.EqualError(t, n.rejoin(t.Context(), p), "group 3: too many commands are waiting")
 		require.ElementsMatch(t, []GroupID{0, 2, 3}, asked)
-
-		n.members["n3"] = &member{meta: meta{Used: 2}, gone: true}
-		n.cfg.Admit = func(_ context.Context, format uint8) (uint32, error) {
-			require.EqualValues(t, 2, format, "the latest that anybody has heard of")
-			return 0, nil
-		}
-		for range 20 { // members come in any order
-			require.NoError(t, n.admitted(t.Context(), p))
-		}
-		delete(n.members, "n3") // after a power cut, the others lead before they announce their format
-		for _, counted := range []*placement{{Revision: 1}, {Format: 5}} {
-			require.NoError(t, n.admitted(t.Context(), counted))
-		}
 	})
 }
 
@@ -143,7 +130,7 @@ func TestWhichNodesGetAReplica(t *testing.T) {
 		}{
 			{0, member{meta: meta{Format: 2}}, "n1", "n1"},
 			{1, member{meta: meta{Format: 2, Formed: true}, gone: true}, "n1", "n1"},
-			{1, member{meta: meta{Formed: true}}, "n1", "n1"},
+			{1, member{meta: meta{Format: 1, Formed: true}}, "n1", "n1"},
 			{1, member{meta: meta{Format: 2}}, "n1", "n1 n2?"},
 			{1, member{meta: meta{Format: 2, Formed: true}}, "n1 n2?", "n1 n2?"},
 		} {
@@ -227,7 +214,7 @@ func TestReplicaComesAndGoes(t *testing.T) {
 func TestNodeWhoseFolderTakesNothing(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		n := s.open("n1")
-		n.cfg.Admit = func(context.Context, uint8) (uint32, error) { return 1, nil }
+		n.cfg.Admit = func(context.Context) (uint32, error) { return 1, nil }
 		n.identity.Succeeds, n.members["n2"] = "old", &member{gossip: "there", gone: true}
 		before, p := n.identity, place("f", map[string]string{"n1": "n1"}, 1, 1)
 		n.cfg.DataDir += "/missing"
@@ -301,7 +288,7 @@ func TestNextStepOfAChangeComesSoon(t *testing.T) {
 		require.NoError(t, n.keepPlacement(place("f", map[string]string{"n1": "n1"}, 0, 1)))
 		n.begin(n.run)
 		s.until("it is ready", n.isReady)
-		joins := func(name string) { n.noteMember(gossipOf(name, meta{Raft: name, Formed: true}), "joined") }
+		joins := func(name string) { n.noteMember(gossipOf(name, meta{Raft: name, Format: 2, Formed: true}), "joined") }
 		joins("n2")
 		s.until("n2 learns", func() bool { return n.servers(0) == "n1 n2?" })
 		joins("n3")

@@ -18,6 +18,7 @@ import (
 // onlooker returns a node without replicas, which knows the leaders of groups from what they announce.
 func onlooker(t *testing.T, leaders map[GroupID]string) *Node {
 	n := &Node{cfg: Config{NodeID: "n1", Format: 2}, ctx: t.Context(), log: slog.Default(), members: map[string]*member{}, leaders: map[GroupID]heardLeader{}}
+	n.meetings.node = n
 	for id, node := range leaders {
 		n.members[node] = &member{id: node}
 		n.heard(encodeAnnouncement(node, []announced{{group: id, term: 3, at: time.Now()}}, time.Now()), 0)
@@ -127,7 +128,7 @@ func TestMembers(t *testing.T) {
 	says := func(name, text, what string) {
 		n.noteMember(&memberlist.Node{Name: name, Addr: net.IPv4(10, 0, 0, name[1]-'0'), Port: 7001, Meta: []byte(text)}, what)
 	}
-	says("n3", `{"r":"c:1"}`, "joined")
+	says("n3", `{"r":"c:1","k":1}`, "joined")
 	says("n2", `{"r":"b:1","h":"http","a":"admin","g":"eu","z":"a","v":"1.2","k":2,"o":1}`, "joined")
 	says("n4", `{"h":"a stranger"}`, "joined")
 	two := Member{ID: "n2", State: "alive", RaftAddr: "b:1", HTTPURL: "http", AdminURL: "admin", Region: "eu", Zone: "a", Version: "1.2", Format: 2, HoldsFormat: true}

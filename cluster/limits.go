@@ -121,8 +121,7 @@ const (
 	// maxDrift is how late or early frames may keep seeming before their connection is closed. If one clock
 	// has drifted, or stood still in a suspend, all further frames would seem so, too.
 	maxDrift = 2 * time.Second
-	// connectionLife is when a forwarding connection is replaced. That keeps the drift small, and
-	// earlier releases refuse all requests on one that has reached sentWraps.
+	// connectionLife is when a forwarding connection is replaced. That keeps the drift small.
 	connectionLife = time.Hour
 	// maxFrameBytes bounds a frame between nodes.
 	maxFrameBytes = 64 << 20

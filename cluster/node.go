@@ -190,7 +190,7 @@ func newNode(cfg Config) *Node {
 	}
 	n.space, n.damage = Disk{cfg: &n.cfg, log: n.log, reserve: cfg.MinFreeDisk}, Damage{cfg: &n.cfg, log: n.log}
 	n.fit = newFitness(n)
-	n.meetings.node, n.meetings.strangers = n, map[string]*stranger{}
+	n.meetings.node, n.meetings.strangers, n.meetings.older = n, map[string]*stranger{}, map[string]meta{}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.raftLogger = newRaftLogger(n.log)
 	return n
@@ -251,7 +251,7 @@ func (n *Node) openPort() error {
 	}
 	n.port = &port{
 		node: n.cfg.NodeID, listener: listener, tlsServer: n.cfg.TLSServer, tlsClient: clientTLS(n.cfg.TLSClient),
-		clusterID: n.ClusterID, format: n.Format, logger: n.log, forward: n.serveForward, connect: n.cfg.Tuning.Dial,
+		clusterID: n.ClusterID, logger: n.log, forward: n.serveForward, connect: n.cfg.Tuning.Dial,
 		patience: 2 * n.cfg.Tuning.ElectionTimeout, groups: map[GroupID]*raftStream{}, conns: map[net.Conn]*tls.Conn{},
 	}
 	proofs := joinProofs(n.cfg.Keys.JoinTokens)
@@ -298,11 +298,11 @@ func (n *Node) run() {
 		}
 	}
 	n.meetings.noteEmptiness()
+	used := n.Format()
 	close(n.ready)
 	n.tellMetaWithin(time.Nanosecond) // whoever has waited for Ready is about to tell the cluster's id
 	n.log.Info("ready")
 	ticker.Reset(time.Second)
-	used := n.Format()
 	for {
 		select {
 		case <-n.ctx.Done():
@@ -415,7 +415,7 @@ func (n *Node) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	if m := n.members[node]; m != nil {
 		return nodeAddress(node, m.meta.Raft), nil
 	}
-	if n.placed == nil {
+	if _, old := n.meetings.older[node]; old || n.placed == nil {
 		return nodeAddress(node, ""), nil
 	}
 	return nodeAddress(node, n.placed.Nodes[node]), nil

@@ -47,7 +47,7 @@ const (
 	methodAsk        method = 17 // the program's own question → its answer
 	methodHistory    method = 20 // history, id of the caller → history
 	methodTraced     method = 21 // a proposal or query in an envelope (trace.go) → its reply
-	methodProbe      method = 22 // → OK; that an earlier release does not know it is an answer, too
+	methodProbe      method = 22 // → OK
 	methodOffer      method = 23 // size u64 → OK if there is disk space for such a snapshot
 	methodRebuild    method = 24 // → control message of a Rebuild of the callee's replica
 	methodDemote     method = 25 // id of a node → control message of a Rebuild; empty: its replica has no vote
@@ -101,9 +101,6 @@ func errorOf(status byte, payload []byte) error {
 		if s.status == status {
 			return s.err
 		}
-	}
-	if string(payload) == errUnknownMethod.Error() { // no release has a status for it
-		return fmt.Errorf("peer: %w", errUnknownMethod)
 	}
 	return fmt.Errorf("peer: %s", payload)
 }

@@ -139,8 +139,8 @@ func TestPortRefusesStrangers(t *testing.T) {
 		{"token", "", connForward, nil}, // a newcomer does not know the cluster's id yet
 		{"other", "one", connForward, errJoinToken},
 		{"token", "two", connForward, errOtherCluster},
-		{"token", "one", connRaft, errVerdicts[verdictGroup]},
-		{"token", "one", 'X', errVerdicts[verdictKind]},
+		{"token", "one", connNamed, errVerdicts[verdictGroup]},
+		{"token", "one", 'R', errVerdicts[verdictKind]},
 	} {
 		near := testPort(t, c.token, c.cluster, hush(got))
 		conn, err := near.dial(addr, c.kind, 7, "", time.Second)
@@ -166,8 +166,7 @@ func TestPortRefusesStrangers(t *testing.T) {
 
 // Frames of many callers share one connection, and each caller gets its own reply.
 func TestPeerCarriesManyCallsAtOnce(t *testing.T) {
-	n := &Node{ctx: context.Background(), clock: newClock(time.Now, time.Second, time.Minute)}
-	n.fit = newFitness(n)
+	n := &Node{ctx: context.Background()}
 	far := testPort(t, "", "", n.serveForward)
 	near := testPort(t, "", "", n.serveForward)
 	p := &peer{addr: far.listener.Addr().String(), port: near}
@@ -176,8 +175,8 @@ func TestPeerCarriesManyCallsAtOnce(t *testing.T) {
 	for range 50 {
 		callers.Go(func() {
 			for range 50 {
-				b, err := p.call(context.Background(), methodClock, 0)
-				if err != nil || len(b) != 8 {
+				b, err := p.call(context.Background(), methodProbe, 0)
+				if err != nil || len(b) != 0 {
 					t.Errorf("%v %v", b, err)
 					return
 				}

@@ -23,7 +23,7 @@ func (p *peer) watch(c *peerConn) {
 			return
 		case <-probe.done:
 			if probing = false; probe.status == statusOf(ErrNoLeader) {
-				return // our frames seem late, and an earlier release would refuse them for ever
+				return // our frames seem late, and a new connection starts its clock again
 			}
 			continue
 		case <-ticker.C:

@@ -51,7 +51,7 @@ func TestConnectionIsReplacedAfterASuspend(t *testing.T) {
 	}
 }
 
-func TestCallerLeavesAConnectionThatAnEarlierReleaseRefuses(t *testing.T) {
+func TestCallerLeavesAConnectionWhoseProbeIsRefused(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		n1 := s.open("n1")
 		s.scripted("n2", methodProbe, func(GroupID, []byte) ([]byte, error) { return nil, ErrNoLeader })

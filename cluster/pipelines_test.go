@@ -1,10 +1,7 @@
 package cluster
 
 import (
-	"bytes"
-	"net"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
@@ -53,35 +50,8 @@ func TestSharedPipelineCapsTheCommitIndex(t *testing.T) {
 	})
 }
 
-// toRelease is a connection to a node that doesn't know connPipelines.
-type toRelease struct{ net.Conn }
-
-func (c toRelease) Write(b []byte) (int, error) {
-	return c.Conn.Write(bytes.Replace(b, []byte(portMagic+"P"), []byte(portMagic+"?"), 1))
-}
-
 type addressOf struct{ *port }
 
 func (a addressOf) ServerAddr(raft.ServerID) (raft.ServerAddress, error) {
 	return nodeAddress(a.node, a.listener.Addr().String()), nil
-}
-
-func TestReleasedNodeGetsAPipelineOfItsOwn(t *testing.T) {
-	near, far := testPort(t, "", "", nil), testPort(t, "", "", nil)
-	near.connect = func(addr string, timeout time.Duration) (net.Conn, error) {
-		conn, err := net.DialTimeout("tcp", addr, timeout)
-		return toRelease{conn}, err
-	}
-	open := func(p *port) sharedTransport {
-		stream := p.stream(1, nil, onDisk)
-		own := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Stream: stream, ServerAddressProvider: addressOf{far}, Timeout: time.Minute})
-		t.Cleanup(func() { require.NoError(t, own.Close()) })
-		return newSharedTransport(&leaderTransport{cappedTransport: cappedTransport{own, &raftlog.Log{}, always, nil, nil, &stream.doubts}}, stream, addressOf{far}, "n1")
-	}
-	follower := open(far)
-	p := failureless(open(near).AppendEntriesPipeline("n2", ""))
-	defer p.Close()
-	failureless(p.AppendEntries(&raft.AppendEntriesRequest{Term: 2, PrevLogEntry: 1}, &raft.AppendEntriesResponse{}))
-	(<-follower.Consumer()).RespChan <- raft.RPCResponse{Response: &raft.AppendEntriesResponse{Success: true}}
-	require.True(t, (<-p.Consumer()).Response().Success)
 }

@@ -148,7 +148,7 @@ func TestRemovedNode(t *testing.T) {
 	r := newRig(t, 3)
 	var admitted atomic.Uint32
 	r.change = func(c *cluster.Config) {
-		c.Admit = func(context.Context, uint8) (uint32, error) { return admitted.Add(1), nil }
+		c.Admit = func(context.Context) (uint32, error) { return admitted.Add(1), nil }
 	}
 	r.start(r.names...)
 	r.ready(r.names...)

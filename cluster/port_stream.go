@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -66,27 +65,15 @@ func (s *raftStream) Dial(address raft.ServerAddress, timeout time.Duration) (ne
 	return &callerConn{raftConn: newRaftConn(s.open, conn)}, nil
 }
 
-// dial opens the best kind of connection that the peer's release knows.
+// dial connects to the node that an address names, unless its replica is from another time than this one.
 func (s *raftStream) dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	node, addr, _ := strings.Cut(string(address), "@")
 	if addr == "" {
 		return nil, errNoAddress
 	}
 	if plant.On(plant.WrongNode) {
-		return s.port.dial(addr, connRaft, s.group, "", timeout)
+		return s.port.dial(addr, connNamed, s.group, node, timeout)
 	}
-	conn, err := s.dialCompared(addr, node, timeout)
-	if errors.Is(err, errKind) { // a release that keeps no history
-		conn, err = s.port.dial(addr, connNamed, s.group, node, timeout)
-	}
-	if errors.Is(err, errKind) && s.port.format() == 1 { // the first release knows no other
-		return s.port.dial(addr, connRaft, s.group, "", timeout)
-	}
-	return conn, err
-}
-
-// dialCompared connects to a node, unless its replica is from another time than this one.
-func (s *raftStream) dialCompared(addr, node string, timeout time.Duration) (net.Conn, error) {
 	conn, err := s.port.dial(addr, connCompared, s.group, node, timeout)
 	if err != nil {
 		return nil, err

@@ -45,8 +45,7 @@ func certified(t *testing.T) (server, client *tls.Config) {
 func TestPortSpeaksTLS(t *testing.T) {
 	server, client := certified(t)
 	_, stranger := certified(t)
-	n := &Node{ctx: context.Background(), clock: newClock(time.Now, time.Second, time.Minute)}
-	n.fit = newFitness(n)
+	n := &Node{ctx: context.Background()}
 	far := testPort(t, "", "", n.serveForward, func(p *port) { p.tlsServer = server })
 	resumed := 0
 	for _, c := range []struct {
@@ -58,7 +57,7 @@ func TestPortSpeaksTLS(t *testing.T) {
 		for range 2 {
 			near := testPort(t, "", "", nil, func(p *port) { p.tlsClient = cfg })
 			p := &peer{addr: far.listener.Addr().String(), port: near}
-			_, err := p.call(context.Background(), methodClock, 0)
+			_, err := p.call(context.Background(), methodProbe, 0)
 			require.Equal(t, c.welcome, err == nil, "%s: %v", c.who, err)
 			if conn, ok := p.conn, c.welcome; ok && conn.conn.(*trackedConn).Conn.(*tls.Conn).ConnectionState().DidResume {
 				resumed++
@@ -70,38 +69,6 @@ func TestPortSpeaksTLS(t *testing.T) {
 	require.Nil(t, client.ClientSessionCache, "the caller's own settings are left alone")
 	cached := clientTLS(client)
 	require.Same(t, cached, clientTLS(cached))
-}
-
-// TestFirstReleaseIsReached checks that a group's nodes still reach one of the first release, which
-// knows no names, but only as long as the cluster may have such a node.
-func TestFirstReleaseIsReached(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer listener.Close()
-	go func() {
-		for {
-			conn, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			greeting := make([]byte, len(portMagic)+1+4+1+32)
-			_, _ = io.ReadFull(conn, greeting)
-			verdict := verdictOK
-			if greeting[len(portMagic)] != connRaft {
-				verdict = verdictKind
-			}
-			_, _ = conn.Write([]byte{verdict})
-			_ = conn.Close()
-		}
-	}()
-	for format, want := range map[uint8]error{1: nil, 2: errKind} {
-		near := testPort(t, "", "", nil, func(p *port) { p.format = func() uint8 { return format } })
-		conn, err := near.stream(1, nil, onDisk).Dial(nodeAddress("n2", listener.Addr().String()), time.Second)
-		require.ErrorIs(t, err, want)
-		if err == nil {
-			require.NoError(t, conn.Close())
-		}
-	}
 }
 
 func TestConnectionsOfARevokedCertificateAreClosed(t *testing.T) {
@@ -195,7 +162,7 @@ func TestPortOutlastsAFailureAndAGroup(t *testing.T) {
 	far := testPort(t, "", "", nil, func(p *port) { p.listener = &fussyListener{Listener: p.listener} })
 	near, stream := testPort(t, "", "", nil), far.stream(1, nil, onDisk)
 	dial := func() error {
-		return failureOf(near.dial(stream.Addr().String(), connRaft, 1, "", time.Minute))
+		return failureOf(near.dial(stream.Addr().String(), connNamed, 1, "", time.Minute))
 	}
 	require.NoError(t, dial())
 	require.NoError(t, errors.Join(stream.Close(), stream.Close()))

@@ -39,8 +39,6 @@ func (n *Node) Rebuild(ctx context.Context, node string, id GroupID) (r Rebuild,
 // rebuildOf decodes another node's answer.
 func rebuildOf(reply []byte, failure error) (r Rebuild, err error) {
 	switch {
-	case errors.Is(failure, errUnknownMethod):
-		return Rebuild{Refused: "a node has an earlier release: finish the upgrade first"}, nil
 	case errors.Is(failure, errUnsent), errors.Is(failure, ErrOutcomeUnknown):
 		return Rebuild{WaitsFor: "the nodes to reach each other"}, nil
 	case failure != nil:
@@ -50,11 +48,11 @@ func rebuildOf(reply []byte, failure error) (r Rebuild, err error) {
 	return r, err
 }
 
-func (n *Node) answerRebuild(r Rebuild, err error) ([]byte, error) {
+func answerRebuild(r Rebuild, err error) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n.Marshal(r)
+	return Marshal(r)
 }
 
 func (n *Node) rebuild(ctx context.Context, id GroupID) (Rebuild, error) {

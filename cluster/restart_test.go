@@ -124,18 +124,9 @@ func TestFollowerInALaterTermOfAnIdleGroupIsFound(t *testing.T) {
 
 func TestNodeThatLostItsFolderLearnsBeforeItVotes(t *testing.T) {
 	t.Parallel()
-	for name, format := range map[string]uint8{"JSON": 2, "MessagePack": 3} {
-		t.Run(name, func(t *testing.T) { testLostFolder(t, format) })
-	}
-}
-
-func testLostFolder(t *testing.T, format uint8) {
-	t.Parallel()
 	r := newRig(t, 3)
-	r.change = func(cfg *cluster.Config) { cfg.Format = format }
 	r.start(r.names...)
 	r.ready(r.names...)
-	r.propose("n1", 0, fmt.Appendf(nil, "format %d", format))
 	for i := range 200 {
 		r.propose("n1", 1, add(fmt.Sprint("a", i), 1))
 	}

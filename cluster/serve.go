@@ -193,7 +193,7 @@ func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []by
 		case methodRejoin:
 			return nil, g.takeIn(payload)
 		case methodDemote:
-			return n.answerRebuild(g.demote(ctx, string(payload)))
+			return answerRebuild(g.demote(ctx, string(payload)))
 		case methodHistory:
 			return g.answerHistory(payload)
 		case methodReleased:
@@ -202,7 +202,7 @@ func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []by
 			return answerQuery(ctx, g, payload)
 		}
 	case methodRebuild:
-		return n.answerRebuild(n.rebuild(ctx, group))
+		return answerRebuild(n.rebuild(ctx, group))
 	case methodOffer:
 		return nil, n.space.answerOffer(group, payload)
 	case methodTraced:
@@ -216,11 +216,11 @@ func (n *Node) answer(ctx context.Context, m method, group GroupID, payload []by
 	case methodProbe:
 		return nil, nil
 	case methodClock:
-		return n.fit.answer(payload)
+		return n.fit.answer()
 	case methodStatus:
-		return n.Marshal(n.ownStatus())
+		return Marshal(n.ownStatus())
 	case methodPast:
-		return n.Marshal(n.past.spans())
+		return Marshal(n.past.spans())
 	case methodAsk:
 		return n.answerAsked(payload)
 	case methodPlacement:

@@ -347,7 +347,7 @@ func (k *snapshotSink) Close() error {
 		_ = k.stream.Close()
 		err := <-k.unpacked
 		if err == nil {
-			err = k.store.check(k.dataDir()) // releases up to 0.3 send what they have
+			err = k.store.check(k.dataDir())
 		}
 		if err != nil {
 			k.ended = true

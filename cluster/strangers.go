@@ -34,6 +34,7 @@ func (s *stranger) String() string {
 type meetings struct {
 	node      *Node
 	strangers map[string]*stranger // the node's mu
+	older     map[string]meta      // the running nodes that don't know Config.OldestFormat (switch.go); the node's mu
 	empty     atomic.Bool          // see noteEmptiness
 	warned    time.Time            // only used by watch
 }
@@ -105,7 +106,7 @@ func (ms *meetings) recent() (strangers []*stranger, company bool) {
 	return strangers, company
 }
 
-// Strangers describes the nodes of other clusters that this one has just met.
+// Strangers describes the nodes that this one has just met and stays apart from: those of other clusters or of old releases.
 func (n *Node) Strangers() (described []string) {
 	strangers, _ := n.meetings.recent()
 	for _, s := range strangers {
@@ -117,7 +118,7 @@ func (n *Node) Strangers() (described []string) {
 		}
 		described = append(described, text)
 	}
-	return described
+	return append(described, n.meetings.olderNodes()...)
 }
 
 // weigh returns why this node has to end because of another cluster; nil: it stays.

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -36,9 +35,6 @@ func (p *peer) forward(ctx context.Context, abandon <-chan struct{}, leader stri
 		trace.WithAttributes(keyGroup.Int64(int64(group)), keyLeader.String(leader)))
 	envelope := append(tracing.AppendParent(nil, span.SpanContext()), byte(m))
 	reply, err := p.callUntil(ctx, abandon, methodTraced, group, append([][]byte{envelope}, payload...)...)
-	if errors.Is(err, errUnknownMethod) { // an earlier release, which has done nothing with it
-		reply, err = p.callUntil(ctx, abandon, m, group, payload...)
-	}
 	tracing.End(span, err)
 	return reply, err
 }

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -16,22 +15,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/telemetry/tracing"
 )
-
-func TestTracedRequestToAnEarlierRelease(t *testing.T) {
-	beforeTraces := script(func(m method, _ GroupID, payload []byte) ([]byte, error) {
-		if m != methodPropose {
-			return nil, errors.New("peer asks for a method this version does not know")
-		}
-		return payload, nil
-	}).serve
-	p := &peer{addr: testPort(t, "", "", beforeTraces).listener.Addr().String(), port: testPort(t, "", "", beforeTraces)}
-	defer p.close()
-	ctx, request := sdktrace.NewTracerProvider().Tracer("test").Start(t.Context(), "request")
-	defer request.End()
-	reply, err := p.forward(ctx, nil, "n2", methodPropose, 1, []byte("command"))
-	require.NoError(t, err)
-	require.Equal(t, "command", string(reply))
-}
 
 func TestBadEnvelopes(t *testing.T) {
 	n, parent := &Node{}, make([]byte, tracing.ParentBytes)

@@ -157,15 +157,6 @@ func (t cappedTransport) heartbeat(id raft.ServerID, target raft.ServerAddress, 
 	return err
 }
 
-// AppendEntriesPipeline implements raft.Transport.
-func (t cappedTransport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
-	p, err := t.NetworkTransport.AppendEntriesPipeline(id, target)
-	if err != nil {
-		return nil, err
-	}
-	return &cappedPipeline{AppendPipeline: p, trans: t}, nil
-}
-
 // cappedPipeline belongs to one term of a leader and one follower. Only Raft's goroutine for
 // that follower sends on it.
 type cappedPipeline struct {

@@ -181,8 +181,7 @@ func TestReplicationWaitsForAGroup(t *testing.T) {
 func TestWhatIsCommittedIsToldOnce(t *testing.T) {
 	receiver := openTransport(t)
 	sender := cappedTransport{openTransport(t), &raftlog.Log{}, never, nil, nil, &atomic.Uint64{}}
-	p, err := sender.AppendEntriesPipeline("r", receiver.LocalAddr())
-	require.NoError(t, err)
+	p := &cappedPipeline{AppendPipeline: failureless(sender.AppendEntriesPipeline("r", receiver.LocalAddr())), trans: sender}
 	defer p.Close()
 	type call struct{ last, committed uint64 }
 	var heard []call
@@ -193,10 +192,8 @@ func TestWhatIsCommittedIsToldOnce(t *testing.T) {
 		rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil)
 		<-p.Consumer()
 	}
-	capped, ok := p.(*cappedPipeline)
-	require.True(t, ok)
 	send := func(last, committed uint64, entries ...*raft.Log) {
-		capped.asked = capped.asked.Add(-commitTimeout) // at Raft's own interval
+		p.asked = p.asked.Add(-commitTimeout) // at Raft's own interval
 		_, err := p.AppendEntries(&raft.AppendEntriesRequest{
 			Addr: []byte("s"), Term: 2, PrevLogEntry: last, PrevLogTerm: 2, LeaderCommitIndex: committed, Entries: entries,
 		}, &raft.AppendEntriesResponse{})
@@ -230,12 +227,12 @@ func TestWhatIsCommittedIsToldOnce(t *testing.T) {
 	send(2, 2)
 	hear()
 	send(2, 2)
-	capped.asked = time.Now()
+	p.asked = time.Now()
 	send(2, 2)
 	send(2, 2, &raft.Log{Index: 3, Term: 2}, &raft.Log{Index: 4, Term: 2})
 	hear()
 	send(4, 2)
-	capped.asked = time.Now().Add(commitTimeout)
+	p.asked = time.Now().Add(commitTimeout)
 	send(4, 2)
 	hear()
 	send(4, 2, &raft.Log{Index: 5, Term: 2})

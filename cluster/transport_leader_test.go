@@ -155,7 +155,6 @@ func TestForHowLongAPeerIsTried(t *testing.T) {
 		require.EqualValues(t, 602, l.doubts.Load(), "ten times a second, until more than a minute has passed")
 		l.answers(time.Second, nil, io.EOF)
 		require.EqualError(t, replicate("n2@n2"), "EOF", "it was reached")
-		require.Error(t, failureOf(l.AppendEntriesPipeline("n2", "n2@")))
 	})
 }
 

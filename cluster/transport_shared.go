@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"errors"
-
 	"github.com/hashicorp/raft"
 )
 
@@ -32,17 +30,14 @@ func (t sharedTransport) EncodePeer(id raft.ServerID, address raft.ServerAddress
 func (t sharedTransport) Consumer() <-chan raft.RPC { return t.stream.calls }
 
 // AppendEntriesPipeline implements raft.Transport.
-func (t sharedTransport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
+func (t sharedTransport) AppendEntriesPipeline(id raft.ServerID, _ raft.ServerAddress) (raft.AppendPipeline, error) {
 	address, err := t.addresses.ServerAddr(id)
 	if err != nil {
 		return nil, err
 	}
-	switch p, err := t.stream.openPipeline(address); {
-	case errors.Is(err, errKind): // a release before 0.4
-		return t.leaderTransport.AppendEntriesPipeline(id, target)
-	case err != nil:
+	p, err := t.stream.openPipeline(address)
+	if err != nil {
 		return nil, err
-	default:
-		return &cappedPipeline{AppendPipeline: p, trans: t.cappedTransport}, nil
 	}
+	return &cappedPipeline{AppendPipeline: p, trans: t.cappedTransport}, nil
 }

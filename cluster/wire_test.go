@@ -77,6 +77,6 @@ func TestBytesOnTheWire(t *testing.T) {
 	} {
 		require.Equal(t, want, string(got))
 	}
-	require.Equal(t, "RNHFP", string([]byte{connRaft, connNamed, connCompared, connForward, connPipelines}))
+	require.Equal(t, "NHFP", string([]byte{connNamed, connCompared, connForward, connPipelines}))
 	require.Equal(t, map[byte]error{1: errOtherCluster, 2: errJoinToken, 3: errNoReplica, 4: errKind, 5: errOtherNode}, errVerdicts)
 }

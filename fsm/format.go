@@ -23,68 +23,16 @@ type Format uint8
 const (
 	// FirstFormat is that of the first release.
 	FirstFormat Format = 1
-	// LatestFormat is the newest one that this release knows. What each added:
+	// OldestServedFormat is the oldest one in which a cluster serves. Older data is switched to it first, so only
+	// the machines, which replay old entries, know the formats before it.
+	OldestServedFormat Format = 5
+	// LatestFormat is the newest one that this release knows. The `since` tags and the format*.go files say what each has changed.
 	//
-	//	2: the kept refusals of licenses have a Reason in place of a sentence; the directory
-	//	   knows the licenses made with their tenants, too; a final deletion ends the tenant's
-	//	   contracts; vendors keep the rates of past months; versions compare as vendors write
-	//	   them, and hostnames in any case; single sign-on can trust an issuer's addresses;
-	//	   both forms of a Salesforce id mean the same record;
-	//	   replicas list the keys at their rate limits, and the pending sign-ups; mails about
-	//	   new licenses are gathered; who starts again after a crash
-	//	   goes on with the use; people who found no seat are counted; operators have tokens of
-	//	   their own, and a log of what they change; failed log-ins count for where they come
-	//	   from, and accounts say how their users log in; raised prices begin with a month;
-	//	   the key that signs tokens can be replaced; people have passkeys; tenants have CAs of
-	//	   their own for client certificates; keys can be for metrics; users can ask
-	//	   for a seat back; checkouts can wait, borrow and fall back; tenants have seat rules, and
-	//	   licenses seat terms; invoices have numbers, parties and tax, and bill fees in advance; charges
-	//	   name who caused them, and tenants have budgets; users have a language and a weekly mail, and can
-	//	   watch for a free seat; tenants can ask vendors for seats; vendors keep contacts; lists can be searched
-	//	3: the licenses of a vendor's product share one pool, and can be add-ons; ends have a grace; meters
-	//	   of time count use above the commitment; administrators can end tickets and lingering seats;
-	//	   work that grows with a tenant is done in steps; nodes send control messages as MessagePack; history
-	//	   lies in segments; audit records have their personal parts apart, and a retention of the tenant's own;
-	//	   a move can be resumed; a checkout can be previewed; seats are borrowed for a machine; the root key can be replaced;
-	//	   a restore begins an era of ids, ends sessions and is told to every account;
-	//	   the enterprise plan has a fee;
-	//	   tenants have service accounts; operators' tokens can be for backups or monitoring, and their reads are recorded;
-	//	   corrections name their invoices; tax rates have a first day; invoices can be held, paid, mailed, or be statements
-	//	   vendors' keys have scopes, and end no wider key; owners are told of another payee
-	//	   providers provision users and groups; groups that are not stated stay, and unknown people can be restricted; addresses
-	//	   follow the provider; removed users are remembered; keys and webhooks say who made them; leavers can be offboarded
-	//	   a tenant that ends a license owes its term; raises are measured by what was agreed for each day; contracts can
-	//	   be corrected, annulled, billed elsewhere until a day, and have cycles from their first day; overage can be repriced
-	//	   limits of users, keys, group entries and named users depend on plan and operator; such lists change by entries
-	//	   keys say what changes about their machines; alerts rise, end by themselves and are limited by kind; Slack and
-	//	   PagerDuty get an alert's events in order, and tests; a contact who is a user gets one mail
-	//	   the checkout limit of a sign-up follows its plan; vendors know overage records by masked numbers
-	//	   people can be erased, names end with the retention, and tenants say who sees them
-	//	   licenses have weights and attributes; a checkout can be of several products; a product is found by its
-	//	   upper-case spelling; audit records have the application's version
-	//	   a successor or add-on inherits weights and attributes; a watch can be for a product with a weight
-	//	   ranges of versions can compare as decimals
-	//	   tenants are mailed what expires, and licenses that are unusable; free seats are those of the reader; invitations name a plan
-	//	4: regions can be renamed; erasures wait for disk space; a move measures its tenant first; the salts of an audit block come from one stream
-	//	   an incomplete invoice that goes to a billing system is a statement to its buyer; accounts keep which numbers a restore has lost;
-	//	   crediting an included use makes a priced one free; the use of a product says when its licenses end
-	//	   changes of contract are decided before the log, and wait whole; licenses can be offers; tenants refuse items
-	//	   invitations can be accepted by any tenant; plans count units as what can run at once, and a sale that doesn't fit waits; invoices name units
-	//	   so do warnings and requests for seats; the marks of overage seats are those of the pool
-	//	   a preview refuses people who have left, tries all fallbacks, and says when a pool is too small
-	//	   service accounts have scopes, and owners are told what they change; with hidden names, previews are recorded
-	//	   lists of seats can be filtered by product, user and host
-	//	   a host rule covers a machine's short and full name; an include can be for one license
-	//	   a removed ticket stays removed; a checkout can regain the seats of an expired lease, but not of one that was given back
-	//	   a claim counts until SCIM removes the member; a deleted group keeps its restrictions; SCIM takes owners away, except the last
-	//	   a product's pools are one supply; leases count at the weight in force; borrowed leases share; a job waits for one product at a time
-	//	   a person has dated names, and one key for their seats and charges
-	//	5: the groups of a node store their terms and votes together
-	//	   an amendment is one item; an annulled license frees its opportunity; renewals are announced; an add-on renews with its license
-	//	   invoices name added seats, and the days of a fee that have changed
-	//	   holders don't pass the queue; a lease returns to its product's own license
-	//	   a created user is a new person; former names keep their rights; a local part is its one active user's; an erasure of unknown IDs is refused
-	//	   a refusal for lack of seats has their numbers
+	//	1 (0.1): pools, leases, overage and the audit log
+	//	2 (0.2): the queue, borrowing, seat rules, numbered invoices, operators' tokens; the directory knows all licenses
+	//	3 (0.3): one pool for a product, weights and jobs, history in segments, corrections, SCIM, erasure
+	//	4 (0.4): contracts are decided before the log, leases can be regained, a person has dated names
+	//	5 (1.0): an amendment is one item, renewals are announced, holders don't pass the queue
 	LatestFormat Format = 5
 )
 

@@ -48,7 +48,7 @@ type BootConfig struct {
 	AdminTokenFile string
 }
 
-// Boot waits until every group has a leader, founds the cluster if that is still to be
+// Boot switches the data of an old release, waits until every group has a leader, founds the cluster if that is still to be
 // done (at the directory's leader: id, placement and secrets), opens its secrets and
 // writes the files of the data directory. Once it returns, the node may serve. Errors are
 // final: ErrKEK, ErrOtherCluster, ctx's error or a file's.
@@ -70,6 +70,9 @@ func (s *Shard) Boot(ctx context.Context, cfg BootConfig) error {
 	if err := s.CatchUp(ctx); err != nil {
 		s.logger.Warn("the node starts with a directory that is behind", "error", err)
 	}
+	if err := s.awaitFormat(ctx, fsm.OldestServedFormat); err != nil {
+		return err
+	}
 	s.region.Store(&cfg.Region) // before adopt, which opens the node to requests
 	if err := s.adopt(birth, cfg); err != nil {
 		return err
@@ -81,13 +84,26 @@ func (s *Shard) Boot(ctx context.Context, cfg BootConfig) error {
 	return nil
 }
 
-// awaitGroups returns once the groups have leaders.
+// awaitGroups returns once the groups have leaders. Data of an old release gets them only after its switch.
 func (s *Shard) awaitGroups(ctx context.Context) error {
-	select {
-	case <-s.node.Ready():
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("waiting for the cluster to form: %w", context.Cause(ctx))
+	for {
+		ready, pause := s.node.Ready(), bootPoll
+		if awaited := s.node.AwaitedSwitch(); awaited != nil {
+			ready = nil
+			if err := s.switchData(ctx, awaited); err != nil && ctx.Err() == nil {
+				s.logger.Warn("the data can't be switched yet", "error", err)
+				pause = ResumeEvery
+			}
+		}
+		select {
+		case <-ready:
+			if s.node.AwaitedSwitch() == nil {
+				return nil
+			}
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return fmt.Errorf("waiting for the cluster to form: %w", context.Cause(ctx))
+		}
 	}
 }
 
@@ -140,10 +156,11 @@ func (s *Shard) birth(ctx context.Context, cfg BootConfig) (*directory.Init, err
 // found proposes the birth record. Another node may have written one first.
 func (s *Shard) found(ctx context.Context, cfg BootConfig) error {
 	birth := &directory.Init{
-		ClusterID: uuid.NewV7().String(),
-		Domain:    cfg.Domain,
-		Groups:    groupsOf(s.node.Placement(), s.node.Members(), cfg.Region),
-		AtMillis:  time.Now().UnixMilli(),
+		ClusterID:   uuid.NewV7().String(),
+		Domain:      cfg.Domain,
+		Groups:      groupsOf(s.node.Placement(), s.node.Members(), cfg.Region),
+		AtMillis:    time.Now().UnixMilli(),
+		AllLicenses: true,
 	}
 	var err error
 	if birth.Secrets, err = cfg.Keys.Wrap(secrets.New(), birth.ClusterID); err != nil {
@@ -151,7 +168,6 @@ func (s *Shard) found(ctx context.Context, cfg BootConfig) error {
 	}
 	// There is no earlier release to go back to, so the cluster begins with the newest format.
 	header := fsm.Header{Op: directory.OpInit.Op, Format: fsm.Format(s.node.PresentFormat())}
-	birth.AllLicenses = header.Format >= directory.OpLicensesEnter.Since
 	var ack directory.Ack
 	w, err := s.commitIn(ctx, DirectoryGroup, header, birth, &ack)
 	_, _, err = decided(&ack, w, err)

@@ -14,8 +14,8 @@ import (
 // it: gossip may still be spreading the news that a node went back to its earlier release.
 const formatPatience = 10 * time.Second
 
-// Format returns the format in which this node sends commands and queries. What needs a later
-// one fails with ErrUpgrading.
+// Format returns the format in which this node sends commands and queries. What needs a later one fails with
+// ErrUpgrading. So does every command while it is below fsm.OldestServedFormat, which is only before Boot returns.
 func (s *Shard) Format() fsm.Format { return fsm.Format(s.engine.Format()) }
 
 // CatchUp returns once this node's replica of the directory has all that its leader has committed: the
@@ -64,22 +64,37 @@ func (k *knownSince) longEnough(now time.Time, known bool) bool {
 // FinishUpgrade makes the cluster use the newest format that all present nodes know, although some
 // are away or hold the present one. Those that are away need a release that knows it.
 func (s *Shard) FinishUpgrade(ctx context.Context) error {
-	ctx, cancel := WithDeadline(ctx)
-	defer cancel()
-	next := fsm.Format(s.node.PresentFormat())
-	if next <= s.Format() {
+	return s.switchTo(ctx, fsm.Format(s.node.PresentFormat()))
+}
+
+// switchData switches the data of an old release, if all nodes are there. No hold counts: it would keep the cluster from serving.
+func (s *Shard) switchData(ctx context.Context, awaited *cluster.Switch) error {
+	if len(awaited.Missing) > 0 || !s.HasLeader(DirectoryGroup) {
 		return nil
 	}
-	if err := s.raise(ctx, next); err != nil {
+	return s.switchTo(ctx, fsm.OldestServedFormat)
+}
+
+// switchTo makes the cluster use a format, and returns once this node does.
+func (s *Shard) switchTo(ctx context.Context, f fsm.Format) error {
+	if f <= s.Format() {
+		return nil
+	}
+	ctx, cancel := WithDeadline(ctx)
+	defer cancel()
+	if err := s.raise(ctx, f); err != nil {
 		return err
 	}
-	ticker := time.NewTicker(bootPoll)
-	defer ticker.Stop()
-	for s.Format() < next { // until this node's replica has the entry
+	return s.awaitFormat(ctx, f)
+}
+
+// awaitFormat returns once this node's replica of the directory has the entry that began a format.
+func (s *Shard) awaitFormat(ctx context.Context, f fsm.Format) error {
+	for s.Format() < f {
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%w: the cluster uses the new format, and this node has not heard of it", cluster.ErrNotCaughtUp)
-		case <-ticker.C:
+			return fmt.Errorf("%w: the cluster uses format %d, and this node has not heard of it: %w", cluster.ErrNotCaughtUp, f, context.Cause(ctx))
+		case <-time.After(bootPoll):
 		}
 	}
 	return nil

@@ -45,11 +45,11 @@ func TestLaterOperationsWaitForTheUpgrade(t *testing.T) {
 	}
 }
 
-func TestLaterFieldsWaitForTheUpgrade(t *testing.T) {
-	first := fsm.Header{Format: fsm.FirstFormat}
-	_, err := encode(nil, first, &directory.SetVendor{Trusted: true})
+// Any command in a served format would be the switch, and none is sent in an older one.
+func TestNoCommandBeforeTheSwitch(t *testing.T) {
+	_, err := encode(nil, fsm.Header{Format: fsm.OldestServedFormat - 1}, &directory.SetVendor{})
 	require.ErrorIs(t, err, ErrUpgrading)
-	_, err = encode(nil, first, &directory.SetVendor{Check: true})
+	_, err = encode(nil, fsm.Header{Format: fsm.OldestServedFormat}, &directory.SetVendor{})
 	require.NoError(t, err)
 }
 

@@ -21,13 +21,10 @@ import (
 const settledMember = 10 * time.Second
 
 // Admit gets a node's new data folder its incarnation; see cluster.Config.
-func (s *Shard) Admit(ctx context.Context, node string, format uint8) (uint32, error) {
-	if fsm.Format(format) < directory.OpAdmitNode.Since {
-		return 0, nil
-	}
+func (s *Shard) Admit(ctx context.Context, node string) (uint32, error) {
 	ctx, cancel := WithDeadline(ctx)
 	defer cancel()
-	header := fsm.Header{Op: directory.OpAdmitNode.Op, Since: directory.OpAdmitNode.Since, Format: fsm.Format(format)}
+	header := fsm.Header{Op: directory.OpAdmitNode.Op, Format: fsm.OldestServedFormat} // the node has no replica to tell it the cluster's
 	var admitted directory.Admitted
 	w, err := s.commitIn(ctx, DirectoryGroup, header, &directory.AdmitNode{ID: node}, &admitted)
 	if _, _, err = decided(&admitted, w, err); err != nil {
@@ -72,9 +69,6 @@ func (s *Shard) followPlacement(ctx context.Context) error {
 
 // tendMembers does what nobody has to ask for.
 func (s *Shard) tendMembers(ctx context.Context) error {
-	if s.Format() < directory.OpPlaceGroups.Since {
-		return nil
-	}
 	now, err := s.members(ctx)
 	if err != nil {
 		return err
@@ -255,9 +249,6 @@ func (s *Shard) RemoveNode(ctx context.Context, node string, stay bool) ([]Move,
 const replans = 5
 
 func (s *Shard) replan(ctx context.Context, plan func(*membership) ([]Move, error)) (moves []Move, err error) {
-	if s.Format() < directory.OpPlaceGroups.Since {
-		return nil, ErrUpgrading
-	}
 	for range replans {
 		var now *membership
 		if now, err = s.members(ctx); err != nil {

@@ -67,8 +67,6 @@ func TestAddGroup(t *testing.T) {
 	require.Equal(t, &shard.Refusal{Code: core.InvalidField, Detail: core.WhyOutOfRange.In("id", 1, cluster.MaxGroups)}, add(0, ""))
 	s.Init.Groups = groupsOn("n2", "n0", "n1")
 	require.Equal(t, &shard.Refusal{Code: core.RegionUnavailable, Detail: core.WhyNodesAway.Text(1, "n1, n2")}, add(0, ""))
-	s.Uses = 1
-	require.ErrorIs(t, add(0, ""), shard.ErrUpgrading)
 }
 
 func TestRemoveNode(t *testing.T) {
@@ -119,18 +117,16 @@ func TestRemoveNode(t *testing.T) {
 	}
 }
 
-func TestNodeIsAdmittedInItsFormat(t *testing.T) {
+func TestNodeIsAdmittedWithoutAReplica(t *testing.T) {
 	s := shardtest.NewScript(t)
 	s.Uses = 1 // it has not heard from the cluster yet
 	shardtest.DirectoryCommand(s, directory.OpAdmitNode, func(c *directory.AdmitNode) directory.Admitted {
 		return map[string]directory.Admitted{"n1": {Incarnation: 3}, "n2": {Code: core.AlreadyExists}}[c.ID]
 	})
-	for format, want := range map[uint8]uint32{1: 0, 2: 3} {
-		incarnation, err := s.Shard.Admit(t.Context(), "n1", format)
-		require.NoError(t, err)
-		require.Equal(t, want, incarnation)
-	}
-	_, err := s.Shard.Admit(t.Context(), "n2", 2)
+	incarnation, err := s.Shard.Admit(t.Context(), "n1")
+	require.NoError(t, err)
+	require.EqualValues(t, 3, incarnation)
+	_, err = s.Shard.Admit(t.Context(), "n2")
 	require.True(t, shard.RefusedWith(err, core.AlreadyExists))
 }
 
@@ -360,6 +356,4 @@ func TestNodeLeavesOnceItHoldsNothing(t *testing.T) {
 	s.Init.Nodes = []directory.Node{{ID: "n2"}, {ID: "n0", State: directory.NodeLeaves}, {ID: "n1", State: directory.NodeLeaves}}
 	require.Equal(t, []any{&directory.DismissNode{ID: "n1"}}, s.EachFailure(tend))
 	require.Equal(t, []string{`INFO msg="a node has left the cluster" member=n1`}, s.Logged())
-	s.Uses = 1
-	require.Empty(t, s.EachFailure(tend), "not before the upgrade")
 }

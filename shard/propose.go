@@ -102,7 +102,7 @@ func (f *firstTries) next(now time.Time) *sharedTry {
 
 // encode appends header and payload to b, in the header's format.
 func encode(b []byte, header fsm.Header, payload msgp.Marshaler) ([]byte, error) {
-	if header.Format < header.Since || header.Format < fsm.LatestFormat && payload != nil && header.Format < fsm.Needs(payload) {
+	if header.Format < max(header.Since, fsm.OldestServedFormat) || header.Format < fsm.LatestFormat && payload != nil && header.Format < fsm.Needs(payload) {
 		return nil, ErrUpgrading
 	}
 	b = header.Append(b)

@@ -130,7 +130,7 @@ func freshness(group cluster.GroupID, reply cluster.Reply) Freshness {
 // ask sends a query and retries while there is no leader: a read changes nothing, so it
 // is always safe to repeat.
 func (s *Shard) ask(ctx context.Context, group cluster.GroupID, header fsm.Header, payload msgp.Marshaler, opt cluster.ReadOptions) (cluster.Reply, error) {
-	header.Format = s.Format()
+	header.Format = max(s.Format(), fsm.OldestServedFormat) // every node reads that, and a query switches nothing
 	b, err := encode(make([]byte, 0, 128), header, payload)
 	if err != nil {
 		return cluster.Reply{}, err

@@ -52,7 +52,7 @@ func stretched(g *directory.Group, members []cluster.Member) bool {
 // If the region has no other group they do, except those that a restore has left elsewhere.
 func (s *Shard) Outside(ctx context.Context, region string) (outside []uint32) {
 	groups := slices.DeleteFunc(slices.Clone(s.groups()), func(g directory.Group) bool { return g.Region != region })
-	if len(groups) == 0 || s.Format() < outsideFormat {
+	if len(groups) == 0 {
 		return nil
 	}
 	members := s.nodes()
@@ -80,9 +80,6 @@ func (s *Shard) Outside(ctx context.Context, region string) (outside []uint32) {
 	}
 	return outside
 }
-
-// outsideFormat is the first format in which the directory can be told of those groups.
-const outsideFormat = 3
 
 // Guests returns the groups of other regions that this node has on its disk, except for stretched ones
 // that are not wholly in this region.

@@ -42,7 +42,7 @@ func (s *Shard) ReviewLogs(ctx context.Context, sign SignHead) {
 		case <-time.After(pause):
 		}
 		var most atomic.Int64 // tenants of a group
-		if s.Secrets() == nil || s.Format() < license.OpReview.Since {
+		if s.Secrets() == nil {
 			continue
 		}
 		var reviews sync.WaitGroup

@@ -47,9 +47,6 @@ func TestLogsAreReviewed(t *testing.T) {
 	s.Run(3*time.Second, review)
 	const lost = `read from group 2: lost`
 	require.Equal(t, []string{`WARN msg="the audit logs of a group can't be reviewed" group=2 error="` + lost + `\n` + lost + `\n` + lost + `"`}, s.Logged())
-	s.Uses = 1
-	s.Run(3*time.Second, review)
-	require.Empty(t, s.Logged(), "not before the upgrade")
 }
 
 // TestBusyTenantsAreReviewedLessOften has tenants that are back in line at once. A round ends when none is new.

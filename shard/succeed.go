@@ -24,9 +24,10 @@ func (s *Shard) Restored() license.Restore {
 }
 
 // MayLead reports whether this node may open a term of a group. After a restore, a license group's first entry
-// must name the new era, so it waits for the directory.
+// must name the new era, so it waits for the directory. It also waits for the switch of old data: leases get
+// their fresh start when a term opens, and nobody can extend them before the switch.
 func (s *Shard) MayLead(group cluster.GroupID) bool {
-	return group == DirectoryGroup || s.record.Load() != nil || s.node.Succeeds() == ""
+	return group == DirectoryGroup || s.record.Load() != nil || s.node.Succeeds() == "" && s.node.AwaitedSwitch() == nil
 }
 
 // succeed makes the state that this node has taken over from an earlier cluster that of the present one, and

@@ -127,7 +127,7 @@ func (s *Service) serveVerifyAudit(c *edge.Call) {
 	o.Read.Linearizable = string(args.Peek(edge.ParamConsistency)) == edge.Linearizable
 	o.Read.MinIndex = string(c.HTTP.Request.Header.Peek(wire.HeaderMinIndex))
 	pages := 0
-	reply, err := request.Run(c.Shard.Format(), func(ask *license.VerifyAudit) (*license.AuditProof, error) {
+	reply, err := request.Run(func(ask *license.VerifyAudit) (*license.AuditProof, error) {
 		c.HTTP.Response.Header.Del(wire.HeaderApplied) // or it would list the index of every page
 		if pages++; pages > 1 && abandoned(c) {
 			c.Fail(context.Canceled)

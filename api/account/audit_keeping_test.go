@@ -53,7 +53,7 @@ func TestLogIsVerifiedInPages(t *testing.T) {
 	shardtest.Query(script, license.QueryVerify, func(_ core.TenantID, q *license.VerifyAudit) license.AuditProof {
 		limits = append(limits, q.Limit)
 		script.Reply.Index++
-		if q.Limit == 0 || q.Cursor == "xx" {
+		if q.Cursor == "xx" {
 			return license.AuditProof{Valid: true, Records: 9}
 		}
 		return license.AuditProof{Valid: true, Records: 1, Next: q.Cursor + "x"}
@@ -78,9 +78,6 @@ func TestLogIsVerifiedInPages(t *testing.T) {
 	}
 	leave()
 	require.Contains(t, ask(""), "[20000] 503 ")
-	script.Uses = 2
-	require.Equal(t, `[0] 200 {"valid":true,"records":9,"head":""}`, ask(""))
-	require.Equal(t, `[0] 200 {"valid":true,"records":9,"head":"","next_cursor":null}`, ask("limit=5"))
 }
 
 func TestArchiveOfAMonth(t *testing.T) {

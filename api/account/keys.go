@@ -107,7 +107,7 @@ func readKeyFilters(c *edge.Call, ask *license.ListKeys) bool {
 	case !slices.Contains([]string{"", "true", "false"}, newest):
 		c.RefuseQuery("newest_first", "must be true or false")
 	default:
-		ask.Newest = newest == "true" && c.Shard.Format() >= 3
+		ask.Newest = newest == "true"
 		return true
 	}
 	return false

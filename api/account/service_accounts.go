@@ -78,11 +78,9 @@ func serveServiceAccounts(c *edge.Call) {
 	if !ok {
 		return
 	}
-	list := &license.ServiceAccountList{}
-	if c.Shard.Format() >= license.QueryServiceAccounts.Since {
-		if list, ok = edge.Read(c, license.QueryServiceAccounts, &license.ListServiceAccounts{}, o); !ok {
-			return
-		}
+	list, ok := edge.Read(c, license.QueryServiceAccounts, &license.ListServiceAccounts{}, o)
+	if !ok {
+		return
 	}
 	c.Send(fasthttp.StatusOK, wire.NewPage(list.Items, "", func(l *license.ListedServiceAccount) shownService { return showService(c, l, "") }))
 }

@@ -164,9 +164,7 @@ func (s *Service) serveSetSSO(c *edge.Call) {
 		refuseIssuer(c, err)
 		return
 	}
-	if put.By = c.By(); c.Shard.Format() < 3 && put.Unknown == license.UnknownAllow { // as it is shown until then
-		put.Unknown = ""
-	}
+	put.By = c.By()
 	if r, ok := edge.Do(c, license.OpPutSSO, put); ok {
 		c.Send(fasthttp.StatusOK, showSSO(c, &r.SSO))
 	}

@@ -98,7 +98,7 @@ func (s *Service) countInvitation(c *edge.Call) bool {
 		return s.invitations.Take(c.Tenant, core.InvitesPerUser*int(users), core.InviteWindow, c.Shard.Now())
 	}
 	wait := take(core.MaxUsers)
-	if wait > 0 && c.Shard.Format() >= license.QueryLimits.Since { // it may have room for more users
+	if wait > 0 { // it may have room for more users
 		limits, ok := edge.Read(c, license.QueryLimits, &license.GetLimits{}, edge.ListOptions{})
 		if !ok {
 			return false

@@ -312,17 +312,16 @@ func serveDeliveries(c *edge.Call) {
 }
 
 // sendDeliveries replies with a page of deliveries. Its cursor is a number of the group's outbox, which counts the
-// messages of other accounts too. It is masked as soon as every node understands that.
+// messages of other accounts too. So it is masked.
 func sendDeliveries(c *edge.Call, query *license.ListDeliveries, o edge.ListOptions) {
 	mask, err := c.Shard.Mask("outbox", c.Tenant)
 	if err != nil {
 		c.Fail(err)
 		return
 	}
-	masks := c.Shard.Format() >= 3
 	if number, err := strconv.ParseUint(query.Cursor, 10, 64); err == nil && number != 0 {
 		plain, masked := mask.Reveal(number)
-		if masks && !masked {
+		if !masked {
 			c.RefuseQuery("cursor", problem.Words[core.WhyNotACursor])
 			return
 		}
@@ -332,7 +331,7 @@ func sendDeliveries(c *edge.Call, query *license.ListDeliveries, o edge.ListOpti
 	if !ok {
 		return
 	}
-	if page.Next != "" && masks {
+	if page.Next != "" {
 		page.Next = strconv.FormatUint(mask.Hide(page.Items[len(page.Items)-1].Sequence), 10)
 	}
 	c.Send(fasthttp.StatusOK, wire.NewPage(page.Items, page.Next, showDelivery))

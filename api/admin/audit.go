@@ -14,7 +14,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/verify"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
 	"github.com/cloudlicenses/cloudlicenses/fsm"
-	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
@@ -34,9 +33,6 @@ const (
 // Logged makes an operator's change and records it. The subject is an id, and then what is changed
 // about it. A refused change is recorded, too: a part of it may have been made.
 func (c *Call) Logged(action, subject string, change func() error) error {
-	if c.server.shard.Format() < directory.QueryTokens.Since { // operators have no names yet
-		return change()
-	}
 	for len(subject) > maxSubject || !utf8.ValidString(subject) {
 		subject = subject[:min(len(subject)-1, maxSubject)]
 	}
@@ -125,7 +121,7 @@ func (c *Call) verifyLog(read func(*license.VerifyAudit) (*license.AuditProof, e
 	if len(wrong) > 0 {
 		return &problem.Problem{Code: core.InvalidField, Detail: "the query has invalid parameters", Invalid: wrong}
 	}
-	reply, err := request.Run(c.server.shard.Format(), func(ask *license.VerifyAudit) (*license.AuditProof, error) {
+	reply, err := request.Run(func(ask *license.VerifyAudit) (*license.AuditProof, error) {
 		if err := c.R.Context().Err(); err != nil {
 			return nil, err
 		}

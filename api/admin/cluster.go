@@ -48,7 +48,7 @@ type memberView struct {
 	service
 }
 
-// members returns the nodes. Those that don't answer at once, or are of an earlier release, say nothing of their service.
+// members returns the nodes. Those that don't answer at once say nothing of their service.
 func (s *Server) members(ctx context.Context) ([]memberView, error) {
 	answers, err := s.askNodes(ctx, &nodeQuestion{Service: true})
 	views := []memberView{}
@@ -100,6 +100,9 @@ func (c *Call) upgrade() error {
 		return problem.InvalidMember("/hold", "send either hold or finish")
 	}
 	hold := body.Hold != nil && *body.Hold
+	if awaited := c.server.cfg.Node.AwaitedSwitch(); hold && awaited != nil {
+		return problem.InvalidMember("/hold", "would keep the cluster from serving: "+awaited.String())
+	}
 	what := "hold=" + strconv.FormatBool(hold)
 	if body.Finish {
 		what = "finish"

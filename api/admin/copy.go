@@ -34,15 +34,12 @@ func (c *Call) groupTenants() error {
 	type length struct {
 		TenantID  core.TenantID `json:"tenant_id"`
 		Records   uint64        `json:"audit_records"`
-		Charges   *uint64       `json:"overage_records,omitempty"`
+		Charges   uint64        `json:"overage_records"`
 		Erased    uint64        `json:"erased_through,omitempty"`
 		NamesFrom *string       `json:"names_from,omitempty"`
 	}
 	shown := wire.NewPage(found.Items, found.Next, func(l *license.LogLength) length {
-		if c.server.shard.Format() < 3 {
-			return length{TenantID: l.TenantID, Records: l.Records}
-		}
-		return length{l.TenantID, l.Records, &l.Charges, l.Erased, wire.TimeText(l.NamesFromMillis)}
+		return length{l.TenantID, l.Records, l.Charges, l.Erased, wire.TimeText(l.NamesFromMillis)}
 	})
 	return c.Reply(http.StatusOK, struct {
 		ClusterID string   `json:"cluster_id"`

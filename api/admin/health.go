@@ -110,6 +110,7 @@ func (s *Server) Troubles(ctx context.Context) (troubles []string) {
 	for _, m := range s.cfg.Node.Members() {
 		states[m.ID] = m.State
 	}
+	switches := s.cfg.Node.AwaitedSwitch() != nil
 	for _, g := range s.cfg.Node.Groups(ctx) {
 		name := groupKind(g.ID) + " group " + strconv.FormatUint(uint64(g.ID), 10)
 		for _, r := range g.Replicas {
@@ -118,6 +119,7 @@ func (s *Server) Troubles(ctx context.Context) (troubles []string) {
 			}
 		}
 		switch {
+		case switches && g.ID != 0: // it gets its leader after the switch
 		case g.Leader == "":
 			troubles = append(troubles, name+" has no leader: "+whyLeaderless(g.Replicas, states))
 		case s.cfg.Node.LeaderOf(g.ID) == "":

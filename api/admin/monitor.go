@@ -60,12 +60,12 @@ func (s *Server) AnswerNode(question []byte) ([]byte, error) {
 	if q.Service {
 		a.Service = service{s.notReady(), s.unsendableMails()}
 	}
-	return s.cfg.Node.Marshal(&a)
+	return cluster.Marshal(&a)
 }
 
 // askNodes returns the answers of the nodes that are there, by their ids.
 func (s *Server) askNodes(ctx context.Context, q *nodeQuestion) (map[string]nodeAnswer, error) {
-	question, err := s.cfg.Node.Marshal(q)
+	question, err := cluster.Marshal(q)
 	if err != nil {
 		return nil, err
 	}

@@ -149,3 +149,11 @@ func TestTrafficSaysHowLongItCovers(t *testing.T) {
 		require.JSONEq(t, `{"seconds":5.25,"items":[]}`, recorded.Body.String())
 	})
 }
+
+// Nodes of every release read the id of a request as 16 bytes.
+func TestRequestIsAskedForInBinary(t *testing.T) {
+	id := uuid.New()
+	question, err := cluster.Marshal(&nodeQuestion{Request: id})
+	require.NoError(t, err)
+	require.Contains(t, string(question), "Request\xc4\x10"+string(id[:]))
+}

@@ -68,14 +68,10 @@ func (c *Call) listUnpriced() error {
 	if err != nil {
 		return err
 	}
-	page := &directory.Unsettled{}
-	if c.server.shard.Format() >= directory.QueryUnpriced.Since { // until then no fee can be set
-		var fresh shard.Freshness
-		page, fresh, err = shard.ReadDirectory(c.R.Context(), c.server.shard, directory.QueryUnpriced, &directory.List{Cursor: cursor, Limit: limit}, c.ReadOptions())
-		if err != nil {
-			return err
-		}
-		c.Fresh(fresh)
+	page, fresh, err := shard.ReadDirectory(c.R.Context(), c.server.shard, directory.QueryUnpriced, &directory.List{Cursor: cursor, Limit: limit}, c.ReadOptions())
+	if err != nil {
+		return err
 	}
+	c.Fresh(fresh)
 	return c.Reply(http.StatusOK, wire.NewPage(page.Items, string(page.Next), c.server.showEnterprise))
 }

@@ -57,7 +57,7 @@ func (l *readLog) waits() []timedRead {
 func (c *Call) noteRead(tenant core.TenantID, what string) {
 	s, l := c.server, c.server.reads
 	r := timedRead{read{tenant, c.name(), what}, s.shard.Now().UnixMilli()}
-	if until, _ := l.covered.Get(r.read); r.atMillis < until || tenant == "" || s.shard.Format() < license.OpLogRead.Since {
+	if until, _ := l.covered.Get(r.read); r.atMillis < until || tenant == "" {
 		return
 	}
 	l.covered.Add(r.read, r.atMillis+core.OperatorReadSpan.Milliseconds())

@@ -219,12 +219,10 @@ func (c *Call) tenantOverage() error {
 	ask := &license.GetCauses{}
 	for i := range result.Items {
 		ask.Causes = append(ask.Causes, result.Items[i].Cause)
-		if c.server.shard.Format() >= license.QueryErasures.Since {
-			ask.Month = uint32(billing.DayAt(result.Items[i].AtMillis).Month())
-		}
+		ask.Month = uint32(billing.DayAt(result.Items[i].AtMillis).Month())
 	}
 	found := &license.Causes{Causes: make([]license.Cause, len(ask.Causes))}
-	if len(ask.Causes) > 0 && c.server.shard.Format() >= license.QueryCauses.Since {
+	if len(ask.Causes) > 0 {
 		if found, err = readPersonal(c, "overage", license.QueryCauses, ask); err != nil {
 			return err
 		}

@@ -65,7 +65,8 @@ func (c *Call) identified() *problem.Problem {
 		return tokenProblem(core.Unauthenticated, "send Authorization: Bearer <admin token>")
 	}
 	reads := c.R.Method == http.MethodGet || c.R.Method == http.MethodHead
-	unjoined := reads || c.R.Pattern == patternJoin // all that works before the node has joined its cluster
+	switches := c.R.Pattern == patternUpgrade && c.server.cfg.Node.AwaitedSwitch() != nil
+	unjoined := reads || c.R.Pattern == patternJoin || switches // all that works before the node has joined its cluster
 	if unjoined {
 		c.awaitStart()
 	}

@@ -26,7 +26,7 @@ func (s *Server) MailOperators(ctx context.Context, to, portalURL string) {
 		const day = 24 * time.Hour
 		now := s.shard.Now()
 		due := now.Truncate(7 * day).Add(weekHour) // weeks since the year 1 begin on Monday
-		if due.Equal(done) || now.Before(due) || now.Sub(due) >= day || s.shard.Format() < license.OpMailWeek.Since {
+		if due.Equal(done) || now.Before(due) || now.Sub(due) >= day {
 			return nil
 		}
 		err := s.mailWeek(ctx, due, to, portalURL)

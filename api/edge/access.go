@@ -258,7 +258,7 @@ func (c *Call) facts() *problem.Problem {
 		}
 		*f.into = string(value)
 	}
-	if binary := c.HTTP.Request.Header.Peek(wire.HeaderBinary); len(binary) > 0 && c.Shard.Format() >= fingerprintFormat {
+	if binary := c.HTTP.Request.Header.Peek(wire.HeaderBinary); len(binary) > 0 {
 		if !core.ValidBinaryHash(binary) {
 			return badHeader(wire.HeaderBinary, problem.Words[core.WhyNotAFileHash])
 		}
@@ -273,10 +273,6 @@ func (c *Call) facts() *problem.Problem {
 	}
 	return nil
 }
-
-// fingerprintFormat is the first format that has X-App-Binary. The header is ignored until all nodes
-// know it.
-const fingerprintFormat = 2
 
 func badHeader(name, detail string) *problem.Problem {
 	return &problem.Problem{Code: core.InvalidField, Detail: "a header is not valid", Invalid: []body.FieldError{{Header: name, Detail: detail}}}

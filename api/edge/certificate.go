@@ -13,7 +13,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/api/guard"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -24,9 +23,6 @@ const (
 	headerClientCert  = "Client-Cert"
 	headerClientChain = "Client-Cert-Chain"
 )
-
-// ownCAsFormat is the first format in which tenants have CAs of their own.
-const ownCAsFormat fsm.Format = 2
 
 // certificate adds to the caller what is known about its client certificate.
 func (c *Call) certificate() *problem.Problem {
@@ -50,11 +46,7 @@ func (c *Call) certificate() *problem.Problem {
 	if err != nil {
 		return c.broken(err)
 	}
-	if c.Shard.Format() >= ownCAsFormat {
-		c.Caller.Certificate = &found.certificate
-	} else if found.certificate.ByCluster {
-		c.Caller.CertName = found.certificate.Name
-	}
+	c.Caller.Certificate = &found.certificate
 	return nil
 }
 

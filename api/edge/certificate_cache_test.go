@@ -17,7 +17,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -101,8 +100,6 @@ func TestWhatANodeRemembersOfCertificates(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		_, err := k.server.trusts.check("acme", [32]byte{}, nil)
 		require.ErrorIs(t, err, cluster.ErrStorageFull)
-		node.Down, node.ClusterFormat = false, fsm.FirstFormat
-		require.Equal(t, "parse cert_other_ca", k.check(0, ws), "tenants have no CAs yet")
 	})
 }
 

@@ -134,22 +134,18 @@ func (v *trusts) read(tenant core.TenantID, since time.Time, confirmed bool) (*t
 
 func (v *trusts) readNow(tenant core.TenantID, confirmed bool) (*trust, error) {
 	t := &trust{readAt: time.Now(), confirmed: confirmed}
-	list := &license.ClientCAs{}
-	if v.shard.Format() >= ownCAsFormat {
-		ctx := context.Background()
-		if confirmed { // requests that need no certificate wait for it, too
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, readLife)
-			defer cancel()
-		}
-		var err error
-		list, _, err = shard.Read(ctx, v.shard, tenant, license.QueryClientCAs, &license.ListClientCAs{}, shard.ReadOptions{Linearizable: confirmed})
-		if errors.Is(err, shard.ErrTenantNotFound) { // the request itself finds that out; strangers must not fill the cache
-			t.checked = newCache[[32]byte, *checked](1)
-			return t, nil
-		} else if err != nil {
-			return nil, err
-		}
+	ctx := context.Background()
+	if confirmed { // requests that need no certificate wait for it, too
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, readLife)
+		defer cancel()
+	}
+	list, _, err := shard.Read(ctx, v.shard, tenant, license.QueryClientCAs, &license.ListClientCAs{}, shard.ReadOptions{Linearizable: confirmed})
+	if errors.Is(err, shard.ErrTenantNotFound) { // the request itself finds that out; strangers must not fill the cache
+		t.checked = newCache[[32]byte, *checked](1)
+		return t, nil
+	} else if err != nil {
+		return nil, err
 	}
 	for i := range list.Items {
 		cert, err := x509.ParseCertificate(list.Items[i].Certificate)

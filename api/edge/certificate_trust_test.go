@@ -65,7 +65,6 @@ func TestUntrustedWithoutLeader(t *testing.T) {
 	require.NoError(t, err)
 	v := newTrusts(node.Shard, nil)
 	require.NoError(t, node.Boot(ctx))
-	require.GreaterOrEqual(t, v.shard.Format(), ownCAsFormat)
 	require.NoError(t, node.Node.Shutdown(ctx))
 	known := &trust{readAt: time.Now().Add(time.Hour), checked: newCache[[32]byte, *checked](1)}
 	v.tenants.Add("acme", known)

@@ -69,6 +69,9 @@ func (c *Call) sendHealth(reasons []string) {
 // warning here: heartbeats and returns go on. So is a pause of all disks: Kubernetes would route
 // nothing to the nodes until its next probe after the pause.
 func (s *Server) Unready() string {
+	if awaited := s.cfg.Node.AwaitedSwitch(); awaited != nil {
+		return awaited.String()
+	}
 	if why := s.notRunning(); why != "" {
 		return s.withCause(why)
 	}

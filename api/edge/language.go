@@ -2,7 +2,6 @@ package edge
 
 import (
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -12,9 +11,9 @@ func (c *Call) Language() core.Language {
 }
 
 // NewUsersLanguage returns the language for a user whom the request creates. It is empty unless the
-// request names one, and while nodes of a release without languages may be in the cluster.
+// request names one.
 func (c *Call) NewUsersLanguage() core.Language {
-	if asked := c.Language(); asked.Valid() && c.Shard.Format() >= license.OpSetPreferences.Since {
+	if asked := c.Language(); asked.Valid() {
 		return asked
 	}
 	return ""

@@ -157,9 +157,6 @@ func (c *Request) setSettings(ctx context.Context) (any, error) {
 		return nil, err
 	}
 	set.By = c.By
-	if c.Shard.Format() < license.OpResumeInvoicing.Since && len(set.Settings.Rates) == 0 { // there are none to remove
-		set.SetRates = false
-	}
 	if _, c.Written, err = shard.Do(ctx, c.Shard, c.Seller.Account(), license.OpInvoiceSettings, set); err != nil {
 		return nil, err
 	}

@@ -56,7 +56,7 @@ func (c *call) serveAcceptPrice() {
 	a.Terms.CommitFeeMinor = w.Money(in.CommitFee, l.Terms.Currency, "commit_fee_monthly")
 	a.Terms.OverageFeeMinor = w.Money(in.OverageFee, l.Terms.Currency, "overage_per_use")
 	a.FromMillis, _ = w.Day(in.CorrectFrom, "correct_from")
-	if in.CommitQty != nil && c.Shard.Format() >= 3 { // until then no seats wait to go
+	if in.CommitQty != nil {
 		a.Asked, a.AskedQty = true, *in.CommitQty
 	}
 	if !c.Valid(w) {

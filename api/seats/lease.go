@@ -25,7 +25,7 @@ func (c *call) serveCheckout() {
 		return
 	}
 	c.fillCheckout(&c.checkout, &c.Op)
-	c.noteReplacement(&c.checkout, c.HTTP.Request.Header.Peek(wire.HeaderIdempotency))
+	noteReplacement(&c.checkout, c.HTTP.Request.Header.Peek(wire.HeaderIdempotency))
 	identify(&c.checkout, &c.Op, intent, byClient)
 	c.checkout.Request = c.ID.Raw
 	if c.lacksFingerprint(&c.Op) {
@@ -128,8 +128,7 @@ func (c *call) finishLease(status int) {
 func (c *call) heartbeatOf(o *body.Operation) license.Heartbeat {
 	h := license.Heartbeat{Caller: c.Caller, LeaseID: o.Lease}
 	if s := o.Seats; s != nil {
-		// A cluster that can't note yet that a lease is idle must still extend it.
-		h.Idle, h.BorrowMillis = s.Idle && c.Shard.Format() > fsm.FirstFormat, s.BorrowSeconds*1000
+		h.Idle, h.BorrowMillis = s.Idle, s.BorrowSeconds*1000
 		h.Machine = c.borrowsOn(s)
 	}
 	return h
@@ -143,23 +142,12 @@ func (c *call) borrowsOn(s *body.SeatOptions) string {
 	return c.machine()
 }
 
-// machine returns the caller's, once the cluster can keep it.
-func (c *call) machine() string {
-	if c.Shard.Format() < machineFormat {
-		return ""
-	}
-	return string(c.HTTP.Request.Header.Peek(wire.HeaderMachine))
-}
-
-// machineFormat is the first in which borrowed leases know their machine.
-const machineFormat = 3
-
-// regainFormat is the first that can limit a checkout to the overage that it continues, and that checks replacements.
-const regainFormat = 4
+// machine returns the caller's.
+func (c *call) machine() string { return string(c.HTTP.Request.Header.Peek(wire.HeaderMachine)) }
 
 // noteReplacement adds the lease that a checkout replaces, if its Idempotency-Key names one.
-func (c *call) noteReplacement(to *license.Checkout, key []byte) {
-	if r, ok := core.ParseReplacement(key); ok && c.Shard.Format() >= regainFormat {
+func noteReplacement(to *license.Checkout, key []byte) {
+	if r, ok := core.ParseReplacement(key); ok {
 		to.Options = cmp.Or(to.Options, &license.CheckoutOptions{})
 		to.Options.Replaces, to.Options.ReplacedTTLMillis = r.Lease, r.TTL.Milliseconds()
 	}
@@ -208,9 +196,7 @@ func (c *call) fillCheckout(to *license.Checkout, o *body.Operation) {
 			Machine: c.borrowsOn(s), With: s.With,
 		}
 	}
-	if o.Regain && c.Shard.Format() < regainFormat {
-		to.AllowOverage = false
-	} else if o.Regain {
+	if o.Regain {
 		to.Options = cmp.Or(to.Options, &license.CheckoutOptions{})
 		to.Options.Regains = true
 	}

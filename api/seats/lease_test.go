@@ -12,7 +12,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
@@ -59,9 +58,6 @@ func TestCommandsOfABatch(t *testing.T) {
 	clear(b.ops[0].Metadata)
 	require.Equal(t, `{"a":1}`, string(b.checkouts[0].Metadata), "a command may outlive its request")
 	require.Equal(t, []int{6, 6}, []int{len(b.commands), len(b.results)})
-
-	node.ClusterFormat = fsm.FirstFormat
-	require.False(t, c.heartbeatOf(&b.ops[4]).Idle, "the lease must still be extended")
 }
 
 // A request may be repeated at a node of another release, so these must not change.

@@ -1,8 +1,6 @@
 package seats
 
 import (
-	"slices"
-
 	"github.com/valyala/fasthttp"
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
@@ -21,25 +19,16 @@ func (c *call) prices(l *license.License) *wire.ShownPricing {
 	return wire.ShowPricing(&l.Terms, &l.Former, c.Shard.Now().UnixMilli()).With(l.Raise)
 }
 
-const productFilterFormat = 3
-
 // serveLicenses handles GET /api/v1/licenses.
 func (c *call) serveLicenses() {
 	o, ok := c.Options()
 	if !ok {
 		return
 	}
-	query := &license.ListLicenses{Access: c.Access(), Cursor: o.Cursor, Limit: o.Limit}
-	product := core.ProductID(c.HTTP.QueryArgs().Peek("product_id"))
-	if c.Shard.Format() >= productFilterFormat {
-		query.ProductID = product
-	}
+	query := &license.ListLicenses{Access: c.Access(), Cursor: o.Cursor, Limit: o.Limit, ProductID: core.ProductID(c.HTTP.QueryArgs().Peek("product_id"))}
 	page, ok := c.licenses(query, o)
 	if !ok {
 		return
-	}
-	if query.ProductID != product { // the machine can't filter yet
-		page.Items = slices.DeleteFunc(page.Items, func(l license.LicenseState) bool { return l.License.ProductID != product })
 	}
 	c.Out = append(c.Out[:0], `{"items":[`...)
 	for i := range page.Items {
@@ -77,9 +66,9 @@ func (c *call) sendLicense(o edge.ListOptions) {
 	c.Reply(fasthttp.StatusOK)
 }
 
-// onlooker returns the user who reads a list, once the cluster has settings on what users see.
+// onlooker returns the user who reads a list.
 func (c *call) onlooker() license.Onlooker {
-	if c.User == nil || c.Shard.Format() < license.OpPrivacy.Since {
+	if c.User == nil {
 		return license.Onlooker{}
 	}
 	return license.Onlooker{Email: c.User.User.Email, Role: c.User.User.Role}

@@ -126,17 +126,15 @@ func serveGroupSummaries(c *edge.Call) {
 	if !ok {
 		return
 	}
-	found, ok := edge.Read(c, license.QueryGroups, &license.ListByName{Cursor: o.Cursor, Limit: o.Limit, Search: search, Brief: c.Shard.Format() >= 3}, o)
+	found, ok := edge.Read(c, license.QueryGroups, &license.ListByName{Cursor: o.Cursor, Limit: o.Limit, Search: search, Brief: true}, o)
 	if !ok {
 		return
 	}
 	summaries := make([]map[string]any, len(found.Items))
 	for i := range found.Items {
 		summaries[i] = map[string]any{"name": found.Items[i].Name}
-		for kind, list := range found.Items[i].Lists() {
-			if summaries[i][listNames[kind]] = len(*list); len(found.Counts) > 0 {
-				summaries[i][listNames[kind]] = found.Counts[i][kind]
-			}
+		for kind, count := range found.Counts[i] {
+			summaries[i][listNames[kind]] = count
 		}
 	}
 	c.Send(fasthttp.StatusOK, wire.NewPage(summaries, found.Next, func(s *map[string]any) map[string]any { return *s }))
@@ -175,7 +173,7 @@ func servePutGroup(c *edge.Call) {
 	}
 	var w problem.Fields
 	w.Check(in.Name != "" && core.LowerName(in.Name) != core.LowerName(name), "name", "is not the one in the path")
-	group := in.read(&w, "", longestList(c))
+	group := in.read(&w, "", core.MaxSize)
 	if group.Name = core.LowerName(name); !c.Valid(w) {
 		return
 	}

@@ -134,7 +134,7 @@ func (s *Service) serveDelete(c *edge.Call) {
 	if !c.Valid(w) {
 		return
 	}
-	if c.Shard.Format() >= 2 && !c.User.Session.Fresh(c.Shard.Now().UnixMilli()) { // older nodes can't confirm it
+	if !c.User.Session.Fresh(c.Shard.Now().UnixMilli()) {
 		c.Refuse(problem.OfDecision(core.Unauthenticated, core.LayerKey, core.WhyProofMissing.Text(), ""))
 		return
 	}

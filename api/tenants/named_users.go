@@ -35,8 +35,7 @@ func sendNamedUsers(c *edge.Call, n *license.NamedUsers) {
 	}{n.Max, n.ChangeDays, max(n.Total, int64(len(n.Users))), page.Items, page.Next})
 }
 
-// serveNamedUsers handles GET /api/v1/licenses/{id}/named-users. Without limit, cursor and q, it sends all of them. So it does
-// before format 3, whose answers can't say that there are more.
+// serveNamedUsers handles GET /api/v1/licenses/{id}/named-users. Without limit, cursor and q, it sends all of them.
 func serveNamedUsers(c *edge.Call) {
 	ask, o, ok := askForNames(c, string(c.PathID))
 	if !ok {
@@ -50,7 +49,7 @@ func serveNamedUsers(c *edge.Call) {
 		if named, ok = edge.Read(c, license.QueryNamedUsers, &license.ListByName{Name: ask.Name, Limit: 1}, o); ok {
 			named.Users, named.Next = nil, ""
 		}
-	case ask.Search != "" || c.Shard.Format() >= 3 && slices.ContainsFunc([]string{"limit", "cursor", "q"}, c.HTTP.QueryArgs().Has):
+	case slices.ContainsFunc([]string{"limit", "cursor", "q"}, c.HTTP.QueryArgs().Has):
 		named, ok = edge.Read(c, license.QueryNamedUsers, ask, o)
 	default:
 		named, ok = readNamedUsers(c, o)
@@ -83,14 +82,14 @@ func servePutNamedUsers(c *edge.Call) {
 	}
 	var w problem.Fields
 	w.Check(in.Users == nil, "users", "is missing")
-	users := readUsers(&w, in.Users, "users", longestList(c))
+	users := readUsers(&w, in.Users, "users", core.MaxSize)
 	if !c.Valid(w) {
 		return
 	}
 	named, ok := readNamedUsers(c, latest)
 	switch {
 	case !ok:
-	case fitsACommand(c, max(len(users), len(named.Users))) || c.Shard.Format() < license.OpChangeNamedUsers.Since:
+	case fitsACommand(c, max(len(users), len(named.Users))):
 		named, ok = edge.Do(c, license.OpNamedUsers, &license.PutNamedUsers{By: c.By(), LicenseID: core.LicenseID(c.PathID), Users: users})
 	default:
 		if ok = replaceNamedUsers(c, named.Users, users); ok {

@@ -30,14 +30,6 @@ func readNames(w *problem.Fields, sent []string, member string, by license.Trait
 	return slices.Compact(names)
 }
 
-// longestList returns how many names a body may have. The tenant's own limit is for its machine to check.
-func longestList(c *edge.Call) int {
-	if c.Shard.Format() < license.OpChangeGroup.Since {
-		return core.MaxGroupEntries
-	}
-	return core.MaxSize
-}
-
 // fitsACommand reports whether a list of so many names is replaced by one command.
 func fitsACommand(c *edge.Call, names int) bool {
 	return names <= core.MaxGroupEntries && len(c.HTTP.Request.Body()) <= core.MaxBodyBytes

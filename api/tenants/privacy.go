@@ -34,9 +34,6 @@ type shownPrivacy struct {
 
 // privacyNow reads who sees what. If it returns false, the refusal has been sent.
 func privacyNow(c *edge.Call, o edge.ListOptions) (license.Privacy, bool) {
-	if c.Shard.Format() < license.QueryPrivacy.Since {
-		return license.Privacy{Names: core.CircleEveryone, Idle: core.CircleEveryone}, true
-	}
 	r, ok := edge.Read(c, license.QueryPrivacy, &fsm.Nothing{}, o)
 	if !ok {
 		return license.Privacy{}, false
@@ -165,11 +162,7 @@ func serveErasures(c *edge.Call) {
 	if !ok {
 		return
 	}
-	page := &license.ErasurePage{}
-	if c.Shard.Format() >= license.QueryErasures.Since {
-		page, ok = edge.Read(c, license.QueryErasures, &license.ListErasures{Cursor: o.Cursor, Limit: o.Limit}, o)
-	}
-	if ok {
+	if page, ok := edge.Read(c, license.QueryErasures, &license.ListErasures{Cursor: o.Cursor, Limit: o.Limit}, o); ok {
 		c.Send(fasthttp.StatusOK, wire.NewPage(page.Items, page.Next, showErasure))
 	}
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/tenancy/platform"
@@ -195,10 +194,7 @@ func serveChangeTenantSettings(c *edge.Call) {
 			return
 		}
 	}
-	set := &license.SetRules{By: c.By(), Rules: rules}
-	if c.Shard.Format() > fsm.FirstFormat {
-		set.Keep = in.omitted()
-	}
+	set := &license.SetRules{By: c.By(), Rules: rules, Keep: in.omitted()}
 	ack, written, err := shard.Do(c.Context(), c.Shard, c.Tenant, license.OpRules, set)
 	if shard.RefusedWith(err, core.InvalidField) {
 		c.Refuse(problem.OfDecision(ack.Code, core.LayerNone, ack.Detail, "/overage"))

@@ -1,7 +1,6 @@
 package vendors
 
 import (
-	"errors"
 	"maps"
 	"regexp"
 	"slices"
@@ -96,7 +95,7 @@ func keepContact(c *edge.Call, l *directory.License, email string) {
 		return
 	}
 	put := &license.PutContact{By: c.By(), TenantID: l.TenantID, Email: email, IfMissing: true}
-	if _, _, err := shard.Do(c.Context(), c.Shard, c.Tenant, license.OpPutContact, put); err != nil && !errors.Is(err, shard.ErrUpgrading) {
+	if _, _, err := shard.Do(c.Context(), c.Shard, c.Tenant, license.OpPutContact, put); err != nil {
 		c.Logger().Warn("a license's contact was not kept", "error", err)
 	}
 }
@@ -193,17 +192,15 @@ func (s *Service) serveInviteContact(c *edge.Call) {
 	invite := &license.InviteContact{
 		By: c.By(), TenantID: to.TenantID, VendorName: to.vendorName, Company: to.Name, BaseURL: c.URLs.BaseURL(), Language: in.Language, Licenses: int64(len(to.Licenses)),
 	}
-	if plan := core.PlanFor(platform.SeatsOf(to.licenses, c.Shard.Now().UnixMilli())); plan != core.PlanFree && c.Shard.Format() >= 3 {
+	if plan := core.PlanFor(platform.SeatsOf(to.licenses, c.Shard.Now().UnixMilli())); plan != core.PlanFree {
 		invite.Plan = plan
 	}
-	if c.Shard.Format() >= directory.OpInvitationAccept.Since || to.TenantID.IsPlaceholder() { // which has no other way, and has to wait for the upgrade
-		offers, err := offersOf(to.licenses, c.Shard.Now().UnixMilli())
-		if err != nil {
-			c.Fail(err)
-			return
-		}
-		invite.Token, invite.Offers = platform.NewInvitationToken(to.Licenses[0]), string(offers)
+	offers, err := offersOf(to.licenses, c.Shard.Now().UnixMilli())
+	if err != nil {
+		c.Fail(err)
+		return
 	}
+	invite.Token, invite.Offers = platform.NewInvitationToken(to.Licenses[0]), string(offers)
 	if r, ok := edge.Do(c, license.OpInviteContact, invite); ok {
 		c.Send(fasthttp.StatusOK, showContact(&r.Contact))
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -105,15 +104,17 @@ func TestOnlyWhoHasNotSignedUpIsInvited(t *testing.T) {
 		New(Config{}).serveInviteContact(c)
 		require.Regexp(t, `^404 .*no license of the vendor waits for this tenant to get an account`, edgetest.RefusalOf(c))
 	}
-	s.Uses = 3 // whose invitations have no token
 	c := s.OfVendor("c", "", "{}")
 	edgetest.AnswerOf[shownContact](t, New(Config{}).serveInviteContact, c)
+	sent := s.Commands()
+	invite := sent[0].(shardtest.Sent).Payload.(*license.InviteContact)
+	require.NotEmpty(t, invite.Token)
 	require.Equal(t, []any{shardtest.To("@vector", &license.InviteContact{
-		By: c.By(), TenantID: "c", VendorName: "Vector (vector.example)", Company: "C AG", BaseURL: "https://example.com", Licenses: 3,
-	})}, s.Commands())
+		By: c.By(), TenantID: "c", VendorName: "Vector (vector.example)", Company: "C AG", BaseURL: "https://example.com", Licenses: 3, Token: invite.Token, Offers: invite.Offers,
+	})}, sent)
 }
 
-// TestContactThatIsNotKept is worth a line in the log, unless the cluster's format has no contacts yet.
+// TestContactThatIsNotKept is worth a line in the log.
 func TestContactThatIsNotKept(t *testing.T) {
 	s := edgetest.NewHandlerScript(t)
 	var log apitest.LockedBuffer
@@ -122,11 +123,9 @@ func TestContactThatIsNotKept(t *testing.T) {
 	c, l := s.OfVendor("", "", ""), &directory.License{TenantID: "acme"}
 	keepContact(c, l, "")
 	keepContact(c, l, "it@acme.example")
-	s.Uses = fsm.FirstFormat
-	keepContact(c, l, "it@acme.example")
 	require.Equal(t, []any{shardtest.To("@vector", &license.PutContact{By: c.By(), TenantID: "acme", Email: "it@acme.example", IfMissing: true})}, s.Commands())
 	require.Empty(t, log.String())
-	s.Uses, s.Full = fsm.LatestFormat, 1
+	s.Full = 1
 	keepContact(c, l, "it@acme.example")
 	require.Contains(t, log.String(), "a license's contact was not kept")
 }

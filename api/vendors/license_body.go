@@ -113,9 +113,7 @@ func (n *newLicense) check() (g directory.GenerateLicense, contact license.Notic
 // complete adds to a checked request whose it is, which terms it declines to inherit, and its hash.
 func (n *newLicense) complete(c *edge.Call, g *directory.GenerateLicense, contact license.Notice) {
 	_, stated := readSeatTerms(new(problem.Fields), &n.Entitlement, g.ProductID)
-	if c.Shard.Format() >= 3 { // until then there is nothing to inherit
-		g.Without = stated & g.Terms.Seats.Defaults()
-	}
+	g.Without = stated & g.Terms.Seats.Defaults()
 	if n.Customer.NewTenant && g.TenantID == "" {
 		g.TenantID = core.Placeholder(c.Vendor, g.CRMAccount)
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -16,8 +15,6 @@ const (
 	// A page is one read, which can't be canceled and must end well within a request's time.
 	defaultLimit = 20_000
 	maxLimit     = 100_000
-	// pagesFormat is the first format in which a log can be verified in pages.
-	pagesFormat = 3
 )
 
 // Request is what a caller wants verified.
@@ -42,11 +39,7 @@ func Parse(limit, cursor string) (r Request, invalid []body.FieldError) {
 }
 
 // Run reads the page that was asked for, or all pages, and returns the reply. It ends at the first error of read.
-// In a format without pages, the whole log is one.
-func (r Request) Run(format fsm.Format, read func(*license.VerifyAudit) (*license.AuditProof, error)) (any, error) {
-	if format < pagesFormat {
-		r.Ask.Limit = 0
-	}
+func (r Request) Run(read func(*license.VerifyAudit) (*license.AuditProof, error)) (any, error) {
 	for {
 		proof, err := read(&r.Ask)
 		switch {

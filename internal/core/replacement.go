@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Replacement is what a checkout says of the lease that it replaces. It travels in the Idempotency-Key: tokens sign that, and
-// servers and agents of earlier releases accept it, so a library needs no fallback that a gateway could provoke.
+// Replacement is what a checkout says of the lease that it replaces. It travels in the Idempotency-Key: tokens sign that, so a
+// gateway can neither remove nor change it.
 type Replacement struct {
 	Lease LeaseID
 	TTL   time.Duration // the program's. An agent asks the server for a longer one.

@@ -43,6 +43,10 @@ func (n *Node) watchForming(ctx context.Context, giveUp context.CancelCauseFunc)
 		case <-look.C:
 			look.Reset(formLookEvery)
 		}
+		if awaited := n.Node.AwaitedSwitch(); awaited != nil {
+			n.cfg.Logger.Warn("waiting to switch the data", "reason", errors.Join(errors.New(awaited.String()), n.diagnose(ctx)).Error())
+			continue
+		}
 		select {
 		case <-n.Node.Ready(): // it hears its leaders, and has yet to get an answer from them
 			if err := n.Node.Unreached(); err != nil {

@@ -36,7 +36,7 @@ func readKept(t *testing.T, file string, into any) (text []byte) {
 	return text
 }
 
-// TestReleasedFolders opens what each release wrote, compares the answers, and goes on working with it.
+// TestReleasedFolders opens what each release wrote, although the first starts are killed, compares the answers, and goes on working with it.
 func TestReleasedFolders(t *testing.T) {
 	folders, err := filepath.Glob("testdata/released/*")
 	require.NoError(t, err)
@@ -46,6 +46,7 @@ func TestReleasedFolders(t *testing.T) {
 			var facts keptFacts
 			readKept(t, filepath.Join(folder, "kept.json"), &facts)
 			data := unpackReleased(t, folder, "data.tgz")
+			killWhileOpening(t, filepath.Join(data, "n1"), filepath.Join(data, "kek.key"), &facts)
 			k, p := openKept(t, binary, data, facts.stillTime())
 			k.answersAsKept(folder, strings.NewReplacer())
 			if filepath.Base(folder) == firstRelease {
@@ -173,13 +174,24 @@ func (k *kept) settlesSite(folder string, facts *keptFacts) {
 func (k *kept) restore(folder, data string, facts *keptFacts) *kept {
 	t, dir, kek := k.t, k.t.TempDir(), filepath.Join(data, "kek.key")
 	run(t, nil, "cluster", "restore", unpackReleased(t, folder, "backup.tgz"), "--kek-file", kek, "--data-dir", dir, "--node-id", "n1", "--nodes", "n1", "--replicas", "1")
+	killWhileOpening(t, dir, kek, facts)
 	port := freePorts(t, 4)
-	restored := &kept{t: t, ready: k.ready}
-	restored.ready.Nodes = start(t, append(soleNode(dir, kek, port), "--insecure", clockAt(facts.stillTime()))...).await().Nodes
-	restored.ready.Demo.TenantURL = "http://mercedes.localhost:" + strconv.Itoa(port)
-	restored.ready.Demo.VendorURL = "http://vendors.localhost:" + strconv.Itoa(port)
-	restored.logIn()
-	return restored
+	return k.at(start(t, keptNode(dir, kek, port, facts)...), port)
+}
+
+// at returns the same cluster, once a keptNode serves it.
+func (k *kept) at(server *process, port int) *kept {
+	there := &kept{t: k.t, ready: k.ready}
+	there.ready.Nodes = server.await().Nodes
+	there.ready.Demo.TenantURL = "http://mercedes.localhost:" + strconv.Itoa(port)
+	there.ready.Demo.VendorURL = "http://vendors.localhost:" + strconv.Itoa(port)
+	there.logIn()
+	return there
+}
+
+// keptNode is soleNode for kept data, whose clock stands still.
+func keptNode(dir, kek string, port int, facts *keptFacts) []string {
+	return append(soleNode(dir, kek, port), "--insecure", clockAt(facts.stillTime()))
 }
 
 // soleNode returns the arguments that run the node of a `dev` cluster as a server, on four ports.

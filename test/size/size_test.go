@@ -64,9 +64,8 @@ func (l limit) breaches(counts map[string]int) (all []string) {
 	return all
 }
 
-// measure returns the lines of code by folder, and the methods by folder and type.
-func measure(t *testing.T, tree fs.FS) (lines, methods map[string]int) {
-	lines, methods = map[string]int{}, map[string]int{}
+// eachSource visits the Go files that are written by hand, and are no tests.
+func eachSource(t *testing.T, tree fs.FS, visit func(name string, text []byte, file *ast.File)) {
 	require.NoError(t, fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -80,17 +79,24 @@ func measure(t *testing.T, tree fs.FS) (lines, methods map[string]int) {
 		require.NoError(t, err)
 		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ParseComments|parser.SkipObjectResolution)
 		require.NoError(t, err)
-		if ast.IsGenerated(file) {
-			return nil
+		if !ast.IsGenerated(file) {
+			visit(name, text, file)
 		}
+		return nil
+	}))
+}
+
+// measure returns the lines of code by folder, and the methods by folder and type.
+func measure(t *testing.T, tree fs.FS) (lines, methods map[string]int) {
+	lines, methods = map[string]int{}, map[string]int{}
+	eachSource(t, tree, func(name string, text []byte, file *ast.File) {
 		lines[path.Dir(name)] += codeLines(text)
 		for _, declaration := range file.Decls {
 			if f, ok := declaration.(*ast.FuncDecl); ok && f.Recv != nil {
 				methods[path.Dir(name)+"."+typeName(f.Recv.List[0].Type)]++
 			}
 		}
-		return nil
-	}))
+	})
 	return lines, methods
 }
 

@@ -11,24 +11,13 @@ import (
 
 // What only the offers, waiting changes and items need that were stored up to format 4. They keep their days.
 
-// ForFormat4 leaves out of a draft's items what a cluster can't store while it is being upgraded.
-func (d *Draft) ForFormat4() {
-	for _, l := range d.changed {
-		l.Deal.Items = slices.Clone(l.Deal.Items)
-		for i := range l.Deal.Items {
-			item := &l.Deal.Items[i]
-			item.Fields, item.Prices, item.FirstNotedMillis, item.Replaced = 0, nil, 0, nil
-		}
-	}
-}
-
 // fieldsOf returns the terms that return if an amendment is refused.
 func fieldsOf(l *directory.License, item *directory.Item) license.AmendFields {
 	fields := seatsAndFee | license.AmendOverageFee
 	switch {
 	case item.Fields != 0:
 		return item.Fields
-	case !ofEarlierRelease(item): // ForFormat4 has left them out
+	case !ofEarlierRelease(item): // release 1.0 or 1.1 has left them out, in a cluster of format 4
 		fields = differences(&item.Before, &l.Terms) &^ license.AmendAttributes
 	case item.Kind == core.ItemEnd:
 		fields = 0

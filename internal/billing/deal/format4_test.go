@@ -76,16 +76,17 @@ func TestPendingRaiseOfFormat3(t *testing.T) {
 	require.Equal(t, pending, y.shown())
 }
 
-func TestAmendmentDuringAnUpgradeCanBeRefused(t *testing.T) {
+// Releases 1.0 and 1.1 stored such items while their cluster was in format 4.
+func TestAmendmentWithoutItsFieldsCanBeRefused(t *testing.T) {
 	y := tell(t)
 	had := y.license().Terms
-	amend := y.amendment(license.AmendNamedUsers|license.AmendCommitFee, func(c *directory.AmendLicense) {
+	y.do(y.amendment(license.AmendNamedUsers|license.AmendCommitFee, func(c *directory.AmendLicense) {
 		c.Terms.Seats.NamedUsers, c.Terms.CommitFeeMinor, c.EffectiveMillis = 1, 9000_00, at("02-01")
-	})
-	y.do(func(d *Draft) *Refusal {
-		defer d.ForFormat4()
-		return amend(d)
-	})
+	}))
+	for i := range y.license().Deal.Items {
+		item := &y.license().Deal.Items[i]
+		item.Fields, item.Prices, item.FirstNotedMillis, item.Replaced = 0, nil, 0, nil
+	}
 	require.EqualValues(t, 4, fsm.Needs(y.license()))
 	y.refuse("price-2027-02-01", false)
 	require.Equal(t, sold, y.shown())

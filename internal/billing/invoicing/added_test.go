@@ -121,22 +121,6 @@ func TestEqualMonthsAreOneLine(t *testing.T) {
 	require.Equal(t, "cad: commit fee | 5 committed seats | 1 | 0101 | 0131 | 5000.00", lines[0])
 }
 
-// TestUpsellInFormat4, which can't name added seats.
-func TestUpsellInFormat4(t *testing.T) {
-	t.Parallel()
-	y := newYearIn(t, 4)
-	y.settings(t, "vector-de", "INV-", license.InvoiceSettings{InAdvance: true})
-	l := y.generate(t, "cad", yearly)
-	y.runs(t, time.January, time.February)
-	y.commit(t, &l, time.March, 12)
-	lines := reads(t, y.numbered(t, "INV-0002"), "en")
-	require.Equal(t, []string{
-		"Corrects INV-0001",
-		"cad: commit fee adjustment | 12 committed seats · 8,838.71 EUR less 5,000.00 EUR already billed | 1 | 0301 | 0331 | 3838.71",
-		"cad: commit fee adjustment | 12 committed seats · 9 months · 108,000.00 EUR less 45,000.00 EUR already billed | 9 | 0401 | 1231 | 63000.00",
-	}, lines)
-}
-
 // TestWordsOfAddedSeats changes what is stored of an upsell.
 func TestWordsOfAddedSeats(t *testing.T) {
 	t.Parallel()

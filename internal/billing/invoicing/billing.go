@@ -25,17 +25,12 @@ const reportRecords = 2000
 // reader reads contracts and charges for one report.
 type reader struct {
 	*shard.Reader
-	ends int64 // Unix ms when the first active contract ends; 0: none
-
-	month     billing.Month // the running one
-	formatOne bool          // invoices have no details yet
-	ledger    bool          // the cluster's format has corrections, held drafts and all else of format 3
-	units     bool          // it has lines that say whether their seats are units
-	added     bool          // and lines of added seats
+	ends  int64         // Unix ms when the first active contract ends; 0: none
+	month billing.Month // the running one
 }
 
 func newReader(s *shard.Shard, opt shard.ReadOptions) *reader {
-	return &reader{Reader: s.NewReader(opt), month: today(s).Month(), formatOne: !hasDetails(s), ledger: s.Format() >= license.OpResumeInvoicing.Since, units: s.Format() >= 4, added: s.Format() >= 5}
+	return &reader{Reader: s.NewReader(opt), month: today(s).Month()}
 }
 
 // contractOf returns the billing contract of a license in the directory.
@@ -210,7 +205,7 @@ func readCosts(ctx context.Context, s *shard.Shard, id core.TenantID, period bil
 	if errors.Is(err, billing.ErrContract) && !opt.Linearizable {
 		return readCosts(ctx, s, id, period, shard.ReadOptions{Linearizable: true, MinIndex: opt.MinIndex})
 	}
-	if err == nil && r.ledger {
+	if err == nil {
 		reconcileCosts(ctx, s, &costs, contracts, sums, opt)
 	}
 	return costs, r.Freshness(), err

@@ -14,16 +14,13 @@ import (
 )
 
 // sharesOf returns the shares of licenses that an invoice bills.
-func (r *reader) sharesOf(v *billing.Invoice) (shares []license.Share) {
+func sharesOf(v *billing.Invoice) (shares []license.Share) {
 	for i := range v.Lines {
 		line := &v.Lines[i]
 		month := uint32(cmp.Or(line.Fee, v.Period))
-		share := license.Share{LicenseID: line.License, Overage: line.Fee == 0, First: month, Last: month}
-		if line.Fee != 0 && !r.formatOne {
+		share := license.Share{LicenseID: line.License, Overage: line.Fee == 0, First: month, Last: month, Of: uint32(line.Of)}
+		if line.Fee != 0 {
 			share.Prepaid, share.Minor, share.Before = true, line.Amount, line.Before
-		}
-		if r.ledger {
-			share.Of = uint32(line.Of)
 		}
 		at := slices.IndexFunc(shares, func(s license.Share) bool {
 			return s.LicenseID == share.LicenseID && s.Overage == share.Overage && s.First == month && s.Of == share.Of
@@ -66,7 +63,7 @@ func (r *reader) readBooks(ctx context.Context, vendor core.VendorID, ids []core
 		Amounts: make(map[core.LicenseID]map[billing.Month]billing.Amount), Sources: make(map[billing.Supply]billing.Source),
 	}
 	list := license.ListBilled{Limit: core.MaxListLimit}
-	if b.adjusted == nil && r.ledger {
+	if b.adjusted == nil {
 		list.Month = uint32(b.month)
 	}
 	for more := true; more; more = list.Cursor != "" || len(ids) > 0 {

@@ -65,7 +65,7 @@ func WatchBudgets(ctx context.Context, s *shard.Shard) {
 		case <-time.After(pause):
 		}
 		began, now := time.Now(), make(map[license.BudgetedTenant]bool)
-		if s.Secrets() == nil || s.Format() < license.QueryBudgeted.Since {
+		if s.Secrets() == nil {
 			continue
 		}
 		for _, group := range s.LicenseGroups() {

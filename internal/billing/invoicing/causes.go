@@ -83,10 +83,7 @@ type keyName struct{ app, department string }
 func (r *reader) name(ctx context.Context, tenant core.TenantID, month billing.Month, causes map[uint64]license.Cause, keys map[core.KeyID]keyName) error {
 	numbers, ids := slices.Sorted(maps.Keys(causes)), slices.Sorted(maps.Keys(keys))
 	for len(numbers)+len(ids) > 0 {
-		ask := license.GetCauses{Causes: numbers[:min(len(numbers), license.MaxCausesAsked)], Keys: ids[:min(len(ids), license.MaxCausesAsked)]}
-		if r.ledger {
-			ask.Month = uint32(month)
-		}
+		ask := license.GetCauses{Month: uint32(month), Causes: numbers[:min(len(numbers), license.MaxCausesAsked)], Keys: ids[:min(len(ids), license.MaxCausesAsked)]}
 		found, err := shard.FromAccount(ctx, r.Reader, tenant, license.QueryCauses, &ask)
 		if err != nil {
 			return err

@@ -39,9 +39,7 @@ func ReadCommitments(ctx context.Context, s *shard.Shard, tenant core.TenantID, 
 	var contracts []*billing.ContractLine
 	for i := range licenses {
 		l := &licenses[i]
-		if hasDeals(s) {
-			l.Leave(now, now, s.Format())
-		}
+		l.Leave(now, now, s.Format())
 		if l.Revision > 0 {
 			contracts = append(contracts, new(contractOf(l, "")))
 		}
@@ -65,13 +63,10 @@ func ReadCommitments(ctx context.Context, s *shard.Shard, tenant core.TenantID, 
 	return all, r.Freshness(), nil
 }
 
-// hasDeals reports whether the directory keeps what tenants have agreed to.
-func hasDeals(s *shard.Shard) bool { return s.Format() >= 3 }
-
 // ReadPaid returns what a vendor's books say about the commit fees of a license, which are to be corrected from a time on, or with 0
 // are not. Refusal: invalid_field, if no run could credit the difference.
 func ReadPaid(ctx context.Context, s *shard.Shard, vendor core.VendorID, id core.LicenseID, correctMillis int64) (paid directory.Paid, err error) {
-	if !hasDeals(s) || id == "" {
+	if id == "" {
 		return paid, nil
 	}
 	r := newReader(s, shard.ReadOptions{Linearizable: true})

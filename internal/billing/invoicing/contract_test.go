@@ -100,9 +100,5 @@ func TestSharesOfAnInvoice(t *testing.T) {
 		{LicenseID: "lic-1", Prepaid: true, First: m - 1, Last: m - 1, Minor: -1, Before: 8}, {LicenseID: "lic-1", Prepaid: true, First: m + 1, Last: m + 1, Minor: 6},
 		{LicenseID: "lic-1", Overage: true, First: m, Last: m, Of: m}, {LicenseID: "lic-1", Overage: true, First: m, Last: m, Of: m - 2},
 		{LicenseID: "lic-2", Overage: true, First: m, Last: m, Of: m},
-	}, (&reader{ledger: true}).sharesOf(v))
-	require.Equal(t, []license.Share{
-		{LicenseID: "lic-1", First: m - 1, Last: m - 1}, {LicenseID: "lic-1", First: m + 1, Last: m + 1},
-		{LicenseID: "lic-1", Overage: true, First: m, Last: m}, {LicenseID: "lic-2", Overage: true, First: m, Last: m},
-	}, (&reader{formatOne: true}).sharesOf(v))
+	}, sharesOf(v))
 }

@@ -69,7 +69,7 @@ func Drafts(ctx context.Context, s *shard.Shard, vendor core.VendorID, month bil
 		if err != nil {
 			return nil, fresh, err
 		}
-		if p.leavesPaper(&draft.Invoice) || p.due[i].Total != 0 {
+		if leavesPaper(&draft.Invoice) || p.due[i].Total != 0 {
 			all = append(all, draft)
 		}
 	}

@@ -14,13 +14,6 @@ import (
 
 // finish returns a document that is due as it is to be stored: with the vendor's own lines, its parties and its tax.
 func (p *plan) finish(ctx context.Context, due *document) (kept license.Invoice, err error) {
-	if p.r.formatOne {
-		kept = keptInvoice(&due.Invoice)
-		for i := range kept.Lines {
-			kept.Lines[i].Facts = license.LineFacts{}
-		}
-		return kept, nil
-	}
 	own, inherited, err := p.ownLines(ctx, due)
 	if err != nil {
 		return kept, err
@@ -60,15 +53,11 @@ func (p *plan) finish(ctx context.Context, due *document) (kept license.Invoice,
 		kept.Details = p.correcting(of, due.buyer)
 	}
 	for i := range kept.Lines {
-		kept.Lines[i].Facts.Units = kept.Lines[i].Facts.Units && p.r.units
-		switch l := &kept.Lines[i]; {
-		case !p.r.ledger:
-			l.Facts.PurchaseOrder, l.Facts.Before = due.buyer.orders[l.LicenseID], 0
-		case l.LicenseID != "" && due.order != kept.Details.PurchaseOrder:
+		if l := &kept.Lines[i]; l.LicenseID != "" && due.order != kept.Details.PurchaseOrder {
 			l.Facts.PurchaseOrder = due.order
 		}
 	}
-	if void := p.earlier[due.replaces]; void != nil && p.r.ledger {
+	if void := p.earlier[due.replaces]; void != nil {
 		kept.Details.Replaces, kept.Details.ReplacesNumber = void.ID, void.Details.Number
 	}
 	return kept, p.complete(&kept, due.buyer.Party.Email)
@@ -104,7 +93,7 @@ func (p *plan) ownLines(ctx context.Context, due *document) (all []license.Corre
 	if err != nil {
 		return nil, false, err
 	}
-	if terms.Corrected || !due.heir || !p.r.ledger {
+	if terms.Corrected || !due.heir {
 		return terms.Corrections, false, nil
 	}
 	void := p.earlier[due.replaces]
@@ -149,7 +138,7 @@ func (v *seller) details(kept *license.Invoice, to *buyer, tax license.Tax) lice
 func (v *seller) correcting(of *license.Invoice, to *buyer) license.InvoiceDetails {
 	d, s := of.Details, &v.Settings
 	d.Corrects = license.InvoiceRef{ID: of.ID, Number: d.Number, Millis: of.CreatedMillis}
-	if d.CorrectsMonth = 0; of.Later.Lost && d.Number == "" && !d.Statement && v.s.Format() >= 4 {
+	if d.CorrectsMonth = 0; of.Later.Lost && d.Number == "" && !d.Statement {
 		d.CorrectsMonth = of.Month
 	}
 	d.Number, d.Reason, d.Replaces, d.ReplacesNumber, d.Settled = "", "", "", "", false
@@ -177,9 +166,9 @@ func (v *seller) complete(kept *license.Invoice, email string) (err error) {
 	// A correction goes the way that its invoice went.
 	elsewhere := v.hooked && len(gapsOf(kept)) > 0 && d.MailTo == ""
 	if d.Corrects.ID == "" {
-		d.Withheld = elsewhere && v.s.Format() >= 4
+		d.Withheld = elsewhere
 	}
-	if d.MailTo = ""; v.r.ledger && !d.Statement && !elsewhere && !d.Withheld {
+	if d.MailTo = ""; !d.Statement && !elsewhere && !d.Withheld {
 		d.MailTo = cmp.Or(email, d.Buyer.Email)
 	}
 	return err
@@ -190,14 +179,12 @@ func gapsOf(kept *license.Invoice) []billing.Gap {
 }
 
 // leavesPaper reports whether a document is stored. Otherwise it only records what it bills.
-func (v *seller) leavesPaper(kept *license.Invoice) bool {
-	return kept.Total != 0 || v.r.ledger && kept.HasOwnLines()
-}
+func leavesPaper(kept *license.Invoice) bool { return kept.Total != 0 || kept.HasOwnLines() }
 
 // holds reports whether the automatic run keeps a document as a draft. A correction's gaps are its invoice's, and can't be
 // filled. A billing system takes what has gaps, but not the past months that were held before it was set up.
 func (p *plan) holds(kept *license.Invoice) bool {
-	if !p.r.ledger || !p.leavesPaper(kept) || kept.Details.Corrects.ID != "" {
+	if !leavesPaper(kept) || kept.Details.Corrects.ID != "" {
 		return false
 	}
 	return p.held && slices.Contains(p.marks, markLost) || (!p.hooked || p.held) && len(gapsOf(kept)) > 0
@@ -217,7 +204,7 @@ func (v *seller) issue(ctx context.Context, run *InvoiceRun, command *license.Is
 		command.Body = nil
 	}
 	result, written, err := doAccount(ctx, v.s, v.vendor, license.OpIssueInvoice, command)
-	if shard.RefusedWith(err, core.AlreadyExists) || err == nil && !result.Fresh && v.leavesPaper(&result.Invoice) && !command.Lost {
+	if shard.RefusedWith(err, core.AlreadyExists) || err == nil && !result.Fresh && leavesPaper(&result.Invoice) && !command.Lost {
 		err = errBilledBeside
 	}
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
@@ -106,8 +105,6 @@ func TestVoidCancelsWhatWasIssued(t *testing.T) {
 		_, _, _, err := VoidInvoice(t.Context(), m.Shard, "vector", id, operator, "")
 		requireRefusal(t, code, err)
 	}
-	m.Uses = 1
-	require.Len(t, m.EachFailure(work), 1, "without details before the upgrade")
 }
 
 // TestCustomerAsABuyer checks that a vendor sees what a customer has entered only once it is accepted.
@@ -143,11 +140,8 @@ func TestCustomerAsABuyer(t *testing.T) {
 	}))
 	require.Equal(t, Customer{entered, own}, got)
 
-	for format, want := range map[fsm.Format]license.InvoiceSettings{1: {}, 2: m.terms["@vector"].Settings} {
-		m.Uses = format
-		require.Equal(t, want, report(m, func(ctx context.Context, s *shard.Shard) (license.InvoiceSettings, shard.Freshness, error) {
-			v, fresh, err := ReadStanding(ctx, s, "vector", anyReplica)
-			return v.Settings, fresh, err
-		}))
-	}
+	require.Equal(t, m.terms["@vector"].Settings, report(m, func(ctx context.Context, s *shard.Shard) (license.InvoiceSettings, shard.Freshness, error) {
+		v, fresh, err := ReadStanding(ctx, s, "vector", anyReplica)
+		return v.Settings, fresh, err
+	}))
 }

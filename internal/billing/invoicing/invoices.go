@@ -150,7 +150,7 @@ func (p *plan) settle(ctx context.Context, run *InvoiceRun, due *document, by li
 		}
 		return nil
 	}
-	command := &license.IssueInvoice{By: by, Invoice: kept, Shares: p.r.sharesOf(&due.Invoice), Lost: on == afterLoss || on == writeOff}
+	command := &license.IssueInvoice{By: by, Invoice: kept, Shares: sharesOf(&due.Invoice), Lost: on == afterLoss || on == writeOff}
 	command.Invoice.Details.Number = p.lost[kept.ID]
 	of := p.earlier[due.corrects]
 	if of != nil {
@@ -159,7 +159,7 @@ func (p *plan) settle(ctx context.Context, run *InvoiceRun, due *document, by li
 	err = p.issue(ctx, run, command, on != forHeld || !kept.Details.Statement) // the vendor's own system may have invoiced past months
 	if of != nil && err == nil {
 		of.Later.Corrected += kept.Total
-		if p.leavesPaper(&kept) {
+		if leavesPaper(&kept) {
 			of.Later.CorrectedBy = append(of.Later.CorrectedBy, kept.ID)
 		}
 	}

@@ -38,11 +38,8 @@ type year struct {
 
 const vectorAccount = core.TenantID("@vector-de")
 
-func newYear(t *testing.T) *year { return newYearIn(t, fsm.LatestFormat) }
-
-func newYearIn(t *testing.T, format fsm.Format) *year {
+func newYear(t *testing.T) *year {
 	y := &year{c: shardtest.New(t)}
-	y.c.Format = format
 	y.at(ofYear(time.January).First().UnixMillis() + time.Hour.Milliseconds())
 	y.c.Now = func() time.Time { return time.Now().Add(time.Duration(y.offset.Load())) }
 	y.c.Start(0, 1, 2)

@@ -159,8 +159,6 @@ func (p *plan) sortOut(ctx context.Context, parts []billing.Invoice) error {
 			s.corrects = "" // whoever invoices by now bills what is added
 		}
 		switch {
-		case !p.r.ledger:
-			return sorting{replaces: replaced, tax: p.taxOf(to, p.month.Last())}
 		case s.corrects != "":
 			s.order = orderOf(p.earlier[s.corrects], l.License)
 			return s
@@ -186,7 +184,7 @@ func (p *plan) nameDays(ctx context.Context, v *billing.Invoice) error {
 	var lines []billing.LineItem
 	for i := range v.Lines {
 		l := &v.Lines[i]
-		if l.Before == 0 || l.Amount == 0 || !p.r.added {
+		if l.Before == 0 || l.Amount == 0 {
 			lines = append(lines, *l)
 			continue
 		}

@@ -153,11 +153,6 @@ func TestSharedAccountHasNoOwnEntry(t *testing.T) {
 	require.Equal(t, []string{"Own (bmw) 108000", "Own (ACC-mercedes) 203000"}, totals(m.drafts("vector")))
 	m.licenses[1].CRMAccount = "ACC-mercedes"
 	require.Equal(t, []string{"mercedes AG (ACC-mercedes) 311000"}, totals(m.drafts("vector")))
-
-	m.Uses = 1
-	v := m.drafts("vector")[0]
-	require.Equal(t, license.InvoiceDetails{Seller: license.Party{Name: "Vector"}, Buyer: license.Party{ID: "ACC-mercedes", Name: "mercedes AG"}}, v.Details)
-	require.Zero(t, v.Lines[0].Facts, "format 1 has no room for them")
 }
 
 func TestReplacementOfAVoidInvoiceIsADraft(t *testing.T) {

@@ -44,17 +44,17 @@ func (l *behindKept) Query(ctx context.Context, group cluster.GroupID, query []b
 // licenses yet.
 func TestKeptIsReadAsOfNow(t *testing.T) {
 	t.Parallel()
-	for _, format := range []fsm.Format{fsm.FirstFormat, fsm.LatestFormat} {
-		t.Run(fmt.Sprint("format ", format), func(t *testing.T) {
+	for _, unentered := range []bool{true, false} {
+		t.Run(fmt.Sprint("unentered ", unentered), func(t *testing.T) {
 			t.Parallel()
-			keptIsReadAsOfNow(t, format)
+			keptIsReadAsOfNow(t, unentered)
 		})
 	}
 }
 
-func keptIsReadAsOfNow(t *testing.T, format fsm.Format) {
+func keptIsReadAsOfNow(t *testing.T, unentered bool) {
 	c := shardtest.New(t)
-	c.Format = format
+	c.Unentered = unentered
 	var ahead atomic.Int64
 	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	c.Start(0, 1, 2)
@@ -95,20 +95,15 @@ func keptIsReadAsOfNow(t *testing.T, format fsm.Format) {
 	}
 	require.ElementsMatch(t, []core.TenantID{"mercedes", "bmw"}, billed)
 	everyReadCounts(t, c, month)
-	if format == fsm.FirstFormat {
+	if unentered {
 		require.ElementsMatch(t, v.Contracts, contractsAfterUpgrade(t, c, month))
 	}
 }
 
 // contractsAfterUpgrade returns the operator's contracts of a month once the directory knows all licenses.
 func contractsAfterUpgrade(t *testing.T, c *shardtest.Trio, month billing.Month) []billing.ContractLine {
-	for i := range c.Nodes {
-		c.Stop(i)
-	}
-	c.Format = fsm.LatestFormat
-	c.Start(0, 1, 2)
+	c.Upgrade()
 	ctx, now := t.Context(), shard.ReadOptions{Linearizable: true}
-	require.Eventually(t, func() bool { return c.Shards[0].FinishUpgrade(ctx) == nil }, 30*time.Second, 20*time.Millisecond)
 	for _, s := range c.Shards {
 		go platform.EnterLicenses(ctx, s)
 	}

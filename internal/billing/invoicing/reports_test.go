@@ -197,10 +197,8 @@ func TestCostsOfMonths(t *testing.T) {
 			totals = append(totals, costs.Totals[0].Total)
 		}
 		require.Equal(t, []int64{3040_00, 3190_00}, totals)
-		m.Uses = 2 // whose costs fail with any of their reads
-		costs := report(m, func(ctx context.Context, s *shard.Shard) (billing.Costs, shard.Freshness, error) {
-			return NewCosts(s).Tenant(ctx, "mercedes", march, anyReplica)
-		})
+		costs, _, err := NewCosts(m.Shard).Tenant(t.Context(), "mercedes", march, anyReplica)
+		require.NoError(t, err)
 		require.Equal(t, []billing.CostTotal{{Currency: "EUR", CommitFee: 3000_00, OverageCost: 190_00, Total: 3190_00}}, costs.Totals)
 		require.Equal(t, []string{"Rival", "Vector", "Vector"}, []string{costs.Lines[0].Contract.VendorName, costs.Lines[1].Contract.VendorName, costs.Lines[2].Contract.VendorName})
 	}

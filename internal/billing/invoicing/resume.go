@@ -56,10 +56,7 @@ func Resume(ctx context.Context, s *shard.Shard, vendor core.VendorID, in Resump
 	if err != nil {
 		return shard.Written{}, err
 	}
-	command := &license.ResumeInvoicing{By: by, RestoredMillis: v.RestoredMillis, Next: in.Next, Prefix: in.Prefix}
-	if s.Format() >= 4 {
-		command.AsOfMillis = v.AsOfMillis
-	}
+	command := &license.ResumeInvoicing{By: by, RestoredMillis: v.RestoredMillis, Next: in.Next, Prefix: in.Prefix, AsOfMillis: v.AsOfMillis}
 	_, written, err := shard.Do(ctx, s, vendor.Account(), license.OpResumeInvoicing, command)
 	return written, err
 }
@@ -89,7 +86,7 @@ func (v *seller) lostNumbers(ctx context.Context, in *Resumption, series license
 			if err != nil {
 				return nil, err
 			}
-			if p.leavesPaper(&kept) && !kept.Details.Statement && !p.waits(&kept, in.occasion(month)) {
+			if leavesPaper(&kept) && !kept.Details.Statement && !p.waits(&kept, in.occasion(month)) {
 				all[kept.ID] = series.Next()
 				series.Issued++
 			}

@@ -34,7 +34,7 @@ func ReadHistories(ctx context.Context, s *shard.Shard, tenant core.TenantID, id
 		err = r.addRules(ctx, tenant, all)
 	}
 	if err == nil && len(all) > 0 {
-		err = r.addCharges(ctx, tenant, all, today, s.Format() >= 3)
+		err = r.addCharges(ctx, tenant, all, today)
 	}
 	for i := 0; i < len(all) && err == nil; i++ {
 		if err = r.addDays(ctx, &all[i]); err == nil {
@@ -203,7 +203,7 @@ func (r *reader) addNames(ctx context.Context, h *SizingHistory) error {
 
 // addCharges adds the overage records, less what was taken back of them. Sums are by month, so a history that is
 // cut needs its own.
-func (r *reader) addCharges(ctx context.Context, tenant core.TenantID, all []SizingHistory, today billing.Day, ownOnly bool) error {
+func (r *reader) addCharges(ctx context.Context, tenant core.TenantID, all []SizingHistory, today billing.Day) error {
 	from := make(map[billing.Day]map[core.LicenseID]*SizingHistory)
 	for i := range all {
 		start := today - billing.SizingDays + 1
@@ -216,7 +216,7 @@ func (r *reader) addCharges(ctx context.Context, tenant core.TenantID, all []Siz
 		from[start][all[i].Contract.License] = &all[i]
 	}
 	for start, histories := range from {
-		ask := license.SumOverage{FromMillis: start.UnixMillis(), ToMillis: (today + 1).UnixMillis(), Limit: reportRecords, OwnOnly: ownOnly}
+		ask := license.SumOverage{FromMillis: start.UnixMillis(), ToMillis: (today + 1).UnixMillis(), Limit: reportRecords, OwnOnly: true}
 		for more := true; more; {
 			page, err := shard.FromAccount(ctx, r.Reader, tenant, license.QueryOverageSums, &ask)
 			if err != nil {

@@ -16,15 +16,9 @@ import (
 
 // What an invoice says besides its amounts: seller, buyer, orders, terms of payment and tax.
 
-// hasDetails reports whether the cluster's format has room for them.
-func hasDetails(s *shard.Shard) bool { return s.Format() >= license.QueryInvoiceTerms.Since }
-
 // terms reads the terms that an account has. One that is gone, or the operator's that is not made yet, has
 // none.
 func (r *reader) terms(ctx context.Context, account core.TenantID, ask license.GetInvoiceTerms) (*license.InvoiceTerms, error) {
-	if r.formatOne {
-		return &license.InvoiceTerms{}, nil
-	}
 	terms, err := shard.FromAccount(ctx, r.Reader, account, license.QueryInvoiceTerms, &ask)
 	if err != nil && !errors.Is(err, shard.ErrTenantNotFound) {
 		return nil, fmt.Errorf("read the terms of invoices of %s: %w", account, err)

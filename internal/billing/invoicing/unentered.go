@@ -13,7 +13,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-// In a cluster of format 1, the licenses that were made with their tenants are in the tenants'
+// In the data of format 1, the licenses that were made with their tenants are in the tenants'
 // groups alone. Until platform.EnterLicenses has entered them in the directory, their contracts
 // are read from there.
 

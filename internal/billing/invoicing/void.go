@@ -48,10 +48,8 @@ func (v *seller) void(ctx context.Context, id string, by license.By, reason stri
 	if command.Body, err = negated.AppendWebhook(nil, v.s.Domain()); err != nil {
 		return void, mirror, w, fmt.Errorf("void invoice %s: %w", id, err)
 	}
-	if !v.r.formatOne {
-		mirrorDetails(&command.Mirror, &void.Invoice)
-	}
-	if d := &command.Mirror.Details; v.r.ledger && d.MailTo == "" && !d.Statement && len(gapsOf(&void.Invoice)) == 0 {
+	mirrorDetails(&command.Mirror, &void.Invoice)
+	if d := &command.Mirror.Details; d.MailTo == "" && !d.Statement && len(gapsOf(&void.Invoice)) == 0 {
 		d.MailTo = d.Buyer.Email
 	}
 	result, w, err := shard.Do(ctx, v.s, v.vendor.Account(), license.OpVoidInvoice, command)

@@ -96,7 +96,7 @@ func playBackupNode(t *testing.T, keys *secrets.Keys, name string, holds ...uint
 	for _, id := range holds {
 		dir := t.TempDir()
 		clitest.WriteText(t, filepath.Join(dir, name), fmt.Sprintf("%s%0998d", name, id))
-		groups = append(groups, backup.Captured{Group: backup.Group{ClusterID: "c", ID: id}, Dir: dir})
+		groups = append(groups, backup.Captured{ClusterID: "c", ID: id, Dir: dir})
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {

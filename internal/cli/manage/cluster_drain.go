@@ -116,22 +116,6 @@ func (led ledGroups) electing(node string, s *clusterStatus) (lack string) {
 	return lack
 }
 
-// tiesFormat is the first format whose nodes go on leading when half of the clocks disagree with the other half.
-const tiesFormat = 5
-
-// keepsTime reports whether a node's clock lets it lead once another node has stopped.
-func (s *clusterStatus) keepsTime(node, stopped string) bool {
-	remaining := slices.DeleteFunc(s.alive(), func(n mgmt.Node) bool { return n.ID == stopped })
-	wrong, settlesTies := 0, false
-	for _, n := range remaining {
-		if slices.Contains(s.wrongClocks, n.ID) {
-			wrong++
-		}
-		settlesTies = settlesTies || n.ID == node && n.Format >= tiesFormat
-	}
-	return !slices.Contains(s.wrongClocks, node) && (wrong == 0 || 2*wrong < len(remaining) || settlesTies)
-}
-
 // needs says why a node can't be stopped now; empty: it can. Other drained nodes may be stopped at any moment,
 // and one that isn't ready may follow its leaders and yet serve nobody.
 // Under load no follower has the very latest entry, so it must have what was committed in an earlier status.
@@ -157,7 +141,7 @@ func (s *clusterStatus) needs(node string, earlier *clusterStatus) string {
 			voters++
 			if r.Node != node && r.Role != "unknown" && !slices.Contains(uncounted, r.Node) {
 				others++
-				clock = clock || s.keepsTime(r.Node, node)
+				clock = clock || !slices.Contains(s.wrongClocks, r.Node)
 				if r.Behind || r.AppliedIndex < committed[g.ID] {
 					lagging = append(lagging, r.Node)
 				}

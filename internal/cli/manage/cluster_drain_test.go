@@ -77,11 +77,11 @@ func (h hangingNode) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func TestDrainWaitsForReplicasThatAreBehind(t *testing.T) {
 	status := func(committed, atN3 int64) *clusterStatus {
-		return &clusterStatus{Cluster: mgmt.Cluster{Groups: []mgmt.Group{{ID: 1, Leader: new("n1"), CommitIndex: committed, Replicas: []mgmt.Replica{
+		return &clusterStatus{Groups: []mgmt.Group{{ID: 1, Leader: new("n1"), CommitIndex: committed, Replicas: []mgmt.Replica{
 			{Node: "n1", Role: "leader", AppliedIndex: committed},
 			{Node: "n2", Role: "follower", AppliedIndex: committed - 1},
 			{Node: "n3", Role: "follower", AppliedIndex: atN3},
-		}}}}}
+		}}}}
 	}
 	earlier := status(900, 10)
 	require.Equal(t, "don't stop n2 yet: replicas are still catching up (group 1 on n3)", status(1000, 899).needs("n2", earlier))
@@ -96,24 +96,23 @@ func TestDrainWaitsForTheSuccessorsElection(t *testing.T) {
 		leader *string
 		want   string
 	}{{nil, ""}, {new("n2"), ""}, {nil, ""}, {new("n1"), ""}, {nil, electing}, {nil, electing}, {new("n2"), ""}} {
-		require.Equal(t, step.want, led.electing("n1", &clusterStatus{Cluster: mgmt.Cluster{Groups: []mgmt.Group{{ID: 1, Leader: step.leader}}}}), i)
+		require.Equal(t, step.want, led.electing("n1", &clusterStatus{Groups: []mgmt.Group{{ID: 1, Leader: step.leader}}}), i)
 	}
 }
 
 func TestDrainAndStatusCountClocks(t *testing.T) {
-	status := func(format int64, wrong ...string) *clusterStatus {
-		s := &clusterStatus{wrongClocks: wrong, Cluster: mgmt.Cluster{Groups: []mgmt.Group{{ID: 1, Leader: new("n2")}}}}
+	status := func(wrong ...string) *clusterStatus {
+		s := &clusterStatus{wrongClocks: wrong, Groups: []mgmt.Group{{ID: 1, Leader: new("n2")}}}
 		for _, id := range []string{"n1", "n2", "n3"} {
-			s.Nodes = append(s.Nodes, mgmt.Node{ID: id, State: "alive", Format: format})
+			s.Nodes = append(s.Nodes, mgmt.Node{ID: id, State: "alive"})
 			s.Groups[0].Replicas = append(s.Groups[0].Replicas, mgmt.Replica{Node: id, Role: "follower"})
 		}
 		return s
 	}
 	needs := func(s *clusterStatus, node string) string { return s.needs(node, s) }
-	require.Empty(t, needs(status(5, "n3"), "n1"))
-	require.Empty(t, needs(status(4, "n3"), "n3"))
-	require.Contains(t, needs(status(4, "n3"), "n1"), "don't stop n1: group 1 would have no leader while the clock of n3 is off")
-	require.Contains(t, needs(status(5, "n3", "n1"), "n2"), "don't stop n2: group 1 would have no leader while the clock of n1 and n3 is off")
-	require.Empty(t, needs(status(5, "n3", "n1"), "n1"))
-	require.Equal(t, []string{"One step from an outage: group 1. Only n2 has a clock that may lead."}, status(5, "n1", "n3").troubles())
+	require.Empty(t, needs(status("n3"), "n1"))
+	require.Empty(t, needs(status("n3"), "n3"))
+	require.Contains(t, needs(status("n3", "n1"), "n2"), "don't stop n2: group 1 would have no leader while the clock of n1 and n3 is off")
+	require.Empty(t, needs(status("n3", "n1"), "n1"))
+	require.Equal(t, []string{"One step from an outage: group 1. Only n2 has a clock that may lead."}, status("n1", "n3").troubles())
 }

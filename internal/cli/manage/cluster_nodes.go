@@ -88,7 +88,7 @@ func beginnings(ctx context.Context, o *operator) map[string]string {
 	ctx, cancel := context.WithTimeout(ctx, nodePatience)
 	defer cancel()
 	since := map[string]string{}
-	past, _ := o.once().History(ctx) // an earlier release has none
+	past, _ := o.once().History(ctx) // the status does without
 	for _, span := range past.Items {
 		if mgmt.Value(span.To) == "" {
 			since[span.What+" "+span.Of+" "+span.State] = toSecond(span.From)

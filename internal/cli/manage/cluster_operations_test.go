@@ -27,7 +27,7 @@ const (
 // "n1:n1,N2,n3+". Those are a leader or -, and replicas: in capitals they don't answer, with a + they learn.
 func statusOf(nodes, groups string) *clusterStatus {
 	s := &clusterStatus{}
-	for _, n := range strings.Fields(nodes) {
+	for n := range strings.FieldsSeq(nodes) {
 		id, state, _ := strings.Cut(n, "=")
 		node := mgmt.Node{ID: id, State: "alive", Admin: "$URL", Drained: state == "drained", Leaves: state == "leaves"}
 		if state == "dead" {
@@ -157,7 +157,7 @@ func TestRemoveAsksANodeThatStays(t *testing.T) {
 		{[]mgmt.Node{own, away, mute, other}, "n1", "other"}, {[]mgmt.Node{other, own}, "n1", "other"},
 		{[]mgmt.Node{own, away}, "n1", ""}, {[]mgmt.Node{other, own, away}, "n2", ""},
 	} {
-		s := playAdmin(t, clitest.Script{"GET /v1/cluster": statuses(t, &clusterStatus{Cluster: mgmt.Cluster{Nodes: c.nodes}})})
+		s := playAdmin(t, clitest.Script{"GET /v1/cluster": statuses(t, &clusterStatus{Nodes: c.nodes})})
 		var op operator
 		require.NoError(t, op.connect())
 		require.NoError(t, op.leaveOut(t.Context(), c.leaves))

@@ -176,16 +176,17 @@ func (v *topView) add(seen *mgmt.Traffic, tenants map[string]*topTenant) {
 
 // print prints the first rows.
 func (v *topView) print(w io.Writer, rows int) error {
-	line := fmt.Sprintf("Requests a second: %s, refused: %s.", rate(v.Requests), rate(v.Refused))
+	var line strings.Builder
+	line.WriteString(fmt.Sprintf("Requests a second: %s, refused: %s.", rate(v.Requests), rate(v.Refused)))
 	for _, t := range v.Tenants {
 		if t.Requests > v.Requests/2 && len(v.Tenants) > 1 {
-			line += fmt.Sprintf(" %.0f %% are of %s.", 100*t.Requests/v.Requests, t.name())
+			line.WriteString(fmt.Sprintf(" %.0f %% are of %s.", 100*t.Requests/v.Requests, t.name()))
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(v.Missing)) {
-		line += fmt.Sprintf("\nWithout %s: %s", node, v.Missing[node])
+		line.WriteString(fmt.Sprintf("\nWithout %s: %s", node, v.Missing[node]))
 	}
-	if _, err := fmt.Fprintln(w, line+"\n"); err != nil {
+	if _, err := fmt.Fprintln(w, line.String()+"\n"); err != nil {
 		return err
 	}
 	shown := cmdutil.Table{Header: []string{"TENANT", "REQUESTS/S", "REFUSED/S", "MEAN", "SLOWEST", "LAST REFUSED", "REFUSED FOR"}}

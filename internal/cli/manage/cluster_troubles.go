@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/internal/mgmt"
 )
 
@@ -24,7 +25,7 @@ func (s *clusterStatus) troubles() []string {
 	since := map[string]string{}   // the first of them
 	odd := s.outvoted()
 	for _, g := range s.Groups {
-		trouble := cmp.Or(damage(&g), halts(&g), difference(&g, odd), weakness(&g, away, s.remedy()), s.lastRightClock(&g))
+		trouble := cmp.Or(damage(&g), halts(&g), difference(&g, odd), s.unswitched(&g), weakness(&g, away, s.remedy()), s.lastRightClock(&g))
 		if trouble == "" {
 			continue
 		}
@@ -128,6 +129,14 @@ func sinceThen(at string) string {
 		return ""
 	}
 	return " (since " + at + ")"
+}
+
+// unswitched says if a group has no leader because the cluster has yet to switch old data, with %s in place of its name.
+func (s *clusterStatus) unswitched(g *mgmt.Group) string {
+	if g.Leader != nil || s.Groups[0].Leader == nil || s.Format >= int64(fsm.OldestServedFormat) {
+		return ""
+	}
+	return "Waiting for the switch of an earlier release's data: %s. Its tenants can't check out until then: see below."
 }
 
 // weakness says what is wrong with a group, with %s in place of its name; empty: nothing.

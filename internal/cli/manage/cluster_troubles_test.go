@@ -19,7 +19,7 @@ func TestDifference(t *testing.T) {
 		"n1:n3,n4,n5 n2:n3,n4,n5 n3:n1,n2 n4:n1,n2 n5:n1,n2": "From another time than the majority: n1, n2.",
 	} {
 		var g mgmt.Group
-		for _, r := range strings.Fields(replicas) {
+		for r := range strings.FieldsSeq(replicas) {
 			node, others, _ := strings.Cut(r, ":")
 			g.Replicas = append(g.Replicas, mgmt.Replica{Node: node, DiffersFrom: strings.Fields(strings.ReplaceAll(others, ",", " "))})
 		}
@@ -65,7 +65,7 @@ func TestTroubles(t *testing.T) {
 		}},
 	} {
 		var nodes, groups []any
-		for _, n := range strings.Fields(c.nodes) {
+		for n := range strings.FieldsSeq(c.nodes) {
 			id, state, away := strings.Cut(n, "=")
 			if !away {
 				state = "alive"
@@ -75,7 +75,7 @@ func TestTroubles(t *testing.T) {
 		for i, g := range strings.Fields(c.groups) {
 			leader, members, _ := strings.Cut(g, ":")
 			var replicas []any
-			for _, r := range strings.Split(members, ",") {
+			for r := range strings.SplitSeq(members, ",") {
 				role := "follower"
 				if strings.ToLower(r) != r {
 					role = "unknown"
@@ -98,11 +98,9 @@ func TestTroubles(t *testing.T) {
 		require.Equal(t, c.want, status.troubles(), c)
 	}
 	status := clusterStatus{
-		Cluster: mgmt.Cluster{
-			Nodes:  []mgmt.Node{{ID: "n1", State: "alive"}, {ID: "n2", State: "dead", Since: "2026-12-24T20:19:17.307723495Z"}, {ID: "n3", State: "dead"}},
-			Groups: []mgmt.Group{{ID: 0}, {ID: 1}},
-		},
-		since: map[string]string{"leader 0 ": "T2", "leader 1 ": "T1", "node n3 dead": "T0"},
+		Nodes:  []mgmt.Node{{ID: "n1", State: "alive"}, {ID: "n2", State: "dead", Since: "2026-12-24T20:19:17.307723495Z"}, {ID: "n3", State: "dead"}},
+		Groups: []mgmt.Group{{ID: 0}, {ID: 1}},
+		since:  map[string]string{"leader 0 ": "T2", "leader 1 ": "T1", "node n3 dead": "T0"},
 	}
 	for i := range status.Groups {
 		require.NoError(t, json.Unmarshal([]byte(`[{"node":"n1","role":"follower"},{"node":"n2","role":"unknown"},{"node":"n3","role":"unknown"}]`), &status.Groups[i].Replicas))

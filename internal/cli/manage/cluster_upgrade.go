@@ -1,7 +1,6 @@
 package manage
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -25,6 +24,9 @@ the new release adds, and there is no way back.
 With --hold the node at --admin keeps the cluster from doing so, even after a
 restart, until --hold=false or --finish. With --finish the cluster does so now,
 even if nodes are down or have --hold set. All running nodes must have the new release.
+
+From a release before 1.0, stop all nodes, then start all with the new one. They serve
+once all are there, or after --finish.
 ` + operatorEnvironment,
 		Example: `  cloudlicenses cluster upgrade --admin http://10.0.0.1:8081
   cloudlicenses cluster upgrade --hold
@@ -65,9 +67,6 @@ even if nodes are down or have --hold set. All running nodes must have the new r
 
 // printUpgrade lists what each node runs, and says what the cluster waits for.
 func (s *clusterStatus) printUpgrade(cmd *cobra.Command) error {
-	if s.Format == 0 {
-		return errors.New("the node at --admin runs the release before, which knows nothing of upgrades: ask another one")
-	}
 	nodes := cmdutil.Table{Header: []string{"NODE", "STATE", "VERSION", "KNOWS FORMAT", "HOLDS"}}
 	newest := s.Format
 	for _, n := range s.Nodes {

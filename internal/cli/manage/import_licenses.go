@@ -41,12 +41,10 @@ func issuedOf(l *mgmt.AnyLicense) issuedLicense {
 	issued := issuedLicense{
 		ID: l.LicenseID, Status: core.LicenseStatus(l.Status), AddOn: l.AddOn, currency: e.Pricing.Currency, metering: e.Metering,
 		imported: strings.HasPrefix(l.CRMOpportunityID, core.ImportedOpportunity),
-		License: importer.License{
-			Start: mgmt.Value(l.Contract.StartDate), End: cmp.Or(mgmt.Value(l.Contract.EndDate), importer.Forever),
-			Seats: e.CommitQty, Overage: e.MaxOverage, Version: mgmt.Value(l.Product.Version), Attributes: e.Attributes,
-			Terms: importer.Terms{
-				Share: cmp.Or(t.Share, "none"), LingerSeconds: t.LingerSeconds, BorrowDays: t.MaxBorrowDays, NamedUsers: t.NamedUsers, NamedChangeDays: t.NamedUserChangeDays,
-			},
+		Start:    mgmt.Value(l.Contract.StartDate), End: cmp.Or(mgmt.Value(l.Contract.EndDate), importer.Forever),
+		Seats: e.CommitQty, Overage: e.MaxOverage, Version: mgmt.Value(l.Product.Version), Attributes: e.Attributes,
+		Terms: importer.Terms{
+			Share: cmp.Or(t.Share, "none"), LingerSeconds: t.LingerSeconds, BorrowDays: t.MaxBorrowDays, NamedUsers: t.NamedUsers, NamedChangeDays: t.NamedUserChangeDays,
 		},
 	}
 	for _, w := range e.Weights {

@@ -103,7 +103,7 @@ func TestImportFileSize(t *testing.T) {
 
 func TestImportNotesAreGathered(t *testing.T) {
 	note := func(file string, line int, kind importer.NoteKind, text string) importer.Note {
-		return importer.Note{Place: importer.Place{File: file, Line: line}, Kind: kind, Text: text}
+		return importer.Note{File: file, Line: line, Kind: kind, Text: text}
 	}
 	var out strings.Builder
 	printNotes(&out, []importer.Note{
@@ -217,7 +217,7 @@ func TestImportRecognizesItsRules(t *testing.T) {
 	rules, err := recode[importer.Rules](remote)
 	require.NoError(t, err)
 	require.Equal(t, importer.Rules{
-		Max:      []importer.Rule{{Who: importer.Who{Project: "film"}, Seats: new(int64(0))}},
-		Priority: []importer.Rule{{Who: importer.Who{User: "ann"}, Level: new(int64(0))}},
+		Max:      []importer.Rule{{Project: "film", Seats: new(int64(0))}},
+		Priority: []importer.Rule{{User: "ann", Level: new(int64(0))}},
 	}, rules)
 }

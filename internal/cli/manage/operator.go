@@ -229,27 +229,28 @@ func (r *refusal) is(code core.Code) bool { return r.Code == string(code) }
 
 // Error says what was refused and, for an invalid token, what to do.
 func (r *refusal) Error() string {
-	msg := cmp.Or(r.Detail, r.Title, strings.TrimSpace(r.Foreign[:min(len(r.Foreign), 200)]), http.StatusText(int(r.Status)), "refused")
+	var msg strings.Builder
+	msg.WriteString(cmp.Or(r.Detail, r.Title, strings.TrimSpace(r.Foreign[:min(len(r.Foreign), 200)]), http.StatusText(int(r.Status)), "refused"))
 	between := ": "
 	for _, e := range r.Errors {
 		name := strings.TrimPrefix(e.Pointer, "/")
 		if r.Detail == name+": "+e.Detail {
 			continue // already in the detail
 		}
-		msg += between + strings.TrimSpace(name+" "+e.Detail)
+		msg.WriteString(between + strings.TrimSpace(name+" "+e.Detail))
 		between = ", "
 	}
 	if r.Code != "" {
-		msg += fmt.Sprintf(" (%d %s)", r.Status, r.Code)
+		msg.WriteString(fmt.Sprintf(" (%d %s)", r.Status, r.Code))
 	} else {
-		msg += fmt.Sprintf(" (%d)", r.Status)
+		msg.WriteString(fmt.Sprintf(" (%d)", r.Status))
 	}
 	switch {
 	case !r.is(core.Unauthenticated):
 	case len(r.Errors) > 0 && r.Errors[0].Pointer == "/totp":
-		msg += "; see 'cluster token login --help'"
+		msg.WriteString("; see 'cluster token login --help'")
 	default:
-		msg += "; is " + cmdutil.AdminTokenEnv + " this cluster's admin token?"
+		msg.WriteString("; is " + cmdutil.AdminTokenEnv + " this cluster's admin token?")
 	}
-	return msg
+	return msg.String()
 }

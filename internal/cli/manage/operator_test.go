@@ -107,11 +107,7 @@ func TestClusterUpgradeSaysWhatItWaitsFor(t *testing.T) {
 			{"id":1,"kind":"license","leader":"n1","term":2,"commit_index":9,"replicas":[{"node":"n4","role":"unknown","applied_index":0}]}]}`})
 		require.Contains(t, clitest.MustRun(t, "cluster", "upgrade", "--admin", f.URL), c.want)
 	}
-	f := newFakeAdmin(t, map[string]string{"GET /v1/cluster": `{"nodes":[],"groups":[]}`})
-	code, _, errs := clitest.RunCommand(t, "cluster", "upgrade", "--admin", f.URL)
-	require.Equal(t, cmdutil.ExitFailed, code)
-	require.Contains(t, errs, "runs the release before")
-	code, _, errs = clitest.RunCommand(t, "cluster", "upgrade", "--admin", f.URL, "--hold", "--finish")
+	code, _, errs := clitest.RunCommand(t, "cluster", "upgrade", "--hold", "--finish")
 	require.Equal(t, cmdutil.ExitUsage, code)
 	require.Contains(t, errs, "either --hold or --finish")
 }

@@ -17,7 +17,7 @@ import (
 
 // Config is the configuration of an Engine.
 type Config struct {
-	// Start sets LogKey, MayLead, BeforeJoin and Admit. Format defaults to the latest, and NewMachine to Machines.
+	// Start sets LogKey, OldestFormat, MayLead, BeforeJoin and Admit. Format defaults to the latest, and NewMachine to Machines.
 	cluster.Config
 
 	// KEKs are the keys of --kek-file.
@@ -50,7 +50,7 @@ func Start(cfg Config) (*Engine, error) {
 		Keys: cfg.KEKs, Domain: cfg.Domain, DataDir: cfg.DataDir, AdminTokenFile: cfg.AdminTokenFile,
 	}}
 	logger := cfg.Logger.With("node", cfg.NodeID) // package cluster adds the ID itself
-	cfg.Format = cmp.Or(cfg.Format, uint8(fsm.LatestFormat))
+	cfg.Format, cfg.OldestFormat = cmp.Or(cfg.Format, uint8(fsm.LatestFormat)), uint8(fsm.OldestServedFormat)
 	assembled := make(chan struct{}) // closed once e.Shard is set
 	cfg.MayLead = func(group cluster.GroupID) bool {
 		<-assembled
@@ -73,8 +73,8 @@ func Start(cfg Config) (*Engine, error) {
 			return ctx.Err()
 		}
 	}
-	cfg.Admit = func(ctx context.Context, format uint8) (uint32, error) {
-		return e.Shard.Admit(ctx, cfg.NodeID, format) // BeforeJoin has waited for the shard
+	cfg.Admit = func(ctx context.Context) (uint32, error) {
+		return e.Shard.Admit(ctx, cfg.NodeID) // BeforeJoin has waited for the shard
 	}
 	if e.Node, err = cluster.Start(cfg.Config); err != nil {
 		return nil, err

@@ -7,38 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/acmetest"
-	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
-
-// TestOrdersFollowAnUpgrade: a cluster of the first release is upgraded node by node, with ACME in the
-// configuration. The directory takes certificates only when all nodes are new.
-func TestOrdersFollowAnUpgrade(t *testing.T) {
-	t.Parallel()
-	dns, addr := acmetest.NewDNS(t, "example.test", "127.0.0.1"), freeAddr(t)
-	server := acmetest.New(t, dns, addr.Port, 24*time.Hour)
-	trio := shardtest.New(t)
-	trio.Format = 1
-	trio.Start(0, 1, 2)
-	trio.Format = 2
-	for i := range 3 {
-		trio.Stop(i)
-		trio.Start(i)
-	}
-	key, err := ParseTSIGKey(acmetest.TSIGKey)
-	require.NoError(t, err)
-	hosts := &served{}
-	p := open(t, addr, Config{
-		Shard: trio.Shards[0], Keys: kek(t, 1), Serves: hosts.has, Directory: server.URL, CAs: certs(t, server.CAFile),
-		DNS: &DNS{Server: dns.Addr, Key: key}, KeyID: acmetest.KeyID, MACKey: acmetest.MACKey,
-	})
-	p.certs.Start()
-	require.Eventually(t, func() bool { return len(p.certs.Troubles()) > 0 }, within, 10*time.Millisecond)
-	for _, s := range trio.Shards {
-		go s.RaiseFormats(t.Context())
-	}
-	require.Eventually(t, func() bool { return trio.Shards[0].Format() == 2 }, within, 100*time.Millisecond)
-	p.awaits("mercedes.example.test", server)
-}
 
 // TestHostVisitedWithoutALeader: a tenant's host, which gets a certificate of its own without DNS, is
 // first visited while the directory has no leader.

@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -308,15 +307,5 @@ func TestOnlyHashesOfKeysAreStored(t *testing.T) {
 		has, err := accounts.HasKey(ctx, s.Shard, tenant, text)
 		require.NoError(t, err)
 		require.Equal(t, want, has)
-	}
-
-	for _, c := range []struct {
-		format fsm.Format
-		scopes core.Scope
-		want   error
-	}{{1, core.ScopeMetrics, shard.ErrUpgrading}, {1, core.ScopeReturn, nil}, {2, core.ScopeMetrics, nil}, {2, core.ScopeReadInvoices, shard.ErrUpgrading}} {
-		s.Uses = c.format
-		_, _, err = accounts.GenerateKey(ctx, s.Shard, "@vector", byPlatform, text, license.Key{Scopes: c.scopes})
-		require.Equal(t, c.want, err, c)
 	}
 }

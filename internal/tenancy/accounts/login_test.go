@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
@@ -168,13 +167,11 @@ func TestAttemptSaysWhereItIsFrom(t *testing.T) {
 
 	with.Known = known("mercedes")
 	want := license.Login{Email: with.Email, PasswordSum: sha256.Sum256(nil), CodeSent: true, Address: with.Address, Source: license.Source{Known: true}, Browser: "Firefox"}
-	for _, s.Uses = range []fsm.Format{2, 1} {
-		in, _, err = accounts.LogIn(ctx, s.Shard, "mercedes", with)
-		require.NoError(t, err)
-		want.Session = secrets.HashToken(in.Token)
-		require.Equal(t, []any{shardtest.To("mercedes", &want)}, s.Commands())
-		facts.LockedMillis, want.Source, want.Browser = now, license.Source{}, ""
-	}
+	in, _, err = accounts.LogIn(ctx, s.Shard, "mercedes", with)
+	require.NoError(t, err)
+	want.Session = secrets.HashToken(in.Token)
+	require.Equal(t, []any{shardtest.To("mercedes", &want)}, s.Commands())
+	facts.LockedMillis = now
 
 	s.Shard.Secrets().KeyHMAC[0]++
 	require.NotEqual(t, with.Known, known("mercedes"), "another cluster")

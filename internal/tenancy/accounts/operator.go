@@ -27,17 +27,6 @@ func Operator(ctx context.Context, s *shard.Shard, text string, stale bool) (*di
 	query := &directory.FindToken{TokenHash: given, First: subtle.ConstantTimeCompare(given[:], first[:]) == 1}
 	soon, cancel := context.WithTimeout(ctx, leaderPatience)
 	defer cancel()
-	if s.Format() < directory.QueryToken.Since && !stale {
-		if err := s.CatchUp(soon); err != nil {
-			return nil, err
-		}
-	}
-	if s.Format() < directory.QueryToken.Since { // there is only the first one
-		if query.First {
-			return &directory.AdminToken{Name: directory.FirstToken}, nil
-		}
-		return &directory.AdminToken{}, nil
-	}
 	fromOwnReplica := func() (*directory.AdminToken, error) {
 		found, _, err := shard.ReadDirectory(ctx, s, directory.QueryToken, query, shard.ReadOptions{})
 		return &found.Token, err

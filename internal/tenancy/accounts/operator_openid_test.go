@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -255,13 +254,6 @@ func TestWhatTheDirectoryLearnsOfOperators(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []any{&directory.CreateToken{Name: "plain", TokenHash: secrets.HashToken(made.Text), AtMillis: now}}, s.Commands())
 	require.Equal(t, "d:7", written.Applied)
-
-	s.Uses = 1
-	for text, want := range map[string]string{s.Shard.Secrets().AdminToken: directory.FirstToken, text: ""} {
-		found, err = accounts.Operator(ctx, s.Shard, text, false)
-		require.NoError(t, err)
-		require.Equal(t, want, found.Name, "there is only the first token in format 1")
-	}
 }
 
 // TestOperatorIsKnownWithoutALeader, if the caller accepts what the node's own replica says. A use that can't be
@@ -291,10 +283,6 @@ func TestOperatorIsKnownWithoutALeader(t *testing.T) {
 	require.Equal(t, "first false, at the leader true", find("other", false))
 	s.Leaderless(shard.DirectoryGroup)
 	require.Equal(t, []string{"fails", "first true, at the leader false"}, []string{find(first, false), find(first, true)})
-	s.Uses = 1
-	require.Equal(t, []string{"fails", directory.FirstToken}, []string{find(first, false), find(first, true)}, "the format may have risen")
-	s.Before = func(cluster.GroupID, bool) error { s.Uses = fsm.LatestFormat; return nil }
-	require.Equal(t, "first false, at the leader true", find("other", false), "and so it has")
 	s.Before = func(_ cluster.GroupID, atLeader bool) error { return map[bool]error{true: errBroken}[atLeader] }
 	require.Equal(t, "fails", find(first, true), "there is a leader")
 }

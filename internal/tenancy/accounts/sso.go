@@ -168,19 +168,11 @@ func FinishSSO(ctx context.Context, s *shard.Shard, tenant core.TenantID, p Pend
 	token := secrets.NewSessionToken(tenant)
 	login := &license.SSOLogin{
 		Revision: p.Revision, Subject: person.Subject, Email: person.Email, UserID: id, Name: person.Name, State: secrets.HashToken(p.State), UntilMillis: p.UntilMillis,
-		Session: secrets.HashToken(token), Address: person.Address,
+		Session: secrets.HashToken(token), Address: person.Address, Browser: person.Browser, AuthMillis: person.AuthMillis,
+		Groups: claimedGroups(person.Groups), Claim: person.Claim,
 	}
-	if s.Format() >= 2 {
-		login.Browser, login.AuthMillis = person.Browser, person.AuthMillis
-		login.Groups = claimedGroups(person.Groups)
-	}
-	switch {
-	case s.Format() < 3:
-		login.Groups = login.Groups[:min(len(login.Groups), core.MaxSSOGroups)]
-	case len(login.Groups) > core.MaxClaimedGroups:
+	if len(login.Groups) > core.MaxClaimedGroups {
 		login.Groups, login.Claim = nil, license.ClaimWithheld
-	default:
-		login.Claim = person.Claim
 	}
 	result, w, err := shard.Do(ctx, s, tenant, license.OpSSOLogin, login)
 	if err != nil {

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -39,21 +38,16 @@ func TestSingleSignOnOpensASession(t *testing.T) {
 		Groups: slices.Concat([]string{"CAD", longest + "a"}, many, []string{longest, "zz", "cad"}), Claim: license.ClaimOmitted,
 	}
 	want := license.SSOLogin{Revision: 3, Subject: "sub", Email: person.Email, Name: "Ann", State: secrets.HashToken(p.State), UntilMillis: s.Now.Add(10 * time.Minute).UnixMilli(), Address: "192.0.2.1"}
-	for _, s.Uses = range []fsm.Format{1, 2, 3} {
-		if s.Uses == 3 { // the machine knows which of them matter
-			want.Groups, want.Claim = append(want.Groups, "zz"), person.Claim
-		}
-		var in accounts.LoggedIn
-		sent := s.EachFailure(func() (err error) {
-			in, _, err = accounts.FinishSSO(t.Context(), s.Shard, "mercedes", p, person)
-			require.Equal(t, err == nil, in.Token != "")
-			return err
-		})
-		want.Session = secrets.HashToken(in.Token)
-		require.Equal(t, []any{shardtest.To("mercedes", &want)}, sent)
-		require.EqualValues(t, "user-1", in.User.ID)
-		want.Browser, want.AuthMillis, want.Groups = "Firefox", 5, append([]string{longest, "cad"}, many...)
-	}
+	want.Browser, want.AuthMillis, want.Groups, want.Claim = "Firefox", 5, slices.Concat([]string{longest, "cad"}, many, []string{"zz"}), person.Claim
+	var in accounts.LoggedIn
+	sent := s.EachFailure(func() (err error) {
+		in, _, err = accounts.FinishSSO(t.Context(), s.Shard, "mercedes", p, person)
+		require.Equal(t, err == nil, in.Token != "")
+		return err
+	})
+	want.Session = secrets.HashToken(in.Token)
+	require.Equal(t, []any{shardtest.To("mercedes", &want)}, sent)
+	require.EqualValues(t, "user-1", in.User.ID)
 
 	text, err := accounts.SealSSO(s.Shard, "mercedes", p)
 	require.NoError(t, err)

@@ -50,8 +50,8 @@ func LogIn(ctx context.Context, s *shard.Shard, tenant core.TenantID, c Credenti
 	}
 	// Each step has a deadline of its own, since a password may wait for longer than a request takes.
 	who := secrets.Asker{Account: tenant, Client: secrets.ClientOf(c.Address)}
-	source, newer := license.Source{}, s.Format() >= 2
-	if newer && who.Client.IsValid() {
+	var source license.Source
+	if who.Client.IsValid() {
 		source.Client = who.Client.As16()
 	}
 	facts, err := shard.ReadNow(ctx, s, tenant, license.QueryLogin, &license.FindLogin{Email: c.Email, Source: source})
@@ -66,7 +66,7 @@ func LogIn(ctx context.Context, s *shard.Shard, tenant core.TenantID, c Credenti
 		return LoggedIn{}, shard.Written{}, err
 	}
 	known, locked := knownBrowser(own, tenant, facts), facts.LockedMillis
-	if newer && subtle.ConstantTimeCompare([]byte(c.Known), []byte(known)) == 1 {
+	if subtle.ConstantTimeCompare([]byte(c.Known), []byte(known)) == 1 {
 		source, locked = license.Source{Known: true}, facts.KnownLockedMillis
 	}
 	if locked > s.Now().UnixMilli() {
@@ -78,10 +78,7 @@ func LogIn(ctx context.Context, s *shard.Shard, tenant core.TenantID, c Credenti
 	}
 	attempt := &license.Login{
 		Email: c.Email, PasswordOK: fits, PasswordSum: sha256.Sum256(facts.PasswordHash), CodeSent: c.Code != "",
-		Address: c.Address, Source: source,
-	}
-	if newer {
-		attempt.Browser = c.Browser
+		Address: c.Address, Source: source, Browser: c.Browser,
 	}
 	if c.Code != "" && len(facts.Secret) > 0 {
 		secret, err := own.OpenFactor(tenant, facts.UserID, facts.Secret)

@@ -16,10 +16,7 @@ import (
 )
 
 // A change of contract is read, decided and stored: the directory takes the result only if the product is still as it
-// was read, and otherwise it is decided again. Until a cluster uses format 4, the directory decides, and there is no quote.
-
-// decides reports whether changes of contract are decided before the log.
-func decides(s *shard.Shard) bool { return s.Format() >= directory.OpLicensesChange.Since }
+// was read, and otherwise it is decided again.
 
 var fromLeaders = shard.ReadOptions{Linearizable: true}
 
@@ -55,9 +52,6 @@ func store(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amends
 		d, product, err := draft(ctx, s, of, decide)
 		if err != nil || len(d.Changes()) == 0 {
 			return d, shard.Written{}, err
-		}
-		if s.Format() < 5 {
-			d.ForFormat4()
 		}
 		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicensesChange, &directory.ChangeLicenses{Revision: product.Revision, Changes: d.Changes(), Amends: amends})
 		if !result.Stale() || ctx.Err() != nil {
@@ -157,15 +151,6 @@ func quote(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amends
 	return invoicing.QuoteChange(d.Original, d.After(), of.ID, d.Now), nil
 }
 
-// undecided has the directory decide a command, as it does up to format 3.
-func undecided(ctx context.Context, s *shard.Shard, result *directory.LicenseResult, written shard.Written, err error) (Changed, shard.Written, error) {
-	if l := &result.License; err == nil && l.Status == core.LicenseRevoked && l.Revision == 0 {
-		dropNotice(ctx, s, &pendingNotice{vendor: l.VendorID, tenant: l.TenantID, key: l.NoticeKey}, l.Notice)
-	}
-	synced, written, err := finishLicense(ctx, s, result, written, err, nil, directory.NoticeNowhere)
-	return Changed{LicenseResult: synced}, written, err
-}
-
 // decideGeneration completes a generation with its decision, and returns the product's other licenses.
 func decideGeneration(ctx context.Context, s *shard.Shard, g *directory.GenerateLicense) (*deal.Draft, error) {
 	of := &directory.GetProduct{VendorID: g.VendorID, TenantID: g.TenantID, CRMAccount: g.CRMAccount, ProductID: g.ProductID}
@@ -179,12 +164,10 @@ func decideGeneration(ctx context.Context, s *shard.Shard, g *directory.Generate
 // generate proposes a generation.
 func generate(ctx context.Context, s *shard.Shard, asked directory.GenerateLicense) (*directory.LicenseResult, shard.Written, error) {
 	for {
-		g, d := asked, (*deal.Draft)(nil)
-		if decides(s) {
-			var err error
-			if d, err = decideGeneration(ctx, s, &g); err != nil {
-				return &directory.LicenseResult{}, shard.Written{}, err
-			}
+		g := asked
+		d, err := decideGeneration(ctx, s, &g)
+		if err != nil {
+			return &directory.LicenseResult{}, shard.Written{}, err
 		}
 		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseGenerate, &g)
 		if !result.Stale() || ctx.Err() != nil {
@@ -197,12 +180,10 @@ func generate(ctx context.Context, s *shard.Shard, asked directory.GenerateLicen
 // generated, or else the quote.
 func CheckGeneration(ctx context.Context, s *shard.Shard, asked directory.GenerateLicense) (Changed, error) {
 	for {
-		g, d := asked, (*deal.Draft)(nil)
-		if decides(s) {
-			var err error
-			if d, err = decideGeneration(ctx, s, &g); err != nil {
-				return Changed{}, err
-			}
+		g := asked
+		d, err := decideGeneration(ctx, s, &g)
+		if err != nil {
+			return Changed{}, err
 		}
 		result, _, err := shard.ReadDirectory(ctx, s, directory.QueryGeneration, &g, fromLeaders)
 		if result.Stale() && ctx.Err() == nil {
@@ -210,7 +191,7 @@ func CheckGeneration(ctx context.Context, s *shard.Shard, asked directory.Genera
 		}
 		err = adviseOnTrial(ctx, s, d, &g, g.VendorID, result, err)
 		checked := Changed{LicenseResult: *result}
-		if err == nil && d != nil && !result.Replayed {
+		if err == nil && !result.Replayed {
 			l := g.License(d.Now)
 			if len(d.Original) > 0 {
 				l.TenantID = d.Original[0].TenantID
@@ -223,11 +204,7 @@ func CheckGeneration(ctx context.Context, s *shard.Shard, asked directory.Genera
 }
 
 // QuoteLicense returns the quote for a license's latest step: for the whole of it, or with an amendment under way for that.
-// It is nil until the cluster uses format 4.
 func QuoteLicense(ctx context.Context, s *shard.Shard, l *directory.License, whole bool) (*core.Quote, error) {
-	if !decides(s) {
-		return nil, nil
-	}
 	product, _, err := shard.ReadDirectory(ctx, s, directory.QueryProduct, &directory.GetProduct{ID: l.ID}, fromLeaders)
 	if err != nil {
 		return nil, err
@@ -254,10 +231,6 @@ func AmendLicense(ctx context.Context, s *shard.Shard, a directory.AmendLicense)
 	if err := addPaidAndAsked(ctx, s, &a); err != nil {
 		return Changed{}, shard.Written{}, err
 	}
-	if !decides(s) {
-		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseAmend, &a)
-		return undecided(ctx, s, result, written, err)
-	}
 	return change(ctx, s, &directory.GetProduct{VendorID: a.VendorID, ID: a.ID}, true, amendment(&a))
 }
 
@@ -281,7 +254,7 @@ func addPaidAndAsked(ctx context.Context, s *shard.Shard, a *directory.AmendLice
 	if a.Fields&(license.AmendCommitFee|license.AmendCommitQty) != 0 {
 		corrects = cmp.Or(a.FromMillis, a.EffectiveMillis)
 	}
-	if a.Paid, err = invoicing.ReadPaid(ctx, s, a.VendorID, a.ID, corrects); err != nil || a.Fields&license.AmendCommitQty == 0 || s.Format() < 3 {
+	if a.Paid, err = invoicing.ReadPaid(ctx, s, a.VendorID, a.ID, corrects); err != nil || a.Fields&license.AmendCommitQty == 0 {
 		return err
 	}
 	r, _, err := ReadSeatRequest(ctx, s, a.VendorID, a.ID)
@@ -301,9 +274,10 @@ func SetLicenseStatus(ctx context.Context, s *shard.Shard, c directory.SetLicens
 	if err := addPaid(ctx, s, &c); err != nil {
 		return Changed{}, shard.Written{}, err
 	}
-	if c.Status != core.LicenseRevoked || !decides(s) {
+	if c.Status != core.LicenseRevoked { // no contract changes, so the directory decides
 		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseStatus, &c)
-		return undecided(ctx, s, result, written, err)
+		synced, written, err := finishLicense(ctx, s, result, written, err, nil, directory.NoticeNowhere)
+		return Changed{LicenseResult: synced}, written, err
 	}
 	return change(ctx, s, &directory.GetProduct{VendorID: c.VendorID, ID: c.ID}, false, func(d *deal.Draft) error { return refusalOf(d.End(&c)) })
 }

@@ -21,10 +21,6 @@ import (
 func AcceptChange(ctx context.Context, s *shard.Shard, a directory.AmendLicense, changeID string) (Changed, shard.Written, error) {
 	ctx, cancel := shard.WithDeadline(ctx)
 	defer cancel()
-	if !decides(s) {
-		result, written, err := shard.DoDirectory(ctx, s, directory.OpLicenseAmend, &a)
-		return undecided(ctx, s, result, written, err)
-	}
 	return change(ctx, s, &directory.GetProduct{ID: a.ID}, true, func(d *deal.Draft) error { return refusalOf(d.Accept(&a, changeID)) })
 }
 
@@ -76,7 +72,7 @@ func refuse(ctx context.Context, r *shard.Reader, d *deal.Draft, id core.License
 func refuseUnneeded(ctx context.Context, s *shard.Shard, tenant core.TenantID, vendor core.VendorID, at int64) error {
 	list := directory.ListLicenses{TenantID: tenant, VendorID: vendor, OpenMillis: at - deal.Window, Limit: core.MaxListLimit}
 	done := map[core.LicenseID]bool{}
-	for more := decides(s); more; more = list.Cursor != "" {
+	for more := true; more; more = list.Cursor != "" {
 		page, _, err := shard.ReadDirectory(ctx, s, directory.QueryLicenses, &list, fromLeaders)
 		if err != nil {
 			return err
@@ -152,9 +148,6 @@ type Refusable struct {
 
 // OpenChanges returns a page of what a tenant can accept or refuse, or with an id all of that for one license.
 func OpenChanges(ctx context.Context, s *shard.Shard, r *shard.Reader, list directory.ListLicenses, id core.LicenseID) (all []OpenChange, next string, err error) {
-	if !decides(s) {
-		return nil, "", nil
-	}
 	now, ids := s.Now().UnixMilli(), []core.LicenseID{id}
 	if id == "" {
 		list.OpenMillis, ids = now-deal.Window, nil

@@ -10,9 +10,6 @@ import (
 // DemoInvoices gives the demo a seller and a buyer, with made-up addresses and numbers, so that its invoices
 // are complete. Once the vendor has settings or invoices, it is left as it is.
 func DemoInvoices(ctx context.Context, s *shard.Shard) error {
-	if s.Format() < license.OpInvoiceSettings.Since {
-		return nil
-	}
 	account, by := DemoVendor.Account(), license.By{Platform: true}
 	terms, err := shard.ReadNow(ctx, s, account, license.QueryInvoiceTerms, &license.GetInvoiceTerms{})
 	if err != nil || len(terms.Settings.Series) > 0 {

@@ -15,8 +15,7 @@ import (
 )
 
 // The licenses that CreateTenant makes are in the tenant's group first, and then entered in the
-// directory, in batches. Before format 2 there was no such command, so the licenses of older
-// clusters are entered once every node knows it.
+// directory, in batches. Format 1 had no such command, so its licenses are entered after the switch.
 
 // EnterLicenses enters the licenses that the directory doesn't know, as long as this node leads
 // it. It returns once the directory knows all, or when ctx is done.
@@ -25,9 +24,6 @@ func EnterLicenses(ctx context.Context, s *shard.Shard) {
 	defer done()
 	entered := make(map[core.TenantID]bool)
 	s.WhileLeading(ctx, shard.ResumeEvery, "the directory can't be told of all licenses yet", func(ctx context.Context) error {
-		if s.Format() < directory.OpLicensesEnter.Since {
-			return nil
-		}
 		known, _, err := shard.ReadDirectory(ctx, s, directory.QueryCluster, nil, shard.ReadOptions{})
 		if err == nil && !known.Init.AllLicenses {
 			err = enterAll(ctx, s, entered)
@@ -92,18 +88,6 @@ func enterTenant(ctx context.Context, s *shard.Shard, t *directory.Tenant) error
 		cursor, more = page.Next, page.Next != ""
 	}
 	return nil
-}
-
-// enterNew is enterTenant for a tenant that is being created. In a format without the command,
-// it leaves the licenses to EnterLicenses.
-func enterNew(ctx context.Context, s *shard.Shard, t *directory.Tenant) error {
-	if err := s.CatchUp(ctx); err != nil {
-		return err
-	}
-	if s.Format() < directory.OpLicensesEnter.Since {
-		return nil
-	}
-	return enterTenant(ctx, s, t)
 }
 
 // enterRemoved enters the licenses of removed tenants, which the operator's account keeps.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -20,7 +19,7 @@ import (
 func TestUpgradeEntersLicensesOfRemovedTenants(t *testing.T) {
 	t.Parallel()
 	c := shardtest.New(t)
-	c.Format = fsm.FirstFormat
+	c.Unentered = true
 	c.Start(0, 1, 2)
 	ctx := t.Context()
 	_, err := platform.CreateTenant(ctx, c.Shards[0], platform.CreateTenantRequest{ID: "acme", Licenses: []platform.LicenseSpec{{ProductID: "cad", CommitQty: 1}}})
@@ -33,8 +32,7 @@ func TestUpgradeEntersLicensesOfRemovedTenants(t *testing.T) {
 	}
 	_, _, err = shard.Do(ctx, c.Shards[0], core.OperatorVendor.Account(), license.OpKeepOverage, keep)
 	require.NoError(t, err)
-	upgrade(c)
-	require.NoError(t, c.Shards[0].FinishUpgrade(ctx))
+	c.Upgrade()
 	require.NoError(t, platform.EnterAll(ctx, c.Shards[0], map[core.TenantID]bool{}))
 
 	of := func(tenant core.TenantID) []directory.License {

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
@@ -24,17 +23,14 @@ import (
 // tenant like any other, also those of a cluster from before the directory knew them; and that
 // leases and charges stay as they were.
 func TestLicensesOfTenantCreate(t *testing.T) {
-	for _, c := range []struct {
-		name   string
-		format fsm.Format
-	}{{"new cluster", fsm.LatestFormat}, {"upgraded cluster", fsm.FirstFormat}} {
-		t.Run(c.name, func(t *testing.T) { licensesOfTenantCreate(t, c.format) })
+	for name, unentered := range map[string]bool{"new cluster": false, "upgraded cluster": true} {
+		t.Run(name, func(t *testing.T) { licensesOfTenantCreate(t, unentered) })
 	}
 }
 
-func licensesOfTenantCreate(t *testing.T, format fsm.Format) {
+func licensesOfTenantCreate(t *testing.T, unentered bool) {
 	c := shardtest.New(t)
-	c.Format = format
+	c.Unentered = unentered
 	c.Start(0, 1, 2)
 	ctx := t.Context()
 	created, err := platform.CreateTenant(ctx, c.Shards[0], platform.CreateTenantRequest{ID: "acme", Company: "Acme GmbH", Licenses: []platform.LicenseSpec{
@@ -47,11 +43,10 @@ func licensesOfTenantCreate(t *testing.T, format fsm.Format) {
 	before := charges(c)
 	born, _, err := shard.ReadDirectory(ctx, c.Shards[0], directory.QueryCluster, nil, shard.ReadOptions{Linearizable: true})
 	require.NoError(t, err)
-	require.Equal(t, format == fsm.LatestFormat, born.Init.AllLicenses, "a new cluster has none to enter")
-	if format < fsm.LatestFormat {
-		upgrade(c)
+	require.Equal(t, !unentered, born.Init.AllLicenses, "a new cluster has none to enter")
+	if unentered {
+		c.Upgrade()
 		require.Equal(t, before, charges(c), "before the upgrade is over")
-		require.NoError(t, c.Shards[0].FinishUpgrade(ctx))
 	}
 	entering, stop := context.WithCancel(ctx)
 	defer stop()
@@ -96,15 +91,6 @@ func licensesOfTenantCreate(t *testing.T, format fsm.Format) {
 	require.Equal(t, core.LicenseNotActive, r.Code)
 	r, _ = c.Checkout(1, created.APIKey, "cad-1202", 6)
 	require.Equal(t, core.OK, r.Code)
-}
-
-// upgrade restarts all nodes as those of a release that knows the latest format.
-func upgrade(c *shardtest.Trio) {
-	for i := range c.Nodes {
-		c.Stop(i)
-	}
-	c.Format = fsm.LatestFormat
-	c.Start(0, 1, 2)
 }
 
 // charges returns what the operator bills for this month, with the contracts that it is for.
@@ -169,13 +155,12 @@ func (s *silentGroup) Query(ctx context.Context, group cluster.GroupID, query []
 func TestSilentGroupIsNotSkipped(t *testing.T) {
 	t.Parallel()
 	c := shardtest.New(t)
-	c.Format = fsm.FirstFormat
+	c.Unentered = true
 	c.Start(0, 1, 2)
 	ctx := t.Context()
 	_, err := platform.CreateTenant(ctx, c.Shards[0], platform.CreateTenantRequest{ID: "acme"})
 	require.NoError(t, err)
-	upgrade(c)
-	require.NoError(t, c.Shards[0].FinishUpgrade(ctx))
+	c.Upgrade()
 	all := func() bool {
 		known, _, err := shard.ReadDirectory(ctx, c.Shards[0], directory.QueryCluster, nil, shard.ReadOptions{Linearizable: true})
 		require.NoError(t, err)

@@ -53,7 +53,7 @@ func syncLicense(ctx context.Context, s *shard.Shard, r *directory.LicenseResult
 	}
 	n := pendingNotice{vendor: l.VendorID, tenant: l.TenantID, key: l.NoticeKey}
 	provision := &license.Provision{License: granted(l), VendorName: r.Vendor(), NoticeKey: l.NoticeKey, TenantDomain: r.TenantDomain}
-	provision.Waits = l.Synced == 0 && !l.Fresh && s.Format() >= 3 || (l.Synced == 0 || l.Before != nil) && s.Format() >= 4
+	provision.Waits = l.Synced == 0 || l.Before != nil
 	if l.Notice == directory.NoticeAtVendor {
 		var err error
 		if provision.Notice, err = noticeOf(ctx, s, &n); err != nil {
@@ -103,7 +103,7 @@ func syncEnded(ctx context.Context, s *shard.Shard, l *directory.License) error 
 // addQuote has a new license or a vendor's amendment mailed with its quote. Attributes are the vendor's own business.
 func addQuote(ctx context.Context, s *shard.Shard, l *directory.License, p *license.Provision) error {
 	b := l.Before
-	p.Quoted = decides(s) && (b == nil || b.Deal != nil)
+	p.Quoted = b == nil || b.Deal != nil
 	news := l.Synced == 0 || b != nil && (b.Terms.Amended(license.AmendAttributes, &l.Terms) != l.Terms || !slices.Equal(b.Prices, l.Prices))
 	if !p.Quoted || !news {
 		return nil

@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 	"github.com/cloudlicenses/cloudlicenses/shard"
@@ -59,7 +60,6 @@ func scriptSaga(s *shardtest.Script) {
 
 func TestStepsOfALicensesSaga(t *testing.T) {
 	s, notice, key := shardtest.NewScript(t), license.Notice{Email: "ann@mercedes.com"}, [16]byte{1}
-	s.Uses = 3 // the directory decides, so its command is the only step before the saga
 	scriptSaga(s)
 	r := scriptLicense(s)
 	r.Untold, r.License.Synced, r.License.Notice, r.License.NoticeKey = true, 1, directory.NoticeAtVendor, key
@@ -67,43 +67,43 @@ func TestStepsOfALicensesSaga(t *testing.T) {
 		require.Equal(t, []any{core.TenantID("@vector"), key[:]}, []any{account, q.Key})
 		return license.NoticeResult{Notice: notice}
 	})
-	shardtest.DirectoryCommand(s, directory.OpLicenseAmend, func(*directory.AmendLicense) directory.LicenseResult { return *r })
-	fees := license.Terms{CommitFeeMinor: 5}
+	shardtest.DirectoryCommand(s, directory.OpLicenseStatus, func(*directory.SetLicenseStatus) directory.LicenseResult { return *r })
+	suspend := directory.SetLicenseStatus{VendorID: "vector", ID: "lic-1", Status: core.LicenseSuspended} // one command, and then the saga
 	var result Changed
 	var written shard.Written
-	accept := func() (err error) {
-		result, written, err = AcceptChange(t.Context(), s.Shard, directory.AmendLicense{VendorID: "vector", ID: "lic-1", Fields: license.AmendFormer, Terms: license.Contract{Terms: fees}}, "")
+	run := func() (err error) {
+		result, written, err = SetLicenseStatus(t.Context(), s.Shard, suspend)
 		return err
 	}
 	steps := []any{
-		&directory.AmendLicense{VendorID: "vector", ID: "lic-1", Fields: license.AmendFormer, Terms: license.Contract{Terms: fees}},
+		&suspend,
 		shardtest.To("mercedes", &license.LinkVendor{VendorID: "vector", Name: "Vector", Domain: "vector.com"}),
 		&directory.LinkTold{TenantID: "mercedes", VendorID: "vector"},
-		shardtest.To("mercedes", &license.Provision{License: granted(&r.License), VendorName: "Vector (vector.com)", NoticeKey: key, Notice: notice, TenantDomain: "mercedes.com"}),
+		shardtest.To("mercedes", &license.Provision{License: granted(&r.License), VendorName: "Vector (vector.com)", NoticeKey: key, Notice: notice, TenantDomain: "mercedes.com", Quoted: true}),
 		shardtest.To("@vector", &license.DropNotice{Key: key[:]}),
 		&directory.LicenseSynced{ID: "lic-1", Revision: 2, Notified: true},
 	}
-	require.Equal(t, steps, s.EachFailure(accept))
+	require.Equal(t, steps, s.EachFailure(run))
 	require.Equal(t, []any{uint64(2), "d:7,g1:7,d:7"}, []any{result.License.Synced, written.Applied})
 
 	use := license.PlanUse{Seats: 9}
 	shardtest.Command(s, license.OpProvision, func(core.TenantID, *license.Provision) license.Ack {
 		return license.Ack{Code: core.AlreadyExists, Detail: "why", LicenseID: "lic-0", Use: use}
 	})
-	require.Equal(t, &shard.Refusal{Code: core.AlreadyExists, Detail: "why", LicenseID: "lic-0", Use: use}, accept())
+	require.Equal(t, &shard.Refusal{Code: core.AlreadyExists, Detail: "why", LicenseID: "lic-0", Use: use}, run())
 	require.Equal(t, append(steps[:4], &directory.LicenseFailed{ID: "lic-1", Revision: 2, Code: core.AlreadyExists}), s.Commands())
 	shardtest.DirectoryCommand(s, directory.OpLicenseFailed, func(*directory.LicenseFailed) directory.Ack { return directory.Ack{Code: core.Overloaded} })
-	require.EqualError(t, accept(), "take lic-1 back: overloaded")
+	require.EqualError(t, run(), "take lic-1 back: overloaded")
 
 	scriptSaga(s)
 	shardtest.Query(s, license.QueryNotice, func(core.TenantID, *license.FindNotice) license.NoticeResult {
 		return license.NoticeResult{Code: core.NotFound}
 	})
-	require.NoError(t, accept(), "the notice has expired")
+	require.NoError(t, run(), "the notice has expired")
 	r.Untold, r.License.Notice = false, directory.NoticeAtTenant
-	require.Len(t, s.EachFailure(accept), 3, "the tenant's group has the notice, and drops it")
+	require.Len(t, s.EachFailure(run), 3, "the tenant's group has the notice, and drops it")
 	r.License.Synced = 2
-	require.Equal(t, steps[:1], s.EachFailure(accept))
+	require.Equal(t, steps[:1], s.EachFailure(run))
 	require.Equal(t, "d:7", written.Applied)
 }
 
@@ -272,18 +272,24 @@ func TestRevocationDropsANoticeThatWaits(t *testing.T) {
 		{directory.License{Status: core.LicenseSuspended, Notice: directory.NoticeAtTenant}, nil},
 	} {
 		c.license.TenantID, c.license.VendorID, c.license.NoticeKey = "mercedes", "vector", key
-		shardtest.DirectoryCommand(s, directory.OpLicenseStatus, func(*directory.SetLicenseStatus) directory.LicenseResult {
+		shardtest.DirectoryQuery(s, directory.QueryLicense, func(*directory.GetLicense) directory.LicenseResult {
 			return directory.LicenseResult{License: c.license}
 		})
-		require.NoError(t, errorOf(SetLicenseStatus(t.Context(), s.Shard, directory.SetLicenseStatus{})))
+		require.NoError(t, errorOf(change(t.Context(), s.Shard, &directory.GetProduct{}, false, func(*deal.Draft) error { return nil })))
 		require.Equal(t, c.want, notices(s.Commands(), key))
 	}
+}
+
+// firstProvision returns the command that delivers a new license.
+func firstProvision(t *testing.T, s *shardtest.Script, l *directory.License) *license.Provision {
+	p := &license.Provision{License: granted(l), Waits: true}
+	require.NoError(t, addQuote(t.Context(), s.Shard, l, p))
+	return p
 }
 
 // TestFailedSagaBlocksItsTenantAlone checks the order of a pass over several pages.
 func TestFailedSagaBlocksItsTenantAlone(t *testing.T) {
 	s := shardtest.NewScript(t)
-	s.Uses = 3 // without quotes
 	scriptSaga(s)
 	shardtest.Command(s, license.OpLinkVendor, func(core.TenantID, *license.LinkVendor) license.Ack {
 		return license.Ack{Code: core.NotFound}
@@ -299,7 +305,7 @@ func TestFailedSagaBlocksItsTenantAlone(t *testing.T) {
 	})
 	require.True(t, shard.RefusedWith(resumeLicenses(t.Context(), s.Shard), core.NotFound))
 	require.Equal(t, []any{
-		shardtest.To("bmw", &license.LinkVendor{Asks: true}), shardtest.To("mercedes", &license.Provision{License: granted(&waiting("")[0].License), Waits: true}),
+		shardtest.To("bmw", &license.LinkVendor{Asks: true}), shardtest.To("mercedes", firstProvision(t, s, &waiting("mercedes")[0].License)),
 		&directory.LicenseSynced{ID: "lic-1", Revision: 1, Notified: true},
 	}, s.Commands())
 }
@@ -307,7 +313,6 @@ func TestFailedSagaBlocksItsTenantAlone(t *testing.T) {
 // TestSagasOfATenantGoInOrder: its links, then its licenses.
 func TestSagasOfATenantGoInOrder(t *testing.T) {
 	s := shardtest.NewScript(t)
-	s.Uses = 3 // without quotes
 	scriptSaga(s)
 	var page directory.Unprovisioned
 	var links, licenses []any
@@ -316,7 +321,7 @@ func TestSagasOfATenantGoInOrder(t *testing.T) {
 		page.Links = append(page.Links, directory.LinkedVendor{Link: directory.Link{TenantID: "bmw", VendorID: vendor}})
 		page.Licenses = append(page.Licenses, directory.LicenseResult{License: l})
 		links = append(links, shardtest.To("bmw", &license.LinkVendor{VendorID: vendor}), &directory.LinkTold{TenantID: "bmw", VendorID: vendor})
-		licenses = append(licenses, shardtest.To("bmw", &license.Provision{License: granted(&l), Waits: true}), &directory.LicenseSynced{ID: l.ID, Revision: 1, Notified: true})
+		licenses = append(licenses, shardtest.To("bmw", firstProvision(t, s, &l)), &directory.LicenseSynced{ID: l.ID, Revision: 1, Notified: true})
 	}
 	shardtest.DirectoryQuery(s, directory.QueryUnprovisioned, func(*directory.List) directory.Unprovisioned { return page })
 	require.Equal(t, append(links, licenses...), s.EachFailure(func() error { return resumeLicenses(t.Context(), s.Shard) }))

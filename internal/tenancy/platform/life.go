@@ -40,7 +40,7 @@ func ChangeTenant(ctx context.Context, s *shard.Shard, id core.TenantID, change 
 	defer cancel()
 	result, w, err := shard.DoDirectory(ctx, s, directory.OpChangeTenant, &directory.ChangeTenant{
 		ID: id, Plan: change.Plan, Status: change.Status, GraceMillis: change.Grace.Milliseconds(), Cancel: change.Cancel, Actor: change.Actor,
-		Chosen: change.Chosen && s.Format() >= directory.OpSetPlanFee.Since,
+		Chosen: change.Chosen,
 	})
 	if err != nil || result.Life.Settled >= result.Life.Revision {
 		return *result, w, err
@@ -211,7 +211,7 @@ func (l *lives) resumeLife(ctx context.Context, r *directory.LifeResult) error {
 		}
 		return nil // further steps follow in the next pass
 	}
-	if !r.Life.Removing && l.shard.Format() >= 2 { // ends the contracts, which the invoice has to know
+	if !r.Life.Removing { // ends the contracts, which the invoice has to know
 		if r.Life.LeftMillis != 0 {
 			if err := refuseUnneeded(ctx, l.shard, r.Tenant.ID, "", r.Life.LeftMillis); err != nil {
 				return err

@@ -442,17 +442,11 @@ func TestRemovalRepeatsWhatTakesSeveralCommands(t *testing.T) {
 	shardtest.Command(s, license.OpEndTenant, func(core.TenantID, *license.EndTenant) license.EndedTenant {
 		return license.EndedTenant{Code: core.StalePlacement}
 	})
-	s.Uses = 1
-	require.Equal(t, []any{begin, begin, end, shardtest.To("mercedes", &license.RemoveTenant{Epoch: 4}), removed, removed}, s.EachFailure(func() error {
+	require.Equal(t, []any{begin, begin, begin, begin, end, shardtest.To("mercedes", &license.RemoveTenant{Epoch: 4}), removed, removed}, s.EachFailure(func() error {
 		step = 0
 		return (&lives{shard: s.Shard}).resumeLife(t.Context(), &directory.LifeResult{Tenant: tenant})
-	}), "the first format has no step before the invoice")
+	}))
 	require.Equal(t, shard.DirectoryGroup, s.Shard.Group("mercedes"), "its placement is forgotten")
-	s.Uses = 2
-	require.Len(t, s.EachFailure(func() error {
-		step = 0
-		return (&lives{shard: s.Shard}).resumeLife(t.Context(), &directory.LifeResult{Tenant: tenant})
-	}), 8)
 }
 
 // TestHeldRemovalLooksOnceAMinute checks that contracts end at once, and how often the charges are read.

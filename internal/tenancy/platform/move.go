@@ -70,9 +70,6 @@ func MoveTenants(ctx context.Context, s *shard.Shard) {
 	defer moving.Wait()
 	var busy sync.Map // source groups; each sends one tenant at a time
 	s.Every(ctx, shard.ResumeEvery, "the tenants that move can't be read", func(ctx context.Context) error {
-		if s.Format() < directory.QueryPlacement.Since {
-			return nil
-		}
 		placement, _, err := shard.ReadDirectory(ctx, s, directory.QueryPlacement, nil, shard.ReadOptions{})
 		if err != nil {
 			return err
@@ -135,7 +132,6 @@ func (m *move) attempt(ctx context.Context, id core.TenantID, source uint32) err
 	}
 	m.tenant, m.size = now.Tenant, mostUnseen
 	var failure error
-	resumable := m.shard.Format() >= license.OpResume.Since
 	switch now := m.tenant.Move; {
 	case now.Stage == directory.MoveWaiting:
 		if fits, err := m.awaitSpace(ctx); !fits {
@@ -145,10 +141,10 @@ func (m *move) attempt(ctx context.Context, id core.TenantID, source uint32) err
 			return err
 		}
 		failure = m.copy(ctx, false)
-	case now.Stage == directory.MoveCopying && resumable && !now.Canceled:
+	case now.Stage == directory.MoveCopying && !now.Canceled:
 		failure = m.copy(ctx, true)
 	}
-	if resumable && m.interrupted(ctx, failure) {
+	if m.interrupted(ctx, failure) {
 		return failure
 	}
 	if m.tenant.Move.Stage == directory.MoveCopying {

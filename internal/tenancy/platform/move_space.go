@@ -33,10 +33,8 @@ func (m *move) hasSpace(bytes uint64) bool {
 
 // awaitSpace waits until the tenant fits, or the move is no longer this node's to begin.
 func (m *move) awaitSpace(ctx context.Context) (fits bool, err error) {
-	if m.shard.Format() >= license.QueryStored.Since {
-		if m.size, err = m.measure(ctx); err != nil {
-			return false, fmt.Errorf("measure the tenant: %w", err)
-		}
+	if m.size, err = m.measure(ctx); err != nil {
+		return false, fmt.Errorf("measure the tenant: %w", err)
 	}
 	for !m.hasSpace(m.size + min(logShare*m.size, mostLogs)) {
 		select {

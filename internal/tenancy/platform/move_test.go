@@ -399,9 +399,7 @@ func TestEveryMoveIsLookedAt(t *testing.T) {
 		looks[q.ID]++
 		return over
 	})
-	for _, s.Uses = range []fsm.Format{1, 2} {
-		s.Run(2500*time.Millisecond, func(ctx context.Context) { MoveTenants(ctx, s.Shard) })
-	}
+	s.Run(2500*time.Millisecond, func(ctx context.Context) { MoveTenants(ctx, s.Shard) })
 	require.Equal(t, map[core.TenantID]int{"audi": 2, "bmw": 2, "ford": 2}, looks)
-	require.Empty(t, s.Logged(), "nothing fails before the upgrade")
+	require.Empty(t, s.Logged())
 }

@@ -91,9 +91,6 @@ func awaitRoom(ctx context.Context, s *shard.Shard, r directory.LicenseResult, w
 		return r, written, err
 	}
 	kept, _, failed := shard.ReadDirectory(ctx, s, directory.QueryLicense, &directory.GetLicense{ID: l.ID}, shard.ReadOptions{Linearizable: true})
-	if shard.IsRefusal(failed) { // before format 4 it is deleted
-		return r, written, err
-	}
 	if failed == nil {
 		r.License = kept.License
 	}

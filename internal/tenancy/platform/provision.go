@@ -84,7 +84,7 @@ func CreateTenant(ctx context.Context, s *shard.Shard, req CreateTenantRequest) 
 			return CreatedTenant{}, err
 		}
 		created.LicenseID = ids[0]
-	} else if err := enterNew(ctx, s, tenant); err != nil { // those of an interrupted call
+	} else if err := enterTenant(ctx, s, tenant); err != nil { // those of an interrupted call
 		return CreatedTenant{}, err
 	}
 	if created.APIKey, err = accounts.NewKey(ctx, s, tenant, "operator", bothScopes, license.Restrictions{}); err != nil {

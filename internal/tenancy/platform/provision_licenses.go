@@ -82,14 +82,14 @@ func provision(ctx context.Context, s *shard.Shard, tenant *directory.Tenant, ve
 	}
 	now := s.Now()
 	firsts := make([]core.LicenseID, len(specs))
-	entered := there.total == 0 && s.Format() >= directory.OpLicensesEnter.Since
+	entered := there.total == 0
 	for i := range specs {
 		if firsts[i], err = provisionSpec(ctx, s, tenant, vendor, &specs[i], there, now); err != nil {
 			return nil, fmt.Errorf("provision %s of %s to %s: %w", specs[i].ProductID, vendor, tenant.ID, err)
 		}
 	}
 	if !entered {
-		err = enterNew(ctx, s, tenant)
+		err = enterTenant(ctx, s, tenant)
 	}
 	return firsts, err
 }
@@ -136,11 +136,10 @@ func reserveIntent(tenant *directory.Tenant, vendor core.VendorID, spec *License
 const batchesAtOnce = 4
 
 // putLicenses creates the licenses numbered in missing, up to licensesPerCommand per
-// command, and enters them in the directory if the cluster's format has that.
+// command, and enters them in the directory.
 func putLicenses(ctx context.Context, s *shard.Shard, tenant *directory.Tenant, vendor core.VendorID, spec *LicenseSpec,
 	missing []int64, reserved *directory.Reserved, start time.Time,
 ) error {
-	enters := s.Format() >= directory.OpLicensesEnter.Since
 	type numbered struct {
 		id core.LicenseID
 		i  int64
@@ -166,13 +165,11 @@ func putLicenses(ctx context.Context, s *shard.Shard, tenant *directory.Tenant, 
 		if err != nil {
 			return errors.Join(err, puts.Wait())
 		}
-		if enters {
-			puts.Go(func() error {
-				return panics.Catch(s.Logger(), panics.Handler, func() error {
-					return enter(ctx, s, &directory.EnterLicenses{TenantID: tenant.ID, Company: tenant.Company, Licenses: batch})
-				}, "tenant", string(tenant.ID))
-			})
-		}
+		puts.Go(func() error {
+			return panics.Catch(s.Logger(), panics.Handler, func() error {
+				return enter(ctx, s, &directory.EnterLicenses{TenantID: tenant.ID, Company: tenant.Company, Licenses: batch})
+			}, "tenant", string(tenant.ID))
+		})
 	}
 	return puts.Wait()
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
@@ -361,7 +360,7 @@ func TestOperatorsVendorIsMadeUnlessItIsThere(t *testing.T) {
 	require.Empty(t, s.Lagging())
 }
 
-// TestLicensesArePutInBatches, each of which is entered once, if the cluster's format has that.
+// TestLicensesArePutInBatches, each of which is entered once.
 func TestLicensesArePutInBatches(t *testing.T) {
 	s := shardtest.NewScript(t)
 	var there []license.LicenseState
@@ -384,14 +383,11 @@ func TestLicensesArePutInBatches(t *testing.T) {
 		return ok
 	})
 	specs := []LicenseSpec{{ProductID: "cad", Count: 502}, {ProductID: "cam", StartMillis: time.Date(2024, time.May, 1, 0, 0, 0, 0, time.UTC).UnixMilli()}}
-	for format, want := range map[fsm.Format][]int{1: nil, 2: {500, 2, 1}} {
-		s.Uses, there, put, entered = format, nil, nil, nil
-		firsts, err := provision(t.Context(), s.Shard, &directory.Tenant{ID: "acme", Group: 1}, core.OperatorVendor, specs)
-		require.NoError(t, err)
-		require.Equal(t, []core.LicenseID{"2026-001", "2024-001"}, firsts)
-		require.Equal(t, []int{500, 2, 1}, put)
-		require.ElementsMatch(t, want, entered)
-	}
+	firsts, err := provision(t.Context(), s.Shard, &directory.Tenant{ID: "acme", Group: 1}, core.OperatorVendor, specs)
+	require.NoError(t, err)
+	require.Equal(t, []core.LicenseID{"2026-001", "2024-001"}, firsts)
+	require.Equal(t, []int{500, 2, 1}, put)
+	require.ElementsMatch(t, put, entered)
 }
 
 // TestSuccessorOpensEveryVendor checks what a cluster does that has taken over the state of another one.
@@ -453,7 +449,7 @@ func TestEnteringPassesOverUnopenedTenants(t *testing.T) {
 	require.Equal(t, map[core.TenantID]bool{"done": true, "acme": true}, entered)
 }
 
-// TestEnteringEndsOnceAllAreKnown, which may be so from the start. It waits for the upgrade.
+// TestEnteringEndsOnceAllAreKnown, which may be so from the start.
 func TestEnteringEndsOnceAllAreKnown(t *testing.T) {
 	t.Parallel()
 	s := shardtest.NewScript(t).Join()
@@ -465,12 +461,11 @@ func TestEnteringEndsOnceAllAreKnown(t *testing.T) {
 		return ack
 	})
 	for _, c := range []struct {
-		format fsm.Format
-		known  bool
-		codes  []core.Code
-		takes  time.Duration
-	}{{1, true, nil, time.Minute}, {2, true, nil, time.Second}, {2, false, []core.Code{core.Overloaded, core.OK}, 2 * time.Second}} {
-		s.Uses, s.Init.AllLicenses, codes = c.format, c.known, c.codes
+		known bool
+		codes []core.Code
+		takes time.Duration
+	}{{true, nil, time.Second}, {false, []core.Code{core.Overloaded, core.OK}, 2 * time.Second}} {
+		s.Init.AllLicenses, codes = c.known, c.codes
 		s.Run(time.Minute, func(ctx context.Context) {
 			begun := time.Now()
 			EnterLicenses(ctx, s.Shard)
@@ -558,6 +553,4 @@ func TestDemoInvoicesAreComplete(t *testing.T) {
 		seller.Contact, seller.Email, seller.Phone, seller.PostalCode, buyer.Contact, buyer.Email, buyer.VATID, buyer.PostalCode, terms.Buyer.Reference, terms.Buyer.PurchaseOrder,
 	}, "")
 	require.Empty(t, s.EachFailure(set))
-	s.Uses, terms = 1, license.InvoiceTerms{}
-	require.Empty(t, s.EachFailure(set), "not before the upgrade")
 }

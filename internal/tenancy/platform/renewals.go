@@ -21,9 +21,6 @@ func AnnounceRenewals(ctx context.Context, s *shard.Shard) {
 }
 
 func announceRenewals(ctx context.Context, s *shard.Shard) error {
-	if s.Format() < directory.QueryRenewals.Since {
-		return nil
-	}
 	var errs []error
 	list, p := directory.ListRenewals{UntilMillis: s.Now().UnixMilli() + deal.Notice}, shard.NewPass(s.Logger())
 	needs := func(l *directory.License) []cluster.GroupID { return []cluster.GroupID{groupOf(ctx, s, l.TenantID)} }

@@ -385,8 +385,6 @@ func TestWhatASignUpLeavesWhere(t *testing.T) {
 	require.NoError(t, dns.Set(made.RecordName, VerificationPrefix+earlierToken))
 	require.NoError(t, look())
 	require.Equal(t, []string{earlierToken}, one.refused, "one that is no longer published is forgotten")
-	s.Uses = 1
-	require.NoError(t, w.pass(ctx, s.Now), "not before the upgrade")
 }
 
 func TestDomainEndsInAName(t *testing.T) {

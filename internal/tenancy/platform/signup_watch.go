@@ -56,9 +56,6 @@ func WatchSignUps(ctx context.Context, s *shard.Shard, resolver string) {
 // pass looks up the records that are due.
 func (w *watch) pass(ctx context.Context, now time.Time) error {
 	pending, _, err := shard.ReadDirectory(ctx, w.shard, directory.QueryPending, nil, shard.ReadOptions{})
-	if errors.Is(err, shard.ErrUpgrading) {
-		return nil
-	}
 	if err != nil {
 		return fmt.Errorf("read pending sign-ups: %w", err)
 	}

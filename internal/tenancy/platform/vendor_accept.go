@@ -28,7 +28,7 @@ func AcceptVendor(ctx context.Context, s *shard.Shard, tenant core.TenantID, ven
 func BlockVendor(ctx context.Context, s *shard.Shard, tenant core.TenantID, vendor core.VendorID, end bool) (result *directory.LinkResult, written shard.Written, err error) {
 	ctx, cancel := shard.WithDeadline(ctx)
 	defer cancel()
-	if end && decides(s) { // first the block, so that nothing new comes
+	if end { // first the block, so that nothing new comes
 		if result, written, err = shard.DoDirectory(ctx, s, directory.OpVendorBlock, &directory.BlockVendor{TenantID: tenant, VendorID: vendor, Blocked: true}); err != nil {
 			return result, written, err
 		}

@@ -13,10 +13,10 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
-// eachLicense calls take for the licenses of a list that only clusters of format 4 have.
-func eachLicense(ctx context.Context, s *shard.Shard, r *shard.Reader, ask directory.ListLicenses, take func(*directory.License)) error {
+// eachLicense calls take for the licenses of a list.
+func eachLicense(ctx context.Context, r *shard.Reader, ask directory.ListLicenses, take func(*directory.License)) error {
 	ask.Limit = core.MaxListLimit
-	for more := s.Format() >= directory.QueryProduct.Since; more; more = ask.Cursor != "" {
+	for more := true; more; more = ask.Cursor != "" {
 		page, err := shard.FromDirectory(ctx, r, directory.QueryLicenses, &ask)
 		if err != nil {
 			return err
@@ -60,7 +60,7 @@ func (t *tenantList) addChanges(ctx context.Context) error {
 		return nil
 	}
 	now := t.now.UnixMilli()
-	return eachLicense(ctx, t.shard, t.reader, directory.ListLicenses{TenantID: t.id, OpenMillis: now - deal.Window}, func(l *directory.License) {
+	return eachLicense(ctx, t.reader, directory.ListLicenses{TenantID: t.id, OpenMillis: now - deal.Window}, func(l *directory.License) {
 		about, vendor := item{LicenseID: l.ID, Product: productName(l), VendorID: l.VendorID}, string(l.VendorID)
 		if l.IsOffer() && t.accepted[l.VendorID] {
 			t.offer(about, vendor, l)
@@ -96,7 +96,7 @@ func (t *tenantList) addRefusable(it item, l *directory.License) {
 // addScheduled adds the changes that the vendor has scheduled.
 func (v *vendorList) addScheduled(ctx context.Context) error {
 	now := v.now.UnixMilli()
-	return eachLicense(ctx, v.shard, v.reader, directory.ListLicenses{VendorID: v.id, OpenMillis: now}, func(l *directory.License) {
+	return eachLicense(ctx, v.reader, directory.ListLicenses{VendorID: v.id, OpenMillis: now}, func(l *directory.License) {
 		if deal.Waits(l, now) {
 			v.scheduled(item{Kind: core.TodayChangeScheduled, Severity: core.SeverityInfo, Customer: string(l.TenantID)}, string(l.TenantID), l)
 		}
@@ -106,7 +106,7 @@ func (v *vendorList) addScheduled(ctx context.Context) error {
 // addRefusals adds what customers have refused or ended lately: one item for each customer, kind and day.
 func (v *vendorList) addRefusals(ctx context.Context) error {
 	since := v.now.Add(-core.RefusedDays * day).UnixMilli()
-	return eachLicense(ctx, v.shard, v.reader, directory.ListLicenses{VendorID: v.id, RefusedMillis: since}, func(l *directory.License) {
+	return eachLicense(ctx, v.reader, directory.ListLicenses{VendorID: v.id, RefusedMillis: since}, func(l *directory.License) {
 		seen := make(map[[2]string]bool)
 		add := func(what string, at int64) {
 			it := item{

@@ -17,9 +17,6 @@ import (
 // expiring returns what expires, of all that the reader may see.
 func (t *tenantList) expiring(ctx context.Context) (*license.Expiring, error) {
 	all, now := &license.Expiring{}, t.now.UnixMilli()
-	if t.shard.Format() < license.QueryExpiring.Since {
-		return all, nil
-	}
 	if t.may(core.ActViewKeys) {
 		var err error
 		if all, err = shard.FromAccount(ctx, t.reader, t.id, license.QueryExpiring, &license.ListExpiring{NowMillis: now}); err != nil {
@@ -92,7 +89,7 @@ func MailExpiring(ctx context.Context, s *shard.Shard) {
 	var looked time.Time
 	s.Every(ctx, weeklyEvery, "mails about what expires can't be queued yet", func(ctx context.Context) error {
 		now := s.Now()
-		if now.Truncate(time.Hour).Equal(looked) || s.Format() < license.OpMailExpiring.Since {
+		if now.Truncate(time.Hour).Equal(looked) {
 			return nil
 		}
 		looked = now.Truncate(time.Hour)

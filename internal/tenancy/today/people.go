@@ -10,7 +10,7 @@ import (
 
 // addPeople adds what leavers have left, and what the identity provider has left open.
 func (t *tenantList) addPeople(ctx context.Context) error {
-	if !t.may(core.ActManageUsers) || t.shard.Format() < license.QueryLeavers.Since {
+	if !t.may(core.ActManageUsers) {
 		return nil
 	}
 	found, err := shard.FromAccount(ctx, t.reader, t.id, license.QueryLeavers, &license.ListLeavers{Limit: 1, NowMillis: t.now.UnixMilli()})

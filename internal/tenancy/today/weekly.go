@@ -42,7 +42,7 @@ type mailer func(context.Context, *shard.Shard, *license.DueWeek) error
 func mailEach(ctx context.Context, s *shard.Shard, ask license.ListDueWeeks, job string, mail mailer) error {
 	var errs []error
 	for _, group := range s.LicenseGroups() {
-		if s.Leads(group) && s.Format() >= license.OpMailWeek.Since {
+		if s.Leads(group) {
 			errs = append(errs, mailGroup(ctx, s, group, ask, job, mail))
 		}
 	}

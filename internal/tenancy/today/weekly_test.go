@@ -193,6 +193,4 @@ func TestWhatIsMailed(t *testing.T) {
 	cancel()
 	require.NoError(t, mailGroup(over, s.Shard, 1, license.ListDueWeeks{NowMillis: s.Now.UnixMilli()}, "weekly mail", mailWeek))
 	require.Empty(t, s.Commands(), "another node leads that group, or this one stops")
-	s.Uses = 1
-	require.NoError(t, mailDue(t.Context(), s.Shard, s.Now), "not before the upgrade")
 }

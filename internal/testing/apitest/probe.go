@@ -64,10 +64,9 @@ type Step struct {
 // request, and can fail one of them.
 type Probe struct {
 	shard.Engine
-	t             *testing.T
-	Server        *Server
-	ClusterFormat fsm.Format
-	Now           time.Time // zero: the real time
+	t      *testing.T
+	Server *Server
+	Now    time.Time // zero: the real time
 
 	mu       sync.Mutex
 	Steps    []Step
@@ -78,7 +77,7 @@ type Probe struct {
 }
 
 func NewProbe(t *testing.T, change ...func(*Config)) *Probe {
-	p, quiet := &Probe{Engine: Live.Node, t: t, ClusterFormat: fsm.LatestFormat, payloads: map[string][]byte{}}, slog.New(slog.DiscardHandler)
+	p, quiet := &Probe{Engine: Live.Node, t: t, payloads: map[string][]byte{}}, slog.New(slog.DiscardHandler)
 	cfg := Live.Server.Config
 	clock := func() time.Time { return cmp.Or(p.Now, time.Now()) }
 	cfg.Shard, cfg.Logger, cfg.Metrics = shard.New(shard.Config{Node: Live.Node, Engine: p, Domain: "localhost", Logger: quiet, Now: clock}), quiet, nil
@@ -124,8 +123,6 @@ func Proposed[P any, PM fsm.Message[P]](p *Probe, name string) *P {
 	require.NoError(p.t, err, name)
 	return command
 }
-
-func (p *Probe) Format() uint8 { return uint8(p.ClusterFormat) }
 
 func (p *Probe) Propose(ctx context.Context, group cluster.GroupID, command []byte) (cluster.Reply, error) {
 	if err := p.note(group, "Command", command, false); err != nil {

@@ -22,7 +22,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
-	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -52,8 +51,8 @@ type Trio struct {
 	T   *testing.T
 	Dir string           // holds the nodes' data folders
 	Now func() time.Time // clock of all nodes, set before they start; nil: the system's
-	// Format is the newest format that nodes know; New sets this release's.
-	Format fsm.Format
+	// Unentered leaves the data as the switch from format 1 does: the directory lacks the licenses that were made with their tenants.
+	Unentered bool
 	// Regions are those of the nodes; empty: eu-central. Replicas is how many a license group has; 0: three.
 	Regions  [3]string
 	Replicas int
@@ -70,7 +69,7 @@ type Trio struct {
 
 // New returns three nodes that are still to be started, and are stopped when the test ends.
 func New(t *testing.T) *Trio {
-	c := &Trio{T: t, Dir: t.TempDir(), Format: fsm.LatestFormat}
+	c := &Trio{T: t, Dir: t.TempDir()}
 	for i := range c.Nodes {
 		c.raft[i], c.gossip[i] = freeAddr(t), freeAddr(t)
 		var err error
@@ -102,11 +101,9 @@ func (c *Trio) Folder(i int) string { return filepath.Join(c.Dir, fmt.Sprintf("n
 // Start starts nodes, and returns once all of them serve requests.
 func (c *Trio) Start(which ...int) {
 	logger := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
-	var started [3]*engine.Engine
 	for _, i := range which {
 		boot := c.Boot(i)
 		node, err := engine.Start(engine.Config{KEKs: boot.Keys, Domain: boot.Domain,
-			Format: uint8(c.Format),
 			NodeID: fmt.Sprintf("n%d", i), DataDir: boot.DataDir, RaftAddr: c.raft[i], GossipAddr: c.gossip[i], Join: c.gossip[:],
 			BootstrapExpect: 3, Groups: 2, Replicas: cmp.Or(c.Replicas, 3), Region: boot.Region, HTTPURL: fmt.Sprintf("http://n%d.test", i), Logger: logger,
 			Fatal: func(err error) { c.T.Errorf("node n%d: %v", i, err) },
@@ -117,7 +114,10 @@ func (c *Trio) Start(which ...int) {
 			Tuning: trioTuning, Now: c.Now})
 		require.NoError(c.T, err)
 		c.mu.Lock()
-		started[i], c.Nodes[i], c.Shards[i] = node, node.Node, node.Shard
+		c.Nodes[i], c.Shards[i] = node.Node, node.Shard
+		if c.Unentered {
+			c.Shards[i] = shard.New(shard.Config{Node: node.Node, Engine: unentered{node.Node}, Domain: boot.Domain, Logger: logger, Now: c.Now})
+		}
 		c.mu.Unlock()
 	}
 	ctx, cancel := context.WithTimeout(c.T.Context(), time.Minute)
@@ -128,7 +128,7 @@ func (c *Trio) Start(which ...int) {
 	var booting sync.WaitGroup
 	errs := make([]error, 3)
 	for _, i := range which {
-		booting.Go(func() { errs[i] = started[i].Boot(ctx) })
+		booting.Go(func() { errs[i] = c.Shards[i].Boot(ctx, c.Boot(i)) })
 	}
 	booting.Wait()
 	for _, i := range which {
